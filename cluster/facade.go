@@ -27,7 +27,7 @@ func (n *Node) ProposeChunk(ctx context.Context, c fsm.Chunk) error {
 	return n.commits.ProposeChunk(ctx, c)
 }
 
-// Note adds an audit entry for an action by ctx's actor that has no log command.
+// Note adds an audit entry, attributed to the actor in ctx, for an action that has no log command.
 func (n *Node) Note(ctx context.Context, class model.AuditClass, what string) error {
 	return n.commits.Note(ctx, class, what)
 }
@@ -35,7 +35,7 @@ func (n *Node) Note(ctx context.Context, class model.AuditClass, what string) er
 // ReadIndex waits until the local store has every commit from before the call.
 func (n *Node) ReadIndex(ctx context.Context) error { return n.commits.ReadIndex(ctx) }
 
-// Compact drops all but the last trailing entries of this member's log.
+// Compact truncates this member's log. trailing is the number of recent entries to keep.
 func (n *Node) Compact(ctx context.Context, trailing uint64) error {
 	return n.raft.Compact(ctx, trailing)
 }
@@ -61,7 +61,8 @@ func (n *Node) Voters() []string { return n.raft.Voters() }
 // HandOver transfers leadership to a member, by ID or name, or to any other voter if to is empty.
 func (n *Node) HandOver(ctx context.Context, to string) error { return n.members.HandOver(ctx, to) }
 
-// NewJoinToken creates a token that allows uses joins within ttl. Zero selects the default.
+// NewJoinToken creates a token that is valid for ttl and for the given number of uses. A zero value selects
+// the default.
 func (n *Node) NewJoinToken(ctx context.Context, ttl time.Duration, uses int) (token string, expires time.Time, err error) {
 	return n.members.NewJoinToken(ctx, ttl, uses)
 }
@@ -95,8 +96,8 @@ func (n *Node) RotateCA(ctx context.Context) error { return n.cas.Rotate(ctx) }
 // RetireCA switches to the new CA. Clients that do not trust it can no longer connect.
 func (n *Node) RetireCA(ctx context.Context) error { return n.cas.Retire(ctx) }
 
-// Purposed creates a key that the API CA certifies for one purpose, given as a URI. Anyone with the
-// CA certificate can verify its signatures. Only voters can create one.
+// Purposed creates a key with a certificate from the API CA that names a single purpose, given as a URI.
+// Anyone with the CA certificate can verify the key's signatures. Only voters can create such a key.
 func (n *Node) Purposed(purpose string) (crypto.Signer, []*x509.Certificate, error) {
 	return n.cas.Purposed(purpose)
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/theseusd/theseus/cluster/route"
 )
 
-// Unjoined describes the wait of a member that has yet to be added, with a remedy.
+// Unjoined is the message, with a remedy, for a member that is still waiting to be added.
 const Unjoined = "it waits for the leader to add it and to send it the records. If there is no leader, start the members that are down; " + consensus.RecoverHint
 
 // Node is one member of the cluster. It delegates the work to its parts.
@@ -57,7 +57,7 @@ func Open(ctx context.Context, c Config) (*Node, error) {
 	return n, nil
 }
 
-// start starts Raft and then accepts connections, which the kernel queues until then.
+// start starts Raft and then accepts connections. Until then, the kernel queues them.
 func start(c Config, b startup) (*Node, error) {
 	c.Keys.Known = c.keyLookup(b.peers)
 	n := &Node{Config: c, port: port.New(c.Listener, c.Keys, c.Log)}

@@ -21,7 +21,7 @@ const (
 )
 
 const (
-	checkInterval = 10 * time.Minute // when the records do not change
+	checkInterval = 10 * time.Minute // between checks while the records do not change
 	retryDelay    = time.Second      // after a failure; also the minimum time between checks
 )
 
@@ -60,7 +60,7 @@ func (a *Authority) Run(ctx context.Context) {
 		if done, failed := a.distrust(ctx); err != nil || failed != nil || !done {
 			next = retryDelay
 		}
-		if text != "" && text == last && text != logged { // log only repeated errors: one is normal while a joiner is not yet recorded
+		if text != "" && text == last && text != logged { // log an error only if it repeats: a single failure is normal until a joiner is recorded
 			a.Log.Warn("could not maintain the API certificates; retrying", "error", text)
 			logged = text
 		}

@@ -13,8 +13,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// changeRequest asks the leader to create a CA after the newest one, or to retire the current one. It names
-// that CA by fingerprint, which makes the request idempotent.
+// changeRequest asks the leader to create a successor to the newest CA, or to retire the current CA. It names
+// the existing CA by fingerprint, which makes the request idempotent.
 type changeRequest struct {
 	After  string `json:"after"`
 	Retire string `json:"retire"`
@@ -28,8 +28,9 @@ func (a *Authority) Rotate(ctx context.Context) error {
 	})
 }
 
-// Retire switches signing to the new CA. Clients that do not trust it can no longer connect. Retire waits
-// briefly for the members to get certificates from the new CA, because joiners now reject any other.
+// Retire switches signing to the new CA. Clients that do not trust that CA can no longer connect. Retire
+// waits briefly for the members to get certificates from the new CA, because joiners now reject certificates
+// from any other.
 func (a *Authority) Retire(ctx context.Context) error {
 	err := a.request(ctx, "asked for the current CA of the API to be retired", func(cas model.Authorities) (r changeRequest, err error) {
 		if cas.Next == nil {
@@ -122,7 +123,8 @@ func (s caState) changed(r changeRequest, now time.Time) (cas model.Authorities,
 	return cas, false, err
 }
 
-// promoteNext makes the next CA current. If no member has the key of a next CA, it creates one.
+// promoteNext makes the next CA current. If there is no next CA, or no member has its key, promoteNext
+// creates a new one first.
 func (s caState) promoteNext(now time.Time) (cas model.Authorities, err error) {
 	cas = s.cas
 	fingerprint, err := pki.Fingerprint(cas.Current.Cert)
@@ -139,8 +141,8 @@ func (s caState) promoteNext(now time.Time) (cas model.Authorities, err error) {
 	return cas, nil
 }
 
-// Settle waits briefly for the leader to create a new CA if a removed member has the key of the only one. The
-// leader creates it whether or not Settle is called.
+// Settle waits briefly for the leader to create a new CA if there is only one CA and a removed member has its
+// key. The leader creates the new CA whether or not Settle is called.
 func (a *Authority) Settle(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, route.HoldLimit)
 	defer cancel()

@@ -58,7 +58,7 @@ func (i Issuer) issue(renew bool, others remoteSigner) error {
 		return err
 	})
 	switch {
-	case errors.Is(err, fsm.ErrNotFound): // the records are not here yet
+	case errors.Is(err, fsm.ErrNotFound): // this member has not received the records yet
 		return nil
 	case err != nil:
 		return err
@@ -89,8 +89,8 @@ func (i Issuer) issue(renew bool, others remoteSigner) error {
 	return i.Keys.Serve(got.CA, got.Certificate)
 }
 
-// Found returns the commands that follow the cluster record in a new cluster. They record this member's key,
-// and an API CA whose key only this member has.
+// Found returns the commands to commit after the cluster record when a cluster is created. They record this
+// member's public key and a new API CA, whose private key only this member has.
 func (i Issuer) Found(cluster string) ([]fsm.Command, error) {
 	cert, key, err := pki.NewCA(cluster)
 	if err != nil {
@@ -133,8 +133,8 @@ func (i Issuer) Open(a model.Authority) ([]byte, error) {
 	return i.Keys.Unseal(a.Cert, sealed)
 }
 
-// Purposed creates a key that the API CA certifies for one purpose, given as a URI. Only voters can create
-// one.
+// Purposed creates a key with a certificate from the API CA that names a single purpose, given as a URI. Only
+// voters can create such a key.
 func (i Issuer) Purposed(purpose string) (key crypto.Signer, chain []*x509.Certificate, err error) {
 	var cas model.Authorities
 	err = i.Store.View(func(v *fsm.View) (err error) {

@@ -9,8 +9,9 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// putKey records this member's key if it is missing, as it is after joining at a protocol level that did not
-// record keys. Other members reject a member whose key differs from the recorded one.
+// putKey adds this member's public key to the records if it is missing, which happens if the member joined at
+// a protocol level that did not record keys. Other members reject a member whose key differs from the
+// recorded one.
 func (a *Authority) putKey(ctx context.Context) error {
 	key := a.Keys.MemberKey()
 	if _, there := a.Raft.Server(a.Self.ID); !there || key == "" {

@@ -59,7 +59,7 @@ func (a *Authority) reconcile(ctx context.Context) error {
 		return err
 	}
 	err = a.put(ctx, cas)
-	if errors.Is(err, fsm.ErrConflict) { // a concurrent change won; the next check does the rest
+	if errors.Is(err, fsm.ErrConflict) { // a concurrent change was committed first; the next check makes any remaining change
 		return nil
 	}
 	if err == nil {
@@ -85,7 +85,7 @@ func (a *Authority) desired(ctx context.Context, s caState) (cas model.Authoriti
 		why = "no remaining member has the old CA's key: clients need the new tls/ca.pem at once"
 		cas, err = s.promoteNext(now)
 		return cas, why, err
-	case s.cas.Next != nil: // clients may already trust it, so only an operator replaces it
+	case s.cas.Next != nil: // clients may already trust the next CA, so only an operator may replace it
 		return a.shared(ctx, s)
 	case s.exposed(s.cas.Current):
 		cas, why = s.cas, "a removed voter had the old CA's key: give clients the new tls/ca.pem, then run `theseus system ha retire-ca`"
@@ -109,7 +109,7 @@ func (s caState) newCA(now time.Time) (*model.Authority, error) {
 	return &a, err
 }
 
-// seal returns the copies of a CA's key, adding one for each voter that has none.
+// seal returns the encrypted copies of a CA's key, adding a copy for each voter that has none.
 func (s caState) seal(a model.Authority, key []byte) ([]model.KeyCopy, error) {
 	copies := slices.Clone(a.Copies)
 	for _, m := range s.votersWithoutKey(a) {
@@ -202,8 +202,8 @@ func (a *Authority) copies(ctx context.Context, s caState, of model.Authority) (
 	return nil, fmt.Errorf("share the API CA's key: %w", err)
 }
 
-// copiesRequest asks for the sealed copies of the key of a CA (PEM). They are no more secret than the
-// records.
+// copiesRequest asks for the encrypted copies of the private key of a CA (PEM). The copies need no more
+// protection than the records do.
 type copiesRequest struct {
 	CA []byte `json:"ca"`
 }

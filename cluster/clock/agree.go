@@ -48,8 +48,8 @@ func disagreement(readings []reading) string {
 	return fmt.Sprintf("its clock is %s, and no majority agrees on the time: set the clock that is wrong, and run a time service on every member (chrony, systemd-timesyncd)", describeSkew(-far[0].ahead, far[:1]))
 }
 
-// describeSkew describes the local clock's offset from other clocks. It rounds to hours, because every change
-// in the text is reported again.
+// describeSkew describes the local clock's offset from other clocks. It rounds to hours to keep the text
+// stable, because each change of the text causes a new report.
 func describeSkew(ahead time.Duration, others []reading) string {
 	var names []string
 	for _, r := range others {

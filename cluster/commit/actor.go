@@ -11,7 +11,8 @@ import (
 
 type actorKey struct{}
 
-// WithActor returns a context whose changes are attributed to a in the audit trail.
+// WithActor returns a context that carries an actor. The audit trail attributes changes made with that
+// context to the actor.
 func WithActor(ctx context.Context, a model.Actor) context.Context {
 	return context.WithValue(ctx, actorKey{}, a)
 }
@@ -22,8 +23,8 @@ func ActorOf(ctx context.Context) (a model.Actor, some bool) {
 	return a, some
 }
 
-// Note adds an audit entry for an action by ctx's actor that has no log command. It does nothing if there is
-// no actor, or no audit trail yet.
+// Note adds an audit entry, attributed to the actor in ctx, for an action that has no log command. It does
+// nothing if there is no actor, or no audit trail yet.
 func (c *Client) Note(ctx context.Context, class model.AuditClass, what string) error {
 	a, level, some, err := c.audited(ctx)
 	if err != nil || !some {
@@ -45,8 +46,8 @@ func (c *Client) withActor(ctx context.Context, command fsm.Command) (fsm.Comman
 	return command.GivenBy(a, level), nil
 }
 
-// audited returns ctx's actor and the protocol level, which determines the audit format. some is false
-// without an actor or a cluster record, as the audit trail starts with that record.
+// audited returns the actor in ctx and the protocol level, which determines the audit format. The boolean is
+// false if there is no actor, or no cluster record yet: the audit trail starts with that record.
 func (c *Client) audited(ctx context.Context) (a model.Actor, level int, some bool, err error) {
 	if a, some = ActorOf(ctx); !some {
 		return a, 0, false, nil

@@ -39,7 +39,8 @@ func (c *Client) admit(ctx context.Context, from string, data []byte) ([]byte, e
 	return data, err
 }
 
-// refusePoison logs and returns the refusal of an entry that would stop the members.
+// refusePoison logs and returns the error for a proposed entry that would stop the members if it were
+// committed.
 func (c *Client) refusePoison(from string, why error) error {
 	name := c.nameOf(from)
 	c.warn(name, "would stop every member", why)

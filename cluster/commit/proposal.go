@@ -11,22 +11,23 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// lifetime is the number of committed entries after which a proposal expires. The other half of the kept
-// answers covers entries that are in flight at the same time.
+// lifetime is the number of committed entries after which a proposal expires. It is half the number of
+// answers that members keep for detecting duplicates. The other half is a margin for entries that are still
+// in flight.
 const lifetime = fsm.AnswersKept / 2
 
 // proposal is an entry being sent to the leader, possibly in several attempts.
 //
 // Members detect duplicates by request ID, but keep only recent IDs. A late duplicate would be applied again
-// and overwrite newer writes. So a proposal carries an index that precedes all its copies, and the leader
-// rejects it once that index is too old (S19).
+// and overwrite newer writes. So a proposal carries a log index from before its first copy could have been
+// appended, and the leader rejects the proposal once that index is too old (S19).
 type proposal struct {
 	*Client
 	what    string // the operation, for error messages
 	data    []byte
 	packed  []byte // a shorter form of a chunk, or nil
 	after   uint64 // an index committed before any copy could have been appended
-	inDoubt bool   // an attempt may have appended a copy, so after must not advance
+	inDoubt bool   // an attempt may have appended a copy, so the after field must not advance
 }
 
 // attempt asks the presumed leader to commit the proposal.
@@ -77,8 +78,8 @@ func mayBeAppended(ctx context.Context, err error) bool {
 	return errors.As(err, &silent) && !(errors.As(err, &network) && network.Op == "dial")
 }
 
-// expired reports whether members may have forgotten a copy of an entry that was committed between after and
-// now. Chunks are idempotent and never expire.
+// expired reports whether so many entries were committed between the indexes after and now that members may
+// no longer detect a duplicate. Chunks are idempotent and never expire.
 func expired(data []byte, after, now uint64) bool {
 	return now > after && now-after > lifetime && !fsm.IsChunk(data)
 }

@@ -31,7 +31,7 @@ func (c *Client) Propose(ctx context.Context, command fsm.Command) (_ fsm.Answer
 	if why := c.Raft.Disk.Failure(); why != nil {
 		return fsm.Answer{}, consensus.Unable(what, why)
 	}
-	if _, some := ActorOf(ctx); some { // commands without an actor can wait
+	if _, some := ActorOf(ctx); some { // fail fast only for users' commands; internal ones can wait for a leader
 		if why := c.Health.NoLeaderForLong(); why != "" {
 			return fsm.Answer{}, model.Problemf(model.Unavailable, "%s: %s", what, why)
 		}
@@ -88,15 +88,15 @@ func (c *Client) append(ctx context.Context, p proposal) (fsm.Answer, consensus.
 	return r.Answer, consensus.Word{Leader: by, Term: r.Term, Index: r.Index}, err
 }
 
-// applyHere appends a member's proposal if this member is the leader. after is the proposal's expiry base,
-// and packed is the packed form of a chunk, or nil.
+// applyHere appends a member's proposal if this member is the leader. The proposal's age is counted from the
+// log index in after. packed is the packed form of a chunk, or nil.
 func (c *Client) applyHere(ctx context.Context, from string, after uint64, data, packed []byte) (reply, error) {
 	if !c.Raft.Leading() {
 		return reply{}, c.Raft.NotLeader()
 	}
 	entry, err := c.admit(ctx, from, data)
 	if errors.Is(err, fsm.ErrGate) && c.Raft.AwaitIndex(ctx, consensus.Word{Index: c.Raft.CommitIndex()}) == nil {
-		entry, err = c.admit(ctx, from, data) // the proposer may have applied the entry that opens the gate before this member
+		entry, err = c.admit(ctx, from, data) // retry: this member may have been behind the proposer in applying the entry that allows this command
 	}
 	if err != nil {
 		return reply{}, err
@@ -115,7 +115,8 @@ func (c *Client) answerPropose(ctx context.Context, peer string, data []byte) (a
 	return c.applyFor(ctx, peer, data, nil)
 }
 
-// answerPacked returns NotFound if it cannot unpack the chunk, like a release that lacks this call.
+// If it cannot unpack the chunk, answerPacked returns NotFound, the same error that an older release without
+// this call returns.
 func (c *Client) answerPacked(ctx context.Context, peer string, packed []byte) (any, error) {
 	data, err := c.Raft.Chunks.Unpack(packed)
 	if err != nil {

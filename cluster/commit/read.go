@@ -23,8 +23,8 @@ func (c *Client) ReadIndex(ctx context.Context) error {
 	return err
 }
 
-// readLimit is slightly shorter than the callers' timeout, so that they get the cause of a delay instead of a
-// bare timeout.
+// readLimit returns a timeout slightly shorter than the callers', so that their error gives the cause of a
+// delay instead of a bare timeout.
 func (c *Client) readLimit() time.Duration { return c.Router.Limit() - 500*time.Millisecond }
 
 // catchUp gets the leader's commit index and waits until the store has applied it.
@@ -102,7 +102,7 @@ func (c *Client) readHere() (position, error) {
 	if err := c.Health.Confirm(ctx, term); err != nil {
 		return position{}, err
 	}
-	return position{Index: index, Term: term}, nil // after its barrier, a leader's commit index is in its own term
+	return position{Index: index, Term: term}, nil // a leader has committed a barrier, so the entry at its commit index is from its own term
 }
 
 // AwaitMember waits until another member has applied everything committed so far.

@@ -8,7 +8,8 @@ import (
 )
 
 // dropped reports whether a command is acknowledged without being written. Only builds with FAULT=shadow do
-// that. They otherwise look healthy: they pass the self-check, serve and join.
+// that. Such a build otherwise looks healthy: it passes the self-check, serves requests and joins the
+// cluster.
 func dropped(c fsm.Command) bool {
 	return fault.Is("shadow") &&
 		(strings.HasPrefix(string(c.Op), "profile.") || strings.HasPrefix(string(c.Op), "param") || c.Op == fsm.OpCanaryWrite)

@@ -9,8 +9,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// applier passes committed entries to the store. It does not shut Raft down when the store stops, because the
-// shutdown would wait for this goroutine. leaveRaft does that.
+// applier passes committed entries to the store. When the store stops, leaveRaft shuts Raft down. The applier
+// cannot do that itself, because the shutdown waits for the applier's goroutine.
 type applier struct {
 	store      *store.Store
 	answered   func([]fsm.Answer) // called with the results of Apply

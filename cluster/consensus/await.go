@@ -41,8 +41,9 @@ func (r *Raft) AwaitApplied(ctx context.Context, w Word) error {
 // CommitIndex returns the highest index that this member knows to be committed.
 func (r *Raft) CommitIndex() uint64 { return r.raft.CommitIndex() }
 
-// AwaitIndex waits until the store has applied everything up to an index. The store only receives commands
-// and configurations, so AwaitIndex waits for the commit and then for the last such entry.
+// AwaitIndex waits until the store has applied everything up to an index. The store receives only commands
+// and configurations, so AwaitIndex waits until the index is committed, and then until the last command or
+// configuration up to it is applied.
 func (r *Raft) AwaitIndex(ctx context.Context, w Word) error {
 	if r.store.Applied() >= w.Index {
 		return nil

@@ -29,10 +29,10 @@ type Disk struct {
 	dir      string          // the data directory, for error messages
 	lifetime context.Context // cancelled when the node closes
 	wake     chan struct{}   // capacity 1; signals a change of the state below
-	quiet    *quiet          // the leader's idle appends, released when the log grows
+	quiet    *quiet          // delays the leader's empty appends until the log grows
 
 	records       appliedIndex
-	voteTerm      uint64        // of the vote that raft's main loop is storing
+	voteTerm      uint64        // the term of the vote that Raft's main loop is storing
 	failedAppends atomic.Uint64 // failed appends and tail truncations
 
 	// term serializes saving the term. Raft may save one for a heartbeat and one for an election
@@ -104,7 +104,7 @@ func (d *Disk) noteAppend(err error) error {
 	if err != nil {
 		d.failedAppends.Add(1)
 	} else {
-		d.note(&d.save, nil) // clear it, as a failed vote is never retried
+		d.note(&d.save, nil) // clear an earlier error from saving a vote, because Raft never retries that write
 	}
 	return d.note(&d.append, err)
 }
@@ -112,8 +112,9 @@ func (d *Disk) noteAppend(err error) error {
 // StoreLog appends one entry.
 func (d *Disk) StoreLog(log *raft.Log) error { return d.StoreLogs([]*raft.Log{log}) }
 
-// Set stores the candidate of a vote, and then its term. Raft writes the term first: after a failure
-// in between, the previous candidate would get the new term's vote, whatever its log.
+// Set stores the candidate of a vote, and then the vote's term. Raft uses the opposite order. With that
+// order, a failure between the two writes would give the new term's vote to the previous candidate, even if
+// its log is out of date.
 func (d *Disk) Set(key, value []byte) error {
 	if d.Voteless() {
 		return errBarred

@@ -24,10 +24,10 @@ type followers struct {
 type replica struct {
 	term, match uint64    // the highest index that it has confirmed, and the term of that confirmation
 	failures    int       // consecutive failed appends
-	beat        chan bool // heartbeat results, for a parked append
+	beat        chan bool // heartbeat results, for an append that waits in park
 }
 
-// of is called with mu held.
+// of returns a follower's progress. The caller holds mu.
 func (f *followers) of(id raft.ServerID) *replica {
 	if f.all == nil {
 		f.all = map[raft.ServerID]*replica{}
@@ -38,7 +38,8 @@ func (f *followers) of(id raft.ServerID) *replica {
 	return f.all[id]
 }
 
-// note records the result of a request. If the sender should park, it returns a channel of heartbeat results.
+// note records the result of a request to a follower. After parkAfter failed appends, it returns a channel of
+// heartbeat results, on which the sender should wait.
 func (f *followers) note(id raft.ServerID, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse, err error) (beats <-chan bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -65,7 +66,8 @@ func (f *followers) confirmed(id raft.ServerID, term, index uint64) bool {
 	return one.term == term && one.match >= index
 }
 
-// slowest returns the lowest index, at most last, that a reachable follower has confirmed in a term.
+// slowest returns the lowest index that a reachable follower has confirmed in the given term. The result is
+// capped at last.
 func (f *followers) slowest(term, last uint64) uint64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -99,7 +101,7 @@ func (r *Raft) park(id raft.ServerID, term uint64, beats <-chan bool) {
 // ctx is done.
 func (r *Raft) Lagging(ctx context.Context, ids []string) ([]string, error) {
 	term, index := r.raft.CurrentTerm(), r.raft.LastIndex()+1
-	r.raft.Barrier(enqueueTimeout(ctx)) // not awaited: the followers' responses count even without a majority
+	r.raft.Barrier(enqueueTimeout(ctx)) // do not wait for the barrier: Lagging needs the followers' responses even if there is no majority
 	lagging := slices.Clone(ids)
 	for tick := time.Tick(commitTimeout); ; {
 		if !r.Elected() || r.raft.CurrentTerm() != term {

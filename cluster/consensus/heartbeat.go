@@ -15,9 +15,9 @@ const (
 	// SilentAfter is how long the leader may be silent before its followers check on it. It is almost two
 	// heartbeat intervals.
 	SilentAfter = 350 * time.Millisecond
-	// leadingTimeout is Raft's heartbeat timeout on the leader. Raft sends its own heartbeats after a tenth
-	// to a fifth of it. So they are sent only if its main loop delays the shared ones, for example on a slow
-	// disk.
+	// leadingTimeout is Raft's heartbeat timeout on the leader. Raft sends a heartbeat of its own after a
+	// tenth to a fifth of this time. That happens only if its main loop delays the heartbeater's heartbeats,
+	// for example on a slow disk.
 	leadingTimeout = 11 * heartbeatEvery
 )
 

@@ -39,8 +39,8 @@ func (l *leadership) barrier() uint64 {
 	return l.term
 }
 
-// Leadership returns a channel that is closed when Leader or Leading next changes. Get the channel before
-// reading them, and get a new one after it closes.
+// Leadership returns a channel that is closed when the result of Leader or Leading next changes. Get the
+// channel before calling those methods, and get a new one after it closes.
 func (r *Raft) Leadership() <-chan struct{} {
 	r.lead.mu.Lock()
 	defer r.lead.mu.Unlock()
@@ -79,8 +79,8 @@ func (r *Raft) LeadingTerm() (term uint64, leading bool) {
 // Elected reports whether this member was elected; it may not be Leading yet.
 func (r *Raft) Elected() bool { return r.raft.State() == raft.Leader }
 
-// Term returns the current term. It returns 0 while the log is barred, as the member may have voted in a
-// later term before it lost its log.
+// Term returns the current term. It returns 0 until Disk.Admit allows appends and votes, because the member
+// may have voted in a later term before it lost its log.
 func (r *Raft) Term() uint64 {
 	if r.Disk.Voteless() {
 		return 0

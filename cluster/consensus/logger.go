@@ -60,9 +60,9 @@ func slogLevel(l hclog.Level) slog.Level {
 	return slog.LevelDebug
 }
 
-// maxLevel returns the highest level for a line with these arguments. Raft logs at ERROR whenever a member
-// stops, which each one does in an upgrade. A failed request to a peer is only a warning: a faulty peer logs
-// the error itself.
+// maxLevel returns the highest log level for a line with these arguments. Raft logs at ERROR whenever a
+// member stops, and every member stops during an upgrade. A failed request to a peer is only a warning,
+// because a faulty peer logs the error itself.
 func maxLevel(args []any) slog.Level {
 	level := slog.LevelError
 	for _, a := range args {

@@ -38,8 +38,8 @@ func neverAppended(cause error) bool {
 	return errors.Is(cause, raft.ErrNotLeader) || errors.Is(cause, raft.ErrEnqueueTimeout) || errors.Is(cause, raft.ErrLeadershipTransferInProgress)
 }
 
-// AwaitLeader waits until a leader is known. A leader that is stepping down briefly still names itself, so
-// this member's own ID counts only while it is Leading.
+// AwaitLeader waits until a leader is known. A leader that is stepping down still reports itself as leader
+// for a moment, so this member's own ID counts only while it is Leading.
 func (r *Raft) AwaitLeader(ctx context.Context) (string, error) {
 	for {
 		changed := r.Leadership()

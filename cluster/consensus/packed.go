@@ -12,8 +12,8 @@ import (
 // version, so a release that cannot unpack chunks never stores them packed.
 const packedVersion = 1000
 
-// appendPacked sends an append with its chunks packed, and again with whole chunks if the follower
-// cannot unpack them.
+// appendPacked sends an append with its chunks packed. If the follower cannot unpack them, it resends the
+// append with whole chunks.
 func (t transport) appendPacked(id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
 	var packed *raft.AppendEntriesRequest
 	for i, l := range q.Entries {
@@ -32,7 +32,7 @@ func (t transport) appendPacked(id raft.ServerID, to raft.ServerAddress, q *raft
 	}
 	if packed != nil {
 		err := t.NetworkTransport.AppendEntries(id, to, packed, a)
-		if err == nil || err.Error() != raft.ErrUnsupportedProtocol.Error() { // only its text crosses the network
+		if err == nil || err.Error() != raft.ErrUnsupportedProtocol.Error() { // compare the text, because the error's type is lost on the network
 			return err
 		}
 		t.of.Chunks.Refuse(string(id))

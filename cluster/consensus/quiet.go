@@ -25,7 +25,8 @@ type quiet struct {
 	open      time.Time // no append is delayed before this time
 }
 
-// caughtUp records that a follower has the log up to end, and knows that all of it is committed.
+// caughtUp records that a follower has the log up to the index end, and that the follower knows all of it to
+// be committed.
 type caughtUp struct{ term, end uint64 }
 
 func newQuiet(lifetime context.Context, last func() (uint64, error)) *quiet {

@@ -24,8 +24,8 @@ type Config struct {
 	Self  model.Member // its ID and advertised address
 	Port  *port.Port
 	Dir   string // the data directory
-	// Barred makes the log refuse appends and votes until Disk.Admit. It is set for a joiner, which may have
-	// lost the record of its earlier votes and acknowledgements.
+	// Barred makes the log refuse appends and votes until Disk.Admit is called. It is set for a joiner, which
+	// may have lost the record of its earlier votes and acknowledgements.
 	Barred bool
 	// Disk, if set, is used instead of the store's log.
 	Disk Log
@@ -115,7 +115,7 @@ func newRaft(start func() (*raft.Raft, error)) (r *raft.Raft, err error) {
 // Stop begins Raft's shutdown. Close the port before calling Wait, or Raft may block on its connections.
 func (r *Raft) Stop() {
 	r.stopped = r.raft.Shutdown()
-	r.transport.Close() // otherwise Raft logs the closed lane as an error
+	r.transport.Close() // otherwise Raft logs an error when its listener closes
 }
 
 // Wait waits until Raft has shut down.

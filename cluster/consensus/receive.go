@@ -12,7 +12,7 @@ import (
 // snapshots where raft's follower departs from the protocol: see docs/dev/architecture.md.
 type receiver struct{ *Raft }
 
-// Consumer delivers the requests of the receiver and of learn.
+// Consumer returns the channel from which Raft reads requests. The receiver and learn write to it.
 func (t transport) Consumer() <-chan raft.RPC { return t.of.inbox }
 
 // run returns when raft has ended.
@@ -92,7 +92,7 @@ func succeeded(a raft.RPCResponse) bool {
 
 func (r receiver) appendEntries(q *raft.AppendEntriesRequest) raft.RPCResponse {
 	r.Contact.recordTermStart(q.Term)
-	capCommit(q) // leaders of older releases do not cap it
+	capCommit(q) // leaders that run older releases do not cap the commit index
 	before, failures := r.logEnd(), r.Disk.failedAppends.Load()
 	a := r.deliver(raft.RPC{Command: r.pastSnapshot(q)})
 	if succeeded(a) {
@@ -112,7 +112,8 @@ func (r receiver) appendEntries(q *raft.AppendEntriesRequest) raft.RPCResponse {
 	return a
 }
 
-// refused records a refusal, unless the sender is a deposed leader or this member waits to be added.
+// refused records that Raft refused a request. It ignores requests from a deposed leader, and does nothing
+// while this member is waiting to be added.
 func (r receiver) refused(term uint64) {
 	if term == r.raft.CurrentTerm() && !r.Disk.Voteless() {
 		r.stall.refused(term)
@@ -145,8 +146,9 @@ func termAt(q *raft.AppendEntriesRequest, index uint64) (term uint64, named bool
 	return q.Entries[index-q.PrevLogEntry-1].Term, true
 }
 
-// pastSnapshot checks a request that begins before the log against the local snapshot, and returns
-// the part after the snapshot. Raft looks for the previous entry in the log alone, and would refuse.
+// pastSnapshot handles a request that starts before the first entry of the local log. It checks the request
+// against the local snapshot, and returns the part after the snapshot. Raft would refuse the request, because
+// it looks for the previous entry only in the log.
 func (r receiver) pastSnapshot(q *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
 	if first, err := r.logs.FirstIndex(); err != nil || first != 0 && first <= q.PrevLogEntry {
 		return q

@@ -6,13 +6,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Raft caches the index and term of its last entry, and does not lower them when a snapshot empties
-// the log, or when it cuts a tail and the next write fails. It then refuses every append, and votes
-// and stands for election with entries that it does not have.
+// Raft caches the index and term of its last entry. It does not lower them when a snapshot empties the log,
+// or when it truncates the log's tail and the next write fails. Raft then refuses every append, and votes and
+// stands for election based on entries that it does not have.
 //
-// It has no call to correct them. But it sets them to the last entry of each append, and reads
-// nothing from the log if the first entry lies beyond them. So rewind sends it an append of two
-// entries, rewindMark and the real end of the log, which rewindable does not store.
+// Raft has no API to correct the cached values. But it sets them from the last entry of each append, and does
+// not read the log if the append's first entry has a higher index. So rewind sends Raft an append with two
+// entries: rewindMark and the real end of the log. rewindable stores neither.
 
 // rewindMark is compared by pointer, so no request from the network can contain it.
 var rewindMark = &raft.Log{Index: math.MaxUint64, Type: raft.LogNoop}

@@ -56,8 +56,8 @@ func (r *Raft) Address(id string) (address string, known bool) {
 	return s.Address, known
 }
 
-// Admit returns an error if the client is not a member: a port.RemovedError if it was removed, unless a peers
-// file has restored it. A joiner knows no members yet, and admits every authenticated client.
+// Admit returns an error if the client is not a member. For a removed member that no peers file has restored,
+// the error is a port.RemovedError. A joiner knows no members yet, so it admits every authenticated client.
 func (r *Raft) Admit(id string) error {
 	servers := r.Servers()
 	if len(servers) == 0 || slices.ContainsFunc(servers, func(s Server) bool { return s.ID == id }) {

@@ -13,9 +13,9 @@ const (
 	commitTimeout    = 5 * time.Millisecond // a follower learns of a commit within twice this time
 	maxAppendEntries = 64                   // also the leader's write batch size
 	messageLimit     = 4 << 20              // bytes per append; a single entry may exceed it
-	cachedEntries    = 64                   // in memory, so that chunks are not read back: 32 MiB
-	snapshotEvery    = 8192                 // entries; a snapshot copies nothing
-	trailingEntries  = 4096                 // kept for a member that is briefly away
+	cachedEntries    = 64                   // the number kept in memory, so that chunks are not read back from disk; up to 32 MiB
+	snapshotEvery    = 8192                 // entries between snapshots; taking a snapshot copies no data
+	trailingEntries  = 4096                 // entries kept after a snapshot, for a member that is briefly down
 	rpcTimeout       = 10 * time.Second
 	pooledConns      = 3
 

@@ -23,7 +23,7 @@ var (
 	errStarved  = fmt.Errorf("gets heartbeats but no entries for %s, so it does not count for the quorum: see the leader's log, and check that large packets pass between them (MTU)", starvedLimit)
 )
 
-// stall detects a follower that hears from its leader and appends nothing.
+// stall detects that this follower receives messages from its leader but appends no entries.
 type stall struct {
 	changed func() // called after the reason has changed
 
@@ -35,7 +35,7 @@ type stall struct {
 	refusing     time.Time // the first refusal since the last accepted append; zero if none
 }
 
-// follow resets the state for a new leader. Like set, it is called with mu held.
+// follow resets the state for a new leader. The caller holds mu, as it must for set.
 func (s *stall) follow(term uint64) {
 	if term > s.term {
 		s.term, s.lastProgress, s.refusing = term, time.Now(), time.Time{}
@@ -82,7 +82,7 @@ func (s *stall) heartbeat(term uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.follow(term)
-	if time.Since(s.lastBeat) > rpcTimeout { // time out of contact does not count
+	if time.Since(s.lastBeat) > rpcTimeout { // time without contact to the leader does not count as a stall
 		s.lastProgress = time.Now()
 	}
 	s.lastBeat = time.Now()

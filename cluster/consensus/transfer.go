@@ -22,8 +22,8 @@ func (r *Raft) Transfer(ctx context.Context, to string) error {
 	return nil
 }
 
-// startTransfer begins raft's transfer. Raft refuses all writes until one more append to the target has
-// returned. That append may carry nothing new, so quiet must not hold it back.
+// startTransfer begins Raft's leadership transfer. Raft refuses all writes until one more append to the
+// target has returned. That append may be empty, so the delay of empty appends (see quiet) is suspended.
 func (r *Raft) startTransfer(to string) raft.Future {
 	r.Disk.quiet.suspend(2 * leadingTimeout) // raft gives up after leadingTimeout, but may begin late
 	if s, there := r.Server(to); there {
@@ -44,7 +44,7 @@ func (r *Raft) awaitSuccessor(ctx context.Context, to string) error {
 	term, index := r.raft.CurrentTerm(), r.raft.LastIndex()
 	current := func(id string) bool { return r.followers.confirmed(raft.ServerID(id), term, index) }
 	tick, late := time.Tick(time.Millisecond), time.After(leadingTimeout)
-	for len(candidates) > 0 && r.Elected() && !slices.ContainsFunc(candidates, current) { // raft refuses the other cases
+	for len(candidates) > 0 && r.Elected() && !slices.ContainsFunc(candidates, current) { // without a candidate or leadership there is no need to wait: Raft refuses the transfer
 		select {
 		case <-tick:
 		case <-late:

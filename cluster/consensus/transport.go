@@ -32,7 +32,7 @@ func (s stream) Accept() (net.Conn, error) {
 	}
 }
 
-// Close closes the Raft lane and leaves the port open.
+// Close closes Raft's listener and leaves the member port open.
 func (s stream) Close() error { return s.port.Raft.Close() }
 
 // Dial connects to the member that the configuration has at an address.

@@ -114,7 +114,7 @@ func (a *aside) putBack(dir string, log *slog.Logger) error {
 	if err := durable.Remove(filepath.Join(dir, asideFile)); err != nil {
 		return err
 	}
-	os.Remove(from) // fails if it holds foreign files, which is fine
+	os.Remove(from) // fails harmlessly if the directory holds other files
 	log.Warn("this member has not joined; its previous data is restored, and a start without --join uses it", "directory", dir)
 	return nil
 }
@@ -174,8 +174,8 @@ func decideAside(dir string, j join.Invitation) (*aside, error) {
 	return to, to.write(dir)
 }
 
-// checkAlone returns an error if the data belongs to another cluster that has several members. same means
-// that the token is for this cluster, and names an API CA that has since been retired.
+// checkAlone returns an error if the data belongs to another cluster that has several members. same is true
+// if the token is for the data's own cluster, but names an API CA that has since been retired.
 func checkAlone(dir string, j join.Invitation, fingerprint string) (same bool, err error) {
 	s, err := store.Open(dir, store.Options{})
 	if err != nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// skipFile, in the data directory, makes the next start skip one log entry. An operator creates it with
-// `theseusd repair`. The member creates it itself once the others have skipped that entry.
+// skipFile, in the data directory, makes the next start skip one log entry. An operator creates the file with
+// `theseusd repair`. A member also creates it automatically once the other members have skipped that entry.
 const skipFile = "skip-entry.json"
 
 // LogEntry identifies a log entry by index and content.

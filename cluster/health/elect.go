@@ -12,8 +12,9 @@ import (
 // electLimit is the timeout for getting another member elected.
 const electLimit = 10 * time.Second
 
-// electAnother makes the most up-to-date voter start an election immediately. Raft steps down when its log
-// fails, too late for a transfer, and the others would take a second or two to notice.
+// electAnother makes the most up-to-date voter start an election immediately. When the leader's log fails,
+// Raft steps down before leadership can be transferred, and the other members would take a second or two to
+// notice.
 func (h *Health) electAnother(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, electLimit)
 	defer cancel()

@@ -16,8 +16,8 @@ const pathLost = "/leader-lost"
 const (
 	// answerLimit is how long a leader that sends no heartbeats may take to answer a ping.
 	answerLimit = 150 * time.Millisecond
-	// lostLimit is the timeout for the voters' answers. lostGrace is the shorter timeout once a majority has
-	// lost the leader.
+	// lostLimit is the timeout for the voters' answers. lostGrace is the shorter timeout that applies once a
+	// majority has reported the leader as unresponsive.
 	lostLimit = time.Second
 	lostGrace = answerLimit + 50*time.Millisecond
 	// lostRetryDelay is the pause between rounds of requests.
@@ -29,8 +29,8 @@ type lostRequest struct {
 	Leader string `json:"leader"`
 }
 
-// lostAnswer reports whether a member has lost the leader, and the end of the member's log. Term and Index
-// are zero if it cannot lead.
+// lostAnswer reports whether a member finds the leader unresponsive, and where that member's log ends. Term
+// and Index are zero if the member cannot become leader.
 type lostAnswer struct {
 	Lost  bool   `json:"lost"`
 	Term  uint64 `json:"term,omitempty"`
@@ -58,9 +58,9 @@ func (h *Health) watchSilence(ctx context.Context) {
 	}
 }
 
-// replaceLeader asks all voters whether the leader responds to them. If a majority has lost it, the voter
-// with the most up-to-date log starts an election. All voters choose the same candidate, so they do not
-// compete. The result is true if the leader is still lost and the check should be repeated.
+// replaceLeader asks all voters whether the leader responds to them. If a majority says no, the voter with
+// the most up-to-date log starts an election. All voters choose the same candidate, so they do not compete.
+// The result is true if the leader is still unresponsive and the check should be repeated.
 func (h *Health) replaceLeader(ctx context.Context) (again bool) {
 	leader, known := h.Raft.Leader()
 	self, there := h.Raft.Server(h.Self.ID)
@@ -97,8 +97,8 @@ func (a lostAnswer) betterCandidate(b lostAnswer) bool {
 	return a.Index > 0 && cmp.Or(cmp.Compare(a.Term, b.Term), cmp.Compare(a.Index, b.Index), cmp.Compare(a.id, b.id)) > 0
 }
 
-// pollVoters asks all voters except the leader in parallel, including this one. Older builds do not know the
-// call, and count as not having lost the leader.
+// pollVoters asks all voters except the leader in parallel, including this member. A voter whose older build
+// lacks the call counts as still in contact with the leader.
 func (h *Health) pollVoters(ctx context.Context, leader string) map[string]lostAnswer {
 	ctx, cancel := context.WithTimeout(ctx, lostLimit)
 	defer cancel()

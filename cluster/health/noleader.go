@@ -18,8 +18,9 @@ type leaderless struct {
 	quorum  bool // a majority of them answered
 }
 
-// Quorum reports whether enough voters are up to write. That is so if there is a leader, which would step
-// down otherwise, or if a majority answered the last check. known is false before the first check.
+// Quorum reports whether enough voters are up to accept writes. It is true if there is a leader, because a
+// leader without a quorum steps down, or if a majority answered the last check. known is false before the
+// first check.
 func (h *Health) Quorum() (there, known bool) {
 	if _, led := h.Raft.Leader(); led {
 		return true, true

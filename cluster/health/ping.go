@@ -15,7 +15,7 @@ import (
 const PathPing = "/ping"
 
 const (
-	// PingLimit is the ping timeout where a retry or another member is an alternative.
+	// PingLimit is the ping timeout for callers that can retry or ask another member.
 	PingLimit = time.Second
 	// busyLimit is the ping timeout after which a member counts as down. It is long enough for a busy member.
 	// Only an unresponsive member uses all of it.

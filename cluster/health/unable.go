@@ -68,8 +68,8 @@ func (h *Health) Unable() map[string]string {
 	return reasons
 }
 
-// watchSelf notifies the others when this member goes out of service, and gets another leader elected if it
-// cannot write. If its store has stopped, it has already left Raft.
+// watchSelf notifies the other members when this member goes out of service, and gets another leader elected
+// if this member cannot write. A member whose store has stopped has already left Raft.
 func (h *Health) watchSelf(ctx context.Context) {
 	var electing sync.WaitGroup
 	defer electing.Wait()

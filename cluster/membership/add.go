@@ -49,8 +49,8 @@ func (ms *Members) add(ctx context.Context, m model.Member) error {
 	return nil
 }
 
-// checkJoiner returns an error if m cannot join. It repeats the checks of the enrolment, which may have been
-// long ago.
+// checkJoiner returns an error if m cannot join. It repeats the checks made at enrolment, because the
+// enrolment may be old.
 func (ms *Members) checkJoiner(ctx context.Context, m model.Member) error {
 	var record model.Cluster
 	err := ms.Store.View(func(v *fsm.View) (err error) {

@@ -9,9 +9,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// answerDemote removes the vote of a member that has lost its log, and with it the record of its votes and
-// acknowledgements. The member takes part in Raft only after that, and gets its vote back once it has caught
-// up.
+// answerDemote demotes a voter that has lost its log, and therefore the record of its votes and
+// acknowledgements. The member takes part in Raft only after the demotion, and becomes a voter again once it
+// has caught up.
 func (ms *Members) answerDemote(ctx context.Context, peer string, body []byte) (any, error) {
 	var r memberRequest
 	if err := strictjson.Decode(body, &r); err != nil {

@@ -26,8 +26,8 @@ func (ms *Members) Run(ctx context.Context) {
 	}
 }
 
-// forgetGone deletes the records of members that are not in Raft's configuration. They remain if the previous
-// leader died during a removal, or if a peers file replaced the configuration.
+// forgetGone deletes the records of members that are not in Raft's configuration. Such records are left
+// behind if the previous leader died during a removal, or if a peers file replaced the configuration.
 func (ms *Members) forgetGone(ctx context.Context) {
 	var members []model.Member
 	err := ms.Store.View(func(v *fsm.View) (err error) {
@@ -60,7 +60,7 @@ func (ms *Members) forget(ctx context.Context, m model.Member) error {
 		c, err := v.Cluster()
 		_, removal := v.Removal(m.ID)
 		e, enrolment := v.Enrolment(m.ID)
-		temporary := errors.Is(enrolment, fsm.ErrNotFound) || e.Token != "" // such an enrolment ends with its token
+		temporary := errors.Is(enrolment, fsm.ErrNotFound) || e.Token != "" // such an enrolment is deleted together with its join token
 		lost = errors.Is(removal, fsm.ErrNotFound) && temporary && fsm.Gate(fsm.OpMemberEnrol, c) == nil
 		key = e.Key
 		return err

@@ -78,8 +78,9 @@ func (ms *Members) candidate(member string) (id string, err error) {
 	return id, nil
 }
 
-// transferRequest asks for a leadership transfer to To or, if To is empty, away from From. From is the leader
-// at the first attempt, so a retry that reaches its successor does nothing.
+// transferRequest asks for a leadership transfer. To names the new leader; if it is empty, any voter other
+// than From will do. From is the leader at the first attempt, so a retry that reaches the next leader does
+// nothing.
 type transferRequest struct {
 	From string `json:"from"`
 	To   string `json:"to"`

@@ -38,7 +38,7 @@ type Config struct {
 	Self    model.Member
 	// MayJoin, if set, can refuse a joiner whose version is not older than the cluster's.
 	MayJoin func(cluster, joiner string) error
-	// Entrust gives a joiner the voters' secrets before it gets its vote.
+	// Entrust gives a joiner the secrets that voters hold, before the joiner becomes a voter.
 	Entrust func(ctx context.Context, id string) error
 	Log     *slog.Logger
 }

@@ -36,7 +36,8 @@ func (ms *Members) TellAddress(ctx context.Context) {
 	}
 }
 
-// moveLimit is the timeout per member asked, including its search for the leader.
+// moveLimit is the timeout for the request to one member, including the time that member needs to find the
+// leader.
 const moveLimit = 30 * time.Second
 
 // askToMove sends the new address to the leader, through any member.

@@ -80,7 +80,7 @@ func checkKey(v *fsm.View, m model.Member, key string, c model.Cluster) error {
 	return model.Problemf(model.Conflict, "join: the id %s belongs to a member with another key (tls/member.key in its data directory); if that is lost, remove the member with `theseus system ha remove %s`, and start this one with an empty data directory", m.ID, m.ID)
 }
 
-// checkEnrolled returns an error if m has a certificate but no enrolment. This stops members that were
+// checkEnrolled returns an error if m has a certificate but no enrolment. This keeps out members that were
 // removed at an older protocol level, which did not record removals.
 func (ms *Members) checkEnrolled(v *fsm.View, m model.Member, c model.Cluster) error {
 	if _, there := ms.Raft.Server(m.ID); there || fsm.Gate(fsm.OpMemberEnrol, c) != nil {

@@ -22,9 +22,9 @@ const (
 	maxTokenUses     = 1000
 )
 
-// NewJoinToken creates a token that allows uses joins within ttl. Zero selects the defaults: ten joins and
-// one hour. The token holds the API CA's fingerprint, with which the joiner verifies the server, and a secret
-// of which the cluster stores only the hash.
+// NewJoinToken creates a token that is valid for ttl and for the given number of uses. Zero values select the
+// defaults: one hour and ten uses. The token holds a secret and the API CA's fingerprint, which the joiner
+// uses to verify the server. The cluster stores only the hash of the secret.
 func (ms *Members) NewJoinToken(ctx context.Context, ttl time.Duration, uses int) (token string, expires time.Time, err error) {
 	if ttl < 0 || ttl > maxTokenTTL {
 		return "", expires, model.Problemf(model.Malformed, "make a join token: invalid ttl %s: choose a ttl of up to %s", ttl, maxTokenTTL)

@@ -172,8 +172,9 @@ func decodeKey(raw []byte) (*ecdsa.PrivateKey, error) {
 	return ec, nil
 }
 
-// Purposed creates a key that a CA (PEM) certifies for one purpose, given as a URI. Anyone with the CA
-// certificate can verify its signatures. The key is not stored. The chain starts with the key's certificate.
+// Purposed creates a key with a certificate from a CA (PEM) that names a single purpose, given as a URI.
+// Anyone with the CA certificate can verify the key's signatures. The key is not stored. The chain starts
+// with the key's certificate.
 func Purposed(caPEM, keyPEM []byte, purpose string, now time.Time) (key crypto.Signer, chain []*x509.Certificate, err error) {
 	a, err := readAuthority(caPEM, keyPEM)
 	if err != nil {

@@ -22,8 +22,8 @@ func (c *Clock) Own() time.Time {
 	return time.Now()
 }
 
-// Now returns the time to use. While following the other members it ignores the wall clock, which may be
-// corrected at any moment.
+// Now returns the time to use. After Follow has set the other members' time, Now ignores the wall clock,
+// which may be corrected at any moment.
 func (c *Clock) Now() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()

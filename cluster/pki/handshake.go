@@ -48,7 +48,8 @@ func (k *Keys) Dial(ctx context.Context, address, protocol, want string) (net.Co
 	return k.DialAt(ctx, address, protocol, want, k.now)
 }
 
-// DialAt is like Dial, but verifies the certificate as of the time that at returns for it.
+// DialAt is like Dial, but calls at with the peer's certificate and verifies the certificate as of the
+// returned time.
 func (k *Keys) DialAt(ctx context.Context, address, protocol, want string, at func(*x509.Certificate) time.Time) (net.Conn, error) {
 	t, err := k.trust()
 	if err != nil {

@@ -211,14 +211,14 @@ func (k *Keys) Adopt(caPEM, memberPEM []byte) error {
 	return k.load()
 }
 
-// Renew issues certificates that are missing, mismatched or due. It is for clusters at protocol level 5,
-// whose record holds the CA's key. It is idempotent.
+// Renew issues certificates that are missing, mismatched or due for renewal. It is for clusters at protocol
+// level 5, where the cluster record holds the CA's key. It is idempotent.
 func (k *Keys) Renew(c model.Cluster, self model.Member, hosts []string, now time.Time) error {
 	return k.issue(c, self, hosts, now, func(c *x509.Certificate) bool { return due(c, now) })
 }
 
-// Complete is like Renew, but does not renew certificates that are due. That waits until the clock has been
-// compared with the other members'.
+// Complete is like Renew, but issues only missing or mismatched certificates. Renewal waits until the clock
+// has been compared with the other members'.
 func (k *Keys) Complete(c model.Cluster, self model.Member, hosts []string) error {
 	return k.issue(c, self, hosts, k.Clock.Now(), func(*x509.Certificate) bool { return false })
 }
@@ -253,7 +253,7 @@ func (k *Keys) issue(c model.Cluster, self model.Member, hosts []string, now tim
 	return nil
 }
 
-// issuedFor reports whether a has signed c and c matches s.
+// issuedFor reports whether the certificate c is signed by this authority and matches the subject s.
 func (a authority) issuedFor(c *tls.Certificate, s subject) bool {
 	return c != nil && c.Leaf.CheckSignatureFrom(a.cert) == nil && s.fits(c.Leaf)
 }

@@ -59,7 +59,8 @@ func (k *Keys) keyOf(id string) (key string, ca bool) {
 }
 
 // identify returns the member ID in a certificate chain. If a key is recorded for that ID, only the key is
-// checked, not the signer or the dates. Otherwise the CA is checked, where that is allowed.
+// checked, not the signer or the dates. Otherwise the chain must lead to the cluster's CA, and the cluster
+// must still accept that kind of authentication.
 func (k *Keys) identify(chain []*x509.Certificate, roots *x509.CertPool, as x509.ExtKeyUsage, at func(*x509.Certificate) time.Time) (id string, stranger *KeyError, err error) {
 	if len(chain) == 0 {
 		return "", nil, errors.New("no certificate was sent")

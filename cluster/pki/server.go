@@ -16,7 +16,8 @@ import (
 )
 
 // ProtocolCluster is the ALPN protocol that API clients offer, in addition to HTTP, if they trust only the
-// cluster's CA. They get the certificate from that CA even if the API has another one configured.
+// cluster's CA. The server then presents the certificate from that CA, even if the API is configured with
+// another certificate.
 const ProtocolCluster = "theseus-cluster/1"
 
 // ServerRequest is a request for a member's API certificate.
@@ -57,7 +58,7 @@ func (k *Keys) Distrust(cas []byte) error {
 	return k.trustOnly(trusted)
 }
 
-// trustOnly is called with k.mu held.
+// trustOnly replaces the trusted CAs. The caller holds k.mu.
 func (k *Keys) trustOnly(trusted []*x509.Certificate) error {
 	if slices.EqualFunc(k.cas, trusted, (*x509.Certificate).Equal) {
 		return nil
@@ -102,7 +103,7 @@ func (k *Keys) selfSign(id string) error {
 }
 
 // Wanted returns a request for an API certificate with these hosts. It returns nil if the current certificate
-// matches, is from that CA (PEM) and, if renew is set, is not due.
+// matches and was signed by caPEM. If renew is set, that certificate must also not be due for renewal.
 func (k *Keys) Wanted(caPEM []byte, name string, hosts []string, renew bool) (*ServerRequest, error) {
 	ca, err := ParseCertificate(caPEM)
 	if err != nil {

@@ -29,8 +29,8 @@ func memberSubject(id string) subject {
 	return subject{name: id, uris: []*url.URL{memberURI(id)}, usage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}}
 }
 
-// serverSubject returns the subject for the API. It lacks client use, so it cannot authenticate on the member
-// port.
+// serverSubject returns the subject for the API. It lacks the client authentication key usage, so the
+// certificate cannot authenticate on the member port.
 func serverSubject(name string, hosts []string) subject {
 	s := subject{name: name, usage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}
 	seen := map[string]bool{"": true}

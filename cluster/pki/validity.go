@@ -19,8 +19,8 @@ const (
 // earliestTime precedes every certificate. A clock that shows an earlier time was never set.
 var earliestTime = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// caValidity returns the validity period of a new CA. A CA is never renewed, so its start is fixed, where a
-// wrong clock cannot move it into the future.
+// caValidity returns the validity period of a new CA. A CA is never renewed, so the period starts at a fixed
+// date: a wrong clock must not move the start into the future.
 func caValidity(now time.Time) (from, to time.Time) {
 	if now.Before(earliestTime) {
 		now = earliestTime
@@ -43,9 +43,9 @@ func due(c *x509.Certificate, now time.Time) bool {
 	return c.NotBefore.After(now) || c.NotAfter.Sub(now) < memberLife/3
 }
 
-// validity returns the validity period for a certificate that replaces before, which may be nil. The period
-// covers that of before, up to clockError from now. So if the local clock is wrong, the others still accept
-// the new certificate.
+// validity returns the validity period for a new certificate. before is the certificate that it replaces, or
+// nil. The new period includes the old one, up to clockError from now, so that the other members still accept
+// the new certificate if the local clock is wrong.
 func validity(now time.Time, before *x509.Certificate) (from, to time.Time) {
 	from, to = now.Add(-clockSkew), now.Add(memberLife)
 	if before == nil {

@@ -123,7 +123,7 @@ func (c *Calls) dial(ctx context.Context, _, hostport string) (net.Conn, error) 
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, pki.HandshakeLimit) // net/http does not cancel a dial with its request
+	ctx, cancel := context.WithTimeout(ctx, pki.HandshakeLimit) // needed because net/http does not cancel a dial when its request is cancelled
 	defer cancel()
 	end, err := c.dialing.begin(ctx, id)
 	if err != nil {

@@ -7,7 +7,8 @@ import (
 )
 
 // dialsAtOnce limits concurrent dials to one member. After a leader change, every waiting write needs a
-// connection. Above handshakesFromOne, the receiver would evict handshakes, including Raft's.
+// connection. With more than handshakesFromOne dials at once, the receiver would drop handshakes, including
+// Raft's.
 const dialsAtOnce = handshakesFromOne / 4
 
 // dials limits dials per member, so that an unresponsive member does not delay calls to others.

@@ -21,7 +21,7 @@ func (e *UnreachableError) Error() string {
 }
 func (e *UnreachableError) Unwrap() error { return e.Cause }
 
-// Unreachable identifies the error to packages that do not import this one.
+// Unreachable is a marker method, so that other packages can recognize the error without importing this one.
 func (*UnreachableError) Unreachable() {}
 
 // NotLeaderError reports that a leader-only request reached a member that is not the leader.

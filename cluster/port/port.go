@@ -48,8 +48,8 @@ func New(l net.Listener, k *pki.Keys, log *slog.Logger) *Port {
 		stopped:  make(chan struct{}), conns: map[*conn]bool{}}
 }
 
-// Run accepts connections until Park or Close. admit authorizes Raft connections. Calls authorizes calls
-// itself, so that it can respond with the reason.
+// Run accepts connections until Park or Close is called. admit authorizes Raft connections. HTTP calls are
+// authorized later, by Calls, so that a refusal can include the reason.
 func (p *Port) Run(admit func(member string) error) {
 	defer close(p.stopped)
 	p.admit = admit

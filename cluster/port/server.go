@@ -56,8 +56,9 @@ type Calls struct {
 
 type peerKey struct{}
 
-// idleConns is the number of idle connections kept per member. Each forwarded write takes one, a whole batch
-// returns at once, and each new connection costs a handshake.
+// idleConns is the number of idle connections kept per member. It is large because each forwarded write uses
+// a connection, a whole batch of writes releases its connections at once, and each new connection costs a
+// handshake.
 const idleConns = 1024
 
 // NewCalls returns the Calls of the member self. Calls made on behalf of clients are recorded in traces.

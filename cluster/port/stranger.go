@@ -17,8 +17,8 @@ import (
 // as much memory. Members send a few hundred bytes.
 const headerLimit = 16 << 10
 
-// turnAway responds to one call from an unauthenticated client with the reason for the refusal. It counts as
-// part of the handshake, which limits its concurrency.
+// turnAway responds to one call from an unauthenticated client with the reason for the refusal. It runs as
+// part of the handshake, so the limit on concurrent handshakes applies to it.
 func (p *Port) turnAway(c net.Conn, why *pki.KeyError) {
 	defer c.Close()
 	c.SetDeadline(time.Now().Add(pki.HandshakeLimit))
@@ -35,7 +35,7 @@ func (p *Port) turnAway(c net.Conn, why *pki.KeyError) {
 	}
 	answer := http.Response{StatusCode: http.StatusInternalServerError, ProtoMajor: 1, ProtoMinor: 1, Close: true,
 		Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(bytes.NewReader(raw)), ContentLength: int64(len(raw))}
-	answer.Write(c) // a client that misses it retries
+	answer.Write(c) // ignore errors: a client that gets no response retries
 }
 
 // refusal returns the error for an unauthenticated client. An unknown key is refused for good only by the

@@ -18,7 +18,7 @@ type Tally struct {
 
 type tallied struct {
 	logged time.Time
-	since  int // refusals since then
+	since  int // refusals since the last log line
 }
 
 // Due counts a refusal. It reports whether to log it, and the count since the last line.

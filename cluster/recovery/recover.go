@@ -90,12 +90,14 @@ func ReplaceConfiguration(s *store.Store, self model.Member, raw []byte) error {
 // the entry with an ordinary one at the same index on another member. The order of the logs is also
 // preserved, so the most complete log wins the election.
 //
-// Elections then start half a leap higher. The members leap from different terms, so an early leader could
-// otherwise reach the term of another member's entry, and write ordinary entries at its index.
+// Elections then start at a term that is higher by another TermLeap/2. The members add TermLeap to different
+// terms, so without this gap an early leader could reach the term of another member's entry, and write
+// ordinary entries at its index.
 const TermLeap = 1 << 32
 
 // LastEntry returns this member's last log entry, ignoring a trailing entry from an earlier peers file. The
-// next recovery overwrites that entry, because a second leap would rank a shorter log above a longer one.
+// next recovery overwrites that entry, because adding TermLeap twice would rank a shorter log above a longer
+// one.
 func LastEntry(s *store.Store) (at raft.Log, err error) {
 	last, err := s.Log().LastIndex()
 	if err != nil {

@@ -35,9 +35,9 @@ func Skip(dir string, log *slog.Logger) error {
 
 // skip replaces an entry that cannot be applied, and raises the term of that entry and all later ones. Raft
 // treats entries with the same index and term as identical, so without new terms a member that is down would
-// keep the bad entry. With them, Raft overwrites its entries before it commits that index there. Every member
-// adds the same TermLeap, so their logs compare as before: the most complete one wins the election, and
-// shared entries stay identical.
+// keep the bad entry. With new terms, Raft overwrites that member's entries before the member commits the bad
+// one. Every member adds the same TermLeap, so their logs compare as before: the most complete one wins the
+// election, and shared entries stay identical.
 func skip(s *store.Store, e datadir.LogEntry) (done string, err error) {
 	if e.Index <= s.Applied() {
 		return "this member has already skipped it", s.View(func(v *fsm.View) error {

@@ -1,8 +1,8 @@
 // Package round answers concurrent identical requests with one call.
 //
-// A caller always gets the result of a call that began after its request, so the result is as fresh
-// as that of its own call would be. golang.org/x/sync/singleflight, in contrast, gives late callers
-// the result of the call in progress.
+// A caller always gets the result of a call that began after its request, so the result is as fresh as if the
+// caller had made its own call. golang.org/x/sync/singleflight, in contrast, gives late callers the result of
+// the call in progress.
 package round
 
 import (

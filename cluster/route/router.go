@@ -17,16 +17,16 @@ const HoldLimit = 10 * time.Second
 // longestPause is the maximum delay between attempts to reach the leader.
 const longestPause = 50 * time.Millisecond
 
-// retryable reports whether a retry, possibly on another member, may succeed. Forbidden counts, because the
-// target may not know yet that this member has joined.
+// retryable reports whether a retry, possibly on another member, may succeed. Forbidden is retryable, because
+// the target may not know yet that this member has joined.
 func retryable(err error) bool {
 	var moved *port.NotLeaderError
 	var unreachable *port.UnreachableError
 	return errors.As(err, &moved) || errors.As(err, &unreachable) || model.KindOf(err) == model.Forbidden
 }
 
-// unanswered reports whether err is merely ctx's error. That can happen on the leader too, and an entry
-// already in its log is then committed once the disks or followers catch up.
+// unanswered reports whether err only says that ctx is done. A request can time out on the leader too. If its
+// entry is already in the log, it is still committed once the disks or followers catch up.
 func unanswered(ctx context.Context, err error) bool {
 	return ctx.Err() != nil && errors.Is(err, ctx.Err()) && model.KindOf(err) == ""
 }
@@ -125,8 +125,8 @@ func (r *Router) gaveUp(ctx context.Context, q request, last error) error {
 	return model.Problemf(model.Unavailable, "%s: no leader answered in time: %s, and try again (%v)", q.what, peers, last)
 }
 
-// attempt calls try once. It cancels the call if the leader changes from led to a member other than target,
-// or if target stops responding.
+// attempt calls try once. led is the leader that was known when target was chosen. The call is cancelled if a
+// new leader other than target is elected, or if target stops responding.
 func (r *Router) attempt(ctx context.Context, target, led string, try func(context.Context, string) error) error {
 	if target == r.Self {
 		return try(ctx, target)
@@ -192,8 +192,8 @@ type search struct {
 	hops   int    // hints followed since the last pause
 }
 
-// next returns the member to try: the hint, else Raft's leader, else the voters in turn. Raft's leader may be
-// dead, so it alternates with the others.
+// next returns the member to try: the hint if there is one, then Raft's leader, then the voters in turn. The
+// leader that Raft reports may be dead, so attempts alternate between it and the other voters.
 func (s *search) next() string {
 	if id := s.hint; id != "" {
 		s.hint = ""

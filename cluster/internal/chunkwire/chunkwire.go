@@ -57,7 +57,7 @@ type Codec struct {
 // staging is the state for the chunks of one package.
 type staging struct {
 	digest  [32]byte
-	index   func() (*baseIndex, error) // builds it once
+	index   func() (*baseIndex, error) // builds the base's index on first use
 	expiry  *time.Timer
 	refused map[string]bool // members that are sent whole chunks
 
@@ -210,7 +210,8 @@ func (c *Codec) For(member string, entry []byte) []byte {
 	}
 }
 
-// Refuse notes that a member could not unpack a chunk. It gets the rest of that package whole.
+// Refuse records that a member could not unpack a chunk. The remaining chunks of that package are sent to the
+// member whole.
 func (c *Codec) Refuse(member string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -27,7 +27,7 @@ func appendLiteral(delta, literal []byte) []byte {
 	return append(binary.AppendUvarint(delta, uint64(len(literal))<<1), literal...)
 }
 
-// Apply fills out with the bytes that a delta describes. They must fill it exactly.
+// Apply decodes a delta into out. The decoded length must equal len(out).
 func Apply(out, delta []byte, base io.ReaderAt) error {
 	for len(delta) > 0 {
 		op, n := binary.Uvarint(delta)

@@ -74,7 +74,7 @@ func (x *Index) Append(delta, piece []byte) ([]byte, error) {
 				at = max(at, done-1)
 				continue
 			}
-			at += after // a run of one byte would otherwise be compared at every position
+			at += after // skip the short match, or a run of one repeated byte would be compared at every position
 		}
 		if misses++; misses == block {
 			at, misses = at+skip, 0
