@@ -19,11 +19,12 @@ type Entry struct {
 // codeStopped is the answer code for an entry that cannot be applied, and for all later ones.
 const codeStopped = "stopped"
 
-// Apply applies entries in order and returns their answers. It uses one transaction, split only at
-// a mark (OpStateDigest) or at WantDigest's index. An entry that was already applied is skipped,
-// and its answer holds only its index. An entry that cannot be applied stops the store; see Fault.
+// Apply applies entries in order and returns their answers. It uses one transaction, but starts a new one
+// after each entry at which a digest is taken: an OpStateDigest, or the index given to WantDigest. An entry
+// that was already applied is skipped, and its answer holds only its index. An entry that cannot be applied
+// stops the store; see Fault.
 //
-// Only Raft's FSM goroutine may call it.
+// Only Raft's FSM goroutine may call Apply.
 func (s *Store) Apply(entries []Entry) []fsm.Answer {
 	answers := make([]fsm.Answer, len(entries))
 	for i, e := range entries {
@@ -52,7 +53,7 @@ func (s *Store) Apply(entries []Entry) []fsm.Answer {
 	return answers
 }
 
-// countApplied returns the number of leading entries with an index of at most at.
+// countApplied returns the number of leading entries whose index does not exceed the applied index.
 func countApplied(entries []Entry, at uint64) int {
 	for i, e := range entries {
 		if e.Index > at {
@@ -98,8 +99,8 @@ func (s *Store) applyAll(entries []Entry, out []fsm.Answer) (done int, err error
 }
 
 // onlyUserData reports whether the entries changed only user data. Such changes need no immediate sync, since
-// the log has them. State that members act on must be durable before it is visible, or a crash could lose the
-// reason for an action.
+// they can be replayed from the log. Other changes make members act, and must be durable before they are
+// visible. Otherwise a crash could lose the record that caused an action.
 func onlyUserData(answers []fsm.Answer) bool {
 	for _, a := range answers {
 		if !a.Users {

@@ -24,7 +24,7 @@ func (s *Store) DropArchive(digest string) error {
 	if !blob.ValidDigest(digest) {
 		return fmt.Errorf("drop archive %q: not a digest", digest)
 	}
-	err := s.log.Hold(func() error { // keep new chunks out meanwhile
+	err := s.log.Hold(func() error { // block appends of new chunks during the deletion
 		stubbed, err := s.log.HasStub(digest)
 		if err != nil {
 			return err

@@ -13,9 +13,9 @@ import (
 	"github.com/theseusd/theseus/internal/durable"
 )
 
-// Copy writes a consistent, durable copy of the records to path, without packages or log, for a
-// trial run; see package replay. With brief, the copy is short-lived and need not be durable, so it
-// may never reach the disk.
+// Copy writes a consistent, durable copy of the records to path, without packages or log, for a trial run;
+// see package replay. If brief is set, the copy is short-lived and need not be durable, so it may never reach
+// the disk.
 func (s *Store) Copy(path string, brief bool) error {
 	err := s.view(func(tx *bolt.Tx) error {
 		if brief {
@@ -46,8 +46,8 @@ func copyRecords(tx *bolt.Tx, to io.Writer, sync bool) error {
 	return err
 }
 
-// pacedWriter writes a copy in pieces. With sync, it syncs each piece and then sleeps for as long as that
-// took, to leave disk bandwidth to the running member.
+// pacedWriter writes a copy in pieces. If sync is set, it syncs each piece and then sleeps for as long as
+// that took, to leave disk bandwidth for the running member.
 type pacedWriter struct {
 	to    io.Writer
 	sync  bool
@@ -85,7 +85,7 @@ func (p *pacedWriter) ReadFrom(r io.Reader) (n int64, err error) {
 			continue
 		}
 		if err != nil || done == 0 {
-			break // unsupported for these files, or the fallback reports the error
+			break // fall back to a plain copy, which either works or reports the error
 		}
 		n, left = n+int64(done), left-int64(done)
 		if err := p.pause(int64(done)); err != nil {

@@ -24,7 +24,7 @@ type current struct {
 	mu  sync.RWMutex
 	gen *generation // nil once closed
 
-	closing sync.WaitGroup // retired files
+	closing sync.WaitGroup // counts replaced or deleted files that are still being closed
 }
 
 func (c *current) use(f func(*generation) error) error {
@@ -58,9 +58,9 @@ func (c *current) update(f func(*bolt.Tx) error) error {
 	return c.use(func(g *generation) error { return g.records.Update(f) })
 }
 
-// change applies log entries to the records. If f returns canWait, the sync may be deferred. A
-// panic in f is rolled back and returned as an error. Otherwise the member would crash at every
-// start without naming the entry.
+// change applies log entries to the records. If f returns true for canWait, the sync may be deferred. If f
+// panics, change rolls back and returns an error. Otherwise the member would crash at every start without
+// naming the entry.
 func (c *current) change(f func(*bolt.Tx) (canWait bool, err error)) (err error) {
 	defer func() {
 		if what := recover(); what != nil {

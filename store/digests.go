@@ -13,10 +13,10 @@ import (
 
 const (
 	digestsKept          = 8
-	maxConcurrentDigests = 2 // further marks are ignored; the requester marks again
+	maxConcurrentDigests = 2 // further digest requests are ignored; the requester repeats them
 )
 
-// digests holds the records' digests at the latest marks.
+// digests holds the records' digests at the latest marks. A mark is an OpStateDigest entry in the log.
 type digests struct {
 	current *current
 	quit    chan struct{} // closed when the store closes
@@ -24,7 +24,7 @@ type digests struct {
 	mu      sync.Mutex // guards the fields below
 	ended   bool
 	running int
-	wanted  uint64 // an index to digest at, without a mark
+	wanted  uint64 // the index at which WantDigest requested a digest
 	known   map[uint64]string
 	order   []uint64
 }
@@ -33,8 +33,8 @@ func newDigests(c *current) *digests {
 	return &digests{current: c, quit: make(chan struct{}), known: map[uint64]string{}}
 }
 
-// upToMark returns how many entries go into one transaction. A mark or the wanted index ends the
-// transaction, so that the records can be read as of that index.
+// upToMark returns how many entries go into one transaction. The transaction ends after an OpStateDigest or
+// at the wanted index, so that the records can be read as of that index.
 func upToMark(entries []Entry, wanted uint64) (n int, mark bool) {
 	for i, e := range entries {
 		if e.Index == wanted || e.Config == nil && fsm.IsMark(e.Data) {
@@ -47,9 +47,9 @@ func upToMark(entries []Entry, wanted uint64) (n int, mark bool) {
 // ErrPassed is returned when the records are already past the requested index.
 var ErrPassed = errors.New("the records are at a later index")
 
-// WantDigest requests a digest of the records at an index, without a mark in the log. It starts at
-// once if the records are at that index, or else when Apply reaches it. DigestAt returns the
-// result. Only one index can be pending.
+// WantDigest requests a digest of the records at an index, without an OpStateDigest in the log. The
+// computation starts at once if the records are at that index, or else when Apply reaches it. DigestAt
+// returns the result. Only one index can be pending.
 func (s *Store) WantDigest(index uint64) error {
 	s.digests.want(index)
 	switch at := s.Applied(); {
@@ -96,8 +96,8 @@ func (d *digests) wantedIndex() uint64 {
 	return d.wanted
 }
 
-// takeNow starts to digest the records at index, concurrently with later entries. It is called from
-// Apply, the only writer.
+// takeNow starts computing the digest of the records at index. Later entries are applied meanwhile. It is
+// called from Apply, the only writer.
 func (d *digests) takeNow(index uint64) {
 	if !d.begin() {
 		return
@@ -110,7 +110,7 @@ func (d *digests) takeNow(index uint64) {
 	d.take(tx, index)
 }
 
-// take digests tx in a goroutine, and ends tx.
+// take computes the digest of the records in tx in a goroutine, then closes tx.
 func (d *digests) take(tx *boltfile.Reader, index uint64) {
 	go func() {
 		defer tx.End()
@@ -165,7 +165,8 @@ func (d *digests) close() {
 	}
 }
 
-// DigestAt returns the records' digest at a recent mark, if this member has finished computing it.
+// DigestAt returns the records' digest at a recent index for which one was requested, if this member has
+// finished computing it.
 func (s *Store) DigestAt(index uint64) (digest string, known bool) {
 	s.digests.mu.Lock()
 	defer s.digests.mu.Unlock()

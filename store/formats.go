@@ -16,8 +16,8 @@ const walLevel = 6
 // crcLevel is the protocol level from which every member can read stubs with a CRC.
 const crcLevel = 7
 
-// formats tracks which file formats may be used. Until the protocol level is raised, a rollback to a
-// release without the new formats is possible.
+// formats tracks which file formats may be used. New formats must wait until the protocol level is raised,
+// because until then the cluster can be rolled back to a release that cannot read them.
 type formats struct {
 	log  *raftlog.Log
 	slog *slog.Logger
@@ -35,8 +35,8 @@ func (f *formats) refresh(tx *bolt.Tx) bool {
 	return f.allowed
 }
 
-// use moves the log to its own files once that is allowed. On failure the log keeps working where
-// it is.
+// use moves the log from raft.db to WAL files once that format is allowed. If the move fails, the log keeps
+// working in raft.db.
 func (f *formats) use() {
 	if !f.allowed {
 		return

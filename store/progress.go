@@ -31,8 +31,8 @@ func (p *progress) position() fsm.Position {
 	return p.at
 }
 
-// move sets the position. records is whether any record changed, and steer whether one other than
-// user data did.
+// move sets the position and wakes the waiters. records means that some record changed, and steer that a
+// record other than user data changed.
 func (p *progress) move(to fsm.Position, records, steer bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -75,7 +75,7 @@ func (p *progress) end() {
 	p.wake()
 }
 
-// wake is called with mu held.
+// wake wakes the goroutines that wait for the position. The caller holds mu.
 func (p *progress) wake() {
 	close(p.moved)
 	p.moved = make(chan struct{})

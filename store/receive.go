@@ -158,8 +158,8 @@ func (a *arrivals) drop(one *arrival, state string) error {
 	return os.RemoveAll(filepath.Join(state, one.name))
 }
 
-// Restore implements raft.FSM. It makes a received snapshot the live state. Readers of the old
-// state finish on it.
+// Restore implements raft.FSM. It makes a received snapshot the live state. Reads in progress finish on the
+// old state.
 func (s *Store) Restore(content io.ReadCloser) error {
 	for {
 		wrapper, wrapped := content.(raft.ReadCloserWrapper)

@@ -98,8 +98,8 @@ func (inPlace) Persist(to raft.SnapshotSink) error {
 // Release does nothing.
 func (inPlace) Release() {}
 
-// recordSnapshot advances the records' position and configuration to Raft's. Entries that the store never
-// sees, such as no-ops, count too, and may be compacted next.
+// recordSnapshot advances the position and configuration in the records to those of Raft's snapshot. The new
+// position may cover entries that the store never sees, such as no-ops, which Raft may compact next.
 func (n Snapshots) recordSnapshot(meta raft.SnapshotMeta) error {
 	to := fsm.Position{Index: meta.Index, Term: meta.Term}
 	err := n.store.current.update(func(tx *bolt.Tx) error { return recordSnapshotIn(tx, meta) })

@@ -28,7 +28,7 @@ type StoppedError struct {
 	disk     bool // the entry is valid, but the disk failed
 	damaged  bool // Reason is from a DamagedError, and includes the remedy
 	replaced bool // see raftlog.ErrReplaced and ErrOutvoted
-	again    bool // ErrOutvoted despite a recent resync
+	again    bool // ErrOutvoted occurred again after a recent resync
 }
 
 func (e *StoppedError) Error() string {
@@ -157,8 +157,8 @@ var ErrOutvoted = errors.New("its records differ from those of a majority of the
 // ResyncHint tells an operator how to resync a member from the leader.
 const ResyncHint = "make an empty file named resync in its data directory and restart it: it sets its records aside and copies those of the leader"
 
-// Outvoted stops the store because its records at index differ from the majority's. again means
-// that a recent resync did not help, so the next one is left to an operator.
+// Outvoted stops the store because its records at index differ from the majority's. again means that a recent
+// resync did not help, so the member does not resync again until an operator asks for it.
 func (s *Store) Outvoted(index uint64, again bool) {
 	stop := &StoppedError{Index: index, Reason: ErrOutvoted.Error(), replaced: !again, again: again}
 	s.slog.Error("store stopped", "index", index, "reason", stop.Reason, "remedy", stop.Remedy())
@@ -178,16 +178,17 @@ func (s *Store) Replaced() bool {
 	return errors.As(s.Fault(), &stop) && stop.replaced
 }
 
-// haltReplaced stops the store without recording it: after a restart the same entry arrives again.
+// haltReplaced stops the store. It does not persist the stop, because the same entry arrives again after a
+// restart.
 func (s *Store) haltReplaced(index uint64) {
 	stop := &StoppedError{Index: index, Reason: raftlog.ErrReplaced.Error(), replaced: true}
 	s.slog.Error("store stopped", "index", stop.Index, "reason", stop.Reason)
 	s.progress.halt(stop)
 }
 
-// haltDamaged stops the store at the first read of damaged records. Otherwise a leader, which reads
-// them before each write, would refuse every write and keep leading. During Open, the damage fails
-// Open instead.
+// haltDamaged stops the store at the first read of damaged records. Otherwise a leader, which reads the
+// records before each write, would refuse every write but remain the leader. If the damage is found during
+// Open, Open returns an error instead.
 func (s *Store) haltDamaged(err error) {
 	if !isDamage(err) || s.progress == nil || s.Fault() != nil {
 		return

@@ -72,7 +72,7 @@ func (t *trials) run() {
 			}
 			return
 		}
-		// The rollback discarded its effects. The remaining entries get a new transaction.
+		// all[0] failed, and the rollback discarded its effects. The remaining entries get a new transaction.
 		if !isDamage(err) {
 			err = fmt.Errorf("%w: %w", ErrUnfit, err)
 		}
@@ -81,7 +81,7 @@ func (t *trials) run() {
 	}
 }
 
-// join queues a trial, and reports whether it is the first, whose caller runs the batch.
+// join queues a trial, and reports whether it is the first in the queue. If so, the caller runs the batch.
 func (t *trials) join(one *trial) (first bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -44,8 +44,8 @@ func (c *chain) last() (model.Act, string) {
 	return c.acts[n], c.digests[n]
 }
 
-// Read parses lines, oldest first, and verifies each chain. lines must include those added during the export,
-// since each of them may have displaced an old one.
+// Read parses lines, oldest first, and verifies each chain. The input must include the lines that were added
+// during the export, since each new line may have evicted an old one.
 func Read(lines [][]byte) (*Trail, error) {
 	t := &Trail{chains: map[model.AuditClass]*chain{}}
 	broken := map[model.AuditClass]error{} // one error per class is enough
@@ -98,7 +98,7 @@ type Summary struct {
 	Lines int
 	First string // time of the first line
 	Last  string
-	Taken uint64 // the index at which older lines were chained; tampering is detectable from then on
+	Taken uint64 // the log index at which older lines were added to the chain; tampering is detectable from then on
 	Same  int    // lines that the earlier trail also has
 }
 
@@ -152,7 +152,7 @@ func (c *chain) continues(before *chain) error {
 	return nil
 }
 
-// shared returns the positions in before of the lines that after also has.
+// shared finds the lines that both chains have, and returns their positions in the chain before.
 func shared(before, after *chain) (positions []int) {
 	first := after.acts[0].Seq
 	for i, a := range before.acts {

@@ -24,7 +24,8 @@ func leader() role {
 	return role{"the leader", func(c proposal) (bool, error) { return c.by.Leads, nil }}
 }
 
-// user matches a user who is logged in at the member, and named by the enclosing act.
+// user matches a command that a member proposes for a logged-in user. The audit entry that wraps the command
+// names the user.
 func user() role {
 	return role{"a user, in an audited request", func(c proposal) (bool, error) { return c.byUser, nil }}
 }
@@ -36,7 +37,7 @@ func itself[B any](member func(B) string) role {
 	})}
 }
 
-// about adapts a predicate on a typed command body.
+// about wraps a predicate on a decoded command body, so that it can be applied to a proposal.
 func about[B any](is func(proposal, B) (bool, error)) func(proposal) (bool, error) {
 	return func(c proposal) (bool, error) {
 		var body B
@@ -65,11 +66,11 @@ func recipient() role {
 	})}
 }
 
-// receiver matches the member that receives a staging's upload.
+// receiver matches the member that receives the upload of the package being staged.
 func receiver() role {
 	return role{"the member that receives the upload", about(func(c proposal, body fsm.StageRef) (bool, error) {
 		s, err := c.on.Staging()
-		return s == nil || s.ID != body.ID || s.Receiver == c.by.ID, err // without the staging there is nothing to change
+		return s == nil || s.ID != body.ID || s.Receiver == c.by.ID, err // if that staging is not in progress, the command has no effect
 	})}
 }
 
@@ -87,7 +88,8 @@ func holder() role {
 	})}
 }
 
-// author matches the member that a note is about, while the cluster cannot read upgrade.event.
+// author matches the member that a transcript note is about, but only while the protocol level is too low for
+// upgrade.event.
 func author() role {
 	return role{"the affected member, below protocol level 7", about(func(c proposal, body fsm.UpgradeRef) (bool, error) {
 		r, err := c.on.Recorded("")

@@ -25,14 +25,14 @@ type proposal struct {
 	by     Proposer
 	op     fsm.Op
 	body   json.RawMessage
-	byUser bool // wrapped in an act that names a user
+	byUser bool // the command is wrapped in an audit entry that names a user
 	now    time.Time
 	on     *fsm.View
 }
 
 // RefusedError says why a member may not propose a command.
 type RefusedError struct {
-	Command fsm.Op // "" is a chunk of an archive
+	Command fsm.Op // "" for a chunk of a package
 	Reason  string
 }
 
@@ -47,8 +47,8 @@ type Table struct{ rules map[fsm.Op]rule }
 func NewTable() Table { return Table{rules: rules()} }
 
 // Admit returns the entry to append to the log, or a RefusedError. The entry must have passed fsm.Table.Gate.
-// on and now are the leader's records and time. Admit corrects the timestamp if the member's clock is wrong,
-// and rewrites an act's description and member.
+// The parameters on and now are the leader's records and time. Admit corrects the timestamp if the member's
+// clock is wrong. In an audit entry, it also rewrites the description and the member's name.
 func (t Table) Admit(by Proposer, data []byte, now time.Time, on *fsm.View) ([]byte, error) {
 	if fsm.IsChunk(data) {
 		return data, checkChunk(by, data, on)
@@ -141,8 +141,8 @@ func fixTimestamp(c *fsm.Command, now time.Time) bool {
 	return true
 }
 
-// rewriteAct returns the act with the leader's own description and member name, which the proposer could have
-// forged. The leader cannot verify the user.
+// rewriteAct rebuilds an audit entry with a description and member name that the leader determines, because
+// the proposer could have forged them. The leader cannot verify the user's name.
 func rewriteAct(c fsm.Command, a fsm.Audit, by Proposer) []byte {
 	if by.Name != "" { // the member's name is known
 		a.Through = by.Name

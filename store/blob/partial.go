@@ -12,8 +12,9 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// A partial is the received part of a resumable upload. It is named by the digest that the client claims,
-// which is not verified yet. Its file holds whole chunks, and the start of the next chunk as the tail.
+// A partial is the part of a resumable upload that has been received so far. It is named by the digest that
+// the client claims, which is not verified yet. Its file holds the complete chunks, and a tail: the bytes
+// received of the next chunk.
 
 var (
 	bucketPartial = []byte("partial")

@@ -34,8 +34,8 @@ type Archives interface {
 // the previous one is stored, so a crash loses at most two.
 const spoolBatch = 8 * fsm.ChunkSize
 
-// Spool receives an upload into a file that Keep turns into the package's file, so the receiving member
-// writes the bytes only once. It is not safe for concurrent use, except for ReadAt after Finish.
+// Spool receives an upload into a file. Keep turns that file into the package's file, so the receiving member
+// writes the bytes only once. A Spool is not safe for concurrent use, except for ReadAt after Finish.
 type Spool struct {
 	to      Archives
 	uploads *Uploads // nil if the upload is not resumable, or no longer active
@@ -48,7 +48,7 @@ type Spool struct {
 	buf     []byte         // unwritten bytes, starting at a chunk boundary
 	written uint32         // chunks written or being written
 	storing chan error     // receives the result of the batch being written; nil if there is none
-	spare   []byte         // holds that batch, and becomes the next buf
+	spare   []byte         // holds the batch being written, and is then reused as buf
 	digest  string         // after Finish
 	err     error          // the first error; only Drop works afterwards
 }
@@ -86,7 +86,7 @@ func (p *Spool) flush(size int) {
 	}
 	db, sum, stored := p.db, p.hash, make(chan error, 1)
 	go func() {
-		var hashing sync.WaitGroup // while the disk syncs
+		var hashing sync.WaitGroup // hash the batch while it is being synced
 		if sum != nil {
 			hashing.Go(func() { sum.Write(out) })
 		}
@@ -197,7 +197,7 @@ func (p *Spool) Keep() error {
 	return nil
 }
 
-// closeFile closes the file and calls then, which renames or removes it.
+// closeFile closes the file and then calls the given function, which renames or removes the file.
 func (p *Spool) closeFile(then func() error) error {
 	db, uploads := p.db, p.uploads
 	p.db, p.uploads = nil, nil

@@ -20,8 +20,8 @@ type Sum struct {
 	buf    []byte
 }
 
-// Next hashes the next chunk, and reports whether the file has it. It starts over if the file was
-// replaced, as a snapshot does.
+// Next hashes the next chunk, and reports whether the file has that chunk. It starts over if the file was
+// replaced, for example by a snapshot.
 func (s *Sum) Next(a *Archive) (found bool, err error) {
 	tx, err := a.begin()
 	if err != nil {
@@ -33,7 +33,7 @@ func (s *Sum) Next(a *Archive) (found bool, err error) {
 	}
 	n := 0
 	err = tx.Look(func(in *bolt.Tx) (err error) {
-		if s.hashed%fsm.ChunkSize == 0 { // a short chunk is the last
+		if s.hashed%fsm.ChunkSize == 0 { // only the last chunk is shorter than ChunkSize
 			n, err = tx.Copy(s.buf, Payload(in, uint32(s.hashed/fsm.ChunkSize)))
 		}
 		return err

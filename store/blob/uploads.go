@@ -36,7 +36,8 @@ type partialFile struct {
 	spool *Spool // the active writer, or nil
 }
 
-// NewUploads returns an Uploads that spools in the existing directory dir, and stores finished uploads in to.
+// NewUploads returns an Uploads that keeps its files in the existing directory dir. Finished uploads are
+// stored in the given Archives.
 func NewUploads(dir string, to Archives) *Uploads {
 	return &Uploads{dir: dir, to: to, files: map[string]*partialFile{}}
 }
@@ -110,7 +111,7 @@ func (u *Uploads) DropPartial(digest string) error {
 	return nil
 }
 
-// take returns a spool that appends to the file of digest.
+// take returns a Spool that appends to the upload with the given digest.
 func (u *Uploads) take(digest string, total int64) (*Spool, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -163,7 +164,7 @@ func (u *Uploads) open(digest string, create bool) (*partialFile, error) {
 	return f, nil
 }
 
-// view reads the file of digest, which may be written concurrently.
+// view reads the file of the upload with the given digest. The file may be written concurrently.
 func (u *Uploads) view(digest string, read func(*bolt.Tx, copier) error) error {
 	u.mu.Lock()
 	f, err := u.open(digest, false)
@@ -188,7 +189,8 @@ func (u *Uploads) markSuspended(digest string) {
 	}
 }
 
-// remove closes the file of digest after its last reader, and calls then, which renames or removes it.
+// remove closes an upload's file once its last reader is done, and then calls the given function, which
+// renames or removes the file.
 func (u *Uploads) remove(digest string, then func() error) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -200,7 +202,7 @@ func (u *Uploads) remove(digest string, then func() error) error {
 	return errors.Join(f.Close(), then())
 }
 
-// drop removes the file of digest.
+// drop removes the file of the upload with the given digest.
 func (u *Uploads) drop(digest string) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()

@@ -15,9 +15,9 @@ import (
 	"github.com/theseusd/theseus/internal/durable"
 )
 
-// A checkpoint is the version of a file that survives a power cut while commits are not synced. Two things
-// protect it. An open read transaction keeps bbolt from reusing its pages. A copy of its meta page is kept in
-// a separate file, because bbolt overwrites that page two commits later.
+// A checkpoint is the version of a file that survives a power cut while commits are not synced. It is
+// protected in two ways. An open read transaction keeps bbolt from reusing the checkpoint's pages. A separate
+// file holds a copy of the checkpoint's meta page, because bbolt overwrites that page two commits later.
 type checkpoint struct {
 	db       *os.File // the database file, read directly
 	copies   *os.File // two slots for meta pages, written alternately
@@ -35,18 +35,18 @@ const (
 	checkpointSuffix = ".checkpoint"
 	copySize         = 4096 // one block per slot, so that a torn write cannot damage the other
 
-	// maxUnsynced bounds the commits that must be replayed from the log after a crash. It also bounds the
-	// freed pages that the checkpoint pins, whose list bbolt sorts and writes at every commit. With 512, that
-	// took a quarter of a write's CPU time.
+	// maxUnsynced limits the commits that must be replayed from the log after a crash. It also limits the
+	// freed pages that the checkpoint keeps from being reused. bbolt sorts and writes the list of those pages
+	// at every commit; with a limit of 512, that took a quarter of a write's CPU time.
 	maxUnsynced = 128
-	// Above maxKept bytes bbolt may have to remap the file. That waits for all readers, including the
-	// checkpoint's.
+	// In a file larger than maxKept bytes, bbolt may have to remap. Remapping waits for all read
+	// transactions, including the checkpoint's.
 	maxKept = mmapSize / 2
 )
 
-// UpdateLater is like Update, but defers the sync if f returns canWait. A crash may then lose this change and
-// later deferred ones. The next change that cannot wait makes them all durable. Defer only changes that can
-// be replayed from the log.
+// UpdateLater is like Update, but defers the sync if f returns true for canWait. A crash may then lose this
+// change and later deferred ones. The next change that is not deferred makes them all durable. Defer only
+// changes that can be replayed from the log.
 func (b *File) UpdateLater(f func(*bolt.Tx) (canWait bool, err error)) error {
 	return b.guard(func() error {
 		b.writing.Lock()

@@ -25,7 +25,7 @@ func (e *DamagedError) Error() string {
 		e.Path, e.cause, "raft.db", "raft-wal", "state")
 }
 
-// Damaged returns a DamagedError, also for files that are not bbolt's.
+// Damaged returns a DamagedError. It can be used for any file, not only bbolt files.
 func Damaged(path string, cause any) error {
 	return &DamagedError{Path: filepath.Clean(path), cause: cause}
 }
@@ -38,8 +38,8 @@ type File struct {
 
 	damage atomic.Pointer[DamagedError] // once set, every operation fails with it
 
-	// begin is held while a read transaction starts. A panic there leaves bbolt locked, so the next reader
-	// must see the damage before it waits for that lock.
+	// begin is held while a read transaction starts. A panic at that point leaves bbolt's own lock held, so
+	// the next reader must check for damage before it waits for that lock.
 	begin sync.Mutex
 
 	writing sync.Mutex  // held by the writer; guards the fields below
@@ -87,7 +87,7 @@ func (b *File) Close() error {
 		if b.point.lost == nil {
 			err = b.endCheckpoint()
 		}
-		if b.point != nil { // release its transaction, which bbolt waits for; the next Open rolls back
+		if b.point != nil { // end the checkpoint's transaction, or bbolt would wait for it; the next Open restores the checkpoint
 			err = errors.Join(err, b.point.end())
 		}
 		return errors.Join(err, b.DB.Close())

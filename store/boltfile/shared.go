@@ -10,9 +10,9 @@ import (
 // ErrClosed is returned for operations on a closed store.
 var ErrClosed = errors.New("the store is closed")
 
-// Shared is a bbolt file that closes after its last reader. bbolt's own Close also waits, but keeps other
-// readers from finishing meanwhile (Close and removeTx in db.go), so one slow snapshot would block every
-// request.
+// Shared is a bbolt file that is closed once its last reader is done. bbolt's own Close also waits for
+// readers, but keeps other readers from finishing meanwhile (Close and removeTx in db.go), so one slow
+// snapshot would block every request.
 type Shared struct {
 	*File
 	readers sync.WaitGroup

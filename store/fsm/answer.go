@@ -25,7 +25,7 @@ type Answer struct {
 	Index uint64 `json:"index"`
 	Code  string `json:"code,omitempty"` // "" for success
 	Lines []Line `json:"-"`              // transcript lines that it added; set only on the applying member
-	Users bool   `json:"-"`              // it changed only user data
+	Users bool   `json:"-"`              // the command changed only user data
 }
 
 // Err returns the sentinel error for a's code, or nil.
@@ -45,7 +45,8 @@ func codes() map[string]error {
 	return map[string]error{"conflict": ErrConflict, "not-found": ErrNotFound, "exists": ErrExists, "invalid": ErrInvalid, "held": ErrHeld, "stale": ErrStale, "stopped": ErrStopped}
 }
 
-// code returns the answer code for err. ok is false if err is a fault rather than a refused command.
+// code returns the answer code for err. ok is false if err is an internal failure rather than the refusal of
+// a command.
 func code(err error) (word string, ok bool) {
 	if err == nil {
 		return "", true

@@ -9,8 +9,8 @@ import (
 // OpAuthorityPut changes the CAs of the API.
 const OpAuthorityPut Op = "authority.put"
 
-// AuthorityPut replaces the API's CAs, unless they have changed in the meantime. Each change increments their
-// number.
+// AuthorityPut replaces the API's CAs, unless they have changed since the proposer read them. Each change
+// increments Authorities.Number.
 type AuthorityPut struct {
 	Authorities model.Authorities `json:"authorities"`
 }
@@ -21,8 +21,8 @@ func authorityOps() map[Op]op {
 	return map[Op]op{OpAuthorityPut: with(putAuthorities, AuthorityPut{}).from(6)}
 }
 
-// putAuthorities also removes the CA of protocol level 5, whose key was readable by all, and the join tokens
-// that name a retired CA.
+// putAuthorities stores the CAs. It also removes the CA of protocol level 5, whose key every member could
+// read, and the join tokens that name a retired CA.
 func putAuthorities(e entry, c AuthorityPut) error {
 	before, _, err := get[model.Authorities](e.tx, bucketRecords, keyAuthorities)
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/store/backupfile"
 )
 
-// backedUp reports whether a bucket is included in backups. The others are specific to this cluster or
-// secret: its identity with the CA's key, members, tokens, work in progress and answers.
+// backedUp reports whether a bucket is included in backups. The other buckets are secret or specific to this
+// cluster: its identity with the CA's key, members, tokens, work in progress and the answers to commands.
 func backedUp(bucket []byte) bool { return slices.Contains(backupfile.Kinds(), string(bucket)) }
 
 // WriteBackup writes a consistent backup to w and returns its SHA-256.

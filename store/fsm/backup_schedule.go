@@ -13,8 +13,8 @@ const (
 	OpBackupAttempt    Op = "backup.attempt"
 )
 
-// ScheduledBackups is the record of the backup schedule. Last and Kept outlast the schedule, so
-// that a later one continues the retention.
+// ScheduledBackups is the record of the backup schedule. Last and Kept remain when the schedule is removed,
+// so that a later schedule's retention limit also covers the earlier backups.
 type ScheduledBackups struct {
 	Schedule *model.BackupSchedule `json:"schedule,omitempty"`
 	By       string                `json:"by,omitempty"`
@@ -36,9 +36,9 @@ type BackupUnschedule struct{}
 
 // BackupAttempt records a scheduled backup, or the failure to make one.
 type BackupAttempt struct {
-	After  int           `json:"after"`            // ScheduledBackups.Attempts when it began
+	After  int           `json:"after"`            // the value of ScheduledBackups.Attempts when this attempt began
 	Backup *model.Backup `json:"backup,omitempty"` // nil if it failed
-	Member string        `json:"member"`           // name
+	Member string        `json:"member"`           // the name of the member that made the attempt
 	Error  string        `json:"error,omitempty"`
 }
 
@@ -69,8 +69,8 @@ func changeScheduledBackups(e entry, change func(*ScheduledBackups) error) error
 	return e.put(bucketRecords, keyScheduledBackups, s)
 }
 
-// scheduleBackups keeps Since if the times are unchanged, so that setting the same schedule
-// again does not move an interval.
+// scheduleBackups sets the schedule. It keeps Since if the times are unchanged, so that setting the same
+// schedule again does not restart its interval.
 func scheduleBackups(e entry, c BackupSchedule) error {
 	if c.Schedule.Keep < 1 {
 		return ErrInvalid
@@ -94,7 +94,8 @@ func unscheduleBackups(e entry, _ BackupUnschedule) error {
 	})
 }
 
-// recordBackupAttempt shortens Kept only for a good backup, so retention never drops the last one.
+// recordBackupAttempt records the result of a scheduled backup. It trims Kept only after a successful backup,
+// so the last good one is never dropped.
 func recordBackupAttempt(e entry, c BackupAttempt) error {
 	return changeScheduledBackups(e, func(s *ScheduledBackups) error {
 		if s.Schedule == nil || s.Attempts != c.After {

@@ -17,8 +17,8 @@ import (
 // actPart locates the audit records (acts) of one kind. Their keys are a prefix followed by the log index.
 type actPart struct{ bucket, prefix []byte }
 
-// Each kind of act has its own key range and quota, so that frequent automated writes cannot evict the start
-// of an upgrade. Unchained acts have two kinds.
+// Each kind of audit record has its own key range and quota, so that frequent automated writes cannot evict
+// the record of an upgrade's start. Records that are not in a hash chain are divided into these two kinds.
 const (
 	actOnData    byte = 'd' // profiles, their params, and logins
 	actOnCluster byte = 'k'
@@ -33,7 +33,8 @@ func (p actPart) key(index uint64) []byte {
 	return binary.BigEndian.AppendUint64(slices.Clip(p.prefix), index)
 }
 
-// before returns the newest record before index, and a cursor at it. key is nil if there is none.
+// before returns the newest record before index, and a cursor positioned on that record. key is nil if there
+// is none.
 func (p actPart) before(tx *bolt.Tx, index uint64) (c *bolt.Cursor, key, raw []byte) {
 	c = tx.Bucket(p.bucket).Cursor()
 	if key, _ = c.Seek(p.key(index)); key == nil {
@@ -56,13 +57,14 @@ func (p actPart) from(tx *bolt.Tx, index uint64) (key, raw []byte) {
 	return key, raw
 }
 
-// actRecord is the stored form of an unchained act.
+// actRecord is the stored form of an audit record that is not in a hash chain.
 type actRecord struct {
 	model.Act
 	Number uint64 `json:"number"` // sequence number within its kind, without gaps
 }
 
-// addAct adds an unchained line, and evicts the oldest of its kind beyond the quota.
+// addAct adds an audit record outside the hash chains. If its kind then exceeds the quota, the oldest record
+// of that kind is evicted.
 func addAct(e entry, kind byte, a model.Act) error {
 	part, r := looseActs(kind), actRecord{Act: a}
 	if _, key, raw := part.before(e.tx, math.MaxUint64); key != nil {
@@ -93,7 +95,7 @@ type chainEnd struct {
 
 const (
 	maxChains      = 32  // far more than exist
-	chainBatchSize = 100 // unchained acts of each kind moved per command, so that a long old trail delays no write
+	chainBatchSize = 100 // records of each kind moved into chains per command; small, so that a long old trail does not delay writes
 )
 
 // mayChain returns an error if the audit class cannot have a hash chain.
@@ -105,8 +107,8 @@ func mayChain(tx *bolt.Tx, c model.AuditClass) error {
 	return ErrInvalid
 }
 
-// chainAct appends a line to its class's chain. It also moves some unchained lines into chains: those that
-// predate chains, and those written in the old form since.
+// chainAct appends a line to its class's hash chain. It also moves a batch of lines that are not in a chain
+// yet: those written before chains were introduced, and those written in the old format since then.
 func chainAct(e entry, a model.Act) error {
 	if key, _ := e.tx.Bucket(bucketActs).Cursor().First(); key != nil {
 		if err := takeIn(e); err != nil {

@@ -6,8 +6,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// UpgradePause stops new steps from starting. Run is the run whose hold-after requested the pause, or 0 if a
-// user did.
+// UpgradePause stops new steps from starting. Run is the run whose hold-after option caused the pause, or 0
+// if a user requested it.
 type UpgradePause struct {
 	ID   string `json:"id"`
 	By   string `json:"by"`
@@ -135,7 +135,8 @@ func startScheduled(e entry, c ScheduleDue) error {
 	return startUpgrade(e, UpgradeStart{ID: c.ID, Options: c.Schedule.Options, Members: c.Members, Note: c.Note})
 }
 
-// setScheduleIssues changes nothing for a schedule from an earlier level, whose transcript has its issues.
+// setScheduleIssues records the issues of a scheduled start. It does nothing for a schedule made at an
+// earlier protocol level, which keeps its issues in the transcript.
 func setScheduleIssues(u *model.Upgrade, issues ...string) {
 	if u.ScheduleState != nil {
 		u.ScheduleState = &model.ScheduleState{Made: u.ScheduleState.Made, Issues: issues}

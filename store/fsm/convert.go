@@ -19,8 +19,8 @@ type Conversion struct {
 	Name   string
 	Since  string // the lowest cluster version at which it runs
 	Bucket []byte
-	// Each returns a record in the new format, and a converted record unchanged. Every member calls it once
-	// per record, so it must be deterministic. The record of a large profile has no params.
+	// Each returns a record in the new format. It returns an already converted record unchanged. Every member
+	// calls it once per record, so it must be deterministic. The record of a large profile has no params.
 	Each func(raw []byte) ([]byte, error)
 }
 
@@ -49,7 +49,7 @@ func convertOps() map[Op]op {
 }
 
 func convertBatch(e entry, c Convert) error {
-	if c.Name == "" { // sent by a scenario, since a build may have no conversions
+	if c.Name == "" { // the replay scenario sends an empty name, since a build may have no conversions
 		return nil
 	}
 	conversion, known := conversionOf(c.Name)
@@ -113,7 +113,7 @@ func convertedIn(tx *bolt.Tx, name string) (others []Converted, one Converted, e
 	return others, one, err
 }
 
-// batch converts the next records and updates at.
+// batch converts the next records, and stores the progress in *at.
 func (c Conversion) batch(tx *bolt.Tx, at *Converted, limit int) error {
 	bucket := tx.Bucket(c.Bucket)
 	type record struct{ key, value []byte }

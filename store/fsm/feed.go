@@ -33,8 +33,8 @@ func (e entry) note(bucket, key []byte, action changes.Action) {
 	}
 }
 
-// KindTranscript is the change feed's kind for a new transcript line. Its key is the tracking profile's, so
-// one filter follows both. Its detail is a Line.
+// KindTranscript is the change feed's kind for a new transcript line. It uses the same key as the tracking
+// profile, so one filter matches both. Its detail is a Line.
 const KindTranscript = "transcript"
 
 // OpEventPost sends an event to the change feed without changing a record.

@@ -18,7 +18,8 @@ var ErrGate = errors.New("closed until the upgrade is completed")
 // proposes, since an older member could not read the entry.
 func Gate(name Op, cluster model.Cluster) error { return gateIn(gates(), name, cluster) }
 
-// gates caches the table for Gate. Rebuilding it dominated each pass of the upgrade loop.
+// gates caches the command table for Gate. Without the cache, building the table took most of the time of
+// each iteration of the upgrade loop.
 var gates = sync.OnceValue(ops)
 
 func gateIn(table map[Op]op, name Op, cluster model.Cluster) error {

@@ -12,7 +12,8 @@ import (
 // historyKept is the number of upgrades in the history. The oldest are evicted.
 const historyKept = 20
 
-// historyKey counts down, so that the newest comes first.
+// historyKey returns the key of the history entry for a log index. Keys decrease as the index grows, so that
+// the newest entry sorts first.
 func historyKey(index uint64) []byte { return fmt.Appendf(nil, "%020d", math.MaxUint64-index) }
 
 // restoredKey returns the key of an upgrade restored from a backup at index. This cluster's later upgrades
@@ -44,8 +45,8 @@ func addToHistory(e entry, u model.Upgrade) error {
 	return nil
 }
 
-// updateHistory copies the release's current state into its history entry, before another release replaces
-// it.
+// updateHistory copies the current state of the release (the last finished upgrade) into its history entry,
+// before another release replaces it.
 func (e entry) updateHistory() error {
 	b, err := behaviourIn(e.tx)
 	if err != nil || !b.updatesHistory {
@@ -110,7 +111,7 @@ type Past struct{ *View }
 // equals seen.
 func (p Past) Newest(seen string) (u *model.Upgrade, key string, err error) {
 	k, raw := p.tx.Bucket(bucketHistory).Cursor().First()
-	if k == nil || string(k) == seen || len(k) > len(historyKey(0)) { // that is a restoredKey
+	if k == nil || string(k) == seen || len(k) > len(historyKey(0)) { // a longer key is from restoredKey, so the entry is another cluster's
 		return nil, seen, nil
 	}
 	u = &model.Upgrade{}

@@ -37,7 +37,7 @@ type JobTake struct {
 	Note   string `json:"note"`
 }
 
-// JobProgress reports the progress of an epoch's runner.
+// JobProgress reports a job's progress. It comes from the runner of the given epoch.
 type JobProgress struct {
 	ID         string   `json:"id"`
 	Epoch      int      `json:"epoch"`
@@ -47,8 +47,8 @@ type JobProgress struct {
 	Lines      []string `json:"lines"`
 }
 
-// JobEnd ends an epoch's attempt. If it has an error, the attempt failed, and To decides whether it is
-// retried.
+// JobEnd ends the attempt of the given epoch. If Error is set, the attempt failed, and the new state in To
+// decides whether the job is retried.
 type JobEnd struct {
 	ID    string         `json:"id"`
 	Epoch int            `json:"epoch"`
@@ -216,7 +216,7 @@ func jobsIn(tx *bolt.Tx) ([]model.Job, error) {
 // Jobs returns all jobs, oldest first.
 func (v *View) Jobs() ([]model.Job, error) { return jobsIn(v.tx) }
 
-// Resting reports whether a migration is paused, by itself or with its upgrade.
+// Resting reports whether a migration job is paused, either directly or because its upgrade is paused.
 func (v *View) Resting(j model.Job) (bool, error) {
 	if j.Migration == nil || j.Migration.Paused != "" {
 		return j.Migration != nil, nil

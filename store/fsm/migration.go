@@ -100,7 +100,7 @@ func MigrationJob(action string, index uint64) string { return fmt.Sprintf("%s-%
 func minus(names []string, name string) []string {
 	rest := slices.DeleteFunc(slices.Clone(names), func(n string) bool { return n == name })
 	if len(rest) == 0 {
-		return nil // matches the value after decoding
+		return nil // nil, as an empty list is after a round trip through JSON
 	}
 	return rest
 }

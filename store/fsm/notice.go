@@ -85,7 +85,8 @@ func noticeOps() map[Op]op {
 
 var keyOutbox = []byte("outbox")
 
-// changeOutbox applies change and stores the result. If nothing changed, it returns the error passed as no.
+// changeOutbox applies change to the outbox and stores the result. If change reports that nothing changed,
+// changeOutbox returns its error argument.
 func (e entry) changeOutbox(no error, change func(*outbox.Box) bool) error {
 	b, _, err := get[outbox.Box](e.tx, bucketRecords, keyOutbox)
 	if err != nil {

@@ -7,9 +7,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// A finished service upgrade may still have a lagging host. When such an upgrade is unstaged, or the next one
-// is staged, it is parked: its record and package are kept. Once the host is back and the cluster is idle,
-// the host's member recalls the upgrade and takes a normal turn.
+// A host may still be behind after a service upgrade has finished. When such an upgrade is unstaged, or the
+// next one is staged, it is parked: its record and package are kept. Once the host is back and the cluster is
+// idle, the host's member makes the parked upgrade current again (recalls it) and takes a normal turn.
 
 var keyParked = []byte("parked")
 

@@ -162,8 +162,8 @@ func replaceParams(e entry, c ParamsReplace) error {
 	return e.storeProfile(p)
 }
 
-// ParamChange is a compare-and-set on one param. Without Was the param must not exist; without Now it is
-// deleted.
+// ParamChange is a compare-and-set on one param. If Was is unset, the param must not exist yet. If Now is
+// unset, the param is deleted.
 type ParamChange struct {
 	Profile string          `json:"profile"`
 	Key     string          `json:"key"`

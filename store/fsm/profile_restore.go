@@ -24,7 +24,7 @@ func profileRestoreOps() map[Op]op {
 }
 
 func restoreProfiles(e entry, c ProfilesRestore) error {
-	for _, p := range c.Profiles { // a refusal does not undo earlier writes
+	for _, p := range c.Profiles { // validate all names first, because refusing a command does not undo its writes
 		if len(p.Name) == 0 || len(p.Name) > keyLimit {
 			return ErrInvalid
 		}

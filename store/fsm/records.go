@@ -107,8 +107,8 @@ func must[R any](tx *bolt.Tx, bucket, key []byte) (R, error) {
 	return r, err
 }
 
-// keyLimit caps record names far below bbolt's limit. A name that bbolt refused would be a fault, and stop
-// every member.
+// keyLimit is the maximum length of a record's name, far below bbolt's limit. If bbolt refused a name, the
+// command could not be applied, and every member would stop.
 const keyLimit = 1024
 
 func put(tx *bolt.Tx, bucket, key []byte, r any) error {

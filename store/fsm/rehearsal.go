@@ -23,7 +23,7 @@ func (t Table) Rehearse(tx *bolt.Tx) *Rehearsal {
 	return &Rehearsal{tx: tx, table: t, known: known{}, index: PositionIn(tx).Index}
 }
 
-// Apply applies one command. The error is its answer, or a fault.
+// Apply applies one command. It returns the error in the command's answer, or an internal failure.
 func (r *Rehearsal) Apply(c Command) error {
 	r.index++
 	a, err := r.table.apply(entry{tx: r.tx, index: r.index, known: r.known}, c.Encode())

@@ -18,7 +18,7 @@ type RestoreBegin struct {
 	Backup model.BackupHeader `json:"backup"`
 }
 
-// RestorePut adds records to a restore that currently has Have records.
+// RestorePut adds records to a restore. Have is the number of records that the restore must already hold.
 type RestorePut struct {
 	ID      string              `json:"id"`
 	Have    int                 `json:"have"`

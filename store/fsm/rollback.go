@@ -68,7 +68,8 @@ func askRollback(e entry, c UpgradeRollback) error {
 	})
 }
 
-// beginRollback is like revertUpgrade, but only failed members keep a reason and its time.
+// beginRollback is like revertUpgrade, but clears the reason and resets the timestamp of members that need no
+// revert, unless they have failed or were already reverted.
 func beginRollback(e entry, c UpgradeRevert) error {
 	return startRollback(e, c, func(p *model.Progress) {
 		if p.Step != model.StepFailed && p.Step != model.StepReverted {
@@ -83,8 +84,8 @@ func revertUpgrade(e entry, c UpgradeRevert) error {
 	return startRollback(e, c, func(p *model.Progress) { p.Step, p.Since = model.StepReverted, e.at })
 }
 
-// startRollback begins the rollback if no turn is open. It calls stay for members that still run their
-// previous binary, which are done immediately.
+// startRollback begins the rollback if no member holds a turn. It calls stay for each member that still runs
+// its previous binary and so needs no revert.
 func startRollback(e entry, c UpgradeRevert, stay func(*model.Progress)) error {
 	b, err := behaviourIn(e.tx)
 	if err != nil {
@@ -117,7 +118,8 @@ func startRollback(e entry, c UpgradeRevert, stay func(*model.Progress)) error {
 	})
 }
 
-// revertUnfit records the build as failed, as any revert does.
+// revertUnfit starts to revert an upgraded member on which the new version does not work. Like any revert, it
+// records the build as failed.
 func revertUnfit(e entry, c UpgradeUnfit) error {
 	return changeMember(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
 		if u.Phase != model.PhaseRolling || u.Turn != nil || p.Step != model.StepDone {

@@ -25,7 +25,7 @@ const serviceLevel = 7
 // UpgradePass moves the upgrade on to the next service.
 type UpgradePass struct {
 	ID   string `json:"id"`
-	From string `json:"from"` // the expected current pass
+	From string `json:"from"` // the service that is expected to be current
 	To   string `json:"to"`
 	Note string `json:"note"`
 }
@@ -34,8 +34,9 @@ type UpgradePass struct {
 type UpgradePoint struct {
 	ID     string `json:"id"`
 	Reason string `json:"reason"`
-	// Member is the turn holder that is about to pass the point. The command is then refused if a stop or
-	// rollback was requested. "" means that the service has already passed the point.
+	// Member is the turn holder that is about to pass the point of no return. If Member is set, the command
+	// is refused after a request to stop or roll back. "" means that the service has already passed the
+	// point.
 	Member string `json:"member,omitempty"`
 	Note   string `json:"note"`
 }
@@ -48,7 +49,7 @@ type UpgradeApprove struct {
 	Note string `json:"note"`
 }
 
-// UpgradeSick fails a host whose instance became unhealthy during the soak.
+// UpgradeSick marks a host as failed because its instance became unhealthy during the soak.
 type UpgradeSick struct {
 	ID      string `json:"id"`
 	Run     int    `json:"run"`
@@ -120,7 +121,8 @@ func approvePoint(e entry, c UpgradeApprove) error {
 	})
 }
 
-// failSick also moves a finished upgrade back to the rolling phase, which handles failed hosts.
+// failSick marks a host as failed. It also moves a finished upgrade back to the rolling phase, which handles
+// failed hosts.
 func failSick(e entry, c UpgradeSick) error {
 	return changeUpgradeOf(e, c.ID, c.Member, c.Note, func(u *model.Upgrade) error {
 		soaks := u.Phase == model.PhaseRolling || u.Phase == model.PhaseFinished && !u.Completed
@@ -170,7 +172,7 @@ func restartService(e entry, c ServiceRestart) error {
 	return startUpgrade(e, UpgradeStart{ID: u.ID, Options: u.Options, Members: u.Members, Note: c.Note})
 }
 
-// completeRun completes a run that does not move the cluster version.
+// completeRun completes a run that does not raise the cluster version.
 func completeRun(e entry, c UpgradeComplete) error {
 	return changeUpgrade(e.about(model.LineComplete), c.ID, c.Note, func(u *model.Upgrade) error {
 		if u.Phase != model.PhaseFinished || u.Completed || u.Rollback != "" {

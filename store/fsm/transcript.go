@@ -12,13 +12,13 @@ type Line struct {
 	Upgrade string `json:"upgrade"`           // id
 	Member  string `json:"member,omitempty"`  // id; "" when it is about the whole cluster
 	Name    string `json:"name,omitempty"`    // of the member
-	Step    string `json:"step"`              // the member's, or the phase of the upgrade
+	Step    string `json:"step"`              // the member's step, or the upgrade's phase
 	From    string `json:"from"`              // the member's or cluster's previous version
-	To      string `json:"to"`                // version of the archive
-	Attempt int    `json:"attempt,omitempty"` // of the member, in this run
+	To      string `json:"to"`                // the package's version
+	Attempt int    `json:"attempt,omitempty"` // the member's attempt in this run
 	Reason  string `json:"reason,omitempty"`
-	Failed  bool   `json:"failed"`            // the member or the upgrade
-	Service string `json:"service,omitempty"` // of the member's row, or the name of the package; "" is theseusd
+	Failed  bool   `json:"failed"`            // the member or the upgrade has failed
+	Service string `json:"service,omitempty"` // the service of the member's row, or else the package's name; "" for theseusd
 }
 
 // addLine adds a transcript line to the command's answer.

@@ -60,7 +60,7 @@ type UpgradeSoak struct {
 	Passed time.Duration `json:"passed"`
 }
 
-// UpgradeComplete moves the cluster version: the upgrade cannot be rolled back any more.
+// UpgradeComplete raises the cluster version. After that the upgrade cannot be rolled back.
 type UpgradeComplete struct {
 	ID      string `json:"id"`
 	Version string `json:"version"`
@@ -149,7 +149,7 @@ func noteUpgrade(e entry, c UpgradeRef) error {
 	return changeUpgrade(e, c.ID, c.Note, func(*model.Upgrade) error { return nil })
 }
 
-// noteElapsed never decreases the elapsed time.
+// noteElapsed records how long the current wait has lasted. It never decreases the elapsed time.
 func noteElapsed(e entry, c UpgradeElapsed) error {
 	return changeUpgrade(e, c.ID, "", func(u *model.Upgrade) error {
 		if u.Wait.For == c.For && u.Wait.Passed >= c.Passed {
@@ -159,7 +159,7 @@ func noteElapsed(e entry, c UpgradeElapsed) error {
 	})
 }
 
-// noteWait never decreases the elapsed time.
+// noteWait is like noteElapsed, but also records the reason for the wait.
 func noteWait(e entry, c UpgradeWait) error {
 	return changeUpgrade(e, c.ID, "", func(u *model.Upgrade) error {
 		if u.Wait.For == c.Wait.For && u.Wait.Passed > c.Wait.Passed {
@@ -188,7 +188,7 @@ func noteProof(e entry, c UpgradeProof) error {
 	})
 }
 
-// soakUpgrade never decreases the elapsed time.
+// soakUpgrade records the elapsed soak time. It never decreases that time.
 func soakUpgrade(e entry, c UpgradeSoak) error {
 	return changeUpgrade(e, c.ID, "", func(u *model.Upgrade) error {
 		beforePoint := kind.Of(u).HasPasses && u.Phase == model.PhaseRolling
@@ -242,8 +242,9 @@ func completeUpgrade(e entry, c UpgradeComplete) error {
 	return e.put(bucketRecords, keyCluster, cluster)
 }
 
-// clearUpgrade removes the record, unless a member is being upgraded or may still claim a turn. The log order
-// decides a race with a claim. A finished upgrade becomes the release.
+// clearUpgrade removes the upgrade's record, unless a member is being upgraded or may still claim a turn. If
+// it races with a claim, the first in the log wins. A finished upgrade is kept as the release; see
+// keepAsRelease.
 func clearUpgrade(e entry, c UpgradeRef) error {
 	key, u, err := findUpgrade(e, c.ID)
 	switch {
@@ -276,8 +277,8 @@ func clearUpgrade(e entry, c UpgradeRef) error {
 	return addToHistory(e, u)
 }
 
-// keepAsRelease stores a finished upgrade for lagging members. It can no longer be rolled back, so there is
-// no reason to hold its completion.
+// keepAsRelease stores a finished upgrade so that lagging members can still catch up with it. The upgrade can
+// no longer be rolled back, so any hold or soak that delays its completion is cleared.
 func keepAsRelease(e entry, u model.Upgrade) error {
 	if !kind.Of(&u).MovesCluster {
 		return park(e, u)

@@ -31,8 +31,8 @@ type UserDelete struct {
 	Name string `json:"name"`
 }
 
-// TokenIssue stores a login token with its purpose and origin: a parent token, or else the password with the
-// given hash.
+// TokenIssue stores a login token with its purpose and origin. The origin is a parent token or, if there is
+// none, the password with the given hash.
 type TokenIssue struct {
 	Token    model.Token `json:"token"`
 	Password string      `json:"password,omitempty"`
@@ -44,8 +44,8 @@ type TokenRevoke struct {
 	ID   string `json:"id"`
 }
 
-// KeysPut appends a list of trusted keys, if there are currently Have lists. Each member verifies the list
-// itself.
+// KeysPut appends a list of trusted keys, provided that the number of stored lists equals Have. Each member
+// verifies the list itself.
 type KeysPut struct {
 	List model.KeyList `json:"list"`
 	Have int           `json:"have"`
@@ -137,8 +137,8 @@ func checkNotLastAdmin(tx *bolt.Tx, u model.User) error {
 	return ErrConflict
 }
 
-// issueToken refuses a token whose parent was revoked or whose password was changed in the meantime. It would
-// otherwise escape the revocation.
+// issueToken stores a token. It refuses if the parent token was revoked, or the password was changed, after
+// the login was checked. The new token would otherwise escape the revocation.
 func issueToken(e entry, c TokenIssue) error {
 	if c.Token.Parent != "" {
 		if err := tokenOf(e.tx, c.Token.User, c.Token.Parent); err != nil {

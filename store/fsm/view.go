@@ -123,9 +123,9 @@ func (v *View) Token(hash string) (model.Token, error) {
 	return must[model.Token](v.tx, bucketTokens, []byte(hash))
 }
 
-// ProfilesAfter returns a page of the profiles whose names sort after after, bytewise, and reads no
-// others. The page ends at limit profiles or once it reaches size bytes. more reports whether any
-// are left.
+// ProfilesAfter returns a page of profiles in bytewise name order, starting after the given name, and reads
+// no others. The page ends at limit profiles or once it reaches size bytes. more reports whether any are
+// left.
 func (v *View) ProfilesAfter(after string, limit, size int) (page []ProfileJSON, more bool, err error) {
 	page = []ProfileJSON{}
 	r := profileReader{form: skim.Of[model.Profile](), written: skim.WrittenAs[model.Profile](map[string]string{
@@ -212,7 +212,7 @@ func (s Stored) Size() int { return profiles.In(s.tx).Size(s.name) }
 // digest of empty input.
 func (s Stored) Digest() string { return EntryDigest(recordIn(s.tx, bucketProfiles, s.name)) }
 
-// ProfileSizes yields the name and stored size of each profile that sorts after after.
+// ProfileSizes yields the name and stored size of each profile, starting after the given name.
 func (v *View) ProfileSizes(after string) iter.Seq2[string, int] {
 	return func(yield func(string, int) bool) {
 		_ = profiles.In(v.tx).Each([]byte(after), func(p profiles.Entry) (bool, error) { // the callback never fails
@@ -263,8 +263,8 @@ func glimpse(tx *bolt.Tx, bucket, key []byte, into any) error {
 	return nil
 }
 
-// checkLevel refuses records above this build's protocol level, even if it knows all of their
-// fields, since the leader may write unknown ones later.
+// checkLevel refuses records whose protocol level is above this build's. It does so even if this build knows
+// all of their fields, since the leader may write unknown fields later.
 func checkLevel(tx *bolt.Tx) error {
 	v := NewView(tx)
 	r, err := v.Recorded("")

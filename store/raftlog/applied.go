@@ -73,7 +73,7 @@ func (l *Log) Fit(home string, at fsm.Position) error {
 	return l.empty(home)
 }
 
-// follows reports whether the log continues the records at position at.
+// follows reports whether the log can continue from the given position of the records.
 func (l *Log) follows(home string, at fsm.Position) (bool, error) {
 	now, err := l.at.entries.Home()
 	if err != nil || now != home {

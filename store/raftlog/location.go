@@ -15,9 +15,9 @@ import (
 	"github.com/theseusd/theseus/store/wal"
 )
 
-// Entries stay in a bucket until every member can read WAL files, and then move there once. A single
-// transaction in raft.db switches over, and a copy left by a crash is removed. The bucket is replaced by a
-// plain value, so that an earlier release started by hand fails instead of seeing an empty log.
+// Entries stay in a bucket until every member can read WAL files, and are then moved to those files once. A
+// single transaction in raft.db makes the switch, and a copy left by a crash is removed. The bucket is
+// replaced by a plain value, so that an earlier release started by hand fails instead of seeing an empty log.
 const (
 	dbFile = "raft.db"
 	walDir = "raft-wal"
@@ -80,7 +80,7 @@ func (l *location) open() (err error) {
 	return err
 }
 
-// read runs f while no entry moves.
+// read calls f with the current storage, and blocks any move of entries until f returns.
 func (l *location) read(f func(entries) error) error {
 	l.mu.RLock()
 	defer l.mu.RUnlock()

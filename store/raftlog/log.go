@@ -186,8 +186,8 @@ func (l *Log) Used() (used bool, err error) {
 	return used, err
 }
 
-// DeleteRange removes the entries in [from, to]. It keeps chunk payloads, which belong to their package, and
-// retained commands.
+// DeleteRange removes the entries in [from, to]. It does not delete retained commands, or chunk payloads,
+// which belong to their package.
 func (l *Log) DeleteRange(from, to uint64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -224,8 +224,8 @@ func (l *Log) Close() error {
 	return errors.Join(l.at.close(), l.db.Close())
 }
 
-// Guard makes the log refuse to replace applied entries, and call replaced on such an attempt. Without it no
-// entry counts as applied.
+// Guard makes the log refuse to replace applied entries, and call replaced on such an attempt. Until Guard is
+// called, no entry counts as applied.
 func (l *Log) Guard(applied func() fsm.Position, replaced func(index uint64)) {
 	l.applied, l.replaced = applied, replaced
 }

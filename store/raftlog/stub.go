@@ -50,7 +50,7 @@ func (l *Log) HasStub(digest string) (bool, error) {
 	return found[digest], err
 }
 
-// Stubs returns the digests of the packages that entries up to through refer to.
+// Stubs returns the digests of the packages that log entries refer to, up to the given index.
 func (l *Log) Stubs(through uint64) (map[string]bool, error) {
 	found := map[string]bool{}
 	err := l.at.read(func(in entries) error {

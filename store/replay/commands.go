@@ -66,7 +66,7 @@ func (c *Commands) Name(i int) string {
 	return fmt.Sprintf("%s at index %d", nameOf(c.entries[i].Data), c.entries[i].Index)
 }
 
-// Sampled returns c followed by the samples, indexed after through.
+// Sampled returns c followed by the samples, whose indexes start at through+1.
 func (c *Commands) Sampled(through uint64, samples []fsm.Command) *Commands {
 	all := &Commands{After: c.After, entries: append([]fileEntry{}, c.entries...)}
 	for i, s := range samples {

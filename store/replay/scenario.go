@@ -45,8 +45,8 @@ func scenarioMember(id, version string) fsm.Command {
 		ID: id, Name: id, Version: version, Image: "sha256:" + version, Platform: "linux/amd64", Boot: id + version}})
 }
 
-// scenarioBegin creates a cluster at the same protocol level as like, since a member that is rolled back may
-// support no higher one.
+// scenarioBegin creates a cluster at the protocol level of the given one, since a member that is rolled back
+// may not support a higher level.
 func scenarioBegin(like model.Cluster) func(int) []fsm.Command {
 	return func(int) []fsm.Command {
 		return []fsm.Command{
@@ -84,7 +84,7 @@ func scenarioRecords(int) []fsm.Command {
 func scenarioLarge(like model.Cluster) func(int) []fsm.Command {
 	return func(int) []fsm.Command {
 		if like.Level < 6 {
-			return nil // this level's digest is fixed
+			return nil // the scenario of level 5 and below must not change, as older releases compute its digest too
 		}
 		const profile = "large"
 		return []fsm.Command{
@@ -143,7 +143,7 @@ func scenarioMove(id string, from, to model.Phase) fsm.Command {
 	return fsm.New(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: id, From: from, To: to, Note: string(to)})
 }
 
-// scenarioForward is an upgrade that fails, goes on, finishes and is unstaged.
+// scenarioForward is an upgrade that fails, is resumed, finishes and is unstaged.
 func scenarioForward(int) []fsm.Command {
 	const id = "forward"
 	at := model.Schedule{At: "2030-01-01T00:00:00Z", By: "admin"}
@@ -216,7 +216,7 @@ func scenarioLate(int) []fsm.Command {
 	})
 }
 
-// scenarioJobs is a job that fails, is triggered and done, and one that is canceled.
+// scenarioJobs has two jobs: one fails, is triggered again and finishes; the other is canceled.
 func scenarioJobs(int) []fsm.Command {
 	const one, two = "job one", "job two"
 	return []fsm.Command{
@@ -276,7 +276,7 @@ func scenarioUsers(int) []fsm.Command {
 	}
 }
 
-// scenarioActs returns user commands, first unchained and then chained.
+// scenarioActs returns audited user commands, first without and then with hash chains.
 func scenarioActs(int) []fsm.Command {
 	actor := model.Actor{By: "admin", From: "192.0.2.1", Through: "n1"}
 	note := model.Act{Actor: actor, What: "drill", Class: model.AuditWork}

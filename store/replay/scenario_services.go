@@ -7,8 +7,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// scenarioServices is an upgrade of a service that fails in its soak, passes its point of no
-// return in the next run, and is parked and recalled for a late host. A restart follows.
+// scenarioServices is an upgrade of a service that fails during its soak, and passes its point of no return
+// in the next run. It is then parked, and recalled for a lagging host. A restart follows.
 func scenarioServices(int) []fsm.Command {
 	const id, restart, name = "services", "restart", "kv"
 	archive := model.Archive{Digest: id, Size: 1, Version: scenarioNew, Service: name,

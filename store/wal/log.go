@@ -211,8 +211,8 @@ func (l *Log) rotate(begin segmentHeader) error {
 	return nil
 }
 
-// trim removes the oldest segments, up to the first with a live entry. Each removal is synced before the
-// next, because a gap between segments counts as damage.
+// trim removes the oldest segments, stopping at the first one that has a live entry. Each removal is synced
+// before the next, because a gap between segments counts as damage.
 func (l *Log) trim() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

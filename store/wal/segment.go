@@ -157,8 +157,8 @@ func dataEnd(f *os.File) (end int64, err error) {
 }
 
 // scan calls each with the payload and offset of every frame after the header. data is the file's content.
-// limit is its valid size, or 0 for the last segment, where torn reports that a torn write follows the last
-// frame.
+// limit is the file's valid size, or 0 for the last segment. For that segment, torn reports whether a torn
+// write follows the last frame.
 func (s *segment) scan(data []byte, limit int64, each func(payload []byte, at int64) error) (torn bool, err error) {
 	if limit > 0 && limit <= int64(len(data)) {
 		data = data[:limit]

@@ -71,8 +71,8 @@ var (
 	keyFeed   = []byte("changes")
 )
 
-// Feed is the change feed in a bucket. Position is the records' stored log position. If it moves without a
-// call to Move, the feed has missed changes and starts over.
+// Feed is the change feed in a bucket. Position is the log position stored with the records. If that position
+// changes without a call to Move, the feed has missed changes and starts over.
 type Feed struct {
 	Bucket   *bolt.Bucket
 	Position []byte // starts with the index
@@ -169,7 +169,7 @@ func trim(b *bolt.Bucket, covered extent) (since uint64, err error) {
 	return since, nil
 }
 
-// Move records the records' new position. Call it before that position changes.
+// Move tells the feed the new log position of the records. Call it before storing that position.
 func (f Feed) Move(to []byte) error {
 	_, covered, err := f.open()
 	if err != nil {

@@ -14,7 +14,7 @@ const (
 	// ReceiversMost is the maximum number of receivers.
 	ReceiversMost = 32
 	maxPending    = 100 // undelivered messages; beyond this the oldest are abandoned
-	kept          = 200 // messages retained about upgrades, to prevent duplicates, and as many about troubles
+	kept          = 200 // messages retained to detect duplicates: this many about upgrades, and as many about troubles
 )
 
 // Box is the outbox record.
@@ -86,8 +86,9 @@ func (b *Box) Add(n model.Notice) bool {
 	return true
 }
 
-// trim abandons the oldest pending messages beyond maxPending, and deletes the oldest messages of each class
-// beyond kept. Troubles must not displace messages about upgrades, which would then be sent again.
+// trim abandons the oldest pending messages if there are more than maxPending. It also deletes the oldest
+// messages of each class, upgrades or troubles, that exceeds kept. The classes are counted separately because
+// a deleted message about an upgrade would be sent again.
 func (b *Box) trim() {
 	waiting := 0
 	for i := len(b.Notices) - 1; i >= 0; i-- {

@@ -97,7 +97,7 @@ func (t Table) unsplit(name []byte) error {
 	return t.params.DeleteBucket(name)
 }
 
-// Each calls do for the profiles whose names sort after after, in order, while do returns true.
+// Each calls do for the profiles in name order, starting after the given name, until do returns false.
 func (t Table) Each(after []byte, do func(Entry) (more bool, err error)) error {
 	c := t.profiles.Cursor()
 	k, record := c.Seek(after)

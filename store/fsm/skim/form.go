@@ -1,5 +1,6 @@
-// Package skim confirms cheaply that a record is decodable, for callers that check all records but
-// do not need their values. It never rejects a record: if in doubt, the record is decoded in full.
+// Package skim confirms cheaply that a record is decodable, for callers that check all records but do not
+// need their values. It never rejects a record: if it cannot confirm one, the caller decodes that record in
+// full.
 package skim
 
 import (
@@ -64,8 +65,8 @@ func (k kind) fits(value []byte) bool {
 	return false
 }
 
-// members reports whether good holds for every member of an object. It and its helpers expect valid, compact
-// JSON, as records are written, and return false on whitespace.
+// members reports whether good returns true for every field of a JSON object. It and its helpers expect
+// valid, compact JSON, which is how records are written, and return false on whitespace.
 func members(raw []byte, good func(name, value []byte) bool) bool {
 	if raw[1] == '}' {
 		return true
