@@ -8,7 +8,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// says requires a status, and a part of the response.
+// says sends a request, and checks the response's status and that its body contains the given text.
 func (m *member) says(t *testing.T, method, path, body string, status int, part string) {
 	t.Helper()
 	if got := m.want(t, method, path, body, status, "").Body.String(); !strings.Contains(got, part) {

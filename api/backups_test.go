@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// backupScript is a fake Backups that shares the results of script.
+// backupScript is a fake Backups that returns the results set in the embedded script.
 type backupScript struct{ *script }
 
 func (s backupScript) Make(_ context.Context, reason, by string) (model.Backup, error) {

@@ -12,7 +12,8 @@ func TestQuery_CacheBusterOnEveryRead(t *testing.T) {
 		if r.Method != http.MethodGet && r.Method != http.MethodHead {
 			continue
 		}
-		// The refusal names each unknown parameter, and keeps streams from starting.
+		// The second, unknown parameter makes the request fail, so no stream starts. The error names each
+		// unknown parameter.
 		w := m.do(r.Method, filled(r)+"?_=123&=1", "")
 		if w.Code != http.StatusBadRequest || strings.Contains(w.Body.String(), `\"_\"`) {
 			t.Errorf("%s %s: %d %s", r.Method, r.Path, w.Code, w.Body)

@@ -89,7 +89,7 @@ func TestChanges_Malformed(t *testing.T) {
 	m.want(t, "GET", patched, "", 200, "["+answered+"]")
 }
 
-// encoding/json reads 10,000 levels: an entry of more would stop every member.
+// encoding/json decodes at most 10,000 levels of nesting, so a deeper log entry would stop every member.
 func TestBody_NestedTooDeep(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "POST", patched, sent, 201, "")

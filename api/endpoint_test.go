@@ -28,7 +28,8 @@ func (w *watched) Read(p []byte) (int, error) {
 
 func (w *watched) Close() error { return nil }
 
-// through sends route r's request to e instead. It returns the log output, and whether the body was read.
+// through serves a request for route r with endpoint e in place of the route's own. It returns the log
+// output, and whether the body was read.
 func (m *member) through(r rest.Route, e rest.Endpoint) (logged string, read bool) {
 	soloCluster := rest.New(newQuiet(), translated)
 	soloCluster.Handle(r.Method, r.Path, e)
@@ -69,7 +70,7 @@ func TestRoutes_DeclareTheirInputs(t *testing.T) {
 	}
 }
 
-// operation is a route's inputs according to the description.
+// operation holds a route's inputs as openapi.yaml describes them.
 type operation struct {
 	ID          string `yaml:"operationId"` // its name in generated clients
 	Parameters  []struct{ Name, In, Ref string }

@@ -78,7 +78,7 @@ func TestEvents_ResumeExactlyOnce(t *testing.T) {
 			}
 		}
 	}
-	// An entry's bare index covers all of its changes.
+	// A position that is only a log index skips all changes of that entry.
 	if index, part, several := strings.Cut(all[2].ID, "."); !several || part != "1" || all[3].ID != index {
 		t.Errorf("the ids of one entry are %s and %s", all[2].ID, all[3].ID)
 	}
@@ -208,7 +208,7 @@ func TestEvents_StreamEndsOnDrain(t *testing.T) {
 	}
 }
 
-func TestEvents_StreamEndsWithLogin(t *testing.T) {
+func TestEvents_StreamEndsWhenLoginEnds(t *testing.T) {
 	m := patching(t)
 	s := newSite(t)
 	s.serve(t, m.API)

@@ -118,7 +118,7 @@ func TestDelete_OnLaggingMember(t *testing.T) {
 	}
 }
 
-// S11: a member whose store has stopped reports that on all routes but those needed for repair.
+// S11: a member whose store has stopped returns that error on every route, except those needed for repair.
 func TestS11_StoppedStoreRefuses(t *testing.T) {
 	m := readyMember(t)
 	m.upgrader.profile = &model.Profile{Params: map[string]any{"status": "staged"}}

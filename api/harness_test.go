@@ -157,7 +157,7 @@ func (c *soloCluster) Enrol(_ context.Context, r join.Request) (join.Answer, err
 	return join.Answer{ClusterID: "c1", Peers: []join.Peer{}}, c.ask("enrol " + r.ID + " with " + r.Token)
 }
 
-// joiner is a join request with the token tk.
+// joiner is the body of a join request whose token is "tk".
 const joiner = `{"Token":"tk","ID":"m4","Name":"n4","API":"https://127.0.0.4:8092","Raft":"127.0.0.4:8093","Version":"1.0.0","Platform":"linux/amd64","Incarnation":"i","CSR":"PEM"}`
 
 // leading is a member that is always the leader.
@@ -451,7 +451,7 @@ func (m *member) deps() Deps {
 		Self:     model.Member{ID: "m1", Name: "n1", API: "https://127.0.0.1:8092", Raft: "127.0.0.1:8093", Version: "1.0.0", Platform: "linux/amd64"}}
 }
 
-// oneService stands for a cluster whose hosts have adopted kv.
+// oneService is a fake for a cluster whose hosts have adopted one service, kv.
 type oneService struct{}
 
 func (oneService) List(context.Context) ([]model.Service, error) {

@@ -69,7 +69,7 @@ func TestTranscript_ParsedLines(t *testing.T) {
 	}
 }
 
-// failed starts the upgrade that is staged, and ends it.
+// failed starts the staged upgrade and records it as failed.
 func (m *member) failed(t *testing.T, id string) {
 	t.Helper()
 	must(t, m.cluster, fsm.OpUpgradeStart, fsm.UpgradeStart{ID: id, Note: "started by admin"})

@@ -50,7 +50,7 @@ func trusting(name string, key staging.Key) keylist.List {
 }
 
 // Every request here is made by an admin.
-func TestKeys_AdminCannotAddUnsigned(t *testing.T) {
+func TestKeys_AdminCannotSetUnsignedList(t *testing.T) {
 	root, build, thief := newKey(t), newKey(t), newKey(t)
 	own, err := staging.LoadTrust([]string{root.Public()}, false)
 	if err != nil {

@@ -25,7 +25,7 @@ func (m *member) token(t testing.TB, query string) string {
 	return answer.Token
 }
 
-func TestToken_OwnUserOnly(t *testing.T) {
+func TestToken_IssuedOnlyForOwnUser(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "GET", "/api/v3/users/eve/token", "", 403, "")
 	if w := m.do("HEAD", "/api/v3/users/admin/token", ""); w.Code != 405 {
@@ -52,7 +52,7 @@ func TestToken_ExpiredArePruned(t *testing.T) {
 	}
 }
 
-// held is a body that runs a function before it ends.
+// held is a request body that calls a function before it returns EOF.
 type held struct {
 	io.Reader
 	first func()

@@ -35,7 +35,7 @@ func TestMetrics_RequestsByRoute(t *testing.T) {
 	}
 }
 
-func TestMetrics_LoginUnlessPublic(t *testing.T) {
+func TestMetrics_RequireLoginUnlessPublic(t *testing.T) {
 	for _, public := range []bool{false, true} {
 		m := newMember(t)
 		d := m.deps()

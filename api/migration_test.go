@@ -119,7 +119,7 @@ func TestMigration_WritesWithPass(t *testing.T) {
 	}
 }
 
-func TestPass_AsPassword(t *testing.T) {
+func TestPass_AcceptedAsPassword(t *testing.T) {
 	pass := newSecret()
 	m := migrating(t, pass)
 	basic := "Basic " + base64.StdEncoding.EncodeToString([]byte("job:"+pass))
@@ -155,7 +155,7 @@ func TestS29_StaleAttemptRefused(t *testing.T) {
 	}
 }
 
-func TestPass_OnlyProfiles(t *testing.T) {
+func TestPass_AllowsOnlyProfileRoutes(t *testing.T) {
 	pass := newSecret()
 	m := migrating(t, pass)
 	for _, r := range routes(t, m) {

@@ -22,8 +22,8 @@ func patching(t testing.TB) *member {
 	return m
 }
 
-// Digital Rebar's client v4.8.0 writes all four keys in each operation, with "from":"" and
-// "value":null where there is none, and begins with a test of what it has read.
+// Digital Rebar's client v4.8.0 sends all four keys in each operation, with "from":"" and "value":null for
+// unused ones. Its patch begins with a "test" operation on the object that it read.
 func TestPatch_DrpcliProfile(t *testing.T) {
 	m := patching(t)
 	const p1 = "/api/v3/profiles/p1"
@@ -77,7 +77,7 @@ func TestPatch_FailureChangesNothing(t *testing.T) {
 }
 
 // The client decodes numbers as 64-bit floats, and sends them back rounded.
-func TestPatch_TestRoundedNumbers(t *testing.T) {
+func TestPatch_TestOpAcceptsRoundedNumbers(t *testing.T) {
 	m := patching(t)
 	const params = "/api/v3/profiles/p1/params"
 	m.want(t, "POST", params, `{"a":1.50,"b":12345678901234567890,"c":"1.0"}`, 200, "")
@@ -87,7 +87,8 @@ func TestPatch_TestRoundedNumbers(t *testing.T) {
 	m.want(t, "PATCH", params, `[{"op":"test","path":"/c","from":"","value":"1"}]`, 409, "")
 }
 
-// contendedCluster is a cluster that applies a competing write before each proposal, until it has none left.
+// contendedCluster is a cluster that applies a competing write before each proposal, until it runs out of
+// such writes.
 type contendedCluster struct {
 	*soloCluster
 	others []func()

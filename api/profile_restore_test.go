@@ -11,7 +11,7 @@ import (
 
 const restoreProfiles = "/api/v3/backups/restore/profiles?"
 
-// backupAt returns a backup of m's records that states a version.
+// backupAt returns a backup of m's records, labelled with the given version.
 func (m *member) backupAt(t *testing.T, version string) string {
 	t.Helper()
 	var file strings.Builder
@@ -63,7 +63,7 @@ func TestRestoreProfiles(t *testing.T) {
 	}
 }
 
-func TestRestoreProfiles_TooLargeTogether(t *testing.T) {
+func TestRestoreProfiles_TotalSizeLimit(t *testing.T) {
 	m := memberAtLevel(t, fsm.Level)
 	for _, name := range []string{"one", "two"} {
 		must(t, m.cluster, fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: name, Params: map[string]any{"k": strings.Repeat("x", model.ProfileLimit*2/3)}}})

@@ -11,7 +11,7 @@ import (
 // sent is a create request captured from Digital Rebar's client.
 const sent = `{"Validated":false,"Available":false,"Errors":null,"ReadOnly":false,"Meta":null,"Endpoint":"","Bundle":"","Partial":false,"Name":"p1","Description":"d1","Documentation":"","Params":{"a/b":1},"Profiles":null}`
 
-// answered is sent with the server-owned fields filled in.
+// answered is the expected response: the constant sent, with the server-owned fields filled in.
 const answered = `{"Validated":true,"Available":true,"Errors":[],"ReadOnly":false,"Meta":{},"Endpoint":"","Bundle":"","Partial":false,"Name":"p1","Description":"d1","Documentation":"","Params":{"a/b":1},"Profiles":[]}`
 
 func TestProfile_Lifecycle(t *testing.T) {

@@ -17,7 +17,7 @@ func TestDrpcli_OtherRoutes(t *testing.T) {
 	for _, row := range []struct {
 		what, method, path, body string
 		status                   int
-		answer                   string // "" is any
+		answer                   string // "" matches any response
 	}{
 		{"profiles indexes", "GET", "/indexes/profiles", "", 200, ""},
 		{"machines indexes", "GET", "/indexes/machines", "", 200, "{}"},

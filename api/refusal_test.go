@@ -19,7 +19,7 @@ func (m *member) stateSnapshot() string {
 	return fmt.Sprint(m.cluster.store.Applied(), m.upgrader.by, string(m.upgrader.got), m.cluster.asked, m.jobs.asked)
 }
 
-// refused expects a request to change nothing, and to get a 400 that mentions names.
+// refused checks that a request changes nothing, and gets a 400 whose message contains the given names.
 func (m *member) refused(t *testing.T, r *http.Request, names string) {
 	t.Helper()
 	what := fmt.Sprintf("%s %s %v", r.Method, r.URL, r.Header)
@@ -46,7 +46,7 @@ func TestQuery_UnknownRefusedEverywhere(t *testing.T) {
 	}
 }
 
-func TestQuery_ErrorListsSupported(t *testing.T) {
+func TestQuery_ErrorListsSupportedParameters(t *testing.T) {
 	m := readyMember(t)
 	for request, says := range map[string]string{
 		"GET /api/v3/features?limit=1&of=0&what=p&Name=p":    `query parameter \"Name\", \"of\": not supported by GET /api/v3/features, which takes consistent, limit, offset, params, reverse, slim, sort, and filters by name, what, active, reason; nothing was changed`,

@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/api/rest"
 )
 
-// open routes need no login.
+// open lists the routes that need no login.
 var open = []string{"/healthz", "/livez", "/readyz", "/openapi.yaml", "/openapi.json", "/upgradeprogress", "/", "/page/*", "/api/v3/system/consensus/enroll"}
 
 // filled returns a route's path with sample values for its variables.
@@ -61,7 +61,7 @@ func TestRoutes_MethodNotAllowed(t *testing.T) {
 	if got := m.want(t, "PUT", "/api/v3/profiles", "[]", 405, "").Header().Get("Allow"); got != "GET, HEAD, POST, PATCH" {
 		t.Errorf("Allow: %s", got)
 	}
-	var patched []string // the routes that have it
+	var patched []string // the routes that accept PATCH
 	for _, r := range routes(t, m) {
 		if r.Method == "PATCH" {
 			patched = append(patched, r.Path)

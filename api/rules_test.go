@@ -27,7 +27,8 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files")
 
-// errPassedRules is the members' reply, and shows that a package has passed the version rules.
+// errPassedRules is the fake members' reply. A test that gets it knows that the package has passed the
+// version rules.
 var errPassedRules = errors.New("past the rules")
 
 // silent is a cluster whose members answer nothing.
@@ -148,7 +149,7 @@ func goldenFile(t *testing.T, path, got string) {
 }
 
 // A package may come from another builder, so the member checks what its binaries report.
-func TestStage_ChecksBinariesNotLabel(t *testing.T) {
+func TestStage_ChecksVersionOfBinaries(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "key")
 	if err := staging.Keygen(path, ""); err != nil {
 		t.Fatal(err)
@@ -201,7 +202,7 @@ func foreignPackage(t *testing.T, key staging.Key, version, program string) stri
 	return archive.String()
 }
 
-// staged puts an upgrade on record.
+// staged records u as the cluster's upgrade.
 func (m *member) staged(t *testing.T, u model.Upgrade) {
 	t.Helper()
 	must(t, m.cluster, fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: model.Staging{ID: u.ID, Archive: u.Archive}})

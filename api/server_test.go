@@ -30,7 +30,7 @@ func TestS3_ServerSwapLosesNoRequest(t *testing.T) {
 		c := &gracefultest.Caller{Site: s.Site, Fresh: i%2 == 0, Text: texts[i/2%2]}
 		pace := []time.Duration{1, 30 * time.Millisecond}[i/4]
 		if i == 7 {
-			c.Fresh, c.Silent = true, 1500*time.Millisecond // longer than a server waits for it
+			c.Fresh, c.Silent = true, 1500*time.Millisecond // longer than a server waits for a silent connection
 		}
 		callers[i] = c
 		group.Go(func() {
@@ -62,7 +62,7 @@ func TestS3_ServerSwapLosesNoRequest(t *testing.T) {
 		now.Tolerate(5 * time.Minute)
 		left := gracefultest.Leave(t, now)
 		handed += len(left)
-		now.Recover() // the API is of the next server
+		now.Recover() // the API now belongs to the next server
 		now = s.serve(t, m.API, left...)
 	}
 	over.Store(true)

@@ -71,12 +71,12 @@ func (p *pieces) Write(b []byte) (int, error) {
 	return p.ResponseRecorder.Write(b)
 }
 
-func TestProfiles_LongListInPieces(t *testing.T) {
+func TestProfiles_LongListWrittenInChunks(t *testing.T) {
 	m := readyMember(t)
 	m.upgrader.profile = &model.Profile{Name: model.TrackingProfile, Params: map[string]any{"status": "staged"}}
 	var names []string
 	for i := range 20 {
-		name := fmt.Sprintf("%c%02d", 'p'+i/10*5, i) // before and behind the tracking profile
+		name := fmt.Sprintf("%c%02d", 'p'+i/10*5, i) // names that sort before and after the tracking profile
 		p := model.Profile{Name: name, Params: map[string]any{"k": strings.Repeat("x", listPiece/4)}}
 		must(t, m.cluster, fsm.OpProfileCreate, fsm.ProfileCreate{Profile: p})
 		if names = append(names, name); i == 9 {

@@ -14,7 +14,7 @@ import (
 
 func TestRoutes_UniformErrorFormat(t *testing.T) {
 	m := readyMember(t)
-	good := "Bearer " + m.token(t, "") // a password would be hashed for each address
+	good := "Bearer " + m.token(t, "") // a password would be hashed again for each client address
 	m.cluster.refuse = errors.New("a secret of the inside")
 	m.upgrader.err = errors.New("a secret of the inside")
 	stale, tries := "Bearer "+newSecret(), 0

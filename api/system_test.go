@@ -110,7 +110,7 @@ func TestConsensus_DelegatesToCluster(t *testing.T) {
 	m.want(t, "GET", c+"ca", "", 200, `[{"Fingerprint":"ab","State":"current","Until":"2046-01-01T00:00:00Z","Pending":[],"Certificate":""}]`)
 	m.want(t, "POST", c+"ca/rotate", "", 200, `{}`)
 	m.want(t, "POST", c+"ca/retire", "", 200, `{}`)
-	m.basic = "" // the join token is the login
+	m.basic = "" // the join token is the only credential
 	m.want(t, "POST", c+"enroll", joiner, 200, `{"CA":"","Certificate":"","ClusterID":"c1","Peers":[]}`)
 	want := []string{"join token for 0s and 0", "join token for 2h0m0s and 0", "join token for 1m0s and 3", "revoke join token ab", "hand over to n2", "hand over to ", "remove n3", "rotate the CA", "retire the CA", "enrol m4 with tk"}
 	if diff := cmp.Diff(want, m.cluster.asked); diff != "" {

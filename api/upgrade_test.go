@@ -7,7 +7,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestSteering_ReturnsProfile(t *testing.T) {
+func TestControlRoutes_ReturnTrackingProfile(t *testing.T) {
 	for _, how := range []string{"pause", "resume", "rollback"} {
 		t.Run(how, func(t *testing.T) {
 			m := readyMember(t)

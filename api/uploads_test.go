@@ -96,7 +96,7 @@ func TestUpload_ProgressByDigest(t *testing.T) {
 	m.want(t, "GET", stagePath+"?sha256="+someDigest, "", 404, "")
 }
 
-func TestInline_RespondsLikeStage(t *testing.T) {
+func TestInlineUpload_RespondsLikeStage(t *testing.T) {
 	m := readyMember(t)
 	m.upgrader.came = upload.NewlyStaged
 	m.want(t, "POST", "/api/v3/system/upgrade", "bytes", 201, `{"Path":"sha256:00","Size":5}`)
@@ -109,7 +109,7 @@ func TestInline_RespondsLikeStage(t *testing.T) {
 
 var resumable = stagePath + "?sha256=" + someDigest
 
-// begun begins an upload of size bytes with text.
+// begun starts an upload of size bytes, and sends text as its first part.
 func (s site) begun(t *testing.T, m *member, path string, size int, text string) *gracefultest.Conn {
 	t.Helper()
 	c := s.MustDial(t)

@@ -144,7 +144,7 @@ func TestUsers_InvalidChangesNothing(t *testing.T) {
 			t.Errorf("%s %s %s: %s", row.method, row.path, row.body, got)
 		}
 		if row.status == 409 {
-			before = m.stateSnapshot() // refused by the records themselves
+			before = m.stateSnapshot() // the store, not the handler, refuses the following requests
 		}
 	}
 	if after := m.stateSnapshot(); after != before {
@@ -152,7 +152,7 @@ func TestUsers_InvalidChangesNothing(t *testing.T) {
 	}
 }
 
-func TestToken_LimitedByParent(t *testing.T) {
+func TestToken_LifetimeLimitedByParent(t *testing.T) {
 	m := memberWithUsers(t)
 	short := m.tokenOf(t, m.basic, "admin", "?ttl=60&role=operator")
 	m.as(t, short, "GET", users, "", 403)

@@ -27,7 +27,7 @@ func TestWatcher_HangingMember(t *testing.T) {
 	})
 }
 
-// See may send a request of its own, which can fail transiently.
+// The See callback may send a request of its own, which can fail transiently.
 func TestWatcher_RedeliversEvent(t *testing.T) {
 	c := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		for _, id := range []string{"4", "5"} {

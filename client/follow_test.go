@@ -174,7 +174,7 @@ func TestFollower_PendingRollback(t *testing.T) {
 	}
 }
 
-// The member on which a new version does not work is reverted after the upgrade has failed.
+// A member that fails on the new version is reverted only after the upgrade is reported as failed.
 func TestFollower_PendingRevert(t *testing.T) {
 	for _, one := range []struct {
 		step model.Step

@@ -14,8 +14,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// olderMember ignores the header that names an upgrade, as released members do. It
-// stages package "sha256:a", whatever is on record.
+// olderMember ignores the header that names an upgrade, as earlier releases do. It always reports package
+// "sha256:a" as staged, whichever upgrade is recorded.
 type olderMember struct {
 	mu       sync.Mutex
 	onRecord string
@@ -61,7 +61,7 @@ func isConflict(err error) bool {
 	return errors.As(err, &refusal) && refusal.Code == http.StatusConflict
 }
 
-func TestActions_NameTheUpgrade(t *testing.T) {
+func TestActions_SendUpgradeHeader(t *testing.T) {
 	m := &olderMember{onRecord: "sha256:b"}
 	c := m.client(t)
 	for i, err := range allActions(t, c.ForUpgrade("sha256:a")) {

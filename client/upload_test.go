@@ -43,7 +43,7 @@ func (b *fakeUploadServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	b.got = append(b.got, r.Header.Get("Content-Range"))
 	var n, code int
 	if _, err := fmt.Sscanf(part, "cut %d", &n); err == nil {
-		io.CopyN(io.Discard, r.Body, int64(max(1, n))) // asking for it
+		io.CopyN(io.Discard, r.Body, int64(max(1, n))) // read at least one byte, so that the client starts sending
 		b.has += n
 		breakOff()
 	}

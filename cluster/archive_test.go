@@ -51,7 +51,7 @@ func (h *harness) stageContent(through *member, content []byte) model.Archive {
 	return a
 }
 
-// announce starts an upload, with through as the receiving member.
+// announce records the start of an upload that the given member receives.
 func (h *harness) announce(through *member, digest [32]byte, size int) model.Archive {
 	h.t.Helper()
 	a := model.Archive{Digest: hex.EncodeToString(digest[:]), Size: int64(size), Version: "1.1.0"}

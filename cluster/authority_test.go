@@ -114,7 +114,8 @@ func (h *harness) awaitTrust(serve bool, cas []byte) {
 	})
 }
 
-// awaitNext waits for a next CA other than those in not, and returns the bundle for clients.
+// awaitNext waits until there is a next CA that differs from all the given ones, and returns the CA bundle
+// for clients.
 func (h *harness) awaitNext(not ...[]byte) []byte {
 	h.t.Helper()
 	eventually(h.t, "there is a new CA", func() error {
@@ -234,8 +235,9 @@ func TestCA_RotatedAfterLevelUpgrade(t *testing.T) {
 	h.sameRecords()
 }
 
-// Otherwise an observer could impersonate any member's API.
-func TestCertify_OtherMembersName(t *testing.T) {
+// A member gets no certificate for another member's name. Otherwise an observer could impersonate any
+// member's API.
+func TestCertify_RefusesOtherMembersName(t *testing.T) {
 	h := newCluster(t, 2)
 	one, other := h.members[0], h.members[1]
 	h.sameRecords()
@@ -268,7 +270,7 @@ func TestCA_SingleMemberLosesKey(t *testing.T) {
 	h.join("n2")
 }
 
-func TestCA_AgeingGetsSuccessor(t *testing.T) {
+func TestCA_NextCACreatedBeforeExpiry(t *testing.T) {
 	h := newCluster(t, 1)
 	m, old := h.members[0], h.cas()
 	m.stop()

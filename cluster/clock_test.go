@@ -53,7 +53,7 @@ func TestClock_FollowsMajority(t *testing.T) {
 }
 
 // The TheseusCertificateExpires alert fires two weeks before expiry. Operators cannot renew these
-// certificates, so the member must do it earlier.
+// certificates, so the member must renew them before the alert fires.
 func TestRenew_BeforeExpiryAlert(t *testing.T) {
 	for _, level := range []int{fsm.FirstLevel, fsm.Level} {
 		h := newClusterAt(t, level, 1)

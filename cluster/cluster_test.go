@@ -216,7 +216,7 @@ func TestRestart_KeepsQueuedCalls(t *testing.T) {
 	must(t, <-answered)
 }
 
-func TestPropose_NoQuorumNamesRemedy(t *testing.T) {
+func TestPropose_NoQuorumErrorSuggestsFix(t *testing.T) {
 	h := newCluster(t, 3)
 	h.members[0].kill()
 	h.members[1].kill()

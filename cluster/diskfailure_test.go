@@ -19,7 +19,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// failingDisk is a log whose writes fail while its member's full field holds an errno.
+// failingDisk is a log whose writes fail while member.full is set to an errno.
 type failingDisk struct {
 	consensus.Log
 	of *member
@@ -61,7 +61,8 @@ func (d failingDisk) SetUint64(key []byte, value uint64) error {
 
 const diskFullText = "no space left on device: free or add disk space"
 
-// reportsUnable checks the failure that m reports for a member. An empty reason means none.
+// reportsUnable checks the disk failure that m reports for the given member. An empty reason expects no
+// failure.
 func (m *member) reportsUnable(of *member, reason string) error {
 	got := m.node.Unable()[of.self.ID]
 	if reason == "" && got != "" || !strings.Contains(got, reason) {
@@ -190,7 +191,7 @@ func TestDiskFailure_ResourceLimits(t *testing.T) {
 	must(t, propose())
 }
 
-// wantLimit checks that write fails with a remedy when the resource limit is 1.
+// wantLimit sets a resource limit to 1, and checks that write fails with an error that suggests a fix.
 func (m *member) wantLimit(limit int, wantText string, write func() error) {
 	m.t.Helper()
 	var usual syscall.Rlimit

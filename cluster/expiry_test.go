@@ -64,7 +64,7 @@ func TestPropose_FromLaggingMember(t *testing.T) {
 	})
 }
 
-// writeMany concurrently writes at least many records through a member.
+// writeMany writes at least the given number of records through a member, concurrently.
 func (h *harness) writeMany(through *Node, many int) {
 	var writes sync.WaitGroup
 	const workers = 64

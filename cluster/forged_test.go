@@ -73,7 +73,7 @@ func TestAuth_CAKeyGrantsNoMembership(t *testing.T) {
 	}
 }
 
-// The returning member's log has neither the new leader nor its key.
+// The returning member's log has no record of the new leader or of that leader's key.
 func TestFollow_LeaderJoinedWhileDown(t *testing.T) {
 	h := newCluster(t, 3)
 	h.sameRecords()

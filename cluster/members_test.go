@@ -127,7 +127,7 @@ func (h *harness) withUpgrade(u model.Upgrade) {
 	}
 }
 
-// Only dead members can be removed.
+// During an upgrade, only dead members can be removed.
 func TestMembership_FrozenInUpgrade(t *testing.T) {
 	h := newCluster(t, 3)
 	token, _, err := h.members[0].node.NewJoinToken(h.ctx(), time.Hour, 0)
@@ -211,7 +211,7 @@ func TestRemove_WouldLoseQuorum(t *testing.T) {
 	h.members[1].write("two are enough")
 }
 
-func TestRemove_MemberStaysOut(t *testing.T) {
+func TestRemove_MemberDoesNotRejoin(t *testing.T) {
 	h := newCluster(t, 3)
 	gone := h.members[2]
 	must(t, h.members[0].node.Remove(h.ctx(), "n3"))
@@ -265,8 +265,9 @@ func TestRemove_WhileMemberIsDown(t *testing.T) {
 	})
 }
 
-// A member that has a leader ignores a refusal, which may come from a partitioned former leader.
-func TestTurnedAway_IgnoredWithLeader(t *testing.T) {
+// A member that has a leader ignores a reply that says it was removed, because the reply may come from a
+// partitioned former leader.
+func TestRemovalNotice_IgnoredWithLeader(t *testing.T) {
 	h := newCluster(t, 2)
 	n := h.members[1].node
 	h.sameRecords()
@@ -288,8 +289,8 @@ func TestTurnedAway_IgnoredWithLeader(t *testing.T) {
 	h.leader()
 }
 
-// A new leader clears the refusal, because the removal may never have been committed.
-func TestTurnedAway_ClearedByNewLeader(t *testing.T) {
+// Contact with a new leader clears the removal notice, because the removal may never have been committed.
+func TestRemovalNotice_ClearedByNewLeader(t *testing.T) {
 	h := newCluster(t, 3)
 	h.sameRecords()
 	for _, m := range h.members {

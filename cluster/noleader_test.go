@@ -21,7 +21,7 @@ func (m *member) awaitNoLeader() {
 	}
 }
 
-// A member without a quorum names the members that do not answer, and a remedy.
+// The error of a member without a quorum lists the members that do not answer, and suggests a fix.
 func TestNoLeader_NamesDownMembers(t *testing.T) {
 	h := newCluster(t, 3)
 	left := h.members[0].node
@@ -44,8 +44,8 @@ func TestNoLeader_NamesDownMembers(t *testing.T) {
 	h.leader()
 }
 
-// Two of three members have lost their logs, so no leader can be elected. The third names the remedy, and
-// they rejoin after the recovery.
+// Two of three members have lost their logs, so no leader can be elected. The third member's error explains
+// how to recover, and the other two rejoin after the recovery.
 func TestNoLeader_MajorityLostLogs(t *testing.T) {
 	h := newCluster(t, 3)
 	whole, lost := h.members[0], h.members[1:]

@@ -56,8 +56,9 @@ func TestObserver_ServesWithoutVote(t *testing.T) {
 	must(t, h.members[1].node.Remove(h.ctx(), "o"))
 }
 
-// A member that lost its log asks to be demoted. An observer must not apply the two-voter shortcut: voters
-// may have been added while it was down, and the caller's vote could then lose acknowledged entries.
+// A member that lost its log asks to be demoted. With only two voters, the other voter may let it skip the
+// demotion, but an observer must never do so: voters may have been added while the observer was down, and the
+// caller's vote could then lose acknowledged entries.
 func TestObserver_RefusesDemote(t *testing.T) {
 	h := newCluster(t, 2)
 	o := h.observe("o")

@@ -41,7 +41,7 @@ func TestAdmit_PoisonEntries(t *testing.T) {
 	}
 }
 
-// poison returns entries that no member can apply, by defect.
+// poison returns entries that no member can apply, keyed by their defect.
 func poison() map[string][]byte {
 	body := func(op fsm.Op, body string) []byte {
 		return fsm.New(op, json.RawMessage(body)).Encode()

@@ -157,7 +157,8 @@ func TestRecover_NoTermCollision(t *testing.T) {
 	}
 }
 
-// A second recovery leaps again, from the terms that followed the first leap.
+// Recovery raises the term by a large step. A second recovery must raise it again, starting from the terms
+// used since the first.
 func TestRecover_Twice(t *testing.T) {
 	h := newCluster(t, 3)
 	var terms []uint64

@@ -86,8 +86,8 @@ func TestSetAside_MultiMemberRefused(t *testing.T) {
 	}
 }
 
-// A joiner can be refused at enrolment or when it asks to be added. Its data is restored either way, by the
-// next start if the process is killed.
+// A joiner can be refused at enrolment or when it asks to be added. Either way its data is restored. If the
+// process is killed first, the next start restores it.
 func TestSetAside_RestoredAfterRefusal(t *testing.T) {
 	for accepted := range 4 {
 		accepted, killed := accepted%2, accepted > 1

@@ -118,7 +118,8 @@ func TestSkip_SpreadsToAllMembers(t *testing.T) {
 	}
 }
 
-// A later version may be able to apply an entry that the others have skipped. It must skip it too.
+// A later version may be able to apply an entry that the other members have skipped. That version must skip
+// the entry too.
 func TestSkip_ApplicableEntry(t *testing.T) {
 	h := newCluster(t, 3)
 	h.members[0].write("before")

@@ -106,7 +106,8 @@ func TestJoinToken_Revoked(t *testing.T) {
 	h.wantMembers("n1", "n2", "n3")
 }
 
-// The new CA's fingerprint is public, so a token's holder could substitute it. The secret itself must expire.
+// The new CA's fingerprint is public, so a token's holder could put it into an old token. The token's secret
+// must therefore expire with the old CA.
 func TestJoinToken_ExpiresWithCA(t *testing.T) {
 	h := newCluster(t, 1)
 	n := h.members[0].node

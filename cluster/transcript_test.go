@@ -8,8 +8,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Each line is logged by the member that it concerns, or else by the leader. The leader also logs a member's
-// failure, as that member may be down.
+// Each line is logged by the member that it concerns, or by the leader if it concerns no member. The leader
+// also logs a member's failure, as that member may be down.
 func TestTranscript_LoggedOnce(t *testing.T) {
 	h := newCluster(t, 3)
 	leader := h.leader()

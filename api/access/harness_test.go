@@ -31,7 +31,7 @@ type member struct {
 	index   uint64
 	reads   int    // consistent reads
 	noIndex error  // returned by ReadIndex
-	late    func() // run by ReadIndex, to apply entries that this member lacked
+	late    func() // run by ReadIndex, to apply entries that this member has not applied yet
 
 	noPropose error // returned by Propose
 }

@@ -55,7 +55,7 @@ func TestThrottle_HidesGuessResults(t *testing.T) {
 
 // An attacker on an operator's network is indistinguishable from the operator. The right password is accepted
 // there, so the number of guesses must be limited.
-func TestThrottle_KnownNetworkLimit(t *testing.T) {
+func TestThrottle_LimitsGuessesFromKnownNetwork(t *testing.T) {
 	m := newMember(t)
 	token := m.token(t, basic)
 	m.throttle(operator)

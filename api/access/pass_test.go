@@ -11,7 +11,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// A migration's frequent requests must not throttle other clients at its address.
+// A migration sends frequent requests with its pass. They must not cause other clients at the same address to
+// be throttled.
 func TestPass_NotCountedAsFailure(t *testing.T) {
 	pass := newSecret()
 	m := newMember(t)
@@ -26,7 +27,7 @@ func TestPass_NotCountedAsFailure(t *testing.T) {
 	}
 }
 
-// A job write that wraps any other command would stop every member.
+// A job's write may contain only profile commands: any other command would stop every member.
 func TestPass_OnlyProfileCommands(t *testing.T) {
 	pass := &model.Pass{Job: "j1", Epoch: 1, Action: "item-form"}
 	r := httptest.NewRequest("POST", "/", nil).WithContext(context.WithValue(t.Context(), passKey{}, pass))

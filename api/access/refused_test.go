@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// chained is newMember in a cluster whose audit trail has chains.
+// chained is like newMember, for a cluster whose audit trail is hash-chained.
 func chained(t *testing.T) *member {
 	t.Helper()
 	m := newMember(t)
@@ -100,7 +100,7 @@ func TestRefusals_ThrottleAndRoleAudited(t *testing.T) {
 	}
 }
 
-func TestRefusals_RetriedWithoutLeader(t *testing.T) {
+func TestRefusals_AuditRetriedIfNoLeader(t *testing.T) {
 	m := chained(t)
 	m.try(guesser, "Bearer nonsense")
 	m.noPropose = model.Problemf(model.Unavailable, "no leader")

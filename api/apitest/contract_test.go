@@ -24,7 +24,7 @@ components:
     Ship: {type: object, properties: {name: {type: string}}}
 `
 
-func TestCompare_FindsUndescribed(t *testing.T) {
+func TestCompare_ReportsSchemaViolations(t *testing.T) {
 	c, err := Read([]byte(description))
 	if err != nil {
 		t.Fatal(err)

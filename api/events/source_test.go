@@ -47,7 +47,7 @@ func newMember(t *testing.T, l *log) *member {
 	return &member{Store: s, log: l}
 }
 
-// catchUp applies up to most entries.
+// catchUp applies pending log entries, up to the given number.
 func (m *member) catchUp(most int) {
 	rest := m.log.entries[m.Applied():]
 	m.Apply(rest[:min(len(rest), most)])
@@ -58,7 +58,7 @@ func (m *member) source() *Source {
 		ReadIndex: func(context.Context) error { m.catchUp(len(m.log.entries)); return nil }}
 }
 
-// follow reads up to most events after a position.
+// follow reads the events after a position, up to the given number.
 func (m *member) follow(at position, most int) (ids []string, _ position, err error) {
 	f, err := m.source().follow(context.Background(), access.Viewer, &at, all)
 	if err != nil {
@@ -148,7 +148,7 @@ func TestFollower_EndsWithStoreOrClient(t *testing.T) {
 }
 
 // Loading the objects of many events may take longer than the heartbeat interval.
-func TestFollower_OnceGetsAllEvents(t *testing.T) {
+func TestFollower_OneShotReadGetsAllEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &log{}
 		m := newMember(t, l)

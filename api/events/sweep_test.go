@@ -17,7 +17,7 @@ import (
 )
 
 // Writers never wait for a follower. A slow follower loses events, and is told so.
-func TestFollower_SlowGetsReset(t *testing.T) {
+func TestFollower_SlowReaderGetsResetEvent(t *testing.T) {
 	l := &log{}
 	m := newMember(t, l)
 	l.add(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: "pa"}})

@@ -91,7 +91,7 @@ func TestScrape_OmitsUnknownValues(t *testing.T) {
 	}
 }
 
-// The member restarted into another binary, which is this process.
+// This process plays the new binary that the member has restarted into.
 func TestScrape_Downtime(t *testing.T) {
 	left := func(step model.Step) string {
 		return scraped(t, opened(scripted{figures: report.Figures{Members: []report.MemberFigures{

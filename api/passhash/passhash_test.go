@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestFits_OnlyRightPassword(t *testing.T) {
+func TestFits_AcceptsOnlyCorrectPassword(t *testing.T) {
 	phc := New("secret")
 	if other := New("secret"); other == phc {
 		t.Errorf("two hashes are the same: no salt")

@@ -92,7 +92,7 @@ func TestBody_ResponseWhileSending(t *testing.T) {
 	wantAnswer(t, s.begun(t, size, strings.Repeat("x", size)), http.StatusUnprocessableEntity, "nobody takes this")
 }
 
-// Otherwise the restart would be delayed by ten seconds.
+// Waiting for a client that already has its response would delay the restart by ten seconds.
 func TestDrain_SkipsAnsweredClient(t *testing.T) {
 	s := newSite(t, 0, func(http.Header, *http.Request) (int, any, error) {
 		return 0, nil, model.Problemf(model.Refused, "nobody takes this")
@@ -150,7 +150,8 @@ func TestDrain_EndsActiveUpload(t *testing.T) {
 	wantAnswer(t, c, http.StatusServiceUnavailable, "the data received so far is kept")
 }
 
-// A client can be slow on purpose. A complete request is served however long that takes.
+// A client can send its body slowly on purpose, so the drain refuses it. A request that has fully arrived is
+// served, however long its handler takes.
 func TestDrain_RefusesSlowBody(t *testing.T) {
 	called, done := make(chan bool, 2), false
 	s := newSite(t, 0, func(_ http.Header, r *http.Request) (int, any, error) {
@@ -180,7 +181,7 @@ func TestDrain_RefusesSlowBody(t *testing.T) {
 	}
 }
 
-func TestDrain_NonResumableGetsLonger(t *testing.T) {
+func TestDrain_NonResumableBodyGetsMoreTime(t *testing.T) {
 	called := make(chan bool, 2)
 	s := newSite(t, 0, func(_ http.Header, r *http.Request) (int, any, error) {
 		if r.ContentLength > 10 {
@@ -228,7 +229,7 @@ func TestBody_CompleteClearsDeadline(t *testing.T) {
 	}
 }
 
-func TestBody_EarlyRefusalCloses(t *testing.T) {
+func TestBody_EarlyRefusalClosesConnection(t *testing.T) {
 	s := newSite(t, 0, func(http.Header, *http.Request) (int, any, error) {
 		return 0, nil, model.Problemf(model.Unauthorized, "log in")
 	})

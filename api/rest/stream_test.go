@@ -34,7 +34,7 @@ func TestDrain_EndsIdleStream(t *testing.T) {
 	}
 }
 
-func TestStream_EndsWithLogin(t *testing.T) {
+func TestStream_EndsWhenLoginEnds(t *testing.T) {
 	pieces := 0
 	s := newSite(t, 0, func(_ http.Header, r *http.Request) (int, any, error) {
 		Recheck(r, func() error {

@@ -102,7 +102,7 @@ func TestLink_Slow(t *testing.T) {
 	}
 }
 
-func TestLink_DeadEndsWithHeartbeat(t *testing.T) {
+func TestLink_DeadLinkDetectedByHeartbeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		trans, began := overSlowLink(t, 0), time.Now()
 		go trans.AppendEntries("n2", "slow", appendAfter(0, 0, nil), &raft.AppendEntriesResponse{})

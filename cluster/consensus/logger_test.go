@@ -39,7 +39,7 @@ func TestLogger_ClosedConnection(t *testing.T) {
 	}
 }
 
-func TestLogger_CatchUpIsNoWarning(t *testing.T) {
+func TestLogger_NoWarningForCatchUp(t *testing.T) {
 	var out bytes.Buffer
 	log := logger(slog.New(slog.NewTextHandler(&out, nil)))
 	log.Warn("skipping application of old log", "index", 186)
@@ -52,7 +52,7 @@ func TestLogger_CatchUpIsNoWarning(t *testing.T) {
 	}
 }
 
-func TestLogger_RestartIsNoError(t *testing.T) {
+func TestLogger_NoErrorForRestart(t *testing.T) {
 	for _, c := range []struct {
 		msg  string
 		args []any

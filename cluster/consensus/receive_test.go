@@ -119,7 +119,7 @@ func (r receiver) wantEnd(t *testing.T, index, term uint64) {
 	}
 }
 
-func TestReceive_CommitsNoTail(t *testing.T) {
+func TestReceive_DoesNotCommitStaleTail(t *testing.T) {
 	r, _ := followerWithTail(t)
 	q := appendAfter(1, 1, entries(2, 2, 1)) // as truncated by a leader of an older release
 	q.LeaderCommitIndex = 30
@@ -256,7 +256,8 @@ type appliedAt uint64
 
 func (a appliedAt) Applied() uint64 { return uint64(a) }
 
-// A follower that considered the new leader silent would start an election, depose it, and lose.
+// A follower must not treat a newly elected leader as silent: it would start an election, depose that leader,
+// and then lose the election.
 func TestReceive_NewLeaderIsNotSilent(t *testing.T) {
 	for name, first := range map[string]func(receiver) raft.RPCResponse{
 		"append":   func(r receiver) raft.RPCResponse { return r.appendEntries(appendAfter(2, 1, entries(3, 5, 3))) },

@@ -66,8 +66,8 @@ func leading(t *testing.T) (*Raft, *fakeFollowers) {
 	return r, followers
 }
 
-// A transfer that starts during an append queues another one. Under load an empty append may come in between,
-// so the transfer's append carries nothing new and must not be delayed.
+// A leadership transfer that starts during an append queues a second append. Under load an empty append may
+// come in between, so the transfer's append carries nothing new. It must still be sent without delay.
 func TestTransfer_TargetUpToDate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, followers := leading(t)
@@ -87,7 +87,7 @@ func TestTransfer_TargetUpToDate(t *testing.T) {
 	})
 }
 
-func TestTransfer_HeartbeatMeetsTimeoutNow(t *testing.T) {
+func TestTransfer_HeartbeatRacesTimeoutNow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var fastPath func(raft.RPC)
 		r, _ := followerWithSpy(t, func(handle func(raft.RPC)) { fastPath = handle })

@@ -50,7 +50,7 @@ func TestVote_HalfWritten(t *testing.T) {
 }
 
 // An election may never follow, so a successful append must clear the failure.
-func TestVote_FailureEndsWithAppend(t *testing.T) {
+func TestVote_AppendClearsWriteFailure(t *testing.T) {
 	r, log := followerWithTail(t)
 	wantAccepted(t, r.appendEntries(appendAfter(20, 2, nil))) // saves the term
 	r.Disk.Log = &secondWriteFails{Log: log}

@@ -150,7 +150,7 @@ func TestCall_ConcurrentDials(t *testing.T) {
 	calls.Wait()
 }
 
-func TestCall_BatchKeepsItsConnections(t *testing.T) {
+func TestCall_BatchReusesConnections(t *testing.T) {
 	const batch = 100
 	ca, members := newCA(t), roster{}
 	member, other := open(t, ca, members, "member", true), open(t, ca, members, "other", true)

@@ -25,7 +25,7 @@ type roster map[string]string
 func (r roster) Address(id string) (string, bool) { address, known := r[id]; return address, known }
 func (r roster) Leading() bool                    { return true }
 
-// removed, as a roster address, marks a removed member.
+// removed is the address that marks a member as removed in a roster.
 const removed = "removed"
 
 func (r roster) Admit(id string) error {
@@ -58,7 +58,7 @@ func open(t *testing.T, ca model.Cluster, members roster, id string, belongs boo
 	return c
 }
 
-// run starts serving. The roster has no lock, so it must be complete by then.
+// run starts serving. The roster has no lock, so it must be complete before run is called.
 func run(all ...*Calls) {
 	for _, c := range all {
 		go c.port.Run(c.members.Admit)
@@ -134,7 +134,8 @@ func TestCall_NonMemberPaths(t *testing.T) {
 	must(t, member.Call(t.Context(), "newcomer", "/hello", nil, nil))
 }
 
-// A removed member keeps calling indefinitely. Each call gets the reason, and the log gets one line.
+// A removed member keeps calling indefinitely. Each call is refused with the reason, but only one line is
+// logged.
 func TestCall_RemovedMember(t *testing.T) {
 	ca, members := newCA(t), roster{}
 	member, out := open(t, ca, members, "member", true), open(t, ca, members, "out", false)

@@ -162,8 +162,8 @@ func TestTimeout_LocalWriteInDoubt(t *testing.T) {
 	}
 }
 
-// An elected member leads only after its barrier. Trying the others meanwhile could reach the dead former
-// leader.
+// A newly elected member serves as leader only after its barrier entry is committed. Trying the other members
+// meanwhile could reach the dead former leader.
 func TestThrough_RetriesElectedMember(t *testing.T) {
 	p, tries := &fakeCluster{leader: "b"}, 0
 	tried, err := p.send(t, func(_ context.Context, leader string) error {
@@ -177,7 +177,7 @@ func TestThrough_RetriesElectedMember(t *testing.T) {
 	}
 }
 
-// The hint names the leader before the restart, which may now be down or a follower.
+// The hint names the member that led before the restart. That member may now be down or a follower.
 func TestHint_OnlyWithoutKnownLeader(t *testing.T) {
 	for leader, want := range map[string]string{"": "b", "a": "a"} {
 		p := &fakeCluster{leader: leader, changed: make(chan struct{})}

@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/store/auditfile"
 )
 
-// fullClass is an audit trail that forgets its oldest line for each new one.
+// fullClass is an audit trail at its size limit: each new line evicts the oldest one.
 type fullClass struct {
 	lines    []json.RawMessage
 	seq      uint64

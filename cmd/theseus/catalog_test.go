@@ -17,7 +17,7 @@ import (
 	"github.com/theseusd/theseus/staging/catalog"
 )
 
-// newCatalog is a directory that is a catalog of one unsigned package, 1.1.0.
+// newCatalog returns a catalog directory with one unsigned package, 1.1.0.
 func newCatalog(t *testing.T) (dir string) {
 	t.Helper()
 	dir, bin := t.TempDir(), t.TempDir()
@@ -62,7 +62,7 @@ func TestCatalog_UsesProxy(t *testing.T) {
 	files := http.FileServer(http.Dir(newCatalog(t)))
 	var hosts []string
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		hosts = append(hosts, r.URL.Host) // only a proxy is told the host in the address
+		hosts = append(hosts, r.URL.Host) // the request URL includes the host only when it is sent to a proxy
 		files.ServeHTTP(w, r)
 	}))
 	defer proxy.Close()

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestUpgrade_ReplacedWhileAsking(t *testing.T) {
+func TestUpgrade_ReplacedDuringPrompt(t *testing.T) {
 	r := guided(t, isStaged, `RECHECK 200 {"Params":{"status":"staged","to-version":"1.2.0","archive":"sha256:ef"}}`)
 	k := startSession(t, r, []string{"THESEUS_KEY=admin:secret"}, "system", "upgrade", "--staged")
 	k.expect("from 1.0.0 to 1.1.0 now?")

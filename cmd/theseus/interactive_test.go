@@ -20,7 +20,7 @@ type terminalSession struct {
 	control *os.File
 	said    chan string // its output; closed on exit
 	all     string      // output read so far
-	heard   int         // bytes of all that expect has consumed
+	heard   int         // how much of the output expect has consumed, in bytes
 }
 
 func startSession(t *testing.T, r *recording, env []string, args ...string) *terminalSession {
@@ -96,7 +96,7 @@ func (k *terminalSession) awaitEchoOff() {
 // waitExit reads the remaining output and returns the exit code.
 func (k *terminalSession) waitExit() int {
 	k.t.Helper()
-	stuck := time.AfterFunc(5*time.Minute, func() { k.cmd.Process.Kill() }) // it waits for an answer
+	stuck := time.AfterFunc(5*time.Minute, func() { k.cmd.Process.Kill() }) // kills a process that is stuck at a prompt
 	defer stuck.Stop()
 	for more := range k.said {
 		k.all += more

@@ -16,15 +16,15 @@ import (
 	"testing"
 )
 
-// recording plays answers of the API that are written down, one a line:
+// recording is a server that plays canned API responses, one per line:
 //
 //	METHOD PATH STATUS [BODY|@FILE]
 //	METHOD PATH drop
 //
-// PATH is below /api/v3. Answers to the same request are played in their order,
-// the last one again and again; drop breaks the connection off. $URL in a body is
-// the server's own. RECHECK in the place of method and path stands for the read of the status
-// before an action; without such a line nothing is on record.
+// PATH is relative to /api/v3. Responses to the same request are played in order, and the last one repeats.
+// "drop" closes the connection. $URL in a body is replaced with the server's URL. RECHECK in place of the
+// method and path matches the status read that precedes an action; without such a line, that read finds no
+// upgrade.
 type recording struct {
 	*httptest.Server
 	dir string
@@ -66,7 +66,7 @@ func (r *recording) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	status, answer, _ := strings.Cut(line, " ")
 	code, err := strconv.Atoi(status)
 	if err != nil {
-		panic(http.ErrAbortHandler) // drop, or nothing is recorded
+		panic(http.ErrAbortHandler) // the line says "drop", or no line matches
 	}
 	if name, file := strings.CutPrefix(answer, "@"); file {
 		text, err := os.ReadFile(filepath.Join(r.dir, name))
@@ -89,7 +89,7 @@ func login(req *http.Request) string {
 	return strings.ReplaceAll(req.Header.Get("Authorization"), " ", ":")
 }
 
-// digest keeps long bodies out of the list of requests.
+// digest abbreviates a long body for the list of requests.
 func digest(body []byte) string {
 	if len(body) > 200 {
 		return fmt.Sprintf("%d bytes", len(body))

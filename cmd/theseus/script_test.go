@@ -74,13 +74,13 @@ func expectExitCode(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// requests FILE: write the requests that the server has received.
+// requests implements `requests FILE`, which writes the requests that the server has received to FILE.
 func requests(ts *testscript.TestScript, neg bool, args []string) {
 	r := ts.Value("recording").(*recording)
 	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(r.requests()), 0o600))
 }
 
-// programs VERSION DIR: put a theseusd and a theseus of a version there.
+// programs implements `programs VERSION DIR`, which puts a theseusd and a theseus of that version in DIR.
 func programs(ts *testscript.TestScript, neg bool, args []string) {
 	dir := ts.MkAbs(args[1])
 	ts.Check(os.MkdirAll(dir, 0o755))
@@ -89,7 +89,8 @@ func programs(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// unstamped FILE: put a package there that the CLI of 87bf390 built of two text files.
+// unstamped implements `unstamped FILE`, which writes a package that the CLI of commit 87bf390 built from two
+// text files.
 func unstamped(ts *testscript.TestScript, neg bool, args []string) {
 	raw, err := os.ReadFile("testdata/unstamped.zip")
 	ts.Check(err)
@@ -98,7 +99,7 @@ func unstamped(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(os.WriteFile(file, raw, 0o644))
 }
 
-// powershell FILE: save a file again in UTF-16, with a byte-order mark and CRLF.
+// powershell implements `powershell FILE`, which rewrites FILE in UTF-16, with a byte-order mark and CRLF.
 func powershell(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(os.WriteFile(ts.MkAbs(args[0]), savedas.PowerShell(ts.ReadFile(args[0])), 0o600))
 }

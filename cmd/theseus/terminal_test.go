@@ -194,7 +194,7 @@ func shown(t *testing.T, all string) string {
 				at -= count
 			case "J":
 				lines = append(lines[:at], "")
-			case "K", "m": // each line is written whole, so that nothing is right of it
+			case "K", "m": // each line is written whole, so there is nothing to erase after the cursor
 			default:
 				t.Fatalf("unexpected escape sequence %q", code[0])
 			}

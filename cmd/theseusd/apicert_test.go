@@ -22,7 +22,7 @@ import (
 
 const certHost = "api.example.test"
 
-// issuer is a CA of an operator, or a cluster's.
+// issuer is a CA: either an operator's or the cluster's own.
 type issuer struct{ cert, key []byte }
 
 func newIssuer(t *testing.T) issuer {
@@ -34,7 +34,8 @@ func newIssuer(t *testing.T) issuer {
 	return issuer{cert, key}
 }
 
-// certify writes a certificate for hosts, valid from one day before at, and its key.
+// certify writes a certificate for hosts and its key. The certificate is valid from one day before the given
+// time.
 func (i issuer) certify(t *testing.T, f certFiles, at time.Time, hosts ...string) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

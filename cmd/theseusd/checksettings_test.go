@@ -148,7 +148,7 @@ func TestJoin_RefusedKeepsData(t *testing.T) {
 	first.stop()
 }
 
-func TestStart_NamesDataBeforeJoin(t *testing.T) {
+func TestStart_ReportsDataSetAsideByJoin(t *testing.T) {
 	p := newProcess(t)
 	log, _ := p.logFile()
 	p.start(log)

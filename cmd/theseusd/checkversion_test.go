@@ -40,8 +40,8 @@ func TestEntitled_Versions(t *testing.T) {
 	}
 }
 
-// A member left behind may start on its previous binary, or on one installed while catching up.
-func TestEntitle_MemberLeftBehind(t *testing.T) {
+// A member that missed an upgrade may start on its previous binary, or on one installed while catching up.
+func TestEntitle_MemberMissedUpgrade(t *testing.T) {
 	d := &daemon{conf: config.Config{DataDir: t.TempDir()}, own: &binary.Own{Path: filepath.Join(t.TempDir(), "theseusd")}}
 	id, err := datadir.LoadIdentity(d.conf.DataDir)
 	if err != nil {

@@ -18,7 +18,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/filelock"
 )
 
-// A second start knows only its own listen address, where another process may answer.
+// A second daemon knows only its own listen address, and the process that answers there may not be the lock's
+// holder.
 func TestLockOrYield_IdentifiesHolder(t *testing.T) {
 	s := httptest.NewTLSServer(http.NotFoundHandler())
 	defer s.Close()
@@ -67,7 +68,7 @@ func TestLockOrYield_IdentifiesHolder(t *testing.T) {
 }
 
 // A process that was just killed holds the lock for a moment longer than its port.
-func TestLockOrYield_HolderEnds(t *testing.T) {
+func TestLockOrYield_HolderExits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tries := 0
 		locked, err := lockOrYield(t.Context(), config.Config{DataDir: t.TempDir()}, slog.New(slog.DiscardHandler), func() error {

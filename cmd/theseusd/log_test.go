@@ -30,7 +30,7 @@ func TestLog_ClosedReader(t *testing.T) {
 	r.Close()
 	w.Close()
 	p.healthy()
-	p.stop() // which is logged
+	p.stop() // stopping writes to the log
 }
 
 // fill writes to a pipe until it is full.
@@ -84,7 +84,7 @@ func TestLog_FirstStart(t *testing.T) {
 	p.stop()
 }
 
-// A supervisor waits for heal before each start.
+// A supervisor waits for the heal command to exit before each start.
 func TestHeal_StalledLogReader(t *testing.T) {
 	_, w := pipe(t)
 	fill(t, int(w.Fd()))

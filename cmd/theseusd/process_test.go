@@ -100,7 +100,7 @@ func (p *process) command(ctx context.Context, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// start starts the daemon with a log, and does not wait for it.
+// start starts the daemon with its output going to log, and does not wait for it.
 func (p *process) start(log *os.File) {
 	p.t.Helper()
 	p.cmd = p.command(p.t.Context(), p.args...)
@@ -169,7 +169,7 @@ func (p *process) until(what string, holds func() error) {
 	}
 }
 
-// logFile is a log that can be read while it is written.
+// logFile returns a log file, and a function that reads it while it is being written.
 func (p *process) logFile() (*os.File, func() string) {
 	p.t.Helper()
 	f, err := os.Create(filepath.Join(p.t.TempDir(), "log"))

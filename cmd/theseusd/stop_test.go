@@ -23,7 +23,7 @@ func TestStop_DuringStartNotifiesWatcher(t *testing.T) {
 	}
 	log, logged := p.logFile()
 	p.start(log)
-	p.logs(logged, "could not resume the watcher") // because there is no previous binary
+	p.logs(logged, "could not resume the watcher") // expected, because there is no previous binary
 	if err := p.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}

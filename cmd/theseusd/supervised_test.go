@@ -13,7 +13,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 )
 
-// An undetectable supervisor can be declared by flag, variable or file. --restart exit implies one.
+// A supervisor that the daemon cannot detect can be declared by flag, environment variable or configuration
+// file. --restart exit implies a supervisor.
 func TestSupervised_Setting(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "config.yaml")
 	if err := os.WriteFile(file, []byte("supervised: true\n"), 0o600); err != nil {

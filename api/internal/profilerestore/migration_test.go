@@ -7,7 +7,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestMismatch(t *testing.T) {
+func TestMismatch_BackupVersionOrCluster(t *testing.T) {
 	const before, made, later = "2026-03-01T00:00:00Z", "2026-03-02T00:00:00Z", "2026-03-03T00:00:00Z"
 	hop := func(from, to string, migrations ...model.Migration) model.Upgrade {
 		return model.Upgrade{From: from, Phase: model.PhaseFinished, Started: before, Archive: model.Archive{Version: to, Migrations: migrations}}

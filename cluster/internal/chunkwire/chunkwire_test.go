@@ -50,7 +50,7 @@ func TestUnpack(t *testing.T) {
 	}
 }
 
-func TestFor_OtherBytesThanProposed(t *testing.T) {
+func TestFor_ChunkDiffersFromProposal(t *testing.T) {
 	c, chunk := newCodec(t)
 	entry := fsm.EncodeChunk(chunk)
 	c.Proposed("n2", entry, nil)

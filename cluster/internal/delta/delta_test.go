@@ -13,7 +13,8 @@ func random(seed byte, size int) []byte {
 	return b
 }
 
-// encoded returns the size of a piece's delta, after checking that it yields the piece.
+// encoded returns the size of the delta from base to piece, after checking that applying the delta reproduces
+// piece.
 func encoded(t *testing.T, base, piece []byte) int {
 	t.Helper()
 	x, err := NewIndex(bytes.NewReader(base), int64(len(base)))

@@ -17,7 +17,7 @@ import (
 	"github.com/theseusd/theseus/staging/catalog"
 )
 
-// builtCatalog is a directory that is a catalog of one unsigned package, 1.1.0.
+// builtCatalog returns a catalog directory with one unsigned package, 1.1.0.
 func builtCatalog(t *testing.T) (dir string) {
 	t.Helper()
 	dir, bin := t.TempDir(), t.TempDir()

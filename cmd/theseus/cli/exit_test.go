@@ -56,7 +56,7 @@ func TestExitCode_AllErrors(t *testing.T) {
 	}
 }
 
-// badEnd is an upgrade that ended badly.
+// badEnd is the error of an unsuccessful upgrade.
 type badEnd struct{ back, stuck bool }
 
 func (badEnd) Error() string    { return "the upgrade failed" }

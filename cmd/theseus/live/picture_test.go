@@ -35,8 +35,8 @@ func TestPicture_ManyMembers(t *testing.T) {
 	}
 }
 
-// The polled member restarts too, so a short silence is not shown.
-func TestPicture_LongSilence(t *testing.T) {
+// The polled member restarts too, so the screen does not report a short gap in its responses.
+func TestPicture_ShowsLongUnresponsiveness(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
 		s := Open(&out, false, func() (int, int) { return 80, 24 })

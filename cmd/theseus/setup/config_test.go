@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestConfig_AddsOnly(t *testing.T) {
+func TestConfig_KeepsExistingSettings(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "config.yaml")
 	if err := os.WriteFile(path, []byte("\ufeff# mine\r\nname: n1\r\nlog-level: debug"), 0o640); err != nil {
 		t.Fatal(err)

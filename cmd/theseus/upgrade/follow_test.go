@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/client"
 )
 
-// Without a terminal, nothing else shows an obstacle: the transcript has no line for it.
-func TestFollow_ObstaclePrintedOnce(t *testing.T) {
+// Without a terminal, follow must print what blocks the upgrade, because the transcript has no line for it.
+func TestFollow_PrintsBlockerOnce(t *testing.T) {
 	var got strings.Builder
 	s := &transcriptPrinter{lines: io.Discard, status: &got}
 	u := client.Upgrade{Status: "working", WaitingFor: &client.WaitingFor{What: "the next member", Why: "n3 does not answer: start it"}}

@@ -63,7 +63,7 @@ func picture(t *testing.T, file, at string) (drawn string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	synctest.Test(t, func(t *testing.T) { // its clock does not go on meanwhile
+	synctest.Test(t, func(t *testing.T) { // the fake clock stands still while the frame is drawn
 		var out bytes.Buffer
 		s := &transcriptPrinter{screen: live.Open(&out, false, func() (int, int) { return 80, 24 }), printed: []string{}}
 		profile.Params.Ahead = time.Until(then)

@@ -126,7 +126,7 @@ func TestLoad_YAMLForms(t *testing.T) {
 	for _, c := range []struct {
 		file string
 		want []string // trusted keys, then the name
-		word string   // of the refusal
+		word string   // expected in the error
 	}{
 		{file: "---\nname: a\n", want: []string{"a"}},
 		{file: "\ufeffname: a\r\ntrusted-key:\r\n- k\r\n", want: []string{"k", "a"}},

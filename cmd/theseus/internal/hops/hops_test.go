@@ -76,7 +76,7 @@ func TestHop_PointOfNoReturn(t *testing.T) {
 	}
 }
 
-func TestPlan_HostLeftBehind(t *testing.T) {
+func TestPlan_HostOnOlderVersion(t *testing.T) {
 	items := []catalog.Item{db("1.7.0", "1.6.x"), db("1.6.1", "1.5.x"), db("1.5.0", "1.4.x")}
 	_, _, err := Plan(hosts("1.7.0", "1.5.0", "1.7.0"), items[0], items)
 	for _, want := range []string{"for n2 (1.5.0): db: 1.7.0 may only follow", "has 1.6.1", "on n1 (1.7.0), n3 (1.7.0)", "theseus service release db"} {

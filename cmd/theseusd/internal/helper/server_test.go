@@ -111,7 +111,8 @@ func (f fixture) receive(conn net.Conn) (a host.Response) {
 
 func (f fixture) call(q host.Request) host.Response { return f.receive(f.send(must(json.Marshal(q)))) }
 
-// install offers the proof of one package, and sends the bytes of another if they are asked for.
+// install sends the helper the proof of the package offered. If the helper asks for the content, install
+// sends the package sent, which may be a different one.
 func (f fixture) install(offered, sent []byte) (a host.Response, asked bool) {
 	_, proof, err := host.OpenPackage(f.Context(), bytes.NewReader(offered), int64(len(offered)))
 	f.check(err)
@@ -146,17 +147,17 @@ func (f fixture) await(file, text string) {
 	f.Fatalf("waited in vain for %q in %s", text, file)
 }
 
-func TestOtherUser(t *testing.T) {
+func TestServer_RefusesOtherUser(t *testing.T) {
 	f := start(t, true, os.Geteuid()+1)
 	f.wantRefusal(f.call(request(host.OpProbe)), model.Forbidden, "does not serve user")
 }
 
-func TestNoPinnedKeys(t *testing.T) {
+func TestServer_NoPinnedKeys(t *testing.T) {
 	f := start(t, false, os.Geteuid())
 	f.wantRefusal(f.call(request(host.OpProbe)), model.Refused, "no keys were pinned")
 }
 
-func TestBadRequests(t *testing.T) {
+func TestServer_RefusesBadRequests(t *testing.T) {
 	f := start(t, true, os.Geteuid())
 	const head = `{"protocol": 1, "member": "n1", `
 	run := fmt.Sprintf(head+`"services": ["app"], "operation": "run", "image": %q, `, f.app().Image)
@@ -182,7 +183,7 @@ func TestBadRequests(t *testing.T) {
 	}
 }
 
-func TestFilesThatOthersCanChange(t *testing.T) {
+func TestServer_RefusesFilesWritableByOthers(t *testing.T) {
 	f := start(t, true, os.Geteuid())
 	f.write(f.root+"/etc/theseus/services/app.env", "A=b")
 	for _, path := range []string{"/etc/theseus/services/app.env", "/etc/theseus", "/usr/lib/theseus-services/app/adoption.json", "/usr/lib/theseus-services/app"} {

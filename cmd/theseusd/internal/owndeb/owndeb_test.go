@@ -54,9 +54,9 @@ func TestWatch_Issues(t *testing.T) {
 	}
 }
 
-// TestDeb_AptKeepsIt runs apt against a repository that offers another package named theseus. Either the
-// epoch or the pin alone must keep ours installed.
-func TestDeb_AptKeepsIt(t *testing.T) {
+// The test runs apt against a repository that offers another package named theseus. Either the epoch or the
+// pin alone must keep ours installed.
+func TestDeb_AptKeepsOurPackage(t *testing.T) {
 	config, err := os.ReadFile("../../../../deploy/package/nfpm.yaml")
 	pin, pinErr := os.ReadFile("../../../../deploy/package/deb/preferences")
 	epoch := regexp.MustCompile(`(?m)^epoch: "(\d+)"$`).FindSubmatch(config)

@@ -88,7 +88,7 @@ func (f *fixture) expect(d time.Duration, want ...string) {
 
 const n1Down = "member.down theseusd is down on n1: it does not answer the leader"
 
-func TestWatcher_OnceAcrossLeaders(t *testing.T) {
+func TestWatcher_NotifiesOnceAcrossLeaders(t *testing.T) {
 	f := newFixture(t, fsm.Level, 3)
 	f.Do(fsm.OpReceiverPut, fsm.ReceiverPut{Receiver: model.Receiver{Name: "all"}})
 	f.Do(fsm.OpReceiverPut, fsm.ReceiverPut{Receiver: model.Receiver{Name: "down", Events: []string{model.NoticeMemberDown}}})
@@ -169,7 +169,7 @@ func TestWatcher_Backups(t *testing.T) {
 	f.expect(time.Second, "backup.recovered the failing backup schedule was removed")
 }
 
-func TestWatcher_OlderLevel(t *testing.T) {
+func TestWatcher_OlderProtocolLevel(t *testing.T) {
 	f := newFixture(t, 6, 2)
 	f.down["n1"] = true
 	f.expect(2 * grace)
