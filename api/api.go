@@ -56,7 +56,7 @@ type Migrations interface {
 // Deps holds the API's dependencies.
 type Deps struct {
 	Store      *store.Store
-	DataDir    string // for the token of the member's host; "" accepts none
+	DataDir    string // holds the host token; "" accepts no host token
 	Cluster    Cluster
 	Status     Status
 	Control    Control
@@ -100,7 +100,7 @@ type API struct {
 	gate    gate
 	metrics *metrics.Registry
 
-	// SetReady sets the fields below. No request reaches them earlier.
+	// SetReady sets the fields below. No request uses them before that.
 	access    *access.Control
 	member    memberRoutes
 	users     userRoutes
@@ -142,7 +142,7 @@ func (a *API) AllowOrigins(origins []string) error { return a.router.AllowOrigin
 // Trace records requests in r. Call it before serving.
 func (a *API) Trace(r *trace.Recorder) { a.router.Trace(r) }
 
-// Awaits sets the reason and remedy that requests are given until SetReady.
+// Awaits sets the reason and remedy with which requests are refused until SetReady is called.
 func (a *API) Awaits(what string) { a.gate.awaited.Store(&what) }
 
 // SetReady installs the dependencies and releases waiting requests. Call it once.
@@ -172,8 +172,8 @@ func (a *API) SetReady(d Deps) {
 	a.restart = restartRoutes{d.Restarts}
 	a.past = historyRoutes{records: d.Store}
 	a.notified = notificationRoutes{notifier: d.Notifier, records: d.Store, access: a.access}
-	// Open the metrics before the gate, so that their durations never start earlier than a client's
-	// first response.
+	// Open the metrics before admitting requests, so that the downtime they report ends no later than a
+	// client's first response.
 	a.metrics.Open(metrics.Sources{Self: d.Self, Process: d.Process, Cluster: d.Cluster, Status: d.Status, Records: d.Store, Checks: a.gate.readinessChecks, Restart: a.restart.last})
 	a.gate.open(d)
 }
@@ -190,6 +190,6 @@ func (a *API) SetDraining(draining bool) {
 
 func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) { a.router.ServeHTTP(w, r) }
 
-// Shapes returns the JSON types in the responses to reads, by route and position. It is safe to
-// repeat.
+// Shapes returns the JSON type of each field in the responses to reads, by route and field path. It is safe
+// to call repeatedly.
 func (a *API) Shapes(ctx context.Context) (map[string]string, error) { return a.router.Shapes(ctx) }

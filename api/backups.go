@@ -63,7 +63,8 @@ func (a *backupRoutes) drop(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, rest.Empty{}, a.backups.Drop(r.Context(), r.PathValue("name"))
 }
 
-// restore accepts a backup as a body of any content type, or in a form.
+// restore restores the backup in the request, which is either a raw body of any content type or a file in a
+// form.
 func (a *backupRoutes) restore(_ http.Header, r *http.Request) (int, any, error) {
 	body, err := openUpload(r)
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/upload"
 )
 
-// translated turns the lower layers' sentinel errors into problems. Errors that it leaves unchanged
-// are internal.
+// translated converts the lower layers' sentinel errors to model.Problem. An error that it leaves unchanged
+// is treated as an internal error.
 func translated(err error) error {
 	var p *model.Problem
 	if errors.As(err, &p) {

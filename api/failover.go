@@ -49,8 +49,8 @@ const (
 	longestFailOverWait  = 5 * time.Second
 )
 
-// failOverSafe reports whether another voter has caught up with the leader as of the request, and so could
-// take over immediately.
+// failOverSafe reports whether another voter has all the entries that the leader had when the request
+// arrived, and so could take over immediately.
 func (a *consensusRoutes) failOverSafe(_ http.Header, r *http.Request) (int, any, error) {
 	wait, err := failOverWait(r)
 	if err != nil {
@@ -98,7 +98,7 @@ func failOverWait(r *http.Request) (time.Duration, error) {
 	return wait, nil
 }
 
-// introduction is refused: in Digital Rebar it hands out the cluster's keys.
+// introduction always returns an error, because in Digital Rebar this route hands out the cluster's keys.
 func (a *consensusRoutes) introduction(http.Header, *http.Request) (int, any, error) {
 	return 0, nil, model.Problemf(model.Forbidden,
 		"an introduction would hold the private keys of the cluster, which never leave the members: create a join token instead (`theseus system ha join-token`, POST /api/v3/system/consensus/tokens)")

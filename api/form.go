@@ -19,7 +19,7 @@ type uploadBody struct {
 	form       bool
 	urlencoded bool // the content type of both curl -d and curl --data-binary
 	started    bool // bytes were read
-	lineEnds   bool // CR or LF was among them
+	lineEnds   bool // a CR or LF byte was read
 }
 
 func openUpload(r *http.Request) (*uploadBody, error) {
@@ -53,7 +53,7 @@ func (b *uploadBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// explain adds the likely cause to the refusal of a file that curl -d has damaged.
+// explain adds a hint to err if the file was probably damaged by curl -d, which removes line ends.
 func (b *uploadBody) explain(err error) error {
 	var p *model.Problem
 	if !b.urlencoded || !b.started || b.lineEnds || !errors.As(err, &p) || p.Kind != model.Malformed && p.Kind != model.Refused {
@@ -82,7 +82,7 @@ func (f *formFile) Read(p []byte) (n int, err error) {
 	return n, f.end
 }
 
-// finish reads the request to its end, where the login is checked again.
+// finish reads the request body to its end, which makes the server check the login again.
 func (f *formFile) finish() error {
 	next, err := f.form.NextPart()
 	if err == nil {

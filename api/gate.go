@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	startLimit = 10 * time.Second // for the store to open
-	readLimit  = 10 * time.Second // for a consistent read
+	startLimit = 10 * time.Second // time to wait for the store to open
+	readLimit  = 10 * time.Second // timeout of a consistent read
 )
 
 // gate admits a request once this member can answer it: its dependencies are open, its store has
@@ -25,7 +25,7 @@ type gate struct {
 	awaited  atomic.Pointer[string] // reason for a slow start
 	draining atomic.Bool            // the server is about to restart
 
-	// Read only after started is closed.
+	// The fields below may be read only after started is closed.
 	self    string // this member's ID
 	store   *store.Store
 	cluster Cluster
@@ -69,7 +69,7 @@ func (g *gate) whenStarted(next rest.Handler) rest.Handler {
 	}
 }
 
-// atOnce is like whenStarted and unlessStopped, but refuses instead of waiting.
+// atOnce combines whenStarted and unlessStopped, but refuses a request instead of waiting for the start.
 func (g *gate) atOnce(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		select {

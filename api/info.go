@@ -76,7 +76,7 @@ func (a *memberRoutes) ownInfo() (model.Info, error) {
 		i.Errors = append(i.Errors, issues...)
 		return err
 	})
-	if errors.Is(err, fsm.ErrNotFound) { // joined, and not caught up yet
+	if errors.Is(err, fsm.ErrNotFound) { // this member has joined but has not caught up yet
 		return i, nil
 	}
 	if err != nil {

@@ -36,8 +36,8 @@ func (a *inspectionRoutes) check(_ http.Header, r *http.Request) (int, any, erro
 	return http.StatusOK, report, err
 }
 
-// plan returns the upgrades that lead to the requested or staged version, through the versions that
-// the caller lists.
+// plan returns the sequence of upgrades that leads to the requested or staged version. It may use the
+// versions that the caller lists as intermediate steps.
 func (a *inspectionRoutes) plan(_ http.Header, r *http.Request) (int, any, error) {
 	to, came, err := rest.QueryValue(r, "to")
 	if err != nil {
@@ -56,7 +56,7 @@ func (a *inspectionRoutes) verify(_ http.Header, r *http.Request) (int, any, err
 	return http.StatusOK, report, err
 }
 
-// features lists this version's features, and why any is off.
+// features lists this version's features, with the reason for each one that is disabled.
 func (a *inspectionRoutes) features(http.Header, *http.Request) (int, any, error) {
 	all, err := a.status.Features()
 	return http.StatusOK, all, err

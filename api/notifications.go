@@ -138,7 +138,7 @@ func (a *notificationRoutes) test(_ http.Header, r *http.Request) (int, any, err
 	return http.StatusOK, all, err
 }
 
-// aboutTrouble reports whether a type of message announces or ends a trouble.
+// aboutTrouble reports whether messages of this type announce the start or end of a trouble.
 func aboutTrouble(event string) bool {
 	for start, end := range model.TroubleTypes() {
 		if event == start || event == end {

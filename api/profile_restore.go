@@ -36,7 +36,7 @@ func (a *profileRestoreRoutes) restore(_ http.Header, r *http.Request) (int, any
 	if len(names) == 0 {
 		return 0, nil, model.Problemf(model.Malformed, "query parameter profile: name at least one profile to restore")
 	}
-	if err := a.readIndex(r); err != nil { // only now: an upload may take long
+	if err := a.readIndex(r); err != nil { // catch up after the upload, which may take long
 		return 0, nil, err
 	}
 	if err := requireCommand(a.records, fsm.OpProfilesRestore, "restoring single profiles"); err != nil {

@@ -36,7 +36,7 @@ func (a *restartRoutes) start(_ http.Header, r *http.Request) (int, any, error) 
 	return http.StatusCreated, j, err
 }
 
-// last is for the metrics, which also work without Deps.Restarts.
+// last returns the latest rolling restart for the metrics, or nil if Deps.Restarts is not set.
 func (a *restartRoutes) last() (*model.Job, error) {
 	if a.restarts == nil {
 		return nil, nil

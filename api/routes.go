@@ -139,7 +139,7 @@ func (a *API) routeUsers() {
 	r.Patch(users+"/{name}", a.patch(admin, u.patch))
 	r.Delete(users+"/{name}", a.write(admin, a.gate.reread(u.delete)))
 
-	// Users reach their own account here, and admins any.
+	// On these routes users can access their own account, and admins can access any account.
 	r.Get(users+"/{name}", a.read(viewer, a.waiting(u.get)))
 	r.Put(users+"/{name}/password", a.write(viewer, u.changePassword).WithBody())
 	r.Handle(http.MethodGet, users+"/{name}/token", a.write(viewer, a.member.newToken).Asks("ttl", "role").ThatIsCostly())
@@ -273,8 +273,8 @@ func (a *API) routeConsensus() {
 	r.Get(consensus+"/fullstate", a.read(viewer, c.fullState))
 	r.Get(consensus+"/introduction", a.read(viewer, c.introduction))
 	r.Post(consensus+"/failOverSafe", a.write(viewer, c.failOverSafe).Asks("waitFor"))
-	r.Get(consensus+"/safe-to-stop/{name}", a.read(viewer, c.safeToStop).ThatIsCostly())                         // it asks every voter
-	r.Get(consensus+"/ca", a.list(viewer, listing.Of[model.CA]("ca", "fingerprint"), a.cas.list).ThatIsCostly()) // it asks every member
+	r.Get(consensus+"/safe-to-stop/{name}", a.read(viewer, c.safeToStop).ThatIsCostly())                         // queries every voter
+	r.Get(consensus+"/ca", a.list(viewer, listing.Of[model.CA]("ca", "fingerprint"), a.cas.list).ThatIsCostly()) // queries every member
 	r.Post(consensus+"/ca/rotate", a.write(admin, a.cas.rotate))
 	r.Post(consensus+"/ca/retire", a.write(admin, a.cas.retire))
 	r.Get(consensus+"/tokens", a.list(admin, listing.Of[shownToken]("tokens", "Name"), a.invites.list))

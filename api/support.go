@@ -25,8 +25,8 @@ const (
 	bundleNote     = 3 * time.Second
 )
 
-// supportRoutes serves members' logs and support bundles, also without a leader and with a stopped
-// store.
+// supportRoutes serves members' logs and support bundles. It works even if there is no leader or the store
+// has stopped.
 type supportRoutes struct {
 	deps Deps
 	info func() (model.Info, error)
@@ -112,11 +112,11 @@ func (a *supportRoutes) audit(r *http.Request) error {
 
 // bundledAudit is the audit trail in a bundle.
 type bundledAudit struct {
-	Unrecorded string      `json:"this-bundle-is-unrecorded,omitempty"` // why
+	Unrecorded string      `json:"this-bundle-is-unrecorded,omitempty"` // why this request is missing from the audit trail
 	Acts       []model.Act `json:"acts"`
 }
 
-// parts is the allow-list of cluster-wide state. Add nothing that holds profiles or secrets.
+// parts lists the cluster-wide state that a bundle may contain. Add nothing that holds profiles or secrets.
 func (a *supportRoutes) parts(unrecorded error) []support.Part {
 	d := a.deps
 	return []support.Part{

@@ -63,7 +63,7 @@ func (a *rolloutRoutes) complete(_ http.Header, r *http.Request) (int, any, erro
 		return 0, nil, err
 	}
 	p, err := a.page()
-	if model.KindOf(err) == model.NotFound { // unstaged earlier, while a member lagged behind
+	if model.KindOf(err) == model.NotFound { // the upgrade was already unstaged while a member lagged behind
 		return http.StatusOK, rest.Empty{}, nil
 	}
 	return http.StatusOK, p, err

@@ -70,8 +70,8 @@ func (m stallWriter) Write(b []byte) (int, error) {
 // largest restorable backup has 4096 MiB.
 const backupTimeout = 2 * time.Hour
 
-// Backup creates a backup on the member and decodes its description, a [model.Backup], into into.
-// It returns once all records are written and a second member has a copy.
+// Backup creates a backup on the member and stores its description, a [model.Backup], in the value that into
+// points to. It returns once all records are written and a second member has a copy.
 func (c *Client) Backup(ctx context.Context, reason string, into any) error {
 	const path = "backups"
 	r, err := jsonRequest(http.MethodPost, path, map[string]string{"reason": reason})

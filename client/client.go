@@ -35,7 +35,7 @@ type Client struct {
 	from      *atomic.Int32 // endpoint to try first: 0 is c, n is others[n-1]
 
 	upgrade    string                  // see ForUpgrade
-	lastStaged *atomic.Pointer[string] // the package that Start is for, until it is started or unstaged
+	lastStaged *atomic.Pointer[string] // the package staged last, which Start applies to; cleared once it is started or unstaged
 }
 
 // New returns a client. It validates the configuration but sends no request.

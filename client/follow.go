@@ -14,7 +14,8 @@ import (
 // ErrCleared is returned by a Follower when its upgrade is unstaged or replaced.
 var ErrCleared = errors.New("the upgrade was unstaged while it was followed: every member stays on the version that it runs")
 
-// ErrDropped is returned by a Follower when the staging that it waited for ends without an upgrade.
+// ErrDropped is returned by a Follower that waited for a package to be staged, if staging ended without
+// creating an upgrade.
 var ErrDropped = errors.New("the package was not staged: its upload was interrupted, refused or cancelled; see the output of the command that sent it, and stage it again")
 
 // Follower polls an upgrade until it ends. When a member stops answering, it switches to the other
@@ -41,7 +42,7 @@ type follow struct {
 	last Upgrade
 	seen bool
 
-	staging bool    // it has waited for a staging
+	staging bool    // the follower has waited for a package to be staged
 	before  Upgrade // the previous, ended upgrade seen during that wait, if any
 }
 

@@ -7,14 +7,14 @@ import (
 	"net/http"
 )
 
-// Progress decodes the upgrade's migration progress, a [model.MigrationReport], into into.
+// Progress fetches the upgrade's migration progress, a [model.MigrationReport], and stores it in into.
 func (c *Client) Progress(ctx context.Context, into any) error {
 	_, err := c.Read(ctx, "system/upgrade/progress", nil, into)
 	return err
 }
 
-// Complete makes a finished upgrade permanent, without waiting for the members named in without. It
-// waits for the final check of migrated data, and decodes the tracking profile into into.
+// Complete makes a finished upgrade permanent. It does not wait for the members listed in without. It waits
+// for the final check of migrated data, and stores the tracking profile in into.
 func (c *Client) Complete(ctx context.Context, without []string, into any) error {
 	const path = "system/upgrade/complete"
 	raw, err := json.Marshal(map[string][]string{"without": without})

@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// Plan decodes the [model.Plan] for reaching version to into into. An empty to means the staged
-// version. known lists the releases that are available as intermediate steps, in the format of
-// [model.Release.String].
+// Plan fetches the [model.Plan] for reaching the version named by to, and stores it in into. If to is empty,
+// the target is the staged version. known lists the releases that are available as intermediate steps, in the
+// format of [model.Release.String].
 func (c *Client) Plan(ctx context.Context, to string, known []string, into any) error {
 	query := url.Values{}
 	if to != "" {

@@ -16,11 +16,11 @@ type ProfileRestoreOptions struct {
 	File     io.Reader // a backup of Size bytes
 	Size     int64
 	DryRun   bool // only report what would change
-	Force    bool // accept a backup of another migration state
+	Force    bool // accept a backup whose profiles have been through different migrations
 }
 
-// RestoreProfiles creates or replaces single profiles from a backup in a running cluster, all or
-// none. The member verifies the whole backup first.
+// RestoreProfiles creates or replaces individual profiles in a running cluster from a backup. It restores
+// either all of them or none. The member verifies the whole backup first.
 func (c *Client) RestoreProfiles(ctx context.Context, o ProfileRestoreOptions) (r model.ProfileRestore, err error) {
 	req := request{method: http.MethodPost, within: backupTimeout}
 	if o.File != nil {

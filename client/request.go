@@ -20,7 +20,7 @@ import (
 
 const (
 	readTimeout     = 15 * time.Second // the server may hold a consistent read for 10 s
-	writeTimeout    = 30 * time.Second // the server may hold a write for 10 s, twice
+	writeTimeout    = 30 * time.Second // the server may make a write wait twice, for up to 10 s each time
 	firstPause      = 50 * time.Millisecond
 	longPause       = time.Second
 	maxResponseSize = 64 << 20 // bytes
@@ -156,9 +156,9 @@ func (c *Client) do(ctx context.Context, r request) (a answer, err error) {
 	return a, err
 }
 
-// fastRefusalLimit bounds the time within which a 503 makes a read try the next member. A fast 503 is a
-// local problem, such as a stopped store. A slow one has waited for a leader, as the others would
-// too.
+// fastRefusalLimit decides whether a read that gets a 503 tries the next member. A 503 within this time
+// indicates a local problem, such as a stopped store. A slower one means that the member waited for a leader,
+// as the others would too.
 const fastRefusalLimit = time.Second
 
 // tryMembers calls ask for each member until one answers. A write that may have arrived is not sent to

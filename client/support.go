@@ -14,12 +14,12 @@ import (
 type LogQuery struct {
 	Since time.Time
 	After string // [model.MemberLog.Next] of an earlier response
-	Level string // the lowest: debug, info, warn or error
-	Limit int    // of the newest lines
+	Level string // minimum level: debug, info, warn or error
+	Limit int    // return only this many of the newest lines
 }
 
-// Log returns the recent log of a member, given by name or ID, including lines from before its last
-// restart. The endpoint fetches it, and needs no leader.
+// Log returns the recent log of a member, given by name or ID, including lines from before its last restart.
+// The member that c is connected to fetches the log, which works without a leader.
 func (c *Client) Log(ctx context.Context, member string, q LogQuery) (log model.MemberLog, err error) {
 	query := url.Values{}
 	if !q.Since.IsZero() {
@@ -38,9 +38,9 @@ func (c *Client) Log(ctx context.Context, member string, q LogQuery) (log model.
 	return log, err
 }
 
-// SupportBundle returns a tar.gz with the cluster's state, and each member's settings and recent
-// log. The endpoint waits for the parts until timeout, which is rounded up to seconds. The archive's
-// index.json, a [model.BundleIndex], names those that are missing.
+// SupportBundle returns a tar.gz with the cluster's state, and each member's settings and recent log. The
+// server waits for the parts until timeout, which is rounded up to seconds. The archive's index.json, a
+// [model.BundleIndex], lists the missing parts.
 func (c *Client) SupportBundle(ctx context.Context, timeout time.Duration) ([]byte, error) {
 	seconds := int((timeout + time.Second - 1) / time.Second)
 	a, err := c.do(ctx, request{method: http.MethodGet, path: "system/support-bundle",

@@ -43,8 +43,8 @@ func (c *Client) act(ctx context.Context, r request, into any) (answer, error) {
 	return a, decode(r.path, a.body, into)
 }
 
-// recheck returns the name of the upgrade to act on, or "" if there is none. The member then
-// reports what is missing, or drops the upload in progress.
+// recheck returns the name of the upgrade to act on, or "" if there is none. With "", the request is still
+// sent: the member reports that there is no upgrade, or drops the upload in progress.
 func (c *Client) recheck(ctx context.Context) (name string, err error) {
 	a, err := c.get(ctx, request{path: "system/upgrade/status", query: url.Values{"consistent": {"true"}}, header: http.Header{"Cache-Control": {"no-cache"}}})
 	var u Upgrade

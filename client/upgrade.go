@@ -211,7 +211,7 @@ func (c *Client) Upgrade(ctx context.Context, consistent bool) (Upgrade, error) 
 type Upgrade struct {
 	Raw   json.RawMessage `json:"-"` // the undecoded profile
 	Index uint64          `json:"-"` // log index of the read; 0 if unknown
-	Ahead time.Duration   `json:"-"` // offset of the member's clock, which all times use, from the local one
+	Ahead time.Duration   `json:"-"` // how far the member's clock is ahead of the local one; all times use the member's clock
 
 	// Service is the package's name: "theseus" or that of a service. Older servers leave it empty.
 	Service string `json:"service"`
@@ -294,7 +294,7 @@ type WaitingFor struct {
 	Since   string   `json:"since"`
 	Until   string   `json:"until"`
 	Then    string   `json:"then"` // what happens at Until
-	Why     string   `json:"why"`  // the obstacle, which is also the end of What; may be empty
+	Why     string   `json:"why"`  // what blocks the upgrade; What ends with the same text; may be empty
 	Choices []string `json:"choices"`
 	// Confirming is set while a service upgrade waits for its last probes, which may still fail it.
 	Confirming bool `json:"confirming,omitempty"`
@@ -316,7 +316,8 @@ func (u Upgrade) Earlier() []string {
 	return u.Transcript[:max(0, begin)]
 }
 
-// Held reports whether the upgrade is paused with no turn open, and so is idle until it is resumed.
+// Held reports whether the upgrade is paused and no member has the turn, so that nothing happens until it is
+// resumed.
 func (u Upgrade) Held() bool { return u.Paused != nil && u.WorkingNode == "" }
 
 // HeldAfter reports whether the upgrade is held because it reached [RunOptions.HoldAfter].

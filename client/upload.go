@@ -44,7 +44,7 @@ type Sent struct {
 // Twice returns the number of bytes that were sent repeatedly, for a package of the given size.
 func (s Sent) Twice(size int64) int64 { return max(0, s.Bytes-(size-s.Begin)) }
 
-// Cut is the error for an upload that ran out of patience after At of Size bytes.
+// Cut is the error for an upload that made no progress for [Upload.Patience], after sending At of Size bytes.
 type Cut struct {
 	At, Size int64
 	Err      error // the last failure
@@ -128,7 +128,7 @@ func (w *upload) sendParts(ctx context.Context, at int64) (blob model.BlobInfo, 
 			return blob, false, err
 		case a.status != http.StatusAccepted:
 			return blob, a.status == http.StatusCreated, decode("system/upgrade/stage", a.body, &blob)
-		case end == w.Size: // another member has, or had, the earlier part
+		case end == w.Size: // all bytes were sent, but the earlier part went to another member
 			return blob, false, &Unreachable{Endpoint: w.ask[0].Endpoint(), Sent: true, Err: errors.New("the member has received only part of the archive")}
 		default:
 			at, w.best, w.moved = end, max(w.best, end), time.Now()

@@ -8,9 +8,9 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// recheckLogin returns an error if a login has ended or lost its role since it was checked. A client can delay the
-// end of its body, or read a stream, for as long as it likes. It uses only the records and hashes no
-// password.
+// recheckLogin returns an error if a login has ended or lost its role since it was checked. This matters
+// because a client can delay the end of its body, or read a stream, for as long as it likes. The check reads
+// only the records and hashes no password.
 func (a *Control) recheckLogin(who Login) error {
 	role, err := a.currentRole(who)
 	switch {

@@ -34,7 +34,7 @@ type Config struct {
 	Pass    func(secret string) (model.Pass, bool) // returns the permissions of the migration that holds secret
 	Through string                                 // the name of this member, for the audit trail
 	Log     *slog.Logger
-	DataDir string // of this member, for the token of its host; "" accepts none
+	DataDir string // this member's data directory, which holds the host token; "" accepts no host token
 }
 
 // Control authenticates requests, and commits commands in the caller's name.
@@ -80,7 +80,7 @@ func (a *Control) LogIn(r *http.Request, needed Role) (*http.Request, error) {
 	return r, nil
 }
 
-// Acting returns r with by as its actor, so that its changes are audited.
+// Acting returns r with the user named by as its actor, so that the request's changes are audited.
 func (a *Control) Acting(r *http.Request, by string) *http.Request {
 	return r.WithContext(commit.WithActor(r.Context(), a.actor(r, by)))
 }
@@ -89,13 +89,14 @@ func (a *Control) actor(r *http.Request, by string) model.Actor {
 	return model.Actor{By: by, From: rest.RemoteHost(r), Through: a.config.Through}
 }
 
-// Note adds an audit line for an action by r's caller that needs no command.
+// Note records an action by r's caller in the audit trail. It is for actions that commit no command of their
+// own.
 func (a *Control) Note(r *http.Request, class model.AuditClass, what string) error {
 	return a.line(r.Context(), model.Act{Actor: a.actor(r, rest.User(r)), Class: class, What: what})
 }
 
-// line writes an audit line in the form for the cluster's protocol level. It drops lines with a Sum until the
-// trail has chains.
+// line writes an audit line in the format of the cluster's protocol level. A line that has a Sum is dropped
+// until that level supports hash chains.
 func (a *Control) line(ctx context.Context, act model.Act) error {
 	var cluster model.Cluster
 	err := a.config.Records.View(func(v *fsm.View) (err error) {
@@ -125,7 +126,8 @@ func (a *Control) Write(r *http.Request, op fsm.Op, body any) error {
 	return answer.Err()
 }
 
-// Opened returns an error if members of the previous release cannot read the command yet.
+// Opened returns an error if op cannot be proposed yet, because members of the previous release could not
+// read it.
 func (a *Control) Opened(op fsm.Op) error {
 	var closed error
 	err := a.config.Records.View(func(v *fsm.View) error {

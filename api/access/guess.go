@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	loginsKept = 1024 // of each kind, in memory
+	loginsKept = 1024 // capacity of each login cache
 	hashers    = 2    // passwords hashed at once: each takes a core and 19 MiB
 )
 
@@ -44,7 +44,7 @@ type digest [sha256.Size]byte
 // logins caches login results. All of its state can be rebuilt.
 type logins struct {
 	key     [32]byte           // HMAC key, private to this process
-	checks  singleflight.Group // by digest
+	checks  singleflight.Group // keyed by the digest of the guess
 	hashing chan struct{}
 
 	mu           sync.Mutex // guards the fields below

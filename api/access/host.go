@@ -10,7 +10,8 @@ import (
 	"github.com/theseusd/theseus/internal/hosttoken"
 )
 
-// hostRoutes are the routes that the host's token may read: those of the CLI's status commands.
+// hostRoutes are the routes that the host token may read. They are the ones that the CLI's status commands
+// use.
 var hostRoutes = []string{"/info", "/jobs", "/services", "/services/{name}", "/system/consensus/peers", "/system/upgrade/status"}
 
 // fromHost reports whether r has the token of this member's host; see package hosttoken.

@@ -23,7 +23,7 @@ type Login struct {
 	hash  string    // the stored token or password hash that the login matched
 }
 
-// LoginOf returns the login of a request that LogIn has returned.
+// LoginOf returns the login that LogIn attached to r.
 func LoginOf(r *http.Request) Login {
 	who, _ := rest.Login(r).(Login)
 	return who
@@ -73,7 +73,7 @@ func (a *Control) byBasic(ctx context.Context, host, name, secret string) (Login
 	if _, err := a.findToken(ctx, guess{from: graceful.Network(host), password: secret}, tokenHash(secret)); err != nil {
 		who, wrong := a.byPassword(ctx, host, name, secret)
 		if model.KindOf(wrong) == model.Unauthorized && model.KindOf(err) == model.Unavailable {
-			wrong = err // it may still be a token
+			wrong = err // the supplied password may still be a valid token
 		}
 		return who, wrong
 	}

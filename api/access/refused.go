@@ -23,7 +23,7 @@ import (
 // one.
 const (
 	failedLogin    = "failed login"
-	throttledLogin = "throttled login" // too many had failed
+	throttledLogin = "throttled login" // refused because too many logins had failed
 	RefusedJoin    = "refused join"
 	lackedRole     = "refused request"
 )
@@ -37,7 +37,7 @@ const (
 	reasonLimit          = 300
 )
 
-// refusal is the key of a counter. The zero value collects the overflow.
+// refusal is the key of a counter. The zero key counts the refusals that get no counter of their own.
 type refusal struct {
 	kind string
 	from netip.Prefix

@@ -10,9 +10,9 @@ import (
 type Role string
 
 const (
-	Viewer   Role = "viewer"        // reads
-	Operator Role = "operator"      // upgrades, rolls back, runs jobs, writes profiles
-	Admin    Role = model.AdminRole // also users, members, and the cluster's records as a whole
+	Viewer   Role = "viewer"        // may read
+	Operator Role = "operator"      // may also upgrade, roll back, run jobs and write profiles
+	Admin    Role = model.AdminRole // may also manage users, members, and the cluster's records as a whole
 )
 
 // Roles returns all roles, least privileged first.

@@ -49,7 +49,7 @@ type debt struct{ until time.Time }
 // wait returns the time until another failure is allowed, or 0.
 func (d *debt) wait(now time.Time) time.Duration {
 	if d.until.Before(now) {
-		return 0 // the zero time too, from which Sub would saturate
+		return 0 // also covers the zero time, for which Sub would saturate
 	}
 	return max(0, d.until.Sub(now)-(failureBurst-1)*failureForgiven)
 }

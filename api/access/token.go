@@ -22,8 +22,8 @@ const (
 	tokenSize     = 32              // random bytes in a token
 	lookupTimeout = 2 * time.Second // timeout for looking up an unknown token in the cluster
 
-	// lookupInterval is the interval between cluster lookups for throttled networks' unknown tokens. All tokens of
-	// an interval share one lookup (see cluster/round).
+	// lookupInterval limits how often unknown tokens from throttled networks are looked up in the cluster.
+	// All tokens that arrive in one interval share one lookup (see cluster/round).
 	lookupInterval = 100 * time.Millisecond
 )
 
@@ -148,7 +148,7 @@ func (a *Control) Issue(r *http.Request, ttl time.Duration, role Role) (secret s
 		return "", err
 	}
 	if a.logins.pruneDue(now) {
-		// A failure is harmless: a login retries it an hour later.
+		// If pruning fails, a login tries it again an hour later.
 		_ = a.Write(r, fsm.OpTokenPrune, fsm.TokenPrune{Before: now.UTC().Format(time.RFC3339)})
 	}
 	return secret, nil
@@ -192,7 +192,7 @@ func (a *Control) storeToken(r *http.Request, t model.Token, role Role, now time
 		issue.Password = who.hash
 	}
 	err := a.Write(r, fsm.OpTokenIssue, issue)
-	if errors.Is(err, fsm.ErrNotFound) { // this member did not know it yet
+	if errors.Is(err, fsm.ErrNotFound) { // the login has ended, but this member's records did not show that yet
 		return loginEnded()
 	}
 	return err

@@ -13,8 +13,8 @@ type position struct {
 	part  int // number of the entry's changes read; 0 means all
 }
 
-// String returns the ID of the event before the position. A log entry may have several events. The last one's
-// ID is the bare index, so an index covers all of its changes.
+// String returns the ID of the event before the position. A log entry may have several events. The ID of its
+// last event is just the entry's index, so resuming after that index skips the whole entry.
 func (p position) String() string {
 	id := strconv.FormatUint(p.index, 10)
 	if p.part > 0 {

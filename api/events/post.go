@@ -13,7 +13,7 @@ import (
 
 const (
 	wordLimit   = 256     // bytes of a type, an action or a key
-	objectLimit = 4 << 10 // bytes: events are kept for a while
+	objectLimit = 4 << 10 // bytes; small because events are stored for a while
 )
 
 // Post publishes a client's own event to all subscribers. The server sets its principal and time.
@@ -34,7 +34,8 @@ func (s *Source) Post(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusNoContent, nil, s.Write(r, fsm.OpEventPost, fsm.EventPost{Type: e.Type, Action: e.Action, Key: e.Key, Object: e.Object})
 }
 
-// checkPost refuses an event that no filter could name, or that could be mistaken for one of the cluster's.
+// checkPost refuses an event that no filter could select, or that could be mistaken for an event that the
+// cluster itself emits.
 func (s *Source) checkPost(e model.Event, object json.RawMessage) error {
 	refuse := func(format string, args ...any) error {
 		return model.Problemf(model.Refused, format, args...).About("events", e.Key)

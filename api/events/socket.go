@@ -20,8 +20,8 @@ import (
 
 const (
 	typeSocket   = "websocket"      // type of the events that reply to a client
-	sendTimeout  = 30 * time.Second // for a client to take a message, or to answer a ping
-	filtersLimit = 1000             // of one client
+	sendTimeout  = 30 * time.Second // time for a client to read a message or answer a ping
+	filtersLimit = 1000             // maximum number of filters per client
 )
 
 // Socket serves Digital Rebar's websocket protocol. Clients register for events with messages, and each
@@ -49,7 +49,8 @@ func (s *Source) Socket(_ http.Header, r *http.Request) (int, any, error) {
 	}), nil
 }
 
-// fits checks the handshake first, because the library would refuse it with a plain-text error.
+// fits validates the websocket handshake before the library does, because the library would answer with a
+// plain-text error.
 func fits(h http.Header) error {
 	refuse := func(what string) error {
 		return &rest.Refusal{Status: http.StatusBadRequest, Header: map[string]string{"Sec-Websocket-Version": "13"}, Message: what}

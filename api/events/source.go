@@ -42,7 +42,7 @@ type Source struct {
 	Kinds   []Kind
 	// Write commits a command in the name of r's caller.
 	Write func(r *http.Request, op fsm.Op, body any) error
-	// Opened returns why a command cannot be proposed yet.
+	// Opened returns an error if a command cannot be proposed yet.
 	Opened func(op fsm.Op) error
 	// Committed returns the commit index known to this member.
 	Committed func() uint64
@@ -62,17 +62,17 @@ type follower struct {
 	role   access.Role
 	wants  func() []filter // at least one must match
 	once   bool            // do not wait for future events
-	over   bool            // with once: all events were read
+	over   bool            // set if once is true and all events have been read
 	at     position
 	queue  []change
-	lost   string // the reason for a gap after at, or ""
+	lost   string // why events after the position at are missing; "" if none are
 }
 
 // change is a change that was read but not filtered yet.
 type change struct {
 	changes.Change
 	entry changes.Entry
-	at    position // the position after it
+	at    position // the position after this change
 }
 
 // follow returns a follower that resumes after a position, or starts now if after is nil.
@@ -126,7 +126,8 @@ func (f *follower) next(ctx context.Context) (model.Event, error) {
 	}
 }
 
-// take returns the next matching event among the changes read. Loading their objects may be slow.
+// take returns the next matching event among the changes already read. It may be slow, because it loads each
+// change's object.
 func (f *follower) take(ctx context.Context) (e model.Event, some bool, err error) {
 	if f.lost != "" {
 		return f.reset(), true, nil

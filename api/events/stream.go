@@ -75,7 +75,8 @@ type stream struct {
 // retry makes browsers reconnect after one second instead of their default of three or more.
 const retry = "retry: 1000\n"
 
-// next returns an event, or else the client's position, so that it need not scan the same entries again.
+// next returns the next event. If there is none, it returns just the client's position, so that the same
+// entries are not scanned again after a reconnect.
 func (t *stream) next(ctx context.Context) ([]byte, bool, error) {
 	var b bytes.Buffer
 	if !t.begun {

@@ -1,3 +1,3 @@
-// Package listing filters, sorts, pages and slims the API's lists, using Digital Rebar's query
-// syntax. A Kind derives the available fields from the type of the objects.
+// Package listing filters, sorts and pages the API's lists, and omits fields on request, using Digital
+// Rebar's query syntax. A Kind derives the available fields from the type of the objects.
 package listing

@@ -10,7 +10,7 @@ import (
 
 // Kind is a type of objects that the API lists.
 type Kind struct {
-	Name   string // of its list, as in the path
+	Name   string // name of the list, as it appears in the URL path
 	Key    string // the field that names an object, or ""
 	fields map[string]fieldType
 	names  []string // field names as declared in the type

@@ -27,7 +27,7 @@ func slimmed(r *http.Request) (s slimming, err error) {
 
 func (s slimming) active() bool { return len(s.without)+len(s.only) > 0 }
 
-// of returns the slimmed object, with Partial set if it has that field.
+// of returns the object with the omitted fields emptied. It sets the object's Partial field, if there is one.
 func (s slimming) of(raw []byte) ([]byte, error) {
 	var o object
 	if !s.active() {

@@ -121,7 +121,7 @@ func (r *Registry) Collect(out chan<- prometheus.Metric) {
 	s.disk(o.Process)
 	s.raft(o.Cluster)
 	s.restart(o.Restart)
-	if f, err := o.Status.Figures(); err == nil { // without records there are none
+	if f, err := o.Status.Figures(); err == nil { // without records these metrics are omitted
 		s.cluster(f)
 		s.upgrade(f)
 		s.services(o.Self.Name, f)

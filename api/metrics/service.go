@@ -2,8 +2,8 @@ package metrics
 
 import "github.com/theseusd/theseus/upgrader/report"
 
-// services adds the last probe results of the instances on this member's host. Other hosts report their own,
-// since the record would show a dead host as healthy.
+// services adds the last probe results of the instances on this member's host. Each host reports only its own
+// instances, because the replicated record would still show a dead host as healthy.
 func (s scrape) services(member string, f report.Figures) {
 	for _, in := range f.Instances {
 		s.is("service_info", "The version of a service on this host.", "service", in.Service, "member", member, "version", in.Version, "image", in.Image)

@@ -10,8 +10,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// checkSpelling refuses an unknown field that resembles a field which the body lacks: its value
-// would be lost. Other unknown fields are dropped, since newer Digital Rebar clients send some.
+// checkSpelling refuses an unknown field that looks like a misspelling of a field missing from the body,
+// because its value would be lost. Other unknown fields are dropped, since newer Digital Rebar clients send
+// some.
 func checkSpelling(body map[string]json.RawMessage) error {
 	unknown := slices.Sorted(maps.Keys(body))
 	var missing []string

@@ -211,7 +211,8 @@ func (g *sizeLimiter) write(all map[string]sizeFunc, commit func() error) error 
 	return commit()
 }
 
-// reserve reserves and returns a profile's growth. A missing profile is left for the write to report.
+// reserve reserves the bytes by which a profile will grow, and returns their number. If the profile is
+// missing, the write reports that later.
 func (g *sizeLimiter) reserve(name string, change sizeFunc) (by int, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -36,8 +36,8 @@ func (a *Routes) PatchParams(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, p.Params, err
 }
 
-// patched applies r's patch to the stored profile. After a concurrent change it retries on the new state,
-// where the patch's test operations decide.
+// patched applies r's patch to the stored profile. After a concurrent change it applies the patch again to
+// the new state, so the patch's test operations are checked again too.
 func (a *Routes) patched(r *http.Request, apply func(rest.Patch, model.Profile) (model.Profile, error)) (p model.Profile, err error) {
 	name := rest.Name(r)
 	if err := writable(name); err != nil {

@@ -24,7 +24,7 @@ type Config struct {
 	Records Records
 	// Write commits a command in the name of r's caller.
 	Write func(r *http.Request, op fsm.Op, body any) error
-	// Opened returns why a command cannot be proposed yet.
+	// Opened returns an error if a command cannot be proposed yet.
 	Opened func(op fsm.Op) error
 
 	// The tracking profile is rendered from the upgrade, not stored.
@@ -159,7 +159,7 @@ func (a *Routes) Delete(_ http.Header, r *http.Request) (int, any, error) {
 	if err != nil && model.KindOf(err) != model.NotFound {
 		return 0, nil, err
 	}
-	// Another member may have just created it.
+	// Try the delete even if the profile was not found here: another member may have just created it.
 	p.Name = name
 	err = a.Write(r, fsm.OpProfileDelete, fsm.ProfileDelete{Name: name})
 	return http.StatusOK, p, profileError(name, err)

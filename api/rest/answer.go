@@ -26,7 +26,7 @@ func JSON(data []byte) Page { return Page{Kind: jsonKind, Data: data} }
 
 const (
 	jsonKind   = "application/json"
-	writeLimit = 30 * time.Second // for a client to read a response
+	writeLimit = 30 * time.Second // time for a client to read a response
 )
 
 // Empty is the body {}.

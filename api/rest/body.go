@@ -20,12 +20,12 @@ const (
 	// anonymousTimeout is the timeout for the whole body of a request without a login.
 	anonymousTimeout = 10 * time.Second
 
-	// drainTimeout is how long an authenticated request may keep sending once the drain has begun.
-	// The member keeps serving meanwhile.
+	// drainTimeout is how long an authenticated request may keep sending once the drain has begun. The member
+	// keeps serving meanwhile.
 	drainTimeout = 2 * time.Second
 
-	// shortDrainTimeout applies instead to resumable requests, and those that start during the drain. It is
-	// shorter than the member's wait for connections (stopDrain in cmd/theseusd).
+	// shortDrainTimeout replaces drainTimeout for resumable requests and for requests that start during the
+	// drain. It is shorter than the time that the member waits for connections (stopDrain in cmd/theseusd).
 	shortDrainTimeout = time.Second
 
 	discardTimeout = time.Second      // for discarding an unread body
@@ -105,7 +105,8 @@ func (b *body) extend() bool {
 	return true
 }
 
-// finish marks the end of the body and clears the deadline, which end may just have set.
+// finish marks the end of the body and clears the read deadline, which a concurrent call of b.end may just
+// have set.
 func (b *body) finish() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -176,8 +177,9 @@ func (b *body) setResumable() {
 	b.resumable = true
 }
 
-// endBody limits the body to within after the drain begins, or to shortDrainTimeout if it has begun. The
-// grace period lets data that the kernel already holds be read, so it need not be sent again.
+// endBody makes the body time out once a drain has lasted for the duration within. If the drain has already
+// begun, it uses shortDrainTimeout. The grace period lets the server read data that the kernel already holds,
+// so the client need not resend it.
 func (v *request) endBody(within time.Duration) {
 	if v.drain.isOn() {
 		within = shortDrainTimeout

@@ -4,7 +4,7 @@ import "sync"
 
 // drain ends long-running requests when the server is about to restart.
 type drain struct {
-	mu   sync.Mutex // guards the fields below, and is held while ends run
+	mu   sync.Mutex // guards the fields below; held while the registered functions run
 	on   bool
 	ends map[*request]func()
 }

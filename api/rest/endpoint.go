@@ -21,7 +21,7 @@ type Endpoint struct {
 	Body    bool     // it reads a body
 	parts   bool     // the body may be part of an upload (Content-Range)
 	options bool     // POST takes run options in the body
-	costly  bool     // a read has side effects, so Shapes skips it
+	costly  bool     // reading has side effects, so Shapes skips this endpoint
 
 	shapeless bool // Shapes skips it
 }
@@ -31,7 +31,7 @@ func (e Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	e.serve(w, r)
 }
 
-// Asks returns e with additional query parameters.
+// Asks returns a copy of e that also accepts these query parameters.
 func (e Endpoint) Asks(params ...string) Endpoint {
 	e.Params = append(slices.Clip(e.Params), params...)
 	return e
@@ -40,7 +40,7 @@ func (e Endpoint) Asks(params ...string) Endpoint {
 // Fields lists the fields that a list can be filtered by.
 type Fields struct {
 	Names []string
-	Other func(values []string) bool // whether to accept another name with these values
+	Other func(values []string) bool // reports whether to accept a name that is not in Names
 }
 
 // AsksFields returns e with field filters allowed in the query.
@@ -54,7 +54,7 @@ func (e Endpoint) WithBody() Endpoint {
 	return e
 }
 
-// WithOptions returns e with run options in its body.
+// WithOptions returns a copy of e that accepts run options in the request body.
 func (e Endpoint) WithOptions() Endpoint {
 	e.options = true
 	return e.WithBody()

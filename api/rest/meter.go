@@ -11,8 +11,8 @@ import (
 // Meter counts requests. Its methods are called concurrently.
 type Meter interface {
 	Began()
-	// Ended gets a registered route and its method, or "other" for both. For a stream, took is the
-	// time until it began.
+	// Ended is called with the request's method and registered route, or with "other" for both. For a stream,
+	// took is the time until the stream began.
 	Ended(method, route string, status int, took time.Duration)
 }
 

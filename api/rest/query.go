@@ -12,15 +12,15 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// ignoredParams returns the parameters of Digital Rebar's clients that have no meaning here, since
-// nothing is forced, encrypted or aggregated.
+// ignoredParams returns the query parameters that Digital Rebar's clients send and Theseus ignores, because
+// it does not force, encrypt or aggregate anything.
 func ignoredParams() []string { return []string{"force", "decode", "aggregate", "compose"} }
 
 // cacheBuster is the parameter that polling clients add to a read to get past caches.
 const cacheBuster = "_"
 
-// takeQuery moves r's query to v, and refuses undeclared parameters. An ignored filter would return
-// the whole list.
+// takeQuery moves r's query to v, and refuses undeclared parameters: ignoring a filter would return the whole
+// list.
 func (v *request) takeQuery(r *http.Request) error {
 	if r.URL.RawQuery == "" {
 		return nil
@@ -45,7 +45,7 @@ func (v *request) takeQuery(r *http.Request) error {
 	return nil
 }
 
-// take reports whether f may be filtered by name, with these values.
+// take reports whether the query may filter by the field name with these values.
 func (f *Fields) take(name string, values []string) bool {
 	return f != nil && name != "" && (slices.Contains(f.Names, name) || f.Other(values))
 }
@@ -61,8 +61,8 @@ func AskedFields(r *http.Request) url.Values {
 	return fields
 }
 
-// ignores reports whether a parameter is accepted without effect. On routes with run options, force
-// is not: it belongs in the body.
+// ignores reports whether a parameter is accepted but has no effect. Routes that take run options refuse the
+// parameter "force", because it belongs in the body.
 func (e Endpoint) ignores(r *http.Request, name string) bool {
 	if name == cacheBuster {
 		return r.Method == http.MethodGet || r.Method == http.MethodHead
@@ -108,8 +108,8 @@ func QueryValue(r *http.Request, name string) (value string, came bool, err erro
 	return "", true, model.Problemf(model.Malformed, "query parameter %s: it is given more than once", name)
 }
 
-// QueryNumber returns a number from least to most, or the default unasked. math.MaxInt means no
-// limit.
+// QueryNumber returns a numeric parameter between least and most, or fallback if it is absent. If most is
+// math.MaxInt, there is no upper limit.
 func QueryNumber(r *http.Request, name string, fallback, least, most int) (int, error) {
 	text, came, err := QueryValue(r, name)
 	if !came || err != nil {

@@ -17,11 +17,11 @@ import (
 // bodyLimit bounds every body except uploads, since its content becomes one log entry.
 const bodyLimit = 1 << 20
 
-// anonymousLimit bounds a body without a login. A joiner's request is a tenth of it.
+// anonymousLimit caps the body of a request without a login. A join request is about a tenth of that size.
 const anonymousLimit = 64 << 10
 
-// nestLimit bounds a body's nesting depth. encoding/json reads at most 10,000 levels, and a log
-// entry adds some. An entry that no member can read would stop them all.
+// nestLimit bounds a body's nesting depth. encoding/json reads at most 10,000 levels, and the log entry that
+// wraps the body adds some. An entry that cannot be decoded would stop every member.
 const nestLimit = 1000
 
 // ReadBody reads a whole body of text, and returns it in UTF-8 without a byte-order mark.

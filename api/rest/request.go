@@ -25,7 +25,7 @@ type request struct {
 	body   *body      // nil without a body
 	at     Endpoint   // the matched endpoint
 	query  url.Values // the accepted parameters
-	drain  *drain     // the router's
+	drain  *drain     // shared with the router
 	login  any        // see SetLogin
 	route  chi.Context
 	status int       // of the response

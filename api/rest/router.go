@@ -111,7 +111,7 @@ func (s *Router) accept(w http.ResponseWriter, r *http.Request) {
 		v.body = &body{ReadCloser: r.Body, control: http.NewResponseController(w), idle: s.idle, began: v.start, within: s.whole, leaving: s.leaving}
 		r.Body = v.body
 	}
-	// Route by the decoded path. A client whose endpoint ends in a slash sends two.
+	// Route by the decoded path. If a client's endpoint ends in a slash, the path starts with two slashes.
 	r.URL.RawPath = ""
 	if strings.HasPrefix(r.URL.Path, "//") {
 		r.URL.Path = "/" + strings.TrimLeft(r.URL.Path, "/")

@@ -21,9 +21,9 @@ func WithinProcess(ctx context.Context) context.Context {
 // Inside reports whether r is an in-process request. One from the network never is.
 func Inside(r *http.Request) bool { return r.Context().Value(insideKey{}) != nil }
 
-// Shapes returns the JSON types in the responses to reads, by route and position:
-// "/api/v3/info.version" is "string". It omits values and user-defined keys. It makes in-process
-// requests, and is safe to repeat.
+// Shapes returns the JSON type of each field in the responses to reads, by route and field path:
+// "/api/v3/info.version" is "string". It omits values and user-defined keys. It makes in-process requests,
+// and is safe to call repeatedly.
 func (s *Router) Shapes(ctx context.Context) (map[string]string, error) {
 	shapes := map[string]string{}
 	for _, one := range s.Routes() {
@@ -56,8 +56,8 @@ func (s *Router) shapeOf(ctx context.Context, path string, shapes map[string]str
 	return nil
 }
 
-// addShape adds the types of v and its children. A field whose type differs between a list's
-// elements gets all of them.
+// addShape adds the types of v and its children. If a field has different types in different elements of a
+// list, all of those types are recorded.
 func addShape(shapes map[string]string, at string, v any) {
 	kind := "null"
 	switch v := v.(type) {

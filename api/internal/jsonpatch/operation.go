@@ -11,7 +11,7 @@ import (
 	"slices"
 )
 
-// ErrTestFailed is returned by a test of a value that differs or does not exist.
+// ErrTestFailed is returned by a "test" operation if the value differs or does not exist.
 var ErrTestFailed = errors.New("test failed")
 
 // Operation is one element of a JSON patch. Members that its op does not use are ignored.
@@ -58,7 +58,7 @@ func (o Operation) pointer(member string) (pointer, error) {
 	return p, nil
 }
 
-// transfer copies or moves the value at the operation's from.
+// transfer copies or moves the value that the operation's "from" field points to.
 func (o Operation) transfer(doc any, to pointer, move bool) (any, error) {
 	from, err := o.pointer("from")
 	if err != nil {
@@ -99,7 +99,8 @@ func clone(value any) any {
 	return value
 }
 
-// equal compares numbers as float64, because many clients send back a number as they have read it.
+// equal compares two values. It compares numbers as float64, because many clients parse them that way before
+// sending them back.
 func equal(a, b any) bool {
 	switch a := a.(type) {
 	case map[string]any:

@@ -20,9 +20,10 @@ import (
 
 const (
 	readLimit = 4 << 30 // bytes of a backup, as for a full restore
-	// batchLimit bounds the bytes of several profiles, which are restored by one log command.
+	// batchLimit caps the total size of the profiles in one restore, because they go into a single log
+	// command.
 	batchLimit = model.ProfileLimit
-	// historyLimit is more upgrades than any backup holds.
+	// historyLimit exceeds the number of upgrades that any backup holds.
 	historyLimit = 100
 )
 
