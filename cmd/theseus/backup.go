@@ -151,8 +151,8 @@ func readBackup(path string) (model.BackupContents, error) {
 	return backupfile.Read(f, nil)
 }
 
-// readBackupArgument reads a command's FILE argument. The user may have meant the name of a stored backup
-// instead.
+// readBackupArgument reads the backup file given as a command's FILE argument. If the file is missing, the
+// error explains how to download a stored backup, which the user may have meant.
 func readBackupArgument(file string) (model.BackupContents, error) {
 	found, err := readBackup(file)
 	switch {

@@ -49,7 +49,7 @@ func first(names cobra.CompletionFunc) cobra.CompletionFunc {
 func byMember(a *cli.App, c *cobra.Command) {
 	for _, flag := range []string{"via", "exclude"} {
 		if c.LocalNonPersistentFlags().Lookup(flag) != nil || !c.HasParent() && c.PersistentFlags().Lookup(flag) != nil {
-			c.RegisterFlagCompletionFunc(flag, a.Names(members)) // it fails where the flag is missing
+			c.RegisterFlagCompletionFunc(flag, a.Names(members)) // fails for commands without this flag, which is fine
 		}
 	}
 	for _, sub := range c.Commands() {

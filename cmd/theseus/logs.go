@@ -25,7 +25,7 @@ import (
 
 const (
 	logPoll    = time.Second
-	logsAtOnce = 32 // members
+	logsAtOnce = 32 // number of members queried concurrently
 )
 
 func logsCommand(a *cli.App) *cobra.Command {
@@ -132,7 +132,7 @@ func (s *logSource) fetch(ctx context.Context, api *client.Client) {
 	s.err = olderEndpoint(s.err, "`GET /api/v3/logs` has the lines since its start")
 }
 
-// olderEndpoint explains the answer of a release that lacks a route.
+// olderEndpoint explains the error that an older release returns for a route that it lacks.
 func olderEndpoint(err error, remedy string) error {
 	if e, is := errors.AsType[*model.Error](err); is && e.Code == http.StatusNotFound && slices.Equal(e.Messages, []string{"Not Found"}) {
 		return model.Problemf(model.Conflict, "the endpoint runs an older release without this command: use --via with an upgraded member; %s", remedy)

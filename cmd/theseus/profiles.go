@@ -22,7 +22,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// profilesCommand takes arguments in the shapes of Digital Rebar's client.
+// profilesCommand returns `theseus profiles`, whose arguments follow the syntax of Digital Rebar's client.
 func profilesCommand(a *cli.App) *cobra.Command {
 	does := func(do func(*cli.App, *cobra.Command, []string) error) func(*cobra.Command, []string) error {
 		return func(c *cobra.Command, args []string) error { return do(a, c, args) }
@@ -107,10 +107,11 @@ func writeProfile(a *cli.App, c *cobra.Command, path string, body json.RawMessag
 	return send(a, c, path, body, table.Fields)
 }
 
-// stdinLimit is well over the API's limit for a body: JSON is sent without its indentation.
+// stdinLimit caps the input read from stdin. It is well above the API's body limit, because indentation is
+// removed before the JSON is sent.
 const stdinLimit = 16 << 20
 
-// send posts body, which "-" takes from stdin, and shows the answer.
+// send posts body and prints the response. If body is "-", it is read from stdin.
 func send(a *cli.App, c *cobra.Command, path string, body json.RawMessage, t table.Rows) error {
 	source, in := "the argument", io.Reader(bytes.NewReader(body))
 	if string(body) == "-" {

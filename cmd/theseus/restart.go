@@ -75,8 +75,8 @@ func restartMembers(a *cli.App, c *cobra.Command, api *client.Client, ignore []s
 	return a.Tell(nil, "restarted %s", model.Counted(int(j.Total), "member"))
 }
 
-// These lines of a job's log name the member that runs the job, which a reader would take for
-// the member that restarts. `theseus jobs log` shows them.
+// These job log lines are hidden here. They name the member that runs the job, which a reader would mistake
+// for the member that restarts. `theseus jobs log` shows them.
 var (
 	jobBookkeeping = regexp.MustCompile(`^\S+ \S+( begins$| continues from |: done$|: ended, to continue from )`)
 	jobFailure     = regexp.MustCompile(`^(\S+) \S+: failed: `)

@@ -66,7 +66,7 @@ yet, it creates the signing key ` + signingKey + ` in the current directory.`
 	return cli.Offline(c)
 }
 
-// plainWord needs no quoting for a shell or for systemd.
+// plainWord matches a word that needs no quoting for a shell or for systemd.
 var plainWord = regexp.MustCompile(`^[A-Za-z0-9_.:/+=@-]+$`)
 
 func checkJoin(join *setup.Join) error {
@@ -148,7 +148,7 @@ func trustNewKey(a *cli.App, config *setup.Config, join setup.Join) error {
 	if join.URL != "" {
 		return model.Problemf(model.Refused, "this member would trust no package: add --trusted-key with the key that the cluster's members trust")
 	}
-	if _, err := os.Lstat(signingKey + ".pub"); err == nil { // anyone may have put it there
+	if _, err := os.Lstat(signingKey + ".pub"); err == nil { // do not trust an existing file: anyone could have created it
 		return model.Problemf(model.Conflict, "%s.pub exists: to trust it add --trusted-key %[1]s.pub, or run setup in another directory", signingKey)
 	}
 	if err := staging.Keygen(signingKey, ""); err != nil {

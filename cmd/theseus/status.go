@@ -25,7 +25,7 @@ type overview struct {
 	Version   string          `json:"version"` // of the cluster
 	Leader    string          `json:"leader"`  // "" if the responding member knows no leader
 	Voters    int             `json:"voters"`
-	Answering int             `json:"answering"` // of the voters
+	Answering int             `json:"answering"` // number of voters that respond
 	Quorum    int             `json:"quorum"`
 	Members   []member        `json:"members"`
 	Upgrade   *upgradeSummary `json:"upgrade"` // null: there is none
@@ -99,7 +99,7 @@ func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview
 	o.Version, o.Issues = info.ClusterVersion, append([]string{}, info.Errors...)
 	if o.Services, err = api.Services(c.Context()); err != nil && !cli.Answered("", http.StatusNotFound)(err) { // earlier releases have none
 		o.Issues = append(o.Issues, "the services could not be listed: "+err.Error())
-	} else if o.Restart, err = restartInProgress(c.Context(), api); err != nil { // a stopped store refuses both, each after retries
+	} else if o.Restart, err = restartInProgress(c.Context(), api); err != nil { // skipped if the services failed: a stopped store would refuse this too, after slow retries
 		o.Issues = append(o.Issues, "the jobs could not be listed: "+err.Error())
 	}
 	up, err := api.Upgrade(c.Context(), false)
@@ -123,7 +123,7 @@ func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview
 	return o, nil
 }
 
-// restartInProgress returns nil if there is none.
+// restartInProgress returns the rolling restart that is in progress, or nil.
 func restartInProgress(ctx context.Context, api *client.Client) (*restartSummary, error) {
 	var jobs []model.Job
 	if _, err := api.Read(ctx, "jobs", nil, &jobs); err != nil && !cli.Answered("", http.StatusNotFound)(err) {
@@ -181,7 +181,7 @@ func (o *overview) print(w io.Writer) {
 		table.Row(w, "upgrade", "none")
 	} else {
 		table.Row(w, "upgrade", strings.TrimSpace(fmt.Sprintf("%s to %s: %s, %d %%", u.Service, u.label, u.standing, u.Progress)))
-		if !strings.HasSuffix(u.Waits, u.Doing) { // both may be just the obstacle
+		if !strings.HasSuffix(u.Waits, u.Doing) { // do not print the same obstacle twice
 			table.Said(w, "now", u.Doing)
 		}
 		table.Said(w, "waits for", u.Waits)

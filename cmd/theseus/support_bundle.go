@@ -30,7 +30,7 @@ type writtenBundle struct {
 	model.BundleIndex
 }
 
-// otherFormats are extensions that would promise another format than tar.gz.
+// otherFormats lists file extensions that would suggest a format other than tar.gz.
 var otherFormats = []string{".zip", ".tar", ".7z", ".rar", ".bz2", ".xz", ".zst", ".txt", ".log", ".json", ".yaml", ".yml"}
 
 func supportBundleCommand(a *cli.App) *cobra.Command {

@@ -13,8 +13,8 @@ import (
 	"github.com/theseusd/theseus/cluster/pki"
 )
 
-// earlyWarning is how long before expiry a certificate is reported. For a short-lived one, the last third of
-// its lifetime applies.
+// earlyWarning is how long before a certificate's expiry the warning starts. For a short-lived certificate,
+// it starts in the last third of the lifetime.
 const earlyWarning = 14 * 24 * time.Hour
 
 // apiCertificate selects the TLS certificate for an API client: the operator's or the cluster's.
@@ -47,8 +47,8 @@ func (c *apiCertificate) Load(now time.Time) error {
 	return err
 }
 
-// onlyOutOfDate reports whether Load failed only on the validity period. Such a certificate is served if
-// there is no other.
+// onlyOutOfDate reports whether Load failed only because the certificate is expired or not yet valid. Such a
+// certificate is served if there is no other.
 func onlyOutOfDate(err error) bool { return errors.As(err, new(timeError)) }
 
 // Issues returns warnings about the certificate.

@@ -36,8 +36,8 @@ func checkBootstrap(c config.Config) error {
 		"Mount or restore that directory; or join the cluster again with --join and a join token; or remove %s to create a new cluster", c.DataDir, file)
 }
 
-// warnJoinIgnored warns that --join without a token is ignored on an existing cluster of one. It is silent for a
-// member that has joined, which keeps --join and needs no token.
+// warnJoinIgnored warns if --join is given without a token to a member that is already a cluster of one,
+// where the flag is ignored. A member that has joined gets no warning: it may keep --join and needs no token.
 func warnJoinIgnored(c config.Config, records *store.Store, log *slog.Logger) error {
 	j := join.Invitation{URL: c.Join, Token: c.JoinToken}
 	if c.Join == "" || j.Check() == nil {
@@ -45,7 +45,7 @@ func warnJoinIgnored(c config.Config, records *store.Store, log *slog.Logger) er
 	}
 	return records.View(func(v *fsm.View) error {
 		if _, err := v.Cluster(); errors.Is(err, fsm.ErrNotFound) {
-			return nil // it is joining one
+			return nil // this member is still joining a cluster
 		}
 		members, err := v.Members()
 		if err == nil && len(members) <= 1 { // no members: the first start ended before recording this one

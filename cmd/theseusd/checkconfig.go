@@ -32,7 +32,7 @@ does not look at the data directory, so it can run beside a member.`,
 		if err := certificateFiles(conf).Check(); err != nil {
 			return err
 		}
-		if err := model.CheckMemberName(conf.Name); err != nil { // no error: a member with state still starts
+		if err := model.CheckMemberName(conf.Name); err != nil { // only a warning, because an existing member still starts
 			c.PrintErrf("warning: a new member would not start, and an existing one keeps its name; choose a different --name: %v\n", err)
 		}
 		_, err = fmt.Fprintln(c.OutOrStdout(), "the settings are valid")

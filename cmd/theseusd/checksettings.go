@@ -31,8 +31,8 @@ func (d *daemon) checkSettings() (err error) {
 	return checkBootstrap(d.conf)
 }
 
-// openCertificate loads the operator's API certificate. Expiry does not stop an existing member from
-// starting, and no error stops a re-execution.
+// openCertificate loads the operator's API certificate. An existing member starts even if the certificate has
+// expired, and a re-executed daemon starts whatever the error.
 func (d *daemon) openCertificate() error {
 	d.cert = &apiCertificate{certFiles: certificateFiles(d.conf)}
 	err := d.cert.Load(time.Now())

@@ -65,9 +65,9 @@ type daemon struct {
 	manager   *serviceManager
 	heartbeat *attempt.Heartbeat
 	log       *slog.Logger
-	level     *slog.LevelVar // of log
-	stderr    *logQueue      // output of log
-	tail      *logtail.Tail  // the newest lines of log
+	level     *slog.LevelVar // the current log level
+	stderr    *logQueue      // the log's output
+	tail      *logtail.Tail  // the newest log lines
 	hangups   <-chan os.Signal
 	ending    <-chan struct{} // closed when this process is asked to stop
 	unnotify  func() bool     // cancels the stop notice to the watcher
@@ -134,8 +134,8 @@ func (d *daemon) open(ctx context.Context) error {
 	return d.inherited.Close()
 }
 
-// firstStart runs unless the process was re-executed, which already has a watcher. It starts a watcher for an
-// open attempt before anything can fail.
+// firstStart is the part of startup that a re-executed process skips, because it already has a watcher. If an
+// attempt is open, it starts the watcher before later steps can fail.
 func (d *daemon) firstStart() error {
 	if err := d.openBinary(); err != nil {
 		return err
@@ -147,8 +147,8 @@ func (d *daemon) firstStart() error {
 	return nil
 }
 
-// rewatch starts the kept binary as the watcher of an open attempt. If that binary is missing or damaged, the
-// member serves anyway.
+// rewatch starts the previous binary as the watcher of an open attempt. If that binary is missing or damaged,
+// the member serves anyway.
 func (d *daemon) rewatch() {
 	if err := watcher.Resume(d.own.Path); err != nil {
 		d.log.Error("could not resume the watcher; the new binary starts unwatched", "error", err)
@@ -169,7 +169,7 @@ func (d *daemon) resync(context.Context) error { return datadir.Resync(d.conf.Da
 // skipEntry skips a log entry that no member can apply, if an operator or the other members requested it.
 func (d *daemon) skipEntry(context.Context) error { return recovery.Skip(d.conf.DataDir, d.log) }
 
-// claim marks the executable as this member's, once there is a member.
+// claim records that the binary belongs to this member. It runs once the member exists.
 func (d *daemon) claim(context.Context) error {
 	if err := d.own.Claim(d.conf.DataDir); err != nil {
 		d.log.Warn("this member cannot be upgraded", "error", err)
@@ -209,7 +209,7 @@ func (d *daemon) openBinary() (err error) {
 	return nil
 }
 
-// recordPredecessor tells the executable's manager which file ran before the exec, if that was passed on.
+// recordPredecessor tells binary.Own which file ran before the exec, if this process inherited that file.
 func (d *daemon) recordPredecessor(context.Context) error {
 	before := d.inherited.File(inheritExe)
 	if before == nil {

@@ -7,8 +7,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/attempt"
 )
 
-// startLimit is how long startup may take without a heartbeat. A watcher derives its limit for a new binary
-// from the trial run.
+// startLimit is how long startup may take without a heartbeat. For a new binary, the watcher instead derives
+// a limit from the duration of the trial run.
 const startLimit = 10 * time.Minute
 
 // mainLoop forwards the heartbeats of the upgrader's loop to the watcher and the supervisor.
@@ -20,7 +20,7 @@ type mainLoop struct {
 func (l mainLoop) Beat(busy time.Duration) {
 	l.manager.Beat()
 	l.heartbeat.Beat(attempt.StageServing, busy)
-	if busy == 0 { // a hang during a long task would take minutes to detect
+	if busy == 0 { // inject the test hang only when idle: during a long task it would take minutes to detect
 		faultInLoop()
 	}
 }

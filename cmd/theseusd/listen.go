@@ -19,8 +19,8 @@ func (d *daemon) openListeners(context.Context) (err error) {
 	return err
 }
 
-// portLimit returns how long to wait for the API port. The watcher of an attempt holds the socket until it
-// sees that another process has started the daemon.
+// portLimit returns how long to wait for the API port to become free. During an attempt, the watcher keeps
+// the socket open until it notices that another process has started the daemon.
 func (d *daemon) portLimit() time.Duration {
 	if d.own != nil {
 		if _, open, err := d.own.Records().Attempt(); err == nil && open {

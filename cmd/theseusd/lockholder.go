@@ -88,7 +88,7 @@ func checkCertOwner(dir string, shown *x509.Certificate) error {
 		return errors.New("read the certificate of the API: it is damaged")
 	}
 	own, err := x509.ParseCertificate(block.Bytes)
-	if err == nil && !bytes.Equal(own.RawSubjectPublicKeyInfo, shown.RawSubjectPublicKeyInfo) { // a renewed one has the same key
+	if err == nil && !bytes.Equal(own.RawSubjectPublicKeyInfo, shown.RawSubjectPublicKeyInfo) { // a renewed certificate has the same key
 		err = errors.New("another member answers at that address")
 	}
 	return err

@@ -21,7 +21,7 @@ const (
 type logQueue struct {
 	out     io.Writer
 	lines   chan entry
-	bytes   atomic.Int64 // in lines
+	bytes   atomic.Int64 // total size of the queued lines
 	dropped atomic.Int64 // since the last queued line
 	lost    atomic.Int64 // total dropped or not written
 	notice  atomic.Pointer[slog.Handler]
@@ -32,8 +32,8 @@ const slowReaderIssue = "its log is not read fast enough, and lines are dropped:
 
 type entry struct {
 	text    []byte
-	dropped int64         // lines before this one
-	flushed chan struct{} // closed when everything before was written; such a line has no text
+	dropped int64         // number of lines dropped just before this one
+	flushed chan struct{} // closed once all earlier lines are written; set only on entries without text
 }
 
 // newLogQueue returns a queue that writes to out.
@@ -104,7 +104,7 @@ func (q *logQueue) run() {
 			missing += q.write(l.text)
 		}
 		if len(q.lines) == 0 && missing == 0 {
-			missing = q.reportLost(q.dropped.Swap(0)) // the next line may be a long time away
+			missing = q.reportLost(q.dropped.Swap(0)) // report now, since the next line may not come soon
 		}
 		if l.flushed != nil {
 			close(l.flushed)

@@ -80,7 +80,7 @@ func serveCommand(stderr *logQueue) *cobra.Command {
 			return printVersion(c.OutOrStdout())
 		}
 		hangups := make(chan os.Signal, 1)
-		signal.Notify(hangups, syscall.SIGHUP) // before the configuration is read: it may change right after
+		signal.Notify(hangups, syscall.SIGHUP) // install before reading the configuration, so that no reload is missed
 		conf, err := config.Load(c.Flags(), os.LookupEnv)
 		if err != nil {
 			return err

@@ -56,5 +56,5 @@ func (l *clusterMonitor) transferLeadership(ctx context.Context) {
 
 const (
 	lookEvery    = time.Second
-	ledLookEvery = 5 * time.Second // while there is a leader; its loss triggers a notification
+	ledLookEvery = 5 * time.Second // slower while there is a leader, because losing it wakes the monitor anyway
 )

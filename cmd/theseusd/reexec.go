@@ -39,10 +39,10 @@ func (d *daemon) Quiet(ctx context.Context) error { return d.server.Quiet(ctx) }
 
 // Reexec replaces this process with the new binary. The order is safe against a kill at any point: stop
 // accepting (the kernel keeps queueing connections), finish requests, stop Raft, close the store, swap, exec.
-// After parking, even on an error, it executes the binary at the path, which continues from the attempt
-// record.
+// Once park has been called, Reexec executes the installed binary even after an error, and that binary
+// continues from the attempt record.
 func (d *daemon) Reexec(_ context.Context, swap func() error) error {
-	d.sendSpans() // while this member serves
+	d.sendSpans() // export while this member is still serving
 	leader, _ := d.node.Leader()
 	// Give the next binary the full watchdog period. Otherwise systemd could kill and restart a hung binary
 	// before the watcher restores the previous one.
@@ -92,8 +92,8 @@ func (d *daemon) leave(ctx context.Context) (err error) {
 	return err
 }
 
-// exec executes the binary at the path, or with --restart exit, exits so that the supervisor starts it. If a
-// stop was requested meanwhile it stops instead, since the exec would lose the request.
+// exec executes the installed binary. With --restart exit, it exits instead, so that the supervisor starts
+// that binary. If a stop was requested meanwhile, the process stops, since the exec would lose that request.
 func (d *daemon) exec(leader string) error {
 	d.unnotify() // a later stop notice would apply to the next binary
 	select {
@@ -109,7 +109,7 @@ func (d *daemon) exec(leader string) error {
 		inheritRaft: d.raftListener.(syscall.Conn),
 		inheritLock: d.lockFile,
 	}
-	if exe, err := os.Open(digest.Self); err == nil { // otherwise the next binary has to hash the kept file
+	if exe, err := os.Open(digest.Self); err == nil { // pass this file on, so that the next binary need not hash it again
 		defer exe.Close()
 		files[inheritExe] = exe
 	}

@@ -18,7 +18,7 @@ type reloader struct {
 	manager *serviceManager
 	keys    *pki.Keys
 	cert    *apiCertificate
-	level   *slog.LevelVar // of log
+	level   *slog.LevelVar // the current log level
 	log     *slog.Logger
 }
 

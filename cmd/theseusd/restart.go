@@ -18,7 +18,7 @@ import (
 )
 
 // nextStart reads the settings and their files as a re-execution would: with this process's flags,
-// environment, user and sandbox. It returns what would fail, or would not take effect.
+// environment, user and sandbox. It returns the errors, and the changes that would not take effect.
 func (d *daemon) nextStart() (problems []string) {
 	next, err := config.Read(os.Args[1:])
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 type serviceManager struct {
 	listens    bool          // a supervisor is listening
 	every      time.Duration // between heartbeats
-	watchdog   bool          // it kills a daemon that sends no heartbeats
+	watchdog   bool          // the supervisor kills a daemon that sends no heartbeats
 	maxSilence time.Duration // how long the main loop may be silent
 	log        *slog.Logger
 
@@ -59,7 +59,7 @@ func (m *serviceManager) Say(words ...string) {
 func (m *serviceManager) Beat() { m.beats.Add(1) }
 
 // KeepAlive sends heartbeats until ctx is done, unless startup or the main loop is silent for too long. It
-// counts ticks, so that a suspended machine does not count as silent.
+// counts ticks rather than elapsed time, so that suspending the machine does not count as silence.
 func (m *serviceManager) KeepAlive(ctx context.Context) {
 	if !m.listens {
 		return

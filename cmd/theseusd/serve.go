@@ -27,7 +27,7 @@ import (
 // API first, so that no request finds a closed store, then the upgrader, Raft, the store and the data
 // directory's lock.
 func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-chan os.Signal) (err error) {
-	spare := make([]byte, heapBallast) // clients may wait already
+	spare := make([]byte, heapBallast) // avoid garbage collection during startup, when clients may already be waiting
 	defer runtime.KeepAlive(spare)
 	level := new(slog.LevelVar)
 	if err := c.SetLevel(level); err != nil {

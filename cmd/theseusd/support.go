@@ -46,7 +46,7 @@ func (d *daemon) report() support.Report {
 func (d *daemon) secrets() []string {
 	tokens := []string{d.conf.JoinToken}
 	for _, path := range []string{d.conf.JoinTokenFile, filepath.Join(d.conf.DataDir, adminPassword)} {
-		if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() { // both may be gone after the first start
+		if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() { // both files may have been deleted after the first start
 			text, _ := os.ReadFile(path)
 			tokens = append(tokens, strings.TrimSpace(string(text)))
 		}

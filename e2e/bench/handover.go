@@ -73,7 +73,7 @@ func printLogs(w io.Writer, c *lab.Cluster, s span) error {
 		}
 		for line := range strings.Lines(string(log)) {
 			stamp, rest, _ := strings.Cut(strings.TrimPrefix(line, "time="), " ")
-			if at, err := time.Parse(time.RFC3339, stamp); err == nil && s.contains(at.Add(time.Millisecond)) { // stamps are truncated
+			if at, err := time.Parse(time.RFC3339, stamp); err == nil && s.contains(at.Add(time.Millisecond)) { // log timestamps are truncated to milliseconds
 				lines = append(lines, fmt.Sprintf("    %5.0f ms %s %s", millis(at.Sub(s.from)), m.Name, rest))
 			}
 		}

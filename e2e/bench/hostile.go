@@ -20,8 +20,8 @@ const (
 	enrolPath      = "/api/v3/system/consensus/enroll" // needs no login
 )
 
-// hostile compares a rolling upgrade under unauthenticated clients that hold connections open with an
-// undisturbed one.
+// hostile compares two rolling upgrades: an undisturbed one, and one during which unauthenticated clients
+// hold connections open.
 func hostile(ctx context.Context, b *bench) error {
 	var calm, disturb []rolloutResult
 	for range rollRounds {

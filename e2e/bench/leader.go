@@ -67,7 +67,7 @@ func (b *bench) idleOnce(ctx context.Context, size int) (s cpuShare, err error) 
 	return s, err
 }
 
-// cpuTicks returns each member's CPU time so far. A meter would wake them up.
+// cpuTicks returns each member's CPU time so far. It uses no meter, whose sampling would wake the members up.
 func cpuTicks(c *lab.Cluster) (all []int64, err error) {
 	for _, m := range c.Members {
 		p, runs := m.Daemon()
@@ -99,8 +99,8 @@ func cpuTimeDuring(c *lab.Cluster, do func() error) (all time.Duration, err erro
 	return all, err
 }
 
-// loss measures the write outage after the leader is lost, by a kill and by a machine failure, which a
-// stopped process simulates.
+// loss measures how long writes fail after the leader is lost. It tries a kill, and a machine failure
+// simulated by stopping the process.
 func loss(ctx context.Context, b *bench) error {
 	var killed, stopped []time.Duration
 	err := b.with(ctx, members, func(c *lab.Cluster) error {

@@ -20,15 +20,15 @@ type rolloutResult struct {
 	whole       time.Duration // first claim to last member done
 	out         []time.Duration
 	stall, own  time.Duration // longest write stall of the cluster, and of any one writer
-	calm, alone time.Duration // the same without a rollout
+	calm, alone time.Duration // stall and own, measured without a rollout
 	cpu         time.Duration // total of all members during the upgrade
 	requests    int
 	failed      int
 }
 
-// rollout measures a rolling upgrade without probation, with a writer on every member, against the same
-// writers without an upgrade. The old code runs an upgrade, so the last release is measured in an upgrade to
-// itself.
+// rollout measures a rolling upgrade without probation while a writer runs on every member. The baseline is
+// the same writers without an upgrade. An upgrade is carried out by the old version's code, so the last
+// release is measured by upgrading it to itself.
 func rollout(ctx context.Context, b *bench) error {
 	released, err := b.ofLastRelease(ctx)
 	if err != nil {
@@ -82,7 +82,8 @@ func (b *bench) ofLastRelease(ctx context.Context) (released *bench, err error) 
 	return released, err
 }
 
-// rollOnce upgrades a new cluster while the clients that disturb starts are connected.
+// rollOnce upgrades a new cluster. The function disturb starts clients that stay connected during the
+// upgrade.
 func (b *bench) rollOnce(ctx context.Context, size int, disturb func(context.Context, *lab.Cluster)) (r rolloutResult, err error) {
 	err = b.with(ctx, size, func(c *lab.Cluster) error {
 		ctx, stop := context.WithCancel(ctx)

@@ -89,8 +89,8 @@ func (c *comparison) sh(ctx context.Context, script string) error {
 	return err
 }
 
-// prepare boots both clusters, and adopts etcd on ours. The manifest is the recipe, with its
-// files taken from the directory dist.
+// prepare boots both clusters, and adopts etcd on the one that Theseus upgrades. The manifest is the etcd
+// recipe, with its files taken from the directory dist.
 func (c *comparison) prepare(ctx context.Context) (err error) {
 	if c.key, err = c.builder.Key(ctx, c.old+"/theseus", "release"); err != nil {
 		return err

@@ -76,7 +76,7 @@ func stage(ctx context.Context, b *bench) error {
 	return nil
 }
 
-// printStaged prints medians. A ratio is taken in each round, since the machine's speed varies.
+// printStaged prints the medians. Ratios are computed within each round, since the machine's speed varies.
 func printStaged(b *bench, rounds []stageRound) {
 	of := func(f func(stageRound) float64) float64 { return median(rounds, f) }
 	t := table{title: fmt.Sprintf("stage %d MiB on three members, medians of %d alternating rounds", stageSize/mib, stageRounds)}
@@ -95,7 +95,7 @@ func printStaged(b *bench, rounds []stageRound) {
 	t.print(b)
 }
 
-// memory stages packages of two sizes. Time may grow in proportion, and memory not at all.
+// memory stages packages of two sizes. The time may grow with the size, but memory use should not.
 func memory(ctx context.Context, b *bench) error {
 	t := table{title: "stage a small and the largest package"}
 	var perMiB []float64

@@ -22,7 +22,7 @@ func (t *table) add(what, format string, args ...any) {
 	t.rows = append(t.rows, row{what: what, value: fmt.Sprintf(format, args...)})
 }
 
-// aim adds a number that should be at most limit; unit is a format for both.
+// aim adds a number that should be at most limit. unit is the format string for both numbers.
 func (t *table) aim(what, unit string, got, limit float64) {
 	t.judge(what, unit, got, limit, "at most", got <= limit, "over the aim")
 }

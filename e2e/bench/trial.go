@@ -108,8 +108,8 @@ func listed(ctx context.Context, c *lab.Cluster) (took time.Duration, u usage, e
 	return took, u, errors.Join(err, stopErr)
 }
 
-// checkTook returns the duration of the trial run in a check of the staged upgrade. It replays commands on a
-// copy of the records made soon after staging, so earlier commands do not count.
+// checkTook returns the duration of the trial run in a check of the staged upgrade. The trial run replays
+// commands on a copy of the records made soon after staging, so earlier commands do not add to its time.
 func checkTook(ctx context.Context, c *lab.Cluster) (took time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -138,7 +138,7 @@ func peakCheckMemory(ctx context.Context, m *lab.Member) (largest int64) {
 	for {
 		running, err := selfChecks(m)
 		for _, p := range running {
-			if kib, anonErr := (&meter{process: p}).anon(); err == nil && anonErr == nil { // else it has ended
+			if kib, anonErr := (&meter{process: p}).anon(); err == nil && anonErr == nil { // an error means that the process has exited
 				largest = max(largest, kib<<10)
 			}
 		}
@@ -159,7 +159,8 @@ func timeProof(ctx context.Context, c *lab.Cluster) (time.Duration, error) {
 	return proofTook(end.Transcript)
 }
 
-// proofTook returns the time from the first member being done to its rollback proof.
+// proofTook returns the time from the end of the first member's turn until it has proved that it can be
+// rolled back.
 func proofTook(transcript []string) (time.Duration, error) {
 	done, err := firstTimeOf(transcript, ": done")
 	if err != nil {

@@ -28,7 +28,7 @@ func drawClock(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	}
 	s.what += ", " + at.String()
 	s.injectors, s.verdict = []injector{jumps(at, w, all)}, finishes
-	s.options = strings.Replace(s.options, `"20s"`, `"1m"`, 1) // enough for a slow machine, and less than any jump
+	s.options = strings.Replace(s.options, `"20s"`, `"1m"`, 1) // long enough for a slow machine, and shorter than any clock jump
 }
 
 // jumps applies each clock offset to a member in turn, and then resets the clock.

@@ -186,8 +186,8 @@ func crash(w memberRole, leader int, downtime time.Duration) injector {
 	}
 }
 
-// crashMarker returns the file in which a process records its crash. It crashes only if it can create the file,
-// so creating the directory arms the crash once.
+// crashMarker returns the file in which a process records its crash. A process crashes only if it can create
+// this file, so creating its directory enables exactly one crash.
 func crashMarker(m *lab.Member) string { return filepath.Join(m.Dir, "crash", "note") }
 
 func exists(path string) bool {
@@ -247,7 +247,7 @@ func full(at moment, nth int, dir func(*lab.Member) string, length time.Duration
 			return nil
 		}
 		m := t.c.Members[nth]
-		t.journal.target(m) // not down: it notices only when it writes
+		t.journal.target(m) // not marked as down: the member notices only when it writes
 		t.journal.note("%s: full: %s", m.Name, dir(m))
 		err := fill(dir(m))
 		sleep(ctx, length)

@@ -175,7 +175,7 @@ func drawBad(a *artifacts, r *rand.Rand, n int, s *scenario) {
 		s.verdict = halts
 	case "shadow": // this build loses acknowledged writes through its first member
 		s.verdict, s.lossy = halts, true
-	case "hang-late": // hangs after two seconds; a hang after probation is not reverted
+	case "hang-late": // hangs after two seconds; probation must be longer, or the hang is not reverted
 		s.options = strings.Replace(s.options, `"probation":"0s"`, `"probation":"5s"`, 1)
 		s.options = strings.Replace(s.options, `"probation":"1s"`, `"probation":"5s"`, 1)
 	}

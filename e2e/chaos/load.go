@@ -61,9 +61,9 @@ func (l *load) note(o ...operation) {
 	l.ops = append(l.ops, o...)
 }
 
-// prepareStaleReads opens connections to m before it is frozen. ask sends a consistent read over each, which m finds as
-// soon as it resumes: a former leader must not answer from stale state. The function that ask returns records
-// the responses.
+// prepareStaleReads checks that a former leader does not answer from stale state. It opens connections to m
+// before m is frozen. The returned function ask sends a consistent read over each, which m receives as soon
+// as it resumes. ask returns another function, which records the responses.
 func (l *load) prepareStaleReads(ctx context.Context, m *lab.Member) (ask func() (awaitResponses func())) {
 	var conns []*lab.Conn
 	for range staleReadConns {

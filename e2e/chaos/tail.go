@@ -35,9 +35,9 @@ func drawTail(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	s.injectors = []injector{tl.at(at)}
 }
 
-// drawCompaction combines an uncommitted tail with the full log compaction that unstaging causes. It runs
-// before the clients start, because their writes would soon outgrow the tail and hide a member that is stuck
-// on it.
+// drawCompaction combines an uncommitted log tail with the full log compaction that unstaging causes. It runs
+// before the clients start, because their writes would soon make the log longer than that tail, and so hide a
+// member that is stuck on it.
 func drawCompaction(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	tl, first := tail{bytes: 10}, r.IntN(2) == 0
 	s.what = "after an uncommitted tail"

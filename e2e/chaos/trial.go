@@ -191,7 +191,7 @@ func (t *trial) upgrade(ctx context.Context) (outcome string, err error) {
 	if err := errors.Join(err, <-struck, t.heal(ctx)); err != nil || outcome == "refused" {
 		return outcome, err
 	}
-	return t.ends(ctx, done) // the last action may have changed it
+	return t.ends(ctx, done) // the last action may have changed the outcome
 }
 
 // awaitControls waits until the scenario has sent all its control requests, or no longer can.
@@ -203,8 +203,8 @@ func (t *trial) awaitControls(ctx context.Context, done <-chan struct{}) {
 	}
 }
 
-// stageAndStart stages and starts the upgrade, retrying while faults are active. The outcome is refused if a bad
-// package was rightly refused.
+// stageAndStart stages and starts the upgrade, retrying while faults are active. It returns the outcome
+// "refused" if a bad package was correctly refused.
 func (t *trial) stageAndStart(ctx context.Context) (outcome string, err error) {
 	if refused, err := t.staged(ctx, t.file); err != nil || refused {
 		return "refused", err

@@ -13,8 +13,8 @@ import (
 const (
 	pollInterval = 40 * time.Millisecond
 	pollTimeout  = 1500 * time.Millisecond
-	// longDown is how long a member must be down before it is a violation to restart another. The upgrade may
-	// have checked just before the fault.
+	// longDown is how long a member must have been down before restarting another member counts as a
+	// violation. The margin is needed because the upgrade may have checked the members just before the fault.
 	longDown = 6 * time.Second
 )
 
@@ -92,8 +92,8 @@ func (w *watch) note(by *lab.Member, s lab.Status, dead []string) {
 	}
 }
 
-// checkTurn records a violation if a member claimed its turn or left while another was long down. It uses the
-// record's timestamps, since polling may be late. The caller holds mu.
+// checkTurn records a violation if a member claimed its turn or began to restart while another had been down
+// for longDown. It uses the record's timestamps, since polling may be late. The caller holds mu.
 func (w *watch) checkTurn(n lab.Node) {
 	step := fmt.Sprint(n.Name, " ", n.Attempt, " ", n.Step)
 	at, err := time.Parse(time.RFC3339Nano, n.Since)

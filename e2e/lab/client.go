@@ -12,7 +12,7 @@ import (
 // RequestLimit is the timeout of a request.
 const RequestLimit = 15 * time.Second
 
-// maxBehind limits how much lost time a client catches up on.
+// maxBehind caps the delay that a client makes up for by sending faster.
 const maxBehind = time.Second
 
 // keptFailures is how many failures a client keeps in detail.

@@ -97,7 +97,7 @@ func (c *Cluster) StartKV(ctx context.Context, program, version string) (*KV, er
 	var peers []string
 	for _, m := range c.Members {
 		host, _, _ := strings.Cut(m.API, ":")
-		h := &KVHost{Member: m, Address: host + ":7001"} // free in a network namespace of its own
+		h := &KVHost{Member: m, Address: host + ":7001"} // this port is free if the member has its own network namespace
 		if len(m.Under) == 0 {
 			port, err := localrun.ReservePort(host)
 			if err != nil {

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Migrating returns a signed package of build with the named migrations. A name ends in the number of
-// attempts that fail.
+// Migrating returns a signed package of build with the named migrations. The number at the end of each name
+// says how many of its attempts fail.
 func (b *Builder) Migrating(ctx context.Context, cli string, build Build, key string, names ...string) (path string, err error) {
 	program, err := b.migration(ctx)
 	if err != nil {

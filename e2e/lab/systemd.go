@@ -190,8 +190,8 @@ func (m *Machine) Property(ctx context.Context, unit, name string) (string, erro
 	return strings.TrimSpace(out), err
 }
 
-// Reboot ends all processes at once and boots again with the same files, but for /run and /tmp.
-// Like the first boot, it reaches only basic.target.
+// Reboot kills all processes at once and boots again with the same files, except for /run and /tmp. Like the
+// first boot, it reaches only basic.target.
 func (m *Machine) Reboot(ctx context.Context) error {
 	if err := os.WriteFile(procPath(m.pid, "root/sys/fs/cgroup/cgroup.freeze"), []byte("1"), 0); err != nil {
 		return err

@@ -39,7 +39,7 @@ func (c *Cluster) Watch(ctx context.Context) *Watch {
 }
 
 // look reads the status from m. A member counts as dead only if it was dead both before and after the
-// request, so the status is older than its death by at most m's lag.
+// request. The status therefore predates that member's death by at most m's replication lag.
 func (w *Watch) look(ctx context.Context, m *Member) {
 	dead := w.dead()
 	if dead[m.Name] {

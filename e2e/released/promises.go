@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Promises reports whether the exported names of a package, given relative to the module,
-// are promised to the users of the release.
+// Promises reports whether the release promises to keep a package's exported names compatible. The package
+// path is relative to the module.
 func (r Release) Promises(pkg string) bool {
 	if r.GoPackages != nil {
 		return slices.Contains(r.GoPackages, pkg)

@@ -7,10 +7,11 @@ import (
 	"github.com/theseusd/theseus/e2e/browser"
 )
 
-// scene is one state of the dashboard. Actions happen on the light screen; the others show the same view.
+// scene is one state of the dashboard. Actions are performed on the screen with the light theme; the other
+// screens show the same view.
 type scene struct {
 	name    string
-	view    string // empty: already open
+	view    string // the view to open; empty if it is already open
 	do      func(s *studio, p *browser.Page) error
 	shows   string // the pictures are taken once this text appears
 	screens []string

@@ -44,7 +44,7 @@ var serviceScenes = []scene{
 	{name: "service-story", do: passPoint, shows: "The point of no return was passed", screens: []string{"light"}},
 }
 
-// startPatch starts an upgrade to other files of the same version.
+// startPatch starts a patch: an upgrade to different files with the same version.
 func startPatch(s *studio, p *browser.Page) error {
 	return inSequence(
 		func() error { return p.Visit("Upgrade") },

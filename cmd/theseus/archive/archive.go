@@ -110,7 +110,7 @@ func bareWord(file string) bool {
 	return !strings.ContainsAny(file, "/:") && strings.Trim(file, ".") != "" && file != "-"
 }
 
-// Named refuses a FILE that is a bare word.
+// Named returns an error if the FILE argument is a bare word; see bareWord.
 func Named(c *cobra.Command, file string) error {
 	if !bareWord(file) {
 		return nil

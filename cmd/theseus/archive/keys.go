@@ -109,7 +109,7 @@ func (f *listFlags) list(c *cobra.Command) (l keylist.List, err error) {
 	return l, nil
 }
 
-// trusted reads NAME=KEY.
+// trusted parses a --trust value of the form NAME=KEY.
 func trusted(c *cobra.Command, given string) (k model.TrustedKey, err error) {
 	name, key, split := strings.Cut(given, "=")
 	if !split || name == "" || key == "" {

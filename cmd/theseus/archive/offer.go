@@ -27,7 +27,8 @@ func (f *CatalogFlags) Offer(c *cobra.Command, a *cli.App, to string) (newest st
 }
 
 // latest returns the candidate versions for an upgrade path: the target (to), the latest release of each
-// line, and earlier releases that are reachable from other versions. items are sorted newest first.
+// minor version, and earlier releases whose upgrade rules differ from that one's. items are sorted newest
+// first.
 func latest(items []catalog.Item, to string) (releases []string) {
 	seen := map[string]bool{}
 	for _, it := range items {

@@ -144,7 +144,8 @@ func buildCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-// buildService builds from a manifest file, or with recipe:NAME from a recipe as it is.
+// buildService builds a service's package from a manifest file. If manifest is recipe:NAME, it uses that
+// recipe unchanged.
 func buildService(ctx context.Context, out, manifest string, o pack.Options) (err error) {
 	if name, is := strings.CutPrefix(manifest, "recipe:"); is {
 		if o.Text, err = recipes.Text(name); err != nil {

@@ -85,8 +85,8 @@ func catalogUsage(err error) error { return cli.UsageOf("theseus catalog item", 
 // catalogPrefix marks a FILE that is the name of an item of a catalog.
 const catalogPrefix = "catalog:"
 
-// fromCatalog downloads the item that a reference such as catalog:theseus-1.1.0 names. The catalog
-// is that of c's flags, or of the environment if c has no such flags.
+// fromCatalog downloads the item named by a reference such as catalog:theseus-1.1.0. It takes the catalog
+// from c's flags, or from the environment if c has no catalog flags.
 func fromCatalog(c *cobra.Command, a *cli.App, reference string) (*File, error) {
 	var flags CatalogFlags
 	holder := &cobra.Command{Use: "theseus"}
@@ -127,7 +127,7 @@ func Fetch(ctx context.Context, a *cli.App, in *catalog.Catalog, item catalog.It
 	if err != nil {
 		return nil, err
 	}
-	if r := facts.Rules; r != nil { // the package's own rules count, whatever the index says
+	if r := facts.Rules; r != nil { // the rules in the package override those in the index
 		item.Reachable = &catalog.Reachable{From: r.Lowest, Skips: r.Skips}
 	} else {
 		item.Reachable = nil

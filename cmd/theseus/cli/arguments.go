@@ -46,7 +46,7 @@ func unknownFlag(c *cobra.Command, err error) error {
 	if !errors.As(err, &none) || len(none.GetSpecifiedName()) < 2 {
 		return err
 	}
-	names := &cobra.Command{SuggestionsMinimumDistance: 2} // cobra compares names of commands
+	names := &cobra.Command{SuggestionsMinimumDistance: 2} // cobra can only suggest command names, so treat the flags as commands
 	c.Flags().VisitAll(func(f *pflag.Flag) {
 		if len(f.Name) > 2 { // a shorter name is close to every word
 			names.AddCommand(&cobra.Command{Use: f.Name, Run: func(*cobra.Command, []string) {}})
@@ -72,7 +72,7 @@ func Misread(c *cobra.Command, err error) error {
 	return err
 }
 
-// Typed reports whether a flag is on the command line, not in the environment alone.
+// Typed reports whether a flag was given on the command line, rather than only in the environment.
 func Typed(c *cobra.Command, name string) bool {
 	f := c.Flags().Lookup(name)
 	return f != nil && f.Changed && f.Annotations[fromVariable] == nil

@@ -64,7 +64,7 @@ func (a *App) Secret(ctx context.Context, question string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("read the password: %w", err)
 	}
-	if password != strings.TrimSpace(password) { // as `echo PASSWORD > FILE` writes it in cmd.exe
+	if password != strings.TrimSpace(password) { // in cmd.exe, `echo PASSWORD > FILE` adds a trailing space
 		fmt.Fprintln(a.Stderr, "warning: the password begins or ends with a space, which is part of it")
 	}
 	return password, nil

@@ -122,7 +122,7 @@ func (a *App) From(err error, value string, variables ...string) error {
 	}
 	from := "; the value comes from " + variables[i]
 	var problem *model.Problem
-	if errors.As(err, &problem) && len(problem.Messages) > 0 { // only its messages are printed
+	if errors.As(err, &problem) && len(problem.Messages) > 0 { // only a Problem's messages are printed, so extend the last one
 		named := *problem
 		named.Messages = slices.Clone(problem.Messages)
 		named.Messages[len(named.Messages)-1] += from
@@ -138,8 +138,8 @@ func splitEndpoints(endpoint string) []string {
 
 func (a *App) endpoint() string { return cmp.Or(a.flags.endpoint, defaultEndpoint) }
 
-// login selects the credentials: prompted ones first, Theseus's variables before Digital Rebar's, and a token
-// before a key.
+// login selects the credentials. It prefers those entered at a prompt, then Theseus's variables over Digital
+// Rebar's, and a token over a key.
 func (a *App) login(conf *client.Config) error {
 	if a.typed != "" {
 		conf.User, conf.Password, _ = strings.Cut(a.typed, ":")

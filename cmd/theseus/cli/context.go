@@ -50,7 +50,7 @@ func (a *App) Remember(peers []model.Peer) {
 // Target returns the endpoints to log in to, from the argument, the flags and environment, or the context, in
 // that order. It also returns the context name, if one was given.
 func (a *App) Target(typed ...string) (endpoints []string, context string, err error) {
-	if len(typed) > 0 { // it may belong to another cluster than the current context
+	if len(typed) > 0 { // a typed endpoint may belong to a different cluster than the current context
 		return typed[:1], a.flags.context, nil
 	}
 	if named := splitEndpoints(a.flags.endpoint); len(named) > 0 {
@@ -92,7 +92,7 @@ func set(env func(string) string, variables ...string) []string {
 func (a *App) Unused(c contexts.Context) string {
 	logins := set(a.Env, loginVariables()...)
 	if len(logins) > 0 && strings.HasPrefix(a.Env(logins[0]), c.User+":") {
-		logins = nil // the same user
+		logins = nil // the variable names the context's own user
 	}
 	wrong := set(a.Env, endpointVariables()...)
 	to := strings.Join(splitEndpoints(a.flags.endpoint), ", ")

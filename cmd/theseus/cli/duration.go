@@ -14,7 +14,7 @@ func Duration(f *pflag.FlagSet, name string, value time.Duration, usage string) 
 	return &value
 }
 
-// DurationVar is Duration with a variable of the caller.
+// DurationVar is like Duration, but stores the value in the caller's variable.
 func DurationVar(f *pflag.FlagSet, into *time.Duration, name string, value time.Duration, usage string) {
 	*into = value
 	f.Var((*duration)(into), name, usage)
@@ -26,7 +26,7 @@ func (d *duration) Type() string { return "duration" }
 
 func (d *duration) String() string {
 	if *d == 0 {
-		return "0" // which pflag does not print as a default
+		return "0" // pflag omits a default of "0" from the help
 	}
 	return time.Duration(*d).String()
 }

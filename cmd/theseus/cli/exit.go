@@ -16,7 +16,7 @@ import (
 // exit is one row of the table of exit codes.
 type exit struct {
 	code    int
-	kind    string // for programs
+	kind    string // machine-readable name of the exit code
 	meaning string
 	is      func(error) bool
 }

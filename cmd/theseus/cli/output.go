@@ -61,7 +61,8 @@ func (a *App) Show(c *cobra.Command, raw json.RawMessage, t table.Rows) error {
 	return table.Write(a.Stdout, raw, format, a.Columns(), t)
 }
 
-// ShowChanged is Show for the result of a change, which has happened even if -o name finds nothing to print.
+// ShowChanged is like Show, for the result of a change. The change has already happened, so it is not an
+// error if -o name finds nothing to print.
 func (a *App) ShowChanged(c *cobra.Command, raw json.RawMessage, t table.Rows) error {
 	err := a.Show(c, raw, t)
 	if errors.Is(err, table.ErrNoNames) {

@@ -73,7 +73,8 @@ func (p *Progress) Cut(err error) {
 	}
 }
 
-// reached and all are called with mu held.
+// reached records the bytes sent, and redraws the progress if needed. The caller holds mu, as it does for
+// p.all.
 func (p *Progress) reached(sent int64) {
 	p.sent = sent
 	if step := p.step(); !p.ended && step > p.shown {
@@ -89,7 +90,7 @@ func (p *Progress) all() {
 	}
 }
 
-// step returns the progress unit whose change causes new output.
+// step returns the progress in coarse steps. New output is printed only when the step increases.
 func (p *Progress) step() int64 {
 	parts := int64(10)
 	if p.redraw {

@@ -14,8 +14,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Report prints err in the format of Digital Rebar's client: one message on the subject's line, or several
-// below it. Without a subject, the first message takes its place.
+// Report prints err in the format of Digital Rebar's client. A single message follows the subject on the same
+// line, and several are listed below it. If there is no subject, the first message is used as one.
 func Report(w io.Writer, err error) {
 	if err == nil {
 		return

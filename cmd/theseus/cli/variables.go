@@ -33,7 +33,7 @@ func (v *Choice) String() string {
 func (v *Choice) Type() string { return "string" }
 
 func (v *Choice) Set(text string) error {
-	if text != "" && !slices.Contains(v.Of, text) { // effective refuses an empty one
+	if text != "" && !slices.Contains(v.Of, text) { // an empty value is refused later
 		return fmt.Errorf("expected %s", strings.Join(v.Of, " or "))
 	}
 	*v.text = text
@@ -43,7 +43,7 @@ func (v *Choice) Set(text string) error {
 // reservedVariables returns the variables that do not correspond to the flag of the same name.
 func reservedVariables() []string { return []string{"THESEUS_KEY", "THESEUS_TOKEN"} }
 
-// fromVariable annotates a flag that was set from the environment.
+// fromVariable is the annotation that marks a flag as set from the environment.
 const fromVariable = "environment"
 
 // Variable returns a flag's environment variable, or "". If the plain name would clash, it includes the

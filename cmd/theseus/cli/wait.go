@@ -23,7 +23,7 @@ func (e *maxWaitError) Error() string {
 	return fmt.Sprintf("still in progress after %s: %s", e.limit, e.goes)
 }
 
-// Unwrap makes it a timeout for the table of exit codes.
+// Unwrap returns a timeout error, so that the command exits with the code for timeouts.
 func (e *maxWaitError) Unwrap() error { return context.DeadlineExceeded }
 
 // MaxWait adds --max-wait, and returns a function that runs a command's work under that limit.

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	startLimit = time.Minute // for each member to be ready
+	startLimit = time.Minute // time for each member to become ready
 	lookEvery  = 20 * time.Millisecond
 )
 
@@ -122,8 +122,8 @@ func (c *cluster) ready(ctx context.Context, m *member) error {
 	})
 }
 
-// awaitVoters waits until every member has a vote: an upgrade needs a majority without the one
-// that restarts.
+// awaitVoters waits until every member has a vote, because an upgrade needs a quorum while one member
+// restarts.
 func (c *cluster) awaitVoters(ctx context.Context) error {
 	return pollUntil(ctx, "every member to have a vote", nil, func() error {
 		var peers []model.Peer

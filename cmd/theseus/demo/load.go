@@ -54,7 +54,7 @@ func write(client *http.Client, m *member, token string, n int) error {
 	if err != nil {
 		return err
 	}
-	r.GetBody = nil // the client would send it again
+	r.GetBody = nil // otherwise net/http could resend the request
 	r.Header.Set("Authorization", "Bearer "+token)
 	r.Header.Set("Content-Type", "application/json")
 	answer, err := client.Do(r)

@@ -42,7 +42,8 @@ func (m *member) data(name string) string { return filepath.Join(m.dir, "data", 
 
 func (m *member) endpoint() string { return "https://" + m.api.Name() }
 
-// start starts the daemon in its own session, out of reach of Ctrl-C. The reaper's owner stops it.
+// start starts the daemon in its own session, so that Ctrl-C does not reach it. The demo uses the reaper to
+// stop it.
 func (m *member) start(key string, more ...string) error {
 	log, err := os.Create(filepath.Join(m.dir, "log"))
 	if err != nil {
@@ -57,7 +58,7 @@ func (m *member) start(key string, more ...string) error {
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("start %s: %w", m.name, m.explainNoexec(err))
 	}
-	go cmd.Wait() // reaps it; how it ended is in the log
+	go cmd.Wait() // reap the process; its log shows how it ended
 	return nil
 }
 

@@ -50,7 +50,8 @@ func makeRelease(dir string) (r release, err error) {
 	if len(stamps) != 1 {
 		return r, fmt.Errorf("%s has no version: install a release, or run `make try` in the source tree", path)
 	}
-	// A version is replaced in place, so the demo's must be as long as the real one.
+	// The version string is overwritten inside the binary, so the demo's version must have the same length as
+	// the real one.
 	version := func(patch int) string {
 		return fmt.Sprintf("1%s.0.%d", strings.Repeat("0", len(stamps[0].Version)-5), patch)
 	}

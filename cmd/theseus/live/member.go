@@ -98,7 +98,8 @@ func (s *scene) colourOf(n client.Node) string {
 	return []string{active, bad, quiet, good}[s.rank(n)]
 }
 
-// untouched reports whether a member had nothing to revert in a rollback: its turn had not come.
+// untouched reports whether a rollback had nothing to revert on a member, because the member's turn had not
+// come.
 func untouched(n client.Node) bool {
 	return model.Step(n.Step) == model.StepReverted && len(n.Steps) == 0
 }

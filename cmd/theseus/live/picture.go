@@ -50,7 +50,7 @@ const linesOfFact = 3
 func (s *scene) picture(now time.Time, columns, rows int) []string {
 	silent := now.Sub(s.silent)
 	now = now.Add(s.upgrade.Ahead)
-	room := max(rows, 8) - 1 // the cursor stands on the last one
+	room := max(rows, 8) - 1 // the cursor occupies the last row
 	all := []line{{s.head(now, columns), title}}
 	facts := s.facts
 	if !s.silent.IsZero() && silent >= outageDelay {

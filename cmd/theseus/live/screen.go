@@ -50,7 +50,7 @@ func (s *Screen) See(u client.Upgrade, fresh []string, facts []Fact) {
 	})
 }
 
-// Await shows what is awaited before the upgrade exists.
+// Await shows what the command is waiting for while there is no upgrade yet.
 func (s *Screen) Await(what string) {
 	s.change(func() { s.scene.facts, s.seen = []Fact{{Name: "waits for", Text: what}}, true })
 }

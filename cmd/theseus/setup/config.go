@@ -36,14 +36,14 @@ type Settings struct {
 
 // Config is the configuration file, with the settings that are to be added.
 type Config struct {
-	Settings // of the file and the additions
+	Settings // those in the file, plus the additions
 	dataDir  string
 	path     string
 	text     []byte
 	added    Settings
 }
 
-// ReadConfig reads a configuration file, or takes the sample if there is none.
+// ReadConfig reads a configuration file. If the file does not exist, it uses the sample configuration.
 func ReadConfig(path string) (*Config, error) {
 	text, err := textfile.ReadFile(path, textfile.Limit)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -108,7 +108,7 @@ func (c *Config) Text() ([]byte, error) {
 	return slices.Concat(c.text, []byte("\n# Added by theseus setup.\n"), added), err
 }
 
-// Check has the daemon check the file with the additions.
+// Check runs the daemon to validate the configuration, including the additions.
 func (c *Config) Check(ctx context.Context, daemon string) error {
 	text, err := c.Text()
 	if err != nil {
@@ -129,7 +129,7 @@ func (c *Config) Check(ctx context.Context, daemon string) error {
 	return nil
 }
 
-// Save writes the file with the additions. It keeps its owner and mode.
+// Save writes the configuration with the additions, and preserves the file's owner and mode.
 func (c *Config) Save() error {
 	text, err := c.Text()
 	if err != nil || !c.Changed() && exists(c.path) {

@@ -23,7 +23,7 @@ import (
 const (
 	unit       = "theseusd.service"
 	unitDir    = "/etc/systemd/system/"
-	rootDaemon = "/usr/lib/theseus/theseusd" // root's copy: it seeds the member's, and is the root helper
+	rootDaemon = "/usr/lib/theseus/theseusd" // the root-owned binary: the member's binary starts as a copy of it, and it runs as the root helper
 )
 
 // Daemon returns the path of the theseusd that belongs to this program: the one beside it, or the
@@ -109,7 +109,7 @@ func Install(ctx context.Context, daemon string) error {
 		if err == nil {
 			_, err = run(ctx, "systemd-tmpfiles", "--create", dirs)
 		}
-		if err == nil { // last, so that an interrupted run is repeated
+		if err == nil { // install the unit last, so that an interrupted installation is redone
 			err = embedded(unitDir+unit, "docs/systemd/"+unit)
 		}
 		if err != nil {

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// The address and token of a join are given to one start only, so that a failed join can be
-	// repeated with others.
+	// The join address and token apply to a single start of the unit, so that a failed join can be retried
+	// with different values.
 	joinDropIn = unitDir + unit + ".d/setup-join.conf"
 	joinSecret = "/etc/theseus/setup-join.env"
 
@@ -34,8 +34,8 @@ func Running(ctx context.Context) bool {
 	return err == nil
 }
 
-// Start starts the member unless it runs, waits until it is ready, and enables the unit. A member
-// that it started and that does not become ready is stopped again.
+// Start starts the member unless it is already running, waits until it is ready, and enables the unit. If
+// Start started the member and it does not become ready, Start stops it again.
 func Start(ctx context.Context, c *Config, join Join) (err error) {
 	cleanup := context.WithoutCancel(ctx)
 	if !Running(ctx) {
@@ -113,7 +113,7 @@ func ready(ctx context.Context, c *Config) error {
 	if err != nil {
 		return err
 	}
-	pool, err := x509.SystemCertPool() // for an api-cert
+	pool, err := x509.SystemCertPool() // an operator's api-cert may be signed by a system CA
 	if err != nil {
 		return err
 	}

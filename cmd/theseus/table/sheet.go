@@ -8,7 +8,7 @@ import (
 	"text/tabwriter"
 )
 
-// sheet is a table that leaves out columns unless it is wide.
+// sheet is a table whose optional columns appear only with -o wide.
 type sheet struct {
 	*tabwriter.Writer
 	wide    bool

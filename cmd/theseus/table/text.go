@@ -64,7 +64,7 @@ func Printable(s string) string {
 	}, strings.ReplaceAll(strings.TrimRight(s, "\r\n"), "\n", `\n`))
 }
 
-// Folded wraps text into at most most lines. The last line holds the remainder.
+// Folded wraps text into lines, and limits their number to most. The last line holds the remainder.
 func Folded(text string, width, most int) (lines []string) {
 	rest := ""
 	for _, word := range strings.Fields(text) {

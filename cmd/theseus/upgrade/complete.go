@@ -40,7 +40,7 @@ func complete(a *cli.App, c *cobra.Command, api *client.Client, without []string
 	if err := api.Complete(c.Context(), without, &raw); err != nil {
 		return cli.UnlessWaited(c.Context(), err, "it may still be completed: see theseus system upgrade status")
 	}
-	if string(raw) == "{}" { // it was unstaged before: there is no state to show
+	if string(raw) == "{}" { // the upgrade was already unstaged, so there is no state to show
 		return a.Tell(nil, "completed")
 	}
 	return a.ShowChanged(c, raw, upgradeTable)

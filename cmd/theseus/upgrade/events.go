@@ -42,7 +42,7 @@ type feed struct {
 	api   *client.Client
 	story transcriptPrinter
 	last  client.Upgrade
-	begun bool // it was seen before its end
+	begun bool // the upgrade was seen before it ended
 }
 
 // begin prints the current state, after waiting for any staging in progress.
@@ -65,7 +65,8 @@ func (f *feed) begin(ctx context.Context) (over bool, err error) {
 	return f.over(), err
 }
 
-// awaitStaging polls until the package is staged: a staging that is dropped sends no event.
+// awaitStaging polls until the package is staged. It cannot wait for an event, because none is sent if
+// staging is abandoned.
 func (f *feed) awaitStaging(ctx context.Context) error {
 	now, err := client.Follower{Client: f.api, Every: 500 * time.Millisecond, Silence: outageTimeout, Lost: f.story.lost, Staging: f.story.staging,
 		Until: func(client.Upgrade) bool { return true }}.Run(ctx)

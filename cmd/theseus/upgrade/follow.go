@@ -26,8 +26,8 @@ func followUpgrade(a *cli.App, c *cobra.Command, api *client.Client, printed []s
 	return err
 }
 
-// followRequested follows an upgrade that this command requested, and fails if another operator rolls it back.
-// before is its state when the command began, if known.
+// followRequested follows an upgrade that this command requested, and fails if another operator rolls it
+// back. before is the upgrade's state when the command began, if known.
 func followRequested(a *cli.App, c *cobra.Command, api *client.Client, before client.Upgrade) error {
 	last, err := follow(a, c, api, earlierTranscript(before))
 	switch {
@@ -200,7 +200,7 @@ func (e *upgradeFailed) Error() string {
 // Advice returns the remedy to print with the error.
 func (e *upgradeFailed) Advice() string {
 	const choices = "`theseus system upgrade why` shows what you can do"
-	if e.WentBack() && e.last.OfService() { // its hosts may have come from several versions
+	if e.WentBack() && e.last.OfService() { // the hosts may have had different previous versions
 		return "every host runs its previous version; " + choices
 	}
 	if e.WentBack() && e.last.From != "" {

@@ -110,7 +110,8 @@ func (j *multiHop) begin(h hops.Hop) (api *client.Client, printed []string, err 
 	return api, earlierTranscript(u), nil
 }
 
-// optionsFor drops the migration options for a hop without such migrations, which would refuse them.
+// optionsFor returns the run options for a hop. It drops migration options that do not apply to the hop,
+// because the server would refuse them.
 func (j *multiHop) optionsFor(u client.Upgrade) client.RunOptions {
 	o := j.o
 	var migrations []model.MigrationProgress
@@ -139,13 +140,14 @@ func (j *multiHop) leavesSoaking(u client.Upgrade) bool {
 	return u.Outcome == model.OutcomeSoaking && (j.o.Soak == nil || *j.o.Soak > 0)
 }
 
-// completesLast reports whether the command completes a finished last hop that an earlier one started.
+// completesLast reports whether this command should complete a finished last hop that an earlier command
+// started.
 func (j *multiHop) completesLast(u client.Upgrade) bool {
 	return !j.waitsForOperator() && !j.leavesSoaking(u)
 }
 
-// complete waits for the end of a finished hop's soak. It completes the hop itself if an earlier
-// start held it, or if this command asks for no soak.
+// complete waits until a finished hop's soak ends. It completes the hop itself if an earlier command left the
+// completion to the operator, or if this command asks for no soak.
 func (j *multiHop) complete(api *client.Client) error {
 	ctx, archive := j.c.Context(), j.last.Archive
 	for heard := time.Now(); ; {
@@ -183,8 +185,8 @@ func completedMeanwhile(ctx context.Context, api *client.Client, archive string)
 	return err == nil && u.Archive == archive && u.Completed
 }
 
-// undoneInSoak follows a hop that left the finished state during its soak, and returns the error that ends
-// the path.
+// undoneInSoak follows a hop that failed or was rolled back during its soak, and returns the error that stops
+// the remaining hops.
 func (j *multiHop) undoneInSoak(api *client.Client) (err error) {
 	if j.last, err = watch(j.app, j.c, api, j.last.Transcript); err != nil {
 		return err

@@ -23,8 +23,8 @@ func (j *multiHop) verify(version string) error {
 	return j.settle("on "+version, "repair it and repeat this command; `theseus system upgrade status` shows whether a rollback is still possible", nil)
 }
 
-// settle runs `theseus system upgrade verify` until it passes, for settleLimit at most. The hosts
-// of the services in next may differ in version and files.
+// settle repeats `theseus system upgrade verify` until it passes, for at most settleLimit. For the services
+// in next, it tolerates hosts that differ in version and files.
 func (j *multiHop) settle(when, remedy string, next []catalog.Service) error {
 	ctx, announced := j.c.Context(), false
 	for until := time.Now().Add(settleLimit); ; {

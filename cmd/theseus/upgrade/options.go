@@ -17,7 +17,7 @@ import (
 	"github.com/theseusd/theseus/staging/catalog"
 )
 
-// checkKind refuses options that are for the other kind of package: Theseus's own, or a service's.
+// checkKind refuses service options for a Theseus package, and Theseus-only options for a service package.
 func checkKind(o client.RunOptions, it catalog.Item) error {
 	switch services := it.OfServices(); {
 	case services && o.Mode == model.ModeBackground:
@@ -64,8 +64,8 @@ func checkBeforeUpload(c *cobra.Command, api *client.Client, in *archive.File, o
 	return nil
 }
 
-// servicesIn returns an item with the services of a package and their limits. The members judge
-// the signature.
+// servicesIn returns a catalog item that lists a package's services and their limits. It leaves checking the
+// signature to the members.
 func servicesIn(ctx context.Context, in *archive.File) (it catalog.Item, err error) {
 	p, err := staging.OpenContext(ctx, in.File, in.Size, archivefile.DefaultLimits())
 	if err != nil {

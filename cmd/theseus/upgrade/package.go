@@ -36,7 +36,7 @@ func packageTable(w io.Writer, raw json.RawMessage) error {
 	return nil
 }
 
-// signedBy names the keys as the member knows them.
+// signedBy returns the package's signing keys, under the names that the member has for them.
 func signedBy(p model.Package) string {
 	var names []string
 	for _, key := range p.Keys {

@@ -240,7 +240,7 @@ func approvedBy(by model.Approval) string {
 	return fmt.Sprintf("%s, from %s through %s at %s (audit index %d)", by.By, by.From, by.Through, table.Seconds(by.At), by.Index)
 }
 
-// change describes how a property of a member's binary changed from the first to the last.
+// change lists the successive values of one property of the binaries that a member ran, as in "a -> b".
 func change(ran []model.Executable, of func(model.Executable) string) string {
 	var all []string
 	for _, e := range ran {

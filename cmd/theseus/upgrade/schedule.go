@@ -31,7 +31,8 @@ func schedule(o *client.RunOptions, at, window string, now time.Time, zone func(
 	return nil
 }
 
-// parseAt reads a time with an offset, with the name of a zone after it, or else in the zone of now.
+// parseAt parses the value of --at. The time may have a UTC offset or be followed by a zone name. Otherwise
+// it uses the time zone of the argument now.
 func parseAt(text string, now time.Time) (time.Time, error) {
 	if t, local, ok := timetext.Moment(text, time.UTC); ok && !local {
 		return t, nil
@@ -54,10 +55,11 @@ func parseAt(text string, now time.Time) (time.Time, error) {
 	return t, nil
 }
 
-// parseWallClock reads a date and time in the zone of now, or a time of day as its next occurrence.
+// parseWallClock parses a date and time, or a time of day, in the time zone of the argument now. A time of
+// day means its next occurrence.
 func parseWallClock(text string, now time.Time) (t time.Time, ok bool) {
 	if t, local, ok := timetext.Moment(text, now.Location()); ok {
-		return t, local // an offset does not go with a zone's name
+		return t, local // refuse a UTC offset, which cannot be combined with a zone name
 	}
 	for _, layout := range []string{"15:04", time.TimeOnly} {
 		clock, err := time.Parse(layout, text)

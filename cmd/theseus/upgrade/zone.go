@@ -53,11 +53,12 @@ func ownZone() (name string, known bool) {
 	return zoneName(time.Local, "/etc/localtime")
 }
 
-// zoneName finds the name of local, which was loaded from the file at path if it is called "Local".
+// zoneName returns the IANA name of the zone local. If Go calls the zone "Local", the name is derived from
+// path, the file that it was loaded from.
 func zoneName(local *time.Location, path string) (name string, known bool) {
 	name = local.String()
 	if name == "Local" {
-		name, _ = os.Readlink(path) // a copy has no name
+		name, _ = os.Readlink(path) // a copied zone file is not a link, and so gives no name
 	}
 	if _, below, found := strings.Cut(name, "zoneinfo/"); found {
 		name = below

@@ -61,7 +61,7 @@ func advertised(host string) (_ string, guessed bool) {
 	return guess(routeTo("192.0.2.1"), routeTo("2001:db8::1")), true
 }
 
-// guess chooses between the addresses of the default routes; nil is no route.
+// guess chooses between the addresses of the default routes. A nil address means that there is no such route.
 func guess(v4, v6 net.IP) string {
 	switch {
 	case v6.IsGlobalUnicast() && !v4.IsGlobalUnicast():

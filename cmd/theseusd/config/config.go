@@ -31,7 +31,7 @@ type Config struct {
 	NameGuessed   bool // Name is the host name
 	Join          string
 	JoinToken     string
-	JoinTokenFile string // read only when there is something to join
+	JoinTokenFile string // read only when the member needs to join
 	TrustedKeys   []string
 	AllowUnsigned bool
 	Observer      bool

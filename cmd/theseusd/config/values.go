@@ -11,7 +11,8 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// set sets a flag from the file or the environment, where a switch may also be yes, no, on or off.
+// set sets a flag from the file or the environment. There, a boolean may also be written as yes, no, on or
+// off.
 func set(f *pflag.FlagSet, flag *pflag.Flag, value string) error {
 	if flag.Value.Type() != "bool" {
 		return f.Set(flag.Name, value)

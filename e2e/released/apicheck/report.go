@@ -52,7 +52,7 @@ const (
 // packageOf finds the package in a change: "./model.Staged: removed", "package MODULE/model: removed".
 var packageOf = regexp.MustCompile(`^(?:\./|package ` + regexp.QuoteMeta(module) + `/)([\w/]+)[.:]`)
 
-// breaks returns the lines of an apidiff report that break the promise to r.
+// breaks returns the lines of an apidiff report that break compatibility with release r.
 func breaks(r released.Release, report string) (found []string) {
 	for line := range strings.Lines(report) {
 		change := strings.TrimPrefix(strings.TrimSpace(line), "- ")

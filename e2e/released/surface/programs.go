@@ -33,7 +33,7 @@ func (s Surface) addPrograms(ctx context.Context, root, bin string) error {
 	}
 	commands := []string{"theseus", "theseusd"}
 	for _, command := range unlisted {
-		// The help of an unknown command is an error, a complaint, or the help of its parent.
+		// For an unknown command, help fails, prints a complaint, or prints the parent's help.
 		parent, _ := help(ctx, bin, command[:strings.LastIndex(command, " ")])
 		if own, err := help(ctx, bin, command); err == nil && own != parent && !strings.HasPrefix(own, "Unknown help topic") {
 			commands = append(commands, command)

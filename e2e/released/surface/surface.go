@@ -1,6 +1,6 @@
-// Package surface lists what scripts and API clients can use of a source tree: routes,
-// parameters, JSON fields, commands, flags, environment variables and exit codes. Its test
-// fails when this tree lacks something that is in the frozen list of a release.
+// Package surface lists the names in a source tree that scripts and API clients can depend on: routes,
+// parameters, JSON fields, commands, flags, environment variables and exit codes. Its test fails if this tree
+// lacks a name from the list saved for a release.
 package surface
 
 import (

@@ -14,9 +14,9 @@ import (
 	"github.com/theseusd/theseus/e2e/released"
 )
 
-// addJSONTags adds the JSON names in the source, which apidiff does not compare. Those of
-// the exported types that r promises are listed by type. Other types in api and cmd/theseus
-// may be renamed or moved, so their names are listed by tree.
+// addJSONTags adds the JSON field names in the source, which apidiff does not compare. For exported types
+// that r promises to keep, the names are listed by type. Other types in api and cmd/theseus may be renamed or
+// moved, so their names are listed by directory tree.
 func (s Surface) addJSONTags(r released.Release, root string) error {
 	return fs.WalkDir(os.DirFS(root), ".", func(name string, d fs.DirEntry, err error) error {
 		switch {

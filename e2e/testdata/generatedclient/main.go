@@ -45,7 +45,8 @@ func main() {
 	}
 }
 
-// ended reports false after a failed request too, since the member restarts during the upgrade.
+// ended reports whether the upgrade has ended. A failed request counts as not ended, since the member
+// restarts during the upgrade.
 func ended(ctx context.Context, client *ClientWithResponses) bool {
 	r, err := client.GetUpgradeStatusWithResponse(ctx, nil)
 	if err != nil || r.JSON200 == nil {

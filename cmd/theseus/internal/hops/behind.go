@@ -10,8 +10,9 @@ import (
 	"github.com/theseusd/theseus/staging/catalog"
 )
 
-// leftBehind explains a missing path to steps[0] if the catalog has a step for the hosts on the
-// lowest version, and other hosts are past that step. Otherwise it returns nil.
+// leftBehind explains one reason why there is no path to steps[0]: the hosts on the lowest version need an
+// intermediate version from the catalog, but other hosts are already past that version. It returns nil in any
+// other case.
 func leftBehind(p Position, steps []catalog.Item) error {
 	target := steps[0]
 	for _, it := range steps[1:] {

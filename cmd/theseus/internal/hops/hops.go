@@ -107,7 +107,8 @@ func (p Position) Refusal(it catalog.Item) string {
 	return ""
 }
 
-// RaisesLimit returns why a value of max-unavailable is above the limit of every service of an item, or "".
+// RaisesLimit returns an explanation if a max-unavailable value exceeds the limit of every service in an
+// item. Otherwise it returns "".
 func (p Position) RaisesLimit(it catalog.Item, value string) (why string) {
 	for _, s := range p.adopted(it) {
 		hosts := len(p.Services[s.Name])

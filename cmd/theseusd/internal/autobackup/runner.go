@@ -46,8 +46,8 @@ type Runner struct {
 	pruneAfter time.Time // set after a failure to prune
 }
 
-// Run makes the backups that are due while this member leads, and removes this member's expired
-// ones, until ctx is done.
+// Run runs until ctx is done. It makes the backups that are due while this member is the leader, and removes
+// this member's expired backups.
 func (r *Runner) Run(ctx context.Context) error {
 	return jobs.Poll(ctx, time.Second, r.Log, "could not run the backup schedule; trying again",
 		func(ctx context.Context) error { return r.pass(ctx, time.Now()) })

@@ -57,6 +57,6 @@ func validUTF8(text string) string { return strings.ToValidUTF8(text, "\uFFFD") 
 func nanos(t time.Time) uint64 { return uint64(t.UnixNano()) }
 
 func raw(id string) []byte {
-	b, _ := hex.DecodeString(id) // of bytes
+	b, _ := hex.DecodeString(id) // IDs are always valid hex
 	return b
 }

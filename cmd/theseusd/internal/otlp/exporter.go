@@ -44,7 +44,7 @@ type Exporter struct {
 
 // New returns an Exporter. The caller must call Run.
 func New(c Config) *Exporter {
-	stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse } // headers are for this collector only
+	stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse } // follow no redirect: the headers are for this collector only
 	return &Exporter{Config: c, client: &http.Client{Transport: http.DefaultTransport.(*http.Transport).Clone(), CheckRedirect: stay},
 		spans: make(chan trace.Span, queueSpans), flushes: make(chan chan struct{})}
 }
@@ -168,7 +168,7 @@ func (x *Exporter) post(ctx context.Context, spans []trace.Span) error {
 		return proxy.Cause(err)
 	}
 	defer answer.Body.Close()
-	text, _ := io.ReadAll(io.LimitReader(answer.Body, 64<<10)) // the status counts, even if the body breaks off
+	text, _ := io.ReadAll(io.LimitReader(answer.Body, 64<<10)) // only the status matters, so ignore a truncated body
 	if answer.StatusCode/100 != 2 {
 		return fmt.Errorf("the collector returned %s", answer.Status)
 	}

@@ -59,8 +59,8 @@ func (w *Watch) update(path string) {
 	w.issues = found
 }
 
-// warnings checks dpkg's entry for "theseus". After another package has taken the name, the entry still lists
-// our configuration file, marked as obsolete. The same holds for the apt pin after a downgrade.
+// warnings checks dpkg's entry for "theseus". If Debian's package has replaced ours, the entry still lists
+// our configuration file, marked as obsolete. After a downgrade, it lists our apt pin file in the same way.
 func warnings(status string) []string {
 	_, entry, _ := strings.Cut("\n"+status, "\nPackage: theseus\n")
 	entry, _, _ = strings.Cut(entry, "\n\n")

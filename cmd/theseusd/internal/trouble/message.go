@@ -13,7 +13,7 @@ import (
 
 const (
 	namesInText = 10
-	namesInData = 100 // the outbox is one record, with 200 messages
+	namesInData = 100 // capped because the outbox stores 200 messages in one record
 )
 
 // words holds the message fragments for one kind of trouble. Host names are appended to start and end.

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// maxSingle is the most hosts that get a message each when they fail together.
+	// maxSingle is the largest number of hosts that still get one message each when they fail together.
 	maxSingle = 3
 	// maxPerPass is the number of messages at which a pass stops adding more. The rest follows in
 	// later passes, so a burst cannot overflow the outbox.
