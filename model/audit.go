@@ -19,7 +19,7 @@ type Act struct {
 	Class    AuditClass `json:"class,omitempty"`    // the line's chain
 	Seq      uint64     `json:"seq,omitempty"`      // position in the chain, from 1, without gaps
 	Previous string     `json:"previous,omitempty"` // hex SHA-256 of the previous line in the chain; "" for the first
-	Taken    uint64     `json:"taken,omitempty"`    // for a line older than the chains, the index at which it was chained
+	Taken    uint64     `json:"taken,omitempty"`    // for a line written before chains were introduced, the log index at which it was added to a chain
 }
 
 // Sum summarizes requests of one kind from one address.
@@ -29,8 +29,8 @@ type Sum struct {
 	Last  string `json:"last"`
 }
 
-// AuditClass is a part of the audit trail with its own chain and size limit, so that one class
-// cannot evict another's lines. Acts that need different roles are in different classes.
+// AuditClass is a part of the audit trail with its own hash chain and size limit, so that one class cannot
+// evict another's lines. Actions that require different roles are in different classes.
 type AuditClass string
 
 const (
@@ -39,7 +39,7 @@ const (
 	AuditWork     AuditClass = "work"     // jobs, new backups, leadership
 	AuditData     AuditClass = "data"     // profiles and their params
 	AuditLogin    AuditClass = "login"    // users' own tokens
-	AuditPassword AuditClass = "password" // users' own passwords; an admin's is in AuditAdmin
+	AuditPassword AuditClass = "password" // users' changes of their own passwords; an admin's change is in AuditAdmin
 	AuditJoin     AuditClass = "join"     // uses of join tokens
 	AuditRefused  AuditClass = "refused"  // attempts without a login
 

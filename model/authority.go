@@ -6,8 +6,8 @@ type Authorities struct {
 	Number  int        `json:"number"`         // count of changes
 	Current Authority  `json:"current"`        // signs the API certificates
 	Next    *Authority `json:"next,omitempty"` // takes over when Current is retired
-	// Retired holds the fingerprints of former CAs, which join tokens on command lines may still
-	// contain.
+	// Retired holds the fingerprints of former CAs. A join token on a member's command line may still contain
+	// one of them.
 	Retired []string `json:"retired,omitempty"`
 }
 

@@ -12,8 +12,8 @@ type Backup struct {
 	SHA256  string `json:"sha256"` // hex, of the file without its last line
 	Reason  string `json:"reason"`
 
-	// Copies names all members that store it. Alone explains why a cluster of several members has
-	// only one copy. The records hold them only for the last scheduled backup.
+	// Copies names all members that store the backup. Alone explains why a cluster of several members has
+	// only one copy. The records hold both fields only for the last scheduled backup.
 	Copies []string `json:"copies,omitempty"`
 	Alone  string   `json:"alone,omitempty"`
 }
@@ -21,9 +21,10 @@ type Backup struct {
 // BackupList holds the backups of all members, newest first.
 type BackupList struct {
 	Backups []Backup `json:"backups"`
-	// Silent names the members that did not answer with their backups. These are missing from the list.
+	// Silent names the members that did not report their backups. Their backups are missing from the list.
 	Silent []string `json:"silent"`
-	// Errors holds, by name, the error of each member in Silent that is up and cannot list its backups.
+	// Errors maps member names to errors, for the members in Silent that are up but cannot list their
+	// backups.
 	Errors map[string]string `json:"errors,omitempty"`
 }
 

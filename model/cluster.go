@@ -12,8 +12,8 @@ type Cluster struct {
 	// Failed maps a build's image (sha256:<hex>) to the reason why a member was reverted from it.
 	Failed map[string]string `json:"failed,omitempty"`
 
-	// Level is the protocol level that every member can read. It starts at that of the founding
-	// release, and rises after an upgrade is completed.
+	// Level is the protocol level that every member can read. It starts at the level of the release that
+	// created the cluster, and rises after an upgrade is completed.
 	Level int `json:"level,omitempty"`
 	// Floor is the minimum leader version: the highest version that has led, if above Version.
 	Floor string `json:"floor,omitempty"`
@@ -21,7 +21,7 @@ type Cluster struct {
 	ClusterNext
 }
 
-// FailedBefore returns why a member was reverted from one of a's builds, even if that build came in
+// FailedBefore returns why a member was reverted from one of the package's builds, even if that build came in
 // another package. It returns "" if none has failed.
 func (c Cluster) FailedBefore(a Archive) string {
 	for _, key := range a.builds() {
@@ -32,7 +32,7 @@ func (c Cluster) FailedBefore(a Archive) string {
 	return ""
 }
 
-// Forgive clears the recorded failures of a's builds.
+// Forgive clears the recorded failures of the package's builds.
 func (c *Cluster) Forgive(a Archive) {
 	for _, key := range a.builds() {
 		delete(c.Failed, key)
@@ -78,7 +78,7 @@ type Removal struct {
 	ID   string `json:"id"`
 	Name string `json:"name,omitempty"`
 	At   string `json:"at"`            // RFC 3339
-	Key  string `json:"key,omitempty"` // its public key, kept to tell it why it is refused
+	Key  string `json:"key,omitempty"` // the member's public key, kept so that the member can be recognized and told of its removal
 }
 
 // Peer is one member as the consensus/peers route lists it.

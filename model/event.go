@@ -17,7 +17,7 @@ type Event struct {
 	Object any
 }
 
-// EventReset is the type of the event that replaces events that are no longer retained.
+// EventReset is the type of the event that a client receives in place of events that are no longer retained.
 const EventReset = "reset"
 
 // Reset is the object of an EventReset.

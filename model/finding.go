@@ -5,12 +5,12 @@ import (
 	"strings"
 )
 
-// Severity determines whether a finding refuses a start.
+// Severity determines whether a finding blocks the start of an upgrade.
 type Severity string
 
 const (
-	Hard Severity = "hard" // refuses a start and cannot be ignored
-	Soft Severity = "soft" // refuses a start unless it is ignored by name
+	Hard Severity = "hard" // blocks the start and cannot be ignored
+	Soft Severity = "soft" // blocks the start unless it is ignored by name
 	// Advice is only reported.
 	Advice Severity = "advice"
 )
@@ -31,7 +31,7 @@ type Finding struct {
 	Ignored  bool     `json:"ignored,omitempty"` // accepted by the operator
 }
 
-// Refuses reports whether f refuses a start.
+// Refuses reports whether f blocks the start of an upgrade.
 func (f Finding) Refuses() bool { return f.Severity != Advice && !f.Ignored }
 
 // String formats the finding as one line.

@@ -49,7 +49,8 @@ type Job struct {
 
 	Log []string `json:"log,omitempty"` // the latest lines, with timestamps
 
-	// IgnoreQuorum lets a rolling restart take a voter out that the quorum needs, from protocol level 8 on.
+	// IgnoreQuorum lets a rolling restart stop a voter even if the cluster then loses its quorum. It exists
+	// from protocol level 8 on.
 	IgnoreQuorum bool `json:"ignore-quorum,omitempty"`
 
 	Migration *JobMigration `json:"migration,omitempty"` // nil unless the job runs a migration

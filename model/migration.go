@@ -66,15 +66,15 @@ type JobMigration struct {
 	Upgrade string         `json:"upgrade"` // ID
 	Phase   MigrationPhase `json:"phase"`
 	Holds   bool           `json:"holds"`  // other writes are refused while it runs
-	Rate    int64          `json:"rate"`   // most items per second; 0: no limit
-	Gentle  bool           `json:"gentle"` // it sleeps for as long as it works
+	Rate    int64          `json:"rate"`   // maximum items per second; 0: no limit
+	Gentle  bool           `json:"gentle"` // after each period of work, the migration sleeps for the same time
 	Paused  string         `json:"paused"` // who paused it; "" if not paused
 
 	// PausedAt is when Paused was set, from protocol level 8 on.
 	PausedAt string `json:"paused-at,omitempty"`
 
-	// Began and From are the current attempt's start time and initial progress, and Told is the
-	// time of its last checkpoint. They serve to display the rate. Times are RFC 3339.
+	// Began and From are the current attempt's start time and initial progress, and Told is the time of its
+	// last checkpoint. They are used to display the rate. Times are RFC 3339.
 	Began string `json:"began"`
 	From  int64  `json:"from"`
 	Told  string `json:"told"`

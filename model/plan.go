@@ -11,8 +11,8 @@ type Plan struct {
 	Steps []PlanStep `json:"steps,omitempty"` // the first hop's steps, in order
 
 	Service string `json:"service,omitempty"` // name of a service package; "" for theseusd
-	// FromLabel and ToLabel are for display where a service's version does not say all, such as
-	// "1.22.1-9+deb12u12", or "3.4.23 (5d41402a)" in a patch.
+	// FromLabel and ToLabel are for display where a service's version alone is ambiguous. Examples are
+	// "1.22.1-9+deb12u12" and, for a patch, "3.4.23 (5d41402a)".
 	FromLabel string `json:"from-label,omitempty"`
 	ToLabel   string `json:"to-label,omitempty"`
 }

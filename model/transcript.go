@@ -16,12 +16,12 @@ const (
 // LineEvent is the structured form of a transcript line, so that programs need not parse its text.
 type LineEvent struct {
 	Kind    LineKind `json:"kind"`
-	Phase   Phase    `json:"phase,omitempty"`   // of LinePhase
+	Phase   Phase    `json:"phase,omitempty"`   // set for LinePhase
 	Member  string   `json:"member,omitempty"`  // name
-	Service string   `json:"service,omitempty"` // of the member's row
-	Step    Step     `json:"step,omitempty"`    // of LineStep
-	Leader  string   `json:"leader,omitempty"`  // of LineHandOver: the name of the new leader
-	Took    string   `json:"took,omitempty"`    // of LineHandOver
+	Service string   `json:"service,omitempty"` // the service of the member's row
+	Step    Step     `json:"step,omitempty"`    // set for LineStep
+	Leader  string   `json:"leader,omitempty"`  // set for LineHandOver: the name of the new leader
+	Took    string   `json:"took,omitempty"`    // set for LineHandOver
 }
 
 // Event returns the event of line i of the transcript. Lines that were written below protocol

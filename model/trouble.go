@@ -26,11 +26,11 @@ type Trouble struct {
 	Service string `json:"service,omitempty"`
 	Since   string `json:"since"` // when it was announced, RFC 3339
 	Text    string `json:"text"`  // of that message
-	// Hosts holds the members that it was announced for. It is empty for a failed backup.
+	// Hosts holds the members that the trouble was announced for. It is empty for a failed backup.
 	Hosts []TroubledHost `json:"hosts,omitempty"`
 }
 
-// TroubledHost is one member's part in a trouble.
+// TroubledHost is a member that is or was affected by a trouble.
 type TroubledHost struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
@@ -38,7 +38,8 @@ type TroubledHost struct {
 	Ended string `json:"ended,omitempty"`
 }
 
-// Resolves returns the ID of the message whose trouble n declares over, or "".
+// If n announces the end of a trouble, Resolves returns the ID of the message that announced its start.
+// Otherwise it returns "".
 func (n Notice) Resolves() string {
 	if n.About.Trouble == n.ID {
 		return ""

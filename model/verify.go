@@ -43,8 +43,8 @@ type VerifyMember struct {
 	Version  string `json:"version"`
 	Image    string `json:"image"`   // sha256:<hex> of the running binary
 	Applied  uint64 `json:"applied"` // log index
-	Wrote    bool   `json:"wrote"`   // a write through it succeeded
-	Read     bool   `json:"read"`    // that write was read back through it and through another member
+	Wrote    bool   `json:"wrote"`   // a write through this member succeeded
+	Read     bool   `json:"read"`    // that write was read back through this member and through another one
 }
 
 // Names of the findings of a VerifyReport.

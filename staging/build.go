@@ -37,7 +37,7 @@ type Recipe struct {
 	Key *Key
 }
 
-// Build writes a package to w. The output is reproducible. The proof comes first, so that a
+// Build writes a package to w. The output is reproducible. The files of the Proof come first, so that a
 // receiver can refuse the package before its binaries arrive.
 func Build(w io.Writer, r Recipe) error {
 	m, err := r.manifest()
@@ -125,7 +125,7 @@ type program struct {
 // programs lists binaries in packing order.
 type programs []program
 
-// programs finds all binaries that m calls for.
+// programs finds all binaries that the manifest requires.
 func (r Recipe) programs(m Manifest) (all programs, err error) {
 	for _, platform := range m.Platforms {
 		if err := all.release(platform, r.Bins[platform], m.Version); err != nil {

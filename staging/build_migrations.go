@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// checkMigrations checks that every platform has a migrations directory if m declares migrations,
-// and that there are no others.
+// checkMigrations checks that every platform has a migrations directory if m declares migrations, and that no
+// other migrations directory is given.
 func (r Recipe) checkMigrations(m Manifest) error {
 	for _, platform := range slices.Sorted(maps.Keys(r.Migrations)) {
 		switch {

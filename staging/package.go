@@ -26,7 +26,7 @@ type Facts struct {
 
 	// Service is the name in the manifest of a service package, and "" in a package of theseusd.
 	Service string
-	// Services are in the order of their passes. A package that has any has no Images or CLIs.
+	// Services are in the order in which they are upgraded. A package with services has no Images or CLIs.
 	Services []model.ServiceBuild
 
 	Rules *model.Rules // requirements beyond the version rules; may be nil
@@ -76,9 +76,9 @@ func OpenContext(ctx context.Context, r io.ReaderAt, size int64, l archivefile.L
 // Earlier releases cannot read a package that has one.
 func (p *Package) Folder() string { return p.entries[archivefile.SumsName].Folder }
 
-// Verify checks that the package is intact, signed by trusted keys and meant for this product, and
-// returns its facts. It reads each byte once, or not at all if Open already had to, and keeps no
-// binary in memory.
+// Verify checks that the package is intact, signed by trusted keys and meant for this product, and returns
+// its facts. It reads each byte at most once, not at all if Open has already read it, and keeps no binary in
+// memory.
 func (p *Package) Verify(ctx context.Context, t Trust) (Facts, error) {
 	proof, err := p.Proof()
 	if err != nil {
@@ -102,8 +102,8 @@ func (p *Package) Verify(ctx context.Context, t Trust) (Facts, error) {
 	return f, err
 }
 
-// hash checks the digest of every file that the sums cover, reading it unless Open did, and checks
-// the binaries' version stamps. It returns the binaries that were accepted without a stamp.
+// hash checks the digest of every file listed in sha256sums, and the binaries' version stamps. It reads only
+// the files that Open has not read. It returns the binaries that were accepted without a stamp.
 func (p *Package) hash(ctx context.Context, all sums, version string, allowUnstamped bool) (unstamped []string, err error) {
 	buf := make([]byte, 256<<10)
 	for _, e := range p.list {

@@ -32,8 +32,8 @@ func (p *Package) Tree(service string) (io.ReadCloser, int64, error) {
 	return r, e.Size, nil
 }
 
-// serviceFacts reads the manifest of a service package, and checks that the sums cover one tree
-// for each service and nothing else but the manifest and the notes.
+// serviceFacts reads the manifest of a service package. It checks that sha256sums lists one tree for each
+// service, and otherwise only the manifest and the notes.
 func serviceFacts(text []byte, all sums, by signature) (Facts, error) {
 	m, err := manifest.Parse(text)
 	if err != nil {

@@ -12,15 +12,15 @@ import (
 type Entry struct {
 	Name   string // without Folder
 	Folder string // the top folder of the archive, with its slash; "" if it has none
-	Size   int64  // in a zip, as the directory states it
+	Size   int64  // for a zip, the size stated in the central directory
 	Open   func() (io.ReadCloser, error)
 
 	// Zip only, from the directory.
 	packed int64
 	Zipped *zip.File
 
-	// Tar.gz only. Listing one reads all of its bytes, so their digest is kept, and so is the text
-	// of the few files that are read into memory.
+	// The remaining fields are set only for a tar.gz. Listing a tar.gz reads all of its bytes, so each file's
+	// digest is kept, and so is the text of the few files that are read into memory.
 	Mode fs.FileMode // permissions
 	At   int64       // offset in the uncompressed tar
 	Seen *Digest

@@ -44,8 +44,8 @@ const (
 // notPackageHint is the remedy for a file that is not a package.
 const notPackageHint = "use the package of a release, such as theseus-1.4.0.zip, or build one with `theseus package build`"
 
-// Missing returns the error for an archive without a required file. It may be a different file of
-// the release.
+// Missing returns the error for an archive that lacks a required file. The user may have picked the wrong
+// file of a release.
 func Missing(name string) error { return Refused("there is no %s: "+notPackageHint, name) }
 
 // Detect determines an archive's format from its content.
@@ -82,7 +82,7 @@ func (f Format) List(ctx context.Context, s *Source, l Limits) (entries []Entry,
 	switch {
 	case err != nil || folder == "":
 		return entries, err
-	case f == TarGz: // read again: which texts are kept depends on the names
+	case f == TarGz: // read the archive again, because the names decide which files are kept in memory
 		return untar(ctx, s, l, folder)
 	}
 	for i, e := range entries {
@@ -91,8 +91,8 @@ func (f Format) List(ctx context.Context, s *Source, l Limits) (entries []Entry,
 	return entries, nil
 }
 
-// topFolder returns the folder, with its slash, that holds sha256sums if the root does not, or "".
-// Every file must be in that folder.
+// topFolder returns the folder that holds sha256sums, with its slash. It returns "" if sha256sums is in the
+// root or missing. Every file must be in that folder.
 func topFolder(entries []Entry) (folder string, err error) {
 	for _, e := range entries {
 		if e.Name == SumsName {

@@ -13,8 +13,8 @@ import (
 // openingLimit is the combined size limit of the leading metadata files.
 const openingLimit = ManifestLimit + SumsLimit + SignatureLimit + 64<<10
 
-// Opening extracts the leading metadata files from the first bytes of a package. all is false if more bytes
-// may yield another one. It validates nothing; List does that once the archive is complete.
+// Opening extracts the leading metadata files from the first bytes of a package. The boolean is false if more
+// bytes may yield another file. Opening validates nothing; List does that once the archive is complete.
 func Opening(first []byte) (files map[string][]byte, all bool) {
 	switch {
 	case len(first) < len(ZipMark):
@@ -67,8 +67,8 @@ func localName(b []byte) (name string, header []byte, known bool) {
 	return string(b[LocalLength:end]), b[:whole], true
 }
 
-// sizeFromDescriptor returns the size of the file at the start of b, which only its trailing descriptor
-// states. It returns -1 if b ends first.
+// sizeFromDescriptor returns the size of the file at the start of b, for a file whose size is stated only in
+// the descriptor after its data. It returns -1 if b ends before the descriptor.
 func sizeFromDescriptor(b []byte) int64 {
 	for at := 0; ; at++ {
 		next := bytes.Index(b[at:], []byte(descriptorMark))

@@ -22,8 +22,9 @@ func (c *counter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// padder keeps a file of a tar.gz below the ratio that readers accept. A tree may compress
-// far better than a program does, for example if it holds a file of zeros.
+// padder pads the compressed data of a file in a tar.gz, to keep its compression ratio below the limit that
+// readers accept. A service's tree may compress far better than a program does, for example if it holds a
+// file of zeros.
 type padder struct {
 	file  io.Writer
 	gz    *gzip.Writer

@@ -50,9 +50,9 @@ func (s *Source) ReadAt(p []byte, off int64) (int, error) {
 
 // The records at the end of a zip file (APPNOTE 4.3.14 to 4.3.16).
 const (
-	endMark       = "PK\x05\x06" // 22 bytes and a comment; the count at 10
-	LocatorMark   = "PK\x06\x07" // 20 bytes before the end, if it is zip64
-	EndMark64     = "PK\x06\x06" // where the locator says; the count at 32
+	endMark       = "PK\x05\x06" // starts the end record: 22 bytes and a comment, with the entry count at offset 10
+	LocatorMark   = "PK\x06\x07" // starts the zip64 locator, 20 bytes before the end record
+	EndMark64     = "PK\x06\x06" // starts the zip64 end record, which the locator points to; the entry count is at offset 32
 	EndLength     = 22
 	LocatorLength = 20
 	tailLength    = 65 << 10 // as far back as archive/zip looks for the end

@@ -58,7 +58,7 @@ func untar(ctx context.Context, s *Source, l Limits, folder string) ([]Entry, er
 // files reads all files and what may follow them.
 func (t *tarball) files() error {
 	for {
-		end := (t.in.out + TarBlock - 1) / TarBlock * TarBlock // of the data read so far
+		end := (t.in.out + TarBlock - 1) / TarBlock * TarBlock // the end of the data read so far, rounded up to a block
 		h, err := t.tar.Next()
 		switch {
 		case errors.Is(err, io.EOF):
@@ -92,7 +92,7 @@ func (t *tarball) file(h *tar.Header) error {
 	h.Name = strings.TrimPrefix(h.Name, t.folder)
 	h.Name = strings.Clone(h.Name) // do not keep a header of up to a MiB in memory
 	if limitOf(h.Name) > 0 && slices.Contains(t.names, h.Name) {
-		return disjoint([]string{h.Name, h.Name}) // fail early, since each copy's text would be kept
+		return disjoint([]string{h.Name, h.Name}) // report the duplicate now, or every copy of the file would be kept in memory
 	}
 	t.names = append(t.names, h.Name)
 	if len(t.names) > t.limits.Entries {
@@ -124,8 +124,8 @@ func (t *tarball) entry(h *tar.Header) (Entry, error) {
 		Open: func() (io.ReadCloser, error) { return t.slice(at, size) }}, nil
 }
 
-// end checks that the files are followed by the end marker and only zeros. Tools disagree on
-// whether to unpack anything after it.
+// end checks that the files are followed by the end marker, and then only by zeros. Tools disagree on whether
+// to unpack anything after the marker.
 func (t *tarball) end(last int64) error {
 	t.in.begin("the data after the last file")
 	_, err := io.CopyBuffer(zeros{}, t.in, t.buf)
@@ -165,7 +165,8 @@ func (zeros) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Slice reads one file from a stream that has not yet passed its start. The first read skips to it.
+// Slice reads one file from a stream that is positioned at or before the file's start. The first read skips
+// to the start.
 type Slice struct {
 	In       *stream
 	At, Left int64 // start offset and remaining bytes

@@ -26,8 +26,8 @@ const (
 	flagsKnown = 1<<1 | 1<<2 | flagDescriptor | 1<<11
 )
 
-// extrasKnown returns the allowed extra fields, for times and owners, with their maximum sizes.
-// Other fields could state a size or name a third time.
+// extrasKnown returns the allowed extra fields, for times and owners, with their maximum sizes. Other fields
+// are refused because they could override a file's size or name.
 func extrasKnown() map[uint16]int {
 	return map[uint16]int{0x5455: 13, 0x7875: 15, 0x7855: 4, 0x000a: 32}
 }
@@ -155,7 +155,8 @@ func compareHeaders(f *zip.File, local []byte, name string, extra []byte) error 
 	return nil
 }
 
-// agrees compares checksum and sizes. If a descriptor follows (open), each may be zero.
+// agrees compares a local header's checksum and sizes with the directory's. open means that a descriptor
+// follows the data; each local value may then be zero.
 func agrees(encoded, stated []byte, open bool) bool {
 	for i := 0; i < len(encoded); i += 4 {
 		one := encoded[i : i+4]

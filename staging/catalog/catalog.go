@@ -79,7 +79,8 @@ func (c *Catalog) Find(reference string) (Item, error) {
 	return Item{}, c.notFound(reference, name)
 }
 
-// FindVersion returns the item with a name and a version, or the newest of the channel that version names.
+// FindVersion returns the item with the given name and version. If version is the name of a channel, it
+// returns that channel's newest item.
 func (c *Catalog) FindVersion(name, version string) (Item, error) {
 	for _, it := range c.items {
 		if it.Name == name && it.is(version) {
@@ -89,7 +90,7 @@ func (c *Catalog) FindVersion(name, version string) (Item, error) {
 	return Item{}, c.notFound(name+" "+version, name)
 }
 
-// is reports whether which is the item's channel or version.
+// is reports whether its argument equals the item's channel or version.
 func (it Item) is(which string) bool {
 	return it.Channel == which || strings.TrimPrefix(it.Version, "v") == strings.TrimPrefix(which, "v")
 }

@@ -28,7 +28,7 @@ type Item struct {
 	Platforms   []string `yaml:"platforms,flow" json:"platforms"`
 	Description string   `yaml:"description,omitempty" json:"description"`
 
-	// Reachable repeats the package's exceptions to the version rules, because planning sees only
+	// Reachable is a copy of the package's exceptions to the version rules, because the planner reads only
 	// the index. It is nil if there are none.
 	Reachable *Reachable `yaml:"reachable,omitempty" json:"reachable,omitempty"`
 
@@ -40,7 +40,7 @@ type Item struct {
 	Unstamped bool `yaml:"-" json:"-"`
 }
 
-// Reachable mirrors the manifest's group of that name.
+// Reachable holds the fields of the manifest's "reachable" group.
 type Reachable struct {
 	From  string   `yaml:"from,omitempty" json:"from,omitempty"`
 	Skips []string `yaml:"skips,flow,omitempty" json:"skips,omitempty"`

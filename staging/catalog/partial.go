@@ -16,9 +16,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// partial is a download in progress: the file .<base>.part next to its destination, and a note
-// .<base>.part.of that names its item. The note is removed first and written last, so the data
-// never carries another item's note. A file lock excludes concurrent downloads to the same path.
+// partial is a download in progress: the file .<base>.part next to its destination, and a marker file
+// .<base>.part.of that names the item being downloaded. The marker is removed first and written last, so the
+// data is never labelled as another item's. A file lock excludes concurrent downloads to the same path.
 type partial struct {
 	path  string
 	item  Item

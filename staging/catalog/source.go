@@ -11,8 +11,8 @@ import (
 
 // source is the location of a catalog's files.
 type source interface {
-	// open opens file at offset from, provided that it still has the given tag; "" means unknown.
-	// It returns NotFound for a missing file, and Unavailable if a retry may help.
+	// open opens a file at the offset from, provided that the file still has the given tag. An empty tag
+	// means unknown. open returns NotFound for a missing file, and Unavailable if a retry may help.
 	open(ctx context.Context, file string, from int64, tag string) (*stream, error)
 
 	// String returns the location for display, without a password.

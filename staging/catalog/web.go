@@ -122,8 +122,8 @@ func problem(kind model.Kind, file string, a *http.Response, format string, args
 	return model.Problemf(kind, "%s: %s (status %d from %s)", file, fmt.Sprintf(format, args...), a.StatusCode, a.Request.URL.Host)
 }
 
-// parseRange parses "bytes 5-9/10" and returns the total size. fits reports whether the range runs
-// from from to the end.
+// parseRange parses "bytes 5-9/10" and returns the total size. fits reports whether the range starts at the
+// given offset and runs to the end.
 func parseRange(text string, from int64) (size int64, fits bool) {
 	part, whole, split := strings.Cut(strings.TrimPrefix(text, "bytes "), "/")
 	first, last, dash := strings.Cut(part, "-")

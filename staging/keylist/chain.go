@@ -16,8 +16,8 @@ type Chain struct {
 	Passed int // lists after Last that were ignored
 }
 
-// Follow returns the chain that starts at one of own's keys. lists is in recorded order, and those
-// that do not continue the chain are ignored.
+// Follow returns the chain that starts at one of the keys in own. lists must be in recorded order. Lists that
+// do not continue the chain are ignored.
 func Follow(own staging.Trust, lists []model.KeyList) Chain {
 	var c Chain
 	for _, l := range lists {
@@ -31,8 +31,8 @@ func Follow(own staging.Trust, lists []model.KeyList) Chain {
 	return c
 }
 
-// Next returns the chain extended by one list, or an error if the list does not continue it. One of own's
-// keys must sign the first list.
+// Next returns the chain extended by one list, or an error if the list does not continue it. The first list
+// must be signed by one of the keys in own.
 func (c Chain) Next(own staging.Trust, signed model.KeyList) (Chain, error) {
 	l, err := Parse(signed.List)
 	if err != nil {

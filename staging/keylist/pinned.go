@@ -9,9 +9,9 @@ import (
 
 // Pinned holds a service's pinned keys after the key lists have been applied.
 //
-// The service follows the chain that starts at one of its keys, or else joins a chain at the first list that
-// names one. Such a list is not verified, so it can only remove keys. Removing keys is safe, so a revocation
-// in any list counts too.
+// The service follows the chain that starts at one of its keys. If there is none, it joins a chain at the
+// first list that names one of its keys. That list is not verified, so it can only remove keys. Removing keys
+// is safe, so a revocation in any list counts too.
 type Pinned struct {
 	Keys  []string        // the keys that may sign the service's packages
 	Lists []model.KeyList // the lists that were applied, in order
@@ -53,10 +53,11 @@ func Pin(keys []string, own bool, lists []model.KeyList) (Pinned, error) {
 	return p, nil
 }
 
-// after returns the service's keys after applying a list. vouched means that one of them signed it.
+// after returns the service's keys after applying a list. vouched means that one of the service's keys signed
+// the list.
 func (p Pinned) after(l List, vouched bool) (keys []string) {
 	before := p.chain.Last.Keys
-	var gone []string // removed keys, by name in the previous list; "" for a signer that was in no list
+	var gone []string // the names of the removed keys in the previous list; "" for a signer that was in no list
 	for _, key := range p.Keys {
 		switch i := index(before, key); {
 		case !p.own:
