@@ -20,7 +20,7 @@ const (
 // time after the last good backup. One backup therefore makes up for any number of missed times. The record
 // must hold a schedule.
 func Due(r fsm.ScheduledBackups, now time.Time) (time.Time, error) {
-	since := parseTime(r.Since).Truncate(time.Second) // as precise as Backup.Made
+	since := parseTime(r.Since).Truncate(time.Second) // truncate to whole seconds, the precision of Backup.Made
 	if r.Last == nil || parseTime(r.Last.Made).Sub(now) > maxSkew {
 		if since.After(now) {
 			return now, nil

@@ -62,8 +62,8 @@ func after(s model.BackupSchedule, since, t time.Time) (time.Time, error) {
 
 var atForm = regexp.MustCompile(`^([A-Za-z,-]+ )?([0-9]{2}:[0-9]{2})( [^\s;]+)$`)
 
-// parseAt returns a window that opens at the given time. The window lasts longer than any jump of
-// the clock in spring, so a skipped time becomes the moment of the jump.
+// parseAt returns a window that opens at the given time. The window lasts longer than any daylight saving
+// jump, so if the jump skips that time, the window opens at the moment of the jump.
 func parseAt(text string) (w window.Window, err error) {
 	bad := fmt.Errorf("at %q: expected [DAYS ]HH:MM[ ZONE], such as 02:30 or Mon-Fri 02:30 Europe/Berlin", text)
 	parts := atForm.FindStringSubmatch(text)

@@ -28,7 +28,7 @@ func Start(cmd *exec.Cmd, b Bounds) (end func(), err error) {
 	g, err := newGroup()
 	if err == nil {
 		cmd.SysProcAttr.UseCgroupFD, cmd.SysProcAttr.CgroupFD = true, int(g.dir.Fd())
-	} // otherwise only the process group is used, which Lacking reports
+	} // without a cgroup, only the process group is used; Lacking reports that
 	kill := func() {
 		unix.Kill(-cmd.Process.Pid, unix.SIGKILL) // fails only if the group is empty
 		g.kill()
@@ -55,9 +55,9 @@ func Start(cmd *exec.Cmd, b Bounds) (end func(), err error) {
 	}, nil
 }
 
-// start starts cmd from a thread that lives until waited is closed, because the kernel sends the parent-death
-// signal when the starting thread exits (prctl(2), PR_SET_PDEATHSIG). The restrictions are applied to that
-// thread, and the command inherits them.
+// start starts cmd from a thread that lives until the channel waited is closed, because the kernel sends the
+// parent-death signal when the starting thread exits (prctl(2), PR_SET_PDEATHSIG). The restrictions are
+// applied to that thread, and the command inherits them.
 func (b Bounds) start(cmd *exec.Cmd, waited <-chan struct{}) error {
 	started := make(chan error)
 	go onOwnThread(func() {

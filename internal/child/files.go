@@ -58,7 +58,7 @@ func (f Files) restrict() error {
 func (f Files) rules() []landlock.Rule {
 	own := landlock.RWDirs(f.Own)
 	if abi, err := ll.LandlockGetABIVersion(); err == nil && abi > 1 {
-		own = own.WithRefer() // files may be moved between its directories
+		own = own.WithRefer() // allow moving files between subdirectories of the writable directory
 	}
 	all := []landlock.Rule{own, landlock.RWFiles("/dev/null", "/dev/zero", "/dev/full").IgnoreIfMissing()}
 	hidden := resolveLinks(f.Hidden)

@@ -4,8 +4,8 @@ package fault
 
 import "strings"
 
-// kind is set by the linker, so all faults share one compilation. The end-to-end tests also
-// share one link: they overwrite a placeholder in the binary with a kind, padded with spaces.
+// kind is set by the linker, so the code is compiled once for all faults. The end-to-end tests also link only
+// once: they overwrite a placeholder in the binary with the fault's name, padded with spaces.
 var kind string
 
 // Is reports whether this build has a fault.

@@ -15,8 +15,8 @@ import (
 // block the drain. The same timeout applies to reading a response.
 const anonymousTimeout = time.Second
 
-// loggedInTimeout is the same for the body of a logged-in client, counted from the start of the drain. By
-// then the handler has refused the request and sent its response.
+// loggedInTimeout is how long a logged-in client has to finish sending its request body, counted from the
+// start of the drain. By then the handler has refused the request and sent its response.
 const loggedInTimeout = 3 * time.Second
 
 // connection is a client connection with the state that a drain needs.
@@ -24,7 +24,7 @@ type connection struct {
 	net.Conn
 	conns   *connections
 	from    netip.Prefix
-	turn    bool          // holds a handshake turn; used only by the serving goroutine
+	turn    bool          // holds one of the limited handshake slots (see turns); used only by the serving goroutine
 	evicted chan struct{} // closed when the connection is evicted
 
 	// conns.mu guards the fields below.
@@ -37,18 +37,18 @@ type connection struct {
 	backToBack bool          // the current request quickly followed the previous one
 
 	reading      bool
-	began        time.Time // first byte in this state, plus time spent in the server; zero if none
+	began        time.Time // when the first byte in this state arrived, moved later by time spent in the server; zero if none
 	paused       time.Time // when the last read returned
 	bodyPending  bool      // part of the request body has not arrived yet
 	writing      time.Time // start of the pending write; zero if none
 	readDeadline time.Time // as set by http.Server
-	handedOver   bool      // unread, and reserved for the next server
+	handedOver   bool      // nothing was read yet, and the connection is reserved for the next server
 }
 
 // errHandedOver ends the handshake of a connection that is handed to the next server.
 var errHandedOver = errors.New("the connection is handed over to the next server")
 
-// errCrowded ends the handshake of a connection that got no turn in time.
+// errCrowded ends the handshake of a connection that waited too long for a handshake slot.
 var errCrowded = errors.New("too many concurrent handshakes")
 
 func (c *connection) Read(p []byte) (int, error) {
@@ -63,7 +63,8 @@ func (c *connection) Read(p []byte) (int, error) {
 	return size, err
 }
 
-// endRead records a read of size bytes, and reports whether processing them needs a handshake turn.
+// endRead records a read of size bytes. It reports whether the caller must take a handshake slot (see turns)
+// before processing them.
 func (c *connection) endRead(size int) bool {
 	c.conns.mu.Lock()
 	defer c.conns.mu.Unlock()
@@ -86,7 +87,7 @@ func (c *connection) startRead() bool {
 	c.conns.mu.Lock()
 	defer c.conns.mu.Unlock()
 	if !c.began.IsZero() {
-		c.began = c.began.Add(time.Since(c.paused)) // a wait for a turn or a processor is not the client's time
+		c.began = c.began.Add(time.Since(c.paused)) // do not count time spent waiting for a handshake slot or a CPU against the client
 	}
 	c.reading = !c.handedOver
 	return c.reading
@@ -157,8 +158,8 @@ func (c *connection) stalled(now time.Time) bool {
 	return c.reading && !c.began.IsZero() && c.conns.late(c.began, now)
 }
 
-// stalledLoggedIn is stalled for a logged-in client, which may read a response slowly. The caller holds
-// conns.mu.
+// stalledLoggedIn is the variant of stalled for a logged-in client, which is allowed to read a response
+// slowly. The caller holds conns.mu.
 func (c *connection) stalledLoggedIn(now time.Time) bool {
 	expired := func(since time.Time, limit time.Duration) bool {
 		return now.Sub(since) >= limit && now.Sub(c.conns.drainStart) >= limit
@@ -201,8 +202,8 @@ func LoggedIn(ctx context.Context) {
 	}
 }
 
-// logIn marks c as authenticated. During a drain it also records how slow real clients are. The caller holds
-// conns.mu.
+// logIn marks c as authenticated. During a drain it also records the longest connection setup time of any
+// authenticated client. The caller holds conns.mu.
 func (c *connection) logIn() {
 	if !c.loggedIn && !c.conns.drainStart.IsZero() {
 		c.conns.slowest = max(c.conns.slowest, c.setupTime)
@@ -210,9 +211,8 @@ func (c *connection) logIn() {
 	c.loggedIn = true
 }
 
-// trackBody returns a copy of r whose body tells c when it has been read to the end. It must be a copy:
-// http.Server checks its own request for an unread body, and then delays the close so that the client
-// receives the response.
+// trackBody returns a copy of r whose body notifies c at EOF. The original must stay unchanged: http.Server
+// checks it for an unread body, and then delays the close so that the client receives the response.
 func (c *connection) trackBody(r *http.Request) *http.Request {
 	if r.Body == nil || r.Body == http.NoBody {
 		return r

@@ -118,9 +118,9 @@ func (s *connections) setParked(since time.Time) {
 	}
 }
 
-// late reports whether an anonymous client that started sending at began has timed out. Once the server is
-// parked, all such clients share one timeout. A client that has only just started still gets a quarter of it,
-// because its data may already have arrived. The caller holds mu.
+// late reports whether an anonymous client that started sending at the given time has timed out. Once the
+// server has stopped accepting, the timeout also counts from that moment. A client that has only just started
+// still gets a quarter of the timeout, because its data may already have arrived. The caller holds mu.
 func (s *connections) late(began, now time.Time) bool {
 	took := now.Sub(began) - s.slack()
 	return took >= anonymousTimeout || took >= anonymousTimeout/4 && !s.parked.IsZero() && now.Sub(s.parked) >= anonymousTimeout

@@ -23,8 +23,8 @@ const (
 // promptly, even from the same address.
 type limits struct {
 	all       int
-	anonymous int // without a login; the rest is reserved for logged-in clients
-	address   int // without a login, from one address
+	anonymous int // the limit for connections without a login; the rest is reserved for logged-in clients
+	address   int // the limit for connections without a login from one address
 }
 
 // limitsFor gives clients at most half of the process's file descriptors.

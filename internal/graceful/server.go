@@ -103,7 +103,7 @@ func (s *Server) LeavingSoon(soon bool) { s.conns.setDrainSoon(soon) }
 // idempotent.
 func (s *Server) LameDuck() {
 	s.handler.SetDraining(true)
-	s.conns.setDrainStart(time.Now()) // second, so that every connection that is not yet idle is notified
+	s.conns.setDrainStart(time.Now()) // after SetDraining, so that every connection that is not yet idle is notified
 }
 
 // Recover undoes LameDuck.
@@ -159,9 +159,9 @@ func (s *Server) Leave(ctx context.Context) ([]net.Conn, error) {
 	return append(left, s.conns.takeLeft()...), err
 }
 
-// Progressing returns a context for Leave that also ends when the number of requests in flight has
-// not fallen for pause. Call it after Park. A busy server then finishes its work, and a stuck request
-// delays it by no more than pause.
+// Progressing returns a context for Leave that also ends when the number of requests in flight has not fallen
+// for the given duration. Call it after Park. A busy server can then finish its work, and a stuck request
+// delays the server by at most that duration.
 func (s *Server) Progressing(ctx context.Context, pause time.Duration) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	go func() {
@@ -181,7 +181,7 @@ func (s *Server) Progressing(ctx context.Context, pause time.Duration) (context.
 	return ctx, cancel
 }
 
-// finishShutdown is the part of Shutdown after Park, which returned err.
+// finishShutdown is the part of Shutdown that follows Park. err is Park's result.
 func (s *Server) finishShutdown(ctx context.Context, err error) error {
 	left, late := waitForZero(ctx, s.conns.inFlight)
 	if late != nil {

@@ -26,7 +26,7 @@ type waiter struct {
 	since   time.Time
 }
 
-// overdueAfter is how long a connection may be passed over for later ones.
+// overdueAfter is how long a waiting connection may be overtaken by newer ones.
 const overdueAfter = time.Second
 
 // newTurns allows handshakes on half of the CPUs.

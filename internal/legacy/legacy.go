@@ -1,6 +1,6 @@
-// Package legacy recovers state from the text of records that were written at an earlier protocol
-// level, which has no field for it. Callers prefer the field. The texts here are frozen: members
-// write them for as long as their cluster is at such a level.
+// Package legacy recovers state from the text of records that were written at an earlier protocol level,
+// which had no field for that state. Callers use the field if it is set. The texts here must not change:
+// members still write them while their cluster is at such a level.
 package legacy
 
 import (
@@ -17,8 +17,8 @@ const (
 	HandedOver = "handed leadership to "
 	BackOn     = "back on "                  // a member is back on the previous version, and waits
 	ItsTurn    = "its turn to be reverted"   // a turn of a rollback was granted
-	Unfit      = "there, and it is reverted" // ends the line of a canary that does not work
-	Restarting = "restarting (timeout "      // the step leaving
+	Unfit      = "there, and it is reverted" // ends the line that reports a failed canary
+	Restarting = "restarting (timeout "      // begins the line for the step "leaving"
 )
 
 // LineEvent returns the event of a transcript line, given without its time. It names a member only
@@ -44,7 +44,7 @@ func LineEvent(text string, migrations []model.Migration) model.LineEvent {
 	return model.LineEvent{Kind: model.LineNote}
 }
 
-// phaseIn returns the phase that begins with a line, or "".
+// phaseIn returns the phase whose start a transcript line announces, or "".
 func phaseIn(text string) model.Phase {
 	word, _, _ := strings.Cut(text, ": ")
 	switch phase := model.Phase(word); {
@@ -62,7 +62,8 @@ func phaseIn(text string) model.Phase {
 	return ""
 }
 
-// stepIn returns the step that begins with a line, given the text after the member's name, or "".
+// stepIn returns the step whose start a transcript line announces, or "". It takes the text after the
+// member's name.
 func stepIn(what string) model.Step {
 	switch word := model.Step(what[:strings.IndexAny(what+":", ":,")]); {
 	case slices.Contains([]model.Step{model.StepWaiting, model.StepClaimed, model.StepDraining, model.StepLeaving, model.StepProbation, model.StepDone,
@@ -135,7 +136,7 @@ func LostBinary(issues []string) string {
 	return ""
 }
 
-// NotHealthy and NoAnswer follow a member's name in the obstacle of a wait with Unanswered.
+// NotHealthy and NoAnswer follow a member's name in Wait.Why if the wait counts as Unanswered.
 const NotHealthy, NoAnswer = " is not healthy: ", " does not answer: "
 
 // Unanswered returns Wait.Unanswered.

@@ -17,7 +17,7 @@ import (
 const (
 	fileName    = "recent.log"
 	olderSuffix = ".1"
-	fileLimit   = 1 << 20                // bytes after which the file replaces the older one
+	fileLimit   = 1 << 20                // size in bytes at which the file is rotated
 	flushLimit  = 100 * time.Millisecond // how long Flush waits for the disk
 )
 
@@ -116,7 +116,7 @@ func (d *disk) report(err error) {
 	}
 }
 
-// write appends lines. After a failure they are tried again with the next line.
+// write appends lines to the file. If that fails, they are written again when the next line is logged.
 func (d *disk) write(lines []Line) error {
 	var text bytes.Buffer
 	out := json.NewEncoder(&text)
@@ -150,7 +150,7 @@ func (d *disk) write(lines []Line) error {
 	return nil
 }
 
-// open creates both files, so that a rotation adds no name to the directory.
+// open creates both the current and the older file, so that a rotation never has to add a directory entry.
 func (d *disk) open() error {
 	older, err := os.OpenFile(d.path+olderSuffix, os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {

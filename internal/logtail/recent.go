@@ -52,7 +52,7 @@ func (t *Tail) Recent(after time.Time) (lines []model.LogLine, note string) {
 	return slices.DeleteFunc(lines, func(l model.LogLine) bool { return !l.Time.After(after) }), note
 }
 
-// read parses both files. Text between the lines is the output of a crash.
+// read parses the older and the current file. Any text between the JSON lines is the output of a crash.
 func (d *disk) read() (lines []model.LogLine, err error) {
 	var text []byte
 	for _, path := range []string{d.path + olderSuffix, d.path} {
@@ -69,9 +69,9 @@ func (d *disk) read() (lines []model.LogLine, err error) {
 		}
 		var l model.LogLine
 		if json.Unmarshal(raw, &l) != nil {
-			continue // cut short
+			continue // the line was truncated
 		}
-		if output := strings.TrimSpace(string(crash)); output != "" { // it has no time of its own
+		if output := strings.TrimSpace(string(crash)); output != "" { // crash output has no timestamp, so place it just before the next line
 			crashed := model.LogLine{Time: l.Time.Add(-time.Nanosecond), Level: "error", Message: "the previous process crashed",
 				Fields: []model.LogField{{Name: "output", Value: output}}}
 			if len(lines) > 0 {

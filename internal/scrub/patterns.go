@@ -80,7 +80,8 @@ func maskURL(groups []string) string {
 	return scheme + login + host + path + rest[len(trimmed):]
 }
 
-// maskRandom masks a long word if its letters change case as often as in base64. Digests and paths do not.
+// maskRandom masks a long word if its letters change case as often as they do in base64. Digests and paths
+// change case less often, and are kept.
 func maskRandom(groups []string) string {
 	changes, wasUpper := 0, false
 	for _, c := range groups[0] {

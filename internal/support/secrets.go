@@ -47,7 +47,7 @@ func envSecrets(env []string) []string {
 			for header := range strings.SplitSeq(value, ",") {
 				_, encoded, _ := strings.Cut(header, "=")
 				plain, _ := url.PathUnescape(encoded)
-				secrets = append(secrets, encoded, plain[strings.LastIndex(plain, " ")+1:]) // without a scheme such as Bearer
+				secrets = append(secrets, encoded, plain[strings.LastIndex(plain, " ")+1:]) // also the credential alone, without a scheme such as Bearer
 			}
 		case strings.Contains(value, "://"), strings.HasSuffix(key, "_PROXY") && key != "NO_PROXY":
 			for one := range strings.SplitSeq(value, ",") {

@@ -41,8 +41,8 @@ func ReadArmored(path string) ([]byte, error) {
 	}
 	var text []byte
 	for line := range bytes.Lines(Normalize(raw)) {
-		line = bytes.TrimLeft(line, byteOrderMark)                   // of concatenated files
-		line = bytes.ReplaceAll(line, []byte("\u00a0"), []byte(" ")) // as copied from a web page
+		line = bytes.TrimLeft(line, byteOrderMark)                   // concatenated files may have a byte-order mark on any line
+		line = bytes.ReplaceAll(line, []byte("\u00a0"), []byte(" ")) // text copied from a web page may have non-breaking spaces
 		text = append(append(text, bytes.TrimSpace(line)...), '\n')
 	}
 	return text, nil

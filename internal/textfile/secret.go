@@ -45,8 +45,8 @@ func Secret(raw []byte) (string, error) {
 	return strings.TrimRight(strings.TrimLeft(string(text), byteOrderMark), "\r\n"), nil
 }
 
-// Readings returns the values that a secret set from raw may have: the decoded text, then the raw bytes if
-// they differ. Earlier releases did not decode secrets.
+// Readings returns the possible values of a secret that was set from raw: the decoded text and, if they
+// differ, the raw bytes. Earlier releases did not decode secrets.
 func Readings(raw []byte) []string {
 	verbatim := strings.TrimRight(string(raw), "\r\n")
 	if text, err := Secret(raw); err == nil && text != verbatim {

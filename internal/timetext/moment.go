@@ -11,8 +11,8 @@ var (
 	spacedShift = regexp.MustCompile(` ([+-]\d)`)
 )
 
-// Moment reads a date and time of ISO 8601, with T or a space between them and optional seconds.
-// Without an offset it is in zone, and local is true.
+// Moment parses an ISO 8601 date and time, with T or a space between them and optional seconds. If the text
+// has no UTC offset, it is read in the given zone, and local is true.
 func Moment(text string, zone *time.Location) (t time.Time, local, ok bool) {
 	text = strings.ToUpper(strings.Join(strings.Fields(text), " "))
 	text = spacedShift.ReplaceAllString(dateAndT.ReplaceAllString(text, "$1 "), "$1")

@@ -38,8 +38,8 @@ func (r *Recorder) samples(p Place) bool {
 	return float64(binary.BigEndian.Uint64(p.trace[8:])>>1) < r.Ratio*math.MaxInt64
 }
 
-// Known derives a Place from names, so that every process gets the same IDs. It is for work that has no
-// request and outlives processes. whole names the trace, and part the span.
+// Known derives a Place from names, so that every process gets the same IDs. It is for work that belongs to
+// no request and spans process restarts. whole names the trace, and part names the span.
 func (r *Recorder) Known(whole, part string) Place {
 	trace, span := sha256.Sum256([]byte(whole)), sha256.Sum256([]byte(whole+"\n"+part))
 	return Place{trace: [16]byte(trace[:]), span: [8]byte(span[:]), flags: sampled, recorder: r}

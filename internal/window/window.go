@@ -8,8 +8,8 @@ import (
 )
 
 // Window is a set of weekly times at which members may go out of service. It follows the wall clock of its
-// zone: a time skipped in spring means the moment of the jump, and a time repeated in autumn means its first
-// occurrence. The zero Window is never open; use Parse.
+// zone. A time that daylight saving skips means the moment of the jump, and a time that it repeats means the
+// first occurrence. The zero Window is never open; use Parse.
 type Window struct{ parts []part }
 
 // part is one time range on some days of the week.
@@ -188,8 +188,8 @@ func (w Window) Until(t time.Time) time.Time {
 	return t
 }
 
-// on returns when p opens and closes on the day offset days after t. opens is false if p does not open on
-// that day.
+// on returns when p opens and closes on the day that is offset days after t. opens is false if p does not
+// open on that day.
 func (p part) on(t time.Time, offset int) (from, to time.Time, opens bool) {
 	y, m, d := t.In(p.zone).Date()
 	midnight := time.Date(y, m, d+offset, 0, 0, 0, 0, time.UTC) // UTC has no clock changes

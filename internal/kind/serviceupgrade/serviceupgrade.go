@@ -54,7 +54,8 @@ var Kind = spec.Kind{
 	},
 }
 
-// Instance returns the unit of an instance that is to run target. in is nil if its host has released it.
+// Instance returns the spec.Unit for an instance that should run the image target. The instance is nil if its
+// host has released the service.
 func Instance(up *model.Upgrade, in *model.Instance, target string) spec.Unit {
 	if in == nil {
 		return spec.Unit{Target: target, Released: true}
@@ -67,7 +68,7 @@ func Instance(up *model.Upgrade, in *model.Instance, target string) spec.Unit {
 	return u
 }
 
-// EveryHost returns the phrase for all hosts except those in but.
+// EveryHost returns the phrase for all hosts except the given ones.
 func EveryHost(but []string) string {
 	if len(but) == 0 {
 		return "every host"

@@ -26,8 +26,8 @@ func relations(field string) []dependency.Relation {
 	return all
 }
 
-// is reports whether p is the package that want names, or provides it. A virtual package without a
-// version meets no relation that has one (Debian Policy 7.5).
+// is reports whether p is the package that want names, or provides it. A virtual package without a version
+// never satisfies a versioned relation (Debian Policy 7.5).
 func (p Package) is(want dependency.Possibility) bool {
 	if p.Name == want.Name && (want.Version == nil || want.Version.SatisfiedBy(parsed(p.Version))) {
 		return true
@@ -86,7 +86,7 @@ func (s set) breaks(p, other Package) bool {
 	})
 }
 
-// Replace returns the host's packages, with others replacing the packages of the same names.
+// Replace returns the host's packages, with each package in others replacing the one of the same name.
 func Replace(host, others []Package) []Package {
 	return append(slices.DeleteFunc(slices.Clone(host), func(p Package) bool {
 		return slices.ContainsFunc(others, func(o Package) bool {
@@ -118,9 +118,9 @@ func Objections(packages, along, host []Package) (found []string) {
 	return found
 }
 
-// withSiblingsOf counts packages such as nginx-common as being of p's revision: those of the same
-// source and upstream version that hold no compiled code. Debian ties them to the exact revision in
-// both directions, so apt cannot upgrade them while the adopted package is on hold.
+// withSiblingsOf returns a copy of s in which p's siblings have p's version. Siblings, such as nginx-common,
+// have the same source and upstream version and hold no compiled code. Debian ties them to the exact revision
+// in both directions, so apt cannot upgrade them while the adopted package is on hold.
 func (s set) withSiblingsOf(p Package) set {
 	s = slices.Clone(s)
 	for i, other := range s {

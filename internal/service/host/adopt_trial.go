@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 )
 
-// tryTree runs the manifest's check on the current tree. The command is written for the package's
-// version, so its failure counts only if the installed files pass it.
+// tryTree runs the manifest's check command on the current tree. That command is written for the package's
+// version, so a failure counts only if the installed files pass the same check.
 func (a adopter) tryTree(ctx context.Context, t treeRecord) (notes []string, err error) {
 	failure := a.runner.run(ctx, t.Manifest, manifest.Check, "THESEUS_NEW="+a.treeDir(t.Image)).Failure
 	if failure == "" {
@@ -23,7 +23,8 @@ func (a adopter) tryTree(ctx context.Context, t treeRecord) (notes []string, err
 	return nil, refused("%s was not adopted, because it would not start from a tree: the installed files pass the manifest's check, but in their copy %s. Add what it lacks to the manifest's files field", a.name, failure)
 }
 
-// probeAgain fails if the service answers worse than before its paths became links.
+// probeAgain probes the service after its paths were replaced with links. It fails if the service is no
+// longer healthy, or no longer reports the same version.
 func (a adopter) probeAgain(ctx context.Context) (notes []string, err error) {
 	for attempt := 1; ; attempt++ {
 		now, why := a.runner.probe(ctx, a.Manifest), ""
@@ -46,7 +47,8 @@ func (a adopter) probeAgain(ctx context.Context) (notes []string, err error) {
 	}
 }
 
-// proveUnit refuses a newly named unit that does not run the adopted files, which are links by now.
+// proveUnit refuses a unit that is new in the manifest and does not run the adopted files. It is called after
+// those files were replaced with links.
 func (a adopter) proveUnit(ctx context.Context, t treeRecord) error {
 	name := a.Manifest.Unit
 	if name == "" || name == a.earlier.Unit && a.earlier.Unfinished == "" {

@@ -11,15 +11,15 @@ import (
 	"github.com/theseusd/theseus/internal/service/host/tree"
 )
 
-// snapshot is the records of a service before an adoption.
+// snapshot holds a service's records as they were before an adoption.
 type snapshot struct {
 	files   map[string][]byte // by name
-	current string            // image
-	trees   []string          // images, including trees left by a release
+	current string            // the image of the current tree
+	trees   []string          // the images of all trees, including those left from when the service was released
 }
 
 func (s service) snapshot() (snapshot, error) {
-	current, _ := s.readCurrent() // adoption is also the remedy for a lost link
+	current, _ := s.readCurrent() // ignore the error: adopting again is how a lost link is repaired
 	saved := snapshot{files: map[string][]byte{}, current: current.Image}
 	saved.trees, _ = s.treeDirs() // the next line reports the same error
 	entries, err := os.ReadDir(s.dir())
@@ -45,7 +45,7 @@ func (a adopter) undo(ctx context.Context, saved snapshot) (notes []string, err 
 		return nil, err // nothing was changed
 	}
 	if saved.current == "" {
-		return nil, nil // the links that exist need the new tree
+		return nil, nil // there was no earlier tree, and the links made so far need the new one
 	}
 	if err := a.setCurrent(saved.current); err != nil {
 		return nil, err
@@ -64,7 +64,7 @@ func (a adopter) undo(ctx context.Context, saved snapshot) (notes []string, err 
 	return nil, err
 }
 
-// dropAdded removes the paths from a tree that this adoption has added to it.
+// dropAdded removes the paths that this adoption has added to a tree.
 func (a adopter) dropAdded(image string) error {
 	t, err := a.tree(image)
 	added := slices.DeleteFunc(t.Manifest.Paths, func(path string) bool { return slices.Contains(a.earlier.Paths, path) })

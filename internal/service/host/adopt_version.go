@@ -14,16 +14,16 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 )
 
-// checkVersion refuses files that changed after the service's process started. They would be labelled with
-// the old process's version.
+// checkVersion refuses files that changed after the service's process started. They would otherwise be
+// recorded under the version that the old process reports.
 func (a adopter) checkVersion(ctx context.Context, current treeRecord) (notes []string, err error) {
 	if a.earlier.Format == 0 {
 		return nil, a.checkRestarted()
 	}
 	if a.earlier.Unfinished != "" || current.Image == "" || !manifest.SameVersion(a.version, current.Manifest.Version) {
-		return nil, nil // another version shows that the service was restarted
+		return nil, nil // a different version shows that the service was restarted
 	}
-	written, _ := tree.Written(a.treeDir(current.Image), a.index(current.Image)) // adoption is also the remedy for a lost index
+	written, _ := tree.Written(a.treeDir(current.Image), a.index(current.Image)) // ignore the error: adopting again is how a lost index is repaired
 	changed := slices.Concat(slices.DeleteFunc(slices.Clone(a.earlier.Paths), a.linked),
 		slices.DeleteFunc(written, func(path string) bool { return !isCode(a.root + path) }))
 	if len(changed) == 0 {
@@ -76,7 +76,8 @@ func (a adopter) processes(ctx context.Context, current treeRecord) ([]int, erro
 	}), nil
 }
 
-// startedBeforeChange compares with the file's ctime, because a package manager sets the mtime.
+// startedBeforeChange reports whether a process started before a file was last changed. It uses the file's
+// ctime, because a package manager sets the mtime.
 func startedBeforeChange(pid int, file string) bool {
 	started, runs := proc.StartTime(pid)
 	earlier := func(info os.FileInfo, err error) bool {

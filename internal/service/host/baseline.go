@@ -12,7 +12,8 @@ import (
 	"github.com/theseusd/theseus/internal/service/host/tree"
 )
 
-// The first tree of a service: a copy of the files that are installed at its adoption.
+// This file creates a service's baseline: its first tree, which is a copy of the files that are installed
+// when the service is adopted.
 
 // intactTree returns the current tree, if any, and whether it still matches the installed files.
 func (a adopter) intactTree() (current treeRecord, intact bool) {
@@ -21,7 +22,8 @@ func (a adopter) intactTree() (current treeRecord, intact bool) {
 		return treeRecord{}, false
 	}
 	changes, err := tree.Changes(a.treeDir(current.Image), a.index(current.Image))
-	// An interrupted adoption may have put new paths and neighbours into the tree, but not into its index.
+	// An interrupted adoption may have added paths and links to neighbouring files to the tree, but not to
+	// its index.
 	lacking := a.lacking(current)
 	changes = slices.DeleteFunc(changes, func(change tree.Change) bool {
 		return a.earlier.Unfinished != "" && !slices.ContainsFunc(current.Manifest.Paths, func(path string) bool {
@@ -32,8 +34,8 @@ func (a adopter) intactTree() (current treeRecord, intact bool) {
 	return current, err == nil && len(changes) == 0 && !slices.ContainsFunc(current.Manifest.Paths, replaced)
 }
 
-// lacking returns the paths to copy into an existing tree: new ones, and those that an
-// interrupted adoption was adding and had not linked yet.
+// lacking returns the paths to copy into an existing tree: those that are new in the manifest, and those that
+// an interrupted adoption was adding but had not yet replaced with links.
 func (a adopter) lacking(t treeRecord) (paths []string) {
 	for _, path := range a.Manifest.Paths {
 		if !slices.Contains(t.Manifest.Paths, path) || slices.Contains(a.earlier.Adding, path) && !a.linked(path) {
@@ -60,7 +62,7 @@ func (a adopter) capture(layout tree.Layout, paths []string) error {
 }
 
 // retained returns the trees that a new baseline replaces, but that the service may still run from: the
-// current tree, and trees left by a release or an earlier adoption.
+// current tree, and trees left from an earlier adoption or from when the service was released.
 func (a adopter) retained(current treeRecord) ([]string, error) {
 	images, err := a.treeDirs()
 	return slices.DeleteFunc(images, func(image string) bool {
@@ -90,7 +92,7 @@ func (a adopter) newBaseline(layout tree.Layout, before treeRecord, st state) (t
 	t.Image = fmt.Sprintf("sha256:%x", sha256.Sum256(append(described, files...)))
 	if t.Image == before.Image {
 		changes, err := tree.Changes(a.treeDir(t.Image), a.index(t.Image))
-		_, differs, timesErr := tree.Difference(a.scratchTree(), a.treeDir(t.Image)) // the digest omits the times
+		_, differs, timesErr := tree.Difference(a.scratchTree(), a.treeDir(t.Image)) // compare modification times too, since the digest omits them
 		if err == nil && timesErr == nil && len(changes) == 0 && !differs {
 			return before, nil
 		}
@@ -113,8 +115,8 @@ func (a adopter) newBaseline(layout tree.Layout, before treeRecord, st state) (t
 	return t, a.forget(before.Image)
 }
 
-// amend gives the current and the kept tree the new paths and the manifest of this adoption. They
-// keep their images, because the service goes on running from the current one.
+// amend adds this adoption's new paths and manifest to the current tree and to the tree kept for rollback.
+// Both keep their image IDs, because the service keeps running from the current tree.
 func (a adopter) amend(layout tree.Layout, current treeRecord, st state) (treeRecord, error) {
 	if current.Baseline && a.version != "" {
 		current.Manifest.Version = a.version
@@ -128,7 +130,7 @@ func (a adopter) amend(layout tree.Layout, current treeRecord, st state) (treeRe
 		return current, err
 	}
 	if changes, _ := tree.Changes(a.treeDir(kept.Image), a.index(kept.Image)); len(changes) > 0 && len(a.lacking(kept)) == 0 && a.earlier.Unfinished == "" {
-		return current, a.writeTree(a.withManifest(kept)) // a new index would hide the changes
+		return current, a.writeTree(a.withManifest(kept)) // keep the old index: a new one would hide the changes to the tree
 	}
 	if err := a.capture(layout, a.lacking(kept)); err != nil {
 		return current, err
@@ -137,13 +139,13 @@ func (a adopter) amend(layout tree.Layout, current treeRecord, st state) (treeRe
 	return current, err
 }
 
-// amendTree moves the paths that a tree lacks from the scratch tree into it, links its new
-// neighbours, and rewrites its index and record.
+// amendTree moves the paths that a tree lacks from the scratch tree into it, adds links to new neighbouring
+// files, and rewrites the tree's index and record.
 func (a adopter) amendTree(layout tree.Layout, t treeRecord) (treeRecord, error) {
 	dir := a.treeDir(t.Image)
 	lacking, t := a.lacking(t), a.withManifest(t)
 	err := crash.Point("adopt-tree", func() error {
-		if err := layout.LinkNeighbours(dir); err != nil { // first, as no parent of a path may stay a link
+		if err := layout.LinkNeighbours(dir); err != nil { // do this first: it turns any parent of a path that is still a link into a directory
 			return err
 		}
 		for _, path := range lacking {

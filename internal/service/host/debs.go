@@ -12,10 +12,11 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 )
 
-// This file applies Debian's rules to the packages that a tree comes from. It needs only read access, so
-// theseusd applies them even with an old root helper.
+// This file applies Debian's version and dependency rules to the Debian packages that a tree comes from. That
+// needs only read access, so theseusd applies the rules even with an old root helper.
 
-// checkOffer applies the rules to a package. It can only refuse, so the manifest need not be verified yet.
+// checkOffer applies Debian's rules to an offered package. The check can only lead to a refusal, so it is
+// safe to run before the manifest is verified.
 func (l Local) checkOffer(ctx context.Context, m manifest.Manifest, adopted []string) error {
 	for _, block := range m.Services {
 		if !slices.Contains(adopted, block.Name) {
@@ -28,8 +29,9 @@ func (l Local) checkOffer(ctx context.Context, m manifest.Manifest, adopted []st
 	return nil
 }
 
-// checkTree applies the rules to an installed tree other than the current one. The host's packages
-// may have changed since it was installed, and the kept tree is not installed again.
+// checkTree applies Debian's rules to an installed tree other than the current one. The host's packages may
+// have changed since the tree was installed, and the tree kept for rollback is reused without another
+// installation.
 func (s service) checkTree(ctx context.Context, image string) error {
 	v, err := s.view()
 	if err != nil || v.current.Image == image {
@@ -81,7 +83,7 @@ func (s service) checkDebs(ctx context.Context, next manifest.Debs) error {
 		}
 	}
 	if found := deb.Objections(next.Own, next.Along, installed); len(found) > 0 {
-		if more := len(found) - 2; more > 0 { // the record holds 500 bytes of an error
+		if more := len(found) - 2; more > 0 { // list at most two, because only 500 bytes of an error are recorded
 			found = append(found[:2], fmt.Sprintf("and %d more", more))
 		}
 		return refused("%s", strings.Join(found, "; "))

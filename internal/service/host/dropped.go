@@ -13,19 +13,21 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// A first tree may hold files that only this host has, such as a local_settings.py. An upgrade drops them.
+// A service's first tree may hold files that only this host has, such as a local_settings.py. This file finds
+// them, because an upgrade would remove them.
 
-// packagedFile lists the host paths that a Theseus package is known to have had.
+// packagedFile lists the host paths that are known to have been part of a Theseus package.
 const packagedFile = "packaged.json"
 
-// recordPackaged adds the files of the adopting package, and of the package that has run until now.
+// recordPackaged adds to packagedFile the files of the package used for this adoption, and those of the
+// package that has run until now.
 func (a adopter) recordPackaged(before treeRecord) error {
 	paths, err := readOptional[[]string](a.file(packagedFile))
 	if err != nil {
 		return err
 	}
 	if before.Image != "" && !before.Baseline {
-		files, _ := a.regularFiles(before.Image) // adoption is also the remedy for a lost index
+		files, _ := a.regularFiles(before.Image) // ignore the error: adopting again is how a lost index is repaired
 		paths = append(paths, files...)
 	}
 	paths = slices.AppendSeq(paths, maps.Keys(a.contents))
@@ -33,7 +35,7 @@ func (a adopter) recordPackaged(before treeRecord) error {
 	return writeJSON(a.file(packagedFile), slices.Compact(paths))
 }
 
-// regularFiles returns the host paths of a tree's files by its index, without caches.
+// regularFiles returns the host paths of the files in a tree's index, except caches.
 func (s service) regularFiles(image string) (paths []string, err error) {
 	err = tree.ReadIndex(s.index(image), func(e tree.Entry) error {
 		if path := "/" + e.Path; e.Mode.IsRegular() && !tree.IsCache(path) {
@@ -67,7 +69,7 @@ func (s service) addDropped(in *Inspection, image string) error {
 	for _, path := range files {
 		switch {
 		case known[path]:
-		case renumbered[numbers.ReplaceAllString(path, "0")]: // as app-1.0.jar is by app-1.1.jar
+		case renumbered[numbers.ReplaceAllString(path, "0")]: // replaced by another version of the file, as app-1.0.jar is by app-1.1.jar
 			dropped[model.Advice] = append(dropped[model.Advice], s.root+path)
 		default:
 			dropped[model.Soft] = append(dropped[model.Soft], s.root+path)
@@ -75,7 +77,7 @@ func (s service) addDropped(in *Inspection, image string) error {
 	}
 	for _, severity := range []model.Severity{model.Soft, model.Advice} {
 		if paths := dropped[severity]; len(paths) > 0 {
-			// The files nearest to the adopted directory are the likeliest to be the host's own.
+			// List the shallowest paths first: they are the most likely to have been added locally.
 			slices.SortStableFunc(paths, func(a, b string) int { return strings.Count(a, "/") - strings.Count(b, "/") })
 			in.add(pass.FindingDrift, severity, fmt.Sprintf("the upgrade removes %s, which no known package had", hazard.List(paths, 5)),
 				"add what the service needs to the package, or release the service, move it out of the adopted directory and adopt again")

@@ -22,8 +22,8 @@ type holds struct {
 	adopted adoption
 }
 
-// planHolds finds the packages that own the adopted files. It adds them to a.Holds for a release to lift,
-// unless the operator holds them already.
+// planHolds finds the distribution's packages that own the adopted files. It records them in a.Holds, so that
+// releasing the service lifts their holds. Packages that the operator already holds are not recorded.
 func (s service) planHolds(ctx context.Context, a *adoption) (h holds, err error) {
 	system := distro.System{Root: s.root}
 	h.service, h.adopted = s, *a
@@ -66,12 +66,13 @@ func (h holds) apply(ctx context.Context) error {
 	return h.recordDebs(ctx)
 }
 
-// releasedDebs returns the file in which a release records the Debian packages of files that dpkg did not
-// install.
+// releasedDebs returns the path of a file that is written when the service is released. It records the Debian
+// packages of the files that dpkg did not install.
 func (s service) releasedDebs() string { return s.root + treesDir + "/." + s.name + ".released" }
 
-// recordDebs stores in a baseline's record which packages its files come from. These are dpkg's packages,
-// unless the baseline was made from a changed or released tree, whose packages it then keeps.
+// recordDebs stores in a baseline's record which Debian packages its files come from. Normally these are the
+// packages that dpkg has installed. A baseline made from a changed or released tree keeps that tree's
+// packages instead.
 func (h holds) recordDebs(ctx context.Context) error {
 	system := distro.System{Root: h.root}
 	t, err := h.readCurrent()
@@ -118,8 +119,9 @@ func (s service) othersHolds() (names []string) {
 	return names
 }
 
-// liftHolds lifts the holds of an adoption, unless the restored files are not those of dpkg's version
-// or another service needs the hold. version is the service's, or "" if the files are dpkg's own.
+// liftHolds lifts the package holds of an adoption. It keeps a hold if another service needs it, or if the
+// restored files differ from the version that dpkg has installed. version is the service's version, or "" if
+// the files are the ones that dpkg installed.
 func (s service) liftHolds(ctx context.Context, a adoption, version string) (notes []string, err error) {
 	system, shared := distro.System{Root: s.root}, s.othersHolds()
 	held := map[string]deb.Package{}
@@ -173,7 +175,8 @@ func (s service) differences(ctx context.Context, a adoption, packages map[strin
 	if err != nil {
 		return nil, err
 	}
-	// Without checksums, compare the service's own package: an extension has a version of its own.
+	// Without checksums, compare only the version of the service's main package, because an extension's
+	// package has its own version.
 	unchanged := t.Baseline || slices.ContainsFunc(slices.Collect(maps.Values(packages)), func(p deb.Package) bool { return manifest.IsVersionOf(p, t.Manifest.Version) })
 	differs := map[string]string{}
 	for name, p := range packages {

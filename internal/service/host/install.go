@@ -90,7 +90,7 @@ type installation struct {
 	next treeRecord
 }
 
-// InstallOffer is Install for a package that is yet to be fetched. It installs all trees or none.
+// InstallOffer is like Install, for a package that has not been fetched yet. It installs all trees or none.
 func (l Local) InstallOffer(ctx context.Context, o Offer) (err error) {
 	var missing []installation
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(o.Services))) { // a fixed lock order prevents deadlocks
@@ -137,7 +137,7 @@ func (l Local) admit(s service, o Offer) (in installation, needed bool, err erro
 	}
 	image := in.next.Image
 	if image == in.current.Image || in.Intent != nil && image == in.Intent.To {
-		return in, false, nil // never replaced while in use: Drift reports changes
+		return in, false, nil // a tree in use is never replaced; Drift reports any changes to it
 	}
 	if image != in.Kept {
 		if err := s.mayFollow(in.view, image, in.next.Manifest); err != nil {
@@ -235,7 +235,7 @@ func (in installation) unpack(ctx context.Context, p *staging.Package) error {
 	return err
 }
 
-// CheckRoom refuses size bytes that would leave the disk of dir nearly full.
+// CheckRoom returns an error if writing size bytes would leave the disk of dir nearly full.
 func CheckRoom(dir string, size int64) error {
 	var disk unix.Statfs_t
 	if err := unix.Statfs(dir, &disk); err != nil {
@@ -250,7 +250,7 @@ func CheckRoom(dir string, size int64) error {
 }
 
 // keepsPackages refuses a tree that drops all of a Debian package's files from an adopted directory. A tree
-// that has some of them upgrades that package.
+// that keeps some of the files counts as an upgrade of that package.
 func (in installation) keepsPackages() error {
 	owners, err := readOptional[map[string][]string](in.file(ownersFile))
 	if err != nil {

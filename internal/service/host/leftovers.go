@@ -15,7 +15,8 @@ import (
 
 // This file deletes files that Theseus no longer needs, unless they are in use or were written to.
 
-// setAside renames a file's spare, if it has one, to a name with a timestamp.
+// setAside renames the temporary file next to a file (see spare), if there is one, to a name with a
+// timestamp.
 func setAside(file string) error {
 	info, err := os.Lstat(spare(file))
 	switch {
@@ -63,7 +64,7 @@ func writtenSince(top string, since time.Time) (written bool) {
 	return written || err != nil
 }
 
-// writtenPrefix begins the name of a tree that is kept for the files that were written into it.
+// writtenPrefix begins the name of an old tree that is kept because files were written into it.
 const writtenPrefix = "written-"
 
 // discard deletes the directory of a tree. If files were written into it, it is renamed instead.

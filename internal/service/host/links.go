@@ -14,8 +14,8 @@ import (
 	"github.com/theseusd/theseus/internal/service/host/tree"
 )
 
-// linked reports whether a host path is a link through current. It accepts a root that is spelled differently
-// than at adoption.
+// linked reports whether a host path is a symlink that goes through the service's "current" link. The root
+// may be spelled differently than it was at adoption.
 func (s service) linked(path string) bool {
 	target, err := os.Readlink(s.root + path)
 	dir, ours := strings.CutSuffix(target, "/"+currentLink+path)
@@ -27,16 +27,17 @@ func (s service) linked(path string) bool {
 	return errOne == nil && errOther == nil && os.SameFile(one, other)
 }
 
-// spare returns the temporary name beside a host path, where its replacement is prepared.
+// spare returns the name of a host path's spare: a temporary file next to it, where its replacement is
+// prepared.
 func spare(file string) string {
 	return filepath.Join(filepath.Dir(file), "."+filepath.Base(file)+".theseus-swap")
 }
 
-// link replaces a host path with a link through current, and reports whether it did. The installed file
-// becomes the path's spare.
+// link replaces a host path with a symlink that goes through the "current" link, and reports whether it did.
+// The installed file is moved to the path's temporary name; see spare.
 func (s service) link(path string) (swapped bool, err error) {
 	file := s.root + path
-	if err := setAside(file); err != nil || s.linked(path) { // the spare of an interrupted adoption
+	if err := setAside(file); err != nil || s.linked(path) { // first move away any temporary file left by an interrupted adoption
 		return false, err
 	}
 	if err := tree.MakeDirs(filepath.Dir(file)); err != nil {
@@ -46,7 +47,7 @@ func (s service) link(path string) (swapped bool, err error) {
 	return s.linked(path), err
 }
 
-// swapForLink atomically replaces a file with a link. The file becomes its spare.
+// swapForLink atomically replaces a file with a link. The file is moved to its temporary name; see spare.
 func swapForLink(file, target string) error {
 	if err := os.Symlink(target, spare(file)); err != nil {
 		return err
@@ -57,13 +58,13 @@ func swapForLink(file, target string) error {
 	return nil
 }
 
-// swapSpare exchanges a file, which need not exist, with its spare. It deletes neither.
+// swapSpare exchanges a file, which need not exist, with the one at its temporary name. It deletes neither.
 func swapSpare(file string) error {
 	err := exchangeFiles(spare(file), file)
 	switch {
 	case errors.Is(err, unix.ENOENT):
 		err = os.Rename(spare(file), file)
-	case errors.Is(err, unix.EINVAL) && !isDir(file) && !isDir(spare(file)): // as on NFS
+	case errors.Is(err, unix.EINVAL) && !isDir(file) && !isDir(spare(file)): // the file system cannot exchange files, for example NFS
 		second := spare(file) + "-0"
 		if err = os.Link(file, second); err == nil {
 			err = errors.Join(os.Rename(spare(file), file), os.Rename(second, spare(file)))
@@ -81,7 +82,8 @@ func exchangeFiles(one, other string) error {
 	return unix.Renameat2(unix.AT_FDCWD, one, unix.AT_FDCWD, other, unix.RENAME_EXCHANGE)
 }
 
-// cannotExchange reports whether two files lie on different mounts, or on one that cannot exchange.
+// cannotExchange reports whether err means that two files are on different mounts, or on a file system that
+// cannot exchange files atomically.
 func cannotExchange(err error) bool { return errors.Is(err, unix.EXDEV) || errors.Is(err, unix.EINVAL) }
 
 func isDir(file string) bool {
@@ -106,7 +108,8 @@ func (s service) putBack(path string) error {
 	return setAside(file)
 }
 
-// checkUnchanged fails if the spare of a linked path differs from its copy in the tree in dir.
+// checkUnchanged fails if the original file of a linked path, now at its temporary name, differs from its
+// copy in the tree in dir.
 func (s service) checkUnchanged(path, dir string) error {
 	original := spare(s.root + path)
 	if !exists(original) || isLink(original) {
@@ -119,8 +122,9 @@ func (s service) checkUnchanged(path, dir string) error {
 	return err
 }
 
-// settle moves the spare of a linked path into the tree in dir, replacing its copy, so that the running
-// service keeps its inodes. On another file system the spare stays until a switch.
+// settle moves the original file of a linked path from its temporary name into the tree in dir. It replaces
+// the copy there, so that the running service keeps its inodes. If the tree is on another file system, the
+// original stays next to the path until the service switches to another tree.
 func (s service) settle(path, dir string, links map[string]string) error {
 	file := s.root + path
 	if !exists(spare(file)) || isLink(spare(file)) {
@@ -143,7 +147,7 @@ func (s service) settle(path, dir string, links map[string]string) error {
 		return setAside(file)
 	case err != nil:
 		return err
-	case hazard.Used(realPlace(spare(file))): // by a process that has started since
+	case hazard.Used(realPlace(spare(file))): // a process that started in the meantime uses the copy
 		return setAside(file)
 	}
 	return os.RemoveAll(spare(file))
@@ -154,9 +158,9 @@ func sameLink(link, target string) bool {
 	return got == target
 }
 
-// unlink replaces a link through current with the files of the tree in dir. It leaves a link to them in the
-// tree, for a process that knows their real path. Within one file system they are moved, so open files stay
-// valid. It can be repeated, and leaves other paths alone.
+// unlink replaces the symlink at an adopted path with the files from the tree in dir. It leaves a link to
+// them in the tree, for a process that knows their real path. Within one file system the files are moved, so
+// open files stay valid. unlink is idempotent, and leaves a path alone if it is not such a symlink.
 func (s service) unlink(path, dir string) error {
 	file, inTree := s.root+path, dir+path
 	if err := setAside(file); err != nil {
@@ -175,7 +179,8 @@ func (s service) unlink(path, dir string) error {
 	return errors.Join(setAside(inTree), swapForLink(inTree, file), setAside(inTree))
 }
 
-// moveOut exchanges a file of a tree with the link to it, or else copies it there.
+// moveOut exchanges a file in a tree with the link that points to it. If that is not possible, it copies the
+// file to the link's path.
 func moveOut(inTree, link string) error {
 	if !isLink(inTree) {
 		if err := tree.MakeWritable(inTree); err != nil {

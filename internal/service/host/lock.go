@@ -15,8 +15,8 @@ import (
 // installWait is how long an install or prune waits for another one.
 const installWait = 30 * time.Minute
 
-// lock takes a lock file, waiting until ctx ends or the limit has passed. The lock ends with this process.
-// After the limit the error is a model.Conflict with the text busy.
+// lock locks a lock file, waiting until ctx ends or the limit has passed. The lock is released when this
+// process exits. If the limit passes, the error is a model.Conflict whose text is the busy argument.
 func lock(ctx context.Context, path string, limit time.Duration, busy string) (unlock func(), err error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
@@ -53,7 +53,8 @@ func (s service) lockInstall(ctx context.Context, limit time.Duration) (unlock f
 	return lock(ctx, s.file(installLock), limit, "a package of "+s.name+" is being unpacked")
 }
 
-// lockAll excludes installs and switches. It waits for a switch no longer than switchWait.
+// lockAll takes the locks that block both installs and switches between trees. It waits at most switchWait
+// for a running switch.
 func (s service) lockAll(ctx context.Context, switchWait time.Duration) (unlock func(), err error) {
 	unlockInstall, err := s.lockInstall(ctx, installWait)
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// The root helper comes from the deb or rpm, so it may be older than theseusd. One of level 0 does
-// not ask systemd. theseusd then asks for itself, which works where the host has a bus daemon.
+// The root helper comes from the deb or rpm, so it may be older than theseusd. A helper at level 0 does not
+// query systemd. theseusd then queries systemd itself, which works if the host has a D-Bus daemon.
 
 const updateHelper = "install the deb or rpm of the cluster's version on this host; without one, replace /usr/lib/theseus/theseusd by that version's theseusd, " +
 	"and run `systemctl try-restart theseus-service-helper.service`"
@@ -25,8 +25,8 @@ func (a Response) fromOldHelper() bool {
 
 var manifestField = regexp.MustCompile(`manifest\.yaml, line \d+, (field "[a-z-]+")`)
 
-// unreadField names the field of a manifest that a helper has refused although theseusd has read it,
-// such as the version 9.2p1. It returns "" for any other answer.
+// unreadField returns the name of a manifest field that theseusd accepts but the helper has refused, such as
+// a version of 9.2p1. It returns "" for any other response.
 func (a Response) unreadField() string {
 	if m := manifestField.FindStringSubmatch(a.Error); m != nil {
 		return m[1]

@@ -9,8 +9,8 @@ import (
 	"github.com/theseusd/theseus/internal/service/host/hazard"
 )
 
-// keepOutwardLinks gives the scratch tree those links of the current one that lead out of an adopted
-// directory, such as data -> /var/lib/app. Without that link the next version would start empty.
+// keepOutwardLinks copies to the scratch tree those links of the current tree that point outside an adopted
+// directory, such as data -> /var/lib/app. Without that link, the next version would start without its data.
 func (in installation) keepOutwardLinks() error {
 	dir := realPlace(in.scratchTree())
 	for _, path := range slices.Sorted(maps.Keys(in.Links)) {

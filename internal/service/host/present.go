@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/host/unit"
 )
 
-// Present implements Host. A service without a unit counts if all its files are installed.
+// Present implements Host. A service without a unit counts as present if all its files are installed.
 func (l Local) Present(ctx context.Context, at Place) string {
 	root := l.config.Root
 	if at.Unit == "" || root != "" {

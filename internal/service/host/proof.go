@@ -18,7 +18,8 @@ import (
 // patch may keep the version.
 
 var (
-	// interpreter matches programs whose loaded code may show only as a working directory.
+	// interpreter matches the names of interpreters. The working directory may be the only sign of which code
+	// they have loaded.
 	interpreter = regexp.MustCompile(`^(python|pypy|node|bun|deno|ruby|perl|php|java|dotnet|mono|beam|lua|tclsh|uwsgi)`)
 	script      = regexp.MustCompile(`\.(py|pyz|[cm]?js|ts|rb|pl|php|sh|lua|tcl|jar|war|dll|beam)$`)
 )
@@ -43,12 +44,12 @@ func (s service) prover(t treeRecord) prover {
 
 func (p prover) adopted(file string) bool {
 	return slices.ContainsFunc(p.places, func(place string) bool {
-		return tree.Within(file, place) || strings.HasPrefix(file, spare(place)) // also one that was set aside
+		return tree.Within(file, place) || strings.HasPrefix(file, spare(place)) // include the original files at their temporary names
 	})
 }
 
-// current reports whether a file belongs to the tree. For a baseline that includes the originally installed
-// files, wherever adoption has left them.
+// current reports whether a file belongs to the tree. For a baseline, the originally installed files count
+// too, wherever the adoption has moved them.
 func (p prover) current(u proc.Use) bool {
 	if u.Kind == proc.Argument && (p.adopted(u.Path) || p.adopted(realPlace(u.Path))) {
 		return true
@@ -57,7 +58,7 @@ func (p prover) current(u proc.Use) bool {
 	return tree.Within(u.Path, p.inTree) || p.Baseline && !inOtherTree && (p.adopted(u.Path) || tree.Within(u.Path, p.trees))
 }
 
-// earlier reports whether a file belongs to another tree, or was replaced by a link to this one.
+// earlier reports whether a file belongs to another tree, or was replaced by a link to this tree.
 func (p prover) earlier(u proc.Use) bool {
 	replaced := slices.ContainsFunc(p.places, func(place string) bool { return tree.Within(u.Path, replacedFile(place)) })
 	return (tree.Within(u.Path, p.trees) || p.adopted(u.Path) || replaced) && u.Kind != proc.Argument && !p.current(u)
@@ -90,7 +91,8 @@ func (s service) proof(t treeRecord, now unit.State) (stale, unproven string) {
 			return "", fmt.Sprintf("%s looks for its code in %s, which is another copy of %s", name, other, own)
 		}
 	}
-	// An adopted link's target keeps its own name in a process from before the adoption.
+	// A process that started before the adoption still shows an adopted link's target under the target's own
+	// name.
 	native = native || t.Baseline && p.current(proc.Use{Kind: proc.Argument, Path: now.Program})
 	uses := proc.Mappings(server)
 	if !native {
@@ -107,8 +109,9 @@ func (s service) proof(t treeRecord, now unit.State) (stale, unproven string) {
 	return "", p.unproven(uses, now.Program)
 }
 
-// trace returns a use which shows that a process runs adopted files, and whether that file is code. For an
-// interpreter, any use of an adopted path counts, and so does working in its parent directory.
+// trace returns a use of a file that shows that a process runs adopted files, and whether that file is code.
+// For an interpreter, any use of an adopted path counts, and so does a working directory that is the parent
+// of one.
 func (p prover) trace(uses []proc.Use) (found proc.Use, code bool) {
 	ours := func(u proc.Use) bool { return p.current(u) || p.earlier(u) }
 	for _, u := range uses {
@@ -134,7 +137,8 @@ func interprets(u proc.Use) bool {
 	return u.Kind == proc.Program && interpreter.MatchString(filepath.Base(u.Path))
 }
 
-// unproven checks a unit whose programs are all outside the tree, such as an interpreter.
+// unproven checks a unit whose programs are all outside the tree, such as an interpreter. It returns why the
+// unit cannot be shown to run the adopted files, or "".
 func (p prover) unproven(uses []proc.Use, execStart string) string {
 	trace, code := p.trace(uses)
 	for _, u := range uses {
@@ -164,7 +168,7 @@ func (p prover) processes() (all []treeProcess) {
 	for _, pid := range proc.All() {
 		program := proc.Executable(pid)
 		if !tree.Within(program.Path, p.trees) && !p.adopted(program.Path) || proc.Variable(pid, "THESEUS_SERVICE") != "" {
-			continue // only the manifest's commands have that variable
+			continue // skip unrelated processes, and the manifest's commands, which have THESEUS_SERVICE set
 		}
 		if started := proc.Started(pid); started != 0 {
 			all = append(all, treeProcess{program, started})
@@ -173,8 +177,8 @@ func (p prover) processes() (all []treeProcess) {
 	return all
 }
 
-// oldestProcess identifies a service without a unit by the oldest process that runs a program of
-// its tree. stale names a process of an earlier tree, if only such processes run.
+// oldestProcess identifies a service without a unit by the oldest process that runs a program of its tree. If
+// all of its processes run an earlier tree, stale names one of them.
 func (s service) oldestProcess(t treeRecord) (process, stale string) {
 	p, oldest := s.prover(t), uint64(0)
 	for _, one := range p.processes() {

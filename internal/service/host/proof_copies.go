@@ -38,8 +38,8 @@ func (p prover) adoptedNamesake(file string) string {
 	return ""
 }
 
-// shadow returns a copy of adopted code that an interpreter finds in its working directory or on its
-// search path, and the adopted path of that name.
+// shadow looks for a copy of adopted code in an interpreter's working directory or on its search path. It
+// returns the copy and the adopted path with the same name.
 func (p prover) shadow(pid int) (other, own string) {
 	if !interprets(proc.Executable(pid)) {
 		return "", ""
@@ -65,9 +65,9 @@ func (p prover) shadow(pid int) (other, own string) {
 	return "", ""
 }
 
-// loadedCopy describes a JAR or library that a process has loaded from elsewhere, although one of that name
-// is adopted. An adopted directory may hold common names, so there it checks only modules, and a file that
-// comes first on the command line.
+// loadedCopy describes a JAR or library that a process has loaded from elsewhere, although a file with the
+// same name is adopted. Files inside an adopted directory may have common names, so they match only a .so
+// file, or the first file with that name on the command line.
 func (p prover) loadedCopy(uses []proc.Use) string {
 	named := map[string]bool{}
 	for _, u := range uses {
@@ -87,8 +87,9 @@ func (p prover) loadedCopy(uses []proc.Use) string {
 	return ""
 }
 
-// otherVersion returns the adopted library that has the soname of a library mapped from elsewhere, as happens
-// when ldconfig prefers the other one. A baseline may match any of them.
+// otherVersion checks a library that a process has mapped from outside the trees, as happens when ldconfig
+// prefers another version. It returns the adopted library with the same soname, or "". For a baseline, any
+// version is accepted.
 func (p prover) otherVersion(u proc.Use) string {
 	name := soname.FindString(filepath.Base(u.Path))
 	if name == "" || u.Kind != proc.Mapped || p.Baseline || tree.Within(u.Path, p.trees) {

@@ -32,8 +32,8 @@ func (s service) follow(a adoption, offered []model.KeyList) (keylist.Pinned, er
 	return p, err
 }
 
-// verify checks a package against a service's keys. unpinned supplies the keys if none are pinned; it may be
-// nil.
+// verify checks a package against a service's keys. If the service has no pinned keys, the function unpinned
+// supplies them; it may be nil.
 func (s service) verify(a adoption, o Offer, unpinned func() (staging.Trust, error)) (facts staging.Facts, err error) {
 	if len(a.Keys) == 0 {
 		if unpinned == nil {

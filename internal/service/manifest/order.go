@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/internal/service/deb"
 )
 
-// version is a version of a service: a semantic version, or a wider form with an epoch, any count of
-// numbers, or letters after them.
+// version is a version of a service. It is a semantic version, or a more general form with an epoch, any
+// number of components, or letters after the numbers.
 type version struct {
 	epoch   string   // "" if none is written
 	numbers []uint64 // three or more
@@ -57,7 +57,8 @@ func (v version) core() *semver.Version {
 	return semver.New(v.numbers[0], v.numbers[1], v.numbers[2], v.pre, "")
 }
 
-// compareEpochs is 0 unless both versions have an epoch: a running service does not report one.
+// compareEpochs compares the epochs of two versions. It returns 0 unless both have one, because a running
+// service does not report its epoch.
 func (v version) compareEpochs(w version) int {
 	if v.epoch == "" || w.epoch == "" {
 		return 0

@@ -6,8 +6,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// MayFollow returns an error if version next may not replace version running. from is the manifest's "from"
-// field. The same version is always allowed: its files may differ.
+// MayFollow returns an error if the next version may not replace the running one. from is the manifest's
+// "from" field. The same version is always allowed, because its files may differ.
 func MayFollow(next, from, running string) error {
 	now, ok := parseVersion(running)
 	if !ok {
@@ -33,7 +33,7 @@ func MayFollow(next, from, running string) error {
 	return nil
 }
 
-// RollbackOf returns the rule for the step from version running to a build.
+// RollbackOf returns the rollback rule for an upgrade from the running version to a build.
 func RollbackOf(b model.ServiceBuild, running string) model.RollbackRule {
 	switch {
 	case b.Rollback != "":

@@ -16,7 +16,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/deb"
 )
 
-// Limits of one source archive, of which a package may take only a part.
+// Limits for one source archive. A package may use only some of an archive's files.
 const (
 	maxUnpacked = 8 << 30
 	maxEntries  = 1_000_000
@@ -123,7 +123,8 @@ func (a *archive) add(h *tar.Header, content io.Reader, buf []byte) error {
 // relative returns the clean form of a path in an archive.
 func relative(name string) string { return path.Join(".", path.Clean("/"+name)) }
 
-// collect adds the file or directory at inside to a tree under name.
+// collect adds a file or directory of the archive to a tree. inside is its path in the archive, and name its
+// path in the tree.
 func (a *archive) collect(t *tree, name, inside string) error {
 	if a.control.Name != "" {
 		if err := t.addDeb(a.control); err != nil {

@@ -14,7 +14,7 @@ import (
 
 const (
 	maxControl    = 1 << 20
-	maxControlTar = 256 << 20 // it holds a checksum of each file
+	maxControlTar = 256 << 20 // large, because control.tar holds a checksum for every file
 )
 
 // readControl reads the control file in a deb's control.tar.
@@ -64,7 +64,7 @@ func debsOf(t *tree, all []*tree) manifest.Debs {
 	for _, other := range all {
 		for _, p := range other.debs {
 			if !slices.ContainsFunc(slices.Concat(d.Own, d.Along), func(have deb.Package) bool { return have.Name == p.Name }) {
-				p.Depends = "" // its own service checks them
+				p.Depends = "" // the dependencies are checked for the service that this package belongs to
 				d.Along = append(d.Along, p)
 			}
 		}

@@ -139,7 +139,8 @@ func (t *tree) write(ctx context.Context, w io.Writer, inspect func(name string,
 	return out.Close()
 }
 
-// header keeps only whether a file is executable, so that the builder's umask has no effect.
+// header returns the tar header of a node. Of the permissions it keeps only whether a file is executable, so
+// that the builder's umask has no effect.
 func (n node) header(name string) *tar.Header {
 	h := &tar.Header{Typeflag: tar.TypeReg, Name: name, Mode: 0o755, Size: n.size, ModTime: time.Unix(0, 0)}
 	switch {

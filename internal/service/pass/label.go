@@ -11,10 +11,11 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Labels returns the two sides of an upgrade of services for display, or "" for a side of which
-// the version says all. A label is the Debian version. Where that does not tell the sides of a patch
-// apart, the start of an image follows, as in "3.4.23 (5d41402a)"; the old side gets none if the
-// hosts come from different images. Services of different versions have no common old side.
+// Labels returns display labels for the old and the new version in an upgrade of services. A label is "" if
+// the version alone is enough, and is otherwise the Debian version. If that does not distinguish the two
+// sides of a patch, the start of the image's digest is appended, as in "3.4.23 (5d41402a)". The old side gets
+// no digest if the hosts start from different images. If the services have different versions, the old side
+// is "earlier versions".
 func Labels(up *model.Upgrade) (from, to string) {
 	if k := kind.Of(up); !k.HasPasses || !k.HasPackage {
 		return "", ""

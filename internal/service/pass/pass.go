@@ -1,4 +1,5 @@
-// Package pass has the rules for the passes of a run, one for each of its services. It is pure.
+// Package pass holds the rules for the passes of a run. A pass upgrades one service on its hosts, and a run
+// has one pass for each service. The package does no I/O.
 package pass
 
 import (
@@ -9,9 +10,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Of returns a copy of a run with the rows and the two versions of one service. Without a name, each
-// host has one row: a failed one, else an unfinished one, else its first. A run without passes is
-// returned as it is.
+// Of returns a copy of a run that has only the progress rows and the old and new version of one service. If
+// service is "", the copy has one row for each host: a failed row if there is one, else an unfinished one,
+// else the first. A run without passes is returned unchanged.
 func Of(up *model.Upgrade, service string) *model.Upgrade {
 	if !kind.Of(up).HasPasses {
 		return up
@@ -21,7 +22,7 @@ func Of(up *model.Upgrade, service string) *model.Upgrade {
 	if b := up.Archive.Build(service); b != nil && len(part.Members) > 0 {
 		part.Archive.Version, part.From = b.Version, Lowest(part.Members)
 	}
-	if up.NoReturn != nil { // the soak or the hold came before that point
+	if up.NoReturn != nil { // any soak or hold ended before the point of no return
 		part.Options.Soak, part.Options.Hold = 0, false
 	}
 	return &part
@@ -62,12 +63,12 @@ func urgency(row model.Progress) int {
 	return 1
 }
 
-// Target returns the image that the instance of a row is to run.
+// Target returns the image that the instance in a progress row should run.
 func Target(up *model.Upgrade, row model.Progress) string {
 	return kind.UnitOf(up, row, model.Member{}).Target
 }
 
-// Lowest returns the lowest version that the instances of some rows come from.
+// Lowest returns the lowest version that the instances in the given rows ran before the upgrade.
 func Lowest(rows []model.Progress) (version string) {
 	for _, row := range rows {
 		if version == "" || row.From != version && manifest.Lower(row.From, version) {
@@ -77,14 +78,14 @@ func Lowest(rows []model.Progress) (version string) {
 	return version
 }
 
-// Rule returns until when the pass of a service can be rolled back, by the versions that its
-// hosts come from.
+// Rule returns the rollback rule for the pass of a service. The rule depends on the versions that its hosts
+// ran before the upgrade.
 func Rule(up *model.Upgrade, service string) model.RollbackRule {
 	b := up.Archive.Build(service)
 	if b == nil || !kind.Of(up).HasPackage {
 		return model.RollbackAlways
 	}
-	seen := map[string]bool{} // parsing a version is slow, and most hosts have the same
+	seen := map[string]bool{} // parsing a version is slow, and most hosts have the same one
 	for _, row := range up.Members {
 		if row.Service != service || seen[row.From] {
 			continue
@@ -116,8 +117,9 @@ func Has(up *model.Upgrade, service string, c manifest.Command) bool {
 	return b != nil && slices.Contains(b.Commands, string(c))
 }
 
-// AcceptsUnhealthy reports whether instances that wait for their turn may be unhealthy. That holds
-// if the run says so, and once a new version leads that the old one may be unable to follow.
+// AcceptsUnhealthy reports whether instances that wait for their turn may be unhealthy. That is allowed if
+// the run's options ignore unhealthy instances. It is also allowed once the service's leader runs a new
+// version that the old version may be unable to follow.
 func AcceptsUnhealthy(up *model.Upgrade) bool {
 	return slices.Contains(up.Options.Ignore, model.IgnoreUnhealthy) || up.NoReturn != nil && Rule(up, up.Pass) == model.RollbackUntilLeader
 }

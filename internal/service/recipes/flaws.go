@@ -7,8 +7,8 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 )
 
-// Flaw returns the cause and the remedy if a service has a command of an earlier recipe that can
-// destroy data, also in an edited form. Otherwise it returns "".
+// Flaw checks whether a service uses a command from an earlier recipe that can destroy data, even in an
+// edited form. It returns the cause and the remedy, or "".
 func Flaw(m manifest.Service) string {
 	count := func(marks ...string) int { return countIn(m.Commands[manifest.HandOver], marks...) }
 	followsSentinel := count("get-master-addr-by-name") > 0 && count("replicaof", "slaveof") > 0
@@ -19,8 +19,8 @@ func Flaw(m manifest.Service) string {
 	return "its hand-over is from an earlier Redis recipe, and erases the data if MASTER_NAME names another group of Sentinel: " + rebuild("redis")
 }
 
-// Lacks returns the risk and the remedy if a service is one that has a recipe, and its manifest
-// has no safe-to-stop. Otherwise it returns "".
+// Lacks checks whether a service that has a recipe lacks the safe-to-stop command in its manifest. It returns
+// the risk and the remedy, or "".
 func Lacks(m manifest.Service) string {
 	if m.Commands[manifest.SafeToStop] != "" {
 		return ""
@@ -39,8 +39,8 @@ func Lacks(m manifest.Service) string {
 	return ""
 }
 
-// ChecksHost reports whether a service has the check of the etcd recipe, which proves that the probes
-// ask this host's instance.
+// ChecksHost reports whether a service has the etcd recipe's check command, which verifies that the probes
+// query this host's instance.
 func ChecksHost(m manifest.Service) bool {
 	return countIn(m.Commands[manifest.Check], "url leads to the member") > 0
 }

@@ -87,7 +87,7 @@ type Conn struct {
 // Dial connects and completes the TLS handshake.
 func (s *Site) Dial() (*Conn, error) { return s.DialSilent(0) }
 
-// DialSilent is like Dial, but waits for silent before it sends the first byte.
+// DialSilent is like Dial, but waits for the given duration before it sends the first byte.
 func (s *Site) DialSilent(silent time.Duration) (*Conn, error) {
 	tcp, err := net.Dial("tcp", s.Listener.Addr().String())
 	if err != nil {

@@ -32,7 +32,7 @@ type inode struct {
 	now, synced state
 	pages       map[int64]*page // current content; missing pages are zero
 	held        map[int64]*page // on-disk content of the pages written since the last sync
-	since       map[int64]*page // the same, relative to the sync in progress
+	since       map[int64]*page // like held, but for the pages written since the current sync began
 }
 
 func (i *inode) isDir() bool { return i.names != nil }

@@ -20,7 +20,7 @@ func Forms(text string) map[string][]byte {
 	}
 }
 
-// PowerShell returns text as the > of Windows PowerShell writes it.
+// PowerShell returns text in the encoding that the > redirection of Windows PowerShell writes.
 func PowerShell(text string) []byte {
 	return encode(binary.LittleEndian, "\ufeff"+strings.ReplaceAll(text, "\n", "\r\n"))
 }

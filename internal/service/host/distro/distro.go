@@ -75,7 +75,7 @@ func (s System) Owners(ctx context.Context, paths []string) (map[string][]string
 			}
 			path := n.path + file[len(n.alias):]
 			if info, err := os.Stat(s.Root + path); err != nil || info.IsDir() {
-				continue // many packages list one directory
+				continue // skip directories, which many packages may share
 			}
 			for name := range strings.SplitSeq(packages, ", ") {
 				owners[name] = append(owners[name], path)

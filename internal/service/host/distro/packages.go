@@ -18,7 +18,8 @@ type Package struct {
 	Held bool
 }
 
-// paragraph is a control file for dpkg-query --show, after a line with the package's state.
+// paragraph is the output format for dpkg-query --show: a line with the package's state, followed by control
+// file fields.
 const paragraph = `${db:Status-Want} ${db:Status-Status}\nPackage: ${Package}\nVersion: ${Version}\nArchitecture: ${Architecture}\n` +
 	`Multi-Arch: ${Multi-Arch}\nSource: ${Source}\nBreaks: ${Breaks}\nProvides: ${Provides}\n\n`
 
@@ -55,7 +56,8 @@ func (s System) Installed(ctx context.Context) (all []deb.Package, err error) {
 	return all, err
 }
 
-// Files returns the paths of the installed package of p's name, and none if there is no such package.
+// Files returns the paths of the installed package with the same name as p, or none if there is no such
+// package.
 func (s System) Files(ctx context.Context, p deb.Package) ([]string, error) {
 	name := p.Name
 	if p.MultiArch == "same" { // several may be installed

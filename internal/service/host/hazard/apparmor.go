@@ -14,11 +14,11 @@ import (
 
 // AppArmor identifies a file by its real path, which changes when the file moves into a tree.
 
-// profile is the head of an AppArmor profile.
+// profile holds the header of an AppArmor profile.
 type profile struct {
 	file, name string
 	attachment *regexp.Regexp // nil if it has none
-	prepared   bool           // its file has rules for the trees
+	prepared   bool           // the profile's file already has rules for paths in the trees
 }
 
 var profileHead = sync.OnceValue(func() *regexp.Regexp {
@@ -45,7 +45,8 @@ func (s Service) profiles() (all []profile) {
 	return all
 }
 
-// glob returns nil for a pattern with a variable; the label of a running process shows its profile.
+// glob converts an AppArmor path pattern to a regular expression. It returns nil for a pattern with a
+// variable. Such a profile is found through the label of a running process instead.
 func glob(text string) *regexp.Regexp {
 	if !strings.HasPrefix(text, "/") || strings.Contains(text, "@{") {
 		return nil
@@ -61,8 +62,8 @@ func (s Service) label(pid int) string {
 	return name
 }
 
-// confinement finds the programs whose profile would no longer apply, or would deny their new
-// path. While AppArmor is off, they are only warnings.
+// confinement finds the programs whose AppArmor profile would no longer apply, or would deny their new path.
+// If AppArmor is disabled, it returns warnings instead of findings.
 func (s Service) confinement(p place, profiles []profile, uses []use) (found []finding, warnings []string) {
 	root, _ := filepath.EvalSymlinks(s.Root + "/")
 	enabled := strings.HasPrefix(head(s.Root+"/sys/module/apparmor/parameters/enabled", 1), "Y")

@@ -32,7 +32,7 @@ func ReadContents(r io.Reader) (Contents, error) {
 	}
 }
 
-// differs reports whether a file has other contents than the package has for path.
+// differs reports whether a file's contents differ from those that the package has for path.
 func (c Contents) differs(path, file string) bool {
 	f, err := os.Open(file)
 	if err != nil {

@@ -19,14 +19,14 @@ import (
 
 // Service is a service that is about to be adopted.
 type Service struct {
-	Root  string   // the directory before every host path; "" is none
+	Root  string   // the prefix of every host path; "" for none
 	Trees string   // the host path of the directory of its trees
 	Paths []string // the host paths that are to be copied or replaced
 	User  string   // the service's user: a name or a number
-	Unit  Unit     // zero without one
+	Unit  Unit     // zero if the service has no unit
 
-	Package     Contents        // of the adopting package
-	SameVersion bool            // the package has the version that runs
+	Package     Contents        // the files of the package used for the adoption
+	SameVersion bool            // the package has the same version as the running service
 	Distributed map[string]bool // the host paths of the files that the distribution installed
 
 	AllowWritableParent bool // the operator asserts that the service does not write above its real paths
@@ -35,7 +35,7 @@ type Service struct {
 // finding is a reason why a host path cannot be in a tree.
 type finding struct {
 	path, why string
-	remedy    string // "" means to leave path out
+	remedy    string // if empty, the remedy is not to adopt the path
 	shallow   bool   // only the directory must stay on the host; its entries may move
 }
 
@@ -43,7 +43,7 @@ type finding struct {
 type place struct {
 	path  string
 	real  string                 // the file that path leads to
-	files map[string]fs.FileInfo // at and below it, by host path
+	files map[string]fs.FileInfo // the files at and below path, by host path
 	order []string               // the keys of files, a directory before its entries
 }
 
@@ -63,7 +63,7 @@ func (s Service) place(path string) (p place, err error) {
 	})
 }
 
-// file returns the real file of a host path in the place.
+// file returns the real path of a host path that is within p.
 func (p place) file(path string) string { return p.real + path[len(p.path):] }
 
 // Check returns a model.Refused that names the first hazard and the paths to adopt instead. The notes
@@ -124,8 +124,8 @@ func (s Service) refusal(p place, found []finding) error {
 	return model.Problemf(model.Refused, "%s%s", text, cmp.Or(f.remedy, remedy))
 }
 
-// safePaths returns the largest parts of a place that the package has, and that hold neither a
-// finding nor configuration.
+// safePaths returns the topmost paths within p that can be adopted instead: those that are in the package and
+// contain neither a finding nor configuration.
 func (s Service) safePaths(p place, found []finding) (safe []string) {
 	for _, path := range p.order {
 		_, packaged := s.Package[path]
@@ -147,7 +147,7 @@ func List(items []string, limit int) string {
 	return strings.Join(items, ", ")
 }
 
-// use is a process's use of a file in a place.
+// use records that a process uses a file within an adopted path.
 type use struct {
 	proc.Use
 	path string // the host path

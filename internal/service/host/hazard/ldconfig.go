@@ -13,8 +13,9 @@ import (
 // that ldconfig scans by default.
 var sonameLink = regexp.MustCompile(`^(/usr(/local)?)?/lib(32|64)?(/[^/]+-linux-[^/]+)?/lib[^/]*\.so\.[0-9]+`)
 
-// checkLibrary refuses a name of a library other than its installed file. ldconfig runs with most
-// package installations, and points the soname at the newest name, which a rollback leaves dangling.
+// checkLibrary refuses to adopt a library under any name other than that of its installed file. ldconfig runs
+// during most package installations and points the soname link at the newest file name. After a rollback,
+// that link would dangle.
 func (s Service) checkLibrary(path string) error {
 	link := sonameLink.FindString(path)
 	target, err := os.Readlink(s.Root + link)

@@ -12,12 +12,13 @@ import (
 )
 
 // A program that resolves its real path sees the tree's directories as the parents of its adopted path. It
-// can read their files through links, but can neither create nor replace one.
+// can read the host's files in those directories through links, but cannot create or replace files there.
 
 var isNative = pattern(`\.(so(\.[0-9.]+)?|a|bc|node)$`)
 
-// writableParent finds a directory above a place that the service may write in. Interpreted code
-// commonly derives such a directory from its real path. A native program seldom does, and gets a warning.
+// writableParent finds a directory above an adopted path that the service may write in. Interpreted code
+// commonly derives such a directory from its own real path, so that case is a finding. Native programs seldom
+// do, so they get only a warning.
 func (s Service) writableParent(p place, written map[string]proc.Use) (found []finding, warnings []string) {
 	for dir := filepath.Dir(p.path); dir != "/" && !s.AllowWritableParent; dir = filepath.Dir(dir) {
 		sign := s.writeSign(s.Root+dir, written)
@@ -54,8 +55,8 @@ func (s Service) writeSign(dir string, written map[string]proc.Use) string {
 	return ""
 }
 
-// writtenDirs returns, by directory, a file that a process of the service has open for writing.
-// Without a unit those are the processes that use a place.
+// writtenDirs returns, by directory, a file that a process of the service has open for writing. If the
+// service has no unit, its processes are those that use an adopted path.
 func (s Service) writtenDirs(uses map[string][]use) map[string]proc.Use {
 	pids := slices.Clone(s.Unit.Processes)
 	for _, all := range uses {
@@ -83,7 +84,7 @@ func isOutput(u proc.Use) bool {
 	})
 }
 
-// interpreted reports whether a place holds a script or bytecode.
+// interpreted reports whether the adopted path holds a script or bytecode.
 func (p place) interpreted() bool {
 	return slices.ContainsFunc(p.order, func(path string) bool {
 		mode := p.files[path].Mode()

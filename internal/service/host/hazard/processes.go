@@ -26,8 +26,8 @@ func inodeOf(info fs.FileInfo) inode {
 
 func procFile(pid int, name string) string { return "/proc/" + strconv.Itoa(pid) + "/" + name }
 
-// usesOf returns the uses of each place by all other processes. This process's ancestors, such as the
-// operator's shell, may work in a place or name it.
+// usesOf returns, for each adopted path, its uses by all other processes. This process's ancestors, such as
+// the operator's shell, are allowed to have the path as their working directory or on their command line.
 func usesOf(places []place) map[string][]use {
 	inodes := map[inode]string{}
 	for _, p := range places {
@@ -102,7 +102,8 @@ func describe(pid int) string {
 	return fmt.Sprintf("process %d (%.20q)", pid, strings.TrimSpace(string(name)))
 }
 
-// inUse finds the files that are written, and the directories from which relative paths begin.
+// inUse finds the files that are open for writing, and the files and directories that a process uses through
+// its working directory or a changed root.
 func inUse(uses []use) (found []finding) {
 	for _, u := range uses {
 		switch {
@@ -118,8 +119,8 @@ func inUse(uses []use) (found []finding) {
 	return found
 }
 
-// Writer describes a file at or below real that a process writes to or works in. It returns "" if there is
-// none.
+// Writer describes a file at or below the path real that a process has open for writing, or uses as its
+// working directory. It returns "" if there is none.
 func Writer(real string) (string, error) {
 	p, err := Service{}.place(real)
 	if found := inUse(usesOf([]place{p})[real]); err == nil && len(found) > 0 {
@@ -128,7 +129,8 @@ func Writer(real string) (string, error) {
 	return "", err
 }
 
-// Used reports whether a process uses a file at or below real. It also reports true if the check fails.
+// Used reports whether a process uses a file at or below the given real path. It also reports true if the
+// check fails.
 func Used(real string) bool {
 	p, err := Service{}.place(real)
 	return err != nil || len(usesOf([]place{p})) > 0

@@ -10,8 +10,9 @@ import (
 	"github.com/theseusd/theseus/internal/service/host/tree"
 )
 
-// realPath finds a link to a program in another directory, if that program may locate its files relative to
-// its real path. In a tree the program replaces the link, so those files are no longer beside it.
+// realPath reports an adopted link to a program in another directory, if that program may locate its files
+// relative to its real path. In a tree, a copy of the program replaces the link, so those files would no
+// longer be next to it.
 func (s Service) realPath(p place) []finding {
 	root, _ := filepath.EvalSymlinks(s.Root + "/")
 	beside, _ := filepath.EvalSymlinks(filepath.Dir(s.Root + p.path))
@@ -38,6 +39,6 @@ func hasNeighbours(file string) bool {
 // findsItself reports whether a file can learn its real path: it is a script or an archive, the
 // dynamic loader searches from its $ORIGIN, or it reads /proc/self/exe.
 func findsItself(file string) bool {
-	raw, _ := os.ReadFile(file) // the copy reports a file that cannot be read
+	raw, _ := os.ReadFile(file) // ignore the error: copying the file reports it later
 	return !bytes.HasPrefix(raw, []byte("\x7fELF")) || bytes.Contains(raw, []byte("$ORIGIN")) || bytes.Contains(raw, []byte("${ORIGIN}")) || bytes.Contains(raw, []byte("/proc/self/exe"))
 }

@@ -32,7 +32,8 @@ func special(p place) (found []finding) {
 	return found
 }
 
-// isMountPoint also sees a bind mount within one file system, since Linux 5.8.
+// isMountPoint reports whether a file is a mount point. From Linux 5.8 on, it also detects a bind mount
+// within one file system.
 func isMountPoint(file string) bool {
 	var stat unix.Statx_t
 	return unix.Statx(unix.AT_FDCWD, file, unix.AT_SYMLINK_NOFOLLOW, 0, &stat) == nil && stat.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0

@@ -19,7 +19,7 @@ import (
 )
 
 // This file finds data, logs and configuration that no process has open. An upgrade replaces an adopted
-// directory with the package's, so the service would lose them.
+// directory with the one in the package, so the service would lose such files.
 
 func pattern(text string) func(path string) bool {
 	compiled := sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("(?i)" + text) })
@@ -39,7 +39,7 @@ func NamesState(path string) bool {
 	return isStateDir(path) || isStateFile(path) || isConfiguration(path)
 }
 
-// installTime is the time within which the files of one installation are written.
+// installTime is the longest time that one installation is assumed to take to write its files.
 const installTime = 10 * time.Minute
 
 // survey holds the facts about a whole directory that the rules need.
@@ -49,7 +49,7 @@ type survey struct {
 	code      map[string]bool // programs and the distribution's files, and the directories above them
 	shipped   map[string]bool // the entries of code that the package or the distribution has
 	filled    map[string]bool // directories that are not empty
-	named     map[string]int  // files that a process names on its command line or reads, with its id
+	named     map[string]int  // files that a process names on its command line or reads, with that process's ID
 	installed time.Time       // time of the newest program or packaged file
 	writable  func(fs.FileInfo) bool
 }
@@ -111,7 +111,8 @@ func (v survey) judge(path string) string {
 	return ""
 }
 
-// judgeLacking judges a file that the package lacks. top is the adopted directory's entry that holds it.
+// judgeLacking is like judge, for a file that is not in the package. top is the direct child of the adopted
+// directory that contains the file.
 func (v survey) judgeLacking(path, top string, info fs.FileInfo) string {
 	const lacking = " and is not in the package, so an upgrade would take it from the service (if it is a part of the installed version, adopt with a package that has it)"
 	switch {
@@ -121,7 +122,7 @@ func (v survey) judgeLacking(path, top string, info fs.FileInfo) string {
 		return "looks like data or configuration" + lacking
 	case info.Mode().IsRegular() && info.ModTime().After(v.installed.Add(installTime)):
 		return "was written after the installation" + lacking
-	case v.SameVersion || path == top && !strings.HasSuffix(path, "-info"): // Python's NAME-VERSION.dist-info
+	case v.SameVersion || path == top && !strings.HasSuffix(path, "-info"): // the suffix exempts Python's NAME-VERSION.dist-info
 		return "is no program" + lacking
 	}
 	return ""
@@ -137,7 +138,8 @@ func isDatabase(file string, info fs.FileInfo) bool {
 	return info.Mode().IsRegular() && head(file, len(magic)) == magic
 }
 
-// head returns the first bytes of a file; "" if it cannot be read, which the copy then reports.
+// head returns the first bytes of a file, or "" if it cannot be read. Copying the file reports that error
+// later.
 func head(file string, size int) string {
 	f, err := os.Open(file)
 	if err != nil {
@@ -159,7 +161,7 @@ func writableBy(name string) func(fs.FileInfo) bool {
 	if err != nil || u.Uid == "0" {
 		return func(fs.FileInfo) bool { return false }
 	}
-	groups, _ := u.GroupIds() // then the owner's and the others' bits decide
+	groups, _ := u.GroupIds() // on an error, only the permission bits for owner and others are used
 	return func(info fs.FileInfo) bool {
 		stat, bit := info.Sys().(*syscall.Stat_t), fs.FileMode(0o002)
 		if strconv.Itoa(int(stat.Uid)) == u.Uid {

@@ -21,7 +21,7 @@ type Unit struct {
 var UnitSettings = []string{"WorkingDirectory", "ReadWritePaths", "BindPaths", "PIDFile", "EnvironmentFiles",
 	"RootDirectory", "RootImage", "InaccessiblePaths", "TemporaryFileSystem", "BindReadOnlyPaths", "NoExecPaths", "ExecPaths"}
 
-// paths returns the paths in the named settings. Of SOURCE:DESTINATION it returns the source.
+// paths returns the paths in the named settings. For a SOURCE:DESTINATION pair it returns the source.
 func (u Unit) paths(settings ...string) (paths []string) {
 	for _, setting := range settings {
 		for _, word := range u.Settings[setting] {
@@ -50,7 +50,7 @@ func (s Service) inUnit(p place) (found []finding) {
 	for _, setting := range []string{"ReadWritePaths", "BindPaths", "PIDFile", "EnvironmentFiles", "WorkingDirectory"} {
 		for _, path := range u.paths(setting) {
 			if real, err := filepath.EvalSymlinks(path); err == nil {
-				path = real // a link that leads out of the place stays a link
+				path = real // a link that points outside the adopted path stays a link
 			}
 			if tree.Within(path, p.real) {
 				at := p.path + path[len(p.real):]

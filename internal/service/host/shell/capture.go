@@ -32,7 +32,7 @@ func newCapture() (*capture, error) {
 	c := &capture{r: r, w: w, done: make(chan struct{})}
 	go func() {
 		defer close(c.done)
-		io.CopyBuffer(c, struct{ io.Reader }{r}, make([]byte, 4<<10)) // finish ends it
+		io.CopyBuffer(c, struct{ io.Reader }{r}, make([]byte, 4<<10)) // the copy runs until finish stops it
 	}()
 	return c, nil
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/internal/textfile"
 )
 
-// Env is a list of KEY=value. Of two with one key, the later counts.
+// Env is a list of KEY=value. If a key occurs twice, the later value wins.
 type Env []string
 
 var validKey = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
@@ -24,8 +24,8 @@ func ReadEnv(path string) (Env, error) {
 	return env, err
 }
 
-// EnvWarnings returns the lines of an env file that are probably not read as they were meant, and
-// whether other users can read its secrets. A file that cannot be read has none.
+// EnvWarnings warns about lines of an env file that are probably not parsed as intended, and about secrets in
+// it that other users can read. It returns no warnings for a file that cannot be read.
 func EnvWarnings(path string) (warnings []string) {
 	env, doubts, _ := readEnv(path)
 	for _, doubt := range doubts[:min(len(doubts), 5)] {

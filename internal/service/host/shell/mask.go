@@ -37,8 +37,9 @@ func (e Env) Secrets() (all []string) {
 	return all
 }
 
-// isPath reports whether a value names a file, as ETCDCTL_KEY does. A password may begin with a slash
-// too, so the key must say so, or the first directory must exist. The file itself may be out of reach.
+// isPath reports whether a value names a file, as that of ETCDCTL_KEY does. A password may also begin with a
+// slash, so either the key's name must indicate a file, or the value's first directory must exist. The file
+// itself need not be accessible.
 func isPath(key, value string) bool {
 	below, absolute := strings.CutPrefix(value, "/")
 	if !absolute {
@@ -57,7 +58,8 @@ func (e Env) Mask(text string) string {
 	return text
 }
 
-// maskEnd also drops what may be the rest of a secret at which the output was cut.
+// maskEnd masks the secrets in the end of a command's output. If the output was truncated, it also drops the
+// first bytes, which may be the remainder of a secret.
 func (e Env) maskEnd(o output) string {
 	text := e.Mask(o.text)
 	if secrets := e.Secrets(); o.cut && len(secrets) > 0 {

@@ -1,5 +1,5 @@
-// Package shell runs the commands of a service's manifest: as a given user, with a time limit and
-// bounded output, and so that no process of theirs stays behind.
+// Package shell runs the commands of a service's manifest as a given user, with limits on time and output. It
+// leaves none of their processes running.
 package shell
 
 import (
@@ -36,7 +36,7 @@ type Outcome struct {
 	// NoAnswer is set unless the command's own exit status is known: it timed out, was killed, or
 	// could not be found or run.
 	NoAnswer bool
-	Stdout   string // its end, not masked
+	Stdout   string // the end of the standard output, with secrets not masked
 }
 
 // Err returns Failure as an error, or nil if the command succeeded.
@@ -47,8 +47,8 @@ func (o Outcome) Err() error {
 	return errors.New(o.Failure)
 }
 
-// guarded runs $0 beside a process that kills the whole process group when descriptor 3 reaches
-// its end. That happens when this process dies, however it dies.
+// guarded is a shell script that runs $0 next to a guard process. The guard kills the whole process group
+// when it reads EOF on descriptor 3, which happens when this process exits for any reason.
 const guarded = `( (trap '' TERM HUP INT; read -r _ <&3; kill -KILL 0) >/dev/null 2>&1 & ); exec /bin/sh -c "$0" sh "$@" 3<&-`
 
 const (
@@ -56,7 +56,7 @@ const (
 	defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 )
 
-// denied matches the errors for which it matters who ran a command.
+// denied matches permission errors, where it matters which user ran the command.
 var denied = regexp.MustCompile(`(?i)permission denied|operation not permitted`)
 
 // Run runs a command to its end, its time limit or the end of ctx.

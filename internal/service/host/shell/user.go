@@ -8,7 +8,7 @@ import (
 	"syscall"
 )
 
-// User is who runs a command. The zero value is this process's user.
+// User is the account that a command runs as. The zero value is this process's user.
 type User struct {
 	Name, Home string
 	credential *syscall.Credential // nil for this process's user

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Capture copies the target of a host path to the new file or directory to, and adds the links that leave the
-// tree to l.Links. It does not sync.
+// Capture copies the target of a host path to a new file or directory, and adds the links that point outside
+// the tree to l.Links. It does not sync.
 func (l Layout) Capture(path, to string) error {
 	from, err := filepath.EvalSymlinks(l.Root + path)
 	if err != nil {
@@ -33,7 +33,7 @@ func (l Layout) Capture(path, to string) error {
 	})
 }
 
-// Restore copies a file or directory of a tree to the new path to. It does not sync.
+// Restore copies a file or directory from a tree to a new path. It does not sync.
 func Restore(from, to string) error {
 	from, err := filepath.EvalSymlinks(from)
 	if err != nil {
@@ -87,8 +87,9 @@ func walkInfo(top string, visit func(file string, info fs.FileInfo) error) error
 	})
 }
 
-// copyAll copies a file or directory with its owners, modes, attributes, times and hard links.
-// retarget returns the target of each link's copy, given the link's path below from.
+// copyAll copies a file or directory with its owners, modes, attributes, times and hard links. For each
+// symlink, retarget returns the target that the copy should have, given the link's path relative to the
+// source.
 func copyAll(from, to string, retarget func(below, target string) string) error {
 	copies := map[[2]uint64]string{} // by device and inode
 	return walkInfo(from, func(file string, info fs.FileInfo) (err error) {
@@ -135,7 +136,7 @@ func copyAccess(from, to string, info fs.FileInfo) error {
 }
 
 func copyAttributes(from, to string) error {
-	if size, _ := unix.Llistxattr(from, nil); size <= 0 { // also where the file system has none
+	if size, _ := unix.Llistxattr(from, nil); size <= 0 { // no attributes, or the file system does not support them
 		return nil
 	}
 	names, value := make([]byte, 64<<10), make([]byte, 64<<10) // the kernel's limits

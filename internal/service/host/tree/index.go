@@ -59,7 +59,7 @@ func sumOf(file string, buffer []byte) (string, error) {
 	return hex.EncodeToString(sum.Sum(nil)), err
 }
 
-// walk calls visit with the path of everything in the tree but its marker, in lexical order.
+// walk calls visit with the path of everything in the tree except the marker file, in lexical order.
 func walk(dir string, visit func(path string) error) error {
 	return filepath.WalkDir(dir, func(file string, _ fs.DirEntry, err error) error {
 		if err != nil || file == dir || file == dir+"/"+marker {
@@ -69,8 +69,9 @@ func walk(dir string, visit func(path string) error) error {
 	})
 }
 
-// WriteIndex reads the tree in dir and writes its index to a file. It returns a digest of the
-// names, modes and contents, without caches and the links out of the tree, which differ from host to host.
+// WriteIndex reads the tree in dir and writes its index to a file. It returns a digest of the names, modes
+// and contents. The digest omits caches and links that point outside the tree, because they differ from host
+// to host.
 func WriteIndex(dir, index string) (digest []byte, err error) {
 	whole, buffer := sha256.New(), make([]byte, 128<<10)
 	err = durable.Write(index, 0o644, func(w io.Writer) error {

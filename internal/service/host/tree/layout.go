@@ -11,7 +11,7 @@ import (
 
 // Layout describes the paths and links that a tree may hold.
 type Layout struct {
-	Root  string   // the directory before every host path; "" is none
+	Root  string   // the prefix of every host path; "" for none
 	Paths []string // the adopted host paths
 	// Links are the baseline's links that leave the tree: their absolute targets by host path.
 	Links map[string]string
@@ -45,8 +45,8 @@ func (l Layout) staysInside(path, target string) bool {
 	return !filepath.IsAbs(target) && filepath.IsLocal(reached) && l.holds("/"+reached)
 }
 
-// absolute returns the target of a link in dir. A relative link that leaves the adopted paths
-// would dangle in a tree, so a tree holds it in this form.
+// absolute returns the absolute target of a link in dir. Trees store links that point outside the adopted
+// paths in this form, because a relative link would dangle there.
 func absolute(dir, target string) string {
 	if filepath.IsAbs(target) {
 		return target

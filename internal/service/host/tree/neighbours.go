@@ -10,8 +10,9 @@ import (
 	"syscall"
 )
 
-// marker is a file in each unpacked tree that its index omits. A CLI of protocol level 7 sees it as drift,
-// and so adds no path to that tree. Adding one would delete the host's file through a link.
+// marker is a file in each unpacked tree that is not listed in the tree's index. A CLI of protocol level 7
+// therefore sees the tree as changed, and adds no path to it. If that CLI added a path, it would delete the
+// host's file through one of the links to neighbouring files.
 const marker = ".theseus-neighbours"
 
 // parents returns the directories above the adopted paths, except /. A directory precedes those in it.
@@ -25,13 +26,13 @@ func (l Layout) parents() (dirs []string) {
 	return slices.Compact(dirs)
 }
 
-// LinkNeighbours gives the tree in dir a link to each host file that lies beside an adopted path or
-// beside one of its parents. A program that looks for its parts or its configuration from its real
-// path, as with $ORIGIN/../lib, then finds them as it did before the adoption.
+// LinkNeighbours adds to the tree in dir a link to each host file that is next to an adopted path or next to
+// one of its parents. A program that looks for its files or configuration relative to its real path, as with
+// $ORIGIN/../lib, then finds them as it did before the adoption.
 func (l Layout) LinkNeighbours(dir string) error {
 	for _, parent := range l.parents() {
 		if info, err := os.Lstat(dir + parent); err == nil && !info.IsDir() {
-			if err := os.Remove(dir + parent); err != nil { // it was a neighbour until now
+			if err := os.Remove(dir + parent); err != nil { // until now this was a link to a neighbouring directory
 				return err
 			}
 		}
@@ -39,7 +40,7 @@ func (l Layout) LinkNeighbours(dir string) error {
 			return err
 		}
 		entries, err := os.ReadDir(l.Root + parent)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) { // as /home may be for a user
+		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) { // skip a directory that this user cannot read, such as /home
 			return err
 		}
 		for _, e := range entries {
@@ -55,9 +56,9 @@ func (l Layout) LinkNeighbours(dir string) error {
 	return nil
 }
 
-// CopyParents gives the directories above the adopted paths in the tree the owners, modes and ACLs
-// of those on the host, without the right to write: a file that the service created there would be
-// missing on the host and in the next tree.
+// CopyParents copies the owners, modes and ACLs of the directories above the adopted paths from the host to
+// the tree. It removes write permission, because a file that the service created there would be missing on
+// the host and in the next tree.
 func (l Layout) CopyParents(dir string) error {
 	for _, parent := range l.parents() {
 		from, err := filepath.EvalSymlinks(l.Root + parent)

@@ -26,8 +26,9 @@ func dial(ctx context.Context) (*systemd.Conn, error) {
 	return systemd.NewConnection(func() (*dbus.Conn, error) { return dialPrivate(ctx, "/run/systemd/private") })
 }
 
-// dialPrivate returns only when systemd has read the end of the authentication. systemd never
-// answers a call that it receives in the same read, which happens when it is busy.
+// dialPrivate connects to systemd's private socket, and returns only after systemd has read the last
+// authentication message. systemd never answers a call that it receives in the same read as that message,
+// which can happen when it is busy.
 func dialPrivate(ctx context.Context, path string) (*dbus.Conn, error) {
 	socket, err := net.DialUnix("unix", nil, &net.UnixAddr{Name: path})
 	if err != nil {
@@ -62,8 +63,8 @@ func (b *bus) close() {
 	}
 }
 
-// call runs do with a connection. A connection that breaks is made again until ctx ends, because an
-// update of systemd re-executes it. So do must be safe to repeat.
+// call runs do with a connection to systemd. If the connection breaks, as it does when an update re-executes
+// systemd, call reconnects and retries until ctx ends. The function must therefore be safe to repeat.
 func (b *bus) call(ctx context.Context, do func(*systemd.Conn) error) (err error) {
 	for again := false; ; again = true {
 		if b.conn == nil {

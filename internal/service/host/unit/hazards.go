@@ -16,13 +16,14 @@ import (
 type Hazard struct {
 	What   string `json:"what"`
 	Remedy string `json:"remedy"`
-	// Possible marks a hazard that needs a further fault to do harm. An operator may accept it.
+	// Possible marks a hazard that does harm only if something else fails too. An operator may accept it.
 	Possible bool `json:"possible,omitempty"`
 }
 
 func (h Hazard) String() string { return h.What + ": " + h.Remedy }
 
-// hazards returns the hazards of stopping and starting the unit p, which is in the group of the service own.
+// hazards returns the hazards of stopping and starting the unit p. own is the service's unit, and p is either
+// that unit or one that stops with it.
 func (g group) hazards(p, own properties) (found []Hazard) {
 	name, isOwn := p.name(), p.name() == own.name()
 	if !isOwn {
@@ -58,8 +59,8 @@ func (g group) hazards(p, own properties) (found []Hazard) {
 	return found
 }
 
-// startHazards returns the reasons why a service that runs would not stay stopped, or would not
-// start again with any version.
+// startHazards returns the reasons why a running service would not stay stopped, or would not start again
+// with any version.
 func (b *bus) startHazards(ctx context.Context, p properties) (found []Hazard, err error) {
 	cannot := func(format string, args ...any) {
 		found = append(found, Hazard{What: p.name() + " would not start again, because " + fmt.Sprintf(format, args...), Remedy: "repair that first"})
@@ -126,7 +127,7 @@ func unmetConditions(ctx context.Context, p properties) string {
 		return ""
 	}
 	out, err := exec.CommandContext(ctx, "systemd-analyze", append([]string{"condition"}, lines...)...).CombinedOutput()
-	if err == nil || !strings.Contains(string(out), "failed.") { // or a systemd before 243, which cannot tell
+	if err == nil || !strings.Contains(string(out), "failed.") { // the conditions are met, or systemd is older than 243 and cannot check them
 		return ""
 	}
 	failed := slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return !strings.Contains(string(out), line+" failed") })

@@ -18,7 +18,7 @@ import (
 // ErrTimeout is part of the error of a stop or a start that did not end in time.
 var ErrTimeout = errors.New("did not end")
 
-// explain words the error of a stop or a start.
+// explain returns a descriptive error for a failed stop or start.
 func (u Unit) explain(ctx context.Context, verb string, err error) error {
 	switch {
 	case err == nil:
@@ -46,8 +46,9 @@ func (b *bus) await(ctx context.Context, name string, done func(properties) bool
 	}
 }
 
-// Stop stops the triggers among the companions, and then the service, which takes its dependents
-// with it. It cancels a start that still hangs. It fails unless the main process has ended.
+// Stop first stops the companion units that could start the service, such as sockets and timers. It then
+// stops the service, which also stops its dependents. It cancels a start that still hangs. It fails unless
+// the main process has ended.
 func (u Unit) Stop(ctx context.Context, companions []Companion) error {
 	ctx, b, end := u.session(ctx)
 	defer end()
@@ -93,7 +94,7 @@ func (b *bus) stop(ctx context.Context, name string) error {
 	return nil
 }
 
-// Kill kills the processes of a unit whose stop hangs. Stop then waits for its end.
+// Kill kills the processes of a unit whose stop hangs. A following Stop waits until the unit has stopped.
 func (u Unit) Kill(ctx context.Context) error {
 	ctx, b, end := u.session(ctx)
 	defer end()
@@ -102,13 +103,14 @@ func (u Unit) Kill(ctx context.Context) error {
 	})
 }
 
-// Start starts the service and those of its companions that do not run, and fails unless the
-// service is active then. Sockets go first, since systemd refuses them once their service runs.
+// Start starts the service and those of its companions that are not running. It fails unless the service is
+// active afterwards. Sockets are started first, because systemd refuses to start a socket whose service is
+// already running.
 func (u Unit) Start(ctx context.Context, companions []Companion) error {
 	ctx, b, end := u.session(ctx)
 	defer end()
 	var socketErr error
-	b.resetFailed(ctx, u.Name) // for a start by a socket
+	b.resetFailed(ctx, u.Name) // now, because a socket may start the service
 	for _, c := range companions {
 		if c.Trigger && strings.HasSuffix(c.Name, ".socket") {
 			socketErr = cmp.Or(socketErr, b.enqueue(ctx, c.Name), b.started(ctx, c.Name))
@@ -124,8 +126,8 @@ func (u Unit) Start(ctx context.Context, companions []Companion) error {
 	return u.explain(ctx, "start", cmp.Or(err, socketErr))
 }
 
-// Revive starts those companions again that do not run, as one may have given up before the
-// service was ready. It fails unless each has started.
+// Revive starts the companions that are not running, because one may have given up before the service was
+// ready. It fails unless each has started.
 func (u Unit) Revive(ctx context.Context, companions []Companion) (err error) {
 	ctx, b, end := u.session(ctx)
 	defer end()
@@ -140,8 +142,8 @@ func (u Unit) Revive(ctx context.Context, companions []Companion) (err error) {
 	return err
 }
 
-// resetFailed resets a unit's start limit, which a version that kept exiting has used up. It
-// fails for a unit that is not loaded, which has nothing to reset.
+// resetFailed resets a unit's start limit, which a version that kept exiting may have reached. For a unit
+// that is not loaded the reset fails, but there is nothing to reset.
 func (b *bus) resetFailed(ctx context.Context, name string) {
 	b.call(ctx, func(c *systemd.Conn) error { return c.ResetFailedUnitContext(ctx, name) })
 }
@@ -163,9 +165,11 @@ func (b *bus) enqueue(ctx context.Context, name string) error {
 	})
 }
 
-// started waits for the start of a unit. systemd calls a start done that a condition has skipped.
+// started waits until a unit has started. It checks the unit's state, because systemd reports success even if
+// an unmet condition made it skip the start.
 func (b *bus) started(ctx context.Context, name string) error {
-	// A unit that keeps dying may never be seen without a job.
+	// A unit that keeps crashing may always have a pending job, so stop waiting once it has restarted more
+	// than once.
 	p, err := b.await(ctx, name, func(p properties) bool { return p.settled() || p.restarts() > 1 })
 	if err != nil || p.active() {
 		return err

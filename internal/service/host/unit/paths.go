@@ -2,8 +2,8 @@ package unit
 
 import "context"
 
-// Paths returns the values of settings that name paths, such as WorkingDirectory. Of a mount, such
-// as one of BindPaths, it returns the first path.
+// Paths returns the values of settings that name paths, such as WorkingDirectory. For a mount, such as an
+// entry of BindPaths, it returns the first path.
 func (u Unit) Paths(ctx context.Context, settings ...string) (map[string][]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, u.Timeout)
 	defer cancel()

@@ -11,8 +11,8 @@ import (
 type Companion struct {
 	Name    string `json:"name"`
 	Trigger bool   `json:"trigger,omitempty"`
-	// Unsteady marks a unit that was not active yet, such as a running job, or has died lately. It
-	// is started again, and may fail.
+	// Unsteady marks a unit that was not active yet, such as a running job, or that has died recently. Such a
+	// unit is started again, but is allowed to fail.
 	Unsteady bool `json:"unsteady,omitempty"`
 }
 
@@ -22,10 +22,10 @@ type Survey struct {
 	Hazards    []Hazard
 }
 
-// stopsWith are the dependencies along which systemd passes a stop on.
+// stopsWith lists the dependency types through which systemd propagates a stop.
 var stopsWith = []string{"RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf", "PropagatesStopTo"}
 
-// Survey asks systemd, and changes nothing.
+// Survey asks systemd what a restart of the service would affect. It changes nothing.
 func (u Unit) Survey(ctx context.Context) (s Survey, err error) {
 	ctx, b, end := u.session(ctx)
 	defer end()
@@ -70,7 +70,7 @@ func (u Unit) Again(ctx context.Context, now, earlier []Companion, rebooted bool
 	return now, nil
 }
 
-// group holds a service and all units that its stop reaches, by name.
+// group holds a service and all units that stop with it, by name.
 type group map[string]properties
 
 // add adds a unit and the units that stop with it. A stop also passes through inactive units.
