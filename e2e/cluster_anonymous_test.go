@@ -19,8 +19,9 @@ import (
 // member's restart.
 const silentFor = 1500 * time.Millisecond
 
-// silentClients opens ten connections a second to each member, and sends on each only after silentFor. end
-// stops them, and returns the number served and the failures.
+// silentClients opens ten connections a second to each member, and sends a request on each only after
+// silentFor. The returned function stops the clients, and returns the number of requests served and the
+// failures.
 func silentClients(ctx context.Context, c *lab.Cluster) (end func() (served int, lost []error)) {
 	over, stop := context.WithCancel(ctx)
 	var clients sync.WaitGroup

@@ -14,8 +14,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// The schedule survives a killed leader, which prunes its files when it returns. Then profiles are
-// restored from a scheduled backup, and from the backups of each release.
+// The schedule survives a killed leader, and that member prunes its backup files when it restarts. Then
+// profiles are restored from a scheduled backup, and from the backups of each release.
 func TestBackupSchedule(t *testing.T) {
 	t.Parallel()
 	c, ctx := newCluster(t, nil), testContext(t)
@@ -52,7 +52,7 @@ func TestBackupSchedule(t *testing.T) {
 			return false, err
 		}
 		manual := slices.ContainsFunc(list.Backups, func(b model.Backup) bool { return strings.HasPrefix(b.Name, "manual-") })
-		// Setting the schedule may have made one more due.
+		// Setting the schedule may have triggered one extra backup.
 		if !manual || len(list.Backups) != 3 || len(list.Silent) > 0 || unixOf(t, s.Next) < unixOf(t, s.Last.Made)+86400 {
 			return false, fmt.Errorf("%+v, next at %s", list, s.Next)
 		}

@@ -25,7 +25,7 @@ import (
 type ownCA struct {
 	cert              *x509.Certificate
 	key               *ecdsa.PrivateKey
-	file              string // the CA
+	file              string // the CA's certificate file
 	certFile, keyFile string
 }
 

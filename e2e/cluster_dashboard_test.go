@@ -137,8 +137,8 @@ func TestDashboard_Upgrade(t *testing.T) {
 	}
 }
 
-// behindProxy returns the address of a proxy for m. It does not forward requests for which answers returns
-// true.
+// behindProxy returns the address of a proxy for m. The proxy passes each request to the answers callback
+// first, and forwards it only if the callback returns false.
 func behindProxy(t *testing.T, m *lab.Member, answers func(http.ResponseWriter, *http.Request) bool) string {
 	t.Helper()
 	proxy := httputil.NewSingleHostReverseProxy(must[*url.URL](t)(url.Parse(m.Endpoint())))
@@ -177,7 +177,7 @@ func TestDashboard_ReloadsMissingScript(t *testing.T) {
 	}
 }
 
-func TestDashboard_KeepsIllTimedActions(t *testing.T) {
+func TestDashboard_ActionsBeforeReadyAreNotLost(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 1 })
 	var refused atomic.Bool

@@ -22,9 +22,9 @@ const (
 	mostEvents = 25_000       // limit of events compared: members keep a few more, and a slow machine produces many
 )
 
-// watchEvents runs `theseus events watch`. After the first member is done, it moves leadership to a member that
-// is not yet upgraded, so the leader changes twice. compare waits for the last event, and compares the output
-// with each member's stored events.
+// watchEvents runs `theseus events watch`. After the first member is done, it moves leadership to a member
+// that is not yet upgraded, so the leader changes twice. The returned function waits for the last event, and
+// compares the output with each member's stored events.
 func watchEvents(t *testing.T, c *lab.Cluster) (compare func()) {
 	t.Helper()
 	ctx := testContext(t)
@@ -114,7 +114,7 @@ func raftTerm(t *testing.T, c *lab.Cluster) (term int) {
 // event holds the fields of an event that the tests compare.
 type event struct {
 	model.Event
-	Text string // of a new line of the transcript
+	Text string // the text of a new transcript line
 }
 
 func (e event) String() string { return e.ID + " " + e.Type + "." + e.Action + "." + e.Key }

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// awaitJob waits until the job satisfies fits.
+// awaitJob waits until the predicate fits returns true for the job.
 func awaitJob(t *testing.T, c *lab.Cluster, m *lab.Member, id, what string, fits func(model.Job) bool) (j model.Job) {
 	t.Helper()
 	ctx := testContext(t)

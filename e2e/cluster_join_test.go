@@ -31,7 +31,8 @@ func TestJoin_KilledDuringSnapshot(t *testing.T) {
 	}
 }
 
-// joinKills returns crashes during snapshot installation: a random sample, or all in `make thorough`.
+// joinKills returns the crashes to inject during snapshot installation: a random sample, or all of them in
+// `make thorough`.
 func joinKills(t *testing.T) (all []kill) {
 	t.Helper()
 	for _, point := range points(t, true) {

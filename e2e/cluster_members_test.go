@@ -98,7 +98,7 @@ func TestObserver_CannotBootstrap(t *testing.T) {
 	}))
 }
 
-// The member that is joined keeps its data. The joiner's data is set aside.
+// The member that accepts the join keeps its data. The joiner's data is set aside.
 func TestJoin_StandaloneWithData(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 1 })
@@ -162,7 +162,7 @@ func TestRecovery_PeersFile(t *testing.T) {
 }
 
 // The member is removed while it is down, and keeps its data directory.
-func TestRemovedMember_StaysOut(t *testing.T) {
+func TestRemovedMember_CannotRejoin(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
 	ctx := testContext(t)

@@ -75,7 +75,7 @@ func checkMetrics(t *testing.T, c *lab.Cluster, s lab.Status, members ...*lab.Me
 	for _, m := range members {
 		want := scraped{fmt.Sprintf(`theseus_build_info{image="%s",version="%s"}`, seen.Members[m.Name].Image, seen.Members[m.Name].Version): 1}
 		want[fmt.Sprintf(`theseus_upgrade_info{from="%s",to="%s"}`, s.From, s.To)] = 1
-		want[fmt.Sprintf(`theseus_upgrade_status{outcome="%s",phase="%s",status="%s"}`, s.Outcome, s.Status, s.Status)] = 1 // at the end the phase has the same name
+		want[fmt.Sprintf(`theseus_upgrade_status{outcome="%s",phase="%s",status="%s"}`, s.Outcome, s.Status, s.Status)] = 1 // once the upgrade has ended, the phase equals the status
 		want["theseus_upgrade_needs_operator"] = one(s.WaitingFor != nil)
 		want["theseus_raft_leader"] = one(seen.Leader == m.Name)
 		for _, n := range s.Nodes {
@@ -142,7 +142,7 @@ func sawOutage(t *testing.T, s scraped, left time.Time, o outage) {
 	}
 }
 
-// scheduleMetrics need a backup schedule. TestBackupSchedule checks them.
+// scheduleMetrics are the metrics that exist only with a backup schedule. TestBackupSchedule checks them.
 var scheduleMetrics = []string{"theseus_backup_due_timestamp_seconds", "theseus_backup_failed_attempts", "theseus_backup_last_success_timestamp_seconds"}
 
 // checkMetricNames checks that every metric used by the alert rules, dashboard and docs appears in a scrape, and that

@@ -16,7 +16,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// webhook receives notifications. It fails until receives is called.
+// webhook is a notification receiver. It fails every delivery until its receives method is called.
 type webhook struct {
 	*httptest.Server
 

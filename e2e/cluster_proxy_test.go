@@ -19,8 +19,8 @@ import (
 	"github.com/theseusd/theseus/internal/localrun"
 )
 
-// startNginxProxy runs nginx with the configuration of docs/install.md before the first member of c.
-// It returns the proxy as a member, and the file of its certificate.
+// startNginxProxy runs nginx with the configuration of docs/install.md in front of the first member of c. It
+// returns the proxy as a lab.Member, and the proxy's certificate file.
 func startNginxProxy(t *testing.T, c *lab.Cluster) (proxy *lab.Member, cert string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -43,7 +43,7 @@ func startNginxProxy(t *testing.T, c *lab.Cluster) (proxy *lab.Member, cert stri
 	}
 	check(t, os.WriteFile(filepath.Join(dir, "nginx.conf"), []byte(conf+"}\n"), 0o600))
 
-	// Copy nginx to a directory whose processes the reaper kills.
+	// Copy nginx to the builder's directory, so that the reaper kills any leftover process.
 	program := must[string](t)(builder.Once("nginx", func(path string) error {
 		return lab.CopyFile(must[string](t)(exec.LookPath("nginx")), path)
 	}))

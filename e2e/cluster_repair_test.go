@@ -48,7 +48,7 @@ func TestRepair_SkipLogEntry(t *testing.T) {
 		check(t, m.Stop(ctx))
 		check(t, m.Start())
 	}
-	for _, m := range c.Members { // the last one follows by itself
+	for _, m := range c.Members { // the last member skips the entry without being told
 		check(t, m.AwaitReady(ctx))
 		check(t, c.CreateProfile(ctx, m, "through-"+m.Name))
 		a, err := c.Do(ctx, m, get("/api/v3/profiles/before?consistent=true"))

@@ -16,7 +16,8 @@ func onDrain(t *testing.T, m *lab.Member, script string) {
 	check(t, os.WriteFile(filepath.Join(m.Dir, "on-drain"), []byte(script+"\n"), 0o644))
 }
 
-// A restart and an upgrade refuse each other, and a restart outlives its leader.
+// An upgrade is refused during a rolling restart, and vice versa. A rolling restart continues after its
+// leader is lost.
 func TestRestart_UpgradeAndLostLeader(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, withConfigFile)
@@ -52,7 +53,8 @@ func TestRestart_UpgradeAndLostLeader(t *testing.T) {
 	restartFails(t, c, 6, "the upgrade to 1.1.0 is in progress")
 }
 
-// Settings that break after the check stop the restart. The member keeps serving, and its post hook runs.
+// If the settings become invalid after the check, the rolling restart stops. The member keeps serving, and
+// its post hook runs.
 func TestRestart_LateFailures(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, withConfigFile)
@@ -70,7 +72,7 @@ func TestRestart_LateFailures(t *testing.T) {
 	restartFails(t, c, 6, "is not the binary that runs")
 }
 
-// A member that passes the check and cannot start is the only one that is lost.
+// If a member passes the check but cannot start, no other member goes down.
 func TestRestart_MemberDoesNotStart(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, withConfigFile)

@@ -26,14 +26,15 @@ import (
 // planted maps each secret to its kind.
 type planted map[string]string
 
-// secret returns a new secret. It has no form by which a scrubber could tell it from a word.
+// secret returns a new secret. It looks like an ordinary word, so a scrubber cannot recognize it by its
+// format.
 func (p planted) secret(kind string) string {
 	value := "s" + strings.ToLower(rand.Text()[:15])
 	p[value] = kind
 	return value
 }
 
-// keyFile adds the lines of a private key.
+// keyFile records the lines of a private key file as secrets.
 func (p planted) keyFile(t *testing.T, path string) {
 	for line := range strings.Lines(string(must[[]byte](t)(os.ReadFile(path)))) {
 		if line = strings.TrimSpace(line); len(line) > 20 && !strings.Contains(line, " ") {
@@ -86,8 +87,8 @@ func supportBundle(t *testing.T, c *lab.Cluster, m *lab.Member, args ...string) 
 	return files, index
 }
 
-// plantInMembers puts secrets into members' configuration and environment, and installs a post hook
-// that prints the file leak and fails.
+// plantInMembers puts secrets into members' configuration and environment, and installs a post hook that
+// prints the file at the path leak and then fails.
 func plantInMembers(t *testing.T, secrets planted, host, leak string) (prepare func(*lab.Member) error, printed []string) {
 	dir := t.TempDir()
 	ca := newOwnCA(t, dir)
@@ -155,7 +156,8 @@ func plantInRecords(t *testing.T, c *lab.Cluster, secrets planted, host string) 
 
 func TestSupportBundle_NoSecretsAndNoLeader(t *testing.T) {
 	t.Parallel()
-	// It stands for the collector, proxy, catalog and receivers, and quotes each request in its refusal.
+	// This server plays the trace collector, proxy, catalog and receivers. It refuses every request, and
+	// quotes the request in the error.
 	outside := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, fmt.Sprint(r.URL, r.Header), http.StatusForbidden)
 	}))
@@ -196,7 +198,7 @@ func TestSupportBundle_NoSecretsAndNoLeader(t *testing.T) {
 			reverted = n.Name
 		}
 	}
-	if exposed := secrets.foundIn(c.Named(reverted).LogTail(1 << 20)); len(exposed) < 6 { // the labelled ones are masked at once
+	if exposed := secrets.foundIn(c.Named(reverted).LogTail(1 << 20)); len(exposed) < 6 { // secrets with a label are masked before they are logged
 		t.Fatalf("the hook has put only these secrets into the log: %q", exposed)
 	}
 
@@ -224,7 +226,7 @@ func TestSupportBundle_NoSecretsAndNoLeader(t *testing.T) {
 
 	whole, index := supportBundle(t, c, witness, "--timeout", "5m")
 	for _, p := range index.Parts {
-		if p.Missing != "" && p.File != "check.json" && p.File != "verify.json" { // these need a leader in time
+		if p.Missing != "" && p.File != "check.json" && p.File != "verify.json" { // these parts are missing if no leader answers in time
 			t.Errorf("missing: %+v", p)
 		}
 	}

@@ -51,7 +51,7 @@ func (in *inbox) all() []model.Notice {
 	return slices.Clone(in.messages)
 }
 
-// await waits for a message of a type about a member, which is "" for backups.
+// await waits for a message of the given type about a member. For messages about backups, member is "".
 func (in *inbox) await(t *testing.T, kind, member string) {
 	t.Helper()
 	check(t, lab.Until(testContext(t), kind+" "+member, func() (bool, error) {
@@ -59,8 +59,8 @@ func (in *inbox) await(t *testing.T, kind, member string) {
 	}))
 }
 
-// Each kind of trouble is announced once and ended once, across a change of leader. A busy machine
-// may add troubles of its own, which must come in pairs too.
+// Each kind of trouble causes one notification when it begins and one when it ends, even across a change of
+// leader. A busy machine may cause other troubles, whose notifications must come in pairs too.
 func TestTroubles(t *testing.T) {
 	t.Parallel()
 	c, kv := newKV(t, func(p *lab.Plan) { p.Env = append(p.Env, "THESEUS_TROUBLE_GRACE=1s") })
@@ -79,7 +79,8 @@ func TestTroubles(t *testing.T) {
 	all.await(t, model.NoticeServiceUnhealthy, second.Name)
 	all.await(t, model.NoticeServiceDrift, first.Name)
 
-	// Once the new leader has announced this, it has also had the time to repeat the others.
+	// By the time the new leader announces the next trouble, it would also have sent any duplicates of the
+	// earlier ones.
 	next := first.Member
 	if must[*lab.Member](t)(c.Leader(ctx, next)) == next {
 		next = second.Member

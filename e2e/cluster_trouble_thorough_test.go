@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// An instance that stays unhealthy in its own turn is no trouble.
+// An instance that stays unhealthy during its own turn is not reported as a trouble.
 func TestTroubles_DuringTurn(t *testing.T) {
 	t.Parallel()
 	c, _ := newKV(t, func(p *lab.Plan) { p.Size, p.Env = 1, append(p.Env, "THESEUS_TROUBLE_GRACE=2s") })
@@ -25,7 +25,7 @@ func TestTroubles_DuringTurn(t *testing.T) {
 		return err == nil && s.Version == "1.0.1" && !s.Members[0].Healthy, err
 	}))
 
-	// A failing backup shows when a grace period has passed.
+	// The notification about a failing backup tells the test that a grace period has passed.
 	in, dir := newInbox(t, c, "all"), filepath.Join(m.Data(), "backups")
 	check(t, os.WriteFile(dir, nil, 0o600))
 	must[string](t)(c.CLI(ctx, m, "backup", "schedule", "set", "--every", "1s"))

@@ -28,7 +28,7 @@ func (s shuffledScenario) Commands(_, _ uint64, each func(index uint64, data []b
 	for i := range scenario.Count() {
 		picks := []int{i}
 		switch chance := random.IntN(40); {
-		case s.seed == 0 || i < 2: // the first two set the level
+		case s.seed == 0 || i < 2: // the first two commands set the protocol level
 		case chance == 0:
 			picks = nil
 		case chance < 10:

@@ -56,7 +56,7 @@ func populate(t *testing.T, c *lab.Cluster, r released.Release) {
 		send("POST", "/profiles/kept/params/"+key, value, http.StatusOK)
 	}
 	send("POST", "/profiles/kept-large/params/value", largestParam(r), http.StatusOK)
-	if r.Level == 3 { // it had no limit of 1 MiB on a profile
+	if r.Level == 3 { // level 3 had no limit of 1 MiB on a profile
 		send("POST", "/profiles/kept-large/params/second", largestParam(r), http.StatusOK)
 		send("POST", "/profiles/kept-large/params/third", largestParam(r), http.StatusOK)
 	}
@@ -149,7 +149,7 @@ func (s stored) sameRecords(t *testing.T, when string, now stored) {
 	}
 }
 
-// keptBy checks that m has everything of s, and returns what it has.
+// keptBy checks that m still has all the data in s, and returns m's current data.
 func (s stored) keptBy(t *testing.T, when string, c *lab.Cluster, m *lab.Member) stored {
 	t.Helper()
 	now := storedIn(t, c, m)

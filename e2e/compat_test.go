@@ -18,7 +18,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// The source as it is, under the two versions that follow the releases' 1.0.x.
+// Builds of the current source, with the two versions that follow the releases' 1.0.x.
 var (
 	thisBuild = lab.Build{Version: "1.1.0"}
 	nextBuild = lab.Build{Version: "1.2.0"}
@@ -97,8 +97,9 @@ func useCLI(t *testing.T, c *lab.Cluster) {
 	must[string](t)(c.CLI(testContext(t), c.Members[1], "profiles", "destroy", "made-by-old-cli"))
 }
 
-// Three members of a release go to this build, back, here again and on to the next version,
-// all under load. The old members run the upgrade, so they must read all that this build writes.
+// Three members of a release are upgraded to this build, rolled back, upgraded again, and then upgraded to
+// the next version, all under load. The old members run the upgrade, so they must be able to read everything
+// that this build writes.
 func TestRelease_RollingUpgrade(t *testing.T) {
 	forEachRelease(t, func(t *testing.T, r released.Release) {
 		old := buildOf(r, "1.0.0")
@@ -108,7 +109,8 @@ func TestRelease_RollingUpgrade(t *testing.T) {
 		this, next := archive(t, thisBuild), archive(t, nextBuild)
 		token := moved(t, c, old)
 		had, members, able := storedIn(t, c, m), configuration(t, c), capabilities(t, &lab.Cluster{Members: c.Members[:3]})
-		// The trail keeps a limited number of lines about profiles, and the load may push these out.
+		// The audit trail keeps a limited number of lines about profiles, and the load may evict the earlier
+		// ones.
 		had.lists[auditList] = slices.DeleteFunc(had.lists[auditList], func(line string) bool { return strings.Contains(line, "profile ") })
 		before := must[lab.Snapshot](t)(c.Look(ctx))
 		load := must[*lab.Load](t)(c.StartLoad(ctx, loadPace))
@@ -188,8 +190,8 @@ func swapAll(t *testing.T, c *lab.Cluster, b lab.Build) {
 	}
 }
 
-// The data directories of a release open in this build: with a package staged, and with an
-// upgrade that is finished and not completed. Its backup is restored into a new cluster.
+// This build can open a release's data directories, both with a package staged and with an upgrade that is
+// finished but not completed. The release's backup is restored into a new cluster.
 func TestRelease_ColdSwapAndRestore(t *testing.T) {
 	forEachRelease(t, func(t *testing.T, r released.Release) {
 		old, patch := buildOf(r, "1.0.0"), buildOf(r, "1.0.1")
@@ -304,7 +306,8 @@ func served(t *testing.T, tallies lab.Tallies, times int) {
 	}
 }
 
-// A released member that receives an upload cannot unpack chunks, and must be sent whole ones.
+// The upload goes to a member that runs an earlier release. It cannot unpack chunks, so it must be sent whole
+// ones.
 func TestRelease_StagingThroughOldMember(t *testing.T) {
 	forEachRelease(t, func(t *testing.T, r released.Release) {
 		c := newCluster(t, func(p *lab.Plan) { p.Bin, p.Size = binaries(t, buildOf(r, "1.0.0")), 2 })

@@ -19,7 +19,8 @@ type document struct {
 	before string // setup that the page assumes
 }
 
-// The quickstart starts its own cluster. The others need machines, which `make thorough` has.
+// The quickstart starts its own cluster. The other pages need test machines, so only `make thorough` runs
+// them.
 const (
 	quickstart     = "quickstart.md"
 	installCluster = "install.md#Set up a cluster"
@@ -28,7 +29,7 @@ const (
 	inContainers   = "manual-upgrade.md#Containers"
 )
 
-// Documents without a cluster come first: they make the key that its members trust.
+// Documents that need no cluster come first: they create the key that the cluster's members trust.
 var (
 	onPackages = []document{
 		{"packages.md#Building", ""},
@@ -57,8 +58,8 @@ func TestQuickstart_Pasted(t *testing.T) {
 	paste(t, dir, append(os.Environ(), quickstartEnv...), "docs/"+quickstart, "", "sh", "-euv") // plain POSIX shell
 }
 
-// Repeating the start command must not start a second process, even if the watcher started the first after a
-// bad build.
+// Repeating the start command must not start a second process, even if the watcher started the first one
+// after reverting a bad build.
 func TestQuickstart_MemberStartsOnce(t *testing.T) {
 	t.Parallel()
 	_, rest, found := strings.Cut(string(must[[]byte](t)(os.ReadFile(filepath.Join(builder.Root(), "docs", quickstart)))), "\nmember() {")
@@ -113,7 +114,7 @@ func goCaches(t *testing.T) (env []string) {
 	return env
 }
 
-// A block that is in no list would never be run.
+// Every shell block must belong to one of the document lists, or it would never be run.
 func TestDocs_AllBlocksListed(t *testing.T) {
 	listed := []string{quickstart, installCluster, installDeb, installAnsible, inContainers}
 	for _, d := range slices.Concat(onPackages, onClusters, onReleases) {
@@ -160,8 +161,8 @@ func splitSection(path string) (file, section string) {
 	return dir + name, section
 }
 
-// paste runs the blocks of a document of the source in dir, in one shell that ends at
-// the first command that fails. The files that the document shows are there.
+// paste runs a document's shell blocks in dir, in one shell that exits at the first failing command. It first
+// creates the files that the document shows.
 func paste(t *testing.T, dir string, env []string, name, before string, shell ...string) {
 	t.Helper()
 	path := filepath.Join(dir, name)

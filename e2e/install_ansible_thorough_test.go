@@ -49,7 +49,8 @@ func TestAnsible_InstallAndUpgrade(t *testing.T) {
 	if strings.Count(again, "changed=0 ") != 3 {
 		t.Errorf("a second run made changes:\n%s", again)
 	}
-	// A typo changes nothing. A setting that fails only at the start stops one member, also when the play is repeated.
+	// A configuration with a typo changes nothing. A setting that fails only at startup stops just one
+	// member, even if the play is repeated.
 	const samePort = "listen: '127.0.1.1:8093', raft-listen: '127.0.1.1:8093'"
 	for _, setting := range []string{"log-levl: debug", samePort, samePort} {
 		out, err := lab.Output(testContext(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.5.0", "-e", "{theseus_settings: {"+setting+"}}")

@@ -13,7 +13,7 @@ import (
 	"github.com/theseusd/theseus/e2e/released"
 )
 
-// offerNamesake makes Debian's own theseus the only package that apt is offered.
+// offerNamesake makes Debian's unrelated package named theseus the only one available to apt.
 const offerNamesake = `
 cd repo; deb=$(echo *.deb)
 { dpkg-deb --field $deb; echo "Filename: ./$deb"; echo "Size: $(stat -c %s $deb)"; echo "SHA256: $(sha256sum < $deb | cut -d ' ' -f 1)"; } > Packages
@@ -21,7 +21,7 @@ printf '%s\n' 'Origin: Debian' 'Label: Debian' 'Codename: bookworm' "Date: $(dat
 rm -f /etc/apt/sources.list.d/*; echo "deb [trusted=yes] copy:$PWD ./" > /etc/apt/sources.list
 apt-get update -o APT::Sandbox::User=root`
 
-func TestDeb_DebiansNamesake(t *testing.T) {
+func TestDeb_DebianPackageOfSameName(t *testing.T) {
 	t.Parallel()
 	dir, source := directoryOf(t, []string{"1.4.0"}), t.TempDir()
 	check(t, os.Chmod(dir, 0o755))
@@ -56,7 +56,7 @@ func TestDeb_DebiansNamesake(t *testing.T) {
 	o.types("until " + status + " | grep 'has replaced Theseus'; do sleep 0.1; done")
 	wantVersion(install, "1:1.4.0-1")
 
-	// Also straight from the old deb.
+	// Upgrading directly from the old deb works too.
 	o.types("apt-get install -y --allow-downgrades -o Dpkg::Options::=--force-confold ./old.deb")
 	wantVersion(install, "1:1.4.0-1")
 	for _, script := range []string{"apt upgrade -y", "apt full-upgrade -y", "apt install -y theseus", "unattended-upgrade"} {

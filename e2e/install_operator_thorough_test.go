@@ -18,7 +18,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// etcdCluster starts etcd as one of three. One more byte makes its binary differ from Debian's.
+// etcdCluster starts etcd as one member of three. It appends a byte to the binary, so that the binary differs
+// from Debian's.
 const etcdCluster = `echo >> /usr/bin/etcd; name=$(hostname); ip=192.0.2.${name#node}
 cat > /etc/default/etcd <<END
 ETCD_NAME=$name
@@ -28,7 +29,8 @@ ETCD_INITIAL_CLUSTER=node1=http://192.0.2.1:2380,node2=http://192.0.2.2:2380,nod
 END
 systemctl start --no-block etcd`
 
-// The steps of the install page. node3 has the tar.gz in place of the deb, and its first attempts fail.
+// The test follows the steps of docs/install.md. node3 installs the tar.gz instead of the deb, and its first
+// attempts fail.
 func TestInstall_Pasted(t *testing.T) {
 	t.Parallel()
 	const tar, home = "theseus-1.4.0-linux-amd64", "export HOME=/root THESEUS_PROBATION=1s\n"
@@ -82,7 +84,7 @@ func TestInstall_Pasted(t *testing.T) {
 	}
 }
 
-// Programs from go install have the version of their tag, run the demo, and upgrade a cluster.
+// Programs built by `go install` report the version of their tag, and can run the demo and upgrade a cluster.
 func TestGoInstall(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -113,8 +115,8 @@ func tarball(t *testing.T, version string) (path string) {
 	return filepath.Join(made, "release", "theseus-"+version+"-"+strings.ReplaceAll(lab.Platform(), "/", "-")+".tar.gz")
 }
 
-// connected boots n networked machines that have these files and resolve each other's names. The first has
-// the bridge.
+// connected boots n networked machines that have these files and resolve each other's names. The first
+// machine holds the network bridge.
 func connected(t *testing.T, n int, root string, files map[string]string) (all []operator) {
 	t.Helper()
 	hosts := "127.0.0.1 localhost\n"

@@ -43,7 +43,7 @@ func published(t *testing.T, umask string, env ...string) (dir string) {
 	t.Helper()
 	bin := t.TempDir()
 	check(t, lab.CopyFile(filepath.Join(binaries(t, v100), "theseus"), filepath.Join(bin, "theseus")))
-	// A script with the daemon's stamp stands in for it: 20 MB would be compressed six times.
+	// A script with the daemon's version stamp replaces the daemon, to avoid compressing 20 MB six times.
 	script := "#!/bin/sh\n# " + buildstamp.Text("theseusd", v100.Version) + "\nexec " + binaries(t, v100) + "/theseusd \"$@\"\n"
 	check(t, localrun.WriteProgram(filepath.Join(bin, "theseusd"), strings.NewReader(script)))
 	_, err := lab.Output(testContext(t), builder.Root(), append(os.Environ(), env...), "sh", "-c", `umask "$0"; exec make --no-print-directory publish "$@"`,

@@ -156,7 +156,7 @@ func (b *unpackedPackage) move(from, to string) {
 	b.replace("manifest.yaml", from, to)
 }
 
-// call changes the version of a 1.1.0 package and of its daemon.
+// call relabels a 1.1.0 package and its daemon with another version.
 func (b *unpackedPackage) call(version string) {
 	b.replace("manifest.yaml", "1.1.0", version)
 	b.replace(theseusd, "theseus-version:theseusd=1.1.0;", "theseus-version:theseusd="+version+";")

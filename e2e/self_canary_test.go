@@ -37,7 +37,7 @@ func TestCanary_FailureStopsRollout(t *testing.T) {
 	}
 }
 
-// The rollout halts, and the member on which the new version does not work reverts automatically.
+// The rollout halts, and the member on which the new version is broken reverts automatically.
 func TestHalt_RevertsBrokenMember(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)

@@ -26,7 +26,7 @@ func newCatalog(t *testing.T) (dir string) {
 	return dir
 }
 
-// download returns the CLI arguments that download 1.1.0 to the file to.
+// download returns the CLI arguments that download 1.1.0 to the given file.
 func download(t *testing.T, where, to string) (args []string) {
 	t.Helper()
 	return []string{"catalog", "item", "download", "theseus", "to", to,

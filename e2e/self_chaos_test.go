@@ -13,8 +13,8 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// chaosSeed selects a crash first. It is fixed so that results do not vary between test runs; `make chaos`
-// uses a random seed.
+// chaosSeed is a seed whose first fault is a crash. It is fixed so that results do not vary between test
+// runs; `make chaos` uses a random seed.
 const chaosSeed = "99"
 
 // Runs a sample of `make chaos`. SEED selects another.

@@ -32,8 +32,8 @@ type kill struct {
 // crashRoles holds the random choices of one run.
 type crashRoles struct{ leader, follower int }
 
-// leads picks the leader. A leader that crashes is last in the plan, so another member is waiting for its
-// turn at that time.
+// leads picks the member that starts as leader. If the leader is to crash, it is last in the upgrade order,
+// so another member is waiting for its turn at that time.
 func leads(k kill, random *rand.Rand) int {
 	if k.role == "leader" {
 		return 2
@@ -58,8 +58,8 @@ func points(t *testing.T, install bool) (some []string) {
 	return some
 }
 
-// kills returns crashes at a sample of the points, or at all in `make thorough`. The point, its side and the
-// victim's role are random, so repeated runs cover all cases.
+// kills returns crashes at a sample of the crash points, or at all of them in `make thorough`. The point, the
+// timing (before or after its effect) and the victim's role are random, so repeated runs cover all cases.
 func kills(t *testing.T, random *rand.Rand) (all []kill) {
 	t.Helper()
 	for _, point := range points(t, false) {

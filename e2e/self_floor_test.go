@@ -50,7 +50,7 @@ func TestS8_OlderLeaderHandsOver(t *testing.T) {
 	}
 }
 
-func TestS5_DoneOnOldBinaryRepeats(t *testing.T) {
+func TestS5_DoneButOldBinaryUpgradesAgain(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
 	ctx := testContext(t)

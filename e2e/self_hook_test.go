@@ -61,7 +61,7 @@ func hangUp(t *testing.T, c *lab.Cluster) (stop func()) {
 	return func() { cancel(); done.Wait() }
 }
 
-// Only one member is out at a time. Neither SIGHUP nor a closed log pipe affects the upgrade.
+// Only one member is out of service at a time. Neither SIGHUP nor a closed log pipe affects the upgrade.
 func TestHooks_RunAroundEachTurn(t *testing.T) {
 	t.Parallel()
 	client := buildGeneratedClient(t)

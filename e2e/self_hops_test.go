@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/e2e/released"
 )
 
-// hopper upgrades Theseus or the example service through a catalog, over four hops.
+// hopper upgrades Theseus or the example service through a catalog, in four consecutive upgrades (hops).
 type hopper struct {
 	c        *lab.Cluster
 	name     string
@@ -40,7 +40,7 @@ func kvHopper(t *testing.T, change func(*lab.Plan)) *hopper {
 
 func (h *hopper) file(hop int) string { return filepath.Join(h.dir, h.name+"-"+h.versions[hop]+".zip") }
 
-// publish builds the catalog, with a bad build as the package of the hop bad (0: none).
+// publish builds the catalog. The hop whose number is bad gets a broken build; 0 means none.
 func (h *hopper) publish(t *testing.T, bad int) {
 	t.Helper()
 	for hop := 1; hop < len(h.versions); hop++ {
@@ -60,7 +60,7 @@ func (h *hopper) to(hop int, more ...string) []string {
 	return append([]string{"--to", h.versions[hop], "--service", h.name, "--yes", "--probation", "0s", "--soak", "0"}, more...)
 }
 
-// exits runs the command, and requires an exit code and words on stderr, in their order.
+// exits runs the command, and checks its exit code and that stderr contains words in the given order.
 func (h *hopper) exits(t *testing.T, code int, args []string, words ...string) (stdout string) {
 	t.Helper()
 	cmd := h.command(t, args...)
@@ -83,7 +83,7 @@ func (h *hopper) exits(t *testing.T, code int, args []string, words ...string) (
 	return string(out)
 }
 
-// fourHops tries what must be refused, and then takes all hops in one command.
+// fourHops checks that invalid commands are refused, and then runs all hops in one command.
 func (h *hopper) fourHops(t *testing.T) {
 	h.publish(t, 0)
 	v := h.versions
@@ -114,7 +114,7 @@ func TestHops_Service(t *testing.T) {
 	kvHopper(t, single).fourHops(t)
 }
 
-// A held last hop is completed by the same command without --hold.
+// If --hold stopped the last hop, the same command without --hold completes it.
 func TestHops_HeldLastHop(t *testing.T) {
 	t.Parallel()
 	h := kvHopper(t, single)

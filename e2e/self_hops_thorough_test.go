@@ -58,7 +58,7 @@ func TestHops_KilledThenBadHop(t *testing.T) {
 			second = second || strings.HasPrefix(lines.Text(), "hop 2 of 4")
 		}
 		check(t, cmd.Process.Kill())
-		cmd.Wait() // its error is the kill
+		cmd.Wait() // the error only says that it was killed
 		leader := must[*lab.Member](t)(h.c.Leader(ctx, m))
 		if s := must[lab.Status](t)(h.c.UpToDate(ctx, leader)); s.To != v[2] || s.Status != "working" {
 			t.Fatalf("the command was not killed in the second hop: %+v", s)
@@ -73,7 +73,7 @@ func TestHops_KilledThenBadHop(t *testing.T) {
 
 		h.publish(t, 0)
 		h.exits(t, 6, args, "unstage")
-		unstageNow(t, h.c) // until then the failed upgrade is a finding
+		unstageNow(t, h.c) // the checks report the failed upgrade until it is unstaged
 		must[string](t)(h.c.CLI(ctx, m, "system", "upgrade", "verify"))
 		h.exits(t, 0, h.to(4), "hop 2 of 2")
 		h.runs(v[4])

@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// A joiner would stop at data that it cannot read, so it is refused with advice before any is sent.
+// A joiner would stop at data that it cannot read, so it is refused, with advice, before any data is sent.
 func TestJoin_IncompatibleVersion(t *testing.T) {
 	t.Parallel()
 	for _, one := range []struct {
@@ -38,10 +38,10 @@ func TestJoin_IncompatibleVersion(t *testing.T) {
 		release := filepath.Join(binaries(t, one.cluster), "theseusd")
 		_, err := lab.Output(ctx, "", nil, release, "seed", "--binary", m.Binary())
 		check(t, err)
-		copyOf(t, m.Binary(), release) // that version's package replaces the binary
+		copyOf(t, m.Binary(), release) // installing the cluster's version replaces the joiner's binary
 		_, err = lab.Output(ctx, "", nil, filepath.Join(binaries(t, one.build), "theseusd"), "seed", "--binary", c.Members[0].Binary())
 		check(t, err)
-		copyOf(t, c.Members[0].Binary(), release) // but does not replace a member's binary
+		copyOf(t, c.Members[0].Binary(), release) // but an existing member's binary is never replaced
 	}
 }
 

@@ -20,7 +20,7 @@ import (
 const (
 	crowdAddress = "127.0.0.77"
 	descriptors  = 256
-	// longDrain is far more than a drain takes, and far less than its limit of ten seconds.
+	// longDrain is far longer than a normal drain, and far shorter than the drain timeout of ten seconds.
 	longDrain = 6 * time.Second
 )
 

@@ -15,11 +15,11 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// The migrated data is itemProfiles profiles of itemsPerProfile items.
+// The data to migrate consists of itemProfiles profiles with itemsPerProfile items each.
 const (
 	itemsPerProfile = 100
 	allItems        = itemProfiles * itemsPerProfile
-	// itemsPerCheckpoint is how many the migration moves at once.
+	// itemsPerCheckpoint is the number of items that the migration converts per checkpoint.
 	itemsPerCheckpoint = 1000
 )
 
@@ -28,7 +28,7 @@ type item struct {
 	Form  int `json:"form"`
 	N     any `json:"n"`
 	Moves int `json:"moves"`
-	Seen  int `json:"seen,omitempty"` // what an editor wrote last
+	Seen  int `json:"seen,omitempty"` // the last value that an editor wrote
 }
 
 func itemProfile(i int) string { return fmt.Sprintf("item-%04d", i) }
@@ -119,7 +119,7 @@ func intact(t *testing.T, all map[string]item) {
 	}
 }
 
-// movedOnce checks that every item was moved exactly once.
+// movedOnce checks that every item was migrated exactly once.
 func movedOnce(t *testing.T, c *lab.Cluster, m *lab.Member) map[string]item {
 	t.Helper()
 	all := items(t, c, m)
@@ -138,13 +138,13 @@ func inForm(all map[string]item, form int) (n int) {
 	return n
 }
 
-// migrating is Builder.Migrating with the key that members trust.
+// migrating calls Builder.Migrating with the key that members trust.
 func migrating(t *testing.T, b lab.Build, names ...string) (path string) {
 	t.Helper()
 	return must[string](t)(builder.Migrating(t.Context(), cli(t), b, key(t, "release"), names...))
 }
 
-// editor is a user who writes to items that are about to be moved.
+// editor is a user who writes to items that are about to be migrated.
 type editor struct {
 	cluster *lab.Cluster
 	near    *atomic.Int64 // number of items migrated
@@ -178,7 +178,7 @@ func startEditor(ctx context.Context, c *lab.Cluster, near *atomic.Int64) (e *ed
 	}
 }
 
-// edit changes one item through one of the members. A member may be away.
+// edit changes one item through one of the members, which may be down.
 func (e *editor) edit(ctx context.Context, n int) {
 	ctx, cancel := context.WithTimeout(ctx, lab.RequestLimit)
 	defer cancel()

@@ -71,7 +71,7 @@ func notedInPhases(t *testing.T, c *lab.Cluster, m *lab.Member) {
 	}
 }
 
-// inPhases is a package of b with the same migration for each phase.
+// inPhases returns a package of b that has the same migration in each phase.
 func inPhases(t *testing.T, b lab.Build) string {
 	t.Helper()
 	dir, manifest := t.TempDir(), "migrations:\n"

@@ -16,7 +16,7 @@ const completePath = "/api/v3/system/upgrade/complete"
 // pace is a rate at which a migration takes several seconds, so that it overlaps other writes.
 var pace = fmt.Sprint(allItems / 6)
 
-// At the rate slow a migration outlasts the rollout; at fast it takes a second or two.
+// Migration rates. With slow, a migration outlasts the rollout; with fast, it takes a second or two.
 var slow, fast = fmt.Sprint(allItems / 30), fmt.Sprint(allItems)
 
 // In background mode two attempts fail, and the leader is killed in the third. Every item is migrated once.
@@ -103,7 +103,7 @@ func loseLeader(t *testing.T, c *lab.Cluster, name string) (killed *lab.Member) 
 	return killed
 }
 
-// triedThrice checks that a job failed twice and no more: a lost leader is no failure.
+// triedThrice checks that a job failed exactly twice: losing the leader does not count as a failure.
 func triedThrice(t *testing.T, c *lab.Cluster, m *lab.Member, id string) {
 	t.Helper()
 	var j model.Job
@@ -139,7 +139,8 @@ func checkServedExcept(t *testing.T, load *lab.Load, killed, m *lab.Member) {
 	}
 }
 
-// Mode complete blocks other writes. The faults are the same as in background mode.
+// In "complete" mode, a migration blocks other writes. The test injects the same faults as in background
+// mode.
 func TestMigration_CompleteBlocksWrites(t *testing.T) {
 	t.Parallel()
 	const name = "item-wait-2"

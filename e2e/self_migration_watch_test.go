@@ -90,7 +90,7 @@ func progress(t *testing.T, c *lab.Cluster, m *lab.Member) (r model.MigrationRep
 	return r
 }
 
-// awaitMigration waits until a migration's newest job satisfies fits.
+// awaitMigration waits until the predicate fits returns true for a migration's newest job.
 func awaitMigration(t *testing.T, c *lab.Cluster, m *lab.Member, name, what string, fits func(model.Job) bool) (found model.Job) {
 	t.Helper()
 	ctx := testContext(t)

@@ -22,17 +22,17 @@ const manyUpgrades = 20
 // is even, because two members alternate as leader, and the leader uses more memory.
 const settledAfter = 2
 
-// passwords is the memory of two checks of a password, in bytes, which a member keeps until
-// it collects garbage.
+// passwords is the memory that two password checks use, in bytes. A member holds it until the next garbage
+// collection.
 const passwords = 2 * 19 << 20
 
 // footprint is a member's resource usage.
 type footprint struct {
 	pid            int
 	files, sockets int   // open descriptors: sockets, and all others
-	anonymous      int64 // bytes of memory that are its own
+	anonymous      int64 // bytes of anonymous memory
 	data           int64 // bytes in its data directory
-	beside         int64 // files beside its binary
+	beside         int64 // number of files in its binary's directory
 }
 
 // Repeated upgrades make small leaks visible.
@@ -41,7 +41,7 @@ func TestRepeatedUpgrades_NoLeaks(t *testing.T) {
 	c := newCluster(t, nil)
 	var settled map[string]footprint
 	for i := range manyUpgrades {
-		b := lab.Build{Version: fmt.Sprintf("1.0.%d", i+1), Tags: "era"} // the other version's code
+		b := lab.Build{Version: fmt.Sprintf("1.0.%d", i+1), Tags: "era"} // built from the code of the other test version
 		ctx := testContext(t)
 		m := followers(t, c)[i%2]
 		check(t, c.Staged(ctx, m, archive(t, b)))
@@ -59,7 +59,7 @@ func TestRepeatedUpgrades_NoLeaks(t *testing.T) {
 		if is.pid != was.pid {
 			t.Errorf("%s: process %d became %d", name, was.pid, is.pid)
 		}
-		if is.files > was.files+2 { // one may be read at this moment
+		if is.files > was.files+2 { // a file may be open for reading at this moment
 			t.Errorf("%s: %d files and pipes open, after %d upgrades %d", name, is.files, settledAfter, was.files)
 		}
 		// Members pool up to this many connections to each other. A leak of one per upgrade exceeds it in

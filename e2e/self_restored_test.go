@@ -43,14 +43,14 @@ func TestRestoredMember_AfterRollback(t *testing.T) {
 	asked(t, c, through, rollbackPath)
 	until(t, c, through, "the rollback to end", func(s lab.Status) bool { return s.Status == "failed" })
 
-	// While the rollback is on record, the member is reverted again.
+	// While the rolled-back upgrade is still staged, the restored member is reverted again.
 	restore()
 	until(t, c, through, "the member to be reverted again", func(s lab.Status) bool {
 		_, after, found := strings.Cut(strings.Join(s.Transcript, "\n"), "runs the new binary again")
 		return found && strings.Contains(after, restored.Name+": reverted")
 	})
 
-	// Without the record, the next package takes it down.
+	// Once that upgrade is unstaged, the next package downgrades the restored member.
 	a, err := c.Unstage(ctx, through)
 	if err != nil || a.Status/100 != 2 {
 		t.Fatalf("unstage: %+v, %v", a, err)

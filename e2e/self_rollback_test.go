@@ -26,7 +26,7 @@ func asked(t *testing.T, c *lab.Cluster, m *lab.Member, path string) {
 	answered(t, a, err, http.StatusAccepted)
 }
 
-// until waits for a status that fits.
+// until waits for a status that satisfies the predicate.
 func until(t *testing.T, c *lab.Cluster, m *lab.Member, what string, fits func(lab.Status) bool) (s lab.Status) {
 	t.Helper()
 	ctx := testContext(t)

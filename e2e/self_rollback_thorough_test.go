@@ -35,7 +35,7 @@ func TestRollback_OnFailure(t *testing.T) {
 	runs(t, c, before, v100, anyPID)
 }
 
-// others is the member that is neither m nor through in s.
+// others returns a member other than m that s does not show as done.
 func others(c *lab.Cluster, m *lab.Member, s lab.Status) *lab.Member {
 	for _, n := range s.Nodes {
 		if n.Name != m.Name && n.Step != "done" {

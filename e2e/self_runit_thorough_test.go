@@ -16,8 +16,8 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// underRunit is a cluster whose members all run from the run script that we
-// ship, each under a runsv, as an ordinary user with file capabilities.
+// underRunit returns a cluster whose members run from the shipped run script, each under its own runsv, as an
+// ordinary user with file capabilities.
 func underRunit(t *testing.T, flags ...string) (*lab.Cluster, supervisors) {
 	t.Helper()
 	c := newCluster(t, func(p *lab.Plan) {
@@ -42,7 +42,7 @@ func underRunit(t *testing.T, flags ...string) (*lab.Cluster, supervisors) {
 	return c, above
 }
 
-// supervisors are the PIDs of the runsv above the members, by name.
+// supervisors maps each member's name to the PID of its runsv.
 type supervisors map[string]int
 
 // intact checks that every daemon is a child of its runsv.

@@ -69,7 +69,7 @@ func TestSchedule_WindowAndHistory(t *testing.T) {
 	closes, opens := now.Add(4*time.Second), now.Add(7*time.Second)
 	window := between(now, closes) + ";" + between(opens, opens.Add(time.Hour))
 
-	check(t, c.Run(ctx, m, fmt.Sprintf(`{"probation":"2s","window":%q}`, window))) // three members do not fit into the first
+	check(t, c.Run(ctx, m, fmt.Sprintf(`{"probation":"2s","window":%q}`, window))) // the first window is too short for three members
 	end := followed(t, c)
 
 	if end.Status != "finished" {

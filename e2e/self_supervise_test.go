@@ -118,7 +118,7 @@ func TestSupervisor_BadBuildReverted(t *testing.T) {
 	}
 }
 
-// copyOf checks that two files are the same.
+// copyOf checks that two files have the same content.
 func copyOf(t *testing.T, path, as string) {
 	t.Helper()
 	got, want := must[string](t)(lab.FileImage(path)), must[string](t)(lab.FileImage(as))

@@ -124,8 +124,8 @@ func TestSystemd_SecurityRating(t *testing.T) {
 	}
 }
 
-// leavesOneBehind is a hook that starts a process in a new session, and exits once it runs. Its environment
-// identifies that process.
+// leavesOneBehind is a hook that starts a process in a new session, and exits once that process runs. The
+// process can be identified by its environment.
 const leavesOneBehind = `#!/bin/sh
 mark=$(mktemp -u)
 LEFT=$0 setsid sh -c ': >"$0"; exec sleep 86400' "$mark" >/dev/null 2>&1 &

@@ -40,7 +40,7 @@ func TestStage_TarGzNamedZip(t *testing.T) {
 	runs(t, c, before, v110, samePID)
 }
 
-// badTars are uploads that begin as a tar.gz.
+// badTars returns invalid uploads that begin like a tar.gz.
 func badTars(t *testing.T) []upload {
 	t.Helper()
 	whole := must[[]byte](t)(os.ReadFile(tarGzPackage(t, v110, "")))

@@ -118,7 +118,7 @@ func TestTrial_DivergentRecords(t *testing.T) {
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	check(t, c.Staged(ctx, c.Members[0], archive(t, lab.Build{Version: "1.1.0", Fault: "badreplay"})))
 	r := checkReport(ctx, t, c, "POST")
-	for _, one := range r.Members { // there are no writes yet, so the drill finds it
+	for _, one := range r.Members { // there are no writes to replay yet, so the sample commands reveal the difference
 		if found := one.Refusals(); len(found) != 1 || !strings.Contains(found[0].What, "produces different records from 1.0.0 for command param.set at index") {
 			t.Errorf("before any write: %+v", one)
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// batch is how much a member that is killed may lose of an upload.
+// batch is the number of bytes of an upload that a killed member may lose.
 const batch = 8 << 20
 
 // paddedPackage returns an unsigned package of v110 padded by size bytes, and its digest.
@@ -80,7 +80,7 @@ func TestUpload_ResumeOnOtherMember(t *testing.T) {
 	}
 }
 
-// staging is an upload of file in one request.
+// staging returns a request that uploads the whole file.
 func staging(t *testing.T, file, query string) lab.Request {
 	t.Helper()
 	f := must[*os.File](t)(os.Open(file))

@@ -13,20 +13,20 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// loss is what goes down with a member that dies at a crash point.
+// loss says what else goes down when a member dies at a crash point.
 type loss int
 
 const (
 	memberOnly loss = iota
 	wholeHost       // its instance and supervisor
-	quorum          // the other members, until its own instance is healthy again
+	quorum          // the other members, until the dead member's instance is healthy again
 )
 
 // killInTurns upgrades the example service once for each crash point, such as
 // switch-link:after. The first member to reach the point dies there, and is started again.
 func killInTurns(t *testing.T, with loss, points ...string) {
 	c, kv := newKV(t, func(p *lab.Plan) { p.Bin = binaries(t, crash100) })
-	if with != wholeHost { // a reboot takes an instance down whatever the others do
+	if with != wholeHost { // a reboot stops an instance regardless of the others, so two may be down at once
 		underLoad(t, kv)
 	}
 	running := "1.0.0"
@@ -47,7 +47,7 @@ func killInTurns(t *testing.T, with loss, points ...string) {
 		}
 		check(t, c.Staged(ctx, c.Members[0], kvPackage(t, version, fault, "rollback: until-last")))
 		options := noProbation
-		if point == "service-fail:before" { // the next process waits for the health of a version that exits
+		if point == "service-fail:before" { // the restarted member would wait for a version that exits to become healthy
 			options = `{"probation":"0s","healthWait":"3s"}`
 		}
 		check(t, c.Run(ctx, c.Members[0], options))
@@ -72,7 +72,7 @@ func killInTurns(t *testing.T, with loss, points ...string) {
 	}
 }
 
-// newCrashingKV is newKV with members of which the first to reach a crash point dies there.
+// newCrashingKV is like newKV, but the first member to reach the crash point dies there.
 func newCrashingKV(t *testing.T, point string) (*lab.Cluster, *lab.KV) {
 	t.Helper()
 	died := filepath.Join(t.TempDir(), "died")
@@ -91,8 +91,8 @@ func awaitDeath(t *testing.T, kv *lab.KV) (dead int) {
 	return dead
 }
 
-// restartAlone starts a dead member while the others are down. If its version is good, it must
-// bring its instance up without them.
+// restartAlone starts a dead member while the other members are down. If the service version is good, the
+// member must start its instance without them.
 func restartAlone(t *testing.T, kv *lab.KV, dead *lab.KVHost, good bool) {
 	ctx, others := testContext(t), slices.DeleteFunc(slices.Clone(kv.Hosts), func(h *lab.KVHost) bool { return h == dead })
 	for _, h := range others {
@@ -113,8 +113,9 @@ func TestService_KilledInTurn(t *testing.T) {
 	killInTurns(t, memberOnly, "switch-stop:after", "service-fail:after")
 }
 
-// The survey that allowed a switch is old when its member comes back, and another instance is down by then.
-func TestService_AsksAgainAfterCrash(t *testing.T) {
+// A member crashes after it has found that its instance may stop. By the time it restarts, another instance
+// is down, so it must check again.
+func TestService_RechecksSafetyAfterCrash(t *testing.T) {
 	t.Parallel()
 	c, kv := newCrashingKV(t, "service-leaving:after")
 	ctx := testContext(t)
@@ -134,8 +135,8 @@ func TestService_AsksAgainAfterCrash(t *testing.T) {
 	endsAs(t, followed(t, c), model.OutcomeCompleted)
 }
 
-// The supervisor brings the new version up after the reboot, so only the switch's record shows that
-// its start command failed.
+// The supervisor starts the new version after the reboot, so only the switch's record shows that the start
+// command failed.
 func TestService_FailedStartSurvivesReboot(t *testing.T) {
 	t.Parallel()
 	c, kv := newCrashingKV(t, "switch-done:after")

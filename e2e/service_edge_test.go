@@ -48,7 +48,7 @@ func TestService_EarlyFailover(t *testing.T) {
 }
 
 // A member is down during an upgrade of theseusd and then during one of a service.
-func TestService_LateForBoth(t *testing.T) {
+func TestService_MemberMissesBothUpgrades(t *testing.T) {
 	t.Parallel()
 	c, kv := newKV(t, nil)
 	ctx, m, late := testContext(t), c.Members[0], kv.Hosts[2]

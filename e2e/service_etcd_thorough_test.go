@@ -99,7 +99,7 @@ func TestService_Etcd(t *testing.T) {
 	f.wantWrites(writes, etcdKeys)
 }
 
-// From conda-forge's etcd 3.3 to Debian's 3.4.
+// The upgrade goes from conda-forge's etcd 3.3 to Debian's 3.4.
 func TestService_EtcdOneWay(t *testing.T) {
 	t.Parallel()
 	debs, old := fromDebian(t, "etcd-server", "etcd-client"), fromCondaForge(t, "etcd=3.3")

@@ -34,9 +34,9 @@ type fleetHost struct {
 
 // fleetFunctions are the shell functions of a fleet's scripts.
 //
-// without_start installs packages. units makes systemd know installed units; a reboot undoes that.
-// watch logs each stop and start of a unit, so that no outage is too short to be seen, and
-// whether its second argument finds that the instance leads at its stop.
+// without_start installs packages. units registers installed units with systemd until the next reboot.
+// watch logs each stop and start of a unit, so that even a short outage is seen. At each stop it also runs
+// its second argument, and logs whether the instance is the leader.
 const fleetFunctions = `
 units() {
 	for unit; do cp -r /lib/systemd/system/$unit* /run/units; done
@@ -66,7 +66,7 @@ mkdir -p /etc/theseus/services; install -m 644 release.key.pub /etc/theseus/rele
 printf '%s\n' "name: $NAME" "listen: $IP:8092" "advertise: $IP" 'trusted-key: [/etc/theseus/release.pub]' > /etc/theseus/config.yaml
 units theseus`
 
-// debianPackages holds the oldest and the newest build on offer of some packages.
+// debianPackages holds the oldest and the newest available build of some Debian packages.
 type debianPackages struct {
 	oldest, newest []string // files
 	from, to       string   // the upstream versions of the first package
@@ -179,7 +179,7 @@ func (f *fleet) timed(script string) {
 
 func mainPID(unit string) string { return "systemctl show " + unit + " --property MainPID --value" }
 
-// runningSum is a script that prints the SHA-256 of the program that a unit runs.
+// runningSum returns a script that prints the SHA-256 of the program that a unit runs.
 func runningSum(unit string) string { return "sha256sum < /proc/$(" + mainPID(unit) + ")/exe" }
 
 // packagedSum returns the SHA-256 of a file in one of the debs that adopt was given.
@@ -187,8 +187,9 @@ func (f *fleet) packagedSum(deb, path string) string {
 	return f.hosts[0].run("dpkg --fsys-tarfile " + deb + "_*.deb | tar -xO ." + path + " | sha256sum")
 }
 
-// adopt forms a Theseus cluster, builds service.zip from a recipe that the sed script edit has
-// changed and from the files sources, and adopts it everywhere. The units must not restart.
+// adopt forms a Theseus cluster, builds service.zip, and adopts the service on every host. The package is
+// built from the files in sources and from a recipe, changed by the sed script in edit. The units must not
+// restart.
 func (f *fleet) adopt(recipe, edit string, sources []string, units ...string) {
 	pid := mainPID(strings.Join(units, " "))
 	before, first := f.each(pid), f.hosts[0]
@@ -210,7 +211,7 @@ func (f *fleet) adopt(recipe, edit string, sources []string, units ...string) {
 	f.admin(`await '[ "$(theseus service show ` + recipe + ` -o json | grep -ci "\"healthy\": true")" = 3 ]'; theseus service list -o table`)
 }
 
-// setVersion is the edit that every recipe's comment asks for.
+// setVersion returns the sed script that sets the version, as every recipe's comment tells the user to do.
 func setVersion(version string) string { return "s/^version: .*/version: " + version + "/\n" }
 
 // turns checks that no two instances of a watched unit were down at once, and clears its events.
@@ -236,7 +237,8 @@ func (f *fleet) turns(unit string) (order []string, led string) {
 	return order, led
 }
 
-// wantTurns checks that one host stopped, once, for each digit of led, which is as in turns.
+// wantTurns checks that as many hosts stopped as led has digits, each host once. A digit is 1 if that
+// instance was the leader, else 0.
 func (f *fleet) wantTurns(unit, led string) (order []string) {
 	f.t.Helper()
 	order, got := f.turns(unit)
@@ -246,7 +248,7 @@ func (f *fleet) wantTurns(unit, led string) (order []string) {
 	return order
 }
 
-// status waits until the status of the upgrade fits, or the upgrade has failed.
+// status waits until the upgrade's status satisfies the predicate, or the upgrade has failed.
 func (f *fleet) status(fits func(lab.Status) bool) lab.Status {
 	f.t.Helper()
 	var profile struct{ Params lab.Status }
@@ -330,7 +332,8 @@ func (c *traffic) end(t *testing.T) {
 	}
 }
 
-// wantWrites ends the traffic, and checks that the script list prints each acknowledged key on each host.
+// wantWrites stops the traffic, and checks that the script given as list prints every acknowledged key on
+// each host.
 func (f *fleet) wantWrites(c *traffic, list string) {
 	f.t.Helper()
 	c.end(f.t)

@@ -10,7 +10,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// healthByFiles is a service whose health a test sets by files: blip fails one probe, and sick all.
+// healthByFiles is a service whose health a test controls with files: the file "blip" fails one probe, and
+// the file "sick" fails all probes.
 var healthByFiles = lab.ShellService{Name: "moody", Fields: `start: rm -f "$THESEUS_ROOT/sick"
 stop: exit 0
 probe-timeout: 5m
@@ -75,9 +76,9 @@ func TestService_HealthInSoak(t *testing.T) {
 	}
 }
 
-// While the completion waits for a host that was left out, an instance gets a fault that its
-// report does not show.
-func TestService_SickAtCompletion(t *testing.T) {
+// While completion waits for an excluded host, an instance becomes unhealthy, and its last report does not
+// show that.
+func TestService_UnhealthyAtCompletion(t *testing.T) {
 	t.Parallel()
 	c := newMoody(t)
 	ctx, m, late := testContext(t), c.Members[0], c.Members[2]
@@ -109,7 +110,7 @@ func TestService_SickAtCompletion(t *testing.T) {
 	endsAs(t, s, model.OutcomeFailed, "n1: moody became unhealthy after its turn: running-version")
 }
 
-// Every host's running-version asks the first host.
+// On every host, the running-version command wrongly reads the first host's version.
 func TestService_ProbesAskAnotherHost(t *testing.T) {
 	t.Parallel()
 	c := newMoody(t)
@@ -127,8 +128,8 @@ func TestService_ProbesAskAnotherHost(t *testing.T) {
 	}
 }
 
-// The new version passes its own probes, and another service of the host fails with it.
-func TestService_BreaksNeighbour(t *testing.T) {
+// The new version passes its own probes, but breaks another service on the same host.
+func TestService_BreaksOtherServiceOnHost(t *testing.T) {
 	t.Parallel()
 	c := newMoody(t)
 	front := lab.ShellService{Name: "front", Fields: "start: exit 0\nstop: exit 0\nprobe-timeout: 5m\nhealthy: grep -qv 1.0.1 \"$THESEUS_ROOT/opt/moody/version\"\n"}

@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// nginxHost is a systemd host that runs nginx as a forking unit, and has the root helper. Its
-// member is testdata/servicecall, under the unit of theseusd.
+// nginxHost is a systemd host that runs nginx as a forking unit, and has the root helper.
+// testdata/servicecall plays the member, and runs under theseusd's unit.
 type nginxHost struct {
 	operator
 	old, next string // versions
@@ -140,15 +140,15 @@ func TestRootHelper_Nginx(t *testing.T) {
 	h := startNginx(o)
 	h.adoptAndUpgrade()
 
-	// As root asks systemd, and as a member does without a bus daemon.
+	// Query systemd both as root and as a member that has no bus daemon.
 	h.run("./servicecall present nginx.service; ./servicecall present web.service /usr/sbin/nginx; ./servicecall present web.service /bin/web; call present nginx.service",
 		`"runs nginx.service"`+"\n"+`"runs its files as nginx.service"`+"\n"+`""`+"\n"+`"runs nginx.service"`)
 
-	// The unit runs another tree than the one that current names.
+	// The unit runs a different tree from the one that the "current" link points to.
 	h.run(`cd /usr/lib/theseus-services/nginx; now=$(readlink current); ln -sfn "$(basename "$(grep -l '"baseline": true' ./*.json)" .json)" current
 		call probe; ln -sfn "$now" current`, "runs /usr/lib/theseus-services/nginx/", "in nginx.service, which is not in the current tree")
 
-	// The caller and the helper are killed in the stop. Nobody calls again.
+	// The caller and the helper are killed while the service stops, and the call is not repeated.
 	h.run(`rm /run/stopped; touch /run/gate; begin back; await '[ -e /run/stopped ]'
 		systemctl stop member; systemctl kill --signal=KILL theseus-service-helper.service; rm /run/gate
 		await '! grep -q intent /usr/lib/theseus-services/nginx/state.json'`)

@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// With Debian's own nginx and unit, and Theseus from its deb.
+// The test uses Debian's own nginx and unit, and installs Theseus from its deb.
 func TestRootHelper_Debian(t *testing.T) {
 	t.Parallel()
 	dir := directoryOf(t, []string{"1.4.0"})
@@ -23,7 +23,7 @@ func TestRootHelper_Debian(t *testing.T) {
 	h.adoptAndUpgrade()
 	h.run("apt-mark showhold; systemctl is-enabled theseus-service-helper.socket", "nginx\n", "enabled")
 
-	// A version that neither starts nor stops does not block the way back.
+	// A version that neither starts nor stops does not block the rollback.
 	h.run(`printf '[Service]\nTimeoutSec=infinity\n' > /run/units/nginx.service.d/wait.conf; systemctl daemon-reload`)
 	if out := h.upgradeTo("trap '' TERM; sleep 3600", "10s"); !strings.Contains(out, "the start of nginx.service did not end within 10s") {
 		t.Fatal("the start did not time out")

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// The location is the one of the recipe's comment.
+// The nginx location block is the one that the recipe's comment suggests.
 const nginxSiteSetup = `
 rm /etc/nginx/sites-enabled/default
 cat > /etc/nginx/conf.d/site.conf <<END
@@ -23,7 +23,7 @@ END
 echo URL=http://$IP:8080/ > /etc/theseus/services/nginx.env
 units nginx.service; watch nginx false; systemctl start nginx; rm *.events`
 
-// The balancer repeats nothing, so a request fails if it is sent to an instance that is down.
+// The load balancer does not retry, so a request fails if it is sent to an instance that is down.
 const haproxySetup = `
 cat > /etc/haproxy/haproxy.cfg <<END
 global

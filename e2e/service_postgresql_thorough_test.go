@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// n1 is the primary. The machine's own cluster, if it has one, is dropped in the overlay only.
+// n1 is the primary. Any existing PostgreSQL cluster is dropped, but only in the test machine's overlay file
+// system.
 const postgresqlSetup = `
 mkdir -p -m 1777 /dev/shm; units postgresql; systemd-tmpfiles --create postgresql-common.conf
 [ ! -e /etc/postgresql/15/main ] || pg_dropcluster 15 main
@@ -27,7 +28,8 @@ systemctl start postgresql@15-main || { cat /var/log/postgresql/*.log; exit 1; }
 rm *.events
 [ $NAME != n1 ] || psql -X -h $IP -U postgres -c 'create table load (key int)'`
 
-// writePostgreSQL starts a client that inserts through one psql, and starts another when that ends.
+// writePostgreSQL starts a client that inserts rows through one psql process, and starts a new psql whenever
+// that process exits.
 func writePostgreSQL(f *fleet) *traffic {
 	var (
 		psql    *exec.Cmd

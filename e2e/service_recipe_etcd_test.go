@@ -61,7 +61,7 @@ func TestRecipe_Etcd(t *testing.T) {
 		return len(leaders) == 1, nil
 	}))
 
-	// A learner is healthy and may stop, but does not stand in for a voter.
+	// A learner is healthy and may stop, but does not count as a voter.
 	learner, peer := newRecipeEtcd(t, "learner", "http", "http")
 	in.repeats(etcdCLI + "member add learner --learner --peer-urls " + strings.TrimPrefix(peer, "learner="))
 	learner.start(etcdServer + cluster + "," + peer + " --initial-cluster-state existing")
@@ -71,12 +71,12 @@ func TestRecipe_Etcd(t *testing.T) {
 
 	members[2].unhealthyOnceStopped()
 	members[2].fails(manifest.Leader, "")
-	members[2].succeeds(manifest.Check) // the upgrade may be the cure
+	members[2].succeeds(manifest.Check) // the check passes although the instance is down, since the upgrade may fix it
 	in.awaitFailure(manifest.SafeToStop, "only 1 of 3 voters would be left")
 }
 
 // One voter, with TLS, a login, and a peer URL that is not an address of its host.
-func TestRecipe_EtcdAlone(t *testing.T) {
+func TestRecipe_EtcdSingleVoter(t *testing.T) {
 	t.Parallel()
 	in, _ := newRecipeEtcd(t, "far", "https", "http")
 	in.sh("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=client -addext subjectAltName=IP:" + recipeHost + " -keyout key -out cert")

@@ -17,8 +17,9 @@ func TestRecipe_EtcdUnstartedVoter(t *testing.T) {
 	in.awaitFailure(manifest.SafeToStop, "only 1 of 3 voters")
 }
 
-// A member that advertises localhost is asked at the wrong host, whose answer must not count for it.
-// It answers at its peer URL, unless the peers have certificates of their own.
+// If an etcd member advertises localhost, a query to that URL reaches the wrong host, and the answer must not
+// count as that member's. The member can be queried at its peer URL instead, unless the peers have their own
+// certificates.
 func TestRecipe_EtcdSharedClientURL(t *testing.T) {
 	t.Parallel()
 	for _, peerScheme := range []string{"http", "https"} {

@@ -20,7 +20,7 @@ func newRecipePostgreSQL(t *testing.T, standbys int) (all []*recipeInstance) {
 		in.env = append(in.env, "PGHOST="+in.dir, "CONFIG_DIR="+in.dir+"/data")
 		all = append(all, in)
 	}
-	all[0].link(postgres, "bin/postgres") // or says what is missing
+	all[0].link(postgres, "bin/postgres") // also reports the program if it is not installed
 	all[0].sh(filepath.Dir(postgres) + `/initdb --no-sync --no-locale --username postgres data
 		echo "create role copier login replication password 's3cret'" | ` + postgres + ` --single -F -D data postgres
 		printf '%s\n' 'local all postgres trust' 'local replication copier scram-sha-256' > data/pg_hba.conf`)

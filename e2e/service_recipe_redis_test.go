@@ -33,7 +33,7 @@ func (r recipeRedis) server(t *testing.T, port, more string) *recipeInstance {
 	return in
 }
 
-// follows returns the line of a configuration that makes a replica of an instance.
+// follows returns the configuration line that makes an instance a replica of primary.
 func follows(primary *recipeInstance) string {
 	return primary.sh("echo replicaof $REDIS_HOST $REDIS_PORT")
 }
@@ -46,7 +46,7 @@ func startRecipeRedis(t *testing.T) (r recipeRedis) {
 	r.primary = r.server(t, primaryPort, "")
 	r.replica.succeeds(manifest.Healthy)
 
-	// The second Sentinel takes a replica back whose promotion the first one has cancelled.
+	// If the first Sentinel cancels a replica's promotion, the second Sentinel makes it a replica again.
 	r.otherSentinel, _ = r.startSentinel(t, recipePort(t))
 	r.sentinel, r.sentinelPID = r.startSentinel(t, sentinelPort)
 	return r
@@ -76,7 +76,7 @@ func TestRecipe_Redis(t *testing.T) {
 	r.replica.succeeds(manifest.Check, manifest.SafeToStop)
 	r.replica.fails(manifest.Leader, "")
 
-	// A tool has written the replica's file anew.
+	// A tool has rewritten the replica's configuration file, without the replicaof line.
 	r.replica.sh("sed -i /replicaof/d conf")
 	r.replica.succeeds(manifest.Drain)
 	r.replica.stop()
@@ -84,8 +84,8 @@ func TestRecipe_Redis(t *testing.T) {
 	r.replica.succeeds(manifest.Healthy)
 	r.replica.fails(manifest.Leader, "")
 
-	r.primary.sh("echo maxmemory 123mb >> conf")                             // an edit that a restart is to apply
-	r.primary.succeeds(manifest.Drain, manifest.HandOver, manifest.HandOver) // the second finds nothing to do
+	r.primary.sh("echo maxmemory 123mb >> conf")                             // an edit that takes effect at the next restart
+	r.primary.succeeds(manifest.Drain, manifest.HandOver, manifest.HandOver) // the second hand-over has nothing to do
 	r.primary.fails(manifest.Leader, "")
 	r.replica.succeeds(manifest.Leader)
 	r.replica.sh(redisCLI + "get key | grep -x value")
@@ -93,14 +93,14 @@ func TestRecipe_Redis(t *testing.T) {
 
 	r.sentinel.unhealthyOnceStopped()
 	r.primary.unhealthyOnceStopped()
-	r.primary.succeeds(manifest.Check) // the upgrade may be the cure
+	r.primary.succeeds(manifest.Check) // the check still passes, since the upgrade may fix the instance
 	r.primary.sh("echo REDIS9999 > data.rdb")
 	r.primary.succeeds(manifest.BeforeRollback)
 	r.primary.sh("test ! -e data.rdb; grep REDIS9999 data.rdb.*; test -e dump.rdb")
 }
 
-// Sentinel watches another group as mymaster, and the env file names none. That group began as a
-// replica of this one, so its second replication ID fits.
+// Sentinel monitors a different group as mymaster, and the env file names no group. The other group began as
+// a replica of this one, so its second replication ID matches.
 func TestRecipe_RedisForeignGroup(t *testing.T) {
 	t.Parallel()
 	r := startRecipeRedis(t)
@@ -179,13 +179,14 @@ func TestRecipe_RedisRefusals(t *testing.T) {
 	r.sentinel.awaitFailure(manifest.SafeToStop, "too few sentinels would be left to fail over cache")
 }
 
-// A primary without persistence is restarted without a hand-over, as where no other host has adopted Redis.
+// A primary without persistence is restarted without a hand-over, as happens when no other host has adopted
+// Redis.
 func TestRecipe_RedisNoPersistence(t *testing.T) {
 	t.Parallel()
 	in := recipeRedis{env: []string{"REDIS_HOST=" + recipeHost, "REDISCLI_AUTH=d4t4"}}.server(t, recipePort(t), "")
 	in.succeeds(manifest.Drain, manifest.Undrain)
 	in.sh("test $(" + redisCLI + "config get save) = save")
-	in.sh("echo replicaof $REDIS_HOST " + recipePort(t) + " >> conf") // from before a failover
+	in.sh("echo replicaof $REDIS_HOST " + recipePort(t) + " >> conf") // left over from before a failover
 	in.succeeds(manifest.Drain)
 	in.sh(redisCLI + "set key value")
 	in.stop()

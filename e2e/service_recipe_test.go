@@ -29,8 +29,8 @@ const (
 	postgresqlTree = "/usr/local/lib/postgresql-15"
 )
 
-// recipeInstance is one instance of a recipe's service. Its directory is $DIR and $THESEUS_BACKUP,
-// and also stands for the new tree. Under root, everything runs as nobody.
+// recipeInstance is one instance of a recipe's service. Its directory is $DIR and $THESEUS_BACKUP, and also
+// serves as the new version's tree. If the test runs as root, all commands run as the user nobody.
 type recipeInstance struct {
 	t       *testing.T
 	service manifest.Service
@@ -138,7 +138,8 @@ func (in *recipeInstance) fails(c manifest.Command, reason string) {
 	}
 }
 
-// awaitFailure repeats a command until it fails for a reason, as it does once the service has noticed a fault.
+// awaitFailure repeats a command until it fails with the given reason, which happens once the service has
+// noticed a fault.
 func (in *recipeInstance) awaitFailure(c manifest.Command, reason string) {
 	in.t.Helper()
 	check(in.t, lab.Until(testContext(in.t), string(c)+" to fail with "+reason, func() (bool, error) {
@@ -154,7 +155,7 @@ func (in *recipeInstance) with(env ...string) *recipeInstance {
 	return &changed
 }
 
-// reports checks that running-version prints the version that a script prints.
+// reports checks that the running-version command prints the same version as script.
 func (in *recipeInstance) reports(script string) {
 	in.t.Helper()
 	if got, want := in.succeeds(manifest.RunningVersion), in.sh(script); got != want || !manifest.SameVersion(got, want) {

@@ -16,8 +16,9 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 )
 
-// The machines share one network, so each instance also connects from its own address. A
-// ping during a failover forces a full sync, which 7.0 cannot take from 7.2; here that is the rule.
+// The machines share one network, so each instance also connects from its own address. A ping during a
+// failover forces a full sync, which 7.0 cannot load from 7.2. The short ping period here makes that the
+// usual case.
 const redisSetup = `
 sed -i '/^sentinel monitor/s/127.0.0.1/'$NET.1/ /etc/redis/sentinel.conf
 printf '%s\n' "bind $IP" "bind-source-addr $IP" 'protected-mode no' | tee -a /etc/redis/redis.conf >> /etc/redis/sentinel.conf
@@ -31,7 +32,8 @@ await "redis-cli -h $IP info | grep -E 'role:master|master_link_status:up'"`
 
 const (
 	redisRole = "redis-cli -h $IP role | sed -n 1p"
-	// A last write through the primary shows when a replica has all others.
+	// The script writes one more key through the primary. Once a replica has that key, it has all earlier
+	// ones.
 	redisKeys = `redis-cli -h $(redis-cli -h $IP -p 26379 sentinel get-master-addr-by-name mymaster | sed -n 1p) set last $NAME > /dev/null
 		await "redis-cli -h $IP get last | grep -x $NAME"; redis-cli -h $IP keys '*'`
 )
@@ -137,12 +139,12 @@ func TestService_Redis(t *testing.T) {
 	f.wantWrites(writes, redisKeys)
 }
 
-// From Debian's Redis 7.0 to conda-forge's 7.2, whose files 7.0 cannot read.
+// The upgrade goes from Debian's Redis 7.0 to conda-forge's 7.2, whose files 7.0 cannot read.
 func TestService_RedisOneWay(t *testing.T) {
 	t.Parallel()
 	debs, next := fromDebian(t, "redis-tools", "redis-server", "redis-sentinel"), fromCondaForge(t, "redis-server=7.2")
 	f := bootFleet(t, "127.28.8", debs.newest)
-	// That build cannot notify systemd.
+	// conda-forge's build cannot notify systemd.
 	f.each(`for unit in server sentinel; do mkdir /run/units/redis-$unit.service.d; printf '[Service]\nType=exec\n' > /run/units/redis-$unit.service.d/type.conf; done`)
 	baseline := f.each("sha256sum < /usr/bin/redis-server")[0]
 	startRedis(f)
@@ -176,9 +178,9 @@ func TestService_RedisOneWay(t *testing.T) {
 
 // A Sentinel that is in TILT mode, or whose failover hangs, must neither fail the hand-over nor
 // keep writes paused.
-func TestRecipe_RedisHandOverAgain(t *testing.T) {
+func TestRecipe_RedisHandOverRetried(t *testing.T) {
 	t.Parallel()
-	// Each fault is set up before the hand-over, and returns the steps to take during it.
+	// Each function sets up a fault before the hand-over, and returns the steps to take during the hand-over.
 	for name, fault := range map[string]func(r recipeRedis) (during func()){
 		"tilt": func(r recipeRedis) func() {
 			r.sentinel.sh(fmt.Sprintf("kill -STOP %d; sleep 3; kill -CONT %[1]d", r.sentinelPID))

@@ -19,9 +19,10 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-// Checks of the places where an upgrade of a service shows, for the tests in service_test.go.
+// These helpers check how the CLI, metrics, receipts and dashboard show a service upgrade. The tests in
+// service_test.go use them.
 
-// prints requires that the table of a command has each of some texts.
+// prints checks that a command's table output contains all the given texts.
 func prints(t *testing.T, c *lab.Cluster, command string, texts ...string) {
 	t.Helper()
 	out := must[string](t)(c.CLI(testContext(t), c.Members[0], append(strings.Fields(command), "-o", "table")...))
@@ -32,7 +33,7 @@ func prints(t *testing.T, c *lab.Cluster, command string, texts ...string) {
 	}
 }
 
-// awaitMetrics waits until a member has some series, and returns all that it has.
+// awaitMetrics waits until a member exports the given series, and returns its whole scrape.
 func awaitMetrics(t *testing.T, c *lab.Cluster, m *lab.Member, want scraped) (got scraped) {
 	t.Helper()
 	ctx := testContext(t)
@@ -95,7 +96,7 @@ func checkKVReceipt(t *testing.T, c *lab.Cluster, outcome model.Outcome, version
 		for _, tree := range m.Ran {
 			ran = append(ran, tree.Version)
 		}
-		unreported := m.Step == model.StepFailed && slices.Equal(ran, versions[:1]) // its member was slower than the receipt
+		unreported := m.Step == model.StepFailed && slices.Equal(ran, versions[:1]) // the receipt was made before this host's member reported
 		if m.Service != "kv" || !slices.Equal(ran, versions) && !unreported {
 			t.Errorf("the receipt says %+v, want the versions %q", m, versions)
 		}
@@ -140,7 +141,7 @@ func historyRestored(t *testing.T, c *lab.Cluster) {
 		check(t, c.Get(ctx, c.Members[0], "/api/v3/system/upgrade/history?consistent=true", &all))
 		for i := range all {
 			check(t, c.Get(ctx, c.Members[0], "/api/v3/system/upgrade/history/"+all[i].ID, &all[i]))
-			for j := range all[i].Members { // these go by the names of today's members
+			for j := range all[i].Members { // these fields depend on the names of the current members
 				all[i].Members[j].Name, all[i].Members[j].Steps = "", nil
 			}
 		}
@@ -152,7 +153,7 @@ func historyRestored(t *testing.T, c *lab.Cluster) {
 	}
 }
 
-// shows waits until the page shows each of some texts, and then requires that it is usable.
+// shows waits until the page shows all the given texts, and then checks that the page is usable.
 func shows(t *testing.T, p *browser.Page, texts ...string) {
 	t.Helper()
 	for _, text := range texts {
@@ -161,7 +162,7 @@ func shows(t *testing.T, p *browser.Page, texts ...string) {
 	checkAccessible(t, p)
 }
 
-// hides requires that the page shows none of some texts.
+// hides checks that the page shows none of the given texts.
 func hides(t *testing.T, p *browser.Page, texts ...string) {
 	t.Helper()
 	shown := must[string](t)(p.Text())
@@ -172,7 +173,7 @@ func hides(t *testing.T, p *browser.Page, texts ...string) {
 	}
 }
 
-// confirm presses a button, sets fields of its dialog (names and values in turns), and confirms.
+// confirm presses a button, fills in its dialog from alternating field names and values, and confirms.
 func confirm(t *testing.T, p *browser.Page, button string, fields ...string) {
 	t.Helper()
 	check(t, p.Click(button))

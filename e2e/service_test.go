@@ -16,12 +16,12 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// noProbation is the body of a run whose hosts are done at their first good health.
+// noProbation is the body of a run request in which a host is done at its first successful health check.
 const noProbation = `{"probation":"0s"}`
 
 func kvPackage(t *testing.T, version, fault string, fields ...string) string {
 	t.Helper()
-	// No step may run into its limit because the machine is busy.
+	// Use long timeouts, so that no step times out on a busy machine.
 	fields = append([]string{"timeout: 5m", "probe-timeout: 5m"}, fields...)
 	return must[string](t)(builder.KVPackage(t.Context(), cli(t), key(t, "release"), lab.KVBuild{Version: version, Fault: fault, Fields: fields}))
 }
@@ -72,7 +72,7 @@ func runsKV(t *testing.T, kv *lab.KV, want ...string) {
 	}
 }
 
-// statusWhen waits until the status, as new as the cluster, fits.
+// statusWhen waits until a consistent read of the status satisfies the predicate.
 func statusWhen(t *testing.T, c *lab.Cluster, m *lab.Member, what string, fits func(lab.Status) bool) (s lab.Status) {
 	t.Helper()
 	err := lab.Until(testContext(t), what, func() (_ bool, err error) {
@@ -108,7 +108,7 @@ func endsAs(t *testing.T, s lab.Status, outcome model.Outcome, words ...string) 
 	}
 }
 
-// claims are the names of the hosts in the order of their turns.
+// claims returns the names of the hosts in the order of their turns.
 func claims(s lab.Status) (names []string) {
 	for _, line := range s.Transcript {
 		if words := strings.Fields(line); len(words) == 3 && words[2] == "claimed" {
@@ -180,11 +180,11 @@ func TestService_UpgradeRollbackRestart(t *testing.T) {
 			t.Errorf("theseusd on %s was %+v, and is %+v in a cluster at %s", name, daemons.Members[name], now, info.ClusterVersion)
 		}
 	}
-	unstageNow(t, c) // a backup leaves out the upgrade on record
+	unstageNow(t, c) // a backup omits the current upgrade
 	historyRestored(t, c)
 
 	check(t, c.Staged(ctx, m, kvPackage(t, "1.1.0", "", "from: '>= 1'")))
-	for _, command := range []string{"status", "plan"} { // of a patch
+	for _, command := range []string{"status", "plan"} { // the package is a patch: it keeps the version
 		prints(t, c, "system upgrade "+command, "1.1.0 (", ") -> 1.1.0 (")
 	}
 	unstageNow(t, c)
@@ -223,7 +223,7 @@ func TestService_PointOfNoReturn(t *testing.T) {
 	atPoint := func(s lab.Status) bool {
 		return s.Outcome != "" || s.WaitingFor != nil && strings.Contains(s.WaitingFor.What, "before the point of no return")
 	}
-	// A host reports another version while its file sick exists.
+	// A host reports a different version while its file "sick" exists.
 	oneWay := kvPackage(t, "1.1.0", "", "rollback: until-last", `running-version: cat "$THESEUS_ROOT/sick" || exec "$THESEUS_ROOT/opt/kv/kv" running-version`)
 	const when = "kv 1.1.0 cannot be rolled back once its last host starts it"
 	p := dashboard(t, newBrowser(t), m, browser.Desk, "admin", adminPassword(t, c))
@@ -242,7 +242,7 @@ func TestService_PointOfNoReturn(t *testing.T) {
 	prints(t, c, "system upgrade why", "the end of the soak of 30m, before the point of no return: "+when)
 	check(t, p.Visit("Now"))
 	shows(t, p, "Upgrading kv 1.0.0 → 1.1.0", "The next host passes the point of no return", "kv leader", "2 of 3")
-	hides(t, p, "log index") // as the card of theseusd's leader has
+	hides(t, p, "log index") // only the card of theseusd's own leader shows this
 	confirm(t, p, "Roll back to kv 1.0.0")
 	endsAs(t, statusWhen(t, c, m, "the rollback", func(s lab.Status) bool { return s.Status == "failed" }), model.OutcomeRolledBack)
 	runsKV(t, kv, "1.0.0", "1.0.0", "1.0.0")
@@ -286,7 +286,7 @@ func TestService_LateHost(t *testing.T) {
 	t.Parallel()
 	c, kv := newKV(t, nil)
 	ctx, m, late := testContext(t), c.Members[0], kv.Hosts[2]
-	check(t, late.Member.Stop(ctx)) // its instance runs on
+	check(t, late.Member.Stop(ctx)) // its instance keeps running
 	file := kvPackage(t, "1.1.0", "")
 	check(t, lab.Until(ctx, "the staging without n3", func() (bool, error) {
 		_, err := c.CLI(ctx, m, "system", "upgrade", "stage", file, "--exclude", late.Name)
@@ -305,8 +305,9 @@ func TestService_LateHost(t *testing.T) {
 	runsKV(t, kv, "1.1.0", "1.1.0", "1.1.0")
 }
 
-// Each service is a file that its start copies. The second runs on one host only.
-func TestService_TwoPasses(t *testing.T) {
+// The package has two services, each a file that the start command copies. The second service runs on one
+// host only.
+func TestService_TwoServicesInOnePackage(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size, p.Prepare = 2, lab.WithServices })
 	ctx, m, dir := testContext(t), c.Members[0], t.TempDir()

@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/internal/crash"
 )
 
-// turnPoints are both sides of every crash point in the turn of a service.
+// turnPoints returns every crash point in a service's turn, both before and after its effect.
 func turnPoints() (all []string) {
 	for _, name := range append(crash.TurnPoints(), crash.HostPoints()...) {
 		if strings.HasPrefix(name, "service-") || strings.HasPrefix(name, "switch-") {

@@ -12,10 +12,10 @@ import (
 	"github.com/theseusd/theseus/e2e/released"
 )
 
-// These tests show the table of docs/service-units.md, on a host with systemd and no bus daemon.
-// The member and the root helper run from the shipped units.
+// These tests verify the table in docs/service-units.md, on a host with systemd and no bus daemon. The member
+// and the root helper run from the shipped units.
 
-// unitCase is a script with the functions of testdata/units, and parts of its output.
+// unitCase is a script that uses the functions in testdata/units, and the texts expected in its output.
 type unitCase struct {
 	name, script string
 	want         []string
@@ -63,7 +63,7 @@ func (o operator) runCases(cases []unitCase) {
 const (
 	upgradeEnded = "every host runs app"
 	reverted     = "it runs 1.0.0 again"
-	// gatedStop holds a stop of the service while /run/gate exists.
+	// gatedStop blocks a stop of the service while /run/gate exists.
 	gatedStop = `'ExecStopPost=/bin/sh -c "touch /run/stopped; while [ -e /run/gate ]; do sleep 0.05; done"'`
 )
 
@@ -127,7 +127,7 @@ func TestUnits_Soak(t *testing.T) {
 		{"a dependent exits", `unit worker.service PartOf=app.service [Service] 'ExecStart=/bin/sh -c "until rm /run/gate; do sleep 0.05; done 2>/dev/null"'
 			systemctl start worker; stage; soaking; touch /run/gate; await 'status | grep -q "^n1 *reverted"'; status; states worker`,
 			[]string{"worker.service is inactive, and it ran before it was stopped with app", "worker=active"}},
-		// The probes are slow before the stop, which gives them as much time after it.
+		// The probes are slow before the stop, so they are allowed just as much time after the stop.
 		{"the probes ask another host", `stage '' 'healthy: test ! -e /run/app || sleep 4' 'probe-timeout: 5m'; begin; outcome`,
 			[]string{"healthy succeeds while app.service is stopped", "the files of app 1.0.0 are unchanged"}},
 		{"the wrapper runs another copy", `cp -r dist /srv/copy; app [Service] ExecStart= 'ExecStart=/bin/sh -c "! grep -q stray /opt/app/run || exec /srv/copy/bin/app /opt/app/run; exec /opt/app/bin/app /opt/app/run"'

@@ -13,8 +13,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// webService is down while the file down exists on its host, and its start waits while the file hold
-// does. It logs its stops and starts to one file for all hosts. Version 1.0.2 is unhealthy on n4.
+// webService is down while the file "down" exists on its host, and its start waits while the file "hold"
+// exists. It logs its stops and starts to one file for all hosts. Version 1.0.2 is unhealthy on n4.
 var webService = lab.ShellService{Name: "web", Fields: `max-unavailable: 60%
 stop: cd "$THESEUS_ROOT"; test -e down || { touch down; echo stop >> ../../web.log; }
 start: cd "$THESEUS_ROOT"; while test -e hold; do sleep 0.05; done; ! rm down || echo start >> ../../web.log
@@ -70,7 +70,7 @@ func TestService_Waves(t *testing.T) {
 		t.Fatalf("a higher limit than the manifest's: %v", err)
 	}
 
-	// n2 becomes unhealthy while the first host is down, and takes one place of the wave.
+	// n2 becomes unhealthy while the first host is down, and so uses up one slot in the wave.
 	releaseFirst, releaseWave := mark("hold", n1), mark("hold", c.Members[2:4]...)
 	check(t, c.Run(ctx, n1, noProbation))
 	awaitDown(n1)

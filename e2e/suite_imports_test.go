@@ -52,7 +52,7 @@ func TestImportDirection(t *testing.T) {
 }
 
 // Decoders for the sources of a service package belong in the CLI: members never read such files.
-func TestDaemonLinksNoBuilder(t *testing.T) {
+func TestDaemon_DoesNotImportPackageBuilder(t *testing.T) {
 	t.Parallel()
 	linked := strings.Fields(must[string](t)(lab.Output(t.Context(), builder.Root(), nil, "go", "list", "-deps", "./cmd/theseusd")))
 	for _, path := range []string{"github.com/theseusd/theseus/internal/service/pack", "github.com/ulikunitz/xz", "github.com/klauspost/compress/zstd"} {

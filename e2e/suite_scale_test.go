@@ -6,17 +6,17 @@ import "time"
 
 // The sizes of the costliest tests in `make test`; suite_scale_thorough_test.go has the full ones.
 const (
-	itemProfiles   = 100      // of itemsPerProfile items each
-	chaosRuns      = 1        // of 25 kinds, drawn by the seed
-	deaths         = 1        // at a crash point that is drawn by the seed
-	joinDeaths     = 1        // the same while a joiner installs its first snapshot
+	itemProfiles   = 100      // profiles to migrate, with itemsPerProfile items each
+	chaosRuns      = 1        // the seed picks from 25 kinds of run
+	deaths         = 1        // crashes; the seed picks the crash point
+	joinDeaths     = 1        // crashes while a joiner installs its first snapshot
 	badBuilds      = 1        // builds that fail to run, chosen by the seed
-	badUnits       = 1        // the same under systemd: one that dies
+	badUnits       = 1        // builds that fail under systemd; the one used here exits
 	badCanaries    = 1        // builds that run but do not work
-	largestStopped = 3        // members of a cluster in which each is stopped once
+	largestStopped = 3        // size of the largest cluster in which each member is stopped once
 	resumedUpload  = 16 << 20 // bytes added to the package whose upload is resumed
 
-	// loadPace is what each client of the load waits between its requests.
+	// loadPace is how long each load client waits between its requests.
 	loadPace = 300 * time.Millisecond
 )
 

@@ -19,14 +19,14 @@ import (
 // testTimeout is the timeout of one test.
 const testTimeout = 20 * time.Minute
 
-// The two versions that most tests go between. 1.1.0 knows one command and one
-// field of a record more than 1.0.0.
+// The two versions that most tests upgrade between. Compared with 1.0.0, 1.1.0 has one more command and one
+// more record field.
 var (
 	v100 = lab.Build{Version: "1.0.0"}
 	v110 = lab.Build{Version: "1.1.0", Tags: "era"}
 )
 
-// quick is the body of a run whose probation is a second.
+// quick is the body of a run request with a probation of one second.
 const quick = `{"probation":"1s"}`
 
 // endless is the body of a run that stays in its first probation, for tests in which that
@@ -104,8 +104,8 @@ func key(t *testing.T, name string) (path string) {
 	return must[string](t)(builder.Key(t.Context(), cli(t), name))
 }
 
-// archive is a package of b, signed by the key that newCluster's members trust. For this
-// source it holds no CLI, which saves a third of the cost of staging.
+// archive returns a package of b, signed by the key that newCluster's members trust. A package of the current
+// source omits the CLI, which saves a third of the cost of staging.
 func archive(t *testing.T, b lab.Build) (path string) {
 	t.Helper()
 	if b.Commit != "" {
@@ -114,7 +114,7 @@ func archive(t *testing.T, b lab.Build) (path string) {
 	return must[string](t)(builder.Package(t.Context(), cli(t), b.Version, daemonOnly(t, b), key(t, "release")))
 }
 
-// daemonOnly is a directory with the theseusd of b and no CLI.
+// daemonOnly returns a directory with the theseusd of b and no CLI.
 func daemonOnly(t *testing.T, b lab.Build) (dir string) {
 	t.Helper()
 	bin := binaries(t, b)
@@ -126,8 +126,8 @@ func daemonOnly(t *testing.T, b lab.Build) (dir string) {
 	}))
 }
 
-// fullArchive is a signed package with both programs of b. That of an earlier commit is built
-// by its own CLI: its programs may not state their version yet.
+// fullArchive returns a signed package with both programs of b. The package of an earlier commit is built by
+// that commit's CLI, because its programs may have no version stamp.
 func fullArchive(t *testing.T, b lab.Build) (path string) {
 	t.Helper()
 	with := cli(t)
@@ -137,7 +137,7 @@ func fullArchive(t *testing.T, b lab.Build) (path string) {
 	return must[string](t)(builder.Package(t.Context(), with, b.Version, binaries(t, b), key(t, "release")))
 }
 
-// unsigned is a package of b without a signature and without the CLI.
+// unsigned returns a package of b without a signature and without the CLI.
 func unsigned(t *testing.T, b lab.Build) (path string) {
 	t.Helper()
 	return must[string](t)(builder.Package(t.Context(), cli(t), b.Version, daemonOnly(t, b), ""))
@@ -176,13 +176,13 @@ func end(t *testing.T, c *lab.Cluster, dir string) {
 	}
 }
 
-// upgraded stages b through a follower, runs it and follows it to its end.
+// upgraded stages b through a follower, starts the upgrade and waits for it to end.
 func upgraded(t *testing.T, c *lab.Cluster, b lab.Build, options string) lab.Status {
 	t.Helper()
 	return upgradedWith(t, c, archive(t, b), options)
 }
 
-// upgradedWith is upgraded for a package file.
+// upgradedWith is like upgraded, but takes a package file.
 func upgradedWith(t *testing.T, c *lab.Cluster, file, options string) lab.Status {
 	t.Helper()
 	ctx := testContext(t)

@@ -13,7 +13,7 @@ func TestLongestGap_Bounds(t *testing.T) {
 	for _, c := range []struct{ from, to, want int }{
 		{10, 20, 7},  // between 12 and 19
 		{5, 12, 5},   // before the first
-		{10, 40, 21}, // after the last: at 90 is outside
+		{10, 40, 21}, // after the last event; the one at 90 is outside the range
 		{40, 50, 10}, // nothing at all
 	} {
 		if got := longestGap(moments, at(c.from), at(c.to)); got != time.Duration(c.want)*time.Millisecond {

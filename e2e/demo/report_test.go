@@ -10,7 +10,7 @@ import (
 )
 
 // A failed request fails the demo; a slow machine does not.
-func TestReport_SlowIsNoFailure(t *testing.T) {
+func TestReport_SlowMachinePasses(t *testing.T) {
 	c := &lab.Cluster{Members: []*lab.Member{{Name: "n1", API: "127.0.0.1:8092"}}}
 	at := func(version, image string) lab.Snapshot {
 		return lab.Snapshot{Leader: "n1", Members: map[string]lab.Running{"n1": {PID: 7, Version: version, Image: image, Says: image}}}

@@ -17,7 +17,7 @@ func clientAfter(n int) *loadClient {
 	return t
 }
 
-// storedParams returns the params of a cluster that lost none of t's writes.
+// storedParams returns the params that a cluster would hold if it lost none of the client's writes.
 func storedParams(t *loadClient) map[string]int {
 	params := map[string]int{}
 	for i, value := range t.acked {

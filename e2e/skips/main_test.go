@@ -18,7 +18,7 @@ func runOneGroup(events string, list []byte, w io.Writer) error {
 	}, w)
 }
 
-func TestRun_NamesFailuresOfAllGroups(t *testing.T) {
+func TestRun_ListsFailuresOfAllGroups(t *testing.T) {
 	output := map[string]string{
 		"lint": "a.go:1:1: unused function\n",
 		"unit": passed + `{"Action":"fail","Package":"p","Test":"TestB"}`,
@@ -80,7 +80,7 @@ func TestRun_RepeatsFailureMessages(t *testing.T) {
 	}
 }
 
-func TestRun_NamesSlowestTests(t *testing.T) {
+func TestRun_ListsSlowestTests(t *testing.T) {
 	var out strings.Builder
 	runOneGroup(`{"Action":"pass","Package":"p","Test":"TestQuick","Elapsed":1}
 {"Action":"pass","Package":"p","Test":"TestLong","Elapsed":30}

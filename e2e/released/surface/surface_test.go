@@ -58,7 +58,7 @@ func freeze(t *testing.T, r released.Release, file string) {
 	}
 }
 
-func TestMissing(t *testing.T) {
+func TestMissing_ListsRemovedFlagsAndRoutes(t *testing.T) {
 	old := Parse("command a, command b: --x --y\nroute GET /c\nroute GET /d\n")
 	current := Parse("command a: --x --y --z\ncommand b: --x\nroute GET /d: query=q\n")
 	want := []string{"command b: --y", "route GET /c"}
