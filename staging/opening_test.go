@@ -74,7 +74,8 @@ func TestOpening_ProofFirst(t *testing.T) {
 	}
 }
 
-// Opening ignores a proof after the binaries, where older releases and other tools put it.
+// Opening ignores a proof that comes after the binaries, which is where older releases and other tools put
+// it.
 func TestOpening_ProofLast(t *testing.T) {
 	key, _ := newKey(t)
 	for _, format := range formats {

@@ -52,7 +52,7 @@ func TestVerify_ServiceImages(t *testing.T) {
 		}
 		images[f.Services[0].Image], images[f.Services[1].Image] = true, true
 	}
-	if len(images) != 5 { // only b keeps its image when the tree of a changes
+	if len(images) != 5 { // when service a's tree changes, only service b keeps its image
 		t.Errorf("got %d images, want 5", len(images))
 	}
 }

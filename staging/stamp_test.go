@@ -32,7 +32,7 @@ var mislabels = []struct {
 		[]string{"more than once", "1.1.0, then 1.0.0"}},
 }
 
-// A valid signature does not excuse a binary that differs from the manifest.
+// A binary that differs from the manifest is refused even if the signature is valid.
 func TestVerify_WrongVersionStamp(t *testing.T) {
 	key, trust := newKey(t)
 	var rows []refusalCase

@@ -112,7 +112,7 @@ func TestDigests_StopOnClose(t *testing.T) {
 	}
 }
 
-// The digest is that of the wanted index, even in the middle of a batch.
+// The digest covers the records at exactly the requested index, even in the middle of a batch.
 func TestWantDigest(t *testing.T) {
 	logs := []*raft.Log{commandAt(1, profile("a")), commandAt(2, profile("b")), commandAt(3, profile("c"))}
 	alone := newMember(t)

@@ -37,7 +37,7 @@ func TestOpen_RejectsLogGap(t *testing.T) {
 	}
 }
 
-func TestOpen_EmptiesLogOfOtherTerm(t *testing.T) {
+func TestOpen_DiscardsLogOnTermMismatch(t *testing.T) {
 	s := newMember(t)
 	s.mustCommit(configAt(1, "n1"), commandAt(2, profile("a")))
 	s.disableGuard()
@@ -63,7 +63,7 @@ func TestOpen_MissingRecords(t *testing.T) {
 	}
 }
 
-// For example, an older version is started by hand on a newer version's log.
+// The log is unreadable if, for example, an older version is started by hand on a newer version's log.
 func TestOpen_KeepsUnreadableLog(t *testing.T) {
 	s := newMember(t)
 	s.mustCommit(configAt(1, "n1"), commandAt(2, profile("a")))

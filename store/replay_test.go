@@ -82,7 +82,7 @@ func scenarioLog() (logs []*raft.Log) {
 	return logs
 }
 
-func TestReplay_SamplesCountedApart(t *testing.T) {
+func TestReplay_SamplesCountedSeparately(t *testing.T) {
 	s := newMember(t)
 	s.mustCommit(commandAt(1, profile("a")))
 	start := s.copyAt("start")

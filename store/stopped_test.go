@@ -17,7 +17,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// A working disk does not help with an entry that only a later version can read.
+// A store that stopped at an entry that only a later version can read stays stopped, even if its disk works.
 func TestDiskRecovered_UnknownCommand(t *testing.T) {
 	s := newMember(t)
 	s.Apply([]Entry{{Index: 1, Term: 1, Data: fsm.New("of.tomorrow", nil).Encode()}})
@@ -96,7 +96,7 @@ func TestStore_ReplaysAfterFailedSync(t *testing.T) {
 	s.want(6, "a")
 }
 
-// No other version could read damaged records, so the remedy must not suggest one.
+// No other version could read damaged records, so the error must not suggest trying another version.
 func TestStop_DamageNeedsOperator(t *testing.T) {
 	s := newMember(t)
 	entries := []Entry{{Index: 1, Term: 1, Data: fsm.New(fsm.OpProbe, fsm.Probe{}).Encode()}}

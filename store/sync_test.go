@@ -28,7 +28,7 @@ func clusterInit(level int) *raft.Log {
 		Admin: model.User{Name: "admin"}}))
 }
 
-// User data is synced in the log, but only occasionally in the records.
+// User data is synced to disk in the log, but only occasionally in the records file.
 func TestApply_UserDataReplayedFromLog(t *testing.T) {
 	s := newMember(t)
 	s.mustCommit(configAt(1, "n1"), clusterInit(fsm.Level))
@@ -50,8 +50,8 @@ func TestApply_UserDataReplayedFromLog(t *testing.T) {
 	}
 }
 
-// State that members act on is synced at once. At the first protocol level everything is, because the
-// previous release cannot recover a checkpoint.
+// State that members act on is synced at once. At the first protocol level all state is synced at once,
+// because the previous release cannot recover from a checkpoint.
 func TestApply_ControlStateSynced(t *testing.T) {
 	for _, level := range []int{fsm.FirstLevel, fsm.Level} {
 		s := newMember(t)

@@ -23,7 +23,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 )
 
-// TestMain makes a copy of the test binary that is called kv act as the program.
+// TestMain runs the kv program instead of the tests if the test binary is named kv.
 func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) == "kv" {
 		main()

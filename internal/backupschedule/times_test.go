@@ -36,8 +36,8 @@ func TestAfter_TimeOfDay(t *testing.T) {
 		{"21:00 UTC", "2026-03-02T21:00:01Z", "2026-03-03T21:00:00Z"},
 		{"23:30 UTC", "2026-03-03T00:10:00Z", "2026-03-03T23:30:00Z"},
 		{"Mon-Fri 02:30 UTC", "2026-03-06T02:30:00Z", "2026-03-09T02:30:00Z"},
-		{"02:30 Europe/Berlin", "2026-03-28T01:30:00Z", "2026-03-29T01:00:00Z"}, // the clock skips it
-		{"02:30 Europe/Berlin", "2026-10-25T00:30:00Z", "2026-10-26T01:30:00Z"}, // the clock repeats it
+		{"02:30 Europe/Berlin", "2026-03-28T01:30:00Z", "2026-03-29T01:00:00Z"}, // daylight saving time skips this time of day
+		{"02:30 Europe/Berlin", "2026-10-25T00:30:00Z", "2026-10-26T01:30:00Z"}, // this time of day occurs twice
 	} {
 		got, err := after(model.BackupSchedule{At: c.at}, time.Time{}, parseTime(c.last))
 		if err != nil || !got.Equal(parseTime(c.want)) {

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func TestSaid_KeepsHeadAndTail(t *testing.T) {
+func TestOutput_KeepsHeadAndTail(t *testing.T) {
 	for _, c := range []struct{ input, want string }{
 		{"", ""},
 		{" \n", ""},

@@ -40,7 +40,7 @@ func TestWrite_FailureKeepsOldFile(t *testing.T) {
 	}
 }
 
-// For example, a large package whose output path is a directory by mistake.
+// The rename fails if, for example, the output path of a large package is a directory by mistake.
 func TestWrite_RenameFails(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "directory")
 	if err := os.Mkdir(path, 0o700); err != nil {
@@ -139,7 +139,7 @@ func TestWrite_Pipe(t *testing.T) {
 	}
 }
 
-// With stdout redirected, /dev/stdout points to a regular file. It must still not be replaced.
+// With stdout redirected, /dev/stdout points to a regular file. Write must still not replace that file.
 func TestWrite_RedirectedStdout(t *testing.T) {
 	const output, inside = "/dev/stdout", "THESEUS_TEST_OUTPUT"
 	if os.Getenv(inside) != "" {

@@ -112,8 +112,8 @@ func TestQuiet_WaitsForBusyConns(t *testing.T) {
 	}
 }
 
-// A drain cannot notify an idle client, so the last response before the drain must. A client that sends
-// requests back to back keeps its connection until the drain.
+// A drain cannot tell an idle client to disconnect, so the last response before the drain must do that. A
+// client that sends requests back to back keeps its connection until the drain.
 func TestLeavingSoon_ClosesIdleClients(t *testing.T) {
 	s := gracefultest.New(t)
 	srv := serve(t, s, &okHandler{})
@@ -197,7 +197,8 @@ func TestDrain_SlowClient(t *testing.T) {
 	}
 }
 
-// Otherwise each client would have one second for its handshake and another for its request.
+// The handshake and the request share one timeout. Otherwise each client would have one second for its
+// handshake and another for its request.
 func TestPark_SharedAnonymousTimeout(t *testing.T) {
 	g, parked := unlimited(), time.Now()
 	later := parked.Add(anonymousTimeout / 2)
@@ -305,7 +306,7 @@ func TestServer_NoHTTP2(t *testing.T) {
 	}
 }
 
-func TestDrain_HandshakeWaitedForItsTurn(t *testing.T) {
+func TestDrain_HandshakeQueueTimeNotCounted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := unlimited()
 		g.turns.free = 0
@@ -349,7 +350,7 @@ func TestProgressing(t *testing.T) {
 	})
 }
 
-func TestDrain_SlowCrowd(t *testing.T) {
+func TestDrain_ManySlowClients(t *testing.T) {
 	const lag = 600 * time.Millisecond
 	for loggedIn, want := range map[bool]int{true: 1, false: 0} {
 		synctest.Test(t, func(t *testing.T) {

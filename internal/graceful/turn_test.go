@@ -71,7 +71,8 @@ func TestTurns_Order(t *testing.T) {
 	}
 }
 
-// Otherwise newer connections could keep it, and its goroutine, waiting forever.
+// A connection stops waiting for its handshake when it is evicted or times out. Otherwise newer connections
+// could keep it and its goroutine waiting forever.
 func TestTurns_EvictionOrTimeout(t *testing.T) {
 	closed := make(chan struct{})
 	close(closed)

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestText_Forms(t *testing.T) {
+func TestText_MasksSecretFormats(t *testing.T) {
 	const key = "MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQgx7Yh2kPq0ZsLw9Tn"
 	for _, c := range [][2]string{
 		{"dial https://bob:p@ss@proxy.example:3128: refused", "dial https://***@proxy.example:3128: refused"},
@@ -50,7 +50,7 @@ func TestText_KeepsOrdinaryText(t *testing.T) {
 	}
 }
 
-func TestText_KnownEncoded(t *testing.T) {
+func TestText_MasksEncodedKnownSecrets(t *testing.T) {
 	const secret = `corr/ect "h+rse&`
 	s := New([]string{secret})
 	for _, text := range []string{secret, url.QueryEscape(secret), url.PathEscape(secret)} {

@@ -69,7 +69,7 @@ func TestReadArmored(t *testing.T) {
 }
 
 func TestSecret_FirstLine(t *testing.T) {
-	const password = " corr\u010act horse " // in UTF-16, U+010A has the byte of a line feed
+	const password = " corr\u010act horse " // in UTF-16, U+010A contains the byte of a line feed
 	for form, raw := range savedas.Forms(password + "\n") {
 		line, err := FirstLine(io.MultiReader(strings.NewReader(string(raw)), iotest.ErrReader(io.ErrNoProgress)))
 		if err != nil {
@@ -84,7 +84,7 @@ func TestSecret_FirstLine(t *testing.T) {
 	}
 }
 
-func TestReadings(t *testing.T) {
+func TestReadings_WithAndWithoutBOM(t *testing.T) {
 	for raw, want := range map[string][]string{
 		"horse \r\n":    {"horse "},
 		"\ufeffhorse\n": {"horse", "\ufeffhorse"},

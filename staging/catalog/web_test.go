@@ -49,7 +49,7 @@ func TestRedirect_KeepsScheme(t *testing.T) {
 	}
 }
 
-func TestWeb_UnknownCANamesRemedy(t *testing.T) {
+func TestWeb_UnknownCAErrorSuggestsFix(t *testing.T) {
 	server := httptest.NewUnstartedServer(http.NotFoundHandler())
 	server.Config.ErrorLog = quiet()
 	server.StartTLS()

@@ -26,7 +26,7 @@ func today() time.Time { return time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC) }
 // in returns the timestamp d after today.
 func in(d time.Duration) string { return model.Stamp(today().Add(d)) }
 
-// recordsOf returns records in which member runs the job, receives the upload and holds the turn.
+// recordsOf returns records in which the given member runs the job, receives the upload and holds the turn.
 func recordsOf(t testing.TB, member string) *bolt.DB {
 	t.Helper()
 	db, err := bolt.Open(filepath.Join(t.TempDir(), "records.db"), 0o600, &bolt.Options{NoSync: true})
@@ -137,7 +137,7 @@ func TestWhoMayProposeWhat(t *testing.T) {
 	samples := fsm.NewTable().Samples()
 	for _, sample := range samples {
 		if sample.Op == fsm.OpAct || sample.Op == fsm.OpAudit {
-			continue // authorized by the command that it wraps
+			continue // a wrapper is authorized by the command that it wraps
 		}
 		if len(expected[sample.Op]) != len(columns) {
 			t.Errorf("%s is not in testdata/who.txt", sample.Op)
@@ -298,7 +298,7 @@ func TestAdmit_Chunks(t *testing.T) {
 	}
 }
 
-// From level 7 on a follower uses upgrade.event, whose field names the member.
+// From protocol level 7 on, a follower must use upgrade.event instead, which has a field for the member.
 func TestNote_OnlyBelowLevel7(t *testing.T) {
 	note := dated(fsm.New(fsm.OpUpgradeNote, fsm.UpgradeRef{Note: "n2: its hook failed"})).Encode()
 	for level, allowed := range map[int]bool{6: true, 7: false} {

@@ -13,7 +13,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// fill gives every field below v a value, so that none is omitted from its JSON.
+// fill sets every field of v recursively, so that none is omitted from its JSON.
 func fill(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Struct:

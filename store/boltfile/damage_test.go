@@ -11,7 +11,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// bbolt panics when it begins a transaction on such a file, which would end the process.
+// bbolt panics when it begins a transaction on a file with damaged meta pages, which would end the process.
 func TestRead_DamagedWhileOpen(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "records.db")
 	if db, err := bolt.Open(path, 0o600, nil); err != nil || db.Close() != nil {

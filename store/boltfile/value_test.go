@@ -68,7 +68,7 @@ func TestCopy_TruncatedFile(t *testing.T) {
 	}
 }
 
-// BenchmarkLargeValues compares the mapping with Copy on a freshly opened file.
+// BenchmarkLargeValues compares reading through the memory map with Copy, on a freshly opened file.
 func BenchmarkLargeValues(b *testing.B) {
 	const keys = "abcdefghijklmnopqrstuvwxyz"
 	into := make([]byte, 512<<10)

@@ -77,8 +77,8 @@ func (c *commands) note(class model.AuditClass, what string) {
 	}
 }
 
-// Unchained lines move into a chain unchanged, including those that members and repairs add later in the old
-// form.
+// Audit lines from before hash chaining move into a chain unchanged, including those that members and repairs
+// add later in the old form.
 func TestAudit_ChainsOldLines(t *testing.T) {
 	c := newCommands(t)
 	const long = chainBatchSize + 10

@@ -63,7 +63,7 @@ func TestFailedBuild_KeptUntilCompletion(t *testing.T) {
 // Completion depends on what the members run, not on the proposer or the package's name.
 func TestComplete_ChecksVersions(t *testing.T) {
 	for _, row := range []struct {
-		what, says, runs string // the versions of the package and of the member with its image
+		what, says, runs string // says is the package's version; runs is the version that a member with its image reports
 		allowed          bool
 	}{
 		{"label matches the binary", "1.2.0", "1.2.0", true},

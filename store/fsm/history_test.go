@@ -106,7 +106,7 @@ func TestHistory_LaggingMembers(t *testing.T) {
 	c := newCommands(t)
 	c.ended("a", model.PhaseFinished)
 	c.must(OpUpgradeClear, UpgradeRef{ID: "a"})
-	c.must(OpUpgradeNote, UpgradeRef{ID: "a", Note: "n3: done"}) // to the release
+	c.must(OpUpgradeNote, UpgradeRef{ID: "a", Note: "n3: done"}) // the note is added to the release record
 	err := c.View(func(v *View) error {
 		u, err := itemOf(v, "a")
 		if len(u.Transcript) != 1 {
@@ -126,7 +126,7 @@ func TestHistory_SupersededRelease(t *testing.T) {
 	for _, id := range []string{"a", "b"} {
 		c.ended(id, model.PhaseFinished)
 		c.must(OpUpgradeClear, UpgradeRef{ID: id})
-		c.must(OpUpgradeComplete, UpgradeComplete{ID: id}) // once the last member has followed
+		c.must(OpUpgradeComplete, UpgradeComplete{ID: id}) // after the last member has caught up
 	}
 	err := c.View(func(v *View) error {
 		u, err := itemOf(v, "a")

@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// saw returns n1's report on n2.
+// saw returns a report of n1's probes of n2.
 func saw(run int, runs string, p model.Probes) UpgradeProbed {
 	return UpgradeProbed{ID: "u", Run: run, Member: "n1", Runs: model.Executable{Version: runs}, Seen: map[string]model.Probes{"n2": p, "gone": p}}
 }

@@ -54,7 +54,8 @@ func TestJoinToken_DeletesEnrolments(t *testing.T) {
 	}
 }
 
-// A former member may have joined with a token that is gone, and then been left out of a peers file.
+// A former member may have joined with a token that no longer exists, and later been omitted from a peers
+// file.
 func TestEnrol_FormerMemberNeedsNoToken(t *testing.T) {
 	c := invited(t)
 	again := MemberEnrol{Enrolment: model.Enrolment{ID: "member"}}

@@ -61,7 +61,7 @@ func (c *commands) kept(read func(*View) (*model.Upgrade, error)) (u *model.Upgr
 	return u
 }
 
-func TestLate_FollowsUnstagedRelease(t *testing.T) {
+func TestLateMember_CatchesUpAfterUnstage(t *testing.T) {
 	c, propose := fleet(t)
 	allowed(t, "complete", propose(OpUpgradeComplete, UpgradeComplete{ID: "u1", Version: "1.1.0", Without: []string{"n3"}}))
 	allowed(t, "clear", propose(OpUpgradeClear, UpgradeRef{ID: "u1"}))
@@ -80,7 +80,7 @@ func TestLate_FollowsUnstagedRelease(t *testing.T) {
 	conflicts(t, "another member joins the release of before", propose(OpUpgradeBack, UpgradeMember{ID: "u1", Member: "n3"}))
 }
 
-func TestLate_ClaimIsIdempotent(t *testing.T) {
+func TestLateMember_ClaimIsIdempotent(t *testing.T) {
 	c, propose := fleet(t)
 	late := UpgradeLate{ID: "u1", Member: "n3", Boot: "b1"}
 	allowed(t, "late", propose(OpUpgradeLate, late))
@@ -95,7 +95,7 @@ func TestLate_ClaimIsIdempotent(t *testing.T) {
 	conflicts(t, "another member", propose(OpUpgradeLate, UpgradeLate{ID: "u1", Member: "n1", Boot: "b3"}))
 }
 
-func TestLate_NewMemberAddedToPlan(t *testing.T) {
+func TestLateMember_NewMemberAddedToPlan(t *testing.T) {
 	c, propose := fleet(t)
 	allowed(t, "report", propose(OpMemberReport, reported("n4", "old")))
 	if err := propose(OpUpgradeBack, UpgradeMember{ID: "u1", Member: "n5"}); !errors.Is(err, ErrNotFound) {
@@ -107,7 +107,7 @@ func TestLate_NewMemberAddedToPlan(t *testing.T) {
 	}
 }
 
-func TestComplete_WithoutNamedMembers(t *testing.T) {
+func TestComplete_ExcludesListedMembers(t *testing.T) {
 	_, propose := fleet(t)
 	conflicts(t, "without n3, unnamed", propose(OpUpgradeComplete, UpgradeComplete{ID: "u1", Version: "1.1.0"}))
 	conflicts(t, "without n1, named", propose(OpUpgradeComplete, UpgradeComplete{ID: "u1", Version: "1.1.0", Without: []string{"n1"}}))

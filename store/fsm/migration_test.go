@@ -82,12 +82,12 @@ func TestMigration_BlocksOtherWrites(t *testing.T) {
 	held(nil)
 	c.must(OpUpgradePause, UpgradePause{ID: "u", By: "admin"})
 	c.must(OpJobPace, JobPace{ID: job})
-	held(nil) // it is paused with its upgrade
+	held(nil) // the job is paused together with its upgrade
 	c.must(OpUpgradeResume, UpgradeRef{ID: "u"})
 	held(ErrHeld)
 	c.must(OpJobTake, JobTake{ID: job, Epoch: 1, Runner: "n1"})
 	c.must(OpJobEnd, JobEnd{ID: job, Epoch: 2, To: model.JobFailed, Error: "never"})
-	held(nil) // waiting for an operator may take long
+	held(nil) // writes are allowed, since the wait for an operator may be long
 	c.must(OpJobTrigger, JobAsk{ID: job})
 	held(ErrHeld)
 	c.must(OpJobTake, JobTake{ID: job, Epoch: 2, Runner: "n1"})

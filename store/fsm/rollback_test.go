@@ -100,7 +100,7 @@ func TestTurn_Exclusive(t *testing.T) {
 
 func TestHold_OncePerRun(t *testing.T) {
 	c := rolling(t)
-	c.conflicts(OpUpgradePause, UpgradePause{ID: "u", By: "hold-after 1", Run: 2}) // of another run
+	c.conflicts(OpUpgradePause, UpgradePause{ID: "u", By: "hold-after 1", Run: 2}) // the hold belongs to another run
 	c.must(OpUpgradePause, UpgradePause{ID: "u", By: "hold-after 1", Run: 1})
 	if u := c.upgrade(); u.Held != 1 {
 		t.Errorf("held %d", u.Held)
@@ -119,7 +119,7 @@ func TestRollback_BlocksForwardTurns(t *testing.T) {
 	c.must(OpUpgradeRollback, UpgradeRollback{ID: "u", By: "admin"})
 	c.conflicts(OpUpgradeRollback, UpgradeRollback{ID: "u", By: "other"})
 	c.conflicts(OpTurnClaim, TurnClaim{ID: "u", Member: "n2", Attempt: 1, Boot: "b"})
-	c.conflicts(OpUpgradeRevert, UpgradeRevert{ID: "u", From: model.PhaseRolling}) // it is still its turn
+	c.conflicts(OpUpgradeRevert, UpgradeRevert{ID: "u", From: model.PhaseRolling}) // n2 still holds the turn
 	c.must(OpTurnWithdraw, grantOf("n2", 1))
 	c.conflicts(OpTurnGrant, grantOf("n2", 2))
 	c.conflicts(OpUpgradeRevert, UpgradeRevert{ID: "u", From: model.PhaseVerifying})
@@ -209,9 +209,9 @@ func TestRevert_FailedMemberAfterEnd(t *testing.T) {
 	c := rolling(t)
 	c.must(OpTurnGrant, grantOf("n2", 1))
 	c.must(OpTurnStep, TurnStep{ID: "u", Member: "n2", Attempt: 1, From: model.StepWaiting, To: model.StepFailed})
-	c.conflicts(OpTurnBack, grantOf("n2", 2)) // not while others go forward
+	c.conflicts(OpTurnBack, grantOf("n2", 2)) // refused while the others are being upgraded
 	c.must(OpUpgradeMove, UpgradeMove{ID: "u", From: model.PhaseRolling, To: model.PhaseFailed})
-	c.conflicts(OpTurnBack, grantOf("n1", 2)) // done is not failed
+	c.conflicts(OpTurnBack, grantOf("n1", 2)) // n1 is done, not failed
 	c.must(OpTurnBack, grantOf("n2", 2))
 	c.conflicts(OpUpgradeRun, UpgradeStart{ID: "u"}) // n2 holds the turn
 	c.conflicts(OpUpgradeClear, UpgradeRef{ID: "u"})
@@ -232,7 +232,7 @@ func TestCorrect_RefusedDuringTurn(t *testing.T) {
 	}
 }
 
-func TestProof_CurrentRunOnly(t *testing.T) {
+func TestProof_AcceptsCurrentRunOnly(t *testing.T) {
 	c := rolling(t)
 	proof := model.Proof{Run: 1, Member: "n1", Findings: []string{"a finding"}}
 	c.conflicts(OpUpgradeProof, UpgradeProof{ID: "u", Proof: model.Proof{Run: 2, Member: "n1"}})
@@ -277,7 +277,7 @@ func TestUnfit_RecordsBuildAndReverts(t *testing.T) {
 	c.must(OpTurnBack, TurnRef{ID: id, Member: "n1", Attempt: 2})
 }
 
-// After a rollback only failed members have a reason, with the time of their failure.
+// After a rollback, only the members that failed have a failure reason and time.
 func TestRollback_KeepsFailureReasons(t *testing.T) {
 	c := newCommands(t)
 	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: Level}, Admin: model.User{Name: "admin"}})

@@ -38,7 +38,7 @@ type randomChange struct{ *rand.Rand }
 func (r randomChange) name() string { return []string{"a", "aa", "b", "none"}[r.IntN(4)] }
 
 func (r randomChange) key() string {
-	if r.IntN(50) == 0 { // these cannot be records
+	if r.IntN(50) == 0 { // these params cannot be stored as separate records
 		return []string{"", strings.Repeat("long", 300)}[r.IntN(2)]
 	}
 	return fmt.Sprintf("<\"%d\u00e9>", r.IntN(9))
@@ -190,7 +190,8 @@ func (c *commands) last() (noted []changes.Change) {
 
 func (c *commands) events() string { return fmt.Sprint(c.last()) }
 
-// missed describes any error in the last entry's events, given the profiles before it.
+// missed compares the last entry's events with the changes since the given profiles, and describes any
+// mismatch.
 func (c *commands) missed(before map[string]string) string {
 	c.t.Helper()
 	now, noted := c.records(), map[string]changes.Action{}

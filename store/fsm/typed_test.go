@@ -13,7 +13,7 @@ func (c *commands) atLevel(level int) *commands {
 	return c
 }
 
-func TestTypedState_Gates(t *testing.T) {
+func TestGate_RefusesNewStateFieldsAtLevel7(t *testing.T) {
 	for _, c := range []Command{
 		New(OpUpgradeSchedule, UpgradeSchedule{Dropped: true}),
 		New(OpUpgradeEvent, UpgradeEvent{Refusal: "no quorum"}),

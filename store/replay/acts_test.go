@@ -76,7 +76,7 @@ func digestWithoutActs(tx *bolt.Tx) (string, error) {
 	return hex.EncodeToString(sum.Sum(nil)), err
 }
 
-// Wrapping a command in an act does not change its effect.
+// Wrapping a command in an audit entry (an act) does not change its effect.
 func TestAct_SameEffectAsCommand(t *testing.T) {
 	var commands []fsm.Command
 	for _, e := range Scenario(model.Cluster{Version: scenarioOld, Level: fsm.Level}).entries {

@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// After each command of the scenario, a rehearsal matches a copy that applied the same commands. It leaves no
-// changes behind.
+// After each command of the scenario, a rehearsal matches a copy that applied the same commands. The
+// rehearsal leaves no changes behind.
 func TestRehearsal_MatchesReplay(t *testing.T) {
 	commands := Scenario(model.Cluster{Version: "1.0.0", Level: fsm.Level})
 	lived, err := New(filepath.Join(t.TempDir(), "lived.db"))
@@ -64,7 +64,7 @@ func TestRehearsal_MatchesReplay(t *testing.T) {
 	}
 }
 
-// seen returns the upgrade, or else the release.
+// seen returns the current upgrade, or the release record if there is none.
 func seen(t *testing.T, v *fsm.View) *model.Upgrade {
 	t.Helper()
 	u, err := v.Upgrade()

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// packages reads control files with ";" between fields and "/" between packages. Each begins with
-// name, version and architecture.
+// packages parses control files, written with ";" between fields and "/" between packages. Each package
+// begins with its name, version and architecture.
 func packages(t *testing.T, text string) (all []Package) {
 	for one := range strings.SplitSeq(text, "/") {
 		head, rest, _ := strings.Cut(one, ";")
@@ -22,7 +22,7 @@ func packages(t *testing.T, text string) (all []Package) {
 	return all
 }
 
-func TestObjections(t *testing.T) {
+func TestObjections_Dependencies(t *testing.T) {
 	const app = "app 2.0-2 amd64;"
 	for name, c := range map[string]struct{ own, along, host, want string }{
 		"met":                     {app + "Depends: lib (>= 1.2)", "", "lib 1.10-1 amd64", ""},

@@ -37,7 +37,8 @@ func (f fixture) wantNoDrift() {
 	}
 }
 
-// needrestart restarts a service whose program is deleted, and start-stop-daemon knows it by its inode.
+// Adoption must keep the running program's inode: needrestart restarts a service whose program was deleted,
+// and start-stop-daemon identifies a program by its inode.
 func TestAdopt_KeepsRunningProgram(t *testing.T) {
 	onBothFileSystems(t, func(f fixture, same bool) {
 		sh := f.root + library + "/sh"
@@ -87,8 +88,9 @@ func TestAdopt_KeepsAttributes(t *testing.T) {
 	})
 }
 
-// As $ORIGIN/../lib, a JAR's Class-Path and Python's imports do, the program goes by its real path.
-func TestAdopt_PartsByRealPath(t *testing.T) {
+// The program finds its other files relative to its real path, as $ORIGIN/../lib, a JAR's Class-Path and
+// Python's imports do.
+func TestAdopt_ProgramFindsFilesByRealPath(t *testing.T) {
 	t.Parallel()
 	f := installed(t)
 	script := func(dir, version string) {
@@ -104,7 +106,7 @@ func TestAdopt_PartsByRealPath(t *testing.T) {
 	f.switchTo(f.imageOf(pkg))
 	f.wantRunning("1.1.0")
 
-	// A neighbour becomes an adopted path.
+	// Adopt one of those other files too.
 	must(f.adopt(f.buildWith("1.1.0", func(dir string) []string {
 		f.write(dir+"/usr/share/app/settings", "")
 		return []string{"/usr/share/app/settings"}
@@ -139,7 +141,7 @@ func TestAdopt_Needrestart(t *testing.T) {
 	}
 }
 
-func TestAdopt_Undone(t *testing.T) {
+func TestAdopt_UndoneOnFailure(t *testing.T) {
 	t.Parallel()
 	for want, fields := range map[string][]string{
 		"would not start from a tree":     {"check", `test -e "$THESEUS_NEW/running"`},
@@ -162,7 +164,7 @@ func TestAdopt_Undone(t *testing.T) {
 	}
 }
 
-func TestAdoptAgain_Undone(t *testing.T) {
+func TestAdoptAgain_UndoneOnFailure(t *testing.T) {
 	t.Parallel()
 	f, _ := adopted(t)
 	f.switchTo(f.stage("1.1.0"))
@@ -184,7 +186,7 @@ func TestAdoptAgain_Undone(t *testing.T) {
 }
 
 // The service keeps data in its tree, as on a host that an earlier release has adopted.
-func TestDataInTree(t *testing.T) {
+func TestRelease_KeepsDataWrittenInTree(t *testing.T) {
 	onBothFileSystems(t, func(f fixture, same bool) {
 		pkg := f.build("1.0.0")
 		must(f.adopt(pkg))
@@ -211,7 +213,7 @@ func TestDataInTree(t *testing.T) {
 	})
 }
 
-func TestWrittenBesideRealPath(t *testing.T) {
+func TestDrift_FileWrittenNextToRealPath(t *testing.T) {
 	t.Parallel()
 	f, _ := adopted(t)
 	f.write(must(filepath.EvalSymlinks(f.root+program))+".state", "1")
@@ -226,7 +228,7 @@ func TestWrittenBesideRealPath(t *testing.T) {
 	f.wantPlain()
 }
 
-// An interpreter may load its code from the old tree's real path, and have nothing open.
+// An interpreter may load its code from the old tree's real path, without keeping any file open.
 func TestAdoptAgain_KeepsReplacedTree(t *testing.T) {
 	t.Parallel()
 	f, _ := adopted(t)
@@ -298,7 +300,7 @@ func TestAdopt_ParentsInTreeAreReadOnly(t *testing.T) {
 	}
 }
 
-func TestAdopt_WritesBesideCode(t *testing.T) {
+func TestAdopt_ServiceWritesToParentDirectory(t *testing.T) {
 	t.Parallel()
 	f := installed(t)
 	pkg := f.build("1.0.0")
@@ -313,5 +315,5 @@ func TestAdopt_WritesBesideCode(t *testing.T) {
 	f.check(err)
 	must(plans[0].Adopt(t.Context()))
 	f.check(os.Remove(f.root + library + "/link"))
-	must(f.adopt(pkg)) // is not asked again
+	must(f.adopt(pkg)) // a later adoption does not need the flag again
 }

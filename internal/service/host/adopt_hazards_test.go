@@ -50,7 +50,7 @@ func TestAdopt_Hazards(t *testing.T) {
 	for name, c := range map[string]struct {
 		prepare func(fixture)
 		want    []string
-		version string // of the package; "" is another one than runs
+		version string // the package's version; "" selects one that differs from the running version
 	}{
 		"working directory":   {prepare: uses("cd LIB"), want: []string{"is the working directory of process", instead}},
 		"relative paths":      {prepare: uses("cd LIB/share"), want: []string{"name /usr/lib/app/share/data instead"}},

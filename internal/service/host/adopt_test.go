@@ -114,7 +114,7 @@ func TestAdopt_AddsPath(t *testing.T) {
 	f.wantProblem(err, model.Refused, "lacks the adopted path /usr/bin/tool")
 }
 
-func TestAdopt_PathThatIsNew(t *testing.T) {
+func TestAdopt_PathNotYetOnHost(t *testing.T) {
 	t.Parallel()
 	f := installed(t)
 	pkg := f.buildWith("1.1.0", f.withTool)
@@ -137,7 +137,7 @@ func TestDrift(t *testing.T) {
 			f.check(os.Remove(f.root + program))
 			f.write(f.root+program, "by hand")
 		},
-		data + " was changed": func(f fixture) { // in the same size, with the same time
+		data + " was changed": func(f fixture) { // keeping its size and modification time
 			time := must(os.Stat(f.root + data)).ModTime()
 			f.write(f.root+data, "1.0.1")
 			f.check(os.Chtimes(f.root+data, time, time))
@@ -149,7 +149,7 @@ func TestDrift(t *testing.T) {
 		t.Run(want, func(t *testing.T) {
 			t.Parallel()
 			f, _ := adopted(t)
-			f.check(os.Chmod(f.root+program, 0o755)) // no change but to its ctime
+			f.check(os.Chmod(f.root+program, 0o755)) // changes only the file's ctime
 			if drift := must(f.Drift(t.Context(), "app")); len(drift) > 0 {
 				t.Fatal(drift)
 			}
@@ -180,7 +180,7 @@ func TestRelease(t *testing.T) {
 	}
 }
 
-// withDpkg gives the root a database of dpkg. The operator holds app-data.
+// withDpkg creates a dpkg database under the root, in which the operator has put app-data on hold.
 func (f fixture) withDpkg() (held func() string) {
 	if _, err := exec.LookPath("dpkg-query"); err != nil {
 		f.Skip("needs dpkg")
@@ -203,7 +203,7 @@ func (f fixture) withDpkg() (held func() string) {
 	}
 }
 
-func TestHolds(t *testing.T) {
+func TestAdopt_HoldsDebianPackages(t *testing.T) {
 	t.Parallel()
 	for version, want := range map[string]string{"1.0.0": "app-data", "1.1.0": "app app-data app-extension"} {
 		t.Run(version, func(t *testing.T) {

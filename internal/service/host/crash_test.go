@@ -12,7 +12,8 @@ import (
 	"github.com/theseusd/theseus/staging"
 )
 
-// TestCrashingChild does what TestKilledAtEveryStep asks of it, until its crash point.
+// TestCrashingChild is the child process of TestKilledAtEveryStep. It runs the requested operation until it
+// reaches its crash point.
 func TestCrashingChild(t *testing.T) {
 	action, argument, asked := strings.Cut(os.Getenv("ACTION"), " ")
 	if !asked {
@@ -52,7 +53,7 @@ func killedAdoption(f fixture, point string) {
 	f.wantRunning("1.0.0")
 	f.wantNoDrift()
 	if strings.HasPrefix(point, "adopt-current") {
-		return // a further path does not change current
+		return // adopting an additional path does not change the "current" link
 	}
 	image, later := f.app().Image, f.buildWith("1.1.0", f.withTool)
 	f.write(f.root+tool, "old tool")

@@ -75,7 +75,7 @@ func (d debian) fromDebs(app, ext string, fields ...string) string {
 	return dir + "/app.zip"
 }
 
-// fromFiles builds a package without debs, like each one of c29b97f2.
+// fromFiles builds a package without debs, as commit c29b97f2 always did.
 func (d debian) fromFiles(version, extensionText string) string {
 	return d.buildWith(version, func(dir string) []string { d.write(dir+extension, extensionText); return nil })
 }
@@ -86,8 +86,8 @@ func (d debian) upgrade(pkg string) {
 	d.switchTo(d.imageOf(pkg))
 }
 
-// asReleased rewrites the record of the current tree as c29b97f2 has it: without the field debs,
-// and with the running-version command as a package's manifest has it.
+// asReleased rewrites the current tree's record in the format of commit c29b97f2: it has no debs field, and
+// has the running-version command from the package's manifest.
 func (d debian) asReleased() {
 	s := service{d.root, "app"}
 	t := must(s.readCurrent())
@@ -141,7 +141,7 @@ func TestDebs_Depends(t *testing.T) {
 	d.wantLog("")
 }
 
-func TestRelease_Holds(t *testing.T) {
+func TestRelease_DpkgHolds(t *testing.T) {
 	for name, c := range map[string]struct {
 		change     func(debian)
 		held, note string
@@ -187,7 +187,7 @@ func TestAdopt_RevisionAfterRelease(t *testing.T) {
 	d.wantProblem(d.install(d.fromDebs("1.0.1-1", "3.1-1")), model.Refused, "lower than 1.0.1-2")
 }
 
-func TestInspect_ModuleLeftBehind(t *testing.T) {
+func TestInspect_LoadedModuleNotInPackage(t *testing.T) {
 	const module = "/usr/lib/modules/back.so"
 	d := onDebian(t)
 	pkg := d.fromDebs("1.0.0-9+deb12u12", "3.1-1")

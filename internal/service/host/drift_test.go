@@ -112,7 +112,8 @@ func TestInspect_DroppedFiles(t *testing.T) {
 	}
 }
 
-// The same contents with other times make the same digest, but cannot stand in for the tree.
+// Reinstalled files with the same contents but other modification times have the same digest, but cannot be
+// used in place of the tree.
 func TestAdoptAgain_SameFilesReinstalled(t *testing.T) {
 	t.Parallel()
 	f, _ := adopted(t)

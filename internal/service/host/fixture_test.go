@@ -15,8 +15,8 @@ import (
 	"github.com/theseusd/theseus/staging"
 )
 
-// The service of these tests is a file and a directory. Its supervisor is the file "running", which
-// holds the version that was started. Each command notes itself in the file "log".
+// The service of these tests consists of a file and a directory. The file "running" simulates its supervisor,
+// and holds the version that was started. Each command appends a line to the file "log".
 const (
 	program = "/usr/bin/app"
 	library = "/usr/lib/app"
@@ -94,7 +94,8 @@ func (f fixture) build(version string, fields ...string) string {
 	return f.buildWith(version, nil, fields...)
 }
 
-// buildWith lets edit change the files of the package, and return further host paths.
+// buildWith is like build, but calls edit, which may change the package's files and return additional host
+// paths.
 func (f fixture) buildWith(version string, edit func(dir string) []string, fields ...string) string {
 	f.Helper()
 	dir := f.TempDir()
@@ -175,7 +176,7 @@ func (f fixture) read(path string) string {
 	return strings.TrimSpace(string(raw))
 }
 
-// wantFiles checks that every host path leads to whole files of one version.
+// wantFiles checks that every host path resolves to complete files of one version.
 func (f fixture) wantFiles(version string) {
 	f.Helper()
 	if !strings.HasSuffix(f.read(program), "echo "+version) || f.read(library+"/link") != version {
@@ -216,7 +217,7 @@ func (f fixture) wantText(got string, parts ...string) {
 	}
 }
 
-// wantPlain checks that no host path is a link, and that nothing lies beside them.
+// wantPlain checks that no host path is a link, and that no extra files are left next to the paths.
 func (f fixture) wantPlain() {
 	f.Helper()
 	for _, path := range []string{program, library} {

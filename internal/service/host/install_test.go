@@ -89,10 +89,10 @@ func TestInstall_PinnedKeys(t *testing.T) {
 		text := must(keylist.List{Number: 1, Threshold: 1, Keys: []model.TrustedKey{{Name: "next", Key: f.key.Public()}}}.Text())
 		return model.KeyList{List: text, Signatures: string(by.SignDocument([]byte(text), "keys"))}
 	}
-	// The member trusts f.key, and that counts for nothing.
+	// The member trusts f.key, but only the pinned keys count.
 	f.wantProblem(f.install(f.build("1.1.0"), list(f.key)), model.Refused, "keys of its adoption")
 	f.check(f.install(pinned.build("1.1.0")))
 	f.check(f.install(f.build("1.2.0"), list(pinned.key)))
-	// Leaving the list out does not bring the replaced key back.
+	// Omitting the key list does not make the replaced key valid again.
 	f.wantProblem(f.install(pinned.build("1.3.0")), model.Refused, "keys of its adoption")
 }

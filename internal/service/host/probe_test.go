@@ -53,7 +53,7 @@ func TestQuoteLog(t *testing.T) {
 func TestInspect_Commands(t *testing.T) {
 	f, _ := adopted(t, "leader", "true")
 	for want, fields := range map[string][]string{
-		"": {"healthy", "true", "leader", "exit 0", "drain", "app"}, // which the tree has
+		"": {"healthy", "true", "leader", "exit 0", "drain", "app"}, // a program that the tree contains
 		"by the new manifest healthy failed (exit status 7)":         {"healthy", "exit 7"},
 		"by the new manifest running-version prints nothing":         {"running-version", "true"},
 		`the new manifest's running-version prints "2.0"`:            {"running-version", "echo 2.0"},
@@ -132,7 +132,7 @@ func TestProof(t *testing.T) {
 	}
 }
 
-// The manifest's stop and start leave the process alone.
+// The manifest's stop and start commands do not affect the process.
 func TestProbe_ProcessWithoutUnit(t *testing.T) {
 	f, _ := adopted(t)
 	f.switchTo(f.withShell("1.0.1"))

@@ -21,7 +21,7 @@ func TestRemoteInstall_OldHelperCannotReadVersion(t *testing.T) {
 		if conn, err := l.Accept(); err == nil {
 			defer conn.Close()
 			json.NewDecoder(conn).Decode(new(Request))
-			json.NewEncoder(conn).Encode(Response{Kind: model.Refused, // as c29b97f2 answers
+			json.NewEncoder(conn).Encode(Response{Kind: model.Refused, // the response of a helper built from commit c29b97f2
 				Error: `app accepts only packages that are signed with the keys of its adoption: manifest.yaml, line 2, field "version": "9.2p1" is not a version`})
 		}
 	}()

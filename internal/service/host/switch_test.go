@@ -39,7 +39,7 @@ func TestSwitch_ForwardBackAndAgain(t *testing.T) {
 	f.wantLog("stop 1.1.0, start 1.1.0")
 }
 
-func TestSwitch_OnlyKeptOrForward(t *testing.T) {
+func TestSwitch_RefusesSupersededOrLowerVersion(t *testing.T) {
 	t.Parallel()
 	f, baseline := adopted(t)
 	first := f.build("1.0.0", "timeout", "4m") // a patch: the same version
@@ -85,17 +85,17 @@ func TestSwitch_StopFails(t *testing.T) {
 	}
 }
 
-func TestSwitch_BackFromDeadService(t *testing.T) {
+func TestSwitch_RollbackOfDeadService(t *testing.T) {
 	t.Parallel()
 	f, baseline := adopted(t)
 	bad := f.stage("1.1.0", "start", "echo no such option; exit 1", "stop", `rm "$THESEUS_ROOT/running"`)
 	f.wantText(must(f.Switch(t.Context(), "app", bad)).Failure, "start failed (exit status 1): no such option")
 	f.wantFiles("1.1.0")
-	f.switchTo(baseline) // its stop fails, with nothing to stop
+	f.switchTo(baseline) // the stop command fails, because nothing is running
 	f.wantRunning("1.0.0")
 }
 
-func TestSwitch_BackNeedsStopOfLiveService(t *testing.T) {
+func TestSwitch_RollbackFailsIfStopFails(t *testing.T) {
 	t.Parallel()
 	f, baseline := adopted(t)
 	f.switchTo(f.stage("1.1.0", "stop", `! grep -q 1.1.0 "$THESEUS_ROOT/running"`))
@@ -105,7 +105,7 @@ func TestSwitch_BackNeedsStopOfLiveService(t *testing.T) {
 	f.wantRunning("1.1.0")
 }
 
-func TestSwitch_BeforeRollbackFails(t *testing.T) {
+func TestSwitch_BeforeRollbackCommandFails(t *testing.T) {
 	t.Parallel()
 	f, baseline := adopted(t)
 	f.switchTo(f.stage("1.1.0", "before-rollback", "exit 1"))
@@ -116,7 +116,7 @@ func TestSwitch_BeforeRollbackFails(t *testing.T) {
 	}
 }
 
-func TestSwitch_UnderWay(t *testing.T) {
+func TestSwitch_InProgress(t *testing.T) {
 	t.Parallel()
 	f, _ := adopted(t)
 	next := f.stage("1.1.0", "stop", `touch "$THESEUS_ROOT/stopping"; until [ -e "$THESEUS_ROOT/go" ]; do sleep 0.01; done`)

@@ -13,7 +13,7 @@ import (
 	"github.com/theseusd/theseus/staging/keylist"
 )
 
-// keyList returns a list that follows before, names keys and is signed by one.
+// keyList returns the key list that follows before. It contains the given keys, and is signed by the key by.
 func keyList(before model.KeyList, by staging.Key, revoked []model.TrustedKey, keys ...staging.Key) model.KeyList {
 	l := keylist.List{Number: 1, Threshold: 1}
 	if before.List != "" {
@@ -32,7 +32,7 @@ func (f fixture) withKey(key staging.Key) fixture {
 	return f
 }
 
-// relay passes lists on for a member that trusts one key, and returns the issues.
+// relay calls RelayKeys for a member that trusts one key, and returns the issues.
 func (f fixture) relay(trusted staging.Key, lists ...model.KeyList) string {
 	c := Config{Root: f.root, Trust: func() (staging.Trust, error) { return staging.TrustIn(0, []string{trusted.Public()}, 1) }}
 	return strings.Join(must(RelayKeys(f.Context(), c, lists)), "\n")
@@ -45,7 +45,7 @@ func TestKeys_OnePerService(t *testing.T) {
 	list, pkg := keyList(model.KeyList{}, f.key, nil, f.key, other), f.withKey(other).build("1.1.0")
 	f.wantProblem(f.install(pkg, list), model.Refused, "keys of its adoption")
 
-	// The record of an earlier release, or of an adoption with the member's keys.
+	// Simulate a record written by an earlier release, or by an adoption that used the member's keys.
 	file := service{f.root, "app"}.file(adoptionFile)
 	f.write(file, strings.Replace(string(must(os.ReadFile(file))), `"ownKeys": true`, `"ownKeys": false`, 1))
 	f.check(f.install(pkg))

@@ -89,7 +89,7 @@ func TestParseSource_VersionOverride(t *testing.T) {
 	}
 }
 
-func TestParseSource_Mistakes(t *testing.T) {
+func TestParseSource_Errors(t *testing.T) {
 	with := func(old, replacement string) string { return strings.Replace(minimal, old, replacement, 1) }
 	for want, text := range map[string]string{
 		`expected fields such as`:                                  "# nothing\n",
@@ -158,7 +158,7 @@ func TestParseSource_Mistakes(t *testing.T) {
 	}
 }
 
-func TestParse_Mistakes(t *testing.T) {
+func TestParse_Errors(t *testing.T) {
 	packed := string(mustParse(t, minimal, "").Format())
 	for want, text := range map[string]string{
 		`field "files": this version of Theseus does not know this field`: minimal,
@@ -181,7 +181,7 @@ func TestIsService(t *testing.T) {
 	}
 }
 
-// FuzzFormat checks that the packed form of any source manifest means the same.
+// FuzzFormat checks that any source manifest keeps its meaning when it is formatted for a package.
 func FuzzFormat(f *testing.F) {
 	f.Add(minimal + `check: "! \t\e\u2028\U0001F600\x80"`)
 	f.Add(several)

@@ -63,7 +63,7 @@ func TestRollbackOf(t *testing.T) {
 	}
 }
 
-func TestCompare_WideForms(t *testing.T) {
+func TestCompare_NonSemverVersions(t *testing.T) {
 	rising := []string{"1.1.1", "1.1.1a", "1.1.1w", "1.1.1za", "1.2", "1.2.0.4-rc.1", "1.2.0.4", "1.2.0.10", "1.2.1", "1.8.0_92", "1.8.0_392",
 		"9.2", "9.2p1", "9.2p2", "9.2p10", "9.3", "1:10.11.9", "1:10.11.18", "10.11.19", "17beta2", "17~beta10", "17rc1", "17.0", "42", "20240101"}
 	for i, a := range rising {
@@ -86,7 +86,7 @@ func TestCompare_WideForms(t *testing.T) {
 	}
 }
 
-func TestFrom_WideForms(t *testing.T) {
+func TestFrom_NonSemverVersions(t *testing.T) {
 	for _, c := range []struct{ from, in, out string }{
 		{">= 1.2.0.4, < 1.3", "1.2.0.4", "1.2.0.3"},
 		{">=1.2.0.4 <1.3", "1.2.9", "1.3.0.1"},

@@ -203,7 +203,7 @@ func TestBuild_OutputIsSource(t *testing.T) {
 	}
 }
 
-func TestBuild_Zeros(t *testing.T) {
+func TestBuild_HighlyCompressibleFile(t *testing.T) {
 	for _, out := range []string{"app.zip", "app.tar.gz"} {
 		p := newProject(t, "/zeros: zeros")
 		p.write("zeros", strings.Repeat("\x00", 8<<20), 0o644)

@@ -17,7 +17,7 @@ func TestRefusal_Revision(t *testing.T) {
 	}
 }
 
-func TestSameBuilds(t *testing.T) {
+func TestSameBuilds_ComparesDebianVersion(t *testing.T) {
 	packaged := []model.ServiceBuild{{Name: "nginx", DebVersion: "1-2"}}
 	if !SameBuilds(WithoutDebs(packaged), packaged) || SameBuilds([]model.ServiceBuild{{Name: "nginx", DebVersion: "1-1"}}, packaged) {
 		t.Error("a record may lack the Debian version, but not have another")

@@ -8,7 +8,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 )
 
-// released returns the services of a recipe of c29b97f2, after replacing pairs of strings.
+// released returns the services of a recipe as shipped in commit c29b97f2, after replacing pairs of strings.
 func released(t *testing.T, name string, edits ...string) []manifest.Service {
 	text, err := os.ReadFile("testdata/c29b97f2/" + name + ".yaml")
 	check(t, err)
@@ -35,14 +35,14 @@ func TestFlaw_ReleasedRedis(t *testing.T) {
 	}
 }
 
-func TestFlaw_OwnHandOver(t *testing.T) {
+func TestFlaw_IgnoresCustomHandOver(t *testing.T) {
 	const line = "redis-cli -p 26379 sentinel failover cache; redis-cli replicaof $(redis-cli -p 26379 sentinel get-master-addr-by-name cache)"
 	if got := Flaw(manifest.Service{Commands: map[manifest.Command]string{manifest.HandOver: line}}); got != "" {
 		t.Errorf("got %q for a hand-over that is not the recipe's", got)
 	}
 }
 
-func TestLacks_Released(t *testing.T) {
+func TestLacks_ReleasedRecipesNeedSafeToStop(t *testing.T) {
 	for _, name := range []string{"etcd", "redis", "postgresql"} {
 		for _, s := range released(t, name) {
 			if got := Lacks(s); !strings.Contains(got, "theseus service init "+name) {

@@ -17,7 +17,8 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// sources has, for each recipe, the names that apt-get download gives and one file of each package's directories.
+// sources lists, for each recipe, the file names that apt-get download produces, and one file from each
+// directory of those packages.
 var sources = map[string]map[string][]string{
 	"etcd":  {"etcd-server_3.4.23-4+b4_amd64.deb": {"usr/bin/etcd"}, "etcd-client_3.4.23-4+b4_amd64.deb": {"usr/bin/etcdctl"}},
 	"redis": {"redis-tools_5%3a7.0.15-1~deb12u10_amd64.deb": {"usr/bin/redis-check-rdb", "usr/bin/redis-cli"}},
@@ -36,7 +37,7 @@ func check(t *testing.T, errs ...error) {
 	}
 }
 
-// archiveOf returns a .tar.gz of empty files. The builder takes it for a .deb too.
+// archiveOf returns a .tar.gz of empty files. The builder also accepts it as a .deb.
 func archiveOf(t *testing.T, names []string) []byte {
 	var packed bytes.Buffer
 	gz := gzip.NewWriter(&packed)
@@ -64,7 +65,7 @@ func TestRecipes_Build(t *testing.T) {
 	}
 }
 
-// TestRecipes_Commands checks the syntax of each command, with the fields that are comments enabled.
+// TestRecipes_Commands checks the syntax of each command, including those in commented-out fields.
 func TestRecipes_Commands(t *testing.T) {
 	optional := regexp.MustCompile(`(?m)^( *)# ((from|rollback|timeout|user|leader|hand-over|safe-to-stop|check|backup|drain|undrain|before-rollback): )`)
 	for _, name := range Names() {

@@ -38,7 +38,7 @@ func TestClaim_OneMemberPerAttempt(t *testing.T) {
 	}
 }
 
-func TestEnd_RetriesUntilLast(t *testing.T) {
+func TestEnd_RetriesUntilLastAttempt(t *testing.T) {
 	b := boxFor("ops")
 	b.Add(notice("a"))
 	for n, last := range []bool{false, true} {
@@ -78,7 +78,7 @@ func TestAdd_BoundsMessages(t *testing.T) {
 }
 
 // A new leader recreates the messages about the last upgrade unless they are still in the outbox.
-func TestAdd_TroublesKeepUpgradeMessages(t *testing.T) {
+func TestAdd_TroublesDoNotEvictUpgradeMessages(t *testing.T) {
 	var b Box
 	b.Add(model.Notice{ID: "finished"})
 	for i := range 2 * kept {

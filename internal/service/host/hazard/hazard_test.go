@@ -21,7 +21,7 @@ func installed(t *testing.T) Service {
 	return s
 }
 
-// want checks for a refusal with a text; "" wants none.
+// want checks for a refusal that contains text. An empty text expects no refusal.
 func want(t *testing.T, s Service, text string) {
 	t.Helper()
 	if _, err := s.Check(); text == "" && err != nil || text != "" && (model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), text)) {
@@ -64,7 +64,7 @@ func TestCheck_WritableDirectory(t *testing.T) {
 	want(t, s, "spare is writable for the user nobody")
 }
 
-// A container has the directory under another name.
+// A container has the directory mounted at a different path.
 func TestCheck_OtherMountNamespace(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("needs root")

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestUses(t *testing.T) {
+func TestUses_ListsFilesOfProcess(t *testing.T) {
 	dir, _ := filepath.EvalSymlinks(t.TempDir())
 	script := "exec 3>written 4>gone 5<job.sh; rm gone; echo; read -r _"
 	if err := os.WriteFile(dir+"/job.sh", []byte(script), 0o644); err != nil {

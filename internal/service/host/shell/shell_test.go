@@ -72,7 +72,7 @@ func TestMask_WithinValues(t *testing.T) {
 
 func TestRun_MasksLabelledSecrets(t *testing.T) {
 	for _, output := range []string{"Authorization: Bearer s3cr3t", `{"password":"s3cr3t"}`, "api_key: s3cr3t",
-		"token=xxxxs3cr3t " + strings.Repeat("y", 292)} { // the excerpt begins within the value
+		"token=xxxxs3cr3t " + strings.Repeat("y", 292)} { // the excerpt begins in the middle of the secret
 		o := Run(t.Context(), Command{Name: "healthy", Line: `echo "$1"; exit 1`, Args: []string{output}, Timeout: time.Hour})
 		if !strings.Contains(o.Failure, "***") || strings.Contains(o.Failure, "s3cr3t") {
 			t.Errorf("got %q", o.Failure)

@@ -68,7 +68,7 @@ func TestUnpack_Links(t *testing.T) {
 	}
 }
 
-func TestUnpack_DigestAtTheEnd(t *testing.T) {
+func TestUnpack_ReturnsDigestErrorAtEOF(t *testing.T) {
 	changed := errors.New("other digest")
 	r := io.MultiReader(archive(t, file("opt/app/x")), iotest.ErrReader(changed))
 	if err := Unpack(t.Context(), r, t.TempDir(), layout); !errors.Is(err, changed) {

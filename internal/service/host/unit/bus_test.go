@@ -9,8 +9,8 @@ import (
 	"github.com/godbus/dbus/v5"
 )
 
-// The server is late in reading, as a busy systemd is.
-func TestDialPrivate_BeginArrivesAlone(t *testing.T) {
+// The server delays its reads, as a busy systemd does.
+func TestDialPrivate_SendsBEGINSeparately(t *testing.T) {
 	path := t.TempDir() + "/private"
 	l, err := net.Listen("unix", path)
 	if err != nil {
