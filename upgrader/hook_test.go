@@ -44,7 +44,7 @@ func linesOf(t *testing.T, file string) []string {
 	return strings.Split(strings.TrimSpace(string(raw)), "\n")
 }
 
-// endTurn moves n1's turn through steps and then to the step to.
+// endTurn moves n1's turn through the intermediate steps, and then to the final step.
 func endTurn(c *fleet, to model.Step, steps ...model.Step) {
 	for i, step := range append(steps, to) {
 		if i > 0 {
@@ -160,7 +160,7 @@ func TestDrainHook_Failure(t *testing.T) {
 	}
 }
 
-func TestPostHook_FailureIsOnlyNoted(t *testing.T) {
+func TestPostHook_FailureIsOnlyLogged(t *testing.T) {
 	c, _ := draining(t, model.Options{}, "n1", "n2", "n3")
 	u := c.members["n1"].up
 	u.hooks.Paths = hook.Paths{Post: script(t, `echo no >&2; exit 1`)}

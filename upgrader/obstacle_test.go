@@ -87,7 +87,8 @@ type generator struct {
 
 func (d generator) one(what string, in int) bool { return d.roll(what, in) == 0 }
 
-// problem is like one, for a condition that refuses a start. It is never true in a healthy cluster.
+// problem is like generator.one, but for a condition that prevents a start. It is never true in a healthy
+// cluster.
 func (d generator) problem(what string, in int) bool { return !d.healthy && d.one(what, in) }
 
 // anyCluster generates a cluster whose records may be in any state.

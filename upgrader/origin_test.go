@@ -101,8 +101,8 @@ func TestOrigin_SurvivesUnstage(t *testing.T) {
 	}
 }
 
-// A member that upgrades from an intermediate version keeps that binary for its swap, and its original one
-// for a rollback.
+// A member that upgrades from an intermediate version keeps two binaries: the intermediate one in case its
+// swap fails, and its original one for a rollback.
 func TestOrigin_IntermediateVersion(t *testing.T) {
 	path := executable(t)
 	c := unstagedAfterTheFirst(t, path)

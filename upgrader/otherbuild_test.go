@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/upload"
 )
 
-// The commands that an issue suggests for a member on another build must work.
+// If a member runs a different build, the commands that its issue suggests must work.
 func TestIssues_OtherBuildRemedy(t *testing.T) {
 	const stage = "`theseus system upgrade FILE`"
 	u, l := finishedUpgrade(t, model.Options{Hold: true})

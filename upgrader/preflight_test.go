@@ -205,7 +205,7 @@ func TestPreflight_BackupRule(t *testing.T) {
 	}
 }
 
-func TestNeeds_IncludesMissingPackage(t *testing.T) {
+func TestNeeds_CountsSpaceForPackage(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	u := c.members["n1"].up
 	without, with := u.needs(readiness.Question{}), u.needs(readiness.Question{Archive: "elsewhere", Size: 8 << 20, Disk: 1 << 20, Memory: 5})
@@ -243,7 +243,7 @@ func TestStart_MemberCannotAppend(t *testing.T) {
 	}
 }
 
-// Such an upgrade would fail after its first turn.
+// An upgrade of members whose records differ would fail after its first turn.
 func TestStart_RecordsDiffer(t *testing.T) {
 	for altered, want := range map[string]string{
 		"n2":    "name-of-n2: its records differ from those of the majority: make an empty file named resync",

@@ -122,8 +122,8 @@ func (c *fleet) ids() (ids []string) {
 
 const stagedID = "u"
 
-// newFleet returns a fleet with a staged upgrade. kept is the path of each member's previous binary, which it
-// ran at the staging.
+// newFleet returns a fleet with a staged upgrade. kept is the path of each member's previous binary: the one
+// that it ran when the package was staged.
 func newFleet(t *testing.T, kept string, ids ...string) *fleet {
 	t.Helper()
 	c := &fleet{t: t, members: map[string]*fakeNode{}}
@@ -326,7 +326,7 @@ func TestCanary_RollbackTestErrors(t *testing.T) {
 	}
 }
 
-func TestApart_NamesMembers(t *testing.T) {
+func TestApart_ListsDivergedMembers(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2", "n3")
 	leader := c.members["n1"].up
 	compare := func() ([]string, error) { return leader.comparer.Apart(t.Context(), c.look("n1")) }

@@ -92,7 +92,7 @@ func (w *world) checkMigration(p ledger.Picture, body fsm.JobMigrate) {
 	}
 }
 
-// checkImages checks a claim about all participants against their images.
+// checkImages checks a statement about all participants against the images that they run.
 func (w *world) checkImages(p ledger.Picture, claimed string, right func(row model.Progress, image string) bool) {
 	for _, row := range p.Upgrade.Members {
 		if image := p.Members[row.ID].Image; rollout.Included(row) && !right(row, image) {
@@ -101,8 +101,8 @@ func (w *world) checkImages(p ledger.Picture, claimed string, right func(row mod
 	}
 }
 
-// checkGrant checks a grant: the other participants have answered, observers go first, the leader does not
-// go, and a quorum remains.
+// checkGrant checks the grant of a turn: the other participants have answered, observers go first, the leader
+// gets no turn, and a quorum remains.
 func (w *world) checkGrant(m *simulated, p ledger.Picture, s rollout.Observed, to string) {
 	w.checkNoRequest(m, p)
 	if to == m.id {
@@ -141,9 +141,9 @@ func (w *world) checkNoRequest(m *simulated, p ledger.Picture) {
 	}
 }
 
-// checkFloor checks that a leader on the wrong side of the floor only hands over, for a limited number of
-// tries. It also checks that the first leader beyond the floor moves it before anything else, unless a turn
-// is open.
+// checkFloor checks that a leader on the wrong side of the minimum leader version (the floor) does nothing
+// but hand over, for a limited number of tries. It also checks that the first leader beyond the floor updates
+// the floor before anything else, unless a turn is open.
 func (w *world) checkFloor(m *simulated, p ledger.Picture, s rollout.Observed, a rollout.Action) {
 	u := p.Upgrade
 	if a.Do == rollout.StepAside && s.Tries >= rollout.Attempts {

@@ -84,8 +84,8 @@ func TestSoak_Operations(t *testing.T) {
 	}
 }
 
-// The status is working from the rollback request on. Otherwise a polling client would think that the upgrade
-// has ended.
+// The status is "working" as soon as a rollback is requested. Otherwise a polling client would think that the
+// upgrade has ended.
 func TestRollback_StatusIsWorking(t *testing.T) {
 	u, _ := finishedUpgrade(t, model.Options{Hold: true})
 	if err := u.Control.Rollback(t.Context(), "admin"); err != nil {

@@ -124,7 +124,8 @@ func TestWait_MemberDownInTrialRun(t *testing.T) {
 	}
 }
 
-// The check and the wait name a member that goes down during an upgrade, with a remedy that works midway.
+// If a member goes down during an upgrade, both the check and the wait reason name it, and suggest a fix that
+// works in mid-upgrade.
 func TestWait_MemberDownInRollout(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2", "n3")
 	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: c.look("n1").Upgrade.Members, Options: start.Defaults()})

@@ -1,6 +1,7 @@
 //go:build !race || sweep
 
-// The race detector would make this ten times slower, and it runs in one goroutine.
+// The build tag avoids the race detector: the simulation runs in one goroutine, and the detector would make it
+// ten times slower.
 
 package upgrader
 
@@ -66,9 +67,9 @@ type setting struct {
 	options   model.Options
 	mishaps   map[mishap]bool // failures that happen once
 	faults    int             // kills, disk restores and time jumps
-	elections int             // of a random voter that is up
+	elections int             // number of elections, each won by a random voter that is up
 	acts      int             // operator requests
-	mute      int             // one in so many surveys misses a member; 0: none
+	mute      int             // one in this many surveys misses a member; 0 means never
 
 	migrations []model.Migration // in the package
 	failures   int               // failed migration attempts

@@ -77,7 +77,7 @@ func TestMayStop_Quorum(t *testing.T) {
 	}
 }
 
-func TestMayStop_UnknownMemberAndJobNote(t *testing.T) {
+func TestMayStop_NotesRunningJob(t *testing.T) {
 	cluster := members{"1": nil, "2": nil, "3": nil}
 	p := pictureOf(cluster)
 	p.Job = &model.Job{ID: "J7", State: model.JobRunning, Runner: "2"}

@@ -23,7 +23,7 @@ import (
 
 func platform() string { return runtime.GOOS + "/" + runtime.GOARCH }
 
-// spacious is a set of members that can take any package.
+// spacious is a set of members that have enough disk space for any package.
 type spacious struct{}
 
 func (spacious) CanTake(context.Context, ledger.Picture, model.Archive) error { return nil }
@@ -150,7 +150,7 @@ func TestAdmit_MigrationsByReleaseLine(t *testing.T) {
 	}
 }
 
-func TestAdmit_SkippedLineMigrates(t *testing.T) {
+func TestAdmit_MigratesIfReleaseLineSkipped(t *testing.T) {
 	a, err := admit(t, "0.6.0", buildPackage(t, "reachable: {skips: [0.6]}\n"+everyPhase))
 	if err != nil || len(a.Migrations) != 4 || a.Rules == nil {
 		t.Errorf("%+v, %v", a, err)

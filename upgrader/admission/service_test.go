@@ -8,8 +8,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// Members of level 7 cannot read such a manifest.
-func TestCheckCompatible_WideVersions(t *testing.T) {
+// Members at protocol level 7 cannot read a manifest with non-semver versions.
+func TestCheckCompatible_NonSemverVersions(t *testing.T) {
 	for _, c := range []struct {
 		version, from string
 		opens         int

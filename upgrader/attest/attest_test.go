@@ -73,7 +73,8 @@ func storePackage(t *testing.T, s *store.Store, archive []byte) model.Archive {
 	return model.Archive{Version: "1.1.5", Images: map[string]string{platform: "sha256:new"}, Digest: digest, Size: size}
 }
 
-// The changed byte is not covered by the package's own checksums, so only the digest of the whole reveals it.
+// The changed byte is not covered by the package's own checksums, so only the digest of the whole file
+// reveals it.
 func TestAttest_DigestMismatch(t *testing.T) {
 	a, s, dataDir := newAttester(t)
 	archive := buildPackage(t)

@@ -23,7 +23,8 @@ func (c *counted) Archive(digest string) (*blob.Archive, error) {
 	return c.Store.Archive(digest)
 }
 
-// attend calls Attend for an unsealed staging that the member has accepted, or for none if id is "".
+// attend calls Attend for a package that the member has accepted and is still receiving, or for no package if
+// id is "".
 func attend(t *testing.T, a *Attester, id string, of model.Archive) {
 	t.Helper()
 	var p ledger.Picture
@@ -36,7 +37,7 @@ func attend(t *testing.T, a *Attester, id string, of model.Archive) {
 	synctest.Wait()
 }
 
-func TestHasher_HashesBeforeTheSeal(t *testing.T) {
+func TestHasher_HashesDuringUpload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, s, _ := newAttester(t)
 		of := storePackage(t, s, buildPackage(t))
@@ -52,7 +53,7 @@ func TestHasher_HashesBeforeTheSeal(t *testing.T) {
 	})
 }
 
-func TestHasher_EndsWithTheStaging(t *testing.T) {
+func TestHasher_StopsWhenStagingEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, s, _ := newAttester(t)
 		records := &counted{Store: s}

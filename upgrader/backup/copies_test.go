@@ -101,8 +101,8 @@ func TestMakeFor_HungMembers(t *testing.T) {
 	})
 }
 
-// The leader is cut off while another member fetches its backup. That member becomes leader and makes its
-// own.
+// The leader is cut off while another member fetches the leader's backup. That member becomes leader and
+// makes a backup of its own.
 func TestWrite_DuringHungFetch(t *testing.T) {
 	c := newTestCluster(t, "n1", "n2")
 	body, in := io.Pipe()
@@ -166,7 +166,7 @@ func TestKeep_WrongDigest(t *testing.T) {
 func TestList_UnreadableDirectory(t *testing.T) {
 	c := newTestCluster(t, "n1", "n2", "n3")
 	c.members["n3"].down = true
-	block := func(id string) { c.do(os.WriteFile(filepath.Clean(c.backupOn(id, "")), nil, 0o600)) } // unlike a mode, a file also stops root
+	block := func(id string) { c.do(os.WriteFile(filepath.Clean(c.backupOn(id, "")), nil, 0o600)) } // a file in place of the directory stops even root, unlike a file mode
 	block("n2")
 	list, err := c.members["n1"].keeper.List(t.Context())
 	if err != nil || len(list.Silent) != 2 || len(list.Errors) != 1 || !strings.Contains(list.Errors["name-of-n2"], "not a directory") {

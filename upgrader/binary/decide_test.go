@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
-// supervised returns a member with an open attempt and variant installed. Its daemon and watcher have both
-// been killed, as a supervisor would do.
+// supervised returns a member that has an open attempt and the given variant installed. Its daemon and
+// watcher have both been killed, as a supervisor would do.
 func supervised(t *testing.T, variant string) (m *member, next string) {
 	t.Helper()
 	m = newMember(t, os.Geteuid(), "", "THESEUS_TEST_RESTART=exit")
@@ -274,7 +274,8 @@ func TestHeal_IgnoresOldBinary(t *testing.T) {
 	}
 }
 
-// Heal changes nothing if a daemon is running, the installed file is foreign, or no attempt is open.
+// Heal changes nothing if a daemon is running, someone else has replaced the installed file, or no attempt is
+// open.
 func TestHeal_LeavesUnrelatedState(t *testing.T) {
 	m, next := supervised(t, "good 2")
 	m.start()

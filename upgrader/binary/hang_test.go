@@ -149,7 +149,7 @@ func TestS6_NoQuorumUntilDeadline(t *testing.T) {
 // beatsPastLimit is a number of heartbeats that takes longer than silenceLimit.
 const beatsPastLimit = uint64(silenceLimit/beatInterval) + 1
 
-// The watcher already runs before the swap, but a hang then is not the new build's fault.
+// The watcher already runs before the swap, but a hang before the swap is not the new build's fault.
 func TestS6_IgnoresHungOldBinary(t *testing.T) {
 	t.Parallel()
 	m := newMember(t, os.Geteuid(), "")

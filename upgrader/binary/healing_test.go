@@ -203,7 +203,7 @@ func TestWatcher_AfterReboot(t *testing.T) {
 	m.awaitImage(m.own.Image)
 }
 
-// withoutSyscall runs do on a thread for which a system call does not exist.
+// withoutSyscall runs do on a thread where the given system call is unavailable.
 func withoutSyscall(t *testing.T, number uint32, do func()) {
 	t.Helper()
 	filter := []unix.SockFilter{

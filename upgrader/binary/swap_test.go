@@ -47,8 +47,8 @@ func (m *member) children(pid int) string {
 	return strings.TrimSpace(string(raw))
 }
 
-// The kernel keeps queueing connections on an inherited socket while nobody
-// accepts: none is refused.
+// The kernel keeps queueing connections on an inherited socket while no process accepts them, so no
+// connection is refused.
 func TestSwap_RefusesNoConnection(t *testing.T) {
 	m := newMember(t, os.Geteuid(), "")
 	next := m.extract("good 2")

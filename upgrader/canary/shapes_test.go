@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-func TestLostShapes(t *testing.T) {
+func TestLostShapes_ComparesAPIResponseTypes(t *testing.T) {
 	oldShapes := map[string]string{
 		"/info": "object", "/info.version": "string", "/info.errors": "list", "/info.errors[]": "string",
 		"/profiles": "list", "/profiles[]": "object", "/profiles[].Name": "string", "/info.note": "null",

@@ -6,7 +6,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestUntouched(t *testing.T) {
+func TestUntouched_ByRunAndImage(t *testing.T) {
 	e := New(Config{Self: model.Member{ID: "n1", Image: "old"}})
 	for name, one := range map[string]struct {
 		runs int

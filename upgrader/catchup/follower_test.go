@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/trial"
 )
 
-// stopped is a store that met data which only a later version can read.
+// stopped is a store that has stopped at data that only a later version can read.
 type stopped struct{ Store }
 
 func (stopped) Replaced() bool       { return false }

@@ -64,7 +64,7 @@ func TestMatchCLI_Rollback(t *testing.T) {
 }
 
 // Unstaging in mid-upgrade leaves members on the new version. A rollback of the next upgrade restores the CLI
-// from before both.
+// from before both upgrades.
 func TestMatchCLI_RollbackOfTwoUpgrades(t *testing.T) {
 	for _, next := range []string{"the new CLI", "a newer CLI"} {
 		path := filepath.Join(t.TempDir(), "theseus")
@@ -123,7 +123,7 @@ func TestMatchCLI_KeepsPrevious(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := ledger.Picture{Cluster: model.Cluster{Version: up.Archive.Version}, Upgrade: up}
-	for _, want := range []int{2, 1} { // with the upgrade on record; then it is deleted
+	for _, want := range []int{2, 1} { // first while the upgrade is recorded, then after it is deleted
 		if err := c.matchCLI(t.Context(), p); err != nil {
 			t.Fatal(err)
 		}

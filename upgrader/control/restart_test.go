@@ -7,7 +7,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestRestart_AnotherOnRecord(t *testing.T) {
+func TestRestart_RefusedIfNotIdle(t *testing.T) {
 	for phase, want := range map[model.Phase]string{
 		model.PhaseFailed:   "`theseus system upgrade unstage`, and repeat this command",
 		model.PhaseRolling:  "wait for its end",

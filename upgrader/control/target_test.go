@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestActions_AnotherUpgradeOnRecord(t *testing.T) {
+func TestActions_DifferentUpgradeStaged(t *testing.T) {
 	s, l := stagedFor(t, 1)
 	unstage := func(ctx context.Context, by string) error {
 		_, err := s.Unstage(ctx, by)

@@ -26,8 +26,9 @@ func (u *refusingPeers) HandOver(context.Context, string) error {
 	return errors.New("n2 does not take over")
 }
 
-// Without an upgrade there is no new wait to reset the count, so each term as leader must.
-func TestHandOver_TriesPerTerm(t *testing.T) {
+// Without an upgrade, no new wait resets the count of hand-over attempts, so each new term as leader must
+// reset it.
+func TestHandOver_AttemptLimitResetsEachTerm(t *testing.T) {
 	o := &refusingPeers{fakePeers: fakePeers{health: map[string]peer.Health{"n2": {}}}}
 	d := newDriver(o)
 	d.Self.Version = "1.0.0"

@@ -18,7 +18,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-// fakePeers is a cluster led by n1, with the other members' health responses. A member without one is down.
+// fakePeers is a cluster led by n1, with the other members' health responses. A member without a response is
+// down.
 type fakePeers struct {
 	Cluster
 	health map[string]peer.Health
@@ -60,7 +61,7 @@ func TestAskHealth_WaitsForCatchUp(t *testing.T) {
 	}
 }
 
-// The remedy must work during an upgrade, so it cannot be --exclude.
+// The error must suggest a fix that works during an upgrade, so it cannot suggest --exclude.
 func TestSurvey_MemberDown(t *testing.T) {
 	d := newDriver(fakePeers{health: map[string]peer.Health{"n3": {}}})
 	p := ledger.Picture{Members: map[string]model.Member{}, Upgrade: &model.Upgrade{Phase: model.PhaseRolling}}
@@ -93,7 +94,7 @@ func TestSurvey_IgnoresNewMember(t *testing.T) {
 	}
 }
 
-// The remedy for a member that is up but not ready is to wait, not to start it.
+// If a member is up but not ready, the advice is to wait, not to start the member.
 func TestSurvey_MemberNotReady(t *testing.T) {
 	for busy, want := range map[string]string{
 		"n2": "a quorum is 2: n2 is up, but not ready yet: wait until n2 is ready, or",
@@ -142,7 +143,8 @@ func TestSurvey_RateLimitAfterFailure(t *testing.T) {
 	}
 }
 
-// Diverged records cannot fail a finished upgrade, so constant comparisons would only load the members.
+// Diverged records cannot fail a finished upgrade, so constant comparisons would only put load on the
+// members.
 func TestSurvey_CompareLimitAfterFinish(t *testing.T) {
 	d := newDriver(fakePeers{health: map[string]peer.Health{"n2": {}, "n3": {}}})
 	now, compared := time.Now(), 0
@@ -196,7 +198,7 @@ func TestPing_KeepsMemberObstacle(t *testing.T) {
 	}
 }
 
-// The preparations for a turn are undone when it is no longer imminent.
+// The preparations for a turn are undone when that turn is no longer imminent.
 func TestNotifyNear(t *testing.T) {
 	d := newDriver(fakePeers{})
 	var wrote []bool

@@ -26,7 +26,7 @@ type beats int
 
 func (b *beats) Beat(time.Duration) { *b++ }
 
-// runLoop starts a pass of the loop each time it is woken.
+// runLoop starts one iteration of the loop each time the loop is woken.
 func runLoop(t *testing.T, l *Loop) {
 	go func() {
 		for {

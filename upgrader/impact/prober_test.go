@@ -143,7 +143,7 @@ func TestProber_MeasuresDelays(t *testing.T) {
 }
 
 // A restart may be shorter than the normal probe interval.
-func TestProber_ProbesLeavingMemberMore(t *testing.T) {
+func TestProber_ProbesRestartingMemberMoreOften(t *testing.T) {
 	withProber(t, func(o *fakePeers, _ *Prober) {
 		advance(3 * time.Second)
 		advance(2 * reportEvery)
@@ -156,7 +156,7 @@ func TestProber_ProbesLeavingMemberMore(t *testing.T) {
 }
 
 // A blocked write must not hide delayed connections.
-func TestProber_IndependentLanes(t *testing.T) {
+func TestProber_ProbeKindsAreIndependent(t *testing.T) {
 	withProber(t, func(o *fakePeers, _ *Prober) {
 		o.set(func() { o.stalls = 2 * time.Second })
 		advance(time.Second)

@@ -33,7 +33,7 @@ func TestComplete_CleanCheck(t *testing.T) {
 	}
 }
 
-func TestComplete_LeftoverDataRemigrates(t *testing.T) {
+func TestComplete_RerunsMigrationForLeftoverData(t *testing.T) {
 	for _, byItself := range []bool{true, false} {
 		p, r := finished(t, map[string]string{sample.Form: clean, sample.Index: dirty})
 		if byItself {
@@ -51,7 +51,7 @@ func TestComplete_LeftoverDataRemigrates(t *testing.T) {
 	}
 }
 
-func TestLeftText_RetryLimit(t *testing.T) {
+func TestFinalCheckText_RetryLimit(t *testing.T) {
 	for times, want := range map[int]string{1: "the migration runs again: complete the upgrade when it is done", rollout.Attempts - 1: "the migration runs again", rollout.Attempts: "`theseus jobs run " + sample.Form + "`, and complete"} {
 		if got := finalCheckText(map[string]string{sample.Form: "5 items are old"}, times); !strings.Contains(got[0], "5 items are old") || !strings.Contains(got[0], want) {
 			t.Errorf("time %d: %q, want %q", times, got, want)

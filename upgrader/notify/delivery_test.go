@@ -25,7 +25,7 @@ func TestRetryDelay_RetryAfter(t *testing.T) {
 	}
 }
 
-func TestNext_EndOfTroubleWaitsForItsStart(t *testing.T) {
+func TestNext_SendsTroubleStartBeforeEnd(t *testing.T) {
 	about := model.NoticeData{Trouble: "down"}
 	box := outbox.Box{Notices: []model.Notice{
 		{ID: "down", About: about, Deliveries: []model.Delivery{{To: "pager", Attempts: 2}, {To: "chat", Attempts: 1, Over: true}}},

@@ -185,7 +185,7 @@ func (r *records) sent(t *testing.T) {
 	r.until(t, func(s model.ReceiverStatus) bool { return s.Waiting == 0 })
 }
 
-// until waits until the only receiver's recorded status satisfies is.
+// until waits until the only receiver's recorded status satisfies the predicate.
 func (r *records) until(t *testing.T, is func(model.ReceiverStatus) bool) {
 	t.Helper()
 	for limit := time.After(5 * time.Minute); ; {
@@ -321,7 +321,7 @@ func TestIssue_UnreachableReceiver(t *testing.T) {
 	}
 }
 
-// A chat rejects one message as too long, and accepts the next.
+// A chat service rejects one message as too long, and accepts the next.
 func TestIssue_RejectedMessage(t *testing.T) {
 	box := outbox.Box{Receivers: []model.Receiver{{Name: "ops"}}}
 	for _, id := range []string{"long", "short"} {

@@ -7,7 +7,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-func TestDueNotices_NameTheService(t *testing.T) {
+func TestDueNotices_IncludeServiceName(t *testing.T) {
 	u := &model.Upgrade{ID: "u", From: "7.0", Phase: model.PhaseFailed, Started: "2026-11-21T10:00:00Z", Final: "it exits",
 		Archive: model.Archive{Service: "redis", Version: "7.0", Services: []model.ServiceBuild{{Name: "sentinel", Version: "7.0", Image: "sha256:ff"}}},
 		Members: []model.Progress{{ID: "1", Service: "sentinel", Step: model.StepReverted, Attempt: 1, From: "7.0", Image: "sha256:aa"}}}

@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// The history has an upgrade with a backup, in which n1 took 2 s and n2 4 s plus a minute of probation, and a
-// later one that failed while checking.
+// The history has two upgrades. The first had a backup, and n1 took 2 s and n2 4 s plus a minute of
+// probation. The second failed while checking.
 func TestPlan_StepDurations(t *testing.T) {
 	began := time.Date(2026, 12, 1, 8, 0, 0, 0, time.UTC)
 	stamp := func(after time.Duration) string { return began.Add(after).Format(time.RFC3339Nano) }

@@ -93,7 +93,7 @@ func TestPath_HopReasonAndSource(t *testing.T) {
 	}
 }
 
-func TestPath_NoWay(t *testing.T) {
+func TestPath_Unreachable(t *testing.T) {
 	for _, c := range []struct {
 		from, to, rule, wantText string
 		known                    []Release

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// The rows of the published version tables that the rules follow, plus our own.
+// The cases come from the published version tables of the products whose rules we follow, plus some of our
+// own.
 func TestDecide_VersionTables(t *testing.T) {
 	rows := []struct {
 		what, from, to string
@@ -28,7 +29,7 @@ func TestDecide_VersionTables(t *testing.T) {
 		{"major upgrade skipping minor version", "1.4.2", "2.5.2", Options{}, false, MajorSkipsMinor, "2.0.x"},
 		{"major upgrade to one minor above", "1.4.2", "2.1.0", Options{}, false, MajorSkipsMinor, "2.0.x"},
 
-		// MSR's own text: 2.7 first to 2.8, then to 2.9.3.
+		// MSR's documentation says to upgrade 2.7 first to 2.8, then to 2.9.3.
 		{"MSR, first to 2.8", "2.7.8", "2.8.0", Options{}, true, Minor, ""},
 		{"MSR, then to 2.9.3", "2.8.0", "2.9.3", Options{}, true, Minor, ""},
 		{"MSR, not straight to 2.9.3", "2.7.8", "2.9.3", Options{}, false, SkipsMinor, "2.8.x"},
@@ -78,7 +79,7 @@ func TestDecide_VersionTables(t *testing.T) {
 		{"force applies only to equal versions", "1.1.0", "1.3.0", Options{Force: true, Again: true}, false, SkipsMinor, "1.2.x"},
 		{"force does not go down", "1.1.0", "1.0.9", Options{Force: true, Again: true}, false, Downgrade, ""},
 
-		// Pre-releases order as semantic versioning says.
+		// Pre-releases are ordered by the rules of semantic versioning.
 		{"pre-release to its release", "1.1.0-rc.1", "1.1.0", Options{}, true, Patch, ""},
 		{"release to its pre-release", "1.1.0", "1.1.0-rc.1", Options{}, false, Downgrade, ""},
 		{"numeric identifiers order as numbers", "1.1.0-rc.9", "1.1.0-rc.10", Options{}, true, Patch, ""},
@@ -87,7 +88,7 @@ func TestDecide_VersionTables(t *testing.T) {
 		{"to a pre-release of the next major", "1.9.3", "2.0.0-rc.1", Options{}, true, Major, ""},
 		{"a build without a version of its own", "0.0.0-dev", "1.0.0", Options{}, false, Unreadable, ""},
 
-		// Reading versions.
+		// Parsing versions.
 		{"with v", "v1.0.0", "v1.1.0", Options{}, true, Minor, ""},
 		{"with v on one side", "v1.1.0", "1.1.0", Options{}, false, Equal, ""},
 		{"two numbers", "1.0", "1.1.0", Options{}, false, Unreadable, ""},

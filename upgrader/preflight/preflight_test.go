@@ -165,8 +165,8 @@ func TestUnsynchronised(t *testing.T) {
 	}
 }
 
-// reading returns a Reading for a member whose clock is ahead by off. there and back are the network delays,
-// and the member takes 3 s to respond.
+// reading returns a Reading for a member whose clock is ahead by off. The parameters there and back are the
+// network delays in each direction, and the member takes 3 s to respond.
 func reading(member string, off, there, back time.Duration) Reading {
 	asked := time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
 	const processing = 3 * time.Second

@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// A lost previous binary must not refuse a start: if a rollback is impossible, starting again is the only way
-// out.
+// A lost previous binary must not prevent a start: if a rollback is impossible, starting again is the only
+// way out.
 func TestRound_IgnoresLostBinary(t *testing.T) {
 	r := new(round)
 	m := model.Member{Issues: []string{rollout.Unkept(errors.New("the file is missing")), "its log cannot be written"}}
@@ -23,7 +23,7 @@ func TestRound_IgnoresLostBinary(t *testing.T) {
 	}
 }
 
-// A member that returns an error is up, so the remedy is not to start it.
+// A member that returns an error is running, so the advice must not be to start it.
 func TestRound_UnhealthyIsNotDown(t *testing.T) {
 	r, m := new(round), model.Member{Name: "n2", Raft: "n2:8093"}
 	for err, want := range map[error]string{

@@ -68,8 +68,9 @@ func TestEndOfRollout(t *testing.T) {
 	}
 }
 
-// The profile is cached while no record changes, so its expected end must expire. A blocked rollout has none.
-func TestExpectedEnd_OutlivedOrBlocked(t *testing.T) {
+// The profile is cached while no record changes, so its expected end time must expire. A blocked rollout has
+// no expected end time.
+func TestExpectedEnd_OmittedIfPastOrBlocked(t *testing.T) {
 	reported := func(end time.Time) model.Profile {
 		return model.Profile{Params: map[string]any{"expected-end": stampOf(end)}}
 	}

@@ -101,7 +101,7 @@ func TestFigures_Rollback(t *testing.T) {
 }
 
 // A rollback gives every member the step "reverted", also those that never left the previous version.
-func TestFigures_NoTurnNoRevert(t *testing.T) {
+func TestFigures_NoRevertCountedWithoutTurn(t *testing.T) {
 	u := sample.Reverting()
 	u.Member("n2").Attempt, u.Member("n2").Before = 1, 1
 	for _, m := range FiguresOf(ledger.Picture{Members: sample.Members(), Upgrade: u}).Members {

@@ -34,7 +34,7 @@ func TestIssues_AfterFailure(t *testing.T) {
 	}
 }
 
-// A member whose binary reports a different version than its package is an issue.
+// An issue is reported if a member's binary has a different version from its package.
 func TestIssues_MislabelledVersion(t *testing.T) {
 	u := sample.Done(sample.Rollout(), "n1")
 	u.Phase, u.Members = model.PhaseFinished, u.Members[:1]

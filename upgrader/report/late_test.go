@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-// A member that was excluded while up needs a restart, not a start.
+// A member that was excluded while it was running must be told to restart, not to start.
 func TestFollowText_ExcludedMember(t *testing.T) {
 	u := sample.At(sample.Done(sample.Rollout(), "n1", "n2"), model.StepExcluded, "n3")
 	u.Phase, u.Options.Hold = model.PhaseFinished, true

@@ -38,7 +38,7 @@ func TestEstimates_OwnHistoryOnly(t *testing.T) {
 	}
 }
 
-func TestFigures_ServiceRestartIsNoOutage(t *testing.T) {
+func TestFigures_ServiceRestartNotAnOutage(t *testing.T) {
 	f := FiguresOf(ledger.Picture{Members: map[string]model.Member{"n1": {ID: "n1", Name: "n1"}}, Upgrade: rollingKV(model.StepLeaving, "2026-11-21T10:00:00Z")})
 	if since, left := f.Left("n1"); left {
 		t.Errorf("theseusd is said to be out of service since %s", since)

@@ -128,7 +128,7 @@ func TestWaiting_SinceLastStep(t *testing.T) {
 	}
 }
 
-func TestWaiting_UntilAndThen(t *testing.T) {
+func TestWaiting_DeadlineAndNextStep(t *testing.T) {
 	began := time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC).Format(time.RFC3339)
 	orBack := func(u *model.Upgrade) { u.Options.OnFailure = model.OnFailureRollback }
 	soaks := func(u *model.Upgrade) {

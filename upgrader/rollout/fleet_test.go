@@ -95,8 +95,8 @@ func (f *fleet) act(me string) {
 	}
 }
 
-// disturb fails or repairs a random host. The cluster stays below the limit on average, but not at
-// every moment.
+// disturb fails or repairs a random host. The number of unavailable hosts stays below the limit on average,
+// but not at every moment.
 func (f *fleet) disturb() {
 	id := host(1 + f.random.IntN(len(f.members)))
 	switch n := f.random.IntN(40); {

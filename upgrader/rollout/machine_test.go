@@ -220,7 +220,7 @@ func TestNext_Targets(t *testing.T) {
 		do   Effect
 		to   string
 	}{
-		// The floor (S8).
+		// The minimum leader version, or floor (S8).
 		{"once the new version has led, an older leader steps aside", sample.Proved(first()), upgraded("n1", "n2").leading().floor("1.1.0"), "", StepAside, "n2"},
 		{"an older leader continues after three tries", sample.Proved(first()), upgraded("n1", "n2").leading().floor("1.1.0").tried(3), "", Survey, "n3"},
 		{"an older leader continues without a successor", sample.Proved(sample.Rollout()), observedWithVersions("n1").leading().floor("1.1.0"), "", Survey, "n2"},
@@ -303,7 +303,7 @@ func TestNext_Targets(t *testing.T) {
 		{"all members are reverted", sample.Reverting(), observedWithVersions("n1").leading(), fsm.OpUpgradeReverted, "", model.BackDone},
 		{"all but the excluded member are reverted", sample.At(sample.Reverting(), model.StepExcluded, "n3"), observedWithVersions("n1").leading(), fsm.OpUpgradeReverted, "", model.BackDone},
 
-		// One member's turn to be rolled back.
+		// One member's turn in a rollback.
 		{"revert: arm", sample.BackTurn(sample.Reverting(), "n2", model.StepReverting), upgraded("n2", "n2"), "", Arm, ""},
 		{"revert: no trial run first", sample.Asking(sample.BackTurn(sample.Reverting(), "n2", model.StepReverting), func(u *model.Upgrade) { u.Runs = 2 }), upgraded("n2", "n2"), "", Arm, ""},
 		{"revert: claim", sample.BackTurn(sample.Reverting(), "n2", model.StepReverting), upgraded("n2", "n2").armed(), fsm.OpTurnClaim, "", ""},

@@ -6,7 +6,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// A member that was restored onto a rolled-back build may be elected before it is replaced.
+// A member that was restored to a rolled-back build may be elected before that build is replaced.
 func TestAboveFloor_RolledBackLeader(t *testing.T) {
 	for name, c := range map[string]struct {
 		up   model.Upgrade

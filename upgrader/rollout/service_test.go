@@ -99,7 +99,7 @@ func TestNext_Service(t *testing.T) {
 	}
 }
 
-func TestObjection_LeadsAfterClaim(t *testing.T) {
+func TestObjection_HostBecomesLeaderAfterClaim(t *testing.T) {
 	u, s := kvUpgrade(model.RollbackAlways, model.StepDraining, model.StepDone, model.StepWaiting)
 	u.Turn, s.Leaders = &model.Turn{Member: "n1", Claimed: true}, []string{"n1"}
 	if why := Objection(u, s); !strings.Contains(why, "goes last") {
@@ -111,7 +111,7 @@ func TestObjection_LeadsAfterClaim(t *testing.T) {
 	}
 }
 
-func TestObjection_Released(t *testing.T) {
+func TestObjection_ServiceReleased(t *testing.T) {
 	u, s := kvUpgrade(model.RollbackAlways, model.StepClaimed, model.StepWaiting, model.StepWaiting)
 	released := s.Members["n3"]
 	released.Services = nil

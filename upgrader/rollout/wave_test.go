@@ -12,7 +12,8 @@ import (
 )
 
 // webUpgrade returns an upgrade of a leaderless service on hosts n0001 and up, and the observations of the
-// first host as the cluster's leader. The first done hosts are upgraded, and all are healthy.
+// first host as the cluster's leader. The parameter done is the number of hosts already upgraded, counted
+// from the first. All hosts are healthy.
 func webUpgrade(hosts, done int, maxUnavailable string) (*model.Upgrade, Observed) {
 	u := &model.Upgrade{ID: "u", From: "1.0.0", Phase: model.PhaseRolling, Runs: 1, Pass: "web", Options: model.Options{Deadline: time.Hour},
 		Archive: model.Archive{Digest: "d", Service: "web", Version: "1.0.1",
@@ -128,8 +129,8 @@ func TestObjection_Wave(t *testing.T) {
 	}
 }
 
-// BenchmarkNext_Wave reports the time of one decision per host. It is flat if the cost of a decision
-// grows no faster than the hosts.
+// BenchmarkNext_Wave reports the time of one decision, divided by the number of hosts. The result is constant
+// if the cost of a decision grows linearly with the number of hosts.
 func BenchmarkNext_Wave(b *testing.B) {
 	for _, decision := range []string{"grant", "revert", "holder"} {
 		for _, n := range []int{100, 1000, 10000} {

@@ -59,7 +59,7 @@ func TestRead(t *testing.T) {
 	}
 }
 
-func TestSpent(t *testing.T) {
+func TestSpent_DurationsFromTranscript(t *testing.T) {
 	up := &model.Upgrade{Transcript: []string{
 		"2026-12-01T08:00:00Z staged 1.1.0 (sha256:ab) by admin: all have it",
 		"2026-12-01T09:00:00Z started by admin: 1.0.0 -> 1.1.0",

@@ -181,7 +181,8 @@ func TestRun_DetectsDifferences(t *testing.T) {
 	}
 }
 
-// The scenario starts from an empty store, so two binaries that agreed once need not run it again.
+// The scenario starts from an empty store, so two binaries that once gave the same result need not run it
+// again.
 func TestRun_SkipsAgreedScenario(t *testing.T) {
 	self, err := os.Executable()
 	if err != nil {

@@ -12,7 +12,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// An upload with a digest but no size exceeds the limit only after its bytes have arrived. None may be kept.
+// An upload with a digest but no size is found to exceed the limit only after its bytes have arrived. None of
+// those bytes may be kept.
 func TestStage_OverLimitLeavesNothing(t *testing.T) {
 	s, err := store.Open(t.TempDir(), store.Options{})
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
-func TestWindow_FollowsTheLink(t *testing.T) {
+func TestWindow_AdaptsToLinkSpeed(t *testing.T) {
 	for perChunk, want := range map[time.Duration]time.Duration{time.Millisecond: chunksInFlight, 5 * time.Second: 1} {
 		synctest.Test(t, func(t *testing.T) {
 			var sending sync.WaitGroup

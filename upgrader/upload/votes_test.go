@@ -64,7 +64,7 @@ func TestAwaitVotes_UnableMember(t *testing.T) {
 	}
 }
 
-// voting casts a vote during the call of Unable, that is, after the records were read.
+// voting is a cluster that casts a vote during the call of Unable, that is, after the records were read.
 type voting struct {
 	*singleNode
 	vote func()

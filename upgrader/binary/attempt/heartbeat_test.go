@@ -92,7 +92,7 @@ func TestHeartbeat_NoAttempt(t *testing.T) {
 func TestHeartbeat_TouchesIfWriteFails(t *testing.T) {
 	h := heartbeat(t)
 	beginAttempt(t, h)
-	// A directory is in the way: it cannot be replaced, and can be touched.
+	// Put a directory at the heartbeat's path: it cannot be replaced, but it can be touched.
 	if err := os.Mkdir(h.records.files.Path("beat"), 0o755); err != nil {
 		t.Fatal(err)
 	}

@@ -34,7 +34,7 @@ func TestCache_RehashesChangedFile(t *testing.T) {
 }
 
 // A rename, as in a swap, keeps a file's identity; a write does not.
-func TestFileID_Holds(t *testing.T) {
+func TestFileID_SurvivesRenameNotWrite(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "next")
 	if err := os.WriteFile(path, []byte("new"), 0o700); err != nil {
 		t.Fatal(err)

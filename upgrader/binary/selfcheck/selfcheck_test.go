@@ -31,7 +31,7 @@ func TestReport_AsOlderVersion(t *testing.T) {
 	}
 }
 
-func TestRunHashed_PassesOnlyTheCallersImage(t *testing.T) {
+func TestRunHashed_PassesOnlyCallersImage(t *testing.T) {
 	t.Setenv(imageVariable, "inherited")
 	next := filepath.Join(t.TempDir(), "next")
 	script := `#!/bin/sh

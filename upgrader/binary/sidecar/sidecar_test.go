@@ -10,7 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Any user who can read the directory can lock it, and a member is out of service during a swap.
+// The wait for the lock needs a timeout: any user who can read the directory can lock it, and a member is out
+// of service during a swap.
 func TestLocked_TimesOut(t *testing.T) {
 	files := Files{Executable: filepath.Join(t.TempDir(), "theseusd")}
 	other, err := os.Open(files.Dir())

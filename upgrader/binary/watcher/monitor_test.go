@@ -155,7 +155,8 @@ func TestS6_NoQuorumTimeout(t *testing.T) {
 	l.want("saw no quorum for", l.advance(4*time.Second))
 }
 
-// A daemon starts as Alone and checks once a second, so a deadline shorter than that must not fail the build.
+// A daemon starts in the state Alone and checks once a second whether it has rejoined, so a deadline shorter
+// than that must not fail the build.
 func TestMonitor_ShortDeadline(t *testing.T) {
 	s := monitor{isNew: true, last: attempt.Beat{Contact: attempt.Alone}, alone: 2 * time.Second}
 	if why := s.verdict(0, time.Second); why != "" {

@@ -16,7 +16,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
-// Resume must not delay the start after a swap with a second watcher.
+// Resume must not start a second watcher, which would delay the daemon's start after a swap.
 func TestResume_OnlyWithoutWatcher(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "theseusd") // there is no previous binary, so starting a watcher fails
 	records := attempt.Beside(path)
@@ -39,7 +39,7 @@ func TestResume_OnlyWithoutWatcher(t *testing.T) {
 	}
 }
 
-// Otherwise the member's main loop would wait forever for the intermediate process.
+// Without a timeout, the member's main loop would wait forever for the intermediate process.
 func TestWaitOrKill_Timeout(t *testing.T) {
 	between := exec.Command(os.Args[0])
 	between.Env = append(os.Environ(), lockDirEnv+"="+t.TempDir())

@@ -14,7 +14,8 @@ func (m *member) crashAt(event string) {
 	m.at(m.name+" "+event, func() { m.crash(1500 * time.Millisecond) })
 }
 
-// expectUndrained checks that an undrain followed the host's last start, and that no journal is left.
+// expectUndrained checks that the undrain command ran after the host's last start, and that no journal is
+// left.
 func (m *member) expectUndrained() {
 	m.t.Helper()
 	m.wait(2 * time.Second)
@@ -24,7 +25,7 @@ func (m *member) expectUndrained() {
 	expect(m.world, "files in the data directory", len(files), 0)
 }
 
-func TestCrash_GoodTurn(t *testing.T) {
+func TestCrash_DuringSuccessfulTurn(t *testing.T) {
 	for _, at := range []string{"install", "check", "safe-to-stop", "[claimed]", "[draining]", "drain", "hand-over", "before [point]", "[point]",
 		"[leaving]", "stop", "start:new", "before [probation]", "[probation]", "undrain", "before [done]", "[done]"} {
 		run(t, at, 2, func(w *world) {
@@ -106,7 +107,7 @@ func TestCrash_AfterFailedTurn(t *testing.T) {
 	})
 }
 
-func TestCrash_PeerFallsIll(t *testing.T) {
+func TestCrash_PeerBecomesUnhealthy(t *testing.T) {
 	for at, want := range map[string]string{
 		"[leaving]": "[leaving] [waiting] undrain",
 		"stop":      "[leaving] stop start:new [probation]",
@@ -123,7 +124,7 @@ func TestCrash_PeerFallsIll(t *testing.T) {
 	}
 }
 
-func TestCrash_ProbationBeginsAgain(t *testing.T) {
+func TestCrash_ProbationRestarts(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.begin()
 		w.until(func() bool { return w.hostsOf("[probation]") != "" })

@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// The service changes between the grant of n1's turn and its stop.
+// The service's state changes after n1 is granted its turn, but before n1 stops its instance.
 func TestDrain_GivesTurnBack(t *testing.T) {
 	sick := func(w *world) { w.host("n2").sick = true }
 	leads := func(w *world) { w.leaders = []string{"n1"} }
@@ -67,7 +67,7 @@ func TestDrain_WaitsUntilSafe(t *testing.T) {
 	})
 }
 
-func TestDrain_UnhealthyGoesFirst(t *testing.T) {
+func TestDrain_UnhealthyHostUpgradedFirst(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.options.Ignore = []string{model.IgnoreUnhealthy}
 		w.host("n3").fails = map[string]int{"healthy:old": always, "safe-to-stop": always, "drain": always, "hand-over": always}
@@ -106,7 +106,7 @@ func TestHandOver_FailoverInDrain(t *testing.T) {
 	})
 }
 
-func TestSilentPeer(t *testing.T) {
+func TestTurn_UnresponsivePeer(t *testing.T) {
 	run(t, "blocks the next turn", 2, func(w *world) {
 		w.at("n1 backup", func() { w.host("n2").silent = true })
 		w.begin()

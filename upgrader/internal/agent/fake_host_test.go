@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	always     = 1 << 30 // failures of a call
+	always     = 1 << 30 // a failure count that never runs out
 	switchTime = 1234 * time.Millisecond
 )
 
@@ -25,16 +25,16 @@ type machine struct {
 	image, kept string
 	installed   []string
 	intent      string // image of an unfinished switch
-	failure     string // of the last switch
+	failure     string // why the last switch failed
 	stopped     bool
 	pid         string
 
 	released   bool
 	present    string // the answer of Present
-	sick       bool   // on any image
+	sick       bool   // unhealthy on every image
 	hangs      bool   // probes never end
 	drift      []string
-	replaced   []string // links
+	replaced   []string // links that were replaced
 	inspection host.Inspection
 	alter      func(*host.Probe)        // changes each probe
 	takes      map[string]time.Duration // by command
@@ -42,7 +42,7 @@ type machine struct {
 	errs       map[string]error         // by method
 }
 
-// result uses up one failure of a call.
+// result returns the result of a call. If failures remain for the call, it fails and decrements the count.
 func (m *machine) result(call string) host.Result {
 	if m.fails[call] == 0 {
 		return host.Result{}
@@ -51,8 +51,8 @@ func (m *machine) result(call string) host.Result {
 	return host.Result{Failure: call + " failed"}
 }
 
-// fakeHost is one process's access to a machine. Calls that the agent's monitor makes must take no
-// time: a turn waits for them on a mutex, which stops the clock of synctest.
+// fakeHost is one process's access to a machine. Calls from the agent's monitor must take no time: a turn
+// waits for them on a mutex, and synctest's clock does not advance during that wait.
 type fakeHost struct{ *process }
 
 func (h fakeHost) Services(context.Context) ([]host.Service, error) {
@@ -111,7 +111,8 @@ func (h fakeHost) Probe(ctx context.Context, _ string) (host.Probe, error) {
 	return p, nil
 }
 
-// Run records the command as an event, with its image unless that is the package's.
+// Run records the command as an event. The event includes the image, unless it is the image of the staged
+// package.
 func (h fakeHost) Run(ctx context.Context, _, image string, c manifest.Command) (host.Result, error) {
 	defer h.lock()()
 	call := string(c)
@@ -177,7 +178,7 @@ func (h fakeHost) Resume(context.Context, string) (host.Result, error) {
 	return h.start()
 }
 
-// start ends a switch.
+// start starts the instance, which is the last step of a switch.
 func (h fakeHost) start() (host.Result, error) {
 	if err := h.life.Err(); err != nil {
 		return host.Result{}, err

@@ -25,10 +25,10 @@ type member struct {
 	machine
 	name, dir  string
 	silent     bool // no call reaches it or leaves it
-	unreported bool // its report on record stays as it is
+	unreported bool // its recorded report is not updated
 	boots      int
 	current    *process
-	reboot     time.Time // after a crash
+	reboot     time.Time // when it restarts after a crash
 }
 
 // process is one run of a member's theseusd, and its access to the cluster.
@@ -65,7 +65,7 @@ func (m *member) crash(pause time.Duration) {
 
 func (m *member) reachable() bool { return !m.silent && m.current.life.Err() == nil }
 
-// pass is one pass of the main loop.
+// pass runs one iteration of the main loop.
 func (p *process) pass(now ledger.Picture) (acted bool, err error) {
 	p.agent.Tend(now)
 	self, recorded := p.self, now.Members[p.name]
@@ -76,15 +76,15 @@ func (p *process) pass(now ledger.Picture) (acted bool, err error) {
 	return p.driver.Drive(p.life, now)
 }
 
-// note adds an event to the story and runs its hook, which may kill the process. The caller holds the lock.
+// note records an event and runs the event's hook, which may kill the process. The caller holds the lock.
 func (p *process) note(what string) error {
 	p.story = append(p.story, event{p.name, what, time.Now()})
 	p.hook(p.name + " " + what)
 	return p.life.Err()
 }
 
-// Propose notes steps and the point of no return in brackets. The hook "before [step]" runs while
-// the proposal can still be lost.
+// Propose records each step and the point of no return as an event in brackets. The hook "before [step]" runs
+// while the proposal can still be lost.
 func (p *process) Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error) {
 	defer p.lock()()
 	var what string
@@ -131,7 +131,7 @@ func (p *process) Handle(path string, answer func(context.Context, json.RawMessa
 	p.handlers[path] = answer
 }
 
-// Call is refused by a dead member, and hangs with a silent one.
+// Call fails at once if the member is dead, and hangs if the member is unreachable.
 func (p *process) Call(ctx context.Context, name, path string, in, out any) error {
 	unlock := p.lock()
 	to := p.host(name).current

@@ -34,8 +34,8 @@ func TestJournal_Unwritable(t *testing.T) {
 	}
 }
 
-// The first run leaves its journal, because its undrain is still owed.
-func TestJournal_OfEarlierRun(t *testing.T) {
+// The first run leaves its journal behind, because its undrain command has not succeeded yet.
+func TestJournal_LeftByEarlierRun(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		n1 := w.host("n1")
 		n1.fails = map[string]int{"stop": 1, "undrain": always}

@@ -46,7 +46,7 @@ func TestReported_KeptUntilProbed(t *testing.T) {
 	})
 }
 
-func TestHazards(t *testing.T) {
+func TestHazards_OnlyHardUnitFindings(t *testing.T) {
 	inWorld(t, 2, func(w *world) {
 		w.host("n2").inspection.Findings = []model.Finding{
 			{Name: "unit", Severity: model.Hard, What: "masked"}, {Name: "unit", Severity: model.Soft}, {Name: "env", Severity: model.Hard}}

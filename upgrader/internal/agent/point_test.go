@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-func TestPoint_RecordedPerRule(t *testing.T) {
+func TestPointOfNoReturn_RecordedPerRule(t *testing.T) {
 	for rule, c := range map[model.RollbackRule]struct{ host, story string }{
 		model.RollbackNever:       {"n1", "drain [point] [leaving]"},
 		model.RollbackUntilLast:   {"n2", "drain hand-over [point] [leaving]"},
@@ -25,7 +25,7 @@ func TestPoint_RecordedPerRule(t *testing.T) {
 	}
 }
 
-func TestPoint_BadVersion(t *testing.T) {
+func TestPointOfNoReturn_BadVersion(t *testing.T) {
 	for host, c := range map[string]struct {
 		step   model.Step
 		images string
@@ -43,7 +43,7 @@ func TestPoint_BadVersion(t *testing.T) {
 	}
 }
 
-func TestPoint_RollbackComesFirst(t *testing.T) {
+func TestPointOfNoReturn_EarlierRollbackWins(t *testing.T) {
 	for _, rule := range []model.RollbackRule{model.RollbackUntilLast, model.RollbackUntilLeader} {
 		run(t, string(rule), 2, func(w *world) {
 			w.build.Rollback = rule
@@ -58,8 +58,8 @@ func TestPoint_RollbackComesFirst(t *testing.T) {
 	}
 }
 
-// The new version takes the lead on n1 while n2 has its turn, and n1 cannot report that.
-func TestPoint_UnreportedFailover(t *testing.T) {
+// The upgraded instance on n1 becomes the service's leader during n2's turn, and n1 cannot report that.
+func TestPointOfNoReturn_UnreportedFailover(t *testing.T) {
 	failover := func(w *world) func() {
 		return func() { w.leaders, w.host("n1").unreported = []string{"n1"}, true }
 	}
@@ -84,8 +84,8 @@ func TestPoint_UnreportedFailover(t *testing.T) {
 	})
 }
 
-// Another member records the point while the holder is about to.
-func TestPoint_AlreadyPassed(t *testing.T) {
+// Another member records the point of no return just before the member with the turn does.
+func TestPointOfNoReturn_AlreadyPassed(t *testing.T) {
 	for name, c := range map[string]struct {
 		stop  bool
 		stops string

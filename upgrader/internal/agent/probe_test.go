@@ -13,14 +13,14 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// scripted is a host whose probes give a list of answers, the last one for ever.
+// scripted is a host whose probes return a list of answers in order. The last answer repeats.
 type scripted struct {
 	host.Host
 	answers []host.Probe
 	unit    string
 }
 
-// unreachable stands for a root helper that does not answer.
+// unreachable is the probe result when the root helper does not answer.
 var unreachable = host.Probe{Reason: "unreachable"}
 
 func (h *scripted) Services(context.Context) ([]host.Service, error) {
@@ -65,7 +65,7 @@ func TestProbe_Verdicts(t *testing.T) {
 	first, mute := up("1", 0), host.Probe{Process: "1", NoVersion: "exit status 1"}
 	for name, c := range map[string]struct {
 		answers []host.Probe
-		want    string // 25 s apart
+		want    string // the verdicts, taken 25 s apart
 	}{
 		"failures below the threshold":     {[]host.Probe{first, down("1"), down("1"), first}, "good good good"},
 		"failures at the threshold":        {[]host.Probe{first, down("1"), down("1"), down("1"), first}, "good bad good"},
@@ -96,13 +96,13 @@ func TestProbe_Verdicts(t *testing.T) {
 	}
 }
 
-func TestProbe_CompanionAtRest(t *testing.T) {
+func TestProbe_IgnoresCompanionOutsideUpgrade(t *testing.T) {
 	if got := verdict(t, agentOf(host.Probe{Companions: unit.Trouble{Failed: "it has"}})); got != "good" {
 		t.Errorf("outside of an upgrade the instance is %s", got)
 	}
 }
 
-func TestProbe_SwitchForgetsDeaths(t *testing.T) {
+func TestProbe_SwitchResetsCrashCount(t *testing.T) {
 	a := agentOf(host.Probe{Process: "1"}, host.Probe{Process: "2", Restarts: 1}, host.Probe{Process: "3"})
 	verdict(t, a)
 	before := verdict(t, a)
@@ -124,7 +124,7 @@ func TestSurvey_RevertCountsRestartedInstance(t *testing.T) {
 	}
 }
 
-func TestInstances_OldAnswer(t *testing.T) {
+func TestInstances_StaleProbeIsUnhealthy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := agentOf(host.Probe{Leader: true})
 		verdict(t, a)
@@ -139,7 +139,7 @@ func TestInstances_OldAnswer(t *testing.T) {
 	})
 }
 
-func TestCulprit(t *testing.T) {
+func TestCulprit_PicksHostToBlame(t *testing.T) {
 	starting, sick, crashed := suspect{host: "starting", pending: true}, suspect{host: "sick"}, suspect{host: "crashed", crashed: true}
 	for _, c := range []struct {
 		suspects []suspect
@@ -157,7 +157,7 @@ func TestCulprit(t *testing.T) {
 	}
 }
 
-func TestProbe_AnotherUnitForgetsStarts(t *testing.T) {
+func TestProbe_UnitChangeResetsStartCount(t *testing.T) {
 	a := agentOf(host.Probe{Process: "1"}, host.Probe{Process: "2"}, host.Probe{Process: "3"}, host.Probe{Process: "4"})
 	verdict(t, a)
 	a.Host.(*scripted).unit = "app.service"

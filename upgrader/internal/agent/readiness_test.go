@@ -18,7 +18,7 @@ func TestFindings(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		change     func(w *world, n2 *member)
-		want, text string // severity, name and member of each finding; a part of the last one
+		want, text string // want lists each finding's severity, name and member; text is part of the last finding
 	}{
 		"ready":     {func(*world, *member) {}, "", ""},
 		"unhealthy": {func(_ *world, m *member) { m.sick = true }, "soft unhealthy n2", "db is not healthy: refused"},
@@ -80,7 +80,7 @@ func TestCompanions(t *testing.T) {
 	})
 }
 
-func TestSpared(t *testing.T) {
+func TestSpared_WhetherInstanceMayStop(t *testing.T) {
 	for name, c := range map[string]struct {
 		safeToStop bool
 		change     func(*world)

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestRestart_Good(t *testing.T) {
+func TestRestart_Succeeds(t *testing.T) {
 	inWorld(t, 2, func(w *world) {
 		w.beginRestart()
 		w.finish()
@@ -41,7 +41,7 @@ func TestRestart_Crash(t *testing.T) {
 	}
 }
 
-func TestRestart_NotGivenBackAfterSwitch(t *testing.T) {
+func TestRestart_KeepsTurnAfterSwitch(t *testing.T) {
 	inWorld(t, 2, func(w *world) {
 		w.at("n1 before [probation]", func() {
 			w.host("n1").crash(time.Second)

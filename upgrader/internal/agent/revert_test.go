@@ -33,7 +33,7 @@ func TestTurn_BadVersion(t *testing.T) {
 	}
 }
 
-// duringProbation changes a host's probes of the image new, from one second into its probation.
+// duringProbation alters a host's probe results for the image "new", starting one second into its probation.
 func (m *member) duringProbation(alter func(*host.Probe)) {
 	m.at(m.name+" [probation]", func() {
 		from := time.Now().Add(time.Second)
@@ -75,7 +75,7 @@ func TestProbation_PeerUnhealthy(t *testing.T) {
 	})
 }
 
-func TestProbation_AcceptedPeers(t *testing.T) {
+func TestProbation_ToleratedUnhealthyPeers(t *testing.T) {
 	run(t, "excluded", 2, func(w *world) {
 		w.options.Exclude, w.options.Soak, w.host("n2").sick = []string{"n2"}, 2*time.Second, true
 		w.begin()
@@ -91,7 +91,7 @@ func TestProbation_AcceptedPeers(t *testing.T) {
 	})
 }
 
-func TestProbation_BeginsAgain(t *testing.T) {
+func TestProbation_Restarts(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		var back time.Time
 		w.host("n1").duringProbation(func(p *host.Probe) {
@@ -125,7 +125,7 @@ func TestRevert_Fails(t *testing.T) {
 	}
 }
 
-func TestProbation_DiesAtOnce(t *testing.T) {
+func TestProbation_InstanceDiesAtOnce(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.at("n1 [probation]", func() { w.host("n1").alterOn("new", func(p *host.Probe) { p.Restarts = 1 }) })
 		w.roll()

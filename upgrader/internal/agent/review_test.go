@@ -53,7 +53,7 @@ func TestRecheck_Reboot(t *testing.T) {
 	}
 }
 
-func TestRecheck_ExcuseEnds(t *testing.T) {
+func TestRecheck_GraceForDownPeerExpires(t *testing.T) {
 	inWorld(t, 2, func(w *world) {
 		w.soak(time.Minute)
 		w.host("n2").crash(time.Hour)
@@ -65,7 +65,7 @@ func TestRecheck_ExcuseEnds(t *testing.T) {
 	})
 }
 
-func TestRecheck_OldReport(t *testing.T) {
+func TestRecheck_StaleReport(t *testing.T) {
 	inWorld(t, 2, func(w *world) {
 		w.soak(6 * time.Second)
 		n2 := w.host("n2")
@@ -79,7 +79,7 @@ func TestRecheck_OldReport(t *testing.T) {
 	})
 }
 
-func TestConfirm_Unreported(t *testing.T) {
+func TestConfirm_FindsUnreportedFault(t *testing.T) {
 	for reason, alter := range map[string]func(*host.Probe){
 		"refused":                func(p *host.Probe) { p.Reason = "refused" },
 		"it reports version 0.9": func(p *host.Probe) { p.Version = "0.9" },
@@ -107,7 +107,7 @@ func TestConfirm_WaitsForMember(t *testing.T) {
 	})
 }
 
-func TestUnwell(t *testing.T) {
+func TestUnwell_ListsUnhealthyInstances(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.soak(time.Minute)
 		unwell := func() string { return fmt.Sprint(w.host("n1").current.agent.Unwell(w.t.Context(), w.picture)) }
@@ -117,7 +117,7 @@ func TestUnwell(t *testing.T) {
 	})
 }
 
-func TestConfirm_OldVerdict(t *testing.T) {
+func TestConfirm_StaleVerdict(t *testing.T) {
 	inWorld(t, 2, func(w *world) {
 		w.at("n1 before completion", func() { w.noQuorum, w.host("n2").sick, w.host("n2").unreported = true, true, true })
 		w.begin()

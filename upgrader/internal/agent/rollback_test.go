@@ -20,7 +20,7 @@ func (w *world) rollBack(change func()) {
 	w.finish()
 }
 
-func TestRollback_Good(t *testing.T) {
+func TestRollback_Succeeds(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.rollBack(func() {})
 		const before, after = "safe-to-stop [claimed] [draining] safe-to-stop drain ", "[leaving] stop start:old [probation] undrain [reverted]"
@@ -83,8 +83,9 @@ func TestRollback_LostQuorum(t *testing.T) {
 	})
 }
 
-// An instance that has died and serves again may be part of the quorum.
-func TestRollback_AsksRestartedInstance(t *testing.T) {
+// An instance that has crashed and restarted may be part of the service's quorum, so it is asked whether it
+// is safe to stop.
+func TestRollback_SafeToStopAfterInstanceCrash(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.rollBack(func() { w.host("n1").alterOn("new", func(p *host.Probe) { p.Restarts = 1 }) })
 		w.expectStory("n1", "safe-to-stop [claimed] [draining] safe-to-stop drain [leaving] stop start:old [probation] undrain [reverted]")
@@ -99,7 +100,7 @@ func TestRollback_PeerUnhealthy(t *testing.T) {
 	})
 }
 
-func TestRollback_RestartedIsNotFirst(t *testing.T) {
+func TestRollback_InstanceCrashKeepsOrder(t *testing.T) {
 	inWorld(t, 2, func(w *world) {
 		w.rollBack(func() {
 			w.leaders = nil
@@ -117,7 +118,7 @@ func TestRollback_UnhealthyWithReplacedLink(t *testing.T) {
 }
 
 // The first rollback restores the link of n2, but leaves its instance unhealthy.
-func TestRollback_RepeatedRestartsFaulty(t *testing.T) {
+func TestRollback_RetryRestartsFaultyInstance(t *testing.T) {
 	for name, alter := range map[string]func(*host.Probe){
 		"down":        func(p *host.Probe) { p.Reason = "refused" },
 		"other files": func(p *host.Probe) { p.Stale = "it runs another tree" },

@@ -8,7 +8,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// event is a call that a host has received, or in brackets a step that its member has recorded.
+// event is either a call that a host has received, or a step that its member has recorded. Steps are written
+// in brackets.
 type event struct {
 	host, what string
 	at         time.Time
@@ -37,7 +38,7 @@ func (w *world) hostsOf(what string) string {
 	return strings.Join(hosts, " ")
 }
 
-// when returns the time of a host's last event of a name.
+// when returns the time of a host's last event with the given name.
 func (w *world) when(host, what string) time.Time {
 	w.t.Helper()
 	for _, e := range slices.Backward(w.story) {
@@ -64,7 +65,7 @@ func (w *world) expectText(what, got, part string) {
 	}
 }
 
-// expectStory compares a host's events, from the first one that is the first word of want.
+// expectStory compares a host's events with want, starting at the first event that equals want's first word.
 func (w *world) expectStory(host, want string) {
 	w.t.Helper()
 	all := w.events(host)
@@ -99,7 +100,7 @@ func (w *world) expectCompleted() {
 	expect(w, "completed", w.upgrade().Completed, true)
 }
 
-// expectBlame compares whether the cluster remembers the package as a bad one.
+// expectBlame checks whether the cluster has recorded the package as bad.
 func (w *world) expectBlame(want bool) {
 	w.t.Helper()
 	expect(w, "package blamed", w.picture.Cluster.FailedBefore(w.upgrade().Archive) != "", want)

@@ -25,7 +25,7 @@ func TestTidy_ResumesSwitch(t *testing.T) {
 	})
 }
 
-func TestTidy_OwedUndrain(t *testing.T) {
+func TestTidy_PendingUndrain(t *testing.T) {
 	for name, c := range map[string]struct {
 		at    string
 		block func(*member, bool)
@@ -72,7 +72,7 @@ func TestTidy_Prune(t *testing.T) {
 	}
 }
 
-func TestTidy_KeepsTreeOfUndrain(t *testing.T) {
+func TestTidy_KeepsTreeForPendingUndrain(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		n1 := w.host("n1")
 		n1.fails = map[string]int{"drain": 1, "undrain": always}
@@ -86,7 +86,7 @@ func TestTidy_KeepsTreeOfUndrain(t *testing.T) {
 	})
 }
 
-func TestTidy_KeepsTreeOfRollback(t *testing.T) {
+func TestTidy_KeepsTreeForRollback(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.soak(time.Hour)
 		w.host("n1").kept = ""

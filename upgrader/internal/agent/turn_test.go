@@ -8,7 +8,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestTurn_Good(t *testing.T) {
+func TestTurn_Succeeds(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.leaders = []string{"n2"}
 		w.roll()
@@ -24,7 +24,7 @@ func TestTurn_Good(t *testing.T) {
 	})
 }
 
-func TestTurn_FewCommands(t *testing.T) {
+func TestTurn_OptionalCommandsOmitted(t *testing.T) {
 	for name, c := range map[string]struct {
 		commands []string
 		want     string
@@ -135,7 +135,7 @@ func (m *member) startSlowly(image string, d time.Duration) {
 	})
 }
 
-func TestTurn_WaitOnRecord(t *testing.T) {
+func TestTurn_RecordsWaitReason(t *testing.T) {
 	inWorld(t, 2, func(w *world) {
 		w.host("n2").startSlowly("new", 4500*time.Millisecond)
 		w.begin()
@@ -145,7 +145,7 @@ func TestTurn_WaitOnRecord(t *testing.T) {
 	})
 }
 
-func TestTurn_Released(t *testing.T) {
+func TestTurn_FailsIfServiceReleased(t *testing.T) {
 	inWorld(t, 2, func(w *world) {
 		w.at("n1 [leaving]", func() { w.host("n1").released = true })
 		w.roll()
@@ -186,7 +186,7 @@ func TestTurn_NoQuorum(t *testing.T) {
 	}
 }
 
-func TestTurn_ReportComesFirst(t *testing.T) {
+func TestTurn_ReportsBeforeProbation(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.at("n1 start:new", func() { w.host("n1").unreported = true })
 		w.begin()

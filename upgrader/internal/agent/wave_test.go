@@ -15,7 +15,7 @@ func (w *world) inWaves() {
 	w.without("leader", "hand-over")
 }
 
-func TestWave_Good(t *testing.T) {
+func TestWave_Succeeds(t *testing.T) {
 	inWorld(t, 4, func(w *world) {
 		w.inWaves()
 		w.roll()
@@ -43,7 +43,7 @@ func TestWave_BadHost(t *testing.T) {
 	})
 }
 
-func TestWave_UnhealthyBystanders(t *testing.T) {
+func TestWave_UnhealthyHostsOutsideWave(t *testing.T) {
 	for name, c := range map[string]struct {
 		sick   []string
 		step   model.Step
@@ -67,7 +67,7 @@ func TestWave_UnhealthyBystanders(t *testing.T) {
 	}
 }
 
-func TestWave_HoldersDoNotCount(t *testing.T) {
+func TestWave_IgnoresHealthOfHostsInTurn(t *testing.T) {
 	inWorld(t, 4, func(w *world) {
 		w.inWaves()
 		w.at("n2 [probation]", func() { w.host("n3").sick, w.host("n4").sick = true, true })

@@ -18,9 +18,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// world is a cluster with the service db on each host: real agents, drivers and records, fake hosts
-// and the clock of synctest. The test's goroutine runs the members' main loops in a fixed order.
-// Between two calls of until all other goroutines are blocked, so a test needs no lock.
+// world is a cluster with the service db on each host. It has real agents, drivers and records, fake hosts,
+// and synctest's clock. The test's goroutine runs the members' main loops in a fixed order. Between two calls
+// of world.until, all other goroutines are blocked, so a test needs no lock.
 type world struct {
 	t       *testing.T
 	members []*member
@@ -32,18 +32,19 @@ type world struct {
 	picture   ledger.Picture // as of the last command
 	build     model.ServiceBuild
 	threshold int
-	leaders   []string // of db
+	leaders   []string // the hosts whose db instance is a leader
 	noQuorum  bool
 	story     []event
 	hooks     map[string]func()
 }
 
-// run is inWorld in a subtest.
+// run calls inWorld in a subtest.
 func run(t *testing.T, name string, hosts int, test func(*world)) {
 	t.Run(name, func(t *testing.T) { inWorld(t, hosts, test) })
 }
 
-// inWorld runs a parallel test on the hosts n1, n2 and so on. They run the image old, and the last one leads db.
+// inWorld runs a parallel test on the hosts n1, n2 and so on. They run the image "old", and the last host is
+// db's leader.
 func inWorld(t *testing.T, hosts int, test func(*world)) {
 	t.Parallel()
 	db, err := replay.New(filepath.Join(t.TempDir(), "records.db"))
@@ -138,7 +139,7 @@ func (w *world) must(op fsm.Op, body any) {
 	}
 }
 
-// at sets a hook for the next event of a name, such as "n1 drain". It runs under the lock.
+// at sets a hook for the next event with the given name, such as "n1 drain". The hook runs under the lock.
 func (w *world) at(event string, do func()) {
 	w.hooks[event] = do
 	w.t.Cleanup(func() {
@@ -155,7 +156,7 @@ func (w *world) hook(event string) {
 	}
 }
 
-// until runs the main loops until they are idle and done holds.
+// until runs the main loops until they are idle and done returns true.
 func (w *world) until(done func() bool) {
 	w.t.Helper()
 	for range 2000 {
@@ -177,7 +178,7 @@ func (w *world) until(done func() bool) {
 	w.t.Fatal("the awaited state was not reached")
 }
 
-// step gives a member one pass, or its next process.
+// step runs one iteration of a member's main loop, or starts its next process.
 func (w *world) step(m *member) bool {
 	w.publish()
 	synctest.Wait()
@@ -243,7 +244,7 @@ func (w *world) stage() {
 	w.must(fsm.OpStageCommit, fsm.StageCommit{ID: "u", Upgrade: w.staged()})
 }
 
-// begin stages the image new, and starts the upgrade.
+// begin stages the image "new", and starts the upgrade.
 func (w *world) begin() {
 	w.stage()
 	w.start()

@@ -60,7 +60,7 @@ func (n *node) boot(boot string) {
 	n.r = New(Config{Self: model.Member{ID: n.id, Name: n.id, Boot: boot}, Records: n, Cluster: n, Daemon: n, Log: slog.New(slog.DiscardHandler)})
 }
 
-// run runs the job as the runner of jobs would.
+// run runs the job as jobs.Runner would.
 func (w *world) run(ctx context.Context) error {
 	for {
 		if err := w.nodes[w.leader].r.Run(ctx, w); !errors.Is(err, jobs.ErrAgain) {

@@ -6,15 +6,15 @@ import (
 	"time"
 )
 
-// Goroutine order must not matter, so no two goroutines act at the same instant. Each member's loop
-// has its own offset in a tick, and each call into the world first waits for an instant of its own.
-// Those waits are far shorter than the offsets, so one call more or less reorders no decisions.
+// Goroutine order must not matter, so no two goroutines act at the same instant. Each member's loop has its
+// own offset in a tick, and each call into the world first waits for an instant of its own. Those waits are
+// far shorter than the offsets, so adding or removing a call does not reorder decisions.
 const (
 	tick   = 250 * time.Millisecond
 	offset = 29 * time.Millisecond // between the loops of two members
 )
 
-// A lane tells apart the calls that one member can begin at the same instant.
+// A lane distinguishes the calls that one member can begin at the same instant.
 type lane int
 
 const (
@@ -28,7 +28,7 @@ const (
 
 type clock struct {
 	mu    sync.Mutex
-	taken map[int64]ticket // by the instant of waking
+	taken map[int64]ticket // keyed by wake-up time
 }
 
 type ticket struct {
@@ -50,7 +50,7 @@ func (c *clock) pause(member int, l lane) {
 	time.Sleep(time.Duration(wake - t.arrived))
 }
 
-// untilTick returns the time until the next instant that is shift into a tick.
+// untilTick returns the time until the next instant at the given offset within a tick.
 func untilTick(shift time.Duration) time.Duration {
 	return tick - time.Duration(time.Now().Add(-shift).UnixNano())%tick
 }

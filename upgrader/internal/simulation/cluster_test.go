@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
-// A process's access to the records and to the other members.
+// The methods in this file give a process access to the records and to the other members.
 
 type handler = func(context.Context, json.RawMessage) (any, error)
 

@@ -94,7 +94,7 @@ func (d daemon) swap(up *model.Upgrade) {
 	d.w.stop(d.m, time.Second)
 }
 
-// restoreBinary is the watcher, which replaces a binary that does not start.
+// restoreBinary simulates the watcher, which replaces a binary that does not start.
 func (w *world) restoreBinary(m *member) {
 	if verdict := m.armed; w.flaws[m.image] == failsStart {
 		m.image, m.verdict = m.previous, &verdict

@@ -12,7 +12,7 @@ func (o *operator) inject(event string) {
 	case "crash", "outage", "reboot":
 		m, away := o.target(), time.Duration(1+o.rng.IntN(12))*tick
 		if event == "outage" {
-			away = 35 * time.Second // beyond the deadline of a turn
+			away = 35 * time.Second // longer than a turn's deadline
 		}
 		o.note("fault", event, m.id)
 		o.stop(m, away)
@@ -62,7 +62,8 @@ func (w *world) sicken(m *member) {
 	}
 }
 
-// restore puts the previous version back on a member without a turn, as a snapshot of its host would.
+// restore puts a member back on the previous version outside any turn, as restoring a snapshot of its host
+// would.
 func (w *world) restore(m *member) {
 	if up := w.Upgrade; up == nil || up.TurnOf(m.id) != nil {
 		return

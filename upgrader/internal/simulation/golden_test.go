@@ -15,7 +15,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden files")
 
-// wholeTraces are the seeds whose traces are kept besides their digests. Only these run under the
+// wholeTraces are the seeds whose full traces are kept in addition to their digests. Only these run under the
 // race detector.
 var wholeTraces = map[kind][]int{daemonUpgrade: {13, 36}, serviceUpgrade: {1, 2, 29, 34}, serviceRestart: {5, 24}, memberRestart: {5, 7, 10}}
 
@@ -27,7 +27,8 @@ func TestSimulation_Golden(t *testing.T) {
 	}
 }
 
-// checkSeed compares a seed's trace with its line in the kind's file of digests. -v prints the trace.
+// checkSeed compares the digest of a seed's trace with its line in the golden file for that kind of run. -v
+// prints the trace.
 func checkSeed(t *testing.T, k kind, seed int) {
 	t.Run(fmt.Sprint(k, "/", seed), func(t *testing.T) {
 		lines := simulate(t, k, seed)
@@ -64,7 +65,7 @@ func summary(trace []string) string {
 	return strings.Join(words, " ")
 }
 
-// golden fails if edit changes a file of testdata. With -update it writes the change.
+// golden fails if edit would change a file in testdata. With -update, it writes the change instead.
 func golden(t *testing.T, name string, edit func(old string) string) {
 	path := filepath.Join("testdata", name)
 	old, err := os.ReadFile(path)

@@ -8,7 +8,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// The invariants judge by the world's state and the records' fields, not by the engine's predicates.
+// The invariants are checked against the world's state and the records' fields, without using the engine's
+// own predicates.
 
 // lag is the time after which the engine must know of a fault or an election.
 const lag = 3 * time.Second
@@ -30,7 +31,7 @@ func rowOf(up *model.Upgrade, service string, m *member) model.Progress {
 	return model.Progress{Step: model.StepExcluded}
 }
 
-// othersWait reports whether another row of the current pass waits for its upgrade.
+// othersWait reports whether another host in the current pass is still waiting for its upgrade.
 func othersWait(up *model.Upgrade, m *member) bool {
 	return slices.ContainsFunc(up.Members, func(p model.Progress) bool {
 		return p.Service == up.Pass && p.ID != m.id && p.Step == model.StepWaiting
@@ -75,7 +76,7 @@ func (w *world) checkGrant(up *model.Upgrade, m *member, t model.Turn) {
 	}
 }
 
-// checkQuorum requires a majority without m.
+// checkQuorum checks that a majority of the voters is up without m.
 func (w *world) checkQuorum(m *member) {
 	left := 0
 	for _, other := range w.members[:w.voters] {
@@ -91,7 +92,7 @@ func (w *world) checkQuorum(m *member) {
 // checkAlone requires that no other member is down for a turn.
 func (w *world) checkAlone(m *member) {
 	for _, other := range w.members {
-		if other.planned && time.Since(other.left) < time.Minute { // later it counts as a fault
+		if other.planned && time.Since(other.left) < time.Minute { // a member that is down for longer counts as a fault
 			w.fail("%s restarts while %s does", m.id, other.id)
 		}
 	}

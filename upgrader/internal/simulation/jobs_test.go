@@ -13,7 +13,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/jobs"
 )
 
-// A model of jobs.Runner, which needs a store on disk.
+// This file models jobs.Runner, because the real one needs a store on disk.
 
 // attempt is a leader's attempt at a rolling restart.
 type attempt struct {
@@ -61,7 +61,7 @@ func (a *attempt) run(ctx context.Context) {
 	case err != nil:
 		end.To, end.Error = model.JobFailed, err.Error()
 	}
-	_ = a.propose(fsm.OpJobEnd, end) // or the next leader takes the job
+	_ = a.propose(fsm.OpJobEnd, end) // if this fails, the next leader takes the job
 }
 
 func (a *attempt) Job() model.Job   { return a.job }

@@ -21,13 +21,13 @@ import (
 
 const admin = "admin"
 
-// operator attends one run.
+// operator simulates the person who supervises one run.
 type operator struct {
 	*world
-	number    int    // of the run, and of its version
+	number    int    // numbers both the run and its version
 	upgrade   string // the ID of the run's record
 	began     time.Time
-	accepted  bool // the run's first request
+	accepted  bool // whether the run's first request was accepted
 	decisions int
 }
 
@@ -128,7 +128,7 @@ func (o *operator) decide() {
 	}
 }
 
-// complete does not wait for the members that lag or are unwell.
+// complete completes the upgrade without waiting for members that lag or are unhealthy.
 func (o *operator) complete(atPoint bool) {
 	picture := o.Picture
 	o.request("complete", func(p *process) error {
@@ -214,7 +214,7 @@ func controls(p *process) *control.Service {
 		Deleted: func(context.Context) error { return nil }})
 }
 
-// checker checks a start against the records only, so a run also meets hosts in a bad state.
+// checker validates a start against the records only, so a run may also encounter hosts in a bad state.
 type checker struct{ *process }
 
 func (checker) Ready(context.Context, ledger.Picture) error { return nil }

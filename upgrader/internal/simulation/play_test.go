@@ -23,7 +23,7 @@ const (
 	runLimit   = 15 * time.Minute
 )
 
-// TestMain avoids the two main costs: collections of a tiny heap, and syncs of the agents' journals.
+// TestMain avoids the two main costs: garbage collections of a tiny heap, and syncs of the agents' journals.
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(800)
 	if dir, err := os.MkdirTemp("/dev/shm", "theseus-simulation-"); err == nil {
@@ -56,7 +56,7 @@ func simulate(t *testing.T, first kind, seed int) []string {
 	return w.trace
 }
 
-// playAll holds the world's lock, except in unlocked.
+// playAll plays the scenario's runs. It holds the world's lock, except inside calls of unlocked.
 func (w *world) playAll() {
 	defer w.lock()()
 	w.noteScenario()

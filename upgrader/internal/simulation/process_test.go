@@ -32,13 +32,13 @@ type process struct {
 	restarter *restart.Restarter
 	handlers  map[string]handler
 
-	// For the loop only.
-	effect  rollout.Effect // the agent's last one
+	// Used only by the main loop.
+	effect  rollout.Effect // the agent's last effect
 	attempt *attempt
 
 	// Guarded by world.mu.
 	busy    bool            // the loop is in a turn of a rolling restart
-	drained bool            // for such a turn
+	drained bool            // it has drained for that turn
 	noted   map[string]bool // the effects in the trace since its last command
 }
 
@@ -66,7 +66,7 @@ func (w *world) boot(m *member) {
 			p.pass()
 		}
 	}()
-	go func() { // far from the loop: a task that waits for the monitor's mutex would stop the clock
+	go func() { // runs at a different instant from the loop: a task that waits for the monitor's mutex would stop the clock
 		if sleep(p.ctx, shift+tick/2) {
 			_ = p.agent.Run(p.ctx) // the error is that of ctx
 		}
@@ -109,14 +109,15 @@ func (p *process) set(flag *bool, to bool) {
 	*flag = to
 }
 
-// tend is Agent.Tend. A canceled task races with the check for its end, so the check is repeated.
+// tend calls Agent.Tend twice, because a canceled task may not have ended by the time the first call checks
+// it.
 func (p *process) tend(picture ledger.Picture) {
 	p.agent.Tend(picture)
 	p.w.clock.pause(p.m.index, laneLoop)
 	p.agent.Tend(picture)
 }
 
-// services is the agent, with its effects traced.
+// services wraps the agent and traces its effects.
 type services struct{ *process }
 
 func (s services) Prepared(up *model.Upgrade) int { return s.agent.Prepared(up) }
@@ -131,7 +132,8 @@ func (s services) Do(ctx context.Context, p ledger.Picture, a rollout.Action) er
 	return s.agent.Do(ctx, p, a)
 }
 
-// begin ends the task of another effect. The agent would too, but with the race of tend.
+// begin ends any task that belongs to a different effect. The agent would do that too, but with the race
+// described at tend.
 func (s services) begin(e rollout.Effect) {
 	if s.effect != e {
 		s.effect = e

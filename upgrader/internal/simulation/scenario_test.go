@@ -55,7 +55,7 @@ type run struct {
 // event is a fault or a request.
 type event struct {
 	name  string
-	after int // lines of the trace since the previous event
+	after int // number of trace lines to wait after the previous event
 	at    moment
 }
 

@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	startTime = 600 * time.Millisecond // from the start of an instance to its health
-	lateTime  = 9 * time.Second        // from the start of an instance that fails late to its failure
+	startTime = 600 * time.Millisecond // how long an instance takes to become healthy
+	lateTime  = 9 * time.Second        // how long an instance that fails late runs before it fails
 )
 
 // instance is a service on one host.
@@ -45,7 +45,7 @@ func (w *world) start(in *instance, after time.Duration) {
 	in.started, in.flaw = time.Now().Add(after), w.flaws[in.image]
 }
 
-// finishSwitch starts the intended image. The flaw of a restart shows on one host.
+// finishSwitch starts the intended image. In a rolling restart, the flaw affects only one host.
 func (w *world) finishSwitch(in *instance) {
 	if in.intent != in.image {
 		in.kept, in.image = in.image, in.intent
@@ -70,7 +70,7 @@ func (w *world) has(service int, c manifest.Command) bool {
 	return slices.Contains(w.services[service].Commands, string(c))
 }
 
-// stepService notes the instances' health, and replaces an unhealthy leader.
+// stepService records the instances' health, and replaces an unhealthy leader.
 func (w *world) stepService(service int) {
 	led := false
 	for _, in := range w.instances(service) {
@@ -85,7 +85,7 @@ func (w *world) stepService(service int) {
 	}
 }
 
-// failOver moves a service's leadership to the pick-th of its healthy followers.
+// failOver moves a service's leadership to one of its healthy followers, selected by pick.
 func (w *world) failOver(service, pick int) {
 	all := w.instances(service)
 	fit := slices.DeleteFunc(slices.Clone(all), func(in *instance) bool { return in.leads || !in.healthy() })

@@ -29,7 +29,7 @@ func (w *world) note(words ...string) {
 	w.trace = append(w.trace, strings.Join(strings.Fields(strings.Join(words, " ")), " "))
 }
 
-// noteEffect leaves out the repetitions of an effect.
+// noteEffect adds an effect to the trace, unless it is a repetition.
 func (p *process) noteEffect(words ...string) {
 	defer p.w.lock()()
 	if effect := strings.Join(words, " "); !p.noted[effect] {
@@ -53,7 +53,7 @@ func (w *world) noteRun(r run) {
 	w.note("run", string(r.kind), string(r.flaw), field("exclude", excluded), field("hold", o.Hold), field("hold-after", o.HoldAfter), field("on-failure", o.OnFailure))
 }
 
-// field returns "" for a zero value.
+// field formats a named value for the trace. It returns "" for a zero value.
 func field[T comparable](name string, value T) string {
 	if value == *new(T) {
 		return ""
@@ -61,7 +61,7 @@ func field[T comparable](name string, value T) string {
 	return fmt.Sprintf("%s=%v", name, value)
 }
 
-// change returns "" for equal values.
+// change formats a changed value for the trace. It returns "" if the values are equal.
 func change[T ~string](name string, from, to T) string {
 	if from == to {
 		return ""

@@ -78,7 +78,7 @@ func (w *world) member(id string) *member {
 
 func (w *world) votes(m *member) bool { return m.index < w.voters }
 
-// votersUp returns the running voters, without one member.
+// votersUp returns the running voters, except the given member.
 func (w *world) votersUp(but *member) []*member {
 	return slices.DeleteFunc(slices.Clone(w.members[:w.voters]), func(m *member) bool { return m.process == nil || m == but })
 }

@@ -227,7 +227,7 @@ func TestDeadline_KillsChildren(t *testing.T) {
 	awaitGone(t, pids)
 }
 
-// Without a control group to kill, Run must not wait for a child that left the process group.
+// If there is no control group to kill, Run must not wait for a child that left the process group.
 func TestRun_ChildHoldsOutput(t *testing.T) {
 	pids := filepath.Join(t.TempDir(), "pids")
 	p := process("elsewhere", "PIDS="+pids)

@@ -114,7 +114,7 @@ func TestSend_Proxy(t *testing.T) {
 	}
 }
 
-func TestSend_EndOfTroubleResolves(t *testing.T) {
+func TestSend_EndOfTroubleResolvesAlert(t *testing.T) {
 	const pagerduty, opsgenie = "pagerduty://pagerduty.example.com/eb243592eb243592eb243592eb243592?dedup_key=own", "opsgenie://opsgenie.example.com/key?alias=own"
 	for _, c := range []struct {
 		url, id string
