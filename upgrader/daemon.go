@@ -55,7 +55,7 @@ func (d daemonSubject) Do(ctx context.Context, p ledger.Picture, a rollout.Actio
 	return fmt.Errorf("do %q: %w", a.Do, drive.ErrNoEffect)
 }
 
-// drain also records this member's probe results, which the restart would lose.
+// drain drains this member. It also records the member's probe results, which the restart would lose.
 func (d daemonSubject) drain(ctx context.Context, p ledger.Picture) error {
 	var reported sync.WaitGroup
 	defer reported.Wait()

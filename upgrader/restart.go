@@ -30,7 +30,8 @@ func (r restartable) Jobs() (all []model.Job, err error) {
 	return all, err
 }
 
-// Check also refuses a replaced binary, which a restart would start without a trial run or a watcher.
+// Check reports what would prevent a restart. That includes a binary replaced on disk, which a restart would
+// run without a trial run or a watcher.
 func (r restartable) Check() (problems []string) {
 	switch image, err := digest.Of(r.u.Own.Path); {
 	case err != nil:

@@ -29,8 +29,8 @@ func (t *troubles) begin() {
 	t.before, t.failed = t.failed, false
 }
 
-// persistent reports whether two passes in a row had errors. The loop must then slow down: a refused
-// command is a log entry too, and would wake its proposer immediately.
+// persistent reports whether two passes in a row had errors. The loop must then slow down, because even a
+// refused command adds a log entry, which would wake the loop again immediately.
 func (t *troubles) persistent() bool { return t.failed && t.before }
 
 // note logs a task's error, unless it is nil or ctx is done. A conflict is logged only if it

@@ -95,7 +95,7 @@ type Cluster interface {
 	HandleStream(path string, answer func(context.Context, json.RawMessage) (io.ReadCloser, int64, error))
 }
 
-// Pulse receives the loop's heartbeats and its notice of a swap.
+// Pulse receives the loop's heartbeats, and is notified before a swap.
 type Pulse interface {
 	health.Listener
 	turn.Watcher

@@ -29,7 +29,7 @@ type Judge struct {
 
 // Services are the adopted services of the members' hosts.
 type Services interface {
-	// Spared returns the reasons why the services cannot do without the member's host now, if any.
+	// Spared returns the reasons, if any, why stopping the member's host now would harm a service.
 	Spared(ctx context.Context, p ledger.Picture, m model.Member) []string
 }
 
@@ -87,8 +87,8 @@ func turnHolder(p ledger.Picture) string {
 	return ""
 }
 
-// checkQuorumWithout checks the other voters' health, and asks the leader whether they replicate. The member
-// away, which has the upgrade turn, always counts as missing.
+// checkQuorumWithout checks the other voters' health, and asks the leader whether they replicate. away is the
+// ID of the member that has the upgrade turn; it always counts as missing.
 func (j *Judge) checkQuorumWithout(ctx context.Context, p ledger.Picture, m model.Member, away string) (model.Absence, error) {
 	voters := j.Cluster.Voters()
 	others := slices.DeleteFunc(slices.Clone(voters), func(id string) bool { return id == m.ID || id == away })
@@ -120,7 +120,7 @@ func (j *Judge) checkQuorumWithout(ctx context.Context, p ledger.Picture, m mode
 }
 
 // lagging returns the members in ids that do not append a new entry from the leader. A leader of an earlier
-// release cannot tell; then only the members' health reports count.
+// release cannot report this, and then only the members' health reports are used.
 func (j *Judge) lagging(ctx context.Context, ids []string) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, 3*replication.Limit)
 	defer cancel()

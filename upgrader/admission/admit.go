@@ -87,8 +87,8 @@ func (c *Control) Admit(ctx context.Context, spool *blob.Spool, a model.Archive,
 	return a, c.Members.CanTake(ctx, p, a)
 }
 
-// readableByAll refuses a package with a top folder while members run different versions: each
-// reads the archive itself, and earlier releases look for its files at the root.
+// readableByAll refuses a package whose files are in a top-level folder if the members run different
+// versions. Each member reads the package itself, and earlier releases look for the files at its root.
 func readableByAll(p ledger.Picture, folder string) error {
 	versions := map[string]bool{}
 	for _, m := range p.Members {
@@ -101,7 +101,7 @@ func readableByAll(p ledger.Picture, folder string) error {
 		folder, strings.Join(slices.Sorted(maps.Keys(versions)), ", "))
 }
 
-// withFacts returns a with the details from its verified package.
+// withFacts returns a copy of the archive record a, with the details from its verified package.
 func withFacts(a model.Archive, facts staging.Facts) model.Archive {
 	a.Version, a.Images, a.CLIs = facts.Version, facts.Images, facts.CLIs
 	a.Rules, a.Migrations = facts.Rules, facts.Migrations

@@ -96,7 +96,7 @@ func (a *Attester) Attend(ctx context.Context, p ledger.Picture) (acted bool, er
 // look returns this member's view of the current staging.
 func (a *Attester) look(p ledger.Picture) situation {
 	s := situation{Staging: p.Staging, self: a.Self.ID, leading: a.Cluster.Leading(), members: p.Members}
-	if s.leading && !unreported(s) && !unattested(s) { // the leader sees no renewals while it verifies its own copy
+	if s.leading && !unreported(s) && !unattested(s) { // do not count the time in which the leader verifies its own copy: it sees no renewals then
 		renewal := fmt.Sprintf("lease of %s, renewal %d", s.ID, s.Renewed)
 		s.silent = a.lease.Passed(model.Wait{}, renewal, time.Now())
 	}

@@ -13,7 +13,7 @@ import (
 // attest verifies this member's copy, checks its prerequisites, and unpacks its binary.
 func (a *Attester) attest(ctx context.Context, of model.Archive) []string {
 	a.Busy(Limit)
-	if err := a.verify(ctx, of); err != nil { // even if it already runs the image, since it may pass the package on
+	if err := a.verify(ctx, of); err != nil { // verify even if this member already runs the image, since it may pass the package on
 		return []string{err.Error()}
 	}
 	if of.RunsOn(a.Self) {
@@ -46,8 +46,8 @@ func (a *Attester) verify(ctx context.Context, of model.Archive) error {
 	return a.signed(ctx, archive, size, a.Admitted != nil && a.Admitted(of.Digest))
 }
 
-// signed verifies the package against this member's trusted keys. The files of an admitted package
-// are not hashed again: the digest of the whole shows that they are those that were verified.
+// signed verifies the package against this member's trusted keys. If this process has already admitted the
+// package, its files are not hashed again: the package's digest shows that they are unchanged.
 func (a *Attester) signed(ctx context.Context, archive io.ReaderAt, size int64, admitted bool) error {
 	pkg, err := staging.OpenContext(ctx, archive, size, a.Limits)
 	if err != nil {

@@ -8,19 +8,20 @@ import (
 	"github.com/theseusd/theseus/store/blob"
 )
 
-// hashEvery is the polling interval for new chunks, which change no record.
+// hashEvery is the polling interval for new chunks. Polling is needed because a chunk's arrival changes no
+// record.
 const hashEvery = 20 * time.Millisecond
 
 // hasher hashes this member's copy of a package while its chunks arrive, so that little is left to
 // do at the end.
 type hasher struct {
-	staging string // its ID
+	staging string // ID of the staging
 	cancel  context.CancelFunc
 	done    chan struct{}
 	sum     blob.Sum // belongs to the goroutine until done is closed
 }
 
-// startHasher starts a hasher for a staging, unless it has one.
+// startHasher starts a hasher for a staging, unless one is already running for it.
 func (a *Attester) startHasher(ctx context.Context, s *model.Staging) {
 	if a.hasher != nil {
 		return
@@ -57,7 +58,7 @@ func (a *Attester) stopHasher() *blob.Sum {
 	return &h.sum
 }
 
-// advance hashes the chunks that are on disk, up to the first that is not.
+// advance hashes the chunks that are on disk, and stops at the first missing one.
 func advance(ctx context.Context, sum *blob.Sum, archive *blob.Archive) error {
 	for ctx.Err() == nil {
 		if found, err := sum.Next(archive); !found {

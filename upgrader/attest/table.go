@@ -36,8 +36,8 @@ func rows() []table.Row[situation, action] {
 	}
 }
 
-// unreported reports whether this member has yet to vote on disk space. No chunk is sent before all
-// have.
+// unreported reports whether this member has yet to report whether it has enough disk space. No chunk is sent
+// until all members have reported.
 func unreported(s situation) bool {
 	_, reported := s.Answers[s.self]
 	return s.Awaits(s.self) && !reported

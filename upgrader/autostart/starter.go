@@ -19,8 +19,8 @@ const (
 	TryEvery = 5 * time.Second
 	// startLimit is how long one try may take.
 	startLimit = 20 * time.Second
-	// notesKept limits the refusals noted per schedule. They may all differ, for example by an address in
-	// their text.
+	// notesKept limits how many refusals are added to the transcript per schedule. The limit is needed
+	// because each refusal's text may differ, for example in an address.
 	notesKept = 20
 )
 
@@ -49,7 +49,8 @@ type Starter struct {
 // New returns a Starter.
 func New(c Config) *Starter { return &Starter{Config: c} }
 
-// StartDue starts or drops a due schedule, or notes a closed window, if this member leads.
+// StartDue acts only on the leader. It starts a scheduled upgrade that is due, drops one that is overdue, or
+// notes in the transcript that the window is closed.
 func (a *Starter) StartDue(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	if p.Upgrade == nil {
 		return false, nil

@@ -77,7 +77,7 @@ func (k *Keeper) Make(ctx context.Context, reason, by string) (model.Backup, err
 
 // MakeFor makes the backup for a run of an upgrade, and records it.
 func (k *Keeper) MakeFor(ctx context.Context, up *model.Upgrade) error {
-	limited, cancel := context.WithTimeout(ctx, Limit) // copying may use up this timeout; the backup must still be recorded
+	limited, cancel := context.WithTimeout(ctx, Limit) // a separate context: the backup must be recorded even if the second copy times out
 	defer cancel()
 	b, err := k.make(limited, automatic, "before the upgrade to "+up.Archive.Version, rollout.ByItself)
 	if err != nil {

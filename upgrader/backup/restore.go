@@ -124,7 +124,7 @@ func (k *Keeper) restoreFrom(ctx context.Context, f *os.File, r model.Restored, 
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), callLimit)
 	defer cancel()
-	// If that fails too, the next restore drops it.
+	// If this cleanup fails too, the next restore drops the partial records.
 	_ = k.ledger.Propose(ctx, fsm.OpRestoreDrop, fsm.RestoreRef{ID: id})
 	if errors.Is(err, fsm.ErrConflict) {
 		return model.Problemf(model.Conflict, "the cluster was used, or another restore began, while this one was in progress: nothing was restored")
@@ -132,7 +132,7 @@ func (k *Keeper) restoreFrom(ctx context.Context, f *os.File, r model.Restored, 
 	return fmt.Errorf("restore the backup: %w", err)
 }
 
-// committed reports whether the restore was committed although its response was lost.
+// committed reports whether a restore whose response was lost has been committed anyway.
 func (k *Keeper) committed(ctx context.Context, id string) bool {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), callLimit)
 	defer cancel()

@@ -11,9 +11,10 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
-// A supervisor runs `heal` from the previous binary beside the path that it starts. If that path
-// is a symlink, the previous binary is beside the target, so the symlink gets an alias: a second
-// symlink, to the previous binary. The alias stays, and dangles between upgrades.
+// A supervisor runs `heal` from the previous binary, which it expects beside the path that it starts. If that
+// path is a symlink, the previous binary is beside the symlink's target instead. An alias bridges the gap: it
+// is a second symlink, beside the first, to the previous binary. The alias is never removed, and dangles
+// between upgrades.
 
 // startedLink returns the symlink through which a supervisor started this process, if there is one.
 func (o *Own) startedLink() (link sidecar.Files, found bool) {

@@ -31,9 +31,9 @@ type Plan struct {
 	Start    launch.Start  // how the watcher starts the daemon again
 }
 
-// Arm prepares for Swap while the daemon is still serving. It hashes the next binary if that changed since
-// the trial run, keeps the running one as Previous, records the attempt and starts the watcher. From then
-// until Close, the watcher restarts the daemon if it dies. Any earlier attempt is superseded. Arm is
+// Arm prepares for Swap while the daemon is still serving. It hashes the next binary if the file changed
+// since the trial run, keeps the running one as Previous, records the attempt and starts the watcher. From
+// then until Close, the watcher restarts the daemon if it dies. Any earlier attempt is superseded. Arm is
 // idempotent; if it fails, nothing is armed.
 func (o *Own) Arm(p Plan) error {
 	a, err := o.attempt(p)
@@ -78,7 +78,7 @@ func (o *Own) watch(a attempt.Attempt) error {
 	return watcher.Start(o.Path, digest.Self, o.watcherSockets(a.Start))
 }
 
-// supervised reports whether something else starts the daemon when it dies.
+// supervised reports whether a supervisor restarts the daemon when it dies.
 func (o *Own) supervised() bool { return o.Supervised || launch.Supervised() }
 
 // watcherSockets returns the sockets that the watcher keeps open: none under a supervisor, where the

@@ -139,8 +139,8 @@ func (c *CLI) keepPrevious(r replacement) error {
 	return durable.Rename(tmp, c.at.Previous())
 }
 
-// PutBack restores the CLI that this upgrade replaced, or that any recorded upgrade replaced if upgrade is
-// "". It leaves a CLI that has been replaced externally since. It is idempotent.
+// PutBack restores the CLI that this upgrade replaced. If upgrade is "", it undoes any recorded replacement.
+// It leaves the CLI alone if something else has replaced it since. It is idempotent.
 func (c *CLI) PutBack(upgrade string) error {
 	r, open, err := c.replaced()
 	if err != nil || !open || upgrade != "" && r.Upgrade != upgrade {

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/filelock"
 )
 
-// healable tries the facilities that the watcher and `heal` need, and reports those that fail.
+// healable tests the system features that the watcher and `heal` need, and reports those that do not work.
 func (o *Own) healable() (found []Finding) {
 	dir := o.sidecars().Dir()
 	if child.Noexec(dir) {

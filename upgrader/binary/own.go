@@ -61,8 +61,8 @@ func Arrived() (*Own, error) {
 	return o, nil
 }
 
-// Succeeds is given the binary that this process ran before its exec. If the open attempt replaced that file
-// and kept it unmodified, Succeeds caches its image, so that Kept need not hash it while the other members
+// Succeeds takes the binary that this process ran before its exec. If the open attempt replaced that file and
+// kept it unmodified, Succeeds caches the file's image, so that Kept need not hash it while the other members
 // wait.
 func (o *Own) Succeeds(before *os.File) {
 	a, open, err := o.Records().Attempt()
@@ -73,7 +73,7 @@ func (o *Own) Succeeds(before *os.File) {
 	if err != nil || id.Inode == a.Next.Inode { // the new binary has restarted itself
 		return
 	}
-	old := digest.FileID{Inode: id.Inode, Size: id.Size, Changed: a.Next.Changed} // it was running when the next binary was hashed
+	old := digest.FileID{Inode: id.Inode, Size: id.Size, Changed: a.Next.Changed} // the old binary was running when the next one was hashed, so use that ctime
 	if unwritten, err := old.Holds(int(before.Fd())); err == nil && unwritten && runsFile(a.Next) {
 		o.digests.Learn(id, a.OldImage)
 	}

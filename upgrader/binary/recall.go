@@ -59,8 +59,8 @@ func (o *Own) Recall(image string) error {
 	}
 	want, err := fileattr.Of(kept)
 	if err == nil {
-		// Not a hard link: its ctime would change with the original's, forcing another hash while this member
-		// is down.
+		// Copy instead of linking. A hard link's ctime would change with the original's, which would force
+		// the file to be hashed again while this member is down.
 		err = fileattr.Copy(kept, next, want)
 	}
 	if err != nil {

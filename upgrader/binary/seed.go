@@ -12,9 +12,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
-// Seed installs a copy of the running binary at path for a new member, unless a member has already run from
-// the file there. Only upgrades replace such a file, because a package manager's version may be older than
-// the cluster's, or newer than the cluster accepts.
+// Seed installs a copy of the running binary at path for a new member. It does nothing if a member has
+// already run the file at path. Only upgrades may replace such a file, because a package manager's version
+// may be older than the cluster's, or newer than the cluster accepts.
 func Seed(path string) error {
 	at, err := resolved(path)
 	if err != nil {

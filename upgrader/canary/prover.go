@@ -46,7 +46,7 @@ type Config struct {
 	Shapes func(context.Context) (map[string]string, error)
 }
 
-// Prover runs the canary test on upgraded members, and answers it for this one.
+// Prover runs the canary test on upgraded members, and handles the test's requests to this member.
 type Prover struct{ Config }
 
 // New returns a Prover and registers its handlers for calls from other members.

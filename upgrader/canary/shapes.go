@@ -77,7 +77,7 @@ func lostShapes(oldShapes, newShapes map[string]string) (lost []string) {
 	return lost
 }
 
-// parentEmpty reports whether the parent of the path at is null or an empty list in newShapes.
+// parentEmpty reports whether the parent of a field path is null or an empty list in newShapes.
 func parentEmpty(newShapes map[string]string, at string) bool {
 	for cut := strings.LastIndexAny(at, ".["); cut > 0; cut = strings.LastIndexAny(at[:cut], ".[") {
 		kind, there := newShapes[at[:cut]]

@@ -18,19 +18,19 @@ const (
 	pathRead  = "/upgrade/canary/read"
 )
 
-// Write writes a canary through a member.
+// Write writes the canary record through a member.
 func (p *Prover) Write(ctx context.Context, member string, c model.Canary) error {
 	return p.ask(ctx, member, pathWrite, c, nil)
 }
 
-// Read reads the last canary through a member, consistently.
+// Read reads the last canary record through a member, with a consistent read.
 func (p *Prover) Read(ctx context.Context, member string) (c model.Canary, err error) {
 	err = p.ask(ctx, member, pathRead, struct{}{}, &c)
 	return c, err
 }
 
-// writeThrough writes through member and reads through another one. It reports a lost write only if the value
-// is unchanged, since a deposed leader's write may come in between.
+// writeThrough writes through member and reads through another one. It reports a lost write only if it reads
+// the previous value, since a former leader's write may have replaced the new one.
 func (p *Prover) writeThrough(ctx context.Context, on ledger.Picture, member string) (findings []string, err error) {
 	c, through := model.Canary{Member: member, Nonce: rand.Text()}, on.Members[member].Name
 	_, before, err := p.readElsewhere(ctx, on, member)

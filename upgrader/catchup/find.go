@@ -16,7 +16,8 @@ import (
 // askLimit is the timeout for a request to another member.
 const askLimit = 5 * time.Second
 
-// claimLimit is longer than a leadership change delays a write.
+// claimLimit is the timeout for Claim. It is longer than the time by which a leadership change can delay a
+// write.
 const claimLimit = 30 * time.Second
 
 // Claim asks another member to claim the turn for this one, which cannot write to the log. It returns the

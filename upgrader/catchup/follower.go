@@ -104,9 +104,9 @@ func (f *Follower) observe(ctx context.Context) (s situation, err error) {
 	return s, err
 }
 
-// takeRelease recovers a member that met data which only a later version can read. It downloads the release
-// that its peers run, has the turn claimed, and swaps. The version rules do not apply, because the cluster's
-// records supersede the member's own.
+// takeRelease recovers a member that has stopped at data that only a later version can read. It downloads the
+// release that its peers run, asks a peer to claim the turn, and swaps the binary. The version rules do not
+// apply, because the cluster's records supersede the member's own.
 func (f *Follower) takeRelease(ctx context.Context, p ledger.Picture) error {
 	f.Busy()
 	peer, o, err := f.Releases.Find(ctx, p)

@@ -20,8 +20,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// The requests that a member serves for a lagging peer: its running release with the signature, its binary,
-// and a claim of the turn for a peer that cannot write to the log.
+// The paths that a member serves for a lagging peer. The peer can fetch the running release with its
+// signature, fetch the binary, and have the turn claimed on its behalf if it cannot write to the log.
 
 const (
 	pathRelease = "/upgrade/release"
@@ -190,7 +190,7 @@ func (r *Releases) handleLateClaim(ctx context.Context, in json.RawMessage) (any
 	if up := p.Daemon().Record(); up != nil && up.ID == c.Upgrade && attemptsExhausted(up.Member(c.Member)) {
 		return nil, model.Problemf(model.Conflict, "%s has tried %d times: replace its binary by hand", name, rollout.Attempts)
 	}
-	if up := p.Upgrade; !kind.Of(up).MovesCluster && up.Completed && up.Turn == nil { // this record hides the release's; a conflict is reported below
+	if up := p.Upgrade; !kind.Of(up).MovesCluster && up.Completed && up.Turn == nil { // a service upgrade has replaced the release's record, so recall that; a conflict is reported below
 		if err := ledger.IgnoreConflict(r.Ledger.Propose(ctx, fsm.OpUpgradeRecall, fsm.UpgradeMember{ID: c.Upgrade, Member: c.Member})); err != nil {
 			return nil, err
 		}

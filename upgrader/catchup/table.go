@@ -34,20 +34,23 @@ func rows() []table.Row[situation, action] {
 	}
 }
 
-// outvoted: the member's records have diverged from the cluster's history.
+// outvoted reports whether the member's records have diverged from the cluster's history.
 func outvoted(s situation) bool { return s.replaced }
 
-// needsOperator: a retry would fail the same way in any version. The member's issues give the remedy.
+// needsOperator reports whether a retry would fail the same way in any version. The member's issues give the
+// remedy.
 func needsOperator(s situation) bool { return s.operator }
 
-// diskStillFull: a member that restarts on a full disk stops again at once.
+// diskStillFull reports whether the disk is still full. A member that restarted now would stop again at once.
 func diskStillFull(s situation) bool { return s.disk && s.full != "" }
 
-// recovered: the restart reapplies the entry that could not be written.
+// recovered reports whether the disk accepts writes again. A restart then reapplies the entry that could not
+// be written.
 func recovered(s situation) bool { return s.disk }
 
-// skipped: an operator has told the cluster to skip this entry.
+// skipped reports whether an operator has told the cluster to skip the entry that stopped the store.
 func skipped(s situation) bool { return s.skipped }
 
-// otherwise: the others have continued, so they run a version that can read it.
+// otherwise is the default case: the other members have continued, so they run a version that can read the
+// entry.
 func otherwise(situation) bool { return true }

@@ -16,8 +16,8 @@ import (
 const trailing = 64
 
 // cleanLog compacts the log once a package's chunks are stored, and deletes packages that the record no
-// longer refers to. It does nothing during a data migration or while members restart: each would run it at
-// startup and delay the others.
+// longer refers to. It does nothing during a data migration or while members restart, because each member
+// would otherwise compact at startup and delay the others.
 func (c *Cleaner) cleanLog(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	if migrating(p) || restarting(p.Upgrade) {
 		return false, nil

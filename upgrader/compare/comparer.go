@@ -28,7 +28,7 @@ type Service interface {
 	// Fault returns why the member is out of service, or nil.
 	Fault() error
 	// Outvoted takes the member out of service because a majority has different records at index. again means
-	// that it has resynced too often and must wait for an operator.
+	// that the member has resynced too often and must wait for an operator.
 	Outvoted(index uint64, again bool)
 }
 
@@ -150,8 +150,8 @@ func (c *Comparer) compare(ctx context.Context, p ledger.Picture, index uint64) 
 	return r, took, nil
 }
 
-// keepOldFindings carries over the findings about members that did not respond: they may have left service
-// because of them.
+// keepOldFindings carries over the findings about members that did not respond, since those findings may be
+// why the members left service.
 func (c *Comparer) keepOldFindings(r *compared, p ledger.Picture, digests map[string]recordsDigest) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -189,7 +189,8 @@ func (c *Comparer) collectDigests(ctx context.Context, p ledger.Picture, q recor
 	return digests, took, unmatched
 }
 
-// broadcast sends the result to all members. This member applies it last, because it may be outvoted itself.
+// broadcast sends the result to all members. This member applies the result last, because the result may take
+// it out of service.
 func (c *Comparer) broadcast(ctx context.Context, p ledger.Picture, r compared) {
 	for id, what := range r.Differ {
 		c.Log.Error("the members' records differ", "index", r.Index, "member", p.Members[id].Name, "finding", what)

@@ -30,8 +30,8 @@ type tally struct {
 	minority []string            // members with another digest, if there is a majority
 }
 
-// tallyDigests requires a majority of all voters, including those that did not respond, because their records
-// are unknown.
+// tallyDigests groups the members by digest. A majority means more than half of all voters, including those
+// that did not respond, because their records are unknown.
 func tallyDigests(voters []string, digests map[string]string) tally {
 	d := tally{sides: map[string][]string{}}
 	votes := map[string]int{}

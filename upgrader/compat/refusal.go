@@ -52,11 +52,11 @@ func checkMember(p ledger.Picture, m model.Member, a model.Archive) error {
 	case a.RunsOn(m):
 		from, ahead = cluster, "it runs this build already, but the cluster cannot be upgraded to it: "
 	case policy.Same(m.Version, a.Version) && (ownBuild(p, a) || policy.Decide(cluster, a.Version, Rules(a)).Allowed):
-		return nil // a member on another build of this version returns to the others' build
+		return nil // this package returns the member to the build that the others run
 	case p.RolledBack(m):
 		var image string
 		if from, image = p.Origin(m); image == a.Images[m.Platform] {
-			return nil // the cluster's own package reverts it again
+			return nil // the cluster's own package restores the member's original binary
 		}
 	}
 	if v := policy.Decide(from, a.Version, Rules(a)); !v.Allowed {

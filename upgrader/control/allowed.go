@@ -11,12 +11,13 @@ import (
 	"github.com/theseusd/theseus/upgrader/start"
 )
 
-// This file checks each operation against the records, both for offering and for performing it. A
-// result of no change and no error means that the operation is already in effect.
+// This file checks whether the records allow each operation. The checks are used both to list the possible
+// operations and to perform them. If a check reports no change and no error, the operation is already in
+// effect.
 
 func pausable(p ledger.Picture) (changes bool, err error) {
 	up := p.Upgrade
-	if up.Phase.Status() != "working" || up.Rollback != "" && !rollout.MovesBack(up) { // that rollback begins when the turn ends, even if paused
+	if up.Phase.Status() != "working" || up.Rollback != "" && !rollout.MovesBack(up) { // a pending rollback begins when the turn ends, even during a pause
 		return false, pauseRefusal(up, p.Job)
 	}
 	return up.Paused == nil, nil
@@ -86,8 +87,8 @@ func hasLateMembers(p ledger.Picture) bool {
 	return report.BehindTarget(p) != "" || p.Upgrade.Turn != nil
 }
 
-// startable checks a start against the records alone; members may find more. force is true if the
-// build failed before, so that the start needs that option.
+// startable checks a start against the records alone; the members' own checks may still refuse it. force is
+// true if the build failed before, so that the start needs the option force.
 func startable(p ledger.Picture, voters []string) (changes, force bool) {
 	if start.InProgress(p) {
 		return false, false

@@ -74,12 +74,12 @@ func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 	return err
 }
 
-// completeFirst completes an upgrade before it is unstaged, since its previous binaries are deleted
-// with it. It returns the version if it did so. While members lag, completion keeps waiting for
+// completeFirst completes an upgrade before it is unstaged, since unstaging deletes the previous binaries. It
+// returns the version if it completed the upgrade. While members lag behind, completion keeps waiting for
 // them, even after unstaging.
 func (s *Service) completeFirst(ctx context.Context, p ledger.Picture, by string) (version string, err error) {
 	var r completeRequest
-	if !kind.Of(p.Upgrade).MovesCluster { // its late hosts catch up with the parked upgrade
+	if !kind.Of(p.Upgrade).MovesCluster { // a service upgrade is kept on record (parked), so lagging hosts can catch up later
 		r.Without = behind(p)
 	} else if hasLateMembers(p) {
 		return "", nil
@@ -113,8 +113,8 @@ func behind(p ledger.Picture) (ids []string) {
 	return ids
 }
 
-// completeWithout returns the IDs of the named members that lag behind, or whose instance is unwell. Such a
-// member that is not named is an error.
+// completeWithout returns the IDs of the members that lag behind or whose instance is unhealthy. It returns
+// an error if any of them is missing from named.
 func completeWithout(p ledger.Picture, named []string, unwell map[string]string) (ids []string, err error) {
 	var reasons []string
 	up := pass.Shown(p.Upgrade)

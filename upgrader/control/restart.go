@@ -21,8 +21,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/start"
 )
 
-// Restart starts a rolling restart of an adopted service, with the run options in body. It is
-// an upgrade to the files that each host has, and has no soak unless body asks for one.
+// Restart starts a rolling restart of an adopted service, with the run options in body. A restart runs as an
+// upgrade to the files that each host already has. It has no soak unless body asks for one.
 func (s *Service) Restart(ctx context.Context, service string, body []byte, by string) error {
 	o, err := start.Parse(body, time.Now())
 	if err != nil {
@@ -83,8 +83,8 @@ func checkIdle(p ledger.Picture) error {
 	return model.Problemf(model.Conflict, "%s is on record (%s) and not completed: %s; or %s", what, up.Status(), remedy, unstage)
 }
 
-// restartOf returns the record of a restart. Its build names the commands that any host has, and
-// allows waves only if all hosts agree on them.
+// restartOf returns the upgrade record for a restart. The record lists every command that at least one host
+// has, and allows waves only if all hosts have the same MaxUnavailable.
 func restartOf(p ledger.Picture, service, by string) (*model.Upgrade, error) {
 	var build *model.ServiceBuild
 	for _, m := range p.Members {

@@ -64,7 +64,7 @@ func (s *Service) propose(ctx context.Context, op fsm.Op, body any) error {
 }
 
 // lookForTarget is like look, but fails if the request names a different upgrade than the one on record. Each
-// command carries the ID from this picture, so a later change is a conflict too.
+// command then carries that upgrade's ID, so it also fails with a conflict if the upgrade is replaced later.
 func (s *Service) lookForTarget(ctx context.Context) (ledger.Picture, error) {
 	p, err := s.look()
 	switch {

@@ -29,8 +29,10 @@ func rows() []table.Row[situation, action] {
 	}
 }
 
-// levelDue: an earlier build created the cluster, and every member can now read this build's commands.
+// levelDue reports whether to raise the protocol level: an earlier build created the cluster, and every
+// member can now read this build's commands.
 func levelDue(s situation) bool { return s.leading && s.level < fsm.Level && s.uniform }
 
-// jobDue: a failed job is not replaced; like any job, it waits for an operator.
+// jobDue reports whether to create a conversion job. A failed job is not replaced; like any job, it waits for
+// an operator.
 func jobDue(s situation) bool { return s.leading && s.left > 0 && !s.job }

@@ -37,8 +37,8 @@ func (d *Driver) handOver(ctx context.Context, p ledger.Picture, to string) erro
 	return nil
 }
 
-// stepAside hands over from a leader on the wrong side of the floor. After the last failed try, it
-// notes in the transcript that this member keeps leading.
+// stepAside transfers leadership away from a leader whose version should not lead, given the minimum leader
+// version. After the last failed try, it notes in the transcript that this member keeps leading.
 func (d *Driver) stepAside(ctx context.Context, p ledger.Picture, to string) error {
 	err := d.handOver(ctx, p, to)
 	if err == nil || d.tries < rollout.Attempts {

@@ -30,7 +30,7 @@ func (d *Driver) recordElapsed(ctx context.Context, p ledger.Picture) (bool, err
 	return true, d.elapsed(ctx, p, key, passed)
 }
 
-// elapsed records a wait's elapsed time and keeps its obstacle.
+// elapsed records a wait's elapsed time, and preserves the recorded reason for the wait.
 func (d *Driver) elapsed(ctx context.Context, p ledger.Picture, key string, passed time.Duration) error {
 	if w := p.Upgrade.Wait; w.For == key && w.Why != "" {
 		return d.propose(ctx, fsm.OpUpgradeWait, fsm.UpgradeWait{ID: p.Upgrade.ID, Wait: model.Wait{For: key, Passed: passed, Why: w.Why, Unanswered: w.Unanswered}})
@@ -38,7 +38,7 @@ func (d *Driver) elapsed(ctx context.Context, p ledger.Picture, key string, pass
 	return d.propose(ctx, fsm.OpUpgradeElapsed, fsm.UpgradeElapsed{ID: p.Upgrade.ID, For: key, Passed: passed})
 }
 
-// explain records cause as the wait's obstacle, so that every member can report it.
+// explain records cause as the reason for the wait, so that every member can report it.
 func (d *Driver) explain(ctx context.Context, p ledger.Picture, cause error) error {
 	if cause == nil || !d.Cluster.Leading() || !rollout.UnderWay(p.Upgrade) {
 		return nil
@@ -47,8 +47,8 @@ func (d *Driver) explain(ctx context.Context, p ledger.Picture, cause error) err
 	return err
 }
 
-// record sets the current wait's obstacle to that of next, or clears it. It reports whether that was
-// a change.
+// record copies the reason for waiting from next to the current wait, or clears it. It reports whether the
+// reason changed.
 func (d *Driver) record(ctx context.Context, p ledger.Picture, next model.Wait) (changed bool, err error) {
 	next.For = rollout.WaitKey(p.Upgrade, d.open(p.Upgrade))
 	if w := p.Upgrade.Wait; w.For == next.For && w.Why == next.Why || w.For != next.For && next.Why == "" {

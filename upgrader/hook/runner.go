@@ -61,9 +61,9 @@ func (e *FailedError) Error() string { return strings.Join(strings.Fields(e.caus
 
 func (e *FailedError) Unwrap() error { return e.cause }
 
-// BeforeDrain runs the drain hook once per turn. It first marks the post hook as pending, so that it runs
-// however the turn ends. ran means that time has passed and the caller must reread the record. A hook failure
-// is a *FailedError.
+// BeforeDrain runs the drain hook once per turn. It first marks the post hook as pending, so that the post
+// hook runs however the turn ends. If ran is true, time has passed and the caller must reread the record. A
+// hook failure is a *FailedError.
 func (r *Runner) BeforeDrain(ctx context.Context, up *model.Upgrade) (ran bool, err error) {
 	t := r.turnOf(up)
 	if r.drained == t {

@@ -19,5 +19,6 @@ func rows() []table.Row[situation, action] {
 	}
 }
 
-// postDue: a member taken out of a load balancer is put back, even after a crash or a change of version.
+// postDue reports whether to run the post hook. The hook is due even after a crash or a change of version, so
+// that a member taken out of a load balancer is always put back.
 func postDue(s situation) bool { return s.pending && !s.hasTurn }

@@ -89,8 +89,8 @@ func (p *Prober) Heed(on ledger.Picture, open bool) {
 	p.changed = make(chan struct{})
 }
 
-// suspendThreshold is the extra delay of a round that shows that this process was suspended. Its measurements
-// are then discarded.
+// suspendThreshold is how late a round must be for this process to assume that it was suspended. The round's
+// measurements are then discarded.
 const suspendThreshold = 500 * time.Millisecond
 
 // Run probes until ctx is done.
@@ -137,7 +137,7 @@ func (p *Prober) round(ctx context.Context, running *sync.WaitGroup) (tick time.
 		if t == nil {
 			t = &target{}
 			p.targets[m.ID] = t
-			if plan.ownTurn { // it has just restarted: the probes' handshakes would delay its waiting clients
+			if plan.ownTurn { // this member has just restarted, and the probes' handshakes would delay its waiting clients
 				t.connect.due = now.Add(plan.every)
 				t.readWrite.due = t.connect.due
 			}

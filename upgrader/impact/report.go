@@ -35,13 +35,13 @@ func (p *Prober) reportLoop(ctx context.Context) {
 	}
 }
 
-// next returns the time until the next report under the current plan. Plan changes within a turn do not
-// advance it; only the first report of a run and the end of probing do.
+// next returns the time until the next report under the current plan. A plan change within a turn does not
+// make the report earlier; only the start of a run and the end of probing do.
 func (p *Prober) next(last time.Time) (in time.Duration, changed <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	unreported := !p.plan.sameRun(p.reported)
-	if unreported && p.plan.ownTurn { // it has just restarted: its waiting clients go first
+	if unreported && p.plan.ownTurn { // this member has just restarted, so serve its waiting clients first
 		return time.Until(p.planSince.Add(baseInterval)), p.changed
 	}
 	if p.plan.every == 0 || unreported {
@@ -76,7 +76,7 @@ func (p *Prober) Report(ctx context.Context) error {
 	}
 	err := ledger.Ledger{Proposer: p.Cluster}.Propose(ctx, fsm.OpUpgradeProbed, fsm.UpgradeProbed{ID: on.upgrade, Run: on.run, Member: p.Self.ID, Seen: seen,
 		Runs: model.Executable{Version: p.Self.Version, Image: p.Self.Image, Capabilities: p.Capabilities()}})
-	if err == nil || errors.Is(err, fsm.ErrConflict) { // or another run has begun
+	if err == nil || errors.Is(err, fsm.ErrConflict) { // a conflict means that another run has begun
 		return nil
 	}
 	p.putBack(on, seen)

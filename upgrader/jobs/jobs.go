@@ -163,7 +163,7 @@ func (r *Runner) pass(ctx context.Context) (sleep time.Duration, err error) {
 			if err != nil {
 				return 0, err
 			}
-			continue // it is taken once it is resumed
+			continue // a paused job is started only after it is resumed
 		}
 		if err := r.begin(ctx, j, action); err != nil {
 			return 0, err
@@ -236,8 +236,8 @@ func (r *Runner) retryDelay(j model.Job) time.Duration {
 	return time.Until(p.until)
 }
 
-// begin takes a job and starts its action. The previous runner can save progress until the job is taken, so
-// the job is read again afterwards.
+// begin claims a job and starts its action. The previous runner can save progress until the claim, so the job
+// is read again afterwards.
 func (r *Runner) begin(ctx context.Context, j model.Job, action Action) error {
 	note := fmt.Sprintf("%s begins", r.Self.Name)
 	if j.Epoch > 0 {
@@ -253,7 +253,7 @@ func (r *Runner) begin(ctx context.Context, j model.Job, action Action) error {
 	delete(r.due, j.ID)
 	epoch := j.Epoch + 1
 	if j, err = r.job(j.ID); err != nil || j.Epoch != epoch {
-		return err // another runner has taken it since
+		return err // another runner has claimed the job since
 	}
 	own, end := context.WithCancel(ctx)
 	made := &attempt{epoch: j.Epoch, end: end, ended: make(chan struct{})}

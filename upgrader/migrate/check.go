@@ -71,8 +71,8 @@ func (r *Runner) Ready(ctx context.Context, p ledger.Picture) error {
 	return &model.Problem{Kind: model.Conflict, Messages: finalCheckText(left, up.Again+1)}
 }
 
-// finalCheck runs each data migration's check, and returns the failures by migration name. It calls before
-// ahead of each check.
+// finalCheck runs each data migration's check, and returns the failures by migration name. The callback
+// before is called ahead of each check.
 func (r *Runner) finalCheck(ctx context.Context, up *model.Upgrade, before func()) (left map[string]string, err error) {
 	if err := r.Cluster.ReadIndex(ctx); err != nil {
 		return nil, err

@@ -1,7 +1,7 @@
-// Package migrate runs a package's migrations: programs that convert the cluster's data for the new
-// version, and back for a rollback. It unpacks the program, gives it a temporary pass for the API,
-// and runs it from its last checkpoint.
+// Package migrate runs a package's migrations: programs that convert the cluster's data for the new version,
+// and back for a rollback. It unpacks the program, gives it a temporary API credential (a pass), and runs it
+// from its last checkpoint.
 //
-// Package rollout decides when a migration is due, package jobs decides which member runs it, and
-// package program manages the process.
+// Package rollout decides when a migration is due, package jobs decides which member runs it, and package
+// program manages the process.
 package migrate

@@ -49,8 +49,8 @@ func (s *Sender) deliver(ctx context.Context, box outbox.Box, now time.Time) (sl
 }
 
 // next returns the receiver's pending message with the fewest attempts, so that a rejected message does not
-// block the others. A trouble's resolution never overtakes its start, which would leave a pager's incident
-// open.
+// block the others. The message that resolves a trouble is never sent before the one that announces it,
+// because a pager's incident would then stay open.
 func (s *Sender) next(box outbox.Box, to string) (next *model.Notice, of model.Delivery) {
 	pending := map[string]bool{} // by ID
 	for i, n := range box.Notices {

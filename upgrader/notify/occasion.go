@@ -66,8 +66,8 @@ func revertedText(u *model.Upgrade, row model.Progress, member string) string {
 	return kind.Of(u).Reverted(row, member, to, from)
 }
 
-// ended returns the message for the upgrade's outcome. Each outcome has its own, because a finished upgrade
-// can still be rolled back.
+// ended returns the message for the upgrade's outcome. Each outcome gets a separate message, because a
+// finished upgrade can still be rolled back.
 func ended(p ledger.Picture, u *model.Upgrade) []model.Notice {
 	s := report.Summary(*u, p.Members)
 	var n model.Notice

@@ -17,7 +17,7 @@ import (
 // PathTest asks a member to send a test message.
 const PathTest = "/notify/test"
 
-// testLimit is shorter than the client's timeout.
+// testLimit is the timeout for a test message. It is shorter than the client's timeout.
 const testLimit = 25 * time.Second
 
 // testRequest names the receiver.

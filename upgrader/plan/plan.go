@@ -106,8 +106,8 @@ func migrates(p ledger.Picture, h policy.Hop) string {
 	return "; its package migrates data: " + strings.Join(names, ", ")
 }
 
-// startVersion returns the first hop's starting version: the cluster version, or the target of a pending
-// completion.
+// startVersion returns the first hop's starting version: the cluster version, or the target version of an
+// upgrade that only awaits completion.
 func startVersion(p ledger.Picture) string {
 	if uncompleted(p) {
 		return p.Upgrade.Archive.Version

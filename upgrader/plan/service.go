@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/start"
 )
 
-// ofServices returns the plan for the upgrade of services on record, with one hop per pass.
+// ofServices returns the plan for the service upgrade on record, with one hop per service.
 func ofServices(p ledger.Picture, past []model.Upgrade) model.Plan {
 	up := p.Upgrade
 	plan := model.Plan{Service: up.Archive.Service, From: up.From, To: up.Archive.Version, Hops: []model.Hop{},
@@ -31,7 +31,7 @@ func ofServices(p ledger.Picture, past []model.Upgrade) model.Plan {
 		turns := hosts
 		if limit := pass.MaxUnavailable(up, b.Name); limit > 1 {
 			what = fmt.Sprintf("%s restarts on %s: one first, then waves of up to %d", b.Name, model.Counted(len(hosts), "host"), limit)
-			turns = turns[:1+(len(hosts)-1+limit-1)/limit] // one host stands for each wave
+			turns = turns[:1+(len(hosts)-1+limit-1)/limit] // count one turn per wave
 		}
 		if pass.Has(up, b.Name, manifest.Leader) {
 			what += ", the leader last"

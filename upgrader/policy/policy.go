@@ -157,7 +157,7 @@ func Readable(version string) bool {
 	return err == nil
 }
 
-// parse is strict: the library's NewVersion would take "1.2" for 1.2.0.
+// parse parses a version strictly. The library's NewVersion would accept "1.2" as 1.2.0.
 func parse(text string) (*semver.Version, error) {
 	return semver.StrictNewVersion(strings.TrimPrefix(text, "v"))
 }

@@ -36,7 +36,7 @@ func companion(rule string, value any) (what, has string) {
 	}
 	has = text(value)
 	if _, isText := value.(string); !isText {
-		return "has a version that is not a string: write all three parts of it", has // 3.10 as a number is 3.1
+		return "has a version that is not a string: write all three parts of it", has // an unquoted 3.10 would be read as 3.1
 	}
 	v, err := semver.NewVersion(has)
 	if err != nil {
@@ -75,12 +75,12 @@ func text(value any) string {
 	return string(raw)
 }
 
-// BackupDue returns a finding if there is no backup (some is false), or if the last one is older than most.
-// If most is 0, any age is accepted.
+// BackupDue returns a finding if there is no backup (some is false), or if the last one exceeds the maximum
+// age given by most. A maximum of 0 accepts any age.
 func BackupDue(most time.Duration, last time.Time, some bool, now time.Time) []model.Finding {
 	f := model.Finding{Name: Backup, Severity: model.Soft, What: "the last backup is too old", Limit: most.String(),
 		Remedy: "make one with `theseus backup create`"}
-	if most == 0 { // the package requires none, so this is only advice
+	if most == 0 { // the package requires no backup, so this is only advice
 		f.Severity, f.Limit = model.Advice, "one"
 	}
 	if !some {

@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// healing is the name of the findings about the supervisor. They are advice: a definition may
-// call `heal` through a script that is not read here.
+// healing is the name of the findings about the supervisor. They are only advice, because a unit or run
+// script may call `heal` through another script that is not read here.
 const healing = "healing"
 
 var (
@@ -61,7 +61,7 @@ func (m Machine) definition(root string) (name, text string, isUnit bool) {
 	if script, err := os.ReadFile(filepath.Join(cwd, "run")); err == nil {
 		return "its run script", string(script), false
 	}
-	groups, _ := os.ReadFile(filepath.Join(m.Proc, "self", "cgroup")) // without it there is no unit to find
+	groups, _ := os.ReadFile(filepath.Join(m.Proc, "self", "cgroup")) // if this is unreadable, no unit is found
 	units := unitName.FindAllStringSubmatch(string(groups), -1)
 	if len(units) == 0 {
 		return "", "", false

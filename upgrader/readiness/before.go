@@ -113,8 +113,8 @@ func (r *round) params(profile string) (map[string]any, error) {
 	return p.Params, err
 }
 
-// backup returns a finding if the last backup is missing or too old. If the package requires none, it checks
-// only when the operator skips the automatic backup of a minor or major upgrade.
+// backup returns a finding if the last backup is missing or too old. If the package requires no backup, the
+// check applies only when the operator skips the automatic backup of a minor or major upgrade.
 func (r *round) backup(maxAge time.Duration) ([]model.Finding, error) {
 	if maxAge == 0 && (r.options.Backup != model.BackupNone || releaseLine(r.Cluster.Version) == releaseLine(r.Upgrade.Archive.Version)) {
 		return nil, nil
@@ -144,8 +144,9 @@ func (r *round) data(up *model.Upgrade) (model.MigrationReport, error) {
 	return report.Migrations(r.Cluster, up, all), nil
 }
 
-// compareRecords returns findings for participants whose records differ, whichever builds they run. That would
-// fail the upgrade before its second turn. A member that does not answer in time is compared then instead.
+// compareRecords returns findings for participants whose records differ, whichever builds they run. Such a
+// difference would fail the upgrade before its second turn. A member that does not answer in time is skipped
+// here, and compared before that turn.
 func (r *round) compareRecords(ctx context.Context) []model.Finding {
 	if len(r.answered) < 2 || r.forStage() {
 		return nil

@@ -121,8 +121,8 @@ func (c *Checker) writeCost(ctx context.Context) (time.Duration, error) {
 	return took[samples/2], nil
 }
 
-// forecast estimates the minimum duration: one full read, as measured, plus an empty commit per write. In
-// background mode a migration pauses for as long as it works.
+// forecast estimates a migration's minimum duration: the measured time to read all items, plus one empty
+// commit per write. In background mode a migration spends as much time pausing as working.
 func (e *estimates) forecast(names []string, cost time.Duration) model.Finding {
 	var items, commits int64
 	var read time.Duration

@@ -10,9 +10,9 @@ import (
 )
 
 // All obstacles to an upgrade are gathered here: from the records (start.Against), from each host
-// (Config.Machine), and from the checks across members. They refuse an immediate or a scheduled start. A
-// check reports all of them, and plan and stage use subsets. A passed check therefore means an accepted
-// start, and both use the same messages.
+// (Config.Machine), and from the checks across members. Any of them can refuse an immediate or a scheduled
+// start. The check operation reports all of them, and the plan and stage operations use subsets. So if a
+// check passes, a start is accepted, and both use the same messages.
 
 // Extent selects how many checks are run.
 type Extent int

@@ -41,7 +41,7 @@ func (c *Checker) Report(ctx context.Context, body []byte) (model.CheckReport, e
 	return c.tryAll(ctx, start.Inspectable(p), options, found), nil
 }
 
-// tryAll runs the trial runs, and builds the report from their results and found.
+// tryAll runs the trial runs, and builds the report from their results and the findings in found.
 func (c *Checker) tryAll(ctx context.Context, p ledger.Picture, o model.Options, found []model.Finding) model.CheckReport {
 	r := model.CheckReport{Findings: findingsOf("", found), Members: []model.CheckMember{}}
 	if p.Upgrade != nil {

@@ -153,7 +153,7 @@ func (r *round) forStage() bool { return r.Upgrade != nil && r.Upgrade.ID == "" 
 func (r *round) recordFindings(m model.Member) (found []model.Finding) {
 	for _, issue := range m.Issues {
 		if issue == rollout.LostBinary(m) {
-			continue // an upgrade needs no previous binary
+			continue // a lost previous binary does not prevent an upgrade
 		}
 		found = append(found, model.Finding{Name: preflight.Issues, Severity: model.Soft, What: issue, Remedy: "fix the cause"})
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Bound returns the IDs of the members that a rollback cannot revert. They either entered the upgrade on a
-// later version with no previous binary on record, or have lost their previous binary.
+// Bound returns the IDs of the members that a rollback cannot revert. Such a member either was already on a
+// later version when the upgrade began and has no previous binary on record, or has lost its previous binary.
 func Bound(p ledger.Picture) (ids []string) {
 	if !kind.Of(p.Upgrade).MovesCluster {
 		return nil // see RollbackPossible
@@ -27,7 +27,8 @@ func Bound(p ledger.Picture) (ids []string) {
 	return ids
 }
 
-// enteredOnLaterVersion reports whether a member entered the upgrade on a version later than the upgrade's From.
+// enteredOnLaterVersion reports whether a member already ran a version later than the upgrade's From when the
+// upgrade began.
 func enteredOnLaterVersion(up *model.Upgrade, m model.Member) bool {
 	row := up.Member(m.ID)
 	if row == nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/transcript"
 )
 
-// This file estimates the end of a rollout from the durations of its turns, or else from those of the last
-// upgrade on record. Without either there is no estimate.
+// This file estimates when a rollout ends. It uses the durations of the rollout's turns so far, or else the
+// turns of the last upgrade on record. Without either there is no estimate.
 
 // TurnTimes returns the duration of each member's turn, without probation. For an upgrade of services it
 // covers the current pass.
@@ -155,14 +155,15 @@ func EndOfRollout(up *model.Upgrade, past []model.Upgrade, now time.Time) string
 	return stampOf(end)
 }
 
-// waitsAtPoint reports whether a soak or a hold before a point of no return is not over yet.
+// waitsAtPoint reports whether the upgrade still has to soak, or wait for an operator, before a point of no
+// return.
 func waitsAtPoint(up *model.Upgrade) bool {
 	ahead := up.Phase == model.PhaseRolling && up.NoReturn == nil && up.Approved == "" && PointOf(up) != nil
 	return ahead && (up.Options.Hold || up.Soaked < up.Options.Soak)
 }
 
-// turnsLeft returns the members whose turn is not over, beginning with the one that has it. One
-// host stands for each wave.
+// turnsLeft returns the members whose turn is not over, beginning with the one that has the turn. For a wave
+// it returns only one host.
 func turnsLeft(up *model.Upgrade) (rows []model.Progress) {
 	if row := rollout.TurnOf(up); row != nil {
 		rows = append(rows, *row)

@@ -104,7 +104,7 @@ func (f *Figures) add(row model.Progress, m model.Member, up *model.Upgrade) {
 	}
 	one := &f.Members[i]
 	one.Step, one.Since = row.Step, timeOf(row.Since)
-	// A rollback also gives this step to members that never had a turn.
+	// A rollback also marks members that never had a turn as reverted, so check Attempt too.
 	one.Reverted = row.Service == "" && row.Step == model.StepReverted && row.Attempt > 0 || m.Verdict != nil && m.Verdict.Upgrade == up.ID
 	began, ended := timeOf(row.Claimed), timeOf(row.Settled)
 	switch {

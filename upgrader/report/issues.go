@@ -76,8 +76,8 @@ func memberFailures(p ledger.Picture, row model.Progress) []string {
 	return append(all, text)
 }
 
-// afterRevert returns the next step after a member's revert. Unstaging would leave the upgraded
-// members on the version that failed, and end the chance of a rollback.
+// afterRevert returns the operator's next step after a member was reverted. If other members are upgraded, it
+// advises a rollback: unstaging would leave them on the version that failed, with no way back.
 func afterRevert(p ledger.Picture) string {
 	upgraded := func(row model.Progress) bool { return row.Step == model.StepDone }
 	if slices.ContainsFunc(p.Upgrade.Members, upgraded) && RollbackPossible(p) {

@@ -15,7 +15,8 @@ import (
 // BehindTarget names the members that do not run the target.
 func BehindTarget(p ledger.Picture) string { return Behind(p, p.Upgrade) }
 
-// Lags reports whether a member has yet to follow an upgrade, in its current pass if it has passes.
+// Lags reports whether a member has yet to catch up with an upgrade. For a service upgrade, it considers only
+// the service that is currently being upgraded.
 func Lags(up *model.Upgrade, m model.Member) bool {
 	if kind.Of(up).MovesCluster {
 		return !up.Archive.RunsOn(m)

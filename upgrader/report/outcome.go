@@ -42,7 +42,7 @@ func finalOf(up *model.Upgrade, members map[string]model.Member) string {
 			behind = append(behind, cmp.Or(members[row.ID].Name, row.ID))
 		}
 	}
-	if kind.Of(up).HasPasses { // a host has a row in each pass
+	if kind.Of(up).HasPasses { // a host has one row per service
 		behind = slices.Compact(slices.Sorted(slices.Values(behind)))
 	}
 	return kind.Of(up).Finished(up, members, append(behind, rollout.Unadopted(up)...))

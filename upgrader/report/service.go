@@ -11,7 +11,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// This file has the parts of the reports that apply only to runs with passes.
+// This file has the parts of the reports that apply only to runs with passes. A pass upgrades one service on
+// all of its hosts.
 
 // RollbackPossible reports whether an upgrade can be rolled back now, or once it has started.
 func RollbackPossible(p ledger.Picture) bool {
@@ -24,7 +25,7 @@ func RollbackPossible(p ledger.Picture) bool {
 type PointOfNoReturn struct {
 	When   []string `json:"when"`
 	Passed string   `json:"passed,omitempty"` // RFC 3339
-	Next   bool     `json:"next"`             // the next turn passes it
+	Next   bool     `json:"next"`             // the next turn passes the point of no return
 }
 
 // PointOf returns the point of no return of an upgrade, or nil if it has none.
@@ -44,13 +45,13 @@ func PointOf(up *model.Upgrade) *PointOfNoReturn {
 	return point
 }
 
-// servicePass is one row of the param passes.
+// servicePass is one element of the tracking profile's "passes" param.
 type servicePass struct {
 	Service  string             `json:"service"`
 	From     string             `json:"from"`
 	To       string             `json:"to"`
 	Rollback model.RollbackRule `json:"rollback"`
-	Current  bool               `json:"current"` // the param nodes shows this pass
+	Current  bool               `json:"current"` // the "nodes" param shows this pass
 	Hosts    int                `json:"hosts"`
 	Finished int                `json:"finished"`
 }
@@ -92,8 +93,8 @@ func addPasses(params map[string]any, up *model.Upgrade) {
 	}
 }
 
-// currentRow returns a row with the step and reason that are true now. The record keeps those with
-// which a rollback ended. Rows of theseusd are returned as they are.
+// currentRow returns a row with its step and reason brought up to date. The record still has the values from
+// when a rollback ended. Rows of theseusd are returned unchanged.
 func currentRow(p ledger.Picture, row model.Progress) model.Progress {
 	switch in := p.Members[row.ID].Instance(row.Service); {
 	case in == nil:

@@ -10,8 +10,9 @@ import (
 
 // This file decides when a package's migrations run. Only one runs at a time.
 
-// leftoverPhases returns the rows for the previous upgrade, selected by the phase of the next one.
-// Once the next one has started, no more work is done for the previous one.
+// leftoverPhases returns the table rows for the previous upgrade's remaining migrations. The rows are
+// selected by the phase of the next upgrade: once that has started, no more work is done for the previous
+// one.
 func leftoverPhases() []phaseRow {
 	return []phaseRow{
 		{in(model.PhaseStaged), leader, "the previous upgrade is completed, and its contract migration or task is due", contractDue, migration, ""},
@@ -29,8 +30,8 @@ func (v Situation) nextMigration(phases ...model.MigrationPhase) string {
 	return ""
 }
 
-// GivenUp reports whether the final check has found unmigrated data so often that migrations wait
-// for an operator. This ends with completion, which implies a clean check.
+// GivenUp reports whether the final check has found unmigrated data so often that migrations wait for an
+// operator. It is false for a completed upgrade, because completion implies that the check passed.
 func GivenUp(u *model.Upgrade) bool { return u.Again >= Attempts && !u.Completed }
 
 // due returns the migration to run now, or "".

@@ -13,7 +13,8 @@ import (
 // If no member takes over within a few tries, the leader carries on. That is safe, because the
 // cluster version limits it to commands that every member can read.
 
-// shouldStepAside reports whether this leader is on the wrong side of the floor and can hand over.
+// shouldStepAside reports whether this leader's version should not lead (see wrongSide), and another voter
+// can take over.
 func shouldStepAside(v Situation) bool {
 	return v.wrongSide(v.Version) && v.Tries < Attempts && v.stepAsideTarget() != ""
 }
@@ -32,7 +33,7 @@ func (v Situation) wrongSide(version string) bool {
 // rollingBack reports whether the older version should lead, as in a rollback.
 func (v Situation) rollingBack() bool { return v.U != nil && v.U.Phase == model.PhaseReverting }
 
-// stepAsideTarget returns a voter that has had its turn and is on the right side of the floor, or "".
+// stepAsideTarget returns a voter that has had its turn and whose version may lead, or "".
 func (v Situation) stepAsideTarget() string {
 	return v.oneOf(func(p model.Progress) bool {
 		finished := Finished(p)
@@ -43,7 +44,7 @@ func (v Situation) stepAsideTarget() string {
 	})
 }
 
-// aboveFloor reports whether this leader's version should become the floor.
+// aboveFloor reports whether this leader's version should become the minimum leader version.
 func aboveFloor(v Situation) bool {
 	if v.Version == v.Floor {
 		return false
@@ -52,7 +53,7 @@ func aboveFloor(v Situation) bool {
 		return v.Floor != "" && policy.Older(v.Version, v.Floor)
 	}
 	if v.U != nil && (v.U.Back == model.BackDone || policy.Older(v.U.Archive.Version, v.Version)) {
-		return false // the cluster is not going to this version, so the floor would stay above it
+		return false // the cluster is not being upgraded to this version, so the floor would stay above the cluster version
 	}
 	return policy.Older(v.Gate, v.Version) && (v.Floor == "" || policy.Older(v.Floor, v.Version))
 }
@@ -69,12 +70,12 @@ func idlePhases() []phaseRow {
 	}
 }
 
-// leaderBelowFloor reports whether this leader is below the floor and another voter is not.
+// leaderBelowFloor reports whether this leader is below the minimum leader version and another voter is not.
 func leaderBelowFloor(v Situation) bool { return v.voterAtFloor() != "" }
 
 func handOverToFloor(v Situation) Action { return Action{Do: HandOver, To: v.voterAtFloor()} }
 
-// voterAtFloor returns a voter at or above the floor if this member is below it, or "".
+// voterAtFloor returns a voter at or above the minimum leader version if this member is below it, or "".
 func (s Observed) voterAtFloor() string {
 	if s.Floor == "" || !policy.Older(s.Version, s.Floor) || s.Tries >= Attempts {
 		return ""

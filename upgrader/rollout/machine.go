@@ -84,8 +84,8 @@ const (
 	holder role = "the member whose turn it is"
 )
 
-// phaseRow applies in the listed phases, to members with the role who, if holds is true. The fields
-// when and to are only for the generated documentation.
+// phaseRow is a table row. It applies in the listed phases, to members whose role matches the field who, if
+// the condition holds returns true. The fields when and to are only for the generated documentation.
 type phaseRow struct {
 	in    []model.Phase
 	who   role

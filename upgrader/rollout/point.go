@@ -12,9 +12,9 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// The point of no return. Some services cannot be rolled back once their last host runs the new
-// version, or once the new version leads. The soak or the hold comes before the turn that passes
-// that point, and after the point nothing is reverted.
+// This file handles the point of no return. Some services cannot be rolled back once their last host runs the
+// new version, or once the new version leads. The upgrade soaks, or waits for an operator, before the turn
+// that passes that point. After the point nothing is reverted.
 
 // waitingInPass counts the hosts of the current pass that wait for a turn, and those that are finished.
 func waitingInPass(u *model.Upgrade) (waiting, finished int) {
@@ -46,8 +46,8 @@ func HeldAtPoint(u *model.Upgrade) bool {
 	return SoaksAtPoint(u) || BeforePoint(u) && u.Approved == "" && u.Options.Hold
 }
 
-// SoaksAtPoint reports whether the upgrade soaks before its point of no return. It does not
-// while no host runs the new version.
+// SoaksAtPoint reports whether the upgrade soaks before its point of no return. There is no soak while no
+// host runs the new version.
 func SoaksAtPoint(u *model.Upgrade) bool {
 	if !BeforePoint(u) || u.Approved != "" || u.Soaked >= u.Options.Soak {
 		return false
@@ -56,8 +56,8 @@ func SoaksAtPoint(u *model.Upgrade) bool {
 	return finished > 0 || u.Pass != u.Archive.Services[0].Name
 }
 
-// Crossing returns why the open turn passes the point of no return, or "" if it does not. leads is
-// whether the holder's instance leads its service.
+// Crossing returns why the open turn passes the point of no return, or "" if it does not. leads says whether
+// the instance that has the turn is its service's leader.
 func Crossing(u *model.Upgrade, leads bool) string {
 	if u.NoReturn != nil || u.Turn == nil || u.Turn.Back {
 		return ""
@@ -78,8 +78,8 @@ func PointText(u *model.Upgrade, service string) string {
 	return manifest.PointText(service, u.Archive.Build(service).Version, pass.Rule(u, service))
 }
 
-// LedEarly describes a point of no return that was passed because the new version already leads, as
-// after an unplanned failover. Otherwise it returns "".
+// LedEarly describes a point of no return that was passed because the new version already leads, as after an
+// unplanned failover. It returns "" in any other case.
 func LedEarly(u *model.Upgrade, members map[string]model.Member) string {
 	if u.NoReturn != nil || u.Completed || u.Runs == 0 {
 		return ""
@@ -96,8 +96,8 @@ func ledEarly(v Situation) bool { return LedEarly(v.whole, v.Members) != "" }
 
 func pointPassed(v Situation) Action { return Point(v.whole, "", LedEarly(v.whole, v.Members)) }
 
-// Point records the point of no return. member is the holder whose turn is about to pass it, or ""
-// if the service passed it by itself.
+// Point returns the action that records the point of no return. member is the member whose turn is about to
+// pass that point, or "" if the service passed it by itself.
 func Point(u *model.Upgrade, member, reason string) Action {
 	return Action{Op: fsm.OpUpgradePoint, Body: fsm.UpgradePoint{ID: u.ID, Member: member, Reason: reason, Note: "point of no return: " + reason}}
 }

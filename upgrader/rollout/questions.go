@@ -9,8 +9,8 @@ import (
 
 // This file has the queries, other than Next, that share the tables' conditions.
 
-// TooFew describes the lack of a quorum while the next member restarts, with remedies, or returns
-// "". For a service it returns the objection to stopping the next host.
+// TooFew explains, with remedies, why restarting the next member would lose the quorum. It returns "" if it
+// would not. For a service it returns the reason why the next host cannot be stopped.
 func TooFew(u *model.Upgrade, s Observed) string {
 	v := Look(u, s)
 	if !v.kind().RestartsMember && v.waiting() != nil {

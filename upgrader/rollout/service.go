@@ -11,7 +11,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// This file has the conditions and actions that apply only to runs with passes.
+// This file has the conditions and actions that apply only to runs with passes. A pass upgrades one service
+// on all of its hosts.
 
 // inPass returns the situation of another pass.
 func (v Situation) inPass(service string) Situation {
@@ -20,8 +21,8 @@ func (v Situation) inPass(service string) Situation {
 	return Look(&whole, v.Observed)
 }
 
-// nextPass returns the service whose hosts take turns next, or "": the first that has work
-// left, and in a rollback the last.
+// nextPass returns the service whose hosts take turns next, or "". That is the first service with work left
+// or, in a rollback, the last one.
 func (v Situation) nextPass() string {
 	builds := slices.Clone(v.whole.Archive.Services)
 	if slices.Contains(revertPhases(), v.U.Phase) {
@@ -117,8 +118,8 @@ func Recovered(u *model.Upgrade, p model.Progress, in *model.Instance) bool {
 	return endedBadly && in != nil && in.Image == p.Image && in.Healthy && len(in.Issues) == 0
 }
 
-// faulty reports whether an instance is unhealthy or has drift. Its link then does not show which version its
-// process runs, so a rollback gives it a turn, which restarts it.
+// faulty reports whether an instance is unhealthy or has drift. In that case its symlink does not show which
+// version its process runs, so a rollback gives it a turn to restart it.
 func (v Situation) faulty(p model.Progress) bool {
 	u := v.unit(p)
 	return v.kind().HasPasses && !u.Released && (!u.Healthy || len(u.Issues) > 0)
@@ -174,8 +175,8 @@ func Recall(current, release *model.Upgrade, parked []model.Upgrade, s Observed)
 	return Action{}
 }
 
-// Unadopted returns one placeholder name for the hosts that run a service without having adopted it, if the
-// run has accepted such hosts.
+// Unadopted returns a single placeholder name that stands for the hosts that run a service without having
+// adopted it. It returns nil unless the run's options ignore such hosts.
 func Unadopted(u *model.Upgrade) []string {
 	if kind.Of(u).HasPasses && slices.Contains(u.Options.Ignore, pass.FindingUnadopted) {
 		return []string{"those that have not adopted it"}

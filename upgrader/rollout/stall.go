@@ -68,7 +68,7 @@ func IdledPart(c *Clock, up *model.Upgrade, j *model.Job, now time.Time) *fsm.Up
 	passed, key := Idled(c, up, j, now), stallKey(up, j)
 	switch {
 	case up.Turn != nil:
-		return nil // the record holds the turn's wait
+		return nil // during a turn, the recorded wait belongs to the turn
 	case key == "" && strings.HasPrefix(up.Wait.For, StallWait):
 		return &fsm.UpgradeElapsed{ID: up.ID, For: WaitKey(up, true)}
 	case key == "" || !c.Due(passed, StallOf(up, j.Action)):

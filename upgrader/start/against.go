@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-// Inspectable returns the picture for checking the next upgrade, in which a finished upgrade counts
-// as the running release.
+// Inspectable returns p adjusted for checking the next upgrade: a finished upgrade counts as the running
+// release.
 func Inspectable(p ledger.Picture) ledger.Picture {
 	if p.Upgrade != nil && p.Upgrade.Phase == model.PhaseFinished {
 		p.Release, p.Upgrade = p.Daemon().Record(), nil

@@ -15,9 +15,9 @@ const protocolLevel = "protocol-level"
 
 func canSoak(c model.Cluster) bool { return fsm.Gate(fsm.OpUpgradeSoak, c) == nil }
 
-// atLevel returns the options for the cluster's protocol level. Where the level has no soak,
-// the default soak is dropped, and the upgrade completes at once as it did in that release.
-// An option that the operator gave is refused instead.
+// atLevel adapts the options to the cluster's protocol level. If the level does not support a soak, the
+// default soak is dropped and the upgrade completes at once, as it did in that release. An unsupported option
+// that the operator set explicitly is refused.
 func (o Request) atLevel(c model.Cluster) (options model.Options, found []model.Finding) {
 	options = o.Options
 	refuse := func(name, remedy string) {

@@ -44,8 +44,8 @@ func differingOptions(a, b model.Options) []string {
 	return slices.Sorted(maps.Keys(same))
 }
 
-// Ineffective returns findings for options that could have no effect on this upgrade, since the
-// operator would expect one.
+// Ineffective returns findings for options that can have no effect on this upgrade, so that they are not
+// silently ignored.
 func Ineffective(p ledger.Picture, o model.Options) (found []model.Finding) {
 	add := func(option, why, remedy string) {
 		found = append(found, preflight.Hard(preflight.Options, "run option "+option+" has no effect: "+why, remedy))

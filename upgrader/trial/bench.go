@@ -28,10 +28,10 @@ type workspace struct {
 	index    uint64 // of the current records
 	digest   string // of the current records
 	samples  []fsm.Command
-	sampled  string // the expected digest after the samples
+	sampled  string // the expected digest after applying the sample commands
 	commands *replay.Commands
 	note     string // why the commands since the staging are not replayed
-	outgrown bool   // there are too many of them
+	outgrown bool   // there are too many commands to replay
 }
 
 // The files of a trial run.

@@ -27,9 +27,9 @@ func (r *Runner) agreementOf(upgrade string) string {
 	return strings.TrimSuffix(r.copyOf(upgrade), copySuffix) + agreementSuffix
 }
 
-// KeepCopy keeps one upgrade's copy and removes all others. With "" it also stops the log from retaining
-// commands. If this process sees the upgrade for the first time, it has no copy and now is true, KeepCopy
-// makes one.
+// KeepCopy keeps one upgrade's copy of the records and removes all others. If upgrade is "", it also stops
+// the log from retaining commands. It makes a new copy if now is true, there is none yet, and this process
+// sees the upgrade for the first time.
 func (r *Runner) KeepCopy(upgrade string, now bool) error {
 	want := ""
 	if upgrade != "" {
@@ -68,15 +68,15 @@ func (r *Runner) Copy(upgrade string) {
 }
 
 const (
-	// fewCommands is a number of commands that replays in milliseconds.
+	// fewCommands is a number of commands small enough to be replayed in milliseconds.
 	fewCommands = 256
 	// copiedPerCommand is how many bytes of records are copied in the time that one command is replayed.
 	copiedPerCommand = 16 << 10
 )
 
-// Advance replaces an upgrade's copy by the current records if the run passed, and its replay took
-// longer than a copy does. Later runs, such as the canary's, then replay only later commands. If
-// it fails, the earlier copy and its commands stay.
+// Advance replaces an upgrade's copy with the current records, if the trial run passed and its replay took
+// longer than copying would. Later runs, such as the canary's, then replay only newer commands. If copying
+// fails, the earlier copy and its commands stay.
 func (r *Runner) Advance(upgrade string, run Result) {
 	if len(run.Findings) > 0 || run.Replayed <= fewCommands {
 		return
@@ -93,7 +93,7 @@ func (r *Runner) Advance(upgrade string, run Result) {
 
 // copy copies the records, and makes the log retain later commands.
 func (r *Runner) copy(upgrade string) error {
-	if err := r.Records.Log().Retain(replayLimit); err != nil { // first, so that no command is missed
+	if err := r.Records.Log().Retain(replayLimit); err != nil { // retain before copying, so that no command is missed
 		return err
 	}
 	return r.Records.Copy(r.copyOf(upgrade), false)
@@ -105,7 +105,7 @@ func (r *Runner) removeCopies(but string) error {
 		return fmt.Errorf("look for copies of the records: %w", err)
 	}
 	for _, e := range entries {
-		// A partial copy left by a crash starts with a dot.
+		// The name of a partial copy left by a crash starts with a dot.
 		mine := strings.HasPrefix(strings.TrimPrefix(e.Name(), "."), copyPrefix)
 		path := filepath.Join(r.DataDir, e.Name())
 		if !mine || but != "" && (path == but || path == strings.TrimSuffix(but, copySuffix)+agreementSuffix) {

@@ -1,5 +1,5 @@
-// Package trust tracks the keys that this member accepts package signatures from. These are the
-// keys of the last list in the chain that starts at a locally configured key, or the local keys if
-// there is no such list. A staged package is verified again before it runs, because a key may have
-// been revoked since staging.
+// Package trust tracks the keys that this member accepts package signatures from. The cluster stores a chain
+// of signed key lists. If the chain starts at a locally configured key, the member trusts the keys in its
+// last list; otherwise it trusts the local keys. A staged package is verified again before it runs, because a
+// key may have been revoked since staging.
 package trust

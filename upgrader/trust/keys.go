@@ -148,7 +148,8 @@ func (k *Keys) verify(p staging.Proof, a model.Archive) error {
 	return err
 }
 
-// matchesSigned reports whether a record lists the programs that were signed. It may omit migrations.
+// matchesSigned reports whether a package's record lists the programs that were signed. The record may omit
+// signed migrations.
 func matchesSigned(a model.Archive, signed staging.Facts) bool {
 	for _, m := range a.Migrations {
 		if !slices.ContainsFunc(signed.Migrations, func(s model.Migration) bool {

@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// blocked records why as the obstacle to this member's turn, and returns it.
+// blocked records the error why as the reason that this member's turn is blocked, and returns that error.
 func (h *Holder) blocked(ctx context.Context, up *model.Upgrade, why error) error {
 	return errors.Join(why, h.explain(ctx, up, ledger.Brief(why)))
 }

@@ -18,9 +18,9 @@ import (
 // drainLimit is how long a member waits for open requests to finish.
 const drainLimit = 10 * time.Second
 
-// Drain runs the drain hook, asks clients to reconnect, waits for open requests, and records the
-// step leaving, which is this process's last write. While the other voters lack a quorum, it
-// returns an error and the member keeps serving.
+// Drain runs the drain hook, asks clients to reconnect, waits for open requests, and records the step
+// "leaving", which is this process's last write. While the other voters lack a quorum, it returns an error
+// and the member keeps serving.
 func (h *Holder) Drain(ctx context.Context, p ledger.Picture) error {
 	up := p.Upgrade
 	if err := h.checkQuorum(ctx, p); err != nil {
@@ -50,8 +50,8 @@ func (h *Holder) Drain(ctx context.Context, p ledger.Picture) error {
 	if err == nil {
 		return nil
 	}
-	// The step may have been recorded and only the answer lost. Giving up the turn is then refused,
-	// and this member stays a lame duck and swaps next.
+	// The step may have been recorded even though the response was lost. In that case the attempt to give up
+	// the turn is refused, and this member keeps draining and then swaps.
 	return errors.Join(err, h.endEarly(up, model.StepDraining, rollout.Yet(up.Turn), "could not record leaving"))
 }
 

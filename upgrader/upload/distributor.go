@@ -81,7 +81,8 @@ func (d *distributor) seal(ctx context.Context, id string) (index uint64, err er
 	return a.Index, a.Err()
 }
 
-// orDropped returns err, or the staging's outcome if it has ended, since members then refuse its chunks.
+// orDropped returns err or, if the staging has ended, the staging's outcome. That is the real cause, since
+// members refuse the chunks of an ended staging.
 func (d *distributor) orDropped(id string, err error) error {
 	p, lookErr := d.ledger.Look()
 	if lookErr != nil || p.Staging != nil && p.Staging.ID == id {

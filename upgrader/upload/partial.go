@@ -59,7 +59,7 @@ func archivesOf(p ledger.Picture) (all []model.Archive) {
 	if p.Staging != nil {
 		all = append(all, p.Staging.Archive)
 	}
-	if p.Upgrade != nil && !pass.MissesHosts(p.Upgrade, p.Members) { // else it is sent and staged again
+	if p.Upgrade != nil && !pass.MissesHosts(p.Upgrade, p.Members) { // a package that some hosts have missed must be uploaded and staged again
 		all = append(all, p.Upgrade.Archive)
 	}
 	return all

@@ -53,8 +53,8 @@ type Config struct {
 	Peers   Peers
 	Limit   int64 // maximum package size in bytes
 
-	// Admit decides whether a package may be staged on all members but those in exclude, and
-	// returns a with the package's details filled in.
+	// Admit decides whether a package may be staged on all members except those in exclude. It returns the
+	// archive record with the package's details filled in.
 	Admit func(ctx context.Context, spool *blob.Spool, a model.Archive, exclude []string) (model.Archive, error)
 	// Arriving returns a writer for an upload's bytes from the start. It fails as soon as the
 	// package is certain to be refused.
@@ -86,11 +86,11 @@ func New(c Config) *Receiver {
 	return r
 }
 
-// Stage spools an upload, verifies it, and only then replicates it. It returns once every member
-// has attested its copy or, for a part other than the last, once that part is on disk.
+// Stage spools an upload, verifies it, and only then replicates it. It returns once every member has attested
+// its copy or, for a part other than the last, once that part is on disk.
 //
-// After the last byte is read, staging continues even if the client disconnects. A repeated upload
-// of the same package attaches to it.
+// After the last byte is read, staging continues even if the client disconnects. A repeated upload of the
+// same package waits for that staging.
 func (r *Receiver) Stage(ctx context.Context, in Request) (model.BlobInfo, Outcome, error) {
 	exclude, err := r.resolveExcluded(in.Exclude)
 	if err != nil {
@@ -226,8 +226,8 @@ func (r *Receiver) afterDeletion(ctx context.Context) (ledger.Picture, error) {
 	}
 }
 
-// attach reports whether this package is already staged. If it is being staged, attach waits for
-// the result. A different package in the way is a conflict.
+// attach reports whether this package is already staged. If it is being staged, attach waits for the result.
+// It returns a conflict if a different package blocks this one.
 func (r *Receiver) attach(ctx context.Context, digest string) (there bool, err error) {
 	p, err := r.afterDeletion(ctx)
 	if err != nil {

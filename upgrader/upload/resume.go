@@ -30,7 +30,7 @@ func (r *Receiver) stageResumable(ctx context.Context, in Request, exclude []str
 	}
 	defer spool.Drop()
 	if err := r.withSlot(in.By, func() error { return r.spoolBody(spool, in, exclude) }); err != nil {
-		if kind := model.KindOf(err); kind == model.Refused || kind == model.TooLarge { // must not be resumed
+		if kind := model.KindOf(err); kind == model.Refused || kind == model.TooLarge { // a refused upload must not be resumed
 			return info, 0, errors.Join(err, spool.Drop())
 		}
 		return info, 0, errors.Join(err, suspend(spool))
@@ -118,7 +118,8 @@ func (r *Receiver) checkSize(in Request) error {
 	return nil
 }
 
-// sameTotal refuses a part whose total size differs from that of the first request, on any member.
+// sameTotal refuses a part that states a different total size than the upload's first request did, whichever
+// member received that request.
 func sameTotal(total, first int64) error {
 	if first > 0 && first != total {
 		return model.Problemf(model.Malformed, "Content-Range: this request gives a total of %d bytes; the first one gave %d", total, first)

@@ -14,7 +14,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
-// pollInterval is how often to check for members that cannot vote, which the records do not show.
+// pollInterval is how often to check for members that cannot vote. Polling is needed because the records do
+// not show this.
 const pollInterval = 100 * time.Millisecond
 
 // awaitVotes waits until every member that can vote has done so. If any refuses or cannot vote, the
@@ -25,8 +26,8 @@ func (d *distributor) awaitVotes(ctx context.Context, id string, limit time.Dura
 	return d.collectVotes(ctx, id, limit, what, of)
 }
 
-// awaitAttests is awaitVotes for attestations. The timeout does not run while a member is still
-// receiving the log up to the sealing entry.
+// awaitAttests is like awaitVotes, for attestations. The timeout is extended while a member is still catching
+// up with the log, up to the index sealed.
 func (d *distributor) awaitAttests(ctx context.Context, id string, sealed uint64) error {
 	ctx, deadline := progress.Within(ctx, attest.Limit)
 	defer deadline.Stop()
@@ -81,8 +82,7 @@ func (d *distributor) collectVotes(ctx context.Context, id string, limit time.Du
 	}
 }
 
-// unableAmong splits the named members into those that may still vote, and the reasons of those
-// that report that they cannot.
+// unableAmong returns the named members that may still vote, and the reasons given by those that cannot.
 func (d *distributor) unableAmong(p ledger.Picture, names []string) (late, reasons []string) {
 	for id, why := range d.Cluster.Unable() {
 		if name := p.Members[id].Name; slices.Contains(names, name) {

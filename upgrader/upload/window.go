@@ -6,7 +6,7 @@ import (
 )
 
 const (
-	chunksInFlight = 8 // of 512 KiB each; more is no faster, and delays other writes
+	chunksInFlight = 8 // each chunk is 512 KiB; more in flight is no faster, and delays other writes
 	// slowChunk is the time per chunk above which the window shrinks. On a slow link, parallel
 	// chunks would all miss their deadlines, and so would other writes.
 	slowChunk = 2 * time.Second

@@ -30,7 +30,7 @@ type Attempt struct {
 	Next       digest.FileID `json:"next"`     // identity of the next binary when it was hashed
 	Deadline   string        `json:"deadline"` // time limit of the member's turn
 	Start      launch.Start  `json:"start"`
-	Supervised bool          `json:"supervised"` // something else starts the daemon when it dies
+	Supervised bool          `json:"supervised"` // a supervisor restarts the daemon when it dies
 	Kernel     string        `json:"kernel"`     // boot id at Arm, or when the new binary was started after a reboot
 	Started    string        `json:"started"`    // RFC 3339; informational
 }
@@ -41,7 +41,7 @@ func (r Records) Attempt() (a Attempt, open bool, err error) {
 	return a.converted(sidecar.Unescape), open, err
 }
 
-// converted returns a copy with convert applied to each text that may hold any bytes.
+// converted returns a copy with convert applied to each string that may hold invalid UTF-8.
 func (a Attempt) converted(convert func(string) string) Attempt {
 	a.DataDir, a.Binary, a.Start.Dir = convert(a.DataDir), convert(a.Binary), convert(a.Start.Dir)
 	a.Start.Argv, a.Start.Env = slices.Clone(a.Start.Argv), slices.Clone(a.Start.Env)

@@ -14,7 +14,7 @@ type exitLog struct {
 	Attempt int    `json:"attempt"`
 	Kernel  string `json:"kernel"` // boot id when the last daemon was started
 	Starts  int    `json:"starts"` // supervised starts, counted by Heal
-	Judged  int    `json:"judged"` // exits classified; daemon n (from 0) is included if Judged > n
+	Judged  int    `json:"judged"` // number of exits classified so far; daemon n (from 0) is among them if Judged > n
 	Deaths  int    `json:"deaths"` // unclean exits among them
 }
 
@@ -40,8 +40,8 @@ func (r Records) Starts(a Attempt) (int, error) {
 	return e.Starts, err
 }
 
-// Judge counts the death of the daemon with this number. If Heal has counted it or will, judged is false and
-// nothing changes.
+// Judge counts the death of the daemon with this number. If Heal has counted that death, or is going to,
+// judged is false and nothing changes.
 func (r Records) Judge(a Attempt, number int, how string) (v Verdict, judged bool, err error) {
 	err = r.files.Locked(func() error {
 		e, healCalled, err := r.readExits(a)
@@ -101,7 +101,7 @@ func (r Records) Announce(a Attempt, isNew bool) (v Verdict, err error) {
 		} else {
 			err = r.write("ends", e)
 		}
-		return errors.Join(err, r.files.Drop("stopped")) // the stop notice was the previous daemon's
+		return errors.Join(err, r.files.Drop("stopped")) // the stop notice belonged to the previous daemon
 	})
 	return v, err
 }

@@ -100,7 +100,7 @@ func (h *Heartbeat) Beat(stage string, busy time.Duration) {
 	h.stage, h.until = stage, time.Now().Add(busy+2*beatInterval)
 }
 
-// Stopping calls Records.Stopping, for a process that does not know its image yet.
+// Stopping calls Records.Stopping. It works even before the process knows its image.
 func (h *Heartbeat) Stopping() error { return h.records.Stopping() }
 
 // Starting calls Records.Starting.

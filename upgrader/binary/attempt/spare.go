@@ -12,8 +12,9 @@ import (
 	"github.com/theseusd/theseus/internal/durable"
 )
 
-// Healing writes records after the swap, when the disk may be full. Begin therefore allocates a
-// spare file for each of them. The names start with "part-", which every release sweeps.
+// Recovery from a failed binary writes records after the swap, when the disk may be full. Begin therefore
+// allocates a spare file for each record. The names start with "part-", so that every release's Sweep removes
+// them.
 
 // spareSize is one block, and more than any of these records takes.
 const spareSize = 4096
@@ -25,7 +26,8 @@ func (r Records) Spares() []string {
 	return []string{r.spare("ends"), r.spare("verdict"), r.spare("beat"), r.spare("stopped")}
 }
 
-// allocateSpares does not sync: the file system reserves the blocks at the write.
+// allocateSpares creates the spare files. It need not sync them, because the file system reserves the blocks
+// when they are written.
 func (r Records) allocateSpares() error {
 	for _, path := range r.Spares() {
 		if err := overwrite(path, os.O_CREATE, bytes.Repeat([]byte(" "), spareSize), false); err != nil {
@@ -45,8 +47,8 @@ func (r Records) removeSpares() error {
 	return errors.Join(errs...)
 }
 
-// write replaces a record. On a full disk it uses blocks that are allocated already: those of the
-// spare file, which is renamed, and after that those of the record itself.
+// write replaces a record. On a full disk it reuses allocated blocks: the first time, it writes to the spare
+// file and renames it; later, it overwrites the record in place.
 func (r Records) write(kind string, record any) error {
 	full := r.files.Write(kind, record)
 	if !errors.Is(full, syscall.ENOSPC) && !errors.Is(full, syscall.EDQUOT) {

@@ -25,7 +25,8 @@ func (r Records) Stopping() error { return r.stopping(false) }
 func (r Records) Yielding() error { return r.stopping(true) }
 
 // Starting removes a stop notice left by an earlier process with the same pid, as in a restarted container,
-// because it would apply to this process. A notice from another pid stays: the watcher may not have read it.
+// because it would be mistaken for this process's notice. A notice from another pid stays: the watcher may
+// not have read it.
 func (r Records) Starting() error {
 	a, open, err := r.Attempt()
 	if _, announced := r.LastWord(a, os.Getpid()); err != nil || !open || !announced {
@@ -42,15 +43,15 @@ func (r Records) stopping(next bool) error {
 	return r.write("stopped", stopping{sidecar.Version, a.Upgrade, a.Number, os.Getpid(), next})
 }
 
-// LastWord returns the stop notice of process pid within a. announced reports whether there is one, and next
-// whether the supervisor should start another daemon.
+// LastWord returns the stop notice that process pid left during attempt a. announced reports whether there is
+// one, and next whether the supervisor should start another daemon.
 func (r Records) LastWord(a Attempt, pid int) (next, announced bool) {
 	var s stopping
 	found, err := r.files.Read("stopped", &s)
 	return s.Next, err == nil && found && s.Upgrade == a.Upgrade && s.Attempt == a.Number && s.PID == pid
 }
 
-// stoppedOnPurpose reports whether the last daemon of a left a stop notice.
+// stoppedOnPurpose reports whether the last daemon of attempt a left a stop notice.
 func (r Records) stoppedOnPurpose(a Attempt) bool {
 	var s stopping
 	found, err := r.files.Read("stopped", &s)

@@ -24,8 +24,8 @@ func (r Records) Verdict() (v Verdict, found bool, err error) {
 	return v, found, err
 }
 
-// VerdictOn returns the current verdict on a. It also reads the exit log, in case the writer was killed
-// between the two files.
+// VerdictOn returns the current verdict on attempt a. It also reads the exit log, in case a process was
+// killed after writing that log but before writing the verdict.
 func (r Records) VerdictOn(a Attempt) (Verdict, error) {
 	v, found, err := r.Verdict()
 	if err != nil {
@@ -44,7 +44,7 @@ func (r Records) VerdictOn(a Attempt) (Verdict, error) {
 	return v, err
 }
 
-// PutBack records in the verdict on a that the old binary has been restored.
+// PutBack records in the attempt's verdict that the old binary has been restored.
 func (r Records) PutBack(a Attempt, reason string) error {
 	return r.files.Locked(func() error {
 		v, err := r.VerdictOn(a)

@@ -21,7 +21,7 @@ func Identify(fd int) (FileID, error) {
 }
 
 // Holds reports whether an open file has this id and unchanged content. A rename, which updates the ctime, is
-// allowed. For a running binary the result stays true, because the kernel forbids writes to it.
+// allowed. A running binary cannot change after this check, because the kernel forbids writes to it.
 func (id FileID) Holds(fd int) (bool, error) {
 	var st unix.Stat_t
 	err := unix.Fstat(fd, &st)

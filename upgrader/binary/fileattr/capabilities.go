@@ -53,7 +53,7 @@ func names(set uint64) string {
 			continue
 		}
 		name := capability.Cap(n).String()
-		if name == "unknown" { // newer than the library: setcap reads numbers too
+		if name == "unknown" { // the library does not know this capability; setcap accepts its number too
 			name = strconv.Itoa(n)
 		} else {
 			name = "cap_" + name

@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/digest"
 )
 
-// Sync makes owner, mode and capabilities durable as well as bytes.
+// Sync flushes a file to disk, including its owner, mode and capabilities.
 func Sync(path string) error {
 	f, err := os.Open(path)
 	if err != nil {

@@ -38,7 +38,7 @@ type inheritance struct {
 // Exec replaces this process with the binary at path, keeping its arguments, environment, pid and the files
 // of h. It returns only on failure; the process is then unchanged, except that it ignores SIGHUP.
 func Exec(path string, h Handover) error {
-	// No child may be forked while descriptors are open across exec.
+	// Block forks while close-on-exec is off, or a child would inherit the descriptors.
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()
 	in := inheritance{V: inheritVersion, Fds: map[string]int{}, Attempt: h.Attempt, Leader: h.Leader}
@@ -63,7 +63,8 @@ func Exec(path string, h Handover) error {
 	return fmt.Errorf("execute %s: %w", path, execBusy(path, env))
 }
 
-// execBusyLimit is generous, because a build that cannot be executed is reverted permanently.
+// execBusyLimit is how long execBusy retries. It is generous, because a build that cannot be executed is
+// reverted permanently.
 const execBusyLimit = 10 * time.Second
 
 // execBusy retries on ETXTBSY: a forked child may still have the file open for writing until its own exec.

@@ -14,8 +14,8 @@ type Start struct {
 	Env  []string `json:"env"`
 	Dir  string   `json:"dir"`
 
-	// Open holds the sockets that stay open between two daemons, by name, so that clients wait instead of
-	// being refused.
+	// Open holds, by name, the sockets that stay open while the daemon is restarted, so that clients wait
+	// instead of being refused.
 	Open map[string]syscall.Conn `json:"-"`
 }
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Supervised reports whether something else starts this process again when it dies.
+// Supervised reports whether a supervisor restarts this process when it dies.
 func Supervised() bool { return bySystemd() || parentSupervises() }
 
 // bySystemd reports whether systemd started this process. It prefers SYSTEMD_EXEC_PID, because every

@@ -37,7 +37,7 @@ type Report struct {
 
 	// Since version 2.
 	Replayed     int      `json:"replayed,omitempty"`     // commands applied to the copy before Digest was taken
-	Tried        string   `json:"tried,omitempty"`        // the digest after the samples that followed
+	Tried        string   `json:"tried,omitempty"`        // the digest after also applying the sample commands
 	Steps        []string `json:"steps,omitempty"`        // digest prefixes after each command, if requested
 	Capabilities uint64   `json:"capabilities,omitempty"` // effective set of the process
 
@@ -72,8 +72,8 @@ func Run(ctx context.Context, next string, args []string, limit time.Duration) (
 	return RunHashed(ctx, next, "", args, limit)
 }
 
-// imageVariable tells a self-check its own image. launch.Env does not pass it on, and a release
-// that does not know it hashes itself.
+// imageVariable is the environment variable that tells a self-check the image of its own binary. launch.Env
+// does not pass it on. A release that does not know the variable hashes its binary instead.
 const imageVariable = "SELF_CHECK_IMAGE"
 
 // Image returns the image of the running self-check. It uses the caller's hash if one was passed.

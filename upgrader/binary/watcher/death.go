@@ -88,7 +88,7 @@ func (w *watcher) runningDaemon() (*process, error) {
 		if filelock.Alive(pid) {
 			return find(pid)
 		}
-		time.Sleep(launch.BusyPause) // it has the lock and has not written its pid yet
+		time.Sleep(launch.BusyPause) // the daemon has the lock but has not written its pid yet
 	}
 	return nil, fmt.Errorf("data directory %s is in use by an unknown process", w.attempt.DataDir)
 }
@@ -118,8 +118,8 @@ func (w *watcher) startWithRetry(ctx context.Context) (*process, error) {
 	}
 }
 
-// await waits for the supervisor to start a daemon. Only Heal counts a daemon that dies before it is seen
-// here.
+// await waits for the supervisor to start a daemon. If that daemon dies before the watcher sees it, only Heal
+// counts the death.
 func (w *watcher) await(ctx context.Context) (*process, error) {
 	for w.attemptOpen() {
 		p, err := w.runningDaemon()
@@ -133,8 +133,8 @@ func (w *watcher) await(ctx context.Context) (*process, error) {
 	return nil, nil
 }
 
-// revertAndStart restores and starts the old binary. It returns an error if that is installed already: the new build
-// is not the cause, and another start would not help.
+// revertAndStart restores and starts the old binary. It returns an error if the old binary is already
+// installed: then the new build is not the cause, and another start would not help.
 func (w *watcher) revertAndStart(ctx context.Context, reason string) (*process, error) {
 	if at, err := digest.Of(w.path); err == nil && at == w.attempt.OldImage {
 		return nil, fmt.Errorf("the previous executable is installed, and it fails too: %s", reason)

@@ -85,7 +85,7 @@ func (h *healer) decide(a attempt.Attempt) error {
 		return nil
 	}
 	v, err := h.records.Announce(a, at == a.NewImage)
-	if err != nil && at == a.NewImage { // without a count, a bad build would be started for ever
+	if err != nil && at == a.NewImage { // if deaths cannot be counted, a bad build would be restarted forever
 		reason := fmt.Sprintf("its crashes cannot be counted: %v", err)
 		h.log.Error("restoring the previous binary", "reason", reason)
 		return h.putBack(h.path, reason)

@@ -23,7 +23,7 @@ const (
 // running.
 type monitor struct {
 	last     attempt.Beat
-	at       time.Time // modification time of last, by the daemon's clock
+	at       time.Time // modification time of the last heartbeat, by the daemon's clock
 	lastPoll time.Time
 
 	silent  time.Duration // since the last beat
@@ -70,8 +70,8 @@ func (s *monitor) observe(b attempt.Beat, at time.Time, image string) {
 	if at.Equal(s.at) && b.PID == s.last.PID && b.Number == s.last.Number && b.Stage == s.last.Stage {
 		return
 	}
-	// The watcher may miss the old image's last heartbeat, and the new image's first one has no Image. If it
-	// is the old binary that is starting, replace detects that.
+	// The watcher may miss the old binary's last heartbeat, and the new binary's first one has no Image. If
+	// the starting process is really the old binary, the method replace detects that.
 	s.isNew = s.isNew || b.Stage == attempt.StageLeaving || b.Stage == attempt.StageOpening || b.Image == image
 	s.fresh = b.Stage == attempt.StageLeaving
 	s.last, s.at, s.silent = b, at, 0
@@ -107,7 +107,7 @@ func (s *monitor) verdict(start, deadline time.Duration) string {
 		return fmt.Sprintf("it did not open its store within %s of its start", start)
 	case s.apart > apartLimit:
 		return fmt.Sprintf("it could not rejoin for %s, though the other members have a leader", apartLimit)
-	case s.alone > max(deadline, silenceLimit): // the daemon starts as Alone and checks once a second
+	case s.alone > max(deadline, silenceLimit): // wait at least silenceLimit: a daemon starts as Alone, and checks only once a second
 		return fmt.Sprintf("it saw no quorum for %s", max(deadline, silenceLimit))
 	}
 	return ""

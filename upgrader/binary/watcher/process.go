@@ -50,14 +50,14 @@ func (w *watcher) start() (*process, error) {
 		return nil, err
 	}
 	if _, err := os.Stat(cmd.Dir); err != nil {
-		cmd.Dir = "/" // the directory is gone; the daemon's paths may be absolute
+		cmd.Dir = "/" // the working directory is gone; the daemon still works if its paths are absolute
 	}
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	cmd.SysProcAttr = &unix.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
-	p, err := find(cmd.Process.Pid) // not reaped yet, so it is there
+	p, err := find(cmd.Process.Pid) // the child has not been reaped, so its pid is still valid
 	if err != nil {
 		return nil, errors.Join(err, cmd.Process.Kill(), cmd.Wait())
 	}

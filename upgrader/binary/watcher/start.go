@@ -42,8 +42,8 @@ func Resume(path string) error {
 	return errors.Join(adopted, Start(path, sidecar.Files{Executable: path}.Previous(), nil)) // no sockets: an older binary may not support them
 }
 
-// adopt moves an attempt from before a reboot into the current boot, if the new binary is
-// installed. The watchers of earlier releases follow no attempt of another boot.
+// adopt updates the boot ID of an attempt that began before a reboot, if the new binary is installed. This is
+// needed because watchers of earlier releases ignore an attempt from another boot.
 func adopt(path string, a attempt.Attempt) error {
 	boot, err := attempt.Boot()
 	if err != nil || a.Kernel == boot {
@@ -59,8 +59,8 @@ func adopt(path string, a attempt.Attempt) error {
 	return nil
 }
 
-// watched reports whether the attempt has a live watcher, as is normal after an exec. The check spares the
-// startup two needless processes.
+// watched reports whether the attempt has a live watcher, as is normal after an exec. Checking first avoids
+// starting two needless processes.
 func watched(path string) bool {
 	record, err := os.Open(attempt.Beside(path).Path())
 	if err != nil {
@@ -71,8 +71,8 @@ func watched(path string) bool {
 	return errors.Is(filelock.Take(record, unix.LOCK_SH|unix.LOCK_NB), unix.EWOULDBLOCK)
 }
 
-// Start runs the binary code as a watcher of this process, whose own binary is at path. It returns once the
-// watcher is monitoring. The watcher keeps sockets open for each daemon that it starts.
+// Start runs the executable at the path code as a watcher of this process, whose own binary is at path. It
+// returns once the watcher is monitoring. The watcher keeps sockets open for each daemon that it starts.
 func Start(path, code string, sockets map[string]syscall.Conn) error {
 	conn, err := start(path, code, sockets)
 	if err == nil {

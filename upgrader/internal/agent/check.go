@@ -17,7 +17,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// The effects outside of a turn. None of them stops a service.
+// This file has the effects that run outside a turn. None of them stops a service.
 
 // Unpack installs the trees of an archive for the services of this host, and returns the failures.
 func (a *Agent) Unpack(ctx context.Context, archive model.Archive) []string {
@@ -96,7 +96,8 @@ func (a *Agent) try(ctx context.Context, up *model.Upgrade, b model.ServiceBuild
 		return err
 	}
 	for _, f := range inspection.Findings {
-		// Only in this phase does the record say which findings the operator has accepted.
+		// Soft findings count only in the checking phase, when the record says which ones the operator has
+		// accepted.
 		if f.Severity == model.Hard || f.Severity == model.Soft && up.Phase == model.PhaseChecking && !slices.Contains(up.Options.Ignore, f.Name) {
 			return errors.New(f.String())
 		}
@@ -118,7 +119,8 @@ func (a *Agent) checked(up *model.Upgrade, findings []string) rollout.Action {
 	return rollout.Action{Op: fsm.OpUpgradeChecked, Body: fsm.UpgradeChecked{ID: up.ID, Run: up.Runs, Member: a.Self.ID, Findings: findings, Note: note}}
 }
 
-// backUp makes the next backup. One that fails is a finding, which ends the run.
+// backUp makes the next service backup that is due. A failed backup is recorded as a finding, which ends the
+// run.
 func (a *Agent) backUp(ctx context.Context, t *task) error {
 	up := t.Upgrade
 	service, _ := rollout.BackupHost(up, t.Members)

@@ -34,7 +34,8 @@ func resultError(r host.Result, err error) error {
 	return failureOf(r.Failure)
 }
 
-// atCrashPoint is crash.Point, except that a failure also reaches the point after the effect.
+// atCrashPoint is like crash.Point, but reaches the crash point after the effect even if the effect returns a
+// failure.
 func atCrashPoint(name string, effect func() error) (err error) {
 	crash.Point(name, func() error {
 		if err = effect(); isFailure(err) {

@@ -19,16 +19,16 @@ const (
 
 // history accumulates an instance's probes since the last switch, to detect crashes and restart loops.
 type history struct {
-	since time.Time // of that switch; earlier probes do not count
+	since time.Time // time of the last switch; earlier probes do not count
 
 	unit string // the systemd unit; a new adoption may change or remove it
 
 	process  string
 	restarts int
 	proven   bool        // it was healthy since it was last started on purpose
-	starts   []time.Time // of the processes after the first healthy one
+	starts   []time.Time // start times of the processes after the first healthy one
 
-	companionRestarts int // before it was healthy
+	companionRestarts int // restarts of companion units before the instance became healthy
 
 	crashed time.Time
 	crash   string
@@ -68,8 +68,8 @@ func (h *history) note(now time.Time, got host.Probe) (crash string) {
 	return ""
 }
 
-// companion describes a companion that has failed, or keeps dying. One death is allowed, because it
-// may have found the service not ready.
+// companion describes a companion (a unit that is stopped with the service) that has failed or keeps dying.
+// One death is allowed, because the companion may have started before the service was ready.
 func (h *history) companion(got host.Probe) string {
 	if deaths := got.Companions.Restarts - h.companionRestarts; deaths > 1 && got.Companions.Failed == "" {
 		return fmt.Sprintf("%s keeps dying (%d restarts)", got.Companions.Name, deaths)

@@ -8,8 +8,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Inspect probes every instance of a service now, and reads its tree for drift. Both results are
-// by member id.
+// Inspect probes every instance of a service now, and checks its files for drift. Both results are keyed by
+// member ID.
 func (a *Agent) Inspect(ctx context.Context, members map[string]model.Member, service string) (instances map[string]model.Instance, silent map[string]error) {
 	now := a.ask(ctx, members, service, func(string) probeQuestion { return probeQuestion{Service: service, Drift: true} })
 	instances = map[string]model.Instance{}
@@ -19,8 +19,8 @@ func (a *Agent) Inspect(ctx context.Context, members map[string]model.Member, se
 	return instances, now.silent
 }
 
-// Hazards finds the units of a service that could not be stopped or started again, and the hosts
-// that run it unadopted.
+// Hazards finds the units of a service that could not be stopped or started again, and the hosts that run the
+// service without having adopted it.
 func (a *Agent) Hazards(ctx context.Context, members map[string]model.Member, service string) (found []model.Finding) {
 	now := a.ask(ctx, members, service, func(string) probeQuestion { return probeQuestion{Service: service, Inspect: true} })
 	for id, answer := range now.of {

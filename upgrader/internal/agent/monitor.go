@@ -21,7 +21,7 @@ const restPolls = 3
 // instance is one adopted service of this host.
 type instance struct {
 	busy sync.Mutex // held by a task of a turn, or by tidy
-	// shared holds the last result of sharedProbe, and is empty while that probes.
+	// shared holds the last result of sharedProbe. It is empty while a probe is in progress.
 	shared chan sharedReading
 
 	// Guarded by Agent.mu.
@@ -30,9 +30,9 @@ type instance struct {
 	probed       time.Time // start of the probe that produced state
 	expires      time.Time // when state is too old to count
 	history      history
-	onTrial      string // the image installed by an uncompleted run; companions are checked only for this image
-	watching     bool   // a goroutine probes it
-	tidying      bool   // a goroutine tidies it
+	onTrial      string // the image installed by an uncompleted run; companion units are checked only for this image
+	watching     bool   // a goroutine is probing the instance
+	tidying      bool   // a goroutine is running tidy for the instance
 	untidy       string // the error of the last tidy
 	staysDrained bool   // that error is errStaysDrained
 }
@@ -43,7 +43,7 @@ func newInstance() *instance {
 	return in
 }
 
-// unknown is the reason of an instance whose last probe is too old.
+// unknown is the reason reported for an instance whose last probe is too old.
 const unknown = "its health is unknown, because its last good probe is too old"
 
 func (in *instance) expired() bool { return time.Now().After(in.expires) }
@@ -71,8 +71,8 @@ func (a *Agent) Instances() (all []model.Instance, known bool) {
 	return all, known
 }
 
-// Reported returns the instances for this member's report. Those that were not probed yet, as
-// after a start, stay as they are on record.
+// Reported returns the instances for this member's report. An instance that has not been probed yet, as after
+// a start, keeps its recorded state.
 func (a *Agent) Reported(recorded []model.Instance) []model.Instance {
 	all, known := a.Instances()
 	a.mu.Lock()
@@ -140,7 +140,8 @@ func (a *Agent) poll(ctx context.Context) error {
 	return nil
 }
 
-// onTrial returns the image that this host's turn in an open run brings, once it has switched.
+// onTrial returns the image that the current run has installed on this host, or "" if the host has not
+// switched to it yet.
 func (a *Agent) onTrial(up *model.Upgrade, service string) string {
 	if up == nil || up.Phase == model.PhaseFailed || up.Phase == model.PhaseReverting {
 		return ""

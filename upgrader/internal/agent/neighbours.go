@@ -7,8 +7,9 @@ import (
 	"github.com/theseusd/theseus/internal/service/pass"
 )
 
-// A new version may pass its own probes and break another adopted service of its host, such as an
-// application behind it. So a turn also watches the neighbours that were healthy before the stop.
+// A new version may pass its own probes and still break another adopted service on the same host (a
+// neighbour), such as an application behind it. A turn therefore also watches the neighbours that were
+// healthy before the service was stopped.
 
 // noteNeighbours saves the healthy neighbours in the journal. It runs after the drain, which may make a
 // neighbour's probe fail.
@@ -22,7 +23,7 @@ func (t *turn) noteNeighbours(ctx context.Context) error {
 		if s.Name == t.build.Name {
 			continue
 		}
-		if r, err := t.probe(ctx, s.Name); err == nil && r.Healthy { // an error means that it was released
+		if r, err := t.probe(ctx, s.Name); err == nil && r.Healthy { // an error means that the service is no longer adopted
 			t.journal.Neighbours = append(t.journal.Neighbours, s.Name)
 		}
 	}

@@ -78,9 +78,9 @@ func (t *turn) halt(ctx context.Context, reason string) error {
 	return t.end(model.StepFailed, reason)
 }
 
-// failRevert ends a turn of a rollback whose instance is not healthy. A service that needs a
-// quorum cannot be healthy until enough of its hosts are reverted, so the rollback goes on while
-// another unhealthy host waits for its turn. The last one must become healthy.
+// failRevert ends a rollback turn whose instance is unhealthy. A service that needs a quorum cannot be
+// healthy until enough of its hosts are reverted, so the rollback continues as long as another unhealthy host
+// waits for its turn. The last host must become healthy.
 func (t *turn) failRevert(ctx context.Context, reason string) error {
 	now := t.surveyHosts(ctx)
 	waits := func(row model.Progress) bool {

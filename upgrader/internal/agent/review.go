@@ -13,8 +13,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// The leader's review of the instances, during the soak and at its end. A report on record may be
-// old, and does not tell a bad version from a reboot, so only fresh answers fail or complete a run.
+// This file has the leader's review of the instances, during the soak and at its end. A recorded report may
+// be old, and cannot distinguish a bad version from a reboot. So only fresh probes can fail or complete a
+// run.
 
 // suspect is an instance that is not known to be healthy.
 type suspect struct {

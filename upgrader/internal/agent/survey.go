@@ -23,10 +23,10 @@ const pathProbe = "/service/probe"
 
 type probeQuestion struct {
 	Service string `json:"service"`
-	Drift   bool   `json:"drift,omitempty"` // read the tree too
-	// Spare also asks whether the service can spare the instance, by the manifest of Image.
+	Drift   bool   `json:"drift,omitempty"` // also check the service's files for drift
+	// Spare also asks whether the instance is safe to stop, according to the manifest of Image.
 	Spare bool `json:"spare,omitempty"`
-	// Inspect also asks for host.Inspection, of a switch to Image.
+	// Inspect also asks for the host.Inspection of a switch to Image.
 	Inspect bool   `json:"inspect,omitempty"`
 	Image   string `json:"image,omitempty"` // "" is the current one
 	// Log adds the end of the service's log to the reason of an unhealthy instance.
@@ -105,8 +105,8 @@ func (a *Agent) runSafeToStop(ctx context.Context, s host.Service, image string)
 	}
 }
 
-// sharedProbe returns a probe that began after the call. Concurrent callers share it, since all
-// holders of a wave ask at once.
+// sharedProbe returns the result of a probe that began after the call. Concurrent callers share one probe,
+// since all hosts in a wave ask at the same time.
 func (a *Agent) sharedProbe(ctx context.Context, service string) (reading, error) {
 	asked, in := time.Now(), a.instance(service)
 	var last sharedReading
@@ -147,8 +147,8 @@ func (a *Agent) survey(ctx context.Context, members map[string]model.Member, ser
 	return a.ask(ctx, members, service, func(string) probeQuestion { return probeQuestion{Service: service} })
 }
 
-// forRevert counts an instance that crashed recently but serves again as healthy. A revert stops an unhealthy
-// instance regardless of the others, but this one may be part of the quorum.
+// forRevert treats an instance as healthy if it crashed recently but is serving again. A revert stops an
+// unhealthy instance without checking the others, and this instance may be needed for the service's quorum.
 func (all answers) forRevert(reverts bool) answers {
 	for id, answer := range all.of {
 		all.Healthy[id] = answer.Healthy || reverts && answer.Serves
@@ -193,7 +193,8 @@ func (a *Agent) ask(ctx context.Context, members map[string]model.Member, servic
 // askLimit is added to a request's timeout, because the manifest's timeout may be shorter than its probes.
 const askLimit = time.Minute
 
-// askHost waits as long as the commands may take, but not for a member that has gone silent.
+// askHost sends a probe request to one host. It waits as long as the host's commands may take, but gives up
+// if the member stops responding.
 func (a *Agent) askHost(ctx context.Context, id string, timeout time.Duration, q probeQuestion) (answer probeAnswer, err error) {
 	if id == a.Self.ID {
 		return a.inspect(ctx, q)

@@ -17,7 +17,7 @@ import (
 
 const (
 	healthLimit = time.Minute     // for all members to be healthy before a turn
-	turnLimit   = 5 * time.Minute // for a member to drain and re-execute, and again to become healthy
+	turnLimit   = 5 * time.Minute // time for a member to drain and re-execute; it gets the same time again to become healthy
 )
 
 // Progress is the part of a jobs.Attempt that a restart uses.
@@ -27,7 +27,8 @@ type Progress interface {
 	Save(ctx context.Context, done, total int64, checkpoint string) error
 }
 
-// checkpoint is the state of a restart. Members before member in the order are done.
+// checkpoint is the state of a restart. All members that precede the field member in the restart order are
+// done.
 type checkpoint struct {
 	last   string // ID of the member that led at the start
 	member string // ID of the member that is next, or has the turn
@@ -44,8 +45,8 @@ func parseCheckpoint(text string) (c checkpoint) {
 	return c
 }
 
-// order sorts the members: observers first, and the member with the ID last at the end. Ties are broken by
-// ID, since a restart may change a name.
+// order sorts the members into restart order: observers first, and at the end the member whose ID is given by
+// last. Ties are broken by ID, since a restart may change a name.
 func order(members map[string]model.Member, last string) []model.Member {
 	rank := func(m model.Member) int {
 		switch {
@@ -68,7 +69,7 @@ func (r *Restarter) Run(ctx context.Context, a Progress) error {
 	if err == nil || ctx.Err() != nil || errors.Is(err, jobs.ErrAgain) || errors.Is(err, jobs.ErrStale) {
 		return err
 	}
-	// Without a checkpoint a retry begins anew: the settings of any member may have changed again.
+	// Clear the checkpoint, so that a retry starts over: any member's settings may have changed again.
 	return stop{errors.Join(err, a.Save(ctx, run.done, run.total, ""))}
 }
 
@@ -80,7 +81,7 @@ type run struct {
 	done, total int64
 }
 
-// save repeats a write that failed, since the quorum may be gone for a moment.
+// save saves the checkpoint. It retries a failed write, since the quorum may be lost for a moment.
 func (r *run) save(ctx context.Context) error {
 	return retry(ctx, turnLimit, func(ctx context.Context) error {
 		err := r.progress.Save(ctx, r.done, r.total, r.at.String())
@@ -149,7 +150,8 @@ func (r *run) restart(ctx context.Context, m model.Member) error {
 	return err
 }
 
-// grant gives m the turn once every member is healthy. A leader hands over first, and its successor grants the turn.
+// grant gives m the turn once every member is healthy. If m is the leader, it first transfers leadership, and
+// the new leader grants the turn.
 func (r *run) grant(ctx context.Context, m model.Member) error {
 	if err := r.save(ctx); err != nil {
 		return err
@@ -191,7 +193,7 @@ func (r *run) grant(ctx context.Context, m model.Member) error {
 	return r.save(ctx)
 }
 
-// awaitCaughtUp waits until m is healthy and has reached the leader's log index as of m's return.
+// awaitCaughtUp waits until m is healthy and has reached the log index that the leader had when m came back.
 func (r *run) awaitCaughtUp(ctx context.Context, m model.Member) error {
 	needed := r.Records.Applied()
 	return retry(ctx, turnLimit, func(ctx context.Context) error {

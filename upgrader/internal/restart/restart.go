@@ -53,7 +53,7 @@ type Daemon interface {
 	Wake()
 	// Busy tells the loop's watchdog how long the next step may take.
 	Busy(time.Duration)
-	// RunDrainHook runs the drain hook, and has the post hook run once the turn has ended.
+	// RunDrainHook runs the drain hook, and arranges for the post hook to run once the turn has ended.
 	RunDrainHook(ctx context.Context, job string, attempt int) error
 	// Spared returns an error if the other voters would lack a quorum without this member.
 	Spared(ctx context.Context) error

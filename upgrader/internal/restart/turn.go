@@ -29,7 +29,8 @@ type turnAnswer struct {
 	Failure string `json:"failure,omitempty"`
 }
 
-// answerTurn only wakes the loop. Whether this process has the turn is read from the record.
+// answerTurn handles the leader's announcement of a turn. It only wakes the loop, which reads from the record
+// whether this process has the turn.
 func (r *Restarter) answerTurn(_ context.Context, raw json.RawMessage) (any, error) {
 	var a attempt
 	if err := strictjson.Decode(raw, &a); err != nil {
@@ -45,8 +46,8 @@ func (r *Restarter) answerTurn(_ context.Context, raw json.RawMessage) (any, err
 	return turnAnswer{Boot: r.Self.Boot}, nil
 }
 
-// TakeTurn is a duty of the loop. If this process has the turn, it re-executes, or keeps serving
-// and tells the leader why.
+// TakeTurn is called by the upgrader's loop. If this process has the turn, it re-executes. If it cannot, it
+// keeps serving and tells the leader why.
 func (r *Restarter) TakeTurn(ctx context.Context, _ ledger.Picture) (acted bool, err error) {
 	r.mu.Lock()
 	asked, failed := r.asked, r.failed

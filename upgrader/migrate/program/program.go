@@ -199,7 +199,7 @@ func (p Program) serveProtocol(ctx context.Context, limit *deadline, out io.Read
 			}
 			limit.resume()
 			if _, err := io.WriteString(in, "go\n"); err != nil {
-				return nil // it did not wait; its exit status will say why
+				return nil // the migration did not wait for the reply; its exit status will say why
 			}
 		default:
 			return fmt.Errorf("it wrote %q, which is not allowed now", brief(lines.Text()))
@@ -208,7 +208,7 @@ func (p Program) serveProtocol(ctx context.Context, limit *deadline, out io.Read
 	if errors.Is(lines.Err(), bufio.ErrTooLong) {
 		return fmt.Errorf("it wrote a line of more than %d bytes", lineLimit)
 	}
-	return nil // it closed its output; its exit status decides the result
+	return nil // the migration closed its output; its exit status decides the result
 }
 
 func parseCheckpoint(text string) (c Checkpoint, err error) {

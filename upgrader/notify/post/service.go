@@ -28,7 +28,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// services returns the library's services that report delivery failures; not all do.
+// services returns the notification library's services that report delivery failures. Its other services do
+// not.
 func services() map[string]func() types.Service {
 	return map[string]func() types.Service{
 		"discord":    func() types.Service { return &discord.Service{} },
@@ -61,8 +62,8 @@ func serviceOf(r model.Receiver) (types.Service, error) {
 	return service, nil
 }
 
-// serve sends a message through x. Three services of the library take no HTTP client, so
-// their requests are made here.
+// serve sends a message through x. Three of the library's services do not accept a custom HTTP client, so
+// this package makes their requests itself.
 func (p *Poster) serve(x *exchange, service types.Service, n model.Notice) error {
 	client := &http.Client{Transport: x}
 	switch s := service.(type) {
@@ -98,8 +99,9 @@ func (p *Poster) serve(x *exchange, service types.Service, n model.Notice) error
 	return service.Send(textOf(n), &types.Params{})
 }
 
-// incidentKey identifies a message's incident to a pager. A trouble ignores the key in the URL:
-// its end would resolve every other incident with that key.
+// incidentKey returns the key that identifies a message's incident to a pager. A trouble uses its own ID
+// instead of the key configured in the URL. Otherwise the end of one trouble would resolve every incident
+// with that key.
 func incidentKey(configured string, n model.Notice) string {
 	return cmp.Or(n.About.Trouble, configured, n.ID)
 }

@@ -124,7 +124,7 @@ func Passed(u *model.Upgrade) {
 	}
 }
 
-// Useless makes the canary test report that the new version does not work.
+// Useless marks u's canary test as having found that the new version does not work.
 func Useless(u *model.Upgrade) *model.Upgrade { u.Proof.Unfit = true; return u }
 
 // Asking applies change to u and returns u.
