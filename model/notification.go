@@ -22,7 +22,7 @@ const (
 func NoticeTypes() []string {
 	return []string{NoticeWaiting, NoticeReverted, NoticeFailed, NoticeRolledBack, NoticeFinished,
 		NoticeMemberDown, NoticeMemberUp, NoticeServiceUnhealthy, NoticeServiceHealthy,
-		NoticeServiceDrift, NoticeServiceDriftOver, NoticeBackupFailed, NoticeBackupRecovered}
+		NoticeServiceDrift, NoticeServiceDriftOver, NoticeBackupFailed, NoticeBackupRecovered, NoticePatchRefused, NoticeMaintenance}
 }
 
 // Notice is a message and its delivery state for each receiver.

@@ -27,12 +27,14 @@ type Receipt struct {
 
 	Members []ReceiptMember `json:"members"`
 
-	// The remaining fields appear only in receipts for services. Earlier releases reject such a
+	// The remaining fields appear only in receipts for services and hosts. Earlier releases reject such a
 	// receipt, so they cannot mistake From and To for versions of theseusd.
 
 	Service  string `json:"service,omitempty"`   // the name of the package
 	Restart  bool   `json:"restart,omitempty"`   // a rolling restart, which has no Archive
 	NoReturn string `json:"no-return,omitempty"` // when it passed its point of no return
+
+	Hosts *HostRun `json:"hosts,omitempty"` // a patch or a reboot, which has no Archive and no versions
 }
 
 // Approval identifies who started or scheduled an upgrade, according to the audit trail.
@@ -57,6 +59,8 @@ type ReceiptMember struct {
 	// Service is set in an entry for a service. Ran then holds the instance's trees before and
 	// after the upgrade, and there are no probes.
 	Service string `json:"service,omitempty"`
+	// Host is set in a patch or a reboot. For a host that had no turn it is only the plan.
+	Host *HostWork `json:"host,omitempty"`
 }
 
 // SignedReceipt is a receipt as a JSON Web Signature (RFC 7515).

@@ -75,10 +75,13 @@ func (a Archive) Label() string {
 
 // Title returns the package's version for display, preceded by the name of a service package.
 func (a Archive) Title() string {
+	if a.Hosts != nil {
+		return "the " + a.Hosts.Noun()
+	}
 	if a.Service == "" {
 		return a.Version
 	}
-	return a.Service + " " + a.Label()
+	return strings.TrimSpace(a.Service + " " + a.Label()) // a registered service may have no version
 }
 
 // OfServices reports whether u is an upgrade of services. u may be nil.
@@ -104,6 +107,9 @@ type Instance struct {
 	DebVersion string `json:"deb-version,omitempty"`
 	// Packaged is true if the current tree comes from a package, and false if from the adoption.
 	Packaged bool `json:"packaged,omitempty"`
+	// Registered is true if the service has no tree, from protocol level 8 on. Version is then the last
+	// one that it reported, if any, and Image is a constant.
+	Registered bool `json:"registered,omitempty"`
 
 	Timeout  time.Duration `json:"timeout"`            // of the current tree's manifest
 	Commands []string      `json:"commands,omitempty"` // the names of that manifest's commands
@@ -137,7 +143,7 @@ type ServiceBackup struct {
 	Run     int    `json:"run"`
 }
 
-// Service is an adopted service, as GET /api/v3/services lists it.
+// Service is an adopted or registered service, as GET /api/v3/services lists it.
 type Service struct {
 	Name    string
 	Version string          // the lowest version on any host
@@ -156,4 +162,5 @@ type ServiceMember struct {
 	Issues  []string `json:",omitempty"`
 
 	DebVersion string `json:",omitempty"` // see ServiceBuild
+	Registered bool   `json:",omitempty"` // see Instance
 }

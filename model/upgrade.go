@@ -27,6 +27,8 @@ type Archive struct {
 	// Restart marks a rolling restart of a service. There is no package, and Digest is only an
 	// identifier.
 	Restart bool `json:"restart,omitempty"`
+	// Hosts marks a patch or a reboot of the hosts, which has no package and no version either.
+	Hosts *HostRun `json:"hosts,omitempty"`
 }
 
 // RunsOn reports whether m reports both the package's image for its platform and the package's
@@ -314,6 +316,8 @@ type Progress struct {
 	Service string `json:"service,omitempty"`
 	// FromDeb is the instance's DebVersion at staging, from protocol level 8 on.
 	FromDeb string `json:"from-deb,omitempty"`
+	// Host is set in a patch or a reboot, once the host has been checked.
+	Host *HostWork `json:"host,omitempty"`
 }
 
 // Canary is a test write through an upgraded member.

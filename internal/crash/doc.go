@@ -69,3 +69,20 @@ func HostPoints() []string {
 		"release-done",   // the adoption's record is removed
 	}
 }
+
+// HostTurnPoints returns the crash points of a host's turn, in order.
+func HostTurnPoints() []string {
+	return []string{
+		"host-drain",     // the drain command of a service runs
+		"host-hand-over", // its hand-over command runs
+		"host-leaving",   // leaving is recorded
+		"host-stop",      // a service stops
+		"host-install",   // the package manager is started, or asked for its result
+		"host-reboot",    // the reboot is requested
+		"host-start",     // a service starts
+		"host-probation", // probation is recorded
+		"host-undrain",   // the undrain command of a service runs
+		"host-done",      // done is recorded
+		"host-fail",      // a failure is written to the journal
+	}
+}

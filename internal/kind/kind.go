@@ -3,6 +3,7 @@
 package kind
 
 import (
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/kind/self"
 	"github.com/theseusd/theseus/internal/kind/servicerestart"
 	"github.com/theseusd/theseus/internal/kind/serviceupgrade"
@@ -13,6 +14,8 @@ import (
 // OfArchive returns the kind of the run that has an archive.
 func OfArchive(a model.Archive) *spec.Kind {
 	switch {
+	case a.Hosts != nil:
+		return &hostrun.Kind
 	case !a.OfServices():
 		return &self.Kind
 	case a.Restart:

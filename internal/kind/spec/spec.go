@@ -35,6 +35,9 @@ type Traits struct {
 	// HasPasses is set if the units are instances of services. Each service has a pass over its hosts,
 	// which may have waves and a point of no return. Instances are probed until the completion.
 	HasPasses bool
+	// TakesHost is set if a turn covers a whole host: its services and its member. The holder itself
+	// hands leaderships over. Its claimed turn never expires, because the host may still be out.
+	TakesHost bool
 }
 
 // Unit is one thing on one host that a run acts on: theseusd, or an instance of a service.
@@ -60,6 +63,8 @@ type Words struct {
 	Change func(a model.Archive, cluster, from, to string) string
 	// Finished is the result of a run that has reached all hosts but those named. members is by ID.
 	Finished func(up *model.Upgrade, members map[string]model.Member, but []string) string
+	// Checked, if set, returns a remark on the results of all checks, or "".
+	Checked func(up *model.Upgrade, members map[string]model.Member) string
 	// Completed is the result of the completion.
 	Completed func(a model.Archive, cluster string) string
 	// Reverted says that a row's unit went back from one version to another.

@@ -1,0 +1,186 @@
+// Package hostrun is the kind of run that patches or reboots the hosts.
+package hostrun
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/kind/spec"
+	"github.com/theseusd/theseus/internal/timetext"
+	"github.com/theseusd/theseus/model"
+)
+
+// Kind is a patch or a reboot.
+var Kind = spec.Kind{
+	ID: "hosts", Level: 8,
+	Traits: spec.Traits{AnyProcessResumes: true, TakesHost: true},
+	Unit: func(_ *model.Upgrade, row model.Progress, _ model.Member) spec.Unit {
+		return spec.Unit{Arrived: row.Step == model.StepDone || row.Step == model.StepSkipped}
+	},
+	Words: spec.Words{
+		Name:     name,
+		Subject:  func(a model.Archive, _, _ string) string { return name(a) },
+		Change:   func(a model.Archive, _, _, _ string) string { return name(a) },
+		Finished: finished,
+		Checked: func(up *model.Upgrade, members map[string]model.Member) string {
+			return Differences(up.Members, members)
+		},
+		Completed: func(a model.Archive, _ string) string { return name(a) },
+		Step:      step, Turn: turn,
+		NextTurn:     func(*model.Upgrade) string { return "every host to be healthy before the next one takes its turn" },
+		Verification: func(_, limit string) string { return "a last health check on every host" + limit },
+		Check:        "the checks and downloads", Checks: "all checks",
+		Start: func(a model.Archive) string {
+			return "the hosts that are not done are checked again, and " + name(a) + " continues one host at a time"
+		},
+		Complete:        func(a model.Archive) string { return name(a) + " ends" },
+		NoRollback:      "a patch or a reboot cannot be undone",
+		AfterCompletion: "`theseus system upgrade history` names the old versions",
+		Choices: spec.Choices{
+			Stop:    "theseus system upgrade unstage: stop after the current host",
+			Discard: "theseus system upgrade unstage",
+		},
+	},
+}
+
+func name(a model.Archive) string { return "the " + a.Hosts.Title() }
+
+// Describe says in a few words what a host has to do, or has done.
+func Describe(w model.HostWork) string {
+	var parts []string
+	if len(w.Packages) > 0 {
+		parts = append(parts, model.Counted(len(w.Packages), "package"))
+	}
+	if w.Reboot {
+		parts = append(parts, "reboot")
+	} else if len(w.Restart) > 0 {
+		parts = append(parts, "restart of "+strings.Join(w.Restart, ", "))
+	}
+	return cmp.Or(strings.Join(parts, ", "), "nothing to do")
+}
+
+// finished names the hosts by their results. A host with pending updates is never called patched.
+func finished(up *model.Upgrade, members map[string]model.Member, _ []string) string {
+	hosts := map[string][]string{} // by result
+	var order []string
+	add := func(result, id string) {
+		if hosts[result] == nil {
+			order = append(order, result)
+		}
+		hosts[result] = append(hosts[result], cmp.Or(members[id].Name, id))
+	}
+	for _, row := range up.Members {
+		if row.Host != nil {
+			add(result(*up.Archive.Hosts, *row.Host), row.ID)
+		}
+	}
+	for _, id := range up.Options.Exclude {
+		add("left out", id)
+	}
+	for i, result := range order {
+		order[i] = list(hosts[result], 10) + ": " + result
+	}
+	return strings.Join(order, "; ")
+}
+
+func result(run model.HostRun, w model.HostWork) string {
+	var parts []string
+	switch {
+	case len(w.Packages) > 0 && len(w.LeftOut) > 0:
+		parts = append(parts, "patched in part")
+	case len(w.Packages) > 0 && run.Security:
+		parts = append(parts, "security updates installed")
+	case len(w.Packages) > 0:
+		parts = append(parts, "patched")
+	case run.Security && len(w.LeftOut) == 0:
+		parts = append(parts, "no security updates")
+	case run.Patch && len(w.LeftOut) == 0:
+		parts = append(parts, "no updates")
+	}
+	switch {
+	case w.Reboot:
+		parts = append(parts, "rebooted")
+	case len(w.Restart) > 0:
+		parts = append(parts, "restarted "+strings.Join(w.Restart, ", "))
+	case !run.Patch:
+		parts = append(parts, "not rebooted")
+	}
+	if len(w.LeftOut) > 0 {
+		parts = append(parts, "updates of "+list(w.LeftOut, 5)+" were left out")
+	}
+	if w.NeedsReboot != "" {
+		parts = append(parts, w.NeedsReboot)
+	}
+	return strings.Join(parts, ", ")
+}
+
+// Differences names the packages of which hosts are to get different versions, or returns "".
+func Differences(rows []model.Progress, members map[string]model.Member) string {
+	hosts := map[string]map[string]string{} // by package and version, the first host
+	for _, row := range rows {
+		for _, p := range cmp.Or(row.Host, &model.HostWork{}).Packages {
+			if hosts[p.Name] == nil {
+				hosts[p.Name] = map[string]string{}
+			}
+			hosts[p.Name][p.To] = cmp.Or(hosts[p.Name][p.To], members[row.ID].Name)
+		}
+	}
+	var found []string
+	for _, name := range slices.Sorted(maps.Keys(hosts)) {
+		var versions []string
+		for _, version := range slices.Sorted(maps.Keys(hosts[name])) {
+			versions = append(versions, version+" on "+hosts[name][version])
+		}
+		if len(versions) > 1 {
+			found = append(found, name+" ("+strings.Join(versions, ", ")+")")
+		}
+	}
+	if len(found) == 0 {
+		return ""
+	}
+	return "the hosts get different versions of " + list(found, 10)
+}
+
+// list joins the first items, and counts the rest.
+func list(items []string, limit int) string {
+	if len(items) > limit {
+		return fmt.Sprintf("%s and %d more", strings.Join(items[:limit], ", "), len(items)-limit)
+	}
+	return strings.Join(items, ", ")
+}
+
+func step(_ *model.Upgrade, row model.Progress, _ spec.Unit) string {
+	w := cmp.Or(row.Host, &model.HostWork{})
+	switch {
+	case row.Step == model.StepWaiting:
+		return "asks whether its services can spare it"
+	case row.Step == model.StepDraining:
+		return "drains and hands over"
+	case row.Step == model.StepProbation:
+		return "is on probation"
+	case row.Step != model.StepLeaving:
+		return "has claimed its turn"
+	case w.Stage == model.HostInstalling:
+		return "installs " + model.Counted(len(w.Packages), "package")
+	case w.Stage == model.HostRebooting:
+		return "reboots"
+	case w.Stage == model.HostRestarting:
+		return "restarts " + strings.Join(w.Restart, ", ")
+	}
+	return "is out of service"
+}
+
+func turn(up *model.Upgrade, row model.Progress, host string) string {
+	switch row.Step {
+	case model.StepProbation:
+		return fmt.Sprintf("%s to stay healthy for %s", host, timetext.Span(up.Options.Probation))
+	case model.StepLeaving:
+		return host + ", which " + step(up, row, spec.Unit{})
+	case model.StepDraining:
+		return host + " to be drained, and to hand over what it leads"
+	}
+	return host + " to be ready for its turn"
+}

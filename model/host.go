@@ -1,0 +1,192 @@
+package model
+
+// Need is an answer that may be unknown.
+type Need string
+
+const (
+	NeedYes     Need = "yes"
+	NeedNo      Need = "no"
+	NeedUnknown Need = "unknown"
+)
+
+// Host is a member's host, as GET /api/v3/hosts lists it.
+type Host struct {
+	Name string
+	HostStatus
+	Leads       []string     // the services whose leader it has, and "theseus"
+	Maintenance *Maintenance // nil unless it is in maintenance
+	State       string       `json:",omitempty"` // its part in the current run or maintenance, for display
+	Offline     bool         `json:",omitempty"` // its member does not answer
+}
+
+// HostStatus is the state of a host's operating system.
+type HostStatus struct {
+	Enabled bool // root allows patches and reboots
+
+	// Updates counts the packages that a patch would upgrade, by the lists of the last refresh.
+	Updates         int
+	SecurityUpdates int
+	Packages        []PackageChange `json:",omitempty"` // those, and the ones that are left out
+	// SecuritySince is since when the host has had security updates without a break, RFC 3339.
+	SecuritySince string `json:",omitempty"`
+	// Unknown says why the updates could not be determined. The counts are then 0.
+	Unknown string `json:",omitempty"`
+
+	NeedsReboot  Need
+	RebootReason string `json:",omitempty"`
+	// NeedsRestart names the services that run a replaced file, and Replaced its package for each.
+	NeedsRestart []string
+	Replaced     map[string]string `json:",omitempty"`
+
+	Kernel   string   `json:",omitempty"`
+	BootID   string   `json:",omitempty"`
+	Warnings []string `json:",omitempty"`
+}
+
+// HostPlan is the result of a dry run of a patch or a reboot.
+type HostPlan struct {
+	OK       bool          `json:"ok"` // no finding refuses a start
+	Findings []Finding     `json:"findings"`
+	Hosts    []PlannedHost `json:"hosts"` // in the expected order of their turns; empty after a refusal
+}
+
+// PlannedHost is one host of a HostPlan.
+type PlannedHost struct {
+	Name string `json:"name"`
+	HostWork
+	Leads []string `json:"leads,omitempty"` // the services among Restart whose leader it has
+}
+
+// PackageChange is an update of one of the distribution's packages.
+type PackageChange struct {
+	Name     string `json:"name"`           // with the architecture, unless that is the host's
+	From     string `json:"from,omitempty"` // "" for a new package
+	To       string `json:"to"`
+	Security bool   `json:"security,omitempty"`
+	LeftOut  string `json:"left-out,omitempty"` // why a patch does not install it
+}
+
+// RebootRule says which hosts a run reboots.
+type RebootRule string
+
+const (
+	RebootAlways   RebootRule = "always"
+	RebootIfNeeded RebootRule = "if-needed"
+	RebootNever    RebootRule = "never"
+)
+
+// HostRun describes a patch or a reboot of the hosts. Records have it from protocol level 8 on.
+type HostRun struct {
+	Patch    bool       `json:"patch,omitempty"`
+	Security bool       `json:"security,omitempty"` // the patch has only security updates
+	Reboot   RebootRule `json:"reboot"`
+	// Only holds the IDs of the hosts to work on; empty means all. The others must stay healthy.
+	Only []string `json:"only,omitempty"`
+}
+
+// Noun returns "patch" or "reboot".
+func (r HostRun) Noun() string {
+	if r.Patch {
+		return "patch"
+	}
+	return "reboot"
+}
+
+// Title names the run for display.
+func (r HostRun) Title() string { return r.Noun() + " of the hosts" }
+
+// HostWork is one host's part in a patch or a reboot: the plan before its turn, and the result after it.
+type HostWork struct {
+	Packages []PackageChange `json:"packages,omitempty"`
+	LeftOut  []string        `json:"left-out,omitempty"` // names of packages whose updates stay pending
+	Restart  []string        `json:"restart,omitempty"`  // services, in the order in which they stop
+	Reboot   bool            `json:"reboot,omitempty"`
+	// NeedsReboot is why the host still needs a reboot that the run does not allow.
+	NeedsReboot string `json:"needs-reboot,omitempty"`
+
+	Stage  HostStage `json:"stage,omitempty"` // only during the step leaving
+	Since  string    `json:"since,omitempty"` // start of the stage, RFC 3339
+	Before Boot      `json:"before"`
+	After  Boot      `json:"after,omitzero"` // set when its turn has got to the probation
+}
+
+// HostStage is the part of its turn that a host is in.
+type HostStage string
+
+const (
+	HostInstalling HostStage = "installing"
+	HostRestarting HostStage = "restarting"
+	HostRebooting  HostStage = "rebooting"
+)
+
+// Empty reports whether the host needs no turn.
+func (w HostWork) Empty() bool { return len(w.Packages) == 0 && len(w.Restart) == 0 && !w.Reboot }
+
+// Boot identifies one boot of a host.
+type Boot struct {
+	ID     string `json:"id"`
+	Kernel string `json:"kernel"`
+}
+
+// MaintenanceStep is the state of a maintenance.
+type MaintenanceStep string
+
+const (
+	MaintenanceEntering MaintenanceStep = "entering" // waits for the gates, drains and hands over
+	MaintenanceEntered  MaintenanceStep = "entered"  // the host may go
+	MaintenanceExiting  MaintenanceStep = "exiting"  // starts its services, waits for health and undrains
+)
+
+// Maintenance records that a host is out of service for an operator's own work. A cluster has at
+// most one, from protocol level 8 on.
+type Maintenance struct {
+	ID     string
+	Member string // ID
+	By     string
+	Reason string
+	Since  string // RFC 3339
+	Step   MaintenanceStep
+	Why    string `json:",omitempty"` // what the step waits for
+
+	Stop bool // its services are stopped too
+	// Exclude holds the IDs of members that may be down, and IgnoreQuorum accepts too few voters.
+	Exclude      []string `json:",omitempty"`
+	IgnoreQuorum bool     `json:",omitempty"`
+}
+
+// MaintenanceRequest is the body of a request to enter a maintenance.
+type MaintenanceRequest struct {
+	Reason       string   `json:"reason"`
+	Stop         bool     `json:"stop,omitempty"`
+	Exclude      []string `json:"exclude,omitempty"` // names or IDs
+	IgnoreQuorum bool     `json:"ignore-quorum,omitempty"`
+}
+
+// PatchSchedule says when the cluster patches its hosts by itself.
+type PatchSchedule struct {
+	Window   string `json:"window"` // as Options.Window; one patch starts each time it opens
+	Security bool   `json:"security,omitempty"`
+}
+
+// PatchScheduleStatus is the patch schedule with its last result. Times are RFC 3339.
+type PatchScheduleStatus struct {
+	PatchSchedule
+	By    string        `json:"by"`
+	Since string        `json:"since"`
+	Next  string        `json:"next,omitempty"` // the next attempt; not stored
+	Last  *PatchAttempt `json:"last,omitempty"`
+}
+
+// PatchAttempt is the schedule's result in one opening of its window.
+type PatchAttempt struct {
+	At      string `json:"at"`
+	Closes  string `json:"closes"`            // the end of that opening
+	Upgrade string `json:"upgrade,omitempty"` // ID of the patch that was started or continued
+	Refusal string `json:"refusal,omitempty"` // why none was
+}
+
+// Types of messages about hosts, from protocol level 8 on.
+const (
+	NoticePatchRefused = "patch.refused"     // the schedule could not start a patch
+	NoticeMaintenance  = "maintenance.lasts" // a host has been in maintenance for another day
+)
