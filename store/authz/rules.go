@@ -25,7 +25,7 @@ func (r rule) unless(why func(proposal) error) rule { r.also = why; return r }
 // rules returns the authorization table, with a row for each log command.
 func rules() map[fsm.Op]rule {
 	all := map[fsm.Op]rule{}
-	for _, part := range []map[fsm.Op]rule{ofMembers(), ofUsers(), ofData(), ofStaging(), ofUpgrade(), controlRules(), ofTurn(), ofServices(), ofJobs(), nextRules()} {
+	for _, part := range []map[fsm.Op]rule{ofMembers(), ofUsers(), ofData(), ofStaging(), ofUpgrade(), controlRules(), ofTurn(), ofServices(), ofHosts(), ofJobs(), nextRules()} {
 		maps.Copy(all, part)
 	}
 	return all
@@ -182,6 +182,19 @@ func ofServices() map[fsm.Op]rule {
 		fsm.OpServiceRestart: by(user()).upTo(dataLimit),
 		fsm.OpUpgradeRecall:  by(everyMember()), // also for a member whose store has stopped
 		fsm.OpServiceBackup:  by(itself(func(c fsm.ServiceBackup) string { return c.Member })),
+	}
+}
+
+func ofHosts() map[fsm.Op]rule {
+	return map[fsm.Op]rule{
+		fsm.OpHostsStart:       by(user()).upTo(dataLimit),
+		fsm.OpHostWork:         by(itself(func(c fsm.HostWork) string { return c.Member })).upTo(dataLimit),
+		fsm.OpHostGiveUp:       onlyBy(user()),
+		fsm.OpMaintenanceEnter: onlyBy(user()),
+		fsm.OpMaintenanceExit:  onlyBy(user()),
+		fsm.OpMaintenanceStep:  by(itself(func(c fsm.MaintenanceStep) string { return c.Member })),
+		fsm.OpPatchSchedule:    onlyBy(user()),
+		fsm.OpPatchAttempt:     onlyBy(leader()),
 	}
 }
 

@@ -256,6 +256,12 @@ var audited = sync.OnceValue(func() map[Op]auditedOp {
 		OpBackupMade:      in(model.AuditWork, func(c BackupMade) string { return "made backup " + c.Backup.Name }),
 		OpRestoreCommit:   in(model.AuditAdmin, func(c RestoreCommit) string { return fmt.Sprintf("restored a backup of %d records", c.Records) }),
 
+		OpHostsStart:       in(model.AuditUpgrade, func(c HostsStart) string { return c.Note }),
+		OpHostGiveUp:       in(model.AuditUpgrade, func(c HostRef) string { return c.Note }),
+		OpMaintenanceEnter: in(model.AuditUpgrade, func(c MaintenanceEnter) string { return c.Note }),
+		OpMaintenanceExit:  in(model.AuditUpgrade, func(c HostRef) string { return c.Note }),
+		OpPatchSchedule:    in(model.AuditUpgrade, describePatchSchedule),
+
 		OpBackupSchedule:   in(model.AuditAdmin, wordsOfBackupSchedule),
 		OpBackupUnschedule: in(model.AuditAdmin, func(BackupUnschedule) string { return "removed the backup schedule" }),
 		OpProfilesRestore:  in(model.AuditAdmin, wordsOfProfilesRestore),

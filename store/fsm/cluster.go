@@ -144,6 +144,13 @@ func removeMember(e entry, c MemberRemove) error {
 	if err != nil {
 		return err
 	}
+	if m, err := NewView(e.tx).Maintenance(); err != nil {
+		return err
+	} else if m != nil && m.Member == c.ID {
+		if err := e.drop(bucketRecords, keyMaintenance); err != nil {
+			return err
+		}
+	}
 	return e.drop(bucketMembers, []byte(c.ID))
 }
 

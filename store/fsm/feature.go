@@ -33,5 +33,6 @@ func Features() []Feature {
 		{Name: "backup-schedule", What: "scheduled backups with retention", Needs: OpBackupSchedule},
 		{Name: "profile-restore", What: "restoring single profiles from a backup into a running cluster", Needs: OpProfilesRestore},
 		{Name: "troubles", What: "messages about members that are down, unhealthy services, drift and failed backups", Needs: OpTroublesPut},
+		{Name: "hosts", What: "registered services, and patches, reboots and maintenance of hosts", Needs: OpHostsStart},
 	}, nextFeatures()...)
 }

@@ -90,11 +90,11 @@ func behaviourIn(tx *bolt.Tx) (behaviour, error) {
 // Some level 3 commands gained optional fields later. These methods refuse those fields at earlier levels.
 
 func (c UpgradeStart) gate(cluster model.Cluster) error {
-	return cmp.Or(gateOptions(c.Options, cluster), gateDebs(nil, c.Members, cluster))
+	return cmp.Or(gateOptions(c.Options, cluster), gateFields(nil, c.Members, cluster))
 }
 
 func (c ScheduleDue) gate(cluster model.Cluster) error {
-	return cmp.Or(gateOptions(c.Schedule.Options, cluster), gateDebs(nil, c.Members, cluster))
+	return cmp.Or(gateOptions(c.Schedule.Options, cluster), gateFields(nil, c.Members, cluster))
 }
 
 func (c UpgradeSchedule) gate(cluster model.Cluster) error {
@@ -151,11 +151,11 @@ func gateOptions(o model.Options, cluster model.Cluster) error {
 }
 
 func (c ServiceRestart) gate(cluster model.Cluster) error {
-	return cmp.Or(gateKind(c.Upgrade.Archive, cluster), gateOptions(c.Upgrade.Options, cluster), gateDebs(c.Upgrade.Archive.Services, c.Upgrade.Members, cluster))
+	return cmp.Or(gateKind(c.Upgrade.Archive, cluster), gateOptions(c.Upgrade.Options, cluster), gateFields(c.Upgrade.Archive.Services, c.Upgrade.Members, cluster))
 }
 
 func (c StageCommit) gate(cluster model.Cluster) error {
-	return cmp.Or(gateKind(c.Upgrade.Archive, cluster), gateDebs(c.Upgrade.Archive.Services, c.Upgrade.Members, cluster))
+	return cmp.Or(gateKind(c.Upgrade.Archive, cluster), gateFields(c.Upgrade.Archive.Services, c.Upgrade.Members, cluster))
 }
 
 // gateKind refuses a run whose kind is newer than the cluster's level.
@@ -169,7 +169,11 @@ func GateDebVersions(cluster model.Cluster) error {
 	return op{level: 8}.gate("the Debian version of a service", cluster)
 }
 
-func gateDebs(builds []model.ServiceBuild, rows []model.Progress, cluster model.Cluster) error {
+// gateFields refuses the fields that builds and rows have from protocol level 8 on.
+func gateFields(builds []model.ServiceBuild, rows []model.Progress, cluster model.Cluster) error {
+	if slices.ContainsFunc(rows, func(p model.Progress) bool { return p.Host != nil }) {
+		return op{level: hostLevel}.gate("the work of a host", cluster)
+	}
 	if slices.ContainsFunc(builds, func(b model.ServiceBuild) bool { return b.DebVersion != "" }) ||
 		slices.ContainsFunc(rows, func(p model.Progress) bool { return p.FromDeb != "" }) {
 		return GateDebVersions(cluster)
@@ -191,6 +195,9 @@ func (c MemberReport) gate(cluster model.Cluster) error {
 	if err := gateTyped(c.Member.LostBinary != "", "lost-binary", cluster); err != nil || len(c.Member.Services) == 0 {
 		return err
 	}
+	if slices.ContainsFunc(c.Member.Services, func(in model.Instance) bool { return in.Registered }) {
+		return op{level: hostLevel}.gate("a registered service", cluster)
+	}
 	if slices.ContainsFunc(c.Member.Services, func(in model.Instance) bool { return in.DebVersion != "" }) {
 		return GateDebVersions(cluster)
 	}
@@ -199,7 +206,7 @@ func (c MemberReport) gate(cluster model.Cluster) error {
 
 func (c StageAnnounce) gate(cluster model.Cluster) error {
 	if a := c.Staging.Archive; a.OfServices() || a.Service != "" || a.Restart {
-		return cmp.Or(op{level: serviceLevel}.gate("a package of services", cluster), gateDebs(a.Services, nil, cluster))
+		return cmp.Or(gateKind(a, cluster), op{level: serviceLevel}.gate("a package of services", cluster), gateFields(a.Services, nil, cluster))
 	}
 	for _, m := range c.Staging.Archive.Migrations {
 		if m.Stall != 0 || m.Undo {

@@ -52,7 +52,10 @@ func announce(e entry, c StageAnnounce) error {
 
 // mayStage refuses a new upgrade until the previous one has finished, has no open turn and is completed.
 // Otherwise staging would silently make its rollback impossible.
-func mayStage(e entry) error {
+func mayStage(e entry) error { return mayStageBeside(e, keyUpgrade, keyRelease) }
+
+// mayStageBeside is mayStage for the upgrades under some keys.
+func mayStageBeside(e entry, keys ...[]byte) error {
 	b, err := behaviourIn(e.tx)
 	if err != nil {
 		return err
@@ -60,7 +63,7 @@ func mayStage(e entry) error {
 	if e.tx.Bucket(bucketRecords).Get(keyStaging) != nil {
 		return ErrConflict
 	}
-	for _, key := range [][]byte{keyUpgrade, keyRelease} {
+	for _, key := range keys {
 		u, ok, err := get[model.Upgrade](e.tx, bucketRecords, key)
 		if err != nil {
 			return err

@@ -174,7 +174,7 @@ func (o op) from(level int) op {
 // ops builds the table, so that it need not be package state.
 func ops() map[Op]op {
 	table := map[Op]op{}
-	for _, part := range []map[Op]op{clusterOps(), authorityOps(), userOps(), profileOps(), stageOps(), upgradeOps(), controlOps(), rollbackOps(), turnOps(), serviceOps(), impactOps(), noticeOps(), jobOps(), migrationOps(), backupOps(), backupScheduleOps(), profileRestoreOps(), troubleOps(), restoreOps(), convertOps(), eventOps(), nextOps()} {
+	for _, part := range []map[Op]op{clusterOps(), authorityOps(), userOps(), profileOps(), stageOps(), upgradeOps(), controlOps(), rollbackOps(), turnOps(), serviceOps(), hostOps(), impactOps(), noticeOps(), jobOps(), migrationOps(), backupOps(), backupScheduleOps(), profileRestoreOps(), troubleOps(), restoreOps(), convertOps(), eventOps(), nextOps()} {
 		maps.Copy(table, part)
 	}
 	maps.Copy(table, actOps(table))

@@ -141,12 +141,12 @@ func mayClaim(e entry, u *model.Upgrade) bool {
 // mayTakeTurn reports whether members may be upgraded: during the rollout, or late, after its end, unless a
 // newer upgrade has superseded it.
 func mayTakeTurn(e entry, u *model.Upgrade) bool {
-	return !u.Stop && u.Paused == nil && u.Rollback == "" && (u.Phase == model.PhaseRolling || u.Phase == model.PhaseFinished && isNewest(e, u))
+	return !inMaintenance(e) && !u.Stop && u.Paused == nil && u.Rollback == "" && (u.Phase == model.PhaseRolling || u.Phase == model.PhaseFinished && isNewest(e, u))
 }
 
 // mayRollBack reports whether members may be reverted.
 func mayRollBack(e entry, u *model.Upgrade) bool {
-	return !u.Stop && u.Paused == nil && u.NoReturn == nil && isNewest(e, u) && (u.Phase == model.PhaseReverting || u.Phase == model.PhaseFailed && u.Rollback == "")
+	return !inMaintenance(e) && !u.Stop && u.Paused == nil && u.NoReturn == nil && isNewest(e, u) && (u.Phase == model.PhaseReverting || u.Phase == model.PhaseFailed && u.Rollback == "")
 }
 
 // isNewest reports whether no later upgrade than u is staged or being staged.

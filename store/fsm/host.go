@@ -1,0 +1,133 @@
+package fsm
+
+import (
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/model"
+)
+
+// The commands for patches and reboots. Their turns use the commands of an upgrade.
+const (
+	OpHostsStart Op = "hosts.start"
+	OpHostWork   Op = "host.work"
+	OpHostGiveUp Op = "host.give-up"
+)
+
+// hostLevel is the protocol level that introduced runs of hosts, maintenance and registered services.
+const hostLevel = 8
+
+// HostsStart stages and starts a patch or a reboot.
+type HostsStart struct {
+	Upgrade model.Upgrade `json:"upgrade"`
+	// Closes is set if the patch schedule starts it; see model.PatchAttempt.
+	Closes string `json:"closes,omitempty"`
+	Note   string `json:"note"`
+}
+
+// HostWork records a host's plan during the checks, or its progress during its turn.
+type HostWork struct {
+	ID      string         `json:"id"`
+	Run     int            `json:"run"`
+	Member  string         `json:"member"`
+	Attempt int            `json:"attempt,omitempty"` // of the turn; 0 during the checks
+	Work    model.HostWork `json:"work"`
+	Note    string         `json:"note"`
+}
+
+// HostRef names a member's host.
+type HostRef struct {
+	Member string `json:"member"`
+	By     string `json:"by"`
+	Note   string `json:"note"`
+}
+
+func hostOps() map[Op]op {
+	ref := HostRef{Member: "sample"}
+	all := map[Op]op{
+		OpHostsStart:       with(startHosts, HostsStart{}),
+		OpHostWork:         with(noteHostWork, HostWork{ID: "sample"}),
+		OpHostGiveUp:       with(giveUpHost, ref),
+		OpMaintenanceEnter: with(enterMaintenance, MaintenanceEnter{}),
+		OpMaintenanceStep:  with(stepMaintenance, MaintenanceStep{ID: "sample"}),
+		OpMaintenanceExit:  with(exitMaintenance, ref),
+		OpPatchSchedule:    with(schedulePatches, PatchSchedule{}),
+		OpPatchAttempt:     with(notePatchAttempt, PatchAttempt{}),
+	}
+	for name, row := range all {
+		all[name] = row.from(hostLevel)
+	}
+	return all
+}
+
+// startHosts replaces a patch or a reboot that has failed, since that has no package to keep.
+func startHosts(e entry, c HostsStart) error {
+	u := c.Upgrade
+	if !kind.Of(&u).TakesHost || u.Phase != model.PhaseStaged {
+		return ErrInvalid
+	}
+	before, err := (&View{tx: e.tx, known: e.known}).Upgrade()
+	if err != nil {
+		return err
+	}
+	if inMaintenance(e) {
+		return ErrConflict
+	}
+	if kind.Of(before).TakesHost && before.Phase == model.PhaseFailed {
+		if err := mayStageBeside(e, keyRelease); err != nil {
+			return err
+		}
+	} else if err := mayStage(e); err != nil {
+		return err
+	}
+	if c.Closes != "" {
+		if err := notePatchAttempt(e, PatchAttempt{Attempt: model.PatchAttempt{Closes: c.Closes, Upgrade: u.ID}}); err != nil {
+			return err
+		}
+	}
+	if before != nil && before.Phase == model.PhaseFailed {
+		err = addToHistory(e, *before)
+	} else {
+		err = vacate(e)
+	}
+	if err != nil {
+		return err
+	}
+	if err := e.putUpgrade(keyUpgrade, u); err != nil {
+		return err
+	}
+	return startUpgrade(e, UpgradeStart{ID: u.ID, Options: u.Options, Members: u.Members, Note: c.Note})
+}
+
+// noteHostWork also proves to a holder that it still has its turn.
+func noteHostWork(e entry, c HostWork) error {
+	return changeMember(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
+		checks := u.Phase == model.PhaseChecking && c.Attempt == 0 && p.Step == model.StepWaiting
+		if !kind.Of(u).TakesHost || u.Runs != c.Run || !checks && !hasTurn(u, c.Member, c.Attempt) {
+			return ErrConflict
+		}
+		if c.Work.Stage != "" {
+			c.Work.Since = e.at
+		}
+		p.Host = &c.Work
+		return nil
+	})
+}
+
+// giveUpHost ends a host's maintenance at once, or fails its turn.
+func giveUpHost(e entry, c HostRef) error {
+	v := &View{tx: e.tx, known: e.known}
+	if m, err := v.Maintenance(); err != nil {
+		return err
+	} else if m != nil && m.Member == c.Member {
+		return e.drop(bucketRecords, keyMaintenance)
+	}
+	u, err := v.Upgrade()
+	if err != nil {
+		return err
+	}
+	if !kind.Of(u).TakesHost || u.TurnOf(c.Member) == nil {
+		return ErrConflict
+	}
+	row := u.Member(c.Member)
+	return stepTurn(e, TurnStep{ID: u.ID, Member: c.Member, Attempt: row.Attempt, From: row.Step, To: model.StepFailed, Boot: row.Boot,
+		Reason: "its turn was given up by " + c.By + " in the step " + string(row.Step), Note: c.Note})
+}

@@ -1,0 +1,101 @@
+package fsm
+
+import (
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/model"
+)
+
+// The commands of a maintenance. It excludes every turn, and every turn excludes it.
+const (
+	OpMaintenanceEnter Op = "maintenance.enter"
+	OpMaintenanceStep  Op = "maintenance.step"
+	OpMaintenanceExit  Op = "maintenance.exit"
+)
+
+// MaintenanceEnter begins a maintenance, or replaces that of the same host while it is exiting.
+type MaintenanceEnter struct {
+	Maintenance model.Maintenance `json:"maintenance"`
+	Note        string            `json:"note"`
+}
+
+// MaintenanceStep is a compare-and-set on the step of a maintenance, by its member.
+type MaintenanceStep struct {
+	ID     string                `json:"id"`
+	Member string                `json:"member"`
+	From   model.MaintenanceStep `json:"from"`
+	To     model.MaintenanceStep `json:"to"` // "" ends the maintenance
+	Why    string                `json:"why,omitempty"`
+}
+
+var keyMaintenance = []byte("maintenance")
+
+// Maintenance returns the cluster's maintenance, or nil.
+func (v *View) Maintenance() (*model.Maintenance, error) {
+	m, ok, err := get[model.Maintenance](v.tx, bucketRecords, keyMaintenance)
+	if err != nil || !ok {
+		return nil, err
+	}
+	return &m, nil
+}
+
+func inMaintenance(e entry) bool { return e.tx.Bucket(bucketRecords).Get(keyMaintenance) != nil }
+
+// BarsMaintenance reports whether a run has a host out, is about to take one, or would take the
+// restart of an instance for a failure of its version. u may be nil.
+func BarsMaintenance(u *model.Upgrade) bool {
+	if u == nil {
+		return false
+	}
+	soaks := kind.Of(u).HasPasses && u.Phase == model.PhaseFinished && !u.Completed
+	return u.Turn != nil || u.Status() == "working" && u.Paused == nil || soaks
+}
+
+func enterMaintenance(e entry, c MaintenanceEnter) error {
+	m := c.Maintenance
+	if _, err := must[model.Member](e.tx, bucketMembers, []byte(m.Member)); err != nil {
+		return err
+	}
+	for _, key := range [][]byte{keyUpgrade, keyRelease} {
+		if u, ok, err := upgradeIn(e.tx, e.known, key); err != nil {
+			return err
+		} else if ok && BarsMaintenance(&u) {
+			return ErrConflict
+		}
+	}
+	if old, err := NewView(e.tx).Maintenance(); err != nil {
+		return err
+	} else if old != nil && (old.Member != m.Member || old.Step != model.MaintenanceExiting) {
+		return ErrConflict
+	}
+	m.Since, m.Step, m.Why = e.at, model.MaintenanceEntering, ""
+	return e.put(bucketRecords, keyMaintenance, m)
+}
+
+func stepMaintenance(e entry, c MaintenanceStep) error {
+	m, err := NewView(e.tx).Maintenance()
+	switch {
+	case err != nil:
+		return err
+	case m == nil || m.ID != c.ID || m.Member != c.Member || m.Step != c.From:
+		return ErrConflict
+	case c.To == "":
+		return e.drop(bucketRecords, keyMaintenance)
+	}
+	m.Step, m.Why = c.To, c.Why
+	return e.put(bucketRecords, keyMaintenance, m)
+}
+
+// exitMaintenance withdraws a maintenance that was never entered, which needs no answer from its host.
+func exitMaintenance(e entry, c HostRef) error {
+	m, err := NewView(e.tx).Maintenance()
+	switch {
+	case err != nil:
+		return err
+	case m == nil || m.Member != c.Member || m.Step == model.MaintenanceExiting:
+		return ErrConflict
+	case m.Step == model.MaintenanceEntering:
+		return e.drop(bucketRecords, keyMaintenance)
+	}
+	m.Step, m.Why = model.MaintenanceExiting, ""
+	return e.put(bucketRecords, keyMaintenance, m)
+}

@@ -1,0 +1,83 @@
+package fsm
+
+import (
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm/outbox"
+)
+
+// The commands of the patch schedule.
+const (
+	OpPatchSchedule Op = "patch.schedule"
+	OpPatchAttempt  Op = "patch.attempt"
+)
+
+// PatchSchedule sets the schedule, or removes it if Schedule is nil.
+type PatchSchedule struct {
+	Schedule *model.PatchSchedule `json:"schedule,omitempty"`
+	By       string               `json:"by"`
+}
+
+// PatchAttempt records the schedule's result in one opening of its window, and queues its message.
+// It is refused once that opening has a patch.
+type PatchAttempt struct {
+	Attempt model.PatchAttempt `json:"attempt"`
+	Notice  *model.Notice      `json:"notice,omitempty"`
+}
+
+var keyPatchSchedule = []byte("patch-schedule")
+
+// PatchSchedule returns the patch schedule, or nil.
+func (v *View) PatchSchedule() (*model.PatchScheduleStatus, error) {
+	s, ok, err := get[model.PatchScheduleStatus](v.tx, bucketRecords, keyPatchSchedule)
+	if err != nil || !ok {
+		return nil, err
+	}
+	return &s, nil
+}
+
+// schedulePatches keeps the last attempt, so that setting a schedule again starts no second patch.
+func schedulePatches(e entry, c PatchSchedule) error {
+	old, err := NewView(e.tx).PatchSchedule()
+	switch {
+	case err != nil:
+		return err
+	case c.Schedule == nil && old == nil:
+		return ErrNotFound
+	case c.Schedule == nil:
+		return e.drop(bucketRecords, keyPatchSchedule)
+	}
+	s := model.PatchScheduleStatus{PatchSchedule: *c.Schedule, By: c.By, Since: e.at}
+	if old != nil {
+		s.Last = old.Last
+	}
+	return e.put(bucketRecords, keyPatchSchedule, s)
+}
+
+func notePatchAttempt(e entry, c PatchAttempt) error {
+	s, err := NewView(e.tx).PatchSchedule()
+	if err != nil {
+		return err
+	}
+	if s == nil || s.Last != nil && s.Last.Closes == c.Attempt.Closes && s.Last.Upgrade != "" {
+		return ErrConflict
+	}
+	if n := c.Notice; n != nil {
+		n.At = e.at
+		if err := e.changeOutbox(nil, func(b *outbox.Box) bool { return b.Add(*n) }); err != nil {
+			return err
+		}
+	}
+	c.Attempt.At = e.at
+	s.Last = &c.Attempt
+	return e.put(bucketRecords, keyPatchSchedule, s)
+}
+
+func describePatchSchedule(c PatchSchedule) string {
+	switch {
+	case c.Schedule == nil:
+		return "removed the patch schedule"
+	case c.Schedule.Security:
+		return "scheduled security patches for " + c.Schedule.Window
+	}
+	return "scheduled patches for " + c.Schedule.Window
+}
