@@ -62,20 +62,23 @@ func (p Plan) Adopt(ctx context.Context) (done Adopted, err error) {
 	for _, file := range slices.Sorted(maps.Keys(a.leftovers(p.Manifest.Paths))) {
 		done.Notes = append(done.Notes, file+" keeps the files that the running service may use, until its next restart by Theseus")
 	}
-	done.Notes = append(done.Notes, p.enableHelper(ctx)...)
+	done.Notes = append(done.Notes, p.service.enableHelper(ctx)...)
 	return done, nil
 }
 
 // enableHelper enables the root helper's socket, which stays off on a host without services. If that fails,
 // it returns a note for the operator.
-func (p Plan) enableHelper(ctx context.Context) (notes []string) {
-	s := p.service
+func (s service) enableHelper(ctx context.Context) (notes []string) {
 	if s.root != "" || os.Geteuid() != 0 {
 		return nil
 	}
 	if err := (Local{}).CheckPrivileged(s.name); err != nil {
-		return []string{"unless theseusd runs as root, it cannot upgrade the service yet: " + err.Error()}
+		return []string{"unless theseusd runs as root, it cannot manage the service yet: " + err.Error()}
 	}
+	return startHelper(ctx)
+}
+
+func startHelper(ctx context.Context) (notes []string) {
 	if err := (unit.Unit{Name: HelperUnit, Timeout: time.Minute}).Enable(ctx); err != nil {
 		return []string{"unless theseusd runs as root, it needs the root helper, which `theseus setup` installs: " + err.Error()}
 	}
@@ -97,12 +100,8 @@ func (a *adopter) probeFirst(ctx context.Context) {
 // checkAccess fails before anything is changed if this user cannot replace the paths.
 func (p Plan) checkAccess() error {
 	for _, path := range append([]string{treesDir + "/" + p.service.name}, p.Manifest.Paths...) {
-		dir := filepath.Dir(p.service.root + path)
-		for !exists(dir) {
-			dir = filepath.Dir(dir)
-		}
-		if !writable(dir) {
-			return refused("this user cannot write to %s: adopt the service as root", dir)
+		if err := checkWritable(filepath.Dir(p.service.root+path), "adopt the service"); err != nil {
+			return err
 		}
 	}
 	return nil

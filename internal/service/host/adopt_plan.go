@@ -182,6 +182,8 @@ func (p Plan) earlier() (adoption, error) {
 	s := p.service
 	a, err := s.readAdoption()
 	switch {
+	case s.registered():
+		return a, refused("%s is registered on this host: run `theseus service release %[1]s%s` first", s.name, s.rootFlag())
 	case model.KindOf(err) == model.NotFound:
 	case err != nil:
 		return a, err

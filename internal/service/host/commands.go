@@ -22,7 +22,13 @@ type runner struct {
 	user shell.User
 }
 
+// runner returns the runner for a user; "" is the user of a registered service's unit.
 func (s service) runner(runAs, member string) (r runner, err error) {
+	if runAs == "" {
+		if runAs, err = s.unitUser(); err != nil {
+			return r, refused("%s: %v", s.name, err)
+		}
+	}
 	if r.user, err = shell.LookupUser(runAs); err != nil {
 		return r, refused("%s: %v", s.name, err)
 	}
@@ -68,7 +74,11 @@ func isVersion(text string) bool { return manifest.SameVersion(text, text) }
 var runnable = []manifest.Command{manifest.Check, manifest.Backup, manifest.SafeToStop, manifest.Drain, manifest.Undrain, manifest.HandOver}
 
 // Run implements Host.
-func (l Local) Run(ctx context.Context, name, image string, c manifest.Command) (result Result, err error) {
+func (l Local) Run(ctx context.Context, name, image string, c manifest.Command) (Result, error) {
+	return l.run(ctx, name, image, c)
+}
+
+func (l Local) run(ctx context.Context, name, image string, c manifest.Command, env ...string) (result Result, err error) {
 	if !slices.Contains(runnable, c) {
 		return result, refused("%.64q is not a command that runs on its own: use one of %v", c, runnable)
 	}
@@ -85,10 +95,9 @@ func (l Local) Run(ctx context.Context, name, image string, c manifest.Command) 
 	if err != nil {
 		return result, err
 	}
-	var env []string
 	switch c {
 	case manifest.Check:
-		env = []string{"THESEUS_NEW=" + s.treeDir(image)}
+		env = []string{"THESEUS_NEW=" + s.filesOf(t)}
 	case manifest.Backup:
 		if result.Backup, err = s.newBackupDir(r.user); err != nil {
 			return Result{}, fmt.Errorf("create a directory for the backup of %s: %w", name, err)

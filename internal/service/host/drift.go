@@ -21,7 +21,7 @@ const driftLimit = 20
 func (l Local) Drift(_ context.Context, name string) ([]string, error) {
 	s := l.service(name)
 	v, err := s.view()
-	if err != nil {
+	if err != nil || v.current.Registered {
 		return nil, err
 	}
 	dir := s.treeDir(v.current.Image)

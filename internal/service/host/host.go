@@ -1,5 +1,5 @@
-// Package host manages the adopted services of one host: their trees, the links to them, and
-// the commands of their manifests. It knows nothing of the cluster.
+// Package host manages the services of one host: the commands of their manifests, and for adopted
+// ones their trees and the links to them. System is the interface for patches and reboots.
 package host
 
 import (
@@ -15,7 +15,7 @@ import (
 // Host is what a member may do with the services of its host, either directly or through the
 // root helper. Its methods may be called concurrently, and repeated after a crash.
 type Host interface {
-	// Services lists the adopted services by name. It runs no command, and is cheap.
+	// Services lists the adopted and the registered services by name. It runs no command, and is cheap.
 	Services(ctx context.Context) ([]Service, error)
 
 	// Install verifies a package and unpacks its trees for the services that were adopted
@@ -56,7 +56,7 @@ type Host interface {
 	Prune(ctx context.Context, service string, keep []string) error
 }
 
-// Service is an adopted service.
+// Service is an adopted or a registered service.
 type Service struct {
 	Name    string        `json:"name"`
 	Version string        `json:"version"` // of the current tree
@@ -72,6 +72,8 @@ type Service struct {
 	DebVersion string `json:"deb-version,omitempty"`
 	// Packaged is false if the current tree is a copy of what was installed.
 	Packaged bool `json:"packaged,omitempty"`
+	// Registered is true if it has no tree. Version is then "", and Image is a constant.
+	Registered bool `json:"registered,omitempty"`
 	// MaxUnavailable is the max-unavailable of that manifest.
 	MaxUnavailable string `json:"max-unavailable,omitempty"`
 
@@ -129,4 +131,6 @@ type Result struct {
 	// Backup is the directory that the backup command wrote to.
 	Backup string `json:"backup,omitempty"`
 	Empty  bool   `json:"empty,omitempty"` // it wrote no data there, as when it sends the backup elsewhere
+	// Killed says how System.Stop was cut short, or is "".
+	Killed string `json:"killed,omitempty"`
 }

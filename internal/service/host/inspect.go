@@ -40,7 +40,7 @@ func (l Local) Inspect(ctx context.Context, name, image string) (in Inspection, 
 			return in, err
 		}
 	}
-	for _, missing := range r.missingPrograms(ctx, next.Manifest, s.treeDir(image)) {
+	for _, missing := range r.missingPrograms(ctx, next.Manifest, s.filesOf(next)) {
 		in.add(pass.FindingCommands, model.Soft, missing, "install it, or correct the manifest")
 	}
 	if err := r.compareProbes(ctx, v.current.Manifest, next.Manifest); err != nil {

@@ -31,8 +31,8 @@ func (s service) addSurvey(in *Inspection, survey unit.Survey) {
 	}
 	others, _ := servicesBelow(s.root) // the caller has just read that directory
 	for _, other := range others {
-		if a, err := other.readAdoption(); err == nil && slices.Contains(in.Companions, a.Unit) {
-			in.add(pass.FindingUnit, model.Soft, fmt.Sprintf("its stop also stops the adopted service %s, without that service's safe-to-stop, drain and hand-over", other.name),
+		if a, err := other.view(); err == nil && slices.Contains(in.Companions, a.Unit) {
+			in.add(pass.FindingUnit, model.Soft, fmt.Sprintf("its stop also stops the service %s, without that service's safe-to-stop, drain and hand-over", other.name),
 				"make "+a.Unit+" depend on it with Wants= only")
 		}
 	}
@@ -44,7 +44,9 @@ func (s service) inspectUnit(ctx context.Context, in *Inspection, current, next 
 	if err != nil {
 		return err
 	}
-	s.addSurvey(in, survey)
+	if s.addSurvey(in, survey); current.Registered {
+		return nil
+	}
 	now, err := u.State(ctx)
 	if err != nil {
 		return err

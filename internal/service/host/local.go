@@ -38,7 +38,8 @@ func (l Local) Services(context.Context) ([]Service, error) {
 func (s service) describe() (d Service, listed bool) {
 	d = Service{Name: s.name}
 	a, err := s.readAdoption()
-	switch {
+	switch d.Registered = s.registered(); {
+	case d.Registered:
 	case model.KindOf(err) == model.NotFound:
 		return d, false
 	case err == nil && a.Unfinished != "" && a.PID > 0 && !errors.Is(syscall.Kill(a.PID, 0), syscall.ESRCH):
@@ -46,7 +47,9 @@ func (s service) describe() (d Service, listed bool) {
 	}
 	v, err := s.view()
 	if err != nil {
-		v.current, _ = s.readCurrent() // to show the version, if there is one
+		if !d.Registered {
+			v.current, _ = s.readCurrent() // to show the version, if there is one
+		}
 		d.Issues = []string{err.Error()}
 	} else {
 		d.Issues = s.replacedLinks(slices.DeleteFunc(slices.Clone(v.Paths), s.hidden)) // Drift checks the hidden ones
@@ -55,7 +58,7 @@ func (s service) describe() (d Service, listed bool) {
 	d.Version, d.Image, d.Timeout, d.Kept, d.Switching = m.Version, v.current.Image, m.Timeout, v.Kept, v.Intent != nil
 	d.Failure, d.Killed, d.DebVersion = v.Failure, v.Killed, v.current.Debs.Version(m.Version)
 	d.ProbeLimit, d.Threshold, d.Place = m.ProbeLimit(), m.Threshold(), Place{m.Unit, m.Paths}
-	d.Packaged, d.MaxUnavailable = !v.current.Baseline, m.MaxUnavailable
+	d.Packaged, d.MaxUnavailable = !v.current.Baseline && !d.Registered, m.MaxUnavailable
 	for _, name := range slices.Sorted(maps.Keys(m.Commands)) {
 		d.Commands = append(d.Commands, string(name))
 	}

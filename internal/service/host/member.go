@@ -1,6 +1,10 @@
 package host
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/theseusd/theseus/internal/service/host/tree"
+)
 
 // memberFile holds the name that the root helper gives to commands as THESEUS_MEMBER.
 const memberFile = "member.json"
@@ -16,13 +20,20 @@ func (l Local) AsPinnedMember(name, image string) (Local, error) {
 		return l, err
 	}
 	if pinned == "" {
+		if err := tree.MakeDirs(s.dir()); err != nil { // a registered service may have none yet
+			return l, err
+		}
 		return l, writeJSON(s.file(memberFile), caller)
 	}
-	current, _ := s.readCurrent() // the operation reports a missing tree
+	v, _ := s.view() // the operation reports a missing tree
 	next, _ := s.tree(image)
-	for _, t := range []treeRecord{current, next} {
+	for _, t := range []treeRecord{v.current, next} {
 		for _, line := range t.Manifest.Commands {
-			if strings.Contains(line, "THESEUS_MEMBER") {
+			switch {
+			case !strings.Contains(line, "THESEUS_MEMBER"):
+			case t.Registered:
+				return l, refused("the commands of %s use THESEUS_MEMBER, which is pinned to %s, but this member is named %s: if that name is correct, delete %s", name, pinned, caller, s.file(memberFile))
+			default:
 				return l, refused("the commands of %s use THESEUS_MEMBER, which is pinned to %s, but this member is named %s: if that name is correct, run `theseus service adopt PACKAGE --member %[3]s%[4]s` on this host", name, pinned, caller, s.rootFlag())
 			}
 		}

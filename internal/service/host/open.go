@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/netip"
 	"os"
 
 	"golang.org/x/sys/unix"
@@ -22,6 +23,8 @@ type Config struct {
 	// Trust decides whose packages are accepted for a service that has no pinned keys. If it is
 	// nil, none are. The root helper never uses it.
 	Trust func() (staging.Trust, error)
+	// Daemon is the process ID of theseusd; 0 is this process.
+	Daemon int
 }
 
 // Open returns the Host of a member. It manages a service in this process where this user may,
@@ -42,6 +45,9 @@ type manager interface {
 	Resume(ctx context.Context, service string) (Result, error)
 	Prune(ctx context.Context, service string, keep []string) error
 	FollowKeys(ctx context.Context, service string, lists []model.KeyList) error
+	Stop(ctx context.Context, service string) (Result, error)
+	Start(ctx context.Context, service string) (Result, error)
+	HandOver(ctx context.Context, service, image string, successors []netip.Addr) (Result, error)
 }
 
 func writable(dir string) bool { return unix.Access(dir, unix.W_OK|unix.X_OK) == nil }
@@ -52,8 +58,8 @@ func (s service) checkDirectAccess(a adoption) error {
 	switch {
 	case a.Unit != "" && os.Geteuid() != 0:
 		return fmt.Errorf("it runs as the unit %s", a.Unit)
-	case !writable(s.dir()):
-		return fmt.Errorf("theseusd cannot write to %s", s.dir())
+	case !writable(s.stateDir()):
+		return fmt.Errorf("theseusd cannot write to %s", s.stateDir())
 	case err == nil && !user.Reachable():
 		return fmt.Errorf("its commands run as the user %s", user.Name)
 	}
@@ -62,7 +68,7 @@ func (s service) checkDirectAccess(a adoption) error {
 
 func (r router) manager(name string) manager {
 	s := r.local.service(name)
-	if a, err := s.adopted(); err != nil || s.checkDirectAccess(a) == nil {
+	if a, err := s.permission(); err != nil || s.checkDirectAccess(a) == nil {
 		return r.local // which also reports the error
 	}
 	limit := installWait
@@ -86,7 +92,7 @@ func (r router) Services(ctx context.Context) ([]Service, error) {
 
 // checkHelper returns an error if a service needs the root helper and cannot be managed through it.
 func (r router) checkHelper(ctx context.Context, s service) error {
-	a, err := s.adopted()
+	a, err := s.permission()
 	if err != nil {
 		return nil
 	}
@@ -99,7 +105,7 @@ func (r router) checkHelper(ctx context.Context, s service) error {
 		return fmt.Errorf("%s needs the root helper, because %v; %w", s.name, denied, err)
 	}
 	conn.Close()
-	if len(a.Keys) == 0 {
+	if len(a.Keys) == 0 && !s.registered() {
 		return errors.New(s.noKeys())
 	}
 	return nil

@@ -38,7 +38,7 @@ func (r runner) probe(ctx context.Context, m manifest.Service) (p Probe) {
 	if p.Leader = m.Commands[manifest.Leader] != "" && leader.Failure == ""; leader.NoAnswer {
 		p.Reason = cmp.Or(p.Reason, leader.Failure)
 	}
-	if p.Version == "" {
+	if p.Version == "" && m.Commands[manifest.RunningVersion] != "" {
 		p.NoVersion = cmp.Or(p.NoVersion, "running-version prints nothing")
 	}
 	p.Healthy = p.Reason == ""
@@ -52,6 +52,9 @@ func (l Local) Probe(ctx context.Context, name string) (Probe, error) {
 	if err != nil {
 		return Probe{}, err
 	}
+	if p, stopped := v.probeStopped(ctx); stopped {
+		return p, nil
+	}
 	r, err := s.runner(v.RunAs, l.config.Member)
 	if err != nil {
 		return Probe{}, err
@@ -61,7 +64,9 @@ func (l Local) Probe(ctx context.Context, name string) (Probe, error) {
 		return Probe{}, ctx.Err()
 	}
 	if v.Unit == "" {
-		p.Process, p.Stale = s.oldestProcess(v.current)
+		if !v.current.Registered {
+			p.Process, p.Stale = s.oldestProcess(v.current)
+		}
 		return p, nil
 	}
 	// systemd is asked last, because a probe may start the service through its socket.
@@ -70,7 +75,7 @@ func (l Local) Probe(ctx context.Context, name string) (Probe, error) {
 	if err == nil && len(v.Companions) > 0 && !now.Changing {
 		p.Companions, err = u.Trouble(ctx, v.Companions, v.Boot == bootID())
 	}
-	if p.add(now); now.Active {
+	if p.add(now); now.Active && !v.current.Registered {
 		p.Stale, p.Unproven = s.proof(v.current, now)
 	}
 	return p, err

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -37,10 +38,14 @@ func checkOwners(top, file string) error {
 	return nil
 }
 
-// CheckPrivileged returns an error unless root may manage a service for another user: it was
-// adopted with pinned keys, and only root can change its records and its env file.
+// CheckPrivileged returns an error unless root may manage a service for another user: it is
+// registered or was adopted with pinned keys, and only root can change its records and its env file.
 func (l Local) CheckPrivileged(name string) error {
 	s := l.service(name)
+	if s.registered() {
+		_, err := s.view() // which checks the manifest
+		return cmp.Or(err, CheckProtected(s.root, s.envFile()), CheckProtected(s.root, s.file(stateFile)))
+	}
 	a, err := s.readAdoption()
 	if err != nil {
 		return err

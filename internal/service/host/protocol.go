@@ -1,8 +1,11 @@
 package host
 
 import (
+	"net/netip"
+	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/service/host/system"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -23,11 +26,14 @@ const (
 const Protocol = 1
 
 // HelperLevel counts the extensions of that version. A helper refuses unknown fields of a request,
-// so they add only operations and fields of the response. Level 1 adds inspect, log and keys, and asks
-// systemd in a probe and a switch.
-const HelperLevel = 1
+// so they add only operations, with fields of their own, and fields of the response. Level 1 adds
+// inspect, log and keys, and asks systemd in a probe and a switch. Level 2 adds registered services
+// and the methods of System.
+const HelperLevel = systemLevel
 
-// Operation names a method of Host.
+const systemLevel = 2
+
+// Operation names a method of Host or System.
 type Operation string
 
 const (
@@ -41,14 +47,30 @@ const (
 	OpSwitch  Operation = "switch"
 	OpResume  Operation = "resume"
 	OpPrune   Operation = "prune"
+
+	OpStop     Operation = "stop"
+	OpStart    Operation = "start"
+	OpHandOver Operation = "hand-over"
+
+	OpStatus Operation = "status"
+	OpCheck  Operation = "check"
+	OpFreeze Operation = "freeze"
+	OpNeeds  Operation = "needs"
+	OpPatch  Operation = "patch"
+	OpReboot Operation = "reboot"
 )
+
+// OfHost reports whether the operation concerns the whole host, and so names no service.
+func (o Operation) OfHost() bool {
+	return slices.Contains([]Operation{OpStatus, OpCheck, OpFreeze, OpNeeds, OpPatch, OpReboot}, o)
+}
 
 // Request is a call of the helper. It holds names and digests, but no path, command line or environment.
 type Request struct {
 	Protocol  int           `json:"protocol"`
 	Operation Operation     `json:"operation"`
 	Member    string        `json:"member"`
-	Services  []string      `json:"services"`        // one, except for an install
+	Services  []string      `json:"services"`        // one, except for an install and an operation of the host
 	Limit     time.Duration `json:"limit,omitempty"` // the time until the caller's deadline
 
 	Image   string           `json:"image,omitempty"`
@@ -58,6 +80,11 @@ type Request struct {
 	Proof staging.Proof   `json:"proof,omitzero"`
 	Lists []model.KeyList `json:"lists,omitempty"`
 	Size  int64           `json:"size,omitempty"` // of the package
+
+	Successors []netip.Addr  `json:"successors,omitempty"`
+	Run        string        `json:"run,omitempty"` // ID of a patch; it is only compared
+	Order      model.HostRun `json:"order,omitzero"`
+	Boot       string        `json:"boot,omitempty"`
 }
 
 // Response is the helper's answer.
@@ -72,4 +99,10 @@ type Response struct {
 	Drift      []string   `json:"drift,omitempty"`
 	Probe      Probe      `json:"probe,omitzero"`
 	Result     Result     `json:"result,omitzero"`
+
+	Status   model.HostStatus `json:"status,omitzero"`
+	Findings []model.Finding  `json:"findings,omitempty"`
+	Frozen   Frozen           `json:"frozen,omitzero"`
+	Needs    Needs            `json:"needs,omitzero"`
+	Progress system.Progress  `json:"progress,omitzero"`
 }

@@ -74,6 +74,7 @@ type state struct {
 	Boot       string    `json:"boot,omitempty"`    // of the host at that time
 	// Companions are the other units that the last switch stopped, or is about to stop.
 	Companions []unit.Companion `json:"companions,omitempty"`
+	Stopped    bool             `json:"stopped,omitempty"` // by System.Stop, and not started since
 }
 
 // intent is a switch that has begun.
@@ -86,10 +87,11 @@ type intent struct {
 
 // treeRecord is written last: a tree without it is not whole.
 type treeRecord struct {
-	Image    string           `json:"image"`
-	Baseline bool             `json:"baseline,omitempty"` // a copy of what was installed
-	Manifest manifest.Service `json:"manifest"`
-	Debs     manifest.Debs    `json:"debs,omitzero"` // that the files come from, as far as is known
+	Image      string           `json:"image"`
+	Baseline   bool             `json:"baseline,omitempty"` // a copy of what was installed
+	Manifest   manifest.Service `json:"manifest"`
+	Registered bool             `json:"-"`             // it stands for the manifest of a registered service, which has no tree
+	Debs       manifest.Debs    `json:"debs,omitzero"` // that the files come from, as far as is known
 }
 
 // service is the directory of one service.
@@ -107,19 +109,22 @@ func (s service) envFile() string         { return s.root + envDir + "/" + s.nam
 func (s service) treeDir(image string) string { return s.file(strings.TrimPrefix(image, "sha256:")) }
 func (s service) index(image string) string   { return s.treeDir(image) + ".index" }
 
-// servicesBelow returns the services that have a directory, by name.
-func servicesBelow(root string) ([]service, error) {
+// servicesBelow returns the services that have a directory or a registration, by name.
+func servicesBelow(root string) (all []service, err error) {
 	entries, err := os.ReadDir(root + treesDir)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+		err = nil
 	}
-	var all []service
+	names, listErr := registeredNames(root)
 	for _, e := range entries {
 		if e.IsDir() && validName().MatchString(e.Name()) {
-			all = append(all, service{root, e.Name()})
+			names = append(names, e.Name())
 		}
 	}
-	return all, err
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+		all = append(all, service{root, name})
+	}
+	return all, cmp.Or(err, listErr)
 }
 
 // absoluteRoot returns a root that host paths can be appended to.
@@ -204,6 +209,9 @@ func (s service) rootFlag() string {
 
 // tree reads the record of a whole tree.
 func (s service) tree(image string) (treeRecord, error) {
+	if image == s.registeredImage() {
+		return s.readRegistration()
+	}
 	if !validImage().MatchString(image) {
 		return treeRecord{}, refused("%.80q is not an image of the form sha256:<hex>", image)
 	}
@@ -224,6 +232,9 @@ func (s service) writeTree(t treeRecord) error { return writeJSON(s.treeDir(t.Im
 
 // installed returns the images of the whole trees, sorted.
 func (s service) installed() (images []string, err error) {
+	if s.registered() {
+		return []string{s.registeredImage()}, nil
+	}
 	entries, err := os.ReadDir(s.dir())
 	for _, e := range entries {
 		if digest, cut := strings.CutSuffix(e.Name(), ".json"); cut && validImage().MatchString("sha256:"+digest) {
@@ -264,8 +275,11 @@ type view struct {
 	current treeRecord
 }
 
-// view reads the records of a finished adoption.
+// view reads the records of a registration or a finished adoption.
 func (s service) view() (v view, err error) {
+	if s.registered() {
+		return s.registeredView()
+	}
 	if v.adoption, err = s.adopted(); err != nil {
 		return v, err
 	}

@@ -23,8 +23,11 @@ import (
 // the operator.
 func Release(ctx context.Context, root, name string) (notes []string, err error) {
 	s := service{absoluteRoot(root), name}
+	if s.registered() {
+		return s.unregister(ctx)
+	}
 	if !validName().MatchString(name) || !exists(s.dir()) {
-		return nil, model.Problemf(model.NotFound, "no service %.64q is adopted on this host: the adopted ones are in %s", name, s.root+treesDir)
+		return nil, model.Problemf(model.NotFound, "no service %.64q is adopted on this host, or registered: adopted ones are in %s, and registered ones in %s", name, s.root+treesDir, s.root+envDir)
 	}
 	if !writable(s.dir()) {
 		return nil, refused("this user cannot write to %s: release the service as root", s.dir())

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/manifest"
@@ -42,7 +43,7 @@ func (r remote) call(ctx context.Context, q Request, pkg io.Reader) (Response, e
 		q.Limit = max(min(q.Limit, time.Until(deadline)), 1)
 	}
 	wait := q.Limit + answerGrace
-	if q.Operation == OpSwitch || q.Operation == OpResume {
+	if slices.Contains([]Operation{OpSwitch, OpResume, OpStop, OpStart}, q.Operation) {
 		wait += r.limit // the deadline ends only the wait for another switch
 	}
 	conn.SetDeadline(time.Now().Add(wait))
@@ -57,6 +58,8 @@ func (r remote) call(ctx context.Context, q Request, pkg io.Reader) (Response, e
 		return a, ctx.Err()
 	case err != nil:
 		return a, model.Problemf(model.Unavailable, "the root helper did not answer (%v): see `journalctl -u theseus-service-helper`", err)
+	case a.Level < systemLevel && a.Error != "" && r.needsSystemLevel(q):
+		return a, refused("the root helper is older than theseusd: %s", updateHelper)
 	case a.Kind != "":
 		return a, model.Problemf(a.Kind, "%s", a.Error)
 	case a.Error != "":
@@ -97,7 +100,12 @@ func (r remote) Drift(ctx context.Context, service string) ([]string, error) {
 }
 
 func (r remote) Probe(ctx context.Context, name string) (Probe, error) {
-	current, err := service{r.config.Root, name}.readCurrent()
+	s := service{r.config.Root, name}
+	read := s.readCurrent
+	if s.registered() {
+		read = s.readRegistration
+	}
+	current, err := read()
 	if err != nil {
 		return Probe{}, err
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/theseusd/theseus/internal/crash"
 	"github.com/theseusd/theseus/internal/service/host/proc"
 	"github.com/theseusd/theseus/internal/service/host/shell"
+	"github.com/theseusd/theseus/internal/service/host/tree"
 	"github.com/theseusd/theseus/internal/service/host/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
 )
@@ -41,7 +42,7 @@ func (l Local) Switch(ctx context.Context, name, image string) (Result, error) {
 		return Result{Failure: err.Error()}, nil
 	}
 	interrupted := v.Intent != nil
-	v.Intent, v.Began, v.Boot, v.Killed = &in, time.Now(), bootID(), ""
+	v.Intent, v.Began, v.Boot, v.Killed, v.Stopped = &in, time.Now(), bootID(), "", false
 	return s.carryOut(ctx, v, interrupted)
 }
 
@@ -66,6 +67,11 @@ func (l Local) Resume(ctx context.Context, name string) (Result, error) {
 func (s service) awaitSwitch(ctx context.Context) (before, now view, unlock func(), err error) {
 	if before, err = s.view(); err != nil {
 		return before, now, nil, err
+	}
+	if before.current.Registered {
+		if err := tree.MakeDirs(s.dir()); err != nil { // for its lock and its state
+			return before, now, nil, err
+		}
 	}
 	limit := switchLimit(before.current)
 	if before.Intent != nil {
@@ -109,9 +115,11 @@ func (s service) carryOut(ctx context.Context, v view, interrupted bool) (Result
 			failure = fmt.Errorf("stop and start succeeded, but no process of %s has ended: correct the manifest's stop", s.name)
 		}
 	}
-	now, err := s.readCurrent()
-	if err != nil {
-		return Result{}, err
+	now := to
+	if !to.Registered {
+		if now, err = s.readCurrent(); err != nil {
+			return Result{}, err
+		}
 	}
 	done := v.state.at(now.Image)
 	done.Intent, done.Failure = nil, textOf(failure)

@@ -36,7 +36,7 @@ func (s service) noteCompanions(ctx context.Context, v *view, in intent) error {
 		}
 	}
 	// A version that has failed may have taken its dependents down.
-	if in.Back || v.Intent != nil || v.Failure != "" || !now.Active {
+	if in.Back || v.Intent != nil || v.Stopped || v.Failure != "" || !now.Active {
 		ended := func(c unit.Companion) bool { return c.Unsteady && v.Intent == nil } // a job, which is not repeated
 		if survey.Companions, err = u.Again(ctx, survey.Companions, slices.DeleteFunc(v.Companions, ended), v.Intent == nil && v.Boot != bootID()); err != nil {
 			return fmt.Errorf("%s was not stopped: %w", s.name, err)

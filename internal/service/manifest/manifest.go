@@ -51,6 +51,9 @@ type Service struct {
 	ProbeTimeout     time.Duration `json:"probe-timeout,omitempty"`
 	FailureThreshold int           `json:"failure-threshold,omitempty"`
 
+	// Needs names the services of the same host that it depends on. Only a registered service has it.
+	Needs []string `json:"needs,omitempty"`
+
 	Commands map[Command]string `json:"commands"` // lines for sh -c
 
 	Debs Debs `json:"-"` // only in a packed manifest

@@ -52,10 +52,11 @@ func IsService(text []byte) bool {
 
 // parser reads either form of a manifest. The packed form has paths and platform in place of files.
 type parser struct {
-	packed bool
-	check  func(command string) error // may be nil
-	files  map[string][]Origin
-	claims []claim
+	packed     bool
+	registered bool                       // the service has no files, and may have the needs field
+	check      func(command string) error // may be nil
+	files      map[string][]Origin
+	claims     []claim
 }
 
 // block holds the fields of one service by name.
@@ -67,7 +68,7 @@ func (p *parser) parse(text []byte, version string) (Source, error) {
 		return Source{}, err
 	}
 	if version != "" {
-		top["version"] = field{"version", top["version"].line, &yaml.Node{Kind: yaml.ScalarNode, Value: version}}
+		top["version"] = field{"version", top["version"].line, textField("version", version).value}
 	}
 	var whole Service
 	if err := p.read(&whole, top, "name", "version"); err != nil {
@@ -108,6 +109,9 @@ func (p *parser) known() []string {
 	}
 	if p.packed {
 		return append(names, "platform", "paths")
+	}
+	if p.registered {
+		names = append(names, "needs")
 	}
 	return append(names, "files")
 }
@@ -198,14 +202,18 @@ func (b block) has(name string) bool {
 // service reads one service. where prefixes the error for a missing field.
 func (p *parser) service(b block, where string) (Service, error) {
 	s := Service{Timeout: DefaultTimeout, Commands: map[Command]string{}}
-	if err := p.read(&s, b, p.known()...); err != nil {
+	names, required := p.known(), []string{"name", "version", "files", "running-version", "healthy"}
+	switch {
+	case p.packed:
+		required[2] = "paths"
+	case p.registered:
+		names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(packageOnly, name) })
+		required = []string{"name", "healthy"}
+	}
+	if err := p.read(&s, b, names...); err != nil {
 		return s, err
 	}
-	paths := "files"
-	if p.packed {
-		paths = "paths"
-	}
-	if err := require(b, where, "name", "version", paths, "running-version", "healthy"); err != nil {
+	if err := require(b, where, required...); err != nil {
 		return s, err
 	}
 	if !p.packed && strings.HasPrefix(s.Commands[RunningVersion], debsComment) {
@@ -235,6 +243,8 @@ func (p *parser) read(s *Service, b block, names ...string) error {
 		case !there:
 		case name == "files":
 			err = p.readFiles(s, f)
+		case name == "needs":
+			err = p.readNeeds(s, f)
 		case name == "paths":
 			err = p.readPaths(s, f)
 		default:

@@ -18,6 +18,11 @@ type field struct {
 	value *yaml.Node
 }
 
+// textField returns a field that is not in the file.
+func textField(name, text string) field {
+	return field{name, 1, &yaml.Node{Kind: yaml.ScalarNode, Value: text}}
+}
+
 func (f field) errorf(format string, args ...any) error {
 	return fmt.Errorf("line %d, field %q: %s", f.line, f.name, fmt.Sprintf(format, args...))
 }

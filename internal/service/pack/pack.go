@@ -10,7 +10,6 @@ package pack
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -18,12 +17,11 @@ import (
 	"io"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/service/host/shell"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
@@ -52,16 +50,6 @@ func BuildFile(ctx context.Context, out, manifestFile string, o Options) error {
 	return nil
 }
 
-// checkSyntax has sh parse a command without running it. Otherwise a host would find a syntax error
-// only after it has stopped the service.
-func checkSyntax(command string) error {
-	out, err := exec.Command("/bin/sh", "-n", "-c", command).CombinedOutput()
-	if err == nil {
-		return nil
-	}
-	return fmt.Errorf("sh cannot parse it (%s): correct the command", cmp.Or(strings.Join(strings.Fields(string(out)), " "), err.Error()))
-}
-
 func buildFile(ctx context.Context, out, manifestFile string, o Options) error {
 	if o.Text == nil {
 		text, err := textfile.ReadFile(manifestFile, archivefile.ManifestLimit)
@@ -70,7 +58,7 @@ func buildFile(ctx context.Context, out, manifestFile string, o Options) error {
 		}
 		o.Text = text
 	}
-	source, err := manifest.ParseChecked(o.Text, o.Version, checkSyntax)
+	source, err := manifest.ParseChecked(o.Text, o.Version, shell.CheckSyntax)
 	if err != nil {
 		return fmt.Errorf("%s: %w", manifestFile, err)
 	}

@@ -15,5 +15,13 @@ const (
 
 // SoftFindings returns those that may be soft.
 func SoftFindings() []string {
-	return []string{FindingCommands, FindingDrift, FindingHelper, FindingLeader, FindingSafeToStop, FindingUnadopted, FindingUnit}
+	return []string{FindingBoot, FindingCommands, FindingDrift, FindingHelper, FindingLeader, FindingSafeToStop, FindingUnadopted, FindingUnit}
 }
+
+// The names of the findings that only patches and reboots have.
+const (
+	FindingEnabled     = "enabled"
+	FindingBoot        = "boot"
+	FindingPackages    = "packages"
+	FindingMaintenance = "maintenance"
+)

@@ -16,6 +16,9 @@ func Refusal(a model.Archive, service, platform string, in model.Instance) strin
 	if !kind.OfArchive(a).HasPackage || in.Image == b.Image {
 		return ""
 	}
+	if in.Registered {
+		return fmt.Sprintf("%s is registered there, so its files belong to the package manager: use `theseus host patch`, or release and adopt it", service)
+	}
 	if b.Platform != "" && b.Platform != platform {
 		return fmt.Sprintf("the files of %s are for %s, and the host is %s: build the package from files for that platform", service, b.Platform, platform)
 	}

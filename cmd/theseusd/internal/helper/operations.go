@@ -18,13 +18,16 @@ func (s Server) answer(ctx context.Context, q host.Request, c *call) host.Respon
 	if err != nil {
 		a = failed(err)
 	}
-	if !slices.Contains([]host.Operation{host.OpProbe, host.OpDrift, host.OpInspect, host.OpLog}, q.Operation) {
+	if !slices.Contains([]host.Operation{host.OpProbe, host.OpDrift, host.OpInspect, host.OpLog, host.OpStatus, host.OpCheck, host.OpNeeds}, q.Operation) && (q.Operation != host.OpPatch || a.Progress.Done || err != nil) {
 		s.Log.Info("call", "operation", q.Operation, "services", q.Services, "image", q.Image, "command", q.Command, "failure", a.Result.Failure, "error", a.Error)
 	}
 	return a
 }
 
 func (s Server) execute(ctx context.Context, q host.Request, c *call) (a host.Response, err error) {
+	if q.Operation.OfHost() {
+		return onHost(ctx, host.OpenLocal(host.Config{Root: s.Root, Daemon: c.caller}), q)
+	}
 	local := host.OpenLocal(host.Config{Root: s.Root, Member: q.Member}) // no Trust: only pinned keys count
 	for _, name := range q.Services {
 		if err := local.CheckPrivileged(name); err != nil {
@@ -59,8 +62,33 @@ func (s Server) execute(ctx context.Context, q host.Request, c *call) (a host.Re
 		a.Result, err = local.Resume(ctx, name)
 	case host.OpPrune:
 		err = local.Prune(ctx, name, q.Keep)
+	case host.OpStop:
+		a.Result, err = local.Stop(ctx, name)
+	case host.OpStart:
+		a.Result, err = local.Start(ctx, name)
+	case host.OpHandOver:
+		a.Result, err = local.HandOver(ctx, name, q.Image, q.Successors)
 	default:
 		err = model.Problemf(model.Refused, "the root helper has no operation %.64q: install the deb or rpm of the cluster's version", q.Operation)
+	}
+	return a, err
+}
+
+// onHost executes an operation of the whole host. Those that change it check that root has enabled it.
+func onHost(ctx context.Context, local host.Local, q host.Request) (a host.Response, err error) {
+	switch q.Operation {
+	case host.OpStatus:
+		a.Status, err = local.Status(ctx)
+	case host.OpCheck:
+		a.Findings, err = local.Check(ctx, q.Order)
+	case host.OpFreeze:
+		a.Frozen, err = local.Freeze(ctx, q.Run, q.Order)
+	case host.OpNeeds:
+		a.Needs, err = local.Needs(ctx, q.Run)
+	case host.OpPatch:
+		a.Progress, err = local.Patch(ctx, q.Run)
+	case host.OpReboot:
+		a.Result, err = local.Reboot(ctx, q.Boot)
 	}
 	return a, err
 }

@@ -1,4 +1,4 @@
-// Package helper is the root helper: it performs privileged operations on a host's adopted services
+// Package helper is the root helper: it performs privileged operations on a host and its services
 // for an unprivileged theseusd. Callers are trusted only to choose an operation; see SECURITY.md.
 // The protocol is in package host.
 package helper
@@ -82,14 +82,15 @@ func (s Server) resumeAll(ctx context.Context, calls *sync.WaitGroup) {
 
 // call is one connection.
 type call struct {
-	conn *net.UnixConn
-	in   *bufio.Reader
+	conn   *net.UnixConn
+	in     *bufio.Reader
+	caller int // process ID
 }
 
 func (s Server) serve(ctx context.Context, conn *net.UnixConn) {
-	c := &call{conn, bufio.NewReader(conn)}
+	c := &call{conn: conn, in: bufio.NewReader(conn)}
 	defer context.AfterFunc(ctx, func() { conn.CloseRead() })()
-	err := s.checkCaller(conn)
+	err := s.checkCaller(c)
 	var q host.Request
 	if err == nil {
 		q, err = c.readRequest()
@@ -117,8 +118,8 @@ func (s Server) serve(ctx context.Context, conn *net.UnixConn) {
 	c.respond(s.answer(ctx, q, c))
 }
 
-func (s Server) checkCaller(conn *net.UnixConn) error {
-	raw, err := conn.SyscallConn()
+func (s Server) checkCaller(c *call) error {
+	raw, err := c.conn.SyscallConn()
 	if err != nil {
 		return err
 	}
@@ -127,7 +128,7 @@ func (s Server) checkCaller(conn *net.UnixConn) error {
 	if err = errors.Join(err, controlErr); err != nil {
 		return err
 	}
-	if !slices.Contains(s.Callers, int(peer.Uid)) {
+	if c.caller = int(peer.Pid); !slices.Contains(s.Callers, int(peer.Uid)) {
 		return model.Problemf(model.Forbidden, "the root helper does not serve user %d: if theseusd runs as that user, name it with --user in theseus-service-helper.service", peer.Uid)
 	}
 	return nil
@@ -154,7 +155,7 @@ func (c *call) readRequest() (q host.Request, err error) {
 	if err = strictjson.Decode(line, &q); err == nil && !plainName().MatchString(q.Member) {
 		err = fmt.Errorf("a member that manages services needs a name of letters, digits and _.:@-, not %.64q", q.Member)
 	}
-	if err == nil && (len(q.Services) == 0 || len(q.Services) > 1 && q.Operation != host.OpInstall) {
+	if err == nil && ((len(q.Services) == 0) != q.Operation.OfHost() || len(q.Services) > 1 && q.Operation != host.OpInstall) {
 		err = fmt.Errorf("it names %d services", len(q.Services))
 	}
 	if err != nil {

@@ -111,6 +111,20 @@ func Uses(pid int) []Use {
 			l.add(Open, file, err == nil && info.Mode()&0o200 != 0)
 		}
 	}
+	l.addArguments(cwd)
+	return l.uses
+}
+
+// Code returns the program, the mapped files and the arguments of a process.
+func Code(pid int) []Use {
+	l := listOf(pid)
+	l.add(Program, l.link("exe"), false)
+	l.addMappings()
+	l.addArguments(l.link("cwd"))
+	return l.uses
+}
+
+func (l *list) addArguments(cwd string) {
 	for word := range strings.FieldsFuncSeq(l.read("cmdline"), func(r rune) bool { return strings.ContainsRune("\x00=: ", r) }) {
 		if !filepath.IsAbs(word) {
 			word = filepath.Join(cwd, word)
@@ -119,7 +133,6 @@ func Uses(pid int) []Use {
 			l.add(Argument, filepath.Clean(word), false)
 		}
 	}
-	return l.uses
 }
 
 // Mappings returns only the mapped files. Uses is slow for a server with many connections.
@@ -167,3 +180,6 @@ func (l *list) add(kind Kind, path string, written bool) {
 		l.seen[u], l.uses = true, append(l.uses, u)
 	}
 }
+
+// Name returns the command name of a process, or "".
+func Name(pid int) string { return strings.TrimSpace(listOf(pid).read("comm")) }

@@ -1,6 +1,9 @@
 package shell
 
 import (
+	"cmp"
+	"fmt"
+	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
@@ -51,4 +54,14 @@ func Programs(line string) (names []string) {
 	}
 	slices.Sort(names)
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return slices.Contains(optional, name) })
+}
+
+// CheckSyntax has sh parse a command without running it. Otherwise a host would find a syntax error
+// only after it has stopped the service.
+func CheckSyntax(command string) error {
+	out, err := exec.Command("/bin/sh", "-n", "-c", command).CombinedOutput()
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("sh cannot parse it (%s): correct the command", cmp.Or(strings.Join(strings.Fields(string(out)), " "), err.Error()))
 }

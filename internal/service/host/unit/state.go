@@ -46,6 +46,12 @@ type State struct {
 
 	Program   string // of the first ExecStart=
 	Processes []int  // the main one first
+
+	File      string   // the unit file
+	AtBoot    bool     // another unit starts it
+	After     []string // the units that start before it
+	StopsWith []string // the units that its stop stops directly
+	HostStops bool     // the host is shutting down
 }
 
 // State asks systemd about the unit.
@@ -67,6 +73,8 @@ func (u Unit) State(ctx context.Context) (State, error) {
 	s := State{Name: p.name(), Description: p.describe(), Active: p.active(), Enabled: strings.HasPrefix(p.text("UnitFileState"), "enabled"),
 		Invocation: fmt.Sprintf("%x", get[[]byte](p, "InvocationID")), Restarts: p.restarts(),
 		Program: p.program(), Processes: p.processes()}
+	s.File, s.After, s.StopsWith, s.HostStops = p.text("FragmentPath"), p.units("After"), p.units(stopsWith...), system == "stopping"
+	s.AtBoot = len(p.units("WantedBy", "RequiredBy", "BoundBy", "UpheldBy", "TriggeredBy")) > 0
 	s.Changing = p.hasJob() && !p.restarting() || system == "stopping" || !s.Active && (system == "initializing" || system == "starting")
 	s.Killed = map[string]string{"timeout": "systemd killed it at its TimeoutStopSec=", "core-dump": "it dumped core", "oom-kill": "it ran out of memory"}[p.text("Result")]
 	s.Down = p.stopped() && !s.Changing && !p.restarting()

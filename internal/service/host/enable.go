@@ -1,0 +1,77 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+
+	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/service/host/system"
+	"github.com/theseusd/theseus/internal/service/host/tree"
+	"github.com/theseusd/theseus/internal/textfile"
+)
+
+// Enable allows patches and reboots of the host below root. It keeps an existing host.yaml, and restores
+// the one that Disable set aside. The notes are for the operator.
+func Enable(ctx context.Context, root string) (notes []string, err error) {
+	l := OpenLocal(Config{Root: root})
+	file := l.config.Root + system.ConfigFile
+	if err := cmp.Or(checkWritable(filepath.Dir(file), "enable the host"), CheckProtected(l.config.Root, file)); err != nil {
+		return nil, err
+	}
+	switch {
+	case exists(file):
+	case exists(file + disabledSuffix):
+		err = durable.Rename(file+disabledSuffix, file)
+	default:
+		if err = tree.MakeDirs(filepath.Dir(file)); err == nil {
+			err = durable.WriteBytes(file, 0o644, []byte(system.ConfigTemplate))
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	if _, err := l.hostConfig(); err != nil || l.config.Root != "" {
+		return nil, err
+	}
+	notes = startHelper(ctx)
+	for _, warning := range system.Warnings(ctx) {
+		notes = append(notes, "warning: "+warning)
+	}
+	return notes, nil
+}
+
+const disabledSuffix = ".disabled"
+
+// Disable undoes Enable. It returns the new name of host.yaml, or "" if the host was not enabled.
+func Disable(root string) (kept string, err error) {
+	file := absoluteRoot(root) + system.ConfigFile
+	if err := checkWritable(filepath.Dir(file), "disable the host"); err != nil || !exists(file) {
+		return "", err
+	}
+	return file + disabledSuffix, durable.Rename(file, file+disabledSuffix)
+}
+
+// Enabled implements System.
+func (l Local) Enabled() bool { return exists(l.config.Root + system.ConfigFile) }
+
+// hostConfig reads host.yaml. It fails unless the host is enabled.
+func (l Local) hostConfig() (system.Config, error) {
+	root := l.config.Root
+	file := root + system.ConfigFile
+	if !l.Enabled() {
+		return system.Config{}, refused("the host is not enabled: run `sudo theseus host enable%s` on it", service{root: root}.rootFlag())
+	}
+	if err := CheckProtected(root, file); err != nil {
+		return system.Config{}, err
+	}
+	text, err := textfile.ReadFile(file, textfile.Limit)
+	if err != nil {
+		return system.Config{}, refused("%v", err)
+	}
+	c, err := system.ParseConfig(text)
+	if err != nil {
+		return c, refused("%s, %v", file, err)
+	}
+	return c, nil
+}

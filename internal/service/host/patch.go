@@ -1,0 +1,117 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/host/system"
+	"github.com/theseusd/theseus/internal/service/host/tree"
+	"github.com/theseusd/theseus/model"
+)
+
+// patchDir holds the frozen list of the last patch, and that of a dry run beside it.
+const patchDir = "/var/lib/theseus-patch"
+
+var errInstalling = model.Problemf(model.Conflict, "the package manager of a patch is still running: see `systemctl status theseus-patch`")
+
+func (l Local) patch() system.Patch { return system.Patch{Dir: patchDir + "/current"} }
+
+func frozenFile(p system.Patch) string { return p.Dir + "/frozen.json" }
+
+// installing reports whether the package manager of a patch is running.
+func (l Local) installing(ctx context.Context) (bool, error) {
+	if l.config.Root != "" || !l.patch().Begun() {
+		return false, nil
+	}
+	return system.Installing(ctx)
+}
+
+// lockPatch reads host.yaml, and excludes other calls that change patchDir.
+func (l Local) lockPatch(ctx context.Context) (c system.Config, unlock func(), err error) {
+	if c, err = l.hostConfig(); err != nil {
+		return c, nil, err
+	}
+	if l.config.Root != "" {
+		return c, nil, refused("a member with a service-root cannot patch its host")
+	}
+	if err := cmp.Or(CheckProtected("", patchDir), tree.MakeDirs(patchDir)); err != nil {
+		return c, nil, err
+	}
+	unlock, err = lock(ctx, patchDir+"/lock", time.Minute, "another patch is being prepared")
+	return c, unlock, err
+}
+
+// Freeze implements System.
+func (l Local) Freeze(ctx context.Context, run string, order model.HostRun) (f Frozen, err error) {
+	c, unlock, err := l.lockPatch(ctx)
+	if err != nil {
+		return f, err
+	}
+	defer unlock()
+	p := l.patch()
+	if run == "" {
+		p.Dir = patchDir + "/preview"
+		defer os.RemoveAll(p.Dir)
+	}
+	if f, err = readJSON[Frozen](frozenFile(p)); err != nil || f.Run != run {
+		if f, err = l.freeze(ctx, p, c, run, order); err != nil {
+			return f, err
+		}
+	}
+	f.Needs, err = l.needs(ctx, f.Packages)
+	return f, err
+}
+
+func (l Local) freeze(ctx context.Context, p system.Patch, c system.Config, run string, order model.HostRun) (f Frozen, err error) {
+	if installing, err := l.installing(ctx); err != nil || installing {
+		return f, cmp.Or(err, error(errInstalling))
+	}
+	if err := system.CheckLocks(); err != nil {
+		return f, model.Problemf(model.Conflict, "%v", err)
+	}
+	if err := cmp.Or(os.RemoveAll(p.Dir), tree.MakeDirs(p.Dir)); err != nil {
+		return f, err
+	}
+	f.Run = run
+	f.Packages, f.LeftOut, err = p.Resolve(ctx, c, order.Security)
+	if err == nil && run != "" && len(f.Packages) > 0 {
+		err = p.Download(ctx, f.Packages)
+	}
+	switch locked := system.CheckLocks(); {
+	case err == nil:
+		return f, writeJSON(frozenFile(p), f)
+	case ctx.Err() != nil:
+		return f, err
+	case locked != nil:
+		return f, model.Problemf(model.Conflict, "%v", locked)
+	}
+	return f, refused("%v", err)
+}
+
+// frozen returns the frozen list of a patch.
+func (l Local) frozen(run string) (Frozen, error) {
+	f, err := readOptional[Frozen](frozenFile(l.patch()))
+	if err == nil && f.Run != run {
+		err = refused("the frozen list of this patch is no longer in %s: start the patch again", l.patch().Dir)
+	}
+	return f, err
+}
+
+// Patch implements System.
+func (l Local) Patch(ctx context.Context, run string) (system.Progress, error) {
+	if installing, err := l.installing(ctx); installing || err != nil { // even if the host was disabled since
+		return system.Progress{}, err
+	}
+	c, unlock, err := l.lockPatch(ctx)
+	if err != nil {
+		return system.Progress{}, err
+	}
+	defer unlock()
+	f, err := l.frozen(run)
+	if err != nil || len(f.Packages) == 0 {
+		return system.Progress{Done: true}, err
+	}
+	return l.patch().Install(ctx, c, f.Packages)
+}

@@ -1,0 +1,138 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/host/shell"
+	"github.com/theseusd/theseus/internal/service/host/system"
+	"github.com/theseusd/theseus/internal/service/host/unit"
+	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/model"
+)
+
+// rebootCommandLimit is the time that the command may take, not the reboot.
+const rebootCommandLimit = 2 * time.Minute
+
+// Reboot implements System.
+func (l Local) Reboot(ctx context.Context, boot string) (Result, error) {
+	c, err := l.hostConfig()
+	if err != nil {
+		return Result{}, err
+	}
+	command, err := l.rebootCommand(c)
+	if err != nil || system.CurrentBoot(l.config.Root).ID != boot || l.shuttingDown(ctx) {
+		return Result{}, err
+	}
+	if installing, err := l.installing(ctx); err != nil || installing {
+		return Result{}, cmp.Or(err, error(errInstalling))
+	}
+	if l.config.Root == "" {
+		if err := cmp.Or(system.CheckInhibitors(ctx), system.CheckLocks()); err != nil {
+			return Result{}, model.Problemf(model.Conflict, "%v", err)
+		}
+	}
+	ctx = context.WithoutCancel(ctx) // the shutdown ends the helper too
+	o := shell.Run(ctx, shell.Command{Name: "the reboot command", Line: command, Env: shell.Env{"THESEUS_ROOT=" + l.config.Root}, Timeout: rebootCommandLimit})
+	if l.shuttingDown(ctx) { // which may have killed the command
+		return Result{}, nil
+	}
+	return Result{Failure: o.Failure}, nil
+}
+
+// rebootCommand never returns the default below a service-root, which is not the whole host.
+func (l Local) rebootCommand(c system.Config) (string, error) {
+	switch {
+	case system.CurrentBoot(l.config.Root).ID == "":
+		return "", refused("%s/proc/sys/kernel/random/boot_id cannot be read, so a reboot could not be proved", l.config.Root)
+	case c.Reboot == "" && l.config.Root != "":
+		return "", refused("a member with a service-root reboots only with the reboot command of %s", l.config.Root+system.ConfigFile)
+	}
+	return cmp.Or(c.Reboot, "systemctl reboot"), nil
+}
+
+func (l Local) shuttingDown(ctx context.Context) bool {
+	if l.config.Root != "" {
+		return false
+	}
+	now, _ := unit.Unit{Name: "shutdown.target", Timeout: systemdLimit}.State(ctx) // the caller then reports the command's result
+	return now.HostStops
+}
+
+// Check implements System.
+func (l Local) Check(ctx context.Context, order model.HostRun) ([]model.Finding, error) {
+	var in Inspection
+	c, err := l.hostConfig()
+	if err != nil {
+		in.add(pass.FindingEnabled, model.Hard, err.Error(), "")
+		return in.Findings, nil
+	}
+	if order.Patch && l.config.Root != "" {
+		in.add(pass.FindingPackages, model.Hard, "a member with a service-root cannot patch its host", "")
+	} else if order.Patch && system.CheckLocks() == nil { // a running apt leaves packages half installed for a moment
+		if err := system.CheckDpkg(ctx); err != nil {
+			in.add(pass.FindingPackages, model.Hard, err.Error(), "")
+		}
+	}
+	reboots := order.Reboot != model.RebootNever
+	if _, err := l.rebootCommand(c); err != nil && reboots {
+		in.add(pass.FindingBoot, model.Hard, err.Error(), "")
+	}
+	if reboots && l.config.Root == "" {
+		if err := l.checkOwnBoot(ctx, &in); err != nil {
+			return nil, err
+		}
+	}
+	all, err := l.listRunning(ctx)
+	for _, r := range all {
+		if err := r.check(ctx, &in, reboots); err != nil {
+			return nil, err
+		}
+	}
+	return in.Findings, err
+}
+
+// checkOwnBoot adds a finding if theseusd or the root helper would not be back after a reboot.
+func (l Local) checkOwnBoot(ctx context.Context, in *Inspection) error {
+	own := unit.Of(cmp.Or(l.config.Daemon, os.Getpid()))
+	if own == "" {
+		in.add(pass.FindingBoot, model.Soft, "theseusd does not run as a unit of systemd, and may not start after a reboot", "install it with `theseus setup`")
+		return nil
+	}
+	names := []string{own}
+	if l.config.Daemon != 0 {
+		names = append(names, HelperUnit)
+	}
+	for _, name := range names {
+		now, err := unit.Unit{Name: name, Timeout: time.Minute}.State(ctx)
+		if err != nil {
+			return err
+		}
+		if !now.Enabled {
+			in.add(pass.FindingBoot, model.Soft, name+" would not start at boot", "run `systemctl enable "+name+"`")
+		}
+	}
+	return nil
+}
+
+// check adds the reasons why a service could not be stopped, or would not start again.
+func (r running) check(ctx context.Context, in *Inspection, reboots bool) error {
+	if r.err != nil {
+		in.add(pass.FindingUnit, model.Hard, r.err.Error(), "")
+	}
+	if r.manifest.Unit == "" {
+		return nil
+	}
+	survey, err := unitOf(r.manifest).Survey(ctx)
+	for _, h := range survey.Hazards {
+		if !h.Possible {
+			in.add(pass.FindingUnit, model.Hard, h.What, h.Remedy)
+		}
+	}
+	if reboots && !r.unit.AtBoot {
+		in.add(pass.FindingBoot, model.Soft, r.unit.Name+" would not start at boot", "run `systemctl enable "+r.unit.Name+"`")
+	}
+	return err
+}

@@ -1,0 +1,128 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"reflect"
+	"strconv"
+	"syscall"
+	"time"
+
+	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/service/host/shell"
+	"github.com/theseusd/theseus/internal/service/host/tree"
+	"github.com/theseusd/theseus/internal/service/host/unit"
+	"github.com/theseusd/theseus/internal/service/manifest"
+)
+
+// Registration is a service that is about to be registered.
+type Registration struct {
+	Manifest manifest.Service
+	RunAs    string // the user that runs the commands
+
+	service service
+	runner  runner
+}
+
+// ErrAdopted is part of the error of a registration whose service is adopted.
+var ErrAdopted = errors.New("is adopted on this host, which includes all that a registration does")
+
+// UnitRuns reports whether the unit of a service is active on this host.
+func UnitRuns(ctx context.Context, m manifest.Service) (bool, error) {
+	now, err := unit.Unit{Name: m.Unit, Timeout: time.Minute}.State(ctx)
+	return now.Active, err
+}
+
+// PlanRegistration checks a manifest against the host. It changes nothing, and runs no command.
+func PlanRegistration(ctx context.Context, root, member string, m manifest.Service) (r Registration, err error) {
+	s := service{absoluteRoot(root), m.Name}
+	r = Registration{Manifest: m, service: s, RunAs: cmp.Or(m.User, strconv.Itoa(os.Geteuid()))}
+	if exists(s.file(adoptionFile)) {
+		return r, fmt.Errorf("%s %w", m.Name, ErrAdopted)
+	}
+	if err := cmp.Or(checkWritable(s.root+envDir, "register the service"), CheckProtected(s.root, s.envFile())); err != nil {
+		return r, err
+	}
+	if info, err := os.Stat(s.root + envDir); err == nil && info.Mode()&0o005 != 0o005 && info.Sys().(*syscall.Stat_t).Gid == 0 && s.root == "" {
+		return r, refused("only root can list %s, so theseusd would not see the manifest: run `chmod 755 %[1]s`, and `chmod 600` on the env files in it", envDir)
+	}
+	if m.Unit != "" {
+		user, err := unit.Unit{Name: m.Unit, Timeout: time.Minute}.User(ctx)
+		if err != nil {
+			return r, refused("%s: %v", m.Name, err)
+		}
+		r.RunAs = cmp.Or(m.User, user)
+	}
+	others, err := servicesBelow(s.root)
+	for _, other := range others {
+		if v, err := other.view(); err == nil && other != s && m.Unit != "" && v.Unit == m.Unit {
+			return r, refused("%s is the unit of the service %s already: release that first", m.Unit, other.name)
+		}
+	}
+	if err != nil {
+		return r, err
+	}
+	r.runner, err = s.runner(r.RunAs, member)
+	return r, err
+}
+
+// checkWritable fails unless this user can create files in dir, or create dir.
+func checkWritable(dir, what string) error {
+	for !exists(dir) {
+		dir = filepath.Dir(dir)
+	}
+	if !writable(dir) {
+		return refused("this user cannot write to %s: %s as root", dir, what)
+	}
+	return nil
+}
+
+// File returns the path of the manifest.
+func (r Registration) File() string { return r.service.manifestFile() }
+
+// Replaces reports whether the service is registered with another manifest.
+func (r Registration) Replaces() bool {
+	old, err := r.service.readRegistration()
+	return r.service.registered() && (err != nil || !reflect.DeepEqual(old.Manifest, r.Manifest))
+}
+
+// Try runs the probes and the check command, and fails unless the service is healthy by them. The
+// warnings are about the env file and safe-to-stop.
+func (r Registration) Try(ctx context.Context) (p Probe, warnings []string, err error) {
+	m, s := r.Manifest, r.service
+	p = r.runner.probe(ctx, m)
+	if m.Unit != "" {
+		now, err := unitOf(m).State(ctx)
+		if err != nil {
+			return p, nil, err
+		}
+		p.add(now)
+	}
+	why := cmp.Or(p.Reason, p.NoVersion)
+	if why == "" {
+		why = r.runner.run(ctx, m, manifest.Check, "THESEUS_NEW="+s.root).Failure
+	}
+	if why != "" {
+		return p, nil, refused("%s fails its probes: %s. Its commands read addresses and passwords from %s", m.Name, why, s.envFile())
+	}
+	warnings = append(shell.EnvWarnings(s.envFile()), r.runner.missingPrograms(ctx, m, s.root)...)
+	if failure := r.runner.run(ctx, m, manifest.SafeToStop).Failure; failure != "" {
+		warnings = append(warnings, m.Name+" could not spare this instance now: "+failure)
+	}
+	return p, warnings, ctx.Err()
+}
+
+// Register writes the manifest. The notes are for the operator.
+func (r Registration) Register(ctx context.Context) (notes []string, err error) {
+	if err := tree.MakeDirs(filepath.Dir(r.File())); err != nil {
+		return nil, err
+	}
+	if err := durable.WriteBytes(r.File(), 0o644, r.Manifest.FormatRegistered()); err != nil {
+		return nil, err
+	}
+	return r.service.enableHelper(ctx), nil
+}

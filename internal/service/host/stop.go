@@ -1,0 +1,105 @@
+package host
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/host/unit"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+)
+
+// This file stops a service for the turn or the maintenance of its host, and starts it again.
+
+// Stop implements System. It is not interrupted when ctx ends.
+func (l Local) Stop(ctx context.Context, name string) (Result, error) {
+	s := l.service(name)
+	_, v, unlock, err := s.awaitSwitch(ctx)
+	if err != nil {
+		return Result{}, err
+	}
+	defer unlock()
+	if v.Intent != nil {
+		return Result{}, model.Problemf(model.Conflict, "an interrupted restart of %s is not finished yet", name)
+	}
+	r, err := s.runner(v.RunAs, l.config.Member)
+	if err != nil {
+		return Result{}, err
+	}
+	if err := s.noteCompanions(ctx, &v, intent{}); err != nil {
+		return Result{Failure: err.Error()}, nil
+	}
+	w := switcher{service: s, runner: r, from: v.current, to: v.current, companions: v.Companions, mayBeDown: v.Stopped}
+	v.Stopped, v.Began, v.Boot = true, time.Now(), bootID()
+	if err := writeJSON(s.file(stateFile), v.state); err != nil {
+		return Result{}, fmt.Errorf("record the stop of %s, which was not stopped: %w", name, err)
+	}
+	return w.stopOnly(context.WithoutCancel(ctx)), nil
+}
+
+func (w switcher) stopOnly(ctx context.Context) Result {
+	killedBefore, answersElsewhere := w.killed(ctx), w.timeHealthy(ctx)
+	if err := w.stop(ctx); err != nil {
+		return Result{Failure: err.Error()}
+	}
+	if answersElsewhere() {
+		return Result{Failure: fmt.Sprintf("healthy succeeds while %s is stopped, so it does not ask this unit's instance: correct that command or %s", w.to.Manifest.Unit, w.envFile())}
+	}
+	if killedBefore != "" { // by an earlier stop or a crash
+		return Result{}
+	}
+	return Result{Killed: w.killed(ctx)}
+}
+
+// Start implements System. It starts only a service that Stop has stopped, and not during a patch's installation.
+func (l Local) Start(ctx context.Context, name string) (Result, error) {
+	s := l.service(name)
+	_, v, unlock, err := s.awaitSwitch(ctx)
+	if err != nil {
+		return Result{}, err
+	}
+	defer unlock()
+	if !v.Stopped {
+		return Result{}, nil
+	}
+	if installing, err := l.installing(ctx); err != nil {
+		return Result{}, err
+	} else if installing {
+		return Result{}, errInstalling
+	}
+	r, err := s.runner(v.RunAs, l.config.Member)
+	if err != nil {
+		return Result{}, err
+	}
+	if v.Unit != "" { // an update may have removed a companion
+		if v.Companions, err = unitOf(v.current.Manifest).Again(ctx, nil, v.Companions, v.Boot != bootID()); err != nil {
+			return Result{}, err
+		}
+	}
+	w := switcher{service: s, runner: r, from: v.current, to: v.current, companions: v.Companions}
+	v.Began, v.Boot = time.Now(), bootID()
+	failure := w.start(context.WithoutCancel(ctx), v.current.Manifest)
+	v.Stopped = false
+	return Result{Failure: textOf(failure)}, writeJSON(s.file(stateFile), v.state)
+}
+
+// probeStopped returns the probe of a service that Stop has stopped. Its commands would only wait for their timeouts.
+func (v view) probeStopped(ctx context.Context) (p Probe, stopped bool) {
+	if !v.Stopped || v.Unit == "" {
+		return p, false
+	}
+	now, err := unit.Unit{Name: v.Unit, Timeout: systemdLimit}.State(ctx)
+	return Probe{Image: v.current.Image, Reason: "Theseus has stopped it for the work on its host", Starting: true}, err == nil && now.Down
+}
+
+// HandOver implements System.
+func (l Local) HandOver(ctx context.Context, name, image string, successors []netip.Addr) (Result, error) {
+	var words []string
+	for _, address := range successors {
+		words = append(words, address.WithZone("").String()) // a zone may be any text
+	}
+	return l.run(ctx, name, image, manifest.HandOver, "THESEUS_SUCCESSORS="+strings.Join(words, " "))
+}

@@ -1,0 +1,108 @@
+package system
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/godbus/dbus/v5"
+	"golang.org/x/sys/unix"
+
+	"github.com/theseusd/theseus/internal/service/deb"
+	"github.com/theseusd/theseus/internal/service/host/hazard"
+	"github.com/theseusd/theseus/model"
+)
+
+// CurrentBoot identifies this boot of the host below root. Its ID is "" if that cannot be read.
+func CurrentBoot(root string) model.Boot {
+	var name unix.Utsname
+	unix.Uname(&name) // it fails only for a bad pointer
+	id, _ := os.ReadFile(root + "/proc/sys/kernel/random/boot_id")
+	return model.Boot{ID: strings.TrimSpace(string(id)), Kernel: unix.ByteSliceToString(name.Release[:])}
+}
+
+// BootTime returns the start of this boot by the wall clock.
+func BootTime() time.Time {
+	var up unix.Timespec
+	unix.ClockGettime(unix.CLOCK_BOOTTIME, &up) // every supported kernel has this clock
+	return time.Now().Add(-time.Duration(up.Nano()))
+}
+
+// NeedsReboot tells whether the host below root needs a reboot, and why. It runs the kernel
+// release since booted.
+func NeedsReboot(root, release string, booted time.Time) (model.Need, string) {
+	kernels := kernelsLike(root, release)
+	newest := slices.MaxFunc(append(kernels, release), deb.Compare)
+	image, err := os.Stat(root + "/boot/vmlinuz-" + release)
+	switch {
+	case newest != release:
+		return model.NeedYes, "kernel " + newest
+	case err == nil && time.Unix(image.Sys().(*syscall.Stat_t).Ctim.Unix()).After(booted):
+		return model.NeedYes, "a new build of kernel " + release // Debian keeps the name while the ABI stays
+	case exists(root + "/run/reboot-required"):
+		packages, _ := os.ReadFile(root + "/run/reboot-required.pkgs") // optional
+		if names := slices.Compact(slices.Sorted(strings.FieldsSeq(string(packages)))); len(names) > 0 {
+			return model.NeedYes, hazard.List(names, 3)
+		}
+		return model.NeedYes, "/run/reboot-required exists"
+	case err == nil, exists(root + "/run/systemd/container"): // a container has no kernel of its own
+		return model.NeedNo, ""
+	}
+	return model.NeedUnknown, "the running kernel " + release + " is not in /boot"
+}
+
+// kernelsLike returns the installed kernels of the same flavour as release, such as cloud-amd64.
+func kernelsLike(root, release string) (releases []string) {
+	flavour := func(release string) string {
+		parts := strings.Split(release, "-")
+		first := slices.IndexFunc(parts, func(part string) bool { return part != "" && part[0] > '9' })
+		if first < 0 {
+			return ""
+		}
+		return strings.Join(parts[first:], "-")
+	}
+	images, _ := filepath.Glob(root + "/boot/vmlinuz-[0-9]*")
+	for _, image := range images {
+		if other := strings.TrimPrefix(filepath.Base(image), "vmlinuz-"); flavour(other) == flavour(release) {
+			releases = append(releases, other)
+		}
+	}
+	return releases
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}
+
+// CheckInhibitors returns an error that names a process which blocks a shutdown. A host without
+// logind has none.
+func CheckInhibitors(ctx context.Context) error {
+	if held, _ := os.ReadDir("/run/systemd/inhibit"); len(held) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	var all []struct {
+		What, Who, Why, Mode string
+		UID, PID             uint32
+	}
+	conn, err := dbus.ConnectSystemBus(dbus.WithContext(ctx))
+	if err == nil {
+		err = conn.Object("org.freedesktop.login1", "/org/freedesktop/login1").CallWithContext(ctx, "org.freedesktop.login1.Manager.ListInhibitors", 0).Store(&all)
+	}
+	if err != nil {
+		return fmt.Errorf("ask logind whether a shutdown is inhibited: %w", err)
+	}
+	for _, one := range all {
+		if strings.HasPrefix(one.Mode, "block") && slices.Contains(strings.Split(one.What, ":"), "shutdown") {
+			return fmt.Errorf("%.80q (process %d) inhibits the shutdown: %.200q", one.Who, one.PID, one.Why)
+		}
+	}
+	return nil
+}

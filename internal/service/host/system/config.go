@@ -1,0 +1,99 @@
+package system
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/theseusd/theseus/internal/service/host/shell"
+)
+
+// ConfigFile enables a host by its existence.
+const ConfigFile = "/etc/theseus/host.yaml"
+
+// ConfigTemplate is the file that `theseus host enable` writes.
+const ConfigTemplate = `# This file allows Theseus to patch and reboot this host. "theseus host disable" ends that.
+#
+# exclude: [grafana, "nvidia-*"]     # packages that a patch leaves out
+# before: zfs snapshot rpool@patch   # runs as root before the first package is installed
+# after: etckeeper commit patch      # and after the last
+# reboot: systemctl reboot
+`
+
+// Config is the content of ConfigFile.
+type Config struct {
+	Exclude               []string // patterns for names of packages
+	Before, After, Reboot string   // lines for sh -c
+}
+
+var excludePattern = regexp.MustCompile(`^[a-z0-9*?][a-z0-9+.*?-]*$`)
+
+// ParseConfig reads ConfigFile. Errors name the line.
+func ParseConfig(text []byte) (c Config, err error) {
+	var doc yaml.Node
+	d := yaml.NewDecoder(bytes.NewReader(text))
+	switch err := d.Decode(&doc); {
+	case errors.Is(err, io.EOF), err == nil && doc.Content[0].Tag == "!!null":
+		return c, nil
+	case err != nil:
+		return c, fmt.Errorf(`%s: indent with spaces, and put a value in quotes if it contains ": " or begins with *`, strings.TrimPrefix(err.Error(), "yaml: "))
+	case doc.Content[0].Kind != yaml.MappingNode:
+		return c, fmt.Errorf("line %d: expected fields such as `exclude: [NAME]`", doc.Content[0].Line)
+	}
+	if more := new(yaml.Node); d.Decode(more) == nil && more.Content[0].Tag != "!!null" {
+		return c, fmt.Errorf("line %d: a second YAML document begins: remove the line ---", more.Line)
+	}
+	seen := map[string]bool{}
+	for pair := range slices.Chunk(doc.Content[0].Content, 2) {
+		name := pair[0].Value
+		if err = c.set(name, pair[1]); seen[name] {
+			err = errors.New("it is there twice: keep one")
+		}
+		if seen[name] = true; err != nil {
+			return Config{}, fmt.Errorf("line %d, field %q: %w", pair[0].Line, name, err)
+		}
+	}
+	return c, nil
+}
+
+func (c *Config) set(name string, value *yaml.Node) error {
+	command := map[string]*string{"before": &c.Before, "after": &c.After, "reboot": &c.Reboot}[name]
+	switch {
+	case name != "exclude" && command == nil:
+		return errors.New("there is no such field: use exclude, before, after or reboot")
+	case value.Tag == "!!null":
+		return nil
+	case command != nil && value.Kind != yaml.ScalarNode:
+		return errors.New("expected a command: put it in quotes if it begins with [ or {")
+	case command != nil:
+		*command = value.Value
+		return shell.CheckSyntax(value.Value)
+	}
+	items := value.Content
+	if value.Kind != yaml.SequenceNode {
+		items = []*yaml.Node{value}
+	}
+	for _, item := range items {
+		if !excludePattern.MatchString(item.Value) {
+			return fmt.Errorf("%.64q is not the name of a package: write a list such as [grafana, \"nvidia-*\"]", item.Value)
+		}
+		c.Exclude = append(c.Exclude, item.Value)
+	}
+	return nil
+}
+
+// excludes reports whether a package, which may have an architecture, is to be left out.
+func (c Config) excludes(name string) bool {
+	name, _, _ = strings.Cut(name, ":")
+	return slices.ContainsFunc(c.Exclude, func(pattern string) bool {
+		matches, _ := path.Match(pattern, name) // excludePattern allows no malformed one
+		return matches
+	})
+}

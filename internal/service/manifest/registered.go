@@ -1,0 +1,95 @@
+package manifest
+
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+// packageOnly are the fields that have no meaning for a registered service.
+var packageOnly = []string{"version", "files", "from", "rollback", string(Backup), string(BeforeRollback)}
+
+// ParseRegistered reads the manifest of a registered service. name is that of its file. check tests
+// each command, and may be nil. Errors name line and field.
+func ParseRegistered(text []byte, name string, check func(command string) error) (Service, error) {
+	p := &parser{registered: true, check: check}
+	top, err := p.topLevel(text)
+	if err != nil {
+		return Service{}, err
+	}
+	for _, field := range append([]string{"services"}, packageOnly...) {
+		if f, has := top[field]; has {
+			return Service{}, f.errorf("only a package has it: remove it, or let `theseus service register FILE` convert the manifest")
+		}
+	}
+	if !top.has("name") {
+		top["name"] = textField("name", name)
+	}
+	s, err := p.service(top, "")
+	if err == nil && s.Name != name {
+		err = top["name"].errorf("the file is named for %s: rename the file, or remove this field", name)
+	}
+	return s, err
+}
+
+// ParseForRegistration reads the services of a manifest for a registration or for a package, and drops
+// the fields that only a package has. name is used if the manifest has none.
+func ParseForRegistration(text []byte, name string, check func(command string) error) ([]Service, error) {
+	p := &parser{registered: true, check: check}
+	top, err := p.topLevel(text)
+	if err != nil {
+		return nil, err
+	}
+	if !top.has("name") {
+		top["name"] = textField("name", name)
+	}
+	return p.services(top)
+}
+
+func (p *parser) readNeeds(s *Service, f field) error {
+	for _, item := range f.items() {
+		text, err := item.text()
+		if err != nil {
+			return err
+		}
+		if !namePattern().MatchString(text) || text == s.Name {
+			return item.errorf("%q is not the name of another service: write a list such as [etcd]", text)
+		}
+		s.Needs = append(s.Needs, text)
+	}
+	return nil
+}
+
+// literal matches a command that a YAML block scalar holds as it is.
+var literal = regexp.MustCompile(`^[!-~][\t\n -~]*[!-~]\n?$`)
+
+// FormatRegistered returns the manifest of a registered service.
+func (s Service) FormatRegistered() []byte {
+	var text bytes.Buffer
+	add := func(name, value string, isSet bool) {
+		if isSet {
+			fmt.Fprintf(&text, "%s: %q\n", name, value)
+		}
+	}
+	add("name", s.Name, true)
+	add("unit", s.Unit, s.Unit != "")
+	add("user", s.User, s.User != "")
+	add("timeout", s.Timeout.String(), s.Timeout != DefaultTimeout)
+	add("probe-timeout", s.ProbeTimeout.String(), s.ProbeTimeout != 0)
+	add("failure-threshold", fmt.Sprint(s.FailureThreshold), s.FailureThreshold != 0)
+	add("max-unavailable", s.MaxUnavailable, s.MaxUnavailable != "")
+	if len(s.Needs) > 0 {
+		fmt.Fprintf(&text, "needs: [%s]\n", strings.Join(s.Needs, ", "))
+	}
+	for _, c := range allCommands {
+		command := s.Commands[c]
+		if !literal.MatchString(command) {
+			add(string(c), command, command != "")
+			continue
+		}
+		body, endsLine := strings.CutSuffix(command, "\n")
+		fmt.Fprintf(&text, "%s: %s\n  %s\n", c, map[bool]string{true: "|", false: "|-"}[endsLine], strings.ReplaceAll(body, "\n", "\n  "))
+	}
+	return text.Bytes()
+}
