@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -39,6 +40,7 @@ func (u *Upgrader) duties() []duty {
 		{"start a scheduled upgrade", u.starter.StartDue},
 		{"run the post hook after its turn", u.hooks.AfterTurn},
 		{"take its turn in a rolling restart", u.Restarts.TakeTurn},
+		{"enter or exit its host's maintenance", u.agent.Maintain},
 		{"advance the upgrade", u.driver.Drive},
 		{"raise the protocol level and convert records after completion", u.Conversion.Convert},
 	}
@@ -157,6 +159,11 @@ func (u *Upgrader) self(ctx context.Context, p ledger.Picture) model.Member {
 	}
 	if fsm.Gate(fsm.OpUpgradePass, p.Cluster) == nil {
 		self.Services = u.agent.Reported(p.Members[self.ID].Services)
+		registered := func(in model.Instance) bool { return in.Registered }
+		if i := slices.IndexFunc(self.Services, registered); i >= 0 && fsm.Gate(fsm.OpHostsStart, p.Cluster) != nil {
+			u.troubles.note(ctx, "report its registered services", fmt.Errorf("%s is registered on this host, and the cluster ignores it at protocol level %d: complete an upgrade of every member to this release", self.Services[i].Service, p.Cluster.Level))
+			self.Services = append([]model.Instance(nil), slices.DeleteFunc(self.Services, registered)...)
+		}
 	} else if adopted, _ := u.agent.Instances(); len(adopted) > 0 {
 		self.Issues = append(self.Issues, fmt.Sprintf("its host has adopted %s, and the cluster is at protocol level %d, which does not support services: complete an upgrade of every member to this release", adopted[0].Service, p.Cluster.Level))
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/host"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent"
+	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/trial"
 )
 
@@ -19,19 +20,21 @@ import (
 func (u *Upgrader) openServices() {
 	here := host.Config{Root: u.ServiceRoot, Member: u.Self.Name, Trust: u.Keys.Now}
 	u.agent = agent.New(agent.Config{Self: u.Self, Records: u.Store, Cluster: u.Cluster, DataDir: u.DataDir, Wake: u.loop.Wake, Log: u.Log,
-		Host: host.Open(here), Package: u.trustedArchive})
+		Host: host.Open(here), Package: u.trustedArchive, System: host.OpenSystem(here), Raft: u.Cluster,
+		Quorum: func(ctx context.Context, p ledger.Picture) error { return u.Absence.CheckQuorum(ctx, p, u.Self.ID) }})
 	u.keyRelay = &agent.KeyRelay{Agent: u.agent, Host: here}
 }
 
-// WatchServices probes this host's services, and passes them the key lists, until ctx is done.
+// WatchServices probes this host and its services, and passes the services the key lists, until ctx is done.
 func (u *Upgrader) WatchServices(ctx context.Context) error {
 	both, ctx := errgroup.WithContext(ctx)
 	both.Go(func() error { return u.agent.Run(ctx) })
+	both.Go(func() error { return u.agent.WatchHost(ctx) })
 	both.Go(func() error { return u.keyRelay.Run(ctx) })
 	return both.Wait()
 }
 
-// Services returns the adopted services of the cluster, with the state of each host.
+// Services returns the adopted and registered services of the cluster, with the state of each host.
 func (u *Upgrader) Services(ctx context.Context) ([]model.Service, error) { return u.agent.List(ctx) }
 
 // trustedArchive opens this member's copy of a package, and checks it against the currently trusted
@@ -54,8 +57,11 @@ func (u *Upgrader) unpack(ctx context.Context, a model.Archive) []string {
 
 // try runs the upgrade's trial run on this member, without recording the result.
 func (u *Upgrader) try(ctx context.Context, up *model.Upgrade) trial.Result {
-	if !kind.Of(up).HasPasses {
+	switch k := kind.Of(up); {
+	case k.MovesCluster:
 		return u.candidate.Try(ctx, up)
+	case !k.HasPasses:
+		return trial.Result{Note: "no trial run: `theseus host " + up.Archive.Hosts.Noun() + " --dry-run` shows the plan"}
 	}
 	began := time.Now()
 	return trial.Result{Findings: u.agent.Try(ctx, up), Took: time.Since(began)}

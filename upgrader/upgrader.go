@@ -35,6 +35,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/hook"
 	"github.com/theseusd/theseus/upgrader/impact"
 	"github.com/theseusd/theseus/upgrader/internal/agent"
+	"github.com/theseusd/theseus/upgrader/internal/hosts"
 	"github.com/theseusd/theseus/upgrader/internal/restart"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -149,6 +150,7 @@ type Upgrader struct {
 	Conversion *convert.Converter
 	Notifier   *notify.Sender
 	Restarts   *restart.Restarter
+	Hosts      *hosts.Service
 
 	loop   *health.Loop
 	health *health.Member
@@ -202,6 +204,7 @@ func New(c Config) *Upgrader {
 	u.Status = status.New(status.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Comparer: u.comparer, Notifications: notify.Issues,
 		Actions:    func(p ledger.Picture) []report.Action { return u.Control.Actions(p) },
 		Companions: func(p ledger.Picture) []string { return u.agent.Companions(p) },
+		Host:       func() *model.HostStatus { return u.agent.HostStatus() },
 		Instances:  func() ([]model.Instance, bool) { return u.agent.Instances() }})
 	u.Migrations = migrate.New(migrate.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, DataDir: c.DataDir, Access: c.Access,
 		Package: u.pkg, Busy: u.loop.Busy, Log: c.Log})
@@ -217,6 +220,7 @@ func New(c Config) *Upgrader {
 	u.openDuties()
 	u.Control = control.New(control.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Checker: u.Checker, Data: u.Migrations, Uploads: u.Uploads,
 		Deleted: u.cleaner.Dropped, Unwell: u.agent.Unwell})
+	u.Hosts = &hosts.Service{Records: c.Store, Cluster: c.Cluster, Checker: u.Checker, Agents: u.agent, Restarting: u.restarting, Log: c.Log}
 	u.Verifier = &verify.Verifier{Config: verify.Config{Cluster: c.Cluster, Records: c.Store, Canary: u.canary, Comparer: u.comparer, Services: u.agent, Hosts: u.agent}}
 	u.Absence = &absence.Judge{Records: c.Store, Cluster: c.Cluster, Services: u.agent}
 	c.Cluster.Handle(verify.PathStanding, u.answerStanding)

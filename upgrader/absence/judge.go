@@ -10,6 +10,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
+	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -53,6 +54,13 @@ func (j *Judge) judge(ctx context.Context, p ledger.Picture, name string) (model
 		return model.Absence{}, model.Problemf(model.Conflict,
 			"%s is being upgraded and restarts automatically: wait until it is done (theseus system upgrade status)", m.Name).About("members", m.Name)
 	}
+	if out := p.Maintenance; out != nil && out.Member != m.ID {
+		return model.Absence{}, model.Problemf(model.Conflict, "%s", report.MaintenanceText(p)).About("members", m.Name)
+	}
+	if up := p.Upgrade; kind.Of(up).TakesHost && away != "" {
+		return model.Absence{}, model.Problemf(model.Conflict, "%s has the turn in %s: wait until it is done (theseus system upgrade status)",
+			p.Members[away].Name, kind.Of(up).Name(up.Archive)).About("members", m.Name)
+	}
 	if up := p.Upgrade; !kind.Of(up).RestartsMember && away != "" {
 		if m.Instance(up.Pass) != nil {
 			return model.Absence{}, model.Problemf(model.Conflict, "%s is being restarted on %s: wait until that is done (theseus system upgrade status)",
@@ -68,6 +76,12 @@ func (j *Judge) judge(ctx context.Context, p ledger.Picture, name string) (model
 		return left, (&model.Problem{Kind: model.Conflict, Messages: reasons}).About("members", m.Name)
 	}
 	return left, nil
+}
+
+// CheckQuorum returns an error unless the other voters can write without the member with that ID.
+func (j *Judge) CheckQuorum(ctx context.Context, p ledger.Picture, id string) error {
+	_, err := j.checkQuorumWithout(ctx, p, p.Members[id], "")
+	return err
 }
 
 func find(members map[string]model.Member, name string) (model.Member, bool) {

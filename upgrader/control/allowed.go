@@ -1,6 +1,8 @@
 package control
 
 import (
+	"cmp"
+
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -27,7 +29,7 @@ func resumable(p ledger.Picture) (changes bool, err error) {
 	up := p.Upgrade
 	switch {
 	case up.Paused != nil, rollout.Stalled(p.Job):
-		return true, nil
+		return true, report.RefuseInMaintenance(p)
 	case up.Phase.Status() == "working":
 		return false, nil
 	}
@@ -48,7 +50,7 @@ func reversible(p ledger.Picture) (changes bool, err error) {
 	case up.Stop:
 		return false, model.Problemf(model.Conflict, "the upgrade is being deleted: %s", report.StatusHint)
 	}
-	return true, report.RefuseRollback(p)
+	return true, cmp.Or(report.RefuseRollback(p), report.RefuseInMaintenance(p))
 }
 
 func completable(p ledger.Picture) (changes bool, err error) {

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -21,7 +20,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/start"
 )
 
-// Restart starts a rolling restart of an adopted service, with the run options in body. A restart runs as an
+// Restart starts a rolling restart of a service, with the run options in body. A restart runs as an
 // upgrade to the files that each host already has. It has no soak unless body asks for one.
 func (s *Service) Restart(ctx context.Context, service string, body []byte, by string) error {
 	o, err := start.Parse(body, time.Now())
@@ -39,7 +38,7 @@ func (s *Service) Restart(ctx context.Context, service string, body []byte, by s
 	if err != nil {
 		return err
 	}
-	if err := checkIdle(p); err != nil {
+	if err := start.RefuseUnlessIdle(p); err != nil {
 		return err
 	}
 	p.Upgrade = up
@@ -57,30 +56,6 @@ func (s *Service) Restart(ctx context.Context, service string, body []byte, by s
 		return model.Problemf(model.Conflict, "another upgrade was staged meanwhile, or a member is catching up: %s and try again", report.StatusHint)
 	}
 	return err
-}
-
-// checkIdle returns an error if a staging or an uncompleted upgrade prevents a restart.
-func checkIdle(p ledger.Picture) error {
-	up := p.Record()
-	switch {
-	case p.Staging != nil:
-		return model.Problemf(model.Conflict, "%s is being staged: wait for that upgrade, or unstage it", p.Staging.Archive.Title())
-	case up == nil, up.Completed:
-		return nil
-	}
-	what, unstage := kind.Of(up).Name(up.Archive), "delete it with `theseus system upgrade unstage`"
-	remedy := "wait for its end with `theseus system upgrade status --follow`"
-	switch status := up.Status(); {
-	case status == "failed":
-		return model.Problemf(model.Conflict, "%s has failed: repair the cause that `theseus system upgrade why` shows, %s, and repeat this command", what, unstage)
-	case status == "staged":
-		remedy = "start it with `theseus system upgrade start`"
-	case status == "finished":
-		remedy = "complete it with `theseus system upgrade complete`"
-	case up.Paused != nil:
-		remedy = "resume it with `theseus system upgrade resume`"
-	}
-	return model.Problemf(model.Conflict, "%s is on record (%s) and not completed: %s; or %s", what, up.Status(), remedy, unstage)
 }
 
 // restartOf returns the upgrade record for a restart. The record lists every command that at least one host
@@ -105,7 +80,7 @@ func restartOf(p ledger.Picture, service, by string) (*model.Upgrade, error) {
 		}
 	}
 	if build == nil {
-		return nil, model.Problemf(model.NotFound, "no host has adopted a service %q: `theseus service list` lists the services", service).About("services", service)
+		return nil, model.Problemf(model.NotFound, "no host has adopted a service %q, or registered one: `theseus service list` lists the services", service).About("services", service)
 	}
 	id, now := fsm.New(fsm.OpServiceRestart, nil).ID, ledger.Stamp()
 	name := sha256.Sum256([]byte(id))

@@ -66,7 +66,7 @@ func (d *Driver) survey(ctx context.Context, p ledger.Picture, _ string) error {
 		return err
 	}
 	answered, silent := found.Healthy, found.Problems
-	d.answered, d.leaders, d.reasons, d.apart = answered, found.Leaders, found.Reasons, nil
+	d.answered, d.leaders, d.reasons, d.instances, d.apart = answered, found.Leaders, found.Reasons, found.Instances, nil
 	if len(silent) > 0 && p.Upgrade.Phase == model.PhaseFailed {
 		d.nextSurvey = d.Now().Add(surveyEvery)
 		return errRetryLater
@@ -83,7 +83,7 @@ func (d *Driver) survey(ctx context.Context, p ledger.Picture, _ string) error {
 		return errors.New(strings.Join(d.apart, "; "))
 	}
 	seen := d.See(p)
-	seen.Answered, seen.Leaders, seen.Reasons = answered, found.Leaders, found.Reasons // even if another wait has begun meanwhile
+	seen.Answered, seen.Leaders, seen.Reasons, seen.Instances = answered, found.Leaders, found.Reasons, found.Instances // even if another wait has begun meanwhile
 	if short := rollout.TooFew(p.Upgrade, seen); short != "" {
 		return errors.New(short)
 	}
@@ -156,16 +156,32 @@ func (d *Driver) pingAwaited(ctx context.Context, p ledger.Picture) (wrote bool,
 	d.pinged = d.Now()
 	switch {
 	case len(gone) == 0:
-		d.misses = 0
+		d.misses, d.silentSince = 0, time.Time{}
 		if w := p.Upgrade.Wait; !w.Unanswered && (fsm.TypedState(p.Cluster) || !legacy.Unanswered(w, p.Members)) {
 			return false, nil // keep an obstacle that the member reported itself
 		}
 		return d.record(ctx, p, model.Wait{})
+	case rollout.HoldsHost(p.Upgrade):
+		return d.reportAbsentHost(ctx, p)
 	case d.misses == 0: // one miss may be just a restart
 		d.misses++
 		return false, nil
 	}
 	return d.record(ctx, p, model.Wait{Why: strings.Join(gone, "; "), Unanswered: fsm.TypedState(p.Cluster)})
+}
+
+// reportAbsentHost records that the holder of a host's turn is silent, once that is too long for a reboot.
+func (d *Driver) reportAbsentHost(ctx context.Context, p ledger.Picture) (wrote bool, err error) {
+	if d.silentSince.IsZero() {
+		d.silentSince = d.Now()
+	}
+	limit := rollout.ReturnLimit(p.Upgrade.Options)
+	if d.Now().Sub(d.silentSince) < limit {
+		return false, nil
+	}
+	why := fmt.Sprintf("%s has not returned within %s, and keeps its turn: bring it back, or end its turn with `theseus host give-up %[1]s`",
+		p.Members[p.Upgrade.Turn.Member].Name, rollout.Span(limit))
+	return d.record(ctx, p, model.Wait{Why: why, Unanswered: true})
 }
 
 // unhealthy describes the problem of an awaited member. A silent one must be started or removed,

@@ -30,6 +30,8 @@ type Survey struct {
 	// For a service: the members whose instances lead, and why instances are unhealthy.
 	Leaders []string
 	Reasons map[string]string
+	// For whole hosts: the state of each member's services. Reasons is then about theseusd.
+	Instances map[string][]model.Instance
 }
 
 // ErrPending is returned by a Subject whose work continues in the background. The Subject wakes the

@@ -22,12 +22,14 @@ type view struct {
 
 // waitState holds the answers and the handover count of one wait.
 type waitState struct {
-	healthy  *rollout.Healthy
-	tries    int // handovers
-	answered map[string]bool
-	apart    []string
-	leaders  []string
-	reasons  map[string]string
+	healthy     *rollout.Healthy
+	tries       int // handovers
+	answered    map[string]bool
+	apart       []string
+	leaders     []string
+	reasons     map[string]string
+	instances   map[string][]model.Instance
+	silentSince time.Time // since when an awaited member has failed every ping
 }
 
 // begin runs before every decision. If a new wait has begun, it discards the previous wait's
@@ -67,7 +69,7 @@ func (d *Driver) See(p ledger.Picture) rollout.Observed {
 		Me: d.Self.ID, Boot: d.Self.Boot, Leading: v.leading, Voters: d.Cluster.Voters(),
 		Members: p.Members, Version: d.Self.Version, Gate: p.Cluster.Version, Level: p.Cluster.Level, Floor: p.Cluster.Floor,
 		Verdict: p.Members[d.Self.ID].Verdict, Healthy: v.healthy, Tries: v.tries, Answered: v.answered, Apart: v.apart,
-		Leaders: v.leaders, Reasons: v.reasons, Job: p.Job,
+		Leaders: v.leaders, Reasons: v.reasons, Instances: v.instances, Job: p.Job, Maintenance: p.Maintenance != nil,
 	}
 	if p.Upgrade == nil {
 		return s

@@ -23,8 +23,9 @@ type Picture struct {
 	NoLeader string            // why this member knows no leader, or ""; for display only
 	Past     []model.Upgrade   // ended upgrades; loaded only by WithPast
 
-	Parked []model.Upgrade // finished upgrades of services that a host has yet to catch up with
-	whole  *Picture        // the picture that Subject derived this one from
+	Parked      []model.Upgrade    // finished upgrades of services that a host has yet to catch up with
+	Maintenance *model.Maintenance // nil unless a host is in maintenance
+	whole       *Picture           // the picture that Subject derived this one from
 }
 
 // Record returns the upgrade that the loop acts on. If nothing is staged or being staged, that is
@@ -159,6 +160,9 @@ func Read(v *fsm.View) (p Picture, err error) {
 		return p, err
 	}
 	if p.Parked, err = v.Parked(); err != nil {
+		return p, err
+	}
+	if p.Maintenance, err = v.Maintenance(); err != nil {
 		return p, err
 	}
 	p.Job, err = JobAtWork(v, p.Record())

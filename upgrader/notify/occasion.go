@@ -151,3 +151,19 @@ func commands(w *report.WaitingFor) (all string) {
 	}
 	return all
 }
+
+// maintenanceReminder returns one message for each whole day that a maintenance lasts.
+func maintenanceReminder(p ledger.Picture, now time.Time) []model.Notice {
+	m := p.Maintenance
+	if m == nil {
+		return nil
+	}
+	since, err := time.Parse(time.RFC3339, m.Since)
+	days := now.Sub(since) / (24 * time.Hour)
+	if err != nil || days < 1 {
+		return nil
+	}
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s %s %d", p.Cluster.ID, m.ID, days))
+	return []model.Notice{{ID: "msg_" + hex.EncodeToString(sum[:12]), Type: model.NoticeMaintenance, Text: "no run can take a host, because " + report.MaintenanceText(p),
+		About: model.NoticeData{Cluster: p.Cluster.ID, Member: p.Members[m.Member].Name, Reason: m.Reason}}}
+}

@@ -168,7 +168,7 @@ func (s *Sender) runPass(ctx context.Context, now time.Time) (sleep time.Duratio
 		return 0, err
 	}
 	soon, added := idle, false
-	for _, n := range dueNotices(p, s.past) {
+	for _, n := range append(dueNotices(p, s.past), maintenanceReminder(p, now)...) {
 		if s.made[n.ID] || box.Has(n.ID) {
 			s.made[n.ID] = true
 			continue

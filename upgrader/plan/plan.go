@@ -36,6 +36,9 @@ func To(p ledger.Picture, past []model.Upgrade, version string, known []string) 
 		if kind.Of(p.Upgrade).HasPasses {
 			return ofServices(p, past), nil
 		}
+		if k := kind.Of(p.Upgrade); !k.HasPackage {
+			return model.Plan{}, model.Problemf(model.Conflict, "%s has no version to plan for: name one with --to", k.Name(p.Upgrade.Archive))
+		}
 		version = p.Upgrade.Archive.Version
 	}
 	p, past = p.Daemon(), slices.DeleteFunc(slices.Clone(past), func(u model.Upgrade) bool { return !kind.Of(&u).MovesCluster })

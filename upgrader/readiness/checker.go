@@ -44,7 +44,7 @@ type Config struct {
 	Try           func(context.Context, *model.Upgrade) trial.Result
 	Estimate      func(context.Context, *model.Upgrade, model.Migration) (program.Estimate, error)
 
-	// Services returns the hosts' findings for an upgrade of services.
+	// Services returns the hosts' findings for a run of services or hosts.
 	Services func(context.Context, ledger.Picture, model.Options) []model.Finding
 	// Restarting, if set, returns a finding while a rolling restart of the members runs.
 	Restarting func() ([]model.Finding, error)

@@ -38,7 +38,7 @@ func (c *Checker) Members(ctx context.Context, p ledger.Picture, o model.Options
 		return nil, err
 	}
 	r := &round{checker: c, Picture: p, options: o}
-	if kind.Of(p.Upgrade).HasPasses {
+	if !kind.Of(p.Upgrade).MovesCluster {
 		r.found = c.Services(ctx, p, o)
 		r.applyIgnores()
 		return r.found, nil

@@ -50,7 +50,7 @@ func receiptOf(v *fsm.View, p ledger.Picture, u model.Upgrade) (r model.Receipt,
 	r.Number, r.Cluster, r.Upgrade = last.Number+1, p.Cluster.ID, of.ID
 	r.From, r.To, r.Archive, r.Outcome, r.Final, r.Completed = of.From, of.To, of.Archive, of.Outcome, of.Final, of.Completed
 	r.StagedBy, r.AskedBy, r.Staged, r.Started, r.Ended = of.By, of.AskedBy, of.Staged, of.Started, of.Ended
-	r.Forced, r.Service, r.Restart = u.Options.Force, u.Archive.Service, u.Archive.Restart
+	r.Forced, r.Service, r.Restart, r.Hosts = u.Options.Force, u.Archive.Service, u.Archive.Restart, u.Archive.Hosts
 	if !kind.Of(&u).HasPackage {
 		r.Archive = ""
 	}
@@ -69,7 +69,7 @@ func receiptOf(v *fsm.View, p ledger.Picture, u model.Upgrade) (r model.Receipt,
 }
 
 func memberOf(u model.Upgrade, row model.Progress, name string) model.ReceiptMember {
-	m := model.ReceiptMember{ID: row.ID, Name: name, Step: row.Step, Ran: []model.Executable{}}
+	m := model.ReceiptMember{ID: row.ID, Name: name, Step: row.Step, Host: row.Host, Ran: []model.Executable{}}
 	if i := slices.IndexFunc(u.Impact, func(i model.Impact) bool { return i.Member == row.ID }); i >= 0 {
 		seen := u.Impact[i]
 		m.Ran = append(m.Ran, seen.Ran...)

@@ -117,6 +117,9 @@ func RollbackAction(up *model.Upgrade) Action {
 // UnstageAction returns the action that deletes the package and stops a running upgrade.
 func UnstageAction(up *model.Upgrade) Action {
 	effect := "the package is deleted, and every member stays on the version that it runs"
+	if !kind.Of(up).HasPackage {
+		effect = runName(up) + " is deleted, and no further host is changed"
+	}
 	if up.Status() == "working" {
 		effect = "the current step ends, then " + effect
 	} else if up.Phase == model.PhaseFinished && !up.Completed {

@@ -20,6 +20,8 @@ type Figures struct {
 
 	Passes    []PassFigures    // one per service in the upgrade; empty for theseusd
 	Instances []model.Instance // on the responding member's host; not set by FiguresOf
+
+	Host *model.HostStatus // of that host, if it is enabled; not set by FiguresOf
 }
 
 // PassFigures holds the metrics of one service in an upgrade.
@@ -41,6 +43,8 @@ type MemberFigures struct {
 	Reverted bool          // reverted to the previous binary
 	Turn     time.Time     // start of its open turn
 	Took     time.Duration // duration of its last ended turn, including probation
+
+	Maintenance time.Time // start of its host's maintenance
 }
 
 // UpgradeFigures holds the metrics of the upgrade as a whole.
@@ -56,20 +60,25 @@ type UpgradeFigures struct {
 	Turn     time.Duration // time limit of a turn, including probation
 
 	RollbackRequested bool // by an operator; it stays true after the rollback
+	TakesHost         bool // it is a patch or a reboot
 }
 
 // FiguresOf returns the metrics for p.
 func FiguresOf(p ledger.Picture) Figures {
 	f := Figures{Version: p.Cluster.Version}
 	for id, m := range p.Members {
-		f.Members = append(f.Members, MemberFigures{ID: id, Name: uniqueName(p, m), Version: m.Version})
+		one := MemberFigures{ID: id, Name: uniqueName(p, m), Version: m.Version}
+		if p.Maintenance != nil && p.Maintenance.Member == id {
+			one.Maintenance = timeOf(p.Maintenance.Since)
+		}
+		f.Members = append(f.Members, one)
 	}
 	if up := p.Upgrade; up != nil {
 		w := Waiting(p)
 		requested := up.Rollback != "" || up.Asked != "" && isRolledBack(up)
 		settled := requested && outcomeOf(up) == model.OutcomeRolledBack // the operator has decided already
 		f.Upgrade = &UpgradeFigures{From: up.From, To: up.Archive.Version, Status: up.Status(), Phase: string(up.Phase), Outcome: string(outcomeOf(up)),
-			Progress: float64(Percent(up)) / 100, Stuck: w != nil && (w.Why != "" || w.ForOperator() && !settled), RollbackRequested: requested,
+			Progress: float64(Percent(up)) / 100, Stuck: w != nil && (w.Why != "" || w.ForOperator() && !settled), RollbackRequested: requested, TakesHost: kind.Of(up).TakesHost,
 			Began: timeOf(up.Started), Ended: timeOf(up.Ended), Turn: up.Options.Deadline + up.Options.Probation}
 		if kind.Of(up).HasPasses {
 			f.Passes, f.Upgrade.Turn = passFigures(p), rollout.Limit(up)
@@ -144,7 +153,7 @@ func (u UpgradeFigures) Took(now time.Time) time.Duration {
 // Left reports whether the record shows a member as restarting into another binary, and since when.
 func (f Figures) Left(id string) (at time.Time, has bool) {
 	for _, m := range f.Members {
-		if m.ID == id && m.Step == model.StepLeaving && len(f.Passes) == 0 {
+		if m.ID == id && m.Step == model.StepLeaving && len(f.Passes) == 0 && (f.Upgrade == nil || !f.Upgrade.TakesHost) {
 			return m.Since, !m.Since.IsZero()
 		}
 	}

@@ -33,7 +33,8 @@ type Past struct {
 	Outcome model.Outcome `json:"outcome,omitempty"`
 	AskedBy string        `json:"asked-by,omitempty"` // the user who requested the rollback or the stop
 
-	Restart bool `json:"restart,omitempty"` // a rolling restart of the service
+	Restart bool           `json:"restart,omitempty"` // a rolling restart of the service
+	Hosts   *model.HostRun `json:"hosts,omitempty"`   // a patch or a reboot
 	// FromLabel and ToLabel are for display; see pass.Labels.
 	FromLabel string `json:"from-label,omitempty"`
 	ToLabel   string `json:"to-label,omitempty"`
@@ -82,7 +83,8 @@ type PastMember struct {
 	Steps  []StepTime `json:"steps"`
 	Impact *Impact    `json:"impact,omitempty"` // absent if it was not probed
 
-	Service string `json:"service,omitempty"` // a member has one entry for each of its services
+	Service string          `json:"service,omitempty"` // a member has one entry for each of its services
+	Host    *model.HostWork `json:"host,omitempty"`    // in a patch or a reboot
 }
 
 // History returns the ended upgrades, newest first.
@@ -149,7 +151,7 @@ func Summary(u model.Upgrade, now map[string]model.Member) Past {
 	return Past{ID: u.RunID(), Kind: kind.Of(&u).ID, Service: u.Archive.Service, From: u.From, To: u.Archive.Version, Archive: "sha256:" + u.Archive.Digest,
 		Status: pastStatus(u), Final: pastFinal(u, now), By: u.By,
 		Staged: u.Staged, Started: u.Started, Ended: u.Ended, Took: between(u.Started, u.Ended), Completed: u.Completed,
-		Outcome: pastOutcome(u), AskedBy: askedBy(&u), Restart: u.Archive.Restart, FromLabel: from, ToLabel: to}
+		Outcome: pastOutcome(u), AskedBy: askedBy(&u), Restart: u.Archive.Restart, Hosts: u.Archive.Hosts, FromLabel: from, ToLabel: to}
 }
 
 // pastFinal returns the final state. After a rollback it adds the failures that preceded it, since a history
@@ -227,7 +229,7 @@ func detailOf(u model.Upgrade, members []model.Member) PastUpgrade {
 		steps[b.Name] = stepsOf(pass.Of(&u, b.Name))
 	}
 	for _, m := range u.Members {
-		p.Members = append(p.Members, PastMember{ID: m.ID, Service: m.Service, Name: name(m.ID), From: m.From, Runs: finalVersion(u, m, now[m.ID]), FromDeb: m.FromDeb, RunsDeb: finalDebVersion(u, m), Step: string(m.Step), Reason: m.Reason,
+		p.Members = append(p.Members, PastMember{ID: m.ID, Service: m.Service, Host: m.Host, Name: name(m.ID), From: m.From, Runs: finalVersion(u, m, now[m.ID]), FromDeb: m.FromDeb, RunsDeb: finalDebVersion(u, m), Step: string(m.Step), Reason: m.Reason,
 			Attempts: m.Attempt - m.Before, Claimed: m.Claimed, Settled: m.Settled, Out: between(m.Claimed, m.Settled), Steps: append([]StepTime{}, steps[m.Service][name(m.ID)]...), Impact: impacts[m.ID]})
 	}
 	return p

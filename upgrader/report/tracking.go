@@ -34,6 +34,9 @@ func Profile(p ledger.Picture) model.Profile {
 	if params["service"] = staging.Product; kind.Of(up).HasPasses {
 		addPasses(params, up)
 	}
+	if up.Archive.Hosts != nil {
+		params["hosts"] = up.Archive.Hosts
+	}
 	prof := model.Profile{Name: model.TrackingProfile, ReadOnly: true, Description: "The state of the system upgrade", Params: params}
 	prof.Fill()
 	return prof
@@ -126,7 +129,8 @@ type node struct {
 	Attempt int    `json:"attempt"`
 	Service string `json:"service,omitempty"` // the service that Version and Image refer to
 
-	DebVersion string `json:"deb-version,omitempty"`
+	DebVersion string          `json:"deb-version,omitempty"`
+	Host       *model.HostWork `json:"host,omitempty"` // in a patch or a reboot
 
 	Steps  []StepTime `json:"steps"`            // of this run
 	Impact *Impact    `json:"impact,omitempty"` // absent if it was not probed in this run
@@ -192,7 +196,7 @@ func nodes(p ledger.Picture) []node {
 	for _, row := range up.Members {
 		m := p.Members[row.ID]
 		u, row := kind.UnitOf(up, row, m), currentRow(p, row)
-		all = append(all, node{ID: row.ID, Service: row.Service, Name: m.Name, API: m.API, Version: u.Version, DebVersion: u.DebVersion, Image: u.Image,
+		all = append(all, node{ID: row.ID, Service: row.Service, Name: m.Name, API: m.API, Version: u.Version, DebVersion: u.DebVersion, Image: u.Image, Host: row.Host,
 			Step: string(row.Step), Since: row.Since, Reason: row.Reason, Attempt: row.Attempt - row.Before, Steps: append([]StepTime{}, steps[m.Name]...), Impact: impacts[row.ID]})
 	}
 	return all

@@ -86,7 +86,10 @@ func Waiting(p ledger.Picture) *WaitingFor {
 		w.What = schedule.Text(up.Schedule, time.Now())
 		w.Choices = []string{"wait", "theseus system upgrade cancel: the package stays staged", chooseUnstage}
 	}
-	if w.Why = Obstructed(up); w.Why != "" {
+	if w.Why = Obstructed(up); p.Maintenance != nil && up.Phase.Status() == "working" && up.Paused == nil {
+		w.Why = MaintenanceText(p)
+	}
+	if w.Why != "" {
 		w.What += "; blocked by: " + w.Why
 	}
 	switch {
@@ -147,6 +150,9 @@ func runWait(p ledger.Picture) *WaitingFor {
 		w.Until, w.Then = until(p, row, w.Since)
 		w.Timeout = w.Until != "" && !onProbation(up, row)
 	}
+	if rollout.HoldsHost(up) && up.Wait.Unanswered && Obstructed(up) != "" {
+		w.Choices = []string{"bring the host back: the run then continues automatically", "theseus host give-up " + p.Members[row.ID].Name + ": the run fails, and the host counts as down"}
+	}
 	return w
 }
 
@@ -197,6 +203,8 @@ func until(p ledger.Picture, row *model.Progress, since string) (at, then string
 		return stampOf(began.Add(up.Options.Probation)), "the member is " + string(settledStep(up.Turn))
 	}
 	switch {
+	case rollout.HoldsHost(up):
+		return "", ""
 	case up.Phase == model.PhaseReverting:
 		then = "the rollback fails if it is still waiting"
 	case up.Options.OnFailure == model.OnFailureRollback && up.Phase == model.PhaseRolling && RollbackPossible(p):
@@ -290,7 +298,7 @@ func finishedWait(p ledger.Picture) *WaitingFor {
 			Choices: []string{"wait", "theseus system upgrade complete --without NAME: it cannot be rolled back any more", choose.Rollback}}
 	}
 	if CompletesNext(p, up) {
-		return &WaitingFor{What: "the leader to complete it", Since: up.Since, Confirming: kind.Of(up).HasPasses, Choices: []string{"wait"}}
+		return &WaitingFor{What: "the leader to complete it", Since: up.Since, Confirming: !kind.Of(up).MovesCluster, Choices: []string{"wait"}}
 	}
 	what := late + " on " + up.Archive.Version
 	if late == "" && up.Turn != nil {

@@ -38,6 +38,14 @@ func move(to model.Phase) func(Situation) Action {
 	}
 }
 
+func beginRolling(v Situation) Action {
+	note := string(model.PhaseRolling)
+	if remark := v.kind().Checked; remark != nil {
+		note = strings.TrimSuffix(note+": "+remark(v.U, v.Members), ": ")
+	}
+	return v.moveTo(model.PhaseRolling, "", note)
+}
+
 func (v Situation) moveTo(to model.Phase, final, note string) Action {
 	return Action{Op: fsm.OpUpgradeMove, Body: fsm.UpgradeMove{
 		ID: v.U.ID, From: v.U.Phase, To: to, Final: final, Note: note}}
@@ -78,7 +86,7 @@ func (v Situation) failure() string {
 		case v.U.Phase == model.PhaseChecking && len(p.Findings) > 0:
 			why = append(why, v.name(p.ID)+": "+strings.Join(p.Findings, ", "))
 		case v.U.Phase == model.PhaseChecking && p.Checked != v.U.Runs:
-			why = append(why, v.name(p.ID)+": no answer from its trial run within "+Span(Limit(v.U)))
+			why = append(why, v.name(p.ID)+": no answer from "+v.ownChecks()+" within "+Span(Limit(v.U)))
 		case v.U.Phase == model.PhaseVerifying && !p.Verified:
 			why = append(why, v.name(p.ID)+": not verified within "+Span(Limit(v.U)))
 		}
@@ -116,6 +124,13 @@ func (v Situation) failure() string {
 		changed = "; nothing was changed"
 	}
 	return strings.Join(why, "; ") + changed
+}
+
+func (v Situation) ownChecks() string {
+	if v.kind().TakesHost {
+		return "its checks and downloads"
+	}
+	return "its trial run"
 }
 
 // grantBlockers describes the members whose silence blocked the next turn, or the lack of a quorum that

@@ -37,10 +37,10 @@ func (v Situation) needsRevert(p model.Progress) bool {
 	return p.Step == model.StepReverting || p.Step == model.StepFailed && u.Image == u.Target && p.Image != u.Target
 }
 
-// waiting returns the next member to get a turn, other than this one, or nil. For a service it
-// returns the next host, which may be this one.
+// waiting returns the next member to get a turn, other than this one, or nil. If the holder of a turn hands
+// over by itself, it returns the next host, which may be this one.
 func (v Situation) waiting() *model.Progress {
-	if v.kind().HasPasses {
+	if !v.kind().RestartsMember {
 		return v.nextHost()
 	}
 	var voter *model.Progress
@@ -65,7 +65,7 @@ func (v Situation) selfWaiting() bool {
 // mayGrant reports whether a turn may be granted now. Reverts ignore the maintenance window.
 func (v Situation) mayGrant() bool {
 	open := v.Open || v.U.Phase == model.PhaseReverting || v.U.Phase == model.PhaseFailed
-	return v.turn == nil && !Called(v) && open && !HeldAtPoint(v.whole)
+	return v.turn == nil && !Called(v) && open && !v.Maintenance && !HeldAtPoint(v.whole)
 }
 
 // nearLeadTime is how long before its turn a member starts closing keep-alive connections.

@@ -15,7 +15,7 @@ func ordinaryPhases() []phaseRow {
 		{in(model.PhaseChecking), leader, "all checks passed, and this run has no backup", ifMovesCluster(backupDue), do(BackUp), ""},
 		{in(model.PhaseChecking), member, "service: all checks passed, and this host makes the backup", ifPasses(makesBackup), do(BackUp), ""},
 		{in(model.PhaseChecking), leader, "all checks passed, and an expand migration is due", expandDue, migration, ""},
-		{in(model.PhaseChecking), leader, "all checks passed", mayRoll, move(model.PhaseRolling), model.PhaseRolling},
+		{in(model.PhaseChecking), leader, "all checks passed", mayRoll, beginRolling, model.PhaseRolling},
 
 		{in(model.PhaseRolling), leader, "the first member is done, and its canary test is pending", canaryPending, do(Prove), ""},
 		{in(model.PhaseRolling), leader, "the hold-after count is reached", holdDue, hold, ""},
@@ -48,13 +48,13 @@ func ordinarySteps() []stepRow {
 	return []stepRow{
 		{granted, holder, "the swap is not prepared for this attempt", unarmed, do(Arm), ""},
 		{granted, holder, "the swap is prepared for this attempt", armed, claim, model.StepClaimed},
-		{on(model.StepClaimed), holder, "this process claimed the turn (service: any process)", ownsClaim, step(model.StepDraining), model.StepDraining},
-		{on(model.StepDraining), holder, "this process claimed the turn (service: any process)", ownsClaim, do(Drain), model.StepLeaving},
-		{on(model.StepLeaving), holder, "this process claimed the turn (service: any process)", ownsClaim, do(Swap), ""},
+		{on(model.StepClaimed), holder, "this process claimed the turn (service, host: any process)", ownsClaim, step(model.StepDraining), model.StepDraining},
+		{on(model.StepDraining), holder, "this process claimed the turn (service, host: any process)", ownsClaim, do(Drain), model.StepLeaving},
+		{on(model.StepLeaving), holder, "this process claimed the turn (service, host: any process)", ownsClaim, do(Swap), ""},
 		{slices.Concat(granted, beforeSwap()), leader, "theseusd: the member reports its target binary", unlessResumed(arrived), startProbation, model.StepProbation},
 		{on(model.StepProbation), leader, "theseusd: probation is over, and the health check passed", unlessResumed(probationPassed), finishTurn, model.StepDone},
 		{on(model.StepProbation), leader, "theseusd: probation is over", unlessResumed(healthCheckDue), do(AskHealth), ""},
-		{on(model.StepProbation), holder, "service: always", ifResumed(always), do(Watch), model.StepDone},
+		{on(model.StepProbation), holder, "service, host: always", ifResumed(always), do(Watch), model.StepDone},
 	}
 }
 

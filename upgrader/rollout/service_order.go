@@ -14,6 +14,9 @@ import (
 // unhealthy instances first, then the others by name, and the service's leader last. A rollback takes
 // the others in the reverse order of their turns.
 func (v Situation) hostsToGo() []*model.Progress {
+	if v.kind().TakesHost {
+		return v.wholeHostsToGo()
+	}
 	if v.U.Pass == "" {
 		return nil
 	}

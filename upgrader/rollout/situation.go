@@ -43,6 +43,11 @@ type Observed struct {
 	// In an upgrade of services, Answered is about the instances of the current pass.
 	Leaders []string          // members whose instances led the service in that survey
 	Reasons map[string]string // by member, why its instance was unhealthy
+
+	// In a patch or a reboot, Answered and Reasons are about theseusd, and Instances about the services.
+	Instances map[string][]model.Instance // by member
+
+	Maintenance bool // a host is in maintenance, so no turn is granted
 }
 
 // Healthy identifies the process that passed a health check.

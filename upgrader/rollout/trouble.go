@@ -30,6 +30,7 @@ func urgentPhases() []phaseRow {
 		{turning, leader, "service: another pass is due", ifPasses(passChangeDue), changePass, ""},
 		{in(model.PhaseRolling), leader, "a member marked done runs the old binary", contradicted, correctStep, ""},
 		{in(model.PhaseRolling), leader, "a waiting member already runs the new binary", alreadyAtTarget, skip, ""},
+		{in(model.PhaseRolling), leader, "host: a waiting host has nothing to do", hostIdle, skipIdleHost, ""},
 		{in(model.PhaseRolling), leader, "no turn was granted in time, and an automatic rollback is requested and possible", grantTimedOutAutoRollback, TurnBack, model.PhaseReverting},
 		{in(model.PhaseRolling), leader, "no turn was granted in time", grantTimedOut, endRun, model.PhaseFailed},
 
@@ -56,7 +57,7 @@ func latePhases() []phaseRow {
 func urgentSteps() []stepRow {
 	granted := []model.Step{model.StepWaiting, model.StepReverting}
 	return []stepRow{
-		{wholeTurn(), leader, "service: the time limit has passed", ifResumed(overdue), failTurn, model.StepFailed}, // the leader may be the holder
+		{wholeTurn(), leader, "service, host: the time limit has passed, and the turn has not taken a whole host", ifResumed(turnExpired), failTurn, model.StepFailed}, // the leader may be the holder
 		{append(beforeSwap(), model.StepWaiting), holder, "theseusd: its new binary reports a different version than the package", ifMovesCluster(mislabelled), failMislabelled, model.StepFailed},
 		{on(model.StepWaiting), holder, "its trial run is pending", missedTrialRun, do(Check), ""},
 		{on(model.StepWaiting), holder, "its trial run found a problem", trialRunFailed, failTurn, model.StepFailed},
@@ -218,7 +219,7 @@ func grantTimedOutAutoRollback(v Situation) bool { return grantTimedOut(v) && au
 
 // alreadyAtTarget reports whether a waiting member already runs its target.
 func alreadyAtTarget(v Situation) bool {
-	return v.turn == nil && !Called(v) && v.kind().HasPackage && v.waitingAtTarget() != nil
+	return v.turn == nil && !Called(v) && !v.Maintenance && v.kind().HasPackage && v.waitingAtTarget() != nil
 }
 
 // waitingAtTarget returns the first waiting member that runs its target, or nil.

@@ -24,6 +24,9 @@ const (
 func Limit(u *model.Upgrade) time.Duration {
 	switch u.Phase {
 	case model.PhaseChecking:
+		if kind.Of(u).TakesHost { // the downloads
+			return checkingLimit + u.Options.Await + u.Options.Deadline
+		}
 		return checkingLimit + u.Options.Await + 3*timeouts(u) // unpack, check, backup
 	case model.PhaseVerifying:
 		return verifyingLimit + timeouts(u)

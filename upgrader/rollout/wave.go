@@ -93,9 +93,11 @@ func (v Situation) unhealthyUpgraded() string {
 	return ""
 }
 
-// obstacle returns why no host of a service may get a turn now, or "".
+// obstacle returns why no host may get a turn now, or "".
 func (v Situation) obstacle() string {
 	switch {
+	case v.kind().TakesHost:
+		return HostObjection(v.Observed, v.U.Options, v.waiting().ID)
 	case !v.inWaves():
 		return v.objection(v.waiting().ID)
 	case len(v.nextWave()) > 0:

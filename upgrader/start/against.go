@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
@@ -34,6 +35,8 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 	case up == nil, p.Staging != nil && up.Phase == model.PhaseFinished && up.Completed:
 		what, remedy := report.Absent(p)
 		return o.Options, []model.Finding{preflight.Hard(preflight.Staged, what, remedy)}
+	case up.Phase == model.PhaseFinished && kind.Of(up).TakesHost:
+		return o.Options, []model.Finding{preflight.Hard(preflight.Finished, kind.Of(up).Name(up.Archive)+" is finished", "stage a package, or start another run with `theseus host "+up.Archive.Hosts.Noun()+"`")}
 	case up.Phase == model.PhaseFinished && up.Rollback != "":
 		return o.Options, checkRollingBack(up)
 	case up.Phase == model.PhaseFinished && !up.Completed:
@@ -57,7 +60,10 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 		found = append(found, preflight.Hard(preflight.FailedBuild, "this build failed before ("+failed+")",
 			"unstage it with `theseus system upgrade unstage` and stage another package, or retry it with --force"))
 	}
-	if kind.Of(up).RestartsMember {
+	if p.Maintenance != nil {
+		found = append(found, preflight.Hard(pass.FindingMaintenance, report.MaintenanceText(p), ""))
+	}
+	if k := kind.Of(up); k.RestartsMember || k.TakesHost {
 		found = append(found, checkQuorum(p, voters, options.Exclude)...)
 	}
 	return options, append(found, Ineffective(p, options)...)
@@ -66,9 +72,12 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 // checkWhileRunning checks a start during a running upgrade. Such a start changes nothing, so its options
 // must match the running ones.
 func checkWhileRunning(up *model.Upgrade, o Request, options model.Options) []model.Finding {
-	version := up.Archive.Version
+	name := "the upgrade to " + up.Archive.Version
+	if k := kind.Of(up); !k.HasPackage {
+		name = k.Name(up.Archive)
+	}
 	if up.Stop {
-		return []model.Finding{preflight.Hard(preflight.UnderWay, "the upgrade to "+version+" is being stopped", "wait until it has ended, then stage and start again")}
+		return []model.Finding{preflight.Hard(preflight.UnderWay, name+" is being stopped", "wait until it has ended, then stage and start again")}
 	}
 	if found := checkRollingBack(up); len(found) > 0 {
 		return found
@@ -79,10 +88,10 @@ func checkWhileRunning(up *model.Upgrade, o Request, options model.Options) []mo
 	}
 	other = slices.DeleteFunc(other, func(name string) bool { return !o.has(name) })
 	if len(other) > 0 {
-		return []model.Finding{preflight.Hard(preflight.UnderWay, fmt.Sprintf("the upgrade to %s is in progress with different run options: %s", version, strings.Join(other, ", ")),
+		return []model.Finding{preflight.Hard(preflight.UnderWay, fmt.Sprintf("%s is in progress with different run options: %s", name, strings.Join(other, ", ")),
 			"leave them out; or stop it with `theseus system upgrade unstage`, then stage and start again")}
 	}
-	return []model.Finding{{Name: preflight.UnderWay, Severity: model.Advice, What: "the upgrade to " + version + " is in progress: another start changes nothing", Remedy: report.StatusHint}}
+	return []model.Finding{{Name: preflight.UnderWay, Severity: model.Advice, What: name + " is in progress: another start changes nothing", Remedy: report.StatusHint}}
 }
 
 // checkRollingBack returns a finding while a rollback or a member's revert is in progress.

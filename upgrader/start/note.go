@@ -41,7 +41,13 @@ func Note(p ledger.Picture, o model.Options, by string) string {
 		note += "; without a backup"
 	}
 	if len(o.Exclude) > 0 {
-		note += "; leaves out " + strings.Join(report.Names(p, o.Exclude), ", ") + ", which completion waits for"
+		note += "; leaves out " + strings.Join(report.Names(p, o.Exclude), ", ")
+	}
+	if k := kind.Of(p.Upgrade); k.TakesHost {
+		return note + "; " + k.NoRollback
+	}
+	if len(o.Exclude) > 0 {
+		note += ", which completion waits for"
 	}
 	return note + "; " + completionText(p, o)
 }

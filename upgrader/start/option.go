@@ -51,7 +51,7 @@ func Ineffective(p ledger.Picture, o model.Options) (found []model.Finding) {
 		found = append(found, preflight.Hard(preflight.Options, "run option "+option+" has no effect: "+why, remedy))
 	}
 	up, k := pass.Shown(p.Upgrade), kind.Of(p.Upgrade)
-	if _, given := o.More[model.OptionHealthWait]; given && !k.HasPasses {
+	if _, given := o.More[model.OptionHealthWait]; given && k.MovesCluster {
 		add(model.OptionHealthWait, "it is for services, and this is an upgrade of theseusd", "use --deadline")
 	}
 	if err := checkMaxUnavailable(p, o.More[model.OptionMaxUnavailable]); err != nil {
@@ -59,6 +59,9 @@ func Ineffective(p ledger.Picture, o model.Options) (found []model.Finding) {
 	}
 	if !k.CanRevert && o.OnFailure == model.OnFailureRollback {
 		add("onFailure", k.NoRollback, "leave it out")
+	}
+	if k.TakesHost && (o.Soak > 0 || o.Hold) {
+		add(map[bool]string{true: "hold", false: "soak"}[o.Hold], k.NoRollback, "use --hold-after 1 to look at the first host, or a longer --probation")
 	}
 	a := up.Archive
 	if o.Throttle > 0 && len(a.Migrations) == 0 {
@@ -100,6 +103,9 @@ func Ineffective(p ledger.Picture, o model.Options) (found []model.Finding) {
 func checkMaxUnavailable(p ledger.Picture, value string) error {
 	if value == "" {
 		return nil
+	}
+	if kind.Of(p.Upgrade).TakesHost {
+		return errors.New("it is for upgrades of services, and the hosts go one at a time")
 	}
 	err := errors.New("it is for services, and theseusd is upgraded one member at a time")
 	for _, b := range p.Upgrade.Archive.Services {

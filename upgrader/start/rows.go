@@ -10,6 +10,9 @@ import (
 // Rows returns the member rows for a new run, keeping the previous run's results. The IDs in
 // exclude get excluded rows.
 func Rows(p ledger.Picture, before *model.Upgrade, exclude []string) []model.Progress {
+	if kind.Of(before).TakesHost {
+		return rollout.HostRows(before, p.Members, exclude, ledger.Stamp())
+	}
 	if kind.Of(before).HasPasses {
 		return rollout.ServiceRows(before.Archive, p.Members, before, exclude, ledger.Stamp())
 	}

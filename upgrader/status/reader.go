@@ -47,6 +47,8 @@ type Config struct {
 	Notifications func(ledger.Records) ([]string, error)
 	// Instances returns the last probes of the services on this member's host. It may be nil.
 	Instances func() (all []model.Instance, known bool)
+	// Host returns the state of this member's host, if that is enabled. It may be nil.
+	Host func() *model.HostStatus
 	// Companions names the other units that an upgrade of services stops. It may be nil.
 	Companions func(ledger.Picture) []string
 }
@@ -144,6 +146,9 @@ func (r *Reader) Figures() (report.Figures, error) {
 	f := report.FiguresOf(p)
 	if r.Instances != nil {
 		f.Instances, _ = r.Instances()
+	}
+	if r.Host != nil {
+		f.Host = r.Host()
 	}
 	return f, nil
 }

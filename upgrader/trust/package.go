@@ -52,7 +52,7 @@ func (k *Keys) loadInfo(ctx context.Context, a model.Archive) (packageInfo, erro
 // Describe returns a recorded package's details and signer, even if its keys are no longer trusted.
 func (k *Keys) Describe(ctx context.Context, a model.Archive) (model.Package, error) {
 	if !kind.OfArchive(a).HasPackage {
-		return model.Package{}, model.Problemf(model.NotFound, "the restart of %s has no package", a.Service)
+		return model.Package{}, model.Problemf(model.NotFound, "%s has no package", kind.OfArchive(a).Name(a))
 	}
 	v, err := k.loadInfo(ctx, a)
 	if errors.Is(err, fsm.ErrNotFound) {

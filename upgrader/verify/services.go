@@ -121,6 +121,7 @@ func (v *verification) verifyService(s model.VerifyService, instances map[string
 func instanceFindings(want model.VerifyService, in model.Instance) (found []model.Finding) {
 	const remedy = "bring every host to one package with `theseus system upgrade FILE`"
 	switch {
+	case in.Registered: // its version is up to the package manager
 	case !manifest.SameVersion(in.Version, want.Version):
 		found = append(found, model.Finding{Name: model.FindingVersion, What: "runs a different version of " + want.Name + " than expected",
 			Measured: in.Version, Limit: want.Version, Remedy: remedy})

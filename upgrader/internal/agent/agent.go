@@ -1,4 +1,4 @@
-// Package agent is a member's part in upgrades of services. It implements drive.Subject with the
+// Package agent is a member's part in runs of services and hosts. It implements drive.Subject with the
 // commands of the services' manifests, and reports the instances on its host.
 //
 // Commands may take minutes, so each effect runs as a task beside the main loop. A task ends in
@@ -34,6 +34,13 @@ type Cluster interface {
 	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
 }
 
+// Raft is the member's part in the cluster's leadership.
+type Raft interface {
+	Leading() bool
+	Voters() []string
+	HandOver(ctx context.Context, to string) error
+}
+
 // Config configures an Agent.
 type Config struct {
 	Self    model.Member
@@ -41,6 +48,12 @@ type Config struct {
 	Records ledger.Records
 	Cluster Cluster
 	DataDir string // holds the journals
+
+	// These are for patches, reboots and maintenance. Quorum returns an error unless the other voters
+	// can write without this member.
+	System host.System
+	Raft   Raft
+	Quorum func(context.Context, ledger.Picture) error
 
 	// Package opens this member's copy of an archive, after checking it against the keys that
 	// the member trusts now.
@@ -58,14 +71,19 @@ type Agent struct {
 	ledger ledger.Ledger
 
 	// Used by the main loop only.
-	task  *task
-	clock rollout.Clock // of the wait that the task explains
+	task        *task
+	maintenance *task
+	clock       rollout.Clock // of the wait that the task explains
+
+	noted    string     // the last line of noteOnce; used by one task at a time
+	hostBusy sync.Mutex // held by an outage, or by tidyHost
 
 	mu        sync.Mutex // guards the fields below
 	listed    bool       // instances holds every adopted service
 	instances map[string]*instance
-	prepared  string    // the turnKey of the turn that this member is ready for
-	cleared   time.Time // when a survey last allowed this host to stop its instance
+	prepared  string            // the turnKey of the turn that this member is ready for
+	cleared   time.Time         // when a survey last allowed this host to stop its instance
+	status    *model.HostStatus // the last one
 }
 
 // New returns an Agent, and registers its answers to other members. Call Run too.
@@ -77,6 +95,9 @@ func New(c Config) *Agent {
 	c.Cluster.Handle(pathProbe, a.answerProbe)
 	c.Cluster.Handle(pathList, a.answerList)
 	c.Cluster.Handle(pathPresent, a.answerPresent)
+	c.Cluster.Handle(pathHostStatus, a.answerHostStatus)
+	c.Cluster.Handle(pathHostCheck, a.answerHostCheck)
+	c.Cluster.Handle(pathHostPlan, a.answerHostPlan)
 	return a
 }
 
@@ -85,9 +106,9 @@ func (a *Agent) turnKey(up *model.Upgrade) string {
 	return fmt.Sprintf("%s/%s/%d", up.ID, up.Pass, up.TurnOf(a.Self.ID).Attempt)
 }
 
-// hasTurn reports whether this member holds a turn in an upgrade of services. up may be nil.
+// hasTurn reports whether this member holds a turn in a run of services or hosts. up may be nil.
 func (a *Agent) hasTurn(up *model.Upgrade) bool {
-	return kind.Of(up).HasPasses && up.TurnOf(a.Self.ID) != nil
+	return !kind.Of(up).MovesCluster && up.TurnOf(a.Self.ID) != nil
 }
 
 // Prepared implements drive.Subject.
@@ -102,26 +123,15 @@ func (a *Agent) Prepared(up *model.Upgrade) int {
 
 // Do implements drive.Subject.
 func (a *Agent) Do(ctx context.Context, p ledger.Picture, action rollout.Action) error {
-	var work func(context.Context, *task) error
-	switch action.Do {
-	case rollout.Check:
-		work = a.check
-	case rollout.BackUp:
-		work = a.backUp
-	case rollout.Verify:
-		work = a.verify
-	case rollout.Arm:
-		work = a.inTurn((*turn).prepare)
-	case rollout.Drain:
-		work = a.inTurn((*turn).drain)
-	case rollout.Swap:
-		work = a.inTurn((*turn).swap)
-	case rollout.Watch:
-		work = a.inTurn((*turn).watch)
-	case rollout.Recheck, rollout.Confirm:
+	if action.Do == rollout.Recheck || action.Do == rollout.Confirm {
 		return a.review(ctx, p, action.Do)
-	default:
-		return fmt.Errorf("do %q for a service: %w", action.Do, drive.ErrNoEffect)
+	}
+	work := a.doForService(action.Do)
+	if kind.Of(p.Upgrade).TakesHost {
+		work = a.doForHost(action.Do)
+	}
+	if work == nil {
+		return fmt.Errorf("do %q for a service or host: %w", action.Do, drive.ErrNoEffect)
 	}
 	t, err := a.run(ctx, p, action.Do, work)
 	if err != nil {
@@ -130,9 +140,27 @@ func (a *Agent) Do(ctx context.Context, p ledger.Picture, action rollout.Action)
 	return a.conclude(ctx, p, t)
 }
 
+// doForService returns the task function of an effect in a run of services, or nil.
+func (a *Agent) doForService(effect rollout.Effect) func(context.Context, *task) error {
+	return map[rollout.Effect]func(context.Context, *task) error{
+		rollout.Check:  a.check,
+		rollout.BackUp: a.backUp,
+		rollout.Arm:    a.inTurn((*turn).prepare),
+		rollout.Drain:  a.inTurn((*turn).drain),
+		rollout.Swap:   a.inTurn((*turn).swap),
+		rollout.Watch:  a.inTurn((*turn).watch),
+		rollout.Verify: a.verify,
+	}[effect]
+}
+
 // Survey implements drive.Subject.
 func (a *Agent) Survey(ctx context.Context, p ledger.Picture) (drive.Survey, error) {
 	t, err := a.run(ctx, p, rollout.Survey, func(ctx context.Context, t *task) error {
+		if kind.Of(t.Upgrade).TakesHost {
+			now := a.surveyAll(ctx, t.Members)
+			t.survey = drive.Survey{Healthy: now.Answered, Reasons: now.Reasons, Instances: now.Instances}
+			return nil
+		}
 		reverts := t.Upgrade.Phase == model.PhaseReverting || t.Upgrade.Phase == model.PhaseFailed
 		t.survey = a.survey(ctx, t.Members, t.Upgrade.Pass).forRevert(reverts).Survey
 		return nil

@@ -214,18 +214,8 @@ func (t *turn) handOver(ctx context.Context) error {
 	if err := atCrashPoint("service-hand-over", func() error { return t.command(ctx, manifest.HandOver) }); err != nil {
 		return err
 	}
-	var leader string
-	err = t.await(ctx, t.build.Timeout, "another instance to lead", func() (bool, error) {
-		now := t.surveyHosts(ctx)
-		if len(now.Leaders) != 1 || now.Leaders[0] == t.Self.ID {
-			return false, failure("no other instance leads alone")
-		}
-		leader = t.Members[now.Leaders[0]].Name
-		return false, nil
-	})
-	if isFailure(err) {
-		return fmt.Errorf("hand-over: %w after %s", err, rollout.Span(t.build.Timeout))
-	} else if err != nil {
+	leader, err := t.awaitOtherLeader(ctx, t.build.Name, t.build.Timeout)
+	if err != nil {
 		return err
 	}
 	took := rollout.Span(time.Since(began).Round(time.Millisecond))

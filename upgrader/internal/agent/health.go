@@ -12,31 +12,6 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// await repeats try while it returns a failure that is not final, for at most limit, and returns its
-// last error. A service is often ready within milliseconds, so the pause starts short and grows.
-func (t *turn) await(ctx context.Context, limit time.Duration, what string, try func() (final bool, err error)) error {
-	began := time.Now()
-	defer t.setWaiting("")
-	for announced := false; ; {
-		final, err := try()
-		if retryable(err) {
-			return err
-		}
-		waited := time.Since(began)
-		if err == nil || final || waited >= limit || ctx.Err() != nil {
-			return cmp.Or(ctx.Err(), err)
-		}
-		if waited >= 3*t.Poll && !announced {
-			t.setWaiting(fmt.Sprintf("%s waits up to %s for %s: %v", t.Self.Name, rollout.Span(limit), what, err))
-			announced = true
-			t.Wake()
-		}
-		if err := sleep(ctx, min(max(waited/4, t.Poll/50), t.Poll, limit-waited)); err != nil {
-			return err
-		}
-	}
-}
-
 // healthWait returns how long an instance may take to become healthy. The run option does not apply to a
 // revert.
 func (t *turn) healthWait() time.Duration {

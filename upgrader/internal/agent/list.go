@@ -50,14 +50,14 @@ func (a *Agent) List(ctx context.Context) ([]model.Service, error) {
 		mu.Lock()
 		defer mu.Unlock()
 		for _, in := range m.Services {
-			one := model.ServiceMember{Name: m.Name, Version: in.Version, DebVersion: in.DebVersion, Image: in.Image, Issues: in.Issues}
+			one := model.ServiceMember{Name: m.Name, Version: in.Version, DebVersion: in.DebVersion, Image: in.Image, Registered: in.Registered, Issues: in.Issues}
 			switch fresh := (model.Member{Services: now}).Instance(in.Service); {
 			case err != nil:
 				one.Offline, one.Reason = true, "its member does not answer"
 			case fresh == nil:
 				one.Reason = "it has not been probed since its member started"
 			default:
-				one = model.ServiceMember{Name: m.Name, Version: fresh.Version, DebVersion: fresh.DebVersion, Image: fresh.Image,
+				one = model.ServiceMember{Name: m.Name, Version: fresh.Version, DebVersion: fresh.DebVersion, Image: fresh.Image, Registered: fresh.Registered,
 					Healthy: fresh.Healthy, Leader: fresh.Leader, Reason: fresh.Reason, Issues: fresh.Issues}
 			}
 			hosts[in.Service] = append(hosts[in.Service], one)

@@ -123,7 +123,11 @@ func (a *Agent) read(s host.Service, got host.Probe) reading {
 		Instance: model.Instance{Service: s.Name, Version: s.Version, Image: s.Image,
 			Healthy: got.Healthy, Reason: got.Reason, Leader: got.Leader, Timeout: s.Timeout, Commands: orNil(s.Commands),
 			DebVersion: a.debVersion(s), Packaged: s.Packaged, MaxUnavailable: s.MaxUnavailable, Issues: orNil(s.Issues)}}
-	if got.Version != "" && !manifest.SameVersion(got.Version, s.Version) {
+	if r.Registered = s.Registered; s.Registered {
+		if manifest.SameVersion(got.Version, got.Version) { // not any text, which might keep the record changing
+			r.Version = got.Version
+		}
+	} else if got.Version != "" && !manifest.SameVersion(got.Version, s.Version) {
 		r.Mismatch = fmt.Sprintf("it reports version %s, not %s", got.Version, s.Version)
 		if strings.HasPrefix(s.Version, got.Version+"-") {
 			r.Mismatch += " (the manifest's version must be what running-version prints, without a distribution's suffix)"
@@ -182,7 +186,9 @@ func (a *Agent) keep(in *instance, began time.Time, state model.Instance) {
 	if began.Before(in.probed) {
 		return
 	}
-	in.latest = state.Reason
+	if in.latest = state.Reason; state.Registered {
+		state.Version = cmp.Or(state.Version, in.state.Version)
+	}
 	if !in.probed.IsZero() && !in.state.Healthy && !state.Healthy && in.state.Image == state.Image {
 		state.Reason = in.state.Reason
 	}

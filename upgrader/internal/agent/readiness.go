@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
@@ -25,11 +26,13 @@ const (
 	questionLimit = commandLimit + peer.Limit
 )
 
-// Findings probes every instance, and returns the obstacles and warnings for starting the service upgrade in
-// p.
+// Findings probes every instance, and returns the obstacles and warnings for starting the run in p.
 func (a *Agent) Findings(ctx context.Context, p ledger.Picture, o model.Options) (found []model.Finding) {
 	ctx, cancel := context.WithTimeout(ctx, questionLimit)
 	defer cancel()
+	if kind.Of(p.Upgrade).TakesHost {
+		return a.hostRunFindings(ctx, p, o)
+	}
 	up := *p.Upgrade
 	up.Members = rollout.ServiceRows(up.Archive, p.Members, p.Upgrade, o.Exclude, "")
 	if len(up.Members) == 0 {

@@ -39,7 +39,7 @@ type task struct {
 // changes.
 func (a *Agent) stageOf(up *model.Upgrade) string {
 	switch {
-	case !kind.Of(up).HasPasses:
+	case kind.Of(up).MovesCluster:
 		return ""
 	case a.hasTurn(up):
 		row := up.Member(a.Self.ID)
@@ -47,7 +47,11 @@ func (a *Agent) stageOf(up *model.Upgrade) string {
 	case up.Phase == model.PhaseChecking:
 		return fmt.Sprint(up.RunID(), up.Phase, up.ServiceBackups)
 	}
-	return fmt.Sprint(up.RunID(), rollout.WaitKey(up, true), up.Turn != nil, up.Pass, up.Members)
+	rows := slices.Clone(up.Members)
+	for i := range rows {
+		rows[i].Host = nil // a pointer, which differs in each read
+	}
+	return fmt.Sprint(up.RunID(), rollout.WaitKey(up, true), up.Turn != nil, up.Pass, rows)
 }
 
 func (t *task) running() bool {
@@ -87,14 +91,7 @@ func (a *Agent) run(ctx context.Context, p ledger.Picture, effect rollout.Effect
 		}
 	}
 	if a.task == nil {
-		ctx, cancel := context.WithCancel(ctx)
-		t := &task{Picture: p, effect: effect, stage: stage, cancel: cancel, done: make(chan struct{})}
-		a.task = t
-		go func() {
-			defer a.Wake()
-			defer close(t.done)
-			t.err, t.ended = work(ctx, t), time.Now()
-		}()
+		a.task = a.startTask(ctx, p, effect, stage, work)
 	}
 	t := a.task
 	switch {
@@ -111,6 +108,17 @@ func (a *Agent) run(ctx context.Context, p ledger.Picture, effect rollout.Effect
 	t.used = true
 	a.explain(ctx, p.Upgrade, ledger.Brief(t.err))
 	return nil, t.err
+}
+
+func (a *Agent) startTask(ctx context.Context, p ledger.Picture, effect rollout.Effect, stage string, work func(context.Context, *task) error) *task {
+	ctx, cancel := context.WithCancel(ctx)
+	t := &task{Picture: p, effect: effect, stage: stage, cancel: cancel, done: make(chan struct{})}
+	go func() {
+		defer a.Wake()
+		defer close(t.done)
+		t.err, t.ended = work(ctx, t), time.Now()
+	}()
+	return t
 }
 
 // retry lets the next pass start a task again, after a pause.
@@ -135,8 +143,12 @@ func (a *Agent) conclude(ctx context.Context, p ledger.Picture, t *task) error {
 		return drive.ErrPending
 	}
 	propose := func() error { return a.ledger.Propose(ctx, t.outcome.Op, t.outcome.Body) }
-	if step, is := t.outcome.Body.(fsm.TurnStep); is && slices.Contains(crash.TurnPoints(), "service-"+string(step.To)) {
-		return crash.Point("service-"+string(step.To), propose)
+	prefix := "service-"
+	if kind.Of(p.Upgrade).TakesHost {
+		prefix = "host-"
+	}
+	if step, is := t.outcome.Body.(fsm.TurnStep); is && slices.Contains(slices.Concat(crash.TurnPoints(), crash.HostTurnPoints()), prefix+string(step.To)) {
+		return crash.Point(prefix+string(step.To), propose)
 	}
 	return propose()
 }

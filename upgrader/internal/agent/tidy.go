@@ -71,11 +71,18 @@ func (a *Agent) settle(ctx context.Context, in *instance, service string) error 
 }
 
 // turnOver reports whether the cluster's current records show no turn of a service on this host.
-// Without a quorum that is unknown, and the answer is false.
 func (a *Agent) turnOver(ctx context.Context, service string) (bool, error) {
+	return a.confirm(ctx, func(p ledger.Picture) bool {
+		return !a.holdsHost(p) && !(a.hasTurn(p.Upgrade) && p.Upgrade.Pass == service)
+	})
+}
+
+// confirm reports whether the cluster's current records satisfy holds. Without a quorum that is unknown,
+// and the answer is false.
+func (a *Agent) confirm(ctx context.Context, holds func(ledger.Picture) bool) (bool, error) {
 	look := func() (bool, error) {
 		p, err := a.ledger.Look()
-		return err == nil && !(a.hasTurn(p.Upgrade) && p.Upgrade.Pass == service), err
+		return err == nil && holds(p), err
 	}
 	if over, err := look(); !over {
 		return false, err

@@ -10,16 +10,13 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // turn is this host's turn, for the duration of one task. A step that returns an error is retried; a step
 // that finishes sets the task's outcome.
 type turn struct {
-	*Agent
-	*task
+	worker
 	row     model.Progress
 	build   model.ServiceBuild
 	image   string // the package's image, whose manifest has the commands of this turn
@@ -31,7 +28,7 @@ type turn struct {
 func (a *Agent) inTurn(step func(*turn, context.Context) error) func(context.Context, *task) error {
 	return func(ctx context.Context, of *task) error {
 		up := of.Upgrade
-		t := &turn{Agent: a, task: of, row: *up.Member(a.Self.ID), build: *up.Archive.Build(up.Pass)}
+		t := &turn{worker: worker{a, of}, row: *up.Member(a.Self.ID), build: *up.Archive.Build(up.Pass)}
 		t.image = pass.Target(up, t.row)
 		if t.target = t.image; up.Turn.Back {
 			t.target = t.row.Image
@@ -74,13 +71,7 @@ func (t *turn) command(ctx context.Context, c manifest.Command) error {
 
 // end sets the next step of this host as the outcome.
 func (t *turn) end(to model.Step, reason string) error {
-	note := t.Self.Name + ": " + string(to)
-	if reason != "" {
-		note += ": " + reason
-	}
-	up := t.Upgrade
-	t.outcome = rollout.Action{Op: fsm.OpTurnStep, Body: fsm.TurnStep{ID: up.ID, Member: t.Self.ID, Attempt: t.row.Attempt,
-		From: t.row.Step, To: to, Boot: t.Self.Boot, Reason: reason, Note: note, Failed: t.journal.Blame}}
+	t.outcome = t.stepTo(t.row, to, reason, t.journal.Blame)
 	return nil
 }
 
@@ -120,7 +111,11 @@ func (t *turn) checkCleanStop(ctx context.Context) error {
 	if s.Killed == "" {
 		return err
 	}
-	return failure(fmt.Sprintf("%s did not stop cleanly (%s), and may have lost data or requests: check it, remove the cause, and start again, or accept that with --ignore unit", s.Name, s.Killed))
+	return uncleanStop(s.Name, s.Killed)
+}
+
+func uncleanStop(service, how string) error {
+	return failure(fmt.Sprintf("%s did not stop cleanly (%s), and may have lost data or requests: check it, remove the cause, and start again, or accept that with --ignore unit", service, how))
 }
 
 // version returns the version to run after the turn.

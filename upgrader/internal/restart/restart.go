@@ -14,10 +14,12 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
+	"github.com/theseusd/theseus/upgrader/report"
 )
 
 // Action is the name of the job.
@@ -149,9 +151,9 @@ func upgrading(p ledger.Picture) error {
 		return model.Problemf(model.Conflict, "%s is being staged: %s", p.Staging.Archive.Title(), remedy)
 	}
 	if up := p.Record(); up != nil && (up.Status() == "working" || up.Turn != nil) {
-		return model.Problemf(model.Conflict, "the upgrade to %s is in progress: %s", up.Archive.Title(), remedy)
+		return model.Problemf(model.Conflict, "%s is in progress: %s", kind.Of(up).Name(up.Archive), remedy)
 	}
-	return nil
+	return report.RefuseInMaintenance(p)
 }
 
 // retry calls try until it returns nil, and returns its last error after limit.

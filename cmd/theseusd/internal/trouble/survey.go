@@ -73,7 +73,7 @@ func survey(p ledger.Picture, peers []model.Peer, scheduled bool, failure *model
 // theseusd.
 type turn struct{ member, service string }
 
-// turnsIn returns the turns that are running, including those of late members.
+// turnsIn returns the turns that are running, including those of late members and a maintenance.
 func turnsIn(p ledger.Picture) map[turn]bool {
 	upgrades := []*model.Upgrade{p.Upgrade, p.Release}
 	for i := range p.Parked {
@@ -90,6 +90,9 @@ func turnsIn(p ledger.Picture) map[turn]bool {
 				all[turn{row.ID, row.Service}] = true
 			}
 		}
+	}
+	if m := p.Maintenance; m != nil {
+		all[turn{member: m.Member}] = true
 	}
 	return all
 }

@@ -1,0 +1,251 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
+	"github.com/theseusd/theseus/upgrader/preflight"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// The parts of a patch or a reboot that stop nothing.
+
+// doForHost returns the task function of an effect in a patch or a reboot, or nil.
+func (a *Agent) doForHost(effect rollout.Effect) func(context.Context, *task) error {
+	return map[rollout.Effect]func(context.Context, *task) error{
+		rollout.Check:  a.checkHost,
+		rollout.Arm:    a.inHostTurn((*hostTurn).prepare),
+		rollout.Drain:  a.inHostTurn((*hostTurn).drain),
+		rollout.Swap:   a.inHostTurn((*hostTurn).leave),
+		rollout.Watch:  a.inHostTurn((*hostTurn).watch),
+		rollout.Verify: a.verifyHost,
+	}[effect]
+}
+
+// plan returns this host's work in a run. Without the ID of a patch it downloads nothing.
+func (a *Agent) plan(ctx context.Context, id string, order model.HostRun) (w model.HostWork, err error) {
+	var f host.Frozen
+	if order.Patch {
+		f, err = a.System.Freeze(ctx, id, order)
+	} else {
+		f.Needs, err = a.System.Needs(ctx, "")
+	}
+	out := planWork(order, f.Needs)
+	w = model.HostWork{Packages: f.Packages, LeftOut: f.LeftOut, Restart: out.services, Reboot: out.member, Before: f.Needs.Boot}
+	if !w.Reboot {
+		w.NeedsReboot = describeRebootNeed(f.Needs)
+	}
+	return w, err
+}
+
+// checkHost freezes and downloads this host's updates, and records its plan.
+func (a *Agent) checkHost(ctx context.Context, t *task) error {
+	up := t.Upgrade
+	if rollout.Finished(*up.Member(a.Self.ID)) { // in an earlier run
+		t.outcome = a.checked(up, nil)
+		return nil
+	}
+	found, err := a.System.Check(ctx, *up.Archive.Hosts)
+	var findings []string
+	for _, f := range found {
+		if f.Severity == model.Hard || f.Severity == model.Soft && !slices.Contains(up.Options.Ignore, f.Name) {
+			findings = append(findings, f.String())
+		}
+	}
+	if err == nil && len(findings) == 0 {
+		err = a.recordPlan(ctx, up)
+	}
+	if err = finalIfRefused(err); isFailure(err) {
+		findings = append(findings, err.Error())
+	} else if err != nil {
+		return a.noteOnce(ctx, up, err)
+	}
+	t.outcome = a.checked(up, findings)
+	return ctx.Err()
+}
+
+func (a *Agent) recordPlan(ctx context.Context, up *model.Upgrade) error {
+	w, err := a.plan(ctx, patchID(up), *up.Archive.Hosts)
+	if err != nil {
+		return err
+	}
+	return a.ledger.Propose(ctx, fsm.OpHostWork, fsm.HostWork{ID: up.ID, Run: up.Runs, Member: a.Self.ID, Work: w, Note: a.Self.Name + ": plan: " + hostrun.Describe(w)})
+}
+
+// noteOnce adds the reason why this host's checks wait to the transcript, and returns it.
+func (a *Agent) noteOnce(ctx context.Context, up *model.Upgrade, cause error) error {
+	note := a.Self.Name + ": waits: " + ledger.Brief(cause)
+	if key := up.RunID() + note; ctx.Err() == nil && a.noted != key && a.ledger.Propose(ctx, fsm.OpUpgradeEvent, fsm.UpgradeEvent{ID: up.ID, Member: a.Self.ID, Note: note}) == nil {
+		a.noted = key
+	}
+	return cause
+}
+
+// verifyHost probes this host's services once more, after the last turn.
+func (a *Agent) verifyHost(ctx context.Context, t *task) error {
+	if _, _, err := (&outage{worker: worker{a, t}}).probeAll(ctx); err != nil {
+		return a.noteOnce(ctx, t.Upgrade, err)
+	}
+	t.outcome = rollout.Action{Op: fsm.OpUpgradeVerified, Body: fsm.UpgradeMember{ID: t.Upgrade.ID, Member: a.Self.ID, Note: a.Self.Name + ": verified"}}
+	return nil
+}
+
+// pathHostCheck asks a member for the obstacles to a patch or a reboot on its host, and pathHostPlan for a dry run.
+const (
+	pathHostCheck = "/host/check"
+	pathHostPlan  = "/host/plan"
+)
+
+func (a *Agent) answerHostCheck(ctx context.Context, in json.RawMessage) (any, error) {
+	var order model.HostRun
+	if err := json.Unmarshal(in, &order); err != nil {
+		return nil, model.Problemf(model.Malformed, "decode the request: %v", err)
+	}
+	return a.System.Check(ctx, order)
+}
+
+func (a *Agent) answerHostPlan(ctx context.Context, in json.RawMessage) (any, error) {
+	var order model.HostRun
+	if err := json.Unmarshal(in, &order); err != nil {
+		return nil, model.Problemf(model.Malformed, "decode the request: %v", err)
+	}
+	return a.plan(ctx, "", order)
+}
+
+// hostRunFindings is Findings for a patch or a reboot.
+func (a *Agent) hostRunFindings(ctx context.Context, p ledger.Picture, o model.Options) (found []model.Finding) {
+	rows := rollout.HostRows(p.Upgrade, p.Members, o.Exclude, "")
+	if len(rows) == 0 {
+		return []model.Finding{preflight.Hard(preflight.Options, "every host is left out", "exclude fewer hosts")}
+	}
+	now, each := a.surveyAll(ctx, p.Members), make([][]model.Finding, len(rows))
+	var wg sync.WaitGroup
+	for i, row := range rows {
+		if now.Answered[row.ID] {
+			wg.Go(func() { each[i] = a.askHostCheck(ctx, p.Members[row.ID], *p.Upgrade.Archive.Hosts, now) })
+		}
+	}
+	wg.Wait()
+	found = slices.Concat(each...)
+	for _, m := range p.Without(o.Exclude...).Members {
+		switch healthy, answered := now.Answered[m.ID]; {
+		case healthy:
+			for _, in := range now.Instances[m.ID] {
+				if !in.Healthy {
+					found = append(found, model.Finding{Name: model.IgnoreUnhealthy, Severity: model.Soft, Member: m.Name,
+						What: in.Service + " is not healthy: " + in.Reason, Remedy: "repair it (if this run is the cure, its host goes first)"})
+				}
+			}
+		case answered:
+			found = append(found, model.Finding{Name: preflight.Unreachable, Severity: model.Hard, Member: m.Name, What: "theseusd is not ready: " + now.Reasons[m.ID]})
+		case o.Await == 0:
+			found = append(found, model.Finding{Name: preflight.Unreachable, Severity: model.Hard, Member: m.Name, What: "it does not answer",
+				Remedy: "start it, leave it out with --exclude " + m.Name + ", or wait for it with --await 30m"})
+		}
+	}
+	slices.SortStableFunc(found, func(x, y model.Finding) int { return cmp.Compare(x.Member, y.Member) })
+	if p.Upgrade.Archive.Hosts.Reboot != model.RebootNever {
+		found = append(found, a.quorumFindings(now, rows, o)...)
+	}
+	return found
+}
+
+// askHostCheck returns the findings of one host. It asks safe-to-stop only while all instances are healthy,
+// since that would repeat their findings.
+func (a *Agent) askHostCheck(ctx context.Context, m model.Member, order model.HostRun, now rollout.Observed) (found []model.Finding) {
+	if err := a.Cluster.Call(ctx, m.ID, pathHostCheck, order, &found); err != nil {
+		found = []model.Finding{preflight.Hard(pass.FindingHelper, "its host could not be checked: "+ledger.Brief(peer.Silence(err)), "")}
+	}
+	if len(found) == 0 && rollout.HostObjection(now, model.Options{}, m.ID) == "" {
+		for _, in := range m.Services {
+			answer, err := a.askHost(ctx, m.ID, in.Timeout, probeQuestion{Service: in.Service, Spare: true, Within: commandLimit})
+			if err == nil && answer.Needed != "" {
+				found = append(found, model.Finding{Name: pass.FindingSafeToStop, Severity: model.Soft,
+					What: in.Service + " cannot spare this instance now, so a turn that stops it would wait: " + answer.Needed, Remedy: "remove the cause"})
+			}
+		}
+	}
+	for i := range found {
+		found[i].Member = m.Name
+	}
+	return found
+}
+
+// quorumFindings returns a finding if the voters that are up cannot spare one that may reboot. A sole voter may.
+func (a *Agent) quorumFindings(now rollout.Observed, rows []model.Progress, o model.Options) []model.Finding {
+	voters := a.Raft.Voters()
+	i := slices.IndexFunc(rows, func(row model.Progress) bool { return slices.Contains(voters, row.ID) })
+	if i < 0 || len(voters) == 1 {
+		return nil
+	}
+	var lacking rollout.Lacking
+	for _, id := range voters {
+		if healthy, up := now.Answered[id]; !healthy && slices.Contains(o.Exclude, id) {
+			lacking.Add(now.Members[id].Name, up)
+		}
+	}
+	short := lacking.Missing(len(voters), now.Members[rows[i].ID].Name)
+	if short == "" {
+		return nil
+	}
+	return []model.Finding{{Name: preflight.Quorum, Severity: model.Soft, What: short,
+		Remedy: cmp.Or(lacking.Help(), "add a third voter") + "; or accept with --ignore quorum that nothing can be written while a host reboots"}}
+}
+
+// planLimit is how long a host may take to refresh its lists for a dry run.
+const planLimit = 3 * time.Minute
+
+// PlanHosts asks the hosts of the run in p what they would do, and returns them in their expected order.
+func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.HostPlan) {
+	ctx, cancel := context.WithTimeout(ctx, planLimit)
+	defer cancel()
+	rows := slices.Clone(p.Upgrade.Members)
+	errs := make([]error, len(rows))
+	var wg sync.WaitGroup
+	for i := range rows {
+		rows[i].Host = &model.HostWork{}
+		wg.Go(func() {
+			errs[i] = a.Cluster.Call(ctx, rows[i].ID, pathHostPlan, *p.Upgrade.Archive.Hosts, rows[i].Host)
+		})
+	}
+	wg.Wait()
+	for i, err := range errs {
+		if err != nil {
+			plan.Findings = append(plan.Findings, model.Finding{Name: pass.FindingPackages, Severity: model.Hard, Member: p.Members[rows[i].ID].Name, What: ledger.Brief(peer.Silence(err))})
+		}
+	}
+	if len(plan.Findings) > 0 {
+		return plan
+	}
+	if text := hostrun.Differences(rows, p.Members); text != "" {
+		plan.Findings = []model.Finding{{Name: pass.FindingPackages, Severity: model.Advice, What: text}}
+	}
+	now := a.surveyAll(ctx, p.Members)
+	slices.SortStableFunc(rows, func(x, y model.Progress) int { return rollout.HostOrder(now, x.ID, y.ID) })
+	for _, row := range rows {
+		one := model.PlannedHost{Name: p.Members[row.ID].Name, HostWork: *row.Host}
+		for _, in := range now.Instances[row.ID] {
+			if !in.Leader || !slices.Contains(one.Restart, in.Service) {
+				continue
+			}
+			if one.Leads = append(one.Leads, in.Service); !slices.Contains(in.Commands, string(manifest.HandOver)) {
+				plan.Findings = append(plan.Findings, model.Finding{Name: pass.FindingLeader, Severity: model.Advice, Member: one.Name,
+					What: in.Service + " leads there and has no hand-over command: its clients lose their connections, and any failover is up to the service"})
+			}
+		}
+		plan.Hosts = append(plan.Hosts, one)
+	}
+	return plan
+}

@@ -1,0 +1,84 @@
+package agent
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// hostJournal is the state of a host's turn or maintenance that the host needs without the cluster.
+// Pending undrains are in the journals of the services.
+type hostJournal struct {
+	Key string `json:"key"` // of the turn or the maintenance
+	// Drained holds the services that were drained during the boot with the ID Boot.
+	Boot    string   `json:"boot,omitempty"`
+	Drained []string `json:"drained,omitempty"`
+	// Stopped holds the services to start again, in the order of their stops.
+	Stopped []string `json:"stopped,omitempty"`
+	// Restarted holds every service that was stopped at any time.
+	Restarted []string `json:"restarted,omitempty"`
+	// Rebooting is the ID of the boot in which the reboot was requested.
+	Rebooting string `json:"rebooting,omitempty"`
+	// Failure is why the turn has failed. Once it is set, the turn never goes forward again.
+	Failure string `json:"failure,omitempty"`
+}
+
+func (a *Agent) hostJournalPath() string { return filepath.Join(a.DataDir, "host-turn.json") }
+
+// readHostJournal returns the zero journal if there is none.
+func (a *Agent) readHostJournal() (j hostJournal, err error) {
+	raw, err := os.ReadFile(a.hostJournalPath())
+	if errors.Is(err, fs.ErrNotExist) {
+		return j, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(raw, &j)
+	}
+	if err != nil {
+		return j, fmt.Errorf("read %s: %w; if it is damaged, start the host's services by hand and delete the file", a.hostJournalPath(), err)
+	}
+	return j, nil
+}
+
+func (o *outage) save() error {
+	raw, err := json.Marshal(o.journal)
+	if err != nil {
+		return err
+	}
+	return durable.WriteBytes(o.hostJournalPath(), 0o600, raw)
+}
+
+// holdsHost reports whether this host is out for a turn or a maintenance.
+func (a *Agent) holdsHost(p ledger.Picture) bool {
+	return kind.Of(p.Upgrade).TakesHost && a.hasTurn(p.Upgrade) || p.Maintenance != nil && p.Maintenance.Member == a.Self.ID
+}
+
+// tidyHost starts the services that a turn or a maintenance has left stopped, as when it was given up.
+func (a *Agent) tidyHost(ctx context.Context) error {
+	if !a.hostBusy.TryLock() {
+		return nil
+	}
+	defer a.hostBusy.Unlock()
+	j, err := a.readHostJournal()
+	if err != nil || j.Key == "" {
+		return err
+	}
+	if over, err := a.confirm(ctx, func(p ledger.Picture) bool { return !a.holdsHost(p) }); !over {
+		return err
+	}
+	o := &outage{worker: worker{Agent: a}, journal: j}
+	if err := o.start(ctx); retryable(err) {
+		return err
+	} else if err != nil {
+		a.Log.Warn("a service that was stopped for the work on this host did not start", "error", err)
+	}
+	return durable.Remove(a.hostJournalPath())
+}

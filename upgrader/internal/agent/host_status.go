@@ -1,0 +1,143 @@
+package agent
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging"
+	"github.com/theseusd/theseus/upgrader/jobs"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
+)
+
+// pathHostStatus asks a member for the state of its host.
+const pathHostStatus = "/host/status"
+
+// statusLimit is how long a host may take to find its updates.
+const statusLimit = 20 * time.Second
+
+// Status is a member's answer about its host.
+type Status struct {
+	model.HostStatus
+	Leads []string // by the last probes; see model.Host
+}
+
+func (a *Agent) answerHostStatus(ctx context.Context, _ json.RawMessage) (any, error) {
+	s := Status{HostStatus: a.refreshStatus(ctx)}
+	instances, _ := a.Instances()
+	for _, in := range instances {
+		if in.Leader {
+			s.Leads = append(s.Leads, in.Service)
+		}
+	}
+	if a.Raft.Leading() {
+		s.Leads = append(s.Leads, staging.Product)
+	}
+	return s, nil
+}
+
+// refreshStatus asks the host for its state, and keeps the answer for the metrics.
+func (a *Agent) refreshStatus(ctx context.Context) model.HostStatus {
+	ctx, cancel := context.WithTimeout(ctx, statusLimit)
+	defer cancel()
+	s, err := a.System.Status(ctx)
+	if err != nil {
+		s = model.HostStatus{Enabled: a.System.Enabled(), NeedsReboot: model.NeedUnknown, Unknown: ledger.Brief(err)}
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if s.Enabled && s.Unknown == "" {
+		if s.SecuritySince, err = a.securitySince(s.SecurityUpdates > 0); err != nil {
+			s.Warnings = append(s.Warnings, "the age of its security updates is unknown: "+ledger.Brief(err))
+		}
+	}
+	if !errors.Is(ctx.Err(), context.Canceled) {
+		a.status = &s
+	}
+	return s
+}
+
+// securitySince returns since when security updates have been pending. The time is kept in a file.
+func (a *Agent) securitySince(pending bool) (string, error) {
+	file := filepath.Join(a.DataDir, "security-updates-since")
+	since, err := os.ReadFile(file)
+	switch {
+	case !pending && err == nil:
+		return "", durable.Remove(file)
+	case !pending:
+		return "", nil
+	case errors.Is(err, fs.ErrNotExist):
+		since = []byte(ledger.Stamp())
+		err = durable.WriteBytes(file, 0o600, since)
+	}
+	return string(since), err
+}
+
+// HostStatus returns the last state of this host, or nil unless it is enabled and was asked.
+func (a *Agent) HostStatus() *model.HostStatus {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.status == nil || !a.status.Enabled {
+		return nil
+	}
+	return a.status
+}
+
+// statusPolls is the time between two looks at an enabled host, in units of Config.Poll.
+const statusPolls = 60
+
+// WatchHost keeps HostStatus current, and starts services that were left stopped, until ctx ends.
+func (a *Agent) WatchHost(ctx context.Context) error {
+	both, ctx := errgroup.WithContext(ctx)
+	both.Go(func() error {
+		return jobs.Poll(ctx, a.Poll, a.Log, "start the services that were stopped for the work on this host", a.tidyHost)
+	})
+	both.Go(func() error {
+		var last time.Time
+		for sleep(ctx, restPolls*a.Poll) == nil {
+			if enabled := a.System.Enabled(); enabled && time.Since(last) >= statusPolls*a.Poll || !enabled && a.HostStatus() != nil {
+				a.refreshStatus(ctx)
+				last = time.Now()
+			}
+		}
+		return ctx.Err()
+	})
+	return both.Wait()
+}
+
+// Statuses asks every member for the state of its host. Members that do not answer are missing.
+func (a *Agent) Statuses(ctx context.Context, members map[string]model.Member) map[string]Status {
+	all := map[string]Status{}
+	var wg sync.WaitGroup
+	var mu sync.Mutex // guards all
+	for id := range members {
+		wg.Go(func() {
+			ctx, cancel := context.WithTimeout(ctx, statusLimit+peer.Limit)
+			defer cancel()
+			if _, err := a.askList(ctx, id); err != nil && !peer.IsAnswer(err) { // that fails sooner for a host that is off
+				return
+			}
+			var s Status
+			if err := a.Cluster.Call(ctx, id, pathHostStatus, struct{}{}, &s); model.KindOf(err) == model.NotFound {
+				s.HostStatus = model.HostStatus{NeedsReboot: model.NeedUnknown, Unknown: "its member runs an earlier release"}
+			} else if err != nil {
+				s.HostStatus = model.HostStatus{NeedsReboot: model.NeedUnknown, Unknown: ledger.Brief(peer.Silence(err))}
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			all[id] = s
+		})
+	}
+	wg.Wait()
+	return all
+}

@@ -1,0 +1,65 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// surveyAll asks every member whether it is healthy, and probes every instance of every service.
+func (a *Agent) surveyAll(ctx context.Context, members map[string]model.Member) rollout.Observed {
+	s := rollout.Observed{Me: a.Self.ID, Leading: a.Raft.Leading(), Members: members,
+		Answered: map[string]bool{}, Reasons: map[string]string{}, Instances: map[string][]model.Instance{}}
+	var wg sync.WaitGroup
+	var mu sync.Mutex // guards s
+	wg.Go(func() {
+		peer.Everyone(ctx, members, func(ctx context.Context, m model.Member) []string {
+			var err error
+			if m.ID != a.Self.ID {
+				_, err = peer.Ask(ctx, a.Cluster, m.ID)
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			if err == nil {
+				s.Answered[m.ID] = true
+			} else if peer.IsAnswer(err) {
+				s.Answered[m.ID], s.Reasons[m.ID] = false, ledger.Brief(err)
+			}
+			return nil
+		})
+	})
+	for _, service := range serviceNames(members) {
+		wg.Go(func() {
+			now := a.survey(ctx, members, service)
+			mu.Lock()
+			defer mu.Unlock()
+			for id, answer := range now.of {
+				s.Instances[id] = append(s.Instances[id], answer.Instance)
+			}
+			for id, err := range now.silent {
+				s.Instances[id] = append(s.Instances[id], model.Instance{Service: service, Reason: "it could not be probed: " + ledger.Brief(peer.Silence(err))})
+			}
+		})
+	}
+	wg.Wait()
+	for _, instances := range s.Instances {
+		slices.SortFunc(instances, func(x, y model.Instance) int { return cmp.Compare(x.Service, y.Service) })
+	}
+	return s
+}
+
+// serviceNames returns the sorted names of the services that members have reported.
+func serviceNames(members map[string]model.Member) (names []string) {
+	for _, m := range members {
+		for _, in := range m.Services {
+			names = append(names, in.Service)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(names)))
+}

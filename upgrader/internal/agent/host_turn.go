@@ -1,0 +1,429 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/crash"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/service/host/hazard"
+	"github.com/theseusd/theseus/internal/service/host/system"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// hostTurn is this host's turn in a patch or a reboot, for the duration of one task. As in a turn of a
+// service, a step that returns an error is retried, and one that finishes sets the task's outcome.
+//
+// Each step asks the host what is left to do. So a new process, also after a power cut, needs only the journal.
+type hostTurn struct {
+	*outage
+	row   model.Progress
+	order model.HostRun
+	work  model.HostWork
+	needs host.Needs
+}
+
+// inHostTurn returns a task function that runs one step of this host's turn.
+func (a *Agent) inHostTurn(step func(*hostTurn, context.Context) error) func(context.Context, *task) error {
+	return func(ctx context.Context, of *task) error {
+		up := of.Upgrade
+		return a.withOutage(of, a.turnKey(up), up.Options, func(o *outage) error {
+			t := &hostTurn{outage: o, row: *up.Member(a.Self.ID), order: *up.Archive.Hosts}
+			t.work = *cmp.Or(t.row.Host, &model.HostWork{})
+			for _, row := range up.Members {
+				if rollout.Finished(row) {
+					t.successors = append(t.successors, row.ID)
+				}
+			}
+			err := failureOf(t.journal.Failure)
+			if err == nil {
+				err = step(t, ctx)
+			}
+			if isFailure(err) && ctx.Err() == nil {
+				err = t.fail(ctx, err)
+			}
+			return cmp.Or(err, ctx.Err())
+		})
+	}
+}
+
+// patchID returns the ID under which a host has frozen its updates, or "" in a reboot.
+func patchID(up *model.Upgrade) string {
+	if !up.Archive.Hosts.Patch {
+		return ""
+	}
+	return up.RunID()
+}
+
+// look asks the host what is left to do.
+func (t *hostTurn) look(ctx context.Context) (err error) {
+	if t.needs, err = t.System.Needs(ctx, patchID(t.Upgrade)); err != nil {
+		return finalIfRefused(err)
+	}
+	if t.journal.Boot != t.needs.Boot.ID { // a drain may not outlast a reboot
+		t.journal.Boot, t.journal.Drained = t.needs.Boot.ID, nil
+	}
+	return nil
+}
+
+// planWork returns what a host in a state has to stop, and whether it has to reboot.
+func planWork(order model.HostRun, n host.Needs) scope {
+	switch {
+	case order.Reboot == model.RebootAlways, order.Reboot == model.RebootIfNeeded && n.Reboot == model.NeedYes:
+		return scope{n.Services, true}
+	case order.Patch:
+		return scope{services: n.Restart}
+	}
+	return scope{}
+}
+
+// rebooted reports whether the host has had its reboot. Only a new boot ID proves that. If the run reboots
+// every host, a power cut during the turn counts too.
+func (t *hostTurn) rebooted() bool {
+	before := t.journal.Rebooting
+	if before == "" && t.order.Reboot == model.RebootAlways && t.row.Step == model.StepLeaving {
+		before = t.work.Before.ID
+	}
+	return before != "" && t.needs.Boot.ID != "" && t.needs.Boot.ID != before
+}
+
+// prepare waits, before the claim, until nothing would delay the turn while services are stopped.
+func (t *hostTurn) prepare(ctx context.Context) error {
+	if err := t.look(ctx); err != nil {
+		return err
+	}
+	out := planWork(t.order, t.needs)
+	if why := t.needs.Locked; why != "" && (t.needs.Pending || out.member) {
+		return fmt.Errorf("%s: %s", t.Self.Name, why)
+	}
+	if why := t.needs.Inhibited; why != "" && out.member {
+		return fmt.Errorf("%s: %s", t.Self.Name, why)
+	}
+	if err := t.gate(ctx, out, true); err != nil {
+		return errors.New(err.Error()) // not a failure, so that it is retried
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.prepared, t.cleared = t.turnKey(t.Upgrade), time.Now()
+	return nil
+}
+
+// recentlyCleared reports whether a gate has passed so recently that it need not be repeated.
+func (t *hostTurn) recentlyCleared() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return time.Since(t.cleared) < answerAge
+}
+
+// drain takes out what the turn is expected to stop. It gives the turn back if the gate has closed.
+func (t *hostTurn) drain(ctx context.Context) error {
+	if err := t.look(ctx); err != nil {
+		return err
+	}
+	out := planWork(t.order, t.needs)
+	if !t.recentlyCleared() {
+		if err := t.gate(ctx, out, len(t.journal.Drained) == 0); isFailure(err) {
+			return t.end(rollout.GivenBack(t.Upgrade, t.Self.ID), err.Error())
+		} else if err != nil {
+			return err
+		}
+	}
+	t.work.Before, t.work.Restart, t.work.Reboot = t.needs.Boot, out.services, out.member
+	if err := t.record(ctx, "", ""); err != nil {
+		return err
+	}
+	if err := t.takeOut(ctx, out); err != nil {
+		return err
+	}
+	return t.end(model.StepLeaving, "")
+}
+
+// record writes the host's work to the record. That also proves that the cluster has a quorum, and that
+// this host still has its turn: after a reboot the local record may be old.
+func (t *hostTurn) record(ctx context.Context, stage model.HostStage, note string) error {
+	if t.work.Stage, t.work.Since = stage, ""; note != "" {
+		note = t.Self.Name + ": " + note
+	}
+	up := t.Upgrade
+	return t.ledger.Propose(ctx, fsm.OpHostWork, fsm.HostWork{ID: up.ID, Run: up.Runs, Member: t.Self.ID, Attempt: t.row.Attempt, Work: t.work, Note: note})
+}
+
+// leave installs, then reboots or restarts, and waits for the first good health.
+func (t *hostTurn) leave(ctx context.Context) error {
+	if err := t.look(ctx); err != nil {
+		return err
+	}
+	if t.needs.Pending {
+		if err := t.install(ctx); err != nil {
+			return err
+		}
+	}
+	// Only now is the need known: a maintainer script may have asked for a reboot, or started a service.
+	var err error
+	switch out := planWork(t.order, t.needs); {
+	case t.rebooted():
+	case out.member || t.journal.Rebooting != "" || t.expectsReboot():
+		err = t.reboot(ctx)
+	case len(out.services) > 0:
+		err = t.shutDown(ctx, out, model.HostRestarting, "restarts "+strings.Join(out.services, ", "))
+	}
+	if err = cmp.Or(err, ctx.Err()); err != nil {
+		return err
+	}
+	if err := t.start(ctx); err != nil {
+		return err
+	}
+	if _, err := t.awaitHealthy(ctx); err != nil {
+		return err
+	}
+	if err := t.checkResult(ctx); err != nil {
+		return err
+	}
+	return t.end(model.StepProbation, hostrun.Describe(t.work))
+}
+
+// expectsReboot reports whether the plan had a reboot, such as for a kernel, and the host cannot rule it out now.
+func (t *hostTurn) expectsReboot() bool { return t.work.Reboot && t.needs.Reboot == model.NeedUnknown }
+
+// shutDown passes the gate, records the stage, and stops services. While the gate is closed, the services
+// that are stopped already run again, because their quorum may depend on them.
+func (t *hostTurn) shutDown(ctx context.Context, out scope, stage model.HostStage, note string) error {
+	err := t.await(ctx, t.options.Deadline, "the other hosts", func() (bool, error) {
+		if t.recentlyCleared() && len(t.journal.Restarted) == 0 {
+			return false, nil
+		}
+		err := t.gate(ctx, out, false)
+		if isFailure(err) {
+			if startErr := t.start(ctx); retryable(startErr) {
+				return false, startErr
+			}
+		}
+		return false, err
+	})
+	if err == nil {
+		err = t.record(ctx, stage, note)
+	}
+	if err == nil {
+		err = t.takeOut(ctx, out)
+	}
+	if err != nil {
+		return err
+	}
+	return t.stop(ctx, out.services)
+}
+
+// install stops the services that the patch affects, and waits for the package manager without a time limit.
+func (t *hostTurn) install(ctx context.Context) error {
+	if !t.needs.Installing {
+		out := scope{services: t.needs.Restart}
+		if err := t.shutDown(ctx, out, model.HostInstalling, "installs "+model.Counted(len(t.work.Packages), "package")); err != nil {
+			return err
+		}
+	}
+	defer t.setWaiting("")
+	for began, done := time.Now(), false; !done; {
+		var progress system.Progress
+		err := crash.Point("host-install", func() (err error) {
+			progress, err = t.System.Patch(ctx, patchID(t.Upgrade))
+			return finalIfRefused(err)
+		})
+		switch done = progress.Done; {
+		case err != nil || done:
+			if err = cmp.Or(err, failureOf(progress.Failure)); err != nil {
+				return err
+			}
+		case progress.Waits != "" && time.Since(began) > t.options.Deadline:
+			return failure(fmt.Sprintf("the installation could not begin within %s: %s", rollout.Span(t.options.Deadline), progress.Waits))
+		case progress.Waits != "":
+			t.announce(t.Self.Name + ": " + progress.Waits)
+		case time.Since(began) > t.options.Deadline:
+			t.announce(fmt.Sprintf("the package manager on %s has run for more than %s, and is never killed: see `systemctl status theseus-patch` there", t.Self.Name, rollout.Span(t.options.Deadline)))
+		default:
+			t.announce("")
+		}
+		if !done && sleep(ctx, min(max(time.Since(began)/10, t.Poll/10), t.Poll)) != nil {
+			return ctx.Err()
+		}
+	}
+	return t.look(ctx)
+}
+
+// reboot normally ends with this process.
+func (t *hostTurn) reboot(ctx context.Context) error {
+	t.work.Reboot = true
+	if err := t.shutDown(ctx, scope{t.needs.Services, true}, model.HostRebooting, "reboots"); err != nil {
+		return err
+	}
+	t.journal.Rebooting = t.needs.Boot.ID
+	if err := t.save(); err != nil {
+		return err
+	}
+	err := t.await(ctx, t.options.Deadline, "its reboot", func() (final bool, _ error) {
+		err := atCrashPoint("host-reboot", func() error {
+			r, err := t.System.Reboot(ctx, t.journal.Rebooting)
+			return resultError(r, finalIfRefused(err))
+		})
+		if model.KindOf(err) == model.Conflict {
+			return false, failure(ledger.Brief(err))
+		}
+		return true, err
+	})
+	limit := rollout.ReturnLimit(t.options)
+	for began := time.Now(); err == nil && !t.rebooted(); {
+		if err = sleep(ctx, t.Poll); err == nil && t.look(ctx) == nil && !t.rebooted() && time.Since(began) > limit { // a failed read proves nothing
+			err = failure(fmt.Sprintf("the reboot did not happen within %s: its boot ID is unchanged; check the reboot command in %s", rollout.Span(limit), system.ConfigFile))
+		}
+	}
+	return err
+}
+
+// checkResult records what the turn has done, and fails if the host still needs what it was to get.
+func (t *hostTurn) checkResult(ctx context.Context) error {
+	if err := t.look(ctx); err != nil {
+		return err
+	}
+	t.noteResult()
+	switch {
+	case t.work.Reboot && t.needs.Reboot == model.NeedYes:
+		return failure("it still needs a reboot after its reboot (" + t.needs.RebootReason + "): check its boot loader")
+	case len(t.needs.Replaced) > 0 && (t.order.Patch || t.work.Reboot):
+		service := slices.Min(slices.Collect(maps.Keys(t.needs.Replaced)))
+		return failure(fmt.Sprintf("%s still runs the replaced file %s: restart it by hand, and check that its stop ends all of its processes", service, t.needs.Replaced[service]))
+	}
+	return t.record(ctx, "", "")
+}
+
+// noteResult replaces the plan by what has happened.
+func (t *hostTurn) noteResult() {
+	w := &t.work
+	w.Packages, w.Restart, w.Reboot, w.After = t.needs.Changed, t.journal.Restarted, t.rebooted() || t.row.Step == model.StepProbation && w.Reboot, t.needs.Boot
+	if w.NeedsReboot = ""; !w.Reboot {
+		w.NeedsReboot = describeRebootNeed(t.needs)
+	}
+}
+
+// describeRebootNeed returns "" only if the host is known to need no reboot.
+func describeRebootNeed(n host.Needs) string {
+	switch n.Reboot {
+	case model.NeedYes:
+		return "needs a reboot (" + n.RebootReason + ")"
+	case model.NeedUnknown:
+		return "may need a reboot (" + n.RebootReason + ")"
+	}
+	return ""
+}
+
+// awaitHealthy waits until every service of the host is healthy.
+func (t *hostTurn) awaitHealthy(ctx context.Context) (all map[string]reading, err error) {
+	services, err := t.Host.Services(ctx)
+	if err != nil {
+		return nil, err
+	}
+	limit, unset := time.ParseDuration(t.options.More[model.OptionHealthWait])
+	for _, s := range services {
+		if unset != nil {
+			limit = max(limit, s.Timeout)
+		}
+	}
+	var bad reading
+	err = t.await(ctx, limit, "its services to become healthy", func() (final bool, err error) {
+		all, bad, err = t.probeAll(ctx)
+		return bad.hopeless(), err
+	})
+	if !isFailure(err) {
+		return all, err
+	}
+	if !bad.hopeless() {
+		err = fmt.Errorf("after %s, %w", rollout.Span(limit), err)
+	}
+	return nil, failure(t.withLog(ctx, bad.Service, err.Error()))
+}
+
+// watch holds the host on probation, and undrains it. Every service must stay healthy and be the same process.
+func (t *hostTurn) watch(ctx context.Context) error {
+	first, err := t.awaitHealthy(ctx)
+	for end := time.Now().Add(t.options.Probation); err == nil && time.Now().Before(end); {
+		if err := sleep(ctx, min(t.Poll, time.Until(end))); err != nil {
+			return err
+		}
+		now, bad, probeErr := t.probeAll(ctx)
+		switch err = probeErr; {
+		case bad.Starting: // as when the host shuts down
+			return t.watch(ctx)
+		case isFailure(err):
+			err = failure(t.withLog(ctx, bad.Service, "during its probation, "+err.Error()))
+		}
+		for name, r := range now {
+			if before := first[name].Process; err == nil && before != "" && r.Process != "" && r.Process != before {
+				err = failure(name + " was restarted during its probation")
+			}
+		}
+	}
+	if err == nil {
+		err = t.undrain(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	return t.end(model.StepDone, "")
+}
+
+// fail ends the turn. It starts the stopped services, which stay drained until they are healthy.
+func (t *hostTurn) fail(ctx context.Context, cause error) error {
+	if t.journal.Failure == "" {
+		t.journal.Failure = cause.Error()
+		t.Log.Warn("the turn of this host has failed", "reason", cause)
+		if err := crash.Point("host-fail", t.save); err != nil {
+			return err
+		}
+	}
+	reason := t.journal.Failure
+	if err := t.start(ctx); retryable(err) {
+		return err
+	} else if err != nil {
+		reason += "; then " + err.Error()
+	}
+	switch err := t.look(ctx); {
+	case retryable(err):
+		return err
+	case err == nil:
+		t.noteResult()
+		if err := t.record(ctx, "", ""); err != nil {
+			return err
+		}
+		reason += describeChanges(t.order, t.work.Packages)
+	}
+	return t.end(model.StepFailed, reason)
+}
+
+// changesNamed is how many packages the reason of a failure names. The history has all.
+const changesNamed = 200
+
+func describeChanges(order model.HostRun, changes []model.PackageChange) string {
+	var all []string
+	for _, p := range changes {
+		all = append(all, fmt.Sprintf("%s %s -> %s", p.Name, cmp.Or(p.From, "(new)"), p.To))
+	}
+	switch {
+	case len(all) > 0:
+		return "; changed packages: " + hazard.List(all, changesNamed)
+	case order.Patch:
+		return "; no package was changed"
+	}
+	return ""
+}
+
+func (t *hostTurn) end(to model.Step, reason string) error {
+	t.outcome = t.stepTo(t.row, to, reason, false)
+	return nil
+}

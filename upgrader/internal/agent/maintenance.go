@@ -1,0 +1,128 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// Maintain takes this host into or out of its maintenance. The main loop calls it in each pass. The work
+// runs as a task of its own, because a run may be paused beside it.
+func (a *Agent) Maintain(ctx context.Context, p ledger.Picture) (acted bool, err error) {
+	m, stage := p.Maintenance, ""
+	if m != nil && m.Member == a.Self.ID && m.Step != model.MaintenanceEntered {
+		stage = m.ID + " " + string(m.Step)
+	}
+	if t := a.maintenance; t != nil && t.stage != stage {
+		if t.cancel(); t.running() {
+			t.stage = "obsolete"
+			return false, nil
+		}
+		a.maintenance = nil
+	}
+	if stage == "" {
+		return false, nil
+	}
+	if a.maintenance == nil {
+		a.maintenance = a.startTask(ctx, p, "", stage, a.maintain)
+	}
+	step := fsm.MaintenanceStep{ID: m.ID, Member: m.Member, From: m.Step, To: m.Step}
+	switch t := a.maintenance; {
+	case t.running():
+		why := t.why.Load()
+		if why == nil || *why == "" || *why == m.Why {
+			return false, nil
+		}
+		step.Why = *why
+	case t.err != nil: // it was cancelled
+		a.maintenance = nil
+		return false, nil
+	case m.Step == model.MaintenanceEntering:
+		step.To = model.MaintenanceEntered
+	default:
+		step.To = ""
+	}
+	return true, ledger.IgnoreConflict(a.ledger.Propose(ctx, fsm.OpMaintenanceStep, step))
+}
+
+// maintain repeats the step of a maintenance until it succeeds. Only an operator gives it up.
+func (a *Agent) maintain(ctx context.Context, t *task) error {
+	m := *t.Maintenance
+	options := model.Options{Exclude: m.Exclude, Ignore: []string{model.IgnoreUnhealthy}} // the maintenance may be the cure
+	if m.IgnoreQuorum {
+		options.Ignore = append(options.Ignore, model.IgnoreQuorum)
+	}
+	step := (*outage).exit
+	if m.Step == model.MaintenanceEntering {
+		step = (*outage).enter
+	} else {
+		for _, in := range t.Members[a.Self.ID].Services {
+			a.forget(in.Service) // the operator's restarts are not crashes
+		}
+	}
+	var explained time.Time
+	for {
+		err := a.withOutage(t, "maintenance "+m.ID, options, func(o *outage) error { return step(o, ctx) })
+		if err == nil || ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if time.Since(explained) > 10*a.Poll { // the text may differ each time, and each change is a write
+			worker{a, t}.announce(ledger.Brief(err))
+			explained = time.Now()
+		}
+		if err := sleep(ctx, a.Poll); err != nil {
+			return err
+		}
+	}
+}
+
+func (o *outage) enter(ctx context.Context) error {
+	m := o.Maintenance
+	out, err := o.wholeHost(ctx, m.Stop)
+	if err == nil {
+		err = o.gate(ctx, out, false)
+	}
+	if err != nil {
+		return err
+	}
+	// After a restart the local record may still show a maintenance that is over.
+	stands := func(p ledger.Picture) bool {
+		return p.Maintenance != nil && p.Maintenance.ID == m.ID && p.Maintenance.Step == m.Step
+	}
+	if current, err := o.confirm(ctx, stands); !current {
+		return cmp.Or(err, errors.New("the cluster has no quorum"))
+	}
+	if err := o.takeOut(ctx, out); err != nil || !m.Stop {
+		return err
+	}
+	return o.stop(ctx, out.services)
+}
+
+// wholeHost returns all services and the member. Only the order for a stop needs systemd.
+func (o *outage) wholeHost(ctx context.Context, ordered bool) (out scope, err error) {
+	if out.member = true; ordered {
+		needs, err := o.System.Needs(ctx, "")
+		out.services = needs.Services
+		return out, err
+	}
+	all, err := o.Host.Services(ctx)
+	for _, s := range all {
+		out.services = append(out.services, s.Name)
+	}
+	return out, err
+}
+
+func (o *outage) exit(ctx context.Context) error {
+	if err := o.start(ctx); err != nil {
+		return err
+	}
+	if _, _, err := o.probeAll(ctx); err != nil {
+		return err
+	}
+	return o.undrain(ctx)
+}

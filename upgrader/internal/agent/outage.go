@@ -1,0 +1,338 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// outage takes services of this host out of service and brings them back, for the host's turn or its
+// maintenance. It lasts for one task. Every method may be repeated.
+type outage struct {
+	worker
+	options    model.Options
+	successors []string // IDs of the members that should take over, if any are preferred
+	journal    hostJournal
+}
+
+// withOutage runs step with the journal of the turn or maintenance that key names.
+func (a *Agent) withOutage(t *task, key string, options model.Options, step func(*outage) error) error {
+	a.hostBusy.Lock()
+	defer a.hostBusy.Unlock()
+	j, err := a.readHostJournal()
+	if err != nil {
+		return err
+	}
+	if j.Key != key {
+		j = hostJournal{Key: key, Stopped: j.Stopped}
+	}
+	return step(&outage{worker: worker{a, t}, options: options, journal: j})
+}
+
+// scope is what goes out of service: some services, each before those that it depends on, and perhaps theseusd.
+type scope struct {
+	services []string
+	member   bool
+}
+
+// gate returns a failure unless the other hosts are healthy, and every quorum can spare this host's part.
+// With strict set, this host's own instances must be healthy too.
+func (o *outage) gate(ctx context.Context, out scope, strict bool) error {
+	p, err := o.ledger.Look()
+	if err != nil {
+		return err
+	}
+	now := o.surveyAll(ctx, p.Members)
+	why := strings.Join(rollout.OthersObjections(now, o.options, o.Self.ID), "; ")
+	if strict {
+		why = rollout.HostObjection(now, o.options, o.Self.ID)
+	}
+	if why != "" || ctx.Err() != nil {
+		return cmp.Or(ctx.Err(), failureOf(why))
+	}
+	refusals := make([]error, len(now.Instances[o.Self.ID])+1)
+	var wg sync.WaitGroup
+	for i, in := range now.Instances[o.Self.ID] {
+		if in.Healthy && slices.Contains(out.services, in.Service) {
+			wg.Go(func() {
+				if refusals[i] = o.command(ctx, in.Service, manifest.SafeToStop); isFailure(refusals[i]) {
+					refusals[i] = fmt.Errorf("%s cannot spare %s now: %w", in.Service, o.Self.Name, refusals[i])
+				}
+			})
+		}
+	}
+	if out.member && !slices.Contains(o.options.Ignore, model.IgnoreQuorum) && len(o.Raft.Voters()) > 1 {
+		if err := o.Quorum(ctx, p); err != nil {
+			refusals[len(refusals)-1] = failure("theseusd: " + ledger.Brief(err))
+		}
+	}
+	wg.Wait()
+	return cmp.Or(append([]error{ctx.Err()}, refusals...)...)
+}
+
+// command runs a command of a service's current manifest, if that has it.
+func (o *outage) command(ctx context.Context, service string, c manifest.Command) error {
+	s, err := o.service(ctx, service)
+	if err != nil || !slices.Contains(s.Commands, string(c)) {
+		return finalIfRefused(err)
+	}
+	r, err := o.Host.Run(ctx, service, s.Image, c)
+	return resultError(r, finalIfRefused(cmp.Or(err, ctx.Err())))
+}
+
+// finalIfRefused turns an error that a retry cannot remove into a failure.
+func finalIfRefused(err error) error {
+	if problem := model.KindOf(err); problem == model.Refused || problem == model.NotFound {
+		return failure(ledger.Brief(err))
+	}
+	return err
+}
+
+// takeOut drains the services, and hands their leaderships and that of the cluster over.
+func (o *outage) takeOut(ctx context.Context, out scope) error {
+	for _, service := range out.services {
+		if err := o.drain(ctx, service); err != nil {
+			return err
+		}
+	}
+	for _, service := range out.services {
+		if err := o.handOverService(ctx, service); err != nil {
+			return fmt.Errorf("%s: %w", service, err)
+		}
+	}
+	if !out.member {
+		return nil
+	}
+	return o.await(ctx, time.Minute, "another member to lead the cluster", func() (bool, error) { return false, o.handOverCluster(ctx) })
+}
+
+// drain ignores the failure of an unhealthy instance, which may be unable to drain.
+func (o *outage) drain(ctx context.Context, service string) error {
+	s, err := o.service(ctx, service)
+	drains := slices.Contains(s.Commands, string(manifest.Drain)) || slices.Contains(s.Commands, string(manifest.Undrain))
+	if err != nil || !drains || slices.Contains(o.journal.Drained, service) {
+		return finalIfRefused(err)
+	}
+	in := o.instance(service)
+	in.busy.Lock()
+	defer in.busy.Unlock()
+	if err := o.writeJournal(service, journal{Turn: o.journal.Key, Undrain: s.Image}); err != nil {
+		return err
+	}
+	err = atCrashPoint("host-drain", func() error { return o.command(ctx, service, manifest.Drain) })
+	if isFailure(err) {
+		if r, probeErr := o.probe(ctx, service); probeErr == nil && !r.Healthy {
+			err = nil
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", service, err)
+	}
+	o.journal.Drained = append(o.journal.Drained, service)
+	return o.save()
+}
+
+func (o *outage) handOverService(ctx context.Context, service string) error {
+	s, err := o.service(ctx, service)
+	hosts := 0
+	for _, m := range o.Members {
+		if m.Instance(service) != nil {
+			hosts++
+		}
+	}
+	if err != nil || hosts < 2 || !slices.Contains(s.Commands, string(manifest.HandOver)) {
+		return finalIfRefused(err)
+	}
+	own, err := o.probe(ctx, service)
+	if err != nil || !own.Leader {
+		return err
+	}
+	began := time.Now()
+	err = atCrashPoint("host-hand-over", func() error {
+		r, err := o.System.HandOver(ctx, service, s.Image, o.successorAddresses(ctx, service))
+		return resultError(r, finalIfRefused(err))
+	})
+	var leader string
+	if err == nil {
+		leader, err = o.awaitOtherLeader(ctx, service, s.Timeout)
+	}
+	switch {
+	case isFailure(err) && !own.Healthy:
+		return nil
+	case err == nil:
+		o.noteHandOver(ctx, service, leader, began)
+	}
+	return err
+}
+
+// successorAddresses returns the addresses of the preferred hosts that run a service.
+func (o *outage) successorAddresses(ctx context.Context, service string) (all []netip.Addr) {
+	ctx, cancel := context.WithTimeout(ctx, peer.Limit)
+	defer cancel()
+	for _, id := range o.successors {
+		if name, _, err := net.SplitHostPort(o.Members[id].Raft); err == nil && o.Members[id].Instance(service) != nil {
+			addresses, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", name) // without them the service chooses
+			for _, address := range addresses {
+				all = append(all, address.Unmap())
+			}
+		}
+	}
+	return all
+}
+
+// handOverCluster tries the preferred voters first.
+func (o *outage) handOverCluster(ctx context.Context) (err error) {
+	voters := slices.Clone(o.Raft.Voters())
+	slices.SortStableFunc(voters, func(x, y string) int {
+		return cmp.Compare(slices.Index(o.successors, y), slices.Index(o.successors, x))
+	})
+	for _, id := range voters {
+		if id == o.Self.ID || !o.Raft.Leading() {
+			continue
+		}
+		began := time.Now()
+		short, cancel := context.WithTimeout(ctx, 2*peer.Limit)
+		if _, err = peer.Ask(short, o.Agent.Cluster, id); err == nil {
+			err = o.Raft.HandOver(short, id)
+		}
+		if cancel(); err == nil {
+			o.noteHandOver(ctx, "theseusd", o.Members[id].Name, began)
+			return nil
+		}
+	}
+	if err != nil && o.Raft.Leading() {
+		return failure("theseusd could not hand over its leadership: " + ledger.Brief(ledger.ByName(err, o.Members)))
+	}
+	return nil
+}
+
+// noteHandOver adds a line to the transcript of a turn.
+func (o *outage) noteHandOver(ctx context.Context, service, leader string, began time.Time) {
+	took := rollout.Span(time.Since(began).Round(time.Millisecond))
+	note := fmt.Sprintf("%s: %s: %s%s in %s", o.Self.Name, service, rollout.HandedOver, leader, took)
+	if o.Log.Info("handed a leadership over", "service", service, "to", leader); !o.hasTurn(o.Upgrade) {
+		return
+	}
+	event := fsm.UpgradeEvent{ID: o.Upgrade.ID, Member: o.Self.ID, Note: note}
+	if service == "theseusd" { // the events of a transcript have only one leader
+		event.Leader, event.Took = leader, took
+	}
+	if err := ledger.IgnoreConflict(o.ledger.Propose(ctx, fsm.OpUpgradeEvent, event)); err != nil {
+		o.Log.Warn("could not add the hand-over to the transcript", "error", err)
+	}
+}
+
+// stop stops services in the given order.
+func (o *outage) stop(ctx context.Context, services []string) error {
+	for _, service := range services {
+		o.journal.Stopped = append(slices.DeleteFunc(o.journal.Stopped, func(s string) bool { return s == service }), service)
+		if !slices.Contains(o.journal.Restarted, service) {
+			o.journal.Restarted = append(o.journal.Restarted, service)
+		}
+		if err := o.save(); err != nil {
+			return err
+		}
+		var r host.Result
+		err := atCrashPoint("host-stop", func() (err error) {
+			r, err = o.System.Stop(ctx, service)
+			return resultError(r, finalIfRefused(err))
+		})
+		if o.forget(service); err != nil {
+			return err
+		}
+		if r.Killed != "" && !slices.Contains(o.options.Ignore, pass.FindingUnit) && !slices.Contains(o.options.Ignore, model.IgnoreUnhealthy) {
+			return uncleanStop(service, r.Killed)
+		}
+	}
+	return nil
+}
+
+// start starts every stopped service, even if one fails, and returns the first failure.
+func (o *outage) start(ctx context.Context) (failed error) {
+	for _, service := range slices.Backward(slices.Clone(o.journal.Stopped)) {
+		err := atCrashPoint("host-start", func() error {
+			r, err := o.System.Start(ctx, service)
+			if model.KindOf(err) == model.NotFound { // it was released
+				return nil
+			}
+			return resultError(r, finalIfRefused(err))
+		})
+		if o.forget(service); retryable(err) {
+			return err
+		} else if err != nil && failed == nil {
+			failed = failure(o.withLog(ctx, service, err.Error()))
+		}
+	}
+	if len(o.journal.Stopped) == 0 {
+		return nil
+	}
+	o.journal.Stopped = nil
+	return cmp.Or(o.save(), failed)
+}
+
+// probeAll probes every service of this host. The error describes the first that is not healthy, and
+// bad is its reading.
+func (o *outage) probeAll(ctx context.Context) (all map[string]reading, bad reading, err error) {
+	services, err := o.Host.Services(ctx)
+	if err != nil {
+		return nil, bad, err
+	}
+	readings, errs := make([]reading, len(services)), make([]error, len(services))
+	var wg sync.WaitGroup
+	for i, s := range services {
+		wg.Go(func() { readings[i], errs[i] = o.probe(ctx, s.Name) })
+	}
+	wg.Wait()
+	all = map[string]reading{}
+	for i, r := range readings {
+		if errs[i] != nil {
+			return nil, bad, errs[i]
+		}
+		if all[r.Service] = r; !r.Healthy && (err == nil || r.hopeless()) {
+			bad, err = r, failure(fmt.Sprintf("%s is not healthy: %s", r.Service, r.Reason))
+		}
+	}
+	return all, bad, err
+}
+
+// undrain runs the pending undrain of every service, and repeats a failing one until its timeout.
+func (o *outage) undrain(ctx context.Context) error {
+	services, err := o.Host.Services(ctx)
+	if err != nil {
+		return err
+	}
+	for _, s := range slices.Backward(services) {
+		j, err := o.readJournal(s.Name)
+		if err != nil {
+			return err
+		} else if j.Undrain == "" {
+			continue
+		}
+		err = o.await(ctx, s.Timeout, "the undrain of "+s.Name, func() (bool, error) {
+			return false, atCrashPoint("host-undrain", func() error { return o.command(ctx, s.Name, manifest.Undrain) })
+		})
+		if err != nil {
+			return fmt.Errorf("%s: %w", s.Name, err)
+		}
+		if err := durable.Remove(o.journalPath(s.Name)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

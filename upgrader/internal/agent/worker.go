@@ -1,0 +1,75 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// worker is the agent within one task. It has what the turns of services and of hosts share.
+type worker struct {
+	*Agent
+	*task
+}
+
+// announce sets the task's reason for waiting, and has the loop record it.
+func (t worker) announce(why string) {
+	if old := t.why.Swap(&why); old == nil || *old != why {
+		t.Wake()
+	}
+}
+
+// await repeats try while it returns a failure that is not final, for at most limit, and returns its
+// last error. A service is often ready within milliseconds, so the pause starts short and grows.
+func (t worker) await(ctx context.Context, limit time.Duration, what string, try func() (final bool, err error)) error {
+	began := time.Now()
+	defer t.setWaiting("")
+	for announced := false; ; {
+		final, err := try()
+		if retryable(err) {
+			return err
+		}
+		waited := time.Since(began)
+		if err == nil || final || waited >= limit || ctx.Err() != nil {
+			return cmp.Or(ctx.Err(), err)
+		}
+		if waited >= 3*t.Poll && !announced {
+			t.announce(fmt.Sprintf("%s waits up to %s for %s: %v", t.Self.Name, rollout.Span(limit), what, err))
+			announced = true
+		}
+		if err := sleep(ctx, min(max(waited/4, t.Poll/50), t.Poll, limit-waited)); err != nil {
+			return err
+		}
+	}
+}
+
+// awaitOtherLeader waits until exactly one other instance leads a service, and returns its member's name.
+func (t worker) awaitOtherLeader(ctx context.Context, service string, limit time.Duration) (leader string, err error) {
+	err = t.await(ctx, limit, "another instance to lead", func() (bool, error) {
+		now := t.Agent.survey(ctx, t.Members, service)
+		if len(now.Leaders) != 1 || now.Leaders[0] == t.Self.ID {
+			return false, failure("no other instance leads alone")
+		}
+		leader = t.Members[now.Leaders[0]].Name
+		return false, nil
+	})
+	if isFailure(err) {
+		err = fmt.Errorf("hand-over: %w after %s", err, rollout.Span(limit))
+	}
+	return leader, err
+}
+
+// stepTo returns the command that moves this host's row to another step. blame marks the build as failed.
+func (t worker) stepTo(row model.Progress, to model.Step, reason string, blame bool) rollout.Action {
+	note := t.Self.Name + ": " + string(to)
+	if reason != "" {
+		note += ": " + reason
+	}
+	return rollout.Action{Op: fsm.OpTurnStep, Body: fsm.TurnStep{ID: t.Upgrade.ID, Member: t.Self.ID, Attempt: row.Attempt,
+		From: row.Step, To: to, Boot: t.Self.Boot, Reason: reason, Note: note, Failed: blame}}
+}

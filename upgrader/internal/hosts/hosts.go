@@ -1,0 +1,86 @@
+// Package hosts handles operators' requests about hosts: the list, patches and reboots, maintenance, and
+// the patch schedule. Package agent does the work on each host.
+package hosts
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/agent"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/readiness"
+	"github.com/theseusd/theseus/upgrader/start"
+)
+
+// Cluster is the Service's interface to the cluster.
+type Cluster interface {
+	ledger.Proposer
+	ReadIndex(ctx context.Context) error
+	Leading() bool
+}
+
+// Checker runs the checks of a start.
+type Checker interface {
+	Obstacles(ctx context.Context, p ledger.Picture, o start.Request, e readiness.Extent) (model.Options, []model.Finding, error)
+}
+
+// Agents asks the members about their hosts.
+type Agents interface {
+	Statuses(ctx context.Context, members map[string]model.Member) map[string]agent.Status
+	PlanHosts(ctx context.Context, p ledger.Picture) model.HostPlan
+}
+
+// Service is safe for concurrent use.
+type Service struct {
+	Records ledger.Records
+	Cluster Cluster
+	Checker Checker
+	Agents  Agents
+	// Restarting returns a finding while a rolling restart of the members runs.
+	Restarting func() ([]model.Finding, error)
+	Log        *slog.Logger
+}
+
+func (s *Service) ledger() ledger.Ledger {
+	return ledger.Ledger{Records: s.Records, Proposer: s.Cluster}
+}
+
+// look reads the records, and fails below the protocol level that has runs of hosts.
+func (s *Service) look() (ledger.Picture, error) {
+	p, err := s.ledger().Look()
+	if err == nil && fsm.Gate(fsm.OpHostsStart, p.Cluster) != nil {
+		err = model.Problemf(model.Refused, "the cluster is at protocol level %d, which has no patches, reboots or maintenance: complete an upgrade of every member to this release", p.Cluster.Level)
+	}
+	return p, err
+}
+
+// lookAt is look, and finds a host by its member's name or ID.
+func (s *Service) lookAt(name string) (p ledger.Picture, m model.Member, err error) {
+	if p, err = s.look(); err == nil {
+		m, err = find(p, name)
+	}
+	return p, m, err
+}
+
+func find(p ledger.Picture, name string) (model.Member, error) {
+	m, known := p.Named(name)
+	if !known {
+		return m, model.Problemf(model.NotFound, "there is no host %.64q: `theseus host list` names the hosts", name).About("hosts", name)
+	}
+	return m, nil
+}
+
+// findAll returns the sorted IDs of some hosts.
+func findAll(p ledger.Picture, names []string) (ids []string, err error) {
+	for _, name := range names {
+		m, err := find(p, name)
+		if err != nil {
+			return nil, err
+		}
+		ids = append(ids, m.ID)
+	}
+	return slices.Compact(slices.Sorted(slices.Values(ids))), nil
+}

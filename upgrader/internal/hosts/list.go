@@ -1,0 +1,73 @@
+package hosts
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/spec"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// List asks every member about its host, and returns the hosts by name.
+func (s *Service) List(ctx context.Context) ([]model.Host, error) {
+	p, err := s.ledger().Look()
+	if err != nil {
+		return nil, err
+	}
+	statuses := s.Agents.Statuses(ctx, p.Members)
+	if p, err = s.ledger().Look(); err != nil { // the answers may have taken seconds
+		return nil, err
+	}
+	all := []model.Host{}
+	for id, m := range p.Members {
+		status, answered := statuses[id]
+		if !answered {
+			status.NeedsReboot, status.Unknown = model.NeedUnknown, "its member does not answer"
+		}
+		h := model.Host{Name: m.Name, HostStatus: status.HostStatus, Leads: append([]string{}, status.Leads...), Offline: !answered, State: state(p, id, time.Now())}
+		h.NeedsRestart = append([]string{}, h.NeedsRestart...)
+		if p.Maintenance != nil && p.Maintenance.Member == id {
+			h.Maintenance = p.Maintenance
+		}
+		all = append(all, h)
+	}
+	slices.SortFunc(all, func(a, b model.Host) int { return cmp.Compare(a.Name, b.Name) })
+	return all, ctx.Err()
+}
+
+// state describes a host's part in a maintenance or in a run that has not ended well. It may be "".
+func state(p ledger.Picture, id string, now time.Time) string {
+	if m := p.Maintenance; m != nil && m.Member == id {
+		step := map[model.MaintenanceStep]string{model.MaintenanceEntering: "enters", model.MaintenanceEntered: "in", model.MaintenanceExiting: "exits"}[m.Step]
+		return strings.TrimSuffix(fmt.Sprintf("%s maintenance by %s (%s): %s", step, m.By, m.Reason, m.Why), ": ")
+	}
+	up := p.Upgrade
+	if !kind.Of(up).TakesHost || up.Phase == model.PhaseFinished || up.Member(id) == nil {
+		return ""
+	}
+	switch row := *up.Member(id); {
+	case up.TurnOf(id) != nil:
+		since, _ := time.Parse(time.RFC3339, cmp.Or(cmp.Or(row.Host, &model.HostWork{}).Since, row.Since)) // the store wrote it
+		return kind.Of(up).Step(up, row, spec.Unit{}) + " (" + rollout.Span(max(0, now.Sub(since)).Round(time.Second)) + ")"
+	case row.Step == model.StepFailed:
+		return "failed: see `theseus system upgrade why`"
+	case rollout.Finished(row):
+		return string(row.Step)
+	case up.Phase == model.PhaseFailed:
+		return "had no turn"
+	case up.Phase == model.PhaseChecking:
+		return "is being checked"
+	case up.Turn != nil:
+		return "waits: " + p.Members[up.Turn.Member].Name + " has the turn"
+	case p.Maintenance != nil:
+		return "waits: " + p.Members[p.Maintenance.Member].Name + " is in maintenance"
+	}
+	return "waits"
+}

@@ -1,0 +1,104 @@
+package hosts
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"unicode"
+
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/preflight"
+	"github.com/theseusd/theseus/upgrader/report"
+)
+
+// reasonLimit is the longest reason of a maintenance, in bytes.
+const reasonLimit = 500
+
+// Maintenance returns a host's maintenance. The error is NotFound if it has none.
+func (s *Service) Maintenance(name string) (model.Maintenance, error) {
+	p, m, err := s.lookAt(name)
+	if err != nil {
+		return model.Maintenance{}, err
+	}
+	if p.Maintenance == nil || p.Maintenance.Member != m.ID {
+		return model.Maintenance{}, model.Problemf(model.NotFound, "%s is not in maintenance", m.Name).About("maintenance", m.Name)
+	}
+	return *p.Maintenance, nil
+}
+
+// Enter begins a host's maintenance, unless that has begun. The host may go once its step is
+// model.MaintenanceEntered. An error of the kind Conflict names something to wait for.
+func (s *Service) Enter(ctx context.Context, name string, q model.MaintenanceRequest, by string) error {
+	if q.Reason = strings.TrimSpace(q.Reason); q.Reason == "" || len(q.Reason) > reasonLimit || strings.ContainsFunc(q.Reason, unicode.IsControl) {
+		return model.Problemf(model.Malformed, "reason: give one line of up to %d bytes, which tells others why the host is out", reasonLimit)
+	}
+	p, m, err := s.lookAt(name)
+	if err != nil {
+		return err
+	}
+	exclude, err := findAll(p, q.Exclude)
+	if err != nil {
+		return err
+	}
+	switch old := p.Maintenance; {
+	case old == nil, old.Member == m.ID && old.Step == model.MaintenanceExiting:
+	case old.Member != m.ID:
+		return report.RefuseInMaintenance(p)
+	case q.Stop && !old.Stop:
+		return model.Problemf(model.Refused, "%s; that maintenance does not stop the services: end it first, or leave out --stop", report.MaintenanceText(p))
+	default:
+		return nil
+	}
+	if err := s.refuseDuringRun(p); err != nil {
+		return err
+	}
+	err = s.ledger().Propose(ctx, fsm.OpMaintenanceEnter, fsm.MaintenanceEnter{Note: fmt.Sprintf("began the maintenance of %s: %q", m.Name, q.Reason),
+		Maintenance: model.Maintenance{ID: fsm.New(fsm.OpMaintenanceEnter, nil).ID, Member: m.ID, By: by, Reason: q.Reason, Stop: q.Stop, Exclude: exclude, IgnoreQuorum: q.IgnoreQuorum}})
+	if errors.Is(err, fsm.ErrConflict) {
+		return model.Problemf(model.Conflict, "a run or another maintenance has begun meanwhile: see `theseus host list`, and try again")
+	}
+	return err
+}
+
+// refuseDuringRun returns an error while a run may take a host or one of its services out.
+func (s *Service) refuseDuringRun(p ledger.Picture) error {
+	for _, up := range []*model.Upgrade{p.Upgrade, p.Release} {
+		if !fsm.BarsMaintenance(up) {
+			continue
+		}
+		what := kind.Of(up).Name(up.Archive)
+		if up.Turn == nil && up.Phase == model.PhaseFinished {
+			return model.Problemf(model.Conflict, "%s is not completed, and would take a restart for a failure: wait for that, or run `theseus system upgrade complete`", what)
+		}
+		return model.Problemf(model.Conflict, "%s is in progress: wait for its end, or pause it with `theseus system upgrade pause`", what)
+	}
+	found, err := s.Restarting()
+	return cmp.Or(err, preflight.Refuse(found))
+}
+
+// Exit asks a host to end its maintenance, if it has one. The maintenance lasts until the host is healthy.
+func (s *Service) Exit(ctx context.Context, name string) error {
+	p, m, err := s.lookAt(name)
+	if err != nil || p.Maintenance == nil || p.Maintenance.Member != m.ID || p.Maintenance.Step == model.MaintenanceExiting {
+		return err
+	}
+	return ledger.IgnoreConflict(s.ledger().Propose(ctx, fsm.OpMaintenanceExit, fsm.HostRef{Member: m.ID, Note: "asked " + m.Name + " to end its maintenance"}))
+}
+
+// GiveUp ends a host's turn or maintenance without waiting for the host. A turn fails its run.
+func (s *Service) GiveUp(ctx context.Context, name, by string) error {
+	_, m, err := s.lookAt(name)
+	if err != nil {
+		return err
+	}
+	err = s.ledger().Propose(ctx, fsm.OpHostGiveUp, fsm.HostRef{Member: m.ID, By: by, Note: m.Name + ": given up by " + by})
+	if errors.Is(err, fsm.ErrConflict) {
+		return model.Problemf(model.Conflict, "%s is not in maintenance, and has no turn in a patch or a reboot: see `theseus host list`", m.Name)
+	}
+	return err
+}

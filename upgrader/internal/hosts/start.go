@@ -1,0 +1,94 @@
+package hosts
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"time"
+
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/preflight"
+	"github.com/theseusd/theseus/upgrader/readiness"
+	"github.com/theseusd/theseus/upgrader/report"
+	"github.com/theseusd/theseus/upgrader/rollout"
+	"github.com/theseusd/theseus/upgrader/start"
+)
+
+// attempt is a patch or a reboot that has been checked, and is not on record yet.
+type attempt struct {
+	ledger.Picture // with the run as its Upgrade
+	found          []model.Finding
+}
+
+// check builds the record of a run and collects its findings. order.Only holds names or IDs.
+func (s *Service) check(ctx context.Context, order model.HostRun, o start.Request, by string) (a attempt, err error) {
+	if !o.At.IsZero() {
+		return a, model.Problemf(model.Refused, "run option at: a %s cannot be given a start time: use --window, or `theseus host schedule`", order.Noun())
+	}
+	if a.Picture, err = s.look(); err != nil {
+		return a, err
+	}
+	if order.Only, err = findAll(a.Picture, order.Only); err != nil {
+		return a, err
+	}
+	if kind.Of(a.Upgrade).TakesHost && a.Upgrade.Phase == model.PhaseFailed {
+		a.Upgrade = nil // the new run replaces it
+	}
+	if err := start.RefuseUnlessIdle(a.Picture); err != nil {
+		return a, err
+	}
+	id, now := fsm.New(fsm.OpHostsStart, nil).ID, ledger.Stamp()
+	digest := sha256.Sum256([]byte(id)) // only an identifier
+	up := &model.Upgrade{ID: id, Phase: model.PhaseStaged, By: by, Since: now, Staged: now,
+		Archive: model.Archive{Digest: hex.EncodeToString(digest[:]), Images: map[string]string{}, Hosts: &order}}
+	a.Upgrade, up.Members = up, rollout.HostRows(up, a.Members, nil, now)
+	options, found, err := s.Checker.Obstacles(ctx, a.Picture, o, readiness.Quickly)
+	up.Options, up.Members, a.found = options, start.Rows(a.Picture, up, options.Exclude), found
+	return a, err
+}
+
+// Plan is the dry run of Start. The hosts refresh their package lists, and download nothing.
+func (s *Service) Plan(ctx context.Context, order model.HostRun, options []byte) (plan model.HostPlan, err error) {
+	o, err := start.Parse(options, time.Now())
+	if err != nil {
+		return plan, err
+	}
+	a, err := s.check(ctx, order, o, "")
+	if err != nil {
+		return plan, err
+	}
+	if preflight.Refuse(a.found) == nil {
+		plan = s.Agents.PlanHosts(ctx, a.Picture)
+	}
+	plan.Findings = append(append([]model.Finding{}, a.found...), plan.Findings...)
+	plan.OK, plan.Hosts = preflight.Refuse(plan.Findings) == nil, append([]model.PlannedHost{}, plan.Hosts...)
+	return plan, nil
+}
+
+// Start starts a patch or a reboot with the run options of an upgrade. It replaces one that has failed.
+func (s *Service) Start(ctx context.Context, order model.HostRun, options []byte, by string) error {
+	o, err := start.Parse(options, time.Now())
+	if err != nil {
+		return err
+	}
+	return s.start(ctx, order, o, by, "")
+}
+
+// start is Start. closes is set for the schedule; see model.PatchAttempt.
+func (s *Service) start(ctx context.Context, order model.HostRun, o start.Request, by, closes string) error {
+	a, err := s.check(ctx, order, o, by)
+	if err = cmp.Or(err, preflight.Refuse(a.found)); err != nil {
+		return err
+	}
+	note := start.Note(a.Picture, a.Upgrade.Options, by) + start.Accepted(by, a.found)
+	err = s.ledger().Propose(ctx, fsm.OpHostsStart, fsm.HostsStart{Upgrade: *a.Upgrade, Closes: closes, Note: note})
+	if errors.Is(err, fsm.ErrConflict) {
+		return model.Problemf(model.Conflict, "another run or a maintenance has begun meanwhile, or a member is catching up: %s and try again", report.StatusHint)
+	}
+	return err
+}

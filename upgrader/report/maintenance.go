@@ -1,0 +1,26 @@
+package report
+
+import (
+	"fmt"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// MaintenanceText describes the maintenance in p, and how it ends.
+func MaintenanceText(p ledger.Picture) string {
+	m, name := p.Maintenance, p.Members[p.Maintenance.Member].Name
+	remedy := "`theseus host maintenance exit " + name + "` ends it"
+	if m.Step == model.MaintenanceExiting {
+		remedy = "it ends when the host is healthy, or with `theseus host give-up " + name + "`"
+	}
+	return fmt.Sprintf("%s is in maintenance by %s since %s (%q); %s", name, m.By, m.Since, m.Reason, remedy)
+}
+
+// RefuseInMaintenance returns an error if a host is in maintenance.
+func RefuseInMaintenance(p ledger.Picture) error {
+	if p.Maintenance == nil {
+		return nil
+	}
+	return model.Problemf(model.Conflict, "%s", MaintenanceText(p))
+}

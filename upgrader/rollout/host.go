@@ -1,0 +1,159 @@
+package rollout
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+)
+
+// This file has the conditions and actions for runs whose turns take a whole host.
+
+// HoldsHost reports whether a turn has taken a whole host.
+func HoldsHost(u *model.Upgrade) bool { return kind.Of(u).TakesHost && u.Turn != nil && u.Turn.Claimed }
+
+// turnExpired reports whether the leader may end a turn that takes too long.
+func turnExpired(v Situation) bool { return overdue(v) && !HoldsHost(v.U) }
+
+// ReturnLimit returns how long a host may take to reboot before that raises an alarm.
+func ReturnLimit(o model.Options) time.Duration { return min(15*time.Minute, o.Deadline) }
+
+// HostRows is like Rows for a patch or a reboot. Only the hosts to work on have rows.
+func HostRows(up *model.Upgrade, members map[string]model.Member, exclude []string, now string) (rows []model.Progress) {
+	for id := range members {
+		if only := up.Archive.Hosts.Only; slices.Contains(exclude, id) || len(only) > 0 && !slices.Contains(only, id) {
+			continue
+		}
+		row, old := model.Progress{ID: id, Step: model.StepWaiting, Since: now}, up.Member(id)
+		if carryOver(&row, old, old != nil && old.Step == model.StepDone); Finished(row) {
+			row.Host = old.Host
+		}
+		rows = append(rows, row)
+	}
+	return byName(rows, members)
+}
+
+// idleHost returns the first waiting host that needs no turn, or nil.
+func (v Situation) idleHost() *model.Progress {
+	for i, p := range v.U.Members {
+		if p.Step == model.StepWaiting && p.Host != nil && p.Host.Empty() {
+			return &v.U.Members[i]
+		}
+	}
+	return nil
+}
+
+func hostIdle(v Situation) bool {
+	return v.turn == nil && !Called(v) && !v.Maintenance && v.idleHost() != nil
+}
+
+func skipIdleHost(v Situation) Action {
+	id := v.idleHost().ID
+	return Action{Op: fsm.OpUpgradeSkip, Body: fsm.UpgradeMember{ID: v.U.ID, Member: id, Note: v.name(id) + ": skipped, it has nothing to do"}}
+}
+
+// wholeHostsToGo returns the waiting hosts in the order of HostOrder.
+func (v Situation) wholeHostsToGo() (rows []*model.Progress) {
+	for i, p := range v.U.Members {
+		if v.YetToGo(p) {
+			rows = append(rows, &v.U.Members[i])
+		}
+	}
+	slices.SortStableFunc(rows, func(a, b *model.Progress) int { return HostOrder(v.Observed, a.ID, b.ID) })
+	return rows
+}
+
+// HostOrder compares two hosts by the last survey. Hosts with an unhealthy service go first, then those
+// that lead the fewest services. Among equals the cluster's leader goes last.
+func HostOrder(s Observed, a, b string) int {
+	rank := func(id string) (rank int) {
+		for _, in := range s.Instances[id] {
+			if !in.Healthy {
+				return -1
+			}
+			if in.Leader {
+				rank += 2
+			}
+		}
+		if id == s.Me && s.Leading {
+			rank++
+		}
+		return rank
+	}
+	return cmp.Compare(rank(a), rank(b))
+}
+
+// HostObjection returns why a host may not go out of service by a survey, or "".
+func HostObjection(s Observed, o model.Options, id string) string {
+	var why []string
+	if !slices.Contains(o.Ignore, model.IgnoreUnhealthy) {
+		for _, in := range s.Instances[id] {
+			if !in.Healthy {
+				why = append(why, describeInstance(s.Members[id], in))
+			}
+		}
+	}
+	if !s.Answered[id] {
+		why = append(why, describeMember(s, id))
+	}
+	return strings.Join(append(why, OthersObjections(s, o, id)...), "; ")
+}
+
+// OthersObjections is the part of HostObjection that concerns the other hosts.
+func OthersObjections(s Observed, o model.Options, id string) (why []string) {
+	own, leaders := model.Member{Services: s.Instances[id]}, map[string][]string{}
+	byName := func(a, b model.Member) int { return strings.Compare(a.Name+a.ID, b.Name+b.ID) }
+	for _, m := range slices.SortedFunc(maps.Values(s.Members), byName) {
+		excluded := slices.Contains(o.Exclude, m.ID)
+		if m.ID != id && !excluded && !s.Answered[m.ID] {
+			why = append(why, describeMember(s, m.ID))
+			continue
+		}
+		for _, in := range s.Instances[m.ID] {
+			if in.Leader {
+				leaders[in.Service] = append(leaders[in.Service], m.Name)
+			}
+			if m.ID != id && !in.Healthy && !mayBeDown(own.Instance(in.Service), o, excluded) {
+				why = append(why, describeInstance(m, in))
+			}
+		}
+	}
+	for _, in := range own.Services {
+		if names := leaders[in.Service]; len(names) > 1 {
+			why = append(why, fmt.Sprintf("%s has more than one leader (%s): repair the service, or the manifest's leader command", in.Service, strings.Join(names, ", ")))
+		}
+	}
+	if more := len(why) - 3; more > 0 {
+		return append(why[:3], fmt.Sprintf("and %d more", more))
+	}
+	return why
+}
+
+// mayBeDown reports whether another host's instance may be unhealthy while this host goes. own is this
+// host's instance of the same service, or nil.
+func mayBeDown(own *model.Instance, o model.Options, excluded bool) bool {
+	costsNothing := own == nil || !own.Healthy
+	if excluded {
+		return costsNothing || slices.Contains(own.Commands, string(manifest.SafeToStop)) || slices.Contains(o.Ignore, model.IgnoreQuorum)
+	}
+	return costsNothing && slices.Contains(o.Ignore, model.IgnoreUnhealthy)
+}
+
+func describeInstance(m model.Member, in model.Instance) string {
+	return fmt.Sprintf("%s is not healthy on %s: %s", in.Service, m.Name, in.Reason)
+}
+
+func describeMember(s Observed, id string) string {
+	name := s.Members[id].Name
+	if _, answered := s.Answered[id]; answered {
+		return fmt.Sprintf("theseusd is not ready on %s: %s", name, s.Reasons[id])
+	}
+	return fmt.Sprintf("%s does not answer: start it, leave it out with --exclude %[1]s, or remove it with `theseus system ha remove %[1]s`", name)
+}

@@ -1,0 +1,31 @@
+package start
+
+import (
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// RefuseUnlessIdle returns an error if a staging or an uncompleted upgrade prevents a run that has no package.
+func RefuseUnlessIdle(p ledger.Picture) error {
+	up := p.Record()
+	switch {
+	case p.Staging != nil:
+		return model.Problemf(model.Conflict, "%s is being staged: wait for that upgrade, or unstage it", p.Staging.Archive.Title())
+	case up == nil, up.Completed:
+		return nil
+	}
+	what, unstage := kind.Of(up).Name(up.Archive), "delete it with `theseus system upgrade unstage`"
+	remedy := "wait for its end with `theseus system upgrade status --follow`"
+	switch status := up.Status(); {
+	case status == "failed":
+		return model.Problemf(model.Conflict, "%s has failed: repair the cause that `theseus system upgrade why` shows, %s, and repeat this command", what, unstage)
+	case status == "staged":
+		remedy = "start it with `theseus system upgrade start`"
+	case status == "finished":
+		remedy = "complete it with `theseus system upgrade complete`"
+	case up.Paused != nil:
+		remedy = "resume it with `theseus system upgrade resume`"
+	}
+	return model.Problemf(model.Conflict, "%s is on record (%s) and not completed: %s; or %s", what, up.Status(), remedy, unstage)
+}
