@@ -71,6 +71,7 @@ type Deps struct {
 	Notifier   Notifier
 	Services   Services
 	Restarts   restarts
+	Hosts      hosts
 	Process    Process
 	Support    *support.Collector // nil: members' logs and support bundles are not served
 	Self       model.Member       // this member's identity and version
@@ -123,6 +124,7 @@ type API struct {
 	past      historyRoutes
 	notified  notificationRoutes
 	services  serviceRoutes
+	hosts     hostRoutes
 	support   supportRoutes
 	restart   restartRoutes
 }
@@ -168,6 +170,7 @@ func (a *API) SetReady(d Deps) {
 	a.schedule = backupScheduleRoutes{records: d.Store, access: a.access}
 	a.restores = profileRestoreRoutes{backups: d.Backups, records: d.Store, access: a.access, readIndex: a.gate.readIndex}
 	a.services = serviceRoutes{services: d.Services, page: a.tracked.page}
+	a.hosts = hostRoutes{hosts: d.Hosts, page: a.tracked.page}
 	a.support = supportRoutes{deps: d, info: a.member.ownInfo, note: a.access.Note}
 	a.restart = restartRoutes{d.Restarts}
 	a.past = historyRoutes{records: d.Store}

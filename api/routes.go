@@ -22,6 +22,7 @@ func (a *API) route() {
 	a.routeProfiles()
 	a.routeUpgrade()
 	a.routeServices()
+	a.routeHosts()
 	a.routeKeys()
 	a.routeNotifications()
 	a.routeJobs()

@@ -23,7 +23,7 @@ var ErrDropped = errors.New("the package was not staged: its upload was interrup
 type Follower struct {
 	Client  *Client
 	Every   time.Duration   // polling interval
-	Silence time.Duration   // give up after this long without an answer
+	Silence time.Duration   // give up after this long without an answer; 15 minutes later if hosts may reboot
 	See     func(Upgrade)   // called with each polled state, unless it is older than the last
 	Lost    func(err error) // called after each failed poll
 
@@ -65,13 +65,21 @@ func (f Follower) Run(ctx context.Context) (Upgrade, error) {
 			return w.last, err
 		case err == nil:
 			heard = time.Now()
-		case time.Since(heard) > f.Silence:
+		case time.Since(heard) > f.Silence+w.rebootAllowance():
 			return w.last, err
 		}
 		if !rest(ctx, f.Every) {
 			return w.last, ctx.Err()
 		}
 	}
+}
+
+// rebootAllowance is added to Silence in a patch or a reboot, which may reboot the only member that it names.
+func (w *follow) rebootAllowance() time.Duration {
+	if w.last.Hosts == nil {
+		return 0
+	}
+	return 15 * time.Minute
 }
 
 // withoutRetries returns copies of the clients that do not retry.

@@ -236,8 +236,8 @@ func clockOffset(h http.Header) time.Duration {
 	if err != nil {
 		return 0
 	}
-	if credentialsHint := time.Until(at); credentialsHint < -2*time.Second || credentialsHint > time.Second {
-		return credentialsHint
+	if ahead := time.Until(at); ahead < -2*time.Second || ahead > time.Second {
+		return ahead
 	}
 	return 0
 }

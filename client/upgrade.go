@@ -219,6 +219,8 @@ type Upgrade struct {
 	Point *PointOfNoReturn `json:"point-of-no-return"`
 	// Restart marks a rolling restart of the service.
 	Restart bool `json:"restart"`
+	// Hosts is set for a patch or a reboot of the hosts, which has no versions.
+	Hosts *model.HostRun `json:"hosts,omitempty"`
 	// FromLabel and ToLabel are display labels for cases where a service's version alone is ambiguous, such
 	// as "1.22.1-9+deb12u12", or "3.4.23 (5d41402a)" for a patch.
 	FromLabel string `json:"from-label"`
@@ -270,7 +272,8 @@ type Node struct {
 	Reason  string `json:"reason"`
 	Attempt int    `json:"attempt"`
 
-	DebVersion string `json:"deb-version,omitempty"` // of a service; see model.VersionLabel
+	DebVersion string          `json:"deb-version,omitempty"` // of a service; see model.VersionLabel
+	Host       *model.HostWork `json:"host,omitempty"`        // in a patch or a reboot
 
 	Steps  []StepTime `json:"steps"`  // of the current run, oldest first
 	Impact *Impact    `json:"impact"` // nil if not measured

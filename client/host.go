@@ -1,0 +1,103 @@
+package client
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// Hosts asks every member about its host, and returns the hosts by name.
+func (c *Client) Hosts(ctx context.Context) (all []model.Host, err error) {
+	a, err := c.do(ctx, request{method: http.MethodGet, path: "hosts", within: time.Minute}) // the package manager is slow
+	if err != nil {
+		return nil, err
+	}
+	return all, decode("hosts", a.body, &all)
+}
+
+// StartHosts starts a patch or a reboot of the hosts. Follow it like an upgrade. A patch covers all
+// hosts, and reboots them if needed or never. For a reboot, order.Only may hold names.
+func (c *Client) StartHosts(ctx context.Context, order model.HostRun, o RunOptions) (Upgrade, error) {
+	a, err := c.postHostRun(ctx, order, o, url.Values{})
+	if err != nil {
+		return Upgrade{}, err
+	}
+	return upgradeOf(a.body, 0)
+}
+
+// PlanHosts is the dry run of StartHosts. For a patch, it waits until the hosts have refreshed their package lists.
+func (c *Client) PlanHosts(ctx context.Context, order model.HostRun, o RunOptions) (plan model.HostPlan, err error) {
+	a, err := c.postHostRun(ctx, order, o, url.Values{"dry-run": {"true"}})
+	if err != nil {
+		return plan, err
+	}
+	return plan, decode("hosts", a.body, &plan)
+}
+
+func (c *Client) postHostRun(ctx context.Context, order model.HostRun, o RunOptions, query url.Values) (answer, error) {
+	switch {
+	case order.Patch && order.Reboot == model.RebootNever:
+		query.Set("no-reboot", "true")
+	case !order.Patch && order.Reboot == model.RebootIfNeeded:
+		query.Set("if-needed", "true")
+	case order.Patch && order.Reboot != model.RebootIfNeeded, !order.Patch && order.Reboot != model.RebootAlways:
+		return answer{}, model.Problemf(model.Malformed, "a %s cannot have the reboot rule %q", order.Noun(), order.Reboot)
+	}
+	if query["host"] = order.Only; order.Security {
+		query.Set("security", "true")
+	}
+	r, err := jsonRequest(http.MethodPost, Path("hosts", order.Noun()), o.body())
+	if err != nil {
+		return answer{}, err
+	}
+	r.query, r.within = query, 10*time.Minute // the member has shorter limits for its checks
+	return c.do(ctx, r)
+}
+
+// GiveUpHost ends a host's turn or maintenance without waiting for the host. A turn fails its run.
+func (c *Client) GiveUpHost(ctx context.Context, name string) error {
+	_, err := c.Write(ctx, http.MethodPost, Path("hosts", name, "give-up"), nil, nil)
+	return err
+}
+
+// EnterMaintenance begins a host's maintenance, and may be repeated. The host may go once Step is
+// [model.MaintenanceEntered]. The status 409 names something to wait for.
+func (c *Client) EnterMaintenance(ctx context.Context, name string, q model.MaintenanceRequest) (m model.Maintenance, err error) {
+	_, err = c.Write(ctx, http.MethodPut, Path("hosts", name, "maintenance"), q, &m)
+	return m, err
+}
+
+// Maintenance returns a host's maintenance as of now. Without one the status is 404.
+func (c *Client) Maintenance(ctx context.Context, name string) (m model.Maintenance, err error) {
+	_, err = c.Read(ctx, Path("hosts", name, "maintenance"), url.Values{"consistent": {"true"}}, &m)
+	return m, err
+}
+
+// ExitMaintenance asks a host to end its maintenance, and may be repeated. The maintenance lasts until the host is healthy.
+func (c *Client) ExitMaintenance(ctx context.Context, name string) error {
+	_, err := c.Write(ctx, http.MethodDelete, Path("hosts", name, "maintenance"), nil, nil)
+	return err
+}
+
+const patchSchedulePath = "hosts/schedule"
+
+// PatchSchedule returns the patch schedule with its last result. Without one the status is 404.
+func (c *Client) PatchSchedule(ctx context.Context) (s model.PatchScheduleStatus, err error) {
+	_, err = c.Read(ctx, patchSchedulePath, nil, &s)
+	return s, err
+}
+
+// SetPatchSchedule sets or replaces the patch schedule.
+func (c *Client) SetPatchSchedule(ctx context.Context, schedule model.PatchSchedule) (s model.PatchScheduleStatus, err error) {
+	_, err = c.Write(ctx, http.MethodPut, patchSchedulePath, schedule, &s)
+	return s, err
+}
+
+// RemovePatchSchedule removes the patch schedule. A patch that it has started continues.
+func (c *Client) RemovePatchSchedule(ctx context.Context) error {
+	_, err := c.Write(ctx, http.MethodDelete, patchSchedulePath, nil, nil)
+	return err
+}
