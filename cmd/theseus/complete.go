@@ -14,7 +14,7 @@ const members = "system/consensus/peers"
 // names.
 func nameCompletions() map[string][]string {
 	return map[string][]string{
-		members:                   {"system ha remove", "system ha transfer", "system ha safe-to-stop"},
+		members:                   {"system ha remove", "system ha transfer", "system ha safe-to-stop", "host reboot", "host give-up", "host maintenance enter", "host maintenance exit"},
 		"system/consensus/tokens": {"system ha join-tokens revoke"},
 		"system/upgrade/history":  {"system upgrade history", "system upgrade receipt"},
 		"jobs":                    {"jobs show", "jobs log", "jobs cancel", "jobs pause", "jobs resume", "jobs pace"},

@@ -8,6 +8,6 @@ import (
 )
 
 func serviceCommand(a *cli.App) *cobra.Command {
-	return cli.Group("service", "Adopt and inspect the services that Theseus upgrades", serviceInitCommand(a), serviceAdoptCommand(a),
+	return cli.Group("service", "Register, adopt and inspect the services on the hosts", serviceRegisterCommand(a), serviceInitCommand(a), serviceAdoptCommand(a),
 		serviceListCommand(a), serviceShowCommand(a), upgrade.RestartCommand(a), serviceReleaseCommand(a))
 }

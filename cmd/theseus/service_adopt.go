@@ -58,9 +58,7 @@ func serviceAdoptCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 			a.Tell(nil, "adopted %s %s; nothing was restarted", plan.Manifest.Name, done.Version)
-			for _, note := range done.Notes {
-				a.Tell(nil, "%s", note)
-			}
+			tellAll(a, done.Notes)
 		}
 		return nil
 	})
@@ -79,10 +77,17 @@ interrupted adoption, or to allow other paths, another unit, user, commands or k
 	return cli.Offline(c)
 }
 
+func checkRoot(root string) error {
+	if info, err := os.Stat(root); root != "" && (err != nil || !info.IsDir()) {
+		return model.Problemf(model.NotFound, "--root %s is not a directory", root)
+	}
+	return nil
+}
+
 func adoptOptions(root string, keys []string) (o host.AdoptOptions, err error) {
 	o.Root = root
-	if info, err := os.Stat(root); root != "" && (err != nil || !info.IsDir()) {
-		return o, model.Problemf(model.NotFound, "--root %s is not a directory", root)
+	if err := checkRoot(root); err != nil {
+		return o, err
 	}
 	trust, err := staging.LoadTrust(keys, false)
 	if err != nil {

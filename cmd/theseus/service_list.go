@@ -15,7 +15,7 @@ import (
 )
 
 func serviceListCommand(a *cli.App) *cobra.Command {
-	return cli.Leaf("list", "List the adopted services of the cluster", 0, 0, func(c *cobra.Command, _ []string) error {
+	return cli.Leaf("list", "List the registered and adopted services of the cluster", 0, 0, func(c *cobra.Command, _ []string) error {
 		return a.Read(c, listTable, "services")
 	})
 }
@@ -73,7 +73,11 @@ func hostsTable(w io.Writer, raw json.RawMessage) error {
 		if m.Reason != "" {
 			problems = append([]string{m.Reason}, problems...)
 		}
-		table.Row(w, m.Name, model.VersionLabel(m.Version, m.DebVersion), fmt.Sprintf("%.12s", strings.TrimPrefix(m.Image, "sha256:")), table.Yes(m.Healthy), table.Yes(m.Leader), strings.Join(problems, "; "))
+		image := table.Short(m.Image)
+		if m.Registered {
+			image = "registered"
+		}
+		table.Row(w, m.Name, model.VersionLabel(m.Version, m.DebVersion), image, table.Yes(m.Healthy), table.Yes(m.Leader), strings.Join(problems, "; "))
 	}
 	return nil
 }

@@ -9,21 +9,24 @@ import (
 
 func serviceReleaseCommand(a *cli.App) *cobra.Command {
 	var root string
-	c := cli.Leaf("release NAME", "Turn an adopted service on this host back into plain files", 1, 1, func(c *cobra.Command, args []string) error {
+	c := cli.Leaf("release NAME", "End the registration or the adoption of a service on this host", 1, 1, func(c *cobra.Command, args []string) error {
+		result := "its paths are plain files of the current version"
+		if host.IsRegistered(root, args[0]) {
+			result = "its manifest is removed, and a reboot no longer asks it"
+		}
 		notes, err := host.Release(c.Context(), root, args[0])
 		if err != nil {
 			return err
 		}
-		a.Tell(nil, "released %s: its paths are plain files of the current version; nothing was restarted", args[0])
-		for _, note := range notes {
-			a.Tell(nil, "%s", note)
-		}
+		a.Tell(nil, "released %s: %s; nothing was restarted", args[0], result)
+		tellAll(a, notes)
 		return nil
 	})
 	c.Long = c.Short + `.
 
-It deletes the previous version's files, so complete or unstage any upgrade of the service first.
-An upgrade that is under way fails at this host, and cannot revert it.`
+The paths of an adopted service become plain files again. That deletes the previous version's
+files, so complete or unstage any upgrade of the service first. An upgrade that is under way fails
+at this host, and cannot revert it.`
 	c.Flags().StringVar(&root, "root", "", rootUsage)
 	return cli.Offline(c)
 }

@@ -46,13 +46,14 @@ type member struct {
 }
 
 type upgradeSummary struct {
-	Service  string   `json:"service,omitempty"`
-	To       string   `json:"to"`
-	Status   string   `json:"status"`
-	Progress int      `json:"progress"` // per cent
-	Doing    string   `json:"doing,omitempty"`
-	Waits    string   `json:"waiting-for,omitempty"`
-	Choices  []string `json:"choices,omitempty"`
+	Service  string         `json:"service,omitempty"`
+	Hosts    *model.HostRun `json:"hosts,omitempty"` // a patch or a reboot
+	To       string         `json:"to"`
+	Status   string         `json:"status"`
+	Progress int            `json:"progress"` // per cent
+	Doing    string         `json:"doing,omitempty"`
+	Waits    string         `json:"waiting-for,omitempty"`
+	Choices  []string       `json:"choices,omitempty"`
 
 	standing, label string // Status and To, for display
 }
@@ -112,7 +113,7 @@ func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview
 		return o, err
 	}
 	o.count(peers, up.Nodes)
-	o.Upgrade = &upgradeSummary{To: up.To, Status: up.Status, Progress: up.Progress, Doing: cmp.Or(up.FinalState, up.WorkingState),
+	o.Upgrade = &upgradeSummary{Hosts: up.Hosts, To: up.To, Status: up.Status, Progress: up.Progress, Doing: cmp.Or(up.FinalState, up.WorkingState),
 		label: cmp.Or(up.ToLabel, up.To), standing: client.Standing(up.Status, up.Outcome, up.AskedBy)}
 	if up.OfService() {
 		o.Upgrade.Service = up.Service
@@ -180,7 +181,11 @@ func (o *overview) print(w io.Writer) {
 	if u := o.Upgrade; u == nil {
 		table.Row(w, "upgrade", "none")
 	} else {
-		table.Row(w, "upgrade", strings.TrimSpace(fmt.Sprintf("%s to %s: %s, %d %%", u.Service, u.label, u.standing, u.Progress)))
+		what := strings.TrimSpace(u.Service + " to " + u.label)
+		if u.Hosts != nil {
+			what = u.Hosts.Title()
+		}
+		table.Row(w, "upgrade", fmt.Sprintf("%s: %s, %d %%", what, u.standing, u.Progress))
 		if !strings.HasSuffix(u.Waits, u.Doing) { // do not print the same obstacle twice
 			table.Said(w, "now", u.Doing)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -24,7 +25,7 @@ func (s *scene) members(now time.Time, room int) []line {
 		slices.SortStableFunc(nodes, func(a, b client.Node) int { return cmp.Compare(s.rank(a), s.rank(b)) })
 		nodes = nodes[:room-1]
 	}
-	rows := [][]string{{"MEMBER", "PROGRESS", "STEP", "VERSION", "TOOK", "LEFT", "OUT OF SERVICE"}}
+	rows := [][]string{{"MEMBER", "PROGRESS", "STEP", "VERSION", "WORK", "TOOK", "LEFT", "OUT OF SERVICE"}}
 	colours := []string{quiet}
 	usual := meanTurn(s.upgrade.Nodes)
 	for _, n := range nodes {
@@ -32,7 +33,7 @@ func (s *scene) members(now time.Time, room int) []line {
 		if hasTurn(n) && usual > took {
 			left = formatDuration(usual - took)
 		}
-		rows = append(rows, []string{n.Name, bar(n), step(n), model.VersionLabel(n.Version, n.DebVersion), durationOrEmpty(took), left, outOfService(n)})
+		rows = append(rows, []string{n.Name, bar(n), step(n), model.VersionLabel(n.Version, n.DebVersion), work(n), durationOrEmpty(took), left, outOfService(n)})
 		colours = append(colours, s.colourOf(n))
 	}
 	all := []line{{}}
@@ -109,6 +110,13 @@ func step(n client.Node) string {
 		return "not upgraded"
 	}
 	return n.Step
+}
+
+func work(n client.Node) string {
+	if n.Host == nil {
+		return ""
+	}
+	return hostrun.Describe(*n.Host)
 }
 
 // bar returns a progress bar with two cells per completed step.

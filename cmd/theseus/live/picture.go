@@ -84,6 +84,8 @@ func (s *scene) head(now time.Time, columns int) string {
 		of = " of " + u.Service
 	}
 	switch {
+	case u.Hosts != nil:
+		text = fmt.Sprintf("%s: %s, %d %%", u.Hosts.Title(), client.Standing(u.Status, u.Outcome, u.AskedBy), u.Progress)
 	case u.Restart:
 		text = fmt.Sprintf("restart%s: %s, %d %%", of, client.Standing(u.Status, u.Outcome, u.AskedBy), u.Progress)
 	case u.RollBack == model.BackAsked:

@@ -52,9 +52,7 @@ func Size(n int64) string {
 }
 
 // Printable stops server text from controlling the terminal or disguising itself. A line feed within s is
-// shown as
-//
-// , and other control characters are dropped.
+// shown as an escape sequence, and other control characters are dropped.
 func Printable(s string) string {
 	return strings.Map(func(r rune) rune {
 		if r < ' ' && r != '\t' || r >= 0x7f && r < 0xa0 || unicode.Is(unicode.Bidi_Control, r) {

@@ -108,6 +108,8 @@ func detachedAdvice(last client.Upgrade) string {
 	what := "the upgrade"
 	if last.RollBack == model.BackAsked {
 		what = "the rollback"
+	} else if last.Hosts != nil {
+		what = "the " + last.Hosts.Title()
 	}
 	if last.Paused != nil {
 		return fmt.Sprintf("%s is paused by %s; resume it with theseus system upgrade resume", what, last.Paused.By)
@@ -132,7 +134,7 @@ func reportEnd(a *cli.App, last client.Upgrade) error {
 		return &upgradeFailed{last}
 	case waitsForRetry(last):
 		return &migrationFailed{*last.Migration}
-	case !last.Over() && (last.Restart || last.Point != nil && last.Point.Passed != ""):
+	case !last.Over() && (last.Restart || last.Hosts != nil || last.Point != nil && last.Point.Passed != ""):
 		return a.Tell(nil, "paused by %s: check the cluster, then theseus system upgrade resume", last.Paused.By)
 	case !last.Over():
 		return a.Tell(nil, "paused by %s: check the cluster, then theseus system upgrade resume, or rollback", last.Paused.By)
@@ -190,6 +192,9 @@ func (e *rolledBackError) Stuck() bool    { return false }
 type upgradeFailed struct{ last client.Upgrade }
 
 func (e *upgradeFailed) Error() string {
+	if e.last.Hosts != nil {
+		return "the " + e.last.Hosts.Title() + " failed: " + e.last.FinalState
+	}
 	text := "the upgrade failed: " + e.last.FinalState
 	if ahead := e.at(model.StepDone, model.StepSkipped); len(ahead) > 0 && e.last.RollBack == "" {
 		text += fmt.Sprintf("; on %s: %s", cmp.Or(e.last.To, "the new version"), strings.Join(ahead, ", "))

@@ -94,6 +94,9 @@ func (g *guide) run() error {
 
 // join follows the running upgrade if it is the requested one.
 func (g *guide) join(api *client.Client, known client.Upgrade) error {
+	if known.Hosts != nil {
+		return model.Problemf(model.Conflict, "the %s is in progress: wait for its end with `theseus system upgrade status --follow`", known.Hosts.Title())
+	}
 	if g.file != "" {
 		in, err := g.archive("")
 		if err != nil {
@@ -212,7 +215,7 @@ func onRecord(ctx context.Context, api *client.Client) (*client.Upgrade, error) 
 // refused, the user may name another.
 func (g *guide) put(api *client.Client, known *client.Upgrade) (name string, err error) {
 	staged := ""
-	if known != nil && known.Status != "finished" {
+	if known != nil && known.Status != "finished" && known.Hosts == nil {
 		staged, name = known.To, known.Archive
 	}
 	if g.staged {

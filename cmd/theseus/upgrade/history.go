@@ -36,6 +36,7 @@ type historyEntry struct {
 	Outcome    model.Outcome
 	AskedBy    string `json:"asked-by"`
 	Restart    bool
+	Hosts      *model.HostRun
 	FromLabel  string `json:"from-label"`
 	ToLabel    string `json:"to-label"`
 	Runs       int
@@ -46,6 +47,7 @@ type historyEntry struct {
 
 		FromDeb string `json:"from-deb"`
 		RunsDeb string `json:"runs-deb"`
+		Host    *model.HostWork
 	}
 }
 
@@ -59,6 +61,8 @@ func historyTable(w io.Writer, raw json.RawMessage) error {
 		to := cmp.Or(p.ToLabel, p.To)
 		if p.Restart {
 			to = "restart"
+		} else if p.Hosts != nil {
+			p.Service, to = "hosts", p.Hosts.Noun()
 		}
 		table.Row(w, p.ID, strings.TrimSpace(p.Service+" "+cmp.Or(p.FromLabel, p.From)), to, p.outcomeText(), table.Seconds(p.Started), p.Took, p.By, p.Final)
 	}
@@ -72,7 +76,7 @@ func pastTable(w io.Writer, raw json.RawMessage) error {
 	}
 	table.Row(w, "id", p.ID)
 	table.Optional(w, "service", p.Service)
-	table.Row(w, "version", versions(cmp.Or(p.FromLabel, p.From), cmp.Or(p.ToLabel, p.To), p.Restart))
+	subjectRow(w, p.Hosts, versions(cmp.Or(p.FromLabel, p.From), cmp.Or(p.ToLabel, p.To), p.Restart))
 	table.Row(w, "status", client.Standing(p.Status, p.Outcome, p.AskedBy))
 	table.Row(w, "outcome", p.outcomeText())
 	table.Row(w, "reason", p.Final)
@@ -83,13 +87,25 @@ func pastTable(w io.Writer, raw json.RawMessage) error {
 	table.Row(w, "took", p.Took)
 	table.Row(w, "runs", strconv.Itoa(p.Runs))
 	table.Row(w, "")
-	table.Head(w, "MEMBER", "STEP", "FROM", "RUNS", "ATTEMPTS", "CLAIMED", "TURN TOOK", "REASON")
-	for _, m := range p.Members {
-		table.Row(w, m.Name, m.Step, strings.TrimSpace(m.Service+" "+model.VersionLabel(m.From, m.FromDeb)), model.VersionLabel(m.Runs, m.RunsDeb), strconv.Itoa(m.Attempts), table.Seconds(m.Claimed), m.Out, m.Reason)
-	}
+	pastMembers(w, p)
 	table.Row(w, "")
 	for _, line := range p.Transcript {
 		table.Row(w, line)
 	}
 	return nil
+}
+
+func pastMembers(w io.Writer, p historyEntry) {
+	if p.Hosts != nil {
+		var rows []hostRow
+		for _, m := range p.Members {
+			rows = append(rows, hostRow{m.Name, m.Step, m.Reason, m.Host})
+		}
+		hostRows(w, rows)
+		return
+	}
+	table.Head(w, "MEMBER", "STEP", "FROM", "RUNS", "ATTEMPTS", "CLAIMED", "TURN TOOK", "REASON")
+	for _, m := range p.Members {
+		table.Row(w, m.Name, m.Step, strings.TrimSpace(m.Service+" "+model.VersionLabel(m.From, m.FromDeb)), model.VersionLabel(m.Runs, m.RunsDeb), strconv.Itoa(m.Attempts), table.Seconds(m.Claimed), m.Out, m.Reason)
+	}
 }

@@ -89,7 +89,7 @@ func (p path) plan(at hops.Position, target catalog.Item, items []catalog.Item) 
 		return p, err
 	}
 	i := slices.IndexFunc(items, func(it catalog.Item) bool { return it.Name == subject(*u) && manifest.SameVersion(it.Version, u.To) })
-	if u.Restart || i < 0 || items[i].Name != target.Name || manifest.Lower(target.Version, u.To) || !started(u) && u.Archive != "sha256:"+items[i].SHA256 {
+	if u.Restart || u.Hosts != nil || i < 0 || items[i].Name != target.Name || manifest.Lower(target.Version, u.To) || !started(u) && u.Archive != "sha256:"+items[i].SHA256 {
 		return p, pendingUpgradeError(*u, target)
 	}
 	first := items[i]
@@ -113,6 +113,8 @@ func pendingUpgradeError(u client.Upgrade, target catalog.Item) error {
 	what, remedy := fmt.Sprintf("an upgrade to %s %s", subject(u), u.To), "delete it with `theseus system upgrade unstage`"
 	if u.Restart {
 		what = "a restart of " + subject(u)
+	} else if u.Hosts != nil {
+		what = "a " + u.Hosts.Title()
 	}
 	switch u.Status {
 	case "working":

@@ -187,7 +187,7 @@ func receiptTable(w io.Writer, r model.Receipt) {
 	table.Row(w, "receipt", fmt.Sprintf("%d, signed by %s at %s", r.Number, r.By, table.Seconds(r.Signed)))
 	table.Row(w, "upgrade", r.Upgrade)
 	table.Optional(w, "service", r.Service)
-	table.Row(w, "version", receiptVersions(r))
+	subjectRow(w, r.Hosts, receiptVersions(r))
 	table.Row(w, "outcome", outcome(r.Outcome, r.AskedBy))
 	table.Row(w, "reason", r.Final)
 	table.Row(w, "staged by", r.StagedBy)
@@ -202,6 +202,14 @@ func receiptTable(w io.Writer, r model.Receipt) {
 	}
 	table.Optional(w, "archive", r.Archive)
 	table.Row(w, "")
+	if r.Hosts != nil {
+		var rows []hostRow
+		for _, m := range r.Members {
+			rows = append(rows, hostRow{name: m.Name, step: string(m.Step), work: m.Host})
+		}
+		hostRows(w, rows)
+		return
+	}
 	if r.Service != "" {
 		receiptHosts(w, r.Members)
 		return

@@ -94,7 +94,7 @@ func upgradeTable(w io.Writer, raw json.RawMessage) error {
 		table.Row(w, "service", u.Service)
 	}
 	from, to := u.Versions()
-	table.Row(w, "version", versions(from, to, u.Restart))
+	subjectRow(w, u.Hosts, versions(from, to, u.Restart))
 	if u.Point != nil {
 		table.Said(w, "point of no return", u.Point.When...)
 		table.Optional(w, "passed", u.Point.Passed)
@@ -122,8 +122,25 @@ func upgradeTable(w io.Writer, raw json.RawMessage) error {
 	table.Said(w, "ended", u.FinalState)
 	table.Optional(w, "next", u.Staging)
 	table.Row(w, "")
-	nodeTable(w, u.Nodes)
+	if u.Hosts == nil {
+		nodeTable(w, u.Nodes)
+		return nil
+	}
+	var rows []hostRow
+	for _, n := range u.Nodes {
+		rows = append(rows, hostRow{n.Name, n.Step, n.Reason, n.Host})
+	}
+	hostRows(w, rows)
 	return nil
+}
+
+// subjectRow writes a run's versions, or what it does to the hosts. hosts may be nil.
+func subjectRow(w io.Writer, hosts *model.HostRun, versions string) {
+	if hosts != nil {
+		table.Row(w, "run", hosts.Title())
+	} else {
+		table.Row(w, "version", versions)
+	}
 }
 
 // versions formats an upgrade's source and target versions.

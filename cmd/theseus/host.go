@@ -1,0 +1,136 @@
+package main
+
+import (
+	"encoding/json"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/cmd/theseus/upgrade"
+	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/service/host/system"
+	"github.com/theseusd/theseus/model"
+)
+
+func hostCommand(a *cli.App) *cobra.Command {
+	return cli.Group("host", "Patch and reboot the members' hosts", hostEnableCommand(a), hostDisableCommand(a), hostListCommand(a),
+		upgrade.PatchCommand(a), upgrade.RebootCommand(a), hostScheduleCommand(a), maintenanceCommand(a), hostGiveUpCommand(a))
+}
+
+func hostEnableCommand(a *cli.App) *cobra.Command {
+	var root string
+	c := cli.Leaf("enable", "Allow the cluster to patch and reboot this host", 0, 0, func(c *cobra.Command, _ []string) error {
+		if err := checkRoot(root); err != nil {
+			return err
+		}
+		notes, err := host.Enable(c.Context(), root)
+		if err != nil {
+			return err
+		}
+		a.Tell(nil, "enabled: the cluster may patch and reboot this host; its settings are in %s", root+system.ConfigFile)
+		tellAll(a, notes)
+		return nil
+	})
+	c.Long = c.Short + `.
+
+Run it as root on each host. It needs no login. Register the host's services first: a reboot
+asks only the services that Theseus knows.`
+	c.Flags().StringVar(&root, "root", "", rootUsage)
+	return cli.Offline(c)
+}
+
+func hostDisableCommand(a *cli.App) *cobra.Command {
+	var root string
+	c := cli.Leaf("disable", "Forbid patches and reboots of this host again", 0, 0, func(*cobra.Command, []string) error {
+		if err := checkRoot(root); err != nil {
+			return err
+		}
+		kept, err := host.Disable(root)
+		if kept == "" {
+			return a.Tell(err, "this host is not enabled")
+		}
+		return a.Tell(err, "disabled; its settings are kept in %s", kept)
+	})
+	c.Flags().StringVar(&root, "root", "", rootUsage)
+	return cli.Offline(c)
+}
+
+func tellAll(a *cli.App, notes []string) {
+	for _, note := range notes {
+		a.Tell(nil, "%s", note)
+	}
+}
+
+func hostGiveUpCommand(a *cli.App) *cobra.Command {
+	c := cli.Leaf("give-up NAME", "End the turn or the maintenance of a host that does not return", 1, 1, func(c *cobra.Command, args []string) error {
+		return a.With(c, func(api *client.Client) error {
+			return a.Tell(api.GiveUpHost(c.Context(), args[0]), "gave up %s: it counts as down until it is healthy again", args[0])
+		})
+	})
+	c.Long = c.Short + `.
+
+A patch or a reboot in which it had the turn fails. While the host is down, further runs and
+maintenances need --exclude NAME, and every quorum must be able to spare a second member.`
+	return c
+}
+
+func hostScheduleCommand(a *cli.App) *cobra.Command {
+	c := cli.Leaf("schedule [WINDOW | off]", "Show, set or remove the window in which the cluster patches itself", 0, 1, nil)
+	c.Long = c.Short + `.
+
+One patch starts each time the window opens, such as "Sun 02:00-05:00". If the window closes, the
+current host finishes, and the others follow in the next one. A window without a time zone gets
+that of this machine. theseus notify sends the result, or the reason why nothing was done.`
+	security := c.Flags().Bool("security", false, "install only security updates")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if len(args) == 0 || args[0] == "off" {
+			if err := cli.Without(c, "without a window", "security"); err != nil {
+				return err
+			}
+		}
+		switch {
+		case len(args) == 0:
+			return a.Read(c, patchScheduleTable, "hosts/schedule")
+		case args[0] == "off":
+			return a.With(c, func(api *client.Client) error {
+				return a.Tell(api.RemovePatchSchedule(c.Context()), "there is no patch schedule now; a patch that has started continues")
+			})
+		}
+		window, err := upgrade.Window(args[0])
+		if err != nil {
+			return cli.Usage(c, err)
+		}
+		return a.With(c, func(api *client.Client) error {
+			status, err := api.SetPatchSchedule(c.Context(), model.PatchSchedule{Window: window, Security: *security})
+			if err != nil {
+				return cli.Misread(c, err)
+			}
+			raw, err := json.Marshal(status)
+			if err != nil {
+				return err
+			}
+			return a.ShowChanged(c, raw, patchScheduleTable)
+		})
+	}
+	return c
+}
+
+func patchScheduleTable(w io.Writer, raw json.RawMessage) error {
+	s, err := table.Decode[model.PatchScheduleStatus](raw)
+	if err != nil {
+		return err
+	}
+	table.Row(w, "window", s.Window)
+	table.Row(w, "only security", table.Yes(s.Security))
+	table.Row(w, "set by", s.By)
+	table.Row(w, "next", table.Seconds(s.Next))
+	if last := s.Last; last != nil && last.Refusal != "" {
+		table.Said(w, "last", table.Seconds(last.At)+": refused: "+last.Refusal)
+	} else if last != nil {
+		table.Said(w, "last", table.Seconds(last.At)+": started; `theseus system upgrade history` has the result")
+	}
+	return nil
+}

@@ -1,0 +1,118 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/model"
+)
+
+func hostListCommand(a *cli.App) *cobra.Command {
+	c := cli.Leaf("list", "List the hosts with their pending updates, restarts and reboots", 0, 0, func(c *cobra.Command, _ []string) error {
+		return a.With(c, func(api *client.Client) error {
+			all, err := api.Hosts(c.Context())
+			if err != nil {
+				return err
+			}
+			raw, err := json.Marshal(all)
+			if err != nil {
+				return err
+			}
+			return a.Show(c, raw, hostListTable)
+		})
+	})
+	c.Long = c.Short + ".\n\nUpdates are counted by apt's lists as they were last refreshed. With -o json it names the packages."
+	return c
+}
+
+func hostListTable(w io.Writer, raw json.RawMessage) error {
+	all, err := table.Decode[[]model.Host](raw)
+	if err != nil {
+		return err
+	}
+	var notes []string
+	hostsOf := map[string][]string{} // by note
+	table.Head(w, "HOST", "LEADS", "UPDATES", "NEEDS", "+KERNEL", "STATE")
+	for _, h := range all {
+		table.Row(w, h.Name, orDash(h.Leads...), describeUpdates(h), describeNeeds(h), h.Kernel, describeHostState(h))
+		for _, note := range hostNotes(h) {
+			if hostsOf[note] == nil {
+				notes = append(notes, note)
+			}
+			hostsOf[note] = append(hostsOf[note], h.Name)
+		}
+	}
+	if len(notes) > 0 {
+		table.Row(w, "")
+	}
+	for _, note := range notes {
+		table.Said(w, "note", strings.Join(hostsOf[note], ", ")+": "+note)
+	}
+	return nil
+}
+
+func orDash(parts ...string) string {
+	return cmp.Or(strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), ", "), "-")
+}
+
+func describeUpdates(h model.Host) string {
+	if h.Unknown != "" {
+		return "unknown"
+	}
+	text := strconv.Itoa(h.Updates)
+	if h.SecurityUpdates > 0 {
+		text += fmt.Sprintf(" (%d security)", h.SecurityUpdates)
+	}
+	if held := len(h.Packages) - h.Updates; held > 0 {
+		text += fmt.Sprintf(", %d held", held)
+	}
+	return text
+}
+
+func describeNeeds(h model.Host) string {
+	var needs []string
+	switch h.NeedsReboot {
+	case model.NeedYes:
+		return "reboot: " + h.RebootReason
+	case model.NeedUnknown:
+		needs = []string{"reboot: unknown"}
+	}
+	for i, service := range h.NeedsRestart {
+		if service += " (" + h.Replaced[service] + ")"; i == 0 {
+			service = "restart: " + service
+		}
+		needs = append(needs, service)
+	}
+	return orDash(needs...)
+}
+
+func describeHostState(h model.Host) string {
+	switch {
+	case h.Offline:
+		return orDash(h.State, "does not answer")
+	case !h.Enabled:
+		return orDash(h.State, "not enabled")
+	}
+	return orDash(h.State)
+}
+
+// hostNotes returns a host's warnings, and the reasons for what is unknown.
+func hostNotes(h model.Host) (notes []string) {
+	if h.Unknown != "" && !h.Offline {
+		notes = append(notes, "the updates are unknown: "+h.Unknown)
+	}
+	if h.NeedsReboot == model.NeedUnknown && h.RebootReason != "" {
+		notes = append(notes, "the need for a reboot is unknown: "+h.RebootReason)
+	}
+	return append(notes, h.Warnings...)
+}

@@ -1,0 +1,180 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"maps"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/service/host/shell"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/recipes"
+	"github.com/theseusd/theseus/internal/textfile"
+	"github.com/theseusd/theseus/model"
+)
+
+func serviceRegisterCommand(a *cli.App) *cobra.Command {
+	var root string
+	var yes bool
+	c := cli.Leaf("register [NAME | FILE ...]", "Tell Theseus how to ask a service that runs on this host", 0, math.MaxInt, func(c *cobra.Command, args []string) error {
+		if err := checkRoot(root); err != nil {
+			return err
+		}
+		all, err := planRegistrations(c.Context(), a, root, args)
+		if err != nil || len(all) == 0 {
+			return err
+		}
+		if !yes {
+			if err := confirmRegistration(c, a, all); err != nil {
+				return err
+			}
+		}
+		return register(c.Context(), a, all)
+	})
+	c.Long = c.Short + `.
+
+Patches, reboots and maintenance then respect its health, its quorum and its leader. Its files stay
+with the package manager, and nothing is restarted. Run it as root on each host. It needs no login.
+
+NAME is a recipe (` + strings.Join(registrable(), ", ") + `), and FILE is a manifest. Without either, it
+registers every running service that has a recipe. It runs the probes first, and writes
+/etc/theseus/services/NAME.yaml only if all services are healthy.`
+	c.Flags().StringVar(&root, "root", "", rootUsage)
+	c.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
+	return cli.Offline(c)
+}
+
+// registrable returns the recipes that work without being edited.
+func registrable() []string {
+	return slices.DeleteFunc(recipes.Names(), func(name string) bool { return name == "generic" })
+}
+
+func planRegistrations(ctx context.Context, a *cli.App, root string, args []string) (all []host.Registration, err error) {
+	config, _ := readMemberConfig(root) // the host name will do
+	hostname, _ := os.Hostname()
+	named, known := len(args) > 0, 0
+	if !named {
+		args = registrable()
+	}
+	for _, arg := range args {
+		services, err := readRegistration(ctx, arg, named)
+		if err != nil {
+			return nil, err
+		}
+		for _, m := range services {
+			if known++; !named && host.IsRegistered(root, m.Name) { // its manifest may have been edited
+				a.Tell(nil, "%s is registered already", m.Name)
+				continue
+			}
+			r, err := host.PlanRegistration(ctx, root, cmp.Or(config.Name, hostname), m)
+			if !named && errors.Is(err, host.ErrAdopted) {
+				a.Tell(nil, "%v", err)
+				continue
+			} else if err != nil {
+				return nil, err
+			}
+			all = append(all, r)
+		}
+	}
+	if known == 0 {
+		return nil, model.Problemf(model.NotFound, "no service with a recipe (%s) runs on this host: start it, or write a manifest with `theseus service init generic` and register that file", strings.Join(registrable(), ", "))
+	}
+	return all, nil
+}
+
+// readRegistration returns the services of a manifest file, or those of a recipe whose units run. With
+// named set, a recipe must have one.
+func readRegistration(ctx context.Context, arg string, named bool) (running []manifest.Service, err error) {
+	if !slices.Contains(registrable(), arg) {
+		text, err := textfile.ReadFile(arg, textfile.Limit)
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil, model.Problemf(model.NotFound, "%q is neither a file nor a recipe (%s)", arg, strings.Join(registrable(), ", "))
+		} else if err != nil {
+			return nil, model.Problemf(model.Refused, "read the manifest: %v", err)
+		}
+		all, err := manifest.ParseForRegistration(text, strings.TrimSuffix(filepath.Base(arg), filepath.Ext(arg)), shell.CheckSyntax)
+		if err != nil {
+			return nil, model.Problemf(model.Refused, "%s, %v", arg, err)
+		}
+		return all, nil
+	}
+	text, err := recipes.Text(arg)
+	if err != nil {
+		return nil, err
+	}
+	all, err := manifest.ParseForRegistration(text, arg, nil)
+	var units []string
+	for _, m := range all {
+		runs, err := host.UnitRuns(ctx, m)
+		if err != nil {
+			return nil, err
+		}
+		if units = append(units, m.Unit); runs {
+			running = append(running, m)
+		}
+	}
+	if err == nil && named && len(running) == 0 {
+		err = model.Problemf(model.Refused, "%s does not run on this host: start it; or if its unit has another name, edit the file of `theseus service init %s` and register that", strings.Join(units, " or "), arg)
+	}
+	return running, err
+}
+
+func confirmRegistration(c *cobra.Command, a *cli.App, all []host.Registration) error {
+	for _, r := range all {
+		m := r.Manifest
+		user, _ := shell.LookupUser(r.RunAs) // the plan has checked it
+		lines := []string{"service " + m.Name, labelled("unit", cmp.Or(m.Unit, "none")), labelled("commands run as", user.Name)}
+		if r.Replaces() {
+			lines = append(lines, labelled("replaces", r.File()))
+		}
+		for _, name := range slices.Sorted(maps.Keys(m.Commands)) {
+			lines = append(lines, commandLines(string(name), m.Commands[name])...)
+		}
+		tellAll(a, lines)
+	}
+	yes, err := a.AskYes(c.Context(), "Run the probes and register? Nothing is restarted.")
+	if !yes && c.Context().Err() == nil {
+		return cli.Usage(c, errors.New("nothing was registered: answer yes, or add --yes"))
+	}
+	return err
+}
+
+// register writes no manifest until every service has passed its probes.
+func register(ctx context.Context, a *cli.App, all []host.Registration) error {
+	for _, r := range all {
+		p, warnings, err := r.Try(ctx)
+		if err != nil {
+			return cmp.Or(ctx.Err(), error(model.Problemf(model.Refused, "nothing was registered, because %v. Correct that, or name only the other services", err)))
+		}
+		answers := r.Manifest.Name + ": healthy"
+		if p.Version != "" {
+			answers += ", version " + p.Version
+		}
+		if p.Leader {
+			answers += ", the leader"
+		}
+		a.Tell(nil, "%s", answers)
+		for _, warning := range warnings {
+			a.Tell(nil, "warning: %s", warning)
+		}
+	}
+	for _, r := range all {
+		notes, err := r.Register(ctx)
+		if err != nil {
+			return err
+		}
+		a.Tell(nil, "registered %s in %s", r.Manifest.Name, r.File())
+		tellAll(a, notes)
+	}
+	return nil
+}

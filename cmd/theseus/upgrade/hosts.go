@@ -1,0 +1,247 @@
+package upgrade
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"io"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/model"
+)
+
+const hostRunHelp = `
+
+The command shows the plan, asks for confirmation, and follows the run. The run continues if the
+command ends, as when its own host reboots. The first failure halts it, and there is no rollback.
+theseus system upgrade status, why, pause, resume, history and receipt apply to it too.`
+
+// PatchCommand returns `theseus host patch`.
+func PatchCommand(a *cli.App) *cobra.Command {
+	c := cli.Leaf("patch", "Install the distribution's updates on one host at a time", 0, 0, nil)
+	c.Long = c.Short + `.
+
+First every host downloads its updates. In its turn, a host stops the services that the updates
+affect, installs, reboots if it needs to, and must become healthy before the next host goes.` + hostRunHelp
+	security := c.Flags().Bool("security", false, "install only security updates")
+	noReboot := c.Flags().Bool("no-reboot", false, "do not reboot; the result names the hosts that need it")
+	return withHostRun(a, c, func([]string) model.HostRun {
+		order := model.HostRun{Patch: true, Security: *security, Reboot: model.RebootIfNeeded}
+		if *noReboot {
+			order.Reboot = model.RebootNever
+		}
+		return order
+	})
+}
+
+// RebootCommand returns `theseus host reboot`.
+func RebootCommand(a *cli.App) *cobra.Command {
+	c := cli.Leaf("reboot [NAME ...]", "Reboot the named hosts, or all, one at a time", 0, math.MaxInt, nil)
+	c.Long = c.Short + "." + hostRunHelp
+	ifNeeded := c.Flags().Bool("if-needed", false, "reboot only the hosts that are known to need it")
+	return withHostRun(a, c, func(names []string) model.HostRun {
+		order := model.HostRun{Reboot: model.RebootAlways, Only: names}
+		if *ifNeeded {
+			order.Reboot = model.RebootIfNeeded
+		}
+		return order
+	})
+}
+
+// withHostRun gives a command the flags and the action of a patch or a reboot.
+func withHostRun(a *cli.App, c *cobra.Command, orderOf func(args []string) model.HostRun) *cobra.Command {
+	f := c.Flags()
+	options, wait := startFlags(f), cli.MaxWait(f)
+	dryRun := f.Bool("dry-run", false, "show the plan, and change nothing")
+	yes := f.Bool("yes", false, "start without the plan and the confirmation")
+	for _, unused := range []string{"at", "force", "hold", "max-unavailable", "mode", "no-backup", "on-failure", "soak", "stall", "throttle"} {
+		f.Lookup(unused).Hidden = true
+	}
+	f.Lookup("deadline").Usage = "time limit for the downloads, and for each wait of a host"
+	f.Lookup("probation").Usage = "how long each host must stay healthy before the next one goes"
+	f.Lookup("health-wait").Usage = "how long a host's services may take to become healthy (default: the longest timeout of their manifests)"
+	f.Lookup("ignore").Usage = "accept this soft finding, by `NAME` (repeatable); --dry-run shows them"
+	c.RunE = func(c *cobra.Command, args []string) error {
+		o, err := options(c)
+		if err != nil {
+			return err
+		}
+		if !*yes && !*dryRun && !a.InTerminal {
+			return cli.Usage(c, errors.New("cannot prompt without a terminal: confirm the start with --yes, or see the plan with --dry-run"))
+		}
+		return wait(c, func() error {
+			return a.With(c, func(api *client.Client) error {
+				r := hostRun{a, c, api, orderOf(args), o}
+				if *dryRun {
+					return r.dryRun()
+				}
+				return r.start(*yes)
+			})
+		})
+	}
+	return c
+}
+
+// hostRun is a patch or a reboot that a command asks for.
+type hostRun struct {
+	app     *cli.App
+	c       *cobra.Command
+	api     *client.Client
+	order   model.HostRun
+	options client.RunOptions
+}
+
+func (r hostRun) dryRun() error {
+	plan, raw, err := r.plan()
+	if err != nil {
+		return err
+	}
+	return cmp.Or(r.app.Show(r.c, raw, hostPlanTable), refusalOf(plan))
+}
+
+func (r hostRun) plan() (model.HostPlan, json.RawMessage, error) {
+	plan, err := r.api.PlanHosts(r.c.Context(), r.order, r.options)
+	if err != nil {
+		return plan, nil, cli.Misread(r.c, err)
+	}
+	raw, err := json.Marshal(plan)
+	return plan, raw, err
+}
+
+func refusalOf(plan model.HostPlan) error {
+	if plan.OK {
+		return nil
+	}
+	return model.Problemf(model.Refused, "the findings above refuse the start; nothing was changed")
+}
+
+func (r hostRun) start(confirmed bool) error {
+	if !confirmed {
+		if err := r.confirm(); err != nil {
+			return err
+		}
+	}
+	u, err := r.api.StartHosts(r.c.Context(), r.order, r.options)
+	if err != nil {
+		return cli.UnlessWaited(r.c.Context(), cli.Misread(r.c, err), "it may have been started: see theseus system upgrade status")
+	}
+	return followRequested(r.app, r.c, r.api.ForUpgrade(u.Archive), client.Upgrade{})
+}
+
+func (r hostRun) confirm() error {
+	r.app.Tell(nil, "asking the hosts; nothing is changed yet")
+	plan, raw, err := r.plan()
+	if err != nil {
+		return err
+	}
+	if err := cmp.Or(table.Write(r.app.Stderr, raw, "table", r.app.Columns(), hostPlanTable), refusalOf(plan)); err != nil {
+		return err
+	}
+	yes, err := r.app.AskYes(r.c.Context(), "Start the "+r.order.Noun()+"? It cannot be undone.")
+	if err == nil && !yes {
+		err = &declined{"nothing was changed"}
+	}
+	return err
+}
+
+func hostPlanTable(w io.Writer, raw json.RawMessage) error {
+	plan, err := table.Decode[model.HostPlan](raw)
+	if err != nil {
+		return err
+	}
+	if len(plan.Hosts) > 0 {
+		var names []string
+		var work []*model.HostWork
+		table.Head(w, "HOST", "PLAN", "LEADS", "NOTE")
+		for _, h := range plan.Hosts {
+			table.Row(w, h.Name, hostrun.Describe(h.HostWork), cmp.Or(strings.Join(h.Leads, ", "), "-"), pendingNote(h.HostWork))
+			names, work = append(names, h.Name), append(work, &h.HostWork)
+		}
+		packageChanges(w, names, work)
+	}
+	for i, f := range plan.Findings {
+		if i == 0 && len(plan.Hosts) > 0 {
+			table.Row(w, "")
+		}
+		severity := string(f.Severity)
+		if f.Ignored {
+			severity = "accepted"
+		}
+		table.Said(w, severity, f.Name+": "+f.String())
+	}
+	return nil
+}
+
+// pendingNote says what a run leaves undone on a host.
+func pendingNote(w model.HostWork) string {
+	var notes []string
+	if len(w.LeftOut) > 0 {
+		notes = append(notes, "left out: "+strings.Join(w.LeftOut, ", "))
+	}
+	return strings.Join(slices.DeleteFunc(append(notes, w.NeedsReboot), empty), "; ")
+}
+
+// packageChanges writes each distinct change of a package once, with its hosts. work[i] is that of names[i], or nil.
+func packageChanges(w io.Writer, names []string, work []*model.HostWork) {
+	hosts := map[model.PackageChange][]string{}
+	for i, name := range names {
+		for _, p := range cmp.Or(work[i], &model.HostWork{}).Packages {
+			hosts[p] = append(hosts[p], name)
+		}
+	}
+	if len(hosts) == 0 {
+		return
+	}
+	table.Row(w, "")
+	table.Head(w, "PACKAGE", "FROM", "TO", "SECURITY", "HOSTS")
+	for _, p := range slices.SortedFunc(maps.Keys(hosts), func(a, b model.PackageChange) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To))
+	}) {
+		table.Row(w, p.Name, cmp.Or(p.From, "(new)"), p.To, table.Yes(p.Security), strings.Join(hosts[p], ", "))
+	}
+}
+
+// hostRow is one host of a run, in the status, the history or a receipt.
+type hostRow struct {
+	name, step, reason string
+	work               *model.HostWork // nil before its checks
+}
+
+// hostRows writes the hosts of a run, and the packages of those that have had their turn.
+func hostRows(w io.Writer, rows []hostRow) {
+	var names []string
+	var changed []*model.HostWork
+	table.Head(w, "HOST", "STEP", "WORK", "+KERNEL", "+BOOT ID", "NOTE")
+	for _, row := range rows {
+		if row.work == nil {
+			table.Row(w, row.name, row.step, "", "", "", row.reason)
+			continue
+		}
+		work, before, after := hostrun.Describe(*row.work), row.work.Before, cmp.Or(row.work.After, row.work.Before)
+		if row.work.After != (model.Boot{}) {
+			names, changed = append(names, row.name), append(changed, row.work)
+		} else if !row.work.Empty() {
+			work = "planned: " + work
+		}
+		note := pendingNote(*row.work)
+		if row.step == string(model.StepFailed) {
+			note = row.reason
+		}
+		table.Row(w, row.name, row.step, work, fromTo(before.Kernel, after.Kernel), fromTo(before.ID, after.ID), note)
+	}
+	packageChanges(w, names, changed)
+}
+
+func fromTo(from, to string) string { return strings.Join(slices.Compact([]string{from, to}), " -> ") }
+
+// Window completes a window with this machine's time zone, as --window does.
+func Window(text string) (string, error) { return inZone(text, ownZone) }
