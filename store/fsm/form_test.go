@@ -30,6 +30,7 @@ func storedRecords() map[string]reflect.Type {
 		"removal": reflect.TypeFor[model.Removal](), "restore": reflect.TypeFor[restoring](), "staging": reflect.TypeFor[model.Staging](),
 		"token": reflect.TypeFor[model.Token](), "upgrade": reflect.TypeFor[model.Upgrade](), "user": reflect.TypeFor[model.User](),
 		"scheduled-backups": reflect.TypeFor[ScheduledBackups](), "troubles": reflect.TypeFor[Troubles](),
+		"maintenance": reflect.TypeFor[model.Maintenance](), "patch-schedule": reflect.TypeFor[model.PatchScheduleStatus](),
 	}
 }
 
