@@ -25,6 +25,7 @@ func exampleSituation(back bool) Situation {
 	u.Turn.Back = back
 	u.Archive.Migrations = []model.Migration{{}} // matches the empty name that due returns
 	u.Members[2].Step, u.Proof = model.StepDone, &model.Proof{Member: "n3"}
+	u.Members[0].Host = &model.HostWork{}
 	s := observedBy("n1").onNew("n1", "n1-boot2")
 	s.Verdict = &model.Verdict{Upgrade: "u1", Attempt: 1, Reason: "died three times"}
 	s.Job, s.Level = &model.Job{Migration: &model.JobMigration{}}, fsm.Level

@@ -1,13 +1,14 @@
-package control
+package start
 
 import (
 	"strings"
 	"testing"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-func TestRestart_RefusedIfNotIdle(t *testing.T) {
+func TestRefuseUnlessIdle_Remedy(t *testing.T) {
 	for phase, want := range map[model.Phase]string{
 		model.PhaseFailed:   "`theseus system upgrade unstage`, and repeat this command",
 		model.PhaseRolling:  "wait for its end",
@@ -15,7 +16,7 @@ func TestRestart_RefusedIfNotIdle(t *testing.T) {
 		model.PhaseStaged:   "start it",
 	} {
 		for _, restart := range []bool{true, false} {
-			if err := checkIdle(pictureOf(&model.Upgrade{Phase: phase, Archive: model.Archive{Restart: restart}})); err == nil || !strings.Contains(err.Error(), want) {
+			if err := RefuseUnlessIdle(ledger.Picture{Upgrade: &model.Upgrade{Phase: phase, Archive: model.Archive{Restart: restart}}}); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: got %v, want %q", phase, err, want)
 			}
 		}

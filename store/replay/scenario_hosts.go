@@ -1,0 +1,48 @@
+package replay
+
+import (
+	"slices"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+)
+
+// scenarioHosts is a maintenance, and a scheduled patch whose first turn is given up. A reboot replaces that
+// patch, and finishes.
+func scenarioHosts(int) []fsm.Command {
+	const patch, reboot, closes = "patch", "reboot", "2002-01-01T05:00:00Z"
+	staged := func(id string, order model.HostRun) model.Upgrade {
+		return model.Upgrade{ID: id, Archive: model.Archive{Digest: id, Hosts: &order}, Phase: model.PhaseStaged, By: "admin",
+			Members: []model.Progress{{ID: "n1", Step: model.StepWaiting}, {ID: "n2", Step: model.StepWaiting}}}
+	}
+	maintenance := func(from, to model.MaintenanceStep) fsm.Command {
+		return fsm.New(fsm.OpMaintenanceStep, fsm.MaintenanceStep{ID: "maintenance", Member: "n2", From: from, To: to})
+	}
+	n1 := fsm.TurnRef{ID: patch, Member: "n1", Attempt: 1}
+	work := model.HostWork{Packages: []model.PackageChange{{Name: "libc6", From: "1", To: "2", Security: true}}, Restart: []string{"kv"}, Before: model.Boot{ID: "b", Kernel: "6.1"}}
+	installing := work
+	installing.Stage = model.HostInstalling
+	return slices.Concat([]fsm.Command{
+		fsm.New(fsm.OpMaintenanceEnter, fsm.MaintenanceEnter{Maintenance: model.Maintenance{ID: "maintenance", Member: "n2", By: "admin", Reason: "drill", Stop: true}}),
+		maintenance(model.MaintenanceEntering, model.MaintenanceEntered),
+		fsm.New(fsm.OpPatchSchedule, fsm.PatchSchedule{Schedule: &model.PatchSchedule{Window: "02:00-05:00"}, By: "admin"}),
+		fsm.New(fsm.OpPatchAttempt, fsm.PatchAttempt{Attempt: model.PatchAttempt{Closes: closes, Refusal: "drill"}}),
+		fsm.New(fsm.OpMaintenanceExit, fsm.HostRef{Member: "n2"}),
+		maintenance(model.MaintenanceExiting, ""),
+
+		fsm.New(fsm.OpHostsStart, fsm.HostsStart{Upgrade: staged(patch, model.HostRun{Patch: true, Reboot: model.RebootIfNeeded}), Closes: closes, Note: "started"}),
+		fsm.New(fsm.OpHostWork, fsm.HostWork{ID: patch, Run: 1, Member: "n1", Work: work, Note: "planned"}),
+		scenarioMove(patch, model.PhaseChecking, model.PhaseRolling),
+		fsm.New(fsm.OpTurnGrant, n1), fsm.New(fsm.OpTurnClaim, fsm.TurnClaim{ID: patch, Member: "n1", Attempt: 1, Boot: "b"}),
+		fsm.New(fsm.OpHostWork, fsm.HostWork{ID: patch, Run: 1, Member: "n1", Attempt: 1, Work: installing}),
+		fsm.New(fsm.OpHostGiveUp, fsm.HostRef{Member: "n1", By: "admin", Note: "given up"}),
+		scenarioMove(patch, model.PhaseRolling, model.PhaseFailed),
+
+		fsm.New(fsm.OpHostsStart, fsm.HostsStart{Upgrade: staged(reboot, model.HostRun{Reboot: model.RebootAlways}), Note: "started"}),
+		scenarioMove(reboot, model.PhaseChecking, model.PhaseRolling),
+	}, scenarioTurn(reboot, "n1", 1, fsm.OpTurnGrant, model.StepDone), []fsm.Command{
+		fsm.New(fsm.OpUpgradeSkip, fsm.UpgradeMember{ID: reboot, Member: "n2"}),
+		scenarioMove(reboot, model.PhaseRolling, model.PhaseVerifying), scenarioMove(reboot, model.PhaseVerifying, model.PhaseFinished),
+		fsm.New(fsm.OpUpgradeComplete, fsm.UpgradeComplete{ID: reboot, Note: "completed"}),
+	})
+}
