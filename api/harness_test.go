@@ -355,6 +355,7 @@ type member struct {
 	cluster  *soloCluster
 	upgrader *script
 	jobs     *steered
+	hosts    *fakeHosts
 	work     chan error // the result of the next attempt of the job "work"
 	logged   *bytes.Buffer
 	level    *slog.LevelVar // the log level
@@ -380,7 +381,7 @@ func newMemberFor(t testing.TB, c model.Cluster, role string) *member {
 			t.Errorf("close the store: %v", err)
 		}
 	})
-	m := &member{t: t, cluster: &soloCluster{store: s}, upgrader: newScript(), logged: &bytes.Buffer{}, level: new(slog.LevelVar), work: make(chan error)}
+	m := &member{t: t, cluster: &soloCluster{store: s}, upgrader: newScript(), hosts: &fakeHosts{}, logged: &bytes.Buffer{}, level: new(slog.LevelVar), work: make(chan error)}
 	m.jobs = &steered{Runner: jobs.New(jobs.Config{Store: s, Cluster: leading{m.cluster}, Self: model.Member{ID: "m1", Name: "n1", Boot: "b"},
 		Actions: map[string]jobs.Action{"work": m.doWork},
 		Carried: func(string) (c fsm.JobMigrate, known bool, err error) { return c, false, nil }, Log: newQuiet()})}
@@ -445,7 +446,7 @@ func (notifier) Test(context.Context, string) ([]model.NotifyTest, error) {
 
 func (m *member) deps() Deps {
 	return Deps{Store: m.cluster.store, Cluster: m.cluster, Status: m.upgrader, Control: m.upgrader, Checker: m.upgrader, Verifier: m.upgrader, Absence: m.upgrader, Uploads: m.upgrader, Backups: backupScript{m.upgrader}, Migrations: m.upgrader, Jobs: m.jobs, Keys: trust.New(trust.Config{Records: m.cluster.store}), Process: process{},
-		Services: oneService{}, Support: m.collector(),
+		Services: oneService{}, Hosts: m.hosts, Support: m.collector(),
 		Restarts: failedRestart{},
 		Notifier: notifier{notify.New(notify.Config{Records: m.cluster.store})},
 		Self:     model.Member{ID: "m1", Name: "n1", API: "https://127.0.0.1:8092", Raft: "127.0.0.1:8093", Version: "1.0.0", Platform: "linux/amd64"}}

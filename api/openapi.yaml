@@ -90,7 +90,27 @@ components:
       required: true
       description: the rest of the path, including slashes
       schema: {type: string}
+    dry-run:
+      name: dry-run
+      in: query
+      description: true returns the plan and the findings, and starts nothing
+      schema: {type: boolean, default: false}
   responses:
+    hostPlan:
+      description: The result of a dry run.
+      content:
+        application/json:
+          schema: {$ref: "#/components/schemas/HostPlan"}
+    maintenance:
+      description: The maintenance.
+      content:
+        application/json:
+          schema: {$ref: "#/components/schemas/Maintenance"}
+    patchSchedule:
+      description: The schedule.
+      content:
+        application/json:
+          schema: {$ref: "#/components/schemas/PatchScheduleStatus"}
     job:
       description: The job.
       content:
@@ -636,11 +656,138 @@ components:
               Version: {type: string}
               DebVersion: {type: string, example: 1.22.1-9+deb12u12, description: the version of the Debian package that its files come from}
               Image: {type: string, description: the digest of its tree}
+              Registered: {type: boolean, description: "the host's package manager owns its files; Image is then a constant, and Version may be empty"}
               Healthy: {type: boolean, description: also false if the member does not respond}
               Leader: {type: boolean}
               Offline: {type: boolean, description: the member does not answer}
               Reason: {type: string, description: why it is not healthy}
               Issues: {type: array, items: {type: string}, description: "drift, and why the member cannot manage the service"}
+    Host:
+      type: object
+      required: [Name, Enabled, Updates, SecurityUpdates, NeedsReboot, NeedsRestart, Leads, Maintenance]
+      properties:
+        Name: {type: string, description: the name of its member}
+        Enabled: {type: boolean, description: root allows patches and reboots there}
+        Updates: {type: integer, description: "the packages that a patch would upgrade, by the lists of the last refresh"}
+        SecurityUpdates: {type: integer}
+        Packages: {type: array, items: {$ref: "#/components/schemas/PackageChange"}, description: "those updates, and the ones that are left out"}
+        SecuritySince: {type: string, format: date-time, description: since when it has had security updates without a break}
+        Unknown: {type: string, description: why the updates could not be determined; the counts are then 0}
+        NeedsReboot: {type: string, enum: ["yes", "no", unknown]}
+        RebootReason: {type: string, description: "why it needs a reboot, or why that is unknown"}
+        NeedsRestart: {type: array, items: {type: string}, description: the services that run a replaced file}
+        Replaced: {type: object, additionalProperties: {type: string}, description: "the package of that file, by service"}
+        Kernel: {type: string}
+        BootID: {type: string}
+        Warnings: {type: array, items: {type: string}}
+        Leads: {type: array, items: {type: string}, description: "the services whose leader it has, and theseus"}
+        Maintenance:
+          description: null unless it is in maintenance
+          oneOf: [{$ref: "#/components/schemas/Maintenance"}, {type: "null"}]
+        State: {type: string, description: "its part in the current run or maintenance, for display"}
+        Offline: {type: boolean, description: its member does not answer}
+    PackageChange:
+      type: object
+      description: An update of one of the distribution's packages.
+      required: [name, to]
+      properties:
+        name: {type: string, description: "with the architecture, unless that is the host's"}
+        from: {type: string, description: absent for a new package}
+        to: {type: string}
+        security: {type: boolean}
+        left-out: {type: string, description: why a patch does not install it}
+    HostRun:
+      type: object
+      description: Marks a patch or a reboot of the hosts, which has no package and no versions.
+      required: [reboot]
+      properties:
+        patch: {type: boolean, description: absent for a reboot}
+        security: {type: boolean, description: the patch has only security updates}
+        reboot: {type: string, enum: [always, if-needed, never]}
+        only: {type: array, items: {type: string}, description: the ids of the hosts to work on; absent means all}
+    HostWork:
+      type: object
+      description: "One host's part in a patch or a reboot: the plan before its turn, and the result after it."
+      properties:
+        packages: {type: array, items: {$ref: "#/components/schemas/PackageChange"}}
+        left-out: {type: array, items: {type: string}, description: packages whose updates stay pending}
+        restart: {type: array, items: {type: string}, description: "services, in the order in which they stop"}
+        reboot: {type: boolean}
+        needs-reboot: {type: string, description: why the host still needs a reboot that the run does not allow}
+        stage: {type: string, enum: [installing, restarting, rebooting], description: only during the step leaving}
+        since: {type: string, format: date-time, description: the start of the stage}
+        before: {$ref: "#/components/schemas/Boot"}
+        after: {$ref: "#/components/schemas/Boot"}
+    Boot:
+      type: object
+      description: One boot of a host. A host's work has `after` once its turn has reached the probation.
+      properties:
+        id: {type: string}
+        kernel: {type: string}
+    HostPlan:
+      type: object
+      required: [ok, findings, hosts]
+      properties:
+        ok: {type: boolean, description: no finding refuses a start}
+        findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
+        hosts:
+          type: array
+          description: in the expected order of their turns; empty after a refusal
+          items:
+            allOf:
+              - $ref: "#/components/schemas/HostWork"
+              - type: object
+                required: [name]
+                properties:
+                  name: {type: string}
+                  leads: {type: array, items: {type: string}, description: the services among restart whose leader it has}
+    Maintenance:
+      type: object
+      required: [ID, Member, By, Reason, Since, Step, Stop]
+      properties:
+        ID: {type: string}
+        Member: {type: string, description: the id of the host's member}
+        By: {type: string}
+        Reason: {type: string}
+        Since: {type: string, format: date-time}
+        Step: {type: string, enum: [entering, entered, exiting], description: the host may go only while it is entered}
+        Why: {type: string, description: what the step waits for}
+        Stop: {type: boolean, description: its services are stopped too}
+        Exclude: {type: array, items: {type: string}, description: the ids of members that may be down}
+        IgnoreQuorum: {type: boolean}
+    MaintenanceRequest:
+      type: object
+      additionalProperties: false
+      required: [reason]
+      properties:
+        reason: {type: string, description: "one line of up to 500 bytes, which tells others why the host is out"}
+        stop: {type: boolean, description: stop its services too; the exit starts them}
+        exclude: {type: array, items: {type: string}, description: names or ids of other members that may be down}
+        ignore-quorum: {type: boolean, description: accept that the cluster cannot write while the host is down}
+    PatchSchedule:
+      type: object
+      required: [window]
+      properties:
+        window: {type: string, example: "Sun 02:00-05:00 Europe/Berlin", description: as the run option; one patch starts each time it opens}
+        security: {type: boolean, description: install only security updates}
+    PatchScheduleStatus:
+      allOf:
+        - $ref: "#/components/schemas/PatchSchedule"
+        - type: object
+          required: [by, since]
+          properties:
+            by: {type: string}
+            since: {type: string, format: date-time}
+            next: {type: string, format: date-time, description: the next attempt}
+            last:
+              type: object
+              description: the result in the last opening of the window
+              required: [at, closes]
+              properties:
+                at: {type: string, format: date-time}
+                closes: {type: string, format: date-time, description: the end of that opening}
+                upgrade: {type: string, description: the id of the patch that was started or continued}
+                refusal: {type: string, description: why none was}
     Plan:
       type: object
       required: [from, to, hops]
@@ -749,7 +896,8 @@ components:
         service: {type: string, description: the name of the package; left out for theseusd}
         from: {type: string, description: version of the cluster when it was staged}
         to: {type: string}
-        kind: {type: string, example: service-restart, description: "of the run: upgrade, service-upgrade or service-restart"}
+        kind: {type: string, example: service-restart, description: "of the run: upgrade, service-upgrade, service-restart or hosts"}
+        hosts: {$ref: "#/components/schemas/HostRun"}
         restart: {type: boolean, description: it is a rolling restart of the service}
         from-label: {type: string, example: 3.4.23 (5d41402a), description: "a display version for a service, where the version alone is ambiguous: adds the Debian revision, or for a patch the start of the image digest"}
         to-label: {type: string, description: "like from-label, for the new version"}
@@ -868,8 +1016,10 @@ components:
                         ended: {type: string, format: date-time}
                         took: {type: string, example: 1.5s}
                   impact: {$ref: "#/components/schemas/Impact"}
+                  host: {$ref: "#/components/schemas/HostWork"}
     NotificationType: {type: string, enum: [upgrade.waiting, member.reverted, upgrade.failed, upgrade.rolled-back, upgrade.finished,
-      member.down, member.up, service.unhealthy, service.healthy, service.drift, service.drift-over, backup.failed, backup.recovered]}
+      member.down, member.up, service.unhealthy, service.healthy, service.drift, service.drift-over, backup.failed, backup.recovered,
+      patch.refused, maintenance.lasts]}
     SignedReceipt:
       type: object
       description: a JSON Web Signature (RFC 7515) in its flattened form, by ES256
@@ -1472,6 +1622,7 @@ paths:
       description: >-
         Its payload records who approved the upgrade, each member's version before and after, and the impact on clients. The certificate in the protected header (x5c) is
         signed by the CA of the API. `theseus system upgrade receipt --file` verifies it offline. 404 until it is created, a few seconds after the upgrade ends.
+        For a patch or a reboot the payload has `hosts` (a HostRun), and each member has `host` (a HostWork) in place of versions.
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200":
@@ -1484,6 +1635,7 @@ paths:
     get:
       operationId: getUpgradeStatus
       summary: The tracking profile; 404 when nothing is staged.
+      description: In a patch or a reboot it has the param `hosts` (a HostRun), and each of `nodes` has `host` (a HostWork) once it is checked.
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200": {$ref: "#/components/responses/profile"}
@@ -2122,7 +2274,7 @@ paths:
   /api/v3/services:
     get:
       operationId: listServices
-      summary: The adopted services, with the last probe of each host.
+      summary: The adopted and registered services, with the last probe of each host.
       parameters:
         - {$ref: "#/components/parameters/consistent"}
         - {$ref: "#/components/parameters/limit"}
@@ -2143,7 +2295,7 @@ paths:
     parameters: [{name: name, in: path, required: true, schema: {type: string}}]
     get:
       operationId: getService
-      summary: One adopted service; 404 when no host has adopted it.
+      summary: One service; 404 when no host has adopted or registered it.
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200":
@@ -2163,6 +2315,122 @@ paths:
             schema: {$ref: "#/components/schemas/RunOptions"}
       responses:
         "202": {$ref: "#/components/responses/profile"}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/hosts:
+    get:
+      operationId: listHosts
+      summary: The members' hosts, with their pending updates, restarts and reboots. It asks every host, which can take 20 seconds.
+      description: The other routes below it need the feature `hosts`, and answer 422 below protocol level 8.
+      parameters:
+        - {$ref: "#/components/parameters/consistent"}
+        - {$ref: "#/components/parameters/limit"}
+        - {$ref: "#/components/parameters/offset"}
+        - {$ref: "#/components/parameters/sort"}
+        - {$ref: "#/components/parameters/reverse"}
+        - {$ref: "#/components/parameters/slim"}
+        - {$ref: "#/components/parameters/params"}
+        - {$ref: "#/components/parameters/fields"}
+      responses:
+        "200":
+          description: The hosts by name.
+          content:
+            application/json:
+              schema: {type: array, items: {$ref: "#/components/schemas/Host"}}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/hosts/patch:
+    post:
+      operationId: patchHosts
+      summary: Install the distribution's updates on one host at a time. It cannot be undone. Use the upgrade routes to follow and control it.
+      description: A dry run refreshes the hosts' package lists, and downloads nothing. 409 during another run or a maintenance.
+      parameters:
+        - {name: security, in: query, description: true installs only security updates, schema: {type: boolean, default: false}}
+        - {name: no-reboot, in: query, description: "true reboots no host, even if it needs that", schema: {type: boolean, default: false}}
+        - {$ref: "#/components/parameters/dry-run"}
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/RunOptions"}
+      responses:
+        "200": {$ref: "#/components/responses/hostPlan"}
+        "202": {$ref: "#/components/responses/profile"}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/hosts/reboot:
+    post:
+      operationId: rebootHosts
+      summary: Reboot one host at a time. Use the upgrade routes to follow and control it.
+      description: 404 for an unknown host, 409 during another run or a maintenance.
+      parameters:
+        - name: host
+          in: query
+          description: the name or id of a host to reboot; without it, all
+          schema: {type: array, items: {type: string}}
+        - {name: if-needed, in: query, description: true reboots only the hosts that are known to need it, schema: {type: boolean, default: false}}
+        - {$ref: "#/components/parameters/dry-run"}
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/RunOptions"}
+      responses:
+        "200": {$ref: "#/components/responses/hostPlan"}
+        "202": {$ref: "#/components/responses/profile"}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/hosts/schedule:
+    get:
+      operationId: getPatchSchedule
+      summary: The patch schedule, its last result and its next attempt. 404 if there is none.
+      parameters: [{$ref: "#/components/parameters/consistent"}]
+      responses:
+        "200": {$ref: "#/components/responses/patchSchedule"}
+        default: {$ref: "#/components/responses/error"}
+    put:
+      operationId: setPatchSchedule
+      summary: Set or replace the patch schedule. If its window is open, a patch starts at once.
+      requestBody:
+        required: true
+        content:
+          application/json: {schema: {$ref: "#/components/schemas/PatchSchedule"}}
+      responses:
+        "200": {$ref: "#/components/responses/patchSchedule"}
+        default: {$ref: "#/components/responses/error"}
+    delete:
+      operationId: deletePatchSchedule
+      summary: Remove the patch schedule, if there is one. A patch that it has started continues.
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/hosts/{name}/maintenance:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    get:
+      operationId: getMaintenance
+      summary: A host's maintenance. 404 if it has none.
+      parameters: [{$ref: "#/components/parameters/consistent"}]
+      responses:
+        "200": {$ref: "#/components/responses/maintenance"}
+        default: {$ref: "#/components/responses/error"}
+    put:
+      operationId: enterMaintenance
+      summary: Begin a host's maintenance, unless it has begun. The host may go once Step is entered.
+      description: 409 during a run or another host's maintenance.
+      requestBody:
+        required: true
+        content:
+          application/json: {schema: {$ref: "#/components/schemas/MaintenanceRequest"}}
+      responses:
+        "200": {$ref: "#/components/responses/maintenance"}
+        default: {$ref: "#/components/responses/error"}
+    delete:
+      operationId: exitMaintenance
+      summary: Ask a host to end its maintenance, if it has one. The maintenance lasts until the host is healthy.
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/hosts/{name}/give-up:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    post:
+      operationId: giveUpHost
+      summary: End a host's turn or maintenance without waiting for the host. A turn fails its run. 409 if it has neither.
+      responses:
+        "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/error"}
   /api/v3/troubles:
     get:

@@ -1,13 +1,17 @@
 package client
 
 import (
+	"bufio"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -188,5 +192,26 @@ func TestFollower_PendingRevert(t *testing.T) {
 		if got := u.Over(); got != one.over {
 			t.Errorf("%s, roll-back %q: over is %t", one.step, one.back, got)
 		}
+	}
+}
+
+// A reboot of the only member that the client knows lasts longer than a restart.
+func TestFollower_WaitsThroughReboot(t *testing.T) {
+	for params, limit := range map[string]time.Duration{`"status":"working"`: time.Minute, `"status":"working","hosts":{"reboot":"always"}`: 16 * time.Minute} {
+		synctest.Test(t, func(t *testing.T) {
+			var down atomic.Bool
+			c := piped(t, func(conn net.Conn) {
+				defer conn.Close()
+				if _, err := http.ReadRequest(bufio.NewReader(conn)); err == nil && !down.Load() {
+					fmt.Fprintf(conn, "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n{\"Params\":{%s}}", params)
+				}
+			})
+			defer c.Close()
+			began := time.Now()
+			_, err := Follower{Client: c, Every: 5 * time.Second, Silence: time.Minute, See: func(Upgrade) { down.Store(true) }}.Run(t.Context())
+			if took := time.Since(began); err == nil || took < limit || took > limit+time.Minute {
+				t.Errorf("%s: gave up after %s, want %s: %v", params, took, limit, err)
+			}
+		})
 	}
 }

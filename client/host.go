@@ -46,7 +46,10 @@ func (c *Client) postHostRun(ctx context.Context, order model.HostRun, o RunOpti
 	case order.Patch && order.Reboot != model.RebootIfNeeded, !order.Patch && order.Reboot != model.RebootAlways:
 		return answer{}, model.Problemf(model.Malformed, "a %s cannot have the reboot rule %q", order.Noun(), order.Reboot)
 	}
-	if query["host"] = order.Only; order.Security {
+	for _, name := range order.Only {
+		query.Add("host", name)
+	}
+	if order.Security {
 		query.Set("security", "true")
 	}
 	r, err := jsonRequest(http.MethodPost, Path("hosts", order.Noun()), o.body())
