@@ -231,6 +231,7 @@ packages:
 	@command -v ip >/dev/null || $(call install,iproute2)
 	@command -v chromium >/dev/null || $(call install,chromium)
 	@test -x /lib/systemd/systemd || $(call install,systemd)
+	@command -v mmdebstrap >/dev/null || $(call install,mmdebstrap)
 	@command -v promtool >/dev/null || $(call extract,prometheus,usr/bin/promtool)
 	@command -v nginx >/dev/null || $(call extract,nginx,usr/sbin/nginx)
 	@command -v etcd >/dev/null || $(call extract,etcd-server,usr/bin/etcd)
@@ -241,7 +242,6 @@ packages:
 # Programs that only make thorough needs.
 machines:
 	@command -v runsv >/dev/null || $(call install,runit)
-	@command -v mmdebstrap >/dev/null || $(call install,mmdebstrap)
 	@command -v lintian >/dev/null || $(call install,lintian)
 	@command -v rpm >/dev/null || $(call install,rpm)
 	@command -v podman >/dev/null && command -v crun >/dev/null || $(call install,podman crun)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -88,6 +89,17 @@ type KVHost struct {
 	Address string
 	env     []string
 	port    *os.File
+	dial    func(ctx context.Context, network, address string) (net.Conn, error) // nil: on this machine's network
+}
+
+// KV returns a client's view of instances that the caller runs on port 7001 of the hosts. It can ask them and
+// put them under load, but not control them.
+func (n *Network) KV() *KV {
+	kv := &KV{}
+	for _, h := range n.Hosts {
+		kv.Hosts = append(kv.Hosts, &KVHost{Member: &Member{Name: h.Name}, Address: h.IP + ":7001", dial: n.Dial})
+	}
+	return kv
 }
 
 // StartKV installs the example service on every host without Theseus, and waits until it is healthy. Close
@@ -166,7 +178,7 @@ func (h *KVHost) Ask(ctx context.Context, method, path, body string) (string, er
 		return "", err
 	}
 	r.Close = true
-	answer, err := (&http.Transport{}).RoundTrip(r)
+	answer, err := (&http.Transport{DialContext: h.dial}).RoundTrip(r)
 	if err != nil {
 		return "", err
 	}

@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 type Machine struct {
 	dir     string   // private directory
 	shared  string   // the only directory shared with the host
+	cgroup  string   // the name of its cgroup; default: that of the shared directory
 	bootEnv []string // environment of the boot scripts
 	cmd     *exec.Cmd
 	ended   chan struct{} // closed when cmd exits
@@ -30,14 +32,14 @@ mount -t cgroup2 cgroup2 "$DIR/cgroup"
 mkdir "$DIR/cgroup/$GROUP"
 echo $$ > "$DIR/cgroup/$GROUP/cgroup.procs"
 umount "$DIR/cgroup"
-exec unshare --cgroup --mount --pid --uts --ipc $NET --propagation private --fork --kill-child sh -e -c "$SCRIPT" "$DIR/boot"
+exec $JOIN unshare --cgroup --mount --pid --uts --ipc $NET --propagation private --fork --kill-child sh -e -c "$SCRIPT" "$DIR/boot"
 `
 
-// bootScript sets up the machine's root and execs systemd.
+// bootScript sets up the machine's root and execs systemd. A Host sets BOOT_ID, and brings its own layer.
 const bootScript = `
 [ -z "$NET" ] || ip link set lo up
-mount -t tmpfs -o mode=755 tmpfs "$DIR/layer"
-mkdir "$DIR/layer/upper" "$DIR/layer/work" "$DIR/layer/root"
+[ -n "$BOOT_ID" ] || mount -t tmpfs -o mode=755 tmpfs "$DIR/layer"
+mkdir -p "$DIR/layer/upper" "$DIR/layer/work" "$DIR/layer/root"
 [ ! -d "$DIR/disk" ] || cp -a "$DIR/disk/." "$DIR/layer/upper"
 root=$DIR/layer/root
 mount -t overlay overlay -o "redirect_dir=on,lowerdir=$ROOT,upperdir=$DIR/layer/upper,workdir=$DIR/layer/work" "$root"
@@ -47,6 +49,10 @@ for path in sys sysrq-trigger; do
 	mount --bind "$root/proc/$path" "$root/proc/$path"
 	mount -o remount,bind,ro "$root/proc/$path"
 done
+if [ -n "$BOOT_ID" ]; then
+	echo "$BOOT_ID" > "$DIR/layer/boot_id"
+	mount --bind "$DIR/layer/boot_id" "$root/proc/sys/kernel/random/boot_id"
+fi
 mount --bind /sys "$root/sys"
 mount -o remount,bind,ro "$root/sys"
 mount -t cgroup2 cgroup2 "$root/sys/fs/cgroup"
@@ -58,17 +64,17 @@ for name in null zero full random urandom tty; do
 	mount --bind "/dev/$name" "$root/dev/$name"
 done
 ln -s pts/ptmx "$root/dev/ptmx" # for PrivateDevices=
-mkdir -p "$root/run/units" "$root/run/none" "$root/run/disk" "$root$SHARED"
+mkdir -p "$root/run/units" "$root/run/none" "$root/run/disk" "$root${SHARED_AT:=$SHARED}"
 mount --bind "$DIR/layer/upper" "$root/run/disk"
-cp "$DIR"/units/* "$root/run/units"
-mount --bind "$SHARED" "$root$SHARED"
+cp -R "$DIR/units/." "$root/run/units"
+mount --bind "$SHARED" "$root$SHARED_AT"
 mkdir "$root/run/old"
 cd "$root"
 pivot_root . run/old
 umount -l /run/old
 exec env -i container=theseus PATH="$PATH" LANG=C \
 	SYSTEMD_UNIT_PATH="$UNITS" SYSTEMD_GENERATOR_PATH=/run/none SYSTEMD_ENVIRONMENT_GENERATOR_PATH=/run/none \
-	/lib/systemd/systemd --system --unit=basic.target --show-status=no --log-target=null
+	/lib/systemd/systemd --system --unit="${TARGET:-basic.target}" --show-status=no --log-target=null
 `
 
 // targets are the targets that a service with default dependencies needs.
@@ -153,8 +159,8 @@ func (m *Machine) boot(ctx context.Context) error {
 	return nil
 }
 
-// group returns the cgroup's name, which is as unique as the shared directory's.
-func (m *Machine) group() string { return filepath.Base(m.shared) }
+// group returns the cgroup's name.
+func (m *Machine) group() string { return cmp.Or(m.cgroup, filepath.Base(m.shared)) }
 
 // child returns the PID of the only child of process pid.
 func child(pid int) (int, error) {

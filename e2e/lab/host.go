@@ -1,0 +1,159 @@
+package lab
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"golang.org/x/sys/unix"
+)
+
+// Host is a Debian host on a Network. It boots to multi-user.target, and boots again with a new boot ID whenever
+// its systemd exits, as after `systemctl reboot`. Its disk is in memory, so a power cut loses no unsynced write.
+type Host struct {
+	Name, IP string
+
+	network   *Network
+	namespace namespace
+	dir, root string
+
+	power   sync.Mutex              // held during a boot or a halt
+	machine atomic.Pointer[Machine] // of the current boot; nil while the host is down
+	boots   atomic.Int32
+	broken  atomic.Pointer[error] // why a reboot has failed
+}
+
+// trimBoot leaves only the journal and D-Bus among the units that start at boot. The others need devices.
+const trimBoot = `cd "$1"; rm -rf lib/systemd/system/*.wants etc/systemd/system/*.wants etc/apt/sources.list etc/apt/sources.list.d/*
+mkdir -p lib/systemd/system/sysinit.target.wants var/log/journal
+for unit in systemd-journald.service systemd-journal-flush.service dbus.socket; do ln -s ../$unit lib/systemd/system/sysinit.target.wants; done`
+
+// HostRoot returns the files of a minimal Debian with systemd and without apt sources. They take a minute to
+// install, so they are kept in .build until `make clean`.
+func (b *Builder) HostRoot(ctx context.Context) (string, error) {
+	kept := filepath.Join(b.root, ".build", "debian-host-1") // raise the number with each change of the content
+	_, err := b.Once("debian-host", func(string) error {
+		if _, err := os.Stat(kept); err == nil {
+			return nil
+		}
+		partial := fmt.Sprint(kept, ".", os.Getpid())
+		if err := os.MkdirAll(partial, 0o755); err != nil {
+			return err
+		}
+		if _, err := Output(ctx, "/", nil, "mmdebstrap", "--quiet", "--variant=minbase", "--include=systemd,dbus,procps", "--customize-hook="+trimBoot, "bookworm", partial); err != nil {
+			return err
+		}
+		return os.Rename(partial, kept)
+	})
+	return kept, err
+}
+
+func (h *Host) disk() string { return filepath.Join(h.dir, "layer") }
+
+// makeDisk creates the layer that keeps the host's changes to its root. names is its /etc/hosts.
+func (h *Host) makeDisk(names string) error {
+	for _, sub := range []string{"cgroup", "layer", "units"} {
+		if err := os.MkdirAll(filepath.Join(h.dir, sub), 0o755); err != nil {
+			return err
+		}
+	}
+	if err := unix.Mount("tmpfs", h.disk(), "tmpfs", 0, "mode=755"); err != nil {
+		return fmt.Errorf("mount the disk of %s: %w", h.Name, err)
+	}
+	id, err := newUUID()
+	etc := filepath.Join(h.disk(), "upper/etc")
+	err = errors.Join(err, os.MkdirAll(etc, 0o755))
+	for name, text := range map[string]string{"hostname": h.Name + "\n", "hosts": names, "resolv.conf": "", "machine-id": strings.ReplaceAll(id, "-", "") + "\n"} {
+		err = errors.Join(err, os.WriteFile(filepath.Join(etc, name), []byte(text), 0o644))
+	}
+	return err
+}
+
+func newUUID() (string, error) {
+	id, err := os.ReadFile("/proc/sys/kernel/random/uuid")
+	return strings.TrimSpace(string(id)), err
+}
+
+// PowerOn mends the link, and boots the host unless it runs. Its services may still be starting afterwards.
+func (h *Host) PowerOn(ctx context.Context) error {
+	h.power.Lock()
+	defer h.power.Unlock()
+	if err := h.MendLink(ctx); err != nil || h.machine.Load() != nil {
+		return err
+	}
+	return h.boot(ctx)
+}
+
+func (h *Host) boot(ctx context.Context) error {
+	id, err := newUUID()
+	if err != nil {
+		return err
+	}
+	m := &Machine{dir: h.dir, shared: h.network.Shared, cgroup: filepath.Base(filepath.Dir(h.dir)) + "-" + h.Name, bootEnv: []string{
+		"ROOT=" + h.root, "BOOT_ID=" + id, "SHARED_AT=" + SharedDir, "JOIN=nsenter --net=" + h.namespace.path(), "TARGET=multi-user.target",
+		"UNITS=/run/units:", // the colon adds systemd's usual directories
+	}}
+	h.boots.Add(1)
+	if err := m.boot(ctx); err != nil {
+		return fmt.Errorf("boot %s: %w", h.Name, err)
+	}
+	h.machine.Store(m)
+	go h.bootAfter(m)
+	return nil
+}
+
+// bootAfter boots the host again when m ends, unless its power was cut.
+func (h *Host) bootAfter(m *Machine) {
+	<-m.ended
+	h.power.Lock()
+	defer h.power.Unlock()
+	if !h.machine.CompareAndSwap(m, nil) {
+		return
+	}
+	err := m.Halt(context.Background())
+	if err == nil {
+		err = h.boot(context.Background())
+	}
+	if err != nil {
+		h.broken.Store(&err)
+	}
+}
+
+// PowerOff kills all processes at once. It cuts the link first, so that peers see only silence.
+func (h *Host) PowerOff(ctx context.Context) error { return errors.Join(h.CutLink(ctx), h.halt(ctx)) }
+
+func (h *Host) halt(ctx context.Context) error {
+	h.power.Lock()
+	defer h.power.Unlock()
+	m := h.machine.Swap(nil)
+	if m == nil {
+		return nil
+	}
+	// Frozen processes cannot react to each other's end. This fails only if the host has just shut down.
+	os.WriteFile(procPath(m.pid, "root/sys/fs/cgroup/cgroup.freeze"), []byte("1"), 0)
+	return m.Halt(ctx)
+}
+
+// Boots counts the boots of the host, including the first.
+func (h *Host) Boots() int { return int(h.boots.Load()) }
+
+// Run runs a bash script as root on the host, and returns what it wrote to stdout and stderr. It fails if
+// the host is down.
+func (h *Host) Run(ctx context.Context, script string) (string, error) {
+	m := h.machine.Load()
+	if err := h.broken.Load(); err != nil {
+		return "", *err
+	} else if m == nil {
+		return "", fmt.Errorf("%s is down", h.Name)
+	}
+	out, err := m.Output(ctx, "env", "HOME=/root", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "bash", "-euo", "pipefail", "-c", "exec 2>&1; cd; "+script)
+	if out = strings.TrimSpace(out); err != nil {
+		err = fmt.Errorf("on %s: %w\n%s", h.Name, err, out)
+	}
+	return out, err
+}
