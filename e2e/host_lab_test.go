@@ -1,0 +1,309 @@
+package e2e
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/model"
+)
+
+// hostLab is three Debian hosts that may be patched and rebooted. Each has a member from `theseus setup`, and
+// the packages of kvDeb and notesDeb; kv is registered. The CLI runs on another machine of their network.
+type hostLab struct {
+	t *testing.T
+	*lab.Network
+	apt      *lab.Repository
+	kv       *lab.KV
+	api      *http.Client
+	password string
+}
+
+const hostInstall = `install /share/bin/* /usr/local/bin
+echo '` + lab.RepositorySource + `' > /etc/apt/sources.list
+mkdir -p /etc/theseus/services
+printf '%s\n' "KV_ADDRESS=$IP:7001" "KV_PEERS=$PEERS" > /etc/theseus/services/kv.env
+apt-get update -qq; apt-get install -y -qq kv notes`
+
+func newHostLab(t *testing.T, build lab.Build) hostLab {
+	t.Helper()
+	bin, root := binaries(t, build), must[string](t)(builder.HostRoot(testContext(t)))
+	ctx, dir := testContext(t), must[string](t)(os.MkdirTemp("", "theseus-hosts-"))
+	network, err := lab.BootNetwork(ctx, dir, root, 3)
+	l := hostLab{t: t, Network: network, apt: network.NewRepository(), kv: network.KV()}
+	t.Cleanup(func() {
+		l.printLogsIfFailed()
+		check(t, errors.Join(network.Close(context.Background()), os.RemoveAll(dir)))
+	})
+	check(t, err)
+
+	check(t, os.Mkdir(l.shared("bin"), 0o755))
+	for _, name := range []string{"theseus", "theseusd"} {
+		check(t, os.Link(filepath.Join(bin, name), l.shared("bin/"+name)))
+	}
+	for name, text := range map[string]string{"bin/event": eventScript, "bin/gate": gateScript, "kv.yaml": kvRegistration, "events": ""} {
+		check(t, os.WriteFile(l.shared(name), []byte(text), 0o644))
+	}
+	l.publish(kvDeb(t, "1.0.0", "", ""), notesDeb("1.0.0", ""))
+	var peers []string
+	for _, h := range l.kv.Hosts {
+		peers = append(peers, h.Address)
+	}
+	var join string
+	for i, h := range l.Hosts {
+		l.on(h, "IP="+h.IP+" PEERS="+strings.Join(peers, ",")+"\n"+hostInstall)
+		if i == 0 {
+			join = l.on(h, "theseus setup --advertise "+h.IP+" 2>setup.log || { cat setup.log; exit 1; }")
+		} else {
+			l.on(h, join+" --advertise "+h.IP)
+		}
+	}
+	check(t, l.kv.AwaitHealthy(ctx))
+	l.onEach("theseus service register /share/kv.yaml --yes; theseus host enable")
+
+	l.password = l.on(l.Hosts[0], "cp /var/lib/theseus/tls/ca.pem /share; cat /var/lib/theseus/admin-password")
+	trusted := x509.NewCertPool()
+	trusted.AppendCertsFromPEM(must[[]byte](t)(os.ReadFile(l.shared("ca.pem"))))
+	l.api = &http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{DialContext: l.Dial, DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: trusted}}}
+	l.awaitSettled()
+	return l
+}
+
+// step runs a subtest with an empty list of events. Later steps build on it, so its failure ends the test.
+func (l hostLab) step(name string, test func(*testing.T, hostLab)) {
+	if !l.t.Run(name, func(t *testing.T) {
+		l := l
+		l.t = t
+		l.awaitSettled()
+		l.clearEvents()
+		test(t, l)
+	}) {
+		l.t.FailNow()
+	}
+}
+
+func (l hostLab) printLogsIfFailed() {
+	if !l.t.Failed() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	events, _ := os.ReadFile(l.shared("events")) // the set-up may have failed
+	fmt.Fprintf(l.t.Output(), "events:\n%s", events)
+	for _, h := range l.Hosts {
+		out, err := h.Run(ctx, "journalctl --quiet --lines 30 --unit 'theseus*' --unit kv")
+		fmt.Fprintf(l.t.Output(), "the end of the journal of %s (error: %v):\n%s\n", h.Name, err, out)
+	}
+}
+
+func (l hostLab) shared(name string) string { return filepath.Join(l.Shared, name) }
+
+func (l hostLab) publish(debs ...lab.Deb) {
+	l.t.Helper()
+	check(l.t, l.apt.Publish(testContext(l.t), debs...))
+}
+
+// on runs a script on a host.
+func (l hostLab) on(h *lab.Host, script string) string {
+	l.t.Helper()
+	out, err := h.Run(testContext(l.t), script)
+	check(l.t, err)
+	return out
+}
+
+func (l hostLab) onEach(script string) (outputs []string) {
+	l.t.Helper()
+	for _, h := range l.Hosts {
+		outputs = append(outputs, l.on(h, script))
+	}
+	return outputs
+}
+
+func (l hostLab) host(name string) *lab.Host {
+	l.t.Helper()
+	i := slices.IndexFunc(l.Hosts, func(h *lab.Host) bool { return h.Name == name })
+	if i < 0 {
+		l.t.Fatalf("there is no host %q", name)
+	}
+	return l.Hosts[i]
+}
+
+func (l hostLab) others(h *lab.Host) []*lab.Host {
+	return slices.DeleteFunc(slices.Clone(l.Hosts), func(other *lab.Host) bool { return other == h })
+}
+
+func (l hostLab) await(what string, cond func() (bool, error)) {
+	l.t.Helper()
+	check(l.t, lab.Until(testContext(l.t), what, cond))
+}
+
+// begin starts the CLI against a host's member. The result waits for it, checks its exit code, and returns its output.
+func (l hostLab) begin(via *lab.Host, args ...string) (wait func(code int) string) {
+	l.t.Helper()
+	line := slices.Concat(l.Enter(), []string{l.shared("bin/theseus")}, args)
+	cmd := exec.CommandContext(testContext(l.t), line[0], line[1:]...)
+	cmd.Env = []string{"HOME=" + l.t.TempDir(), "THESEUS_ENDPOINT=https://" + via.IP + ":8092", "THESEUS_CA_CERT=" + l.shared("ca.pem"), "THESEUS_KEY=admin:" + l.password}
+	var stdout, stderr strings.Builder
+	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	check(l.t, cmd.Start())
+	return func(code int) string {
+		l.t.Helper()
+		err := cmd.Wait()
+		l.t.Logf("theseus %s\n%s%s", strings.Join(args, " "), &stdout, &stderr)
+		if cmd.ProcessState.ExitCode() != code {
+			l.t.Fatalf("the command ended with %v, want the exit code %d", err, code)
+		}
+		return stdout.String() + stderr.String()
+	}
+}
+
+// theseus runs the CLI against n1, checks its exit code, and returns its output.
+func (l hostLab) theseus(code int, args string) string {
+	l.t.Helper()
+	return l.begin(l.Hosts[0], strings.Fields(args+" -o table")...)(code)
+}
+
+// askHosts decodes the answer of the first member that gives one.
+func askHosts[T any](l hostLab, path string) (v T, err error) {
+	for _, h := range l.Hosts {
+		r := must[*http.Request](l.t)(http.NewRequestWithContext(l.t.Context(), "GET", "https://"+h.IP+":8092"+path, nil))
+		r.SetBasicAuth("admin", l.password)
+		var answer *http.Response
+		if answer, err = l.api.Do(r); err != nil {
+			continue
+		}
+		if err = fmt.Errorf("%s answers %s", h.Name, answer.Status); answer.StatusCode == http.StatusOK {
+			err = json.NewDecoder(answer.Body).Decode(&v)
+		}
+		if answer.Body.Close(); err == nil {
+			break
+		}
+	}
+	return v, err
+}
+
+// awaitAnswer polls a route until its answer fits.
+func awaitAnswer[T any](l hostLab, path string, fits func(T) bool) (v T) {
+	l.t.Helper()
+	l.await("the expected answer to "+path, func() (_ bool, err error) {
+		if v, err = askHosts[T](l, path); err == nil && fits(v) {
+			return true, nil
+		}
+		time.Sleep(4 * lab.LookEvery) // the hosts need the CPU
+		return false, errors.Join(err, fmt.Errorf("the last one was %+v", v))
+	})
+	return v
+}
+
+func (l hostLab) awaitHosts(fits func([]model.Host) bool) []model.Host {
+	l.t.Helper()
+	return awaitAnswer(l, "/api/v3/hosts", fits)
+}
+
+// awaitSettled waits until kv is in service on every host, and every member has reported that.
+func (l hostLab) awaitSettled() {
+	l.t.Helper()
+	check(l.t, l.kv.AwaitHealthy(testContext(l.t)))
+	awaitAnswer(l, "/api/v3/services/kv?consistent=true", func(s model.Service) bool {
+		return len(s.Members) == len(l.Hosts) && !slices.ContainsFunc(s.Members, func(m model.ServiceMember) bool { return !m.Healthy })
+	})
+}
+
+// awaitRun waits until the status of the run fits, or the run has ended.
+func (l hostLab) awaitRun(fits func(lab.Status) bool) lab.Status {
+	l.t.Helper()
+	return awaitAnswer(l, lab.StatusPath+"?consistent=true", func(p struct{ Params lab.Status }) bool {
+		return p.Params.Status == "failed" || p.Params.Completed || fits(p.Params)
+	}).Params
+}
+
+func (l hostLab) awaitEnd() lab.Status {
+	l.t.Helper()
+	return l.awaitRun(func(lab.Status) bool { return false })
+}
+
+// receipt returns the receipt of the last run, which the CLI has verified.
+func (l hostLab) receipt() (r model.Receipt) {
+	l.t.Helper()
+	var signed model.SignedReceipt
+	check(l.t, json.NewDecoder(strings.NewReader(l.begin(l.Hosts[0], "system", "upgrade", "receipt", "-o", "json")(0))).Decode(&signed))
+	check(l.t, json.Unmarshal(must[[]byte](l.t)(base64.RawURLEncoding.DecodeString(signed.Payload)), &r))
+	return r
+}
+
+// wantVersions checks a package's version on each host.
+func (l hostLab) wantVersions(name string, want func(*lab.Host) string) {
+	l.t.Helper()
+	for _, h := range l.Hosts {
+		if got := l.on(h, "dpkg-query --show --showformat '${Version}' "+name); got != want(h) {
+			l.t.Errorf("%s has %s %s, want %s", h.Name, name, got, want(h))
+		}
+	}
+}
+
+func everywhere(version string) func(*lab.Host) string {
+	return func(*lab.Host) string { return version }
+}
+
+func onlyOn(h *lab.Host, version, elsewhere string) func(*lab.Host) string {
+	return func(other *lab.Host) string {
+		if other == h {
+			return version
+		}
+		return elsewhere
+	}
+}
+
+// wantClean checks that dpkg finds nothing wrong, and that no process maps a replaced file.
+func (l hostLab) wantClean() {
+	l.t.Helper()
+	for i, out := range l.onEach(`dpkg --audit; dpkg --verify kv notes; ls /var/lib/dpkg/updates; grep -sE ' /(usr|opt)/.*\(deleted\)$' /proc/[0-9]*/maps || true`) {
+		if out != "" {
+			l.t.Errorf("%s is not clean:\n%s", l.Hosts[i].Name, out)
+		}
+	}
+}
+
+// boots returns how often each host has booted.
+func (l hostLab) boots() (all []int) {
+	for _, h := range l.Hosts {
+		all = append(all, h.Boots())
+	}
+	return all
+}
+
+// wantReboots checks that these hosts, and no others, have booted once more since before.
+func (l hostLab) wantReboots(before []int, rebooted ...*lab.Host) {
+	l.t.Helper()
+	for i, h := range l.Hosts {
+		want := 0
+		if slices.Contains(rebooted, h) {
+			want = 1
+		}
+		if got := h.Boots() - before[i]; got != want {
+			l.t.Errorf("%s has rebooted %d times, want %d", h.Name, got, want)
+		}
+	}
+}
+
+func wantWords(t *testing.T, text string, words ...string) {
+	t.Helper()
+	for _, w := range words {
+		if !strings.Contains(text, w) {
+			t.Errorf("%q lacks %q", text, w)
+		}
+	}
+}

@@ -1,0 +1,162 @@
+package e2e
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/model"
+)
+
+const patchNow = "host patch --yes --probation 1s"
+
+// The steps share one lab, and a client writes throughout.
+func TestHosts_PatchAndMaintain(t *testing.T) {
+	t.Parallel()
+	l := newHostLab(t, v100)
+	l.step("list", checkHostList)
+	underLoad(t, l.kv)
+	l.step("harmless update", checkHarmlessUpdate)
+	l.step("patch and reboot", checkPatchAndReboot)
+	l.step("maintenance", checkHostMaintenance)
+	l.step("broken update", checkBrokenUpdate)
+	l.step("schedule", checkPatchSchedule)
+}
+
+func checkHostList(t *testing.T, l hostLab) {
+	l.publish(notesDeb("1.0.1", ""))
+	l.on(l.Hosts[0], "apt-get update -qq")
+	l.on(l.Hosts[1], "apt-get update -qq; cp /opt/kv/kv /opt/kv/new; mv /opt/kv/new /opt/kv/kv")
+	l.on(l.Hosts[2], "apt-mark hold notes; apt-get update -qq; "+needsReboot)
+
+	all := l.awaitHosts(func(all []model.Host) bool {
+		return all[0].Updates > 0 && len(all[1].NeedsRestart) > 0 && all[2].NeedsReboot == model.NeedYes && len(all[2].Packages) > 0
+	})
+	var got []string
+	for _, h := range all {
+		got = append(got, fmt.Sprint(h.Name, " ", h.Enabled, " ", h.Updates, " ", h.NeedsReboot, " ", h.NeedsRestart))
+	}
+	if want := []string{"n1 true 1 no []", "n2 true 1 no [kv]", "n3 true 0 yes []"}; !slices.Equal(got, want) {
+		t.Errorf("the hosts are %q, want %q", got, want)
+	}
+	wantWords(t, l.theseus(0, "host list"), "restart: kv (kv)", "0, 1 held", "reboot: /run/reboot-required exists", "theseus")
+
+	l.on(l.Hosts[1], "systemctl restart kv")
+	l.on(l.Hosts[2], "apt-mark unhold notes; rm /run/reboot-required")
+}
+
+func checkHarmlessUpdate(t *testing.T, l hostLab) {
+	const processes = "systemctl show kv theseusd --property InvocationID"
+	l.publish(notesDeb("1.1.0", ""))
+	before, boots := l.onEach(processes), l.boots()
+	wantWords(t, l.theseus(0, "host patch --dry-run"), "notes", "1.1.0")
+	l.wantVersions("notes", everywhere("1.0.0"))
+
+	l.theseus(0, patchNow)
+	l.wantVersions("notes", everywhere("1.1.0"))
+	l.wantReboots(boots)
+	if now := l.onEach(processes); !slices.Equal(now, before) {
+		t.Errorf("a service was restarted: %q, before %q", now, before)
+	}
+	if s := l.awaitEnd(); len(l.events()) > 0 || len(s.HandOvers) > 0 {
+		t.Errorf("kv saw %q, and the cluster's leader moved by %v", l.events(), s.HandOvers)
+	}
+}
+
+func checkPatchAndReboot(t *testing.T, l hostLab) {
+	const bootID = "cat /proc/sys/kernel/random/boot_id"
+	l.publish(kvDeb(t, "1.1.0", "", needsReboot))
+	before, boots := l.onEach(bootID), l.boots()
+
+	l.theseus(0, patchNow) // it follows the run through the reboot of its member
+	s := l.awaitEnd()
+	endsAs(t, s, model.OutcomeCompleted, "patched, rebooted")
+	l.wantOut(3)
+	l.wantReboots(boots, l.Hosts...)
+	if led := l.hostsWith("stop-as-leader"); len(led) > 0 || len(l.hostsWith("hand-over")) == 0 {
+		t.Errorf("kv's leader was not moved by a hand-over: %q", l.events())
+	}
+	if len(s.HandOvers) == 0 {
+		t.Error("the cluster's leader was not moved by a hand-over")
+	}
+	runsKV(t, l.kv, "1.1.0", "1.1.0", "1.1.0")
+	l.wantClean()
+
+	r, now := l.receipt(), l.onEach(bootID)
+	if r.Hosts == nil || !r.Hosts.Patch || r.Outcome != model.OutcomeCompleted || len(r.Members) != 3 {
+		t.Fatalf("the receipt says %+v", r)
+	}
+	for _, m := range r.Members {
+		i, w := slices.Index(l.Hosts, l.host(m.Name)), m.Host
+		if w == nil || !reflect.DeepEqual(w.Packages, []model.PackageChange{{Name: "kv", From: "1.0.0", To: "1.1.0"}}) ||
+			!w.Reboot || w.Before.ID != before[i] || w.After.ID != now[i] || now[i] == before[i] {
+			t.Errorf("the receipt has %+v for %s, which went from boot %s to %s", w, m.Name, before[i], now[i])
+		}
+	}
+}
+
+func checkHostMaintenance(t *testing.T, l hostLab) {
+	instance := must[*lab.KVHost](t)(l.kv.Leader(testContext(t)))
+	h := l.host(instance.Name)
+	other := l.others(h)[0]
+	for range 2 {
+		l.theseus(0, "host maintenance enter "+h.Name+" --reason new-disk --stop")
+	}
+	if state := l.on(h, "systemctl is-active kv || true"); state != "inactive" || len(l.hostsWith("stop-as-leader")) > 0 {
+		t.Errorf("kv is %s after %q", state, l.events())
+	}
+	wantWords(t, l.theseus(6, "host maintenance enter "+other.Name+" --reason second --wait 1s"), h.Name+" is in maintenance", "new-disk")
+	wantWords(t, l.theseus(6, "host reboot --yes "+other.Name), h.Name+" is in maintenance")
+	wantWords(t, l.theseus(0, "host list"), "in maintenance by admin (new-disk)")
+
+	for range 2 {
+		l.theseus(0, "host maintenance exit "+h.Name)
+	}
+	must[string](t)(instance.Ask(testContext(t), "GET", "/ready", ""))
+	if out := l.wantOut(1); out[0] != h {
+		t.Errorf("%s went out, not %s", out[0].Name, h.Name)
+	}
+}
+
+func checkBrokenUpdate(t *testing.T, l hostLab) {
+	l.publish(kvDeb(t, "1.2.0", "exits", ""), notesDeb("1.2.0", ""))
+	said := l.theseus(1, patchNow+" --health-wait 5s")
+	first := l.wantOut(1)[0]
+	wantWords(t, said, "changed packages: kv 1.1.0 -> 1.2.0, notes 1.1.0 -> 1.2.0")
+	endsAs(t, l.awaitEnd(), model.OutcomeFailed, first.Name, "kv")
+	l.wantVersions("kv", onlyOn(first, "1.2.0", "1.1.0"))
+	l.on(first, "test -e /var/lib/kv/drained")
+
+	// The next patch is the cure, and begins with that host.
+	l.publish(kvDeb(t, "1.2.1", "", ""))
+	wantWords(t, l.theseus(6, patchNow), "kv is not healthy")
+	l.theseus(0, patchNow+" --ignore unhealthy")
+	l.wantOut(3)
+	runsKV(t, l.kv, "1.2.1", "1.2.1", "1.2.1")
+	l.wantClean()
+}
+
+// Only n2 has an update, because a scheduled patch has the default probation.
+func checkPatchSchedule(t *testing.T, l hostLab) {
+	l.publish(notesDeb("1.3.0", ""))
+	for _, h := range l.others(l.Hosts[1]) {
+		l.on(h, "apt-get update -qq; apt-get install -y -qq notes")
+	}
+	now := time.Now().UTC()
+	l.begin(l.Hosts[0], "host", "schedule", now.Add(-time.Hour).Format("15:04-")+now.Add(time.Hour).Format("15:04 UTC"))(0)
+	status := awaitAnswer(l, "/api/v3/hosts/schedule", func(s model.PatchScheduleStatus) bool { return s.Last != nil })
+	if status.Last.Upgrade == "" {
+		t.Fatalf("the schedule was refused: %s", status.Last.Refusal)
+	}
+	endsAs(t, l.awaitEnd(), model.OutcomeCompleted, "n2: patched", "n1, n3: no updates")
+	l.wantVersions("notes", everywhere("1.3.0"))
+	if r := l.receipt(); !strings.Contains(r.StagedBy, "schedule") {
+		t.Errorf("the receipt names %q as the origin of the patch", r.StagedBy)
+	}
+	l.theseus(0, "host schedule off")
+	l.theseus(3, "host schedule")
+}
