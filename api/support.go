@@ -128,6 +128,8 @@ func (a *supportRoutes) parts(unrecorded error) []support.Part {
 		support.JSON("check", "findings of `theseus system upgrade check`", func(ctx context.Context) (model.CheckReport, error) { return d.Checker.Report(ctx, nil) }),
 		support.JSON("verify", "findings of `theseus system upgrade verify`", d.Verifier.Verify),
 		support.JSON("services", "services with version, health and drift on each host", d.Services.List),
+		support.JSON("hosts", "hosts with their updates, needs and maintenance", d.Hosts.List),
+		support.JSON("patch-schedule", "the patch schedule and its last result", viewed(d.Store, (*fsm.View).PatchSchedule)),
 		support.JSON("features", "features, with the reason for each that is off", local(d.Status.Features)),
 		support.JSON("jobs", "jobs, without their logs and checkpoints", local(a.jobs)),
 		support.JSON("backups", "names and locations of backups", d.Backups.List),

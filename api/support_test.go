@@ -1,6 +1,8 @@
 package api
 
 import (
+	"archive/tar"
+	"compress/gzip"
 	"context"
 	"encoding/json"
 	"io"
@@ -11,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/internal/logtail"
 	"github.com/theseusd/theseus/internal/support"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
 )
 
 // loopback answers a member's calls to itself.
@@ -76,5 +79,28 @@ func TestSupportBundle_Audited(t *testing.T) {
 	m.want(t, "GET", "/api/v3/system/support-bundle", "", 200, "")
 	if trail := m.want(t, "GET", "/api/v3/audit", "", 200, "").Body.String(); strings.Count(trail, "collected a support bundle") != 1 {
 		t.Errorf("the audit trail: %s", trail)
+	}
+}
+
+func TestSupportBundle_Hosts(t *testing.T) {
+	m := memberAtLevel(t, fsm.Level)
+	must(t, m.cluster, fsm.OpPatchSchedule, fsm.PatchSchedule{Schedule: &model.PatchSchedule{Window: "Sun 02:00-05:00"}, By: "admin"})
+	unpacked, err := gzip.NewReader(m.want(t, "GET", "/api/v3/system/support-bundle?timeout=600", "", 200, "").Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	files := map[string]string{}
+	for archive := tar.NewReader(unpacked); ; {
+		file, err := archive.Next()
+		if err != nil {
+			break
+		}
+		text, _ := io.ReadAll(archive) // a short read fails the comparison
+		files[strings.TrimPrefix(file.Name, support.Folder)] = string(text)
+	}
+	for file, want := range map[string]string{"hosts.json": `"libssl3"`, "patch-schedule.json": "Sun 02:00-05:00"} {
+		if !strings.Contains(files[file], want) {
+			t.Errorf("%s lacks %s: %s", file, want, files[file])
+		}
 	}
 }

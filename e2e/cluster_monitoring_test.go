@@ -32,8 +32,12 @@ func scrape(ctx context.Context, c *lab.Cluster, m *lab.Member) (scraped, error)
 	if a.Status != http.StatusOK {
 		return nil, a.Unexpected()
 	}
-	all := scraped{}
-	for line := range strings.Lines(string(a.Body)) {
+	return parseScrape(a.Body)
+}
+
+func parseScrape(text []byte) (all scraped, err error) {
+	all = scraped{}
+	for line := range strings.Lines(string(text)) {
 		at := strings.LastIndex(line, " ")
 		if strings.HasPrefix(line, "#") || at < 0 {
 			continue
@@ -145,13 +149,26 @@ func sawOutage(t *testing.T, s scraped, left time.Time, o outage) {
 // scheduleMetrics are the metrics that exist only with a backup schedule. TestBackupSchedule checks them.
 var scheduleMetrics = []string{"theseus_backup_due_timestamp_seconds", "theseus_backup_failed_attempts", "theseus_backup_last_success_timestamp_seconds"}
 
-// checkMetricNames checks that every metric used by the alert rules, dashboard and docs appears in a scrape, and that
-// all our metrics are documented. ofServices selects the service metrics or all others.
+func isHostMetric(name string) bool { return strings.HasPrefix(name, "theseus_host_") }
+
+// checkMetricNames runs checkRequiredMetrics for the service metrics, or for those of the members.
 func checkMetricNames(t *testing.T, ofServices bool, scrapes []scraped) {
 	t.Helper()
-	required := func(name string) bool {
-		return strings.HasPrefix(name, "theseus_service_") == ofServices && !slices.Contains(scheduleMetrics, name)
-	}
+	checkRequiredMetrics(t, scrapes, func(name string) bool {
+		return strings.HasPrefix(name, "theseus_service_") == ofServices && !isHostMetric(name) && !slices.Contains(scheduleMetrics, name)
+	})
+}
+
+// Only a host that is being patched has all of these metrics, so the test reads a recorded scrape.
+func TestMetricNames_Hosts(t *testing.T) {
+	text := must[[]byte](t)(os.ReadFile(filepath.Join(builder.Root(), "api", "metrics", "testdata", "patch.txt")))
+	checkRequiredMetrics(t, []scraped{must[scraped](t)(parseScrape(text))}, isHostMetric)
+}
+
+// checkRequiredMetrics checks that every required metric used by the alert rules, dashboard and docs appears in a
+// scrape, and that all our metrics are documented.
+func checkRequiredMetrics(t *testing.T, scrapes []scraped, required func(name string) bool) {
+	t.Helper()
 	there := map[string]bool{"up": true} // Prometheus's own
 	for _, s := range scrapes {
 		for series := range s {

@@ -16,14 +16,17 @@ func (s scrape) cluster(f report.Figures) {
 	}
 }
 
-// upgrade adds the metrics of the current upgrade. For a service upgrade it omits the series about theseusd's
-// versions and binaries.
+// upgrade adds the metrics of the current upgrade. For a run of services or hosts it omits the series about
+// theseusd's versions and binaries.
 func (s scrape) upgrade(f report.Figures) {
 	up := f.Upgrade
 	if up == nil {
 		return
 	}
-	ofDaemon := len(f.Passes) == 0
+	ofDaemon := len(f.Passes) == 0 && !up.TakesHost
+	if up.TakesHost {
+		s.is("host_run_info", "The current or latest run is a patch or a reboot of the hosts.")
+	}
 	if ofDaemon {
 		s.is("upgrade_info", "The current or latest upgrade.", "from", up.From, "to", up.To)
 	}

@@ -280,3 +280,169 @@ tests:
               summary: "The leader of theseus finds a member down, and no upgrade is the cause."
               description: "`theseus notify troubles` names the members. Start them, or remove them with `theseus system ha remove`."
       - {eval_time: 20m, alertname: TheseusMemberDown}
+  - name: a host that does not return from its reboot
+    interval: 1m
+    input_series:
+      - {series: 'theseus_host_run_info{job="theseus",instance="a"}', values: '1x90'}
+      - {series: 'theseus_host_out_since_seconds{job="theseus",instance="a",member="n2",cause="turn"}', values: '0x90'}
+      - {series: 'theseus_upgrade_turn_start_time_seconds{job="theseus",instance="a",member="n2"}', values: '0x90'}
+      - {series: 'theseus_upgrade_turn_limit_seconds{job="theseus",instance="a",member="n2"}', values: '3610x90'}
+      - {series: 'theseus_host_info{job="theseus",instance="b",member="n2"}', values: '1x9 stale'}
+      - {series: 'theseus_ready{job="theseus",instance="b"}', values: '1x9 stale'}
+      - {series: 'up{job="theseus",instance="b"}', values: '1x9 0x80'}
+    alert_rule_test:
+      - {eval_time: 24m, alertname: TheseusHostNotBack}
+      - eval_time: 26m
+        alertname: TheseusHostNotBack
+        exp_alerts:
+          - exp_labels: {job: "theseus", member: "n2", severity: "critical"}
+            exp_annotations:
+              summary: "n2 of theseus has not come back in its turn of a patch or a reboot."
+              description: "No other host goes meanwhile. Bring it back, or run `theseus host give-up n2`."
+      - {eval_time: 26m, alertname: TheseusMemberNotReady}
+      - {eval_time: 60m, alertname: TheseusHostTurnLasts}
+      - eval_time: 63m
+        alertname: TheseusHostTurnLasts
+        exp_alerts:
+          - exp_labels: {job: "theseus", member: "n2", severity: "critical"}
+            exp_annotations:
+              summary: "n2 of theseus is being patched or rebooted for longer than the deadline."
+              description: "Its turn does not expire. `theseus system upgrade status` shows what it waits for."
+      - {eval_time: 63m, alertname: TheseusMemberTurnTooLong}
+  - name: a patch that fails at one host
+    interval: 1m
+    input_series:
+      - {series: 'theseus_host_run_info{job="theseus",instance="a"}', values: '1x40'}
+      - {series: 'theseus_upgrade_status{job="theseus",instance="a",status="failed",outcome="failed"}', values: '_x20 1x20'}
+      - {series: 'theseus_host_out_since_seconds{job="theseus",instance="a",member="n2",cause="turn"}', values: '0x19 stale'}
+      - {series: 'theseus_service_healthy{job="theseus",instance="b",member="n2",service="kv"}', values: '0x40'}
+      - {series: 'theseus_service_drift{job="theseus",instance="b",member="n2",service="kv"}', values: '1x40'}
+    alert_rule_test:
+      - {eval_time: 19m, alertname: TheseusHostRunFailed}
+      - {eval_time: 19m, alertname: TheseusServiceUnhealthy}
+      - {eval_time: 19m, alertname: TheseusServiceDrift}
+      - eval_time: 21m
+        alertname: TheseusHostRunFailed
+        exp_alerts:
+          - exp_labels: {job: "theseus", severity: "critical"}
+            exp_annotations:
+              summary: "The patch or reboot of the hosts of theseus failed."
+              description: "There is no rollback. `theseus system upgrade why` shows the reason and the changed packages. Repair the host, then start again."
+      - {eval_time: 21m, alertname: TheseusUpgradeFailed}
+      - eval_time: 26m
+        alertname: TheseusServiceUnhealthy
+        exp_alerts:
+          - exp_labels: {job: "theseus", instance: "b", member: "n2", service: "kv", severity: "critical"}
+            exp_annotations:
+              summary: "kv is not healthy on n2 of theseus."
+              description: "`theseus service show kv` shows the reason."
+  - name: a failed upgrade is no failed patch
+    interval: 1m
+    input_series:
+      - {series: 'theseus_upgrade_status{job="theseus",instance="a",status="failed",outcome="failed"}', values: '1x10'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: TheseusHostRunFailed}
+  - name: a patch excuses different versions of a service, and not of theseusd
+    interval: 1m
+    input_series:
+      - {series: 'theseus_host_run_info{job="theseus",instance="a"}', values: '1x60'}
+      - {series: 'theseus_upgrade_status{job="theseus",instance="a",status="working"}', values: '1x60'}
+      - {series: 'theseus_service_info{job="theseus",instance="a",service="kv",version="1"}', values: '1x60'}
+      - {series: 'theseus_service_info{job="theseus",instance="b",service="kv",version="2"}', values: '1x60'}
+      - {series: 'theseus_build_info{job="theseus",instance="a",version="1"}', values: '1x60'}
+      - {series: 'theseus_build_info{job="theseus",instance="b",version="2"}', values: '1x60'}
+    alert_rule_test:
+      - {eval_time: 40m, alertname: TheseusServiceVersionsDiffer}
+      - eval_time: 40m
+        alertname: TheseusVersionsDiffer
+        exp_alerts:
+          - exp_labels: {job: "theseus", severity: "warning"}
+            exp_annotations:
+              summary: "The members of theseus run 2 versions, and no upgrade is running."
+              description: "`theseus system ha peers` shows each member's version, and `theseus system upgrade status` whether an upgrade can be continued."
+  - name: a registered service that has reported no version on one host
+    interval: 1m
+    input_series:
+      - {series: 'theseus_service_info{job="theseus",instance="a",service="kv",version="1"}', values: '1x60'}
+      - {series: 'theseus_service_info{job="theseus",instance="b",service="kv",version=""}', values: '1x60'}
+    alert_rule_test:
+      - {eval_time: 40m, alertname: TheseusServiceVersionsDiffer}
+  - name: a maintenance excuses only its own host, and only for a day
+    interval: 1m
+    input_series:
+      - {series: 'theseus_host_out_since_seconds{job="theseus",instance="a",member="n2",cause="maintenance"}', values: '0x1500'}
+      - {series: 'theseus_host_info{job="theseus",instance="b",member="n2"}', values: '1x9 stale'}
+      - {series: 'up{job="theseus",instance="b"}', values: '1x9 0x1490'}
+      - {series: 'theseus_host_info{job="theseus",instance="c",member="n3"}', values: '1x9 stale'}
+      - {series: 'up{job="theseus",instance="c"}', values: '1x9 0x20 1x1470'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: TheseusMemberNotReady
+        exp_alerts:
+          - exp_labels: {job: "theseus", instance: "c", severity: "warning"}
+            exp_annotations:
+              summary: "c of theseus is not ready, or cannot be scraped."
+              description: "`curl -k 'https://c/readyz?verbose'` shows which condition fails. Without an answer, check that theseusd runs; with one, the login of Prometheus."
+      - {eval_time: 23h, alertname: TheseusMemberNotReady}
+      - {eval_time: 23h, alertname: TheseusHostNotBack}
+      - {eval_time: 23h, alertname: TheseusHostMaintenanceLasts}
+      - eval_time: 24h30m
+        alertname: TheseusHostMaintenanceLasts
+        exp_alerts:
+          - exp_labels: {job: "theseus", member: "n2", severity: "warning"}
+            exp_annotations:
+              summary: "n2 of theseus has been in maintenance for over a day."
+              description: "No run can start. `theseus host list` shows the owner and the reason; `theseus host maintenance exit n2` ends it."
+      - eval_time: 24h30m
+        alertname: TheseusMemberNotReady
+        exp_alerts:
+          - exp_labels: {job: "theseus", instance: "b", severity: "warning"}
+            exp_annotations:
+              summary: "b of theseus is not ready, or cannot be scraped."
+              description: "`curl -k 'https://b/readyz?verbose'` shows which condition fails. Without an answer, check that theseusd runs; with one, the login of Prometheus."
+  - name: security updates that stay pending
+    interval: 1m
+    input_series:
+      - {series: 'theseus_host_security_since_seconds{job="theseus",instance="b",member="n2"}', values: '-690600x20'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: TheseusHostSecurityUpdates}
+      - eval_time: 11m
+        alertname: TheseusHostSecurityUpdates
+        exp_alerts:
+          - exp_labels: {job: "theseus", instance: "b", member: "n2", severity: "warning"}
+            exp_annotations:
+              summary: "n2 of theseus has had security updates pending for over 8 days."
+              description: "`theseus host patch --security` installs them. `theseus host schedule` shows why a scheduled patch did not start."
+  - name: a host that needs a reboot and a restart, and one that cannot tell
+    interval: 1m
+    input_series:
+      - {series: 'theseus_host_reboot_needed{job="theseus",instance="a",member="n1"}', values: '0x1500'}
+      - {series: 'theseus_host_reboot_needed{job="theseus",instance="b",member="n2"}', values: '1x1500'}
+      - {series: 'theseus_host_restart_needed{job="theseus",instance="b",member="n2",service="kv"}', values: '1x1500'}
+      - {series: 'theseus_host_unknown{job="theseus",instance="b",member="n2",what="reboot"}', values: '0x1500'}
+      - {series: 'theseus_host_unknown{job="theseus",instance="c",member="n3",what="reboot"}', values: '1x1500'}
+    alert_rule_test:
+      - {eval_time: 50m, alertname: TheseusHostUnknown}
+      - eval_time: 70m
+        alertname: TheseusHostUnknown
+        exp_alerts:
+          - exp_labels: {job: "theseus", instance: "c", member: "n3", what: "reboot", severity: "warning"}
+            exp_annotations:
+              summary: "n3 of theseus cannot tell whether it needs: reboot."
+              description: "The alerts about that cannot fire. `theseus host list` shows the reason."
+      - {eval_time: 23h, alertname: TheseusHostNeedsReboot}
+      - {eval_time: 23h, alertname: TheseusHostNeedsRestart}
+      - eval_time: 24h30m
+        alertname: TheseusHostNeedsReboot
+        exp_alerts:
+          - exp_labels: {job: "theseus", instance: "b", member: "n2", severity: "warning"}
+            exp_annotations:
+              summary: "n2 of theseus has needed a reboot for a day."
+              description: "`theseus host list` shows the reason, and `theseus host reboot --if-needed` reboots it."
+      - eval_time: 24h30m
+        alertname: TheseusHostNeedsRestart
+        exp_alerts:
+          - exp_labels: {job: "theseus", instance: "b", member: "n2", service: "kv", severity: "warning"}
+            exp_annotations:
+              summary: "kv has run a replaced file for a day on n2 of theseus."
+              description: "`theseus service restart kv` restarts it on one host at a time."

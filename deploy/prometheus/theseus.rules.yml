@@ -11,7 +11,7 @@ groups:
           description: "`theseus system upgrade status` shows what it waits for, and the commands to choose from."
 
       - alert: TheseusUpgradeFailed
-        expr: max by (job) (theseus_upgrade_status{outcome="failed"}) == 1
+        expr: max by (job) (theseus_upgrade_status{outcome="failed"}) == 1 unless on (job) theseus_host_run_info
         labels: {severity: critical}
         annotations:
           summary: The upgrade of {{ $labels.job }} failed.
@@ -25,7 +25,9 @@ groups:
           description: "`theseus system upgrade why` shows the reason. The alert ends when the upgrade is unstaged."
 
       - alert: TheseusMemberTurnTooLong
-        expr: time() - max by (job, member) (theseus_upgrade_turn_start_time_seconds) > max by (job, member) (theseus_upgrade_turn_limit_seconds)
+        expr: >-
+          time() - max by (job, member) (theseus_upgrade_turn_start_time_seconds) > max by (job, member) (theseus_upgrade_turn_limit_seconds)
+          unless on (job) theseus_host_run_info
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -40,8 +42,11 @@ groups:
           summary: "{{ $labels.job }} has no leader: it accepts no writes."
           description: "`theseus system ha peers` names the members that do not answer: start them. If they are lost for good: docs/recovery.md."
 
+      # A host may be down in its turn, and for a day in its maintenance. Its last scrape says which member it is.
       - alert: TheseusMemberNotReady
-        expr: up{job=~"theseus.*"} == 0 or theseus_ready == 0
+        expr: >-
+          (up{job=~"theseus.*"} == 0 or theseus_ready == 0)
+          unless on (job, instance) (last_over_time(theseus_host_info[1d]) and on (job, member) theseus_host_out_since_seconds)
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -73,7 +78,7 @@ groups:
       - alert: TheseusVersionsDiffer
         expr: >-
           count by (job) (count by (job, version) (theseus_build_info)) > 1
-          unless on (job) (theseus_upgrade_status{status="working"} unless on (job) theseus_service_upgrade_info)
+          unless on (job) (theseus_upgrade_status{status="working"} unless on (job) (theseus_service_upgrade_info or theseus_host_run_info))
         for: 30m
         labels: {severity: warning}
         annotations:
@@ -81,7 +86,7 @@ groups:
           description: "`theseus system ha peers` shows each member's version, and `theseus system upgrade status` whether an upgrade can be continued."
 
       - alert: TheseusServiceUnhealthy
-        expr: theseus_service_healthy == 0
+        expr: theseus_service_healthy == 0 unless on (job, member) theseus_host_out_since_seconds
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -89,7 +94,7 @@ groups:
           description: "`theseus service show {{ $labels.service }}` shows the reason."
 
       - alert: TheseusServiceDrift
-        expr: theseus_service_drift == 1
+        expr: theseus_service_drift == 1 unless on (job, member) theseus_host_out_since_seconds
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -98,7 +103,8 @@ groups:
 
       - alert: TheseusServiceVersionsDiffer
         expr: >-
-          count by (job, service) (count by (job, service, version) (theseus_service_info)) > 1
+          count by (job, service) (count by (job, service, version) (theseus_service_info{version!=""})) > 1
+          unless on (job) (theseus_host_run_info and on (job) theseus_upgrade_status{status="working"})
           unless on (job, service) (theseus_service_upgrade_info and on (job) theseus_upgrade_status{status="working"})
         for: 30m
         labels: {severity: warning}
@@ -141,3 +147,67 @@ groups:
         annotations:
           summary: The leader of {{ $labels.job }} finds a member down, and no upgrade is the cause.
           description: "`theseus notify troubles` names the members. Start them, or remove them with `theseus system ha remove`."
+
+      - alert: TheseusHostRunFailed
+        expr: max by (job) (theseus_upgrade_status{outcome="failed"} and on (job, instance) theseus_host_run_info) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: The patch or reboot of the hosts of {{ $labels.job }} failed.
+          description: "There is no rollback. `theseus system upgrade why` shows the reason and the changed packages. Repair the host, then start again."
+
+      - alert: TheseusHostNotBack
+        expr: >-
+          max by (job, member) (theseus_host_out_since_seconds{cause="turn"})
+          unless on (job, member) (theseus_host_info and on (job, instance) theseus_ready == 1)
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.member }} of {{ $labels.job }} has not come back in its turn of a patch or a reboot."
+          description: "No other host goes meanwhile. Bring it back, or run `theseus host give-up {{ $labels.member }}`."
+
+      - alert: TheseusHostTurnLasts
+        expr: time() - max by (job, member) (theseus_host_out_since_seconds{cause="turn"}) > max by (job, member) (theseus_upgrade_turn_limit_seconds)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.member }} of {{ $labels.job }} is being patched or rebooted for longer than the deadline."
+          description: "Its turn does not expire. `theseus system upgrade status` shows what it waits for."
+
+      - alert: TheseusHostMaintenanceLasts
+        expr: time() - max by (job, member) (theseus_host_out_since_seconds{cause="maintenance"}) > 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.member }} of {{ $labels.job }} has been in maintenance for over a day."
+          description: "No run can start. `theseus host list` shows the owner and the reason; `theseus host maintenance exit {{ $labels.member }}` ends it."
+
+      # Eight days, so that a weekly schedule has had its chance.
+      - alert: TheseusHostSecurityUpdates
+        expr: time() - theseus_host_security_since_seconds > 8 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.member }} of {{ $labels.job }} has had security updates pending for over 8 days."
+          description: "`theseus host patch --security` installs them. `theseus host schedule` shows why a scheduled patch did not start."
+
+      - alert: TheseusHostNeedsReboot
+        expr: theseus_host_reboot_needed == 1
+        for: 1d
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.member }} of {{ $labels.job }} has needed a reboot for a day."
+          description: "`theseus host list` shows the reason, and `theseus host reboot --if-needed` reboots it."
+
+      - alert: TheseusHostNeedsRestart
+        expr: theseus_host_restart_needed == 1
+        for: 1d
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.service }} has run a replaced file for a day on {{ $labels.member }} of {{ $labels.job }}."
+          description: "`theseus service restart {{ $labels.service }}` restarts it on one host at a time."
+
+      - alert: TheseusHostUnknown
+        expr: theseus_host_unknown == 1 unless on (job, member) theseus_host_out_since_seconds
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.member }} of {{ $labels.job }} cannot tell whether it needs: {{ $labels.what }}."
+          description: "The alerts about that cannot fire. `theseus host list` shows the reason."

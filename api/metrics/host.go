@@ -1,0 +1,50 @@
+package metrics
+
+import (
+	"time"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/report"
+)
+
+// host adds the state of this member's host. h is nil unless the host is enabled.
+func (s scrape) host(member string, h *model.HostStatus) {
+	s.is("host_info", "The name of this member, by which alerts find its host's turn or maintenance.", "member", member)
+	if h == nil {
+		return
+	}
+	const unknownHelp = "Whether this host could not determine its updates, or its need for a reboot."
+	rebootKnown := h.NeedsReboot == model.NeedYes || h.NeedsReboot == model.NeedNo
+	s.flag("host_unknown", unknownHelp, h.Unknown != "", "member", member, "what", "updates")
+	s.flag("host_unknown", unknownHelp, !rebootKnown, "member", member, "what", "reboot")
+	if h.Unknown == "" {
+		s.updates(member, h)
+	}
+	if rebootKnown {
+		s.flag("host_reboot_needed", "Whether this host needs a reboot; absent if that is unknown.", h.NeedsReboot == model.NeedYes, "member", member)
+	}
+	for _, service := range h.NeedsRestart {
+		s.is("host_restart_needed", "A service on this host that runs a replaced file.", "member", member, "service", service)
+	}
+}
+
+func (s scrape) updates(member string, h *model.HostStatus) {
+	for class, count := range map[string]int{"security": h.SecurityUpdates, "other": h.Updates - h.SecurityUpdates, "left-out": len(h.Packages) - h.Updates} {
+		s.gauge("host_updates", "Pending updates of this host's packages; a patch installs all but the class left-out.", float64(count), "member", member, "class", class)
+	}
+	if since, err := time.Parse(time.RFC3339, h.SecuritySince); err == nil {
+		s.timestamp("host_security_since_seconds", "Time since which this host has had security updates without a break.", since, "member", member)
+	}
+}
+
+// hostsOut adds the hosts that are in maintenance, or have a turn in a patch or a reboot. Every member
+// reports them, since such a host may be down.
+func (s scrape) hostsOut(f report.Figures) {
+	const name, help = "host_out_since_seconds", "Start time of a host's maintenance, or of its turn in a patch or a reboot."
+	for _, m := range f.Members {
+		s.timestamp(name, help, m.Maintenance, "member", m.Name, "cause", "maintenance")
+		if f.Upgrade != nil && f.Upgrade.TakesHost {
+			s.timestamp(name, help, m.Turn, "member", m.Name, "cause", "turn")
+		}
+	}
+}
