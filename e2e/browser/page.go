@@ -109,11 +109,17 @@ func (p *Page) Click(text string) error {
 	return nil
 }
 
-// Visit clicks the link to another view, and waits until that view is current. The page learns the new
-// address shortly after the click, and shows the old view until then.
+// Visit clicks the tab of another view, after that of its group if it has one, and waits until that view is
+// current. The page learns the new address shortly after the click, and shows the old view until then.
 func (p *Page) Visit(link string) error {
-	if err := p.Click(link); err != nil {
-		return err
+	tab := fmt.Sprintf(`//nav/a[.=%q]`, link)
+	group := fmt.Sprintf(`//header/nav/a[. = %s/parent::nav/@aria-label]`, tab)
+	err := p.do(chromedp.Click(fmt.Sprintf(`(%s[not(../@hidden)] | %s[%[1]s/../@hidden])[1]`, tab, group)))
+	if err == nil {
+		err = p.do(chromedp.Click(tab))
+	}
+	if err != nil {
+		return fmt.Errorf("visit %q: %w", link, err)
 	}
 	return p.AwaitView(link)
 }

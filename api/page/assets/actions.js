@@ -1,21 +1,21 @@
 // The upgrade actions that the members currently offer to an operator.
-import { namesOf } from "./services.js";
+import { namesOf, packagelessName } from "./services.js";
 
 const titles = {
-  start: ({ to, outcome, restart }) => `Start ${restart ?? `the upgrade to ${to}`}${outcome ? " again" : ""}`,
+  start: ({ to, outcome, run }) => `Start ${run ?? `the upgrade to ${to}`}${outcome ? " again" : ""}`,
   cancel: ({ scheduled }) => (scheduled ? "Cancel the scheduled start" : "Cancel the rollback"),
   resume: () => "Resume",
   pause: () => "Pause",
   complete: ({ status }) => (status === "working" ? "Pass the point of no return" : "Complete now"),
   rollback: ({ from }) => `Roll back to ${from}`,
-  unstage: ({ to, status, permanent, restart }) => (status === "working" ? "Stop and unstage" : permanent ? `Make ${to} permanent and unstage it` : `Unstage ${restart ?? to}`),
+  unstage: ({ to, status, permanent, run }) => (status === "working" ? "Stop and unstage" : permanent ? `Make ${to} permanent and unstage it` : `Unstage ${run ?? to}`),
 };
 
 // actionsOf returns the buttons for an upgrade. An unknown action uses its command as its title.
 export function actionsOf(params) {
   const { of, from, to } = namesOf(params);
-  const about = { from: of + from, to: of + to, restart: params.restart && `the restart of ${params.service}`, status: params.status, outcome: params.outcome, scheduled: params.scheduled,
-    permanent: params.status === "finished" && !params.completed };
+  const about = { from: of + from, to: of + to, run: packagelessName(params), status: params.status, outcome: params.outcome, scheduled: params.scheduled,
+    permanent: params.status === "finished" && !params.completed && !params.hosts };
   return (params.actions ?? []).map((action) => ({
     ...action,
     archive: params.archive, // the request names the upgrade that the operator was asked about

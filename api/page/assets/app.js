@@ -6,6 +6,7 @@ import { upload } from "./upload.js";
 import { Api } from "./views/api.js";
 import { Audit } from "./views/audit.js";
 import { Backups } from "./views/backups.js";
+import { Hosts } from "./views/hosts.js";
 import { Jobs } from "./views/jobs.js";
 import { Login } from "./views/login.js";
 import { Members } from "./views/members.js";
@@ -18,19 +19,21 @@ import { Upgrade } from "./views/upgrade.js";
 import { Users } from "./views/users.js";
 import { Watch } from "./watch.js";
 
+// The views of a group share one tab, which opens the first of them.
 const views = [
   { name: "now", title: "Now", View: Now },
   { name: "upgrade", title: "Upgrade", View: Upgrade },
+  { name: "hosts", title: "Hosts", View: Hosts },
   { name: "services", title: "Services", View: Services },
   { name: "story", title: "Story", View: Story },
-  { name: "profiles", title: "Profiles", View: Profiles },
-  { name: "jobs", title: "Jobs", View: Jobs },
-  { name: "backups", title: "Backups", View: Backups },
-  { name: "notifications", title: "Notify", View: Notifications },
-  { name: "audit", title: "Audit", View: Audit },
-  { name: "members", title: "Members", View: Members },
-  { name: "users", title: "Users", View: Users, role: "admin" },
-  { name: "api", title: "API", View: Api },
+  { name: "profiles", title: "Profiles", View: Profiles, group: "Data" },
+  { name: "jobs", title: "Jobs", View: Jobs, group: "Data" },
+  { name: "backups", title: "Backups", View: Backups, group: "Data" },
+  { name: "members", title: "Members", View: Members, group: "Cluster" },
+  { name: "users", title: "Users", View: Users, group: "Cluster", role: "admin" },
+  { name: "notifications", title: "Notify", View: Notifications, group: "Cluster" },
+  { name: "audit", title: "Audit", View: Audit, group: "Cluster" },
+  { name: "api", title: "API", View: Api, group: "Cluster" },
 ];
 
 function App() {

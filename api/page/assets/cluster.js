@@ -21,7 +21,7 @@ export function membersOf(seen) {
       role: peer.Leader ? "leader" : peer.Observer ? "observer" : "follower", voter: peer.Voter,
       offline: peer.Offline, up: peer.Since, trouble: peer.Reason ?? "", applied: peer.Applied, behind: applied - peer.Applied,
       version: peer.Version, image: peer.Image,
-      step: row.step ?? "", since: row.since ?? "", reason: row.reason ?? "", attempt: row.attempt ?? 0, steps: row.steps ?? [], impact: row.impact,
+      step: row.step ?? "", since: row.since ?? "", reason: row.reason ?? "", attempt: row.attempt ?? 0, steps: row.steps ?? [], impact: row.impact, host: row.host,
     };
   });
 }

@@ -1,5 +1,6 @@
 // Helpers for services: their hosts, shown instead of the members, and the names of their upgrades.
 import { membersOf } from "./cluster.js";
+import { inHostRun, nounOf } from "./hosts.js";
 import { useRead } from "./read.js";
 
 // ofService reports whether a current or past upgrade is a service upgrade.
@@ -18,9 +19,13 @@ export function namesOf(upgrade) {
 // labelOf is a service's Debian version if it has one, with the epoch only if its own version has one too.
 export const labelOf = (version, deb) => (version.includes(":") ? deb : deb?.replace(/^\d+:/, "")) ?? version;
 
+// packagelessName names a run that has no package and no versions. It is undefined for an upgrade.
+export const packagelessName = (upgrade) => (upgrade.restart || upgrade.hosts ? `the ${titleOf(upgrade)}` : undefined);
+
 // titleOf names an upgrade of the history.
 export function titleOf(past) {
   if (past.restart) return `restart of ${past.service}`;
+  if (past.hosts) return `${nounOf(past.hosts)} of the hosts`;
   return `${past.service ? `${past.service} ` : ""}${past["from-label"] ?? past.from} → ${past["to-label"] ?? past.to}`;
 }
 
@@ -35,7 +40,8 @@ export function healthOf(host) {
 export function useSubject(seen, session) {
   const upgrade = seen.upgrade?.completed ? null : seen.upgrade;
   const { data: services } = useRead(session, "services", ofService(upgrade) ? 1000 : 10000, seen.news.members);
-  return { upgrade, services, members: ofService(upgrade) ? hostsOf(seen, services ?? []) : membersOf({ ...seen, upgrade }) };
+  const members = ofService(upgrade) ? hostsOf(seen, services ?? []) : membersOf({ ...seen, upgrade });
+  return { upgrade, services, members: upgrade?.hosts ? members.map(inHostRun) : members };
 }
 
 // hostsOf joins each row of an upgrade of services with the last probe of its instance.

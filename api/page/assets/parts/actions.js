@@ -2,7 +2,7 @@
 import { actionsOf } from "../actions.js";
 import { html, useState } from "../html.js";
 import { Moment } from "../moment.js";
-import { namesOf } from "../services.js";
+import { namesOf, packagelessName } from "../services.js";
 import { Icon } from "./icon.js";
 import { Question } from "./question.js";
 import { StartOptions, optionsIn } from "./start.js";
@@ -18,7 +18,7 @@ export function Actions({ upgrade, session, report, start }) {
     return session.client.send(method, path.replace("/api/v3/", ""), options ? { ...body, ...optionsIn(form) } : body, { "X-Theseus-Upgrade": archive });
   };
   return html`<section class="actions" aria-label="Actions">
-    ${actions.map((action) => action.id === "start" && start === "elsewhere" && !upgrade.restart ? html`<${Review} key="review" upgrade=${upgrade} main=${action.main} />` : html`<button key=${action.id} class="action ${action.main ? "main" : ""} ${action.danger ? "danger" : ""}" onClick=${() => ask(action)}>
+    ${actions.map((action) => action.id === "start" && start === "elsewhere" && !packagelessName(upgrade) ? html`<${Review} key="review" upgrade=${upgrade} main=${action.main} />` : html`<button key=${action.id} class="action ${action.main ? "main" : ""} ${action.danger ? "danger" : ""}" onClick=${() => ask(action)}>
       <b>${action.title}</b><span>${action.text}</span><${Undo} action=${action} />
     </button>`)}
     ${asked && html`<${Question} title=${`${asked.title}?`} confirm=${asked.title} danger=${asked.danger} run=${run} close=${() => ask(null)}>

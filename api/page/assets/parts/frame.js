@@ -5,19 +5,25 @@ import { Moment } from "../moment.js";
 
 export function Frame({ session, seen, views, at, children }) {
   const main = useFocusFallback();
+  const tabs = [...Map.groupBy(views, (view) => view.group ?? view.title)];
   return html`
     <a class="skip" href="#main">Skip to the content</a>
     <header class="top">
       <a class="brand" href="#/now"><img src="page/logo.svg" alt="" width="27" height="18" />theseus</a>
-      <nav aria-label="Views">${views.map((view) => html`<a key=${view.name} href=${`#/${view.name}`} aria-current=${view === at ? "page" : undefined}>${view.title}</a>`)}</nav>
+      <nav aria-label="Views">${tabs.map(([title, [first]]) => html`<${Tab} key=${title} title=${title} view=${first} current=${first.group ? first.group === at.group && "true" : first === at && "page"} />`)}</nav>
       <${Link} seen=${seen} />
       <span class="user">${session.user} · ${session.role}</span>
       <button class="quiet" onClick=${() => session.logOut()}>Log out</button>
     </header>
+    ${tabs.filter(([, [first]]) => first.group).map(([title, group]) => html`<nav key=${title} class="group" aria-label=${title} hidden=${title !== at.group}>
+      ${group.map((view) => html`<${Tab} key=${view.name} title=${view.title} view=${view} current=${view === at && "page"} />`)}
+    </nav>`)}
     ${seen.lost && seen.peers && html`<${Lost} seen=${seen} />`}
     ${seen.served !== seen.info?.version && seen.upgrade?.status !== "working" && html`<p class="notice" role="status">This page is of ${seen.served}, and ${seen.info.server_hostname} runs ${seen.info.version}. <button onClick=${() => location.reload()}>Reload it</button></p>`}
     <main id="main" ref=${main} tabindex="-1">${children}</main>`;
 }
+
+const Tab = ({ title, view, current }) => html`<a href=${`#/${view.name}`} aria-current=${current || undefined}>${title}</a>`;
 
 function Link({ seen }) {
   const name = seen.info?.server_hostname;

@@ -1,5 +1,6 @@
 // The cluster's state as one sentence and three numbers in fixed positions.
 import { quorumOf } from "../cluster.js";
+import { nounOf } from "../hosts.js";
 import { html } from "../html.js";
 import { impactOf } from "../impact.js";
 import { span, useClock } from "../moment.js";
@@ -19,6 +20,7 @@ function sentence(seen, members) {
   const { upgrade } = seen;
   if (!upgrade || (upgrade.completed && upgrade.status === "finished")) return atRest(members);
   if (upgrade.restart) return restarting(upgrade, members);
+  if (upgrade.hosts) return hostRun(upgrade);
   const { of, from, to } = namesOf(upgrade);
   const doing = (upgrade["working-state"] ?? "").replace(/^rolling back[^:]*: /, "");
   switch (upgrade.status) {
@@ -47,6 +49,13 @@ function restarting(upgrade, hosts) {
   if (upgrade.status === "failed") return { title: `The restart of ${upgrade.service} has failed`, more: `${upgrade["final-state"]}. ${serving(hosts)}` };
   if (upgrade.status === "finished") return { title: upgrade["final-state"], more: serving(hosts) };
   return { title: upgrade.paused ? `The restart of ${upgrade.service} is paused` : `Restarting ${upgrade.service}`, more: upgrade["working-state"] ?? upgrade["waiting-for"]?.what };
+}
+
+function hostRun(upgrade) {
+  const name = `The ${nounOf(upgrade.hosts)} of the hosts`;
+  if (upgrade.status !== "working") return { title: `${name} has ${upgrade.status}`, more: upgrade["final-state"] };
+  const doing = upgrade.hosts.patch ? "Patching the hosts" : "Rebooting the hosts";
+  return { title: upgrade.paused ? `${name} is paused` : doing, more: upgrade["working-state"] ?? upgrade["waiting-for"]?.what };
 }
 
 // serving describes the version that the cluster ended up running.
@@ -78,6 +87,7 @@ function Numbers({ seen, members }) {
   const problems = (upgrade?.issues ?? seen.info.errors).length + members.filter((member) => member.offline || member.probed?.Healthy === false).length;
   const through = members.filter(isThrough).length;
   if (!upgrade || upgrade.completed || upgrade.status === "staged") return html`<${Number} value=${problems} of=${problems === 1 ? "problem" : "problems"} bad=${problems > 0} />`;
+  if (upgrade.hosts) return html`<${Number} value=${through} unit="of ${upgrade.nodes.length}" of="hosts done" /><${Left} upgrade=${upgrade} />`;
   if (!impact) return html`<${Number} value=${through} unit="of ${members.length}" of="${unitOf(members)}s ${upgrade.restart ? "restarted" : "upgraded"}" /><${Left} upgrade=${upgrade} />`;
   return html`
     <${Number} value=${impact.failed} unit="of ${impact.probes.toLocaleString()}" of="requests failed" good=${impact.failed === 0} bad=${impact.failed > 0} />

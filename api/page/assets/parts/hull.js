@@ -58,7 +58,9 @@ function versions(member, state, upgrade) {
 
 const states = { new: "current", old: "to be upgraded", turn: "being upgraded", failed: "needs attention" };
 
+const hostStates = { new: "done", old: "not done", turn: "has the turn", failed: "needs attention" };
+
 // spoken describes the drawing for screen readers.
 function spoken(planks) {
-  return planks.map(({ member, state }) => `${member.name}: ${member.version}, ${member.role}, ${states[state]}`).join("; ");
+  return planks.map(({ member, state }) => `${member.name}: ${member.version}, ${member.role}, ${(member.ofHosts ? hostStates : states)[state]}`).join("; ");
 }

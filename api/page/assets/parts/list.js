@@ -12,6 +12,6 @@ export function List({ title, note, read, rows, columns, empty, above, children 
     ${rows?.length === 0 && html`<p class="note">${empty}</p>`}
     ${rows?.length > 0 && html`<section class="panel list"><table>
       <thead><tr>${columns.map(([name, , wide]) => html`<th key=${name} class=${wide ?? ""}>${name}</th>`)}</tr></thead>
-      <tbody>${rows.map((row, i) => html`<tr key=${row.id ?? row.name ?? i}>${columns.map(([name, cell, wide]) => html`<td key=${name} class=${wide ?? ""}>${cell(row)}</td>`)}</tr>`)}</tbody>
+      <tbody>${rows.map((row, i) => html`<tr key=${row.id ?? row.name ?? i}>${columns.map(([name, cell, wide]) => html`<td key=${name} class=${wide ?? ""} data-title=${name}>${cell(row)}</td>`)}</tr>`)}</tbody>
     </table></section>`}`;
 }

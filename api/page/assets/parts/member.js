@@ -5,20 +5,23 @@ import { Moment, span } from "../moment.js";
 import { healthOf } from "../services.js";
 import { attemptOf, lasted } from "../steps.js";
 import { Icon } from "./icon.js";
+import { Absence } from "./maintenance.js";
 import { Prose } from "./prose.js";
 import { Rail } from "./rail.js";
+import { WorkNotes } from "./work.js";
 
 const roles = { leader: "flag", follower: "ring", observer: "eye", host: "ring" };
 
-export function Member({ member, seen }) {
+export function Member({ member, seen, session }) {
   const { state } = plankOf(member, seen);
   const running = seen.upgrade && !["staged", undefined].includes(seen.upgrade.status) && member.step;
   return html`<article class="member ${state}" aria-label=${member.name}>
     <header><h3>${member.name}</h3><span class="role ${member.role}"><${Icon} name=${roles[member.role]} />${member.service ? `${member.service}${member.role === "leader" ? " leader" : ""}` : member.role}</span></header>
-    <${Version} member=${member} seen=${seen} />
+    <${member.ofHosts ? Work : Version} member=${member} seen=${seen} />
     ${running && html`<${Rail} member=${member} runs=${seen.upgrade.status === "working"} back=${directionOf(seen.upgrade) === "back"} />`}
     ${member.reason && html`<p class="reason"><${Prose} text=${member.reason} /></p>`}
     ${member.trouble && html`<p class="reason"><${Prose} text=${member.trouble} /></p>`}
+    ${member.offline && !hasTurn(member) && html`<${Absence} name=${member.name} session=${session} />`}
     ${member.probed?.Issues?.map((issue) => html`<p key=${issue} class="reason">drift: <${Prose} text=${issue} /></p>`)}
     <${member.service ? HostFacts : Facts} member=${member} restart=${lasted(attemptOf(member.steps).leaving)} />
   </article>`;
@@ -30,6 +33,8 @@ function Version({ member, seen }) {
     ${target && target !== member.version && html`<span>→ ${target}</span>`}
     <code title=${member.image}>${shortly(member.image)}</code></p>`;
 }
+
+const Work = ({ member }) => html`<div><p class="version of-host"><b>${member.version}</b></p>${member.host && html`<${WorkNotes} work=${member.host} />`}</div>`;
 
 // targetOf returns the version that members are moving to, or "" if there is none.
 function targetOf(upgrade) {
@@ -58,14 +63,15 @@ function Facts({ member, restart }) {
     <li class=${member.offline ? "bad" : "good"}><${Icon} name=${member.offline ? "cross" : "check"} />${health(member)}</li>
     ${!member.offline && html`<li>${member.role === "leader" ? html`log index <b>${member.applied.toLocaleString()}</b>` : html`behind <b>${entries(member.behind)}</b>`}</li>`}
     ${member.up && html`<li>up since <b><${Moment} at=${member.up} /></b></li>`}
-    ${isFinite(restart) && html`<li>restarted in <b>${span(restart)}</b></li>`}
+    ${isFinite(restart) && !member.ofHosts && html`<li>restarted in <b>${span(restart)}</b></li>`}
     ${member.attempt > 1 && html`<li>attempt <b>${member.attempt}</b></li>`}
   </ul>`;
 }
 
 function health(member) {
   if (!member.offline) return "answers";
-  return hasTurn(member) ? "restarts" : "does not answer";
+  if (member.host?.stage === "rebooting" && hasTurn(member)) return "reboots";
+  return hasTurn(member) && !member.ofHosts ? "restarts" : "does not answer";
 }
 
 const entries = (count) => (count === 1 ? "1 entry" : `${count.toLocaleString()} entries`);

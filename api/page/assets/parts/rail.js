@@ -16,7 +16,7 @@ export function Rail({ member, runs, back }) {
   return html`<ol class="rail" aria-label="Steps of ${member.name}">
     ${stops.map((step, i) => {
       const place = end ? (i === at ? "end" : step in steps || (i === 0 && steps.claimed) ? "past" : "future") : placeOf(i, at);
-      return html`<${Stop} key=${step} step=${step} place=${place} icon=${end} since=${runs && member.since} took=${lasted(steps[step])} />`;
+      return html`<${Stop} key=${step} step=${step} word=${wordFor(step, member)} place=${place} icon=${end} since=${runs && member.since} took=${lasted(steps[step])} />`;
     })}
   </ol>`;
 }
@@ -26,12 +26,15 @@ function placeOf(i, at) {
   return i < at ? "past" : "future";
 }
 
-function Stop({ step, place, icon, since, took }) {
+// In a patch or a reboot, the step leaving covers the installation, the restarts and the reboot.
+const wordFor = (step, member) => (member.ofHosts && step === "leaving" ? (member.host?.stage ?? "working") : (words[step] ?? step));
+
+function Stop({ step, word, place, icon, since, took }) {
   const counts = place === "present" && since;
   const now = useClock(counts ? 500 : 0);
   const sign = { past: "check", present: step === "waiting" ? "dot" : "half", end: icon }[place];
   const time = counts ? now - new Date(since) : place === "past" ? took : NaN;
   return html`<li class="${place} ${step}" aria-current=${place === "present" ? "step" : undefined}>
-    <i>${sign && html`<${Icon} name=${sign} />`}</i>${words[step] ?? step}<small>${isFinite(time) ? span(time) : "\u00a0"}</small>
+    <i>${sign && html`<${Icon} name=${sign} />`}</i>${word}<small>${isFinite(time) ? span(time) : "\u00a0"}</small>
   </li>`;
 }

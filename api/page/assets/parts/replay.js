@@ -1,4 +1,5 @@
 // The cluster as it was at any line of a transcript.
+import { inHostRun } from "../hosts.js";
 import { html, useState } from "../html.js";
 import { Moment } from "../moment.js";
 import { Hull } from "./hull.js";
@@ -11,7 +12,7 @@ export function Replay({ past, lines }) {
   const line = lines[Math.min(chosen, last)];
   const back = lines.slice(0, chosen + 1).some(({ phase }) => phase === "reverting");
   const members = membersAt(past, line, back);
-  const through = members.filter((member) => member.step === "done").length;
+  const through = members.filter((member) => ["done", "skipped"].includes(member.step)).length;
   const upgrade = { restart: past.restart, "from-version": past.from, "to-version": past.to, progress: (100 * through) / members.length, "roll-back": back && "asked" };
   return html`<div class="replay">
     <${Hull} seen=${{ upgrade }} members=${members} past />
@@ -28,6 +29,7 @@ function membersAt(past, line, back) {
     const step = member.steps.findLast((one) => new Date(one.began) <= new Date(line.at))?.step ?? "waiting";
     const to = past.passes?.find((pass) => pass.service === member.service).to ?? past.to;
     const role = member.name === line.leader ? "leader" : "member";
+    if (past.hosts) return inHostRun({ ...member, role, step });
     return { id: `${member.id} ${member.service}`, name: past.passes?.length > 1 ? `${member.name} ${member.service}` : member.name, role, step, version: upgraded.includes(step) ? to : member.from };
   });
 }

@@ -4,6 +4,7 @@ import { ofService } from "../services.js";
 
 // StartOptions lets the operator accept a check's soft findings, by name.
 export function StartOptions({ report, upgrade }) {
+  if (upgrade.hosts) return html`<fieldset><${HostRunOptions} /></fieldset>`;
   const unit = ofService(upgrade) ? "host" : "member";
   const found = [...(report?.findings ?? []), ...(report?.members ?? []).flatMap((member) => member.findings)];
   const soft = [...new Map(found.filter((finding) => finding.severity === "soft").map((finding) => [finding.name, finding])).values()];
@@ -19,6 +20,11 @@ export function StartOptions({ report, upgrade }) {
     <label>Upgrade ${unit}s only in this window<input name="window" placeholder="Mon-Fri 22:00-04:00 Europe/Berlin" /></label>
   </fieldset>`;
 }
+
+// HostRunOptions has the options of a patch or a reboot.
+export const HostRunOptions = () => html`
+  <label>Each host has to stay healthy for<input name="probation" placeholder="10s" pattern="([0-9]+(h|m|s|ms))+" /></label>
+  <label>Begin a host's turn only in this window<input name="window" placeholder="Sun 02:00-05:00 Europe/Berlin" /></label>`;
 
 // reverts reports whether a failure can be reverted at all.
 const reverts = (upgrade) => !ofService(upgrade) || (upgrade["rollback-possible"] && upgrade.passes[0].rollback !== "never");

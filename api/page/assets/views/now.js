@@ -14,6 +14,7 @@ import { Passes, Point } from "../parts/point.js";
 import { Remedy } from "../parts/remedy.js";
 import { Transcript } from "../parts/transcript.js";
 import { Waiting } from "../parts/waiting.js";
+import { RunPackages } from "../parts/work.js";
 import { useRead } from "../read.js";
 import { titleOf, useSubject } from "../services.js";
 import { ServiceSummary } from "./services.js";
@@ -28,7 +29,7 @@ export function Now({ seen, session, uploads }) {
     <${Headline} seen=${seen} members=${members} />
     <${Hull} seen=${seen} members=${members} />
     <div class="members" style=${{ "--members": columns(members) }}>
-      ${members.map((member) => html`<${Member} key=${member.id} member=${member} seen=${seen} />`)}
+      ${members.map((member) => html`<${Member} key=${member.id} member=${member} seen=${seen} session=${session} />`)}
     </div>
     ${upgrade && html`<${Passes} upgrade=${upgrade} /><${Point} upgrade=${upgrade} />`}
     ${wait && html`<${Waiting} wait=${wait} failed=${upgrade.outcome === "failed"} />`}
@@ -38,6 +39,7 @@ export function Now({ seen, session, uploads }) {
       <div>
         ${issues.length > 0 && html`<${Panel} title="Problems"><${Issues} issues=${issues} session=${session} /><//>`}
         ${!upgrade && services?.length > 0 && html`<${Panel} title="Services"><${ServiceSummary} services=${services} /><//>`}
+        <${RunPackages} members=${members} />
         ${members.some((member) => member.impact) && html`<${Panel} title="Impact on clients" aside="by requests that members send through each other"><${Impact} members=${members} /><//>`}
       </div>
       ${upgrade && html`<${Panel} title="Transcript" aside="the last lines"><${LastLines} session=${session} news=${upgrade.transcript.at(-1)} /><//>`}
@@ -62,5 +64,5 @@ function Rest({ session, uploads }) {
     uploads.send(file);
   };
   return html`${session.may("operator") && html`<${Drop} sending=${uploads.sending} send=${send} />`}
-    ${last && html`<p class="note">The last upgrade was ${last.restart && "a "}${titleOf(last)}, <${Moment} at=${last.ended} />: ${last.outcome}. <a href="#/story">What happened</a></p>`}`;
+    ${last && html`<p class="note">The last upgrade was ${(last.restart || last.hosts) && "a "}${titleOf(last)}, <${Moment} at=${last.ended} />: ${last.outcome}. <a href="#/story">What happened</a></p>`}`;
 }

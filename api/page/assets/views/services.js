@@ -1,4 +1,4 @@
-// The adopted services, each with its hosts.
+// The adopted and registered services, each with its hosts.
 import { shortly } from "../cluster.js";
 import { html } from "../html.js";
 import { Act } from "../parts/act.js";
@@ -12,9 +12,9 @@ import { healthOf, labelOf } from "../services.js";
 export function Services({ seen, session }) {
   const { data: services, problem } = useRead(session, "services", 3000, seen.news.members);
   const busy = seen.upgrade && !seen.upgrade.completed;
-  return html`<header class="headline"><div><h1>Services</h1><p>The adopted services. To upgrade one, drop its package in the Upgrade view.</p></div></header>
+  return html`<header class="headline"><div><h1>Services</h1><p>The adopted and registered services. To upgrade an adopted one, drop its package in the Upgrade view.</p></div></header>
     ${problem && html`<p class="problems" role="alert"><${Prose} text=${problem} /></p>`}
-    ${services?.length === 0 && html`<p class="note">No host has adopted a service. Begin with <code>theseus service init</code>, then run <code>theseus service adopt</code> on each host.</p>`}
+    ${services?.length === 0 && html`<p class="note">No host has adopted or registered a service. Run <code>theseus service register</code> on each host, or begin an adoption with <code>theseus service init</code>.</p>`}
     ${busy && services?.length > 0 && html`<p class="note">No service can be restarted until <a href="#/now">the upgrade on record</a> is completed or unstaged.</p>`}
     <div class="services">${services?.map((service) => html`
       <${Panel} key=${service.Name} title="${service.Name} ${versionsOf(service)}" aside=${!busy && session.may("operator") && html`<${Restart} service=${service} session=${session} />`}>
@@ -27,12 +27,12 @@ export function Services({ seen, session }) {
 
 const versionOf = (host) => labelOf(host.Version, host.DebVersion);
 
-const versionsOf = (service) => [...new Set(service.Members.map(versionOf))].join(" and ");
+const versionsOf = (service) => [...new Set(service.Members.map(versionOf).filter(Boolean))].join(" and ");
 
 function Host({ host }) {
   return html`<tr>
     <td><b>${host.Name}</b>${host.Leader && html` <span class="role leader"><${Icon} name="flag" />leader</span>`}</td>
-    <td>${versionOf(host)} <small><code title=${host.Image}>${shortly(host.Image)}</code></small></td>
+    <td>${versionOf(host)} <small>${host.Registered ? "registered" : html`<code title=${host.Image}>${shortly(host.Image)}</code>`}</small></td>
     <td>
       <p class=${host.Healthy ? "good" : "bad"}><${Icon} name=${host.Healthy ? "check" : "cross"} />${healthOf(host)}${host.Reason && html`: <${Prose} text=${host.Reason} />`}</p>
       ${host.Issues?.map((issue) => html`<p key=${issue} class="drift"><${Icon} name="warning" />drift: <${Prose} text=${issue} /></p>`)}

@@ -1,4 +1,5 @@
 // Past upgrades: their outcomes and transcripts.
+import { inHostRun, nounOf } from "../hosts.js";
 import { html, useState } from "../html.js";
 import { millis, Moment, span } from "../moment.js";
 import { Icon } from "../parts/icon.js";
@@ -10,6 +11,7 @@ import { Rail } from "../parts/rail.js";
 import { Replay } from "../parts/replay.js";
 import { Timeline } from "../parts/timeline.js";
 import { Transcript } from "../parts/transcript.js";
+import { RunPackages, WorkNotes } from "../parts/work.js";
 import { useRead } from "../read.js";
 import { save } from "../save.js";
 import { titleOf } from "../services.js";
@@ -44,7 +46,8 @@ function Past({ id, session, news }) {
     <div class="panels">
       <div>
         ${impacted && html`<${Panel} title="Impact on clients" aside="by requests that members sent through each other"><${Impact} members=${past.members} /><//>`}
-        <${Panel} title=${past.service ? "Hosts" : "Members"} aside=${`${past.runs === 1 ? "one run" : `${past.runs} runs`}, probation ${past.options.probation}`}><${Outcomes} members=${past.members} /><//>
+        <${Panel} title=${past.service || past.hosts ? "Hosts" : "Members"} aside=${`${past.runs === 1 ? "one run" : `${past.runs} runs`}, probation ${past.options.probation}`}><${Outcomes} members=${past.hosts ? past.members.map(inHostRun) : past.members} /><//>
+        <${RunPackages} members=${past.members} />
       </div>
       <${Panel} title="Transcript" aside=${html`<${Export} past=${past} session=${session} />`}>
         <input type="search" placeholder="Filter, such as n2" aria-label="Filter the transcript" onInput=${(event) => setOnly(event.target.value)} />
@@ -55,14 +58,21 @@ function Past({ id, session, news }) {
 
 // Outcomes shows each member's steps, their durations, and the member's outcome.
 const Outcomes = ({ members }) => html`<ul class="outcomes">${members.map((member) => html`<li key=${member.id + member.service}>
-  <h3>${member.name} <small>${member.service && `${member.service} `}${member.from === member.runs ? `${member.from}${member.service && member.step === "done" ? "" : ", as before"}` : `${member.from} → ${member.runs || "unknown"}`}</small></h3>
+  <h3>${member.name} <small>${changeOf(member)}</small></h3>
   <${Rail} member=${member} />
+  ${member.host && html`<${WorkNotes} work=${member.host} />`}
   ${member.reason && html`<p><small><${Prose} text=${member.reason} /></small></p>`}
 </li>`)}</ul>`;
 
+function changeOf({ ofHosts, host, version, service, from, runs, step }) {
+  if (ofHosts) return host && !host.after && step !== "skipped" ? `planned: ${version}` : version;
+  const change = from === runs ? `${from}${service && step === "done" ? "" : ", as before"}` : `${from} → ${runs || "unknown"}`;
+  return service ? `${service} ${change}` : change;
+}
+
 // Export saves all of the API's data about an upgrade.
 function Export({ past, session }) {
-  const name = `upgrade-${past.service ? `${past.service}-` : ""}${past.from}-to-${past.to}-${past.id}.json`;
+  const name = past.hosts ? `${nounOf(past.hosts)}-${past.id}.json` : `upgrade-${past.service ? `${past.service}-` : ""}${past.from}-to-${past.to}-${past.id}.json`;
   return html`<${Receipt} id=${past.id} session=${session} /> <button onClick=${() => save(name, [JSON.stringify(past, null, 2)], "application/json")}>Export as JSON</button>`;
 }
 

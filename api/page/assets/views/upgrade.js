@@ -12,7 +12,7 @@ import { Plan } from "../parts/plan.js";
 import { Passes, Point } from "../parts/point.js";
 import { Waiting } from "../parts/waiting.js";
 import { useRead } from "../read.js";
-import { ofService, useSubject } from "../services.js";
+import { ofService, packagelessName, useSubject } from "../services.js";
 
 export function Upgrade({ seen, session, uploads }) {
   const { upgrade } = seen;
@@ -24,8 +24,8 @@ export function Upgrade({ seen, session, uploads }) {
     ${upgrade?.staging && html`<p class="note" role="status">${upgrade.staging}</p>`}
     ${free && session.may("operator") && html`<${Drop} ...${uploads} />`}
     ${free && !session.may("operator") && html`<p class="note">No upgrade is staged. An operator can stage one.</p>`}
-    ${!free && upgrade.restart && html`<${Waiting} wait=${upgrade["waiting-for"]} failed=${upgrade.outcome === "failed"} /><${Actions} upgrade=${upgrade} session=${session} start="here" />`}
-    ${!free && !upgrade.restart && html`<${Staged} upgrade=${upgrade} session=${session} />`}`;
+    ${!free && packagelessName(upgrade) && html`<${Waiting} wait=${upgrade["waiting-for"]} failed=${upgrade.outcome === "failed"} /><${Actions} upgrade=${upgrade} session=${session} start="here" />`}
+    ${!free && !packagelessName(upgrade) && html`<${Staged} upgrade=${upgrade} session=${session} />`}`;
 }
 
 // Staged offers the start once the package and the findings are shown, or the reason why they cannot be.

@@ -1,0 +1,33 @@
+// Words for hosts, and for their work in a patch or a reboot.
+
+// nounOf names a run of hosts, which is the field hosts of a current or past upgrade.
+export const nounOf = (run) => (run.patch ? "patch" : "reboot");
+
+export const counted = (count, noun) => `${count} ${noun}${count === 1 ? "" : "s"}`;
+
+// describeWork says in a few words what a host has to do, or has done.
+export function describeWork({ packages, reboot, restart }) {
+  const parts = [packages && counted(packages.length, "package"), reboot ? "reboot" : restart && `restart of ${restart.join(", ")}`];
+  return parts.filter(Boolean).join(", ") || "nothing to do";
+}
+
+// inHostRun gives a member of a run of hosts its work in place of its version.
+export function inHostRun(member) {
+  const unplanned = member.step && member.step !== "excluded" ? "no plan" : "left out";
+  return { ...member, ofHosts: true, version: member.host ? describeWork(member.host) : unplanned };
+}
+
+// changesOf returns each distinct change of a package once, with the names of its hosts.
+export function changesOf(hosts) {
+  const changes = new Map();
+  for (const { name, host } of hosts) {
+    for (const change of host?.packages ?? []) {
+      const key = JSON.stringify(change);
+      if (!changes.has(key)) changes.set(key, { ...change, key, hosts: [] });
+      changes.get(key).hosts.push(name);
+    }
+  }
+  return [...changes.values()].sort((a, b) => a.key.localeCompare(b.key));
+}
+
+export const pathOf = (name, rest) => `hosts/${encodeURIComponent(name)}/${rest}`;

@@ -1,0 +1,69 @@
+// The dialogs that start a patch or a reboot: first its options, then the dry run's plan with the confirmation.
+import { describeWork } from "../hosts.js";
+import { html, useState } from "../html.js";
+import { Prose } from "./prose.js";
+import { Question } from "./question.js";
+import { HostRunOptions, optionsIn } from "./start.js";
+import { Changes, WorkNotes } from "./work.js";
+
+// The query's switches, by run.
+const switches = {
+  patch: { security: "Install only security updates", "no-reboot": "Do not reboot, even if a host needs it" },
+  reboot: { "if-needed": "Only if the host is known to need it" },
+};
+
+// useHostRun returns a function that opens the dialogs for a noun and optionally one host, and the open dialog.
+// The start sends the same query and options as the dry run.
+export function useHostRun(session) {
+  const [state, setState] = useState(null);
+  const open = (noun, only) => setState({ noun, only, round: 0 });
+  if (!state) return { open };
+  const { noun, only, plan } = state;
+  const moveTo = (next) => setState((now) => (now === state ? next : now)); // the answer to a cancelled dialog opens nothing
+  const dryRun = async (query, options) => {
+    const answer = await session.client.send("POST", `hosts/${noun}?${new URLSearchParams([...query, ["dry-run", "true"]])}`, options);
+    moveTo({ ...state, round: state.round + 1, query, options, plan: answer });
+  };
+  const first = (form) => {
+    const query = Object.keys(switches[noun]).filter((name) => form.has(name)).map((name) => [name, "true"]);
+    return dryRun(only ? [["host", only], ...query] : query, optionsIn(form));
+  };
+  const again = (form) => dryRun(state.query, { ...state.options, ignore: [...(state.options.ignore ?? []), ...form.getAll("ignore")] });
+  const start = async () => {
+    await session.client.send("POST", `hosts/${noun}?${new URLSearchParams(state.query)}`, state.options);
+    location.assign("#/now");
+  };
+  const subject = `the ${noun} of ${only ?? "the hosts"}`;
+  const ask = (question, body) => ({ open, dialog: html`<${Question} key=${state.round} ...${question} close=${() => moveTo(null)}>${body}<//>` });
+  if (!plan) return ask({ title: `Plan ${subject}`, confirm: "Dry run", run: first }, html`<${Choices} noun=${noun} />`);
+  if (!plan.ok) return ask({ title: `The ${noun} cannot start`, confirm: "Dry run again", run: again }, html`<${HostPlan} plan=${plan} />`);
+  return ask({ title: `Start ${subject}?`, confirm: `Start the ${noun}`, danger: true, run: start }, html`
+    <p>One host goes at a time, and the first failure halts the run. <b>It cannot be undone.</b></p><${HostPlan} plan=${plan} />`);
+}
+
+const Choices = ({ noun }) => html`
+  <p>The dry run shows what each host would do.${noun === "patch" && " The hosts refresh their package lists for it, which can take minutes."}</p>
+  <fieldset>
+    ${Object.entries(switches[noun]).map(([name, text]) => html`<label class="accept" key=${name}><input type="checkbox" name=${name} />${text}</label>`)}
+    <${HostRunOptions} />
+  </fieldset>`;
+
+function HostPlan({ plan }) {
+  return html`<div class="host-plan">
+    ${plan.hosts.length > 0 && html`<table>
+      <thead><tr><th>Host</th><th>Plan</th></tr></thead>
+      <tbody>${plan.hosts.map((host) => html`<tr key=${host.name}>
+        <td><b>${host.name}</b></td>
+        <td>${describeWork(host)}${host.leads && html`<p class="work">hands over ${host.leads.join(", ")}</p>`}<${WorkNotes} work=${host} /></td>
+      </tr>`)}</tbody>
+    </table>`}
+    <${Changes} hosts=${plan.hosts.map((host) => ({ name: host.name, host }))} />
+    ${plan.findings.map((finding, i) => html`<${Finding} key=${i} finding=${finding} />`)}
+  </div>`;
+}
+
+function Finding({ finding: { name, severity, member, what, remedy, ignored } }) {
+  const text = html`<b>${name}</b>${member && ` on ${member}`}: <${Prose} text=${remedy ? `${what}; ${remedy}` : what} />`;
+  if (severity === "soft" && !ignored) return html`<label class="accept"><input type="checkbox" name="ignore" value=${name} />Accept ${text}</label>`;
+  return html`<p>${ignored ? "Accepted" : severity === "hard" ? "Blocked by" : "Advice"} ${text}</p>`;
+}

@@ -1,0 +1,37 @@
+// The hosts' work in a patch or a reboot: packages, kernels, and what stays undone.
+import { changesOf } from "../hosts.js";
+import { html } from "../html.js";
+import { Panel } from "./panel.js";
+
+// WorkNotes shows a host's change of kernel, and what the run leaves undone there.
+export function WorkNotes({ work }) {
+  const [before, after] = [work.before?.kernel, work.after?.kernel];
+  return html`
+    ${after && after !== before && html`<p class="work">kernel ${before} → ${after}</p>`}
+    ${work["left-out"] && html`<p class="work">left out: ${work["left-out"].join(", ")}</p>`}
+    ${work["needs-reboot"] && html`<p class="work">${work["needs-reboot"]}</p>`}`;
+}
+
+// Changes lists the packages of some hosts, each of which has a name and its work as host.
+export function Changes({ hosts }) {
+  const changes = changesOf(hosts);
+  return changes.length > 0 && html`<div class="changes" tabindex="0" role="group" aria-label="Packages"><table>
+    <thead><tr><th>Package</th><th>Version</th><th>Hosts</th></tr></thead>
+    <tbody>${changes.map((change) => html`<tr key=${change.key}>
+      <td>${change.name}${change.security && html` <small>security</small>`}</td>
+      <td>${change.from ?? "new"} → ${change.to}${change["left-out"] && html` <small>left out: ${change["left-out"]}</small>`}</td>
+      <td>${change.hosts.join(", ")}</td>
+    </tr>`)}</tbody>
+  </table></div>`;
+}
+
+// RunPackages separates what a run has installed from what it has only planned. A host whose turn has
+// begun and has not reached its probation may have any part of its packages.
+export function RunPackages({ members }) {
+  const titleOf = ({ host, step, attempt, attempts }) => {
+    if (host.after) return "Installed packages";
+    return step !== "waiting" && (attempt ?? attempts) > 0 ? "Packages that may be installed in part" : "Planned packages";
+  };
+  const groups = Map.groupBy(members.filter(({ host }) => host?.packages), titleOf);
+  return [...groups.keys()].sort().map((title) => html`<${Panel} key=${title} title=${title}><${Changes} hosts=${groups.get(title)} /><//>`);
+}

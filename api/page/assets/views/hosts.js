@@ -1,0 +1,96 @@
+// The members' hosts: their updates, their need for restarts and reboots, and the patch schedule.
+import { hasTurn } from "../cluster.js";
+import { html } from "../html.js";
+import { Moment } from "../moment.js";
+import { useHostRun } from "../parts/host_run.js";
+import { Icon } from "../parts/icon.js";
+import { List } from "../parts/list.js";
+import { Enter, Exit, GiveUp, Maintenance } from "../parts/maintenance.js";
+import { Panel } from "../parts/panel.js";
+import { Prose } from "../parts/prose.js";
+import { Changes } from "../parts/work.js";
+import { useRead } from "../read.js";
+
+export function Hosts({ seen, session }) {
+  const read = useRead(session, "hosts", 5000); // not at each event, because it asks every host
+  const { open, dialog } = useHostRun(session);
+  const hosts = read.data?.map((host) => ({ ...host, id: host.Name }));
+  const { upgrade } = seen;
+  const busy = upgrade && !upgrade.completed && !(upgrade.hosts && upgrade.status === "failed"); // a new run replaces a failed one
+  const lent = hosts?.some((host) => host.Maintenance);
+  const mayRun = session.may("operator") && !busy && !lent;
+  const buttons = (host) => {
+    const about = { name: host.Name, session, done: read.again };
+    const inTurn = upgrade?.hosts && upgrade.nodes.some((row) => row.name === host.Name && hasTurn(row));
+    const down = hosts.filter((other) => other.Offline && other !== host).map((other) => other.Name);
+    return html`
+      ${mayRun && host.Enabled && html`<button onClick=${() => open("reboot", host.Name)}>Reboot ${host.Name}</button>`}
+      ${!lent && (upgrade?.status !== "working" || upgrade.paused) && html`<${Enter} ...${about} down=${down} />`}
+      ${host.Maintenance && host.Maintenance.Step !== "exiting" && html`<${Exit} ...${about} maintenance=${host.Maintenance} />`}
+      ${(inTurn || host.Maintenance) && html`<${GiveUp} ...${about} inTurn=${inTurn} />`}`;
+  };
+  const columns = [
+    ["Host", (host) => html`<b>${host.Name}</b><p class="work">${host.Kernel}</p>`],
+    ["Leads", (host) => host.Leads.join(", ") || "-"],
+    ["Updates", describeUpdates],
+    ["Needs", describeNeeds],
+    ["State", (host) => html`<${State} host=${host} />`],
+    ...(session.may("operator") ? [["Actions", buttons]] : []),
+  ];
+  const notice = html`${!hosts && !read.problem && html`<p class="note" role="status">Asking the hosts…</p>`}
+    ${busy && html`<p class="note">No patch or reboot can start until <a href="#/now">the run on record</a> is over.</p>`}`;
+  return html`<div class="hosts">
+    <${List} title="Hosts" note="Updates are counted by each host's package lists, as they were last refreshed." read=${read} rows=${hosts} columns=${columns} above=${notice}>
+      ${mayRun && hosts && html`<button class="main" onClick=${() => open("patch")}>Patch the hosts</button><button onClick=${() => open("reboot")}>Reboot the hosts</button>`}
+    <//>
+    ${dialog}
+    <div class="panels">
+      <div><${Warnings} hosts=${hosts ?? []} /><${PatchSchedule} session=${session} /></div>
+      ${hosts?.some((host) => host.Packages) && html`<${Panel} title="Pending updates"><${Changes} hosts=${hosts.map((host) => ({ name: host.Name, host: { packages: host.Packages } }))} /><//>`}
+    </div>
+  </div>`;
+}
+
+function describeUpdates({ Unknown, Updates, SecurityUpdates, SecuritySince, Packages }) {
+  if (Unknown) return "unknown";
+  const held = (Packages?.length ?? 0) - Updates;
+  return html`${Updates}${SecurityUpdates > 0 && ` (${SecurityUpdates} security)`}${held > 0 && `, ${held} held`}
+    ${SecuritySince && html`<p class="work">security since <${Moment} at=${SecuritySince} /></p>`}`;
+}
+
+function describeNeeds({ NeedsReboot, RebootReason, NeedsRestart, Replaced }) {
+  if (NeedsReboot === "yes") return `reboot: ${RebootReason}`;
+  const restarts = NeedsRestart.map((service) => `${service} (${Replaced[service]})`).join(", ");
+  return [NeedsReboot !== "no" && "reboot: unknown", restarts && `restart: ${restarts}`].filter(Boolean).join(", ") || "-";
+}
+
+function State({ host }) {
+  const lack = host.Offline ? "does not answer" : !host.Enabled && "not enabled";
+  if (host.Maintenance) return html`<${Maintenance} maintenance=${host.Maintenance} />${lack && html`<p class="work">${lack}</p>`}`;
+  return html`<${Prose} text=${[host.State, lack].filter(Boolean).join(", ") || "-"} />`;
+}
+
+// notesOf returns a host's warnings, and the reasons for what is unknown.
+const notesOf = (host) => [
+  !host.Enabled && !host.Offline && "to allow patches and reboots, run `sudo theseus host enable` there",
+  host.Unknown && !host.Offline && `the updates are unknown: ${host.Unknown}`,
+  host.NeedsReboot === "unknown" && host.RebootReason && `the need for a reboot is unknown: ${host.RebootReason}`,
+  ...(host.Warnings ?? []),
+].filter(Boolean);
+
+function Warnings({ hosts }) {
+  const notes = Map.groupBy(hosts.flatMap((host) => notesOf(host).map((text) => ({ text, name: host.Name }))), ({ text }) => text);
+  return notes.size > 0 && html`<${Panel} title="Warnings"><ul class="issues">${[...notes].map(([text, all]) => html`
+    <li key=${text}><${Icon} name="warning" /><p><b>${all.map(({ name }) => name).join(", ")}</b>: <${Prose} text=${text} /></p></li>`)}</ul><//>`;
+}
+
+function PatchSchedule({ session }) {
+  const { data, status, problem } = useRead(session, "hosts/schedule", 5000);
+  if (problem) return html`<${Panel} title="Schedule"><p role=${status === 404 ? undefined : "alert"}><${Prose} text=${problem} /></p><//>`;
+  return data && html`<${Panel} title="Schedule" aside="set by ${data.by}"><dl class="schedule">
+    <dt>When</dt><dd>${data.window}</dd>
+    <dt>Installs</dt><dd>${data.security ? "security updates" : "all updates"}</dd>
+    <dt>Next</dt><dd><${Moment} at=${data.next} /></dd>
+    ${data.last && html`<dt>Last</dt><dd><${Moment} at=${data.last.at} />, ${data.last.refusal ? html`<${Icon} name="warning" /> refused: <${Prose} text=${data.last.refusal} />` : "started"}</dd>`}
+  </dl><//>`;
+}

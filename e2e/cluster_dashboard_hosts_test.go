@@ -1,0 +1,100 @@
+package e2e
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/theseusd/theseus/e2e/browser"
+	"github.com/theseusd/theseus/e2e/lab"
+)
+
+const bootIDFile = "/proc/sys/kernel/random/boot_id"
+
+// withPretendedReboot enables a member's host below its service-root, where it needs a reboot. The reboot
+// command only writes a new boot id there, unless the file stuck exists.
+func withPretendedReboot(m *lab.Member) error {
+	for name, text := range map[string]string{
+		"/etc/theseus/host.yaml":    `reboot: cd "$THESEUS_ROOT" && if [ ! -e stuck ]; then rm -f run/reboot-required; cat /proc/sys/kernel/random/uuid > .` + bootIDFile + "; fi",
+		bootIDFile:                  "first",
+		"/run/reboot-required":      "",
+		"/run/reboot-required.pkgs": "<i>libc6</i>",
+	} {
+		if err := os.MkdirAll(filepath.Dir(m.Root()+name), 0o755); err != nil {
+			return err
+		}
+		if err := os.WriteFile(m.Root()+name, []byte(text), 0o644); err != nil {
+			return err
+		}
+	}
+	return lab.WithServices(m)
+}
+
+// planRun opens the dialog of a patch or a reboot, and asks for the dry run.
+func planRun(t *testing.T, p *browser.Page, button string) {
+	t.Helper()
+	check(t, p.Click(button))
+	check(t, p.Type("probation", "0s"))
+	check(t, p.Click("Dry run"))
+}
+
+func TestDashboard_Hosts(t *testing.T) {
+	t.Parallel()
+	c, b := newCluster(t, func(p *lab.Plan) { p.Prepare = withPretendedReboot }), newBrowser(t)
+	wantRebooted := func(want ...bool) {
+		t.Helper()
+		for i, m := range c.Members {
+			if id := string(must[[]byte](t)(os.ReadFile(m.Root() + bootIDFile))); (id != "first") != want[i] {
+				t.Errorf("%s has the boot id %q; rebooted: want %t", m.Name, id, want[i])
+			}
+		}
+	}
+	p := dashboard(t, b, c.Members[0], browser.Desk, "admin", adminPassword(t, c))
+	check(t, p.Visit("Hosts"))
+	shows(t, p, "reboot: <i>libc6</i>", "n1, n2, n3: the updates are unknown", "there is no patch schedule")
+
+	planRun(t, p, "Patch the hosts")
+	shows(t, p, "The patch cannot start", "cannot patch its host")
+	hides(t, p, "Start the patch")
+	check(t, p.Click("Cancel"))
+
+	planRun(t, p, "Reboot n2")
+	shows(t, p, "Start the reboot of n2?", "It cannot be undone.")
+	wantRebooted(false, false, false)
+	check(t, p.Click("Start the reboot"))
+	check(t, p.Await("The last upgrade was a reboot of the hosts"))
+	wantRebooted(false, true, false)
+
+	check(t, os.WriteFile(c.Members[2].Root()+"/stuck", nil, 0o644))
+	check(t, p.Visit("Hosts"))
+	planRun(t, p, "Reboot n3")
+	check(t, p.Click("Start the reboot"))
+	shows(t, p, "Rebooting the hosts", "rebooting", "left out")
+	hides(t, p, "1.0.0", "Roll back")
+	check(t, p.Visit("Hosts"))
+	confirm(t, p, "Give up n3")
+	check(t, p.Visit("Upgrade"))
+	shows(t, p, "The reboot of the hosts has failed", "Start the reboot of the hosts again")
+	confirm(t, p, "Unstage the reboot of the hosts")
+	check(t, p.Visit("Story"))
+	shows(t, p, "reboot of the hosts", "planned: reboot", "given up by admin")
+
+	check(t, p.Visit("Hosts"))
+	confirm(t, p, "Take n2 out", "reason", "<b>new</b> disk")
+	shows(t, p, "may go: in maintenance by admin", "<b>new</b> disk")
+	hides(t, p, "Patch the hosts", "Take n1 out")
+
+	answer, err := c.Do(testContext(t), c.Members[0], lab.Text("POST", "/api/v3/users", "", `{"Name":"guest","Password":"looks only"}`))
+	answered(t, answer, err, 201)
+	answer, err = c.Do(testContext(t), c.Members[0], lab.Text("PUT", "/api/v3/hosts/schedule", "", `{"window":"Sun 02:00-05:00 UTC","security":true}`))
+	answered(t, answer, err, 200)
+	v := dashboard(t, b, c.Members[0], browser.Phone, "guest", "looks only")
+	check(t, v.Visit("Hosts"))
+	shows(t, v, "<b>new</b> disk", "Sun 02:00-05:00", "security updates")
+	hides(t, v, "Put n2 back", "Give up n2")
+	checkPagePolicy(t, v)
+
+	confirm(t, p, "Put n2 back")
+	check(t, p.Await("Take n1 out"))
+	checkPagePolicy(t, p)
+}
