@@ -238,8 +238,10 @@ func (l hostLab) awaitEnd() lab.Status {
 // receipt returns the receipt of the last run, which the CLI has verified.
 func (l hostLab) receipt() (r model.Receipt) {
 	l.t.Helper()
-	var signed model.SignedReceipt
-	check(l.t, json.NewDecoder(strings.NewReader(l.begin(l.Hosts[0], "system", "upgrade", "receipt", "-o", "json")(0))).Decode(&signed))
+	const history = "/api/v3/system/upgrade/history"
+	last := awaitAnswer(l, history+"?consistent=true", func(all []struct{ ID string }) bool { return len(all) > 0 })[0]
+	signed := awaitAnswer(l, history+"/"+last.ID+"/receipt", func(model.SignedReceipt) bool { return true })
+	l.theseus(0, "system upgrade receipt "+last.ID)
 	check(l.t, json.Unmarshal(must[[]byte](l.t)(base64.RawURLEncoding.DecodeString(signed.Payload)), &r))
 	return r
 }
