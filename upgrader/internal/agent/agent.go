@@ -75,15 +75,16 @@ type Agent struct {
 	maintenance *task
 	clock       rollout.Clock // of the wait that the task explains
 
-	noted    string     // the last line of noteOnce; used by one task at a time
-	hostBusy sync.Mutex // held by an outage, or by tidyHost
+	noted    string        // the last line of noteOnce; used by one task at a time
+	hostBusy chan struct{} // full while an outage or tidyHost runs
 
-	mu        sync.Mutex // guards the fields below
-	listed    bool       // instances holds every adopted service
-	instances map[string]*instance
-	prepared  string            // the turnKey of the turn that this member is ready for
-	cleared   time.Time         // when a survey last allowed this host to stop its instance
-	status    *model.HostStatus // the last one
+	mu         sync.Mutex // guards the fields below
+	listed     bool       // instances holds every adopted service
+	instances  map[string]*instance
+	prepared   string            // the turnKey of the turn that this member is ready for
+	cleared    time.Time         // when a survey last allowed this host to stop its instance
+	clearedFor scope             // what that survey was for, in a turn of the host
+	status     *model.HostStatus // the last one
 }
 
 // New returns an Agent, and registers its answers to other members. Call Run too.
@@ -91,7 +92,7 @@ func New(c Config) *Agent {
 	if c.Poll == 0 {
 		c.Poll = time.Second
 	}
-	a := &Agent{Config: c, ledger: ledger.Ledger{Records: c.Records, Proposer: c.Cluster}, instances: map[string]*instance{}}
+	a := &Agent{Config: c, ledger: ledger.Ledger{Records: c.Records, Proposer: c.Cluster}, instances: map[string]*instance{}, hostBusy: make(chan struct{}, 1)}
 	c.Cluster.Handle(pathProbe, a.answerProbe)
 	c.Cluster.Handle(pathList, a.answerList)
 	c.Cluster.Handle(pathPresent, a.answerPresent)

@@ -17,12 +17,14 @@ import (
 	"github.com/theseusd/theseus/upgrader/drive"
 	"github.com/theseusd/theseus/upgrader/internal/agent"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
 )
 
 // member is a host with its theseusd.
 type member struct {
 	*world
 	machine
+	system     operatingSystem
 	name, dir  string
 	silent     bool // no call reaches it or leaves it
 	unreported bool // its recorded report is not updated
@@ -45,12 +47,14 @@ type process struct {
 // boot starts a process, wired as in package upgrader.
 func (m *member) boot() {
 	m.boots++
-	p := &process{member: m, self: model.Member{ID: m.name, Name: m.name, Version: "1.0.0", Boot: fmt.Sprint(m.boots)},
+	p := &process{member: m, self: model.Member{ID: m.name, Name: m.name, Raft: "127.42.0." + m.name[1:] + ":1", Version: "1.0.0", Boot: fmt.Sprint(m.boots)},
 		handlers: map[string]func(context.Context, json.RawMessage) (any, error){}}
 	p.life, p.kill = context.WithCancel(m.t.Context())
 	log := slog.New(slog.DiscardHandler)
 	p.agent = agent.New(agent.Config{Self: p.self, Host: fakeHost{p}, Records: m.world, Cluster: p, DataDir: m.dir, Wake: m.wake, Log: log,
+		System: fakeSystem{fakeHost{p}}, Raft: follower{p}, Quorum: p.quorum,
 		Package: func(context.Context, model.Archive) (io.ReaderAt, error) { return strings.NewReader(""), nil }})
+	p.Handle(peer.PathHealth, func(context.Context, json.RawMessage) (any, error) { return peer.Health{}, nil })
 	p.driver = drive.New(drive.Config{Self: p.self, Cluster: p, Services: p.agent, Busy: func(time.Duration) {}, Now: time.Now, Log: log})
 	defer m.lock()()
 	m.current = p
@@ -73,6 +77,9 @@ func (p *process) pass(now ledger.Picture) (acted bool, err error) {
 	if self.Boot != recorded.Boot || !p.unreported && !reflect.DeepEqual(self.Services, recorded.Services) {
 		return true, ledger.Ledger{Proposer: p}.Propose(p.life, fsm.OpMemberReport, fsm.MemberReport{Member: self})
 	}
+	if acted, err := p.agent.Maintain(p.life, now); acted {
+		return true, err
+	}
 	return p.driver.Drive(p.life, now)
 }
 
@@ -91,6 +98,8 @@ func (p *process) Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error
 	switch c.Op {
 	case fsm.OpTurnClaim:
 		what = "[claimed]"
+	case fsm.OpMaintenanceStep:
+		p.hook(p.name + " before maintenance step")
 	case fsm.OpUpgradePoint:
 		what = "[point]"
 	case fsm.OpUpgradeComplete:

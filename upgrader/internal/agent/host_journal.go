@@ -23,6 +23,8 @@ type hostJournal struct {
 	Drained []string `json:"drained,omitempty"`
 	// Stopped holds the services to start again, in the order of their stops.
 	Stopped []string `json:"stopped,omitempty"`
+	// Served holds those among them that were healthy until their stop.
+	Served []string `json:"served,omitempty"`
 	// Restarted holds every service that was stopped at any time.
 	Restarted []string `json:"restarted,omitempty"`
 	// Rebooting is the ID of the boot in which the reboot was requested.
@@ -63,10 +65,12 @@ func (a *Agent) holdsHost(p ledger.Picture) bool {
 
 // tidyHost starts the services that a turn or a maintenance has left stopped, as when it was given up.
 func (a *Agent) tidyHost(ctx context.Context) error {
-	if !a.hostBusy.TryLock() {
+	select {
+	case a.hostBusy <- struct{}{}:
+		defer func() { <-a.hostBusy }()
+	default:
 		return nil
 	}
-	defer a.hostBusy.Unlock()
 	j, err := a.readHostJournal()
 	if err != nil || j.Key == "" {
 		return err

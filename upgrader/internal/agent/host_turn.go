@@ -37,7 +37,7 @@ type hostTurn struct {
 func (a *Agent) inHostTurn(step func(*hostTurn, context.Context) error) func(context.Context, *task) error {
 	return func(ctx context.Context, of *task) error {
 		up := of.Upgrade
-		return a.withOutage(of, a.turnKey(up), up.Options, func(o *outage) error {
+		return a.withOutage(ctx, of, a.turnKey(up), up.Options, func(o *outage) error {
 			t := &hostTurn{outage: o, row: *up.Member(a.Self.ID), order: *up.Archive.Hosts}
 			t.work = *cmp.Or(t.row.Host, &model.HostWork{})
 			for _, row := range up.Members {
@@ -69,6 +69,9 @@ func patchID(up *model.Upgrade) string {
 func (t *hostTurn) look(ctx context.Context) (err error) {
 	if t.needs, err = t.System.Needs(ctx, patchID(t.Upgrade)); err != nil {
 		return finalIfRefused(err)
+	}
+	if t.needs.Boot.ID == "" && t.order.Reboot != model.RebootNever {
+		return fmt.Errorf("%s cannot read its boot ID, which alone proves a reboot", t.Self.Name)
 	}
 	if t.journal.Boot != t.needs.Boot.ID { // a drain may not outlast a reboot
 		t.journal.Boot, t.journal.Drained = t.needs.Boot.ID, nil
@@ -109,20 +112,31 @@ func (t *hostTurn) prepare(ctx context.Context) error {
 	if why := t.needs.Inhibited; why != "" && out.member {
 		return fmt.Errorf("%s: %s", t.Self.Name, why)
 	}
-	if err := t.gate(ctx, out, true); err != nil {
+	if err := t.pass(ctx, out, true); err != nil {
 		return errors.New(err.Error()) // not a failure, so that it is retried
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.prepared, t.cleared = t.turnKey(t.Upgrade), time.Now()
+	t.prepared = t.turnKey(t.Upgrade)
 	return nil
 }
 
-// recentlyCleared reports whether a gate has passed so recently that it need not be repeated.
-func (t *hostTurn) recentlyCleared() bool {
+// pass is gate, and remembers a success.
+func (t *hostTurn) pass(ctx context.Context, out scope, strict bool) error {
+	err := t.gate(ctx, out, strict)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return time.Since(t.cleared) < answerAge
+	if t.cleared, t.clearedFor = (time.Time{}), out; err == nil {
+		t.cleared = time.Now()
+	}
+	return err
+}
+
+// recentlyCleared reports whether the gate for a scope has passed so recently that it need not be repeated.
+func (t *hostTurn) recentlyCleared(out scope) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return time.Since(t.cleared) < answerAge && t.clearedFor.member == out.member && slices.Equal(t.clearedFor.services, out.services)
 }
 
 // drain takes out what the turn is expected to stop. It gives the turn back if the gate has closed.
@@ -131,8 +145,8 @@ func (t *hostTurn) drain(ctx context.Context) error {
 		return err
 	}
 	out := planWork(t.order, t.needs)
-	if !t.recentlyCleared() {
-		if err := t.gate(ctx, out, len(t.journal.Drained) == 0); isFailure(err) {
+	if !t.recentlyCleared(out) {
+		if err := t.pass(ctx, out, len(t.journal.Drained) == 0); isFailure(err) {
 			return t.end(rollout.GivenBack(t.Upgrade, t.Self.ID), err.Error())
 		} else if err != nil {
 			return err
@@ -195,26 +209,19 @@ func (t *hostTurn) leave(ctx context.Context) error {
 // expectsReboot reports whether the plan had a reboot, such as for a kernel, and the host cannot rule it out now.
 func (t *hostTurn) expectsReboot() bool { return t.work.Reboot && t.needs.Reboot == model.NeedUnknown }
 
-// shutDown passes the gate, records the stage, and stops services. While the gate is closed, the services
-// that are stopped already run again, because their quorum may depend on them.
+// shutDown passes the gate, records the stage, and stops services.
 func (t *hostTurn) shutDown(ctx context.Context, out scope, stage model.HostStage, note string) error {
-	err := t.await(ctx, t.options.Deadline, "the other hosts", func() (bool, error) {
-		if t.recentlyCleared() && len(t.journal.Restarted) == 0 {
-			return false, nil
-		}
-		err := t.gate(ctx, out, false)
-		if isFailure(err) {
-			if startErr := t.start(ctx); retryable(startErr) {
-				return false, startErr
-			}
-		}
-		return false, err
-	})
+	err := t.awaitGate(ctx, out)
 	if err == nil {
 		err = t.record(ctx, stage, note)
 	}
 	if err == nil {
 		err = t.takeOut(ctx, out)
+	}
+	if err == nil && !t.recentlyCleared(out) { // a drain may take minutes
+		if err = t.awaitGate(ctx, out); err == nil {
+			err = t.takeOut(ctx, out)
+		}
 	}
 	if err != nil {
 		return err
@@ -222,10 +229,28 @@ func (t *hostTurn) shutDown(ctx context.Context, out scope, stage model.HostStag
 	return t.stop(ctx, out.services)
 }
 
+// awaitGate waits until the gate is open.
+func (t *hostTurn) awaitGate(ctx context.Context, out scope) error {
+	if t.recentlyCleared(out) {
+		return nil
+	}
+	return t.await(ctx, t.options.Deadline, "the other hosts", func() (bool, error) {
+		return false, t.startIfClosed(ctx, t.pass(ctx, out, false))
+	})
+}
+
+// stayDown repeats shutDown if the gate has closed while a lock or an inhibitor delays the turn.
+func (t *hostTurn) stayDown(ctx context.Context, out scope, stage model.HostStage) error {
+	if err := t.pass(ctx, out, false); !isFailure(err) {
+		return err
+	}
+	return t.shutDown(ctx, out, stage, "")
+}
+
 // install stops the services that the patch affects, and waits for the package manager without a time limit.
 func (t *hostTurn) install(ctx context.Context) error {
+	out := scope{services: t.needs.Restart}
 	if !t.needs.Installing {
-		out := scope{services: t.needs.Restart}
 		if err := t.shutDown(ctx, out, model.HostInstalling, "installs "+model.Counted(len(t.work.Packages), "package")); err != nil {
 			return err
 		}
@@ -254,6 +279,11 @@ func (t *hostTurn) install(ctx context.Context) error {
 		if !done && sleep(ctx, min(max(time.Since(began)/10, t.Poll/10), t.Poll)) != nil {
 			return ctx.Err()
 		}
+		if !done && progress.Waits != "" {
+			if err := t.stayDown(ctx, out, model.HostInstalling); err != nil {
+				return err
+			}
+		}
 	}
 	return t.look(ctx)
 }
@@ -261,30 +291,54 @@ func (t *hostTurn) install(ctx context.Context) error {
 // reboot normally ends with this process.
 func (t *hostTurn) reboot(ctx context.Context) error {
 	t.work.Reboot = true
-	if err := t.shutDown(ctx, scope{t.needs.Services, true}, model.HostRebooting, "reboots"); err != nil {
+	out := scope{t.needs.Services, true}
+	if err := t.shutDown(ctx, out, model.HostRebooting, "reboots"); err != nil {
 		return err
 	}
 	t.journal.Rebooting = t.needs.Boot.ID
 	if err := t.save(); err != nil {
 		return err
 	}
+	delayed := false
 	err := t.await(ctx, t.options.Deadline, "its reboot", func() (final bool, _ error) {
+		if delayed {
+			if err := t.stayDown(ctx, out, model.HostRebooting); err != nil {
+				return true, err
+			}
+		}
 		err := atCrashPoint("host-reboot", func() error {
 			r, err := t.System.Reboot(ctx, t.journal.Rebooting)
 			return resultError(r, finalIfRefused(err))
 		})
-		if model.KindOf(err) == model.Conflict {
+		if delayed = model.KindOf(err) == model.Conflict; delayed {
 			return false, failure(ledger.Brief(err))
 		}
 		return true, err
 	})
+	if err != nil {
+		return err
+	}
+	return t.awaitNewBoot(ctx)
+}
+
+// awaitNewBoot fails only on an unchanged boot ID. A failed read proves nothing.
+func (t *hostTurn) awaitNewBoot(ctx context.Context) error {
+	defer t.setWaiting("")
 	limit := rollout.ReturnLimit(t.options)
-	for began := time.Now(); err == nil && !t.rebooted(); {
-		if err = sleep(ctx, t.Poll); err == nil && t.look(ctx) == nil && !t.rebooted() && time.Since(began) > limit { // a failed read proves nothing
-			err = failure(fmt.Sprintf("the reboot did not happen within %s: its boot ID is unchanged; check the reboot command in %s", rollout.Span(limit), system.ConfigFile))
+	for began := time.Now(); ; {
+		if err := sleep(ctx, t.Poll); err != nil {
+			return err
+		}
+		switch err := t.look(ctx); {
+		case err == nil && t.rebooted():
+			return nil
+		case time.Since(began) <= limit:
+		case err == nil:
+			return failure(fmt.Sprintf("the reboot did not happen within %s: its boot ID is unchanged; check the reboot command in %s", rollout.Span(limit), system.ConfigFile))
+		default:
+			t.announce(fmt.Sprintf("%s cannot tell whether it has rebooted: %s", t.Self.Name, ledger.Brief(err)))
 		}
 	}
-	return err
 }
 
 // checkResult records what the turn has done, and fails if the host still needs what it was to get.

@@ -39,13 +39,13 @@ func (a *Agent) Maintain(ctx context.Context, p ledger.Picture) (acted bool, err
 			return false, nil
 		}
 		step.Why = *why
-	case t.err != nil: // it was cancelled
+	case t.err != nil, t.used && time.Since(t.ended) > answerAge: // it was cancelled, or its result could not be recorded in time
 		a.maintenance = nil
 		return false, nil
 	case m.Step == model.MaintenanceEntering:
-		step.To = model.MaintenanceEntered
+		step.To, t.used = model.MaintenanceEntered, true
 	default:
-		step.To = ""
+		step.To, t.used = "", true
 	}
 	return true, ledger.IgnoreConflict(a.ledger.Propose(ctx, fsm.OpMaintenanceStep, step))
 }
@@ -66,8 +66,14 @@ func (a *Agent) maintain(ctx context.Context, t *task) error {
 		}
 	}
 	var explained time.Time
+	var drained []string // by this task, since the host may have rebooted before it
 	for {
-		err := a.withOutage(t, "maintenance "+m.ID, options, func(o *outage) error { return step(o, ctx) })
+		err := a.withOutage(ctx, t, "maintenance "+m.ID, options, func(o *outage) error {
+			o.journal.Drained = drained
+			err := step(o, ctx)
+			drained = o.journal.Drained
+			return err
+		})
 		if err == nil || ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -85,22 +91,34 @@ func (o *outage) enter(ctx context.Context) error {
 	m := o.Maintenance
 	out, err := o.wholeHost(ctx, m.Stop)
 	if err == nil {
-		err = o.gate(ctx, out, false)
+		err = o.mayEnter(ctx, out)
 	}
-	if err != nil {
+	if err == nil {
+		err = o.takeOut(ctx, out)
+	}
+	if err == nil {
+		err = o.mayEnter(ctx, out) // a drain may take minutes
+	}
+	if err != nil || !m.Stop {
 		return err
 	}
-	// After a restart the local record may still show a maintenance that is over.
+	return o.stop(ctx, out.services)
+}
+
+// mayEnter passes the gate, and confirms the maintenance: after a restart the local record may still show
+// one that is over.
+func (o *outage) mayEnter(ctx context.Context, out scope) error {
+	if err := o.startIfClosed(ctx, o.gate(ctx, out, false)); err != nil {
+		return err
+	}
+	m := o.Maintenance
 	stands := func(p ledger.Picture) bool {
 		return p.Maintenance != nil && p.Maintenance.ID == m.ID && p.Maintenance.Step == m.Step
 	}
 	if current, err := o.confirm(ctx, stands); !current {
 		return cmp.Or(err, errors.New("the cluster has no quorum"))
 	}
-	if err := o.takeOut(ctx, out); err != nil || !m.Stop {
-		return err
-	}
-	return o.stop(ctx, out.services)
+	return nil
 }
 
 // wholeHost returns all services and the member. Only the order for a stop needs systemd.

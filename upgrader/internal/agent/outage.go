@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"net"
 	"net/netip"
 	"slices"
@@ -32,15 +33,19 @@ type outage struct {
 }
 
 // withOutage runs step with the journal of the turn or maintenance that key names.
-func (a *Agent) withOutage(t *task, key string, options model.Options, step func(*outage) error) error {
-	a.hostBusy.Lock()
-	defer a.hostBusy.Unlock()
+func (a *Agent) withOutage(ctx context.Context, t *task, key string, options model.Options, step func(*outage) error) error {
+	select {
+	case a.hostBusy <- struct{}{}:
+		defer func() { <-a.hostBusy }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 	j, err := a.readHostJournal()
 	if err != nil {
 		return err
 	}
 	if j.Key != key {
-		j = hostJournal{Key: key, Stopped: j.Stopped}
+		j = hostJournal{Key: key, Stopped: j.Stopped, Served: j.Served}
 	}
 	return step(&outage{worker: worker{a, t}, options: options, journal: j})
 }
@@ -59,7 +64,7 @@ func (o *outage) gate(ctx context.Context, out scope, strict bool) error {
 		return err
 	}
 	now := o.surveyAll(ctx, p.Members)
-	why := strings.Join(rollout.OthersObjections(now, o.options, o.Self.ID), "; ")
+	why := strings.Join(rollout.OthersObjections(o.withStoppedServing(now), o.options, o.Self.ID), "; ")
 	if strict {
 		why = rollout.HostObjection(now, o.options, o.Self.ID)
 	}
@@ -84,6 +89,29 @@ func (o *outage) gate(ctx context.Context, out scope, strict bool) error {
 	}
 	wg.Wait()
 	return cmp.Or(append([]error{ctx.Err()}, refusals...)...)
+}
+
+// withStoppedServing returns a survey in which the instances that were healthy until this outage stopped
+// them still are. The stop of an unhealthy instance costs nothing, and would pass any gate.
+func (o *outage) withStoppedServing(now rollout.Observed) rollout.Observed {
+	own := slices.Clone(now.Instances[o.Self.ID])
+	for i, in := range own {
+		own[i].Healthy = in.Healthy || slices.Contains(o.journal.Served, in.Service)
+	}
+	now.Instances = maps.Clone(now.Instances)
+	now.Instances[o.Self.ID] = own
+	return now
+}
+
+// startIfClosed returns the result of a gate. If that is closed, it first starts the services that are
+// stopped already, because their quorum may depend on them.
+func (o *outage) startIfClosed(ctx context.Context, gate error) error {
+	if isFailure(gate) {
+		if err := o.start(ctx); retryable(err) {
+			return err
+		}
+	}
+	return gate
 }
 
 // command runs a command of a service's current manifest, if that has it.
@@ -240,7 +268,11 @@ func (o *outage) noteHandOver(ctx context.Context, service, leader string, began
 
 // stop stops services in the given order.
 func (o *outage) stop(ctx context.Context, services []string) error {
+	instances, _ := o.Instances()
 	for _, service := range services {
+		if in := (model.Member{Services: instances}).Instance(service); in != nil && in.Healthy && !slices.Contains(o.journal.Served, service) {
+			o.journal.Served = append(o.journal.Served, service)
+		}
 		o.journal.Stopped = append(slices.DeleteFunc(o.journal.Stopped, func(s string) bool { return s == service }), service)
 		if !slices.Contains(o.journal.Restarted, service) {
 			o.journal.Restarted = append(o.journal.Restarted, service)
@@ -282,7 +314,7 @@ func (o *outage) start(ctx context.Context) (failed error) {
 	if len(o.journal.Stopped) == 0 {
 		return nil
 	}
-	o.journal.Stopped = nil
+	o.journal.Stopped, o.journal.Served = nil, nil
 	return cmp.Or(o.save(), failed)
 }
 

@@ -1,0 +1,160 @@
+package agent_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/service/host/system"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// operatingSystem is a host with one update, of libc6. It outlives the processes of its member.
+type operatingSystem struct {
+	boot        int
+	installed   bool
+	needsReboot bool
+	successors  []netip.Addr // of the last hand-over
+
+	harmless      bool // the update does not affect db
+	asksForReboot bool // the update does, once it is installed
+	installTakes  time.Duration
+	installEnds   time.Time
+	installFails  string
+
+	locked, inhibited string
+	ignoresReboot     bool
+	bootsOldKernel    bool
+	alter             func(*host.Needs) error // changes each answer
+}
+
+var libc = []model.PackageChange{{Name: "libc6", From: "1", To: "2"}}
+
+// fakeSystem is one process's access to an operatingSystem.
+type fakeSystem struct{ fakeHost }
+
+func (fakeSystem) Enabled() bool                                    { return true }
+func (fakeSystem) Status(context.Context) (model.HostStatus, error) { return model.HostStatus{}, nil }
+
+func (fakeSystem) Check(context.Context, model.HostRun) ([]model.Finding, error) { return nil, nil }
+
+func (s fakeSystem) Freeze(ctx context.Context, run string, _ model.HostRun) (host.Frozen, error) {
+	n, err := s.Needs(ctx, run)
+	return host.Frozen{Run: run, Packages: libc, Needs: n}, err
+}
+
+func (s fakeSystem) Needs(_ context.Context, run string) (n host.Needs, err error) {
+	defer s.lock()()
+	os := &s.system
+	n = host.Needs{Boot: model.Boot{ID: fmt.Sprint("boot", os.boot)}, Reboot: model.NeedNo, Services: []string{"db"},
+		Pending: run != "" && !os.installed, Locked: os.locked, Inhibited: os.inhibited}
+	if n.Pending && !os.harmless {
+		n.Restart = n.Services
+	}
+	if run != "" && os.installed {
+		n.Changed = libc
+	}
+	if os.needsReboot {
+		n.Reboot, n.RebootReason = model.NeedYes, "kernel 6.2"
+	}
+	if os.alter != nil {
+		err = os.alter(&n)
+	}
+	return n, err
+}
+
+func (s fakeSystem) Patch(context.Context, string) (system.Progress, error) {
+	defer s.lock()()
+	os := &s.system
+	if os.locked != "" {
+		return system.Progress{Waits: os.locked}, nil
+	}
+	if os.installEnds.IsZero() {
+		os.installEnds = time.Now().Add(os.installTakes)
+		if err := s.note("patch"); err != nil {
+			return system.Progress{}, err
+		}
+	}
+	if time.Now().Before(os.installEnds) {
+		return system.Progress{}, nil
+	}
+	os.installed, os.needsReboot = os.installFails == "", os.needsReboot || os.asksForReboot
+	return system.Progress{Done: true, Failure: os.installFails}, nil
+}
+
+func (s fakeSystem) Reboot(context.Context, string) (host.Result, error) {
+	defer s.lock()()
+	os := &s.system
+	if os.inhibited != "" {
+		return host.Result{}, model.Problemf(model.Conflict, "%s", os.inhibited)
+	}
+	if err := s.note("reboot"); err != nil || os.ignoresReboot {
+		return host.Result{}, err
+	}
+	os.boot++
+	os.needsReboot = os.bootsOldKernel
+	s.crash(5 * time.Second)
+	return host.Result{}, nil
+}
+
+func (s fakeSystem) Stop(context.Context, string) (host.Result, error) {
+	return host.Result{}, s.setStopped(true, "stop")
+}
+
+func (s fakeSystem) Start(context.Context, string) (host.Result, error) {
+	return host.Result{}, s.setStopped(false, "start")
+}
+
+func (s fakeSystem) setStopped(to bool, event string) error {
+	defer s.lock()()
+	if s.stopped == to || s.life.Err() != nil {
+		return s.life.Err()
+	}
+	s.stopped = to
+	return s.note(event)
+}
+
+func (s fakeSystem) HandOver(ctx context.Context, service, image string, successors []netip.Addr) (host.Result, error) {
+	unlock := s.lock()
+	s.system.successors = successors
+	unlock()
+	return s.Run(ctx, service, image, manifest.HandOver)
+}
+
+// follower is the agent.Raft of a member that has no leadership to hand over.
+type follower struct{ *process }
+
+func (follower) Leading() bool { return false }
+
+func (p *process) quorum(context.Context, ledger.Picture) error {
+	defer p.lock()()
+	if p.result("quorum").Failure != "" {
+		return errors.New("a voter lags")
+	}
+	return nil
+}
+
+var (
+	patchHosts  = model.HostRun{Patch: true, Reboot: model.RebootIfNeeded}
+	rebootHosts = model.HostRun{Reboot: model.RebootAlways}
+)
+
+// beginOnHosts starts a patch or a reboot.
+func (w *world) beginOnHosts(order model.HostRun) {
+	up := model.Upgrade{ID: "u", Phase: model.PhaseStaged, Archive: model.Archive{Digest: "d", Hosts: &order}, Options: w.options}
+	up.Members = rollout.HostRows(&up, w.picture.Members, w.options.Exclude, ledger.Stamp())
+	w.must(fsm.OpHostsStart, fsm.HostsStart{Upgrade: up})
+}
+
+func (w *world) runOnHosts(order model.HostRun) {
+	w.t.Helper()
+	w.beginOnHosts(order)
+	w.finish()
+}
