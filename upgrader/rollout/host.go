@@ -59,6 +59,22 @@ func skipIdleHost(v Situation) Action {
 	return Action{Op: fsm.OpUpgradeSkip, Body: fsm.UpgradeMember{ID: v.U.ID, Member: id, Note: v.name(id) + ": skipped, it has nothing to do"}}
 }
 
+// windowClosed reports whether a host, which may have waited long for a lock or a gate, would begin its turn
+// outside the window.
+func windowClosed(v Situation) bool { return v.kind().TakesHost && !v.Open }
+
+func withdrawUntilOpen(v Situation) Action {
+	return Action{Op: fsm.OpTurnWithdraw, Body: fsm.TurnRef{ID: v.U.ID, Member: v.turn.Member, Attempt: v.turn.Attempt,
+		Note: v.name(v.turn.Member) + ": turn withdrawn: the window has closed"}}
+}
+
+func noHostLeft(v Situation) bool { return v.kind().TakesHost && len(v.U.Members) == 0 }
+
+func failWithoutHosts(v Situation) Action {
+	const final = "all of its hosts were removed from the cluster"
+	return v.moveTo(model.PhaseFailed, final, string(model.PhaseFailed)+": "+final)
+}
+
 // wholeHostsToGo returns the waiting hosts in the order of HostOrder.
 func (v Situation) wholeHostsToGo() (rows []*model.Progress) {
 	for i, p := range v.U.Members {

@@ -20,6 +20,8 @@ func urgentPhases() []phaseRow {
 		{forward, leader, "a rollback was requested, no turn is open, and migrations must be undone first", undoDue, undo, ""},
 		{forward, leader, "a rollback was requested, and no turn is open", rollbackMayBegin, TurnBack, model.PhaseReverting},
 
+		{[]model.Phase{model.PhaseChecking, model.PhaseRolling, model.PhaseVerifying}, leader, "host: all of its hosts were removed from the cluster", noHostLeft, failWithoutHosts, model.PhaseFailed},
+
 		{in(model.PhaseChecking), leader, "a stop was requested", stopped, clear, cleared},
 		{in(model.PhaseChecking), leader, "all checks have ended, and one found a problem", checksFailed, endRun, model.PhaseFailed},
 		{in(model.PhaseChecking), leader, "an expand migration failed", expandFailed, endRun, model.PhaseFailed},
@@ -62,6 +64,7 @@ func urgentSteps() []stepRow {
 		{on(model.StepWaiting), holder, "its trial run is pending", missedTrialRun, do(Check), ""},
 		{on(model.StepWaiting), holder, "its trial run found a problem", trialRunFailed, failTurn, model.StepFailed},
 		{granted, leader, "a stop, pause or rollback was requested", Called, withdraw, ""},
+		{on(model.StepWaiting), leader, "host: the window has closed", windowClosed, withdrawUntilOpen, ""},
 		{beforeSwap(), holder, "theseusd: it became leader after its claim", electedAfterClaim, releaseTurn, model.StepWaiting},
 		{append(beforeSwap(), model.StepProbation), holder, "theseusd: its watcher restored the previous binary", unlessResumed(watcherReverted), revert, model.StepReverted},
 		{beforeSwap(), holder, "theseusd: it restarted without the swap", unlessResumed(swapRetryable), releaseTurn, model.StepWaiting},

@@ -64,7 +64,7 @@ func WaitKey(u *model.Upgrade, open bool) string {
 	switch {
 	case p != nil && u.Turn.Wave > 0: // one deadline for all of its turns
 		return fmt.Sprintf("wave %d", u.Turn.Wave)
-	case p != nil && p.Service != "":
+	case p != nil && (p.Service != "" || kind.Of(u).TakesHost):
 		return fmt.Sprintf("turn of %s, attempt %d, %s", p.Key(), p.Attempt, p.Step)
 	case HeldAtPoint(u):
 		return "rolling, before the point of no return"
