@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -51,6 +52,8 @@ func (s *Service) Enter(ctx context.Context, name string, q model.MaintenanceReq
 		return report.RefuseInMaintenance(p)
 	case q.Stop && !old.Stop:
 		return model.Problemf(model.Refused, "%s; that maintenance does not stop the services: end it first, or leave out --stop", report.MaintenanceText(p))
+	case old.Step == model.MaintenanceEntering && (!slices.Equal(exclude, old.Exclude) || q.IgnoreQuorum != old.IgnoreQuorum):
+		return model.Problemf(model.Refused, "%s; that maintenance waits with other values of --exclude or --ignore: end it first", report.MaintenanceText(p))
 	default:
 		return nil
 	}

@@ -132,12 +132,12 @@ func (s *Service) startDue(ctx context.Context, now time.Time) (refused bool, er
 	return true, s.recordRefusal(ctx, p, status.Last, attempt)
 }
 
-// failedInTurn reports whether a run of hosts has failed after a host had claimed a turn. A new patch would
-// skip that host, and take the same updates to the next one.
+// failedInTurn reports whether a run of hosts has failed after a host had a turn, also before a restart of
+// that run. A new patch would skip that host, and take the same updates to the next one.
 func failedInTurn(up *model.Upgrade) bool {
 	return kind.Of(up).TakesHost && up.Phase == model.PhaseFailed &&
 		slices.ContainsFunc(up.Members, func(row model.Progress) bool {
-			return row.Claimed != "" || row.Step == model.StepFailed && row.Attempt > 0
+			return row.Claimed != "" || row.Before > 0 || row.Step == model.StepFailed && row.Attempt > 0
 		})
 }
 

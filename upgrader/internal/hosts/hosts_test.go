@@ -1,0 +1,243 @@
+package hosts
+
+import (
+	"context"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/store/replay"
+	"github.com/theseusd/theseus/upgrader/internal/agent"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/readiness"
+	"github.com/theseusd/theseus/upgrader/start"
+)
+
+// cluster has real records with the members n1 to n3, whose IDs are 1 to 3. Its hosts do nothing.
+type cluster struct {
+	*Service
+	t          *testing.T
+	records    *fsm.Rehearsal
+	found      []model.Finding // by the hosts' checks
+	restarting []model.Finding
+}
+
+func inCluster(t *testing.T, level int, test func(*cluster)) {
+	db, err := replay.New(filepath.Join(t.TempDir(), "records.db"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	err = db.Rehearse(func(records *fsm.Rehearsal) error {
+		c := &cluster{t: t, records: records}
+		c.Service = &Service{Records: c, Cluster: c, Checker: c, Agents: c, Restarting: func() ([]model.Finding, error) { return c.restarting, nil }}
+		c.must(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: level}, Admin: model.User{Name: "admin"}})
+		for _, id := range []string{"1", "2", "3"} {
+			c.must(fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: id, Name: "n" + id}})
+		}
+		test(c)
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (c *cluster) View(read func(*fsm.View) error) error { return read(c.records.View()) }
+func (c *cluster) ReadIndex(context.Context) error       { return nil }
+func (c *cluster) Leading() bool                         { return true }
+
+func (c *cluster) Propose(_ context.Context, command fsm.Command) (fsm.Answer, error) {
+	return fsm.Answer{}, c.records.Apply(command)
+}
+
+func (c *cluster) Obstacles(_ context.Context, p ledger.Picture, r start.Request, _ readiness.Extent) (model.Options, []model.Finding, error) {
+	options, found := start.Against(p, []string{"1", "2", "3"}, r)
+	return options, append(append(found, start.Ineffective(p, options)...), c.found...), nil
+}
+
+// Statuses has no answer from n3.
+func (c *cluster) Statuses(context.Context, map[string]model.Member) map[string]agent.Status {
+	known := agent.Status{HostStatus: model.HostStatus{NeedsReboot: model.NeedNo}}
+	return map[string]agent.Status{"1": known, "2": known}
+}
+
+func (c *cluster) PlanHosts(context.Context, ledger.Picture) model.HostPlan {
+	return model.HostPlan{Hosts: []model.PlannedHost{{Name: "n1"}}}
+}
+
+func (c *cluster) must(op fsm.Op, body any) {
+	c.t.Helper()
+	c.ok(c.records.Apply(fsm.New(op, body)))
+}
+
+func (c *cluster) ok(err error) {
+	c.t.Helper()
+	if err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+func (c *cluster) refused(err error, kind model.Kind, part string) {
+	c.t.Helper()
+	if err == nil || model.KindOf(err) != kind || !strings.Contains(err.Error(), part) {
+		c.t.Errorf("got %v (%v), want %q (%v)", err, model.KindOf(err), part, kind)
+	}
+}
+
+func (c *cluster) picture() ledger.Picture {
+	c.t.Helper()
+	p, err := c.ledger().Look()
+	c.ok(err)
+	return p
+}
+
+// move takes the run on record to another phase.
+func (c *cluster) move(to model.Phase) {
+	c.t.Helper()
+	up := c.picture().Upgrade
+	c.must(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: up.ID, From: up.Phase, To: to})
+}
+
+// claim gives n1 the first turn of the run on record.
+func (c *cluster) claim() {
+	c.t.Helper()
+	c.move(model.PhaseRolling)
+	id := c.picture().Upgrade.ID
+	c.must(fsm.OpTurnGrant, fsm.TurnRef{ID: id, Member: "1", Attempt: 1})
+	c.must(fsm.OpTurnClaim, fsm.TurnClaim{ID: id, Member: "1", Attempt: 1})
+}
+
+var (
+	patch   = model.HostRun{Patch: true, Reboot: model.RebootIfNeeded}
+	newDisk = model.MaintenanceRequest{Reason: "a new disk"}
+)
+
+func TestService_BelowLevel8(t *testing.T) {
+	inCluster(t, 7, func(c *cluster) {
+		ctx := t.Context()
+		for _, err := range []error{c.Start(ctx, patch, nil, "eve"), c.Enter(ctx, "n1", newDisk, "eve"), c.Exit(ctx, "n1"), c.GiveUp(ctx, "n1", "eve"),
+			c.SetSchedule(ctx, model.PatchSchedule{Window: "02:00-05:00"}, "eve"), c.RemoveSchedule(ctx, "eve")} {
+			c.refused(err, model.Refused, "protocol level 7")
+		}
+	})
+}
+
+func TestStart_BadInput(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		tomorrow := time.Now().AddDate(0, 0, 1).Format(time.RFC3339)
+		for options, want := range map[string]string{
+			`{`:                              "",
+			`{"at":"` + tomorrow + `"}`:      "use --window",
+			`{"exclude":["n9"]}`:             "n9",
+			`{"onFailure":"rollback"}`:       "cannot be undone",
+			`{"soak":"1h"}`:                  "--hold-after 1",
+			`{"hold":true}`:                  "--hold-after 1",
+			`{"maxUnavailable":"2"}`:         "one at a time",
+			`{"ignore":["no-such-finding"]}`: "no-such-finding",
+		} {
+			if err := c.Start(t.Context(), patch, []byte(options), "eve"); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("%s: got %v, want %q", options, err, want)
+			}
+		}
+		for _, name := range []string{"n9", ""} {
+			c.refused(c.Start(t.Context(), model.HostRun{Reboot: model.RebootAlways, Only: []string{"n1", name}}, nil, "eve"), model.NotFound, "there is no host")
+		}
+		if up := c.picture().Upgrade; up != nil {
+			t.Errorf("a run has started: %+v", up)
+		}
+	})
+}
+
+func TestStart_NamedHosts(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		c.ok(c.Start(t.Context(), model.HostRun{Reboot: model.RebootAlways, Only: []string{"n2", "2"}}, nil, "eve"))
+		up := c.picture().Upgrade
+		if len(up.Members) != 1 || up.Members[0].ID != "2" || !strings.Contains(up.Transcript[0], "cannot be undone") {
+			t.Errorf("got %+v", up)
+		}
+		c.refused(c.Start(t.Context(), patch, nil, "eve"), model.Conflict, "the reboot of the hosts is on record")
+	})
+}
+
+func TestPlan_RecordsNothing(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		if plan, err := c.Plan(t.Context(), patch, nil); err != nil || !plan.OK || len(plan.Hosts) != 1 || c.picture().Upgrade != nil {
+			t.Errorf("got %+v, %v", plan, err)
+		}
+		c.found = []model.Finding{{Name: "enabled", Severity: model.Hard}}
+		if plan, err := c.Plan(t.Context(), patch, nil); err != nil || plan.OK || len(plan.Hosts) != 0 {
+			t.Errorf("with a hard finding: %+v, %v", plan, err)
+		}
+	})
+}
+
+func TestEnter_BadInput(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		for _, reason := range []string{"", " ", "two\nlines", "\x1b[2J", strings.Repeat("x", reasonLimit+1)} {
+			c.refused(c.Enter(t.Context(), "n1", model.MaintenanceRequest{Reason: reason}, "eve"), model.Malformed, "reason")
+		}
+		c.refused(c.Enter(t.Context(), "n9", newDisk, "eve"), model.NotFound, "n9")
+		c.refused(c.Enter(t.Context(), "n1", model.MaintenanceRequest{Reason: "x", Exclude: []string{"n9"}}, "eve"), model.NotFound, "n9")
+		_, err := c.Maintenance("n1")
+		c.refused(err, model.NotFound, "n1 is not in maintenance")
+		c.refused(c.GiveUp(t.Context(), "n1", "eve"), model.Conflict, "n1 is not in maintenance, and has no turn")
+	})
+}
+
+func TestEnter_Repeated(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		ctx := t.Context()
+		c.ok(c.Enter(ctx, "n1", newDisk, "eve"))
+		c.ok(c.Enter(ctx, "n1", newDisk, "bob"))
+		c.ok(c.Exit(ctx, "n2"))
+		if m, err := c.Maintenance("n1"); err != nil || m.By != "eve" {
+			t.Errorf("got %+v, %v", m, err)
+		}
+		c.refused(c.Enter(ctx, "n1", model.MaintenanceRequest{Reason: "x", Stop: true}, "eve"), model.Refused, "does not stop the services")
+		c.refused(c.Enter(ctx, "n1", model.MaintenanceRequest{Reason: "x", Exclude: []string{"n3"}}, "eve"), model.Refused, "other values of --exclude or --ignore")
+		c.refused(c.Enter(ctx, "n2", newDisk, "eve"), model.Conflict, "`theseus host maintenance exit n1` ends it")
+		c.refused(c.Start(ctx, patch, nil, "eve"), model.Conflict, "n1 is in maintenance by eve")
+		c.ok(c.Exit(ctx, "n1"))
+		c.ok(c.Exit(ctx, "n1"))
+		c.ok(c.Enter(ctx, "n2", newDisk, "eve"))
+	})
+}
+
+func TestEnter_DuringOtherWork(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		c.restarting = []model.Finding{{Name: "restart", Severity: model.Hard, What: "the members are being restarted"}}
+		c.refused(c.Enter(t.Context(), "n1", newDisk, "eve"), model.Conflict, "being restarted")
+		c.ok(c.Start(t.Context(), patch, nil, "eve"))
+		c.refused(c.Enter(t.Context(), "n1", newDisk, "eve"), model.Conflict, "the patch of the hosts is in progress")
+	})
+}
+
+func TestList_States(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		want := func(states ...string) {
+			t.Helper()
+			all, err := c.List(t.Context())
+			c.ok(err)
+			for i, h := range all {
+				if !strings.HasPrefix(h.State, states[i]) || states[i] == "" && h.State != "" {
+					t.Errorf("%s: got %q, want %q", h.Name, h.State, states[i])
+				}
+				if silent := h.Name == "n3"; h.Offline != silent || (h.NeedsReboot == model.NeedUnknown) != silent || h.Leads == nil || h.NeedsRestart == nil {
+					t.Errorf("got %+v", h)
+				}
+			}
+		}
+		want("", "", "")
+		c.ok(c.Start(t.Context(), patch, nil, "eve"))
+		c.claim()
+		want("has claimed its turn (", "waits: n1 has the turn", "waits: n1 has the turn")
+		c.ok(c.GiveUp(t.Context(), "n1", "eve"))
+		c.move(model.PhaseFailed)
+		c.ok(c.Enter(t.Context(), "n2", newDisk, "eve"))
+		want("failed: see", "enters maintenance by eve (a new disk)", "had no turn")
+	})
+}

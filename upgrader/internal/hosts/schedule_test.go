@@ -1,0 +1,124 @@
+package hosts
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/start"
+)
+
+// withSchedule runs a test on a cluster that patches itself each night.
+func withSchedule(t *testing.T, test func(*cluster)) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		c.ok(c.SetSchedule(t.Context(), model.PatchSchedule{Window: "02:00-05:00 UTC", Security: true}, "eve"))
+		test(c)
+	})
+}
+
+// poll looks at the schedule at an hour of a day, and returns the ID of the run on record, or "".
+func (c *cluster) poll(day, hour int) string {
+	c.t.Helper()
+	_, err := c.startDue(c.t.Context(), time.Date(2030, 1, day, hour, 0, 0, 0, time.UTC))
+	c.ok(err)
+	if up := c.picture().Upgrade; up != nil {
+		return up.ID
+	}
+	return ""
+}
+
+func (c *cluster) finish() {
+	c.t.Helper()
+	up := c.picture().Upgrade
+	c.move(model.PhaseFinished)
+	c.must(fsm.OpUpgradeComplete, fsm.UpgradeComplete{ID: up.ID, Without: []string{"1", "2", "3"}})
+}
+
+func (c *cluster) wantMessages(n int, lastRefusal string) {
+	c.t.Helper()
+	box, err := fsm.Past{View: c.records.View()}.Outbox()
+	c.ok(err)
+	status, err := c.Schedule()
+	c.ok(err)
+	if got := status.Last.Refusal; len(box.Notices) != n || !strings.Contains(got, lastRefusal) || (got == "") != (lastRefusal == "") {
+		c.t.Errorf("%d messages, and the last refusal is %q; want %d and %q", len(box.Notices), got, n, lastRefusal)
+	}
+}
+
+func TestSetSchedule_BadWindow(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		for _, window := range []string{"", "soon", "Sun 25:00-26:00", "Sun 02:00-05:00 Mars/Olympus"} {
+			c.refused(c.SetSchedule(t.Context(), model.PatchSchedule{Window: window}, "eve"), model.Malformed, "")
+		}
+		c.ok(c.RemoveSchedule(t.Context(), "eve"))
+		_, err := c.Schedule()
+		c.refused(err, model.NotFound, "there is no patch schedule")
+	})
+}
+
+func TestSchedule_OnePatchPerOpening(t *testing.T) {
+	withSchedule(t, func(c *cluster) {
+		if c.poll(1, 1) != "" {
+			t.Fatal("a patch has started before the window")
+		}
+		first := c.poll(1, 2)
+		if up := c.picture().Upgrade; up == nil || !up.Archive.Hosts.Security || up.Options.Window == "" || up.By != "the schedule of eve" {
+			t.Fatalf("in the window: %+v", up)
+		}
+		c.finish()
+		if c.poll(1, 4) != first || c.poll(1, 6) != first {
+			t.Error("a second patch has started on the same day")
+		}
+		second := c.poll(2, 2)
+		if second == first || c.poll(3, 2) != second {
+			t.Error("the next opening has no patch, or the one after it does not continue that")
+		}
+		if c.finish(); c.poll(3, 3) != second {
+			t.Error("an opening has continued one patch, and started another")
+		}
+		c.wantMessages(0, "")
+	})
+}
+
+func TestSchedule_OneMessagePerOpening(t *testing.T) {
+	withSchedule(t, func(c *cluster) {
+		for _, what := range []string{"n2 is down", "n2 is down", "n3 is down"} {
+			c.found = []model.Finding{{Name: "unreachable", Severity: model.Hard, What: what}}
+			c.poll(1, 2)
+			c.wantMessages(1, what)
+		}
+		c.poll(2, 2)
+		c.wantMessages(2, "n3 is down")
+		if c.found = nil; c.poll(2, 3) == "" {
+			t.Error("a refused patch is not tried again")
+		}
+		c.wantMessages(2, "")
+	})
+}
+
+func TestSchedule_AfterFailedPatch(t *testing.T) {
+	withSchedule(t, func(c *cluster) {
+		first := c.poll(1, 2)
+		c.move(model.PhaseFailed)
+		second := c.poll(2, 2)
+		if second == first {
+			t.Fatal("a patch that has failed in its checks blocks the schedule")
+		}
+		c.claim()
+		c.ok(c.GiveUp(t.Context(), "n1", "eve"))
+		c.move(model.PhaseFailed)
+		if c.poll(3, 2) != second {
+			t.Fatal("a patch that has failed on a host is taken to the next one")
+		}
+		c.wantMessages(1, "an operator must look at it")
+
+		p := c.picture()
+		c.must(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: second, Members: start.Rows(p, p.Upgrade, nil)})
+		c.move(model.PhaseFailed)
+		if c.poll(4, 2) != second {
+			t.Error("a second start that fails in its checks hides the failure on a host")
+		}
+	})
+}
