@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
+	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // blockedThreshold is how long an upgrade must be blocked before operators are notified. Most blocks clear
@@ -127,6 +128,9 @@ func waiting(p ledger.Picture) []model.Notice {
 		return nil
 	}
 	key := w.Since + commands(w) // one wait may have several successive causes
+	if rollout.HoldsHost(u) {
+		key = u.Wait.For + commands(w) // Since moves a little whenever the wait is recorded
+	}
 	if !w.ForOperator() {
 		if w.Why == "" || u.Wait.Passed < blockedThreshold {
 			return nil
