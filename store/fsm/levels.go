@@ -154,6 +154,8 @@ func (c ServiceRestart) gate(cluster model.Cluster) error {
 	return cmp.Or(gateKind(c.Upgrade.Archive, cluster), gateOptions(c.Upgrade.Options, cluster), gateFields(c.Upgrade.Archive.Services, c.Upgrade.Members, cluster))
 }
 
+func (c HostsStart) gate(cluster model.Cluster) error { return gateOptions(c.Upgrade.Options, cluster) }
+
 func (c StageCommit) gate(cluster model.Cluster) error {
 	return cmp.Or(gateKind(c.Upgrade.Archive, cluster), gateFields(c.Upgrade.Archive.Services, c.Upgrade.Members, cluster))
 }
@@ -205,7 +207,7 @@ func (c MemberReport) gate(cluster model.Cluster) error {
 }
 
 func (c StageAnnounce) gate(cluster model.Cluster) error {
-	if a := c.Staging.Archive; a.OfServices() || a.Service != "" || a.Restart {
+	if a := c.Staging.Archive; a.OfServices() || a.Service != "" || a.Restart || a.Hosts != nil {
 		return cmp.Or(gateKind(a, cluster), op{level: serviceLevel}.gate("a package of services", cluster), gateFields(a.Services, nil, cluster))
 	}
 	for _, m := range c.Staging.Archive.Migrations {

@@ -1,0 +1,175 @@
+package fsm
+
+import (
+	"errors"
+	"testing"
+
+	bolt "go.etcd.io/bbolt"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// twoHosts returns a cluster with the members n1 and n2.
+func twoHosts(t *testing.T) *commands {
+	c := newCommands(t)
+	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: Level}, Admin: model.User{Name: "admin"}})
+	for _, id := range []string{"n1", "n2"} {
+		c.must(OpMemberReport, MemberReport{Member: model.Member{ID: id, Name: id}})
+	}
+	return c
+}
+
+func patchStart(id string) HostsStart {
+	return HostsStart{Upgrade: model.Upgrade{ID: id, Phase: model.PhaseStaged, Archive: model.Archive{Hosts: &model.HostRun{Patch: true}},
+		Members: []model.Progress{{ID: "n1", Step: model.StepWaiting}, {ID: "n2", Step: model.StepWaiting}}}}
+}
+
+// rollPatch takes the patch "p" to the rolling phase.
+func (c *commands) rollPatch() {
+	c.t.Helper()
+	c.must(OpHostsStart, patchStart("p"))
+	c.must(OpUpgradeMove, UpgradeMove{ID: "p", From: model.PhaseChecking, To: model.PhaseRolling})
+}
+
+var grantN1 = TurnRef{ID: "p", Member: "n1", Attempt: 1}
+
+func maintenanceOf(member string) MaintenanceEnter {
+	return MaintenanceEnter{Maintenance: model.Maintenance{ID: "m", Member: member}}
+}
+
+func (c *commands) wantMaintenance(want model.MaintenanceStep) {
+	c.t.Helper()
+	err := c.View(func(v *View) error {
+		m, err := v.Maintenance()
+		if m == nil && want != "" || m != nil && m.Step != want {
+			c.t.Errorf("the maintenance is %+v, want the step %q", m, want)
+		}
+		return err
+	})
+	if err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+func TestGate_HostCommands(t *testing.T) {
+	for _, op := range []Op{OpHostsStart, OpHostWork, OpHostGiveUp, OpMaintenanceEnter, OpMaintenanceStep, OpMaintenanceExit, OpPatchSchedule, OpPatchAttempt} {
+		if at7, at8 := Gate(op, model.Cluster{Level: 7}), Gate(op, model.Cluster{Level: 8}); !errors.Is(at7, ErrGate) || at8 != nil {
+			t.Errorf("%s: %v at level 7, and %v at level 8", op, at7, at8)
+		}
+	}
+}
+
+func TestHostsStart_ReplacesOnlyFailedRunOfHosts(t *testing.T) {
+	c := twoHosts(t)
+	c.answers(ErrInvalid, OpHostsStart, HostsStart{Upgrade: model.Upgrade{ID: "self", Phase: model.PhaseStaged}})
+	c.rollPatch()
+	c.answers(ErrConflict, OpHostsStart, patchStart("second"))
+	c.must(OpUpgradeMove, UpgradeMove{ID: "p", From: model.PhaseRolling, To: model.PhaseFailed})
+	c.must(OpHostsStart, patchStart("second"))
+	c.wantHistory("p")
+
+	c = twoHosts(t)
+	c.staged("u")
+	c.must(OpUpgradeStart, UpgradeStart{ID: "u"})
+	c.must(OpUpgradeMove, UpgradeMove{ID: "u", From: model.PhaseChecking, To: model.PhaseFailed})
+	c.answers(ErrConflict, OpHostsStart, patchStart("p"))
+}
+
+func TestHostWork_OnlyInChecksOrOwnTurn(t *testing.T) {
+	c := twoHosts(t)
+	work := func(member string, run, attempt int) HostWork {
+		return HostWork{ID: "p", Run: run, Member: member, Attempt: attempt, Work: model.HostWork{Stage: model.HostRebooting}}
+	}
+	c.must(OpHostsStart, patchStart("p"))
+	c.answers(ErrConflict, OpHostWork, work("n1", 2, 0))
+	c.must(OpHostWork, HostWork{ID: "p", Run: 1, Member: "n1"})
+	c.must(OpUpgradeMove, UpgradeMove{ID: "p", From: model.PhaseChecking, To: model.PhaseRolling})
+	c.answers(ErrConflict, OpHostWork, work("n1", 1, 0))
+	c.must(OpTurnGrant, grantN1)
+	c.answers(ErrConflict, OpHostWork, work("n2", 1, 1))
+	c.answers(ErrConflict, OpHostWork, work("n1", 1, 2))
+	c.must(OpHostWork, work("n1", 1, 1))
+	if got := c.upgrade().Member("n1").Host; got.Stage != model.HostRebooting || got.Since == "" {
+		t.Errorf("the work is %+v", got)
+	}
+
+	c.answers(ErrConflict, OpHostGiveUp, HostRef{Member: "n2"})
+	c.must(OpHostGiveUp, HostRef{Member: "n1", By: "eve"})
+	if u := c.upgrade(); u.Turn != nil || u.Member("n1").Step != model.StepFailed {
+		t.Errorf("after giving up: %+v", u)
+	}
+	c.answers(ErrConflict, OpHostWork, work("n1", 1, 1))
+}
+
+func TestMaintenance_ExcludesTurns(t *testing.T) {
+	c := twoHosts(t)
+	c.rollPatch()
+	c.answers(ErrConflict, OpMaintenanceEnter, maintenanceOf("n2"))
+	c.must(OpTurnGrant, grantN1)
+	c.must(OpUpgradePause, UpgradePause{ID: "p", By: "admin"})
+	c.answers(ErrConflict, OpMaintenanceEnter, maintenanceOf("n2"))
+	c.must(OpTurnWithdraw, grantN1)
+	c.must(OpMaintenanceEnter, maintenanceOf("n2"))
+
+	c.must(OpUpgradeResume, UpgradeRef{ID: "p"})
+	again := TurnRef{ID: "p", Member: "n1", Attempt: 2}
+	c.answers(ErrConflict, OpTurnGrant, again)
+	c.must(OpHostGiveUp, HostRef{Member: "n2"})
+	c.must(OpTurnGrant, again)
+}
+
+func TestMaintenance_Steps(t *testing.T) {
+	c := twoHosts(t)
+	entered := MaintenanceStep{ID: "m", Member: "n1", From: model.MaintenanceEntering, To: model.MaintenanceEntered}
+	c.answers(ErrNotFound, OpMaintenanceEnter, maintenanceOf("n9"))
+	c.must(OpMaintenanceEnter, maintenanceOf("n1"))
+	c.must(OpMaintenanceExit, HostRef{Member: "n1"})
+	c.wantMaintenance("")
+	c.answers(ErrConflict, OpMaintenanceStep, entered)
+
+	c.must(OpMaintenanceEnter, maintenanceOf("n1"))
+	c.answers(ErrConflict, OpHostsStart, patchStart("p"))
+	c.answers(ErrConflict, OpMaintenanceStep, MaintenanceStep{ID: "earlier", Member: "n1", From: model.MaintenanceEntering})
+	c.answers(ErrConflict, OpMaintenanceStep, MaintenanceStep{ID: "m", Member: "n2", From: model.MaintenanceEntering})
+	c.must(OpMaintenanceStep, entered)
+	c.answers(ErrConflict, OpMaintenanceEnter, maintenanceOf("n1"))
+	c.answers(ErrConflict, OpMaintenanceExit, HostRef{Member: "n2"})
+	c.must(OpMaintenanceExit, HostRef{Member: "n1"})
+	c.wantMaintenance(model.MaintenanceExiting)
+	c.answers(ErrConflict, OpMaintenanceStep, entered)
+	c.answers(ErrConflict, OpMaintenanceEnter, maintenanceOf("n2"))
+	c.must(OpMaintenanceEnter, maintenanceOf("n1"))
+
+	c.must(OpMemberRemove, MemberRemove{ID: "n2"})
+	c.wantMaintenance(model.MaintenanceEntering)
+	c.must(OpMemberRemove, MemberRemove{ID: "n1"})
+	c.wantMaintenance("")
+}
+
+func TestPatchSchedule_OnePatchPerOpening(t *testing.T) {
+	c := twoHosts(t)
+	set := PatchSchedule{Schedule: &model.PatchSchedule{Window: "02:00-05:00"}}
+	scheduled := func(id, closes string) HostsStart { s := patchStart(id); s.Closes = closes; return s }
+	refusal := PatchAttempt{Attempt: model.PatchAttempt{Closes: "monday", Refusal: "n2 is down"}}
+	c.answers(ErrNotFound, OpPatchSchedule, PatchSchedule{})
+	c.answers(ErrConflict, OpHostsStart, scheduled("p", "monday"))
+
+	c.must(OpPatchSchedule, set)
+	c.must(OpPatchAttempt, refusal)
+	c.must(OpHostsStart, scheduled("p", "monday"))
+	c.must(OpUpgradeMove, UpgradeMove{ID: "p", From: model.PhaseChecking, To: model.PhaseFailed})
+	c.answers(ErrConflict, OpPatchAttempt, refusal)
+	c.must(OpPatchSchedule, set)
+	c.answers(ErrConflict, OpHostsStart, scheduled("second", "monday"))
+	c.must(OpHostsStart, scheduled("second", "tuesday"))
+}
+
+func TestCheck_HostRecords(t *testing.T) {
+	for _, key := range [][]byte{keyMaintenance, keyPatchSchedule} {
+		c := twoHosts(t)
+		err := c.db.Update(func(tx *bolt.Tx) error { return tx.Bucket(bucketRecords).Put(key, []byte(`{"later":1}`)) })
+		if err != nil || c.View((*View).Check) == nil {
+			t.Errorf("%s with an unknown field passes the check (%v)", key, err)
+		}
+	}
+}
