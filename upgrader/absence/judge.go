@@ -50,16 +50,16 @@ func (j *Judge) judge(ctx context.Context, p ledger.Picture, name string) (model
 		return model.Absence{}, model.Problemf(model.NotFound, "there is no member %q", name).About("members", name)
 	}
 	away := turnHolder(p)
+	if up := p.Upgrade; kind.Of(up).TakesHost && up.Turn != nil {
+		return model.Absence{}, model.Problemf(model.Conflict, "%s has the turn in %s: wait until it is done (theseus system upgrade status)",
+			p.Members[up.Turn.Member].Name, kind.Of(up).Name(up.Archive)).About("members", m.Name)
+	}
 	if up := p.Record(); up != nil && up.TurnOf(m.ID) != nil {
 		return model.Absence{}, model.Problemf(model.Conflict,
 			"%s is being upgraded and restarts automatically: wait until it is done (theseus system upgrade status)", m.Name).About("members", m.Name)
 	}
 	if out := p.Maintenance; out != nil && out.Member != m.ID {
 		return model.Absence{}, model.Problemf(model.Conflict, "%s", report.MaintenanceText(p)).About("members", m.Name)
-	}
-	if up := p.Upgrade; kind.Of(up).TakesHost && away != "" {
-		return model.Absence{}, model.Problemf(model.Conflict, "%s has the turn in %s: wait until it is done (theseus system upgrade status)",
-			p.Members[away].Name, kind.Of(up).Name(up.Archive)).About("members", m.Name)
 	}
 	if up := p.Upgrade; !kind.Of(up).RestartsMember && away != "" {
 		if m.Instance(up.Pass) != nil {

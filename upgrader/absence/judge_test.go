@@ -92,3 +92,25 @@ func TestMayStop_NotesRunningJob(t *testing.T) {
 		}
 	}
 }
+
+// Five voters could spare two members, but the services of their hosts may not.
+func TestMayStop_AnotherHostIsOut(t *testing.T) {
+	cluster := members{"1": nil, "2": nil, "3": nil, "4": nil, "5": nil}
+	maintenance, turn := pictureOf(cluster), pictureOf(cluster)
+	maintenance.Maintenance = &model.Maintenance{Member: "2", By: "eve", Reason: "a new disk"}
+	turn.Upgrade = &model.Upgrade{Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}, Turn: &model.Turn{Member: "2"}}
+	for _, c := range []struct {
+		p         ledger.Picture
+		stop, why string
+	}{
+		{maintenance, "n1", "n2 is in maintenance by eve"},
+		{maintenance, "n2", ""},
+		{turn, "n1", "n2 has the turn in the patch of the hosts"},
+		{turn, "n2", "n2 has the turn in the patch of the hosts"},
+	} {
+		_, err := (&Judge{Cluster: cluster}).judge(t.Context(), c.p, c.stop)
+		if (err == nil) != (c.why == "") || err != nil && (model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), c.why)) {
+			t.Errorf("stop %s: got %v, want %q", c.stop, err, c.why)
+		}
+	}
+}

@@ -1,0 +1,32 @@
+package receipt
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+)
+
+func TestReceipt_Patch(t *testing.T) {
+	m, l := startedUpgrade(t)
+	order := model.HostRun{Patch: true, Reboot: model.RebootIfNeeded}
+	work := model.HostWork{Packages: []model.PackageChange{{Name: "libc6", From: "1", To: "2"}}, Reboot: true,
+		Before: model.Boot{ID: "a", Kernel: "6.1"}, After: model.Boot{ID: "b", Kernel: "6.2"}}
+	patch := model.Upgrade{ID: "p", Phase: model.PhaseStaged, Archive: model.Archive{Digest: "cd", Hosts: &order},
+		Members: []model.Progress{{ID: "1", Step: model.StepDone, Host: &work}}}
+	l.must(move(model.PhaseChecking, model.PhaseFailed), fsm.New(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: "u"}),
+		fsm.New(fsm.OpHostsStart, fsm.HostsStart{Upgrade: patch}).GivenBy(model.Actor{By: "eve"}, fsm.Level),
+		fsm.New(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: "p", From: model.PhaseChecking, To: model.PhaseFinished}),
+		fsm.New(fsm.OpUpgradeComplete, fsm.UpgradeComplete{ID: "p"}))
+	l.settle(m)
+	l.settle(m)
+	r := l.receipts("p")[0]
+	if r.Outcome != model.OutcomeCompleted || r.Final != "n1: patched, rebooted" || r.Archive+r.From+r.To != "" || r.Approved.By != "eve" {
+		t.Errorf("got %+v", r)
+	}
+	if diff := cmp.Diff(&order, r.Hosts) + cmp.Diff(&work, r.Members[0].Host); diff != "" {
+		t.Error(diff)
+	}
+}
