@@ -22,6 +22,7 @@ const (
 	lanePropose
 	laneList
 	laneService                   // plus the service's index
+	laneSystem  = laneCall + 7    // no cluster has an eighth member
 	laneCall    = laneService + 2 // plus the called member's index
 	lanes       = laneCall + 8
 )

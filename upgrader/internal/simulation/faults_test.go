@@ -52,6 +52,8 @@ func (o *operator) inject(event string) {
 		} else if o.stage(daemonUpgrade) {
 			o.startUpgrade()
 		}
+	default:
+		o.injectOnHosts(event)
 	}
 }
 

@@ -61,7 +61,7 @@ func (h fakeHost) Install(context.Context, io.ReaderAt, int64, []model.KeyList) 
 
 func (h fakeHost) Probe(ctx context.Context, service string) (p host.Probe, err error) {
 	err = h.with(ctx, service, func(in *instance) {
-		p = host.Probe{Image: in.image, Process: fmt.Sprint(in.starts), Down: in.flaw == failsStart, Starting: time.Since(in.started) < startTime}
+		p = host.Probe{Image: in.image, Process: fmt.Sprint(in.starts), Down: in.flaw == failsStart, Starting: in.stopped || time.Since(in.started) < startTime}
 		if p.Healthy = in.healthy(); p.Healthy {
 			p.Version, p.Leader = versionOf(in.image), in.leads
 		} else {
@@ -75,6 +75,9 @@ func (h fakeHost) Run(ctx context.Context, service, image string, c manifest.Com
 	err = h.with(ctx, service, func(in *instance) {
 		if c != manifest.SafeToStop && c != manifest.Check {
 			h.w.note(h.m.id, "host", string(c), service)
+		}
+		if h.w.current.kind.ofHosts() && (c == manifest.Drain || c == manifest.HandOver) {
+			h.w.checkNeeded(in, "runs "+string(c)+" of")
 		}
 		all := h.w.instances(in.service)
 		switch c {
@@ -94,6 +97,9 @@ func (h fakeHost) Run(ctx context.Context, service, image string, c manifest.Com
 			h.w.failOver(in.service, 0)
 		}
 	})
+	if d := h.w.drainTime; c == manifest.Drain && d > 0 && !sleep(ctx, d) {
+		return r, ctx.Err()
+	}
 	return r, err
 }
 

@@ -16,6 +16,10 @@ const lag = 3 * time.Second
 
 func kindOf(up *model.Upgrade) kind {
 	switch {
+	case up.Archive.Hosts != nil && up.Archive.Hosts.Patch:
+		return hostPatch
+	case up.Archive.Hosts != nil:
+		return hostReboot
 	case up.Archive.Restart:
 		return serviceRestart
 	case len(up.Archive.Services) > 0:
@@ -50,7 +54,7 @@ func (w *world) checkCommand(before state) {
 		w.fail("a %s moved the leader's minimum version", kindOf(up))
 	case old.NoReturn != nil && up.NoReturn == nil:
 		w.fail("the point of no return was forgotten")
-	case up.Phase == model.PhaseReverting && old.Phase != up.Phase && (old.NoReturn != nil || old.Completed || kindOf(up) == serviceRestart):
+	case up.Phase == model.PhaseReverting && old.Phase != up.Phase && (old.NoReturn != nil || old.Completed || kindOf(up) == serviceRestart || kindOf(up).ofHosts()):
 		w.fail("an irreversible %s is rolled back", kindOf(up))
 	case up.Phase == model.PhaseFailed && up.Final == "":
 		w.fail("the run failed without a reason")
@@ -186,6 +190,10 @@ func (w *world) undisturbed() bool {
 }
 
 func (w *world) checkEnd(o *operator) {
+	if w.current.kind.ofHosts() {
+		w.checkHostsEnd(o)
+		return
+	}
 	up, outcome := o.result(), o.outcome()
 	if o.number == 1 && w.undisturbed() && outcome != "refused" && up.Asked == "" {
 		if waits := up.Options.Hold || up.Options.HoldAfter > 0; outcome != "done" || o.decisions > 0 && !waits {

@@ -33,6 +33,9 @@ type operator struct {
 
 func (o *operator) begin() bool {
 	r := o.current
+	if r.kind.ofHosts() {
+		return o.beginOnHosts()
+	}
 	for _, m := range o.members {
 		m.restored = false
 		m.misconfigured = r.kind == memberRestart && r.flaw == failsCheck && m.index == r.victim
@@ -106,7 +109,7 @@ func (o *operator) options() []byte {
 // decide takes the operator's action that a stalled run is waiting for, if any.
 func (o *operator) decide() {
 	up := o.Upgrade
-	if up == nil || up.Completed || up.Turn != nil || o.leader == nil {
+	if o.decideOnHost() || up == nil || up.Completed || up.Turn != nil || o.leader == nil {
 		return
 	}
 	held := up.Options.Hold && rollout.HeldAtPoint(up)
@@ -197,7 +200,7 @@ func (o *operator) outcome() string {
 		return "refused"
 	case o.current.kind == memberRestart:
 		return string(o.lastRestart().State)
-	case up.Completed:
+	case up.Completed, o.current.kind == hostMaintenance:
 		return "done"
 	case up.Runs == 0:
 		return "refused"

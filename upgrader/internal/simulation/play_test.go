@@ -35,10 +35,11 @@ func TestMain(m *testing.M) {
 
 // simulate plays the scenario of a seed, and returns its trace.
 func simulate(t *testing.T, first kind, seed int) []string {
-	rng := rand.New(rand.NewPCG(uint64(seed), uint64(slices.Index(kinds, first))))
+	rng := rand.New(rand.NewPCG(uint64(seed), uint64(slices.Index(allKinds, first))))
 	w := &world{scenario: drawScenario(rng, first), rng: rng, clock: clock{taken: map[int64]ticket{}}, flaws: map[string]flaw{}}
 	for i := range w.voters + w.observers {
-		w.members = append(w.members, &member{id: fmt.Sprint("n", i+1), index: i, dir: t.TempDir(), image: imageOf("theseusd", "1.0.0")})
+		w.members = append(w.members, &member{id: fmt.Sprint("n", i+1), index: i, dir: t.TempDir(), image: imageOf("theseusd", "1.0.0"),
+			machine: machine{reboots: map[string]int{}}})
 	}
 	records, err := replay.New(filepath.Join(t.TempDir(), "records.db"))
 	if err != nil {
@@ -115,6 +116,9 @@ func (w *world) play(number int, r run) {
 			moved, lines = time.Now(), len(w.trace)
 		}
 		still := time.Since(moved)
+		if r.kind.ofHosts() && still > silenceLimit && w.leader != nil {
+			w.checkExplained()
+		}
 		switch settled := w.over() && still > lag; {
 		case time.Since(o.began) > runLimit:
 			w.fail("the run does not end")
@@ -137,6 +141,11 @@ func (w *world) due(e event, lines int) bool {
 	switch up := w.Upgrade; {
 	case e.at == anyMoment:
 		return lines >= e.after && !w.over()
+	case e.at == whileDraining:
+		m := w.outHost()
+		return m != nil && slices.ContainsFunc(m.instances, func(in *instance) bool { return in.drained })
+	case e.at == whileInstalling:
+		return slices.ContainsFunc(w.members, func(m *member) bool { return !m.patch.ends.IsZero() })
 	case up == nil:
 		return false
 	case e.at == beforeSwap:
@@ -150,7 +159,7 @@ func (w *world) due(e event, lines int) bool {
 
 func (w *world) over() bool {
 	up, job := w.Record(), w.lastRestart()
-	return (up == nil || up.Completed && up.Turn == nil) && !restart.Active(&job)
+	return (up == nil || up.Completed && up.Turn == nil) && !restart.Active(&job) && w.Maintenance == nil
 }
 
 // allUp reports whether all members are running, except those that are permanently absent.

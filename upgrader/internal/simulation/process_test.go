@@ -55,6 +55,7 @@ func (w *world) boot(m *member) {
 	log := slog.New(slog.DiscardHandler)
 	p.Handle(peer.PathHealth, p.health)
 	p.agent = agent.New(agent.Config{Self: p.self, Host: fakeHost{p}, Records: p, Cluster: p, DataDir: m.dir, Wake: func() {}, Log: log,
+		System: fakeSystem{fakeHost{p}}, Raft: p, Quorum: func(ctx context.Context, _ ledger.Picture) error { return restartable{p}.Spared(ctx) },
 		Package: func(context.Context, model.Archive) (io.ReaderAt, error) { return nil, nil }})
 	p.restarter = restart.New(restart.Config{Self: p.self, Records: p, Cluster: p, Daemon: restartable{p}, Log: log})
 	p.driver = drive.New(drive.Config{Self: p.self, Cluster: p, Applied: p.Applied, Daemon: daemon{p}, Services: services{p}, Apart: daemon{p}.apart,
@@ -71,6 +72,11 @@ func (w *world) boot(m *member) {
 			_ = p.agent.Run(p.ctx) // the error is that of ctx
 		}
 	}()
+	go func() {
+		if w.runs[0].kind.ofHosts() && sleep(p.ctx, shift+tick/4) {
+			_ = p.agent.WatchHost(p.ctx) // likewise
+		}
+	}()
 }
 
 // pass performs at most one duty, in the order of Upgrader.duties.
@@ -78,7 +84,7 @@ func (p *process) pass() {
 	p.runJobs()
 	picture, _ := p.Look()
 	p.tend(picture)
-	for _, duty := range []func(context.Context, ledger.Picture) (bool, error){p.report, p.takeTurn, p.driver.Drive} {
+	for _, duty := range []func(context.Context, ledger.Picture) (bool, error){p.report, p.takeTurn, p.maintain, p.driver.Drive} {
 		acted, err := duty(p.ctx, picture)
 		if errors.Is(err, drive.ErrNoEffect) {
 			defer p.w.lock()()
@@ -102,6 +108,15 @@ func (p *process) takeTurn(ctx context.Context, picture ledger.Picture) (bool, e
 	defer p.set(&p.busy, false)
 	p.set(&p.busy, true)
 	return p.restarter.TakeTurn(ctx, picture)
+}
+
+// maintain calls Agent.Maintain twice, for the reason given at tend.
+func (p *process) maintain(ctx context.Context, picture ledger.Picture) (bool, error) {
+	if acted, err := p.agent.Maintain(ctx, picture); acted || picture.Maintenance == nil {
+		return acted, err
+	}
+	p.w.clock.pause(p.m.index, laneLoop)
+	return p.agent.Maintain(ctx, picture)
 }
 
 func (p *process) set(flag *bool, to bool) {

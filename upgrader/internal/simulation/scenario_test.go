@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/model"
@@ -17,7 +18,10 @@ const (
 	memberRestart  kind = "member-restart"
 )
 
-var kinds = []kind{daemonUpgrade, serviceUpgrade, serviceRestart, memberRestart}
+var (
+	kinds    = []kind{daemonUpgrade, serviceUpgrade, serviceRestart, memberRestart}
+	allKinds = slices.Concat(kinds, hostKinds)
+)
 
 func (k kind) ofService() bool { return k == serviceUpgrade || k == serviceRestart }
 
@@ -39,6 +43,7 @@ type scenario struct {
 	services          []model.ServiceBuild
 	line              string // the services' versions without their last number
 	bare              int    // number of members, at the end of the list, without services
+	drainTime         time.Duration
 	runs              []run
 }
 
@@ -50,6 +55,7 @@ type run struct {
 	options    start.Body
 	migrations []model.Migration
 	events     []event
+	hostWork
 }
 
 // event is a fault or a request.
@@ -67,6 +73,8 @@ const (
 	beforeSwap
 	afterTurns // in the soak, a hold or a rollback
 	afterCompletion
+	whileDraining // in a host's turn or maintenance
+	whileInstalling
 )
 
 // forever is an absence that lasts until both runs are over.
@@ -77,6 +85,9 @@ func pick[T any](rng *rand.Rand, from ...T) T { return from[rng.IntN(len(from))]
 func oneIn(rng *rand.Rand, n int) bool { return rng.IntN(n) == 0 }
 
 func drawScenario(rng *rand.Rand, first kind) scenario {
+	if first.ofHosts() {
+		return drawHostScenario(rng, first)
+	}
 	s := scenario{voters: pick(rng, 1, 2, 3, 3, 3, 3, 4, 5), observers: pick(rng, 0, 0, 1, 2), firstLoop: rng.IntN(7)}
 	size, second := s.voters+s.observers, pick(rng, kinds...)
 	if first.ofService() || second.ofService() {

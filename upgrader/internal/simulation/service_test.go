@@ -28,21 +28,27 @@ type instance struct {
 	flaw     flaw      // of this process
 	cured    time.Time // the end of an unhealthy period that a restart does not fix
 	drained  bool
-	switches int // in the current run
+	switches int  // in the current run
+	stopped  bool // for a turn or a maintenance of its host
+	replaced bool // it runs a file that a patch has replaced
 
 	leads   bool
 	elected time.Time
 	well    time.Time // when it was last seen healthy
+	ill     time.Time // when it was last seen unhealthy
 }
 
 func (in *instance) healthy() bool {
 	age := time.Since(in.started)
-	return in.intent == "" && time.Now().After(in.cured) && age >= startTime && in.flaw != failsStart && in.flaw != unhealthy && (in.flaw != failsLate || age < lateTime)
+	return in.intent == "" && !in.stopped && time.Now().After(in.cured) && age >= startTime && in.flaw != failsStart && in.flaw != unhealthy && (in.flaw != failsLate || age < lateTime)
 }
 
 func (w *world) start(in *instance, after time.Duration) {
 	in.starts++
 	in.started, in.flaw = time.Now().Add(after), w.flaws[in.image]
+	if in.host.broken {
+		in.flaw = unhealthy
+	}
 }
 
 // finishSwitch starts the intended image. In a rolling restart, the flaw affects only one host.
@@ -76,6 +82,8 @@ func (w *world) stepService(service int) {
 	for _, in := range w.instances(service) {
 		if in.healthy() {
 			in.well = time.Now()
+		} else {
+			in.ill = time.Now()
 		}
 		in.leads = in.leads && in.healthy()
 		led = led || in.leads

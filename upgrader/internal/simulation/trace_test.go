@@ -50,7 +50,8 @@ func (w *world) noteRun(r run) {
 	if r.absence > 0 {
 		excluded = w.members[r.victim].id
 	}
-	w.note("run", string(r.kind), string(r.flaw), field("exclude", excluded), field("hold", o.Hold), field("hold-after", o.HoldAfter), field("on-failure", o.OnFailure))
+	w.note("run", string(r.kind), string(r.flaw), field("exclude", excluded), field("hold", o.Hold), field("hold-after", o.HoldAfter), field("on-failure", o.OnFailure),
+		field("reboot", r.order.Reboot), field("updates", strings.Join(slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.updates...)))), ",")))
 }
 
 // field formats a named value for the trace. It returns "" for a zero value.
@@ -70,10 +71,11 @@ func change[T ~string](name string, from, to T) string {
 }
 
 func (w *world) noteCommand(by string, op fsm.Op, before state, refusal error) {
-	if !traced(op) {
+	maintenance := change("maintenance", stepOf(before.Maintenance), stepOf(w.Maintenance))
+	if !traced(op) || op == fsm.OpMaintenanceStep && maintenance == "" { // only its reason has changed
 		return
 	}
-	words := []string{by, string(op), field("conflict", refusal != nil),
+	words := []string{by, string(op), field("conflict", refusal != nil), maintenance,
 		change("version", before.Cluster.Version, w.Cluster.Version), change("floor", before.Cluster.Floor, w.Cluster.Floor)}
 	if len(w.Parked) != len(before.Parked) {
 		words = append(words, fmt.Sprint("parked=", len(w.Parked)))
@@ -88,13 +90,24 @@ func (w *world) noteCommand(by string, op fsm.Op, before state, refusal error) {
 		}
 	}
 	if old, up := before.Record(), w.Record(); up != nil && (old == nil || old.ID != up.ID) {
-		words = append(words, "record", cmp.Or(up.Archive.Service, "theseusd"), up.Archive.Version, string(up.Phase))
+		words = append(words, "record", subjectOf(up), up.Archive.Version, string(up.Phase))
 	} else if up != nil {
 		blamed := before.Cluster.FailedBefore(up.Archive) == "" && w.Cluster.FailedBefore(up.Archive) != ""
 		words = append(append(words, changes(old, up)...), field("bad-build", blamed))
 	}
 	w.note(words...)
 }
+
+func stepOf(m *model.Maintenance) model.MaintenanceStep { return cmp.Or(m, &model.Maintenance{}).Step }
+
+func subjectOf(up *model.Upgrade) string {
+	if up.Archive.Hosts != nil {
+		return "hosts"
+	}
+	return cmp.Or(up.Archive.Service, "theseusd")
+}
+
+func stageOf(row model.Progress) model.HostStage { return cmp.Or(row.Host, &model.HostWork{}).Stage }
 
 func changes(old, up *model.Upgrade) []string {
 	words := []string{change("phase", old.Phase, up.Phase), change("pass", old.Pass, up.Pass), change("back", old.Back, up.Back)}
@@ -106,7 +119,7 @@ func changes(old, up *model.Upgrade) []string {
 	for _, row := range up.Members {
 		if i := slices.IndexFunc(old.Members, func(o model.Progress) bool { return o.Key() == row.Key() }); i >= 0 {
 			was := old.Members[i]
-			words = append(words, change(row.Key(), was.Step, row.Step), field("findings", len(row.Findings) > len(was.Findings)))
+			words = append(words, change(row.Key(), was.Step, row.Step), change("stage", stageOf(was), stageOf(row)), field("findings", len(row.Findings) > len(was.Findings)))
 		}
 	}
 	return words

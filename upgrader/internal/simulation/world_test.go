@@ -43,6 +43,7 @@ type member struct {
 	id, dir   string
 	index     int
 	instances []*instance
+	machine
 
 	process *process // nil while it is down
 	boots   int
@@ -101,6 +102,7 @@ func (w *world) apply(by string, c fsm.Command) error {
 	}
 	w.noteCommand(by, c.Op, before, refusal)
 	w.checkCommand(before)
+	w.checkHostCommand(by, c.Op, before)
 	return refusal
 }
 
@@ -110,6 +112,7 @@ func (w *world) step() {
 		if m.process == nil && !time.Now().Before(m.returns) {
 			w.boot(m)
 		}
+		w.stepMachine(m)
 	}
 	if w.leader == nil {
 		w.elect()

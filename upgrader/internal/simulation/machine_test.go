@@ -1,0 +1,135 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+)
+
+const (
+	installTime  = 4 * time.Second
+	shutdownTime = 500 * time.Millisecond
+	rebootTime   = 6 * time.Second
+	lostTime     = 90 * time.Second // the reboot of a host that does not return in time
+)
+
+// The packages that a host can update. The service web needs db, where a host has both.
+const (
+	harmless  = "tzdata"
+	webLib    = "libweb"
+	dbLib     = "libdb"
+	kernel    = "kernel" // the need for a reboot is known before the installation
+	messaging = "dbus"   // its script asks for a reboot
+	eager     = "db"     // its script starts db before the files are replaced
+)
+
+// machine is a member's operating system.
+type machine struct {
+	bootID    int
+	held      time.Time      // when it last had a claimed turn or a maintenance
+	failsAt   time.Time      // of a power cut, unless it is zero
+	rebooting bool           // it is off for the reboot of its turn
+	shutsDown time.Time      // zero unless a reboot was requested
+	reboots   map[string]int // by the ID of the run
+
+	pending     []string // packages with an update
+	needsReboot bool
+	broken      bool // a patch has broken its services
+	patch       patch
+
+	locked, inhibited time.Time // until when
+}
+
+func (m *machine) boot() model.Boot { return model.Boot{ID: fmt.Sprint("boot", m.bootID)} }
+
+// patch is the frozen list of a run.
+type patch struct {
+	run      string
+	packages []string
+	ends     time.Time // zero unless the package manager is running
+	done     bool
+	failed   bool
+}
+
+func (p patch) toInstall() []string {
+	if p.done {
+		return nil
+	}
+	return p.packages
+}
+
+// affects reports whether one of some packages replaces a file of an instance.
+func affects(packages []string, in *instance) bool {
+	if in.service == 0 {
+		return slices.Contains(packages, dbLib) || slices.Contains(packages, eager)
+	}
+	return slices.Contains(packages, webLib)
+}
+
+// mustRestart reports whether an instance, or the one that it needs, runs a file that is or will be replaced.
+func mustRestart(packages []string, in *instance) bool {
+	return slices.ContainsFunc(in.host.instances[:in.service+1], func(o *instance) bool { return o.replaced || affects(packages, o) })
+}
+
+func changesOf(packages []string) (all []model.PackageChange) {
+	for _, name := range packages {
+		all = append(all, model.PackageChange{Name: name, From: "1", To: "2"})
+	}
+	return all
+}
+
+// stepMachine ends an installation, or turns the host off, if that is due.
+func (w *world) stepMachine(m *member) {
+	if m.rebooting = m.rebooting && m.process == nil; w.holds(m) {
+		m.held = time.Now()
+	}
+	if !m.failsAt.IsZero() && time.Now().After(m.failsAt) {
+		m.failsAt = time.Time{}
+		w.note("fault power-cut", m.id)
+		w.powerOff(m, 20*time.Second)
+	}
+	if ends := m.patch.ends; !ends.IsZero() && time.Now().After(ends) {
+		w.finishInstall(m)
+	}
+	if at := m.shutsDown; !at.IsZero() && time.Now().After(at) {
+		away := rebootTime
+		if w.hasFlaw(m, staysAway) {
+			away = lostTime
+		}
+		w.powerOff(m, away)
+		m.rebooting = true
+	}
+}
+
+func (w *world) hasFlaw(m *member, f flaw) bool {
+	return w.current.flaw == f && w.current.victim == m.index
+}
+
+func (w *world) finishInstall(m *member) {
+	p := &m.patch
+	if p.ends, p.failed = (time.Time{}), w.hasFlaw(m, failsInstall); p.failed {
+		w.note(m.id, "fails to install")
+		return
+	}
+	w.note(m.id, "has installed")
+	p.done, m.broken = true, w.hasFlaw(m, unhealthy)
+	m.pending = slices.DeleteFunc(m.pending, func(name string) bool { return slices.Contains(p.packages, name) })
+	m.needsReboot = m.needsReboot || slices.Contains(p.packages, kernel) || slices.Contains(p.packages, messaging)
+	for _, in := range m.instances {
+		in.replaced = in.replaced || !in.stopped && affects(p.packages, in)
+	}
+}
+
+// powerOff turns a host off for at least d. Every service starts at its boot, and no drain outlasts it.
+func (w *world) powerOff(m *member, d time.Duration) {
+	w.stop(m, d)
+	m.bootID++
+	m.shutsDown, m.patch.ends = time.Time{}, time.Time{}
+	m.needsReboot = m.needsReboot && w.hasFlaw(m, bootsOldKernel)
+	for _, in := range m.instances {
+		in.stopped, in.replaced, in.drained = false, false, false
+		w.start(in, time.Until(m.returns)+time.Second)
+	}
+}

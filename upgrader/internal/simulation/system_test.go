@@ -1,0 +1,165 @@
+package simulation
+
+import (
+	"cmp"
+	"context"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/service/host/system"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+)
+
+// fakeSystem is the host.System of a machine. An installation outlasts the daemon.
+type fakeSystem struct{ fakeHost }
+
+var errInstalling = model.Problemf(model.Conflict, "the package manager is running")
+
+func (fakeSystem) Enabled() bool                                    { return true }
+func (fakeSystem) Status(context.Context) (model.HostStatus, error) { return model.HostStatus{}, nil }
+
+func (fakeSystem) Check(context.Context, model.HostRun) ([]model.Finding, error) { return nil, nil }
+
+// onMachine calls do under the world's lock.
+func (s fakeSystem) onMachine(ctx context.Context, do func(*member) error) error {
+	if err := s.pause(ctx, laneSystem); err != nil {
+		return err
+	}
+	defer s.w.lock()()
+	return do(s.m)
+}
+
+func (s fakeSystem) Freeze(ctx context.Context, run string, _ model.HostRun) (f host.Frozen, err error) {
+	err = s.onMachine(ctx, func(m *member) error {
+		switch {
+		case s.w.hasFlaw(m, failsCheck):
+			return model.Problemf(model.Refused, "the download failed")
+		case m.patch.run == run:
+		case !m.patch.ends.IsZero():
+			return errInstalling
+		default:
+			m.patch = patch{run: run, packages: slices.Clone(m.pending)}
+		}
+		f = host.Frozen{Run: run, Packages: changesOf(m.patch.packages), Needs: s.needs(m.patch)}
+		return nil
+	})
+	return f, err
+}
+
+func (s fakeSystem) Needs(ctx context.Context, run string) (n host.Needs, err error) {
+	err = s.onMachine(ctx, func(m *member) error {
+		switch run {
+		case "":
+			n = s.needs(patch{})
+		case m.patch.run:
+			n = s.needs(m.patch)
+		default:
+			s.w.fail("%s asks about a patch that it has not frozen", m.id)
+		}
+		return nil
+	})
+	return n, err
+}
+
+func (s fakeSystem) needs(p patch) host.Needs {
+	m, pending := s.m, p.toInstall()
+	n := host.Needs{Boot: m.boot(), Reboot: model.NeedNo, Replaced: map[string]string{},
+		Pending: len(pending) > 0, Installing: !p.ends.IsZero()}
+	if m.needsReboot || slices.Contains(pending, kernel) {
+		n.Reboot, n.RebootReason = model.NeedYes, "a new kernel"
+	}
+	if p.done {
+		n.Changed = changesOf(p.packages)
+	}
+	if time.Now().Before(m.locked) {
+		n.Locked = "apt holds the lock"
+	}
+	if time.Now().Before(m.inhibited) {
+		n.Inhibited = "a backup inhibits the shutdown"
+	}
+	for _, in := range slices.Backward(m.instances) {
+		name := s.w.services[in.service].Name
+		if n.Services = append(n.Services, name); mustRestart(pending, in) {
+			n.Restart = append(n.Restart, name)
+		}
+		if in.replaced {
+			n.Replaced[name] = "/lib/" + name
+		}
+	}
+	return n
+}
+
+func (s fakeSystem) Patch(ctx context.Context, _ string) (progress system.Progress, err error) {
+	err = s.onMachine(ctx, func(m *member) error {
+		switch p := &m.patch; {
+		case p.failed:
+			progress = system.Progress{Done: true, Failure: "dpkg failed"}
+		case len(p.toInstall()) == 0:
+			progress.Done = true
+		case !p.ends.IsZero():
+		case time.Now().Before(m.locked):
+			progress.Waits = "apt holds the lock"
+		default:
+			s.w.note(m.id, "host install")
+			s.w.checkInstall(m)
+			p.ends = time.Now().Add(installTime)
+			if len(m.instances) > 0 && slices.Contains(p.packages, eager) {
+				m.instances[0].stopped = false
+				s.w.start(m.instances[0], 0)
+			}
+		}
+		return nil
+	})
+	return progress, err
+}
+
+func (s fakeSystem) Reboot(ctx context.Context, boot string) (host.Result, error) {
+	return host.Result{}, s.onMachine(ctx, func(m *member) error {
+		switch n := s.needs(m.patch); {
+		case boot != n.Boot.ID, !m.shutsDown.IsZero(), s.w.hasFlaw(m, ignoresReboot):
+		case n.Installing, n.Locked+n.Inhibited != "":
+			return model.Problemf(model.Conflict, "a process delays the reboot")
+		default:
+			s.w.note(m.id, "host reboot")
+			s.w.checkReboot(m)
+			m.shutsDown = time.Now().Add(shutdownTime)
+		}
+		return nil
+	})
+}
+
+func (s fakeSystem) Stop(ctx context.Context, service string) (host.Result, error) {
+	err := s.with(ctx, service, func(in *instance) {
+		if !in.stopped {
+			s.w.note(s.m.id, "host stop", service)
+			s.w.checkStop(in)
+			in.stopped, in.replaced = true, false
+		}
+	})
+	sleep(s.ctx, tick+10*time.Millisecond)
+	return host.Result{}, err
+}
+
+func (s fakeSystem) Start(ctx context.Context, service string) (host.Result, error) {
+	var refusal error
+	err := s.with(ctx, service, func(in *instance) {
+		switch {
+		case !in.stopped:
+		case !s.m.patch.ends.IsZero():
+			refusal = errInstalling
+		default:
+			s.w.note(s.m.id, "host start", service)
+			s.w.checkStart(in)
+			in.stopped = false
+			s.w.start(in, 0)
+		}
+	})
+	return host.Result{}, cmp.Or(err, refusal)
+}
+
+func (s fakeSystem) HandOver(ctx context.Context, service, image string, _ []netip.Addr) (host.Result, error) {
+	return s.Run(ctx, service, image, manifest.HandOver)
+}
