@@ -35,7 +35,7 @@ func (a *API) routeHosts() {
 	const hosts = rest.Root + "/hosts"
 	r, h := a.router, &a.hosts
 	r.Get(hosts, a.list(viewer, listing.Of[model.Host]("hosts", "Name"), h.list).ThatIsCostly()) // it asks every host
-	r.Post(hosts+"/patch", a.write(operator, a.gate.reread(h.patch)).Asks("security", "no-reboot", "dry-run").WithOptions())
+	r.Post(hosts+"/patch", a.write(operator, a.gate.reread(a.gate.named(h.patch))).Asks("security", "no-reboot", "offline", "dry-run").WithOptions())
 	r.Post(hosts+"/reboot", a.write(operator, a.gate.reread(h.reboot)).Asks("host", "if-needed", "dry-run").WithOptions())
 	r.Get(hosts+"/schedule", a.read(viewer, h.schedule))
 	r.Put(hosts+"/schedule", a.write(operator, h.setSchedule).WithBody())
@@ -54,10 +54,11 @@ func (a *hostRoutes) list(_ http.Header, r *http.Request) (int, any, error) {
 func (a *hostRoutes) patch(_ http.Header, r *http.Request) (int, any, error) {
 	security, err := rest.QuerySwitch(r, "security")
 	noReboot, rebootErr := rest.QuerySwitch(r, "no-reboot")
-	if err = cmp.Or(err, rebootErr); err != nil {
+	offline, offlineErr := rest.QuerySwitch(r, "offline")
+	if err = cmp.Or(err, rebootErr, offlineErr); err != nil {
 		return 0, nil, err
 	}
-	order := model.HostRun{Patch: true, Security: security, Reboot: model.RebootIfNeeded}
+	order := model.HostRun{Patch: true, Security: security, Offline: offline, Reboot: model.RebootIfNeeded}
 	if noReboot {
 		order.Reboot = model.RebootNever
 	}

@@ -19,7 +19,7 @@ func (c *Client) Hosts(ctx context.Context) (all []model.Host, err error) {
 }
 
 // StartHosts starts a patch or a reboot of the hosts. Follow it like an upgrade. A patch covers all
-// hosts, and reboots them if needed or never. For a reboot, order.Only may hold names.
+// hosts, and reboots them if needed or never. An offline one needs its package staged. For a reboot, order.Only may hold names.
 func (c *Client) StartHosts(ctx context.Context, order model.HostRun, o RunOptions) (Upgrade, error) {
 	a, err := c.postHostRun(ctx, order, o, url.Values{})
 	if err != nil {
@@ -52,11 +52,17 @@ func (c *Client) postHostRun(ctx context.Context, order model.HostRun, o RunOpti
 	if order.Security {
 		query.Set("security", "true")
 	}
+	if order.Offline {
+		query.Set("offline", "true")
+	}
 	r, err := jsonRequest(http.MethodPost, Path("hosts", order.Noun()), o.body())
 	if err != nil {
 		return answer{}, err
 	}
 	r.query, r.within = query, 10*time.Minute // the member has shorter limits for its checks
+	if order.Offline {
+		return c.act(ctx, r, nil)
+	}
 	return c.do(ctx, r)
 }
 

@@ -38,6 +38,10 @@ type HostStatus struct {
 	NeedsRestart []string
 	Replaced     map[string]string `json:",omitempty"`
 
+	// Distribution and Installed are for choosing the debs of an offline patch. Installed maps name:architecture to the version.
+	Distribution string            `json:",omitempty"`
+	Installed    map[string]string `json:",omitempty"`
+
 	Kernel   string   `json:",omitempty"`
 	BootID   string   `json:",omitempty"`
 	Warnings []string `json:",omitempty"`
@@ -79,6 +83,7 @@ const (
 type HostRun struct {
 	Patch    bool       `json:"patch,omitempty"`
 	Security bool       `json:"security,omitempty"` // the patch has only security updates
+	Offline  bool       `json:"offline,omitempty"`  // the patch installs the debs of the run's package
 	Reboot   RebootRule `json:"reboot"`
 	// Only holds the IDs of the hosts to work on; empty means all. The others must stay healthy.
 	Only []string `json:"only,omitempty"`

@@ -27,7 +27,7 @@ type Archive struct {
 	// Restart marks a rolling restart of a service. There is no package, and Digest is only an
 	// identifier.
 	Restart bool `json:"restart,omitempty"`
-	// Hosts marks a patch or a reboot of the hosts, which has no package and no version either.
+	// Hosts marks a patch or a reboot of the hosts, which has no version. Only an offline patch has a package.
 	Hosts *HostRun `json:"hosts,omitempty"`
 }
 

@@ -29,6 +29,9 @@ type Facts struct {
 	// Services are in the order in which they are upgraded. A package with services has no Images or CLIs.
 	Services []model.ServiceBuild
 
+	// Debs names the files of a package that patches hosts. Such a package has no Version.
+	Debs []string
+
 	Rules *model.Rules // requirements beyond the version rules; may be nil
 	// Migrations is in execution order.
 	Migrations []model.Migration

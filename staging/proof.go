@@ -96,6 +96,9 @@ func (p Proof) facts(all sums, by signature) (Facts, error) {
 	if sha256.Sum256(p.Manifest) != all[archivefile.ManifestName] {
 		return Facts{}, changed(archivefile.ManifestName)
 	}
+	if string(p.Manifest) == archivefile.DebsManifest {
+		return debFacts(all, by)
+	}
 	if manifest.IsService(p.Manifest) {
 		return serviceFacts(p.Manifest, all, by)
 	}

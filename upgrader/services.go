@@ -20,7 +20,7 @@ import (
 func (u *Upgrader) openServices() {
 	here := host.Config{Root: u.ServiceRoot, Member: u.Self.Name, Trust: u.Keys.Now}
 	u.agent = agent.New(agent.Config{Self: u.Self, Records: u.Store, Cluster: u.Cluster, DataDir: u.DataDir, Wake: u.loop.Wake, Log: u.Log,
-		Host: host.Open(here), Package: u.trustedArchive, System: host.OpenSystem(here), Raft: u.Cluster,
+		Host: host.Open(here), Package: u.trustedArchive, System: host.OpenSystem(here), Offline: host.OpenOffline(here), Raft: u.Cluster,
 		Quorum: func(ctx context.Context, p ledger.Picture) error { return u.Absence.CheckQuorum(ctx, p, u.Self.ID) }})
 	u.keyRelay = &agent.KeyRelay{Agent: u.agent, Host: here}
 }
@@ -49,7 +49,7 @@ func (u *Upgrader) trustedArchive(ctx context.Context, a model.Archive) (io.Read
 
 // unpack extracts this member's part of a package, and returns the reasons for a failure.
 func (u *Upgrader) unpack(ctx context.Context, a model.Archive) []string {
-	if a.OfServices() {
+	if !kind.OfArchive(a).MovesCluster {
 		return u.agent.Unpack(ctx, a)
 	}
 	return u.candidate.Unpack(ctx, a)

@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/host"
 	"github.com/theseusd/theseus/internal/service/host/system"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging"
 )
 
 func hostCommand(a *cli.App) *cobra.Command {
@@ -22,11 +23,20 @@ func hostCommand(a *cli.App) *cobra.Command {
 
 func hostEnableCommand(a *cli.App) *cobra.Command {
 	var root string
+	var keys []string
 	c := cli.Leaf("enable", "Allow the cluster to patch and reboot this host", 0, 0, func(c *cobra.Command, _ []string) error {
 		if err := checkRoot(root); err != nil {
 			return err
 		}
+		trust, err := staging.LoadTrust(keys, false)
+		if err != nil {
+			return err
+		}
 		notes, err := host.Enable(c.Context(), root)
+		if err == nil && len(keys) > 0 {
+			err = host.PinHostKeys(root, trust.Keys())
+			notes = append(notes, "the keys for packages of debs are in "+root+host.HostKeysFile)
+		}
 		if err != nil {
 			return err
 		}
@@ -38,6 +48,7 @@ func hostEnableCommand(a *cli.App) *cobra.Command {
 
 Run it as root on each host. It needs no login. Register the host's services first: a reboot
 asks only the services that Theseus knows.`
+	c.Flags().StringArrayVar(&keys, "trusted-key", nil, "public key, or file with one, that may sign a package of debs (repeatable; replaces the earlier ones)")
 	c.Flags().StringVar(&root, "root", "", rootUsage)
 	return cli.Offline(c)
 }

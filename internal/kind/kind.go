@@ -44,3 +44,8 @@ func UnitOn(up *model.Upgrade, id string, m model.Member) spec.Unit {
 	}
 	return UnitOf(up, model.Progress{ID: id}, m)
 }
+
+// StoresPackage reports whether the members keep a package for the run that has an archive.
+func StoresPackage(a model.Archive) bool {
+	return OfArchive(a).HasPackage || a.Hosts != nil && a.Hosts.Offline
+}

@@ -1,6 +1,7 @@
 package archivefile
 
 import (
+	"regexp"
 	"strings"
 )
 
@@ -67,3 +68,19 @@ const servicesDir = "services/"
 
 // TreeName returns the name of a service's inner tar in a package.
 func TreeName(service string) string { return servicesDir + service + ".tar" }
+
+// DebsManifest is the whole manifest of a package of debs.
+const DebsManifest = "name: host-patch\ncontents: debs\n"
+
+// DebsDir is the directory of the files in a package of debs.
+const DebsDir = "debs/"
+
+var debName = regexp.MustCompile(`^` + DebsDir + `([a-z0-9][A-Za-z0-9+.~_-]*\.deb)$`)
+
+// DebFile returns the base name of a deb in a package of debs.
+func DebFile(name string) (file string, is bool) {
+	if m := debName.FindStringSubmatch(name); m != nil {
+		return m[1], true
+	}
+	return "", false
+}

@@ -58,7 +58,12 @@ func hostOps() map[Op]op {
 	return all
 }
 
-// startHosts replaces a patch or a reboot that has failed, since that has no package to keep.
+// ReplacesRun reports whether a run of hosts with an archive takes the place of the run on record. That is so for one
+// that has failed, and for the staged record of its own package. before may be nil.
+func ReplacesRun(a model.Archive, before *model.Upgrade) bool {
+	return kind.Of(before).TakesHost && (before.Phase == model.PhaseFailed || before.Phase == model.PhaseStaged && before.Archive.Digest == a.Digest)
+}
+
 func startHosts(e entry, c HostsStart) error {
 	u := c.Upgrade
 	if !kind.Of(&u).TakesHost || u.Phase != model.PhaseStaged {
@@ -68,10 +73,11 @@ func startHosts(e entry, c HostsStart) error {
 	if err != nil {
 		return err
 	}
-	if inMaintenance(e) {
+	if inMaintenance(e) || u.Archive.Hosts.Offline && (before == nil || before.Archive.Digest != u.Archive.Digest) {
 		return ErrConflict
 	}
-	if kind.Of(before).TakesHost && before.Phase == model.PhaseFailed {
+	replaces := ReplacesRun(u.Archive, before)
+	if replaces {
 		if err := mayStageBeside(e, keyRelease); err != nil {
 			return err
 		}
@@ -83,10 +89,10 @@ func startHosts(e entry, c HostsStart) error {
 			return err
 		}
 	}
-	if before != nil && before.Phase == model.PhaseFailed {
-		err = addToHistory(e, *before)
-	} else {
+	if !replaces {
 		err = vacate(e)
+	} else if before.Phase == model.PhaseFailed {
+		err = addToHistory(e, *before)
 	}
 	if err != nil {
 		return err

@@ -167,7 +167,7 @@ func (v *View) Archives() ([]string, error) {
 	}
 	if u, ok, err := get[model.Upgrade](v.tx, bucketRecords, keyUpgrade); err != nil {
 		return nil, err
-	} else if ok && kind.Of(&u).HasPackage {
+	} else if ok && kind.StoresPackage(u.Archive) {
 		known = append(known, u.Archive.Digest)
 	}
 	parked, err := v.Parked()

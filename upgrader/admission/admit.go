@@ -106,11 +106,17 @@ func withFacts(a model.Archive, facts staging.Facts) model.Archive {
 	a.Version, a.Images, a.CLIs = facts.Version, facts.Images, facts.CLIs
 	a.Rules, a.Migrations = facts.Rules, facts.Migrations
 	a.Service, a.Services = facts.Service, facts.Services
+	if len(facts.Debs) > 0 {
+		a.Hosts = &model.HostRun{Patch: true, Offline: true, Reboot: model.RebootIfNeeded}
+	}
 	return a
 }
 
 // checkCompatible refuses a package that the members may not be upgraded to.
 func checkCompatible(p ledger.Picture, a model.Archive) error {
+	if a.Hosts != nil && fsm.Gate(fsm.OpHostsStart, p.Cluster) != nil {
+		return model.Problemf(model.Refused, "this is a package of debs, which this cluster's protocol level %d does not support: first complete an upgrade of theseusd to this release", p.Cluster.Level)
+	}
 	if a.OfServices() && fsm.Gate(fsm.OpUpgradePass, p.Cluster) != nil {
 		return model.Problemf(model.Refused, "%s is a package of services, which this cluster's protocol level %d does not support: first complete an upgrade of theseusd to this release", a.Title(), p.Cluster.Level)
 	}

@@ -53,13 +53,16 @@ func (a *Attester) commit(ctx context.Context, p ledger.Picture) error {
 	if kind.OfArchive(s.Archive).HasPasses {
 		staged.Members = rollout.ServiceRows(s.Archive, p.Members, nil, s.Exclude, now)
 		staged.From = pass.Lowest(staged.Members)
+	} else if kind.OfArchive(s.Archive).TakesHost {
+		staged.From, staged.Members = "", nil
+		staged.Members = rollout.HostRows(&staged, p.Members, s.Exclude, now)
 	}
 	return a.ledger.Propose(ctx, fsm.OpStageCommit, fsm.StageCommit{ID: s.ID, Upgrade: staged})
 }
 
 // dropped describes the package's migrations that the version rules skip, or returns "".
 func (a *Attester) dropped(ctx context.Context, of model.Archive) string {
-	if of.OfServices() {
+	if !kind.OfArchive(of).MovesCluster {
 		return ""
 	}
 	a.Busy(Limit)

@@ -16,6 +16,9 @@ import (
 // Refusals returns the reasons, sorted by member name, why members may not be upgraded to this package. p
 // needs Past if a member is above the cluster version.
 func Refusals(p ledger.Picture, a model.Archive) []string {
+	if a.Hosts != nil { // each host chooses its debs in the checks
+		return nil
+	}
 	if a.OfServices() {
 		return pass.Refusals(a, p.Members)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -15,7 +16,7 @@ import (
 // CanTake returns an error if a member could not accept the package. It runs a start's checks before the
 // upload, and ignores the findings that can be fixed between staging and start.
 func (c *Checker) CanTake(ctx context.Context, p ledger.Picture, a model.Archive) error {
-	if a.OfServices() { // each member checks its disk space when the package is announced
+	if !kind.OfArchive(a).MovesCluster { // each member checks its disk space when the package is announced
 		return refuse(c.findUnreachable(ctx, p))
 	}
 	p.Release, p.Upgrade = p.Daemon().Record(), &model.Upgrade{Archive: a, Phase: model.PhaseStaged}

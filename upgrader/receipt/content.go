@@ -51,7 +51,7 @@ func receiptOf(v *fsm.View, p ledger.Picture, u model.Upgrade) (r model.Receipt,
 	r.From, r.To, r.Archive, r.Outcome, r.Final, r.Completed = of.From, of.To, of.Archive, of.Outcome, of.Final, of.Completed
 	r.StagedBy, r.AskedBy, r.Staged, r.Started, r.Ended = of.By, of.AskedBy, of.Staged, of.Started, of.Ended
 	r.Forced, r.Service, r.Restart, r.Hosts = u.Options.Force, u.Archive.Service, u.Archive.Restart, u.Archive.Hosts
-	if !kind.Of(&u).HasPackage {
+	if !kind.StoresPackage(u.Archive) {
 		r.Archive = ""
 	}
 	if u.NoReturn != nil {

@@ -158,5 +158,5 @@ func matchesSigned(a model.Archive, signed staging.Facts) bool {
 			return false
 		}
 	}
-	return a.Service == signed.Service && pass.SameBuilds(a.Services, signed.Services) && a.Version == signed.Version && maps.Equal(a.Images, signed.Images) && maps.Equal(a.CLIs, signed.CLIs)
+	return (a.Hosts != nil) == (len(signed.Debs) > 0) && a.Service == signed.Service && pass.SameBuilds(a.Services, signed.Services) && a.Version == signed.Version && maps.Equal(a.Images, signed.Images) && maps.Equal(a.CLIs, signed.CLIs)
 }

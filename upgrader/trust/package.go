@@ -51,7 +51,7 @@ func (k *Keys) loadInfo(ctx context.Context, a model.Archive) (packageInfo, erro
 
 // Describe returns a recorded package's details and signer, even if its keys are no longer trusted.
 func (k *Keys) Describe(ctx context.Context, a model.Archive) (model.Package, error) {
-	if !kind.OfArchive(a).HasPackage {
+	if !kind.StoresPackage(a) {
 		return model.Package{}, model.Problemf(model.NotFound, "%s has no package", kind.OfArchive(a).Name(a))
 	}
 	v, err := k.loadInfo(ctx, a)
@@ -70,7 +70,7 @@ func (k *Keys) Describe(ctx context.Context, a model.Archive) (model.Package, er
 	if err != nil {
 		return model.Package{}, err
 	}
-	p := model.Package{Digest: "sha256:" + a.Digest, Size: a.Size, Version: facts.Version, Platforms: slices.Sorted(maps.Keys(facts.Images)),
+	p := model.Package{Digest: "sha256:" + a.Digest, Size: a.Size, Version: facts.Version, Platforms: append([]string{}, slices.Sorted(maps.Keys(facts.Images))...),
 		Signer: facts.Signer, Trusted: facts.Trusted, Notes: v.notes, Migrations: []model.PackageMigration{}}
 	if a.OfServices() {
 		p.Platforms = platformsOf(a.Services)

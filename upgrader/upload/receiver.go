@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/blob"
@@ -255,12 +256,12 @@ func unfinishedError(up *model.Upgrade) error {
 	const unstage = "unstage it first with `theseus system upgrade unstage` (DELETE /api/v3/system/upgrade/stage)"
 	switch up.Status() {
 	case "working":
-		return model.Problemf(model.Conflict, "the upgrade to %s is in progress: wait for its end, `theseus system upgrade status --follow` shows it; if you unstage it now, members may stay on two versions", up.Archive.Title())
+		return model.Problemf(model.Conflict, "%s is in progress: wait for its end, `theseus system upgrade status --follow` shows it; if you unstage it now, members may stay on two versions", kind.Of(up).Name(up.Archive))
 	case "failed":
 		if up.Back == model.BackDone {
-			return model.Problemf(model.Conflict, "the upgrade to %s was rolled back: "+unstage, up.Archive.Title())
+			return model.Problemf(model.Conflict, "%s was rolled back: "+unstage, kind.Of(up).Name(up.Archive))
 		}
-		return model.Problemf(model.Conflict, "the upgrade to %s has failed: "+unstage, up.Archive.Title())
+		return model.Problemf(model.Conflict, "%s has failed: "+unstage, kind.Of(up).Name(up.Archive))
 	}
 	return model.Problemf(model.Conflict, "%s is staged already: "+unstage, up.Archive.Title())
 }

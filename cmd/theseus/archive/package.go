@@ -93,11 +93,15 @@ func keygenCommand(a *cli.App) *cobra.Command {
 
 func buildCommand(a *cli.App) *cobra.Command {
 	var key keyFlags
-	var version, out, manifest, notes, format string
+	var version, out, manifest, notes, format, debs string
 	var bins, migrations []string
-	c := cli.Leaf("build {SERVICE.yaml | recipe:NAME | --version X --bin OS/ARCH=DIR} -o FILE", "Build a package of a service, or of Theseus", 0, 1, func(c *cobra.Command, args []string) (err error) {
+	c := cli.Leaf("build {SERVICE.yaml | recipe:NAME | --debs DIR | --version X --bin OS/ARCH=DIR} -o FILE", "Build a package of a service, of debs, or of Theseus", 0, 1, func(c *cobra.Command, args []string) (err error) {
 		var r staging.Recipe
-		if len(args) == 0 {
+		if c.Flags().Changed("debs") {
+			if debs == "" || len(args)+len(bins)+len(migrations) > 0 || manifest+version != "" {
+				err = cli.Usage(c, errors.New("expected --debs DIR without SERVICE.yaml, --version, --bin, --migrations and --manifest"))
+			}
+		} else if len(args) == 0 {
 			r, err = recipe(c, version, bins, migrations, manifest)
 		} else if len(bins)+len(migrations) > 0 || manifest != "" {
 			err = cli.Usage(c, errors.New("a package holds either services or Theseus: give SERVICE.yaml without --bin, --migrations and --manifest"))
@@ -119,7 +123,9 @@ func buildCommand(a *cli.App) *cobra.Command {
 		if r.Key, err = key.load(); err != nil {
 			return err
 		}
-		if len(args) == 0 {
+		if debs != "" {
+			err = pack.BuildDebs(c.Context(), out, debs, pack.Options{Key: r.Key, Notes: r.Notes, Format: r.Format})
+		} else if len(args) == 0 {
 			err = staging.BuildFile(out, r)
 		} else {
 			err = buildService(c.Context(), out, args[0], pack.Options{Key: r.Key, Version: version, Notes: r.Notes, Format: r.Format,
@@ -137,6 +143,7 @@ func buildCommand(a *cli.App) *cobra.Command {
 	c.Flags().StringVar(&version, "version", "", "version of the binaries; for a service it overrides the version in SERVICE.yaml")
 	c.Flags().StringArrayVar(&bins, "bin", nil, "directory with theseusd and theseus for a platform, as linux/amd64=DIR (repeatable)")
 	c.Flags().StringArrayVar(&migrations, "migrations", nil, "directory with a platform's programs for the migrations in the manifest, as linux/amd64=DIR (repeatable)")
+	c.Flags().StringVar(&debs, "debs", "", "directory with .deb files, for theseus host patch FILE")
 	c.Flags().StringVar(&manifest, "manifest", "", "file with additional manifest fields")
 	c.Flags().StringVar(&notes, "notes", "", "plain-text file with notes that operators see before the upgrade")
 	c.Flags().StringVar(&format, "format", "", "zip or tar.gz (default: tar.gz if FILE ends in .tar.gz or .tgz, else zip)")
@@ -262,7 +269,7 @@ func verifyAndShow(a *cli.App, c *cobra.Command, file string, trust staging.Trus
 	}
 	raw, err := json.Marshal(contents{
 		facts.Version, platformsOf(facts), facts.Images, facts.CLIs, facts.Signer, facts.Trusted, facts.Notes, facts.Rules, facts.Migrations,
-		facts.Service, facts.Services})
+		facts.Service, facts.Services, facts.Debs})
 	if err != nil {
 		return err
 	}
@@ -312,6 +319,7 @@ type contents struct {
 
 	Service  string               `json:"service,omitempty"`
 	Services []model.ServiceBuild `json:"services,omitempty"`
+	Debs     []string             `json:"debs,omitempty"`
 }
 
 func contentsTable(w io.Writer, raw json.RawMessage, trusted func(bool) string) error {
@@ -320,7 +328,7 @@ func contentsTable(w io.Writer, raw json.RawMessage, trusted func(bool) string) 
 		return err
 	}
 	table.Optional(w, "name", held.Service)
-	table.Row(w, "version", held.Version)
+	table.Optional(w, "version", held.Version)
 	table.Row(w, "signed by", cmp.Or(held.Signer, "nobody"))
 	table.Row(w, "trusted", trusted(held.Trusted))
 	for _, platform := range slices.Sorted(maps.Keys(held.Images)) {
@@ -338,6 +346,7 @@ func contentsTable(w io.Writer, raw json.RawMessage, trusted func(bool) string) 
 	for _, s := range held.Services {
 		serviceRows(w, s)
 	}
+	table.Text(w, "debs", strings.Join(held.Debs, "\n"))
 	table.Text(w, "notes", held.Notes)
 	return nil
 }

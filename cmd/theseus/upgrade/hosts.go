@@ -2,6 +2,7 @@ package upgrade
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"io"
@@ -13,10 +14,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/archive"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging"
+	"github.com/theseusd/theseus/staging/archivefile"
 )
 
 const hostRunHelp = `
@@ -27,15 +31,16 @@ theseus system upgrade status, why, pause, resume, history and receipt apply to 
 
 // PatchCommand returns `theseus host patch`.
 func PatchCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("patch", "Install the distribution's updates on one host at a time", 0, 0, nil)
+	c := cli.Leaf("patch [FILE]", "Install the distribution's updates on one host at a time", 0, 1, nil)
 	c.Long = c.Short + `.
 
 First every host downloads its updates. In its turn, a host stops the services that the updates
-affect, installs, reboots if it needs to, and must become healthy before the next host goes.` + hostRunHelp
+affect, installs, reboots if it needs to, and must become healthy before the next host goes.
+With FILE, the updates come from a package that theseus package build --debs has made.` + hostRunHelp
 	security := c.Flags().Bool("security", false, "install only security updates")
 	noReboot := c.Flags().Bool("no-reboot", false, "do not reboot; the result names the hosts that need it")
-	return withHostRun(a, c, func([]string) model.HostRun {
-		order := model.HostRun{Patch: true, Security: *security, Reboot: model.RebootIfNeeded}
+	return withHostRun(a, c, func(file []string) model.HostRun {
+		order := model.HostRun{Patch: true, Security: *security, Offline: len(file) > 0, Reboot: model.RebootIfNeeded}
 		if *noReboot {
 			order.Reboot = model.RebootNever
 		}
@@ -81,10 +86,7 @@ func withHostRun(a *cli.App, c *cobra.Command, orderOf func(args []string) model
 		return wait(c, func() error {
 			return a.With(c, func(api *client.Client) error {
 				r := hostRun{a, c, api, orderOf(args), o}
-				if *dryRun {
-					return r.dryRun()
-				}
-				return r.start(*yes)
+				return r.run(args, *dryRun, *yes)
 			})
 		})
 	}
@@ -98,6 +100,81 @@ type hostRun struct {
 	api     *client.Client
 	order   model.HostRun
 	options client.RunOptions
+}
+
+func (r hostRun) run(args []string, dryRun, confirmed bool) (err error) {
+	unstage := func() error { return nil }
+	if r.order.Offline {
+		if unstage, err = r.stage(args[0]); err != nil {
+			return err
+		}
+	}
+	if dryRun {
+		return errors.Join(r.dryRun(), unstage())
+	}
+	if !confirmed {
+		if err := r.confirm(); err != nil {
+			return errors.Join(err, unstage())
+		}
+	}
+	u, err := r.api.StartHosts(r.c.Context(), r.order, r.options)
+	var refused *client.Refusal
+	if errors.As(err, &refused) {
+		return errors.Join(cli.Misread(r.c, err), unstage())
+	} else if err != nil {
+		return cli.UnlessWaited(r.c.Context(), err, "it may have been started: see theseus system upgrade status")
+	}
+	return followRequested(r.app, r.c, r.api.ForUpgrade(u.Archive), client.Upgrade{})
+}
+
+// stage stages a package of debs. unstage undoes that, unless the package was staged before or has been started since.
+func (r *hostRun) stage(file string) (unstage func() error, err error) {
+	ctx := r.c.Context()
+	if r.order.Security {
+		return nil, cli.Usage(r.c, errors.New("--security has no effect with FILE, whose debs do not say which are security updates"))
+	}
+	in, err := archive.Open(r.app, r.c, file)
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close()
+	if err := checkDebs(ctx, in, file); err != nil {
+		return nil, err
+	}
+	old, err := onRecord(ctx, r.api)
+	if err == nil && old != nil && old.Hosts != nil && old.Status == "failed" && !slices.ContainsFunc(old.Nodes, func(n client.Node) bool { return n.Attempt > 0 }) {
+		_, err = r.api.ForUpgrade(old.Archive).Unstage(ctx) // it failed in its checks, and changed nothing
+	}
+	if err != nil {
+		return nil, err
+	}
+	blob, created, err := stage(r.app, r.c, r.api, in, r.options.Exclude)
+	api := r.api.ForUpgrade(blob.Path)
+	r.api = api
+	return func() error {
+		ctx := context.WithoutCancel(ctx)
+		u, err := onRecord(ctx, api)
+		if created && err == nil && u != nil && u.Archive == blob.Path && u.Status == "staged" {
+			_, err = api.Unstage(ctx)
+		}
+		return err
+	}, err
+}
+
+// checkDebs refuses a file that is a package of something else. The members judge its signature.
+func checkDebs(ctx context.Context, in *archive.File, name string) error {
+	if in.File == nil {
+		return nil
+	}
+	p, err := staging.OpenContext(ctx, in.File, in.Size, archivefile.DefaultLimits())
+	if err != nil {
+		return err
+	}
+	proof, err := p.Proof()
+	if err == nil && string(proof.Manifest) != archivefile.DebsManifest {
+		err = model.Problemf(model.Refused, "%s is not a package of debs: build one with `theseus package build --debs DIR`, or use `theseus system upgrade` for this one", name)
+	}
+	return err
 }
 
 func (r hostRun) dryRun() error {
@@ -122,19 +199,6 @@ func refusalOf(plan model.HostPlan) error {
 		return nil
 	}
 	return model.Problemf(model.Refused, "the findings above refuse the start; nothing was changed")
-}
-
-func (r hostRun) start(confirmed bool) error {
-	if !confirmed {
-		if err := r.confirm(); err != nil {
-			return err
-		}
-	}
-	u, err := r.api.StartHosts(r.c.Context(), r.order, r.options)
-	if err != nil {
-		return cli.UnlessWaited(r.c.Context(), cli.Misread(r.c, err), "it may have been started: see theseus system upgrade status")
-	}
-	return followRequested(r.app, r.c, r.api.ForUpgrade(u.Archive), client.Upgrade{})
 }
 
 func (r hostRun) confirm() error {

@@ -182,11 +182,8 @@ func install(ctx context.Context, o Offer, missing []installation) error {
 	if err != nil {
 		return err
 	}
-	// Package.Tree checks each tree against the package's sums, so they must be the verified ones.
-	if proof, err := p.Proof(); err != nil {
+	if err := checkVerified(p, o.Proof); err != nil {
 		return err
-	} else if !slices.Equal(proof.Sums, o.Proof.Sums) {
-		return refused("the package is not the one whose signature was verified: stage it again")
 	}
 	for _, in := range missing {
 		if err := in.unpack(ctx, p); err != nil {
@@ -202,6 +199,15 @@ func install(ctx context.Context, o Offer, missing []installation) error {
 		}
 	}
 	return nil
+}
+
+// checkVerified fails unless a package has the sums of a verified proof. Its files are checked against those.
+func checkVerified(p *staging.Package, verified staging.Proof) error {
+	proof, err := p.Proof()
+	if err == nil && !slices.Equal(proof.Sums, verified.Sums) {
+		err = refused("the package is not the one whose signature was verified: stage it again")
+	}
+	return err
 }
 
 // newScratch makes an empty scratch directory that only its owner can enter.

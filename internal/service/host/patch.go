@@ -44,7 +44,16 @@ func (l Local) lockPatch(ctx context.Context) (c system.Config, unlock func(), e
 }
 
 // Freeze implements System.
-func (l Local) Freeze(ctx context.Context, run string, order model.HostRun) (f Frozen, err error) {
+func (l Local) Freeze(ctx context.Context, run string, order model.HostRun) (Frozen, error) {
+	return l.freezeWith(ctx, run, func(p system.Patch, c system.Config) ([]model.PackageChange, []string, error) {
+		return p.Resolve(ctx, c, order.Security)
+	})
+}
+
+// resolver returns the changes of a patch, and the names of the packages that it leaves out.
+type resolver func(system.Patch, system.Config) ([]model.PackageChange, []string, error)
+
+func (l Local) freezeWith(ctx context.Context, run string, resolve resolver) (f Frozen, err error) {
 	c, unlock, err := l.lockPatch(ctx)
 	if err != nil {
 		return f, err
@@ -56,7 +65,7 @@ func (l Local) Freeze(ctx context.Context, run string, order model.HostRun) (f F
 		defer os.RemoveAll(p.Dir)
 	}
 	if f, err = readJSON[Frozen](frozenFile(p)); err != nil || f.Run != run {
-		if f, err = l.freeze(ctx, p, c, run, order); err != nil {
+		if f, err = l.freeze(ctx, p, c, run, resolve); err != nil {
 			return f, err
 		}
 	}
@@ -64,7 +73,7 @@ func (l Local) Freeze(ctx context.Context, run string, order model.HostRun) (f F
 	return f, err
 }
 
-func (l Local) freeze(ctx context.Context, p system.Patch, c system.Config, run string, order model.HostRun) (f Frozen, err error) {
+func (l Local) freeze(ctx context.Context, p system.Patch, c system.Config, run string, resolve resolver) (f Frozen, err error) {
 	if installing, err := l.installing(ctx); err != nil || installing {
 		return f, cmp.Or(err, error(errInstalling))
 	}
@@ -75,9 +84,12 @@ func (l Local) freeze(ctx context.Context, p system.Patch, c system.Config, run 
 		return f, err
 	}
 	f.Run = run
-	f.Packages, f.LeftOut, err = p.Resolve(ctx, c, order.Security)
+	f.Packages, f.LeftOut, err = resolve(p, c)
 	if err == nil && run != "" && len(f.Packages) > 0 {
 		err = p.Download(ctx, f.Packages)
+	}
+	if err != nil || len(f.Packages) == 0 {
+		defer p.Tidy() // it only frees space
 	}
 	switch locked := system.CheckLocks(); {
 	case err == nil:

@@ -58,11 +58,14 @@ const (
 	OpNeeds  Operation = "needs"
 	OpPatch  Operation = "patch"
 	OpReboot Operation = "reboot"
+
+	OpFreezeDebs Operation = "freeze-debs"
+	OpHostKeys   Operation = "host-keys"
 )
 
 // OfHost reports whether the operation concerns the whole host, and so names no service.
 func (o Operation) OfHost() bool {
-	return slices.Contains([]Operation{OpStatus, OpCheck, OpFreeze, OpNeeds, OpPatch, OpReboot}, o)
+	return slices.Contains([]Operation{OpStatus, OpCheck, OpFreeze, OpNeeds, OpPatch, OpReboot, OpFreezeDebs, OpHostKeys}, o)
 }
 
 // Request is a call of the helper. It holds names and digests, but no path, command line or environment.

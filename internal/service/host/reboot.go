@@ -76,6 +76,9 @@ func (l Local) Check(ctx context.Context, order model.HostRun) ([]model.Finding,
 			in.add(pass.FindingPackages, model.Hard, err.Error(), "")
 		}
 	}
+	if _, _, err := l.hostKeys(nil); order.Offline && err != nil {
+		in.add(pass.FindingEnabled, model.Hard, err.Error(), "")
+	}
 	reboots := order.Reboot != model.RebootNever
 	if _, err := l.rebootCommand(c); err != nil && reboots {
 		in.add(pass.FindingBoot, model.Hard, err.Error(), "")

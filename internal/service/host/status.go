@@ -16,24 +16,28 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// lastPending caches the pending updates, which take apt a second or more.
+// lastPending caches the installed packages and their updates, which take the package manager a second or more.
 var lastPending struct {
 	sync.Mutex
-	key     string
-	changes []model.PackageChange
+	key       string
+	installed map[string]string
+	changes   []model.PackageChange
 }
 
-func pendingUpdates(ctx context.Context, c system.Config) ([]model.PackageChange, error) {
+// pendingUpdates returns the installed packages even if their updates are unknown.
+func pendingUpdates(ctx context.Context, c system.Config) (installed map[string]string, changes []model.PackageChange, err error) {
 	lastPending.Lock()
 	defer lastPending.Unlock()
 	if key := system.PendingKey(); key != lastPending.key || key == "" {
-		changes, err := system.Pending(ctx, c)
-		if err != nil {
-			return nil, err
+		if installed, err = system.Installed(ctx); err != nil {
+			return nil, nil, err
 		}
-		lastPending.key, lastPending.changes = key, changes
+		if changes, err = system.Pending(ctx, c); err != nil {
+			return installed, nil, err
+		}
+		lastPending.key, lastPending.installed, lastPending.changes = key, installed, changes
 	}
-	return lastPending.changes, nil
+	return lastPending.installed, lastPending.changes, nil
 }
 
 // Status implements System.
@@ -52,7 +56,8 @@ func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
 		s.Unknown = "a member with a service-root does not ask the package manager"
 		return s, nil
 	}
-	s.Packages, err = pendingUpdates(ctx, c)
+	s.Distribution = system.Distribution()
+	s.Installed, s.Packages, err = pendingUpdates(ctx, c)
 	s.Unknown = textOf(err)
 	for _, p := range s.Packages {
 		if p.LeftOut == "" {

@@ -107,8 +107,11 @@ func (r router) Check(ctx context.Context, order model.HostRun) ([]model.Finding
 	return r.system(2*time.Minute).Check(ctx, order)
 }
 
+// freezeLimit is the longest deadline of a run, which ends the downloads sooner.
+const freezeLimit = 7 * 24 * time.Hour
+
 func (r router) Freeze(ctx context.Context, run string, order model.HostRun) (Frozen, error) {
-	return r.system(7*24*time.Hour).Freeze(ctx, run, order)
+	return r.system(freezeLimit).Freeze(ctx, run, order)
 }
 
 func (r router) Needs(ctx context.Context, run string) (Needs, error) {

@@ -91,9 +91,12 @@ func (r remote) FollowKeys(ctx context.Context, name string, lists []model.KeyLi
 // services that still trust a key that the member does not, or that have no key left.
 func RelayKeys(ctx context.Context, c Config, lists []model.KeyList) (issues []string, err error) {
 	r := router{OpenLocal(c)}
+	if err := r.relayHostKeys(ctx, lists); err != nil {
+		issues = append(issues, "the keys for packages of debs on this host have not got the latest key list: "+err.Error())
+	}
 	all, err := servicesBelow(r.local.config.Root)
 	if err != nil || len(all) == 0 {
-		return nil, err
+		return issues, err
 	}
 	member, err := c.Trust()
 	if err != nil {

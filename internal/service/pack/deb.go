@@ -11,6 +11,8 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 	"github.com/ulikunitz/xz"
+
+	"github.com/theseusd/theseus/internal/service/deb"
 )
 
 // A .deb is an ar archive: see deb(5).
@@ -32,8 +34,18 @@ func (a *archive) openTar(r io.Reader) (io.ReadCloser, error) {
 	return nil, fmt.Errorf("neither a .deb nor a .tar.gz begins with %q", magic)
 }
 
-// openDebData reads the control file, which comes before the data.
+// openDebData reads the control file, and opens the data.
 func (a *archive) openDebData(in *bufio.Reader) (io.ReadCloser, error) {
+	control, data, compression, err := findDebData(in)
+	if err != nil {
+		return nil, err
+	}
+	a.control = control
+	return decompress(bufio.NewReader(data), compression)
+}
+
+// findDebData reads a deb up to its compressed data, which follows the control file.
+func findDebData(in *bufio.Reader) (control deb.Package, data *io.LimitedReader, compression string, err error) {
 	for skip := int64(len(arMagic)); ; {
 		var header [arHeaderSize]byte
 		_, err := io.CopyN(io.Discard, in, skip)
@@ -41,23 +53,23 @@ func (a *archive) openDebData(in *bufio.Reader) (io.ReadCloser, error) {
 			_, err = io.ReadFull(in, header[:])
 		}
 		if err != nil {
-			return nil, fmt.Errorf("no data.tar: %w", err)
+			return control, nil, "", fmt.Errorf("no data.tar: %w", err)
 		}
 		name := strings.TrimRight(string(header[:16]), " /")
 		size, err := strconv.ParseInt(strings.TrimSpace(string(header[48:58])), 10, 64)
 		if err != nil || size < 0 {
-			return nil, errors.New("invalid ar header")
+			return control, nil, "", errors.New("invalid ar header")
 		}
 		member := &io.LimitedReader{R: in, N: size}
 		if compression, found := strings.CutPrefix(name, "data.tar"); found {
-			if a.control.Name == "" {
-				return nil, errors.New("no control.tar before data.tar")
+			if control.Name == "" {
+				return control, nil, "", errors.New("no control.tar before data.tar")
 			}
-			return decompress(bufio.NewReader(member), compression)
+			return control, member, compression, nil
 		}
 		if compression, found := strings.CutPrefix(name, "control.tar"); found {
-			if a.control, err = readControl(bufio.NewReader(member), compression); err != nil {
-				return nil, fmt.Errorf("its control file: %w", err)
+			if control, err = readControl(bufio.NewReader(member), compression); err != nil {
+				return control, nil, "", fmt.Errorf("its control file: %w", err)
 			}
 		}
 		skip = member.N + size%2

@@ -9,7 +9,6 @@
 package pack
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -93,21 +92,14 @@ func buildFile(ctx context.Context, out, manifestFile string, o Options) error {
 	return durable.Write(out, 0o644, func(w io.Writer) error { return write(ctx, w, source.Manifest, trees, o) })
 }
 
-// write writes the package. The signed manifest and sums come first, so that a receiver can refuse it early.
 func write(ctx context.Context, w io.Writer, m manifest.Manifest, trees []*tree, o Options) error {
-	small := map[string][]byte{archivefile.ManifestName: m.Format()}
-	if o.Notes != nil {
-		small[archivefile.NotesName] = o.Notes
-	}
-	small[archivefile.SumsName] = formatSums(small, trees)
-	if o.Key != nil {
-		small[archivefile.SignatureName] = o.Key.SignDocument(small[archivefile.SumsName], m.Name+" "+m.Version)
+	sums := map[string][sha256.Size]byte{}
+	for _, t := range trees {
+		sums[archivefile.TreeName(t.service)] = t.digest
 	}
 	to := archivefile.NewPacker(w, o.Format)
-	for _, name := range []string{archivefile.ManifestName, archivefile.SumsName, archivefile.SignatureName, archivefile.NotesName} {
-		if err := writeSmall(to, name, small[name]); err != nil {
-			return err
-		}
+	if err := writeProof(to, m.Format(), sums, m.Name+" "+m.Version, o); err != nil {
+		return err
 	}
 	for _, t := range trees {
 		if err := t.pack(ctx, to); err != nil {
@@ -115,6 +107,30 @@ func write(ctx context.Context, w io.Writer, m manifest.Manifest, trees []*tree,
 		}
 	}
 	return to.Close()
+}
+
+// writeProof writes the manifest, the signed sums and the notes. They come first, so that a receiver can
+// refuse the package early. It adds to sums, which has the other files.
+func writeProof(to archivefile.Packer, manifestText []byte, sums map[string][sha256.Size]byte, comment string, o Options) error {
+	small := map[string][]byte{archivefile.ManifestName: manifestText}
+	if o.Notes != nil {
+		small[archivefile.NotesName] = o.Notes
+	}
+	for name, text := range small {
+		sums[name] = sha256.Sum256(text)
+	}
+	for _, name := range slices.Sorted(maps.Keys(sums)) {
+		small[archivefile.SumsName] = fmt.Appendf(small[archivefile.SumsName], "%x  %s\n", sums[name], name)
+	}
+	if o.Key != nil {
+		small[archivefile.SignatureName] = o.Key.SignDocument(small[archivefile.SumsName], comment)
+	}
+	for _, name := range []string{archivefile.ManifestName, archivefile.SumsName, archivefile.SignatureName, archivefile.NotesName} {
+		if err := writeSmall(to, name, small[name]); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func writeSmall(to archivefile.Packer, name string, text []byte) error {
@@ -129,21 +145,6 @@ func writeSmall(to archivefile.Packer, name string, text []byte) error {
 		_, err = w.Write(text)
 	}
 	return err
-}
-
-func formatSums(small map[string][]byte, trees []*tree) []byte {
-	sums := map[string][sha256.Size]byte{}
-	for name, text := range small {
-		sums[name] = sha256.Sum256(text)
-	}
-	for _, t := range trees {
-		sums[archivefile.TreeName(t.service)] = t.digest
-	}
-	var text bytes.Buffer
-	for _, name := range slices.Sorted(maps.Keys(sums)) {
-		fmt.Fprintf(&text, "%x  %s\n", sums[name], name)
-	}
-	return text.Bytes()
 }
 
 // checkOutput refuses a package that members would not accept for its size, or that would replace one of its inputs.

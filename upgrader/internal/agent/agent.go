@@ -51,9 +51,10 @@ type Config struct {
 
 	// These are for patches, reboots and maintenance. Quorum returns an error unless the other voters
 	// can write without this member.
-	System host.System
-	Raft   Raft
-	Quorum func(context.Context, ledger.Picture) error
+	System  host.System
+	Offline host.Offline
+	Raft    Raft
+	Quorum  func(context.Context, ledger.Picture) error
 
 	// Package opens this member's copy of an archive, after checking it against the keys that
 	// the member trusts now.

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/service/host"
 	"github.com/theseusd/theseus/internal/service/manifest"
@@ -37,9 +38,12 @@ func (a *Agent) doForHost(effect rollout.Effect) func(context.Context, *task) er
 // plan returns this host's work in a run. Without the ID of a patch it downloads nothing.
 func (a *Agent) plan(ctx context.Context, id string, order model.HostRun) (w model.HostWork, err error) {
 	var f host.Frozen
-	if order.Patch {
+	switch {
+	case order.Offline:
+		f, err = a.freezeDebs(ctx, id)
+	case order.Patch:
 		f, err = a.System.Freeze(ctx, id, order)
-	} else {
+	default:
 		f.Needs, err = a.System.Needs(ctx, "")
 	}
 	out := planWork(order, f.Needs)
@@ -48,6 +52,29 @@ func (a *Agent) plan(ctx context.Context, id string, order model.HostRun) (w mod
 		w.NeedsReboot = describeRebootNeed(f.Needs)
 	}
 	return w, err
+}
+
+// freezeDebs freezes the updates from the package on record.
+func (a *Agent) freezeDebs(ctx context.Context, id string) (f host.Frozen, err error) {
+	if err := a.Cluster.ReadIndex(ctx); err != nil { // for a dry run, the package may just have been staged
+		return f, err
+	}
+	p, err := a.ledger.Look()
+	if err != nil {
+		return f, err
+	}
+	if !kind.Of(p.Upgrade).TakesHost || !p.Upgrade.Archive.Hosts.Offline {
+		return f, model.Problemf(model.Refused, "the package of debs is no longer staged")
+	}
+	pkg, err := a.Package(ctx, p.Upgrade.Archive)
+	if err != nil {
+		return f, err
+	}
+	lists, err := a.keyLists()
+	if err != nil {
+		return f, err
+	}
+	return a.Offline.FreezeDebs(ctx, id, pkg, p.Upgrade.Archive.Size, lists)
 }
 
 // checkHost freezes and downloads this host's updates, and records its plan.

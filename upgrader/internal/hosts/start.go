@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -36,20 +37,36 @@ func (s *Service) check(ctx context.Context, order model.HostRun, o start.Reques
 	if order.Only, err = findAll(a.Picture, order.Only); err != nil {
 		return a, err
 	}
-	if kind.Of(a.Upgrade).TakesHost && a.Upgrade.Phase == model.PhaseFailed {
-		a.Upgrade = nil // the new run replaces it
+	id, now := fsm.New(fsm.OpHostsStart, nil).ID, ledger.Stamp()
+	digest := sha256.Sum256([]byte(id)) // only an identifier
+	archive := model.Archive{Digest: hex.EncodeToString(digest[:]), Images: map[string]string{}}
+	if order.Offline {
+		if archive, err = stagedDebs(ctx, a.Upgrade, order); err != nil {
+			return a, err
+		}
+	}
+	if archive.Hosts = &order; fsm.ReplacesRun(archive, a.Upgrade) {
+		a.Upgrade = nil
 	}
 	if err := start.RefuseUnlessIdle(a.Picture); err != nil {
 		return a, err
 	}
-	id, now := fsm.New(fsm.OpHostsStart, nil).ID, ledger.Stamp()
-	digest := sha256.Sum256([]byte(id)) // only an identifier
-	up := &model.Upgrade{ID: id, Phase: model.PhaseStaged, By: by, Since: now, Staged: now,
-		Archive: model.Archive{Digest: hex.EncodeToString(digest[:]), Images: map[string]string{}, Hosts: &order}}
+	up := &model.Upgrade{ID: id, Phase: model.PhaseStaged, By: by, Since: now, Staged: now, Archive: archive}
 	a.Upgrade, up.Members = up, rollout.HostRows(up, a.Members, nil, now)
 	options, found, err := s.Checker.Obstacles(ctx, a.Picture, o, readiness.Quickly)
 	up.Options, up.Members, a.found = options, start.Rows(a.Picture, up, options.Exclude), found
 	return a, err
+}
+
+// stagedDebs returns the package of debs on record, if the request names that or none. up may be nil.
+func stagedDebs(ctx context.Context, up *model.Upgrade, order model.HostRun) (model.Archive, error) {
+	switch {
+	case order.Security:
+		return model.Archive{}, model.Problemf(model.Malformed, "security: a package of debs does not say which are security updates: leave this option out")
+	case !kind.Of(up).TakesHost || !up.Archive.Hosts.Offline:
+		return model.Archive{}, model.Problemf(model.NotFound, "no package of debs is staged: use `theseus host patch FILE`, or stage it first")
+	}
+	return up.Archive, target.Check(ctx, up.Archive)
 }
 
 // Plan is the dry run of Start. The hosts refresh their package lists, and download nothing.

@@ -26,7 +26,7 @@ func (s Server) answer(ctx context.Context, q host.Request, c *call) host.Respon
 
 func (s Server) execute(ctx context.Context, q host.Request, c *call) (a host.Response, err error) {
 	if q.Operation.OfHost() {
-		return onHost(ctx, host.OpenLocal(host.Config{Root: s.Root, Daemon: c.caller}), q)
+		return c.onHost(ctx, host.OpenLocal(host.Config{Root: s.Root, Daemon: c.caller}), q)
 	}
 	local := host.OpenLocal(host.Config{Root: s.Root, Member: q.Member}) // no Trust: only pinned keys count
 	for _, name := range q.Services {
@@ -45,7 +45,9 @@ func (s Server) execute(ctx context.Context, q host.Request, c *call) (a host.Re
 	case host.OpKeys:
 		err = local.FollowKeys(ctx, name, q.Lists)
 	case host.OpInstall:
-		err = c.install(ctx, local, q)
+		offer, done := c.offer(ctx, q)
+		defer done()
+		err = local.InstallOffer(ctx, offer)
 	case host.OpDrift:
 		a.Drift, err = local.Drift(ctx, name)
 	case host.OpProbe:
@@ -75,7 +77,7 @@ func (s Server) execute(ctx context.Context, q host.Request, c *call) (a host.Re
 }
 
 // onHost executes an operation of the whole host. Those that change it check that root has enabled it.
-func onHost(ctx context.Context, local host.Local, q host.Request) (a host.Response, err error) {
+func (c *call) onHost(ctx context.Context, local host.Local, q host.Request) (a host.Response, err error) {
 	switch q.Operation {
 	case host.OpStatus:
 		a.Status, err = local.Status(ctx)
@@ -83,6 +85,12 @@ func onHost(ctx context.Context, local host.Local, q host.Request) (a host.Respo
 		a.Findings, err = local.Check(ctx, q.Order)
 	case host.OpFreeze:
 		a.Frozen, err = local.Freeze(ctx, q.Run, q.Order)
+	case host.OpFreezeDebs:
+		offer, done := c.offer(ctx, q)
+		defer done()
+		a.Frozen, err = local.FreezeOffer(ctx, q.Run, offer, q.Size)
+	case host.OpHostKeys:
+		err = local.FollowHostKeys(ctx, q.Lists)
 	case host.OpNeeds:
 		a.Needs, err = local.Needs(ctx, q.Run)
 	case host.OpPatch:
@@ -93,12 +101,11 @@ func onHost(ctx context.Context, local host.Local, q host.Request) (a host.Respo
 	return a, err
 }
 
-// install asks for the package only once its signature is verified and a tree is missing. It
-// unpacks its own copy, which the caller cannot change after the check.
-func (c *call) install(ctx context.Context, local host.Local, q host.Request) error {
+// offer returns the package of a request. The caller is asked for its bytes only once the signature is verified,
+// and they go to a copy that the caller cannot change. done closes that copy.
+func (c *call) offer(ctx context.Context, q host.Request) (o host.Offer, done func()) {
 	var own *os.File
-	defer func() { own.Close() }()
-	return local.InstallOffer(ctx, host.Offer{Proof: q.Proof, Lists: q.Lists, Services: q.Services, Open: func(scratch string) (*staging.Package, error) {
+	return host.Offer{Proof: q.Proof, Lists: q.Lists, Services: q.Services, Open: func(scratch string) (*staging.Package, error) {
 		err := host.CheckRoom(scratch, q.Size)
 		if err != nil {
 			return nil, err
@@ -117,5 +124,5 @@ func (c *call) install(ctx context.Context, local host.Local, q host.Request) er
 		}
 		p, _, err := host.OpenPackage(ctx, own, q.Size)
 		return p, err
-	}})
+	}}, func() { own.Close() }
 }

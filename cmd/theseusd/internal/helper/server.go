@@ -109,7 +109,7 @@ func (s Server) serve(ctx context.Context, conn *net.UnixConn) {
 		ctx, cancel = context.WithTimeout(ctx, q.Limit)
 		defer cancel()
 	}
-	if q.Operation != host.OpInstall {
+	if q.Operation != host.OpInstall && q.Operation != host.OpFreezeDebs { // those two read a package next
 		go func() { // cancel the command if the caller disconnects; a switch ignores this
 			c.in.ReadByte()
 			cancel()

@@ -81,7 +81,7 @@ func parseSimulation(output string) (changes []model.PackageChange, removed []st
 		origins, _, _ := strings.Cut(m[5], " [")
 		changes = append(changes, model.PackageChange{Name: m[2], From: m[3], To: m[4], Security: securityOrigin.MatchString(origins)})
 	}
-	slices.SortFunc(changes, func(a, b model.PackageChange) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(changes, byName)
 	return slices.CompactFunc(changes, func(a, b model.PackageChange) bool { return a.Name == b.Name }), removed
 }
 
@@ -94,22 +94,38 @@ func Pending(ctx context.Context, c Config) ([]model.PackageChange, error) {
 	if lists, _ := os.ReadDir(aptLists); !slices.ContainsFunc(lists, func(e os.DirEntry) bool { return strings.Contains(e.Name(), "_Packages") }) {
 		return nil, errors.New("apt has no package lists: check its sources, and run `apt-get update`")
 	}
-	out, err := run(ctx, "apt-get", "--simulate", "--ignore-hold", "--allow-change-held-packages", "dist-upgrade")
-	if err != nil {
-		return nil, err
-	}
-	selections, err := run(ctx, "dpkg", "--get-selections")
+	out, err := run(ctx, "apt-get", "--simulate", "--verbose-versions", "--ignore-hold", "--allow-change-held-packages", "dist-upgrade")
 	if err != nil {
 		return nil, err
 	}
 	changes, _ := parseSimulation(out) // a patch refuses removals once it knows its own list
-	changes = slices.DeleteFunc(changes, func(p model.PackageChange) bool { return p.From == "" })
-	markLeftOut(changes, selections, c)
-	return changes, nil
+	changes = slices.DeleteFunc(append(changes, parseKeptBack(out)...), func(p model.PackageChange) bool { return p.From == "" })
+	slices.SortFunc(changes, byName)
+	return changes, markLeftOut(ctx, changes, c)
 }
 
-// markLeftOut sets the field LeftOut. selections is the output of dpkg --get-selections.
-func markLeftOut(changes []model.PackageChange, selections string, c Config) {
+func byName(a, b model.PackageChange) int { return strings.Compare(a.Name, b.Name) }
+
+// keptBack is the reason for an update that apt does not install, as when it lacks a dependency.
+const keptBack = "kept back by apt"
+
+var (
+	keptBackList = regexp.MustCompile(`(?m)^The following (?:packages have been kept back|upgrades have been deferred due to phasing):\n((?: .*\n)+)`)
+	keptBackItem = regexp.MustCompile(`(\S+) \((\S+) => (\S+)\)`)
+)
+
+func parseKeptBack(output string) (changes []model.PackageChange) {
+	for _, list := range keptBackList.FindAllStringSubmatch(output, -1) {
+		for _, m := range keptBackItem.FindAllStringSubmatch(list[1], -1) {
+			changes = append(changes, model.PackageChange{Name: m[1], From: m[2], To: m[3], LeftOut: keptBack})
+		}
+	}
+	return changes
+}
+
+// markLeftOut sets the LeftOut field of the changes that a patch must not make.
+func markLeftOut(ctx context.Context, changes []model.PackageChange, c Config) error {
+	selections, err := run(ctx, "dpkg", "--get-selections")
 	held := map[string]bool{}
 	for line := range strings.Lines(selections) {
 		if f := strings.Fields(line); len(f) == 2 && f[1] == "hold" {
@@ -127,6 +143,7 @@ func markLeftOut(changes []model.PackageChange, selections string, c Config) {
 			changes[i].LeftOut = "excluded in host.yaml"
 		}
 	}
+	return err
 }
 
 // PendingKey changes whenever the result of Pending may have changed.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -105,4 +106,15 @@ func CheckInhibitors(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+var prettyName = regexp.MustCompile(`(?m)^PRETTY_NAME="?([^"\n]*)`)
+
+// Distribution returns the name and release of the operating system, or "".
+func Distribution() string {
+	text, _ := os.ReadFile("/etc/os-release") // it is only for display
+	if m := prettyName.FindSubmatch(text); m != nil {
+		return string(m[1])
+	}
+	return ""
 }

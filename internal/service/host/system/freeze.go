@@ -37,23 +37,36 @@ func (p Patch) Resolve(ctx context.Context, c Config, securityOnly bool) (change
 	if err != nil {
 		return nil, nil, err
 	}
+	if securityOnly {
+		pending = slices.DeleteFunc(pending, func(one model.PackageChange) bool { return !one.Security && one.LeftOut == "" })
+	}
+	changes, leftOut, err = p.resolve(ctx, pending, "install that update by hand in a maintenance, or name it under exclude in "+ConfigFile, p.copyLists)
+	// The origin of an update that apt keeps back is not known, so it may be a security update.
+	return changes, slices.DeleteFunc(leftOut, func(name string) bool {
+		return securityOnly && slices.ContainsFunc(pending, func(one model.PackageChange) bool {
+			return one.Name == name && !one.Security && one.LeftOut != keptBack
+		})
+	}), err
+}
+
+// resolve adds the dependencies of the pending updates that are not left out. prepare gives apt its
+// configuration and lists, and remedy is for an update that cannot be installed.
+func (p Patch) resolve(ctx context.Context, pending []model.PackageChange, remedy string, prepare func() error) (changes []model.PackageChange, leftOut []string, err error) {
 	var wanted []model.PackageChange
 	for _, one := range pending {
-		switch {
-		case securityOnly && !one.Security:
-		case one.LeftOut != "":
+		if one.LeftOut != "" {
 			leftOut = append(leftOut, one.Name)
-		default:
+		} else {
 			wanted = append(wanted, one)
 		}
 	}
 	if len(wanted) == 0 {
 		return nil, leftOut, nil
 	}
-	if err := p.copyLists(); err != nil {
-		return nil, nil, fmt.Errorf("copy apt's lists: %w", err)
+	if err := prepare(); err != nil {
+		return nil, nil, fmt.Errorf("prepare apt's lists: %w", err)
 	}
-	if changes, err = p.addDependencies(ctx, wanted, pending); err != nil {
+	if changes, err = p.addDependencies(ctx, wanted, pending, remedy); err != nil {
 		return nil, nil, err
 	}
 	return changes, leftOut, p.checkSpace(ctx, changes)
@@ -81,7 +94,7 @@ func (p Patch) installArgs(changes []model.PackageChange) []string {
 }
 
 func (p Patch) copyLists() error {
-	if err := errors.Join(os.MkdirAll(p.file("lists/partial"), 0o755), os.MkdirAll(p.file("debs/partial"), 0o755)); err != nil {
+	if err := p.configureApt(""); err != nil {
 		return err
 	}
 	entries, err := os.ReadDir(aptLists)
@@ -102,6 +115,14 @@ func (p Patch) copyLists() error {
 			return err
 		}
 	}
+	return nil
+}
+
+// configureApt gives apt directories of its own. more holds further lines of its configuration.
+func (p Patch) configureApt(more string) error {
+	if err := errors.Join(os.MkdirAll(p.file("lists/partial"), 0o755), os.MkdirAll(p.file("debs/partial"), 0o755)); err != nil {
+		return err
+	}
 	return durable.WriteBytes(p.file("apt.conf"), 0o644, fmt.Appendf(nil, `Dir::State::lists "%[1]s/lists";
 Dir::Cache::archives "%[1]s/debs";
 Dir::Cache::pkgcache "%[1]s/pkgcache.bin";
@@ -110,12 +131,11 @@ APT::Get::AutomaticRemove "false";
 DPkg::Lock::Timeout "-1";
 DPkg::Use-Pty "false";
 DPkg::Options { "--force-confdef"; "--force-confold"; };
-`, p.Dir))
+%s`, p.Dir, more))
 }
 
 // addDependencies adds the dependencies of wanted. It refuses a removal, and a dependency on an update that is left out.
-func (p Patch) addDependencies(ctx context.Context, wanted, pending []model.PackageChange) ([]model.PackageChange, error) {
-	const remedy = "install that update by hand in a maintenance, or name it under exclude in " + ConfigFile
+func (p Patch) addDependencies(ctx context.Context, wanted, pending []model.PackageChange, remedy string) ([]model.PackageChange, error) {
 	args := slices.DeleteFunc(p.installArgs(wanted), func(arg string) bool { return arg == "--no-remove" })
 	out, err := run(ctx, "apt-get", append(args, "--simulate")...)
 	if err != nil {
@@ -123,7 +143,7 @@ func (p Patch) addDependencies(ctx context.Context, wanted, pending []model.Pack
 	}
 	changes, removed := parseSimulation(out)
 	if len(removed) > 0 {
-		return nil, fmt.Errorf("an update would remove %s: `apt-get --simulate dist-upgrade` shows which; %s", hazard.List(removed, 5), remedy)
+		return nil, fmt.Errorf("an update would remove %s: %s", hazard.List(removed, 5), remedy)
 	}
 	for _, one := range pending {
 		if one.LeftOut != "" && slices.ContainsFunc(changes, func(c model.PackageChange) bool { return c.Name == one.Name }) {

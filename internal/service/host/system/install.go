@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -105,7 +106,15 @@ func (p Patch) outcome(ctx context.Context, failedStep string, changes []model.P
 	if err := durable.WriteBytes(p.file("succeeded"), 0o644, nil); err != nil {
 		return Progress{}, err
 	}
-	return Progress{Done: true}, errors.Join(os.RemoveAll(p.file("debs")), os.RemoveAll(p.file("lists")), os.RemoveAll(p.file("pkgcache.bin")), os.RemoveAll(p.file("srcpkgcache.bin")))
+	return Progress{Done: true}, p.Tidy()
+}
+
+// Tidy removes the lists and the downloads.
+func (p Patch) Tidy() (err error) {
+	for _, name := range []string{"debs", "repository", "lists", "pkgcache.bin", "srcpkgcache.bin"} {
+		err = errors.Join(err, os.RemoveAll(p.file(name)))
+	}
+	return err
 }
 
 // Succeeded reports whether the installation has ended well.
@@ -128,6 +137,16 @@ func installedVersions(ctx context.Context) (versions, error) {
 			all[f[1]], all[f[1]+":"+f[2]] = f[3], f[3]
 		}
 	}
+	return all, err
+}
+
+// Installed returns the version of each installed package, by name:architecture.
+func Installed(ctx context.Context) (map[string]string, error) {
+	if !exists(dpkgStatus) {
+		return nil, errNoApt
+	}
+	all, err := installedVersions(ctx)
+	maps.DeleteFunc(all, func(name, _ string) bool { return !strings.Contains(name, ":") })
 	return all, err
 }
 

@@ -1,0 +1,99 @@
+package system
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/service/deb"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/binary/digest"
+)
+
+// Repository returns the directory for the debs of an offline patch.
+func (p Patch) Repository() string { return p.file("repository") }
+
+// ResolveOffline is like Resolve for the debs in Repository. The host's own sources are not used.
+func (p Patch) ResolveOffline(ctx context.Context, c Config) (changes []model.PackageChange, leftOut []string, err error) {
+	if err := CheckDpkg(ctx); err != nil {
+		return nil, nil, err
+	}
+	debs, err := p.index(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	pending, err := newerBuilds(ctx, c, debs)
+	if err != nil {
+		return nil, nil, err
+	}
+	return p.resolve(ctx, pending, "add the missing debs to the package, or leave that update out of it", func() error {
+		if err := os.WriteFile(p.file("sources.list"), []byte("deb [trusted=yes] file:"+p.Repository()+" ./\n"), 0o644); err != nil {
+			return err
+		}
+		if err := p.configureApt(fmt.Sprintf("Dir::Etc::sourcelist %q;\nDir::Etc::sourceparts \"-\";\nAPT::Default-Release \"\";\n", p.file("sources.list"))); err != nil {
+			return err
+		}
+		_, err := run(ctx, "apt-get", "--config-file", p.file("apt.conf"), "update", "--quiet")
+		return err
+	})
+}
+
+// index writes apt's index of Repository, and returns its debs.
+func (p Patch) index(ctx context.Context) (debs []deb.Package, err error) {
+	entries, err := os.ReadDir(p.Repository())
+	if err != nil {
+		return nil, err
+	}
+	var index strings.Builder
+	for _, e := range entries {
+		path := filepath.Join(p.Repository(), e.Name())
+		control, err := run(ctx, "dpkg-deb", "--field", path)
+		if err != nil {
+			return nil, err
+		}
+		one, err := deb.ParseControl([]byte(control))
+		if err = cmp.Or(err, one.Check()); err != nil {
+			return nil, fmt.Errorf("%s: %w", e.Name(), err)
+		}
+		sum, err := digest.Of(path)
+		info, statErr := e.Info()
+		if err = cmp.Or(err, statErr); err != nil {
+			return nil, err
+		}
+		debs = append(debs, one)
+		fmt.Fprintf(&index, "%s\nFilename: ./%s\nSize: %d\nSHA256: %s\n\n", strings.TrimSpace(control), e.Name(), info.Size(), strings.TrimPrefix(sum, "sha256:"))
+	}
+	return debs, os.WriteFile(p.Repository()+"/Packages", []byte(index.String()), 0o644)
+}
+
+// newerBuilds returns the newest of debs for each installed package that has a newer one. apt's own
+// upgrade would keep back, without an error, an update that lacks a dependency.
+func newerBuilds(ctx context.Context, c Config, debs []deb.Package) ([]model.PackageChange, error) {
+	native, err := run(ctx, "dpkg", "--print-architecture")
+	if err != nil {
+		return nil, err
+	}
+	native = strings.TrimSpace(native)
+	installed, err := installedVersions(ctx)
+	if err != nil {
+		return nil, err
+	}
+	newest := map[string]model.PackageChange{}
+	for _, one := range debs {
+		change := model.PackageChange{Name: one.Name, From: cmp.Or(installed[one.Name+":"+native], installed[one.Name+":all"]), To: one.Version}
+		if one.Arch != native && one.Arch != "all" {
+			change.Name += ":" + one.Arch
+			change.From = installed[change.Name]
+		}
+		if change.From != "" && deb.Compare(change.To, cmp.Or(newest[change.Name].To, change.From)) > 0 {
+			newest[change.Name] = change
+		}
+	}
+	changes := slices.SortedFunc(maps.Values(newest), byName)
+	return changes, markLeftOut(ctx, changes, c)
+}
