@@ -15,7 +15,7 @@ import (
 // checkHostCommand is checkCommand for maintenance and the runs of hosts.
 func (w *world) checkHostCommand(by string, op fsm.Op, before state) {
 	old, up := before.Upgrade, w.Upgrade
-	if up != nil && (len(up.MoreTurns) > 0 || up.Turn != nil && w.Maintenance != nil) {
+	if up != nil && (up.Archive.Hosts != nil && len(up.MoreTurns) > 0 || up.Turn != nil && w.Maintenance != nil) {
 		w.fail("two hosts are out")
 	}
 	if was := before.Maintenance; was != nil {
