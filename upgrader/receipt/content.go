@@ -95,13 +95,21 @@ func treesOf(u *model.Upgrade, row model.Progress, m model.Member) []model.Execu
 // auditSearchLimit is how many audit entries about upgrades are searched for the start.
 const auditSearchLimit = 1000
 
-// approvalOf returns the audit entry that started or scheduled an upgrade.
+// approvalOf returns the audit entry that started or scheduled an upgrade, or that set the patch schedule.
 func approvalOf(v *fsm.View, u model.Upgrade) (model.Approval, error) {
 	acts, err := fsm.Past{View: v}.ActsOf(model.AuditUpgrade, 0, auditSearchLimit)
 	if err != nil {
 		return model.Approval{}, err
 	}
-	for _, at := range []string{u.Started, schedule.State(&u).Made} {
+	times := []string{u.Started, schedule.State(&u).Made}
+	patches, err := v.PatchSchedule()
+	if err != nil {
+		return model.Approval{}, err
+	}
+	if patches != nil && patches.Last != nil && patches.Last.Upgrade == u.ID && patches.Since <= u.Started {
+		times = append(times, patches.Since)
+	}
+	for _, at := range times {
 		if i := slices.IndexFunc(acts, func(a model.Act) bool { return a.At == at }); i >= 0 {
 			return model.Approval{Actor: acts[i].Actor, At: acts[i].At, Index: acts[i].Index}, nil
 		}

@@ -30,3 +30,19 @@ func TestReceipt_Patch(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+func TestReceipt_ScheduledPatch(t *testing.T) {
+	m, l := startedUpgrade(t)
+	set := fsm.New(fsm.OpPatchSchedule, fsm.PatchSchedule{Schedule: &model.PatchSchedule{Window: "02:00-05:00"}, By: "eve"})
+	begin := fsm.New(fsm.OpHostsStart, fsm.HostsStart{Closes: "monday",
+		Upgrade: model.Upgrade{ID: "p", Phase: model.PhaseStaged, Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}}})
+	set = set.GivenBy(model.Actor{By: "eve"}, fsm.Level)
+	set.At, begin.At = "2001-01-01T12:00:00Z", "2001-01-02T02:00:00Z"
+	l.must(move(model.PhaseChecking, model.PhaseFailed), fsm.New(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: "u"}), set, begin,
+		fsm.New(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: "p", From: model.PhaseChecking, To: model.PhaseFailed}))
+	l.settle(m)
+	l.settle(m)
+	if got := l.receipts("p")[0].Approved; got.By != "eve" || got.At != set.At {
+		t.Errorf("approved by %+v", got)
+	}
+}
