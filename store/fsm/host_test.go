@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"errors"
+	"slices"
 	"testing"
 
 	bolt "go.etcd.io/bbolt"
@@ -172,4 +173,34 @@ func TestCheck_HostRecords(t *testing.T) {
 			t.Errorf("%s with an unknown field passes the check (%v)", key, err)
 		}
 	}
+}
+
+func TestHostsStart_Offline(t *testing.T) {
+	c := twoHosts(t)
+	offline := func(id, digest string) HostsStart {
+		s := patchStart(id)
+		s.Upgrade.Archive = model.Archive{Digest: digest, Hosts: &model.HostRun{Patch: true, Offline: true}}
+		return s
+	}
+	wantKept := func(want ...string) {
+		t.Helper()
+		var got []string
+		if err := c.View(func(v *View) (err error) { got, err = v.Archives(); return err }); err != nil || !slices.Equal(got, want) {
+			t.Errorf("the members keep the packages %q, want %q (%v)", got, want, err)
+		}
+	}
+	c.answers(ErrConflict, OpHostsStart, offline("p", "debs"))
+	staged := offline("s", "debs").Upgrade
+	c.must(OpStageAnnounce, StageAnnounce{Staging: model.Staging{ID: "s", Archive: staged.Archive}})
+	c.must(OpStageCommit, StageCommit{ID: "s", Upgrade: staged})
+	c.answers(ErrConflict, OpHostsStart, offline("p", "other debs"))
+	c.answers(ErrConflict, OpHostsStart, patchStart("online"))
+
+	c.must(OpHostsStart, offline("p", "debs"))
+	c.wantHistory()
+	wantKept("debs")
+	c.must(OpUpgradeMove, UpgradeMove{ID: "p", From: model.PhaseChecking, To: model.PhaseFailed})
+	c.must(OpHostsStart, patchStart("online"))
+	c.wantHistory("p")
+	wantKept()
 }

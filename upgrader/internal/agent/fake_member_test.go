@@ -52,7 +52,7 @@ func (m *member) boot() {
 	p.life, p.kill = context.WithCancel(m.t.Context())
 	log := slog.New(slog.DiscardHandler)
 	p.agent = agent.New(agent.Config{Self: p.self, Host: fakeHost{p}, Records: m.world, Cluster: p, DataDir: m.dir, Wake: m.wake, Log: log,
-		System: fakeSystem{fakeHost{p}}, Raft: follower{p}, Quorum: p.quorum,
+		System: fakeSystem{fakeHost{p}}, Offline: fakeSystem{fakeHost{p}}, Raft: follower{p}, Quorum: p.quorum,
 		Package: func(context.Context, model.Archive) (io.ReaderAt, error) { return strings.NewReader(""), nil }})
 	p.Handle(peer.PathHealth, func(context.Context, json.RawMessage) (any, error) { return peer.Health{}, nil })
 	p.driver = drive.New(drive.Config{Self: p.self, Cluster: p, Services: p.agent, Busy: func(time.Duration) {}, Now: time.Now, Log: log})

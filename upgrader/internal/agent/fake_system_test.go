@@ -1,10 +1,13 @@
 package agent_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/host"
@@ -29,6 +32,7 @@ type operatingSystem struct {
 	installEnds   time.Time
 	installFails  string
 
+	found             []model.Finding
 	locked, inhibited string
 	ignoresReboot     bool
 	bootsOldKernel    bool
@@ -40,14 +44,32 @@ var libc = []model.PackageChange{{Name: "libc6", From: "1", To: "2"}}
 // fakeSystem is one process's access to an operatingSystem.
 type fakeSystem struct{ fakeHost }
 
-func (fakeSystem) Enabled() bool                                    { return true }
-func (fakeSystem) Status(context.Context) (model.HostStatus, error) { return model.HostStatus{}, nil }
+func (fakeSystem) Enabled() bool { return true }
 
-func (fakeSystem) Check(context.Context, model.HostRun) ([]model.Finding, error) { return nil, nil }
+func (s fakeSystem) Status(context.Context) (model.HostStatus, error) {
+	defer s.lock()()
+	status := model.HostStatus{Enabled: true, NeedsReboot: model.NeedNo}
+	if !s.system.installed {
+		status.Updates, status.SecurityUpdates = 1, 1
+	}
+	return status, s.errs["Status"]
+}
+
+func (s fakeSystem) Check(context.Context, model.HostRun) ([]model.Finding, error) {
+	defer s.lock()()
+	return slices.Clone(s.system.found), s.errs["Check"]
+}
+
+func (s fakeSystem) FreezeDebs(ctx context.Context, run string, _ io.ReaderAt, _ int64, _ []model.KeyList) (host.Frozen, error) {
+	n, err := s.Needs(ctx, run)
+	defer s.lock()()
+	return host.Frozen{Run: run, Packages: libc, Needs: n}, cmp.Or(err, s.note("debs"), s.errs["FreezeDebs"])
+}
 
 func (s fakeSystem) Freeze(ctx context.Context, run string, _ model.HostRun) (host.Frozen, error) {
-	n, err := s.Needs(ctx, run)
-	return host.Frozen{Run: run, Packages: libc, Needs: n}, err
+	n, err := s.Needs(ctx, cmp.Or(run, "dry run"))
+	defer s.lock()()
+	return host.Frozen{Run: run, Packages: libc, Needs: n}, cmp.Or(err, s.note("download"), s.errs["Freeze"])
 }
 
 func (s fakeSystem) Needs(_ context.Context, run string) (n host.Needs, err error) {
@@ -146,10 +168,19 @@ var (
 	rebootHosts = model.HostRun{Reboot: model.RebootAlways}
 )
 
-// beginOnHosts starts a patch or a reboot.
-func (w *world) beginOnHosts(order model.HostRun) {
+func (w *world) stagedOnHosts(order model.HostRun) model.Upgrade {
 	up := model.Upgrade{ID: "u", Phase: model.PhaseStaged, Archive: model.Archive{Digest: "d", Hosts: &order}, Options: w.options}
 	up.Members = rollout.HostRows(&up, w.picture.Members, w.options.Exclude, ledger.Stamp())
+	return up
+}
+
+// beginOnHosts starts a patch or a reboot.
+func (w *world) beginOnHosts(order model.HostRun) {
+	up := w.stagedOnHosts(order)
+	if order.Offline {
+		w.must(fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: model.Staging{ID: "debs", Archive: up.Archive}})
+		w.must(fsm.OpStageCommit, fsm.StageCommit{ID: "debs", Upgrade: model.Upgrade{ID: "debs", Archive: up.Archive, Phase: model.PhaseStaged}})
+	}
 	w.must(fsm.OpHostsStart, fsm.HostsStart{Upgrade: up})
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/replay"
@@ -239,5 +240,25 @@ func TestList_States(t *testing.T) {
 		c.move(model.PhaseFailed)
 		c.ok(c.Enter(t.Context(), "n2", newDisk, "eve"))
 		want("failed: see", "enters maintenance by eve (a new disk)", "had no turn")
+	})
+}
+
+func TestStart_Offline(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		ctx, offline := t.Context(), model.HostRun{Patch: true, Offline: true, Reboot: model.RebootNever}
+		c.refused(c.Start(ctx, offline, nil, "eve"), model.NotFound, "no package of debs is staged")
+
+		debs := model.Archive{Digest: strings.Repeat("ab", 32), Size: 7, Hosts: &model.HostRun{Patch: true, Offline: true, Reboot: model.RebootIfNeeded}}
+		c.must(fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: model.Staging{ID: "s", Archive: debs}})
+		c.must(fsm.OpStageCommit, fsm.StageCommit{ID: "s", Upgrade: model.Upgrade{ID: "s", Archive: debs, Phase: model.PhaseStaged}})
+		c.refused(c.Start(ctx, model.HostRun{Patch: true, Offline: true, Security: true}, nil, "eve"), model.Malformed, "security")
+		c.refused(c.Start(ctx, patch, nil, "eve"), model.Conflict, "is on record (staged)")
+		if err := c.Start(target.With(ctx, "sha256:"+strings.Repeat("cd", 32)), offline, nil, "eve"); err == nil {
+			t.Error("a request for another package has started this one")
+		}
+		c.ok(c.Start(target.With(ctx, "sha256:"+debs.Digest), offline, nil, "eve"))
+		if up := c.picture().Upgrade; up.Phase != model.PhaseChecking || up.Archive.Digest != debs.Digest || up.Archive.Size != 7 || up.Archive.Hosts.Reboot != model.RebootNever {
+			t.Errorf("got %+v", up)
+		}
 	})
 }

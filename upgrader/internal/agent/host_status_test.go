@@ -1,0 +1,41 @@
+package agent_test
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent"
+)
+
+func (w *world) statuses() map[string]agent.Status {
+	w.publish()
+	return w.host("n1").current.agent.Statuses(w.t.Context(), w.picture.Members)
+}
+
+func TestStatuses_UnknownIsNotNo(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		w.host("n2").crash(time.Hour)
+		w.host("n3").errs["Status"] = errors.New("no helper")
+		all := w.statuses()
+		n3 := all["n3"]
+		expect(w, "answers", len(all), 2)
+		expect(w, "n3", fmt.Sprintln(n3.NeedsReboot, n3.Unknown, n3.Updates, n3.Leads), "unknown no helper 0 [db]\n")
+		expect(w, "n1", all["n1"].NeedsReboot, model.NeedNo)
+	})
+}
+
+func TestStatuses_AgeOfSecurityUpdates(t *testing.T) {
+	inWorld(t, 2, func(w *world) {
+		n2, first := w.host("n2"), w.statuses()["n2"].SecuritySince
+		n2.crash(5 * time.Second)
+		w.wait(time.Minute)
+		expect(w, "after a restart", w.statuses()["n2"].SecuritySince, first)
+		n2.system.installed = true
+		expect(w, "after the patch", w.statuses()["n2"].SecuritySince, "")
+		n2.system.installed = false
+		expect(w, "the next update is newer", w.statuses()["n2"].SecuritySince > first, true)
+	})
+}
