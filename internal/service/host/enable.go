@@ -35,7 +35,7 @@ func Enable(ctx context.Context, root string) (notes []string, err error) {
 		return nil, err
 	}
 	notes = startHelper(ctx)
-	for _, warning := range system.Warnings(ctx) {
+	for _, warning := range l.packageManager().Warnings(ctx) {
 		notes = append(notes, "warning: "+warning)
 	}
 	return notes, nil

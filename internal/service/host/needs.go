@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/theseusd/theseus/internal/service/host/proc"
 	"github.com/theseusd/theseus/internal/service/host/system"
@@ -80,10 +79,13 @@ func (r running) code() (uses []proc.Use) {
 // packaged matches the directories in which a package manager keeps programs and libraries.
 var packaged = regexp.MustCompile(`^/(usr|opt|bin|sbin|lib\w*)/`)
 
+// temporarySuffix matches what dpkg and rpm append to the name of a file while they replace it.
+var temporarySuffix = regexp.MustCompile(`(\.dpkg-(new|tmp)|;[0-9a-f]{8})$`)
+
 // replacedCode returns the path of a program or library that was replaced since it was loaded, or "".
 // A deleted data file or shared memory does not count.
 func replacedCode(u proc.Use) string {
-	path := strings.TrimSuffix(strings.TrimSuffix(u.Path, ".dpkg-new"), ".dpkg-tmp")
+	path := temporarySuffix.ReplaceAllString(u.Path, "")
 	isCode := u.Kind == proc.Program || loadable.MatchString(path) || exists(path)
 	if !u.Deleted || u.Written || !packaged.MatchString(path) || tree.Within(path, treesDir) || !isCode {
 		return ""
@@ -111,19 +113,22 @@ func (l Local) Needs(ctx context.Context, run string) (Needs, error) {
 	if n.Installing, err = l.installing(ctx); err != nil {
 		return n, err
 	}
-	n.Changed, err = system.Changed(ctx, f.Packages)
+	n.Changed, err = system.Changed(ctx, l.packageManager(), f.Packages)
 	return n, err
 }
 
 // needs returns the state of the host with some packages still to install.
 func (l Local) needs(ctx context.Context, pending []model.PackageChange) (n Needs, err error) {
-	root := l.config.Root
+	root, manager := l.config.Root, l.packageManager()
 	n.Boot, n.Pending = system.CurrentBoot(root), len(pending) > 0
 	if n.Reboot, n.RebootReason = system.NeedsReboot(root, n.Boot.Kernel, system.BootTime()); system.HasKernel(pending) {
 		n.Reboot, n.RebootReason = model.NeedYes, "a new kernel"
 	}
 	if root == "" {
-		n.Locked, n.Inhibited = textOf(system.CheckLocks()), textOf(system.CheckInhibitors(ctx))
+		n.Locked, n.Inhibited = textOf(manager.CheckLocks()), textOf(system.CheckInhibitors(ctx))
+		if need, why := manager.WantsReboot(ctx); n.Reboot != model.NeedYes && need != model.NeedNo {
+			n.Reboot, n.RebootReason = need, why
+		}
 	}
 	all, err := l.listRunning(ctx)
 	if err != nil {
@@ -131,7 +136,7 @@ func (l Local) needs(ctx context.Context, pending []model.PackageChange) (n Need
 	}
 	var changing map[string]bool
 	if n.Pending && len(all) > 0 {
-		if changing, err = system.Files(ctx, pending); err != nil {
+		if changing, err = manager.Files(ctx, pending); err != nil {
 			return n, err
 		}
 	}

@@ -3,6 +3,7 @@ package host
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"os"
 	"time"
 
@@ -16,7 +17,15 @@ const patchDir = "/var/lib/theseus-patch"
 
 var errInstalling = model.Problemf(model.Conflict, "the package manager of a patch is still running: see `systemctl status theseus-patch`")
 
-func (l Local) patch() system.Patch { return system.Patch{Dir: patchDir + "/current"} }
+func (l Local) patch() system.Patch {
+	return system.Patch{Dir: patchDir + "/current", Manager: l.packageManager()}
+}
+
+// packageManager is the host's own unless a valid host.yaml names another.
+func (l Local) packageManager() system.Manager {
+	c, _ := l.hostConfig()
+	return c.Manager()
+}
 
 func frozenFile(p system.Patch) string { return p.Dir + "/frozen.json" }
 
@@ -46,7 +55,7 @@ func (l Local) lockPatch(ctx context.Context) (c system.Config, unlock func(), e
 // Freeze implements System.
 func (l Local) Freeze(ctx context.Context, run string, order model.HostRun) (Frozen, error) {
 	return l.freezeWith(ctx, run, func(p system.Patch, c system.Config) ([]model.PackageChange, []string, error) {
-		return p.Resolve(ctx, c, order.Security)
+		return p.Manager.Resolve(ctx, p, c, order.Security)
 	})
 }
 
@@ -77,7 +86,7 @@ func (l Local) freeze(ctx context.Context, p system.Patch, c system.Config, run 
 	if installing, err := l.installing(ctx); err != nil || installing {
 		return f, cmp.Or(err, error(errInstalling))
 	}
-	if err := system.CheckLocks(); err != nil {
+	if err := p.Manager.CheckLocks(); err != nil {
 		return f, model.Problemf(model.Conflict, "%v", err)
 	}
 	if err := cmp.Or(os.RemoveAll(p.Dir), tree.MakeDirs(p.Dir)); err != nil {
@@ -86,12 +95,12 @@ func (l Local) freeze(ctx context.Context, p system.Patch, c system.Config, run 
 	f.Run = run
 	f.Packages, f.LeftOut, err = resolve(p, c)
 	if err == nil && run != "" && len(f.Packages) > 0 {
-		err = p.Download(ctx, f.Packages)
+		err = download(ctx, p, f.Packages)
 	}
 	if err != nil || len(f.Packages) == 0 {
 		defer p.Tidy() // it only frees space
 	}
-	switch locked := system.CheckLocks(); {
+	switch locked := p.Manager.CheckLocks(); {
 	case err == nil:
 		return f, writeJSON(frozenFile(p), f)
 	case ctx.Err() != nil:
@@ -100,6 +109,14 @@ func (l Local) freeze(ctx context.Context, p system.Patch, c system.Config, run 
 		return f, model.Problemf(model.Conflict, "%v", locked)
 	}
 	return f, refused("%v", err)
+}
+
+// download makes the downloads and the lists durable, because after a power cut the repository may be out of reach.
+func download(ctx context.Context, p system.Patch, changes []model.PackageChange) error {
+	if err := p.Manager.Download(ctx, p, changes); err != nil {
+		return fmt.Errorf("download the updates: %w", err)
+	}
+	return tree.Sync(p.Dir)
 }
 
 // frozen returns the frozen list of a patch.

@@ -30,7 +30,7 @@ func (l Local) Reboot(ctx context.Context, boot string) (Result, error) {
 		return Result{}, cmp.Or(err, error(errInstalling))
 	}
 	if l.config.Root == "" {
-		if err := cmp.Or(system.CheckInhibitors(ctx), system.CheckLocks()); err != nil {
+		if err := cmp.Or(system.CheckInhibitors(ctx), c.Manager().CheckLocks()); err != nil {
 			return Result{}, model.Problemf(model.Conflict, "%v", err)
 		}
 	}
@@ -71,8 +71,8 @@ func (l Local) Check(ctx context.Context, order model.HostRun) ([]model.Finding,
 	}
 	if order.Patch && l.config.Root != "" {
 		in.add(pass.FindingPackages, model.Hard, "a member with a service-root cannot patch its host", "")
-	} else if order.Patch && system.CheckLocks() == nil { // a running apt leaves packages half installed for a moment
-		if err := system.CheckDpkg(ctx); err != nil {
+	} else if order.Patch && c.Manager().CheckLocks() == nil { // a running package manager leaves packages half installed for a moment
+		if err := c.Manager().Check(ctx); err != nil {
 			in.add(pass.FindingPackages, model.Hard, err.Error(), "")
 		}
 	}

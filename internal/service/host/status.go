@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/theseusd/theseus/internal/service/host/distro"
 	"github.com/theseusd/theseus/internal/service/host/hazard"
@@ -26,13 +27,15 @@ var lastPending struct {
 
 // pendingUpdates returns the installed packages even if their updates are unknown.
 func pendingUpdates(ctx context.Context, c system.Config) (installed map[string]string, changes []model.PackageChange, err error) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Minute) // a late answer still serves the next caller
+	defer cancel()
 	lastPending.Lock()
 	defer lastPending.Unlock()
-	if key := system.PendingKey(); key != lastPending.key || key == "" {
-		if installed, err = system.Installed(ctx); err != nil {
+	if key := system.StateKey(c.Manager()); key != lastPending.key || key == "" {
+		if installed, err = system.Installed(ctx, c.Manager()); err != nil {
 			return nil, nil, err
 		}
-		if changes, err = system.Pending(ctx, c); err != nil {
+		if changes, err = c.Manager().Pending(ctx, c); err != nil {
 			return installed, nil, err
 		}
 		lastPending.key, lastPending.installed, lastPending.changes = key, installed, changes
@@ -67,7 +70,7 @@ func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
 			s.SecurityUpdates++
 		}
 	}
-	s.Warnings = append(s.Warnings, system.Warnings(ctx)...)
+	s.Warnings = append(s.Warnings, c.Manager().Warnings(ctx)...)
 	if units := l.otherStaleUnits(ctx); len(units) > 0 {
 		s.Warnings = append(s.Warnings, "units that are not registered run replaced files: "+hazard.List(units, 10)+"; restart them, or use `theseus host reboot`")
 	}

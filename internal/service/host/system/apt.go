@@ -1,69 +1,29 @@
 package system
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
-
-	"github.com/theseusd/theseus/internal/scrub"
-	"github.com/theseusd/theseus/internal/service/host/proc"
-	"github.com/theseusd/theseus/internal/service/host/shell"
 	"github.com/theseusd/theseus/model"
 )
+
+// apt is the Manager for Debian and its derivatives.
+type apt struct{}
 
 const (
 	dpkgStatus = "/var/lib/dpkg/status"
 	aptLists   = "/var/lib/apt/lists"
-	searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 )
 
-// errNoApt is returned on a host that another package manager maintains.
-var errNoApt = errors.New("the host has no apt, which is the only package manager that Theseus drives")
-
-// run runs a program that changes no installed package, and returns its output.
-func run(ctx context.Context, program string, args ...string) (string, error) {
-	var stderr bytes.Buffer
-	cmd := exec.CommandContext(ctx, program, args...)
-	cmd.Env = append(os.Environ(), "LC_ALL=C", "PATH="+searchPath)
-	cmd.Stderr, cmd.WaitDelay = &stderr, 5*time.Second
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	out, err := cmd.Output()
-	if ctx.Err() != nil {
-		return "", fmt.Errorf("%s did not end in time: %w", program, ctx.Err())
-	}
-	if err != nil {
-		return "", fmt.Errorf("%s failed (%w): %s", program, err, quoteApt(string(out)+"\n"+stderr.String()))
-	}
-	return string(out), nil
-}
-
-// aptCause matches the lines in which apt and dpkg say what is wrong.
-var aptCause = regexp.MustCompile(`^(E: |dpkg: |Err:| \S.* : (Depends|PreDepends|Breaks|Conflicts): | .* subprocess returned )`)
-
-// quoteApt returns the first errors in apt's output, or else its end, as one line without passwords.
-func quoteApt(output string) string {
-	var causes []string
-	for line := range strings.Lines(strings.ReplaceAll(scrub.Output(output), "\r", "")) {
-		if aptCause.MatchString(line) && len(causes) < 3 {
-			causes = append(causes, shell.Excerpt(line))
-		}
-	}
-	if len(causes) == 0 {
-		return shell.Excerpt(scrub.Output(output))
-	}
-	return strings.Join(causes, " ")
-}
+var errNoApt = errors.New("the host has neither apt nor dnf")
 
 // simulated matches a line of `apt-get --simulate`. The groups are the action, the package, its
 // installed version, its next version, and the origins of that.
@@ -85,9 +45,7 @@ func parseSimulation(output string) (changes []model.PackageChange, removed []st
 	return slices.CompactFunc(changes, func(a, b model.PackageChange) bool { return a.Name == b.Name }), removed
 }
 
-// Pending returns the updates of installed packages by the lists of the last refresh, including
-// those that a patch leaves out.
-func Pending(ctx context.Context, c Config) ([]model.PackageChange, error) {
+func (apt) Pending(ctx context.Context, c Config) ([]model.PackageChange, error) {
 	if !exists(dpkgStatus) {
 		return nil, errNoApt
 	}
@@ -103,8 +61,6 @@ func Pending(ctx context.Context, c Config) ([]model.PackageChange, error) {
 	slices.SortFunc(changes, byName)
 	return changes, markLeftOut(ctx, changes, c)
 }
-
-func byName(a, b model.PackageChange) int { return strings.Compare(a.Name, b.Name) }
 
 // keptBack is the reason for an update that apt does not install, as when it lacks a dependency.
 const keptBack = "kept back by apt"
@@ -134,30 +90,20 @@ func markLeftOut(ctx context.Context, changes []model.PackageChange, c Config) e
 		}
 	}
 	for i, p := range changes {
-		switch name, _, _ := strings.Cut(p.Name, ":"); {
-		case name == "theseus":
-			changes[i].LeftOut = "Theseus upgrades itself"
-		case held[name]:
-			changes[i].LeftOut = "held"
-		case c.excludes(name):
-			changes[i].LeftOut = "excluded in host.yaml"
-		}
+		name, _, _ := strings.Cut(p.Name, ":")
+		changes[i].LeftOut = cmp.Or(c.whyLeftOut(name, held[name]), p.LeftOut)
 	}
 	return err
 }
 
-// PendingKey changes whenever the result of Pending may have changed.
-func PendingKey() (key string) {
-	for _, path := range []string{dpkgStatus, aptLists, "/etc/apt", "/etc/apt/sources.list", "/etc/apt/sources.list.d", "/etc/apt/preferences.d", ConfigFile} {
-		if info, err := os.Stat(path); err == nil {
-			key += info.ModTime().String()
-		}
-	}
-	return key
+func (apt) stateFiles() []string {
+	return []string{dpkgStatus, aptLists, "/etc/apt", "/etc/apt/sources.list", "/etc/apt/sources.list.d", "/etc/apt/preferences.d"}
 }
 
-// CheckDpkg fails if the host has no dpkg, or a package is half installed.
-func CheckDpkg(ctx context.Context) error {
+// WantsReboot has nothing to add: maintainer scripts write /run/reboot-required.
+func (apt) WantsReboot(context.Context) (model.Need, string) { return model.NeedNo, "" }
+
+func (apt) Check(ctx context.Context) error {
 	if !exists(dpkgStatus) {
 		return errNoApt
 	}
@@ -176,26 +122,13 @@ func CheckDpkg(ctx context.Context) error {
 	return nil
 }
 
-// CheckLocks returns an error that names the process which holds one of apt's locks.
-func CheckLocks() error {
-	for _, path := range []string{"/var/lib/dpkg/lock-frontend", "/var/lib/dpkg/lock", aptLists + "/lock"} {
-		f, err := os.Open(path)
-		if err != nil {
-			continue // apt creates it
-		}
-		lock := unix.Flock_t{Type: unix.F_WRLCK}
-		err = unix.FcntlFlock(f.Fd(), unix.F_GETLK, &lock)
-		if f.Close(); err == nil && lock.Type != unix.F_UNLCK {
-			return fmt.Errorf("apt's lock is held by process %d (%s)", lock.Pid, proc.Name(int(lock.Pid)))
-		}
-	}
-	return nil
+func (apt) CheckLocks() error {
+	return checkLocks("apt", "/var/lib/dpkg/lock-frontend", "/var/lib/dpkg/lock", aptLists+"/lock")
 }
 
 var restartsByItself = regexp.MustCompile(`(?m)^\s*\$nrconf\{restart\}\s*=\s*['"]a['"]`)
 
-// Warnings names old lists, and the programs that would restart services or reboot without asking the cluster.
-func Warnings(ctx context.Context) (warnings []string) {
+func (apt) Warnings(ctx context.Context) (warnings []string) {
 	if exists("/usr/bin/unattended-upgrade") {
 		set, err := run(ctx, "apt-config", "shell", "EVERY", "APT::Periodic::Unattended-Upgrade", "REBOOT", "Unattended-Upgrade::Automatic-Reboot/b")
 		what := "restart services"

@@ -62,8 +62,9 @@ func kernelsLike(root, release string) (releases []string) {
 	flavour := func(release string) string {
 		parts := strings.Split(release, "-")
 		first := slices.IndexFunc(parts, func(part string) bool { return part != "" && part[0] > '9' })
-		if first < 0 {
-			return ""
+		if first < 0 { // Red Hat appends it, as in 5.14.0-427.el9.x86_64+debug
+			_, suffix, _ := strings.Cut(parts[len(parts)-1], "+")
+			return suffix
 		}
 		return strings.Join(parts[first:], "-")
 	}

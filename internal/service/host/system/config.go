@@ -25,12 +25,14 @@ const ConfigTemplate = `# This file allows Theseus to patch and reboot this host
 # before: zfs snapshot rpool@patch   # runs as root before the first package is installed
 # after: etckeeper commit patch      # and after the last
 # reboot: systemctl reboot
+# package-manager: dnf               # only for a host that has apt too
 `
 
 // Config is the content of ConfigFile.
 type Config struct {
 	Exclude               []string // patterns for names of packages
 	Before, After, Reboot string   // lines for sh -c
+	PackageManager        string   // "apt", "dnf", or "" for the host's
 }
 
 var excludePattern = regexp.MustCompile(`^[a-z0-9*?][a-z0-9+.*?-]*$`)
@@ -66,8 +68,13 @@ func ParseConfig(text []byte) (c Config, err error) {
 func (c *Config) set(name string, value *yaml.Node) error {
 	command := map[string]*string{"before": &c.Before, "after": &c.After, "reboot": &c.Reboot}[name]
 	switch {
+	case name == "package-manager":
+		if c.PackageManager = value.Value; value.Value != "apt" && value.Value != "dnf" {
+			return errors.New("expected apt or dnf")
+		}
+		return nil
 	case name != "exclude" && command == nil:
-		return errors.New("there is no such field: use exclude, before, after or reboot")
+		return errors.New("there is no such field: use exclude, before, after, reboot or package-manager")
 	case value.Tag == "!!null":
 		return nil
 	case command != nil && value.Kind != yaml.ScalarNode:

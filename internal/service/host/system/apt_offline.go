@@ -3,6 +3,7 @@ package system
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -18,9 +19,12 @@ import (
 // Repository returns the directory for the debs of an offline patch.
 func (p Patch) Repository() string { return p.file("repository") }
 
-// ResolveOffline is like Resolve for the debs in Repository. The host's own sources are not used.
+// ResolveOffline is like Manager.Resolve for the debs in Repository. The host's own sources are not used.
 func (p Patch) ResolveOffline(ctx context.Context, c Config) (changes []model.PackageChange, leftOut []string, err error) {
-	if err := CheckDpkg(ctx); err != nil {
+	if p.Manager != (apt{}) {
+		return nil, nil, errors.New("the host uses dnf, and cannot install debs")
+	}
+	if err := p.Manager.Check(ctx); err != nil {
 		return nil, nil, err
 	}
 	debs, err := p.index(ctx)
@@ -28,19 +32,27 @@ func (p Patch) ResolveOffline(ctx context.Context, c Config) (changes []model.Pa
 		return nil, nil, err
 	}
 	pending, err := newerBuilds(ctx, c, debs)
-	if err != nil {
-		return nil, nil, err
+	wanted, leftOut := choose(pending, false)
+	if err != nil || len(wanted) == 0 {
+		return nil, leftOut, err
 	}
-	return p.resolve(ctx, pending, "add the missing debs to the package, or leave that update out of it", func() error {
-		if err := os.WriteFile(p.file("sources.list"), []byte("deb [trusted=yes] file:"+p.Repository()+" ./\n"), 0o644); err != nil {
-			return err
-		}
-		if err := p.configureApt(fmt.Sprintf("Dir::Etc::sourcelist %q;\nDir::Etc::sourceparts \"-\";\nAPT::Default-Release \"\";\n", p.file("sources.list"))); err != nil {
-			return err
-		}
-		_, err := run(ctx, "apt-get", "--config-file", p.file("apt.conf"), "update", "--quiet")
+	if err := p.useRepository(ctx); err != nil {
+		return nil, nil, fmt.Errorf("index the debs: %w", err)
+	}
+	changes, err = p.addDependencies(ctx, wanted, pending, "add the missing debs to the package, or leave that update out of it")
+	return changes, leftOut, err
+}
+
+// useRepository makes Repository the only source of this patch's apt.
+func (p Patch) useRepository(ctx context.Context) error {
+	if err := os.WriteFile(p.file("sources.list"), []byte("deb [trusted=yes] file:"+p.Repository()+" ./\n"), 0o644); err != nil {
 		return err
-	})
+	}
+	if err := p.configureApt(fmt.Sprintf("Dir::Etc::sourcelist %q;\nDir::Etc::sourceparts \"-\";\nAPT::Default-Release \"\";\n", p.file("sources.list"))); err != nil {
+		return err
+	}
+	_, err := run(ctx, "apt-get", "--config-file", p.file("apt.conf"), "update", "--quiet")
+	return err
 }
 
 // index writes apt's index of Repository, and returns its debs.
@@ -79,7 +91,7 @@ func newerBuilds(ctx context.Context, c Config, debs []deb.Package) ([]model.Pac
 		return nil, err
 	}
 	native = strings.TrimSpace(native)
-	installed, err := installedVersions(ctx)
+	installed, err := apt{}.versions(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -13,72 +13,38 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/theseusd/theseus/internal/durable"
-	"github.com/theseusd/theseus/internal/service/host/hazard"
-	"github.com/theseusd/theseus/internal/service/host/tree"
 	"github.com/theseusd/theseus/model"
 )
 
-// Patch is the directory of one patch. It holds a copy of apt's lists and the downloaded packages,
-// so that a later refresh cannot change what is installed.
-type Patch struct{ Dir string }
-
-func (p Patch) file(name string) string { return filepath.Join(p.Dir, name) }
-
-// Resolve refreshes apt's lists and copies them. It returns the packages that Install will change, and
-// the names of those whose updates stay pending.
-func (p Patch) Resolve(ctx context.Context, c Config, securityOnly bool) (changes []model.PackageChange, leftOut []string, err error) {
-	if err := CheckDpkg(ctx); err != nil {
+func (a apt) Resolve(ctx context.Context, p Patch, c Config, securityOnly bool) (changes []model.PackageChange, leftOut []string, err error) {
+	if err := a.Check(ctx); err != nil {
 		return nil, nil, err
 	}
 	if _, err := run(ctx, "apt-get", "update", "--quiet", "-o", "APT::Update::Error-Mode=any"); err != nil {
 		return nil, nil, fmt.Errorf("refresh the package lists: %w; repair the repository or its entry in /etc/apt", err)
 	}
-	pending, err := Pending(ctx, c)
-	if err != nil {
-		return nil, nil, err
+	pending, err := a.Pending(ctx, c)
+	wanted, leftOut := choose(pending, securityOnly)
+	if err != nil || len(wanted) == 0 {
+		return nil, leftOut, err
 	}
-	if securityOnly {
-		pending = slices.DeleteFunc(pending, func(one model.PackageChange) bool { return !one.Security && one.LeftOut == "" })
+	if err := p.copyLists(); err != nil {
+		return nil, nil, fmt.Errorf("copy apt's lists: %w", err)
 	}
-	changes, leftOut, err = p.resolve(ctx, pending, "install that update by hand in a maintenance, or name it under exclude in "+ConfigFile, p.copyLists)
-	// The origin of an update that apt keeps back is not known, so it may be a security update.
-	return changes, slices.DeleteFunc(leftOut, func(name string) bool {
-		return securityOnly && slices.ContainsFunc(pending, func(one model.PackageChange) bool {
-			return one.Name == name && !one.Security && one.LeftOut != keptBack
-		})
-	}), err
+	changes, err = p.addDependencies(ctx, wanted, pending, byHand)
+	return changes, leftOut, err
 }
 
-// resolve adds the dependencies of the pending updates that are not left out. prepare gives apt its
-// configuration and lists, and remedy is for an update that cannot be installed.
-func (p Patch) resolve(ctx context.Context, pending []model.PackageChange, remedy string, prepare func() error) (changes []model.PackageChange, leftOut []string, err error) {
-	var wanted []model.PackageChange
-	for _, one := range pending {
-		if one.LeftOut != "" {
-			leftOut = append(leftOut, one.Name)
-		} else {
-			wanted = append(wanted, one)
-		}
-	}
-	if len(wanted) == 0 {
-		return nil, leftOut, nil
-	}
-	if err := prepare(); err != nil {
-		return nil, nil, fmt.Errorf("prepare apt's lists: %w", err)
-	}
-	if changes, err = p.addDependencies(ctx, wanted, pending, remedy); err != nil {
-		return nil, nil, err
-	}
-	return changes, leftOut, p.checkSpace(ctx, changes)
+func (apt) Download(ctx context.Context, p Patch, changes []model.PackageChange) error {
+	_, err := run(ctx, "apt-get", append(p.installArgs(changes), "--download-only")...)
+	return err
 }
 
-// Download fetches the packages of Resolve. They and the lists are then durable, because after a power
-// cut the repository may be out of reach.
-func (p Patch) Download(ctx context.Context, changes []model.PackageChange) error {
-	if _, err := run(ctx, "apt-get", append(p.installArgs(changes), "--download-only")...); err != nil {
-		return fmt.Errorf("download the updates: %w", err)
-	}
-	return tree.Sync(p.Dir)
+// script tolerates a failed repair: after an interruption, dpkg may be unable to configure a package
+// until apt has unpacked the rest.
+func (apt) script(p Patch, changes []model.PackageChange) string {
+	return `[ ! -e attempt.2 ] || { dpkg --force-confdef --force-confold --configure -a; repair=--fix-broken; }
+apt-get ` + quoted(p.installArgs(changes)) + ` $repair || finish apt-get`
 }
 
 // installArgs returns apt-get's arguments. New packages come in as dependencies, so that apt marks
@@ -134,7 +100,7 @@ DPkg::Options { "--force-confdef"; "--force-confold"; };
 %s`, p.Dir, more))
 }
 
-// addDependencies adds the dependencies of wanted. It refuses a removal, and a dependency on an update that is left out.
+// addDependencies adds the dependencies of wanted, and checks the result. remedy is for an update that cannot be installed.
 func (p Patch) addDependencies(ctx context.Context, wanted, pending []model.PackageChange, remedy string) ([]model.PackageChange, error) {
 	args := slices.DeleteFunc(p.installArgs(wanted), func(arg string) bool { return arg == "--no-remove" })
 	out, err := run(ctx, "apt-get", append(args, "--simulate")...)
@@ -142,15 +108,10 @@ func (p Patch) addDependencies(ctx context.Context, wanted, pending []model.Pack
 		return nil, fmt.Errorf("resolve the updates: %w; %s", err, remedy)
 	}
 	changes, removed := parseSimulation(out)
-	if len(removed) > 0 {
-		return nil, fmt.Errorf("an update would remove %s: %s", hazard.List(removed, 5), remedy)
+	if err := checkChanges(changes, pending, removed, remedy); err != nil {
+		return nil, err
 	}
-	for _, one := range pending {
-		if one.LeftOut != "" && slices.ContainsFunc(changes, func(c model.PackageChange) bool { return c.Name == one.Name }) {
-			return nil, fmt.Errorf("another update needs %s %s, which is left out (%s): allow it, or name the other package under exclude in %s", one.Name, one.To, one.LeftOut, ConfigFile)
-		}
-	}
-	return changes, nil
+	return changes, p.checkSpace(ctx, changes)
 }
 
 // checkSpace refuses updates that may not fit. dpkg keeps the old files of one package at a time.
@@ -182,11 +143,6 @@ func (p Patch) checkSpace(ctx context.Context, changes []model.PackageChange) er
 	}
 	// update-initramfs writes the new image beside the old one.
 	return checkFree("/boot", largestFile("/boot/vmlinuz-*")+2*largestFile("/boot/initrd.img-*"), "remove old kernels with `apt-get autoremove`")
-}
-
-// HasKernel reports whether changes include a kernel.
-func HasKernel(changes []model.PackageChange) bool {
-	return slices.ContainsFunc(changes, func(p model.PackageChange) bool { return strings.HasPrefix(p.Name, "linux-image-") })
 }
 
 func largestFile(pattern string) (size int64) {

@@ -1,0 +1,161 @@
+package system
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/theseusd/theseus/internal/service/host/hazard"
+	"github.com/theseusd/theseus/internal/service/host/proc"
+	"github.com/theseusd/theseus/model"
+)
+
+// Manager is the host's package manager.
+type Manager interface {
+	// Check fails if its database is broken.
+	Check(ctx context.Context) error
+	// CheckLocks returns an error that names the process which holds one of its locks.
+	CheckLocks() error
+	// Pending returns the updates of installed packages by the lists of the last refresh, including
+	// those that a patch leaves out.
+	Pending(ctx context.Context, c Config) ([]model.PackageChange, error)
+	// Files returns the paths of the installed versions of changes.
+	Files(ctx context.Context, changes []model.PackageChange) (map[string]bool, error)
+	// WantsReboot adds its own knowledge to the result of NeedsReboot.
+	WantsReboot(ctx context.Context) (model.Need, string)
+	// Warnings names old lists, and the programs that would restart services or reboot without asking the cluster.
+	Warnings(ctx context.Context) []string
+
+	// Resolve refreshes the lists and copies them to p. It returns the packages that an installation will
+	// change, and the names of those whose updates stay pending.
+	Resolve(ctx context.Context, p Patch, c Config, securityOnly bool) (changes []model.PackageChange, leftOut []string, err error)
+	// Download fetches the packages of Resolve to p.
+	Download(ctx context.Context, p Patch, changes []model.PackageChange) error
+
+	// script returns the lines of installScript that install changes.
+	script(p Patch, changes []model.PackageChange) string
+	versions(ctx context.Context) (versions, error)
+	// overtaken reports whether an operator has removed a package since the freeze, or installed another version.
+	overtaken(installed string, one model.PackageChange) bool
+	// stateFiles returns the paths whose times change whenever the result of Pending may.
+	stateFiles() []string
+}
+
+// Manager returns the package manager that c names, or else the host's.
+func (c Config) Manager() Manager {
+	if c.PackageManager == "dnf" || c.PackageManager == "" && !exists("/usr/bin/apt-get") && exists("/usr/bin/dnf") {
+		return dnf{}
+	}
+	return apt{}
+}
+
+// StateKey changes whenever the results of Pending or Installed may have changed.
+func StateKey(m Manager) (key string) {
+	for _, path := range append(m.stateFiles(), ConfigFile) {
+		if info, err := os.Stat(path); err == nil {
+			key += info.ModTime().String()
+		}
+	}
+	return key
+}
+
+// versions holds the installed version of each package, under its name with and without ":architecture".
+type versions map[string]string
+
+// Installed returns the version of each installed package, by name:architecture.
+func Installed(ctx context.Context, m Manager) (map[string]string, error) {
+	all, err := m.versions(ctx)
+	maps.DeleteFunc(all, func(name, _ string) bool { return !strings.Contains(name, ":") })
+	return all, err
+}
+
+// Changed returns those of changes that have been made, also in part.
+func Changed(ctx context.Context, m Manager, changes []model.PackageChange) ([]model.PackageChange, error) {
+	installed, err := m.versions(ctx)
+	return slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool { return installed[one.Name] != one.To }), err
+}
+
+// HasKernel reports whether changes include a kernel.
+func HasKernel(changes []model.PackageChange) bool {
+	return slices.ContainsFunc(changes, func(p model.PackageChange) bool {
+		return strings.HasPrefix(p.Name, "linux-image-") || p.Name == "kernel" || p.Name == "kernel-core"
+	})
+}
+
+func byName(a, b model.PackageChange) int { return strings.Compare(a.Name, b.Name) }
+
+// whyLeftOut returns why a patch must not change a package, or "".
+func (c Config) whyLeftOut(name string, held bool) string {
+	switch name, _, _ = strings.Cut(name, ":"); {
+	case name == "theseus":
+		return "Theseus upgrades itself"
+	case held:
+		return "held"
+	case c.excludes(name):
+		return "excluded in host.yaml"
+	}
+	return ""
+}
+
+// choose divides pending updates into those to install, and the names of those that are left out. The
+// origin of an update that apt keeps back is not known, so it may be a security update.
+func choose(pending []model.PackageChange, securityOnly bool) (wanted []model.PackageChange, leftOut []string) {
+	for _, one := range pending {
+		switch {
+		case securityOnly && !one.Security && one.LeftOut != keptBack:
+		case one.LeftOut != "":
+			leftOut = append(leftOut, one.Name)
+		default:
+			wanted = append(wanted, one)
+		}
+	}
+	return wanted, leftOut
+}
+
+// byHand is the remedy for an update that a patch cannot install.
+const byHand = "install that update by hand in a maintenance, or name it under exclude in " + ConfigFile
+
+// checkChanges refuses a removal, and a dependency on an update that is left out.
+func checkChanges(changes, pending []model.PackageChange, removed []string, remedy string) error {
+	if len(removed) > 0 {
+		return fmt.Errorf("an update would remove %s: %s", hazard.List(removed, 5), remedy)
+	}
+	for _, one := range pending {
+		if one.LeftOut != "" && slices.ContainsFunc(changes, func(c model.PackageChange) bool { return c.Name == one.Name }) {
+			return fmt.Errorf("another update needs %s %s, which is left out (%s): allow it, or name the other package under exclude in %s", one.Name, one.To, one.LeftOut, ConfigFile)
+		}
+	}
+	return nil
+}
+
+// checkLocks returns an error that names the process which has locked one of some files.
+func checkLocks(program string, paths ...string) error {
+	for _, path := range paths {
+		f, err := os.Open(path)
+		if err != nil {
+			continue // the program creates it
+		}
+		lock := unix.Flock_t{Type: unix.F_WRLCK}
+		err = unix.FcntlFlock(f.Fd(), unix.F_GETLK, &lock)
+		if f.Close(); err == nil && lock.Type != unix.F_UNLCK {
+			return fmt.Errorf("%s's lock is held by process %d (%s)", program, lock.Pid, proc.Name(int(lock.Pid)))
+		}
+	}
+	return nil
+}
+
+// pathSet returns the paths in a list. With a merged /usr a package may list /usr/lib/x as /lib/x, so each
+// path is also there below /usr.
+func pathSet(list string) map[string]bool {
+	paths := map[string]bool{}
+	for line := range strings.Lines(list) {
+		path := strings.TrimSuffix(line, "\n")
+		paths[path], paths["/usr"+path] = true, true
+	}
+	return paths
+}
