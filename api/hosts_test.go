@@ -51,7 +51,8 @@ func (h *fakeHosts) List(context.Context) ([]model.Host, error) {
 	return []model.Host{
 		{Name: "n1", Leads: []string{"kv"}, Maintenance: &sampleMaintenance, State: "enters maintenance", HostStatus: model.HostStatus{
 			Enabled: true, Updates: 1, SecurityUpdates: 1, Packages: samplePackages, SecuritySince: sampleTime, NeedsReboot: model.NeedYes, RebootReason: "kernel 6.2",
-			NeedsRestart: []string{"kv"}, Replaced: map[string]string{"kv": "libssl3"}, Kernel: "6.1", BootID: "b1", Warnings: []string{"needrestart restarts services"}}},
+			NeedsRestart: []string{"kv"}, Replaced: map[string]string{"kv": "libssl3"}, Kernel: "6.1", BootID: "b1",
+			Distribution: "debian 12", Installed: map[string]string{"libssl3:amd64": "3.0.1"}, Warnings: []string{"needrestart restarts services"}}},
 		{Name: "n2", Leads: []string{}, Offline: true, HostStatus: model.HostStatus{Unknown: "its member does not answer", NeedsReboot: model.NeedUnknown, NeedsRestart: []string{}}},
 	}, h.err
 }
@@ -66,7 +67,11 @@ func (h *fakeHosts) Start(_ context.Context, order model.HostRun, options []byte
 }
 
 func describeRun(r model.HostRun) string {
-	return fmt.Sprintf("%s of %q, security %t, reboot %s", r.Noun(), r.Only, r.Security, r.Reboot)
+	noun := r.Noun()
+	if r.Offline {
+		noun = "offline " + noun
+	}
+	return fmt.Sprintf("%s of %q, security %t, reboot %s", noun, r.Only, r.Security, r.Reboot)
 }
 
 func (h *fakeHosts) GiveUp(_ context.Context, name, by string) error {
@@ -109,6 +114,7 @@ var hostRequests = []struct {
 	{"POST", "/patch", "", 202, `start patch of [], security false, reboot if-needed with "" by admin`, model.TrackingProfile},
 	{"POST", "/patch?security=true&dry-run=false", `{"holdAfter":1}`, 202, `start patch of [], security true, reboot if-needed with "{\"holdAfter\":1}" by admin`, model.TrackingProfile},
 	{"POST", "/patch?no-reboot=true&dry-run=true", `{"holdAfter":1}`, 200, `plan patch of [], security false, reboot never with "{\"holdAfter\":1}"`, `"name":"libssl3"`},
+	{"POST", "/patch?offline=true", "", 202, `start offline patch of [], security false, reboot if-needed with "" by admin`, model.TrackingProfile},
 	{"POST", "/reboot", "", 202, `start reboot of [], security false, reboot always with "" by admin`, model.TrackingProfile},
 	{"POST", "/reboot?host=n1&host=n2&if-needed=true&dry-run=true", "", 200, `plan reboot of ["n1" "n2"], security false, reboot if-needed with ""`, `"ok":true`},
 	{"PUT", "/n1/maintenance", `{"reason":"new disk","stop":true,"exclude":["n3"],"ignore-quorum":true}`, 200, "enter n1 {Reason:new disk Stop:true Exclude:[n3] IgnoreQuorum:true} by admin", `"Step":"entering"`},
@@ -157,6 +163,8 @@ func TestHosts_BadInput(t *testing.T) {
 		{"POST", "/patch?dry-run=false&dry-run=true", "", "dry-run"},
 		{"POST", "/patch?security=perhaps", "", "security"},
 		{"POST", "/patch?no-reboot=perhaps", "", "no-reboot"},
+		{"POST", "/patch?offline=perhaps", "", "offline"},
+		{"POST", "/reboot?offline=true", "", "offline"},
 		{"POST", "/patch?host=n1", "", "host"},
 		{"POST", "/patch?if-needed=true", "", "if-needed"},
 		{"POST", "/reboot?hosts=n1", "", "hosts"},

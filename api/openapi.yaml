@@ -677,6 +677,8 @@ components:
         RebootReason: {type: string, description: "why it needs a reboot, or why that is unknown"}
         NeedsRestart: {type: array, items: {type: string}, description: the services that run a replaced file}
         Replaced: {type: object, additionalProperties: {type: string}, description: "the package of that file, by service"}
+        Distribution: {type: string, description: "with Installed, what is needed to choose the debs of an offline patch"}
+        Installed: {type: object, additionalProperties: {type: string}, description: "the version of each installed package, by name:architecture"}
         Kernel: {type: string}
         BootID: {type: string}
         Warnings: {type: array, items: {type: string}}
@@ -698,11 +700,12 @@ components:
         left-out: {type: string, description: why a patch does not install it}
     HostRun:
       type: object
-      description: Marks a patch or a reboot of the hosts, which has no package and no versions.
+      description: Marks a patch or a reboot of the hosts, which has no versions. Only an offline patch has a package.
       required: [reboot]
       properties:
         patch: {type: boolean, description: absent for a reboot}
         security: {type: boolean, description: the patch has only security updates}
+        offline: {type: boolean, description: the patch installs the debs of the run's package}
         reboot: {type: string, enum: [always, if-needed, never]}
         only: {type: array, items: {type: string}, description: the ids of the hosts to work on; absent means all}
     HostWork:
@@ -720,7 +723,7 @@ components:
         after: {$ref: "#/components/schemas/Boot"}
     Boot:
       type: object
-      description: One boot of a host. A host's work has `after` once its turn has reached the probation.
+      description: One boot of a host. A host's work has `after` once it holds the result of its turn, also of one that failed.
       properties:
         id: {type: string}
         kernel: {type: string}
@@ -2345,6 +2348,8 @@ paths:
       parameters:
         - {name: security, in: query, description: true installs only security updates, schema: {type: boolean, default: false}}
         - {name: no-reboot, in: query, description: "true reboots no host, even if it needs that", schema: {type: boolean, default: false}}
+        - {name: offline, in: query, description: "true installs the debs of the staged package, and uses no repository", schema: {type: boolean, default: false}}
+        - {$ref: "#/components/parameters/upgrade"}
         - {$ref: "#/components/parameters/dry-run"}
       requestBody:
         content:

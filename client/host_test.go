@@ -30,6 +30,7 @@ func TestStartHosts_Request(t *testing.T) {
 	for want, order := range map[string]model.HostRun{
 		"patch":                                 {Patch: true, Reboot: model.RebootIfNeeded},
 		"patch?no-reboot=true&security=true":    {Patch: true, Security: true, Reboot: model.RebootNever},
+		"patch?offline=true":                    {Patch: true, Offline: true, Reboot: model.RebootIfNeeded},
 		"reboot":                                {Reboot: model.RebootAlways},
 		"reboot?host=":                          {Reboot: model.RebootAlways, Only: []string{""}}, // not all hosts
 		"reboot?host=n1&host=n2&if-needed=true": {Reboot: model.RebootIfNeeded, Only: []string{"n1", "n2"}},
@@ -37,6 +38,9 @@ func TestStartHosts_Request(t *testing.T) {
 		u, err := c.StartHosts(t.Context(), order, RunOptions{Exclude: []string{"n3"}})
 		if err != nil || u.Hosts == nil || !u.Nodes[0].Host.Reboot {
 			t.Fatalf("%s: %+v, %v", want, u, err)
+		}
+		if order.Offline {
+			<-requests // it first reads which package is staged
 		}
 		if got, want := <-requests, "POST hosts/"+want+` {"exclude":["n3"]}`; got != want {
 			t.Errorf("sent %s, want %s", got, want)
