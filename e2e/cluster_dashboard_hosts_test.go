@@ -92,7 +92,14 @@ func TestDashboard_Hosts(t *testing.T) {
 	check(t, v.Visit("Hosts"))
 	shows(t, v, "<b>new</b> disk", "Sun 02:00-05:00", "security updates")
 	hides(t, v, "Put n2 back", "Give up n2")
+	check(t, v.Visit("Audit")) // in a group
+	shows(t, v, "began the maintenance of n2")
+
+	check(t, c.Members[1].Stop(testContext(t)))
+	check(t, v.Visit("Now"))
+	shows(t, v, "n2 does not answer", "in maintenance by admin")
 	checkPagePolicy(t, v)
+	check(t, c.Members[1].Start())
 
 	confirm(t, p, "Put n2 back")
 	check(t, p.Await("Take n1 out"))

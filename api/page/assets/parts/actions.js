@@ -3,6 +3,7 @@ import { actionsOf } from "../actions.js";
 import { html, useState } from "../html.js";
 import { Moment } from "../moment.js";
 import { namesOf, packagelessName } from "../services.js";
+import { useHostRun } from "./host_run.js";
 import { Icon } from "./icon.js";
 import { Question } from "./question.js";
 import { StartOptions, optionsIn } from "./start.js";
@@ -11,13 +12,17 @@ import { StartOptions, optionsIn } from "./start.js";
 // with "pending" they are still loading, and with "elsewhere" the button opens the view that has them.
 export function Actions({ upgrade, session, report, start }) {
   const [asked, ask] = useState(null);
-  const actions = session.may("operator") ? actionsOf(upgrade).filter(({ id }) => id !== "start" || start !== "pending") : [];
+  const { open, dialog } = useHostRun(session);
+  const offline = upgrade.hosts && upgrade.status === "staged"; // it starts after its dry run
+  const actions = session.may("operator") ? actionsOf(upgrade).filter(({ id }) => id !== "start" || (start !== "pending" && !offline)) : [];
   if (actions.length === 0 && !asked) return null;
   const run = (form) => {
     const { method, path, body, options, archive } = asked;
     return session.client.send(method, path.replace("/api/v3/", ""), options ? { ...body, ...optionsIn(form) } : body, { "X-Theseus-Upgrade": archive });
   };
   return html`<section class="actions" aria-label="Actions">
+    ${offline && html`<button class="action main" onClick=${() => open("patch", { archive: upgrade.archive })}><b>Plan the offline patch</b><span>Shows what each host would install. The patch is started from there.</span></button>`}
+    ${dialog}
     ${actions.map((action) => action.id === "start" && start === "elsewhere" && !packagelessName(upgrade) ? html`<${Review} key="review" upgrade=${upgrade} main=${action.main} />` : html`<button key=${action.id} class="action ${action.main ? "main" : ""} ${action.danger ? "danger" : ""}" onClick=${() => ask(action)}>
       <b>${action.title}</b><span>${action.text}</span><${Undo} action=${action} />
     </button>`)}

@@ -53,6 +53,7 @@ function restarting(upgrade, hosts) {
 
 function hostRun(upgrade) {
   const name = `The ${nounOf(upgrade.hosts)} of the hosts`;
+  if (upgrade.status === "staged") return { title: "An offline patch of the hosts is staged", more: "Nothing has changed yet." };
   if (upgrade.status !== "working") return { title: `${name} has ${upgrade.status}`, more: upgrade["final-state"] };
   const doing = upgrade.hosts.patch ? "Patching the hosts" : "Rebooting the hosts";
   return { title: upgrade.paused ? `${name} is paused` : doing, more: upgrade["working-state"] ?? upgrade["waiting-for"]?.what };

@@ -6,45 +6,52 @@ import { Question } from "./question.js";
 import { HostRunOptions, optionsIn } from "./start.js";
 import { Changes, WorkNotes } from "./work.js";
 
+const noReboot = { "no-reboot": "Do not reboot, even if a host needs it" };
+
 // The query's switches, by run.
 const switches = {
-  patch: { security: "Install only security updates", "no-reboot": "Do not reboot, even if a host needs it" },
+  patch: { security: "Install only security updates", ...noReboot },
+  "offline patch": noReboot,
   reboot: { "if-needed": "Only if the host is known to need it" },
 };
 
-// useHostRun returns a function that opens the dialogs for a noun and optionally one host, and the open dialog.
-// The start sends the same query and options as the dry run.
+// useHostRun returns a function that opens the dialogs for a noun, and the open dialog. only is the one
+// host of a reboot, and archive the staged package of an offline patch. The start sends the dry run's query and options.
 export function useHostRun(session) {
   const [state, setState] = useState(null);
-  const open = (noun, only) => setState({ noun, only, round: 0 });
+  const open = (noun, { only, archive } = {}) => setState({ noun, only, archive, round: 0 });
   if (!state) return { open };
-  const { noun, only, plan } = state;
+  const { noun, only, archive, plan } = state;
+  const kind = archive ? "offline patch" : noun;
+  const send = (query, options) => session.client.send("POST", `hosts/${noun}?${new URLSearchParams(query)}`, options, archive && { "X-Theseus-Upgrade": archive });
   const moveTo = (next) => setState((now) => (now === state ? next : now)); // the answer to a cancelled dialog opens nothing
   const dryRun = async (query, options) => {
-    const answer = await session.client.send("POST", `hosts/${noun}?${new URLSearchParams([...query, ["dry-run", "true"]])}`, options);
+    const answer = await send([...query, ["dry-run", "true"]], options);
     moveTo({ ...state, round: state.round + 1, query, options, plan: answer });
   };
   const first = (form) => {
-    const query = Object.keys(switches[noun]).filter((name) => form.has(name)).map((name) => [name, "true"]);
-    return dryRun(only ? [["host", only], ...query] : query, optionsIn(form));
+    const query = Object.keys(switches[kind]).filter((name) => form.has(name)).map((name) => [name, "true"]);
+    if (only) query.push(["host", only]);
+    if (archive) query.push(["offline", "true"]);
+    return dryRun(query, optionsIn(form));
   };
   const again = (form) => dryRun(state.query, { ...state.options, ignore: [...(state.options.ignore ?? []), ...form.getAll("ignore")] });
   const start = async () => {
-    await session.client.send("POST", `hosts/${noun}?${new URLSearchParams(state.query)}`, state.options);
+    await send(state.query, state.options);
     location.assign("#/now");
   };
-  const subject = `the ${noun} of ${only ?? "the hosts"}`;
+  const subject = `the ${kind} of ${only ?? "the hosts"}`;
   const ask = (question, body) => ({ open, dialog: html`<${Question} key=${state.round} ...${question} close=${() => moveTo(null)}>${body}<//>` });
-  if (!plan) return ask({ title: `Plan ${subject}`, confirm: "Dry run", run: first }, html`<${Choices} noun=${noun} />`);
+  if (!plan) return ask({ title: `Plan ${subject}`, confirm: "Dry run", run: first }, html`<${Choices} kind=${kind} />`);
   if (!plan.ok) return ask({ title: `The ${noun} cannot start`, confirm: "Dry run again", run: again }, html`<${HostPlan} plan=${plan} />`);
   return ask({ title: `Start ${subject}?`, confirm: `Start the ${noun}`, danger: true, run: start }, html`
     <p>One host goes at a time, and the first failure halts the run. <b>It cannot be undone.</b></p><${HostPlan} plan=${plan} />`);
 }
 
-const Choices = ({ noun }) => html`
-  <p>The dry run shows what each host would do.${noun === "patch" && " The hosts refresh their package lists for it, which can take minutes."}</p>
+const Choices = ({ kind }) => html`
+  <p>The dry run shows what each host would do.${kind === "patch" && " The hosts refresh their package lists for it, which can take minutes."}</p>
   <fieldset>
-    ${Object.entries(switches[noun]).map(([name, text]) => html`<label class="accept" key=${name}><input type="checkbox" name=${name} />${text}</label>`)}
+    ${Object.entries(switches[kind]).map(([name, text]) => html`<label class="accept" key=${name}><input type="checkbox" name=${name} />${text}</label>`)}
     <${HostRunOptions} />
   </fieldset>`;
 

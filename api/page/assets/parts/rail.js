@@ -10,6 +10,7 @@ const ends = { failed: "cross", reverted: "undo", reverting: "undo", skipped: "c
 export function Rail({ member, runs, back }) {
   if (untouched(member)) return html`<p class="reason">was not upgraded</p>`;
   const steps = attemptOf(member.steps);
+  if (member.ofHosts && member.step === "failed") delete steps[member.steps.at(-2)?.step]; // a tick would say that it has rebooted
   const end = ends[member.step];
   const at = end ? way.length - 1 : way.indexOf(member.step);
   const stops = [...way.slice(0, -1), end ? member.step : back ? "reverted" : "done"];

@@ -25,12 +25,12 @@ export function Changes({ hosts }) {
   </table></div>`;
 }
 
-// RunPackages separates what a run has installed from what it has only planned. A host whose turn has
-// begun and has not reached its probation may have any part of its packages.
+// RunPackages separates what a run has changed from what it has only planned. A host whose turn has
+// begun and has no result may have any part of its packages.
 export function RunPackages({ members }) {
   const titleOf = ({ host, step, attempt, attempts }) => {
-    if (host.after) return "Installed packages";
-    return step !== "waiting" && (attempt ?? attempts) > 0 ? "Packages that may be installed in part" : "Planned packages";
+    if (host.after) return "Changed packages";
+    return step !== "waiting" && (attempt ?? attempts) > 0 ? "Packages that may have changed" : "Planned packages";
   };
   const groups = Map.groupBy(members.filter(({ host }) => host?.packages), titleOf);
   return [...groups.keys()].sort().map((title) => html`<${Panel} key=${title} title=${title}><${Changes} hosts=${groups.get(title)} /><//>`);

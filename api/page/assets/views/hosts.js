@@ -24,7 +24,7 @@ export function Hosts({ seen, session }) {
     const inTurn = upgrade?.hosts && upgrade.nodes.some((row) => row.name === host.Name && hasTurn(row));
     const down = hosts.filter((other) => other.Offline && other !== host).map((other) => other.Name);
     return html`
-      ${mayRun && host.Enabled && html`<button onClick=${() => open("reboot", host.Name)}>Reboot ${host.Name}</button>`}
+      ${mayRun && host.Enabled && html`<button onClick=${() => open("reboot", { only: host.Name })}>Reboot ${host.Name}</button>`}
       ${!lent && (upgrade?.status !== "working" || upgrade.paused) && html`<${Enter} ...${about} down=${down} />`}
       ${host.Maintenance && host.Maintenance.Step !== "exiting" && html`<${Exit} ...${about} maintenance=${host.Maintenance} />`}
       ${(inTurn || host.Maintenance) && html`<${GiveUp} ...${about} inTurn=${inTurn} />`}`;

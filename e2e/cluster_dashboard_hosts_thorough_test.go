@@ -1,0 +1,58 @@
+//go:build thorough
+
+package e2e
+
+import (
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"testing"
+
+	"github.com/theseusd/theseus/e2e/browser"
+)
+
+func TestDashboard_Patch(t *testing.T) {
+	t.Parallel()
+	l := newHostLab(t, v100)
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "https", Host: l.Hosts[0].IP + ":8092"})
+	proxy.Transport = l.api.Transport // the browser is not on the hosts' network
+	front := httptest.NewServer(proxy)
+	t.Cleanup(front.Close)
+	p := must[*browser.Page](t)(newBrowser(t).Open(front.URL+"/", browser.Desk))
+	t.Cleanup(p.Close)
+	logInAt(t, p, "admin", l.password)
+
+	l.publish(notesDeb("1.1.0", ""))
+	check(t, p.Visit("Hosts"))
+	planRun(t, p, "Patch the hosts")
+	shows(t, p, "Start the patch of the hosts?", "It cannot be undone.", "notes\t1.0.0 → 1.1.0")
+	l.wantVersions("notes", everywhere("1.0.0"))
+	check(t, p.Click("Start the patch"))
+	check(t, p.Await("The last upgrade was a patch of the hosts"))
+	l.wantVersions("notes", everywhere("1.1.0"))
+	check(t, p.Visit("Story"))
+	shows(t, p, "Changed packages", "notes\t1.0.0 → 1.1.0\tn1, n2, n3")
+
+	l.publish(notesDeb("1.1.1", ""))
+	l.on(l.Hosts[0], "mkdir debs; cp /share/apt/notes_1.1.1_all.deb debs; cp packages.key.pub /share; theseus package build --debs debs --key packages.key -o /share/patches.zip")
+	l.onEach("theseus host enable --trusted-key /share/packages.key.pub")
+	check(t, p.Visit("Upgrade"))
+	check(t, p.Choose(l.shared("patches.zip")))
+	shows(t, p, "An offline patch of the hosts is staged")
+	hides(t, p, "Start the patch")
+	planRun(t, p, "Plan the offline patch")
+	shows(t, p, "Start the offline patch of the hosts?", "notes\t1.1.0 → 1.1.1")
+	check(t, p.Click("Start the patch"))
+	check(t, p.Await("The last upgrade was a patch of the hosts"))
+	l.wantVersions("notes", everywhere("1.1.1"))
+
+	l.publish(notesDeb("1.2.0", `echo 'E: <b>no</b> room' >&2; exit 1`))
+	check(t, p.Visit("Hosts"))
+	planRun(t, p, "Patch the hosts")
+	check(t, p.Click("Start the patch"))
+	shows(t, p, "The patch of the hosts has failed", "<b>no</b> room", "Changed packages", "Planned packages")
+	hides(t, p, "Roll back")
+	check(t, p.Visit("Hosts"))
+	shows(t, p, "had no turn", "Pending updates", "notes\t1.1.1 → 1.2.0")
+	checkPagePolicy(t, p)
+}
