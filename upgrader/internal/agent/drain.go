@@ -211,7 +211,7 @@ func (t *turn) handOver(ctx context.Context) error {
 		return err
 	}
 	began := time.Now()
-	if err := atCrashPoint("service-hand-over", func() error { return t.command(ctx, manifest.HandOver) }); err != nil {
+	if err := atCrashPoint("service-hand-over", func() error { return t.runHandOver(ctx, t.build.Name, t.image) }); err != nil {
 		return err
 	}
 	leader, err := t.awaitOtherLeader(ctx, t.build.Name, t.build.Timeout)

@@ -40,11 +40,6 @@ func (a *Agent) inHostTurn(step func(*hostTurn, context.Context) error) func(con
 		return a.withOutage(ctx, of, a.turnKey(up), up.Options, func(o *outage) error {
 			t := &hostTurn{outage: o, row: *up.Member(a.Self.ID), order: *up.Archive.Hosts}
 			t.work = *cmp.Or(t.row.Host, &model.HostWork{})
-			for _, row := range up.Members {
-				if rollout.Finished(row) {
-					t.successors = append(t.successors, row.ID)
-				}
-			}
 			err := failureOf(t.journal.Failure)
 			if err == nil {
 				err = step(t, ctx)

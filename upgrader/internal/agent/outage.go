@@ -5,8 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net"
-	"net/netip"
 	"slices"
 	"strings"
 	"sync"
@@ -27,9 +25,8 @@ import (
 // maintenance. It lasts for one task. Every method may be repeated.
 type outage struct {
 	worker
-	options    model.Options
-	successors []string // IDs of the members that should take over, if any are preferred
-	journal    hostJournal
+	options model.Options
+	journal hostJournal
 }
 
 // withOutage runs step with the journal of the turn or maintenance that key names.
@@ -192,10 +189,7 @@ func (o *outage) handOverService(ctx context.Context, service string) error {
 		return err
 	}
 	began := time.Now()
-	err = atCrashPoint("host-hand-over", func() error {
-		r, err := o.System.HandOver(ctx, service, s.Image, o.successorAddresses(ctx, service))
-		return resultError(r, finalIfRefused(err))
-	})
+	err = atCrashPoint("host-hand-over", func() error { return finalIfRefused(o.runHandOver(ctx, service, s.Image)) })
 	var leader string
 	if err == nil {
 		leader, err = o.awaitOtherLeader(ctx, service, s.Timeout)
@@ -209,29 +203,10 @@ func (o *outage) handOverService(ctx context.Context, service string) error {
 	return err
 }
 
-// successorAddresses returns the addresses of the preferred hosts that run a service.
-func (o *outage) successorAddresses(ctx context.Context, service string) (all []netip.Addr) {
-	ctx, cancel := context.WithTimeout(ctx, peer.Limit)
-	defer cancel()
-	for _, id := range o.successors {
-		if name, _, err := net.SplitHostPort(o.Members[id].Raft); err == nil && o.Members[id].Instance(service) != nil {
-			addresses, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", name) // without them the service chooses
-			for _, address := range addresses {
-				all = append(all, address.Unmap())
-			}
-		}
-	}
-	return all
-}
-
-// handOverCluster tries the preferred voters first.
+// handOverCluster tries the voters that are done first.
 func (o *outage) handOverCluster(ctx context.Context) (err error) {
-	voters := slices.Clone(o.Raft.Voters())
-	slices.SortStableFunc(voters, func(x, y string) int {
-		return cmp.Compare(slices.Index(o.successors, y), slices.Index(o.successors, x))
-	})
-	for _, id := range voters {
-		if id == o.Self.ID || !o.Raft.Leading() {
+	for _, id := range o.successors("") {
+		if !slices.Contains(o.Raft.Voters(), id) || !o.Raft.Leading() {
 			continue
 		}
 		began := time.Now()

@@ -4,10 +4,15 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"net"
+	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -46,6 +51,42 @@ func (t worker) await(ctx context.Context, limit time.Duration, what string, try
 			return err
 		}
 	}
+}
+
+// successors returns the IDs of the other members. Those that have had their turn come first, so that
+// a leadership moves only once.
+func (t worker) successors(service string) []string {
+	var done, rest []string
+	for _, id := range slices.Sorted(maps.Keys(t.Members)) {
+		hadTurn := func(row model.Progress) bool {
+			return row.ID == id && (row.Service == "" || row.Service == service) && rollout.Finished(row) != t.Upgrade.TurnOf(t.Self.ID).Back
+		}
+		switch {
+		case id == t.Self.ID:
+		case t.hasTurn(t.Upgrade) && slices.ContainsFunc(t.Upgrade.Members, hadTurn):
+			done = append(done, id)
+		default:
+			rest = append(rest, id)
+		}
+	}
+	return append(done, rest...)
+}
+
+// runHandOver runs a service's hand-over command, with the addresses of its other hosts.
+func (t worker) runHandOver(ctx context.Context, service, image string) error {
+	lookup, cancel := context.WithTimeout(ctx, peer.Limit)
+	defer cancel()
+	var all []netip.Addr
+	for _, id := range t.successors(service) {
+		if name, _, err := net.SplitHostPort(t.Members[id].Raft); err == nil && t.Members[id].Instance(service) != nil {
+			addresses, _ := net.DefaultResolver.LookupNetIP(lookup, "ip", name) // without them the service chooses
+			for _, address := range addresses {
+				all = append(all, address.Unmap())
+			}
+		}
+	}
+	r, err := t.System.HandOver(ctx, service, image, all)
+	return resultError(r, cmp.Or(err, ctx.Err()))
 }
 
 // awaitOtherLeader waits until exactly one other instance leads a service, and returns its member's name.
