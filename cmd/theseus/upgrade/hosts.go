@@ -280,11 +280,16 @@ type hostRow struct {
 	work               *model.HostWork // nil before its checks
 }
 
-// hostRows writes the hosts of a run, and the packages of those that have had their turn.
-func hostRows(w io.Writer, rows []hostRow) {
+// hostRows writes the hosts of a run, and the packages of those that have had their turn. Without
+// boots set, only a wide table has the kernels and boot IDs.
+func hostRows(w io.Writer, rows []hostRow, boots bool) {
 	var names []string
 	var changed []*model.HostWork
-	table.Head(w, "HOST", "STEP", "WORK", "+KERNEL", "+BOOT ID", "NOTE")
+	wide := "+"
+	if boots {
+		wide = ""
+	}
+	table.Head(w, "HOST", "STEP", "WORK", wide+"KERNEL", wide+"BOOT ID", "NOTE")
 	for _, row := range rows {
 		if row.work == nil {
 			table.Row(w, row.name, row.step, "", "", "", row.reason)

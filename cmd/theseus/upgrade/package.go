@@ -25,7 +25,7 @@ func packageTable(w io.Writer, raw json.RawMessage) error {
 	if err != nil {
 		return err
 	}
-	table.Row(w, "version", p.Version)
+	table.Optional(w, "version", p.Version)
 	table.Row(w, "archive", p.Digest)
 	table.Row(w, "signed by", signedBy(p))
 	table.Row(w, "platforms", strings.Join(p.Platforms, ", "))
