@@ -21,6 +21,9 @@ func newRecipeEtcd(t *testing.T, name, scheme, peerScheme string) (in *recipeIns
 const (
 	etcdServer = "$DIR/usr/bin/etcd --name $NAME --listen-client-urls $URL --advertise-client-urls ${ADVERTISED:-$URL} --listen-peer-urls $PEER --initial-advertise-peer-urls ${ADVERTISED_PEER:-$PEER} "
 	etcdCLI    = "ETCDCTL_API=3 etcdctl --endpoints $URL --command-timeout 5m "
+	etcdLogin  = etcdCLI + "user add root:secret;" + etcdCLI + "user grant-role root root;" + etcdCLI + "auth enable"
+
+	etcdCertificate = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=client -addext subjectAltName=IP:" + recipeHost + " -keyout key -out cert"
 )
 
 // repeats runs a script until it succeeds, and returns its output.
@@ -79,14 +82,14 @@ func TestRecipe_Etcd(t *testing.T) {
 func TestRecipe_EtcdSingleVoter(t *testing.T) {
 	t.Parallel()
 	in, _ := newRecipeEtcd(t, "far", "https", "http")
-	in.sh("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=client -addext subjectAltName=IP:" + recipeHost + " -keyout key -out cert")
+	in.sh(etcdCertificate)
 	in = in.with("ADVERTISED_PEER=http://192.0.2.1:2380", "ETCDCTL_CACERT="+in.dir+"/cert", "ETCDCTL_CERT="+in.dir+"/cert", "ETCDCTL_KEY="+in.dir+"/key")
 	in.start(etcdServer + "--initial-cluster far=$ADVERTISED_PEER --cert-file cert --key-file key --trusted-ca-file cert --client-cert-auth --bcrypt-cost 4 --quota-backend-bytes 200000")
 	in.succeeds(manifest.Healthy)
-	in.sh(etcdCLI + "user add root:secret;" + etcdCLI + "user grant-role root root;" + etcdCLI + "auth enable")
+	in.sh(etcdLogin)
 	in = in.with("ETCDCTL_USER=root", "ETCDCTL_PASSWORD=secret")
 
-	in.succeeds(manifest.Healthy, manifest.Leader, manifest.RunningVersion, manifest.Backup)
+	in.succeeds(manifest.Healthy, manifest.HandOver, manifest.Leader, manifest.RunningVersion, manifest.Backup)
 	in.awaitFailure(manifest.Check, "URL leads to the member 'far'")
 	in.with("MEMBER_NAME=near").awaitFailure(manifest.Check, "URL leads to the member 'far'")
 	in.with("MEMBER_NAME=far").succeeds(manifest.Check)
@@ -95,4 +98,64 @@ func TestRecipe_EtcdSingleVoter(t *testing.T) {
 
 	in.sh("! head -c 300000 /dev/zero | " + etcdCLI + "put large")
 	in.awaitFailure(manifest.SafeToStop, "NOSPACE")
+}
+
+// Three voters with TLS and a login. Each has a further client URL, which gives it an address of its own.
+func TestRecipe_EtcdHandOver(t *testing.T) {
+	t.Parallel()
+	var members []*recipeInstance
+	var peers []string
+	address := func(i int) string { return fmt.Sprint("127.28.9.", 101+i) }
+	for i := range 3 {
+		in, peer := newRecipeEtcd(t, fmt.Sprint("n", i), "https", "http")
+		if members, peers = append(members, in), append(peers, peer); i == 0 {
+			in.sh(etcdCertificate)
+		}
+		dir := members[0].dir
+		members[i] = in.with("ETCDCTL_CACERT="+dir+"/cert", "ETCDCTL_CERT="+dir+"/cert", "ETCDCTL_KEY="+dir+"/key",
+			"ADVERTISED="+in.sh("echo $URL")+",https://"+address(i)+":"+in.sh("echo ${URL##*:}"))
+	}
+	for _, in := range members {
+		in.start(etcdServer + "--cert-file " + members[0].dir + "/cert --key-file " + members[0].dir + "/key --trusted-ca-file " + members[0].dir +
+			"/cert --client-cert-auth --bcrypt-cost 4 --election-timeout 5000 --initial-cluster " + strings.Join(peers, ","))
+	}
+	members[0].succeeds(manifest.Healthy)
+	members[0].sh(etcdLogin)
+	for i, in := range members {
+		members[i] = in.with("ETCDCTL_USER=root", "ETCDCTL_PASSWORD=secret")
+	}
+	leader := func() (i int) {
+		check(t, lab.Until(testContext(t), "a member to lead", func() (bool, error) {
+			i = slices.IndexFunc(members, func(m *recipeInstance) bool { _, err := m.run(manifest.Leader); return err == nil })
+			return i >= 0, nil
+		}))
+		return i
+	}
+	handOver := func(from int, successors ...string) int {
+		members[from].with("THESEUS_SUCCESSORS=" + strings.Join(successors, " ")).succeeds(manifest.HandOver)
+		return leader()
+	}
+
+	first := leader()
+	second, third := (first+1)%3, (first+2)%3
+	for _, c := range []struct {
+		from, want int
+		successors []string
+	}{
+		{second, first, []string{address(third)}}, // a follower does nothing
+		{first, second, []string{"192.0.2.9", address(second), address(third)}},
+		{second, first, []string{address(first)}},
+		{first, third, []string{address(third), address(second)}},
+	} {
+		if got := handOver(c.from, c.successors...); got != c.want {
+			t.Fatalf("n%d leads after a hand-over on n%d to %q, want n%d", got, c.from, c.successors, c.want)
+		}
+	}
+	members[first].stop()
+	if got := handOver(third, address(first)); got != second {
+		t.Fatalf("n%d leads after a hand-over to a stopped voter, want n%d", got, second)
+	}
+	if members[second].succeeds(manifest.HandOver); leader() != third {
+		t.Error("the leadership did not move without THESEUS_SUCCESSORS")
+	}
 }

@@ -27,7 +27,6 @@ healthy: |
   export ETCDCTL_API=3 ETCDCTL_ENDPOINTS="${URL:-http://127.0.0.1:2379}"
   etcdctl endpoint health || etcdctl -w fields --dial-timeout 1s --command-timeout 1s endpoint status 2>/dev/null |
     awk -F '[" :]+' '{ f[$2] = $3 } END { exit !(f["IsLearner"] == "true" && f["Leader"] != 0) }'
-# There is no hand-over: a leader that is stopped hands over by itself.
 leader: |
   export ETCDCTL_API=3 ETCDCTL_ENDPOINTS="${URL:-http://127.0.0.1:2379}"
   etcdctl -w fields endpoint status | awk -F '[" :]+' '{ f[$2] = $3 "" } END { exit !(NR && f["Leader"] == f["MemberID"]) }'
@@ -94,3 +93,53 @@ safe-to-stop: |
   left=$((total - 1 - $(echo "$down" | grep -c .)))
   [ $left -gt $((total / 2)) ] ||
     refuse "only $left of $total voters would be left; not healthy: member $down: start it, or remove it from etcd"
+
+# Tries the healthy voters, first those at THESEUS_SUCCESSORS. A voter that does not answer comes
+# last, because its URLs may not be valid on this host. A single voter has nothing to do.
+hand-over: |
+  export ETCDCTL_API=3 ETCDCTL_ENDPOINTS="${URL:-http://127.0.0.1:2379}"
+  field() { awk -F '"' -v key="$1" '$2 == key { sub(/^[^:]*: /, ""); gsub(/"/, ""); print }'; }
+  healthy() {
+    for ETCDCTL_ENDPOINTS in $2; do
+      [ "$(etcdctl -w fields --dial-timeout 1s --command-timeout 1s endpoint status | field MemberID)" != "$1" ] || { etcdctl endpoint health; return; }
+    done >/dev/null 2>&1
+    false
+  }
+  position() {
+    addresses=$(printf '%s\n' $1 | sed -E 's|^.*//\[?||; s|\]?:[0-9]+/?$||' | sort -u | while read -r host; do echo "$host"; getent ahosts "$host" | cut -d ' ' -f 1; done)
+    n=0
+    for successor in $THESEUS_SUCCESSORS; do
+      ! echo "$addresses" | grep -qxF "$successor" || break
+      n=$((n + 1))
+    done
+    echo $n
+  }
+  # In older versions of etcdctl, move-leader refuses options from the environment.
+  move() {
+    said=$(etcdctl move-leader "$1" 2>&1) && return
+    case $said in *"conflicting environment variable"*) ;; *) echo "$said" >&2; return 1 ;; esac
+    password=${ETCDCTL_PASSWORD:-${ETCDCTL_USER#*:}}
+    printf '%s\n' "$password" "$password" | env -i PATH="$PATH" ETCDCTL_API=3 etcdctl --endpoints "$ETCDCTL_ENDPOINTS" ${ETCDCTL_USER:+--user "${ETCDCTL_USER%%:*}"} \
+      ${ETCDCTL_CACERT:+--cacert "$ETCDCTL_CACERT"} ${ETCDCTL_CERT:+--cert "$ETCDCTL_CERT" --key "$ETCDCTL_KEY"} move-leader "$1"
+  }
+  exit_unless_leader() {
+    status=$(etcdctl -w fields endpoint status) && self=$(echo "$status" | field MemberID) || exit
+    [ "$(echo "$status" | field Leader)" = "$self" ] || exit 0
+  }
+
+  exit_unless_leader
+  members=$(etcdctl -w fields member list) || exit
+  others=$(echo "$members" | awk -F '"' '
+    $2 == "ID" { id = substr($3, 4); urls[id] = "" }
+    $2 == "ClientURL" || $2 == "PeerURL" { urls[id] = $4 " " urls[id] }
+    $2 == "IsLearner" && $3 ~ /true/ { delete urls[id] }
+    END { for (id in urls) print id, urls[id] }' | grep -vw "^$self" | while read -r id urls; do
+    { healthy "$id" "$urls" && down=0 || down=1; printf '%s %s %x\n' $down "$(position "$urls")" "$id"; } &
+  done | sort -k 1,1n -k 2,2n | cut -d ' ' -f 3)
+  [ -n "$others" ] || exit 0
+  for id in $others; do
+    move "$id" && exit
+    exit_unless_leader
+  done
+  echo "no other voter took the leadership: check them with 'etcdctl endpoint health --cluster'" >&2
+  exit 1
