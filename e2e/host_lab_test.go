@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -32,18 +31,37 @@ type hostLab struct {
 	password string
 }
 
-const hostInstall = `install /share/bin/* /usr/local/bin
-echo '` + lab.RepositorySource + `' > /etc/apt/sources.list
+const kvInstall = `echo '` + lab.RepositorySource + `' > /etc/apt/sources.list
 mkdir -p /etc/theseus/services
 printf '%s\n' "KV_ADDRESS=$IP:7001" "KV_PEERS=$PEERS" > /etc/theseus/services/kv.env
 apt-get update -qq; apt-get install -y -qq kv notes`
 
 func newHostLab(t *testing.T, build lab.Build) hostLab {
 	t.Helper()
+	l := newBareHostLab(t, build)
+	l.kv = l.KV()
+	check(t, os.WriteFile(l.shared("kv.yaml"), []byte(kvRegistration), 0o644))
+	l.publish(kvDeb(t, "1.0.0", "", ""), notesDeb("1.0.0", ""))
+	var peers []string
+	for _, h := range l.kv.Hosts {
+		peers = append(peers, h.Address)
+	}
+	for _, h := range l.Hosts {
+		l.on(h, "IP="+h.IP+" PEERS="+strings.Join(peers, ",")+"\n"+kvInstall)
+	}
+	check(t, l.kv.AwaitHealthy(testContext(t)))
+	l.onEach("theseus service register /share/kv.yaml --yes; theseus host enable")
+	l.awaitSettled()
+	return l
+}
+
+// newBareHostLab returns hosts that have only their members, and no service.
+func newBareHostLab(t *testing.T, build lab.Build) hostLab {
+	t.Helper()
 	bin, root := binaries(t, build), must[string](t)(builder.HostRoot(testContext(t)))
 	ctx, dir := testContext(t), must[string](t)(os.MkdirTemp("", "theseus-hosts-"))
 	network, err := lab.BootNetwork(ctx, dir, root, 3)
-	l := hostLab{t: t, Network: network, apt: network.NewRepository(), kv: network.KV()}
+	l := hostLab{t: t, Network: network, apt: network.NewRepository()}
 	t.Cleanup(func() {
 		l.printLogsIfFailed()
 		check(t, errors.Join(network.Close(context.Background()), os.RemoveAll(dir)))
@@ -51,34 +69,13 @@ func newHostLab(t *testing.T, build lab.Build) hostLab {
 	check(t, err)
 
 	check(t, os.Mkdir(l.shared("bin"), 0o755))
-	for _, name := range []string{"theseus", "theseusd"} {
-		check(t, os.Link(filepath.Join(bin, name), l.shared("bin/"+name)))
-	}
-	for name, text := range map[string]string{"bin/event": eventScript, "bin/gate": gateScript, "kv.yaml": kvRegistration, "events": ""} {
+	for name, text := range map[string]string{"bin/event": eventScript, "bin/gate": gateScript, "events": ""} {
 		check(t, os.WriteFile(l.shared(name), []byte(text), 0o644))
 	}
-	l.publish(kvDeb(t, "1.0.0", "", ""), notesDeb("1.0.0", ""))
-	var peers []string
-	for _, h := range l.kv.Hosts {
-		peers = append(peers, h.Address)
-	}
-	var join string
-	for i, h := range l.Hosts {
-		l.on(h, "IP="+h.IP+" PEERS="+strings.Join(peers, ",")+"\n"+hostInstall)
-		if i == 0 {
-			join = l.on(h, "theseus setup --advertise "+h.IP+" 2>setup.log || { cat setup.log; exit 1; }")
-		} else {
-			l.on(h, join+" --advertise "+h.IP)
-		}
-	}
-	check(t, l.kv.AwaitHealthy(ctx))
-	l.onEach("theseus service register /share/kv.yaml --yes; theseus host enable")
-
-	l.password = l.on(l.Hosts[0], "cp /var/lib/theseus/tls/ca.pem /share; cat /var/lib/theseus/admin-password")
+	l.password = must[string](t)(network.SetUpTheseus(ctx, bin))
 	trusted := x509.NewCertPool()
 	trusted.AppendCertsFromPEM(must[[]byte](t)(os.ReadFile(l.shared("ca.pem"))))
 	l.api = &http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{DialContext: l.Dial, DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: trusted}}}
-	l.awaitSettled()
 	return l
 }
 
@@ -153,9 +150,7 @@ func (l hostLab) await(what string, cond func() (bool, error)) {
 // begin starts the CLI against a host's member. The result waits for it, checks its exit code, and returns its output.
 func (l hostLab) begin(via *lab.Host, args ...string) (wait func(code int) string) {
 	l.t.Helper()
-	line := slices.Concat(l.Enter(), []string{l.shared("bin/theseus")}, args)
-	cmd := exec.CommandContext(testContext(l.t), line[0], line[1:]...)
-	cmd.Env = []string{"HOME=" + l.t.TempDir(), "THESEUS_ENDPOINT=https://" + via.IP + ":8092", "THESEUS_CA_CERT=" + l.shared("ca.pem"), "THESEUS_KEY=admin:" + l.password}
+	cmd := l.CLI(testContext(l.t), via, l.password, args...)
 	var stdout, stderr strings.Builder
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	check(l.t, cmd.Start())
@@ -217,7 +212,13 @@ func (l hostLab) awaitHosts(fits func([]model.Host) bool) []model.Host {
 func (l hostLab) awaitSettled() {
 	l.t.Helper()
 	check(l.t, l.kv.AwaitHealthy(testContext(l.t)))
-	awaitAnswer(l, "/api/v3/services/kv?consistent=true", func(s model.Service) bool {
+	l.awaitHealthy("kv")
+}
+
+// awaitHealthy waits until every member has reported a service as healthy.
+func (l hostLab) awaitHealthy(service string) {
+	l.t.Helper()
+	awaitAnswer(l, "/api/v3/services/"+service+"?consistent=true", func(s model.Service) bool {
 		return len(s.Members) == len(l.Hosts) && !slices.ContainsFunc(s.Members, func(m model.ServiceMember) bool { return !m.Healthy })
 	})
 }

@@ -1,7 +1,9 @@
 package e2e
 
 import (
+	"bytes"
 	"fmt"
+	"os"
 	"reflect"
 	"slices"
 	"strings"
@@ -25,6 +27,7 @@ func TestHosts_PatchAndMaintain(t *testing.T) {
 	l.step("maintenance", checkHostMaintenance)
 	l.step("broken update", checkBrokenUpdate)
 	l.step("schedule", checkPatchSchedule)
+	l.step("offline", checkOfflinePatch)
 }
 
 func checkHostList(t *testing.T, l hostLab) {
@@ -159,4 +162,38 @@ func checkPatchSchedule(t *testing.T, l hostLab) {
 	}
 	l.theseus(0, "host schedule off")
 	l.theseus(3, "host schedule")
+}
+
+// offlinePackage builds a package of debs, and signs it with the shared key.
+func (l hostLab) offlinePackage(debs ...lab.Deb) (file string) {
+	dir := l.t.TempDir()
+	for _, d := range debs {
+		must[string](l.t)(d.Build(testContext(l.t), dir+"/debs"))
+	}
+	l.begin(l.Hosts[0], "package", "build", "--debs", dir+"/debs", "--key", l.shared("packages.key"), "-o", dir+"/patches.zip")(0)
+	return dir + "/patches.zip"
+}
+
+// The members trust the key that `theseus setup` has made. The hosts pin another one at first.
+func checkOfflinePatch(t *testing.T, l hostLab) {
+	l.on(l.Hosts[0], "cp -p packages.key* /share; theseus package keygen --key /share/other.key")
+	check(t, l.Each(testContext(t), "rm -r /etc/apt/sources.list /var/lib/apt/lists/*; theseus host enable --trusted-key /share/other.key.pub"))
+	kv, library, unrelated := kvDeb(t, "1.4.0", "", ""), lab.Deb{Name: "kv-library", Version: "1.0.0"}, lab.Deb{Name: "unrelated", Version: "1.0.0"}
+	kv.Depends = library.Name
+	good, damaged := l.offlinePackage(kv, library, unrelated), t.TempDir()+"/damaged.zip"
+	content := must[[]byte](t)(os.ReadFile(good))
+	check(t, os.WriteFile(damaged, bytes.Replace(content, []byte("Package: unrelated"), []byte("Package: Unrelated"), 1), 0o644))
+
+	wantWords(t, l.theseus(1, patchNow+" "+good), "host enable --trusted-key")
+	check(t, l.Each(testContext(t), "theseus host enable --trusted-key /share/packages.key.pub"))
+	wantWords(t, l.theseus(6, patchNow+" "+damaged), "unrelated")
+	wantWords(t, l.theseus(1, patchNow+" "+l.offlinePackage(kv)), library.Name, "add the missing debs")
+	l.wantOut(0)
+
+	l.theseus(0, patchNow+" "+good)
+	l.wantOut(3)
+	runsKV(t, l.kv, "1.4.0", "1.4.0", "1.4.0")
+	l.wantVersions(library.Name, everywhere("1.0.0"))
+	l.onEach("! dpkg --status unrelated")
+	l.wantClean()
 }

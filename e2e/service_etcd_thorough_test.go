@@ -3,14 +3,11 @@
 package e2e
 
 import (
-	"bytes"
-	"encoding/json"
-	"errors"
-	"fmt"
-	"net/http"
+	"net"
 	"slices"
 	"testing"
-	"time"
+
+	"github.com/theseusd/theseus/e2e/lab"
 )
 
 // The election timeout is long so that a busy machine does not move the leader.
@@ -31,22 +28,10 @@ systemctl start --no-block etcd`
 const etcdKeys = `ETCDCTL_API=3 etcdctl --endpoints http://$IP:2379 --command-timeout 1m get --prefix --keys-only ''`
 
 // adoptEtcd starts etcd and a client that writes to each instance in turn, and adopts etcd.
-func adoptEtcd(f *fleet, debs debianPackages) *traffic {
+func adoptEtcd(f *fleet, debs debianPackages) *lab.Traffic {
 	f.each(etcdSetup)
 	f.each("systemctl start etcd; rm etcd.events")
-	client := http.Client{Timeout: 2 * time.Second, Transport: &http.Transport{}}
-	f.t.Cleanup(client.CloseIdleConnections)
-	writes := startTraffic(f.t, func(key int) error {
-		body, _ := json.Marshal(map[string][]byte{"key": fmt.Append(nil, key), "value": []byte("x")})
-		answer, err := client.Post("http://"+f.hosts[key%3].ip+":2379/v3beta/kv/put", "application/json", bytes.NewReader(body))
-		if err != nil {
-			return err
-		}
-		if answer.Body.Close(); answer.StatusCode != http.StatusOK {
-			return errors.New(answer.Status)
-		}
-		return nil
-	})
+	writes := startTraffic(f.t, lab.EtcdWriter(new(net.Dialer).DialContext, f.addresses("2379")))
 	f.adopt("etcd", setVersion(debs.to), debs.newest, "etcd")
 	return writes
 }
@@ -62,7 +47,7 @@ func TestService_Etcd(t *testing.T) {
 
 	f.timed("theseus system upgrade service.zip --probation 1s --soak 1h")
 	f.want(runningSum("etcd"), packaged)
-	f.wantTurns("etcd", "001")
+	f.wantTurns("etcd", "000")
 	snapshots := f.each(`for file in /var/backups/theseus-services/etcd/*/etcd.db; do [ ! -e "$file" ] || etcdctl snapshot status "$file"; done`)
 	if len(slices.DeleteFunc(snapshots, func(s string) bool { return s == "" })) != 1 {
 		t.Error("want a snapshot on exactly one host")
@@ -70,14 +55,14 @@ func TestService_Etcd(t *testing.T) {
 
 	f.timed("theseus system upgrade rollback")
 	f.want(runningSum("etcd"), baseline)
-	f.wantTurns("etcd", "001")
+	f.wantTurns("etcd", "000")
 
 	// On every host the root helper is killed after etcd has exited, and before the link is swapped.
 	f.each(`printf '[Service]\nExecStopPost=+systemctl kill --signal=KILL theseus-service-helper.service\n' > /run/units/etcd.service.d/kill.conf; systemctl daemon-reload`)
 	f.timed("theseus system upgrade service.zip --probation 1s --soak 0s")
 	f.want("systemctl show theseus-service-helper.service --property NRestarts --value", "1")
 	f.want(runningSum("etcd"), packaged)
-	f.wantTurns("etcd", "001")
+	f.wantTurns("etcd", "000")
 
 	// Theseus is purged, and each host loses its power in turn.
 	const healthy = `await "etcdctl --endpoints http://$IP:2379 endpoint health"; `
@@ -86,7 +71,7 @@ func TestService_Etcd(t *testing.T) {
 	if now := f.each(mainPID("etcd")); !slices.Equal(now, pids) {
 		t.Fatalf("the removal of Theseus restarted etcd: processes %q, before %q", now, pids)
 	}
-	writes.stop()
+	writes.Stop()
 	for _, h := range f.hosts {
 		check(t, h.m.Reboot(testContext(t)))
 		h.run("test -L /etc/systemd/system/multi-user.target.wants/etcd.service; units etcd; systemctl start etcd; " + healthy)
@@ -121,7 +106,7 @@ func TestService_EtcdOneWay(t *testing.T) {
 
 	f.atPoint()
 	f.takeStep()
-	f.wantTurns("etcd", "001")
+	f.wantTurns("etcd", "000")
 	f.each("await '[ $(" + `curl -fsS http://$IP:2379/version | cut -d \" -f 8` + ") = 3.4.0 ]'")
 	f.wantRollbackRefused("etcd", "once its last host starts it")
 	f.want(runningSum("etcd"), f.packagedSum("etcd-server", "/usr/bin/etcd"))

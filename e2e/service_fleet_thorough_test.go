@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -73,28 +72,17 @@ type debianPackages struct {
 }
 
 func fromDebian(t *testing.T, names ...string) (p debianPackages) {
-	var offers [2][]string
-	for _, name := range names {
-		var versions []string // newest first
-		for line := range strings.Lines(must[string](t)(lab.Output(testContext(t), "/", os.Environ(), "apt-cache", "madison", name))) {
-			if fields := strings.Split(line, "|"); strings.HasSuffix(strings.TrimSpace(line), "Packages") {
-				versions = append(versions, strings.TrimSpace(fields[1]))
-			}
-		}
-		if len(versions) == 0 {
-			t.Fatalf("apt offers no package %s: run apt-get update", name)
-		}
-		offers[0], offers[1] = append(offers[0], name+"="+versions[len(versions)-1]), append(offers[1], name+"="+versions[0])
-	}
-	t.Logf("Debian offers %s to %s", offers[0], offers[1])
+	oldest, newest, err := lab.DebianBuilds(testContext(t), names...)
+	check(t, err)
+	t.Logf("Debian offers %s to %s", oldest, newest)
 	fetch := func(offer []string) (files []string, version string) {
 		dir := t.TempDir()
 		must[string](t)(lab.Output(testContext(t), dir, os.Environ(), "apt-get", append([]string{"download"}, offer...)...))
 		version = offer[0][strings.LastIndexAny(offer[0], "=:")+1 : strings.LastIndex(offer[0], "-")]
 		return must[[]string](t)(filepath.Glob(filepath.Join(dir, "*.deb"))), version
 	}
-	p.oldest, p.from = fetch(offers[0])
-	p.newest, p.to = fetch(offers[1])
+	p.oldest, p.from = fetch(oldest)
+	p.newest, p.to = fetch(newest)
 	return p
 }
 
@@ -294,57 +282,39 @@ func (f *fleet) wantRollbackRefused(service, reason string) {
 	f.admin("if theseus system upgrade rollback; then exit 1; fi", reason, slices.Max(backups))
 }
 
-// traffic is a client that sends one request after another.
-type traffic struct {
-	stop         func()
-	acknowledged []string
-	failed       int
-	stall        time.Duration // the longest time without an acknowledgement
-}
-
-// startTraffic calls send with the keys 0, 1, 2 and so on until the traffic is stopped.
-func startTraffic(t *testing.T, send func(key int) error) *traffic {
-	ctx, cancel := context.WithCancel(testContext(t))
-	var sending sync.WaitGroup
-	c := &traffic{stop: func() { cancel(); sending.Wait() }}
-	t.Cleanup(c.stop)
-	sending.Go(func() {
-		last := time.Now()
-		for key := 0; ctx.Err() == nil; key++ {
-			err := send(key)
-			if c.stall = max(c.stall, time.Since(last)); err == nil {
-				c.acknowledged, last = append(c.acknowledged, fmt.Sprint(key)), time.Now()
-			} else {
-				c.failed++
-			}
-			time.Sleep(20 * time.Millisecond)
-		}
-	})
+// startTraffic starts a client that runs until the end of the test at the latest.
+func startTraffic(t *testing.T, send func(key int) error) *lab.Traffic {
+	c := lab.StartTraffic(testContext(t), send)
+	t.Cleanup(c.Stop)
 	return c
 }
 
-func (c *traffic) end(t *testing.T) {
+func endTraffic(t *testing.T, c *lab.Traffic) {
 	t.Helper()
-	c.stop()
-	t.Logf("measured: %d requests acknowledged, %d failed, longest stall %s", len(c.acknowledged), c.failed, c.stall.Round(time.Millisecond))
-	if len(c.acknowledged) == 0 {
+	c.Stop()
+	t.Logf("measured: %d requests acknowledged, %d failed, longest stall %s", len(c.Acknowledged), c.Failed, c.Stall.Round(time.Millisecond))
+	if len(c.Acknowledged) == 0 {
 		t.Fatal("no request was acknowledged")
 	}
 }
 
 // wantWrites stops the traffic, and checks that the script given as list prints every acknowledged key on
 // each host.
-func (f *fleet) wantWrites(c *traffic, list string) {
+func (f *fleet) wantWrites(c *lab.Traffic, list string) {
 	f.t.Helper()
-	c.end(f.t)
+	endTraffic(f.t, c)
 	for _, h := range f.hosts {
 		h.run("{ " + list + "; } > keys")
-		keys := strings.Fields(string(must[[]byte](f.t)(os.ReadFile(filepath.Join(h.dir, "keys")))))
-		slices.Sort(keys)
-		for _, key := range c.acknowledged {
-			if _, found := slices.BinarySearch(keys, key); !found {
-				f.t.Fatalf("%s lost the acknowledged write %s", h.name, key)
-			}
+		if lost := c.Lost(string(must[[]byte](f.t)(os.ReadFile(filepath.Join(h.dir, "keys"))))); len(lost) > 0 {
+			f.t.Fatalf("%s lost the acknowledged writes %q", h.name, lost)
 		}
 	}
+}
+
+// addresses returns the address of a port on each host.
+func (f *fleet) addresses(port string) (all []string) {
+	for _, h := range f.hosts {
+		all = append(all, h.ip+":"+port)
+	}
+	return all
 }

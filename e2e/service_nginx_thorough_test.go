@@ -80,7 +80,7 @@ func TestService_Nginx(t *testing.T) {
 	f.wantTurns("nginx", "000")
 	f.each("curl -fsS http://$IP:8080/ready")
 
-	if requests.end(t); requests.failed > 0 || len(served) != 3 {
-		t.Errorf("%d requests failed, and these hosts answered: %v", requests.failed, served)
+	if endTraffic(t, requests); requests.Failed > 0 || len(served) != 3 {
+		t.Errorf("%d requests failed, and these hosts answered: %v", requests.Failed, served)
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"io"
 	"os/exec"
 	"testing"
+
+	"github.com/theseusd/theseus/e2e/lab"
 )
 
 // n1 is the primary. Any existing PostgreSQL cluster is dropped, but only in the test machine's overlay file
@@ -30,7 +32,7 @@ rm *.events
 
 // writePostgreSQL starts a client that inserts rows through one psql process, and starts a new psql whenever
 // that process exits.
-func writePostgreSQL(f *fleet) *traffic {
+func writePostgreSQL(f *fleet) *lab.Traffic {
 	var (
 		psql    *exec.Cmd
 		queries io.Writer

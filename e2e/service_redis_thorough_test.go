@@ -3,16 +3,13 @@
 package e2e
 
 import (
-	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"slices"
-	"strings"
 	"testing"
-	"time"
 
+	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/internal/service/manifest"
 )
 
@@ -38,58 +35,8 @@ const (
 		await "redis-cli -h $IP get last | grep -x $NAME"; redis-cli -h $IP keys '*'`
 )
 
-// redisConn sends inline commands.
-type redisConn struct {
-	net.Conn
-	replies *bufio.Reader
-}
-
-func dialRedis(address string) (*redisConn, error) {
-	c, err := net.DialTimeout("tcp", address, time.Minute)
-	if err != nil {
-		return nil, err
-	}
-	return &redisConn{c, bufio.NewReader(c)}, nil
-}
-
-// do returns line n of a command's reply, counted from 1.
-func (c *redisConn) do(command string, n int) (line string, err error) {
-	c.SetDeadline(time.Now().Add(2 * time.Minute))
-	_, err = fmt.Fprint(c, command, "\r\n")
-	for ; err == nil && n > 0; n-- {
-		if line, err = c.replies.ReadString('\n'); strings.HasPrefix(line, "-") {
-			err = errors.New(line)
-		}
-	}
-	return strings.TrimSpace(line), err
-}
-
-// writeRedis starts a client that keeps its connection to the primary, and asks one Sentinel after
-// another for the primary's address when a write has failed.
-func writeRedis(f *fleet) *traffic {
-	var primary *redisConn
-	return startTraffic(f.t, func(key int) error {
-		if primary == nil {
-			sentinel, err := dialRedis(f.hosts[key%3].ip + ":26379")
-			if err != nil {
-				return err
-			}
-			defer sentinel.Close()
-			ip, err := sentinel.do("sentinel get-master-addr-by-name mymaster", 3)
-			if err != nil {
-				return err
-			}
-			if primary, err = dialRedis(ip + ":6379"); err != nil {
-				return err
-			}
-		}
-		_, err := primary.do(fmt.Sprint("set ", key, " x"), 1)
-		if err != nil {
-			primary.Close()
-			primary = nil
-		}
-		return err
-	})
+func writeRedis(f *fleet) *lab.Traffic {
+	return startTraffic(f.t, lab.RedisWriter(new(net.Dialer).DialContext, f.addresses("26379")))
 }
 
 func startRedis(f *fleet) {

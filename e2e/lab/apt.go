@@ -16,16 +16,23 @@ import (
 // Deb describes a Debian package.
 type Deb struct {
 	Name, Version string
+	Depends       string
 	// Files holds contents by path. A file is executable if it is a script or a program, and those in /etc are
 	// configuration files. Maintainer scripts have paths such as /DEBIAN/postinst.
 	Files map[string]string
 }
 
 func (d Deb) control() string {
-	return fmt.Sprintf("Package: %s\nVersion: %s\nArchitecture: all\nMaintainer: Nobody <nobody@example.com>\nDescription: a package for tests\n", d.Name, d.Version)
+	text := fmt.Sprintf("Package: %s\nVersion: %s\nArchitecture: all\nMaintainer: Nobody <nobody@example.com>\nDescription: a package for tests\n", d.Name, d.Version)
+	if d.Depends != "" {
+		text += "Depends: " + d.Depends + "\n"
+	}
+	return text
 }
 
-func (d Deb) build(ctx context.Context, file string) error {
+// Build writes the package to a directory, which it creates, and returns its path.
+func (d Deb) Build(ctx context.Context, to string) (file string, err error) {
+	file = filepath.Join(to, d.Name+"_"+d.Version+"_all.deb")
 	dir := file + ".files"
 	defer os.RemoveAll(dir)
 	files := map[string]string{"/DEBIAN/control": d.control()}
@@ -40,11 +47,11 @@ func (d Deb) build(ctx context.Context, file string) error {
 			mode = 0o755
 		}
 		if err := errors.Join(os.MkdirAll(filepath.Dir(dir+path), 0o755), os.WriteFile(dir+path, []byte(content), mode)); err != nil {
-			return err
+			return "", err
 		}
 	}
-	_, err := Output(ctx, "/", nil, "dpkg-deb", "--build", "--root-owner-group", "-Znone", dir, file) // dpkg computes the checksums of the files
-	return err
+	_, err = Output(ctx, "/", nil, "dpkg-deb", "--build", "--root-owner-group", "-Znone", dir, file) // dpkg computes the checksums of the files
+	return file, err
 }
 
 // Repository is a flat, unsigned apt repository in the shared directory of a Network.
@@ -65,16 +72,40 @@ func (n *Network) NewRepository() *Repository {
 // Publish builds packages, and offers them instead of their earlier versions.
 func (r *Repository) Publish(ctx context.Context, debs ...Deb) error {
 	for _, d := range debs {
-		name := d.Name + "_" + d.Version + "_all.deb"
-		if err := d.build(ctx, filepath.Join(r.dir, name)); err != nil {
-			return err
+		file, err := d.Build(ctx, r.dir)
+		if err == nil {
+			err = r.add(d.Name, d.control(), file)
 		}
-		content, err := os.ReadFile(filepath.Join(r.dir, name))
 		if err != nil {
 			return err
 		}
-		r.entries[d.Name] = fmt.Sprintf("%sFilename: ./%s\nSize: %d\nSHA256: %x\n", d.control(), name, len(content), sha256.Sum256(content))
 	}
+	return r.writeIndex()
+}
+
+// PublishFiles is like Publish for packages that are built already.
+func (r *Repository) PublishFiles(ctx context.Context, files ...string) error {
+	for _, file := range files {
+		control, err := Output(ctx, "/", nil, "dpkg-deb", "--field", file)
+		if err != nil {
+			return err
+		}
+		name, _, _ := strings.Cut(filepath.Base(file), "_")
+		to := filepath.Join(r.dir, strings.ReplaceAll(filepath.Base(file), "%", "_"))
+		if err := errors.Join(os.MkdirAll(r.dir, 0o755), CopyFile(file, to), r.add(name, control, to)); err != nil {
+			return err
+		}
+	}
+	return r.writeIndex()
+}
+
+func (r *Repository) add(name, control, file string) error {
+	content, err := os.ReadFile(file)
+	r.entries[name] = fmt.Sprintf("%sFilename: ./%s\nSize: %d\nSHA256: %x\n", control, filepath.Base(file), len(content), sha256.Sum256(content))
+	return err
+}
+
+func (r *Repository) writeIndex() error {
 	r.changed = r.changed.Add(time.Second) // apt takes a file with the same time for unchanged
 	index := strings.Join(slices.Sorted(maps.Values(r.entries)), "\n")
 	release := fmt.Sprintf("Origin: Lab\nDate: %s\nSHA256:\n %x %d Packages\n", r.changed.UTC().Format(time.RFC1123), sha256.Sum256([]byte(index)), len(index))
@@ -84,4 +115,25 @@ func (r *Repository) Publish(ctx context.Context, debs ...Deb) error {
 func (r *Repository) replace(name, text string) error {
 	file := filepath.Join(r.dir, name)
 	return errors.Join(os.WriteFile(file+".new", []byte(text), 0o644), os.Chtimes(file+".new", r.changed, r.changed), os.Rename(file+".new", file))
+}
+
+// DebianBuilds returns NAME=VERSION of the oldest and the newest build that this machine's apt offers of each package.
+func DebianBuilds(ctx context.Context, names ...string) (oldest, newest []string, err error) {
+	for _, name := range names {
+		offers, err := Output(ctx, "/", os.Environ(), "apt-cache", "madison", name)
+		if err != nil {
+			return nil, nil, err
+		}
+		var versions []string // newest first
+		for line := range strings.Lines(offers) {
+			if fields := strings.Split(line, "|"); strings.HasSuffix(strings.TrimSpace(line), "Packages") {
+				versions = append(versions, strings.TrimSpace(fields[1]))
+			}
+		}
+		if len(versions) == 0 {
+			return nil, nil, fmt.Errorf("apt offers no package %s: run apt-get update", name)
+		}
+		oldest, newest = append(oldest, name+"="+versions[len(versions)-1]), append(newest, name+"="+versions[0])
+	}
+	return oldest, newest, nil
 }

@@ -21,6 +21,7 @@ type Host struct {
 	network   *Network
 	namespace namespace
 	dir, root string
+	machineID string
 
 	power   sync.Mutex              // held during a boot or a halt
 	machine atomic.Pointer[Machine] // of the current boot; nil while the host is down
@@ -66,9 +67,10 @@ func (h *Host) makeDisk(names string) error {
 		return fmt.Errorf("mount the disk of %s: %w", h.Name, err)
 	}
 	id, err := newUUID()
+	h.machineID = strings.ReplaceAll(id, "-", "")
 	etc := filepath.Join(h.disk(), "upper/etc")
 	err = errors.Join(err, os.MkdirAll(etc, 0o755))
-	for name, text := range map[string]string{"hostname": h.Name + "\n", "hosts": names, "resolv.conf": "", "machine-id": strings.ReplaceAll(id, "-", "") + "\n"} {
+	for name, text := range map[string]string{"hostname": h.Name + "\n", "hosts": names, "resolv.conf": "", "machine-id": h.machineID + "\n"} {
 		err = errors.Join(err, os.WriteFile(filepath.Join(etc, name), []byte(text), 0o644))
 	}
 	return err
@@ -104,7 +106,7 @@ func (h *Host) boot(ctx context.Context) error {
 	}
 	h.machine.Store(m)
 	go h.bootAfter(m)
-	return nil
+	return h.writeShell(m)
 }
 
 // bootAfter boots the host again when m ends, unless its power was cut.
@@ -156,4 +158,19 @@ func (h *Host) Run(ctx context.Context, script string) (string, error) {
 		err = fmt.Errorf("on %s: %w\n%s", h.Name, err, out)
 	}
 	return out, err
+}
+
+// Shell returns the path of a program that runs its argument with sh on the host, also after a reboot. Like ssh,
+// it exits with 255 if the host is down.
+func (h *Host) Shell() string { return filepath.Join(h.dir, "shell") }
+
+// shellScript compares the machine ID, because another process may have the PID of a systemd that has ended.
+const shellScript = `#!/bin/sh
+%[1]s true 2>/dev/null || exit 255
+exec %[1]s env HOME=/root sh -c '[ "$(cat /etc/machine-id)" = %[2]s ] || exit 255; cd; exec sh -c "$0"' "$1"
+`
+
+func (h *Host) writeShell(m *Machine) error {
+	script := fmt.Sprintf(shellScript, strings.Join(m.Enter(), " "), h.machineID)
+	return errors.Join(os.WriteFile(h.Shell()+".new", []byte(script), 0o755), os.Rename(h.Shell()+".new", h.Shell()))
 }

@@ -1,0 +1,167 @@
+package lab
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+)
+
+// Stack is Debian's etcd, Redis with Sentinel, and nginx on each of three hosts. nginx balances requests to etcd
+// on port 8080. The hosts have the oldest builds of StackPatch, and their apt source offers the newest.
+type Stack struct {
+	*Network
+	Oldest, Newest []string // NAME=VERSION
+}
+
+// StackPatch names the packages of Debian that a Stack has updates for. The update of a further package asks for a reboot.
+var StackPatch = []string{"libssl3", "redis-server", "redis-sentinel", "redis-tools", "nginx", "nginx-common"}
+
+// StackOptions are the settings in which tests and benchmarks differ.
+type StackOptions struct {
+	Election  time.Duration // etcd's election timeout
+	DownAfter time.Duration // how long Sentinel waits for a primary
+	Packages  []string      // further packages to install
+}
+
+// stackDownload runs on this machine. It resolves dependencies against the packages of the hosts.
+const stackDownload = `mkdir -p base/partial oldest newest
+apt-get install -qq --download-only --no-install-recommends -o Dir::State::status="$ROOT/var/lib/dpkg/status" -o Dir::Cache="$PWD" -o Dir::Cache::archives=base \
+	-o Debug::NoLocking=true -o APT::Sandbox::User=root etcd-server etcd-client curl $PACKAGES
+(cd oldest; apt-get download -qq $OLDEST)
+(cd newest; apt-get download -qq $NEWEST)
+for build in $OLDEST; do rm -f base/"${build%%=*}"_*.deb; done`
+
+// withoutStart keeps maintainer scripts from starting or restarting services.
+const withoutStart = `printf '#!/bin/sh\nexit 101\n' > /usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d; trap 'rm /usr/sbin/policy-rc.d' EXIT
+export DEBIAN_FRONTEND=noninteractive
+`
+
+// The services listen on all addresses, so the recipes need no env files.
+const stackInstall = withoutStart + `apt-get install -y -qq --allow-downgrades /share/debs/{base,oldest}/*.deb > install.log || { tail install.log; exit 1; }
+echo '` + RepositorySource + `' > /etc/apt/sources.list
+cat > /etc/default/etcd <<END
+ETCD_NAME=$NAME
+ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:2379
+ETCD_ADVERTISE_CLIENT_URLS=http://$IP:2379
+ETCD_LISTEN_PEER_URLS=http://$IP:2380
+ETCD_INITIAL_ADVERTISE_PEER_URLS=http://$NAME:2380
+ETCD_INITIAL_CLUSTER=n1=http://n1:2380,n2=http://n2:2380,n3=http://n3:2380
+ETCD_ELECTION_TIMEOUT=$ELECTION
+END
+sed -i "/^sentinel monitor/s/127.0.0.1/$PRIMARY/" /etc/redis/sentinel.conf
+printf '%s\n' 'bind 0.0.0.0' 'protected-mode no' | tee -a /etc/redis/redis.conf >> /etc/redis/sentinel.conf
+echo "sentinel down-after-milliseconds mymaster $DOWN_AFTER" >> /etc/redis/sentinel.conf
+echo 'repl-diskless-sync-delay 0' >> /etc/redis/redis.conf
+[ $IP = $PRIMARY ] || echo "replicaof $PRIMARY 6379" >> /etc/redis/redis.conf
+cat > /etc/nginx/conf.d/etcd.conf <<END
+upstream etcd { server n1:2379; server n2:2379; server n3:2379; }
+server {
+	listen 8080;
+	location / { proxy_pass http://etcd; }
+	location = /ready { if (-f /var/lib/nginx/drained) { return 503; } return 200; }
+}
+END
+systemctl daemon-reload; systemctl start --no-block etcd redis-server nginx`
+
+// StackHealthy is a script that succeeds if the services of a host are healthy.
+const StackHealthy = `etcdctl endpoint health && redis-cli info replication | grep -E 'role:master|master_link_status:up' && redis-cli -e -p 26379 sentinel ckquorum mymaster && curl -fsS http://127.0.0.1:8080/ready`
+
+// StackLeads holds, for each unit with a leader, a script that succeeds on the leader's host.
+var StackLeads = map[string]string{
+	"etcd":         "curl -fsS http://127.0.0.1:2379/metrics | grep -x 'etcd_server_is_leader 1'",
+	"redis-server": "redis-cli role | grep -x master",
+}
+
+// InstallStack installs and starts a Stack, with the primary of Redis on n2. root is that of BootNetwork.
+func (n *Network) InstallStack(ctx context.Context, root string, o StackOptions) (s *Stack, err error) {
+	s = &Stack{Network: n}
+	if s.Oldest, s.Newest, err = DebianBuilds(ctx, StackPatch...); err != nil {
+		return nil, err
+	}
+	if err := s.download(ctx, root, o.Packages); err != nil {
+		return nil, err
+	}
+	if err := n.Each(ctx, fmt.Sprintf("PRIMARY=%s ELECTION=%d DOWN_AFTER=%d\n%s", n.Hosts[1].IP, o.Election.Milliseconds(), o.DownAfter.Milliseconds(), stackInstall)); err != nil {
+		return nil, err
+	}
+	// Sentinel looks for new replicas only every 10 s.
+	if err := s.await(ctx, "redis-cli info replication | grep -E 'connected_slaves:2|master_link_status:up'"); err != nil {
+		return nil, err
+	}
+	if err := n.Each(ctx, "systemctl start redis-sentinel"); err != nil {
+		return nil, err
+	}
+	return s, s.AwaitHealthy(ctx)
+}
+
+func (s *Stack) download(ctx context.Context, root string, more []string) error {
+	dir := filepath.Join(s.Shared, "debs")
+	if _, err := (Deb{Name: "needs-reboot", Version: "1"}).Build(ctx, dir+"/oldest"); err != nil {
+		return err
+	}
+	env := append(os.Environ(), "ROOT="+root, "PACKAGES="+strings.Join(append(more, StackPatch...), " "), "OLDEST="+strings.Join(s.Oldest, " "), "NEWEST="+strings.Join(s.Newest, " "))
+	if _, err := Output(ctx, dir, env, "sh", "-ec", stackDownload); err != nil {
+		return err
+	}
+	newest, _ := filepath.Glob(dir + "/newest/*.deb") // the pattern is valid
+	apt := s.NewRepository()
+	return errors.Join(apt.PublishFiles(ctx, newest...),
+		apt.Publish(ctx, Deb{Name: "needs-reboot", Version: "2", Files: map[string]string{"/DEBIAN/postinst": "#!/bin/sh\ntouch /run/reboot-required\n"}}))
+}
+
+func (s *Stack) await(ctx context.Context, script string) error {
+	return Until(ctx, script, func() (bool, error) {
+		err := s.Each(ctx, script)
+		if err != nil {
+			time.Sleep(4 * LookEvery) // the hosts need the CPU
+		}
+		return err == nil, err
+	})
+}
+
+// AwaitHealthy waits until all services are healthy, and every Sentinel knows all instances.
+func (s *Stack) AwaitHealthy(ctx context.Context) error {
+	return s.await(ctx, StackHealthy+" && redis-cli -p 26379 info sentinel | grep status=ok.*slaves=2,sentinels=3")
+}
+
+// Downgrade installs the oldest builds again, and restarts nothing.
+func (s *Stack) Downgrade(ctx context.Context) error {
+	return s.Each(ctx, withoutStart+"dpkg --install /share/debs/oldest/*.deb; rm -f /var/lib/apt/lists/_*")
+}
+
+// CheckPatched returns an error unless every host has the newest builds and needs no reboot.
+func (s *Stack) CheckPatched(ctx context.Context) error {
+	return s.Each(ctx, "for build in needs-reboot=2 "+strings.Join(s.Newest, " ")+`; do dpkg-query --show --showformat '${Package}=${Version}\n' ${build%%=*} | grep -xF $build; done
+		test ! -e /run/reboot-required`)
+}
+
+// Lost returns the acknowledged writes of stopped clients of etcd and Redis that some host lacks.
+func (s *Stack) Lost(ctx context.Context, etcd, redis *Traffic) (lost []string, err error) {
+	// A replica that has this key has all earlier ones.
+	last := fmt.Sprint(time.Now().UnixNano())
+	if err := s.await(ctx, "redis-cli set last "+last+"; redis-cli get last | grep -x "+last); err != nil {
+		return nil, err
+	}
+	seen := map[string]bool{}
+	for _, h := range s.Hosts {
+		for _, c := range []struct {
+			*Traffic
+			service, list string
+		}{{etcd, "etcd", "etcdctl --command-timeout 1m get --prefix --keys-only ''"}, {redis, "redis", "redis-cli keys '*'"}} {
+			keys, err := h.Run(ctx, c.list)
+			if err != nil {
+				return nil, err
+			}
+			for _, key := range c.Lost(keys) {
+				if key = c.service + " " + key; !seen[key] {
+					seen[key], lost = true, append(lost, key)
+				}
+			}
+		}
+	}
+	return lost, nil
+}
