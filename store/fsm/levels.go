@@ -207,7 +207,7 @@ func (c MemberReport) gate(cluster model.Cluster) error {
 }
 
 func (c StageAnnounce) gate(cluster model.Cluster) error {
-	if a := c.Staging.Archive; a.OfServices() || a.Service != "" || a.Restart || a.Hosts != nil {
+	if a := c.Staging.Archive; a.OfServices() || a.Service != "" || a.Restart {
 		return cmp.Or(gateKind(a, cluster), op{level: serviceLevel}.gate("a package of services", cluster), gateFields(a.Services, nil, cluster))
 	}
 	for _, m := range c.Staging.Archive.Migrations {
