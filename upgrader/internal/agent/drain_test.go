@@ -1,6 +1,7 @@
 package agent_test
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -93,6 +94,24 @@ func TestHandOver_NoEffect(t *testing.T) {
 			w.roll()
 			w.expectRow("n2", model.StepFailed, "hand-over: no other instance leads alone after 5s; db was not stopped")
 			w.expectStory("n2", "drain hand-over undrain [failed]")
+		})
+	}
+}
+
+func TestHandOver_NamesSuccessors(t *testing.T) {
+	for name, c := range map[string]struct {
+		do   func(*world)
+		want string
+	}{
+		"upgrade":     {(*world).roll, "[127.42.0.1 127.42.0.2]"},
+		"maintenance": {func(w *world) { w.enter("n3", false); w.awaitEntered() }, "[127.42.0.1 127.42.0.2]"},
+		"done first": {func(w *world) {
+			w.runOnHosts(model.HostRun{Reboot: model.RebootAlways, Only: []string{"n2", "n3"}})
+		}, "[127.42.0.2 127.42.0.1]"},
+	} {
+		run(t, name, 3, func(w *world) {
+			c.do(w)
+			expect(w, "successors", fmt.Sprint(w.host("n3").system.successors), c.want)
 		})
 	}
 }
