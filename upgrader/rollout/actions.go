@@ -84,7 +84,9 @@ func (v Situation) failure() string {
 				why = append(why, text)
 			}
 		case v.U.Phase == model.PhaseChecking && len(p.Findings) > 0:
-			why = append(why, v.name(p.ID)+": "+strings.Join(p.Findings, ", "))
+			if names := v.sharingFindings(p); names != "" {
+				why = append(why, names+": "+strings.Join(p.Findings, ", "))
+			}
 		case v.U.Phase == model.PhaseChecking && p.Checked != v.U.Runs:
 			why = append(why, v.name(p.ID)+": no answer from "+v.ownChecks()+" within "+Span(Limit(v.U)))
 		case v.U.Phase == model.PhaseVerifying && !p.Verified:

@@ -75,6 +75,24 @@ func failWithoutHosts(v Situation) Action {
 	return v.moveTo(model.PhaseFailed, final, string(model.PhaseFailed)+": "+final)
 }
 
+// sharingFindings names the hosts whose checks have found the same as those of p, or returns "" unless p is
+// the first of them. Other kinds of run name each member alone.
+func (v Situation) sharingFindings(p model.Progress) string {
+	if !v.kind().TakesHost {
+		return v.name(p.ID)
+	}
+	var names []string
+	for _, other := range v.U.Members {
+		if slices.Equal(other.Findings, p.Findings) {
+			if len(names) == 0 && other.ID != p.ID {
+				return ""
+			}
+			names = append(names, v.name(other.ID))
+		}
+	}
+	return strings.Join(names, ", ")
+}
+
 // wholeHostsToGo returns the waiting hosts in the order of HostOrder.
 func (v Situation) wholeHostsToGo() (rows []*model.Progress) {
 	for i, p := range v.U.Members {

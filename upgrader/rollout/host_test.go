@@ -141,3 +141,14 @@ func TestHostRows_NextRun(t *testing.T) {
 		t.Errorf("some hosts: %s", got)
 	}
 }
+
+func TestFailure_GroupsEqualFindings(t *testing.T) {
+	u := hostPatch()
+	u.Phase = model.PhaseChecking
+	for i, finding := range []string{"libssl3 is missing", "no room", "libssl3 is missing"} {
+		u.Members[i].Findings = []string{finding}
+	}
+	if got := Look(u, observedBy("n1")).failure(); got != "n1, n3: libssl3 is missing; n2: no room; nothing was changed" {
+		t.Error(got)
+	}
+}
