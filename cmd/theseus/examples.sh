@@ -364,6 +364,31 @@ theseus system keys get > current.json
 #: theseus system keys show
 theseus system keys show
 
+#: theseus host list
+theseus host list
+
+#: theseus host patch
+# theseus host patch --dry-run
+# theseus host patch --security --hold-after 1 --yes
+# theseus host patch patches.zip
+
+#: theseus host reboot
+# theseus host reboot --if-needed
+# theseus host reboot n2 --yes
+
+#: theseus host schedule
+theseus host schedule "Sun 02:00-05:00 Europe/Berlin" --security
+theseus host schedule off
+
+#: theseus host maintenance enter
+theseus host maintenance enter n2 --reason "new disk"
+
+#: theseus host give-up
+theseus host give-up n2
+
+#: theseus host maintenance exit
+theseus host maintenance exit n2
+
 #: theseus system ha remove
 theseus system ha remove n3
 
@@ -410,28 +435,3 @@ theseus host enable --root host
 #: theseus host disable
 # sudo theseus host disable
 theseus host disable --root host
-
-#: theseus host list
-theseus host list
-
-#: theseus host patch
-# theseus host patch --dry-run
-# theseus host patch --security --hold-after 1 --yes
-# theseus host patch patches.zip
-
-#: theseus host reboot
-# theseus host reboot --if-needed
-# theseus host reboot n2 --yes
-
-#: theseus host schedule
-theseus host schedule "Sun 02:00-05:00 Europe/Berlin" --security
-theseus host schedule off
-
-#: theseus host maintenance enter
-theseus host maintenance enter n2 --reason "new disk"
-
-#: theseus host give-up
-theseus host give-up n2
-
-#: theseus host maintenance exit
-theseus host maintenance exit n2

@@ -1,0 +1,128 @@
+package host
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/internal/service/host/proc"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+)
+
+// register writes the manifest of a service that logs its stops and starts, with further lines.
+func (f fixture) register(name string, lines ...string) string {
+	file := service{f.root, name}.manifestFile()
+	f.write(f.root+"/"+name+".runs", "")
+	f.write(file, strings.Join(append([]string{
+		`start: echo start $THESEUS_SERVICE >> "$THESEUS_ROOT/log"; touch "$THESEUS_ROOT/$THESEUS_SERVICE.runs"`,
+		`stop: echo stop $THESEUS_SERVICE >> "$THESEUS_ROOT/log"; rm -f "$THESEUS_ROOT/$THESEUS_SERVICE.runs"`,
+		`healthy: test -e "$THESEUS_ROOT/$THESEUS_SERVICE.runs"`}, lines...), "\n")+"\n")
+	return file
+}
+
+func (f fixture) system() System { return OpenSystem(Config{Root: f.root, Member: "n1"}) }
+
+func (f fixture) text(file string) string {
+	text, _ := os.ReadFile(f.root + file)
+	return string(text)
+}
+
+func TestRegistered_StopAndStart(t *testing.T) {
+	t.Parallel()
+	f := installed(t)
+	f.register("db")
+	if all := must(f.Services(t.Context())); len(all) != 1 || !all[0].Registered || len(all[0].Issues) > 0 || !must(f.Probe(t.Context(), "db")).Healthy {
+		t.Fatalf("got %+v", all)
+	}
+	must(f.system().Start(t.Context(), "db")) // it was not stopped
+	must(f.system().Stop(t.Context(), "db"))
+	if must(f.Probe(t.Context(), "db")).Healthy {
+		t.Error("healthy after its stop")
+	}
+	must(f.system().Start(t.Context(), "db"))
+	must(f.system().Start(t.Context(), "db"))
+	if got := f.text("/log"); got != "stop db\nstart db\n" {
+		t.Errorf("got %q", got)
+	}
+	must(Release(t.Context(), f.root, "db"))
+	if all := must(f.Services(t.Context())); len(all) > 0 {
+		t.Errorf("after the release: %+v", all)
+	}
+}
+
+func TestRegistered_BadManifestIsAnIssue(t *testing.T) {
+	t.Parallel()
+	f := installed(t)
+	f.register("a", "helthy: x")
+	f.check(os.Chmod(f.register("b"), 0o666))
+	all := must(f.Services(t.Context()))
+	f.wantText(fmt.Sprint(all[0].Issues), "a.yaml", "line 4")
+	f.wantText(fmt.Sprint(all[1].Issues), "b.yaml")
+	if _, err := f.system().Stop(t.Context(), "b"); err == nil || f.text("/log") != "" {
+		t.Errorf("ran a command of a manifest that anyone can change: %v", err)
+	}
+}
+
+func TestRegistration_UnhealthyRefused(t *testing.T) {
+	t.Parallel()
+	f := installed(t)
+	m := must(manifest.ParseRegistered([]byte("start: x\nstop: x\nhealthy: echo refused >&2; false\n"), "db", nil))
+	_, _, err := must(PlanRegistration(t.Context(), f.root, "n1", m)).Try(t.Context())
+	f.wantProblem(err, model.Refused, "refused. Its commands read")
+}
+
+func TestRegistration_ExcludesAdoption(t *testing.T) {
+	t.Parallel()
+	f := installed(t)
+	file := f.register("app")
+	_, err := f.adopt(f.build("1.0.0"))
+	f.wantProblem(err, model.Refused, "is registered")
+	m := must(service{f.root, "app"}.readRegistration()).Manifest
+	f.check(os.Remove(file))
+	must(f.adopt(f.build("1.0.0")))
+	if _, err := PlanRegistration(t.Context(), f.root, "n1", m); !errors.Is(err, ErrAdopted) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestNeeds_DependentsStopFirst(t *testing.T) {
+	t.Parallel()
+	f := installed(t)
+	f.register("a-etcd")
+	f.register("b-patroni", "needs: [a-etcd]")
+	f.register("c-pool", "needs: [b-patroni, elsewhere]")
+	if got := must(f.system().Needs(t.Context(), "")).Services; !slices.Equal(got, []string{"c-pool", "b-patroni", "a-etcd"}) {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestReplacedCode(t *testing.T) {
+	for use, want := range map[proc.Use]string{
+		{Kind: proc.Program, Path: "/usr/bin/gone", Deleted: true}:                "/usr/bin/gone",
+		{Kind: proc.Mapped, Path: "/usr/lib/libx.so.3.dpkg-new", Deleted: true}:   "/usr/lib/libx.so.3",
+		{Kind: proc.Mapped, Path: "/usr/lib64/libx.so.3;65f1a2b3", Deleted: true}: "/usr/lib64/libx.so.3",
+		{Kind: proc.Mapped, Path: "/usr/lib/libx.so.3"}:                           "",
+		{Kind: proc.Mapped, Path: "/dev/shm/PostgreSQL.1", Deleted: true}:         "",
+		{Kind: proc.Mapped, Path: "/tmp/libjna.so", Deleted: true}:                "",
+		{Kind: proc.Mapped, Path: "/opt/db/data/segment.1", Deleted: true}:        "",
+	} {
+		if got := replacedCode(use); got != want {
+			t.Errorf("%+v: got %q, want %q", use, got, want)
+		}
+	}
+}
+
+func TestHandOver_GetsSuccessors(t *testing.T) {
+	t.Parallel()
+	f := installed(t)
+	f.register("db", "leader: 'true'", `hand-over: echo "$THESEUS_SUCCESSORS" > "$THESEUS_ROOT/log"`)
+	must(f.system().HandOver(t.Context(), "db", service{f.root, "db"}.registeredImage(), []netip.Addr{netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("fe80::1%$(id)")}))
+	if got := f.text("/log"); got != "192.0.2.1 fe80::1\n" {
+		t.Errorf("got %q", got)
+	}
+}

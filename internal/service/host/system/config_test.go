@@ -1,0 +1,45 @@
+package system
+
+import (
+	"reflect"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func TestParseConfig(t *testing.T) {
+	if c, err := ParseConfig([]byte(ConfigTemplate)); err != nil || !reflect.DeepEqual(c, Config{}) {
+		t.Errorf("the template: %+v, %v", c, err)
+	}
+	examples := ConfigTemplate[strings.Index(ConfigTemplate, "# exclude"):]
+	c, err := ParseConfig([]byte(regexp.MustCompile(`(?m)^# `).ReplaceAllString(examples, "")))
+	want := Config{Exclude: []string{"grafana", "nvidia-*"}, Before: "zfs snapshot rpool@patch", After: "etckeeper commit patch", Reboot: "systemctl reboot", PackageManager: "dnf"}
+	if err != nil || !reflect.DeepEqual(c, want) || c.Manager() != (dnf{}) {
+		t.Errorf("the template's examples: %+v, %v", c, err)
+	}
+	for name, want := range map[string]string{"nvidia-driver:i386": "excluded in host.yaml", "grafana-agent": "", "theseus": "Theseus upgrades itself"} {
+		if got := c.whyLeftOut(name, false); got != want {
+			t.Errorf("%s is left out for %q, want %q", name, got, want)
+		}
+	}
+}
+
+func TestParseConfig_Mistakes(t *testing.T) {
+	for text, want := range map[string]string{
+		"\nexcludes: [a]":           `line 2, field "excludes": there is no such field`,
+		"exclude: a b":              `"a b" is not the name of a package`,
+		"exclude: [a, [b]]":         "is not the name of a package",
+		"exclude: [*-dev]":          "put a value in quotes",
+		"before: [ -d /x ]":         "expected a command",
+		"after: if true":            `line 1, field "after": sh cannot parse it`,
+		"reboot: a\nreboot: b":      `line 2, field "reboot": it is there twice`,
+		"reboot: a\n---\nreboot: b": "a second YAML document",
+		"- grafana":                 "line 1: expected fields",
+		"package-manager: zypper":   "expected apt or dnf",
+		"exclude:\n\t- grafana\n":   "line 2",
+	} {
+		if _, err := ParseConfig([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %q", text, err, want)
+		}
+	}
+}

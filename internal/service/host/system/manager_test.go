@@ -1,0 +1,112 @@
+package system
+
+import (
+	"fmt"
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/model"
+)
+
+func wantEqual[T any](t *testing.T, got, want T) {
+	t.Helper()
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got  %+v\nwant %+v", got, want)
+	}
+}
+
+const aptSimulation = `The following packages will be REMOVED:
+   old (1.0)
+The following packages have been kept back:
+   stuck (1.0-1 => 2:2.0~rc1)
+The following packages will be upgraded:
+   libssl3 (3.0.17-1 => 3.0.22-1~deb12u2)
+Remv old [1.0]
+Inst libssl3 [3.0.17-1] (3.0.22-1~deb12u2 Debian:12.9/stable, Debian-Security:12/stable-security [amd64]) [libc6:i386 ]
+Inst libc6:i386 [2.36-9] (2.36-9+deb12u1 Debian:12.9/stable [i386]) [security-tool:amd64 ]
+Inst new (1.0 localhost [all])
+Conf libssl3 (3.0.22-1~deb12u2 Debian-Security:12/stable-security [amd64])
+`
+
+func TestParseSimulation(t *testing.T) {
+	changes, removed := parseSimulation(aptSimulation)
+	wantEqual(t, changes, []model.PackageChange{{Name: "libc6:i386", From: "2.36-9", To: "2.36-9+deb12u1"},
+		{Name: "libssl3", From: "3.0.17-1", To: "3.0.22-1~deb12u2", Security: true}, {Name: "new", To: "1.0"}})
+	wantEqual(t, removed, []string{"old"})
+	wantEqual(t, parseKeptBack(aptSimulation), []model.PackageChange{{Name: "stuck", From: "1.0-1", To: "2:2.0~rc1", LeftOut: keptBack}})
+}
+
+func TestParseTransaction(t *testing.T) {
+	changes, removed := parseTransaction(`Dependencies resolved.
+ Package      Arch    Version     Repo
+                                         Size
+Installing:
+ kernel       x86_64  2-1.el9_4   t     6.0 k
+Upgrading:
+ a-name-that-is-wrapped
+              i686    2-1.el9_4   t      63 M
+ foo          noarch  3:2-1.el9_4 t     612  
+     replacing  old.noarch 1-1.el9_4
+Installing dependencies:
+ bar          noarch  1-1.el9_4   t     6.0 k
+Removing dependent packages:
+ gone         noarch  1-1         @t      0  
+
+Transaction Summary
+`)
+	wantEqual(t, changes, []model.PackageChange{{Name: "a-name-that-is-wrapped:i686", To: "2-1.el9_4"}, {Name: "bar", To: "1-1.el9_4"}, {Name: "foo", To: "3:2-1.el9_4"}, {Name: "kernel", To: "2-1.el9_4"}})
+	wantEqual(t, removed, []string{"gone"})
+}
+
+func TestParseRebootHint(t *testing.T) {
+	for output, want := range map[string]string{
+		"Core libraries or services have been updated since boot-up:\n  * glibc\n  * kernel\n\nReboot is required to fully utilize these updates.\n": "yes glibc, kernel",
+		"Reboot should not be necessary.\n":  "no ",
+		"No such command: needs-restarting.": "unknown ",
+	} {
+		need, why := parseRebootHint(output)
+		wantEqual(t, string(need)+" "+why, want)
+	}
+}
+
+func TestChoose(t *testing.T) {
+	pending := []model.PackageChange{{Name: "a"}, {Name: "b", Security: true}, {Name: "c", LeftOut: "held"}, {Name: "d", Security: true, LeftOut: "held"}, {Name: "e", LeftOut: keptBack}}
+	wanted, leftOut := choose(pending, false)
+	wantEqual(t, wanted, pending[:2])
+	wantEqual(t, leftOut, []string{"c", "d", "e"})
+	wanted, leftOut = choose(pending, true)
+	wantEqual(t, wanted, pending[1:2])
+	wantEqual(t, leftOut, []string{"d", "e"})
+}
+
+func TestCheckChanges(t *testing.T) {
+	pending := []model.PackageChange{{Name: "a"}, {Name: "c", To: "2", LeftOut: "held"}}
+	wantEqual(t, checkChanges(pending[:1], pending, nil, byHand), nil)
+	wantEqual(t, fmt.Sprint(checkChanges(pending[:1], pending, []string{"old"}, "remedy")), "an update would remove old: remedy")
+	if err := checkChanges(pending, pending, nil, byHand); err == nil || !strings.Contains(err.Error(), "needs c 2, which is left out (held)") {
+		t.Errorf("a dependency on a held update: %v", err)
+	}
+}
+
+func TestScript_NeverUpgradesEverything(t *testing.T) {
+	p := Patch{Dir: "/patch"}
+	wantEqual(t, dnf{}.script(p, []model.PackageChange{{Name: "new", To: "1"}}), "")
+	if got := (dnf{}).script(p, []model.PackageChange{{Name: "a:i686", From: "1-1", To: "2:3-1"}}); !strings.Contains(got, "'upgrade' 'a-2:3-1.i686' ||") {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestQuoted_StaysText(t *testing.T) {
+	const text = `it's $(id) "x" *`
+	out, err := run(t.Context(), "sh", "-c", "printf '[%s]' "+quoted([]string{text, ""}))
+	wantEqual(t, err, nil)
+	wantEqual(t, out, "["+text+"][]")
+}
+
+func TestQuoteCause_HidesPassword(t *testing.T) {
+	got := quoteCause("Hit:1 x\nE: Failed to fetch https://user:hunter2secret@mirror.example/InRelease  401\nReading package lists...\n")
+	if !strings.HasPrefix(got, "E: Failed to fetch") || strings.Contains(got, "hunter2secret") || strings.Contains(got, "Reading") {
+		t.Errorf("got %q", got)
+	}
+}

@@ -1,0 +1,36 @@
+package manifest
+
+import (
+	"fmt"
+	"reflect"
+	"strings"
+	"testing"
+)
+
+func TestFormatRegistered_RoundTrip(t *testing.T) {
+	for _, command := range []string{"true", "a\n  b\n", "  indented", "tab\tand: #hash", "é\r\n", "two\n\n"} {
+		text := fmt.Sprintf("unit: app.service\nneeds: [etcd]\ntimeout: 90s\nhealthy: %q\n", command)
+		want, err := ParseRegistered([]byte(text), "app", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := ParseRegistered(want.FormatRegistered(), "app", nil); err != nil || !reflect.DeepEqual(got, want) || got.Needs[0] != "etcd" {
+			t.Errorf("%q: got %+v, %v\nwant %+v", command, got, err, want)
+		}
+	}
+}
+
+func TestParseRegistered_Mistakes(t *testing.T) {
+	for line, want := range map[string]string{
+		"version: 1.0.0": "only a package has it",
+		"backup: x":      "only a package has it",
+		"name: other":    "the file is named for app",
+		"needs: [app]":   "is not the name of another service",
+		"helthy: x":      "helthy",
+	} {
+		_, err := ParseRegistered([]byte("unit: app.service\nhealthy: x\n"+line+"\n"), "app", nil)
+		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "line 3") {
+			t.Errorf("%s: got %v, want line 3 and %q", line, err, want)
+		}
+	}
+}
