@@ -3,7 +3,7 @@
 // an error. A failed measurement is.
 //
 //	bench          everything except scale
-//	bench NAME     one of: service, turn, waves, tree, stage, memory, changes, rollout, handover, busy, hostile, reads, traffic, idle, loss, etcd, drain, trial
+//	bench NAME     one of: service, patch, turn, waves, tree, stage, memory, changes, rollout, handover, busy, hostile, reads, traffic, idle, loss, etcd, drain, trial
 //	bench scale    how costs grow with the number of members
 //
 // The flag -handovers N, before the names, sets the number of hand-overs in the measure handover.
@@ -43,6 +43,7 @@ type measure struct {
 // measures lists all measures in the order in which they run.
 var measures = []measure{
 	{"service", service},
+	{"patch", patch},
 	{"turn", turn},
 	{"waves", waves},
 	{"tree", tree},

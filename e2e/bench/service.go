@@ -82,9 +82,14 @@ func service(ctx context.Context, b *bench) (err error) {
 	return nil
 }
 
+// ansibleEnv returns the environment for a playbook whose directory has a replacement for ssh.
+func ansibleEnv(dir string) []string {
+	return append(os.Environ(), "HOME="+dir, "LC_ALL=C.UTF-8",
+		"ANSIBLE_SSH_EXECUTABLE="+dir+"/ssh", "ANSIBLE_SSH_TRANSFER_METHOD=piped", "ANSIBLE_PIPELINING=true", "ANSIBLE_PYTHON_INTERPRETER=/usr/bin/python3")
+}
+
 func (c *comparison) sh(ctx context.Context, script string) error {
-	env := append(os.Environ(), "PATH="+c.old+":"+os.Getenv("PATH"), "HOME="+c.dir, "KEY="+c.key, "LC_ALL=C.UTF-8",
-		"ANSIBLE_SSH_EXECUTABLE="+c.dir+"/ssh", "ANSIBLE_SSH_TRANSFER_METHOD=piped", "ANSIBLE_PIPELINING=true", "ANSIBLE_PYTHON_INTERPRETER=/usr/bin/python3")
+	env := append(ansibleEnv(c.dir), "PATH="+c.old+":"+os.Getenv("PATH"), "KEY="+c.key)
 	_, err := lab.Output(ctx, c.dir, env, "sh", "-ec", script)
 	return err
 }

@@ -1,0 +1,194 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/e2e/lab"
+)
+
+const patchRounds = 3
+
+// patchPlaybook is the equivalent of `theseus host patch`. It reboots with the same command.
+const patchPlaybook = `- hosts: all
+  serial: 1
+  gather_facts: false
+  tasks:
+    - ansible.builtin.apt: {update_cache: true, upgrade: dist}
+    - ansible.builtin.stat: {path: /run/reboot-required}
+      register: marker
+    - ansible.builtin.reboot: {reboot_command: systemctl reboot}
+      when: marker.stat.exists
+    - ansible.builtin.shell: "` + lab.StackHealthy + `"
+      register: health
+      until: health.rc == 0
+      retries: 300
+      delay: 1
+`
+
+// waitingSSH replaces ssh. It waits for a host that is booting, as a connection attempt would.
+const waitingSSH = `#!/bin/sh
+while [ $# -gt 2 ]; do shift; done
+for try in $(seq 100); do "$HOME/$1" true && exec "$HOME/$1" "$2"; sleep 0.1; done
+exit 255
+`
+
+// patching is one set of hosts that Theseus and a playbook patch in turn.
+type patching struct {
+	*lab.Stack
+	dir, password string
+}
+
+// patchCost holds a patch's duration and its effect on one client each of etcd and Redis.
+type patchCost struct {
+	took, etcdPause, redisPause time.Duration
+	lost                        int
+}
+
+// patch updates and reboots three hosts with etcd, Redis and nginx, alternately with Theseus and with Ansible.
+func patch(ctx context.Context, b *bench) (err error) {
+	if _, err := exec.LookPath("ansible-playbook"); err != nil || os.Geteuid() != 0 {
+		return errors.New("it needs root, mmdebstrap and ansible-playbook: run `make bench` as root on Debian")
+	}
+	root, err := b.builder.HostRoot(ctx)
+	if err != nil {
+		return err
+	}
+	p := patching{dir: filepath.Join(b.dir, filepath.Base(b.dir)+"-patch")}
+	network, err := lab.BootNetwork(ctx, p.dir, root, members)
+	defer func() { err = errors.Join(err, network.Close(context.WithoutCancel(ctx))) }()
+	if err != nil {
+		return err
+	}
+	if err := p.prepare(ctx, network, root, b.old); err != nil {
+		return err
+	}
+	var theseus, ansible []patchCost
+	for range patchRounds {
+		ours, err := p.round(ctx, func([]string) *exec.Cmd {
+			return p.CLI(ctx, p.Hosts[0], p.password, "host", "patch", "--yes", "--probation", "0")
+		})
+		if err != nil {
+			return err
+		}
+		theirs, err := p.round(ctx, func(order []string) *exec.Cmd { return p.playbook(ctx, order) })
+		if err != nil {
+			return err
+		}
+		theseus, ansible = append(theseus, ours), append(ansible, theirs)
+	}
+	patchTable(theseus, ansible).print(b)
+	return nil
+}
+
+func patchTable(theseus, ansible []patchCost) *table {
+	t := &table{title: fmt.Sprintf("a patch and a reboot of three hosts with etcd, Redis and nginx, compared with a playbook with serial: 1, medians of %d alternating rounds", patchRounds)}
+	took := func(c patchCost) float64 { return c.took.Seconds() }
+	etcd := func(c patchCost) float64 { return millis(c.etcdPause) }
+	redis := func(c patchCost) float64 { return millis(c.redisPause) }
+	pause := func(c patchCost) float64 { return max(etcd(c), redis(c)) }
+	lost := func(all []patchCost) (sum float64) {
+		for _, c := range all {
+			sum += float64(c.lost)
+		}
+		return sum
+	}
+	t.add("playbook, the leaders' hosts last", "%.1f s", median(ansible, took))
+	t.add("  longest pause of writes", "%.0f ms", median(ansible, pause))
+	t.add("    of etcd; of Redis", "%.0f; %.0f ms", median(ansible, etcd), median(ansible, redis))
+	t.add("  lost writes, all rounds", "%.0f", lost(ansible))
+	t.aim("Theseus, probation 0", "%.1f s", median(theseus, took), median(ansible, took))
+	t.aim("  longest pause of writes", "%.0f ms", median(theseus, pause), median(ansible, pause)/4)
+	t.add("    of etcd; of Redis", "%.0f; %.0f ms", median(theseus, etcd), median(theseus, redis))
+	t.aim("  lost writes, all rounds", "%.0f", lost(theseus), 0)
+	return t
+}
+
+// prepare installs the services and Theseus. Neither side waits for a balancer in front of nginx.
+func (p *patching) prepare(ctx context.Context, n *lab.Network, root, bin string) (err error) {
+	if p.password, err = n.SetUpTheseus(ctx, bin); err != nil {
+		return err
+	}
+	if p.Stack, err = n.InstallStack(ctx, root, lab.StackOptions{Election: time.Second, DownAfter: 5 * time.Second, Packages: []string{"python3-apt"}}); err != nil {
+		return err
+	}
+	err = errors.Join(os.WriteFile(p.dir+"/play.yml", []byte(patchPlaybook), 0o644), os.WriteFile(p.dir+"/ssh", []byte(waitingSSH), 0o755))
+	for _, h := range n.Hosts {
+		err = errors.Join(err, os.Symlink(h.Shell(), p.dir+"/"+h.IP))
+	}
+	return errors.Join(err, n.Each(ctx, "mkdir -p /etc/theseus/services; echo BALANCER_SECONDS=0 > /etc/theseus/services/nginx.env; theseus service register --yes; theseus host enable"))
+}
+
+func (p *patching) playbook(ctx context.Context, order []string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, "ansible-playbook", "-i", strings.Join(order, ","), "play.yml")
+	cmd.Dir, cmd.Env = p.dir, ansibleEnv(p.dir)
+	return cmd
+}
+
+// settle waits until the services are healthy, and Theseus has noticed that.
+func (p *patching) settle(ctx context.Context) error {
+	if err := p.AwaitHealthy(ctx); err != nil {
+		return err
+	}
+	return lab.Until(ctx, "the members to report healthy services", func() (bool, error) {
+		for _, service := range []string{"etcd", "nginx", "redis", "redis-sentinel"} {
+			out, err := p.CLI(ctx, p.Hosts[0], p.password, "service", "show", service, "-o", "json").Output()
+			if strings.Count(string(out), `"Healthy": true`) != members {
+				return false, err
+			}
+		}
+		return true, nil
+	})
+}
+
+// leadersLast returns the addresses of the hosts in the best order for a playbook. The primary of Redis comes last,
+// so that it is out only once.
+func (p *patching) leadersLast(ctx context.Context) []string {
+	var order []string
+	weight := map[string]int{}
+	for _, h := range p.Hosts {
+		order = append(order, h.IP)
+		for unit, w := range map[string]int{"etcd": 1, "redis-server": 2} {
+			if _, err := h.Run(ctx, lab.StackLeads[unit]); err == nil {
+				weight[h.IP] += w
+			}
+		}
+	}
+	slices.SortStableFunc(order, func(x, y string) int { return cmp.Compare(weight[x], weight[y]) })
+	return order
+}
+
+// round returns the hosts to the oldest builds and to empty databases, and times one patch.
+func (p *patching) round(ctx context.Context, command func(order []string) *exec.Cmd) (c patchCost, err error) {
+	if err := errors.Join(p.Downgrade(ctx), p.settle(ctx), p.Each(ctx, "etcdctl --command-timeout 1m del --prefix ''; redis-cli flushall")); err != nil {
+		return c, err
+	}
+	cmd, boots := command(p.leadersLast(ctx)), p.Hosts[0].Boots()
+	etcd, redis := lab.StartTraffic(ctx, lab.EtcdWriter(p.Dial, p.Addresses("2379"))), lab.StartTraffic(ctx, lab.RedisWriter(p.Dial, p.Addresses("26379")))
+	began := time.Now()
+	out, err := cmd.CombinedOutput()
+	c.took = time.Since(began)
+	if err == nil {
+		err = p.AwaitHealthy(ctx) // a pause may outlast the command
+	}
+	etcd.Stop()
+	if redis.Stop(); err != nil {
+		return c, fmt.Errorf("%s: %w\n%s", cmd, err, out)
+	}
+	for _, h := range p.Hosts {
+		if h.Boots() != boots+1 {
+			return c, fmt.Errorf("%s rebooted %s %d times", cmd, h.Name, h.Boots()-boots)
+		}
+	}
+	lost, err := p.Lost(ctx, etcd, redis)
+	c.etcdPause, c.redisPause, c.lost = etcd.Stall, redis.Stall, len(lost)
+	return c, errors.Join(err, p.CheckPatched(ctx))
+}
