@@ -112,7 +112,7 @@ type HostWork struct {
 	Stage  HostStage `json:"stage,omitempty"` // only during the step leaving
 	Since  string    `json:"since,omitempty"` // start of the stage, RFC 3339
 	Before Boot      `json:"before"`
-	After  Boot      `json:"after,omitzero"` // set when its turn has got to the probation
+	After  Boot      `json:"after,omitzero"` // set when its turn has got to the probation, or has failed
 }
 
 // HostStage is the part of its turn that a host is in.

@@ -79,7 +79,7 @@ func TestAdopt_OtherSigner(t *testing.T) {
 	f := installed(t)
 	_, err := f.adopt(f.build("1.0.0"), newKey(t).Public())
 	f.wantProblem(err, model.Refused, f.key.ID())
-	f.wantText(err.Error(), "adopt with --trusted-key")
+	f.wantText(err.Error(), "pin its public key with --trusted-key")
 	f.wantPlain()
 }
 

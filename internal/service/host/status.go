@@ -35,6 +35,11 @@ func pendingUpdates(ctx context.Context, c system.Config) (installed map[string]
 		if installed, err = system.Installed(ctx, c.Manager()); err != nil {
 			return nil, nil, err
 		}
+		if c.Manager().CheckLocks() == nil { // a running package manager leaves packages half installed for a moment
+			if err := c.Manager().Check(ctx); err != nil {
+				return installed, nil, err
+			}
+		}
 		if changes, err = c.Manager().Pending(ctx, c); err != nil {
 			return installed, nil, err
 		}
