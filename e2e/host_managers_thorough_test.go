@@ -81,13 +81,15 @@ func checkAptRefuses(t *testing.T, l hostLab) {
 }
 
 func checkAptSecurity(t *testing.T, l hostLab) {
-	l.publish(lab.Deb{Name: "notes", Version: "1.3.0"})
+	l.publish(lab.Deb{Name: "notes", Version: "1.3.0"}, lab.Deb{Name: "stuck", Version: "1"})
+	wantWords(t, l.theseus(6, "host patch --security --dry-run"), "no source of apt is a security archive")
 	must[string](t)(lab.Deb{Name: "library", Version: "2"}.Build(testContext(t), l.shared("security")))
 	l.on(l.Hosts[0], `cd /share/security; deb=library_2_all.deb
 		{ dpkg-deb --field $deb; echo "Filename: ./$deb"; echo "Size: $(stat -c %s $deb)"; echo "SHA256: $(sha256sum < $deb | cut -c -64)"; } > Packages
 		printf 'Label: Debian-Security\nSuite: stable-security\nDate: %s\nSHA256:\n %s %s Packages\n' "$(date -Ru)" $(sha256sum < Packages | cut -c -64) $(stat -c %s Packages) > Release`)
 	l.onEach("echo 'deb [trusted=yes] http://n1:8000/security ./' >> /etc/apt/sources.list")
 	wantWords(t, l.theseus(0, patchNow+" --security"), "n1, n2, n3: security updates installed")
+	wantWords(t, l.theseus(0, "host patch --security --dry-run"), "nothing to do")
 	l.wantVersions("library", everywhere("2"))
 	l.wantVersions("notes", everywhere("1.1.0"))
 }
@@ -128,6 +130,7 @@ func checkDnf(t *testing.T, l hostLab) {
 	wantWords(t, l.theseus(0, patchNow+" --security"), "n1, n2, n3: security updates installed")
 	wantRPMs("kv-1 library-1 notes-2 pinned-1")
 	l.wantOut(0)
+	wantWords(t, l.theseus(0, "host patch --security --dry-run"), "nothing to do")
 
 	wantWords(t, l.patchWithoutRepository(""), "n1, n2, n3: patched in part, restarted kv, updates of pinned were left out")
 	wantRPMs("kv-2 library-1 notes-2 pinned-1")

@@ -88,7 +88,7 @@ func effectiveOf(t *testing.T, c *lab.Cluster) map[string]string {
 	return all
 }
 
-func TestCapabilities_CannotRestore(t *testing.T) {
+func TestStage_RefusedIfCapabilitiesWouldBeLost(t *testing.T) {
 	t.Parallel()
 	c := onLowPort(t, 444, "cap_net_bind_service=ep")
 	before := clusterState(t, c)

@@ -3,6 +3,8 @@ package main
 import (
 	"encoding/json"
 	"io"
+	"math"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -89,7 +91,7 @@ maintenances need --exclude NAME, and every quorum must be able to spare a secon
 }
 
 func hostScheduleCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("schedule [WINDOW | off]", "Show, set or remove the window in which the cluster patches itself", 0, 1, nil)
+	c := cli.Leaf("schedule [WINDOW | off]", "Show, set or remove the window in which the cluster patches itself", 0, math.MaxInt, nil)
 	c.Long = c.Short + `.
 
 One patch starts each time the window opens, such as "Sun 02:00-05:00". If the window closes, the
@@ -97,7 +99,8 @@ current host finishes, and the others follow in the next one. A window without a
 that of this machine. theseus notify sends the result, or the reason why nothing was done.`
 	security := c.Flags().Bool("security", false, "install only security updates")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if len(args) == 0 || args[0] == "off" {
+		text := strings.Join(args, " ") // a window need not be quoted
+		if text == "" || text == "off" {
 			if err := cli.Without(c, "without a window", "security"); err != nil {
 				return err
 			}
@@ -105,12 +108,12 @@ that of this machine. theseus notify sends the result, or the reason why nothing
 		switch {
 		case len(args) == 0:
 			return a.Read(c, patchScheduleTable, "hosts/schedule")
-		case args[0] == "off":
+		case text == "off":
 			return a.With(c, func(api *client.Client) error {
 				return a.Tell(api.RemovePatchSchedule(c.Context()), "there is no patch schedule now; a patch that has started continues")
 			})
 		}
-		window, err := upgrade.Window(args[0])
+		window, err := upgrade.Window(text)
 		if err != nil {
 			return cli.Usage(c, err)
 		}

@@ -176,5 +176,10 @@ func register(ctx context.Context, a *cli.App, all []host.Registration) error {
 		a.Tell(nil, "registered %s in %s", r.Manifest.Name, r.File())
 		tellAll(a, notes)
 	}
+	for _, r := range all {
+		if warning := r.UnknownNeeds(); warning != "" {
+			a.Tell(nil, "warning: %s", warning)
+		}
+	}
 	return nil
 }

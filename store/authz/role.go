@@ -97,8 +97,8 @@ func author() role {
 	})}
 }
 
-// enroller matches a member that enrols a joiner. It does not match if the joiner is another existing member,
-// which has its own key.
+// enroller matches a member that enrols a joiner. It does not match if the joiner's ID belongs to another
+// member, so that no member can replace another's key.
 func enroller() role {
 	return role{"the member that received a join token, for a joiner that has no other key on record", about(func(c proposal, body fsm.MemberEnrol) (bool, error) {
 		if !c.byUser || body.Enrolment.Token == "" {

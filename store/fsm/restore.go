@@ -194,7 +194,7 @@ func endRestore(tx *bolt.Tx) error {
 
 func emptyBucket(tx *bolt.Tx, bucket []byte) error {
 	if err := tx.DeleteBucket(bucket); err != nil {
-		return fmt.Errorf("empty bucket %s: %w", bucket, err)
+		return fmt.Errorf("clear the bucket %s: %w", bucket, err)
 	}
 	_, err := tx.CreateBucket(bucket)
 	return err

@@ -89,7 +89,7 @@ func advice(err error) []string {
 	case errors.As(err, &e) && e.Code == http.StatusUnauthorized:
 		all = append(all, "log in with `theseus login`, or set THESEUS_KEY=user:password or THESEUS_TOKEN")
 	case errors.As(err, &authority):
-		all = append(all, "set the cluster's CA with THESEUS_CA_CERT or --ca-cert (every member has it as tls/ca.pem in its data directory), or accept any certificate with -k; after `theseus login` neither is needed, unless THESEUS_ENDPOINT is set")
+		all = append(all, "set the cluster's CA with THESEUS_CA_CERT or --ca-cert (every member has it as tls/ca.pem in its data directory), or accept any certificate with -k; after `theseus login` neither is needed, unless THESEUS_ENDPOINT is set; on a member's host, try sudo")
 	}
 	return all
 }

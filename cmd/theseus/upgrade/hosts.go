@@ -5,7 +5,9 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
+	"io/fs"
 	"maps"
 	"math"
 	"slices"
@@ -18,6 +20,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"
@@ -134,6 +137,9 @@ func (r *hostRun) stage(file string) (unstage func() error, err error) {
 		return nil, cli.Usage(r.c, errors.New("--security has no effect with FILE, whose debs do not say which are security updates"))
 	}
 	in, err := archive.Open(r.app, r.c, file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%w: expected a package of debs; a patch covers every host that --exclude does not name", err)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -189,6 +195,11 @@ func (r hostRun) plan() (model.HostPlan, json.RawMessage, error) {
 	plan, err := r.api.PlanHosts(r.c.Context(), r.order, r.options)
 	if err != nil {
 		return plan, nil, cli.Misread(r.c, err)
+	}
+	mayReboot := func(h model.PlannedHost) bool { return len(h.Packages) > 0 && !h.Reboot }
+	if r.order.Reboot == model.RebootIfNeeded && slices.ContainsFunc(plan.Hosts, mayReboot) {
+		plan.Findings = append(plan.Findings, model.Finding{Name: pass.FindingBoot, Severity: model.Advice,
+			What: "an update may ask for a reboot during its installation, and its host then reboots too", Remedy: "--no-reboot prevents that"})
 	}
 	raw, err := json.Marshal(plan)
 	return plan, raw, err

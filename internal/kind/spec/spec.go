@@ -70,7 +70,7 @@ type Words struct {
 	// Reverted says that a row's unit went back from one version to another.
 	Reverted func(row model.Progress, host, from, to string) string
 
-	// Step describes the current step of the turn's holder. The text follows the holder's name.
+	// Step says what the member that holds the turn is doing. The text is printed after that member's name.
 	Step func(up *model.Upgrade, row model.Progress, u Unit) string
 	// Turn says what the run waits for during a turn, and NextTurn between two turns.
 	Turn     func(up *model.Upgrade, row model.Progress, host string) string

@@ -87,9 +87,9 @@ func (p prover) loadedCopy(uses []proc.Use) string {
 	return ""
 }
 
-// otherVersion checks a library that a process has mapped from outside the trees, as happens when ldconfig
-// prefers another version. It returns the adopted library with the same soname, or "". For a baseline, any
-// version is accepted.
+// otherVersion detects that a process uses an outside copy of an adopted library, as when ldconfig prefers
+// another version. It returns the adopted library with the same soname. It returns "" if there is none, or if
+// the current tree is the copy that the adoption made.
 func (p prover) otherVersion(u proc.Use) string {
 	name := soname.FindString(filepath.Base(u.Path))
 	if name == "" || u.Kind != proc.Mapped || p.Baseline || tree.Within(u.Path, p.trees) {

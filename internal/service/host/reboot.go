@@ -90,6 +90,9 @@ func (l Local) Check(ctx context.Context, order model.HostRun) ([]model.Finding,
 	}
 	all, err := l.listRunning(ctx)
 	for _, r := range all {
+		if text := l.service(r.name).unknownNeeds(r.manifest); text != "" {
+			in.add(pass.FindingUnit, model.Advice, text, "")
+		}
 		if err := r.check(ctx, &in, reboots); err != nil {
 			return nil, err
 		}

@@ -8,7 +8,9 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -106,10 +108,14 @@ func (r Registration) Try(ctx context.Context) (p Probe, warnings []string, err 
 	if why == "" {
 		why = r.runner.run(ctx, m, manifest.Check, "THESEUS_NEW="+s.root).Failure
 	}
-	if why != "" {
+	missing := r.runner.missingPrograms(ctx, m, s.root)
+	switch {
+	case why != "" && len(missing) > 0:
+		return p, nil, refused("%s fails its probes: %s; %s", m.Name, why, strings.Join(missing, "; "))
+	case why != "":
 		return p, nil, refused("%s fails its probes: %s. Its commands read addresses and passwords from %s", m.Name, why, s.envFile())
 	}
-	warnings = append(shell.EnvWarnings(s.envFile()), r.runner.missingPrograms(ctx, m, s.root)...)
+	warnings = append(shell.EnvWarnings(s.envFile()), missing...)
 	if failure := r.runner.run(ctx, m, manifest.SafeToStop).Failure; failure != "" {
 		warnings = append(warnings, m.Name+" could not spare this instance now: "+failure)
 	}
@@ -125,4 +131,18 @@ func (r Registration) Register(ctx context.Context) (notes []string, err error) 
 		return nil, err
 	}
 	return r.service.enableHelper(ctx), nil
+}
+
+// UnknownNeeds returns a warning if the manifest needs a service that this host does not have, or "".
+func (r Registration) UnknownNeeds() string { return r.service.unknownNeeds(r.Manifest) }
+
+func (s service) unknownNeeds(m manifest.Service) string {
+	unknown := slices.DeleteFunc(slices.Clone(m.Needs), func(name string) bool {
+		other := service{s.root, name}
+		return other.registered() || exists(other.file(adoptionFile))
+	})
+	if len(unknown) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s needs %s, which is neither registered nor adopted on this host, so that orders no stop: check the name with `theseus service list`", m.Name, strings.Join(unknown, ", "))
 }

@@ -132,6 +132,7 @@ func (p *parser) block(mapping *yaml.Node, extra ...string) (block, error) {
 		case strings.HasPrefix(f.name, "/"):
 			return nil, f.errorf("a host path belongs to the files field: indent it below that field")
 		default:
+			known = slices.DeleteFunc(known, func(name string) bool { return p.registered && slices.Contains(packageOnly, name) })
 			return nil, f.errorf("there is no such field: use one of %s", strings.Join(known, ", "))
 		}
 	}

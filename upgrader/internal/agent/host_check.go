@@ -195,7 +195,7 @@ func (a *Agent) askHostCheck(ctx context.Context, m model.Member, order model.Ho
 	if err := a.Cluster.Call(ctx, m.ID, pathHostCheck, order, &found); err != nil {
 		found = []model.Finding{preflight.Hard(pass.FindingHelper, "its host could not be checked: "+ledger.Brief(peer.Silence(err)), "")}
 	}
-	if len(found) == 0 && rollout.HostObjection(now, model.Options{}, m.ID) == "" {
+	if !slices.ContainsFunc(found, func(f model.Finding) bool { return f.Severity == model.Hard }) && rollout.HostObjection(now, model.Options{}, m.ID) == "" {
 		for _, in := range m.Services {
 			answer, err := a.askHost(ctx, m.ID, in.Timeout, probeQuestion{Service: in.Service, Spare: true, Within: commandLimit})
 			if err == nil && answer.Needed != "" {

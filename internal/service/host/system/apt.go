@@ -31,6 +31,9 @@ var simulated = regexp.MustCompile(`(?m)^(Inst|Remv|Purg) ([a-z0-9][a-z0-9+.:-]*
 
 var securityOrigin = regexp.MustCompile(`(?i)[-/]security\b`)
 
+// securityArchive matches the label or the suite of such a source in `apt-cache policy`.
+var securityArchive = regexp.MustCompile(`(?im)^ +release .*[-/]security\b`)
+
 // parseSimulation returns the packages that apt would install, sorted, and those it would remove.
 func parseSimulation(output string) (changes []model.PackageChange, removed []string) {
 	for _, m := range simulated.FindAllStringSubmatch(output, -1) {

@@ -24,6 +24,9 @@ func (a apt) Resolve(ctx context.Context, p Patch, c Config, securityOnly bool) 
 		return nil, nil, fmt.Errorf("refresh the package lists: %w; repair the repository or its entry in /etc/apt", err)
 	}
 	pending, err := a.Pending(ctx, c)
+	if err == nil && securityOnly {
+		err = checkSecuritySource(ctx, pending, securityArchive, "no source of apt is a security archive", "apt-cache", "policy")
+	}
 	wanted, leftOut := choose(pending, securityOnly)
 	if err != nil || len(wanted) == 0 {
 		return nil, leftOut, err

@@ -123,6 +123,9 @@ func (d dnf) Resolve(ctx context.Context, p Patch, c Config, securityOnly bool) 
 		return nil, nil, fmt.Errorf("refresh the package lists: %w; repair the repository or its entry in /etc/yum.repos.d", err)
 	}
 	pending, err := d.Pending(ctx, c)
+	if err == nil && securityOnly {
+		err = checkSecuritySource(ctx, pending, anyAdvisory, "no repository of dnf has advisories", "dnf", "--quiet", "--cacheonly", "--setopt=cachedir="+dnfCache, "updateinfo", "list", "--all")
+	}
 	wanted, leftOut := choose(pending, securityOnly)
 	if err != nil || len(wanted) == 0 {
 		return nil, leftOut, err
@@ -146,6 +149,8 @@ func (d dnf) Resolve(ctx context.Context, p Patch, c Config, securityOnly bool) 
 }
 
 var (
+	// anyAdvisory matches a row of `dnf updateinfo list`.
+	anyAdvisory = regexp.MustCompile(`(?m)^[i ] \S+ +\S+ +\S+\.\w+$`)
 	// transactionPart matches a heading of dnf's table, and its rows.
 	transactionPart = regexp.MustCompile(`(?m)^([A-Z][\w/ ]*):\n((?: .*\n)+)`)
 	// transactionRow matches name, architecture, version, repository and size. dnf may wrap a row.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -115,6 +116,19 @@ func choose(pending []model.PackageChange, securityOnly bool) (wanted []model.Pa
 		}
 	}
 	return wanted, leftOut
+}
+
+// checkSecuritySource fails if updates are pending, and the host could not tell a security update among them. The
+// output of a program must match sign, and lack says what is missing otherwise.
+func checkSecuritySource(ctx context.Context, pending []model.PackageChange, sign *regexp.Regexp, lack, program string, args ...string) error {
+	if len(pending) == 0 || slices.ContainsFunc(pending, func(p model.PackageChange) bool { return p.Security }) {
+		return nil
+	}
+	out, err := run(ctx, program, args...)
+	if err == nil && !sign.MatchString(out) {
+		err = fmt.Errorf("%s, so it is not known which of its %s are for security: add the distribution's, or leave out --security", lack, model.Counted(len(pending), "update"))
+	}
+	return err
 }
 
 // byHand is the remedy for an update that a patch cannot install.

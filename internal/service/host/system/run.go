@@ -35,7 +35,7 @@ func run(ctx context.Context, program string, args ...string) (string, error) {
 }
 
 // cause matches the lines in which apt, dpkg and dnf say what is wrong.
-var cause = regexp.MustCompile(`^(E: |dpkg: |Err:| \S.* : (Depends|PreDepends|Breaks|Conflicts): | .* subprocess returned |[Ee]rror\b.*\w| Problem|  - |.* is a duplicate with )`)
+var cause = regexp.MustCompile(`^(E: |dpkg: | \S.* : (Depends|PreDepends|Breaks|Conflicts): | .* subprocess returned |[Ee]rror\b.*\w| Problem|  - |.* is a duplicate with )`)
 
 // quoteCause returns the first errors in a package manager's output, or else its end, as one line without passwords.
 func quoteCause(output string) string {
