@@ -48,7 +48,7 @@ func TestBackupSchedule(t *testing.T) {
 	}
 }
 
-func TestTroubles(t *testing.T) {
+func TestTroubles_ListsOpenTroubles(t *testing.T) {
 	m := memberAtLevel(t, fsm.Level)
 	m.want(t, "GET", "/api/v3/troubles", "", 200, "[]")
 	must(t, m.cluster, fsm.OpTroublesPut, fsm.TroublesPut{Open: []model.Trouble{{ID: "msg_1", Type: model.NoticeMemberDown, Hosts: []model.TroubledHost{{ID: "m2", Name: "n2"}}}}})

@@ -32,7 +32,7 @@ func TestGate_WaitsForStore(t *testing.T) {
 	m.want(t, "GET", "/readyz", "", 200, `{"status":"ready"}`)
 }
 
-func TestGate_ClientDisconnects(t *testing.T) {
+func TestGate_Returns503IfClientDisconnects(t *testing.T) {
 	m := newMember(t)
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
@@ -119,7 +119,7 @@ func TestDelete_OnLaggingMember(t *testing.T) {
 }
 
 // S11: a member whose store has stopped returns that error on every route, except those needed for repair.
-func TestS11_StoppedStoreRefuses(t *testing.T) {
+func TestGate_RefusesIfStoreStopped(t *testing.T) {
 	m := readyMember(t)
 	m.upgrader.profile = &model.Profile{Params: map[string]any{"status": "staged"}}
 	m.cluster.apply([]byte(`{"op":"from.the.future","id":"1","at":"","body":{}}`))

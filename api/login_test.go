@@ -78,7 +78,7 @@ func (m *member) late(t *testing.T, auth, method, path, body string, op fsm.Op, 
 	}
 }
 
-func TestLogin_EndsDuringBody(t *testing.T) {
+func TestLogin_RevokedWhileBodyIsSent(t *testing.T) {
 	m := memberWithUsers(t)
 	operator, token := passwordOf("operator", "operatoroperator"), users+"/operator/token"
 	for _, q := range []struct{ method, path, body string }{

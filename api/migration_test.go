@@ -119,7 +119,7 @@ func TestMigration_WritesWithPass(t *testing.T) {
 	}
 }
 
-func TestPass_AcceptedAsPassword(t *testing.T) {
+func TestMigrationPass_AcceptedAsPassword(t *testing.T) {
 	pass := newSecret()
 	m := migrating(t, pass)
 	basic := "Basic " + base64.StdEncoding.EncodeToString([]byte("job:"+pass))
@@ -132,7 +132,7 @@ func TestPass_AcceptedAsPassword(t *testing.T) {
 }
 
 // S29: writes of a superseded attempt are refused.
-func TestS29_StaleAttemptRefused(t *testing.T) {
+func TestMigration_StaleAttemptRefused(t *testing.T) {
 	pass, next := newSecret(), newSecret()
 	m := migrating(t, pass)
 	late := m.upgrader.passes[pass]
@@ -155,7 +155,7 @@ func TestS29_StaleAttemptRefused(t *testing.T) {
 	}
 }
 
-func TestPass_AllowsOnlyProfileRoutes(t *testing.T) {
+func TestMigrationPass_AllowsOnlyProfileRoutes(t *testing.T) {
 	pass := newSecret()
 	m := migrating(t, pass)
 	for _, r := range routes(t, m) {

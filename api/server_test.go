@@ -16,7 +16,7 @@ import (
 )
 
 // S3: no request is lost while successive servers take over the listener, as the daemon's binaries do.
-func TestS3_ServerSwapLosesNoRequest(t *testing.T) {
+func TestServerSwap_LosesNoRequest(t *testing.T) {
 	m := readyMember(t)
 	s := newSite(t)
 	m.want(t, "POST", "/api/v3/profiles", sent, 201, "")

@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/api/rest"
 )
 
-func TestShapes_TypesWithoutUserData(t *testing.T) {
+func TestAPIShapes_ContainNoUserData(t *testing.T) {
 	m := readyMember(t)
 	shapes, err := m.Shapes(t.Context())
 	if err != nil {
@@ -33,7 +33,7 @@ func TestShapes_TypesWithoutUserData(t *testing.T) {
 }
 
 // The brief lack of a leader during an election must not look like a removed route.
-func TestShapes_FailWhileRouteUnavailable(t *testing.T) {
+func TestAPIShapes_FailWhileRouteUnavailable(t *testing.T) {
 	m := readyMember(t)
 	m.cluster.noLead = true
 	shapes, err := m.Shapes(t.Context())
@@ -43,7 +43,7 @@ func TestShapes_FailWhileRouteUnavailable(t *testing.T) {
 }
 
 // A network request needs a login, even if it imitates an in-process one.
-func TestShapes_NetworkNeedsLogin(t *testing.T) {
+func TestAPIShapes_NetworkRequestNeedsLogin(t *testing.T) {
 	m := readyMember(t)
 	r := httptest.NewRequest(http.MethodGet, "/api/v3/profiles", http.NoBody)
 	w := httptest.NewRecorder()

@@ -60,7 +60,7 @@ func TestVerify_ReturnsReport(t *testing.T) {
 	m.want(t, "GET", path, "", 409, `{"Model":"system","Key":"upgrade/verify","Type":"GET","Messages":["the upgrade is in progress"],"Code":409}`)
 }
 
-func TestShapes_SkipVerify(t *testing.T) {
+func TestAPIShapes_OmitVerifyRoute(t *testing.T) {
 	shapes, err := readyMember(t).Shapes(t.Context())
 	if err != nil {
 		t.Fatal(err)

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestShownCA_WrongHost(t *testing.T) {
+func TestShownCA_RejectsCertificateOfOtherHost(t *testing.T) {
 	s := httptest.NewTLSServer(http.NotFoundHandler())
 	defer s.Close()
 	ca, err := ShownCA(t.Context(), s.URL)

@@ -69,7 +69,7 @@ func TestPlanHosts_DryRun(t *testing.T) {
 	}
 }
 
-func TestHosts_Answers(t *testing.T) {
+func TestHosts_DecodesResponses(t *testing.T) {
 	c, _ := recording(t, http.StatusOK, `[{"Name":"n1","NeedsReboot":"unknown","Maintenance":{"By":"ann"}}]`)
 	if all, err := c.Hosts(t.Context()); err != nil || len(all) != 1 || all[0].NeedsReboot != model.NeedUnknown || all[0].Maintenance.By != "ann" {
 		t.Errorf("%+v, %v", all, err)

@@ -9,7 +9,7 @@ import (
 )
 
 // A member whose disk hangs answers heartbeats and pings, and reports no failure.
-func TestLagging_HungDisk(t *testing.T) {
+func TestFollower_LagsWhenDiskHangs(t *testing.T) {
 	t.Parallel()
 	h := newCluster(t, 3)
 	asked, hung := h.members[1], h.members[2]

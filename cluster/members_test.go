@@ -148,8 +148,8 @@ func TestMembership_FrozenInUpgrade(t *testing.T) {
 	}
 }
 
-// Members may join during the soak, until a rollback is requested.
-func TestS21_JoinDuringSoak(t *testing.T) {
+// Members may join during the soak, until a rollback is requested (rule S21).
+func TestJoin_AllowedDuringSoak(t *testing.T) {
 	for by, wantErr := range map[string]string{"": "", "admin": "frozen while the upgrade to 1.1.0 is rolled back"} {
 		h := newCluster(t, 1)
 		h.withUpgrade(model.Upgrade{Phase: model.PhaseFinished, Options: model.Options{Soak: time.Hour}, Rollback: by})

@@ -15,8 +15,8 @@ import (
 const negativeWait = 2 * time.Second
 
 // A new leader does not know the earlier commits until its own first entry is committed. The test blocks that
-// entry.
-func TestS1_LeadingOnlyAfterBarrier(t *testing.T) {
+// entry (rule S1).
+func TestLeader_ReadyOnlyAfterFirstCommit(t *testing.T) {
 	h := newCluster(t, 1)
 	m := h.members[0]
 	m.write("before")

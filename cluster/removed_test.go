@@ -47,7 +47,7 @@ func rejoinAttempts(h *harness) map[string]func(*member) error {
 	}
 }
 
-func TestRemoved_CannotRejoin(t *testing.T) {
+func TestRemovedMember_CannotRejoin(t *testing.T) {
 	h := newCluster(t, 3)
 	out := h.members[2]
 	address := out.self.Raft
@@ -92,7 +92,7 @@ func TestRemoved_CannotRejoin(t *testing.T) {
 }
 
 // The previous protocol level does not record removals.
-func TestRemoved_BeforeLevelUpgrade(t *testing.T) {
+func TestRemove_BeforeProtocolLevelIsRaised(t *testing.T) {
 	h := newClusterAt(t, fsm.FirstLevel, 3)
 	out := h.members[2]
 	h.sameRecords()
@@ -112,7 +112,7 @@ func TestRemoved_BeforeLevelUpgrade(t *testing.T) {
 }
 
 // With an open Raft connection, a removed member could pose as the leader.
-func TestRemoved_RaftConnectionsClosed(t *testing.T) {
+func TestRemove_ClosesRaftConnections(t *testing.T) {
 	h := newCluster(t, 3)
 	out, other := h.members[2], h.members[1]
 	h.sameRecords()

@@ -31,7 +31,7 @@ func (m *member) setAside(j join.Invitation) (dirs []string, err error) {
 	return dirs, err
 }
 
-func TestSetAside_JoinOtherCluster(t *testing.T) {
+func TestJoin_OtherClusterSetsDataAside(t *testing.T) {
 	here, there := newCluster(t, 2), newCluster(t, 1)
 	m := there.members[0]
 	m.write("mine")
@@ -75,7 +75,7 @@ func TestSetAside_SameCluster(t *testing.T) {
 	}
 }
 
-func TestSetAside_MultiMemberRefused(t *testing.T) {
+func TestJoin_RefusedForMemberOfLargerCluster(t *testing.T) {
 	here, there := newCluster(t, 1), newCluster(t, 3)
 	m := there.members[1]
 	must(t, m.node.ReadIndex(there.ctx())) // so that it has the third member's record
@@ -88,7 +88,7 @@ func TestSetAside_MultiMemberRefused(t *testing.T) {
 
 // A joiner can be refused at enrolment or when it asks to be added. Either way its data is restored. If the
 // process is killed first, the next start restores it.
-func TestSetAside_RestoredAfterRefusal(t *testing.T) {
+func TestJoin_RefusalRestoresOldData(t *testing.T) {
 	for accepted := range 4 {
 		accepted, killed := accepted%2, accepted > 1
 		here, there := newCluster(t, 1), newCluster(t, 1)

@@ -168,7 +168,7 @@ func TestJoinToken_ExpiresAfterEnrol(t *testing.T) {
 }
 
 // A peers file may omit a member that has only lost its log. It can rejoin even after its token has expired.
-func TestJoin_OmittedMemberReturns(t *testing.T) {
+func TestJoin_MemberOmittedFromPeersFileRejoins(t *testing.T) {
 	h := newCluster(t, 2)
 	token, _, err := h.members[0].node.NewJoinToken(h.ctx(), 0, 0)
 	must(t, err)

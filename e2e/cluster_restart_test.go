@@ -56,7 +56,7 @@ func metricsPublic(t *testing.T, c *lab.Cluster, m *lab.Member) bool {
 	return must[lab.Answer](t)(anonymous.Do(testContext(t), m, get("/metrics"))).Status == http.StatusOK
 }
 
-func TestRestart_TypoThenChangedSetting(t *testing.T) {
+func TestRestart_RefusesBadSettingAppliesGoodOne(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, withConfigFile)
 	ctx, n1, n3 := testContext(t), c.Members[0], c.Members[2]

@@ -55,7 +55,7 @@ func TestRestart_UpgradeAndLostLeader(t *testing.T) {
 
 // If the settings become invalid after the check, the rolling restart stops. The member keeps serving, and
 // its post hook runs.
-func TestRestart_LateFailures(t *testing.T) {
+func TestRestart_StopsIfSettingsBreakAfterCheck(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, withConfigFile)
 	ctx, m := testContext(t), followers(t, c)[0]

@@ -61,7 +61,7 @@ func (in *inbox) await(t *testing.T, kind, member string) {
 
 // Each kind of trouble causes one notification when it begins and one when it ends, even across a change of
 // leader. A busy machine may cause other troubles, whose notifications must come in pairs too.
-func TestTroubles(t *testing.T) {
+func TestTroubles_NotifiedAtStartAndEnd(t *testing.T) {
 	t.Parallel()
 	c, kv := newKV(t, func(p *lab.Plan) { p.Env = append(p.Env, "THESEUS_TROUBLE_GRACE=1s") })
 	ctx := testContext(t)

@@ -51,7 +51,7 @@ var (
 	onReleases = []document{{"install.md#Verify a release", ""}} // in a directory with what `make release` publishes
 )
 
-func TestQuickstart_Pasted(t *testing.T) {
+func TestQuickstart_CommandsWork(t *testing.T) {
 	t.Parallel()
 	dir := sourceCopy(t)
 	t.Cleanup(func() { check(t, lab.KillBelow(context.WithoutCancel(t.Context()), "the quickstart's members", dir)) })
@@ -87,7 +87,7 @@ grep -q started try/n1/log
 	check(t, err)
 }
 
-func TestDocs_Pasted(t *testing.T) {
+func TestDocs_CommandsWork(t *testing.T) {
 	t.Parallel()
 	dir, env := sourceCopy(t), []string{"PATH=" + binaries(t, v100) + ":" + os.Getenv("PATH"), "HOME=" + t.TempDir()}
 	env = append(env, goCaches(t)...)

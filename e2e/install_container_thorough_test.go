@@ -18,7 +18,7 @@ ip link set lo up
 mount -t cgroup2 cgroup2 /sys/fs/cgroup
 exec bash -euvo pipefail "$0"`
 
-func TestContainers_Pasted(t *testing.T) {
+func TestContainerGuide_CommandsWork(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	check(t, os.Symlink(filepath.Join(builder.Root(), "docs"), filepath.Join(dir, "docs")))

@@ -31,7 +31,7 @@ systemctl start --no-block etcd`
 
 // The test follows the steps of docs/install.md. node3 installs the tar.gz instead of the deb, and its first
 // attempts fail.
-func TestInstall_Pasted(t *testing.T) {
+func TestInstallGuide_CommandsWork(t *testing.T) {
 	t.Parallel()
 	const tar, home = "theseus-1.4.0-linux-amd64", "export HOME=/root THESEUS_PROBATION=1s\n"
 	etcd := fromDebian(t, "etcd-server", "etcd-client")

@@ -38,7 +38,7 @@ func TestCanary_FailureStopsRollout(t *testing.T) {
 }
 
 // The rollout halts, and the member on which the new version is broken reverts automatically.
-func TestHalt_RevertsBrokenMember(t *testing.T) {
+func TestHaltedRollout_RevertsBrokenMember(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
 	ctx := testContext(t)

@@ -27,7 +27,8 @@ func done(c *lab.Cluster, s lab.Status) (all []*lab.Member) {
 	return all
 }
 
-func TestS8_OlderLeaderHandsOver(t *testing.T) {
+// Covers rule S8 of docs/dev/protocol.md.
+func TestOlderLeader_TransfersLeadership(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
 	ctx := testContext(t)
@@ -50,7 +51,8 @@ func TestS8_OlderLeaderHandsOver(t *testing.T) {
 	}
 }
 
-func TestS5_DoneButOldBinaryUpgradesAgain(t *testing.T) {
+// Covers rule S5 of docs/dev/protocol.md.
+func TestDoneMember_UpgradedAgainIfOnOldBinary(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
 	ctx := testContext(t)

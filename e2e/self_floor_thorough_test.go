@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// An older member leads if none at the minimum leader version is available.
-func TestS8_OlderLeaderAsLastResort(t *testing.T) {
+// An older member leads if none at the minimum leader version is available (rule S8).
+func TestOlderLeader_LeadsIfNoNewerIsAvailable(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 5 })
 	ctx := testContext(t)
@@ -37,7 +37,8 @@ func TestS8_OlderLeaderAsLastResort(t *testing.T) {
 	}
 }
 
-func TestS5_FailedOnNewBinaryReverts(t *testing.T) {
+// Covers rule S5 of docs/dev/protocol.md.
+func TestFailedMember_RevertedIfOnNewBinary(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
 	ctx := testContext(t)

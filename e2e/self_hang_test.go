@@ -31,7 +31,7 @@ func inProbation(t *testing.T, c *lab.Cluster) *lab.Member {
 
 // A frozen process looks like a hung build, so the build is reverted and recorded as bad. Force overrides
 // that.
-func TestProbation_FrozenThenForced(t *testing.T) {
+func TestProbation_FrozenBuildRevertedThenForced(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Prepare = setcap(caps) })
 	ctx := testContext(t)

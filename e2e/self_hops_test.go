@@ -115,7 +115,7 @@ func TestHops_Service(t *testing.T) {
 }
 
 // If --hold stopped the last hop, the same command without --hold completes it.
-func TestHops_HeldLastHop(t *testing.T) {
+func TestHops_RerunCompletesHeldLastHop(t *testing.T) {
 	t.Parallel()
 	h := kvHopper(t, single)
 	h.publish(t, 0)

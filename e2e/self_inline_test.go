@@ -10,7 +10,7 @@ import (
 
 const inlinePath = "/api/v3/system/upgrade"
 
-func TestSingleStep_OneMember(t *testing.T) {
+func TestSingleStepUpgrade_OneMember(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 1 })
 	ctx := testContext(t)
@@ -33,7 +33,7 @@ func TestSingleStep_OneMember(t *testing.T) {
 	}
 }
 
-func TestSingleStep_RefusedInCluster(t *testing.T) {
+func TestSingleStepUpgrade_RefusedInCluster(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 2 })
 	ctx := testContext(t)

@@ -31,7 +31,7 @@ func (k keyring) install(name, signer string, flags ...string) string {
 	return file
 }
 
-func TestKeys_AllLost(t *testing.T) {
+func TestKeys_AllSigningKeysLost(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 1 })
 	ctx, m := testContext(t), c.Members[0]

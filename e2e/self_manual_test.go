@@ -63,7 +63,7 @@ func awaitInfoErrors(t *testing.T, c *lab.Cluster, m *lab.Member, words ...strin
 }
 
 // Follows docs/manual-upgrade.md, because a member in a container refuses a rolling upgrade.
-func TestManual_ContainerMember(t *testing.T) {
+func TestManualUpgrade_ContainerMember(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Prepare = setcap(caps) })
 	ctx := testContext(t)
@@ -114,7 +114,7 @@ func TestManual_ContainerMember(t *testing.T) {
 	}
 }
 
-func TestManual_ReplacedBinary(t *testing.T) {
+func TestManualUpgrade_ReplacedBinary(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 1 })
 	ctx := testContext(t)

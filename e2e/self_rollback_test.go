@@ -134,7 +134,7 @@ func TestPause_ResumeSkipsDone(t *testing.T) {
 	refused(t, a, http.StatusConflict, "only one in progress can be paused")
 }
 
-func TestDeadMember_NeedsDecision(t *testing.T) {
+func TestDeadMember_NeedsOperatorDecision(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
 	ctx := testContext(t)
@@ -171,7 +171,7 @@ func TestDeadMember_NeedsDecision(t *testing.T) {
 }
 
 // Clusters of one or two voters lose quorum at each restart, which rule S16 allows.
-func TestS16_RollbackWithoutSpareVoter(t *testing.T) {
+func TestRollback_WorksWithoutSpareVoter(t *testing.T) {
 	t.Parallel()
 	for _, size := range []int{1, 2} {
 		t.Run(strconv.Itoa(size), func(t *testing.T) {

@@ -67,7 +67,7 @@ const (
 	gatedStop = `'ExecStopPost=/bin/sh -c "touch /run/stopped; while [ -e /run/gate ]; do sleep 0.05; done"'`
 )
 
-func TestUnits_Companions(t *testing.T) {
+func TestUnits_DependentsStopAndStartWithService(t *testing.T) {
 	t.Parallel()
 	newUnitHost(t, v100).runCases([]unitCase{
 		{"dependents", `other requires Requires=app.service; other part PartOf=app.service; other bound BindsTo=app.service After=app.service
@@ -113,7 +113,7 @@ func TestUnits_Health(t *testing.T) {
 	})
 }
 
-func TestUnits_Soak(t *testing.T) {
+func TestUnits_FailureDuringSoak(t *testing.T) {
 	t.Parallel()
 	newUnitHost(t, v100).runCases([]unitCase{
 		{"a death", `app [Service] Restart=always RestartSec=0; stage; soaking; systemctl kill -s KILL app; await 'status | grep -q "^n1 *reverted"'; status`,
@@ -202,7 +202,7 @@ func TestUnits_Findings(t *testing.T) {
 }
 
 // The root helper is not upgraded with the cluster.
-func TestUnits_ReleasedHelper(t *testing.T) {
+func TestUnits_WorkWithOlderRootHelper(t *testing.T) {
 	t.Parallel()
 	first := released.All[slices.IndexFunc(released.All, func(r released.Release) bool { return r.Level == 7 })]
 	newUnitHost(t, buildOf(first, "1.0.0")).runCases([]unitCase{

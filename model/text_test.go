@@ -17,7 +17,7 @@ func TestStamp_SortsChronologically(t *testing.T) {
 	}
 }
 
-func TestCounted_Singular(t *testing.T) {
+func TestCounted_UsesSingularForOne(t *testing.T) {
 	for n, want := range map[int]string{0: "0 members", 1: "1 member", 3: "3 members"} {
 		if got := Counted(n, "member"); got != want {
 			t.Errorf("got %s, want %s", got, want)

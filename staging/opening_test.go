@@ -50,7 +50,7 @@ func proofOffset(t *testing.T, archive []byte) int {
 	return -1
 }
 
-func TestOpening_ProofFirst(t *testing.T) {
+func TestOpening_ReadsProofBeforeBinaries(t *testing.T) {
 	key, _ := newKey(t)
 	other, _ := newKey(t)
 	dirs := bins(t, "linux/amd64")
@@ -76,7 +76,7 @@ func TestOpening_ProofFirst(t *testing.T) {
 
 // Opening ignores a proof that comes after the binaries, which is where older releases and other tools put
 // it.
-func TestOpening_ProofLast(t *testing.T) {
+func TestOpening_IgnoresProofAfterBinaries(t *testing.T) {
 	key, _ := newKey(t)
 	for _, format := range formats {
 		archive := proofLast(t, &key, format)

@@ -232,7 +232,7 @@ func TestDigest_SameEntries(t *testing.T) {
 }
 
 // OpAct must not wrap an internal command.
-func TestApply_ActWithInternalOp(t *testing.T) {
+func TestApply_StopsIfActWrapsInternalCommand(t *testing.T) {
 	s := newMember(t)
 	c := fsm.New(fsm.OpAct, fsm.Act{Actor: model.Actor{By: "admin", From: "192.0.2.1", Through: "n1"}, Op: fsm.OpClusterLevel, Body: fsm.New(fsm.OpClusterLevel, fsm.ClusterLevel{Level: 9}).Body})
 	if a := s.Apply([]Entry{{Index: 1, Term: 1, Data: c.Encode()}})[0]; a.Err() == nil || s.Fault() == nil {

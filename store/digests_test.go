@@ -65,7 +65,7 @@ func TestDigestAt_AnyBatching(t *testing.T) {
 	}
 }
 
-func TestUpToMark_IgnoresLookalikes(t *testing.T) {
+func TestDigestMark_OrdinaryEntryIsNotMark(t *testing.T) {
 	s := newMember(t)
 	s.mustCommit(commandAt(1, profile("state.Digest")), commandAt(2, profile("b")))
 	if _, mark := upToMark([]Entry{{Index: 1, Data: profile(`"op":"state.Digest"`).Encode()}, {Index: 2, Data: []byte("state.Digest")}}, 0); mark {
@@ -113,7 +113,7 @@ func TestDigests_StopOnClose(t *testing.T) {
 }
 
 // The digest covers the records at exactly the requested index, even in the middle of a batch.
-func TestWantDigest(t *testing.T) {
+func TestWantDigest_CoversExactlyRequestedIndex(t *testing.T) {
 	logs := []*raft.Log{commandAt(1, profile("a")), commandAt(2, profile("b")), commandAt(3, profile("c"))}
 	alone := newMember(t)
 	alone.mustCommit(logs[:2]...)

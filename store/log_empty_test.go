@@ -10,7 +10,7 @@ import (
 )
 
 // Regression: deleting a log of several leaves at once made bbolt's cursor loop forever.
-func TestLog_DeleteManyLeaves(t *testing.T) {
+func TestLog_DeleteRangeAcrossManyPages(t *testing.T) {
 	s, err := Open(t.TempDir(), Options{})
 	if err != nil {
 		t.Fatal(err)

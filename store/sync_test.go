@@ -66,7 +66,7 @@ func TestApply_ControlStateSynced(t *testing.T) {
 	}
 }
 
-func TestSteered_IgnoresUserData(t *testing.T) {
+func TestSteered_DoesNotFireForUserData(t *testing.T) {
 	s := newMember(t)
 	s.mustCommit(configAt(1, "n1"), clusterInit(fsm.Level))
 	for i, c := range []struct {

@@ -15,7 +15,7 @@ func (e *fakePulse) Beat(time.Duration)          { e.beats++ }
 func (e *fakePulse) Leaving(time.Duration) error { return nil }
 
 // A member with a stalled main loop still serves requests, so requests must not count as heartbeats (S6).
-func TestS6_RequestDoesNotCountAsHeartbeat(t *testing.T) {
+func TestHeartbeat_NotTriggeredByRequests(t *testing.T) {
 	u, _ := scheduledFor(t, time.Hour, "")
 	e := &fakePulse{}
 	u.loop = health.NewLoop(e)

@@ -326,7 +326,7 @@ func TestCanary_RollbackTestErrors(t *testing.T) {
 	}
 }
 
-func TestApart_ListsDivergedMembers(t *testing.T) {
+func TestCompareRecords_ListsDivergedMembers(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2", "n3")
 	leader := c.members["n1"].up
 	compare := func() ([]string, error) { return leader.comparer.Apart(t.Context(), c.look("n1")) }
@@ -416,7 +416,7 @@ func TestKeepCopy_Lifecycle(t *testing.T) {
 	}
 }
 
-func TestKeepCopy_NotAfterStart(t *testing.T) {
+func TestKeepCopy_SkippedAfterUpgradeStarts(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	p := c.look("n1")
 	p.Upgrade.Phase = model.PhaseRolling

@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-func TestArm_DiskFull(t *testing.T) {
+func TestPrepareSwap_DiskFull(t *testing.T) {
 	t.Parallel() // it sleeps between retries
 	c := newFleet(t, "", "n1", "n2", "n3")
 	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: c.look("n1").Upgrade.Members})

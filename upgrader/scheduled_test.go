@@ -136,7 +136,7 @@ func TestSchedule_DroppedWhenLate(t *testing.T) {
 	}
 }
 
-func TestSchedule_WindowNeverLate(t *testing.T) {
+func TestSchedule_WithWindowIsNotDroppedAsLate(t *testing.T) {
 	u, l := scheduledFor(t, -24*time.Hour, "00:00-24:00")
 	l.down = errors.New("n1 is down")
 	if _, up := startDue(t, u); up.Schedule == nil {

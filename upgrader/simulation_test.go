@@ -492,7 +492,7 @@ func TestSim_FailedRollback(t *testing.T) {
 }
 
 // S8: members of either version are elected at any moment, in both directions.
-func TestSim_FloorUnderElections(t *testing.T) {
+func TestSim_MinLeaderVersionDuringElections(t *testing.T) {
 	c := emptyRecords(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		roll := rapidRoll(rt)

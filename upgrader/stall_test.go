@@ -15,7 +15,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-func TestS37_StalledMigrationPaused(t *testing.T) {
+// Covers rule S37 of docs/dev/protocol.md.
+func TestMigration_PausedWhenStalled(t *testing.T) {
 	at := func(change func(*model.Upgrade)) *model.Upgrade {
 		return sample.Asking(sample.Bringing(model.PhaseMigrating), change)
 	}
@@ -47,7 +48,8 @@ func TestS37_StalledMigrationPaused(t *testing.T) {
 	}
 }
 
-func TestS7_StallSurvivesLeaderChange(t *testing.T) {
+// Covers rule S7 of docs/dev/protocol.md.
+func TestMigration_StallTimerSurvivesLeaderChange(t *testing.T) {
 	up, job, begin := sample.Bringing(model.PhaseMigrating), sample.Holding(sample.JobAt(sample.Form, model.JobRunning, 600, 1000)), time.Now()
 	var first, second rollout.Clock
 	rollout.Idled(&first, up, &job, begin)

@@ -12,7 +12,7 @@ import (
 )
 
 // The binary was unpacked at staging, and its signing key was revoked afterwards.
-func TestArm_RevokedKey(t *testing.T) {
+func TestPrepareSwap_RevokedKey(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2", "n3")
 	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: c.look("n1").Upgrade.Members})
 	c.done(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: stagedID, From: model.PhaseChecking, To: model.PhaseRolling})

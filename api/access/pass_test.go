@@ -13,7 +13,7 @@ import (
 
 // A migration sends frequent requests with its pass. They must not cause other clients at the same address to
 // be throttled.
-func TestPass_NotCountedAsFailure(t *testing.T) {
+func TestMigrationPass_NotCountedAsFailedLogin(t *testing.T) {
 	pass := newSecret()
 	m := newMember(t)
 	m.passes[pass] = model.Pass{Job: "j1", Epoch: 1, Action: "item-form"}
@@ -28,7 +28,7 @@ func TestPass_NotCountedAsFailure(t *testing.T) {
 }
 
 // A job's write may contain only profile commands: any other command would stop every member.
-func TestPass_OnlyProfileCommands(t *testing.T) {
+func TestMigrationPass_AllowsOnlyProfileCommands(t *testing.T) {
 	pass := &model.Pass{Job: "j1", Epoch: 1, Action: "item-form"}
 	r := httptest.NewRequest("POST", "/", nil).WithContext(context.WithValue(t.Context(), passKey{}, pass))
 	if _, err := command(r, fsm.OpTokenPut, fsm.TokenPut{}); model.KindOf(err) != model.Forbidden {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestFits_AcceptsOnlyCorrectPassword(t *testing.T) {
+func TestHash_MatchesOnlyCorrectPassword(t *testing.T) {
 	phc := New("secret")
 	if other := New("secret"); other == phc {
 		t.Errorf("two hashes are the same: no salt")
@@ -20,7 +20,7 @@ func TestFits_AcceptsOnlyCorrectPassword(t *testing.T) {
 	}
 }
 
-func TestFits_UnsupportedHash(t *testing.T) {
+func TestHash_UnsupportedFormat(t *testing.T) {
 	good := New("x")
 	for _, phc := range []string{"", "secret", "$2b$10$abc", strings.Replace(good, "v=19", "v=16", 1),
 		strings.Replace(good, "m=19456", "m=99999999", 1), strings.Replace(good, "t=2", "t=0", 1),

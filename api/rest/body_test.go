@@ -93,7 +93,7 @@ func TestBody_ResponseWhileSending(t *testing.T) {
 }
 
 // Waiting for a client that already has its response would delay the restart by ten seconds.
-func TestDrain_SkipsAnsweredClient(t *testing.T) {
+func TestDrain_DoesNotWaitForAnsweredClient(t *testing.T) {
 	s := newSite(t, 0, func(http.Header, *http.Request) (int, any, error) {
 		return 0, nil, model.Problemf(model.Refused, "nobody takes this")
 	})

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestAgreed_NeedsMajority(t *testing.T) {
+func TestAgreedTime_NeedsMajority(t *testing.T) {
 	of := func(hours ...int) (all []reading) {
 		for _, h := range hours {
 			all = append(all, reading{name: "other", ahead: time.Duration(h) * time.Hour})

@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-func TestQuiet_DelaysOnlyIdleAppends(t *testing.T) {
+func TestAppendEntries_DelayedOnlyWhenIdle(t *testing.T) {
 	all := func(term, end uint64) *raft.AppendEntriesRequest {
 		return &raft.AppendEntriesRequest{Term: term, PrevLogEntry: end, LeaderCommitIndex: end}
 	}

@@ -213,7 +213,7 @@ func TestReceive_FrozenSnapshotSender(t *testing.T) {
 	})
 }
 
-func TestNotAppending_Refusals(t *testing.T) {
+func TestAppendStall_DetectedByRefusals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, _ := followerWithTail(t)
 		r.appendEntries(appendAfter(30, 3, nil))
@@ -228,7 +228,7 @@ func TestNotAppending_Refusals(t *testing.T) {
 	})
 }
 
-func TestNotAppending_HeartbeatsAlone(t *testing.T) {
+func TestAppendStall_HeartbeatsWithoutEntries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, _ := followerWithTail(t)
 		beatFor := func(long time.Duration, bytes int) {
@@ -258,7 +258,7 @@ func (a appliedAt) Applied() uint64 { return uint64(a) }
 
 // A follower must not treat a newly elected leader as silent: it would start an election, depose that leader,
 // and then lose the election.
-func TestReceive_NewLeaderIsNotSilent(t *testing.T) {
+func TestReceive_NewLeaderNotTreatedAsSilent(t *testing.T) {
 	for name, first := range map[string]func(receiver) raft.RPCResponse{
 		"append":   func(r receiver) raft.RPCResponse { return r.appendEntries(appendAfter(2, 1, entries(3, 5, 3))) },
 		"snapshot": func(r receiver) raft.RPCResponse { return r.installSnapshot(snapshotAt(5, 3), strings.NewReader("x")) },

@@ -30,7 +30,7 @@ func (l *secondWriteFails) SetUint64(key []byte, value uint64) error {
 	return l.write(key, func() error { return l.Log.SetUint64(key, value) })
 }
 
-func TestVote_HalfWritten(t *testing.T) {
+func TestVote_PartialWriteGrantsNoSecondVote(t *testing.T) {
 	r, log := followerWithTail(t)
 	granted := func(address string, term, lastIndex uint64) bool {
 		q := &raft.RequestVoteRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, Addr: []byte(address)},

@@ -3,7 +3,7 @@ package health
 import "testing"
 
 // After a member has been silent for busyLimit, its pings get the short timeout.
-func TestSilence_ShortensTimeout(t *testing.T) {
+func TestPing_ShorterTimeoutForSilentMember(t *testing.T) {
 	var s silence
 	for range 4 {
 		s.note("n3", false, PingLimit)

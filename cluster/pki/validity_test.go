@@ -13,7 +13,7 @@ const day = 24 * time.Hour
 
 // The clock is wrong during one start, in either direction. Members with correct clocks must accept the
 // certificates before, during and after it.
-func TestRenew_WrongClockOnce(t *testing.T) {
+func TestRenew_SurvivesOneStartWithWrongClock(t *testing.T) {
 	real := earliestTime.Add(1000 * day)
 	for _, wrong := range []time.Time{
 		real.Add(100 * day), real.Add(300 * day), real.Add(20 * time.Hour), real.Add(-20 * time.Hour), real.Add(-100 * day), time.Unix(0, 0),

@@ -11,7 +11,7 @@ import (
 
 // Anyone can create a key and claim a member ID. Their request is read in order to refuse it, so its size
 // must be limited.
-func TestTurnAway_HeaderLimit(t *testing.T) {
+func TestUnknownClient_HeaderSizeIsLimited(t *testing.T) {
 	ca, members := newCA(t), roster{}
 	member := open(t, ca, members, "member", true)
 	member.port.keys.Known = func(string) (key string, ca bool) { return "", false }

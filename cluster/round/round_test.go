@@ -12,7 +12,7 @@ import (
 )
 
 // A round in progress may already have read its value, so a new caller must get a later round.
-func TestAsk_ResultIsFresh(t *testing.T) {
+func TestRound_ResultIsFresh(t *testing.T) {
 	var now atomic.Int64
 	r := Of(func() (int64, error) {
 		seen := now.Load()
@@ -36,7 +36,7 @@ func TestAsk_ResultIsFresh(t *testing.T) {
 	all.Wait()
 }
 
-func TestAsk_WaitersShareRound(t *testing.T) {
+func TestRound_SharedByConcurrentCallers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		rounds := 0
 		r := Of(func() (int, error) {

@@ -68,7 +68,7 @@ func (p *fakeCluster) send(t *testing.T, try func(ctx context.Context, leader st
 	return tried, err
 }
 
-func TestThrough_FollowsRedirect(t *testing.T) {
+func TestRouter_FollowsRedirect(t *testing.T) {
 	p := &fakeCluster{leader: "a"}
 	tried, err := p.send(t, func(_ context.Context, leader string) error {
 		if leader == "a" {
@@ -81,7 +81,7 @@ func TestThrough_FollowsRedirect(t *testing.T) {
 	}
 }
 
-func TestThrough_WaitsForLeader(t *testing.T) {
+func TestRouter_WaitsForLeader(t *testing.T) {
 	p := &fakeCluster{}
 	tried, err := p.send(t, func(_ context.Context, leader string) error {
 		if now, led := p.Leader(); led && now == leader {
@@ -96,7 +96,7 @@ func TestThrough_WaitsForLeader(t *testing.T) {
 }
 
 // A suspended or disconnected leader does not close its connections.
-func TestThrough_SilentLeader(t *testing.T) {
+func TestRouter_UnresponsiveLeader(t *testing.T) {
 	p := &fakeCluster{leader: "a", silent: "a"}
 	tried, err := p.send(t, func(ctx context.Context, leader string) error {
 		if leader != "a" {
@@ -110,7 +110,7 @@ func TestThrough_SilentLeader(t *testing.T) {
 	}
 }
 
-func TestThrough_RefusalIsNotRetried(t *testing.T) {
+func TestRouter_DoesNotRetryRefusal(t *testing.T) {
 	p := &fakeCluster{leader: "a"}
 	tried, err := p.send(t, func(context.Context, string) error { return model.Problemf(model.Conflict, "no") })
 	if model.KindOf(err) != model.Conflict || len(tried) != 1 {
@@ -118,7 +118,7 @@ func TestThrough_RefusalIsNotRetried(t *testing.T) {
 	}
 }
 
-func TestThrough_Shutdown(t *testing.T) {
+func TestRouter_CallDuringShutdown(t *testing.T) {
 	lifetime, end := context.WithCancel(t.Context())
 	p := &fakeCluster{changed: make(chan struct{})}
 	r := Router{Self: "c", Raft: p, Health: p, Life: lifetime}
@@ -164,7 +164,7 @@ func TestTimeout_LocalWriteInDoubt(t *testing.T) {
 
 // A newly elected member serves as leader only after its barrier entry is committed. Trying the other members
 // meanwhile could reach the dead former leader.
-func TestThrough_RetriesElectedMember(t *testing.T) {
+func TestRouter_RetriesElectedMember(t *testing.T) {
 	p, tries := &fakeCluster{leader: "b"}, 0
 	tried, err := p.send(t, func(_ context.Context, leader string) error {
 		if tries++; tries < 4 {
@@ -178,7 +178,7 @@ func TestThrough_RetriesElectedMember(t *testing.T) {
 }
 
 // The hint names the member that led before the restart. That member may now be down or a follower.
-func TestHint_OnlyWithoutKnownLeader(t *testing.T) {
+func TestLeaderHint_UsedOnlyIfLeaderUnknown(t *testing.T) {
 	for leader, want := range map[string]string{"": "b", "a": "a"} {
 		p := &fakeCluster{leader: leader, changed: make(chan struct{})}
 		r := Router{Self: "c", Raft: p, Health: p, Hint: "b", Life: t.Context()}

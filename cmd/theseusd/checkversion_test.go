@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary"
 )
 
-func TestEntitled_Versions(t *testing.T) {
+func TestVersionCheck_WhichBinariesMayStart(t *testing.T) {
 	for _, one := range []struct{ recorded, version, refusal string }{
 		{"", "1.0.0", ""}, // not in a cluster yet
 		{"1.0.0", "1.0.0", ""},
@@ -41,7 +41,7 @@ func TestEntitled_Versions(t *testing.T) {
 }
 
 // A member that missed an upgrade may start on its previous binary, or on one installed while catching up.
-func TestEntitle_MemberMissedUpgrade(t *testing.T) {
+func TestVersionCheck_AllowsMemberThatMissedUpgrade(t *testing.T) {
 	d := &daemon{conf: config.Config{DataDir: t.TempDir()}, own: &binary.Own{Path: filepath.Join(t.TempDir(), "theseusd")}}
 	id, err := datadir.LoadIdentity(d.conf.DataDir)
 	if err != nil {
@@ -72,7 +72,7 @@ func TestEntitle_MemberMissedUpgrade(t *testing.T) {
 }
 
 // Another build of the right version may still be too old to read the state.
-func TestEntitle_LowerProtocolLevel(t *testing.T) {
+func TestVersionCheck_RefusesLowerProtocolLevel(t *testing.T) {
 	d := &daemon{conf: config.Config{DataDir: t.TempDir()}, own: &binary.Own{Path: filepath.Join(t.TempDir(), "theseusd"), Image: "sha256:other"}}
 	var err error
 	if d.store, err = store.Open(d.conf.DataDir, store.Options{}); err != nil {

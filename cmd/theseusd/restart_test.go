@@ -26,7 +26,7 @@ func TestNeedSupervisor(t *testing.T) {
 	}
 }
 
-func TestLostServices(t *testing.T) {
+func TestLostServices_ReportedIfRootChanges(t *testing.T) {
 	root := t.TempDir()
 	dir := root + "/usr/lib/theseus-services/web"
 	if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(dir+"/adoption.json", []byte("{}"), 0o644)); err != nil {

@@ -207,7 +207,7 @@ func TestRollingUpgrade(t *testing.T) {
 	})
 }
 
-func TestFaults(t *testing.T) {
+func TestInjectedFaults_TakeEffect(t *testing.T) {
 	h := startHosts(t, 1)[0]
 	h.install("1.0.0 drain-fails")
 	h.wantFailure(manifest.Drain, "drain-fails")

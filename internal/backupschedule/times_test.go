@@ -8,7 +8,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestNormalize(t *testing.T) {
+func TestNormalize_ScheduleSpellings(t *testing.T) {
 	for at, want := range map[string]string{
 		"2:30": "02:30 UTC", " 23:00  utc": "23:00 UTC", "Saturday, Sunday 2:30 europe/berlin": "Sat,Sun 02:30 Europe/Berlin", "Mon - Fri 00:00": "Mon-Fri 00:00 UTC",
 	} {

@@ -30,7 +30,7 @@ func (s *slow) Accept() (net.Conn, error) {
 	return nil, os.ErrDeadlineExceeded
 }
 
-func TestPark_TracksLateAccept(t *testing.T) {
+func TestPark_TracksConnAcceptedLate(t *testing.T) {
 	l := &slow{accepting: make(chan struct{}), deadline: make(chan struct{}), conns: make(chan net.Conn)}
 	g := unlimited()
 	d, err := newListener(l, nil, g)

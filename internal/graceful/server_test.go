@@ -76,7 +76,7 @@ func TestLeave_HandsOverSilentConn(t *testing.T) {
 	s.FirstRequest(t, tcp)
 }
 
-func TestQuiet_WaitsForBusyConns(t *testing.T) {
+func TestQuiet_WaitsForBusyConnections(t *testing.T) {
 	now := time.Now()
 	g := unlimited()
 	g.setDrainStart(now)
@@ -331,7 +331,7 @@ func TestDrain_HandshakeQueueTimeNotCounted(t *testing.T) {
 	})
 }
 
-func TestProgressing(t *testing.T) {
+func TestProgressing_EndsWhenRequestsStopFinishing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const pause = 2 * time.Second
 		s, began := &Server{conns: unlimited()}, time.Now()

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/internal/testrig/gracefultest"
 )
 
-func TestTurns_LimitHandshakes(t *testing.T) {
+func TestHandshakeQueue_LimitsConcurrency(t *testing.T) {
 	s := gracefultest.New(t)
 	own, proceed := &s.TLS.Certificates[0], make(chan bool)
 	var now, most atomic.Int64
@@ -47,7 +47,7 @@ func TestTurns_LimitHandshakes(t *testing.T) {
 }
 
 // The newest waiter goes first, but overdue waiters get every second turn.
-func TestTurns_Order(t *testing.T) {
+func TestHandshakeQueue_NewestFirstWithoutStarvation(t *testing.T) {
 	for waited, want := range map[time.Duration][]int{0: {3, 2, 1, 0}, overdueAfter: {0, 3, 1, 2}} {
 		synctest.Test(t, func(t *testing.T) {
 			turns := &turns{}
@@ -73,7 +73,7 @@ func TestTurns_Order(t *testing.T) {
 
 // A connection stops waiting for its handshake when it is evicted or times out. Otherwise newer connections
 // could keep it and its goroutine waiting forever.
-func TestTurns_EvictionOrTimeout(t *testing.T) {
+func TestHandshakeQueue_WaitEndsOnEvictionOrTimeout(t *testing.T) {
 	closed := make(chan struct{})
 	close(closed)
 	for want, evicted := range map[time.Duration]chan struct{}{0: closed, headerTimeout: nil} {

@@ -154,7 +154,7 @@ func TestReaper_GoCommandKilled(t *testing.T) {
 	r.waitGone()
 }
 
-func TestReaper_EndAndLeave(t *testing.T) {
+func TestReaper_CleansUpUnlessToldToLeave(t *testing.T) {
 	r := startHarness(t, "/proc/self/exe", "harness")
 	fmt.Fprintln(r.stdin, "end")
 	must(t, r.cmd.Wait())

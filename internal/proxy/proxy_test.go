@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestClient(t *testing.T) {
+func TestClient_AddressBehindProxies(t *testing.T) {
 	trusted, err := Parse([]string{"192.0.2.7", "2001:db8::/64"})
 	if err != nil {
 		t.Fatal(err)

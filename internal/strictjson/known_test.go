@@ -15,7 +15,7 @@ type known struct {
 }
 
 // Decoders are pooled, so no state may leak from one value to the next.
-func TestKnown_ReusedDecoder(t *testing.T) {
+func TestDecoder_KeepsNoStateWhenReused(t *testing.T) {
 	long := strings.Repeat("x", 2*smallValue)
 	texts := map[string]string{ // input to expected error
 		`{"Text":"a","Raw":[1, 2],"Any":1.50}`: "",

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestCheck(t *testing.T) {
+func TestCheck_ReportsPositionOfSyntaxError(t *testing.T) {
 	for text, want := range map[string]string{
 		`["\ud83d\ude00", "\\ud800", "\u00fc\n"]`: "",
 		"{\n \"é\": 1,\n}":                        "line 3, column 1: invalid character '}' after a comma",

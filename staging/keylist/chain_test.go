@@ -90,7 +90,7 @@ func current(own staging.Trust, lists ...model.KeyList) string {
 
 func newKeys(t *testing.T) keys { return keys{t, map[string]staging.Key{}} }
 
-func TestFollow_NeedsPreviousKeys(t *testing.T) {
+func TestKeyChain_NewListNeedsPreviousKeys(t *testing.T) {
 	k := newKeys(t)
 	own := k.trusting("root")
 	one := k.after(model.KeyList{}, 1, "a b", "", "root")
@@ -120,7 +120,7 @@ func TestFollow_NeedsPreviousKeys(t *testing.T) {
 	}
 }
 
-func TestRevoked_StaysRevoked(t *testing.T) {
+func TestRevokedKey_StaysRevoked(t *testing.T) {
 	k := newKeys(t)
 	own := k.trusting("root")
 	one := k.after(model.KeyList{}, 1, "a b", "", "root")
@@ -139,7 +139,7 @@ func TestRevoked_StaysRevoked(t *testing.T) {
 	}
 }
 
-func TestRevoked_SameKeyOtherID(t *testing.T) {
+func TestRevokedKey_RecognizedUnderOtherID(t *testing.T) {
 	k := newKeys(t)
 	raw, err := base64.StdEncoding.DecodeString(k.of("a").Public())
 	if err != nil {
@@ -158,7 +158,7 @@ func TestRevoked_SameKeyOtherID(t *testing.T) {
 }
 
 // A stolen host key cannot start a new chain while the first chain is valid.
-func TestFollow_FirstChainWins(t *testing.T) {
+func TestKeyChain_StolenHostKeyCannotStartAnother(t *testing.T) {
 	k := newKeys(t)
 	first := k.after(model.KeyList{}, 1, "a", "", "root")
 	lists := []model.KeyList{first, k.after(first, 1, "b", "a root", "a"),
@@ -169,7 +169,7 @@ func TestFollow_FirstChainWins(t *testing.T) {
 }
 
 // After all keys are lost, root installs a new key on the hosts, and a new chain starts from it.
-func TestFollow_NewHostKey(t *testing.T) {
+func TestKeyChain_NewHostKey(t *testing.T) {
 	k := newKeys(t)
 	lost := k.after(model.KeyList{}, 1, "a", "", "root")
 	fresh := k.after(model.KeyList{}, 1, "b", "", "new")

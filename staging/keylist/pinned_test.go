@@ -8,7 +8,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestPin(t *testing.T) {
+func TestPin_AppliesKeyListsToPinnedKeys(t *testing.T) {
 	k := newKeys(t)
 	one := k.after(model.KeyList{}, 1, "a b", "", "root")
 	byA := k.after(model.KeyList{}, 1, "a b", "", "a")

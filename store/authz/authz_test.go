@@ -301,7 +301,7 @@ func TestAdmit_Chunks(t *testing.T) {
 }
 
 // From protocol level 7 on, a follower must use upgrade.event instead, which has a field for the member.
-func TestNote_OnlyBelowLevel7(t *testing.T) {
+func TestFollowerNote_AllowedOnlyBelowLevel7(t *testing.T) {
 	note := dated(fsm.New(fsm.OpUpgradeNote, fsm.UpgradeRef{Note: "n2: its hook failed"})).Encode()
 	for level, allowed := range map[int]bool{6: true, 7: false} {
 		db := recordsOf(t, "n2")

@@ -163,7 +163,7 @@ func TestAudit_DetectsTampering(t *testing.T) {
 }
 
 // A viewer who keeps revoking their own tokens must not evict admins' lines.
-func TestAudit_OwnLoginClass(t *testing.T) {
+func TestAudit_OwnLogoutsDoNotEvictAdminLines(t *testing.T) {
 	for _, c := range []struct {
 		command Command
 		class   model.AuditClass

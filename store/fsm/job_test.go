@@ -35,7 +35,8 @@ func (c *commands) stale(id string, op Op, body any) {
 	}
 }
 
-func TestS29_StaleRunnerRefused(t *testing.T) {
+// Covers rule S29 of docs/dev/protocol.md.
+func TestJob_StaleRunnerRefused(t *testing.T) {
 	c := newCommands(t)
 	c.must(OpJobMake, JobMake{ID: "j", Action: "a", By: "admin"})
 	c.stale("j", OpJobProgress, JobProgress{ID: "j", Checkpoint: "1"})

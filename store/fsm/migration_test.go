@@ -100,7 +100,8 @@ func TestMigration_BlocksOtherWrites(t *testing.T) {
 	held(nil)
 }
 
-func TestS29_StaleMigrationWrite(t *testing.T) {
+// Covers rule S29 of docs/dev/protocol.md.
+func TestMigration_StaleWriteRefused(t *testing.T) {
 	c := migrating(t)
 	job := c.begin("first", true)
 	write := func(epoch int, value string) JobWrite {

@@ -46,7 +46,7 @@ func grantOf(member string, attempt int) TurnRef {
 	return TurnRef{ID: "u", Member: member, Attempt: attempt}
 }
 
-func TestLevel_RaisedOnce(t *testing.T) {
+func TestProtocolLevel_RaisedOnce(t *testing.T) {
 	c := newCommands(t)
 	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0"}, Admin: model.User{Name: "admin"}})
 	c.must(OpClusterLevel, ClusterLevel{Before: 0, Level: 1})
@@ -60,7 +60,7 @@ func TestLevel_RaisedOnce(t *testing.T) {
 	}
 }
 
-func TestFloor_CompareAndSet(t *testing.T) {
+func TestMinLeaderVersion_CompareAndSet(t *testing.T) {
 	c := rolling(t)
 	c.must(OpClusterFloor, ClusterFloor{Version: "1.1.0"})
 	c.conflicts(OpClusterFloor, ClusterFloor{Version: "1.2.0"})
@@ -183,7 +183,7 @@ func TestRollback_PauseBlocksClaim(t *testing.T) {
 	c.conflicts(OpTurnBack, grantOf("n1", 3))
 }
 
-func TestRollback_EndSetsFloor(t *testing.T) {
+func TestRollback_EndSetsMinLeaderVersion(t *testing.T) {
 	for back, floor := range map[string]string{model.BackDone: "1.0.0", model.BackFailed: "1.1.0"} {
 		c := rolling(t)
 		c.must(OpClusterFloor, ClusterFloor{Version: "1.1.0"})
@@ -219,7 +219,7 @@ func TestRevert_FailedMemberAfterEnd(t *testing.T) {
 	c.must(OpUpgradeRun, UpgradeStart{ID: "u"})
 }
 
-func TestCorrect_RefusedDuringTurn(t *testing.T) {
+func TestMemberCorrection_RefusedDuringTurn(t *testing.T) {
 	c := rolling(t)
 	fix := UpgradeCorrect{ID: "u", Member: "n1", From: model.StepDone, To: model.StepWaiting, Reason: "runs its old image"}
 	c.conflicts(OpUpgradeCorrect, UpgradeCorrect{ID: "u", Member: "n1", From: model.StepReverted, To: model.StepWaiting})
@@ -259,7 +259,7 @@ func TestWait_ReasonAndElapsedTime(t *testing.T) {
 }
 
 // A build that stays up but loses writes counts as failed, like one that crashes.
-func TestUnfit_RecordsBuildAndReverts(t *testing.T) {
+func TestUnfitBuild_RecordedAsFailedAndReverted(t *testing.T) {
 	c := singleMember(t, "1.1.0", "sha256:old")
 	id := c.bring("one", "1.2.0")
 	c.must(OpUpgradeMove, UpgradeMove{ID: id, From: model.PhaseChecking, To: model.PhaseRolling})

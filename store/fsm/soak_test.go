@@ -8,7 +8,7 @@ import (
 
 // Staging replaces the last upgrade, which would silently make that upgrade impossible to roll back. So the
 // last upgrade must be completed first.
-func TestAnnounce_NeedsCompletion(t *testing.T) {
+func TestStage_RefusedUntilLastUpgradeCompleted(t *testing.T) {
 	c := newCommands(t)
 	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: Level}, Admin: model.User{Name: "admin"}})
 	next := StageAnnounce{Staging: model.Staging{ID: "next"}}

@@ -66,7 +66,7 @@ func TestScheduleState_Level7(t *testing.T) {
 	}
 }
 
-func TestPausedAt(t *testing.T) {
+func TestPausedAt_SetUntilResumed(t *testing.T) {
 	for level, recorded := range map[int]bool{7: false, 8: true} {
 		c := migratingAt(t, level)
 		job := c.begin("first", true)

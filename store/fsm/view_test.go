@@ -78,7 +78,7 @@ func TestProfilesAfter_SizeLimit(t *testing.T) {
 }
 
 // Misfit predicts the result of applying the changes.
-func TestMisfit_MatchesApply(t *testing.T) {
+func TestMisfit_PredictsResultOfApply(t *testing.T) {
 	c := newCommands(t)
 	c.must(OpProfileCreate, ProfileCreate{Profile: model.Profile{Name: "p", Params: map[string]any{"k": json.Number("1")}}})
 	c.must(OpProfileCreate, ProfileCreate{Profile: model.Profile{Name: "bare"}})

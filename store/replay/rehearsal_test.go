@@ -86,7 +86,7 @@ func digestSeen(t *testing.T, v *fsm.View) string {
 	return d
 }
 
-func TestRehearsal_Answers(t *testing.T) {
+func TestRehearsal_ReturnsErrorOfCommand(t *testing.T) {
 	c, err := New(filepath.Join(t.TempDir(), "records.db"))
 	if err != nil {
 		t.Fatal(err)

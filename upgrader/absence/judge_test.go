@@ -94,7 +94,7 @@ func TestMayStop_NotesRunningJob(t *testing.T) {
 }
 
 // Five voters could spare two members, but the services of their hosts may not.
-func TestMayStop_AnotherHostIsOut(t *testing.T) {
+func TestMayStop_AnotherHostIsOutOfService(t *testing.T) {
 	cluster := members{"1": nil, "2": nil, "3": nil, "4": nil, "5": nil}
 	maintenance, turn := pictureOf(cluster), pictureOf(cluster)
 	maintenance.Maintenance = &model.Maintenance{Member: "2", By: "eve", Reason: "a new disk"}

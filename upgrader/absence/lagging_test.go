@@ -25,7 +25,7 @@ func (r replicating) Call(_ context.Context, member, path string, _, out any) er
 	return r.errs[member]
 }
 
-func TestMayStop_Lagging(t *testing.T) {
+func TestMayStop_LaggingVoterNotCounted(t *testing.T) {
 	three, released := members{"1": nil, "2": nil, "3": nil}, model.Problemf(model.NotFound, "it runs another version")
 	for name, c := range map[string]struct {
 		cluster replicating

@@ -177,7 +177,7 @@ func TestHeal_DeathsBeforeSwap(t *testing.T) {
 }
 
 // The watcher does not count a death that Heal has counted.
-func TestJudge_AfterHeal(t *testing.T) {
+func TestWatcher_SkipsDeathCountedByHeal(t *testing.T) {
 	m, _ := supervised(t, "good 2")
 	a, _, err := m.own.Records().Attempt()
 	if err != nil {

@@ -86,7 +86,8 @@ func (m *member) awaitBeats(n uint64) {
 	})
 }
 
-func TestS6_RevertsWithoutHeartbeat(t *testing.T) {
+// Covers rule S6 of docs/dev/protocol.md.
+func TestWatcher_RevertsWithoutHeartbeat(t *testing.T) {
 	t.Parallel()
 	m := newMember(t, nobody, bothCaps)
 	hung, _, capEff := m.identity()
@@ -100,7 +101,8 @@ func TestS6_RevertsWithoutHeartbeat(t *testing.T) {
 	}
 }
 
-func TestS6_RevertsHungMainLoop(t *testing.T) {
+// Covers rule S6 of docs/dev/protocol.md.
+func TestWatcher_RevertsHungMainLoop(t *testing.T) {
 	t.Parallel()
 	m := newMember(t, nobody, bothCaps)
 	next := m.swapTo("good 2", time.Minute)
@@ -116,8 +118,8 @@ func TestS6_RevertsHungMainLoop(t *testing.T) {
 	}
 }
 
-// A stopped process cannot be told from a hung one.
-func TestS6_RevertsStoppedProcess(t *testing.T) {
+// A stopped process cannot be told from a hung one (rule S6).
+func TestWatcher_RevertsStoppedProcess(t *testing.T) {
 	t.Parallel()
 	m := newMember(t, os.Geteuid(), "")
 	next := m.swapTo("good 2", time.Minute)
@@ -127,7 +129,8 @@ func TestS6_RevertsStoppedProcess(t *testing.T) {
 	m.awaitReverted(hung, "stopped sending heartbeats while serving")
 }
 
-func TestS6_ToleratesSlowStart(t *testing.T) {
+// Covers rule S6 of docs/dev/protocol.md.
+func TestWatcher_ToleratesSlowStart(t *testing.T) {
 	t.Parallel()
 	m := newMember(t, os.Geteuid(), "")
 	next := m.swapTo("slow", time.Minute)
@@ -136,7 +139,8 @@ func TestS6_ToleratesSlowStart(t *testing.T) {
 	m.wantNoRevert()
 }
 
-func TestS6_NoQuorumUntilDeadline(t *testing.T) {
+// Covers rule S6 of docs/dev/protocol.md.
+func TestWatcher_WaitsForQuorumUntilDeadline(t *testing.T) {
 	t.Parallel()
 	m := newMember(t, os.Geteuid(), "")
 	next := m.swapTo("alone", 8*time.Second)
@@ -149,8 +153,8 @@ func TestS6_NoQuorumUntilDeadline(t *testing.T) {
 // beatsPastLimit is a number of heartbeats that takes longer than silenceLimit.
 const beatsPastLimit = uint64(silenceLimit/beatInterval) + 1
 
-// The watcher already runs before the swap, but a hang before the swap is not the new build's fault.
-func TestS6_IgnoresHungOldBinary(t *testing.T) {
+// The watcher already runs before the swap, but a hang before the swap is not the new build's fault (rule S6).
+func TestWatcher_IgnoresHungOldBinary(t *testing.T) {
 	t.Parallel()
 	m := newMember(t, os.Geteuid(), "")
 	m.arm(1, m.extract("good 2"))
@@ -164,8 +168,8 @@ func TestS6_IgnoresHungOldBinary(t *testing.T) {
 	m.wantNoRevert()
 }
 
-// Suspending the host stops both processes, and the watcher may resume first.
-func TestS6_ToleratesSuspend(t *testing.T) {
+// Suspending the host stops both processes, and the watcher may resume first (rule S6).
+func TestWatcher_ToleratesHostSuspend(t *testing.T) {
 	t.Parallel()
 	m := newMember(t, os.Geteuid(), "")
 	next := m.swapTo("good 2", time.Minute)
@@ -191,7 +195,8 @@ func TestS6_ToleratesSuspend(t *testing.T) {
 // sleepPast sleeps for longer than d, for tests that check that nothing happens.
 func sleepPast(d time.Duration) { <-time.After(d + beatInterval) }
 
-func TestS24_RevertsUnexecutable(t *testing.T) {
+// Covers rule S24 of docs/dev/protocol.md.
+func TestWatcher_RevertsUnexecutableBinary(t *testing.T) {
 	m := newMember(t, os.Geteuid(), "")
 	next := m.extract("good 2")
 	m.arm(1, next)

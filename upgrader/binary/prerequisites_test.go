@@ -91,7 +91,7 @@ func immutable(t *testing.T, _ testDirs, path string) {
 	t.Cleanup(func() { exec.Command("chattr", "-i", path).Run() })
 }
 
-func TestRoom_ReportsSize(t *testing.T) {
+func TestDiskSpace_ErrorReportsNeededSize(t *testing.T) {
 	if f := Room(t.TempDir(), 1); f != nil {
 		t.Errorf("no room for a byte: %v", f)
 	}

@@ -49,7 +49,7 @@ func (m *member) children(pid int) string {
 
 // The kernel keeps queueing connections on an inherited socket while no process accepts them, so no
 // connection is refused.
-func TestSwap_RefusesNoConnection(t *testing.T) {
+func TestSwap_NoConnectionIsRefused(t *testing.T) {
 	m := newMember(t, os.Geteuid(), "")
 	next := m.extract("good 2")
 	m.arm(1, next)

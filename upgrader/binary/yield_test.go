@@ -86,7 +86,7 @@ func TestYield_RevertsAfterThreeDeaths(t *testing.T) {
 }
 
 // The supervisor may start the bad build once more before the old one is restored.
-func TestExpelled_StartedBeforeRestore(t *testing.T) {
+func TestBadBuild_StartedAgainBeforeRestore(t *testing.T) {
 	m, next := exitAfterSwap(t, "good 2")
 	m.start()
 	m.awaitWatched()

@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-func TestReaders(t *testing.T) {
+func TestReaders_ChosenToCheckCanaryWrite(t *testing.T) {
 	for _, one := range []struct{ ids, readers []string }{
 		{[]string{"n1"}, []string{"n1"}},
 		{[]string{"n1", "n2"}, []string{"n2"}},
@@ -25,7 +25,7 @@ func TestReaders(t *testing.T) {
 	}
 }
 
-func TestPassedNote(t *testing.T) {
+func TestPassedNote_ListsCanaryChecks(t *testing.T) {
 	p := ledger.Picture{Members: map[string]model.Member{"1": {Name: "n1"}, "2": {Name: "n2"}},
 		Upgrade: &model.Upgrade{Members: []model.Progress{{ID: "1", Step: model.StepDone}}}}
 	if got := passedNote(p, "1", false); got != "n1: canary passed: write, read; its API was not compared, since no member runs the previous version" {

@@ -75,8 +75,8 @@ func newKey(t *testing.T) (path string) {
 	return path
 }
 
-// Only the signature can be trusted: otherwise any peer could make this member run arbitrary code.
-func TestS12_FindRequiresTrustedKey(t *testing.T) {
+// Only the signature can be trusted: otherwise any peer could make this member run arbitrary code (rule S12).
+func TestFind_RequiresTrustedKey(t *testing.T) {
 	ours, theirs := newKey(t), newKey(t)
 	trust, err := staging.LoadTrust([]string{ours + ".pub"}, false)
 	if err != nil {

@@ -26,7 +26,7 @@ type exchange struct{ Exchange }
 func (exchange) PutBack(string) (string, bool) { return "", false }
 
 // GoOn is called every few seconds while the store is stopped, and must not repeat the trial run each time.
-func TestGoOn_CachesTrialRun(t *testing.T) {
+func TestStoppedStore_TrialRunNotRepeated(t *testing.T) {
 	good := newOffer(t, "1.1.0", "")
 	members := map[string]model.Member{"me": {ID: "me"}, "a": {ID: "a", Name: "a"}}
 	for name, one := range map[string]struct {

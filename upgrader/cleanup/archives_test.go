@@ -71,7 +71,7 @@ func TestCleanLog_NotDuringRestarts(t *testing.T) {
 	}
 }
 
-func TestMigrating(t *testing.T) {
+func TestMigrating_TrueOnlyDuringDataMigration(t *testing.T) {
 	job := func(state model.JobState, phase model.MigrationPhase) ledger.Picture {
 		return ledger.Picture{Job: &model.Job{State: state, Migration: &model.JobMigration{Phase: phase}}}
 	}

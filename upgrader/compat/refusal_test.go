@@ -51,7 +51,7 @@ func TestRefusals_SameVersion(t *testing.T) {
 }
 
 // Neither a manual upgrade of a member nor a false version label bypasses the version rules.
-func TestRefusals_NoBypass(t *testing.T) {
+func TestVersionRules_CannotBeBypassed(t *testing.T) {
 	for _, row := range []struct {
 		what, cluster, runs, image, label, lowest, want string
 	}{

@@ -35,7 +35,7 @@ func TestTable_Decisions(t *testing.T) {
 	}
 }
 
-func TestUniform(t *testing.T) {
+func TestUniform_TrueIfAllMembersRunThisBuild(t *testing.T) {
 	c := New(Config{Self: model.Member{Version: "1.1.0", Image: "sha256:amd"}})
 	brought := &model.Upgrade{Completed: true, Archive: model.Archive{Images: map[string]string{"linux/arm64": "sha256:arm"}}}
 	member := func(image string) model.Member { return model.Member{Platform: "linux/arm64", Image: image} }

@@ -30,7 +30,7 @@ func (c *rebootingPeer) Propose(_ context.Context, command fsm.Command) (fsm.Ans
 	return fsm.Answer{}, err
 }
 
-func TestPingAwaited_AbsentHost(t *testing.T) {
+func TestPing_ReportsHostNotBackFromReboot(t *testing.T) {
 	up := sample.Turn(sample.Rollout(), "n2", model.StepLeaving)
 	up.Archive = model.Archive{Hosts: &model.HostRun{Reboot: model.RebootAlways}}
 	c, now := &rebootingPeer{up: up, ping: errors.New("no route to host")}, time.Now()

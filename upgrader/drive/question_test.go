@@ -199,7 +199,7 @@ func TestPing_KeepsMemberObstacle(t *testing.T) {
 }
 
 // The preparations for a turn are undone when that turn is no longer imminent.
-func TestNotifyNear(t *testing.T) {
+func TestTurnPreparation_UndoneIfNoLongerImminent(t *testing.T) {
 	d := newDriver(fakePeers{})
 	var wrote []bool
 	d.Near = func(near bool) { wrote = append(wrote, near) }

@@ -228,7 +228,7 @@ func TestReport_RetriedWithoutLeader(t *testing.T) {
 }
 
 // Each report is a log entry and wakes every member, so the steps of a turn must not trigger one.
-func TestReport_NotOnTurnSteps(t *testing.T) {
+func TestReport_NotTriggeredByTurnSteps(t *testing.T) {
 	withProber(t, func(o *fakePeers, p *Prober) {
 		for _, step := range []model.Step{model.StepProbation, model.StepClaimed, model.StepLeaving, model.StepProbation} {
 			advance(baseInterval)

@@ -231,7 +231,7 @@ func TestJob_FailsAfterThreeAttempts(t *testing.T) {
 }
 
 // The old runner may save progress between the new runner's read and its take (S29).
-func TestS29_LateSaveIsKept(t *testing.T) {
+func TestJob_KeepsLateSaveOfOldRunner(t *testing.T) {
 	l := newLedger(t)
 	const id = "one"
 	l.must(fsm.New(fsm.OpJobMake, fsm.JobMake{ID: id, Action: "a", By: "admin"}))
@@ -256,7 +256,8 @@ func TestS29_LateSaveIsKept(t *testing.T) {
 	}
 }
 
-func TestS29_OldRunnerIsRefused(t *testing.T) {
+// Covers rule S29 of docs/dev/protocol.md.
+func TestJob_OldRunnerRefused(t *testing.T) {
 	const items = 50
 	l := newLedger(t)
 	l.lead("n1")

@@ -8,7 +8,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestByName(t *testing.T) {
+func TestByName_ReplacesMemberIDsInError(t *testing.T) {
 	members := map[string]model.Member{"4ba6de53": {Name: "n1"}, "unnamed": {}}
 	cause := errors.New("connection refused")
 	err := ByName(fmt.Errorf("prove it: member 4ba6de53 does not answer: %w", cause), members)

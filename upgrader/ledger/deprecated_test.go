@@ -6,7 +6,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestPicture_Subject(t *testing.T) {
+func TestSubject_NarrowsPictureToService(t *testing.T) {
 	up := &model.Upgrade{Phase: model.PhaseRolling, Pass: "db", Members: []model.Progress{{ID: "n1", Service: "db", From: "3.0"}, {ID: "n2", Service: "db", From: "3.0"}},
 		Archive: model.Archive{Services: []model.ServiceBuild{{Name: "db", Version: "3.1", Image: "new"}}}}
 	p := Picture{Upgrade: up, Cluster: model.Cluster{Version: "1.0.0"}, Members: map[string]model.Member{

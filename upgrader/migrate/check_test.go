@@ -59,7 +59,7 @@ func TestFinalCheckText_RetryLimit(t *testing.T) {
 	}
 }
 
-func TestPass_ValidUntilRevoked(t *testing.T) {
+func TestMigrationPass_ValidUntilRevoked(t *testing.T) {
 	var r Runner
 	want := model.Pass{Job: "j", Epoch: 2, Action: sample.Form}
 	secret, revoke := r.passes.issue(want)

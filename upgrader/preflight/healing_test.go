@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func TestSupervision(t *testing.T) {
+func TestSupervision_ChecksThatHealIsCalled(t *testing.T) {
 	shipped := func(path string) string {
 		raw, err := os.ReadFile("../../docs/" + path)
 		check(t, err)
@@ -46,7 +46,7 @@ func TestSupervision(t *testing.T) {
 	}
 }
 
-func TestLook_NoexecDataDirectory(t *testing.T) {
+func TestHostChecks_NoexecDataDirectory(t *testing.T) {
 	m := fakeMachine(t)
 	if err := unix.Mount("tmpfs", m.Data, "tmpfs", unix.MS_NOEXEC, ""); err != nil {
 		t.Fatalf("this test needs root and mount: %v", err)

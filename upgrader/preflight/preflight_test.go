@@ -51,7 +51,7 @@ func brief(found []model.Finding) (all []string) {
 	return all
 }
 
-func TestLook_HealthyMachine(t *testing.T) {
+func TestHostChecks_HealthyMachine(t *testing.T) {
 	m := fakeMachine(t)
 	if found := brief(m.Look(Needs{Room: 1 << 20, Memory: 3 << 30})); found != nil {
 		t.Errorf("found %v", found)
@@ -86,7 +86,7 @@ func TestMemory_Threshold(t *testing.T) {
 	}
 }
 
-func TestLook_SmallFileSystem(t *testing.T) {
+func TestHostChecks_SmallFileSystem(t *testing.T) {
 	m := fakeMachine(t)
 	check(t, unix.Mount("tmpfs", m.Data, "tmpfs", 0, "size=8m,nr_inodes=80"))
 	t.Cleanup(func() { check(t, unix.Unmount(m.Data, unix.MNT_DETACH)) })
@@ -107,7 +107,7 @@ func TestLook_SmallFileSystem(t *testing.T) {
 	}
 }
 
-func TestLook_UnwritableDirectory(t *testing.T) {
+func TestHostChecks_UnwritableDirectory(t *testing.T) {
 	m := fakeMachine(t)
 	check(t, unix.Mount("tmpfs", m.Data, "tmpfs", unix.MS_RDONLY, ""))
 	t.Cleanup(func() { check(t, unix.Unmount(m.Data, unix.MNT_DETACH)) })
@@ -121,7 +121,7 @@ func TestLook_UnwritableDirectory(t *testing.T) {
 	}
 }
 
-func TestSlow_UsesMedian(t *testing.T) {
+func TestSlowDisk_JudgedByMedian(t *testing.T) {
 	const quick, long = time.Millisecond, 300 * time.Millisecond
 	if found := slow([]time.Duration{quick, long, quick, long, quick}); found != nil {
 		t.Errorf("found %v", found)
@@ -132,7 +132,7 @@ func TestSlow_UsesMedian(t *testing.T) {
 	}
 }
 
-func TestErrors_Ext4Count(t *testing.T) {
+func TestDiskErrors_ReadFromExt4Counter(t *testing.T) {
 	m := fakeMachine(t)
 	var st unix.Stat_t
 	check(t, unix.Stat(m.Data, &st))
@@ -152,7 +152,7 @@ func TestErrors_Ext4Count(t *testing.T) {
 	}
 }
 
-func TestUnsynchronised(t *testing.T) {
+func TestClock_UnsynchronisedIsReported(t *testing.T) {
 	for _, c := range []struct {
 		state  int
 		status int32
@@ -173,7 +173,7 @@ func reading(member string, off, there, back time.Duration) Reading {
 	return Reading{Member: member, Asked: asked, Heard: asked.Add(there + off), Said: asked.Add(there + off + processing), Answered: asked.Add(there + processing + back)}
 }
 
-func TestOffsets(t *testing.T) {
+func TestClockOffsets_NameMembersAheadOrBehind(t *testing.T) {
 	const ms = time.Millisecond
 	for _, c := range []struct {
 		name     string
@@ -204,7 +204,7 @@ func TestOffsets(t *testing.T) {
 	}
 }
 
-func TestCompanions(t *testing.T) {
+func TestCompanions_CheckedAgainstVersionRange(t *testing.T) {
 	rules := map[string]string{"mke": ">= 3.4, < 3.6"}
 	for _, c := range []struct {
 		value any
@@ -230,7 +230,7 @@ func TestCompanions(t *testing.T) {
 	}
 }
 
-func TestSettings(t *testing.T) {
+func TestSettings_CheckedAgainstRequiredValues(t *testing.T) {
 	rules := map[string]string{"read-only": "true", "workers": "5", "mode": "fast"}
 	if found := Settings(rules, map[string]any{"read-only": true, "workers": 5.0, "mode": "fast"}); found != nil {
 		t.Errorf("found %v", found)
@@ -264,7 +264,7 @@ func TestBackupDue(t *testing.T) {
 	}
 }
 
-func TestLook_Confinement(t *testing.T) {
+func TestHostChecks_MissingLandlockOrCgroup(t *testing.T) {
 	m := Here(t.TempDir())
 	missing := child.Lacking() // on the test host
 	for _, programs := range []bool{false, true} {

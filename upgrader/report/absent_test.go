@@ -8,7 +8,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-func TestRefuseAbsent(t *testing.T) {
+func TestRefusal_ExplainsWhyNothingIsStaged(t *testing.T) {
 	staging := &model.Staging{Archive: model.Archive{Version: "1.2.0", Digest: "ab"}, Receiver: "n1", Uploader: "eve", Started: "2026-11-21T10:00:00Z"}
 	completed := &model.Upgrade{Archive: model.Archive{Version: "1.1.0"}, Phase: model.PhaseFinished, Completed: true,
 		Transcript: []string{"2026-11-21T08:00:00Z finished", "2026-11-21T09:00:00Z completed by admin: cluster version 1.0.0 -> 1.1.0"}}

@@ -49,7 +49,7 @@ func TestFigures_Rollout(t *testing.T) {
 	}
 }
 
-func TestFigures_Stuck(t *testing.T) {
+func TestFigures_ReportWhenOperatorIsNeeded(t *testing.T) {
 	held := sample.Done(sample.Rollout(), "n1", "n2", "n3")
 	held.Phase, held.Options.Hold = model.PhaseFinished, true
 	soaking := sample.Done(sample.Rollout(), "n1", "n2", "n3")

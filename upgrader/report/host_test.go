@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-func TestWords_Patch(t *testing.T) {
+func TestWaiting_DescribesPatchSteps(t *testing.T) {
 	wrong := regexp.MustCompile(`upgrade to |upgrade rollback|rolled back|revert|"rollback-possible":true|[a-z]  [a-z]| "[,}\]]|"choices":\[[^\]]*""`)
 	stage := func(s model.HostStage) func(*ledger.Picture) {
 		return func(p *ledger.Picture) { sample.Turn(p.Upgrade, "n2", model.StepLeaving).Member("n2").Host.Stage = s }

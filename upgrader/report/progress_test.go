@@ -118,7 +118,7 @@ func TestMigrations_ETAUsesRecentRate(t *testing.T) {
 	}
 }
 
-func TestWithData(t *testing.T) {
+func TestWithData_PicksUpgradeWithPendingMigrations(t *testing.T) {
 	staged, begun := &model.Upgrade{Phase: model.PhaseStaged}, &model.Upgrade{Phase: model.PhaseChecking}
 	left, done := sample.Asking(sample.Bringing(model.PhaseFinished), func(up *model.Upgrade) { up.Completed = true }), sample.Bringing(model.PhaseFinished, sample.Form, sample.Index, sample.Tidy)
 	for _, one := range []struct {

@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-func TestUnexpected_Origin(t *testing.T) {
+func TestUnexpectedBinary_OriginIsExplained(t *testing.T) {
 	archive := model.Archive{Version: "1.1.0", Images: map[string]string{"linux/amd64": "sha256:new"}}
 	member := model.Member{ID: "1", Version: "1.1.0", Image: "sha256:new", Platform: "linux/amd64"}
 	by := func(u model.Upgrade, rows ...model.Progress) *model.Upgrade {

@@ -14,7 +14,7 @@ import (
 )
 
 // Covers the description and the choices of each wait.
-func TestWaiting(t *testing.T) {
+func TestWaiting_DescriptionAndChoices(t *testing.T) {
 	paused := func(u *model.Upgrade) { u.Paused = &model.Pause{By: "admin", Since: "2026-11-21T10:05:00Z"} }
 	undoes := func(u *model.Upgrade) {
 		u.Archive.Migrations = []model.Migration{{Name: sample.Form, Phase: model.Migrate, Undo: true}}

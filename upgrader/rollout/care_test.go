@@ -195,7 +195,7 @@ func TestNext_RollbackTurnSteps(t *testing.T) {
 	}
 }
 
-func TestLacking_Messages(t *testing.T) {
+func TestQuorumShortfall_Messages(t *testing.T) {
 	for _, c := range []struct {
 		voters     int
 		out        Lacking

@@ -53,7 +53,7 @@ func TestHostOrder(t *testing.T) {
 	}
 }
 
-func TestHostObjection(t *testing.T) {
+func TestHostTurn_RefusedIfServiceUnhealthy(t *testing.T) {
 	cure, without := model.Options{Ignore: []string{model.IgnoreUnhealthy}}, model.Options{Exclude: []string{"n3"}}
 	for _, c := range []struct {
 		name, states string
@@ -119,7 +119,7 @@ func TestNext_Hosts(t *testing.T) {
 }
 
 // A skipped host may have updates by now, so only a host that is done keeps its result.
-func TestHostRows_NextRun(t *testing.T) {
+func TestNextRun_KeepsResultOnlyOfDoneHosts(t *testing.T) {
 	u := hostPatch()
 	for i, step := range []model.Step{model.StepDone, model.StepSkipped, model.StepFailed} {
 		u.Members[i].Step = step

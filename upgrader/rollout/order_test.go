@@ -9,7 +9,7 @@ import (
 )
 
 // n1 leads, so the turns go to n2, n3 and n1.
-func TestNear_PredictsImminentTurn(t *testing.T) {
+func TestImminentTurn_IsPredicted(t *testing.T) {
 	probation := func(u *model.Upgrade, d time.Duration) *model.Upgrade { u.Options.Probation = d; return u }
 	in := func(u *model.Upgrade, p model.Phase) *model.Upgrade { u.Phase = p; return u }
 	second := sample.Turn(sample.Rollout(), "n2", model.StepProbation)

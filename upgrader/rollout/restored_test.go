@@ -7,7 +7,7 @@ import (
 )
 
 // A member that was restored to a rolled-back build may be elected before that build is replaced.
-func TestAboveFloor_RolledBackLeader(t *testing.T) {
+func TestMinLeaderVersion_LeaderOnRolledBackBuild(t *testing.T) {
 	for name, c := range map[string]struct {
 		up   model.Upgrade
 		want bool

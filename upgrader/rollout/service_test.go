@@ -121,7 +121,7 @@ func TestObjection_ServiceReleased(t *testing.T) {
 	}
 }
 
-func TestTurnBack_RecoveredHost(t *testing.T) {
+func TestRollbackTurn_RecoveredHost(t *testing.T) {
 	u, s := kvUpgrade(model.RollbackAlways, model.StepReverting, model.StepFailed, model.StepFailed)
 	u.Phase, u.Back, u.Rollback, s.Members["n3"].Services[0].Healthy = model.PhaseFailed, model.BackFailed, "admin", false
 	if going := Next(u, s).Body.(fsm.UpgradeRevert).Going; !slices.Equal(going, []string{"kv/n1", "kv/n2", "kv/n3"}) {

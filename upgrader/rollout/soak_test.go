@@ -10,7 +10,7 @@ import (
 )
 
 // Each leader continues from the recorded soak time, on its own clock (S7).
-func TestS7_SoakSurvivesLeaderChange(t *testing.T) {
+func TestSoak_TimerSurvivesLeaderChange(t *testing.T) {
 	const soak, term = 30 * time.Minute, 7 * time.Minute
 	up := sample.Asking(sample.Done(sample.Rollout(), "n1", "n2", "n3"), func(u *model.Upgrade) { u.Phase, u.Options.Soak = model.PhaseFinished, soak })
 	s := upgraded("n1", "n1", "n2", "n3").leading().floor("1.1.0")

@@ -95,7 +95,7 @@ func TestNext_Wave(t *testing.T) {
 	}
 }
 
-func TestNext_LeaderGoesOneAtATime(t *testing.T) {
+func TestNext_NoWavesForServiceWithLeader(t *testing.T) {
 	u, s := webUpgrade(10, 1, "50%")
 	u.Archive.Services[0].Commands = []string{"leader"}
 	if a := Next(u, s); a.Op != fsm.OpTurnGrant {

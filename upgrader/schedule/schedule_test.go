@@ -11,7 +11,7 @@ import (
 
 func noon() time.Time { return time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC) }
 
-func TestHourOf(t *testing.T) {
+func TestSchedule_EarlyDueOrLate(t *testing.T) {
 	for _, c := range []struct {
 		at, window string
 		now        time.Duration // from noon
@@ -46,7 +46,7 @@ func TestHourOf(t *testing.T) {
 	}
 }
 
-func TestText(t *testing.T) {
+func TestText_DescribesScheduledStart(t *testing.T) {
 	s := &model.Schedule{At: "2026-11-21T13:00:00+01:00", By: "admin"}
 	if got := Text(s, noon().Add(-time.Hour)); got != "its start, scheduled by admin: at 2026-11-21T12:00:00Z" {
 		t.Error(got)
@@ -66,7 +66,7 @@ func TestText(t *testing.T) {
 	}
 }
 
-func TestIssues(t *testing.T) {
+func TestIssues_DelayedOrDroppedSchedule(t *testing.T) {
 	const scheduled, refused, dropped = "1 scheduled by admin: at 2", "2 scheduled start, not yet: n3: is down", "3 schedule dropped: n3: is down"
 	for _, c := range []struct {
 		phase model.Phase
@@ -90,7 +90,7 @@ func TestIssues(t *testing.T) {
 	}
 }
 
-func TestTooLate(t *testing.T) {
+func TestTooLate_ExplainsMissedStart(t *testing.T) {
 	u := &model.Upgrade{Phase: model.PhaseStaged, Transcript: []string{"1 scheduled by admin: at 2"}}
 	if got := TooLate(u, noon()); got != "it could not start within 15m of 2026-11-21T12:00:00Z: the cluster had no leader at that time" {
 		t.Error(got)

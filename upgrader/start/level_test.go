@@ -7,7 +7,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestRequest_AtLevel(t *testing.T) {
+func TestRequest_DependsOnProtocolLevel(t *testing.T) {
 	for _, c := range []struct {
 		body    string
 		level   int

@@ -95,7 +95,7 @@ func fourMembers(before ...string) ledger.Picture {
 	return p
 }
 
-func TestExcluded(t *testing.T) {
+func TestExclude_MustLeaveQuorum(t *testing.T) {
 	voters := []string{"id1", "id2", "id3"}
 	for _, c := range []struct {
 		before, givenNames []string

@@ -36,7 +36,7 @@ var sampleLines = []string{
 	"22 waits: for nobody",
 }
 
-func TestRead(t *testing.T) {
+func TestRead_ParsesTranscriptLines(t *testing.T) {
 	want := []string{ // kind, member, phase, step, leader
 		"phase||staged||", "phase||checking||", "note|n1|checking||", "phase||rolling||", "step|n1|rolling|claimed|", "step|n1|rolling|failed|", "phase||failed||",
 		"phase||checking||n3", "phase||rolling||n3", "note|n2|rolling||n3", "step|n2|rolling|leaving|n3", "step|n2|rolling|waiting|n3", "step|n2|rolling|done|n3",
@@ -59,7 +59,7 @@ func TestRead(t *testing.T) {
 	}
 }
 
-func TestSpent_DurationsFromTranscript(t *testing.T) {
+func TestStepDurations_ReadFromTranscript(t *testing.T) {
 	up := &model.Upgrade{Transcript: []string{
 		"2026-12-01T08:00:00Z staged 1.1.0 (sha256:ab) by admin: all have it",
 		"2026-12-01T09:00:00Z started by admin: 1.0.0 -> 1.1.0",

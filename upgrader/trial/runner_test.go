@@ -237,7 +237,7 @@ func TestKeepCopy_OnlyCurrentUpgrade(t *testing.T) {
 	}
 }
 
-func TestAdvance(t *testing.T) {
+func TestAdvance_RenewsCopyAfterLongReplay(t *testing.T) {
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)

@@ -13,7 +13,7 @@ import (
 )
 
 // An attempt from before a reboot has no watcher, so a new binary that hangs would not be reverted.
-func TestArmed_ResetByReboot(t *testing.T) {
+func TestPreparedSwap_ResetByReboot(t *testing.T) {
 	boot, err := attempt.Boot()
 	if err != nil {
 		t.Fatal(err)

@@ -32,7 +32,7 @@ func distributorOf(s *store.Store, c Cluster) *distributor {
 }
 
 // A member that cannot append is named in the error, and not waited for.
-func TestAwaitVotes_UnableMember(t *testing.T) {
+func TestAwaitVotes_NamesMemberThatCannotAppend(t *testing.T) {
 	s, err := store.Open(t.TempDir(), store.Options{})
 	if err != nil {
 		t.Fatal(err)

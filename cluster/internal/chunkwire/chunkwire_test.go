@@ -31,7 +31,7 @@ func newCodec(t *testing.T) (*Codec, fsm.Chunk) {
 	return New(s), chunk
 }
 
-func TestUnpack(t *testing.T) {
+func TestUnpack_RestoresEntryOrRejectsChunk(t *testing.T) {
 	c, chunk := newCodec(t)
 	entry := fsm.EncodeChunk(chunk)
 	c.Proposed("n2", entry, nil)
@@ -50,7 +50,7 @@ func TestUnpack(t *testing.T) {
 	}
 }
 
-func TestFor_ChunkDiffersFromProposal(t *testing.T) {
+func TestPack_SkipsChunkThatDiffersFromProposal(t *testing.T) {
 	c, chunk := newCodec(t)
 	entry := fsm.EncodeChunk(chunk)
 	c.Proposed("n2", entry, nil)

@@ -71,7 +71,7 @@ func TestChange_Concurrent(t *testing.T) {
 	}
 }
 
-func TestSame_ByIDOrCA(t *testing.T) {
+func TestSameCluster_MatchedByIDOrCA(t *testing.T) {
 	const one, other = "-----BEGIN CERTIFICATE-----\nMQ==\n-----END CERTIFICATE-----\n", "-----BEGIN CERTIFICATE-----\nMg==\n-----END CERTIFICATE-----\n"
 	lab := Context{Cluster: "c1", CA: one, Endpoints: []string{"https://n1"}}
 	for _, c := range []struct {

@@ -9,7 +9,7 @@ import (
 )
 
 // A rollback marks every member on the previous version as reverted, even one that was never upgraded.
-func TestMember_UntouchedInRollback(t *testing.T) {
+func TestMember_NeverUpgradedBeforeRollback(t *testing.T) {
 	was := client.Node{Step: string(model.StepReverted), Steps: []client.StepTime{{Step: string(model.StepReverting)}}}
 	if got := step(was) + bar(was); got != "reverted[##########]" {
 		t.Errorf("reverted member: %s", got)

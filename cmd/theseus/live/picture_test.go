@@ -36,7 +36,7 @@ func TestPicture_ManyMembers(t *testing.T) {
 }
 
 // The polled member restarts too, so the screen does not report a short gap in its responses.
-func TestPicture_ShowsLongUnresponsiveness(t *testing.T) {
+func TestPicture_ShowsMemberSilentForLong(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
 		s := Open(&out, false, func() (int, int) { return 80, 24 })

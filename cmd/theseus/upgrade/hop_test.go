@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestNextStep(t *testing.T) {
+func TestNextStep_AdviceAfterFailedHop(t *testing.T) {
 	for _, c := range []struct {
 		err  error
 		want string // "": nothing is added

@@ -19,7 +19,7 @@ func TestHosts_OmitsNonASCIIName(t *testing.T) {
 	}
 }
 
-func TestGuess(t *testing.T) {
+func TestGuess_AdvertisedHost(t *testing.T) {
 	for _, c := range [][3]string{
 		{"10.0.0.1", "2001:db8::5", "10.0.0.1"},
 		{"", "2001:db8::5", "2001:db8::5"},

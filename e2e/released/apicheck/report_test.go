@@ -6,7 +6,7 @@ import (
 	"github.com/theseusd/theseus/e2e/released"
 )
 
-func TestBreaks_DependsOnRelease(t *testing.T) {
+func TestBreakingChanges_DependOnRelease(t *testing.T) {
 	some, all := released.All[0], released.All[1]
 	for _, c := range []struct {
 		release released.Release

@@ -12,7 +12,7 @@ func libc(version string) []model.PackageChange {
 	return []model.PackageChange{{Name: "libc6", To: version}}
 }
 
-func TestResult(t *testing.T) {
+func TestResult_DescribesOutcomeOfHost(t *testing.T) {
 	patch, security, held := model.HostRun{Patch: true}, model.HostRun{Patch: true, Security: true}, []string{"nginx"}
 	for want, c := range map[string]struct {
 		run  model.HostRun
@@ -42,7 +42,7 @@ func TestFinished_GroupsHosts(t *testing.T) {
 	}
 }
 
-func TestDifferences(t *testing.T) {
+func TestDifferences_ListsUnequalPackageVersions(t *testing.T) {
 	rows := []model.Progress{{ID: "1", Host: &model.HostWork{Packages: libc("2")}}, {ID: "2"}, {ID: "3", Host: &model.HostWork{Packages: libc("2")}}}
 	if got := Differences(rows, members); got != "" {
 		t.Errorf("equal versions: %s", got)

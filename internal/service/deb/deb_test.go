@@ -68,7 +68,7 @@ func TestObjections_Dependencies(t *testing.T) {
 	}
 }
 
-func TestUpstream(t *testing.T) {
+func TestUpstream_PartOfDebianVersion(t *testing.T) {
 	for version, want := range map[string]string{"5:7.0.15-1~deb12u5": "7.0.15", "2.42.0+ds-5+b5": "2.42.0", "1.2.dfsg.1-1": "1.2",
 		"2.0+really1.9-1": "1.9", "2.0.0~rc.1-1": "2.0.0-rc.1", "1:9.2p1-2": "9.2p1", "42": "42"} {
 		if got := Upstream(version); !slices.Contains(got, want) {

@@ -116,7 +116,7 @@ func TestAdopt_ProgramFindsFilesByRealPath(t *testing.T) {
 	f.wantRunning("1.0.0")
 }
 
-func TestDrift_Caches(t *testing.T) {
+func TestDrift_IgnoresCacheFiles(t *testing.T) {
 	t.Parallel()
 	f := installed(t)
 	f.write(f.root+library+"/__pycache__/old.pyc", "1")

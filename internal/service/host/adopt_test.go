@@ -129,7 +129,7 @@ func TestAdopt_PathNotYetOnHost(t *testing.T) {
 	}
 }
 
-func TestDrift(t *testing.T) {
+func TestDrift_ReportsChangedFiles(t *testing.T) {
 	t.Parallel()
 	data := library + "/share/data"
 	for want, change := range map[string]func(f fixture){

@@ -64,7 +64,7 @@ func TestAdoptAgain_FilesNewerThanProcess(t *testing.T) {
 	}
 }
 
-func TestDrift_PutLinkBack(t *testing.T) {
+func TestDrift_SuggestedCommandRestoresLink(t *testing.T) {
 	t.Parallel()
 	f, _ := adopted(t)
 	f.check(os.Remove(f.root + program))

@@ -92,7 +92,7 @@ func (f fixture) withShell(version string, fields ...string) string {
 	return f.imageOf(pkg)
 }
 
-func TestProof(t *testing.T) {
+func TestProbe_ChecksProcessRunsAdoptedFiles(t *testing.T) {
 	f, _ := adopted(t)
 	lib, elsewhere := f.root+library, t.TempDir()
 	for _, name := range []string{"server", "python3", "other"} {
@@ -172,7 +172,7 @@ func TestSwitch_RestartWithoutUnit(t *testing.T) {
 	}
 }
 
-func TestProof_LoadedCopy(t *testing.T) {
+func TestProbe_DetectsOtherLoadedCopy(t *testing.T) {
 	f, elsewhere := installed(t), t.TempDir()
 	const jar, shared = "/usr/share/java/app.jar", "/usr/lib/libapp.so.1"
 	files := func(dir string) []string {
@@ -208,7 +208,7 @@ func (f fixture) anyLibrary() string {
 	return string(must(os.ReadFile(mapped[libc].Path)))
 }
 
-func TestProof_ModuleCopy(t *testing.T) {
+func TestProbe_OtherCopyOfModule(t *testing.T) {
 	const shared = "/usr/lib/libapp.so.1.2"
 	f := installed(t)
 	f.write(f.root+shared, "first")

@@ -77,7 +77,7 @@ func TestKeys_AllStolen(t *testing.T) {
 	}
 }
 
-func TestKeys_OldHelper(t *testing.T) {
+func TestKeys_ReportsOutdatedRootHelper(t *testing.T) {
 	t.Parallel()
 	root := t.TempDir()
 	os.MkdirAll(filepath.Dir(root+HelperSocket), 0o755)

@@ -6,7 +6,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestOrigin(t *testing.T) {
+func TestOrigin_NamesVersionThatRollbackRestores(t *testing.T) {
 	php, apache := model.ServiceBuild{Name: "php", Version: "8.2.37", Image: "new"}, model.ServiceBuild{Name: "apache", Version: "2.4.72", Image: "new"}
 	rows := []model.Progress{{Service: "php", From: "8.2.32", FromDeb: "8.2.32-1~deb12u1"}, {Service: "apache", From: "2.4.68"}}
 	for want, up := range map[string]*model.Upgrade{

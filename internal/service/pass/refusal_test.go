@@ -7,7 +7,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestRefusal_Revision(t *testing.T) {
+func TestRefusal_LowerDebianRevision(t *testing.T) {
 	a := model.Archive{Services: []model.ServiceBuild{{Name: "nginx", Version: "1.22.1", DebVersion: "1.22.1-9+deb12u9", Image: "new"}}}
 	for running, refused := range map[string]bool{"1.22.1-9+deb12u12": true, "1.22.1-9+deb12u9": false, "1.22.1-9": false, "": false} {
 		why := Refusal(a, "nginx", "", model.Instance{Version: "1.22.1", DebVersion: running})

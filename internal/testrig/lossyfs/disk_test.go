@@ -107,7 +107,7 @@ func TestCut_DirectoryEntries(t *testing.T) {
 	}
 }
 
-func TestForgets_IgnoresSync(t *testing.T) {
+func TestForgetfulDisk_LosesSyncedData(t *testing.T) {
 	lost := false
 	for seed := range uint64(50) {
 		d := New(seed)

@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestForm_Fits(t *testing.T) {
+func TestForm_AcceptsOnlyDecodableRecords(t *testing.T) {
 	form := Of[model.Profile]()
 	full := model.Profile{Name: "a \"quoted\\\" name\\", Errors: []string{"one", "t,w]o"}, Meta: map[string]string{"a": "}", "b": ""},
 		Params: map[string]any{"deep": []any{map[string]any{"x": "]}"}, 1.5, nil, true}, "n": 7}}
@@ -37,7 +37,7 @@ func TestForm_Fits(t *testing.T) {
 }
 
 // A type with its own UnmarshalJSON may reject anything.
-func TestOf_UnsupportedTypes(t *testing.T) {
+func TestForm_EmptyForUnsupportedTypes(t *testing.T) {
 	type named string
 	type other struct {
 		Name   named

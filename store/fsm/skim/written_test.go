@@ -24,7 +24,7 @@ func reencode(raw []byte) ([]byte, error) {
 	return json.Marshal(p)
 }
 
-func TestWritten_RecognizesCanonicalRecords(t *testing.T) {
+func TestCanonicalRecords_AreRecognized(t *testing.T) {
 	raw, err := reencode([]byte(`{"Name":"a","Errors":["e"],"Meta":{"b":"1","a":"2"},"Params":{"y":{"b":1.50,"a":[{}]},"x":null}}`))
 	if err != nil {
 		t.Fatal(err)

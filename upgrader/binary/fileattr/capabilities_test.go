@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func TestCapabilities_Without(t *testing.T) {
+func TestCapabilities_WithoutListsLostOnes(t *testing.T) {
 	const bind, chown = 1 << unix.CAP_NET_BIND_SERVICE, 1 << unix.CAP_CHOWN
 	for name, one := range map[string]struct{ before, now, want Capabilities }{
 		"the same":           {Capabilities{bind, 0, true}, Capabilities{bind, 0, true}, Capabilities{0, 0, true}},

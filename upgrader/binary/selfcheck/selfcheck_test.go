@@ -48,7 +48,7 @@ echo '{"v":1,"version":"1","platform":"p","image":"'${` + imageVariable + `:-has
 	}
 }
 
-func TestImage(t *testing.T) {
+func TestImage_TakenFromEnvironmentOrComputed(t *testing.T) {
 	own, err := digest.Running()
 	if err != nil {
 		t.Fatal(err)

@@ -38,7 +38,7 @@ func TestMain(m *testing.M) {
 }
 
 // The supervisor may start the bad build once more before the old one is restored.
-func TestGiveUp_KillsEarlyDaemon(t *testing.T) {
+func TestRevert_KillsDaemonStartedBeforeRestore(t *testing.T) {
 	dir := t.TempDir()
 	daemon := exec.Command(os.Args[0])
 	daemon.Env = append(os.Environ(), lockDirEnv+"="+dir)
@@ -65,7 +65,7 @@ func TestGiveUp_KillsEarlyDaemon(t *testing.T) {
 	}
 }
 
-func TestDeath_UnwritableRecords(t *testing.T) {
+func TestWatcher_RestartsDespiteUnwritableRecords(t *testing.T) {
 	dir := t.TempDir()
 	records := attempt.Beside(filepath.Join(dir, "theseusd"))
 	if err := os.Mkdir(filepath.Join(dir, ".theseusd.ends"), 0o700); err != nil { // makes writes fail, as a full disk would

@@ -59,7 +59,8 @@ func (l *monitorRig) want(what, verdict string) {
 	}
 }
 
-func TestS6_HeartbeatsStop(t *testing.T) {
+// Covers rule S6 of docs/dev/protocol.md.
+func TestMonitor_DetectsStoppedHeartbeats(t *testing.T) {
 	l := newMonitorRig(t)
 	l.leaves(0)
 	l.beats(attempt.Led)
@@ -69,7 +70,8 @@ func TestS6_HeartbeatsStop(t *testing.T) {
 	l.want("", l.advance(5*time.Second))
 }
 
-func TestS6_NoFirstHeartbeat(t *testing.T) {
+// Covers rule S6 of docs/dev/protocol.md.
+func TestMonitor_DetectsMissingFirstHeartbeat(t *testing.T) {
 	l := newMonitorRig(t)
 	l.leaves(startQuiet)
 	l.want("", l.advance(silenceLimit+startQuiet))
@@ -80,7 +82,8 @@ func TestS6_NoFirstHeartbeat(t *testing.T) {
 	l.want("sent no heartbeat after its start", l.advance(time.Second))
 }
 
-func TestS6_StartupTimeout(t *testing.T) {
+// Covers rule S6 of docs/dev/protocol.md.
+func TestMonitor_StartupTimeout(t *testing.T) {
 	l := newMonitorRig(t)
 	l.leaves(startQuiet)
 	for range int(testStart / (4 * time.Second)) {
@@ -93,8 +96,8 @@ func TestS6_StartupTimeout(t *testing.T) {
 	l.want("", l.advance(time.Second))
 }
 
-// A build is not required to send heartbeats until it has sent one.
-func TestS6_BuildWithoutHeartbeats(t *testing.T) {
+// A build is not required to send heartbeats until it has sent one (rule S6).
+func TestMonitor_ToleratesBuildWithoutHeartbeats(t *testing.T) {
 	l := newMonitorRig(t)
 	l.start = 0
 	l.leaves(startQuiet)
@@ -104,8 +107,8 @@ func TestS6_BuildWithoutHeartbeats(t *testing.T) {
 	l.want("stopped sending heartbeats while opening", l.advance(time.Second))
 }
 
-// The whole swap may happen between two polls.
-func TestS6_MissedLeavingBeat(t *testing.T) {
+// The whole swap may happen between two polls (rule S6).
+func TestMonitor_NoticesSwapBetweenTwoPolls(t *testing.T) {
 	l := newMonitorRig(t)
 	l.observe(attempt.Beat{Number: 9, Stage: attempt.StageServing, Image: "old"}, l.at, "new")
 	l.observe(attempt.Beat{Number: 1, Stage: attempt.StageOpening}, l.at, "new")
@@ -113,8 +116,8 @@ func TestS6_MissedLeavingBeat(t *testing.T) {
 	l.want("stopped sending heartbeats while opening", l.advance(time.Second))
 }
 
-// On a full disk a heartbeat cannot be written, but the file can still be touched.
-func TestS6_TouchCountsAsHeartbeat(t *testing.T) {
+// On a full disk a heartbeat cannot be written, but the file can still be touched (rule S6).
+func TestMonitor_TouchCountsAsHeartbeat(t *testing.T) {
 	l := newMonitorRig(t)
 	l.leaves(startQuiet)
 	l.advance(silenceLimit + startQuiet)
@@ -127,7 +130,8 @@ func TestS6_TouchCountsAsHeartbeat(t *testing.T) {
 	l.want("stopped sending heartbeats while serving", l.advance(time.Second))
 }
 
-func TestS6_RejoinTimeout(t *testing.T) {
+// Covers rule S6 of docs/dev/protocol.md.
+func TestMonitor_RejoinTimeout(t *testing.T) {
 	l := newMonitorRig(t)
 	l.leaves(0)
 	for range 30 {
@@ -144,7 +148,8 @@ func TestS6_RejoinTimeout(t *testing.T) {
 	l.want("could not rejoin", l.advance(4*time.Second))
 }
 
-func TestS6_NoQuorumTimeout(t *testing.T) {
+// Covers rule S6 of docs/dev/protocol.md.
+func TestMonitor_TimeoutWithoutQuorum(t *testing.T) {
 	l := newMonitorRig(t)
 	l.leaves(0)
 	for range int(testDeadline / (4 * time.Second)) {
@@ -164,7 +169,8 @@ func TestMonitor_ShortDeadline(t *testing.T) {
 	}
 }
 
-func TestS6_SuspendedWatcher(t *testing.T) {
+// Covers rule S6 of docs/dev/protocol.md.
+func TestMonitor_ToleratesSuspendedWatcher(t *testing.T) {
 	l := newMonitorRig(t)
 	l.leaves(0)
 	l.beats(attempt.Led)
@@ -173,7 +179,8 @@ func TestS6_SuspendedWatcher(t *testing.T) {
 	l.want("", l.verdict(l.start, testDeadline))
 }
 
-func TestS6_OldImageExempt(t *testing.T) {
+// Covers rule S6 of docs/dev/protocol.md.
+func TestMonitor_IgnoresOldBinary(t *testing.T) {
 	l := newMonitorRig(t)
 	l.n++
 	l.observe(attempt.Beat{Number: l.n, Stage: attempt.StageServing, Image: "old"}, l.at, "new")
@@ -187,8 +194,8 @@ func TestS6_OldImageExempt(t *testing.T) {
 	}
 }
 
-// If the watcher is starved of CPU, so is the daemon.
-func TestS6_StarvedWatcher(t *testing.T) {
+// If the watcher is starved of CPU, so is the daemon (rule S6).
+func TestMonitor_ToleratesCPUStarvation(t *testing.T) {
 	l := newMonitorRig(t)
 	l.leaves(0)
 	l.beats(attempt.Led)

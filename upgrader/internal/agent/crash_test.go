@@ -42,7 +42,7 @@ func TestCrash_DuringSuccessfulTurn(t *testing.T) {
 }
 
 // The new version fails its probation and would pass a second one.
-func TestCrash_Revert(t *testing.T) {
+func TestCrash_DuringRevert(t *testing.T) {
 	for _, at := range []string{"stop", "start:old", "undrain", "before [reverted]"} {
 		run(t, at, 1, func(w *world) {
 			n1 := w.host("n1")

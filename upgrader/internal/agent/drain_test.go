@@ -11,7 +11,7 @@ import (
 )
 
 // The service's state changes after n1 is granted its turn, but before n1 stops its instance.
-func TestDrain_GivesTurnBack(t *testing.T) {
+func TestDrain_ReturnsTurnIfServiceStateChanges(t *testing.T) {
 	sick := func(w *world) { w.host("n2").sick = true }
 	leads := func(w *world) { w.leaders = []string{"n1"} }
 	for name, c := range map[string]struct {

@@ -36,7 +36,7 @@ func TestInspect(t *testing.T) {
 	})
 }
 
-func TestReported_KeptUntilProbed(t *testing.T) {
+func TestInstances_KeptAfterRestartUntilProbed(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.host("n1").hangs = true
 		w.host("n1").crash(0)

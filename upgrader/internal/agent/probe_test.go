@@ -139,7 +139,7 @@ func TestInstances_StaleProbeIsUnhealthy(t *testing.T) {
 	})
 }
 
-func TestCulprit_PicksHostToBlame(t *testing.T) {
+func TestFailure_BlamesRightHost(t *testing.T) {
 	starting, sick, crashed := suspect{host: "starting", pending: true}, suspect{host: "sick"}, suspect{host: "crashed", crashed: true}
 	for _, c := range []struct {
 		suspects []suspect
@@ -168,7 +168,7 @@ func TestProbe_UnitChangeResetsStartCount(t *testing.T) {
 	}
 }
 
-func TestReading_UnhealthyWithoutReason(t *testing.T) {
+func TestProbe_UnhealthyWithoutReasonIsFailure(t *testing.T) {
 	if err := (reading{}).check(""); !isFailure(err) {
 		t.Errorf("got %v, want a failure", err)
 	}

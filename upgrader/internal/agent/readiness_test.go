@@ -71,7 +71,7 @@ func TestFindings(t *testing.T) {
 	}
 }
 
-func TestCompanions(t *testing.T) {
+func TestFindings_ListDependentUnits(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.host("n1").inspection.Companions = []string{"exporter"}
 		w.host("n3").inspection.Companions = []string{"exporter"}
@@ -80,7 +80,7 @@ func TestCompanions(t *testing.T) {
 	})
 }
 
-func TestSpared_WhetherInstanceMayStop(t *testing.T) {
+func TestSpared_RefusesUnsafeStop(t *testing.T) {
 	for name, c := range map[string]struct {
 		safeToStop bool
 		change     func(*world)

@@ -107,7 +107,7 @@ func TestConfirm_WaitsForMember(t *testing.T) {
 	})
 }
 
-func TestUnwell_ListsUnhealthyInstances(t *testing.T) {
+func TestUnhealthyInstances_ListedWithReason(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.soak(time.Minute)
 		unwell := func() string { return fmt.Sprint(w.host("n1").current.agent.Unwell(w.t.Context(), w.picture)) }
@@ -129,7 +129,7 @@ func TestConfirm_StaleVerdict(t *testing.T) {
 	})
 }
 
-func TestUnwell_Excluded(t *testing.T) {
+func TestUnhealthyInstances_OmitExcludedHost(t *testing.T) {
 	inWorld(t, 2, func(w *world) {
 		w.options.Exclude = []string{"n2"}
 		w.host("n2").crash(time.Hour)

@@ -95,7 +95,7 @@ func TestTidy_KeepsTreeForRollback(t *testing.T) {
 	})
 }
 
-func TestTidy_IssueChanges(t *testing.T) {
+func TestTidy_IssueShowsLatestFailure(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		n1 := w.host("n1")
 		n1.fails = map[string]int{"stop": 1, "undrain": always}

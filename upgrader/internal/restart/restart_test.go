@@ -134,7 +134,7 @@ func (n *node) Reexec(context.Context) error {
 	return nil
 }
 
-func TestRun(t *testing.T) {
+func TestRun_RestartOrderAndRefusals(t *testing.T) {
 	upgrade := &model.Upgrade{Phase: model.PhaseRolling}
 	during := func(n *node, change func()) { n.hook = func() error { change(); return nil } }
 	for name, c := range map[string]struct {

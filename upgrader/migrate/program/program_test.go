@@ -114,7 +114,7 @@ func TestRun_ResumesAtCheckpoint(t *testing.T) {
 	}
 }
 
-func TestRun_WaitsForKeep(t *testing.T) {
+func TestRun_WaitsUntilCheckpointIsSaved(t *testing.T) {
 	refused := errors.New("the job has another runner")
 	calls := 0
 	p := process("count")

@@ -200,7 +200,7 @@ func TestServer_RefusesFilesWritableByOthers(t *testing.T) {
 	}
 }
 
-func TestInstall(t *testing.T) {
+func TestInstall_AcceptsOnlyVerifiedPackage(t *testing.T) {
 	f := start(t, true, os.Geteuid())
 	good, unsigned, foreign := f.build("1.0.1", &f.key), f.build("1.0.2", nil), f.build("1.0.2", f.newKey())
 	for _, pkg := range [][]byte{unsigned, foreign} {
@@ -221,7 +221,7 @@ func TestInstall(t *testing.T) {
 	}
 }
 
-func TestSwitch_CallerGone(t *testing.T) {
+func TestSwitch_CallerDisconnects(t *testing.T) {
 	f := start(t, true, os.Geteuid())
 	pkg := f.build("1.0.1", &f.key)
 	f.install(pkg, pkg)
@@ -249,7 +249,7 @@ func TestKeys_RevokedWithoutPackage(t *testing.T) {
 	f.wantRefusal(a, model.Refused, "keys of its adoption")
 }
 
-func TestMember_Pinned(t *testing.T) {
+func TestMemberName_CannotBeChangedByCaller(t *testing.T) {
 	f := start(t, true, os.Geteuid())
 	dir, q := f.root+"/usr/lib/theseus-services/app/", request(host.OpRun)
 	q.Image, q.Command = f.app().Image, "drain"

@@ -26,7 +26,7 @@ func entry(status, version, more string) string {
 	return fmt.Sprintf("Package: theseus\nStatus: %s\nArchitecture: all\nVersion: %s\n%s\n\n", status, version, more)
 }
 
-func TestWatch_Issues(t *testing.T) {
+func TestWatch_ReportsWhenAptCouldReplaceTheseus(t *testing.T) {
 	const installed, other = "install ok installed", "Package: zsh\nStatus: install ok installed\nVersion: 5.9-4\n\n"
 	var log bytes.Buffer
 	w := Watch{Root: t.TempDir(), Log: slog.New(slog.NewTextHandler(&log, nil))}

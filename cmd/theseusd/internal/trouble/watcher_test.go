@@ -214,7 +214,7 @@ func TestWatcher_ManyServices(t *testing.T) {
 	}
 }
 
-func TestSurvey_Turns(t *testing.T) {
+func TestSurvey_TroublesDuringTurns(t *testing.T) {
 	for _, c := range []struct {
 		name                    string
 		phase                   model.Phase

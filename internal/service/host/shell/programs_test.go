@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestPrograms(t *testing.T) {
+func TestPrograms_FoundInShellCommand(t *testing.T) {
 	for line, want := range map[string]string{
 		`A=b etcdclt health | grep -q "$(/usr/bin/id -u)"`:    "/usr/bin/id etcdclt grep",
 		`exec sv stop app; "$THESEUS_NEW/app"; ./local`:       "sv",

@@ -70,7 +70,7 @@ func TestParseRebootHint(t *testing.T) {
 	}
 }
 
-func TestChoose(t *testing.T) {
+func TestChoose_WantedAndLeftOutUpdates(t *testing.T) {
 	pending := []model.PackageChange{{Name: "a"}, {Name: "b", Security: true}, {Name: "c", LeftOut: "held"}, {Name: "d", Security: true, LeftOut: "held"}, {Name: "e", LeftOut: keptBack}}
 	wanted, leftOut := choose(pending, false)
 	wantEqual(t, wanted, pending[:2])
@@ -97,7 +97,7 @@ func TestScript_NeverUpgradesEverything(t *testing.T) {
 	}
 }
 
-func TestQuoted_StaysText(t *testing.T) {
+func TestQuoted_NotInterpretedByShell(t *testing.T) {
 	const text = `it's $(id) "x" *`
 	out, err := run(t.Context(), "sh", "-c", "printf '[%s]' "+quoted([]string{text, ""}))
 	wantEqual(t, err, nil)
