@@ -129,7 +129,7 @@ func (w *upload) sendParts(ctx context.Context, at int64) (blob model.BlobInfo, 
 		case a.status != http.StatusAccepted:
 			return blob, a.status == http.StatusCreated, decode("system/upgrade/stage", a.body, &blob)
 		case end == w.Size: // all bytes were sent, but the earlier part went to another member
-			return blob, false, &Unreachable{Endpoint: w.ask[0].Endpoint(), Sent: true, Err: errors.New("the member has received only part of the archive")}
+			return blob, false, &Unreachable{Endpoint: w.ask[0].Endpoint(), Sent: true, Err: errors.New("the member has received only part of the package")}
 		default:
 			at, w.best, w.moved = end, max(w.best, end), time.Now()
 		}
@@ -156,7 +156,7 @@ func (w *upload) received(ctx context.Context) (int64, error) {
 		return 0, nil
 	}
 	if err == nil && (got.Size < 0 || got.Size > w.Size) {
-		err = fmt.Errorf("the cluster has %d bytes of a %d-byte archive", got.Size, w.Size)
+		err = fmt.Errorf("the cluster has %d bytes of a %d-byte package", got.Size, w.Size)
 	}
 	return got.Size, err
 }

@@ -22,7 +22,7 @@ var ErrStubbed = errors.New("the log still refers to it")
 // longer refer to it.
 func (s *Store) DropArchive(digest string) error {
 	if !blob.ValidDigest(digest) {
-		return fmt.Errorf("drop archive %q: not a digest", digest)
+		return fmt.Errorf("delete the archive %q: not a digest", digest)
 	}
 	err := s.log.Hold(func() error { // block appends of new chunks during the deletion
 		stubbed, err := s.log.HasStub(digest)
@@ -35,7 +35,7 @@ func (s *Store) DropArchive(digest string) error {
 		return s.current.dropArchive(digest)
 	})
 	if err != nil {
-		return fmt.Errorf("drop archive %s: %w", digest, err)
+		return fmt.Errorf("delete the archive %s: %w", digest, err)
 	}
 	return nil
 }

@@ -120,7 +120,7 @@ func (d *digests) take(tx *boltfile.Reader, index uint64) {
 			return err
 		})
 		if err != nil {
-			d.current.log.Warn("could not digest the records", "index", index, "error", err)
+			d.current.log.Warn("could not compute the digest of the records", "index", index, "error", err)
 			sum = ""
 		}
 		d.end(index, sum)

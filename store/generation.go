@@ -102,7 +102,7 @@ func removeLeftovers(state, live string) error {
 			continue
 		}
 		if err := os.RemoveAll(filepath.Join(state, e.Name())); err != nil {
-			return fmt.Errorf("remove leftover: %w", err)
+			return fmt.Errorf("remove a leftover file or directory: %w", err)
 		}
 	}
 	return nil

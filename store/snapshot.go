@@ -104,7 +104,7 @@ func (n Snapshots) recordSnapshot(meta raft.SnapshotMeta) error {
 	to := fsm.Position{Index: meta.Index, Term: meta.Term}
 	err := n.store.current.update(func(tx *bolt.Tx) error { return recordSnapshotIn(tx, meta) })
 	if err != nil {
-		return fmt.Errorf("record snapshot at %d: %w", meta.Index, err)
+		return fmt.Errorf("save the metadata of the snapshot at %d: %w", meta.Index, err)
 	}
 	n.store.progress.advance(to)
 	return nil

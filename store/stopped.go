@@ -122,11 +122,11 @@ func (s *Store) retryStopped() error {
 	}
 	if err != nil {
 		still := &StoppedError{Index: stop.Index, Reason: err.Error(), Digest: digestAt(stop.Index, entries), damaged: isDamage(err)}
-		s.slog.Error("store is still stopped", "index", still.Index, "reason", err, "remedy", still.Remedy())
+		s.slog.Error("the store is still stopped", "index", still.Index, "reason", err, "remedy", still.Remedy())
 		s.progress.halt(still)
 		return nil
 	}
-	s.slog.Info("store continues where it stopped", "index", stop.Index)
+	s.slog.Info("the store resumed at the entry where it stopped", "index", stop.Index)
 	return s.current.update(func(tx *bolt.Tx) error { return fsm.Meta(tx).Delete(keyStop) })
 }
 

@@ -106,7 +106,7 @@ func (w *Watch) memberNames() map[string]string {
 		return err
 	})
 	if err != nil {
-		w.Log.Debug("read the names of the members", "error", err)
+		w.Log.Debug("could not read the names of the members", "error", err)
 	}
 	return names
 }

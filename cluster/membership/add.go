@@ -89,7 +89,7 @@ func (ms *Members) PutOnRecord(ctx context.Context, m model.Member) error {
 	}
 	if !errors.Is(err, fsm.ErrConflict) {
 		if err != nil {
-			return fmt.Errorf("record member %s: %w", m.Name, err)
+			return fmt.Errorf("save the record of member %s: %w", m.Name, err)
 		}
 		return nil
 	}

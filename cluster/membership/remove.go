@@ -69,7 +69,7 @@ func (ms *Members) removeHere(ctx context.Context, id string) error {
 	}
 	ms.notifyRemoved(ctx, removed)
 	if _, err := ms.Commits.Propose(ctx, fsm.New(fsm.OpMemberRemove, fsm.MemberRemove{ID: id})); err != nil {
-		return fmt.Errorf("forget member %s: %w", id, err)
+		return fmt.Errorf("delete the record of member %s: %w", id, err)
 	}
 	ms.Log.Info("member removed", "id", id)
 	return nil

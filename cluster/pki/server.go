@@ -33,7 +33,7 @@ func (k *Keys) Trust(id string, cas []byte) error {
 	defer k.mu.Unlock()
 	trusted, err := parseAll(cas)
 	if err != nil {
-		return fmt.Errorf("trust the API CAs: %w", err)
+		return fmt.Errorf("parse the API CAs: %w", err)
 	}
 	for _, old := range k.cas {
 		if !slices.ContainsFunc(trusted, old.Equal) {
@@ -53,7 +53,7 @@ func (k *Keys) Distrust(cas []byte) error {
 	defer k.mu.Unlock()
 	trusted, err := parseAll(cas)
 	if err != nil {
-		return fmt.Errorf("trust the API CAs: %w", err)
+		return fmt.Errorf("parse the API CAs: %w", err)
 	}
 	return k.trustOnly(trusted)
 }

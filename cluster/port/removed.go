@@ -41,7 +41,7 @@ func (r *refusals) note(err error, from string) {
 	case errors.As(err, &keyErr) && keyErr.Other:
 		r.logLimited("refused a client that claims a member's ID without its key", keyErr.Member, from, err)
 	default:
-		r.log.Debug("refuse a connection to the member port", "from", from, "error", err)
+		r.log.Debug("refused a connection to the member port", "from", from, "error", err)
 	}
 }
 

@@ -167,7 +167,7 @@ func (c *Calls) traced(r *http.Request, peer string) (ctx context.Context, answe
 		if err != nil {
 			attrs = append(attrs, "error", err)
 		}
-		c.log.Debug("call of a member", attrs...)
+		c.log.Debug("handled a call from a member", attrs...)
 	}
 }
 

@@ -29,7 +29,7 @@ func Skip(dir string, log *slog.Logger) error {
 	if err = errors.Join(err, s.Close()); err != nil {
 		return fmt.Errorf("skip log entry %d, as requested in %s: %w", e.Index, filepath.Join(dir, "skip-entry.json"), err)
 	}
-	log.Warn("log entry to be skipped", "index", e.Index, "digest", e.Digest, "result", done)
+	log.Warn("processed the request to skip a log entry", "index", e.Index, "digest", e.Digest, "result", done)
 	return datadir.EndSkipping(dir)
 }
 

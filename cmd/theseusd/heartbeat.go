@@ -31,7 +31,7 @@ func (l mainLoop) Leaving(quiet time.Duration) error { return l.heartbeat.Leavin
 // heartbeats.
 func (d *daemon) notifyOnStop(ctx context.Context) {
 	if err := d.heartbeat.Starting(); err != nil {
-		d.log.Warn("could not remove the exit note of an earlier process", "error", err)
+		d.log.Warn("could not remove the stop notice left by an earlier process", "error", err)
 	}
 	d.unnotify = context.AfterFunc(ctx, d.notifyStopping)
 }

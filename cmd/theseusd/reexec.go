@@ -140,7 +140,7 @@ func (d *daemon) exitForSupervisor() {
 
 // exitFatally exits a process that cannot continue, leaving recovery to the watcher or supervisor.
 func (d *daemon) exitFatally(err error) error {
-	d.log.Error("execute the binary at its path", "error", err)
+	d.log.Error("could not execute the installed binary", "error", err)
 	d.flushLog()
 	os.Exit(1)
 	return err

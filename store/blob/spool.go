@@ -104,7 +104,7 @@ func (p *Spool) awaitBatch() {
 		return
 	}
 	if err := <-p.storing; err != nil {
-		p.err = fmt.Errorf("spool upload: %w", err)
+		p.err = fmt.Errorf("write the upload to disk: %w", err)
 	}
 	p.storing = nil
 }
@@ -119,7 +119,7 @@ func (p *Spool) Finish() (digest string, size int64, err error) {
 	if p.awaitBatch(); p.err != nil {
 		return "", 0, p.err
 	}
-	p.buf, p.spare, p.err = nil, nil, errors.New("spool upload: already finished")
+	p.buf, p.spare, p.err = nil, nil, errors.New("write the upload to disk: it is already finished")
 	err = p.db.View(func(tx *bolt.Tx) error {
 		size = chunksSize(tx)
 		return nil
@@ -128,7 +128,7 @@ func (p *Spool) Finish() (digest string, size int64, err error) {
 		err = p.rehash(size)
 	}
 	if err != nil {
-		return "", 0, fmt.Errorf("spool upload: %w", err)
+		return "", 0, fmt.Errorf("write the upload to disk: %w", err)
 	}
 	p.digest = hex.EncodeToString(p.hash.Sum(nil))
 	return p.digest, size, nil
@@ -174,11 +174,11 @@ func (p *Spool) Keep() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.digest == "" || p.db == nil {
-		return errors.New("keep upload: it is not finished, or was dropped")
+		return errors.New("save the upload: it is not finished, or was dropped")
 	}
 	if p.uploads != nil {
 		if err := p.db.Update(forgetPartial); err != nil {
-			return fmt.Errorf("keep upload %s: %w", p.digest, err)
+			return fmt.Errorf("save the upload %s: %w", p.digest, err)
 		}
 	}
 	placed := false
@@ -192,7 +192,7 @@ func (p *Spool) Keep() error {
 		err = p.merge()
 	}
 	if err != nil {
-		return fmt.Errorf("keep upload %s: %w", p.digest, err)
+		return fmt.Errorf("save the upload %s: %w", p.digest, err)
 	}
 	return nil
 }
@@ -286,7 +286,7 @@ func (p *Spool) Suspend() error {
 		err = p.db.Update(func(tx *bolt.Tx) error { return putTail(tx, p.written, p.buf) })
 	}
 	uploads := p.uploads
-	p.db, p.uploads, p.err = nil, nil, errors.Join(p.err, errors.New("spool upload: it was suspended"))
+	p.db, p.uploads, p.err = nil, nil, errors.Join(p.err, errors.New("write the upload to disk: it was suspended"))
 	uploads.markSuspended(p.name)
 	if err != nil {
 		return fmt.Errorf("suspend upload %s: %w", p.name, err)

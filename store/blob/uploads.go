@@ -106,7 +106,7 @@ func (u *Uploads) ReadPartial(digest string, b []byte, off int64) (n int, err er
 // DropPartial removes a resumable upload, if it exists. It returns ErrBusy if the upload is active.
 func (u *Uploads) DropPartial(digest string) error {
 	if err := u.drop(digest); err != nil {
-		return fmt.Errorf("drop upload %s: %w", digest, err)
+		return fmt.Errorf("delete the upload %s: %w", digest, err)
 	}
 	return nil
 }

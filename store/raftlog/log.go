@@ -137,7 +137,7 @@ func (l *Log) StoreLogs(logs []*raft.Log) error {
 	}
 	for digest, chunks := range chunksIn(logs) {
 		if err := l.home.PutChunks(hex.EncodeToString(digest[:]), chunks); err != nil {
-			return fmt.Errorf("store log entries from %d: %w", logs[0].Index, err)
+			return fmt.Errorf("write log entries from %d: %w", logs[0].Index, err)
 		}
 	}
 	home, err := l.home.Generation()

@@ -38,20 +38,20 @@ type Plan struct {
 func (o *Own) Arm(p Plan) error {
 	a, err := o.attempt(p)
 	if err != nil {
-		return fmt.Errorf("arm: %w", err)
+		return fmt.Errorf("prepare the upgrade attempt: %w", err)
 	}
 	if err := crash.Point("prepare-link", o.keepPrevious); err != nil {
-		return fmt.Errorf("arm: keep the running executable: %w", err)
+		return fmt.Errorf("prepare the upgrade attempt: keep the running executable: %w", err)
 	}
 	if err := o.makeAlias(); err != nil {
-		return fmt.Errorf("arm: link the previous binary beside the symlink that the supervisor starts: %w", err)
+		return fmt.Errorf("prepare the upgrade attempt: link the previous binary beside the symlink that the supervisor starts: %w", err)
 	}
 	err = crash.Point("prepare-attempt", func() error { return o.Records().Begin(a) })
 	if err == nil {
 		err = crash.Point("prepare-watcher", func() error { return o.watch(a) })
 	}
 	if err != nil {
-		return errors.Join(fmt.Errorf("arm: %w", err), o.Records().Close())
+		return errors.Join(fmt.Errorf("prepare the upgrade attempt: %w", err), o.Records().Close())
 	}
 	return nil
 }
@@ -101,7 +101,7 @@ func (o *Own) attempt(p Plan) (attempt.Attempt, error) {
 	}
 	dataDir, err := filepath.Abs(p.DataDir)
 	if err == nil && p.DataDir == "" {
-		err = errors.New("the plan names no data directory")
+		err = errors.New("the upgrade attempt has no data directory")
 	}
 	return attempt.Attempt{
 		V: sidecar.Version, Upgrade: p.Upgrade, Member: p.Member, Number: p.Attempt,

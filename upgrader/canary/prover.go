@@ -90,7 +90,7 @@ func (p *Prover) prove(ctx context.Context, on ledger.Picture, member string) (p
 	})
 	both.Go(func() (err error) {
 		if back, summary, err = p.Rollback(ctx, member, up); err != nil {
-			return fmt.Errorf("prove that it can be rolled back: %w", err)
+			return fmt.Errorf("check that the canary can be rolled back: %w", err)
 		}
 		return nil
 	})

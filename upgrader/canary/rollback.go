@@ -26,7 +26,7 @@ func (p *Prover) KeptReads(ctx context.Context, up *model.Upgrade) (findings []s
 func (p *Prover) tryKept(ctx context.Context, up *model.Upgrade) (t trial.Result, err error) {
 	row := up.Member(p.Self.ID)
 	if row == nil {
-		return t, fmt.Errorf("prove that it can be rolled back: %s does not take part in this upgrade", p.Self.Name)
+		return t, fmt.Errorf("check that the canary can be rolled back: %s does not take part in this upgrade", p.Self.Name)
 	}
 	if row.Image == p.Self.Image {
 		return trial.Result{Note: "it runs the previous version"}, nil
@@ -37,10 +37,10 @@ func (p *Prover) tryKept(ctx context.Context, up *model.Upgrade) (t trial.Result
 	case errors.As(err, &gone):
 		return trial.Result{Findings: []string{fmt.Sprintf("%s: cannot be rolled back to %s: %v", p.Self.Name, row.From, gone)}}, nil
 	case err != nil:
-		return t, fmt.Errorf("prove that it can be rolled back: %w", err)
+		return t, fmt.Errorf("check that the canary can be rolled back: %w", err)
 	}
 	if t, err = p.Trials.Run(ctx, trial.Executable{Path: kept, Version: row.From, Image: row.Image}, up.ID); err != nil {
-		return t, fmt.Errorf("prove that it can be rolled back: %w", err)
+		return t, fmt.Errorf("check that the canary can be rolled back: %w", err)
 	}
 	for i, f := range t.Findings {
 		t.Findings[i] = fmt.Sprintf("%s: cannot be rolled back to %s: %s", p.Self.Name, row.From, f)

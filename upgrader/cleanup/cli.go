@@ -70,7 +70,7 @@ func reverted(up *model.Upgrade, m model.Member) bool {
 func (c *Cleaner) openCLI(ctx context.Context, a model.Archive) (io.ReadCloser, error) {
 	pkg, err := c.Package(ctx, a)
 	if errors.Is(err, fsm.ErrNotFound) {
-		return nil, fmt.Errorf("the archive of %s is not here any more: put its bin/%s/theseus there by hand", a.Version, c.Self.Platform)
+		return nil, fmt.Errorf("the package of %s is not here any more: put its bin/%s/theseus there by hand", a.Version, c.Self.Platform)
 	}
 	if err != nil {
 		return nil, err

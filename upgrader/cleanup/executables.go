@@ -18,7 +18,7 @@ func (c *Cleaner) disarm(ctx context.Context, p ledger.Picture) error {
 	}
 	// After a long downtime the local records may not show the attempt's turn yet.
 	if err := c.Cluster.ReadIndex(ctx); err != nil {
-		return fmt.Errorf("close a stale attempt: %w", err)
+		return fmt.Errorf("close a stale upgrade attempt: %w", err)
 	}
 	if p, err = c.snapshot(); err != nil || c.hasTurn(p, a) {
 		return err

@@ -52,7 +52,7 @@ func (c *Comparer) Mark(ctx context.Context) (index uint64, err error) {
 		err = mark.Err()
 	}
 	if err != nil {
-		return 0, fmt.Errorf("mark a log index for the records comparison: %w", err)
+		return 0, fmt.Errorf("choose a log index for the records comparison: %w", err)
 	}
 	return mark.Index, nil
 }

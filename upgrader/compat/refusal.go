@@ -44,7 +44,7 @@ func Refusals(p ledger.Picture, a model.Archive) []string {
 func checkMember(p ledger.Picture, m model.Member, a model.Archive) error {
 	cluster := p.Cluster.Version
 	if _, there := a.Images[m.Platform]; !there {
-		return fmt.Errorf("the archive holds no binary for %s: build it with --bin %s=DIR", m.Platform, m.Platform)
+		return fmt.Errorf("the package holds no binary for %s: build it with --bin %s=DIR", m.Platform, m.Platform)
 	}
 	from, ahead := m.Version, ""
 	switch {

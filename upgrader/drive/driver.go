@@ -54,7 +54,7 @@ type Config struct {
 }
 
 // ErrNoEffect is returned for an effect that the subject does not implement.
-var ErrNoEffect = errors.New("there is no such effect")
+var ErrNoEffect = errors.New("the action is not implemented")
 
 // errRetryLater makes the loop sleep before it retries an effect.
 var errRetryLater = errors.New("retry later")

@@ -16,13 +16,13 @@ import (
 // handOver transfers leadership to a member, after checking its health.
 func (d *Driver) handOver(ctx context.Context, p ledger.Picture, to string) error {
 	if to == "" {
-		return errors.New("hand over: no other voter is done")
+		return errors.New("transfer leadership: no other voter has been upgraded")
 	}
 	d.tries++
 	ctx, cancel := context.WithTimeout(ctx, actLimit)
 	defer cancel()
 	if _, err := peer.Ask(ctx, d.Cluster, to); err != nil {
-		return fmt.Errorf("hand over: check that %s is healthy: %w", to, err)
+		return fmt.Errorf("transfer leadership: check that %s is healthy: %w", to, err)
 	}
 	began := d.Now()
 	if err := crash.Point("transfer", func() error { return d.Cluster.HandOver(ctx, to) }); err != nil || p.Upgrade == nil {

@@ -54,7 +54,7 @@ func (a *Attempt) Save(ctx context.Context, done, total int64, checkpoint string
 		return ErrStale
 	}
 	if err != nil {
-		return fmt.Errorf("record its progress: %w", err)
+		return fmt.Errorf("save the job's progress: %w", err)
 	}
 	a.lines = nil
 	return nil

@@ -88,7 +88,7 @@ func (b *workspace) readNow() error {
 
 func wrapOwnCheckError(err error) error {
 	if err != nil {
-		return fmt.Errorf("check with the running version: %w", err)
+		return fmt.Errorf("run the check with the current version: %w", err)
 	}
 	return nil
 }

@@ -37,7 +37,7 @@ func NewIndex(base io.ReaderAt, size int64) (*Index, error) {
 	for offset := int64(0); offset < size; offset += int64(len(buffer)) {
 		part := buffer[:min(int64(len(buffer)), size-offset)]
 		if n, err := base.ReadAt(part, offset); n < len(part) {
-			return nil, fmt.Errorf("index the base of a delta: %w", err)
+			return nil, fmt.Errorf("build an index of the base of a delta: %w", err)
 		}
 		for at := 0; at+anchor <= len(part); at += block {
 			if slot, tag := x.slot(part[at:]); *slot == 0 {

@@ -174,7 +174,7 @@ func (w switcher) stopAndSwap(ctx context.Context) (err error) {
 	}
 	if err := crash.Point("switch-link", func() error { return w.setCurrent(w.to.Image) }); err != nil {
 		w.setCurrent(w.from.Image) // in case only the sync failed
-		return w.giveUp(ctx, fmt.Errorf("swap the link: %w", err), "repair the file system")
+		return w.giveUp(ctx, fmt.Errorf("switch the link to the other version: %w", err), "repair the file system")
 	}
 	return nil
 }

@@ -29,16 +29,16 @@ func Inherited() (*Inheritance, error) {
 		return &Inheritance{}, nil
 	}
 	if err := os.Unsetenv(inheritVariable); err != nil {
-		return nil, fmt.Errorf("inherit: %w", err)
+		return nil, fmt.Errorf("take over the inherited descriptors: %w", err)
 	}
 	in, err := readInheritance([]byte(raw))
 	if err != nil {
-		return nil, fmt.Errorf("inherit: read %s: %w", inheritVariable, err)
+		return nil, fmt.Errorf("take over the inherited descriptors: read %s: %w", inheritVariable, err)
 	}
 	i := &Inheritance{Attempt: in.Attempt, Leader: in.Leader, Again: !in.Restart, files: map[string]*os.File{}}
 	for name, fd := range in.Fds {
 		if _, err := unix.FcntlInt(uintptr(fd), unix.F_SETFD, unix.FD_CLOEXEC); err != nil {
-			return nil, errors.Join(fmt.Errorf("inherit %q: descriptor %d: %w", name, fd, err), i.Close())
+			return nil, errors.Join(fmt.Errorf("take over the inherited file %q: descriptor %d: %w", name, fd, err), i.Close())
 		}
 		i.files[name] = os.NewFile(uintptr(fd), name)
 	}
@@ -68,7 +68,7 @@ func (i *Inheritance) Listener(name string) (net.Listener, error) {
 	defer f.Close() // FileListener works on a copy
 	l, err := net.FileListener(f)
 	if err != nil {
-		return nil, fmt.Errorf("inherit %q: %w", name, err)
+		return nil, fmt.Errorf("take over the inherited socket %q: %w", name, err)
 	}
 	return l, nil
 }
@@ -83,7 +83,7 @@ func (i *Inheritance) Conns(prefix string) (conns []net.Conn, err error) {
 		f := i.File(name)
 		c, bad := net.FileConn(f) // works on a copy
 		if bad = errors.Join(bad, f.Close()); c == nil {
-			err = errors.Join(err, fmt.Errorf("inherit %q: %w", name, bad))
+			err = errors.Join(err, fmt.Errorf("take over the inherited socket %q: %w", name, bad))
 			continue
 		}
 		conns = append(conns, c)

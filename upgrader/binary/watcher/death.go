@@ -165,7 +165,7 @@ func (w *watcher) evict() error {
 	w.log.Warn("stopping the daemon that started meanwhile, to start the previous binary", "pid", p.pid)
 	err = unix.PidfdSendSignal(int(p.fd.Fd()), unix.SIGKILL, nil, 0)
 	if err != nil && !errors.Is(err, unix.ESRCH) {
-		return fmt.Errorf("end process %d: %w", p.pid, err)
+		return fmt.Errorf("kill process %d: %w", p.pid, err)
 	}
 	return nil
 }

@@ -136,7 +136,7 @@ func (w *watcher) replace(ctx context.Context, daemon *process, reason string) (
 	}
 	err := unix.PidfdSendSignal(int(daemon.fd.Fd()), unix.SIGKILL, nil, 0)
 	if err != nil && !errors.Is(err, unix.ESRCH) {
-		return nil, fmt.Errorf("end process %d: %w", daemon.pid, err)
+		return nil, fmt.Errorf("kill process %d: %w", daemon.pid, err)
 	}
 	daemon.follow(ctx, w.attemptOpen)
 	daemon.end()

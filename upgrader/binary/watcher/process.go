@@ -35,7 +35,7 @@ func find(pid int) (*process, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("follow process %d: %w", pid, err)
+		return nil, fmt.Errorf("watch process %d: %w", pid, err)
 	}
 	return &process{pid: pid, fd: os.NewFile(uintptr(fd), "pidfd")}, nil
 }

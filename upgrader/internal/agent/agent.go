@@ -133,7 +133,7 @@ func (a *Agent) Do(ctx context.Context, p ledger.Picture, action rollout.Action)
 		work = a.doForHost(action.Do)
 	}
 	if work == nil {
-		return fmt.Errorf("do %q for a service or host: %w", action.Do, drive.ErrNoEffect)
+		return fmt.Errorf("perform the action %q for a service or host: %w", action.Do, drive.ErrNoEffect)
 	}
 	t, err := a.run(ctx, p, action.Do, work)
 	if err != nil {

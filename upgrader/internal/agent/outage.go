@@ -229,7 +229,7 @@ func (o *outage) handOverCluster(ctx context.Context) (err error) {
 func (o *outage) noteHandOver(ctx context.Context, service, leader string, began time.Time) {
 	took := rollout.Span(time.Since(began).Round(time.Millisecond))
 	note := fmt.Sprintf("%s: %s: %s%s in %s", o.Self.Name, service, rollout.HandedOver, leader, took)
-	if o.Log.Info("handed a leadership over", "service", service, "to", leader); !o.hasTurn(o.Upgrade) {
+	if o.Log.Info("transferred the leadership of a service", "service", service, "to", leader); !o.hasTurn(o.Upgrade) {
 		return
 	}
 	event := fsm.UpgradeEvent{ID: o.Upgrade.ID, Member: o.Self.ID, Note: note}

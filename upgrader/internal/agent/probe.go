@@ -155,7 +155,7 @@ func (a *Agent) forget(service string) {
 func (a *Agent) withLog(ctx context.Context, service, reason string) string {
 	switch log, err := a.Host.Log(ctx, service); {
 	case err != nil:
-		a.Log.Warn("read the log of a service", "service", service, "error", err)
+		a.Log.Warn("could not read the log of a service", "service", service, "error", err)
 	case log != "":
 		return reason + "; " + log
 	}

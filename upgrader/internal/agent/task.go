@@ -166,7 +166,7 @@ func (a *Agent) explain(ctx context.Context, up *model.Upgrade, why string) {
 		w.Passed = max(w.Passed, up.Wait.Passed)
 	}
 	if err := ledger.IgnoreConflict(a.ledger.Propose(ctx, fsm.OpUpgradeWait, fsm.UpgradeWait{ID: up.ID, Wait: w})); err != nil && ctx.Err() == nil {
-		a.Log.Warn("record what the turn waits for", "waiting", why, "error", err)
+		a.Log.Warn("could not record what the turn waits for", "waiting", why, "error", err)
 	}
 }
 

@@ -31,7 +31,7 @@ func (a *Agent) tidy(ctx context.Context, in *instance, s host.Service) {
 	if drained := errors.Is(err, errStaysDrained); (issue == "") != (in.untidy == "") || drained != in.staysDrained {
 		in.staysDrained = drained
 		if in.untidy = issue; issue != "" {
-			a.Log.Warn("tidy a service", "service", s.Name, "error", err)
+			a.Log.Warn("could not clean up after a service's turn", "service", s.Name, "error", err)
 		}
 		a.Wake()
 	}
@@ -41,7 +41,7 @@ func (a *Agent) resume(ctx context.Context, s host.Service) error {
 	if !s.Switching {
 		return nil
 	}
-	a.Log.Info("finish an interrupted switch", "service", s.Name)
+	a.Log.Info("finishing an interrupted version switch", "service", s.Name)
 	return resultError(a.Host.Resume(ctx, s.Name))
 }
 

@@ -156,7 +156,7 @@ func (c *call) readRequest() (q host.Request, err error) {
 		err = fmt.Errorf("a member that manages services needs a name of letters, digits and _.:@-, not %.64q", q.Member)
 	}
 	if err == nil && ((len(q.Services) == 0) != q.Operation.OfHost() || len(q.Services) > 1 && q.Operation != host.OpInstall) {
-		err = fmt.Errorf("it names %d services", len(q.Services))
+		err = fmt.Errorf("the request names %d services", len(q.Services))
 	}
 	if err != nil {
 		return q, model.Problemf(model.Malformed, "the root helper cannot read the request: %.200v", err)

@@ -37,7 +37,7 @@ func (p Patch) ResolveOffline(ctx context.Context, c Config) (changes []model.Pa
 		return nil, leftOut, err
 	}
 	if err := p.useRepository(ctx); err != nil {
-		return nil, nil, fmt.Errorf("index the debs: %w", err)
+		return nil, nil, fmt.Errorf("build an index of the debs: %w", err)
 	}
 	changes, err = p.addDependencies(ctx, wanted, pending, "add the missing debs to the package, or leave that update out of it")
 	return changes, leftOut, err

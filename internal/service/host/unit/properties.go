@@ -20,7 +20,7 @@ func (b *bus) properties(ctx context.Context, name string) (p properties, err er
 		return err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("ask about %s: %w", name, err)
+		return nil, fmt.Errorf("query systemd for %s: %w", name, err)
 	}
 	return p, nil
 }
