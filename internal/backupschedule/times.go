@@ -1,5 +1,5 @@
-// Package backupschedule checks a backup schedule, and derives the next backup and the status from
-// its record.
+// Package backupschedule validates a backup schedule, and derives the next backup and the status from its
+// record.
 package backupschedule
 
 import (
@@ -21,7 +21,7 @@ const (
 	maxEvery    = 366 * 24 * time.Hour
 )
 
-// Normalize checks a schedule, and returns it in the form that is stored.
+// Normalize returns a schedule in the form that is stored, or an error if it is invalid.
 func Normalize(s model.BackupSchedule) (model.BackupSchedule, error) {
 	s.Every, s.At = strings.TrimSpace(s.Every), strings.TrimSpace(s.At)
 	if s.Keep < 1 || s.Keep > maxKeep {

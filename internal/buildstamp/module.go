@@ -20,8 +20,8 @@ var (
 	pseudo      = regexp.MustCompile(`[-.]\d{14}-[0-9a-f]{12}$`)
 )
 
-// tagged returns a module version without its "v", and whether it is a release tag. Untagged commits and
-// modified checkouts are not.
+// tagged returns a module version without its "v", and whether it is a release tag. The version of an
+// untagged commit or a modified checkout is not a release tag.
 func tagged(version string) (_ string, ok bool) {
 	return strings.TrimPrefix(version, "v"), release.MatchString(version) && !pseudo.MatchString(version)
 }

@@ -28,7 +28,7 @@ func Start(cmd *exec.Cmd, b Bounds) (end func(), err error) {
 	g, err := newGroup()
 	if err == nil {
 		cmd.SysProcAttr.UseCgroupFD, cmd.SysProcAttr.CgroupFD = true, int(g.dir.Fd())
-	} // without a cgroup, only the process group is used; Lacking reports that
+	} // without a cgroup, only the process group is used; func Lacking reports that
 	kill := func() {
 		unix.Kill(-cmd.Process.Pid, unix.SIGKILL) // fails only if the group is empty
 		g.kill()

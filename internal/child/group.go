@@ -54,8 +54,8 @@ func ownGroup() (string, error) {
 	return "", errors.New("there is no cgroup v2 below /sys/fs/cgroup")
 }
 
-// delegated returns an error unless the cgroup is delegated to this process. Root has write access anyway, so
-// for root it checks the attribute that systemd sets on delegated cgroups.
+// delegated returns an error unless the cgroup is delegated to this process. Write access proves nothing for
+// root, so root also needs the attribute that systemd sets on delegated cgroups.
 func delegated(path string) error {
 	err := unix.Access(filepath.Join(path, "cgroup.procs"), unix.W_OK)
 	if err == nil && os.Geteuid() == 0 {

@@ -127,7 +127,8 @@ func (c *connection) SetDeadline(t time.Time) error {
 	return errors.Join(c.SetReadDeadline(t), c.SetWriteDeadline(t))
 }
 
-// Close is called once the kernel has all written data. A connection that is handed over stays open.
+// Close closes the connection, unless it is handed over. It is called once all written data has reached the
+// kernel.
 func (c *connection) Close() error {
 	c.conns.mu.Lock()
 	defer c.conns.mu.Unlock()

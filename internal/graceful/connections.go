@@ -9,7 +9,7 @@ import (
 
 const (
 	busyWithin       = 2 * time.Second       // a connection idle for longer is not waited for
-	backToBackWithin = 25 * time.Millisecond // a client that pauses less than this learns of a drain quickly
+	backToBackWithin = 25 * time.Millisecond // a client that pauses less than this between requests counts as sending them back to back
 	justIdle         = 10 * time.Millisecond
 	silentTimeout    = 500 * time.Millisecond // a new connection that is silent for longer is not waited for
 )
@@ -140,8 +140,8 @@ func (s *connections) shouldClose(c *connection) bool {
 	return s.drainSoon && !c.backToBack
 }
 
-// unnotified counts the connections that were open when the drain began and may still send a request. Every
-// response during a drain closes its connection.
+// unnotified counts the connections that were open when the drain began and may still send a request. They
+// have not been told to reconnect yet; their next response does that.
 func (s *connections) unnotified(now time.Time) int {
 	return s.count(func(c *connection) bool {
 		if c.accepted.After(s.drainStart) || c.stalled(now) {

@@ -103,7 +103,7 @@ func (s *Server) LeavingSoon(soon bool) { s.conns.setDrainSoon(soon) }
 // idempotent.
 func (s *Server) LameDuck() {
 	s.handler.SetDraining(true)
-	s.conns.setDrainStart(time.Now()) // after SetDraining, so that every connection that is not yet idle is notified
+	s.conns.setDrainStart(time.Now()) // after SetDraining, so that every request still in progress gets a response that closes its connection
 }
 
 // Recover undoes LameDuck.

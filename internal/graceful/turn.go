@@ -9,7 +9,8 @@ import (
 )
 
 // turns limits the number of concurrent TLS handshake computations. Without it, clients that all reconnect to
-// a new server would starve the rest of the process of CPU.
+// a new server would starve the rest of the process of CPU. A turn here is one slot for such a computation,
+// and is unrelated to the turns of an upgrade.
 //
 // The newest waiter goes first, so that a flood of unfinished handshakes cannot delay new clients, and
 // handshakes in progress finish. To prevent starvation, every second turn goes to the oldest waiter once it

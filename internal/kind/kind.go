@@ -1,5 +1,5 @@
-// Package kind tells the kinds of run apart. Each is a value in a package of its own, with the
-// traits, units and words of package spec. It is pure.
+// Package kind distinguishes the kinds of run, such as an upgrade of theseusd or a patch. Each kind is a
+// spec.Kind in its own package. This package does no I/O.
 package kind
 
 import (
@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// OfArchive returns the kind of the run that has an archive.
+// OfArchive returns the kind of run that archive a describes.
 func OfArchive(a model.Archive) *spec.Kind {
 	switch {
 	case a.Hosts != nil:
@@ -32,12 +32,12 @@ func Of(up *model.Upgrade) *spec.Kind {
 	return OfArchive(up.Archive)
 }
 
-// UnitOf returns the unit of a row. m is the row's member.
+// UnitOf returns the spec.Unit for a row, which is one member's entry in a run. m is that member.
 func UnitOf(up *model.Upgrade, row model.Progress, m model.Member) spec.Unit {
 	return Of(up).Unit(up, row, m)
 }
 
-// UnitOn returns a member's unit in the current pass. The member need not have a row.
+// UnitOn returns a member's spec.Unit in the current pass, even if the member takes no part in that pass.
 func UnitOn(up *model.Upgrade, id string, m model.Member) spec.Unit {
 	if row := up.Member(id); row != nil {
 		return UnitOf(up, *row, m)
@@ -45,7 +45,7 @@ func UnitOn(up *model.Upgrade, id string, m model.Member) spec.Unit {
 	return UnitOf(up, model.Progress{ID: id}, m)
 }
 
-// StoresPackage reports whether the members keep a package for the run that has an archive.
+// StoresPackage reports whether the members store a package file for the run that archive a describes.
 func StoresPackage(a model.Archive) bool {
 	return OfArchive(a).HasPackage || a.Hosts != nil && a.Hosts.Offline
 }

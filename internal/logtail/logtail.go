@@ -88,7 +88,7 @@ func (k *buffer) add(l Line) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	l.Seq = k.seq
-	if l.Time = l.Time.Round(0); !l.Time.After(k.last) { // times are cursors, so they must increase
+	if l.Time = l.Time.Round(0); !l.Time.After(k.last) { // clients page through the lines by time, so times must increase
 		l.Time = k.last.Add(time.Nanosecond)
 	}
 	k.last = l.Time

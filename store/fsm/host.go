@@ -12,13 +12,13 @@ const (
 	OpHostGiveUp Op = "host.give-up"
 )
 
-// hostLevel is the protocol level that introduced runs of hosts, maintenance and registered services.
+// hostLevel is the protocol level that introduced patches, reboots, maintenance and registered services.
 const hostLevel = 8
 
 // HostsStart stages and starts a patch or a reboot.
 type HostsStart struct {
 	Upgrade model.Upgrade `json:"upgrade"`
-	// Closes is set if the patch schedule starts it; see model.PatchAttempt.
+	// Closes is set if the patch schedule started the patch; see model.PatchAttempt.
 	Closes string `json:"closes,omitempty"`
 	Note   string `json:"note"`
 }
@@ -58,8 +58,8 @@ func hostOps() map[Op]op {
 	return all
 }
 
-// ReplacesRun reports whether a run of hosts with an archive takes the place of the run on record. That is so for one
-// that has failed, and for the staged record of its own package. before may be nil.
+// ReplacesRun reports whether a new patch or reboot with archive a may replace before, the recorded run. It
+// may replace a failed patch or reboot, and the record that staged the same package. before may be nil.
 func ReplacesRun(a model.Archive, before *model.Upgrade) bool {
 	return kind.Of(before).TakesHost && (before.Phase == model.PhaseFailed || before.Phase == model.PhaseStaged && before.Archive.Digest == a.Digest)
 }
@@ -103,7 +103,8 @@ func startHosts(e entry, c HostsStart) error {
 	return startUpgrade(e, UpgradeStart{ID: u.ID, Options: u.Options, Members: u.Members, Note: c.Note})
 }
 
-// noteHostWork also proves to a holder that it still has its turn.
+// noteHostWork applies a HostWork. It fails if the host has lost its turn, so a success also confirms the
+// turn.
 func noteHostWork(e entry, c HostWork) error {
 	return changeMember(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
 		checks := u.Phase == model.PhaseChecking && c.Attempt == 0 && p.Step == model.StepWaiting

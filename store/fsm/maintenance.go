@@ -5,20 +5,21 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// The commands of a maintenance. It excludes every turn, and every turn excludes it.
+// The commands of a maintenance. A maintenance and a turn never overlap.
 const (
 	OpMaintenanceEnter Op = "maintenance.enter"
 	OpMaintenanceStep  Op = "maintenance.step"
 	OpMaintenanceExit  Op = "maintenance.exit"
 )
 
-// MaintenanceEnter begins a maintenance, or replaces that of the same host while it is exiting.
+// MaintenanceEnter begins a maintenance. It replaces an earlier maintenance of the same host that is still
+// exiting.
 type MaintenanceEnter struct {
 	Maintenance model.Maintenance `json:"maintenance"`
 	Note        string            `json:"note"`
 }
 
-// MaintenanceStep is a compare-and-set on the step of a maintenance, by its member.
+// MaintenanceStep is a compare-and-set on the step of a maintenance. The member on that host sends it.
 type MaintenanceStep struct {
 	ID     string                `json:"id"`
 	Member string                `json:"member"`
@@ -40,8 +41,9 @@ func (v *View) Maintenance() (*model.Maintenance, error) {
 
 func inMaintenance(e entry) bool { return e.tx.Bucket(bucketRecords).Get(keyMaintenance) != nil }
 
-// BarsMaintenance reports whether a run has a host out, is about to take one, or would take the
-// restart of an instance for a failure of its version. u may be nil.
+// BarsMaintenance reports whether run u prevents a maintenance. It does if it has taken a host out of service
+// or is about to, or if it would mistake the restart of an instance for a failure of the new version. u may
+// be nil.
 func BarsMaintenance(u *model.Upgrade) bool {
 	if u == nil {
 		return false
@@ -85,7 +87,8 @@ func stepMaintenance(e entry, c MaintenanceStep) error {
 	return e.put(bucketRecords, keyMaintenance, m)
 }
 
-// exitMaintenance withdraws a maintenance that was never entered, which needs no answer from its host.
+// exitMaintenance tells a host to exit its maintenance. A maintenance that is still entering is deleted at
+// once, without waiting for the host.
 func exitMaintenance(e entry, c HostRef) error {
 	m, err := NewView(e.tx).Maintenance()
 	switch {

@@ -17,8 +17,8 @@ type PatchSchedule struct {
 	By       string               `json:"by"`
 }
 
-// PatchAttempt records the schedule's result in one opening of its window, and queues its message.
-// It is refused once that opening has a patch.
+// PatchAttempt records the result of the schedule in one opening of its window, and queues a notification. It
+// is refused if a patch has already started in that opening.
 type PatchAttempt struct {
 	Attempt model.PatchAttempt `json:"attempt"`
 	Notice  *model.Notice      `json:"notice,omitempty"`
@@ -35,7 +35,8 @@ func (v *View) PatchSchedule() (*model.PatchScheduleStatus, error) {
 	return &s, nil
 }
 
-// schedulePatches keeps the last attempt, so that setting a schedule again starts no second patch.
+// schedulePatches applies a PatchSchedule. It keeps the last attempt, so that setting a schedule again does
+// not start a second patch in the same window.
 func schedulePatches(e entry, c PatchSchedule) error {
 	old, err := NewView(e.tx).PatchSchedule()
 	switch {

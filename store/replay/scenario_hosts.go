@@ -7,8 +7,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// scenarioHosts is a maintenance, and a scheduled patch whose first turn is given up. A reboot replaces that
-// patch, and finishes.
+// scenarioHosts plays a maintenance, then a scheduled patch whose first turn is given up, then a reboot that
+// replaces the failed patch and finishes.
 func scenarioHosts(int) []fsm.Command {
 	const patch, reboot, closes = "patch", "reboot", "2002-01-01T05:00:00Z"
 	staged := func(id string, order model.HostRun) model.Upgrade {

@@ -16,7 +16,7 @@ import (
 
 // This file has the conditions and actions for runs whose turns take a whole host.
 
-// HoldsHost reports whether a turn has taken a whole host.
+// HoldsHost reports whether a host has its turn in a patch or a reboot.
 func HoldsHost(u *model.Upgrade) bool { return kind.Of(u).TakesHost && u.Turn != nil && u.Turn.Claimed }
 
 // turnExpired reports whether the leader may end a turn that takes too long.
@@ -59,8 +59,8 @@ func skipIdleHost(v Situation) Action {
 	return Action{Op: fsm.OpUpgradeSkip, Body: fsm.UpgradeMember{ID: v.U.ID, Member: id, Note: v.name(id) + ": skipped, it has nothing to do"}}
 }
 
-// windowClosed reports whether a host, which may have waited long for a lock or a gate, would begin its turn
-// outside the window.
+// windowClosed reports whether a host would begin its turn outside the window. That can happen after a long
+// wait for a lock or a safety check.
 func windowClosed(v Situation) bool { return v.kind().TakesHost && !v.Open }
 
 func withdrawUntilOpen(v Situation) Action {
@@ -75,8 +75,9 @@ func failWithoutHosts(v Situation) Action {
 	return v.moveTo(model.PhaseFailed, final, string(model.PhaseFailed)+": "+final)
 }
 
-// sharingFindings names the hosts whose checks have found the same as those of p, or returns "" unless p is
-// the first of them. Other kinds of run name each member alone.
+// sharingFindings returns the names of all hosts with the same findings as p. It returns "" unless p is the
+// first of them, so that the findings are reported once. In runs other than patches and reboots it returns
+// only p's name.
 func (v Situation) sharingFindings(p model.Progress) string {
 	if !v.kind().TakesHost {
 		return v.name(p.ID)
@@ -104,8 +105,8 @@ func (v Situation) wholeHostsToGo() (rows []*model.Progress) {
 	return rows
 }
 
-// HostOrder compares two hosts by the last survey. Hosts with an unhealthy service go first, then those
-// that lead the fewest services. Among equals the cluster's leader goes last.
+// HostOrder orders two hosts for their turns, using the last survey. Hosts with an unhealthy service go
+// first, then those that lead the fewest services. Among equals the cluster's leader goes last.
 func HostOrder(s Observed, a, b string) int {
 	rank := func(id string) (rank int) {
 		for _, in := range s.Instances[id] {
@@ -124,7 +125,7 @@ func HostOrder(s Observed, a, b string) int {
 	return cmp.Compare(rank(a), rank(b))
 }
 
-// HostObjection returns why a host may not go out of service by a survey, or "".
+// HostObjection returns why, according to a survey, a host may not go out of service, or "".
 func HostObjection(s Observed, o model.Options, id string) string {
 	var why []string
 	if !slices.Contains(o.Ignore, model.IgnoreUnhealthy) {
@@ -170,8 +171,8 @@ func OthersObjections(s Observed, o model.Options, id string) (why []string) {
 	return why
 }
 
-// mayBeDown reports whether another host's instance may be unhealthy while this host goes. own is this
-// host's instance of the same service, or nil.
+// mayBeDown reports whether this host may go out of service although another host's instance is unhealthy.
+// own is this host's instance of the same service, or nil.
 func mayBeDown(own *model.Instance, o model.Options, excluded bool) bool {
 	costsNothing := own == nil || !own.Healthy
 	if excluded {

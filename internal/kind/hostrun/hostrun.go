@@ -62,7 +62,8 @@ func Describe(w model.HostWork) string {
 	return cmp.Or(strings.Join(parts, ", "), "nothing to do")
 }
 
-// finished names the hosts by their results. A host with pending updates is never called patched.
+// finished describes a finished run, with the hosts grouped by their results. A host with pending updates is
+// never called patched.
 func finished(up *model.Upgrade, members map[string]model.Member, _ []string) string {
 	hosts := map[string][]string{} // by result
 	var order []string
@@ -117,7 +118,8 @@ func result(run model.HostRun, w model.HostWork) string {
 	return strings.Join(parts, ", ")
 }
 
-// Differences names the packages of which hosts are to get different versions, or returns "".
+// Differences names the packages that would be installed in different versions on different hosts, or returns
+// "".
 func Differences(rows []model.Progress, members map[string]model.Member) string {
 	hosts := map[string]map[string]string{} // by package and version, the first host
 	for _, row := range rows {
@@ -144,7 +146,7 @@ func Differences(rows []model.Progress, members map[string]model.Member) string 
 	return "the hosts get different versions of " + list(found, 10)
 }
 
-// list joins the first items, and counts the rest.
+// list joins the first few items, and says how many more there are.
 func list(items []string, limit int) string {
 	if len(items) > limit {
 		return fmt.Sprintf("%s and %d more", strings.Join(items[:limit], ", "), len(items)-limit)

@@ -10,7 +10,7 @@ type Kind struct {
 	// Level is the first protocol level whose records may hold such a run.
 	Level int
 	Traits
-	// Unit returns the state of a row's unit by its member's last report.
+	// Unit returns the state of what a run acts on at one member, according to that member's last report.
 	Unit func(up *model.Upgrade, row model.Progress, m model.Member) Unit
 	Words
 }
@@ -24,19 +24,20 @@ type Traits struct {
 	// MovesCluster is set if the completion raises the cluster version. Such a run has a backup of
 	// the records, a canary and a minimum leader version, and every member must follow it.
 	MovesCluster bool
-	// HasPackage is set if the run installs the files of a stored package. A unit that has them is
-	// skipped, and one that missed the run catches up.
+	// HasPackage is set if the run installs the files of a stored package. A Unit that already has those
+	// files is skipped, and one that missed the run is upgraded later.
 	HasPackage bool
 	// CanRevert is set if a unit can return to its state before the run.
 	CanRevert bool
-	// AnyProcessResumes is set if the holder runs its whole turn, with the probation and a revert, and
-	// its next process resumes it. Otherwise a new process ends the turn, and the leader runs the probation.
+	// AnyProcessResumes is set if the member that holds the turn runs all of it, including the probation and
+	// a revert, and resumes it after a restart. Otherwise a new process ends the turn, and the leader runs
+	// the probation.
 	AnyProcessResumes bool
 	// HasPasses is set if the units are instances of services. Each service has a pass over its hosts,
 	// which may have waves and a point of no return. Instances are probed until the completion.
 	HasPasses bool
-	// TakesHost is set if a turn covers a whole host: its services and its member. The holder itself
-	// hands leaderships over. Its claimed turn never expires, because the host may still be out.
+	// TakesHost is set if a turn covers a whole host: its services and its member. That member hands over the
+	// leaderships itself. A claimed turn never expires, because the host may still be out of service.
 	TakesHost bool
 }
 
@@ -59,13 +60,14 @@ type Words struct {
 	Name func(a model.Archive) string
 	// Subject names a run in a notification, by its two versions.
 	Subject func(a model.Archive, from, to string) string
-	// Change names the two sides of a run in its first line. cluster is the cluster version.
+	// Change describes the old and the new version in the first line about a run. cluster is the cluster
+	// version.
 	Change func(a model.Archive, cluster, from, to string) string
-	// Finished is the result of a run that has reached all hosts but those named. members is by ID.
+	// Finished describes a run that has reached all hosts except those named. members is keyed by ID.
 	Finished func(up *model.Upgrade, members map[string]model.Member, but []string) string
 	// Checked, if set, returns a remark on the results of all checks, or "".
 	Checked func(up *model.Upgrade, members map[string]model.Member) string
-	// Completed is the result of the completion.
+	// Completed describes a completed run.
 	Completed func(a model.Archive, cluster string) string
 	// Reverted says that a row's unit went back from one version to another.
 	Reverted func(row model.Progress, host, from, to string) string
@@ -83,7 +85,8 @@ type Words struct {
 	// Start, Complete and Rollback describe the effect of those operations.
 	Start, Complete func(a model.Archive) string
 	Rollback        string
-	// NoRollback is why a kind cannot be reverted, and AfterCompletion the remedy once it is too late.
+	// NoRollback explains why this kind of run cannot be rolled back. AfterCompletion is the advice for a
+	// rollback that is requested after the completion.
 	NoRollback, AfterCompletion string
 
 	Choices Choices
@@ -92,7 +95,7 @@ type Words struct {
 // Choices are commands that a status offers, each with its effect.
 type Choices struct{ Rollback, Complete, Stop, Discard string }
 
-// TurnVersion returns the version that the holder of the open turn is to run after it.
+// TurnVersion returns the version that the member with the current turn should run after that turn.
 func TurnVersion(up *model.Upgrade, row model.Progress) string {
 	if up.Turn.Back {
 		return model.VersionLabel(row.From, row.FromDeb)

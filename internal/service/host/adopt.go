@@ -85,7 +85,7 @@ func startHelper(ctx context.Context) (notes []string) {
 	return nil
 }
 
-// probeFirst notes the version and the health of the service before any change.
+// probeFirst records the version and the health of the service before any change.
 func (a *adopter) probeFirst(ctx context.Context) {
 	p := a.runner.probe(ctx, a.Manifest)
 	a.healthy = p.Healthy
@@ -107,8 +107,8 @@ func (p Plan) checkAccess() error {
 	return nil
 }
 
-// lockForOperator excludes other adoptions and releases, installs and switches. It refuses while
-// a switch is unfinished.
+// lockForOperator takes the locks that keep other adoptions, releases, installs and switches from running. It
+// refuses while a switch is unfinished.
 func (s service) lockForOperator(ctx context.Context) (unlock func(), err error) {
 	if err := tree.MakeDirs(s.dir()); err != nil {
 		return nil, err
@@ -258,7 +258,7 @@ func (a adopter) finish(image string) error {
 			return err
 		}
 	}
-	if !sameKeys(record.Keys, a.earlier.Keys) { // a stolen old key may have signed the stored lists
+	if !sameKeys(record.Keys, a.earlier.Keys) { // the keys changed, and a stolen old key may have signed the stored key lists
 		if err := durable.Remove(a.file(keyListsFile)); err != nil {
 			return err
 		}

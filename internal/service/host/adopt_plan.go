@@ -22,11 +22,11 @@ import (
 // AdoptOptions are the inputs of an adoption besides its package.
 type AdoptOptions struct {
 	Root string
-	// Member is the name to pin as THESEUS_MEMBER. Without it that of an earlier adoption stays, or
-	// else DefaultMember is pinned.
+	// Member is the name to pin as THESEUS_MEMBER. If it is empty, the name from an earlier adoption is kept,
+	// or else DefaultMember is used.
 	Member, DefaultMember string
-	// Keys are the public keys to pin, each as one word. Without any, those of an earlier adoption
-	// stay; DefaultKeys are pinned if there are none.
+	// Keys are the public keys to pin, each as one word. If there are none, the keys from an earlier adoption
+	// are kept, or else DefaultKeys are used.
 	Keys, DefaultKeys []string
 	// AllowWritableParent asserts that the service does not use its real path to write above an adopted path.
 	AllowWritableParent bool
@@ -37,7 +37,7 @@ type Plan struct {
 	Manifest manifest.Service
 	RunAs    string   // the user that runs the commands
 	Keys     []string // to pin
-	OwnKeys  bool     // Keys are the service's own: a key list can replace them, but adds none beside them
+	OwnKeys  bool // Keys are specific to this service: a key list can replace them, but cannot add others
 	Member   string   // to pin
 	Signer   string   // of the package, if it was verified with Keys
 	Absent   []string // paths that do not exist yet
@@ -98,7 +98,7 @@ func PlanAdoption(ctx context.Context, pkg io.ReaderAt, size int64, o AdoptOptio
 	return plans, skipped, nil
 }
 
-// complete finds the keys and the user of a plan, and checks it against the host.
+// complete fills in a plan's keys and user, and returns an error if the host cannot carry it out.
 func (p *Plan) complete(ctx context.Context, proof staging.Proof, o AdoptOptions) error {
 	s, m := p.service, p.Manifest
 	earlier, err := p.earlier()
@@ -139,8 +139,8 @@ func (p *Plan) complete(ctx context.Context, proof staging.Proof, o AdoptOptions
 	return err
 }
 
-// checkHost reads the package's tree, and checks for hazards before the operator confirms. Adopt repeats the
-// check.
+// checkHost returns an error if adopting the paths would break the service or lose files. It runs before the
+// operator confirms, and Adopt repeats it.
 func (p *Plan) checkHost(ctx context.Context, pkg *staging.Package) (err error) {
 	r, _, err := pkg.Tree(p.service.name)
 	if err != nil {

@@ -47,8 +47,8 @@ func (a adopter) probeAgain(ctx context.Context) (notes []string, err error) {
 	}
 }
 
-// proveUnit refuses a unit that is new in the manifest and does not run the adopted files. It is called after
-// those files were replaced with links.
+// proveUnit returns an error if the manifest names a new unit that does not run the adopted files. It is
+// called after those files were replaced with links.
 func (a adopter) proveUnit(ctx context.Context, t treeRecord) error {
 	name := a.Manifest.Unit
 	if name == "" || name == a.earlier.Unit && a.earlier.Unfinished == "" {

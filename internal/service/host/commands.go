@@ -117,8 +117,8 @@ func (l Local) run(ctx context.Context, name, image string, c manifest.Command, 
 	return result, err
 }
 
-// reachable returns the record of an installed tree if it is the current one, the kept one, or a
-// step forward.
+// reachable returns the record of an installed tree that the service may switch to: the current tree, the
+// tree kept for rollback, or an upgrade.
 func (s service) reachable(v view, image string) (treeRecord, error) {
 	t, err := s.tree(image)
 	switch {

@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/host/tree"
 )
 
-// driftLimit is how many changes of a tree are named.
+// driftLimit is the maximum number of changed files that Drift lists for a tree.
 const driftLimit = 20
 
 // Drift implements Host.
@@ -50,7 +50,8 @@ func (s service) hidden(path string) bool {
 	return errors.Is(err, fs.ErrPermission)
 }
 
-// replacedLinks returns a finding for each of the paths that is not known to be a link through current.
+// replacedLinks returns a finding for each path that is not known to be a link into the tree that the link
+// "current" points to.
 func (s service) replacedLinks(paths []string) (found []string) {
 	for _, path := range paths {
 		switch file := s.root + path; {

@@ -46,7 +46,8 @@ func (s service) regularFiles(image string) (paths []string, err error) {
 	return paths, err
 }
 
-// addDropped reports the files of a baseline that the next tree lacks, and that no known package installed.
+// addDropped reports the files that were copied from the host at adoption, that the next tree lacks, and that
+// no known package installed.
 func (s service) addDropped(in *Inspection, image string) error {
 	v, err := s.view()
 	if err != nil || !v.current.Baseline || v.current.Image == image {

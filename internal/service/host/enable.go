@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/internal/textfile"
 )
 
-// Enable allows patches and reboots of the host below root. It keeps an existing host.yaml, and restores
-// the one that Disable set aside. The notes are for the operator.
+// Enable allows patches and reboots of the host below root, by creating host.yaml. It keeps an existing file,
+// or restores the one that Disable renamed. It returns notes for the operator.
 func Enable(ctx context.Context, root string) (notes []string, err error) {
 	l := OpenLocal(Config{Root: root})
 	file := l.config.Root + system.ConfigFile

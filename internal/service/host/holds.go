@@ -12,7 +12,8 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 )
 
-// holds is an adoption's plan for holding the distribution's packages.
+// holds is an adoption's plan for putting the distribution's packages on hold, as apt-mark hold does, so that
+// apt does not overwrite the adopted files.
 type holds struct {
 	service
 	owners  map[string][]string
@@ -70,9 +71,9 @@ func (h holds) apply(ctx context.Context) error {
 // packages of the files that dpkg did not install.
 func (s service) releasedDebs() string { return s.root + treesDir + "/." + s.name + ".released" }
 
-// recordDebs stores in a baseline's record which Debian packages its files come from. Normally these are the
-// packages that dpkg has installed. A baseline made from a changed or released tree keeps that tree's
-// packages instead.
+// recordDebs stores which Debian packages a baseline's files come from. A baseline is the tree that an
+// adoption copies from the installed files. Normally the packages are those that dpkg has installed, but a
+// baseline made from a changed or released tree keeps that tree's packages.
 func (h holds) recordDebs(ctx context.Context) error {
 	system := distro.System{Root: h.root}
 	t, err := h.readCurrent()

@@ -37,22 +37,22 @@ type Host interface {
 	// masked. It returns "" if there is none.
 	Log(ctx context.Context, service string) (string, error)
 
-	// Present says how a host runs a service that it has not adopted, or returns "".
+	// Present describes how this host runs a service that it has not adopted, or returns "".
 	Present(ctx context.Context, at Place) string
 
 	// Run runs one of check, backup, safe-to-stop, drain, undrain and hand-over from the
 	// manifest of an installed tree. A command that the manifest lacks succeeds.
 	Run(ctx context.Context, service, image string, c manifest.Command) (Result, error)
 
-	// Switch records its intent, stops the service, points current at an installed tree and
-	// starts the service. The way back to the kept tree runs before-rollback after the stop.
-	// A switch to the current tree is a restart. It is not interrupted when ctx ends.
+	// Switch records its intent, stops the service, points the link "current" at an installed tree and starts
+	// the service. A switch back to the tree kept for rollback runs before-rollback after the stop. A switch
+	// to the current tree is a restart. It is not interrupted when ctx ends.
 	Switch(ctx context.Context, service, image string) (Result, error)
 
 	// Resume finishes a switch that a crash interrupted, if there is one.
 	Resume(ctx context.Context, service string) (Result, error)
 
-	// Prune deletes trees other than the current one, the kept one and those in keep.
+	// Prune deletes all trees except the current one, the one kept for rollback, and those in keep.
 	Prune(ctx context.Context, service string, keep []string) error
 }
 
@@ -62,7 +62,7 @@ type Service struct {
 	Version string        `json:"version"` // of the current tree
 	Image   string        `json:"image"`   // of the current tree: sha256:<hex>
 	Timeout time.Duration `json:"timeout"` // of the current tree's manifest
-	// ProbeLimit and Threshold are its probe-timeout and failure-threshold.
+	// ProbeLimit and Threshold are that manifest's probe-timeout and failure-threshold.
 	ProbeLimit time.Duration `json:"probe-limit"`
 	Threshold  int           `json:"threshold"`
 	Place      Place         `json:"place"`
@@ -72,19 +72,20 @@ type Service struct {
 	DebVersion string `json:"deb-version,omitempty"`
 	// Packaged is false if the current tree is a copy of what was installed.
 	Packaged bool `json:"packaged,omitempty"`
-	// Registered is true if it has no tree. Version is then "", and Image is a constant.
+	// Registered is true if the service is registered instead of adopted, and so has no tree. Version is then
+	// "", and Image is a constant.
 	Registered bool `json:"registered,omitempty"`
-	// MaxUnavailable is the max-unavailable of that manifest.
+	// MaxUnavailable is the max-unavailable field of the current manifest.
 	MaxUnavailable string `json:"max-unavailable,omitempty"`
 
 	Kept      string   `json:"kept,omitempty"` // image of the tree that ran before the current one
-	Installed []string `json:"installed"`      // images of all whole trees
+	Installed []string `json:"installed"` // images of all completely unpacked trees
 	Switching bool     `json:"switching"`      // a switch was begun and has not ended
-	// Failure is that of the last switch that ended.
+	// Failure is why the last finished switch failed, or "".
 	Failure string `json:"failure,omitempty"`
-	// Killed says how the stop of that switch was cut short, or is "".
+	// Killed says how the service was killed during that switch, or is "" if it stopped cleanly.
 	Killed string `json:"killed,omitempty"`
-	// Issues are adopted links that were replaced, and why the service cannot be managed.
+	// Issues lists the adopted links that were replaced, and any reason why the service cannot be managed.
 	Issues []string `json:"issues,omitempty"`
 }
 
@@ -107,7 +108,7 @@ type Probe struct {
 	Reason  string `json:"reason,omitempty"`  // why it is not healthy
 	Version string `json:"version,omitempty"` // from running-version; "" if that failed
 	Leader  bool   `json:"leader"`
-	// NoVersion is the failure of running-version.
+	// NoVersion is why running-version failed.
 	NoVersion string `json:"no-version,omitempty"`
 	// Stale names a process of the service that runs another tree than the current one.
 	Stale string `json:"stale,omitempty"`
@@ -117,7 +118,7 @@ type Probe struct {
 	Companions unit.Trouble `json:"companions,omitzero"`
 
 	Process  string `json:"process,omitempty"`  // changes when the service starts; "" is unknown
-	Restarts int    `json:"restarts,omitempty"` // by systemd, since the last ordered start
+	Restarts int    `json:"restarts,omitempty"` // automatic restarts by systemd since the last explicit start
 	Starting bool   `json:"starting,omitempty"` // the unit or the host is starting or shutting down
 	Down     bool   `json:"down,omitempty"`     // the unit does not run, and systemd will not start it
 }
@@ -130,7 +131,7 @@ type Result struct {
 	Failure string `json:"failure,omitempty"`
 	// Backup is the directory that the backup command wrote to.
 	Backup string `json:"backup,omitempty"`
-	Empty  bool   `json:"empty,omitempty"` // it wrote no data there, as when it sends the backup elsewhere
-	// Killed says how System.Stop was cut short, or is "".
+	Empty  bool   `json:"empty,omitempty"` // the backup command wrote no data there, as when it sends the backup elsewhere
+	// Killed says how System.Stop had to kill the service, or is "" if it stopped cleanly.
 	Killed string `json:"killed,omitempty"`
 }

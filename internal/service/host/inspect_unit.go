@@ -17,7 +17,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// addSurvey adds the companions and the hazards of a unit.
+// addSurvey adds to an inspection the other units that stop and start with the service, and the hazards of
+// its unit.
 func (s service) addSurvey(in *Inspection, survey unit.Survey) {
 	for _, c := range survey.Companions {
 		in.Companions = append(in.Companions, c.Name)
@@ -62,8 +63,8 @@ func (s service) inspectUnit(ctx context.Context, in *Inspection, current, next 
 	return p.addLeftBehind(ctx, in, now.Processes, next)
 }
 
-// addLeftBehind finds code that the service has loaded, and that belongs to a Debian package of the next
-// tree without being adopted. The upgrade would claim that package's version, and apt holds the old one.
+// addLeftBehind finds code that the service has loaded, and that belongs to a Debian package of the next tree
+// but is not adopted. That code would stay old after the upgrade, because the package is on hold in apt.
 func (p prover) addLeftBehind(ctx context.Context, in *Inspection, pids []int, next treeRecord) error {
 	system, loaded := distro.System{Root: p.root}, map[string]bool{}
 	if next.Baseline || !system.Dpkg() {
@@ -118,8 +119,8 @@ func (p prover) addOtherUsers(in *Inspection, now unit.State) {
 	}
 }
 
-// lasting returns a function that reports whether a process survives a short wait, which a monitoring check
-// does not. Only its first call waits.
+// lasting returns a function that reports whether a process still exists after a short wait. That filters out
+// short-lived processes such as monitoring checks. Only its first call waits.
 func lasting() func(pid int) bool {
 	wait := sync.OnceFunc(func() { time.Sleep(time.Second) })
 	return func(pid int) bool {

@@ -25,7 +25,8 @@ import (
 // limits are generous, because staging has already applied the member's limits on size and ratio.
 var limits = archivefile.Limits{Size: 1 << 40, Entries: archivefile.DefaultLimits().Entries, Ratio: 2000}
 
-// Offer is a package whose proof is known, and whose bytes are fetched only if a tree is missing.
+// Offer is a package whose proof (its signed checksums) is known, and whose bytes are fetched only if a tree
+// is missing.
 type Offer struct {
 	Proof    staging.Proof
 	Lists    []model.KeyList
@@ -154,7 +155,8 @@ func (l Local) admit(s service, o Offer) (in installation, needed bool, err erro
 	return in, err != nil || len(changes) > 0, nil
 }
 
-// recordOf returns the record for one tree of a verified package, if it fits this platform.
+// recordOf returns the record for one tree of a verified package. It fails if the tree is for another
+// platform.
 func recordOf(proof staging.Proof, facts staging.Facts, name string) (treeRecord, error) {
 	m, err := parseManifest(proof)
 	if err != nil {
@@ -201,7 +203,8 @@ func install(ctx context.Context, o Offer, missing []installation) error {
 	return nil
 }
 
-// checkVerified fails unless a package has the sums of a verified proof. Its files are checked against those.
+// checkVerified returns an error unless a package's checksums are those whose signature was verified. Its
+// files are then checked against those checksums.
 func checkVerified(p *staging.Package, verified staging.Proof) error {
 	proof, err := p.Proof()
 	if err == nil && !slices.Equal(proof.Sums, verified.Sums) {

@@ -22,7 +22,7 @@ type running struct {
 	err      error // why its manifest cannot be used
 }
 
-// listRunning returns the services of the host, each before those that it depends on.
+// listRunning returns the services of the host, with each service before its dependencies.
 func (l Local) listRunning(ctx context.Context) (all []running, err error) {
 	services, err := l.Services(ctx)
 	if err != nil {
@@ -68,7 +68,7 @@ func inStopOrder(all []running) (sorted []running) {
 	return sorted
 }
 
-// code returns the files that the service has loaded, or was started with.
+// code returns the files that the service's processes have loaded, plus its unit's program and unit file.
 func (r running) code() (uses []proc.Use) {
 	for _, pid := range r.unit.Processes {
 		uses = append(uses, proc.Code(pid)...)
@@ -117,7 +117,8 @@ func (l Local) Needs(ctx context.Context, run string) (Needs, error) {
 	return n, err
 }
 
-// needs returns the state of the host with some packages still to install.
+// needs works out whether the host needs a reboot and which services need a restart. It includes the effects
+// of pending, the packages that are not installed yet.
 func (l Local) needs(ctx context.Context, pending []model.PackageChange) (n Needs, err error) {
 	root, manager := l.config.Root, l.packageManager()
 	n.Boot, n.Pending = system.CurrentBoot(root), len(pending) > 0
@@ -143,7 +144,7 @@ func (l Local) needs(ctx context.Context, pending []model.PackageChange) (n Need
 	n.Replaced = map[string]string{}
 	restart := map[string]bool{}
 	for _, r := range all {
-		restart[r.name] = n.Pending && r.manifest.Unit == "" // its processes are not known
+		restart[r.name] = n.Pending && r.manifest.Unit == "" // without a unit its files are unknown, so assume that the patch affects it
 		for _, u := range r.code() {
 			if file := replacedCode(u); file != "" {
 				n.Replaced[r.name], restart[r.name] = file, true

@@ -18,10 +18,11 @@ import (
 	"github.com/theseusd/theseus/staging/keylist"
 )
 
-// Offline is the part of System for a patch from a package of debs.
+// Offline extends System for an offline patch, which installs a package of .deb files instead of the updates
+// in the host's repositories.
 type Offline interface {
-	// FreezeDebs is like System.Freeze. The package must be signed with the keys that root has pinned,
-	// or with their successors by lists.
+	// FreezeDebs is like System.Freeze, but takes the updates from a package. The package must be signed with
+	// a key that root has pinned, or with a key that has replaced it through the signed key lists.
 	FreezeDebs(ctx context.Context, run string, pkg io.ReaderAt, size int64, lists []model.KeyList) (Frozen, error)
 }
 
@@ -44,7 +45,8 @@ func PinHostKeys(root string, keys []string) error {
 	return durable.Remove(root + hostListsFile)
 }
 
-// hostKeys returns the pinned keys after the stored and the offered key lists.
+// hostKeys returns the keys that are trusted after applying the stored and the offered key lists to the
+// pinned keys. changed reports whether the stored lists need an update.
 func (l Local) hostKeys(offered []model.KeyList) (p keylist.Pinned, changed bool, err error) {
 	root := l.config.Root
 	if !exists(root + HostKeysFile) {
@@ -65,7 +67,8 @@ func (l Local) hostKeys(offered []model.KeyList) (p keylist.Pinned, changed bool
 	return p, !slices.Equal(p.Lists, stored), err
 }
 
-// FollowHostKeys stores the key lists that continue from the pinned keys, so that a revocation lasts.
+// FollowHostKeys stores the key lists whose chain of signatures starts at the pinned keys, so that a revoked
+// key stays revoked.
 func (l Local) FollowHostKeys(ctx context.Context, lists []model.KeyList) error {
 	_, unlock, err := l.lockPatch(ctx)
 	if err != nil {
@@ -84,7 +87,7 @@ func (l Local) followHostKeys(lists []model.KeyList) (keylist.Pinned, error) {
 	return p, err
 }
 
-// relayHostKeys passes new key lists to root, if the host has pinned keys.
+// relayHostKeys passes new key lists to the root helper, if the host has pinned keys.
 func (r router) relayHostKeys(ctx context.Context, lists []model.KeyList) error {
 	if _, changed, err := r.local.hostKeys(lists); err != nil || !changed || !r.Enabled() || r.local.config.Root != "" {
 		return nil // a patch reports the error

@@ -12,7 +12,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// patchDir holds the frozen list of the last patch, and that of a dry run beside it.
+// patchDir holds the files of the last patch, including its frozen list: the exact package versions that
+// Freeze chose. A dry run keeps separate files there.
 const patchDir = "/var/lib/theseus-patch"
 
 var errInstalling = model.Problemf(model.Conflict, "the package manager of a patch is still running: see `systemctl status theseus-patch`")
@@ -21,7 +22,8 @@ func (l Local) patch() system.Patch {
 	return system.Patch{Dir: patchDir + "/current", Manager: l.packageManager()}
 }
 
-// packageManager is the host's own unless a valid host.yaml names another.
+// packageManager returns the package manager that host.yaml names, or the host's default if the file names
+// none or is invalid.
 func (l Local) packageManager() system.Manager {
 	c, _ := l.hostConfig()
 	return c.Manager()
@@ -37,7 +39,7 @@ func (l Local) installing(ctx context.Context) (bool, error) {
 	return system.Installing(ctx)
 }
 
-// lockPatch reads host.yaml, and excludes other calls that change patchDir.
+// lockPatch reads host.yaml, and takes the lock that serializes changes to patchDir.
 func (l Local) lockPatch(ctx context.Context) (c system.Config, unlock func(), err error) {
 	if c, err = l.hostConfig(); err != nil {
 		return c, nil, err
@@ -111,7 +113,8 @@ func (l Local) freeze(ctx context.Context, p system.Patch, c system.Config, run 
 	return f, refused("%v", err)
 }
 
-// download makes the downloads and the lists durable, because after a power cut the repository may be out of reach.
+// download fetches the updates, and syncs them and the package lists to disk, because after a power cut the
+// repository may be unreachable.
 func download(ctx context.Context, p system.Patch, changes []model.PackageChange) error {
 	if err := p.Manager.Download(ctx, p, changes); err != nil {
 		return fmt.Errorf("download the updates: %w", err)
@@ -119,7 +122,8 @@ func download(ctx context.Context, p system.Patch, changes []model.PackageChange
 	return tree.Sync(p.Dir)
 }
 
-// frozen returns the frozen list of a patch.
+// frozen returns the result that Freeze saved for a patch. It fails if that is gone, or belongs to another
+// patch.
 func (l Local) frozen(run string) (Frozen, error) {
 	f, err := readOptional[Frozen](frozenFile(l.patch()))
 	if err == nil && f.Run != run {

@@ -13,7 +13,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// rebootCommandLimit is the time that the command may take, not the reboot.
+// rebootCommandLimit is the timeout of the reboot command. It does not cover the reboot itself.
 const rebootCommandLimit = 2 * time.Minute
 
 // Reboot implements System.
@@ -34,15 +34,16 @@ func (l Local) Reboot(ctx context.Context, boot string) (Result, error) {
 			return Result{}, model.Problemf(model.Conflict, "%v", err)
 		}
 	}
-	ctx = context.WithoutCancel(ctx) // the shutdown ends the helper too
+	ctx = context.WithoutCancel(ctx) // the shutdown also stops the root helper, which must not cancel the command
 	o := shell.Run(ctx, shell.Command{Name: "the reboot command", Line: command, Env: shell.Env{"THESEUS_ROOT=" + l.config.Root}, Timeout: rebootCommandLimit})
-	if l.shuttingDown(ctx) { // which may have killed the command
+	if l.shuttingDown(ctx) { // the shutdown may have killed the command
 		return Result{}, nil
 	}
 	return Result{Failure: o.Failure}, nil
 }
 
-// rebootCommand never returns the default below a service-root, which is not the whole host.
+// rebootCommand returns the command in host.yaml, or "systemctl reboot". A member with a service-root gets no
+// default, because it manages only one directory and must not reboot the real host.
 func (l Local) rebootCommand(c system.Config) (string, error) {
 	switch {
 	case system.CurrentBoot(l.config.Root).ID == "":
@@ -123,7 +124,7 @@ func (l Local) checkOwnBoot(ctx context.Context, in *Inspection) error {
 	return nil
 }
 
-// check adds the reasons why a service could not be stopped, or would not start again.
+// check adds a finding for each reason why a service could not be stopped, or would not start again.
 func (r running) check(ctx context.Context, in *Inspection, reboots bool) error {
 	if r.err != nil {
 		in.add(pass.FindingUnit, model.Hard, r.err.Error(), "")

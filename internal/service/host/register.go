@@ -30,7 +30,7 @@ type Registration struct {
 	runner  runner
 }
 
-// ErrAdopted is part of the error of a registration whose service is adopted.
+// ErrAdopted is wrapped in the error for an attempt to register an adopted service.
 var ErrAdopted = errors.New("is adopted on this host, which includes all that a registration does")
 
 // UnitRuns reports whether the unit of a service is active on this host.
@@ -39,7 +39,8 @@ func UnitRuns(ctx context.Context, m manifest.Service) (bool, error) {
 	return now.Active, err
 }
 
-// PlanRegistration checks a manifest against the host. It changes nothing, and runs no command.
+// PlanRegistration returns the registration for a manifest, or an error if this host cannot accept it, such
+// as when another service has the same unit. It changes nothing, and runs no command.
 func PlanRegistration(ctx context.Context, root, member string, m manifest.Service) (r Registration, err error) {
 	s := service{absoluteRoot(root), m.Name}
 	r = Registration{Manifest: m, service: s, RunAs: cmp.Or(m.User, strconv.Itoa(os.Geteuid()))}
@@ -86,14 +87,14 @@ func checkWritable(dir, what string) error {
 // File returns the path of the manifest.
 func (r Registration) File() string { return r.service.manifestFile() }
 
-// Replaces reports whether the service is registered with another manifest.
+// Replaces reports whether the service is already registered with a different manifest.
 func (r Registration) Replaces() bool {
 	old, err := r.service.readRegistration()
 	return r.service.registered() && (err != nil || !reflect.DeepEqual(old.Manifest, r.Manifest))
 }
 
-// Try runs the probes and the check command, and fails unless the service is healthy by them. The
-// warnings are about the env file and safe-to-stop.
+// Try runs the probes and the check command, and returns an error if they fail. Problems with the env file,
+// missing programs and a failing safe-to-stop are only warnings.
 func (r Registration) Try(ctx context.Context) (p Probe, warnings []string, err error) {
 	m, s := r.Manifest, r.service
 	p = r.runner.probe(ctx, m)
@@ -122,7 +123,7 @@ func (r Registration) Try(ctx context.Context) (p Probe, warnings []string, err 
 	return p, warnings, ctx.Err()
 }
 
-// Register writes the manifest. The notes are for the operator.
+// Register writes the manifest, and returns notes for the operator.
 func (r Registration) Register(ctx context.Context) (notes []string, err error) {
 	if err := tree.MakeDirs(filepath.Dir(r.File())); err != nil {
 		return nil, err

@@ -22,12 +22,13 @@ import (
 
 func (s service) manifestFile() string { return s.root + envDir + "/" + s.name + ".yaml" }
 
-// registered reports whether the service has a manifest and no adoption.
+// registered reports whether the service has a manifest and is not adopted.
 func (s service) registered() bool {
 	return validName().MatchString(s.name) && exists(s.manifestFile()) && !exists(s.file(adoptionFile))
 }
 
-// registeredImage is constant, so that a changed manifest does not look like another version.
+// registeredImage returns the image ID of a registered service. The ID is constant, so that a changed
+// manifest does not look like another version.
 func (s service) registeredImage() string {
 	return fmt.Sprintf("sha256:%x", sha256.Sum256([]byte("registered "+s.name)))
 }
@@ -46,7 +47,8 @@ func registeredNames(root string) (names []string, err error) {
 	return names, err
 }
 
-// readRegistration returns the manifest in the form of a tree's record. That has its image even after an error.
+// readRegistration reads the manifest, and wraps it in a treeRecord. The record's Image is set even if there
+// is an error.
 func (s service) readRegistration() (treeRecord, error) {
 	t := treeRecord{Image: s.registeredImage(), Registered: true}
 	if err := CheckProtected(s.root, s.manifestFile()); err != nil {
@@ -106,7 +108,7 @@ func (s service) stateDir() string {
 	return dir
 }
 
-// filesOf returns the directory below which a tree has the host paths.
+// filesOf returns the directory that holds a tree's files. For a registered service that is the host's root.
 func (s service) filesOf(t treeRecord) string {
 	if t.Registered {
 		return s.root

@@ -17,7 +17,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// lastPending caches the installed packages and their updates, which take the package manager a second or more.
+// lastPending caches the installed packages and their updates, because the package manager needs a second or
+// more to list them.
 var lastPending struct {
 	sync.Mutex
 	key       string
@@ -25,7 +26,8 @@ var lastPending struct {
 	changes   []model.PackageChange
 }
 
-// pendingUpdates returns the installed packages even if their updates are unknown.
+// pendingUpdates returns the installed packages and their pending updates. It returns the former even if the
+// latter cannot be listed.
 func pendingUpdates(ctx context.Context, c system.Config) (installed map[string]string, changes []model.PackageChange, err error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Minute) // a late answer still serves the next caller
 	defer cancel()
@@ -86,7 +88,7 @@ func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
 func packagesOf(ctx context.Context, files map[string]string) map[string]string {
 	names := map[string]string{}
 	for service, file := range files {
-		owners, _ := distro.System{}.Owners(ctx, []string{file}) // the base name will do
+		owners, _ := distro.System{}.Owners(ctx, []string{file}) // on an error, the base names are used
 		names[service] = filepath.Base(file)
 		for name := range owners {
 			names[service], _, _ = strings.Cut(name, ":")

@@ -48,7 +48,7 @@ func (w switcher) stopOnly(ctx context.Context) Result {
 	if answersElsewhere() {
 		return Result{Failure: fmt.Sprintf("healthy succeeds while %s is stopped, so it does not ask this unit's instance: correct that command or %s", w.to.Manifest.Unit, w.envFile())}
 	}
-	if killedBefore != "" { // by an earlier stop or a crash
+	if killedBefore != "" { // this stop killed nothing: an earlier stop or a crash did
 		return Result{}
 	}
 	return Result{Killed: w.killed(ctx)}
@@ -74,7 +74,7 @@ func (l Local) Start(ctx context.Context, name string) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	if v.Unit != "" { // an update may have removed a companion
+	if v.Unit != "" { // an update may have removed a unit that was stopped with the service
 		if v.Companions, err = unitOf(v.current.Manifest).Again(ctx, nil, v.Companions, v.Boot != bootID()); err != nil {
 			return Result{}, err
 		}
@@ -86,7 +86,8 @@ func (l Local) Start(ctx context.Context, name string) (Result, error) {
 	return Result{Failure: textOf(failure)}, writeJSON(s.file(stateFile), v.state)
 }
 
-// probeStopped returns the probe of a service that Stop has stopped. Its commands would only wait for their timeouts.
+// probeStopped returns a fixed probe result for a service that Stop has stopped. The probe commands are not
+// run, because they would only time out.
 func (v view) probeStopped(ctx context.Context) (p Probe, stopped bool) {
 	if !v.Stopped || v.Unit == "" {
 		return p, false
@@ -99,7 +100,7 @@ func (v view) probeStopped(ctx context.Context) (p Probe, stopped bool) {
 func (l Local) HandOver(ctx context.Context, name, image string, successors []netip.Addr) (Result, error) {
 	var words []string
 	for _, address := range successors {
-		words = append(words, address.WithZone("").String()) // a zone may be any text
+		words = append(words, address.WithZone("").String()) // drop the IPv6 zone, which may hold arbitrary text
 	}
 	return l.run(ctx, name, image, manifest.HandOver, "THESEUS_SUCCESSORS="+strings.Join(words, " "))
 }

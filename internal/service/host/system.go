@@ -18,20 +18,23 @@ type System interface {
 	Enabled() bool
 	// Status returns the pending updates, and the need for a reboot or for restarts.
 	Status(ctx context.Context) (model.HostStatus, error)
-	// Check finds the obstacles to a run that show without a refresh of the package lists.
+	// Check returns the findings that would prevent a patch or a reboot. It does not refresh the package
+	// lists.
 	Check(ctx context.Context, order model.HostRun) ([]model.Finding, error)
 
-	// Freeze refreshes the package lists, and resolves and downloads the updates for the patch with the
-	// ID run. Without an ID it only resolves them.
+	// Freeze fixes the package versions that the patch with the ID run will install: it refreshes the package
+	// lists, and resolves and downloads the updates. If run is "", it downloads nothing.
 	Freeze(ctx context.Context, run string, order model.HostRun) (Frozen, error)
-	// Needs returns what is left to do for a patch, or without an ID for the host as it is.
+	// Needs returns the installation, restarts and reboot that the patch with the ID run still requires. If
+	// run is "", it considers only what is already installed.
 	Needs(ctx context.Context, run string) (Needs, error)
-	// Patch installs the frozen updates in the background. It is called until the result is Done.
+	// Patch installs the frozen updates in the background. Call it repeatedly until the result is Done.
 	Patch(ctx context.Context, run string) (system.Progress, error)
-	// Reboot asks for a reboot, unless the boot with that ID is over.
+	// Reboot requests a reboot. It does nothing if the host's boot ID is no longer boot, so that a retry
+	// cannot reboot twice.
 	Reboot(ctx context.Context, boot string) (Result, error)
 
-	// Stop stops a service with its companions, and Start undoes that.
+	// Stop stops a service and its companions (the other units that stop with it). Start undoes that.
 	Stop(ctx context.Context, service string) (Result, error)
 	Start(ctx context.Context, service string) (Result, error)
 	// HandOver runs the hand-over command. successors are the hosts that should be preferred as the leader.
@@ -43,17 +46,17 @@ type Frozen struct {
 	Run      string                `json:"run,omitempty"`
 	Packages []model.PackageChange `json:"packages,omitempty"`
 	LeftOut  []string              `json:"left-out,omitempty"`
-	Needs    Needs                 `json:"needs,omitzero"` // of the host with these packages to install
+	Needs    Needs                 `json:"needs,omitzero"` // what the host needs if these packages are installed
 }
 
-// Needs is the state of a host with regard to a patch.
+// Needs is the work that a host still needs: an installation, restarts or a reboot.
 type Needs struct {
 	Boot         model.Boot `json:"boot"`
 	Reboot       model.Need `json:"reboot"`
 	RebootReason string     `json:"reboot-reason,omitempty"`
 
-	// Services holds all services, each before those that it depends on. Restart holds those among them
-	// that run a replaced file or one that the patch is about to replace, and their dependents.
+	// Services holds all services, with each before its dependencies. Restart holds the services that run a
+	// file which was replaced or which the patch will replace, and their dependents.
 	Services []string `json:"services,omitempty"`
 	Restart  []string `json:"restart,omitempty"`
 	// Replaced holds, by service, one replaced file that it runs.
@@ -61,7 +64,7 @@ type Needs struct {
 
 	Pending    bool                  `json:"pending,omitempty"`    // the patch has packages that are not installed yet
 	Installing bool                  `json:"installing,omitempty"` // the package manager is at work on them
-	Changed    []model.PackageChange `json:"changed,omitempty"`    // by the patch so far
+	Changed    []model.PackageChange `json:"changed,omitempty"` // the changes that the patch has made so far
 
 	// Locked and Inhibited name a process that would delay an installation or a reboot.
 	Locked    string `json:"locked,omitempty"`
@@ -71,13 +74,14 @@ type Needs struct {
 // OpenSystem returns the System of a member. It does no I/O.
 func OpenSystem(c Config) System { return router{OpenLocal(c)} }
 
-// direct reports whether this process does the work for the whole host itself.
+// direct reports whether this process patches and reboots the host itself, without the root helper.
 func (r router) direct() bool {
 	root := r.local.config.Root
 	return os.Geteuid() == 0 && root == "" || root != "" && !exists(root+HelperSocket)
 }
 
-// system returns this process or the helper. limit applies to a call without an earlier deadline.
+// system returns the local System, or a client of the root helper. limit is the timeout of a call to the
+// helper, unless the call has an earlier deadline.
 func (r router) system(limit time.Duration) System {
 	if r.direct() {
 		return r.local
@@ -107,7 +111,8 @@ func (r router) Check(ctx context.Context, order model.HostRun) ([]model.Finding
 	return r.system(2*time.Minute).Check(ctx, order)
 }
 
-// freezeLimit is the longest deadline of a run, which ends the downloads sooner.
+// freezeLimit is the timeout of a Freeze through the root helper. It equals the longest deadline that a run
+// may have, so the run's own deadline normally applies first.
 const freezeLimit = 7 * 24 * time.Hour
 
 func (r router) Freeze(ctx context.Context, run string, order model.HostRun) (Frozen, error) {

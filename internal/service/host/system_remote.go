@@ -58,7 +58,8 @@ func (r remote) Start(ctx context.Context, service string) (Result, error) {
 	return a.Result, err
 }
 
-// HandOver asks a helper of an earlier level for the plain command, which knows no successors.
+// HandOver implements System. A root helper below systemLevel does not support successors, so it is asked to
+// run the hand-over command without them.
 func (r remote) HandOver(ctx context.Context, service, image string, successors []netip.Addr) (Result, error) {
 	a, err := r.call(ctx, Request{Operation: OpHandOver, Services: []string{service}, Image: image, Successors: successors}, nil)
 	if a.Error != "" && a.Level < systemLevel {

@@ -10,8 +10,8 @@ import (
 // packageOnly are the fields that have no meaning for a registered service.
 var packageOnly = []string{"version", "files", "from", "rollback", string(Backup), string(BeforeRollback)}
 
-// ParseRegistered reads the manifest of a registered service. name is that of its file. check tests
-// each command, and may be nil. Errors name line and field.
+// ParseRegistered parses the manifest of a registered service. name is the service's name according to the
+// file name. check, if not nil, validates each command. Errors name the line and the field.
 func ParseRegistered(text []byte, name string, check func(command string) error) (Service, error) {
 	p := &parser{registered: true, check: check}
 	top, err := p.topLevel(text)
@@ -33,8 +33,8 @@ func ParseRegistered(text []byte, name string, check func(command string) error)
 	return s, err
 }
 
-// ParseForRegistration reads the services of a manifest for a registration or for a package, and drops
-// the fields that only a package has. name is used if the manifest has none.
+// ParseForRegistration returns the services in a manifest, which may have been written for a registration or
+// for a package. It drops the fields that only a package has. name is used if the manifest has none.
 func ParseForRegistration(text []byte, name string, check func(command string) error) ([]Service, error) {
 	p := &parser{registered: true, check: check}
 	top, err := p.topLevel(text)
@@ -61,7 +61,7 @@ func (p *parser) readNeeds(s *Service, f field) error {
 	return nil
 }
 
-// literal matches a command that a YAML block scalar holds as it is.
+// literal matches a command that can be written as a YAML block scalar without escaping.
 var literal = regexp.MustCompile(`^[!-~][\t\n -~]*[!-~]\n?$`)
 
 // FormatRegistered returns the manifest of a registered service.

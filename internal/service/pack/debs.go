@@ -19,7 +19,7 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// debFile is one source of a package of debs.
+// debFile is a .deb file that goes into the package.
 type debFile struct {
 	path   string
 	size   int64
@@ -74,7 +74,7 @@ func readDebs(ctx context.Context, dir string) (map[string]debFile, error) {
 	all, limits := map[string]debFile{}, archivefile.DefaultLimits()
 	var size int64
 	for _, e := range entries {
-		if !strings.EqualFold(filepath.Ext(e.Name()), ".deb") || strings.HasPrefix(e.Name(), "._") { // macOS keeps attributes in the latter
+		if !strings.EqualFold(filepath.Ext(e.Name()), ".deb") || strings.HasPrefix(e.Name(), "._") { // macOS keeps file attributes in "._" files
 			continue
 		}
 		path := filepath.Join(dir, e.Name())
@@ -101,7 +101,7 @@ func readDebs(ctx context.Context, dir string) (map[string]debFile, error) {
 	return all, nil
 }
 
-// readDeb returns a deb with its name in the package, which follows its control file.
+// readDeb reads a .deb file, and derives its name in the package from its control file.
 func readDeb(path string) (name string, d debFile, err error) {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return "", d, cmp.Or(err, errors.New("it is not a regular file"))

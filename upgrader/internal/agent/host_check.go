@@ -21,7 +21,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// The parts of a patch or a reboot that stop nothing.
+// This file has the parts of a patch or a reboot that stop no service: checks, plans and the final
+// verification.
 
 // doForHost returns the task function of an effect in a patch or a reboot, or nil.
 func (a *Agent) doForHost(effect rollout.Effect) func(context.Context, *task) error {
@@ -35,7 +36,8 @@ func (a *Agent) doForHost(effect rollout.Effect) func(context.Context, *task) er
 	}[effect]
 }
 
-// plan returns this host's work in a run. Without the ID of a patch it downloads nothing.
+// plan returns the updates, restarts and reboot that order requires on this host. id is the patch's ID; if it
+// is "", nothing is downloaded.
 func (a *Agent) plan(ctx context.Context, id string, order model.HostRun) (w model.HostWork, err error) {
 	var f host.Frozen
 	switch {
@@ -54,7 +56,7 @@ func (a *Agent) plan(ctx context.Context, id string, order model.HostRun) (w mod
 	return w, err
 }
 
-// freezeDebs freezes the updates from the package on record.
+// freezeDebs is like System.Freeze, but takes the updates from the staged package of debs.
 func (a *Agent) freezeDebs(ctx context.Context, id string) (f host.Frozen, err error) {
 	if err := a.Cluster.ReadIndex(ctx); err != nil { // for a dry run, the package may just have been staged
 		return f, err
@@ -77,7 +79,7 @@ func (a *Agent) freezeDebs(ctx context.Context, id string) (f host.Frozen, err e
 	return a.Offline.FreezeDebs(ctx, id, pkg, p.Upgrade.Archive.Size, lists)
 }
 
-// checkHost freezes and downloads this host's updates, and records its plan.
+// checkHost chooses and downloads this host's updates, and records its plan.
 func (a *Agent) checkHost(ctx context.Context, t *task) error {
 	up := t.Upgrade
 	if rollout.Finished(*up.Member(a.Self.ID)) { // in an earlier run
@@ -111,7 +113,7 @@ func (a *Agent) recordPlan(ctx context.Context, up *model.Upgrade) error {
 	return a.ledger.Propose(ctx, fsm.OpHostWork, fsm.HostWork{ID: up.ID, Run: up.Runs, Member: a.Self.ID, Work: w, Note: a.Self.Name + ": plan: " + hostrun.Describe(w)})
 }
 
-// noteOnce adds the reason why this host's checks wait to the transcript, and returns it.
+// noteOnce writes to the transcript, once, why this host's checks are waiting. It returns that reason.
 func (a *Agent) noteOnce(ctx context.Context, up *model.Upgrade, cause error) error {
 	note := a.Self.Name + ": waits: " + ledger.Brief(cause)
 	if key := up.RunID() + note; ctx.Err() == nil && a.noted != key && a.ledger.Propose(ctx, fsm.OpUpgradeEvent, fsm.UpgradeEvent{ID: up.ID, Member: a.Self.ID, Note: note}) == nil {
@@ -189,8 +191,8 @@ func (a *Agent) hostRunFindings(ctx context.Context, p ledger.Picture, o model.O
 	return found
 }
 
-// askHostCheck returns the findings of one host. It asks safe-to-stop only while all instances are healthy,
-// since that would repeat their findings.
+// askHostCheck returns the findings of one host. It runs safe-to-stop only if all instances are healthy,
+// because otherwise its failure would repeat their findings.
 func (a *Agent) askHostCheck(ctx context.Context, m model.Member, order model.HostRun, now rollout.Observed) (found []model.Finding) {
 	if err := a.Cluster.Call(ctx, m.ID, pathHostCheck, order, &found); err != nil {
 		found = []model.Finding{preflight.Hard(pass.FindingHelper, "its host could not be checked: "+ledger.Brief(peer.Silence(err)), "")}
@@ -210,7 +212,8 @@ func (a *Agent) askHostCheck(ctx context.Context, m model.Member, order model.Ho
 	return found
 }
 
-// quorumFindings returns a finding if the voters that are up cannot spare one that may reboot. A sole voter may.
+// quorumFindings returns a finding if rebooting one voter would lose the quorum. A cluster with a single
+// voter is exempt, because it cannot avoid that.
 func (a *Agent) quorumFindings(now rollout.Observed, rows []model.Progress, o model.Options) []model.Finding {
 	voters := a.Raft.Voters()
 	i := slices.IndexFunc(rows, func(row model.Progress) bool { return slices.Contains(voters, row.ID) })

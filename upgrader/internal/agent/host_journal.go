@@ -14,8 +14,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// hostJournal is the state of a host's turn or maintenance that the host needs without the cluster.
-// Pending undrains are in the journals of the services.
+// hostJournal is the state of a host's turn or maintenance. It is kept on the host, which needs it even when
+// the cluster is unreachable. Pending undrains are in the journals of the services.
 type hostJournal struct {
 	Key string `json:"key"` // of the turn or the maintenance
 	// Drained holds the services that were drained during the boot with the ID Boot.
@@ -23,13 +23,13 @@ type hostJournal struct {
 	Drained []string `json:"drained,omitempty"`
 	// Stopped holds the services to start again, in the order of their stops.
 	Stopped []string `json:"stopped,omitempty"`
-	// Served holds those among them that were healthy until their stop.
+	// Served holds the stopped services that were healthy until they were stopped.
 	Served []string `json:"served,omitempty"`
 	// Restarted holds every service that was stopped at any time.
 	Restarted []string `json:"restarted,omitempty"`
 	// Rebooting is the ID of the boot in which the reboot was requested.
 	Rebooting string `json:"rebooting,omitempty"`
-	// Failure is why the turn has failed. Once it is set, the turn never goes forward again.
+	// Failure is why the turn has failed. Once it is set, the turn is never resumed.
 	Failure string `json:"failure,omitempty"`
 }
 
@@ -58,7 +58,7 @@ func (o *outage) save() error {
 	return durable.WriteBytes(o.hostJournalPath(), 0o600, raw)
 }
 
-// holdsHost reports whether this host is out for a turn or a maintenance.
+// holdsHost reports whether a turn or a maintenance has taken this host out of service.
 func (a *Agent) holdsHost(p ledger.Picture) bool {
 	return kind.Of(p.Upgrade).TakesHost && a.hasTurn(p.Upgrade) || p.Maintenance != nil && p.Maintenance.Member == a.Self.ID
 }

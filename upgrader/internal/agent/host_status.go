@@ -29,7 +29,7 @@ const statusLimit = 20 * time.Second
 // Status is a member's answer about its host.
 type Status struct {
 	model.HostStatus
-	Leads []string // by the last probes; see model.Host
+	Leads []string // the services that this host led at the last probe; see model.Host
 }
 
 func (a *Agent) answerHostStatus(ctx context.Context, _ json.RawMessage) (any, error) {
@@ -67,7 +67,8 @@ func (a *Agent) refreshStatus(ctx context.Context) model.HostStatus {
 	return s
 }
 
-// securitySince returns since when security updates have been pending. The time is kept in a file.
+// securitySince returns the time since which security updates have been pending. It keeps that time in a
+// file.
 func (a *Agent) securitySince(pending bool) (string, error) {
 	file := filepath.Join(a.DataDir, "security-updates-since")
 	since, err := os.ReadFile(file)
@@ -83,7 +84,8 @@ func (a *Agent) securitySince(pending bool) (string, error) {
 	return string(since), err
 }
 
-// HostStatus returns the last state of this host, or nil unless it is enabled and was asked.
+// HostStatus returns the cached state of this host. It returns nil if the host is not enabled, or has not
+// been queried yet.
 func (a *Agent) HostStatus() *model.HostStatus {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -93,7 +95,7 @@ func (a *Agent) HostStatus() *model.HostStatus {
 	return a.status
 }
 
-// statusPolls is the time between two looks at an enabled host, in units of Config.Poll.
+// statusPolls is the interval at which an enabled host's state is refreshed, in units of Config.Poll.
 const statusPolls = 60
 
 // WatchHost keeps HostStatus current, and starts services that were left stopped, until ctx ends.
@@ -124,7 +126,7 @@ func (a *Agent) Statuses(ctx context.Context, members map[string]model.Member) m
 		wg.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, statusLimit+peer.Limit)
 			defer cancel()
-			if _, err := a.askList(ctx, id); err != nil && !peer.IsAnswer(err) { // that fails sooner for a host that is off
+			if _, err := a.askList(ctx, id); err != nil && !peer.IsAnswer(err) { // this call fails faster than the next if the host is off
 				return
 			}
 			var s Status

@@ -52,7 +52,7 @@ func (a *Agent) inHostTurn(step func(*hostTurn, context.Context) error) func(con
 	}
 }
 
-// patchID returns the ID under which a host has frozen its updates, or "" in a reboot.
+// patchID returns the ID that was passed to System.Freeze for this patch, or "" in a reboot.
 func patchID(up *model.Upgrade) string {
 	if !up.Archive.Hosts.Patch {
 		return ""
@@ -68,13 +68,13 @@ func (t *hostTurn) look(ctx context.Context) (err error) {
 	if t.needs.Boot.ID == "" && t.order.Reboot != model.RebootNever {
 		return fmt.Errorf("%s cannot read its boot ID, which alone proves a reboot", t.Self.Name)
 	}
-	if t.journal.Boot != t.needs.Boot.ID { // a drain may not outlast a reboot
+	if t.journal.Boot != t.needs.Boot.ID { // a reboot may have undone the drains
 		t.journal.Boot, t.journal.Drained = t.needs.Boot.ID, nil
 	}
 	return nil
 }
 
-// planWork returns what a host in a state has to stop, and whether it has to reboot.
+// planWork returns the services that order stops on a host with the needs n, and whether the host reboots.
 func planWork(order model.HostRun, n host.Needs) scope {
 	switch {
 	case order.Reboot == model.RebootAlways, order.Reboot == model.RebootIfNeeded && n.Reboot == model.NeedYes:
@@ -95,7 +95,8 @@ func (t *hostTurn) rebooted() bool {
 	return before != "" && t.needs.Boot.ID != "" && t.needs.Boot.ID != before
 }
 
-// prepare waits, before the claim, until nothing would delay the turn while services are stopped.
+// prepare runs before the turn is claimed. It returns an error, and is retried, while a lock, a shutdown
+// inhibitor or the gate would delay the turn. Waiting later would keep services stopped.
 func (t *hostTurn) prepare(ctx context.Context) error {
 	if err := t.look(ctx); err != nil {
 		return err
@@ -116,7 +117,7 @@ func (t *hostTurn) prepare(ctx context.Context) error {
 	return nil
 }
 
-// pass is gate, and remembers a success.
+// pass runs the safety checks of outage.gate, and records the time of a success for recentlyCleared.
 func (t *hostTurn) pass(ctx context.Context, out scope, strict bool) error {
 	err := t.gate(ctx, out, strict)
 	t.mu.Lock()
@@ -134,7 +135,8 @@ func (t *hostTurn) recentlyCleared(out scope) bool {
 	return time.Since(t.cleared) < answerAge && t.clearedFor.member == out.member && slices.Equal(t.clearedFor.services, out.services)
 }
 
-// drain takes out what the turn is expected to stop. It gives the turn back if the gate has closed.
+// drain drains the services that the turn is expected to stop, and hands over their leaderships. It gives the
+// turn back if the gate's checks now fail.
 func (t *hostTurn) drain(ctx context.Context) error {
 	if err := t.look(ctx); err != nil {
 		return err
@@ -157,8 +159,8 @@ func (t *hostTurn) drain(ctx context.Context) error {
 	return t.end(model.StepLeaving, "")
 }
 
-// record writes the host's work to the record. That also proves that the cluster has a quorum, and that
-// this host still has its turn: after a reboot the local record may be old.
+// record writes the host's progress to the upgrade's record. A success also proves that the cluster has a
+// quorum, and that this host still has its turn: after a reboot the local copy of the record may be stale.
 func (t *hostTurn) record(ctx context.Context, stage model.HostStage, note string) error {
 	if t.work.Stage, t.work.Since = stage, ""; note != "" {
 		note = t.Self.Name + ": " + note
@@ -167,7 +169,8 @@ func (t *hostTurn) record(ctx context.Context, stage model.HostStage, note strin
 	return t.ledger.Propose(ctx, fsm.OpHostWork, fsm.HostWork{ID: up.ID, Run: up.Runs, Member: t.Self.ID, Attempt: t.row.Attempt, Work: t.work, Note: note})
 }
 
-// leave installs, then reboots or restarts, and waits for the first good health.
+// leave installs the updates, then reboots the host or restarts its services, and waits until they are
+// healthy.
 func (t *hostTurn) leave(ctx context.Context) error {
 	if err := t.look(ctx); err != nil {
 		return err
@@ -177,7 +180,8 @@ func (t *hostTurn) leave(ctx context.Context) error {
 			return err
 		}
 	}
-	// Only now is the need known: a maintainer script may have asked for a reboot, or started a service.
+	// Only now is it known whether the host needs a reboot or restarts: a maintainer script may have asked
+	// for a reboot, or started a service.
 	var err error
 	switch out := planWork(t.order, t.needs); {
 	case t.rebooted():
@@ -201,10 +205,11 @@ func (t *hostTurn) leave(ctx context.Context) error {
 	return t.end(model.StepProbation, hostrun.Describe(t.work))
 }
 
-// expectsReboot reports whether the plan had a reboot, such as for a kernel, and the host cannot rule it out now.
+// expectsReboot reports whether a reboot was planned, such as for a new kernel, and the host now cannot tell
+// whether it needs one.
 func (t *hostTurn) expectsReboot() bool { return t.work.Reboot && t.needs.Reboot == model.NeedUnknown }
 
-// shutDown passes the gate, records the stage, and stops services.
+// shutDown waits for the gate, records the stage, and drains and stops the services in out.
 func (t *hostTurn) shutDown(ctx context.Context, out scope, stage model.HostStage, note string) error {
 	err := t.awaitGate(ctx, out)
 	if err == nil {
@@ -224,7 +229,7 @@ func (t *hostTurn) shutDown(ctx context.Context, out scope, stage model.HostStag
 	return t.stop(ctx, out.services)
 }
 
-// awaitGate waits until the gate is open.
+// awaitGate waits until the checks of outage.gate pass.
 func (t *hostTurn) awaitGate(ctx context.Context, out scope) error {
 	if t.recentlyCleared(out) {
 		return nil
@@ -234,7 +239,8 @@ func (t *hostTurn) awaitGate(ctx context.Context, out scope) error {
 	})
 }
 
-// stayDown repeats shutDown if the gate has closed while a lock or an inhibitor delays the turn.
+// stayDown rechecks the gate while a lock or an inhibitor delays the turn. If the checks now fail, it repeats
+// shutDown.
 func (t *hostTurn) stayDown(ctx context.Context, out scope, stage model.HostStage) error {
 	if err := t.pass(ctx, out, false); !isFailure(err) {
 		return err
@@ -283,7 +289,8 @@ func (t *hostTurn) install(ctx context.Context) error {
 	return t.look(ctx)
 }
 
-// reboot normally ends with this process.
+// reboot stops all services and reboots the host. It normally does not return, because the reboot ends this
+// process.
 func (t *hostTurn) reboot(ctx context.Context) error {
 	t.work.Reboot = true
 	out := scope{t.needs.Services, true}
@@ -316,7 +323,8 @@ func (t *hostTurn) reboot(ctx context.Context) error {
 	return t.awaitNewBoot(ctx)
 }
 
-// awaitNewBoot fails only on an unchanged boot ID. A failed read proves nothing.
+// awaitNewBoot waits for the boot ID to change, and fails if it is unchanged after the time limit. If the ID
+// cannot be read it keeps waiting, because the host may have rebooted.
 func (t *hostTurn) awaitNewBoot(ctx context.Context) error {
 	defer t.setWaiting("")
 	limit := rollout.ReturnLimit(t.options)
@@ -336,7 +344,8 @@ func (t *hostTurn) awaitNewBoot(ctx context.Context) error {
 	}
 }
 
-// checkResult records what the turn has done, and fails if the host still needs what it was to get.
+// checkResult records what the turn has done. It fails if the host still needs a reboot after its reboot, or
+// a service still runs a replaced file.
 func (t *hostTurn) checkResult(ctx context.Context) error {
 	if err := t.look(ctx); err != nil {
 		return err
@@ -352,7 +361,7 @@ func (t *hostTurn) checkResult(ctx context.Context) error {
 	return t.record(ctx, "", "")
 }
 
-// noteResult replaces the plan by what has happened.
+// noteResult overwrites the planned work with the work that was done.
 func (t *hostTurn) noteResult() {
 	w := &t.work
 	w.Packages, w.Restart, w.Reboot, w.After = t.needs.Changed, t.journal.Restarted, t.rebooted() || t.row.Step == model.StepProbation && w.Reboot, t.needs.Boot
@@ -398,7 +407,8 @@ func (t *hostTurn) awaitHealthy(ctx context.Context) (all map[string]reading, er
 	return nil, failure(t.withLog(ctx, bad.Service, err.Error()))
 }
 
-// watch holds the host on probation, and undrains it. Every service must stay healthy and be the same process.
+// watch runs the host's probation, and then undrains its services. It fails if a service becomes unhealthy or
+// restarts.
 func (t *hostTurn) watch(ctx context.Context) error {
 	first, err := t.awaitHealthy(ctx)
 	for end := time.Now().Add(t.options.Probation); err == nil && time.Now().Before(end); {
@@ -455,7 +465,7 @@ func (t *hostTurn) fail(ctx context.Context, cause error) error {
 	return t.end(model.StepFailed, reason)
 }
 
-// changesNamed is how many packages the reason of a failure names. The history has all.
+// changesNamed is the maximum number of packages that a failure's reason lists. The history lists them all.
 const changesNamed = 200
 
 func describeChanges(order model.HostRun, changes []model.PackageChange) string {

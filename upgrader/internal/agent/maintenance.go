@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// Maintain takes this host into or out of its maintenance. The main loop calls it in each pass. The work
-// runs as a task of its own, because a run may be paused beside it.
+// Maintain takes this host into or out of its maintenance. The main loop calls it in each iteration. The work
+// runs as a separate task, because a paused run may exist at the same time.
 func (a *Agent) Maintain(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	m, stage := p.Maintenance, ""
 	if m != nil && m.Member == a.Self.ID && m.Step != model.MaintenanceEntered {
@@ -50,10 +50,10 @@ func (a *Agent) Maintain(ctx context.Context, p ledger.Picture) (acted bool, err
 	return true, ledger.IgnoreConflict(a.ledger.Propose(ctx, fsm.OpMaintenanceStep, step))
 }
 
-// maintain repeats the step of a maintenance until it succeeds. Only an operator gives it up.
+// maintain enters or exits the maintenance, and retries until it succeeds or an operator gives it up.
 func (a *Agent) maintain(ctx context.Context, t *task) error {
 	m := *t.Maintenance
-	options := model.Options{Exclude: m.Exclude, Ignore: []string{model.IgnoreUnhealthy}} // the maintenance may be the cure
+	options := model.Options{Exclude: m.Exclude, Ignore: []string{model.IgnoreUnhealthy}} // the maintenance may be meant to repair an unhealthy service
 	if m.IgnoreQuorum {
 		options.Ignore = append(options.Ignore, model.IgnoreQuorum)
 	}
@@ -66,7 +66,7 @@ func (a *Agent) maintain(ctx context.Context, t *task) error {
 		}
 	}
 	var explained time.Time
-	var drained []string // by this task, since the host may have rebooted before it
+	var drained []string // only by this task, because a reboot may have undone earlier drains
 	for {
 		err := a.withOutage(ctx, t, "maintenance "+m.ID, options, func(o *outage) error {
 			o.journal.Drained = drained
@@ -105,8 +105,8 @@ func (o *outage) enter(ctx context.Context) error {
 	return o.stop(ctx, out.services)
 }
 
-// mayEnter passes the gate, and confirms the maintenance: after a restart the local record may still show
-// one that is over.
+// mayEnter returns an error unless the gate's checks pass and the cluster confirms the maintenance. After a
+// restart, the local record may still show a maintenance that is over.
 func (o *outage) mayEnter(ctx context.Context, out scope) error {
 	if err := o.startIfClosed(ctx, o.gate(ctx, out, false)); err != nil {
 		return err
@@ -121,7 +121,8 @@ func (o *outage) mayEnter(ctx context.Context, out scope) error {
 	return nil
 }
 
-// wholeHost returns all services and the member. Only the order for a stop needs systemd.
+// wholeHost returns the scope of all services and theseusd. If ordered is set, the services are in stop
+// order, which requires asking systemd.
 func (o *outage) wholeHost(ctx context.Context, ordered bool) (out scope, err error) {
 	if out.member = true; ordered {
 		needs, err := o.System.Needs(ctx, "")

@@ -21,8 +21,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// outage takes services of this host out of service and brings them back, for the host's turn or its
-// maintenance. It lasts for one task. Every method may be repeated.
+// outage drains and stops services of this host and brings them back, for the host's turn or its maintenance.
+// It lasts for one task. Every method may be repeated.
 type outage struct {
 	worker
 	options model.Options
@@ -47,14 +47,16 @@ func (a *Agent) withOutage(ctx context.Context, t *task, key string, options mod
 	return step(&outage{worker: worker{a, t}, options: options, journal: j})
 }
 
-// scope is what goes out of service: some services, each before those that it depends on, and perhaps theseusd.
+// scope is what an outage stops: some services, with each before its dependencies, and theseusd if member is
+// set.
 type scope struct {
 	services []string
 	member   bool
 }
 
-// gate returns a failure unless the other hosts are healthy, and every quorum can spare this host's part.
-// With strict set, this host's own instances must be healthy too.
+// gate is the safety check before a stop. It returns a failure unless the other hosts are healthy, and every
+// quorum survives without what out stops. With strict set, this host's own instances must be healthy too. The
+// gate is "closed" while it fails.
 func (o *outage) gate(ctx context.Context, out scope, strict bool) error {
 	p, err := o.ledger.Look()
 	if err != nil {
@@ -88,8 +90,9 @@ func (o *outage) gate(ctx context.Context, out scope, strict bool) error {
 	return cmp.Or(append([]error{ctx.Err()}, refusals...)...)
 }
 
-// withStoppedServing returns a survey in which the instances that were healthy until this outage stopped
-// them still are. The stop of an unhealthy instance costs nothing, and would pass any gate.
+// withStoppedServing returns a copy of a survey in which the healthy instances that this outage has stopped
+// still count as healthy. Otherwise the gate would pass, because it treats stopping an unhealthy instance as
+// harmless.
 func (o *outage) withStoppedServing(now rollout.Observed) rollout.Observed {
 	own := slices.Clone(now.Instances[o.Self.ID])
 	for i, in := range own {
@@ -100,8 +103,8 @@ func (o *outage) withStoppedServing(now rollout.Observed) rollout.Observed {
 	return now
 }
 
-// startIfClosed returns the result of a gate. If that is closed, it first starts the services that are
-// stopped already, because their quorum may depend on them.
+// startIfClosed returns gate, the result of outage.gate. If that is a failure, it first starts the services
+// that this outage has stopped, because their quorum may depend on them.
 func (o *outage) startIfClosed(ctx context.Context, gate error) error {
 	if isFailure(gate) {
 		if err := o.start(ctx); retryable(err) {
@@ -111,7 +114,7 @@ func (o *outage) startIfClosed(ctx context.Context, gate error) error {
 	return gate
 }
 
-// command runs a command of a service's current manifest, if that has it.
+// command runs a command of a service's current manifest. It does nothing if the manifest lacks the command.
 func (o *outage) command(ctx context.Context, service string, c manifest.Command) error {
 	s, err := o.service(ctx, service)
 	if err != nil || !slices.Contains(s.Commands, string(c)) {
@@ -121,7 +124,7 @@ func (o *outage) command(ctx context.Context, service string, c manifest.Command
 	return resultError(r, finalIfRefused(cmp.Or(err, ctx.Err())))
 }
 
-// finalIfRefused turns an error that a retry cannot remove into a failure.
+// finalIfRefused turns a refusal into a failure, because a retry would be refused too.
 func finalIfRefused(err error) error {
 	if problem := model.KindOf(err); problem == model.Refused || problem == model.NotFound {
 		return failure(ledger.Brief(err))
@@ -129,7 +132,8 @@ func finalIfRefused(err error) error {
 	return err
 }
 
-// takeOut drains the services, and hands their leaderships and that of the cluster over.
+// takeOut drains the services and hands over their leaderships. If out includes theseusd, it also hands over
+// the cluster's leadership.
 func (o *outage) takeOut(ctx context.Context, out scope) error {
 	for _, service := range out.services {
 		if err := o.drain(ctx, service); err != nil {
@@ -147,7 +151,8 @@ func (o *outage) takeOut(ctx context.Context, out scope) error {
 	return o.await(ctx, time.Minute, "another member to lead the cluster", func() (bool, error) { return false, o.handOverCluster(ctx) })
 }
 
-// drain ignores the failure of an unhealthy instance, which may be unable to drain.
+// drain runs a service's drain command. It ignores a failure if the instance is unhealthy, because such an
+// instance may be unable to drain.
 func (o *outage) drain(ctx context.Context, service string) error {
 	s, err := o.service(ctx, service)
 	drains := slices.Contains(s.Commands, string(manifest.Drain)) || slices.Contains(s.Commands, string(manifest.Undrain))
@@ -203,7 +208,8 @@ func (o *outage) handOverService(ctx context.Context, service string) error {
 	return err
 }
 
-// handOverCluster tries the voters that are done first.
+// handOverCluster transfers the Raft leadership to another voter, if this member leads. It prefers voters
+// that have had their turn, so that the leadership moves only once.
 func (o *outage) handOverCluster(ctx context.Context) (err error) {
 	for _, id := range o.successors("") {
 		if !slices.Contains(o.Raft.Voters(), id) || !o.Raft.Leading() {
@@ -233,7 +239,7 @@ func (o *outage) noteHandOver(ctx context.Context, service, leader string, began
 		return
 	}
 	event := fsm.UpgradeEvent{ID: o.Upgrade.ID, Member: o.Self.ID, Note: note}
-	if service == "theseusd" { // the events of a transcript have only one leader
+	if service == "theseusd" { // an event's Leader field means the cluster's leader, not a service's
 		event.Leader, event.Took = leader, took
 	}
 	if err := ledger.IgnoreConflict(o.ledger.Propose(ctx, fsm.OpUpgradeEvent, event)); err != nil {
@@ -275,7 +281,7 @@ func (o *outage) start(ctx context.Context) (failed error) {
 	for _, service := range slices.Backward(slices.Clone(o.journal.Stopped)) {
 		err := atCrashPoint("host-start", func() error {
 			r, err := o.System.Start(ctx, service)
-			if model.KindOf(err) == model.NotFound { // it was released
+			if model.KindOf(err) == model.NotFound { // the service is no longer managed
 				return nil
 			}
 			return resultError(r, finalIfRefused(err))
@@ -293,8 +299,8 @@ func (o *outage) start(ctx context.Context) (failed error) {
 	return cmp.Or(o.save(), failed)
 }
 
-// probeAll probes every service of this host. The error describes the first that is not healthy, and
-// bad is its reading.
+// probeAll probes every service of this host. The error describes the first unhealthy service, and bad is the
+// result of its probe.
 func (o *outage) probeAll(ctx context.Context) (all map[string]reading, bad reading, err error) {
 	services, err := o.Host.Services(ctx)
 	if err != nil {

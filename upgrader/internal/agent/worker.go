@@ -16,13 +16,14 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// worker is the agent within one task. It has what the turns of services and of hosts share.
+// worker is the agent together with one task. It has the methods that the turns of services and of hosts
+// share.
 type worker struct {
 	*Agent
 	*task
 }
 
-// announce sets the task's reason for waiting, and has the loop record it.
+// announce sets the task's reason for waiting, and has the main loop record it.
 func (t worker) announce(why string) {
 	if old := t.why.Swap(&why); old == nil || *old != why {
 		t.Wake()
@@ -105,7 +106,8 @@ func (t worker) awaitOtherLeader(ctx context.Context, service string, limit time
 	return leader, err
 }
 
-// stepTo returns the command that moves this host's row to another step. blame marks the build as failed.
+// stepTo returns the command that moves this host's turn to another step. If blame is set, the new build is
+// marked as failed.
 func (t worker) stepTo(row model.Progress, to model.Step, reason string, blame bool) rollout.Action {
 	note := t.Self.Name + ": " + string(to)
 	if reason != "" {

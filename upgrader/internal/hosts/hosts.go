@@ -22,7 +22,7 @@ type Cluster interface {
 	Leading() bool
 }
 
-// Checker runs the checks of a start.
+// Checker runs the preflight checks before a patch or a reboot starts.
 type Checker interface {
 	Obstacles(ctx context.Context, p ledger.Picture, o start.Request, e readiness.Extent) (model.Options, []model.Finding, error)
 }
@@ -48,7 +48,8 @@ func (s *Service) ledger() ledger.Ledger {
 	return ledger.Ledger{Records: s.Records, Proposer: s.Cluster}
 }
 
-// look reads the records, and fails below the protocol level that has runs of hosts.
+// look reads the records. It fails if the cluster's protocol level is too low for patches, reboots and
+// maintenance.
 func (s *Service) look() (ledger.Picture, error) {
 	p, err := s.ledger().Look()
 	if err == nil && fsm.Gate(fsm.OpHostsStart, p.Cluster) != nil {
@@ -57,7 +58,7 @@ func (s *Service) look() (ledger.Picture, error) {
 	return p, err
 }
 
-// lookAt is look, and finds a host by its member's name or ID.
+// lookAt is like look, and also finds a host by its member's name or ID.
 func (s *Service) lookAt(name string) (p ledger.Picture, m model.Member, err error) {
 	if p, err = s.look(); err == nil {
 		m, err = find(p, name)
@@ -73,7 +74,7 @@ func find(p ledger.Picture, name string) (model.Member, error) {
 	return m, nil
 }
 
-// findAll returns the sorted IDs of some hosts.
+// findAll resolves the names or IDs of hosts to sorted member IDs.
 func findAll(p ledger.Picture, names []string) (ids []string, err error) {
 	for _, name := range names {
 		m, err := find(p, name)

@@ -22,7 +22,7 @@ func (s *Service) List(ctx context.Context) ([]model.Host, error) {
 		return nil, err
 	}
 	statuses := s.Agents.Statuses(ctx, p.Members)
-	if p, err = s.ledger().Look(); err != nil { // the answers may have taken seconds
+	if p, err = s.ledger().Look(); err != nil { // read the records again, because the answers may have taken seconds
 		return nil, err
 	}
 	all := []model.Host{}
@@ -42,7 +42,8 @@ func (s *Service) List(ctx context.Context) ([]model.Host, error) {
 	return all, ctx.Err()
 }
 
-// state describes a host's part in a maintenance or in a run that has not ended well. It may be "".
+// state describes a host's part in a maintenance, or in a run that has not finished successfully. It returns
+// "" if there is nothing to report.
 func state(p ledger.Picture, id string, now time.Time) string {
 	if m := p.Maintenance; m != nil && m.Member == id {
 		step := map[model.MaintenanceStep]string{model.MaintenanceEntering: "enters", model.MaintenanceEntered: "in", model.MaintenanceExiting: "exits"}[m.Step]
@@ -54,7 +55,7 @@ func state(p ledger.Picture, id string, now time.Time) string {
 	}
 	switch row := *up.Member(id); {
 	case up.TurnOf(id) != nil:
-		since, _ := time.Parse(time.RFC3339, cmp.Or(cmp.Or(row.Host, &model.HostWork{}).Since, row.Since)) // the store wrote it
+		since, _ := time.Parse(time.RFC3339, cmp.Or(cmp.Or(row.Host, &model.HostWork{}).Since, row.Since)) // cannot fail: the store wrote this time
 		return kind.Of(up).Step(up, row, spec.Unit{}) + " (" + rollout.Span(max(0, now.Sub(since)).Round(time.Second)) + ")"
 	case row.Step == model.StepFailed:
 		return "failed: see `theseus system upgrade why`"

@@ -32,8 +32,8 @@ func (s *Service) Maintenance(name string) (model.Maintenance, error) {
 	return *p.Maintenance, nil
 }
 
-// Enter begins a host's maintenance, unless that has begun. The host may go once its step is
-// model.MaintenanceEntered. An error of the kind Conflict names something to wait for.
+// Enter begins a host's maintenance, unless it has already begun. The operator may work on the host once the
+// step is model.MaintenanceEntered. An error of the kind Conflict names something to wait for.
 func (s *Service) Enter(ctx context.Context, name string, q model.MaintenanceRequest, by string) error {
 	if q.Reason = strings.TrimSpace(q.Reason); q.Reason == "" || len(q.Reason) > reasonLimit || strings.ContainsFunc(q.Reason, unicode.IsControl) {
 		return model.Problemf(model.Malformed, "reason: give one line of up to %d bytes, which tells others why the host is out", reasonLimit)
@@ -68,7 +68,7 @@ func (s *Service) Enter(ctx context.Context, name string, q model.MaintenanceReq
 	return err
 }
 
-// refuseDuringRun returns an error while a run may take a host or one of its services out.
+// refuseDuringRun returns an error while a run may stop a host or one of its services.
 func (s *Service) refuseDuringRun(p ledger.Picture) error {
 	for _, up := range []*model.Upgrade{p.Upgrade, p.Release} {
 		if !fsm.BarsMaintenance(up) {
@@ -93,7 +93,7 @@ func (s *Service) Exit(ctx context.Context, name string) error {
 	return ledger.IgnoreConflict(s.ledger().Propose(ctx, fsm.OpMaintenanceExit, fsm.HostRef{Member: m.ID, Note: "asked " + m.Name + " to end its maintenance"}))
 }
 
-// GiveUp ends a host's turn or maintenance without waiting for the host. A turn fails its run.
+// GiveUp ends a host's turn or maintenance without waiting for the host. Giving up a turn fails the run.
 func (s *Service) GiveUp(ctx context.Context, name, by string) error {
 	_, m, err := s.lookAt(name)
 	if err != nil {

@@ -50,7 +50,7 @@ func (s *Service) readSchedule() (status model.PatchScheduleStatus, w window.Win
 
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
-// served reports whether the opening of the window at now has had its patch.
+// served reports whether a patch has already started in the current opening of the window.
 func served(status model.PatchScheduleStatus, w window.Window, now time.Time) bool {
 	return status.Last != nil && status.Last.Upgrade != "" && status.Last.Closes == stamp(w.Until(now))
 }
@@ -100,7 +100,7 @@ func (s *Service) RunSchedule(ctx context.Context) error {
 	})
 }
 
-// startDue starts the patch of an open window, or records why it cannot.
+// startDue starts a patch if the window is open, or records why it cannot.
 func (s *Service) startDue(ctx context.Context, now time.Time) (refused bool, err error) {
 	status, w, err := s.readSchedule()
 	if err == errNoSchedule || err == nil && (!w.Open(now) || served(status, w, now)) {
@@ -116,7 +116,7 @@ func (s *Service) startDue(ctx context.Context, now time.Time) (refused bool, er
 	attempt := model.PatchAttempt{Closes: stamp(w.Until(now))}
 	switch up := p.Upgrade; {
 	case kind.Of(up).TakesHost && up.Archive.Hosts.Patch && up.Status() == "working" && up.Paused == nil && !up.Stop:
-		attempt.Upgrade = up.ID // it continues in this opening
+		attempt.Upgrade = up.ID // an existing patch continues in this opening
 		return false, ledger.IgnoreConflict(s.ledger().Propose(ctx, fsm.OpPatchAttempt, fsm.PatchAttempt{Attempt: attempt}))
 	case failedInTurn(up):
 		err = model.Problemf(model.Conflict, "%s has failed, and an operator must look at it: see `theseus system upgrade why`, then run `theseus host patch` or `theseus system upgrade unstage`", kind.Of(up).Name(up.Archive))
@@ -132,8 +132,9 @@ func (s *Service) startDue(ctx context.Context, now time.Time) (refused bool, er
 	return true, s.recordRefusal(ctx, p, status.Last, attempt)
 }
 
-// failedInTurn reports whether a run of hosts has failed after a host had a turn, also before a restart of
-// that run. A new patch would skip that host, and take the same updates to the next one.
+// failedInTurn reports whether a patch or a reboot has failed after some host had its turn, counting turns
+// from before the run was started again. The schedule must then not start a new patch, which would skip that
+// host and install the same updates on the next one.
 func failedInTurn(up *model.Upgrade) bool {
 	return kind.Of(up).TakesHost && up.Phase == model.PhaseFailed &&
 		slices.ContainsFunc(up.Members, func(row model.Progress) bool {
@@ -141,7 +142,8 @@ func failedInTurn(up *model.Upgrade) bool {
 		})
 }
 
-// recordRefusal sends one message for each opening of the window.
+// recordRefusal records why the scheduled patch could not start. It sends at most one notification per
+// opening of the window.
 func (s *Service) recordRefusal(ctx context.Context, p ledger.Picture, last *model.PatchAttempt, attempt model.PatchAttempt) error {
 	c := fsm.PatchAttempt{Attempt: attempt}
 	switch {

@@ -20,7 +20,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/start"
 )
 
-// attempt is a patch or a reboot that has been checked, and is not on record yet.
+// attempt is a patch or a reboot that has been through its preflight checks, but is not recorded yet.
 type attempt struct {
 	ledger.Picture // with the run as its Upgrade
 	found          []model.Finding
@@ -38,7 +38,7 @@ func (s *Service) check(ctx context.Context, order model.HostRun, o start.Reques
 		return a, err
 	}
 	id, now := fsm.New(fsm.OpHostsStart, nil).ID, ledger.Stamp()
-	digest := sha256.Sum256([]byte(id)) // only an identifier
+	digest := sha256.Sum256([]byte(id)) // identifies the run; it is not the digest of a file
 	archive := model.Archive{Digest: hex.EncodeToString(digest[:]), Images: map[string]string{}}
 	if order.Offline {
 		if archive, err = stagedDebs(ctx, a.Upgrade, order); err != nil {
@@ -58,7 +58,8 @@ func (s *Service) check(ctx context.Context, order model.HostRun, o start.Reques
 	return a, err
 }
 
-// stagedDebs returns the package of debs on record, if the request names that or none. up may be nil.
+// stagedDebs returns the staged package of debs. It fails if none is staged, or if the request names a
+// different one. up may be nil.
 func stagedDebs(ctx context.Context, up *model.Upgrade, order model.HostRun) (model.Archive, error) {
 	switch {
 	case order.Security:
@@ -87,7 +88,8 @@ func (s *Service) Plan(ctx context.Context, order model.HostRun, options []byte)
 	return plan, nil
 }
 
-// Start starts a patch or a reboot with the run options of an upgrade. It replaces one that has failed.
+// Start starts a patch or a reboot, with the same run options as an upgrade. It replaces a failed patch or
+// reboot.
 func (s *Service) Start(ctx context.Context, order model.HostRun, options []byte, by string) error {
 	o, err := start.Parse(options, time.Now())
 	if err != nil {
@@ -96,7 +98,7 @@ func (s *Service) Start(ctx context.Context, order model.HostRun, options []byte
 	return s.start(ctx, order, o, by, "")
 }
 
-// start is Start. closes is set for the schedule; see model.PatchAttempt.
+// start implements Start. closes is set only for a scheduled patch; see model.PatchAttempt.
 func (s *Service) start(ctx context.Context, order model.HostRun, o start.Request, by, closes string) error {
 	a, err := s.check(ctx, order, o, by)
 	if err = cmp.Or(err, preflight.Refuse(a.found)); err != nil {

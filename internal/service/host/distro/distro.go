@@ -1,4 +1,4 @@
-// Package distro finds the distribution's packages that own adopted files, and holds those packages.
+// Package distro finds the distribution's packages that own adopted files, and puts those packages on hold.
 package distro
 
 import (
@@ -28,7 +28,7 @@ func (s System) has(program string, databases ...string) bool {
 	})
 }
 
-// Dpkg reports whether dpkg manages the host. Only its packages can be held.
+// Dpkg reports whether dpkg manages the host. Only dpkg's packages can be put on hold.
 func (s System) Dpkg() bool { return s.has("dpkg-query", "/var/lib/dpkg/status") }
 
 func (s System) rpm() bool { return s.has("rpm", "/var/lib/rpm", "/usr/lib/sysimage/rpm") }

@@ -39,7 +39,7 @@ type finding struct {
 	shallow   bool   // only the directory must stay on the host; its entries may move
 }
 
-// place is an adopted path that exists.
+// place is an adopted path that exists on the host.
 type place struct {
 	path  string
 	real  string                 // the file that path leads to

@@ -47,7 +47,7 @@ type survey struct {
 	Service
 	place
 	code      map[string]bool // programs and the distribution's files, and the directories above them
-	shipped   map[string]bool // the entries of code that the package or the distribution has
+	shipped   map[string]bool // the keys of the map code that the package or the distribution provides
 	filled    map[string]bool // directories that are not empty
 	named     map[string]int  // files that a process names on its command line or reads, with that process's ID
 	installed time.Time       // time of the newest program or packaged file

@@ -31,7 +31,7 @@ var simulated = regexp.MustCompile(`(?m)^(Inst|Remv|Purg) ([a-z0-9][a-z0-9+.:-]*
 
 var securityOrigin = regexp.MustCompile(`(?i)[-/]security\b`)
 
-// securityArchive matches the label or the suite of such a source in `apt-cache policy`.
+// securityArchive matches the label or the suite of a source of security updates in `apt-cache policy`.
 var securityArchive = regexp.MustCompile(`(?im)^ +release .*[-/]security\b`)
 
 // parseSimulation returns the packages that apt would install, sorted, and those it would remove.
@@ -59,7 +59,7 @@ func (apt) Pending(ctx context.Context, c Config) ([]model.PackageChange, error)
 	if err != nil {
 		return nil, err
 	}
-	changes, _ := parseSimulation(out) // a patch refuses removals once it knows its own list
+	changes, _ := parseSimulation(out) // ignore removals: a patch checks for them later, against the updates that it has chosen
 	changes = slices.DeleteFunc(append(changes, parseKeptBack(out)...), func(p model.PackageChange) bool { return p.From == "" })
 	slices.SortFunc(changes, byName)
 	return changes, markLeftOut(ctx, changes, c)
@@ -103,7 +103,8 @@ func (apt) stateFiles() []string {
 	return []string{dpkgStatus, aptLists, "/etc/apt", "/etc/apt/sources.list", "/etc/apt/sources.list.d", "/etc/apt/preferences.d"}
 }
 
-// WantsReboot has nothing to add: maintainer scripts write /run/reboot-required.
+// WantsReboot never asks for a reboot. Debian's packages signal that through /run/reboot-required, which
+// NeedsReboot reads.
 func (apt) WantsReboot(context.Context) (model.Need, string) { return model.NeedNo, "" }
 
 func (apt) Check(ctx context.Context) error {

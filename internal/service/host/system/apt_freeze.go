@@ -43,8 +43,8 @@ func (apt) Download(ctx context.Context, p Patch, changes []model.PackageChange)
 	return err
 }
 
-// script tolerates a failed repair: after an interruption, dpkg may be unable to configure a package
-// until apt has unpacked the rest.
+// script returns the shell lines that repair dpkg's state and install changes. They ignore a failed repair:
+// after an interruption, dpkg may be unable to configure a package until apt has unpacked the rest.
 func (apt) script(p Patch, changes []model.PackageChange) string {
 	return `[ ! -e attempt.2 ] || { dpkg --force-confdef --force-confold --configure -a; repair=--fix-broken; }
 apt-get ` + quoted(p.installArgs(changes)) + ` $repair || finish apt-get`
@@ -72,7 +72,8 @@ func (p Patch) copyLists() error {
 	}
 	for _, e := range entries {
 		from, to := filepath.Join(aptLists, e.Name()), p.file("lists/"+e.Name())
-		// apt replaces a list by a rename. That of a local repository is a symbolic link.
+		// apt replaces a package list by renaming a new file over it. The list of a local repository is a
+		// symbolic link.
 		if e.IsDir() || e.Name() == "lock" || e.Type().IsRegular() && os.Link(from, to) == nil {
 			continue
 		}
@@ -87,7 +88,8 @@ func (p Patch) copyLists() error {
 	return nil
 }
 
-// configureApt gives apt directories of its own. more holds further lines of its configuration.
+// configureApt writes an apt configuration that uses the patch's own directories. more holds additional lines
+// for it.
 func (p Patch) configureApt(more string) error {
 	if err := errors.Join(os.MkdirAll(p.file("lists/partial"), 0o755), os.MkdirAll(p.file("debs/partial"), 0o755)); err != nil {
 		return err
@@ -103,7 +105,9 @@ DPkg::Options { "--force-confdef"; "--force-confold"; };
 %s`, p.Dir, more))
 }
 
-// addDependencies adds the dependencies of wanted, and checks the result. remedy is for an update that cannot be installed.
+// addDependencies returns wanted with its dependencies. It fails if they would remove a package, need an
+// update that is left out, or not fit on the disk. remedy is the advice in the error for an update that
+// cannot be installed.
 func (p Patch) addDependencies(ctx context.Context, wanted, pending []model.PackageChange, remedy string) ([]model.PackageChange, error) {
 	args := slices.DeleteFunc(p.installArgs(wanted), func(arg string) bool { return arg == "--no-remove" })
 	out, err := run(ctx, "apt-get", append(args, "--simulate")...)
@@ -117,7 +121,8 @@ func (p Patch) addDependencies(ctx context.Context, wanted, pending []model.Pack
 	return changes, p.checkSpace(ctx, changes)
 }
 
-// checkSpace refuses updates that may not fit. dpkg keeps the old files of one package at a time.
+// checkSpace returns an error if the updates may not fit on the disk. It allows for dpkg keeping the old
+// files of one package at a time.
 func (p Patch) checkSpace(ctx context.Context, changes []model.PackageChange) error {
 	args, isNew := []string{"--config-file", p.file("apt.conf"), "show"}, map[string]bool{}
 	for _, one := range changes {
@@ -135,7 +140,7 @@ func (p Patch) checkSpace(ctx context.Context, changes []model.PackageChange) er
 		case "Package":
 			name = value
 		case "Installed-Size":
-			kib, _ := strconv.ParseInt(value, 10, 64) // apt too takes an invalid size for 0
+			kib, _ := strconv.ParseInt(value, 10, 64) // an invalid size counts as 0, as it does in apt
 			if largest = max(largest, kib<<10); isNew[name] {
 				added += kib << 10
 			}

@@ -83,8 +83,8 @@ func (p Patch) index(ctx context.Context) (debs []deb.Package, err error) {
 	return debs, os.WriteFile(p.Repository()+"/Packages", []byte(index.String()), 0o644)
 }
 
-// newerBuilds returns the newest of debs for each installed package that has a newer one. apt's own
-// upgrade would keep back, without an error, an update that lacks a dependency.
+// newerBuilds returns, for each installed package, the newest deb that would upgrade it. It is used instead
+// of `apt-get upgrade`, which would silently skip an update that lacks a dependency.
 func newerBuilds(ctx context.Context, c Config, debs []deb.Package) ([]model.PackageChange, error) {
 	native, err := run(ctx, "dpkg", "--print-architecture")
 	if err != nil {

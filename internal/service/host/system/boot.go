@@ -34,8 +34,8 @@ func BootTime() time.Time {
 	return time.Now().Add(-time.Duration(up.Nano()))
 }
 
-// NeedsReboot tells whether the host below root needs a reboot, and why. It runs the kernel
-// release since booted.
+// NeedsReboot reports whether the host below root needs a reboot, and why. release is the running kernel's
+// release, and booted is the time of the boot.
 func NeedsReboot(root, release string, booted time.Time) (model.Need, string) {
 	kernels := kernelsLike(root, release)
 	newest := slices.MaxFunc(append(kernels, release), deb.Compare)
@@ -44,7 +44,7 @@ func NeedsReboot(root, release string, booted time.Time) (model.Need, string) {
 	case newest != release:
 		return model.NeedYes, "kernel " + newest
 	case err == nil && time.Unix(image.Sys().(*syscall.Stat_t).Ctim.Unix()).After(booted):
-		return model.NeedYes, "a new build of kernel " + release // Debian keeps the name while the ABI stays
+		return model.NeedYes, "a new build of kernel " + release // Debian reuses a kernel's name as long as its ABI is unchanged
 	case exists(root + "/run/reboot-required"):
 		packages, _ := os.ReadFile(root + "/run/reboot-required.pkgs") // optional
 		if names := slices.Compact(slices.Sorted(strings.FieldsSeq(string(packages)))); len(names) > 0 {
@@ -62,7 +62,7 @@ func kernelsLike(root, release string) (releases []string) {
 	flavour := func(release string) string {
 		parts := strings.Split(release, "-")
 		first := slices.IndexFunc(parts, func(part string) bool { return part != "" && part[0] > '9' })
-		if first < 0 { // Red Hat appends it, as in 5.14.0-427.el9.x86_64+debug
+		if first < 0 { // Red Hat appends the flavour, as in 5.14.0-427.el9.x86_64+debug
 			_, suffix, _ := strings.Cut(parts[len(parts)-1], "+")
 			return suffix
 		}

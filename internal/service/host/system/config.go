@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/host/shell"
 )
 
-// ConfigFile enables a host by its existence.
+// ConfigFile must exist for Theseus to patch or reboot the host.
 const ConfigFile = "/etc/theseus/host.yaml"
 
 // ConfigTemplate is the file that `theseus host enable` writes.
@@ -96,7 +96,7 @@ func (c *Config) set(name string, value *yaml.Node) error {
 	return nil
 }
 
-// excludes reports whether a package, which may have an architecture, is to be left out.
+// excludes reports whether a package name matches Exclude. The name may end in ":architecture".
 func (c Config) excludes(name string) bool {
 	name, _, _ = strings.Cut(name, ":")
 	return slices.ContainsFunc(c.Exclude, func(pattern string) bool {

@@ -53,7 +53,8 @@ func rpmName(name, arch string) string {
 	return name
 }
 
-// versions has the most recently installed version of a package that has several, as a kernel does.
+// versions returns the installed version of each package. If several are installed, as with kernels, it uses
+// the most recently installed one.
 func (dnf) versions(ctx context.Context) (versions, error) {
 	out, err := run(ctx, "rpm", "--query", "--all", "--queryformat", `%{INSTALLTIME} %{NAME} %{ARCH} %|EPOCH?{%{EPOCH}:}|%{VERSION}-%{RELEASE}\n`)
 	all := versions{}
@@ -70,7 +71,8 @@ func (dnf) overtaken(installed string, one model.PackageChange) bool {
 	return one.From != "" && installed != one.From && installed != one.To
 }
 
-// upgrades returns the newest version of each package that has an update, by the system's cache.
+// upgrades returns the newest version of each package that has an update, according to the system's dnf
+// cache.
 func (dnf) upgrades(ctx context.Context, options ...string) (map[string]string, error) {
 	out, err := run(ctx, "dnf", append([]string{"--quiet", "--cacheonly", "--setopt=cachedir=" + dnfCache, "--setopt=*.skip_if_unavailable=0",
 		"repoquery", "--upgrades", "--latest-limit=1", "--queryformat=update %{name} %{arch} %{evr}"}, options...)...)
@@ -104,7 +106,7 @@ func (d dnf) Pending(ctx context.Context, c Config) (changes []model.PackageChan
 	return changes, cmp.Or(err, versionsErr)
 }
 
-// upgradeArgs returns the arguments that upgrade packages by the frozen cache of p.
+// upgradeArgs returns dnf's arguments for upgrading packages from the copy of the cache in p.
 func (dnf) upgradeArgs(p Patch, changes []model.PackageChange) []string {
 	args := []string{"--setopt=cachedir=" + p.file("lists"), "--setopt=*.metadata_expire=-1", "--setopt=keepcache=1", "--setopt=install_weak_deps=0", "--color=never", "--best", "upgrade"}
 	for _, one := range changes {
@@ -133,7 +135,7 @@ func (d dnf) Resolve(ctx context.Context, p Patch, c Config, securityOnly bool) 
 	if _, err := run(ctx, "cp", "--archive", "--reflink=auto", dnfCache+"/.", p.file("lists")); err != nil {
 		return nil, nil, fmt.Errorf("copy dnf's lists: %w", err)
 	}
-	out, err := run(ctx, "dnf", append(d.upgradeArgs(p, wanted), "--assumeno")...) // which fails after it has shown the transaction
+	out, err := run(ctx, "dnf", append(d.upgradeArgs(p, wanted), "--assumeno")...) // dnf prints the transaction, then exits with an error
 	changes, removed := parseTransaction(out)
 	if len(changes) == 0 {
 		return nil, nil, fmt.Errorf("resolve the updates: %w; %s", cmp.Or(err, errors.New("dnf would install none of them")), byHand)
@@ -158,7 +160,7 @@ var (
 )
 
 // parseTransaction returns the packages that dnf would install, sorted, and those it would remove or
-// downgrade. A package that another one replaces is not among the latter.
+// downgrade. A package that another one replaces does not count as removed.
 func parseTransaction(output string) (changes []model.PackageChange, removed []string) {
 	for _, part := range transactionPart.FindAllStringSubmatch(output, -1) {
 		for _, row := range transactionRow.FindAllStringSubmatch(part[2], -1) {
@@ -174,13 +176,14 @@ func parseTransaction(output string) (changes []model.PackageChange, removed []s
 	return changes, removed
 }
 
-// Download also has rpm test the transaction, which finds a lack of space and conflicts of files.
+// Download also has rpm test the transaction, which detects file conflicts and a lack of disk space.
 func (d dnf) Download(ctx context.Context, p Patch, changes []model.PackageChange) error {
 	_, err := run(ctx, "dnf", append(d.upgradeArgs(p, changes), "--assumeyes", "--quiet", "--setopt=tsflags=test")...)
 	return err
 }
 
-// script does not repeat a transaction that has left two versions of a package.
+// script returns the shell lines that install changes. On a retry, they fail if the interrupted transaction
+// left two versions of a package, which an operator has to repair.
 func (d dnf) script(p Patch, changes []model.PackageChange) string {
 	if !slices.ContainsFunc(changes, func(one model.PackageChange) bool { return one.From != "" }) {
 		return "" // without a name, dnf would upgrade everything

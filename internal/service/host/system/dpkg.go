@@ -44,8 +44,8 @@ func (a apt) Files(ctx context.Context, changes []model.PackageChange) (map[stri
 	return pathSet(out), err
 }
 
-// withArchitectures completes names as dpkg needs them. apt leaves out the host's architecture, even if a
-// package is installed for another one too.
+// withArchitectures appends ":architecture" to package names, as dpkg needs them. apt omits the host's native
+// architecture, even if a package is also installed for another one.
 func withArchitectures(ctx context.Context, names []string) (full []string, err error) {
 	out, err := run(ctx, "dpkg-query", append([]string{"--show", "--showformat=${db:Status-Status} ${binary:Package}\n", "--"}, names...)...)
 	for line := range strings.Lines(out) {

@@ -16,7 +16,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// installUnit runs the package manager, so that neither the end of the caller nor a time limit kills it.
+// installUnit is the systemd unit in which the package manager runs, so that neither the caller's exit nor a
+// timeout kills it.
 const installUnit = "theseus-patch.service"
 
 // Patch is the directory of one patch. It holds a copy of the package lists and the downloads,
@@ -28,7 +29,8 @@ type Patch struct {
 
 func (p Patch) file(name string) string { return filepath.Join(p.Dir, name) }
 
-// installScript is completed with Manager.script. The file named result gets the step that failed.
+// installScript is the shell script of an installation; %s stands for the lines from Manager.script. It
+// writes the name of the failed step, or "" on success, to the file "result".
 const installScript = `exec >>install.log 2>&1
 export PATH=` + searchPath + ` LC_ALL=C DEBIAN_FRONTEND=noninteractive UCF_FORCE_CONFFOLD=1
 export APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none NEEDRESTART_SUSPEND=1
@@ -50,14 +52,14 @@ func Installing(ctx context.Context) (bool, error) {
 type Progress struct {
 	Done    bool   `json:"done,omitempty"`
 	Failure string `json:"failure,omitempty"` // only if Done
-	Waits   string `json:"waits,omitempty"`   // why it has not begun
+	Waits   string `json:"waits,omitempty"` // why the installation has not begun
 }
 
 // Begun reports whether Install has started the package manager.
 func (p Patch) Begun() bool { return exists(p.file("attempt.1")) }
 
-// Install starts the installation of the frozen changes, or repeats an interrupted one once. It
-// returns at once, and is called until the result is Done. Calls must not overlap.
+// Install starts installing the frozen changes, and retries an interrupted installation once. It does not
+// wait: call it repeatedly until the result is Done. Calls must not overlap.
 func (p Patch) Install(ctx context.Context, c Config, changes []model.PackageChange) (Progress, error) {
 	if running, err := Installing(ctx); running || err != nil {
 		return Progress{}, err
@@ -94,7 +96,8 @@ func (p Patch) Install(ctx context.Context, c Config, changes []model.PackageCha
 	return Progress{}, err
 }
 
-// outcome asks the package manager what the installation has done. failedStep is the content of the file result.
+// outcome asks the package manager what the installation has changed. failedStep is the content of the file
+// "result".
 func (p Patch) outcome(ctx context.Context, failedStep string, changes []model.PackageChange) (Progress, error) {
 	if failedStep != "" {
 		log, err := os.ReadFile(p.file("install.log"))
@@ -123,5 +126,5 @@ func (p Patch) Tidy() (err error) {
 	return err
 }
 
-// Succeeded reports whether the installation has ended well.
+// Succeeded reports whether the installation has finished without an error.
 func (p Patch) Succeeded() bool { return exists(p.file("succeeded")) }

@@ -18,24 +18,26 @@ import (
 
 // Manager is the host's package manager.
 type Manager interface {
-	// Check fails if its database is broken.
+	// Check returns an error if the package database is broken.
 	Check(ctx context.Context) error
-	// CheckLocks returns an error that names the process which holds one of its locks.
+	// CheckLocks returns an error if a process holds one of the package manager's locks. The error names the
+	// process.
 	CheckLocks() error
-	// Pending returns the updates of installed packages by the lists of the last refresh, including
-	// those that a patch leaves out.
+	// Pending returns the updates of installed packages, including those that a patch leaves out. It does not
+	// refresh the package lists.
 	Pending(ctx context.Context, c Config) ([]model.PackageChange, error)
-	// Files returns the paths of the installed versions of changes.
+	// Files returns the files of the packages in changes, as they are installed now.
 	Files(ctx context.Context, changes []model.PackageChange) (map[string]bool, error)
-	// WantsReboot adds its own knowledge to the result of NeedsReboot.
+	// WantsReboot reports whether the package manager asks for a reboot, and why. It supplements NeedsReboot.
 	WantsReboot(ctx context.Context) (model.Need, string)
-	// Warnings names old lists, and the programs that would restart services or reboot without asking the cluster.
+	// Warnings reports outdated package lists, and programs that would restart services or reboot without
+	// asking the cluster.
 	Warnings(ctx context.Context) []string
 
-	// Resolve refreshes the lists and copies them to p. It returns the packages that an installation will
-	// change, and the names of those whose updates stay pending.
+	// Resolve refreshes the package lists and copies them to p. It returns the packages that an installation
+	// will change, and the names of those whose updates it leaves out.
 	Resolve(ctx context.Context, p Patch, c Config, securityOnly bool) (changes []model.PackageChange, leftOut []string, err error)
-	// Download fetches the packages of Resolve to p.
+	// Download fetches the packages that Resolve returned into p.
 	Download(ctx context.Context, p Patch, changes []model.PackageChange) error
 
 	// script returns the lines of installScript that install changes.
@@ -43,7 +45,7 @@ type Manager interface {
 	versions(ctx context.Context) (versions, error)
 	// overtaken reports whether an operator has removed a package since the freeze, or installed another version.
 	overtaken(installed string, one model.PackageChange) bool
-	// stateFiles returns the paths whose times change whenever the result of Pending may.
+	// stateFiles returns the files whose timestamps change whenever the result of Pending may have changed.
 	stateFiles() []string
 }
 
@@ -75,7 +77,7 @@ func Installed(ctx context.Context, m Manager) (map[string]string, error) {
 	return all, err
 }
 
-// Changed returns those of changes that have been made, also in part.
+// Changed returns the changes that have been made, fully or in part.
 func Changed(ctx context.Context, m Manager, changes []model.PackageChange) ([]model.PackageChange, error) {
 	installed, err := m.versions(ctx)
 	return slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool { return installed[one.Name] != one.To }), err
@@ -103,8 +105,8 @@ func (c Config) whyLeftOut(name string, held bool) string {
 	return ""
 }
 
-// choose divides pending updates into those to install, and the names of those that are left out. The
-// origin of an update that apt keeps back is not known, so it may be a security update.
+// choose splits pending updates into those to install, and the names of those that are left out. An update
+// that apt keeps back has no known origin, so it is treated as a possible security update.
 func choose(pending []model.PackageChange, securityOnly bool) (wanted []model.PackageChange, leftOut []string) {
 	for _, one := range pending {
 		switch {
@@ -118,8 +120,9 @@ func choose(pending []model.PackageChange, securityOnly bool) (wanted []model.Pa
 	return wanted, leftOut
 }
 
-// checkSecuritySource fails if updates are pending, and the host could not tell a security update among them. The
-// output of a program must match sign, and lack says what is missing otherwise.
+// checkSecuritySource returns an error if updates are pending but the host has no source that marks security
+// updates. It runs program, whose output matches sign if there is such a source. lack begins the error
+// message.
 func checkSecuritySource(ctx context.Context, pending []model.PackageChange, sign *regexp.Regexp, lack, program string, args ...string) error {
 	if len(pending) == 0 || slices.ContainsFunc(pending, func(p model.PackageChange) bool { return p.Security }) {
 		return nil
@@ -134,7 +137,7 @@ func checkSecuritySource(ctx context.Context, pending []model.PackageChange, sig
 // byHand is the remedy for an update that a patch cannot install.
 const byHand = "install that update by hand in a maintenance, or name it under exclude in " + ConfigFile
 
-// checkChanges refuses a removal, and a dependency on an update that is left out.
+// checkChanges returns an error if a patch would remove a package, or depends on an update that is left out.
 func checkChanges(changes, pending []model.PackageChange, removed []string, remedy string) error {
 	if len(removed) > 0 {
 		return fmt.Errorf("an update would remove %s: %s", hazard.List(removed, 5), remedy)
@@ -147,12 +150,12 @@ func checkChanges(changes, pending []model.PackageChange, removed []string, reme
 	return nil
 }
 
-// checkLocks returns an error that names the process which has locked one of some files.
+// checkLocks returns an error if a process has locked one of the files. The error names the process.
 func checkLocks(program string, paths ...string) error {
 	for _, path := range paths {
 		f, err := os.Open(path)
 		if err != nil {
-			continue // the program creates it
+			continue // the package manager creates the file when it needs it
 		}
 		lock := unix.Flock_t{Type: unix.F_WRLCK}
 		err = unix.FcntlFlock(f.Fd(), unix.F_GETLK, &lock)
@@ -163,8 +166,8 @@ func checkLocks(program string, paths ...string) error {
 	return nil
 }
 
-// pathSet returns the paths in a list. With a merged /usr a package may list /usr/lib/x as /lib/x, so each
-// path is also there below /usr.
+// pathSet returns the set of paths in a list. It also adds each path with the prefix /usr, because with a
+// merged /usr a package may list /usr/lib/x as /lib/x.
 func pathSet(list string) map[string]bool {
 	paths := map[string]bool{}
 	for line := range strings.Lines(list) {

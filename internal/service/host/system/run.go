@@ -17,7 +17,8 @@ import (
 
 const searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-// run runs a program that changes no installed package, and returns its output, also if it fails.
+// run runs a program and returns its output, even if it fails. It is only for programs that change no
+// installed package.
 func run(ctx context.Context, program string, args ...string) (string, error) {
 	var stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, program, args...)
@@ -51,7 +52,7 @@ func quoteCause(output string) string {
 	return strings.Join(causes, " ")
 }
 
-// quoted returns arguments for sh.
+// quoted quotes arguments for sh.
 func quoted(args []string) string {
 	var words []string
 	for _, arg := range args {
