@@ -10,7 +10,7 @@ func Points() []string {
 		"prepare-attempt", // the attempt record is written
 		"prepare-watcher", // the watcher is started
 		"claim",           // the turn is claimed through the log
-		"drain", // draining is recorded, then responses begin to close their connections
+		"drain",           // draining is recorded, then responses begin to close their connections
 		"leave",           // leaving is recorded
 		"park",            // accepting stops, raft stops, stores close
 		"rename",          // the new binary is renamed into place

@@ -24,7 +24,7 @@ type listener struct {
 	left    []net.Conn // handed over by the previous server
 	parked  bool
 	closed  bool
-	looped  bool // Accept was called, so park must wait for the accept loop
+	looped  bool          // Accept was called, so park must wait for the accept loop
 	changed chan struct{} // closed when parked or closed changes
 	idle    chan struct{} // closed when the loop has stopped because of parked
 }

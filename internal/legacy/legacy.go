@@ -120,7 +120,7 @@ func ScheduleState(transcript []string) (s model.ScheduleState) {
 // WithoutQuorum begins the reason of a restart job with IgnoreQuorum.
 const WithoutQuorum = "ignoring the quorum, "
 
-// IgnoresQuorum returns Job.IgnoreQuorum.
+// IgnoresQuorum infers Job.IgnoreQuorum from the job's reason.
 func IgnoresQuorum(j model.Job) bool { return strings.HasPrefix(j.Reason, WithoutQuorum) }
 
 // NoPreviousBinary begins the issue of a member that has lost its previous binary.
@@ -139,7 +139,7 @@ func LostBinary(issues []string) string {
 // NotHealthy and NoAnswer follow a member's name in Wait.Why if the wait counts as Unanswered.
 const NotHealthy, NoAnswer = " is not healthy: ", " does not answer: "
 
-// Unanswered returns Wait.Unanswered.
+// Unanswered infers Wait.Unanswered from the text of Wait.Why.
 func Unanswered(w model.Wait, members map[string]model.Member) bool {
 	for _, m := range members {
 		if strings.HasPrefix(w.Why, m.Name+NotHealthy) || strings.HasPrefix(w.Why, m.Name+NoAnswer) {

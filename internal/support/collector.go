@@ -69,7 +69,7 @@ type RaftState struct {
 // Collector serves this member's log and report, and fetches those of other members.
 type Collector struct{ Config }
 
-// New registers the calls between members. Call it during startup.
+// New returns a Collector, and registers its handlers for calls from other members. Call it during startup.
 func New(config Config) *Collector {
 	c := &Collector{config}
 	c.Cluster.Handle(pathLog, c.handleLog)

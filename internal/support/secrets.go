@@ -20,7 +20,7 @@ func (c *Collector) scrubber() *scrub.Scrubber {
 		env, _ := shell.ReadEnv(file) // if only root may read it, the helper has masked its values
 		known = append(known, envSecrets(env)...)
 	}
-	// Without the records, receivers' URLs and keys are still masked by their form.
+	// If the records cannot be read, the URLs and keys of notification receivers are still masked by pattern.
 	c.Records.View(func(v *fsm.View) error {
 		box, err := fsm.Past{View: v}.Outbox()
 		for _, r := range box.Receivers {

@@ -24,7 +24,7 @@ func With(ctx context.Context, name string) context.Context {
 	return context.WithValue(ctx, key{}, name)
 }
 
-// Check returns a conflict if ctx names an upgrade other than the upgrade to the given package.
+// Check returns a conflict if ctx names an upgrade whose package is not the given one.
 func Check(ctx context.Context, a model.Archive) error {
 	name, named := ctx.Value(key{}).(string)
 	if !named || name == "sha256:"+a.Digest {

@@ -39,7 +39,7 @@ func (r *Recorder) samples(p Place) bool {
 }
 
 // Known derives a Place from names, so that every process gets the same IDs. It is for work that belongs to
-// no request and spans process restarts. whole names the trace, and part names the span.
+// no request and outlasts process restarts. whole names the trace, and part names the span.
 func (r *Recorder) Known(whole, part string) Place {
 	trace, span := sha256.Sum256([]byte(whole)), sha256.Sum256([]byte(whole+"\n"+part))
 	return Place{trace: [16]byte(trace[:]), span: [8]byte(span[:]), flags: sampled, recorder: r}

@@ -21,7 +21,7 @@ type Package struct {
 	Version   string `json:"version"` // with epoch and revision
 	Arch      string `json:"arch,omitempty"`
 	MultiArch string `json:"multi-arch,omitempty"`
-	Source    string `json:"source,omitempty"` // the source package's name, if it differs from this package's
+	Source    string `json:"source,omitempty"`  // the source package's name, if it differs from this package's
 	Depends   string `json:"depends,omitempty"` // includes Pre-Depends
 	Breaks    string `json:"breaks,omitempty"`
 	Provides  string `json:"provides,omitempty"`

@@ -37,7 +37,7 @@ type Plan struct {
 	Manifest manifest.Service
 	RunAs    string   // the user that runs the commands
 	Keys     []string // to pin
-	OwnKeys  bool // Keys are specific to this service: a key list can replace them, but cannot add others
+	OwnKeys  bool     // Keys are specific to this service: a key list can replace them, but cannot add others
 	Member   string   // to pin
 	Signer   string   // of the package, if it was verified with Keys
 	Absent   []string // paths that do not exist yet

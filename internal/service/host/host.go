@@ -79,7 +79,7 @@ type Service struct {
 	MaxUnavailable string `json:"max-unavailable,omitempty"`
 
 	Kept      string   `json:"kept,omitempty"` // image of the tree that ran before the current one
-	Installed []string `json:"installed"` // images of all completely unpacked trees
+	Installed []string `json:"installed"`      // images of all completely unpacked trees
 	Switching bool     `json:"switching"`      // a switch was begun and has not ended
 	// Failure is why the last finished switch failed, or "".
 	Failure string `json:"failure,omitempty"`

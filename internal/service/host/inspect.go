@@ -64,7 +64,7 @@ func (r runner) compareProbes(ctx context.Context, current, next manifest.Servic
 		return nil
 	}
 	next.Version = current.Version // for THESEUS_VERSION
-	for range next.Threshold() { // retry, because an election between the two probes changes their results
+	for range next.Threshold() {   // retry, because an election between the two probes changes their results
 		switch old, new := r.probe(ctx, current), r.probe(ctx, next); {
 		case !old.Healthy:
 			return nil

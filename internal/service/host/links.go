@@ -123,8 +123,8 @@ func (s service) checkUnchanged(path, dir string) error {
 }
 
 // settle moves the original file of a linked path from its temporary name into the tree in dir. It replaces
-// the copy there, so that the running service keeps its inodes. If the tree is on another file system, the
-// original stays next to the path until the service switches to another tree.
+// the copy there, so that the files which the running service has open stay part of the tree. If the tree is
+// on another file system, the original stays next to the path until the service switches to another tree.
 func (s service) settle(path, dir string, links map[string]string) error {
 	file := s.root + path
 	if !exists(spare(file)) || isLink(spare(file)) {

@@ -52,7 +52,7 @@ func (s service) describe() (d Service, listed bool) {
 		}
 		d.Issues = []string{err.Error()}
 	} else {
-		d.Issues = s.replacedLinks(slices.DeleteFunc(slices.Clone(v.Paths), s.hidden)) // Drift checks the hidden ones
+		d.Issues = s.replacedLinks(slices.DeleteFunc(slices.Clone(v.Paths), s.hidden)) // Drift checks the paths that this user cannot stat
 	}
 	m := v.current.Manifest
 	d.Version, d.Image, d.Timeout, d.Kept, d.Switching = m.Version, v.current.Image, m.Timeout, v.Kept, v.Intent != nil
@@ -80,7 +80,8 @@ func (l Local) Prune(ctx context.Context, name string, keep []string) error {
 		return err
 	}
 	defer unlockInstall()
-	// Only the records go under the switch lock, so that a switch does not wait for large trees.
+	// Only the records are deleted under the switch lock, so that a switch does not wait while large trees
+	// are deleted.
 	unlockSwitch, err := s.lockSwitch(ctx, switchLimit(v.current))
 	if err != nil {
 		return err
@@ -93,7 +94,8 @@ func (l Local) Prune(ctx context.Context, name string, keep []string) error {
 	return s.deleteTrees(keep)
 }
 
-// retire removes the records of the trees that are not needed, and returns the images that are.
+// retire removes the records of the trees that are no longer needed, and returns the images of the remaining
+// trees.
 func (s service) retire(keep []string) ([]string, error) {
 	v, err := s.view()
 	if err != nil {
@@ -121,7 +123,7 @@ func (s service) deleteTrees(keep []string) error {
 	for _, e := range entries {
 		digest, _, _ := strings.Cut(e.Name(), ".")
 		if image := "sha256:" + digest; e.Name() == scratchDir || validImage().MatchString(image) && !slices.Contains(keep, image) {
-			if e.Name() == digest { // the tree, which precedes its index
+			if e.Name() == digest { // the tree's directory, which is listed before its index
 				err = errors.Join(err, s.discard(image))
 			} else if err == nil {
 				err = os.RemoveAll(s.file(e.Name()))

@@ -9,10 +9,10 @@ import (
 // memberFile holds the name that the root helper gives to commands as THESEUS_MEMBER.
 const memberFile = "member.json"
 
-// AsPinnedMember returns l with the member's name that was pinned for a service, because a caller of
-// the root helper must not choose any part of a command's environment. A service that was adopted
-// before names were pinned gets the name of its first caller. It refuses another name if the manifest
-// of the current tree or of image uses it.
+// AsPinnedMember returns l with the member name that was pinned for a service, because a caller of the root
+// helper must not choose any part of a command's environment. For a service that was adopted before names
+// were pinned, it pins the first caller's name. It refuses a caller with a different name if the manifest of
+// the current tree or of image uses THESEUS_MEMBER.
 func (l Local) AsPinnedMember(name, image string) (Local, error) {
 	s, caller := l.service(name), l.config.Member
 	pinned, err := readOptional[string](s.file(memberFile))
@@ -20,7 +20,7 @@ func (l Local) AsPinnedMember(name, image string) (Local, error) {
 		return l, err
 	}
 	if pinned == "" {
-		if err := tree.MakeDirs(s.dir()); err != nil { // a registered service may have none yet
+		if err := tree.MakeDirs(s.dir()); err != nil { // a registered service may have no directory yet
 			return l, err
 		}
 		return l, writeJSON(s.file(memberFile), caller)

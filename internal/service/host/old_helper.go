@@ -18,7 +18,7 @@ import (
 const updateHelper = "install the deb or rpm of the cluster's version on this host; without one, replace /usr/lib/theseus/theseusd by that version's theseusd, " +
 	"and run `systemctl try-restart theseus-service-helper.service`"
 
-// fromOldHelper reports whether a helper of level 0 has refused an operation that it does not know.
+// fromOldHelper reports whether an error means that a level 0 helper does not know the operation.
 func (a Response) fromOldHelper() bool {
 	return a.Level == 0 && strings.Contains(a.Error, "has no operation")
 }
@@ -47,7 +47,7 @@ func (p *Probe) completeOld(ctx context.Context, m manifest.Service) {
 	}
 }
 
-// inspectForOld replaces Inspect if the helper is at level 0.
+// inspectForOld does the work of Inspect in this process, for a level 0 helper, which lacks that operation.
 func (s service) inspectForOld(ctx context.Context, image string) (in Inspection, err error) {
 	t, err := s.tree(image)
 	if err != nil {

@@ -18,17 +18,17 @@ import (
 
 // Config describes the host of a member.
 type Config struct {
-	Root   string // the directory before every host path; "" is none
+	Root   string // the prefix of every host path; "" for none
 	Member string // the member's name, for THESEUS_MEMBER
 	// Trust decides whose packages are accepted for a service that has no pinned keys. If it is
 	// nil, none are. The root helper never uses it.
 	Trust func() (staging.Trust, error)
-	// Daemon is the process ID of theseusd; 0 is this process.
+	// Daemon is the process ID of theseusd; 0 means this process.
 	Daemon int
 }
 
-// Open returns the Host of a member. It manages a service in this process where this user may,
-// and otherwise through the root helper. It does no I/O.
+// Open returns the Host of a member. The Host manages a service in this process if this user has the
+// permissions, and otherwise through the root helper. Open does no I/O.
 func Open(c Config) Host { return router{OpenLocal(c)} }
 
 // router chooses between this process and the helper, for each call.
@@ -69,7 +69,7 @@ func (s service) checkDirectAccess(a adoption) error {
 func (r router) manager(name string) manager {
 	s := r.local.service(name)
 	if a, err := s.permission(); err != nil || s.checkDirectAccess(a) == nil {
-		return r.local // which also reports the error
+		return r.local // the local call reports the same error
 	}
 	limit := installWait
 	images, _ := s.installed()

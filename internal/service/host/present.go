@@ -33,7 +33,7 @@ func (l Local) Present(ctx context.Context, at Place) string {
 	adopted := func(file string) bool {
 		return slices.ContainsFunc(at.Paths, func(path string) bool { return tree.Within(file, path) })
 	}
-	if other, _ := unit.Starting(ctx, adopted); other != "" { // an error means that systemd cannot be asked, as above
+	if other, _ := unit.Starting(ctx, adopted); other != "" { // an error means that systemd is unreachable, as above
 		return "runs its files as " + other
 	}
 	return ""

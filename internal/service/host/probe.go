@@ -23,7 +23,7 @@ var probes = []manifest.Command{manifest.Healthy, manifest.RunningVersion, manif
 // systemdLimit is how long systemd may take to answer in a probe.
 const systemdLimit = 5 * time.Second
 
-// probe runs the probes of a manifest. A leader command without an answer makes the instance
+// probe runs the probes of a manifest. If the leader command times out or cannot run, the instance counts as
 // unhealthy, because a leader must not be stopped as if it were a follower.
 func (r runner) probe(ctx context.Context, m manifest.Service) (p Probe) {
 	var all sync.WaitGroup
@@ -93,7 +93,7 @@ func (p *Probe) add(now unit.State) {
 	}
 }
 
-// Log implements Host. It reads no further back than the last switch.
+// Log implements Host. It ignores lines from before the last switch.
 func (l Local) Log(ctx context.Context, name string) (string, error) {
 	s := l.service(name)
 	v, err := s.view()

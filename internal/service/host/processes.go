@@ -32,7 +32,8 @@ func (s service) treesInUse() (images []string) {
 	return images
 }
 
-// realPlace resolves the links above a file, as far as its directories exist.
+// realPlace resolves the symlinks in a file's parent directories, as far as those exist. It does not resolve
+// the file itself.
 func realPlace(file string) string {
 	dir, err := filepath.EvalSymlinks(filepath.Dir(file))
 	if err != nil && file != "/" {

@@ -11,15 +11,15 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 )
 
-// lookUp prints the arguments that are not commands on the host or in the next tree.
+// lookUp is a shell script that prints each argument that is not a command on the host or in the next tree.
 const lookUp = `for name; do
 	command -v "$name" >/dev/null && continue
 	case $name in /*) dirs=/ ;; *) dirs=$PATH ;; esac
 	(IFS=:; for dir in $dirs; do [ ! -x "$THESEUS_NEW$dir/$name" ] || exit 0; done; exit 1) || echo "$name"
 done`
 
-// missingPrograms describes the programs that the commands of a manifest call, and that the host
-// lacks. Most commands cannot be tried before they are needed.
+// missingPrograms describes the programs that the commands of a manifest call, and that the host lacks. This
+// static check is needed because most commands, such as drain, cannot safely be run as a test.
 func (r runner) missingPrograms(ctx context.Context, m manifest.Service, treeDir string) (found []string) {
 	callers := map[string]manifest.Command{}
 	for _, c := range slices.Sorted(maps.Keys(m.Commands)) {

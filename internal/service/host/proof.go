@@ -30,7 +30,7 @@ type prover struct {
 	treeRecord
 	inTree string   // the tree's real directory
 	trees  string   // the real directory of all trees
-	places []string // the adopted paths, by name and with the links above them resolved
+	places []string // the adopted paths, both as written and with their parents' symlinks resolved
 }
 
 func (s service) prover(t treeRecord) prover {
@@ -48,8 +48,8 @@ func (p prover) adopted(file string) bool {
 	})
 }
 
-// current reports whether a file belongs to the tree. For a baseline, the originally installed files count
-// too, wherever the adoption has moved them.
+// current reports whether a file belongs to the tree. If the tree is the copy that the adoption made, the
+// originally installed files count too, wherever the adoption has moved them.
 func (p prover) current(u proc.Use) bool {
 	if u.Kind == proc.Argument && (p.adopted(u.Path) || p.adopted(realPlace(u.Path))) {
 		return true
@@ -70,8 +70,8 @@ func isCode(file string) bool {
 	return script.MatchString(file) || err == nil && info.Mode().IsRegular() && info.Mode()&0o111 != 0
 }
 
-// proof inspects the processes of a unit. stale names a process that runs an earlier tree. unproven says why
-// no process is known to run any tree.
+// proof checks whether a unit's processes run the tree. stale names a process that runs an earlier tree.
+// unproven says why no process is known to run any tree.
 func (s service) proof(t treeRecord, now unit.State) (stale, unproven string) {
 	p, name, native, server := s.prover(t), t.Manifest.Unit, false, 0
 	isStale := func(u proc.Use) string {
@@ -109,9 +109,9 @@ func (s service) proof(t treeRecord, now unit.State) (stale, unproven string) {
 	return "", p.unproven(uses, now.Program)
 }
 
-// trace returns a use of a file that shows that a process runs adopted files, and whether that file is code.
-// For an interpreter, any use of an adopted path counts, and so does a working directory that is the parent
-// of one.
+// trace looks for evidence that a process runs adopted files. It returns the use of a file that shows this,
+// and whether that file is code. For an interpreter, any use of an adopted path counts, and so does a working
+// directory that is the parent of one.
 func (p prover) trace(uses []proc.Use) (found proc.Use, code bool) {
 	ours := func(u proc.Use) bool { return p.current(u) || p.earlier(u) }
 	for _, u := range uses {

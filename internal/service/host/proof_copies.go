@@ -55,7 +55,7 @@ func (p prover) shadow(pid int) (other, own string) {
 			if err != nil || !filepath.IsAbs(other) || tree.Within(real, p.trees) || p.adopted(real) {
 				continue
 			}
-			entries, _ := os.ReadDir(p.inTree + path) // none for a file
+			entries, _ := os.ReadDir(p.inTree + path) // no entries if the adopted path is a file
 			shared := func(e os.DirEntry) bool { return script.MatchString(e.Name()) && exists(other+"/"+e.Name()) }
 			if script.MatchString(other) || slices.ContainsFunc(entries, shared) {
 				return other, p.root + path

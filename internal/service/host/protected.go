@@ -38,12 +38,13 @@ func checkOwners(top, file string) error {
 	return nil
 }
 
-// CheckPrivileged returns an error unless root may manage a service for another user: it is
-// registered or was adopted with pinned keys, and only root can change its records and its env file.
+// CheckPrivileged returns an error unless the root helper may manage a service on behalf of another user. The
+// service must be registered, or adopted with pinned keys, and only root may be able to change its records
+// and its env file.
 func (l Local) CheckPrivileged(name string) error {
 	s := l.service(name)
 	if s.registered() {
-		_, err := s.view() // which checks the manifest
+		_, err := s.view() // view checks that only root can change the manifest
 		return cmp.Or(err, CheckProtected(s.root, s.envFile()), CheckProtected(s.root, s.file(stateFile)))
 	}
 	a, err := s.readAdoption()

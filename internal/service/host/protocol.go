@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/staging"
 )
 
-// The root helper's socket, below the root, and its unit.
+// The root helper's socket, relative to Config.Root, and its systemd unit.
 const (
 	HelperSocket = "/run/theseus-service-helper.sock"
 	HelperUnit   = "theseus-service-helper.socket"
@@ -25,10 +25,10 @@ const (
 // must go on speaking this version.
 const Protocol = 1
 
-// HelperLevel counts the extensions of that version. A helper refuses unknown fields of a request,
-// so they add only operations, with fields of their own, and fields of the response. Level 1 adds
-// inspect, log and keys, and asks systemd in a probe and a switch. Level 2 adds registered services
-// and the methods of System.
+// HelperLevel counts the extensions of Protocol. A helper refuses unknown fields in a request, so an
+// extension may only add operations, with their own request fields, and response fields. Level 1 adds
+// inspect, log and keys, and queries systemd in a probe and a switch. Level 2 adds registered services and
+// the methods of System.
 const HelperLevel = systemLevel
 
 const systemLevel = 2
@@ -73,7 +73,7 @@ type Request struct {
 	Protocol  int           `json:"protocol"`
 	Operation Operation     `json:"operation"`
 	Member    string        `json:"member"`
-	Services  []string      `json:"services"`        // one, except for an install and an operation of the host
+	Services  []string      `json:"services"`        // exactly one, except for an install and for an operation on the whole host
 	Limit     time.Duration `json:"limit,omitempty"` // the time until the caller's deadline
 
 	Image   string           `json:"image,omitempty"`
@@ -85,7 +85,7 @@ type Request struct {
 	Size  int64           `json:"size,omitempty"` // of the package
 
 	Successors []netip.Addr  `json:"successors,omitempty"`
-	Run        string        `json:"run,omitempty"` // ID of a patch; it is only compared
+	Run        string        `json:"run,omitempty"` // ID of a patch; only compared with the stored ID
 	Order      model.HostRun `json:"order,omitzero"`
 	Boot       string        `json:"boot,omitempty"`
 }

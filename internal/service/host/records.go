@@ -20,7 +20,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// The places of services on a host, below the root.
+// Where a host keeps the files about its services, relative to Config.Root.
 const (
 	treesDir   = "/usr/lib/theseus-services"
 	envDir     = "/etc/theseus/services"
@@ -34,15 +34,15 @@ const (
 	ownersFile   = "owners.json"    // the adopted files by the distribution's package
 	keyListsFile = "key-lists.json" // the signed key lists that were followed
 	currentLink  = "current"
-	switchLock   = "switch.lock"  // held while current or the state changes
+	switchLock   = "switch.lock"  // held while the link "current" or the state changes
 	installLock  = "install.lock" // held while trees are added or deleted
-	scratchDir   = ".new"         // trees that are not whole yet; under installLock
+	scratchDir   = ".new"         // incomplete trees; guarded by installLock
 )
 
 // format is the version of the records. A reader ignores fields that it does not know.
 const format = 1
 
-// adoption is what the operator allowed. Only adopt and release write it.
+// adoption records what the operator allowed Theseus to manage. Only adopt and release write it.
 type adoption struct {
 	Format int      `json:"format"`
 	Paths  []string `json:"paths"`
@@ -52,26 +52,27 @@ type adoption struct {
 	Keys   []string `json:"keys,omitempty"` // pinned public keys
 	// OwnKeys says that Keys were named for this service, and are not just the cluster's.
 	OwnKeys bool `json:"ownKeys,omitempty"`
-	// Links are the baseline's links that leave the tree, by host path.
+	// Links are the installed symlinks that point outside the adopted paths, by host path.
 	Links map[string]string `json:"links,omitempty"`
-	Holds []string          `json:"holds,omitempty"` // packages that adoption held
-	// Retained are the trees that a baseline has replaced without a restart. They stay while it is current.
+	Holds []string          `json:"holds,omitempty"` // packages that the adoption put on hold
+	// Retained are the trees that a new adoption replaced without a restart, so the service may still run
+	// from them. They are kept while that adoption's tree is current.
 	Retained []string `json:"retained,omitempty"`
 
 	Unfinished string   `json:"unfinished,omitempty"` // "adopt" or "release", while one is under way
 	Adding     []string `json:"adding,omitempty"`     // paths that an unfinished adoption adds to the existing trees
-	PID        int      `json:"pid,omitempty"`        // of a first adoption or a release; while it runs, the service is not listed
+	PID        int      `json:"pid,omitempty"`        // process that runs a first adoption or a release; while it runs, the service is not listed
 }
 
-// state is the history of switches. The link current says which tree is in use.
+// state is the history of switches. The link "current" says which tree is in use.
 type state struct {
 	Kept       string    `json:"kept,omitempty"`
-	Superseded []string  `json:"superseded,omitempty"` // images that were once kept
+	Superseded []string  `json:"superseded,omitempty"` // images that were once kept for rollback
 	Intent     *intent   `json:"intent,omitempty"`
 	Failure    string    `json:"failure,omitempty"` // of the last switch
 	Killed     string    `json:"killed,omitempty"`  // see Service
-	Began      time.Time `json:"began,omitzero"`    // the last switch, or its start if it came so far
-	Boot       string    `json:"boot,omitempty"`    // of the host at that time
+	Began      time.Time `json:"began,omitzero"`    // when the last switch began, or started the service if it got that far
+	Boot       string    `json:"boot,omitempty"`    // the host's boot ID at that time
 	// Companions are the other units that the last switch stopped, or is about to stop.
 	Companions []unit.Companion `json:"companions,omitempty"`
 	Stopped    bool             `json:"stopped,omitempty"` // by System.Stop, and not started since
@@ -85,13 +86,13 @@ type intent struct {
 	Member string `json:"member,omitempty"` // for a helper that resumes the switch on its own
 }
 
-// treeRecord is written last: a tree without it is not whole.
+// treeRecord describes a tree. It is written last, so a tree without it is incomplete.
 type treeRecord struct {
 	Image      string           `json:"image"`
-	Baseline   bool             `json:"baseline,omitempty"` // a copy of what was installed
+	Baseline   bool             `json:"baseline,omitempty"` // the tree is a copy of the files that were installed at adoption
 	Manifest   manifest.Service `json:"manifest"`
 	Registered bool             `json:"-"`             // it stands for the manifest of a registered service, which has no tree
-	Debs       manifest.Debs    `json:"debs,omitzero"` // that the files come from, as far as is known
+	Debs       manifest.Debs    `json:"debs,omitzero"` // the Debian packages that the files come from, if known
 }
 
 // service is the directory of one service.
@@ -207,7 +208,7 @@ func (s service) rootFlag() string {
 	return " --root " + s.root
 }
 
-// tree reads the record of a whole tree.
+// tree reads the record of a complete tree.
 func (s service) tree(image string) (treeRecord, error) {
 	if image == s.registeredImage() {
 		return s.readRegistration()
@@ -220,7 +221,7 @@ func (s service) tree(image string) (treeRecord, error) {
 		return t, model.Problemf(model.NotFound, "the tree %s of %s is not installed on this host: stage its package again", image, s.name)
 	}
 	if err == nil {
-		err = t.Manifest.ExtractDebs() // which protocol level 7 leaves in the record
+		err = t.Manifest.ExtractDebs() // protocol level 7 leaves them in the running-version command
 	}
 	if !t.Baseline && len(t.Debs.Own) == 0 {
 		t.Debs = t.Manifest.Debs
@@ -230,7 +231,7 @@ func (s service) tree(image string) (treeRecord, error) {
 
 func (s service) writeTree(t treeRecord) error { return writeJSON(s.treeDir(t.Image)+".json", t) }
 
-// installed returns the images of the whole trees, sorted.
+// installed returns the images of the complete trees, sorted.
 func (s service) installed() (images []string, err error) {
 	if s.registered() {
 		return []string{s.registeredImage()}, nil
@@ -256,7 +257,7 @@ func (s service) readCurrent() (treeRecord, error) {
 	return treeRecord{}, refused("%s does not lead to a tree of %s: install the service's files, and %s", s.file(currentLink), s.name, s.adoptAgain())
 }
 
-// setCurrent swaps the link current, durably.
+// setCurrent atomically and durably points the link "current" at a tree.
 func (s service) setCurrent(image string) error {
 	next := s.file("." + currentLink)
 	if err := os.RemoveAll(next); err != nil {
@@ -283,7 +284,8 @@ func (s service) view() (v view, err error) {
 	if v.adoption, err = s.adopted(); err != nil {
 		return v, err
 	}
-	// The link first: an intent is recorded before the link changes, so the state then covers it.
+	// Read the link before the state. A switch records its intent before it changes the link, so the state
+	// that is read next accounts for the link.
 	if v.current, err = s.readCurrent(); err != nil {
 		return v, err
 	}
@@ -292,7 +294,8 @@ func (s service) view() (v view, err error) {
 	return v, err
 }
 
-// at returns the state once the link leads to current, which may be the tree of an unfinished switch.
+// at returns the state as it is once the link points at the image current, which may be the tree of an
+// unfinished switch.
 func (st state) at(current string) state {
 	switch in := st.Intent; {
 	case in == nil || in.To != current || in.From == in.To:
@@ -304,7 +307,8 @@ func (st state) at(current string) state {
 	return st
 }
 
-// keeping returns the state in which image is the kept tree, and the one before it is superseded.
+// keeping returns the state with image as the tree kept for rollback. The previously kept tree is marked as
+// superseded.
 func (st state) keeping(image string) state {
 	if st.Kept != "" && st.Kept != image {
 		st.Superseded = append(slices.Clone(st.Superseded), st.Kept)
@@ -313,7 +317,7 @@ func (st state) keeping(image string) state {
 	return st
 }
 
-// admits returns why a manifest asks for something that was not adopted.
+// admits returns an error if a manifest asks for something that the adoption does not cover.
 func (s service) admits(a adoption, m manifest.Service) error {
 	adopt := "to allow that, run `theseus service adopt PACKAGE" + s.rootFlag() + "` with this package on this host"
 	for _, path := range m.Paths {
@@ -342,7 +346,7 @@ func (s service) covers(a adoption, m manifest.Service) error {
 	return nil
 }
 
-// mayFollow returns why a tree is no step forward from the current one.
+// mayFollow returns an error unless a tree is a valid upgrade from the current one.
 func (s service) mayFollow(v view, image string, m manifest.Service) error {
 	if err := s.admits(v.adoption, m); err != nil {
 		return err

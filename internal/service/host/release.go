@@ -18,9 +18,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Release replaces the links of a service by plain files of its current version, and forgets the
-// service. It restarts nothing, and finishes a release that was interrupted. The notes are for
-// the operator.
+// Release replaces the links of a service with plain files of its current version, and forgets the service.
+// It restarts nothing, and finishes a release that was interrupted. It returns notes for the operator.
 func Release(ctx context.Context, root, name string) (notes []string, err error) {
 	s := service{absoluteRoot(root), name}
 	if s.registered() {
@@ -47,7 +46,8 @@ func Release(ctx context.Context, root, name string) (notes []string, err error)
 	return s.release(ctx, false, nil)
 }
 
-// release needs all locks. undo is true if it reverses a failed first adoption. The trees in keep stay.
+// release does the work of Release. The caller holds all locks. undo is true if it reverses a failed first
+// adoption. The trees in keep are not deleted.
 func (s service) release(ctx context.Context, undo bool, keep []string) (notes []string, err error) {
 	a, err := s.readAdoption()
 	if model.KindOf(err) == model.NotFound {

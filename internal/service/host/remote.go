@@ -14,13 +14,13 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// remote asks the root helper.
+// remote forwards calls to the root helper.
 type remote struct {
 	config Config
 	limit  time.Duration // of a call whose context has no earlier deadline
 }
 
-// answerGrace is how long after its deadline the helper may take to say what was late.
+// answerGrace is how long after a call's deadline the helper may take to report which step timed out.
 const answerGrace = 3 * time.Second
 
 func (r remote) dial(ctx context.Context) (net.Conn, error) {
@@ -44,7 +44,7 @@ func (r remote) call(ctx context.Context, q Request, pkg io.Reader) (Response, e
 	}
 	wait := q.Limit + answerGrace
 	if slices.Contains([]Operation{OpSwitch, OpResume, OpStop, OpStart}, q.Operation) {
-		wait += r.limit // the deadline ends only the wait for another switch
+		wait += r.limit // the deadline only limits the wait for another switch, so allow time for this one
 	}
 	conn.SetDeadline(time.Now().Add(wait))
 	defer context.AfterFunc(ctx, func() {
@@ -69,7 +69,8 @@ func (r remote) call(ctx context.Context, q Request, pkg io.Reader) (Response, e
 }
 
 func exchange(conn net.Conn, q Request, pkg io.Reader) (a Response, err error) {
-	// A refusal may come before everything is written, and says more than the write's error.
+	// The helper may refuse before everything is written. Its refusal is then more useful than the write
+	// error.
 	writeErr := json.NewEncoder(conn).Encode(q)
 	answers := json.NewDecoder(conn)
 	if err = answers.Decode(&a); err == nil && a.Send && pkg != nil {

@@ -29,7 +29,7 @@ func (l Local) Switch(ctx context.Context, name, image string) (Result, error) {
 	case v.Intent != nil && v.Intent.To == image:
 		return s.carryOut(ctx, v, true)
 	case before.Intent != nil && before.Intent.To == image:
-		return Result{Failure: v.Failure}, nil // the switch that this call waited for
+		return Result{Failure: v.Failure}, nil // the result of the switch that this call waited for
 	}
 	if _, err := s.reachable(v, image); err != nil {
 		return Result{}, err
@@ -142,7 +142,7 @@ type switcher struct {
 	mayBeDown  bool // a failed stop may only mean that the service was down
 }
 
-// newer returns the manifest whose commands stop and before-rollback are used.
+// newer returns the manifest of the newer of the two trees. Its stop and before-rollback commands are used.
 func (w switcher) newer() manifest.Service {
 	if w.back {
 		return w.from.Manifest
@@ -150,7 +150,7 @@ func (w switcher) newer() manifest.Service {
 	return w.to.Manifest
 }
 
-// stopAndSwap stops the service and points the link current at the next tree.
+// stopAndSwap stops the service and points the link "current" at the next tree.
 func (w switcher) stopAndSwap(ctx context.Context) (err error) {
 	answersElsewhere := w.timeHealthy(ctx)
 	crash.Point("switch-stop", func() error {
@@ -204,8 +204,8 @@ func (w switcher) down(ctx context.Context) bool {
 	return healthy.Failure != "" && !healthy.TimedOut
 }
 
-// watchRestart is called before a switch. The returned function reports whether a restart without a unit has
-// ended a known process. The tree stays the same, so a probe could not show that.
+// watchRestart is called before a switch. The returned function reports whether the restart of a service
+// without a unit has ended its old process. A restart keeps the same tree, so a probe could not show that.
 func (w switcher) watchRestart() (restarted func() bool) {
 	if w.to.Manifest.Unit != "" || w.from.Image != w.to.Image || w.mayBeDown {
 		return func() bool { return true }
@@ -229,13 +229,14 @@ func (w switcher) start(ctx context.Context, m manifest.Service) error {
 	return w.run(ctx, m, manifest.Start).Err()
 }
 
-// startNext starts the tree that current points at. resumed is true if an earlier process swapped the link.
+// startNext starts the service from the tree that the link "current" points at. resumed is true if an earlier
+// process changed the link.
 func (w switcher) startNext(ctx context.Context, resumed bool) (err error) {
 	m := w.to.Manifest
 	if m.Unit != "" && !(resumed && w.startedWhole(ctx)) {
 		// Another unit's job may have started the service while the link led to the old tree.
 		if err := w.stopUnit(ctx, m); err != nil {
-			w.startUnit(ctx, m) // for the companions
+			w.startUnit(ctx, m) // so that the other units that were stopped start again
 			return err
 		}
 	}

@@ -18,8 +18,8 @@ import (
 
 func unitOf(m manifest.Service) unit.Unit { return unit.Unit{Name: m.Unit, Timeout: m.Timeout} }
 
-// noteCompanions records in v the units that a switch stops with the service and must start again.
-// It returns an error if the switch must not begin. Hazards do not block a revert.
+// noteCompanions records in v the companions: the other units that a switch stops with the service and must
+// start again. It returns an error if the switch must not begin. Hazards do not block a revert.
 func (s service) noteCompanions(ctx context.Context, v *view, in intent) error {
 	if v.Unit == "" {
 		return nil
@@ -37,7 +37,7 @@ func (s service) noteCompanions(ctx context.Context, v *view, in intent) error {
 	}
 	// A version that has failed may have taken its dependents down.
 	if in.Back || v.Intent != nil || v.Stopped || v.Failure != "" || !now.Active {
-		ended := func(c unit.Companion) bool { return c.Unsteady && v.Intent == nil } // a job, which is not repeated
+		ended := func(c unit.Companion) bool { return c.Unsteady && v.Intent == nil } // a one-off job, which is not run again
 		if survey.Companions, err = u.Again(ctx, survey.Companions, slices.DeleteFunc(v.Companions, ended), v.Intent == nil && v.Boot != bootID()); err != nil {
 			return fmt.Errorf("%s was not stopped: %w", s.name, err)
 		}
@@ -56,7 +56,8 @@ func (w switcher) stopUnit(ctx context.Context, m manifest.Service) error {
 	return err
 }
 
-// killed says how the stop was cut short, or returns "". It is called before the start.
+// killed says how the service was killed during its stop, or returns "" after a clean stop. Call it before
+// the service starts again.
 func (w switcher) killed(ctx context.Context) string {
 	if w.from.Manifest.Unit == "" {
 		return ""
@@ -65,9 +66,9 @@ func (w switcher) killed(ctx context.Context) string {
 	return now.Killed
 }
 
-// timeHealthy is called before a stop. The returned function reports whether the healthy command still
-// succeeds after the stop, which means that it asks another host or program. The service is down meanwhile,
-// so the command gets only a little more time than it took here.
+// timeHealthy measures how long the healthy command takes before a stop. The returned function reports
+// whether the command still succeeds after the stop, which means that it checks another host or program. The
+// service is down meanwhile, so the command gets only a little more than the measured time.
 func (w switcher) timeHealthy(ctx context.Context) (succeeds func() bool) {
 	m, began := w.to.Manifest, time.Now()
 	if m.Unit == "" || w.mayBeDown || recipes.ChecksHost(m) || w.run(ctx, m, manifest.Healthy).Failure != "" {
@@ -85,7 +86,8 @@ func (w switcher) timeHealthy(ctx context.Context) (succeeds func() bool) {
 	}
 }
 
-// readyWait is how long the companions may wait for the service's health before their last start.
+// readyWait is how long to wait for the service to be healthy before the last attempt to start its
+// companions.
 const readyWait = time.Minute
 
 func (w switcher) startUnit(ctx context.Context, m manifest.Service) error {
@@ -93,7 +95,8 @@ func (w switcher) startUnit(ctx context.Context, m manifest.Service) error {
 	if err := u.Start(ctx, w.companions); err != nil {
 		return fmt.Errorf("%w%s", err, w.leftStopped())
 	}
-	// systemd may call a service started before it serves, and a dependent may give up meanwhile.
+	// systemd may report a service as started before it accepts requests, and a dependent unit may give up
+	// meanwhile.
 	needsService := func(c unit.Companion) bool { return strings.HasSuffix(c.Name, ".service") }
 	if slices.ContainsFunc(w.companions, needsService) {
 		for late := time.Now().Add(min(readyWait, m.Timeout)); time.Now().Before(late); time.Sleep(100 * time.Millisecond) {
@@ -117,8 +120,8 @@ func (w switcher) leftStopped() string {
 	return "; after the repair, also start the units that were stopped with it: " + strings.Join(names, ", ")
 }
 
-// startedWhole reports whether the unit runs the next tree already, as after a reboot, so that it
-// needs no second stop. A socket could not be started beside it.
+// startedWhole reports whether the unit already runs the next tree, as after a reboot, and so needs no second
+// stop. A socket unit could not be started while the service runs.
 func (w switcher) startedWhole(ctx context.Context) bool {
 	now, err := unitOf(w.to.Manifest).State(ctx)
 	if err != nil || slices.ContainsFunc(w.companions, func(c unit.Companion) bool { return c.Trigger }) {

@@ -64,7 +64,7 @@ type Needs struct {
 
 	Pending    bool                  `json:"pending,omitempty"`    // the patch has packages that are not installed yet
 	Installing bool                  `json:"installing,omitempty"` // the package manager is at work on them
-	Changed    []model.PackageChange `json:"changed,omitempty"` // the changes that the patch has made so far
+	Changed    []model.PackageChange `json:"changed,omitempty"`    // the changes that the patch has made so far
 
 	// Locked and Inhibited name a process that would delay an installation or a reboot.
 	Locked    string `json:"locked,omitempty"`

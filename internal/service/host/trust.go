@@ -32,8 +32,8 @@ func (s service) follow(a adoption, offered []model.KeyList) (keylist.Pinned, er
 	return p, err
 }
 
-// verify checks a package against a service's keys. If the service has no pinned keys, the function unpinned
-// supplies them; it may be nil.
+// verify returns an error unless a package is signed with one of a service's keys. If the service has no
+// pinned keys, the function unpinned supplies them; it may be nil.
 func (s service) verify(a adoption, o Offer, unpinned func() (staging.Trust, error)) (facts staging.Facts, err error) {
 	if len(a.Keys) == 0 {
 		if unpinned == nil {
@@ -87,8 +87,8 @@ func (r remote) FollowKeys(ctx context.Context, name string, lists []model.KeyLi
 	return err
 }
 
-// RelayKeys passes the cluster's key lists to each service with pinned keys. The issues name the
-// services that still trust a key that the member does not, or that have no key left.
+// RelayKeys passes the cluster's key lists to each service with pinned keys. It returns an issue for each
+// service that still trusts a key that the member does not, or that has no key left.
 func RelayKeys(ctx context.Context, c Config, lists []model.KeyList) (issues []string, err error) {
 	r := router{OpenLocal(c)}
 	if err := r.relayHostKeys(ctx, lists); err != nil {

@@ -15,8 +15,8 @@ import (
 // Debs are the Debian packages that a service's files come from.
 type Debs struct {
 	Own []deb.Package `json:"own"` // sorted by name
-	// Along lists the Debian packages of the package's other services. They count when dependencies are
-	// checked.
+	// Along lists the Debian packages of the other services in the same Theseus package. They count when
+	// dependencies are checked.
 	Along []deb.Package `json:"along,omitempty"`
 }
 
@@ -26,8 +26,8 @@ type Debs struct {
 // this line.
 const debsComment = "# theseus-debs "
 
-// Version returns the version of the package that is the service itself, or "" if none has the
-// service's version.
+// Version returns the version of the service's main Debian package, which is the one whose upstream version
+// is the service's. It returns "" if there is none.
 func (d Debs) Version(service string) string {
 	for _, p := range d.Own {
 		if IsVersionOf(p, service) {
@@ -37,7 +37,7 @@ func (d Debs) Version(service string) string {
 	return ""
 }
 
-// IsVersionOf reports whether a service's version is the upstream version of a package.
+// IsVersionOf reports whether a service's version is the upstream version of a Debian package.
 func IsVersionOf(p deb.Package, service string) bool {
 	return slices.ContainsFunc(deb.Upstream(p.Version), func(v string) bool { return SameVersion(v, service) })
 }

@@ -120,7 +120,7 @@ func require(b block, where string, names ...string) error {
 	return nil
 }
 
-// checkCommands checks the fields that depend on each other.
+// checkCommands returns an error if fields that depend on each other are missing or in conflict.
 func checkCommands(s Service, b block, where string) error {
 	ownSupervisor := b.has("start") || b.has("stop")
 	switch {

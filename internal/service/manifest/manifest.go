@@ -25,7 +25,7 @@ const (
 type Manifest struct {
 	Name     string
 	Version  string
-	Services []Service // in the order of their passes; a manifest without the field has one
+	Services []Service // in upgrade order; a manifest without a "services" field has one
 }
 
 // Service is one service of a manifest, with the top-level fields inherited.
@@ -38,7 +38,7 @@ type Service struct {
 	Platform string `json:"platform,omitempty"`
 
 	Unit string `json:"unit,omitempty"` // "" if the commands start and stop are set
-	User string `json:"user,omitempty"` // "" is the unit's user, else the user who adopted the service
+	User string `json:"user,omitempty"` // "" means the unit's user, or else the user who adopted the service
 
 	From     string             `json:"from,omitempty"`
 	Rollback model.RollbackRule `json:"rollback,omitempty"`
@@ -46,12 +46,13 @@ type Service struct {
 
 	MaxUnavailable string `json:"max-unavailable,omitempty"` // see Unavailable
 
-	// These are 0 unless the manifest sets them, so that older releases can read a package that
-	// does not. See ProbeLimit and Threshold.
+	// These are 0 unless the manifest sets them, so that older releases can still read a package that omits
+	// them. See ProbeLimit and Threshold.
 	ProbeTimeout     time.Duration `json:"probe-timeout,omitempty"`
 	FailureThreshold int           `json:"failure-threshold,omitempty"`
 
-	// Needs names the services of the same host that it depends on. Only a registered service has it.
+	// Needs names the services on the same host that this one depends on. Only a registered service has this
+	// field.
 	Needs []string `json:"needs,omitempty"`
 
 	Commands map[Command]string `json:"commands"` // lines for sh -c

@@ -18,7 +18,7 @@ type version struct {
 	epoch   string   // "" if none is written
 	numbers []uint64 // three or more
 	pre     string   // as semver writes a prerelease
-	post    string   // such as p1, which comes after the plain version
+	post    string   // a suffix such as p1, which sorts after the plain version
 }
 
 var (

@@ -62,7 +62,7 @@ func (p *parser) readPaths(s *Service, f field) error {
 	return nil
 }
 
-// claim checks a host path and adds it to a service.
+// claim adds a host path to a service, or returns an error if the path is invalid or reserved.
 func (p *parser) claim(s *Service, hostPath string, at field) error {
 	switch {
 	case !path.IsAbs(hostPath):

@@ -38,7 +38,8 @@ type Options struct {
 	Warn    func(text string)  // may be nil
 }
 
-// BuildFile builds the package out from a manifest file, atomically. Equal input gives equal bytes.
+// BuildFile builds a package from a manifest file, and writes it atomically to the file out. The same input
+// gives the same bytes.
 func BuildFile(ctx context.Context, out, manifestFile string, o Options) error {
 	if err := buildFile(ctx, out, manifestFile, o); err != nil {
 		if errors.Is(err, ctx.Err()) {
@@ -109,8 +110,8 @@ func write(ctx context.Context, w io.Writer, m manifest.Manifest, trees []*tree,
 	return to.Close()
 }
 
-// writeProof writes the manifest, the signed sums and the notes. They come first, so that a receiver can
-// refuse the package early. It adds to sums, which has the other files.
+// writeProof writes the manifest, the signed checksums and the notes. They come first, so that a receiver can
+// refuse the package early. sums holds the checksums of the other files, and writeProof adds its own.
 func writeProof(to archivefile.Packer, manifestText []byte, sums map[string][sha256.Size]byte, comment string, o Options) error {
 	small := map[string][]byte{archivefile.ManifestName: manifestText}
 	if o.Notes != nil {
@@ -147,7 +148,8 @@ func writeSmall(to archivefile.Packer, name string, text []byte) error {
 	return err
 }
 
-// checkOutput refuses a package that members would not accept for its size, or that would replace one of its inputs.
+// checkOutput returns an error if the package would be too large for members to accept, or would overwrite
+// one of its inputs.
 func checkOutput(out, manifestFile string, from *sources, trees []*tree) error {
 	existing, _ := os.Stat(out)
 	isOut := func(file string) bool {

@@ -88,7 +88,7 @@ func splitArchive(origin, name string) (pattern, inside string, isArchive bool) 
 	return "", "", false
 }
 
-// epoch matches an epoch, which $VERSION or a file's name may have or lack.
+// epoch matches a Debian epoch such as "1:", which may be present in only one of $VERSION and a file's name.
 var epoch = regexp.MustCompile(`\d+(:|%3a)`)
 
 // matchOne returns the one file that matches a path whose last element may be a glob.

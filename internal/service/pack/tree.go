@@ -31,7 +31,7 @@ type node struct {
 	size int64
 	link string // the target of a symbolic link
 
-	// The content is in a file of its own, or at an offset of an archive's spool.
+	// The content is either a local file, or at an offset in the temporary file of an unpacked archive.
 	file   string
 	spool  *os.File
 	offset int64
@@ -105,7 +105,7 @@ func platformOf(head []byte) string {
 	return f.Platform()
 }
 
-// pack writes the tree into a package. It must not have changed since measure.
+// pack writes the tree into a package. The tree must not have changed since measure.
 func (t *tree) pack(ctx context.Context, to archivefile.Packer) error {
 	w, err := to.Create(archivefile.TreeName(t.service), 0o644, t.size)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// WithoutDebs returns builds as the records hold them below protocol level 8.
+// WithoutDebs returns builds without their Debian versions, as records below protocol level 8 hold them.
 func WithoutDebs(builds []model.ServiceBuild) []model.ServiceBuild {
 	builds = slices.Clone(builds)
 	for i := range builds {

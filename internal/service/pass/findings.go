@@ -13,7 +13,7 @@ const (
 	FindingUnit       = "unit"
 )
 
-// SoftFindings returns those that may be soft.
+// SoftFindings returns the names of the findings that may be soft, which an operator can ignore.
 func SoftFindings() []string {
 	return []string{FindingBoot, FindingCommands, FindingDrift, FindingHelper, FindingLeader, FindingSafeToStop, FindingUnadopted, FindingUnit}
 }

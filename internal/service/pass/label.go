@@ -52,7 +52,8 @@ func Labels(up *model.Upgrade) (from, to string) {
 	return unlessEqual(from, up.From), unlessEqual(to, up.Archive.Version)
 }
 
-// Versions returns the two versions of any upgrade for messages, with their labels.
+// Versions returns the old and the new version with their labels, as messages show them. It works for any
+// kind of upgrade.
 func Versions(up *model.Upgrade) (from, to string) {
 	from, to = Labels(up)
 	return cmp.Or(from, up.From), cmp.Or(to, up.Archive.Version)
@@ -63,7 +64,8 @@ func differ(a model.Archive, service, other string) bool {
 	return x != nil && y != nil && x.Version != y.Version
 }
 
-// Origin returns the version that a rollback of any upgrade returns to, for messages.
+// Origin returns the version that a rollback returns to, as messages show it. It works for any kind of
+// upgrade.
 func Origin(up *model.Upgrade) string {
 	from, _ := Versions(up)
 	return from

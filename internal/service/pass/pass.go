@@ -52,7 +52,7 @@ func rowsOf(up *model.Upgrade, service string) (rows []model.Progress) {
 	return rows
 }
 
-// urgency ranks the rows of one host for Of without a service.
+// urgency ranks a host's rows, so that Of can pick one for each host when service is "".
 func urgency(row model.Progress) int {
 	switch {
 	case row.Step == model.StepFailed, row.Step == model.StepReverted && row.Reason != "":
@@ -98,7 +98,7 @@ func Rule(up *model.Upgrade, service string) model.RollbackRule {
 	return model.RollbackAlways
 }
 
-// StartsAtPoint reports whether the first turn of a run passes its point of no return, so that it has no soak.
+// StartsAtPoint reports whether a run passes its point of no return in its first turn, and so has no soak.
 func StartsAtPoint(up *model.Upgrade) bool {
 	return len(up.Archive.Services) > 0 && Rule(up, up.Archive.Services[0].Name) == model.RollbackNever
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Refusal says why an instance on a platform may not be upgraded to an archive; "" is that it may.
+// Refusal returns why an instance on a platform may not be upgraded to a package, or "" if it may.
 func Refusal(a model.Archive, service, platform string, in model.Instance) string {
 	b := a.Build(service)
 	if !kind.OfArchive(a).HasPackage || in.Image == b.Image {
@@ -31,7 +31,7 @@ func Refusal(a model.Archive, service, platform string, in model.Instance) strin
 	return ""
 }
 
-// Refusals says why an archive of services may not be staged for these members, sorted.
+// Refusals returns the sorted reasons why a package of services may not be staged for these members.
 func Refusals(a model.Archive, members map[string]model.Member) (reasons []string) {
 	hosts, behind := 0, 0
 	for _, m := range members {

@@ -59,7 +59,7 @@ type Config struct {
 	// Package opens this member's copy of an archive, after checking it against the keys that
 	// the member trusts now.
 	Package func(context.Context, model.Archive) (io.ReaderAt, error)
-	// Wake has the main loop make another pass.
+	// Wake makes the main loop run another iteration.
 	Wake func()
 	// Poll is the time between two probes during a turn or a soak; 0 is one second.
 	Poll time.Duration
@@ -74,21 +74,21 @@ type Agent struct {
 	// Used by the main loop only.
 	task        *task
 	maintenance *task
-	clock       rollout.Clock // of the wait that the task explains
+	clock       rollout.Clock // times the wait whose reason the task reports
 
 	noted    string        // the last line of noteOnce; used by one task at a time
-	hostBusy chan struct{} // full while an outage or tidyHost runs
+	hostBusy chan struct{} // holds a value while an outage or tidyHost runs
 
 	mu         sync.Mutex // guards the fields below
-	listed     bool       // instances holds every adopted service
+	listed     bool       // the field instances holds every adopted service
 	instances  map[string]*instance
 	prepared   string            // the turnKey of the turn that this member is ready for
 	cleared    time.Time         // when a survey last allowed this host to stop its instance
-	clearedFor scope             // what that survey was for, in a turn of the host
-	status     *model.HostStatus // the last one
+	clearedFor scope             // the services that this survey covered, in a patch or a reboot
+	status     *model.HostStatus // the host's last known status
 }
 
-// New returns an Agent, and registers its answers to other members. Call Run too.
+// New returns an Agent, and registers its handlers for calls from other members. Call Run too.
 func New(c Config) *Agent {
 	if c.Poll == 0 {
 		c.Poll = time.Second
@@ -103,7 +103,7 @@ func New(c Config) *Agent {
 	return a
 }
 
-// turnKey names this member's open turn.
+// turnKey returns a key that identifies this member's current turn.
 func (a *Agent) turnKey(up *model.Upgrade) string {
 	return fmt.Sprintf("%s/%s/%d", up.ID, up.Pass, up.TurnOf(a.Self.ID).Attempt)
 }

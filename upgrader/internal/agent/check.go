@@ -53,8 +53,8 @@ func (a *Agent) install(ctx context.Context, archive model.Archive) error {
 	return a.Host.Install(ctx, pkg, archive.Size, lists)
 }
 
-// Try returns the obstacles to an upgrade on this host. It unpacks the package, looks for drift, inspects
-// each service, and runs its check command.
+// Try returns the obstacles to an upgrade on this host. It unpacks the package, looks for local changes to
+// the adopted files (drift), inspects each service, and runs its check command.
 func (a *Agent) Try(ctx context.Context, up *model.Upgrade) (findings []string) {
 	if findings = a.Unpack(ctx, up.Archive); len(findings) > 0 {
 		return findings

@@ -18,8 +18,8 @@ import (
 
 // The steps of a turn before the service is stopped.
 
-// prepare checks, before the turn is claimed, that the tree is installed and that the instance is safe to
-// stop. The second check is retried until the turn's deadline.
+// prepare runs before the turn is claimed. It returns an error unless the tree is installed and the instance
+// is safe to stop. The second check is retried until the turn's deadline.
 func (t *turn) prepare(ctx context.Context) error {
 	s, err := t.service(ctx, t.build.Name)
 	if err == nil && !t.Upgrade.Turn.Back {
@@ -52,8 +52,9 @@ func (t *turn) prepare(ctx context.Context) error {
 	return nil
 }
 
-// refuseDrift refuses to revert a healthy instance with drift: a replaced link would keep its files,
-// and files that were added to its tree would vanish. An unhealthy one has nothing to lose.
+// refuseDrift refuses to revert a healthy instance whose adopted files were changed locally: a replaced link
+// would keep its files, and files that were added to its tree would vanish. An unhealthy instance is reverted
+// anyway.
 func (t *turn) refuseDrift(ctx context.Context) error {
 	drift, err := t.Host.Drift(ctx, t.build.Name)
 	if err != nil || len(drift) == 0 {
@@ -77,8 +78,8 @@ func (t *turn) checkSafeToStop(ctx context.Context, healthy bool) error {
 	return err
 }
 
-// drain asks all hosts again, drains the instance, hands its leadership over, and records the
-// point of no return if this turn passes it.
+// drain probes all hosts again, drains the instance, hands its leadership over, and records the point of no
+// return if this turn passes it.
 func (t *turn) drain(ctx context.Context) error {
 	now := t.surveyHosts(ctx)
 	if why := t.ledEarly(now); why != "" && t.Upgrade.Turn.Back {

@@ -28,7 +28,7 @@ type observation struct {
 	own     bool // a failure of the check is this instance's fault
 }
 
-// hopeless reports whether waiting is pointless for an instance that a switch has started.
+// hopeless reports whether an instance that a switch has started can no longer become healthy by waiting.
 func (r reading) hopeless() bool { return r.Healthy && r.Mismatch != "" || r.Crashed || r.Down }
 
 // awaitHealthy waits until observe succeeds.
@@ -47,8 +47,8 @@ func probationFailure(err error) error {
 	return fmt.Errorf("became unhealthy during its probation: %w", err)
 }
 
-// probation waits for good health, and then for the run's probation time, in which the instance
-// must stay healthy and be the same process. It begins again if the host starts to shut down.
+// probation waits until the instance is healthy, and then for the run's probation time, in which the instance
+// must stay healthy and not restart. It begins again if the host starts to shut down.
 func (t *turn) probation(ctx context.Context, image string, others bool) (observation, error) {
 	first, err := t.awaitHealthy(ctx, image, others)
 	if isFailure(err) && first.Crashed {
@@ -77,8 +77,8 @@ func (t *turn) probation(ctx context.Context, image string, others bool) (observ
 	return observation{}, nil
 }
 
-// observe checks once that this instance is healthy and runs image. With others set, it also checks
-// the instances on other hosts and the neighbours.
+// observe returns a failure unless this instance is healthy and runs image. With others set, it also requires
+// the health of the instances on other hosts, and of this host's other services (the neighbours).
 func (t *turn) observe(ctx context.Context, image string, others bool) (observation, error) {
 	o, err := t.observeService(ctx, image, others)
 	if others && err == nil {
@@ -88,8 +88,9 @@ func (t *turn) observe(ctx context.Context, image string, others bool) (observat
 	return o, err
 }
 
-// observeService is observe without the neighbours. In a wave it uses the other hosts' recorded
-// reports, because a survey by every holder would take a quadratic number of requests.
+// observeService is like observe, but ignores this host's other services. In a wave it uses the other hosts'
+// recorded reports, because if every host in the wave probed all others, the number of requests would be
+// quadratic.
 func (t *turn) observeService(ctx context.Context, image string, others bool) (observation, error) {
 	if others && t.Upgrade.Turn.Wave == 0 {
 		now := t.surveyHosts(ctx)

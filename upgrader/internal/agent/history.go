@@ -33,7 +33,7 @@ type history struct {
 	crashed time.Time
 	crash   string
 
-	well   bool      // by the last verdict
+	well   bool      // the instance was last judged healthy
 	unwell time.Time // when the probes began to fail
 }
 

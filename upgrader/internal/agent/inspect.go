@@ -8,8 +8,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Inspect probes every instance of a service now, and checks its files for drift. Both results are keyed by
-// member ID.
+// Inspect probes every instance of a service now, and looks for local changes to its files (drift). Both
+// results are keyed by member ID.
 func (a *Agent) Inspect(ctx context.Context, members map[string]model.Member, service string) (instances map[string]model.Instance, silent map[string]error) {
 	now := a.ask(ctx, members, service, func(string) probeQuestion { return probeQuestion{Service: service, Drift: true} })
 	instances = map[string]model.Instance{}

@@ -11,8 +11,9 @@ import (
 	"github.com/theseusd/theseus/internal/durable"
 )
 
-// journal is the state of a turn that a host needs without the cluster. Each service has one file in the data
-// directory, from the drain until the turn is over and the instance is undrained.
+// journal is the state of a turn, kept on the host so that it is available when the cluster is not. Each
+// service has one file in the data directory, from the drain until the turn is over and the instance is
+// undrained.
 type journal struct {
 	Turn string `json:"turn"` // see turnKey
 	// Undrain is the image whose undrain command is still to run, or "".
@@ -21,7 +22,7 @@ type journal struct {
 	Switched bool   `json:"switched,omitempty"` // the service was started from the turn's tree
 	// Neighbours are the other services of the host that were healthy before the stop.
 	Neighbours []string `json:"neighbours,omitempty"`
-	// Failure is why the turn has failed. Once it is set, the turn never goes forward again.
+	// Failure is why the turn has failed. Once it is set, the turn is never resumed.
 	Failure string `json:"failure,omitempty"`
 	Blame   bool   `json:"blame,omitempty"` // the new version caused the failure
 }

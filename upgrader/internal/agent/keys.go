@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/jobs"
 )
 
-// KeyRelay passes the cluster's key lists to the services of this host, so that a revocation
-// reaches the root helper without a package.
+// KeyRelay passes the cluster's key lists to the services of this host, so that the root helper learns of a
+// revoked key without waiting for the next package.
 type KeyRelay struct {
 	Agent *Agent
 	Host  host.Config

@@ -19,15 +19,15 @@ import (
 // reading is the state of an instance according to one probe.
 type reading struct {
 	model.Instance
-	// Mismatch says that the process is not known to be of the current tree, or reports another version.
+	// Mismatch is set if the process is not known to run the current tree, or reports another version.
 	Mismatch string `json:"mismatch,omitempty"`
 	Stale    bool   `json:"stale,omitempty"`   // a process runs another tree
 	Running  string `json:"running,omitempty"` // from running-version
-	// Defect is the failure of running-version.
+	// Defect is why running-version failed.
 	Defect  string `json:"defect,omitempty"`
 	Process string `json:"process,omitempty"` // see host.Probe
 
-	// These qualify an unhealthy instance.
+	// These give details about an unhealthy instance.
 	Starting bool `json:"starting,omitempty"` // it or its host is starting or shutting down, or it could not be probed
 	Crashed  bool `json:"crashed,omitempty"`  // it or a companion has died lately
 	Serves   bool `json:"serves,omitempty"`   // it has crashed, but passes its probes again
@@ -45,8 +45,8 @@ func (r reading) check(image string) error {
 	return failureOf(cmp.Or(r.Mismatch, r.Defect))
 }
 
-// probe asks an instance for its state now, and keeps the answer for this member's report. A
-// healthy instance counts as unhealthy only after the manifest's failure-threshold of probes.
+// probe asks an instance for its state now, and keeps the answer for this member's report. A healthy instance
+// becomes unhealthy only after as many failed probes in a row as the manifest's failure-threshold.
 func (a *Agent) probe(ctx context.Context, name string) (reading, error) {
 	for failures := 1; ; failures++ {
 		began := time.Now()
@@ -75,13 +75,13 @@ func (a *Agent) probeOnce(ctx context.Context, name string) (s host.Service, got
 		got = host.Probe{Image: s.Image, Starting: true, Reason: "it could not be probed: " + ledger.Brief(err)}
 	}
 	if got.Image != s.Image {
-		return a.probeOnce(ctx, name) // a switch came between
+		return a.probeOnce(ctx, name) // a switch happened during the probe
 	}
 	return s, got, nil
 }
 
-// judge adds a probe to the instance's history. The reading is final unless it shows a fault that may be
-// transient; last makes it final in any case.
+// judge adds a probe to the instance's history, and returns the resulting reading. The reading is final, and
+// needs no further probe, unless it shows a fault that may be transient. If last is set, it is always final.
 func (a *Agent) judge(began time.Time, s host.Service, got host.Probe, last bool) (r reading, final bool) {
 	r = a.read(s, got)
 	in, now := a.instance(s.Name), time.Now()
@@ -124,7 +124,7 @@ func (a *Agent) read(s host.Service, got host.Probe) reading {
 			Healthy: got.Healthy, Reason: got.Reason, Leader: got.Leader, Timeout: s.Timeout, Commands: orNil(s.Commands),
 			DebVersion: a.debVersion(s), Packaged: s.Packaged, MaxUnavailable: s.MaxUnavailable, Issues: orNil(s.Issues)}}
 	if r.Registered = s.Registered; s.Registered {
-		if manifest.SameVersion(got.Version, got.Version) { // not any text, which might keep the record changing
+		if manifest.SameVersion(got.Version, got.Version) { // record only the expected version: arbitrary output could rewrite the record on every probe
 			r.Version = got.Version
 		}
 	} else if got.Version != "" && !manifest.SameVersion(got.Version, s.Version) {
@@ -173,7 +173,7 @@ func (a *Agent) debVersion(s host.Service) string {
 	return s.DebVersion
 }
 
-// orNil makes an empty list equal to one that was read from the record.
+// orNil returns nil for an empty list, so that it compares equal to one that was read from the record.
 func orNil(list []string) []string {
 	if len(list) == 0 {
 		return nil
@@ -181,7 +181,7 @@ func orNil(list []string) []string {
 	return list
 }
 
-// keep stores the result of a probe, unless a later probe has ended already. The caller holds a.mu.
+// keep stores the result of a probe, unless a later probe has already finished. The caller holds a.mu.
 func (a *Agent) keep(in *instance, began time.Time, state model.Instance) {
 	if began.Before(in.probed) {
 		return

@@ -20,7 +20,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// While an operator waits, commands may take commandLimit, and hosts questionLimit to answer.
+// Timeouts for requests that an operator is waiting for: commandLimit for a command, and questionLimit for a
+// host's response.
 const (
 	commandLimit  = 25 * time.Second
 	questionLimit = commandLimit + peer.Limit

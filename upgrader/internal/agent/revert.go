@@ -93,8 +93,8 @@ func (t *turn) failRevert(ctx context.Context, reason string) error {
 	return t.end(model.StepFailed, "could not be reverted: "+reason)
 }
 
-// pastPoint reports whether the upgrade has passed its point of no return. It asks the other
-// hosts too: the new version may have taken the lead while the cluster had no quorum.
+// pastPoint reports whether the upgrade has passed its point of no return. It asks the other hosts too: an
+// upgraded instance may have become the service's leader while the cluster had no quorum to record that.
 func (t *turn) pastPoint(ctx context.Context) (bool, error) {
 	p, err := t.ledger.Look()
 	if err != nil {

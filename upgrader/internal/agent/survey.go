@@ -39,7 +39,7 @@ type probeQuestion struct {
 type probeAnswer struct {
 	reading
 	host.Inspection
-	// Drift holds the issues that a restart does not fix.
+	// Drift lists local changes to the service's files, which a restart does not fix.
 	Drift  []string   `json:"drift,omitempty"`
 	Needed string     `json:"needed,omitempty"` // why safe-to-stop has failed
 	Place  host.Place `json:"place,omitzero"`
@@ -80,7 +80,7 @@ func (a *Agent) inspect(ctx context.Context, q probeQuestion) (answer probeAnswe
 	}
 	image := cmp.Or(q.Image, answer.Image)
 	if q.Image == answer.Image || !slices.Contains(s.Installed, image) {
-		return answer, nil // the host takes no turn, or unpacks and inspects the tree in its checks
+		return answer, nil // the host takes no turn, or will unpack and inspect the tree in its checking phase
 	}
 	if q.Inspect {
 		if answer.Inspection, err = a.Host.Inspect(short, s.Name, image); err != nil {
@@ -147,8 +147,8 @@ func (a *Agent) survey(ctx context.Context, members map[string]model.Member, ser
 	return a.ask(ctx, members, service, func(string) probeQuestion { return probeQuestion{Service: service} })
 }
 
-// forRevert treats an instance as healthy if it crashed recently but is serving again. A revert stops an
-// unhealthy instance without checking the others, and this instance may be needed for the service's quorum.
+// forRevert treats an instance as healthy if it crashed recently but is serving again. Otherwise a revert
+// would stop it without checking the other instances, although it may be needed for the service's quorum.
 func (all answers) forRevert(reverts bool) answers {
 	for id, answer := range all.of {
 		all.Healthy[id] = answer.Healthy || reverts && answer.Serves

@@ -49,7 +49,7 @@ func (a *Agent) stageOf(up *model.Upgrade) string {
 	}
 	rows := slices.Clone(up.Members)
 	for i := range rows {
-		rows[i].Host = nil // a pointer, which differs in each read
+		rows[i].Host = nil // a pointer, whose address would change the key on each read
 	}
 	return fmt.Sprint(up.RunID(), rollout.WaitKey(up, true), up.Turn != nil, up.Pass, rows)
 }
@@ -66,7 +66,7 @@ func (t *task) running() bool {
 // setWaiting sets the task's reason for waiting; "" clears it.
 func (t *task) setWaiting(why string) { t.why.Store(&why) }
 
-// Tend cancels a task that the record no longer asks for. The main loop calls it in each pass.
+// Tend cancels a task that the record no longer asks for. The main loop calls it in each iteration.
 func (a *Agent) Tend(p ledger.Picture) {
 	if t := a.task; t != nil && t.stage != a.stageOf(p.Upgrade) {
 		a.discard()
@@ -121,7 +121,7 @@ func (a *Agent) startTask(ctx context.Context, p ledger.Picture, effect rollout.
 	return t
 }
 
-// retry lets the next pass start a task again, after a pause.
+// retry lets the main loop start a task again, after a pause.
 func (a *Agent) retry(t *task) error {
 	if left := a.Poll/2 - time.Since(t.ended); left > 0 {
 		time.AfterFunc(left, a.Wake)
@@ -154,7 +154,7 @@ func (a *Agent) conclude(ctx context.Context, p ledger.Picture, t *task) error {
 }
 
 // explain records why this member's turn or the completion is waiting, so that every member can show it. The
-// record holds one reason, so in a wave only the first holder records its own.
+// record holds one reason, so in a wave only the first host records its reason.
 func (a *Agent) explain(ctx context.Context, up *model.Upgrade, why string) {
 	key := rollout.WaitKey(up, true)
 	speaks := a.hasTurn(up) && up.Turn.Member == a.Self.ID || a.task.effect == rollout.Confirm

@@ -47,7 +47,8 @@ func (a *Agent) resume(ctx context.Context, s host.Service) error {
 
 var errStaysDrained = errors.New("stays drained until it is healthy")
 
-// settle closes the journal of a turn that is over. An unhealthy instance stays drained.
+// settle runs the pending undrain of a turn that is over, and removes its journal. An unhealthy instance
+// stays drained.
 func (a *Agent) settle(ctx context.Context, in *instance, service string) error {
 	j, err := a.readJournal(service)
 	if err != nil || j.Turn == "" {
@@ -77,8 +78,8 @@ func (a *Agent) turnOver(ctx context.Context, service string) (bool, error) {
 	})
 }
 
-// confirm reports whether the cluster's current records satisfy holds. Without a quorum that is unknown,
-// and the answer is false.
+// confirm reports whether the function holds returns true for the cluster's current records. Without a quorum
+// that is unknown, and confirm returns false.
 func (a *Agent) confirm(ctx context.Context, holds func(ledger.Picture) bool) (bool, error) {
 	look := func() (bool, error) {
 		p, err := a.ledger.Look()
@@ -117,7 +118,7 @@ func (a *Agent) prune(ctx context.Context, s host.Service) error {
 		if b := up.Archive.Build(s.Name); b != nil {
 			keep = append(keep, b.Image)
 		}
-		for _, row := range up.Members { // after a switch to its kept tree, the host itself keeps no other
+		for _, row := range up.Members { // the record must name these, because a switch back leaves the host no tree kept for rollback
 			if row.ID == a.Self.ID && row.Service == s.Name && !up.Completed {
 				keep = append(keep, row.Image)
 			}

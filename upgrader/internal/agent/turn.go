@@ -75,8 +75,8 @@ func (t *turn) end(to model.Step, reason string) error {
 	return nil
 }
 
-// swap switches the service to the turn's tree, and waits for its first good health. It needs
-// no quorum, and neither does the revert of a version that fails here.
+// swap switches the service to the turn's tree, and waits until it is healthy. It needs no quorum, and
+// neither does the revert of a version that fails here.
 func (t *turn) swap(ctx context.Context) error {
 	if t.journal.Failure != "" {
 		return t.recover(ctx)
@@ -100,8 +100,8 @@ func (t *turn) swap(ctx context.Context) error {
 	return t.end(model.StepProbation, "runs "+t.version())
 }
 
-// checkCleanStop returns a failure if the service was killed during its stop. That ends the run, or
-// every host might lose data. Runs that may have to kill an unhealthy instance are exempt.
+// checkCleanStop returns a failure if the service was killed during its stop. That ends the run, because the
+// same kill could lose data on every host. Runs that may have to kill an unhealthy instance are exempt.
 func (t *turn) checkCleanStop(ctx context.Context) error {
 	up := t.Upgrade
 	if up.Turn.Back || up.Phase == model.PhaseFinished || pass.AcceptsUnhealthy(up) || slices.Contains(up.Options.Ignore, pass.FindingUnit) {
@@ -163,7 +163,7 @@ func (t *turn) switchTo(ctx context.Context, image string, restartDue bool) erro
 	return err
 }
 
-// watch holds the instance on probation, and undrains it.
+// watch runs the instance's probation, and then undrains it.
 func (t *turn) watch(ctx context.Context) error {
 	if t.journal.Failure != "" {
 		return t.recover(ctx)

@@ -73,7 +73,7 @@ func (r *Restarter) Run(ctx context.Context, a Progress) error {
 	return stop{errors.Join(err, a.Save(ctx, run.done, run.total, ""))}
 }
 
-// run is one leader's part of a restart.
+// run is the part of a restart that one leader carries out.
 type run struct {
 	*Restarter
 	progress    Progress

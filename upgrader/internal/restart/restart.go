@@ -48,7 +48,7 @@ type Records interface {
 
 // Daemon is this member's process.
 type Daemon interface {
-	// Check returns an error if the process would not start, or would not apply its settings, after a
+	// Check returns the reasons why the process would not start, or would not apply its settings, after a
 	// re-exec.
 	Check() []string
 	// Wake has the loop call Restarter.TakeTurn.
@@ -181,7 +181,7 @@ const (
 	pollEvery = 200 * time.Millisecond
 )
 
-// stop is a failure that is not retried, by retry or by the runner of jobs.
+// stop wraps an error that neither retry nor the job runner should retry.
 type stop struct{ error }
 
 func (stop) Final() bool     { return true }

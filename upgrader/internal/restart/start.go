@@ -18,7 +18,8 @@ func ignoresQuorum(j model.Job, cluster model.Cluster) bool {
 	return j.IgnoreQuorum || !fsm.TypedState(cluster) && legacy.IgnoresQuorum(j)
 }
 
-// Start checks every member and creates the job, in place of an earlier one that failed.
+// Start creates the restart job if every member is able to restart. The job replaces an earlier one that
+// failed.
 func (r *Restarter) Start(ctx context.Context, jobs Jobs, by string, ignoreQuorum bool) (model.Job, error) {
 	if err := r.Cluster.ReadIndex(ctx); err != nil {
 		return model.Job{}, err

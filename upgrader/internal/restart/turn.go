@@ -23,7 +23,7 @@ type attempt struct {
 
 func attemptOf(j model.Job) attempt { return attempt{j.ID, j.Attempts} }
 
-// turnAnswer tells the leader which process runs, and why it gave up its turn, if it did.
+// turnAnswer tells the leader which process the member is running, and why it gave up its turn, if it did.
 type turnAnswer struct {
 	Boot    string `json:"boot"`
 	Failure string `json:"failure,omitempty"`
@@ -82,7 +82,7 @@ func (r *Restarter) granted() (*model.Job, error) {
 	return j, nil
 }
 
-// reexec returns only if it fails.
+// reexec drains this member and re-executes its binary. It returns only if it fails.
 func (r *Restarter) reexec(ctx context.Context, a attempt) error {
 	if err := r.checkCanRestart(ctx, a); err != nil {
 		return err
@@ -98,8 +98,9 @@ func (r *Restarter) reexec(ctx context.Context, a attempt) error {
 	return errors.Join(errors.New("could not re-execute"), r.Daemon.Reexec(ctx))
 }
 
-// checkCanRestart checks the quorum, the turn and the settings. An upgrade that starts after the
-// consistent read finds this member's loop busy, and grants no turn until the member is back.
+// checkCanRestart returns an error unless the quorum can spare this member, it still has the turn, and its
+// settings are valid. An upgrade that starts after the consistent read finds this member's loop busy, and
+// grants no turn until the member is back.
 func (r *Restarter) checkCanRestart(ctx context.Context, a attempt) error {
 	r.Daemon.Busy(spareLimit + 2*callLimit)
 	err := retry(ctx, spareLimit, func(ctx context.Context) error {

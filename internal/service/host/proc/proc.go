@@ -45,7 +45,7 @@ func (u Use) String() string {
 
 // All returns the ids of all processes.
 func All() (pids []int) {
-	entries, _ := os.ReadDir("/proc") // without /proc there are none to be seen
+	entries, _ := os.ReadDir("/proc") // without /proc, no processes are visible
 	for _, e := range entries {
 		if pid, err := strconv.Atoi(e.Name()); err == nil {
 			pids = append(pids, pid)
@@ -54,7 +54,7 @@ func All() (pids []int) {
 	return pids
 }
 
-// Executable returns the program of a process, or a Use without a path if there is none to be seen.
+// Executable returns the program of a process. The Use has no path if the program cannot be determined.
 func Executable(pid int) Use {
 	u := Use{PID: pid, Kind: Program}
 	target, _ := os.Readlink("/proc/" + strconv.Itoa(pid) + "/exe")
@@ -62,7 +62,7 @@ func Executable(pid int) Use {
 	return u
 }
 
-// Started returns the start of a process in clock ticks since the boot, or 0 if it has ended.
+// Started returns when a process started, in clock ticks since the boot, or 0 if it has ended.
 func Started(pid int) (ticks uint64) {
 	raw, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
 	const starttime = 19 // counted from the field after the name, which may contain anything
@@ -80,7 +80,7 @@ func Variable(pid int, name string) string {
 	return value
 }
 
-// WorkingDirectory returns that of a process, or "".
+// WorkingDirectory returns the working directory of a process, or "".
 func WorkingDirectory(pid int) string {
 	dir, _ := os.Readlink("/proc/" + strconv.Itoa(pid) + "/cwd")
 	return dir
@@ -107,7 +107,7 @@ func Uses(pid int) []Use {
 	descriptors, _ := os.ReadDir(l.dir + "/fd")
 	for _, fd := range descriptors {
 		if file := l.link("fd/" + fd.Name()); filepath.IsAbs(file) {
-			info, err := fd.Info() // the link's mode is that of the descriptor
+			info, err := fd.Info() // the link's mode shows the descriptor's access mode
 			l.add(Open, file, err == nil && info.Mode()&0o200 != 0)
 		}
 	}
@@ -142,7 +142,7 @@ func Mappings(pid int) []Use {
 	return l.uses
 }
 
-// list collects the uses of one process, each once.
+// list collects the files that one process uses, without duplicates.
 type list struct {
 	pid  int
 	dir  string

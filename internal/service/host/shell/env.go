@@ -53,7 +53,8 @@ func readEnv(path string) (env Env, doubts []string, err error) {
 
 const lineEnds = "\n\r"
 
-// parseEnv skips what systemd skips, and fails where systemd does: on a NUL, and on a value that is not UTF-8.
+// parseEnv parses an env file. It skips the lines that systemd skips, and fails where systemd does: on a NUL,
+// and on a value that is not UTF-8.
 func parseEnv(text string) (env Env, doubts []string, err error) {
 	if at := strings.IndexByte(text, 0); at >= 0 {
 		return nil, nil, fmt.Errorf("%s: it is binary data: write lines of KEY=value", textfile.Position([]byte(text), at))

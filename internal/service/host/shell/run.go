@@ -59,7 +59,7 @@ const (
 // denied matches permission errors, where it matters which user ran the command.
 var denied = regexp.MustCompile(`(?i)permission denied|operation not permitted`)
 
-// Run runs a command to its end, its time limit or the end of ctx.
+// Run runs a command until it exits, its time limit passes, or ctx is done.
 func Run(ctx context.Context, c Command) Outcome {
 	began := time.Now()
 	limited, cancel := context.WithTimeout(ctx, c.Timeout)

@@ -52,7 +52,7 @@ func Installing(ctx context.Context) (bool, error) {
 type Progress struct {
 	Done    bool   `json:"done,omitempty"`
 	Failure string `json:"failure,omitempty"` // only if Done
-	Waits   string `json:"waits,omitempty"` // why the installation has not begun
+	Waits   string `json:"waits,omitempty"`   // why the installation has not begun
 }
 
 // Begun reports whether Install has started the package manager.

@@ -73,7 +73,7 @@ func Difference(original, copied string) (below string, differs bool, err error)
 	return "", false, nil
 }
 
-// sameTime allows for a file system that stores whole seconds.
+// sameTime compares two file times, allowing for a file system that stores only whole seconds.
 func sameTime(a, b time.Time) bool {
 	return a.Equal(b) || a.Unix() == b.Unix() && min(a.Nanosecond(), b.Nanosecond()) == 0
 }

@@ -1,5 +1,5 @@
-// Package tree writes, copies and checks the trees of a service: directories that are laid out by host path.
-// Each tree has an index of its expected files.
+// Package tree writes, copies and verifies the trees of a service: directories that are laid out by host
+// path. Each tree has an index of its expected files.
 package tree
 
 import (
@@ -26,7 +26,8 @@ type Entry struct {
 	Link string      `json:"link,omitempty"`
 	Sum  string      `json:"sum,omitempty"` // SHA-256 of a file
 	Size int64       `json:"size,omitempty"`
-	// Modified and Changed are a file's times, in nanoseconds. The file is read only if they change.
+	// Modified and Changed are a file's mtime and ctime, in nanoseconds. A comparison with the index rereads
+	// the file only if they differ.
 	Modified int64 `json:"mtime,omitempty"`
 	Changed  int64 `json:"ctime,omitempty"`
 }

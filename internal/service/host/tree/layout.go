@@ -13,7 +13,8 @@ import (
 type Layout struct {
 	Root  string   // the prefix of every host path; "" for none
 	Paths []string // the adopted host paths
-	// Links are the baseline's links that leave the tree: their absolute targets by host path.
+	// Links maps the host paths of the installed symlinks that point outside the adopted paths to their
+	// absolute targets.
 	Links map[string]string
 }
 

@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/host/proc"
 )
 
-// ErrTimeout is part of the error of a stop or a start that did not end in time.
+// ErrTimeout is wrapped in the error of a stop or a start that timed out.
 var ErrTimeout = errors.New("did not end")
 
 // explain returns a descriptive error for a failed stop or start.
@@ -32,8 +32,8 @@ func (u Unit) explain(ctx context.Context, verb string, err error) error {
 // settled reports whether a unit has no job, and is not stopping by itself.
 func (p properties) settled() bool { return !p.hasJob() && !p.in("deactivating") }
 
-// await returns a unit's properties once done holds. It polls, because systemd's signal is lost
-// when systemd is re-executed.
+// await waits until done returns true for a unit's properties, and returns them. It polls, because systemd's
+// signal is lost when systemd is re-executed.
 func (b *bus) await(ctx context.Context, name string, done func(properties) bool) (properties, error) {
 	for began := time.Now(); ; {
 		p, err := b.properties(ctx, name)
@@ -148,7 +148,7 @@ func (b *bus) resetFailed(ctx context.Context, name string) {
 	b.call(ctx, func(c *systemd.Conn) error { return c.ResetFailedUnitContext(ctx, name) })
 }
 
-// enqueue asks for the start of a unit that is not active or starting.
+// enqueue asks systemd to start a unit, unless it is active or starting.
 func (b *bus) enqueue(ctx context.Context, name string) error {
 	p, err := b.properties(ctx, name)
 	if err != nil || p.active() && !p.hasJob() {
@@ -156,7 +156,7 @@ func (b *bus) enqueue(ctx context.Context, name string) error {
 	}
 	mode := "replace"
 	if p.is("target") {
-		mode = "ignore-requirements" // or it would start every unit that an operator has stopped
+		mode = "ignore-requirements" // otherwise systemd would also start units that an operator has stopped
 	}
 	b.resetFailed(ctx, name)
 	return b.call(ctx, func(c *systemd.Conn) error {

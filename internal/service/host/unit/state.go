@@ -14,7 +14,7 @@ import (
 	systemd "github.com/coreos/go-systemd/v22/dbus"
 )
 
-// Unit is a service of the system's systemd.
+// Unit is a service unit of the system instance of systemd.
 type Unit struct {
 	Name    string
 	Timeout time.Duration // of each method
@@ -32,17 +32,18 @@ type State struct {
 	Name        string // the real name, if an alias was given
 	Description string // of the state, with the unit's name
 	Active      bool
-	// Changing is set while a job or the start or shutdown of the host may still start the unit,
-	// or is stopping it.
+	// Changing is set while the unit may still be started, or is being stopped, by a systemd job or by the
+	// host's boot or shutdown.
 	Changing bool
 	// Down is set if the unit does not run, and systemd is not going to start it.
 	Down    bool
 	Enabled bool
-	// Killed says how its last run was cut short, so that it may not have saved its data; "" if it was not.
+	// Killed says how the unit was killed at its last stop, so that it may not have saved its data. It is ""
+	// after a clean stop.
 	Killed string
 
 	Invocation string // changes with each start
-	Restarts   int    // by Restart=, since the last ordered start
+	Restarts   int    // automatic restarts (Restart=) since the last explicit start
 
 	Program   string // of the first ExecStart=
 	Processes []int  // the main one first
@@ -50,7 +51,7 @@ type State struct {
 	File      string   // the unit file
 	AtBoot    bool     // another unit starts it
 	After     []string // the units that start before it
-	StopsWith []string // the units that its stop stops directly
+	StopsWith []string // the units that systemd stops as a direct result of stopping this one
 	HostStops bool     // the host is shutting down
 }
 
@@ -131,15 +132,15 @@ func (u Unit) User(ctx context.Context) (string, error) {
 	return "root", nil
 }
 
-// Trouble is the state of the companions that were steady before a stop.
+// Trouble summarizes the failures and restarts of the companions that were running steadily before a stop.
 type Trouble struct {
-	Name     string // of one that has failed, or else of the one with the most restarts
-	Failed   string // the state of that one, if it has failed
-	Restarts int    // of all, by Restart=
+	Name     string // a companion that has failed, or else the one with the most restarts
+	Failed   string // that companion's state, if it has failed
+	Restarts int    // automatic restarts (Restart=) of all companions
 }
 
-// Trouble asks systemd about some companions. One that has merely exited counts as failed if they
-// were all started during this boot, unless another unit starts it on demand.
+// Trouble queries systemd for the state of some companions. One that has merely exited counts as failed if
+// they were all started during this boot, unless another unit starts it on demand.
 func (u Unit) Trouble(ctx context.Context, companions []Companion, thisBoot bool) (t Trouble, err error) {
 	ctx, b, end := u.session(ctx)
 	defer end()

@@ -25,7 +25,8 @@ type Survey struct {
 // stopsWith lists the dependency types through which systemd propagates a stop.
 var stopsWith = []string{"RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf", "PropagatesStopTo"}
 
-// Survey asks systemd what a restart of the service would affect. It changes nothing.
+// Survey asks systemd which other units a restart of the service would stop, and what could go wrong. It
+// changes nothing.
 func (u Unit) Survey(ctx context.Context) (s Survey, err error) {
 	ctx, b, end := u.session(ctx)
 	defer end()
@@ -73,7 +74,8 @@ func (u Unit) Again(ctx context.Context, now, earlier []Companion, rebooted bool
 // group holds a service and all units that stop with it, by name.
 type group map[string]properties
 
-// add adds a unit and the units that stop with it. A stop also passes through inactive units.
+// add adds a unit and the units that stop with it. It follows inactive units too, because systemd propagates
+// a stop through them.
 func (g group) add(ctx context.Context, b *bus, name string) (properties, error) {
 	if p, has := g[name]; has {
 		return p, nil
