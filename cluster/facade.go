@@ -105,7 +105,7 @@ func (n *Node) Purposed(purpose string) (crypto.Signer, []*x509.Certificate, err
 // Peers returns all members, with their recorded and live state.
 func (n *Node) Peers(ctx context.Context) ([]model.Peer, error) { return n.health.Peers(ctx) }
 
-// Ping checks that a member answers.
+// Ping returns an error unless a member answers.
 func (n *Node) Ping(ctx context.Context, member string) error { return n.health.Ping(ctx, member) }
 
 // Contact reports whether this member knows a leader and, if not, whether another member claims to be the

@@ -69,7 +69,7 @@ func refuse(answers []fsm.Answer) {
 	}
 }
 
-// applyAll applies all entries or none. On an error, done is the number that precede the failing entry.
+// applyAll applies all entries or none. On an error, done is the number of entries before the failing one.
 func (s *Store) applyAll(entries []Entry, out []fsm.Answer) (done int, err error) {
 	if len(entries) == 0 {
 		return 0, nil

@@ -59,8 +59,8 @@ func (c *current) update(f func(*bolt.Tx) error) error {
 }
 
 // change applies log entries to the records. If f returns true for canWait, the sync may be deferred. If f
-// panics, change rolls back and returns an error. Otherwise the member would crash at every start without
-// naming the entry.
+// panics, change rolls back and returns an error, because the panic would crash the member at every start
+// without naming the entry.
 func (c *current) change(f func(*bolt.Tx) (canWait bool, err error)) (err error) {
 	defer func() {
 		if what := recover(); what != nil {

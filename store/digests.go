@@ -62,7 +62,7 @@ func (s *Store) WantDigest(index uint64) error {
 	if err != nil {
 		return err
 	}
-	// Apply commits before it advances Applied, so check again in the transaction.
+	// Apply commits before it advances Applied, so compare the index again inside the transaction.
 	if err := tx.Look(func(tx *bolt.Tx) error { return notPast(tx, index) }); err != nil {
 		tx.End()
 		return err

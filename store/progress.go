@@ -31,8 +31,8 @@ func (p *progress) position() fsm.Position {
 	return p.at
 }
 
-// move sets the position and wakes the waiters. records means that some record changed, and steer that a
-// record other than user data changed.
+// move sets the position and wakes the waiters. The argument records is true if any record changed, and steer
+// if a record other than user data changed.
 func (p *progress) move(to fsm.Position, records, steer bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -48,7 +48,8 @@ func (r *incoming) dir() string { return filepath.Join(r.state, r.name+tmpSuffix
 
 func (r *incoming) Write(p []byte) (int, error) { return r.pipe.Write(p) }
 
-// finish completes the generation and gives it its final name.
+// finish completes the received directory of records and packages (a generation), and gives it its final
+// name.
 func (r *incoming) finish() (*arrival, error) {
 	r.pipe.Close()
 	err := <-r.done
@@ -79,7 +80,7 @@ func (r *incoming) adopt() error {
 	})
 }
 
-// adoptRecords stores Raft's metadata in the received records, and checks that this version can
+// adoptRecords stores Raft's metadata in the received records. It returns an error unless this version can
 // read them all.
 func adoptRecords(dir string, meta raft.SnapshotMeta) error {
 	db, err := boltfile.Open(filepath.Join(dir, recordsFile))

@@ -66,15 +66,15 @@ func (s *Store) Stopped() <-chan struct{} { return s.progress.halted }
 func (s *Store) stop(stop *StoppedError) {
 	s.slog.Error("store stopped", "index", stop.Index, "reason", stop.Reason, "remedy", stop.Remedy())
 	s.progress.halt(stop)
-	// If the disk is failing, this fails too, and the next start finds the problem again.
+	// If the disk is failing, recording the stop fails too, and the next start finds the problem again.
 	err := s.current.update(func(tx *bolt.Tx) error { return putStop(tx, stop) })
 	if err != nil {
 		s.slog.Error("could not record that the store stopped", "error", err)
 	}
 }
 
-// DiskRecovered returns nil if the disk stopped the store and now accepts writes again, so that a
-// restart will continue. It can be polled.
+// DiskRecovered returns nil if a disk error stopped the store and the disk now accepts writes again, so that
+// a restart would succeed. It can be polled.
 func (s *Store) DiskRecovered() error {
 	var stop *StoppedError
 	if !errors.As(s.Fault(), &stop) || !stop.disk {
@@ -105,8 +105,8 @@ func (s *Store) dryRun(entries []Entry) error {
 // errDryRun rolls a transaction back.
 var errDryRun = errors.New("just trying")
 
-// retryStopped checks whether a store that stopped in an earlier process can continue. A newer version
-// may be able to read the entry.
+// retryStopped resumes a store that stopped in an earlier process, if the failing entry can now be applied,
+// as by a newer version. Otherwise the store stays stopped.
 func (s *Store) retryStopped() error {
 	var stop *StoppedError
 	err := s.view(func(tx *bolt.Tx) (err error) {

@@ -136,8 +136,8 @@ func (s *Store) view(f func(*bolt.Tx) error) (err error) {
 	return tx.Look(f)
 }
 
-// Gate returns an error unless every member of the cluster can read the entry. Try checks whether
-// it can be applied.
+// Gate returns an error unless every member of the cluster can read the entry. To learn whether the entry can
+// also be applied, use Try.
 func (s *Store) Gate(data []byte, cluster model.Cluster) error { return s.table.Gate(data, cluster) }
 
 // Log returns this member's Raft log. Only one Raft instance may use it at a time.

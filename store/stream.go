@@ -106,7 +106,8 @@ func readHeader(r io.Reader) (h streamHeader, err error) {
 	return decodeStreamHeader(raw)
 }
 
-// decodeStreamHeader checks the format number first, since a later format may have other fields.
+// decodeStreamHeader decodes a stream's header. It reads the format number first, and refuses an unknown one,
+// since a later format may have other fields.
 func decodeStreamHeader(raw []byte) (h streamHeader, err error) {
 	var format struct {
 		Format int `json:"format"`
@@ -123,8 +124,8 @@ func decodeStreamHeader(raw []byte) (h streamHeader, err error) {
 	return h, h.check()
 }
 
-// check allows only the records followed by distinct packages, so that a stream cannot create other
-// files.
+// check returns an error unless the header lists the records followed by distinct packages, so that a stream
+// cannot create other files.
 func (h streamHeader) check() error {
 	if len(h.Files) == 0 || h.Files[0].Name != recordsFile {
 		return errors.New("its header does not begin with the records")

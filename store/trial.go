@@ -29,9 +29,9 @@ type trial struct {
 // ErrUnfit is returned for an entry that would stop every member.
 var ErrUnfit = errors.New("it cannot be applied")
 
-// Try checks that a proposed entry can be applied to the current records. It returns ErrUnfit, or
-// the error that keeps the records from being written. A negative answer, such as a conflict, is
-// not an error.
+// Try returns nil if a proposed entry can be applied to the current records. Otherwise it returns ErrUnfit,
+// or the error that keeps the records from being written. A command that would be refused, such as with a
+// conflict, can still be applied.
 func (s *Store) Try(data []byte) error {
 	if fsm.IsChunk(data) {
 		return nil // a chunk changes no record

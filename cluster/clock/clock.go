@@ -40,7 +40,7 @@ type Watch struct {
 	issue atomic.Pointer[string] // the problem with the local clock; nil or "" if none
 }
 
-// Check compares the local clock with the other members' clocks, and updates Issues.
+// Check compares the local clock with the other members' clocks. If it is wrong, Issues then reports that.
 func (w *Watch) Check(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

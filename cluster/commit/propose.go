@@ -101,7 +101,7 @@ func (c *Client) applyHere(ctx context.Context, from string, after uint64, data,
 	if err != nil {
 		return reply{}, err
 	}
-	if now := c.Raft.CommitIndex(); expired(data, after, now) { // checked last, because admit can be slow
+	if now := c.Raft.CommitIndex(); expired(data, after, now) { // test for expiry last, because admit can be slow
 		return reply{ExpiredAt: now}, nil
 	}
 	c.Raft.Chunks.Proposed(from, entry, packed)

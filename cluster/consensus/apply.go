@@ -26,8 +26,8 @@ func (r *Raft) Apply(ctx context.Context, data []byte) (fsm.Answer, error) {
 	return a, nil
 }
 
-// notAppended converts the error of a failed Apply. Unless the cause is a Raft state change or the context,
-// the log write failed. Raft then steps down and returns its own error text (log_cache.go).
+// notAppended converts the error of a failed Apply. Any cause other than a Raft state change or the context
+// means that the log write failed. Raft then steps down and returns its own error text (log_cache.go).
 func (r *Raft) notAppended(cause error) error {
 	err := r.notLeaderOr(nil, cause)
 	switch {

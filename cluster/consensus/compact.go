@@ -8,10 +8,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Compact truncates this member's log, including the stubs of package chunks. trailing is the number of
-// recent entries to keep; if it is zero, only unapplied entries remain. If it is not zero, a leader also
-// keeps the entries that a slow follower still needs, because a snapshot would resend every package. Compact
-// is idempotent.
+// Compact truncates this member's log, including the entries that refer to package chunks. trailing is the
+// number of recent entries to keep; if it is zero, only unapplied entries remain. If it is not zero, a leader
+// also keeps the entries that a slow follower still needs, because a snapshot would resend every package.
+// Compact is idempotent.
 func (r *Raft) Compact(ctx context.Context, trailing uint64) error {
 	r.compaction.Lock()
 	defer r.compaction.Unlock()

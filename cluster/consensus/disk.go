@@ -183,7 +183,7 @@ func (d *Disk) signal() {
 	}
 }
 
-// failure is called with mu held.
+// failure implements Failure. The caller holds mu.
 func (d *Disk) failure() error {
 	if d.append != nil {
 		return d.append

@@ -15,7 +15,7 @@ type leadership struct {
 	// mu guards the fields below.
 	mu      sync.Mutex
 	changed chan struct{} // closed at the next change
-	term    uint64        // the last term in which this member led and passed a barrier
+	term    uint64        // the last term in which this member led and had applied all earlier commits (passed a Raft barrier)
 }
 
 // notify wakes the goroutines that wait for a change.

@@ -49,7 +49,7 @@ func (q *quiet) hold(id raft.ServerID, r *raft.AppendEntriesRequest) {
 		return
 	}
 	// StoreLogs calls release before and after each write, so an entry that is not in the log yet still ends
-	// the wait. A fully compacted log, as after unstaging, ends at 0.
+	// the wait. The last index of a fully compacted log, as after unstaging, is 0.
 	if end, err := q.last(); err != nil || end != all.end && end != 0 {
 		return
 	}

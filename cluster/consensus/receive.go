@@ -15,7 +15,7 @@ type receiver struct{ *Raft }
 // Consumer returns the channel from which Raft reads requests. The receiver and learn write to it.
 func (t transport) Consumer() <-chan raft.RPC { return t.of.inbox }
 
-// run returns when raft has ended.
+// run passes requests to Raft until Raft has shut down.
 func (r receiver) run(from <-chan raft.RPC) {
 	select {
 	case <-r.started:
@@ -146,9 +146,9 @@ func termAt(q *raft.AppendEntriesRequest, index uint64) (term uint64, named bool
 	return q.Entries[index-q.PrevLogEntry-1].Term, true
 }
 
-// pastSnapshot handles a request that starts before the first entry of the local log. It checks the request
-// against the local snapshot, and returns the part after the snapshot. Raft would refuse the request, because
-// it looks for the previous entry only in the log.
+// pastSnapshot handles a request that starts before the first entry of the local log. If the request agrees
+// with the local snapshot, it returns the part after the snapshot. Raft would refuse the whole request,
+// because it looks for the previous entry only in the log.
 func (r receiver) pastSnapshot(q *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
 	if first, err := r.logs.FirstIndex(); err != nil || first != 0 && first <= q.PrevLogEntry {
 		return q

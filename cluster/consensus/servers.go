@@ -87,8 +87,8 @@ func (r *Raft) AdmitRaft(id string) error {
 	return err
 }
 
-// Vouch admits a leader that another member has reported. The leader may have joined after the last entry in
-// the local log.
+// Vouch makes AdmitRaft accept a leader that another member has reported. That leader may have joined after
+// the last entry in the local log, and so be missing from the local configuration.
 func (r *Raft) Vouch(leader string) { r.vouched.Store(&leader) }
 
 // Add adds s, or changes its address or vote. It runs on the leader. what names the operation in errors.

@@ -35,7 +35,7 @@ type stall struct {
 	refusing     time.Time // the first refusal since the last accepted append; zero if none
 }
 
-// follow resets the state for a new leader. The caller holds mu, as it must for set.
+// follow resets the state for a new leader. The caller holds mu; the same applies to set.
 func (s *stall) follow(term uint64) {
 	if term > s.term {
 		s.term, s.lastProgress, s.refusing = term, time.Now(), time.Time{}

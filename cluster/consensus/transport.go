@@ -76,7 +76,8 @@ type address string
 func (a address) Network() string { return "tcp" }
 func (a address) String() string  { return string(a) }
 
-// transport wraps Raft's transport. Among other things it handles a temporarily unwritable log (S31).
+// transport wraps Raft's transport. It delays redundant appends, limits their size, retries on stale
+// connections, and handles a temporarily unwritable log (S31).
 type transport struct {
 	*raft.NetworkTransport
 	of *Raft

@@ -156,8 +156,8 @@ func (h *Health) answerLost(ctx context.Context, peer string, body []byte) (any,
 }
 
 // lost reports whether the leader is unresponsive. After a recent heartbeat, only a refused connection
-// counts, which means that the process has exited. A silent leader is pinged if ping is set; otherwise the
-// requesting member has already pinged it.
+// counts, which means that the process has exited. If ping is set, a silent leader is pinged first. ping is
+// false when another member asks, because that member has already pinged the leader.
 func (h *Health) lost(ctx context.Context, leader string, ping bool) bool {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()

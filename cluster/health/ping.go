@@ -81,7 +81,7 @@ func (h *Health) Contact(ctx context.Context) (led, elsewhere bool) {
 	return false, elsewhere
 }
 
-// Ping checks that a member answers.
+// Ping returns an error unless a member answers.
 func (h *Health) Ping(ctx context.Context, member string) error {
 	_, err := h.Ask(ctx, member)
 	return err

@@ -133,7 +133,7 @@ func refusal(status int, raw []byte) error {
 	return &model.Problem{Kind: kind, Messages: e.Messages}
 }
 
-// check verifies that an answer matches the token's CA and this member's ID.
+// check returns an error unless an answer matches the token's CA and this member's ID.
 func check(a Answer, id, fingerprint string) error {
 	if got, err := pki.Fingerprint([]byte(a.CA)); err != nil || got != fingerprint {
 		return fmt.Errorf("join: read the CA in the response: %w", errWrongCluster)

@@ -43,7 +43,8 @@ func NewRequest(m model.Member, token string, csr []byte) Request {
 		Image: m.Image, Platform: m.Platform, Incarnation: m.Incarnation, Observer: m.Observer, CSR: string(csr)}
 }
 
-// Check validates the request. The ID goes into a certificate, so it must not look like a host name.
+// Check returns an error if the request is invalid. The ID goes into a certificate, so it must not look like
+// a host name.
 func (r Request) Check() error {
 	if r.ID == "" || r.Name == "" || r.API == "" || r.Raft == "" || r.Incarnation == "" {
 		return model.Problemf(model.Malformed, "join: ID, Name, API, Raft and Incarnation are required")

@@ -16,7 +16,7 @@ type Invitation struct {
 	Token string // from NewToken
 }
 
-// Check validates the format of the URL and the token.
+// Check returns an error if the URL or the token is malformed.
 func (j Invitation) Check() error {
 	to, err := url.Parse(j.URL)
 	if err != nil {

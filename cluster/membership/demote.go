@@ -24,8 +24,8 @@ func (ms *Members) answerDemote(ctx context.Context, peer string, body []byte) (
 		return struct{}{}, ms.demoteHere(ctx, r.Member)
 	}
 	// With two voters, both have every committed entry and no leader can be elected without both. So this
-	// voter still has the whole log, and no demotion is needed or possible. An observer cannot conclude that:
-	// voters may have been added while it was down.
+	// voter still has the whole log, and no demotion is needed or possible. An observer must not take this
+	// shortcut: voters may have been added while it was down.
 	if voters := ms.Raft.Voters(); len(voters) == 2 && slices.Contains(voters, r.Member) && slices.Contains(voters, ms.Self.ID) && r.Member != ms.Self.ID {
 		return struct{}{}, nil
 	}

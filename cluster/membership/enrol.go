@@ -66,7 +66,7 @@ func (ms *Members) enrolAnswer(id string, csr pki.Request) (a join.Answer, err e
 	return a, err
 }
 
-// admissible checks that r may join with the given key, and returns the cluster record.
+// admissible returns the cluster record, or an error if r may not join with the given key.
 func (ms *Members) admissible(r join.Request, key string) (record model.Cluster, err error) {
 	err = ms.Store.View(func(v *fsm.View) error {
 		if err := checkToken(v, r.Token, time.Now()); err != nil {
@@ -118,7 +118,8 @@ func (ms *Members) noteEnrolment(ctx context.Context, c model.Cluster, r join.Re
 	return err
 }
 
-// checkLevel verifies that a joiner can read the cluster's protocol level, before it is sent any entries.
+// checkLevel returns an error unless a joiner can read the cluster's protocol level. It runs before the
+// joiner is sent any entries.
 func (ms *Members) checkLevel(ctx context.Context, m model.Member, c model.Cluster) error {
 	ms.Calls.Introduce(m.ID, m.Raft)
 	p, err := ms.Health.Ask(ctx, m.ID)

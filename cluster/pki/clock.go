@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// Clock is the time that a member uses to check certificates and proposals.
+// Clock gives the time against which a member checks the validity of certificates and the timestamps of
+// proposals.
 type Clock struct {
 	Wall func() time.Time // the local clock; nil means time.Now
 

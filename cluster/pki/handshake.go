@@ -85,7 +85,7 @@ func (k *Keys) DialAt(ctx context.Context, address, protocol, want string, at fu
 	return c, nil
 }
 
-// verifyChain checks that chain leads to one of roots and is valid at the given time.
+// verifyChain returns an error unless chain leads to one of roots and is valid at the given time.
 func verifyChain(chain []*x509.Certificate, roots *x509.CertPool, as x509.ExtKeyUsage, at func(*x509.Certificate) time.Time) error {
 	if len(chain) == 0 {
 		return errors.New("the server sent no certificate")
@@ -99,8 +99,8 @@ func verifyChain(chain []*x509.Certificate, roots *x509.CertPool, as x509.ExtKey
 	return err
 }
 
-// VerifyFingerprint checks that an API server's chain leads to the CA with the given fingerprint. It rejects
-// member-port certificates, because every joiner gets one before it is a member.
+// VerifyFingerprint returns an error unless an API server's chain leads to the CA with the given fingerprint.
+// It rejects member-port certificates, because every joiner gets one before it is a member.
 func VerifyFingerprint(chain []*x509.Certificate, wantFingerprint string) error {
 	if len(chain) > 0 {
 		if id, err := MemberID(chain[0]); err == nil {

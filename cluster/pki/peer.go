@@ -30,7 +30,7 @@ func (e *KeyError) Error() string {
 }
 
 // Known returns a member's recorded public key. If there is none, it returns "", and ca reports whether a
-// certificate from the cluster's CA suffices.
+// certificate from the cluster's CA is accepted instead.
 type Known func(id string) (key string, ca bool)
 
 // Vouch trusts a key that another member reported, until the local records have one for that ID.

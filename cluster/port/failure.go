@@ -36,7 +36,7 @@ func (e *NotLeaderError) Error() string { return fmt.Sprintf("not the leader: %v
 // notMemberError refuses a call from a non-member.
 type notMemberError struct {
 	cause    error
-	byLeader bool // only the leader is sure; a follower may not know of a recent join
+	byLeader bool // only the leader's refusal is final; a follower may not know of a recent join
 }
 
 func (e *notMemberError) Error() string { return e.cause.Error() }

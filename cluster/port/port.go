@@ -104,7 +104,8 @@ func (p *Port) authenticate(raw *handshake) {
 	l.put(&Conn{Conn: secured, Member: peer.ID})
 }
 
-// admitPeer authorizes a Raft handshake. Calls are refused later, with a response that gives the reason.
+// admitPeer returns an error if a peer may not open a Raft connection. HTTP calls are authorized later, so
+// that a refusal can give the reason.
 func (p *Port) admitPeer(peer pki.Peer) error {
 	switch {
 	case peer.Protocol != ProtocolRaft:

@@ -39,7 +39,7 @@ type Raft interface {
 	Voters() []string
 }
 
-// Health checks a silent leader, and explains a missing one.
+// Health pings a silent leader, and explains why there is none.
 type Health interface {
 	Ping(ctx context.Context, member string) error
 	NoLeader() string

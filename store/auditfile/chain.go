@@ -48,7 +48,7 @@ func (c *chain) last() (model.Act, string) {
 // during the export, since each new line may have evicted an old one.
 func Read(lines [][]byte) (*Trail, error) {
 	t := &Trail{chains: map[model.AuditClass]*chain{}}
-	broken := map[model.AuditClass]error{} // one error per class is enough
+	broken := map[model.AuditClass]error{} // report only the first error of each class
 	for i, line := range lines {
 		var a model.Act
 		if err := json.Unmarshal(line, &a); err != nil {

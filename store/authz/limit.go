@@ -22,7 +22,7 @@ const nameLimit = 4 << 10
 // maxClockSkew is the tolerated clock skew between members.
 const maxClockSkew = time.Hour
 
-// notLaterThan limits how far ahead a time in a command may be.
+// notLaterThan returns an error if a time in a command is too far in the future.
 func notLaterThan[B any](what string, most time.Duration, of func(B) string) func(proposal) error {
 	return func(c proposal) error {
 		var body B

@@ -6,9 +6,9 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// rule is a row of the table.
+// rule says who may propose one command, and within which limits.
 type rule struct {
-	allowed []role               // any of them
+	allowed []role               // the proposer must match at least one
 	size    int                  // maximum body size in bytes
 	also    func(proposal) error // an additional check
 }
@@ -59,7 +59,7 @@ func ofUsers() map[fsm.Op]rule {
 		fsm.OpTokenIssue:     onlyBy(user()).unless(tokenExpiry()),
 		fsm.OpTokenRevoke:    onlyBy(user()),
 		fsm.OpTokenPrune:     by(everyMember()).unless(pruneBefore()), // occasionally, at a login
-		fsm.OpKeysPut:        onlyBy(user()).upTo(outputLimit),        // each member checks the list itself
+		fsm.OpKeysPut:        onlyBy(user()).upTo(outputLimit),        // each member verifies the key list's signatures itself
 		fsm.OpReceiverPut:    onlyBy(user()),
 		fsm.OpReceiverDelete: onlyBy(user()),
 		fsm.OpInviteMake:     onlyBy(user()).unless(inviteExpiry()),
@@ -111,7 +111,7 @@ func ofUpgrade() map[fsm.Op]rule {
 		fsm.OpUpgradeMove:     onlyBy(leader()),
 		fsm.OpUpgradeElapsed:  onlyBy(leader()),
 		fsm.OpUpgradeWait:     by(holder()),
-		fsm.OpUpgradeNote:     by(author()), // for its post hook's output
+		fsm.OpUpgradeNote:     by(author()), // a member may add the output of its post hook
 		fsm.OpUpgradeEvent:    by(itself(func(c fsm.UpgradeEvent) string { return c.Member })),
 		fsm.OpUpgradeBackup:   onlyBy(leader()),
 		fsm.OpUpgradeProof:    onlyBy(leader()),
@@ -121,7 +121,7 @@ func ofUpgrade() map[fsm.Op]rule {
 		fsm.OpNoticePut:       onlyBy(leader()),
 		fsm.OpNoticeClaim:     onlyBy(leader()),
 		fsm.OpTroublesPut:     onlyBy(leader()),
-		fsm.OpNoticeEnd:       by(itself(func(c fsm.NoticeEnd) string { return c.Member })), // it may no longer be the leader
+		fsm.OpNoticeEnd:       by(itself(func(c fsm.NoticeEnd) string { return c.Member })), // the sender may no longer be the leader
 		fsm.OpUpgradeRevert:   onlyBy(leader()),
 		fsm.OpRollbackBegin:   onlyBy(leader()),
 		fsm.OpUpgradeReverted: onlyBy(leader()),
@@ -166,7 +166,7 @@ func ofTurn() map[fsm.Op]rule {
 		fsm.OpUpgradeVerified: by(member),
 		fsm.OpUpgradeBack:     by(member),
 		fsm.OpUpgradeProbed:   by(itself(func(c fsm.UpgradeProbed) string { return c.Member })).upTo(dataLimit),
-		fsm.OpUpgradeLate:     by(everyMember()), // for a member whose store has stopped
+		fsm.OpUpgradeLate:     by(everyMember()), // another member proposes it for one whose store has stopped
 		fsm.OpUpgradeSkip:     onlyBy(leader()),
 		fsm.OpUpgradeCorrect:  onlyBy(leader()),
 	}
@@ -180,7 +180,7 @@ func ofServices() map[fsm.Op]rule {
 		fsm.OpUpgradePoint:   by(everyMember()), // any host may be the first to see the new version lead
 		fsm.OpUpgradeApprove: by(user()),
 		fsm.OpServiceRestart: by(user()).upTo(dataLimit),
-		fsm.OpUpgradeRecall:  by(everyMember()), // also for a member whose store has stopped
+		fsm.OpUpgradeRecall:  by(everyMember()), // another member may propose it for one whose store has stopped
 		fsm.OpServiceBackup:  by(itself(func(c fsm.ServiceBackup) string { return c.Member })),
 	}
 }

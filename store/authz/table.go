@@ -83,7 +83,7 @@ func (t Table) Admit(by Proposer, data []byte, now time.Time, on *fsm.View) ([]b
 	return rewriteAct(c, a, by), nil
 }
 
-// check applies the command's rule.
+// check returns a RefusedError unless the command's rule allows this proposer and this body.
 func (t Table) check(c proposal) error {
 	refuse := func(format string, args ...any) error {
 		return &RefusedError{Command: c.op, Reason: fmt.Sprintf(format, args...)}

@@ -47,8 +47,8 @@ func atLevel3(u model.Upgrade) model.Upgrade {
 	return u
 }
 
-// foldNewer returns a history record in the form that every release reads. A record
-// without newer fields keeps its bytes, and so does an invalid one, which Read refuses.
+// foldNewer returns a history record in the form that every release reads. It leaves a record unchanged if it
+// has no newer fields, or is invalid; Read refuses an invalid one.
 func foldNewer(value json.RawMessage) (json.RawMessage, error) {
 	var whole model.Upgrade
 	if strictjson.Known(value, &whole) != nil {
@@ -60,7 +60,7 @@ func foldNewer(value json.RawMessage) (json.RawMessage, error) {
 		return value, err
 	}
 	if whole.Transcript == nil {
-		newer["transcript"] = json.RawMessage("null") // removing the line would leave []
+		newer["transcript"] = json.RawMessage("null") // without this, removing the extra line would turn null into []
 	}
 	line, err := json.Marshal(newer)
 	if err != nil {

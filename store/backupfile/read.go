@@ -16,8 +16,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Read reads a whole backup, checks each line and passes each record to f, which may be nil. If it returns an
-// error, discard the result and the records that f received: the file may be damaged.
+// Read reads a whole backup, validates each line and passes each record to f, which may be nil. If it returns
+// an error, discard the result and the records that f received: the file may be damaged.
 func Read(r io.Reader, f func(model.BackupHeader, Record) error) (model.BackupContents, error) {
 	b := &reader{from: bufio.NewReaderSize(r, 64<<10), sum: sha256.New(), digest: sha256.New()}
 	err := b.header()
@@ -39,7 +39,7 @@ type reader struct {
 	found  model.BackupContents
 }
 
-// line returns the next line without its newline, which the last line must also have.
+// line returns the next line without its newline. A last line without a newline is an error.
 func (b *reader) line() (line []byte, err error) {
 	b.lines++
 	for {

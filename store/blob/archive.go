@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/store/boltfile"
 )
 
-// Source provides the packages of the live generation.
+// Source provides the packages of the live generation, which is the store's current data directory.
 type Source interface {
 	// ReadArchive begins a read of a package, or returns ErrNotFound. The caller ends it.
 	ReadArchive(digest string) (*boltfile.Reader, error)

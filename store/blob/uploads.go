@@ -44,8 +44,8 @@ func NewUploads(dir string, to Archives) *Uploads {
 
 func (u *Uploads) path(digest string) string { return filepath.Join(u.dir, partialName(digest)) }
 
-// Spool begins an upload that cannot be resumed. End it with Keep or Drop; otherwise the next start removes
-// it.
+// Spool begins an upload that cannot be resumed. End it with Keep or Drop; otherwise it is removed when the
+// member next starts.
 func (u *Uploads) Spool() (*Spool, error) {
 	path := filepath.Join(u.dir, spoolName())
 	db, err := boltfile.OpenOrCreate(path)

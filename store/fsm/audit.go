@@ -34,8 +34,8 @@ type Audit struct {
 
 func (c Audit) carried() (Op, json.RawMessage, error) { return carriedBy(c.Op, c.Body) }
 
-// classIn returns the line's class, using the records to tell whether the user is an admin. Other users'
-// password changes must not evict the line about an admin's.
+// classIn returns the audit line's class. An admin's password change goes into the admin class, so that other
+// users' password changes cannot evict it.
 func (c Audit) classIn(tx *bolt.Tx) (model.AuditClass, error) {
 	if c.Class != model.AuditPassword {
 		return c.Class, nil
@@ -168,7 +168,7 @@ func (e entry) setActor(a model.Actor) {
 	}
 }
 
-// auditedOp describes how a user command appears in the audit trail.
+// auditedOp describes how a user's command appears in the audit trail.
 type auditedOp struct {
 	class model.AuditClass
 	words func(json.RawMessage) string

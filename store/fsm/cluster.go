@@ -15,8 +15,8 @@ type ClusterLevel struct {
 	Level  int `json:"level"`
 }
 
-// ClusterFloor records the leader's version as the version floor. It is a compare-and-set on the previous
-// floor.
+// ClusterFloor records the leader's version as the minimum leader version (the floor). It is a
+// compare-and-set on the previous floor.
 type ClusterFloor struct {
 	Before  string `json:"before"`
 	Version string `json:"version"`
@@ -106,7 +106,8 @@ func initCluster(e entry, c ClusterInit) error {
 	return e.put(bucketRecords, keyCluster, c.Cluster)
 }
 
-// reportMember refuses new members during an upgrade, whose plan is already fixed.
+// reportMember stores a member's report. It refuses new members during an upgrade, whose plan is already
+// fixed.
 func reportMember(e entry, c MemberReport) error {
 	if e.tx.Bucket(bucketMembers).Get([]byte(c.Member.ID)) == nil {
 		u, ok, err := get[model.Upgrade](e.tx, bucketRecords, keyUpgrade)
@@ -120,8 +121,8 @@ func reportMember(e entry, c MemberReport) error {
 	return e.put(bucketMembers, []byte(c.Member.ID), c.Member)
 }
 
-// removeMember also removes the member from an upgrade's plan and turn, so that the upgrade does not wait for
-// it.
+// removeMember deletes a member's record. It also removes the member from an upgrade's plan and turn, so that
+// the upgrade does not wait for it.
 func removeMember(e entry, c MemberRemove) error {
 	for _, key := range [][]byte{keyUpgrade, keyRelease} {
 		u, ok, err := get[model.Upgrade](e.tx, bucketRecords, key)
@@ -262,7 +263,8 @@ func countInvite(e entry, hash string) error {
 	return errors.Join(e.tx.Bucket(bucketTokens).Delete([]byte(hash)), put(e.tx, bucketInvites, []byte(hash), t))
 }
 
-// revokeMember keeps the member's record until it has left the Raft configuration.
+// revokeMember marks a member as removed. It keeps the member's record until the member has left the Raft
+// configuration.
 func revokeMember(e entry, c MemberRevoke) error {
 	m, _, err := get[model.Member](e.tx, bucketMembers, []byte(c.ID))
 	if err != nil {

@@ -120,8 +120,8 @@ func scheduleUpgrade(e entry, c UpgradeSchedule) error {
 	})
 }
 
-// startScheduled refuses a schedule that was cancelled in the meantime, so that nothing starts after a
-// confirmed cancellation.
+// startScheduled starts a scheduled upgrade. It refuses if the schedule was cancelled in the meantime, so
+// that nothing starts after a confirmed cancellation.
 func startScheduled(e entry, c ScheduleDue) error {
 	err := changeRecord(e, c.ID, func(u *model.Upgrade) error {
 		if u.Schedule == nil || !reflect.DeepEqual(*u.Schedule, c.Schedule) {

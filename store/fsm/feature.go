@@ -6,7 +6,7 @@ type Feature struct {
 	Name  string
 	What  string
 	Needs Op
-	Form  string // the conversion that must be done first; "" is none
+	Form  string // the conversion of the records that must be done first; "" for none
 }
 
 // Features lists the features in display order. Clients look them up by name, so a name

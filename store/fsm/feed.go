@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm/changes"
 )
 
-// note adds a record's change to the change feed, under the name that the API uses. The upgrade, members and
-// jobs appear in the tracking profile.
+// note adds a record's change to the change feed, under the name that the API uses. Changes to the upgrade,
+// members and jobs appear as changes to the tracking profile, through which the API shows an upgrade's state.
 func (e entry) note(bucket, key []byte, action changes.Action) {
 	if e.feed == nil {
 		return

@@ -104,7 +104,7 @@ func withLatest(all []model.Upgrade, u model.Upgrade) []model.Upgrade {
 	return append([]model.Upgrade{u}, all...)
 }
 
-// Past reads the records, other than the upgrade itself, from which a receipt is built.
+// Past gives access to the records, other than the upgrade itself, from which a receipt is built.
 type Past struct{ *View }
 
 // Newest returns this cluster's newest history entry and its key. u is nil if there is none, or if its key

@@ -6,7 +6,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// OpUpgradeProbed adds probe results to an upgrade's impact record.
+// OpUpgradeProbed adds probe results to an upgrade's impact record, which measures how the upgrade affected
+// each member's availability.
 const OpUpgradeProbed Op = "upgrade.probed"
 
 // UpgradeProbed holds a member's probes of the others since its last report, and the binary that it runs.
@@ -15,7 +16,7 @@ type UpgradeProbed struct {
 	Run    int                     `json:"run"`
 	Member string                  `json:"member"`
 	Runs   model.Executable        `json:"runs"`
-	Seen   map[string]model.Probes `json:"seen,omitempty"` // by id
+	Seen   map[string]model.Probes `json:"seen,omitempty"` // by member ID
 }
 
 func impactOps() map[Op]op {

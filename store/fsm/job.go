@@ -28,7 +28,8 @@ type JobMake struct {
 	IgnoreQuorum bool `json:"ignore-quorum,omitempty"`
 }
 
-// JobTake assigns a job to a runner, if its epoch is unchanged.
+// JobTake assigns a job to a runner, if the job's epoch is unchanged. The epoch identifies one assignment, so
+// that commands from a replaced runner can be refused.
 type JobTake struct {
 	ID     string `json:"id"`
 	Epoch  int    `json:"epoch"` // the expected current epoch

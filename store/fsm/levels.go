@@ -36,13 +36,13 @@ type behaviour struct {
 	checksCompletion     bool // completion checks versions as well as images, and clears failed builds
 	failedByImage        bool // a failed build is recorded by its image, not by its package
 	recordsRequester     bool // a rollback records who asked for it
-	updatesHistory       bool // the history entry of a release follows its late members
+	updatesHistory       bool // a finished upgrade's history entry is updated when members catch up late
 
 	// From level 5.
 	historyPerRun  bool // each run has its own start time and history entry
 	stampsWaits    bool // a wait records when it was last updated
 	keepsRate      bool // a migration job keeps its recent checkpoints
-	transcribesJob bool // pacing a migration adds a line to the upgrade's transcript
+	transcribesJob bool // changing a migration's speed adds a line to the upgrade's transcript
 
 	// From level 6.
 	chainsAudit    bool // audit lines form hash chains
@@ -73,7 +73,8 @@ const typedStateLevel = 8
 // legacy otherwise recovers from text.
 func TypedState(cluster model.Cluster) bool { return cluster.Level >= typedStateLevel }
 
-// gateTyped refuses such a field, if it is set, in a cluster at an earlier level.
+// gateTyped returns an error if one of the fields that TypedState allows is set in a cluster at an earlier
+// level.
 func gateTyped(set bool, field string, cluster model.Cluster) error {
 	if !set {
 		return nil
@@ -126,7 +127,7 @@ func optionLevels() map[string]int {
 	return map[string]int{model.OptionHealthWait: 7, model.OptionMaxUnavailable: 7}
 }
 
-// GateOption reports whether a cluster may record an option of Options.More.
+// GateOption returns an error unless a cluster's protocol level allows an option of Options.More.
 func GateOption(name string, cluster model.Cluster) error {
 	level, known := optionLevels()[name]
 	if !known {
@@ -171,7 +172,7 @@ func GateDebVersions(cluster model.Cluster) error {
 	return op{level: 8}.gate("the Debian version of a service", cluster)
 }
 
-// gateFields refuses the fields that builds and rows have from protocol level 8 on.
+// gateFields returns an error if builds or rows use fields of protocol level 8 in a cluster below that level.
 func gateFields(builds []model.ServiceBuild, rows []model.Progress, cluster model.Cluster) error {
 	if slices.ContainsFunc(rows, func(p model.Progress) bool { return p.Host != nil }) {
 		return op{level: hostLevel}.gate("the work of a host", cluster)

@@ -85,8 +85,8 @@ func noticeOps() map[Op]op {
 
 var keyOutbox = []byte("outbox")
 
-// changeOutbox applies change to the outbox and stores the result. If change reports that nothing changed,
-// changeOutbox returns its error argument.
+// changeOutbox applies change to the outbox and stores the result. If change returns false, nothing is stored
+// and changeOutbox returns the error no.
 func (e entry) changeOutbox(no error, change func(*outbox.Box) bool) error {
 	b, _, err := get[outbox.Box](e.tx, bucketRecords, keyOutbox)
 	if err != nil {

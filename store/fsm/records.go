@@ -179,7 +179,7 @@ func (v *View) Archives() ([]string, error) {
 	return known, err
 }
 
-// Check decodes every record. It is the first step of a trial run.
+// Check returns an error unless this version can decode every record. It is the first step of a trial run.
 func (v *View) Check() error {
 	tx := v.tx
 	for _, check := range []func() error{
@@ -219,7 +219,7 @@ func (v *View) Check() error {
 	return nil
 }
 
-// readable decodes and discards every record in a bucket.
+// readable returns an error unless every record in a bucket can be decoded.
 func readable[R any](tx *bolt.Tx, bucket []byte) error {
 	form := skim.Of[R]()
 	return eachRecord(tx, bucket, func(k, raw []byte) error {

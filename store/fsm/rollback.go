@@ -92,7 +92,7 @@ func startRollback(e entry, c UpgradeRevert, stay func(*model.Progress)) error {
 		return err
 	}
 	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
-		if !reversible(e, u) || u.Phase != c.From || u.Turn != nil || len(u.Moved) > 0 { // migrations are undone first
+		if !reversible(e, u) || u.Phase != c.From || u.Turn != nil || len(u.Moved) > 0 { // migrations must be undone first
 			return ErrConflict
 		}
 		if b.recordsRequester {

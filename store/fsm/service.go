@@ -22,7 +22,7 @@ const (
 // serviceLevel is the protocol level that introduced services.
 const serviceLevel = 7
 
-// UpgradePass moves the upgrade on to the next service.
+// UpgradePass ends the pass of one service, and begins that of the next.
 type UpgradePass struct {
 	ID   string `json:"id"`
 	From string `json:"from"` // the service that is expected to be current
@@ -41,7 +41,8 @@ type UpgradePoint struct {
 	Note   string `json:"note"`
 }
 
-// UpgradeApprove ends the soak or the hold before the point of no return.
+// UpgradeApprove lets the upgrade pass its point of no return, by ending the soak or the wait for an
+// operator.
 type UpgradeApprove struct {
 	ID   string `json:"id"`
 	Run  int    `json:"run"`

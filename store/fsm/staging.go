@@ -54,7 +54,7 @@ func announce(e entry, c StageAnnounce) error {
 // Otherwise staging would silently make its rollback impossible.
 func mayStage(e entry) error { return mayStageBeside(e, keyUpgrade, keyRelease) }
 
-// mayStageBeside is mayStage for the upgrades under some keys.
+// mayStageBeside is like mayStage, but considers only the upgrades stored under the given keys.
 func mayStageBeside(e entry, keys ...[]byte) error {
 	b, err := behaviourIn(e.tx)
 	if err != nil {
@@ -75,8 +75,8 @@ func mayStageBeside(e entry, keys ...[]byte) error {
 	return nil
 }
 
-// vacate moves the current upgrade, if any, out of the way of the next one. mayStage has checked that it is
-// finished.
+// vacate moves the current upgrade, if any, out of the way of the next one. The caller has checked with
+// mayStage that it is finished.
 func vacate(e entry) error {
 	before, ok, err := get[model.Upgrade](e.tx, bucketRecords, keyUpgrade)
 	if err != nil || !ok {
@@ -162,7 +162,7 @@ func commitStage(e entry, c StageCommit) error {
 		if b.typedLines {
 			c.Upgrade.Events, event = append(c.Upgrade.Events, event), model.LineEvent{Kind: model.LineNote}
 		}
-		_, text, _ := strings.Cut(line, " ") // without its time
+		_, text, _ := strings.Cut(line, " ") // drop the line's timestamp
 		if err := e.addLine(c.Upgrade, "", text); err != nil {
 			return err
 		}

@@ -144,7 +144,7 @@ type entry struct {
 	event model.LineEvent // the event for the command's transcript line
 }
 
-// with makes a row from a typed handler. The body is decoded strictly.
+// with makes a row of the command table from a typed handler. The body is decoded strictly.
 func with[B any](apply func(entry, B) error, sample B) op {
 	read := func(raw json.RawMessage) (body B, err error) {
 		if err := strictjson.Known(raw, &body); err != nil {
@@ -171,7 +171,7 @@ func (o op) from(level int) op {
 	return o
 }
 
-// ops builds the table, so that it need not be package state.
+// ops returns the command table. It is a function so that the table need not be package state.
 func ops() map[Op]op {
 	table := map[Op]op{}
 	for _, part := range []map[Op]op{clusterOps(), authorityOps(), userOps(), profileOps(), stageOps(), upgradeOps(), controlOps(), rollbackOps(), turnOps(), serviceOps(), hostOps(), impactOps(), noticeOps(), jobOps(), migrationOps(), backupOps(), backupScheduleOps(), profileRestoreOps(), troubleOps(), restoreOps(), convertOps(), eventOps(), nextOps()} {

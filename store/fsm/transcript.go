@@ -9,8 +9,8 @@ import (
 // Line is a new line of an upgrade's transcript, with its context.
 type Line struct {
 	Text    string `json:"text"`
-	Upgrade string `json:"upgrade"`           // id
-	Member  string `json:"member,omitempty"`  // id; "" when it is about the whole cluster
+	Upgrade string `json:"upgrade"`           // the upgrade's ID
+	Member  string `json:"member,omitempty"`  // member ID; "" if the line is about the whole cluster
 	Name    string `json:"name,omitempty"`    // of the member
 	Step    string `json:"step"`              // the member's step, or the upgrade's phase
 	From    string `json:"from"`              // the member's or cluster's previous version

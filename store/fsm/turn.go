@@ -138,8 +138,8 @@ func mayClaim(e entry, u *model.Upgrade) bool {
 	return mayTakeTurn(e, u)
 }
 
-// mayTakeTurn reports whether members may be upgraded: during the rollout, or late, after its end, unless a
-// newer upgrade has superseded it.
+// mayTakeTurn reports whether members may be upgraded. They may during the rollout, and to catch up after its
+// end, unless a newer upgrade has superseded it.
 func mayTakeTurn(e entry, u *model.Upgrade) bool {
 	return !inMaintenance(e) && !u.Stop && u.Paused == nil && u.Rollback == "" && (u.Phase == model.PhaseRolling || u.Phase == model.PhaseFinished && isNewest(e, u))
 }
@@ -272,8 +272,8 @@ func skipMember(e entry, c UpgradeMember) error {
 	})
 }
 
-// memberReturned queues a member for a turn after all others. It was skipped, joined later or did not come
-// back in time.
+// memberReturned queues a member for a turn after all others. It is for a member that was skipped, joined
+// later or did not come back in time.
 func memberReturned(e entry, c UpgradeMember) error {
 	if _, u, err := findUpgrade(e, c.ID); err == nil && !kind.Of(&u).MovesCluster {
 		return changeUpgradeOf(e, c.ID, c.Member, c.Note, func(u *model.Upgrade) error {
@@ -299,7 +299,7 @@ func lateMember(e entry, c UpgradeLate) error {
 		if u.Turn != nil && u.Turn.Member == c.Member && u.Turn.Boot == c.Boot {
 			return nil // a retry
 		}
-		again := u.Turn != nil && u.Turn.Member == c.Member && u.Turn.Claimed // it died before it swapped
+		again := u.Turn != nil && u.Turn.Member == c.Member && u.Turn.Claimed // the member died before it swapped its binary
 		first := u.Turn == nil && (p.Step == model.StepExcluded || p.Step == model.StepWaiting || p.Step == model.StepFailed)
 		if !again && !first {
 			return ErrConflict
@@ -340,7 +340,8 @@ func verifiedMember(e entry, c UpgradeMember) error {
 	})
 }
 
-// correctMember never touches a member that is being upgraded.
+// correctMember applies an UpgradeCorrect. It refuses while a turn is open, so it never changes a member that
+// is being upgraded.
 func correctMember(e entry, c UpgradeCorrect) error {
 	return changeMember(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
 		if u.Turn != nil || p.Step != c.From {

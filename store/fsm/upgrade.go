@@ -127,7 +127,7 @@ func rollingBack(u *model.Upgrade) bool {
 	return u.Rollback != "" || u.Turn != nil && u.Turn.Back
 }
 
-// moveUpgrade refuses to change the phase while a turn is open.
+// moveUpgrade changes an upgrade's phase. It refuses while a turn is open.
 func moveUpgrade(e entry, c UpgradeMove) error {
 	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
 		if u.Phase != c.From || u.Turn != nil {
@@ -200,9 +200,9 @@ func soakUpgrade(e entry, c UpgradeSoak) error {
 	})
 }
 
-// completeUpgrade checks in the records that every member runs the target, except those that an operator
-// named. It never lowers the cluster version. It clears earlier failures of the build, which now runs
-// everywhere.
+// completeUpgrade completes an upgrade. It refuses unless the records show that every member runs the target,
+// except those that an operator named. It never lowers the cluster version. It clears earlier failures of the
+// build, which now runs everywhere.
 func completeUpgrade(e entry, c UpgradeComplete) error {
 	if _, u, err := findUpgrade(e, c.ID); err == nil && !kind.Of(&u).MovesCluster {
 		return completeRun(e, c)

@@ -235,8 +235,8 @@ type Recorded struct {
 	Image   string // the member's last reported image, or ""
 }
 
-// Recorded reads the few fields that decide whether a binary may serve these records. It ignores
-// unknown fields, so that an old binary can report that it is too old instead of failing to decode.
+// Recorded reads the few fields that decide whether a binary may serve these records. It ignores unknown
+// fields, so that an old binary can report that it is too old instead of failing to decode them.
 func (v *View) Recorded(member string) (r Recorded, err error) {
 	var cluster struct {
 		Version string `json:"version"`

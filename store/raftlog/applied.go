@@ -13,8 +13,9 @@ import (
 // was committed, so the leader and the majority that elected it must have lost it.
 var ErrReplaced = errors.New("the other members have replaced an entry that this one has applied: their disks or this member's disk were restored from an older copy")
 
-// checkDelete refuses to truncate the log at an applied entry. It allows compaction, which deletes from the
-// first entry on, and any deletion in the log of an earlier generation.
+// checkDelete returns an error if a deletion would remove an applied entry from the end of the log. It allows
+// compaction, which deletes from the first entry on, and any deletion in a log that predates the last
+// installed snapshot.
 func (l *Log) checkDelete(min, max uint64) error {
 	at := l.applied()
 	if first, _ := l.at.ends(); at.Index == 0 || min > at.Index || min <= first && max <= at.Index {

@@ -16,7 +16,8 @@ import (
 // entries is the storage of the log's entries: a bucket in raft.db, or WAL files. Only one goroutine may
 // change it at a time.
 type entries interface {
-	// Home returns the generation that the entries belong to, or "" if none was ever set.
+	// Home returns the generation (one directory of records) that the entries belong to, or "" if none was
+	// ever set.
 	Home() (string, error)
 	Ends() (first, last uint64)
 	// Get returns an entry, or nil if it does not exist.

@@ -33,7 +33,7 @@ func (l *Log) rehydrate(s *stub) (chunk []byte, err error) {
 	return chunk, err
 }
 
-// fill verifies a payload against s and returns the encoded chunk.
+// fill returns the encoded chunk for a payload, or an error if the payload does not match the stub s.
 func (s *stub) fill(payload []byte) ([]byte, error) {
 	if payload == nil {
 		return nil, raft.ErrLogNotFound

@@ -136,8 +136,8 @@ type link struct {
 	digest  string
 }
 
-// Chain checks that each receipt records the digest of its predecessor, where both are in all. It returns the
-// number of such links. all is keyed by digest.
+// Chain returns an error unless each receipt records the digest of its predecessor, where both are in all. It
+// returns the number of pairs that it verified. all is keyed by digest.
 func Chain(all map[string]model.Receipt) (linked int, err error) {
 	var links []link
 	for digest, r := range all {

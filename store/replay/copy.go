@@ -64,11 +64,11 @@ func (c *Copy) Digest() (digest string, err error) {
 	return digest, err
 }
 
-// Check reads every record.
+// Check returns an error unless this version can decode every record.
 func (c *Copy) Check() error { return c.View((*fsm.View).Check) }
 
-// Try applies one command of every type that this version knows, each in a transaction that is rolled back.
-// It ignores their answers, and returns the first fault.
+// Try applies one command of every type that this version knows, each in a transaction that is rolled back. A
+// refused command is fine; Try returns an error for the first one that cannot be applied at all.
 func (c *Copy) Try() error {
 	table := fsm.NewTable()
 	for _, command := range table.Samples() {

@@ -20,8 +20,8 @@ type Replayed struct {
 // batchSize is how many commands go into one transaction.
 const batchSize = 256
 
-// Replay applies commands to the copy and commits them. It returns the first fault. The commands' answers are
-// part of the digest.
+// Replay applies commands to the copy and commits them. It returns an error for the first command that cannot
+// be applied. The commands' answers are part of the digest.
 func (c *Copy) Replay(commands *Commands) (r Replayed, err error) {
 	if at, err := c.Index(); err != nil || at != commands.After {
 		return r, errors.Join(err, fmt.Errorf("the commands follow index %d, and the copy is at %d", commands.After, at))

@@ -46,7 +46,7 @@ const (
 	entryHead = 8 + 4
 )
 
-// Home returns the name that was passed to Create or Begin.
+// Home returns the log's home: the name that was passed to Create or Begin.
 func (l *Log) Home() (string, error) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -147,7 +147,7 @@ func (l *Log) Cut(from, to uint64) error {
 	return l.trim()
 }
 
-// Begin empties the log and sets its home.
+// Begin empties the log, and sets the name that Home returns.
 func (l *Log) Begin(home string) error {
 	if err := l.rotate(segmentHeader{Home: home}); err != nil {
 		return err

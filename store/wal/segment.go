@@ -176,7 +176,8 @@ func (s *segment) scan(data []byte, limit int64, each func(payload []byte, at in
 	}
 }
 
-// checkTail checks the bytes after the last intact frame.
+// checkTail examines the bytes after the last intact frame. It reports whether they are a torn write, and
+// returns an error if they are corruption.
 func (s *segment) checkTail(limit int64, rest []byte) (torn bool, err error) {
 	if limit == 0 && isZero(rest) || limit > 0 && s.size == limit {
 		return false, nil

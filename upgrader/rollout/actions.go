@@ -196,9 +196,9 @@ func TurnBack(v Situation) Action {
 	return Action{Op: op, Body: fsm.UpgradeRevert{ID: v.U.ID, From: v.U.Phase, Going: v.rowsToRevert(), Note: note}}
 }
 
-// rowsToRevert returns the keys of the rows that no longer run their original image. It includes hosts
-// that have failed and are still faulty, and those that have recovered from a failed revert: the latter get
-// no turn, and lose the reason of that failure.
+// rowsToRevert returns the keys of the rows that no longer run their original image. It includes hosts that
+// have failed and are still faulty. It also includes hosts that have recovered from a failed revert; those
+// get no turn, and only have their failure cleared.
 func (v Situation) rowsToRevert() []string {
 	ids := []string{}
 	for _, p := range v.whole.Members {
@@ -285,7 +285,7 @@ func claim(v Situation) Action {
 		ID: v.U.ID, Member: v.Me, Attempt: v.turn.Attempt, Boot: v.Boot, Note: v.name(v.Me) + ": claimed"}}
 }
 
-// step moves the holder to another step, and keeps its recorded process.
+// step moves the member that has the turn to another step, and keeps its recorded process.
 func step(to model.Step) func(Situation) Action {
 	return func(v Situation) Action { return v.stepTo(to, v.p.Boot, "", false) }
 }
@@ -323,7 +323,7 @@ func startProbation(v Situation) Action {
 	return v.stepTo(model.StepProbation, m.Boot, "runs "+m.Version, false)
 }
 
-// revert ends a turn in which the watcher restored the binary. In a rollback the member has failed;
+// revert ends a turn in which the watcher restored the binary. In a rollback the member is marked as failed;
 // in an upgrade the build is recorded as bad.
 func revert(v Situation) Action {
 	if v.turn.Back {

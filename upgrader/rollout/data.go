@@ -100,8 +100,8 @@ func (v Situation) job(name string) fsm.JobMigrate {
 		Note: fmt.Sprintf("%s: begins, phase %s", name, m.Phase)}
 }
 
-// Unsettled reports whether a finished, uncompleted upgrade has migrations that leave its data
-// between two versions.
+// Unsettled reports whether a finished, uncompleted upgrade has expand or migrate migrations, which leave its
+// data between two versions until the completion.
 func Unsettled(u *model.Upgrade) bool {
 	return u.Phase == model.PhaseFinished && !u.Completed && slices.ContainsFunc(u.Archive.Migrations, func(m model.Migration) bool {
 		return m.Phase == model.Expand || m.Phase == model.Migrate

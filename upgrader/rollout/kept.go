@@ -8,8 +8,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Each member keeps its previous binary for a rollback, and checks continually that it is still
-// there. It reports a loss in Member.LostBinary, and as an issue.
+// Each member keeps its previous binary for a rollback, and checks regularly that the file is still there. It
+// reports a loss in Member.LostBinary, and as an issue.
 
 // RevertsTo returns the image that a rollback would restore on m. It returns "" if there is nothing
 // to revert, or if m has the turn.

@@ -84,8 +84,9 @@ const (
 	holder role = "the member whose turn it is"
 )
 
-// phaseRow is a table row. It applies in the listed phases, to members whose role matches the field who, if
-// the condition holds returns true. The fields when and to are only for the generated documentation.
+// phaseRow is a row of a decision table. It applies in the listed phases, to members with the role in its
+// field who, if its function holds returns true. The fields when and to are only for the generated
+// documentation.
 type phaseRow struct {
 	in    []model.Phase
 	who   role

@@ -37,8 +37,8 @@ func (v Situation) needsRevert(p model.Progress) bool {
 	return p.Step == model.StepReverting || p.Step == model.StepFailed && u.Image == u.Target && p.Image != u.Target
 }
 
-// waiting returns the next member to get a turn, other than this one, or nil. If the holder of a turn hands
-// over by itself, it returns the next host, which may be this one.
+// waiting returns the next member to get a turn, other than this one, or nil. In runs where the member with
+// the turn hands over its own leadership, the result may also be this member.
 func (v Situation) waiting() *model.Progress {
 	if !v.kind().RestartsMember {
 		return v.nextHost()

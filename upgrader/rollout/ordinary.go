@@ -58,15 +58,15 @@ func ordinarySteps() []stepRow {
 	}
 }
 
-// ownsClaim reports whether this process claimed the turn. It also checks that the member is not at its
-// target, because the image is more reliable than a random boot ID. Any process may resume a
-// service's turn, since the instance may be stopped.
+// ownsClaim reports whether this process claimed the turn. It also requires that the member does not run its
+// target yet, because the image is more reliable than a random boot ID. Any process may resume a service's
+// turn, since the instance may be stopped.
 func ownsClaim(v Situation) bool {
 	return v.turn.Claimed && (v.kind().AnyProcessResumes || v.turn.Boot == v.Boot && !v.atTarget(v.Me))
 }
 
-// needsSwap reports whether the turn's holder still needs a swap. After a slow swap it may already run
-// its target, if the turn was granted before it could report that.
+// needsSwap reports whether the member with the turn (the holder) still has to swap its binary. After a slow
+// swap it may already run its target, if the turn was granted before it could report that.
 func needsSwap(v Situation) bool {
 	return !Called(v) && (v.kind().AnyProcessResumes || !v.atTarget(v.Me))
 }
@@ -98,8 +98,8 @@ func trialRunPending(v Situation) bool {
 	return p != nil && Included(*p) && p.Checked != v.U.Runs && !leaderTimedOut(v)
 }
 
-// leaderTimedOut reports whether this member leads and the time limit has passed. Its own work must not keep
-// it from failing the run.
+// leaderTimedOut reports whether this member leads and the time limit has passed. The leader then fails the
+// run, even if it has work of its own pending.
 func leaderTimedOut(v Situation) bool { return v.Leading && overdue(v) }
 
 // allChecked reports whether every trial run has passed.
@@ -142,8 +142,7 @@ func holdDue(v Situation) bool {
 // allDone reports whether every participant has finished and no turn is open.
 func allDone(v Situation) bool { return v.turn == nil && v.all(Finished) }
 
-// unverified reports whether this member runs the target but has not yet written and read through
-// itself.
+// unverified reports whether this member runs the target but has not yet passed a test write and read.
 func unverified(v Situation) bool {
 	p := v.U.Member(v.Me)
 	return p != nil && Included(*p) && !p.Verified && v.atTarget(v.Me) && !leaderTimedOut(v)
@@ -154,8 +153,8 @@ func allVerified(v Situation) bool {
 	return v.all(func(p model.Progress) bool { return p.Verified && v.unit(p).Arrived })
 }
 
-// completable reports whether the upgrade may complete automatically. With a hold or in background
-// mode, only an operator completes it.
+// completable reports whether the upgrade may complete automatically. If its options ask to wait for an
+// operator, or in background mode, only an operator completes it.
 func completable(v Situation) bool {
 	return !v.U.Completed && !v.U.Options.Hold && !Soaking(v.U) && v.U.Options.Mode != model.ModeBackground &&
 		v.allAtTargetAndIdle() && len(Unfinished(v.U, model.Expand, model.Migrate)) == 0 &&

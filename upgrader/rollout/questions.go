@@ -27,9 +27,9 @@ func TooFew(u *model.Upgrade, s Observed) string {
 	return text + ", or unstage the upgrade and start again with --ignore quorum"
 }
 
-// Compares reports whether the members' records must be compared before the next turn. mixed is
-// whether they run different images. A revert skips the comparison, since it is the remedy for
-// diverged records.
+// Compares reports whether the members' records must be compared before the next turn. mixed is true if the
+// members run different images. A revert skips the comparison, since reverting is the remedy for diverged
+// records.
 func Compares(u *model.Upgrade, mixed bool) bool {
 	return mixed && !slices.Contains(revertPhases(), u.Phase)
 }

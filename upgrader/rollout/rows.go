@@ -8,9 +8,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Rows returns the member rows for a run, sorted by name. origin gives the version and image that a
-// rollback restores. If before is an earlier run of the same upgrade, finished members stay
-// finished and attempts keep counting.
+// Rows returns a run's progress rows, one per member, sorted by name. origin gives the version and image that
+// a rollback restores. If before is an earlier run of the same upgrade, finished members stay finished and
+// attempts keep counting.
 func Rows(members map[string]model.Member, origin func(model.Member) (version, image string), before *model.Upgrade, exclude []string, now string) []model.Progress {
 	var all []model.Progress
 	for id, m := range members {

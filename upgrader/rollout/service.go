@@ -14,7 +14,7 @@ import (
 // This file has the conditions and actions that apply only to runs with passes. A pass upgrades one service
 // on all of its hosts.
 
-// inPass returns the situation of another pass.
+// inPass returns the Situation for the pass of another service.
 func (v Situation) inPass(service string) Situation {
 	whole := *v.whole
 	whole.Pass = service
@@ -96,7 +96,7 @@ func unhealthyInSoak(v Situation) bool {
 	})
 }
 
-// Sick returns the action that fails the host of a row after its turn. host is its name.
+// Sick returns the action that marks a host as failed after its turn. host is the host's name.
 func Sick(u *model.Upgrade, p model.Progress, host, why string) Action {
 	when := "during the soak"
 	if !soaks(u) {
@@ -118,8 +118,8 @@ func Recovered(u *model.Upgrade, p model.Progress, in *model.Instance) bool {
 	return endedBadly && in != nil && in.Image == p.Image && in.Healthy && len(in.Issues) == 0
 }
 
-// faulty reports whether an instance is unhealthy or has drift. In that case its symlink does not show which
-// version its process runs, so a rollback gives it a turn to restart it.
+// faulty reports whether an instance is unhealthy or its files were changed locally. In that case its symlink
+// does not show which version its process runs, so a rollback gives it a turn to restart it.
 func (v Situation) faulty(p model.Progress) bool {
 	u := v.unit(p)
 	return v.kind().HasPasses && !u.Released && (!u.Healthy || len(u.Issues) > 0)
@@ -142,9 +142,9 @@ func Lags(u *model.Upgrade, m model.Member) bool {
 	})
 }
 
-// Recall returns the action that puts an earlier upgrade back on record, if this member lags behind
-// it and the cluster is idle. current is the upgrade on record and release is the last upgrade of
-// theseusd; either may be nil.
+// Recall returns the action that makes an earlier upgrade the current one again, so that this member can
+// catch up with it. It applies only if the member lags behind that upgrade and the cluster is idle. current
+// is the recorded upgrade and release is the last upgrade of theseusd; either may be nil.
 func Recall(current, release *model.Upgrade, parked []model.Upgrade, s Observed) Action {
 	waits := func(u *model.Upgrade, id string) bool {
 		return slices.ContainsFunc(u.Members, func(p model.Progress) bool { return p.Step == model.StepWaiting && (id == "" || p.ID == id) })

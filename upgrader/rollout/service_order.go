@@ -56,7 +56,7 @@ func (v Situation) turnMayRepair(id string) bool {
 }
 
 // objection returns why a host's instance may not be stopped now, or "". Stopping an already unhealthy
-// instance costs nothing, so the other hosts do not matter if the turn may repair it.
+// instance does not reduce availability, so the other hosts do not matter if the turn may repair it.
 func (v Situation) objection(id string) string {
 	if v.turnMayRepair(id) {
 		return ""
@@ -89,8 +89,8 @@ func (v Situation) describeUnhealthy(id string) string {
 	return fmt.Sprintf("%s does not answer, so the health of its %s is unknown: start theseusd there, or remove it with `theseus system ha remove %[1]s`", v.name(id), v.U.Pass)
 }
 
-// Objection returns why the holder must give up its turn, based on a survey made after its claim.
-// It returns "" if the holder may stop its instance.
+// Objection returns why the member with the turn must give it up, based on a survey made after its claim. It
+// returns "" if the member may stop its instance.
 func Objection(u *model.Upgrade, s Observed) string {
 	v := Look(u, s)
 	if v.inWaves() {

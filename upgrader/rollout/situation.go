@@ -19,7 +19,7 @@ const Attempts = 3
 type Observed struct {
 	Me      string
 	Boot    string // identifies this process; see model.Member.Boot
-	Leading bool   // leader, and past its term's barrier
+	Leading bool   // this member is the leader, and has applied all commits of earlier terms
 	Voters  []string
 	Members map[string]model.Member // the members' latest reports
 
@@ -100,14 +100,14 @@ func (v Situation) mayWrite(op fsm.Op) bool {
 
 func (v Situation) kind() *spec.Kind { return kind.Of(v.U) }
 
-// unit returns the unit of a row.
+// unit returns the state of what a row upgrades: theseusd, or an instance of a service.
 func (v Situation) unit(p model.Progress) spec.Unit { return kind.UnitOf(v.U, p, v.Members[p.ID]) }
 
-// unitOn returns a member's unit in the current pass.
+// unitOn is like unit, for a member in the current pass.
 func (v Situation) unitOn(id string) spec.Unit { return kind.UnitOn(v.U, id, v.Members[id]) }
 
-// goesBack reports whether a member's target is its original image, by the direction of its turn or
-// else by the phase.
+// goesBack reports whether a member's target is its original image. The direction of its turn decides, or the
+// upgrade's phase if it has no turn.
 func (v Situation) goesBack(id string) bool {
 	if turn := v.U.TurnOf(id); turn != nil {
 		return turn.Back
@@ -136,7 +136,7 @@ func (v Situation) atTarget(id string) bool {
 	return p != nil && v.arrivedAt(*p)
 }
 
-// arrivedAt is atTarget for a row of the current pass, without a search for it.
+// arrivedAt is like atTarget, but takes the member's row in the current pass instead of looking it up.
 func (v Situation) arrivedAt(p model.Progress) bool {
 	u := v.unit(p)
 	if !v.goesBack(p.ID) {
@@ -165,7 +165,7 @@ func (v Situation) allAtTarget() bool {
 		return !v.anyRow(func(p model.Progress) bool { return !Finished(p) })
 	}
 	for id := range v.Members {
-		if !v.unit(model.Progress{ID: id}).Arrived { // also one that has joined since
+		if !v.unit(model.Progress{ID: id}).Arrived { // this includes a member that joined after the start
 			return false
 		}
 	}

@@ -84,8 +84,8 @@ func wholeTurn() []model.Step {
 	return append(beforeSwap(), model.StepWaiting, model.StepReverting, model.StepProbation)
 }
 
-// mislabelled reports whether this member runs the package's image under a different version than
-// the package states. No swap can fix that.
+// mislabelled reports whether this member runs the package's binary, but that binary reports a different
+// version than the package states. No swap can fix that.
 func mislabelled(v Situation) bool { return !v.turn.Back && v.U.Archive.MislabelledOn(v.Members[v.Me]) }
 
 // missedTrialRun reports whether the holder missed the checking phase, for example because it catches up with a
@@ -170,8 +170,8 @@ func canaryFailed(v Situation) bool {
 // contradicted reports whether a member's image contradicts its recorded step (S5).
 func contradicted(v Situation) bool { return v.turn == nil && v.contradictory() != nil }
 
-// contradictory returns the first member whose image contradicts its step, or nil. Once an upgrade
-// of services is completed, only an operator changes a host's tree, and adoption restarts nothing.
+// contradictory returns the first member whose image contradicts its step, or nil. It ignores a completed
+// upgrade of services: after that, only an operator changes a host's files, and does so without a restart.
 func (v Situation) contradictory() *model.Progress {
 	if !v.kind().MovesCluster && v.U.Completed {
 		return nil

@@ -24,10 +24,10 @@ const (
 func Limit(u *model.Upgrade) time.Duration {
 	switch u.Phase {
 	case model.PhaseChecking:
-		if kind.Of(u).TakesHost { // the downloads
+		if kind.Of(u).TakesHost { // allow time for the downloads
 			return checkingLimit + u.Options.Await + u.Options.Deadline
 		}
-		return checkingLimit + u.Options.Await + 3*timeouts(u) // unpack, check, backup
+		return checkingLimit + u.Options.Await + 3*timeouts(u) // allow time to unpack, check and back up
 	case model.PhaseVerifying:
 		return verifyingLimit + timeouts(u)
 	}

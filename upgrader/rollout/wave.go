@@ -45,8 +45,9 @@ func (v Situation) nextWave() (ids []string) {
 	return ids
 }
 
-// waveSize returns the maximum size of the next wave. The first host of a run goes alone, and so does the
-// host that passes the point of no return. A wave also ends where hold-after pauses.
+// waveSize returns the maximum size of the next wave. The first host of a run goes alone, to test the new
+// version, and so does the host that passes the point of no return. A wave also ends at the host count at
+// which hold-after pauses the run.
 func (v Situation) waveSize() int {
 	size := v.limit()
 	if v.U.Phase != model.PhaseRolling {

@@ -61,7 +61,7 @@ type staging struct {
 	expiry  *time.Timer
 	refused map[string]bool // members that are sent whole chunks
 
-	// On the leader.
+	// Used only on the leader.
 	proposer string // the member that has the whole package
 	packed   map[uint32][]byte
 	order    []uint32 // the keys of packed, oldest first

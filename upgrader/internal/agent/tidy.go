@@ -118,7 +118,7 @@ func (a *Agent) prune(ctx context.Context, s host.Service) error {
 		if b := up.Archive.Build(s.Name); b != nil {
 			keep = append(keep, b.Image)
 		}
-		for _, row := range up.Members { // the record must name these, because a switch back leaves the host no tree kept for rollback
+		for _, row := range up.Members { // keep the tree to roll back to: after a switch to its kept tree, the host keeps no other
 			if row.ID == a.Self.ID && row.Service == s.Name && !up.Completed {
 				keep = append(keep, row.Image)
 			}
