@@ -16,7 +16,7 @@ import (
 
 const actLimit = 10 * time.Second // for one proposal
 
-// daemonSubject is theseusd as the subject of an upgrade.
+// daemonSubject implements drive.Subject for upgrades of theseusd itself.
 type daemonSubject struct{ *Upgrader }
 
 func (d daemonSubject) Survey(ctx context.Context, p ledger.Picture) (drive.Survey, error) {

@@ -87,8 +87,8 @@ func (u *Upgrader) lookAtDaemon() (ledger.Picture, error) {
 	return p.Daemon(), err
 }
 
-// pass reads the record once and performs at most one duty. If none acted, nap is how long the loop
-// may sleep unless the record changes.
+// pass is one iteration of the main loop: it reads the record once and performs at most one duty. If no duty
+// acted, nap is how long the loop may sleep unless the record changes.
 func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, sleep time.Duration) {
 	u.troubles.begin()
 	p, err := u.look()

@@ -37,8 +37,8 @@ func (u *Upgrader) WatchServices(ctx context.Context) error {
 // Services returns the adopted and registered services of the cluster, with the state of each host.
 func (u *Upgrader) Services(ctx context.Context) ([]model.Service, error) { return u.agent.List(ctx) }
 
-// trustedArchive opens this member's copy of a package, and checks it against the currently trusted
-// keys.
+// trustedArchive opens this member's copy of a package. It fails unless a currently trusted key has signed
+// the package.
 func (u *Upgrader) trustedArchive(ctx context.Context, a model.Archive) (io.ReaderAt, error) {
 	archive, err := u.Store.Archive(a.Digest)
 	if err != nil {

@@ -78,7 +78,7 @@ type Cluster interface {
 	// SkipWithOthers makes this member's next start skip the entry at which its store stopped, if a
 	// majority of the others has skipped it.
 	SkipWithOthers(ctx context.Context) (bool, error)
-	// Ping checks that a member answers.
+	// Ping returns an error unless a member answers.
 	Ping(ctx context.Context, member string) error
 
 	// Purposed creates a key that the cluster's CA certifies for one purpose, given as a URI.

@@ -34,8 +34,8 @@ type Services interface {
 	Spared(ctx context.Context, p ledger.Picture, m model.Member) []string
 }
 
-// MayStop returns the state of the cluster without a member, given by id or name. It returns a Conflict
-// problem with a reason and remedy if the others would lose quorum or the member is being upgraded.
+// MayStop returns the state that the cluster would have without a member, given by ID or name. It returns a
+// Conflict problem with a reason and remedy if the others would lose quorum or the member is being upgraded.
 func (j *Judge) MayStop(ctx context.Context, name string) (model.Absence, error) {
 	p, err := ledger.Ledger{Records: j.Records}.Look()
 	if err != nil {
@@ -101,8 +101,8 @@ func turnHolder(p ledger.Picture) string {
 	return ""
 }
 
-// checkQuorumWithout checks the other voters' health, and asks the leader whether they replicate. away is the
-// ID of the member that has the upgrade turn; it always counts as missing.
+// checkQuorumWithout returns an error unless enough of the other voters are healthy and replicate the
+// leader's log. away is the ID of the member that has the upgrade turn; it always counts as missing.
 func (j *Judge) checkQuorumWithout(ctx context.Context, p ledger.Picture, m model.Member, away string) (model.Absence, error) {
 	voters := j.Cluster.Voters()
 	others := slices.DeleteFunc(slices.Clone(voters), func(id string) bool { return id == m.ID || id == away })

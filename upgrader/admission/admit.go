@@ -53,8 +53,8 @@ func (c *Control) snapshot() (ledger.Picture, error) {
 	return records.WithPast(p, p.Above)
 }
 
-// Admit decides whether an upload may be staged. It checks the package, then each member's version
-// and platform, then the members' availability. The IDs in exclude are skipped.
+// Admit returns an error unless an upload may be staged: the package must be valid, suit each member's
+// version and platform, and the members must be available. The members in exclude are skipped.
 func (c *Control) Admit(ctx context.Context, spool *blob.Spool, a model.Archive, exclude []string) (model.Archive, error) {
 	pkg, err := staging.OpenContext(ctx, spool, a.Size, c.Limits)
 	if err != nil {

@@ -33,8 +33,9 @@ func (a *arriving) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// checkEarly checks a package by its signed manifest and sums. It skips conditions that may change during the
-// upload: members' availability, disk space, and an upgrade in progress.
+// checkEarly returns an error if a package's signed manifest and checksums already show that it will be
+// refused. It skips conditions that may change during the upload: members' availability, disk space, and an
+// upgrade in progress.
 func (c *Control) checkEarly(proof staging.Proof, exclude []string) error {
 	facts, err := proof.Verify(staging.Trust{AllowUnsigned: true})
 	if err != nil {

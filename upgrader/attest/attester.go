@@ -58,7 +58,7 @@ type Config struct {
 type Attester struct {
 	Config
 	ledger ledger.Ledger
-	lease  rollout.Clock // measures the receiver's silence
+	lease  rollout.Clock // measures how long the member that receives the upload has been silent
 
 	hasher *hasher // nil unless a copy is arriving
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// drop ends a staging whose receiver has been silent for too long.
+// drop ends a staging if the member that receives the upload has been silent for too long.
 func (a *Attester) drop(ctx context.Context, s *model.Staging) error {
 	a.Log.Warn("cancelling staging: the receiving member does not answer", "receiver", s.Receiver, "digest", s.Archive.Digest)
 	return a.ledger.Propose(ctx, fsm.OpStageDrop, fsm.StageRef{ID: s.ID})

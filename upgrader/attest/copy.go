@@ -10,7 +10,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// attest verifies this member's copy, checks its prerequisites, and unpacks its binary.
+// attest verifies this member's copy of the package, checks that the member can replace its binary, and
+// unpacks the new one.
 func (a *Attester) attest(ctx context.Context, of model.Archive) []string {
 	a.Busy(Limit)
 	if err := a.verify(ctx, of); err != nil { // verify even if this member already runs the image, since it may pass the package on

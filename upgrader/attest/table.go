@@ -26,7 +26,7 @@ const (
 	drop       action = "drop the staging"
 )
 
-// rows returns the table. The leader does its own part first.
+// rows returns the decision table. The leader attests its own copy before it acts as leader.
 func rows() []table.Row[situation, action] {
 	return []table.Row[situation, action]{
 		table.When("every member", "it has not reported whether it has disk space", unreported, reportRoom),
@@ -72,6 +72,6 @@ func attestedByAll(s situation) bool {
 	return s.leading && some
 }
 
-// abandoned reports whether the receiver's lease has expired. No one else would send the rest, and
-// the staging would block the next one.
+// abandoned reports whether the member that receives the upload has stopped renewing its lease. No other
+// member would send the rest, and the staging would block the next one.
 func abandoned(s situation) bool { return s.leading && s.silent >= Lease }

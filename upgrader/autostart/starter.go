@@ -81,8 +81,8 @@ func (a *Starter) look(up *model.Upgrade, now time.Time) (s situation, at time.T
 	return s, at, err
 }
 
-// begin tries the start with the same checks as a manual one. Each distinct refusal is noted once in the
-// transcript.
+// begin tries to start the scheduled upgrade, with the same checks as a manual start. Each distinct refusal
+// is noted once in the transcript.
 func (a *Starter) begin(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	a.Busy(startLimit)
 	up := p.Upgrade
@@ -122,7 +122,8 @@ func (a *Starter) note(ctx context.Context, up *model.Upgrade, note, refusal str
 	return true, a.propose(ctx, fsm.OpUpgradeNote, fsm.UpgradeRef{ID: up.ID, Note: note})
 }
 
-// propose ignores a conflict, since the next read of the record shows the change.
+// propose commits a command. It ignores a conflict, since the next read of the record shows the change that
+// caused it.
 func (a *Starter) propose(ctx context.Context, op fsm.Op, body any) error {
 	return ledger.IgnoreConflict(ledger.Ledger{Proposer: a.Cluster}.Propose(ctx, op, body))
 }

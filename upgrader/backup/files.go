@@ -86,8 +86,8 @@ func (f *files) ready() error {
 	return nil
 }
 
-// prune removes the oldest automatic backups, but never the one just written: the clock may have been set
-// back.
+// prune removes the oldest automatic backups. It never removes the one just written, which looks oldest if
+// the clock was set back.
 func (f *files) prune(written string) error {
 	names, err := f.names()
 	if err != nil {

@@ -86,7 +86,7 @@ func (k *Keeper) MakeFor(ctx context.Context, up *model.Upgrade) error {
 	err = k.ledger.Propose(ctx, fsm.OpUpgradeBackup, fsm.UpgradeBackup{
 		ID: up.ID, Run: up.Runs, Backup: b.Name, Note: k.Self.Name + ": made the backup " + b.Name + locationText(b)})
 	if errors.Is(err, fsm.ErrConflict) {
-		return nil // the upgrade has moved on
+		return nil // the upgrade is no longer in the state that needed this backup
 	}
 	return err
 }

@@ -111,7 +111,8 @@ func (o *Own) attempt(p Plan) (attempt.Attempt, error) {
 	}, err
 }
 
-// verifyNext hashes the next binary and compares its owner, mode and capabilities with the installed one's.
+// verifyNext hashes the next binary, and returns an error unless it has the expected image and the installed
+// binary's owner, mode and capabilities.
 func (o *Own) verifyNext(image string) (digest.FileID, error) {
 	next := o.Next(image)
 	fd, err := unix.Open(next, unix.O_RDONLY|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)

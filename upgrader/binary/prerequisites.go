@@ -24,9 +24,9 @@ func (f Finding) String() string {
 	return fmt.Sprintf("%s: %s: %s: %s", f.Name, f.Path, f.What, f.Remedy)
 }
 
-// Prerequisites checks that the member with this data directory can replace its binary. It requires room
-// bytes of disk space, or twice the binary's size if that is more. It tries the steps of a swap on a
-// temporary file, which it removes. Findings about the CLI come last. It may be called at any time.
+// Prerequisites returns the reasons why the member with this data directory cannot replace its binary. It
+// requires room bytes of disk space, or twice the binary's size if that is more. It tries the steps of a swap
+// on a temporary file, which it removes. Findings about the CLI come last. It may be called at any time.
 func (o *Own) Prerequisites(ctx context.Context, dataDir string, room uint64) []Finding {
 	o.files.Lock()
 	defer o.files.Unlock()
@@ -109,8 +109,8 @@ func Room(dir string, bytes uint64) *Finding {
 
 func mib(bytes uint64) uint64 { return (bytes + 1<<20 - 1) >> 20 }
 
-// writable checks write permission with access(2). Opening a running binary for writing would always fail
-// with "text file busy".
+// writable returns an error unless access(2) grants write permission. Opening a running binary for writing
+// would always fail with "text file busy".
 func writable(path string) error {
 	err := unix.Access(path, unix.W_OK)
 	if errors.Is(err, unix.EACCES) { // access checks the real user; the effective user may have more rights

@@ -39,7 +39,8 @@ func (o *Own) Swap() error {
 	return nil
 }
 
-// unchanged verifies that the next binary is the file that was hashed, and hashes it again if it was touched.
+// unchanged returns an error unless the next binary is still the file that was hashed. If the file was
+// touched, it is hashed again.
 func (o *Own) unchanged(a attempt.Attempt) error {
 	now, regular, err := digest.IdentifyPath(o.Next(a.NewImage))
 	if err != nil || regular && now == a.Next {

@@ -104,8 +104,8 @@ func (p *Prover) prove(ctx context.Context, on ledger.Picture, member string) (p
 	return proof, wrote + "; " + summary, nil
 }
 
-// Works writes through the member, reads through another one, and compares the API response types of the two
-// versions. It returns the failures, and a summary of the tests.
+// Works tests an upgraded member: it writes through that member, reads through another one, and compares the
+// API response types of the two versions. It returns the failures, and a summary of the tests.
 func (p *Prover) Works(ctx context.Context, on ledger.Picture, member string) (findings []string, summary string, err error) {
 	var changed []string
 	var compared bool

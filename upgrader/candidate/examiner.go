@@ -80,8 +80,8 @@ func (e *Examiner) Try(ctx context.Context, up *model.Upgrade) trial.Result {
 	return e.TryExecutable(ctx, up.Archive.Version, up.ID, func() (string, error) { return e.Extract(ctx, up.Archive) })
 }
 
-// TryExecutable checks the prerequisites, calls layOut to put a binary of this version on disk, and does its
-// trial run.
+// TryExecutable returns the reasons why a binary cannot take over. If the prerequisites of a swap hold, it
+// calls layOut to put a binary of this version on disk, and does its trial run.
 func (e *Examiner) TryExecutable(ctx context.Context, version, upgrade string, layOut func() (path string, err error)) trial.Result {
 	if found := e.Prerequisites(ctx); len(found) > 0 {
 		return trial.Result{Findings: found}

@@ -35,8 +35,8 @@ func (c *Cleaner) hasTurn(p ledger.Picture, a attempt.Attempt) bool {
 
 func (c *Cleaner) snapshot() (ledger.Picture, error) { return ledger.Ledger{Records: c.Store}.Look() }
 
-// Sweep removes the sidecar files that no recorded upgrade needs. It runs once per upgrade and staging,
-// because no files appear in between.
+// Sweep removes the files beside the binary that no recorded upgrade needs. It runs once per upgrade and
+// staging, because no files appear in between.
 func (c *Cleaner) Sweep(_ context.Context, p ledger.Picture) error {
 	var keep []string
 	now := "swept"

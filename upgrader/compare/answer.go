@@ -26,8 +26,8 @@ type recordsDigest struct {
 	Image  string `json:"image"`
 }
 
-// recordsRequest asks for the digest of the records at an index. Marked means that the log has a digest mark
-// there.
+// recordsRequest asks for the digest of the records at an index. Marked means that the log entry at that
+// index is an OpStateDigest.
 type recordsRequest struct {
 	Index  uint64 `json:"index"`
 	Marked bool   `json:"marked"`

@@ -18,7 +18,7 @@ type Records interface {
 	// Applied returns the last applied log index.
 	Applied() uint64
 	WaitApplied(ctx context.Context, index uint64) error
-	// WantDigest requests a digest when the records reach index, without a mark in the log.
+	// WantDigest requests a digest when the records reach index, without writing to the log.
 	WantDigest(index uint64) error
 	DigestAt(index uint64) (digest string, known bool)
 }
@@ -126,9 +126,9 @@ func rolling(p ledger.Picture) bool {
 	return up != nil && rollout.UnderWay(up) && (up.Turn != nil || up.Paused == nil)
 }
 
-// unmatchedLimit is the number of comparisons without a common index after which a mark is written to the
-// log. A snapshot counts entries that change no record, so a member may be ahead of the others until the next
-// write.
+// unmatchedLimit is the number of comparisons without a common index after which the leader writes a mark: a
+// log entry at which every member takes its digest. A snapshot counts entries that change no record, so a
+// member may be ahead of the others until the next write.
 const unmatchedLimit = 2
 
 // compare compares the records at an index. took is the time that this member's digest took.

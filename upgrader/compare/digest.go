@@ -45,7 +45,7 @@ func (c *Comparer) Apart(ctx context.Context, p ledger.Picture) (findings []stri
 	return divergence(p, index, digests), nil
 }
 
-// Mark has every member digest its records at one index of the log.
+// Mark appends an entry to the log (a mark) at which every member computes the digest of its records.
 func (c *Comparer) Mark(ctx context.Context) (index uint64, err error) {
 	mark, err := c.Cluster.Propose(ctx, fsm.New(fsm.OpStateDigest, fsm.StateDigest{}))
 	if err == nil {

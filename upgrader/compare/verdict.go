@@ -13,7 +13,7 @@ import (
 )
 
 // outvotes counts a member's resyncs. After rollout.Attempts of them, a member that differs again within a
-// day waits for an operator, because the fault is not in the records.
+// day waits for an operator, because copying the records evidently does not fix the fault.
 type outvotes struct {
 	times int
 	last  time.Time

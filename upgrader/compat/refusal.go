@@ -16,7 +16,7 @@ import (
 // Refusals returns the reasons, sorted by member name, why members may not be upgraded to this package. p
 // needs Past if a member is above the cluster version.
 func Refusals(p ledger.Picture, a model.Archive) []string {
-	if a.Hosts != nil { // each host chooses its debs in the checks
+	if a.Hosts != nil { // each host chooses its own debs in the checking phase
 		return nil
 	}
 	if a.OfServices() {
@@ -40,7 +40,7 @@ func Refusals(p ledger.Picture, a model.Archive) []string {
 }
 
 // checkMember returns an error if a member may not be upgraded to this package. For a member that was
-// upgraded by hand, the rules are checked from the cluster version.
+// upgraded by hand, the version rules start from the cluster version instead of the member's.
 func checkMember(p ledger.Picture, m model.Member, a model.Archive) error {
 	cluster := p.Cluster.Version
 	if _, there := a.Images[m.Platform]; !there {

@@ -89,8 +89,8 @@ func hasLateMembers(p ledger.Picture) bool {
 	return report.BehindTarget(p) != "" || p.Upgrade.Turn != nil
 }
 
-// startable checks a start against the records alone; the members' own checks may still refuse it. force is
-// true if the build failed before, so that the start needs the option force.
+// startable returns an error if the records forbid a start; the members' own checks may still refuse one that
+// it allows. force is true if the build failed before, so that the start needs the force option.
 func startable(p ledger.Picture, voters []string) (changes, force bool) {
 	if start.InProgress(p) {
 		return false, false

@@ -25,7 +25,7 @@ type Checker interface {
 	Obstacles(ctx context.Context, p ledger.Picture, o start.Request, e readiness.Extent) (model.Options, []model.Finding, error)
 }
 
-// Data checks the user data that a package migrates.
+// Data tells whether the migrations of the user data are complete.
 type Data interface {
 	// Ready returns an error if the state of the data prevents completion.
 	Ready(ctx context.Context, p ledger.Picture) error

@@ -56,7 +56,7 @@ type Config struct {
 // ErrNoEffect is returned for an effect that the subject does not implement.
 var ErrNoEffect = errors.New("the action is not implemented")
 
-// errRetryLater makes the loop sleep before it retries an effect.
+// errRetryLater makes the loop sleep before it retries an action.
 var errRetryLater = errors.New("retry later")
 
 // actLimit is the timeout for one proposal or short call.
@@ -141,8 +141,8 @@ func (d *Driver) propose(ctx context.Context, op fsm.Op, body any) error {
 	return ledger.Ledger{Proposer: d.Cluster}.Propose(ctx, op, body)
 }
 
-// do performs an effect. Effects can be repeated: the record, not this process, remembers whether
-// one is still needed.
+// do performs an effect, which is any action other than a proposal. Effects can be repeated: the record, not
+// this process, remembers whether one is still needed.
 func (d *Driver) do(ctx context.Context, a rollout.Action, p ledger.Picture) error {
 	d.Busy(2 * actLimit)
 	switch a.Do {

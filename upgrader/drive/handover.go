@@ -13,7 +13,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// handOver transfers leadership to a member, after checking its health.
+// handOver transfers leadership to a member, provided that it is healthy.
 func (d *Driver) handOver(ctx context.Context, p ledger.Picture, to string) error {
 	if to == "" {
 		return errors.New("transfer leadership: no other voter has been upgraded")

@@ -21,8 +21,8 @@ import (
 // behind, so the first polls come sooner.
 const maxPollInterval = 5 * time.Millisecond
 
-// askHealth checks that a member on probation is healthy and has applied as much as this leader. It
-// remembers which process answered.
+// askHealth returns an error unless a member on probation is healthy and has applied as many log entries as
+// this leader. It remembers which process answered.
 func (d *Driver) askHealth(ctx context.Context, _ ledger.Picture, member string) error {
 	if member == d.Self.ID { // the loop is running here, and could not answer its own call
 		d.healthy = &rollout.Healthy{Member: member, Boot: d.Self.Boot}
@@ -55,8 +55,8 @@ const surveyEvery = time.Second
 // compareEvery limits comparisons of diverged records after a finished upgrade.
 const compareEvery = time.Minute
 
-// survey checks all members' health in parallel. While two versions run, it also compares their
-// records.
+// survey asks all members in parallel whether they are healthy. While two versions run, it also compares
+// their records.
 func (d *Driver) survey(ctx context.Context, p ledger.Picture, _ string) error {
 	if !rollout.UnderWay(p.Upgrade) && d.Now().Before(d.nextSurvey) {
 		return errRetryLater
@@ -170,7 +170,7 @@ func (d *Driver) pingAwaited(ctx context.Context, p ledger.Picture) (wrote bool,
 	return d.record(ctx, p, model.Wait{Why: strings.Join(gone, "; "), Unanswered: fsm.TypedState(p.Cluster)})
 }
 
-// reportAbsentHost records that the holder of a host's turn is silent, once that is too long for a reboot.
+// reportAbsentHost records that the host with the turn has been silent for longer than a reboot should take.
 func (d *Driver) reportAbsentHost(ctx context.Context, p ledger.Picture) (wrote bool, err error) {
 	if d.silentSince.IsZero() {
 		d.silentSince = d.Now()

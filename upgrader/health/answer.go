@@ -63,7 +63,8 @@ func (m *Member) Able() error {
 // answerLimit is how long the main loop may take to begin another pass.
 const answerLimit = 4 * time.Second
 
-// Health returns this member's health, or an error if it is unhealthy. It checks that the main loop responds.
+// Health returns this member's health, or an error if it is unhealthy. A member whose main loop does not
+// respond is unhealthy.
 func (m *Member) Health(ctx context.Context) (h peer.Health, err error) {
 	if err := m.Able(); err != nil {
 		return h, err

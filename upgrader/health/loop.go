@@ -33,7 +33,7 @@ func NewLoop(l Listener) *Loop {
 // SilentLimit is how long the loop may overrun the time that it announced with Busy.
 const SilentLimit = 5 * time.Second
 
-// Pass is called when another pass begins.
+// Pass is called at the start of each iteration (pass) of the main loop.
 func (l *Loop) Pass() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

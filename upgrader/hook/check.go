@@ -32,7 +32,7 @@ func (p Paths) Check() (found []model.Finding) {
 	return found
 }
 
-// runnable asks the kernel whether this process may execute a file.
+// runnable returns an error unless the kernel lets this process execute a file.
 func runnable(path string) error {
 	info, err := os.Stat(path)
 	switch {

@@ -161,8 +161,8 @@ func (r *Runner) Cancel(ctx context.Context, id, by string) (model.Job, error) {
 	return r.Job(id)
 }
 
-// needed reports whether j is a migration that would run again if it were canceled. That is true for the
-// migrations of the upgrade on record, and for those of the previous upgrade until the next one starts.
+// needed reports whether j is a migration that would be started again if it were canceled. That is true for
+// the migrations of the current upgrade, and for those of the previous upgrade until the next one starts.
 func (r *Runner) needed(j model.Job) (is bool, err error) {
 	if j.Migration == nil || j.State.Over() {
 		return false, nil

@@ -39,8 +39,8 @@ func (l Ledger) Look() (p Picture, err error) {
 	return p, err
 }
 
-// WithPast adds the upgrade history to p if the predicate fits is true for any member. The history is long
-// and rarely needed.
+// WithPast adds the upgrade history to p if the predicate fits is true for any member. Look leaves the
+// history out because it is long and rarely needed.
 func (l Ledger) WithPast(p Picture, fits func(model.Member) bool) (Picture, error) {
 	for _, m := range p.Members {
 		if fits(m) {

@@ -120,8 +120,8 @@ func (p Picture) Origin(m model.Member) (version, image string) {
 	return m.Version, m.Image
 }
 
-// RolledBack reports whether a member is above the cluster on a build that it was reverted from,
-// as after its host was restored from a snapshot. It needs Past.
+// RolledBack reports whether a member runs a build above the cluster version that it was once reverted from,
+// as after its host was restored from a snapshot. p.Past must be loaded.
 func (p Picture) RolledBack(m model.Member) bool {
 	up := BroughtBy(p.Past, m)
 	return p.Above(m) && up != nil && (up.Back == model.BackDone || up.Member(m.ID).Step == model.StepReverted)

@@ -27,8 +27,8 @@ const (
 // settings is the members' configuration directory, which may hold a join token.
 const settings = "/etc/theseus"
 
-// launch extracts a migration's program, issues an API pass for it, and calls f to run it. It removes both
-// afterwards.
+// launch extracts a migration's program, issues a temporary API credential (a pass) for it, and calls f to
+// run it. It removes both afterwards.
 func (r *Runner) launch(ctx context.Context, up *model.Upgrade, m model.Migration, verb string, pass model.Pass, f func(*program.Program) error) error {
 	dir, path, err := r.unpack(ctx, up.Archive, m)
 	if err != nil {

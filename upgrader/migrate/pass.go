@@ -8,7 +8,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// passes holds the API permissions of the migrations running on this member.
+// passes holds the temporary API credentials of the migrations running on this member, with their
+// permissions.
 type passes struct {
 	mu     sync.Mutex                       // guards issued
 	issued map[[sha256.Size]byte]model.Pass // by the digest of their secret

@@ -53,8 +53,8 @@ func Everyone(ctx context.Context, members map[string]model.Member, ask func(con
 	return reasons
 }
 
-// Unhealthy checks the members' health in parallel. It returns nothing as soon as enough of them are healthy.
-// Otherwise it returns the names of those that do not answer, and of those that are not ready.
+// Unhealthy asks the members in parallel whether they are healthy. It returns no names as soon as enough of
+// them are. Otherwise it returns the names of those that do not answer, and of those that are not ready.
 func Unhealthy(ctx context.Context, c Caller, members map[string]model.Member, ids []string, enough int) (down, unready []string) {
 	ctx, cancel := context.WithTimeout(ctx, Limit)
 	defer cancel()

@@ -76,7 +76,7 @@ func isNotReleaseLine(text string) bool {
 	return strings.Count(text, ".") != 1 || !policy.Readable(text+".0")
 }
 
-// planHops returns the plan without its steps.
+// planHops returns a plan's hops (the successive upgrades), without the steps of each.
 func planHops(p ledger.Picture, to string, known []policy.Release) (model.Plan, error) {
 	plan := model.Plan{From: startVersion(p), To: strings.TrimPrefix(to, "v"), Hops: []model.Hop{}}
 	way, err := policy.Path(plan.From, to, releases(p, known))

@@ -16,7 +16,7 @@ type Release struct {
 	Source  string   // where the version was found
 }
 
-// Hop is one step of a Way.
+// Hop is one upgrade within a Way.
 type Hop struct {
 	From, To string // versions, or release lines such as 3.1.x if no version is known
 	Rule     string // as in Verdict

@@ -48,7 +48,7 @@ const (
 	latencyStop = time.Second
 )
 
-// checkWrites checks that synced writes to the data directory succeed and are fast enough.
+// checkWrites returns a finding if synced writes to the data directory fail or are too slow.
 func (m Machine) checkWrites() []model.Finding {
 	took, err := m.write()
 	if err != nil {

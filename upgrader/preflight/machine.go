@@ -27,7 +27,7 @@ type Needs struct {
 	Supervised bool // a supervisor restarts the daemon, and has to call `heal`
 }
 
-// Look runs all preflight checks on this host. It may be called at any time.
+// Look runs all preflight checks on this host, and returns their findings. It may be called at any time.
 func (m Machine) Look(n Needs) []model.Finding {
 	found := m.Room(n.Room)
 	found = append(found, m.checkWrites()...)

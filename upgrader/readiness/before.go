@@ -78,8 +78,9 @@ func (r *round) checkProfileSizes() ([]model.Finding, error) {
 		Remedy: "remove params of it that are not needed, or accept this with --ignore migrations if the migrations do not write to it"}}, nil
 }
 
-// checkRequirements checks the package's requirements against the companions and settings in the operators' profiles,
-// and against the last backup.
+// checkRequirements returns a finding for each requirement of the package that is not met: the versions of
+// systems that run beside the cluster, the settings in the operators' profiles, and the age of the last
+// backup.
 func (r *round) checkRequirements() ([]model.Finding, error) {
 	if r.Upgrade == nil {
 		return nil, nil

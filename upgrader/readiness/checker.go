@@ -50,7 +50,8 @@ type Config struct {
 	Restarting func() ([]model.Finding, error)
 }
 
-// Checker checks whether the cluster is ready for an upgrade, and answers other members' checks.
+// Checker decides whether the cluster is ready for an upgrade, and runs this member's checks when another
+// member asks.
 type Checker struct{ Config }
 
 // New returns a Checker and registers its handlers for calls from other members.

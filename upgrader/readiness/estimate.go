@@ -59,7 +59,8 @@ func (e *estimates) ask(ctx context.Context, m model.Member, within time.Duratio
 	}
 }
 
-// add keeps the slowest estimate, since any member may become the leader.
+// add records one member's estimates. It keeps the slowest, since any member may become the leader and run
+// the migration.
 func (e *estimates) add(m model.Member, one Estimate) {
 	switch {
 	case one.Unfit:

@@ -59,8 +59,8 @@ func (c *Checker) answerEstimate(ctx context.Context, in json.RawMessage) (any, 
 	return all, nil
 }
 
-// estimateOne runs one migration's estimate. A migration that starts is runnable whatever its exit status,
-// since it may not support estimates.
+// estimateOne runs one migration's estimate. A migration that starts counts as runnable even if it then
+// fails, since it may not support estimates.
 func (c *Checker) estimateOne(ctx context.Context, up *model.Upgrade, m model.Migration) Estimate {
 	if ctx.Err() != nil {
 		return Estimate{Name: m.Name, Error: "earlier migrations used up the time limit"}

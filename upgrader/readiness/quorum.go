@@ -15,8 +15,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// addQuorumAdvice extends the advice to exclude unreachable members with --ignore quorum, if restarting a
-// member while they are down would lose the quorum.
+// addQuorumAdvice adds --ignore quorum to the advice to exclude unreachable members, if restarting a member
+// while they are down would lose the quorum.
 func (r *round) addQuorumAdvice() {
 	if !slices.ContainsFunc(r.found, func(f model.Finding) bool { return f.Name == preflight.Unreachable }) {
 		return

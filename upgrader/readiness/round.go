@@ -30,8 +30,8 @@ type round struct {
 	answered []model.Member
 }
 
-// Members checks all participants for obstacles to the staged upgrade, or to any upgrade if none is staged.
-// It changes nothing.
+// Members returns the participants' obstacles to the staged upgrade, or to any upgrade if none is staged. It
+// changes nothing.
 func (c *Checker) Members(ctx context.Context, p ledger.Picture, o model.Options) ([]model.Finding, error) {
 	p, err := ledger.Ledger{Records: c.Records}.WithPast(p, p.Above)
 	if err != nil {
@@ -86,7 +86,7 @@ func (r *round) gather(ctx context.Context, m model.Member) {
 	}
 }
 
-// ask has a member check its host. An earlier build supports fewer checks.
+// ask has a member run the preflight checks on its host. A member on an earlier build runs fewer checks.
 func (r *round) ask(ctx context.Context, m model.Member) (preflight.Reading, []model.Finding, error) {
 	asked, began := preflight.Wall(), time.Now()
 	var a Answer

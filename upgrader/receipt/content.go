@@ -18,8 +18,8 @@ import (
 
 func outcomeOf(u model.Upgrade) model.Outcome { return report.Summary(u, nil).Outcome }
 
-// needsReceipt reports whether an upgrade's outcome still needs a receipt. An upgrade of theseusd without probes
-// gets none, since it began before every member supported them.
+// needsReceipt reports whether an upgrade's outcome still needs a receipt. An upgrade of theseusd without
+// probe results gets none, since it began before every member supported probes.
 func needsReceipt(v *fsm.View, u *model.Upgrade, past bool) (bool, error) {
 	if u == nil || len(u.Impact) == 0 && !(!kind.Of(u).MovesCluster && u.Runs > 0) || outcomeOf(*u) == "" || !past && !ended(u) {
 		return false, nil
@@ -81,8 +81,8 @@ func memberOf(u model.Upgrade, row model.Progress, name string) model.ReceiptMem
 	return m
 }
 
-// treesOf returns the tree that an instance ran before an upgrade and, if it ended on the new one, that too.
-// For a failed host this relies on the host's own report.
+// treesOf returns the tree (one version's files) that an instance ran before an upgrade, and the new tree if
+// the instance ended on it. For a failed host this relies on the host's own report.
 func treesOf(u *model.Upgrade, row model.Progress, m model.Member) []model.Executable {
 	ran := []model.Executable{{Version: row.From, Image: row.Image}}
 	target, in := pass.Target(u, row), m.Instance(row.Service)

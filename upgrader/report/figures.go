@@ -76,7 +76,7 @@ func FiguresOf(p ledger.Picture) Figures {
 	if up := p.Upgrade; up != nil {
 		w := Waiting(p)
 		requested := up.Rollback != "" || up.Asked != "" && isRolledBack(up)
-		settled := requested && outcomeOf(up) == model.OutcomeRolledBack // the operator has decided already
+		settled := requested && outcomeOf(up) == model.OutcomeRolledBack // the operator has already dealt with the failure
 		f.Upgrade = &UpgradeFigures{From: up.From, To: up.Archive.Version, Status: up.Status(), Phase: string(up.Phase), Outcome: string(outcomeOf(up)),
 			Progress: float64(Percent(up)) / 100, Stuck: w != nil && (w.Why != "" || w.ForOperator() && !settled), RollbackRequested: requested, TakesHost: kind.Of(up).TakesHost,
 			Began: timeOf(up.Started), Ended: timeOf(up.Ended), Turn: up.Options.Deadline + up.Options.Probation}

@@ -67,7 +67,7 @@ func Migrations(c model.Cluster, up *model.Upgrade, all []model.Job) model.Migra
 	r.State = stateOf(up, due)
 	r.What = describeState(up, r, all, StartCommand(c, up.Archive))
 	if r.State == dataWaiting && isRolledBack(up) {
-		r.MigrationCount = model.MigrationCount{ETA: -1} // a rollback voids the progress
+		r.MigrationCount = model.MigrationCount{ETA: -1} // a rollback discards the progress
 	}
 	return r
 }

@@ -93,8 +93,8 @@ func addPasses(params map[string]any, up *model.Upgrade) {
 	}
 }
 
-// currentRow returns a row with its step and reason brought up to date. The record still has the values from
-// when a rollback ended. Rows of theseusd are returned unchanged.
+// currentRow returns a row with its step and reason brought up to date, because the record still has the
+// values from when a rollback ended. Rows of theseusd are returned unchanged.
 func currentRow(p ledger.Picture, row model.Progress) model.Progress {
 	switch in := p.Members[row.ID].Instance(row.Service); {
 	case in == nil:
@@ -149,8 +149,8 @@ func pointSoaksUntil(up *model.Upgrade) string {
 	return stampOf(t.Add(up.Options.Soak - up.Soaked))
 }
 
-// serviceIssues calls add for the drift that hosts report, and for each failure in the run on record, unless that
-// upgrades theseusd.
+// serviceIssues calls add for each local change to a service's files that a host reports. It also adds each
+// failure in the current run, unless that run upgrades theseusd.
 func serviceIssues(p ledger.Picture, add func(member, what string)) {
 	for id, m := range p.Members {
 		for _, in := range m.Services {

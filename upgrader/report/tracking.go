@@ -12,7 +12,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/transcript"
 )
 
-// Profile renders the record as the tracking profile, for users and Digital Rebar's clients.
+// Profile renders the upgrade record as the tracking profile: the profile from which users and Digital
+// Rebar's clients read an upgrade's state.
 func Profile(p ledger.Picture) model.Profile {
 	p = p.Whole()
 	up := p.Upgrade
@@ -156,7 +157,7 @@ func stepsOf(up *model.Upgrade) map[string][]StepTime {
 	all := map[string][]StepTime{}
 	for _, l := range lastRun(up, transcript.KindStep) {
 		if row := slices.IndexFunc(up.Members, func(p model.Progress) bool { return p.Service == l.Service }); row < 0 && l.Service != "" {
-			continue // of another pass
+			continue // the step belongs to another service's pass
 		}
 		steps := all[l.Member]
 		if n := len(steps); n > 0 {

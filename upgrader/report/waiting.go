@@ -188,8 +188,8 @@ func atMost(up *model.Upgrade) string {
 	return fmt.Sprintf(", %s at most", rollout.Span(rollout.Limit(up)))
 }
 
-// until returns the latest end of the current wait, and what happens then. It is only for display: the
-// leader's measurement of the wait decides.
+// until returns the latest end of the current wait, and what happens then. It is only for display: the actual
+// timeout follows the leader's own measurement.
 func until(p ledger.Picture, row *model.Progress, since string) (at, then string) {
 	up := p.Upgrade
 	began, err := time.Parse(time.RFC3339Nano, since)
@@ -215,8 +215,8 @@ func until(p ledger.Picture, row *model.Progress, since string) (at, then string
 	return stampOf(began.Add(rollout.Limit(up))), then
 }
 
-// onProbation reports whether the only open turn is on a probation that will end by
-// itself. row is its holder, or nil.
+// onProbation reports whether the only open turn is in a probation that will end by itself. row is the
+// progress of the member with that turn, or nil.
 func onProbation(up *model.Upgrade, row *model.Progress) bool {
 	return row != nil && row.Step == model.StepProbation && len(up.MoreTurns) == 0 && Obstructed(up) == ""
 }

@@ -27,8 +27,8 @@ func InProgress(p ledger.Picture) bool {
 	return p.Upgrade != nil && p.Upgrade.Phase.Status() == "working"
 }
 
-// Against checks a start against the records alone, and returns the effective options and the
-// findings. Without voters it skips the quorum check.
+// Against returns the effective options of a start, and the findings that follow from the records alone. If
+// no voters are given, it skips the quorum check.
 func Against(p ledger.Picture, voters []string, o Request) (model.Options, []model.Finding) {
 	up := p.Upgrade
 	switch {
@@ -69,8 +69,8 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 	return options, append(found, Ineffective(p, options)...)
 }
 
-// checkWhileRunning checks a start during a running upgrade. Such a start changes nothing, so its options
-// must match the running ones.
+// checkWhileRunning returns the findings for a start during a running upgrade. Such a start changes nothing,
+// so its options must match the running ones.
 func checkWhileRunning(up *model.Upgrade, o Request, options model.Options) []model.Finding {
 	name := "the upgrade to " + up.Archive.Version
 	if k := kind.Of(up); !k.HasPackage {

@@ -178,8 +178,8 @@ func (r *Reader) Features() ([]model.Feature, error) {
 	return report.Features(p, r.Self, data, left)
 }
 
-// dataReport returns the progress of an upgrade's migrations. It reads the jobs before the record, so that
-// the record has the result of every job that has ended.
+// dataReport returns the progress of an upgrade's migrations. It reads the jobs before the upgrade record, so
+// that the upgrade record includes the result of every job that was seen to have ended.
 func (r *Reader) dataReport(of func(ledger.Picture) *model.Upgrade) (m model.MigrationReport, err error) {
 	var all []model.Job
 	err = r.Records.View(func(v *fsm.View) (err error) {

@@ -19,7 +19,7 @@ type Timeline struct {
 }
 
 // Heed records the spans that have ended since the last call. Each member records its own steps. The leader
-// records phases and turns, since a member that does not come back cannot.
+// records phases and turns, since a member that does not come back could not record its own turn.
 func (t *Timeline) Heed(p ledger.Picture, leading bool) {
 	if t.Recorder == nil {
 		return

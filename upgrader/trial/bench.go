@@ -65,8 +65,8 @@ func (b *workspace) prepare(staged string) error {
 	return err
 }
 
-// readNow digests the copy of the current records, before and after applying the samples. It leaves the file
-// unchanged for the other binary.
+// readNow computes the digest of the copy of the current records, before and after applying the sample
+// commands. It leaves the file unchanged for the other binary.
 func (b *workspace) readNow() error {
 	return onCopy(b.path(fileNow), func(c *replay.Copy) (err error) {
 		if b.digest, err = c.Digest(); err != nil {

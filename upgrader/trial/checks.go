@@ -112,7 +112,7 @@ func (b *workspace) readFindings(r selfcheck.Report) []string {
 	return found
 }
 
-// reportFindings checks the version, platform and capabilities that the binary reports.
+// reportFindings returns a finding if the binary reports an unexpected version, platform or capabilities.
 func (b *workspace) reportFindings(r selfcheck.Report) (found []string) {
 	if r.Version != b.version {
 		found = append(found, fmt.Sprintf("the executable reports version %s, not %s", r.Version, b.version))

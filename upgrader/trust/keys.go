@@ -63,7 +63,8 @@ func (k *Keys) Now() (staging.Trust, error) {
 	return t, err
 }
 
-// Next checks that this member would accept l as the next list, and returns the number of lists on record.
+// Next returns an error unless this member would accept l as the next key list. It also returns the number of
+// stored lists.
 func (k *Keys) Next(l model.KeyList) (have int, err error) {
 	c, have, err := k.follow()
 	if err == nil {
@@ -114,8 +115,8 @@ func (k *Keys) issue(c keylist.Chain, have int) string {
 	return ""
 }
 
-// Vouch verifies an open package against the currently trusted keys, and checks that its record matches the
-// signed content.
+// Vouch returns an error unless a currently trusted key has signed an open package, and the package's record
+// matches the signed content.
 func (k *Keys) Vouch(pkg *staging.Package, a model.Archive) error {
 	v, err := k.cacheInfo(pkg, a)
 	if err != nil {
@@ -124,7 +125,7 @@ func (k *Keys) Vouch(pkg *staging.Package, a model.Archive) error {
 	return k.verify(v.proof, a)
 }
 
-// Check is Vouch for this member's own copy of a package. It returns nil if there is no copy.
+// Check is like Vouch, for this member's own copy of a package. It returns nil if there is no copy.
 func (k *Keys) Check(ctx context.Context, a model.Archive) error {
 	v, err := k.loadInfo(ctx, a)
 	if errors.Is(err, fsm.ErrNotFound) {

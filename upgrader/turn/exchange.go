@@ -13,7 +13,7 @@ import (
 
 // Process is the interface to the daemon, for draining and re-executing it.
 type Process interface {
-	// LeavingSoon announces or withdraws an imminent LameDuck.
+	// LeavingSoon tells the server whether LameDuck is about to be called.
 	LeavingSoon(soon bool)
 	// LameDuck keeps serving but asks clients to come back on new connections.
 	LameDuck()

@@ -36,7 +36,7 @@ type Config struct {
 	Hooks    *hook.Runner
 	// Extract unpacks this member's binary from a package, next to the running one.
 	Extract func(context.Context, model.Archive) (path string, err error)
-	// Vouched checks a package against the currently trusted keys.
+	// Vouched returns an error unless a currently trusted key has signed a package.
 	Vouched func(context.Context, model.Archive) error
 	// KeptReads tests whether the previous binary can read the current records. No findings means
 	// that it can.
@@ -134,7 +134,7 @@ func (h *Holder) placeBinary(ctx context.Context, up *model.Upgrade, image strin
 		}
 		found, err := h.KeptReads(ctx, up)
 		if err == nil && len(found) > 0 {
-			return true, errors.New(strings.TrimPrefix(strings.Join(found, ", "), h.Self.Name+": ")) // the member's row already names it
+			return true, errors.New(strings.TrimPrefix(strings.Join(found, ", "), h.Self.Name+": ")) // leave out the member's name, which its row already shows
 		}
 		return false, err
 	case h.Exchange.Own.Has(image):

@@ -27,9 +27,9 @@ type distributor struct {
 	ledger ledger.Ledger
 }
 
-// distribute announces a package, sends its chunks, seals it and waits for the attestations. A
-// failed staging is dropped on every member. Each step has a deadline, but the total time depends
-// on the links.
+// distribute announces a package, sends its chunks, records that all are sent, and waits for each member to
+// attest its copy. A failed staging is dropped on every member. Each step has a deadline, but the total time
+// depends on the network.
 func (d *distributor) distribute(ctx context.Context, a model.Archive, by string, exclude []string) error {
 	cmd := fsm.New(fsm.OpStageAnnounce, nil)
 	s := model.Staging{ID: cmd.ID, Archive: a, Receiver: d.Self.ID, Uploader: by, Started: ledger.Stamp(), Exclude: exclude}

@@ -18,8 +18,8 @@ import (
 // not show this.
 const pollInterval = 100 * time.Millisecond
 
-// awaitVotes waits until every member that can vote has done so. If any refuses or cannot vote, the
-// error lists all their reasons.
+// awaitVotes waits until every member that is able to has voted on whether it can take the package. If any
+// refuses or cannot vote, the error lists all their reasons.
 func (d *distributor) awaitVotes(ctx context.Context, id string, limit time.Duration, what string, of func(*model.Staging) map[string]model.Vote) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -27,7 +27,7 @@ func (d *distributor) awaitVotes(ctx context.Context, id string, limit time.Dura
 }
 
 // awaitAttests is like awaitVotes, for attestations. The timeout is extended while a member is still catching
-// up with the log, up to the index sealed.
+// up with the log. sealed is the log index that it must reach.
 func (d *distributor) awaitAttests(ctx context.Context, id string, sealed uint64) error {
 	ctx, deadline := progress.Within(ctx, attest.Limit)
 	defer deadline.Stop()

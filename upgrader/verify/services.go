@@ -17,7 +17,8 @@ import (
 
 // Services probes the services that hosts have adopted.
 type Services interface {
-	// Inspect probes every instance of a service, and reads its tree for drift. Both results are by member id.
+	// Inspect probes every instance of a service, and looks for local changes to its files. Both results are
+	// keyed by member ID.
 	Inspect(ctx context.Context, members map[string]model.Member, service string) (instances map[string]model.Instance, silent map[string]error)
 }
 
@@ -63,9 +64,10 @@ func (v *verification) verifyServices(ctx context.Context, current *model.Upgrad
 	return nil
 }
 
-// expectedOf returns what every host of a service should run: the package of its last finished
-// upgrade. If no host runs that, or the history no longer has it, it is the package that most hosts
-// run. If all run their adopted files, which may differ, it is their lowest version, of any image.
+// expectedOf returns what every host of a service should run: the package of its last finished upgrade. If no
+// host runs that, or the history no longer has it, it returns the package that most hosts run. If all hosts
+// still run the files from their adoption, which may differ, it returns their lowest version and accepts any
+// image.
 func expectedOf(service string, instances map[string]model.Instance, current *model.Upgrade, past []model.Upgrade) model.VerifyService {
 	want, all := model.VerifyService{Name: service, Hosts: []model.VerifyHost{}}, slices.Collect(maps.Values(instances))
 	for _, u := range past {
@@ -121,7 +123,7 @@ func (v *verification) verifyService(s model.VerifyService, instances map[string
 func instanceFindings(want model.VerifyService, in model.Instance) (found []model.Finding) {
 	const remedy = "bring every host to one package with `theseus system upgrade FILE`"
 	switch {
-	case in.Registered: // its version is up to the package manager
+	case in.Registered: // the package manager decides its version
 	case !manifest.SameVersion(in.Version, want.Version):
 		found = append(found, model.Finding{Name: model.FindingVersion, What: "runs a different version of " + want.Name + " than expected",
 			Measured: in.Version, Limit: want.Version, Remedy: remedy})

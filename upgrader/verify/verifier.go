@@ -54,8 +54,8 @@ type Standing struct {
 	Lost    string `json:"lost"` // capabilities that the previous binary has and the running one lacks
 }
 
-// Verify checks the version of every member, including observers, and writes and reads through each. It also
-// probes every adopted service. It changes only the canary record.
+// Verify reports every member, including observers, that runs an unexpected version or fails a write and a
+// read. It also probes every adopted service. It changes only the canary record.
 func (v *Verifier) Verify(ctx context.Context) (model.VerifyReport, error) {
 	if err := v.Cluster.ReadIndex(ctx); err != nil {
 		return model.VerifyReport{}, err

@@ -49,7 +49,8 @@ func (v *verification) probe(ctx context.Context, m, other model.Member) {
 		Remedy: "try again when no other verification runs"})
 }
 
-// readBack checks that both members read c. The result is not conclusive if another write came in between.
+// readBack tests whether both members read the value c that was just written. The result is not conclusive if
+// another write came in between.
 func (v *verification) readBack(ctx context.Context, m, other model.Member, before, c model.Canary) (conclusive bool) {
 	for _, by := range []model.Member{m, other} {
 		switch got, err := v.by.Canary.Read(ctx, by.ID); {

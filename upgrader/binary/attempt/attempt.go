@@ -31,7 +31,7 @@ type Attempt struct {
 	Deadline   string        `json:"deadline"` // time limit of the member's turn
 	Start      launch.Start  `json:"start"`
 	Supervised bool          `json:"supervised"` // a supervisor restarts the daemon when it dies
-	Kernel     string        `json:"kernel"`     // boot id at Arm, or when the new binary was started after a reboot
+	Kernel     string        `json:"kernel"`     // the kernel's boot ID at Arm, or when the new binary was started after a reboot
 	Started    string        `json:"started"`    // RFC 3339; informational
 }
 

@@ -46,7 +46,8 @@ func (w *watcher) handleDeath(ctx context.Context, daemon *process) (*process, e
 	return w.afterDeath(ctx, other, how)
 }
 
-// afterDeath monitors the daemon that was started meanwhile, restores the previous binary, or restarts.
+// afterDeath decides what follows a daemon's death: it monitors a daemon that was started meanwhile, restores
+// the previous binary, or restarts the daemon.
 func (w *watcher) afterDeath(ctx context.Context, other *process, how string) (*process, error) {
 	if other != nil {
 		return other, nil

@@ -83,7 +83,7 @@ func textOf(n model.Notice) string { return n.Text + "\n\nmessage " + n.ID }
 
 var errURL = errors.New("url: expected a URL such as https://hooks.example.com/theseus or smtp://user:password@mail.example.com/?from=a@example.com&to=b@example.com")
 
-// Check validates a receiver. Its errors contain no secrets.
+// Check returns an error if a receiver is invalid. The error contains no secrets.
 func Check(r model.Receiver) error {
 	u, err := url.Parse(r.URL)
 	switch {
