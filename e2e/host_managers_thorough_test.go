@@ -96,7 +96,7 @@ func checkAptSecurity(t *testing.T, l hostLab) {
 
 // rpmRepository builds the rpms. The rpm kv owns the program of the service, and the update of notes has an advisory.
 const rpmRepository = `build() {
-	printf '%s\n' "Name: $1" "Version: $2" 'Release: 1.el9' 'Summary: for tests' 'License: none' 'AutoReqProv: no' "$4" '%define __os_install_post %{nil}' \
+	printf '%s\n' "Name: $1" "Version: $2" 'Release: 1.el9' 'Summary: for tests' 'License: none' 'AutoReqProv: no' "${4:-}" '%define __os_install_post %{nil}' \
 		'%define _build_id_links none' '%description' 'for tests' '%install' "install -D ${5:-/etc/hostname} %{buildroot}$3" '%files' "$3" > /tmp/spec
 	rpmbuild --quiet -bb --define '_rpmdir /share/rpms' --define '_binary_payload w0.ufdio' /tmp/spec
 }

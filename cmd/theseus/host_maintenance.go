@@ -84,6 +84,7 @@ func enterMaintenance(ctx context.Context, a *cli.App, api *client.Client, name 
 	if failed := api.ExitMaintenance(context.WithoutCancel(ctx), name); failed != nil {
 		return fmt.Errorf("%w; its request could not be withdrawn (%v): run `theseus host maintenance exit %s`", err, failed, name)
 	}
+	a.Tell(nil, "withdrew the request: %s is not in maintenance", name)
 	return err
 }
 
@@ -113,8 +114,11 @@ func exitMaintenance(ctx context.Context, a *cli.App, api *client.Client, name s
 			return "", nil
 		}
 		asked = asked || m.Step == model.MaintenanceExiting
-		return cmp.Or(m.Why, name+" has not reported its health"), err
+		return cmp.Or(m.Why, name+" has not reported its health, and may be down"), err
 	})
+	if asked && errors.Is(err, context.Canceled) {
+		a.Tell(nil, "the maintenance of %s still ends once the host is healthy", name)
+	}
 	if err == nil && why != "" {
 		err = model.Problemf(model.Conflict, "%s is still in maintenance after %s: %s; it ends when the host is healthy, or with `theseus host give-up %[1]s`", name, wait, why)
 	}

@@ -228,7 +228,7 @@ func serviceSummary(s model.Service) string {
 			versions[i] += " (" + model.Counted(len(hosts[version]), "host") + ")"
 		}
 	}
-	text := fmt.Sprintf("%s %s, healthy on %d of %s", s.Name, strings.Join(versions, " and "), len(s.Members)-len(unhealthy), model.Counted(len(s.Members), "host"))
+	text := fmt.Sprintf("%s, healthy on %d of %s", strings.TrimSpace(s.Name+" "+strings.Join(versions, " and ")), len(s.Members)-len(unhealthy), model.Counted(len(s.Members), "host"))
 	if len(unhealthy) > 0 {
 		text += fmt.Sprintf(", not on %s: see `theseus service show %s`", strings.Join(unhealthy, ", "), s.Name)
 	}

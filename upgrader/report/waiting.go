@@ -246,12 +246,19 @@ func failedWait(p ledger.Picture) *WaitingFor {
 		w.Choices = append(w.Choices, choose.Rollback)
 	}
 	w.Choices = append(w.Choices, choose.Discard)
+	if names := pending(p, failedAfterUpdates); names != "" {
+		w.Choices = slices.Insert(w.Choices, 0, "first repair "+names+"; if an update is at fault, hold it on every host, or the next run takes it to the next host")
+	}
 	if row := rollout.TurnOf(up); row != nil {
 		w.What, w.Since = rollingWait(p), waitBegan(up)
 	} else if names := pending(p, func(r model.Progress) bool { return r.Step == model.StepReverting }); names != "" && up.Back == "" {
 		w.What = names + " to be reverted, when every other member is up"
 	}
 	return w
+}
+
+func failedAfterUpdates(r model.Progress) bool {
+	return r.Step == model.StepFailed && r.Host != nil && r.Host.After != (model.Boot{}) && len(r.Host.Packages) > 0
 }
 
 // RanTarget reports whether any member runs the target, or the build of an earlier uncompleted upgrade.

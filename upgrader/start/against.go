@@ -63,7 +63,7 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 	if p.Maintenance != nil {
 		found = append(found, preflight.Hard(pass.FindingMaintenance, report.MaintenanceText(p), ""))
 	}
-	if k := kind.Of(up); k.RestartsMember || k.TakesHost {
+	if kind.Of(up).RestartsMember {
 		found = append(found, checkQuorum(p, voters, options.Exclude)...)
 	}
 	return options, append(found, Ineffective(p, options)...)

@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"maps"
 	"math"
+	"os"
 	"slices"
 	"strings"
 
@@ -135,6 +136,9 @@ func (r *hostRun) stage(file string) (unstage func() error, err error) {
 	ctx := r.c.Context()
 	if r.order.Security {
 		return nil, cli.Usage(r.c, errors.New("--security has no effect with FILE, whose debs do not say which are security updates"))
+	}
+	if info, err := os.Stat(file); err == nil && (info.IsDir() || strings.HasSuffix(file, ".deb")) {
+		return nil, model.Problemf(model.Refused, "%s is not a package: pack a directory of debs with `theseus package build --debs DIR --key KEY -o patches.zip`", file)
 	}
 	in, err := archive.Open(r.app, r.c, file)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -35,7 +35,7 @@ func (l Local) Reboot(ctx context.Context, boot string) (Result, error) {
 		}
 	}
 	ctx = context.WithoutCancel(ctx) // the shutdown also stops the root helper, which must not cancel the command
-	o := shell.Run(ctx, shell.Command{Name: "the reboot command", Line: command, Env: shell.Env{"THESEUS_ROOT=" + l.config.Root}, Timeout: rebootCommandLimit})
+	o := shell.Run(ctx, shell.Command{Name: "the reboot command of " + system.ConfigFile, Line: command, Env: shell.Env{"THESEUS_ROOT=" + l.config.Root}, Timeout: rebootCommandLimit})
 	if l.shuttingDown(ctx) { // the shutdown may have killed the command
 		return Result{}, nil
 	}
@@ -88,6 +88,9 @@ func (l Local) Check(ctx context.Context, order model.HostRun) ([]model.Finding,
 		if err := l.checkOwnBoot(ctx, &in); err != nil {
 			return nil, err
 		}
+	}
+	for _, text := range strayManifests(l.config.Root) {
+		in.add(pass.FindingUnit, model.Soft, text, "rename or remove it")
 	}
 	all, err := l.listRunning(ctx)
 	for _, r := range all {

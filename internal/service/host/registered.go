@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 
@@ -45,6 +46,20 @@ func registeredNames(root string) (names []string, err error) {
 		return nil, nil
 	}
 	return names, err
+}
+
+var manifestLike = regexp.MustCompile(`(?i)^[^.].*\.ya?ml(\.txt)?$`)
+
+// strayManifests describes the files that seem to be meant as registrations, but whose names make them none.
+func strayManifests(root string) (found []string) {
+	entries, _ := os.ReadDir(root + envDir) // registeredNames reports the error
+	for _, e := range entries {
+		name, cut := strings.CutSuffix(e.Name(), ".yaml")
+		if manifestLike.MatchString(e.Name()) && !(cut && validName().MatchString(name)) {
+			found = append(found, fmt.Sprintf("%q registers no service, because its name is not NAME.yaml in lower case", root+envDir+"/"+e.Name()))
+		}
+	}
+	return found
 }
 
 // readRegistration reads the manifest, and wraps it in a treeRecord. The record's Image is set even if there

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/internal/service/host/proc"
+	"github.com/theseusd/theseus/internal/service/host/system"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 )
@@ -63,6 +64,10 @@ func TestRegistered_BadManifestIsAnIssue(t *testing.T) {
 	all := must(f.Services(t.Context()))
 	f.wantText(fmt.Sprint(all[0].Issues), "a.yaml", "line 4")
 	f.wantText(fmt.Sprint(all[1].Issues), "b.yaml")
+	f.write(f.root+envDir+"/c.yml", "")
+	f.write(f.root+system.ConfigFile, "")
+	f.wantText(fmt.Sprint(must(f.system().Status(t.Context())).Warnings), "a.yaml", "b.yaml", "c.yml")
+	f.wantText(fmt.Sprint(must(f.system().Check(t.Context(), model.HostRun{Reboot: model.RebootNever}))), "a.yaml", "b.yaml", "c.yml")
 	if _, err := f.system().Stop(t.Context(), "b"); err == nil || f.text("/log") != "" {
 		t.Errorf("ran a command of a manifest that anyone can change: %v", err)
 	}

@@ -117,7 +117,7 @@ func (apt) Check(ctx context.Context) error {
 	}
 	for line := range strings.Lines(out) {
 		if state, name, _ := strings.Cut(strings.TrimSpace(line), " "); !slices.Contains([]string{"installed", "config-files", "not-installed"}, state) {
-			return fmt.Errorf("the package %s is %s: repair that with `dpkg --configure -a` or `apt-get install --fix-broken`", name, state)
+			return fmt.Errorf("the package %s is %s: repair that with `dpkg --configure -a`, or if its script keeps failing, install another version with `apt-get install %[1]s=VERSION`", name, state)
 		}
 	}
 	if journal, _ := os.ReadDir("/var/lib/dpkg/updates"); len(journal) > 0 {

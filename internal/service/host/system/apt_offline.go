@@ -3,8 +3,10 @@ package system
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -13,7 +15,6 @@ import (
 
 	"github.com/theseusd/theseus/internal/service/deb"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/binary/digest"
 )
 
 // Repository returns the directory for the debs of an offline patch.
@@ -72,13 +73,12 @@ func (p Patch) index(ctx context.Context) (debs []deb.Package, err error) {
 		if err = cmp.Or(err, one.Check()); err != nil {
 			return nil, fmt.Errorf("%s: %w", e.Name(), err)
 		}
-		sum, err := digest.Of(path)
-		info, statErr := e.Info()
-		if err = cmp.Or(err, statErr); err != nil {
+		sum, size, err := hashFile(path)
+		if err != nil {
 			return nil, err
 		}
 		debs = append(debs, one)
-		fmt.Fprintf(&index, "%s\nFilename: ./%s\nSize: %d\nSHA256: %s\n\n", strings.TrimSpace(control), e.Name(), info.Size(), strings.TrimPrefix(sum, "sha256:"))
+		fmt.Fprintf(&index, "%s\nFilename: ./%s\nSize: %d\nSHA256: %x\n\n", strings.TrimSpace(control), e.Name(), size, sum)
 	}
 	return debs, os.WriteFile(p.Repository()+"/Packages", []byte(index.String()), 0o644)
 }
@@ -108,4 +108,15 @@ func newerBuilds(ctx context.Context, c Config, debs []deb.Package) ([]model.Pac
 	}
 	changes := slices.SortedFunc(maps.Values(newest), byName)
 	return changes, markLeftOut(ctx, changes, c)
+}
+
+func hashFile(path string) (sum []byte, size int64, err error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, 0, err
+	}
+	defer f.Close()
+	hash := sha256.New()
+	size, err = io.Copy(hash, f)
+	return hash.Sum(nil), size, err
 }

@@ -37,6 +37,8 @@ type Config struct {
 
 var excludePattern = regexp.MustCompile(`^[a-z0-9*?][a-z0-9+.*?-]*$`)
 
+var switchWord = regexp.MustCompile(`^(?i:true|false|yes|no|on|off|always|never)$`)
+
 // ParseConfig reads ConfigFile. Errors name the line.
 func ParseConfig(text []byte) (c Config, err error) {
 	var doc yaml.Node
@@ -79,6 +81,8 @@ func (c *Config) set(name string, value *yaml.Node) error {
 		return nil
 	case command != nil && value.Kind != yaml.ScalarNode:
 		return errors.New("expected a command: put it in quotes if it begins with [ or {")
+	case command != nil && value.Style == 0 && switchWord.MatchString(value.Value):
+		return errors.New("expected a command, not a switch: remove the field; `theseus host patch --no-reboot` reboots no host")
 	case command != nil:
 		*command = value.Value
 		return shell.CheckSyntax(value.Value)

@@ -34,6 +34,7 @@ func TestParseConfig_Mistakes(t *testing.T) {
 		"after: if true":            `line 1, field "after": sh cannot parse it`,
 		"reboot: a\nreboot: b":      `line 2, field "reboot": it is there twice`,
 		"reboot: a\n---\nreboot: b": "a second YAML document",
+		"reboot: no":                "not a switch",
 		"- grafana":                 "line 1: expected fields",
 		"package-manager: zypper":   "expected apt or dnf",
 		"exclude:\n\t- grafana\n":   "line 2",
