@@ -76,7 +76,7 @@ func TestRegistered_BadManifestIsAnIssue(t *testing.T) {
 func TestRegistration_UnhealthyRefused(t *testing.T) {
 	t.Parallel()
 	f := installed(t)
-	m := must(manifest.ParseRegistered([]byte("start: x\nstop: x\nhealthy: echo refused >&2; false\n"), "db", nil))
+	m := must(manifest.ParseRegistered([]byte("start: exit\nstop: exit\nhealthy: echo refused >&2; false\n"), "db", nil))
 	_, _, err := must(PlanRegistration(t.Context(), f.root, "n1", m)).Try(t.Context())
 	f.wantProblem(err, model.Refused, "refused. Its commands read")
 }
