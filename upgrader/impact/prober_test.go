@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -94,6 +95,13 @@ func (o *fakePeers) sum(of string) (all model.Probes) {
 	return all
 }
 
+// reported returns a copy of the reports so far.
+func (o *fakePeers) reported() []fsm.UpgradeProbed {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return slices.Clone(o.reports)
+}
+
 func picture(up *model.Upgrade) ledger.Picture {
 	return ledger.Picture{Upgrade: up, Members: sample.Members(), Cluster: model.Cluster{Version: "1.0.0", Level: fsm.Level}}
 }
@@ -136,7 +144,7 @@ func TestProber_MeasuresDelays(t *testing.T) {
 		if three.Out != 0 || three.Stall != 300*time.Millisecond || three.Failed != 0 {
 			t.Errorf("n3: probes = %+v", three)
 		}
-		if r := o.reports[0]; r.Runs != (model.Executable{Version: "1.0.0", Image: sample.OldImage, Capabilities: "cap_chown=ep"}) || r.ID != "u1" || r.Run != 1 || r.Member != "n1" {
+		if r := o.reported()[0]; r.Runs != (model.Executable{Version: "1.0.0", Image: sample.OldImage, Capabilities: "cap_chown=ep"}) || r.ID != "u1" || r.Run != 1 || r.Member != "n1" {
 			t.Errorf("the first report is %+v", r)
 		}
 	})
@@ -216,7 +224,7 @@ func TestReport_RetriedWithoutLeader(t *testing.T) {
 	withProber(t, func(o *fakePeers, p *Prober) {
 		o.set(func() { o.lost, o.hangs["n3"] = true, 400*time.Millisecond })
 		advance(5 * time.Second)
-		if len(o.reports) != 0 {
+		if len(o.reported()) != 0 {
 			t.Fatal("a report came through")
 		}
 		o.set(func() { o.lost, o.hangs["n3"] = false, 0 })
@@ -235,10 +243,8 @@ func TestReport_NotTriggeredByTurnSteps(t *testing.T) {
 			p.Heed(picture(sample.Turn(sample.Rollout(), "n3", step)), true)
 		}
 		advance(baseInterval)
-		o.mu.Lock()
-		defer o.mu.Unlock()
-		if len(o.reports) != 1 {
-			t.Errorf("%d reports within a second, want only the initial one: %+v", len(o.reports), o.reports)
+		if len(o.reported()) != 1 {
+			t.Errorf("%d reports within a second, want only the initial one: %+v", len(o.reported()), o.reported())
 		}
 	})
 }
@@ -265,10 +271,10 @@ func TestProber_StopsWithUpgrade(t *testing.T) {
 		p.Heed(picture(ended), true)
 		advance(limit)
 		before := o.sum("n2")
-		reports := len(o.reports)
+		reports := len(o.reported())
 		advance(time.Hour)
-		if after := o.sum("n2"); after != before || before.Sent == 0 || len(o.reports) != reports {
-			t.Errorf("probes = %+v, and an hour later %+v; %d reports, and then %d", before, after, reports, len(o.reports))
+		if after := o.sum("n2"); after != before || before.Sent == 0 || len(o.reported()) != reports {
+			t.Errorf("probes = %+v, and an hour later %+v; %d reports, and then %d", before, after, reports, len(o.reported()))
 		}
 	})
 }
