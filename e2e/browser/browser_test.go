@@ -52,7 +52,7 @@ func TestPage_FindsDefects(t *testing.T) {
 }
 
 // slow is a page that changes its view late, as on a busy machine.
-const slow = `<!doctype html><title>A page</title><a href="#/next">Next</a><p>first view</p>
+const slow = `<!doctype html><title>A page</title><nav><a href="#/next">Next</a></nav><p>first view</p>
 <script>onhashchange = () => setTimeout(() => {
 	document.querySelector("a").ariaCurrent = "page"
 	document.querySelector("p").textContent = "second view"
