@@ -94,7 +94,7 @@ func (p *parser) topLevel(text []byte) (block, error) {
 		return nil, err
 	}
 	if len(root.Content) > 0 {
-		if err := checkPlain(text, root); err != nil {
+		if err := CheckPlain(text, root); err != nil {
 			return nil, err
 		}
 	}

@@ -77,7 +77,7 @@ func document(text []byte) (*yaml.Node, error) {
 	var doc, more yaml.Node
 	d := yaml.NewDecoder(bytes.NewReader(text))
 	if err := d.Decode(&doc); err != nil && !errors.Is(err, io.EOF) {
-		return nil, syntaxError(text, err)
+		return nil, SyntaxError(text, err)
 	}
 	if len(doc.Content) != 1 || doc.Content[0].Kind != yaml.MappingNode {
 		return nil, errors.New("expected fields such as name, version and files: `theseus service init generic` writes an example")
@@ -88,7 +88,7 @@ func document(text []byte) (*yaml.Node, error) {
 		case errors.Is(err, io.EOF):
 			return doc.Content[0], nil
 		case err != nil:
-			return nil, syntaxError(text, err)
+			return nil, SyntaxError(text, err)
 		case more.Content[0].Tag != "!!null":
 			return nil, fmt.Errorf("line %d: a second YAML document begins: list several services in the services field", more.Line)
 		}
@@ -98,7 +98,8 @@ func document(text []byte) (*yaml.Node, error) {
 // pasteArtifact matches artifacts of pasting from a web page or chat: code fences and no-break spaces.
 var pasteArtifact = regexp.MustCompile("(?m)^```|^ *([^ #:\n]+:)?\u00a0")
 
-func syntaxError(text []byte, err error) error {
+// SyntaxError explains why the YAML parser has refused text.
+func SyntaxError(text []byte, err error) error {
 	if at := pasteArtifact.FindIndex(text); at != nil {
 		line := 1 + bytes.Count(text[:at[0]], []byte("\n"))
 		if text[at[0]] == '`' {
@@ -112,9 +113,9 @@ func syntaxError(text []byte, err error) error {
 
 var lineBreak = regexp.MustCompile("\r\n|[\r\n\u0085\u2028\u2029]")
 
-// checkPlain refuses anchors, aliases and tags. It looks for tags in the text, because the
+// CheckPlain refuses anchors, aliases and tags. It looks for tags in the text, because the
 // parser drops a bare "!", which would invert the command `! grep -q down FILE`.
-func checkPlain(text []byte, root *yaml.Node) error {
+func CheckPlain(text []byte, root *yaml.Node) error {
 	var lines [][]rune
 	for _, line := range lineBreak.Split(string(text), -1) {
 		lines = append(lines, []rune(line))

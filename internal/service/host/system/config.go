@@ -13,6 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/theseusd/theseus/internal/service/host/shell"
+	"github.com/theseusd/theseus/internal/service/manifest"
 )
 
 // ConfigFile must exist for Theseus to patch or reboot the host.
@@ -47,12 +48,15 @@ func ParseConfig(text []byte) (c Config, err error) {
 	case errors.Is(err, io.EOF), err == nil && doc.Content[0].Tag == "!!null":
 		return c, nil
 	case err != nil:
-		return c, fmt.Errorf(`%s: indent with spaces, and put a value in quotes if it contains ": " or begins with *`, strings.TrimPrefix(err.Error(), "yaml: "))
+		return c, manifest.SyntaxError(text, err)
 	case doc.Content[0].Kind != yaml.MappingNode:
 		return c, fmt.Errorf("line %d: expected fields such as `exclude: [NAME]`", doc.Content[0].Line)
 	}
 	if more := new(yaml.Node); d.Decode(more) == nil && more.Content[0].Tag != "!!null" {
 		return c, fmt.Errorf("line %d: a second YAML document begins: remove the line ---", more.Line)
+	}
+	if err := manifest.CheckPlain(text, doc.Content[0]); err != nil {
+		return c, err
 	}
 	seen := map[string]bool{}
 	for pair := range slices.Chunk(doc.Content[0].Content, 2) {

@@ -35,6 +35,8 @@ func TestParseConfig_Mistakes(t *testing.T) {
 		"reboot: a\nreboot: b":      `line 2, field "reboot": it is there twice`,
 		"reboot: a\n---\nreboot: b": "a second YAML document",
 		"reboot: no":                "not a switch",
+		"```yaml\nreboot: x":        "line 1: a Markdown code fence",
+		"before: ! grep -q x y":     `a leading "!" as a tag`,
 		"- grafana":                 "line 1: expected fields",
 		"package-manager: zypper":   "expected apt or dnf",
 		"exclude:\n\t- grafana\n":   "line 2",
