@@ -72,7 +72,7 @@ func passesOf(up *model.Upgrade, current string) (all []servicePass) {
 	return all
 }
 
-// addPasses adds the params of a run with passes.
+// addPasses adds the details of each pass to the tracking profile of an upgrade of services.
 func addPasses(params map[string]any, up *model.Upgrade) {
 	params["service"], params["passes"] = up.Archive.Service, passesOf(up, pass.Shown(up).Pass)
 	from, to := pass.Labels(up)

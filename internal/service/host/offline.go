@@ -120,7 +120,7 @@ func (l Local) FreezeOffer(ctx context.Context, run string, o Offer, size int64)
 		}
 		facts, err := keys.Verify(o.Proof)
 		if err != nil {
-			return nil, nil, refused("the host accepts only debs that are signed with the keys of `theseus host enable` or their successors: %v", err)
+			return nil, nil, refused("the host accepts only debs that are signed with the keys of `theseus host enable --trusted-key` or their successors: %v", err)
 		}
 		if len(facts.Debs) == 0 {
 			return nil, nil, refused("the package holds no debs: build one with `theseus package build --debs DIR`")
