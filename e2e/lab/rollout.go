@@ -169,6 +169,9 @@ func (c *Cluster) Follow(ctx context.Context, onLine func(line string)) (Status,
 		m := c.Members[polls%len(c.Members)]
 		polls++
 		s, err := c.Status(ask, m)
+		if err == nil && s.ended() { // a member that lags may still show the end of an earlier run
+			s, err = c.UpToDate(ask, m)
+		}
 		if err != nil {
 			failures++
 			return false, err
