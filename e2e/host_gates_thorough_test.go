@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -29,11 +28,9 @@ func (l hostLab) rebootWith(command string) {
 	l.onEach(`echo 'reboot: "` + command + `"' > /etc/theseus/host.yaml`)
 }
 
-func (l hostLab) closeGate(name string) {
-	check(l.t, os.WriteFile(l.shared("gate-"+name), nil, 0o644))
-}
+func (l hostLab) closeGate(name string) { check(l.t, l.CloseGate(name)) }
 
-func (l hostLab) openGate(name string) { check(l.t, os.Remove(l.shared("gate-"+name))) }
+func (l hostLab) openGate(name string) { check(l.t, l.OpenGate(name)) }
 
 // awaitEvents waits for a number of events with that name, and returns the host of the last.
 func (l hostLab) awaitEvents(name string, count int) *lab.Host {

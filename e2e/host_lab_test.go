@@ -2,13 +2,10 @@ package e2e
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -27,30 +24,15 @@ type hostLab struct {
 	*lab.Network
 	apt      *lab.Repository
 	kv       *lab.KV
-	api      *http.Client
+	api      *lab.HostAPI
 	password string
 }
-
-const kvInstall = `echo '` + lab.RepositorySource + `' > /etc/apt/sources.list
-mkdir -p /etc/theseus/services
-printf '%s\n' "KV_ADDRESS=$IP:7001" "KV_PEERS=$PEERS" > /etc/theseus/services/kv.env
-apt-get update -qq; apt-get install -y -qq kv notes`
 
 func newHostLab(t *testing.T, build lab.Build) hostLab {
 	t.Helper()
 	l := newBareHostLab(t, build)
 	l.kv = l.KV()
-	check(t, os.WriteFile(l.shared("kv.yaml"), []byte(kvRegistration), 0o644))
-	l.publish(kvDeb(t, "1.0.0", "", ""), notesDeb("1.0.0", ""))
-	var peers []string
-	for _, h := range l.kv.Hosts {
-		peers = append(peers, h.Address)
-	}
-	for _, h := range l.Hosts {
-		l.on(h, "IP="+h.IP+" PEERS="+strings.Join(peers, ",")+"\n"+kvInstall)
-	}
-	check(t, l.kv.AwaitHealthy(testContext(t)))
-	l.onEach("theseus service register /share/kv.yaml --yes; theseus host enable")
+	check(t, l.InstallKV(testContext(t), builder, l.apt))
 	l.awaitSettled()
 	return l
 }
@@ -68,14 +50,9 @@ func newBareHostLab(t *testing.T, build lab.Build) hostLab {
 	})
 	check(t, err)
 
-	check(t, os.Mkdir(l.shared("bin"), 0o755))
-	for name, text := range map[string]string{"bin/event": eventScript, "bin/gate": gateScript, "events": ""} {
-		check(t, os.WriteFile(l.shared(name), []byte(text), 0o644))
-	}
+	check(t, network.InstallEvents(ctx))
 	l.password = must[string](t)(network.SetUpTheseus(ctx, bin))
-	trusted := x509.NewCertPool()
-	trusted.AppendCertsFromPEM(must[[]byte](t)(os.ReadFile(l.shared("ca.pem"))))
-	l.api = &http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{DialContext: l.Dial, DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: trusted}}}
+	l.api = must[*lab.HostAPI](t)(network.API(l.password))
 	return l
 }
 
@@ -172,22 +149,8 @@ func (l hostLab) theseus(code int, args string) string {
 }
 
 // askHosts decodes the answer of the first member that gives one.
-func askHosts[T any](l hostLab, path string) (v T, err error) {
-	for _, h := range l.Hosts {
-		r := must[*http.Request](l.t)(http.NewRequestWithContext(l.t.Context(), "GET", "https://"+h.IP+":8092"+path, nil))
-		r.SetBasicAuth("admin", l.password)
-		var answer *http.Response
-		if answer, err = l.api.Do(r); err != nil {
-			continue
-		}
-		if err = fmt.Errorf("%s answers %s", h.Name, answer.Status); answer.StatusCode == http.StatusOK {
-			err = json.NewDecoder(answer.Body).Decode(&v)
-		}
-		if answer.Body.Close(); err == nil {
-			break
-		}
-	}
-	return v, err
+func askHosts[T any](l hostLab, path string) (T, error) {
+	return lab.AskHosts[T](l.t.Context(), l.api, path)
 }
 
 // awaitAnswer polls a route until its answer fits.
@@ -218,9 +181,7 @@ func (l hostLab) awaitSettled() {
 // awaitHealthy waits until every member has reported a service as healthy.
 func (l hostLab) awaitHealthy(service string) {
 	l.t.Helper()
-	awaitAnswer(l, "/api/v3/services/"+service+"?consistent=true", func(s model.Service) bool {
-		return len(s.Members) == len(l.Hosts) && !slices.ContainsFunc(s.Members, func(m model.ServiceMember) bool { return !m.Healthy })
-	})
+	check(l.t, l.api.AwaitHealthy(testContext(l.t), service))
 }
 
 // awaitRun waits until the status of the run fits, or the run has ended.
@@ -273,11 +234,7 @@ func onlyOn(h *lab.Host, version, elsewhere string) func(*lab.Host) string {
 // wantClean checks that dpkg finds nothing wrong, and that no process maps a replaced file.
 func (l hostLab) wantClean() {
 	l.t.Helper()
-	for i, out := range l.onEach(`dpkg --audit; dpkg --verify kv notes; ls /var/lib/dpkg/updates; grep -sE ' /(usr|opt)/.*\(deleted\)$' /proc/[0-9]*/maps || true`) {
-		if out != "" {
-			l.t.Errorf("%s is not clean:\n%s", l.Hosts[i].Name, out)
-		}
-	}
+	check(l.t, l.CheckClean(testContext(l.t)))
 }
 
 // boots returns how often each host has booted.

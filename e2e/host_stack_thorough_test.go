@@ -78,20 +78,20 @@ func TestPatch_EtcdRedisAndNginx(t *testing.T) {
 
 // wantStackTurns checks that each unit stopped on each host, never as the leader, and only while all units of the
 // other hosts ran. A unit may stop twice, because Debian's maintainer scripts start it before the reboot.
-func wantStackTurns(t *testing.T, events [][2]string) {
+func wantStackTurns(t *testing.T, events lab.Events) {
 	t.Helper()
 	down, stops := map[[2]string]bool{}, map[[2]string]int{}
 	for _, e := range events {
-		kind, unit, _ := strings.Cut(e[1], " ")
-		instance := [2]string{e[0], unit}
+		kind, unit, _ := strings.Cut(e.Name, " ")
+		instance := [2]string{e.Host, unit}
 		switch kind {
 		case "stop-as-leader":
-			t.Errorf("%s stopped on %s as the leader", unit, e[0])
+			t.Errorf("%s stopped on %s as the leader", unit, e.Host)
 		case "ready":
 			delete(down, instance)
 		case "stop":
 			for other := range down {
-				if other[0] != e[0] {
+				if other[0] != e.Host {
 					t.Errorf("%s stopped while %s was down", instance, other)
 				}
 			}
