@@ -8,7 +8,7 @@
 # make deb, rpm     VERSION=x.y.z [BIN=dir]: a Debian or RPM package in BIN/release
 # make build        VERSION=x.y.z BIN=dir [FAULT=kind] [TAGS=a,b]: theseusd and theseus
 # make screenshots  [DIR=.build/screenshots]: pictures of the dashboard's main states, from real members
-# make chaos        [SEED=n [RUN=n]] [RUNS=n] [DURATION=5m] [ONLY=kind]: upgrades under injected faults
+# make chaos        [SEED=n [RUN=n]] [RUNS=n] [DURATION=5m] [ONLY=kind] [SKIP=kind]: upgrades, patches and reboots under injected faults
 # make fuzz         [TIME=1m] [ONLY=FuzzTar]: each fuzzer in turn
 # make bench        benchmarks, each beside a baseline from the same run
 # make bench-scale  how costs grow with the number of members
@@ -187,7 +187,7 @@ thorough-e2e: packages machines
 # Download the modules first: chaos has no network inside its namespaces.
 chaos: packages
 	$(GO) mod download
-	$(GO) run ./e2e/chaos $(SEED:%=-seed %) $(RUN:%=-run %) $(RUNS:%=-runs %) $(DURATION:%=-duration %) $(ONLY:%=-only %)
+	$(GO) run ./e2e/chaos $(SEED:%=-seed %) $(RUN:%=-run %) $(RUNS:%=-runs %) $(DURATION:%=-duration %) $(ONLY:%=-only %) $(SKIP:%=-skip %)
 
 # Not part of test, which runs only the seeds and earlier findings. A new finding is written to the
 # package's testdata/fuzz; commit it with the fix. Without -fuzzminimizetime, Go spends a minute

@@ -17,13 +17,13 @@ import (
 // runs; `make chaos` uses a random seed.
 const chaosSeed = "99"
 
-// Runs a sample of `make chaos`. SEED selects another.
+// Runs a sample of `make chaos`. SEED selects another. It leaves hosts to the tests of hosts, because they take long to boot.
 func TestChaos_Sample(t *testing.T) {
 	t.Parallel()
 	seed := cmp.Or(os.Getenv("SEED"), chaosSeed)
 	program := filepath.Join(t.TempDir(), "chaos")
 	must[string](t)(lab.Output(t.Context(), builder.Root(), os.Environ(), "go", "build", "-o", program, "./e2e/chaos"))
-	cmd := exec.CommandContext(t.Context(), program, "-seed", seed, "-runs", fmt.Sprint(chaosRuns))
+	cmd := exec.CommandContext(t.Context(), program, "-seed", seed, "-runs", fmt.Sprint(chaosRuns), "-skip", "host")
 	cmd.Dir = builder.Root()
 	var printed bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &printed, &printed

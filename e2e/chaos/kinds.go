@@ -55,7 +55,8 @@ type scenario struct {
 
 	migration string // name of the package's migration, if any
 
-	service *service // nil: theseusd is upgraded
+	service *service      // nil: theseusd is upgraded
+	hosts   *hostScenario // if set, it replaces all other fields but what
 }
 
 // kind is a type of scenario. It is chosen with a probability proportional to its weight.
@@ -90,7 +91,7 @@ func kinds() []kind {
 	if runtime.GOARCH == "amd64" { // see lab.Process.SetClock
 		all = append(all, kind{"clock", 2, drawClock})
 	}
-	return append(all, serviceKinds()...)
+	return slices.Concat(all, serviceKinds(), hostKinds())
 }
 
 // draw generates run n. The first runs cover each kind once, starting at one that depends on the seed. The
@@ -107,12 +108,15 @@ func (o options) draw(a *artifacts, n int) (name string, s scenario) {
 	return k.name, s
 }
 
-// kinds returns the kinds selected by -only. A prefix such as "service" selects all "service-" kinds.
+// kinds returns the kinds selected by -only and -skip.
 func (o options) kinds() []kind {
 	return slices.DeleteFunc(kinds(), func(k kind) bool {
-		return o.only != "" && k.name != o.only && !strings.HasPrefix(k.name, o.only+"-")
+		return o.only != "" && !k.is(o.only) || k.is(o.skip)
 	})
 }
+
+// is reports whether k has this name or prefix: "service" matches all "service-" kinds.
+func (k kind) is(name string) bool { return k.name == name || strings.HasPrefix(k.name, name+"-") }
 
 func (o options) pick(r *rand.Rand, n int) kind {
 	all, weights := o.kinds(), 0

@@ -4,7 +4,7 @@
 //
 // trial.go is one run from start to verdict. kinds.go lists the kinds of run, inject.go injects
 // their faults, and judge.go checks the result. Runs have their own namespaces (world.go), so they
-// leave nothing behind.
+// leave nothing behind. The files host_*.go do the same for patches, reboots and maintenance of hosts.
 package main
 
 import (
@@ -27,8 +27,8 @@ type options struct {
 	run        int // number of the only run to execute; 0: all
 	runs       int // number of runs; 0: until the time is up
 	duration   time.Duration
-	side       int // number of concurrent clusters
-	only       string
+	side       int    // number of concurrent clusters
+	only, skip string // kinds, or their prefixes
 	dir        string // working directory; empty: a temporary one
 	keep       string // directory for the logs of failed runs
 	all        bool   // keep the logs of every run
@@ -43,13 +43,14 @@ func main() {
 	flag.DurationVar(&o.duration, "duration", 7*time.Minute, "start no new run after this time, unless -runs is given")
 	flag.IntVar(&o.side, "side", 2, "clusters in parallel")
 	flag.StringVar(&o.only, "only", "", "execute only runs of this kind")
+	flag.StringVar(&o.skip, "skip", "", "execute no run of this kind")
 	flag.StringVar(&o.dir, "dir", "", "new directory for builds, packages and clusters; empty: a temporary one")
 	flag.StringVar(&o.keep, "keep", ".build/chaos", "directory for the logs of runs that fail")
 	flag.BoolVar(&o.all, "logs", false, "keep the logs of every run")
 	flag.StringVar(&o.skipSyncOf, "forget", "", "ignore fsync for files of this name, to check that power cuts expose the loss")
 	flag.Parse()
 	if len(o.kinds()) == 0 {
-		fmt.Fprintf(os.Stderr, "chaos: unknown kind %q: kinds.go and service.go list them\n", o.only)
+		fmt.Fprintf(os.Stderr, "chaos: no kind matches%s: kinds.go, service.go and host_kinds.go list them\n", o.kind())
 		os.Exit(2)
 	}
 	for o.seed == 0 {
@@ -80,15 +81,18 @@ func all(ctx context.Context, o options) error {
 	r.begin()
 	next := o.numbers()
 	var done sync.WaitGroup
-	for place := range max(o.side, 1) {
+	errs := make([]error, max(o.side, 1))
+	for place := range errs {
 		done.Go(func() {
+			var hosts hostSet
 			for n := next(); n != 0 && ctx.Err() == nil; n = next() {
-				r.add(o.try(ctx, a, place, n))
+				r.add(o.try(ctx, a, &hosts, place, n))
 			}
+			errs[place] = hosts.close()
 		})
 	}
 	done.Wait()
-	return r.end()
+	return errors.Join(append(errs, r.end())...)
 }
 
 // numbers returns a function that yields the next run's number, or 0 at the end.

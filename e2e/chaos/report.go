@@ -40,7 +40,7 @@ func (r *report) add(x result) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.all = append(r.all, x)
-	fmt.Fprintf(r.out, "%4d %-10s %-60s %-22s %5d operations %5.1fs\n", x.n, x.kind, x.what, x.outcome, x.requests, x.took.Seconds())
+	fmt.Fprintf(r.out, "%4d %-16s %-60s %-22s %5d operations %5.1fs\n", x.n, x.kind, x.what, x.outcome, x.requests, x.took.Seconds())
 	for _, w := range x.violations {
 		fmt.Fprintf(r.out, "     VIOLATION %s\n", w)
 	}
@@ -72,7 +72,7 @@ func (r *report) end() error {
 	fmt.Fprintf(r.out, "\n%d runs in %s, %d operations in their histories, %d key histories with undecided linearizability\n",
 		len(r.all), time.Since(r.began).Round(time.Second), requests, open)
 	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
-		fmt.Fprintf(r.out, "  %-10s %s\n", kind, counts(kinds[kind]))
+		fmt.Fprintf(r.out, "  %-16s %s\n", kind, counts(kinds[kind]))
 	}
 	if len(bad) > 0 {
 		fmt.Fprintf(r.out, "%d runs violated an invariant:\n  %s\n", len(bad), strings.Join(bad, "\n  "))
@@ -90,10 +90,13 @@ func counts(of map[string]int) string {
 	return strings.Join(parts, ", ")
 }
 
-// kind returns the make argument that selects the same kinds.
-func (o options) kind() string {
-	if o.only == "" {
-		return ""
+// kind returns the make arguments that select the same kinds.
+func (o options) kind() (args string) {
+	if o.only != "" {
+		args = " ONLY=" + o.only
 	}
-	return " ONLY=" + o.only
+	if o.skip != "" {
+		args += " SKIP=" + o.skip
+	}
+	return args
 }

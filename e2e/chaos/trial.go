@@ -37,17 +37,20 @@ type trial struct {
 	journal   *journal
 }
 
-// try executes run n.
-func (o options) try(ctx context.Context, a *artifacts, place, n int) (r result) {
+// try executes run n. hosts belongs to the place.
+func (o options) try(ctx context.Context, a *artifacts, hosts *hostSet, place, n int) (r result) {
 	began := time.Now()
 	k, s := o.draw(a, n)
 	if s.power != nil {
 		s.power.skipSyncOf = o.skipSyncOf
 	}
 	r = result{n: n, kind: k, what: s.what}
+	if s.hosts != nil {
+		return o.tryHosts(ctx, a, hosts, *s.hosts, r)
+	}
 	t := &trial{scenario: s, artifacts: a, net: network{place}, dir: filepath.Join(a.builder.Dir, "runs", fmt.Sprint(n)), allLogs: o.all,
 		journal: &journal{targets: map[string]bool{}, down: map[string]time.Time{}}}
-	if err := t.make(ctx); err != nil {
+	if err := errors.Join(hosts.close(), t.make(ctx)); err != nil { // idle hosts would take CPU
 		r.outcome, r.violations = "not begun", []string{err.Error()}
 		return r
 	}
@@ -59,11 +62,14 @@ func (o options) try(ctx context.Context, a *artifacts, place, n int) (r result)
 		violations = append(violations, err.Error())
 	}
 	r.outcome, r.violations, r.took = outcome, violations, time.Since(began)
-	if err := t.cleanUp(&r, filepath.Join(o.keep, fmt.Sprintf("%d-%d", o.seed, n))); err != nil {
+	if err := t.cleanUp(&r, o.logDir(n)); err != nil {
 		r.violations = append(r.violations, err.Error())
 	}
 	return r
 }
+
+// logDir returns the directory for the logs of run n.
+func (o options) logDir(n int) string { return filepath.Join(o.keep, fmt.Sprintf("%d-%d", o.seed, n)) }
 
 // make builds the run's binaries and packages, without a timeout.
 func (t *trial) make(ctx context.Context) (err error) {

@@ -7,8 +7,10 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"syscall"
 
+	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/internal/localrun"
 )
 
@@ -34,11 +36,25 @@ func enter(ctx context.Context, o *options) error {
 		defer after.End()
 		o.dir = after.Dir
 	}
+	if slices.ContainsFunc(o.kinds(), func(k kind) bool { return k.is("host") }) {
+		if err := installHostRoot(ctx, o.dir); err != nil {
+			return err
+		}
+	}
 	runtime.LockOSThread() // the child dies with the thread that started it
 	cmd := reexec(ctx, "first", "-dir", o.dir, "-seed", fmt.Sprint(o.seed))
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL,
 		Cloneflags: syscall.CLONE_NEWPID | syscall.CLONE_NEWNS | syscall.CLONE_NEWNET}
 	return cmd.Run()
+}
+
+// installHostRoot installs the files of the hosts, which needs the network.
+func installHostRoot(ctx context.Context, dir string) error {
+	builder, err := lab.NewBuilder(dir)
+	if err == nil {
+		_, err = builder.HostRoot(ctx)
+	}
+	return err
 }
 
 // reexec returns a command that reruns this program with more flags.

@@ -1,0 +1,133 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/model"
+)
+
+// checkOutcome checks the end of the run that had the fault.
+func (t *hostTrial) checkOutcome(s lab.Status) error {
+	if s.Outcome == model.OutcomeFailed && s.Final != "" || s.Outcome == model.OutcomeCompleted && t.update != breaksKV {
+		return nil
+	}
+	return fmt.Errorf("the run ended %s, with the reason %q", s.Outcome, s.Final)
+}
+
+// checkContained checks that at most one host has the broken update.
+func (t *hostTrial) checkContained(ctx context.Context) error {
+	var broken []string
+	for _, h := range t.Hosts {
+		version, err := h.Run(ctx, "dpkg-query --show --showformat '${Version}' kv")
+		if err != nil {
+			return err
+		}
+		if version == t.kvVersion {
+			broken = append(broken, h.Name)
+		}
+	}
+	if len(broken) > 1 {
+		return fmt.Errorf("the broken update reached %v", broken)
+	}
+	return nil
+}
+
+// checkEnd checks the hosts after the last operation.
+func (t *hostTrial) checkEnd(ctx context.Context) error {
+	kv := t.KV()
+	if err := errors.Join(kv.AwaitHealthy(ctx), t.api.AwaitHealthy(ctx, "kv"), t.awaitMembers(ctx)); err != nil {
+		return err
+	}
+	installed := t.Each(ctx, fmt.Sprintf(`has=$(dpkg-query --show --showformat '${Package} ${Version} ' kv notes)
+		[ "$has" = 'kv %s notes %s ' ] || { echo "wrong versions: $has"; exit 1; }`, t.kvVersion, t.notesVersion))
+	var running error
+	if all := kv.Versions(ctx); slices.ContainsFunc(all, func(v string) bool { return v != t.kvVersion }) {
+		running = fmt.Errorf("kv runs %v, want %s", all, t.kvVersion)
+	}
+	return errors.Join(installed, running, t.CheckClean(ctx), t.checkReboots(1))
+}
+
+// awaitMembers waits until every member answers, and no host is in maintenance.
+func (t *hostTrial) awaitMembers(ctx context.Context) error {
+	return lab.Until(ctx, "all hosts to be in service", func() (bool, error) {
+		all, err := lab.AskHosts[[]model.Host](ctx, t.api, "/api/v3/hosts")
+		for _, h := range all {
+			if h.Offline || h.Maintenance != nil {
+				return false, fmt.Errorf("%s is offline (%t), or in maintenance (%+v)", h.Name, h.Offline, h.Maintenance)
+			}
+		}
+		return err == nil, err
+	})
+}
+
+// checkReboots checks that Theseus has rebooted no host twice, and none without need. A host with a need must have
+// booted at least so many times; a boot after a power cut can serve as its reboot.
+func (t *hostTrial) checkReboots(least int) (err error) {
+	for i, h := range t.Hosts {
+		reboots, due := h.Boots()-t.boots[i], t.update == needsReboot || slices.Contains(t.reboot, i)
+		if reboots > 1 || reboots > 0 && !due || due && reboots < least && h != t.poweredOff {
+			err = errors.Join(err, fmt.Errorf("%s was rebooted %d times", h.Name, reboots))
+		}
+	}
+	return err
+}
+
+// checkEvents checks the order of all that was done to kv and the hosts.
+func (t *hostTrial) checkEvents() error {
+	events, err := t.Events()
+	if err != nil {
+		return err
+	}
+	out, err := events.Out()
+	if t.update == harmless && len(out) > 0 {
+		err = errors.Join(err, fmt.Errorf("a harmless update took %v out", out))
+	}
+	for _, m := range t.maintenances {
+		err = errors.Join(err, t.checkMaintenance(events, m))
+	}
+	return errors.Join(err, t.checkHeldBack(events))
+}
+
+// checkMaintenance checks that the host was drained, and stopped if requested, for as long as the operator had it.
+func (t *hostTrial) checkMaintenance(events lab.Events, m maintenance) error {
+	h := t.Hosts[m.host]
+	drained, stopped, entered := false, false, false
+	for _, e := range events {
+		if e.Host != h.Name {
+			continue
+		}
+		switch e.Name {
+		case "drain":
+			drained = true
+		case "stop":
+			stopped = true
+		case "undrain":
+			drained, stopped = false, false
+		case "entered", "exiting":
+			entered = e.Name == "entered"
+		}
+		if entered && (!drained || m.stop && !stopped && h != t.poweredOff) {
+			return fmt.Errorf("%s was in maintenance with drained=%t and stopped=%t", h.Name, drained, stopped)
+		}
+	}
+	return nil
+}
+
+// checkHeldBack checks that a holder that waited at a gate did not go on to stop kv or to reboot while another
+// host was down, or while there was no quorum. At other moments the fault may come just after Theseus's check.
+func (t *hostTrial) checkHeldBack(events lab.Events) error {
+	barred := map[string]string{"drain": "stop", "preinst": "reboot", "postinst": "reboot"}[t.gate]
+	from := slices.IndexFunc(events, func(e lab.Event) bool { return e.Name == "fault" })
+	to := slices.IndexFunc(events, func(e lab.Event) bool { return e.Name == "healing" })
+	if from < 0 || to < 0 || t.fault != cutPower && t.fault != cutLink && t.fault != loseQuorum {
+		return nil
+	}
+	if hosts := events[from:to].Hosts(barred); len(hosts) > 0 {
+		return fmt.Errorf("%s on %s during the fault: %s %s", barred, hosts[0], t.fault, events[from].Host)
+	}
+	return nil
+}

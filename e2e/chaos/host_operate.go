@@ -1,0 +1,122 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+
+	"github.com/theseusd/theseus/e2e/lab"
+)
+
+// run starts the scenario's patch or reboot, and waits for its end.
+func (t *hostTrial) run(ctx context.Context, broken bool) (s lab.Status, err error) {
+	path, options := "/api/v3/hosts/patch", ""
+	if len(t.reboot) > 0 {
+		names := url.Values{}
+		for _, i := range t.reboot {
+			names.Add("host", hostName(i))
+		}
+		path = "/api/v3/hosts/reboot?" + names.Encode()
+	}
+	if broken {
+		options = `,"healthWait":"2s"`
+	} else if t.update == breaksKV {
+		options = `,"ignore":["unhealthy"]`
+	}
+	if err := t.start(ctx, path, fmt.Sprintf(`{"probation":%q%s}`, t.probation, options)); err != nil {
+		return s, err
+	}
+	t.begin()
+	err = lab.Until(ctx, "the run to end", func() (bool, error) {
+		sleep(ctx, 2*lab.LookEvery) // the hosts need the CPU
+		if s, err = t.status(ctx); err != nil {
+			return false, err
+		}
+		return s.Status == "failed" || s.Completed, fmt.Errorf("it is %s, waiting for %+v", s.Status, s.WaitingFor)
+	})
+	t.journal.note("the run is %s: %s", s.Status, s.Final)
+	return s, err
+}
+
+// start repeats a request until there is a new run. A request without an answer may have started it.
+func (t *hostTrial) start(ctx context.Context, path, options string) error {
+	var last *string // the first line of the previous run's transcript
+	return lab.Until(ctx, "the run to start", func() (bool, error) {
+		s, err := t.status(ctx)
+		if err != nil {
+			return false, err
+		}
+		first := append(s.Transcript, "")[0]
+		if last == nil {
+			last = &first
+		} else if first != *last {
+			return true, nil
+		}
+		status, err := t.post(ctx, t.Hosts[t.via], path, options)
+		if status != http.StatusAccepted {
+			sleep(ctx, 4*lab.LookEvery)
+		}
+		return status == http.StatusAccepted, err
+	})
+}
+
+// post sends a request. The error holds the answer, unless that is a success.
+func (t *hostTrial) post(ctx context.Context, h *lab.Host, path, body string) (int, error) {
+	status, answer, err := t.api.Send(ctx, h, "POST", path, body)
+	if err == nil && status >= http.StatusBadRequest {
+		err = fmt.Errorf("%d %.500s", status, answer)
+	}
+	t.journal.note("POST %s to %s (error: %v)", path, h.Name, err)
+	return status, err
+}
+
+// status returns the status of the last run, which is empty if there was none.
+func (t *hostTrial) status(ctx context.Context) (lab.Status, error) {
+	p, err := lab.AskHosts[struct{ Params lab.Status }](ctx, t.api, lab.StatusPath+"?consistent=true")
+	if errors.Is(err, lab.ErrNotFound) {
+		err = nil
+	}
+	return p.Params, err
+}
+
+// maintain enters a maintenance, keeps it for a while, and exits it. The events "entered" and "exiting" enclose the
+// time in which an operator would work on the host.
+func (t *hostTrial) maintain(ctx context.Context, m maintenance) error {
+	h := t.Hosts[m.host]
+	sleep(ctx, m.delay)
+	t.begin()
+	if err := t.theseus(ctx, "host", "maintenance", "enter", h.Name, "--reason", "chaos", fmt.Sprint("--stop=", m.stop)); err != nil {
+		return err
+	}
+	if err := t.AddEvent(h, "entered"); err != nil {
+		return err
+	}
+	if err := t.PassGate(ctx, h, "entered"); err != nil {
+		return err
+	}
+	sleep(ctx, m.hold)
+	return errors.Join(t.AddEvent(h, "exiting"), t.theseus(ctx, "host", "maintenance", "exit", h.Name))
+}
+
+// theseus runs the CLI. Its commands of maintenance wait for members and quorums themselves, so it must succeed.
+func (t *hostTrial) theseus(ctx context.Context, args ...string) error {
+	out, err := t.CLI(ctx, t.Hosts[t.via], t.password, args...).CombinedOutput()
+	t.journal.note("theseus %v (error: %v): %s", args, err, out)
+	if err != nil {
+		return fmt.Errorf("theseus %v: %w: %s", args, errors.Join(err, context.Cause(ctx)), out)
+	}
+	return nil
+}
+
+// reached returns the number of hosts that have reached a step of their turn.
+func reached(s lab.Status, step string) (n int) {
+	for _, node := range s.Nodes {
+		if slices.Contains(turnSteps[slices.Index(turnSteps, step):], node.Step) {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,102 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"os"
+	"time"
+
+	"github.com/theseusd/theseus/e2e/lab"
+)
+
+// runsPerSet limits the reuse of hosts, because kv never compacts its log.
+const runsPerSet = 25
+
+// rebootCommand is the command `reboot` of the hosts.
+const rebootCommand = "gate reboot; event reboot; systemctl reboot"
+
+// hostSet is a cluster of Debian hosts with kv, which consecutive runs share. Its zero value has no hosts.
+type hostSet struct {
+	*lab.Network
+	apt      *lab.Repository
+	api      *lab.HostAPI
+	password string
+	dir      string
+	runs     int
+
+	kvVersion, notesVersion string // the newest in apt
+}
+
+// boot creates the hosts, unless they exist.
+func (s *hostSet) boot(ctx context.Context, a *artifacts) error {
+	if s.Network != nil {
+		return nil
+	}
+	bin, binErr := a.builder.Binaries(ctx, v100)
+	root, rootErr := a.builder.HostRoot(ctx)
+	_, err := a.builder.KVProgram(ctx)
+	if err = errors.Join(binErr, rootErr, err); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, runTimeout)
+	defer cancel()
+	if s.dir, err = os.MkdirTemp(a.builder.Dir, "theseus-hosts-"); err != nil {
+		return err
+	}
+	if s.Network, err = lab.BootNetwork(ctx, s.dir, root, size); err != nil {
+		return err
+	}
+	if err := s.InstallEvents(ctx); err != nil {
+		return err
+	}
+	if s.password, err = s.SetUpTheseus(ctx, bin); err != nil {
+		return err
+	}
+	if s.api, err = s.API(s.password); err != nil {
+		return err
+	}
+	s.apt, s.kvVersion, s.notesVersion = s.NewRepository(), "1.0.0", "1.0.0"
+	if err := s.InstallKV(ctx, a.builder, s.apt); err != nil {
+		return err
+	}
+	if err := s.Each(ctx, `echo 'reboot: "`+rebootCommand+`"' > /etc/theseus/host.yaml`); err != nil {
+		return err
+	}
+	return s.api.AwaitHealthy(ctx, "kv")
+}
+
+// close discards the hosts, if there are any.
+func (s *hostSet) close() error {
+	if s.Network == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
+	defer cancel()
+	err := errors.Join(s.Close(ctx), os.RemoveAll(s.dir))
+	*s = hostSet{}
+	return err
+}
+
+// publish offers an update. Each has a new version of notes.
+func (s *hostSet) publish(ctx context.Context, a *artifacts, u update, version string) error {
+	s.notesVersion = version
+	if u == harmless {
+		return s.apt.Publish(ctx, lab.NotesDeb(version, "gate postinst"))
+	}
+	s.kvVersion = version
+	kv, err := a.builder.KVDeb(ctx, version, map[update]string{breaksKV: "exits"}[u], map[update]string{needsReboot: lab.NeedsReboot}[u])
+	if err != nil {
+		return err
+	}
+	return s.apt.Publish(ctx, kv, lab.NotesDeb(version, ""))
+}
+
+// named returns the host with that name, or nil.
+func (s *hostSet) named(name string) *lab.Host {
+	for _, h := range s.Hosts {
+		if h.Name == name {
+			return h
+		}
+	}
+	return nil
+}
