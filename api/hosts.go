@@ -20,6 +20,7 @@ type hosts interface {
 	Maintenance(name string) (model.Maintenance, error)
 	Enter(ctx context.Context, name string, q model.MaintenanceRequest, by string) error
 	Exit(ctx context.Context, name string) error
+	Withdraw(ctx context.Context, name, id string) error
 
 	Schedule() (model.PatchScheduleStatus, error)
 	SetSchedule(ctx context.Context, schedule model.PatchSchedule, by string) error
@@ -42,7 +43,7 @@ func (a *API) routeHosts() {
 	r.Delete(hosts+"/schedule", a.write(operator, h.removeSchedule))
 	r.Get(hosts+"/{name}/maintenance", a.read(viewer, h.maintenance))
 	r.Put(hosts+"/{name}/maintenance", a.write(operator, a.gate.reread(h.enter)).WithBody())
-	r.Delete(hosts+"/{name}/maintenance", a.write(operator, a.gate.reread(h.exit)))
+	r.Delete(hosts+"/{name}/maintenance", a.write(operator, a.gate.reread(h.exit)).Asks("withdraw"))
 	r.Post(hosts+"/{name}/give-up", a.write(operator, h.giveUp))
 }
 
@@ -118,6 +119,9 @@ func (a *hostRoutes) enter(h http.Header, r *http.Request) (int, any, error) {
 }
 
 func (a *hostRoutes) exit(_ http.Header, r *http.Request) (int, any, error) {
+	if ids := rest.QueryValues(r, "withdraw"); len(ids) > 0 { // an empty ID must not mean any maintenance
+		return http.StatusOK, rest.Empty{}, a.hosts.Withdraw(r.Context(), r.PathValue("name"), ids[0])
+	}
 	return http.StatusOK, rest.Empty{}, a.hosts.Exit(r.Context(), r.PathValue("name"))
 }
 

@@ -89,6 +89,10 @@ func (h *fakeHosts) Enter(_ context.Context, name string, q model.MaintenanceReq
 
 func (h *fakeHosts) Exit(_ context.Context, name string) error { return h.ask("exit %s", name) }
 
+func (h *fakeHosts) Withdraw(_ context.Context, name, id string) error {
+	return h.ask("withdraw %q of %s", id, name)
+}
+
 func (h *fakeHosts) Schedule() (model.PatchScheduleStatus, error) {
 	return model.PatchScheduleStatus{PatchSchedule: model.PatchSchedule{Window: "Sun 02:00-05:00", Security: true}, By: "admin", Since: sampleTime, Next: sampleTime,
 		Last: &model.PatchAttempt{At: sampleTime, Closes: sampleTime, Upgrade: "u1", Refusal: "n2 is not enabled"}}, h.err
@@ -119,6 +123,8 @@ var hostRequests = []struct {
 	{"POST", "/reboot?host=n1&host=n2&if-needed=true&dry-run=true", "", 200, `plan reboot of ["n1" "n2"], security false, reboot if-needed with ""`, `"ok":true`},
 	{"PUT", "/n1/maintenance", `{"reason":"new disk","stop":true,"exclude":["n3"],"ignore-quorum":true}`, 200, "enter n1 {Reason:new disk Stop:true Exclude:[n3] IgnoreQuorum:true} by admin", `"Step":"entering"`},
 	{"DELETE", "/n1/maintenance", "", 200, "exit n1", "{}"},
+	{"DELETE", "/n1/maintenance?withdraw=x", "", 200, `withdraw "x" of n1`, "{}"},
+	{"DELETE", "/n1/maintenance?withdraw=", "", 200, `withdraw "" of n1`, "{}"},
 	{"DELETE", "/schedule/maintenance", "", 200, "exit schedule", "{}"}, // a host may have the name of a route
 	{"POST", "/n1/give-up", "", 200, "give up n1 by admin", "{}"},
 	{"PUT", "/schedule", `{"window":"Sun 02:00-05:00","security":true}`, 200, "schedule {Window:Sun 02:00-05:00 Security:true} by admin", `"next":`},

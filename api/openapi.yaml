@@ -2414,8 +2414,8 @@ paths:
         default: {$ref: "#/components/responses/error"}
     put:
       operationId: enterMaintenance
-      summary: Begin a host's maintenance, unless it has begun. The host may go once Step is entered.
-      description: 409 during a run or another host's maintenance.
+      summary: Begin a host's maintenance, unless this user has begun it for the same reason. The host may go once Step is entered.
+      description: 409 during a run, or a maintenance with another host, owner or reason.
       requestBody:
         required: true
         content:
@@ -2426,6 +2426,8 @@ paths:
     delete:
       operationId: exitMaintenance
       summary: Ask a host to end its maintenance, if it has one. The maintenance lasts until the host is healthy.
+      parameters:
+        - {name: withdraw, in: query, schema: {type: string}, description: "delete only the maintenance with this ID, and only while its Step is entering; otherwise 409"}
       responses:
         "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/error"}

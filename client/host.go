@@ -72,8 +72,8 @@ func (c *Client) GiveUpHost(ctx context.Context, name string) error {
 	return err
 }
 
-// EnterMaintenance begins a host's maintenance, and may be repeated. The host may go once Step is
-// [model.MaintenanceEntered]. The status 409 names something to wait for.
+// EnterMaintenance begins a host's maintenance, and may be repeated with the same user and reason. The host may go
+// once Step is [model.MaintenanceEntered]. The status 409 names something to wait for.
 func (c *Client) EnterMaintenance(ctx context.Context, name string, q model.MaintenanceRequest) (m model.Maintenance, err error) {
 	_, err = c.Write(ctx, http.MethodPut, Path("hosts", name, "maintenance"), q, &m)
 	return m, err
@@ -88,6 +88,12 @@ func (c *Client) Maintenance(ctx context.Context, name string) (m model.Maintena
 // ExitMaintenance asks a host to end its maintenance, and may be repeated. The maintenance lasts until the host is healthy.
 func (c *Client) ExitMaintenance(ctx context.Context, name string) error {
 	_, err := c.Write(ctx, http.MethodDelete, Path("hosts", name, "maintenance"), nil, nil)
+	return err
+}
+
+// WithdrawMaintenance deletes the maintenance with this ID while it is still entering. Otherwise the status is 409.
+func (c *Client) WithdrawMaintenance(ctx context.Context, name, id string) error {
+	_, err := c.do(ctx, request{method: http.MethodDelete, path: Path("hosts", name, "maintenance"), query: url.Values{"withdraw": {id}}, within: writeTimeout})
 	return err
 }
 

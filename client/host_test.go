@@ -93,6 +93,7 @@ func TestHostMethods_RequestAndRefusal(t *testing.T) {
 		{errorOf(c.Maintenance(ctx, "n1")), "GET hosts/n1/maintenance?consistent=true"},
 		{c.ExitMaintenance(ctx, "n1"), "DELETE hosts/n1/maintenance"},
 		{c.ExitMaintenance(ctx, "schedule?"), "DELETE hosts/schedule%3F/maintenance"},
+		{c.WithdrawMaintenance(ctx, "n1", "m"), "DELETE hosts/n1/maintenance?withdraw=m"},
 		{c.GiveUpHost(ctx, "n/1"), "POST hosts/n%2F1/give-up"},
 		{errorOf(c.PatchSchedule(ctx)), "GET hosts/schedule"},
 		{errorOf(c.SetPatchSchedule(ctx, model.PatchSchedule{Window: "02:00-05:00"})), `PUT hosts/schedule {"window":"02:00-05:00"}`},

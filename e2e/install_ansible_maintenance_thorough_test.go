@@ -72,7 +72,8 @@ func TestAnsible_Maintenance(t *testing.T) {
 	fails("there is no host", example, "-e", "theseus_maintenance_host=n9")
 
 	const halfway = "n1 entered\nn2 entered\n"
-	first := play(example, "-e", `{theseus_maintenance_reason: "Ann's new disk; bay 2"}`)
+	const reason = `{theseus_maintenance_reason: "Ann's new disk; bay 2"}`
+	first := play(example, "-e", reason)
 	check(t, first.Start())
 	check(t, lab.Until(testContext(t), "the play to work on n2", func() (bool, error) { return strings.Contains(worked(), "n2"), nil }))
 	check(t, first.Cancel())
@@ -80,11 +81,12 @@ func TestAnsible_Maintenance(t *testing.T) {
 	check(t, os.Remove(filepath.Join(dir, "hold-n2")))
 
 	fails("n2 is in maintenance by admin", example, "-e", "theseus_maintenance_wait=1s")
+	fails("n2 is in maintenance by admin", example, "-e", "theseus_maintenance_wait=1s", "--limit", "n2") // it has another reason
 	if got, want := inMaintenance(), []string{"n2 entered by admin: Ann's new disk; bay 2"}; !slices.Equal(got, want) || worked() != halfway {
 		t.Fatalf("in maintenance: %q, want %q; the plays have worked on %q, want %q", got, want, worked(), halfway)
 	}
 
-	if out, err := play(example, "--limit", "n2,n3").CombinedOutput(); err != nil {
+	if out, err := play(example, "-e", reason, "--limit", "n2,n3").CombinedOutput(); err != nil {
 		t.Fatalf("the rest of the play: %v\n%s", err, out)
 	}
 	if got, want := inMaintenance(), halfway+"n2 entered\nn3 entered\n"; len(got) > 0 || worked() != want {

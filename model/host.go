@@ -159,6 +159,11 @@ type Maintenance struct {
 	IgnoreQuorum bool     `json:",omitempty"`
 }
 
+// Repeats reports whether m has the host, the owner and the reason of an earlier maintenance.
+func (m Maintenance) Repeats(earlier Maintenance) bool {
+	return m.Member == earlier.Member && m.By == earlier.By && m.Reason == earlier.Reason
+}
+
 // MaintenanceRequest is the body of a request to enter a maintenance.
 type MaintenanceRequest struct {
 	Reason       string   `json:"reason"`

@@ -28,8 +28,9 @@ func maintenanceEnterCommand(a *cli.App) *cobra.Command {
 	c.Long = c.Short + `.
 
 The host then counts as out for every run and every other maintenance, also through reboots, until
-theseus host maintenance exit. The command can be repeated. If the host may not go by the end of
---wait, the command withdraws its request and exits with 6.`
+theseus host maintenance exit. The same user can repeat the command with the same reason; any other
+request waits. If the host may not go by the end of --wait, the command withdraws its request and
+exits with 6.`
 	var q model.MaintenanceRequest
 	var ignore string
 	c.Flags().StringVar(&q.Reason, "reason", "", "why the host is out; others see it")
@@ -51,41 +52,66 @@ theseus host maintenance exit. The command can be repeated. If the host may not 
 	return c
 }
 
+// maintenanceEntry is the request of one `maintenance enter`.
+type maintenanceEntry struct {
+	api     *client.Client
+	name    string
+	request model.MaintenanceRequest
+	id      string // of its maintenance, once that is on record
+	unsure  bool   // the last answer did not tell whether it is on record
+}
+
+// poll sends the request until it is on record. It returns why the host may not go yet.
+func (e *maintenanceEntry) poll(ctx context.Context) (why string, err error) {
+	var m model.Maintenance
+	if e.id == "" {
+		m, err = e.api.EnterMaintenance(ctx, e.name, e.request)
+		e.id, e.unsure = m.ID, errors.Is(err, context.Canceled) || unanswered(err)
+	} else if m, err = e.api.Maintenance(ctx, e.name); cli.Answered("", http.StatusNotFound)(err) || err == nil && (m.ID != e.id || m.Step == model.MaintenanceExiting) {
+		err = model.Problemf(model.Refused, "another command has ended this maintenance of %s: see `theseus host list`", e.name)
+	}
+	if err != nil || m.Step == model.MaintenanceEntered {
+		return "", err
+	}
+	return cmp.Or(m.Why, e.name+" has not finished its checks, its drain and its hand-overs"), nil
+}
+
 func enterMaintenance(ctx context.Context, a *cli.App, api *client.Client, name string, q model.MaintenanceRequest, wait time.Duration) error {
-	var m model.Maintenance // as last seen
-	why, err := awaitHost(ctx, a, wait, func() (string, error) {
-		ask := func() (model.Maintenance, error) { return api.EnterMaintenance(ctx, name, q) }
-		if m.ID != "" {
-			ask = func() (model.Maintenance, error) { return api.Maintenance(ctx, name) }
-		}
-		now, err := ask()
-		switch {
-		case m.ID != "" && (cli.Answered("", http.StatusNotFound)(err) || err == nil && now.Step == model.MaintenanceExiting):
-			return "", model.Problemf(model.Refused, "another operator has ended the maintenance of %s", name)
-		case err != nil:
-			return "", err
-		}
-		if m = now; m.Step == model.MaintenanceEntered {
-			return "", nil
-		}
-		return cmp.Or(m.Why, name+" has not finished its checks, its drain and its hand-overs"), nil
-	})
+	const entered = "%s is in maintenance, and may go; end that with: theseus host maintenance exit %[1]s"
+	e := maintenanceEntry{api: api, name: name, request: q}
+	why, err := awaitHost(ctx, a, wait, func() (string, error) { return e.poll(ctx) })
 	switch {
 	case err == nil && why == "":
-		return a.Tell(nil, "%s is in maintenance, and may go; end that with: theseus host maintenance exit %[1]s", name)
+		return a.Tell(nil, entered, name)
 	case err == nil:
 		err = model.Problemf(model.Conflict, "%s may not go after %s: %s", name, wait, why)
-	case !errors.Is(err, context.Canceled):
+	case !errors.Is(err, context.Canceled) && !unanswered(err):
 		return err
 	}
-	if m.Step != model.MaintenanceEntering {
+	remains := func(cause string) error {
+		a.Tell(nil, "%s: if `theseus host list` shows it, run `theseus host maintenance exit %s`", cause, name)
 		return err
 	}
-	if failed := api.ExitMaintenance(context.WithoutCancel(ctx), name); failed != nil {
-		return fmt.Errorf("%w; its request could not be withdrawn (%v): run `theseus host maintenance exit %s`", err, failed, name)
+	if e.unsure {
+		return remains("the request got no answer, and may be on record")
+	} else if e.id == "" {
+		return err
 	}
-	a.Tell(nil, "withdrew the request: %s is not in maintenance", name)
-	return err
+	last := context.WithoutCancel(ctx)
+	failed := api.WithdrawMaintenance(last, name, e.id)
+	if failed == nil {
+		a.Tell(nil, "withdrew the request for the maintenance of %s", name)
+		return err
+	}
+	switch why, seen := e.poll(last); {
+	case seen == nil && why == "": // it has entered meanwhile
+		a.Tell(nil, entered, name)
+		return ctx.Err()
+	case seen != nil && cli.Answered("", http.StatusConflict)(failed):
+		a.Tell(nil, "withdrew nothing: %v", seen)
+		return err
+	}
+	return remains(fmt.Sprintf("the withdrawal of the request is not confirmed (%v)", failed))
 }
 
 func maintenanceExitCommand(a *cli.App) *cobra.Command {
@@ -102,18 +128,22 @@ maintenance then ends by itself once the host is healthy.`
 }
 
 func exitMaintenance(ctx context.Context, a *cli.App, api *client.Client, name string, wait time.Duration) error {
-	asked := false
+	asked, result := false, name+" is not in maintenance now"
 	why, err := awaitHost(ctx, a, wait, func() (string, error) {
-		if !asked {
+		if !asked { // only once, because a waiting request may begin the next maintenance at any time
 			if err := api.ExitMaintenance(ctx, name); err != nil {
 				return "", err
 			}
+			asked = true
 		}
 		m, err := api.Maintenance(ctx, name)
-		if cli.Answered("", http.StatusNotFound)(err) {
+		switch {
+		case cli.Answered("", http.StatusNotFound)(err):
+			return "", nil
+		case err == nil && m.Step != model.MaintenanceExiting:
+			result = fmt.Sprintf("the maintenance of %s has ended, and %s has begun another (%q)", name, m.By, m.Reason)
 			return "", nil
 		}
-		asked = asked || m.Step == model.MaintenanceExiting
 		return cmp.Or(m.Why, name+" has not reported its health, and may be down"), err
 	})
 	if asked && errors.Is(err, context.Canceled) {
@@ -122,7 +152,14 @@ func exitMaintenance(ctx context.Context, a *cli.App, api *client.Client, name s
 	if err == nil && why != "" {
 		err = model.Problemf(model.Conflict, "%s is still in maintenance after %s: %s; it ends when the host is healthy, or with `theseus host give-up %[1]s`", name, wait, why)
 	}
-	return a.Tell(err, "%s is not in maintenance now", name)
+	return a.Tell(err, "%s", result)
+}
+
+// unanswered reports whether a member was unreachable or unavailable. It may have applied the request.
+func unanswered(err error) bool {
+	var silent *client.Unreachable
+	var untrusted *tls.CertificateVerificationError
+	return errors.As(err, &silent) && !errors.As(err, &untrusted) || cli.Answered("", http.StatusServiceUnavailable)(err)
 }
 
 // awaitHost calls try until that has no reason to wait, and returns the last reason after limit. A conflict
@@ -131,10 +168,8 @@ func awaitHost(ctx context.Context, a *cli.App, limit time.Duration, try func() 
 	told := ""
 	for began := time.Now(); ; {
 		why, err := try()
-		var silent *client.Unreachable
-		var untrusted *tls.CertificateVerificationError
 		over := time.Since(began) >= limit
-		if cli.Answered("", http.StatusConflict)(err) || !over && (errors.As(err, &silent) && !errors.As(err, &untrusted) || cli.Answered("", http.StatusServiceUnavailable)(err)) {
+		if cli.Answered("", http.StatusConflict)(err) || !over && unanswered(err) {
 			why, err = err.Error(), nil
 		}
 		if err != nil || why == "" || over {

@@ -4,8 +4,8 @@
 #   ansible-playbook -i inventory.yml maintenance.yml -e '{work: "fstrim --all"}'
 #
 # If the play fails or is killed, its host stays in maintenance, and no play or run can take another one. Finish
-# that host with `--limit HOST`, or release it with `theseus host maintenance exit HOST`. A play does continue the
-# maintenance of the same host, whoever began it, so do not run two plays at once.
+# that host with `--limit HOST`, or release it with `theseus host maintenance exit HOST`. A play continues only a
+# maintenance with its own user and reason, and waits for any other. So do not run the same play twice at once.
 - name: Run a command on one host at a time
   hosts: theseus
   serial: 1

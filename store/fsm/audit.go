@@ -259,7 +259,7 @@ var audited = sync.OnceValue(func() map[Op]auditedOp {
 		OpHostsStart:       in(model.AuditUpgrade, func(c HostsStart) string { return c.Note }),
 		OpHostGiveUp:       in(model.AuditUpgrade, func(c HostRef) string { return c.Note }),
 		OpMaintenanceEnter: in(model.AuditUpgrade, func(c MaintenanceEnter) string { return c.Note }),
-		OpMaintenanceExit:  in(model.AuditUpgrade, func(c HostRef) string { return c.Note }),
+		OpMaintenanceExit:  in(model.AuditUpgrade, func(c MaintenanceExit) string { return c.Note }),
 		OpPatchSchedule:    in(model.AuditUpgrade, describePatchSchedule),
 
 		OpBackupSchedule:   in(model.AuditAdmin, wordsOfBackupSchedule),

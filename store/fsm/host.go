@@ -41,14 +41,13 @@ type HostRef struct {
 }
 
 func hostOps() map[Op]op {
-	ref := HostRef{Member: "sample"}
 	all := map[Op]op{
 		OpHostsStart:       with(startHosts, HostsStart{}),
 		OpHostWork:         with(noteHostWork, HostWork{ID: "sample"}),
-		OpHostGiveUp:       with(giveUpHost, ref),
+		OpHostGiveUp:       with(giveUpHost, HostRef{Member: "sample"}),
 		OpMaintenanceEnter: with(enterMaintenance, MaintenanceEnter{}),
 		OpMaintenanceStep:  with(stepMaintenance, MaintenanceStep{ID: "sample"}),
-		OpMaintenanceExit:  with(exitMaintenance, ref),
+		OpMaintenanceExit:  with(exitMaintenance, MaintenanceExit{Member: "sample"}),
 		OpPatchSchedule:    with(schedulePatches, PatchSchedule{}),
 		OpPatchAttempt:     with(notePatchAttempt, PatchAttempt{}),
 	}

@@ -124,7 +124,7 @@ func TestMaintenance_Steps(t *testing.T) {
 	entered := MaintenanceStep{ID: "m", Member: "n1", From: model.MaintenanceEntering, To: model.MaintenanceEntered}
 	c.answers(ErrNotFound, OpMaintenanceEnter, maintenanceOf("n9"))
 	c.must(OpMaintenanceEnter, maintenanceOf("n1"))
-	c.must(OpMaintenanceExit, HostRef{Member: "n1"})
+	c.must(OpMaintenanceExit, MaintenanceExit{Member: "n1"})
 	c.wantMaintenance("")
 	c.answers(ErrConflict, OpMaintenanceStep, entered)
 
@@ -134,11 +134,12 @@ func TestMaintenance_Steps(t *testing.T) {
 	c.answers(ErrConflict, OpMaintenanceStep, MaintenanceStep{ID: "m", Member: "n2", From: model.MaintenanceEntering})
 	c.must(OpMaintenanceStep, entered)
 	c.answers(ErrConflict, OpMaintenanceEnter, maintenanceOf("n1"))
-	c.answers(ErrConflict, OpMaintenanceExit, HostRef{Member: "n2"})
-	c.must(OpMaintenanceExit, HostRef{Member: "n1"})
+	c.answers(ErrConflict, OpMaintenanceExit, MaintenanceExit{Member: "n2"})
+	c.must(OpMaintenanceExit, MaintenanceExit{Member: "n1"})
 	c.wantMaintenance(model.MaintenanceExiting)
 	c.answers(ErrConflict, OpMaintenanceStep, entered)
 	c.answers(ErrConflict, OpMaintenanceEnter, maintenanceOf("n2"))
+	c.answers(ErrConflict, OpMaintenanceEnter, MaintenanceEnter{Maintenance: model.Maintenance{ID: "other", Member: "n1", By: "bob"}})
 	c.must(OpMaintenanceEnter, maintenanceOf("n1"))
 
 	c.must(OpMemberRemove, MemberRemove{ID: "n2"})

@@ -12,8 +12,8 @@ const (
 	OpMaintenanceExit  Op = "maintenance.exit"
 )
 
-// MaintenanceEnter begins a maintenance. It replaces an earlier maintenance of the same host that is still
-// exiting.
+// MaintenanceEnter begins a maintenance. It replaces an earlier one only if that is still exiting, and has
+// the same host, owner and reason.
 type MaintenanceEnter struct {
 	Maintenance model.Maintenance `json:"maintenance"`
 	Note        string            `json:"note"`
@@ -26,6 +26,14 @@ type MaintenanceStep struct {
 	From   model.MaintenanceStep `json:"from"`
 	To     model.MaintenanceStep `json:"to"` // "" ends the maintenance
 	Why    string                `json:"why,omitempty"`
+}
+
+// MaintenanceExit ends a host's maintenance.
+type MaintenanceExit struct {
+	Member string `json:"member"`
+	// Withdraw, if set, restricts the command to the maintenance with this ID, while that is still entering.
+	Withdraw string `json:"withdraw,omitempty"`
+	Note     string `json:"note"`
 }
 
 var keyMaintenance = []byte("maintenance")
@@ -66,7 +74,7 @@ func enterMaintenance(e entry, c MaintenanceEnter) error {
 	}
 	if old, err := NewView(e.tx).Maintenance(); err != nil {
 		return err
-	} else if old != nil && (old.Member != m.Member || old.Step != model.MaintenanceExiting) {
+	} else if old != nil && (!m.Repeats(*old) || old.Step != model.MaintenanceExiting) {
 		return ErrConflict
 	}
 	m.Since, m.Step, m.Why = e.at, model.MaintenanceEntering, ""
@@ -89,12 +97,14 @@ func stepMaintenance(e entry, c MaintenanceStep) error {
 
 // exitMaintenance tells a host to exit its maintenance. A maintenance that is still entering is deleted at
 // once, without waiting for the host.
-func exitMaintenance(e entry, c HostRef) error {
+func exitMaintenance(e entry, c MaintenanceExit) error {
 	m, err := NewView(e.tx).Maintenance()
 	switch {
 	case err != nil:
 		return err
 	case m == nil || m.Member != c.Member || m.Step == model.MaintenanceExiting:
+		return ErrConflict
+	case c.Withdraw != "" && (m.ID != c.Withdraw || m.Step != model.MaintenanceEntering):
 		return ErrConflict
 	case m.Step == model.MaintenanceEntering:
 		return e.drop(bucketRecords, keyMaintenance)

@@ -27,7 +27,7 @@ func scenarioHosts(int) []fsm.Command {
 		maintenance(model.MaintenanceEntering, model.MaintenanceEntered),
 		fsm.New(fsm.OpPatchSchedule, fsm.PatchSchedule{Schedule: &model.PatchSchedule{Window: "02:00-05:00"}, By: "admin"}),
 		fsm.New(fsm.OpPatchAttempt, fsm.PatchAttempt{Attempt: model.PatchAttempt{Closes: closes, Refusal: "drill"}}),
-		fsm.New(fsm.OpMaintenanceExit, fsm.HostRef{Member: "n2"}),
+		fsm.New(fsm.OpMaintenanceExit, fsm.MaintenanceExit{Member: "n2"}),
 		maintenance(model.MaintenanceExiting, ""),
 
 		fsm.New(fsm.OpHostsStart, fsm.HostsStart{Upgrade: staged(patch, model.HostRun{Patch: true, Reboot: model.RebootIfNeeded}), Closes: closes, Note: "started"}),

@@ -31,7 +31,7 @@ func TestMaintenance_EnterAndExit(t *testing.T) {
 		w.enter("n3", true)
 		w.expectMaintenance(model.MaintenanceEntered, "")
 		w.host("n3").sick = true
-		w.must(fsm.OpMaintenanceExit, fsm.HostRef{Member: "n3"})
+		w.must(fsm.OpMaintenanceExit, fsm.MaintenanceExit{Member: "n3"})
 		w.expectMaintenance(model.MaintenanceExiting, "db is not healthy")
 		w.host("n3").sick = false
 		w.until(func() bool { return w.picture.Maintenance == nil })

@@ -193,18 +193,55 @@ func TestEnter_Repeated(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
 		ctx := t.Context()
 		c.ok(c.Enter(ctx, "n1", newDisk, "eve"))
-		c.ok(c.Enter(ctx, "n1", newDisk, "bob"))
+		c.ok(c.Enter(ctx, "n1", newDisk, "eve"))
 		c.ok(c.Exit(ctx, "n2"))
 		if m, err := c.Maintenance("n1"); err != nil || m.By != "eve" {
 			t.Errorf("got %+v, %v", m, err)
 		}
-		c.refused(c.Enter(ctx, "n1", model.MaintenanceRequest{Reason: "x", Stop: true}, "eve"), model.Refused, "does not stop the services")
-		c.refused(c.Enter(ctx, "n1", model.MaintenanceRequest{Reason: "x", Exclude: []string{"n3"}}, "eve"), model.Refused, "other values of --exclude or --ignore")
+		c.refused(c.Enter(ctx, "n1", model.MaintenanceRequest{Reason: newDisk.Reason, Stop: true}, "eve"), model.Refused, "does not stop the services")
+		c.refused(c.Enter(ctx, "n1", model.MaintenanceRequest{Reason: newDisk.Reason, Exclude: []string{"n3"}}, "eve"), model.Refused, "other values of --exclude or --ignore")
 		c.refused(c.Enter(ctx, "n2", newDisk, "eve"), model.Conflict, "`theseus host maintenance exit n1` ends it")
 		c.refused(c.Start(ctx, patch, nil, "eve"), model.Conflict, "n1 is in maintenance by eve")
 		c.ok(c.Exit(ctx, "n1"))
 		c.ok(c.Exit(ctx, "n1"))
 		c.ok(c.Enter(ctx, "n2", newDisk, "eve"))
+	})
+}
+
+func TestEnter_OtherOwnerOrReason(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		ctx := t.Context()
+		wantWait := func() {
+			t.Helper()
+			c.refused(c.Enter(ctx, "n1", newDisk, "bob"), model.Conflict, "n1 is in maintenance by eve")
+			c.refused(c.Enter(ctx, "n1", model.MaintenanceRequest{Reason: "a fan"}, "eve"), model.Conflict, newDisk.Reason)
+		}
+		c.ok(c.Enter(ctx, "n1", newDisk, "eve"))
+		wantWait()
+		c.must(fsm.OpMaintenanceStep, fsm.MaintenanceStep{ID: c.picture().Maintenance.ID, Member: "1", From: model.MaintenanceEntering, To: model.MaintenanceEntered})
+		wantWait()
+		c.ok(c.Exit(ctx, "n1"))
+		wantWait()
+		c.ok(c.Enter(ctx, "n1", newDisk, "eve"))
+	})
+}
+
+func TestWithdraw_OnlyOwnRequest(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		ctx := t.Context()
+		c.ok(c.Enter(ctx, "n1", newDisk, "eve"))
+		eves := c.picture().Maintenance.ID
+		c.refused(c.Withdraw(ctx, "n1", ""), model.Malformed, "ID")
+		c.ok(c.Withdraw(ctx, "n1", eves))
+
+		c.ok(c.Enter(ctx, "n1", newDisk, "bob"))
+		bobs := c.picture().Maintenance.ID
+		c.refused(c.Withdraw(ctx, "n1", eves), model.Conflict, "not entering")
+		c.must(fsm.OpMaintenanceStep, fsm.MaintenanceStep{ID: bobs, Member: "1", From: model.MaintenanceEntering, To: model.MaintenanceEntered})
+		c.refused(c.Withdraw(ctx, "n1", bobs), model.Conflict, "not entering")
+		if m := c.picture().Maintenance; m.Step != model.MaintenanceEntered {
+			t.Errorf("got %+v", m)
+		}
 	})
 }
 

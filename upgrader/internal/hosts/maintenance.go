@@ -32,8 +32,9 @@ func (s *Service) Maintenance(name string) (model.Maintenance, error) {
 	return *p.Maintenance, nil
 }
 
-// Enter begins a host's maintenance, unless it has already begun. The operator may work on the host once the
-// step is model.MaintenanceEntered. An error of the kind Conflict names something to wait for.
+// Enter begins a host's maintenance, unless the same operator has already begun it for the same reason. The
+// operator may work on the host once the step is model.MaintenanceEntered. An error of the kind Conflict names
+// something to wait for.
 func (s *Service) Enter(ctx context.Context, name string, q model.MaintenanceRequest, by string) error {
 	if q.Reason = strings.TrimSpace(q.Reason); q.Reason == "" || len(q.Reason) > reasonLimit || strings.ContainsFunc(q.Reason, unicode.IsControl) {
 		return model.Problemf(model.Malformed, "reason: give one line of up to %d bytes, which tells others why the host is out", reasonLimit)
@@ -46,9 +47,10 @@ func (s *Service) Enter(ctx context.Context, name string, q model.MaintenanceReq
 	if err != nil {
 		return err
 	}
+	wanted := model.Maintenance{ID: fsm.New(fsm.OpMaintenanceEnter, nil).ID, Member: m.ID, By: by, Reason: q.Reason, Stop: q.Stop, Exclude: exclude, IgnoreQuorum: q.IgnoreQuorum}
 	switch old := p.Maintenance; {
-	case old == nil, old.Member == m.ID && old.Step == model.MaintenanceExiting:
-	case old.Member != m.ID:
+	case old == nil, wanted.Repeats(*old) && old.Step == model.MaintenanceExiting:
+	case !wanted.Repeats(*old):
 		return report.RefuseInMaintenance(p)
 	case q.Stop && !old.Stop:
 		return model.Problemf(model.Refused, "%s; that maintenance does not stop the services: end it first, or leave out --stop", report.MaintenanceText(p))
@@ -60,8 +62,7 @@ func (s *Service) Enter(ctx context.Context, name string, q model.MaintenanceReq
 	if err := s.refuseDuringRun(p); err != nil {
 		return err
 	}
-	err = s.ledger().Propose(ctx, fsm.OpMaintenanceEnter, fsm.MaintenanceEnter{Note: fmt.Sprintf("began the maintenance of %s: %q", m.Name, q.Reason),
-		Maintenance: model.Maintenance{ID: fsm.New(fsm.OpMaintenanceEnter, nil).ID, Member: m.ID, By: by, Reason: q.Reason, Stop: q.Stop, Exclude: exclude, IgnoreQuorum: q.IgnoreQuorum}})
+	err = s.ledger().Propose(ctx, fsm.OpMaintenanceEnter, fsm.MaintenanceEnter{Maintenance: wanted, Note: fmt.Sprintf("began the maintenance of %s: %q", m.Name, q.Reason)})
 	if errors.Is(err, fsm.ErrConflict) {
 		return model.Problemf(model.Conflict, "a run or another maintenance has begun meanwhile: see `theseus host list`, and try again")
 	}
@@ -90,7 +91,24 @@ func (s *Service) Exit(ctx context.Context, name string) error {
 	if err != nil || p.Maintenance == nil || p.Maintenance.Member != m.ID || p.Maintenance.Step == model.MaintenanceExiting {
 		return err
 	}
-	return ledger.IgnoreConflict(s.ledger().Propose(ctx, fsm.OpMaintenanceExit, fsm.HostRef{Member: m.ID, Note: "asked " + m.Name + " to end its maintenance"}))
+	return ledger.IgnoreConflict(s.ledger().Propose(ctx, fsm.OpMaintenanceExit, fsm.MaintenanceExit{Member: m.ID, Note: "asked " + m.Name + " to end its maintenance"}))
+}
+
+// Withdraw deletes the maintenance with this ID while it is still entering. Otherwise it changes nothing, and
+// the error is of the kind Conflict.
+func (s *Service) Withdraw(ctx context.Context, name, id string) error {
+	if id == "" {
+		return model.Problemf(model.Malformed, "withdraw: give the ID of the maintenance")
+	}
+	_, m, err := s.lookAt(name)
+	if err != nil {
+		return err
+	}
+	err = s.ledger().Propose(ctx, fsm.OpMaintenanceExit, fsm.MaintenanceExit{Member: m.ID, Withdraw: id, Note: "withdrew the request for the maintenance of " + m.Name})
+	if errors.Is(err, fsm.ErrConflict) {
+		return model.Problemf(model.Conflict, "%s is not entering a maintenance with that ID: see `theseus host list`", m.Name)
+	}
+	return err
 }
 
 // GiveUp ends a host's turn or maintenance without waiting for the host. Giving up a turn fails the run.

@@ -1,7 +1,7 @@
 # The member's name, as `theseus host list` shows it. Unless it was set, that is the machine's hostname.
 theseus_maintenance_host: "{{ ansible_facts.nodename | default(inventory_hostname) }}"
 
-# Why the host is out. Others see it.
+# Why the host is out. Others see it. To finish a host after a failure, run the play with the same reason.
 theseus_maintenance_reason: "Ansible: {{ ansible_play_name }}"
 
 # Whether to stop the host's services too. The exit starts them.

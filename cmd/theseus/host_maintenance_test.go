@@ -1,0 +1,40 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/model"
+)
+
+// Without a time to wait, the withdrawal follows the first answer.
+func TestEnterMaintenance_AtEndOfWait(t *testing.T) {
+	const (
+		path     = " /hosts/n1/maintenance"
+		entering = "PUT" + path + ` 200 {"ID":"m","Step":"entering"}`
+		tooLate  = "DELETE" + path + `?withdraw=m 409 {"Messages":["not entering"],"Code":409}`
+		then     = "GET" + path + "?consistent=true 200 "
+	)
+	for name, c := range map[string]struct {
+		answers []string
+		says    string
+		mayGo   bool
+	}{
+		"entered meanwhile":  {[]string{entering, tooLate, then + `{"ID":"m","Step":"entered"}`}, "n1 is in maintenance, and may go", true},
+		"replaced meanwhile": {[]string{entering, tooLate, then + `{"ID":"other","Step":"entered"}`}, "withdrew nothing: another command has ended", false},
+		"no answer":          {[]string{"PUT" + path + " drop"}, "may be on record", false},
+	} {
+		r := record(t, c.answers...)
+		api, err := client.New(client.Config{Endpoint: r.URL, Insecure: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var said strings.Builder
+		err = enterMaintenance(t.Context(), &cli.App{Stderr: &said}, api, "n1", model.MaintenanceRequest{Reason: "disk"}, 0)
+		if api.Close(); (err == nil) != c.mayGo || !strings.Contains(said.String(), c.says) {
+			t.Errorf("%s: got %v and %q, want %q", name, err, &said, c.says)
+		}
+	}
+}
