@@ -134,6 +134,8 @@ func checkBrokenUpdate(t *testing.T, l hostLab) {
 	l.wantVersions("kv", onlyOn(first, "1.2.0", "1.1.0"))
 	l.on(first, "test -e /var/lib/kv/drained")
 
+	wantWords(t, l.theseus(1, patchNow+" --ignore unhealthy"), "failed on "+first.Name, "kv 1.2.0, notes 1.2.0", "--ignore failed-update", "nothing was changed")
+
 	// The next patch is the cure, and begins with that host.
 	l.publish(kvDeb(t, "1.2.1", "", ""))
 	wantWords(t, l.theseus(6, patchNow), "kv is not healthy")

@@ -15,13 +15,14 @@ const (
 
 // SoftFindings returns the names of the findings that may be soft, which an operator can ignore.
 func SoftFindings() []string {
-	return []string{FindingBoot, FindingCommands, FindingDrift, FindingHelper, FindingLeader, FindingSafeToStop, FindingUnadopted, FindingUnit}
+	return []string{FindingBoot, FindingCommands, FindingDrift, FindingFailedUpdate, FindingHelper, FindingLeader, FindingSafeToStop, FindingUnadopted, FindingUnit}
 }
 
 // The names of the findings that only patches and reboots have.
 const (
-	FindingEnabled     = "enabled"
-	FindingBoot        = "boot"
-	FindingPackages    = "packages"
-	FindingMaintenance = "maintenance"
+	FindingEnabled      = "enabled"
+	FindingBoot         = "boot"
+	FindingPackages     = "packages"
+	FindingFailedUpdate = "failed-update"
+	FindingMaintenance  = "maintenance"
 )

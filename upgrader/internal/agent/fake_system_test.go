@@ -26,8 +26,9 @@ type operatingSystem struct {
 	needsReboot bool
 	successors  []netip.Addr // of the last hand-over
 
-	harmless      bool // the update does not affect db
-	asksForReboot bool // the update does, once it is installed
+	updates       []model.PackageChange // instead of libc
+	harmless      bool                  // the update does not affect db
+	asksForReboot bool                  // the update does, once it is installed
 	installTakes  time.Duration
 	installEnds   time.Time
 	installFails  string
@@ -40,6 +41,13 @@ type operatingSystem struct {
 }
 
 var libc = []model.PackageChange{{Name: "libc6", From: "1", To: "2"}}
+
+func (os *operatingSystem) changes() []model.PackageChange {
+	if os.updates != nil {
+		return os.updates
+	}
+	return libc
+}
 
 // fakeSystem is one process's access to an operatingSystem.
 type fakeSystem struct{ fakeHost }
@@ -63,13 +71,13 @@ func (s fakeSystem) Check(context.Context, model.HostRun) ([]model.Finding, erro
 func (s fakeSystem) FreezeDebs(ctx context.Context, run string, _ io.ReaderAt, _ int64, _ []model.KeyList) (host.Frozen, error) {
 	n, err := s.Needs(ctx, run)
 	defer s.lock()()
-	return host.Frozen{Run: run, Packages: libc, Needs: n}, cmp.Or(err, s.note("debs"), s.errs["FreezeDebs"])
+	return host.Frozen{Run: run, Packages: s.system.changes(), Needs: n}, cmp.Or(err, s.note("debs"), s.errs["FreezeDebs"])
 }
 
 func (s fakeSystem) Freeze(ctx context.Context, run string, _ model.HostRun) (host.Frozen, error) {
 	n, err := s.Needs(ctx, cmp.Or(run, "dry run"))
 	defer s.lock()()
-	return host.Frozen{Run: run, Packages: libc, Needs: n}, cmp.Or(err, s.note("download"), s.errs["Freeze"])
+	return host.Frozen{Run: run, Packages: s.system.changes(), Needs: n}, cmp.Or(err, s.note("download"), s.errs["Freeze"])
 }
 
 func (s fakeSystem) Needs(_ context.Context, run string) (n host.Needs, err error) {
@@ -81,7 +89,7 @@ func (s fakeSystem) Needs(_ context.Context, run string) (n host.Needs, err erro
 		n.Restart = n.Services
 	}
 	if run != "" && os.installed {
-		n.Changed = libc
+		n.Changed = os.changes()
 	}
 	if os.needsReboot {
 		n.Reboot, n.RebootReason = model.NeedYes, "kernel 6.2"

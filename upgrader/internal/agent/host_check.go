@@ -94,7 +94,7 @@ func (a *Agent) checkHost(ctx context.Context, t *task) error {
 		}
 	}
 	if err == nil && len(findings) == 0 {
-		err = a.recordPlan(ctx, up)
+		findings, err = a.recordPlan(ctx, t.Picture)
 	}
 	if err = finalIfRefused(err); isFailure(err) {
 		findings = append(findings, err.Error())
@@ -105,12 +105,19 @@ func (a *Agent) checkHost(ctx context.Context, t *task) error {
 	return ctx.Err()
 }
 
-func (a *Agent) recordPlan(ctx context.Context, up *model.Upgrade) error {
+// recordPlan freezes this host's updates and records its plan. It returns the findings that refuse those updates.
+func (a *Agent) recordPlan(ctx context.Context, p ledger.Picture) (refusals []string, err error) {
+	up := p.Upgrade
 	w, err := a.plan(ctx, patchID(up), *up.Archive.Hosts)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return a.ledger.Propose(ctx, fsm.OpHostWork, fsm.HostWork{ID: up.ID, Run: up.Runs, Member: a.Self.ID, Work: w, Note: a.Self.Name + ": plan: " + hostrun.Describe(w)})
+	failed, err := a.readSuspects()
+	if err != nil {
+		return nil, err
+	}
+	return preflight.Refusals(failed.findings(p, w.Packages)),
+		a.ledger.Propose(ctx, fsm.OpHostWork, fsm.HostWork{ID: up.ID, Run: up.Runs, Member: a.Self.ID, Work: w, Note: a.Self.Name + ": plan: " + hostrun.Describe(w)})
 }
 
 // noteOnce writes to the transcript, once, why this host's checks are waiting. It returns that reason.
@@ -259,8 +266,18 @@ func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.Hos
 	if len(plan.Findings) > 0 {
 		return plan
 	}
+	failed, err := a.readSuspects()
+	if err != nil {
+		return model.HostPlan{Findings: []model.Finding{preflight.Hard(pass.FindingPackages, "the history cannot be read: "+ledger.Brief(err), "")}}
+	}
+	for _, row := range rows {
+		for _, f := range failed.findings(p, row.Host.Packages) {
+			f.Member = p.Members[row.ID].Name
+			plan.Findings = append(plan.Findings, f)
+		}
+	}
 	if text := hostrun.Differences(rows, p.Members); text != "" {
-		plan.Findings = []model.Finding{{Name: pass.FindingPackages, Severity: model.Advice, What: text}}
+		plan.Findings = append(plan.Findings, model.Finding{Name: pass.FindingPackages, Severity: model.Advice, What: text})
 	}
 	now := a.surveyAll(ctx, p.Members)
 	slices.SortStableFunc(rows, func(x, y model.Progress) int { return rollout.HostOrder(now, x.ID, y.ID) })

@@ -1,0 +1,86 @@
+package agent
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/service/deb"
+	"github.com/theseusd/theseus/internal/service/host/hazard"
+	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// suspects holds, by member ID, the package versions that failed turns have installed on that host.
+type suspects map[string][]model.PackageChange
+
+// readSuspects collects the suspects from the history, which also has the patches that were unstaged.
+func (a *Agent) readSuspects() (all suspects, err error) {
+	err = a.Records.View(func(v *fsm.View) error {
+		history, err := v.History()
+		all = suspectsOf(history)
+		return err
+	})
+	return all, err
+}
+
+// suspectsOf leaves out a version that a turn of a later run has installed successfully. history has the
+// newest run first.
+func suspectsOf(history []model.Upgrade) suspects {
+	all := suspects{}
+	var proven []model.PackageChange
+	for _, up := range history {
+		var done []model.PackageChange
+		for _, row := range up.Members {
+			switch {
+			case row.Host == nil || row.Host.After == (model.Boot{}) || row.Attempt == row.Before: // Packages is a plan, or is from an earlier run
+			case row.Step == model.StepDone:
+				done = append(done, row.Host.Packages...)
+			case row.Step == model.StepFailed:
+				for _, one := range row.Host.Packages {
+					if !hasVersion(proven, one) {
+						all[row.ID] = append(all[row.ID], one)
+					}
+				}
+			}
+		}
+		proven = append(proven, done...)
+	}
+	return all
+}
+
+func hasVersion(changes []model.PackageChange, one model.PackageChange) bool {
+	return slices.ContainsFunc(changes, func(c model.PackageChange) bool { return c.Name == one.Name && c.To == one.To })
+}
+
+// findings returns a finding for each failed host whose suspects are among the planned changes of the run in p.
+//
+// A possible cure passes: changes with a later version of one suspect, while the failed host is still
+// unhealthy. That host goes first, and so tries the other suspects together with the cure.
+func (s suspects) findings(p ledger.Picture, changes []model.PackageChange) (found []model.Finding) {
+	for _, id := range slices.Sorted(maps.Keys(s)) {
+		var again []string
+		later := false
+		for _, one := range changes {
+			if hasVersion(s[id], one) {
+				again = append(again, one.Name+" "+one.To)
+			} else if slices.ContainsFunc(s[id], func(c model.PackageChange) bool { return c.Name == one.Name && deb.Compare(one.To, c.To) > 0 }) {
+				later = true
+			}
+		}
+		failed, known := p.Members[id]
+		goesFirst := !slices.Contains(p.Upgrade.Options.Exclude, id) && slices.ContainsFunc(failed.Services, func(in model.Instance) bool { return !in.Healthy })
+		if len(again) == 0 || later && goesFirst {
+			continue
+		}
+		if !known {
+			failed.Name = "a former member"
+		}
+		found = append(found, model.Finding{Name: pass.FindingFailedUpdate, Severity: model.Soft, Ignored: slices.Contains(p.Upgrade.Options.Ignore, pass.FindingFailedUpdate),
+			What: "an earlier patch failed on " + failed.Name + " after it had installed " + hazard.List(again, 10) + ", which this patch would install too",
+			Remedy: "find the cause with `theseus system upgrade history`; on every host, hold a bad package or name it under exclude in host.yaml, " +
+				"or wait for a later version; accept harmless ones with --ignore " + pass.FindingFailedUpdate})
+	}
+	return found
+}
