@@ -28,26 +28,31 @@ var lastPending struct {
 
 // pendingUpdates returns the installed packages and their pending updates. It returns the former even if the
 // latter cannot be listed.
-func pendingUpdates(ctx context.Context, c system.Config) (installed map[string]string, changes []model.PackageChange, err error) {
+func pendingUpdates(ctx context.Context, m system.Manager, c system.Config) (installed map[string]string, changes []model.PackageChange, err error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Minute) // a late answer still serves the next caller
 	defer cancel()
 	lastPending.Lock()
 	defer lastPending.Unlock()
-	if key := system.StateKey(c.Manager()); key != lastPending.key || key == "" {
-		if installed, err = system.Installed(ctx, c.Manager()); err != nil {
-			return nil, nil, err
-		}
-		if c.Manager().CheckLocks() == nil { // a running package manager leaves packages half installed for a moment
-			if err := c.Manager().Check(ctx); err != nil {
-				return installed, nil, err
-			}
-		}
-		if changes, err = c.Manager().Pending(ctx, c); err != nil {
+	key := system.StateKey(m)
+	if key == lastPending.key && key != "" {
+		return lastPending.installed, lastPending.changes, nil
+	}
+	if installed, err = system.Installed(ctx, m); err != nil {
+		return nil, nil, err
+	}
+	idle := m.CheckLocks() == nil // a running package manager leaves packages half installed for a moment
+	if idle {
+		if err := m.Check(ctx); err != nil {
 			return installed, nil, err
 		}
+	}
+	if changes, err = m.Pending(ctx, c); err != nil {
+		return installed, nil, err
+	}
+	if idle { // otherwise the next call must still check the database
 		lastPending.key, lastPending.installed, lastPending.changes = key, installed, changes
 	}
-	return lastPending.installed, lastPending.changes, nil
+	return installed, changes, nil
 }
 
 // Status implements System.
@@ -73,7 +78,7 @@ func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
 		return s, nil
 	}
 	s.Distribution = system.Distribution()
-	s.Installed, s.Packages, err = pendingUpdates(ctx, c)
+	s.Installed, s.Packages, err = pendingUpdates(ctx, c.Manager(), c)
 	s.Unknown = textOf(err)
 	for _, p := range s.Packages {
 		if p.LeftOut == "" {

@@ -1,0 +1,39 @@
+package host
+
+import (
+	"context"
+	"errors"
+	"os/exec"
+	"testing"
+
+	"github.com/theseusd/theseus/internal/service/host/system"
+	"github.com/theseusd/theseus/model"
+)
+
+// brokenManager is the host's package manager with a broken database and no updates.
+type brokenManager struct {
+	system.Manager
+	lock error
+}
+
+var errBroken = errors.New("a package is half-configured")
+
+func (m brokenManager) CheckLocks() error         { return m.lock }
+func (brokenManager) Check(context.Context) error { return errBroken }
+
+func (brokenManager) Pending(context.Context, system.Config) ([]model.PackageChange, error) {
+	return nil, nil
+}
+
+func TestPendingUpdates_NotCachedDuringLock(t *testing.T) {
+	if _, err := exec.LookPath("dpkg-query"); err != nil {
+		t.Skip("needs dpkg")
+	}
+	c := system.Config{PackageManager: "apt"}
+	if _, _, err := pendingUpdates(t.Context(), brokenManager{c.Manager(), errors.New("the lock is held")}, c); err != nil {
+		t.Fatalf("during the lock: %v", err)
+	}
+	if _, _, err := pendingUpdates(t.Context(), brokenManager{c.Manager(), nil}, c); !errors.Is(err, errBroken) {
+		t.Errorf("after the lock: got %v, want %v", err, errBroken)
+	}
+}
