@@ -90,7 +90,7 @@ func (l Local) followHostKeys(lists []model.KeyList) (keylist.Pinned, error) {
 // relayHostKeys passes new key lists to the root helper, if the host has pinned keys.
 func (r router) relayHostKeys(ctx context.Context, lists []model.KeyList) error {
 	if _, changed, err := r.local.hostKeys(lists); err != nil || !changed || !r.Enabled() || r.local.config.Root != "" {
-		return nil // a patch reports the error
+		return nil // Status reports the error
 	}
 	if r.direct() {
 		return r.local.FollowHostKeys(ctx, lists)

@@ -101,7 +101,13 @@ func (r router) Status(ctx context.Context) (model.HostStatus, error) {
 	if r.unused() {
 		return r.local.Status(ctx)
 	}
-	return r.system(2 * time.Minute).Status(ctx)
+	s, err := r.system(2 * time.Minute).Status(ctx)
+	if s.Enabled && exists(r.local.config.Root+HostKeysFile) { // checked here, because the root helper may read files that theseusd cannot
+		if _, _, err := r.local.hostKeys(nil); err != nil {
+			s.Warnings = append(s.Warnings, "its keys for packages of debs get no key lists, and so no revocations: "+err.Error())
+		}
+	}
+	return s, err
 }
 
 func (r router) Check(ctx context.Context, order model.HostRun) ([]model.Finding, error) {
