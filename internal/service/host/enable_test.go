@@ -48,7 +48,16 @@ func TestReboot_OnlyIfAllowed(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 	if command, err := OpenLocal(Config{Root: f.root}).rebootCommand(system.Config{}); err == nil {
-		t.Errorf("would run %q", command)
+		t.Errorf("would run %q", command.Line)
+	}
+}
+
+// The commands are not run.
+func TestRebootCommand_NamesItsOrigin(t *testing.T) {
+	for configured, want := range map[string]string{"": "`systemctl reboot`", "true": "the reboot command of " + system.ConfigFile} {
+		if command, err := OpenLocal(Config{}).rebootCommand(system.Config{Reboot: configured}); err != nil || command.Name != want {
+			t.Errorf("got %q, %v, want %q", command.Name, err, want)
+		}
 	}
 }
 

@@ -35,7 +35,7 @@ func (l Local) Reboot(ctx context.Context, boot string) (Result, error) {
 		}
 	}
 	ctx = context.WithoutCancel(ctx) // the shutdown also stops the root helper, which must not cancel the command
-	o := shell.Run(ctx, shell.Command{Name: "the reboot command of " + system.ConfigFile, Line: command, Env: shell.Env{"THESEUS_ROOT=" + l.config.Root}, Timeout: rebootCommandLimit})
+	o := shell.Run(ctx, command)
 	if l.shuttingDown(ctx) { // the shutdown may have killed the command
 		return Result{}, nil
 	}
@@ -44,14 +44,18 @@ func (l Local) Reboot(ctx context.Context, boot string) (Result, error) {
 
 // rebootCommand returns the command in host.yaml, or "systemctl reboot". A member with a service-root gets no
 // default, because it manages only one directory and must not reboot the real host.
-func (l Local) rebootCommand(c system.Config) (string, error) {
+func (l Local) rebootCommand(c system.Config) (shell.Command, error) {
+	root := l.config.Root
+	command := shell.Command{Name: "the reboot command of " + system.ConfigFile, Line: c.Reboot, Env: shell.Env{"THESEUS_ROOT=" + root}, Timeout: rebootCommandLimit}
 	switch {
-	case system.CurrentBoot(l.config.Root).ID == "":
-		return "", refused("%s/proc/sys/kernel/random/boot_id cannot be read, so a reboot could not be proved", l.config.Root)
-	case c.Reboot == "" && l.config.Root != "":
-		return "", refused("a member with a service-root reboots only with the reboot command of %s", l.config.Root+system.ConfigFile)
+	case system.CurrentBoot(root).ID == "":
+		return shell.Command{}, refused("%s/proc/sys/kernel/random/boot_id cannot be read, so a reboot could not be proved", root)
+	case c.Reboot == "" && root != "":
+		return shell.Command{}, refused("a member with a service-root reboots only with the reboot command of %s", root+system.ConfigFile)
+	case c.Reboot == "":
+		command.Name, command.Line = "`systemctl reboot`", "systemctl reboot"
 	}
-	return cmp.Or(c.Reboot, "systemctl reboot"), nil
+	return command, nil
 }
 
 func (l Local) shuttingDown(ctx context.Context) bool {

@@ -35,10 +35,10 @@ const installScript = `exec >>install.log 2>&1
 export PATH=` + searchPath + ` LC_ALL=C DEBIAN_FRONTEND=noninteractive UCF_FORCE_CONFFOLD=1
 export APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none NEEDRESTART_SUSPEND=1
 finish() { echo "$1" >result.new && sync result.new && mv result.new result && sync .; exit; }
-[ -e before.done ] || (cd / && sh "$OLDPWD/before.sh") || finish "the command before"
+[ -e before.done ] || (cd / && sh "$OLDPWD/before.sh") || finish "the 'before' command of ` + ConfigFile + `"
 touch before.done && sync .
 %s
-(cd / && sh "$OLDPWD/after.sh") || finish "the command after"
+(cd / && sh "$OLDPWD/after.sh") || finish "the 'after' command of ` + ConfigFile + `"
 finish ""
 `
 
