@@ -107,7 +107,13 @@ that of this machine. theseus notify sends the result, or the reason why nothing
 		}
 		switch {
 		case len(args) == 0:
-			return a.Read(c, patchScheduleTable, "hosts/schedule")
+			return a.With(c, func(api *client.Client) error {
+				status, err := api.PatchSchedule(c.Context())
+				if err != nil {
+					return err
+				}
+				return showSchedule(a, c, api, status, a.Show)
+			})
 		case text == "off":
 			return a.With(c, func(api *client.Client) error {
 				return a.Tell(api.RemovePatchSchedule(c.Context()), "there is no patch schedule now; a patch that has started continues")
@@ -122,14 +128,35 @@ that of this machine. theseus notify sends the result, or the reason why nothing
 			if err != nil {
 				return cli.Misread(c, err)
 			}
-			raw, err := json.Marshal(status)
-			if err != nil {
-				return err
-			}
-			return a.ShowChanged(c, raw, patchScheduleTable)
+			return showSchedule(a, c, api, status, a.ShowChanged)
 		})
 	}
 	return c
+}
+
+// showSchedule shows the schedule, and warns of hosts that would refuse its patch.
+func showSchedule(a *cli.App, c *cobra.Command, api *client.Client, status model.PatchScheduleStatus, show func(*cobra.Command, json.RawMessage, table.Rows) error) error {
+	raw, err := json.Marshal(status)
+	if err != nil {
+		return err
+	}
+	if err := show(c, raw, patchScheduleTable); err != nil {
+		return err
+	}
+	all, err := api.Hosts(c.Context())
+	if err != nil {
+		return a.Tell(nil, "warning: could not check that every host is enabled (%v): see `theseus host list`", err)
+	}
+	var disabled []string
+	for _, h := range all {
+		if !h.Enabled && !h.Offline {
+			disabled = append(disabled, h.Name)
+		}
+	}
+	if len(disabled) == 0 {
+		return nil
+	}
+	return a.Tell(nil, "warning: the patch is refused while a host is not enabled: run `sudo theseus host enable` on %s", strings.Join(disabled, ", "))
 }
 
 func patchScheduleTable(w io.Writer, raw json.RawMessage) error {
