@@ -113,7 +113,7 @@ func (l Local) Needs(ctx context.Context, run string) (Needs, error) {
 	if n.Installing, err = l.installing(ctx); err != nil {
 		return n, err
 	}
-	n.Changed, err = system.Changed(ctx, l.packageManager(), f.Packages)
+	n.Changed, err = l.patch().Changed(ctx, f.Packages)
 	return n, err
 }
 

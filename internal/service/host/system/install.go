@@ -83,6 +83,9 @@ func (p Patch) Install(ctx context.Context, c Config, changes []model.PackageCha
 	if err != nil {
 		return Progress{}, err
 	}
+	if err := p.notePresent(versions, changes); err != nil {
+		return Progress{}, err
+	}
 	changes = slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool { return p.Manager.overtaken(versions[one.Name], one) })
 	script := fmt.Sprintf(installScript, p.Manager.script(p, changes))
 	for _, f := range [][2]string{{"before.sh", c.Before}, {"after.sh", c.After}, {"install.sh", script}, {attempt, ""}} {

@@ -2,7 +2,9 @@ package system
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"regexp"
@@ -11,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/theseusd/theseus/internal/durable"
 	"github.com/theseusd/theseus/internal/service/host/hazard"
 	"github.com/theseusd/theseus/internal/service/host/proc"
 	"github.com/theseusd/theseus/model"
@@ -77,10 +80,35 @@ func Installed(ctx context.Context, m Manager) (map[string]string, error) {
 	return all, err
 }
 
-// Changed returns the changes that have been made, fully or in part.
-func Changed(ctx context.Context, m Manager, changes []model.PackageChange) ([]model.PackageChange, error) {
-	installed, err := m.versions(ctx)
-	return slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool { return installed[one.Name] != one.To }), err
+// presentFile names the packages that had their frozen version before the installation began, one on each line.
+const presentFile = "present"
+
+// notePresent writes presentFile, unless the installation has begun.
+func (p Patch) notePresent(installed versions, changes []model.PackageChange) error {
+	if p.Begun() {
+		return nil
+	}
+	var names []byte
+	for _, one := range changes {
+		if installed[one.Name] == one.To {
+			names = append(names, one.Name+"\n"...)
+		}
+	}
+	return durable.WriteBytes(p.file(presentFile), 0o644, names)
+}
+
+// Changed returns the changes that the installation has made, fully or in part. It leaves out those that an
+// operator has made since the freeze.
+func (p Patch) Changed(ctx context.Context, changes []model.PackageChange) ([]model.PackageChange, error) {
+	names, err := os.ReadFile(p.file(presentFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	present := strings.Fields(string(names))
+	installed, err := p.Manager.versions(ctx)
+	return slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool {
+		return installed[one.Name] != one.To || slices.Contains(present, one.Name)
+	}), err
 }
 
 // HasKernel reports whether changes include a kernel.

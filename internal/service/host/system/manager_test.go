@@ -1,7 +1,9 @@
 package system
 
 import (
+	"context"
 	"fmt"
+	"os"
 	"reflect"
 	"strings"
 	"testing"
@@ -87,6 +89,27 @@ func TestCheckChanges(t *testing.T) {
 	if err := checkChanges(pending, pending, nil, byHand); err == nil || !strings.Contains(err.Error(), "needs c 2, which is left out (held)") {
 		t.Errorf("a dependency on a held update: %v", err)
 	}
+}
+
+// fixedVersions is a package manager that only knows the installed versions.
+type fixedVersions struct {
+	Manager
+	installed versions
+}
+
+func (m fixedVersions) versions(context.Context) (versions, error) { return m.installed, nil }
+
+func TestChanged_WithoutManualUpdates(t *testing.T) {
+	frozen := []model.PackageChange{{Name: "patched", From: "1", To: "2"}, {Name: "by-hand", From: "1", To: "2"}, {Name: "failed", From: "1", To: "2"}}
+	installed := versions{"patched": "1", "by-hand": "2", "failed": "1"}
+	p := Patch{Dir: t.TempDir(), Manager: fixedVersions{installed: installed}}
+	wantEqual(t, p.notePresent(installed, frozen), nil)
+	wantEqual(t, os.WriteFile(p.file("attempt.1"), nil, 0o600), nil)
+	installed["patched"] = "2"
+	wantEqual(t, p.notePresent(installed, frozen), nil) // the second attempt, after a power cut
+	changed, err := p.Changed(t.Context(), frozen)
+	wantEqual(t, err, nil)
+	wantEqual(t, changed, frozen[:1])
 }
 
 func TestScript_NeverUpgradesEverything(t *testing.T) {
