@@ -2,10 +2,23 @@ package manifest
 
 import (
 	"fmt"
+	"os"
 	"reflect"
 	"strings"
 	"testing"
 )
+
+func TestParseRegistered_ExampleInDocs(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/hosts.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, block, _ := strings.Cut(string(page), "```yaml\n")
+	block, _, _ = strings.Cut(block, "```")
+	if s, err := ParseRegistered([]byte(block), "patroni", nil); err != nil || s.Unit != "patroni.service" || !reflect.DeepEqual(s.Needs, []string{"etcd"}) {
+		t.Errorf("got %+v, %v", s, err)
+	}
+}
 
 func TestFormatRegistered_RoundTrip(t *testing.T) {
 	for _, command := range []string{"true", "a\n  b\n", "  indented", "tab\tand: #hash", "é\r\n", "two\n\n"} {
