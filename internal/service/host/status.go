@@ -1,7 +1,9 @@
 package host
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -28,9 +30,28 @@ var lastPending struct {
 
 // pendingUpdates returns the installed packages and their pending updates. It returns the former even if the
 // latter cannot be listed.
-func pendingUpdates(ctx context.Context, m system.Manager, c system.Config) (installed map[string]string, changes []model.PackageChange, err error) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Minute) // a late answer still serves the next caller
-	defer cancel()
+func pendingUpdates(ctx context.Context, m system.Manager, c system.Config) (map[string]string, []model.PackageChange, error) {
+	var installed map[string]string
+	var changes []model.PackageChange
+	done := make(chan error, 1)
+	go func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Minute) // a late answer still serves the next caller
+		defer cancel()
+		var err error
+		installed, changes, err = listUpdates(ctx, m, c)
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return installed, changes, err
+	case <-ctx.Done():
+		return nil, nil, errStillListing
+	}
+}
+
+var errStillListing = errors.New("the package manager is still listing the updates: ask again")
+
+func listUpdates(ctx context.Context, m system.Manager, c system.Config) (installed map[string]string, changes []model.PackageChange, err error) {
 	lastPending.Lock()
 	defer lastPending.Unlock()
 	key := system.StateKey(m)
@@ -79,7 +100,9 @@ func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
 	}
 	s.Distribution = system.Distribution()
 	s.Installed, s.Packages, err = pendingUpdates(ctx, c.Manager(), c)
-	s.Unknown = textOf(err)
+	if s.Unknown = textOf(err); ctx.Err() != nil {
+		return s, cmp.Or(err, ctx.Err())
+	}
 	for _, p := range s.Packages {
 		if p.LeftOut == "" {
 			s.Updates++

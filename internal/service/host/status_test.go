@@ -37,3 +37,25 @@ func TestPendingUpdates_NotCachedDuringLock(t *testing.T) {
 		t.Errorf("after the lock: got %v, want %v", err, errBroken)
 	}
 }
+
+// slowManager lists its updates only once the test lets it.
+type slowManager struct {
+	brokenManager
+	release chan struct{}
+}
+
+func (m slowManager) Check(context.Context) error {
+	<-m.release
+	return errBroken
+}
+
+func TestPendingUpdates_KeepsCallersDeadline(t *testing.T) {
+	c := system.Config{PackageManager: "apt"}
+	m := slowManager{brokenManager{c.Manager(), nil}, make(chan struct{})}
+	defer close(m.release)
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, _, err := pendingUpdates(ctx, m, c); !errors.Is(err, errStillListing) {
+		t.Errorf("got %v, want %v", err, errStillListing)
+	}
+}
