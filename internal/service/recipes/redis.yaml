@@ -229,11 +229,17 @@ services:
         fi
         false
       }
+      # A replica reports its offset only once a second. Asking it shortens the pause.
+      applied() (
+        host=${1#ip=} port=${1#*port=}; host=${host%%,*} port=${port%%,*}
+        info=$(primary info replication 2>&1) && [ "$(echo "$info" | field master_replid)" = "$history" ] || return
+        offset=$(echo "$info" | field slave_repl_offset); [ "${offset:--1}" -ge "$written" ]
+      )
       caught_up() {
         info=$(redis info replication) && has "$info" state=online || return
         for one in $(echo "$info" | field 'slave[0-9]*'); do
           offset=${one#*offset=}
-          [ "${offset%%,*}" -ge "$written" ] || return
+          [ "${offset%%,*}" -ge "$written" ] || applied "$one" || return
         done
       }
       idle() { state=$(sentinel master) && ! has "$state" failover_in_progress; }
