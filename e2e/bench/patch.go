@@ -17,6 +17,9 @@ import (
 
 const patchRounds = 3
 
+// firmware is the part of a reboot that the lab's hosts lack. Without it, they return before Sentinel misses them.
+const firmware = 10 * time.Second
+
 // patchPlaybook is the equivalent of `theseus host patch`. It reboots with the same command.
 const patchPlaybook = `- hosts: all
   serial: 1
@@ -71,6 +74,7 @@ func patch(ctx context.Context, b *bench) (err error) {
 	if err := p.prepare(ctx, network, root, b.old); err != nil {
 		return err
 	}
+	network.Firmware = firmware
 	var theseus, ansible []patchCost
 	for range patchRounds {
 		ours, err := p.round(ctx, func([]string) *exec.Cmd {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -118,6 +119,11 @@ func (h *Host) bootAfter(m *Machine) {
 		return
 	}
 	err := m.Halt(context.Background())
+	if off := h.network.Firmware; err == nil && off > 0 {
+		err = h.CutLink(context.Background())
+		time.Sleep(off)
+		err = errors.Join(err, h.MendLink(context.Background()))
+	}
 	if err == nil {
 		err = h.boot(context.Background())
 	}

@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -21,7 +22,9 @@ const SharedDir = "/share"
 type Network struct {
 	Hosts  []*Host // n1, n2 and so on
 	Shared string  // a directory that all hosts can write to
-	bridge namespace
+	// Firmware is how long a rebooting host stays off the network before it boots.
+	Firmware time.Duration
+	bridge   namespace
 }
 
 // BootNetwork boots hosts below dir, on overlays of root, which comes from HostRoot. The name of dir must be
