@@ -25,7 +25,7 @@ var mislabels = []struct {
 	{"a CLI of another version", "theseus", func(p string) string { return buildstamp.Text(p, "1.2.0") },
 		[]string{"version 1.2.0", "the package states 1.1.0"}},
 	{"a daemon without a stamp", "theseusd", func(string) string { return "a program" },
-		[]string{"does not state its version", "87bf390", "make build VERSION=1.1.0"}},
+		[]string{"does not state its version", "protocol level 3", "make build VERSION=1.1.0"}},
 	{"a CLI in place of the daemon", "theseusd", func(string) string { return buildstamp.Text("theseus", "1.1.0") },
 		[]string{"is theseus 1.1.0, not theseusd"}},
 	{"a daemon with two stamps", "theseusd", func(p string) string { return buildstamp.Text(p, "1.1.0") + buildstamp.Text(p, "1.0.0") },

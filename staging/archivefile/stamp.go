@@ -34,7 +34,7 @@ func Mislabelled(name, version string, found []buildstamp.Stamp) string {
 	program := path.Base(name)
 	switch {
 	case len(found) == 0:
-		return fmt.Sprintf("it does not state its version, so members cannot check what they would install: programs of release 87bf390 and "+
+		return fmt.Sprintf("it does not state its version, so members cannot check what they would install: programs of protocol level 3 and "+
 			"of a plain `go build` have no version stamp; use a later release, from `go install` with a version or built with `make build VERSION=%s`", version)
 	case found[0].Program != program:
 		return fmt.Sprintf("it is %s %s, not %s: put the right program there", found[0].Program, found[0].Version, program)

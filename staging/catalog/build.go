@@ -22,7 +22,7 @@ import (
 const Testing = "testing"
 
 // unstampedWarning is the default description of a package whose programs have no version stamp.
-const unstampedWarning = "warning: no version stamp; releases after 87bf390 refuse to stage it"
+const unstampedWarning = "warning: no version stamp; releases after protocol level 3 refuse to stage it"
 
 // Build verifies the packages in dir, writes their index, and returns its items. The index is
 // signed if key is not nil. A package's channel and description are kept from an existing index, so

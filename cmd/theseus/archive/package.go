@@ -300,7 +300,7 @@ func verifyFile(a *cli.App, c *cobra.Command, file string, trust staging.Trust) 
 
 // warnUnstamped warns of a package whose programs have no version stamp.
 func warnUnstamped(a *cli.App, name string) {
-	fmt.Fprintf(a.Stderr, "warning: %s has programs without a version stamp, like those of release 87bf390: "+
+	fmt.Fprintf(a.Stderr, "warning: %s has programs without a version stamp, like those of protocol level 3: "+
 		"their version cannot be checked, and members of later releases refuse to stage the package\n", table.Printable(name))
 }
 
