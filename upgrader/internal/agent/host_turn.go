@@ -337,7 +337,7 @@ func (t *hostTurn) awaitNewBoot(ctx context.Context) error {
 			return nil
 		case time.Since(began) <= limit:
 		case err == nil:
-			return failure(fmt.Sprintf("the reboot did not happen within %s: its boot ID is unchanged; check the reboot command in %s", rollout.Span(limit), system.ConfigFile))
+			return failure(fmt.Sprintf("the reboot did not happen within %s: its boot ID is unchanged; look for the cause in its journal, and in the reboot command if %s sets one", rollout.Span(limit), system.ConfigFile))
 		default:
 			t.announce(fmt.Sprintf("%s cannot tell whether it has rebooted: %s", t.Self.Name, ledger.Brief(err)))
 		}
