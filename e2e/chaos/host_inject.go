@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/model"
@@ -31,6 +32,9 @@ const (
 	bystander hostRole = "another host"
 )
 
+// clearanceAge is how long a holder relies on its last check of the other hosts: answerAge in the agent.
+const clearanceAge = 2 * time.Second
+
 // strike waits for the moment, injects the fault and removes it. The events "fault" and "healing" enclose the time in
 // which the fault is sure to be active. It gives up waiting when operating ends.
 func (t *hostTrial) strike(ctx, operating context.Context) error {
@@ -41,7 +45,11 @@ func (t *hostTrial) strike(ctx, operating context.Context) error {
 	}
 	t.injected = true
 	t.journal.note("%s %s", t.fault, target.Name)
-	err := errors.Join(t.inject(ctx, target), t.AddEvent(target, "fault"), t.openGate())
+	err := errors.Join(t.inject(ctx, target), t.AddEvent(target, "fault"))
+	if t.barred() == "stop" {
+		sleep(ctx, clearanceAge)
+	}
+	err = errors.Join(err, t.openGate())
 	sleep(operating, t.length)
 	t.journal.note("healing")
 	return errors.Join(err, t.AddEvent(target, "healing"), t.heal(ctx, target))

@@ -117,17 +117,24 @@ func (t *hostTrial) checkMaintenance(events lab.Events, m maintenance) error {
 	return nil
 }
 
-// checkHeldBack checks that a holder that waited at a gate did not go on to stop kv or to reboot while another
-// host was down, or while there was no quorum. At other moments the fault may come just after Theseus's check.
+// barred returns the event that must not happen during the fault, or "". A holder that waits at a gate must not go on
+// to stop kv or to reboot while another host is down, or without a quorum. At other moments the fault may come just
+// after the holder's check.
+func (s hostScenario) barred() string {
+	if s.fault != cutPower && s.fault != cutLink && s.fault != loseQuorum {
+		return ""
+	}
+	return map[string]string{"drain": "stop", "preinst": "reboot", "postinst": "reboot"}[s.gate]
+}
+
 func (t *hostTrial) checkHeldBack(events lab.Events) error {
-	barred := map[string]string{"drain": "stop", "preinst": "reboot", "postinst": "reboot"}[t.gate]
 	from := slices.IndexFunc(events, func(e lab.Event) bool { return e.Name == "fault" })
 	to := slices.IndexFunc(events, func(e lab.Event) bool { return e.Name == "healing" })
-	if from < 0 || to < 0 || t.fault != cutPower && t.fault != cutLink && t.fault != loseQuorum {
+	if from < 0 || to < 0 {
 		return nil
 	}
-	if hosts := events[from:to].Hosts(barred); len(hosts) > 0 {
-		return fmt.Errorf("%s on %s during the fault: %s %s", barred, hosts[0], t.fault, events[from].Host)
+	if hosts := events[from:to].Hosts(t.barred()); len(hosts) > 0 {
+		return fmt.Errorf("%s on %s during the fault: %s %s", t.barred(), hosts[0], t.fault, events[from].Host)
 	}
 	return nil
 }
