@@ -18,22 +18,35 @@ func (t *hostTrial) checkOutcome(s lab.Status) error {
 	return fmt.Errorf("the run ended %s, with the reason %q", s.Outcome, s.Final)
 }
 
+// updated returns the hosts that have a version of a package.
+func (t *hostTrial) updated(ctx context.Context, name, version string) (hosts []string, err error) {
+	for _, h := range t.Hosts {
+		has, err := h.Run(ctx, "dpkg-query --show --showformat '${Version}' "+name)
+		if err != nil {
+			return nil, err
+		}
+		if has == version {
+			hosts = append(hosts, h.Name)
+		}
+	}
+	return hosts, nil
+}
+
 // checkContained checks that at most one host has the broken update.
 func (t *hostTrial) checkContained(ctx context.Context) error {
-	var broken []string
-	for _, h := range t.Hosts {
-		version, err := h.Run(ctx, "dpkg-query --show --showformat '${Version}' kv")
-		if err != nil {
-			return err
-		}
-		if version == t.kvVersion {
-			broken = append(broken, h.Name)
-		}
+	hosts, err := t.updated(ctx, "kv", t.kvVersion)
+	if len(hosts) > 1 {
+		return fmt.Errorf("the broken update reached %v", hosts)
 	}
-	if len(broken) > 1 {
-		return fmt.Errorf("the broken update reached %v", broken)
+	return err
+}
+
+func (t *hostTrial) checkInstalled(ctx context.Context, name, version string) error {
+	hosts, err := t.updated(ctx, name, version)
+	if err == nil && len(hosts) < size {
+		return fmt.Errorf("only %v have %s %s", hosts, name, version)
 	}
-	return nil
+	return err
 }
 
 // checkEnd checks the hosts after the last operation.
@@ -42,13 +55,11 @@ func (t *hostTrial) checkEnd(ctx context.Context) error {
 	if err := errors.Join(kv.AwaitHealthy(ctx), t.api.AwaitHealthy(ctx, "kv"), t.awaitMembers(ctx)); err != nil {
 		return err
 	}
-	installed := t.Each(ctx, fmt.Sprintf(`has=$(dpkg-query --show --showformat '${Package} ${Version} ' kv notes)
-		[ "$has" = 'kv %s notes %s ' ] || { echo "wrong versions: $has"; exit 1; }`, t.kvVersion, t.notesVersion))
 	var running error
 	if all := kv.Versions(ctx); slices.ContainsFunc(all, func(v string) bool { return v != t.kvVersion }) {
 		running = fmt.Errorf("kv runs %v, want %s", all, t.kvVersion)
 	}
-	return errors.Join(installed, running, t.CheckClean(ctx), t.checkReboots(1))
+	return errors.Join(running, t.checkInstalled(ctx, "kv", t.kvVersion), t.checkInstalled(ctx, "notes", t.notesVersion), t.CheckClean(ctx), t.checkReboots(1))
 }
 
 // awaitMembers waits until every member answers, and no host is in maintenance.

@@ -69,7 +69,9 @@ func (t *hostTrial) play(ctx context.Context) (outcome string, writes int, err e
 	t.countBoots()
 	outcome, err = t.operateWithFault(ctx)
 	if err == nil && outcome == string(model.OutcomeFailed) {
-		outcome, err = outcome+", then completed", t.retry(ctx)
+		if err = t.retry(ctx); err == nil {
+			outcome += ", then completed"
+		}
 	}
 	if err == nil {
 		err = t.checkEnd(ctx)
@@ -84,7 +86,7 @@ func (t *hostTrial) play(ctx context.Context) (outcome string, writes int, err e
 		err = errors.New("kv acknowledged no write")
 	}
 	if !t.injected {
-		outcome += " before the fault"
+		outcome += ", no fault"
 	}
 	return outcome, writes, errors.Join(err, t.checkEvents())
 }

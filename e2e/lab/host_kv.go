@@ -3,6 +3,7 @@ package lab
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"strings"
 )
@@ -86,7 +87,13 @@ func (n *Network) InstallKV(ctx context.Context, b *Builder, apt *Repository) er
 }
 
 // CheckClean fails if dpkg finds a fault on a host of InstallKV, or if a process maps a replaced file.
-func (n *Network) CheckClean(ctx context.Context) error {
-	return n.Each(ctx, `faults=$(exec 2>&1; dpkg --audit; dpkg --verify kv notes; ls /var/lib/dpkg/updates; grep -sE ' /(usr|opt)/.*\(deleted\)$' /proc/[0-9]*/maps || true)
-		[ -z "$faults" ] || { echo "not clean: $faults"; exit 1; }`)
+func (n *Network) CheckClean(ctx context.Context) (all error) {
+	for _, h := range n.Hosts {
+		out, err := h.Run(ctx, `dpkg --audit; dpkg --verify kv notes; ls /var/lib/dpkg/updates; grep -sE ' /(usr|opt)/.*\(deleted\)$' /proc/[0-9]*/maps || true`)
+		if err == nil && out != "" {
+			err = fmt.Errorf("%s is not clean:\n%s", h.Name, out)
+		}
+		all = errors.Join(all, err)
+	}
+	return all
 }
