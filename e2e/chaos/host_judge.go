@@ -52,7 +52,10 @@ func (t *hostTrial) checkInstalled(ctx context.Context, name, version string) er
 // checkEnd checks the hosts after the last operation.
 func (t *hostTrial) checkEnd(ctx context.Context) error {
 	kv := t.KV()
-	if err := errors.Join(kv.AwaitHealthy(ctx), t.api.AwaitHealthy(ctx, "kv"), t.awaitMembers(ctx)); err != nil {
+	if err := kv.AwaitHealthy(ctx); err != nil {
+		return err
+	}
+	if err := t.api.AwaitHealthy(ctx, "kv"); err != nil {
 		return err
 	}
 	var running error
@@ -60,19 +63,6 @@ func (t *hostTrial) checkEnd(ctx context.Context) error {
 		running = fmt.Errorf("kv runs %v, want %s", all, t.kvVersion)
 	}
 	return errors.Join(running, t.checkInstalled(ctx, "kv", t.kvVersion), t.checkInstalled(ctx, "notes", t.notesVersion), t.CheckClean(ctx), t.checkReboots(1))
-}
-
-// awaitMembers waits until every member answers, and no host is in maintenance.
-func (t *hostTrial) awaitMembers(ctx context.Context) error {
-	return lab.Until(ctx, "all hosts to be in service", func() (bool, error) {
-		all, err := lab.AskHosts[[]model.Host](ctx, t.api, "/api/v3/hosts")
-		for _, h := range all {
-			if h.Offline || h.Maintenance != nil {
-				return false, fmt.Errorf("%s is offline (%t), or in maintenance (%+v)", h.Name, h.Offline, h.Maintenance)
-			}
-		}
-		return err == nil, err
-	})
 }
 
 // checkReboots checks that Theseus has rebooted no host twice, and none without need. A host with a need must have

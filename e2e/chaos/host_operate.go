@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// run starts the scenario's patch or reboot, and waits for its end.
+// run starts the scenario's patch or reboot, and waits for its end. Only a broken update gets a short time limit.
 func (t *hostTrial) run(ctx context.Context, broken bool) (s lab.Status, err error) {
 	path, options := "/api/v3/hosts/patch", ""
 	if len(t.reboot) > 0 {
