@@ -754,7 +754,7 @@ components:
         Reason: {type: string}
         Since: {type: string, format: date-time}
         Step: {type: string, enum: [entering, entered, exiting], description: the host may go only while it is entered}
-        Why: {type: string, description: what the step waits for}
+        Why: {type: string, description: "what the step waits for; once entered, a warning"}
         Stop: {type: boolean, description: its services are stopped too}
         Exclude: {type: array, items: {type: string}, description: the ids of members that may be down}
         IgnoreQuorum: {type: boolean}

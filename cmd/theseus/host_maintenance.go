@@ -59,6 +59,7 @@ type maintenanceEntry struct {
 	request model.MaintenanceRequest
 	id      string // of its maintenance, once that is on record
 	unsure  bool   // the last answer did not tell whether it is on record
+	warning string // of the entered maintenance
 }
 
 // poll sends the request until it is on record. It returns why the host may not go yet.
@@ -71,18 +72,25 @@ func (e *maintenanceEntry) poll(ctx context.Context) (why string, err error) {
 		err = model.Problemf(model.Refused, "another command has ended this maintenance of %s: see `theseus host list`", e.name)
 	}
 	if err != nil || m.Step == model.MaintenanceEntered {
+		e.warning = m.Why
 		return "", err
 	}
 	return cmp.Or(m.Why, e.name+" has not finished its checks, its drain and its hand-overs"), nil
 }
 
+func (e *maintenanceEntry) tellEntered(a *cli.App) error {
+	if e.warning != "" {
+		a.Tell(nil, "warning: %s", e.warning)
+	}
+	return a.Tell(nil, "%s is in maintenance, and may go; end that with: theseus host maintenance exit %[1]s", e.name)
+}
+
 func enterMaintenance(ctx context.Context, a *cli.App, api *client.Client, name string, q model.MaintenanceRequest, wait time.Duration) error {
-	const entered = "%s is in maintenance, and may go; end that with: theseus host maintenance exit %[1]s"
 	e := maintenanceEntry{api: api, name: name, request: q}
 	why, err := awaitHost(ctx, a, wait, func() (string, error) { return e.poll(ctx) })
 	switch {
 	case err == nil && why == "":
-		return a.Tell(nil, entered, name)
+		return e.tellEntered(a)
 	case err == nil:
 		err = model.Problemf(model.Conflict, "%s may not go after %s: %s", name, wait, why)
 	case !errors.Is(err, context.Canceled) && !unanswered(err):
@@ -105,7 +113,7 @@ func enterMaintenance(ctx context.Context, a *cli.App, api *client.Client, name 
 	}
 	switch why, seen := e.poll(last); {
 	case seen == nil && why == "": // it has entered meanwhile
-		a.Tell(nil, entered, name)
+		e.tellEntered(a)
 		return ctx.Err()
 	case seen != nil && cli.Answered("", http.StatusConflict)(failed):
 		a.Tell(nil, "withdrew nothing: %v", seen)

@@ -24,6 +24,7 @@ func TestEnterMaintenance_AtEndOfWait(t *testing.T) {
 	}{
 		"entered meanwhile":  {[]string{entering, tooLate, then + `{"ID":"m","Step":"entered"}`}, "n1 is in maintenance, and may go", true},
 		"replaced meanwhile": {[]string{entering, tooLate, then + `{"ID":"other","Step":"entered"}`}, "withdrew nothing: another command has ended", false},
+		"with a warning":     {[]string{"PUT" + path + ` 200 {"ID":"m","Step":"entered","Why":"db was not asked"}`}, "warning: db was not asked", true},
 		"no answer":          {[]string{"PUT" + path + " drop"}, "may be on record", false},
 	} {
 		r := record(t, c.answers...)

@@ -97,6 +97,9 @@ func (h fakeHost) Probe(ctx context.Context, _ string) (host.Probe, error) {
 		h.unlocked(func() { <-ctx.Done() })
 		return host.Probe{}, ctx.Err()
 	}
+	if err := h.errs["Probe"]; err != nil {
+		return host.Probe{}, err
+	}
 	p := host.Probe{Image: h.image, Reason: "stopped", Down: h.intent == ""}
 	if !h.stopped {
 		p = host.Probe{Image: h.image, Version: versions[h.image], Process: h.pid, Leader: slices.Contains(h.leaders, h.name)}

@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/model"
@@ -43,7 +46,7 @@ func (a *Agent) Maintain(ctx context.Context, p ledger.Picture) (acted bool, err
 		a.maintenance = nil
 		return false, nil
 	case m.Step == model.MaintenanceEntering:
-		step.To, t.used = model.MaintenanceEntered, true
+		step.To, step.Why, t.used = model.MaintenanceEntered, *t.why.Load(), true
 	default:
 		step.To, t.used = "", true
 	}
@@ -87,6 +90,7 @@ func (a *Agent) maintain(ctx context.Context, t *task) error {
 	}
 }
 
+// enter takes the host out of service. On success it leaves a warning, or "", as the task's reason for waiting.
 func (o *outage) enter(ctx context.Context) error {
 	m := o.Maintenance
 	out, err := o.wholeHost(ctx, m.Stop)
@@ -99,10 +103,26 @@ func (o *outage) enter(ctx context.Context) error {
 	if err == nil {
 		err = o.mayEnter(ctx, out) // a drain may take minutes
 	}
-	if err != nil || !m.Stop {
-		return err
+	warning := o.describeUnasked()
+	if err == nil && m.Stop {
+		err = o.stop(ctx, out.services)
 	}
-	return o.stop(ctx, out.services)
+	if err == nil {
+		o.setWaiting(warning)
+	}
+	return err
+}
+
+// describeUnasked names the instances that the gate has passed only because they are unhealthy.
+func (o *outage) describeUnasked() string {
+	instances, _ := o.Instances()
+	var all []string
+	for _, in := range instances {
+		if !in.Healthy && !slices.Contains(o.journal.Served, in.Service) {
+			all = append(all, fmt.Sprintf("%s was not asked whether it can spare the host, because it was unhealthy (%s)", in.Service, in.Reason))
+		}
+	}
+	return strings.Join(all, "; ")
 }
 
 // mayEnter returns an error unless the gate's checks pass and the cluster confirms the maintenance. After a

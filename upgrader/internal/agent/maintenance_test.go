@@ -64,3 +64,19 @@ func TestMaintenance_DrainsAgainAfterReboot(t *testing.T) {
 		expect(w, "drains", w.hostsOf("drain@old"), "n3 n3")
 	})
 }
+
+func TestMaintenance_OwnInstance(t *testing.T) {
+	run(t, "cannot be asked", 3, func(w *world) {
+		w.host("n3").errs["Probe"] = model.Problemf(model.Refused, "db.yaml, line 3: unknown field")
+		w.enter("n3", false)
+		w.expectMaintenance(model.MaintenanceEntering, "db cannot be asked on n3: db.yaml, line 3")
+		delete(w.host("n3").errs, "Probe")
+		w.expectMaintenance(model.MaintenanceEntered, "")
+		expect(w, "hand-overs", w.hostsOf("hand-over@old"), "n3")
+	})
+	run(t, "is unhealthy", 3, func(w *world) {
+		w.host("n2").sick = true
+		w.enter("n2", true)
+		w.expectMaintenance(model.MaintenanceEntered, "db was not asked whether it can spare the host")
+	})
+}

@@ -73,12 +73,8 @@ func (o *outage) gate(ctx context.Context, out scope, strict bool) error {
 	refusals := make([]error, len(now.Instances[o.Self.ID])+1)
 	var wg sync.WaitGroup
 	for i, in := range now.Instances[o.Self.ID] {
-		if in.Healthy && slices.Contains(out.services, in.Service) {
-			wg.Go(func() {
-				if refusals[i] = o.command(ctx, in.Service, manifest.SafeToStop); isFailure(refusals[i]) {
-					refusals[i] = fmt.Errorf("%s cannot spare %s now: %w", in.Service, o.Self.Name, refusals[i])
-				}
-			})
+		if slices.Contains(out.services, in.Service) {
+			wg.Go(func() { refusals[i] = o.mayStop(ctx, in) })
 		}
 	}
 	if out.member && !slices.Contains(o.options.Ignore, model.IgnoreQuorum) && len(o.Raft.Voters()) > 1 {
@@ -88,6 +84,25 @@ func (o *outage) gate(ctx context.Context, out scope, strict bool) error {
 	}
 	wg.Wait()
 	return cmp.Or(append([]error{ctx.Err()}, refusals...)...)
+}
+
+// mayStop asks a healthy instance whether its service can spare it. An unhealthy one may always stop, unless
+// it only counts as unhealthy because its manifest or the root helper is unusable: it may then serve, and lead.
+func (o *outage) mayStop(ctx context.Context, in model.Instance) error {
+	if !in.Healthy && slices.Contains(o.journal.Stopped, in.Service) {
+		return nil
+	}
+	if !in.Healthy {
+		if _, err := o.Host.Probe(ctx, in.Service); err != nil && model.KindOf(err) != model.NotFound {
+			return failure(fmt.Sprintf("%s cannot be asked on %s: %s", in.Service, o.Self.Name, ledger.Brief(err)))
+		}
+		return nil
+	}
+	err := o.command(ctx, in.Service, manifest.SafeToStop)
+	if isFailure(err) {
+		err = fmt.Errorf("%s cannot spare %s now: %w", in.Service, o.Self.Name, err)
+	}
+	return err
 }
 
 // withStoppedServing returns a copy of a survey in which the healthy instances that this outage has stopped
