@@ -15,7 +15,7 @@ type Host struct {
 	HostStatus
 	Leads       []string     // the services whose leader it has, and "theseus"
 	Maintenance *Maintenance // nil unless it is in maintenance
-	State       string       `json:",omitempty"` // its part in the current run or maintenance, for display
+	State       string       `json:",omitempty"` // for display: its part in the current run or maintenance, or else its unhealthy services
 	Offline     bool         `json:",omitempty"` // its member does not answer
 }
 
@@ -151,7 +151,7 @@ type Maintenance struct {
 	Reason string
 	Since  string // RFC 3339
 	Step   MaintenanceStep
-	Why    string `json:",omitempty"` // what the step waits for
+	Why    string `json:",omitempty"` // what the step waits for; once entered, a warning
 
 	Stop bool // its services are stopped too
 	// Exclude holds the IDs of members that may be down, and IgnoreQuorum accepts too few voters.

@@ -29,7 +29,8 @@ const statusLimit = 20 * time.Second
 // Status is a member's answer about its host.
 type Status struct {
 	model.HostStatus
-	Leads []string // the services that this host led at the last probe; see model.Host
+	Leads     []string // the services that this host led at the last probe; see model.Host
+	Unhealthy []string // the services that failed it
 }
 
 func (a *Agent) answerHostStatus(ctx context.Context, _ json.RawMessage) (any, error) {
@@ -38,6 +39,9 @@ func (a *Agent) answerHostStatus(ctx context.Context, _ json.RawMessage) (any, e
 	for _, in := range instances {
 		if in.Leader {
 			s.Leads = append(s.Leads, in.Service)
+		}
+		if !in.Healthy {
+			s.Unhealthy = append(s.Unhealthy, in.Service)
 		}
 	}
 	if a.Raft.Leading() {

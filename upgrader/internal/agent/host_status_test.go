@@ -27,6 +27,15 @@ func TestStatuses_UnknownNotReportedAsNo(t *testing.T) {
 	})
 }
 
+func TestStatuses_NameUnhealthyServices(t *testing.T) {
+	inWorld(t, 2, func(w *world) {
+		w.host("n2").sick = true
+		w.wait(time.Minute)
+		all := w.statuses()
+		expect(w, "unhealthy", fmt.Sprint(all["n1"].Unhealthy, all["n2"].Unhealthy), "[] [db]")
+	})
+}
+
 func TestStatuses_AgeOfSecurityUpdates(t *testing.T) {
 	inWorld(t, 2, func(w *world) {
 		n2, first := w.host("n2"), w.statuses()["n2"].SecuritySince

@@ -63,7 +63,7 @@ func (c *cluster) Obstacles(_ context.Context, p ledger.Picture, r start.Request
 // Statuses has no answer from n3.
 func (c *cluster) Statuses(context.Context, map[string]model.Member) map[string]agent.Status {
 	known := agent.Status{HostStatus: model.HostStatus{NeedsReboot: model.NeedNo}}
-	return map[string]agent.Status{"1": known, "2": known}
+	return map[string]agent.Status{"1": known, "2": {HostStatus: known.HostStatus, Unhealthy: []string{"db"}}}
 }
 
 func (c *cluster) PlanHosts(context.Context, ledger.Picture) model.HostPlan {
@@ -269,7 +269,7 @@ func TestList_States(t *testing.T) {
 				}
 			}
 		}
-		want("", "", "")
+		want("", "unhealthy: db", "")
 		c.ok(c.Start(t.Context(), patch, nil, "eve"))
 		c.claim()
 		want("has claimed its turn (", "waits: n1 has the turn", "waits: n1 has the turn")

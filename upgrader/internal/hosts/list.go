@@ -32,6 +32,9 @@ func (s *Service) List(ctx context.Context) ([]model.Host, error) {
 			status.NeedsReboot, status.Unknown = model.NeedUnknown, "its member does not answer"
 		}
 		h := model.Host{Name: m.Name, HostStatus: status.HostStatus, Leads: append([]string{}, status.Leads...), Offline: !answered, State: state(p, id, time.Now())}
+		if h.State == "" && len(status.Unhealthy) > 0 {
+			h.State = "unhealthy: " + strings.Join(status.Unhealthy, ", ")
+		}
 		h.NeedsRestart = append([]string{}, h.NeedsRestart...)
 		if p.Maintenance != nil && p.Maintenance.Member == id {
 			h.Maintenance = p.Maintenance
