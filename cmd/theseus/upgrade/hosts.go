@@ -240,7 +240,7 @@ func hostPlanTable(w io.Writer, raw json.RawMessage) error {
 	if len(plan.Hosts) > 0 {
 		var names []string
 		var work []*model.HostWork
-		table.Head(w, "HOST", "PLAN", "LEADS", "NOTE")
+		table.Head(w, "HOST", "PLAN", "AFFECTED LEADERS", "NOTE")
 		for _, h := range plan.Hosts {
 			table.Row(w, h.Name, hostrun.Describe(h.HostWork), cmp.Or(strings.Join(h.Leads, ", "), "-"), pendingNote(h.HostWork))
 			names, work = append(names, h.Name), append(work, &h.HostWork)
