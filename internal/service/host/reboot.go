@@ -93,7 +93,7 @@ func (l Local) Check(ctx context.Context, order model.HostRun) ([]model.Finding,
 			return nil, err
 		}
 	}
-	for _, text := range strayManifests(l.config.Root) {
+	for _, text := range l.StrayManifests() {
 		in.add(pass.FindingUnit, model.Soft, text, "rename or remove it")
 	}
 	all, err := l.listRunning(ctx)

@@ -50,8 +50,9 @@ func registeredNames(root string) (names []string, err error) {
 
 var manifestLike = regexp.MustCompile(`(?i)^[^.].*\.ya?ml(\.txt)?$`)
 
-// strayManifests describes the files that seem to be meant as registrations, but whose names make them none.
-func strayManifests(root string) (found []string) {
+// StrayManifests implements System.
+func (l Local) StrayManifests() (found []string) {
+	root := l.config.Root
 	entries, _ := os.ReadDir(root + envDir) // registeredNames reports the error
 	for _, e := range entries {
 		name, cut := strings.CutSuffix(e.Name(), ".yaml")

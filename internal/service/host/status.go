@@ -88,7 +88,7 @@ func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
 	}
 	s.NeedsReboot, s.RebootReason, s.Kernel, s.BootID = n.Reboot, n.RebootReason, n.Boot.Kernel, n.Boot.ID
 	s.NeedsRestart, s.Replaced = slices.Sorted(maps.Keys(n.Replaced)), packagesOf(ctx, n.Replaced)
-	s.Warnings = append(s.Warnings, strayManifests(l.config.Root)...)
+	s.Warnings = append(s.Warnings, l.StrayManifests()...)
 	for _, name := range n.Services {
 		if _, err := l.service(name).view(); err != nil {
 			s.Warnings = append(s.Warnings, err.Error())

@@ -16,6 +16,8 @@ import (
 type System interface {
 	// Enabled reports whether root has written host.yaml. It is cheap.
 	Enabled() bool
+	// StrayManifests describes the files that seem to be meant as registrations, but whose names make them none.
+	StrayManifests() []string
 	// Status returns the pending updates, and the need for a reboot or for restarts.
 	Status(ctx context.Context) (model.HostStatus, error)
 	// Check returns the findings that would prevent a patch or a reboot. It does not refresh the package
@@ -90,6 +92,8 @@ func (r router) system(limit time.Duration) System {
 }
 
 func (r router) Enabled() bool { return r.local.Enabled() }
+
+func (r router) StrayManifests() []string { return r.local.StrayManifests() }
 
 // unused reports whether the host is not enabled and has no services. Its root helper is then off, and not needed.
 func (r router) unused() bool {

@@ -18,6 +18,8 @@ func (r remote) needsSystemLevel(q Request) bool {
 
 func (r remote) Enabled() bool { return Local{r.config}.Enabled() }
 
+func (r remote) StrayManifests() []string { return Local{r.config}.StrayManifests() }
+
 func (r remote) Status(ctx context.Context) (model.HostStatus, error) {
 	a, err := r.call(ctx, Request{Operation: OpStatus}, nil)
 	return a.Status, err

@@ -36,6 +36,7 @@ type machine struct {
 	drift      []string
 	replaced   []string // links that were replaced
 	inspection host.Inspection
+	strays     []string
 	alter      func(*host.Probe)        // changes each probe
 	takes      map[string]time.Duration // by command
 	fails      map[string]int           // remaining failures by call; healthy:IMAGE fails probes

@@ -54,6 +54,11 @@ type fakeSystem struct{ fakeHost }
 
 func (fakeSystem) Enabled() bool { return true }
 
+func (h fakeSystem) StrayManifests() []string {
+	defer h.lock()()
+	return h.strays
+}
+
 func (s fakeSystem) Status(context.Context) (model.HostStatus, error) {
 	defer s.lock()()
 	status := model.HostStatus{Enabled: true, NeedsReboot: model.NeedNo}

@@ -92,6 +92,9 @@ func (a *Agent) maintain(ctx context.Context, t *task) error {
 
 // enter takes the host out of service. On success it leaves a warning, or "", as the task's reason for waiting.
 func (o *outage) enter(ctx context.Context) error {
+	if strays := o.System.StrayManifests(); len(strays) > 0 {
+		return failure(strays[0] + ": rename or remove it")
+	}
 	m := o.Maintenance
 	out, err := o.wholeHost(ctx, m.Stop)
 	if err == nil {

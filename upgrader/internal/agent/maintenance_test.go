@@ -74,6 +74,11 @@ func TestMaintenance_OwnInstance(t *testing.T) {
 		w.expectMaintenance(model.MaintenanceEntered, "")
 		expect(w, "hand-overs", w.hostsOf("hand-over@old"), "n3")
 	})
+	run(t, "has a misnamed manifest", 3, func(w *world) {
+		w.host("n2").strays = []string{"db.yml registers no service"}
+		w.enter("n2", false)
+		w.expectMaintenance(model.MaintenanceEntering, "db.yml registers no service: rename or remove it")
+	})
 	run(t, "is unhealthy", 3, func(w *world) {
 		w.host("n2").sick = true
 		w.enter("n2", true)

@@ -18,6 +18,7 @@ type fakeSystem struct{ fakeHost }
 
 var errInstalling = model.Problemf(model.Conflict, "the package manager is running")
 
+func (fakeSystem) StrayManifests() []string                         { return nil }
 func (fakeSystem) Enabled() bool                                    { return true }
 func (fakeSystem) Status(context.Context) (model.HostStatus, error) { return model.HostStatus{}, nil }
 

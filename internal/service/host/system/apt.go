@@ -53,7 +53,7 @@ func (apt) Pending(ctx context.Context, c Config) ([]model.PackageChange, error)
 		return nil, errNoApt
 	}
 	if lists, _ := os.ReadDir(aptLists); !slices.ContainsFunc(lists, func(e os.DirEntry) bool { return strings.Contains(e.Name(), "_Packages") }) {
-		return nil, errors.New("apt has no package lists: check its sources, and run `apt-get update`")
+		return nil, errors.New("apt has no package lists: if it has sources, `apt-get update` or a patch gets them")
 	}
 	out, err := run(ctx, "apt-get", "--simulate", "--verbose-versions", "--ignore-hold", "--allow-change-held-packages", "dist-upgrade")
 	if err != nil {
