@@ -24,6 +24,7 @@ func TestWaiting_DescribesPatchSteps(t *testing.T) {
 		"n2, which installs 1 package":           stage(model.HostInstalling),
 		"n2, which restarts db":                  stage(model.HostRestarting),
 		"n2, which reboots":                      stage(model.HostRebooting),
+		"theseus host give-up n2: only if":       stage(model.HostRebooting),
 		"n2 to stay healthy for 10s":             func(p *ledger.Picture) { sample.Turn(p.Upgrade, "n2", model.StepProbation) },
 		"paused by eve":                          func(p *ledger.Picture) { p.Upgrade.Paused = &model.Pause{By: "eve"} },
 		"stop was requested":                     func(p *ledger.Picture) { p.Upgrade.Stop = true },

@@ -150,8 +150,12 @@ func runWait(p ledger.Picture) *WaitingFor {
 		w.Until, w.Then = until(p, row, w.Since)
 		w.Timeout = w.Until != "" && !onProbation(up, row)
 	}
-	if rollout.HoldsHost(up) && up.Wait.Unanswered && Obstructed(up) != "" {
+	switch {
+	case !rollout.HoldsHost(up):
+	case up.Wait.Unanswered && Obstructed(up) != "":
 		w.Choices = []string{"bring the host back: the run then continues automatically", "theseus host give-up " + p.Members[row.ID].Name + ": the run fails, and the host counts as down"}
+	case row.Step == model.StepLeaving: // its silence is not on record before the alarm
+		w.Choices = append(w.Choices, "theseus host give-up "+p.Members[row.ID].Name+": only if `theseus host list` shows that it does not answer, and it cannot return")
 	}
 	return w
 }
