@@ -98,6 +98,9 @@ func (o *operator) options() []byte {
 	if o.voters < 3 {
 		options.Ignore = []string{model.IgnoreQuorum}
 	}
+	if o.current.kind == hostPatch { // the operator has repaired whatever failed before
+		options.Ignore = append(options.Ignore, pass.FindingFailedUpdate)
+	}
 	var fields map[string]json.RawMessage
 	raw, _ := json.Marshal(options)
 	_ = json.Unmarshal(raw, &fields)
