@@ -8,11 +8,15 @@ import (
 // block is a piece of shell in a document. The tests run it unless the comment before it says why not:
 //
 //	<!-- not run: REASON -->
+//
+// A block of the type "text" shows the output of the block of shell before it.
 type block struct {
+	page    string
 	line    int
 	section string // the last heading of level 2 above it
 	step    string // the last heading of level 3 in that section
 	code    string
+	output  string // lines that the code must print; see missingLines
 	notRun  string // the reason; "" when it is run
 }
 
@@ -44,6 +48,11 @@ func blocks(document string) (all []block, err error) {
 		}
 		if fence == "sh" {
 			all = append(all, b)
+		} else if fence == "text" {
+			if len(all) == 0 || all[len(all)-1].notRun != "" || all[len(all)-1].section != section {
+				return nil, fmt.Errorf("line %d: this output follows no block that is run", b.line)
+			}
+			all[len(all)-1].output += b.code
 		}
 	}
 	return all, nil

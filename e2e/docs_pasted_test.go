@@ -19,10 +19,12 @@ type document struct {
 	before string // setup that the page assumes
 }
 
-// The quickstart starts its own cluster. The other pages need test machines, so only `make thorough` runs
-// them.
+// The quickstart starts its own cluster, which serviceWalk uses too. TestHosts_PatchAndMaintain runs patchWalk.
+// The other pages need test machines, so only `make thorough` runs them.
 const (
 	quickstart     = "quickstart.md"
+	serviceWalk    = "services.md#Ship a new version"
+	patchWalk      = "hosts.md#Patch a cluster"
 	installCluster = "install.md#Set up a cluster"
 	installDeb     = "install.md#From a deb or rpm"
 	installAnsible = "install.md#With Ansible"
@@ -51,11 +53,18 @@ var (
 	onReleases = []document{{"install.md#Verify a release", ""}} // in a directory with what `make release` publishes
 )
 
+// asOnTerminal selects the output format that a reader sees.
+const asOnTerminal = "THESEUS_FORMAT=table"
+
 func TestQuickstart_CommandsWork(t *testing.T) {
 	t.Parallel()
 	dir := sourceCopy(t)
 	t.Cleanup(func() { check(t, lab.KillBelow(context.WithoutCancel(t.Context()), "the quickstart's members", dir)) })
-	paste(t, dir, append(os.Environ(), quickstartEnv...), "docs/"+quickstart, "", "sh", "-euv") // plain POSIX shell
+	steps := blocksOf(t, filepath.Join(dir, "docs", quickstart))
+	cleanUp := slices.IndexFunc(steps, func(b block) bool { return b.section == "Clean up" })
+	steps = slices.Insert(steps, cleanUp, blocksOf(t, filepath.Join(dir, "docs", serviceWalk))...)
+	env := slices.Concat(os.Environ(), quickstartEnv, []string{asOnTerminal})
+	runBlocks(t, dir, env, "", steps, "sh", "-eu") // plain POSIX shell
 }
 
 // Repeating the start command must not start a second process, even if the watcher started the first one
@@ -116,7 +125,7 @@ func goCaches(t *testing.T) (env []string) {
 
 // Every shell block must belong to one of the document lists, or it would never be run.
 func TestDocs_AllBlocksListed(t *testing.T) {
-	listed := []string{quickstart, installCluster, installDeb, installAnsible, inContainers}
+	listed := []string{quickstart, serviceWalk, patchWalk, installCluster, installDeb, installAnsible, inContainers}
 	for _, d := range slices.Concat(onPackages, onClusters, onReleases) {
 		listed = append(listed, d.name)
 	}
@@ -145,6 +154,9 @@ func blocksOf(t *testing.T, path string) []block {
 	if err != nil {
 		t.Fatalf("%s: %v", path, err)
 	}
+	for i := range all {
+		all[i].page = filepath.Base(file)
+	}
 	if section == "" {
 		return all
 	}
@@ -168,11 +180,17 @@ func paste(t *testing.T, dir string, env []string, name, before string, shell ..
 	path := filepath.Join(dir, name)
 	page, _ := splitSection(path)
 	showFiles(t, page, dir)
+	runBlocks(t, dir, env, before, blocksOf(t, path), shell...)
+}
+
+// runBlocks runs blocks in one shell, and compares their output with their pages.
+func runBlocks(t *testing.T, dir string, env []string, before string, all []block, shell ...string) {
+	t.Helper()
+	all = slices.DeleteFunc(all, func(b block) bool { return b.notRun != "" })
+	const mark = "=== next block ===\n"
 	script := before + "\n"
-	for _, b := range blocksOf(t, path) {
-		if b.notRun == "" {
-			script += b.code
-		}
+	for _, b := range all {
+		script += "echo '" + strings.TrimSpace(mark) + "'\n" + b.code
 	}
 	file := filepath.Join(t.TempDir(), "pasted")
 	check(t, os.WriteFile(file, []byte(script), 0o600))
@@ -180,12 +198,14 @@ func paste(t *testing.T, dir string, env []string, name, before string, shell ..
 	check(t, err)
 	cmd := exec.CommandContext(testContext(t), shell[0], append(shell[1:], file)...)
 	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, env, out, out // a file, so that background processes hold no pipe open
-	err = cmd.Run()
-	shown, _ := os.ReadFile(out.Name())
-	t.Logf("%s:\n%s", name, shown)
-	if err := errors.Join(err, out.Close()); err != nil {
-		t.Fatalf("%s: %v", name, err)
+	err = errors.Join(cmd.Run(), out.Close())
+	printed := strings.Split(string(must[[]byte](t)(os.ReadFile(out.Name()))), mark)
+	t.Log(printed[0])
+	for i, text := range printed[1:] {
+		t.Logf("%s:%d:\n%s", all[i].page, all[i].line, text)
+		wantShown(t, all[i], text)
 	}
+	check(t, err)
 }
 
 // showFiles writes each YAML block that begins with a file name comment to that file.

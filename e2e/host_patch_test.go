@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -20,6 +21,7 @@ const patchNow = "host patch --yes --probation 1s"
 func TestHosts_PatchAndMaintain(t *testing.T) {
 	t.Parallel()
 	l := newHostLab(t, v100)
+	l.step("register", checkRegistration)
 	l.step("list", checkHostList)
 	underLoad(t, l.kv)
 	l.step("harmless update", checkHarmlessUpdate)
@@ -28,6 +30,35 @@ func TestHosts_PatchAndMaintain(t *testing.T) {
 	l.step("broken update", checkBrokenUpdate)
 	l.step("schedule", checkPatchSchedule)
 	l.step("offline", checkOfflinePatch)
+}
+
+// walkStep returns the blocks of one numbered step of the manual's patchWalk.
+func walkStep(t *testing.T, number string) []block {
+	t.Helper()
+	all := slices.DeleteFunc(blocksOf(t, filepath.Join(builder.Root(), "docs", patchWalk)), func(b block) bool { return !strings.HasPrefix(b.step, number+". ") })
+	if len(all) == 0 {
+		t.Fatalf("%s has no step %s", patchWalk, number)
+	}
+	return all
+}
+
+// walk runs a step of patchWalk on the operator's machine, and compares its output.
+func (l hostLab) walk(number string, env ...string) {
+	l.t.Helper()
+	env = slices.Concat(l.CLI(l.t.Context(), l.Hosts[0], l.password).Env, env,
+		[]string{"PATH=" + l.shared("bin") + ":" + os.Getenv("PATH"), "THESEUS_PROBATION=1s", asOnTerminal})
+	runBlocks(l.t, l.t.TempDir(), env, "", walkStep(l.t, number), append(l.Enter(), "sh", "-eu")...)
+}
+
+// One host undoes the lab's set-up, and repeats it as the manual says.
+func checkRegistration(t *testing.T, l hostLab) {
+	h := l.Hosts[2]
+	l.on(h, "theseus service release kv; rm /etc/theseus/host.yaml; cp /share/kv.yaml .")
+	for _, b := range walkStep(t, "1") {
+		printed := l.on(h, strings.ReplaceAll(b.code, "sudo ", ""))
+		t.Log(printed)
+		wantShown(t, b, printed)
+	}
 }
 
 func checkHostList(t *testing.T, l hostLab) {
@@ -73,9 +104,16 @@ func checkHarmlessUpdate(t *testing.T, l hostLab) {
 func checkPatchAndReboot(t *testing.T, l hostLab) {
 	const bootID = "cat /proc/sys/kernel/random/boot_id"
 	l.publish(kvDeb(t, "1.1.0", "", needsReboot))
+	check(t, l.Each(testContext(t), "apt-get update -qq"))
+	l.awaitHosts(func(all []model.Host) bool {
+		return !slices.ContainsFunc(all, func(h model.Host) bool {
+			return h.Updates != 1 || h.NeedsReboot != model.NeedNo || len(h.NeedsRestart) > 0 || h.State != ""
+		})
+	})
 	before, boots := l.onEach(bootID), l.boots()
 
-	l.theseus(0, patchNow) // the CLI keeps following the run while its member's host reboots
+	l.walk("2")
+	l.walk("3") // the CLI keeps following the run while its member's host reboots
 	s := l.awaitEnd()
 	endsAs(t, s, model.OutcomeCompleted, "patched, rebooted")
 	l.wantOut(3)
@@ -127,9 +165,8 @@ func checkHostMaintenance(t *testing.T, l hostLab) {
 
 func checkBrokenUpdate(t *testing.T, l hostLab) {
 	l.publish(kvDeb(t, "1.2.0", "exits", ""), notesDeb("1.2.0", ""))
-	said := l.theseus(1, patchNow+" --health-wait 5s")
+	l.walk("4", "THESEUS_HEALTH_WAIT=5s")
 	first := l.wantOut(1)[0]
-	wantWords(t, said, "changed packages: kv 1.1.0 -> 1.2.0, notes 1.1.0 -> 1.2.0")
 	endsAs(t, l.awaitEnd(), model.OutcomeFailed, first.Name, "kv")
 	l.wantVersions("kv", onlyOn(first, "1.2.0", "1.1.0"))
 	l.on(first, "test -e /var/lib/kv/drained")
