@@ -1,5 +1,5 @@
 # make demo         under load, three members revert a bad version of the example service, upgrade it, and upgrade themselves; KEEP=1 leaves them running
-# make try          `theseus demo`: three members with a bad and a good package, to try in the browser
+# make try          `theseus demo`: three members and the example service, each with a bad and a good package, to try in the browser
 # make test         lint, unit and end-to-end tests, with one summary of all failures; CI runs this
 # make quick        build, vet and the fast tests; run it after every change
 # make race         unit tests and sweeps with the race detector; takes hours
@@ -139,7 +139,7 @@ homes = $(apart) | xargs -n 1 dirname | sort -u
 
 # Only the daemon's packages are tested with the race detector, which is five times slower.
 # `make race` covers all packages.
-single = /(e2e|cmd/theseus|examples|model|service/pack|service/recipes)(/|$$)
+single = /(e2e|cmd/theseus|examples|internal/kv|model|service/pack|service/recipes)(/|$$)
 daemon = $(GO) list ./... | grep -vE '$(single)'
 
 # GORACE keeps each child process from sleeping a second at exit. The packages that wait the most

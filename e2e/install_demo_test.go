@@ -17,13 +17,14 @@ import (
 // exported matches the variables that `theseus demo` prints.
 var exported = regexp.MustCompile(`(THESEUS_[A-Z_]+)='?([^' ]+)`)
 
-// The demo reverts a bad build and installs a good one without client errors, and leaves nothing behind.
+// The demo reverts a bad build and installs a good one, of the example service and of Theseus, without client
+// errors. It leaves nothing behind.
 func TestDemo(t *testing.T) {
 	t.Parallel()
 	tryDemo(t, binaries(t, v100))
 }
 
-// tryDemo runs the demo of the programs in dir, and upgrades to both of its packages.
+// tryDemo runs the demo of the programs in dir, and upgrades to each of its packages.
 func tryDemo(t *testing.T, dir string) {
 	demo := exec.CommandContext(testContext(t), filepath.Join(dir, "theseus"), "demo")
 	demo.Cancel = func() error { return demo.Process.Signal(syscall.SIGINT) }
@@ -41,22 +42,22 @@ func tryDemo(t *testing.T, dir string) {
 			env = append(env, v[1]+"="+v[2])
 		}
 	}
-	if len(packages) != 2 {
+	if len(packages) != 4 {
 		t.Fatalf("the demo names the packages %q", packages)
 	}
 
 	run := func(args ...string) (string, error) {
 		return lab.Output(testContext(t), dir, env, filepath.Join(dir, "theseus"), append([]string{"system", "upgrade"}, args...)...)
 	}
-	out, err := run(packages[0], "--soak", "0", "--probation", "1s")
-	if err == nil || !strings.Contains(out+err.Error(), "died 3 times") {
-		t.Errorf("the bad build: %v\n%s", err, out)
+	for i, reason := range []string{"start failed", "died 3 times"} {
+		bad, good := packages[2*i], packages[2*i+1]
+		out, err := run(bad, "--soak", "0", "--probation", "1s")
+		if err == nil || !strings.Contains(out+err.Error(), reason) {
+			t.Errorf("%s: %v\n%s", bad, err, out)
+		}
+		must[string](t)(run("unstage"))
+		t.Log(must[string](t)(run(good, "--soak", "0", "--probation", "1s")))
 	}
-	_, err = run("unstage")
-	check(t, err)
-	out, err = run(packages[1], "--soak", "0", "--probation", "1s")
-	check(t, err)
-	t.Log(out)
 
 	check(t, demo.Cancel())
 	end, err := io.ReadAll(said)

@@ -11,6 +11,7 @@ import (
 	"context"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"syscall"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/internal/driver"
 	"github.com/theseusd/theseus/cmd/theseus/setup"
 	"github.com/theseusd/theseus/internal/buildstamp"
+	"github.com/theseusd/theseus/internal/kv"
 )
 
 // shutdownTimeout is how long an interrupted command may take to clean up, such as a demo removing its members.
@@ -28,6 +30,10 @@ const shutdownTimeout = 20 * time.Second
 var versionStamp string
 
 func main() {
+	if filepath.Base(os.Args[0]) == kv.Name { // `theseus demo` installs copies of this program as the example service
+		kv.Main()
+		return
+	}
 	if len(os.Args) > 1 && os.Args[1] == "recipe" { // `theseus recipe` runs at each probe, so it skips building the command tree
 		os.Exit(driver.Main(drivers, os.Args[2:]))
 	}

@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"time"
 
@@ -79,7 +80,7 @@ func (d *demo) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.printf("build 1.0.0 and 1.1.0")
+	d.printf("Building Theseus 1.0.0 and 1.1.0.")
 	if d.old, err = w.Binaries(ctx, lab.Build{Version: "1.0.0"}); err != nil {
 		return err
 	}
@@ -92,11 +93,10 @@ func (d *demo) prepare(ctx context.Context) error {
 		return err
 	}
 	d.builder, d.key = w, key
-	d.printf("pack 1.1.0 and sign it")
 	if d.archive, err = w.Package(ctx, cli, "1.1.0", d.next, key); err != nil {
 		return err
 	}
-	d.printf("start three members of 1.0.0 and join them")
+	d.printf("Starting a cluster of three members, n1 to n3. Each stands for a host.")
 	d.cluster, err = lab.Start(ctx, lab.Plan{Dir: filepath.Join(d.dir, "cluster"), Bin: d.old, TrustedKey: key + ".pub", Prepare: lab.WithServices})
 	return err
 }
@@ -135,24 +135,47 @@ func (d *demo) upgrade(ctx context.Context) error {
 		return err
 	}
 	r.lost = load.Lost(ctx, followers[0])
-	if r.receipt, err = d.cluster.Receipt(ctx, followers[0]); err != nil {
-		return err
-	}
 	r.print(d.out, d.cluster)
 	d.shown = true
 	return r.violations(d.cluster)
 }
 
 func (d *demo) roll(ctx context.Context, follower *lab.Member) (lab.Status, error) {
-	d.printf("stage 1.1.0 through %s, a follower", follower.Name)
+	d.printf("\n3. Theseus upgrades itself to 1.1.0, while clients that never retry use every member.\n   Each member restarts in place, and must stay healthy for 10 s before the next one.")
 	if err := d.cluster.Staged(ctx, follower, d.archive); err != nil {
 		return lab.Status{}, err
 	}
-	d.printf("run, with a soak of 0: it completes at once")
 	if err := d.cluster.Run(ctx, follower, ""); err != nil {
 		return lab.Status{}, err
 	}
-	return d.cluster.Follow(ctx, func(line string) { d.printf("  %s", line) })
+	return d.cluster.Follow(ctx, d.narrate)
+}
+
+// narrate prints the lines of a transcript that a newcomer needs.
+func (d *demo) narrate(line string) {
+	if text := milestone(line); text != "" {
+		d.printf("     %s", text)
+	}
+}
+
+// milestone retells a line of a transcript, or returns "" for a minor step.
+func milestone(line string) string {
+	_, line, _ = strings.Cut(line, " ") // the time
+	member, event, _ := strings.Cut(line, ": ")
+	if version, is := strings.CutPrefix(event, "probation: runs "); is {
+		return member + " runs " + version
+	}
+	if to, is := strings.CutPrefix(event, "handed leadership to "); is {
+		to, _, _ = strings.Cut(to, " ")
+		return member + " leads, so it first hands over to " + to
+	}
+	switch {
+	case strings.HasPrefix(event, "reverted"):
+		return member + " failed with the new version, and is back on the old one"
+	case member == "finished":
+		return event
+	}
+	return ""
 }
 
 // close stops all processes unless keep is set. It keeps the directory if keep is set or the demo failed.

@@ -21,11 +21,25 @@ func TestReport_SlowMachinePasses(t *testing.T) {
 		end: lab.Status{Status: "finished", Completed: true}}
 	var out bytes.Buffer
 	r.print(&out, c)
-	if err := r.violations(c); err != nil || !strings.Contains(out.String(), "21 requests a second\n") || !strings.Contains(out.String(), "This machine is busy") {
+	if err := r.violations(c); err != nil || !strings.Contains(out.String(), "21 requests a second.\n") || !strings.Contains(out.String(), "This machine is busy") {
 		t.Errorf("exited with %v, output:\n%s", err, &out)
 	}
 	r.tallies[0].Failed = 1
 	if err := r.violations(c); err == nil {
 		t.Error("a request failed, but no error was returned")
+	}
+}
+
+func TestMilestone(t *testing.T) {
+	for line, want := range map[string]string{
+		"T n2: probation: runs 1.1.0":            "n2 runs 1.1.0",
+		"T n1: handed leadership to n2 in 406ms": "n1 leads, so it first hands over to n2",
+		"T n1: reverted: start failed":           "n1 failed with the new version, and is back on the old one",
+		"T finished: every host runs kv 1.1.0":   "every host runs kv 1.1.0",
+		"T n2: claimed":                          "",
+	} {
+		if got := milestone(line); got != want {
+			t.Errorf("%q is told as %q, want %q", line, got, want)
+		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 // upgradeService adopts the example service, and under load reverts a bad version and installs a good one.
 func (d *demo) upgradeService(ctx context.Context) (err error) {
-	d.printf("\nstart the example service kv 1.0.0 on the three hosts, and adopt it")
+	d.printf("Starting the example service kv 1.0.0 on each host, and a client that keeps writing to it.")
 	program, err := d.builder.KVProgram(ctx)
 	if err != nil {
 		return err
@@ -45,13 +45,12 @@ func (d *demo) upgradeService(ctx context.Context) (err error) {
 	if err := load.Lost(ctx); err != nil {
 		return err
 	}
-	d.printf("kv acknowledged %d writes and lost none; %d failed", load.Acknowledged, load.Failed)
+	d.printf("   Meanwhile kv acknowledged %d writes and lost none; %d failed", load.Acknowledged, load.Failed)
 	for _, h := range kv.Hosts {
 		if _, err := d.cluster.CLI(ctx, h.Member, "service", "release", "kv", "--root", h.Root()); err != nil {
 			return err
 		}
 	}
-	d.printf("release kv, and stop it\n")
 	return nil
 }
 
@@ -62,9 +61,9 @@ func (d *demo) servicePackage(ctx context.Context, b lab.KVBuild) (string, error
 // rollService upgrades kv to b, and checks the outcome and the version on every host.
 func (d *demo) rollService(ctx context.Context, kv *lab.KV, b lab.KVBuild, outcome model.Outcome, version string) error {
 	if b.Fault != "" {
-		d.printf("upgrade to kv %s, a build that %s at its start", b.Version, b.Fault)
+		d.printf("\n1. A bad version: kv %s %s at its start. Only one host tries it.", b.Version, b.Fault)
 	} else {
-		d.printf("upgrade to kv %s", b.Version)
+		d.printf("\n2. A good version: kv %s goes to one host at a time.", b.Version)
 	}
 	file, err := d.servicePackage(ctx, b)
 	if err != nil {
@@ -77,7 +76,7 @@ func (d *demo) rollService(ctx context.Context, kv *lab.KV, b lab.KVBuild, outco
 	if err := d.cluster.Run(ctx, m, `{"probation":"1s"}`); err != nil {
 		return err
 	}
-	end, err := d.cluster.Follow(ctx, func(line string) { d.printf("  %s", line) })
+	end, err := d.cluster.Follow(ctx, d.narrate)
 	if err != nil {
 		return err
 	}

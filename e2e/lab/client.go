@@ -48,7 +48,6 @@ type Tally struct {
 	First    time.Time     // start of the first request
 	Last     time.Time     // time of the last successful response, or First
 	Gap      time.Duration // longest time without a successful response
-	GapEnd   time.Time     // end of that gap
 	Stall    time.Duration // the longest time without an acknowledged write
 	Slowest  time.Duration // the longest response time
 	Dials    int
@@ -155,7 +154,7 @@ func (c *Client) note(n int, start time.Time, err error) {
 	c.t.Requests++
 	c.t.Slowest = max(c.t.Slowest, now.Sub(start))
 	if gap := now.Sub(c.t.Last); gap > c.t.Gap {
-		c.t.Gap, c.t.GapEnd = gap, now
+		c.t.Gap = gap
 	}
 	writes := c.Writes != nil && c.Writes(n)
 	if writes {

@@ -25,7 +25,7 @@ import (
 // KVBuild is a package of the example service.
 type KVBuild struct {
 	Version string
-	Fault   string // see examples/kv/release.go
+	Fault   string // see internal/kv/release.go
 	// Fields replace or add top-level lines of the example's manifest, such as "rollback: never".
 	// A field without a value is removed.
 	Fields []string

@@ -48,16 +48,6 @@ func (ts Tallies) LongestGap() (longest time.Duration) {
 	return longest
 }
 
-// GapEnd returns the time at which the longest gap ended.
-func (ts Tallies) GapEnd() (end time.Time) {
-	for _, t := range ts {
-		if t.Gap == ts.LongestGap() {
-			end = t.GapEnd
-		}
-	}
-	return end
-}
-
 // LongestStall returns the longest time that any client had no acknowledged write.
 func (ts Tallies) LongestStall() (longest time.Duration) {
 	for _, t := range ts {

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	startLimit = time.Minute // time for each member to become ready
+	startLimit = 5 * time.Minute // time for each member to become ready
 	lookEvery  = 20 * time.Millisecond
 )
 
@@ -109,17 +109,21 @@ func (c *cluster) ready(ctx context.Context, m *member) error {
 			pool.AppendCertsFromPEM(ca)
 			c.trust = &tls.Config{RootCAs: pool}
 		}
-		visitor := http.Client{Transport: &http.Transport{TLSClientConfig: c.trust, DisableKeepAlives: true}}
-		answer, err := visitor.Get(m.endpoint() + "/readyz")
-		if err != nil {
-			return err
-		}
-		defer answer.Body.Close()
-		if answer.StatusCode != http.StatusOK {
-			return errors.New(answer.Status)
-		}
-		return nil
+		return getOK(&http.Transport{TLSClientConfig: c.trust, DisableKeepAlives: true}, m.endpoint()+"/readyz")
 	})
+}
+
+// getOK fails unless url answers 200.
+func getOK(transport *http.Transport, url string) error {
+	answer, err := (&http.Client{Transport: transport}).Get(url)
+	if err != nil {
+		return err
+	}
+	defer answer.Body.Close()
+	if answer.StatusCode != http.StatusOK {
+		return errors.New(answer.Status)
+	}
+	return nil
 }
 
 // awaitVoters waits until every member has a vote, because an upgrade needs a quorum while one member

@@ -21,9 +21,9 @@ func Command(a *cli.App) *cobra.Command {
 	c.Long = c.Short + `.
 
 The demo starts three members on loopback addresses, using copies of the installed theseusd,
-and clients that write continuously. It prints the URL of the dashboard and two packages to
-drop on it: a broken one, which is rolled back, and a good one. It needs neither root nor a
-network. Ctrl-C stops it and removes everything.`
+with clients that write to them, and the example service kv beside each. It prints the URL of
+the dashboard and packages to drop on it: of kv and of Theseus, a broken one, which is reverted,
+and a good one. It needs neither root nor a network. Ctrl-C stops it and removes everything.`
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		after, err := localrun.StartReaper("theseus-demo-")
 		if err != nil {
@@ -47,6 +47,14 @@ func run(ctx context.Context, a *cli.App, dir string) error {
 	if err != nil {
 		return err
 	}
+	services, err := packService(ctx, dir, r)
+	if err != nil {
+		return err
+	}
+	if err := c.startService(ctx, services[0], r.key); err != nil {
+		return err
+	}
+	r.packages = append(services, r.packages...)
 	tell(a.Stdout, c, r)
 	l := &load{}
 	ended := make(chan error, 1)
@@ -67,7 +75,8 @@ func run(ctx context.Context, a *cli.App, dir string) error {
 }
 
 func tell(w io.Writer, c *cluster, r release) {
-	fmt.Fprintf(w, `Three members are running, on this machine only. Open this page in a browser:
+	fmt.Fprintf(w, `Three members are running, on this machine only, and beside each the example service kv.
+Open this page in a browser:
 
   %s/
   user admin, password %s
@@ -77,7 +86,7 @@ If the browser is on another machine, run this there first, and leave it open:
   ssh -N -L %[3]s:%[3]s THIS-MACHINE
 
 The browser will warn about the newly generated certificate: accept it. Then drop one of
-these packages on the page, and start the upgrade. Unstage it before you drop the other one:
+these packages on the page, and start the upgrade. Unstage it before you drop the next one:
 
 `, c.members[0].endpoint(), c.password, strings.TrimPrefix(c.members[0].endpoint(), "https://"))
 	for _, p := range r.packages {

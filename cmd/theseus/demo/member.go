@@ -18,19 +18,18 @@ const host = "127.0.0.1"
 
 // member is a demo member. It has its own copy of the binary, which an upgrade replaces.
 type member struct {
-	name, dir string
-	api, raft *os.File // sockets that reserve its ports
+	name, dir     string
+	api, raft, kv *os.File // sockets that reserve its ports, and that of the example service
 }
 
 func install(dir, name, daemon string) (m *member, err error) {
 	m = &member{name: name, dir: filepath.Join(dir, name)}
-	if m.api, err = localrun.ReservePort(host); err != nil {
-		return nil, err
+	for _, port := range []**os.File{&m.api, &m.raft, &m.kv} {
+		if *port, err = localrun.ReservePort(host); err != nil {
+			return nil, err
+		}
 	}
-	if m.raft, err = localrun.ReservePort(host); err != nil {
-		return nil, err
-	}
-	if err := os.Mkdir(m.dir, 0o755); err != nil {
+	if err := os.MkdirAll(m.root(), 0o755); err != nil {
 		return nil, err
 	}
 	return m, localrun.CopyProgram(daemon, m.daemon())
@@ -39,6 +38,11 @@ func install(dir, name, daemon string) (m *member, err error) {
 func (m *member) daemon() string { return filepath.Join(m.dir, "theseusd") }
 
 func (m *member) data(name string) string { return filepath.Join(m.dir, "data", name) }
+
+// root returns the directory that stands for the member's host.
+func (m *member) root() string { return filepath.Join(m.dir, "host") }
+
+func (m *member) env() []string { return []string{"PATH=" + os.Getenv("PATH"), "HOME=" + m.dir} }
 
 func (m *member) endpoint() string { return "https://" + m.api.Name() }
 
@@ -51,9 +55,9 @@ func (m *member) start(key string, more ...string) error {
 	}
 	defer log.Close()
 	cmd := exec.Command(m.daemon(), append([]string{"--name", m.name, "--data-dir", m.data(""), "--advertise", host,
-		"--listen", m.api.Name(), "--raft-listen", m.raft.Name(), "--trusted-key", key}, more...)...)
+		"--listen", m.api.Name(), "--raft-listen", m.raft.Name(), "--trusted-key", key, "--service-root", m.root()}, more...)...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = m.dir, log, log
-	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + m.dir}
+	cmd.Env = m.env()
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("start %s: %w", m.name, m.explainNoexec(err))

@@ -29,7 +29,8 @@ It can be rolled back until it is completed.
 // release is the demo's daemon, and the packages to try on it.
 type release struct {
 	daemon   string
-	key      string   // the public key of the packages; made for this run
+	key      string // the public key of the packages; made for this run
+	signer   *staging.Key
 	packages []string // in the order to try them
 }
 
@@ -65,13 +66,14 @@ func makeRelease(dir string) (r release, err error) {
 	if err != nil {
 		return r, err
 	}
+	r.signer = &key
 	// The bad build has a malformed route. It passes its trial run, and panics when it builds its router.
 	bad := bytes.ReplaceAll(relabelled(1), []byte("/livez"), []byte("!livez"))
 	for i, p := range []struct {
 		name, notes string
 		binary      []byte
 	}{{"bad", badNotes, bad}, {"good", goodNotes, relabelled(2)}} {
-		bin, file := filepath.Join(dir, p.name), filepath.Join(dir, fmt.Sprintf("%d-%s-%s.zip", i+1, p.name, version(i+1)))
+		bin, file := filepath.Join(dir, p.name), filepath.Join(dir, fmt.Sprintf("theseus-%s-%s.zip", p.name, version(i+1)))
 		err := errors.Join(os.Mkdir(bin, 0o755), os.WriteFile(filepath.Join(bin, "theseusd"), p.binary, 0o644))
 		if err == nil {
 			err = staging.BuildFile(file, staging.Recipe{Version: version(i + 1), Key: &key, Notes: []byte(p.notes),

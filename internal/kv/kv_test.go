@@ -1,4 +1,4 @@
-package main
+package kv
 
 import (
 	"bytes"
@@ -26,7 +26,7 @@ import (
 // TestMain runs the kv program instead of the tests if the test binary is named kv.
 func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) == "kv" {
-		main()
+		Main()
 		return
 	}
 	os.Exit(m.Run())
@@ -257,5 +257,12 @@ func TestJournal_PartialLine(t *testing.T) {
 		check(t, j.StoreLog(&raft.Log{Index: index}))
 		_, err = j.file.WriteString(`{"Logs":[`)
 		check(t, err, j.file.Close())
+	}
+}
+
+func TestManifest_EqualsExample(t *testing.T) {
+	example, err := os.ReadFile("../../examples/kv/kv.yaml")
+	if check(t, err); !bytes.Equal(example, Manifest) {
+		t.Error("kv.yaml differs from examples/kv/kv.yaml: copy that file here")
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package kv
 
 import (
 	"cmp"
@@ -50,7 +50,7 @@ func loadRelease() (release, error) {
 	words := append(strings.Fields(string(text)), "", "", "")
 	r := release{version: words[0], fault: cmp.Or(os.Getenv("KV_FAULT"), words[1])}
 	if r.delay, err = time.ParseDuration(cmp.Or(words[2], "1s")); err != nil || r.version == "" || !knownFault.MatchString(r.fault) {
-		return r, fmt.Errorf("%s: expected VERSION [FAULT [DELAY]], with a fault (here or in KV_FAULT) that release.go lists", file)
+		return r, fmt.Errorf("%s: expected VERSION [FAULT [DELAY]], with a fault (here or in KV_FAULT) that internal/kv/release.go lists", file)
 	}
 	return r, nil
 }
