@@ -19,8 +19,9 @@ import (
 )
 
 const (
-	startLimit = 5 * time.Minute // time for each member to become ready
-	lookEvery  = 20 * time.Millisecond
+	startLimit   = 5 * time.Minute  // time for each member to become ready
+	requestLimit = 10 * time.Second // time for one request during that wait
+	lookEvery    = 20 * time.Millisecond
 )
 
 // cluster holds the three demo members and the operator's login.
@@ -113,9 +114,9 @@ func (c *cluster) ready(ctx context.Context, m *member) error {
 	})
 }
 
-// getOK fails unless url answers 200.
+// getOK returns an error unless url answers 200 within requestLimit.
 func getOK(transport *http.Transport, url string) error {
-	answer, err := (&http.Client{Transport: transport}).Get(url)
+	answer, err := (&http.Client{Transport: transport, Timeout: requestLimit}).Get(url)
 	if err != nil {
 		return err
 	}
