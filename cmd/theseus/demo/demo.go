@@ -22,8 +22,9 @@ func Command(a *cli.App) *cobra.Command {
 
 The demo starts three members on loopback addresses, using copies of the installed theseusd,
 with clients that write to them, and the example service kv beside each. It prints the URL of
-the dashboard and packages to drop on it: of kv and of Theseus, a broken one, which is reverted,
-and a good one. It needs neither root nor a network. Ctrl-C stops it and removes everything.`
+the dashboard, and four packages to drop on it. kv and Theseus each have a broken one, which is
+reverted, and a good one. It needs neither root nor a network. Ctrl-C stops it and removes
+everything.`
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		after, err := localrun.StartReaper("theseus-demo-")
 		if err != nil {
