@@ -209,7 +209,7 @@ bench: packages
 
 # Not part of bench, because it is slow.
 bench-scale:
-	$(GO) run ./e2e/bench scale
+	$(GO) run ./e2e/bench scale fleet
 
 # The packages that have files for builds with these tags.
 tagged = grep -rlE --include='*.go' --exclude-dir=.build '^//go:build .*(era|fault|thorough)' . | xargs -n 1 dirname | sort -u

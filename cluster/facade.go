@@ -131,6 +131,7 @@ func (n *Node) Issues() []string { return n.clock.Issues() }
 // Call calls a member, possibly this one, and decodes the answer into out, which may be nil. The
 // call must be idempotent.
 func (n *Node) Call(ctx context.Context, member, path string, in, out any) error {
+	n.raft.Hurry(member) // the answer may depend on the latest entries
 	return n.calls.Call(ctx, member, path, in, out)
 }
 

@@ -134,6 +134,7 @@ func (c *Client) applyFor(ctx context.Context, peer string, data, packed []byte)
 		}
 	}
 	r, err = c.applyHere(ctx, peer, after, data, packed)
+	c.Raft.Hurry(peer)
 	r.Term = c.Raft.Term() // read the term after the append, so that it is at least the entry's term
 	return r, err
 }

@@ -75,6 +75,7 @@ func (c *Client) answerReadIndex(ctx context.Context, peer string, body []byte) 
 		return nil, model.Problemf(model.Malformed, "decode the read-index request: %w", err)
 	}
 	committed, err := c.leading.Ask(ctx)
+	c.Raft.Hurry(peer)
 	if peer != c.Self && !q.Learns {
 		c.Raft.Repeat()
 	}
@@ -107,6 +108,7 @@ func (c *Client) readHere() (position, error) {
 
 // AwaitMember waits until another member has applied everything committed so far.
 func (c *Client) AwaitMember(ctx context.Context, id string) error {
+	c.Raft.Hurry(id)
 	return c.Calls.Call(ctx, id, pathAwait, position{Index: c.Raft.CommitIndex()}, nil)
 }
 

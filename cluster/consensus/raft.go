@@ -49,6 +49,7 @@ type Raft struct {
 	transport *raft.NetworkTransport
 	lead      leadership
 	followers followers
+	feed      *feed
 	stall     stall
 	inbound   links                  // by member ID
 	outbound  links                  // by address
@@ -72,6 +73,7 @@ func Open(lifetime context.Context, c Config) (*Raft, error) {
 	r := &Raft{store: c.Store, self: c.Self, dir: c.Dir, log: c.Log, port: c.Port, Disk: newDisk(lifetime, c.Disk, c.Dir, c.Barred, c.Store),
 		Contact: newContact(), Chunks: chunkwire.New(c.Store), inbox: make(chan raft.RPC), role: make(chan struct{}, 1),
 		ended: make(chan struct{}), started: make(chan struct{}), lifetime: lifetime}
+	r.feed = newFeed(r.configuration)
 	r.lead.changed, r.stall.changed = make(chan struct{}), r.Disk.signal
 	cache, err := raft.NewLogCache(cachedEntries, r.Disk)
 	if err != nil {

@@ -20,11 +20,15 @@ type Server struct {
 	Voter   bool
 }
 
-// Servers returns the members of Raft's latest configuration.
-func (r *Raft) Servers() (all []Server) {
+func (r *Raft) configuration() []raft.Server {
 	// Wait until r.raft is set: Raft can call stream.Dial, which calls Servers, before NewRaft returns.
 	<-r.started
-	for _, s := range r.raft.GetConfiguration().Configuration().Servers {
+	return r.raft.GetConfiguration().Configuration().Servers
+}
+
+// Servers returns the members of Raft's latest configuration.
+func (r *Raft) Servers() (all []Server) {
+	for _, s := range r.configuration() {
 		all = append(all, Server{ID: string(s.ID), Address: string(s.Address), Voter: s.Suffrage == raft.Voter})
 	}
 	return all

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"net"
+	"slices"
 	"syscall"
 	"time"
 
@@ -115,7 +116,7 @@ func shorten(q *raft.AppendEntriesRequest) {
 	size := 0
 	for i, l := range q.Entries {
 		if size += len(l.Data); size > messageLimit && i > 0 {
-			q.Entries = q.Entries[:i]
+			q.Entries = slices.Clone(q.Entries[:i]) // frees the rest while the request waits
 			break
 		}
 	}

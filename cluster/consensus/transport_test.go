@@ -63,7 +63,8 @@ func TestTransport_PeerRestarted(t *testing.T) {
 			l, err := net.Listen("tcp", "127.0.0.1:0")
 			check(t, err)
 			peer := restartable{l, make(chan net.Conn, pooledConns+1)}
-			trans := transport{raft.NewNetworkTransport(peer, pooledConns, time.Hour, io.Discard), &Raft{Disk: &Disk{quiet: newQuiet(t.Context(), nil)}}}
+			trans := transport{raft.NewNetworkTransport(peer, pooledConns, time.Hour, io.Discard), &Raft{Disk: &Disk{quiet: newQuiet(t.Context(), nil)},
+				feed: newFeed(func() []raft.Server { return nil })}}
 			defer trans.Close()
 			var asking sync.WaitGroup
 			var held []raft.RPC

@@ -21,7 +21,7 @@ func (h *Health) electAnother(ctx context.Context) {
 	if !h.awaitNoLeader(ctx) {
 		return
 	}
-	pongs := h.pingAll(ctx, PingLimit)
+	pongs := h.search(ctx)
 	able := slices.DeleteFunc(h.Raft.Servers(), func(s consensus.Server) bool {
 		p, answered := pongs[s.ID]
 		return s.ID == h.Self.ID || !s.Voter || !answered || p.Unable != ""

@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/singleflight"
+
 	"github.com/theseusd/theseus/cluster/consensus"
 	"github.com/theseusd/theseus/cluster/port"
 	"github.com/theseusd/theseus/internal/replication"
@@ -33,6 +35,7 @@ type Health struct {
 	notices    notices   // failures reported by other members
 	silence    silence
 	terms      terms
+	pings      singleflight.Group // the pings of search, by member
 	leaderless atomic.Pointer[leaderless]
 	removed    atomic.Bool // this member was notified of its removal
 	stranger   atomic.Bool // a leader has refused this member as a non-member

@@ -12,10 +12,11 @@ import (
 
 // leaderless records why there is no leader, and how many consecutive checks have found no leader.
 type leaderless struct {
-	why     string
-	rounds  int
-	checked bool // the last check queried the voters
-	quorum  bool // a majority of them answered
+	why       string
+	rounds    int
+	checked   bool // the last check queried the voters
+	quorum    bool // a majority of them answered
+	elsewhere bool // another member claimed to be the leader
 }
 
 // Quorum reports whether enough voters are up to accept writes. It is true if a majority answered the last
@@ -59,7 +60,7 @@ func (h *Health) watchLeader(ctx context.Context) {
 			rounds = 0
 			h.leaderless.Store(&leaderless{})
 		} else {
-			look = time.After(PingLimit)
+			look = time.After(searchPause(h.Raft.Servers(), h.Self.ID))
 		}
 		select {
 		case <-changed:
@@ -74,10 +75,10 @@ func (h *Health) watchLeader(ctx context.Context) {
 	}
 }
 
-// whyNoLeader pings all members. If a majority answers, it assumes that an election is in progress and gives
+// whyNoLeader pings the voters. If a majority answers, it assumes that an election is in progress and gives
 // no reason, unless long is set.
 func (h *Health) whyNoLeader(ctx context.Context, long bool) leaderless {
-	pongs := h.pingAll(ctx, PingLimit)
+	pongs := h.search(ctx)
 	for _, p := range pongs {
 		h.trustLeader(p)
 	}
@@ -87,7 +88,7 @@ func (h *Health) whyNoLeader(ctx context.Context, long bool) leaderless {
 		p, answers := pongs[s.ID]
 		switch {
 		case p.Leading: // a leader exists but does not reach this member, which is reported separately
-			return leaderless{checked: true, quorum: true}
+			return leaderless{checked: true, quorum: true, elsewhere: s.ID != h.Self.ID}
 		case !s.Voter:
 			continue
 		case answers && p.Unable == "":

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/cluster/consensus"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -69,16 +70,14 @@ func (h *Health) outOfService() string {
 	return h.Unable()[h.Self.ID]
 }
 
-// Contact reports whether this member knows a leader and, if not, whether another member claims to be the
-// leader. Callers use it to decide whether this member has rejoined.
-func (h *Health) Contact(ctx context.Context) (led, elsewhere bool) {
+// Contact reports whether this member knows a leader and, if not, whether another member claimed to be the
+// leader in the last search. Callers use it to decide whether this member has rejoined.
+func (h *Health) Contact(context.Context) (led, elsewhere bool) {
 	if _, led := h.Raft.Leader(); led {
 		return true, false
 	}
-	for _, p := range h.pingAll(ctx, PingLimit) {
-		elsewhere = elsewhere || p.Leading && p.ID != h.Self.ID
-	}
-	return false, elsewhere
+	now := h.leaderless.Load()
+	return false, now != nil && now.elsewhere
 }
 
 // Ping returns an error unless a member answers.
@@ -95,15 +94,19 @@ func (h *Health) Ask(ctx context.Context, member string) (p Pong, err error) {
 
 // pingAll pings all members in parallel, and omits those that do not answer in time.
 func (h *Health) pingAll(ctx context.Context, within time.Duration) map[string]Pong {
+	return h.pingEach(ctx, h.Raft.Servers(), within, h.Ask)
+}
+
+func (h *Health) pingEach(ctx context.Context, servers []consensus.Server, within time.Duration, ask func(context.Context, string) (Pong, error)) map[string]Pong {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	pongs := map[string]Pong{}
-	for _, s := range h.Raft.Servers() {
+	for _, s := range servers {
 		wg.Go(func() {
 			began := time.Now()
 			ctx, cancel := context.WithTimeout(ctx, h.silence.limit(s.ID, within))
 			defer cancel()
-			p, err := h.Ask(ctx, s.ID)
+			p, err := ask(ctx, s.ID)
 			h.silence.note(s.ID, err == nil, time.Since(began))
 			if err == nil {
 				mu.Lock()

@@ -125,16 +125,13 @@ func (c *Calls) dial(ctx context.Context, _, hostport string) (net.Conn, error) 
 	}
 	ctx, cancel := context.WithTimeout(ctx, pki.HandshakeLimit) // needed because net/http does not cancel a dial when its request is cancelled
 	defer cancel()
-	end, err := c.dialing.begin(ctx, id)
-	if err != nil {
-		return nil, err
-	}
-	defer end()
-	to, err := c.address(id)
-	if err != nil {
-		return nil, err
-	}
-	return c.port.Dial(ctx, to, ProtocolCall, id)
+	return c.dialing.to(ctx, id, func() (net.Conn, error) {
+		to, err := c.address(id)
+		if err != nil {
+			return nil, err
+		}
+		return c.port.Dial(ctx, to, ProtocolCall, id)
+	})
 }
 
 func (c *Calls) address(id string) (string, error) {

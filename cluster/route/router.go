@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -14,8 +15,20 @@ import (
 // HoldLimit is how long a write or a consistent read waits for a leader.
 const HoldLimit = 10 * time.Second
 
-// longestPause is the maximum delay between attempts to reach the leader.
-const longestPause = 50 * time.Millisecond
+// The delay between attempts to reach the leader doubles up to usualPause, which covers an election. In a longer outage
+// it grows with the time waited, up to longestPause.
+const (
+	usualPause   = 50 * time.Millisecond
+	longestPause = time.Second
+)
+
+// nextPause returns the delay after last, when the leader has been unreachable for waited.
+func nextPause(last, waited time.Duration) time.Duration {
+	if long := min(waited/10, longestPause); long > usualPause {
+		return long/2 + rand.N(long/2)
+	}
+	return min(2*last, usualPause)
+}
 
 // retryable reports whether a retry, possibly on another member, may succeed. Forbidden is retryable, because
 // the target may not know yet that this member has joined.
@@ -87,7 +100,7 @@ func (r *Router) through(ctx context.Context, q request, try func(ctx context.Co
 	if _, known := r.Raft.Leader(); !known {
 		s.hint = r.Hint
 	}
-	for pause := time.Millisecond; ; pause = min(2*pause, longestPause) {
+	for pause, since := time.Millisecond, time.Now(); ; pause = nextPause(pause, time.Since(since)) {
 		changed := r.Raft.Leadership()
 		led, _ := r.Raft.Leader() // read before choosing the target, so that no change is missed
 		target := s.next()
@@ -100,6 +113,7 @@ func (r *Router) through(ctx context.Context, q request, try func(ctx context.Co
 		}
 		select {
 		case <-changed:
+			since = time.Now()
 		case <-time.After(pause):
 		case <-r.Life.Done():
 			return q.stopping()

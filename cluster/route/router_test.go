@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/theseusd/theseus/cluster/port"
@@ -193,4 +194,21 @@ func TestLeaderHint_UsedOnlyIfLeaderUnknown(t *testing.T) {
 			t.Error(err)
 		}
 	}
+}
+
+func TestThrough_BacksOffInLongOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, began, early := &fakeCluster{}, time.Now(), 0
+		tried, err := p.send(t, func(_ context.Context, leader string) error {
+			if time.Since(began) < 500*time.Millisecond {
+				early++
+			} else if time.Since(began) > time.Minute {
+				return nil
+			}
+			return &port.UnreachableError{Member: leader, Cause: errors.New("refused")}
+		})
+		if err != nil || early < 10 || len(tried) > 150 {
+			t.Errorf("%d attempts in a minute, %d of them in its first half second: %v", len(tried), early, err)
+		}
+	})
 }

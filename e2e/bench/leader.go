@@ -39,32 +39,38 @@ func idle(ctx context.Context, b *bench) error {
 type cpuShare struct{ leader, follower float64 }
 
 func (b *bench) idleOnce(ctx context.Context, size int) (s cpuShare, err error) {
-	err = b.with(ctx, size, func(c *lab.Cluster) error {
-		leader, err := c.Leader(ctx, c.Members[0])
-		if err != nil {
-			return err
-		}
-		pause(ctx, idleRest)
-		before, err := cpuTicks(c)
-		if err != nil {
-			return err
-		}
-		pause(ctx, idleTime)
-		after, err := cpuTicks(c)
-		if err != nil {
-			return err
-		}
-		for i, m := range c.Members {
-			part := float64(after[i]-before[i]) / idleTime.Seconds() // a tick is a hundredth of a second
-			if m == leader {
-				s.leader = part
-			} else {
-				s.follower += part / float64(size-1)
-			}
-		}
-		return ctx.Err()
+	err = b.with(ctx, size, func(c *lab.Cluster) (err error) {
+		s, err = idleShares(ctx, c)
+		return err
 	})
 	return s, err
+}
+
+// idleShares measures the CPU usage of a cluster that has no clients.
+func idleShares(ctx context.Context, c *lab.Cluster) (s cpuShare, err error) {
+	leader, err := c.Leader(ctx, c.Members[0])
+	if err != nil {
+		return s, err
+	}
+	pause(ctx, idleRest)
+	before, err := cpuTicks(c)
+	if err != nil {
+		return s, err
+	}
+	pause(ctx, idleTime)
+	after, err := cpuTicks(c)
+	if err != nil {
+		return s, err
+	}
+	for i, m := range c.Members {
+		part := float64(after[i]-before[i]) / idleTime.Seconds() // a tick is a hundredth of a second
+		if m == leader {
+			s.leader = part
+		} else {
+			s.follower += part / float64(len(c.Members)-1)
+		}
+	}
+	return s, ctx.Err()
 }
 
 // cpuTicks returns each member's CPU time so far. It avoids the meter type, because a meter's sampling would

@@ -2,11 +2,13 @@
 // the same machine and run. Results depend on the machine, so a missed target is marked but is not
 // an error. A failed measurement is.
 //
-//	bench          everything except scale
+//	bench          everything except scale and fleet
 //	bench NAME     one of: service, patch, turn, waves, tree, stage, memory, changes, rollout, handover, busy, hostile, reads, traffic, idle, loss, etcd, drain, trial
-//	bench scale    how costs grow with the number of members
+//	bench scale    how costs grow with the number of voters
+//	bench fleet    a hundred members: staging, a rollout, and the loss of the voters
 //
-// The flag -handovers N, before the names, sets the number of hand-overs in the measure handover.
+// The flag -handovers N, before the names, sets the number of hand-overs in the measure handover, and -members N
+// the size of the fleet.
 package main
 
 import (
@@ -32,8 +34,8 @@ import (
 // limit is the overall timeout, including builds.
 const limit = time.Hour
 
-// scaleMeasure names the measure that runs only on request, because it is slow.
-const scaleMeasure = "scale"
+// onRequest names the measures that run only on request, because they are slow.
+var onRequest = []string{"scale", "fleet"}
 
 type measure struct {
 	name string
@@ -61,7 +63,8 @@ var measures = []measure{
 	{"idle", idle},
 	{"loss", loss},
 	{"trial", trial},
-	{scaleMeasure, scale},
+	{"scale", scale},
+	{"fleet", fleet},
 }
 
 func main() {
@@ -107,10 +110,10 @@ func run(ctx context.Context, w io.Writer, names []string) (err error) {
 	return nil
 }
 
-// named returns the measures with these names, or by default all but scale.
+// named returns the measures with these names, or by default all but those in onRequest.
 func named(names []string) (some []measure, err error) {
 	for _, m := range measures {
-		if len(names) == 0 && m.name != scaleMeasure || slices.Contains(names, m.name) {
+		if len(names) == 0 && !slices.Contains(onRequest, m.name) || slices.Contains(names, m.name) {
 			some = append(some, m)
 		}
 	}

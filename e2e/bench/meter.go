@@ -12,6 +12,9 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
+// sampleEvery is the usual interval between two samples of the memory.
+const sampleEvery = 10 * time.Millisecond
+
 // meter records a member's resource usage until Stop.
 type meter struct {
 	process lab.Process
@@ -37,9 +40,14 @@ type usage struct {
 func (u usage) memoryGrowth() int64 { return u.peak - u.from }
 
 // startMeters puts a meter on every member.
-func startMeters(ctx context.Context, c *lab.Cluster) (all []*meter, err error) {
-	for _, m := range c.Members {
-		t, err := startMeter(ctx, m)
+func startMeters(ctx context.Context, c *lab.Cluster) ([]*meter, error) {
+	return startMetersEvery(ctx, c.Members, sampleEvery)
+}
+
+// startMetersEvery puts meters on some members, which sample the memory at the given interval.
+func startMetersEvery(ctx context.Context, some []*lab.Member, interval time.Duration) (all []*meter, err error) {
+	for _, m := range some {
+		t, err := startMeter(ctx, m, interval)
 		if err != nil {
 			_, err = stopMeters(all, err)
 			return nil, err
@@ -59,7 +67,7 @@ func stopMeters(all []*meter, err error) (uses []usage, _ error) {
 	return uses, err
 }
 
-func startMeter(ctx context.Context, m *lab.Member) (*meter, error) {
+func startMeter(ctx context.Context, m *lab.Member, interval time.Duration) (*meter, error) {
 	p, runs := m.Daemon()
 	if !runs {
 		return nil, fmt.Errorf("%s is not running", m.Name)
@@ -76,12 +84,12 @@ func startMeter(ctx context.Context, m *lab.Member) (*meter, error) {
 		return nil, err
 	}
 	ctx, t.stop = context.WithCancel(ctx)
-	t.done.Go(func() { t.sample(ctx) })
+	t.done.Go(func() { t.sample(ctx, interval) })
 	return t, nil
 }
 
-func (t *meter) sample(ctx context.Context) {
-	tick := time.NewTicker(10 * time.Millisecond)
+func (t *meter) sample(ctx context.Context, interval time.Duration) {
+	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	for t.err == nil {
 		var now int64

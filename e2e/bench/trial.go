@@ -57,7 +57,7 @@ func (b *bench) tryOnce(ctx context.Context, c *lab.Cluster) (r trialResult, err
 	if err := b.stageAndWrite(ctx, c); err != nil {
 		return r, err
 	}
-	meter, err := startMeter(ctx, m)
+	meter, err := startMeter(ctx, m, sampleEvery)
 	if err != nil {
 		return r, err
 	}
@@ -94,7 +94,7 @@ func listed(ctx context.Context, c *lab.Cluster) (took time.Duration, u usage, e
 	if _, err := c.Do(ctx, c.Members[0], lab.Request{Method: "GET", Path: "/api/v3/profiles?limit=1000"}); err != nil {
 		return 0, u, err
 	}
-	meter, err := startMeter(ctx, c.Members[0])
+	meter, err := startMeter(ctx, c.Members[0], sampleEvery)
 	if err != nil {
 		return 0, u, err
 	}

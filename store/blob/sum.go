@@ -50,3 +50,6 @@ func (s *Sum) Next(a *Archive) (found bool, err error) {
 func (s *Sum) Digest() (digest string, size int64) {
 	return hex.EncodeToString(s.hash.Sum(nil)), s.hashed
 }
+
+// Size returns the number of bytes hashed so far.
+func (s *Sum) Size() int64 { return s.hashed }

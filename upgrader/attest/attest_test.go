@@ -116,3 +116,20 @@ func TestAttest_UsesThisMembersTrustedKeys(t *testing.T) {
 		}
 	}
 }
+
+func TestAttest_VerifiesGoodCopyOnce(t *testing.T) {
+	a, s, _ := newAttester(t)
+	of, verifications := storePackage(t, s, buildPackage(t)), 0
+	a.Busy = func(time.Duration) { verifications++ }
+	for i, step := range []struct {
+		staging       string
+		good          bool
+		verifications int
+	}{{"a", false, 1}, {"a", true, 2}, {"a", true, 2}, {"b", true, 3}} {
+		a.Trust = trustNoKeys(step.good)
+		found := a.attestOnce(t.Context(), &model.Staging{ID: step.staging, Archive: of})
+		if (len(found) == 0) != step.good || verifications != step.verifications {
+			t.Errorf("step %d: %q after %d verifications", i, found, verifications)
+		}
+	}
+}

@@ -62,6 +62,10 @@ type Attester struct {
 	lease  rollout.Clock // measures how long the member that receives the upload has been silent
 
 	hasher *hasher // nil unless a copy is arriving
+
+	// verified is the ID of the last staging whose copy was good. A vote that is not committed in time is repeated
+	// without another verification, which would slow a busy cluster further.
+	verified string
 }
 
 // New returns an Attester.
@@ -85,7 +89,7 @@ func (a *Attester) Attend(ctx context.Context, p ledger.Picture) (acted bool, er
 	case reportRoom:
 		return true, a.vote(ctx, fsm.OpStageAnswer, s.Staging, a.Room(s.Archive))
 	case attestCopy:
-		return true, a.vote(ctx, fsm.OpStageAttest, s.Staging, a.attest(ctx, s.Archive))
+		return true, a.vote(ctx, fsm.OpStageAttest, s.Staging, a.attestOnce(ctx, s.Staging))
 	case makeStaged:
 		return true, a.commit(ctx, p)
 	case drop:

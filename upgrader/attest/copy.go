@@ -10,6 +10,17 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
+// attestOnce is like attest, but remembers a good result.
+func (a *Attester) attestOnce(ctx context.Context, s *model.Staging) (reasons []string) {
+	if a.verified == s.ID {
+		return nil
+	}
+	if reasons = a.attest(ctx, s.Archive); len(reasons) == 0 {
+		a.verified = s.ID
+	}
+	return reasons
+}
+
 // attest verifies this member's copy of the package, checks that the member can replace its binary, and
 // unpacks the new one.
 func (a *Attester) attest(ctx context.Context, of model.Archive) []string {

@@ -8,9 +8,12 @@ import (
 	"github.com/theseusd/theseus/store/blob"
 )
 
-// hashEvery is the polling interval for new chunks. Polling is needed because a chunk's arrival changes no
-// record.
-const hashEvery = 20 * time.Millisecond
+// hashEvery is the polling interval for new chunks. It doubles up to hashAtLeast while none arrives. Polling is
+// needed because a chunk's arrival changes no record.
+const (
+	hashEvery   = 20 * time.Millisecond
+	hashAtLeast = time.Second
+)
 
 // hasher hashes this member's copy of a package while its chunks arrive, so that little is left to
 // do at the end.
@@ -31,16 +34,20 @@ func (a *Attester) startHasher(ctx context.Context, s *model.Staging) {
 	a.hasher = h
 	go func() {
 		defer close(h.done)
-		for {
+		for pause := hashEvery; ; pause = min(2*pause, hashAtLeast) {
+			before := h.sum.Size()
 			// The file may not exist yet, so ignore an error here. If it persists, verify reports it when it
 			// continues the hash.
 			if archive, err := a.Records.Archive(s.Archive.Digest); err == nil {
 				_ = advance(ctx, &h.sum, archive)
 			}
+			if h.sum.Size() > before {
+				pause = hashEvery
+			}
 			select {
 			case <-ctx.Done():
 				return
-			case <-time.After(hashEvery):
+			case <-time.After(pause):
 			}
 		}
 	}()

@@ -84,3 +84,36 @@ func TestAwaitAttests_SlowMember(t *testing.T) {
 		})
 	}
 }
+
+// The members of a large cluster may together take longer than the limit.
+func TestAwaitVotes_LimitFollowsProgress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, err := store.Open(t.TempDir(), store.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close()
+		l := &singleNode{store: s}
+		propose := func(op fsm.Op, body any) {
+			if a, err := l.Propose(t.Context(), fsm.New(op, body)); err != nil || a.Err() != nil {
+				t.Errorf("%s: %v, %v", op, err, a.Err())
+			}
+		}
+		propose(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0"}, Admin: model.User{Name: "admin"}})
+		for _, id := range []string{"1", "2", "3", "4"} {
+			propose(fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: id, Name: "n" + id}})
+		}
+		propose(fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: model.Staging{ID: "s", Archive: model.Archive{Digest: "ab"}}})
+		go func() {
+			for _, id := range []string{"1", "2", "3"} {
+				time.Sleep(9 * time.Second)
+				propose(fsm.OpStageAnswer, fsm.StageVote{ID: "s", Member: id})
+			}
+		}()
+		began := time.Now()
+		err = distributorOf(s, l).awaitVotes(t.Context(), "s", 10*time.Second, "vote", func(s *model.Staging) map[string]model.Vote { return s.Answers })
+		if err == nil || !strings.HasPrefix(err.Error(), "n4: did not vote within 10s") || time.Since(began) != 37*time.Second {
+			t.Errorf("got %v after %s", err, time.Since(began))
+		}
+	})
+}

@@ -19,11 +19,11 @@ import (
 const pollInterval = 100 * time.Millisecond
 
 // awaitVotes waits until every member that is able to has voted on whether it can take the package. If any
-// refuses or cannot vote, the error lists all their reasons.
+// refuses or cannot vote, the error lists all their reasons. The limit begins anew with each vote.
 func (d *distributor) awaitVotes(ctx context.Context, id string, limit time.Duration, what string, of func(*model.Staging) map[string]model.Vote) error {
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	return d.collectVotes(ctx, id, limit, what, of)
+	ctx, deadline := progress.Within(ctx, limit)
+	defer deadline.Stop()
+	return d.collectVotes(ctx, id, deadline, what, of)
 }
 
 // awaitAttests is like awaitVotes, for attestations. The timeout is extended while a member is still catching
@@ -50,13 +50,13 @@ func (d *distributor) awaitAttests(ctx context.Context, id string, sealed uint64
 		}
 		return advanced
 	})
-	return d.collectVotes(ctx, id, attest.Limit, "verify its own copy", func(s *model.Staging) map[string]model.Vote { return s.Attests })
+	return d.collectVotes(ctx, id, deadline, "verify its own copy", func(s *model.Staging) map[string]model.Vote { return s.Attests })
 }
 
-// collectVotes waits for the votes until ctx is done. The parameters limit and what are used only in the
-// error message.
-func (d *distributor) collectVotes(ctx context.Context, id string, limit time.Duration, what string, of func(*model.Staging) map[string]model.Vote) error {
-	for {
+// collectVotes waits for the votes until ctx is done, and extends its deadline with each vote. The parameter what is
+// used only in the error message.
+func (d *distributor) collectVotes(ctx context.Context, id string, deadline *progress.Deadline, what string, of func(*model.Staging) map[string]model.Vote) error {
+	for counted := 0; ; {
 		changed := d.Records.Changed()
 		p, err := d.ledger.Look()
 		if err != nil {
@@ -66,6 +66,10 @@ func (d *distributor) collectVotes(ctx context.Context, id string, limit time.Du
 			return outcome(p, id)
 		}
 		votes := of(p.Staging)
+		if len(votes) > counted {
+			counted = len(votes)
+			deadline.Extend()
+		}
 		late, reasons := d.unableAmong(p, notVoted(p.Staging, votes, p.Members))
 		reasons = append(refusals(votes, p.Members), reasons...)
 		if len(late) == 0 {
@@ -76,7 +80,7 @@ func (d *distributor) collectVotes(ctx context.Context, id string, limit time.Du
 		case <-time.After(pollInterval):
 		case <-ctx.Done():
 			for _, name := range late {
-				reasons = append(reasons, fmt.Sprintf("%s: did not %s within %s: is it up? start it; or leave it out with --exclude %s; or remove it with `theseus system ha remove %s`", name, what, limit, name, name))
+				reasons = append(reasons, fmt.Sprintf("%s: did not %s within %s: is it up? start it; or leave it out with --exclude %s; or remove it with `theseus system ha remove %s`", name, what, deadline.Limit(), name, name))
 			}
 			return verdict(reasons)
 		}

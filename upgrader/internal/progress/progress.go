@@ -30,6 +30,12 @@ func (d *Deadline) Stop() {
 	d.timer.Stop()
 }
 
+// Limit returns the time that may pass without progress.
+func (d *Deadline) Limit() time.Duration { return d.limit }
+
+// Extend records progress.
+func (d *Deadline) Extend() { d.timer.Reset(d.limit) }
+
 // Poll calls advanced in the background, ten times per limit, and extends the deadline when it returns true.
 func (d *Deadline) Poll(advanced func(context.Context) bool) {
 	go func() {
@@ -40,7 +46,7 @@ func (d *Deadline) Poll(advanced func(context.Context) bool) {
 				return
 			}
 			if advanced(d.ctx) {
-				d.timer.Reset(d.limit)
+				d.Extend()
 			}
 		}
 	}()
@@ -57,7 +63,7 @@ type reader struct {
 func (r reader) Read(p []byte) (int, error) {
 	n, err := r.Reader.Read(p)
 	if n > 0 {
-		r.deadline.timer.Reset(r.deadline.limit)
+		r.deadline.Extend()
 	}
 	return n, err
 }

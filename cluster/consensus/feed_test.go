@@ -1,0 +1,78 @@
+package consensus
+
+import (
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestFeed_PaceGrowsWithObservers(t *testing.T) {
+	for observers, want := range map[int]time.Duration{0: 0, unpacedObservers: 0, 97: 178 * time.Millisecond, 5000: longestPace} {
+		if got := paceFor(observers); got != want {
+			t.Errorf("%d observers: got %s, want %s", observers, got, want)
+		}
+	}
+}
+
+func TestFeed_HurryEndsPause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFeed(nil)
+		expect := func(when string, want time.Duration) {
+			t.Helper()
+			began := time.Now()
+			if f.pause("o", time.Second, nil); time.Since(began) != want {
+				t.Errorf("%s: paused for %s, want %s", when, time.Since(began), want)
+			}
+		}
+		f.hurry("other", 7)
+		expect("nobody waits", time.Second)
+		time.AfterFunc(time.Millisecond, func() { f.hurry("o", 7) })
+		expect("somebody begins to wait", time.Millisecond)
+		f.accepted("o", 6)
+		expect("it still lacks the entry", 0)
+		f.hurry("o", 7) // leaves a signal behind
+		f.accepted("o", 7)
+		expect("it has the entry", time.Second)
+	})
+}
+
+func TestFeed_BoundsBulkAppends(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, began, keptAlive := newFeed(nil), time.Now(), 0
+		take := func() (free func()) {
+			free, err := f.takeSlot(nil, func() error { keptAlive++; return nil })
+			if err != nil {
+				t.Fatal(err)
+			}
+			return free
+		}
+		first := take()
+		for range bulkSlots - 1 {
+			take()
+		}
+		time.AfterFunc(time.Second, first)
+		if take(); time.Since(began) != time.Second {
+			t.Errorf("got a freed slot after %s", time.Since(began))
+		}
+		if take(); time.Since(began) != rpcTimeout {
+			t.Errorf("got the slot of a slow append after %s", time.Since(began))
+		}
+		first() // must not free a second slot
+		if synctest.Wait(); len(f.slots) != 2 || keptAlive != 0 {
+			t.Errorf("%d slots are taken, and %d appends were sent meanwhile", len(f.slots), keptAlive)
+		}
+	})
+}
+
+func TestFeed_WaitEndsWithKeepAlive(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, began, deposed := newFeed(nil), time.Now(), errors.New("deposed")
+		for range bulkSlots {
+			f.slots <- struct{}{}
+		}
+		if _, err := f.takeSlot(nil, func() error { return deposed }); err != deposed || time.Since(began) != quietLimit {
+			t.Errorf("got %v after %s", err, time.Since(began))
+		}
+	})
+}
