@@ -40,6 +40,8 @@ type Config struct {
 	MayJoin func(cluster, joiner string) error
 	// Join joins an existing cluster. It is ignored unless the data directory is empty.
 	Join *join.Invitation
+	// MaxVoters, unless it is 0, makes a joiner an observer if the cluster has so many voters already.
+	MaxVoters int
 
 	// Traces, if set, records the spans of clients' requests.
 	Traces *trace.Recorder

@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -95,5 +97,95 @@ func TestJoin_UndoneIfUpgradeStartsMeanwhile(t *testing.T) {
 	}
 	if _, there := n.raft.Server(joiner.ID); there {
 		t.Error("the joiner is still in the configuration")
+	}
+}
+
+// joinLimited adds members at once, which vote only while the cluster has fewer than maxVoters voters.
+func (h *harness) joinLimited(maxVoters int, through *member, names ...string) {
+	h.t.Helper()
+	token, _, err := through.node.NewJoinToken(h.ctx(), time.Hour, 0)
+	must(h.t, err)
+	joined := make(chan error)
+	for _, name := range names {
+		m := h.add(name)
+		go func() {
+			joined <- m.tryOpen(Config{Join: &join.Invitation{URL: through.api.URL, Token: token}, MaxVoters: maxVoters})
+		}()
+	}
+	for range names {
+		must(h.t, <-joined)
+	}
+}
+
+// wantVoters checks the number of voters, and that each member's own record agrees with its role.
+func (h *harness) wantVoters(want int) {
+	h.t.Helper()
+	voters := h.leader().node.Voters()
+	if len(voters) != want {
+		h.t.Errorf("got %d voters, want %d", len(voters), want)
+	}
+	for _, m := range h.members {
+		must(h.t, m.store.View(func(v *fsm.View) error {
+			record, err := v.Member(m.self.ID)
+			if record.Observer == slices.Contains(voters, m.self.ID) {
+				h.t.Errorf("the record of %s has the wrong role: %+v", m.self.Name, record)
+			}
+			return err
+		}))
+	}
+}
+
+func TestMaxVoters_HostsJoinAtOnce(t *testing.T) {
+	h := newCluster(t, 1)
+	h.joinLimited(3, h.members[0], "a", "b", "c", "d")
+	h.wantVoters(3)
+	for _, m := range h.members[1:] { // a repeated request changes no role, whatever the limit
+		for _, limit := range []int{1, 9} {
+			again := struct {
+				Member    model.Member `json:"member"`
+				MaxVoters int          `json:"maxVoters"`
+			}{m.self, limit}
+			must(t, m.node.Call(h.ctx(), h.members[0].self.ID, "/join-max-voters", again, nil))
+		}
+	}
+	h.wantVoters(3)
+}
+
+func TestMaxVoters_ObserverMoves(t *testing.T) {
+	h := newCluster(t, 1)
+	h.joinLimited(1, h.members[0], "o")
+	o := h.members[1]
+	o.restartAt("127.0.0.9:0")
+	h.awaitAddress(h.members[0], o)
+	h.join("n2") // waits for the leader to finish the move
+	h.wantVoters(2)
+}
+
+func TestMaxVoters_OlderMemberAddsVoter(t *testing.T) {
+	for _, path := range []string{"/join-max-voters", "/add-max-voters"} {
+		h := newCluster(t, 1)
+		h.members[0].node.calls.Handle(path, func(context.Context, string, []byte) (any, error) {
+			return nil, model.Problemf(model.NotFound, "no such call")
+		})
+		h.joinLimited(1, h.members[0], "n2")
+		h.wantVoters(2)
+	}
+}
+
+// Enough observers for the leader to pace its appends. They get entries that nobody waits for, and their own
+// writes and reads.
+func TestObserver_ManyKeepUp(t *testing.T) {
+	h := newCluster(t, 1)
+	h.joinLimited(1, h.members[0], strings.Fields("a b c d e f g h i j")...)
+	h.members[10].write("first")
+	must(t, h.members[9].node.ReadIndex(h.ctx()))
+	if got := h.members[9].profiles(); len(got) != 1 {
+		t.Errorf("got the profiles %v", got)
+	}
+	archive, content := h.stage(h.members[1], 3<<20)
+	h.members[0].write("last")
+	for _, m := range h.members {
+		eventually(t, m.self.Name+" has the last write", func() error { return atLeast(2, len(m.profiles())) })
+		m.wantPackage(archive, content)
 	}
 }

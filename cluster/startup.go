@@ -123,7 +123,13 @@ func (n *Node) finishStartup(ctx context.Context, b startup) error {
 func (n *Node) joinCluster(ctx context.Context, peers []join.Peer) error {
 	ctx, cancel := context.WithTimeout(ctx, membership.JoinLimit)
 	defer cancel()
-	err := membership.Newcomer{Self: n.Self, Disk: n.raft.Disk, Calls: n.calls, Log: n.Log}.Join(ctx, peers)
+	err := membership.Newcomer{Self: n.Self, Disk: n.raft.Disk, Calls: n.calls, Log: n.Log, MaxVoters: n.MaxVoters}.Join(ctx, peers)
+	if err == nil && n.MaxVoters > 0 {
+		var observer bool
+		if observer, err = n.members.AwaitRole(ctx); observer {
+			n.Log.Info("this member is an observer, because the cluster has enough voters", "max-voters", n.MaxVoters)
+		}
+	}
 	if err == nil {
 		err = n.awaitRecord(ctx)
 	}

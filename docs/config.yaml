@@ -35,6 +35,10 @@
 # Join without a vote: replicate and serve, but never lead. Read at the first start only.
 #observer: false
 
+# Unless observer is set: join as an observer if the cluster has this many voters. 0 is no limit;
+# `theseus setup` uses 5. Read at the first start only.
+#max-voters: 0
+
 # The minisign public keys that may sign packages, inline or as files.
 #trusted-key:
 #  - /etc/theseus/release.pub

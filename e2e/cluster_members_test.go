@@ -22,7 +22,7 @@ func TestObserver_UpgradedFirst(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 2 })
 	ctx := testContext(t)
-	o := extraMember(t, c, "--observer")
+	o := extraMember(t, c, "--max-voters", "2")
 	check(t, c.Invite(ctx, o))
 	check(t, o.Start())
 	check(t, o.AwaitReady(ctx))

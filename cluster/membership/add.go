@@ -6,19 +6,22 @@ import (
 	"fmt"
 
 	"github.com/theseusd/theseus/cluster/consensus"
-	"github.com/theseusd/theseus/internal/strictjson"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// add makes m a member. It runs on the leader and is idempotent. The member gets its vote only after it has
+// add makes an applicant a member. It runs on the leader and is idempotent. The member gets its vote only after it has
 // caught up, so it never delays commits. An observer gets no vote.
-func (ms *Members) add(ctx context.Context, m model.Member) error {
+func (ms *Members) add(ctx context.Context, a application) error {
 	release, err := ms.lockChanges(ctx)
 	if err != nil {
 		return err
 	}
 	defer release()
+	m, err := ms.withRole(a)
+	if err != nil {
+		return err
+	}
 	if err := ms.move(ctx, m); err != nil {
 		return err
 	}
@@ -74,10 +77,8 @@ func (ms *Members) isMember(m model.Member) bool {
 	if !m.Observer {
 		return s.Voter
 	}
-	return ms.Store.View(func(v *fsm.View) error {
-		_, err := v.Member(m.ID)
-		return err
-	}) == nil
+	_, err := ms.recordOf(m.ID)
+	return err == nil
 }
 
 // PutOnRecord records a new member. If an upgrade has started in the meantime, its plan is fixed, so the
@@ -103,21 +104,17 @@ func (ms *Members) PutOnRecord(ctx context.Context, m model.Member) error {
 }
 
 // answerJoin forwards a join request to the leader.
-func (ms *Members) answerJoin(ctx context.Context, peer string, body []byte) (any, error) {
-	m, err := readJoiner(body)
-	if err != nil {
-		return nil, err
-	}
-	if m.ID != peer {
-		return nil, model.Problemf(model.Forbidden, "join: %s cannot join on behalf of %s", peer, m.ID)
+func (ms *Members) answerJoin(ctx context.Context, peer string, a application) error {
+	if a.Member.ID != peer {
+		return model.Problemf(model.Forbidden, "join: %s cannot join on behalf of %s", peer, a.Member.ID)
 	}
 	if err := ms.checkSelfIsMember(); err != nil {
-		return nil, err
+		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, JoinLimit)
 	defer cancel()
-	return struct{}{}, ms.Router.Through(ctx, "join", func(ctx context.Context, leader string) error {
-		return ms.Calls.Call(ctx, leader, pathAdd, m, nil)
+	return ms.Router.Through(ctx, "join", func(ctx context.Context, leader string) error {
+		return a.send(ctx, ms.Calls, leader, pathAdd)
 	})
 }
 
@@ -133,23 +130,13 @@ func (ms *Members) checkSelfIsMember() error {
 	return nil
 }
 
-func (ms *Members) answerAdd(ctx context.Context, _ string, body []byte) (any, error) {
-	m, err := readJoiner(body)
-	if err != nil {
-		return nil, err
-	}
+func (ms *Members) answerAdd(ctx context.Context, _ string, a application) error {
 	if !ms.Raft.Leading() {
-		return nil, ms.Raft.NotLeader()
+		return ms.Raft.NotLeader()
 	}
-	if err = ms.add(ctx, m); err != nil && !ms.Raft.Leading() {
-		return nil, ms.Raft.NotLeader() // the request is retried on the new leader, which decides whether to refuse it
+	err := ms.add(ctx, a)
+	if err != nil && !ms.Raft.Leading() {
+		return ms.Raft.NotLeader() // the request is retried on the new leader, which decides whether to refuse it
 	}
-	return struct{}{}, err
-}
-
-func readJoiner(body []byte) (m model.Member, err error) {
-	if err = strictjson.Decode(body, &m); err != nil {
-		err = model.Problemf(model.Malformed, "join: decode the joining member: %w", err)
-	}
-	return m, err
+	return err
 }

@@ -55,9 +55,13 @@ type Members struct {
 func New(c Config) *Members {
 	ms := &Members{Config: c, changing: make(chan struct{}, 1)}
 	c.Calls.Handle(pathTransfer, ms.answerTransfer)
-	c.Calls.Handle(pathAdd, ms.answerAdd)
+	add, addLimited := applicationHandlers(ms.answerAdd)
+	c.Calls.Handle(pathAdd, add)
+	c.Calls.Handle(pathAdd+withMaxVoters, addLimited)
 	c.Calls.Handle(pathRemove, ms.answerRemove)
-	c.Calls.HandleNewcomers(pathJoin, ms.answerJoin)
+	join, joinLimited := applicationHandlers(ms.answerJoin)
+	c.Calls.HandleNewcomers(pathJoin, join)
+	c.Calls.HandleNewcomers(pathJoin+withMaxVoters, joinLimited)
 	c.Calls.HandleNewcomers(pathDemote, ms.answerDemote)
 	return ms
 }

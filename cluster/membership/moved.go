@@ -45,13 +45,17 @@ func (ms *Members) askToMove(ctx context.Context) error {
 	if ms.Raft.Leading() {
 		return ms.move(ctx, ms.Self)
 	}
+	self := ms.Self
+	if record, err := ms.recordOf(self.ID); err == nil && record.Observer {
+		self.Observer = true // the settings tell the role only at the first start, and the leader would add a vote
+	}
 	err := errors.New("no member to ask")
 	for _, s := range ms.Raft.Servers() {
 		if s.ID == ms.Self.ID {
 			continue
 		}
 		ask, cancel := context.WithTimeout(ctx, moveLimit)
-		err = ms.Calls.Call(ask, s.ID, pathJoin, ms.Self, nil)
+		err = ms.Calls.Call(ask, s.ID, pathJoin, self, nil)
 		cancel()
 		if err == nil {
 			return nil

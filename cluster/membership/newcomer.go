@@ -24,6 +24,9 @@ type Newcomer struct {
 	Disk  *consensus.Disk
 	Calls *port.Calls
 	Log   *slog.Logger
+
+	// MaxVoters, unless it is 0, makes this member an observer if the cluster has so many voters already.
+	MaxVoters int
 }
 
 // Join asks the peers to add this member, and waits until it is added.
@@ -76,5 +79,5 @@ func (n Newcomer) giveUpVote(ctx context.Context, peer string) error {
 }
 
 func (n Newcomer) askToJoin(ctx context.Context, peer string) error {
-	return n.Calls.Call(ctx, peer, pathJoin, n.Self, nil)
+	return application{Member: n.Self, MaxVoters: n.MaxVoters}.send(ctx, n.Calls, peer, pathJoin)
 }

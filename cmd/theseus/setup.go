@@ -44,6 +44,11 @@ func setupCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		if join.URL != "" {
+			if role, err := setup.DescribeRole(c.Context(), config, join); err != nil {
+				a.Tell(nil, "could not read whether this host votes: %v", err)
+			} else if role != "" {
+				a.Tell(nil, "%s", role)
+			}
 			return a.Tell(nil, "this host is a member of the cluster at %s. As root, `theseus status` shows it; to change anything, run `theseus login %s` first", join.URL, config.Endpoint())
 		}
 		return invite(c, a, config)
@@ -63,6 +68,7 @@ yet, it creates the signing key ` + signingKey + ` in the current directory.`
 	f.StringArrayVar(&s.TrustedKeys, "trusted-key", nil, "public key, or file with one, that may sign packages (repeatable)")
 	f.StringVar(&join.URL, "join", "", "URL of a member of the cluster to join")
 	f.StringVar(&join.Token, "join-token", "", "token from the first host's setup, or from 'theseus system ha join-token'")
+	f.StringVar(&join.Role, "role", "", fmt.Sprintf("join as a voter or as an observer (default: a voter until the cluster has %d)", setup.RecommendedVoters))
 	return cli.Offline(c)
 }
 
@@ -74,6 +80,10 @@ func checkJoin(join *setup.Join) error {
 	switch {
 	case (join.URL == "") != (join.Token == ""):
 		return errors.New("--join and --join-token go together: paste the whole command that setup printed on the first host")
+	case join.Role != "" && join.Role != setup.Voter && join.Role != setup.Observer:
+		return fmt.Errorf("--role %q: expected voter or observer", join.Role)
+	case join.Role == setup.Observer && join.URL == "":
+		return errors.New("--role observer needs --join: the first member of a cluster votes")
 	case join.Token != "" && !plainWord.MatchString(join.Token):
 		return errors.New("--join-token is not a token: get one with `theseus system ha join-token`")
 	}

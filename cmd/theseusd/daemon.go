@@ -257,7 +257,7 @@ func (d *daemon) openCluster(ctx context.Context) error {
 	}
 	c := cluster.Config{
 		Store: d.store, Keys: d.keys, Dir: d.conf.DataDir, Self: d.self, Hosts: d.conf.Hosts(d.apiListener),
-		Listener: d.raftListener, LeaderHint: d.inherited.Leader, MayJoin: checkJoinerVersion, Traces: d.traces, Log: d.log,
+		Listener: d.raftListener, LeaderHint: d.inherited.Leader, MayJoin: checkJoinerVersion, MaxVoters: d.conf.MaxVoters, Traces: d.traces, Log: d.log,
 	}
 	if err := d.configureBootstrap(&c); err != nil {
 		return err

@@ -41,6 +41,8 @@ type Config struct {
 	path     string
 	text     []byte
 	added    Settings
+
+	limitsVoters bool // the file sets max-voters
 }
 
 // ReadConfig reads a configuration file. If the file does not exist, it uses the sample configuration.
@@ -56,6 +58,7 @@ func ReadConfig(path string) (*Config, error) {
 		Name, Advertise, Listen string
 		DataDir                 string  `yaml:"data-dir"`
 		Keys                    KeyList `yaml:"trusted-key"`
+		MaxVoters               *string `yaml:"max-voters"`
 	}
 	if yaml.Unmarshal(text, &file) != nil { // drop the parser's error, which may quote a secret
 		return nil, fmt.Errorf("%s cannot be read: see `theseusd check-config`", path)
@@ -65,7 +68,7 @@ func ReadConfig(path string) (*Config, error) {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return &Config{Settings: Settings{file.Name, file.Advertise, file.Listen, trust.Keys()}, path: path, text: text,
-		dataDir: cmp.Or(file.DataDir, "/var/lib/theseus")}, nil
+		dataDir: cmp.Or(file.DataDir, "/var/lib/theseus"), limitsVoters: file.MaxVoters != nil}, nil
 }
 
 // Add adds the settings that the file lacks. It returns an error if the file sets one to a different value.

@@ -26,7 +26,10 @@ const (
 )
 
 // Join names a cluster to join. The zero value creates a cluster.
-type Join struct{ URL, Token string }
+type Join struct {
+	URL, Token string
+	Role       string // Voter or Observer; if empty, the leader chooses
+}
 
 // Running reports whether the unit runs.
 func Running(ctx context.Context) bool {
@@ -44,9 +47,9 @@ func Start(ctx context.Context, c *Config, join Join) (err error) {
 				_, stopErr := run(cleanup, "systemctl", "stop", unit)
 				err = errors.Join(err, stopErr)
 			}
-			err = errors.Join(err, setJoin(cleanup, Join{}))
+			err = errors.Join(err, setJoin(cleanup, c, Join{}))
 		}()
-		if err := setJoin(ctx, join); err != nil {
+		if err := setJoin(ctx, c, join); err != nil {
 			return err
 		}
 		run(ctx, "systemctl", "reset-failed", unit) // resets the count of restarts; fails if the unit never ran
@@ -67,12 +70,12 @@ func Start(ctx context.Context, c *Config, join Join) (err error) {
 }
 
 // setJoin sets or clears the join address and token for the unit's next start.
-func setJoin(ctx context.Context, join Join) error {
+func setJoin(ctx context.Context, c *Config, join Join) error {
 	var err error
 	switch {
 	case join.URL != "":
 		err = errors.Join(tree.MakeDirs(filepath.Dir(joinDropIn)),
-			durable.WriteBytes(joinSecret, 0o600, fmt.Appendf(nil, "THESEUS_JOIN=%q\nTHESEUS_JOIN_TOKEN=%q\n", join.URL, join.Token)),
+			durable.WriteBytes(joinSecret, 0o600, join.environment(c)),
 			durable.WriteBytes(joinDropIn, 0o644, []byte("[Service]\nEnvironmentFile=-"+joinSecret+"\n")))
 	case exists(joinDropIn) || exists(joinSecret):
 		err = errors.Join(os.RemoveAll(joinDropIn), os.RemoveAll(joinSecret))

@@ -35,6 +35,7 @@ type Config struct {
 	TrustedKeys   []string
 	AllowUnsigned bool
 	Observer      bool
+	MaxVoters     int // 0 if there is no limit, or if the setting observer is given
 	CLIPath       string
 	APICert       string
 	APIKey        string
@@ -71,6 +72,7 @@ func DefineFlags(f *pflag.FlagSet) {
 	f.String("join-token-file", "", "file with the join token")
 	f.StringArray("trusted-key", nil, "minisign public key, or file with one, that may sign packages (repeatable)")
 	f.Bool("observer", false, "join without a vote: replicate and serve, never lead; on the first start only")
+	f.Uint8("max-voters", 0, "join as an observer if the cluster has this many voters, unless --observer is set to true or false; on the first start only (default: no limit)")
 	f.Bool("allow-unsigned", false, "accept packages without a signature")
 	f.String("api-cert", "", "TLS certificate of the API with its chain, PEM (default: issued by the cluster's CA)")
 	f.String("api-key", "", "private key of --api-cert, PEM")
@@ -119,6 +121,9 @@ func Load(f *pflag.FlagSet, env func(string) (string, bool)) (Config, error) {
 	c.TrustedKeys, _ = f.GetStringArray("trusted-key")
 	c.AllowUnsigned, _ = f.GetBool("allow-unsigned")
 	c.Observer, _ = f.GetBool("observer")
+	if limit, _ := f.GetUint8("max-voters"); !f.Changed("observer") {
+		c.MaxVoters = int(limit)
+	}
 	c.Supervised, _ = f.GetBool("supervised")
 	c.CORSOrigins, _ = f.GetStringArray("cors-origin")
 	c.MetricsPublic, _ = f.GetBool("metrics-public")

@@ -225,3 +225,12 @@ func TestTroubleGrace_Invalid(t *testing.T) {
 		}
 	}
 }
+
+func TestLoad_ObserverWinsOverMaxVoters(t *testing.T) {
+	for file, want := range map[string]int{"name: n6": 5, "observer: false": 0, "observer: true": 0} {
+		c, err := settings(t, nil, map[string]string{"THESEUS_MAX_VOTERS": "5"}, file)
+		if err != nil || c.MaxVoters != want {
+			t.Errorf("%s: got %d, %v; want %d", file, c.MaxVoters, err, want)
+		}
+	}
+}

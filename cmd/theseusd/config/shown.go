@@ -17,6 +17,7 @@ func (c Config) Shown() map[string]string {
 	return map[string]string{
 		"data-dir": c.DataDir, "listen": c.Listen, "raft-listen": c.RaftListen, "advertise": c.Advertise, "name": c.Name,
 		"join": origin(c.Join), "join-token": token, "join-token-file": c.JoinTokenFile, "observer": strconv.FormatBool(c.Observer),
+		"max-voters":  strconv.Itoa(c.MaxVoters),
 		"trusted-key": fmt.Sprintf("(%d set)", len(c.TrustedKeys)), "allow-unsigned": strconv.FormatBool(c.AllowUnsigned),
 		"api-cert": c.APICert, "api-key": c.APIKey, "cli-path": c.CLIPath,
 		"restart": c.Restart, "supervised": strconv.FormatBool(c.Supervised),

@@ -1,0 +1,87 @@
+package membership
+
+import (
+	"context"
+	"errors"
+
+	"github.com/theseusd/theseus/cluster/port"
+	"github.com/theseusd/theseus/internal/strictjson"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+)
+
+// application is a request to be added. If MaxVoters is not 0, the leader chooses the member's role. Only the leader
+// can count the voters while several hosts join at once.
+type application struct {
+	Member    model.Member `json:"member"`
+	MaxVoters int          `json:"maxVoters"`
+}
+
+// withMaxVoters is the suffix of pathJoin and pathAdd for an application with MaxVoters. Older builds refuse unknown
+// fields, so the plain paths take only the member.
+const withMaxVoters = "-max-voters"
+
+// send makes the call path. An older build gets the request without MaxVoters, and makes the member a voter.
+func (a application) send(ctx context.Context, calls *port.Calls, to, path string) error {
+	if a.MaxVoters > 0 {
+		if err := calls.Call(ctx, to, path+withMaxVoters, a, nil); model.KindOf(err) != model.NotFound {
+			return err
+		}
+	}
+	return calls.Call(ctx, to, path, a.Member, nil)
+}
+
+// applicationHandlers returns the handlers of a plain path and of the path with withMaxVoters.
+func applicationHandlers(answer func(ctx context.Context, peer string, a application) error) (plain, limited port.Answer) {
+	handler := func(decode func([]byte, *application) error) port.Answer {
+		return func(ctx context.Context, peer string, body []byte) (any, error) {
+			var a application
+			if err := decode(body, &a); err != nil {
+				return nil, model.Problemf(model.Malformed, "join: decode the joining member: %w", err)
+			}
+			return struct{}{}, answer(ctx, peer, a)
+		}
+	}
+	return handler(func(body []byte, a *application) error { return strictjson.Decode(body, &a.Member) }),
+		handler(func(body []byte, a *application) error { return strictjson.Decode(body, a) })
+}
+
+// withRole returns the applicant in the role that it gets. A recorded member keeps its role, so a repeated request
+// has the same result. The caller holds lockChanges.
+func (ms *Members) withRole(a application) (model.Member, error) {
+	m := a.Member
+	if a.MaxVoters <= 0 || m.Observer {
+		return m, nil
+	}
+	record, err := ms.recordOf(m.ID)
+	if errors.Is(err, fsm.ErrNotFound) {
+		m.Observer = len(ms.Raft.Voters()) >= a.MaxVoters
+		return m, nil
+	}
+	m.Observer = record.Observer
+	return m, err
+}
+
+func (ms *Members) recordOf(id string) (m model.Member, err error) {
+	err = ms.Store.View(func(v *fsm.View) (err error) {
+		m, err = v.Member(id)
+		return err
+	})
+	return m, err
+}
+
+// AwaitRole waits until this member's own record has arrived, and reports whether it is an observer. The member
+// must not report itself earlier, or it would overwrite the role that the leader chose.
+func (ms *Members) AwaitRole(ctx context.Context) (observer bool, err error) {
+	for {
+		changed := ms.Store.Changed()
+		if record, err := ms.recordOf(ms.Self.ID); !errors.Is(err, fsm.ErrNotFound) {
+			return record.Observer, err
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return false, model.Problemf(model.Unavailable, "join: this member's record did not reach it: %w", ctx.Err())
+		}
+	}
+}
