@@ -5,6 +5,7 @@ package e2e
 import (
 	"context"
 	"database/sql"
+	"strings"
 	"testing"
 	"time"
 
@@ -55,6 +56,10 @@ func TestProduction_Galera(t *testing.T) {
 	const test = "theseus service test galera -o table || true"
 	wantWords(t, l.on(first, test), "as the user mysql", "SOCKET=/run/mysqld/orders.sock")
 	wantWords(t, l.on(first, "mariadb -e 'SET GLOBAL wsrep_desync = ON'; "+test+"; mariadb -e 'SET GLOBAL wsrep_desync = OFF'"), "the node is Donor/Desynced")
+	// A script stands in for the server of another series.
+	const checkNext = `runuser -u mysql -- env THESEUS_NEW=/tmp/next THESEUS_LAUNCH='{"Running": {"Args": ["/usr/sbin/mariadbd"]}}' theseus recipe galera check`
+	l.on(first, "printf '#!/bin/sh\necho mariadbd Ver 11.4.5' | install -D /dev/stdin /tmp/next/usr/sbin/mariadbd; "+checkNext)
+	wantWords(t, l.on(first, "mariadb -e 'SET GLOBAL innodb_fast_shutdown = 2'; "+checkNext+" 2>&1 || true; mariadb -e 'SET GLOBAL innodb_fast_shutdown = 1'"), "needs a clean shutdown")
 	l.setUp("journalctl --unit mariadb > log; if grep -E 'Access denied|Aborted connection' log; then exit 1; fi")
 
 	var nodes []*sql.DB
@@ -80,7 +85,10 @@ func TestProduction_Galera(t *testing.T) {
 	l.restart(service, unit)
 	l.setUp("grep -v ^10.6.1 /var/lib/mysql/mysql_upgrade_info")
 	l.patch(unit)
+	l.setUp("echo >> /usr/bin/mariadb-check") // so that the package's files are others
 	l.adoptRecipe(service, `sed -i "s/^version: .*/version: $(dpkg-deb -f mariadb-server_*.deb Version | cut -d: -f2 | cut -d- -f1)/" galera.yaml`, debs...)
+	l.upgradeAdopted(unit)
+	wantWords(t, strings.Join(l.onEach("grep -hs 'CREATE TABLE .global_priv' /var/backups/theseus-services/galera/*/mysql.sql || true"), ""), "global_priv")
 	l.wantWrites(traffic, "mariadb -Ne 'SELECT id FROM shop.orders'")
 	l.wantUnknownPeerCounted(l.Hosts[2], service, unit, "only 1 of 3 nodes would be left")
 }

@@ -31,5 +31,7 @@ files:
 running-version: theseus recipe galera running-version
 healthy: theseus recipe galera healthy
 check: theseus recipe galera check
+# Only the system tables. Back up your data with mariadb-backup.
+backup: theseus recipe galera backup
 safe-to-stop: theseus recipe galera safe-to-stop
 after-start: theseus recipe galera after-start

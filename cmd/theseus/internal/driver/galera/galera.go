@@ -23,7 +23,7 @@ var Driver = driver.Driver{
 	Shares: true,
 	Probe:  probe,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
-		manifest.Check: check, manifest.SafeToStop: safeToStop, manifest.AfterStart: afterStart,
+		manifest.Check: check, manifest.Backup: backup, manifest.SafeToStop: safeToStop, manifest.AfterStart: afterStart,
 	},
 }
 
@@ -50,8 +50,15 @@ func probe(ctx context.Context, in *driver.Instance) (driver.State, error) {
 func check(ctx context.Context, in *driver.Instance) error {
 	if isServer(in.Running) && filepath.IsAbs(in.Running.Args[0]) {
 		program := filepath.Join(in.Getenv("THESEUS_NEW"), in.Running.Args[0])
-		if out, err := exec.CommandContext(ctx, program, "--no-defaults", "--version").CombinedOutput(); err != nil {
+		out, err := exec.CommandContext(ctx, program, "--no-defaults", "--version").CombinedOutput()
+		if err != nil {
 			return fmt.Errorf("%s does not run: %.300s (%w)", program, out, err)
+		}
+		// A node that is down is left to the probes, since the new version may be the cure.
+		if n, err := ask(ctx, in); err == nil && !strings.Contains(string(out), " Ver "+series(n["version"])+".") {
+			if err := n.mayChangeSeries(); err != nil {
+				return err
+			}
 		}
 	}
 	_, err := nextPeers(ctx, in)
@@ -95,7 +102,7 @@ func afterStart(ctx context.Context, in *driver.Instance) error {
 				return nil
 			}
 		}
-		return upgradeTables(ctx, in) // the end of the wait must not interrupt it
+		return runClient(ctx, in, "run it as root", "mariadb-upgrade", "--skip-write-binlog", "--silent") // the end of the wait must not interrupt it
 	})
 }
 
@@ -105,16 +112,23 @@ func series(version string) string {
 	return strings.Join(parts[:len(parts)-1], ".")
 }
 
-func upgradeTables(ctx context.Context, in *driver.Instance) error {
+// backup dumps the system tables, which are the ones that mariadb-upgrade rewrites.
+func backup(ctx context.Context, in *driver.Instance) error {
+	file := filepath.Join(in.Getenv("THESEUS_BACKUP"), "mysql.sql")
+	return runClient(ctx, in, "grant the login SELECT on mysql.*, or give --no-backup", "mariadb-dump", "--single-transaction", "--result-file="+file, "mysql")
+}
+
+// runClient runs one of MariaDB's programs with the recipe's login.
+func runClient(ctx context.Context, in *driver.Instance, remedy, program string, args ...string) error {
 	l, err := readLogin(ctx, in)
 	if err != nil {
 		return err
 	}
-	upgrade := exec.CommandContext(ctx, tool(in, "mariadb-upgrade"), "--no-defaults", "--socket="+l.socket, "--user="+l.user, "--skip-write-binlog", "--silent")
-	upgrade.Env = append(os.Environ(), "MYSQL_PWD="+l.password)
-	if out, err := upgrade.CombinedOutput(); err != nil {
+	client := exec.CommandContext(ctx, tool(in, program), append([]string{"--no-defaults", "--socket=" + l.socket, "--user=" + l.user}, args...)...)
+	client.Env = append(os.Environ(), "MYSQL_PWD="+l.password)
+	if out, err := client.CombinedOutput(); err != nil {
 		last := strings.TrimSpace(string(out))
-		return in.Using(fmt.Errorf("mariadb-upgrade: %s (%w): run it as root", last[strings.LastIndex(last, "\n")+1:], err), loginKeys...)
+		return in.Using(fmt.Errorf("%s: %s (%w): %s", program, last[strings.LastIndex(last, "\n")+1:], err, remedy), loginKeys...)
 	}
 	return nil
 }

@@ -20,6 +20,8 @@ func TestNode_Spared(t *testing.T) {
 		"one of four left":    {nil, 4, true, "only 2 of 4"},
 		"one of five left":    {node{"wsrep_cluster_size": "4"}, 5, true, "<nil>"},
 		"two nodes":           {node{"wsrep_cluster_size": "2"}, 2, true, "ALLOW_OUTAGE"},
+		"all the weight":      {node{"wsrep_cluster_weight": "2", "wsrep_provider_options": "a = 1; pc.weight = 2; b = 3"}, 3, true, "pc.weight=0"},
+		"most of the weight":  {node{"wsrep_cluster_weight": "7", "wsrep_provider_options": "pc.weight = 5"}, 3, true, "<nil>"},
 		"donor":               {node{"wsrep_local_state_comment": "Donor/Desynced"}, 3, true, "is Donor/Desynced"},
 		"joiner":              {node{"wsrep_ready": "OFF"}, 3, false, "not ready"},
 		"cut off":             {node{"wsrep_cluster_status": "non-Primary"}, 3, false, "is non-Primary"},
@@ -43,6 +45,26 @@ func TestOptions_Peers(t *testing.T) {
 		peers, err := parseOptions(strings.Fields(args)).peers()
 		if got := strings.Join(hostsOf(peers), " "); got != want || (err != nil) != (want == "") {
 			t.Errorf("%s: got %q, %v; want %q", args, got, err, want)
+		}
+	}
+}
+
+func TestNode_MayChangeSeries(t *testing.T) {
+	for name, c := range map[string]struct {
+		change node
+		want   string
+	}{
+		"defaults":      {nil, "<nil>"},
+		"cold shutdown": {node{"innodb_fast_shutdown": "2"}, "clean shutdown"},
+		"busy":          {node{"wsrep_received_bytes": "2000000000"}, "gcache.size is 128M, but the cluster writes 191 MiB"},
+		"large gcache":  {node{"wsrep_received_bytes": "2000000000", "wsrep_provider_options": "gcache.size = 2g"}, "<nil>"},
+		"size in bytes": {node{"wsrep_provider_options": "gcache.size = 99"}, "gcache.size is 99"},
+		"just started":  {node{"Uptime": "0"}, "<nil>"},
+	} {
+		n := node{"innodb_fast_shutdown": "1", "Uptime": "3000", "wsrep_replicated_bytes": "1000", "wsrep_provider_options": "gcache.page_size = 1M; gcache.size = 128M; a = 1"}
+		maps.Copy(n, c.change)
+		if got := fmt.Sprint(n.mayChangeSeries()); !strings.Contains(got, c.want) {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }

@@ -5,7 +5,10 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"math"
 	"strconv"
+	"strings"
+	"time"
 
 	"github.com/go-sql-driver/mysql"
 
@@ -17,8 +20,8 @@ type node map[string]string
 
 // A node that is not ready answers SHOW, but no SELECT.
 var questions = []string{
-	"SHOW GLOBAL STATUS LIKE 'wsrep%'",
-	"SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'datadir', 'wsrep_on', 'wsrep_cluster_address')",
+	"SHOW GLOBAL STATUS WHERE Variable_name LIKE 'wsrep%' OR Variable_name = 'Uptime'",
+	"SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'datadir', 'wsrep_on', 'wsrep_cluster_address', 'wsrep_provider_options', 'innodb_fast_shutdown')",
 }
 
 // ask logs in at the socket. It ends its session properly, since the error log would list an aborted one.
@@ -93,6 +96,39 @@ func (n node) spared(known int, envFile string) error {
 		return fmt.Errorf("with %d node(s), Galera has no majority while one restarts: add a node or an arbitrator, or accept that with ALLOW_OUTAGE=yes in %s on each host", total, envFile)
 	case size-1 <= total/2:
 		return fmt.Errorf("only %d of %d nodes would be left; the cluster has %s: start the others of %s, or remove them from wsrep_cluster_address", size-1, total, n["wsrep_incoming_addresses"], n["wsrep_cluster_address"])
+	case n["wsrep_cluster_weight"] != "" && n["wsrep_cluster_weight"] == n.providerOption("pc.weight"):
+		// A graceful stop takes this node's weight out of the total, so any other weight is enough.
+		return errors.New("the other nodes have pc.weight=0, and would have no quorum: raise it on one of them")
+	}
+	return nil
+}
+
+// providerOption returns an entry of wsrep_provider_options, or "".
+func (n node) providerOption(name string) string {
+	_, rest, _ := strings.Cut("; "+n["wsrep_provider_options"], "; "+name+" = ")
+	value, _, _ := strings.Cut(rest, ";")
+	return value
+}
+
+// number parses a value such as 7 or 128M. It returns 0 for any other text.
+func number(text string) float64 {
+	digits := strings.TrimRight(strings.ToUpper(text), "KMGT")
+	value, _ := strconv.ParseFloat(digits, 64)
+	return value * math.Pow(1024, float64(strings.Index(" KMGT", strings.ToUpper(text[len(digits):]))))
+}
+
+// absence is how long a node is assumed to be away in its turn.
+const absence = 5 * time.Minute
+
+// mayChangeSeries applies the makers' conditions for a rolling upgrade to another series: a clean shutdown, and a
+// gcache from which the node can catch up, since a full state transfer between two series fails.
+func (n node) mayChangeSeries() error {
+	if number(n["innodb_fast_shutdown"]) >= 2 {
+		return fmt.Errorf("innodb_fast_shutdown is %s, and another series needs a clean shutdown: run 'SET GLOBAL innodb_fast_shutdown = 1'", n["innodb_fast_shutdown"])
+	}
+	written := (number(n["wsrep_replicated_bytes"]) + number(n["wsrep_received_bytes"])) * absence.Seconds() / max(number(n["Uptime"]), absence.Seconds())
+	if size := n.providerOption("gcache.size"); written > number(size) {
+		return fmt.Errorf("gcache.size is %s, but the cluster writes %.0f MiB in %v, and a full state transfer to another series fails: raise it in wsrep_provider_options, and restart the nodes first", size, math.Ceil(written/(1<<20)), absence)
 	}
 	return nil
 }
