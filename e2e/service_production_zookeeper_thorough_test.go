@@ -120,6 +120,7 @@ func TestProduction_ZooKeeper(t *testing.T) {
 	l.setUp("echo >> /usr/share/java/zookeeper-jute.jar") // so that the package's files are others
 	l.adoptRecipe(service, "", "libzookeeper-java")
 	l.upgradeAdopted(unit)
+	wantWords(t, strings.Join(l.onEach("ls /var/backups/theseus-services/zookeeper/* || true"), "\n"), "snapshot.", "log.")
 
 	endTraffic(t, traffic)
 	for i, h := range l.Hosts {

@@ -12,7 +12,7 @@
 #   ALLOW_OUTAGE=yes    skips safe-to-stop, as an ensemble of one or two voters needs
 name: zookeeper
 version: 3.8.0
-# For another minor version, read its release notes, and name the versions that it may follow.
+# For another minor version, name the versions that it may follow. The makers advise one minor version at a time.
 # from: ">= 3.7, < 3.9"
 unit: zookeeper.service
 files:
@@ -23,4 +23,6 @@ files:
 running-version: theseus recipe zookeeper running-version
 healthy: theseus recipe zookeeper healthy
 leader: theseus recipe zookeeper leader
+# To restore, put the files into an empty version-2 in the dataDir of each server; the logs into dataLogDir, if set.
+backup: theseus recipe zookeeper backup
 safe-to-stop: theseus recipe zookeeper safe-to-stop

@@ -19,7 +19,7 @@ var Driver = driver.Driver{
 	Name:     "zookeeper",
 	Starts:   func(l recipes.Launch) bool { return slices.ContainsFunc(l.Running.Args, isMainClass) },
 	Probe:    probe,
-	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{manifest.SafeToStop: safeToStop},
+	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{manifest.Backup: backup, manifest.SafeToStop: safeToStop},
 }
 
 func isMainClass(arg string) bool { return arg == "org.apache.zookeeper.server.quorum.QuorumPeerMain" }

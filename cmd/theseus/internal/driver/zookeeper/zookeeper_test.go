@@ -69,3 +69,16 @@ func TestParseSrvr(t *testing.T) {
 		}
 	}
 }
+
+func TestRecoverySet(t *testing.T) {
+	for _, c := range []struct{ snapshots, logs, want string }{
+		{"", "log.1", "[]"},
+		{"snapshot.0", "", "[snapshot.0]"},
+		{"snapshot.0", "log.1 log.5", "[snapshot.0 log.1 log.5]"},
+		{"snapshot.100 snapshot.20.gz snapshot.f", "log.1 log.102 log.11 log.22", "[snapshot.20.gz snapshot.100 log.11 log.22 log.102]"},
+	} {
+		if got := fmt.Sprint(recoverySet(strings.Fields(c.snapshots), strings.Fields(c.logs))); got != c.want {
+			t.Errorf("got %s, want %s", got, c.want)
+		}
+	}
+}
