@@ -183,6 +183,7 @@ func TestProduction_RabbitMQSeries(t *testing.T) {
 	l.adoptRecipe(service, `sed -i -e 's/^version: .*/version: 3.13.7/; s/^from: .*/from: ">= 3.12, < 3.14"/' \
 		-e 's|^  /usr/lib/rabbitmq: .*|  /opt/rabbitmq/sbin: new/sbin\n  /opt/rabbitmq/escript: new/escript\n  /opt/rabbitmq/plugins: new/plugins|' rabbitmq.yaml`)
 	l.upgradeAdopted(unit, "--ignore drift") // 3.13 lacks some files of 3.12
+	wantWords(t, strings.Join(l.onEach("cat /var/backups/theseus-services/rabbitmq/*/definitions.json || true"), ""), `"orders"`)
 	flags := l.on(l.Hosts[0], "cat /var/lib/rabbitmq/mnesia/orders@n1-feature_flags")
 	if wantWords(t, flags, "message_containers"); strings.Contains(flags, "khepri_db") {
 		t.Error("an experimental feature flag was enabled")

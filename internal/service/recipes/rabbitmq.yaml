@@ -11,7 +11,7 @@
 #   ALLOW_OUTAGE=yes     skips safe-to-stop, as a cluster of one or two nodes needs
 name: rabbitmq
 version: 3.10.8
-# RabbitMQ moves one series at a time, so edit this with the version. Check that the hosts' Erlang suits it.
+# RabbitMQ moves one series at a time, so edit this with the version.
 from: ">= 3.9, < 3.11"
 unit: rabbitmq-server.service
 timeout: 10m
@@ -22,6 +22,8 @@ files:
 running-version: theseus recipe rabbitmq running-version
 healthy: theseus recipe rabbitmq healthy
 check: theseus recipe rabbitmq check
+# Only the definitions, for `rabbitmqctl import_definitions`.
+backup: theseus recipe rabbitmq backup
 safe-to-stop: theseus recipe rabbitmq safe-to-stop
 drain: theseus recipe rabbitmq drain
 undrain: theseus recipe rabbitmq undrain

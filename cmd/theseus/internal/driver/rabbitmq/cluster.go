@@ -56,22 +56,28 @@ func (s status) spares(drained bool, envFile string) error {
 
 type featureFlag struct{ Name, State, Stability string }
 
-// checkStep returns an error if a step to another series finds a stable feature flag disabled. The new version may
-// require it, and would not start.
-func checkStep(running, next string, flags []featureFlag) error {
-	from, _ := semver.NewVersion(running)
-	to, _ := semver.NewVersion(next)
-	if from == nil || to == nil || from.Major() == to.Major() && from.Minor() == to.Minor() {
+// oldest holds the oldest release from which the makers allow a rolling upgrade to a series.
+var oldest = map[string]string{"3.11": "3.10.0", "3.12": "3.11.18", "3.13": "3.12.0", "4.0": "3.13.0", "4.1": "3.13.0", "4.2": "3.13.0", "4.3": "4.2.0"}
+
+// checkStep applies the makers' conditions for a step to another series. The new version may require any stable
+// feature flag, and would not start without it. A series that oldest lacks is left to the manifest's from.
+func checkStep(from, to *semver.Version, flags []featureFlag) error {
+	if from.Major() == to.Major() && from.Minor() == to.Minor() {
 		return nil
+	}
+	if first := oldest[fmt.Sprint(to.Major(), ".", to.Minor())]; first != "" && from.LessThan(semver.MustParse(first)) {
+		return fmt.Errorf("RabbitMQ has no rolling upgrade from %v to %v: upgrade to %s or a later patch release first", from, to, first)
 	}
 	var disabled []string
 	for _, f := range flags {
-		if f.State != "enabled" && f.Stability != "experimental" {
+		if f.Name == "khepri_db" && f.State == "enabled" && from.Major() == 3 {
+			return fmt.Errorf("RabbitMQ %v cannot read the Khepri store of %v: move to a new cluster instead", to, from)
+		} else if f.State != "enabled" && f.Stability != "experimental" {
 			disabled = append(disabled, f.Name)
 		}
 	}
 	if len(disabled) > 0 {
-		return fmt.Errorf("RabbitMQ %s may require these feature flags, which are not enabled: %s: run 'rabbitmqctl enable_feature_flag all'", next, strings.Join(disabled, ", "))
+		return fmt.Errorf("RabbitMQ %v may require these feature flags, which are not enabled: %s: run 'rabbitmqctl enable_feature_flag all'", to, strings.Join(disabled, ", "))
 	}
 	return nil
 }

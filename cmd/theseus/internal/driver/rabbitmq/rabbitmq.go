@@ -14,6 +14,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/Masterminds/semver/v3"
+
 	"github.com/theseusd/theseus/cmd/theseus/internal/driver"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes"
@@ -25,7 +27,7 @@ var Driver = driver.Driver{
 	Starts: func(l recipes.Launch) bool { return isServer(l.Next) },
 	Probe:  probe,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
-		manifest.Check: check, manifest.SafeToStop: safeToStop, manifest.Drain: drain, manifest.Undrain: undrain,
+		manifest.Check: check, manifest.Backup: backup, manifest.SafeToStop: safeToStop, manifest.Drain: drain, manifest.Undrain: undrain,
 		manifest.Unprepare: rebalance, manifest.Finalize: finalize,
 	},
 }
@@ -65,7 +67,7 @@ func query[T any](ctx context.Context, in *driver.Instance, program string, args
 	return answer, err
 }
 
-// check proves that the makers' programs reach the node, and that its feature flags allow the new version. A node that
+// check proves that the makers' programs reach the node, and that the step to the new version is allowed. A node that
 // is down is left to the probes, since the new version may be the cure.
 func check(ctx context.Context, in *driver.Instance) error {
 	state, err := probe(ctx, in)
@@ -76,7 +78,51 @@ func check(ctx context.Context, in *driver.Instance) error {
 	if err != nil {
 		return fmt.Errorf("%w: it needs the cookie in %s, and the node's name from the unit, from rabbitmq-env.conf, or as RABBITMQ_NODENAME in %s", err, home(in), in.EnvFile())
 	}
-	return checkStep(state.Version, in.Getenv("THESEUS_VERSION"), flags)
+	from, _ := semver.NewVersion(state.Version)
+	to, _ := semver.NewVersion(in.Getenv("THESEUS_VERSION"))
+	if from == nil || to == nil || !to.GreaterThan(from) {
+		return nil
+	}
+	if err := checkStep(from, to, flags); err != nil {
+		return err
+	}
+	if from.Major() == 3 && to.Major() > 3 { // of the deprecated features, 4.0 removed only this one
+		if _, err := run(ctx, in, "rabbitmq-diagnostics", "check_if_cluster_has_classic_queue_mirroring_policy"); err != nil {
+			return fmt.Errorf("RabbitMQ %v does not mirror classic queues: move them to quorum queues, and remove the policies with ha-mode: %w", to, err)
+		}
+	}
+	return checkErlang(ctx, in)
+}
+
+// erlangTrial has the release of the script $0 test the Erlang that it would start with, as it does when it boots.
+const erlangTrial = `. "$0"; ERL_LIBS=$RABBITMQ_HOME/plugins ERL_CRASH_DUMP_SECONDS=0 exec erl -noinput -boot no_dot_erlang -eval '
+	try rabbit_prelaunch_erlang_compat:check(#{}) of _ -> halt(0)
+	catch _:Why -> io:format("Erlang ~s: ~p", [erlang:system_info(otp_release), Why]), halt(1) end.'`
+
+// checkErlang returns an error if this host's Erlang is too old for the new release.
+func checkErlang(ctx context.Context, in *driver.Instance) error {
+	script, err := filepath.EvalSymlinks(in.NewFile("/usr/lib/rabbitmq/bin/rabbitmq-env"))
+	if isServer(in.Next) { // unless the unit runs a wrapper, the script lies beside the server's
+		if own, missing := filepath.EvalSymlinks(in.NewFile(filepath.Join(filepath.Dir(in.Next.Args[0]), "rabbitmq-env"))); missing == nil {
+			script, err = own, nil
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("find the new release's rabbitmq-env: %w: add its directory sbin to the manifest's files", err)
+	}
+	trial := exec.CommandContext(ctx, "sh", "-c", erlangTrial, script)
+	trial.Env = slices.Concat(os.Environ(), in.Next.Env, []string{"HOME=" + home(in)})
+	trial.Dir, trial.WaitDelay = home(in), in.RequestLimit()
+	if out, err := trial.CombinedOutput(); err != nil {
+		return fmt.Errorf("the new RabbitMQ does not run on this host's Erlang: install one that both versions support: %w: %.400s", err, out)
+	}
+	return nil
+}
+
+// backup exports the definitions. Messages can be copied only from a stopped node.
+func backup(ctx context.Context, in *driver.Instance) error {
+	_, err := run(ctx, in, "rabbitmqctl", "export_definitions", filepath.Join(in.Getenv("THESEUS_BACKUP"), "definitions.json"))
+	return err
 }
 
 // safeToStop asks all questions at once, because each program takes seconds to start.

@@ -3,8 +3,12 @@ package rabbitmq
 import (
 	"encoding/json"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/Masterminds/semver/v3"
 
 	"github.com/theseusd/theseus/cmd/theseus/internal/driver"
 	"github.com/theseusd/theseus/internal/service/recipes"
@@ -37,10 +41,41 @@ func TestStatus_Spares(t *testing.T) {
 }
 
 func TestCheckStep(t *testing.T) {
-	flags := []featureFlag{{"on", "enabled", "stable"}, {"off", "disabled", "stable"}, {"trial", "disabled", "experimental"}}
-	for next, want := range map[string]string{"": "<nil>", "3.12.14": "<nil>", "3.13.0": "not enabled: off: run", "4.12.0": "not enabled: off: run"} {
-		if got := fmt.Sprint(checkStep("3.12.13", next, flags)); !strings.Contains(got, want) {
-			t.Errorf("to %q: got %q, want %q", next, got, want)
+	off, trial, khepri := featureFlag{"off", "disabled", "stable"}, featureFlag{"trial", "disabled", "experimental"}, featureFlag{"khepri_db", "enabled", "experimental"}
+	for _, c := range []struct {
+		from, to string
+		flag     featureFlag
+		want     string
+	}{
+		{"3.12.13", "3.12.14", off, "<nil>"},
+		{"3.12.13", "3.13.0", off, "not enabled: off: run"},
+		{"3.12.13", "4.12.0", off, "not enabled: off: run"},
+		{"3.12.13", "3.13.0", trial, "<nil>"},
+		{"3.12.13", "4.0.5", trial, "upgrade to 3.13.0"},
+		{"3.11.17", "3.12.0", trial, "upgrade to 3.11.18"},
+		{"3.13.7", "4.2.5", trial, "<nil>"},
+		{"4.1.3", "4.3.0", trial, "upgrade to 4.2.0"},
+		{"3.13.7", "4.2.5", khepri, "Khepri"},
+		{"4.1.3", "4.2.5", khepri, "<nil>"},
+	} {
+		if got := fmt.Sprint(checkStep(semver.MustParse(c.from), semver.MustParse(c.to), []featureFlag{c.flag})); !strings.Contains(got, c.want) {
+			t.Errorf("%s to %s: got %q, want %q", c.from, c.to, got, c.want)
+		}
+	}
+}
+
+func TestCheckErlang(t *testing.T) {
+	tree := t.TempDir()
+	next := recipes.Process{Args: []string{"/rabbitmq-server"}, Env: []string{"HOME=" + tree}}
+	in := driver.NewInstance(recipes.Launch{Next: next}, func(key string) string { return map[string]string{"THESEUS_NEW": tree}[key] }, nil)
+	for erl, want := range map[string]string{"true": "<nil>", "echo too old; false": "exit status 1: too old"} {
+		for name, text := range map[string]string{"rabbitmq-env": "PATH=$HOME", "erl": "#!/bin/sh\n" + erl} {
+			if err := os.WriteFile(filepath.Join(tree, name), []byte(text), 0o755); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := fmt.Sprint(checkErlang(t.Context(), in)); !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }
