@@ -96,6 +96,27 @@ func TestRecipe_EtcdNewest(t *testing.T) {
 	in.with(login...).awaitFailure(manifest.SafeToStop, "only 1 of 3 voters")
 }
 
+// No 3.6 is on offer, so a script stands in for it. The member and etcdutl are real.
+func TestRecipe_EtcdV2Store(t *testing.T) {
+	t.Parallel()
+	in, peer := newRecipeEtcd(t, "n1", "http", "http")
+	newest := must[string](t)(os.MkdirTemp(after.Dir, "etcd"))
+	must[string](t)(lab.Output(testContext(t), newest, append(os.Environ(), "SUITE=testing"), "sh", "-ec", unpackFromSuite))
+	check(t, os.Chmod(newest, 0o755))
+	in.sh("ln -sf " + newest + `/usr/bin/etcd* usr/bin; printf '#!/bin/sh\necho etcd Version: 3.6.5' | install -D /dev/stdin next$DIR/usr/bin/etcd`)
+	in.env = append(in.env, "THESEUS_NEW="+in.dir+"/next")
+	server := etcdServer + "--snapshot-count 1 --initial-cluster " + peer
+	in.startAsUnit(server)
+	in.succeeds(manifest.Healthy, manifest.Check)
+
+	in.stop()
+	in.startAsUnit(server + " --enable-v2")
+	in.repeats("for i in 1 2 3; do curl -fsS -X PUT $URL/v2/keys/old -d value=$i; done")
+	in.stop()
+	in.startAsUnit(server)
+	in.awaitFailure(manifest.Check, "detected custom")
+}
+
 // The certificate's common name is the user, and the recipe takes it from etcd's own flags.
 func TestRecipe_EtcdLoginByCertificate(t *testing.T) {
 	t.Parallel()

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -41,10 +42,46 @@ func check(ctx context.Context, in *driver.Instance) error {
 	if err != nil {
 		return err
 	}
-	return checkStep(from, to, next, func() bool {
+	err = checkStep(from, to, next, func() bool {
 		_, err := c.call(ctx, "Auth/Authenticate", nil)
 		return err == nil || !strings.Contains(err.Error(), "authentication is not enabled")
 	})
+	if err == nil && from.Minor() == 5 && to.Minor() == 6 {
+		return checkV2Store(ctx, in, next)
+	}
+	return err
+}
+
+// checkV2Store returns an error if the member holds data of the v2 API, with which 3.6 does not start. etcdutl tidies
+// the directory that it reads, so it gets one with links to the snapshots.
+func checkV2Store(ctx context.Context, in *driver.Instance, option options) error {
+	beside := filepath.Join(filepath.Dir(append(slices.Clip(in.Process().Args), "/usr/bin/etcd")[0]), "etcdutl")
+	programs := []string{in.NewFile(beside), beside, "etcdutl"}
+	i := slices.IndexFunc(programs, func(p string) bool { _, err := exec.LookPath(p); return err == nil })
+	if i < 0 {
+		return fmt.Errorf("the step to 3.6 needs etcdutl, to look for data of the v2 API: install it as %s", beside)
+	}
+	dir, err := os.MkdirTemp("", "etcd-v2store")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	data := in.Path(cmp.Or(option("data-dir").Value, cmp.Or(option("name").Value, "default")+".etcd"))
+	files, err := os.ReadDir(data + "/member/snap")
+	err = errors.Join(err, os.MkdirAll(dir+"/member/snap", 0o700))
+	for _, f := range files {
+		if name := "/member/snap/" + f.Name(); strings.HasSuffix(name, ".snap") {
+			err = errors.Join(err, os.Symlink(data+name, dir+name))
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("look for data of the v2 API: %w", err)
+	}
+	wal := cmp.Or(in.Path(option("wal-dir").Value), data+"/member/wal")
+	if out, err := exec.CommandContext(ctx, programs[i], "check", "v2store", "--data-dir", dir, "--wal-dir", wal).CombinedOutput(); err != nil {
+		return fmt.Errorf("etcdutl check v2store: %.300s (%w): etcd 3.6 does not start with data of the v2 API: migrate and delete it, then restart etcd once with --snapshot-count=1", out, err)
+	}
+	return nil
 }
 
 // newVersion runs the new program with the unit's flags, which proves that it still has each of them.
