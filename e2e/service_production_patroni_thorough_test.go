@@ -81,7 +81,7 @@ func TestProduction_Patroni(t *testing.T) {
 	t.Log(out)
 	wantWords(t, out, "URL=https://192.0.2.1:8118 from /etc/patroni/orders.yml", "PATRONI_RESTAPI_PASSWORD from PATRONI_RESTAPI_PASSWORD of patroni@orders.service")
 	l.writeEnv(service, "PATRONI_RESTAPI_PASSWORD=wrong")
-	wantWords(t, l.on(l.Hosts[0], "theseus service test "+service+" -o table || true"), "a switchover would be refused: status 401")
+	wantWords(t, l.on(l.Hosts[0], "theseus service test "+service+" -o table || true"), "a switchover would be refused: status 401", ": set PATRONI_RESTAPI_USERNAME")
 	l.writeEnv(service)
 
 	l.restart(service, unit)

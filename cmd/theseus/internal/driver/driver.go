@@ -31,6 +31,8 @@ type Driver struct {
 	Shares bool
 	// Adapt, if not nil, rewrites the recipe for the unit that runs the service on this host.
 	Adapt func(recipe string, l recipes.Launch) string
+	// Addresses are the keys of the env file that must lead to this host.
+	Addresses []string
 	// Probe answers healthy, running-version and leader. It returns an error if the instance is unhealthy,
 	// and as much of the state as it knows.
 	Probe func(context.Context, *Instance) (State, error)
@@ -91,7 +93,10 @@ func (d Driver) run(ctx context.Context, in *Instance, c manifest.Command) (code
 	if !slices.Contains([]manifest.Command{manifest.Healthy, manifest.RunningVersion, manifest.Leader, recipes.Probe, recipes.Settings}, c) {
 		return exitUnknown, fmt.Errorf("the recipe %s has no command %q: correct the manifest, or install a newer theseus", d.Name, c)
 	}
-	state, err := d.Probe(ctx, in)
+	var state State
+	if err = in.checkLocal(ctx, d.Addresses); err == nil {
+		state, err = d.Probe(ctx, in)
+	}
 	switch {
 	case c == recipes.Settings:
 		for _, s := range in.settings {

@@ -55,3 +55,18 @@ func TestPreference(t *testing.T) {
 		}
 	}
 }
+
+func TestRun_AddressOfAnotherHost(t *testing.T) {
+	d := Driver{Addresses: []string{"URL"}, Probe: func(context.Context, *Instance) (State, error) { return State{Version: "1.0"}, nil }}
+	for value, want := range map[string]int{
+		"": 0, "https://127.0.0.1:8008/": 0, "http://[::1]:1": 0, "0.0.0.0": 0, "/run/postgresql": 0,
+		"https://203.0.113.7:8008": exitNo, "203.0.113.7": exitNo,
+	} {
+		if got, err := d.run(t.Context(), instance(map[string]string{"URL": value}, nil), manifest.Healthy); got != want {
+			t.Errorf("%q: exit code %d, %v; want %d", value, got, err, want)
+		}
+		if got, err := d.run(t.Context(), instance(map[string]string{"URL": value, "ASSUME_LOCAL": "yes"}, nil), manifest.Healthy); got != 0 {
+			t.Errorf("%q with ASSUME_LOCAL: %v", value, err)
+		}
+	}
+}

@@ -4,11 +4,13 @@ package patroni
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net/http"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/theseusd/theseus/cmd/theseus/internal/driver"
@@ -19,10 +21,11 @@ import (
 
 // Driver is called by the recipe patroni.
 var Driver = driver.Driver{
-	Name:   "patroni",
-	Starts: starts,
-	Adapt:  adapt,
-	Probe:  probe,
+	Name:      "patroni",
+	Starts:    starts,
+	Adapt:     adapt,
+	Addresses: []string{"URL"},
+	Probe:     probe,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.SafeToStop: safeToStop, manifest.Drain: drain, manifest.Undrain: undrain, manifest.HandOver: handOver,
 	},
@@ -51,7 +54,13 @@ func connect(ctx context.Context, in *driver.Instance) (c client, self status, e
 		return c, self, err
 	}
 	if self, err = get[status](ctx, c, c.url+"/patroni"); err != nil {
-		err = fmt.Errorf("%w: start Patroni, or set URL, or PATRONI_CTL_CERTFILE and PATRONI_CTL_KEYFILE if it asks for a client certificate, in %s", err, in.EnvFile())
+		remedy := "start Patroni, or set URL"
+		if errors.As(err, new(x509.UnknownAuthorityError)) {
+			remedy = "set PATRONI_CTL_CACERT"
+		} else if c.options["restapi.verify_client"].Value == "required" && !errors.Is(err, syscall.ECONNREFUSED) {
+			remedy = "it asks for a client certificate: set PATRONI_CTL_CERTFILE and PATRONI_CTL_KEYFILE"
+		}
+		err = fmt.Errorf("%w: %s in %s", err, remedy, in.EnvFile())
 	}
 	return c, self, in.Using(err, "URL", "PATRONI_CTL_CACERT", "PATRONI_CTL_CERTFILE")
 }
@@ -88,7 +97,11 @@ func check(ctx context.Context, in *driver.Instance) error {
 		err = fmt.Errorf("status %d, %s", code, text)
 	}
 	if err != nil {
-		return in.Using(fmt.Errorf("a switchover would be refused: %w: add this host to restapi.allowlist, or set PATRONI_RESTAPI_USERNAME and PATRONI_RESTAPI_PASSWORD, or PATRONI_CTL_CERTFILE and PATRONI_CTL_KEYFILE, in %s", err, in.EnvFile()),
+		remedy := "add this host to restapi.allowlist, or set PATRONI_CTL_CERTFILE and PATRONI_CTL_KEYFILE"
+		if code == http.StatusUnauthorized {
+			remedy = "set PATRONI_RESTAPI_USERNAME and PATRONI_RESTAPI_PASSWORD"
+		}
+		return in.Using(fmt.Errorf("a switchover would be refused: %w: %s in %s", err, remedy, in.EnvFile()),
 			"URL", "PATRONI_RESTAPI_USERNAME", "PATRONI_RESTAPI_PASSWORD", "PATRONI_CTL_CERTFILE")
 	}
 	return nil

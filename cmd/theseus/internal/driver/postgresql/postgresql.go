@@ -18,11 +18,12 @@ import (
 
 // Driver is called by the recipe postgresql.
 var Driver = driver.Driver{
-	Name:    "postgresql",
-	Starts:  starts,
-	Managed: runByPatroni,
-	Adapt:   adapt,
-	Probe:   probe,
+	Name:      "postgresql",
+	Starts:    starts,
+	Managed:   runByPatroni,
+	Adapt:     adapt,
+	Addresses: []string{"PGHOST"},
+	Probe:     probe,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.Drain: drain, manifest.SafeToStop: safeToStop, manifest.Rank: rank,
 	},

@@ -23,9 +23,10 @@ import (
 
 // Driver is called by the recipe rabbitmq.
 var Driver = driver.Driver{
-	Name:   "rabbitmq",
-	Starts: func(l recipes.Launch) bool { return isServer(l.Next) },
-	Probe:  probe,
+	Name:      "rabbitmq",
+	Starts:    func(l recipes.Launch) bool { return isServer(l.Next) },
+	Addresses: []string{"URL"},
+	Probe:     probe,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.Backup: backup, manifest.SafeToStop: safeToStop, manifest.Drain: drain, manifest.Undrain: undrain,
 		manifest.Unprepare: rebalance, manifest.Finalize: finalize,

@@ -16,10 +16,11 @@ import (
 
 // Driver is called by the recipe zookeeper.
 var Driver = driver.Driver{
-	Name:     "zookeeper",
-	Starts:   func(l recipes.Launch) bool { return slices.ContainsFunc(l.Running.Args, isMainClass) },
-	Probe:    probe,
-	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{manifest.Backup: backup, manifest.SafeToStop: safeToStop},
+	Name:      "zookeeper",
+	Starts:    func(l recipes.Launch) bool { return slices.ContainsFunc(l.Running.Args, isMainClass) },
+	Addresses: []string{"ADMIN_URL", "CLIENT_URL"},
+	Probe:     probe,
+	Commands:  map[manifest.Command]func(context.Context, *driver.Instance) error{manifest.Backup: backup, manifest.SafeToStop: safeToStop},
 }
 
 func isMainClass(arg string) bool { return arg == "org.apache.zookeeper.server.quorum.QuorumPeerMain" }
