@@ -136,8 +136,8 @@ func (l productionLab) patch(unit string) {
 	l.wantRestarted(unit, before)
 }
 
-// wantUnknownPeerCounted releases a service on one host and stops its unit there. A restart must then stop nothing
-// on the other hosts, because of a safe-to-stop with these words. The unit stays stopped.
+// wantUnknownPeerCounted releases a service on one host, and first freezes and then stops its unit there. A restart
+// must stop nothing on the other hosts, in the end because of a safe-to-stop with these words. The unit stays stopped.
 func (l productionLab) wantUnknownPeerCounted(down *lab.Host, service, unit string, words ...string) {
 	l.t.Helper()
 	l.wantUnknownPeerCountedBy(l.others(down), down, service, unit, words...)
@@ -146,17 +146,24 @@ func (l productionLab) wantUnknownPeerCounted(down *lab.Host, service, unit stri
 // wantUnknownPeerCountedBy is like wantUnknownPeerCounted where only some hosts refuse.
 func (l productionLab) wantUnknownPeerCountedBy(refusing []*lab.Host, down *lab.Host, service, unit string, words ...string) {
 	l.t.Helper()
-	l.on(down, "theseus service release "+service+"; systemctl disable --now "+unit)
+	l.on(down, "theseus service release "+service)
 	awaitAnswer(l.hostLab, "/api/v3/services", func(all []model.Service) bool {
 		return slices.ContainsFunc(all, func(s model.Service) bool { return s.Name == service && len(s.Members) == len(l.Hosts)-1 })
 	})
+	before := l.starts(unit)
+	l.on(down, "systemctl kill --signal STOP "+unit)
+	l.t.Log(l.theseus(6, "service restart "+service))
+	if now := l.starts(unit); !slices.Equal(now, before) {
+		l.t.Errorf("%s was restarted while a peer was frozen", unit)
+	}
+	l.on(down, "systemctl kill --signal CONT "+unit+"; systemctl disable --now "+unit)
 	for _, h := range refusing {
 		l.await("safe-to-stop to fail on "+h.Name, func() (bool, error) {
 			out, err := h.Run(testContext(l.t), "theseus service test "+service+" -o table || true")
 			return !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(out, w) }), errors.Join(err, errors.New(out))
 		})
 	}
-	before := l.starts(unit)
+	before = l.starts(unit)
 	wantWords(l.t, l.theseus(6, "service restart "+service), words...)
 	if now := l.starts(unit); !slices.Equal(now, before) {
 		l.t.Errorf("%s was restarted while a peer was down", unit)

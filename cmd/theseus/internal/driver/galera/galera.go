@@ -70,6 +70,11 @@ func safeToStop(ctx context.Context, in *driver.Instance) error {
 	if err != nil {
 		return err
 	}
+	if n.healthy() == nil {
+		if n, err = ask(ctx, in, causalRead); err != nil {
+			return fmt.Errorf("the other nodes do not confirm a read, so one may hang: look for it in MariaDB's log: %w", err)
+		}
+	}
 	next, err := nextPeers(ctx, in)
 	if err != nil {
 		return err

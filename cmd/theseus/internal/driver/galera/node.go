@@ -24,8 +24,13 @@ var questions = []string{
 	"SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'datadir', 'wsrep_on', 'wsrep_cluster_address', 'wsrep_provider_options', 'innodb_fast_shutdown')",
 }
 
-// ask logs in at the socket. It ends its session properly, since the error log would list an aborted one.
-func ask(ctx context.Context, in *driver.Instance) (node, error) {
+// causalRead returns once every node has confirmed a message. A node that hangs is otherwise counted until
+// evs.suspect_timeout has passed.
+const causalRead = "SET STATEMENT wsrep_sync_wait = 1 FOR SELECT 'causal read', 1"
+
+// ask logs in at the socket, and runs first before the questions. It ends its session properly, since the error log
+// would list an aborted one.
+func ask(ctx context.Context, in *driver.Instance, first ...string) (node, error) {
 	l, err := readLogin(ctx, in)
 	if err != nil {
 		return nil, err
@@ -41,7 +46,7 @@ func ask(ctx context.Context, in *driver.Instance) (node, error) {
 	ctx, cancel := in.Request(ctx)
 	defer cancel()
 	n := node{}
-	for _, question := range questions {
+	for _, question := range append(first, questions...) {
 		err := n.read(ctx, db, question)
 		if refusal, ok := errors.AsType[*mysql.MySQLError](err); ok && string(refusal.SQLState[:]) == "28000" {
 			return nil, in.Using(fmt.Errorf("log in to MariaDB: %w: set MYSQL_USER and MYSQL_PWD in %s", err, in.EnvFile()), loginKeys...)

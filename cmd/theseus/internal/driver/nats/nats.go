@@ -27,7 +27,8 @@ var Driver = driver.Driver{
 		}
 		return strings.Replace(recipe, debianProgram+": nats-server_$VERSION-*.deb", l.Next.Args[0]+": nats-server_$VERSION-*.deb:"+debianProgram[1:], 1)
 	},
-	Probe: probe,
+	Addresses: []string{"MONITOR_URL"},
+	Probe:     probe,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.SafeToStop: safeToStop, manifest.AfterStart: afterStart,
 	},
@@ -64,7 +65,7 @@ func afterStart(ctx context.Context, in *driver.Instance) error {
 	})
 }
 
-// check has the new program read the configuration, and proves that the leaders can be asked. A server that is down
+// check has the new program read the configuration, and proves that the other servers can be asked. A server that is down
 // is left to the probes, since the new version may be the cure.
 func check(ctx context.Context, in *driver.Instance) error {
 	if isServer(in.Next) && filepath.IsAbs(in.Next.Args[0]) {
@@ -83,7 +84,7 @@ func check(ctx context.Context, in *driver.Instance) error {
 	}
 	groups, err := s.groups(ctx)
 	if err == nil {
-		_, err = s.askLeaders(ctx, groups)
+		_, err = s.askPeers(ctx, groups)
 	}
 	return err
 }
@@ -101,7 +102,7 @@ func safeToStop(ctx context.Context, in *driver.Instance) error {
 			return err
 		}
 		own = slices.DeleteFunc(own, func(g group) bool { return spared[g.name] })
-		led, err := s.askLeaders(ctx, own)
+		led, err := s.askPeers(ctx, own)
 		if err != nil {
 			return err
 		}

@@ -17,33 +17,31 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/internal/driver"
 )
 
-// askLeaders returns these groups as their leaders see them. A group whose leader has just changed has none.
-func (s server) askLeaders(ctx context.Context, own []group) ([]group, error) {
-	missing, views := map[string]bool{}, map[string]group{}
-	for _, g := range own {
-		if g.Leader != "" && g.Leader != s.Name {
-			missing[g.Leader] = true
-		}
-	}
-	if len(missing) == 0 {
+// askPeers returns these groups as their leaders see them. A group whose leader has just changed has none. A replica
+// counts only if its server answers too, because a leader takes one that hangs for current for some seconds.
+func (s server) askPeers(ctx context.Context, own []group) ([]group, error) {
+	silent, views := s.peersIn(own), map[string]group{}
+	if len(silent) == 0 {
 		return own, nil
 	}
 	ask := s.askMonitors
 	if s.user != "" || s.creds != "" {
 		ask = s.askSystemAccount
 	}
+	heard := map[string]bool{s.Name: true}
 	err := ask(ctx, func(name string, j jsz) bool {
 		for _, g := range j.groups() {
 			if g.Leader == name {
 				views[g.name] = g
 			}
 		}
-		delete(missing, name)
-		return len(missing) == 0
+		heard[name] = true
+		delete(silent, name)
+		return len(silent) == 0
 	})
-	if len(missing) > 0 {
-		return nil, s.in.Using(fmt.Errorf("ask %s about the replicas: %w: set NATS_USER and NATS_PASSWORD, or NATS_CREDS, in %s to a user of the system account",
-			strings.Join(slices.Sorted(maps.Keys(missing)), " and "), err, s.in.EnvFile()), "NATS_USER", "NATS_PASSWORD", "NATS_CREDS", "NATS_CA", "NATS_CERT")
+	if len(heard) == 1 || slices.ContainsFunc(own, func(g group) bool { return silent[g.Leader] }) {
+		return nil, s.in.Using(fmt.Errorf("no answer from %s: %w: if that server runs, set NATS_USER and NATS_PASSWORD, or NATS_CREDS, in %s to a user of the system account",
+			strings.Join(slices.Sorted(maps.Keys(silent)), " and "), err, s.in.EnvFile()), "NATS_USER", "NATS_PASSWORD", "NATS_CREDS", "NATS_CA", "NATS_CERT")
 	}
 	led := slices.Clone(own)
 	for i, g := range led {
@@ -52,31 +50,57 @@ func (s server) askLeaders(ctx context.Context, own []group) ([]group, error) {
 		} else if g.Leader != s.Name {
 			led[i].Leader = ""
 		}
+		for j, r := range led[i].Replicas {
+			led[i].Replicas[j].Offline = r.Offline || !heard[r.Name]
+		}
 	}
 	return led, nil
 }
 
-// askMonitors asks the server behind each route, at this server's monitoring port, until done returns true.
+// peersIn returns the other servers of these groups, without the replicas that are known to be offline.
+func (s server) peersIn(groups []group) map[string]bool {
+	peers := map[string]bool{}
+	for _, g := range groups {
+		for _, r := range append([]replica{{Name: g.Leader}}, g.Replicas...) {
+			if r.Name != "" && r.Name != s.Name && !r.Offline {
+				peers[r.Name] = true
+			}
+		}
+	}
+	return peers
+}
+
+// askMonitors asks the servers behind the routes, at this server's monitoring port, until done returns true.
 func (s server) askMonitors(ctx context.Context, done func(name string, j jsz) bool) error {
 	routez, err := get[struct{ Routes []struct{ IP string } }](ctx, s, s.monitor+"/routez")
 	if err != nil {
 		return err
 	}
+	type answer struct {
+		varz varz
+		jsz  jsz
+		err  error
+	}
 	peer, _ := url.Parse(s.monitor) // it has just answered
-	asked, failure := map[string]bool{}, errors.New("no route leads there")
+	asked, answers := map[string]bool{}, make(chan answer, len(routez.Routes))
 	for _, route := range routez.Routes {
 		if asked[route.IP] {
 			continue
 		}
 		asked[route.IP], peer.Host = true, net.JoinHostPort(route.IP, peer.Port())
-		v, err := get[varz](ctx, s, peer.String()+"/varz")
-		var j jsz
-		if err == nil {
-			j, err = get[jsz](ctx, s, peer.String()+jszQuery)
-		}
-		if err != nil {
-			failure = err
-		} else if done(v.Name, j) {
+		go func(monitor string) {
+			var a answer
+			if a.varz, a.err = get[varz](ctx, s, monitor+"/varz"); a.err == nil {
+				a.jsz, a.err = get[jsz](ctx, s, monitor+jszQuery)
+			}
+			answers <- a
+		}(peer.String())
+	}
+	failure := errors.New("no route leads there")
+	for range asked {
+		if a := <-answers; a.err != nil {
+			failure = a.err
+		} else if done(a.varz.Name, a.jsz) {
 			return nil
 		}
 	}

@@ -132,25 +132,39 @@ func orAccept(in *driver.Instance) string {
 }
 
 const confirmedQuery = `select application_name from pg_stat_replication where state = 'streaming' and sync_priority > 0
-	and $1::pg_lsn <= case current_setting('synchronous_commit') when 'remote_apply' then replay_lsn else flush_lsn end`
+	and $1::pg_lsn < case current_setting('synchronous_commit') when 'remote_apply' then replay_lsn else flush_lsn end`
 
-// keepsStandbys asks a primary. A standby counts if it confirms the commits so far within a second. own is the name
-// of the standby that stops, or "".
+// markQuery returns the end of the WAL, and takes a transaction ID, so that an empty commit follows that position.
+// Without it a standby that hangs would count while the primary is idle. Such a commit waits for no standby.
+const markQuery = `select pg_current_wal_insert_lsn()::text, txid_current()`
+
+// confirmTime covers the WAL writer's delay in flushing that commit.
+const confirmTime = 3 * time.Second
+
+// keepsStandbys asks a primary. A standby counts if it confirms a new commit. own is the name of the standby that
+// stops, or "".
 func keepsStandbys(ctx context.Context, primary session, own string) error {
 	now, err := queryRow[struct {
-		Names, Written, User string
-		MayRead              bool
-	}](ctx, primary, `select current_setting('synchronous_standby_names'), pg_current_wal_flush_lsn()::text, user::text, pg_has_role('pg_read_all_stats', 'usage')`)
+		Names, User string
+		MayRead     bool
+	}](ctx, primary, `select current_setting('synchronous_standby_names'), user::text, pg_has_role('pg_read_all_stats', 'usage')`)
 	if err != nil || now.Names == "" {
 		return err
 	}
 	if !now.MayRead {
 		return fmt.Errorf("%s may not read pg_stat_replication: grant it pg_read_all_stats, set PRIMARY_LOGIN, %s", now.User, orAccept(primary.in))
 	}
-	for deadline := time.Now().Add(time.Second); ; driver.Sleep(ctx, 100*time.Millisecond) {
+	mark, err := queryRow[struct {
+		Position string
+		ID       int64
+	}](ctx, primary, markQuery)
+	if err != nil {
+		return err
+	}
+	for deadline := time.Now().Add(confirmTime); ; driver.Sleep(ctx, 100*time.Millisecond) {
 		last := time.Now().After(deadline)
 		query, cancel := primary.in.Request(ctx)
-		rows, _ := primary.Query(query, confirmedQuery, now.Written) // the rows hold the error
+		rows, _ := primary.Query(query, confirmedQuery, mark.Position) // the rows hold the error
 		confirmed, err := pgx.CollectRows(rows, pgx.RowTo[string])
 		cancel()
 		needed, left := neededStandbys(now.Names), without(confirmed, own)

@@ -72,6 +72,7 @@ func sentinelSafeToStop(ctx context.Context, in *driver.Instance) error {
 		if err != nil {
 			return sentinelKind.explain(in, err)
 		}
+		s.markHanging(ctx, others)
 		if err := keepsQuorum(g, others); err != nil {
 			return err
 		}

@@ -3,9 +3,13 @@ package redis
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"os"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 )
 
 // safeToStop requires that the primary keeps its min-replicas-to-write, also after a hand-over, and Sentinel a
@@ -19,7 +23,13 @@ func safeToStop(ctx context.Context, s *server) error {
 	if err != nil {
 		return err
 	}
+	replicas, err := g.replicas(ctx)
+	if err != nil {
+		return sentinelKind.explain(s.in, err)
+	}
+	hanging := s.markHanging(ctx, replicas)
 	good, _ := strconv.Atoi(cmp.Or(info["min_slaves_good_slaves"], info["connected_slaves"]))
+	good = min(good, len(slices.DeleteFunc(info.replicas(), func(r fields) bool { return slices.Contains(hanging, r.address()) })))
 	for _, instance := range []*client{primary, s.client} { // any instance may become the primary
 		setting, err := s.get(ctx, instance, "min-replicas-to-write")
 		if err != nil {
@@ -34,11 +44,27 @@ func safeToStop(ctx context.Context, s *server) error {
 			return fmt.Errorf("the sentinels cannot fail over: %w: start the others", err)
 		}
 	}
-	replicas, err := g.replicas(ctx)
-	if err != nil {
-		return sentinelKind.explain(s.in, err)
-	}
 	return keepsCandidate(s.state, replicas)
+}
+
+// markHanging pings the instances of a list from Sentinel, which takes seconds to notice one that hangs. It flags
+// those that stay silent as down, and returns their addresses. A refused login is an answer.
+func (c *client) markHanging(ctx context.Context, instances []fields) (hanging []string) {
+	results := make([]error, len(instances))
+	var asking sync.WaitGroup
+	for i, instance := range instances {
+		if peer := c.peer(instance.address()); !strings.Contains(instance["flags"], "disconnected") {
+			asking.Go(func() { results[i] = peer.do(ctx, "ping").Err() })
+		}
+	}
+	asking.Wait()
+	for i, err := range results {
+		if os.IsTimeout(err) || errors.Is(err, context.DeadlineExceeded) {
+			instances[i]["flags"] += ",s_down"
+			hanging = append(hanging, instances[i].address())
+		}
+	}
+	return hanging
 }
 
 // keepsCandidate returns an error unless Sentinel has a replica to promote besides the instance with this INFO.
