@@ -80,7 +80,7 @@ func restartOf(p ledger.Picture, service, by string) (*model.Upgrade, error) {
 		}
 	}
 	if build == nil {
-		return nil, model.Problemf(model.NotFound, "no host has adopted a service %q, or registered one: `theseus service list` lists the services", service).About("services", service)
+		return nil, model.Problemf(model.NotFound, "no host has adopted a service %q, or registered one: run `theseus service register` on its hosts, or see `theseus service list`", service).About("services", service)
 	}
 	id, now := fsm.New(fsm.OpServiceRestart, nil).ID, ledger.Stamp()
 	name := sha256.Sum256([]byte(id))

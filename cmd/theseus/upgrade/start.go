@@ -17,11 +17,11 @@ import (
 
 // runFlags defines the options of a run. An unset flag selects the server's default.
 func runFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, error) {
-	deadline := cli.Duration(f, "deadline", time.Hour, "time limit for the upgrade of each member")
+	deadline := cli.Duration(f, "deadline", time.Hour, "time limit for the turn of each member")
 	probation := cli.Duration(f, "probation", 10*time.Second, "how long each member must stay healthy on the new version")
 	soak := cli.Duration(f, "soak", 30*time.Minute, "how long a rollback stays possible after the last member, before the upgrade completes automatically (0: complete at once)")
 	exclude := f.StringSlice("exclude", nil, "leave this member out, by name or id (repeatable; empty: none)")
-	await := cli.Duration(f, "await", 0, "how long to wait for members that are down before the upgrade fails with nothing changed")
+	await := cli.Duration(f, "await", 0, "how long to wait for members that are down before the run fails with nothing changed")
 	stall := cli.Duration(f, "stall", 2*time.Minute, "how long a migration may block other writes without progress, before it is paused")
 	healthWait := cli.Duration(f, "health-wait", 0, "how long a new version of a service may take to become healthy (default: the manifest's timeout)")
 	var o client.RunOptions
