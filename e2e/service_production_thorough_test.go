@@ -152,7 +152,7 @@ func (l productionLab) wantUnknownPeerCountedBy(refusing []*lab.Host, down *lab.
 	})
 	before := l.starts(unit)
 	l.on(down, "systemctl kill --signal STOP "+unit)
-	l.t.Log(l.theseus(6, "service restart "+service))
+	l.theseus(6, "service restart "+service+" --ignore unadopted")
 	if now := l.starts(unit); !slices.Equal(now, before) {
 		l.t.Errorf("%s was restarted while a peer was frozen", unit)
 	}
