@@ -25,6 +25,8 @@ func TestWaiting_DescribesPatchSteps(t *testing.T) {
 		"n2, which restarts db":                  stage(model.HostRestarting),
 		"n2, which reboots":                      stage(model.HostRebooting),
 		"theseus host give-up n2: only if":       stage(model.HostRebooting),
+		"theseus host give-up n1: only if":       func(p *ledger.Picture) { sample.Turn(p.Upgrade, "n1", model.StepDraining) },
+		"theseus host give-up n3: only if":       func(p *ledger.Picture) { sample.Turn(p.Upgrade, "n3", model.StepDraining).Stop = true },
 		"n2 to stay healthy for 10s":             func(p *ledger.Picture) { sample.Turn(p.Upgrade, "n2", model.StepProbation) },
 		"paused by eve":                          func(p *ledger.Picture) { p.Upgrade.Paused = &model.Pause{By: "eve"} },
 		"stop was requested":                     func(p *ledger.Picture) { p.Upgrade.Stop = true },

@@ -96,7 +96,7 @@ func Waiting(p ledger.Picture) *WaitingFor {
 	case !up.Stop && up.Turn == nil && rollout.MovesBack(up):
 		return undoWait(p)
 	case up.Stop:
-		w.What, w.Choices = "the current step to end, then the upgrade is deleted (stop was requested); now: "+w.What, []string{"wait"}
+		w.What, w.Choices = "the current step to end, then the upgrade is deleted (stop was requested); now: "+w.What, append([]string{"wait"}, giveUpChoices(p)...)
 	case up.Rollback != "":
 		w.What = "the current step to end, then every member is reverted (asked by " + up.Rollback + "); now: " + w.What
 		if w.Choices = []string{"wait", choose.Stop}; up.Phase == model.PhaseFinished {
@@ -150,14 +150,25 @@ func runWait(p ledger.Picture) *WaitingFor {
 		w.Until, w.Then = until(p, row, w.Since)
 		w.Timeout = w.Until != "" && !onProbation(up, row)
 	}
-	switch {
-	case !rollout.HoldsHost(up):
-	case up.Wait.Unanswered && Obstructed(up) != "":
-		w.Choices = []string{"bring the host back: the run then continues automatically", "theseus host give-up " + p.Members[row.ID].Name + ": the run fails, and the host counts as down"}
-	case row.Step == model.StepLeaving: // the host may be down already: the record shows that only after rollout.ReturnLimit
-		w.Choices = append(w.Choices, "theseus host give-up "+p.Members[row.ID].Name+": only if `theseus host list` shows that it does not answer, and it cannot return")
+	if rollout.HoldsHost(up) && up.Wait.Unanswered && Obstructed(up) != "" {
+		w.Choices = []string{"bring the host back: the run then continues automatically"}
 	}
+	w.Choices = append(w.Choices, giveUpChoices(p)...)
 	return w
+}
+
+// giveUpChoices returns the way out of a turn that never expires. The host may be down in any step, and the record
+// shows that only after rollout.ReturnLimit.
+func giveUpChoices(p ledger.Picture) []string {
+	up := p.Upgrade
+	if !rollout.HoldsHost(up) {
+		return nil
+	}
+	command := "theseus host give-up " + p.Members[up.Turn.Member].Name
+	if up.Wait.Unanswered && Obstructed(up) != "" {
+		return []string{command + ": the run fails, and the host counts as down"}
+	}
+	return []string{command + ": only if `theseus host list` shows that it does not answer, and it cannot return"}
 }
 
 // stopRollbackChoices returns the choice that stops a rollback midway. It returns no choice if migrations may
