@@ -187,7 +187,11 @@ func (o *overview) print(w io.Writer) {
 		}
 		table.Row(w, "upgrade", fmt.Sprintf("%s: %s, %d %%", what, u.standing, u.Progress))
 		if !strings.HasSuffix(u.Waits, u.Doing) { // do not print the same obstacle twice
-			table.Said(w, "now", u.Doing)
+			label := "now"
+			if u.Status == "failed" { // the cause may have been repaired since
+				label = "ended"
+			}
+			table.Said(w, label, u.Doing)
 		}
 		table.Said(w, "waits for", u.Waits)
 		table.Said(w, "you can", u.Choices...)

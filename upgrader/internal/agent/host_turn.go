@@ -302,7 +302,7 @@ func (t *hostTurn) install(ctx context.Context) error {
 func (t *hostTurn) reboot(ctx context.Context) error {
 	t.work.Reboot = true
 	out := scope{t.needs.Services, true}
-	if err := t.shutDown(ctx, out, model.HostRebooting, "reboots"); err != nil {
+	if err := t.shutDown(ctx, out, model.HostRebooting, "prepares to reboot"); err != nil {
 		return err
 	}
 	t.journal.Rebooting = t.needs.Boot.ID
