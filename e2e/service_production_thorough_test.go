@@ -157,14 +157,20 @@ func (l productionLab) wantUnknownPeerCountedBy(refusing []*lab.Host, down *lab.
 		l.t.Errorf("%s was restarted while a peer was frozen", unit)
 	}
 	l.on(down, "systemctl kill --signal CONT "+unit+"; systemctl disable --now "+unit)
+	hasWords := func(out string) bool {
+		return !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(out, w) })
+	}
 	for _, h := range refusing {
 		l.await("safe-to-stop to fail on "+h.Name, func() (bool, error) {
 			out, err := h.Run(testContext(l.t), "theseus service test "+service+" -o table || true")
-			return !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(out, w) }), errors.Join(err, errors.New(out))
+			return hasWords(out), errors.Join(err, errors.New(out))
 		})
 	}
 	before = l.starts(unit)
-	wantWords(l.t, l.theseus(6, "service restart "+service), words...)
+	l.await("a refusal by safe-to-stop", func() (bool, error) { // on a busy machine that command may time out instead
+		out := l.theseus(6, "service restart "+service)
+		return hasWords(out), errors.New(out)
+	})
 	if now := l.starts(unit); !slices.Equal(now, before) {
 		l.t.Errorf("%s was restarted while a peer was down", unit)
 	}

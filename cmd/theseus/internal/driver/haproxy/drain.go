@@ -38,11 +38,23 @@ func (c config) serves(ctx context.Context, in *driver.Instance, address string,
 	}
 	conn, err := (&net.Dialer{Timeout: limit}).DialContext(ctx, "tcp", net.JoinHostPort(address, port))
 	if err == nil {
-		return conn.Close()
+		return reacts(conn.(*net.TCPConn), limit)
 	} else if !expected && errors.Is(err, syscall.ECONNREFUSED) {
 		return nil
 	}
 	return err
+}
+
+// reacts ends a connection, and waits until the other side sends anything or ends it too. The kernel accepts
+// connections also for an HAProxy that hangs.
+func reacts(conn *net.TCPConn, limit time.Duration) error {
+	defer conn.Close()
+	conn.CloseWrite() // fails only if the other side has reacted already
+	conn.SetDeadline(time.Now().Add(limit))
+	if _, err := conn.Read(make([]byte, 1)); os.IsTimeout(err) {
+		return fmt.Errorf("%s accepts a connection, but does not react within %v", conn.RemoteAddr(), limit)
+	}
+	return nil
 }
 
 // safeToStop asks keepalived's unicast peers. A backup sends no VRRP, so with multicast none is known.
