@@ -116,7 +116,8 @@ func (p *Page) Click(text string) error {
 func (p *Page) Visit(link string) error {
 	tab := fmt.Sprintf(`//nav/a[.=%q]`, link)
 	group := fmt.Sprintf(`//header/nav/a[. = %s/parent::nav/@aria-label]`, tab)
-	err := p.do(chromedp.Click(fmt.Sprintf(`(%s[not(../@hidden)] | %s[%[1]s/../@hidden])[1]`, tab, group)))
+	// An open dialog would take the click.
+	err := p.do(chromedp.Click(fmt.Sprintf(`(%s[not(../@hidden)] | %s[%[1]s/../@hidden])[1][not(//dialog)]`, tab, group)))
 	if err == nil {
 		err = p.do(chromedp.Click(tab))
 	}
