@@ -75,7 +75,7 @@ func Open(lifetime context.Context, c Config) (*Raft, error) {
 		ended: make(chan struct{}), started: make(chan struct{}), lifetime: lifetime}
 	r.feed = newFeed(r.configuration)
 	r.lead.changed, r.stall.changed = make(chan struct{}), r.Disk.signal
-	cache, err := raft.NewLogCache(cachedEntries, r.Disk)
+	cache, err := raft.NewLogCache(cachedEntries, shareReads(r.Disk))
 	if err != nil {
 		return nil, fmt.Errorf("open the cluster member: %w", err)
 	}
