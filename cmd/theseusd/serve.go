@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"runtime/debug"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -28,7 +30,7 @@ import (
 // directory's lock.
 func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-chan os.Signal) (err error) {
 	spare := make([]byte, heapBallast) // avoid garbage collection during startup, when clients may already be waiting
-	defer runtime.KeepAlive(spare)
+	defer func() { runtime.KeepAlive(spare) }()
 	level := new(slog.LevelVar)
 	if err := c.SetLevel(level); err != nil {
 		return err
@@ -75,12 +77,17 @@ func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-cha
 	}
 	log.Info("serving", "version", version, "image", d.self.Image, "name", d.self.Name, "api", d.self.API, "raft", d.self.Raft, "pid", os.Getpid(), "data-dir", c.DataDir)
 	d.manager.Ready("serving, version " + version)
+	if !slices.Contains(d.node.Voters(), d.self.ID) {
+		spare = nil
+		go debug.FreeOSMemory()
+	}
 	faultWhenServing()
 	return d.run(ctx)
 }
 
 // heapBallast is the size of the GC ballast. A member's live heap is a few MiB, so Go would otherwise collect
-// every few dozen writes. The ballast is never touched and costs only address space.
+// every few dozen writes. The ballast is never touched, but lets as much garbage gather. An observer drops it once
+// it serves, because the host's memory belongs to its services.
 const heapBallast = 24 << 20
 
 // run serves until ctx is done, then stops cleanly and notifies the watcher.
