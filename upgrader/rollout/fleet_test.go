@@ -28,6 +28,18 @@ type fleet struct {
 	bad                   string // the host on which the new version fails, or ""
 
 	commands, widest, givenBack int
+	drains                      int // each begins with a survey of all hosts
+}
+
+// messages is a host's mean traffic in a run.
+type messages struct {
+	proposed float64 // commands that it sends to the leader
+	entries  float64 // log entries that it receives
+	probes   float64 // surveys that it answers: the leader's before each wave, and each host's before its drain
+}
+
+func (f *fleet) perHost() messages {
+	return messages{float64(f.commands) / float64(len(f.members)), float64(f.commands), float64(f.up.Waves + f.drains)}
 }
 
 func (f *fleet) apply(op fsm.Op, body any) {
@@ -65,6 +77,9 @@ func (f *fleet) down() (n int) {
 func (f *fleet) act(me string) {
 	s := f.observed(me)
 	a := Next(f.up, s)
+	if a.Do == Drain {
+		f.drains++
+	}
 	end := func(to model.Step) {
 		row := f.up.Member(me)
 		f.apply(fsm.OpTurnStep, fsm.TurnStep{ID: f.up.ID, Member: me, Attempt: row.Attempt, From: row.Step, To: to})

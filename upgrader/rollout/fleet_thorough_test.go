@@ -13,6 +13,11 @@ func TestWaves_ThousandHosts(t *testing.T) {
 	if back := runFleet(t, 1000, "10%", 400, 2); back.running("old") != 1000 {
 		t.Errorf("after a bad version %d hosts run the old one (%s)", back.running("old"), back.up.Final)
 	}
+	few, many := small.perHost(), large.perHost()
+	t.Logf("messages for each of 100 hosts: %+v; of 1,000: %+v", few, many)
+	if many.probes > 12*few.probes {
+		t.Error("a host's probes grow faster than the cluster")
+	}
 	if large.commands > 11*small.commands {
 		t.Error("the number of commands grows faster than the hosts")
 	}
