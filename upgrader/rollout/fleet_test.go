@@ -31,17 +31,6 @@ type fleet struct {
 	drains                      int // each begins with a survey of all hosts
 }
 
-// messages is a host's mean traffic in a run.
-type messages struct {
-	proposed float64 // commands that it sends to the leader
-	entries  float64 // log entries that it receives
-	probes   float64 // surveys that it answers: the leader's before each wave, and each host's before its drain
-}
-
-func (f *fleet) perHost() messages {
-	return messages{float64(f.commands) / float64(len(f.members)), float64(f.commands), float64(f.up.Waves + f.drains)}
-}
-
 func (f *fleet) apply(op fsm.Op, body any) {
 	if err := f.records.Apply(fsm.New(op, body)); err != nil {
 		f.t.Fatalf("%s %+v: %v", op, body, err)
