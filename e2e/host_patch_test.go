@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"errors"
 	"bytes"
 	"fmt"
 	"os"
@@ -153,6 +154,10 @@ func checkHostMaintenance(t *testing.T, l hostLab) {
 	wantWords(t, l.theseus(6, "host maintenance enter "+other.Name+" --reason second --wait 1s"), h.Name+" is in maintenance", "new-disk")
 	wantWords(t, l.theseus(6, "host reboot --yes "+other.Name), h.Name+" is in maintenance")
 	wantWords(t, l.theseus(0, "host list"), "in maintenance by admin (new-disk)")
+	l.await("the status to name the maintenance", func() (bool, error) {
+		out, err := l.Hosts[2].Run(testContext(t), "theseus status -o table")
+		return strings.Contains(out, h.Name+" is in maintenance by admin"), errors.Join(err, errors.New(out))
+	})
 
 	for range 2 {
 		l.theseus(0, "host maintenance exit "+h.Name)

@@ -107,12 +107,16 @@ func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview
 	var refused *model.Error
 	if errors.As(err, &refused) && refused.Code == http.StatusNotFound {
 		o.count(peers, nil)
+		o.Issues = append(o.Issues, maintenanceOf(c.Context(), api, o.Services)...)
 		return o, nil
 	}
 	if err != nil {
 		return o, err
 	}
 	o.count(peers, up.Nodes)
+	if up.Status != "working" { // a working run explains its unhealthy instances itself
+		o.Issues = append(o.Issues, maintenanceOf(c.Context(), api, o.Services)...)
+	}
 	o.Upgrade = &upgradeSummary{Hosts: up.Hosts, To: up.To, Status: up.Status, Progress: up.Progress, Doing: cmp.Or(up.FinalState, up.WorkingState),
 		label: cmp.Or(up.ToLabel, up.To), standing: client.Standing(up.Status, up.Outcome, up.AskedBy)}
 	if up.OfService() {
@@ -122,6 +126,27 @@ func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview
 		o.Upgrade.Waits, o.Upgrade.Choices = up.WaitingFor.What, up.WaitingFor.Choices
 	}
 	return o, nil
+}
+
+// maintenanceOf describes the maintenance of a host with an unhealthy instance, which would otherwise look like an
+// outage. It does not use the list of hosts, which waits for their package managers.
+func maintenanceOf(ctx context.Context, api *client.Client, services []model.Service) []string {
+	asked := map[string]bool{}
+	for _, s := range services {
+		for _, host := range s.Members {
+			if host.Healthy || asked[host.Name] {
+				continue
+			}
+			asked[host.Name] = true
+			var m model.Maintenance
+			if _, err := api.Read(ctx, client.Path("hosts", host.Name, "maintenance"), nil, &m); err == nil {
+				return []string{fmt.Sprintf("%s is in maintenance by %s since %s (%q): `theseus host maintenance exit %[1]s` ends it", host.Name, m.By, m.Since, m.Reason)}
+			} else if !cli.Answered("", http.StatusNotFound)(err) {
+				return []string{"a host may be in maintenance, which could not be asked: " + err.Error()}
+			}
+		}
+	}
+	return nil
 }
 
 // restartInProgress returns the rolling restart that is in progress, or nil.
