@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/model"
 )
 
 // adoptRecipe adopts a service, in place of its registration if it has one. The package, /share/build/service.zip, has
@@ -22,6 +23,9 @@ func (l productionLab) adoptRecipe(recipe, edit string, debs ...string) {
 	}
 	l.on(l.Hosts[0], "cd /share/build; cp ~/packages.key.pub .; theseus service init "+recipe+"\n"+edit+"\ntheseus package build "+recipe+".yaml --key ~/packages.key -o service.zip")
 	l.setUp("[ ! -e /etc/theseus/services/" + recipe + ".yaml ] || theseus service release " + recipe + "\ntheseus service adopt /share/build/service.zip --trusted-key /share/build/packages.key.pub --yes")
+	awaitAnswer(l.hostLab, "/api/v3/services/"+recipe, func(s model.Service) bool { // the members report the adoption a moment later
+		return !slices.ContainsFunc(s.Members, func(m model.ServiceMember) bool { return m.Registered })
+	})
 	l.awaitHealthy(recipe)
 }
 

@@ -66,7 +66,7 @@ func TestProduction_NATS(t *testing.T) {
 		return err == nil, err
 	})
 
-	l.awaitAll("{ theseus service test nats -o table || true; } | grep 'set NATS_USER and NATS_PASSWORD, or NATS_CREDS, in /etc/theseus/services/nats.env'")
+	l.awaitAll("{ ! theseus service register --yes 2>&1 || theseus service release nats; } | grep 'set NATS_USER and NATS_PASSWORD, or NATS_CREDS, in /etc/theseus/services/nats.env'")
 	l.writeEnv(service, "NATS_USER=ops", "NATS_PASSWORD=S3cret-ops")
 	l.register(service)
 	wantWords(t, l.on(l.Hosts[0], "theseus service test nats -o table || true"), "MONITOR_URL=https://127.0.0.1:18222 from /etc/nats/orders.conf")
