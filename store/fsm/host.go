@@ -68,7 +68,7 @@ func startHosts(e entry, c HostsStart) error {
 	if !kind.Of(&u).TakesHost || u.Phase != model.PhaseStaged {
 		return ErrInvalid
 	}
-	before, err := (&View{tx: e.tx, known: e.known}).Upgrade()
+	before, err := NewView(e.tx).Upgrade()
 	if err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func startHosts(e entry, c HostsStart) error {
 	if err != nil {
 		return err
 	}
-	if err := e.putUpgrade(keyUpgrade, u); err != nil {
+	if err := e.put(bucketRecords, keyUpgrade, u); err != nil {
 		return err
 	}
 	return startUpgrade(e, UpgradeStart{ID: u.ID, Options: u.Options, Members: u.Members, Note: c.Note})
@@ -121,7 +121,7 @@ func noteHostWork(e entry, c HostWork) error {
 // giveUpHost ends a host's maintenance at once, or fails its turn. If the host has neither a maintenance nor a
 // turn, it drops the unprepare commands that keep failing on that host.
 func giveUpHost(e entry, c HostRef) error {
-	v := &View{tx: e.tx, known: e.known}
+	v := NewView(e.tx)
 	if m, err := v.Maintenance(); err != nil {
 		return err
 	} else if m != nil && m.Member == c.Member {

@@ -67,7 +67,7 @@ func enterMaintenance(e entry, c MaintenanceEnter) error {
 		return err
 	}
 	for _, key := range [][]byte{keyUpgrade, keyRelease} {
-		if u, ok, err := upgradeIn(e.tx, e.known, key); err != nil {
+		if u, ok, err := get[model.Upgrade](e.tx, bucketRecords, key); err != nil {
 			return err
 		} else if ok && BarsMaintenance(&u) {
 			return ErrConflict

@@ -65,7 +65,7 @@ func NeedsPreparation(service string, u *model.Upgrade, m *model.Maintenance, me
 // stepPreparation applies a ServicePrepare. It refuses to begin the unprepare while a host still needs the
 // preparation, because that host may already be stopping its instance.
 func stepPreparation(e entry, c ServicePrepare) error {
-	v := &View{tx: e.tx, known: e.known}
+	v := NewView(e.tx)
 	all, err := v.Preparations()
 	if err != nil {
 		return err

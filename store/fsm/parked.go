@@ -61,7 +61,7 @@ func recallUpgrade(e entry, c UpgradeMember) error {
 	if err := mayStage(e); err != nil {
 		return err
 	}
-	v := &View{tx: e.tx, known: e.known}
+	v := NewView(e.tx)
 	release, err := v.Release()
 	if err != nil {
 		return err
@@ -94,7 +94,7 @@ func recallUpgrade(e entry, c UpgradeMember) error {
 	if err := vacate(e); err != nil {
 		return err
 	}
-	if err := e.putUpgrade(keyUpgrade, u); err != nil {
+	if err := e.put(bucketRecords, keyUpgrade, u); err != nil {
 		return err
 	}
 	return changeUpgradeOf(e.about(model.LineStep), u.ID, c.Member, c.Note, func(*model.Upgrade) error { return nil })

@@ -86,8 +86,14 @@ func get[R any](tx *bolt.Tx, bucket, key []byte) (r R, ok bool, err error) {
 
 func decodeRecord(bucket, key, raw []byte, r any) error {
 	raw, err := fault.Read(bucket, raw)
-	if err == nil {
+	switch {
+	case err != nil:
+	case !cached(bucket, key):
 		err = strictjson.Known(raw, r)
+	case !decoded.Load(key, raw, r):
+		if err = strictjson.Known(raw, r); err == nil {
+			decoded.Decoded(key, raw, r)
+		}
 	}
 	if err != nil {
 		return fmt.Errorf("read record %s/%s: %w: %w", bucket, key, ErrUnreadable, err)
@@ -118,6 +124,9 @@ func put(tx *bolt.Tx, bucket, key []byte, r any) error {
 	raw, err := json.Marshal(r)
 	if err != nil {
 		return fmt.Errorf("write record %s/%s: %w", bucket, key, err)
+	}
+	if cached(bucket, key) {
+		decoded.Encoded(key, raw, r)
 	}
 	return tx.Bucket(bucket).Put(key, raw)
 }

@@ -170,7 +170,7 @@ func restartService(e entry, c ServiceRestart) error {
 	if err := vacate(e); err != nil {
 		return err
 	}
-	if err := e.putUpgrade(keyUpgrade, u); err != nil {
+	if err := e.put(bucketRecords, keyUpgrade, u); err != nil {
 		return err
 	}
 	return startUpgrade(e, UpgradeStart{ID: u.ID, Options: u.Options, Members: u.Members, Note: c.Note})

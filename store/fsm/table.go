@@ -136,12 +136,13 @@ type entry struct {
 	tx    *bolt.Tx
 	index uint64
 	at    string
-	known known           // set only in a rehearsal
 	lines *[]Line         // transcript lines that the command adds
 	users *bool           // see Answer
 	feed  *changes.Entry  // collects the change feed; may be nil
 	trial bool            // the transaction will be rolled back
 	event model.LineEvent // the event for the command's transcript line
+
+	rehearsal bool // nothing is added to the change feed
 }
 
 // with makes a row of the command table from a typed handler. The body is decoded strictly.
@@ -219,7 +220,7 @@ func (t Table) apply(e entry, data []byte) (Answer, error) {
 	var lines []Line
 	a := Answer{Index: e.index}
 	e.at, e.lines, e.users = c.At, &lines, &a.Users
-	if e.known == nil {
+	if !e.rehearsal {
 		e.feed = &changes.Entry{Index: e.index}
 	}
 	err = row.apply(e, c.Body)

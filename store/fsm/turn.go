@@ -158,7 +158,7 @@ func isNewest(e entry, u *model.Upgrade) bool {
 	if e.tx.Bucket(bucketRecords).Get(keyStaging) != nil {
 		return false
 	}
-	current, ok, err := upgradeIn(e.tx, e.known, keyUpgrade)
+	current, ok, err := get[model.Upgrade](e.tx, bucketRecords, keyUpgrade)
 	return err == nil && (!ok || current.ID == u.ID)
 }
 

@@ -304,7 +304,7 @@ func keepAsRelease(e entry, u model.Upgrade) error {
 // release.
 func findUpgrade(e entry, id string) (key []byte, u model.Upgrade, err error) {
 	for _, key := range [][]byte{keyUpgrade, keyRelease} {
-		u, ok, err := upgradeIn(e.tx, e.known, key)
+		u, ok, err := get[model.Upgrade](e.tx, bucketRecords, key)
 		if err != nil {
 			return nil, u, err
 		}
@@ -333,7 +333,7 @@ func changeUpgradeOf(e entry, id, member, note string, change func(*model.Upgrad
 	if err := e.appendLine(&u, before, member, note); err != nil {
 		return err
 	}
-	return errors.Join(e.addLine(u, member, note), e.putUpgrade(key, u))
+	return errors.Join(e.addLine(u, member, note), e.put(bucketRecords, key, u))
 }
 
 // changeRecord calls do with the upgrade that has the given ID. It does not store the result.

@@ -17,8 +17,7 @@ import (
 
 // View is a consistent read of the records. It is valid only during the function that receives it.
 type View struct {
-	tx    *bolt.Tx
-	known known // set only in a rehearsal
+	tx *bolt.Tx
 }
 
 // NewView returns a View of tx.
@@ -87,7 +86,7 @@ func (v *View) Staging() (*model.Staging, error) {
 
 // Upgrade returns the staged, running or ended upgrade, or nil.
 func (v *View) Upgrade() (*model.Upgrade, error) {
-	u, ok, err := upgradeIn(v.tx, v.known, keyUpgrade)
+	u, ok, err := get[model.Upgrade](v.tx, bucketRecords, keyUpgrade)
 	if err != nil || !ok {
 		return nil, err
 	}
@@ -97,7 +96,7 @@ func (v *View) Upgrade() (*model.Upgrade, error) {
 // Release returns the last finished upgrade if it has been unstaged, or nil. Lagging members still
 // catch up with it.
 func (v *View) Release() (*model.Upgrade, error) {
-	u, ok, err := upgradeIn(v.tx, v.known, keyRelease)
+	u, ok, err := get[model.Upgrade](v.tx, bucketRecords, keyRelease)
 	if err != nil || !ok {
 		return nil, err
 	}

@@ -1,0 +1,100 @@
+package memo
+
+import (
+	"encoding"
+	"encoding/json"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// plan describes how to copy the values of a type, which must not be recursive.
+type plan struct {
+	lossy  bool    // JSON may change a value in a way that detach does not reproduce
+	elem   *plan   // of a pointer, slice or map
+	fields []field // of a struct; only those that are not flat
+}
+
+type field struct {
+	*plan
+	index     int
+	omitEmpty bool
+}
+
+// flat reports whether an assignment copies a value completely.
+func (p *plan) flat() bool { return p.elem == nil && len(p.fields) == 0 }
+
+var plans sync.Map // from reflect.Type to *plan
+
+func planOf(t reflect.Type) *plan {
+	if p, known := plans.Load(t); known {
+		return p.(*plan)
+	}
+	p := &plan{lossy: slices.ContainsFunc(codecs, reflect.PointerTo(t).Implements)}
+	switch kind := t.Kind(); kind {
+	case reflect.Bool, reflect.String, reflect.Int, reflect.Int64, reflect.Uint32, reflect.Uint64:
+	case reflect.Pointer, reflect.Slice, reflect.Map:
+		p.elem = planOf(t.Elem())
+		p.lossy = p.lossy || p.elem.lossy || kind == reflect.Pointer && p.elem.elem != nil || kind == reflect.Map && planOf(t.Key()).lossy
+	case reflect.Struct:
+		for i := range t.NumField() {
+			f := t.Field(i)
+			name, option, _ := strings.Cut(f.Tag.Get("json"), ",")
+			of := planOf(f.Type)
+			p.lossy = p.lossy || of.lossy || !f.IsExported() || name == "-" || !slices.Contains([]string{"", "omitempty", "omitzero"}, option)
+			if !of.flat() {
+				p.fields = append(p.fields, field{of, i, option == "omitempty" && f.Type.Kind() != reflect.Pointer && of.elem != nil})
+			}
+		}
+	default:
+		p.lossy = true
+	}
+	plans.Store(t, p)
+	return p
+}
+
+// codecs are the interfaces by which a type chooses its own encoding.
+var codecs = []reflect.Type{
+	reflect.TypeFor[json.Marshaler](), reflect.TypeFor[json.Unmarshaler](),
+	reflect.TypeFor[encoding.TextMarshaler](), reflect.TypeFor[encoding.TextUnmarshaler](),
+	reflect.TypeFor[interface{ IsZero() bool }](),
+}
+
+// detach replaces everything that v refers to with a copy. If encoded is set, the empty slices and maps that the encoder
+// omits become nil, as they would be after decoding.
+func (p *plan) detach(v reflect.Value, encoded bool) {
+	for _, f := range p.fields {
+		if one := v.Field(f.index); encoded && f.omitEmpty && one.Len() == 0 {
+			one.SetZero()
+		} else {
+			f.detach(one, encoded)
+		}
+	}
+	if p.elem == nil || v.IsNil() {
+		return
+	}
+	var own reflect.Value
+	switch v.Kind() {
+	case reflect.Pointer:
+		own = reflect.New(v.Type().Elem())
+		own.Elem().Set(v.Elem())
+		p.elem.detach(own.Elem(), encoded)
+	case reflect.Slice:
+		own = reflect.MakeSlice(v.Type(), v.Len(), v.Len())
+		reflect.Copy(own, v)
+		for i := 0; !p.elem.flat() && i < own.Len(); i++ {
+			p.elem.detach(own.Index(i), encoded)
+		}
+	case reflect.Map:
+		own = reflect.MakeMapWithSize(v.Type(), v.Len())
+		key, value := reflect.New(v.Type().Key()).Elem(), reflect.New(v.Type().Elem()).Elem()
+		for each := v.MapRange(); each.Next(); {
+			key.SetIterKey(each)
+			value.SetIterValue(each)
+			p.elem.detach(value, encoded)
+			own.SetMapIndex(key, value)
+		}
+	}
+	v.Set(own)
+}

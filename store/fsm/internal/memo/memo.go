@@ -1,0 +1,67 @@
+// Package memo caches the decoded values of JSON records. A value is found only by the exact bytes of its record, so
+// the cache is never stale, whichever store or transaction the bytes come from.
+package memo
+
+import (
+	"bytes"
+	"reflect"
+
+	lru "github.com/hashicorp/golang-lru/v2"
+)
+
+// Cache holds two versions of each record, because readers see the old one while a transaction writes the new one.
+// It shares no memory with its callers, and is safe for concurrent use.
+type Cache struct {
+	records *lru.Cache[string, [2]version]
+}
+
+type version struct {
+	raw   []byte
+	value reflect.Value
+}
+
+// New returns a Cache for a number of records, which must be positive.
+func New(records int) *Cache {
+	c, err := lru.New[string, [2]version](records)
+	if err != nil {
+		panic(err)
+	}
+	return &Cache{c}
+}
+
+// Load sets the value that into points to as if it had decoded raw, and reports whether it could.
+func (c *Cache) Load(key, raw []byte, into any) bool {
+	to := reflect.ValueOf(into).Elem()
+	versions, _ := c.records.Get(string(key))
+	for _, v := range versions {
+		if v.value.IsValid() && v.value.Type() == to.Type() && bytes.Equal(v.raw, raw) {
+			to.Set(v.value)
+			planOf(to.Type()).detach(to, false)
+			return true
+		}
+	}
+	return false
+}
+
+// Decoded stores a value that was decoded from raw.
+func (c *Cache) Decoded(key, raw []byte, value any) { c.store(key, raw, value, false) }
+
+// Encoded stores a value that was encoded as raw, unless the encoder may have replaced invalid UTF-8.
+func (c *Cache) Encoded(key, raw []byte, value any) {
+	if !bytes.Contains(raw, []byte(`\ufffd`)) && !bytes.Contains(raw, []byte("\ufffd")) {
+		c.store(key, raw, value, true)
+	}
+}
+
+func (c *Cache) store(key, raw []byte, value any, encoded bool) {
+	from := reflect.Indirect(reflect.ValueOf(value))
+	p := planOf(from.Type())
+	if p.lossy {
+		return
+	}
+	own := reflect.New(from.Type()).Elem()
+	own.Set(from)
+	p.detach(own, encoded)
+	versions, _ := c.records.Peek(string(key))
+	c.records.Add(string(key), [2]version{{bytes.Clone(raw), own}, versions[0]})
+}
