@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster/consensus"
+	"github.com/theseusd/theseus/cluster/internal/panel"
 	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/cluster/port"
 	"github.com/theseusd/theseus/store"
@@ -40,14 +41,15 @@ type Watch struct {
 	issue atomic.Pointer[string] // the problem with the local clock; nil or "" if none
 }
 
-// Check compares the local clock with the other members' clocks. If the local clock is wrong, Issues
+// Check compares the local clock with those of the voters and a few observers. If the local clock is wrong, Issues
 // reports the problem from then on.
 func (w *Watch) Check(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	own, began := w.Keys.Clock.Own(), time.Now()
-	readings, members := w.readClocks(ctx), len(w.Raft.Servers())
-	issue, group := "", agreed(readings, members)
+	others := panel.Of(w.Raft.Servers(), w.Self)
+	readings := w.readClocks(ctx, others)
+	issue, group := "", agreed(readings, len(others)+1)
 	switch {
 	case group == nil && (len(readings) == 0 || w.Keys.Clock.Following()):
 		return // too few answers to decide
@@ -73,14 +75,11 @@ func (w *Watch) Issues() []string {
 	return nil
 }
 
-func (w *Watch) readClocks(ctx context.Context) (all []reading) {
+func (w *Watch) readClocks(ctx context.Context, others []consensus.Server) (all []reading) {
 	var mu sync.Mutex // guards all
 	var wg sync.WaitGroup
 	names := w.memberNames()
-	for _, s := range w.Raft.Servers() {
-		if s.ID == w.Self {
-			continue
-		}
+	for _, s := range others {
 		wg.Go(func() {
 			ahead, err := w.readClock(ctx, s.ID, s.Address)
 			if err != nil {

@@ -44,11 +44,3 @@ func TestSearch_VotersDoNotWait(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 }
-
-func TestUnable_NoticesAreBounded(t *testing.T) {
-	servers := fleet(100)
-	servers[99].Voter = true
-	if got := toNotify(servers); len(got) != 4+notifiedObservers || got[len(got)-1].ID != "99" {
-		t.Errorf("got %v", got)
-	}
-}

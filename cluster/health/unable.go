@@ -3,11 +3,10 @@ package health
 import (
 	"context"
 	"maps"
-	"slices"
 	"sync"
 	"time"
 
-	"github.com/theseusd/theseus/cluster/consensus"
+	"github.com/theseusd/theseus/cluster/internal/panel"
 	"github.com/theseusd/theseus/internal/strictjson"
 	"github.com/theseusd/theseus/model"
 )
@@ -18,9 +17,6 @@ const (
 	pathUnable    = "/unable"
 	unableEvery   = 5 * time.Second
 	unableExpires = 3 * unableEvery
-
-	// notifiedObservers bounds the notices of a large cluster whose disks all fill up at once.
-	notifiedObservers = 8
 )
 
 // unableNotice reports a member's own failure. An empty reason means that it has recovered.
@@ -107,28 +103,15 @@ func (h *Health) watchSelf(ctx context.Context) {
 	}
 }
 
-// toNotify returns the voters, and the first notifiedObservers observers.
-func toNotify(servers []consensus.Server) []consensus.Server {
-	observers := 0
-	return slices.DeleteFunc(servers, func(s consensus.Server) bool {
-		if !s.Voter {
-			observers++
-		}
-		return !s.Voter && observers > notifiedObservers
-	})
-}
-
 func (h *Health) notifyUnable(ctx context.Context, reason string) {
 	ctx, cancel := context.WithTimeout(ctx, PingLimit)
 	defer cancel()
 	var wg sync.WaitGroup
-	for _, s := range toNotify(h.Raft.Servers()) {
-		if s.ID != h.Self.ID {
-			wg.Go(func() {
-				// Ignore errors: the notice is repeated, and older builds do not know the call.
-				_ = h.Calls.Call(ctx, s.ID, pathUnable, unableNotice{Reason: reason}, nil)
-			})
-		}
+	for _, s := range panel.Of(h.Raft.Servers(), h.Self.ID) {
+		wg.Go(func() {
+			// Ignore errors: the notice is repeated, and older builds do not know the call.
+			_ = h.Calls.Call(ctx, s.ID, pathUnable, unableNotice{Reason: reason}, nil)
+		})
 	}
 	wg.Wait()
 }

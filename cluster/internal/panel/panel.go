@@ -1,0 +1,22 @@
+// Package panel chooses the few members that every member may call. If all members called all others, the
+// handshakes of a large cluster would keep its voters from holding an election.
+package panel
+
+import "github.com/theseusd/theseus/cluster/consensus"
+
+// observers is the most observers on the panel.
+const observers = 8
+
+// Of returns the voters and the first observers, without the member self.
+func Of(servers []consensus.Server, self string) (panel []consensus.Server) {
+	seen := 0
+	for _, s := range servers {
+		if !s.Voter {
+			seen++
+		}
+		if s.ID != self && (s.Voter || seen <= observers) {
+			panel = append(panel, s)
+		}
+	}
+	return panel
+}
