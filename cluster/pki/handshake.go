@@ -13,6 +13,11 @@ import (
 // HandshakeLimit bounds a handshake, on either side.
 const HandshakeLimit = 5 * time.Second
 
+// queued is a connection that may have to wait before the costly part of its handshake.
+type queued interface {
+	AwaitTurn(ctx context.Context, protocols []string) error
+}
+
 // Accept performs the server handshake on the member port, and returns the client's identity. The handshake
 // fails if admit returns an error.
 func (k *Keys) Accept(ctx context.Context, raw net.Conn, admit func(Peer) error, protocols ...string) (c *tls.Conn, peer Peer, err error) {
@@ -24,6 +29,12 @@ func (k *Keys) Accept(ctx context.Context, raw net.Conn, admit func(Peer) error,
 		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{t.member},
 		ClientAuth: tls.RequireAnyClientCert, // VerifyConnection identifies the client
 		NextProtos: protocols, SessionTicketsDisabled: true,
+		GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+			if q, waits := raw.(queued); waits {
+				return nil, q.AwaitTurn(ctx, hello.SupportedProtos)
+			}
+			return nil, nil
+		},
 		VerifyConnection: func(s tls.ConnectionState) (err error) {
 			if peer.Protocol = s.NegotiatedProtocol; peer.Protocol == "" {
 				return errors.New("no ALPN protocol was negotiated")

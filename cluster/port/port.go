@@ -24,14 +24,15 @@ type Port struct {
 	Raft  *Lane
 	calls *Lane
 
-	listener net.Listener
-	keys     *pki.Keys
-	log      *slog.Logger
-	refusals refusals
-	admit    func(member string) error // authorizes Raft connections; set by Run
-	leading  func() bool               // reports whether this member leads; NewCalls sets it
-	pending  handshakes
-	stopped  chan struct{} // closed when the accept loop has ended
+	listener  net.Listener
+	keys      *pki.Keys
+	log       *slog.Logger
+	refusals  refusals
+	admit     func(member string) error // authorizes Raft connections; set by Run
+	leading   func() bool               // reports whether this member leads; NewCalls sets it
+	pending   handshakes
+	greetings chan struct{} // holds a value for each slot in use
+	stopped   chan struct{} // closed when the accept loop has ended
 
 	// mu guards the fields below.
 	mu     sync.Mutex
@@ -44,8 +45,8 @@ type Port struct {
 // called.
 func New(l net.Listener, k *pki.Keys, log *slog.Logger) *Port {
 	return &Port{listener: l, keys: k, log: log, Raft: newLane(l.Addr()), calls: newLane(l.Addr()),
-		refusals: refusals{log: log},
-		stopped:  make(chan struct{}), conns: map[*conn]bool{}}
+		refusals: refusals{log: log}, greetings: make(chan struct{}, greetingsAtOnce),
+		stopped: make(chan struct{}), conns: map[*conn]bool{}}
 }
 
 // Run accepts connections until Park or Close is called. admit authorizes Raft connections. HTTP calls are
@@ -83,7 +84,9 @@ func (p *Port) authenticate(raw *handshake) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), pki.HandshakeLimit)
 	defer cancel()
-	secured, peer, err := p.keys.Accept(ctx, c, p.admitPeer, ProtocolRaft, ProtocolCall)
+	g := &greeting{Conn: c, slots: p.greetings}
+	secured, peer, err := p.keys.Accept(ctx, g, p.admitPeer, ProtocolRaft, ProtocolCall)
+	g.free()
 	if err == nil && peer.Stranger != nil {
 		p.turnAway(secured, peer.Stranger)
 		err = peer.Stranger
