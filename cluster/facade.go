@@ -10,6 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/cluster/consensus"
 	"github.com/theseusd/theseus/cluster/join"
+	"github.com/theseusd/theseus/internal/replication"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -131,9 +132,15 @@ func (n *Node) Issues() []string { return n.clock.Issues() }
 // Call calls a member, possibly this one, and decodes the answer into out, which may be nil. The
 // call must be idempotent.
 func (n *Node) Call(ctx context.Context, member, path string, in, out any) error {
-	n.raft.Hurry(member) // the answer may depend on the latest entries
+	if !replication.IsUnhurried(ctx) {
+		n.raft.Hurry(member)
+	}
 	return n.calls.Call(ctx, member, path, in, out)
 }
+
+// Favor makes a leader send every entry to these members at once, until the next call. Other observers of a large
+// cluster get the entries in batches.
+func (n *Node) Favor(members []string) { n.raft.Favor(members) }
 
 // Handle registers the handler for a Call path. Call it during startup.
 func (n *Node) Handle(path string, answer func(ctx context.Context, question json.RawMessage) (any, error)) {

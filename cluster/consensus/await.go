@@ -68,11 +68,11 @@ func awaitCommitted(ctx context.Context, r *Raft, w Word) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	known := learn(ctx, r, w)
-	for tick := time.Tick(time.Millisecond); r.raft.CommitIndex() < w.Index && r.store.Applied() < w.Index; {
+	for pause := time.Millisecond; r.raft.CommitIndex() < w.Index && r.store.Applied() < w.Index; pause = min(pause+pause/8, heartbeatEvery) {
 		select {
 		case <-known:
 			known = nil
-		case <-tick:
+		case <-time.After(pause):
 		case <-r.lifetime.Done():
 			return model.Problemf(model.Unavailable, "this member is stopping")
 		case <-ctx.Done():

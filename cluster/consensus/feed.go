@@ -1,45 +1,78 @@
 package consensus
 
 import (
+	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/theseusd/theseus/internal/throttle"
 )
 
 // The limits on replication to observers. Voters are exempt, so that a commit never waits for an observer.
 const (
 	// unpacedObservers is the number of observers up to which each gets every entry at once. Each further one adds
-	// pacePerObserver to the pause before an append, so that the leader sends at most about 500 a second.
+	// pacePerObserver to the pause before an append, so that the leader sends at most about 130 a second.
 	unpacedObservers = 8
-	pacePerObserver  = 2 * time.Millisecond
+	pacePerObserver  = 10 * time.Millisecond
 	longestPace      = 2 * time.Second
 
 	// bulkAppend is the size from which an append needs one of bulkSlots. It keeps the slot for at most rpcTimeout,
 	// so that a few slow links do not hold up the other observers.
 	bulkAppend = 64 << 10
 	bulkSlots  = 4
+	// observerLimit replaces messageLimit. An observer needs several times the size of an append in memory.
+	observerLimit = 1 << 20
+
+	// dialSlots bounds the handshakes with observers, which would otherwise delay a new leader's first heartbeats to the
+	// voters. A dial keeps its slot for at most dialSlotTime, since the observer may be unreachable.
+	dialSlots    = 4
+	dialSlotTime = 50 * time.Millisecond
 )
 
 // feed paces the leader's appends to observers. Entries that arrive during a pause travel together, so an
 // observer syncs its disk and reads its records once for many commands.
 type feed struct {
 	servers func() []raft.Server // returns the latest configuration
-	slots   chan struct{}
+	dials   throttle.Throttle
 
-	mu        sync.Mutex // guards observers and their fields
+	mu        sync.Mutex // guards the fields below, and those of the observers
 	observers map[raft.ServerID]*demand
+	taken     int      // the number of slots in use
+	queue     []*claim // the appends that wait for a slot, oldest first
+}
+
+// claim is an append that waits for a slot.
+type claim struct {
+	observer *demand
+	after    uint64 // the index up to which the observer has the log
+	granted  chan struct{}
 }
 
 // demand records whether somebody waits for an observer to apply an entry.
 type demand struct {
+	favored   bool          // see Favor
 	wanted    uint64        // the index that is waited for
 	committed uint64        // the last commit index that the observer has accepted
 	wake      chan struct{} // capacity 1; ends a pause
 }
 
+func (d *demand) urgent() bool { return d.favored || d.wanted > d.committed }
+
+// signal ends the pause of an observer that has become urgent.
+func (d *demand) signal() {
+	if d.urgent() {
+		select {
+		case d.wake <- struct{}{}:
+		default:
+		}
+	}
+}
+
 func newFeed(servers func() []raft.Server) *feed {
-	return &feed{servers: servers, slots: make(chan struct{}, bulkSlots), observers: map[raft.ServerID]*demand{}}
+	return &feed{servers: servers, dials: throttle.New(dialSlots, dialSlotTime), observers: map[raft.ServerID]*demand{}}
 }
 
 // with calls do with an observer's demand.
@@ -60,26 +93,35 @@ func (r *Raft) Hurry(member string) {
 }
 
 func (f *feed) hurry(id raft.ServerID, index uint64) {
-	f.with(id, func(d *demand) {
-		if d.wanted = index; d.wanted > d.committed {
-			select {
-			case d.wake <- struct{}{}:
-			default:
-			}
-		}
-	})
+	f.with(id, func(d *demand) { d.wanted = index; d.signal() })
+}
+
+// Favor makes the leader send every entry to these members without a pause, until the next call.
+func (r *Raft) Favor(members []string) {
+	r.feed.mu.Lock()
+	defer r.feed.mu.Unlock()
+	for id, d := range r.feed.observers {
+		d.favored = slices.Contains(members, string(id))
+		d.signal()
+	}
 }
 
 func (f *feed) accepted(id raft.ServerID, committed uint64) {
 	f.with(id, func(d *demand) { d.committed = committed })
 }
 
-// pause waits before an append to an observer, unless somebody waits for that observer.
+// pause waits for between half of pace and all of it, unless somebody waits for the observer. The pause is longest while
+// others queue for a package, so that their attestations travel together.
 func (f *feed) pause(id raft.ServerID, pace time.Duration, done <-chan struct{}) {
-	for over := time.After(pace); ; {
+	f.mu.Lock()
+	if len(f.queue) > 0 {
+		pace = longestPace
+	}
+	f.mu.Unlock()
+	for over := time.After(pace/2 + rand.N(pace/2)); ; {
 		var wake chan struct{}
 		f.with(id, func(d *demand) {
-			if d.wanted <= d.committed {
+			if !d.urgent() {
 				wake = d.wake
 			}
 		})
@@ -97,21 +139,62 @@ func (f *feed) pause(id raft.ServerID, pace time.Duration, done <-chan struct{})
 }
 
 // takeSlot waits for a free slot. Meanwhile it calls keepAlive every quietLimit, and gives up if that fails.
-func (f *feed) takeSlot(done <-chan struct{}, keepAlive func() error) (free func(), err error) {
-	for tick := time.Tick(quietLimit); ; {
+func (f *feed) takeSlot(id raft.ServerID, after uint64, done <-chan struct{}, keepAlive func() error) (free func(), err error) {
+	c := &claim{after: after, granted: make(chan struct{})}
+	f.with(id, func(d *demand) {
+		c.observer, f.queue = d, append(f.queue, c)
+		f.grant()
+	})
+	release := sync.OnceFunc(func() { f.release(c) })
+	for tick := time.Tick(quietLimit); err == nil; {
 		select {
-		case f.slots <- struct{}{}:
-			release := sync.OnceFunc(func() { <-f.slots })
+		case <-c.granted:
 			expiry := time.AfterFunc(rpcTimeout, release)
 			return func() { expiry.Stop(); release() }, nil
 		case <-tick:
-			if err := keepAlive(); err != nil {
-				return nil, err
-			}
+			err = keepAlive()
 		case <-done:
-			return nil, raft.ErrRaftShutdown
+			err = raft.ErrRaftShutdown
 		}
 	}
+	release()
+	return nil, err
+}
+
+// release withdraws a claim, or frees its slot.
+func (f *feed) release(c *claim) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if i := slices.Index(f.queue, c); i >= 0 {
+		f.queue = slices.Delete(f.queue, i, i+1)
+		return
+	}
+	f.taken--
+	f.grant()
+}
+
+// grant gives a free slot to the claim that precedes all others. The caller holds mu.
+func (f *feed) grant() {
+	if f.taken == bulkSlots || len(f.queue) == 0 {
+		return
+	}
+	first := 0
+	for i, c := range f.queue {
+		if c.precedes(f.queue[first]) {
+			first = i
+		}
+	}
+	close(f.queue[first].granted)
+	f.taken, f.queue = f.taken+1, slices.Delete(f.queue, first, first+1)
+}
+
+// precedes prefers an observer that somebody waits for, and then the one that is furthest ahead. Observers thus finish
+// one after another. With equal shares, all would lag until the end, and then verify their copies at the same moment.
+func (c *claim) precedes(other *claim) bool {
+	if urgent := c.observer.urgent(); urgent != other.observer.urgent() {
+		return urgent
+	}
+	return c.after > other.after
 }
 
 // paceFor returns the pause before an append in a cluster with so many observers.
@@ -132,13 +215,14 @@ func (f *feed) countObservers(id raft.ServerID) (count int, among bool) {
 // send sends an append or a heartbeat. An append to an observer first waits for its turn.
 func (t transport) send(id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
 	if lastOf(q) == 0 {
-		return t.NetworkTransport.AppendEntries(id, to, q, a)
+		return t.sendHeartbeat(id, to, q, a)
 	}
 	count, observer := t.of.feed.countObservers(id)
 	switch pace := paceFor(count); {
 	case !observer:
 	case sizeOf(q) >= bulkAppend:
-		free, err := t.of.feed.takeSlot(t.of.lifetime.Done(), func() error { return t.keepAlive(id, to, *q) })
+		shorten(q, observerLimit)
+		free, err := t.of.feed.takeSlot(id, q.PrevLogEntry, t.of.lifetime.Done(), func() error { return t.keepAlive(id, to, *q) })
 		if err != nil {
 			return err
 		}
@@ -148,7 +232,10 @@ func (t transport) send(id raft.ServerID, to raft.ServerAddress, q *raft.AppendE
 		t.of.feed.pause(id, pace, t.of.lifetime.Done())
 		t.refreshCommit(q)
 	}
-	err := t.NetworkTransport.AppendEntries(id, to, q, a)
+	if err := t.of.logs.load(q.Entries); err != nil {
+		return err
+	}
+	err := t.appendPacked(id, to, q, a)
 	if observer && err == nil && a.Success {
 		t.of.feed.accepted(id, q.LeaderCommitIndex)
 	}
@@ -157,7 +244,7 @@ func (t transport) send(id raft.ServerID, to raft.ServerAddress, q *raft.AppendE
 
 // keepAlive sends an append without its entries, so that an observer that waits for a slot does not report a stall.
 func (t transport) keepAlive(id raft.ServerID, to raft.ServerAddress, q raft.AppendEntriesRequest) error {
-	if !t.of.Elected() || t.of.raft.CurrentTerm() != q.Term {
+	if !t.of.electedIn(q.Term) {
 		return raft.ErrLeadershipLost
 	}
 	q.Entries = nil
@@ -176,7 +263,7 @@ func (t transport) refreshCommit(q *raft.AppendEntriesRequest) {
 
 func sizeOf(q *raft.AppendEntriesRequest) (size int) {
 	for _, l := range q.Entries {
-		size += len(l.Data)
+		size += entrySize(l)
 	}
 	return size
 }

@@ -5,10 +5,12 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/hashicorp/raft"
 )
 
 func TestFeed_PaceGrowsWithObservers(t *testing.T) {
-	for observers, want := range map[int]time.Duration{0: 0, unpacedObservers: 0, 97: 178 * time.Millisecond, 5000: longestPace} {
+	for observers, want := range map[int]time.Duration{0: 0, unpacedObservers: 0, 97: 890 * time.Millisecond, 5000: longestPace} {
 		if got := paceFor(observers); got != want {
 			t.Errorf("%d observers: got %s, want %s", observers, got, want)
 		}
@@ -21,8 +23,8 @@ func TestFeed_HurryEndsPause(t *testing.T) {
 		expect := func(when string, want time.Duration) {
 			t.Helper()
 			began := time.Now()
-			if f.pause("o", time.Second, nil); time.Since(began) != want {
-				t.Errorf("%s: paused for %s, want %s", when, time.Since(began), want)
+			if f.pause("o", time.Second, nil); time.Since(began) < want/2 || time.Since(began) > want {
+				t.Errorf("%s: paused for %s, want half of %s to all of it", when, time.Since(began), want)
 			}
 		}
 		f.hurry("other", 7)
@@ -34,6 +36,14 @@ func TestFeed_HurryEndsPause(t *testing.T) {
 		f.hurry("o", 7) // leaves a signal behind
 		f.accepted("o", 7)
 		expect("it has the entry", time.Second)
+		r := &Raft{feed: f}
+		time.AfterFunc(time.Millisecond, func() { r.Favor([]string{"o"}) })
+		expect("it gets a turn", time.Millisecond)
+		expect("it keeps the turn", 0)
+		r.Favor([]string{"other"})
+		expect("its turn is over", time.Second)
+		f.queue = []*claim{{}}
+		expect("others queue for a package", longestPace)
 	})
 }
 
@@ -41,7 +51,7 @@ func TestFeed_BoundsBulkAppends(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, began, keptAlive := newFeed(nil), time.Now(), 0
 		take := func() (free func()) {
-			free, err := f.takeSlot(nil, func() error { keptAlive++; return nil })
+			free, err := f.takeSlot("o", 0, nil, func() error { keptAlive++; return nil })
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -59,8 +69,8 @@ func TestFeed_BoundsBulkAppends(t *testing.T) {
 			t.Errorf("got the slot of a slow append after %s", time.Since(began))
 		}
 		first() // must not free a second slot
-		if synctest.Wait(); len(f.slots) != 2 || keptAlive != 0 {
-			t.Errorf("%d slots are taken, and %d appends were sent meanwhile", len(f.slots), keptAlive)
+		if synctest.Wait(); f.taken != 2 || keptAlive != 0 {
+			t.Errorf("%d slots are taken, and %d appends were sent meanwhile", f.taken, keptAlive)
 		}
 	})
 }
@@ -68,11 +78,34 @@ func TestFeed_BoundsBulkAppends(t *testing.T) {
 func TestFeed_WaitEndsWithKeepAlive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, began, deposed := newFeed(nil), time.Now(), errors.New("deposed")
-		for range bulkSlots {
-			f.slots <- struct{}{}
-		}
-		if _, err := f.takeSlot(nil, func() error { return deposed }); err != deposed || time.Since(began) != quietLimit {
+		f.taken = bulkSlots
+		if _, err := f.takeSlot("o", 0, nil, func() error { return deposed }); err != deposed || time.Since(began) != quietLimit {
 			t.Errorf("got %v after %s", err, time.Since(began))
+		}
+		if f.taken != bulkSlots || len(f.queue) > 0 {
+			t.Errorf("%d slots are taken, and %d appends wait", f.taken, len(f.queue))
+		}
+	})
+}
+
+func TestFeed_OrderOfSlots(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, served := newFeed(nil), make(chan raft.ServerID, 3)
+		f.taken = bulkSlots - 1
+		last, err := f.takeSlot("holder", 0, nil, nil)
+		check(t, err)
+		for after, id := range []raft.ServerID{"awaited", "behind", "ahead"} {
+			go func() {
+				free, _ := f.takeSlot(id, uint64(after), nil, nil)
+				served <- id
+				free()
+			}()
+			synctest.Wait()
+		}
+		f.hurry("awaited", 9)
+		last()
+		if got := [3]raft.ServerID{<-served, <-served, <-served}; got != [3]raft.ServerID{"awaited", "ahead", "behind"} {
+			t.Errorf("got %v", got)
 		}
 	})
 }

@@ -25,6 +25,9 @@ type replica struct {
 	term, match uint64    // the highest index that the follower has confirmed, and the term of that confirmation
 	failures    int       // consecutive failed appends
 	beat        chan bool // heartbeat results, for an append that waits in park
+
+	heardIn uint64        // the term of the last heartbeat, or 0 if a request has failed since
+	failed  chan struct{} // capacity 1; ends a rest
 }
 
 // of returns a follower's progress. The caller holds mu.
@@ -33,7 +36,7 @@ func (f *followers) of(id raft.ServerID) *replica {
 		f.all = map[raft.ServerID]*replica{}
 	}
 	if f.all[id] == nil {
-		f.all[id] = &replica{beat: make(chan bool)}
+		f.all[id] = &replica{beat: make(chan bool), failed: make(chan struct{}, 1)}
 	}
 	return f.all[id]
 }
@@ -45,6 +48,9 @@ func (f *followers) note(id raft.ServerID, q *raft.AppendEntriesRequest, a *raft
 	defer f.mu.Unlock()
 	switch one := f.of(id); {
 	case lastOf(q) == 0: // a heartbeat
+		if err == nil {
+			one.heardIn = q.Term
+		}
 		select {
 		case one.beat <- err == nil:
 		default:
@@ -57,6 +63,34 @@ func (f *followers) note(id raft.ServerID, q *raft.AppendEntriesRequest, a *raft
 		one.term, one.match, one.failures = q.Term, lastOf(q), 0
 	}
 	return nil
+}
+
+// rest waits before a heartbeat. The first one of a term does not wait, nor does one to a follower that may have restarted.
+func (f *followers) rest(id raft.ServerID, term uint64, pause time.Duration, done <-chan struct{}) {
+	f.mu.Lock()
+	one := f.of(id)
+	heard := one.heardIn == term
+	f.mu.Unlock()
+	if !heard {
+		return
+	}
+	select {
+	case <-time.After(pause):
+	case <-one.failed:
+	case <-done:
+	}
+}
+
+// suspect records that a request to a follower has failed.
+func (f *followers) suspect(id raft.ServerID) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	one := f.of(id)
+	one.heardIn = 0
+	select {
+	case one.failed <- struct{}{}:
+	default:
+	}
 }
 
 func (f *followers) confirmed(id raft.ServerID, term, index uint64) bool {
@@ -82,7 +116,7 @@ func (f *followers) slowest(term, last uint64) uint64 {
 // park waits until a follower answers a heartbeat, or replication to it in this term ends.
 func (r *Raft) park(id raft.ServerID, term uint64, beats <-chan bool) {
 	for {
-		if _, member := r.Server(string(id)); !member || !r.Elected() || r.raft.CurrentTerm() != term {
+		if _, member := r.Server(string(id)); !member || !r.electedIn(term) {
 			return
 		}
 		select {
@@ -104,7 +138,7 @@ func (r *Raft) Lagging(ctx context.Context, ids []string) ([]string, error) {
 	r.raft.Barrier(enqueueTimeout(ctx)) // do not wait for the barrier: Lagging needs the followers' responses even if there is no majority
 	lagging := slices.Clone(ids)
 	for tick := time.Tick(commitTimeout); ; {
-		if !r.Elected() || r.raft.CurrentTerm() != term {
+		if !r.electedIn(term) {
 			return nil, r.NotLeader()
 		}
 		lagging = slices.DeleteFunc(lagging, func(id string) bool {

@@ -24,14 +24,21 @@ const (
 // heartbeater sends the leader's heartbeats.
 type heartbeater struct{ *Raft }
 
-// run sends heartbeats whenever this member is the leader, until the node closes.
+// run sends heartbeats whenever this member is the leader, until the node closes. Otherwise it keeps Raft's
+// timeout in step with the size of the cluster.
 func (r heartbeater) run() {
-	for {
+	for grace := time.Duration(0); ; {
 		changed := r.Leadership()
-		if r.Elected() {
+		led := r.Elected()
+		if led {
 			r.whileElected()
 		}
+		if now := r.Grace(); led || now != grace {
+			grace = now
+			r.expect(raft.DefaultConfig().HeartbeatTimeout + grace)
+		}
 		select {
+		case <-r.resized:
 		case <-changed:
 		case <-r.lifetime.Done():
 			return
@@ -41,7 +48,6 @@ func (r heartbeater) run() {
 
 func (r heartbeater) whileElected() {
 	r.expect(leadingTimeout)
-	defer r.expect(raft.DefaultConfig().HeartbeatTimeout)
 	tick := time.NewTicker(heartbeatEvery)
 	defer tick.Stop()
 	for r.Elected() {

@@ -79,6 +79,8 @@ func (r *Raft) LeadingTerm() (term uint64, leading bool) {
 // Elected reports whether this member was elected; it may not be Leading yet.
 func (r *Raft) Elected() bool { return r.raft.State() == raft.Leader }
 
+func (r *Raft) electedIn(term uint64) bool { return r.Elected() && r.raft.CurrentTerm() == term }
+
 // Term returns the current term. It returns 0 until Disk.Admit allows appends and votes, because the member
 // may have voted in a later term before it lost its log.
 func (r *Raft) Term() uint64 {

@@ -39,7 +39,7 @@ func follower(t *testing.T) *Raft {
 	check(disk.StoreLogs([]*raft.Log{{Index: 1, Term: 2, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(raft.Configuration{
 		Servers: []raft.Server{{ID: "n1", Address: "one"}, {ID: "n2", Address: "two"}}})}, {Index: 2, Term: 2}}))
 	check(disk.SetUint64([]byte(keyTerm), 2))
-	r := &Raft{self: model.Member{ID: "n1"}, logs: disk, inbox: make(chan raft.RPC), started: make(chan struct{}),
+	r := &Raft{self: model.Member{ID: "n1"}, logs: chunkLogOn(t, disk, false), inbox: make(chan raft.RPC), started: make(chan struct{}),
 		Disk: &Disk{quiet: newQuiet(t.Context(), disk.LastIndex)}}
 	conf := settings("n1", slog.New(slog.DiscardHandler))
 	conf.HeartbeatTimeout, conf.ElectionTimeout = time.Hour, time.Hour // never start an election

@@ -72,7 +72,7 @@ func maxLevel(args []any) slog.Level {
 		case a == "peer", a == "target":
 			level = slog.LevelWarn
 		case !is:
-		case mentions(err, net.ErrClosed, raft.ErrTransportShutdown, raft.ErrRaftShutdown, raft.ErrNothingNewToSnapshot):
+		case mentions(err, net.ErrClosed, raft.ErrTransportShutdown, raft.ErrRaftShutdown, raft.ErrLeadershipLost, raft.ErrNothingNewToSnapshot):
 			return slog.LevelDebug
 		case mentions(err, io.EOF, syscall.ECONNRESET, raft.ErrLogNotFound), errors.As(err, &lost):
 			level = slog.LevelWarn

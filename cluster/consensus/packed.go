@@ -31,13 +31,13 @@ func (t transport) appendPacked(id raft.ServerID, to raft.ServerAddress, q *raft
 		packed.Entries[i] = &entry
 	}
 	if packed != nil {
-		err := t.send(id, to, packed, a)
+		err := t.NetworkTransport.AppendEntries(id, to, packed, a)
 		if err == nil || err.Error() != raft.ErrUnsupportedProtocol.Error() { // compare the text, because the error's type is lost on the network
 			return err
 		}
 		t.of.Chunks.Refuse(string(id))
 	}
-	return t.send(id, to, q, a)
+	return t.NetworkTransport.AppendEntries(id, to, q, a)
 }
 
 // unpack restores the whole chunks of an append in place.

@@ -45,7 +45,7 @@ type Raft struct {
 	log       *slog.Logger
 	port      *port.Port
 	raft      *raft.Raft
-	logs      raft.LogStore // Disk, behind a cache
+	logs      *chunkLog // Disk, behind a cache
 	transport *raft.NetworkTransport
 	lead      leadership
 	followers followers
@@ -57,6 +57,7 @@ type Raft struct {
 
 	inbox      chan raft.RPC   // requests for the local Raft
 	role       chan struct{}   // capacity 1; see lockRole
+	resized    chan struct{}   // capacity 1; signals a change of the configuration
 	ended      chan struct{}   // closed when raft has ended
 	started    chan struct{}   // closed once the field raft is set
 	stopped    raft.Future     // set by Stop
@@ -72,10 +73,10 @@ func Open(lifetime context.Context, c Config) (*Raft, error) {
 	}
 	r := &Raft{store: c.Store, self: c.Self, dir: c.Dir, log: c.Log, port: c.Port, Disk: newDisk(lifetime, c.Disk, c.Dir, c.Barred, c.Store),
 		Contact: newContact(), Chunks: chunkwire.New(c.Store), inbox: make(chan raft.RPC), role: make(chan struct{}, 1),
-		ended: make(chan struct{}), started: make(chan struct{}), lifetime: lifetime}
+		resized: make(chan struct{}, 1), ended: make(chan struct{}), started: make(chan struct{}), lifetime: lifetime}
 	r.feed = newFeed(r.configuration)
 	r.lead.changed, r.stall.changed = make(chan struct{}), r.Disk.signal
-	cache, err := raft.NewLogCache(cachedEntries, shareReads(r.Disk))
+	cache, err := newChunkLog(r.Disk, r.Elected)
 	if err != nil {
 		return nil, fmt.Errorf("open the cluster member: %w", err)
 	}
@@ -87,7 +88,7 @@ func Open(lifetime context.Context, c Config) (*Raft, error) {
 	r.running.Go(func() { receiver{r}.run(r.transport.Consumer()) })
 	lines := transcript{self: c.Self.ID, leads: r.leads, log: c.Log}
 	r.raft, err = newRaft(func() (*raft.Raft, error) {
-		return raft.NewRaft(conf, applier{c.Store, lines.add, c.Port.Recheck}, rewindable{cache}, r.Disk, c.Store.Snapshots(), transport{r.transport, r})
+		return raft.NewRaft(conf, applier{c.Store, lines.add, r.configured}, rewindable{cache}, r.Disk, c.Store.Snapshots(), transport{r.transport, r})
 	})
 	if err != nil {
 		r.transport.Close()
@@ -99,6 +100,19 @@ func Open(lifetime context.Context, c Config) (*Raft, error) {
 	r.running.Go(r.watchLeadership)
 	r.running.Go(heartbeater{r}.run)
 	return r, nil
+}
+
+// configured is called after a change of the configuration.
+func (r *Raft) configured() {
+	r.port.Recheck()
+	r.signalResize()
+}
+
+func (r *Raft) signalResize() {
+	select {
+	case r.resized <- struct{}{}:
+	default:
+	}
 }
 
 // newRaft calls start and returns an error if the log is damaged. Raft panics on such read errors.

@@ -175,6 +175,7 @@ func (r receiver) installSnapshot(q *raft.InstallSnapshotRequest, content io.Rea
 	a := r.deliver(raft.RPC{Command: q, Reader: content})
 	if succeeded(a) {
 		r.rewind(q.LastLogIndex, q.LastLogTerm)
+		r.signalResize()
 	} else {
 		r.refused(q.Term)
 	}

@@ -72,7 +72,7 @@ func followerWithSpy(t *testing.T, reveal func(handle func(raft.RPC))) (receiver
 	r := &Raft{self: model.Member{ID: "n1"}, inbox: make(chan raft.RPC), role: make(chan struct{}, 1), Contact: newContact(),
 		Disk: newDisk(t.Context(), log, "data", false, appliedAt(2))}
 	r.stall.changed = r.Disk.signal
-	cache, err := raft.NewLogCache(cachedEntries, r.Disk)
+	cache, err := newChunkLog(r.Disk, r.Elected)
 	check(t, err)
 	conf := settings("n1", slog.New(slog.DiscardHandler))
 	conf.HeartbeatTimeout, conf.ElectionTimeout = time.Hour, time.Hour
@@ -135,7 +135,7 @@ func TestShorten_CapsCommitIndex(t *testing.T) {
 		l.Data = make([]byte, messageLimit/8)
 	}
 	q.LeaderCommitIndex = 20
-	if shorten(q); q.LeaderCommitIndex != 10 {
+	if shorten(q, messageLimit); q.LeaderCommitIndex != 10 {
 		t.Errorf("entries up to 10 are sent with the commit index %d", q.LeaderCommitIndex)
 	}
 }

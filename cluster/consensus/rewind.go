@@ -18,14 +18,14 @@ import (
 var rewindMark = &raft.Log{Index: math.MaxUint64, Type: raft.LogNoop}
 
 // rewindable is the log that raft uses.
-type rewindable struct{ *raft.LogCache }
+type rewindable struct{ *chunkLog }
 
 // StoreLogs stores entries, except those of a rewind.
 func (l rewindable) StoreLogs(logs []*raft.Log) error {
 	if len(logs) > 0 && logs[0] == rewindMark {
 		return nil
 	}
-	return l.LogCache.StoreLogs(logs)
+	return l.chunkLog.StoreLogs(logs)
 }
 
 // rewind tells raft where its log ends.

@@ -8,12 +8,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Raft's settings. The timeouts are Raft's defaults, except on the leader: see heartbeat.go.
+// Raft's settings. The timeouts are Raft's defaults, except on the leader (heartbeat.go) and in a large
+// cluster (patience.go).
 const (
 	commitTimeout    = 5 * time.Millisecond // a follower learns of a commit within twice this time
 	maxAppendEntries = 64                   // also the leader's write batch size
 	messageLimit     = 4 << 20              // bytes per append; a single entry may exceed it
-	cachedEntries    = 64                   // the number kept in memory, so that chunks are not read back from disk; up to 32 MiB
+	cachedEntries    = 64                   // the number kept in memory, so that a leader need not read chunks back; up to 32 MiB
 	snapshotEvery    = 8192                 // entries between snapshots; taking a snapshot copies no data
 	trailingEntries  = 4096                 // entries kept after a snapshot, for a member that is briefly down
 	rpcTimeout       = 10 * time.Second
@@ -73,6 +74,7 @@ func (e *Engine) State() State {
 func settings(id string, log *slog.Logger) *raft.Config {
 	r := raft.DefaultConfig()
 	r.LocalID = raft.ServerID(id)
+	r.LeaderLeaseTimeout = r.HeartbeatTimeout // the most that Raft allows, so that a busy leader stays; no read relies on the lease
 	r.HeartbeatTimeout += time.Millisecond
 	r.ElectionTimeout += time.Millisecond
 	r.CommitTimeout = commitTimeout

@@ -46,6 +46,9 @@ func (s stream) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, er
 			want = m.ID
 		}
 	}
+	if count, observer := s.feed.countObservers(raft.ServerID(want)); observer && count > unpacedObservers {
+		defer s.feed.dials.Wait(ctx)()
+	}
 	c, err := s.port.Dial(ctx, string(to), port.ProtocolRaft, want)
 	if err != nil {
 		return nil, err
@@ -91,12 +94,13 @@ func (t transport) SetHeartbeatHandler(handle func(raft.RPC)) {
 
 // AppendEntries sends new entries and commits immediately, and delays redundant appends.
 func (t transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
-	shorten(q)
+	shorten(q, messageLimit)
 	t.of.Disk.quiet.hold(id, q)
 	err := retryStale(func() error {
-		err := t.appendPacked(id, to, q, a)
+		err := t.send(id, to, q, a)
 		if err != nil {
 			t.of.Disk.quiet.forget(id)
+			t.of.followers.suspect(id)
 		}
 		return err
 	})
@@ -109,13 +113,13 @@ func (t transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, q *raf
 	return err
 }
 
-// shorten truncates a request to messageLimit. Raft limits only the number of entries, and a package chunk is
+// shorten truncates a request to limit bytes. Raft limits only the number of entries, and a package chunk is
 // 512 KiB. Raft continues after the last entry sent (updateLastAppended in its replication.go). The commit
 // index is capped for followers of older releases, which do not cap it themselves.
-func shorten(q *raft.AppendEntriesRequest) {
+func shorten(q *raft.AppendEntriesRequest, limit int) {
 	size := 0
 	for i, l := range q.Entries {
-		if size += len(l.Data); size > messageLimit && i > 0 {
+		if size += entrySize(l); size > limit && i > 0 {
 			q.Entries = slices.Clone(q.Entries[:i]) // frees the rest while the request waits
 			break
 		}

@@ -23,7 +23,7 @@ func TestShorten_SizeLimit(t *testing.T) {
 		for i := range c.entries {
 			q.Entries = append(q.Entries, &raft.Log{Index: uint64(i), Data: make([]byte, c.size)})
 		}
-		if shorten(q); len(q.Entries) != c.sent {
+		if shorten(q, messageLimit); len(q.Entries) != c.sent {
 			t.Errorf("%d entries of %d bytes: sent %d, want %d", c.entries, c.size, len(q.Entries), c.sent)
 		}
 	}

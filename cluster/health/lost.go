@@ -161,7 +161,7 @@ func (h *Health) answerLost(ctx context.Context, peer string, body []byte) (any,
 func (h *Health) lost(ctx context.Context, leader string, ping bool) bool {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
-	if h.Raft.Contact.Silence() < consensus.SilentAfter-lostRetryDelay {
+	if h.Raft.Contact.Silence() < consensus.SilentAfter+h.Raft.Grace()-lostRetryDelay {
 		return h.Calls.Refuses(ctx, leader)
 	}
 	if !ping {

@@ -1,0 +1,49 @@
+package consensus
+
+import (
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// In a large cluster the leader is busier, and each election makes a new leader connect to every member. So the
+// timeouts grow with the number of observers, and these get fewer heartbeats.
+const (
+	gracePerObserver = 10 * time.Millisecond // for each one beyond unpacedObservers
+	longestGrace     = 1500 * time.Millisecond
+
+	// patientLevel is the protocol level from which all observers expect fewer heartbeats.
+	patientLevel = 8
+)
+
+// graceFor returns how much longer the voters wait for a silent leader in a cluster with so many observers.
+func graceFor(observers int) time.Duration {
+	return min(time.Duration(max(observers-unpacedObservers, 0))*gracePerObserver, longestGrace)
+}
+
+// heartbeatPause returns the least time between two heartbeats to an observer.
+func heartbeatPause(observers int) time.Duration { return 2 * graceFor(observers) }
+
+// Grace returns how much longer than in a small cluster this member waits for a silent leader.
+func (r *Raft) Grace() time.Duration {
+	count, observer := r.feed.countObservers(raft.ServerID(r.self.ID))
+	if observer {
+		return 3 * heartbeatPause(count)
+	}
+	return graceFor(count)
+}
+
+// sendHeartbeat sends a heartbeat, after a pause if it goes to one of many observers.
+func (t transport) sendHeartbeat(id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
+	if count, observer := t.of.feed.countObservers(id); observer && count > unpacedObservers && t.of.observersArePatient() {
+		if t.of.followers.rest(id, q.Term, heartbeatPause(count), t.of.lifetime.Done()); !t.of.electedIn(q.Term) {
+			return raft.ErrLeadershipLost
+		}
+	}
+	return t.NetworkTransport.AppendEntries(id, to, q, a)
+}
+
+func (r *Raft) observersArePatient() bool {
+	c, err := Record(r.store)
+	return err == nil && c.Level >= patientLevel
+}
