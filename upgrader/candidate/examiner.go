@@ -30,10 +30,15 @@ type Config struct {
 }
 
 // Examiner extracts and tests the binary that will replace the running one.
-type Examiner struct{ Config }
+type Examiner struct {
+	Config
+	// checked is the result of the last trial run of Check. If it is not committed in time, it is proposed again without
+	// another trial run, which would keep a busy cluster from recovering.
+	checked fsm.UpgradeChecked
+}
 
 // New returns an Examiner.
-func New(c Config) *Examiner { return &Examiner{c} }
+func New(c Config) *Examiner { return &Examiner{Config: c} }
 
 // KeepCopy keeps a copy of the records as of an upgrade's staging, as the starting point of its trial runs.
 // The copy is removed when the upgrade is completed or deleted.
@@ -48,6 +53,17 @@ func (e *Examiner) KeepCopy(_ context.Context, p ledger.Picture) error {
 // Check does this member's trial run for the checking phase and records the result. All slow or risky
 // preparation happens in that phase, before any member changes.
 func (e *Examiner) Check(ctx context.Context, up *model.Upgrade) error {
+	if e.checked.ID != up.ID || e.checked.Run != up.Runs {
+		checked := e.check(ctx, up)
+		if err := ctx.Err(); err != nil {
+			return fmt.Errorf("do the trial run: %w", err)
+		}
+		e.checked = checked
+	}
+	return ledger.Ledger{Proposer: e.Cluster}.Propose(ctx, fsm.OpUpgradeChecked, e.checked)
+}
+
+func (e *Examiner) check(ctx context.Context, up *model.Upgrade) fsm.UpgradeChecked {
 	t := e.Try(ctx, up)
 	if t.Outgrown() {
 		e.Trials.Copy(up.ID) // start again from a fresh copy, so that the rollback's trial run has few enough commands to replay
@@ -58,8 +74,7 @@ func (e *Examiner) Check(ctx context.Context, up *model.Upgrade) error {
 	if len(t.Findings) > 0 {
 		note = fmt.Sprintf("%s: failed its trial run, %s", e.Self.Name, model.Counted(len(t.Findings), "finding"))
 	}
-	return ledger.Ledger{Proposer: e.Cluster}.Propose(ctx, fsm.OpUpgradeChecked, fsm.UpgradeChecked{
-		ID: up.ID, Run: up.Runs, Member: e.Self.ID, Findings: t.Findings, Note: note})
+	return fsm.UpgradeChecked{ID: up.ID, Run: up.Runs, Member: e.Self.ID, Findings: t.Findings, Note: note}
 }
 
 // untouched reports whether this member has run the same binary ever since the staging. That binary, which
