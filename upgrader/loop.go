@@ -107,6 +107,9 @@ func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, sleep t
 		return false, retryDelay
 	}
 	u.timeline.Heed(p, u.Cluster.Leading())
+	if u.Favor != nil && u.Cluster.Leading() {
+		u.Favor(favored(p.Record()))
+	}
 	u.agent.Tend(p)
 	u.prober.Heed(p.Daemon(), p.Record() == nil || schedule.Open(p.Record().Options, time.Now()))
 	for _, d := range duties {
@@ -119,6 +122,9 @@ func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, sleep t
 		if acted {
 			return true, 0
 		}
+	}
+	if p.Members[u.Self.ID].Observer {
+		p.Staging = nil // only a leader watches the time during a staging
 	}
 	if isIdle(p) {
 		return false, idleInterval

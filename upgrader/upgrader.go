@@ -121,6 +121,8 @@ type Config struct {
 	Access migrate.Access
 	// Troubles, if set, returns process issues to add to the member's report.
 	Troubles func() []string
+	// Favor, if set, is called on the leader with the members that need the log without delay.
+	Favor func(members []string)
 	// NextStart, if set, returns the problems that a re-execution would have with the current settings.
 	NextStart func() []string
 

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/throttle"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -21,6 +22,8 @@ const (
 	Limit = 30 * time.Second
 	// askLimit is the timeout for other requests.
 	askLimit = 5 * time.Second
+	// askedAtOnce bounds the members that catch up with the log for a digest at the same time.
+	askedAtOnce = 8
 )
 
 // Apart compares the records of the upgrade's members at one log index. It returns findings if they differ,
@@ -62,8 +65,10 @@ func (c *Comparer) Digests(ctx context.Context, members []model.Member, index ui
 	var mu sync.Mutex // guards digests and errs
 	digests, errs := map[string]string{}, []error{}
 	var wg sync.WaitGroup
+	asking := throttle.New(askedAtOnce, time.Second)
 	for _, m := range members {
 		wg.Go(func() {
+			defer asking.Wait(ctx)()
 			var a digestResponse
 			err := c.Cluster.Call(ctx, m.ID, pathDigest, digestRequest{Index: index}, &a)
 			mu.Lock()

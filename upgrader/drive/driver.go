@@ -71,6 +71,8 @@ type Driver struct {
 
 	near       bool      // the last value passed to Near
 	nextSurvey time.Time // earliest next survey after the upgrade has ended
+
+	stagger rollout.Clock // measures the wait for earlier members' trial runs or verifications
 }
 
 // New returns a Driver.
@@ -155,6 +157,10 @@ func (d *Driver) do(ctx context.Context, a rollout.Action, p ledger.Picture) err
 		return d.handOver(ctx, p, a.To)
 	case rollout.StepAside:
 		return d.stepAside(ctx, p, a.To)
+	case rollout.Check, rollout.Verify:
+		if d.stagger.Passed(model.Wait{}, p.Upgrade.RunID()+string(a.Do), d.Now()) < rollout.Staggered(p.Upgrade)[d.Self.ID] {
+			return ErrPending
+		}
 	}
 	return d.subject(p.Upgrade).Do(ctx, p, a)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/legacy"
+	"github.com/theseusd/theseus/internal/replication"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -100,7 +101,7 @@ func SurveyMembers(ctx context.Context, c peer.Caller, self string, p ledger.Pic
 		answered[id] = healthy
 		return nil
 	}
-	silent := peer.Everyone(ctx, p.Members, func(ctx context.Context, m model.Member) []string {
+	silent := peer.Everyone(replication.Unhurried(ctx), p.Members, func(ctx context.Context, m model.Member) []string {
 		if m.ID == self {
 			return answer(m.ID, true) // the caller's loop is running
 		}
@@ -130,11 +131,23 @@ func (d *Driver) compareRecords(ctx context.Context, p ledger.Picture) (apart []
 // pingEvery is the interval between pings of the awaited members.
 const pingEvery = 3 * time.Second
 
+// toPing returns the other members that this leader waits for, except those that wait for earlier members themselves.
+func (d *Driver) toPing(p ledger.Picture) map[string]model.Member {
+	if !d.Cluster.Leading() {
+		return nil
+	}
+	awaited := rollout.Awaited(p.Upgrade)
+	for id := range rollout.Staggered(p.Upgrade) {
+		delete(awaited, id)
+	}
+	return p.Only(awaited).Without(d.Self.ID).Members
+}
+
 // pingAwaited records that awaited members have stopped or resumed answering, and reports whether it changed the
 // record. This is only for display: every wait has its own deadline.
 func (d *Driver) pingAwaited(ctx context.Context, p ledger.Picture) (wrote bool, err error) {
-	waited := p.Only(rollout.Awaited(p.Upgrade)).Without(d.Self.ID).Members
-	if len(waited) == 0 || !d.Cluster.Leading() {
+	waited := d.toPing(p)
+	if len(waited) == 0 {
 		d.misses = 0
 		return false, nil
 	}

@@ -16,6 +16,9 @@ const (
 	fastInterval = 50 * time.Millisecond  // between connections to a restarting member, which may be back quickly
 	idleFactor   = 5                      // slowdown while no member is being upgraded
 	probers      = 2                      // per member, because one of them may be down itself
+	// largeSize is the number of members above which an observer is probed only in its turn. Every member must store each
+	// probe's write, and the others' turns do not affect an observer more than a voter.
+	largeSize = 16
 )
 
 // plan lists the members that this member probes during a run of an upgrade.
@@ -24,6 +27,7 @@ type plan struct {
 	run     int
 	every   time.Duration // 0 disables probing
 	report  time.Duration // between two reports
+	first   time.Duration // before the first report
 	leaving string        // id of a target that is about to restart and is probed more often
 	ownTurn bool          // this member has the turn
 	members []model.Member
@@ -51,11 +55,16 @@ func planOf(p ledger.Picture, self string, open bool) plan {
 	}
 	turn := rollout.TurnOf(up)
 	made.ownTurn = turn != nil && turn.ID == self
+	large := len(up.Members) > largeSize
+	if large { // spread the members' reports evenly
+		made.first = made.report / time.Duration(len(up.Members)) * time.Duration(slices.IndexFunc(up.Members, func(row model.Progress) bool { return row.ID == self }))
+	}
 	for _, id := range ringSuccessors(up, self) {
-		if turn != nil && turn.ID == id && turn.Step == model.StepLeaving {
+		holder := turn != nil && turn.ID == id
+		if holder && turn.Step == model.StepLeaving {
 			made.leaving = id
 		}
-		if m, there := p.Members[id]; there {
+		if m, there := p.Members[id]; there && (holder || !large || !m.Observer) {
 			made.members = append(made.members, m)
 		}
 	}
@@ -85,14 +94,26 @@ func scaled(d time.Duration, up *model.Upgrade) time.Duration {
 }
 
 // ringSuccessors returns the members that follow self in the ring of participants.
-func ringSuccessors(up *model.Upgrade, self string) []string {
-	var ring []string
+func ringSuccessors(up *model.Upgrade, self string) []string { return following(ringOf(up), self) }
+
+// Probers returns the members that probe a member.
+func Probers(up *model.Upgrade, member string) []string {
+	ring := ringOf(up)
+	slices.Reverse(ring)
+	return following(ring, member)
+}
+
+func ringOf(up *model.Upgrade) (ring []string) {
 	for _, row := range up.Members {
 		if rollout.Included(row) {
 			ring = append(ring, row.ID)
 		}
 	}
 	slices.Sort(ring)
+	return ring
+}
+
+func following(ring []string, self string) []string {
 	at := slices.Index(ring, self)
 	if at < 0 {
 		return nil

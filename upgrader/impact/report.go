@@ -45,7 +45,7 @@ func (p *Prober) next(last time.Time) (in time.Duration, changed <-chan struct{}
 		return time.Until(p.planSince.Add(baseInterval)), p.changed
 	}
 	if p.plan.every == 0 || unreported {
-		return 0, p.changed
+		return time.Until(p.planSince.Add(p.plan.first)), p.changed
 	}
 	return time.Until(last.Add(p.plan.report)), p.changed
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/throttle"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -41,6 +42,12 @@ func (c *Checker) Report(ctx context.Context, body []byte) (model.CheckReport, e
 	return c.tryAll(ctx, start.Inspectable(p), options, found), nil
 }
 
+// The members of a large cluster may share machines, so only some do their trial runs at the same time.
+const (
+	trialsAtOnce  = 8
+	trialSlotTime = 10 * time.Second
+)
+
 // tryAll runs the trial runs, and builds the report from their results and the findings in found.
 func (c *Checker) tryAll(ctx context.Context, p ledger.Picture, o model.Options, found []model.Finding) model.CheckReport {
 	r := model.CheckReport{Findings: findingsOf("", found), Members: []model.CheckMember{}}
@@ -53,13 +60,15 @@ func (c *Checker) tryAll(ctx context.Context, p ledger.Picture, o model.Options,
 			limit += b.Timeout
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
+	trying := throttle.New(trialsAtOnce, trialSlotTime)
 	var wg sync.WaitGroup
 	var mu sync.Mutex // guards r
 	for _, m := range p.Members {
 		row := model.CheckMember{ID: m.ID, Name: m.Name, Findings: findingsOf(m.Name, found)}
 		wg.Go(func() {
+			defer trying.Wait(ctx)()
+			ctx, cancel := context.WithTimeout(ctx, limit)
+			defer cancel()
 			c.checkOne(ctx, p, o, m, &row)
 			mu.Lock()
 			defer mu.Unlock()

@@ -27,9 +27,9 @@ func Limit(u *model.Upgrade) time.Duration {
 		if kind.Of(u).TakesHost { // allow time for the downloads
 			return checkingLimit + u.Options.Await + u.Options.Deadline
 		}
-		return checkingLimit + u.Options.Await + 3*timeouts(u) // allow time to unpack, check and back up
+		return checkingLimit + u.Options.Await + longestStagger(u) + 3*timeouts(u) // allow time to unpack, check and back up
 	case model.PhaseVerifying:
-		return verifyingLimit + timeouts(u)
+		return verifyingLimit + longestStagger(u) + timeouts(u)
 	}
 	if kind.Of(u).AnyProcessResumes && u.Turn != nil { // allow two probations, because a revert within the turn has its own
 		return 2*u.Options.Probation + u.Options.Deadline

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/replication"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/attest"
 	"github.com/theseusd/theseus/upgrader/internal/progress"
@@ -42,7 +43,7 @@ func (d *distributor) awaitAttests(ctx context.Context, id string, sealed uint64
 				continue
 			}
 			ask, cancel := context.WithTimeout(ctx, peer.Limit)
-			h, err := peer.Ask(ask, d.Peers, member)
+			h, err := peer.Ask(replication.Unhurried(ask), d.Peers, member)
 			cancel()
 			if err == nil && h.Applied > applied[member] {
 				applied[member], advanced = h.Applied, true
