@@ -29,7 +29,10 @@ import (
 // API first, so that no request finds a closed store, then the upgrader, Raft, the store and the data
 // directory's lock.
 func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-chan os.Signal) (err error) {
-	spare := make([]byte, heapBallast) // avoid garbage collection during startup, when clients may already be waiting
+	var spare []byte
+	if !c.Observer {
+		spare = make([]byte, heapBallast) // avoid garbage collection during startup, when clients may already be waiting
+	}
 	defer func() { runtime.KeepAlive(spare) }()
 	level := new(slog.LevelVar)
 	if err := c.SetLevel(level); err != nil {
@@ -79,6 +82,9 @@ func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-cha
 	d.manager.Ready("serving, version " + version)
 	if !slices.Contains(d.node.Voters(), d.self.ID) {
 		spare = nil
+		if os.Getenv("GOGC") == "" {
+			debug.SetGCPercent(observerGCPercent)
+		}
 		go debug.FreeOSMemory()
 	}
 	faultWhenServing()
@@ -89,6 +95,9 @@ func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-cha
 // every few dozen writes. The ballast is never touched, but lets as much garbage gather. An observer drops it once
 // it serves, because the host's memory belongs to its services.
 const heapBallast = 24 << 20
+
+// observerGCPercent halves the garbage that an observer keeps, for the same reason.
+const observerGCPercent = 50
 
 // run serves until ctx is done, then stops cleanly and notifies the watcher.
 func (d *daemon) run(ctx context.Context) error {
