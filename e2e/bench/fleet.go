@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"flag"
@@ -31,6 +32,8 @@ type fleetResult struct {
 	write                time.Duration
 	staging, stagingCPU  time.Duration // the CPU is the mean of all members
 	rollout              time.Duration
+	rolling              int64 // the largest observer's memory during the rollout
+	elections            int   // during the staging and the rollout
 	afterKill, afterThaw time.Duration
 }
 
@@ -56,12 +59,14 @@ func (r *fleetResult) table(size int) *table {
 	t := &table{title: fmt.Sprintf("%d voters and %d observers", members, size-members)}
 	t.add("CPU of an idle observer; of the leader", "%.2f; %.2f %% of a core", r.idle.follower, r.idle.leader)
 	t.aim("memory of the largest idle observer", "%.0f MiB", float64(r.before)/mib, 20)
-	t.add("  while it stages the package", "%.0f MiB", float64(r.peak)/mib)
+	t.aim("  while it stages the package", "%.0f MiB", float64(r.peak)/mib, 20)
+	t.aim("  during the rollout", "%.0f MiB", float64(r.rolling)/mib, 20)
 	t.aim("  after the upgrade", "%.0f MiB", float64(r.after)/mib, 20)
 	t.add("a write through an observer", "%.0f ms", millis(r.write))
 	t.add("staging Theseus's package", "%.1f s", r.staging.Seconds())
 	t.add("  CPU per member", "%.0f ms", millis(r.stagingCPU))
 	t.add("its rollout, probation 0", "%.1f s", r.rollout.Seconds())
+	t.add("new leaders during both, with the planned one", "%d", r.elections)
 	t.aim("first write after the leader is killed", "%.1f s", r.afterKill.Seconds(), 10)
 	t.aim(fmt.Sprintf("first write after the voters were frozen for %s", freezeTime), "%.1f s", r.afterThaw.Seconds(), 10)
 	return t
@@ -146,6 +151,9 @@ func (r *fleetResult) freezeVoters(ctx context.Context, c *lab.Cluster) (err err
 }
 
 func (r *fleetResult) stage(ctx context.Context, c *lab.Cluster, archive string) (err error) {
+	if r.elections, err = countElections(c); err != nil {
+		return err
+	}
 	began := time.Now()
 	r.peak, err = observerMemory(ctx, c, func() error {
 		all, err := cpuTimeDuring(c, func() error { return c.Staged(ctx, c.Members[0], archive) })
@@ -158,13 +166,50 @@ func (r *fleetResult) stage(ctx context.Context, c *lab.Cluster, archive string)
 
 func (r *fleetResult) upgrade(ctx context.Context, c *lab.Cluster) (err error) {
 	began := time.Now()
-	if _, err := roll(ctx, c, c.Members[0]); err != nil {
+	r.rolling, err = observerMemory(ctx, c, func() error {
+		if err := c.Run(ctx, c.Members[0], `{"probation":"0s"}`); err != nil {
+			return err
+		}
+		return awaitCompletion(ctx, c)
+	})
+	if err != nil {
 		return err
 	}
 	r.rollout = time.Since(began)
+	elections, err := countElections(c)
+	if err != nil {
+		return err
+	}
+	r.elections = elections - r.elections
 	pause(ctx, idleTime)
 	r.after, err = observerMemory(ctx, c, func() error { return nil })
 	return err
+}
+
+// awaitCompletion asks a voter for the status every second until the upgrade is completed.
+func awaitCompletion(ctx context.Context, c *lab.Cluster) error {
+	var s lab.Status
+	err := lab.Until(ctx, "the upgrade to end", func() (_ bool, err error) {
+		pause(ctx, time.Second)
+		s, err = c.Status(ctx, c.Members[0])
+		return s.Completed || s.Status == "failed", err
+	})
+	if err == nil && (!s.Completed || s.InStep("done") != len(c.Members)) {
+		err = fmt.Errorf("the upgrade ended %s with %d members done: %s", s.Status, s.InStep("done"), s.Final)
+	}
+	return err
+}
+
+// countElections returns how often a voter has become the leader.
+func countElections(c *lab.Cluster) (n int, err error) {
+	for _, m := range c.Members[:members] {
+		log, err := os.ReadFile(m.Log())
+		if err != nil {
+			return 0, err
+		}
+		n += bytes.Count(log, []byte("this member leads the cluster"))
+	}
+	return n, nil
 }
 
 // observerMemory returns the most memory that an observer has used while do ran.

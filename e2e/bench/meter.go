@@ -91,7 +91,7 @@ func startMeter(ctx context.Context, m *lab.Member, interval time.Duration) (*me
 func (t *meter) sample(ctx context.Context, interval time.Duration) {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
-	for t.err == nil {
+	for { // only the last sample's error counts, because a sample can fail during an exec
 		var now int64
 		if now, t.err = t.anon(); now > t.peak {
 			t.peak = now
