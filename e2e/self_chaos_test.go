@@ -15,7 +15,7 @@ import (
 
 // chaosSeed is a seed whose first fault is a crash. It is fixed so that results do not vary between test
 // runs; `make chaos` uses a random seed.
-const chaosSeed = "99"
+const chaosSeed = "269"
 
 // Runs a sample of `make chaos`; SEED selects a different sample. It skips the host kinds, because hosts take long
 // to boot and have their own tests.

@@ -16,8 +16,9 @@
 //   - Requests: starts, delete, control (pause, resume, rollback).
 //   - Services: service-fault (one of the above), service-crash (also without a quorum),
 //     service-reboot, service-bad, service-one-way.
+//   - Restarts, hops and waves: restart, hops, service-restart, service-hops, service-wave.
 //   - Hosts: host-patch (harmless, with a restart, with a reboot, or broken), host-reboot,
-//     host-maintenance (also against a second one or a patch).
+//     host-maintenance (also with --stop, and against a second one or a patch).
 //   - Other: data (a fault during a migration), mixed.
 //
 // # Invariants
@@ -29,6 +30,17 @@
 //
 // A service must end healthy and undrained, with the version of its files, with every write that it
 // acknowledged, and never reverted after its point of no return.
+//
+// # Restarts, hops and waves
+//
+// These kinds (turn_*.go) inject up to three faults, one at a time. They kill the CLI, or they kill, freeze or
+// cut off the holder of a turn, the leader or a follower. Waves have five hosts, of which two may be out.
+// Half of the service restarts go in waves too.
+//
+// Hooks and manifest commands record each turn in a file. No turn begins with more hosts unavailable than
+// allowed, and every turn ends. Each process starts once per restart or hop, with the versions in order. A
+// kill of its member explains one more start, and a failure or rollback two. The command fails only after
+// a fault, and succeeds when it is repeated.
 //
 // # Hosts
 //

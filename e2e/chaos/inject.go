@@ -39,10 +39,11 @@ func (t *trial) injectFaults(ctx context.Context) error {
 	return all
 }
 
-// moment is when an injector begins: a delay after the start, after a member first reaches a step, or after the
-// migration starts.
+// moment is when an injector begins: a delay after the start, after a member first reaches a step, after an
+// event, or after the migration starts.
 type moment struct {
 	step   string
+	event  int  // wait for this many events "out" and "in"
 	moving bool // wait for the migration
 	after  time.Duration
 }
@@ -51,6 +52,8 @@ func (m moment) String() string {
 	switch {
 	case m.moving:
 		return m.after.String() + " after data was moved"
+	case m.event > 0:
+		return fmt.Sprintf("%s after event %d", m.after, m.event)
 	case m.step == "":
 		return "after " + m.after.String()
 	}
@@ -59,7 +62,7 @@ func (m moment) String() string {
 
 // await waits for the moment. It returns false if the upgrade ends first.
 func (m moment) await(ctx context.Context, t *trial) bool {
-	for m.step != "" && !t.w.saw(m.step) || m.moving && !t.moving(ctx) {
+	for m.step != "" && !t.w.saw(m.step) || m.moving && !t.moving(ctx) || len(t.events("out", "in")) < m.event {
 		if !sleep(ctx, pollInterval) {
 			return false
 		}
@@ -79,11 +82,15 @@ func sleep(ctx context.Context, d time.Duration) bool {
 
 // memberRole selects a member by its role at the time of the fault.
 type memberRole struct {
+	holds bool // it began the latest turn; before the first turn, the other fields apply
 	leads bool
 	nth   int // index among the followers
 }
 
 func (w memberRole) String() string {
+	if w.holds {
+		return "the holder"
+	}
 	if w.leads {
 		return "the leader"
 	}
@@ -92,6 +99,9 @@ func (w memberRole) String() string {
 
 // find returns the selected member, or any member while there is no leader.
 func (w memberRole) find(ctx context.Context, t *trial) *lab.Member {
+	if out := t.events("out"); w.holds && len(out) > 0 {
+		return t.c.Named(out[len(out)-1].member)
+	}
 	for _, asked := range t.c.Members {
 		ask, cancel := context.WithTimeout(ctx, pollTimeout)
 		leader, err := t.c.Leader(ask, asked)
@@ -102,7 +112,7 @@ func (w memberRole) find(ctx context.Context, t *trial) *lab.Member {
 		if w.leads {
 			return leader
 		}
-		return t.c.Members[(t.net.of(leader)+1+w.nth)%size]
+		return t.c.Members[(t.net.of(leader)+1+w.nth)%t.members]
 	}
 	return t.c.Members[w.nth]
 }
@@ -117,7 +127,7 @@ func (t *trial) dead() (names []string) {
 }
 
 func (t *trial) runLog() string {
-	return fmt.Sprintf("%s\n%s\n%s\n", t.what, t.journal, t.describeStatus())
+	return fmt.Sprintf("%s\n%s\nevents: %v\n%s\n", t.what, t.journal, t.events(), t.describeStatus())
 }
 
 // describeStatus describes the last known status of the upgrade.
@@ -207,9 +217,9 @@ func partition(at moment, w memberRole, c cut, length time.Duration) injector {
 		if err := t.net.sever(i, c); err != nil {
 			return err
 		}
-		sleep(ctx, length)
+		err := t.outage(ctx, length, i)
 		t.journal.markUp(m)
-		return t.net.join(i)
+		return errors.Join(err, t.net.join(i))
 	}
 }
 
@@ -230,13 +240,13 @@ func freeze(at moment, w memberRole, length time.Duration) injector {
 		t.journal.markDown(m, fmt.Sprintf("process %d stopped", p.PID))
 		ask := t.l.prepareStaleReads(ctx, m)
 		syscall.Kill(p.PID, syscall.SIGSTOP)
-		sleep(ctx, length)
+		err := t.outage(ctx, length, t.net.of(m))
 		awaitResponses := ask()
 		sleep(context.WithoutCancel(ctx), deliveryDelay)
 		t.journal.markUp(m)
 		syscall.Kill(p.PID, syscall.SIGCONT)
 		awaitResponses()
-		return nil
+		return err
 	}
 }
 
@@ -273,7 +283,7 @@ func kill(at moment, victims []int, watchers bool, downtime time.Duration) injec
 				err = errors.Join(err, m.Kill(context.WithoutCancel(ctx)))
 			}
 		}
-		sleep(ctx, downtime)
+		err = errors.Join(err, t.outage(ctx, downtime, victims...))
 		for slices.ContainsFunc(killed, lab.Process.Runs) { // a live process would prevent the restart
 			sleep(context.WithoutCancel(ctx), time.Millisecond)
 		}

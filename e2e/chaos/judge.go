@@ -44,6 +44,9 @@ func (t *trial) judge(ctx context.Context, outcome string, whole bool, r *result
 	}
 	complain(t.checkEnded(last, outcome))
 	complain(t.checkBuilds(ctx, outcome))
+	if t.turns != nil {
+		complain(t.judgeTurns())
+	}
 	complain(t.checkMigratedOnce(ctx, outcome))
 	complain(t.checkSameRecords(ctx))
 	complain(t.checkEachCanStop(ctx))
@@ -131,7 +134,7 @@ func (t *trial) run(ctx context.Context, outcome string, builds ...lab.Build) er
 	}
 	return lab.Until(ctx, "every member to report its state", func() (bool, error) {
 		s, err := t.c.Look(ctx)
-		if err != nil || len(s.Members) != size {
+		if err != nil || len(s.Members) != t.members {
 			return false, err
 		}
 		for name, r := range s.Members {

@@ -31,6 +31,8 @@ const (
 // scenario describes one run. All random choices are made before it starts.
 type scenario struct {
 	what      string
+	members   int // those beyond size are observers
+	limit     int // hosts that may be out at once
 	leader    int // the initial leader
 	via       int // the member that receives the stage and start requests
 	starts    int // further members that get a concurrent start request
@@ -56,6 +58,7 @@ type scenario struct {
 	migration string // name of the package's migration, if any
 
 	service *service      // nil: theseusd is upgraded
+	turns   *turns        // nil: the events are not judged
 	hosts   *hostScenario // if set, all other fields except the description (what) are ignored
 }
 
@@ -91,7 +94,7 @@ func kinds() []kind {
 	if runtime.GOARCH == "amd64" { // see lab.Process.SetClock
 		all = append(all, kind{"clock", 2, drawClock})
 	}
-	return slices.Concat(all, serviceKinds(), hostKinds())
+	return slices.Concat(all, serviceKinds(), turnKinds(), hostKinds())
 }
 
 // draw generates run n. The first runs cover each kind once, starting at one that depends on the seed. The
@@ -99,7 +102,7 @@ func kinds() []kind {
 func (o options) draw(a *artifacts, n int) (name string, s scenario) {
 	r := o.random(n)
 	k := o.pick(r, n)
-	s = scenario{old: v100, next: v110, leader: r.IntN(size), via: r.IntN(size), stageTimeout: 20 * time.Second}
+	s = scenario{members: size, limit: 1, old: v100, next: v110, leader: r.IntN(size), via: r.IntN(size), stageTimeout: 20 * time.Second}
 	s.options = fmt.Sprintf(`{"probation":"%ds","deadline":"20s"}`, r.IntN(2))
 	if r.IntN(5) == 0 {
 		s.options = strings.Replace(s.options, "}", `,"onFailure":"rollback"}`, 1)

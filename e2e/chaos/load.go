@@ -18,7 +18,7 @@ const (
 	keys           = 4                     // params that all clients write and read
 	pace           = 75 * time.Millisecond // pause between requests, to leave CPU for other clusters
 	staleReadConns = 4
-	staleReader    = size            // client ID of prepareStaleReads in the history
+	staleReader    = maxSize         // client ID of prepareStaleReads in the history
 	requestTimeout = 4 * time.Second // request timeout
 	paths          = "/api/v3/profiles/" + profile + "/params"
 )

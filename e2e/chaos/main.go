@@ -43,7 +43,7 @@ func main() {
 	flag.StringVar(&o.skipSyncOf, "forget", "", "ignore fsync for files of this name, to check that power cuts expose the loss")
 	flag.Parse()
 	if len(o.kinds()) == 0 {
-		fmt.Fprintf(os.Stderr, "chaos: no kind matches%s: kinds.go, service.go and host_kinds.go list them\n", o.kind())
+		fmt.Fprintf(os.Stderr, "chaos: no kind matches%s: kinds.go, service.go, turn_kinds.go and host_kinds.go list them\n", o.kind())
 		os.Exit(2)
 	}
 	for o.seed == 0 {

@@ -9,7 +9,7 @@ import (
 )
 
 // network is a bridge with one network namespace per member. Clients connect from the bridge's address.
-type network struct{ place int }
+type network struct{ place, members int }
 
 func ip(args ...string) error { return command("ip", args...) }
 
@@ -30,8 +30,11 @@ func (n network) inside(i int) []string {
 	return []string{"nsenter", "--net=/run/netns/" + n.namespace(i)}
 }
 func (n network) of(m *lab.Member) int { return int(m.Name[1] - '1') }
-func (n network) others(i int) [2]string {
-	return [2]string{n.host((i + 1) % size), n.host((i + 2) % size)}
+func (n network) others(i int) (peers []int) {
+	for k := 1; k < n.members; k++ {
+		peers = append(peers, (i+k)%n.members)
+	}
+	return peers
 }
 
 // create creates the network; drop removes it.
@@ -41,7 +44,7 @@ func (n network) create() error {
 		{"addr", "add", n.gateway(), "dev", n.bridge()},
 		{"link", "set", n.bridge(), "up"},
 	}
-	for i := range size {
+	for i := range n.members {
 		s := n.namespace(i)
 		steps = append(steps, [][]string{
 			{"netns", "add", s},
@@ -61,7 +64,7 @@ func (n network) create() error {
 }
 
 func (n network) drop() {
-	for i := range size {
+	for i := range n.members {
 		ip("netns", "del", n.namespace(i)) // this also removes its veth
 		ip("link", "del", n.veth(i))
 	}
@@ -91,14 +94,14 @@ func (n network) sever(i int, c cut) error {
 	if c == cutAll {
 		return ip("link", "set", n.veth(i), "down")
 	}
-	for k, peer := range n.others(i) {
+	for _, peer := range n.others(i) {
 		if c != cutIn {
-			if err := ip("-n", n.namespace(i), "route", "replace", "blackhole", peer); err != nil {
+			if err := ip("-n", n.namespace(i), "route", "replace", "blackhole", n.host(peer)); err != nil {
 				return err
 			}
 		}
 		if c != cutOut {
-			if err := ip("-n", n.namespace((i+1+k)%size), "route", "replace", "blackhole", n.host(i)); err != nil {
+			if err := ip("-n", n.namespace(peer), "route", "replace", "blackhole", n.host(i)); err != nil {
 				return err
 			}
 		}
@@ -107,9 +110,9 @@ func (n network) sever(i int, c cut) error {
 }
 
 func (n network) join(i int) error {
-	for k, peer := range n.others(i) {
-		ip("-n", n.namespace(i), "route", "del", "blackhole", peer)
-		ip("-n", n.namespace((i+1+k)%size), "route", "del", "blackhole", n.host(i))
+	for _, peer := range n.others(i) {
+		ip("-n", n.namespace(i), "route", "del", "blackhole", n.host(peer))
+		ip("-n", n.namespace(peer), "route", "del", "blackhole", n.host(i))
 	}
 	return ip("link", "set", n.veth(i), "up")
 }

@@ -16,12 +16,18 @@ import (
 )
 
 // servicePackage returns a signed package of the example service.
-func (t *trial) servicePackage(ctx context.Context, version, fault string) (string, error) {
+func (t *trial) servicePackage(ctx context.Context, version, fault string, fields ...string) (string, error) {
 	cli, key, err := t.artifacts.tools(ctx)
 	if err != nil {
 		return "", err
 	}
-	fields := []string{"timeout: 20s", "rollback: " + t.service.rollback}
+	fields = append(fields, "timeout: 20s", "rollback: "+t.service.rollback)
+	if t.turns != nil {
+		fields = append(fields, recordingCommands...)
+	}
+	if t.limit > 1 { // only the limit protects the service's quorum
+		fields = append(fields, fmt.Sprint("max-unavailable: ", t.limit), "leader:", "hand-over:", "safe-to-stop:")
+	}
 	return t.artifacts.builder.KVPackage(ctx, cli, key, lab.KVBuild{Version: version, Fault: fault, Fields: fields})
 }
 
@@ -76,12 +82,15 @@ func (t *trial) serviceRuns(ctx context.Context, outcome string, versions ...str
 // judgeService checks the service at the end of a run.
 func (t *trial) judgeService(ctx context.Context, outcome string) error {
 	s, versions := t.service, []string{kvNew}
+	if t.turns != nil {
+		versions[0] = t.turns.path[len(t.turns.path)-1]
+	}
 	if !strings.HasSuffix(outcome, "finished") {
 		versions = append(versions, kvOld)
 	}
 	err := t.serviceRuns(ctx, outcome, versions...)
 	s.load.Stop()
-	if len(s.load.TwoDown) > 0 && !s.outages {
+	if len(s.load.TwoDown) > 0 && !s.outages && t.limit == 1 {
 		err = errors.Join(err, fmt.Errorf("two instances were down: %q", s.load.TwoDown))
 	}
 	if s.load.Acknowledged == 0 {

@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	size           = 3
+	size           = 3                // voters
+	maxSize        = 5                // members, with observers
 	runTimeout     = 8 * time.Minute  // timeout of a run, plus one attempt to stage
 	endTimeout     = 3 * time.Minute  // from the removal of the last fault to the end, on a busy machine
 	controlTimeout = 10 * time.Second // timeout for a scenario's control requests
@@ -49,7 +50,7 @@ func (o options) try(ctx context.Context, a *artifacts, hosts *hostSet, place, n
 	if s.hosts != nil {
 		return o.tryHosts(ctx, a, hosts, *s.hosts, r)
 	}
-	t := &trial{scenario: s, artifacts: a, net: network{place}, dir: filepath.Join(a.builder.Dir, "runs", fmt.Sprint(n)), allLogs: o.all,
+	t := &trial{scenario: s, artifacts: a, net: network{place, s.members}, dir: filepath.Join(a.builder.Dir, "runs", fmt.Sprint(n)), allLogs: o.all,
 		journal: &journal{targets: map[string]bool{}, down: map[string]time.Time{}}}
 	if err := errors.Join(hosts.close(), t.make(ctx)); err != nil { // idle hosts would take CPU
 		r.outcome, r.violations = "not begun", []string{err.Error()}
@@ -129,11 +130,15 @@ func (t *trial) play(ctx context.Context, seed uint64, r *result) (outcome strin
 		return "not begun", nil, err
 	}
 	t.w = startWatch(ctx, t)
-	outcome, err = t.upgrade(ctx)
+	if t.turns != nil && t.turns.command != nil {
+		outcome, err = t.operate(ctx)
+	} else {
+		outcome, err = t.upgrade(ctx)
+	}
 	if err == nil && t.verdict == finishes && outcome != "finished" {
 		err = fmt.Errorf("the upgrade ended %s, although the fault should not affect it", outcome)
 	}
-	if err == nil && (t.verdict == recovers && outcome != "finished" || t.verdict == stays) {
+	if err == nil && (t.verdict == recovers && !strings.HasSuffix(outcome, "finished") || t.verdict == stays) {
 		outcome, err = t.retryWithoutFaults(ctx, outcome)
 	}
 	if err != nil {
@@ -151,7 +156,7 @@ func (t *trial) startCluster(ctx context.Context) error {
 	if err := t.net.create(); err != nil {
 		return err
 	}
-	t.c, err = lab.Start(ctx, lab.Plan{Dir: t.dir, Bin: t.bin, TrustedKey: key + ".pub", Prepare: func(m *lab.Member) error {
+	t.c, err = lab.Start(ctx, lab.Plan{Dir: t.dir, Bin: t.bin, Size: t.members, Voters: size, TrustedKey: key + ".pub", Prepare: func(m *lab.Member) error {
 		t.net.attach(m)
 		if t.service != nil {
 			if err := lab.WithServices(m); err != nil {
@@ -361,6 +366,9 @@ func (t *trial) allowed() []string {
 // tried.
 func (t *trial) retryWithoutFaults(ctx context.Context, outcome string) (string, error) {
 	t.verdict, t.starts, t.clears = recovers, 0, false
+	if t.turns != nil {
+		t.turns.failures++
+	}
 	if err := t.checkUnchanged(ctx, outcome); err != nil {
 		return outcome, err
 	}

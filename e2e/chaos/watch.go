@@ -25,7 +25,7 @@ var outSteps = []string{"claimed", "draining", "leaving"}
 var turnSteps = []string{"claimed", "draining", "leaving", "probation", "done"}
 
 // watch polls a cluster. It keeps the last status, the steps seen, and each case in which the upgrade had
-// more than one member out.
+// more members out than allowed.
 type watch struct {
 	t    *trial
 	stop context.CancelFunc
@@ -87,17 +87,18 @@ func (w *watch) note(by *lab.Member, s lab.Status, dead []string) {
 			out = append(out, name)
 		}
 	}
-	if len(out) > 1 {
+	if len(out) > w.t.limit {
 		w.violations = append(w.violations, fmt.Sprintf("%s are out of service at once, seen through %s", out, by.Name))
 	}
 }
 
 // checkTurn records a violation if a member claimed its turn or began to restart while another had been down
-// for longDown. It uses the record's timestamps, since polling may be late. The caller holds mu.
+// for longDown. It uses the record's timestamps, since polling may be late. A wave may begin while a member is
+// down. The caller holds mu.
 func (w *watch) checkTurn(n lab.Node) {
 	step := fmt.Sprint(n.Name, " ", n.Attempt, " ", n.Step)
 	at, err := time.Parse(time.RFC3339Nano, n.Since)
-	if n.Step == "draining" || w.left[step] || err != nil {
+	if w.t.limit > 1 || n.Step == "draining" || w.left[step] || err != nil {
 		return
 	}
 	w.left[step] = true
