@@ -1,5 +1,5 @@
 // Package replication defines the request that checks which members are currently replicating the leader's
-// log.
+// log, and marks the calls that need not wait for replication.
 package replication
 
 import "time"

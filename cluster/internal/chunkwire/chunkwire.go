@@ -207,6 +207,7 @@ func (c *Codec) For(member string, entry []byte) []byte {
 		if packed == nil || !bytes.HasPrefix(packed, header(chunk, [32]byte(packed[chunkStart:]))) {
 			return nil
 		}
+		s.expiry.Reset(keptFor) // observers get the package one after another
 		return packed
 	}
 }
