@@ -10,6 +10,7 @@
 # make screenshots  [DIR=.build/screenshots]: pictures of the dashboard's main states, from real members
 # make chaos        [SEED=n [RUN=n]] [RUNS=n] [DURATION=5m] [ONLY=kind] [SKIP=kind]: upgrades, patches and reboots under injected faults
 # make fuzz         [TIME=1m] [ONLY=FuzzTar]: each fuzzer in turn
+# make mutants      [ONLY=regexp of paths] [SURVIVORS=1] [WORKERS=n]: changes one operator at a time, and checks that a test fails
 # make bench        benchmarks, each beside a baseline from the same run
 # make bench-scale  how costs grow with the number of members
 # make lint         gofmt, vet, staticcheck, and apidiff against each release
@@ -198,6 +199,11 @@ fuzz:
 		echo "$${at#*:} of $$(dirname $$at)"; \
 		$(GO) test -run '^$$' -fuzz "^$${at#*:}$$" -fuzztime $(TIME) -fuzzminimizetime 20x $$(dirname $$at) || bad=1; \
 	done; exit $$bad
+
+# Not part of test. SURVIVORS=1 skips the mutants that an earlier run killed.
+.PHONY: mutants
+mutants:
+	$(GO) run ./e2e/internal/mutants -only '$(ONLY)' $(SURVIVORS:%=-survivors=%) $(WORKERS:%=-workers %)
 
 DIR ?= .build/screenshots
 screenshots: packages
