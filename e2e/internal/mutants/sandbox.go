@@ -101,11 +101,12 @@ func confine(module string) {
 	check(unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""))
 	check(unix.Mount("tmpfs", root, "tmpfs", 0, "size=2g,mode=755"))
 	check(os.Chdir(root))
-	for _, dir := range []string{"src", "dev/shm", "proc", "run", "root", "tmp", "var/tmp"} {
+	for _, dir := range []string{"src", "dev/shm", "proc", "run", "root", "tmp", "var/tmp", "var/lib/dpkg"} {
 		check(os.MkdirAll(dir, 0o755))
 	}
 	check(errors.Join(unix.Chmod("tmp", 0o1777), unix.Chmod("var/tmp", 0o1777), os.Symlink("/proc/self/fd", "dev/fd")))
 	check(unix.Mount("tmpfs", "dev/shm", "tmpfs", 0, "size=1g"))
+	check(os.WriteFile("var/lib/dpkg/status", nil, 0o644)) // a Debian host without packages
 	bind := func(from, to string) {
 		check(unix.Mount(from, to, "", unix.MS_BIND|unix.MS_REC, ""))
 		check(unix.MountSetattr(unix.AT_FDCWD, to, unix.AT_RECURSIVE, &unix.MountAttr{Attr_set: unix.MOUNT_ATTR_RDONLY}))

@@ -21,7 +21,7 @@ func TestConfined(t *testing.T) {
 			t.Errorf("%s is writable", path)
 		}
 	}
-	for _, path := range []string{"/run/systemd", "/var/lib", "/sys"} {
+	for _, path := range []string{"/run/systemd", "/var/lib/dpkg/info", "/sys"} {
 		if _, err := os.Stat(path); !errors.Is(err, os.ErrNotExist) {
 			t.Errorf("%s is visible", path)
 		}
