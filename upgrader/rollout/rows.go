@@ -64,7 +64,7 @@ func carryOver(row, old *model.Progress, atTarget bool) {
 	if old == nil {
 		return
 	}
-	row.From, row.Image, row.Attempt, row.Before = old.From, old.Image, old.Attempt, old.Attempt
+	row.From, row.FromDeb, row.Image, row.Attempt, row.Before = old.From, old.FromDeb, old.Image, old.Attempt, old.Attempt
 	if Finished(*old) && atTarget {
 		row.Step, row.Since, row.Boot, row.Reason = old.Step, old.Since, old.Boot, old.Reason
 		row.Claimed, row.Settled = old.Claimed, old.Settled
