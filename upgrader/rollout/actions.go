@@ -348,10 +348,10 @@ func failTurn(v Situation) Action {
 	switch {
 	case trialRunFailed(v):
 		reason = strings.Join(v.p.Findings, ", ")
-	case v.is(holder) && swapAttemptsExhausted(v):
-		reason = fmt.Sprintf("restarted before the swap in %d attempts", Attempts)
 	case v.kind().AnyProcessResumes && v.turn.Claimed:
 		reason = fmt.Sprintf("its step %s did not end within %s%s", v.step, Span(Limit(v.U)), v.obstacleSuffix())
+	case v.is(holder) && swapAttemptsExhausted(v):
+		reason = fmt.Sprintf("restarted before the swap in %d attempts", Attempts)
 	case v.step == model.StepWaiting, v.step == model.StepReverting:
 		reason = "did not take its turn within " + Span(Limit(v.U)) + v.obstacleSuffix()
 	}
