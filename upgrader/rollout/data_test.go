@@ -33,3 +33,83 @@ func TestLeftover_ContractMigration(t *testing.T) {
 		}
 	}
 }
+
+// migrates adds one migration for each phase, named after the phase.
+func migrates(phases ...model.MigrationPhase) edit {
+	return func(c *scene) {
+		for _, p := range phases {
+			c.u.Archive.Migrations = append(c.u.Archive.Migrations, model.Migration{Name: string(p), Phase: p})
+		}
+	}
+}
+
+func hasJob(state model.JobState, m *model.JobMigration) edit {
+	return func(c *scene) {
+		c.u.Job, c.s.Job = "j", &model.Job{ID: "j", Action: "migrate", State: state, Migration: m}
+	}
+}
+
+func TestNext_Migrations(t *testing.T) {
+	expand := with(isChecking, migrates(model.Expand))
+	verified := with(areVerified("n1", "n2", "n3"), migrates(model.Migrate))
+	migrating, finished := with(verified, inPhase(model.PhaseMigrating)), with(verified, inPhase(model.PhaseFinished))
+	migrated := func(c *scene) { c.u.Migrated = []string{"migrate"} }
+	running := hasJob(model.JobRunning, nil)
+	checkCases(t, asIs, decision, cases[string]{
+		"expand follows the backup":       {with(expand, noBackup), "job.migrate expand holds=false gentle=false"},
+		"expand waits for the checks":     {with(expand, noBackup, unchecked("n3")), ""},
+		"expand runs":                     {with(expand, noBackup, running), ""},
+		"expand has failed":               {with(expand, noBackup, hasJob(model.JobFailed, nil)), "upgrade.move failed"},
+		"expand is paused":                {with(expand, noBackup, isPaused), ""},
+		"migrate follows verification":    {verified, "upgrade.move migrating"},
+		"a background run finishes first": {with(verified, inBackground), "upgrade.move finished"},
+		"an excluded member defers it":    {with(migrates(model.Migrate), areVerified("n1", "n2"), atStep(model.StepExcluded, "n3")), "upgrade.move finished"},
+		"not while a member is behind":    {with(finished, func(c *scene) { c.s.Members["n4"] = model.Member{} }), ""},
+		"it blocks writes":                {migrating, "job.migrate migrate holds=true gentle=false"},
+		"in the background it is gentle":  {with(finished, inBackground), "job.migrate migrate holds=false gentle=true"},
+		"repeated too often":              {with(migrating, func(c *scene) { c.u.Again = Attempts }), ""},
+		"its job has not ended":           {with(migrating, migrated, running), ""},
+		"it is done":                      {with(migrating, migrated), "upgrade.move finished"},
+		"completion checks the data":      {with(finished, migrated), string(Complete)},
+	})
+}
+
+func TestNext_UndoBeforeRollback(t *testing.T) {
+	const undone = "job.undo migrate holds=true gentle=false"
+	moved := func(c *scene) { c.u.Moved = []string{"migrate"} }
+	checkCases(t, with(isFinished, migrates(model.Migrate), moved, rollbackAsked), decision, cases[string]{
+		"due":                      {asIs, undone},
+		"in the background":        {inBackground, "job.undo migrate holds=false gentle=true"},
+		"paused":                   {isPaused, ""},
+		"the migration still runs": {hasJob(model.JobRunning, &model.JobMigration{}), undone},
+		"the undo runs":            {hasJob(model.JobRunning, &model.JobMigration{Undo: true}), ""},
+		"the undo has failed":      {hasJob(model.JobFailed, &model.JobMigration{Undo: true}), ""},
+	})
+}
+
+func TestMigrationNow_OnlyInItsPhase(t *testing.T) {
+	allowed := func(c *scene) (names string) {
+		for _, m := range c.u.Archive.Migrations {
+			if job, ok := MigrationNow(c.u, c.s, m.Name); ok {
+				names += job.Action
+			}
+		}
+		return names
+	}
+	checkCases(t, with(isFinished, migrates(model.Expand, model.Migrate, model.Contract)), allowed, cases[string]{
+		"verifying": {inPhase(model.PhaseVerifying), ""},
+		"finished":  {asIs, "migrate"},
+		"completed": {isCompleted, "contract"},
+		"paused":    {with(isCompleted, isPaused), ""},
+	})
+}
+
+func TestOwes_PendingMigrations(t *testing.T) {
+	checkCases(t, isFinished, func(c *scene) bool { return Owes(c.u) }, cases[bool]{
+		"expand":              {migrates(model.Expand), true},
+		"migrate":             {migrates(model.Migrate), true},
+		"migrate, completed":  {with(migrates(model.Migrate), isCompleted), false},
+		"contract":            {migrates(model.Contract), false},
+		"contract, completed": {with(migrates(model.Contract), isCompleted), true},
+	})
+}

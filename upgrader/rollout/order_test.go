@@ -42,3 +42,11 @@ func TestImminentTurn_IsPredicted(t *testing.T) {
 		}
 	}
 }
+
+func TestNear_OnlyIfMemberRestartsSoon(t *testing.T) {
+	checkCases(t, seenBy("n1"), func(c *scene) bool { return Near(c.u, c.s) }, cases[bool]{
+		"the first member":        {asIs, true},
+		"a whole probation ahead": {seenBy("n3"), false},
+		"an upgrade of a service": {ofKV, false},
+	})
+}

@@ -36,3 +36,39 @@ func TestSoak_TimerSurvivesLeaderChange(t *testing.T) {
 	}
 	t.Errorf("never completed, %s of %s are on record", up.Soaked, soak)
 }
+
+func TestNext_RechecksUnhealthyInstance(t *testing.T) {
+	held := with(ruled(model.RollbackUntilLast), areDone("n1", "n2"))
+	checkCases(t, with(ofKV, isHeld, unhealthy("n3")), decision, cases[string]{
+		"an upgraded host":            {isFinished, string(Recheck)},
+		"paused":                      {with(isFinished, isPaused), ""},
+		"completed":                   {with(isFinished, isCompleted), ""},
+		"an excluded host":            {with(isFinished, atStep(model.StepExcluded, "n3")), ""},
+		"a waiting host":              {held, string(Recheck)},
+		"a waiting host, accepted":    {with(held, ignoring(model.IgnoreUnhealthy)), ""},
+		"before any host has changed": {ruled(model.RollbackNever), ""},
+		"an excluded host in a hold":  {with(ruled(model.RollbackUntilLast), areDone("n1"), atStep(model.StepExcluded, "n3")), ""},
+	})
+}
+
+func soaksFor(d time.Duration) edit { return func(c *scene) { c.u.Options.Soak = d } }
+
+func TestSick_SaysWhen(t *testing.T) {
+	reason := func(c *scene) string { return Sick(c.u, c.u.Members[0], "n1", "refused").Body.(fsm.UpgradeSick).Reason }
+	checkCases(t, with(ofKV, isFinished), reason, cases[string]{
+		"soak": {soaksFor(time.Hour), "kv became unhealthy during the soak: refused"},
+		"hold": {isHeld, "kv became unhealthy after its turn: refused"},
+	})
+}
+
+func TestNext_RecordsSoak(t *testing.T) {
+	soaked := func(recorded, now time.Duration) edit {
+		return func(c *scene) { c.u.Soaked, c.s.Soaked = recorded, now }
+	}
+	checkCases(t, with(isFinished, soaksFor(100)), decision, cases[string]{
+		"4 %":             {soaked(10, 14), ""},
+		"5 %":             {soaked(10, 15), "upgrade.soak"},
+		"the last 1 %":    {soaked(99, 100), "upgrade.soak"},
+		"completed early": {with(soaked(10, 50), isCompleted), ""},
+	})
+}

@@ -60,3 +60,40 @@ func TestWaitKey_ClosedWindow(t *testing.T) {
 		t.Error("a turn's key changes when the window closes")
 	}
 }
+
+func TestLimit_ByPhase(t *testing.T) {
+	kv := with(ofKV, func(c *scene) { c.u.Archive.Services[0].Timeout = time.Minute })
+	limit := func(c *scene) float64 {
+		c.u.Options = model.Options{Deadline: time.Hour, Await: 30 * time.Minute, Probation: 5 * time.Minute}
+		return Limit(c.u).Minutes()
+	}
+	checkCases(t, asIs, limit, cases[float64]{
+		"checks of hosts":     {with(ofHosts, isChecking), 2 + 30 + 60},
+		"checks of a service": {with(kv, isChecking), 2 + 30 + 3},
+		"verification":        {with(kv, areVerified()), 2 + 1},
+		"between turns":       {kv, 60},
+		"a service's turn":    {with(kv, inTurn("n1", model.StepLeaving)), 60 + 2*5},
+	})
+}
+
+// The keys are stored. A leader of another release must compute the same ones, or it restarts the clock.
+func TestWaitKey_Stable(t *testing.T) {
+	checkCases(t, asIs, func(c *scene) string { return WaitKey(c.u, c.s.Open) }, cases[string]{
+		"rolling":          {areDone("n2"), "rolling, 1 settled"},
+		"proven":           {with(areDone("n2"), isProved), "rolling, 1 settled, proven"},
+		"reverting":        {with(isFinished, inPhase(model.PhaseReverting), atStep(model.StepReverting, "n1")), "reverting, 2 settled"},
+		"probation":        {inTurn("n2", model.StepProbation), "probation of n2, attempt 1, process n2-boot1"},
+		"a pass":           {with(ofKV, areDone("n1")), "rolling, pass of kv, 1 settled"},
+		"paused":           {with(ofKV, isPaused), "rolling, paused"},
+		"a service's turn": {with(ofKV, inTurn("n2", model.StepDraining)), "turn of kv/n2, attempt 1, draining"},
+		"a job":            {with(isChecking, hasJob(model.JobRunning, nil)), "checking, run 1, job j"},
+	})
+}
+
+func TestUnderWay_UntilLastTurn(t *testing.T) {
+	checkCases(t, asIs, func(c *scene) bool { return UnderWay(c.u) }, cases[bool]{
+		"rolling":     {asIs, true},
+		"finished":    {isFinished, false},
+		"a late turn": {with(isFinished, inTurn("n2", model.StepLeaving)), true},
+	})
+}

@@ -158,3 +158,20 @@ func BenchmarkNext_Wave(b *testing.B) {
 		}
 	}
 }
+
+func TestNext_LastWave(t *testing.T) {
+	three := func(c *scene) { c.u.Archive.Services[0].MaxUnavailable = "3" }
+	checkCases(t, with(ofKV, three, areDone("n1")), decision, cases[string]{
+		"it takes all remaining hosts": {asIs, "turn.wave n2 n3"},
+		"also past the point":          {with(ruled(model.RollbackNever), isPastPoint), "turn.wave n2 n3"},
+	})
+}
+
+func TestObjection_ExcludedHostsUseUpWave(t *testing.T) {
+	six := func(c *scene) { c.u, c.s = webUpgrade(6, 0, "2") }
+	base := with(six, atStep(model.StepExcluded, hosts(5, 6)...), answering(hosts(1, 2, 3, 4)...), ignoring(model.IgnoreQuorum), inTurn(host(1), model.StepDraining))
+	checkCases(t, base, func(c *scene) bool { return Objection(c.u, c.s) == "" }, cases[bool]{
+		"one host may go": {asIs, true},
+		"two may not":     {func(c *scene) { c.u.MoreTurns = []model.Turn{{Member: host(2)}} }, false},
+	})
+}

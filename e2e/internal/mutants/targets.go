@@ -17,7 +17,7 @@ type suite struct {
 var (
 	rolloutTests = suite{dir: "upgrader/rollout"}
 	agentTests   = suite{dir: "upgrader/internal/agent"}
-	kindTests    = []suite{{dir: "internal/kind/hostrun"}, rolloutTests, agentTests}
+	kindTests    = []suite{{dir: "internal/kind"}, {dir: "internal/kind/hostrun"}}
 )
 
 var (

@@ -3,6 +3,7 @@ package hostrun
 import (
 	"testing"
 
+	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -50,5 +51,39 @@ func TestDifferences_ListsUnequalPackageVersions(t *testing.T) {
 	rows[2].Host.Packages = libc("3")
 	if got := Differences(rows, members); got != "the hosts get different versions of libc6 (2 on n1, 3 on n3)" {
 		t.Error(got)
+	}
+}
+
+func TestDescribe_Work(t *testing.T) {
+	for want, w := range map[string]model.HostWork{
+		"nothing to do":            {},
+		"1 package, restart of db": {Packages: libc("2"), Restart: []string{"db"}},
+		"reboot":                   {Restart: []string{"db"}, Reboot: true},
+	} {
+		if got := Describe(w); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestStep_NamesStage(t *testing.T) {
+	for stage, want := range map[model.HostStage]string{
+		"":                   "is out of service",
+		model.HostInstalling: "installs 1 package",
+		model.HostRebooting:  "reboots",
+		model.HostRestarting: "restarts db",
+	} {
+		row := model.Progress{Step: model.StepLeaving, Host: &model.HostWork{Stage: stage, Packages: libc("2"), Restart: []string{"db"}}}
+		if got := step(nil, row, spec.Unit{}); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestList_CountsBeyondLimit(t *testing.T) {
+	for limit, want := range map[int]string{2: "a, b and 1 more", 3: "a, b, c"} {
+		if got := list([]string{"a", "b", "c"}, limit); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }
