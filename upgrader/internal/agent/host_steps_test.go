@@ -68,7 +68,7 @@ func TestHostLeave_AfterInstallation(t *testing.T) {
 		"nothing to stop":                       {has("after-start"), "[probation]"},
 		"a restart":                             {restart, "stop db, start db, [probation]; n1: restarts db"},
 		"no stop without a quorum":              {all(restart, breaks("propose")), "retry; n1: restarts db"},
-		"no stop after a slow failed hand-over": {all(restart, has("hand-over"), leads, after(6*time.Second, probes(host.Probe{}))), "hand-over 1/1, failure; n1: restarts db"},
+		"no stop after a slow failed hand-over": {all(restart, has("hand-over"), leads, after(6*time.Second, all(probes(host.Probe{}), peerLeads))), "hand-over 1/1, failure; n1: restarts db"},
 		"a planned reboot is needless":          {planned, "[probation]"},
 		"a planned reboot may be needed":        {all(planned, rebootNeed(model.NeedUnknown)), "quorum, stop db, reboot, start db, [probation]; n1: prepares to reboot; reboot"},
 		"an unplanned one may be needed":        {rebootNeed(model.NeedUnknown), "[probation]; may need a reboot (kernel)"},

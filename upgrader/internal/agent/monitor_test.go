@@ -42,7 +42,7 @@ func TestReport_Details(t *testing.T) {
 	})
 }
 
-func TestPoll_AtRest(t *testing.T) {
+func TestPoll_Interval(t *testing.T) {
 	poll := func(r *rig) { r.must(r.poll(r.ctx)); synctest.Wait() }
 	wait := func(d time.Duration) edit { return func(*rig) { time.Sleep(d) } }
 	checkCases(t, all(poll, sick("db")), func(r *rig) string {
@@ -53,6 +53,8 @@ func TestPoll_AtRest(t *testing.T) {
 	}, cases{
 		"too early for a probe":            {wait(2 * time.Second), "listed=true wakes=0"},
 		"the third poll is a little early": {wait(2900 * time.Millisecond), "listed=true wakes=1"},
+		"a staged upgrade":                 {all(staged, wait(time.Second)), "listed=true wakes=0"},
+		"a running upgrade":                {all(started, wait(time.Second)), "listed=true wakes=1"},
 		"the last probe has expired":       {wait(time.Minute), "listed=true wakes=2"},
 		"released":                         {func(r *rig) { r.services = nil }, "listed=false wakes=1"},
 	})
@@ -103,7 +105,17 @@ func TestTidy_OutsideTurn(t *testing.T) {
 		"owed commands":                 {owes, "after-start, undrain, ok"},
 		"undrain fails":                 {all(owes, fails("undrain")), "after-start, undrain, failure"},
 		"in a maintenance":              {all(owes, inMaintenance("n1")), "ok"},
+		"a staged tree":                 {all(unused, staged), "ok"},
+		"the old tree of another host":  {all(func(r *rig) { r.up.Members[1].Image, r.services[0].Installed = "older", []string{"older"} }, started), "prune, ok"},
 		"an unused tree":                {unused, "prune, ok"},
 		"an idle host reads no records": {breaks("view"), "ok"},
 	})
+}
+
+func TestProbe_CompanionGetsFailureThreshold(t *testing.T) {
+	failed := probes(host.Probe{Companions: unit.Trouble{Failed: "a failed"}})
+	checkCases(t, all(failed, func(r *rig) { r.instance("db").onTrial, r.services[0].Threshold = "old", 2 }), func(r *rig) string {
+		probed(r)
+		return fmt.Sprint(r.Reported(nil)[0].Healthy)
+	}, cases{"it stays down": {asIs, "false"}, "it recovers": {after(time.Second, probes(host.Probe{})), "true"}})
 }

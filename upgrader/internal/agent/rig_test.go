@@ -205,3 +205,14 @@ func inMaintenance(id string) edit {
 		r.apply(fsm.OpMaintenanceEnter, fsm.MaintenanceEnter{Maintenance: model.Maintenance{ID: "m", Member: id}})
 	}
 }
+
+// staged and started put the upgrade into the records, which otherwise have none.
+func staged(r *rig) {
+	r.apply(fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: model.Staging{ID: "u", Archive: r.up.Archive}})
+	r.apply(fsm.OpStageCommit, fsm.StageCommit{ID: "u", Upgrade: model.Upgrade{ID: "u", Phase: model.PhaseStaged, Archive: r.up.Archive}})
+}
+
+func started(r *rig) {
+	staged(r)
+	r.apply(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: "u", Options: r.up.Options, Members: r.up.Members})
+}

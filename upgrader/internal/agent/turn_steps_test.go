@@ -190,3 +190,10 @@ func TestHandOver_PrefersHostsThatHadTheirTurn(t *testing.T) {
 		"without the service":  {peerLacksDB, "hand-over 0/0, ok"},
 	})
 }
+
+func TestPassPoint_NeedsQuorum(t *testing.T) {
+	checkCases(t, asIs, func(r *rig) string {
+		passed, err := r.turn.passPoint(r.ctx, "new format")
+		return fmt.Sprint(passed, ", ", r.result(err))
+	}, cases{"recorded": {asIs, "true, ok"}, "no quorum": {breaks("propose"), "false, retry"}})
+}
