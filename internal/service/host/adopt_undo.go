@@ -41,7 +41,8 @@ func (a adopter) undo(ctx context.Context, saved snapshot) (notes []string, err 
 	if a.earlier.Format == 0 {
 		return a.release(ctx, true, saved.trees)
 	}
-	if now, err := a.readAdoption(); err != nil || now.Unfinished == "" {
+	now, err := a.readAdoption()
+	if err != nil || now.Unfinished == "" {
 		return nil, err // nothing was changed
 	}
 	if saved.current == "" {
@@ -61,7 +62,10 @@ func (a adopter) undo(ctx context.Context, saved snapshot) (notes []string, err 
 	for name, content := range saved.files {
 		err = errors.Join(err, durable.WriteBytes(a.file(name), 0o644, content))
 	}
-	return nil, err
+	// The restored record does not name the packages that this adoption has held, so no release would lift them.
+	now.Holds = slices.DeleteFunc(now.Holds, func(name string) bool { return slices.Contains(a.earlier.Holds, name) })
+	notes, holdErr := a.liftHolds(ctx, now, "")
+	return notes, errors.Join(err, holdErr)
 }
 
 // dropAdded removes the paths that this adoption has added to a tree.
