@@ -75,7 +75,7 @@ func (l Local) freezeWith(ctx context.Context, run string, resolve resolver) (f 
 		p.Dir = patchDir + "/preview"
 		defer os.RemoveAll(p.Dir)
 	}
-	if f, err = readJSON[Frozen](frozenFile(p)); err != nil || f.Run != run {
+	if f, err = readJSON[Frozen](frozenFile(p)); err != nil || f.Run != run || run == "" { // a dry run that was killed leaves its list behind
 		if f, err = l.freeze(ctx, p, c, run, resolve); err != nil {
 			return f, err
 		}
