@@ -20,8 +20,8 @@ import (
 // probes are the commands that probe-timeout limits.
 var probes = []manifest.Command{manifest.Healthy, manifest.RunningVersion, manifest.Leader}
 
-// systemdLimit is how long systemd may take to answer in a probe.
-const systemdLimit = 5 * time.Second
+// systemdLimit is how long systemd may take to answer in a probe. Tests raise it.
+var systemdLimit = 5 * time.Second
 
 // probe runs the probes of a manifest. If the leader command times out or cannot run, the instance counts as
 // unhealthy, because a leader must not be stopped as if it were a follower.

@@ -66,6 +66,9 @@ func (w switcher) killed(ctx context.Context) string {
 	return now.Killed
 }
 
+// healthyMargin is added to the time limit of the healthy command after a stop. Tests raise it.
+var healthyMargin = 2 * time.Second
+
 // timeHealthy measures how long the healthy command takes before a stop. The returned function reports
 // whether the command still succeeds after the stop, which means that it checks another host or program. The
 // service is down meanwhile, so the command gets only a little more than the measured time.
@@ -74,7 +77,7 @@ func (w switcher) timeHealthy(ctx context.Context) (succeeds func() bool) {
 	if m.Unit == "" || w.mayBeDown || w.run(ctx, m, manifest.Healthy).Failure != "" {
 		return func() bool { return false }
 	}
-	limit := 3*time.Since(began) + 2*time.Second
+	limit := 3*time.Since(began) + healthyMargin
 	return func() bool {
 		short, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()

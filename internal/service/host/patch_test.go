@@ -1,0 +1,185 @@
+package host
+
+import (
+	"archive/tar"
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/internal/service/host/internal/fakehost"
+	"github.com/theseusd/theseus/internal/service/host/system"
+	"github.com/theseusd/theseus/internal/service/pack"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging"
+)
+
+const patchUnit, aptLock = "theseus-patch.service", "/var/lib/dpkg/lock"
+
+var libUpdate = []model.PackageChange{{Name: "lib", From: "1", To: "2", Security: true}}
+
+func enabledDebian(h *fakehost.Host) {
+	h.Debian()
+	fakeCommands(h)
+	h.Files(system.ConfigFile, "/run/systemd/container")
+}
+
+func beginInstallation(h *fakehost.Host) {
+	h.Files(patchDir + "/current/attempt.1")
+	h.Unit(patchUnit, fakehost.Props{"ActiveState": "active"})
+}
+
+func TestPatch_FromFreezeToDone(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		enabledDebian(h)
+		s := OpenSystem(Config{})
+		frozen := must(s.Freeze(h.Context(), "run", model.HostRun{}))
+		fakehost.Equal(h, frozen.Packages, libUpdate)
+		h.Says(h.Calls(), "lib=2 --download-only")
+		fakehost.Equal(h, []bool{frozen.Needs.Pending, exists(patchDir + "/current/lists")}, []bool{true, true})
+		fakehost.Equal(h, must(s.Freeze(h.Context(), "run", model.HostRun{})), frozen)
+		fakehost.Equal(h, must(s.Needs(h.Context(), "run")), frozen.Needs)
+		_, err := s.Patch(h.Context(), "other")
+		h.Fails(err, "start the patch again")
+		fakehost.Equal(h, h.Calls(), "")
+
+		fakehost.Equal(h, must(s.Patch(h.Context(), "run")), system.Progress{})
+		h.Says(h.Calls(), "systemd-run")
+		beginInstallation(h)
+		must(Disable(""))
+		fakehost.Equal(h, must(s.Patch(h.Context(), "run")), system.Progress{})
+		fakehost.Equal(h, must(s.Needs(h.Context(), "run")).Installing, true)
+
+		h.Unit(patchUnit, fakehost.Inactive)
+		h.Files(system.ConfigFile, patchDir+"/current/result")
+		h.Prints("dpkg-query ${Version}", "installed lib amd64 2")
+		fakehost.Equal(h, must(s.Patch(h.Context(), "run")), system.Progress{Done: true})
+		n := must(s.Needs(h.Context(), "run"))
+		fakehost.Equal(h, n, Needs{Boot: n.Boot, Reboot: model.NeedNo, Changed: libUpdate})
+
+		h.Prints("apt-get")
+		fakehost.Equal(h, must(s.Freeze(h.Context(), "next", model.HostRun{})).Packages, nil)
+		fakehost.Equal(h, must(s.Patch(h.Context(), "next")), system.Progress{Done: true})
+		fakehost.Equal(h, strings.Contains(h.Calls(), "install"), false)
+	})
+}
+
+func TestFreeze_DryRun(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		enabledDebian(h)
+		h.Files(patchDir + "/preview/frozen.json={}") // of a dry run that was killed
+		fakehost.Equal(h, must(wholeHost.Freeze(h.Context(), "", model.HostRun{})).Packages, libUpdate)
+		fakehost.Equal(h, []bool{strings.Contains(h.Calls(), "--download-only"), exists(patchDir + "/preview"), exists(patchDir + "/current")}, []bool{false, false, false})
+	})
+}
+
+func TestFreeze_Refusals(t *testing.T) {
+	type testCase struct {
+		setup func(h *fakehost.Host)
+		kind  model.Kind
+		want  string
+	}
+	fakehost.Each(t, map[string]testCase{
+		"disabled":       {func(h *fakehost.Host) { must(Disable("")) }, model.Refused, "not enabled"},
+		"installing":     {beginInstallation, model.Conflict, "still running"},
+		"locked":         {func(h *fakehost.Host) { h.Lock(aptLock) }, model.Conflict, "lock is held"},
+		"download fails": {func(h *fakehost.Host) { h.Answer("apt-get --download-only", "exit 1") }, model.Refused, "download the updates"},
+	}, func(h *fakehost.Host, c testCase) {
+		enabledDebian(h)
+		c.setup(h)
+		_, err := wholeHost.Freeze(h.Context(), "run", model.HostRun{})
+		h.Fails(err, c.want)
+		fakehost.Equal(h, model.KindOf(err), c.kind)
+		fakehost.Equal(h, exists(patchDir+"/current/lists"), false)
+	})
+}
+
+func TestNeeds_Restarts(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		enabledDebian(h)
+		h.Files("/usr/lib/lib.so", envDir+"/unitless.yaml=start: exit\nstop: exit\nhealthy: exit")
+		for name, p := range map[string]fakehost.Process{"patched": {Maps: "/usr/lib/lib.so"}, "stale": {Exe: "/usr/bin/old (deleted)"}, "web": {}, "bystander": {Args: "/usr/lib"}} {
+			fakeRegistration(h, name)
+			p.Unit = name + ".service"
+			h.Process(p)
+		}
+		h.Unit("patched.service", fakehost.Props{"RequiredBy": []string{webUnit}})
+		fakehost.Equal(h, must(wholeHost.Needs(h.Context(), "")).Restart, []string{"stale"})
+		fakehost.Equal(h, must(wholeHost.needs(h.Context(), libUpdate)).Restart, []string{"web", "patched", "stale", "unitless"})
+	})
+}
+
+func TestNeeds_Reboot(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		enabledDebian(h)
+		h.Lock(aptLock)
+		h.Says(must(wholeHost.Needs(h.Context(), "")).Locked, "lock is held")
+		h.Files(system.ConfigFile + "=package-manager: dnf")
+		h.Prints("dnf", "  * glibc", "Reboot is required")
+		fakehost.Equal(h, must(wholeHost.Needs(h.Context(), "")).RebootReason, "glibc")
+		fakehost.Equal(h, must(wholeHost.needs(h.Context(), []model.PackageChange{{Name: "kernel"}})).RebootReason, "a new kernel")
+	})
+}
+
+func TestStatus_UpdatesAndStaleUnits(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		enabledDebian(h)
+		fakeRegistration(h, "app")
+		h.Files(`/etc/os-release=PRETTY_NAME="Debian 12"`)
+		h.Prints("apt-get", "Inst a [1] (2 a-security [all])", "Inst b [1] (2 a-security [all])", "Inst c [1] (2 a [all])", "Inst theseus [1] (2 a-security [all])")
+		s := must(OpenSystem(Config{}).Status(h.Context()))
+		fakehost.Equal(h, []int{s.Updates, s.SecurityUpdates, len(s.Warnings)}, []int{3, 2, 0})
+		fakehost.Equal(h, s.Distribution, "Debian 12")
+		for _, name := range []string{appUnit, "cron.service", "cron.service", ""} {
+			h.Process(fakehost.Process{Unit: name, Maps: "/usr/lib/a.so (deleted)"})
+		}
+		h.Process(fakehost.Process{Unit: webUnit, Maps: "/usr/lib/a.so"})
+		s = must(wholeHost.Status(h.Context()))
+		fakehost.Equal(h, s.NeedsRestart, []string{"app"})
+		h.Says(fmt.Sprint(s.Warnings), "replaced files: cron.service;")
+		fakehost.Equal(h, strings.Count(h.Calls(), "dist-upgrade"), 1)
+		h.Files("-" + system.ConfigFile)
+		fakehost.Equal(h, must(wholeHost.Status(h.Context())).Warnings, s.Warnings)
+	})
+}
+
+// debsPackage returns a package with a deb of lib 2.
+func debsPackage(h *fakehost.Host, key staging.Key) *bytes.Reader {
+	archive := "!<arch>\n"
+	for _, member := range []string{"debian-binary", "control.tar", "data.tar"} {
+		const control = "Package: lib\nVersion: 2\nArchitecture: amd64\n"
+		content := bytes.NewBufferString("2.0\n")
+		if member != "debian-binary" {
+			content.Reset()
+			w := tar.NewWriter(content)
+			h.Check(w.WriteHeader(&tar.Header{Name: "./control", Size: int64(len(control))}))
+			must(io.WriteString(w, control))
+			h.Check(w.Close())
+		}
+		archive += fmt.Sprintf("%-16s%-12d%-6d%-6d%-8d%-10d`\n%s", member, 0, 0, 0, 644, content.Len(), content)
+	}
+	h.Files("/debs/lib.deb="+archive, "-/debs.zip")
+	h.Check(pack.BuildDebs(h.Context(), "/debs.zip", "/debs", pack.Options{Key: &key}))
+	return bytes.NewReader([]byte(h.Read("/debs.zip")))
+}
+
+func TestFreezeDebs_OnlyWithTrustedKey(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		enabledDebian(h)
+		key, next := newKey(h.T), newKey(h.T)
+		h.Check(PinHostKeys("", []string{key.Public()}))
+		pkg := debsPackage(h, next)
+		lists := []model.KeyList{keyList(model.KeyList{}, key, nil, next)}
+		must(Disable(""))
+		fakehost.Equal(h, must(RelayKeys(h.Context(), Config{}, lists)), nil)
+		fakehost.Equal(h, must(Enable(h.Context(), "")), nil)
+		fakehost.Equal(h, h.Calls(), "Start "+HelperUnit)
+		_, err := OpenOffline(Config{}).FreezeDebs(h.Context(), "run", pkg, pkg.Size(), nil)
+		h.Fails(err, "accepts only debs that are signed")
+		fakehost.Equal(h, must(RelayKeys(h.Context(), Config{}, lists)), nil)
+		fakehost.Equal(h, must(OpenOffline(Config{}).FreezeDebs(h.Context(), "run", pkg, pkg.Size(), nil)).Packages, libUpdate)
+		h.Says(h.Read(patchDir+"/current/repository/Packages"), fmt.Sprintf("SHA256: %x", sha256.Sum256([]byte(h.Read("/debs/lib.deb")))))
+	})
+}

@@ -1,0 +1,66 @@
+package host
+
+import (
+	"cmp"
+	"fmt"
+	"testing"
+
+	"github.com/theseusd/theseus/internal/service/host/internal/fakehost"
+	"github.com/theseusd/theseus/model"
+)
+
+func TestReboot_WholeHost(t *testing.T) {
+	type testCase struct {
+		setup               func(h *fakehost.Host)
+		calls, failure, err string
+	}
+	fakehost.Each(t, map[string]testCase{
+		"idle":         {setup: func(*fakehost.Host) {}, calls: "systemctl reboot"},
+		"fails":        {setup: func(h *fakehost.Host) { h.Answer("systemctl", "exit 1") }, calls: "systemctl reboot", failure: "exit status 1"},
+		"has rebooted": {setup: func(h *fakehost.Host) { h.Files("/proc/sys/kernel/random/boot_id=second") }},
+		"shuts down":   {setup: func(h *fakehost.Host) { h.Unit(fakehost.Manager, fakehost.Props{"SystemState": "stopping"}) }},
+		"installs":     {setup: beginInstallation, err: "still running"},
+		"locked":       {setup: func(h *fakehost.Host) { h.Lock(aptLock) }, err: "lock is held"},
+	}, func(h *fakehost.Host, c testCase) {
+		enabledDebian(h)
+		h.Prints("systemctl")
+		c.setup(h)
+		got, err := wholeHost.Reboot(h.Context(), "first")
+		h.Fails(err, c.err)
+		h.Says(got.Failure, c.failure)
+		fakehost.Equal(h, h.Calls(), c.calls)
+	})
+}
+
+func TestCheck_WholeHost(t *testing.T) {
+	type testCase struct {
+		order      model.HostRun
+		file, unit string
+		props      fakehost.Props
+		want       string
+	}
+	patch, reboot := model.HostRun{Patch: true, Reboot: model.RebootNever}, model.HostRun{Reboot: model.RebootAlways}
+	const interrupted = "/var/lib/dpkg/updates/1"
+	manual, disabled := fakehost.Props{"WantedBy": []string{}}, fakehost.Props{"UnitFileState": "disabled"}
+	fakehost.Each(t, map[string]testCase{
+		"patch ignores the boot": {order: patch, file: "-/proc", props: manual},
+		"reboot ignores dpkg":    {order: reboot, file: interrupted, props: fakehost.Props{"NeedDaemonReload": true}},
+		"broken dpkg":            {order: patch, file: interrupted, want: "dpkg was interrupted"},
+		"no keys":                {order: model.HostRun{Offline: true}, want: "trusts no key"},
+		"no boot ID":             {order: reboot, file: "-/proc/sys", want: "could not be verified"},
+		"theseusd without unit":  {order: reboot, file: fmt.Sprint("-/proc/", fakehost.FirstPID), want: "does not run as a unit"},
+		"helper disabled":        {order: reboot, unit: HelperUnit, props: disabled, want: HelperUnit + " would not start"},
+		"service disabled":       {order: reboot, props: manual, want: "app.service would not start"},
+		"hazard":                 {order: patch, props: fakehost.Props{"Transient": true}, want: "is transient"},
+		"unknown need":           {order: patch, file: envDir + "/b.yaml=start: exit\nstop: exit\nhealthy: exit\nneeds: [app, db]", want: "b needs db, which"},
+	}, func(h *fakehost.Host, c testCase) {
+		enabledDebian(h)
+		fakeRegistration(h, "app")
+		daemon := h.Process(fakehost.Process{Unit: "theseusd.service"})
+		h.Unit("theseusd.service", fakehost.Props{"UnitFileState": "enabled"})
+		h.Unit(HelperUnit, fakehost.Props{"UnitFileState": "enabled"})
+		h.Unit(cmp.Or(c.unit, appUnit), c.props)
+		h.Files(c.file)
+		wantFindings(h, must(OpenSystem(Config{Daemon: daemon}).Check(h.Context(), c.order)), c.want)
+	})
+}
