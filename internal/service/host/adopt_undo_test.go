@@ -2,7 +2,6 @@ package host
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 
 	"github.com/theseusd/theseus/internal/service/host/internal/fakehost"
@@ -30,10 +29,8 @@ func TestUndo_RestoresRecordsAndTrees(t *testing.T) {
 		h.Files(c.files...)
 		putJSON(h, fakeApp.file(stateFile), state{Kept: newImage})
 		before := must(fakeApp.view())
-		m := before.current.Manifest
-		m.Paths = append(slices.Clone(m.Paths), tool)
 		h.Files("/healthy=test ! -L " + tool)
-		_, err := Plan{Manifest: m, RunAs: "root", service: fakeApp}.Adopt(h.Context())
+		_, err := fakePlan(tool).Adopt(h.Context())
 		h.Fails(err, "after its paths were replaced")
 		fakehost.Equal(h, must(fakeApp.view()), before)
 		fakehost.Equal(h, must(fakeApp.installed()), []string{oldImage, newImage})
