@@ -2,6 +2,7 @@ package host
 
 import (
 	"fmt"
+	"os"
 	"testing"
 
 	"github.com/theseusd/theseus/internal/service/host/internal/fakehost"
@@ -46,5 +47,15 @@ func TestUndo_KeepsUnrelatedTrees(t *testing.T) {
 		h.Files(oldTree + library + "/changed")
 		h.Check(adopter{service: fakeApp, earlier: must(fakeApp.adopted())}.dropAdded(oldImage))
 		h.Says(fmt.Sprint(must(wholeHost.Drift(h.Context(), "app"))), "changed")
+	})
+}
+
+func TestUndo_BeforeAnyChange(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		fakeAdoption(h)
+		a, saved := adopter{service: fakeApp, earlier: must(fakeApp.adopted())}, must(fakeApp.snapshot())
+		before := must(os.Lstat(fakeApp.file(currentLink)))
+		must(a.undo(h.Context(), saved))
+		fakehost.Equal(h, os.SameFile(before, must(os.Lstat(fakeApp.file(currentLink)))), true)
 	})
 }

@@ -101,3 +101,34 @@ func TestPrune_KeepsTreesThatMayRun(t *testing.T) {
 		fakehost.Equal(h, []bool{exists(newTree), exists(oldTree), exists(fakeApp.scratchTree())}, []bool{c.kept, true, false})
 	})
 }
+
+func TestNewBaseline_ReusesOnlyUnchangedTree(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		fakeAdoption(h)
+		a, layout := adopter{Plan: fakePlan(), service: fakeApp}, tree.Layout{Paths: []string{program, library}}
+		h.Files(program+"*", library)
+		renew := func() string {
+			before := must(fakeApp.readCurrent())
+			a.record.Retained = []string{before.Image}
+			h.Check(a.capture(layout, layout.Paths))
+			next := must(a.newBaseline(layout, before, state{}))
+			fakehost.Equal(h, next.Manifest.Version, "1.0.0")
+			return next.Image
+		}
+		first := renew()
+		fakehost.Equal(h, exists(oldTree+".json"), false)
+		fakehost.Equal(h, renew(), first)
+		h.Files("-" + fakeApp.index(first))
+		fakehost.Equal(h, renew() == first, false)
+	})
+}
+
+func TestRecordPackaged_NotFilesOfTheHost(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		fakeAdoption(h)
+		for i, image := range []string{oldImage, newImage} {
+			h.Check(adopter{service: fakeApp}.recordPackaged(must(fakeApp.tree(image))))
+			fakehost.Equal(h, must(fakeApp.packagedPaths(adoption{}))[program], i == 1)
+		}
+	})
+}

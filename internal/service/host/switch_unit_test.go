@@ -7,6 +7,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/service/host/internal/fakehost"
 	"github.com/theseusd/theseus/internal/service/host/unit"
+	"github.com/theseusd/theseus/internal/service/manifest"
 )
 
 const restartJobs = "Stop app.service, Start app.service, Start web.service"
@@ -140,5 +141,51 @@ func TestDown_OnlyWithoutSignOfLife(t *testing.T) {
 		h.Files("/running-version="+c.version, "/healthy="+c.healthy)
 		h.Process(fakehost.Process{Exe: c.runs})
 		fakehost.Equal(h, switcher{service: fakeApp, from: must(fakeApp.readCurrent())}.down(h.Context()), c.want)
+	})
+}
+
+func TestSwitch_FailedStopOfDeadService(t *testing.T) {
+	type testCase struct {
+		state   state
+		failure string
+	}
+	fakehost.Each(t, map[string]testCase{
+		"upgrade":                      {failure: "stop failed"},
+		"rollback":                     {state: state{Kept: newImage}},
+		"after an interrupted restart": {state: state{Intent: &intent{From: oldImage, To: oldImage}}},
+	}, func(h *fakehost.Host, c testCase) {
+		fakeAdoption(h)
+		for _, dir := range []string{oldTree, newTree} {
+			editJSON(h, dir+".json", func(t *treeRecord) {
+				t.Manifest.Unit, t.Manifest.Commands = "", map[manifest.Command]string{manifest.Stop: "false", manifest.Healthy: "false"}
+			})
+		}
+		editJSON(h, fakeApp.file(adoptionFile), func(a *adoption) { a.Unit = "" })
+		putJSON(h, fakeApp.file(stateFile), c.state)
+		h.Says(must(wholeHost.Switch(h.Context(), "app", newImage)).Failure, c.failure)
+	})
+}
+
+func TestAwaitSwitch_HoldsLock(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		fakeAdoption(h)
+		_, v, unlock, err := fakeApp.awaitSwitch(h.Context())
+		h.Check(err)
+		defer unlock()
+		_, err = fakeApp.lockSwitch(h.Context(), 0)
+		h.Fails(err, "is being switched")
+		fakehost.Equal(h, switchLimit(v.current) > 8*v.current.Manifest.Timeout, true)
+	})
+}
+
+func TestWatchRestart_OnlyPlainRestartWithoutUnit(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		fakeAdoption(h)
+		h.Process(fakehost.Process{Exe: oldTree + program}) // it never ends
+		same := treeRecord{Image: oldImage}
+		for i, w := range []switcher{{to: same}, {to: same, mayBeDown: true}, {to: treeRecord{Image: newImage}}, {to: treeRecord{Image: oldImage, Manifest: manifest.Service{Unit: appUnit}}}} {
+			w.service, w.from = fakeApp, same
+			fakehost.Equal(h, w.watchRestart()(), i > 0)
+		}
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"net"
 	"os"
 	"strings"
 	"sync"
@@ -53,4 +54,14 @@ func TestServer_RequestLimits(t *testing.T) {
 	f.wantRefusal(f.call(q), model.Malformed, "2 services")
 	q.Operation = host.OpReboot
 	f.wantRefusal(f.call(q), model.Malformed, "2 services")
+}
+
+func TestServe_CancelsCommandOfLostCaller(t *testing.T) {
+	f := start(t, true, os.Geteuid())
+	f.write(f.root+"/etc/theseus/services/db.yaml", "start: exit\nstop: exit\nhealthy: sleep 600\nprobe-timeout: 5m\n")
+	q := request(host.OpProbe)
+	q.Services = []string{"db"}
+	conn := f.send(must(json.Marshal(q)))
+	f.check(conn.(*net.UnixConn).CloseWrite())
+	f.wantRefusal(f.receive(conn), "", "canceled")
 }

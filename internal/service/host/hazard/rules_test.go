@@ -5,7 +5,9 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -189,5 +191,46 @@ func TestList_CountsTheRest(t *testing.T) {
 		if got := List([]string{"a", "b"}, limit); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+}
+
+func TestRefusal_AdvisesMoveOfOutermostFinding(t *testing.T) {
+	inner := finding{path: "/a/b/c"}
+	for _, c := range []struct {
+		found []finding
+		want  string
+	}{
+		{[]finding{inner, {path: "/a/b"}}, "/a/b"},
+		{[]finding{inner, {path: "/a/b", shallow: true}, {path: "/a/d"}, {path: "/a"}}, "/a/b/c"},
+		{[]finding{{path: "/a"}}, ""},
+		{[]finding{{path: "/a/b", shallow: true}}, ""},
+	} {
+		_, advice, _ := strings.Cut(Service{}.refusal(place{path: "/a"}, c.found).Error(), ", move ")
+		if got, _, _ := strings.Cut(advice, " "); got != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}
+
+func TestInUnit_EntriesOfDirectoryMayMove(t *testing.T) {
+	for _, c := range []struct {
+		setting, path string
+		shallow       bool
+	}{{"WorkingDirectory", "/none/a", true}, {"ReadWritePaths", "/none", true}, {"ReadWritePaths", "/none/a", false}} {
+		s := Service{Trees: "/trees", Unit: Unit{Settings: map[string][]string{c.setting: {c.path}}}}
+		if got := s.inUnit(place{path: "/none", real: "/none"}); len(got) != 1 || got[0].shallow != c.shallow {
+			t.Errorf("%+v: got %+v", c, got)
+		}
+	}
+}
+
+func TestSpecial_MountPoint(t *testing.T) {
+	info, err := os.Stat("/proc")
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := special(place{path: "/proc", real: "/proc", order: []string{"/proc"}, files: map[string]fs.FileInfo{"/proc": info}})
+	if !slices.Equal(got, []finding{{path: "/proc", why: "is a mount point", shallow: true}}) {
+		t.Errorf("got %+v", got)
 	}
 }
