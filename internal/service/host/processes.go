@@ -2,7 +2,6 @@ package host
 
 import (
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/service/host/proc"
@@ -25,7 +24,7 @@ func (s service) treeFinder() func(file string) string {
 func (s service) treesInUse() (images []string) {
 	treeOf := s.treeFinder()
 	for _, pid := range proc.All() {
-		if image := treeOf(proc.Executable(pid).Path); image != "" && !slices.Contains(images, image) {
+		if image := treeOf(proc.Executable(pid).Path); image != "" {
 			images = append(images, image)
 		}
 	}
