@@ -46,6 +46,7 @@ func TestAdoptAgain_AmendsKeptTree(t *testing.T) {
 	fakehost.Each(t, map[string]testCase{
 		"its changes stay visible":  {file: newTree + library + "/new", changes: 1},
 		"it gets the new path":      {paths: []string{tool}, file: newTree + library + "/new"},
+		"it gets several paths":     {paths: []string{"/usr/bin/absent", "/usr/bin/second", tool}, file: "/usr/bin/second*"},
 		"it gets the new neighbour": {},
 	}, func(h *fakehost.Host, c testCase) {
 		fakeAdoption(h)
@@ -57,6 +58,7 @@ func TestAdoptAgain_AmendsKeptTree(t *testing.T) {
 		fakehost.Equal(h, done.Image+done.Version, oldImage+"1.0.5")
 		h.Says(fmt.Sprint(done.Notes), "no keys were pinned")
 		fakehost.Equal(h, len(must(tree.Changes(newTree, fakeApp.index(newImage)))), c.changes)
+		fakehost.Equal(h, isLink(oldTree+tool), c.paths == nil)
 		fakehost.Equal(h, h.Read(newTree+tool) == "tool", c.changes == 0)
 		fakehost.Equal(h, h.Calls() == "check", c.paths != nil)
 		fakehost.Equal(h, exists(fakeApp.file(keyListsFile)), true) // revocations stay in force
@@ -130,5 +132,13 @@ func TestRecordPackaged_NotFilesOfTheHost(t *testing.T) {
 			h.Check(adopter{service: fakeApp}.recordPackaged(must(fakeApp.tree(image))))
 			fakehost.Equal(h, must(fakeApp.packagedPaths(adoption{}))[program], i == 1)
 		}
+	})
+}
+
+func TestAdoptAgain_KeepsVersionOfPackage(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		fakeAdoption(h)
+		h.Check(fakeApp.setCurrent(newImage))
+		fakehost.Equal(h, must(fakePlan().Adopt(h.Context())).Version, "1.0.1") // running-version prints 1.0.0
 	})
 }

@@ -2,6 +2,7 @@ package host
 
 import (
 	"cmp"
+	"fmt"
 	"testing"
 
 	"github.com/theseusd/theseus/internal/service/host/internal/fakehost"
@@ -60,5 +61,18 @@ func TestPresent_UnitOrFiles(t *testing.T) {
 		h.Unit(appUnit, c.props)
 		h.Files(c.files...)
 		h.Says(wholeHost.Present(h.Context(), c.at), c.want)
+	})
+}
+
+func TestInspect_CommandsOfUnit(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		fakeRegistration(h, "app", "drain: gone", "needs: [db]")
+		wantFindings(h, must(wholeHost.Inspect(h.Context(), "app", fakeApp.registeredImage())).Findings, "drain calls gone")
+		h.Says(fmt.Sprint(must(TestService(h.Context(), "", "n1", "app")).Warnings), "calls gone...needs db")
+		h.Unit(appUnit, fakehost.Props{"User": "nobody"})
+		_, user, err := describeUnit(h.Context(), appUnit)
+		h.Check(err)
+		fakehost.Equal(h, user, "nobody")
+		fakehost.Equal(h, must(fakeApp.view()).RunAs, "") // the unit's user, not the manifest's owner
 	})
 }

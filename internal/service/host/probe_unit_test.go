@@ -58,6 +58,8 @@ func TestProof_Processes(t *testing.T) {
 		"mapped file":                       {processes: []fakehost.Process{{Maps: newTree + library + "/a.so"}}},
 		"data file":                         {processes: []fakehost.Process{{Writes: newTree + library + "/data"}}, unproven: "runs none"},
 		"copy as a further argument":        {processes: []fakehost.Process{{Exe: python, Args: program + " /opt/main.py"}}},
+		"copy of the script":                {processes: []fakehost.Process{{Exe: python, Cwd: newTree + library, Args: "/opt/main.py"}}, unproven: "was started with /opt/main.py"},
+		"parent only as an argument":        {processes: []fakehost.Process{{Exe: python, Args: "/usr/lib"}}, unproven: "runs none"},
 		"adopted image":                     {image: library + "/image.tar"},
 		"other image":                       {image: "/image.tar", unproven: "has no process"},
 	}, func(h *fakehost.Host, c testCase) {
