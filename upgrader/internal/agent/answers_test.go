@@ -39,3 +39,24 @@ func TestVerdict_NoGraceWithoutRestart(t *testing.T) {
 		"one is starting":      {all(sick("db"), func(r *rig) { r.services[0].Timeout = time.Minute }), "n2 after 5s"},
 	})
 }
+
+func TestHostCheck_AsksOnlyUsableHost(t *testing.T) {
+	checkCases(t, fails("safe-to-stop"), func(r *rig) (names string) {
+		for _, f := range r.askHostCheck(r.ctx, r.Self, model.HostRun{}, r.surveyAll(r.ctx, r.members)) {
+			names += f.Name
+		}
+		return names
+	}, cases{"usable": {asIs, "safe-to-stop"}, "no helper": {breaks(pathHostCheck), "helper"}, "an unhealthy peer": {peerSick, ""}})
+}
+
+func TestPlanHosts_AsksForRanks(t *testing.T) {
+	ranked := func(r *rig) { r.Self.Services[0].Commands = []string{"rank"} }
+	checkCases(t, all(patches, func(r *rig) { r.up.Members = r.up.Members[:1] }), func(r *rig) string {
+		plan := r.PlanHosts(r.ctx, r.turn.Picture)
+		return fmt.Sprint(r.calls, len(plan.Hosts))
+	}, cases{
+		"no rank command": {asIs, "[/host/plan] 1"},
+		"a rank command":  {ranked, "[/host/plan /host/ranks] 1"},
+		"the plan fails":  {all(ranked, breaks(pathHostPlan)), "[/host/plan] 0"},
+	})
+}

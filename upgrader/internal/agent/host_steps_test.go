@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/host"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
 func rebootNeed(need model.Need) edit {
@@ -122,4 +124,28 @@ func TestWatchHost_RefreshesEnabledHost(t *testing.T) {
 		"disabled":       {disabled, "0 calls, status=false"},
 		"disabled later": {func(r *rig) { time.AfterFunc(10*time.Second, func() { disabled(r) }) }, "2 calls, status=false"},
 	})
+}
+
+func TestHostInstall_RepeatsGateWhileLocked(t *testing.T) {
+	locked := func(r *rig) { r.needs.Locked, r.needs.Restart = "held by process 7", []string{"db"} }
+	checkCases(t, all(patches, locked), func(r *rig) string { return r.result(cmp.Or(r.hostTurn.look(r.ctx), r.hostTurn.install(r.ctx))) }, cases{
+		"the lock is released": {after(time.Second, func(r *rig) { r.needs.Locked = "" }), "stop db, ok"},
+		"another host fails":   {after(time.Second, peerSick), "stop db, start db, failure"},
+	})
+}
+
+func TestSuspects_MatchByNameAndVersion(t *testing.T) {
+	libc, ssl := model.PackageChange{Name: "libc6", To: "2"}, model.PackageChange{Name: "libssl3", To: "2"}
+	p := ledger.Picture{Upgrade: &model.Upgrade{}, Members: map[string]model.Member{"n1": {Services: []model.Instance{{Healthy: false}}}}}
+	for name, c := range map[string]struct {
+		changes []model.PackageChange
+		want    int
+	}{
+		"another package of that version": {[]model.PackageChange{ssl}, 0},
+		"another package is no cure":      {[]model.PackageChange{libc, {Name: "libssl3", To: "3"}}, 1},
+	} {
+		if got := (suspects{"n1": {libc}}).findings(p, c.changes); len(got) != c.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
 }

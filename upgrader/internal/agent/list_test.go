@@ -49,7 +49,7 @@ func TestInstances_KeptAfterRestartUntilProbed(t *testing.T) {
 func TestHazards_OnlyHardUnitFindings(t *testing.T) {
 	inWorld(t, 2, func(w *world) {
 		w.host("n2").inspection.Findings = []model.Finding{
-			{Name: "unit", Severity: model.Hard, What: "masked"}, {Name: "unit", Severity: model.Soft}, {Name: "env", Severity: model.Hard}}
+			{Name: "unit", Severity: model.Hard, What: "masked"}, {Name: "unit", Severity: model.Soft, What: "slow"}, {Name: "env", Severity: model.Hard, What: "unset"}}
 		expect(w, "hazards", fmt.Sprint(w.host("n1").current.agent.Hazards(w.t.Context(), w.picture.Members, "db")), "[n2: db: masked]")
 	})
 }

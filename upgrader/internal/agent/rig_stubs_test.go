@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/service/host/system"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -94,6 +95,10 @@ func (s stubSystem) Stop(_ context.Context, service string) (host.Result, error)
 	return result, err
 }
 
+func (s stubSystem) Patch(context.Context, string) (system.Progress, error) {
+	return system.Progress{Waits: s.r.needs.Locked, Done: s.r.needs.Locked == ""}, nil
+}
+
 func (s stubSystem) Reboot(context.Context, string) (host.Result, error) {
 	s.r.needs.Boot.ID = "second"
 	return s.r.call("reboot")
@@ -118,8 +123,11 @@ func (c stubCluster) Propose(_ context.Context, command fsm.Command) (fsm.Answer
 }
 
 func (c stubCluster) Call(_ context.Context, id, path string, _, out any) error {
-	if path == pathOnce {
+	switch path {
+	case pathOnce:
 		return resultError(c.r.call("once on " + id))
+	case pathHostCheck, pathHostPlan, pathRanks:
+		return resultError(c.r.call(path))
 	}
 	defer c.r.lock()()
 	if answer, is := out.(*probeAnswer); is {
