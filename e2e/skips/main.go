@@ -42,13 +42,18 @@ func main() {
 	}
 }
 
-// runner runs a group and writes its output to out.
-type runner func(group string, out io.Writer) error
+// runner runs a group and writes its output to out. It returns the user and system time of the group's
+// processes, except those that outlived their parents.
+type runner func(group string, out io.Writer) (cpu time.Duration, err error)
 
-func makeTarget(group string, out io.Writer) error {
+func makeTarget(group string, out io.Writer) (time.Duration, error) {
 	cmd := exec.Command("make", "--silent", "--no-print-directory", group)
 	cmd.Stdout, cmd.Stderr = out, out
-	return cmd.Run()
+	err := cmd.Run()
+	if cmd.ProcessState == nil { // make did not start
+		return 0, err
+	}
+	return cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), err
 }
 
 // result is the outcome of one group.
@@ -56,6 +61,7 @@ type result struct {
 	judge
 	group string
 	took  time.Duration
+	cpu   time.Duration
 	err   error
 }
 
@@ -84,7 +90,9 @@ func judgeGroup(group string, allowed []string, runGroup runner, w io.Writer) re
 	in, out := io.Pipe()
 	exit := make(chan error, 1)
 	go func() {
-		exit <- runGroup(group, out)
+		cpu, err := runGroup(group, out)
+		r.cpu = cpu.Round(time.Second)
+		exit <- err
 		out.Close()
 	}()
 	err := r.read(in)
@@ -114,7 +122,7 @@ func summarize(results []result, w io.Writer) error {
 		if r.events > 0 {
 			tests = fmt.Sprintf(", %d tests passed", r.passed)
 		}
-		fmt.Fprintf(w, "%-4s  %s: %s%s\n", status, r.group, r.took, tests)
+		fmt.Fprintf(w, "%-4s  %s: %s, %s of CPU%s\n", status, r.group, r.took, r.cpu, tests)
 	}
 	return errors.Join(errs...)
 }

@@ -5,16 +5,17 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"time"
 )
 
 const passed = `{"Action":"pass","Package":"p","Test":"TestA"}
 `
 
-// runOneGroup runs one group that prints events and exits with 0.
+// runOneGroup runs one group that prints events, uses 90 s of CPU and exits with 0.
 func runOneGroup(events string, list []byte, w io.Writer) error {
-	return run([]string{"unit"}, list, func(_ string, out io.Writer) error {
+	return run([]string{"unit"}, list, func(_ string, out io.Writer) (time.Duration, error) {
 		_, err := io.WriteString(out, events)
-		return err
+		return 90 * time.Second, err
 	}, w)
 }
 
@@ -25,11 +26,11 @@ func TestRun_ListsFailuresOfAllGroups(t *testing.T) {
 		"good": passed,
 		"e2e":  passed + `{"Action":"fail","Package":"e","Test":"TestC"}`,
 	}
-	err := run([]string{"lint,unit,good", "e2e"}, nil, func(group string, out io.Writer) error {
+	err := run([]string{"lint,unit,good", "e2e"}, nil, func(group string, out io.Writer) (time.Duration, error) {
 		if _, err := io.WriteString(out, output[group]); err != nil || group == "good" {
-			return err
+			return 0, err
 		}
-		return errors.New("exit status 2")
+		return 0, errors.New("exit status 2")
 	}, t.Output())
 	want := "lint: exit status 2\n  a.go:1:1: unused function\nunit: p TestB failed\ne2e: e TestC failed"
 	if err == nil || err.Error() != want {
@@ -77,6 +78,14 @@ func TestRun_RepeatsFailureMessages(t *testing.T) {
 {"Action":"fail","Package":"p","Test":"TestB"}`, nil, t.Output())
 	if want := "unit: p TestB failed\n  b_test.go:7: it broke\n    in this way\nno test passed"; err == nil || err.Error() != want {
 		t.Errorf("got %v, want %q", err, want)
+	}
+}
+
+func TestRun_ShowsCPUTime(t *testing.T) {
+	var out strings.Builder
+	runOneGroup(passed, nil, &out)
+	if want := ", 1m30s of CPU, 1 tests passed\n"; !strings.HasSuffix(out.String(), want) {
+		t.Errorf("got %q, want it to end with %q", out.String(), want)
 	}
 }
 
