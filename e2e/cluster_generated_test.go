@@ -22,7 +22,7 @@ func buildGeneratedClient(t *testing.T) string {
 	client, overlay, program := filepath.Join(tmp, "client.go"), filepath.Join(tmp, "overlay.json"), filepath.Join(tmp, "generatedclient")
 	must[string](t)(lab.Output(t.Context(), source, nil, "go", "run", generator, "-config", "config.yaml", "-o", client, "../../../api/openapi.yaml"))
 	check(t, os.WriteFile(overlay, fmt.Appendf(nil, `{"Replace": {%q: %q}}`, filepath.Join(source, "client.go"), client), 0o644))
-	must[string](t)(lab.Output(t.Context(), source, nil, "go", "build", "-overlay", overlay, "-o", program, "."))
+	must[string](t)(lab.Output(t.Context(), source, nil, "go", "build", "-ldflags=-s -w", "-overlay", overlay, "-o", program, "."))
 	return program
 }
 

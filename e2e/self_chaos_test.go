@@ -23,7 +23,7 @@ func TestChaos_Sample(t *testing.T) {
 	t.Parallel()
 	seed := cmp.Or(os.Getenv("SEED"), chaosSeed)
 	program := filepath.Join(t.TempDir(), "chaos")
-	must[string](t)(lab.Output(t.Context(), builder.Root(), os.Environ(), "go", "build", "-o", program, "./e2e/chaos"))
+	must[string](t)(lab.Output(t.Context(), builder.Root(), os.Environ(), "go", "build", "-ldflags=-s -w", "-o", program, "./e2e/chaos"))
 	cmd := exec.CommandContext(t.Context(), program, "-seed", seed, "-runs", fmt.Sprint(chaosRuns), "-skip", "host")
 	cmd.Dir = builder.Root()
 	var printed bytes.Buffer

@@ -70,7 +70,7 @@ func shippedFile(t *testing.T, path string) string {
 func startNginx(o operator) nginxHost {
 	t := o.t
 	member := must[string](t)(builder.Once("servicecall", func(path string) error {
-		_, err := lab.Output(testContext(t), builder.Root(), nil, "go", "build", "-o", path, "./e2e/testdata/servicecall")
+		_, err := lab.Output(testContext(t), builder.Root(), nil, "go", "build", "-ldflags=-s -w", "-o", path, "./e2e/testdata/servicecall")
 		return err
 	}))
 	check(t, os.Chmod(o.dir, 0o755))

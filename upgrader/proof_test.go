@@ -215,7 +215,7 @@ func (c *fleet) look(id string) ledger.Picture {
 func daemon(t *testing.T, dir, fault string) string {
 	t.Helper()
 	path, tags := filepath.Join(dir, "theseusd-"+fault), ""
-	flags := "-X main.versionStamp=" + buildstamp.Text("theseusd", "1.0.0")
+	flags := "-s -w -X main.versionStamp=" + buildstamp.Text("theseusd", "1.0.0")
 	if fault != "" {
 		tags, flags = "fault", flags+" -X github.com/theseusd/theseus/internal/fault.kind="+fault
 	}

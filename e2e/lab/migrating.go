@@ -45,7 +45,7 @@ func (b *Builder) Migrating(ctx context.Context, cli string, build Build, key st
 // migration builds the test migration and returns its path.
 func (b *Builder) migration(ctx context.Context) (path string, err error) {
 	return b.Once("migration", func(path string) error {
-		_, err := Output(ctx, b.root, append(os.Environ(), "CGO_ENABLED=0"), "go", "build", "-trimpath", "-o", path, "./e2e/migration")
+		_, err := Output(ctx, b.root, append(os.Environ(), "CGO_ENABLED=0"), "go", "build", "-trimpath", "-ldflags=-s -w", "-o", path, "./e2e/migration")
 		return err
 	})
 }

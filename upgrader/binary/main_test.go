@@ -29,8 +29,8 @@ func TestMain(m *testing.M) {
 	after, err := localrun.StartReaper("theseus-binary-")
 	if err == nil {
 		out := filepath.Join(after.Dir, "daemon")
-		cmd := exec.Command("go", "build", "-tags", "fault", "-o", out, "./testdata/daemon")
-		cmd.Stderr = os.Stderr
+		cmd := exec.Command("go", "build", "-tags", "fault", "-ldflags=-s -w", "-o", out, "./testdata/daemon")
+		cmd.Env, cmd.Stderr = append(os.Environ(), "CGO_ENABLED=0"), os.Stderr
 		if err = cmd.Run(); err == nil {
 			built, err = os.ReadFile(out)
 		}
