@@ -39,7 +39,7 @@ tags    := $(subst $(space),$(comma),$(strip $(subst $(comma), ,$(TAGS)) $(if $(
 ldflags  = -ldflags './cmd/$(1)=-s -w -X main.versionStamp=theseus-version:$(1)=$(VERSION);$(FAULT:%= -X github.com/theseusd/theseus/internal/fault.kind=%)'
 
 .PHONY: build release publish deb rpm demo try screenshots test quick unit race e2e thorough chaos fuzz bench bench-scale lint clean packages machines
-.PHONY: unit-race unit-plain unit-era unit-sweeps e2e-tests thorough-sweeps thorough-simulations thorough-trees thorough-power thorough-e2e
+.PHONY: unit-race unit-plain unit-era unit-sweeps unit-crashes e2e-tests thorough-sweeps thorough-simulations thorough-trees thorough-power thorough-e2e
 
 build:
 ifneq ($(FAULT),)
@@ -111,7 +111,7 @@ try:
 # Runs every group to its end and prints one summary. A group is a target; groups joined by commas
 # run in turn, and the lists at the same time. A skipped test fails unless e2e/skips.txt gives a reason.
 run-groups   = $(GO) run ./e2e/skips e2e/skips.txt
-plain-groups = unit-plain,unit-era,unit-sweeps
+plain-groups = unit-plain,unit-era,unit-sweeps,unit-crashes
 
 # The members of the end-to-end tests would starve the tests under the race detector.
 test:
@@ -123,6 +123,14 @@ unit:
 e2e:
 	@$(run-groups) e2e-tests
 
+# Compiling is the largest cost of a first run. It takes half the time without inlining, without debug
+# information and with fewer garbage collections. The packages that compute the most keep inlining.
+# Builds inside the tests inherit these flags; thorough, chaos and bench use those of a release.
+inlined = std golang.org/x/crypto/... github.com/klauspost/compress/...
+checks  = test unit e2e quick lint unit-race unit-plain unit-era unit-sweeps unit-crashes e2e-tests
+$(checks): export GOFLAGS += '-gcflags=all=-dwarf=false -l' $(inlined:%=-gcflags=%=-dwarf=false)
+$(checks): export GOGC = 400
+
 # The default timeout of ten minutes is too short on a busy machine. lint and quick already run vet.
 limit := -timeout=60m -vet=off
 
@@ -133,32 +141,44 @@ quick:
 	$(GO) test $(limit) -short $$($(GO) list ./... | grep -v /e2e)
 
 # Tests that are too slow for the race detector, or need a build with crash points, are in their
-# own files and run without it; see CONTRIBUTING.md.
-apart = grep -rlE --include='*_test.go' --exclude-dir=.build '^//go:build (!race|fault)' .
+# own files and run without it; see CONTRIBUTING.md. The argument is the files' build constraint.
+apart = grep -rlE --include='*_test.go' --exclude-dir=.build '^//go:build ($(1))' .
 names = $(apart) | xargs sed -n 's/^func \(Test[A-Za-z0-9_]*\)(t .*/\1/p' | paste -sd '|'
-homes = $(apart) | xargs -n 1 dirname | sort -u
+only  = -run "^($$($(names)))$$" $$($(apart) | $(directories))
+directories = sed 's,/[^/]*$$,,' | sort -u
 
-# Only the daemon's packages are tested with the race detector, which is five times slower.
-# `make race` covers all packages.
-single = /(e2e|cmd/theseus|examples|internal/kv|model|service/pack|service/recipes)(/|$$)
-daemon = $(GO) list ./... | grep -vE '$(single)'
+# The race detector is five times slower, so it tests only those packages of the daemon whose code or
+# tests are concurrent, or have sweeps to leave out. `make race` covers all packages.
+concurrent = ^\s*go |\.Go\(|[/"]sync[/"]|\bchan\b|AfterFunc|synctest|httptest\.New.*Server|^//go:build .*!race
+single     = /(e2e|cmd/theseus|examples|internal/kv|model|service/pack|service/recipes)(/|$$)
+sources    = --include='*.go' --exclude-dir=.build --exclude-dir=testdata
+tested     = $(shell grep -rlE $(sources) --exclude-dir=e2e '^func (Test|Fuzz|Example)' . | $(directories))
+raced      = $(filter $(tested),$(shell grep -rlE $(sources) '$(concurrent)' . | $(directories) | grep -vE '$(single)'))
+
+# These packages only compute, and the race detector would slow them down the most.
+arithmetic = $(addprefix crypto/internal/fips140/,bigmod edwards25519/field mlkem) golang.org/x/crypto/argon2 compress/flate
 
 # GORACE keeps each child process from sleeping a second at exit. The packages that wait the most
 # start first, so that the others can use the CPUs meanwhile.
 unit-race:
-	CGO_ENABLED=1 GORACE=atexit_sleep_ms=20 $(GO) test $(limit) -p 4 -race -json ./upgrader/binary ./cluster $$($(daemon))
+	CGO_ENABLED=1 GORACE=atexit_sleep_ms=20 $(GO) test $(limit) -p 4 -race $(arithmetic:%=-gcflags='%=-dwarf=false -race=false') \
+		-json ./upgrader/binary ./cluster $(raced)
 
 unit-plain:
-	$(GO) test $(limit) -json $$($(GO) list ./... | grep -E '$(single)' | grep -v /e2e)
+	$(GO) test $(limit) -json $(filter-out $(raced),$(tested))
 
 unit-era:
-	$(GO) test $(limit) -tags era -run Conversion -json ./store/fsm
+	$(GO) test $(limit) -tags fault,era -run Conversion -json ./store/fsm
 
-# The number of random cases per property.
-unit-sweeps:     cases = 25
-thorough-sweeps: cases = 500
-unit-sweeps thorough-sweeps:
-	RAPID_CHECKS=$(cases) $(GO) test $(limit) -tags fault -run "^($$($(names)))$$" -json $$($(homes))
+# RAPID_CHECKS is the number of random cases per property.
+unit-sweeps:
+	RAPID_CHECKS=25 $(GO) test $(limit) -json $(call only,!race)
+
+unit-crashes:
+	$(GO) test $(limit) -tags fault -json $(call only,fault)
+
+thorough-sweeps:
+	RAPID_CHECKS=500 $(GO) test $(limit) -tags fault -json $(call only,!race|fault)
 
 # Most end-to-end tests wait more than they compute.
 e2e-tests: packages
@@ -218,7 +238,7 @@ bench-scale:
 	$(GO) run ./e2e/bench scale fleet
 
 # The packages that have files for builds with these tags.
-tagged = grep -rlE --include='*.go' --exclude-dir=.build '^//go:build .*(era|fault|thorough)' . | xargs -n 1 dirname | sort -u
+tagged = grep -rlE --include='*.go' --exclude-dir=.build '^//go:build .*(era|fault|thorough)' . | $(directories)
 
 APIDIFF ?= $(GO) run golang.org/x/exp/cmd/apidiff@v0.0.0-20261211212107-2c960c75c82f
 lint:

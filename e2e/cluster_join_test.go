@@ -19,7 +19,7 @@ func TestJoin_KilledDuringSnapshot(t *testing.T) {
 	c := newCluster(t, func(p *lab.Plan) { p.Bin, p.TrustedKey = binaries(t, crash100), "" })
 	ctx := testContext(t)
 	big := filepath.Join(t.TempDir(), "big.zip")
-	check(t, lab.Enlarge(unsigned(t, crash110), big, fillSize))
+	check(t, lab.Enlarge(unsigned(t, v110), big, fillSize))
 	check(t, c.Staged(ctx, c.Members[0], big))
 	want := archives(t, c.Members[0])
 	for i, k := range joinKills(t) {

@@ -112,11 +112,11 @@ func TestDocs_CommandsWork(t *testing.T) {
 	}
 }
 
-// goCaches returns the variables that locate Go's caches under another HOME, to avoid downloading and
-// compiling again.
+// goCaches returns the variables that locate Go's caches under another HOME, and the flags that filled them,
+// to avoid downloading and compiling again.
 func goCaches(t *testing.T) (env []string) {
 	t.Helper()
-	for _, name := range []string{"GOCACHE", "GOMODCACHE"} {
+	for _, name := range []string{"GOCACHE", "GOMODCACHE", "GOFLAGS"} {
 		path := must[string](t)(lab.Output(testContext(t), "", nil, "go", "env", name))
 		env = append(env, name+"="+strings.TrimSpace(path))
 	}

@@ -16,11 +16,8 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// Builds with crash points.
-var (
-	crash100 = lab.Build{Version: "1.0.0", Tags: "fault"}
-	crash110 = lab.Build{Version: "1.1.0", Tags: "fault,era"}
-)
+// crash100 is 1.0.0 with crash points.
+var crash100 = lab.Build{Version: "1.0.0", Tags: "fault"}
 
 // kill describes a crash before or after a crash point's effect, on the initial leader or a follower.
 type kill struct {
@@ -124,9 +121,9 @@ func killedOnce(t *testing.T, k kill, pick crashRoles) (died bool) {
 	}
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	survivors := slices.DeleteFunc(slices.Clone(c.Members), func(m *lab.Member) bool { return m == victim })
-	archive(t, crash110) // build it before the load starts
+	archive(t, v110) // build it before the load starts
 	load := must[*lab.Load](t)(c.StartLoad(ctx, loadPace))
-	check(t, c.Staged(ctx, survivors[pick.follower], archive(t, crash110)))
+	check(t, c.Staged(ctx, survivors[pick.follower], archive(t, v110)))
 	check(t, os.Mkdir(filepath.Dir(crashMarker(victim)), 0o755))
 	watch := c.Watch(ctx)
 	revived := revive(ctx, c, victim, survivors)
@@ -147,7 +144,7 @@ func killedOnce(t *testing.T, k kill, pick crashRoles) (died bool) {
 	if err := load.Lost(ctx, survivors[0]); err != nil {
 		t.Error(err)
 	}
-	runs(t, c, before, crash110, anyPID)
+	runs(t, c, before, v110, anyPID)
 	return died
 }
 

@@ -13,7 +13,7 @@ import (
 )
 
 // v120 follows 1.1.0 and can read its data.
-var v120 = lab.Build{Version: "1.2.0", Tags: "era"}
+var v120 = lab.Build{Version: "1.2.0", Tags: v110.Tags}
 
 func TestLateMember_CatchesUp(t *testing.T) {
 	t.Parallel()

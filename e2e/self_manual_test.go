@@ -136,7 +136,8 @@ func TestManualUpgrade_ReplacedBinary(t *testing.T) {
 	check(t, m.Stop(ctx))
 	swap(t, m, v100)
 	refuses(t, m, "the state is newer than this binary", "replace it with theseusd 1.1.0")
-	swap(t, m, crash110)
+	swap(t, m, v110)
+	must[string](t)(lab.Output(ctx, "", nil, "truncate", "--size=+1", m.Binary())) // another binary of the same version
 	serves(t, m)
 	awaitInfoErrors(t, c, m, "n1: runs 1.1.0 (sha256:", "`theseus system upgrade unstage`", "the same build of 1.1.0", "`theseus system upgrade FILE`")
 	must[string](t)(c.CLI(ctx, m, "system", "upgrade", "unstage"))

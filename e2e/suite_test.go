@@ -20,10 +20,10 @@ import (
 const testTimeout = 20 * time.Minute
 
 // The two versions that most tests upgrade between. Compared with 1.0.0, 1.1.0 has one more command and one
-// more record field.
+// more record field. It also has crash points, because each further set of tags takes a minute to compile.
 var (
 	v100 = lab.Build{Version: "1.0.0"}
-	v110 = lab.Build{Version: "1.1.0", Tags: "era"}
+	v110 = lab.Build{Version: "1.1.0", Tags: "fault,era"}
 )
 
 // quick is the body of a run request with a probation of one second.
