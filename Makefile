@@ -13,7 +13,7 @@
 # make mutants      [ONLY=regexp of paths] [SURVIVORS=1] [WORKERS=n]: changes one operator at a time, and checks that a test fails
 # make bench        benchmarks, each beside a baseline from the same run
 # make bench-scale  how costs grow with the number of members
-# make lint         gofmt, vet, staticcheck, and apidiff against each release
+# make lint         gofmt, vet, staticcheck, and apidiff against the oldest and the newest release
 
 VERSION ?= 0.0.0-dev
 BIN     ?= .build/bin
@@ -39,7 +39,7 @@ tags    := $(subst $(space),$(comma),$(strip $(subst $(comma), ,$(TAGS)) $(if $(
 ldflags  = -ldflags './cmd/$(1)=-s -w -X main.versionStamp=theseus-version:$(1)=$(VERSION);$(FAULT:%= -X github.com/theseusd/theseus/internal/fault.kind=%)'
 
 .PHONY: build release publish deb rpm demo try screenshots test quick unit race e2e thorough chaos fuzz bench bench-scale lint clean packages machines
-.PHONY: unit-race unit-plain unit-era unit-sweeps unit-crashes e2e-tests thorough-sweeps thorough-simulations thorough-trees thorough-power thorough-e2e
+.PHONY: unit-race unit-plain unit-era unit-sweeps unit-crashes e2e-tests thorough-api thorough-sweeps thorough-simulations thorough-trees thorough-power thorough-e2e
 
 build:
 ifneq ($(FAULT),)
@@ -191,7 +191,10 @@ race:
 # Not part of test: all end-to-end tests at full size, simulated rollouts of up to a thousand
 # members, and power cuts, which need /dev/fuse.
 thorough:
-	@$(run-groups) thorough-sweeps,thorough-simulations,thorough-trees,thorough-power,thorough-e2e
+	@$(run-groups) thorough-api,thorough-sweeps,thorough-simulations,thorough-trees,thorough-power,thorough-e2e
+
+thorough-api:
+	$(GO) run ./e2e/released/apicheck -all $(APIDIFF)
 
 thorough-simulations:
 	$(GO) test $(limit) -tags thorough -run 'TestSim_LargeCluster|TestSim_RollbackAtManySizes|TestWaves_Thousand' -json ./upgrader ./upgrader/rollout

@@ -4,6 +4,6 @@ package e2e
 
 import "github.com/theseusd/theseus/e2e/released"
 
-var levelsBetween []released.Release
+var testedReleases = released.OldestAndNewest()
 
 const scenarioShuffles = 8

@@ -24,11 +24,11 @@ var (
 	nextBuild = lab.Build{Version: "1.2.0"}
 )
 
-// forEachRelease runs a test for every released commit. `make thorough` adds the commits of
-// the protocol levels between them.
+// forEachRelease runs a test for the oldest and the newest release. `make thorough` adds the other
+// releases, and the commits of the protocol levels between them.
 func forEachRelease(t *testing.T, test func(*testing.T, released.Release)) {
 	t.Parallel()
-	for _, r := range slices.Concat(released.All, levelsBetween) {
+	for _, r := range testedReleases {
 		t.Run(r.Name(), func(t *testing.T) {
 			t.Parallel()
 			test(t, r)

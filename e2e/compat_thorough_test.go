@@ -2,7 +2,13 @@
 
 package e2e
 
-import "github.com/theseusd/theseus/e2e/released"
+import (
+	"slices"
+
+	"github.com/theseusd/theseus/e2e/released"
+)
+
+var testedReleases = slices.Concat(released.All, levelsBetween)
 
 // levelsBetween are commits of the protocol levels that a cluster may have passed through
 // between two releases.

@@ -21,3 +21,6 @@ var All = []Release{
 	{Commit: "f74bd0053afd91cb9cd4d3ad86020b9843946d56", Level: 6},
 	{Commit: "c29b97f2755298d978c563d949176bbb500e2531", Level: 7},
 }
+
+// OldestAndNewest returns the releases that `make test` compiles. `make thorough` compiles all.
+func OldestAndNewest() []Release { return []Release{All[0], All[len(All)-1]} }

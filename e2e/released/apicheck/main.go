@@ -1,13 +1,14 @@
-// Command apicheck runs apidiff between each release and the module in the current
-// directory. It fails if a promised Go name was removed or changed.
+// Command apicheck runs apidiff between the oldest and the newest release, or all of them, and
+// the module in the current directory. It fails if a promised Go name was removed or changed.
 //
-//	go run ./e2e/released/apicheck APIDIFF-COMMAND...
+//	go run ./e2e/released/apicheck [-all] APIDIFF-COMMAND...
 package main
 
 import (
 	"bytes"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -24,17 +25,23 @@ const module = "github.com/theseusd/theseus"
 const limit = 45 * time.Minute
 
 func main() {
-	if len(os.Args) < 2 {
-		fmt.Fprintln(os.Stderr, "usage: apicheck APIDIFF-COMMAND...")
+	all := flag.Bool("all", false, "compare with every release")
+	flag.Parse()
+	if flag.NArg() == 0 {
+		fmt.Fprintln(os.Stderr, "usage: apicheck [-all] APIDIFF-COMMAND...")
 		os.Exit(2)
 	}
-	if err := check(os.Args[1:]); err != nil {
+	releases := released.OldestAndNewest()
+	if *all {
+		releases = released.All
+	}
+	if err := check(flag.Args(), releases); err != nil {
 		fmt.Fprintln(os.Stderr, "apicheck:", err)
 		os.Exit(1)
 	}
 }
 
-func check(tool apidiff) error {
+func check(tool apidiff, releases []released.Release) error {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	tmp, err := os.MkdirTemp("", "apicheck-")
@@ -47,7 +54,7 @@ func check(tool apidiff) error {
 		return err
 	}
 	var failed []error
-	for _, r := range released.All {
+	for _, r := range releases {
 		report, err := tool.compare(ctx, r, filepath.Join(tmp, r.Name()), current)
 		if err != nil {
 			return err
