@@ -253,32 +253,20 @@ lint:
 
 # Programs that the end-to-end tests need, installed if missing.
 packages:
-	@command -v getcap >/dev/null && command -v setcap >/dev/null || $(call install,libcap2-bin)
-	@command -v curl >/dev/null || $(call install,curl)
-	@command -v minisign >/dev/null || $(call install,minisign)
-	@command -v openssl >/dev/null || $(call install,openssl)
-	@command -v ip >/dev/null || $(call install,iproute2)
-	@command -v chromium >/dev/null || $(call install,chromium)
-	@test -x /lib/systemd/systemd || $(call install,systemd)
-	@command -v mmdebstrap >/dev/null || $(call install,mmdebstrap)
+	@$(call provide,getcap=libcap2-bin setcap=libcap2-bin curl minisign openssl ip=iproute2 chromium /lib/systemd/systemd=systemd mmdebstrap etcdctl=etcd-client redis-check-rdb=redis-tools)
 	@command -v promtool >/dev/null || $(call extract,prometheus,usr/bin/promtool)
 	@command -v nginx >/dev/null || $(call extract,nginx,usr/sbin/nginx)
 	@command -v etcd >/dev/null || $(call extract,etcd-server,usr/bin/etcd)
-	@command -v etcdctl >/dev/null || $(call install,etcd-client)
-	@command -v redis-check-rdb >/dev/null || $(call install,redis-tools)
 	@test -d $(postgresql) || { $(call install,--no-upgrade postgresql-client-15 libxml2) && $(call unpack,postgresql-15,$(root) cp -R . $(postgresql)); }
 
 # Programs that only make thorough needs.
 machines:
-	@command -v runsv >/dev/null || $(call install,runit)
-	@command -v lintian >/dev/null || $(call install,lintian)
-	@command -v rpm >/dev/null || $(call install,rpm)
-	@command -v podman >/dev/null && command -v crun >/dev/null || $(call install,podman crun)
-	@command -v ansible-playbook >/dev/null || $(call install,ansible-core)
-	@command -v unzip >/dev/null || $(call install,unzip)
+	@$(call provide,runsv=runit lintian rpm podman crun ansible-playbook=ansible-core unzip)
 
 root    := $(shell test "$$(id -u)" = 0 || echo sudo -n)
 install = { $(root) apt-get update -qq && $(root) apt-get install -y -qq --no-install-recommends $(1); }
+# provide takes PROGRAM or PROGRAM=PACKAGE, and installs the missing ones together, because each call of apt takes seconds.
+provide = missing=$$(for p in $(1); do command -v $${p%=*} >/dev/null || echo $${p\#*=}; done); test -z "$$missing" || $(call install,$$missing)
 # For packages whose installation would start a server: unpack runs a command among the files of one, and extract takes one program.
 unpack  = { $(root) apt-get update -qq && at=$$(mktemp -d) && (cd $$at && apt-get download -qq -o APT::Sandbox::User=root $(1) && dpkg-deb --extract $(1)_*.deb files && \
 	cd files && $(2)); bad=$$?; rm -rf "$$at"; exit $$bad; }
