@@ -179,6 +179,7 @@ unit-crashes:
 
 thorough-sweeps:
 	RAPID_CHECKS=500 $(GO) test $(limit) -tags fault -json $(call only,!race|fault)
+	$(GO) test $(limit) -count=2 -run TestApply_RandomBodiesNeverFault -json ./store/fsm
 
 # Most end-to-end tests wait more than they compute.
 e2e-tests: packages

@@ -22,8 +22,8 @@ import (
 )
 
 // The leader tries a command before it proposes it, but the records may change before it is applied. So no
-// decodable command may cause a fault in any state. This test tries every type of command, with random
-// bodies, after each step of the scenario.
+// decodable command may cause a fault in any state. This test tries every type of command, with a random
+// body, after each step of the scenario. `make thorough` repeats it.
 func TestApply_RandomBodiesNeverFault(t *testing.T) {
 	cluster := model.Cluster{Version: "1.0.0", Level: fsm.Level}
 	scenario := replay.Scenario(cluster)
@@ -53,16 +53,14 @@ func TestApply_RandomBodiesNeverFault(t *testing.T) {
 			return err
 		})
 		for _, name := range names {
-			for range 3 {
-				data := fsm.New(name, f.body(bodies[name], given[name])).Encode()
-				if table.Gate(data, cluster) != nil {
-					continue
-				}
-				tried++
-				if err := fault(db, table, uint64(i+2), data); err != nil && !found[string(name)+err.Error()] {
-					found[string(name)+err.Error()] = true
-					t.Errorf("seed %d, after command %d: %.600s: %v", seed, i, data, err)
-				}
+			data := fsm.New(name, f.body(bodies[name], given[name])).Encode()
+			if table.Gate(data, cluster) != nil {
+				continue
+			}
+			tried++
+			if err := fault(db, table, uint64(i+2), data); err != nil && !found[string(name)+err.Error()] {
+				found[string(name)+err.Error()] = true
+				t.Errorf("seed %d, after command %d: %.600s: %v", seed, i, data, err)
 			}
 		}
 	}
