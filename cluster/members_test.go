@@ -329,6 +329,18 @@ func TestJoin_ResumesWithoutToken(t *testing.T) {
 	m.write("still in")
 }
 
+func TestJoin_LeaderJoinedAfterEnrolment(t *testing.T) {
+	h := newCluster(t, 1)
+	token, _, err := h.members[0].node.NewJoinToken(h.ctx(), time.Hour, 0)
+	must(t, err)
+	m := h.add("n2")
+	h.enrolOnly(m, token)
+	h.join("n3")
+	must(t, h.members[0].node.HandOver(h.ctx(), "n3"))
+	m.start(Config{})
+	h.wantMembers("n1", "n2", "n3")
+}
+
 // enrolOnly enrols a joiner without adding it.
 func (h *harness) enrolOnly(m *member, token string) {
 	h.t.Helper()

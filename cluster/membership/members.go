@@ -63,6 +63,7 @@ func New(c Config) *Members {
 	c.Calls.HandleNewcomers(pathJoin, join)
 	c.Calls.HandleNewcomers(pathJoin+withMaxVoters, joinLimited)
 	c.Calls.HandleNewcomers(pathDemote, ms.answerDemote)
+	c.Calls.HandleNewcomers(pathLeader, ms.answerLeader)
 	return ms
 }
 

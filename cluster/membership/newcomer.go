@@ -59,6 +59,9 @@ func (n Newcomer) ask(ctx context.Context, peers []join.Peer, question func(ctx 
 			if last == none || ctx.Err() == nil { // keep the earlier error instead of a cancellation
 				last = err
 			}
+			if !errors.As(err, new(*port.UnreachableError)) {
+				n.learnLeader(ctx, p.ID)
+			}
 		}
 		select {
 		case <-time.After(joinPause):
@@ -66,6 +69,26 @@ func (n Newcomer) ask(ctx context.Context, peers []join.Peer, question func(ctx 
 			return model.Problemf(model.Unavailable, "join: this member was not added to the cluster in time: %w", last)
 		}
 	}
+}
+
+// pathLeader asks a member for the ID and the public key of its leader.
+const pathLeader = "/leader"
+
+// learnLeader trusts the leader that a peer names. That leader may have joined after this member's enrolment, and could
+// not add it otherwise.
+func (n Newcomer) learnLeader(ctx context.Context, peer string) {
+	ctx, cancel := context.WithTimeout(ctx, changeLimit)
+	defer cancel()
+	var leader join.Peer
+	// Ignore an error: the join is retried, and older builds do not know the call.
+	if n.Calls.Call(ctx, peer, pathLeader, struct{}{}, &leader) == nil && leader.Key != "" {
+		n.Calls.Vouch(leader.ID, leader.Key)
+	}
+}
+
+func (ms *Members) answerLeader(context.Context, string, []byte) (any, error) {
+	p := ms.Health.Pong()
+	return join.Peer{ID: p.Leader, Key: p.Key}, nil
 }
 
 // giveUpVote asks the leader, through peer, to remove this member's vote. Older builds do not know the call,
