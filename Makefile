@@ -8,7 +8,7 @@
 # make deb, rpm     VERSION=x.y.z [BIN=dir]: a Debian or RPM package in BIN/release
 # make build        VERSION=x.y.z BIN=dir [FAULT=kind] [TAGS=a,b]: theseusd and theseus
 # make screenshots  [DIR=.build/screenshots]: pictures of the dashboard's main states, from real members
-# make chaos        [SEED=n [RUN=n]] [RUNS=n] [DURATION=5m] [ONLY=kind] [SKIP=kind]: upgrades, patches and reboots under injected faults
+# make chaos        [SEED=n [RUN=n]] [RUNS=n] [DURATION=5m] [ONLY=kind] [SKIP=kind]: upgrades, restarts, patches and reboots under injected faults
 # make fuzz         [TIME=1m] [ONLY=FuzzTar]: each fuzzer in turn
 # make mutants      [ONLY=regexp of paths] [SURVIVORS=1] [WORKERS=n]: changes one operator at a time, and checks that a test fails
 # make bench        benchmarks, each beside a baseline from the same run
