@@ -116,24 +116,22 @@ func (o *Own) Previous() string { return o.sidecars().Previous() }
 func (o *Own) Next(image string) string { return o.sidecars().Next(image) }
 
 // Sweep removes the sidecar files of earlier upgrades, except the paths in keep. Include Previous() while a
-// rollback is possible. An open attempt's record and previous binary are always kept. Sweep is idempotent. It
+// rollback is possible. An open attempt's files and previous binary are always kept. Sweep is idempotent. It
 // must not run concurrently with Arm; Extract and Prerequisites wait for it.
 func (o *Own) Sweep(keep ...string) error {
 	o.files.Lock()
 	defer o.files.Unlock()
-	patterns := []string{"next-*", "part-*"}
-	var spares []string
+	patterns := []string{"next-*"}
+	// During an attempt, the heartbeat and the watcher write temporary files at any time.
 	if _, open, err := o.Records().Attempt(); err != nil || !open {
-		patterns = append(patterns, "previous", "verdict", "stopped", "ends")
-	} else {
-		spares = o.Records().Spares()
+		patterns = append(patterns, "part-*", "previous", "verdict", "stopped", "ends")
 	}
 	if len(keep) == 0 {
 		patterns = append(patterns, "beat", "tried")
 	}
 	var errs []error
 	for _, pattern := range patterns {
-		errs = append(errs, o.sidecars().Sweep(pattern, append(spares, keep...)))
+		errs = append(errs, o.sidecars().Sweep(pattern, keep))
 	}
 	return errors.Join(errs...)
 }

@@ -232,12 +232,18 @@ func TestRestore_Idempotent(t *testing.T) {
 	}
 }
 
-func TestSweep_OpenAttemptKeepsPrevious(t *testing.T) {
+func TestSweep_OpenAttemptKeepsItsFiles(t *testing.T) {
 	m := newMember(t, os.Geteuid(), "")
 	next := m.extract("good 2")
 	m.arm(1, next)
-	if err := m.own.Sweep(); err != nil {
+	unfinished, err := m.own.sidecars().Temp([]byte("a verdict that the watcher is writing"))
+	if err := errors.Join(err, m.own.Sweep()); err != nil {
 		t.Fatal(err)
+	}
+	for _, path := range append(m.own.Records().Spares(), unfinished) {
+		if _, err := os.Stat(path); err != nil {
+			t.Error(err)
+		}
 	}
 	if got := image(t, m.own.Previous()); got != m.own.Image {
 		t.Errorf("the previous binary is %s", got)
