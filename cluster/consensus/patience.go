@@ -35,15 +35,22 @@ func (r *Raft) Grace() time.Duration {
 
 // sendHeartbeat sends a heartbeat, after a pause if it goes to one of many observers.
 func (t transport) sendHeartbeat(id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
-	if count, observer := t.of.feed.countObservers(id); observer && count > unpacedObservers && t.of.observersArePatient() {
-		if t.of.followers.rest(id, q.Term, heartbeatPause(count), t.of.lifetime.Done()); !t.of.electedIn(q.Term) {
+	if pause := t.of.pauseBeforeHeartbeat(id); pause > 0 {
+		if t.of.followers.rest(id, q.Term, pause, t.of.lifetime.Done()); !t.of.electedIn(q.Term) {
 			return raft.ErrLeadershipLost
 		}
 	}
 	return t.NetworkTransport.AppendEntries(id, to, q, a)
 }
 
-func (r *Raft) observersArePatient() bool {
-	c, err := Record(r.store)
-	return err == nil && c.Level >= patientLevel
+// pauseBeforeHeartbeat returns 0 for a voter, and for any member while some may not expect a pause.
+func (r *Raft) pauseBeforeHeartbeat(id raft.ServerID) time.Duration {
+	count, observer := r.feed.countObservers(id)
+	if !observer || count <= unpacedObservers {
+		return 0
+	}
+	if c, err := Record(r.store); err != nil || c.Level < patientLevel {
+		return 0
+	}
+	return heartbeatPause(count)
 }

@@ -5,6 +5,8 @@ import (
 	"encoding/hex"
 	"errors"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
@@ -61,4 +63,21 @@ func TestPack_SkipsChunkThatDiffersFromProposal(t *testing.T) {
 	if entry[len(entry)-1]++; c.For("n3", entry) != nil {
 		t.Error("a follower would get bytes that differ from the leader's log")
 	}
+}
+
+func TestFor_KeepsChunksWhileMembersReceiveThem(t *testing.T) {
+	c, chunk := newCodec(t)
+	synctest.Test(t, func(t *testing.T) {
+		entry := fsm.EncodeChunk(chunk)
+		c.Proposed("n2", entry, nil)
+		c.Proposed("n2", entry, c.For("n2", entry))
+		for _, member := range []string{"n3", "n4"} {
+			if time.Sleep(keptFor - time.Second); c.For(member, entry) == nil {
+				t.Errorf("%s gets the whole chunk", member)
+			}
+		}
+		if time.Sleep(keptFor + time.Second); c.For("n5", entry) != nil {
+			t.Error("an unused chunk is still kept")
+		}
+	})
 }
