@@ -82,10 +82,7 @@ func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-cha
 	d.manager.Ready("serving, version " + version)
 	if !slices.Contains(d.node.Voters(), d.self.ID) {
 		spare = nil
-		if os.Getenv("GOGC") == "" {
-			debug.SetGCPercent(observerGCPercent)
-		}
-		go debug.FreeOSMemory()
+		shrinkHeap()
 	}
 	faultWhenServing()
 	return d.run(ctx)
@@ -96,8 +93,13 @@ func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-cha
 // it serves, because the host's memory belongs to its services.
 const heapBallast = 24 << 20
 
-// observerGCPercent halves the garbage that an observer keeps, for the same reason.
-const observerGCPercent = 50
+// shrinkHeap halves the garbage that an observer keeps, unless GOGC is set, and frees the garbage of its startup.
+func shrinkHeap() {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(50)
+	}
+	go debug.FreeOSMemory()
+}
 
 // run serves until ctx is done, then stops cleanly and notifies the watcher.
 func (d *daemon) run(ctx context.Context) error {
