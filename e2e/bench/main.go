@@ -102,12 +102,16 @@ func run(ctx context.Context, w io.Writer, names []string) (err error) {
 	if err != nil {
 		return err
 	}
+	var failures []error
 	for _, m := range wanted {
 		if err := m.run(ctx, b); err != nil {
-			return fmt.Errorf("%s: %w", m.name, err)
+			failures = append(failures, fmt.Errorf("%s: %w", m.name, err))
+		}
+		if ctx.Err() != nil {
+			break
 		}
 	}
-	return nil
+	return errors.Join(append(failures, context.Cause(ctx))...)
 }
 
 // named returns the measures with these names, or by default all but those in onRequest.

@@ -294,7 +294,11 @@ func (c *Cluster) Named(name string) *Member {
 
 // Followers returns all members but the leader.
 func (c *Cluster) Followers(ctx context.Context) ([]*Member, error) {
-	leader, err := c.Leader(ctx, c.Members[0])
+	var leader *Member
+	err := Until(ctx, "a leader", func() (_ bool, err error) { // a busy machine can cause an election at any time
+		leader, err = c.Leader(ctx, c.Members[0])
+		return err == nil, err
+	})
 	if err != nil {
 		return nil, err
 	}
