@@ -67,19 +67,27 @@ func (m *Member) assignAddresses(host string, apiPort int) error {
 	return nil
 }
 
-// install gives m its directories and its own copy of the binaries in from.
+// install gives m its directories and the binaries in from.
 func (m *Member) install(from string) error {
 	for _, dir := range []string{m.Dir, m.Bin(), m.Data()} {
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			return err
 		}
 	}
-	for _, name := range []string{"theseusd", "theseus"} {
-		if err := CopyFile(filepath.Join(from, name), filepath.Join(m.Bin(), name)); err != nil {
-			return fmt.Errorf("install %s: %w", m.Name, err)
-		}
+	if err := errors.Join(CopyFile(filepath.Join(from, "theseusd"), m.Binary()), m.installCLI(from)); err != nil {
+		return fmt.Errorf("install %s: %w", m.Name, err)
 	}
 	return m.chownAll()
+}
+
+// installCLI links the CLI, which saves writing over 30 MiB for each member. A member of another user, or on another
+// file system, gets a copy.
+func (m *Member) installCLI(dir string) error {
+	from, to := filepath.Join(dir, "theseus"), filepath.Join(m.Bin(), "theseus")
+	if m.User == nil && os.Link(from, to) == nil {
+		return nil
+	}
+	return CopyFile(from, to)
 }
 
 // chownAll changes the owner of m's files to its user. This clears file capabilities.
