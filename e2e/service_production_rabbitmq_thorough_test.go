@@ -122,8 +122,9 @@ func startOrders(l productionLab) (wantWrites func()) {
 	}
 }
 
+// The tests of RabbitMQ run alone. Each call of its CLI starts Erlang, and beside other tests safe-to-stop can
+// exceed the time limit of the checks.
 func TestProduction_RabbitMQ(t *testing.T) {
-	t.Parallel()
 	const service, unit = "rabbitmq", "rabbitmq-server"
 	l := newProductionLab(t, nil, []string{"rabbitmq-server"})
 	l.setUp(giveCertificates("/etc/rabbitmq", "rabbitmq") + productionRabbitMQ)
@@ -172,7 +173,6 @@ END
 
 // The upgrade goes from conda-forge's RabbitMQ 3.12 to its 3.13.
 func TestProduction_RabbitMQSeries(t *testing.T) {
-	t.Parallel()
 	const service, unit = "rabbitmq", "rabbitmq-server"
 	old, next := filepath.Dir(fromCondaForge(t, "rabbitmq-server=3.12.13")), filepath.Dir(fromCondaForge(t, "rabbitmq-server=3.13.7"))
 	l := newProductionLab(t, []string{"openssl"}, nil)
