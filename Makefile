@@ -3,7 +3,7 @@
 # make test         lint, unit and end-to-end tests, with one summary of all failures; CI runs this
 # make quick        build, vet and the fast tests; run it after every change
 # make race         unit tests and sweeps with the race detector; takes hours
-# make thorough     end-to-end tests at full size; takes about an hour, and downloads from Debian and, with micromamba, conda-forge
+# make thorough     end-to-end tests at full size; takes hours, and downloads from Debian and, with micromamba, conda-forge
 # make release      VERSION=x.y.z [KEY=file] [BIN=dir]: both binaries, and the published files in BIN/release
 # make deb, rpm     VERSION=x.y.z [BIN=dir]: a Debian or RPM package in BIN/release
 # make build        VERSION=x.y.z BIN=dir [FAULT=kind] [TAGS=a,b]: theseusd and theseus
