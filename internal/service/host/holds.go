@@ -161,8 +161,8 @@ func (s service) liftHolds(ctx context.Context, a adoption, version string) (not
 	return notes, nil
 }
 
-// differences describes each package whose files in the current tree differ from dpkg's version. It uses the
-// tree's record, or else dpkg's checksums.
+// differences describes each package whose released files differ from dpkg's version. It uses the current tree's
+// record, or else dpkg's checksums of the files on the host, because the tree has only links to them by now.
 func (s service) differences(ctx context.Context, a adoption, packages map[string]deb.Package) (map[string]string, error) {
 	t, err := s.readCurrent()
 	if err != nil {
@@ -185,7 +185,7 @@ func (s service) differences(ctx context.Context, a adoption, packages map[strin
 		case known && deb.Compare(own.Version, p.Version) != 0:
 			differs[name] = "but the installed files are version " + own.Version
 		case known:
-		case len(sums) > 0 && !sums.Cover(s.treeDir(t.Image), files[name]), len(sums) == 0 && !unchanged:
+		case len(sums) > 0 && !sums.Cover(s.root, files[name]), len(sums) == 0 && !unchanged:
 			differs[name] = fmt.Sprintf("but the installed files come from %s %s", s.name, t.Manifest.Version)
 		}
 	}

@@ -101,6 +101,21 @@ func TestHolds_ReleaseRemembersVersion(t *testing.T) {
 	})
 }
 
+// Without its hold, apt would replace a program that did not come from a deb with an older one.
+func TestHolds_ReleaseComparesProgram(t *testing.T) {
+	fakehost.Each(t, map[string]string{"as installed": "", "upgraded": "new"}, func(h *fakehost.Host, content string) {
+		fakeAdoption(h)
+		fakeDpkg(h, "hold")
+		h.Prints("dpkg-query --control-path", "/sums")
+		h.Files("/sums=d41d8cd98f00b204e9800998ecf8427e app", newTree+program+"="+content) // dpkg's program is empty
+		h.Check(fakeApp.setCurrent(newImage))
+		putJSON(h, fakeApp.file(ownersFile), map[string][]string{"app": {program}})
+		editJSON(h, fakeApp.file(adoptionFile), func(a *adoption) { a.Holds = []string{"app"} })
+		notes := fmt.Sprint(must(Release(h.Context(), "", "app")))
+		fakehost.Equal(h, strings.Contains(notes, "stays on hold"), content != "")
+	})
+}
+
 func TestHolds_LowerVersionRefused(t *testing.T) {
 	fakehost.Run(t, func(h *fakehost.Host) {
 		fakeAdoption(h)
