@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -54,6 +55,9 @@ func (w *world) checkAction(m *simulated, p ledger.Picture, s rollout.Observed, 
 		w.checkMigration(p, body)
 	case fsm.UpgradeMove:
 		w.checkImages(p, "is upgraded", func(row model.Progress, image string) bool {
+			if body.From == model.PhaseMigrating && image != sample.NewImage { // it fell back after its verification
+				return strings.Contains(body.Final, row.ID)
+			}
 			return body.To != model.PhaseFinished || image == sample.NewImage && row.Verified
 		})
 	}
@@ -489,6 +493,32 @@ func TestSim_FailedRollback(t *testing.T) {
 			w.conclude()
 		})
 	})
+}
+
+// A member's disk is restored before, during or between two migrations. The upgrade completes without an operator.
+func TestSim_OldBinaryWhileMigrating(t *testing.T) {
+	c := emptyRecords(t)
+	s := setting{voters: 3, options: model.Options{Deadline: time.Hour},
+		migrations: []model.Migration{{Name: "first", Phase: model.Migrate}, {Name: "second", Phase: model.Migrate}}}
+	for moves := range 60 {
+		inWorld(t, c, s, seededRoll(1), func(w *world) {
+			w.calm = true
+			for i, left := 0, moves; left >= 0; i++ {
+				if i > 10000 {
+					w.fail("no migration begins")
+				}
+				w.move(w.ids[i%3])
+				if w.upgrade().Phase == model.PhaseMigrating || left < moves {
+					left--
+				}
+			}
+			w.restoreDisk(w.members[w.ids[moves%3]])
+			if w.settle(); !w.upgrade().Completed {
+				w.fail("restored after %d moves: the upgrade is not completed", moves)
+			}
+			w.checkEnd()
+		})
+	}
 }
 
 // S8: members of either version are elected at any moment, in both directions.

@@ -573,14 +573,19 @@ func (w *world) kill(m *simulated) {
 	w.changes++
 }
 
+// restoreDisk kills a member and gives it a disk from before the upgrade.
+func (w *world) restoreDisk(m *simulated) {
+	w.kill(m)
+	m.path, m.left, m.armed = sample.OldImage, "", 0
+	w.logf("%s has its old image back", m.id)
+}
+
 // fault injects one random fault.
 func (w *world) fault() {
 	m := w.members[w.likely()]
 	switch w.roll("fault", 5) {
 	case 0:
-		w.kill(m)
-		m.path, m.left, m.armed = sample.OldImage, "", 0 // its disk was restored from a snapshot
-		w.logf("%s has its old image back", m.id)
+		w.restoreDisk(m)
 	case 1:
 		if u := w.upgrade(); u != nil {
 			w.now = w.now.Add(rollout.Limit(u) + time.Second)

@@ -61,6 +61,10 @@ func mustMigrateFirst(v Situation) bool {
 	return allVerified(v) && v.allAtTarget() && v.U.Options.Mode != model.ModeBackground && len(Unfinished(v.U, model.Migrate)) > 0
 }
 
+// migrationDeferred reports whether the next migration must wait for a member that no longer runs the target. Only
+// a finished upgrade grants that member another turn.
+func migrationDeferred(v Situation) bool { return v.due() != "" && !v.allAtTarget() }
+
 func allMigrated(v Situation) bool {
 	return v.turn == nil && v.U.Job == "" && len(Unfinished(v.U, model.Expand, model.Migrate)) == 0
 }

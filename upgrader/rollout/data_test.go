@@ -54,6 +54,7 @@ func TestNext_Migrations(t *testing.T) {
 	verified := with(areVerified("n1", "n2", "n3"), migrates(model.Migrate))
 	migrating, finished := with(verified, inPhase(model.PhaseMigrating)), with(verified, inPhase(model.PhaseFinished))
 	migrated := func(c *scene) { c.u.Migrated = []string{"migrate"} }
+	behind := func(c *scene) { c.s.Members["n4"] = model.Member{} }
 	running := hasJob(model.JobRunning, nil)
 	checkCases(t, asIs, decision, cases[string]{
 		"expand follows the backup":       {with(expand, noBackup), "job.migrate expand holds=false gentle=false"},
@@ -64,12 +65,14 @@ func TestNext_Migrations(t *testing.T) {
 		"migrate follows verification":    {verified, "upgrade.move migrating"},
 		"a background run finishes first": {with(verified, inBackground), "upgrade.move finished"},
 		"an excluded member defers it":    {with(migrates(model.Migrate), areVerified("n1", "n2"), atStep(model.StepExcluded, "n3")), "upgrade.move finished"},
-		"not while a member is behind":    {with(finished, func(c *scene) { c.s.Members["n4"] = model.Member{} }), ""},
+		"not while a member is behind":    {with(finished, behind), ""},
 		"it blocks writes":                {migrating, "job.migrate migrate holds=true gentle=false"},
 		"in the background it is gentle":  {with(finished, inBackground), "job.migrate migrate holds=false gentle=true"},
 		"repeated too often":              {with(migrating, func(c *scene) { c.u.Again = Attempts }), ""},
 		"its job has not ended":           {with(migrating, migrated, running), ""},
 		"it is done":                      {with(migrating, migrated), "upgrade.move finished"},
+		"a member falls behind":           {with(migrating, behind), "upgrade.move finished"},
+		"a running job ends first":        {with(migrating, behind, running), ""},
 		"completion checks the data":      {with(finished, migrated), string(Complete)},
 	})
 }

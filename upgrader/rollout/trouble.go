@@ -45,6 +45,8 @@ func latePhases() []phaseRow {
 		{[]model.Phase{model.PhaseChecking, model.PhaseVerifying}, leader, "the time limit has passed", overdue, endRun, model.PhaseFailed},
 		{[]model.Phase{model.PhaseRolling, model.PhaseFinished}, leader, "service: an instance reports bad health during the soak or a hold", ifPasses(unhealthyInSoak), do(Recheck), model.PhaseRolling},
 
+		{in(model.PhaseMigrating), leader, "a member runs another binary, and must catch up before the next migration", migrationDeferred, endRun, model.PhaseFinished},
+
 		{in(model.PhaseFinished), member, "it missed the upgrade and has returned", mustCatchUp, rejoin, ""},
 		{in(model.PhaseFinished), leader, "a member marked done runs the old binary", contradicted, correctStep, ""},
 		{in(model.PhaseFinished), leader, "a waiting member already runs the new binary", alreadyAtTarget, skip, ""},
