@@ -78,10 +78,10 @@ func TestDeb_KeepsRunningBinary(t *testing.T) {
 	o := onDebian(t, "1.4.0", "1.5.0")
 	var session, removal string
 	for _, b := range blocksOf(t, filepath.Join(builder.Root(), "docs", installDeb)) {
-		if b.step != "Remove" {
-			session += b.code
-		} else {
+		if b.step == "Remove" {
 			removal += b.code
+		} else if b.notRun == "" {
+			session += b.code
 		}
 	}
 	said := o.types(session)
