@@ -90,7 +90,7 @@ func (g *gate) checks() []check {
 	}
 	switch _, ok := g.cluster.Leader(); {
 	case g.cluster.Removed():
-		led.reason = "this member was removed from the cluster: to join again it needs an empty data directory and a join token"
+		led.reason = model.MemberRemoved
 	case !ok:
 		led.reason = cmp.Or(g.cluster.NoLeader(), "there is no leader")
 	}

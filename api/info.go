@@ -23,6 +23,7 @@ type memberRoutes struct {
 	contained bool
 	store     *store.Store
 	leader    func() (id string, ok bool)
+	removed   func() bool
 	issues    func() ([]string, error)
 	issue     func(r *http.Request, lifetime time.Duration, role access.Role) (token string, err error)
 }
@@ -57,6 +58,9 @@ func (a *memberRoutes) ownInfo() (model.Info, error) {
 		ID: a.self.ID, LocalID: a.self.ID, ServerHostname: a.self.Name, Address: host, APIPort: port,
 		HaIsActive: led && leader == a.self.ID, HaActiveID: leader, HaStatus: haStatus(leader, a.self.ID),
 		Features: a.features(0), Errors: []string{},
+	}
+	if a.removed() {
+		i.Errors = append(i.Errors, model.MemberRemoved)
 	}
 	if fault := a.store.Fault(); fault != nil {
 		i.Errors = append(i.Errors, fault.Error())

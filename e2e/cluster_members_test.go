@@ -180,6 +180,10 @@ func TestRemovedMember_CannotRejoin(t *testing.T) {
 			a, err := c.Do(ctx, out, get("/readyz"))
 			return a.Status == http.StatusServiceUnavailable && strings.Contains(string(a.Body), says), err
 		}))
+		check(t, lab.Until(ctx, "the status to say so", func() (bool, error) {
+			_, err := c.CLI(ctx, out, "status")
+			return err != nil && strings.Contains(err.Error(), out.Name+" "+says+", and does not know"), nil
+		}))
 		check(t, out.Kill(ctx))
 	}
 	out.API, out.Raft = api, raft

@@ -122,6 +122,9 @@ type Info struct {
 	Image          string   `json:"image"`
 }
 
+// MemberRemoved is the message in Info.Errors, and in the response of /readyz, of a member that was removed.
+const MemberRemoved = "this member was removed from the cluster: to join again it needs an empty data directory and a join token"
+
 // Absence describes the cluster as it would be while one member is briefly stopped.
 type Absence struct {
 	Member string `json:"member"` // name

@@ -29,11 +29,13 @@ type overview struct {
 	Quorum    int             `json:"quorum"`
 	Members   []member        `json:"members"`
 	Upgrade   *upgradeSummary `json:"upgrade"` // null: there is none
+	Staging   string          `json:"staging,omitempty"`
 	Restart   *restartSummary `json:"restart,omitempty"`
 	Issues    []string        `json:"issues"`
 	Services  []model.Service `json:"services,omitempty"`
 
-	missing []string // voters that are unreachable or not working
+	missing       []string // voters that are unreachable or not working
+	observersDown int
 }
 
 type member struct {
@@ -92,6 +94,10 @@ func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview
 	if _, err := api.Read(c.Context(), "info", nil, &info); err != nil {
 		return o, err
 	}
+	if slices.Contains(info.Errors, model.MemberRemoved) { // the others refuse it, which would look like a lost quorum
+		return o, model.Problemf(model.Unavailable, "%s was removed from the cluster, and does not know its status: ask another member, "+
+			"or join %[1]s again (docs/members.md#removing)", info.ServerHostname)
+	}
 	var peers []model.Peer
 	if _, err := api.Read(c.Context(), "system/consensus/peers", nil, &peers); err != nil {
 		return o, err
@@ -106,6 +112,9 @@ func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview
 	up, err := api.Upgrade(c.Context(), false)
 	var refused *model.Error
 	if errors.As(err, &refused) && refused.Code == http.StatusNotFound {
+		if refused.Model == "uploads" {
+			o.Staging = strings.Join(refused.Messages, "; ")
+		}
 		o.count(peers, nil)
 		o.Issues = append(o.Issues, maintenanceOf(c.Context(), api, o.Services)...)
 		return o, nil
@@ -113,6 +122,7 @@ func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview
 	if err != nil {
 		return o, err
 	}
+	o.Staging = up.Staging
 	o.count(peers, up.Nodes)
 	if up.Status != "working" { // a working run explains its unhealthy instances itself
 		o.Issues = append(o.Issues, maintenanceOf(c.Context(), api, o.Services)...)
@@ -173,10 +183,13 @@ func (o *overview) count(peers []model.Peer, nodes []client.Node) {
 			m.Role = "voter"
 			o.Voters++
 		}
-		if p.Voter && !p.Offline {
+		switch {
+		case p.Voter && !p.Offline:
 			o.Answering++
-		} else if p.Voter {
+		case p.Voter:
 			o.missing = append(o.missing, m.Name)
+		case p.Offline:
+			o.observersDown++
 		}
 		if p.Leader {
 			m.Role, o.Leader = "leader", m.Name
@@ -202,6 +215,9 @@ func (o *overview) quorumError() error {
 
 func (o *overview) print(w io.Writer) {
 	table.Row(w, "cluster", fmt.Sprintf("%s, %d of %d voters answer, a quorum is %d", o.Version, o.Answering, o.Voters, o.Quorum))
+	if o.observersDown > 0 {
+		table.Row(w, "observers", fmt.Sprintf("%d of %d answer", len(o.Members)-o.Voters-o.observersDown, len(o.Members)-o.Voters))
+	}
 	table.Row(w, "leader", cmp.Or(o.Leader, "none"))
 	if u := o.Upgrade; u == nil {
 		table.Row(w, "upgrade", "none")
@@ -221,6 +237,7 @@ func (o *overview) print(w io.Writer) {
 		table.Said(w, "waits for", u.Waits)
 		table.Said(w, "you can", u.Choices...)
 	}
+	table.Said(w, "staging", o.Staging)
 	if r := o.Restart; r != nil {
 		table.Said(w, "restart", fmt.Sprintf("in progress, %d of %s restarted", r.Done, model.Counted(len(o.Members), "member")),
 			"follow it with `theseus jobs log "+r.Job+" --follow`")
