@@ -54,7 +54,8 @@ func TestInstallGuide_CommandsWork(t *testing.T) {
 	join := first.types(home + "{\n" + step[2] + "} 2>/dev/null")
 	const pid = "systemctl show theseusd --property MainPID --value; cat /etc/theseus/config.yaml"
 	before := first.types(pid)
-	last.types(`refused() { want=$1; shift; if "$@" > out 2>&1; then exit 1; fi; grep "$want" out || { cat out; exit 1; }; }
+	const refused = `refused() { want=$1; shift; if "$@" > out 2>&1; then exit 1; fi; grep "$want" out || { cat out; exit 1; }; }`
+	last.types(refused + `
 		refused 'nothing was changed' ` + join + ` --listen nonsense; [ ! -e /etc/theseus ]
 		refused 'did not become ready' ` + strings.Replace(join, " --trusted-key", "X --trusted-key", 1) + `
 		if systemctl is-active theseusd || systemctl is-enabled theseusd; then exit 1; fi`)
@@ -65,6 +66,19 @@ func TestInstallGuide_CommandsWork(t *testing.T) {
 	if now := first.types(pid); now != before {
 		t.Errorf("a repeated setup changed\n%s\nto\n%s", before, now)
 	}
+
+	// node3 changes its role, as docs/members.md describes.
+	observe := join + " --role observer"
+	last.types(refused + "; refused 'is no observer' " + observe)
+	first.types(home + "theseus system ha remove node3")
+	last.types(refused + `
+		until grep 'node3 was removed' <(theseus status 2>&1); do sleep 0.2; done
+		refused 'move the contents of /var/lib/theseus' ` + observe + `
+		systemctl stop theseusd; mkdir -m 700 old; mv /var/lib/theseus/* old
+		` + observe + `; grep 'node3 .* observer' <(theseus status -o table)
+		systemctl stop theseusd; rm -r /var/lib/theseus/*`)
+	first.types(home + "theseus system ha remove node3")
+	last.types(join)
 
 	first.types(step[3])
 	for i, node := range nodes {

@@ -43,12 +43,16 @@ func setupCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if join.URL != "" {
-			if role, err := setup.DescribeRole(c.Context(), config, join); err != nil {
+		if join.URL != "" || join.Role != "" {
+			if role, err := setup.DescribeRole(c.Context(), config, join); model.KindOf(err) == model.Conflict {
+				return err
+			} else if err != nil {
 				a.Tell(nil, "could not read whether this host votes: %v", err)
 			} else if role != "" {
 				a.Tell(nil, "%s", role)
 			}
+		}
+		if join.URL != "" {
 			return a.Tell(nil, "this host is a member of the cluster at %s. As root, `theseus status` shows it; to change anything, run `theseus login %s` first", join.URL, config.Endpoint())
 		}
 		return invite(c, a, config)
@@ -72,8 +76,8 @@ yet, it creates the signing key ` + signingKey + ` in the current directory.`
 	return cli.Offline(c)
 }
 
-// plainWord matches a word that needs no quoting for a shell or for systemd.
-var plainWord = regexp.MustCompile(`^[A-Za-z0-9_.:/+=@-]+$`)
+// tokenForm matches the CA's fingerprint and a secret that needs no quoting for a shell or for systemd.
+var tokenForm = regexp.MustCompile(`^[0-9a-f]{64}\.[A-Za-z0-9_.:/+=@-]+$`)
 
 func checkJoin(join *setup.Join) error {
 	join.URL, join.Token = strings.TrimSpace(join.URL), strings.TrimSpace(join.Token)
@@ -84,7 +88,7 @@ func checkJoin(join *setup.Join) error {
 		return fmt.Errorf("--role %q: expected voter or observer", join.Role)
 	case join.Role == setup.Observer && join.URL == "":
 		return errors.New("--role observer needs --join: the first member of a cluster votes")
-	case join.Token != "" && !plainWord.MatchString(join.Token):
+	case join.Token != "" && !tokenForm.MatchString(join.Token):
 		return errors.New("--join-token is not a token: get one with `theseus system ha join-token`")
 	}
 	return nil

@@ -31,7 +31,8 @@ func (j Join) environment(c *Config) []byte {
 	return fmt.Appendf(text, "THESEUS_MAX_VOTERS=%d\n", RecommendedVoters)
 }
 
-// DescribeRole returns a sentence on the role of this host's member, or "" if it needs no mention.
+// DescribeRole returns a sentence on the role of this host's member, or "" if it needs no mention. It returns a
+// Conflict problem if the member has another role than join asks for.
 func DescribeRole(ctx context.Context, c *Config, join Join) (string, error) {
 	local := LocalMember(c.path)
 	api, err := client.New(client.Config{Endpoint: c.Endpoint(), CA: []byte(local.CA), Token: local.Token})
@@ -47,10 +48,11 @@ func DescribeRole(ctx context.Context, c *Config, join Join) (string, error) {
 	if _, err := api.Read(ctx, "system/consensus/peers", nil, &peers); err != nil {
 		return "", err
 	}
-	return describeRole(peers, info.LocalID, join.Role), nil
+	return describeRole(peers, info.LocalID, join.Role)
 }
 
-func describeRole(peers []model.Peer, self, asked string) string {
+func describeRole(peers []model.Peer, self, asked string) (string, error) {
+	const change = "To change its role, remove it and join it again with --role (docs/members.md#removing)"
 	voters := 0
 	for _, p := range peers {
 		if p.Voter {
@@ -59,10 +61,12 @@ func describeRole(peers []model.Peer, self, asked string) string {
 	}
 	votes := slices.ContainsFunc(peers, func(p model.Peer) bool { return p.ConsensusID == self && p.Voter })
 	switch {
+	case votes && asked == Observer, !votes && asked == Voter:
+		return "", model.Problemf(model.Conflict, "this host is a member already, and is no %s. %s", asked, change)
 	case !votes && asked != Observer:
-		return fmt.Sprintf("this host is an observer: it does everything but vote and lead, and the cluster has %d voters already. For a vote, remove it and join it again with --role voter", voters)
+		return fmt.Sprintf("this host is an observer: it does everything but vote and lead, and the cluster has %d voters. %s", voters, change), nil
 	case votes && voters > RecommendedVoters:
-		return fmt.Sprintf("this host is one of %d voters, and more than %d slow every write: join further hosts with --role observer", voters, RecommendedVoters)
+		return fmt.Sprintf("this host is one of %d voters, and more than %d slow every write. %s", voters, RecommendedVoters, change), nil
 	}
-	return ""
+	return "", nil
 }

@@ -38,7 +38,7 @@ func TestDescribeRole(t *testing.T) {
 		self, asked, want string
 	}{
 		{5, "4", "", ""},
-		{5, "5", "", "is an observer: it does everything but vote and lead, and the cluster has 5 voters already"},
+		{5, "5", "", "is an observer: it does everything but vote and lead, and the cluster has 5 voters"},
 		{5, "5", Observer, ""},
 		{6, "5", Voter, "is one of 6 voters"},
 	} {
@@ -46,8 +46,16 @@ func TestDescribeRole(t *testing.T) {
 		for i := range 7 {
 			peers = append(peers, model.Peer{ConsensusID: fmt.Sprint(i), Voter: i < c.voters})
 		}
-		if got := describeRole(peers, c.self, c.asked); !strings.Contains(got, c.want) || c.want == "" && got != "" {
-			t.Errorf("%+v: got %q", c, got)
+		if got, err := describeRole(peers, c.self, c.asked); err != nil || !strings.Contains(got, c.want) || c.want == "" && got != "" {
+			t.Errorf("%+v: got %q, %v", c, got, err)
+		}
+	}
+}
+
+func TestDescribeRole_RefusesOtherRole(t *testing.T) {
+	for _, asked := range []string{Voter, Observer} {
+		if got, err := describeRole([]model.Peer{{ConsensusID: "1", Voter: asked == Observer}}, "1", asked); model.KindOf(err) != model.Conflict {
+			t.Errorf("--role %s: got %q, %v", asked, got, err)
 		}
 	}
 }

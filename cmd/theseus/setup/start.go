@@ -4,11 +4,14 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/durable"
@@ -24,6 +27,8 @@ const (
 
 	startLimit = 10 * time.Minute // a joiner first receives the cluster's data
 )
+
+var errRemoved = errors.New("this host was removed from its cluster, and still has the old member's data")
 
 // Join names a cluster to join. The zero value creates a cluster.
 type Join struct {
@@ -59,6 +64,8 @@ func Start(ctx context.Context, c *Config, join Join) (err error) {
 	}
 	if err := awaitReady(ctx, c); ctx.Err() != nil {
 		return ctx.Err()
+	} else if errors.Is(err, errRemoved) {
+		return model.Problemf(model.Conflict, "%v: run `systemctl stop theseusd`, move the contents of %s elsewhere, and run setup with --join", err, c.dataDir)
 	} else if err != nil {
 		if log, failed := run(cleanup, "journalctl", "--identifier", "theseusd", "--grep", "^theseusd: ", "--since", "-1min", "--lines", "1", "--output", "cat", "--quiet"); failed == nil && log != "" {
 			err = fmt.Errorf("%w (%s)", err, log)
@@ -88,7 +95,7 @@ func setJoin(ctx context.Context, c *Config, join Join) error {
 	return err
 }
 
-// awaitReady waits for /readyz, and gives up as soon as the daemon has exited.
+// awaitReady waits for /readyz, and gives up as soon as the daemon has exited or reports its removal.
 func awaitReady(ctx context.Context, c *Config) error {
 	restarts := func() (string, error) {
 		return run(ctx, "systemctl", "show", unit, "--property", "NRestarts", "--value")
@@ -96,8 +103,8 @@ func awaitReady(ctx context.Context, c *Config) error {
 	before, err := restarts()
 	for end := time.Now().Add(startLimit); err == nil; {
 		why := ready(ctx, c)
-		if why == nil {
-			return nil
+		if why == nil || errors.Is(why, errRemoved) {
+			return why
 		}
 		var now string
 		if now, err = restarts(); err == nil && now != before {
@@ -131,8 +138,14 @@ func ready(ctx context.Context, c *Config) error {
 		return err
 	}
 	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
+	var refusal model.Error
+	switch {
+	case answer.StatusCode == http.StatusOK:
+		return nil
+	case json.NewDecoder(answer.Body).Decode(&refusal) != nil:
 		return fmt.Errorf("%s answers %s", request.URL, answer.Status)
+	case slices.Contains(refusal.Messages, model.MemberRemoved):
+		return errRemoved
 	}
-	return nil
+	return fmt.Errorf("%s answers %s: %s", request.URL, answer.Status, strings.Join(refusal.Messages, "; "))
 }
