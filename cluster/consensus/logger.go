@@ -44,7 +44,8 @@ func (s sink) Accept(_ string, level hclog.Level, msg string, args ...any) {
 func routine(msg string) bool {
 	switch msg {
 	case "skipping application of old log", "failed to get previous log", "appendEntries rejected, sending older logs",
-		"peer has newer term, stopping replication":
+		"peer has newer term, stopping replication",
+		"not part of stable configuration, aborting election": // an observer has lost the leader
 		return true
 	}
 	return false

@@ -43,6 +43,7 @@ func TestLogger_NoWarningForCatchUp(t *testing.T) {
 	var out bytes.Buffer
 	log := logger(slog.New(slog.NewTextHandler(&out, nil)))
 	log.Warn("skipping application of old log", "index", 186)
+	log.Warn("not part of stable configuration, aborting election")
 	log.Warn("appendEntries rejected, sending older logs", "peer", "n2", "next", 1)
 	if out.Len() > 0 {
 		t.Errorf("routine messages were logged: %s", out.String())

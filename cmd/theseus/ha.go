@@ -229,7 +229,7 @@ func removeCommand(a *cli.App) *cobra.Command {
 			if err := a.Tell(err, "removed %s", args[0]); err != nil {
 				return err
 			}
-			return a.Tell(nil, "a removed voter held the key of the API's CA, so a new CA is created (below protocol level 6, once the upgrade is completed): theseus system ha ca shows what to do")
+			return a.Tell(nil, "if it was a voter, it held the key of the API's CA, so a new CA is created (below protocol level 6, once the upgrade is completed): theseus system ha ca shows what to do")
 		})
 	})
 }

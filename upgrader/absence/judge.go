@@ -125,6 +125,9 @@ func (j *Judge) checkQuorumWithout(ctx context.Context, p ledger.Picture, m mode
 		lacking.Add(p.Members[id].Name, true)
 	}
 	left := model.Absence{Member: m.Name, Voters: len(voters), Left: len(healthy) - len(lagging), Quorum: quorum, Notes: notes(p, m)}
+	if !votes && left.Left < left.Quorum {
+		left.Notes = append(left.Notes, "it is an observer, and the cluster has no quorum with or without it: see `theseus status`")
+	}
 	if !votes || left.Left >= left.Quorum {
 		return left, nil
 	}

@@ -115,3 +115,13 @@ func TestMayStop_AnotherHostIsOutOfService(t *testing.T) {
 		}
 	}
 }
+
+func TestMayStop_ObserverWithoutQuorum(t *testing.T) {
+	for notes, second := range []error{nil, errors.New("no route to host")} {
+		cluster := members{"1": nil, "2": second}
+		got, err := (&Judge{Cluster: cluster}).judge(t.Context(), pictureOf(cluster), "observer")
+		if err != nil || len(got.Notes) != notes {
+			t.Errorf("n2 answers %v: got %q, %v", second, got.Notes, err)
+		}
+	}
+}

@@ -18,7 +18,8 @@ const chooseStage = "stage a package with `theseus system upgrade stage FILE`"
 func Absent(p ledger.Picture) (what, remedy string) {
 	switch {
 	case p.Staging != nil:
-		return stagingText(p), "`theseus system upgrade status --follow` waits for it, and `theseus system upgrade unstage` cancels it"
+		return stagingText(p), "`theseus system upgrade status --follow` waits for it, and `theseus system upgrade unstage` cancels it; " +
+			"to leave out a slow member, stage it again with `--exclude NAME`"
 	case p.Release != nil && p.Release.Completed:
 		return "nothing is staged; the upgrade to " + CompletedText(p.Release), chooseStage
 	}

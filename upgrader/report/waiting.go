@@ -80,7 +80,7 @@ func Waiting(p ledger.Picture) *WaitingFor {
 	}
 	if p.NoLeader != "" { // without a leader, no request works and no wait times out
 		return &WaitingFor{What: "a leader; blocked by: " + p.NoLeader, Why: p.NoLeader, Choices: []string{
-			"start the members that are down: the upgrade then continues automatically", "theseus system ha peers: shows which members answer"}}
+			"start the members that are down: a running upgrade then continues automatically", "theseus system ha peers: shows which members answer"}}
 	}
 	if up.Schedule != nil {
 		w.What = schedule.Text(up.Schedule, time.Now())
