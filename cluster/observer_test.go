@@ -3,6 +3,9 @@ package cluster
 import (
 	"context"
 	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -67,6 +70,19 @@ func TestObserver_RefusesDemote(t *testing.T) {
 	var moved *port.NotLeaderError
 	if err := o.node.Call(h.ctx(), o.self.ID, "/demote", map[string]string{"member": h.members[1].self.ID}, nil); !errors.As(err, &moved) {
 		t.Errorf("got %v", err)
+	}
+}
+
+// The leader paces a joiner like an observer, and commits its vote without it.
+func TestJoin_KnowsItsVoteAmongManyObservers(t *testing.T) {
+	h := newCluster(t, 2)
+	for i := range 12 {
+		h.observe(fmt.Sprint("o", i))
+	}
+	m, invitation := h.add("voter"), h.joinFor()
+	m.open(Config{Join: &invitation})
+	if !slices.Contains(m.node.Voters(), m.self.ID) {
+		t.Error("the join has returned, and the member takes itself for an observer")
 	}
 }
 
@@ -159,6 +175,19 @@ func TestMaxVoters_ObserverMoves(t *testing.T) {
 	h.awaitAddress(h.members[0], o)
 	h.join("n2") // waits for the leader to finish the move
 	h.wantVoters(2)
+}
+
+// The settings that made it an observer applied only to its first start.
+func TestObserver_KeepsRoleAfterLosingLog(t *testing.T) {
+	h := newCluster(t, 1)
+	h.joinLimited(1, h.members[0], "o")
+	o := h.members[1]
+	o.kill()
+	must(t, os.Remove(filepath.Join(o.dir, "raft.db")))
+	must(t, datadir.Resync(o.dir, o.log))
+	o.start(Config{})
+	o.write("after its return")
+	h.wantVoters(1)
 }
 
 func TestMaxVoters_OlderMemberAddsVoter(t *testing.T) {

@@ -124,9 +124,9 @@ func (n *Node) joinCluster(ctx context.Context, peers []join.Peer) error {
 	ctx, cancel := context.WithTimeout(ctx, membership.JoinLimit)
 	defer cancel()
 	err := membership.Newcomer{Self: n.Self, Disk: n.raft.Disk, Calls: n.calls, Log: n.Log, MaxVoters: n.MaxVoters}.Join(ctx, peers)
-	if err == nil && n.MaxVoters > 0 {
+	if err == nil && !n.Self.Observer {
 		var observer bool
-		if observer, err = n.members.AwaitRole(ctx); observer {
+		if observer, err = n.members.AwaitRole(ctx); observer && n.MaxVoters > 0 {
 			n.Log.Info("this member is an observer, because the cluster has enough voters", "max-voters", n.MaxVoters)
 		}
 	}

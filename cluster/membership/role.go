@@ -3,6 +3,8 @@ package membership
 import (
 	"context"
 	"errors"
+	"slices"
+	"time"
 
 	"github.com/theseusd/theseus/cluster/port"
 	"github.com/theseusd/theseus/internal/strictjson"
@@ -47,15 +49,15 @@ func applicationHandlers(answer func(ctx context.Context, peer string, a applica
 }
 
 // withRole returns the applicant in the role that it gets. A recorded member keeps its role, so a repeated request
-// has the same result. The caller holds lockChanges.
+// has the same result, and an observer that has lost its log gets no vote. The caller holds lockChanges.
 func (ms *Members) withRole(a application) (model.Member, error) {
 	m := a.Member
-	if a.MaxVoters <= 0 || m.Observer {
+	if m.Observer {
 		return m, nil
 	}
 	record, err := ms.recordOf(m.ID)
 	if errors.Is(err, fsm.ErrNotFound) {
-		m.Observer = len(ms.Raft.Voters()) >= a.MaxVoters
+		m.Observer = a.MaxVoters > 0 && len(ms.Raft.Voters()) >= a.MaxVoters
 		return m, nil
 	}
 	m.Observer = record.Observer
@@ -71,17 +73,19 @@ func (ms *Members) recordOf(id string) (m model.Member, err error) {
 }
 
 // AwaitRole waits until this member's own record has arrived, and reports whether it is an observer. The member
-// must not report itself earlier, or it would overwrite the role that the leader chose.
+// must not report itself earlier, or it would overwrite the role that the leader chose. A voter also waits for its
+// vote, which the others can commit before it arrives here.
 func (ms *Members) AwaitRole(ctx context.Context) (observer bool, err error) {
 	for {
-		changed := ms.Store.Changed()
-		if record, err := ms.recordOf(ms.Self.ID); !errors.Is(err, fsm.ErrNotFound) {
+		switch record, err := ms.recordOf(ms.Self.ID); {
+		case errors.Is(err, fsm.ErrNotFound):
+		case err != nil, record.Observer, slices.Contains(ms.Raft.Voters(), ms.Self.ID):
 			return record.Observer, err
 		}
 		select {
-		case <-changed:
+		case <-time.After(5 * time.Millisecond):
 		case <-ctx.Done():
-			return false, model.Problemf(model.Unavailable, "join: this member's record did not reach it: %w", ctx.Err())
+			return false, model.Problemf(model.Unavailable, "join: this member's role did not reach it: %w", ctx.Err())
 		}
 	}
 }
