@@ -86,6 +86,22 @@ func TestCrash_FailedStart(t *testing.T) {
 	}
 }
 
+// The other host is unhealthy by then, which must not make the turn start over.
+func TestCrash_RestartIsNotRepeated(t *testing.T) {
+	for name, resumes := range map[string]int{"resumed by the monitor": 0, "resumed by the turn": 1} {
+		run(t, name, 2, func(w *world) {
+			w.host("n1").fails["resume"] = resumes
+			w.at("n1 stop", func() {
+				w.host("n1").crash(time.Second)
+				w.host("n2").sick = true
+			})
+			w.beginRestart()
+			w.wait(5 * time.Second)
+			w.expectStory("n1", "[leaving] stop start:old [probation]")
+		})
+	}
+}
+
 func TestCrash_BeforeRevert(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		n1 := w.host("n1")

@@ -160,7 +160,7 @@ func (t *turn) recheck(ctx context.Context) error {
 	t.mu.Lock()
 	fresh := time.Since(t.cleared) < answerAge
 	t.mu.Unlock()
-	begun := s.Switching || t.journal.Switched || s.Image == t.target && kind.Of(t.Upgrade).HasPackage
+	begun := s.Switching || t.journal.Resumed || t.journal.Switched || s.Image == t.target && kind.Of(t.Upgrade).HasPackage
 	if err != nil || fresh || begun {
 		return err
 	}

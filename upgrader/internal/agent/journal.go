@@ -20,6 +20,8 @@ type journal struct {
 	Undrain  string `json:"undrain,omitempty"`
 	Begun    bool   `json:"begun,omitempty"`    // this turn has asked the host to switch
 	Switched bool   `json:"switched,omitempty"` // the service was started from the turn's tree
+	// Resumed is set once the switch of this turn was found unfinished. The host finishes it, so a restart is not asked for again.
+	Resumed bool `json:"resumed,omitempty"`
 	// AfterStart is set from a switch until the after-start command has run.
 	AfterStart bool `json:"after-start,omitempty"`
 	// Neighbours are the other services of the host that were healthy before the stop.
@@ -54,4 +56,12 @@ func (a *Agent) writeJournal(service string, j journal) error {
 		return err
 	}
 	return durable.WriteBytes(a.journalPath(service), 0o600, raw)
+}
+
+// noteResumed is called before an unfinished switch is resumed.
+func (a *Agent) noteResumed(service string, j *journal) {
+	if j.Begun {
+		j.Resumed = true
+		_ = a.writeJournal(service, *j) // the service may be down and must start; a failure costs one more restart
+	}
 }

@@ -42,7 +42,13 @@ func (a *Agent) resume(ctx context.Context, s host.Service) error {
 	if !s.Switching {
 		return nil
 	}
+	if now, err := a.service(ctx, s.Name); err != nil || !now.Switching { // s was read before the instance was locked
+		return err
+	}
 	a.Log.Info("finishing an interrupted version switch", "service", s.Name)
+	if j, err := a.readJournal(s.Name); err == nil { // settle reports the error
+		a.noteResumed(s.Name, &j)
+	}
 	return resultError(a.Host.Resume(ctx, s.Name))
 }
 

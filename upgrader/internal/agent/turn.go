@@ -138,6 +138,7 @@ func (t *turn) switchTo(ctx context.Context, image string, restartDue bool) erro
 		return err
 	}
 	if s.Switching {
+		t.noteResumed(s.Name, &t.journal)
 		if err := resultError(t.Host.Resume(ctx, s.Name)); retryable(err) || err != nil && t.journal.Failure == "" {
 			return err
 		}
@@ -145,7 +146,7 @@ func (t *turn) switchTo(ctx context.Context, image string, restartDue bool) erro
 			return err
 		}
 	}
-	restarts := restartDue && (!kind.Of(t.Upgrade).HasPackage || t.Upgrade.Turn.Back && !t.journal.Begun)
+	restarts := restartDue && !t.journal.Resumed && (!kind.Of(t.Upgrade).HasPackage || t.Upgrade.Turn.Back && !t.journal.Begun)
 	if s.Image == image && !restarts {
 		if t.journal.Begun && t.journal.Failure == "" {
 			return failureOf(s.Failure) // the switch has already ended, under the monitor, the root helper or an earlier process

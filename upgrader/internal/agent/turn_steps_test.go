@@ -85,6 +85,8 @@ func TestSwitchTo_AfterInterruption(t *testing.T) {
 		"an earlier switch has failed":    {lastFailed, "ok"},
 		"a rollback restarts":             {all(onNewTree, goesBack), "switch, ok"},
 		"but only once":                   {all(onNewTree, goesBack, begun), "ok"},
+		"a resumed restart is done":       {all(onNewTree, restarts, switching, begun), "resume, ok"},
+		"unless it was an earlier one":    {all(onNewTree, restarts, switching), "resume, switch, ok"},
 	})
 }
 
