@@ -90,6 +90,13 @@ func TestSwitchTo_AfterInterruption(t *testing.T) {
 	})
 }
 
+func TestResume_AsksHostAgain(t *testing.T) {
+	checkCases(t, asIs, func(r *rig) string { return r.result(r.resume(r.ctx, host.Service{Name: "db", Switching: true})) }, cases{
+		"the switch is unfinished": {switching, "resume, ok"},
+		"a turn has finished it":   {asIs, "ok"},
+	})
+}
+
 func killed(r *rig) { r.services[0].Killed = "SIGKILL" }
 
 func TestCleanStop_Exemptions(t *testing.T) {
