@@ -62,8 +62,17 @@ func (j jump) hold(ctx context.Context, m *lab.Member) error {
 	return nil
 }
 
-// setClock offsets the clock of all processes of m. A process may exit or exec meanwhile.
+// setClock offsets the clock of all processes of m. It retries, because a process has no vDSO during its exec.
 func setClock(m *lab.Member, ahead time.Duration) error {
+	for end := time.Now().Add(10 * time.Second); ; time.Sleep(pollInterval) {
+		if err := setClockOnce(m, ahead); err == nil || time.Now().After(end) {
+			return err
+		}
+	}
+}
+
+// setClockOnce ignores the processes that exit meanwhile.
+func setClockOnce(m *lab.Member, ahead time.Duration) error {
 	all, err := m.Processes()
 	for _, p := range all {
 		failed := p.SetClock(ahead)
