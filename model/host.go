@@ -27,6 +27,10 @@ type HostStatus struct {
 	Updates         int
 	SecurityUpdates int
 	Packages        []PackageChange `json:",omitempty"` // the pending updates, including those that a patch leaves out
+	// HeldSecurityUpdates counts the pending security updates that a patch leaves out.
+	HeldSecurityUpdates int `json:",omitempty"`
+	// SecurityUnknown says why the host cannot tell which security updates it lacks.
+	SecurityUnknown string `json:",omitempty"`
 	// SecuritySince is the time since which security updates have been pending continuously, RFC 3339.
 	SecuritySince string `json:",omitempty"`
 	// Unknown says why the updates could not be determined. The counts are then 0.
@@ -37,6 +41,10 @@ type HostStatus struct {
 	// NeedsRestart names the services that run a replaced file, and Replaced gives that file's package for each.
 	NeedsRestart []string
 	Replaced     map[string]string `json:",omitempty"`
+	// Stale maps each other unit that runs replaced code to that code's package, or else to its file.
+	Stale map[string]string `json:",omitempty"`
+	// Unprotected names the units that listen on the network, and are neither registered nor adopted.
+	Unprotected []string `json:",omitempty"`
 
 	// Distribution and Installed are for choosing the debs of an offline patch. Installed maps name:architecture to the version.
 	Distribution string            `json:",omitempty"`
@@ -68,6 +76,8 @@ type PackageChange struct {
 	To       string `json:"to"`
 	Security bool   `json:"security,omitempty"`
 	LeftOut  string `json:"left-out,omitempty"` // why a patch does not install it
+	// SecurityUnknown is set if no source says whether this is a security update. Records have it from protocol level 9 on.
+	SecurityUnknown bool `json:"security-unknown,omitempty"`
 }
 
 // RebootRule says which hosts a run reboots.
@@ -87,6 +97,8 @@ type HostRun struct {
 	Reboot   RebootRule `json:"reboot"`
 	// Only holds the IDs of the hosts to work on; empty means all. The others must stay healthy.
 	Only []string `json:"only,omitempty"`
+	// RestartOthers makes a patch restart the other units that run replaced code, too. From protocol level 9 on.
+	RestartOthers bool `json:"restart-others,omitempty"`
 }
 
 // Noun returns "patch" or "reboot".
@@ -109,6 +121,11 @@ type HostWork struct {
 	// NeedsReboot says why the host still needs a reboot. It is set if the run may not reboot the host.
 	NeedsReboot string `json:"needs-reboot,omitempty"`
 
+	// Records have these three fields from protocol level 9 on.
+	Others   []string `json:"others,omitempty"`   // units that are restarted for HostRun.RestartOthers
+	Stale    []string `json:"stale,omitempty"`    // units that still run replaced code after the turn
+	Warnings []string `json:"warnings,omitempty"` // such as a port or a route that the host has lost
+
 	Stage  HostStage `json:"stage,omitempty"` // only during the step leaving
 	Since  string    `json:"since,omitempty"` // start of the stage, RFC 3339
 	Before Boot      `json:"before"`
@@ -125,7 +142,9 @@ const (
 )
 
 // Empty reports whether the host needs no turn.
-func (w HostWork) Empty() bool { return len(w.Packages) == 0 && len(w.Restart) == 0 && !w.Reboot }
+func (w HostWork) Empty() bool {
+	return len(w.Packages) == 0 && len(w.Restart) == 0 && len(w.Others) == 0 && !w.Reboot
+}
 
 // Boot identifies one boot of a host.
 type Boot struct {
