@@ -36,7 +36,8 @@ func (a *API) routeHosts() {
 	const hosts = rest.Root + "/hosts"
 	r, h := a.router, &a.hosts
 	r.Get(hosts, a.list(viewer, listing.Of[model.Host]("hosts", "Name"), h.list).ThatIsCostly()) // costly because it queries every host
-	r.Post(hosts+"/patch", a.write(operator, a.gate.reread(a.gate.named(h.patch))).Asks("security", "no-reboot", "offline", "dry-run").WithOptions())
+	r.Post(hosts+"/patch", a.write(operator, a.gate.reread(a.gate.named(h.patch))).
+		Asks("security", "no-reboot", "restart-others", "offline", "dry-run").WithOptions())
 	r.Post(hosts+"/reboot", a.write(operator, a.gate.reread(h.reboot)).Asks("host", "if-needed", "dry-run").WithOptions())
 	r.Get(hosts+"/schedule", a.read(viewer, h.schedule))
 	r.Put(hosts+"/schedule", a.write(operator, h.setSchedule).WithBody())
@@ -56,10 +57,11 @@ func (a *hostRoutes) patch(_ http.Header, r *http.Request) (int, any, error) {
 	security, err := rest.QuerySwitch(r, "security")
 	noReboot, rebootErr := rest.QuerySwitch(r, "no-reboot")
 	offline, offlineErr := rest.QuerySwitch(r, "offline")
-	if err = cmp.Or(err, rebootErr, offlineErr); err != nil {
+	others, othersErr := rest.QuerySwitch(r, "restart-others")
+	if err = cmp.Or(err, rebootErr, offlineErr, othersErr); err != nil {
 		return 0, nil, err
 	}
-	order := model.HostRun{Patch: true, Security: security, Offline: offline, Reboot: model.RebootIfNeeded}
+	order := model.HostRun{Patch: true, Security: security, Offline: offline, RestartOthers: others, Reboot: model.RebootIfNeeded}
 	if noReboot {
 		order.Reboot = model.RebootNever
 	}

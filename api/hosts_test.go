@@ -169,6 +169,8 @@ func TestHosts_BadInput(t *testing.T) {
 		{"POST", "/patch?dry-run=false&dry-run=true", "", "dry-run"},
 		{"POST", "/patch?security=perhaps", "", "security"},
 		{"POST", "/patch?no-reboot=perhaps", "", "no-reboot"},
+		{"POST", "/patch?restart-others=perhaps", "", "restart-others"},
+		{"POST", "/reboot?restart-others=true", "", "restart-others"},
 		{"POST", "/patch?offline=perhaps", "", "offline"},
 		{"POST", "/reboot?offline=true", "", "offline"},
 		{"POST", "/patch?host=n1", "", "host"},

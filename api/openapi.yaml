@@ -673,12 +673,19 @@ components:
         Updates: {type: integer, description: "the packages that a patch would upgrade, by the lists of the last refresh"}
         SecurityUpdates: {type: integer}
         Packages: {type: array, items: {$ref: "#/components/schemas/PackageChange"}, description: "those updates, and the ones that are left out"}
+        HeldSecurityUpdates: {type: integer, description: the pending security updates that a patch leaves out}
+        SecurityUnknown: {type: string, description: why the host cannot tell which security updates it lacks}
         SecuritySince: {type: string, format: date-time, description: since when it has had security updates without a break}
         Unknown: {type: string, description: why the updates could not be determined; the counts are then 0}
         NeedsReboot: {type: string, enum: ["yes", "no", unknown]}
         RebootReason: {type: string, description: "why it needs a reboot, or why that is unknown"}
         NeedsRestart: {type: array, items: {type: string}, description: the services that run a replaced file}
         Replaced: {type: object, additionalProperties: {type: string}, description: "the package of that file, by service"}
+        Stale:
+          type: object
+          additionalProperties: {type: string}
+          description: for each other unit that runs replaced code, that code's package or else its file
+        Unprotected: {type: array, items: {type: string}, description: listening units that are neither registered nor adopted}
         Distribution: {type: string, description: "with Installed, what is needed to choose the debs of an offline patch"}
         Installed: {type: object, additionalProperties: {type: string}, description: "the version of each installed package, by name:architecture"}
         Kernel: {type: string}
@@ -699,6 +706,7 @@ components:
         from: {type: string, description: absent for a new package}
         to: {type: string}
         security: {type: boolean}
+        security-unknown: {type: boolean, description: no source says whether this is a security update}
         left-out: {type: string, description: why a patch does not install it}
     HostRun:
       type: object
@@ -710,6 +718,7 @@ components:
         offline: {type: boolean, description: the patch installs the debs of the run's package}
         reboot: {type: string, enum: [always, if-needed, never]}
         only: {type: array, items: {type: string}, description: the ids of the hosts to work on; absent means all}
+        restart-others: {type: boolean, description: the patch also restarts the other units that run replaced code}
     HostWork:
       type: object
       description: "One host's part in a patch or a reboot: the plan before its turn, and the result after it."
@@ -719,6 +728,9 @@ components:
         restart: {type: array, items: {type: string}, description: "services, in the order in which they stop"}
         reboot: {type: boolean}
         needs-reboot: {type: string, description: why the host still needs a reboot that the run does not allow}
+        others: {type: array, items: {type: string}, description: the units that are restarted for restart-others}
+        stale: {type: array, items: {type: string}, description: the units that still run replaced code after the turn}
+        warnings: {type: array, items: {type: string}, description: such as a port or a route that the host has lost}
         stage: {type: string, enum: [installing, restarting, rebooting], description: only during the step leaving}
         since: {type: string, format: date-time, description: the start of the stage}
         before: {$ref: "#/components/schemas/Boot"}
@@ -2350,6 +2362,10 @@ paths:
       parameters:
         - {name: security, in: query, description: true installs only security updates, schema: {type: boolean, default: false}}
         - {name: no-reboot, in: query, description: "true reboots no host, even if it needs that", schema: {type: boolean, default: false}}
+        - name: restart-others
+          in: query
+          description: true also restarts the unregistered units that run replaced code; 422 below protocol level 9
+          schema: {type: boolean, default: false}
         - {name: offline, in: query, description: "true installs the debs of the staged package, and uses no repository", schema: {type: boolean, default: false}}
         - {$ref: "#/components/parameters/upgrade"}
         - {$ref: "#/components/parameters/dry-run"}

@@ -53,6 +53,9 @@ func (c *Client) postHostRun(ctx context.Context, order model.HostRun, o RunOpti
 	if order.Security {
 		query.Set("security", "true")
 	}
+	if order.RestartOthers {
+		query.Set("restart-others", "true")
+	}
 	if order.Offline {
 		query.Set("offline", "true")
 	}

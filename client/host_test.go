@@ -30,6 +30,7 @@ func TestStartHosts_Request(t *testing.T) {
 	for want, order := range map[string]model.HostRun{
 		"patch":                                 {Patch: true, Reboot: model.RebootIfNeeded},
 		"patch?no-reboot=true&security=true":    {Patch: true, Security: true, Reboot: model.RebootNever},
+		"patch?restart-others=true":             {Patch: true, RestartOthers: true, Reboot: model.RebootIfNeeded},
 		"patch?offline=true":                    {Patch: true, Offline: true, Reboot: model.RebootIfNeeded},
 		"reboot":                                {Reboot: model.RebootAlways},
 		"reboot?host=":                          {Reboot: model.RebootAlways, Only: []string{""}}, // an empty name must not select all hosts

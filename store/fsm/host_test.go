@@ -229,3 +229,21 @@ func TestPreparation_NotUndoneWhileNeeded(t *testing.T) {
 	c.must(OpUpgradeSkip, UpgradeMember{ID: "p", Member: "n1"})
 	c.must(OpServicePrepare, step(model.PreparationDone, model.PreparationUndoing))
 }
+
+func TestGate_WholeHost(t *testing.T) {
+	others := model.Archive{Hosts: &model.HostRun{Patch: true, RestartOthers: true}}
+	all := []gated{HostsStart{Upgrade: model.Upgrade{Archive: others}}, StageAnnounce{Staging: model.Staging{Archive: others}}}
+	one := []string{"ssh.service"}
+	for _, w := range []model.HostWork{{Others: one}, {Stale: one}, {Warnings: one}, {Packages: []model.PackageChange{{SecurityUnknown: true}}}} {
+		if err := (HostWork{Work: HostWorkAt(8, w)}).gate(model.Cluster{Level: 8}); err != nil {
+			t.Errorf("%+v, reduced to level 8: %v", w, err)
+		}
+		rows := []model.Progress{{Host: &w}}
+		all = append(all, HostWork{Work: HostWorkAt(9, w)}, UpgradeStart{Members: rows}, HostsStart{Upgrade: model.Upgrade{Members: rows}})
+	}
+	for _, c := range all {
+		if at8, at9 := c.gate(model.Cluster{Level: 8}), c.gate(model.Cluster{Level: 9}); !errors.Is(at8, ErrGate) || at9 != nil {
+			t.Errorf("%+v: %v at level 8, and %v at level 9", c, at8, at9)
+		}
+	}
+}

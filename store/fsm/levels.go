@@ -3,6 +3,7 @@ package fsm
 import (
 	"cmp"
 	"fmt"
+	"reflect"
 	"slices"
 
 	bolt "go.etcd.io/bbolt"
@@ -166,7 +167,36 @@ func (c ServiceRestart) gate(cluster model.Cluster) error {
 	return cmp.Or(gateKind(c.Upgrade.Archive, cluster), gateOptions(c.Upgrade.Options, cluster), gateFields(c.Upgrade.Archive.Services, c.Upgrade.Members, cluster))
 }
 
-func (c HostsStart) gate(cluster model.Cluster) error { return gateOptions(c.Upgrade.Options, cluster) }
+func (c HostsStart) gate(cluster model.Cluster) error {
+	u := c.Upgrade
+	return cmp.Or(gateKind(u.Archive, cluster), gateOptions(u.Options, cluster), gateFields(nil, u.Members, cluster))
+}
+
+// WholeHostLevel is the protocol level from which a patch covers a host's other units, and the patch schedule has options.
+const WholeHostLevel = 9
+
+// HostWorkAt returns a copy of w without the fields that a protocol level lacks.
+func HostWorkAt(level int, w model.HostWork) model.HostWork {
+	if level >= WholeHostLevel {
+		return w
+	}
+	w.Others, w.Stale, w.Warnings = nil, nil, nil
+	w.Packages = slices.Clone(w.Packages)
+	for i := range w.Packages {
+		w.Packages[i].SecurityUnknown = false
+	}
+	return w
+}
+
+func (c HostWork) gate(cluster model.Cluster) error { return gateWork(&c.Work, cluster) }
+
+// gateWork refuses the fields that HostWorkAt removes. w may be nil.
+func gateWork(w *model.HostWork, cluster model.Cluster) error {
+	if w == nil || reflect.DeepEqual(*w, HostWorkAt(cluster.Level, *w)) {
+		return nil
+	}
+	return op{level: WholeHostLevel}.gate("the field others, stale, warnings or security-unknown", cluster)
+}
 
 func (c StageCommit) gate(cluster model.Cluster) error {
 	return cmp.Or(gateKind(c.Upgrade.Archive, cluster), gateFields(c.Upgrade.Archive.Services, c.Upgrade.Members, cluster))
@@ -174,6 +204,9 @@ func (c StageCommit) gate(cluster model.Cluster) error {
 
 // gateKind refuses a run whose kind is newer than the cluster's level.
 func gateKind(a model.Archive, cluster model.Cluster) error {
+	if a.Hosts != nil && a.Hosts.RestartOthers {
+		return op{level: WholeHostLevel}.gate("the option restart-others", cluster)
+	}
 	k := kind.OfArchive(a)
 	return op{level: k.Level}.gate("a run of the kind "+k.ID, cluster)
 }
@@ -194,10 +227,15 @@ func GateCommands(builds []model.ServiceBuild, cluster model.Cluster) error {
 	return nil
 }
 
-// gateFields returns an error if builds or rows use fields of protocol level 8 in a cluster below that level.
+// gateFields returns an error if builds or rows use fields of protocol level 8 or 9 in a cluster below that level.
 func gateFields(builds []model.ServiceBuild, rows []model.Progress, cluster model.Cluster) error {
 	if err := GateCommands(builds, cluster); err != nil {
 		return err
+	}
+	for _, row := range rows {
+		if err := gateWork(row.Host, cluster); err != nil {
+			return err
+		}
 	}
 	if slices.ContainsFunc(rows, func(p model.Progress) bool { return p.Host != nil || p.Ranks != nil || p.LeftUnhealthy }) {
 		return op{level: hostLevel}.gate("the work of a host", cluster)

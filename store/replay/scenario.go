@@ -23,7 +23,9 @@ func Scenario(cluster model.Cluster) *Commands {
 		return part
 	}
 	for _, part := range []func(before int) []fsm.Command{scenarioBegin(cluster), scenarioRestore, scenarioRecords, scenarioLarge(cluster), scenarioForward, scenarioBack, needs(fsm.OpUpgradeUnfit, scenarioUnfit),
-		needs(fsm.OpRunStart, scenarioRun), needs(fsm.OpJobUndo, scenarioUndo), needs(fsm.OpUpgradeSoak, scenarioSoak), scenarioData, needs(fsm.OpUpgradePass, scenarioServices), needs(fsm.OpServiceFinalize, scenarioFinalize), needs(fsm.OpHostsStart, scenarioHosts), scenarioLate, scenarioJobs, scenarioActs, scenarioUsers, scenarioMembers, scenarioNotices, scenarioCare} {
+		needs(fsm.OpRunStart, scenarioRun), needs(fsm.OpJobUndo, scenarioUndo), needs(fsm.OpUpgradeSoak, scenarioSoak), scenarioData, needs(fsm.OpUpgradePass, scenarioServices), needs(fsm.OpServiceFinalize, scenarioFinalize),
+		needs(fsm.OpHostsStart, func(int) []fsm.Command { return scenarioHosts(cluster.Level) }),
+		scenarioLate, scenarioJobs, scenarioActs, scenarioUsers, scenarioMembers, scenarioNotices, scenarioCare} {
 		for _, one := range part(len(c.entries)) {
 			if fsm.Gate(one.Op, cluster) == nil {
 				one.ID, one.At = fmt.Sprintf("scenario-%d", len(c.entries)+1), scenarioTime

@@ -9,7 +9,7 @@ import (
 
 // scenarioHosts plays a maintenance, then a scheduled patch whose first turn is given up, then a reboot that
 // replaces the failed patch and finishes.
-func scenarioHosts(int) []fsm.Command {
+func scenarioHosts(level int) []fsm.Command {
 	const patch, reboot, closes = "patch", "reboot", "2002-01-01T05:00:00Z"
 	staged := func(id string, order model.HostRun) model.Upgrade {
 		return model.Upgrade{ID: id, Archive: model.Archive{Digest: id, Hosts: &order}, Phase: model.PhaseStaged, By: "admin",
@@ -20,6 +20,8 @@ func scenarioHosts(int) []fsm.Command {
 	}
 	n1 := fsm.TurnRef{ID: patch, Member: "n1", Attempt: 1}
 	work := model.HostWork{Packages: []model.PackageChange{{Name: "libc6", From: "1", To: "2", Security: true}}, Restart: []string{"kv"}, Before: model.Boot{ID: "b", Kernel: "6.1"}}
+	work.Others, work.Stale, work.Warnings = []string{"ssh.service"}, []string{"dbus.service"}, []string{"drill"}
+	work = fsm.HostWorkAt(level, work)
 	installing := work
 	installing.Stage = model.HostInstalling
 	return slices.Concat([]fsm.Command{

@@ -43,8 +43,9 @@ affect, installs, reboots if it needs to, and must become healthy before the nex
 With FILE, the updates come from a package that theseus package build --debs has made.` + hostRunHelp
 	security := c.Flags().Bool("security", false, "install only security updates")
 	noReboot := c.Flags().Bool("no-reboot", false, "do not reboot; the result names the hosts that need it")
+	others := c.Flags().Bool("restart-others", false, "also restart unregistered units that run replaced code, or reboot for such as dbus")
 	return withHostRun(a, c, func(file []string) model.HostRun {
-		order := model.HostRun{Patch: true, Security: *security, Offline: len(file) > 0, Reboot: model.RebootIfNeeded}
+		order := model.HostRun{Patch: true, Security: *security, Offline: len(file) > 0, RestartOthers: *others, Reboot: model.RebootIfNeeded}
 		if *noReboot {
 			order.Reboot = model.RebootNever
 		}

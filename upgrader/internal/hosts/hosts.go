@@ -58,6 +58,12 @@ func (s *Service) look() (ledger.Picture, error) {
 	return p, err
 }
 
+// tooNew refuses a part of a request that needs fsm.WholeHostLevel.
+func tooNew(part string, cluster model.Cluster) error {
+	return model.Problemf(model.Refused, "%s needs protocol level %d, and the cluster is at level %d: "+
+		"leave it out, or complete an upgrade of every member to this release", part, fsm.WholeHostLevel, cluster.Level)
+}
+
 // lookAt is like look, and also finds a host by its member's name or ID.
 func (s *Service) lookAt(name string) (p ledger.Picture, m model.Member, err error) {
 	if p, err = s.look(); err == nil {

@@ -127,6 +127,22 @@ func TestHostRequests_RefusedBelowLevel8(t *testing.T) {
 	})
 }
 
+func TestRestartOthers_NeedsLevel9(t *testing.T) {
+	order := patch
+	order.RestartOthers = true
+	inCluster(t, 8, func(c *cluster) {
+		_, err := c.Plan(t.Context(), order, nil)
+		c.refused(err, model.Refused, "--restart-others needs protocol level 9")
+		c.refused(c.Start(t.Context(), order, nil, "eve"), model.Refused, "--restart-others needs protocol level 9")
+	})
+	inCluster(t, 9, func(c *cluster) {
+		c.ok(c.Start(t.Context(), order, nil, "eve"))
+		if !c.picture().Upgrade.Archive.Hosts.RestartOthers {
+			t.Error("the option is not on record")
+		}
+	})
+}
+
 func TestStart_BadInput(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
 		tomorrow := time.Now().AddDate(0, 0, 1).Format(time.RFC3339)

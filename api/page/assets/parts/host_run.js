@@ -6,12 +6,15 @@ import { Question } from "./question.js";
 import { HostRunOptions, optionsIn } from "./start.js";
 import { Changes, WorkNotes } from "./work.js";
 
-const noReboot = { "no-reboot": "Do not reboot, even if a host needs it" };
+const anyPatch = {
+  "no-reboot": "Do not reboot, even if a host needs it",
+  "restart-others": "Also restart unregistered units that run replaced code",
+};
 
 // The query's switches, by run.
 const switches = {
-  patch: { security: "Install only security updates", ...noReboot },
-  "offline patch": noReboot,
+  patch: { security: "Install only security updates", ...anyPatch },
+  "offline patch": anyPatch,
   reboot: { "if-needed": "Only if the host is known to need it" },
 };
 
