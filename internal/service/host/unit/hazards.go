@@ -111,6 +111,9 @@ func missingPrograms(p properties) (found []Hazard) {
 func unmetConditions(ctx context.Context, p properties) string {
 	var lines []string
 	for _, c := range slices.Concat(p.rows("Conditions"), p.rows("Asserts")) {
+		if isHold(field[string](c, 3)) {
+			continue
+		}
 		line := field[string](c, 0) + "="
 		if field[bool](c, 1) {
 			line += "|"

@@ -113,7 +113,8 @@ func (u Unit) Start(ctx context.Context, companions []Companion) error {
 	b.resetFailed(ctx, u.Name) // reset first, because a socket may start the service
 	for _, c := range companions {
 		if c.Trigger && strings.HasSuffix(c.Name, ".socket") {
-			socketErr = cmp.Or(socketErr, b.enqueue(ctx, c.Name), b.started(ctx, c.Name))
+			err := b.start(ctx, c.Name)
+			socketErr = cmp.Or(socketErr, err)
 		}
 	}
 	err := b.enqueue(ctx, u.Name)
@@ -135,7 +136,7 @@ func (u Unit) Revive(ctx context.Context, companions []Companion) (err error) {
 		if c.Unsteady {
 			continue
 		}
-		if failed := cmp.Or(b.enqueue(ctx, c.Name), b.started(ctx, c.Name)); failed != nil && err == nil {
+		if failed := b.start(ctx, c.Name); failed != nil && err == nil {
 			err = fmt.Errorf("%s was stopped with %s, and does not start again: %w", c.Name, u.Name, failed)
 		}
 	}
@@ -146,6 +147,14 @@ func (u Unit) Revive(ctx context.Context, companions []Companion) (err error) {
 // that is not loaded the reset fails, but there is nothing to reset.
 func (b *bus) resetFailed(ctx context.Context, name string) {
 	b.call(ctx, func(c *systemd.Conn) error { return c.ResetFailedUnitContext(ctx, name) })
+}
+
+// start starts one unit, and waits until it has started.
+func (b *bus) start(ctx context.Context, name string) error {
+	if err := b.enqueue(ctx, name); err != nil {
+		return err
+	}
+	return b.started(ctx, name)
 }
 
 // enqueue asks systemd to start a unit, unless it is active or starting.
@@ -191,7 +200,7 @@ func (u Unit) Enable(ctx context.Context) error {
 		return c.ReloadContext(ctx)
 	})
 	if err == nil {
-		err = cmp.Or(b.enqueue(ctx, u.Name), b.started(ctx, u.Name))
+		err = b.start(ctx, u.Name)
 	}
 	return u.explain(ctx, "start", err)
 }
