@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"strconv"
+	"strings"
 )
 
 // Format returns the manifest.yaml of a package, with every service written out in full.
@@ -32,6 +33,9 @@ func (m Manifest) Format() []byte {
 		optional("max-unavailable", s.MaxUnavailable)
 		optional("unit", s.Unit)
 		optional("user", s.User)
+		if len(s.Fronts) > 0 {
+			fmt.Fprintf(&text, "    fronts: [%s]\n", strings.Join(s.Fronts, ", "))
+		}
 		text.WriteString("    paths:\n")
 		for _, path := range s.Paths {
 			fmt.Fprintf(&text, "      - %q\n", path)

@@ -54,6 +54,8 @@ type Service struct {
 	// Needs names the services on the same host that this one depends on. Only a registered service has this
 	// field.
 	Needs []string `json:"needs,omitempty"`
+	// Fronts names the services on the same host whose clients come through this one. A host need not have them.
+	Fronts []string `json:"fronts,omitempty"`
 
 	Commands map[Command]string `json:"commands"` // lines for sh -c
 

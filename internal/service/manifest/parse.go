@@ -107,6 +107,7 @@ func (p *parser) known() []string {
 	for _, c := range allCommands {
 		names = append(names, string(c))
 	}
+	names = append(names, "fronts")
 	if p.packed {
 		return append(names, "platform", "paths")
 	}
@@ -246,7 +247,9 @@ func (p *parser) read(s *Service, b block, names ...string) error {
 		case name == "files":
 			err = p.readFiles(s, f)
 		case name == "needs":
-			err = p.readNeeds(s, f)
+			s.Needs, err = f.otherServices(s.Name)
+		case name == "fronts":
+			s.Fronts, err = f.otherServices(s.Name)
 		case name == "paths":
 			err = p.readPaths(s, f)
 		default:

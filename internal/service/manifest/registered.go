@@ -47,18 +47,19 @@ func ParseForRegistration(text []byte, name string, check func(command string) e
 	return p.services(top)
 }
 
-func (p *parser) readNeeds(s *Service, f field) error {
+// otherServices reads a list of names, none of which may be own.
+func (f field) otherServices(own string) (names []string, err error) {
 	for _, item := range f.items() {
 		text, err := item.text()
 		if err != nil {
-			return err
+			return nil, err
 		}
-		if !namePattern().MatchString(text) || text == s.Name {
-			return item.errorf("%q is not the name of another service: write a list such as [etcd]", text)
+		if !namePattern().MatchString(text) || text == own {
+			return nil, item.errorf("%q is not the name of another service: write a list such as [etcd]", text)
 		}
-		s.Needs = append(s.Needs, text)
+		names = append(names, text)
 	}
-	return nil
+	return names, nil
 }
 
 // literal matches a command that can be written as a YAML block scalar without escaping.
@@ -81,6 +82,9 @@ func (s Service) FormatRegistered() []byte {
 	add("max-unavailable", s.MaxUnavailable, s.MaxUnavailable != "")
 	if len(s.Needs) > 0 {
 		fmt.Fprintf(&text, "needs: [%s]\n", strings.Join(s.Needs, ", "))
+	}
+	if len(s.Fronts) > 0 {
+		fmt.Fprintf(&text, "fronts: [%s]\n", strings.Join(s.Fronts, ", "))
 	}
 	for _, c := range allCommands {
 		command := s.Commands[c]

@@ -22,7 +22,7 @@ func TestParseRegistered_ExampleInDocs(t *testing.T) {
 
 func TestFormatRegistered_RoundTrip(t *testing.T) {
 	for _, command := range []string{"true", "a\n  b\n", "  indented", "tab\tand: #hash", "é\r\n", "two\n\n"} {
-		text := fmt.Sprintf("unit: app.service\nneeds: [etcd]\ntimeout: 90s\nhealthy: %q\n", command)
+		text := fmt.Sprintf("unit: app.service\nneeds: [etcd]\nfronts: [db]\ntimeout: 90s\nhealthy: %q\n", command)
 		want, err := ParseRegistered([]byte(text), "app", nil)
 		if err != nil {
 			t.Fatal(err)
@@ -40,6 +40,7 @@ func TestParseRegistered_Mistakes(t *testing.T) {
 		"finalize: x":    "only a package's manifest may have this field",
 		"name: other":    "this name differs from the file's name, app",
 		"needs: [app]":   "is not the name of another service",
+		"fronts: [app]":  "is not the name of another service",
 		"helthy: x":      "helthy",
 	} {
 		_, err := ParseRegistered([]byte("unit: app.service\nhealthy: x\n"+line+"\n"), "app", nil)
