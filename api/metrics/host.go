@@ -13,11 +13,12 @@ func (s scrape) host(member string, h *model.HostStatus) {
 	if h == nil {
 		return
 	}
-	const unknownHelp = "Whether this host could not determine its updates, or its need for a reboot."
+	const unknownHelp = "Whether this host could not determine its updates, its security updates, or its need for a reboot."
 	rebootKnown := h.NeedsReboot == model.NeedYes || h.NeedsReboot == model.NeedNo
 	s.flag("host_unknown", unknownHelp, h.Unknown != "", "member", member, "what", "updates")
 	s.flag("host_unknown", unknownHelp, !rebootKnown, "member", member, "what", "reboot")
 	if h.Unknown == "" {
+		s.flag("host_unknown", unknownHelp, h.SecurityUnknown != "", "member", member, "what", "security-updates")
 		s.updates(member, h)
 	}
 	if rebootKnown {
@@ -26,10 +27,28 @@ func (s scrape) host(member string, h *model.HostStatus) {
 	for _, service := range h.NeedsRestart {
 		s.is("host_restart_needed", "A service on this host that runs a replaced file.", "member", member, "service", service)
 	}
+	for unit := range h.Stale {
+		s.is("host_stale_unit", "An unregistered unit on this host that runs replaced code.", "member", member, "unit", unit)
+	}
+	for _, unit := range h.Unprotected {
+		s.is("host_unprotected_unit", "A listening unit on this host that is neither registered nor adopted.", "member", member, "unit", unit)
+	}
 }
 
 func (s scrape) updates(member string, h *model.HostStatus) {
-	for class, count := range map[string]int{"security": h.SecurityUpdates, "other": h.Updates - h.SecurityUpdates, "left-out": len(h.Packages) - h.Updates} {
+	known := h.SecurityUnknown == "" // otherwise a count of 0 proves nothing, and is left out
+	rest := "other"
+	if !known {
+		rest = "unknown"
+	}
+	counts := map[string]int{rest: h.Updates - h.SecurityUpdates, "left-out": len(h.Packages) - h.Updates}
+	if known || h.SecurityUpdates > 0 {
+		counts["security"] = h.SecurityUpdates
+	}
+	if known || h.HeldSecurityUpdates > 0 {
+		s.gauge("host_held_security_updates", "Security updates that a patch leaves out.", float64(h.HeldSecurityUpdates), "member", member)
+	}
+	for class, count := range counts {
 		s.gauge("host_updates", "Pending updates of this host's packages; a patch installs all but the class left-out.", float64(count), "member", member, "class", class)
 	}
 	if since, err := time.Parse(time.RFC3339, h.SecuritySince); err == nil {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -70,28 +71,46 @@ func describeUpdates(h model.Host) string {
 		return "unknown"
 	}
 	text := strconv.Itoa(h.Updates)
-	if h.SecurityUpdates > 0 {
+	switch {
+	case h.SecurityUnknown != "" && h.SecurityUpdates > 0:
+		text += fmt.Sprintf(" (at least %d security)", h.SecurityUpdates)
+	case h.SecurityUnknown != "":
+		text += " (security unknown)"
+	case h.SecurityUpdates > 0:
 		text += fmt.Sprintf(" (%d security)", h.SecurityUpdates)
 	}
 	if held := len(h.Packages) - h.Updates; held > 0 {
 		text += fmt.Sprintf(", %d held", held)
 	}
+	if h.HeldSecurityUpdates > 0 {
+		text += fmt.Sprintf(" (%d security)", h.HeldSecurityUpdates)
+	}
 	return text
 }
 
+// staleShown is how many unregistered units the column NEEDS names. An update of libc affects dozens.
+const staleShown = 3
+
 func describeNeeds(h model.Host) string {
-	var needs []string
+	var needs, restarts []string
 	switch h.NeedsReboot {
 	case model.NeedYes:
 		return "reboot: " + h.RebootReason
 	case model.NeedUnknown:
 		needs = []string{"reboot: unknown"}
 	}
-	for i, service := range h.NeedsRestart {
-		if service += " (" + h.Replaced[service] + ")"; i == 0 {
-			service = "restart: " + service
+	for _, service := range h.NeedsRestart {
+		restarts = append(restarts, service+" ("+h.Replaced[service]+")")
+	}
+	for i, unit := range slices.Sorted(maps.Keys(h.Stale)) {
+		if i == staleShown {
+			restarts = append(restarts, fmt.Sprintf("%d more", len(h.Stale)-i))
+			break
 		}
-		needs = append(needs, service)
+		restarts = append(restarts, unit+" ("+h.Stale[unit]+")")
+	}
+	if len(restarts) > 0 {
+		needs = append(needs, "restart: "+strings.Join(restarts, ", "))
 	}
 	return orDash(needs...)
 }
@@ -113,6 +132,16 @@ func hostNotes(h model.Host) (notes []string) {
 	}
 	if h.NeedsReboot == model.NeedUnknown && h.RebootReason != "" {
 		notes = append(notes, "the need for a reboot is unknown: "+h.RebootReason)
+	}
+	if h.SecurityUnknown != "" {
+		notes = append(notes, "the security updates are unknown: "+h.SecurityUnknown)
+	}
+	if len(h.Stale) > 0 {
+		units := strings.Join(slices.Sorted(maps.Keys(h.Stale)), ", ")
+		notes = append(notes, "unregistered units run replaced code: "+units+"; use `theseus host patch --restart-others`")
+	}
+	if len(h.Unprotected) > 0 {
+		notes = append(notes, "listening units are unprotected: "+strings.Join(h.Unprotected, ", ")+"; see `theseus service register`")
 	}
 	return append(notes, h.Warnings...)
 }

@@ -41,6 +41,8 @@ tests:
       - {series: 'theseus_host_reboot_needed{job="theseus",instance="a",member="n1"}', values: '0x1500'}
       - {series: 'theseus_host_reboot_needed{job="theseus",instance="b",member="n2"}', values: '1x1500'}
       - {series: 'theseus_host_restart_needed{job="theseus",instance="b",member="n2",service="kv"}', values: '1x1500'}
+      - {series: 'theseus_host_stale_unit{job="theseus",instance="b",member="n2",unit="ssh.service"}', values: '1x1500'}
+      - {series: 'theseus_host_stale_unit{job="theseus",instance="b",member="n2",unit="cron.service"}', values: '1x1500'}
       - {series: 'theseus_host_unknown{job="theseus",instance="b",member="n2",what="reboot"}', values: '0x1500'}
       - {series: 'theseus_host_unknown{job="theseus",instance="c",member="n3",what="reboot"}', values: '1x1500'}
     alert_rule_test:
@@ -54,6 +56,14 @@ tests:
               description: "The corresponding alerts cannot fire. `theseus host list` shows the reason."
       - {eval_time: 23h, alertname: TheseusHostNeedsReboot}
       - {eval_time: 23h, alertname: TheseusHostNeedsRestart}
+      - {eval_time: 23h, alertname: TheseusHostStaleUnits}
+      - eval_time: 24h30m
+        alertname: TheseusHostStaleUnits
+        exp_alerts:
+          - exp_labels: {job: "theseus", member: "n2", severity: "warning"}
+            exp_annotations:
+              summary: "Unregistered units have run replaced code for a day on n2 of theseus."
+              description: "`theseus host list` names them, and `theseus host patch --restart-others` restarts them."
       - eval_time: 24h30m
         alertname: TheseusHostNeedsReboot
         exp_alerts:

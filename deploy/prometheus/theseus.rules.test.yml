@@ -379,4 +379,4 @@ tests:
           - exp_labels: {job: "theseus", instance: "b", member: "n2", severity: "warning"}
             exp_annotations:
               summary: "n2 of theseus has had security updates pending for over 8 days."
-              description: "`theseus host patch --security` installs them. `theseus host schedule` shows why a scheduled patch did not start."
+              description: "`theseus host patch --security` installs them, unless `theseus host list` shows them as held. `theseus host schedule` shows why a scheduled patch did not start."

@@ -186,7 +186,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.member }} of {{ $labels.job }} has had security updates pending for over 8 days."
-          description: "`theseus host patch --security` installs them. `theseus host schedule` shows why a scheduled patch did not start."
+          description: "`theseus host patch --security` installs them, unless `theseus host list` shows them as held. `theseus host schedule` shows why a scheduled patch did not start."
 
       - alert: TheseusHostNeedsReboot
         expr: theseus_host_reboot_needed == 1
@@ -203,6 +203,14 @@ groups:
         annotations:
           summary: "{{ $labels.service }} has run a replaced file for a day on {{ $labels.member }} of {{ $labels.job }}."
           description: "`theseus service restart {{ $labels.service }}` restarts it on one host at a time."
+
+      - alert: TheseusHostStaleUnits
+        expr: count by (job, member) (theseus_host_stale_unit)
+        for: 1d
+        labels: {severity: warning}
+        annotations:
+          summary: "Unregistered units have run replaced code for a day on {{ $labels.member }} of {{ $labels.job }}."
+          description: "`theseus host list` names them, and `theseus host patch --restart-others` restarts them."
 
       - alert: TheseusHostUnknown
         expr: theseus_host_unknown == 1 unless on (job, member) theseus_host_out_since_seconds

@@ -6,8 +6,9 @@ export const nounOf = (run) => (run.patch ? "patch" : "reboot");
 export const counted = (count, noun) => `${count} ${noun}${count === 1 ? "" : "s"}`;
 
 // describeWork says in a few words what a host has to do, or has done.
-export function describeWork({ packages, reboot, restart }) {
-  const parts = [packages && counted(packages.length, "package"), reboot ? "reboot" : restart && `restart of ${restart.join(", ")}`];
+export function describeWork({ packages, reboot, restart = [], others = [] }) {
+  const units = [...restart, ...others].join(", ");
+  const parts = [packages && counted(packages.length, "package"), reboot ? "reboot" : units && `restart of ${units}`];
   return parts.filter(Boolean).join(", ") || "nothing to do";
 }
 

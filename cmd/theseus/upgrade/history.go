@@ -101,7 +101,7 @@ func pastMembers(w io.Writer, p historyEntry) {
 		for _, m := range p.Members {
 			rows = append(rows, hostRow{m.Name, m.Step, m.Reason, m.Host})
 		}
-		hostRows(w, rows, false)
+		hostRows(w, *p.Hosts, rows, false)
 		return
 	}
 	table.Head(w, "MEMBER", "STEP", "FROM", "RUNS", "ATTEMPTS", "CLAIMED", "TURN TOOK", "REASON")

@@ -193,7 +193,7 @@ func (r hostRun) dryRun() error {
 	if err != nil {
 		return err
 	}
-	return cmp.Or(r.app.Show(r.c, raw, hostPlanTable), refusalOf(plan))
+	return cmp.Or(r.app.Show(r.c, raw, r.planTable), refusalOf(plan))
 }
 
 func (r hostRun) plan() (model.HostPlan, json.RawMessage, error) {
@@ -223,7 +223,7 @@ func (r hostRun) confirm() error {
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(table.Write(r.app.Stderr, raw, "table", r.app.Columns(), hostPlanTable), refusalOf(plan)); err != nil {
+	if err := cmp.Or(table.Write(r.app.Stderr, raw, "table", r.app.Columns(), r.planTable), refusalOf(plan)); err != nil {
 		return err
 	}
 	yes, err := r.app.AskYes(r.c.Context(), "Start the "+r.order.Noun()+"? It cannot be undone.")
@@ -233,7 +233,7 @@ func (r hostRun) confirm() error {
 	return err
 }
 
-func hostPlanTable(w io.Writer, raw json.RawMessage) error {
+func (r hostRun) planTable(w io.Writer, raw json.RawMessage) error {
 	plan, err := table.Decode[model.HostPlan](raw)
 	if err != nil {
 		return err
@@ -246,7 +246,7 @@ func hostPlanTable(w io.Writer, raw json.RawMessage) error {
 			table.Row(w, h.Name, hostrun.Describe(h.HostWork), cmp.Or(strings.Join(h.Leads, ", "), "-"), pendingNote(h.HostWork))
 			names, work = append(names, h.Name), append(work, &h.HostWork)
 		}
-		packageChanges(w, names, work)
+		packageChanges(w, r.order, names, work)
 	}
 	for i, f := range plan.Findings {
 		if i == 0 && len(plan.Hosts) > 0 {
@@ -261,18 +261,24 @@ func hostPlanTable(w io.Writer, raw json.RawMessage) error {
 	return nil
 }
 
-// pendingNote describes the work that is still pending on a host after a run.
+// pendingNote describes the work that is still pending on a host after a run, and the warnings of its turn.
 func pendingNote(w model.HostWork) string {
 	var notes []string
 	if len(w.LeftOut) > 0 {
 		notes = append(notes, "left out: "+strings.Join(w.LeftOut, ", "))
+	}
+	if len(w.Stale) > 0 {
+		notes = append(notes, "old code stays in "+strings.Join(w.Stale, ", "))
+	}
+	for _, warning := range w.Warnings {
+		notes = append(notes, "warning: "+warning)
 	}
 	return strings.Join(slices.DeleteFunc(append(notes, w.NeedsReboot), empty), "; ")
 }
 
 // packageChanges writes each distinct change of a package once, with its hosts. work[i] describes the work on
 // host names[i], and may be nil.
-func packageChanges(w io.Writer, names []string, work []*model.HostWork) {
+func packageChanges(w io.Writer, order model.HostRun, names []string, work []*model.HostWork) {
 	hosts := map[model.PackageChange][]string{}
 	for i, name := range names {
 		for _, p := range cmp.Or(work[i], &model.HostWork{}).Packages {
@@ -285,9 +291,13 @@ func packageChanges(w io.Writer, names []string, work []*model.HostWork) {
 	table.Row(w, "")
 	table.Head(w, "PACKAGE", "FROM", "TO", "SECURITY", "HOSTS")
 	for _, p := range slices.SortedFunc(maps.Keys(hosts), func(a, b model.PackageChange) int {
-		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To))
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To), slices.Compare(hosts[a], hosts[b]))
 	}) {
-		table.Row(w, p.Name, cmp.Or(p.From, "(new)"), p.To, table.Yes(p.Security), strings.Join(hosts[p], ", "))
+		security := table.Yes(p.Security)
+		if !p.Security && (p.SecurityUnknown || order.Offline) { // records below protocol level 9 lack the mark
+			security = "unknown"
+		}
+		table.Row(w, p.Name, cmp.Or(p.From, "(new)"), p.To, security, strings.Join(hosts[p], ", "))
 	}
 }
 
@@ -299,7 +309,7 @@ type hostRow struct {
 
 // hostRows writes a row for each host of a run, and the package changes of the hosts that have had their turn.
 // Kernels and boot IDs are shown if boots is true, and otherwise only with -o wide.
-func hostRows(w io.Writer, rows []hostRow, boots bool) {
+func hostRows(w io.Writer, order model.HostRun, rows []hostRow, boots bool) {
 	var names []string
 	var changed []*model.HostWork
 	wide := "+"
@@ -320,11 +330,11 @@ func hostRows(w io.Writer, rows []hostRow, boots bool) {
 		}
 		note := pendingNote(*row.work)
 		if row.step == string(model.StepFailed) {
-			note = row.reason
+			note = strings.Join(slices.DeleteFunc([]string{row.reason, note}, empty), "; ")
 		}
 		table.Row(w, row.name, row.step, work, fromTo(before.Kernel, after.Kernel), fromTo(before.ID, after.ID), note)
 	}
-	packageChanges(w, names, changed)
+	packageChanges(w, order, names, changed)
 }
 
 func fromTo(from, to string) string { return strings.Join(slices.Compact([]string{from, to}), " -> ") }

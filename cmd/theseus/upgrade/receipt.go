@@ -207,7 +207,7 @@ func receiptTable(w io.Writer, r model.Receipt) {
 		for _, m := range r.Members {
 			rows = append(rows, hostRow{name: m.Name, step: string(m.Step), work: m.Host})
 		}
-		hostRows(w, rows, true)
+		hostRows(w, *r.Hosts, rows, true)
 		return
 	}
 	if r.Service != "" {

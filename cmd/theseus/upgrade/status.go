@@ -130,7 +130,7 @@ func upgradeTable(w io.Writer, raw json.RawMessage) error {
 	for _, n := range u.Nodes {
 		rows = append(rows, hostRow{n.Name, n.Step, n.Reason, n.Host})
 	}
-	hostRows(w, rows, false)
+	hostRows(w, *u.Hosts, rows, false)
 	return nil
 }
 

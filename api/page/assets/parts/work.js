@@ -3,14 +3,18 @@ import { changesOf } from "../hosts.js";
 import { html } from "../html.js";
 import { Panel } from "./panel.js";
 
-// WorkNotes shows a host's change of kernel, and what the run leaves undone there.
+// WorkNotes shows a host's change of kernel, what the run leaves undone there, and its warnings.
 export function WorkNotes({ work }) {
   const [before, after] = [work.before?.kernel, work.after?.kernel];
   return html`
     ${after && after !== before && html`<p class="work">kernel ${before} → ${after}</p>`}
     ${work["left-out"] && html`<p class="work">left out: ${work["left-out"].join(", ")}</p>`}
+    ${work.stale && html`<p class="work">old code stays in ${work.stale.join(", ")}</p>`}
+    ${work.warnings?.map((text) => html`<p class="work" key=${text}>warning: ${text}</p>`)}
     ${work["needs-reboot"] && html`<p class="work">${work["needs-reboot"]}</p>`}`;
 }
+
+const securityOf = (change) => (change.security ? "security" : change["security-unknown"] && "security unknown");
 
 // Changes lists the packages of some hosts, each of which has a name and its work as host.
 export function Changes({ hosts }) {
@@ -18,7 +22,7 @@ export function Changes({ hosts }) {
   return changes.length > 0 && html`<div class="changes" tabindex="0" role="group" aria-label="Packages"><table>
     <thead><tr><th>Package</th><th>Version</th><th>Hosts</th></tr></thead>
     <tbody>${changes.map((change) => html`<tr key=${change.key}>
-      <td>${change.name}${change.security && html` <small>security</small>`}</td>
+      <td>${change.name}${securityOf(change) && html` <small>${securityOf(change)}</small>`}</td>
       <td>${change.from ?? "new"} → ${change.to}${change["left-out"] && html` <small>left out: ${change["left-out"]}</small>`}</td>
       <td>${change.hosts.join(", ")}</td>
     </tr>`)}</tbody>

@@ -51,16 +51,21 @@ export function Hosts({ seen, session }) {
   </div>`;
 }
 
-function describeUpdates({ Unknown, Updates, SecurityUpdates, SecuritySince, Packages }) {
+function describeUpdates({ Unknown, Updates, SecurityUpdates, HeldSecurityUpdates, SecurityUnknown, SecuritySince, Packages }) {
   if (Unknown) return "unknown";
   const held = (Packages?.length ?? 0) - Updates;
-  return html`${Updates}${SecurityUpdates > 0 && ` (${SecurityUpdates} security)`}${held > 0 && `, ${held} held`}
+  const security = SecurityUpdates > 0
+    ? ` (${SecurityUnknown ? "at least " : ""}${SecurityUpdates} security)`
+    : SecurityUnknown && " (security unknown)";
+  return html`${Updates}${security}${held > 0 && `, ${held} held`}${HeldSecurityUpdates > 0 && ` (${HeldSecurityUpdates} security)`}
     ${SecuritySince && html`<p class="work">security since <${Moment} at=${SecuritySince} /></p>`}`;
 }
 
-function describeNeeds({ NeedsReboot, RebootReason, NeedsRestart, Replaced }) {
+function describeNeeds({ NeedsReboot, RebootReason, NeedsRestart, Replaced, Stale = {} }) {
   if (NeedsReboot === "yes") return `reboot: ${RebootReason}`;
-  const restarts = NeedsRestart.map((service) => `${service} (${Replaced[service]})`).join(", ");
+  const others = Object.entries(Stale).map(([unit, cause]) => `${unit} (${cause})`);
+  const shown = others.length > 3 ? [...others.slice(0, 3), `${others.length - 3} more`] : others; // the warnings name all
+  const restarts = [...NeedsRestart.map((service) => `${service} (${Replaced[service]})`), ...shown].join(", ");
   return [NeedsReboot !== "no" && "reboot: unknown", restarts && `restart: ${restarts}`].filter(Boolean).join(", ") || "-";
 }
 
@@ -75,6 +80,9 @@ const notesOf = (host) => [
   !host.Enabled && !host.Offline && "to allow patches and reboots, run `sudo theseus host enable` there",
   host.Unknown && !host.Offline && `the updates are unknown: ${host.Unknown}`,
   host.NeedsReboot === "unknown" && host.RebootReason && `the need for a reboot is unknown: ${host.RebootReason}`,
+  host.SecurityUnknown && `the security updates are unknown: ${host.SecurityUnknown}`,
+  host.Stale && `unregistered units run replaced code: ${Object.keys(host.Stale).join(", ")}; use \`theseus host patch --restart-others\``,
+  host.Unprotected && `listening units are unprotected: ${host.Unprotected.join(", ")}; see \`theseus service register\``,
   ...(host.Warnings ?? []),
 ].filter(Boolean);
 
