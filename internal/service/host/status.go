@@ -1,80 +1,18 @@
 package host
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
-	"time"
 
 	"github.com/theseusd/theseus/internal/service/host/distro"
 	"github.com/theseusd/theseus/internal/service/host/hazard"
 	"github.com/theseusd/theseus/internal/service/host/proc"
-	"github.com/theseusd/theseus/internal/service/host/system"
 	"github.com/theseusd/theseus/internal/service/host/unit"
 	"github.com/theseusd/theseus/model"
 )
-
-// lastPending caches the installed packages and their updates, because the package manager needs a second or
-// more to list them.
-var lastPending struct {
-	sync.Mutex
-	key       string
-	installed map[string]string
-	changes   []model.PackageChange
-}
-
-// pendingUpdates returns the installed packages and their pending updates. It returns the packages even if the
-// updates cannot be listed.
-func pendingUpdates(ctx context.Context, m system.Manager, c system.Config) (map[string]string, []model.PackageChange, error) {
-	var installed map[string]string
-	var changes []model.PackageChange
-	done := make(chan error, 1)
-	go func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Minute) // a late result is still cached for the next caller
-		defer cancel()
-		var err error
-		installed, changes, err = listUpdates(ctx, m, c)
-		done <- err
-	}()
-	select {
-	case err := <-done:
-		return installed, changes, err
-	case <-ctx.Done():
-		return nil, nil, errStillListing
-	}
-}
-
-var errStillListing = errors.New("the package manager is still listing the updates: try again")
-
-func listUpdates(ctx context.Context, m system.Manager, c system.Config) (installed map[string]string, changes []model.PackageChange, err error) {
-	lastPending.Lock()
-	defer lastPending.Unlock()
-	key := system.StateKey(m)
-	if key == lastPending.key && key != "" {
-		return lastPending.installed, lastPending.changes, nil
-	}
-	if installed, err = system.Installed(ctx, m); err != nil {
-		return nil, nil, err
-	}
-	idle := m.CheckLocks() == nil // a running package manager leaves packages half installed for a moment
-	if idle {
-		if err := m.Check(ctx); err != nil {
-			return installed, nil, err
-		}
-	}
-	if changes, err = m.Pending(ctx, c); err != nil {
-		return installed, nil, err
-	}
-	if idle { // cache only a result from an idle package manager, so that the next call otherwise checks the database again
-		lastPending.key, lastPending.installed, lastPending.changes = key, installed, changes
-	}
-	return installed, changes, nil
-}
 
 // Status implements System.
 func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
@@ -98,20 +36,9 @@ func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
 		s.Unknown = "a member with a service-root does not ask the package manager"
 		return s, nil
 	}
-	s.Distribution = system.Distribution()
-	s.Installed, s.Packages, err = pendingUpdates(ctx, c.Manager(), c)
-	if s.Unknown = textOf(err); ctx.Err() != nil {
-		return s, cmp.Or(err, ctx.Err())
+	if err := addUpdates(ctx, &s, c); err != nil {
+		return s, err
 	}
-	for _, p := range s.Packages {
-		if p.LeftOut == "" {
-			s.Updates++
-		}
-		if p.LeftOut == "" && p.Security {
-			s.SecurityUpdates++
-		}
-	}
-	s.Warnings = append(s.Warnings, c.Manager().Warnings(ctx)...)
 	if units := l.otherStaleUnits(ctx); len(units) > 0 {
 		s.Warnings = append(s.Warnings, "units that are not registered run replaced files: "+hazard.List(units, 10)+"; restart them, or use `theseus host reboot`")
 	}

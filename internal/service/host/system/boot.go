@@ -4,17 +4,14 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/godbus/dbus/v5"
 	"golang.org/x/sys/unix"
 
-	"github.com/theseusd/theseus/internal/service/deb"
 	"github.com/theseusd/theseus/internal/service/host/hazard"
 	"github.com/theseusd/theseus/model"
 )
@@ -37,13 +34,12 @@ func BootTime() time.Time {
 // NeedsReboot reports whether the host below root needs a reboot, and why. release is the running kernel's
 // release, and booted is the time of the boot.
 func NeedsReboot(root, release string, booted time.Time) (model.Need, string) {
-	kernels := kernelsLike(root, release)
-	newest := slices.MaxFunc(append(kernels, release), deb.Compare)
-	image, err := os.Stat(root + "/boot/vmlinuz-" + release)
+	k := readKernels(root, release)
+	missed := k.missed(booted)
 	switch {
-	case newest != release:
-		return model.NeedYes, "kernel " + newest
-	case err == nil && time.Unix(image.Sys().(*syscall.Stat_t).Ctim.Unix()).After(booted):
+	case k.newer(k.next) && missed == "":
+		return model.NeedYes, "kernel " + k.next
+	case changedAfter(k.image(release), booted):
 		return model.NeedYes, "a new build of kernel " + release // Debian reuses a kernel's name as long as its ABI is unchanged
 	case exists(root + "/run/reboot-required"):
 		packages, _ := os.ReadFile(root + "/run/reboot-required.pkgs") // optional
@@ -51,30 +47,18 @@ func NeedsReboot(root, release string, booted time.Time) (model.Need, string) {
 			return model.NeedYes, hazard.List(names, 3)
 		}
 		return model.NeedYes, "/run/reboot-required exists"
-	case err == nil, exists(root + "/run/systemd/container"): // a container has no kernel of its own
+	case missed != "":
+		return model.NeedUnknown, "kernel " + k.next + " was not booted"
+	case k.pin != "", exists(k.image(release)), exists(root + "/run/systemd/container"): // a container has no kernel of its own
 		return model.NeedNo, ""
 	}
 	return model.NeedUnknown, "the running kernel " + release + " is not in /boot"
 }
 
-// kernelsLike returns the installed kernels of the same flavour as release, such as cloud-amd64.
-func kernelsLike(root, release string) (releases []string) {
-	flavour := func(release string) string {
-		parts := strings.Split(release, "-")
-		first := slices.IndexFunc(parts, func(part string) bool { return part != "" && part[0] > '9' })
-		if first < 0 { // Red Hat appends the flavour, as in 5.14.0-427.el9.x86_64+debug
-			_, suffix, _ := strings.Cut(parts[len(parts)-1], "+")
-			return suffix
-		}
-		return strings.Join(parts[first:], "-")
-	}
-	images, _ := filepath.Glob(root + "/boot/vmlinuz-[0-9]*")
-	for _, image := range images {
-		if other := strings.TrimPrefix(filepath.Base(image), "vmlinuz-"); flavour(other) == flavour(release) {
-			releases = append(releases, other)
-		}
-	}
-	return releases
+// changedAfter reports whether a file was put in place after t. Package managers keep the modification time of the build.
+func changedAfter(path string, t time.Time) bool {
+	var stat unix.Stat_t
+	return unix.Stat(path, &stat) == nil && time.Unix(stat.Ctim.Unix()).After(t)
 }
 
 func exists(path string) bool {

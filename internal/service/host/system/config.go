@@ -22,21 +22,31 @@ const ConfigFile = "/etc/theseus/host.yaml"
 // ConfigTemplate is the file that `theseus host enable` writes.
 const ConfigTemplate = `# This file allows Theseus to patch and reboot this host. "theseus host disable" ends that.
 #
-# exclude: [grafana, "nvidia-*"]     # packages that a patch leaves out
-# before: zfs snapshot rpool@patch   # runs as root before the first package is installed
-# after: etckeeper commit patch      # and after the last
+# exclude: [grafana, "nvidia-*"]      # packages that a patch leaves out
+# before: zfs snapshot rpool@patch-$(date +%s)   # runs as root before the first package is installed
+# after: if etckeeper unclean; then etckeeper commit patch; fi   # and after the last
+# healthy: test -d /srv/data/www      # runs as root, and succeeds if the host is well
+# ignore: ["backup-*", /mnt/usb]      # units and mount points that do not count when the host is judged
 # reboot: systemctl reboot
-# package-manager: dnf               # only for a host that has apt too
+# remove-old-kernels: true            # a patch removes the kernels that "apt-get autoremove" would
+# kernel-pinned: true                 # the host keeps booting its present kernel on purpose
+# package-manager: dnf                # only for a host that has apt too
 `
 
 // Config is the content of ConfigFile.
 type Config struct {
-	Exclude               []string // patterns for names of packages
-	Before, After, Reboot string   // lines for sh -c
-	PackageManager        string   // "apt", "dnf", or "" for the host's default
+	Exclude                        []string // patterns for names of packages
+	Ignore                         []string // patterns for names of units, and for mount points
+	Before, After, Healthy, Reboot string   // lines for sh -c
+	PackageManager                 string   // "apt", "dnf", or "" for the host's default
+	RemoveOldKernels               bool
+	KernelPinned                   bool // for a pin that the boot loader's files do not show
 }
 
-var excludePattern = regexp.MustCompile(`^[a-z0-9*?][a-z0-9+.*?-]*$`)
+var (
+	excludePattern = regexp.MustCompile(`^[\w*?][\w+.*?-]*$`)
+	ignorePattern  = regexp.MustCompile(`^(/[^,[\n]*|[\w*?][\w:@.*?\\-]*)$`)
+)
 
 var switchWord = regexp.MustCompile(`^(?i:true|false|yes|no|on|off|always|never)$`)
 
@@ -61,54 +71,97 @@ func ParseConfig(text []byte) (c Config, err error) {
 	seen := map[string]bool{}
 	for pair := range slices.Chunk(doc.Content[0].Content, 2) {
 		name := pair[0].Value
-		if err = c.set(name, pair[1]); seen[name] {
-			err = errors.New("the field appears twice: keep one")
+		if seen[name] {
+			return Config{}, fmt.Errorf("line %d, field %q: the field appears twice: keep one", pair[0].Line, name)
 		}
-		if seen[name] = true; err != nil {
+		seen[name] = true
+		if err := c.set(name, pair[1]); err != nil {
 			return Config{}, fmt.Errorf("line %d, field %q: %w", pair[0].Line, name, err)
 		}
 	}
 	return c, nil
 }
 
-func (c *Config) set(name string, value *yaml.Node) error {
-	command := map[string]*string{"before": &c.Before, "after": &c.After, "reboot": &c.Reboot}[name]
-	switch {
-	case name == "package-manager":
-		if c.PackageManager = value.Value; value.Value != "apt" && value.Value != "dnf" {
+func (c *Config) set(name string, value *yaml.Node) (err error) {
+	switch name {
+	case "exclude":
+		c.Exclude, err = parseList(value, excludePattern, `the name of a package: write a list such as [grafana, "nvidia-*"]`)
+	case "ignore":
+		c.Ignore, err = parseList(value, ignorePattern, `a unit or a mount point: write a list such as ["backup-*", /mnt/usb]`)
+	case "before":
+		c.Before, err = parseCommand(value, "")
+	case "after":
+		c.After, err = parseCommand(value, "")
+	case "healthy":
+		c.Healthy, err = parseCommand(value, "")
+	case "reboot":
+		c.Reboot, err = parseCommand(value, "; to patch without rebooting, use `theseus host patch --no-reboot`")
+	case "remove-old-kernels":
+		c.RemoveOldKernels, err = parseSwitch(value)
+	case "kernel-pinned":
+		c.KernelPinned, err = parseSwitch(value)
+	case "package-manager":
+		if value.Value != "apt" && value.Value != "dnf" {
 			return errors.New("expected apt or dnf")
 		}
-		return nil
-	case name != "exclude" && command == nil:
-		return errors.New("there is no such field: use exclude, before, after, reboot or package-manager")
-	case value.Tag == "!!null":
-		return nil
-	case command != nil && value.Kind != yaml.ScalarNode:
-		return errors.New("expected a command: put it in quotes if it begins with [ or {")
-	case command != nil && value.Style == 0 && switchWord.MatchString(value.Value):
-		return errors.New("expected a command, not true or false: remove the field; to patch without rebooting, use `theseus host patch --no-reboot`")
-	case command != nil:
-		*command = value.Value
-		return shell.CheckSyntax(value.Value)
+		c.PackageManager = value.Value
+	default:
+		return errors.New("there is no such field: use exclude, before, after, healthy, ignore, reboot, " +
+			"remove-old-kernels, kernel-pinned or package-manager")
 	}
+	return err
+}
+
+// parseCommand reads a line for sh. advice ends the error for a value such as "no".
+func parseCommand(value *yaml.Node, advice string) (string, error) {
+	switch {
+	case value.Tag == "!!null":
+		return "", nil
+	case value.Kind != yaml.ScalarNode:
+		return "", errors.New("expected a command: put it in quotes if it begins with [ or {")
+	case value.Style == 0 && switchWord.MatchString(value.Value):
+		return "", errors.New("expected a command, not true or false: remove the field" + advice)
+	}
+	return value.Value, shell.CheckSyntax(value.Value)
+}
+
+func parseSwitch(value *yaml.Node) (on bool, err error) {
+	if value.Decode(&on) != nil {
+		return false, errors.New("expected true or false, without quotes")
+	}
+	return on, nil
+}
+
+// parseList reads a list, or a single item. expected describes a valid item.
+func parseList(value *yaml.Node, valid *regexp.Regexp, expected string) (list []string, err error) {
 	items := value.Content
-	if value.Kind != yaml.SequenceNode {
+	if value.Kind != yaml.SequenceNode && value.Tag != "!!null" {
 		items = []*yaml.Node{value}
 	}
 	for _, item := range items {
-		if !excludePattern.MatchString(item.Value) {
-			return fmt.Errorf("%.64q is not the name of a package: write a list such as [grafana, \"nvidia-*\"]", item.Value)
+		if item.Kind != yaml.ScalarNode || !valid.MatchString(item.Value) {
+			return nil, fmt.Errorf("%.64q is not %s", item.Value, expected)
 		}
-		c.Exclude = append(c.Exclude, item.Value)
+		list = append(list, item.Value)
 	}
-	return nil
+	return list, nil
 }
 
-// excludes reports whether a package name matches Exclude. The name may end in ":architecture".
+// excludes reports whether a package name matches Exclude, in any case. The name may end in ":architecture".
 func (c Config) excludes(name string) bool {
-	name, _, _ = strings.Cut(name, ":")
-	return slices.ContainsFunc(c.Exclude, func(pattern string) bool {
-		matches, _ := path.Match(pattern, name) // excludePattern rejects malformed patterns
-		return matches
+	name, _, _ = strings.Cut(strings.ToLower(name), ":")
+	return slices.ContainsFunc(c.Exclude, func(pattern string) bool { return matches(strings.ToLower(pattern), name) })
+}
+
+// Ignores reports whether a unit's name or a mount point matches Ignore. A pattern may leave out ".service".
+func (c Config) Ignores(name string) bool {
+	return slices.ContainsFunc(c.Ignore, func(pattern string) bool {
+		return matches(path.Clean(pattern), name) || matches(pattern+".service", name)
 	})
+}
+
+// matches knows the wildcards * and ?. A backslash stands for itself, as in systemd's escaped names.
+func matches(pattern, name string) bool {
+	ok, _ := path.Match(strings.ReplaceAll(pattern, `\`, `\\`), name) // parseList rejects malformed patterns
+	return ok
 }

@@ -13,7 +13,9 @@ func TestParseConfig(t *testing.T) {
 	}
 	examples := ConfigTemplate[strings.Index(ConfigTemplate, "# exclude"):]
 	c, err := ParseConfig([]byte(regexp.MustCompile(`(?m)^# `).ReplaceAllString(examples, "")))
-	want := Config{Exclude: []string{"grafana", "nvidia-*"}, Before: "zfs snapshot rpool@patch", After: "etckeeper commit patch", Reboot: "systemctl reboot", PackageManager: "dnf"}
+	want := Config{Exclude: []string{"grafana", "nvidia-*"}, Ignore: []string{"backup-*", "/mnt/usb"},
+		Before: "zfs snapshot rpool@patch-$(date +%s)", After: "if etckeeper unclean; then etckeeper commit patch; fi",
+		Healthy: "test -d /srv/data/www", Reboot: "systemctl reboot", PackageManager: "dnf", RemoveOldKernels: true, KernelPinned: true}
 	if err != nil || !reflect.DeepEqual(c, want) || c.Manager() != (dnf{}) {
 		t.Errorf("the template's examples: %+v, %v", c, err)
 	}
@@ -37,12 +39,28 @@ func TestParseConfig_Mistakes(t *testing.T) {
 		"reboot: no":                "not true or false",
 		"```yaml\nreboot: x":        "line 1: a Markdown code fence",
 		"before: ! grep -q x y":     `a leading "!" as a tag`,
+		"ignore: /a, /b":            "is not a unit or a mount point",
+		"kernel-pinned: 6.1.0":      "expected true or false",
 		"- grafana":                 "line 1: expected fields",
 		"package-manager: zypper":   "expected apt or dnf",
 		"exclude:\n\t- grafana\n":   "line 2",
 	} {
 		if _, err := ParseConfig([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", text, err, want)
+		}
+	}
+}
+
+func TestConfig_Patterns(t *testing.T) {
+	c, err := ParseConfig([]byte(`{exclude: [microcode_ctl, "MariaDB-*", Nginx], ignore: [foo, "getty@*", /mnt/usb/, a\x2db.mount]}`))
+	wantEqual(t, err, nil)
+	for _, name := range []string{"microcode_ctl", "MariaDB-server", "nginx"} {
+		wantEqual(t, c.excludes(name), true)
+	}
+	for name, want := range map[string]bool{"foo.service": true, "foo.socket": false, "food.service": false,
+		"getty@tty1.service": true, "/mnt/usb": true, "/mnt": false, `a\x2db.mount`: true} {
+		if c.Ignores(name) != want {
+			t.Errorf("%s is ignored: want %v", name, want)
 		}
 	}
 }

@@ -112,13 +112,6 @@ func (p Patch) Changed(ctx context.Context, changes []model.PackageChange) ([]mo
 	}), err
 }
 
-// HasKernel reports whether changes include a kernel.
-func HasKernel(changes []model.PackageChange) bool {
-	return slices.ContainsFunc(changes, func(p model.PackageChange) bool {
-		return strings.HasPrefix(p.Name, "linux-image-") || p.Name == "kernel" || p.Name == "kernel-core"
-	})
-}
-
 func byName(a, b model.PackageChange) int { return strings.Compare(a.Name, b.Name) }
 
 // whyLeftOut returns why a patch must not change a package, or "".

@@ -1,0 +1,97 @@
+package system
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+)
+
+// readText returns the content of an optional file.
+func readText(path string) string {
+	text, _ := os.ReadFile(path)
+	return string(text)
+}
+
+// lastSetting returns the value in the last line of a file that begins with key, without quotes.
+func lastSetting(path, key string) (value string) {
+	for line := range strings.Lines(readText(path)) {
+		if rest, ok := strings.CutPrefix(strings.TrimSpace(line), key); ok {
+			value = strings.Trim(rest, "\"' \t")
+		}
+	}
+	return value
+}
+
+func grubDir(root string) string {
+	if exists(root + "/boot/grub2") {
+		return "/boot/grub2"
+	}
+	return "/boot/grub"
+}
+
+// chosenKernel returns the installed kernel that the boot loader's default names, and the file that says so.
+// Both are "" if the boot loader takes its first entry, or is not known.
+func chosenKernel(root string, installed []string) (release, file string) {
+	entry, file := defaultEntry(root)
+	for _, one := range installed {
+		if strings.Contains(entry, one) && len(one) > len(release) {
+			release = one
+		}
+	}
+	if release == "" {
+		return "", ""
+	}
+	return release, file
+}
+
+// defaultEntry returns the default of Proxmox's boot tool, of systemd-boot or of GRUB.
+func defaultEntry(root string) (entry, file string) {
+	menu := grubDir(root) + "/grub.cfg"
+	for _, place := range []struct{ file, key string }{
+		{"/etc/kernel/proxmox-boot-pin", ""},
+		{"/efi/loader/loader.conf", "default"}, {"/boot/efi/loader/loader.conf", "default"}, {"/boot/loader/loader.conf", "default"},
+		{menu, "set default="}, {"/etc/default/grub", "GRUB_DEFAULT="},
+	} {
+		entry, file = lastSetting(root+place.file, place.key), place.file
+		if entry != "" && !(file == menu && strings.Contains(readText(root+menu), "blscfg")) { // Red Hat's menu also sets a fallback
+			break
+		}
+	}
+	if entry == "saved" || entry == "${saved_entry}" {
+		file = grubDir(root) + "/grubenv"
+		entry = lastSetting(root+file, "saved_entry=")
+	}
+	if image := grubImages(readText(root + menu))[entry]; image != "" && entry != "0" && entry != "1>0" {
+		return image, file
+	}
+	return entry, file
+}
+
+var grubLine = regexp.MustCompile(`(?m)^([ \t]*)(menuentry|submenu|linux\w*)\s+(\S+)`)
+
+// grubImages maps positions in a menu that grub-mkconfig wrote, such as "1>2", to kernel images.
+func grubImages(menu string) map[string]string {
+	images := map[string]string{}
+	outer, inner := -1, -1
+	var position string
+	for _, m := range grubLine.FindAllStringSubmatch(menu, -1) {
+		switch {
+		case strings.HasPrefix(m[2], "linux"):
+			images[position] = m[3]
+		case m[1] == "":
+			outer++
+			inner = -1
+			position = fmt.Sprint(outer)
+		default:
+			inner++
+			position = fmt.Sprintf("%d>%d", outer, inner)
+		}
+	}
+	return images
+}
+
+// followsUpdates reports whether installing a kernel makes it the default in file, as on Red Hat's systems.
+func followsUpdates(root, file string) bool {
+	return file == "/boot/grub2/grubenv" && lastSetting(root+"/etc/sysconfig/kernel", "UPDATEDEFAULT=") != "no"
+}
