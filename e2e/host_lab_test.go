@@ -40,9 +40,15 @@ func newHostLab(t *testing.T, build lab.Build) hostLab {
 // newBareHostLab returns hosts that have only their members, and no service.
 func newBareHostLab(t *testing.T, build lab.Build) hostLab {
 	t.Helper()
+	return bootHosts(t, build, 3)
+}
+
+// bootHosts is like newBareHostLab for any number of hosts.
+func bootHosts(t *testing.T, build lab.Build, hosts int) hostLab {
+	t.Helper()
 	bin, root := binaries(t, build), must[string](t)(builder.HostRoot(testContext(t)))
 	ctx, dir := testContext(t), must[string](t)(os.MkdirTemp("", "theseus-hosts-"))
-	network, err := lab.BootNetwork(ctx, dir, root, 3)
+	network, err := lab.BootNetwork(ctx, dir, root, hosts)
 	l := hostLab{t: t, Network: network, apt: network.NewRepository()}
 	t.Cleanup(func() {
 		l.printLogsIfFailed()

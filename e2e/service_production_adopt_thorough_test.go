@@ -17,9 +17,7 @@ func (l productionLab) adoptRecipe(recipe, edit string, debs ...string) {
 	l.t.Helper()
 	check(l.t, os.MkdirAll(l.shared("build"), 0o755))
 	if len(debs) > 0 {
-		_, newest, err := lab.DebianBuilds(testContext(l.t), debs...)
-		check(l.t, err)
-		must[string](l.t)(lab.Output(testContext(l.t), l.shared("build"), os.Environ(), "apt-get", slices.Concat([]string{"download"}, newest)...))
+		must[string](l.t)(lab.Output(testContext(l.t), l.shared("build"), l.aptEnv(), "apt-get", append([]string{"download"}, debs...)...))
 	}
 	l.on(l.Hosts[0], "cd /share/build; cp ~/packages.key.pub .; theseus service init "+recipe+"\n"+edit+"\ntheseus package build "+recipe+".yaml --key ~/packages.key -o service.zip")
 	l.setUp("[ ! -e /etc/theseus/services/" + recipe + ".yaml ] || theseus service release " + recipe + "\ntheseus service adopt /share/build/service.zip --trusted-key /share/build/packages.key.pub --yes")
@@ -35,4 +33,10 @@ func (l productionLab) upgradeAdopted(unit string, options ...string) {
 	before := l.starts(unit)
 	l.theseus(0, "system upgrade "+l.shared("build/service.zip")+" --probation 1s --soak 0s "+strings.Join(options, " "))
 	l.wantRestarted(unit, before)
+}
+
+// aptEnv returns the environment in which this machine downloads packages for the hosts.
+func (l hostLab) aptEnv() []string {
+	ctx := testContext(l.t)
+	return must[[]string](l.t)(lab.AptEnv(ctx, must[string](l.t)(builder.HostRoot(ctx))))
 }

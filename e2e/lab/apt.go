@@ -122,8 +122,12 @@ func (r *Repository) replace(name, text string) error {
 
 // DebianBuilds returns NAME=VERSION of the oldest and the newest build that this machine's apt offers of each package.
 func DebianBuilds(ctx context.Context, names ...string) (oldest, newest []string, err error) {
+	return buildsIn(ctx, os.Environ(), names)
+}
+
+func buildsIn(ctx context.Context, env, names []string) (oldest, newest []string, err error) {
 	for _, name := range names {
-		offers, err := Output(ctx, "/", os.Environ(), "apt-cache", "madison", name)
+		offers, err := Output(ctx, "/", env, "apt-cache", "madison", name)
 		if err != nil {
 			return nil, nil, err
 		}

@@ -38,7 +38,11 @@ for unit in systemd-journald.service systemd-journal-flush.service dbus.socket; 
 // HostRoot returns the files of a minimal Debian with systemd and without apt sources. They take a minute to
 // install, so they are kept in .build until `make clean`.
 func (b *Builder) HostRoot(ctx context.Context) (string, error) {
-	kept := filepath.Join(b.root, ".build", "debian-host-1") // raise the number whenever the installed files change
+	if err := checkRelease(); err != nil {
+		return "", err
+	}
+	// Raise the number whenever the installed files change.
+	kept := filepath.Join(b.root, ".build", "debian-host-1"+OnDebian("", "-trixie"))
 	_, err := b.Once("debian-host", func(string) error {
 		if _, err := os.Stat(kept); err == nil {
 			return nil
@@ -47,7 +51,9 @@ func (b *Builder) HostRoot(ctx context.Context) (string, error) {
 		if err := os.MkdirAll(partial, 0o755); err != nil {
 			return err
 		}
-		if _, err := Output(ctx, "/", nil, "mmdebstrap", "--quiet", "--variant=minbase", "--include=systemd,dbus,procps", "--customize-hook="+trimBoot, "bookworm", partial); err != nil {
+		_, err := Output(ctx, "/", nil, "mmdebstrap", "--quiet", "--variant=minbase", "--include=systemd,dbus,procps",
+			"--customize-hook="+trimBoot, OnDebian("bookworm", "trixie"), partial)
+		if err != nil {
 			return err
 		}
 		return os.Rename(partial, kept)

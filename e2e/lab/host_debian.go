@@ -30,14 +30,19 @@ type DebianPatch struct{ Oldest, Newest []string }
 // InstallDebian installs Debian's packages on each host, and starts no service. For the packages in patch, it
 // installs the oldest builds and makes apt offer the newest. root is the directory that was passed to BootNetwork.
 func (n *Network) InstallDebian(ctx context.Context, root string, apt *Repository, packages, patch []string) (p DebianPatch, err error) {
-	if p.Oldest, p.Newest, err = DebianBuilds(ctx, patch...); err != nil {
+	env, err := AptEnv(ctx, root)
+	if err != nil {
+		return p, err
+	}
+	if p.Oldest, p.Newest, err = buildsIn(ctx, env, patch); err != nil {
 		return p, err
 	}
 	dir := filepath.Join(n.Shared, "debs")
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return p, err
 	}
-	env := append(os.Environ(), "ROOT="+root, "PACKAGES="+strings.Join(packages, " ")+" "+strings.Join(patch, " "), "OLDEST="+strings.Join(p.Oldest, " "), "NEWEST="+strings.Join(p.Newest, " "))
+	env = append(env, "PACKAGES="+strings.Join(packages, " ")+" "+strings.Join(patch, " "),
+		"OLDEST="+strings.Join(p.Oldest, " "), "NEWEST="+strings.Join(p.Newest, " "))
 	if _, err := Output(ctx, dir, env, "sh", "-ec", debianDownload); err != nil {
 		return p, err
 	}

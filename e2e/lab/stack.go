@@ -15,7 +15,7 @@ type Stack struct {
 
 // StackPatch names the packages of Debian that a Stack has updates for. The Stack also has an update of one
 // other package, which asks for a reboot.
-var StackPatch = []string{"libssl3", "redis-server", "redis-sentinel", "redis-tools", "nginx", "nginx-common"}
+var StackPatch = []string{OnDebian("libssl3", "libssl3t64"), "redis-server", "redis-sentinel", "redis-tools", "nginx", "nginx-common"}
 
 // StackOptions are the settings in which tests and benchmarks differ.
 type StackOptions struct {
