@@ -127,7 +127,7 @@ var hostRequests = []struct {
 	{"DELETE", "/n1/maintenance?withdraw=", "", 200, `withdraw "" of n1`, "{}"},
 	{"DELETE", "/schedule/maintenance", "", 200, "exit schedule", "{}"}, // a host may have the name of a route
 	{"POST", "/n1/give-up", "", 200, "give up n1 by admin", "{}"},
-	{"PUT", "/schedule", `{"window":"Sun 02:00-05:00","security":true}`, 200, "schedule {Window:Sun 02:00-05:00 Security:true} by admin", `"next":`},
+	{"PUT", "/schedule", `{"window":"Sun 02:00-05:00","security":true}`, 200, "schedule {Window:Sun 02:00-05:00 Security:true NoReboot:false RestartOthers:false Options:<nil>} by admin", `"next":`},
 	{"DELETE", "/schedule", "", 200, "remove the schedule by admin", "{}"},
 }
 

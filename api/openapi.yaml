@@ -731,6 +731,7 @@ components:
         others: {type: array, items: {type: string}, description: the units that are restarted for restart-others}
         stale: {type: array, items: {type: string}, description: the units that still run replaced code after the turn}
         warnings: {type: array, items: {type: string}, description: such as a port or a route that the host has lost}
+        unplanned: {type: array, items: {type: string}, description: the services that the installation restarted by itself}
         stage: {type: string, enum: [installing, restarting, rebooting], description: only during the step leaving}
         since: {type: string, format: date-time, description: the start of the stage}
         before: {$ref: "#/components/schemas/Boot"}
@@ -787,6 +788,20 @@ components:
       properties:
         window: {type: string, example: "Sun 02:00-05:00 Europe/Berlin", description: as the run option; one patch starts each time it opens}
         security: {type: boolean, description: install only security updates}
+        no-reboot: {type: boolean, description: as for a patch; needs protocol level 9}
+        restart-others: {type: boolean, description: as for a patch; needs protocol level 9}
+        options:
+          type: object
+          description: the RunOptions that apply to a patch, checked when the schedule is set; needs protocol level 9
+          additionalProperties: false
+          properties:
+            deadline: {type: string}
+            probation: {type: string}
+            healthWait: {type: string}
+            await: {type: string}
+            holdAfter: {type: integer, minimum: 0}
+            exclude: {type: array, items: {type: string}}
+            ignore: {type: array, items: {type: string}}
     PatchScheduleStatus:
       allOf:
         - $ref: "#/components/schemas/PatchSchedule"
@@ -804,7 +819,7 @@ components:
                 at: {type: string, format: date-time}
                 closes: {type: string, format: date-time, description: the end of that opening}
                 upgrade: {type: string, description: the id of the patch that was started or continued}
-                refusal: {type: string, description: why none was}
+                refusal: {type: string, description: "why none was, or why that patch was not retried"}
     Plan:
       type: object
       required: [from, to, hops]

@@ -86,11 +86,12 @@ func TestDashboard_Hosts(t *testing.T) {
 
 	answer, err := c.Do(testContext(t), c.Members[0], lab.Text("POST", "/api/v3/users", "", `{"Name":"guest","Password":"looks only"}`))
 	answered(t, answer, err, 201)
-	answer, err = c.Do(testContext(t), c.Members[0], lab.Text("PUT", "/api/v3/hosts/schedule", "", `{"window":"Sun 02:00-05:00 UTC","security":true}`))
+	answer, err = c.Do(testContext(t), c.Members[0], lab.Text("PUT", "/api/v3/hosts/schedule", "",
+		`{"window":"Sun 02:00-05:00 UTC","security":true,"no-reboot":true,"options":{"ignore":["quorum"]}}`))
 	answered(t, answer, err, 200)
 	v := dashboard(t, b, c.Members[0], browser.Phone, "guest", "looks only")
 	check(t, v.Visit("Hosts"))
-	shows(t, v, "<b>new</b> disk", "Sun 02:00-05:00", "security updates")
+	shows(t, v, "<b>new</b> disk", "Sun 02:00-05:00", "security updates", "no-reboot; ignore quorum")
 	hides(t, v, "Put n2 back", "Give up n2")
 	check(t, v.Visit("Audit")) // in a group
 	shows(t, v, "began the maintenance of n2")

@@ -121,10 +121,12 @@ type HostWork struct {
 	// NeedsReboot says why the host still needs a reboot. It is set if the run may not reboot the host.
 	NeedsReboot string `json:"needs-reboot,omitempty"`
 
-	// Records have these three fields from protocol level 9 on.
+	// Records have these fields from protocol level 9 on.
 	Others   []string `json:"others,omitempty"`   // units that are restarted for HostRun.RestartOthers
 	Stale    []string `json:"stale,omitempty"`    // units that still run replaced code after the turn
 	Warnings []string `json:"warnings,omitempty"` // such as a port or a route that the host has lost
+	// Unplanned names the services that the installation restarted by itself. Later hosts stop them first.
+	Unplanned []string `json:"unplanned,omitempty"`
 
 	Stage  HostStage `json:"stage,omitempty"` // only during the step leaving
 	Since  string    `json:"since,omitempty"` // start of the stage, RFC 3339
@@ -196,6 +198,26 @@ type MaintenanceRequest struct {
 type PatchSchedule struct {
 	Window   string `json:"window"` // as Options.Window; one patch starts each time it opens
 	Security bool   `json:"security,omitempty"`
+
+	// Records have these fields from protocol level 9 on.
+	NoReboot      bool          `json:"no-reboot,omitempty"`
+	RestartOthers bool          `json:"restart-others,omitempty"`
+	Options       *PatchOptions `json:"options,omitempty"` // nil selects the defaults
+}
+
+// HasOptions reports whether the schedule uses a field of protocol level 9.
+func (s PatchSchedule) HasOptions() bool { return s.NoReboot || s.RestartOthers || s.Options != nil }
+
+// PatchOptions are the run options of a scheduled patch, in the form of a start request. Durations are texts
+// such as "90s". An empty field selects the default.
+type PatchOptions struct {
+	Deadline   string   `json:"deadline,omitempty"`
+	Probation  string   `json:"probation,omitempty"`
+	HealthWait string   `json:"healthWait,omitempty"`
+	Await      string   `json:"await,omitempty"`
+	HoldAfter  int      `json:"holdAfter,omitempty"`
+	Exclude    []string `json:"exclude,omitempty"` // names or IDs
+	Ignore     []string `json:"ignore,omitempty"`
 }
 
 // PatchScheduleStatus is the patch schedule with its last result. Times are RFC 3339.
@@ -212,7 +234,7 @@ type PatchAttempt struct {
 	At      string `json:"at"`
 	Closes  string `json:"closes"`            // when the window closes
 	Upgrade string `json:"upgrade,omitempty"` // ID of the patch that was started or continued
-	Refusal string `json:"refusal,omitempty"` // why no patch was started
+	Refusal string `json:"refusal,omitempty"` // why no patch was started, or why that patch was not retried
 }
 
 // Types of messages about hosts, from protocol level 8 on.

@@ -252,6 +252,10 @@ type Upgrade struct {
 	// see [Upgrade.Event].
 	Events []LineEvent `json:"events,omitempty"`
 
+	// ScheduledTry numbers the patches that the schedule has started in one opening of its window, from 1. Records have it
+	// from protocol level 9 on.
+	ScheduledTry int `json:"scheduled-try,omitempty"`
+
 	// The remaining fields are for upgrades of services.
 
 	Pass           string          `json:"pass,omitempty"`      // the service whose hosts take turns; "" while all hosts check or verify

@@ -378,6 +378,7 @@ theseus host list
 
 #: theseus host schedule
 theseus host schedule "Sun 02:00-05:00 Europe/Berlin" --security
+theseus host schedule "Sun 02:00-05:00" --restart-others --probation 5m --ignore quorum
 theseus host schedule off
 
 #: theseus host maintenance enter

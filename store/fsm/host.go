@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -84,13 +85,17 @@ func startHosts(e entry, c HostsStart) error {
 		return err
 	}
 	if c.Closes != "" {
+		u.ScheduledTry, err = nextTry(e, c.Closes)
+		if err != nil {
+			return err
+		}
 		if err := notePatchAttempt(e, PatchAttempt{Attempt: model.PatchAttempt{Closes: c.Closes, Upgrade: u.ID}}); err != nil {
 			return err
 		}
 	}
 	if !replaces {
 		err = vacate(e)
-	} else if before.Phase == model.PhaseFailed {
+	} else if before.Phase == model.PhaseFailed && !hostrun.FailedAgain(before) {
 		err = addToHistory(e, *before)
 	}
 	if err != nil {

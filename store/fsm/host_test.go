@@ -160,6 +160,7 @@ func TestPatchSchedule_OnePatchPerOpening(t *testing.T) {
 	c.must(OpPatchAttempt, refusal)
 	c.must(OpHostsStart, scheduled("p", "monday"))
 	c.must(OpUpgradeMove, UpgradeMove{ID: "p", From: model.PhaseChecking, To: model.PhaseFailed})
+	c.must(OpUpgradeClear, UpgradeRef{ID: "p"})
 	c.answers(ErrConflict, OpPatchAttempt, refusal)
 	c.must(OpPatchSchedule, set)
 	c.answers(ErrConflict, OpHostsStart, scheduled("second", "monday"))
@@ -233,8 +234,12 @@ func TestPreparation_NotUndoneWhileNeeded(t *testing.T) {
 func TestGate_WholeHost(t *testing.T) {
 	others := model.Archive{Hosts: &model.HostRun{Patch: true, RestartOthers: true}}
 	all := []gated{HostsStart{Upgrade: model.Upgrade{Archive: others}}, StageAnnounce{Staging: model.Staging{Archive: others}}}
+	for _, s := range []model.PatchSchedule{{NoReboot: true}, {RestartOthers: true}, {Options: &model.PatchOptions{}}} {
+		all = append(all, PatchSchedule{Schedule: &s})
+	}
 	one := []string{"ssh.service"}
-	for _, w := range []model.HostWork{{Others: one}, {Stale: one}, {Warnings: one}, {Packages: []model.PackageChange{{SecurityUnknown: true}}}} {
+	for _, w := range []model.HostWork{{Others: one}, {Stale: one}, {Warnings: one}, {Unplanned: one},
+		{Packages: []model.PackageChange{{SecurityUnknown: true}}}} {
 		if err := (HostWork{Work: HostWorkAt(8, w)}).gate(model.Cluster{Level: 8}); err != nil {
 			t.Errorf("%+v, reduced to level 8: %v", w, err)
 		}

@@ -56,6 +56,9 @@ type behaviour struct {
 
 	// From level 8.
 	typedState bool // records have ScheduleState, PausedAt, HoldAfter and LogKinds
+
+	// From level 9.
+	retriesPatches bool // the schedule may replace a patch that has failed before any turn
 }
 
 func behaviourAt(level int) behaviour {
@@ -64,8 +67,9 @@ func behaviourAt(level int) behaviour {
 		stageNeedsCompletion: four, checksCompletion: four, failedByImage: four, recordsRequester: four, updatesHistory: four,
 		historyPerRun: five, stampsWaits: five, keepsRate: five, transcribesJob: five,
 		chainsAudit: six, splitsProfiles: six, restoresAnyKey: six,
-		typedLines: level >= 7,
-		typedState: level >= typedStateLevel,
+		typedLines:     level >= 7,
+		typedState:     level >= typedStateLevel,
+		retriesPatches: level >= WholeHostLevel,
 	}
 }
 
@@ -175,12 +179,20 @@ func (c HostsStart) gate(cluster model.Cluster) error {
 // WholeHostLevel is the protocol level from which a patch covers a host's other units, and the patch schedule has options.
 const WholeHostLevel = 9
 
+func (c PatchSchedule) gate(cluster model.Cluster) error {
+	if c.Schedule == nil || !c.Schedule.HasOptions() {
+		return nil
+	}
+	return op{level: WholeHostLevel}.gate("an option of the patch schedule", cluster)
+}
+
 // HostWorkAt returns a copy of w without the fields that a protocol level lacks.
 func HostWorkAt(level int, w model.HostWork) model.HostWork {
 	if level >= WholeHostLevel {
 		return w
 	}
-	w.Others, w.Stale, w.Warnings = nil, nil, nil
+	w.Others, w.Stale = nil, nil
+	w.Warnings, w.Unplanned = nil, nil
 	w.Packages = slices.Clone(w.Packages)
 	for i := range w.Packages {
 		w.Packages[i].SecurityUnknown = false
@@ -195,7 +207,7 @@ func gateWork(w *model.HostWork, cluster model.Cluster) error {
 	if w == nil || reflect.DeepEqual(*w, HostWorkAt(cluster.Level, *w)) {
 		return nil
 	}
-	return op{level: WholeHostLevel}.gate("the field others, stale, warnings or security-unknown", cluster)
+	return op{level: WholeHostLevel}.gate("the field others, stale, warnings, unplanned or security-unknown", cluster)
 }
 
 func (c StageCommit) gate(cluster model.Cluster) error {

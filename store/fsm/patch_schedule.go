@@ -1,6 +1,10 @@
 package fsm
 
 import (
+	"cmp"
+	"encoding/json"
+
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm/outbox"
 )
@@ -18,7 +22,7 @@ type PatchSchedule struct {
 }
 
 // PatchAttempt records the result of the scheduled patch in one opening of the maintenance window, and queues a
-// notification. It is refused if a patch has already started in that opening.
+// notification. It is refused if a patch has already started in that opening, unless that patch may be retried.
 type PatchAttempt struct {
 	Attempt model.PatchAttempt `json:"attempt"`
 	Notice  *model.Notice      `json:"notice,omitempty"`
@@ -54,13 +58,37 @@ func schedulePatches(e entry, c PatchSchedule) error {
 	return e.put(bucketRecords, keyPatchSchedule, s)
 }
 
+// nextTry returns the Upgrade.ScheduledTry of the next patch in the opening that ends at closes. It returns ErrConflict
+// if that opening allows no further patch.
+func nextTry(e entry, closes string) (int, error) {
+	b, levelErr := behaviourIn(e.tx)
+	s, scheduleErr := NewView(e.tx).PatchSchedule()
+	up, err := NewView(e.tx).Upgrade()
+	if err := cmp.Or(levelErr, scheduleErr, err); err != nil {
+		return 0, err
+	}
+	if s == nil {
+		return 0, ErrConflict
+	}
+	first := s.Last == nil || s.Last.Closes != closes || s.Last.Upgrade == ""
+	switch {
+	case first && !b.retriesPatches:
+		return 0, nil
+	case first:
+		return 1, nil
+	case b.retriesPatches && hostrun.Retriable(up) && up.ID == s.Last.Upgrade:
+		return up.ScheduledTry + 1, nil
+	}
+	return 0, ErrConflict
+}
+
 func notePatchAttempt(e entry, c PatchAttempt) error {
+	if _, err := nextTry(e, c.Attempt.Closes); err != nil {
+		return err
+	}
 	s, err := NewView(e.tx).PatchSchedule()
 	if err != nil {
 		return err
-	}
-	if s == nil || s.Last != nil && s.Last.Closes == c.Attempt.Closes && s.Last.Upgrade != "" {
-		return ErrConflict
 	}
 	if n := c.Notice; n != nil {
 		n.At = e.at
@@ -77,6 +105,9 @@ func describePatchSchedule(c PatchSchedule) string {
 	switch {
 	case c.Schedule == nil:
 		return "removed the patch schedule"
+	case c.Schedule.HasOptions():
+		all, _ := json.Marshal(c.Schedule) // cannot fail for this type
+		return "scheduled patches with " + string(all)
 	case c.Schedule.Security:
 		return "scheduled security patches for " + c.Schedule.Window
 	}

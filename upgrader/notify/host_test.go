@@ -71,3 +71,20 @@ func TestMaintenanceReminder_Daily(t *testing.T) {
 		t.Errorf("reminders after %v hours", hours)
 	}
 }
+
+func TestDueNotices_RetriedPatch(t *testing.T) {
+	p := patchPicture()
+	u := p.Upgrade
+	u.Phase, u.Runs, u.ScheduledTry = model.PhaseFailed, 1, 1
+	if got := dueNotices(p, nil); len(got) != 1 || !strings.Contains(got[0].Text, "tries again") {
+		t.Errorf("the first failure: %+v", got)
+	}
+	u.ScheduledTry = 2
+	if got := dueNotices(p, nil); len(got) != 0 {
+		t.Errorf("the second failure: %+v", got)
+	}
+	u.Members[0].Claimed = u.Started
+	if got := dueNotices(p, nil); len(got) != 1 || strings.Contains(got[0].Text, "tries again") {
+		t.Errorf("a failure in a turn: %+v", got)
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -76,10 +77,15 @@ func ended(p ledger.Picture, u *model.Upgrade) []model.Notice {
 	case u.Phase == model.PhaseFinished:
 		n = newNotice(p, u, model.NoticeFinished, "")
 		n.Text = fmt.Sprintf("%s has finished: %s", subject(u), s.Final)
+	case hostrun.FailedAgain(u):
+		return nil
 	case s.Outcome == model.OutcomeFailed:
 		n = newNotice(p, u, model.NoticeFailed, string(s.Outcome))
 		n.About.Reason = s.Final
 		n.Text = fmt.Sprintf("%s has failed", subject(u)) + because(s.Final)
+		if u.ScheduledTry > 0 && hostrun.Retriable(u) {
+			n.Text += "; no host had a turn, and the schedule tries again while its window is open"
+		}
 	case s.Outcome == model.OutcomeRolledBack:
 		// Earlier releases report every rollback as a failure. Use the same message ID as they do, so that a new
 		// leader on another version sends no duplicate.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -22,6 +23,9 @@ func outcomeOf(u model.Upgrade) model.Outcome { return report.Summary(u, nil).Ou
 // probe results gets none, since such an upgrade began before every member supported probes.
 func needsReceipt(v *fsm.View, u *model.Upgrade, past bool) (bool, error) {
 	if u == nil || len(u.Impact) == 0 && !(!kind.Of(u).MovesCluster && u.Runs > 0) || outcomeOf(*u) == "" || !past && !ended(u) {
+		return false, nil
+	}
+	if hostrun.FailedAgain(u) {
 		return false, nil
 	}
 	r, err := fsm.Past{View: v}.Receipt(u.RunID())

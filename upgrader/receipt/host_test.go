@@ -45,4 +45,11 @@ func TestReceipt_ScheduledPatch(t *testing.T) {
 	if got := l.receipts("p")[0].Approved; got.By != "eve" || got.At != set.At {
 		t.Errorf("approved by %+v", got)
 	}
+
+	retry := model.Upgrade{ID: "q", Phase: model.PhaseStaged, Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}}
+	l.must(fsm.New(fsm.OpHostsStart, fsm.HostsStart{Closes: "monday", Upgrade: retry}),
+		fsm.New(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: "q", From: model.PhaseChecking, To: model.PhaseFailed}))
+	if _, due, _, err := m.look(); due != nil || err != nil {
+		t.Errorf("a repeated failure is due for a receipt: %+v, %v", due, err)
+	}
 }

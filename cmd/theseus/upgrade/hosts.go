@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/archive"
@@ -41,16 +42,21 @@ func PatchCommand(a *cli.App) *cobra.Command {
 First every host downloads its updates. In its turn, a host stops the services that the updates
 affect, installs, reboots if it needs to, and must become healthy before the next host starts.
 With FILE, the updates come from a package that theseus package build --debs has made.` + hostRunHelp
-	security := c.Flags().Bool("security", false, "install only security updates")
-	noReboot := c.Flags().Bool("no-reboot", false, "do not reboot; the result names the hosts that need it")
-	others := c.Flags().Bool("restart-others", false, "also restart unregistered units that run replaced code, or reboot for such as dbus")
-	return withHostRun(a, c, func(file []string) model.HostRun {
+	return withHostRun(a, c, patchFlags(c.Flags()))
+}
+
+// patchFlags defines the flags that a patch has, and a reboot has not.
+func patchFlags(f *pflag.FlagSet) func(file []string) model.HostRun {
+	security := f.Bool("security", false, "install only security updates")
+	noReboot := f.Bool("no-reboot", false, "do not reboot; the result names the hosts that need it")
+	others := f.Bool("restart-others", false, "also restart unregistered units that run replaced code, or reboot for units such as dbus")
+	return func(file []string) model.HostRun {
 		order := model.HostRun{Patch: true, Security: *security, Offline: len(file) > 0, RestartOthers: *others, Reboot: model.RebootIfNeeded}
 		if *noReboot {
 			order.Reboot = model.RebootNever
 		}
 		return order
-	})
+	}
 }
 
 // RebootCommand returns `theseus host reboot`.
@@ -67,12 +73,9 @@ func RebootCommand(a *cli.App) *cobra.Command {
 	})
 }
 
-// withHostRun gives a command the flags and the action of a patch or a reboot.
-func withHostRun(a *cli.App, c *cobra.Command, orderOf func(args []string) model.HostRun) *cobra.Command {
-	f := c.Flags()
-	options, wait := startFlags(f), cli.MaxWait(f)
-	dryRun := f.Bool("dry-run", false, "show the plan, and change nothing")
-	yes := f.Bool("yes", false, "start without showing the plan or asking for confirmation")
+// hostRunFlags defines the run options, and hides those that have no effect on hosts.
+func hostRunFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, error) {
+	options := startFlags(f)
 	for _, unused := range []string{"at", "force", "hold", "max-unavailable", "mode", "no-backup", "on-failure", "soak", "stall", "throttle"} {
 		f.Lookup(unused).Hidden = true
 	}
@@ -80,6 +83,15 @@ func withHostRun(a *cli.App, c *cobra.Command, orderOf func(args []string) model
 	f.Lookup("probation").Usage = "how long each host must stay healthy before the next one starts"
 	f.Lookup("health-wait").Usage = "how long a host's services may take to become healthy (default: the longest timeout of their manifests)"
 	f.Lookup("ignore").Usage = "accept this soft finding, by `NAME` (repeatable); --dry-run shows them"
+	return options
+}
+
+// withHostRun gives a command the flags and the action of a patch or a reboot.
+func withHostRun(a *cli.App, c *cobra.Command, orderOf func(args []string) model.HostRun) *cobra.Command {
+	f := c.Flags()
+	options, wait := hostRunFlags(f), cli.MaxWait(f)
+	dryRun := f.Bool("dry-run", false, "show the plan, and change nothing")
+	yes := f.Bool("yes", false, "start without showing the plan or asking for confirmation")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		o, err := options(c)
 		if err != nil {
@@ -338,6 +350,3 @@ func hostRows(w io.Writer, order model.HostRun, rows []hostRow, boots bool) {
 }
 
 func fromTo(from, to string) string { return strings.Join(slices.Compact([]string{from, to}), " -> ") }
-
-// Window completes a window with this machine's time zone, as --window does.
-func Window(text string) (string, error) { return inZone(text, ownZone) }

@@ -4,6 +4,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -14,4 +18,24 @@ func TestHostRows_OfflinePatchOfLevel8(t *testing.T) {
 	if !strings.Contains(out.String(), "unknown") {
 		t.Errorf("the receipt claims to know whether this is a security update:\n%s", &out)
 	}
+}
+
+// A flag that is added to `host patch` must reach the schedule too.
+func TestPatchSchedule_KeepsEveryFlag(t *testing.T) {
+	const flags = "--await 1m --deadline 2h --exclude n1,n2 --health-wait 1.5s --hold-after 1 --ignore quorum " +
+		"--no-reboot --probation 0s --restart-others --security"
+	c := &cobra.Command{}
+	orderOf, options := patchFlags(c.Flags()), hostRunFlags(c.Flags())
+	if err := c.ParseFlags(strings.Fields(flags)); err != nil {
+		t.Fatal(err)
+	}
+	o, err := options(c)
+	if got := scheduleFlags(patchSchedule("", orderOf(nil), o)); got != flags || err != nil {
+		t.Errorf("got %s, %v", got, err)
+	}
+	PatchScheduleCommand(&cli.App{}).Flags().VisitAll(func(f *pflag.Flag) {
+		if !c.Flags().Changed(f.Name) {
+			t.Errorf("--%s is not tested", f.Name)
+		}
+	})
 }

@@ -6,17 +6,16 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/timetext"
 	"github.com/theseusd/theseus/internal/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/start"
 )
 
 var errNoSchedule = model.Problemf(model.NotFound, "there is no patch schedule: set one with `theseus host schedule \"Sun 02:00-05:00\"`").About("hosts", "schedule")
@@ -27,11 +26,11 @@ func (s *Service) Schedule() (model.PatchScheduleStatus, error) {
 	if err != nil {
 		return status, err
 	}
-	from := time.Now()
-	if served(status, w, from) {
-		from = w.Until(from)
+	p, err := s.ledger().Look()
+	if err != nil {
+		return status, err
 	}
-	status.Next = stamp(w.Next(from))
+	status.Next = stamp(nextAttempt(p, status, w, time.Now()))
 	return status, nil
 }
 
@@ -55,6 +54,22 @@ func served(status model.PatchScheduleStatus, w window.Window, now time.Time) bo
 	return status.Last != nil && status.Last.Upgrade != "" && status.Last.Closes == stamp(w.Until(now))
 }
 
+// nextAttempt returns when the schedule may next start a patch.
+func nextAttempt(p ledger.Picture, status model.PatchScheduleStatus, w window.Window, now time.Time) time.Time {
+	if !served(status, w, now) {
+		return w.Next(now)
+	}
+	up := p.Upgrade
+	if p.Cluster.Level < fsm.WholeHostLevel || !hostrun.Retriable(up) || up.ID != status.Last.Upgrade {
+		return w.Next(w.Until(now))
+	}
+	failed, _ := time.Parse(time.RFC3339, up.Since) // cannot fail: the store wrote this time
+	if due := failed.Add(min(time.Duration(up.ScheduledTry)*retryStep, retryLimit)); due.After(now) {
+		return w.Next(due)
+	}
+	return w.Next(now)
+}
+
 // SetSchedule sets or replaces the patch schedule.
 func (s *Service) SetSchedule(ctx context.Context, schedule model.PatchSchedule, by string) (err error) {
 	if schedule.Window, err = timetext.Window(schedule.Window); err == nil {
@@ -63,7 +78,11 @@ func (s *Service) SetSchedule(ctx context.Context, schedule model.PatchSchedule,
 	if err != nil {
 		return model.Problemf(model.Malformed, "%v", err)
 	}
-	if _, err := s.look(); err != nil {
+	p, err := s.look()
+	if err != nil {
+		return err
+	}
+	if err := checkScheduled(p, schedule); err != nil {
 		return err
 	}
 	return s.ledger().Propose(ctx, fsm.OpPatchSchedule, fsm.PatchSchedule{Schedule: &schedule, By: by})
@@ -84,6 +103,10 @@ func (s *Service) RemoveSchedule(ctx context.Context, by string) error {
 const (
 	schedulePoll = 2 * time.Second
 	refusalPause = time.Minute // before a refused patch is tried again
+
+	// The pause after a patch that has failed before any turn grows by retryStep, up to retryLimit.
+	retryStep  = 30 * time.Second
+	retryLimit = 10 * time.Minute
 )
 
 // RunSchedule starts one patch in each opening of the window while this member leads, until ctx is done.
@@ -104,43 +127,41 @@ func (s *Service) RunSchedule(ctx context.Context) error {
 // startDue starts a patch if the window is open, or records why it cannot.
 func (s *Service) startDue(ctx context.Context, now time.Time) (refused bool, err error) {
 	status, w, err := s.readSchedule()
-	if err == errNoSchedule || err == nil && (!w.Open(now) || served(status, w, now)) {
+	if err == errNoSchedule {
 		return false, nil
 	}
-	if err = cmp.Or(err, s.Cluster.ReadIndex(ctx)); err != nil {
+	if err != nil || !w.Open(now) {
 		return false, err
 	}
 	p, err := s.look()
-	if err != nil {
+	if err != nil || nextAttempt(p, status, w, now).After(now) {
+		return false, err
+	}
+	if err := s.Cluster.ReadIndex(ctx); err != nil {
+		return false, err
+	}
+	if p, err = s.look(); err != nil {
 		return false, err
 	}
 	attempt := model.PatchAttempt{Closes: stamp(w.Until(now))}
+	if served(status, w, now) {
+		attempt.Upgrade = status.Last.Upgrade // a refused retry must not make the opening look unused
+	}
 	switch up := p.Upgrade; {
 	case kind.Of(up).TakesHost && up.Archive.Hosts.Patch && up.Status() == "working" && up.Paused == nil && !up.Stop:
 		attempt.Upgrade = up.ID // the patch that is already on record counts as this opening's patch
 		return false, ledger.IgnoreConflict(s.ledger().Propose(ctx, fsm.OpPatchAttempt, fsm.PatchAttempt{Attempt: attempt}))
-	case failedInTurn(up):
+	case kind.Of(up).TakesHost && up.Phase == model.PhaseFailed && hostrun.HadTurn(up):
+		// A new patch would skip the failed host, and install the same updates on the next one.
 		err = model.Problemf(model.Conflict, "%s has failed, and an operator must look at it: see `theseus system upgrade why`, then run `theseus host patch` or `theseus system upgrade unstage`", kind.Of(up).Name(up.Archive))
 	default:
-		o := start.Request{Options: start.Defaults()}
-		o.Options.Window = status.Window
-		err = s.start(ctx, model.HostRun{Patch: true, Security: status.Security, Reboot: model.RebootIfNeeded}, o, "the schedule of "+status.By, attempt.Closes)
+		err = s.startScheduled(ctx, status, attempt.Closes)
 	}
 	if problem := model.KindOf(err); problem != model.Conflict && problem != model.Refused {
 		return false, err
 	}
 	attempt.Refusal = ledger.Brief(err)
 	return true, s.recordRefusal(ctx, p, status.Last, attempt)
-}
-
-// failedInTurn reports whether a patch or a reboot has failed after some host had its turn, counting turns
-// from before the run was started again. The schedule must then not start a new patch, which would skip that
-// host and install the same updates on the next one.
-func failedInTurn(up *model.Upgrade) bool {
-	return kind.Of(up).TakesHost && up.Phase == model.PhaseFailed &&
-		slices.ContainsFunc(up.Members, func(row model.Progress) bool {
-			return row.Claimed != "" || row.Before > 0 || row.Step == model.StepFailed && row.Attempt > 0
-		})
 }
 
 // recordRefusal records why the scheduled patch could not start. It sends at most one notification per

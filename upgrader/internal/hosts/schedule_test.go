@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/start"
@@ -121,4 +123,98 @@ func TestSchedule_AfterFailedPatch(t *testing.T) {
 			t.Error("a second start that fails in its checks hides the failure on a host")
 		}
 	})
+}
+
+func TestSchedule_Options(t *testing.T) {
+	set := func(c *cluster, o model.PatchOptions) error {
+		return c.SetSchedule(t.Context(), model.PatchSchedule{Window: "02:00-05:00 UTC", NoReboot: true, RestartOthers: true, Options: &o}, "eve")
+	}
+	inCluster(t, 8, func(c *cluster) { c.refused(set(c, model.PatchOptions{}), model.Refused, "needs protocol level 9") })
+	inCluster(t, fsm.Level, func(c *cluster) {
+		c.refused(set(c, model.PatchOptions{Probation: "soon"}), model.Malformed, "probation")
+		for want, o := range map[string]model.PatchOptions{
+			"no finding": {Ignore: []string{"weather"}}, "n9": {Exclude: []string{"n9"}},
+			"no host is left": {Exclude: []string{"n1", "n2", "3"}}, "holdAfter": {HoldAfter: 3},
+		} {
+			c.refused(set(c, o), model.Refused, want)
+		}
+		c.ok(set(c, model.PatchOptions{Deadline: "2h", Probation: "0s", HealthWait: "9s", Await: "1m", HoldAfter: 1,
+			Exclude: []string{"n3"}, Ignore: []string{"quorum"}}))
+		c.poll(1, 2)
+		up := c.picture().Upgrade
+		want := model.Options{Deadline: 2 * time.Hour, Await: time.Minute, HoldAfter: 1, Window: "02:00-05:00 UTC",
+			Exclude: []string{"3"}, Ignore: []string{"quorum"}, More: map[string]string{model.OptionHealthWait: "9s"}}
+		order := model.HostRun{Patch: true, RestartOthers: true, Reboot: model.RebootNever}
+		if diff := cmp.Diff(want, up.Options) + cmp.Diff(order, *up.Archive.Hosts); diff != "" {
+			t.Error(diff)
+		}
+	})
+}
+
+// failAt fails the run on record at an hour of the first day.
+func (c *cluster) failAt(hour int) {
+	c.t.Helper()
+	up := c.picture().Upgrade
+	fail := fsm.New(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: up.ID, From: up.Phase, To: model.PhaseFailed})
+	fail.At = stamp(time.Date(2030, 1, 1, hour, 0, 0, 0, time.UTC))
+	c.ok(c.records.Apply(fail))
+}
+
+func TestSchedule_RetriesBeforeAnyTurn(t *testing.T) {
+	withSchedule(t, func(c *cluster) {
+		for range 30 {
+			failed := c.poll(1, 2)
+			c.failAt(2)
+			if c.poll(1, 2) != failed || c.poll(1, 5) != failed {
+				t.Fatal("retried without a pause, or after the window")
+			}
+			c.found = []model.Finding{{Name: "unreachable", Severity: model.Hard, What: "n2 is down"}}
+			c.poll(1, 3)
+			c.wantMessages(0, "n2 is down")
+			c.found = nil
+			if c.poll(1, 3) == failed {
+				t.Fatal("not retried")
+			}
+		}
+		history, err := c.records.View().History()
+		c.ok(err)
+		if len(history) != 1 || history[0].ScheduledTry != 1 {
+			t.Errorf("the history has %d entries, want only the first failure", len(history))
+		}
+	})
+}
+
+func TestSchedule_NoRetry(t *testing.T) {
+	for name, one := range map[string]struct {
+		level int
+		end   func(*cluster)
+	}{
+		"at level 8": {8, func(c *cluster) { c.failAt(2) }},
+		"after a turn": {fsm.Level, func(c *cluster) {
+			c.claim()
+			c.ok(c.GiveUp(t.Context(), "n1", "eve"))
+			c.failAt(2)
+		}},
+		"after unstage": {fsm.Level, func(c *cluster) {
+			c.failAt(2)
+			c.must(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: c.picture().Upgrade.ID})
+		}},
+		"of an operator's reboot": {fsm.Level, func(c *cluster) {
+			c.failAt(2)
+			c.ok(c.Start(t.Context(), model.HostRun{Reboot: model.RebootAlways}, nil, "eve"))
+			c.failAt(2)
+		}},
+	} {
+		inCluster(t, one.level, func(c *cluster) {
+			c.ok(c.SetSchedule(t.Context(), model.PatchSchedule{Window: "02:00-05:00 UTC"}, "eve"))
+			c.poll(1, 2)
+			one.end(c)
+			if before := c.poll(1, 1); c.poll(1, 4) != before {
+				t.Errorf("a retry %s", name)
+			}
+			status, err := c.Schedule()
+			c.ok(err)
+			c.refused(c.startScheduled(t.Context(), status, status.Last.Closes), model.Conflict, "") // as from a leader with stale records
+		})
+	}
 }

@@ -92,12 +92,18 @@ function Warnings({ hosts }) {
     <li key=${text}><${Icon} name="warning" /><p><b>${all.map(({ name }) => name).join(", ")}</b>: <${Prose} text=${text} /></p></li>`)}</ul><//>`;
 }
 
+const describeOptions = (schedule) => [
+  ...["no-reboot", "restart-others"].filter((name) => schedule[name]),
+  ...Object.entries(schedule.options ?? {}).map(([name, value]) => `${name} ${value}`),
+].join("; ");
+
 function PatchSchedule({ session }) {
   const { data, status, problem } = useRead(session, "hosts/schedule", 5000);
   if (problem) return html`<${Panel} title="Schedule"><p role=${status === 404 ? undefined : "alert"}><${Prose} text=${problem} /></p><//>`;
   return data && html`<${Panel} title="Schedule" aside="set by ${data.by}"><dl class="schedule">
     <dt>When</dt><dd>${data.window}</dd>
     <dt>Installs</dt><dd>${data.security ? "security updates" : "all updates"}</dd>
+    ${describeOptions(data) && html`<dt>Options</dt><dd>${describeOptions(data)}</dd>`}
     <dt>Next</dt><dd><${Moment} at=${data.next} /></dd>
     ${data.last && html`<dt>Last</dt><dd><${Moment} at=${data.last.at} />, ${data.last.refusal ? html`<${Icon} name="warning" /> refused: <${Prose} text=${data.last.refusal} />` : "started"}</dd>`}
   </dl><//>`;

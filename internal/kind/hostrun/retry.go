@@ -1,0 +1,25 @@
+package hostrun
+
+import (
+	"slices"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// Package fsm applies the log by these rules, so a change of their results needs a new protocol level.
+
+// HadTurn reports whether a host has had a turn, counting turns from before the run was started again.
+func HadTurn(up *model.Upgrade) bool {
+	return slices.ContainsFunc(up.Members, func(row model.Progress) bool {
+		return row.Claimed != "" || row.Before > 0 || row.Step == model.StepFailed && row.Attempt > 0
+	})
+}
+
+// Retriable reports whether a run has failed before any turn, and no operator has stopped it. up may be nil.
+func Retriable(up *model.Upgrade) bool {
+	return up != nil && up.Phase == model.PhaseFailed && !up.Stop && !HadTurn(up)
+}
+
+// FailedAgain reports whether the schedule's retry of a patch has failed before any turn too. The first failure stands for
+// all: a repeat gets no notification and no receipt, and the next patch drops it from the history.
+func FailedAgain(up *model.Upgrade) bool { return Retriable(up) && up.ScheduledTry > 1 && up.Runs == 1 }

@@ -1,0 +1,55 @@
+package hosts
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/preflight"
+	"github.com/theseusd/theseus/upgrader/rollout"
+	"github.com/theseusd/theseus/upgrader/start"
+)
+
+// scheduledRun returns the patch that a schedule starts. Its options pass through the parser of a start request.
+func scheduledRun(schedule model.PatchSchedule) (model.HostRun, start.Request, error) {
+	order := model.HostRun{Patch: true, Security: schedule.Security, RestartOthers: schedule.RestartOthers, Reboot: model.RebootIfNeeded}
+	if schedule.NoReboot {
+		order.Reboot = model.RebootNever
+	}
+	body, _ := json.Marshal(cmp.Or(schedule.Options, &model.PatchOptions{})) // cannot fail for this type
+	o, err := start.Parse(body, time.Now())
+	o.Options.Window = schedule.Window
+	return order, o, err
+}
+
+func (s *Service) startScheduled(ctx context.Context, status model.PatchScheduleStatus, closes string) error {
+	order, o, err := scheduledRun(status.PatchSchedule)
+	if err != nil {
+		return model.Problemf(model.Refused, "%v: set the schedule again", err)
+	}
+	return s.start(ctx, order, o, "the schedule of "+status.By, closes)
+}
+
+// checkScheduled refuses options that a start would refuse. It ignores the state of the hosts, which may
+// change before the window opens.
+func checkScheduled(p ledger.Picture, schedule model.PatchSchedule) error {
+	if schedule.HasOptions() && p.Cluster.Level < fsm.WholeHostLevel {
+		return tooNew("an option of the schedule other than --security", p.Cluster)
+	}
+	order, o, err := scheduledRun(schedule)
+	if err != nil {
+		return err
+	}
+	p.Upgrade = &model.Upgrade{Phase: model.PhaseStaged, Archive: model.Archive{Hosts: &order}}
+	p.Upgrade.Members = rollout.HostRows(p.Upgrade, p.Members, nil, ledger.Stamp())
+	options, found := start.Against(p, nil, o)
+	if len(options.Exclude) == len(p.Members) {
+		return model.Problemf(model.Refused, "run option exclude: no host is left to patch: exclude fewer, or use `theseus host schedule off`")
+	}
+	return preflight.Refuse(slices.DeleteFunc(found, func(f model.Finding) bool { return f.Name != preflight.Options }))
+}
