@@ -60,7 +60,7 @@ func (a *Control) LogIn(r *http.Request, needed Role) (*http.Request, error) {
 		rest.SetUser(r, "host:"+a.config.Through)
 		return r, checkHostRequest(r)
 	}
-	who, err := a.WhoIs(r)
+	who, err := a.whoIsNow(r, needed)
 	rest.SetUser(r, who.User)
 	if err != nil {
 		a.refusedLogin(r, err)

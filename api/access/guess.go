@@ -112,6 +112,15 @@ func (l *logins) check(key digest, g guess) (bool, error) {
 	return fits, err
 }
 
+// forget takes back the failure of a guess that was checked against an outdated hash.
+func (l *logins) forget(g guess) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.wrongs.Remove(l.digest(g)) {
+		l.throttle.of(g.from).failures.forgive()
+	}
+}
+
 // cachedResult returns the cached result of a guess, or an error if its network is throttled. A new guess
 // counts as a failure immediately, so parallel guesses gain nothing. A repeated wrong password is not
 // counted, so a program with an old password locks no one out. Logins that succeeded earlier keep working on

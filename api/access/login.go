@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -87,24 +88,44 @@ func (a *Control) byBasic(ctx context.Context, host, name, secret string) (Login
 // byPassword checks a user's password. It reads the record each time, so a new password takes effect
 // immediately. Cached results are tied to the stored hash.
 func (a *Control) byPassword(ctx context.Context, host, name, password string) (Login, error) {
-	u := model.User{Password: passhash.Nobody()}
-	err := a.config.Records.View(func(v *fsm.View) error {
-		found, err := v.User(name)
-		if err == nil {
-			u = found
-		}
+	g := guess{from: graceful.Network(host), name: name, password: password}
+	who, stale, err := a.tryPassword(ctx, g)
+	if model.KindOf(err) != model.Unauthorized {
+		return who, err
+	}
+	if a.catchUp(ctx, true) != nil {
+		return who, unauthorized(err.Error() + "; no leader responds, so this member may not know a new user or password yet")
+	}
+	if u, _, readErr := a.userOrNobody(name); readErr != nil || u.Password == stale.phc {
+		return who, cmp.Or(readErr, err)
+	}
+	a.logins.forget(stale)
+	who, _, err = a.tryPassword(ctx, g)
+	return who, err
+}
+
+// tryPassword checks a guess against this member's records. It also returns the guess with the hash that was used.
+func (a *Control) tryPassword(ctx context.Context, g guess) (Login, guess, error) {
+	u, known, err := a.userOrNobody(g.name)
+	if err != nil {
+		return Login{}, g, err
+	}
+	g.phc = u.Password
+	fits, err := a.logins.fits(ctx, g)
+	if err != nil || !fits || !known {
+		return Login{}, g, cmp.Or(err, badCredentials())
+	}
+	return Login{User: g.name, Role: Role(u.Role), hash: u.Password}, g, nil
+}
+
+// userOrNobody reads a user. An unknown user gets a hash too, so that the time of a refusal reveals no names.
+func (a *Control) userOrNobody(name string) (u model.User, known bool, err error) {
+	err = a.config.Records.View(func(v *fsm.View) (err error) {
+		u, err = v.User(name)
 		return err
 	})
-	if err != nil && !errors.Is(err, fsm.ErrNotFound) {
-		return Login{}, err
+	if errors.Is(err, fsm.ErrNotFound) {
+		return model.User{Password: passhash.Nobody()}, false, nil
 	}
-	known := err == nil
-	fits, err := a.logins.fits(ctx, guess{from: graceful.Network(host), name: name, password: password, phc: u.Password})
-	if err != nil {
-		return Login{}, err
-	}
-	if !fits || !known {
-		return Login{}, badCredentials()
-	}
-	return Login{User: name, Role: Role(u.Role), hash: u.Password}, nil
+	return u, err == nil, err
 }

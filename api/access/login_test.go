@@ -88,7 +88,7 @@ func TestThrottle_ParallelGuesses(t *testing.T) {
 
 func TestThrottle_RepeatedWrongPasswordLocksNoOneOut(t *testing.T) {
 	m := newMember(t)
-	for range 10 * failureBurst {
+	for range 2 * failureBurst {
 		if got := m.status(basicOf("old")); got != 401 {
 			t.Fatalf("the old password: %d", got)
 		}

@@ -18,14 +18,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-const (
-	tokenSize     = 32              // random bytes in a token
-	lookupTimeout = 2 * time.Second // timeout for looking up an unknown token in the cluster
-
-	// lookupInterval limits how often unknown tokens from throttled networks are looked up in the cluster.
-	// All tokens that arrive in one interval share one lookup (see cluster/round).
-	lookupInterval = 100 * time.Millisecond
-)
+const tokenSize = 32 // random bytes in a token
 
 // verifiedToken is a token as read at one store index.
 type verifiedToken struct {
@@ -61,15 +54,7 @@ func (a *Control) findToken(ctx context.Context, shown guess, hash string) (veri
 	if !errors.Is(err, fsm.ErrNotFound) || a.logins.wrongs.Contains(a.logins.digest(shown)) {
 		return t, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
-	defer cancel()
-	if !a.logins.mayLookUp(shown.from, time.Now()) {
-		select {
-		case <-time.After(time.Until(time.Now().Truncate(lookupInterval).Add(lookupInterval))):
-		case <-ctx.Done():
-		}
-	}
-	if err := a.config.Cluster.ReadIndex(ctx); err != nil {
+	if err := a.catchUp(ctx, !a.logins.mayLookUp(shown.from, time.Now())); err != nil {
 		return t, model.Problemf(model.Unavailable, "this member does not know the token and cannot look it up, because no leader responds: try again, or use a user name and password, which need no leader: `THESEUS_KEY=user:password theseus ...`")
 	}
 	if t, err = a.tokenAt(hash); errors.Is(err, fsm.ErrNotFound) {
