@@ -1,28 +1,51 @@
 package host
 
 import (
+	"os"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/service/host/tree"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/theseusd/theseus/internal/textfile"
 )
 
 // memberFile holds the name that the root helper gives to commands as THESEUS_MEMBER.
 const memberFile = "member.json"
 
+const memberConfigFile = "/etc/theseus/config.yaml"
+
+// configuredMember returns the name that root has given this host's member: the one in the daemon's configuration,
+// if that is valid and only root can change it, and otherwise the host name.
+func configuredMember(root string) (string, error) {
+	var config struct {
+		Name string `yaml:"name"`
+	}
+	if CheckProtected(root, root+memberConfigFile) != nil {
+		return os.Hostname()
+	}
+	raw, err := textfile.ReadFile(root+memberConfigFile, textfile.Limit)
+	if err != nil || yaml.Unmarshal(raw, &config) != nil || config.Name == "" {
+		return os.Hostname()
+	}
+	return config.Name, nil
+}
+
 // AsPinnedMember returns l with the member name that was pinned for a service, because a caller of the root
-// helper must not choose any part of a command's environment. For a service that was adopted before names
-// were pinned, it pins the first caller's name. It refuses a caller with a different name if the manifest of
-// the current tree or of image uses THESEUS_MEMBER.
+// helper must not choose any part of a command's environment. A registered service without a pin gets the name
+// from configuredMember. For a service that was adopted before names were pinned, it pins the first caller's name.
+// It refuses a caller with a different name if the manifest of the current tree or of image uses THESEUS_MEMBER.
 func (l Local) AsPinnedMember(name, image string) (Local, error) {
 	s, caller := l.service(name), l.config.Member
 	pinned, err := readOptional[string](s.file(memberFile))
+	remedy := "delete " + s.file(memberFile)
+	if err == nil && pinned == "" && s.registered() {
+		pinned, err = configuredMember(s.root)
+		remedy = "set it as `name` in " + s.root + memberConfigFile + ", and let only root write that file"
+	}
 	if err != nil || pinned == caller {
 		return l, err
 	}
 	if pinned == "" {
-		if err := tree.MakeDirs(s.dir()); err != nil { // a registered service may have no directory yet
-			return l, err
-		}
 		return l, writeJSON(s.file(memberFile), caller)
 	}
 	v, _ := s.view() // the operation reports a missing tree
@@ -32,7 +55,8 @@ func (l Local) AsPinnedMember(name, image string) (Local, error) {
 			switch {
 			case !strings.Contains(line, "THESEUS_MEMBER"):
 			case t.Registered:
-				return l, refused("the commands of %s use THESEUS_MEMBER, which is pinned to %s, but this member is named %s: if that name is correct, delete %s", name, pinned, caller, s.file(memberFile))
+				return l, refused("the commands of %s use THESEUS_MEMBER, which is pinned to %s, but this member is named %s: "+
+					"if that name is correct, %s", name, pinned, caller, remedy)
 			default:
 				return l, refused("the commands of %s use THESEUS_MEMBER, which is pinned to %s, but this member is named %s: if that name is correct, run `theseus service adopt PACKAGE --member %[3]s%[4]s` on this host", name, pinned, caller, s.rootFlag())
 			}

@@ -46,12 +46,26 @@ func TestRelayKeys_SkipsServiceWithoutKeys(t *testing.T) {
 	})
 }
 
-func TestAsPinnedMember_SameName(t *testing.T) {
+func TestAsPinnedMember_RootNamesRegisteredService(t *testing.T) {
 	fakehost.Run(t, func(h *fakehost.Host) {
 		fakeRegistration(h, "app", "drain: echo $THESEUS_MEMBER")
-		for _, c := range [][2]string{{"n1", ""}, {"n1", ""}, {"n2", "pinned to n1"}} {
-			_, err := OpenLocal(Config{Member: c[0]}).AsPinnedMember("app", "")
-			h.Fails(err, c[1])
-		}
+		fakeRegistration(h, "other", "drain: /bin/script")
+		first := OpenLocal(Config{Member: "chosen"})
+		_, err := first.AsPinnedMember("app", "")
+		h.Fails(err, "pinned to "+must(os.Hostname()))
+
+		h.Check(os.WriteFile("/etc/theseus/config.yaml", []byte("name: n1\nlisten: :8092"), 0o644))
+		_, err = first.AsPinnedMember("app", "")
+		h.Fails(err, "pinned to n1")
+		fakehost.Equal(h, must(first.AsPinnedMember("other", "")).config.Member, "n1")
+		must(OpenLocal(Config{Member: "n1"}).AsPinnedMember("app", ""))
+
+		h.Check(os.Chmod("/etc/theseus/config.yaml", 0o666))
+		fakehost.Equal(h, must(first.AsPinnedMember("other", "")).config.Member, must(os.Hostname()))
+
+		s := service{name: "app"} // the helper of commit 94553c6a pinned its first caller's name
+		h.Check(os.MkdirAll(s.dir(), 0o755))
+		h.Check(writeJSON(s.file(memberFile), "chosen"))
+		must(first.AsPinnedMember("app", ""))
 	})
 }

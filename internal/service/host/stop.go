@@ -3,12 +3,9 @@ package host
 import (
 	"context"
 	"fmt"
-	"net/netip"
-	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/host/unit"
-	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -94,13 +91,4 @@ func (v view) probeStopped(ctx context.Context) (p Probe, stopped bool) {
 	}
 	now, err := unit.Unit{Name: v.Unit, Timeout: systemdLimit}.State(ctx)
 	return Probe{Image: v.current.Image, Reason: "Theseus has stopped it for a patch, reboot or maintenance of its host", Starting: true}, err == nil && now.Down
-}
-
-// HandOver implements System.
-func (l Local) HandOver(ctx context.Context, name, image string, successors []netip.Addr, done int) (Result, error) {
-	var words []string
-	for _, address := range successors {
-		words = append(words, address.WithZone("").String()) // drop the IPv6 zone, which may hold arbitrary text
-	}
-	return l.run(ctx, name, image, manifest.HandOver, "THESEUS_SUCCESSORS="+strings.Join(words, " "), fmt.Sprint("THESEUS_DONE=", done))
 }

@@ -1,0 +1,27 @@
+package host
+
+import (
+	"net/netip"
+	"strings"
+	"testing"
+)
+
+func TestHandOver_OnlyToPeers(t *testing.T) {
+	t.Parallel()
+	successors := []netip.Addr{netip.MustParseAddr("::ffff:192.0.2.1"), netip.MustParseAddr("fe80::1%eth0")}
+	for peers, want := range map[string]string{
+		"192.0.2.0/24 fe80::1": "",
+		"192.0.2.1,fe80::/64":  "",
+		"192.0.2.1":            "fe80::1 is not among",
+		"":                     "192.0.2.1 is not among",
+		"db.example":           "neither an IP address nor a network",
+	} {
+		f := installed(t)
+		f.register("db", "leader: 'true'", `hand-over: touch "$THESEUS_ROOT/ran"`)
+		f.write(f.root+"/etc/theseus/services/db.env", "THESEUS_PEERS="+peers+"\n")
+		got := must(f.system().HandOver(t.Context(), "db", service{f.root, "db"}.registeredImage(), successors, 1)).Failure
+		if ran := exists(f.root + "/ran"); ran != (want == "") || !strings.Contains(got, want) {
+			t.Errorf("peers %q: ran %t with the failure %q, want %q", peers, ran, got, want)
+		}
+	}
+}
