@@ -20,6 +20,7 @@ var All = []Release{
 	{Commit: "87bf390170d9a089dc11f81fd830da581e998673", Level: 3, GoPackages: []string{"client", "model", "store/backup"}},
 	{Commit: "f74bd0053afd91cb9cd4d3ad86020b9843946d56", Level: 6},
 	{Commit: "c29b97f2755298d978c563d949176bbb500e2531", Level: 7},
+	{Commit: "94553c6ac78e4491b763eb9d7b962c55008bd986", Level: 8},
 }
 
 // OldestAndNewest returns the releases that `make test` compiles. `make thorough` compiles all.
