@@ -20,7 +20,10 @@ description: |-
 
 contents:
   - {src: "${BIN}/theseus", dst: /usr/bin/theseus, expand: true, file_info: &program {mode: 0755}}
-  - {src: "${BIN}/theseusd", dst: /usr/lib/theseus/theseusd, expand: true, file_info: *program}
+  # SELinux labels a file in /usr/lib as a library, which stays confined in systemd's own domain. It goes by the
+  # label of a link's target, so the units and the operators' scripts can use the link.
+  - {src: "${BIN}/theseusd", dst: /usr/libexec/theseus/theseusd, expand: true, file_info: *program}
+  - {src: ../../libexec/theseus/theseusd, dst: /usr/lib/theseus/theseusd, type: symlink, file_info: {mode: 0777}}
 
   - {src: docs/config.yaml, dst: /etc/theseus/config.yaml, type: config|noreplace, file_info: &text {mode: 0644}}
   - {src: deploy/package/deb/preferences, dst: /etc/apt/preferences.d/theseus, type: config|noreplace, packager: deb, file_info: *text}
@@ -51,6 +54,7 @@ contents:
   # rpm removes an empty directory only if the package owns it.
   - {dst: /etc/theseus, type: dir, packager: rpm}
   - {dst: /usr/lib/theseus, type: dir, packager: rpm}
+  - {dst: /usr/libexec/theseus, type: dir, packager: rpm}
   - {dst: /usr/lib/systemd/system/theseusd.service.d, type: dir, packager: rpm}
   - {dst: /usr/share/doc/theseus, type: dir, packager: rpm}
   - {dst: /usr/share/doc/theseus/docs, type: dir, packager: rpm}

@@ -24,6 +24,10 @@ const (
 	unit       = "theseusd.service"
 	unitDir    = "/etc/systemd/system/"
 	rootDaemon = "/usr/lib/theseus/theseusd" // the root-owned binary: the member's binary starts as a copy of it, and it runs as the root helper
+
+	// daemonFile is the target of the link rootDaemon. SELinux lets systemd start a program unconfined from
+	// /usr/libexec, and not from /usr/lib.
+	daemonFile = "/usr/libexec/theseus/theseusd"
 )
 
 // Daemon returns the path of the theseusd that belongs to this program: the one beside it, or the
@@ -89,6 +93,24 @@ func create(path string, mode fs.FileMode, open func(string) (fs.File, error), f
 	})
 }
 
+// installDaemon copies the root-owned binary below root, unless the host has one.
+func installDaemon(root, from string) error {
+	if exists(root + rootDaemon) {
+		return nil
+	}
+	if err := create(root+daemonFile, 0o755, os.DirFS("/").Open, from[1:]); err != nil {
+		return err
+	}
+	dir := filepath.Dir(root + rootDaemon)
+	if err := tree.MakeDirs(dir); err != nil {
+		return err
+	}
+	if err := os.Symlink(root+daemonFile, root+rootDaemon); err != nil {
+		return err
+	}
+	return durable.SyncDir(dir)
+}
+
 // Install installs both programs, the daemon's user and the units that systemd does not know yet.
 func Install(ctx context.Context, daemon string) error {
 	known := func(unit string) bool {
@@ -96,7 +118,7 @@ func Install(ctx context.Context, daemon string) error {
 		return err == nil
 	}
 	embedded := func(path, from string) error { return create(path, 0o644, theseus.HostFiles.Open, from) }
-	if err := create(rootDaemon, 0o755, os.DirFS("/").Open, daemon[1:]); err != nil {
+	if err := installDaemon("", daemon); err != nil {
 		return err
 	}
 	if !exists("/usr/bin/theseus") { // the root helper runs the CLI for the recipes
