@@ -770,6 +770,7 @@ components:
         Since: {type: string, format: date-time}
         Step: {type: string, enum: [entering, entered, exiting], description: the host may go only while it is entered}
         Why: {type: string, description: "what the step waits for; once entered, a warning"}
+        Serving: {type: boolean, description: "the host had entered, and is back in service: Step is entering again, and it cannot be withdrawn"}
         Stop: {type: boolean, description: its services are stopped too}
         Exclude: {type: array, items: {type: string}, description: the ids of members that may be down}
         IgnoreQuorum: {type: boolean}

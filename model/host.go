@@ -173,6 +173,9 @@ type Maintenance struct {
 	Since  string // RFC 3339
 	Step   MaintenanceStep
 	Why    string `json:",omitempty"` // what the step waits for; once entered, a warning
+	// Serving is set while a host that had entered is back in service, and cannot be drained again yet. The API then
+	// shows the step as entering. Records have it from protocol level 9 on.
+	Serving bool `json:",omitempty"`
 
 	Stop bool // its services are stopped too
 	// Exclude holds the IDs of members that may be down, and IgnoreQuorum allows the maintenance even if it

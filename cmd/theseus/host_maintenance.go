@@ -60,6 +60,7 @@ type maintenanceEntry struct {
 	id      string // the maintenance's ID, once the cluster has recorded it
 	unsure  bool   // the last request got no answer, so it may have been recorded
 	warning string // the warning that came with the entered maintenance
+	serving bool   // see model.Maintenance
 }
 
 // poll sends the request until the cluster has recorded it. It returns why the host is not ready yet.
@@ -71,6 +72,7 @@ func (e *maintenanceEntry) poll(ctx context.Context) (why string, err error) {
 	} else if m, err = e.api.Maintenance(ctx, e.name); cli.Answered("", http.StatusNotFound)(err) || err == nil && (m.ID != e.id || m.Step == model.MaintenanceExiting) {
 		err = model.Problemf(model.Refused, "another command has ended this maintenance of %s: see `theseus host list`", e.name)
 	}
+	e.serving = m.Serving
 	if err != nil || m.Step == model.MaintenanceEntered {
 		e.warning = m.Why
 		return "", err
@@ -103,6 +105,10 @@ func enterMaintenance(ctx context.Context, a *cli.App, api *client.Client, name 
 	if e.unsure {
 		return remains("the request got no answer, but may have been recorded")
 	} else if e.id == "" {
+		return err
+	}
+	if e.serving {
+		a.Tell(nil, "%s is back in service, and must not be taken down; its maintenance lasts until `theseus host maintenance exit %[1]s`", name)
 		return err
 	}
 	last := context.WithoutCancel(ctx)

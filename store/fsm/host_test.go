@@ -237,6 +237,7 @@ func TestGate_WholeHost(t *testing.T) {
 	for _, s := range []model.PatchSchedule{{NoReboot: true}, {RestartOthers: true}, {Options: &model.PatchOptions{}}} {
 		all = append(all, PatchSchedule{Schedule: &s})
 	}
+	all = append(all, MaintenanceStep{Serving: true}, MaintenanceEnter{Maintenance: model.Maintenance{Serving: true}})
 	one := []string{"ssh.service"}
 	for _, w := range []model.HostWork{{Others: one}, {Stale: one}, {Warnings: one}, {Unplanned: one},
 		{Packages: []model.PackageChange{{SecurityUnknown: true}}}} {

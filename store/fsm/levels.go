@@ -186,6 +186,17 @@ func (c PatchSchedule) gate(cluster model.Cluster) error {
 	return op{level: WholeHostLevel}.gate("an option of the patch schedule", cluster)
 }
 
+func (c MaintenanceStep) gate(cluster model.Cluster) error {
+	if !c.Serving {
+		return nil
+	}
+	return op{level: WholeHostLevel}.gate("the field serving", cluster)
+}
+
+func (c MaintenanceEnter) gate(cluster model.Cluster) error {
+	return MaintenanceStep{Serving: c.Maintenance.Serving}.gate(cluster)
+}
+
 // HostWorkAt returns a copy of w without the fields that a protocol level lacks.
 func HostWorkAt(level int, w model.HostWork) model.HostWork {
 	if level >= WholeHostLevel {

@@ -26,6 +26,8 @@ type MaintenanceStep struct {
 	From   model.MaintenanceStep `json:"from"`
 	To     model.MaintenanceStep `json:"to"` // "" ends the maintenance
 	Why    string                `json:"why,omitempty"`
+	// Serving becomes model.Maintenance.Serving, from protocol level 9 on.
+	Serving bool `json:"serving,omitempty"`
 }
 
 // MaintenanceExit ends a host's maintenance.
@@ -93,6 +95,7 @@ func stepMaintenance(e entry, c MaintenanceStep) error {
 		return e.drop(bucketRecords, keyMaintenance)
 	}
 	m.Step, m.Why = c.To, c.Why
+	m.Serving = c.Serving
 	return e.put(bucketRecords, keyMaintenance, m)
 }
 
@@ -111,5 +114,6 @@ func exitMaintenance(e entry, c MaintenanceExit) error {
 		return e.drop(bucketRecords, keyMaintenance)
 	}
 	m.Step, m.Why = model.MaintenanceExiting, ""
+	m.Serving = false
 	return e.put(bucketRecords, keyMaintenance, m)
 }

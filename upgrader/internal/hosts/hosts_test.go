@@ -315,3 +315,21 @@ func TestStart_OfflinePatchNeedsStagedDebs(t *testing.T) {
 		}
 	})
 }
+
+func TestMaintenance_ServingAgain(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		c.ok(c.Enter(t.Context(), "n1", newDisk, "eve"))
+		for _, serving := range []bool{true, false} {
+			old := c.picture().Maintenance
+			c.must(fsm.OpMaintenanceStep, fsm.MaintenanceStep{ID: old.ID, Member: "1", From: old.Step, To: model.MaintenanceEntered, Serving: serving})
+			c.refused(c.Withdraw(t.Context(), "n1", old.ID), model.Conflict, "")
+			m, err := c.Maintenance("n1")
+			c.ok(err)
+			all, err := c.List(t.Context())
+			c.ok(err)
+			if (m.Step == model.MaintenanceEntered) == serving || all[0].Maintenance.Step != m.Step {
+				t.Errorf("serving %t: shown as %+v, and listed as %+v", serving, m, all[0].Maintenance)
+			}
+		}
+	})
+}

@@ -37,7 +37,7 @@ func (s *Service) List(ctx context.Context) ([]model.Host, error) {
 		}
 		h.NeedsRestart = append([]string{}, h.NeedsRestart...)
 		if p.Maintenance != nil && p.Maintenance.Member == id {
-			h.Maintenance = p.Maintenance
+			h.Maintenance = shown(*p.Maintenance)
 		}
 		all = append(all, h)
 	}
@@ -49,7 +49,7 @@ func (s *Service) List(ctx context.Context) ([]model.Host, error) {
 // "" if there is nothing to report.
 func state(p ledger.Picture, id string, now time.Time) string {
 	if m := p.Maintenance; m != nil && m.Member == id {
-		step := map[model.MaintenanceStep]string{model.MaintenanceEntering: "enters", model.MaintenanceEntered: "in", model.MaintenanceExiting: "exits"}[m.Step]
+		step := map[model.MaintenanceStep]string{model.MaintenanceEntering: "enters", model.MaintenanceEntered: "in", model.MaintenanceExiting: "exits"}[shown(*m).Step]
 		return strings.TrimSuffix(fmt.Sprintf("%s maintenance by %s (%s): %s", step, m.By, m.Reason, m.Why), ": ")
 	}
 	up := p.Upgrade

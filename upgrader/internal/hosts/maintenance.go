@@ -29,7 +29,16 @@ func (s *Service) Maintenance(name string) (model.Maintenance, error) {
 	if p.Maintenance == nil || p.Maintenance.Member != m.ID {
 		return model.Maintenance{}, model.Problemf(model.NotFound, "%s is not in maintenance", m.Name).About("maintenance", m.Name)
 	}
-	return *p.Maintenance, nil
+	return *shown(*p.Maintenance), nil
+}
+
+// shown returns a maintenance for the API. Clients of every release take the step entered as the permission to
+// take the host down, so a host that serves again is shown as entering.
+func shown(m model.Maintenance) *model.Maintenance {
+	if m.Serving && m.Step == model.MaintenanceEntered {
+		m.Step = model.MaintenanceEntering
+	}
+	return &m
 }
 
 // Enter begins a host's maintenance, unless the same operator has already begun it for the same reason. The
