@@ -13,6 +13,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"syscall"
 
 	"github.com/theseusd/theseus/cmd/theseus/internal/driver"
 	"github.com/theseusd/theseus/internal/durable"
@@ -56,6 +57,9 @@ func knock(c *net.TCPConn) error {
 		return err
 	}
 	_, err := io.Copy(io.Discard, c)
+	if errors.Is(err, syscall.ECONNRESET) { // a listener without TLS does not linger by default
+		return nil
+	}
 	return err
 }
 

@@ -3,6 +3,8 @@ package rabbitmq
 import (
 	"encoding/json"
 	"fmt"
+	"io"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -122,5 +124,28 @@ func TestNote_EndsWithProcess(t *testing.T) {
 	}
 	if noteOf(process(7, "b")).Drained || noteOf(process(0, "a")).Drained {
 		t.Error("a restarted or stopped node counts as drained")
+	}
+}
+
+func TestKnock_NodeResets(t *testing.T) {
+	node, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 13, 1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer node.Close()
+	go func() {
+		if c, err := node.AcceptTCP(); err == nil {
+			io.Copy(io.Discard, c)
+			c.SetLinger(0)
+			c.Close()
+		}
+	}()
+	c, err := net.DialTCP("tcp", nil, node.Addr().(*net.TCPAddr))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	if err := knock(c); err != nil {
+		t.Error(err)
 	}
 }
