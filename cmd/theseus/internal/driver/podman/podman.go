@@ -12,7 +12,6 @@ import (
 	"os"
 	"os/exec"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -27,17 +26,13 @@ var Driver = driver.Driver{
 	Starts: starts,
 	Adapt: func(recipe string, l recipes.Launch) string {
 		recipe = strings.Replace(recipe, "name: podman", "name: "+recipes.NameOfUnit(l.Unit), 1)
-		return strings.ReplaceAll(recipe, exampleArchive, cmp.Or(recipes.ImageArchive(l.Next.Args), exampleArchive))
+		return strings.ReplaceAll(recipe, exampleArchive, cmp.Or(archiveOf(l), exampleArchive))
 	},
 	Probe:    probe,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{manifest.Check: check},
 }
 
 const exampleArchive = "/usr/lib/myapp/image.tar"
-
-func starts(l recipes.Launch) bool {
-	return filepath.Base(l.Next.Args[0]) == "podman" && slices.Contains(l.Next.Args, "run")
-}
 
 // container is a part of what `podman container inspect` prints.
 type container struct {
@@ -51,29 +46,28 @@ type container struct {
 
 // podman runs the unit's podman with the unit's global options, such as --root.
 func podman(ctx context.Context, in *driver.Instance, args ...string) ([]byte, error) {
-	line := []string{"podman"}
-	if run := slices.Index(in.Next.Args, "run"); run > 0 && starts(in.Launch) {
-		line = slices.DeleteFunc(slices.Clone(in.Next.Args[:run]), func(arg string) bool { return arg == "container" })
-	}
+	c, _ := parseCommand(in.Next)
 	ctx, cancel := in.Request(ctx)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, line[0], append(line[1:], args...)...)
+	cmd := exec.CommandContext(ctx, c.podman[0], append(c.podman[1:], args...)...)
 	cmd.Env = append(os.Environ(), in.Next.Env...)
 	out, err := cmd.Output()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
-		err = fmt.Errorf("podman %s: %w: %s%s", strings.Join(args, " "), cmp.Or(ctx.Err(), err), out, exit.Stderr)
+		err = fmt.Errorf("podman %s: %w: %.300s%.300s", args[0], cmp.Or(ctx.Err(), err), out, exit.Stderr) // a health check may hold a password
 	}
 	return out, err
 }
 
 func probe(ctx context.Context, in *driver.Instance) (state driver.State, err error) {
-	id, _ := os.ReadFile(in.Next.Flag("--cidfile"))
-	name := in.Setting("CONTAINER", driver.Found{Value: strings.TrimSpace(string(id)), Origin: "--cidfile of " + in.Unit}, driver.Found{Value: in.Next.Flag("--name"), Origin: "--name of " + in.Unit})
+	line, _ := parseCommand(in.Next)
+	id, _ := os.ReadFile(line.run.Flag("--cidfile"))
+	name := in.Setting("CONTAINER", driver.Found{Value: strings.TrimSpace(string(id)), Origin: "--cidfile of " + in.Unit},
+		driver.Found{Value: line.run.Flag("--name"), Origin: "--name of " + in.Unit})
 	if name == "" {
 		return state, fmt.Errorf("the unit names no container with --name or --cidfile: start it, or set CONTAINER in %s", in.EnvFile())
 	}
 	var all []container
-	out, err := podman(ctx, in, "container", "inspect", "--", name)
+	out, err := podman(ctx, in, "inspect", "--type=container", "--", name)
 	if err == nil && (json.Unmarshal(out, &all) != nil || len(all) != 1) {
 		err = errors.New("podman container inspect prints no container")
 	}
@@ -85,7 +79,7 @@ func probe(ctx context.Context, in *driver.Instance) (state driver.State, err er
 		return state, fmt.Errorf("the container is %s", c.State.Status)
 	}
 	state.Version = cmp.Or(strings.TrimPrefix(c.Config.Labels["org.opencontainers.image.version"], "v"), fmt.Sprintf("image %.12s", c.Image))
-	if archive := recipes.ImageArchive(in.Next.Args); archive != "" {
+	if archive := archiveOf(in.Launch); archive != "" {
 		if has, err := holds(archive, c.Image, c.Image+".json"); !has {
 			return state, cmp.Or(err, fmt.Errorf("the container runs the image %.12s, which is not the one in %s: restart it", c.Image, archive))
 		}
@@ -94,15 +88,23 @@ func probe(ctx context.Context, in *driver.Instance) (state driver.State, err er
 }
 
 func healthy(ctx context.Context, in *driver.Instance, name string, c container) error {
-	switch test := c.Config.Healthcheck.Test; {
+	test := c.Config.Healthcheck.Test
+	switch {
 	case in.Setting("URL") != "":
 		return in.Using(in.GetOK(ctx, in.Setting("URL")), "URL")
 	case len(test) == 0 || test[0] == "NONE":
 		return fmt.Errorf("the container has no health check: add --health-cmd to its unit, or set URL in %s to a page of this host's instance", in.EnvFile())
+	case test[0] == "CMD":
+		test = test[1:]
+	case test[0] == "CMD-SHELL":
+		test = []string{"/bin/sh", "-c", strings.Join(test[1:], " ")}
 	}
-	// podman's own record may be an interval old, and stays "healthy" through several failures.
-	_, err := podman(ctx, in, "healthcheck", "run", name)
-	return err
+	// podman's own record may be an interval old. `podman healthcheck run` would use up the container's retries, and
+	// so set off its --health-on-failure.
+	if _, err := podman(ctx, in, append([]string{"exec", "--", name}, test...)...); err != nil {
+		return fmt.Errorf("the health check of %s fails: %w", name, err)
+	}
+	return nil
 }
 
 // holds reports whether an archive has a file with one of these names, in any directory.
@@ -126,7 +128,7 @@ func holds(archive string, names ...string) (bool, error) {
 
 // check returns an error unless the new file is an image in the format that the unit names.
 func check(_ context.Context, in *driver.Instance) error {
-	archive := recipes.ImageArchive(in.Next.Args)
+	archive := archiveOf(in.Launch)
 	if archive == "" {
 		return nil // a registered service may run any image
 	}
