@@ -15,7 +15,9 @@ type member struct {
 	Name, Role, Host string
 	URL              string `json:"api_url"`
 	Tags             struct {
-		NoFailover, NoSync, NoStream scalar
+		NoFailover, NoSync, NoStream *tag
+		ReplicateFrom                scalar
+		SyncPriority                 scalar `json:"sync_priority"`
 		Priority                     scalar `json:"failover_priority"`
 	}
 
@@ -25,7 +27,22 @@ type member struct {
 
 func (m member) leads() bool { return m.Role == "leader" || m.Role == "standby_leader" }
 
-func (m member) mayLead() bool { return !m.Tags.NoFailover.isOn() && m.Tags.Priority.or(1) > 0 }
+func (m member) isSynchronous() bool { return m.Role == "sync_standby" || m.Role == "quorum_standby" }
+
+func (m member) mayLead() bool { return !m.Tags.NoFailover.bars(m.Tags.Priority) }
+
+// tag is a member's boolean tag. Patroni takes any string but the empty one for true, even "false".
+type tag bool
+
+func (t *tag) UnmarshalJSON(text []byte) error {
+	*t = tag(!slices.Contains([]string{"false", "0", `""`}, string(text)))
+	return nil
+}
+
+func (t *tag) isOn() bool { return t != nil && bool(*t) }
+
+// bars reports whether a tag such as nosync applies. Without the tag, the matching priority decides.
+func (t *tag) bars(priority scalar) bool { return t.isOn() || t == nil && priority.or(1) <= 0 }
 
 // rules is the answer to /config.
 type rules struct {
@@ -137,7 +154,7 @@ func (cl cluster) candidates() ([]member, error) {
 		switch limit := cl.rules.MaxLag.or(1 << 20); {
 		case !m.mayLead():
 			return "has the tag nofailover"
-		case cl.synchronous() && m.Role != "sync_standby" && m.Role != "quorum_standby":
+		case cl.synchronous() && !m.isSynchronous():
 			return "is no synchronous standby"
 		case m.lag > limit:
 			return fmt.Sprintf("lags by %d bytes, over maximum_lag_on_failover", m.lag)
@@ -145,9 +162,27 @@ func (cl cluster) candidates() ([]member, error) {
 		return ""
 	})
 	if len(good) == 0 {
-		return nil, fmt.Errorf("no member could take over%s: start or repair a replica", reasons)
+		return nil, fmt.Errorf("no member could take over%s: start or repair a replica, or set ALLOW_OUTAGE=yes", reasons)
 	}
 	return good, nil
+}
+
+// againstSynchronous returns the reason why a member could not be a synchronous standby once this one has stopped, or "".
+func (cl cluster) againstSynchronous(m member) string {
+	if !cl.synchronous() {
+		return ""
+	}
+	if m.Tags.NoSync.bars(m.Tags.SyncPriority) {
+		return "has the tag nosync, or a sync_priority below 1"
+	}
+	for _, source := range cl.Members {
+		mayTakeOver := cl.self.leads() && source.mayLead() && source.isSynchronous()
+		staysReplica := !source.leads() && source.Name != cl.self.Name && source.trouble == nil && !mayTakeOver
+		if staysReplica && source.Name != m.Name && strings.EqualFold(source.Name, string(m.Tags.ReplicateFrom)) {
+			return "streams from " + source.Name + ", by its tag replicatefrom"
+		}
+	}
+	return ""
 }
 
 // spares returns an error unless a leader and enough streaming replicas are left without this member. By default
@@ -156,12 +191,7 @@ func (cl cluster) spares(minReplicas scalar) error {
 	if cl.Pause {
 		return errPaused
 	}
-	good, reasons := cl.replicas(func(m member) string {
-		if cl.synchronous() && m.Tags.NoSync.isOn() {
-			return "has the tag nosync"
-		}
-		return ""
-	})
+	good, reasons := cl.replicas(cl.againstSynchronous)
 	needed, left := int64(1), int64(len(good))
 	if cl.synchronous() {
 		needed = cl.rules.NodeCount.or(1)
@@ -173,7 +203,8 @@ func (cl cluster) spares(minReplicas scalar) error {
 		left--
 	}
 	if needed = minReplicas.or(needed); left < needed {
-		return fmt.Errorf("the leader would have %d of %d required replica(s)%s: start or add one, or lower MIN_REPLICAS", left, needed, reasons)
+		return fmt.Errorf("the leader would have %d of %d required replica(s)%s: start or add one, lower MIN_REPLICAS, or set ALLOW_OUTAGE=yes",
+			left, needed, reasons)
 	}
 	return nil
 }

@@ -54,6 +54,7 @@ func clusterOf(t *testing.T, self, config, replicas string) (cl cluster) {
 		name, trait, _ := strings.Cut(word, ",")
 		m, a := member{Name: name, Role: trait}, status{State: "running"}
 		json.Unmarshal([]byte(`{"`+trait+`": true}`), &m.Tags)
+		json.Unmarshal([]byte(trait), &m.Tags) // a trait may also be an object of tags
 		if trait != "lagging" {
 			a.XLog.Received = answers[0].XLog.Location
 		}
@@ -89,6 +90,13 @@ func TestSpares(t *testing.T) {
 		{"a", sync, "b,sync_standby c", "", ""},
 		{"a", `"synchronous_mode": "quorum"`, "b,quorum_standby c", "", ""},
 		{"b", sync, "b,sync_standby c,nosync", "", "nosync"},
+		{"b", sync, `b,sync_standby c,{"sync_priority":0}`, "", "sync_priority"},
+		{"b", sync, `b,sync_standby c,{"sync_priority":"-1"}`, "", "sync_priority"},
+		{"b", sync, `b,sync_standby c,{"sync_priority":0,"nosync":false}`, "", ""},
+		{"b", sync, `b,sync_standby c,{"nosync":"false"}`, "", "nosync"},
+		{"b", sync, `b,sync_standby c,nosync d,{"replicatefrom":"c"}`, "", "d streams from c"},
+		{"b", sync, `b,sync_standby c,{"replicatefrom":"b"}`, "", ""},
+		{"a", sync, `b,sync_standby c,{"replicatefrom":"b"}`, "", ""},
 		{"b", sync + `, "synchronous_node_count": 2`, "b c", "", "1 of 2"},
 	} {
 		if err := clusterOf(t, c.self, c.config, c.replicas).spares(scalar(c.min)); (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
