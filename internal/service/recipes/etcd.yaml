@@ -6,7 +6,7 @@
 # The address and the TLS files come from the unit. /etc/theseus/services/etcd.env on each host may set:
 #   ETCDCTL_USER, ETCDCTL_PASSWORD      a user with the role root, if etcd has authentication
 #   ETCDCTL_CERT, ETCDCTL_KEY           a client certificate, if etcd's own are not for clients
-#   URL, ETCDCTL_CACERT                 in place of the unit's
+#   URL, METRICS_URL, ETCDCTL_CACERT    in place of the unit's
 #   MEMBER_NAME       with URL: this host's member, if its peer URL is not an address of the host (NAT)
 #   ALLOW_OUTAGE=yes  skips safe-to-stop, as a cluster of one or two voters needs
 name: etcd

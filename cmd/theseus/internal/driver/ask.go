@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -33,6 +34,18 @@ func (in *Instance) GetOK(ctx context.Context, url string) error {
 	}
 	if answer.Body.Close(); answer.StatusCode >= 400 {
 		return fmt.Errorf("the answer is %s", answer.Status)
+	}
+	return nil
+}
+
+// Reacts ends a connection, and waits until the other side sends anything or ends it too. The kernel accepts
+// connections also for a server that hangs.
+func Reacts(conn *net.TCPConn, limit time.Duration) error {
+	defer conn.Close()
+	conn.CloseWrite() // fails only if the other side has reacted already
+	conn.SetDeadline(time.Now().Add(limit))
+	if _, err := conn.Read(make([]byte, 1)); os.IsTimeout(err) {
+		return fmt.Errorf("%s accepts a connection, but does not react within %v", conn.RemoteAddr(), limit)
 	}
 	return nil
 }

@@ -56,10 +56,13 @@ func check(ctx context.Context, in *driver.Instance) error {
 // the directory that it reads, so it gets one with links to the snapshots.
 func checkV2Store(ctx context.Context, in *driver.Instance, option options) error {
 	beside := filepath.Join(filepath.Dir(append(slices.Clip(in.Process().Args), "/usr/bin/etcd")[0]), "etcdutl")
-	programs := []string{in.NewFile(beside), beside, "etcdutl"}
-	i := slices.IndexFunc(programs, func(p string) bool { _, err := exec.LookPath(p); return err == nil })
+	programs := []string{beside, "etcdutl", in.NewFile(beside)}
+	i := slices.IndexFunc(programs, func(program string) bool { // that of 3.6 lacks the command
+		help, err := exec.CommandContext(ctx, program, "check", "v2store", "--help").Output()
+		return err == nil && strings.Contains(string(help), "v2store")
+	})
 	if i < 0 {
-		return fmt.Errorf("the step to 3.6 needs etcdutl, to look for data of the v2 API: install it as %s", beside)
+		return fmt.Errorf("the step to 3.6 needs the etcdutl of a recent 3.5, to look for data of the v2 API: install it as %s", beside)
 	}
 	dir, err := os.MkdirTemp("", "etcd-v2store")
 	if err != nil {
@@ -78,10 +81,15 @@ func checkV2Store(ctx context.Context, in *driver.Instance, option options) erro
 		return fmt.Errorf("look for data of the v2 API: %w", err)
 	}
 	wal := cmp.Or(in.Path(option("wal-dir").Value), data+"/member/wal")
-	if out, err := exec.CommandContext(ctx, programs[i], "check", "v2store", "--data-dir", dir, "--wal-dir", wal).CombinedOutput(); err != nil {
-		return fmt.Errorf("etcdutl check v2store: %.300s (%w): etcd 3.6 does not start with data of the v2 API: migrate and delete it, then restart etcd once with --snapshot-count=1", out, err)
+	out, err := exec.CommandContext(ctx, programs[i], "check", "v2store", "--data-dir", dir, "--wal-dir", wal).CombinedOutput()
+	switch {
+	case err == nil:
+		return nil
+	case !strings.Contains(string(out), "detected custom"):
+		return fmt.Errorf("etcdutl could not look for data of the v2 API: %.300s (%w): check that this user can read %s", out, err, data)
 	}
-	return nil
+	return fmt.Errorf("etcdutl check v2store: %.300s (%w): etcd 3.6 does not start with data of the v2 API: "+
+		"migrate and delete it, then restart etcd once with --snapshot-count=1", out, err)
 }
 
 // newVersion runs the new program with the unit's flags, which proves that it still has each of them.

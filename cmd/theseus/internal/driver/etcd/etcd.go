@@ -26,7 +26,8 @@ var Driver = driver.Driver{
 		}
 		return runs(l.Next) || runs(l.Running)
 	},
-	Probe: probe,
+	Addresses: []string{"METRICS_URL"},
+	Probe:     probe,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.Backup: backup, manifest.SafeToStop: safeToStop, manifest.HandOver: handOver,
 	},

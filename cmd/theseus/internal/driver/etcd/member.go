@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"slices"
 	"strconv"
@@ -13,6 +14,8 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
+
+	"github.com/theseusd/theseus/cmd/theseus/internal/driver"
 )
 
 // status is what a member says about itself.
@@ -40,12 +43,18 @@ func (c *client) status(ctx context.Context) (status, error) {
 func (c *client) metrics(ctx context.Context) (map[string]*dto.MetricFamily, error) {
 	ctx, cancel := c.in.Request(ctx)
 	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, c.url+"/metrics", nil)
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, c.metricsURL+"/metrics", nil)
 	if err != nil {
 		return nil, err
 	}
 	r.Header.Set("Accept-Encoding", "identity") // saves etcd's CPU
-	answer, err := c.web.Do(r)
+	web := &http.Transport{}
+	if r.URL.Scheme == "https" {
+		if web.TLSClientConfig, err = c.tls.Config(r.URL.Hostname()); err != nil {
+			return nil, err
+		}
+	}
+	answer, err := (&http.Client{Transport: web}).Do(r)
 	if err != nil {
 		return nil, err
 	}
@@ -120,11 +129,12 @@ func (c *client) otherVoters(ctx context.Context, self uint64) ([]member, error)
 }
 
 // ask returns an error unless another voter is healthy. A client URL such as localhost leads elsewhere, so the answer
-// must have the voter's ID. If no URL gives one, the voter counts while this member is connected to it.
+// must have the voter's ID. If no URL gives one, the voter counts while this member is connected to it,
+// and it reacts at its peer URL.
 func (c *client) ask(ctx context.Context, voter member) error {
 	for _, url := range voter.clientURLs {
 		s := c.settings
-		s.url = url
+		s.url, s.metricsURL = url, url
 		other, err := newClient(c.in, s)
 		if err != nil {
 			continue
@@ -134,8 +144,26 @@ func (c *client) ask(ctx context.Context, voter member) error {
 		}
 	}
 	all, err := c.metrics(ctx)
-	if err == nil && !slices.Contains(labels(all["etcd_network_active_peers"], "Remote"), fmt.Sprintf("%x", voter.id)) {
-		err = errors.New("it does not answer")
+	if err != nil {
+		return err
+	}
+	if !slices.Contains(labels(all["etcd_network_active_peers"], "Remote"), fmt.Sprintf("%x", voter.id)) {
+		return errors.New("it does not answer")
+	}
+	for _, peerURL := range voter.peerURLs { // a member may stay connected to one that hangs
+		if err = c.knock(ctx, peerURL); err == nil {
+			break
+		}
 	}
 	return err
+}
+
+// knock returns an error unless a process reacts at a peer URL. It needs no certificate.
+func (c *client) knock(ctx context.Context, peerURL string) error {
+	_, address, _ := strings.Cut(peerURL, "://")
+	conn, err := (&net.Dialer{Timeout: c.in.RequestLimit()}).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return err
+	}
+	return driver.Reacts(conn.(*net.TCPConn), c.in.RequestLimit())
 }

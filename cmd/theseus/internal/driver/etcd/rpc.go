@@ -22,8 +22,8 @@ import (
 type client struct {
 	in *driver.Instance
 	settings
-	rpc, web *http.Client
-	token    string
+	rpc   *http.Client
+	token string
 }
 
 func newClient(in *driver.Instance, s settings) (*client, error) {
@@ -31,16 +31,15 @@ func newClient(in *driver.Instance, s settings) (*client, error) {
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
 		return nil, fmt.Errorf("%q is not a URL such as https://10.0.0.1:2379", s.url)
 	}
-	rpc, web := &http.Transport{Protocols: new(http.Protocols)}, &http.Transport{}
+	rpc := &http.Transport{Protocols: new(http.Protocols)}
 	rpc.Protocols.SetHTTP2(true)
 	rpc.Protocols.SetUnencryptedHTTP2(true)
 	if u.Scheme == "https" {
-		if web.TLSClientConfig, err = s.tls.Config(u.Hostname()); err != nil {
+		if rpc.TLSClientConfig, err = s.tls.Config(u.Hostname()); err != nil {
 			return nil, err
 		}
-		rpc.TLSClientConfig = web.TLSClientConfig.Clone()
 	}
-	return &client{in: in, settings: s, rpc: &http.Client{Transport: rpc}, web: &http.Client{Transport: web}}, nil
+	return &client{in: in, settings: s, rpc: &http.Client{Transport: rpc}}, nil
 }
 
 // refusal is a gRPC status other than OK.

@@ -61,6 +61,7 @@ func readOptions(in *driver.Instance, p recipes.Process) (options, error) {
 // settings say how to reach the members.
 type settings struct {
 	url              string // of this host's member
+	metricsURL       string
 	tls              driver.TLSFiles
 	wantsCertificate bool // etcd asks for one whenever it has a CA
 	user, password   string
@@ -84,6 +85,9 @@ func readSettings(in *driver.Instance) (s settings, err error) {
 	listen := option("listen-client-urls")
 	listen.Value = dialable(listen.Value)
 	s.url = strings.TrimSuffix(in.Setting("URL", listen, driver.Default("http://127.0.0.1:2379")), "/")
+	web := option("listen-client-http-urls") // takes /metrics away from the client URLs
+	web.Value = dialable(web.Value)
+	s.metricsURL = cmp.Or(strings.TrimSuffix(in.Setting("METRICS_URL", web), "/"), s.url)
 
 	ca := file("trusted-ca-file").Value
 	s.wantsCertificate = ca != ""
