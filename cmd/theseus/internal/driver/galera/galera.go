@@ -49,7 +49,7 @@ func probe(ctx context.Context, in *driver.Instance) (driver.State, error) {
 // check proves that the new program runs, and that the node would join its cluster again.
 func check(ctx context.Context, in *driver.Instance) error {
 	if isServer(in.Running) && filepath.IsAbs(in.Running.Args[0]) {
-		program := filepath.Join(in.Getenv("THESEUS_NEW"), in.Running.Args[0])
+		program := in.NewFile(in.Running.Args[0])
 		out, err := exec.CommandContext(ctx, program, "--no-defaults", "--version").CombinedOutput()
 		if err != nil {
 			return fmt.Errorf("%s does not run: %.300s (%w)", program, out, err)

@@ -3,8 +3,14 @@ package galera
 import (
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/cmd/theseus/internal/driver"
+	"github.com/theseusd/theseus/internal/service/recipes"
 )
 
 func TestNode_Spared(t *testing.T) {
@@ -66,5 +72,19 @@ func TestNode_MayChangeSeries(t *testing.T) {
 		if got := fmt.Sprint(n.mayChangeSeries()); !strings.Contains(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
+	}
+}
+
+func TestReadLogin_SocketOfRPMs(t *testing.T) {
+	root := t.TempDir()
+	want := root + "/var/lib/mysql/mysql.sock"
+	for _, file := range []string{want, root + "/bin/my_print_defaults"} {
+		os.MkdirAll(filepath.Dir(file), 0o755)
+		os.WriteFile(file, []byte("#!/bin/sh\n"), 0o755)
+	}
+	launch := recipes.Launch{Running: recipes.Process{Args: []string{root + "/sbin/mariadbd"}}, CallLimit: time.Hour}
+	in := driver.NewInstance(launch, func(key string) string { return map[string]string{"THESEUS_ROOT": root}[key] }, nil)
+	if l, err := readLogin(t.Context(), in); err != nil || l.socket != want {
+		t.Errorf("got %q, %v; want %q", l.socket, err, want)
 	}
 }

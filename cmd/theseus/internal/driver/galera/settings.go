@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"os/exec"
 	"os/user"
 	"path/filepath"
@@ -84,8 +85,21 @@ func readLogin(ctx context.Context, in *driver.Instance) (l login, err error) {
 	if u, err := user.Current(); err == nil {
 		own.Value = u.Username
 	}
-	socket := in.Setting("SOCKET", driver.Found{Value: in.Path(o["socket"]), Origin: "the server's options"}, driver.Default("/run/mysqld/mysqld.sock"))
+	socket := in.Setting("SOCKET", driver.Found{Value: in.Path(o["socket"]), Origin: "the server's options"},
+		driver.Found{Value: in.Process().Getenv("MYSQL_UNIX_PORT"), Origin: "MYSQL_UNIX_PORT of " + in.Unit},
+		driver.Default(builtInSocket(in.Getenv("THESEUS_ROOT"))))
 	return login{socket, in.Setting("MYSQL_USER", own), in.Secret("MYSQL_PWD")}, nil
+}
+
+// builtInSocket returns the socket of a server whose options name none: that of the debs, or else that of the rpms.
+func builtInSocket(root string) string {
+	sockets := []string{root + "/run/mysqld/mysqld.sock", root + "/var/lib/mysql/mysql.sock"}
+	for _, socket := range sockets {
+		if _, err := os.Stat(socket); err == nil {
+			return socket
+		}
+	}
+	return sockets[0]
 }
 
 // nextPeers returns the nodes that the next start would join.
