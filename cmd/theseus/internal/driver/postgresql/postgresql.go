@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgconn"
+
 	"github.com/theseusd/theseus/cmd/theseus/internal/driver"
 	"github.com/theseusd/theseus/internal/service/manifest"
 )
@@ -82,19 +84,28 @@ const managerQuery = `select coalesce(min(substring(lower(name) from '^patroni|^
 	select application_name from pg_stat_activity where backend_type = 'client backend'
 	union select setting from pg_settings where name = 'shared_preload_libraries' and setting ~ 'pgautofailover') as seen (name)`
 
+// badRuleQuery finds a line of pg_hba.conf that a reload skips, and a start does not. Only a superuser may run it.
+const badRuleQuery = `select coalesce(min('line ' || line_number || ': ' || error), '') from pg_hba_file_rules where type is null`
+
+const insufficientPrivilege = "42501"
+
 // check tries the new program, and looks for a failover manager, which would take the primary's restart for a
 // failure. A server that is down is left to the probes.
 func check(ctx context.Context, in *driver.Instance) error {
-	major, _, _ := strings.Cut(cmp.Or(in.Getenv("THESEUS_VERSION"), shippedMajor), ".")
-	l := layoutOf(in.Launch)
-	dir := in.Setting("CONFIG_DIR", driver.Found{Value: l.configDir, Origin: in.Unit}, driver.Default("/etc/postgresql/"+major+"/main"))
-	if err := TryProgram(ctx, in, cmp.Or(l.program, debianProgram(major)), dir, l.configFile); err != nil {
-		return in.Using(err, "CONFIG_DIR")
-	}
-	if in.Getenv("FAILOVER_PAUSED") == "yes" {
-		return nil
+	if err := checkProgram(ctx, in); err != nil {
+		return err
 	}
 	return ifRunning(ctx, in, func(s session) error {
+		rule, err := queryRow[struct{ Fault string }](ctx, s, badRuleQuery)
+		if refusal, ok := errors.AsType[*pgconn.PgError](err); err != nil && !(ok && refusal.Code == insufficientPrivilege) {
+			return fmt.Errorf("read pg_hba.conf: %w", err)
+		}
+		if rule.Fault != "" {
+			return fmt.Errorf("the server would not start again: correct pg_hba.conf, %s", rule.Fault)
+		}
+		if in.Getenv("FAILOVER_PAUSED") == "yes" {
+			return nil
+		}
 		manager, err := queryRow[struct{ Name string }](ctx, s, managerQuery)
 		if err != nil || manager.Name == "" {
 			return err
@@ -105,6 +116,18 @@ func check(ctx context.Context, in *driver.Instance) error {
 		}
 		return fmt.Errorf("%s manages this server, and may fail over when it restarts: %s", manager.Name, remedy)
 	})
+}
+
+// checkProgram assumes Debian's paths if a script hides the server's. They need a version, which a registration lacks.
+func checkProgram(ctx context.Context, in *driver.Instance) error {
+	major, _, _ := strings.Cut(in.Getenv("THESEUS_VERSION"), ".")
+	l := layoutOf(in.Launch)
+	if major == "" && l.program == "" {
+		return nil
+	}
+	debian := driver.Default("/etc/postgresql/" + cmp.Or(major, shippedMajor) + "/main")
+	dir := in.Setting("CONFIG_DIR", driver.Found{Value: l.configDir, Origin: in.Unit}, debian)
+	return in.Using(TryProgram(ctx, in, cmp.Or(l.program, debianProgram(major)), dir, l.configFile), "CONFIG_DIR")
 }
 
 // TryProgram lets the new version of a program read a server's configuration. configFile may be "".

@@ -104,6 +104,9 @@ func safeToStop(ctx context.Context, in *driver.Instance) error {
 	case err != nil:
 		return err
 	case !r.Standby:
+		if err := checkSlots(ctx, s); err != nil {
+			return err
+		}
 		return keepsStandbys(ctx, s, "")
 	case r.Conninfo == "": // it reads an archive
 		return nil
@@ -125,6 +128,21 @@ func safeToStop(ctx context.Context, in *driver.Instance) error {
 		own = primary.PgConn().ParameterStatus("application_name")
 	}
 	return keepsStandbys(ctx, primary, own)
+}
+
+// idleSlotsQuery finds nothing before version 17, which introduced the setting.
+const idleSlotsQuery = `select coalesce(string_agg(name, ', '), '')
+	from regexp_split_to_table(lower(current_setting('synchronized_standby_slots', true)), '[\s,"]+') as name
+	where name <> '' and not exists (select from pg_replication_slots where slot_name = name and active)`
+
+// checkSlots returns an error if a primary's logical senders, and so its shutdown, would wait for an absent standby.
+func checkSlots(ctx context.Context, primary session) error {
+	idle, err := queryRow[struct{ Names string }](ctx, primary, idleSlotsQuery)
+	if err != nil || idle.Names == "" {
+		return err
+	}
+	return fmt.Errorf("the shutdown may hang, because no standby uses the slot %s of synchronized_standby_slots: "+
+		"start that standby, or remove the slot from the setting", idle.Names)
 }
 
 func orAccept(in *driver.Instance) string {
