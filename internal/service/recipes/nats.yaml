@@ -6,7 +6,7 @@
 # The unit decides how the server stops. The makers' unit uses lame duck mode. Debian's needs this from
 # `systemctl edit nats-server`, under [Service]:  ExecStop=  KillSignal=SIGUSR2  TimeoutStopSec=150
 #
-# The server needs a monitoring port. That and the TLS files come from its configuration.
+# With JetStream or TLS the server needs a monitoring port. That and the TLS files come from its configuration.
 # /etc/theseus/services/nats.env on each host may set:
 #   NATS_USER, NATS_PASSWORD    a user of the system account, if the other servers' monitoring ports are out of reach
 #   NATS_CREDS                  the same as a credentials file

@@ -67,6 +67,9 @@ func (j jsz) groups() (all []group) {
 
 // groups returns the groups of which this server is a member.
 func (s server) groups(ctx context.Context) ([]group, error) {
+	if s.monitor == "" { // connect has found no JetStream
+		return nil, nil
+	}
 	j, err := get[jsz](ctx, s, s.monitor+jszQuery)
 	return j.groups(), err
 }

@@ -31,12 +31,19 @@ func connect(ctx context.Context, in *driver.Instance) (s server, err error) {
 	if s.settings, err = readSettings(in); err != nil {
 		return s, err
 	}
+	if s.monitor == "" {
+		s.Version, err = s.readGreeting(ctx)
+		return s, err
+	}
 	s.varz, err = get[varz](ctx, s, s.monitor+"/varz")
 	return s, in.Using(err, "MONITOR_URL")
 }
 
 // healthz returns the error that the endpoint of this name reports.
 func (s server) healthz(ctx context.Context, query string) error {
+	if s.monitor == "" { // connect has found no JetStream
+		return nil
+	}
 	health, err := get[struct{ Error string }](ctx, s, s.monitor+"/healthz"+query)
 	if health.Error != "" {
 		return fmt.Errorf("NATS is not ready: %s", health.Error)

@@ -69,7 +69,7 @@ func afterStart(ctx context.Context, in *driver.Instance) error {
 // is left to the probes, since the new version may be the cure.
 func check(ctx context.Context, in *driver.Instance) error {
 	if isServer(in.Next) && filepath.IsAbs(in.Next.Args[0]) {
-		test := exec.CommandContext(ctx, filepath.Join(in.Getenv("THESEUS_NEW"), in.Next.Args[0]), slices.Concat(in.Next.Args[1:], []string{"-t"})...)
+		test := exec.CommandContext(ctx, in.NewFile(in.Next.Args[0]), slices.Concat(in.Next.Args[1:], []string{"-t"})...)
 		test.Env, test.Dir = in.Next.Env, in.Next.Dir
 		if in.Next.Flag(configFlags...) == "" {
 			test.Args = []string{test.Path, "--version"}

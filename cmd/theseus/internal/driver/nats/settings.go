@@ -28,7 +28,7 @@ func (s *scalar) UnmarshalJSON(raw []byte) error {
 
 // config is the part of the server's configuration that says how to reach it.
 type config struct {
-	Listen, Host, Net, HTTP, HTTPS scalar
+	Listen, Host, Net, Port, HTTP, HTTPS scalar
 
 	HTTPPort    scalar `json:"http_port"`
 	MonitorPort scalar `json:"monitor_port"`
@@ -80,7 +80,7 @@ func (c config) monitorURL(flag func(names ...string) string) string {
 		port = listen
 	}
 	clientHost, _, _ := net.SplitHostPort(string(c.Listen))
-	host = cmp.Or(host, flag("-a", "--addr", "-addr", "--net", "-net"), clientHost, string(cmp.Or(c.Host, c.Net)))
+	host = cmp.Or(host, flag(hostFlags...), clientHost, string(cmp.Or(c.Host, c.Net)))
 	return scheme + "://" + net.JoinHostPort(driver.Dialable(host), port) + strings.TrimSuffix(path.Join("/", c.BasePath), "/")
 }
 
@@ -100,7 +100,8 @@ func (c config) systemUser() (user, password string) {
 
 // settings say how to reach this host's server.
 type settings struct {
-	monitor               string
+	monitor               string // "" if the server has no monitoring port
+	clientAddress         string
 	tls                   driver.TLSFiles
 	user, password, creds string // of the system account
 }
@@ -114,9 +115,8 @@ func readSettings(in *driver.Instance) (s settings, err error) {
 		}
 	}
 	found := func(value string) driver.Found { return driver.Found{Value: value, Origin: cmp.Or(file, in.Unit)} }
-	if s.monitor = strings.TrimSuffix(in.Setting("MONITOR_URL", found(c.monitorURL(p.Flag))), "/"); s.monitor == "" {
-		return s, fmt.Errorf("NATS has no monitoring port: add 'http: 127.0.0.1:8222' to %s and restart it, or set MONITOR_URL in %s", cmp.Or(file, "its configuration"), in.EnvFile())
-	}
+	s.monitor = strings.TrimSuffix(in.Setting("MONITOR_URL", found(c.monitorURL(p.Flag))), "/")
+	s.clientAddress = c.clientAddress(p.Flag)
 	s.tls.Server = in.Path(cmp.Or(p.Flag("--tlscert", "-tlscert"), c.TLS.Cert))
 	var cert, key string
 	if driver.SuitsClient(s.tls.Server) {

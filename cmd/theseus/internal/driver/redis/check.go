@@ -20,7 +20,10 @@ import (
 // check proves on every host, before anything stops, what the hand-over and a rollback need. An instance that is
 // down or out of sync is left to the probes.
 func check(ctx context.Context, in *driver.Instance) error {
-	if err := cmp.Or(serverKind.checkHost(ctx, in), serverKind.checkProgram(ctx, in)); err != nil {
+	if err := serverKind.checkHost(ctx, in); err != nil {
+		return err
+	}
+	if err := serverKind.checkProgram(ctx, in); err != nil {
 		return err
 	}
 	s, err := serverKind.connect(ctx, in)
@@ -30,11 +33,18 @@ func check(ctx context.Context, in *driver.Instance) error {
 	if s.state["cluster_enabled"] == "1" {
 		return errors.New("this recipe is for Sentinel, and this instance is in cluster mode: write a manifest for that")
 	}
+	if s.alone(ctx) {
+		_, err := s.get(ctx, s.client, "save") // the drain needs it
+		return err
+	}
 	g, err := s.findGroup(ctx)
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(s.checkRights(ctx, g), s.checkSentinelUser(ctx, g)); err != nil {
+	if err := s.checkRights(ctx, g); err != nil {
+		return err
+	}
+	if err := s.checkSentinelUser(ctx, g); err != nil {
 		return err
 	}
 	if err := s.checkFiles(ctx); err != nil || s.state["master_link_status"] == "down" {
@@ -138,7 +148,13 @@ func (s *server) checkSentinelUser(ctx context.Context, g group) error {
 func (s *server) checkFiles(ctx context.Context) error {
 	file := s.state["config_file"]
 	if unix.Access(file, unix.W_OK) != nil || unix.Access(filepath.Dir(file), unix.W_OK) != nil {
-		return fmt.Errorf("the instance must keep its role across a restart: let its user write its configuration file '%s' and that directory", file)
+		remedy := fmt.Sprintf("let its user write its configuration file '%s' and that directory", file)
+		if file == "" {
+			remedy = "start it with a configuration file that its user can write"
+		} else if filepath.Base(filepath.Dir(file)) == "etc" { // other programs trust that directory
+			remedy = fmt.Sprintf("move %s into a directory that its user owns, such as /etc/redis, name it in the unit, and restart it", file)
+		}
+		return errors.New("the instance must keep its role across a restart: " + remedy)
 	}
 	if s.in.Next.Flag("--replicaof", "--slaveof") != "" {
 		return fmt.Errorf("the instance must keep its role across a restart: move replicaof from the command line of %s to %s", s.in.Unit, file)

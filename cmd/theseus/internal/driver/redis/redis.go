@@ -1,4 +1,4 @@
-// Package redis is the code of the recipe for Redis 6.2 and later, or Valkey, with Sentinel.
+// Package redis is the code of the recipe for Redis 6.2 and later, or Valkey, with Sentinel or alone.
 package redis
 
 import (
@@ -47,7 +47,7 @@ func probe(ctx context.Context, in *driver.Instance) (driver.State, error) {
 	case s.state["rdb_last_bgsave_status"] == "err" || s.state["aof_last_write_status"] == "err":
 		err = s.do(ctx, "ping").Err() // fails if Redis refuses writes because it cannot save
 	}
-	return driver.State{Version: s.state.version(), Leader: s.state.leads()}, err
+	return driver.State{Version: s.state.version(), Leader: s.state.leads() && !s.alone(ctx)}, err
 }
 
 // saveAtStop is a save point that is never reached. With any save point, Redis saves when it stops.

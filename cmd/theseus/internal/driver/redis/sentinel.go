@@ -1,7 +1,6 @@
 package redis
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,6 +36,9 @@ func probeSentinel(ctx context.Context, in *driver.Instance) (driver.State, erro
 		return state, errors.New("the sentinel monitors no group")
 	}
 	for _, g := range groups {
+		if g.watchesOne() { // there is nothing to fail over to
+			continue
+		}
 		if err := s.do(ctx, "sentinel", "ckquorum", g["name"]).Err(); err != nil {
 			return state, fmt.Errorf("%s: %w", g["name"], err)
 		}
@@ -55,7 +57,10 @@ func checkSentinel(ctx context.Context, in *driver.Instance) error {
 			return fmt.Errorf("the sentinel would not start again, because the auth-pass of %s in %s has a space: change that password", d.args[0], d.origin)
 		}
 	}
-	return cmp.Or(sentinelKind.checkHost(ctx, in), sentinelKind.checkProgram(ctx, in))
+	if err := sentinelKind.checkHost(ctx, in); err != nil {
+		return err
+	}
+	return sentinelKind.checkProgram(ctx, in)
 }
 
 func sentinelSafeToStop(ctx context.Context, in *driver.Instance) error {

@@ -15,6 +15,9 @@ import (
 // safeToStop requires that the primary keeps its min-replicas-to-write, also after a hand-over, and Sentinel a
 // replica to promote.
 func safeToStop(ctx context.Context, s *server) error {
+	if s.alone(ctx) {
+		return fmt.Errorf("no replica could take over: add replicas and Sentinel, or accept the outage with ALLOW_OUTAGE=yes in %s", s.in.EnvFile())
+	}
 	g, err := s.findGroup(ctx)
 	if err != nil {
 		return err

@@ -30,7 +30,10 @@ func backup(ctx context.Context, in *driver.Instance) error {
 		return fmt.Errorf("found no snapshot in the dataDir %q: let the user of the commands read it, or give --no-backup", c["dataDir"])
 	}
 	for _, file := range files {
-		if err := cmp.Or(ctx.Err(), copyInto(in.Getenv("THESEUS_BACKUP"), file)); err != nil {
+		if err := ctx.Err(); err != nil {
+			return fmt.Errorf("copy ZooKeeper's data: %w", err)
+		}
+		if err := copyInto(in.Getenv("THESEUS_BACKUP"), file); err != nil {
 			return fmt.Errorf("copy ZooKeeper's data: %w", err)
 		}
 	}
