@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cmd/theseus/internal/driver"
+	"github.com/theseusd/theseus/internal/service/host/unit"
 )
 
 // held returns the virtual addresses that this host has now.
@@ -38,23 +39,11 @@ func (c config) serves(ctx context.Context, in *driver.Instance, address string,
 	}
 	conn, err := (&net.Dialer{Timeout: limit}).DialContext(ctx, "tcp", net.JoinHostPort(address, port))
 	if err == nil {
-		return reacts(conn.(*net.TCPConn), limit)
+		return driver.Reacts(conn.(*net.TCPConn), limit)
 	} else if !expected && errors.Is(err, syscall.ECONNREFUSED) {
 		return nil
 	}
 	return err
-}
-
-// reacts ends a connection, and waits until the other side sends anything or ends it too. The kernel accepts
-// connections also for an HAProxy that hangs.
-func reacts(conn *net.TCPConn, limit time.Duration) error {
-	defer conn.Close()
-	conn.CloseWrite() // fails only if the other side has reacted already
-	conn.SetDeadline(time.Now().Add(limit))
-	if _, err := conn.Read(make([]byte, 1)); os.IsTimeout(err) {
-		return fmt.Errorf("%s accepts a connection, but does not react within %v", conn.RemoteAddr(), limit)
-	}
-	return nil
 }
 
 // safeToStop asks keepalived's unicast peers. A backup sends no VRRP, so with multicast none is known.
@@ -89,7 +78,7 @@ func drain(ctx context.Context, in *driver.Instance) error {
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(drainMark(in), []byte(k.file), 0o644); err != nil {
+	if err := k.hold(ctx, in); err != nil {
 		return err
 	}
 	if _, err := systemctl(ctx, "stop", "--", k.unit); err != nil || in.Getenv("ALLOW_OUTAGE") == "yes" {
@@ -112,6 +101,9 @@ func drain(ctx context.Context, in *driver.Instance) error {
 }
 
 func undrain(ctx context.Context, in *driver.Instance) error {
+	if err := unit.Release(ctx, holdOwner(in)); err != nil {
+		return err
+	}
 	k, err := findKeepalived(ctx, in)
 	if err != nil || !drained(in) {
 		return err
@@ -119,5 +111,5 @@ func undrain(ctx context.Context, in *driver.Instance) error {
 	if _, err := systemctl(ctx, "start", "--", k.unit); err != nil {
 		return err
 	}
-	return os.Remove(drainMark(in))
+	return errors.Join(os.Remove(drainMark(in)), os.RemoveAll(lastingMark(in)))
 }

@@ -8,10 +8,13 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 
 	"github.com/theseusd/theseus/cmd/theseus/internal/driver"
+	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/service/host/unit"
 	"github.com/theseusd/theseus/internal/service/recipes"
 )
 
@@ -25,10 +28,32 @@ type keepalived struct {
 
 func (k keepalived) manages() bool { return len(k.addresses) > 0 }
 
-// drainMark is a file that exists while the drain keeps keepalived stopped, and names its configuration file. A boot
-// starts keepalived and removes the file.
+// drainMark is a file that exists while the drain keeps keepalived stopped, and names its configuration file. It lies
+// with the service's state, which outlasts a boot and ends with `service release`. Earlier releases wrote it to /run.
 func drainMark(in *driver.Instance) string {
-	return in.Getenv("THESEUS_ROOT") + "/run/theseus-" + in.Getenv("THESEUS_SERVICE") + ".drained"
+	root, service := in.Getenv("THESEUS_ROOT"), in.Getenv("THESEUS_SERVICE")
+	earlier := root + "/run/theseus-" + service + ".drained"
+	if _, err := os.Stat(earlier); err == nil {
+		return earlier
+	}
+	return lastingMark(in)
+}
+
+func lastingMark(in *driver.Instance) string {
+	return in.Getenv("THESEUS_ROOT") + "/usr/lib/theseus-services/" + in.Getenv("THESEUS_SERVICE") + "/keepalived-drained"
+}
+
+func holdOwner(in *driver.Instance) string { return in.Getenv("THESEUS_SERVICE") + ".drain" }
+
+// hold marks the host as drained, and keeps a boot and keepalived's maintainer script from starting it.
+func (k keepalived) hold(ctx context.Context, in *driver.Instance) error {
+	if err := os.MkdirAll(filepath.Dir(lastingMark(in)), 0o755); err != nil {
+		return err
+	}
+	if err := durable.WriteBytes(lastingMark(in), 0o644, []byte(k.file)); err != nil {
+		return err
+	}
+	return unit.Hold(ctx, holdOwner(in), strings.TrimSuffix(k.unit, ".service")+".service")
 }
 
 func drained(in *driver.Instance) bool {
@@ -55,10 +80,10 @@ func findKeepalived(ctx context.Context, in *driver.Instance) (k keepalived, err
 	if err != nil {
 		return k, err
 	}
-	unit := recipes.Process{Env: strings.Fields(out)}
-	pid, _ := strconv.Atoi(unit.Getenv("MainPID"))
+	shown := recipes.Process{Env: strings.Fields(out)}
+	pid, _ := strconv.Atoi(shown.Getenv("MainPID"))
 	marked, notDrained := os.ReadFile(drainMark(in))
-	if k.active = pid != 0; !k.active && unit.Getenv("UnitFileState") != "enabled" && notDrained != nil {
+	if k.active = pid != 0; !k.active && shown.Getenv("UnitFileState") != "enabled" && notDrained != nil {
 		return k, nil
 	}
 	found := driver.Found{Value: cmp.Or(recipes.ProcessOf(pid).Flag("-f", "--use-file"), string(marked)), Origin: "the command line of " + k.unit}
