@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/internal/driver/nats"
 	"github.com/theseusd/theseus/cmd/theseus/internal/driver/nginx"
 	"github.com/theseusd/theseus/cmd/theseus/internal/driver/patroni"
+	"github.com/theseusd/theseus/cmd/theseus/internal/driver/pgbouncer"
 	"github.com/theseusd/theseus/cmd/theseus/internal/driver/podman"
 	"github.com/theseusd/theseus/cmd/theseus/internal/driver/postgresql"
 	"github.com/theseusd/theseus/cmd/theseus/internal/driver/rabbitmq"
@@ -36,6 +37,7 @@ var drivers = []driver.Driver{
 	podman.Driver,
 	postgresql.Driver,
 	patroni.Driver,
+	pgbouncer.Driver,
 }
 
 // runningServices returns a manifest for each unit of this host that runs a service of a recipe. A unit other than
@@ -50,6 +52,9 @@ func runningServices(recipe string, units []recipes.Launch) (running []manifest.
 		return nil, err
 	}
 	for _, m := range shipped {
+		if m.Fronts, err = withRunning(m.Fronts, units); err != nil {
+			return nil, err
+		}
 		for _, l := range unitsOf(m, units) {
 			found := m
 			if l.Unit != m.Unit {
@@ -59,6 +64,23 @@ func runningServices(recipe string, units []recipes.Launch) (running []manifest.
 		}
 	}
 	return running, nil
+}
+
+// withRunning returns the names of some recipes, and those that their services have on this host.
+func withRunning(recipeNames []string, units []recipes.Launch) ([]string, error) {
+	names := slices.Clone(recipeNames)
+	for _, recipe := range recipeNames {
+		running, err := runningServices(recipe, units)
+		if err != nil {
+			return nil, err
+		}
+		for _, m := range running {
+			if m.Name != recipe {
+				names = append(names, m.Name)
+			}
+		}
+	}
+	return names, nil
 }
 
 // runningServiceNamed returns the service that `service register` would give this name, or nil.
@@ -102,6 +124,11 @@ func adaptRecipe(ctx context.Context, recipe string, text []byte) ([]byte, error
 	for _, m := range shipped {
 		if found := unitsOf(m, units); len(found) == 1 {
 			adapted = strings.Replace(adapted, "unit: "+m.Unit, "unit: "+found[0].Unit, 1)
+			fronts, err := withRunning(m.Fronts, units)
+			if err != nil {
+				return nil, err
+			}
+			adapted = strings.Replace(adapted, "fronts: ["+strings.Join(m.Fronts, ", "), "fronts: ["+strings.Join(fronts, ", "), 1)
 			if adapt := driverOf(m).Adapt; adapt != nil {
 				adapted = adapt(adapted, found[0])
 			}

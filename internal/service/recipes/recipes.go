@@ -12,7 +12,8 @@ var files embed.FS
 
 // Names returns the names of the recipes.
 func Names() []string {
-	return []string{"etcd", "redis", "postgresql", "patroni", "nginx", "haproxy", "podman", "nats", "galera", "zookeeper", "rabbitmq", "generic"}
+	return []string{"etcd", "redis", "postgresql", "patroni", "pgbouncer",
+		"nginx", "haproxy", "podman", "nats", "galera", "zookeeper", "rabbitmq", "generic"}
 }
 
 // Text returns the manifest of a recipe.
