@@ -18,6 +18,8 @@ func (l productionLab) adoptRecipe(recipe, edit string, debs ...string) {
 	check(l.t, os.MkdirAll(l.shared("build"), 0o755))
 	if len(debs) > 0 {
 		must[string](l.t)(lab.Output(testContext(l.t), l.shared("build"), l.aptEnv(), "apt-get", append([]string{"download"}, debs...)...))
+		edit += "\nversion=$(dpkg-deb --field " + debs[0] + `_*.deb Version | sed -E 's/^[0-9]+://; s/[-+~].*//')
+			sed -i "s/^version: .*/version: $version/; /^from: /d" ` + recipe + ".yaml"
 	}
 	l.on(l.Hosts[0], "cd /share/build; cp ~/packages.key.pub .; theseus service init "+recipe+"\n"+edit+"\ntheseus package build "+recipe+".yaml --key ~/packages.key -o service.zip")
 	l.setUp("[ ! -e /etc/theseus/services/" + recipe + ".yaml ] || theseus service release " + recipe + "\ntheseus service adopt /share/build/service.zip --trusted-key /share/build/packages.key.pub --yes")

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/go-sql-driver/mysql"
+
+	"github.com/theseusd/theseus/e2e/lab"
 )
 
 // productionGalera has its own socket and ports, and TLS for clients and for replication. A copy of all data would need stunnel for that.
@@ -80,13 +82,14 @@ func TestProduction_Galera(t *testing.T) {
 		return err
 	})
 	// The system tables seem old. On n1 the recipe has to upgrade them, and on the other hosts Debian's unit does.
-	l.setUp("printf 10.6.1-MariaDB > /var/lib/mysql/mysql_upgrade_info")
-	l.on(first, "echo '#!/bin/sh' > /etc/mysql/debian-start; chown mysql /var/lib/mysql/mysql_upgrade_info")
+	upgraded := "/var/lib/mysql/" + lab.OnDebian("mysql", "mariadb") + "_upgrade_info"
+	l.setUp("printf 10.6.1-MariaDB > " + upgraded)
+	l.on(first, "echo '#!/bin/sh' > /etc/mysql/debian-start; chown mysql "+upgraded)
 	l.restart(service, unit)
-	l.setUp("grep -v ^10.6.1 /var/lib/mysql/mysql_upgrade_info")
+	l.setUp("grep -v ^10.6.1 " + upgraded)
 	l.patch(unit)
 	l.setUp("echo >> /usr/bin/mariadb-check") // so that the package's files are others
-	l.adoptRecipe(service, `sed -i "s/^version: .*/version: $(dpkg-deb -f mariadb-server_*.deb Version | cut -d: -f2 | cut -d- -f1)/" galera.yaml`, debs...)
+	l.adoptRecipe(service, lab.OnDebian("", "sed -i s,/usr/share/mysql,/usr/share/mariadb, galera.yaml"), debs...)
 	l.upgradeAdopted(unit)
 	wantWords(t, strings.Join(l.onEach("grep -hs 'CREATE TABLE .global_priv' /var/backups/theseus-services/galera/*/mysql.sql || true"), ""), "global_priv")
 	l.wantWrites(traffic, "mariadb -Ne 'SELECT id FROM shop.orders'")

@@ -13,7 +13,7 @@ import (
 
 // productionPatroni is the synchronous cluster orders, in a template unit. Its REST API takes only clients with a
 // certificate, and its password is in the unit's environment.
-const productionPatroni = `systemd-tmpfiles --create postgresql-common.conf; pg_dropcluster 15 main || true
+const productionPatroni = `systemd-tmpfiles --create postgresql-common.conf; pg_dropcluster $MAJOR main || true
 cat > /etc/default/etcd <<END
 ETCD_NAME=$NAME
 ETCD_LISTEN_CLIENT_URLS=http://$IP:2379
@@ -48,8 +48,8 @@ bootstrap:
 postgresql:
   listen: $IP:5544
   connect_address: $NAME:5544
-  data_dir: /var/lib/postgresql/15/orders
-  bin_dir: /usr/lib/postgresql/15/bin
+  data_dir: /var/lib/postgresql/$MAJOR/orders
+  bin_dir: /usr/lib/postgresql/$MAJOR/bin
   basebackup: {checkpoint: fast}
   pg_hba: [local all postgres peer, "hostssl all,replication all 192.0.2.0/24 scram-sha-256"]
   authentication:
@@ -66,13 +66,17 @@ func (l productionLab) patroniReplica(service string) *lab.Host {
 	return l.host(slices.DeleteFunc(hosts, leads)[0].Name)
 }
 
+func (l productionLab) startPatroni() {
+	l.setUp(giveCertificates("/etc/pki", "postgres") + withMajor(productionPatroni))
+	l.awaitAll(patroniAPI + "/health && " + patroniAPI + "/cluster | grep sync_standby")
+	l.setUp(patroniAPI + "/primary || exit 0;" + productionPsql + `"create role shop login password 'S3cret-shop'; create table load (key int); grant all on load to shop"`)
+}
+
 func TestProduction_Patroni(t *testing.T) {
 	t.Parallel()
 	const service, unit = "patroni-orders", "patroni@orders"
 	l := newProductionLab(t, []string{"patroni", "python3-etcd", "etcd-server", "curl"}, postgresqlPatch)
-	l.setUp(giveCertificates("/etc/pki", "postgres") + productionPatroni)
-	l.awaitAll(patroniAPI + "/health && " + patroniAPI + "/cluster | grep sync_standby")
-	l.setUp(patroniAPI + "/primary || exit 0;" + productionPsql + `"create role shop login password 'S3cret-shop'; create table load (key int); grant all on load to shop"`)
+	l.startPatroni()
 	traffic := l.writeRows()
 	l.upgradeAdoptedPatroni()
 

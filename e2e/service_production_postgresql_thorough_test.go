@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
@@ -13,13 +14,18 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-var postgresqlPatch = []string{"postgresql-15", "postgresql-client-15", "libpq5"}
+// withMajor replaces $MAJOR with the version of PostgreSQL in the hosts' release.
+func withMajor(text string) string {
+	return strings.ReplaceAll(text, "$MAJOR", lab.OnDebian("15", "17"))
+}
+
+var postgresqlPatch = strings.Fields(withMajor("postgresql-$MAJOR postgresql-client-$MAJOR libpq5"))
 
 // productionPostgreSQL is the cluster orders on port 5544, with TLS and passwords. The primary is on n1, and one
 // of its two standbys must confirm each commit.
-const productionPostgreSQL = `cd /; conf=/etc/postgresql/15/orders data=/var/lib/postgresql/15/orders
-systemd-tmpfiles --create postgresql-common.conf; pg_dropcluster 15 main || true
-pg_createcluster 15 orders --port 5544 --locale C -- --no-sync > /dev/null
+const productionPostgreSQL = `cd /; conf=/etc/postgresql/$MAJOR/orders data=/var/lib/postgresql/$MAJOR/orders
+systemd-tmpfiles --create postgresql-common.conf; pg_dropcluster $MAJOR main || true
+pg_createcluster $MAJOR orders --port 5544 --locale C -- --no-sync > /dev/null
 cat > $conf/conf.d/orders.conf <<END
 listen_addresses = '$IP'
 ssl = on
@@ -30,13 +36,13 @@ synchronous_standby_names = 'ANY 1 (*)'
 END
 printf '%s\n' 'local all postgres peer' 'hostssl all,replication all 192.0.2.0/24 scram-sha-256' > $conf/pg_hba.conf
 if [ $NAME = n1 ]; then
-	systemctl enable --now postgresql@15-orders
+	systemctl enable --now postgresql@$MAJOR-orders
 	runuser -u postgres -- psql -Xq -p 5544 -c 'set synchronous_commit = local' -c "create role copier login replication password 'S3cret-copier' in role pg_read_all_stats;
 		create role shop login password 'S3cret-shop'; create table load (key int); grant all on load to shop"
 else
 	rm -r $data; echo '*:*:*:copier:S3cret-copier' | install -o postgres -m 600 /dev/stdin ~postgres/.pgpass
 	until runuser -u postgres -- pg_basebackup -wR -D $data -c fast --no-sync -d 'host=n1 port=5544 user=copier sslmode=verify-full sslrootcert=/etc/pki/ca.pem'; do sleep 2; done
-	systemctl enable --now postgresql@15-orders
+	systemctl enable --now postgresql@$MAJOR-orders
 fi`
 
 const productionPsql = "cd /; runuser -u postgres -- psql -XAt -p 5544 -c "
@@ -65,14 +71,14 @@ func (l productionLab) writeRows() *lab.Traffic {
 
 func TestProduction_PostgreSQL(t *testing.T) {
 	t.Parallel()
-	const service, unit = "postgresql-15-orders", "postgresql@15-orders"
+	service, unit := withMajor("postgresql-$MAJOR-orders"), withMajor("postgresql@$MAJOR-orders")
 	l := newProductionLab(t, nil, postgresqlPatch)
 	n1, n2, n3 := l.Hosts[0], l.Hosts[1], l.Hosts[2]
-	l.setUp(giveCertificates("/etc/pki", "postgres") + productionPostgreSQL)
+	l.setUp(giveCertificates("/etc/pki", "postgres") + withMajor(productionPostgreSQL))
 	l.register(service)
 	out := l.on(n2, "theseus service test "+service+" -o table; theseus service init postgresql; cat postgresql.yaml")
 	t.Log(out)
-	wantWords(t, out, "PGPORT=5544 from /var/lib/postgresql/15/orders/postmaster.pid", "unit: postgresql@15-orders.service")
+	wantWords(t, out, withMajor("PGPORT=5544 from /var/lib/postgresql/$MAJOR/orders/postmaster.pid"), "unit: "+unit+".service")
 
 	traffic := l.writeRows()
 	l.restart(service, unit)
@@ -85,7 +91,7 @@ func TestProduction_PostgreSQL(t *testing.T) {
 
 	// n3 becomes a delayed standby of n2, and so must go before it.
 	l.on(n1, productionPsql+`"alter system set synchronous_standby_names = ''" -c 'select pg_reload_conf()'`)
-	l.on(n3, "sed -i s/n1/n2/ ~postgres/15/orders/postgresql.auto.conf;"+productionPsql+`"alter system set recovery_min_apply_delay = '1h'" -c 'select pg_reload_conf()'`)
+	l.on(n3, "sed -i s/n1/n2/ ~postgres/*/orders/postgresql.auto.conf;"+productionPsql+`"alter system set recovery_min_apply_delay = '1h'" -c 'select pg_reload_conf()'`)
 	l.awaitAll(productionPsql + "'select count(*) from pg_stat_replication' | grep -x $((${NAME#n} < 3))")
 	l.on(n1, productionPsql+"'insert into load values (-1)'")
 	l.restart(service, unit)

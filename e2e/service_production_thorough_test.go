@@ -39,7 +39,12 @@ func giveCertificates(dir, user string) string {
 // newProductionLab installs packages and starts none of them. The packages in patch have their oldest builds, and
 // apt offers the newest. /share/pki holds the files of makeCertificates.
 func newProductionLab(t *testing.T, packages, patch []string) productionLab {
-	l, ctx := productionLab{hostLab: newBareHostLab(t, v100)}, testContext(t)
+	return installOn(newBareHostLab(t, v100), packages, patch)
+}
+
+func installOn(hosts hostLab, packages, patch []string) productionLab {
+	l, t := productionLab{hostLab: hosts}, hosts.t
+	ctx := testContext(t)
 	l.DebianPatch = must[lab.DebianPatch](t)(l.InstallDebian(ctx, must[string](t)(builder.HostRoot(ctx)), l.apt, packages, patch))
 	t.Logf("Debian offers %s to %s", l.Oldest, l.Newest)
 	check(t, os.Mkdir(l.shared("pki"), 0o755))

@@ -158,6 +158,18 @@ func TestProduction_HAProxy(t *testing.T) {
 		t.Errorf("HAProxy stopped on the host with the address: %q", stops)
 	}
 
+	// Neither a maintainer script nor a boot brings the address back to a host in maintenance.
+	awaitHolder("n3")
+	n3 := l.Hosts[2]
+	l.on(n3, "echo 'f /dev/log' > /etc/tmpfiles.d/log.conf; systemctl add-wants sysinit.target systemd-tmpfiles-setup-dev.service")
+	l.theseus(0, "host maintenance enter n3 --reason test --wait 10m")
+	l.on(n3, "dpkg --install /share/debs/base/keepalived_*.deb; ! systemctl is-active keepalived")
+	check(t, n3.PowerOff(testContext(t)))
+	check(t, n3.PowerOn(testContext(t)))
+	l.awaitAll("systemctl is-active multi-user.target && theseus service test haproxy")
+	l.on(n3, "systemctl show keepalived | grep -x ExecMainStartTimestampMonotonic=0")
+	l.theseus(0, "host maintenance exit n3")
+
 	// No other keepalived runs, which the peers' HAProxy does not show.
 	awaitHolder("n3")
 	for _, h := range l.Hosts[:2] {
@@ -192,7 +204,8 @@ cat > /etc/systemd/system/shop.service <<END
 Type=notify
 NotifyAccess=all
 TimeoutStartSec=5min
-ExecStart=/usr/bin/podman run --detach --rm --replace --sdnotify=conmon --name shop-web --network host --stop-signal KILL --health-interval disable --health-cmd "/bin/busybox wget -qO- http://$IP:8080/version" docker-archive:/usr/lib/shop/image.tar /bin/busybox httpd -f -p $IP:8080 -h /www
+ExecStart=/usr/bin/podman run --detach --rm --replace --sdnotify=conmon --name shop-web --network host --stop-signal KILL --health-interval disable \\
+	--health-retries 2 --health-on-failure kill --health-cmd "/bin/busybox wget -qO- http://$IP:8080/version" docker-archive:/usr/lib/shop/image.tar /bin/busybox httpd -f -p $IP:8080 -h /www
 ExecStop=/usr/bin/podman stop --ignore shop-web
 SuccessExitStatus=137
 [Install]
@@ -215,12 +228,17 @@ func TestProduction_Podman(t *testing.T) {
 	t.Log(l.on(l.Hosts[0], "theseus service test shop -o table"))
 	l.restart("shop", "shop")
 
+	// The probes must not use up the retries of the container's own health check.
+	l.on(l.Hosts[0], `podman exec shop-web /bin/busybox mv /www/version /www/aside
+		for i in 1 2 3; do if theseus service test shop; then exit 1; fi; done
+		podman exec shop-web /bin/busybox mv /www/aside /www/version`)
+
 	l.on(l.Hosts[0], `cd /share; theseus service init podman; echo 'timeout: 1m' >> podman.yaml
 		for version in 1.0.1 1.0.2; do cp podman.yaml $version; theseus package build $version/podman.yaml --version $version --key ~/packages.key -o $version.zip; done; cp ~/packages.key.pub .`)
 	l.setUp("theseus service release shop; theseus service adopt /share/1.0.1.zip --trusted-key /share/packages.key.pub --yes")
 	l.awaitHealthy("shop")
 	l.theseus(0, "system upgrade "+l.shared("1.0.1.zip")+" --probation 1s --soak 0s")
 	wantVersion("1.0.1")
-	wantWords(t, l.theseus(7, "system upgrade "+l.shared("1.0.2.zip")+" --probation 1s --health-wait 20s"), "podman healthcheck run shop-web")
+	wantWords(t, l.theseus(7, "system upgrade "+l.shared("1.0.2.zip")+" --probation 1s --health-wait 20s"), "the health check of shop-web fails")
 	wantVersion("1.0.1")
 }

@@ -38,8 +38,11 @@ printf '%s\n' server.{1=n1,2=n2,3=n3}:12888:13888 server.4=192.0.2.3:22888:23888
 sed -i "s|^ZOOCFG=.*|ZOOCFG=$PWD/orders.cfg|" /etc/zookeeper/conf/environment
 echo 'JAVA_OPTS="-Xmx128m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC"' >> /etc/default/zookeeper
 echo "CLASSPATH=\$CLASSPATH$(printf :/usr/share/java/%s.jar netty-{codec,resolver,transport-native-unix-common} servlet-api jetty9-util-ajax)" >> /etc/default/zookeeper # for TLS and the AdminServer
-mkdir ~/units; /lib/systemd/system-generators/systemd-sysv-generator ~/units{,,} # the hosts run no generators
-cp ~/units/zookeeper.service /lib/systemd/system; systemctl add-wants multi-user.target zookeeper; systemctl start zookeeper`
+` + generateZooKeeperUnit + "; systemctl start zookeeper"
+
+// generateZooKeeperUnit makes a unit of Debian's init script, since the hosts run no generators.
+const generateZooKeeperUnit = `mkdir ~/units; /lib/systemd/system-generators/systemd-sysv-generator ~/units{,,}
+cp ~/units/zookeeper.service /lib/systemd/system; systemctl add-wants multi-user.target zookeeper`
 
 // zooSession speaks as much of ZooKeeper's protocol as the test needs.
 type zooSession struct{ net.Conn }

@@ -104,6 +104,7 @@ func TestRecipe_EtcdV2Store(t *testing.T) {
 	must[string](t)(lab.Output(testContext(t), newest, append(os.Environ(), "SUITE=testing"), "sh", "-ec", unpackFromSuite))
 	check(t, os.Chmod(newest, 0o755))
 	in.sh("ln -sf " + newest + `/usr/bin/etcd* usr/bin; printf '#!/bin/sh\necho etcd Version: 3.6.5' | install -D /dev/stdin next$DIR/usr/bin/etcd`)
+	in.sh(`printf '#!/bin/sh\necho unknown command; exit 1' | install /dev/stdin next$DIR/usr/bin/etcdutl`)
 	in.env = append(in.env, "THESEUS_NEW="+in.dir+"/next")
 	server := etcdServer + "--snapshot-count 1 --initial-cluster " + peer
 	in.startAsUnit(server)
@@ -114,7 +115,14 @@ func TestRecipe_EtcdV2Store(t *testing.T) {
 	in.repeats("for i in 1 2 3; do curl -fsS -X PUT $URL/v2/keys/old -d value=$i; done")
 	in.stop()
 	in.startAsUnit(server)
-	in.awaitFailure(manifest.Check, "detected custom")
+	in.awaitFailure(manifest.Check, "migrate and delete it")
+
+	// With authentication this version shows its status only in the metrics, which this flag moves.
+	in.stop()
+	in.startAsUnit(server + " --bcrypt-cost 4 --listen-client-http-urls http://" + recipeHost + ":" + recipePort(t))
+	in.succeeds(manifest.Healthy)
+	in.sh(etcdLogin)
+	in.succeeds(manifest.Healthy, manifest.Leader)
 }
 
 // The certificate's common name is the user, and the recipe takes it from etcd's own flags.

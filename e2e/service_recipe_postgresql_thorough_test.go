@@ -108,5 +108,12 @@ func TestRecipe_PostgreSQLNewest(t *testing.T) {
 	standby.succeeds(manifest.Healthy, manifest.Check, manifest.Drain, manifest.Rank)
 	primary.succeeds(manifest.Healthy, manifest.Leader, manifest.Check, manifest.SafeToStop)
 	standby.awaitFailure(manifest.SafeToStop, "0 would be left")
+
+	psql := bin + "/psql -Xw -h $DIR -p 5499 postgres -c "
+	primary.sh(psql + `"select pg_create_physical_replication_slot('east')"`)
+	primary.sh("echo synchronized_standby_slots = East >> data/postgresql.conf;" + psql + "'select pg_reload_conf()'")
+	primary.awaitFailure(manifest.SafeToStop, "no standby uses the slot east")
+	standby.sh("echo primary_slot_name = east >> data/postgresql.conf;" + psql + "'select pg_reload_conf()'")
+	primary.succeeds(manifest.SafeToStop)
 	standby.unhealthyOnceStopped()
 }
