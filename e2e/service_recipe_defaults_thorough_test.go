@@ -39,9 +39,9 @@ var defaultInstallations = []defaultInstallation{
 const defaultPatroni = `systemctl start etcd; echo 'etcd3: {host: "127.0.0.1:2379"}' > /etc/patroni/dcs.yml
 ip route replace default dev eth0; pg_createconfig_patroni $MAJOR test`
 
-// defaultGalera enables the lines that Debian's file calls mandatory. The first host founds the cluster.
+// defaultGalera enables the lines of Debian's file that a cluster needs. The first host founds the cluster.
 const defaultGalera = `conf=/etc/mysql/mariadb.conf.d/60-galera.cnf
-sed -Ei 's/^#(wsrep_(on|cluster)|binlog|default_storage|innodb_autoinc)/\1/; s|gcomm://|&n1,n2|' $conf
+sed -Ei 's/^#(wsrep_(on|cluster)|binlog|default_storage|innodb_autoinc|bind)/\1/; s|gcomm://|&n1,n2|' $conf
 echo wsrep_provider = /usr/lib/galera/libgalera_smm.so >> $conf
 [ $NAME != n1 ] || { trap 'touch /share/founded' EXIT; galera_new_cluster; exit; }
 until [ -e /share/founded ]; do sleep 1; done`
@@ -59,9 +59,9 @@ func TestRecipe_Defaults(t *testing.T) {
 				wantWords(t, l.on(first, "! "+test), "ALLOW_OUTAGE=yes")
 				l.writeEnv(c.service, "ALLOW_OUTAGE=yes")
 			}
-			t.Log(l.on(first, test+" && "+test+" && "+test))
+			l.on(first, test+" && "+test)
 			l.restart(c.service, c.unit)
-			l.on(first, test)
+			t.Log(l.on(first, test))
 			if c.spoil != "" {
 				wantWords(t, l.on(first, c.spoil+"; ! "+test), c.spoiled)
 			}

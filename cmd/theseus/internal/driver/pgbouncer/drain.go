@@ -80,9 +80,28 @@ func (c console) run(ctx context.Context, command string) (rows []row, err error
 	return rows, nil
 }
 
-// checkRights runs a command that changes nothing, and that a user of stats_users may not run.
+func (c console) get(ctx context.Context, key string) (string, error) {
+	rows, err := c.run(ctx, "SHOW CONFIG")
+	for _, r := range rows {
+		if r["key"] == key {
+			return r["value"], nil
+		}
+	}
+	return "", cmp.Or(err, fmt.Errorf("pgbouncer has no setting %s: remove drain and undrain from the manifest", key))
+}
+
+func (c console) set(ctx context.Context, key, value string) error {
+	_, err := c.run(ctx, fmt.Sprintf("SET %s = '%s'", key, value))
+	return err
+}
+
+// checkRights gives a setting the value that it has, which a user of stats_users may not do.
 func (c console) checkRights(ctx context.Context) error {
-	if _, err := c.run(ctx, "WAIT_CLOSE pgbouncer"); err != nil {
+	value, err := c.get(ctx, "server_fast_close")
+	if err != nil {
+		return err
+	}
+	if err := c.set(ctx, "server_fast_close", value); err != nil {
 		return needsAdmin(c.in, err)
 	}
 	return nil
@@ -96,7 +115,7 @@ var drainSettings = []struct{ key, drained, byDefault string }{
 func drain(ctx context.Context, in *driver.Instance) error {
 	return atConsole(ctx, in, func(c console) error {
 		for _, s := range drainSettings {
-			if _, err := c.run(ctx, fmt.Sprintf("SET %s = '%s'", s.key, s.drained)); err != nil {
+			if err := c.set(ctx, s.key, s.drained); err != nil {
 				return err
 			}
 		}
@@ -123,12 +142,11 @@ func (c console) endSessions(ctx context.Context) error {
 func undrain(ctx context.Context, in *driver.Instance) error {
 	return atConsole(ctx, in, func(c console) error {
 		mark := drainSettings[0]
-		running, err := c.run(ctx, "SHOW CONFIG")
-		if !slices.ContainsFunc(running, func(r row) bool { return r["key"] == mark.key && r["value"] == mark.drained }) {
+		if value, err := c.get(ctx, mark.key); value != mark.drained {
 			return err
 		}
 		for _, s := range slices.Backward(drainSettings) {
-			if _, err := c.run(ctx, fmt.Sprintf("SET %s = '%s'", s.key, cmp.Or(c.config.settings[s.key].Value, s.byDefault))); err != nil {
+			if err := c.set(ctx, s.key, cmp.Or(c.config.settings[s.key].Value, s.byDefault)); err != nil {
 				return err
 			}
 		}
