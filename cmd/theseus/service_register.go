@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"io/fs"
 	"maps"
@@ -30,6 +31,7 @@ func serviceRegisterCommand(a *cli.App) *cobra.Command {
 		if err := checkRoot(root); err != nil {
 			return err
 		}
+		defer func() { tellAll(a, host.UnprotectedNotes(c.Context(), root)) }() // after a failure too
 		all, err := planRegistrations(c.Context(), a, root, args)
 		if err != nil || len(all) == 0 {
 			return err
@@ -51,6 +53,29 @@ registers every running service that has a recipe. It runs the probes first, and
 /etc/theseus/services/NAME.yaml only if all services are healthy.`
 	c.Flags().StringVar(&root, "root", "", rootUsage)
 	c.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
+	return cli.Offline(c)
+}
+
+// serviceDetectCommand tells the root helper which running units `register` would find.
+func serviceDetectCommand(a *cli.App) *cobra.Command {
+	c := cli.Leaf("detect", "Print the recipe of each running unit that has one, as JSON", 0, 0, func(c *cobra.Command, _ []string) error {
+		units, err := host.RunningUnits(c.Context())
+		if err != nil {
+			return err
+		}
+		found := map[string]string{}
+		for _, recipe := range registrable() {
+			services, err := runningServices(recipe, units)
+			if err != nil {
+				return err
+			}
+			for _, m := range services {
+				found[m.Unit] = recipe
+			}
+		}
+		return json.NewEncoder(a.Stdout).Encode(found)
+	})
+	c.Hidden = true
 	return cli.Offline(c)
 }
 

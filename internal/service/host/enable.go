@@ -38,7 +38,7 @@ func Enable(ctx context.Context, root string) (notes []string, err error) {
 	for _, warning := range l.packageManager().Warnings(ctx) {
 		notes = append(notes, "warning: "+warning)
 	}
-	return notes, nil
+	return append(notes, UnprotectedNotes(ctx, root)...), nil
 }
 
 const disabledSuffix = ".disabled"

@@ -77,6 +77,9 @@ type Service struct {
 	Registered bool `json:"registered,omitempty"`
 	// MaxUnavailable is the max-unavailable field of the current manifest.
 	MaxUnavailable string `json:"max-unavailable,omitempty"`
+	// Fronts is that manifest's fronts field, and Recipe the recipe that it calls, if any.
+	Fronts []string `json:"fronts,omitempty"`
+	Recipe string   `json:"recipe,omitempty"`
 
 	Kept      string   `json:"kept,omitempty"` // image of the tree that ran before the current one
 	Installed []string `json:"installed"`      // images of all completely unpacked trees

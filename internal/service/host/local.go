@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -59,6 +60,8 @@ func (s service) describe() (d Service, listed bool) {
 	d.Failure, d.Killed, d.DebVersion = v.Failure, v.Killed, v.current.Debs.Version(m.Version)
 	d.ProbeLimit, d.Threshold, d.Place = m.ProbeLimit(), m.Threshold(), Place{m.Unit, m.Paths}
 	d.Packaged, d.MaxUnavailable = !v.current.Baseline && !d.Registered, m.MaxUnavailable
+	d.Fronts = m.Fronts
+	d.Recipe = recipes.Of(m)
 	for _, name := range slices.Sorted(maps.Keys(m.Commands)) {
 		d.Commands = append(d.Commands, string(name))
 	}

@@ -2,13 +2,9 @@ package host
 
 import (
 	"context"
-	"path/filepath"
-	"regexp"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/service/host/proc"
 	"github.com/theseusd/theseus/internal/service/host/system"
-	"github.com/theseusd/theseus/internal/service/host/tree"
 	"github.com/theseusd/theseus/internal/service/host/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
@@ -19,7 +15,8 @@ type running struct {
 	name     string
 	manifest manifest.Service
 	unit     unit.State
-	err      error // why its manifest cannot be used
+	upstream []unit.State // the units whose stop also stops it
+	err      error        // why its manifest cannot be used
 }
 
 // listRunning returns the services of the host, with each service before its dependencies.
@@ -35,6 +32,9 @@ func (l Local) listRunning(ctx context.Context) (all []running, err error) {
 			if r.unit, err = unitOf(r.manifest).State(ctx); err != nil {
 				return nil, err
 			}
+			if r.upstream, err = unitOf(r.manifest).Upstream(ctx); err != nil {
+				return nil, err
+			}
 		}
 		all = append(all, r)
 	}
@@ -43,7 +43,11 @@ func (l Local) listRunning(ctx context.Context) (all []running, err error) {
 
 // needs reports whether r cannot run without other.
 func (r running) needs(other running) bool {
-	return slices.Contains(r.manifest.Needs, other.name) || slices.Contains(other.unit.StopsWith, r.unit.Name)
+	return slices.Contains(r.manifest.Needs, other.name) || r.stopsWith(other.unit.Name)
+}
+
+func (r running) stopsWith(name string) bool {
+	return slices.ContainsFunc(r.upstream, func(u unit.State) bool { return u.Name == name })
 }
 
 // inStopOrder sorts dependents first. It breaks a cycle at an arbitrary, fixed place.
@@ -66,31 +70,6 @@ func inStopOrder(all []running) (sorted []running) {
 		add(r)
 	}
 	return sorted
-}
-
-// code returns the files that the service's processes have loaded, plus its unit's program and unit file.
-func (r running) code() (uses []proc.Use) {
-	for _, pid := range r.unit.Processes {
-		uses = append(uses, proc.Code(pid)...)
-	}
-	return append(uses, proc.Use{Kind: proc.Argument, Path: r.unit.Program}, proc.Use{Kind: proc.Argument, Path: r.unit.File})
-}
-
-// packaged matches the directories in which a package manager keeps programs and libraries.
-var packaged = regexp.MustCompile(`^/(usr|opt|bin|sbin|lib\w*)/`)
-
-// temporarySuffix matches what dpkg and rpm append to the name of a file while they replace it.
-var temporarySuffix = regexp.MustCompile(`(\.dpkg-(new|tmp)|;[0-9a-f]{8})$`)
-
-// replacedCode returns the path of a program or library that was replaced since it was loaded, or "".
-// A deleted data file or shared memory does not count.
-func replacedCode(u proc.Use) string {
-	path := temporarySuffix.ReplaceAllString(u.Path, "")
-	isCode := u.Kind == proc.Program || loadable.MatchString(path) || exists(path)
-	if !u.Deleted || u.Written || !packaged.MatchString(path) || tree.Within(path, treesDir) || !isCode {
-		return ""
-	}
-	return path
 }
 
 // Needs implements System.
@@ -122,9 +101,12 @@ func (l Local) Needs(ctx context.Context, run string) (Needs, error) {
 func (l Local) needs(ctx context.Context, pending []model.PackageChange) (n Needs, err error) {
 	root, manager := l.config.Root, l.packageManager()
 	n.Boot, n.Pending = system.CurrentBoot(root), len(pending) > 0
-	if n.Reboot, n.RebootReason = system.NeedsReboot(root, n.Boot.Kernel, system.BootTime()); system.HasKernel(pending) {
-		n.Reboot, n.RebootReason = model.NeedYes, "a new kernel"
+	n.Reboot, n.RebootReason = system.NeedsReboot(root, n.Boot.Kernel, system.BootTime())
+	if why := system.RebootFor(pending); why != "" {
+		n.Reboot, n.RebootReason = model.NeedYes, why
 	}
+	n.MissedKernel = system.MissedKernel(root)
+	n.Warnings = system.KernelWarnings(root)
 	if root == "" {
 		n.Locked, n.Inhibited = textOf(manager.CheckLocks()), textOf(system.CheckInhibitors(ctx))
 		if need, why := manager.WantsReboot(ctx); n.Reboot != model.NeedYes && need != model.NeedNo {
@@ -135,36 +117,64 @@ func (l Local) needs(ctx context.Context, pending []model.PackageChange) (n Need
 	if err != nil {
 		return n, err
 	}
-	var changing map[string]bool
-	if n.Pending && len(all) > 0 {
-		if changing, err = manager.Files(ctx, pending); err != nil {
-			return n, err
-		}
+	patch, err := footprintOf(ctx, manager, pending)
+	if err != nil {
+		return n, err
 	}
-	n.Replaced = map[string]string{}
-	restart := map[string]bool{}
-	for _, r := range all {
-		restart[r.name] = n.Pending && r.manifest.Unit == "" // without a unit its files are unknown, so assume that the patch affects it
-		for _, u := range r.code() {
-			if file := replacedCode(u); file != "" {
-				n.Replaced[r.name], restart[r.name] = file, true
-			} else if changing[u.Path] && !isDir(realPath(u.Path)) {
-				restart[r.name] = true
-			}
-		}
+	if n.Others, err = l.others(ctx, all, patch); err != nil {
+		return n, err
 	}
-	for _, r := range slices.Backward(all) {
-		restart[r.name] = restart[r.name] || slices.ContainsFunc(all, func(other running) bool { return restart[other.name] && r.needs(other) })
-	}
-	for _, r := range all {
-		if n.Services = append(n.Services, r.name); restart[r.name] {
-			n.Restart = append(n.Restart, r.name)
-		}
-	}
+	n.addServices(all, patch)
 	return n, nil
 }
 
-func realPath(path string) string {
-	real, _ := filepath.EvalSymlinks(path)
-	return real
+func (n *Needs) addServices(all []running, patch footprint) {
+	n.Replaced = map[string]string{}
+	n.Invocations = map[string]string{}
+	n.Dependents = map[string][]string{}
+	var affected []string
+	for _, r := range all {
+		n.Services = append(n.Services, r.name)
+		if r.unit.Active {
+			n.Invocations[r.name] = r.unit.Invocation
+		}
+		for _, other := range all {
+			if other.needs(r) {
+				n.Dependents[r.name] = append(n.Dependents[r.name], other.name)
+			}
+		}
+		if slices.ContainsFunc(n.Others.Restart, r.stopsWith) {
+			n.Others.Services = append(n.Others.Services, r.name)
+		}
+		code := codeOf(r.unit)
+		if code.Replaced != "" {
+			n.Replaced[r.name] = code.Replaced
+		}
+		if code.Replaced != "" && !code.Certain {
+			n.Doubtful = append(n.Doubtful, r.name)
+		}
+		unknown := n.Pending && r.manifest.Unit == "" // without a unit its files are unknown, so assume that the patch affects it
+		if unknown || code.Replaced != "" || patch.replaces(code) || patch.restarts(r.unit) || slices.ContainsFunc(r.upstream, patch.touches) {
+			affected = append(affected, r.name)
+		}
+	}
+	n.Restart = n.WithDependents(affected)
+}
+
+// WithDependents returns those of the named services that the host has, and their dependents, in stop order.
+func (n Needs) WithDependents(names []string) (all []string) {
+	names = slices.Clone(names)
+	for i := 0; i < len(names); i++ {
+		for _, dependent := range n.Dependents[names[i]] {
+			if !slices.Contains(names, dependent) {
+				names = append(names, dependent)
+			}
+		}
+	}
+	for _, service := range n.Services {
+		if slices.Contains(names, service) {
+			all = append(all, service)
+		}
+	}
+	return all
 }

@@ -47,6 +47,7 @@ type manager interface {
 	FollowKeys(ctx context.Context, service string, lists []model.KeyList) error
 	Stop(ctx context.Context, service string) (Result, error)
 	Start(ctx context.Context, service string) (Result, error)
+	Hold(ctx context.Context, service string) error
 	HandOver(ctx context.Context, service, image string, successors []netip.Addr, done int) (Result, error)
 }
 

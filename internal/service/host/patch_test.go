@@ -43,7 +43,7 @@ func TestPatch_FromFreezeToDone(t *testing.T) {
 		fakehost.Equal(h, must(s.Needs(h.Context(), "run")), frozen.Needs)
 		_, err := s.Patch(h.Context(), "other")
 		h.Fails(err, "start the patch again")
-		fakehost.Equal(h, h.Calls(), "")
+		fakehost.Equal(h, strings.Contains(h.Calls(), "apt-get"), false)
 
 		fakehost.Equal(h, must(s.Patch(h.Context(), "run")), system.Progress{})
 		h.Says(h.Calls(), "systemd-run")
@@ -96,34 +96,20 @@ func TestFreeze_Refusals(t *testing.T) {
 	})
 }
 
-func TestNeeds_Restarts(t *testing.T) {
-	fakehost.Run(t, func(h *fakehost.Host) {
-		enabledDebian(h)
-		h.Files("/usr/lib/lib.so", envDir+"/unitless.yaml=start: exit\nstop: exit\nhealthy: exit")
-		for name, p := range map[string]fakehost.Process{"patched": {Maps: "/usr/lib/lib.so"}, "stale": {Exe: "/usr/bin/old (deleted)"}, "web": {}, "bystander": {Args: "/usr/lib"}} {
-			fakeRegistration(h, name)
-			p.Unit = name + ".service"
-			h.Process(p)
-		}
-		h.Unit("patched.service", fakehost.Props{"RequiredBy": []string{webUnit}})
-		fakehost.Equal(h, must(wholeHost.Needs(h.Context(), "")).Restart, []string{"stale"})
-		fakehost.Equal(h, must(wholeHost.needs(h.Context(), libUpdate)).Restart, []string{"web", "patched", "stale", "unitless"})
-	})
-}
-
 func TestNeeds_Reboot(t *testing.T) {
 	fakehost.Run(t, func(h *fakehost.Host) {
 		enabledDebian(h)
 		h.Lock(aptLock)
 		h.Says(must(wholeHost.Needs(h.Context(), "")).Locked, "lock is held")
 		h.Files(system.ConfigFile + "=package-manager: dnf")
+		h.Prints("rpm")
 		h.Prints("dnf", "  * glibc", "Reboot is required")
 		fakehost.Equal(h, must(wholeHost.Needs(h.Context(), "")).RebootReason, "glibc")
 		fakehost.Equal(h, must(wholeHost.needs(h.Context(), []model.PackageChange{{Name: "kernel"}})).RebootReason, "a new kernel")
 	})
 }
 
-func TestStatus_UpdatesAndStaleUnits(t *testing.T) {
+func TestStatus_Updates(t *testing.T) {
 	fakehost.Run(t, func(h *fakehost.Host) {
 		enabledDebian(h)
 		fakeRegistration(h, "app")
@@ -132,13 +118,7 @@ func TestStatus_UpdatesAndStaleUnits(t *testing.T) {
 		s := must(OpenSystem(Config{}).Status(h.Context()))
 		fakehost.Equal(h, []int{s.Updates, s.SecurityUpdates, len(s.Warnings)}, []int{3, 2, 0})
 		fakehost.Equal(h, s.Distribution, "Debian 12")
-		for _, name := range []string{appUnit, "cron.service", "cron.service", ""} {
-			h.Process(fakehost.Process{Unit: name, Maps: "/usr/lib/a.so (deleted)"})
-		}
-		h.Process(fakehost.Process{Unit: webUnit, Maps: "/usr/lib/a.so"})
 		s = must(wholeHost.Status(h.Context()))
-		fakehost.Equal(h, s.NeedsRestart, []string{"app"})
-		h.Says(fmt.Sprint(s.Warnings), "replaced files: cron.service;")
 		fakehost.Equal(h, strings.Count(h.Calls(), "dist-upgrade"), 1)
 		h.Files("-" + system.ConfigFile)
 		fakehost.Equal(h, must(wholeHost.Status(h.Context())).Warnings, s.Warnings)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/service/host/condition"
 	"github.com/theseusd/theseus/internal/service/host/system"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
@@ -28,10 +29,13 @@ const Protocol = 1
 // HelperLevel counts the extensions of Protocol. A helper refuses unknown fields in a request, so an
 // extension may only add operations, with their own request fields, and response fields. Level 1 adds
 // inspect, log and keys, and queries systemd in a probe and a switch. Level 2 adds registered services,
-// the methods of System, and the commands of manifest.Level8.
-const HelperLevel = systemLevel
+// the methods of System, and the commands of manifest.Level8. Level 3 adds condition, restart-others and hold.
+const HelperLevel = wholeHostLevel
 
-const systemLevel = 2
+const (
+	systemLevel    = 2
+	wholeHostLevel = 3
+)
 
 // Operation names a method of Host or System.
 type Operation string
@@ -61,11 +65,15 @@ const (
 
 	OpFreezeDebs Operation = "freeze-debs"
 	OpHostKeys   Operation = "host-keys"
+
+	OpCondition     Operation = "condition"
+	OpRestartOthers Operation = "restart-others"
+	OpHold          Operation = "hold"
 )
 
 // OfHost reports whether the operation concerns the whole host, and so names no service.
 func (o Operation) OfHost() bool {
-	return slices.Contains([]Operation{OpStatus, OpCheck, OpFreeze, OpNeeds, OpPatch, OpReboot, OpFreezeDebs, OpHostKeys}, o)
+	return slices.Contains([]Operation{OpStatus, OpCheck, OpFreeze, OpNeeds, OpPatch, OpReboot, OpFreezeDebs, OpHostKeys, OpCondition, OpRestartOthers}, o)
 }
 
 // Request is a call of the helper. It holds names and digests, but no path, command line or environment.
@@ -104,9 +112,10 @@ type Response struct {
 	Probe      Probe      `json:"probe,omitzero"`
 	Result     Result     `json:"result,omitzero"`
 
-	Status   model.HostStatus `json:"status,omitzero"`
-	Findings []model.Finding  `json:"findings,omitempty"`
-	Frozen   Frozen           `json:"frozen,omitzero"`
-	Needs    Needs            `json:"needs,omitzero"`
-	Progress system.Progress  `json:"progress,omitzero"`
+	Status    model.HostStatus    `json:"status,omitzero"`
+	Findings  []model.Finding     `json:"findings,omitempty"`
+	Frozen    Frozen              `json:"frozen,omitzero"`
+	Needs     Needs               `json:"needs,omitzero"`
+	Condition condition.Condition `json:"condition,omitzero"`
+	Progress  system.Progress     `json:"progress,omitzero"`
 }

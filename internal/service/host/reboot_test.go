@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/internal/service/host/internal/fakehost"
+	"github.com/theseusd/theseus/internal/service/host/system"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -43,8 +44,11 @@ func TestCheck_WholeHost(t *testing.T) {
 	const interrupted = "/var/lib/dpkg/updates/1"
 	manual, disabled := fakehost.Props{"WantedBy": []string{}}, fakehost.Props{"UnitFileState": "disabled"}
 	fakehost.Each(t, map[string]testCase{
-		"patch ignores the boot": {order: patch, file: "-/proc", props: manual},
-		"reboot ignores dpkg":    {order: reboot, file: interrupted, props: fakehost.Props{"NeedDaemonReload": true}},
+		"patch ignores the boot": {order: patch, file: "-/proc/sys", props: manual},
+		"possible hazard":        {order: reboot, props: fakehost.Props{"NeedDaemonReload": true}},
+		"broken dpkg, reboot":    {order: reboot, file: interrupted, want: "dpkg was interrupted"},
+		"fstab":                  {order: reboot, file: "/etc/fstab=/dev/sdb /data ext4", want: "/dev/sdb, which does not exist"},
+		"unhealthy":              {order: patch, file: system.ConfigFile + "=healthy: exit 3", want: "exit status 3"},
 		"broken dpkg":            {order: patch, file: interrupted, want: "dpkg was interrupted"},
 		"no keys":                {order: model.HostRun{Offline: true}, want: "trusts no key"},
 		"no boot ID":             {order: reboot, file: "-/proc/sys", want: "could not be verified"},

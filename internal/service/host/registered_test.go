@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/service/host/proc"
 	"github.com/theseusd/theseus/internal/service/host/system"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
@@ -103,22 +102,6 @@ func TestNeeds_DependentsStopFirst(t *testing.T) {
 	f.register("c-pool", "needs: [b-patroni, elsewhere]")
 	if got := must(f.system().Needs(t.Context(), "")).Services; !slices.Equal(got, []string{"c-pool", "b-patroni", "a-etcd"}) {
 		t.Errorf("got %q", got)
-	}
-}
-
-func TestReplacedCode(t *testing.T) {
-	for use, want := range map[proc.Use]string{
-		{Kind: proc.Program, Path: "/usr/bin/gone", Deleted: true}:                "/usr/bin/gone",
-		{Kind: proc.Mapped, Path: "/usr/lib/libx.so.3.dpkg-new", Deleted: true}:   "/usr/lib/libx.so.3",
-		{Kind: proc.Mapped, Path: "/usr/lib64/libx.so.3;65f1a2b3", Deleted: true}: "/usr/lib64/libx.so.3",
-		{Kind: proc.Mapped, Path: "/usr/lib/libx.so.3"}:                           "",
-		{Kind: proc.Mapped, Path: "/dev/shm/PostgreSQL.1", Deleted: true}:         "",
-		{Kind: proc.Mapped, Path: "/tmp/libjna.so", Deleted: true}:                "",
-		{Kind: proc.Mapped, Path: "/opt/db/data/segment.1", Deleted: true}:        "",
-	} {
-		if got := replacedCode(use); got != want {
-			t.Errorf("%+v: got %q, want %q", use, got, want)
-		}
 	}
 }
 

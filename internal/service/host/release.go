@@ -22,6 +22,11 @@ import (
 // It restarts nothing, and finishes a release that was interrupted. It returns notes for the operator.
 func Release(ctx context.Context, root, name string) (notes []string, err error) {
 	s := service{absoluteRoot(root), name}
+	if validName().MatchString(name) {
+		if err := s.releaseHolds(ctx); err != nil {
+			return nil, err
+		}
+	}
 	if s.registered() {
 		return s.unregister(ctx)
 	}

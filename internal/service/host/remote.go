@@ -40,6 +40,7 @@ func (r remote) call(ctx context.Context, q Request, pkg io.Reader) (Response, e
 	}
 	defer conn.Close()
 	q.Protocol, q.Member, q.Limit = Protocol, r.config.Member, r.limit
+	q.Order.RestartOthers = false // no helper needs this field, and an older one would refuse it
 	if deadline, has := ctx.Deadline(); has {
 		q.Limit = max(min(q.Limit, time.Until(deadline)), 1)
 	}
@@ -59,7 +60,7 @@ func (r remote) call(ctx context.Context, q Request, pkg io.Reader) (Response, e
 		return a, ctx.Err()
 	case err != nil:
 		return a, model.Problemf(model.Unavailable, "the root helper did not answer (%v): see `journalctl -u theseus-service-helper`", err)
-	case a.Level < systemLevel && a.Error != "" && r.needsSystemLevel(q):
+	case a.Error != "" && a.Level < r.levelFor(q):
 		return a, refused("the root helper is older than theseusd: %s", updateHelper)
 	case a.Kind != "":
 		return a, model.Problemf(a.Kind, "%s", a.Error)

@@ -8,9 +8,6 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/service/host/distro"
-	"github.com/theseusd/theseus/internal/service/host/hazard"
-	"github.com/theseusd/theseus/internal/service/host/proc"
-	"github.com/theseusd/theseus/internal/service/host/unit"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -39,38 +36,31 @@ func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
 	if err := addUpdates(ctx, &s, c); err != nil {
 		return s, err
 	}
-	if units := l.otherStaleUnits(ctx); len(units) > 0 {
-		s.Warnings = append(s.Warnings, "units that are not registered run replaced files: "+hazard.List(units, 10)+"; restart them, or use `theseus host reboot`")
+	s.Stale = packagesOf(ctx, n.Others.Stale)
+	services, err := l.listRunning(ctx)
+	if err != nil {
+		return s, err
 	}
-	return s, nil
+	ports, err := l.unprotected(services)
+	s.Unprotected = slices.Sorted(maps.Keys(ports))
+	return s, err
 }
 
 // packagesOf replaces each file with the name of its package, or else with its base name.
 func packagesOf(ctx context.Context, files map[string]string) map[string]string {
 	names := map[string]string{}
-	for service, file := range files {
-		owners, _ := distro.System{}.Owners(ctx, []string{file}) // on an error, the base names are used
-		names[service] = filepath.Base(file)
-		for name := range owners {
-			names[service], _, _ = strings.Cut(name, ":")
+	if len(files) == 0 {
+		return names
+	}
+	distinct := slices.Compact(slices.Sorted(maps.Values(files)))
+	owners, _ := distro.System{}.Owners(ctx, distinct) // on an error, the base names are used
+	for key, file := range files {
+		names[key] = filepath.Base(file)
+		for name, owned := range owners {
+			if slices.Contains(owned, file) {
+				names[key], _, _ = strings.Cut(name, ":")
+			}
 		}
 	}
 	return names
-}
-
-// otherStaleUnits returns the units that run replaced files and are not services of Theseus, as far as
-// this user can see.
-func (l Local) otherStaleUnits(ctx context.Context) (units []string) {
-	seen := map[string]bool{"": true, "theseus-service-helper.service": true}
-	all, _ := l.listRunning(ctx) // ignore the error: the caller has just listed the same services
-	for _, r := range all {
-		seen[r.unit.Name] = true
-	}
-	for _, pid := range proc.All() {
-		if name := unit.Of(pid); !seen[name] && slices.ContainsFunc(proc.Mappings(pid), func(u proc.Use) bool { return replacedCode(u) != "" }) {
-			seen[name], units = true, append(units, name)
-		}
-	}
-	slices.Sort(units)
-	return units
 }

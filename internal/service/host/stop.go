@@ -2,6 +2,7 @@ package host
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -51,6 +52,37 @@ func (w switcher) stopOnly(ctx context.Context) Result {
 	return Result{Killed: w.killed(ctx)}
 }
 
+// Hold implements System. It also holds the service's companions, which would start it or fail without it.
+func (l Local) Hold(ctx context.Context, name string) error {
+	_, v, unlock, err := l.service(name).awaitSwitch(ctx)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if !v.Stopped {
+		return refused("%s was not stopped by Theseus", name)
+	}
+	if v.Unit == "" {
+		return refused("it has no unit")
+	}
+	units := []string{v.Unit}
+	for _, c := range v.Companions {
+		units = append(units, c.Name)
+	}
+	if err := unit.Hold(ctx, name, units...); err != nil {
+		return refused("%v", err) // a read-only /etc must not prevent a maintenance
+	}
+	return nil
+}
+
+// releaseHolds lets the units start again that Hold or a recipe's drain has held for a service.
+func (s service) releaseHolds(ctx context.Context) error {
+	if s.root != "" {
+		return nil
+	}
+	return errors.Join(unit.Release(ctx, s.name), unit.Release(ctx, s.name+".drain"))
+}
+
 // Start implements System. It starts only a service that Stop has stopped, and not during a patch's installation.
 func (l Local) Start(ctx context.Context, name string) (Result, error) {
 	s := l.service(name)
@@ -77,6 +109,9 @@ func (l Local) Start(ctx context.Context, name string) (Result, error) {
 		}
 	}
 	w := switcher{service: s, runner: r, from: v.current, to: v.current, companions: v.Companions}
+	if err := w.reloadChangedUnit(ctx, v.Began); err != nil {
+		return Result{}, err
+	}
 	v.Began, v.Boot = time.Now(), bootID()
 	failure := w.start(context.WithoutCancel(ctx), v.current.Manifest)
 	v.Stopped = false

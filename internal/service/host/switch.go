@@ -234,6 +234,12 @@ func (w switcher) start(ctx context.Context, m manifest.Service) error {
 // process changed the link.
 func (w switcher) startNext(ctx context.Context, resumed bool) (err error) {
 	m := w.to.Manifest
+	if m.Unit != "" {
+		if err := w.reloadShippedUnit(ctx); err != nil {
+			w.startUnit(ctx, m) // so that the other units that were stopped start again
+			return err
+		}
+	}
 	if m.Unit != "" && !(resumed && w.startedWhole(ctx)) {
 		// Stop the unit again: another unit's job may have started it while the link led to the old tree.
 		if err := w.stopUnit(ctx, m); err != nil {

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/service/host/loaded"
 	"github.com/theseusd/theseus/internal/service/host/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
 )
@@ -89,12 +91,44 @@ func (w switcher) timeHealthy(ctx context.Context) (succeeds func() bool) {
 	}
 }
 
+// reloadChangedUnit reloads systemd if the files of the stopped service's unit have changed since its stop. Not every
+// maintainer script does that, and systemd overlooks a new file with an older modification time.
+func (w switcher) reloadChangedUnit(ctx context.Context, stopped time.Time) error {
+	if w.to.Manifest.Unit == "" {
+		return nil
+	}
+	now, err := unitOf(w.to.Manifest).State(ctx)
+	changed := func(file string) bool { return loaded.ChangedSince(file, stopped) }
+	if err != nil || !now.Outdated && !changed(now.File) && !slices.ContainsFunc(now.DropIns, changed) {
+		return err
+	}
+	return unit.Reload(ctx)
+}
+
+// reloadShippedUnit reloads systemd after a switch, if the service's trees hold unit files or drop-ins.
+func (w switcher) reloadShippedUnit(ctx context.Context) error {
+	m := w.to.Manifest
+	now, err := unitOf(m).State(ctx)
+	inTree := func(file string) bool {
+		real, _ := filepath.EvalSymlinks(file) // "" is in no tree
+		return w.treeFinder()(real) != ""
+	}
+	ofSystemd := func(path string) bool { return strings.Contains(path, "/systemd/") }
+	if err != nil || !slices.ContainsFunc(m.Paths, ofSystemd) && !inTree(now.File) && !slices.ContainsFunc(now.DropIns, inTree) {
+		return err
+	}
+	return unit.Reload(ctx)
+}
+
 // readyWait is how long to wait for the service to be healthy before the last attempt to start its
 // companions.
 const readyWait = time.Minute
 
 func (w switcher) startUnit(ctx context.Context, m manifest.Service) error {
 	u := unitOf(m)
+	if err := unit.Release(ctx, w.name); err != nil {
+		return err
+	}
 	if err := u.Start(ctx, w.companions); err != nil {
 		return fmt.Errorf("%w%s", err, w.leftStopped())
 	}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/theseusd/theseus/internal/service/host/condition"
 	"github.com/theseusd/theseus/internal/service/host/system"
 	"github.com/theseusd/theseus/model"
 )
@@ -21,8 +22,10 @@ type System interface {
 	// Status returns the pending updates, and the need for a reboot or for restarts.
 	Status(ctx context.Context) (model.HostStatus, error)
 	// Check returns the findings that would prevent a patch or a reboot. It does not refresh the package
-	// lists.
+	// lists. Those about the initrd and the mounts are only advice, unless order always reboots.
 	Check(ctx context.Context, order model.HostRun) ([]model.Finding, error)
+	// Condition records the host's units, mounts, ports and routes, and runs the healthy command of host.yaml.
+	Condition(ctx context.Context) (condition.Condition, error)
 
 	// Freeze fixes the package versions that the patch with the ID run will install: it refreshes the package
 	// lists, and resolves and downloads the updates. If run is "", it downloads nothing.
@@ -32,6 +35,8 @@ type System interface {
 	Needs(ctx context.Context, run string) (Needs, error)
 	// Patch installs the frozen updates in the background. Call it repeatedly until the result is Done.
 	Patch(ctx context.Context, run string) (system.Progress, error)
+	// RestartOthers restarts the units that are in Needs.Others.Restart now.
+	RestartOthers(ctx context.Context) (Result, error)
 	// Reboot requests a reboot. It does nothing if the host's boot ID is no longer boot, so that a retry
 	// cannot reboot twice.
 	Reboot(ctx context.Context, boot string) (Result, error)
@@ -39,6 +44,8 @@ type System interface {
 	// Stop stops a service and its companions (the other units that stop with it). Start undoes that.
 	Stop(ctx context.Context, service string) (Result, error)
 	Start(ctx context.Context, service string) (Result, error)
+	// Hold keeps a service that Stop has stopped from starting until Start, even at a boot.
+	Hold(ctx context.Context, service string) error
 	// HandOver runs the hand-over command. successors are the service's other hosts, and successors[:done]
 	// have had their turn.
 	HandOver(ctx context.Context, service, image string, successors []netip.Addr, done int) (Result, error)
@@ -57,13 +64,22 @@ type Needs struct {
 	Boot         model.Boot `json:"boot"`
 	Reboot       model.Need `json:"reboot"`
 	RebootReason string     `json:"reboot-reason,omitempty"`
+	MissedKernel string     `json:"missed-kernel,omitempty"` // says that this boot did not use the kernel that it should have
+	Warnings     []string   `json:"warnings,omitempty"`      // about a newer kernel that does not run
 
 	// Services holds all services, with each before its dependencies. Restart holds the services that run a
-	// file which was replaced or which the patch will replace, and their dependents.
+	// file which was replaced or which the patch will replace, those that the patch may restart, and their dependents.
 	Services []string `json:"services,omitempty"`
 	Restart  []string `json:"restart,omitempty"`
 	// Replaced holds, by service, one replaced file that it runs.
 	Replaced map[string]string `json:"replaced,omitempty"`
+	// Doubtful holds the services in Replaced for which that is only inferred.
+	Doubtful []string `json:"doubtful,omitempty"`
+	// Dependents holds, by service, the services that cannot run without it.
+	Dependents map[string][]string `json:"dependents,omitempty"`
+	// Invocations holds, for each service whose unit runs, an ID that changes with each start.
+	Invocations map[string]string `json:"invocations,omitempty"`
+	Others      Others            `json:"others,omitzero"`
 
 	Pending    bool                  `json:"pending,omitempty"`    // the patch has packages that are not installed yet
 	Installing bool                  `json:"installing,omitempty"` // the package manager is installing them
@@ -122,6 +138,17 @@ func (r router) Check(ctx context.Context, order model.HostRun) ([]model.Finding
 	return r.system(2*time.Minute).Check(ctx, order)
 }
 
+func (r router) Condition(ctx context.Context) (condition.Condition, error) {
+	if r.unused() {
+		return condition.Condition{Unknown: "the host is not enabled"}, nil
+	}
+	return r.system(2 * time.Minute).Condition(ctx)
+}
+
+func (r router) RestartOthers(ctx context.Context) (Result, error) {
+	return r.system(6 * restartLimit).RestartOthers(ctx)
+}
+
 // freezeLimit is the timeout of a Freeze through the root helper. It equals the longest deadline that a run
 // may have, so the run's own deadline normally applies first.
 const freezeLimit = 7 * 24 * time.Hour
@@ -151,6 +178,10 @@ func (r router) Stop(ctx context.Context, service string) (Result, error) {
 
 func (r router) Start(ctx context.Context, service string) (Result, error) {
 	return r.manager(service).Start(ctx, service)
+}
+
+func (r router) Hold(ctx context.Context, service string) error {
+	return r.manager(service).Hold(ctx, service)
 }
 
 func (r router) HandOver(ctx context.Context, service, image string, successors []netip.Addr, done int) (Result, error) {

@@ -5,17 +5,29 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/service/host/condition"
 	"github.com/theseusd/theseus/internal/service/host/system"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 )
 
-// needsSystemLevel reports whether only a helper of systemLevel or later understands a request.
-func (r remote) needsSystemLevel(q Request) bool {
+// levelFor returns the lowest HelperLevel that understands a request, or 0 if that is below systemLevel.
+func (r remote) levelFor(q Request) int {
 	registered := func(name string) bool { return service{r.config.Root, name}.registered() }
-	return q.Operation.OfHost() || slices.Contains([]Operation{OpStop, OpStart, OpHandOver}, q.Operation) || slices.ContainsFunc(q.Services, registered) ||
-		manifest.Level8(string(q.Command)) != ""
+	switch {
+	case slices.Contains([]Operation{OpCondition, OpRestartOthers, OpHold}, q.Operation):
+		return wholeHostLevel
+	case q.Operation.OfHost(), slices.Contains([]Operation{OpStop, OpStart, OpHandOver}, q.Operation):
+		return systemLevel
+	case slices.ContainsFunc(q.Services, registered), manifest.Level8(string(q.Command)) != "":
+		return systemLevel
+	}
+	return 0
 }
+
+// partialHelper describes a helper below wholeHostLevel.
+const partialHelper = "the root helper is older than theseusd: it sees no other units or mounts, and may miss security updates"
 
 func (r remote) Enabled() bool { return Local{r.config}.Enabled() }
 
@@ -23,12 +35,40 @@ func (r remote) StrayManifests() []string { return Local{r.config}.StrayManifest
 
 func (r remote) Status(ctx context.Context) (model.HostStatus, error) {
 	a, err := r.call(ctx, Request{Operation: OpStatus}, nil)
+	if err == nil && a.Level < wholeHostLevel {
+		a.Status.Warnings = append(a.Status.Warnings, partialHelper+": "+updateHelper)
+	}
 	return a.Status, err
 }
 
 func (r remote) Check(ctx context.Context, order model.HostRun) ([]model.Finding, error) {
 	a, err := r.call(ctx, Request{Operation: OpCheck, Order: order}, nil)
+	if err == nil && a.Level < wholeHostLevel {
+		f := model.Finding{Name: pass.FindingHelper, Severity: model.Advice, What: partialHelper, Remedy: updateHelper}
+		if order.RestartOthers {
+			f.Severity = model.Hard
+		}
+		a.Findings = append(a.Findings, f)
+	}
 	return a.Findings, err
+}
+
+func (r remote) Condition(ctx context.Context) (condition.Condition, error) {
+	a, err := r.call(ctx, Request{Operation: OpCondition}, nil)
+	if a.Error != "" && a.Level < wholeHostLevel {
+		return condition.Condition{Unknown: "the root helper is older than theseusd"}, nil
+	}
+	return a.Condition, err
+}
+
+func (r remote) RestartOthers(ctx context.Context) (Result, error) {
+	a, err := r.call(ctx, Request{Operation: OpRestartOthers}, nil)
+	return a.Result, err
+}
+
+func (r remote) Hold(ctx context.Context, service string) error {
+	_, err := r.call(ctx, Request{Operation: OpHold, Services: []string{service}}, nil)
+	return err
 }
 
 func (r remote) Freeze(ctx context.Context, run string, order model.HostRun) (Frozen, error) {

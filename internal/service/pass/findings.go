@@ -15,7 +15,8 @@ const (
 
 // SoftFindings returns the names of the findings that may be soft, which an operator can ignore.
 func SoftFindings() []string {
-	return []string{FindingBoot, FindingCommands, FindingDrift, FindingFailedUpdate, FindingHelper, FindingLeader, FindingSafeToStop, FindingUnadopted, FindingUnit}
+	return []string{FindingBoot, FindingCommands, FindingDrift, FindingFailedUpdate, FindingHelper, FindingLeader, FindingSafeToStop, FindingUnadopted, FindingUnit,
+		FindingCheck, FindingInitrd, FindingMounts, FindingPackages, FindingSeries, FindingUnprotected}
 }
 
 // These findings apply only to patches and reboots.
@@ -25,4 +26,9 @@ const (
 	FindingPackages     = "packages"
 	FindingFailedUpdate = "failed-update"
 	FindingMaintenance  = "maintenance"
+	FindingCheck        = "check"
+	FindingInitrd       = "initrd"
+	FindingMounts       = "mounts"
+	FindingSeries       = "series"
+	FindingUnprotected  = "unprotected"
 )

@@ -18,7 +18,7 @@ func (s Server) answer(ctx context.Context, q host.Request, c *call) host.Respon
 	if err != nil {
 		a = failed(err)
 	}
-	if !slices.Contains([]host.Operation{host.OpProbe, host.OpDrift, host.OpInspect, host.OpLog, host.OpStatus, host.OpCheck, host.OpNeeds}, q.Operation) && (q.Operation != host.OpPatch || a.Progress.Done || err != nil) {
+	if !slices.Contains([]host.Operation{host.OpProbe, host.OpDrift, host.OpInspect, host.OpLog, host.OpStatus, host.OpCheck, host.OpNeeds, host.OpCondition}, q.Operation) && (q.Operation != host.OpPatch || a.Progress.Done || err != nil) {
 		s.Log.Info("call", "operation", q.Operation, "services", q.Services, "image", q.Image, "command", q.Command, "failure", a.Result.Failure, "error", a.Error)
 	}
 	return a
@@ -69,6 +69,8 @@ func (s Server) execute(ctx context.Context, q host.Request, c *call) (a host.Re
 		a.Result, err = local.Stop(ctx, name)
 	case host.OpStart:
 		a.Result, err = local.Start(ctx, name)
+	case host.OpHold:
+		err = local.Hold(ctx, name)
 	case host.OpHandOver:
 		a.Result, err = local.HandOver(ctx, name, q.Image, q.Successors, q.Done)
 	default:
@@ -97,6 +99,10 @@ func (c *call) onHost(ctx context.Context, local host.Local, q host.Request) (a 
 		a.Needs, err = local.Needs(ctx, q.Run)
 	case host.OpPatch:
 		a.Progress, err = local.Patch(ctx, q.Run)
+	case host.OpCondition:
+		a.Condition, err = local.Condition(ctx)
+	case host.OpRestartOthers:
+		a.Result, err = local.RestartOthers(ctx)
 	case host.OpReboot:
 		a.Result, err = local.Reboot(ctx, q.Boot)
 	}

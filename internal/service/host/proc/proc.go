@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -43,7 +44,7 @@ func (u Use) String() string {
 	return text
 }
 
-// All returns the ids of all processes.
+// All returns the ids of all processes, in ascending order.
 func All() (pids []int) {
 	entries, _ := os.ReadDir("/proc") // without /proc, no processes are visible
 	for _, e := range entries {
@@ -51,6 +52,7 @@ func All() (pids []int) {
 			pids = append(pids, pid)
 		}
 	}
+	slices.Sort(pids)
 	return pids
 }
 
@@ -184,3 +186,46 @@ func (l *list) add(kind Kind, path string, written bool) {
 
 // Name returns the command name of a process, or "".
 func Name(pid int) string { return strings.TrimSpace(listOf(pid).read("comm")) }
+
+// Arguments returns the command line of a process.
+func Arguments(pid int) []string {
+	return strings.FieldsFunc(listOf(pid).read("cmdline"), func(r rune) bool { return r == 0 })
+}
+
+// Sockets returns the inode numbers of the sockets of a process.
+func Sockets(pid int) (inodes []string) {
+	l := listOf(pid)
+	descriptors, _ := os.ReadDir(l.dir + "/fd")
+	for _, fd := range descriptors {
+		if inode, is := strings.CutPrefix(l.link("fd/"+fd.Name()), "socket:["); is {
+			inodes = append(inodes, strings.TrimSuffix(inode, "]"))
+		}
+	}
+	return inodes
+}
+
+// InContainer reports whether a process has a root file system of its own. A chroot or a sandbox of systemd
+// does not count, since its programs are the host's.
+func InContainer(pid int) bool {
+	l := listOf(pid)
+	if l.link("root") != "/" {
+		return false
+	}
+	ours, _ := os.Stat("/usr")
+	theirs, _ := os.Stat(l.dir + "/root/usr") // an image may have no /usr
+	return !os.SameFile(ours, theirs)
+}
+
+// Handle returns a path through which root can reach the deleted file of a Use, or "".
+func Handle(u Use) string {
+	l := listOf(u.PID)
+	for _, dir := range []string{"map_files/", "fd/"} {
+		entries, _ := os.ReadDir(l.dir + "/" + dir)
+		for _, e := range entries {
+			if l.link(dir+e.Name()) == u.Path+" (deleted)" {
+				return l.dir + "/" + dir + e.Name()
+			}
+		}
+	}
+	return ""
+}

@@ -127,6 +127,24 @@ func (u Unit) Start(ctx context.Context, companions []Companion) error {
 	return u.explain(ctx, "start", cmp.Or(err, socketErr))
 }
 
+// Restart restarts a unit if it runs. It fails if the unit has then failed; it may have exited.
+func (u Unit) Restart(ctx context.Context) error {
+	ctx, b, end := u.session(ctx)
+	defer end()
+	err := b.call(ctx, func(c *systemd.Conn) error {
+		_, err := c.TryRestartUnitContext(ctx, u.Name, "replace", nil)
+		return err
+	})
+	if err != nil {
+		return u.explain(ctx, "restart", err)
+	}
+	p, err := b.await(ctx, u.Name, func(p properties) bool { return p.settled() || p.restarting() })
+	if p.in("failed") {
+		err = errors.New(p.describe())
+	}
+	return u.explain(ctx, "restart", err)
+}
+
 // Revive starts the companions that are not running, because one may have given up before the service was
 // ready. It fails unless each has started.
 func (u Unit) Revive(ctx context.Context, companions []Companion) (err error) {

@@ -64,10 +64,17 @@ func (p properties) hasJob() bool  { return field[uint32](get[[]any](p, "Job"), 
 
 func (p properties) restarts() int { return int(get[uint32](p, "NRestarts")) }
 
+func (p properties) activeSince() time.Time {
+	return time.UnixMicro(int64(get[uint64](p, "ActiveEnterTimestamp")))
+}
+
+func (p properties) startsAtBoot() bool {
+	return len(p.units(pullsIn...))+len(p.units("TriggeredBy")) > 0
+}
+
 // steady reports whether the unit is active, and has not died within the last hour.
 func (p properties) steady() bool {
-	since := time.UnixMicro(int64(get[uint64](p, "ActiveEnterTimestamp")))
-	return p.active() && (p.restarts() == 0 || time.Since(since) > time.Hour)
+	return p.active() && (p.restarts() == 0 || time.Since(p.activeSince()) > time.Hour)
 }
 
 // restarting reports whether the unit has died, and waits for the restart that Restart= asks for.

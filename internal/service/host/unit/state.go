@@ -49,11 +49,16 @@ type State struct {
 	Args      []string // the arguments of that ExecStart=, as written in the unit
 	Processes []int    // the main one first
 
-	File      string   // the unit file
-	AtBoot    bool     // another unit pulls it in or triggers it, so it starts at boot
-	After     []string // the units that start before it
-	StopsWith []string // the units that systemd stops as a direct result of stopping this one
-	HostStops bool     // the host is shutting down
+	File           string   // the unit file
+	AtBoot         bool     // another unit pulls it in or triggers it, so it starts at boot
+	After          []string // the units that start before it
+	StopsWith      []string // the units that systemd stops as a direct result of stopping this one
+	Names          []string // with its aliases
+	DropIns        []string
+	Outdated       bool // systemd has noticed that its files have changed since it read them
+	Duty           Duty
+	RefusesRestart bool
+	HostStops      bool // the host is shutting down
 }
 
 // State asks systemd about the unit.
@@ -72,15 +77,25 @@ func (u Unit) State(ctx context.Context) (State, error) {
 		}
 		return err
 	})
+	return p.state(system), err
+}
+
+// state takes the state of systemd itself, such as "starting".
+func (p properties) state(system string) State {
 	s := State{Name: p.name(), Description: p.describe(), Active: p.active(), Enabled: strings.HasPrefix(p.text("UnitFileState"), "enabled"),
 		Invocation: fmt.Sprintf("%x", get[[]byte](p, "InvocationID")), Restarts: p.restarts(),
 		Program: p.program(), Args: p.args(), Processes: p.processes()}
 	s.File, s.After, s.StopsWith, s.HostStops = p.text("FragmentPath"), p.units("After"), p.units(stopsWith...), system == "stopping"
-	s.AtBoot = len(p.units("WantedBy", "RequiredBy", "BoundBy", "UpheldBy", "TriggeredBy")) > 0
+	s.AtBoot = p.startsAtBoot()
+	s.Names = p.units("Names")
+	s.DropIns = get[[]string](p, "DropInPaths")
+	s.Outdated = p.flag("NeedDaemonReload")
+	s.Duty = p.duty()
+	s.RefusesRestart = p.flag("RefuseManualStop") || p.flag("RefuseManualStart")
 	s.Changing = p.hasJob() && !p.restarting() || system == "stopping" || !s.Active && (system == "initializing" || system == "starting")
 	s.Killed = map[string]string{"timeout": "systemd killed it at its TimeoutStopSec=", "core-dump": "it dumped core", "oom-kill": "it ran out of memory"}[p.text("Result")]
 	s.Down = p.stopped() && !s.Changing && !p.restarting()
-	return s, err
+	return s
 }
 
 func (p properties) program() string {

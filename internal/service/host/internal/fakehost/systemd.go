@@ -179,7 +179,7 @@ func (h *Host) result(verb, name string, args []any) []any {
 			return []any{dbus.MakeVariant(value)}
 		}
 		return []any{dbus.MakeVariant("")}
-	case "Start", "Stop":
+	case "Start", "Stop", "TryRestart":
 		return []any{dbus.ObjectPath("/job/1")}
 	case "EnableUnitFiles":
 		return []any{true, []systemd.EnableUnitFileChange{}}
@@ -188,7 +188,8 @@ func (h *Host) result(verb, name string, args []any) []any {
 	case "ListUnitsByPatterns":
 		var running []systemd.UnitStatus
 		for _, name := range slices.Sorted(maps.Keys(h.units)) {
-			if strings.HasSuffix(name, ".service") && h.units[name]["ActiveState"] == "active" {
+			state, wanted := h.units[name]["ActiveState"].(string), args[0].([]string)
+			if strings.HasSuffix(name, ".service") && (state == "active" || slices.Contains(wanted, state)) {
 				running = append(running, systemd.UnitStatus{Name: name, Path: "/", JobPath: "/"})
 			}
 		}

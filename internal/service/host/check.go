@@ -1,0 +1,140 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/host/condition"
+	"github.com/theseusd/theseus/internal/service/host/hazard"
+	"github.com/theseusd/theseus/internal/service/host/system"
+	"github.com/theseusd/theseus/internal/service/host/unit"
+	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/model"
+)
+
+// Check implements System.
+func (l Local) Check(ctx context.Context, order model.HostRun) ([]model.Finding, error) {
+	var in Inspection
+	c, err := l.hostConfig()
+	if err != nil {
+		in.add(pass.FindingEnabled, model.Hard, err.Error(), "")
+		return in.Findings, nil
+	}
+	l.checkPackages(ctx, &in, c, order)
+	if failure := l.runHealthy(ctx, c); failure != "" {
+		in.add(model.IgnoreUnhealthy, model.Soft, failure, "repair the host, or correct that command")
+	}
+	if _, _, err := l.hostKeys(nil); order.Offline && err != nil {
+		in.add(pass.FindingEnabled, model.Hard, err.Error(), "")
+	}
+	reboots := order.Reboot != model.RebootNever
+	if _, err := l.rebootCommand(c); err != nil && reboots {
+		in.add(pass.FindingBoot, model.Hard, err.Error(), "")
+	}
+	if reboots && l.config.Root == "" {
+		if err := l.checkOwnBoot(ctx, &in); err != nil {
+			return nil, err
+		}
+		if err := checkBootFiles(ctx, &in, c, order.Reboot); err != nil {
+			return nil, err
+		}
+	}
+	for _, text := range l.StrayManifests() {
+		in.add(pass.FindingUnit, model.Soft, text, "rename or remove it")
+	}
+	all, err := l.listRunning(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range all {
+		if text := l.service(r.name).unknownNeeds(r.manifest); text != "" {
+			in.add(pass.FindingUnit, model.Advice, text, "")
+		}
+		if err := r.check(ctx, &in, reboots); err != nil {
+			return nil, err
+		}
+	}
+	err = l.checkUnprotected(ctx, &in, all)
+	return in.Findings, err
+}
+
+// checkPackages adds a finding if the package database is broken. That bars a reboot too, since a half-configured
+// kernel or boot loader may not boot. A repair may need the reboot, so an operator can accept that.
+func (l Local) checkPackages(ctx context.Context, in *Inspection, c system.Config, order model.HostRun) {
+	if order.Patch && l.config.Root != "" {
+		in.add(pass.FindingPackages, model.Hard, "a member with a service-root cannot patch its host", "")
+	}
+	if l.config.Root != "" || c.Manager().CheckLocks() != nil { // a running package manager leaves packages half installed for a moment
+		return
+	}
+	switch err := c.Manager().Check(ctx); {
+	case err == nil || errors.Is(err, errors.ErrUnsupported) && !order.Patch:
+	case order.Patch:
+		in.add(pass.FindingPackages, model.Hard, err.Error(), "")
+	default:
+		in.add(pass.FindingPackages, model.Soft, err.Error(), "")
+	}
+}
+
+// checkBootFiles adds a finding if the next boot would lack its initrd or a mount.
+func checkBootFiles(ctx context.Context, in *Inspection, c system.Config, rule model.RebootRule) error {
+	severity := model.Advice
+	if rule == model.RebootAlways {
+		severity = model.Soft
+	}
+	if err := system.CheckInitrd(""); err != nil {
+		in.add(pass.FindingInitrd, severity, err.Error(), "")
+	}
+	problems, err := condition.MountProblems(ctx, c.Ignores)
+	if len(problems) > 0 {
+		in.add(pass.FindingMounts, severity, hazard.List(problems, 10),
+			"before a reboot, correct /etc/fstab, or list the directory under \"ignore\" in "+system.ConfigFile)
+	}
+	return err
+}
+
+// checkOwnBoot adds a finding if theseusd or the root helper would not be back after a reboot.
+func (l Local) checkOwnBoot(ctx context.Context, in *Inspection) error {
+	own := unit.Of(cmp.Or(l.config.Daemon, os.Getpid()))
+	if own == "" {
+		in.add(pass.FindingBoot, model.Soft, "theseusd does not run as a unit of systemd, and may not start after a reboot", "install it with `theseus setup`")
+		return nil
+	}
+	names := []string{own}
+	if l.config.Daemon != 0 {
+		names = append(names, HelperUnit)
+	}
+	for _, name := range names {
+		now, err := unit.Unit{Name: name, Timeout: time.Minute}.State(ctx)
+		if err != nil {
+			return err
+		}
+		if !now.Enabled {
+			in.add(pass.FindingBoot, model.Soft, name+" would not start at boot", "run `systemctl enable "+name+"`")
+		}
+	}
+	return nil
+}
+
+// check adds a finding for each reason why a service could not be stopped, or would not start again.
+func (r running) check(ctx context.Context, in *Inspection, reboots bool) error {
+	if r.err != nil {
+		in.add(pass.FindingUnit, model.Hard, r.err.Error(), "")
+	}
+	if r.manifest.Unit == "" {
+		return nil
+	}
+	survey, err := unitOf(r.manifest).Survey(ctx)
+	for _, h := range survey.Hazards {
+		if !h.Possible {
+			in.add(pass.FindingUnit, model.Hard, h.What, h.Remedy)
+		}
+	}
+	if reboots && !r.unit.AtBoot {
+		in.add(pass.FindingBoot, model.Soft, r.unit.Name+" would not start at boot", "run `systemctl enable "+r.unit.Name+"`")
+	}
+	return err
+}

@@ -1,0 +1,140 @@
+// Package condition records the units, mounts, ports and routes of a host, and compares two such records. It
+// also finds the mounts that a reboot would lose.
+package condition
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/host/system"
+	"github.com/theseusd/theseus/internal/service/host/unit"
+)
+
+// Condition is the state of a host.
+type Condition struct {
+	Units  map[string]unit.Summary `json:"units,omitempty"`
+	Mounts map[string]Mount        `json:"mounts,omitempty"` // by directory
+	Ports  map[string]string       `json:"ports,omitempty"`  // the unit or program that listens, by a name such as "22/tcp"
+	Routes []string                `json:"routes,omitempty"` // their destinations
+
+	Unhealthy string   `json:"unhealthy,omitempty"` // the failure of the healthy command in host.yaml
+	Ignore    []string `json:"ignore,omitempty"`    // the ignore list of host.yaml
+	Managed   []string `json:"managed,omitempty"`   // the units of Theseus and of its services, which have their own probes
+	Booting   bool     `json:"booting,omitempty"`   // the host is starting or shutting down
+	Unknown   string   `json:"unknown,omitempty"`   // why the host could not be recorded
+}
+
+// Read records this host. It needs root.
+func Read(ctx context.Context) (c Condition, err error) {
+	shutdown, err := unit.Unit{Name: "shutdown.target", Timeout: time.Minute}.State(ctx)
+	if err != nil {
+		return c, err
+	}
+	c.Booting = shutdown.Changing
+	if c.Units, err = unit.Summaries(ctx); err != nil {
+		return c, err
+	}
+	if c.Mounts, err = mounts(); err != nil {
+		return c, err
+	}
+	if c.Ports, err = Listeners(); err != nil {
+		return c, err
+	}
+	c.Routes, err = routes()
+	return c, err
+}
+
+// Loss is something that was well, and no longer is.
+type Loss struct {
+	Name string // of the unit, mount, port or route, or "healthy"
+	Text string
+	Kind Kind
+}
+
+// Kind classifies a Loss.
+type Kind string
+
+const (
+	Warning   Kind = "warning"   // it does not fail a turn
+	Stopped   Kind = "stopped"   // a unit was stopped, or has exited
+	Changing  Kind = "changing"  // a unit may still start
+	Broken    Kind = "broken"    // a unit has failed, or a mount is lost
+	Unhealthy Kind = "unhealthy" // the healthy command fails
+)
+
+// Losses compares c with an earlier record.
+func (c Condition) Losses(before Condition) []Loss {
+	if c.Unknown != "" || before.Unknown != "" {
+		return []Loss{{Name: "unknown", Text: "only its services were checked: " + cmp.Or(c.Unknown, before.Unknown), Kind: Warning}}
+	}
+	all := slices.Concat(c.lostUnits(before), c.lostMounts(before), c.lostNetwork(before))
+	if c.Unhealthy != "" && before.Unhealthy == "" {
+		all = append(all, Loss{Name: "healthy", Text: c.Unhealthy, Kind: Unhealthy})
+	}
+	return all
+}
+
+func (c Condition) ignores(name string) bool {
+	return slices.Contains(c.Managed, name) || system.Config{Ignore: c.Ignore}.Ignores(name)
+}
+
+func (c Condition) lostUnits(before Condition) (all []Loss) {
+	for _, name := range slices.Sorted(maps.Keys(before.Units)) {
+		was, is := before.Units[name], c.unit(name)
+		if !was.Well || is.Well || was.Duty == unit.Job || is.Stopped && was.Duty != unit.Always || c.ignores(name) {
+			continue
+		}
+		loss := Loss{Name: name, Text: is.Description, Kind: Changing}
+		switch {
+		case was.Duty == unit.Optional:
+			loss.Kind = Warning
+		case is.Stopped:
+			loss.Kind = Stopped
+		case is.Failed:
+			loss.Kind = Broken
+		}
+		all = append(all, loss)
+	}
+	return all
+}
+
+// unit also finds a unit that an update has renamed, if the old name is still an alias.
+func (c Condition) unit(name string) unit.Summary {
+	for other, s := range c.Units {
+		if other == name || slices.Contains(s.Aliases, name) {
+			return s
+		}
+	}
+	return unit.Summary{Stopped: true, Description: name + " no longer runs"}
+}
+
+func (c Condition) lostMounts(before Condition) (all []Loss) {
+	for _, dir := range slices.Sorted(maps.Keys(before.Mounts)) {
+		switch is, mounted := c.Mounts[dir]; {
+		case c.ignores(dir):
+		case !mounted:
+			all = append(all, Loss{Name: dir, Text: dir + " is no longer mounted", Kind: Broken})
+		case is.ReadOnly && !before.Mounts[dir].ReadOnly:
+			all = append(all, Loss{Name: dir, Text: dir + " has become read-only", Kind: Broken})
+		}
+	}
+	return all
+}
+
+func (c Condition) lostNetwork(before Condition) (all []Loss) {
+	for _, port := range slices.Sorted(maps.Keys(before.Ports)) {
+		owner := before.Ports[port]
+		if _, open := c.Ports[port]; !open && !c.ignores(owner) && before.Units[owner].Duty != unit.Job && !ephemeral(port) {
+			all = append(all, Loss{Name: port, Text: owner + " no longer listens on " + port, Kind: Warning})
+		}
+	}
+	for _, route := range before.Routes {
+		if !slices.Contains(c.Routes, route) {
+			all = append(all, Loss{Name: route, Text: "the route to " + route + " is gone", Kind: Warning})
+		}
+	}
+	return all
+}

@@ -1,0 +1,123 @@
+package condition
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/host/internal/fakehost"
+)
+
+func describe(losses []Loss) string {
+	var all []string
+	for _, l := range losses {
+		all = append(all, string(l.Kind)+": "+l.Text)
+	}
+	return strings.Join(all, "; ")
+}
+
+func read(h *fakehost.Host) Condition {
+	c, err := Read(h.Context())
+	h.Check(err)
+	return c
+}
+
+func TestLosses_Units(t *testing.T) {
+	type props = fakehost.Props
+	type testCase struct {
+		before, after props
+		want          string
+	}
+	socket, byHand := props{"TriggeredBy": []string{"a.socket"}}, props{"WantedBy": []string{}}
+	dying := props{"NRestarts": uint32(3), "ActiveEnterTimestamp": uint64(time.Now().Add(time.Hour).UnixMicro())}
+	fakehost.Each(t, map[string]testCase{
+		"well":           {},
+		"fails":          {nil, fakehost.Failed, "broken: a.service has failed"},
+		"stops":          {nil, fakehost.Inactive, "stopped: a.service no longer runs"},
+		"init script":    {nil, props{"SubState": "exited"}, "stopped: a.service has no process"},
+		"keeps dying":    {nil, dying, "changing: a.service keeps dying"},
+		"died long ago":  {nil, props{"NRestarts": uint32(3)}, ""},
+		"renamed":        {nil, props{"Id": "b.service", "Names": []string{"a.service", "b.service"}}, ""},
+		"had failed":     {fakehost.Failed, fakehost.Failed, ""},
+		"was dying":      {dying, fakehost.Failed, ""},
+		"one-shot":       {props{"Type": "oneshot"}, fakehost.Failed, ""},
+		"transient":      {props{"Transient": true}, fakehost.Failed, ""},
+		"timer":          {props{"TriggeredBy": []string{"a.timer"}}, fakehost.Failed, ""},
+		"socket, idle":   {socket, fakehost.Inactive, ""},
+		"socket, fails":  {socket, fakehost.Failed, "broken: a.service has failed"},
+		"by hand, stops": {byHand, fakehost.Inactive, ""},
+		"by hand, fails": {byHand, fakehost.Failed, "warning: a.service has failed"},
+	}, func(h *fakehost.Host, c testCase) {
+		h.Unit("a.service", props{"WantedBy": []string{"multi-user.target"}}, c.before)
+		before := read(h)
+		h.Unit("a.service", c.after)
+		now := read(h)
+		fakehost.Equal(h, describe(now.Losses(before)), c.want)
+		now.Ignore = []string{"a"}
+		fakehost.Equal(h, now.Losses(before), nil)
+	})
+}
+
+func TestLosses_MountsAndNetwork(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		const lasting = "/dev/a / ext4 rw 0 0\nsystemd-1 /net autofs rw 0 0\n"
+		h.Files(mountTable+"="+lasting+`/dev/b /my\040data xfs rw 0 0
+/dev/c /logs xfs rw 0 0
+nas:/ /net nfs4 rw 0 0
+tmpfs /run/user/0 tmpfs rw 0 0
+/dev/a /var/lib/containers/storage/overlay ext4 rw 0 0
+overlay /srv/docker/x/merged overlay rw 0 0`,
+			"/proc/net/tcp=0: 00000000:0016 00000000:0000 0A 0:0 0:0 0 0 0 7\n1: 00000000:9000 00000000:0000 0A 0:0 0:0 0 0 0 8",
+			"/proc/net/route=eth0 00004D0A 00000000 0001 0 0 0 00FFFFFF 0 0 0\ndocker0 000011AC 00000000 0001 0 0 0 0000FFFF 0 0 0")
+		h.Process(fakehost.Process{Unit: "ssh.service", Writes: "socket:[7]"})
+		h.Process(fakehost.Process{Unit: "rpc.service", Writes: "socket:[8]"})
+		before := read(h)
+		h.Files(mountTable+"="+lasting+"/dev/c /logs xfs ro 0 0", "/proc/net/tcp=", "/proc/net/route=")
+		fakehost.Equal(h, describe(read(h).Losses(before)), "broken: /logs has become read-only; broken: /my data is no longer mounted; "+
+			"warning: ssh.service no longer listens on 22/tcp; warning: the route to 10.77.0.0/24 is gone")
+	})
+}
+
+func TestLosses_HealthyAndUnknown(t *testing.T) {
+	sick := Condition{Unhealthy: "it fails"}
+	for want, losses := range map[string][]Loss{
+		"unhealthy: it fails": sick.Losses(Condition{}),
+		"":                    sick.Losses(sick),
+		"warning: only its services were checked: no helper": sick.Losses(Condition{Unknown: "no helper"}),
+	} {
+		if got := describe(losses); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestMountProblems(t *testing.T) {
+	type testCase struct {
+		fstab string
+		unit  fakehost.Props
+		want  string
+	}
+	const listed, lost, entered = "/dev/b /data/ xfs defaults 0 2\n", "neither /etc/fstab nor a unit", "ActiveEnterTimestampMonotonic"
+	fakehost.Each(t, map[string]testCase{
+		"listed":             {fstab: listed + "/swapfile none swap sw\n/dev/sr0 /cdrom udf noauto\n/dev/x /spare xfs nofail"},
+		"through a link":     {fstab: "/dev/b\t/link"},
+		"by hand":            {fstab: "#" + listed, want: lost},
+		"noauto":             {fstab: "/dev/b /data xfs noauto", want: lost},
+		"by a boot script":   {unit: fakehost.Props{entered: uint64(1)}},
+		"removed from fstab": {unit: fakehost.Props{entered: uint64(1), "SourcePath": "/etc/fstab"}, want: lost},
+		"enabled unit":       {unit: fakehost.Props{"FragmentPath": "/a", "WantedBy": []string{"local-fs.target"}}},
+		"disabled unit":      {unit: fakehost.Props{"FragmentPath": "/a"}, want: lost},
+		"wrong UUID":         {fstab: `UUID="1a-2b" /data xfs nofail`, want: "which does not exist"},
+		"never mounted":      {fstab: listed + "/dev/b /new xfs defualts", want: "requires /new"},
+	}, func(h *fakehost.Host, c testCase) {
+		h.Files(mountTable+"=/dev/a / ext4 rw 0 0\n/dev/b /data xfs rw 0 0", "/etc/fstab="+c.fstab, "/dev/b", "/data/", "/link -> /data")
+		h.Unit("multi-user.target", fakehost.Props{entered: uint64(5)})
+		h.Unit("data.mount", fakehost.Props{entered: uint64(9)}, c.unit)
+		found, err := MountProblems(h.Context(), func(string) bool { return false })
+		h.Check(err)
+		h.Says(strings.Join(found, "; "), c.want)
+		found, err = MountProblems(h.Context(), func(string) bool { return true })
+		h.Check(err)
+		fakehost.Equal(h, found, nil)
+	})
+}

@@ -1,0 +1,87 @@
+package host
+
+import (
+	"maps"
+	"slices"
+	"testing"
+
+	"github.com/theseusd/theseus/internal/service/host/internal/fakehost"
+	"github.com/theseusd/theseus/internal/service/host/system"
+)
+
+func TestNeeds_Restarts(t *testing.T) {
+	type testCase struct {
+		process  fakehost.Process
+		props    fakehost.Props // of app.service
+		file     string
+		restarts bool
+	}
+	requires := func(name string) fakehost.Props { return fakehost.Props{"Requires": []string{name}} }
+	const postinst = "/var/lib/dpkg/info/lib:amd64.postinst="
+	fakehost.Each(t, map[string]testCase{
+		"bystander":             {process: fakehost.Process{Args: "/usr/lib"}},
+		"maps the library":      {process: fakehost.Process{Maps: "/usr/lib/lib.so"}, restarts: true},
+		"stale":                 {process: fakehost.Process{Exe: "/usr/bin/old (deleted)"}, restarts: true},
+		"script through a link": {props: fakehost.Props{"ExecStart": []fakehost.Exec{{Path: "/alias/lib.so"}}}, file: "/alias -> /usr/lib", restarts: true},
+		"drop-in":               {props: fakehost.Props{"DropInPaths": []string{"/usr/lib/lib.so"}}, restarts: true},
+		"requires":              {props: requires("tunnel.service"), restarts: true},
+		"through another unit":  {props: fakehost.Props{"PartOf": []string{"between.target"}}, restarts: true},
+		"only wants":            {props: fakehost.Props{"Wants": []string{"tunnel.service"}}},
+		"systemd's target":      {props: requires("sysinit.target")},
+		"debhelper":             {file: postinst + "\tdeb-systemd-invoke $_dh_action 'a.socket' 'app.service' >/dev/null", restarts: true},
+		"init script":           {file: postinst + "invoke-rc.d --quiet app restart || true", restarts: true},
+		"script reloads":        {file: postinst + "systemctl reload app\n# systemctl restart app"},
+		"without a unit":        {file: envDir + "/app.yaml=start: exit\nstop: exit\nhealthy: exit", restarts: true},
+	}, func(h *fakehost.Host, c testCase) {
+		enabledDebian(h)
+		fakeRegistration(h, "app")
+		fakeRegistration(h, "web")
+		h.Files("/usr/lib/lib.so", c.file, envDir+"/web.yaml=unit: web.service\nhealthy: exit\nneeds: [app]")
+		c.process.Unit = appUnit
+		h.Process(c.process)
+		h.Process(fakehost.Process{Unit: "tunnel.service", Maps: "/usr/lib/lib.so"})
+		h.Unit("tunnel.service")
+		h.Unit("between.target", fakehost.Inactive, fakehost.Props{"BindsTo": []string{"tunnel.service"}})
+		h.Unit("sysinit.target", fakehost.Props{"FragmentPath": "/usr/lib/lib.so", "Documentation": []string{"man:systemd.special(7)"}})
+		h.Unit(appUnit, c.props)
+		var want []string
+		if c.restarts {
+			want = []string{"web", "app"}
+		}
+		fakehost.Equal(h, must(wholeHost.needs(h.Context(), libUpdate)).Restart, want)
+	})
+}
+
+func TestOthers_StaleUnits(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		enabledDebian(h)
+		fakeRegistration(h, "app")
+		h.Files(system.ConfigFile + "=ignore: [ignored]")
+		for name, props := range map[string]fakehost.Props{
+			"app": {"Requires": []string{"cron.service"}}, "cron": {}, "dbus": {}, "ignored": {}, "theseusd": {},
+			"auditd":  {"RefuseManualStop": true},
+			"backup":  {"TriggeredBy": []string{"backup.timer"}},
+			"oneshot": {"ActiveState": "activating"},
+		} {
+			h.Unit(name+".service", props)
+			h.Process(fakehost.Process{Unit: name + ".service", Maps: "/usr/lib/a.so (deleted)"})
+		}
+		h.Unit(webUnit)
+		h.Process(fakehost.Process{Unit: webUnit, Maps: "/usr/lib/a.so"})
+
+		s := must(wholeHost.Status(h.Context()))
+		fakehost.Equal(h, s.NeedsRestart, []string{"app"})
+		fakehost.Equal(h, slices.Sorted(maps.Keys(s.Stale)), []string{"auditd.service", "backup.service", "cron.service", "dbus.service"})
+		o := must(wholeHost.Needs(h.Context(), "")).Others
+		fakehost.Equal(h, o.Reboot, []string{"auditd.service", "dbus.service"})
+		fakehost.Equal(h, o.Services, []string{"app"})
+
+		h.Calls()
+		h.Leaves("TryRestart cron.service", fakehost.Failed)
+		h.Says(must(wholeHost.RestartOthers(h.Context())).Failure, "cron.service has failed")
+		fakehost.Equal(h, h.Calls(), "TryRestart cron.service")
+		must(Disable(""))
+		_, err := wholeHost.RestartOthers(h.Context())
+		h.Fails(err, "not enabled")
+	})
+}

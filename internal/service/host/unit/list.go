@@ -1,0 +1,120 @@
+package unit
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	systemd "github.com/coreos/go-systemd/v22/dbus"
+	unitfile "github.com/coreos/go-systemd/v22/unit"
+)
+
+// Duty says whether a unit is expected to run.
+type Duty string
+
+const (
+	Always   Duty = "always"    // it starts at boot, and keeps running
+	OnDemand Duty = "on-demand" // a socket starts it, and it may exit when it is idle
+	Optional Duty = "optional"  // an operator or a program has started it
+	Job      Duty = "job"       // a one-shot, a transient unit, or the service of a timer or a path unit
+)
+
+// Summary is the state of a service or a socket, for a comparison with a later one.
+type Summary struct {
+	Duty        Duty     `json:"duty"`
+	Well        bool     `json:"well,omitempty"` // it runs, and has not just died
+	Stopped     bool     `json:"stopped,omitempty"`
+	Failed      bool     `json:"failed,omitempty"`
+	Description string   `json:"description,omitempty"` // of its state, unless it is well
+	Aliases     []string `json:"aliases,omitempty"`
+}
+
+// settleTime is how long a unit must run after an automatic restart to count as well.
+const settleTime = 10 * time.Second
+
+// pullsIn lists the dependency types through which a unit is started with another.
+var pullsIn = []string{"WantedBy", "RequiredBy", "BoundBy", "UpheldBy"}
+
+func (p properties) duty() Duty {
+	triggers := p.units("TriggeredBy")
+	switch {
+	case p.text("Type") == "oneshot", p.flag("Transient"):
+		return Job
+	case slices.ContainsFunc(triggers, func(name string) bool { return strings.HasSuffix(name, ".socket") }):
+		return OnDemand
+	case len(triggers) > 0:
+		return Job
+	case len(p.units(pullsIn...)) > 0:
+		return Always
+	}
+	return Optional
+}
+
+func (p properties) summary() Summary {
+	s := Summary{Duty: p.duty(), Stopped: p.in("inactive"), Failed: p.in("failed")}
+	s.Aliases = slices.DeleteFunc(p.units("Names"), func(name string) bool { return name == p.name() })
+	switch {
+	case !p.active():
+		s.Description = p.describe()
+	case p.text("SubState") == "exited": // an init script stays active after its daemon has died
+		s.Description = p.name() + " has no process"
+		s.Stopped = true
+	case p.restarts() > 0 && time.Since(p.activeSince()) < settleTime:
+		s.Description = p.name() + " keeps dying"
+	default:
+		s.Well = true
+	}
+	return s
+}
+
+// list returns the properties of the units that match a pattern, except for inactive ones.
+func (b *bus) list(ctx context.Context, patterns ...string) (all []properties, err error) {
+	var units []systemd.UnitStatus
+	err = b.call(ctx, func(c *systemd.Conn) (err error) {
+		states := []string{"active", "reloading", "refreshing", "activating", "deactivating", "failed"}
+		units, err = c.ListUnitsByPatternsContext(ctx, states, patterns)
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("list the units: %w", err)
+	}
+	for _, one := range units {
+		p, err := b.properties(ctx, one.Name)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, p)
+	}
+	return all, nil
+}
+
+// Summaries returns the services and sockets that are active, changing or failed, by name.
+func Summaries(ctx context.Context) (map[string]Summary, error) {
+	ctx, b, end := Unit{Timeout: time.Minute}.session(ctx)
+	defer end()
+	units, err := b.list(ctx, "*.service", "*.socket")
+	all := map[string]Summary{}
+	for _, p := range units {
+		all[p.name()] = p.summary()
+	}
+	return all, err
+}
+
+// MountedAtBoot reports whether a boot would mount a directory without a line in fstab. That is so if it has a
+// unit file that another unit pulls in, or if this boot has mounted it in another way, as with a script.
+func MountedAtBoot(ctx context.Context, dir string) (bool, error) {
+	ctx, b, end := Unit{Timeout: time.Minute}.session(ctx)
+	defer end()
+	p, err := b.properties(ctx, unitfile.UnitNamePathEscape(dir)+".mount")
+	switch {
+	case err != nil || p.text("SourcePath") == "/etc/fstab" || p.flag("Transient"):
+		return false, err
+	case p.text("FragmentPath") != "":
+		return p.startsAtBoot(), nil
+	}
+	boot, err := b.properties(ctx, "multi-user.target")
+	const entered = "ActiveEnterTimestampMonotonic"
+	return !boot.active() || get[uint64](p, entered) <= get[uint64](boot, entered), err
+}
