@@ -56,14 +56,18 @@ func Describe(w model.HostWork) string {
 	}
 	if w.Reboot {
 		parts = append(parts, "reboot")
-	} else if len(w.Restart) > 0 {
-		parts = append(parts, "restart of "+strings.Join(w.Restart, ", "))
+	} else if restarts(w) != "" {
+		parts = append(parts, "restart of "+restarts(w))
 	}
 	return cmp.Or(strings.Join(parts, ", "), "nothing to do")
 }
 
-// finished describes a finished run, with the hosts grouped by their results. A host with pending updates is
-// never called patched.
+func restarts(w model.HostWork) string {
+	return list(slices.Concat(w.Restart, w.Others), len(w.Restart)+5)
+}
+
+// finished describes a finished run, with the hosts grouped by their results. A host with pending updates or
+// old code is never called patched.
 func finished(up *model.Upgrade, members map[string]model.Member, _ []string) string {
 	hosts := map[string][]string{} // by result
 	var order []string
@@ -94,6 +98,8 @@ func result(run model.HostRun, w model.HostWork) string {
 		parts = append(parts, "patched in part")
 	case len(w.Packages) > 0 && run.Security:
 		parts = append(parts, "security updates installed")
+	case len(w.Packages) > 0 && len(w.Stale) > 0:
+		parts = append(parts, "updates installed")
 	case len(w.Packages) > 0:
 		parts = append(parts, "patched")
 	case run.Security && len(w.LeftOut) == 0:
@@ -104,8 +110,8 @@ func result(run model.HostRun, w model.HostWork) string {
 	switch {
 	case w.Reboot:
 		parts = append(parts, "rebooted")
-	case len(w.Restart) > 0:
-		parts = append(parts, "restarted "+strings.Join(w.Restart, ", "))
+	case restarts(w) != "":
+		parts = append(parts, "restarted "+restarts(w))
 	case !run.Patch:
 		parts = append(parts, "not rebooted")
 	}
@@ -115,7 +121,20 @@ func result(run model.HostRun, w model.HostWork) string {
 	if w.NeedsReboot != "" {
 		parts = append(parts, w.NeedsReboot)
 	}
+	if len(w.Stale) > 0 {
+		parts = append(parts, "old code still runs in "+list(w.Stale, 5)+" ("+staleRemedy(run)+")")
+	}
+	if len(w.Warnings) > 0 {
+		parts = append(parts, "warning: "+list(w.Warnings, 3))
+	}
 	return strings.Join(parts, ", ")
+}
+
+func staleRemedy(run model.HostRun) string {
+	if run.RestartOthers {
+		return "a reboot ends that"
+	}
+	return "`theseus host patch --restart-others` ends that"
 }
 
 // Differences names the packages that would be installed in different versions on different hosts, or returns
@@ -170,7 +189,7 @@ func step(_ *model.Upgrade, row model.Progress, _ spec.Unit) string {
 	case w.Stage == model.HostRebooting:
 		return "reboots"
 	case w.Stage == model.HostRestarting:
-		return "restarts " + strings.Join(w.Restart, ", ")
+		return "restarts " + restarts(*w)
 	}
 	return "is out of service"
 }

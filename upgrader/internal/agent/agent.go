@@ -80,6 +80,8 @@ type Agent struct {
 	noted    string        // the last line that noteOnce wrote; used by one task at a time
 	hostBusy chan struct{} // holds a value while an outage or tidyHost runs
 
+	baselineMu sync.Mutex // held while the baseline's file is replaced or removed
+
 	mu         sync.Mutex // guards the fields below
 	listed     bool       // true once the field instances holds every adopted service
 	instances  map[string]*instance

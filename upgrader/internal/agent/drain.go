@@ -90,13 +90,18 @@ func (t *turn) drain(ctx context.Context) error {
 		return t.abort(ctx, failure(fmt.Sprintf("running-version prints %s while the files are %s, so the command does not ask this host's instance: correct that command or the env file", own.Running, own.Version)))
 	}
 	healthy := now.Healthy[t.Self.ID]
-	if err := t.checkSurvey(now); err != nil {
+	if err := t.gate(ctx, now); err != nil {
 		return t.giveBack(err)
 	}
-	if err := t.checkSafeToStop(ctx, healthy); err != nil {
-		return t.giveBack(err)
+	if healthy && !kind.Of(t.Upgrade).HasPackage { // the checks of the run may be days old, and a restart has no revert
+		if err := t.command(ctx, manifest.Check); err != nil {
+			return t.abort(ctx, err)
+		}
 	}
 	if err := t.prepareService(ctx); retryable(err) || err != nil && healthy { // a dead instance must not block its own repair
+		return t.abort(ctx, err)
+	}
+	if err := t.handOverFronted(ctx, t.build.Name); retryable(err) || err != nil && healthy {
 		return t.abort(ctx, err)
 	}
 
@@ -142,18 +147,24 @@ func (t *turn) prepareService(ctx context.Context) error {
 	return t.awaitPrepared(ctx, t.build.Name, t.build.Image) // in a restart the image is "", which selects each host's current tree
 }
 
-// checkSurvey returns a failure if a survey forbids stopping this instance. Otherwise it sets t.cleared.
-func (t *turn) checkSurvey(now answers) error {
-	why := rollout.Objection(t.Upgrade, rollout.Observed{Me: t.Self.ID, Members: t.Members, Answered: now.Healthy, Leaders: now.Leaders, Reasons: now.Reasons})
+// gate returns a failure if a survey or safe-to-stop forbids stopping this instance. Otherwise it sets t.cleared.
+func (t *turn) gate(ctx context.Context, now answers) error {
+	seen := rollout.Observed{Me: t.Self.ID, Members: t.Members, Answered: now.Healthy, Leaders: now.Leaders, Reasons: now.Reasons}
+	surveyed := time.Now()
+	err := failureOf(rollout.Objection(t.Upgrade, seen))
+	if err == nil {
+		err = t.checkSafeToStop(ctx, now.Healthy[t.Self.ID])
+	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.cleared = (time.Time{}); why == "" {
-		t.cleared = time.Now()
+	t.cleared = time.Time{}
+	if err == nil {
+		t.cleared = surveyed
 	}
-	return failureOf(why)
+	return err
 }
 
-// recheck returns a failure if the switch may no longer begin. It repeats the survey if the last
+// recheck returns a failure if the switch may no longer begin. It repeats the gate if the last
 // one is too old, as after a long drain, a crash or a lost quorum.
 func (t *turn) recheck(ctx context.Context) error {
 	s, err := t.service(ctx, t.build.Name)
@@ -168,7 +179,7 @@ func (t *turn) recheck(ctx context.Context) error {
 	if slices.Contains(now.Leaders, t.Self.ID) && now.Healthy[t.Self.ID] && t.has(manifest.HandOver) && len(now.Healthy) > 1 {
 		return failure("it leads " + t.build.Name + " again")
 	}
-	return t.checkSurvey(now)
+	return t.gate(ctx, now)
 }
 
 // giveBack gives up the turn if cause is of type failure. Any other error is returned unchanged.

@@ -6,12 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/netip"
 	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/service/host/condition"
 	"github.com/theseusd/theseus/internal/service/host/system"
+	"github.com/theseusd/theseus/internal/service/host/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -34,12 +37,19 @@ type operatingSystem struct {
 	installEnds   time.Time
 	installFails  string
 
+	units    map[string]unit.Summary // the other units
+	staleSSH bool                    // ssh.service runs old code
+	held     bool                    // db cannot start
+
 	found             []model.Finding
+	atBoot            []model.Finding // found only for a reboot
 	locked, inhibited string
 	ignoresReboot     bool
 	bootsOldKernel    bool
 	alter             func(*host.Needs) error // if set, modifies each answer
 }
+
+const ssh = "ssh.service"
 
 var libc = []model.PackageChange{{Name: "libc6", From: "1", To: "2"}}
 
@@ -69,9 +79,29 @@ func (s fakeSystem) Status(context.Context) (model.HostStatus, error) {
 	return status, s.errs["Status"]
 }
 
-func (s fakeSystem) Check(context.Context, model.HostRun) ([]model.Finding, error) {
+func (s fakeSystem) Check(_ context.Context, order model.HostRun) ([]model.Finding, error) {
 	defer s.lock()()
+	if order.Reboot == model.RebootAlways {
+		return slices.Concat(s.system.found, s.system.atBoot), s.errs["Check"]
+	}
 	return slices.Clone(s.system.found), s.errs["Check"]
+}
+
+func (s fakeSystem) Condition(context.Context) (condition.Condition, error) {
+	defer s.lock()()
+	return condition.Condition{Units: maps.Clone(s.system.units)}, nil
+}
+
+func (s fakeSystem) RestartOthers(context.Context) (host.Result, error) {
+	defer s.lock()()
+	s.system.staleSSH = false
+	return host.Result{}, s.note("restart-others")
+}
+
+func (s fakeSystem) Hold(context.Context, string) error {
+	defer s.lock()()
+	s.system.held = true
+	return nil
 }
 
 func (s fakeSystem) FreezeDebs(ctx context.Context, run string, _ io.ReaderAt, _ int64, _ []model.KeyList) (host.Frozen, error) {
@@ -99,6 +129,12 @@ func (s fakeSystem) Needs(_ context.Context, run string) (n host.Needs, err erro
 	}
 	if os.needsReboot {
 		n.Reboot, n.RebootReason = model.NeedYes, "kernel 6.2"
+	}
+	if !s.stopped {
+		n.Invocations = map[string]string{"db": s.pid}
+	}
+	if os.staleSSH {
+		n.Others = host.Others{Stale: map[string]string{ssh: "/lib/libc.so.6"}, Restart: []string{ssh}}
 	}
 	if os.alter != nil {
 		err = os.alter(&n)

@@ -12,15 +12,22 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// healthWait returns how long an instance may take to become healthy. A revert ignores the limit in the run's
-// options.
-func (t *turn) healthWait() time.Duration {
-	reverts := t.Upgrade.Turn.Back || t.journal.Failure != ""
-	if d, err := time.ParseDuration(t.Upgrade.Options.More[model.OptionHealthWait]); err == nil && !reverts {
-		return d
-	}
-	return t.build.Timeout
+// healthWaitOf returns the run option health-wait, or 0.
+func healthWaitOf(o model.Options) time.Duration {
+	d, _ := time.ParseDuration(o.More[model.OptionHealthWait]) // the start has checked it
+	return d
 }
+
+// chosenWait is healthWaitOf for this turn. A revert ignores that option.
+func (t *turn) chosenWait() time.Duration {
+	if t.Upgrade.Turn.Back || t.journal.Failure != "" {
+		return 0
+	}
+	return healthWaitOf(t.Upgrade.Options)
+}
+
+// healthWait returns how long an instance may take to become healthy.
+func (t *turn) healthWait() time.Duration { return cmp.Or(t.chosenWait(), t.build.Timeout) }
 
 // observation is the result of one health check in a turn.
 type observation struct {

@@ -6,12 +6,8 @@ import (
 	"encoding/json"
 	"slices"
 	"sync"
-	"time"
 
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
-	"github.com/theseusd/theseus/internal/service/host"
-	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -36,48 +32,30 @@ func (a *Agent) doForHost(effect rollout.Effect) func(context.Context, *task) er
 	}[effect]
 }
 
-// plan returns the updates, restarts and reboot that order requires on this host. id is the patch's ID; if it
-// is "", nothing is downloaded.
-func (a *Agent) plan(ctx context.Context, id string, order model.HostRun) (w model.HostWork, err error) {
-	var f host.Frozen
-	switch {
-	case order.Offline:
-		f, err = a.freezeDebs(ctx, id)
-	case order.Patch:
-		f, err = a.System.Freeze(ctx, id, order)
-	default:
-		f.Needs, err = a.System.Needs(ctx, "")
-	}
-	out := planWork(order, f.Needs)
-	w = model.HostWork{Packages: f.Packages, LeftOut: f.LeftOut, Restart: out.services, Reboot: out.member, Before: f.Needs.Boot}
-	if !w.Reboot {
-		w.NeedsReboot = describeRebootNeed(f.Needs)
-	}
-	return w, err
+// refusals returns the texts of the findings that a run with these options does not accept.
+func refusals(found []model.Finding, o model.Options) []string {
+	return preflight.Refusals(markIgnored(found, o))
 }
 
-// freezeDebs fixes the list of updates to install, like System.Freeze, but takes them from the staged package of
-// debs.
-func (a *Agent) freezeDebs(ctx context.Context, id string) (f host.Frozen, err error) {
-	if err := a.Cluster.ReadIndex(ctx); err != nil { // for a dry run, the package may just have been staged
-		return f, err
+func markIgnored(found []model.Finding, o model.Options) []model.Finding {
+	found = slices.Clone(found)
+	for i, f := range found {
+		found[i].Ignored = f.Severity == model.Soft && slices.Contains(o.Ignore, f.Name)
 	}
-	p, err := a.ledger.Look()
-	if err != nil {
-		return f, err
+	return found
+}
+
+// hostFindings returns the obstacles on this host that do not depend on its updates.
+func (a *Agent) hostFindings(ctx context.Context, order model.HostRun) ([]model.Finding, error) {
+	found, err := a.System.Check(ctx, order)
+	if err != nil || slices.ContainsFunc(found, func(f model.Finding) bool { return f.Severity == model.Hard }) {
+		return found, err
 	}
-	if !kind.Of(p.Upgrade).TakesHost || !p.Upgrade.Archive.Hosts.Offline {
-		return f, model.Problemf(model.Refused, "the package of debs is no longer staged")
+	faults, err := a.unrepaired(ctx)
+	if faults != "" {
+		found = append(found, model.Finding{Name: model.IgnoreUnhealthy, Severity: model.Soft, What: faults, Remedy: lossRemedy})
 	}
-	pkg, err := a.Package(ctx, p.Upgrade.Archive)
-	if err != nil {
-		return f, err
-	}
-	lists, err := a.keyLists()
-	if err != nil {
-		return f, err
-	}
-	return a.Offline.FreezeDebs(ctx, id, pkg, p.Upgrade.Archive.Size, lists)
+	return found, err
 }
 
 // checkHost chooses and downloads this host's updates, and records its plan.
@@ -87,13 +65,8 @@ func (a *Agent) checkHost(ctx context.Context, t *task) error {
 		t.outcome = a.checked(up, nil, nil)
 		return nil
 	}
-	found, err := a.System.Check(ctx, *up.Archive.Hosts)
-	var findings []string
-	for _, f := range found {
-		if f.Severity == model.Hard || f.Severity == model.Soft && !slices.Contains(up.Options.Ignore, f.Name) {
-			findings = append(findings, f.String())
-		}
-	}
+	found, err := a.hostFindings(ctx, *up.Archive.Hosts)
+	findings := refusals(found, up.Options)
 	var ranks map[string]int
 	if err == nil && len(findings) == 0 {
 		ranks, err = a.ranks(ctx, up.Archive)
@@ -112,9 +85,9 @@ func (a *Agent) checkHost(ctx context.Context, t *task) error {
 
 // recordPlan fixes the list of this host's updates and records its plan. It returns the findings that refuse those
 // updates.
-func (a *Agent) recordPlan(ctx context.Context, p ledger.Picture) (refusals []string, err error) {
+func (a *Agent) recordPlan(ctx context.Context, p ledger.Picture) ([]string, error) {
 	up := p.Upgrade
-	w, err := a.plan(ctx, patchID(up), *up.Archive.Hosts)
+	plan, err := a.plan(ctx, patchID(up), *up.Archive.Hosts)
 	if err != nil {
 		return nil, err
 	}
@@ -122,7 +95,8 @@ func (a *Agent) recordPlan(ctx context.Context, p ledger.Picture) (refusals []st
 	if err != nil {
 		return nil, err
 	}
-	return preflight.Refusals(failed.findings(p, w.Packages)),
+	w := fsm.HostWorkAt(p.Cluster.Level, plan.HostWork)
+	return append(preflight.Refusals(failed.findings(p, w.Packages)), refusals(plan.Findings, up.Options)...),
 		a.ledger.Propose(ctx, fsm.OpHostWork, fsm.HostWork{ID: up.ID, Run: up.Runs, Member: a.Self.ID, Work: w, Note: a.Self.Name + ": plan: " + hostrun.Describe(w)})
 }
 
@@ -158,7 +132,7 @@ func (a *Agent) answerHostCheck(ctx context.Context, in json.RawMessage) (any, e
 	if err := json.Unmarshal(in, &order); err != nil {
 		return nil, model.Problemf(model.Malformed, "decode the request: %v", err)
 	}
-	return a.System.Check(ctx, order)
+	return a.hostFindings(ctx, order)
 }
 
 func (a *Agent) answerHostPlan(ctx context.Context, in json.RawMessage) (any, error) {
@@ -248,65 +222,4 @@ func (a *Agent) quorumFindings(now rollout.Observed, rows []model.Progress, o mo
 	}
 	return []model.Finding{{Name: preflight.Quorum, Severity: model.Soft, What: short,
 		Remedy: cmp.Or(lacking.Help(), "add a third voter") + "; or accept with --ignore quorum that nothing can be written while a host reboots"}}
-}
-
-// planLimit is how long a host may take to refresh its lists for a dry run.
-const planLimit = 3 * time.Minute
-
-// PlanHosts asks the hosts of the run in p what they would do, and returns them in their expected order.
-func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.HostPlan) {
-	ctx, cancel := context.WithTimeout(ctx, planLimit)
-	defer cancel()
-	rows := slices.Clone(p.Upgrade.Members)
-	errs := make([]error, len(rows))
-	var wg sync.WaitGroup
-	for i := range rows {
-		rows[i].Host = &model.HostWork{}
-		wg.Go(func() {
-			errs[i] = a.Cluster.Call(ctx, rows[i].ID, pathHostPlan, *p.Upgrade.Archive.Hosts, rows[i].Host)
-			if errs[i] == nil && slices.ContainsFunc(p.Members[rows[i].ID].Services, func(in model.Instance) bool { return hasRank(in.Commands) }) {
-				errs[i] = a.Cluster.Call(ctx, rows[i].ID, pathRanks, struct{}{}, &rows[i].Ranks)
-			}
-		})
-	}
-	wg.Wait()
-	for i, err := range errs {
-		if err != nil {
-			plan.Findings = append(plan.Findings, model.Finding{Name: pass.FindingPackages, Severity: model.Hard, Member: p.Members[rows[i].ID].Name, What: ledger.Brief(peer.Silence(err))})
-		}
-	}
-	if len(plan.Findings) > 0 {
-		return plan
-	}
-	failed, err := a.readSuspects()
-	if err != nil {
-		return model.HostPlan{Findings: []model.Finding{preflight.Hard(pass.FindingPackages, "the history cannot be read: "+ledger.Brief(err), "")}}
-	}
-	for _, row := range rows {
-		for _, f := range failed.findings(p, row.Host.Packages) {
-			f.Member = p.Members[row.ID].Name
-			plan.Findings = append(plan.Findings, f)
-		}
-	}
-	if text := hostrun.Differences(rows, p.Members); text != "" {
-		plan.Findings = append(plan.Findings, model.Finding{Name: pass.FindingPackages, Severity: model.Advice, What: text})
-	}
-	now := a.surveyAll(ctx, p.Members)
-	slices.SortStableFunc(rows, func(x, y model.Progress) int {
-		return cmp.Or(rollout.HostOrder(now, x.ID, y.ID), rollout.RankOrder(x, y))
-	})
-	for _, row := range rows {
-		one := model.PlannedHost{Name: p.Members[row.ID].Name, HostWork: *row.Host}
-		for _, in := range now.Instances[row.ID] {
-			if !in.Leader || !slices.Contains(one.Restart, in.Service) {
-				continue
-			}
-			if one.Leads = append(one.Leads, in.Service); !slices.Contains(in.Commands, string(manifest.HandOver)) {
-				plan.Findings = append(plan.Findings, model.Finding{Name: pass.FindingLeader, Severity: model.Advice, Member: one.Name,
-					What: in.Service + " leads there and has no hand-over command: its clients lose their connections, and any failover is up to the service"})
-			}
-		}
-		plan.Hosts = append(plan.Hosts, one)
-	}
-	return plan
 }

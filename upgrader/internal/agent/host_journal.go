@@ -2,11 +2,6 @@ package agent
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
-	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 
 	"github.com/theseusd/theseus/internal/durable"
@@ -21,6 +16,20 @@ type hostJournal struct {
 	// Drained holds the services that were drained. Boot is the ID of the boot in which that happened.
 	Boot    string   `json:"boot,omitempty"`
 	Drained []string `json:"drained,omitempty"`
+	// Processes holds, by service, the process that was drained. A later process may not be.
+	Processes map[string]string `json:"processes,omitempty"`
+	// Checked holds the services whose check command has passed in this turn.
+	Checked []string `json:"checked,omitempty"`
+	// Invocations is Needs.Invocations from before the installation.
+	Invocations map[string]string `json:"invocations,omitempty"`
+	// MissedKernel is Needs.MissedKernel from before the reboot.
+	MissedKernel string `json:"missed-kernel,omitempty"`
+	// Others holds the other units that the turn has restarted.
+	Others []string `json:"others,omitempty"`
+	// Daemon is the Member.Boot of the theseusd that has last drained the host for its maintenance, and
+	// Quiet holds the units that its drains have stopped.
+	Daemon string   `json:"daemon,omitempty"`
+	Quiet  []string `json:"quiet,omitempty"`
 	// Stopped holds the services to start again, in the order of their stops.
 	Stopped []string `json:"stopped,omitempty"`
 	// Served holds the stopped services that were healthy until they were stopped.
@@ -39,26 +48,10 @@ func (a *Agent) hostJournalPath() string { return filepath.Join(a.DataDir, "host
 
 // readHostJournal returns the zero journal if there is none.
 func (a *Agent) readHostJournal() (j hostJournal, err error) {
-	raw, err := os.ReadFile(a.hostJournalPath())
-	if errors.Is(err, fs.ErrNotExist) {
-		return j, nil
-	}
-	if err == nil {
-		err = json.Unmarshal(raw, &j)
-	}
-	if err != nil {
-		return j, fmt.Errorf("read %s: %w; if it is damaged, start the host's services by hand and delete the file", a.hostJournalPath(), err)
-	}
-	return j, nil
+	return readState[hostJournal](a.hostJournalPath(), "start the host's services by hand")
 }
 
-func (o *outage) save() error {
-	raw, err := json.Marshal(o.journal)
-	if err != nil {
-		return err
-	}
-	return durable.WriteBytes(o.hostJournalPath(), 0o600, raw)
-}
+func (o *outage) save() error { return writeState(o.hostJournalPath(), o.journal) }
 
 // holdsHost reports whether a turn or a maintenance has taken this host out of service.
 func (a *Agent) holdsHost(p ledger.Picture) bool {

@@ -58,10 +58,16 @@ func (a *Agent) refreshStatus(ctx context.Context) model.HostStatus {
 	if err != nil {
 		s = model.HostStatus{Enabled: a.System.Enabled(), NeedsReboot: model.NeedUnknown, Unknown: ledger.Brief(err)}
 	}
+	if faults, err := a.unrepaired(ctx); err != nil {
+		s.Warnings = append(s.Warnings, "it is unknown whether it has recovered from its last turn: "+ledger.Brief(err))
+	} else if faults != "" {
+		s.Warnings = append(s.Warnings, faults+": "+lossRemedy)
+	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if s.Enabled && s.Unknown == "" {
-		if s.SecuritySince, err = a.securitySince(s.SecurityUpdates > 0); err != nil {
+	pending := s.SecurityUpdates+s.HeldSecurityUpdates > 0
+	if s.Enabled && s.Unknown == "" && (pending || s.SecurityUnknown == "") {
+		if s.SecuritySince, err = a.securitySince(pending); err != nil {
 			s.Warnings = append(s.Warnings, "the age of its security updates is unknown: "+ledger.Brief(err))
 		}
 	}

@@ -149,3 +149,34 @@ func TestSuspects_MatchByNameAndVersion(t *testing.T) {
 		}
 	}
 }
+
+func TestTakeOut_FrontedServiceHandsOver(t *testing.T) {
+	fronts := func(r *rig) { r.services[1].Fronts = []string{"absent", "db"} }
+	moves := after(time.Second, all(probes(host.Probe{}), peerLeads))
+	sickFront := func(r *rig) {
+		n2 := r.members["n2"]
+		n2.Services = append(n2.Services, model.Instance{Service: "web"})
+		r.members["n2"] = n2
+	}
+	checkCases(t, all(patches, withWeb, has("hand-over"), moves), func(r *rig) string {
+		return r.result(r.hostTurn.takeOut(r.ctx, scope{services: []string{"web"}}))
+	}, cases{
+		"unrelated":                     {leads, "ok"},
+		"on a replica":                  {fronts, "ok"},
+		"on the leader":                 {all(fronts, leads), "hand-over 1/1, ok"},
+		"the successor's front is down": {all(fronts, leads, sickFront), "hand-over 0/0, ok"},
+	})
+}
+
+func TestSeriesFindings(t *testing.T) {
+	for change, want := range map[model.PackageChange]int{
+		{Name: "etcd-server", From: "3.4.23-4", To: "3.5.16-4"}: 1,
+		{Name: "etcd-server", From: "3.4.23-4", To: "3.4.30-1"}: 0,
+		{Name: "etcd-server", To: "3.4.30-1"}:                   0,
+		{Name: "libc6", From: "2.36-9", To: "2.41-1"}:           0,
+	} {
+		if got := seriesFindings(host.Service{Recipe: "etcd"}, []model.PackageChange{change}); len(got) != want {
+			t.Errorf("%+v: got %v", change, got)
+		}
+	}
+}

@@ -1,14 +1,7 @@
 package agent
 
 import (
-	"encoding/json"
-	"errors"
-	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
-
-	"github.com/theseusd/theseus/internal/durable"
 )
 
 // journal is the state of a turn, kept on the host so that it is available when the cluster is not. Each
@@ -37,25 +30,11 @@ func (a *Agent) journalPath(service string) string {
 
 // readJournal returns the zero journal if there is none.
 func (a *Agent) readJournal(service string) (j journal, err error) {
-	raw, err := os.ReadFile(a.journalPath(service))
-	if errors.Is(err, fs.ErrNotExist) {
-		return j, nil
-	}
-	if err == nil {
-		err = json.Unmarshal(raw, &j)
-	}
-	if err != nil {
-		return j, fmt.Errorf("read %s: %w; if it is damaged, run the manifest's undrain by hand and delete the file", a.journalPath(service), err)
-	}
-	return j, nil
+	return readState[journal](a.journalPath(service), "run the manifest's undrain by hand")
 }
 
 func (a *Agent) writeJournal(service string, j journal) error {
-	raw, err := json.Marshal(j)
-	if err != nil {
-		return err
-	}
-	return durable.WriteBytes(a.journalPath(service), 0o600, raw)
+	return writeState(a.journalPath(service), j)
 }
 
 // noteResumed is called before an unfinished switch is resumed.

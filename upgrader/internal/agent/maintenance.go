@@ -9,16 +9,17 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// Maintain takes this host into or out of its maintenance. The main loop calls it in each iteration. The work
+// Maintain takes this host into its maintenance, keeps it there, or takes it out. The main loop calls it in each iteration. The work
 // runs as a separate task, because a paused run may exist at the same time.
 func (a *Agent) Maintain(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	m, stage := p.Maintenance, ""
-	if m != nil && m.Member == a.Self.ID && m.Step != model.MaintenanceEntered {
+	if m != nil && m.Member == a.Self.ID {
 		stage = m.ID + " " + string(m.Step)
 	}
 	if t := a.maintenance; t != nil && t.stage != stage {
@@ -38,7 +39,8 @@ func (a *Agent) Maintain(ctx context.Context, p ledger.Picture) (acted bool, err
 	switch t := a.maintenance; {
 	case t.running():
 		why := t.why.Load()
-		if why == nil || *why == "" || *why == m.Why {
+		step.Serving = t.serving.Load() && p.Cluster.Level >= fsm.WholeHostLevel
+		if why == nil || *why == m.Why && step.Serving == m.Serving || *why == "" && m.Step != model.MaintenanceEntered {
 			return false, nil
 		}
 		step.Why = *why
@@ -59,6 +61,9 @@ func (a *Agent) maintain(ctx context.Context, t *task) error {
 	options := model.Options{Exclude: m.Exclude, Ignore: []string{model.IgnoreUnhealthy}} // the maintenance may be meant to repair an unhealthy service
 	if m.IgnoreQuorum {
 		options.Ignore = append(options.Ignore, model.IgnoreQuorum)
+	}
+	if m.Step == model.MaintenanceEntered {
+		return a.stayOut(ctx, t, options)
 	}
 	step := (*outage).exit
 	if m.Step == model.MaintenanceEntering {
@@ -103,43 +108,81 @@ func (o *outage) enter(ctx context.Context) error {
 	}
 	m := o.Maintenance
 	out, err := o.wholeHost(ctx, m.Stop)
-	if err == nil {
-		err = o.mayEnter(ctx, out)
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		err = o.takeOut(ctx, out)
+	if err := o.mayEnter(ctx, out); err != nil {
+		return err
 	}
-	if err == nil {
-		err = o.mayEnter(ctx, out) // a drain may take minutes
+	if err := o.takeOutNotingUnits(ctx, out); err != nil {
+		return err
 	}
-	warning := o.describeUnasked()
-	if err == nil && m.Stop {
-		err = o.stop(ctx, out.services)
+	unprotected := o.describeUnprotected(ctx)
+	if err := o.mayEnter(ctx, out); err != nil { // a drain may take minutes
+		return err
 	}
-	if err == nil {
-		o.setWaiting(warning)
+	warnings := append(o.describeUnasked(), unprotected...)
+	if m.Stop {
+		unheld, err := o.stopAndHold(ctx, out.services)
+		if err != nil {
+			return err
+		}
+		warnings = append(warnings, unheld...)
 	}
-	return err
+	o.setWaiting(strings.Join(warnings, "; "))
+	return nil
+}
+
+// stopAndHold stops services, and keeps them from starting. It returns a warning for each that it cannot hold.
+func (o *outage) stopAndHold(ctx context.Context, services []string) (warnings []string, err error) {
+	if err := o.stop(ctx, services); err != nil {
+		return nil, err
+	}
+	for _, service := range services {
+		if err := finalIfRefused(o.System.Hold(ctx, service)); retryable(err) {
+			return nil, err
+		} else if err != nil {
+			warnings = append(warnings, fmt.Sprintf("a reboot would start %s for a moment: %v", service, err))
+		}
+	}
+	return warnings, nil
+}
+
+// describeUnprotected names the services that have a recipe, and are not registered.
+func (o *outage) describeUnprotected(ctx context.Context) (all []string) {
+	found, err := o.System.Check(ctx, model.HostRun{Reboot: model.RebootNever})
+	if err != nil {
+		return []string{"it is unknown whether it has services that are not registered: " + ledger.Brief(err)}
+	}
+	for _, f := range found {
+		if f.Name == pass.FindingUnprotected && f.Severity == model.Soft {
+			all = append(all, f.What)
+		}
+	}
+	return all
 }
 
 // describeUnasked names the instances for which safe-to-stop was skipped because they are unhealthy.
-func (o *outage) describeUnasked() string {
+func (o *outage) describeUnasked() (all []string) {
 	instances, _ := o.Instances()
-	var all []string
 	for _, in := range instances {
 		if !in.Healthy && !slices.Contains(o.journal.Served, in.Service) {
 			all = append(all, fmt.Sprintf("%s was not asked whether it can spare the host, because it was unhealthy (%s)", in.Service, in.Reason))
 		}
 	}
-	return strings.Join(all, "; ")
+	return all
 }
 
-// mayEnter returns an error unless the gate's checks pass and the cluster confirms the maintenance. The
-// confirmation is needed because, after a restart, the local record may still show a maintenance that is over.
+// mayEnter returns an error unless the gate's checks pass and the cluster confirms the maintenance.
 func (o *outage) mayEnter(ctx context.Context, out scope) error {
 	if err := o.startIfClosed(ctx, o.gate(ctx, out, false)); err != nil {
 		return err
 	}
+	return o.confirmMaintenance(ctx)
+}
+
+// confirmMaintenance is needed because, after a restart, the local record may still show a maintenance that is over.
+func (o *outage) confirmMaintenance(ctx context.Context) error {
 	m := o.Maintenance
 	stands := func(p ledger.Picture) bool {
 		return p.Maintenance != nil && p.Maintenance.ID == m.ID && p.Maintenance.Step == m.Step

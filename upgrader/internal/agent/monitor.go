@@ -21,6 +21,9 @@ const restPolls = 3
 // instance is one adopted service of this host.
 type instance struct {
 	busy sync.Mutex // held by a task of a turn, or by tidy
+	// hostFaults is the last result of Agent.unrepaired in tidy, and compared is its time. Both are guarded by busy.
+	hostFaults string
+	compared   time.Time
 	// shared holds the last result of sharedProbe. It is empty while a probe is in progress.
 	shared chan sharedReading
 

@@ -15,9 +15,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -157,6 +155,9 @@ func (o *outage) takeOut(ctx context.Context, out scope) error {
 		}
 	}
 	for _, service := range out.services {
+		if err := o.handOverFronted(ctx, service); err != nil {
+			return err
+		}
 		if err := o.drain(ctx, service); err != nil {
 			return err
 		}
@@ -197,8 +198,12 @@ func (a *Agent) unlessUnhealthy(ctx context.Context, service string, err error) 
 func (o *outage) drain(ctx context.Context, service string) error {
 	s, err := o.service(ctx, service)
 	drains := slices.Contains(s.Commands, string(manifest.Drain)) || slices.Contains(s.Commands, string(manifest.Undrain))
-	if err != nil || !drains || slices.Contains(o.journal.Drained, service) {
+	if err != nil || !drains {
 		return finalIfRefused(err)
+	}
+	own, err := o.probe(ctx, service)
+	if err != nil || slices.Contains(o.journal.Drained, service) && !o.servesAnew(own) {
+		return err
 	}
 	in := o.instance(service)
 	in.busy.Lock()
@@ -210,77 +215,18 @@ func (o *outage) drain(ctx context.Context, service string) error {
 	if err = o.unlessUnhealthy(ctx, service, err); err != nil {
 		return fmt.Errorf("%s: %w", service, err)
 	}
-	o.journal.Drained = append(o.journal.Drained, service)
+	if o.journal.Processes == nil {
+		o.journal.Processes = map[string]string{}
+	}
+	o.journal.Processes[service] = own.Process
+	o.journal.Drained = appendMissing(o.journal.Drained, service)
 	return o.save()
 }
 
-func (o *outage) handOverService(ctx context.Context, service string) error {
-	s, err := o.service(ctx, service)
-	hosts := 0
-	for _, m := range o.Members {
-		if m.Instance(service) != nil {
-			hosts++
-		}
-	}
-	if err != nil || hosts < 2 || !slices.Contains(s.Commands, string(manifest.HandOver)) {
-		return finalIfRefused(err)
-	}
-	own, err := o.probe(ctx, service)
-	if err != nil || !own.Leader {
-		return err
-	}
-	began := time.Now()
-	err = atCrashPoint("host-hand-over", func() error { return finalIfRefused(o.runHandOver(ctx, service, s.Image)) })
-	var leader string
-	if err == nil {
-		leader, err = o.awaitOtherLeader(ctx, service, s.Timeout)
-	}
-	switch {
-	case isFailure(err) && !own.Healthy:
-		return nil
-	case err == nil:
-		o.noteHandOver(ctx, service, leader, began)
-	}
-	return err
-}
-
-// handOverCluster transfers the Raft leadership to another voter, if this member leads. It prefers voters
-// that have had their turn, so that the leadership moves only once.
-func (o *outage) handOverCluster(ctx context.Context) (err error) {
-	for _, id := range slices.Concat(o.successors("")) {
-		if !slices.Contains(o.Raft.Voters(), id) || !o.Raft.Leading() {
-			continue
-		}
-		began := time.Now()
-		short, cancel := context.WithTimeout(ctx, 2*peer.Limit)
-		if _, err = peer.Ask(short, o.Agent.Cluster, id); err == nil {
-			err = o.Raft.HandOver(short, id)
-		}
-		if cancel(); err == nil {
-			o.noteHandOver(ctx, "theseusd", o.Members[id].Name, began)
-			return nil
-		}
-	}
-	if err != nil && o.Raft.Leading() {
-		return failure("theseusd could not hand over its leadership: " + ledger.Brief(ledger.ByName(err, o.Members)))
-	}
-	return nil
-}
-
-// noteHandOver adds a line to the transcript of a turn.
-func (o *outage) noteHandOver(ctx context.Context, service, leader string, began time.Time) {
-	took := rollout.Span(time.Since(began).Round(time.Millisecond))
-	note := fmt.Sprintf("%s: %s: %s%s in %s", o.Self.Name, service, rollout.HandedOver, leader, took)
-	if o.Log.Info("transferred the leadership of a service", "service", service, "to", leader); !o.hasTurn(o.Upgrade) {
-		return
-	}
-	event := fsm.UpgradeEvent{ID: o.Upgrade.ID, Member: o.Self.ID, Note: note}
-	if service == "theseusd" { // an event's Leader field means the cluster's leader, not a service's
-		event.Leader, event.Took = leader, took
-	}
-	if err := ledger.IgnoreConflict(o.ledger.Propose(ctx, fsm.OpUpgradeEvent, event)); err != nil {
-		o.Log.Warn("could not add the hand-over to the transcript", "error", err)
-	}
+// servesAnew reports whether an instance was started since its drain, as by a maintainer script.
+func (o *outage) servesAnew(r reading) bool {
+	process, drained := o.journal.Processes[r.Service]
+	return drained && r.Process != process && (r.Healthy || r.Serves)
 }
 
 // stop stops services in the given order.
@@ -322,7 +268,7 @@ func (o *outage) start(ctx context.Context) (failed error) {
 	for _, service := range appendMissing(services, o.journal.Started...) {
 		err := o.startOne(ctx, service)
 		if err == nil {
-			if err = o.runAfterStart(ctx, service); err != nil {
+			if err = o.runAfterStart(ctx, service, healthWaitOf(o.options)); err != nil {
 				owed, err = append(owed, service), fmt.Errorf("%s: %w", service, err)
 			}
 		}

@@ -9,7 +9,7 @@ func TestRestart_Succeeds(t *testing.T) {
 	inWorld(t, 2, func(w *world) {
 		w.beginRestart()
 		w.finish()
-		const before, after = "check@old safe-to-stop@old [claimed] [draining] safe-to-stop@old drain@old ", "[leaving] stop start:old [probation] undrain@old [done]"
+		const before, after = "check@old safe-to-stop@old [claimed] [draining] safe-to-stop@old check@old drain@old ", "[leaving] stop start:old [probation] undrain@old [done]"
 		w.expectStory("n1", before+after)
 		w.expectStory("n2", before+"hand-over@old "+after)
 		expect(w, "installs", w.hostsOf("install"), "")

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/service/host/condition"
 	"github.com/theseusd/theseus/internal/service/host/system"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
@@ -80,6 +81,9 @@ func (s stubSystem) Status(context.Context) (model.HostStatus, error) {
 func (s stubSystem) Needs(context.Context, string) (host.Needs, error) { return s.r.needs, nil }
 func (s stubSystem) Check(context.Context, model.HostRun) ([]model.Finding, error) {
 	return s.r.found, nil
+}
+func (stubSystem) Condition(context.Context) (condition.Condition, error) {
+	return condition.Condition{}, nil
 }
 func (s stubSystem) Start(_ context.Context, service string) (host.Result, error) {
 	return s.r.call("start " + service)

@@ -25,7 +25,8 @@ type task struct {
 	cancel         context.CancelFunc
 	done           chan struct{}
 
-	why atomic.Pointer[string] // the reason for waiting, shown in the status
+	why     atomic.Pointer[string] // the reason for waiting, shown in the status
+	serving atomic.Bool            // in a maintenance, the host may be back in service
 
 	// The following fields are valid once done is closed.
 	outcome rollout.Action // the command that ends the effect, if any

@@ -80,11 +80,31 @@ func (a *Agent) settle(ctx context.Context, in *instance, service string) error 
 		if !healthy {
 			return fmt.Errorf("%s %w", service, errStaysDrained)
 		}
+		if err := a.checkRepaired(ctx, in, service); err != nil {
+			return err
+		}
 		if err := resultError(a.Host.Run(ctx, service, j.Undrain, manifest.Undrain)); err != nil {
 			return fmt.Errorf("%s is still drained, because its undrain command failed (it will be retried): %w", service, err)
 		}
 	}
 	return durable.Remove(a.journalPath(service))
+}
+
+// checkRepaired returns an error while the host is worse off than before its last turn. An instance may pass its
+// probes and still be useless, as without its data volume.
+func (a *Agent) checkRepaired(ctx context.Context, in *instance, service string) error {
+	if in.hostFaults == "" || time.Since(in.compared) >= gracePolls*a.Poll {
+		faults, err := a.unrepaired(ctx)
+		if err != nil {
+			return fmt.Errorf("%s stays drained, because its host cannot be checked: %w", service, err)
+		}
+		in.hostFaults = faults
+		in.compared = time.Now()
+	}
+	if in.hostFaults != "" {
+		return fmt.Errorf("%s stays drained: %s: %s", service, in.hostFaults, lossRemedy)
+	}
+	return nil
 }
 
 // turnOver reports whether the cluster's current records show no turn of a service on this host.

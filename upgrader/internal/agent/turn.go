@@ -169,7 +169,7 @@ func (t *turn) switchTo(ctx context.Context, image string, restartDue bool) erro
 // resumed after a crash calls afterStart again even if the mark is cleared, so that a crash cannot hide the
 // command's failure.
 func (t *turn) afterStart(ctx context.Context) error {
-	err := t.runAfterStart(ctx, t.build.Name)
+	err := t.runAfterStart(ctx, t.build.Name, t.chosenWait())
 	if t.journal.AfterStart && !retryable(err) {
 		t.journal.AfterStart = false
 		_ = t.save() // if this fails, the command runs once more after the turn

@@ -56,7 +56,7 @@ func TestTurnRecheck_OldSurvey(t *testing.T) {
 	cleared := func(ago time.Duration) edit {
 		return func(r *rig) {
 			r.peer.Healthy = true
-			r.must(r.turn.checkSurvey(r.turn.surveyHosts(r.ctx)))
+			r.must(r.turn.gate(r.ctx, r.turn.surveyHosts(r.ctx)))
 			time.Sleep(ago)
 			peerSick(r)
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/service/host/condition"
 	"github.com/theseusd/theseus/internal/service/host/system"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
@@ -23,6 +24,16 @@ func (fakeSystem) Enabled() bool                                    { return tru
 func (fakeSystem) Status(context.Context) (model.HostStatus, error) { return model.HostStatus{}, nil }
 
 func (fakeSystem) Check(context.Context, model.HostRun) ([]model.Finding, error) { return nil, nil }
+
+// The simulated hosts have only their services.
+func (fakeSystem) Condition(context.Context) (condition.Condition, error) {
+	return condition.Condition{}, nil
+}
+
+func (fakeSystem) RestartOthers(context.Context) (host.Result, error) { return host.Result{}, nil }
+
+// Hold has no effect, as for a service without a unit.
+func (fakeSystem) Hold(context.Context, string) error { return nil }
 
 // onMachine calls do under the world's lock.
 func (s fakeSystem) onMachine(ctx context.Context, do func(*member) error) error {

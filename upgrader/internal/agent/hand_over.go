@@ -1,0 +1,167 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"net"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// successors returns the IDs of the other members. Those that have had their turn come first, so that
+// a leadership moves only once.
+func (t worker) successors() (done, rest []string) {
+	for _, id := range slices.Sorted(maps.Keys(t.Members)) {
+		hadTurn := func(row model.Progress) bool {
+			return row.ID == id && (row.Service == "" || row.Service == t.Upgrade.Pass) && rollout.Finished(row) != t.Upgrade.TurnOf(t.Self.ID).Back
+		}
+		switch {
+		case id == t.Self.ID:
+		case t.hasTurn(t.Upgrade) && slices.ContainsFunc(t.Upgrade.Members, hadTurn):
+			done = append(done, id)
+		default:
+			rest = append(rest, id)
+		}
+	}
+	return done, rest
+}
+
+// runHandOver runs a service's hand-over command, with the addresses of its other hosts.
+func (t worker) runHandOver(ctx context.Context, service, image string) error {
+	lookup, cancel := context.WithTimeout(ctx, peer.Limit)
+	defer cancel()
+	resolve := func(ids []string) (all []netip.Addr) {
+		for _, id := range ids {
+			if name, _, err := net.SplitHostPort(t.Members[id].Raft); err == nil && maySucceed(t.Members[id], service) {
+				addresses, _ := net.DefaultResolver.LookupNetIP(lookup, "ip", name) // ignore errors: without addresses, the service chooses its own successor
+				for _, address := range addresses {
+					all = append(all, address.Unmap())
+				}
+			}
+		}
+		return all
+	}
+	done, rest := t.successors()
+	preferred := resolve(done)
+	r, err := t.System.HandOver(ctx, service, image, slices.Concat(preferred, resolve(rest)), len(preferred))
+	return resultError(r, cmp.Or(err, ctx.Err()))
+}
+
+// awaitOtherLeader waits until exactly one other instance leads a service, and returns its member's name.
+func (t worker) awaitOtherLeader(ctx context.Context, service string, limit time.Duration) (leader string, err error) {
+	err = t.await(ctx, limit, "another instance to lead", func() (bool, error) {
+		now := t.Agent.survey(ctx, t.Members, service)
+		if len(now.Leaders) != 1 || now.Leaders[0] == t.Self.ID {
+			return false, failure("no other instance has become the only leader")
+		}
+		leader = t.Members[now.Leaders[0]].Name
+		return false, nil
+	})
+	if isFailure(err) {
+		err = fmt.Errorf("hand-over: %w after %s", err, rollout.Span(limit))
+	}
+	return leader, err
+}
+
+// maySucceed reports whether a member's host should take over a service. Clients may reach the service through
+// another one, so all services of that host must be healthy.
+func maySucceed(m model.Member, service string) bool {
+	return m.Instance(service) != nil && !slices.ContainsFunc(m.Services, func(in model.Instance) bool { return in.Service != service && !in.Healthy })
+}
+
+// handOverFronted hands over the services whose clients come through this one, as through pgbouncer.
+func (t worker) handOverFronted(ctx context.Context, service string) error {
+	s, err := t.service(ctx, service)
+	for _, fronted := range s.Fronts {
+		if t.Members[t.Self.ID].Instance(fronted) == nil {
+			continue
+		}
+		if err := t.handOverService(ctx, fronted); err != nil {
+			return fmt.Errorf("%s: %w", fronted, err)
+		}
+	}
+	return finalIfRefused(err)
+}
+
+// hostsOf counts the hosts that have a service.
+func (t worker) hostsOf(service string) (hosts int) {
+	for _, m := range t.Members {
+		if m.Instance(service) != nil {
+			hosts++
+		}
+	}
+	return hosts
+}
+
+func (t worker) handOverService(ctx context.Context, service string) error {
+	s, err := t.service(ctx, service)
+	if err != nil || t.hostsOf(service) < 2 || !slices.Contains(s.Commands, string(manifest.HandOver)) {
+		return finalIfRefused(err)
+	}
+	own, err := t.probe(ctx, service)
+	if err != nil || !own.Leader {
+		return err
+	}
+	began := time.Now()
+	err = atCrashPoint("host-hand-over", func() error { return finalIfRefused(t.runHandOver(ctx, service, s.Image)) })
+	var leader string
+	if err == nil {
+		leader, err = t.awaitOtherLeader(ctx, service, s.Timeout)
+	}
+	switch {
+	case isFailure(err) && !own.Healthy:
+		return nil
+	case err == nil:
+		t.noteHandOver(ctx, service, leader, began)
+	}
+	return err
+}
+
+// handOverCluster transfers the Raft leadership to another voter, if this member leads. It prefers voters
+// that have had their turn, so that the leadership moves only once.
+func (t worker) handOverCluster(ctx context.Context) (err error) {
+	for _, id := range slices.Concat(t.successors()) {
+		if !slices.Contains(t.Raft.Voters(), id) || !t.Raft.Leading() {
+			continue
+		}
+		began := time.Now()
+		short, cancel := context.WithTimeout(ctx, 2*peer.Limit)
+		if _, err = peer.Ask(short, t.Agent.Cluster, id); err == nil {
+			err = t.Raft.HandOver(short, id)
+		}
+		if cancel(); err == nil {
+			t.noteHandOver(ctx, "theseusd", t.Members[id].Name, began)
+			return nil
+		}
+	}
+	if err != nil && t.Raft.Leading() {
+		return failure("theseusd could not hand over its leadership: " + ledger.Brief(ledger.ByName(err, t.Members)))
+	}
+	return nil
+}
+
+// noteHandOver adds a line to the transcript of a turn.
+func (t worker) noteHandOver(ctx context.Context, service, leader string, began time.Time) {
+	took := rollout.Span(time.Since(began).Round(time.Millisecond))
+	note := fmt.Sprintf("%s: %s: %s%s in %s", t.Self.Name, service, rollout.HandedOver, leader, took)
+	if t.Log.Info("transferred the leadership of a service", "service", service, "to", leader); !t.hasTurn(t.Upgrade) {
+		return
+	}
+	event := fsm.UpgradeEvent{ID: t.Upgrade.ID, Member: t.Self.ID, Note: note}
+	if service == "theseusd" { // an event's Leader field means the cluster's leader, not a service's
+		event.Leader, event.Took = leader, took
+	}
+	if err := ledger.IgnoreConflict(t.ledger.Propose(ctx, fsm.OpUpgradeEvent, event)); err != nil {
+		t.Log.Warn("could not add the hand-over to the transcript", "error", err)
+	}
+}

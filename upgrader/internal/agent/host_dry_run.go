@@ -1,0 +1,82 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
+	"github.com/theseusd/theseus/upgrader/preflight"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// planLimit is how long a host may take to refresh its lists for a dry run.
+const planLimit = 3 * time.Minute
+
+// PlanHosts asks the hosts of the run in p what they would do, and returns them in their expected order.
+func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.HostPlan) {
+	ctx, cancel := context.WithTimeout(ctx, planLimit)
+	defer cancel()
+	rows := slices.Clone(p.Upgrade.Members)
+	errs := make([]error, len(rows))
+	plans := map[string]*hostPlan{}
+	var wg sync.WaitGroup
+	for i := range rows {
+		answer := &hostPlan{}
+		plans[rows[i].ID] = answer
+		rows[i].Host = &answer.HostWork
+		wg.Go(func() {
+			errs[i] = a.Cluster.Call(ctx, rows[i].ID, pathHostPlan, *p.Upgrade.Archive.Hosts, answer)
+			if errs[i] == nil && slices.ContainsFunc(p.Members[rows[i].ID].Services, func(in model.Instance) bool { return hasRank(in.Commands) }) {
+				errs[i] = a.Cluster.Call(ctx, rows[i].ID, pathRanks, struct{}{}, &rows[i].Ranks)
+			}
+		})
+	}
+	wg.Wait()
+	for i, err := range errs {
+		if err != nil {
+			plan.Findings = append(plan.Findings, model.Finding{Name: pass.FindingPackages, Severity: model.Hard, Member: p.Members[rows[i].ID].Name, What: ledger.Brief(peer.Silence(err))})
+		}
+	}
+	if len(plan.Findings) > 0 {
+		return plan
+	}
+	failed, err := a.readSuspects()
+	if err != nil {
+		return model.HostPlan{Findings: []model.Finding{preflight.Hard(pass.FindingPackages, "the history cannot be read: "+ledger.Brief(err), "")}}
+	}
+	for _, row := range rows {
+		for _, f := range append(failed.findings(p, row.Host.Packages), markIgnored(plans[row.ID].Findings, p.Upgrade.Options)...) {
+			f.Member = p.Members[row.ID].Name
+			plan.Findings = append(plan.Findings, f)
+		}
+	}
+	if text := hostrun.Differences(rows, p.Members); text != "" {
+		plan.Findings = append(plan.Findings, model.Finding{Name: pass.FindingPackages, Severity: model.Advice, What: text})
+	}
+	now := a.surveyAll(ctx, p.Members)
+	slices.SortStableFunc(rows, func(x, y model.Progress) int {
+		return cmp.Or(rollout.HostOrder(now, x.ID, y.ID), rollout.RankOrder(x, y))
+	})
+	for _, row := range rows {
+		one := model.PlannedHost{Name: p.Members[row.ID].Name, HostWork: *row.Host}
+		for _, in := range now.Instances[row.ID] {
+			if !in.Leader || !slices.Contains(slices.Concat(one.Restart, plans[row.ID].Fronted), in.Service) {
+				continue
+			}
+			if one.Leads = append(one.Leads, in.Service); !slices.Contains(in.Commands, string(manifest.HandOver)) {
+				plan.Findings = append(plan.Findings, model.Finding{Name: pass.FindingLeader, Severity: model.Advice, Member: one.Name,
+					What: in.Service + " leads there and has no hand-over command: its clients lose their connections, and any failover is up to the service"})
+			}
+		}
+		plan.Hosts = append(plan.Hosts, one)
+	}
+	return plan
+}

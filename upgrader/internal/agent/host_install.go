@@ -1,0 +1,86 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/crash"
+	"github.com/theseusd/theseus/internal/service/host/system"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// install stops the services that the patch affects, and waits for the package manager without a time limit.
+func (t *hostTurn) install(ctx context.Context) error {
+	out := scope{services: t.affected()}
+	if !t.needs.Installing {
+		if err := t.shutDown(ctx, out, model.HostInstalling, "installs "+model.Counted(len(t.work.Packages), "package")); err != nil {
+			return err
+		}
+	}
+	if t.journal.Invocations == nil {
+		t.journal.Invocations = t.needs.Invocations
+		if err := t.save(); err != nil {
+			return err
+		}
+	}
+	defer t.setWaiting("")
+	for began, done := time.Now(), false; !done; {
+		var progress system.Progress
+		err := crash.Point("host-install", func() (err error) {
+			progress, err = t.System.Patch(ctx, patchID(t.Upgrade))
+			return finalIfRefused(err)
+		})
+		switch done = progress.Done; {
+		case err != nil || done:
+			if err = cmp.Or(err, failureOf(progress.Failure)); err != nil {
+				return err
+			}
+		case progress.Waits != "" && time.Since(began) > t.options.Deadline:
+			return failure(fmt.Sprintf("the installation could not begin within %s: %s", rollout.Span(t.options.Deadline), progress.Waits))
+		case progress.Waits != "":
+			t.announce(t.Self.Name + ": " + progress.Waits)
+		case time.Since(began) > t.options.Deadline:
+			t.announce(fmt.Sprintf("the package manager on %s has run for more than %s, and is never killed: see `systemctl status theseus-patch` there", t.Self.Name, rollout.Span(t.options.Deadline)))
+		default:
+			t.announce("")
+		}
+		if !done && sleep(ctx, min(max(time.Since(began)/10, t.Poll/10), t.Poll)) != nil {
+			return ctx.Err()
+		}
+		if !done && progress.Waits != "" {
+			if err := t.stayDown(ctx, out, model.HostInstalling); err != nil {
+				return err
+			}
+		}
+	}
+	return t.look(ctx)
+}
+
+// noteUnplanned records the services that the installation has restarted or stopped by itself. No plan can foresee
+// every maintainer script, so the first host shows the later ones what they must drain and stop.
+func (t *hostTurn) noteUnplanned(ctx context.Context) error {
+	var found []string
+	for _, service := range t.needs.Services {
+		before := t.journal.Invocations[service]
+		if before != "" && before != t.needs.Invocations[service] && !slices.Contains(t.journal.Restarted, service) {
+			found = append(found, service)
+		}
+	}
+	if len(found) == 0 {
+		return nil
+	}
+	warning := "the installation restarted " + strings.Join(found, ", ") + " unasked"
+	t.work.Unplanned = appendMissing(t.work.Unplanned, found...)
+	t.work.Warnings = appendMissing(t.work.Warnings, warning)
+	if err := t.record(ctx, model.HostInstalling, warning); err != nil {
+		return err
+	}
+	t.journal.Restarted = append(t.journal.Restarted, found...)
+	t.journal.Started = appendMissing(t.journal.Started, found...)
+	return t.save()
+}

@@ -1,0 +1,169 @@
+package agent
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/service/host/system"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/internal/service/recipes"
+	"github.com/theseusd/theseus/model"
+)
+
+// planWork returns the services that order stops on a host whose state is n, and whether the host reboots.
+func planWork(order model.HostRun, n host.Needs) scope {
+	needed := n.Reboot == model.NeedYes || order.RestartOthers && len(n.Others.Reboot) > 0
+	switch {
+	case order.Reboot == model.RebootAlways, order.Reboot == model.RebootIfNeeded && needed:
+		return scope{n.Services, true}
+	case order.Patch && order.RestartOthers:
+		return scope{services: n.WithDependents(slices.Concat(n.Restart, n.Others.Services))}
+	case order.Patch:
+		return scope{services: n.Restart}
+	}
+	return scope{}
+}
+
+// othersToRestart returns the other units that order restarts on a host that does not reboot.
+func othersToRestart(order model.HostRun, n host.Needs) []string {
+	if !order.RestartOthers {
+		return nil
+	}
+	return n.Others.Restart
+}
+
+// staleAfter returns the services and units that run old code, except for those in restarted.
+func staleAfter(n host.Needs, restarted []string) []string {
+	all := slices.Concat(slices.Sorted(maps.Keys(n.Replaced)), slices.Sorted(maps.Keys(n.Others.Stale)))
+	return slices.DeleteFunc(all, func(name string) bool { return slices.Contains(restarted, name) })
+}
+
+// scope is planWork for this turn.
+func (t *hostTurn) scope() scope {
+	n := t.needs
+	n.Restart = t.affected()
+	return planWork(t.order, n)
+}
+
+// affected returns the services that the patch affects, including those that it has restarted on another host.
+func (t *hostTurn) affected() []string {
+	services := slices.Clone(t.needs.Restart)
+	for _, row := range t.Upgrade.Members {
+		if row.Host != nil && t.needs.Pending {
+			services = append(services, row.Host.Unplanned...)
+		}
+	}
+	return t.needs.WithDependents(services)
+}
+
+// hostPlan is the work of one host, and the obstacles to it.
+type hostPlan struct {
+	model.HostWork
+	Findings []model.Finding `json:"findings,omitempty"`
+	Fronted  []string        `json:"fronted,omitempty"` // the services that hand over, even if they do not stop
+}
+
+// plan returns the updates, restarts and reboot that order requires on this host. id is the patch's ID; if it
+// is "", nothing is downloaded.
+func (a *Agent) plan(ctx context.Context, id string, order model.HostRun) (p hostPlan, err error) {
+	var f host.Frozen
+	switch {
+	case order.Offline:
+		f, err = a.freezeDebs(ctx, id)
+	case order.Patch:
+		f, err = a.System.Freeze(ctx, id, order)
+	default:
+		f.Needs, err = a.System.Needs(ctx, "")
+	}
+	if err != nil {
+		return p, err
+	}
+	out := planWork(order, f.Needs)
+	p.HostWork = model.HostWork{Packages: f.Packages, LeftOut: f.LeftOut, Restart: out.services, Reboot: out.member, Before: f.Needs.Boot}
+	if !p.Reboot {
+		p.NeedsReboot = describeRebootNeed(f.Needs)
+		p.Warnings = f.Needs.Warnings
+		p.Others = othersToRestart(order, f.Needs)
+		p.Stale = staleAfter(f.Needs, slices.Concat(p.Restart, p.Others))
+	}
+	services, err := a.Host.Services(ctx)
+	if err != nil {
+		return p, err
+	}
+	for _, s := range services {
+		if slices.Contains(p.Restart, s.Name) {
+			p.Fronted = append(p.Fronted, s.Fronts...)
+			p.Findings = append(p.Findings, seriesFindings(s, p.Packages)...)
+		}
+	}
+	found, err := a.checkFindings(ctx, p.Restart)
+	p.Findings = append(p.Findings, found...)
+	if err == nil && p.Reboot && order.Reboot != model.RebootAlways { // otherwise hostFindings has them
+		found, err = a.bootFindings(ctx)
+		p.Findings = append(p.Findings, found...)
+	}
+	return p, err
+}
+
+// seriesFindings returns a finding if an update takes a service to another release series.
+func seriesFindings(s host.Service, changes []model.PackageChange) []model.Finding {
+	for _, one := range changes {
+		from, to := recipes.Series(s.Recipe, one.From), recipes.Series(s.Recipe, one.To)
+		if recipes.SetsSeries(s.Recipe, one.Name) && one.From != "" && from != to {
+			return []model.Finding{{Name: pass.FindingSeries, Severity: model.Soft,
+				What:   fmt.Sprintf("the update of %s takes %s from series %s to %s, which may change its data for good", one.Name, s.Name, from, to),
+				Remedy: "read its upgrade notes, or list the package under \"exclude\" in " + system.ConfigFile}}
+		}
+	}
+	return nil
+}
+
+// checkFindings runs the check command of services that are about to stop. An unhealthy instance may fail it.
+func (a *Agent) checkFindings(ctx context.Context, services []string) (found []model.Finding, err error) {
+	for _, service := range services {
+		err := a.unlessUnhealthy(ctx, service, a.runCurrent(ctx, service, manifest.Check))
+		if retryable(err) {
+			return nil, err
+		}
+		if err != nil {
+			found = append(found, model.Finding{Name: pass.FindingCheck, Severity: model.Soft, What: service + " is not ready for a restart: " + err.Error()})
+		}
+	}
+	return found, nil
+}
+
+// bootFindings returns the reasons why this host would not come back whole from a reboot now.
+func (a *Agent) bootFindings(ctx context.Context) ([]model.Finding, error) {
+	found, err := a.System.Check(ctx, model.HostRun{Reboot: model.RebootAlways})
+	names := []string{pass.FindingBoot, pass.FindingInitrd, pass.FindingMounts, pass.FindingPackages}
+	return slices.DeleteFunc(found, func(f model.Finding) bool { return !slices.Contains(names, f.Name) }), err
+}
+
+// freezeDebs fixes the list of updates to install, like System.Freeze, but takes them from the staged package of
+// debs.
+func (a *Agent) freezeDebs(ctx context.Context, id string) (f host.Frozen, err error) {
+	if err := a.Cluster.ReadIndex(ctx); err != nil { // for a dry run, the package may just have been staged
+		return f, err
+	}
+	p, err := a.ledger.Look()
+	if err != nil {
+		return f, err
+	}
+	if !kind.Of(p.Upgrade).TakesHost || !p.Upgrade.Archive.Hosts.Offline {
+		return f, model.Problemf(model.Refused, "the package of debs is no longer staged")
+	}
+	pkg, err := a.Package(ctx, p.Upgrade.Archive)
+	if err != nil {
+		return f, err
+	}
+	lists, err := a.keyLists()
+	if err != nil {
+		return f, err
+	}
+	return a.Offline.FreezeDebs(ctx, id, pkg, p.Upgrade.Archive.Size, lists)
+}

@@ -1,0 +1,97 @@
+package agent
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/host/system"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// rebooted reports whether the host has had its reboot. Only a new boot ID proves that. If the run reboots
+// every host, a power cut during the turn counts too.
+func (t *hostTurn) rebooted() bool {
+	before := t.journal.Rebooting
+	if before == "" && t.order.Reboot == model.RebootAlways && t.row.Step == model.StepLeaving {
+		before = t.work.Before.ID
+	}
+	return before != "" && t.needs.Boot.ID != "" && t.needs.Boot.ID != before
+}
+
+// expectsReboot reports whether a reboot was planned, such as for a new kernel, and the host now cannot tell
+// whether it needs one.
+func (t *hostTurn) expectsReboot() bool { return t.work.Reboot && t.needs.Reboot == model.NeedUnknown }
+
+// reboot stops all services and reboots the host. It normally does not return, because the reboot ends this
+// process.
+func (t *hostTurn) reboot(ctx context.Context) error {
+	if t.journal.Rebooting == "" {
+		if err := t.refuseBadBoot(ctx); err != nil {
+			return err
+		}
+	}
+	t.work.Reboot = true
+	out := scope{t.needs.Services, true}
+	if err := t.shutDown(ctx, out, model.HostRebooting, "prepares to reboot"); err != nil {
+		return err
+	}
+	t.journal.Rebooting = t.needs.Boot.ID
+	t.journal.MissedKernel = t.needs.MissedKernel
+	if err := t.save(); err != nil {
+		return err
+	}
+	delayed := false
+	err := t.await(ctx, t.options.Deadline, "its reboot", func() (final bool, _ error) {
+		if delayed {
+			if err := t.stayDown(ctx, out, model.HostRebooting); err != nil {
+				return true, err
+			}
+		}
+		err := atCrashPoint("host-reboot", func() error {
+			r, err := t.System.Reboot(ctx, t.journal.Rebooting)
+			return resultError(r, finalIfRefused(err))
+		})
+		if delayed = model.KindOf(err) == model.Conflict; delayed {
+			return false, failure(ledger.Brief(err))
+		}
+		return true, err
+	})
+	if err != nil {
+		return err
+	}
+	return t.awaitNewBoot(ctx)
+}
+
+// awaitNewBoot waits for the boot ID to change, and fails if it is unchanged after the time limit. If the ID
+// cannot be read it keeps waiting, because the host may have rebooted.
+func (t *hostTurn) awaitNewBoot(ctx context.Context) error {
+	defer t.setWaiting("")
+	limit := rollout.ReturnLimit(t.options)
+	for began := time.Now(); ; {
+		if err := sleep(ctx, t.Poll); err != nil {
+			return err
+		}
+		switch err := t.look(ctx); {
+		case err == nil && t.rebooted():
+			return nil
+		case time.Since(began) <= limit:
+		case err == nil:
+			return failure(fmt.Sprintf("the reboot did not happen within %s: its boot ID is unchanged; look for the cause in its journal, and in the reboot command if %s sets one", rollout.Span(limit), system.ConfigFile))
+		default:
+			t.announce(fmt.Sprintf("%s cannot tell whether it has rebooted: %s", t.Self.Name, ledger.Brief(err)))
+		}
+	}
+}
+
+// refuseBadBoot returns a failure if the host would not come back whole from a reboot.
+func (t *hostTurn) refuseBadBoot(ctx context.Context) error {
+	found, err := t.bootFindings(ctx)
+	if refused := refusals(found, t.options); len(refused) > 0 {
+		return failure("it was not rebooted, because " + strings.Join(refused, "; "))
+	}
+	return finalIfRefused(err)
+}

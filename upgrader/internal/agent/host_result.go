@@ -1,0 +1,201 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/crash"
+	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/service/host/hazard"
+	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// This file ends the turn of a host: its result, its probation, and its failure.
+
+// checkResult records what the turn has done. It fails if the host still needs a reboot after its reboot, or
+// a service is known to run a replaced file.
+func (t *hostTurn) checkResult(ctx context.Context) error {
+	if err := t.look(ctx); err != nil {
+		return err
+	}
+	t.noteResult()
+	if t.work.Reboot && t.needs.Reboot == model.NeedYes {
+		return failure("it still needs a reboot after its reboot (" + t.needs.RebootReason + "): check its boot loader")
+	}
+	if missed := t.needs.MissedKernel; t.work.Reboot && missed != "" && missed != t.journal.MissedKernel {
+		return failure(missed)
+	}
+	for _, service := range slices.Sorted(maps.Keys(t.needs.Replaced)) {
+		accepted := slices.Contains(t.needs.Doubtful, service) || slices.Contains(t.options.Ignore, pass.FindingUnit)
+		if t.order.Patch && !t.work.Reboot && !accepted { // no process survives a reboot
+			return failure(fmt.Sprintf("%s still runs the replaced file %s: restart it by hand, and check that its stop ends all of its processes; "+
+				"or accept that with --ignore unit", service, t.needs.Replaced[service]))
+		}
+	}
+	return t.record(ctx, "", "")
+}
+
+// noteResult overwrites the planned work with the work that was done.
+func (t *hostTurn) noteResult() {
+	w := &t.work
+	w.Packages = t.needs.Changed
+	w.Restart = t.journal.Restarted
+	w.Others = t.journal.Others
+	w.Reboot = t.rebooted() || t.row.Step == model.StepProbation && w.Reboot
+	w.After = t.needs.Boot
+	w.Stale = staleAfter(t.needs, nil)
+	w.Warnings = appendMissing(w.Warnings, t.needs.Warnings...)
+	w.NeedsReboot = ""
+	if !w.Reboot {
+		w.NeedsReboot = describeRebootNeed(t.needs)
+	}
+}
+
+// describeRebootNeed returns "" only if the host is known to need no reboot.
+func describeRebootNeed(n host.Needs) string {
+	switch n.Reboot {
+	case model.NeedYes:
+		return "needs a reboot (" + n.RebootReason + ")"
+	case model.NeedUnknown:
+		return "may need a reboot (" + n.RebootReason + ")"
+	}
+	return ""
+}
+
+// awaitHealthy waits until every service of the host is healthy.
+func (t *hostTurn) awaitHealthy(ctx context.Context) (all map[string]reading, err error) {
+	services, err := t.Host.Services(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var limit time.Duration
+	for _, s := range services {
+		limit = max(limit, s.Timeout)
+	}
+	limit = cmp.Or(healthWaitOf(t.options), limit)
+	var bad reading
+	err = t.await(ctx, limit, "its services to become healthy", func() (final bool, err error) {
+		all, bad, err = t.probeAll(ctx)
+		return bad.hopeless(), err
+	})
+	if !isFailure(err) {
+		return all, err
+	}
+	if !bad.hopeless() {
+		err = fmt.Errorf("after %s, %w", rollout.Span(limit), err)
+	}
+	return nil, failure(t.withLog(ctx, bad.Service, err.Error()))
+}
+
+// watch runs the host's probation, and then undrains its services. It fails if a service becomes unhealthy or
+// restarts.
+func (t *hostTurn) watch(ctx context.Context) error {
+	if t.row.Boot != t.Self.Boot { // the host may have rebooted
+		if err := t.oweAfterStart(ctx); err != nil {
+			return err
+		}
+		if err := t.start(ctx); err != nil {
+			return err
+		}
+	}
+	first, err := t.awaitHealthy(ctx)
+	for end := time.Now().Add(t.options.Probation); err == nil && time.Now().Before(end); {
+		if err := sleep(ctx, min(t.Poll, time.Until(end))); err != nil {
+			return err
+		}
+		now, bad, probeErr := t.probeAll(ctx)
+		switch err = probeErr; {
+		case bad.Starting: // for example, the host is shutting down; begin the probation again
+			return t.watch(ctx)
+		case isFailure(err):
+			err = failure(t.withLog(ctx, bad.Service, "during its probation, "+err.Error()))
+		}
+		for name, r := range now {
+			if before := first[name].Process; err == nil && before != "" && r.Process != "" && r.Process != before {
+				err = failure(name + " was restarted during its probation")
+			}
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return t.finish(ctx)
+}
+
+// finish undrains the services, and compares the host with its baseline before and after that.
+func (t *hostTurn) finish(ctx context.Context) error {
+	if t.options.Probation > 0 && len(t.work.Restart) > 0 {
+		if _, err := t.awaitBaseline(ctx, false); err != nil {
+			return err
+		}
+	}
+	if err := t.undrain(ctx); err != nil {
+		return err
+	}
+	warnings, err := t.awaitBaseline(ctx, true)
+	if err != nil {
+		return err
+	}
+	if len(warnings) > 0 {
+		t.work.Warnings = appendMissing(t.work.Warnings, warnings...)
+		if err := t.record(ctx, "", "warning: "+strings.Join(warnings, ", ")); err != nil {
+			return err
+		}
+	}
+	if err := t.dropBaseline(t.journal.Key); err != nil {
+		return err
+	}
+	return t.end(model.StepDone, "")
+}
+
+// fail ends the turn. It starts the stopped services, which stay drained until they are healthy.
+func (t *hostTurn) fail(ctx context.Context, cause error) error {
+	if t.journal.Failure == "" {
+		t.journal.Failure = cause.Error()
+		t.Log.Warn("the turn of this host has failed", "reason", cause)
+		if err := crash.Point("host-fail", t.save); err != nil {
+			return err
+		}
+	}
+	reason, stopped := t.journal.Failure, len(t.journal.Stopped) > 0
+	if err := t.start(ctx); retryable(err) {
+		return err
+	} else if err != nil && stopped {
+		reason += "; then " + err.Error()
+	}
+	switch err := t.look(ctx); {
+	case retryable(err):
+		return err
+	case err == nil:
+		t.noteResult()
+		if err := t.record(ctx, "", ""); err != nil {
+			return err
+		}
+		reason += describeChanges(t.order, t.work.Packages)
+	}
+	return t.end(model.StepFailed, reason)
+}
+
+// changesNamed is the maximum number of packages that a failure's reason lists. The history lists them all.
+const changesNamed = 200
+
+func describeChanges(order model.HostRun, changes []model.PackageChange) string {
+	var all []string
+	for _, p := range changes {
+		all = append(all, fmt.Sprintf("%s %s -> %s", p.Name, cmp.Or(p.From, "(new)"), p.To))
+	}
+	switch {
+	case len(all) > 0:
+		return "; changed packages: " + hazard.List(all, changesNamed)
+	case order.Patch:
+		return "; no package was changed"
+	}
+	return ""
+}

@@ -1,0 +1,146 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/service/host/condition"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// A reboot, a restart or a maintainer script may put a host back into service during its maintenance. This file
+// notices that, and takes the host out again.
+
+// stayOut runs until the maintenance ends. It keeps the task's reason for waiting equal to the maintenance's warning.
+func (a *Agent) stayOut(ctx context.Context, t *task, options model.Options) error {
+	const backInService = "it may serve clients again, and must not be taken down yet"
+	report := func(serving bool, why string) {
+		t.serving.Store(serving)
+		worker{a, t}.announce(why)
+	}
+	usual := t.Maintenance.Why
+	if t.Maintenance.Serving {
+		usual = ""
+	}
+	quiet := &task{Picture: t.Picture} // the waits of a drain are no warnings
+	for warned := false; ; {
+		err := a.withOutage(ctx, quiet, "maintenance "+t.Maintenance.ID, options, func(o *outage) error {
+			back, err := o.servicesBack(ctx)
+			if err != nil || len(back) == 0 {
+				return err
+			}
+			if !warned {
+				report(true, backInService)
+			}
+			return o.takeOutAgain(ctx, back)
+		})
+		if err == nil {
+			report(false, usual)
+		} else if !warned && ctx.Err() == nil { // the text may differ each time, and each change is a log write
+			report(true, backInService+": "+ledger.Brief(err))
+		}
+		warned = err != nil
+		if err := sleep(ctx, restPolls*a.Poll); err != nil {
+			return err
+		}
+	}
+}
+
+// takeOutAgain repeats the drain, the hand-over and the stop of the services in back.
+func (o *outage) takeOutAgain(ctx context.Context, back []string) error {
+	out, err := o.wholeHost(ctx, o.Maintenance.Stop)
+	if err != nil {
+		return err
+	}
+	out = scope{services: slices.DeleteFunc(out.services, func(s string) bool { return !slices.Contains(back, s) })}
+	if err := o.confirmMaintenance(ctx); err != nil {
+		return err
+	}
+	if err := o.gate(ctx, out, false); err != nil {
+		return err
+	}
+	if err := o.takeOut(ctx, out); err != nil {
+		return err
+	}
+	out.services = slices.DeleteFunc(out.services, func(s string) bool { return !o.owesStop(s) })
+	if len(out.services) == 0 {
+		return nil
+	}
+	if err := o.gate(ctx, out, false); err != nil { // a drain may take minutes
+		return err
+	}
+	_, err = o.stopAndHold(ctx, out.services)
+	return err
+}
+
+// owesStop reports whether a running service is to be stopped. That happens once after each boot, so that the
+// operator can still start it for a test.
+func (o *outage) owesStop(service string) bool {
+	return o.Maintenance.Stop && !slices.Contains(o.journal.Restarted, service)
+}
+
+// servicesBack returns the services that run and may have clients.
+func (o *outage) servicesBack(ctx context.Context) (back []string, err error) {
+	undone, err := o.drainsUndone(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if o.journal.Daemon != o.Self.Boot {
+		o.journal.Restarted = nil
+	}
+	if undone {
+		o.journal.Daemon = o.Self.Boot
+		o.journal.Drained = nil
+		if err := o.save(); err != nil {
+			return nil, err
+		}
+	}
+	all, _, err := o.probeAll(ctx)
+	if retryable(err) {
+		return nil, err
+	}
+	for name, r := range all {
+		undrained := slices.Contains(r.Commands, string(manifest.Drain)) && (!slices.Contains(o.journal.Drained, name) || o.servesAnew(r))
+		leads := r.Leader && slices.Contains(r.Commands, string(manifest.HandOver)) && o.hostsOf(name) > 1
+		if (r.Healthy || r.Serves) && (undrained || leads || o.owesStop(name)) {
+			back = append(back, name)
+		}
+	}
+	return back, nil
+}
+
+// drainsUndone reports whether the host may have rebooted, or a unit runs again that a drain has stopped.
+func (o *outage) drainsUndone(ctx context.Context) (bool, error) {
+	if o.journal.Daemon != o.Self.Boot {
+		return true, nil
+	}
+	if len(o.journal.Quiet) == 0 || len(o.journal.Drained) == 0 {
+		return false, nil
+	}
+	now, err := o.System.Condition(ctx)
+	return slices.ContainsFunc(o.journal.Quiet, func(name string) bool { return now.Units[name].Well }), err
+}
+
+// takeOutNotingUnits is takeOut for the entry. It notes the units that the drains stop, such as keepalived. A host
+// that cannot be recorded may enter all the same, since the maintenance may be meant to repair it.
+func (o *outage) takeOutNotingUnits(ctx context.Context, out scope) error {
+	before, unknown := o.System.Condition(ctx)
+	if err := o.takeOut(ctx, out); err != nil {
+		return err
+	}
+	now, err := o.System.Condition(ctx)
+	if err := cmp.Or(unknown, err); err != nil {
+		o.Log.Warn("could not see which units the drains have stopped", "error", err)
+		before = condition.Condition{}
+	}
+	for _, loss := range now.Losses(before) {
+		if loss.Kind == condition.Stopped {
+			o.journal.Quiet = appendMissing(o.journal.Quiet, loss.Name)
+		}
+	}
+	o.journal.Daemon = o.Self.Boot
+	return o.save()
+}
