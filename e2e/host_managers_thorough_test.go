@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -23,7 +22,7 @@ func TestPatch_PackageManagers(t *testing.T) {
 	t.Parallel()
 	l := newHostLab(t, crash100)
 	ctx := testContext(t)
-	must[string](t)(lab.Output(ctx, l.Shared, append(os.Environ(), "ROOT="+must[string](t)(builder.HostRoot(ctx))), "sh", "-ec", dnfDownload))
+	must[string](t)(lab.Output(ctx, l.Shared, l.aptEnv(), "sh", "-ec", dnfDownload))
 	check(t, l.Each(ctx, "apt-get install -y -qq /share/tools/*.deb; echo 'deb [trusted=yes] http://n1:8000/apt ./' > /etc/apt/sources.list"))
 	l.serveRepositories()
 	l.step("apt leaves out", checkAptLeavesOut)
@@ -67,7 +66,7 @@ func checkAptLeavesOut(t *testing.T, l hostLab) {
 func checkAptRefuses(t *testing.T, l hostLab) {
 	const plan = "host patch --dry-run"
 	l.publish(lab.Deb{Name: "notes", Version: "1.2.0", Depends: "gpu-driver (>= 2)"})
-	wantWords(t, l.theseus(6, plan), "needs", "gpu-driver", "left out")
+	wantWords(t, l.theseus(0, plan), "left out: gpu-driver, notes")
 	l.publish(lab.Deb{Name: "notes", Version: "1.2.0", Depends: "library\nConflicts: stuck"})
 	wantWords(t, l.theseus(6, plan), "would remove stuck")
 	l.on(l.Hosts[0], "systemctl stop repositories")

@@ -128,8 +128,32 @@ func (l Local) FreezeOffer(ctx context.Context, run string, o Offer, size int64)
 		if err := unpackDebs(p, o, size); err != nil {
 			return nil, nil, err
 		}
+		if err := writeJSON(proofFile(p), o.Proof); err != nil {
+			return nil, nil, err
+		}
 		return p.ResolveOffline(ctx, c)
 	})
+}
+
+func proofFile(p system.Patch) string { return p.Dir + "/proof.json" }
+
+// recheckSigner returns an error if p holds debs whose key the host no longer trusts.
+func (l Local) recheckSigner(p system.Patch) error {
+	if !exists(proofFile(p)) {
+		return nil
+	}
+	proof, err := readJSON[staging.Proof](proofFile(p))
+	if err != nil {
+		return err
+	}
+	keys, _, err := l.hostKeys(nil)
+	if err != nil {
+		return err
+	}
+	if _, err := keys.Verify(proof); err != nil {
+		return refused("the host no longer trusts the package of debs: %v; sign it with a trusted key, and start the patch again", err)
+	}
+	return nil
 }
 
 func unpackDebs(p system.Patch, o Offer, size int64) error {
@@ -137,7 +161,13 @@ func unpackDebs(p system.Patch, o Offer, size int64) error {
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(checkVerified(pkg, o.Proof), CheckRoom(p.Dir, size), tree.MakeDirs(p.Repository())); err != nil {
+	if err := checkVerified(pkg, o.Proof); err != nil {
+		return err
+	}
+	if err := CheckRoom(p.Dir, size); err != nil {
+		return err
+	}
+	if err := tree.MakeDirs(p.Repository()); err != nil {
 		return err
 	}
 	return pkg.CopyDebs(func(file string, content io.Reader) error {

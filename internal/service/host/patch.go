@@ -47,7 +47,10 @@ func (l Local) lockPatch(ctx context.Context) (c system.Config, unlock func(), e
 	if l.config.Root != "" {
 		return c, nil, refused("a member with a service-root cannot patch its host")
 	}
-	if err := cmp.Or(CheckProtected("", patchDir), tree.MakeDirs(patchDir)); err != nil {
+	if err := CheckProtected("", patchDir); err != nil {
+		return c, nil, err
+	}
+	if err := tree.MakeDirs(patchDir); err != nil {
 		return c, nil, err
 	}
 	unlock, err = lock(ctx, patchDir+"/lock", time.Minute, "another patch is being prepared")
@@ -91,7 +94,10 @@ func (l Local) freeze(ctx context.Context, p system.Patch, c system.Config, run 
 	if err := p.Manager.CheckLocks(); err != nil {
 		return f, model.Problemf(model.Conflict, "%v", err)
 	}
-	if err := cmp.Or(os.RemoveAll(p.Dir), tree.MakeDirs(p.Dir)); err != nil {
+	if err := os.RemoveAll(p.Dir); err != nil {
+		return f, err
+	}
+	if err := tree.MakeDirs(p.Dir); err != nil {
 		return f, err
 	}
 	f.Run = run
@@ -123,13 +129,29 @@ func download(ctx context.Context, p system.Patch, changes []model.PackageChange
 }
 
 // frozen returns the result that Freeze saved for a patch. It fails if the saved result is gone, or belongs
-// to another patch.
+// to another patch. Until the installation begins, it also fails if root no longer allows one of the updates.
 func (l Local) frozen(run string) (Frozen, error) {
-	f, err := readOptional[Frozen](frozenFile(l.patch()))
+	p := l.patch()
+	f, err := readOptional[Frozen](frozenFile(p))
 	if err == nil && f.Run != run {
-		err = refused("the list of updates for this patch is no longer in %s: start the patch again", l.patch().Dir)
+		err = refused("the list of updates for this patch is no longer in %s: start the patch again", p.Dir)
 	}
-	return f, err
+	if err != nil || len(f.Packages) == 0 || p.Begun() {
+		return f, err
+	}
+	c, err := l.hostConfig()
+	if err != nil {
+		return f, err
+	}
+	if err := l.recheckSigner(p); err != nil {
+		return f, err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute) // a late result is still kept for the next caller
+	defer cancel()
+	if err := p.Recheck(ctx, c, f.Packages); err != nil && ctx.Err() == nil {
+		return f, refused("%v", err)
+	}
+	return f, ctx.Err()
 }
 
 // Patch implements System.

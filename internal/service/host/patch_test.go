@@ -37,7 +37,7 @@ func TestPatch_FromFreezeToDone(t *testing.T) {
 		s := OpenSystem(Config{})
 		frozen := must(s.Freeze(h.Context(), "run", model.HostRun{}))
 		fakehost.Equal(h, frozen.Packages, libUpdate)
-		h.Says(h.Calls(), "lib=2 --download-only")
+		h.Says(h.Calls(), "--download-only")
 		fakehost.Equal(h, []bool{frozen.Needs.Pending, exists(patchDir + "/current/lists")}, []bool{true, true})
 		fakehost.Equal(h, must(s.Freeze(h.Context(), "run", model.HostRun{})), frozen)
 		fakehost.Equal(h, must(s.Needs(h.Context(), "run")), frozen.Needs)
@@ -114,9 +114,9 @@ func TestStatus_Updates(t *testing.T) {
 		enabledDebian(h)
 		fakeRegistration(h, "app")
 		h.Files(`/etc/os-release=PRETTY_NAME="Debian 12"`)
-		h.Prints("apt-get", "Inst a [1] (2 a-security [all])", "Inst b [1] (2 a-security [all])", "Inst c [1] (2 a [all])", "Inst theseus [1] (2 a-security [all])")
+		h.Prints("apt-get", "Inst a [1] (2 a-security [all])", "Inst b [1] (2 a-security [all])", "Inst c [1] (2 a [all])")
 		s := must(OpenSystem(Config{}).Status(h.Context()))
-		fakehost.Equal(h, []int{s.Updates, s.SecurityUpdates, len(s.Warnings)}, []int{3, 2, 0})
+		fakehost.Equal(h, []int{s.Updates, s.SecurityUpdates, s.HeldSecurityUpdates, len(s.Warnings)}, []int{3, 2, 1, 0}) // lib is kept back
 		fakehost.Equal(h, s.Distribution, "Debian 12")
 		s = must(wholeHost.Status(h.Context()))
 		fakehost.Equal(h, strings.Count(h.Calls(), "dist-upgrade"), 1)
@@ -159,7 +159,34 @@ func TestFreezeDebs_OnlyWithTrustedKey(t *testing.T) {
 		_, err := OpenOffline(Config{}).FreezeDebs(h.Context(), "run", pkg, pkg.Size(), nil)
 		h.Fails(err, "accepts only debs that are signed")
 		fakehost.Equal(h, must(RelayKeys(h.Context(), Config{}, lists)), nil)
-		fakehost.Equal(h, must(OpenOffline(Config{}).FreezeDebs(h.Context(), "run", pkg, pkg.Size(), nil)).Packages, libUpdate)
+		h.Prints("apt-get", "Inst lib [1] (2 localhost [amd64])")
+		frozen := must(OpenOffline(Config{}).FreezeDebs(h.Context(), "run", pkg, pkg.Size(), nil))
+		fakehost.Equal(h, frozen.Packages, []model.PackageChange{{Name: "lib", From: "1", To: "2", SecurityUnknown: true}})
 		h.Says(h.Read(patchDir+"/current/repository/Packages"), fmt.Sprintf("SHA256: %x", sha256.Sum256([]byte(h.Read("/debs/lib.deb")))))
+
+		must(wholeHost.Needs(h.Context(), "run"))
+		h.Check(PinHostKeys("", []string{key.Public()}))
+		wantPatchRefused(h, "no longer trusts")
+	})
+}
+
+// wantPatchRefused checks Patch, and also Needs, which a turn calls before it stops a service.
+func wantPatchRefused(h *fakehost.Host, want string) {
+	_, needsErr := wholeHost.Needs(h.Context(), "run")
+	_, patchErr := wholeHost.Patch(h.Context(), "run")
+	for _, err := range []error{needsErr, patchErr} {
+		h.Fails(err, want)
+		fakehost.Equal(h, model.KindOf(err), model.Refused)
+	}
+}
+
+func TestPatch_LateExclusion(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		enabledDebian(h)
+		must(wholeHost.Freeze(h.Context(), "run", model.HostRun{}))
+		h.Files(system.ConfigFile + "=exclude: [lib]")
+		wantPatchRefused(h, "lib was excluded")
+		h.Files(system.ConfigFile)
+		must(wholeHost.Needs(h.Context(), "run"))
 	})
 }

@@ -12,9 +12,12 @@ import (
 )
 
 // addUpdates adds the installed packages, their updates and the package manager's warnings to s. It fails only if ctx ends.
-func addUpdates(ctx context.Context, s *model.HostStatus, c system.Config) (err error) {
+func addUpdates(ctx context.Context, s *model.HostStatus, c system.Config) error {
 	s.Distribution = system.Distribution()
-	s.Installed, s.Packages, err = pendingUpdates(ctx, c.Manager(), c)
+	installed, updates, err := pendingUpdates(ctx, c.Manager(), c)
+	s.Installed = installed
+	s.Packages = updates.Packages
+	s.SecurityUnknown = updates.SecurityUnknown
 	s.Unknown = textOf(err)
 	if ctx.Err() != nil {
 		return cmp.Or(err, ctx.Err())
@@ -31,6 +34,7 @@ func addUpdates(ctx context.Context, s *model.HostStatus, c system.Config) (err 
 		}
 	}
 	s.Warnings = append(s.Warnings, c.Manager().Warnings(ctx)...)
+	s.Warnings = append(s.Warnings, system.PatchWarnings(ctx, c)...)
 	s.Warnings = append(s.Warnings, system.KernelWarnings("")...)
 	return nil
 }
@@ -41,53 +45,53 @@ var lastPending struct {
 	sync.Mutex
 	key       string
 	installed map[string]string
-	changes   []model.PackageChange
+	updates   system.Updates
 }
 
 // pendingUpdates returns the installed packages and their pending updates. It returns the packages even if the
 // updates cannot be listed.
-func pendingUpdates(ctx context.Context, m system.Manager, c system.Config) (map[string]string, []model.PackageChange, error) {
+func pendingUpdates(ctx context.Context, m system.Manager, c system.Config) (map[string]string, system.Updates, error) {
 	var installed map[string]string
-	var changes []model.PackageChange
+	var updates system.Updates
 	done := make(chan error, 1)
 	go func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Minute) // a late result is still cached for the next caller
 		defer cancel()
 		var err error
-		installed, changes, err = listUpdates(ctx, m, c)
+		installed, updates, err = listUpdates(ctx, m, c)
 		done <- err
 	}()
 	select {
 	case err := <-done:
-		return installed, changes, err
+		return installed, updates, err
 	case <-ctx.Done():
-		return nil, nil, errStillListing
+		return nil, system.Updates{}, errStillListing
 	}
 }
 
 var errStillListing = errors.New("the package manager is still listing the updates: try again")
 
-func listUpdates(ctx context.Context, m system.Manager, c system.Config) (installed map[string]string, changes []model.PackageChange, err error) {
+func listUpdates(ctx context.Context, m system.Manager, c system.Config) (installed map[string]string, updates system.Updates, err error) {
 	lastPending.Lock()
 	defer lastPending.Unlock()
 	key := system.StateKey(m)
 	if key == lastPending.key && key != "" {
-		return lastPending.installed, lastPending.changes, nil
+		return lastPending.installed, lastPending.updates, nil
 	}
 	if installed, err = system.Installed(ctx, m); err != nil {
-		return nil, nil, err
+		return nil, system.Updates{}, err
 	}
 	idle := m.CheckLocks() == nil // a running package manager leaves packages half installed for a moment
 	if idle {
 		if err := m.Check(ctx); err != nil {
-			return installed, nil, err
+			return installed, system.Updates{}, err
 		}
 	}
-	if changes, err = m.Pending(ctx, c); err != nil {
-		return installed, nil, err
+	if updates, err = m.Pending(ctx, c); err != nil {
+		return installed, system.Updates{}, err
 	}
 	if idle { // cache only a result from an idle package manager, so that the next call otherwise checks the database again
-		lastPending.key, lastPending.installed, lastPending.changes = key, installed, changes
+		lastPending.key, lastPending.installed, lastPending.updates = key, installed, updates
 	}
-	return installed, changes, nil
+	return installed, updates, nil
 }

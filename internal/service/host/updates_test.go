@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/internal/service/host/system"
-	"github.com/theseusd/theseus/model"
 )
 
 // brokenManager is the host's package manager with a broken database and no updates.
@@ -21,8 +20,8 @@ var errBroken = errors.New("a package is half-configured")
 func (m brokenManager) CheckLocks() error         { return m.lock }
 func (brokenManager) Check(context.Context) error { return errBroken }
 
-func (brokenManager) Pending(context.Context, system.Config) ([]model.PackageChange, error) {
-	return nil, nil
+func (brokenManager) Pending(context.Context, system.Config) (system.Updates, error) {
+	return system.Updates{}, nil
 }
 
 func TestPendingUpdates_NotCachedDuringLock(t *testing.T) {

@@ -7,59 +7,148 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/service/host/hazard"
 	"github.com/theseusd/theseus/model"
 )
 
-func (a apt) Resolve(ctx context.Context, p Patch, c Config, securityOnly bool) (changes []model.PackageChange, leftOut []string, err error) {
+func (a apt) Resolve(ctx context.Context, p Patch, c Config, securityOnly bool) ([]model.PackageChange, []string, error) {
 	if err := a.Check(ctx); err != nil {
 		return nil, nil, err
 	}
 	if _, err := run(ctx, "apt-get", "update", "--quiet", "-o", "APT::Update::Error-Mode=any"); err != nil {
-		return nil, nil, fmt.Errorf("refresh the package lists: %w; repair the repository or its entry in /etc/apt", err)
+		return nil, nil, refreshError(err, "/etc/apt")
 	}
-	pending, err := a.Pending(ctx, c)
-	if err == nil && securityOnly {
-		err = checkSecuritySource(ctx, pending, securityArchive, "no source of apt is a security archive", "apt-cache", "policy")
+	o, err := a.offers(ctx)
+	if err != nil {
+		return nil, nil, err
 	}
-	wanted, leftOut := choose(pending, securityOnly)
-	if err != nil || len(wanted) == 0 {
-		return nil, leftOut, err
+	if securityOnly && o.unknown != "" {
+		return nil, nil, o.unknownError()
 	}
 	if err := p.copyLists(); err != nil {
 		return nil, nil, fmt.Errorf("copy apt's lists: %w", err)
 	}
-	changes, err = p.addDependencies(ctx, wanted, pending, byHand)
-	return changes, leftOut, err
+	t, err := planUpgrade(ctx, c, p.aptOptions())
+	if err == nil && securityOnly {
+		t, err = p.securityPart(ctx, o, t)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	t, err = p.confirm(ctx, c, t)
+	return o.label(t.changes), o.leftOutNames(t, securityOnly), err
+}
+
+// securityPart returns the security updates of a whole upgrade, with the other changes that they need.
+func (p Patch) securityPart(ctx context.Context, o offers, whole transaction) (t transaction, err error) {
+	if err := p.pin(whole.changes); err != nil {
+		return t, err
+	}
+	command := []string{"install", "--only-upgrade"}
+	more := namesOf(slices.DeleteFunc(o.label(whole.changes), func(one model.PackageChange) bool { return !one.Security || isNew(one) }))
+	for len(more) > 0 {
+		command = append(command, more...)
+		if t, err = simulate(ctx, p.pinnedOptions(), command...); err != nil {
+			return t, fmt.Errorf("resolve the security updates: %w; patch without --security", err)
+		}
+		// apt may remove a package that the whole upgrade updates.
+		more = slices.DeleteFunc(slices.Clone(t.removed), func(name string) bool {
+			return whole.version(name) == "" || slices.Contains(command, name)
+		})
+	}
+	return t, nil
+}
+
+// confirm returns what the installation of t will do. It fails if that would remove a package, or not fit on the disk.
+func (p Patch) confirm(ctx context.Context, c Config, t transaction) (transaction, error) {
+	if len(t.changes) == 0 {
+		return transaction{}, nil
+	}
+	if err := p.pin(t.changes); err != nil {
+		return t, err
+	}
+	safe, err := simulate(ctx, p.pinnedOptions(), upgradeCommand...)
+	if err != nil {
+		return t, fmt.Errorf("resolve the updates: %w; see `apt-get --simulate dist-upgrade`", err)
+	}
+	if causes := safe.lacks(slices.DeleteFunc(slices.Clone(t.changes), isNew)); len(causes) > 0 && len(t.removed) > 0 {
+		return t, removalError(t.removed, causes)
+	}
+	if len(safe.changes) == 0 {
+		return safe, nil
+	}
+	return safe, p.checkSpace(ctx, c, safe.changes)
+}
+
+// removalError refuses the updates in causes, which would remove packages.
+func removalError(removed, causes []string) error {
+	return fmt.Errorf("the update of %s would remove %s: if that is right, as for a renamed package, run `apt-get install %s` "+
+		"in a maintenance; otherwise list the update under \"exclude\" in %s",
+		hazard.List(causes, 5), hazard.List(removed, 5), strings.Join(causes, " "), ConfigFile)
+}
+
+// upgradeCommand installs what pin allows, and never removes a package. It names none, so that apt marks
+// packages as manual or automatic just as in an upgrade by hand.
+var upgradeCommand = []string{"upgrade", "--with-new-pkgs"}
+
+// pin writes the preferences for pinnedOptions, under which apt can install only the versions in changes.
+func (p Patch) pin(changes []model.PackageChange) error {
+	const entry = "Package: %s\nPin: %s\nPin-Priority: %d\n\n"
+	text := fmt.Appendf(nil, entry+entry, "*", "release a=now", 100, "*", "release *", -1)
+	for _, one := range changes {
+		text = fmt.Appendf(text, entry, one.Name, "version "+one.To, 990)
+	}
+	return durable.WriteBytes(p.file("preferences"), 0o644, text)
+}
+
+// aptOptions makes apt use the patch's lists with the host's pins.
+func (p Patch) aptOptions() []string { return []string{"--config-file", p.file("apt.conf")} }
+
+func (p Patch) pinnedOptions() []string {
+	return append(p.aptOptions(), "-o", "Dir::Etc::preferences="+p.file("preferences"), "-o", "Dir::Etc::preferencesparts=/dev/null",
+		"-o", "APT::Default-Release=", "-o", "APT::Get::Always-Include-Phased-Updates=true")
+}
+
+func (p Patch) installArgs() []string {
+	return slices.Concat(p.pinnedOptions(), []string{"--quiet", "--yes", "--no-remove"}, upgradeCommand)
 }
 
 func (apt) Download(ctx context.Context, p Patch, changes []model.PackageChange) error {
-	_, err := run(ctx, "apt-get", append(p.installArgs(changes), "--download-only")...)
-	return err
+	if err := p.pin(changes); err != nil {
+		return err
+	}
+	_, err := run(ctx, "apt-get", append(p.installArgs(), "--download-only")...)
+	return withRemedy(err, "")
+}
+
+func (apt) barred(ctx context.Context, p Patch, _ versions, changes []model.PackageChange) (names []string, err error) {
+	held, err := heldPackages(ctx)
+	if err != nil {
+		return nil, err
+	}
+	policies, err := readPolicies(ctx, p.aptOptions(), namesOf(changes))
+	for _, one := range changes {
+		policy := policies[one.Name]
+		if byHand := isNew(one) && policy.installed != ""; !byHand && (held[bareName(one.Name)] || policy.candidate != one.To) {
+			names = append(names, one.Name)
+		}
+	}
+	return names, err
 }
 
 // script returns the shell lines that repair dpkg's state and install changes. They ignore a failed repair:
 // after an interruption, dpkg may be unable to configure a package until apt has unpacked the rest.
-func (apt) script(p Patch, changes []model.PackageChange) string {
-	return `[ ! -e attempt.2 ] || { dpkg --force-confdef --force-confold --configure -a; repair=--fix-broken; }
-apt-get ` + quoted(p.installArgs(changes)) + ` $repair || finish apt-get`
-}
-
-// installArgs returns apt-get's arguments. New packages come in as dependencies, so that apt marks
-// them as automatically installed.
-func (p Patch) installArgs(changes []model.PackageChange) []string {
-	args := []string{"--config-file", p.file("apt.conf"), "--quiet", "--yes", "install", "--only-upgrade", "--no-remove"}
-	for _, one := range changes {
-		if one.From != "" {
-			args = append(args, one.Name+"="+one.To)
-		}
-	}
-	return args
+func (apt) script(p Patch, c Config, changes []model.PackageChange) (string, error) {
+	return p.pruneScript(c) + `if [ -e attempt.2 ]; then
+	dpkg --force-confdef --force-confold --configure -a; repair=--fix-broken
+else
+	prune
+fi
+apt-get ` + quoted(p.installArgs()) + ` $repair || finish apt-get
+prune`, p.pin(changes)
 }
 
 func (p Patch) copyLists() error {
@@ -103,73 +192,4 @@ DPkg::Lock::Timeout "-1";
 DPkg::Use-Pty "false";
 DPkg::Options { "--force-confdef"; "--force-confold"; };
 %s`, p.Dir, more))
-}
-
-// addDependencies returns wanted with its dependencies. It fails if they would remove a package, need an
-// update that is left out, or not fit on the disk. remedy is the advice in the error for an update that
-// cannot be installed.
-func (p Patch) addDependencies(ctx context.Context, wanted, pending []model.PackageChange, remedy string) ([]model.PackageChange, error) {
-	args := slices.DeleteFunc(p.installArgs(wanted), func(arg string) bool { return arg == "--no-remove" })
-	out, err := run(ctx, "apt-get", append(args, "--simulate")...)
-	if err != nil {
-		return nil, fmt.Errorf("resolve the updates: %w; %s", err, remedy)
-	}
-	changes, removed := parseSimulation(out)
-	if err := checkChanges(changes, pending, removed, remedy); err != nil {
-		return nil, err
-	}
-	return changes, p.checkSpace(ctx, changes)
-}
-
-// checkSpace returns an error if the updates may not fit on the disk. It allows for dpkg keeping the old
-// files of one package at a time.
-func (p Patch) checkSpace(ctx context.Context, changes []model.PackageChange) error {
-	args, isNew := []string{"--config-file", p.file("apt.conf"), "show"}, map[string]bool{}
-	for _, one := range changes {
-		name, _, _ := strings.Cut(one.Name, ":")
-		args, isNew[name] = append(args, one.Name+"="+one.To), one.From == ""
-	}
-	out, err := run(ctx, "apt-cache", args...)
-	if err != nil {
-		return err
-	}
-	var name string
-	var added, largest int64
-	for line := range strings.Lines(out) {
-		switch field, value, _ := strings.Cut(strings.TrimSuffix(line, "\n"), ": "); field {
-		case "Package":
-			name = value
-		case "Installed-Size":
-			kib, _ := strconv.ParseInt(value, 10, 64) // an invalid size counts as 0, as it does in apt
-			if largest = max(largest, kib<<10); isNew[name] {
-				added += kib << 10
-			}
-		}
-	}
-	if err := checkFree("/usr", added+largest+64<<20, "free some space"); err != nil || !HasKernel(changes) {
-		return err
-	}
-	// Allow for two initrd images, because update-initramfs writes the new one beside the old one.
-	return checkFree("/boot", largestFile("/boot/vmlinuz-*")+2*largestFile("/boot/initrd.img-*"), "remove old kernels with `apt-get autoremove`")
-}
-
-func largestFile(pattern string) (size int64) {
-	files, _ := filepath.Glob(pattern)
-	for _, file := range files {
-		if info, err := os.Stat(file); err == nil {
-			size = max(size, info.Size())
-		}
-	}
-	return size
-}
-
-func checkFree(dir string, needed int64, remedy string) error {
-	var fs unix.Statfs_t
-	if err := unix.Statfs(dir, &fs); err != nil {
-		return fmt.Errorf("find the free space of %s: %w", dir, err)
-	}
-	if free := int64(fs.Bavail) * int64(fs.Bsize); free < needed {
-		return fmt.Errorf("the updates need %d MiB in %s, but only %d MiB are free: %s", needed>>20+1, dir, free>>20, remedy)
-	}
-	return nil
 }

@@ -1,13 +1,11 @@
 package system
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -28,20 +26,44 @@ func (p Patch) ResolveOffline(ctx context.Context, c Config) (changes []model.Pa
 	if err := p.Manager.Check(ctx); err != nil {
 		return nil, nil, err
 	}
-	debs, err := p.index(ctx)
-	if err != nil {
+	if err := p.index(ctx); err != nil {
 		return nil, nil, err
-	}
-	pending, err := newerBuilds(ctx, c, debs)
-	wanted, leftOut := choose(pending, false)
-	if err != nil || len(wanted) == 0 {
-		return nil, leftOut, err
 	}
 	if err := p.useRepository(ctx); err != nil {
 		return nil, nil, fmt.Errorf("build an index of the debs: %w", err)
 	}
-	changes, err = p.addDependencies(ctx, wanted, pending, "add the missing debs to the package, or leave that update out of it")
-	return changes, leftOut, err
+	o, err := readOffers(ctx, p.aptOptions(), func(string) bool { return true }) // any newer deb may hold a security fix
+	if err != nil {
+		return nil, nil, err
+	}
+	t, err := planUpgrade(ctx, c, p.aptOptions())
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := p.checkComplete(ctx, c, o, t); err != nil {
+		return nil, nil, err
+	}
+	if t, err = p.confirm(ctx, c, t); err != nil && len(t.removed) > 0 {
+		return nil, nil, fmt.Errorf("%w; if a newer deb of %s is missing, add it to the package", err, t.removed[0])
+	}
+	for i := range t.changes {
+		t.changes[i].SecurityUnknown = true
+	}
+	return t.changes, o.leftOutNames(t, false), err
+}
+
+// checkComplete returns an error if apt keeps an update back that it could not install even without holds and pins.
+func (p Patch) checkComplete(ctx context.Context, c Config, o offers, t transaction) error {
+	updates, err := aptUpdates(ctx, c, o, t)
+	kept := slices.DeleteFunc(updates.Packages, func(one model.PackageChange) bool { return one.LeftOut != keptBack })
+	if err != nil || len(kept) == 0 {
+		return err
+	}
+	options := append(p.aptOptions(), "--ignore-hold", "-o", "Dir::Etc::preferences=/dev/null", "-o", "Dir::Etc::preferencesparts=/dev/null")
+	if _, err := simulate(ctx, options, append([]string{"install"}, namesOf(kept)...)...); err != nil {
+		return fmt.Errorf("resolve the updates: %w; add the missing debs to the package, or leave that update out of it", err)
+	}
+	return nil
 }
 
 // useRepository makes Repository the only source of this patch's apt.
@@ -56,58 +78,41 @@ func (p Patch) useRepository(ctx context.Context) error {
 	return err
 }
 
-// index writes apt's index of Repository, and returns its debs.
-func (p Patch) index(ctx context.Context) (debs []deb.Package, err error) {
-	entries, err := os.ReadDir(p.Repository())
+// index writes apt's index of the debs in Repository that fit the host.
+func (p Patch) index(ctx context.Context) error {
+	paths, _ := filepath.Glob(p.Repository() + "/*")
+	installed, err := p.Manager.versions(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
+	host := platform{installed, osRelease("ID"), osRelease("VERSION_ID")}
+	var debs []deb.Package
 	var index strings.Builder
-	for _, e := range entries {
-		path := filepath.Join(p.Repository(), e.Name())
+	for _, path := range paths {
 		control, err := run(ctx, "dpkg-deb", "--field", path)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		one, err := deb.ParseControl([]byte(control))
-		if err = cmp.Or(err, one.Check()); err != nil {
-			return nil, fmt.Errorf("%s: %w", e.Name(), err)
+		if err == nil {
+			err = one.Check()
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", filepath.Base(path), err)
 		}
 		sum, size, err := hashFile(path)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		debs = append(debs, one)
-		fmt.Fprintf(&index, "%s\nFilename: ./%s\nSize: %d\nSHA256: %x\n\n", strings.TrimSpace(control), e.Name(), size, sum)
-	}
-	return debs, os.WriteFile(p.Repository()+"/Packages", []byte(index.String()), 0o644)
-}
-
-// newerBuilds returns, for each installed package, the newest deb that would upgrade it. It is used instead
-// of `apt-get upgrade`, which would silently skip an update that lacks a dependency.
-func newerBuilds(ctx context.Context, c Config, debs []deb.Package) ([]model.PackageChange, error) {
-	native, err := run(ctx, "dpkg", "--print-architecture")
-	if err != nil {
-		return nil, err
-	}
-	native = strings.TrimSpace(native)
-	installed, err := apt{}.versions(ctx)
-	if err != nil {
-		return nil, err
-	}
-	newest := map[string]model.PackageChange{}
-	for _, one := range debs {
-		change := model.PackageChange{Name: one.Name, From: cmp.Or(installed[one.Name+":"+native], installed[one.Name+":all"]), To: one.Version}
-		if one.Arch != native && one.Arch != "all" {
-			change.Name += ":" + one.Arch
-			change.From = installed[change.Name]
-		}
-		if change.From != "" && deb.Compare(change.To, cmp.Or(newest[change.Name].To, change.From)) > 0 {
-			newest[change.Name] = change
+		if host.builtFor(one) == "" {
+			fmt.Fprintf(&index, "%s\nFilename: ./%s\nSize: %d\nSHA256: %x\n\n", strings.TrimSpace(control), filepath.Base(path), size, sum)
 		}
 	}
-	changes := slices.SortedFunc(maps.Values(newest), byName)
-	return changes, markLeftOut(ctx, changes, c)
+	if err := host.check(debs); err != nil {
+		return err
+	}
+	return os.WriteFile(p.Repository()+"/Packages", []byte(index.String()), 0o644)
 }
 
 func hashFile(path string) (sum []byte, size int64, err error) {

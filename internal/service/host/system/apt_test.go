@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/service/deb"
 	"github.com/theseusd/theseus/internal/service/host/internal/fakehost"
 	"github.com/theseusd/theseus/model"
 )
@@ -23,13 +22,10 @@ func TestAptResolve_FreezesLists(t *testing.T) {
 	fakehost.Run(t, func(h *fakehost.Host) {
 		p := aptPatch(h)
 		h.Files("/local=local", aptLists+"/a_Packages -> /local")
-		h.Prints("apt-get dist-upgrade", "Inst lib [1] (2 a-security [all])", "Inst new (1 a-security [all])", "Inst held [1] (2 a-security [all])", "Inst plain [1] (2 a [all])")
-		h.Prints("dpkg --get-selections", "held:amd64 hold", "lib install")
 		changes, leftOut, err := p.Manager.Resolve(h.Context(), p, Config{}, true)
 		h.Check(err)
 		fakehost.Equal(h, changes, libUpdate)
-		fakehost.Equal(h, leftOut, []string{"held"})
-		h.Says(h.Calls(), "apt-get update...install --only-upgrade lib=2 --simulate")
+		fakehost.Equal(h, leftOut, nil)
 		h.Files("/local=later", aptLists+"/main_Packages=later")
 		fakehost.Equal(h, h.Read("/patch/lists/a_Packages")+h.Read("/patch/lists/main_Packages"), "locallist")
 		fakehost.Equal(h, exists("/patch/lists/lock"), false)
@@ -40,26 +36,20 @@ func TestAptResolve_FreezesLists(t *testing.T) {
 func TestAptResolve_Refusals(t *testing.T) {
 	type testCase struct {
 		file, call, script, want string
-		security                 bool
 	}
-	const plain = "echo 'Inst lib [1] (2 Debian [all])'"
 	fakehost.Each(t, map[string]testCase{
-		"no dpkg":             {file: "-" + dpkgStatus, want: "neither apt nor dnf"},
-		"no lists":            {file: "-" + aptLists, want: "no package lists"},
-		"interrupted":         {file: "/var/lib/dpkg/updates/1", want: "dpkg was interrupted"},
-		"broken package":      {call: "dpkg-query", script: "echo half-configured lib", want: "lib is half-configured"},
-		"no repository":       {call: "apt-get update", script: "printf 'E: %s\\n' a b c d; exit 1", want: "refresh the package lists...E: a E: b E: c; repair"},
-		"unknown holds":       {call: "dpkg", script: "exit 2", want: "dpkg failed"},
-		"removal":             {call: "apt-get install", script: "echo Remv old", want: "would remove old"},
-		"full disk":           {call: "apt-cache", script: "echo Installed-Size: 1099511627776", want: "need 1073741889 MiB in /usr"},
-		"no security archive": {call: "apt-get", script: plain, security: true, want: "no source of apt is a security archive"},
-		"none needed":         {call: "apt-get", script: plain},
+		"no dpkg":        {file: "-" + dpkgStatus, want: "neither apt nor dnf"},
+		"no lists":       {file: "-" + aptLists, want: "no package lists"},
+		"interrupted":    {file: "/var/lib/dpkg/updates/1", want: "dpkg was interrupted"},
+		"broken package": {call: "dpkg-query", script: "echo half-configured lib", want: "lib is half-configured"},
+		"no repository":  {call: "apt-get update", script: "printf 'E: %s\\n' a b c d; exit 1", want: "refresh the package lists...E: a E: b E: c; repair"},
+		"full disk":      {call: "apt-cache", script: "echo Installed-Size: 1099511627776", want: "need 1073741889 MiB in /usr"},
 	}, func(h *fakehost.Host, c testCase) {
 		p := aptPatch(h)
 		if h.Files(c.file); c.call != "" {
 			h.Answer(c.call, c.script)
 		}
-		_, _, err := p.Manager.Resolve(h.Context(), p, Config{}, c.security)
+		_, _, err := p.Manager.Resolve(h.Context(), p, Config{}, false)
 		h.Fails(err, c.want)
 	})
 }
@@ -69,36 +59,17 @@ func TestCheckSpace_NewPackagesAndKernels(t *testing.T) {
 		p, kernel := aptPatch(h), []model.PackageChange{{Name: "linux-image-6"}}
 		h.Files("-/boot", "/images/a=123", "/images/b=1")
 		fakehost.Equal(h, largestFile("/images/*"), 3)
-		h.Check(p.checkSpace(h.Context(), libUpdate))
+		h.Check(p.checkSpace(h.Context(), Config{}, libUpdate))
 		for _, name := range []string{"linux-image-6", "kernel", "kernel-core"} {
-			h.Fails(p.checkSpace(h.Context(), []model.PackageChange{{Name: name}}), "free space of /boot")
+			h.Fails(p.checkSpace(h.Context(), Config{}, []model.PackageChange{{Name: name}}), "free space of /boot")
 		}
+		h.Files("/boot/vmlinuz-1=1", "/boot/initrd.img-1=22", "/boot/vmlinuz-2=4444")
+		h.Prints("apt-get autoremove", "Remv linux-image-1 [1]", "Remv linux-headers-2 [1]")
+		freed, err := p.prunedSize(h.Context(), Config{RemoveOldKernels: true})
+		h.Check(err)
+		fakehost.Equal(h, freed, 3)
 		h.Prints("apt-cache", "Package: linux-image-6", "Installed-Size: 1099511627776")
-		h.Fails(p.checkSpace(h.Context(), kernel), "need 2147483713 MiB in /usr")
-	})
-}
-
-func TestResolveOffline_ChoosesNewerBuilds(t *testing.T) {
-	fakehost.Run(t, func(h *fakehost.Host) {
-		p := aptPatch(h)
-		changes, _, err := p.ResolveOffline(h.Context(), Config{})
-		h.Check(err)
-		fakehost.Equal(h, changes, libUpdate)
-		h.Says(h.Calls(), "apt.conf update...lib=2")
-		h.Says(h.Read("/patch/repository/Packages"), "Package: lib...Filename: ./lib.deb\nSize: 3\n")
-		changes, leftOut, err := p.ResolveOffline(h.Context(), Config{Exclude: []string{"lib"}})
-		h.Check(err)
-		fakehost.Equal(h, changes, nil)
-		fakehost.Equal(h, leftOut, []string{"lib"})
-
-		h.Prints("dpkg-query", "installed a amd64 1", "installed a i386 2", "installed b all 1", "installed same all 3", "config-files gone all 1", "not-installed never all 1")
-		debs := []deb.Package{{Name: "a", Arch: "amd64", Version: "4"}, {Name: "a", Arch: "i386", Version: "3"}}
-		for _, name := range []string{"a", "b", "same", "gone", "never"} {
-			debs = append(debs, deb.Package{Name: name, Arch: "all", Version: "3"})
-		}
-		changes, err = newerBuilds(h.Context(), Config{}, debs)
-		h.Check(err)
-		fakehost.Equal(h, changes, []model.PackageChange{{Name: "a", From: "1", To: "4"}, {Name: "a:i386", From: "2", To: "3"}, {Name: "b", From: "1", To: "3"}})
+		h.Fails(p.checkSpace(h.Context(), Config{}, kernel), "need 2147483713 MiB in /usr")
 	})
 }
 
@@ -128,12 +99,15 @@ func TestAptWarnings_OtherUpdaters(t *testing.T) {
 		days   int
 		want   string
 	}
+	const hook = `/etc/apt/apt.conf.d/99needrestart=DPkg::Post-Invoke {"/usr/lib/needrestart/apt-pinvoke -m u || true"; };`
 	const automatic = "/etc/needrestart/conf.d/a.conf=$nrconf{restart} = 'a';"
 	fakehost.Each(t, map[string]testCase{
 		"not configured": {days: 6, files: []string{automatic}},
 		"off":            {config: "EVERY='0'"},
 		"unattended":     {config: "EVERY='1' REBOOT='true'", want: "restart services and reboot"},
 		"old lists":      {days: 8, want: "last refreshed"},
+		"Ubuntu":         {files: []string{hook, "/usr/sbin/needrestart"}, want: "needrestart restarts"},
+		"Ubuntu, lists":  {files: []string{hook, "/usr/sbin/needrestart", strings.Replace(automatic, "'a'", "'l'", 1)}},
 		"needrestart":    {files: []string{automatic, "/usr/sbin/needrestart"}, want: "needrestart restarts"},
 	}, func(h *fakehost.Host, c testCase) {
 		h.Files(append(c.files, "/usr/bin/unattended-upgrade", aptLists+"/partial/")...)

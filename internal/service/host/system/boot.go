@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -24,11 +24,18 @@ func CurrentBoot(root string) model.Boot {
 	return model.Boot{ID: strings.TrimSpace(string(id)), Kernel: unix.ByteSliceToString(name.Release[:])}
 }
 
-// BootTime returns the start of this boot by the wall clock.
+// BootTime returns the start of this boot by the wall clock. A container boots when its process 1 starts.
 func BootTime() time.Time {
 	var up unix.Timespec
 	unix.ClockGettime(unix.CLOCK_BOOTTIME, &up) // every supported kernel has this clock
-	return time.Now().Add(-time.Duration(up.Nano()))
+	booted := time.Now().Add(-time.Duration(up.Nano()))
+	const startField, tick = 19, 10 * time.Millisecond // the field is counted from the end of the name
+	stat := readText("/proc/1/stat")
+	if fields := strings.Fields(stat[strings.LastIndex(stat, ")")+1:]); len(fields) > startField {
+		ticks, _ := strconv.ParseInt(fields[startField], 10, 64) // the kernel writes a number
+		return booted.Add(time.Duration(ticks) * tick)
+	}
+	return booted
 }
 
 // NeedsReboot reports whether the host below root needs a reboot, and why. release is the running kernel's
@@ -93,13 +100,7 @@ func CheckInhibitors(ctx context.Context) error {
 	return nil
 }
 
-var prettyName = regexp.MustCompile(`(?m)^PRETTY_NAME="?([^"\n]*)`)
-
 // Distribution returns the name and release of the operating system, or "".
-func Distribution() string {
-	text, _ := os.ReadFile("/etc/os-release") // ignore the error: the result is only for display
-	if m := prettyName.FindSubmatch(text); m != nil {
-		return string(m[1])
-	}
-	return ""
-}
+func Distribution() string { return osRelease("PRETTY_NAME") }
+
+func osRelease(field string) string { return lastSetting("/etc/os-release", field+"=") }

@@ -149,7 +149,7 @@ func parseList(value *yaml.Node, valid *regexp.Regexp, expected string) (list []
 
 // excludes reports whether a package name matches Exclude, in any case. The name may end in ":architecture".
 func (c Config) excludes(name string) bool {
-	name, _, _ = strings.Cut(strings.ToLower(name), ":")
+	name = strings.ToLower(bareName(name))
 	return slices.ContainsFunc(c.Exclude, func(pattern string) bool { return matches(strings.ToLower(pattern), name) })
 }
 

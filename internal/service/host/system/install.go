@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -31,8 +30,9 @@ func (p Patch) file(name string) string { return filepath.Join(p.Dir, name) }
 
 // installScript is the shell script of an installation; %s stands for the lines from Manager.script. It
 // writes the name of the failed step, or "" on success, to the file "result".
-const installScript = `exec >>install.log 2>&1
-export PATH=` + searchPath + ` LC_ALL=C DEBIAN_FRONTEND=noninteractive UCF_FORCE_CONFFOLD=1
+const installScript = `(umask 077; : >>install.log)
+exec >>install.log 2>&1
+export PATH=` + searchPath + ` LC_ALL=C LANGUAGE= DEBIAN_FRONTEND=noninteractive UCF_FORCE_CONFFOLD=1
 export APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none NEEDRESTART_SUSPEND=1
 finish() { echo "$1" >result.new && sync result.new && mv result.new result && sync .; exit; }
 [ -e before.done ] || (cd / && sh "$OLDPWD/before.sh") || finish "the 'before' command of ` + ConfigFile + `"
@@ -79,24 +79,54 @@ func (p Patch) Install(ctx context.Context, c Config, changes []model.PackageCha
 	if p.Begun() {
 		attempt = "attempt.2"
 	}
-	versions, err := p.Manager.versions(ctx)
+	if err := p.writeScripts(ctx, c, changes); err != nil {
+		return Progress{}, err
+	}
+	if err := durable.WriteBytes(p.file(attempt), 0o600, nil); err != nil {
+		return Progress{}, err
+	}
+	ctx = context.WithoutCancel(ctx)
+	failure := p.launch(ctx)
+	if failure == nil {
+		return Progress{}, nil
+	}
+	if running, err := Installing(ctx); running || err != nil || exists(p.file("result")) { // only systemd's answer was lost
+		return Progress{}, err
+	}
+	return Progress{Done: true, Failure: "the installation could not be started: " + failure.Error()}, durable.Remove(p.file(attempt))
+}
+
+// writeScripts writes install.sh, and the files that it reads.
+func (p Patch) writeScripts(ctx context.Context, c Config, changes []model.PackageChange) error {
+	installed, err := p.Manager.versions(ctx)
 	if err != nil {
-		return Progress{}, err
+		return err
 	}
-	if err := p.notePresent(versions, changes); err != nil {
-		return Progress{}, err
+	if err := p.notePresent(installed, changes); err != nil {
+		return err
 	}
-	changes = slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool { return p.Manager.overtaken(versions[one.Name], one) })
-	script := fmt.Sprintf(installScript, p.Manager.script(p, changes))
-	for _, f := range [][2]string{{"before.sh", c.Before}, {"after.sh", c.After}, {"install.sh", script}, {attempt, ""}} {
-		if err := durable.WriteBytes(p.file(f[0]), 0o600, []byte(f[1])); err != nil {
-			return Progress{}, err
+	lines, err := p.Manager.script(p, c, p.remaining(installed, changes))
+	if err != nil {
+		return err
+	}
+	for name, text := range map[string]string{"before.sh": c.Before, "after.sh": c.After, "install.sh": fmt.Sprintf(installScript, lines)} {
+		if err := durable.WriteBytes(p.file(name), 0o600, []byte(text)); err != nil {
+			return err
 		}
 	}
+	return nil
+}
+
+// launch starts install.sh in installUnit.
+func (p Patch) launch(ctx context.Context) error {
 	// KillMode=process spares a daemon that a maintainer script has started outside systemd.
-	_, err = run(context.WithoutCancel(ctx), "systemd-run", "--quiet", "--collect", "--unit="+installUnit, "--description=Theseus installs updates",
-		"--property=WorkingDirectory="+p.Dir, "--property=KillMode=process", "--property=OOMPolicy=continue", "/bin/sh", p.file("install.sh"))
-	return Progress{}, err
+	args := []string{"--quiet", "--collect", "--unit=" + installUnit, "--description=Theseus installs updates",
+		"--property=WorkingDirectory=" + p.Dir, "--property=KillMode=process", "/bin/sh", p.file("install.sh")}
+	_, err := run(ctx, "systemd-run", append([]string{"--property=OOMPolicy=continue"}, args...)...)
+	if err != nil && strings.Contains(err.Error(), "OOMPolicy") { // systemd before 243 lacks the setting, and always continues
+		_, err = run(ctx, "systemd-run", args...)
+	}
+	return err
 }
 
 // outcome asks the package manager what the installation has changed. failedStep is the content of the file
@@ -106,13 +136,18 @@ func (p Patch) outcome(ctx context.Context, failedStep string, changes []model.P
 		log, err := os.ReadFile(p.file("install.log"))
 		return Progress{Done: true, Failure: fmt.Sprintf("%s failed: %s (see %s)", failedStep, quoteCause(string(log)), p.file("install.log"))}, err
 	}
+	if m := failedScriptlet.FindStringSubmatch(readText(p.file("install.log"))); m != nil {
+		failure := fmt.Sprintf("%s: remove the cause (see %s), and run `dnf reinstall %s`", m[0], p.file("install.log"), m[1])
+		return Progress{Done: true, Failure: failure}, nil
+	}
 	versions, err := p.Manager.versions(ctx)
 	if err != nil {
 		return Progress{}, err
 	}
-	for _, one := range changes {
-		if one.From != "" && versions[one.Name] != one.To && !p.Manager.overtaken(versions[one.Name], one) {
-			return Progress{Done: true, Failure: fmt.Sprintf("the package manager succeeded, but %s is not at version %s (see %s)", one.Name, one.To, p.file("install.log"))}, nil
+	for _, one := range p.remaining(versions, changes) {
+		if !isNew(one) && !versions.has(one) {
+			failure := fmt.Sprintf("the package manager succeeded, but %s is not at version %s (see %s)", one.Name, one.To, p.file("install.log"))
+			return Progress{Done: true, Failure: failure}, nil
 		}
 	}
 	if err := durable.WriteBytes(p.file("succeeded"), 0o644, nil); err != nil {

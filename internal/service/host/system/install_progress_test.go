@@ -29,7 +29,9 @@ func TestInstall_RetriesOnce(t *testing.T) {
 			fakehost.Equal(h, got.Done, step.failure != "")
 			fakehost.Equal(h, strings.Contains(h.Calls(), "systemd-run"), step.starts)
 		}
-		h.Says(h.Read("/patch/install.sh"), "'--no-remove' 'lib=2' $repair")
+		pins := h.Read("/patch/preferences")
+		h.Says(pins, "Package: lib\nPin: version 2")
+		fakehost.Equal(h, strings.Contains(pins, "removed"), false)
 	})
 }
 
@@ -71,4 +73,19 @@ func TestOvertaken_ByOperator(t *testing.T) {
 			wantEqual(t, m.overtaken(installed, model.PackageChange{To: "2"}), false)
 		}
 	}
+}
+
+func TestInstall_Launch(t *testing.T) {
+	type testCase struct{ call, complaint, failure string }
+	fakehost.Each(t, map[string]testCase{
+		"systemd 239": {"systemd-run OOMPolicy", "Unknown assignment: OOMPolicy=continue", ""},
+		"no bus":      {"systemd-run", "Failed to connect to bus", "could not be started...Failed to connect to bus"},
+	}, func(h *fakehost.Host, c testCase) {
+		p := aptPatch(h)
+		h.Answer(c.call, "echo "+c.complaint+" >&2; exit 1")
+		got, err := p.Install(h.Context(), Config{}, libUpdate)
+		h.Check(err)
+		h.Says(got.Failure, c.failure)
+		fakehost.Equal(h, p.Begun(), c.failure == "")
+	})
 }

@@ -39,27 +39,27 @@ func RebootFor(changes []model.PackageChange) string {
 
 // kernels describes the kernels of the host below root by their releases.
 type kernels struct {
-	root    string
-	running string
-	newest  string // of the running kernel's flavour
-	next    string // the kernel that should boot next
-	pin     string // the file that fixes next; "" if the host follows its newest kernel
+	root      string
+	installed []string
+	running   string
+	newest    string // of the running kernel's flavour
+	next      string // the kernel that should boot next
+	pin       string // the file that fixes next; "" if the host follows its newest kernel
 }
 
 func currentKernels(root string) kernels { return readKernels(root, CurrentBoot(root).Kernel) }
 
 func readKernels(root, running string) kernels {
 	k := kernels{root: root, running: running, newest: running}
-	var installed []string
 	images, _ := filepath.Glob(k.image("[1-9]*"))
 	for _, image := range images {
 		release := strings.TrimPrefix(filepath.Base(image), "vmlinuz-")
-		installed = append(installed, release)
+		k.installed = append(k.installed, release)
 		if newerKernel(release, k.newest) {
 			k.newest = release
 		}
 	}
-	chosen, file := chosenKernel(root, installed)
+	chosen, file := chosenKernel(root, k.installed)
 	k.next = cmp.Or(chosen, k.newest)
 	if chosen != k.newest || !followsUpdates(root, file) {
 		k.pin = file

@@ -1,20 +1,20 @@
 package system
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
 	"os"
-	"regexp"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/theseusd/theseus/internal/durable"
-	"github.com/theseusd/theseus/internal/service/host/hazard"
 	"github.com/theseusd/theseus/internal/service/host/proc"
 	"github.com/theseusd/theseus/model"
 )
@@ -28,7 +28,7 @@ type Manager interface {
 	CheckLocks() error
 	// Pending returns the updates of installed packages, including those that a patch leaves out. It does not
 	// refresh the package lists.
-	Pending(ctx context.Context, c Config) ([]model.PackageChange, error)
+	Pending(ctx context.Context, c Config) (Updates, error)
 	// Files returns the files of the packages in changes, as they are installed now.
 	Files(ctx context.Context, changes []model.PackageChange) (map[string]bool, error)
 	// WantsReboot reports whether the package manager asks for a reboot, and why. It supplements NeedsReboot.
@@ -44,12 +44,14 @@ type Manager interface {
 	Download(ctx context.Context, p Patch, changes []model.PackageChange) error
 
 	// script returns the lines of installScript that install changes.
-	script(p Patch, changes []model.PackageChange) string
+	script(p Patch, c Config, changes []model.PackageChange) (string, error)
+	// barred names the frozen changes that the package manager's settings no longer allow.
+	barred(ctx context.Context, p Patch, installed versions, changes []model.PackageChange) ([]string, error)
 	versions(ctx context.Context) (versions, error)
 	// overtaken reports whether an operator has removed a package, or installed another version of it, since
 	// Freeze fixed the patch's versions.
 	overtaken(installed string, one model.PackageChange) bool
-	// stateFiles returns the files whose timestamps change whenever the result of Pending may have changed.
+	// stateFiles returns patterns for the files whose timestamps change whenever the result of Pending may have changed.
 	stateFiles() []string
 }
 
@@ -63,9 +65,12 @@ func (c Config) Manager() Manager {
 
 // StateKey changes whenever the results of Pending or Installed may have changed.
 func StateKey(m Manager) (key string) {
-	for _, path := range append(m.stateFiles(), ConfigFile) {
-		if info, err := os.Stat(path); err == nil {
-			key += info.ModTime().String()
+	for _, pattern := range append(m.stateFiles(), ConfigFile) {
+		paths, _ := filepath.Glob(pattern)
+		for _, path := range paths {
+			if info, err := os.Stat(path); err == nil {
+				key += fmt.Sprintln(path, info.ModTime().UnixNano(), info.Size())
+			}
 		}
 	}
 	return key
@@ -73,6 +78,9 @@ func StateKey(m Manager) (key string) {
 
 // versions holds the installed version of each package, under its name with and without ":architecture".
 type versions map[string]string
+
+// has reports whether a change has been made.
+func (v versions) has(one model.PackageChange) bool { return cmp.Or(v[one.Name], replaced) == one.To }
 
 // Installed returns the version of each installed package, by name:architecture.
 func Installed(ctx context.Context, m Manager) (map[string]string, error) {
@@ -91,7 +99,7 @@ func (p Patch) notePresent(installed versions, changes []model.PackageChange) er
 	}
 	var names []byte
 	for _, one := range changes {
-		if installed[one.Name] == one.To {
+		if installed.has(one) {
 			names = append(names, one.Name+"\n"...)
 		}
 	}
@@ -108,16 +116,24 @@ func (p Patch) Changed(ctx context.Context, changes []model.PackageChange) ([]mo
 	present := strings.Fields(string(names))
 	installed, err := p.Manager.versions(ctx)
 	return slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool {
-		return installed[one.Name] != one.To || slices.Contains(present, one.Name)
+		return !installed.has(one) || slices.Contains(present, one.Name)
 	}), err
 }
 
 func byName(a, b model.PackageChange) int { return strings.Compare(a.Name, b.Name) }
 
+func isNew(one model.PackageChange) bool { return one.From == "" }
+
+// bareName returns a package's name without ":architecture".
+func bareName(name string) string {
+	name, _, _ = strings.Cut(name, ":")
+	return name
+}
+
 // whyLeftOut returns why a patch must not change a package, or "".
 func (c Config) whyLeftOut(name string, held bool) string {
-	switch name, _, _ = strings.Cut(name, ":"); {
-	case name == "theseus":
+	switch {
+	case bareName(name) == "theseus":
 		return "Theseus upgrades itself"
 	case held:
 		return "held"
@@ -125,51 +141,6 @@ func (c Config) whyLeftOut(name string, held bool) string {
 		return "excluded in host.yaml"
 	}
 	return ""
-}
-
-// choose splits pending updates into those to install, and the names of those that are left out. An update
-// that apt keeps back has no known origin, so it is treated as a possible security update.
-func choose(pending []model.PackageChange, securityOnly bool) (wanted []model.PackageChange, leftOut []string) {
-	for _, one := range pending {
-		switch {
-		case securityOnly && !one.Security && one.LeftOut != keptBack:
-		case one.LeftOut != "":
-			leftOut = append(leftOut, one.Name)
-		default:
-			wanted = append(wanted, one)
-		}
-	}
-	return wanted, leftOut
-}
-
-// checkSecuritySource returns an error if updates are pending but the host has no source that marks security
-// updates. It runs program, whose output matches sign if there is such a source. lack begins the error
-// message.
-func checkSecuritySource(ctx context.Context, pending []model.PackageChange, sign *regexp.Regexp, lack, program string, args ...string) error {
-	if len(pending) == 0 || slices.ContainsFunc(pending, func(p model.PackageChange) bool { return p.Security }) {
-		return nil
-	}
-	out, err := run(ctx, program, args...)
-	if err == nil && !sign.MatchString(out) {
-		err = fmt.Errorf("%s, so it is not known which of its %s are for security: add the distribution's security repository, or leave out --security", lack, model.Counted(len(pending), "update"))
-	}
-	return err
-}
-
-// byHand is the remedy for an update that a patch cannot install.
-const byHand = "install that update by hand in a maintenance, or list it under \"exclude\" in " + ConfigFile
-
-// checkChanges returns an error if a patch would remove a package, or depends on an update that is left out.
-func checkChanges(changes, pending []model.PackageChange, removed []string, remedy string) error {
-	if len(removed) > 0 {
-		return fmt.Errorf("an update would remove %s: %s", hazard.List(removed, 5), remedy)
-	}
-	for _, one := range pending {
-		if one.LeftOut != "" && slices.ContainsFunc(changes, func(c model.PackageChange) bool { return c.Name == one.Name }) {
-			return fmt.Errorf("another update needs %s %s, which is left out (%s): allow it, or list the package that needs it under \"exclude\" in %s", one.Name, one.To, one.LeftOut, ConfigFile)
-		}
-	}
-	return nil
 }
 
 // checkLocks returns an error if a process has locked one of the files. The error names the process.

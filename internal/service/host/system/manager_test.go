@@ -2,7 +2,6 @@ package system
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"reflect"
 	"strings"
@@ -32,15 +31,14 @@ Conf libssl3 (3.0.22-1~deb12u2 Debian-Security:12/stable-security [amd64])
 `
 
 func TestParseSimulation(t *testing.T) {
-	changes, removed := parseSimulation(aptSimulation)
-	wantEqual(t, changes, []model.PackageChange{{Name: "libc6:i386", From: "2.36-9", To: "2.36-9+deb12u1"},
+	got := parseSimulation(aptSimulation)
+	wantEqual(t, got.changes, []model.PackageChange{{Name: "libc6:i386", From: "2.36-9", To: "2.36-9+deb12u1"},
 		{Name: "libssl3", From: "3.0.17-1", To: "3.0.22-1~deb12u2", Security: true}, {Name: "new", To: "1.0"}})
-	wantEqual(t, removed, []string{"old"})
-	wantEqual(t, parseKeptBack(aptSimulation), []model.PackageChange{{Name: "stuck", From: "1.0-1", To: "2:2.0~rc1", LeftOut: keptBack}})
+	wantEqual(t, got.removed, []string{"old"})
 }
 
 func TestParseTransaction(t *testing.T) {
-	changes, removed := parseTransaction(`Dependencies resolved.
+	got := parseTransaction(`Dependencies resolved.
  Package      Arch    Version     Repo
                                          Size
 Installing:
@@ -56,9 +54,10 @@ Removing dependent packages:
  gone         noarch  1-1         @t      0  
 
 Transaction Summary
-`)
-	wantEqual(t, changes, []model.PackageChange{{Name: "a-name-that-is-wrapped:i686", To: "2-1.el9_4"}, {Name: "bar", To: "1-1.el9_4"}, {Name: "foo", To: "3:2-1.el9_4"}, {Name: "kernel", To: "2-1.el9_4"}})
-	wantEqual(t, removed, []string{"gone"})
+`, nil)
+	wantEqual(t, got.changes, []model.PackageChange{{Name: "a-name-that-is-wrapped:i686", To: "2-1.el9_4"}, {Name: "bar", To: "1-1.el9_4"}, {Name: "foo", To: "3:2-1.el9_4"},
+		{Name: "kernel", To: "2-1.el9_4"}, {Name: "old", To: replaced}})
+	wantEqual(t, got.removed, []string{"gone"})
 }
 
 func TestParseRebootHint(t *testing.T) {
@@ -69,25 +68,6 @@ func TestParseRebootHint(t *testing.T) {
 	} {
 		need, why := parseRebootHint(output)
 		wantEqual(t, string(need)+" "+why, want)
-	}
-}
-
-func TestChoose_WantedAndLeftOutUpdates(t *testing.T) {
-	pending := []model.PackageChange{{Name: "a"}, {Name: "b", Security: true}, {Name: "c", LeftOut: "held"}, {Name: "d", Security: true, LeftOut: "held"}, {Name: "e", LeftOut: keptBack}}
-	wanted, leftOut := choose(pending, false)
-	wantEqual(t, wanted, pending[:2])
-	wantEqual(t, leftOut, []string{"c", "d", "e"})
-	wanted, leftOut = choose(pending, true)
-	wantEqual(t, wanted, pending[1:2])
-	wantEqual(t, leftOut, []string{"d", "e"})
-}
-
-func TestCheckChanges(t *testing.T) {
-	pending := []model.PackageChange{{Name: "a"}, {Name: "c", To: "2", LeftOut: "held"}}
-	wantEqual(t, checkChanges(pending[:1], pending, nil, byHand), nil)
-	wantEqual(t, fmt.Sprint(checkChanges(pending[:1], pending, []string{"old"}, "remedy")), "an update would remove old: remedy")
-	if err := checkChanges(pending, pending, nil, byHand); err == nil || !strings.Contains(err.Error(), "needs c 2, which is left out (held)") {
-		t.Errorf("a dependency on a held update: %v", err)
 	}
 }
 
@@ -110,14 +90,6 @@ func TestChanged_OmitsManualUpdates(t *testing.T) {
 	changed, err := p.Changed(t.Context(), frozen)
 	wantEqual(t, err, nil)
 	wantEqual(t, changed, frozen[:1])
-}
-
-func TestScript_NeverUpgradesEverything(t *testing.T) {
-	p := Patch{Dir: "/patch"}
-	wantEqual(t, dnf{}.script(p, []model.PackageChange{{Name: "new", To: "1"}}), "")
-	if got := (dnf{}).script(p, []model.PackageChange{{Name: "a:i686", From: "1-1", To: "2:3-1"}}); !strings.Contains(got, "'upgrade' 'a-2:3-1.i686' ||") {
-		t.Errorf("got %s", got)
-	}
 }
 
 func TestQuoted_NotInterpretedByShell(t *testing.T) {

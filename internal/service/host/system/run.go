@@ -22,7 +22,7 @@ const searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 func run(ctx context.Context, program string, args ...string) (string, error) {
 	var stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, program, args...)
-	cmd.Env = append(os.Environ(), "LC_ALL=C", "PATH="+searchPath)
+	cmd.Env = append(os.Environ(), "LC_ALL=C", "LANGUAGE=", "PATH="+searchPath) // Python ranks LANGUAGE above LC_ALL
 	cmd.Stderr, cmd.WaitDelay = &stderr, 5*time.Second
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	out, err := cmd.Output()
@@ -36,7 +36,9 @@ func run(ctx context.Context, program string, args ...string) (string, error) {
 }
 
 // cause matches the lines in which apt, dpkg and dnf say what is wrong.
-var cause = regexp.MustCompile(`^(E: |dpkg: | \S.* : (Depends|PreDepends|Breaks|Conflicts): | .* subprocess returned |[Ee]rror\b.*\w| Problem|  - |.* is a duplicate with )`)
+var cause = regexp.MustCompile(`^(E: |dpkg: | \S.* : (Depends|PreDepends|Breaks|Conflicts): | .* subprocess returned |` +
+	`  (Cannot initiate|Could not (connect|resolve)|Temporary failure|Connection|429|50\d) |` +
+	`Public key for |[Ee]rror\b.*\w| Problem|  - |.* is a duplicate with )`)
 
 // quoteCause returns the first errors in a package manager's output, or else its end, as one line without passwords.
 func quoteCause(output string) string {

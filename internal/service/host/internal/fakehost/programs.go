@@ -38,6 +38,9 @@ func (h *Host) Debian() {
 	h.Prints("dpkg-deb", "Package: lib", "Version: 2", "Architecture: amd64")
 	h.Prints("apt-get", "Inst lib [1] (2 Debian-Security:12 [amd64])")
 	h.Prints("apt-cache", "Package: lib", "Installed-Size: 1")
+	h.Prints("apt-cache policy", " 500 file:/security ./ Packages", "     release o=Debian,a=stable-security")
+	h.Prints("apt-cache policy --", "lib:", "  Installed: 1", "  Candidate: 2", "  Version table:", "     2 500",
+		"        500 file:/security ./ Packages", " *** 1 100", "        100 /var/lib/dpkg/status")
 	h.Prints("systemd-run")
 	h.Unit("theseus-patch.service", Inactive)
 }

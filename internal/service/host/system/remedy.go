@@ -1,0 +1,44 @@
+package system
+
+import (
+	"fmt"
+	"regexp"
+)
+
+// remedies holds the advice for the errors of apt and dnf when they fetch lists or packages. The first match counts.
+var remedies = []struct {
+	sign   *regexp.Regexp
+	advice string
+}{
+	{regexp.MustCompile(`changed its '\w+' value|changed its default priority`),
+		"if you expect that change, accept it with `apt-get update --allow-releaseinfo-change`"},
+	{regexp.MustCompile(`invalid for APT::Default-Release`), "correct that setting in /etc/apt/apt.conf.d"},
+	{regexp.MustCompile(`is not valid yet|is expired`), "check the host's clock, and whether the mirror is still kept up to date"},
+	{regexp.MustCompile(`GPG check FAILED|Public key for`),
+		"a patch imports no key: if you trust the one that gpgkey= names in /etc/yum.repos.d, import it with `rpm --import`"},
+	{regexp.MustCompile(`GPG signature verification`), "a patch imports no key: run `dnf makecache`, and accept the key if you trust it"},
+	{regexp.MustCompile(`NO_PUBKEY|EXPKEYSIG|Missing key|is not signed`), "install the repository's current key"},
+	{regexp.MustCompile(`(?i)(could not|unable to) (connect|resolve)|temporary failure|connection (failed|refused|reset)|timed out|` +
+		`unreachable|curl error \((6|7|28|52|56)\)| (429|50[0234]) |sync in progress|hash sum mismatch`),
+		"a repository cannot be reached, which may be temporary: try again"},
+}
+
+// withRemedy adds advice to an error of fetching. fallback is the advice for an unknown cause, or "".
+func withRemedy(err error, fallback string) error {
+	if err == nil {
+		return nil
+	}
+	for _, r := range remedies {
+		if r.sign.MatchString(err.Error()) {
+			return fmt.Errorf("%w; %s", err, r.advice)
+		}
+	}
+	if fallback == "" {
+		return err
+	}
+	return fmt.Errorf("%w; %s", err, fallback)
+}
+
+func refreshError(err error, configDir string) error {
+	return fmt.Errorf("refresh the package lists: %w", withRemedy(err, "repair the repository or its entry in "+configDir))
+}

@@ -1,0 +1,5 @@
+//go:build thorough
+
+package system
+
+const aptSeeds, dnfSeeds = 300, 100
