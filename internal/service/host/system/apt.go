@@ -20,7 +20,7 @@ const (
 	aptLists   = "/var/lib/apt/lists"
 )
 
-var errNoApt = errors.New("the host has neither apt nor dnf")
+const errNoApt = unsupported("the host has neither apt nor dnf")
 
 func (a apt) Pending(ctx context.Context, c Config) (Updates, error) {
 	o, err := a.offers(ctx)

@@ -25,7 +25,7 @@ var rpmDirs = []string{"/var/lib/rpm", "/usr/lib/sysimage/rpm"}
 
 func (dnf) Check(ctx context.Context) error {
 	if path, _ := filepath.EvalSymlinks("/usr/bin/dnf"); path == "" || filepath.Base(path) == "dnf5" {
-		return errors.New("the host has no dnf 4, which is the only version that Theseus supports")
+		return unsupported("the host has no dnf 4, which is the only version that Theseus supports")
 	}
 	if _, err := run(ctx, "dnf", "--quiet", "--disablerepo=*", "check", "--duplicates"); err != nil {
 		return fmt.Errorf("%w; after an interrupted update, run `dnf remove --duplicates`", err)

@@ -1,6 +1,7 @@
 package system
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 
@@ -75,5 +76,11 @@ func TestManager_DnfOnlyWithoutApt(t *testing.T) {
 			h.Files(step.file)
 			fakehost.Equal(h, Config{PackageManager: step.named}.Manager() == dnf{}, step.dnf)
 		}
+	})
+}
+
+func TestCheck_NoPackageManager(t *testing.T) {
+	fakehost.Each(t, map[string]Manager{"apt": apt{}, "dnf": dnf{}}, func(h *fakehost.Host, m Manager) {
+		fakehost.Equal(h, errors.Is(m.Check(h.Context()), errors.ErrUnsupported), true)
 	})
 }

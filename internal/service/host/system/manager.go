@@ -55,6 +55,12 @@ type Manager interface {
 	stateFiles() []string
 }
 
+// unsupported is the error for a host whose package manager Theseus cannot use.
+type unsupported string
+
+func (e unsupported) Error() string { return string(e) }
+func (unsupported) Unwrap() error   { return errors.ErrUnsupported }
+
 // Manager returns the package manager that c names, or else the host's.
 func (c Config) Manager() Manager {
 	if c.PackageManager == "dnf" || c.PackageManager == "" && !exists("/usr/bin/apt-get") && exists("/usr/bin/dnf") {

@@ -66,9 +66,9 @@ func runInNamespace(t *testing.T, m Manager) {
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$/"+subtests, fmt.Sprint("-test.v=", testing.Verbose()))
 	cmd.Env = []string{inNamespace + "=1", "PATH=" + searchPath, "HOME=/var/tmp", "TMPDIR=/var/tmp", "LANGUAGE=de"}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWNET} // Go makes the mounts private
-	out, err := cmd.CombinedOutput()
-	t.Logf("%s", out)
-	if err != nil {
+	cmd.Stdout = t.Output()
+	cmd.Stderr = cmd.Stdout
+	if err := cmd.Run(); err != nil {
 		t.Fatal(err)
 	}
 }
