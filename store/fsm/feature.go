@@ -1,5 +1,11 @@
 package fsm
 
+import (
+	"cmp"
+
+	"github.com/theseusd/theseus/model"
+)
+
 // Feature is a capability that operators can use once the cluster may write the command
 // that it needs.
 type Feature struct {
@@ -7,6 +13,12 @@ type Feature struct {
 	What  string
 	Needs Op
 	Form  string // the conversion of the records that must be done first; "" for none
+	Level int    // the protocol level of its fields, if that is above the command's
+}
+
+// Gate returns an error if the cluster does not allow the feature's command or fields yet.
+func (f Feature) Gate(cluster model.Cluster) error {
+	return cmp.Or(Gate(f.Needs, cluster), op{level: f.Level}.gate("the feature "+f.Name, cluster))
 }
 
 // Features lists the features in display order. Clients look them up by name, so a name
@@ -34,5 +46,7 @@ func Features() []Feature {
 		{Name: "profile-restore", What: "restoring single profiles from a backup into a running cluster", Needs: OpProfilesRestore},
 		{Name: "troubles", What: "messages about members that are down, unhealthy services, drift and failed backups", Needs: OpTroublesPut},
 		{Name: "hosts", What: "registered services, and patches, reboots and maintenance of hosts", Needs: OpHostsStart},
+		{Name: "whole-host", What: "restarting unregistered units in a patch, and options and retries of the patch schedule",
+			Needs: OpHostsStart, Level: WholeHostLevel},
 	}, nextFeatures()...)
 }

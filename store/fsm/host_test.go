@@ -253,3 +253,12 @@ func TestGate_WholeHost(t *testing.T) {
 		}
 	}
 }
+
+// Operators and tests read from the features whether the cluster has reached this build's level.
+func TestFeatures_OneIsOffAtLevel8(t *testing.T) {
+	for _, f := range Features() {
+		if off := f.Gate(model.Cluster{Level: 8, Version: "2.0.0"}) != nil; off != (f.Name == "whole-host") {
+			t.Errorf("%s is off: %t", f.Name, off)
+		}
+	}
+}

@@ -18,7 +18,7 @@ func Features(p ledger.Picture, self model.Member, data model.MigrationReport, l
 	all := []model.Feature{}
 	for _, f := range fsm.Features() {
 		one := model.Feature{Name: f.Name, What: f.What}
-		closed := fsm.Gate(f.Needs, p.Cluster)
+		closed := f.Gate(p.Cluster)
 		switch {
 		case closed == nil && slices.ContainsFunc(left, func(c fsm.Converted) bool { return c.Name == f.Form }):
 			one.Reason = "off until the records are converted to this version's format: `theseus jobs list` shows the progress of the job " + fsm.ConvertAction
