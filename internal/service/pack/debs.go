@@ -57,7 +57,10 @@ func buildDebs(ctx context.Context, out, dir string, o Options) error {
 			return err
 		}
 		for _, name := range slices.Sorted(maps.Keys(debs)) {
-			if err := cmp.Or(ctx.Err(), debs[name].pack(to, name)); err != nil {
+			if err := ctx.Err(); err != nil {
+				return err
+			}
+			if err := debs[name].pack(to, name); err != nil {
 				return err
 			}
 		}
