@@ -114,18 +114,6 @@ func TestHops_ServiceUpgradedThroughSeveralVersions(t *testing.T) {
 	kvHopper(t, single).fourHops(t)
 }
 
-// If --hold stopped the last hop, the same command without --hold completes it.
-func TestHops_RerunCompletesHeldLastHop(t *testing.T) {
-	t.Parallel()
-	h := kvHopper(t, single)
-	h.publish(t, 0)
-	to := []string{"--to", h.versions[1], "--service", h.name, "--yes", "--probation", "0s"}
-	for range 2 {
-		h.exits(t, 0, append(to, "--hold"), "not completed")
-	}
-	h.exits(t, 0, to, "--hold keeps it on hold", "completed "+h.versions[1]+": it cannot be rolled back")
-}
-
 // A released CLI reads an index of Theseus packages, and refuses one that also lists a service.
 func TestRelease_Catalog(t *testing.T) {
 	forEachRelease(t, func(t *testing.T, r released.Release) {

@@ -103,3 +103,15 @@ func TestHops_Resume(t *testing.T) {
 		h.runs(v[4])
 	})
 }
+
+// If --hold stopped the last hop, the same command without --hold completes it.
+func TestHops_RerunCompletesHeldLastHop(t *testing.T) {
+	t.Parallel()
+	h := kvHopper(t, single)
+	h.publish(t, 0)
+	to := []string{"--to", h.versions[1], "--service", h.name, "--yes", "--probation", "0s"}
+	for range 2 {
+		h.exits(t, 0, append(to, "--hold"), "not completed")
+	}
+	h.exits(t, 0, to, "--hold keeps it on hold", "completed "+h.versions[1]+": it cannot be rolled back")
+}

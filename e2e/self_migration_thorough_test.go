@@ -61,3 +61,92 @@ func TestMigration_FailsThreeTimes(t *testing.T) {
 	}
 	checkServedExcept(t, load, nil, m)
 }
+
+// In background mode two attempts fail, and the leader is killed in the third. Every item is migrated once.
+func TestMigration_RetriesAndLostLeader(t *testing.T) {
+	t.Parallel()
+	const name = "item-wait-2"
+	c := newCluster(t, nil)
+	ctx := testContext(t)
+	seedAllItems(t, c)
+	later := archive(t, v120) // may need building
+	load := must[*lab.Load](t)(c.StartLoad(ctx, loadPace))
+	check(t, c.Staged(ctx, c.Members[0], migrating(t, v110, name)))
+	check(t, c.Run(ctx, c.Members[0], `{"probation":"0s","mode":"background","throttle":`+pace+`}`))
+	tr := startTrace(ctx, c)
+	edits, enough := startEditor(ctx, c, &tr.done)
+	until(t, c, c.Members[0], "the upgrade to finish", func(s lab.Status) bool { return s.Status == "finished" })
+	m := followers(t, c)[0]
+	awaitMigration(t, c, m, name, "the first failure", func(j model.Job) bool { return j.Attempts >= 1 })
+
+	stillOpen(t, c, m, name, later)
+	killed := loseLeader(t, c, name)
+	m = allBut(c, killed)[0]
+	j := awaitMigration(t, c, m, name, "the migration to be done", func(j model.Job) bool { return j.State.Over() })
+	tr.stop(t)
+	enough()
+
+	triedThrice(t, c, m, j.ID)
+	if r := progress(t, c, m); r.State != "done" || r.Percent != 100 || r.Done != allItems {
+		t.Errorf("unexpected result: %+v", r)
+	}
+	if s := must[lab.Status](t)(c.Status(ctx, m)); s.Status != "finished" || s.Completed {
+		t.Errorf("status without operator action: %+v", s)
+	}
+	if era := feature(t, c, m, "era"); era.Active {
+		t.Errorf("before completion there is %+v", era)
+	}
+	a, err := c.Do(ctx, m, lab.Request{Method: "POST", Path: completePath})
+	answered(t, a, err, http.StatusOK)
+	if era := feature(t, c, m, "era"); !era.Active {
+		t.Errorf("after completion there is %+v", era)
+	}
+	all := movedOnce(t, c, m)
+	if err := edits.lost(all); err != nil || edits.taken == 0 {
+		t.Errorf("of %d edits: %v", edits.taken, err)
+	}
+	checkServedExcept(t, load, killed, m)
+	t.Logf("%d edits were taken, and %d met the migration", edits.taken, edits.faster)
+}
+
+// An item is written in the old format after the migration. Completion finds it and reruns the migration.
+func TestMigration_RerunAtCompletion(t *testing.T) {
+	t.Parallel()
+	const name = "item-form-0"
+	c := newCluster(t, single)
+	ctx := testContext(t)
+	seedAllItems(t, c)
+	m := c.Members[0]
+	check(t, c.Staged(ctx, m, migrating(t, v110, name)))
+	check(t, c.Run(ctx, m, `{"probation":"0s","mode":"background"}`))
+	first := awaitMigration(t, c, m, name, "the migration to be done", func(j model.Job) bool { return j.State.Over() })
+	path := "/api/v3/profiles/" + itemProfile(7) + "/params/" + itemKey(7)
+	a, err := c.Do(ctx, m, lab.Text("POST", path, "", `{"form":1,"n":707,"moves":0}`))
+	answered(t, a, err, http.StatusOK)
+
+	a = must[lab.Answer](t)(c.Do(ctx, m, lab.Request{Method: "POST", Path: completePath}))
+	refused(t, a, http.StatusConflict, "final check of "+name, "1 items have the old form")
+	second := awaitMigration(t, c, m, name, "the migration to run again", func(j model.Job) bool { return j.ID != first.ID && j.State.Over() })
+	if first.State != model.JobDone || second.State != model.JobDone || second.Done != allItems {
+		t.Errorf("the jobs are %+v and %+v", first, second)
+	}
+	a, err = c.Do(ctx, m, lab.Request{Method: "POST", Path: completePath})
+	answered(t, a, err, http.StatusOK)
+	movedOnce(t, c, m)
+}
+
+// stillOpen checks what is refused and what is served while data is unmigrated.
+func stillOpen(t *testing.T, c *lab.Cluster, m *lab.Member, name, later string) {
+	t.Helper()
+	ctx := testContext(t)
+	a := must[lab.Answer](t)(c.Do(ctx, m, lab.Request{Method: "POST", Path: completePath}))
+	refused(t, a, http.StatusConflict, name, "%", "theseus system upgrade progress")
+	if era := feature(t, c, m, "era"); era.Active || !strings.Contains(era.Reason, "1.1.0") {
+		t.Errorf("while data is unmigrated there is %+v", era)
+	}
+	check(t, c.CreateProfile(ctx, m, "written-meanwhile"))
+	refused(t, must[lab.Answer](t)(c.Stage(ctx, m, later)), http.StatusConflict, "the upgrade to 1.1.0 waits for", name, "before the next is staged")
+	refused(t, must[lab.Answer](t)(c.Unstage(ctx, m)), http.StatusConflict, "the upgrade to 1.1.0 waits for", name, "before it is deleted")
+}
+
+const completePath = "/api/v3/system/upgrade/complete"

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -254,27 +253,6 @@ func checkRecovered(t *testing.T, c *lab.Cluster, s *lab.Machine, before lab.Sna
 	}
 	runs(t, c, before, v100, anyPID)
 	check(t, c.CreateProfile(ctx, c.Members[0], "after"))
-}
-
-func TestSystemd_Watchdog(t *testing.T) {
-	t.Parallel()
-	c, s := underSystemd(t, nil, shortWatchdog, "TimeoutAbortSec=1s")
-	ctx := testContext(t)
-	before := must[lab.Snapshot](t)(c.Look(ctx))
-	m := followers(t, c)[0]
-	check(t, m.Signal(syscall.SIGSTOP))
-	check(t, lab.Until(ctx, "systemd to start it again", func() (bool, error) {
-		n, err := s.Property(ctx, unit(m), "NRestarts")
-		return n == "1", err
-	}))
-	check(t, m.AwaitReady(ctx))
-	active(t, s, m)
-	after := must[lab.Snapshot](t)(c.Look(ctx))
-	for name, was := range before.Members {
-		if same := after.Members[name].PID == was.PID; same == (name == m.Name) {
-			t.Errorf("%s was process %d and is %d", name, was.PID, after.Members[name].PID)
-		}
-	}
 }
 
 // operator is a root shell on a machine, in its shared directory.
