@@ -1,6 +1,7 @@
 # make demo         under load, three members revert a bad version of the example service, upgrade it, and upgrade themselves; KEEP=1 leaves them running
 # make try          `theseus demo`: three members and the example service, each with a bad and a good package, to try in the browser
-# make test         lint, unit and end-to-end tests, with one summary of all failures; CI runs this
+# make test         unit tests, the simulator, and one end-to-end story for each job; without root it names what it leaves out
+# make test-all     make test, then make test-rest: lint, the race detector, sweeps and the other end-to-end tests; needs root
 # make quick        build, vet and the fast tests; run it after every change
 # make race         unit tests and sweeps with the race detector; takes hours
 # make thorough     end-to-end tests at full size; takes hours, and downloads from Debian and, with micromamba, conda-forge
@@ -29,6 +30,7 @@ STATICCHECK ?= $(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2
 faults      := exit exit-early segv panic hang-early hang-late badstate badreplay oneway shadow schema
 seams       := clock-ahead poison # builds that upgrade successfully, for tests of other failures
 
+root    := $(shell test "$$(id -u)" = 0 || echo sudo -n)
 comma   := ,
 empty   :=
 space   := $(empty) $(empty)
@@ -39,6 +41,7 @@ tags    := $(subst $(space),$(comma),$(strip $(subst $(comma), ,$(TAGS)) $(if $(
 ldflags  = -ldflags './cmd/$(1)=-s -w -X main.versionStamp=theseus-version:$(1)=$(VERSION);$(FAULT:%= -X github.com/theseusd/theseus/internal/fault.kind=%)'
 
 .PHONY: build release publish deb rpm demo try screenshots test quick unit race e2e thorough chaos fuzz bench bench-scale lint clean packages machines
+.PHONY: test-all test-rest test-packages unit-simulator e2e-stories thorough-managers
 .PHONY: unit-race unit-plain unit-era unit-sweeps unit-crashes e2e-tests thorough-api thorough-sweeps thorough-simulations thorough-trees thorough-power thorough-e2e
 
 build:
@@ -110,24 +113,32 @@ try:
 
 # Runs every group to its end and prints one summary. A group is a target; groups joined by commas
 # run in turn, and the lists at the same time. A skipped test fails unless e2e/skips.txt gives a reason.
-run-groups   = $(GO) run ./e2e/skips e2e/skips.txt
-plain-groups = unit-plain,unit-era,unit-sweeps,unit-crashes
+run-groups   = $(GO) run ./e2e/skips $(1) e2e/skips.txt
+plain-groups = unit-era,unit-sweeps,unit-crashes
+
+# Without root nothing is installed, and the tests that need root or a missing program are left out.
+test: $(if $(root),,test-packages)
+	@umask 022; $(call run-groups,$(if $(root),-partial)) unit-plain,unit-simulator e2e-stories
+	@echo "make test-all adds lint, the race detector, the sweeps and the other end-to-end tests"
 
 # The members of the end-to-end tests would starve the tests under the race detector.
-test:
+test-rest: packages
 	@$(run-groups) unit-race,e2e-tests lint,$(plain-groups)
 
-unit:
-	@$(run-groups) unit-race $(plain-groups)
+test-all:
+	@$(MAKE) --no-print-directory --keep-going -j1 test test-rest
 
-e2e:
-	@$(run-groups) e2e-tests
+unit: packages
+	@$(run-groups) unit-race unit-plain,unit-simulator,$(plain-groups)
+
+e2e: packages
+	@$(run-groups) e2e-stories,e2e-tests
 
 # Compiling is the largest cost of a first run. It takes half the time without inlining, without debug
 # information and with fewer garbage collections. The packages that compute the most keep inlining.
 # Builds inside the tests inherit these flags; thorough, chaos and bench use those of a release.
 inlined = std golang.org/x/crypto/... github.com/klauspost/compress/...
-checks  = test unit e2e quick lint unit-race unit-plain unit-era unit-sweeps unit-crashes e2e-tests
+checks  = test test-rest unit e2e quick lint unit-race unit-plain unit-simulator unit-era unit-sweeps unit-crashes e2e-stories e2e-tests
 $(checks): export GOFLAGS += '-gcflags=all=-dwarf=false -l' $(inlined:%=-gcflags=%=-dwarf=false)
 $(checks): export GOGC = 400
 
@@ -162,17 +173,27 @@ arithmetic = $(addprefix crypto/internal/fips140/,bigmod edwards25519/field mlke
 # start first, so that the others can use the CPUs meanwhile.
 unit-race:
 	CGO_ENABLED=1 GORACE=atexit_sleep_ms=20 $(GO) test $(limit) -p 4 -race $(arithmetic:%=-gcflags='%=-dwarf=false -race=false') \
-		-json ./upgrader/binary ./cluster $(raced)
+		-skip '^TestReal(Apt|Dnf)' -json ./upgrader/binary ./cluster $(raced)
 
+# The tests that unit-plain leaves to unit-sweeps, and their packages.
+slow      = ($(shell $(call names,!race))|TestRealDnf.*)
+with-slow = $(shell grep -rlE $(sources) --exclude-dir=e2e '^func $(slow)\b' . | $(directories))
+simulator = ./upgrader/internal/simulation
+
+# TestCanary_RollbackTest compiles the daemon several times, so only unit-race runs it.
 unit-plain:
-	$(GO) test $(limit) -json $(filter-out $(raced),$(tested))
+	$(GO) test $(limit) -p 4 -skip '^($(slow)|TestCanary_RollbackTest)$$' \
+		-json ./upgrader/binary ./cluster ./upgrader $(filter-out $(simulator),$(tested))
+
+unit-simulator:
+	$(GO) test $(limit) -json $(simulator)
 
 unit-era:
 	$(GO) test $(limit) -tags fault,era -run Conversion -json ./store/fsm
 
 # RAPID_CHECKS is the number of random cases per property.
 unit-sweeps:
-	RAPID_CHECKS=25 $(GO) test $(limit) -json $(call only,!race)
+	RAPID_CHECKS=25 $(GO) test $(limit) -run '^$(slow)$$' -json $(filter-out $(simulator),$(with-slow))
 
 unit-crashes:
 	$(GO) test $(limit) -tags fault -json $(call only,fault)
@@ -181,18 +202,24 @@ thorough-sweeps:
 	RAPID_CHECKS=500 $(GO) test $(limit) -tags fault -json $(call only,!race|fault)
 	$(GO) test $(limit) -count=2 -run TestApply_RandomBodiesNeverFault -json ./store/fsm
 
+# An upgrade of Theseus, an upgrade of a service, and patches of hosts.
+stories = ^(TestUpgrade_NoClientErrors|TestService_UpgradeRollbackRestart|TestHosts_PatchAndMaintain)$$
+
+e2e-stories:
+	$(GO) test $(limit) -count=1 -run '$(stories)' -json ./e2e
+
 # Most end-to-end tests wait more than they compute.
 e2e-tests: packages
-	$(GO) test $(limit) -count=1 -parallel=6 -json ./e2e/...
+	$(GO) test $(limit) -count=1 -parallel=6 -skip '$(stories)' -json ./e2e/...
 
-# Not part of test. It includes the sweeps.
+# Not part of test-all. It includes the sweeps.
 race:
 	CGO_ENABLED=1 GORACE=atexit_sleep_ms=20 $(GO) test -timeout=6h -race -tags fault,sweep $$($(GO) list ./... | grep -v /e2e)
 
-# Not part of test: all end-to-end tests at full size, simulated rollouts of up to a thousand
+# Not part of test-all: all end-to-end tests at full size, simulated rollouts of up to a thousand
 # members, and power cuts, which need /dev/fuse.
 thorough:
-	@$(run-groups) thorough-api,thorough-sweeps,thorough-simulations,thorough-trees,thorough-power,thorough-e2e
+	@$(run-groups) thorough-api,thorough-sweeps,thorough-simulations,thorough-trees,thorough-power,thorough-managers,thorough-e2e
 
 thorough-api:
 	$(GO) run ./e2e/released/apicheck -all $(APIDIFF)
@@ -206,6 +233,9 @@ thorough-trees:
 thorough-power:
 	$(GO) test $(limit) -tags thorough -run PowerCuts -json ./store
 
+thorough-managers: packages
+	$(GO) test $(limit) -timeout=2h -tags thorough -run TestReal -json ./internal/service/host/system
+
 thorough-e2e: packages machines
 	$(GO) test $(limit) -timeout=3h -tags thorough -count=1 -parallel=4 -json ./e2e/...
 
@@ -214,7 +244,7 @@ chaos: packages
 	$(GO) mod download
 	$(GO) run ./e2e/chaos $(SEED:%=-seed %) $(RUN:%=-run %) $(RUNS:%=-runs %) $(DURATION:%=-duration %) $(ONLY:%=-only %) $(SKIP:%=-skip %)
 
-# Not part of test, which runs only the seeds and earlier findings. A new finding is written to the
+# Not part of test-all, which runs only the seeds and earlier findings. A new finding is written to the
 # package's testdata/fuzz; commit it with the fix. Without -fuzzminimizetime, Go spends a minute
 # minimizing each new input, which for large inputs is nearly all of the time.
 TIME ?= 1m
@@ -224,7 +254,7 @@ fuzz:
 		$(GO) test -run '^$$' -fuzz "^$${at#*:}$$" -fuzztime $(TIME) -fuzzminimizetime 20x $$(dirname $$at) || bad=1; \
 	done; exit $$bad
 
-# Not part of test. SURVIVORS=1 skips the mutants that an earlier run killed.
+# Not part of test-all. SURVIVORS=1 skips the mutants that an earlier run killed.
 .PHONY: mutants
 mutants:
 	$(GO) run ./e2e/internal/mutants -only '$(ONLY)' $(SURVIVORS:%=-survivors=%) $(WORKERS:%=-workers %)
@@ -252,9 +282,14 @@ lint:
 	$(STATICCHECK) ./...
 	$(GO) run ./e2e/released/apicheck $(APIDIFF)
 
-# Programs that the end-to-end tests need, installed if missing.
-packages:
-	@$(call provide,getcap=libcap2-bin setcap=libcap2-bin curl minisign openssl ip=iproute2 chromium /lib/systemd/systemd=systemd mmdebstrap etcdctl=etcd-client redis-check-rdb=redis-tools)
+# Programs that the tests need, installed if missing: first those of make test, then the others.
+test-packages:
+	@$(call provide,getcap=libcap2-bin setcap=libcap2-bin curl gpg=gnupg ip=iproute2 /lib/systemd/systemd=systemd mmdebstrap)
+
+packages: test-packages
+	@$(call provide,minisign openssl chromium etcdctl=etcd-client redis-check-rdb=redis-tools \
+		dnf createrepo_c=createrepo-c rpmbuild=rpm)
+	@test -e /usr/lib/python3/dist-packages/dnf-plugins/versionlock.py || $(call install,dnf-plugins-core)
 	@command -v promtool >/dev/null || $(call extract,prometheus,usr/bin/promtool)
 	@command -v nginx >/dev/null || $(call extract,nginx,usr/sbin/nginx)
 	@command -v etcd >/dev/null || $(call extract,etcd-server,usr/bin/etcd)
@@ -264,7 +299,6 @@ packages:
 machines:
 	@$(call provide,runsv=runit lintian rpm podman crun ansible-playbook=ansible-core unzip)
 
-root    := $(shell test "$$(id -u)" = 0 || echo sudo -n)
 install = { $(root) apt-get update -qq && $(root) apt-get install -y -qq --no-install-recommends $(1); }
 # provide takes PROGRAM or PROGRAM=PACKAGE, and installs the missing ones together, because each call of apt takes seconds.
 provide = missing=$$(for p in $(1); do command -v $${p%=*} >/dev/null || echo $${p\#*=}; done); test -z "$$missing" || $(call install,$$missing)

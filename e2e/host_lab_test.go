@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/testrig/needs"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -46,6 +47,7 @@ func newBareHostLab(t *testing.T, build lab.Build) hostLab {
 // bootHosts is like newBareHostLab for any number of hosts.
 func bootHosts(t *testing.T, build lab.Build, hosts int) hostLab {
 	t.Helper()
+	needs.Root(t)
 	bin, root := binaries(t, build), must[string](t)(builder.HostRoot(testContext(t)))
 	ctx, dir := testContext(t), must[string](t)(os.MkdirTemp("", "theseus-hosts-"))
 	network, err := lab.BootNetwork(ctx, dir, root, hosts)

@@ -23,5 +23,5 @@ var All = []Release{
 	{Commit: "94553c6ac78e4491b763eb9d7b962c55008bd986", Level: 8},
 }
 
-// OldestAndNewest returns the releases that `make test` compiles. `make thorough` compiles all.
+// OldestAndNewest returns the releases that `make test-all` compiles. `make thorough` compiles all.
 func OldestAndNewest() []Release { return []Release{All[0], All[len(All)-1]} }

@@ -31,11 +31,15 @@ type judge struct {
 	events, passed  int
 	failed, skipped []string
 	slow            []event
+
+	partial bool                // a test that needs root or a program may be skipped
+	leftOut map[string][]string // those tests, by package and need
 }
 
 // read consumes a group's output to its end.
 func (j *judge) read(in io.Reader) error {
 	j.output = map[string][]string{}
+	j.leftOut = map[string][]string{}
 	for lines := bufio.NewReader(in); ; {
 		line, err := lines.ReadString('\n')
 		var e event
@@ -94,6 +98,10 @@ func (j *judge) take(e event) {
 		}
 		j.end(e, false)
 	case "skip":
+		if j.leaveOut(e) {
+			j.end(e, false)
+			return
+		}
 		if e.Test != "" { // a package without tests does not count as skipped
 			j.skipped = append(j.skipped, e.name())
 		}
@@ -102,6 +110,21 @@ func (j *judge) take(e event) {
 		j.failed = append(j.failed, j.failure(e.name()+e.ImportPath))
 		j.end(e, true)
 	}
+}
+
+var needLine = regexp.MustCompile(`(?m)^ +\w+\.go:\d+: (needs .+)$`)
+
+// leaveOut records a skipped test, if this is a partial run and the test has named what it needs.
+func (j *judge) leaveOut(e event) bool {
+	need := needLine.FindStringSubmatch(strings.Join(j.output[e.name()], ""))
+	if !j.partial || need == nil {
+		return false
+	}
+	key := e.Package + " (" + need[1] + ")"
+	if test, _, _ := strings.Cut(e.Test, "/"); !slices.Contains(j.leftOut[key], test) {
+		j.leftOut[key] = append(j.leftOut[key], test)
+	}
+	return true
 }
 
 // end prints a test's output if show is set, and one line per package.

@@ -1,6 +1,6 @@
 // Command skips runs groups of checks to their end and prints one summary of all failures.
 //
-//	skips LIST LANE…
+//	skips [-partial] LIST LANE…
 //
 // A group is a make target that prints `go test -json` events or plain text. A lane is a
 // comma-separated list of groups that run one after the other; all lanes run at the same time.
@@ -10,15 +10,18 @@
 //
 //	package test reason…
 //
-// Blank lines and lines that begin with # are ignored.
+// Blank lines and lines that begin with # are ignored. With -partial, a test may also be skipped with
+// a message such as "needs root", and the summary names it.
 package main
 
 import (
 	"bytes"
 	"cmp"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"slices"
@@ -28,13 +31,15 @@ import (
 )
 
 func main() {
-	if len(os.Args) < 3 {
-		fmt.Fprintln(os.Stderr, "usage: skips LIST GROUP[,GROUP…]…")
+	partial := flag.Bool("partial", false, "allow skips for a lack of root or of a program")
+	flag.Parse()
+	if flag.NArg() < 2 {
+		fmt.Fprintln(os.Stderr, "usage: skips [-partial] LIST GROUP[,GROUP…]…")
 		os.Exit(2)
 	}
-	list, err := os.ReadFile(os.Args[1])
+	list, err := os.ReadFile(flag.Arg(0))
 	if err == nil {
-		err = run(os.Args[2:], list, makeTarget, os.Stdout)
+		err = run(flag.Args()[1:], list, *partial, makeTarget, os.Stdout)
 	}
 	if err != nil {
 		fmt.Fprintf(os.Stderr, "\n%v\n", err)
@@ -67,7 +72,7 @@ type result struct {
 
 // run runs all groups and prints the summary to w, which must be safe for concurrent use.
 // The error names every failure.
-func run(lanes []string, list []byte, runGroup runner, w io.Writer) error {
+func run(lanes []string, list []byte, partial bool, runGroup runner, w io.Writer) error {
 	allowed, err := parse(list)
 	if err != nil {
 		return err
@@ -77,7 +82,7 @@ func run(lanes []string, list []byte, runGroup runner, w io.Writer) error {
 	for i, lane := range lanes {
 		running.Go(func() {
 			for group := range strings.SplitSeq(lane, ",") {
-				results[i] = append(results[i], judgeGroup(group, allowed, runGroup, w))
+				results[i] = append(results[i], judgeGroup(group, allowed, runGroup, judge{w: w, partial: partial}))
 			}
 		})
 	}
@@ -85,8 +90,8 @@ func run(lanes []string, list []byte, runGroup runner, w io.Writer) error {
 	return summarize(slices.Concat(results...), w)
 }
 
-func judgeGroup(group string, allowed []string, runGroup runner, w io.Writer) result {
-	r, began := result{judge: judge{w: w}, group: group}, time.Now()
+func judgeGroup(group string, allowed []string, runGroup runner, j judge) result {
+	r, began := result{judge: j, group: group}, time.Now()
 	in, out := io.Pipe()
 	exit := make(chan error, 1)
 	go func() {
@@ -112,6 +117,11 @@ func summarize(results []result, w io.Writer) error {
 	slices.SortStableFunc(slow, func(a, b event) int { return cmp.Compare(b.Elapsed, a.Elapsed) })
 	for _, e := range slow[:min(len(slow), slowShown)] {
 		fmt.Fprintf(w, "%5.0f s  %s\n", e.Elapsed, e.name())
+	}
+	for _, r := range results {
+		for _, key := range slices.Sorted(maps.Keys(r.leftOut)) {
+			fmt.Fprintf(w, "left out of %s: %s\n", key, strings.Join(r.leftOut[key], " "))
+		}
 	}
 	var errs []error
 	for _, r := range results {

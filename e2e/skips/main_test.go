@@ -13,7 +13,7 @@ const passed = `{"Action":"pass","Package":"p","Test":"TestA"}
 
 // runOneGroup runs one group that prints events, uses 90 s of CPU and exits with 0.
 func runOneGroup(events string, list []byte, w io.Writer) error {
-	return run([]string{"unit"}, list, func(_ string, out io.Writer) (time.Duration, error) {
+	return run([]string{"unit"}, list, false, func(_ string, out io.Writer) (time.Duration, error) {
 		_, err := io.WriteString(out, events)
 		return 90 * time.Second, err
 	}, w)
@@ -26,7 +26,7 @@ func TestRun_ListsFailuresOfAllGroups(t *testing.T) {
 		"good": passed,
 		"e2e":  passed + `{"Action":"fail","Package":"e","Test":"TestC"}`,
 	}
-	err := run([]string{"lint,unit,good", "e2e"}, nil, func(group string, out io.Writer) (time.Duration, error) {
+	err := run([]string{"lint,unit,good", "e2e"}, nil, false, func(group string, out io.Writer) (time.Duration, error) {
 		if _, err := io.WriteString(out, output[group]); err != nil || group == "good" {
 			return 0, err
 		}
@@ -97,5 +97,22 @@ func TestRun_ListsSlowestTests(t *testing.T) {
 {"Action":"pass","Package":"p","Test":"TestLonger/part","Elapsed":59}`, nil, &out)
 	if want := "   60 s  p TestLonger\n   30 s  p TestLong\n"; !strings.HasPrefix(out.String(), want+"ok") {
 		t.Errorf("got %q, want %q", out.String(), want)
+	}
+}
+
+func TestRun_Partial(t *testing.T) {
+	for _, row := range []struct {
+		reason          string
+		partial, passes bool
+	}{{"needs root", true, true}, {"needs root", false, false}, {"it is flaky", true, false}} {
+		var summary strings.Builder
+		err := run([]string{"unit"}, nil, row.partial, func(_ string, out io.Writer) (time.Duration, error) {
+			_, err := io.WriteString(out, passed+`{"Action":"output","Package":"p","Test":"TestB","Output":"    b_test.go:7: `+row.reason+`\n"}
+{"Action":"skip","Package":"p","Test":"TestB"}`)
+			return 0, err
+		}, &summary)
+		if named := strings.Contains(summary.String(), "left out of p (needs root): TestB"); (err == nil) != row.passes || named != row.passes {
+			t.Errorf("%+v: %v\n%s", row, err, &summary)
+		}
 	}
 }

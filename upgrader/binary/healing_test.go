@@ -13,6 +13,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/theseusd/theseus/internal/testrig/needs"
 )
 
 // startThrough restarts the member through a symlink in another directory, as a supervisor
@@ -56,6 +58,7 @@ func TestHeal_RevertsThroughSymlink(t *testing.T) {
 }
 
 func TestPrerequisites_SymlinkInRootDir(t *testing.T) {
+	needs.Root(t)
 	m := newMember(t, nobody, "", "THESEUS_TEST_RESTART=exit")
 	link := m.startThrough(0o755) // in a directory owned by root
 	alias := filepath.Join(filepath.Dir(link), ".theseusd.previous")
@@ -76,6 +79,7 @@ func TestPrerequisites_SymlinkInRootDir(t *testing.T) {
 func smallDiskMember(t *testing.T, env ...string) *member {
 	t.Helper()
 	p := newTestDirs(t, os.Geteuid())
+	needs.Root(t)
 	if err := unix.Mount("tmpfs", p.bin, "tmpfs", 0, fmt.Sprintf("size=%d,nr_inodes=64,mode=755", 4*len(built))); err != nil {
 		t.Fatalf("this test needs root and mount: %v", err)
 	}
@@ -206,6 +210,7 @@ func TestWatcher_AfterReboot(t *testing.T) {
 // withoutSyscall runs do on a thread where the given system call is unavailable.
 func withoutSyscall(t *testing.T, number uint32, do func()) {
 	t.Helper()
+	needs.Root(t)
 	filter := []unix.SockFilter{
 		{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS},
 		{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: number, Jf: 1},

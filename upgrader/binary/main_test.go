@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/localrun"
+	"github.com/theseusd/theseus/internal/testrig/needs"
 	"github.com/theseusd/theseus/upgrader/binary/digest"
 )
 
@@ -86,6 +87,7 @@ func (p testDirs) own(t *testing.T, path string) {
 	if os.Geteuid() == p.uid {
 		return
 	}
+	needs.Root(t)
 	if err := os.Chown(path, p.uid, p.uid); err != nil {
 		t.Fatalf("this test acts as an ordinary user and needs root to begin with: %v", err)
 	}
@@ -118,6 +120,7 @@ func setcap(t *testing.T, caps, path string) {
 	if caps == "" {
 		return
 	}
+	needs.Root(t)
 	if out, err := exec.Command("setcap", caps, path).CombinedOutput(); err != nil {
 		t.Fatalf("this test needs root and setcap: %v: %s", err, out)
 	}
@@ -125,6 +128,7 @@ func setcap(t *testing.T, caps, path string) {
 
 func getcap(t *testing.T, path string) string {
 	t.Helper()
+	needs.Program(t, "getcap")
 	out, err := exec.Command("getcap", path).CombinedOutput()
 	if err != nil {
 		t.Fatalf("this test needs getcap: %v: %s", err, out)

@@ -7,11 +7,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/theseusd/theseus/internal/testrig/needs"
 )
 
 // bind bind-mounts from at to with these options until the test ends.
 func bind(t *testing.T, from, to string, options ...string) {
 	t.Helper()
+	needs.Root(t)
 	for _, o := range append([]string{"bind"}, options...) {
 		if out, err := exec.Command("mount", "-o", o, from, to).CombinedOutput(); err != nil {
 			t.Fatalf("this test needs root and mount: %v: %s", err, out)

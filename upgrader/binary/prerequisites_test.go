@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/theseusd/theseus/internal/testrig/needs"
 	"github.com/theseusd/theseus/upgrader/binary/filelock"
 )
 
@@ -26,6 +27,7 @@ func TestPrerequisites_LeavesNoTempFiles(t *testing.T) {
 }
 
 func TestPrerequisites_EachFinding(t *testing.T) {
+	needs.Root(t)
 	for _, one := range []struct {
 		name, want string
 		breakIt    func(t *testing.T, p testDirs, path string)
@@ -85,6 +87,7 @@ func chmod(t *testing.T, path string, mode os.FileMode) {
 
 func immutable(t *testing.T, _ testDirs, path string) {
 	t.Helper()
+	needs.Root(t)
 	if out, err := exec.Command("chattr", "+i", path).CombinedOutput(); err != nil {
 		t.Fatalf("this test needs root and chattr: %v: %s", err, out)
 	}

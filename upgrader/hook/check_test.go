@@ -7,9 +7,12 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/theseusd/theseus/internal/testrig/needs"
 )
 
 func TestCheck_Noexec(t *testing.T) {
+	needs.Root(t)
 	dir := t.TempDir()
 	if err := unix.Mount("tmpfs", dir, "tmpfs", unix.MS_NOEXEC, ""); err != nil {
 		t.Fatalf("this test needs root and mount: %v", err)

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/theseusd/theseus/internal/testrig/needs"
 )
 
 func TestSupervision_ChecksThatHealIsCalled(t *testing.T) {
@@ -47,6 +49,7 @@ func TestSupervision_ChecksThatHealIsCalled(t *testing.T) {
 }
 
 func TestHostChecks_NoexecDataDirectory(t *testing.T) {
+	needs.Root(t)
 	m := fakeMachine(t)
 	if err := unix.Mount("tmpfs", m.Data, "tmpfs", unix.MS_NOEXEC, ""); err != nil {
 		t.Fatalf("this test needs root and mount: %v", err)

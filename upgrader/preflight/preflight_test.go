@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/theseusd/theseus/internal/child"
+	"github.com/theseusd/theseus/internal/testrig/needs"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -87,6 +88,7 @@ func TestMemory_Threshold(t *testing.T) {
 }
 
 func TestHostChecks_SmallFileSystem(t *testing.T) {
+	needs.Root(t)
 	m := fakeMachine(t)
 	check(t, unix.Mount("tmpfs", m.Data, "tmpfs", 0, "size=8m,nr_inodes=80"))
 	t.Cleanup(func() { check(t, unix.Unmount(m.Data, unix.MNT_DETACH)) })
@@ -108,6 +110,7 @@ func TestHostChecks_SmallFileSystem(t *testing.T) {
 }
 
 func TestHostChecks_UnwritableDirectory(t *testing.T) {
+	needs.Root(t)
 	m := fakeMachine(t)
 	check(t, unix.Mount("tmpfs", m.Data, "tmpfs", unix.MS_RDONLY, ""))
 	t.Cleanup(func() { check(t, unix.Unmount(m.Data, unix.MNT_DETACH)) })

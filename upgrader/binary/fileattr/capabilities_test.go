@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/theseusd/theseus/internal/testrig/needs"
 )
 
 func TestCapabilities_DifferenceListsLostOnes(t *testing.T) {
@@ -98,6 +100,7 @@ func TestCapabilities_Unreadable(t *testing.T) {
 	for _, n := range []uint32{1 << unix.CAP_NET_BIND_SERVICE, 0, 0, 0, owner} {
 		raw = binary.LittleEndian.AppendUint32(raw, n)
 	}
+	needs.Root(t)
 	if err := unix.Setxattr(path, "security.capability", raw, 0); err != nil {
 		t.Fatalf("this test needs root: %v", err)
 	}
@@ -121,6 +124,7 @@ func file(t *testing.T, dir, name, caps string) string {
 
 func setcap(t *testing.T, caps, path string) {
 	t.Helper()
+	needs.Root(t)
 	if out, err := exec.Command("setcap", caps, path).CombinedOutput(); err != nil {
 		t.Fatalf("this test needs root and setcap: %v: %s", err, out)
 	}
@@ -128,6 +132,7 @@ func setcap(t *testing.T, caps, path string) {
 
 func getcap(t *testing.T, path string) string {
 	t.Helper()
+	needs.Root(t)
 	out, err := exec.Command("getcap", path).CombinedOutput()
 	if err != nil {
 		t.Fatalf("this test needs getcap: %v: %s", err, out)

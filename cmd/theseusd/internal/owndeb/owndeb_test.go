@@ -11,6 +11,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/theseusd/theseus/internal/testrig/needs"
 )
 
 func write(t *testing.T, path, text string) {
@@ -81,6 +83,7 @@ func TestDeb_AptKeepsOurPackage(t *testing.T) {
 		write(t, root+"/etc/apt/sources.list", "deb [trusted=yes] file:/repo ./\n")
 		write(t, root+"/var/lib/apt/lists/_repo_._Release", "Origin: "+c.origin+"\n")
 		write(t, root+"/var/lib/apt/lists/_repo_._Packages", "Package: theseus\nArchitecture: all\nVersion: "+c.offered+"\nFilename: theseus.deb\nSize: 1\n\n")
+		needs.Program(t, "apt-get")
 		apt := exec.Command("apt-get", "--simulate", "install", "theseus")
 		apt.Env = append(os.Environ(), "LC_ALL=C", "APT_CONFIG="+root+"/apt.conf")
 		out, err := apt.CombinedOutput()

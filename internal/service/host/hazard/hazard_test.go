@@ -12,6 +12,9 @@ import (
 
 // installed returns a service whose directory /opt/app has bin/app and spare, like its package.
 func installed(t *testing.T) Service {
+	if os.Geteuid() == 65534 {
+		t.Skip("needs another user than nobody, who plays the service")
+	}
 	s := Service{Root: t.TempDir(), Trees: "/usr/lib/theseus-services/app", Paths: []string{"/opt/app"}, User: "nobody",
 		Package: Contents{"/opt/app": {}, "/opt/app/bin": {}, "/opt/app/bin/app": {}, "/opt/app/spare": {}}}
 	setup := exec.Command("sh", "-c", `umask 022; mkdir -p opt/app/bin opt/app/spare mnt; echo '#!/bin/sh' > opt/app/bin/app; chmod +x opt/app/bin/app`)
