@@ -24,13 +24,14 @@ import (
 type member struct {
 	*world
 	machine
-	system     operatingSystem
-	name, dir  string
-	silent     bool // no call reaches it or leaves it
-	unreported bool // its recorded report is not updated
-	boots      int
-	current    *process
-	reboot     time.Time // when it restarts after a crash
+	system      operatingSystem
+	name, dir   string
+	silent      bool // no call reaches it or leaves it
+	unreported  bool // its recorded report is not updated
+	watchesHost bool // its processes run WatchHost
+	boots       int
+	current     *process
+	reboot      time.Time // when it restarts after a crash
 }
 
 // process is one run of a member's theseusd, and its access to the cluster.
@@ -59,6 +60,9 @@ func (m *member) boot() {
 	defer m.lock()()
 	m.current = p
 	go p.agent.Run(p.life)
+	if m.watchesHost {
+		go p.agent.WatchHost(p.life)
+	}
 }
 
 // crash kills the member's process. The next one starts after a pause.

@@ -1,6 +1,7 @@
 package agent_test
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -180,5 +181,48 @@ func TestGuards_PathsStopWithoutFault(t *testing.T) {
 			w.expectStops("n2 n1 n3")
 			w.expectCompleted()
 		})
+	}
+}
+
+// ending interrupts the work on n2 at its stop.
+type ending func(*world)
+
+var endings = map[string]ending{
+	"undisturbed": func(*world) {},
+	"killed":      func(w *world) { w.host("n2").crash(5 * time.Second) },
+	"no quorum":   func(w *world) { w.noQuorum = true },
+	"failed":      func(w *world) { w.host("n2").sick = true },
+	"peer fails":  func(w *world) { w.host("n3").sick = true },
+	"given up": func(w *world) {
+		w.host("n2").crash(20 * time.Second)
+		if w.upgrade() == nil || w.upgrade().Archive.Hosts != nil { // a service's turn expires instead
+			w.must(fsm.OpHostGiveUp, fsm.HostRef{Member: "n2"})
+		}
+	},
+}
+
+// However a turn ends, its instance runs again, has had its after-start, and is undrained once it is healthy.
+func TestGuards_EveryEnding(t *testing.T) {
+	for name, end := range endings {
+		for pathName, begin := range paths {
+			run(t, name+"/"+pathName, 3, func(w *world) {
+				n2 := guardedWorld(w)
+				n2.watchesHost = true
+				go n2.current.agent.WatchHost(n2.current.life)
+				w.at("n2 stop", func() { end(w) })
+				begin(w)
+				w.wait(40 * time.Second)
+				w.noQuorum, n2.sick, w.host("n3").sick = false, false, false
+				if w.picture.Maintenance != nil {
+					w.must(fsm.OpMaintenanceExit, fsm.MaintenanceExit{Member: "n2"})
+				}
+				w.wait(40 * time.Second)
+				story := strings.ReplaceAll(strings.Join(w.events("n2"), " "), "@old", "")
+				story = story[strings.LastIndex(story, " stop "):]
+				if n2.stopped || !regexp.MustCompile(` start.* after-start.* undrain`).MatchString(story) {
+					w.t.Errorf("n2 ends with%s", story)
+				}
+			})
+		}
 	}
 }

@@ -62,6 +62,7 @@ func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.Hos
 		plan.Findings = append(plan.Findings, model.Finding{Name: pass.FindingPackages, Severity: model.Advice, What: text})
 	}
 	now := a.surveyAll(ctx, p.Members)
+	plan.Findings = append(plan.Findings, leaderlessServices(now)...)
 	slices.SortStableFunc(rows, func(x, y model.Progress) int {
 		return cmp.Or(rollout.HostOrder(now, x.ID, y.ID), rollout.RankOrder(x, y))
 	})
@@ -79,4 +80,23 @@ func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.Hos
 		plan.Hosts = append(plan.Hosts, one)
 	}
 	return plan
+}
+
+// leaderlessServices names the services that could hand over, and have no leader. Their instances may be
+// independent, or their leader command wrong.
+func leaderlessServices(now rollout.Observed) (found []model.Finding) {
+	for _, service := range serviceNames(now.Members) {
+		hosts, led := 0, false
+		for _, instances := range now.Instances {
+			if in := (model.Member{Services: instances}).Instance(service); in != nil && slices.Contains(in.Commands, string(manifest.HandOver)) {
+				hosts++
+				led = led || in.Leader
+			}
+		}
+		if hosts > 1 && !led {
+			found = append(found, model.Finding{Name: pass.FindingLeader, Severity: model.Advice,
+				What: "no instance of " + service + " is its leader, so none hands over", Remedy: "if one should be, check the leader command"})
+		}
+	}
+	return found
 }

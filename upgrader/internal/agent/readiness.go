@@ -142,7 +142,8 @@ func (a *Agent) leaderless(ctx context.Context, up *model.Upgrade, b model.Servi
 	}
 	f := model.Finding{Name: pass.FindingLeader, Severity: model.Advice, What: "no instance of " + b.Name + " that takes part is its leader",
 		Remedy: "check that the leader command exits 0 on the leader"}
-	if pass.Has(up, b.Name, manifest.HandOver) && !slices.ContainsFunc(up.Members, func(p model.Progress) bool { return !rollout.Included(p) }) {
+	handsOver := pass.Has(up, b.Name, manifest.HandOver) && len(now.of) > 1
+	if handsOver && !slices.ContainsFunc(up.Members, func(p model.Progress) bool { return !rollout.Included(p) }) {
 		f.Severity = model.Soft
 	}
 	return []model.Finding{f}

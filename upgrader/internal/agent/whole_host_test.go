@@ -183,3 +183,16 @@ func TestMaintenance_BackInServiceIsReported(t *testing.T) {
 		expect(w, "drains", w.hostsOf("drain@old"), "n2 n2")
 	})
 }
+
+func TestPlanHosts_FindingsOfServices(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		w.leaders = nil
+		failsCheck(w.host("n2"))
+		p, up := w.picture, w.stagedOnHosts(patchHosts)
+		p.Upgrade = &up
+		w.publish()
+		found := fmt.Sprint(w.host("n1").current.agent.PlanHosts(w.t.Context(), p).Findings)
+		w.expectText("findings", found, "n2: db is not ready for a restart: check failed")
+		w.expectText("findings", found, "no instance of db is its leader")
+	})
+}
