@@ -62,7 +62,15 @@ func checkRegistration(t *testing.T, l hostLab) {
 	}
 }
 
+// securityArchive gives a host a security archive that has none of its packages.
+const securityArchive = `mkdir /srv/security; cd /srv/security
+printf 'Package: other\nVersion: 1\nArchitecture: all\n' > Packages
+printf 'Label: Lab-Security\nDate: %s\nSHA256:\n %s %s Packages\n' "$(date -Ru)" $(sha256sum < Packages | cut -c -64) $(wc -c < Packages) > Release
+echo 'deb [trusted=yes] file:/srv/security ./' >> /etc/apt/sources.list`
+
 func checkHostList(t *testing.T, l hostLab) {
+	l.awaitHosts(func(all []model.Host) bool { return all[0].SecurityUnknown != "" })
+	l.onEach(securityArchive)
 	l.publish(notesDeb("1.0.1", ""))
 	l.on(l.Hosts[0], "apt-get update -qq")
 	l.on(l.Hosts[1], "apt-get update -qq; cp /opt/kv/kv /opt/kv/new; mv /opt/kv/new /opt/kv/kv")

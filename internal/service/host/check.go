@@ -67,6 +67,11 @@ func (l Local) checkPackages(ctx context.Context, in *Inspection, c system.Confi
 	if order.Patch && l.config.Root != "" {
 		in.add(pass.FindingPackages, model.Hard, "a member with a service-root cannot patch its host", "")
 	}
+	if order.Patch && l.config.Root == "" {
+		for _, warning := range system.PatchWarnings(ctx, c) {
+			in.add(pass.FindingPackages, model.Advice, warning, "")
+		}
+	}
 	if l.config.Root != "" || c.Manager().CheckLocks() != nil { // a running package manager leaves packages half installed for a moment
 		return
 	}

@@ -47,6 +47,7 @@ func TestCheck_WholeHost(t *testing.T) {
 		"patch ignores the boot": {order: patch, file: "-/proc/sys", props: manual},
 		"possible hazard":        {order: reboot, props: fakehost.Props{"NeedDaemonReload": true}},
 		"broken dpkg, reboot":    {order: reboot, file: interrupted, want: "dpkg was interrupted"},
+		"no dpkg, reboot":        {order: reboot, file: "-/var/lib/dpkg"},
 		"fstab":                  {order: reboot, file: "/etc/fstab=/dev/sdb /data ext4", want: "/dev/sdb, which does not exist"},
 		"unhealthy":              {order: patch, file: system.ConfigFile + "=healthy: exit 3", want: "exit status 3"},
 		"broken dpkg":            {order: patch, file: interrupted, want: "dpkg was interrupted"},

@@ -116,8 +116,9 @@ func seriesFindings(s host.Service, changes []model.PackageChange) []model.Findi
 		from, to := recipes.Series(s.Recipe, one.From), recipes.Series(s.Recipe, one.To)
 		if recipes.SetsSeries(s.Recipe, one.Name) && one.From != "" && from != to {
 			return []model.Finding{{Name: pass.FindingSeries, Severity: model.Soft,
-				What:   fmt.Sprintf("the update of %s takes %s from series %s to %s, which may change its data for good", one.Name, s.Name, from, to),
-				Remedy: "read its upgrade notes, or list the package under \"exclude\" in " + system.ConfigFile}}
+				What: fmt.Sprintf("the update of %s takes %s from series %s to %s, which may change its data for good", one.Name, s.Name, from, to),
+				Remedy: "meet the conditions for that step in its upgrade notes and in recipes.md, which a patch does not check; " +
+					"or list the package under \"exclude\" in " + system.ConfigFile}}
 		}
 	}
 	return nil
@@ -131,7 +132,8 @@ func (a *Agent) checkFindings(ctx context.Context, services []string) (found []m
 			return nil, err
 		}
 		if err != nil {
-			found = append(found, model.Finding{Name: pass.FindingCheck, Severity: model.Soft, What: service + " is not ready for a restart: " + err.Error()})
+			found = append(found, model.Finding{Name: pass.FindingCheck, Severity: model.Soft,
+				What: service + " is not ready for a restart: " + err.Error(), Remedy: "remove the cause"})
 		}
 	}
 	return found, nil
