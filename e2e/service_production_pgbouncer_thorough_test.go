@@ -40,7 +40,7 @@ systemctl daemon-reload; systemctl start pgbouncer`
 func TestProduction_Pgbouncer(t *testing.T) {
 	t.Parallel()
 	const service, test = "pgbouncer", "theseus service test pgbouncer -o table"
-	l := newProductionLab(t, []string{"patroni", "python3-etcd", "etcd-server", "curl", withMajor("postgresql-$MAJOR"), service}, nil)
+	l := newProductionLab(t, []string{"patroni", "python3-etcd", "etcd-server", "curl", withMajor("postgresql-$MAJOR")}, []string{service})
 	first := l.Hosts[0]
 	l.startPatroni()
 	l.setUp(productionPgbouncer)
