@@ -3,6 +3,7 @@ package e2e
 import (
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -96,6 +97,43 @@ func TestHold_RollbackAndRerun(t *testing.T) {
 	refused(t, a, http.StatusConflict, "completed", "cannot be rolled back any more")
 }
 
+func TestPause_ResumeSkipsDone(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, nil)
+	ctx := testContext(t)
+	before := must[lab.Snapshot](t)(c.Look(ctx))
+	m := followers(t, c)[0]
+	hook := withWebhook(t, c)
+	check(t, c.Staged(ctx, m, archive(t, v110)))
+
+	check(t, c.Run(ctx, m, `{"probation":"0s","holdAfter":1}`))
+	held := until(t, c, m, "the upgrade to pause", func(s lab.Status) bool { return s.Paused != nil })
+	if held.InStep("done") != 1 || held.WaitingFor == nil || !slices.Contains(held.WaitingFor.Choices, "theseus system upgrade resume") {
+		t.Errorf("paused status: %+v", held)
+	}
+	hook.called(t)
+	asked(t, c, m, resumePath)
+	asked(t, c, m, pausePath)
+	paused := until(t, c, m, "nobody to be out", func(s lab.Status) bool { return s.Paused != nil && s.Working == "" })
+	asked(t, c, m, resumePath)
+	end := followed(t, c)
+
+	if end.Status != "finished" || !end.Completed {
+		t.Errorf("upgrade ended as %+v", end)
+	}
+	for _, n := range paused.Nodes {
+		for _, later := range end.Nodes {
+			if n.ID == later.ID && n.Step == "done" && n.Attempt != later.Attempt {
+				t.Errorf("%s was done, and went again", n.Name)
+			}
+		}
+	}
+	runs(t, c, before, v110, samePID)
+	hook.receives(t, c, model.NoticeWaiting, model.NoticeFinished) // from the current leader
+	a := must[lab.Answer](t)(c.Do(ctx, m, lab.Request{Method: "POST", Path: pausePath}))
+	refused(t, a, http.StatusConflict, "only one in progress can be paused")
+}
+
 func TestDeadMember_NeedsOperatorDecision(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
@@ -130,6 +168,38 @@ func TestDeadMember_NeedsOperatorDecision(t *testing.T) {
 		t.Errorf("upgrade ended as %+v", end)
 	}
 	runs(t, c, before, v110, anyPID)
+}
+
+// Clusters of one or two voters lose quorum at each restart, which rule S16 allows.
+func TestRollback_WorksWithoutSpareVoter(t *testing.T) {
+	t.Parallel()
+	for _, size := range []int{1, 2} {
+		t.Run(strconv.Itoa(size), func(t *testing.T) {
+			t.Parallel()
+			c := newCluster(t, func(p *lab.Plan) { p.Size = size })
+			ctx := testContext(t)
+			before := must[lab.Snapshot](t)(c.Look(ctx))
+			m := c.Members[0]
+			check(t, c.CreateProfile(ctx, m, "kept"))
+			check(t, c.Staged(ctx, m, archive(t, v110)))
+			check(t, c.Run(ctx, m, `{"probation":"0s","soak":"1h"}`))
+			s := until(t, c, m, "the upgrade to soak", func(s lab.Status) bool { return s.Status == "finished" })
+			if s.Completed || s.WaitingFor == nil || !strings.Contains(s.WaitingFor.What, "the soak of 1h") || s.WaitingFor.Until == "" {
+				t.Errorf("soak status: %+v", s)
+			}
+
+			printed := must[string](t)(c.CLI(ctx, m, "system", "upgrade", "rollback", "-o", "table"))
+			back := must[lab.Status](t)(c.Status(ctx, m))
+
+			if back.Status != "failed" || back.Back != model.BackDone || back.Outcome != model.OutcomeRolledBack ||
+				!strings.Contains(printed, "rolled back to 1.0.0, as admin requested") || strings.Contains(printed, "staged 1.1.0") {
+				t.Errorf("upgrade ended as %+v, with transcript %s", back, printed)
+			}
+			runs(t, c, before, v100, samePID)
+			a, err := c.Do(ctx, m, get("/api/v3/profiles/kept?consistent=true"))
+			answered(t, a, err, http.StatusOK)
+		})
+	}
 }
 
 // feature returns m's state of the named feature.
