@@ -284,11 +284,11 @@ lint:
 
 # Programs that the tests need, installed if missing: first those of make test, then the others.
 test-packages:
-	@$(call provide,getcap=libcap2-bin setcap=libcap2-bin curl gpg=gnupg ip=iproute2 /lib/systemd/systemd=systemd mmdebstrap)
+	@$(call provide,getcap=libcap2-bin setcap=libcap2-bin curl ip=iproute2 /lib/systemd/systemd=systemd mmdebstrap)
 
 packages: test-packages
 	@$(call provide,minisign openssl chromium etcdctl=etcd-client redis-check-rdb=redis-tools \
-		dnf createrepo_c=createrepo-c rpmbuild=rpm)
+		dnf createrepo_c=createrepo-c rpmbuild=rpm gpg=gnupg)
 	@test -e /usr/lib/python3/dist-packages/dnf-plugins/versionlock.py || $(call install,dnf-plugins-core)
 	@command -v promtool >/dev/null || $(call extract,prometheus,usr/bin/promtool)
 	@command -v nginx >/dev/null || $(call extract,nginx,usr/sbin/nginx)
