@@ -73,6 +73,9 @@ func checkReleasedHosts(t *testing.T, r released.Release) {
 		wantPatched(l, "1.1.0")
 	})
 	l.step("mixed programs", func(t *testing.T, l hostLab) {
+		for _, via := range []*lab.Host{oldMember, oldHelper} {
+			wantWords(t, l.begin(via, "host", "patch", "--dry-run")(0), "1.2.0")
+		}
 		boots := l.boots()
 		l.theseus(0, patchNow)
 		wantPatched(l, "1.2.0")

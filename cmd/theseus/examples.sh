@@ -418,6 +418,9 @@ theseus service list
 #: theseus service show
 # theseus service show etcd
 
+#: theseus service detect
+# sudo theseus service detect
+
 #: theseus service restart
 # theseus service restart etcd --probation 30s
 

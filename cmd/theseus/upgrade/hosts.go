@@ -260,7 +260,7 @@ func (r hostRun) planTable(w io.Writer, raw json.RawMessage) error {
 		}
 		packageChanges(w, r.order, names, work)
 	}
-	for i, f := range plan.Findings {
+	for i, f := range mergeHosts(plan.Findings) {
 		if i == 0 && len(plan.Hosts) > 0 {
 			table.Row(w, "")
 		}
@@ -271,6 +271,23 @@ func (r hostRun) planTable(w io.Writer, raw json.RawMessage) error {
 		table.Said(w, severity, f.Name+": "+f.String())
 	}
 	return nil
+}
+
+// mergeHosts joins the findings that differ only in their hosts.
+func mergeHosts(findings []model.Finding) (merged []model.Finding) {
+	for _, f := range findings {
+		i := slices.IndexFunc(merged, func(other model.Finding) bool {
+			ofHosts := f.Member != "" && other.Member != ""
+			other.Member = f.Member
+			return ofHosts && other == f
+		})
+		if i < 0 {
+			merged = append(merged, f)
+		} else {
+			merged[i].Member += ", " + f.Member
+		}
+	}
+	return merged
 }
 
 // pendingNote describes the work that is still pending on a host after a run, and the warnings of its turn.

@@ -11,7 +11,7 @@ import (
 
 // unlisted holds the hidden commands and the aliases, which appear in no help text.
 var unlisted = []string{
-	"theseus help", "theseus man", "theseus system ha failOverSafe", "theseus system upgrade remove",
+	"theseus help", "theseus man", "theseus service detect", "theseus system ha failOverSafe", "theseus system upgrade remove",
 	"theseusd heal", "theseusd man", "theseusd seed", "theseusd self-check", "theseusd watch",
 }
 
