@@ -40,9 +40,18 @@ func simulate(ctx context.Context, options []string, command ...string) (transac
 	return parseSimulation(out), err
 }
 
+// simulateUpgrade returns what dist-upgrade would do. If holds defeat its resolver, upgrade keeps the updates concerned back.
+func simulateUpgrade(ctx context.Context, options []string) (transaction, error) {
+	t, err := simulate(ctx, options, "dist-upgrade")
+	if err != nil {
+		return simulate(ctx, options, upgradeCommand...)
+	}
+	return t, nil
+}
+
 // planUpgrade returns what `apt-get dist-upgrade` would do if the excluded packages were held, and also those that it would downgrade.
 func planUpgrade(ctx context.Context, c Config, options []string) (transaction, error) {
-	t, err := simulate(ctx, options, "dist-upgrade")
+	t, err := simulateUpgrade(ctx, options)
 	var holds []string
 	for err == nil {
 		more := slices.DeleteFunc(slices.Clone(t.removed), func(name string) bool { return c.whyLeftOut(name, false) == "" })
@@ -83,7 +92,8 @@ func upgradeWithHolds(ctx context.Context, options, holds []string) (transaction
 	if err := errors.Join(err, f.Close()); err != nil {
 		return transaction{}, err
 	}
-	return simulate(ctx, options, "dist-upgrade", "--no-ignore-hold", "-o", "Dir::State::status="+f.Name(), "-o", "Dir::Cache::pkgcache=")
+	own := []string{"--no-ignore-hold", "-o", "Dir::State::status=" + f.Name(), "-o", "Dir::Cache::pkgcache="}
+	return simulateUpgrade(ctx, slices.Concat(options, own))
 }
 
 // withHolds returns dpkg's status file with the named packages on hold, whether they are installed or not.

@@ -69,7 +69,7 @@ func TestRealApt_Oracle(t *testing.T) {
 		h.debian(builds)
 		h.sh("apt-get update;" + settings + "mkdir /var/saved; cp -a /var/lib /etc/apt /var/saved")
 		const restore = "rm -rf /var/lib /etc/apt /var/cache/apt/*.bin; cp -a /var/saved/lib /var; cp -a /var/saved/apt /etc"
-		const upgrade = "apt-get -y dist-upgrade"
+		const upgrade = "apt-get -y dist-upgrade || apt-get -y upgrade --with-new-pkgs"
 		var whole versions
 		for _, w := range []way{everything, security, offline} {
 			h.sh(restore)
@@ -77,7 +77,8 @@ func TestRealApt_Oracle(t *testing.T) {
 				h.sh("rm -f /etc/apt/apt.conf.d/release; echo 'deb [trusted=yes] file:/var/repo/every ./' >/etc/apt/sources.list; apt-get update")
 			}
 			h.sh("for p in " + strings.Join(exclude, " ") + `; do apt-mark hold $p; done
-				while down=$(apt-get -s dist-upgrade | grep '^Inst .*\[2\] (1 ' | cut -d ' ' -f 2 | grep .); do apt-mark hold $down; done`)
+				while down=$({ apt-get -s dist-upgrade || apt-get -s upgrade; } |
+					grep '^Inst .*\[2\] (1 ' | cut -d ' ' -f 2 | grep .); do apt-mark hold $down; done`)
 			if w == security {
 				h.sh(securityByHand(builds, whole))
 			} else {

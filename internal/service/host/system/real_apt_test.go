@@ -47,7 +47,8 @@ func (h *realHost) deb(b build) string {
 func (h *realHost) debian(builds []build) {
 	h.Files(dpkgStatus, "/var/lib/dpkg/updates/", "/var/lib/dpkg/info/format=1", aptLists+"/partial/", "/var/cache/apt/archives/partial/",
 		"/var/log/apt/", "/etc/apt/preferences.d/", "/etc/apt/sources.list.d/",
-		`/etc/apt/apt.conf.d/test=APT::Sandbox::User "root"; Acquire::Retries "0"; Acquire::Languages "none"; DPkg::Use-Pty "0";`)
+		`/etc/apt/apt.conf.d/test=APT::Sandbox::User "root"; Acquire::Retries "0"; Acquire::Languages "none"; DPkg::Use-Pty "0";
+		APT::Cache-Start "200000"; APT::Architectures { "s390x"; };`)
 	indexes := map[string]string{}
 	for _, b := range append(slices.Clone(builds), build{"other", "1", inMain, ""}, build{"other", "1", inSecurity, ""}) {
 		if b.source == "" {
@@ -107,8 +108,11 @@ func TestRealApt_Stories(t *testing.T) {
 		"stale security source": {builds: lib, setUp: "sed -i s/bookworm/trixie/ /etc/os-release", way: security, want: "archive for trixie"},
 		"hold":                  {builds: nginx, setUp: "apt-mark hold nginx", want: "[lib=2] [common nginx]", pending: "true kept back...true held"},
 		"hold, offline":         {builds: nginx, setUp: "apt-mark hold nginx", way: offline, want: "[lib=2?] [common nginx]"},
-		"exclusion":             {builds: nginx, config: Config{Exclude: []string{"ng*"}}, want: "[lib=2] [common nginx]"},
-		"excluded dependency":   {builds: needy, config: Config{Exclude: []string{"new"}}, want: "[lib=2] [app]"},
+		"hold defeats resolver": {builds: append(slices.Clone(nginx), build{"x", "1", "", ""}, build{"x", "2", inMain, "Breaks: common (<< 2)"},
+			build{"y", "1", "", "Depends: x (= 1)"}, build{"y", "2", inMain, "Depends: x (= 2)"}),
+			setUp: "apt-mark hold nginx", want: "[lib=2] [common nginx x y]"},
+		"exclusion":           {builds: nginx, config: Config{Exclude: []string{"ng*"}}, want: "[lib=2] [common nginx]"},
+		"excluded dependency": {builds: needy, config: Config{Exclude: []string{"new"}}, want: "[lib=2] [app]"},
 		"one source": {builds: update("db", inMain, build{"libdb", "1", "", "Source: db"}, build{"libdb", "2", inMain, "Source: db"}),
 			config: Config{Exclude: []string{"db"}}, want: "[libdb=2] [db]"},
 		"downgrade": {builds: update("lib", inMain, build{"db", "2", "", ""}, build{"db", "1", inMain, ""}),

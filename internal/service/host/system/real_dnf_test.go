@@ -51,8 +51,10 @@ func TestRealDnf_Stories(t *testing.T) {
 	const uek = "kernel-uek-core"
 	kernels := []build{{uek, "8", "", installOnly}, {uek, "9", "", installOnly}, {uek, "10", "", installOnly}, {uek, "11", inMain, installOnly}}
 	signed := `gpg --batch --passphrase '' --quick-generate-key test rsa2048 sign; gpg --armor --export >/var/key
-		rpmsign --define '_gpg_name test' --define '__gpg /usr/bin/gpg' --addsign /var/repo/vendor/*.rpm; gpgconf --kill all
-		createrepo_c /var/repo/vendor;` + repoSetting(inVendor, "gpgcheck=1\ngpgkey=file:///var/key")
+		rpmsign --define '_gpg_name test' --define '__gpg /usr/bin/gpg' --addsign /var/repo/vendor/*.rpm
+		createrepo_c /var/repo/vendor; gpg --armor --detach-sign /var/repo/vendor/repodata/repomd.xml; gpgconf --kill all;` +
+		repoSetting(inVendor, "gpgcheck=1\ngpgkey=file:///var/key")
+	signedLists := signed + repoSetting(inVendor, "repo_gpgcheck=1") + "rpm --import /var/key;"
 	onRealHosts(t, dnf{}, map[string]story{
 		"lock": {builds: lib, setUp: "echo 'lib-0:1-1.*' >" + locks, want: "[] [lib]", pending: "lib 1-1 2-1 true held"},
 		"lock on a series": {builds: update("lib", inMain, build{"lib", "1.1", inMain, ""}), setUp: "echo 'lib-0:1*' >" + locks,
@@ -64,11 +66,12 @@ func TestRealDnf_Stories(t *testing.T) {
 		"full boot":         {builds: kernels, setUp: "truncate -s 1P /boot/initramfs-10.img", want: "MiB in /boot"},
 		"scriptlet": {builds: []build{{"lib", "1", "", ""}, {"lib", "2", inMain, "\n\n%posttrans -p <lua>\nerror('full')"}},
 			want: "POSTTRANS...dnf reinstall lib"},
-		"new key":       {builds: update("lib", inVendor), setUp: signed, want: "rpm --import", check: "! rpm -q gpg-pubkey"},
-		"known key":     {builds: update("lib", inVendor), setUp: signed + "rpm --import /var/key", want: "[lib=2-1] []"},
-		"no advisories": {builds: lib, setUp: repoSetting(inSecurity, "enabled=0"), way: security, want: "has security advisories"},
-		"all overtaken": {builds: update("db", inMain, lib...), way: security, meanwhile: "rpm -e lib", want: "[lib=2-1!]", check: "rpm -q db-1"},
-		"late lock":     {builds: lib, meanwhile: "dnf versionlock add lib", want: "lib was held"},
+		"new key":           {builds: update("lib", inVendor), setUp: signed, want: "rpm --import", check: "! rpm -q gpg-pubkey"},
+		"known key":         {builds: update("lib", inVendor), setUp: signedLists + "dnf -y makecache", want: "[lib=2-1] []"},
+		"new key for lists": {builds: update("lib", inVendor), setUp: signedLists, want: "run `dnf makecache`"},
+		"no advisories":     {builds: lib, setUp: repoSetting(inSecurity, "enabled=0"), way: security, want: "has security advisories"},
+		"all overtaken":     {builds: update("db", inMain, lib...), way: security, meanwhile: "rpm -e lib", want: "[lib=2-1!]", check: "rpm -q db-1"},
+		"late lock":         {builds: lib, meanwhile: "dnf versionlock add lib", want: "lib was held"},
 	}, func(h *realHost, s story) {
 		h.redHat(s.builds)
 		h.play(s)
