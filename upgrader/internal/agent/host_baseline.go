@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/host/condition"
 	"github.com/theseusd/theseus/internal/service/host/hazard"
 	"github.com/theseusd/theseus/internal/service/host/system"
+	"github.com/theseusd/theseus/internal/service/host/unit"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
@@ -90,6 +91,7 @@ func (t *hostTurn) excuseDrains(ctx context.Context) error {
 type comparison struct {
 	faults, warnings []string
 	final            bool // waiting will not repair every fault
+	settling         int  // the number of faults that are of this kind
 }
 
 func (a *Agent) compare(ctx context.Context, b baseline) (v comparison, err error) {
@@ -104,6 +106,9 @@ func (a *Agent) compare(ctx context.Context, b baseline) (v comparison, err erro
 		case !slices.Contains(b.Excused, loss.Name):
 			v.faults = append(v.faults, loss.Text)
 			v.final = v.final || !now.Booting && (loss.Kind == condition.Stopped || loss.Kind == condition.Broken)
+			if loss.Kind == condition.Settling {
+				v.settling++
+			}
 		}
 	}
 	for _, loss := range now.Losses(b.Earlier) {
@@ -138,7 +143,8 @@ func (t *hostTurn) awaitBaseline(ctx context.Context, undrained bool) (warnings 
 	}
 	var v comparison
 	began := time.Now()
-	err = t.await(ctx, cmp.Or(healthWaitOf(t.options), unitWait), "the rest of the host", func() (final bool, err error) {
+	limit := cmp.Or(healthWaitOf(t.options), unitWait)
+	err = t.await(ctx, max(limit, 2*unit.SettleTime), "the rest of the host", func() (final bool, err error) {
 		if v, err = t.compare(ctx, b); err != nil {
 			return true, finalIfRefused(err)
 		}
@@ -146,7 +152,8 @@ func (t *hostTurn) awaitBaseline(ctx context.Context, undrained bool) (warnings 
 		if len(v.faults) == 0 && undrained && b.Before.Unknown == "" {
 			return late, failureOf(hazard.List(v.warnings, maxWarnings))
 		}
-		return late && v.final, failureOf(hazard.List(v.faults, 10))
+		overdue := time.Since(began) >= limit && v.settling < len(v.faults)
+		return overdue || late && v.final, failureOf(hazard.List(v.faults, 10))
 	})
 	switch {
 	case retryable(err):

@@ -49,6 +49,22 @@ func TestPatch_UnitStoppedByDrainIsExcused(t *testing.T) {
 	})
 }
 
+func TestPatch_UnitMustSettleAfterDeath(t *testing.T) {
+	for name, settles := range map[string]bool{"settles": true, "keeps dying": false} {
+		run(t, name, 3, func(w *world) {
+			units := guardedWorld(w).system.units
+			w.at("n2 patch", func() { units[ssh] = unit.Summary{Settling: true, Description: "it has died"} })
+			w.beginOnHosts(patchHosts)
+			w.wait(unit.SettleTime)
+			if settles {
+				units[ssh] = wellUnit
+			}
+			w.finish()
+			expect(w, "completed", w.upgrade().Completed, settles)
+		})
+	}
+}
+
 func TestPatch_OptionalUnitIsWarning(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		n2 := guardedWorld(w)

@@ -61,6 +61,7 @@ const (
 	Warning   Kind = "warning"   // it does not fail a turn
 	Stopped   Kind = "stopped"   // a unit was stopped, or has exited
 	Changing  Kind = "changing"  // a unit may still start
+	Settling  Kind = "settling"  // a unit has died, and must show that it now keeps running
 	Broken    Kind = "broken"    // a unit has failed, or a mount is lost
 	Unhealthy Kind = "unhealthy" // the healthy command fails
 )
@@ -83,22 +84,37 @@ func (c Condition) ignores(name string) bool {
 
 func (c Condition) lostUnits(before Condition) (all []Loss) {
 	for _, name := range slices.Sorted(maps.Keys(before.Units)) {
-		was, is := before.Units[name], c.unit(name)
-		if !was.Well || is.Well || was.Duty == unit.Job || is.Stopped && was.Duty != unit.Always || c.ignores(name) {
-			continue
+		kind, text := unitLoss(name, before.Units[name], c.unit(name))
+		if kind != "" && !c.ignores(name) {
+			all = append(all, Loss{Name: name, Text: text, Kind: kind})
 		}
-		loss := Loss{Name: name, Text: is.Description, Kind: Changing}
-		switch {
-		case was.Duty == unit.Optional:
-			loss.Kind = Warning
-		case is.Stopped:
-			loss.Kind = Stopped
-		case is.Failed:
-			loss.Kind = Broken
-		}
-		all = append(all, loss)
 	}
 	return all
+}
+
+// unitLoss returns no Kind if a unit is no worse than before.
+func unitLoss(name string, was, is unit.Summary) (Kind, string) {
+	switch {
+	case was.Exited && is.Failed: // a one-shot whose effect should last, such as a firewall
+		return Warning, is.Description
+	case !was.Well, was.Duty == unit.Job, is.Stopped && was.Duty != unit.Always:
+		return "", ""
+	case is.Well && was.Restarts == 0 && is.Restarts > 0:
+		return Warning, name + " has died, and was restarted"
+	case is.Well && was.Duty == unit.Always && is.Duty == unit.Optional:
+		return Warning, name + " no longer starts at boot"
+	case is.Well:
+		return "", ""
+	case was.Duty == unit.Optional:
+		return Warning, is.Description
+	case is.Stopped:
+		return Stopped, is.Description
+	case is.Failed:
+		return Broken, is.Description
+	case is.Settling:
+		return Settling, is.Description
+	}
+	return Changing, is.Description
 }
 
 // unit also finds a unit that an update has renamed, if the old name is still an alias.

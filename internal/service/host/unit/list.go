@@ -18,7 +18,7 @@ const (
 	Always   Duty = "always"    // it starts at boot, and keeps running
 	OnDemand Duty = "on-demand" // a socket starts it, and it may exit when it is idle
 	Optional Duty = "optional"  // an operator or a program has started it
-	Job      Duty = "job"       // a one-shot, a transient unit, or the service of a timer or a path unit
+	Job      Duty = "job"       // a one-shot, a transient unit, a login prompt, or the service of a timer or a path unit
 )
 
 // Summary is the state of a service or a socket, for a comparison with a later one.
@@ -26,13 +26,16 @@ type Summary struct {
 	Duty        Duty     `json:"duty"`
 	Well        bool     `json:"well,omitempty"` // it runs, and has not just died
 	Stopped     bool     `json:"stopped,omitempty"`
+	Exited      bool     `json:"exited,omitempty"`   // it is active without a process
+	Settling    bool     `json:"settling,omitempty"` // it runs again, less than SettleTime after its death
+	Restarts    int      `json:"restarts,omitempty"` // see State
 	Failed      bool     `json:"failed,omitempty"`
 	Description string   `json:"description,omitempty"` // of its state, unless it is well
 	Aliases     []string `json:"aliases,omitempty"`
 }
 
-// settleTime is how long a unit must run after an automatic restart to count as well.
-const settleTime = 10 * time.Second
+// SettleTime is how long a unit must run after an automatic restart to count as well.
+const SettleTime = time.Minute
 
 // pullsIn lists the dependency types through which a unit is started with another.
 var pullsIn = []string{"WantedBy", "RequiredBy", "BoundBy", "UpheldBy"}
@@ -40,7 +43,7 @@ var pullsIn = []string{"WantedBy", "RequiredBy", "BoundBy", "UpheldBy"}
 func (p properties) duty() Duty {
 	triggers := p.units("TriggeredBy")
 	switch {
-	case p.text("Type") == "oneshot", p.flag("Transient"):
+	case p.text("Type") == "oneshot", p.flag("Transient"), strings.Contains(p.name(), "getty"):
 		return Job
 	case slices.ContainsFunc(triggers, func(name string) bool { return strings.HasSuffix(name, ".socket") }):
 		return OnDemand
@@ -53,7 +56,7 @@ func (p properties) duty() Duty {
 }
 
 func (p properties) summary() Summary {
-	s := Summary{Duty: p.duty(), Stopped: p.in("inactive"), Failed: p.in("failed")}
+	s := Summary{Duty: p.duty(), Stopped: p.in("inactive"), Failed: p.in("failed"), Restarts: p.restarts()}
 	s.Aliases = slices.DeleteFunc(p.units("Names"), func(name string) bool { return name == p.name() })
 	switch {
 	case !p.active():
@@ -61,8 +64,10 @@ func (p properties) summary() Summary {
 	case p.text("SubState") == "exited": // an init script stays active after its daemon has died
 		s.Description = p.name() + " has no process"
 		s.Stopped = true
-	case p.restarts() > 0 && time.Since(p.activeSince()) < settleTime:
-		s.Description = p.name() + " keeps dying"
+		s.Exited = true
+	case p.restarts() > 0 && time.Since(p.activeSince()) < SettleTime:
+		s.Description = p.name() + " has died within the last minute"
+		s.Settling = true
 	default:
 		s.Well = true
 	}
