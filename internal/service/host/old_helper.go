@@ -17,7 +17,8 @@ import (
 // The root helper comes from the deb or rpm, so it may be older than theseusd. A helper at level 0 does not
 // query systemd. theseusd then queries systemd itself, which works if the host has a D-Bus daemon.
 
-const updateHelper = "install the deb or rpm of the cluster's version on this host; without one, replace /usr/lib/theseus/theseusd by that version's theseusd, " +
+const updateHelper = "install the deb or rpm of the cluster's version on this host; " +
+	"without one, replace /usr/lib/theseus/theseusd (or its target, if it is a link) by that version's theseusd, " +
 	"and run `systemctl try-restart theseus-service-helper.service`"
 
 // fromOldHelper reports whether an error means that a level 0 helper does not know the operation.
