@@ -44,7 +44,8 @@ func (p Patch) ResolveOffline(ctx context.Context, c Config) (changes []model.Pa
 		return nil, nil, err
 	}
 	if t, err = p.confirm(ctx, c, t); err != nil && len(t.removed) > 0 {
-		return nil, nil, fmt.Errorf("%w; if a newer deb of %s is missing, add it to the package", err, t.removed[0])
+		return nil, nil, fmt.Errorf("%w; offline, apt-get needs the paths of the debs; if a newer deb of %s exists, add it to the package",
+			err, t.removed[0])
 	}
 	for i := range t.changes {
 		t.changes[i].SecurityUnknown = true

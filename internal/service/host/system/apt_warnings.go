@@ -15,17 +15,21 @@ import (
 
 func (apt) Warnings(ctx context.Context) (warnings []string) {
 	if exists("/usr/bin/unattended-upgrade") {
-		set, err := run(ctx, "apt-config", "shell", "EVERY", "APT::Periodic::Unattended-Upgrade", "REBOOT", "Unattended-Upgrade::Automatic-Reboot/b")
+		set, err := run(ctx, "apt-config", "shell",
+			"EVERY", "APT::Periodic::Unattended-Upgrade", "REBOOT", "Unattended-Upgrade::Automatic-Reboot/b")
 		what := "restart services"
 		if strings.Contains(set, "REBOOT='true'") {
 			what += " and reboot"
 		}
 		if err == nil && strings.Contains(set, "EVERY=") && !strings.Contains(set, "EVERY='0'") {
-			warnings = append(warnings, "unattended-upgrades may "+what+` on its own: set APT::Periodic::Unattended-Upgrade "0"; in /etc/apt/apt.conf.d/20auto-upgrades`)
+			warnings = append(warnings, "unattended-upgrades may "+what+
+				` on its own: set APT::Periodic::Unattended-Upgrade "0"; in /etc/apt/apt.conf.d/20auto-upgrades`)
 		}
 	}
-	if info, err := os.Stat(aptLists + "/partial"); err == nil && time.Since(info.ModTime()) > 7*24*time.Hour { // every refresh of the lists writes to that directory
-		warnings = append(warnings, "apt's lists were last refreshed on "+info.ModTime().UTC().Format(time.DateOnly)+", so updates may be missing: `theseus host patch --dry-run` refreshes them")
+	// Every refresh of the lists writes to this directory.
+	if info, err := os.Stat(aptLists + "/partial"); err == nil && time.Since(info.ModTime()) > 7*24*time.Hour {
+		warnings = append(warnings, "apt's lists were last refreshed on "+info.ModTime().UTC().Format(time.DateOnly)+
+			", so updates may be missing: `theseus host patch --dry-run` refreshes them")
 	}
 	if file := needrestartActs(); file != "" && exists("/usr/sbin/needrestart") {
 		warnings = append(warnings, "needrestart restarts services on its own after apt: set $nrconf{restart} = 'l'; in "+file)
@@ -69,8 +73,8 @@ func PatchWarnings(ctx context.Context, c Config) (warnings []string) {
 	}
 	settings, _ := run(ctx, "apt-config", "dump") // if apt cannot read its settings, listing the updates fails too
 	if m := defaultRelease.FindStringSubmatch(settings); m != nil && osRelease("ID") == "debian" {
-		warnings = append(warnings, fmt.Sprintf(`APT::Default-Release ranks %s above its security archive, so apt may leave security updates out: `+
-			`set it to "/^%[1]s(|-security|-updates)$/"`, m[1]))
+		warnings = append(warnings, fmt.Sprintf(`APT::Default-Release ranks %s above its security archive, `+
+			`so apt may leave security updates out: set it to "/^%[1]s(|-security|-updates)$/"`, m[1]))
 	}
 	if names := blacklisted(ctx, c, settings); len(names) > 0 {
 		warnings = append(warnings, "a patch does not obey the Package-Blacklist of unattended-upgrades, and would update "+

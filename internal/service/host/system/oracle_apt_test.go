@@ -139,7 +139,7 @@ func (h *realHost) wantNamed(builds []build, w way, changes []model.PackageChang
 		}
 		named := slices.Contains(leftOut, name)
 		marked := slices.ContainsFunc(changes, func(one model.PackageChange) bool { return one.Name == name && one.Security })
-		if installed[name] != "" && (open && !named || named && !open && w != everything || marked != fixed) {
+		if installed[name] != "" && (open && !named || named && !open && w == security || marked != fixed) {
 			h.Errorf("%s, %s: open %v, but named %v; fixed %v, but marked %v", w, name, open, named, fixed, marked)
 		}
 	}

@@ -59,7 +59,8 @@ func (h *realHost) debian(builds []build) {
 		content, file := h.deb(b), bareName(b.name)+"_"+b.version+".deb"
 		for _, suite := range []string{b.source, "every"} {
 			h.Files("/var/repo/" + suite + "/" + file + "=" + content)
-			indexes[suite] += fmt.Sprintf("%sFilename: ./%s\nSize: %d\nSHA256: %x\n\n", b.control(), file, len(content), sha256.Sum256([]byte(content)))
+			indexes[suite] += fmt.Sprintf("%sFilename: ./%s\nSize: %d\nSHA256: %x\n\n",
+				b.control(), file, len(content), sha256.Sum256([]byte(content)))
 		}
 	}
 	for _, suite := range slices.Sorted(maps.Keys(indexes)) {
@@ -106,8 +107,9 @@ func TestRealApt_Stories(t *testing.T) {
 		"no security source": {builds: lib, setUp: "sed -i /security/d /etc/apt/sources.list", way: security,
 			want: "no source of apt is a security archive,", pending: "[] no source of apt"},
 		"stale security source": {builds: lib, setUp: "sed -i s/bookworm/trixie/ /etc/os-release", way: security, want: "archive for trixie"},
-		"hold":                  {builds: nginx, setUp: "apt-mark hold nginx", want: "[lib=2] [common nginx]", pending: "true kept back...true held"},
-		"hold, offline":         {builds: nginx, setUp: "apt-mark hold nginx", way: offline, want: "[lib=2?] [common nginx]"},
+		"hold": {builds: nginx, setUp: "apt-mark hold nginx", want: "[lib=2] [common nginx]",
+			pending: "true kept back...true held"},
+		"hold, offline": {builds: nginx, setUp: "apt-mark hold nginx", way: offline, want: "[lib=2?] [common nginx]"},
 		"hold defeats resolver": {builds: append(slices.Clone(nginx), build{"x", "1", "", ""}, build{"x", "2", inMain, "Breaks: common (<< 2)"},
 			build{"y", "1", "", "Depends: x (= 1)"}, build{"y", "2", inMain, "Depends: x (= 2)"}),
 			setUp: "apt-mark hold nginx", want: "[lib=2] [common nginx x y]"},
@@ -119,7 +121,8 @@ func TestRealApt_Stories(t *testing.T) {
 			setUp: pinCommand("db", "version 1", 1001), want: "[lib=2] [db]", pending: "asks for a downgrade"},
 		"other architecture": {builds: update("lib:s390x", inSecurity, update("db:s390x", inMain)...), setUp: "dpkg --add-architecture s390x",
 			config: Config{Exclude: []string{"db"}}, want: "[lib:s390x=2!] [db:s390x]"},
-		"marks": {builds: needy, setUp: "apt-mark auto lib", want: "[app=2 lib=2 new=1]", check: `test "$(apt-mark showauto | xargs)" = "lib new"`},
+		"marks": {builds: needy, setUp: "apt-mark auto lib", want: "[app=2 lib=2 new=1]",
+			check: `test "$(apt-mark showauto | xargs)" = "lib new"`},
 		"private log": {builds: lib, config: Config{After: "test $(umask) = 0022"}, want: "[lib=2!]",
 			check: "test $(stat -c %a /var/patch/install.log) = 600"},
 		"renamed":           {builds: renamed, want: "the update of app would remove old...`apt-get install app`"},
@@ -127,11 +130,12 @@ func TestRealApt_Stories(t *testing.T) {
 		"renamed, security": {builds: renamed, way: security, want: "[lib=2!] []"},
 		"new origin": {builds: lib, setUp: "apt-get update; sed -i 's/Debian/New/; s/Mon, 01/Tue, 02/' /var/repo/*/Release",
 			want: "--allow-releaseinfo-change"},
-		"mirror away":       {builds: lib, setUp: "echo 'deb http://127.0.11.1:9 ./' >>/etc/apt/sources.list", want: "may be temporary"},
-		"late exclusion":    {builds: lib, meanwhile: "echo 'exclude: [lib]' >/etc/host.yaml", want: "lib was excluded"},
-		"late hold":         {builds: lib, meanwhile: "apt-mark hold lib", want: "lib was held"},
-		"late pin":          {builds: lib, meanwhile: pinCommand("lib", "version 2", -1), want: "lib was held or pinned"},
-		"late work by hand": {builds: needy, meanwhile: "apt-get -y install lib; apt-mark hold lib; rm -r /var/repo", want: "[app=2 lib=2 new=1]"},
+		"mirror away":    {builds: lib, setUp: "echo 'deb http://127.0.11.1:9 ./' >>/etc/apt/sources.list", want: "may be temporary"},
+		"late exclusion": {builds: lib, meanwhile: "echo 'exclude: [lib]' >/etc/host.yaml", want: "lib was excluded"},
+		"late hold":      {builds: lib, meanwhile: "apt-mark hold lib", want: "lib was held"},
+		"late pin":       {builds: lib, meanwhile: pinCommand("lib", "version 2", -1), want: "lib was held or pinned"},
+		"late work by hand": {builds: needy, meanwhile: "apt-get -y install lib; apt-mark hold lib; rm -r /var/repo",
+			want: "[app=2 lib=2 new=1]"},
 		"power cut": {builds: nginx, meanwhile: "dpkg --unpack /var/repo/every/nginx_2.deb; touch /var/patch/attempt.2",
 			want: "[common=2! lib=2 nginx=2!]", check: "apt-get check; dpkg -s nginx | grep 'ok installed'"},
 		"missing deb":      {builds: needy, setUp: "rm /var/repo/every/new*", way: offline, want: "Depends: new...add the missing debs"},

@@ -49,7 +49,8 @@ func TestRealDnf_Stories(t *testing.T) {
 	lib := update("lib", inSecurity)
 	renamed := []build{{"old", "1", "", ""}, {"new", "2", inMain, "Obsoletes: old < 2"}}
 	const uek = "kernel-uek-core"
-	kernels := []build{{uek, "8", "", installOnly}, {uek, "9", "", installOnly}, {uek, "10", "", installOnly}, {uek, "11", inMain, installOnly}}
+	kernels := []build{{uek, "8", "", installOnly}, {uek, "9", "", installOnly}, {uek, "10", "", installOnly},
+		{uek, "11", inMain, installOnly}}
 	signed := `gpg --batch --passphrase '' --quick-generate-key test rsa2048 sign; gpg --armor --export >/var/key
 		rpmsign --define '_gpg_name test' --define '__gpg /usr/bin/gpg' --addsign /var/repo/vendor/*.rpm
 		createrepo_c /var/repo/vendor; gpg --armor --detach-sign /var/repo/vendor/repodata/repomd.xml; gpgconf --kill all;` +
@@ -59,7 +60,8 @@ func TestRealDnf_Stories(t *testing.T) {
 		"lock": {builds: lib, setUp: "echo 'lib-0:1-1.*' >" + locks, want: "[] [lib]", pending: "lib 1-1 2-1 true held"},
 		"lock on a series": {builds: update("lib", inMain, build{"lib", "1.1", inMain, ""}), setUp: "echo 'lib-0:1*' >" + locks,
 			want: "[lib=1.1-1] []"},
-		"priority":          {builds: update("db", inVendor, build{"db", "1", inMain, ""}), setUp: repoSetting(inMain, "priority=10"), want: "[] []"},
+		"priority": {builds: update("db", inVendor, build{"db", "1", inMain, ""}), setUp: repoSetting(inMain, "priority=10"),
+			want: "[] []"},
 		"renamed":           {builds: renamed, want: "[new=2-1 old=(replaced)] []", check: "! rpm -q old"},
 		"renamed, excluded": {builds: renamed, config: Config{Exclude: []string{"old"}}, want: "[] [old]"},
 		"fourth kernel":     {builds: kernels, want: "[kernel-uek-core=11-1] []", pending: "10-1 11-1"},
@@ -70,8 +72,9 @@ func TestRealDnf_Stories(t *testing.T) {
 		"known key":         {builds: update("lib", inVendor), setUp: signedLists + "dnf -y makecache", want: "[lib=2-1] []"},
 		"new key for lists": {builds: update("lib", inVendor), setUp: signedLists, want: "run `dnf makecache`"},
 		"no advisories":     {builds: lib, setUp: repoSetting(inSecurity, "enabled=0"), way: security, want: "has security advisories"},
-		"all overtaken":     {builds: update("db", inMain, lib...), way: security, meanwhile: "rpm -e lib", want: "[lib=2-1!]", check: "rpm -q db-1"},
-		"late lock":         {builds: lib, meanwhile: "dnf versionlock add lib", want: "lib was held"},
+		"all overtaken": {builds: update("db", inMain, lib...), way: security, meanwhile: "rpm -e lib", want: "[lib=2-1!]",
+			check: "rpm -q db-1"},
+		"late lock": {builds: lib, meanwhile: "dnf versionlock add lib", want: "lib was held"},
 	}, func(h *realHost, s story) {
 		h.redHat(s.builds)
 		h.play(s)
