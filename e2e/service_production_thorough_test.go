@@ -26,7 +26,7 @@ type productionLab struct {
 // makeCertificates writes a CA, and a certificate for each host and for a client. That of a host serves as a
 // server's and as a client's, and does not name the loopback address.
 const makeCertificates = `key='-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes'
-openssl req -x509 $key -subj /CN=lab-ca -keyout ca.key -out ca.pem
+openssl req -x509 $key -subj /CN=lab-ca -keyout ca.key -out ca.pem -addext keyUsage=critical,keyCertSign
 issue() { openssl req -x509 $key -CA ca.pem -CAkey ca.key -subj /CN=$1 -keyout $1.key -out $1.pem -addext basicConstraints=CA:FALSE -addext "$2" -addext "$3"; }
 for i in 1 2 3; do issue n$i extendedKeyUsage=serverAuth,clientAuth subjectAltName=DNS:n$i,IP:192.0.2.$i; done
 issue client extendedKeyUsage=clientAuth subjectAltName=DNS:client`
