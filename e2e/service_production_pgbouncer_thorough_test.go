@@ -45,7 +45,8 @@ func TestProduction_Pgbouncer(t *testing.T) {
 	l.startPatroni()
 	l.setUp(productionPgbouncer)
 	l.register(service, "patroni-orders")
-	wantWords(t, l.on(first, test+"; cat /etc/theseus/services/pgbouncer.yaml"), "PGPORT=6544 from /etc/pgbouncer/clients.ini", "patroni-orders]")
+	wantWords(t, l.on(first, test+"; cat /etc/theseus/services/pgbouncer.yaml"),
+		"PGPORT=6544 from /etc/pgbouncer/clients.ini", "patroni-orders]")
 	l.setUp("if grep -E ' C-0x|FATAL' /var/log/postgresql/pgbouncer.log; then exit 1; fi")
 
 	l.restart(service, service)

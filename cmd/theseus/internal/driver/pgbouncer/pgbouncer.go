@@ -147,5 +147,5 @@ func check(ctx context.Context, in *driver.Instance) error {
 
 var (
 	noise    = regexp.MustCompile(`[\d-]+ [\d:.]+ \S+ \[\d+\] (.*` + absentUser + `.*)?`) // times, and the end of the trial
-	password = regexp.MustCompile(`password\s*=.*`)                                       // pgbouncer quotes the line of a database that it rejects
+	password = regexp.MustCompile(`password\s*=.*`)                                       // in the line of a rejected database
 )

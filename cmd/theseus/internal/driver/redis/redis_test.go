@@ -178,7 +178,9 @@ func TestAdapt_Valkey(t *testing.T) {
 }
 
 func TestCheckFiles_Remedy(t *testing.T) {
-	for file, want := range map[string]string{"/etc/absent.conf": "move", "/etc/absent/redis.conf": "let its user write", "": "start it with"} {
+	for file, want := range map[string]string{
+		"/etc/absent.conf": "move", "/etc/absent/redis.conf": "let its user write", "": "start it with",
+	} {
 		s := server{in: &driver.Instance{}, state: fields{"config_file": file}}
 		if got := fmt.Sprint(s.checkFiles(t.Context())); !strings.Contains(got, want) {
 			t.Errorf("%q: got %q, want %q", file, got, want)

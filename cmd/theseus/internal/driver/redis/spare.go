@@ -16,7 +16,8 @@ import (
 // replica to promote.
 func safeToStop(ctx context.Context, s *server) error {
 	if s.alone(ctx) {
-		return fmt.Errorf("no replica could take over: add replicas and Sentinel, or accept the outage with ALLOW_OUTAGE=yes in %s", s.in.EnvFile())
+		return fmt.Errorf("no replica could take over: add replicas and Sentinel, or accept the outage with ALLOW_OUTAGE=yes in %s",
+			s.in.EnvFile())
 	}
 	g, err := s.findGroup(ctx)
 	if err != nil {
