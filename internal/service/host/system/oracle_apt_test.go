@@ -116,6 +116,9 @@ func securityByHand(builds []build, whole versions) (script string) {
 			script += "apt-mark hold " + name + ";"
 		}
 	}
+	if whole["newa"] == "" { // of two alternatives, a patch takes the one that the whole upgrade takes
+		script += pinCommand("newa", "version 1", -1)
+	}
 	script += "apt-get -y install --only-upgrade"
 	for _, b := range builds {
 		if b.source == inSecurity && b.version > "2" && b.version <= whole[b.name] {
