@@ -31,15 +31,16 @@ func doorModule(version string) lab.Deb {
 	return lab.Deb{Name: "libdoor", Version: version, Files: map[string]string{"/usr/share/perl5/Door.pm": "1;\n"}}
 }
 
-// hostNoise adds units that must raise no alarm: a job that keeps failing, an old failure, and a service that
-// unpacks its code and deletes it.
+// hostNoise adds units that must raise no alarm: a job that keeps failing, an old failure, a worker that
+// exits to be restarted, and a service that unpacks its code and deletes it.
 const hostNoise = `cd /etc/systemd/system
 unit() { printf '[Service]\nExecStart=/bin/sh -c "%s"\n[Install]\nWantedBy=multi-user.target\n' "$2" > $1.service; }
 unit job 'sleep 3; exit 1'
 unit broken 'exit 1'
 unit unpacks 'cp /bin/sh /opt/unpacked; /opt/unpacked -c \"rm /opt/unpacked; sleep infinity; :\"'
+unit worker 'sleep 40'; sed -i '2a Restart=always' worker.service
 printf '[Timer]\nOnActiveSec=1\nOnUnitInactiveSec=3\nAccuracySec=1\n[Install]\nWantedBy=timers.target\n' > job.timer
-systemctl enable --quiet --now job.timer broken unpacks`
+systemctl enable --quiet --now job.timer broken unpacks worker`
 
 func TestHosts_WholeHost(t *testing.T) {
 	t.Parallel()

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/theseusd/theseus/internal/service/host/internal/fakehost"
 	"github.com/theseusd/theseus/internal/service/host/system"
@@ -61,6 +62,7 @@ func TestOthers_StaleUnits(t *testing.T) {
 			"app": {"Requires": []string{"cron.service"}}, "cron": {}, "dbus": {}, "ignored": {}, "theseusd": {},
 			"auditd":  {"RefuseManualStop": true},
 			"backup":  {"TriggeredBy": []string{"backup.timer"}},
+			"brief":   {"TriggeredBy": []string{"brief.timer"}, "ActiveEnterTimestamp": uint64(time.Now().UnixMicro())},
 			"oneshot": {"ActiveState": "activating"},
 		} {
 			h.Unit(name+".service", props)

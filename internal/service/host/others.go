@@ -77,7 +77,10 @@ func (l Local) others(ctx context.Context, services []running, patch footprint) 
 			if now, err = (unit.Unit{Name: name, Timeout: time.Minute}).State(ctx); err != nil {
 				return o, err
 			}
-			if !now.Active || !slices.Contains(now.Processes, processes[name][0]) { // a job, or a user's unit of that name
+			timerJob := now.Duty == unit.Job && now.AtBoot && !now.Enabled && !rebootOnly.MatchString(name)
+			endsSoon := !now.Active || timerJob && time.Since(now.ActiveSince) < time.Hour
+			ofUser := !slices.ContainsFunc(processes[name], func(pid int) bool { return slices.Contains(now.Processes, pid) })
+			if endsSoon || ofUser {
 				continue
 			}
 		}

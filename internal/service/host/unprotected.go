@@ -13,7 +13,6 @@ import (
 	"github.com/theseusd/theseus/internal/service/host/condition"
 	"github.com/theseusd/theseus/internal/service/host/hazard"
 	"github.com/theseusd/theseus/internal/service/host/shell"
-	"github.com/theseusd/theseus/internal/service/host/system"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 )
@@ -45,7 +44,6 @@ func (l Local) checkUnprotected(ctx context.Context, in *Inspection, services []
 	if err != nil {
 		in.add(pass.FindingUnprotected, model.Soft, "it is unknown which of its listening services have a recipe: "+err.Error(), "")
 	}
-	const orIgnore = ", or list the unit under \"ignore\" in " + system.ConfigFile
 	var rest []string
 	for _, name := range slices.Sorted(maps.Keys(ports)) {
 		listener := name + " (" + hazard.List(ports[name], 3) + ")"
@@ -54,11 +52,11 @@ func (l Local) checkUnprotected(ctx context.Context, in *Inspection, services []
 			continue
 		}
 		in.add(pass.FindingUnprotected, model.Soft, listener+" is not registered, so an update or a reboot would stop it unasked",
-			"run `sudo theseus service register "+recipes[name]+"` on its host"+orIgnore)
+			"run `sudo theseus service register "+recipes[name]+"` on its host")
 	}
 	if len(rest) > 0 {
 		in.add(pass.FindingUnprotected, model.Advice, "an update or a reboot stops these services unasked: "+hazard.List(rest, 30),
-			"register a manifest for each that needs a drain or has a quorum"+orIgnore)
+			"register a manifest for each that needs a drain or has a quorum")
 	}
 	return nil
 }

@@ -61,6 +61,16 @@ func TestLosses_Units(t *testing.T) {
 	})
 }
 
+func TestLosses_WorkerRecyclesItself(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		h.Unit("a.service", fakehost.Props{"WantedBy": []string{"multi-user.target"}})
+		before := read(h)
+		h.Unit("a.service", fakehost.Props{"NRestarts": uint32(1), "ActiveEnterTimestamp": uint64(time.Now().Add(-5 * time.Second).UnixMicro())})
+		h.Prints("journalctl UNIT=a.service", "MESSAGE_ID=7ad2d189f7e94e70a38c781354912448")
+		fakehost.Equal(h, read(h).Losses(before), nil)
+	})
+}
+
 func TestLosses_MountsAndNetwork(t *testing.T) {
 	fakehost.Run(t, func(h *fakehost.Host) {
 		const lasting = "/dev/a / ext4 rw 0 0\nsystemd-1 /net autofs rw 0 0\n"

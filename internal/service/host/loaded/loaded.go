@@ -75,7 +75,9 @@ func (c *Code) Add(path string) (real string) {
 
 var (
 	// packaged matches the directories in which a package manager keeps programs and libraries.
-	packaged = regexp.MustCompile(`^/(usr|opt|bin|sbin|lib\w*)/`)
+	packaged = regexp.MustCompile(`^/(usr|opt|bin|sbin|lib\w*|srv|var/(lib|opt|www))/`)
+	// mostlyData matches those of them in which a mapped file is code only if its name says so.
+	mostlyData = regexp.MustCompile(`^/(srv|var)/`)
 	// temporarySuffix matches what dpkg and rpm append to the name of a file while they replace it.
 	temporarySuffix = regexp.MustCompile(`(\.dpkg-(new|tmp)|;[0-9a-f]{8})$`)
 	library         = regexp.MustCompile(`\.(jar|so[.0-9]*)$`)
@@ -93,11 +95,12 @@ func (c *Code) addUse(u proc.Use, first time.Time) {
 		return
 	}
 	c.Files[path] = true
+	isCode := u.Kind == proc.Program || library.MatchString(path)
 	switch {
 	case c.Certain || !u.Deleted || u.Written || !packaged.MatchString(path) || cache.MatchString(path):
-	case exists(path):
+	case exists(path) && !mostlyData.MatchString(path):
 		c.noteReplaced(path, !createdSince(u, first))
-	case u.Kind != proc.Program && !library.MatchString(path): // a data file or shared memory
+	case !isCode: // a data file or shared memory
 	case !createdSince(u, first): // otherwise the service has unpacked it, as a JVM does
 		c.noteReplaced(path, false)
 	}

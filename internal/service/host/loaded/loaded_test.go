@@ -14,21 +14,23 @@ func TestOf_DeletedFiles(t *testing.T) {
 		certain    bool
 	}
 	fakehost.Each(t, map[string]testCase{
-		"in place":      {maps: "/usr/lib/libx.so.3"},
-		"replaced":      {"/usr/lib/libx.so.3 (deleted)", "/usr/lib/libx.so.3", true},
-		"by dpkg":       {"/usr/lib/libx.so.3.dpkg-new (deleted)", "/usr/lib/libx.so.3", true},
-		"by rpm":        {"/usr/lib/libx.so.3;65f1a2b3 (deleted)", "/usr/lib/libx.so.3", true},
-		"renamed":       {"/usr/lib/libx.so.2.1 (deleted)", "/usr/lib/libx.so.2.1", false},
-		"unpacked":      {maps: "/opt/db/tmp/libjna.so (deleted)"},
-		"temporary":     {maps: "/tmp/libjna.so (deleted)"},
-		"shared memory": {maps: "/dev/shm/PostgreSQL.1 (deleted)"},
-		"data":          {maps: "/opt/db/data/segment.1 (deleted)"},
-		"cache":         {maps: "/usr/lib/gconv-modules.cache (deleted)"},
-		"adopted":       {maps: "/opt/trees/libx.so (deleted)"},
+		"in place":       {maps: "/usr/lib/libx.so.3"},
+		"replaced":       {"/usr/lib/libx.so.3 (deleted)", "/usr/lib/libx.so.3", true},
+		"by dpkg":        {"/usr/lib/libx.so.3.dpkg-new (deleted)", "/usr/lib/libx.so.3", true},
+		"by rpm":         {"/usr/lib/libx.so.3;65f1a2b3 (deleted)", "/usr/lib/libx.so.3", true},
+		"renamed":        {"/usr/lib/libx.so.2.1 (deleted)", "/usr/lib/libx.so.2.1", false},
+		"unpacked":       {maps: "/opt/db/tmp/libjna.so (deleted)"},
+		"temporary":      {maps: "/tmp/libjna.so (deleted)"},
+		"shared memory":  {maps: "/dev/shm/PostgreSQL.1 (deleted)"},
+		"data":           {maps: "/opt/db/data/segment.1 (deleted)"},
+		"below /srv":     {"/srv/libx.so (deleted)", "/srv/libx.so", false},
+		"rewritten data": {maps: "/var/lib/db/index (deleted)"},
+		"cache":          {maps: "/usr/lib/gconv-modules.cache (deleted)"},
+		"adopted":        {maps: "/opt/trees/libx.so (deleted)"},
 	}, func(h *fakehost.Host, c testCase) {
 		const unpacked = "/opt/db/tmp/libjna.so (deleted)"
 		pid := h.Process(fakehost.Process{Maps: c.maps, Writes: unpacked})
-		h.Files("/usr/lib/libx.so.3", "/usr/lib/gconv-modules.cache", unpacked)
+		h.Files("/usr/lib/libx.so.3", "/srv/libx.so", "/var/lib/db/index", "/usr/lib/gconv-modules.cache", unpacked)
 		got := Of([]int{pid}, nil, "/opt/trees")
 		fakehost.Equal(h, got.Replaced, c.want)
 		fakehost.Equal(h, got.Certain, c.certain)

@@ -27,8 +27,8 @@ type Summary struct {
 	Well        bool     `json:"well,omitempty"` // it runs, and has not just died
 	Stopped     bool     `json:"stopped,omitempty"`
 	Exited      bool     `json:"exited,omitempty"`   // it is active without a process
-	Settling    bool     `json:"settling,omitempty"` // it runs again, less than SettleTime after its death
-	Restarts    int      `json:"restarts,omitempty"` // see State
+	Settling    bool     `json:"settling,omitempty"` // it has died, and has not run for SettleTime since
+	Restarts    int      `json:"restarts,omitempty"` // see State; 0 if it last exited with a success
 	Failed      bool     `json:"failed,omitempty"`
 	Description string   `json:"description,omitempty"` // of its state, unless it is well
 	Aliases     []string `json:"aliases,omitempty"`
@@ -36,6 +36,9 @@ type Summary struct {
 
 // SettleTime is how long a unit must run after an automatic restart to count as well.
 const SettleTime = time.Minute
+
+// recycleTime replaces SettleTime for a worker that exits on purpose, to be restarted.
+const recycleTime = 3 * time.Second
 
 // pullsIn lists the dependency types through which a unit is started with another.
 var pullsIn = []string{"WantedBy", "RequiredBy", "BoundBy", "UpheldBy"}
@@ -55,17 +58,23 @@ func (p properties) duty() Duty {
 	return Optional
 }
 
-func (p properties) summary() Summary {
+func (p properties) summary(ctx context.Context) Summary {
 	s := Summary{Duty: p.duty(), Stopped: p.in("inactive"), Failed: p.in("failed"), Restarts: p.restarts()}
 	s.Aliases = slices.DeleteFunc(p.units("Names"), func(name string) bool { return name == p.name() })
+	settled := SettleTime
+	if s.Restarts > 0 && exitedCleanly(ctx, p.name()) {
+		s.Restarts = 0
+		settled = recycleTime
+	}
 	switch {
 	case !p.active():
 		s.Description = p.describe()
+		s.Settling = p.restarting()
 	case p.text("SubState") == "exited": // an init script stays active after its daemon has died
 		s.Description = p.name() + " has no process"
 		s.Stopped = true
 		s.Exited = true
-	case p.restarts() > 0 && time.Since(p.activeSince()) < SettleTime:
+	case p.restarts() > 0 && time.Since(p.activeSince()) < settled:
 		s.Description = p.name() + " has died within the last minute"
 		s.Settling = true
 	default:
@@ -102,7 +111,7 @@ func Summaries(ctx context.Context) (map[string]Summary, error) {
 	units, err := b.list(ctx, "*.service", "*.socket")
 	all := map[string]Summary{}
 	for _, p := range units {
-		all[p.name()] = p.summary()
+		all[p.name()] = p.summary(ctx)
 	}
 	return all, err
 }

@@ -57,6 +57,7 @@ type State struct {
 	DropIns        []string
 	Outdated       bool // systemd has noticed that its files have changed since it read them
 	Duty           Duty
+	ActiveSince    time.Time
 	RefusesRestart bool
 	HostStops      bool // the host is shutting down
 }
@@ -90,6 +91,7 @@ func (p properties) state(system string) State {
 	s.Names = p.units("Names")
 	s.DropIns = get[[]string](p, "DropInPaths")
 	s.Outdated = p.flag("NeedDaemonReload")
+	s.ActiveSince = p.activeSince()
 	s.Duty = p.duty()
 	s.RefusesRestart = p.flag("RefuseManualStop") || p.flag("RefuseManualStart")
 	s.Changing = p.hasJob() && !p.restarting() || system == "stopping" || !s.Active && (system == "initializing" || system == "starting")
