@@ -138,7 +138,12 @@ func checkRebootInMaintenance(t *testing.T, l hostLab) {
 	before := l.on(h, "systemctl restart kv; test $(systemctl is-active kv) = inactive; echo "+bootID+"; systemd-run --quiet --on-active 1 --timer-property AccuracySec=1 systemctl reboot")
 	l.awaitOn(h, "test "+bootID+" != "+before+"; systemctl is-active multi-user.target")
 	l.on(h, "test $(systemctl show kv --property ExecMainPID --value) = 0")
-	l.theseus(0, "host maintenance exit n3")
+	l.on(h, "systemctl kill --signal KILL door")
+	l.awaitOn(h, "systemctl is-failed door")
+	exit := l.begin(l.Hosts[0], "host", "maintenance", "exit", "n3")
+	l.awaitHosts(func(all []model.Host) bool { return strings.Contains(all[2].State, "door.service has failed") })
+	l.on(h, "systemctl start door")
+	exit(0)
 	l.on(h, "systemctl is-active kv; test ! -e /etc/systemd/system/kv.service.d")
 }
 

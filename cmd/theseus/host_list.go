@@ -138,7 +138,7 @@ func hostNotes(h model.Host) (notes []string) {
 	}
 	if len(h.Stale) > 0 {
 		units := strings.Join(slices.Sorted(maps.Keys(h.Stale)), ", ")
-		notes = append(notes, "unregistered units run replaced code: "+units+"; use `theseus host patch --restart-others`")
+		notes = append(notes, "unregistered units run replaced code: "+units+"; use `theseus host patch --restart-others`, or else a reboot")
 	}
 	if len(h.Unprotected) > 0 {
 		notes = append(notes, "listening units are unprotected: "+strings.Join(h.Unprotected, ", ")+"; see `theseus service register`")

@@ -2,12 +2,14 @@ package host
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/host/internal/fakehost"
 	"github.com/theseusd/theseus/internal/service/host/system"
+	"github.com/theseusd/theseus/model"
 )
 
 func TestNeeds_Restarts(t *testing.T) {
@@ -85,5 +87,25 @@ func TestOthers_StaleUnits(t *testing.T) {
 		must(Disable(""))
 		_, err := wholeHost.RestartOthers(h.Context())
 		h.Fails(err, "not enabled")
+	})
+}
+
+func TestPatch_WakesServiceOfSocket(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		enabledDebian(h)
+		for _, name := range []string{"ssh", "idle", "closed"} {
+			h.Unit(name+".service", fakehost.Props{"TriggeredBy": []string{name + ".socket"}})
+			h.Unit(name + ".socket")
+		}
+		h.Unit("idle.service", fakehost.Inactive)
+		must(wholeHost.Freeze(h.Context(), "run", model.HostRun{}))
+		must(wholeHost.Patch(h.Context(), "run"))
+		for _, name := range []string{"ssh.service", "closed.service", "closed.socket"} {
+			h.Unit(name, fakehost.Inactive)
+		}
+		h.Files(patchDir + "/current/result")
+		h.Prints("dpkg-query ${Version}", "installed lib amd64 2")
+		fakehost.Equal(h, must(wholeHost.Patch(h.Context(), "run")), system.Progress{Done: true})
+		fakehost.Equal(h, regexp.MustCompile(`Start \w+`).FindAllString(h.Calls(), -1), []string{"Start ssh"})
 	})
 }

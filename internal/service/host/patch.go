@@ -168,5 +168,5 @@ func (l Local) Patch(ctx context.Context, run string) (system.Progress, error) {
 	if err != nil || len(f.Packages) == 0 {
 		return system.Progress{Done: true}, err
 	}
-	return l.patch().Install(ctx, c, f.Packages)
+	return installAndWake(ctx, l.patch(), c, f.Packages)
 }

@@ -38,8 +38,9 @@ type operatingSystem struct {
 	installFails  string
 
 	units    map[string]unit.Summary // the other units
-	staleSSH bool                    // ssh.service runs old code
-	held     bool                    // db cannot start
+	mounts   map[string]condition.Mount
+	staleSSH bool // ssh.service runs old code
+	held     bool // db cannot start
 
 	found             []model.Finding
 	atBoot            []model.Finding // found only for a reboot
@@ -89,7 +90,7 @@ func (s fakeSystem) Check(_ context.Context, order model.HostRun) ([]model.Findi
 
 func (s fakeSystem) Condition(context.Context) (condition.Condition, error) {
 	defer s.lock()()
-	return condition.Condition{Units: maps.Clone(s.system.units)}, nil
+	return condition.Condition{Units: maps.Clone(s.system.units), Mounts: s.system.mounts, BootID: fmt.Sprint(s.system.boot)}, nil
 }
 
 func (s fakeSystem) RestartOthers(context.Context) (host.Result, error) {

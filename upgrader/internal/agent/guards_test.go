@@ -71,7 +71,7 @@ func losesMount(m *member) {
 }
 
 const (
-	operatorsOwn = "the operator works on the host, perhaps to repair just that"
+	operatorsOwn = "the operator works on the host, perhaps to repair just that; only the exit judges it"
 	noReboot     = "upgrade restart patch security offline scheduled"
 )
 

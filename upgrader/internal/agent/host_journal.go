@@ -6,6 +6,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/durable"
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/service/host/condition"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
@@ -30,6 +31,8 @@ type hostJournal struct {
 	// Quiet holds the units that its drains have stopped.
 	Daemon string   `json:"daemon,omitempty"`
 	Quiet  []string `json:"quiet,omitempty"`
+	// Entered is the host at the start of its maintenance, after the drains.
+	Entered *condition.Condition `json:"entered,omitempty"`
 	// Stopped holds the services to start again, in the order of their stops.
 	Stopped []string `json:"stopped,omitempty"`
 	// Served holds the stopped services that were healthy until they were stopped.

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/service/host/condition"
+	"github.com/theseusd/theseus/internal/service/host/hazard"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -215,5 +217,34 @@ func (o *outage) exit(ctx context.Context) error {
 	if _, _, err := o.probeAll(ctx); err != nil {
 		return err
 	}
+	if err := o.checkNoWorse(ctx); err != nil {
+		return err
+	}
 	return o.undrain(ctx)
+}
+
+// checkNoWorse returns a failure if the host is worse off than at the entry. A stopped unit does not count, nor a
+// changed mount without a reboot, since the operator has probably meant that.
+func (o *outage) checkNoWorse(ctx context.Context) error {
+	before := o.journal.Entered
+	if before == nil {
+		return nil
+	}
+	now, err := o.System.Condition(ctx)
+	if err != nil {
+		return err
+	}
+	var faults []string
+	for _, loss := range now.Losses(*before) {
+		_, mount := before.Mounts[loss.Name]
+		meant := loss.Kind == condition.Stopped && !now.Booting || mount && now.BootID == before.BootID
+		if loss.Kind != condition.Warning && !meant {
+			faults = append(faults, loss.Text)
+		}
+	}
+	if len(faults) == 0 {
+		return nil
+	}
+	return failure(fmt.Sprintf("the host is worse off than before its maintenance: %s; repair that, or accept it with `theseus host give-up %s`",
+		hazard.List(faults, 10), o.Self.Name))
 }

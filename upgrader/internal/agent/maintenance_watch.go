@@ -124,8 +124,8 @@ func (o *outage) drainsUndone(ctx context.Context) (bool, error) {
 	return slices.ContainsFunc(o.journal.Quiet, func(name string) bool { return now.Units[name].Well }), err
 }
 
-// takeOutNotingUnits is takeOut for the entry. It notes the units that the drains stop, such as keepalived. A host
-// that cannot be recorded may enter all the same, since the maintenance may be meant to repair it.
+// takeOutNotingUnits is takeOut for the entry. It records the host, and the units that the drains stop, such as
+// keepalived. A host that cannot be recorded may enter all the same, since the maintenance may be meant to repair it.
 func (o *outage) takeOutNotingUnits(ctx context.Context, out scope) error {
 	before, unknown := o.System.Condition(ctx)
 	if err := o.takeOut(ctx, out); err != nil {
@@ -133,8 +133,10 @@ func (o *outage) takeOutNotingUnits(ctx context.Context, out scope) error {
 	}
 	now, err := o.System.Condition(ctx)
 	if err := cmp.Or(unknown, err); err != nil {
-		o.Log.Warn("could not see which units the drains have stopped", "error", err)
+		o.Log.Warn("could not record the host for its maintenance", "error", err)
 		before = condition.Condition{}
+	} else if o.journal.Entered == nil {
+		o.journal.Entered = &now
 	}
 	for _, loss := range now.Losses(before) {
 		if loss.Kind == condition.Stopped {

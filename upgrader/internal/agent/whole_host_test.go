@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/service/host/condition"
 	"github.com/theseusd/theseus/internal/service/host/unit"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -180,6 +181,34 @@ func TestMaintenance_StaysOut(t *testing.T) {
 			c.change(n2)
 			w.expectMaintenance(model.MaintenanceEntered, "")
 			expect(w, "events", strings.Join(w.events("n2"), " "), c.want)
+		})
+	}
+}
+
+func TestMaintenance_ExitComparesHost(t *testing.T) {
+	type testCase struct {
+		change func(*member)
+		waits  string
+	}
+	for name, c := range map[string]testCase{
+		"unit failed":            {breaksSSH, ssh + " has failed"},
+		"unit stopped":           {func(m *member) { clear(m.system.units) }, ""},
+		"unmounted":              {func(m *member) { m.system.mounts = nil }, ""},
+		"mount lost in a reboot": {func(m *member) { m.system.mounts, m.system.boot = nil, 1 }, "/data is no longer mounted"},
+	} {
+		run(t, name, 3, func(w *world) {
+			n2 := guardedWorld(w)
+			n2.system.mounts = map[string]condition.Mount{"/data": {}}
+			w.enter("n2", false)
+			w.awaitEntered()
+			c.change(n2)
+			w.must(fsm.OpMaintenanceExit, fsm.MaintenanceExit{Member: "n2"})
+			if c.waits != "" {
+				w.expectMaintenance(model.MaintenanceExiting, c.waits)
+				expect(w, "undrains", w.hostsOf("undrain@old"), "")
+				w.must(fsm.OpHostGiveUp, fsm.HostRef{Member: "n2"})
+			}
+			w.until(func() bool { return w.picture.Maintenance == nil && w.hostsOf("undrain@old") == "n2" })
 		})
 	}
 }

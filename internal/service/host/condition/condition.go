@@ -7,6 +7,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/host/system"
@@ -23,8 +24,9 @@ type Condition struct {
 	Unhealthy string   `json:"unhealthy,omitempty"` // the failure of the healthy command in host.yaml
 	Ignore    []string `json:"ignore,omitempty"`    // the ignore list of host.yaml
 	Managed   []string `json:"managed,omitempty"`   // the units of Theseus and of its services, which have their own probes
-	Booting   bool     `json:"booting,omitempty"`   // the host is starting or shutting down
-	Unknown   string   `json:"unknown,omitempty"`   // why the host could not be recorded
+	BootID    string   `json:"boot-id,omitempty"`
+	Booting   bool     `json:"booting,omitempty"` // the host is starting or shutting down
+	Unknown   string   `json:"unknown,omitempty"` // why the host could not be recorded
 }
 
 // Read records this host. It needs root.
@@ -33,6 +35,7 @@ func Read(ctx context.Context) (c Condition, err error) {
 	if err != nil {
 		return c, err
 	}
+	c.BootID = system.CurrentBoot("").ID
 	c.Booting = shutdown.Changing
 	if c.Units, err = unit.Summaries(ctx); err != nil {
 		return c, err
@@ -105,7 +108,7 @@ func unitLoss(name string, was, is unit.Summary) (Kind, string) {
 		return Warning, name + " no longer starts at boot"
 	case is.Well:
 		return "", ""
-	case was.Duty == unit.Optional:
+	case was.Duty == unit.Optional, strings.HasSuffix(name, ".timer"), strings.HasSuffix(name, ".path"):
 		return Warning, is.Description
 	case is.Stopped:
 		return Stopped, is.Description
@@ -133,6 +136,8 @@ func (c Condition) lostMounts(before Condition) (all []Loss) {
 		case c.ignores(dir):
 		case !mounted:
 			all = append(all, Loss{Name: dir, Text: dir + " is no longer mounted", Kind: Broken})
+		case is.Type != before.Mounts[dir].Type && is.Type != "autofs":
+			all = append(all, Loss{Name: dir, Text: dir + " is now " + is.Type + ", not " + before.Mounts[dir].Type, Kind: Broken})
 		case is.ReadOnly && !before.Mounts[dir].ReadOnly:
 			all = append(all, Loss{Name: dir, Text: dir + " has become read-only", Kind: Broken})
 		}

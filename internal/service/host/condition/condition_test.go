@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/host/internal/fakehost"
+	"github.com/theseusd/theseus/internal/service/host/unit"
 )
 
 func describe(losses []Loss) string {
@@ -91,11 +92,14 @@ overlay /srv/docker/x/merged overlay rw 0 0`,
 	})
 }
 
-func TestLosses_HealthyAndUnknown(t *testing.T) {
+func TestLosses_Others(t *testing.T) {
+	mounted := func(kind string) Condition { return Condition{Mounts: map[string]Mount{"/a": {Type: kind}}} }
 	sick := Condition{Unhealthy: "it fails"}
 	for want, losses := range map[string][]Loss{
-		"unhealthy: it fails": sick.Losses(Condition{}),
-		"":                    sick.Losses(sick),
+		"warning: a.timer no longer runs":  Condition{}.Losses(Condition{Units: map[string]unit.Summary{"a.timer": {Duty: unit.Always, Well: true}}}),
+		"broken: /a is now tmpfs, not xfs": mounted("tmpfs").Losses(mounted("xfs")),
+		"unhealthy: it fails":              sick.Losses(Condition{}),
+		"":                                 sick.Losses(sick),
 		"warning: only its services were checked: no helper": sick.Losses(Condition{Unknown: "no helper"}),
 	} {
 		if got := describe(losses); got != want {

@@ -21,7 +21,7 @@ const (
 	Job      Duty = "job"       // a one-shot, a transient unit, a login prompt, or the service of a timer or a path unit
 )
 
-// Summary is the state of a service or a socket, for a comparison with a later one.
+// Summary is the state of a unit, for a comparison with a later one.
 type Summary struct {
 	Duty        Duty     `json:"duty"`
 	Well        bool     `json:"well,omitempty"` // it runs, and has not just died
@@ -104,16 +104,49 @@ func (b *bus) list(ctx context.Context, patterns ...string) (all []properties, e
 	return all, nil
 }
 
-// Summaries returns the services and sockets that are active, changing or failed, by name.
+// Summaries returns the services, sockets, timers and path units that are active, changing or failed, by name.
 func Summaries(ctx context.Context) (map[string]Summary, error) {
 	ctx, b, end := Unit{Timeout: time.Minute}.session(ctx)
 	defer end()
-	units, err := b.list(ctx, "*.service", "*.socket")
+	units, err := b.list(ctx, "*.service", "*.socket", "*.timer", "*.path")
 	all := map[string]Summary{}
 	for _, p := range units {
 		all[p.name()] = p.summary(ctx)
 	}
 	return all, err
+}
+
+// Awake returns the running services that a socket starts on demand.
+func Awake(ctx context.Context) (names []string, err error) {
+	ctx, b, end := Unit{Timeout: time.Minute}.session(ctx)
+	defer end()
+	units, err := b.list(ctx, "*.service")
+	for _, p := range units {
+		if p.active() && p.duty() == OnDemand && !strings.Contains(p.name(), "@") { // an instance may serve one connection
+			names = append(names, p.name())
+		}
+	}
+	return names, err
+}
+
+// Wake starts an idle service whose socket listens, as its next client would. It does not wait for the start.
+func (u Unit) Wake(ctx context.Context) error {
+	ctx, b, end := u.session(ctx)
+	defer end()
+	p, err := b.properties(ctx, u.Name)
+	if err != nil || !p.in("inactive") || p.duty() != OnDemand || p.flag("RefuseManualStart") || p.text("LoadState") != "loaded" {
+		return err
+	}
+	for _, name := range p.units("TriggeredBy") {
+		trigger, err := b.properties(ctx, name)
+		if err != nil {
+			return err
+		}
+		if trigger.active() {
+			return u.explain(ctx, "start", b.enqueue(ctx, u.Name))
+		}
+	}
+	return nil
 }
 
 // MountedAtBoot reports whether a boot would mount a directory without a line in fstab. That is so if it has a
