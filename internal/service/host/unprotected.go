@@ -47,6 +47,9 @@ func (l Local) checkUnprotected(ctx context.Context, in *Inspection, services []
 	var rest []string
 	for _, name := range slices.Sorted(maps.Keys(ports)) {
 		listener := name + " (" + hazard.List(ports[name], 3) + ")"
+		if name == initName {
+			listener = "socket units of " + listener
+		}
 		if recipes[name] == "" {
 			rest = append(rest, listener)
 			continue

@@ -103,6 +103,7 @@ func New(c Config) *Agent {
 	c.Cluster.Handle(pathHostStatus, a.answerHostStatus)
 	c.Cluster.Handle(pathHostCheck, a.answerHostCheck)
 	c.Cluster.Handle(pathHostPlan, a.answerHostPlan)
+	c.Cluster.Handle(pathHostFaults, a.answerHostFaults)
 	c.Cluster.Handle(pathOnce, a.answerOnce)
 	c.Cluster.Handle(pathRanks, a.answerRanks)
 	return a

@@ -3,6 +3,7 @@ package agent
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -13,7 +14,9 @@ import (
 	"github.com/theseusd/theseus/internal/service/host/hazard"
 	"github.com/theseusd/theseus/internal/service/host/system"
 	"github.com/theseusd/theseus/internal/service/host/unit"
+	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
 )
 
 // baseline is the condition of this host before its turn. The turn fails if the host ends up worse. The file
@@ -185,4 +188,23 @@ func (a *Agent) unrepaired(ctx context.Context) (string, error) {
 		return "", a.dropBaseline(b.Turn)
 	}
 	return "since the host's last turn, " + hazard.List(v.faults, 10), nil
+}
+
+// pathHostFaults asks a member for the result of unrepaired.
+const pathHostFaults = "/host/faults"
+
+func (a *Agent) answerHostFaults(ctx context.Context, _ json.RawMessage) (any, error) {
+	return a.unrepaired(ctx)
+}
+
+// describeWorseHosts names the other hosts that a turn has left worse off. Their services may be healthy, and still
+// drained. It leaves a member that does not answer to the gate.
+func (t worker) describeWorseHosts(ctx context.Context) []string {
+	return peer.Everyone(ctx, t.Members, func(ctx context.Context, m model.Member) []string {
+		var faults string
+		if m.ID == t.Self.ID || t.Agent.Cluster.Call(ctx, m.ID, pathHostFaults, struct{}{}, &faults) != nil || faults == "" {
+			return nil
+		}
+		return []string{m.Name + ": " + faults}
+	})
 }

@@ -27,6 +27,8 @@ type hostJournal struct {
 	MissedKernel string `json:"missed-kernel,omitempty"`
 	// Others holds the other units that the turn has restarted.
 	Others []string `json:"others,omitempty"`
+	// OldFiles holds the replaced files that those units ran. An earlier patch may have installed their successors.
+	OldFiles []string `json:"old-files,omitempty"`
 	// Daemon is the Member.Boot of the theseusd that has last drained the host for its maintenance, and
 	// Quiet holds the units that its drains have stopped.
 	Daemon string   `json:"daemon,omitempty"`

@@ -178,6 +178,9 @@ func (t *hostTurn) fail(ctx context.Context, cause error) error {
 		if err := t.record(ctx, "", ""); err != nil {
 			return err
 		}
+		if len(t.journal.OldFiles) > 0 {
+			reason += "; other units were restarted for a new " + hazard.List(t.journal.OldFiles, 10)
+		}
 		reason += describeChanges(t.order, t.work.Packages)
 	}
 	return t.end(model.StepFailed, reason)

@@ -236,6 +236,9 @@ func (t *hostTurn) restart(ctx context.Context, out scope) error {
 		return err
 	}
 	t.journal.Others = appendMissing(t.journal.Others, t.work.Others...)
+	for _, name := range t.work.Others {
+		t.journal.OldFiles = appendMissing(t.journal.OldFiles, t.needs.Others.Stale[name])
+	}
 	if err := t.save(); err != nil {
 		return err
 	}

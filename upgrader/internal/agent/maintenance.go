@@ -119,11 +119,11 @@ func (o *outage) enter(ctx context.Context) error {
 	if err := o.takeOutNotingUnits(ctx, out); err != nil {
 		return err
 	}
-	unprotected := o.describeUnprotected(ctx)
+	warnings := append(o.describeUnprotected(ctx), o.describeWorseHosts(ctx)...)
 	if err := o.mayEnter(ctx, out); err != nil { // a drain may take minutes
 		return err
 	}
-	warnings := append(o.describeUnasked(), unprotected...)
+	warnings = append(o.describeUnasked(), warnings...)
 	if m.Stop {
 		unheld, err := o.stopAndHold(ctx, out.services)
 		if err != nil {

@@ -213,6 +213,18 @@ func TestMaintenance_ExitComparesHost(t *testing.T) {
 	}
 }
 
+func TestMaintenance_WarnsOfWorseHost(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		n2 := guardedWorld(w)
+		n2.system.staleSSH = true
+		w.at("n2 restart-others", func() { breaksSSH(n2) })
+		w.runOnHosts(model.HostRun{Patch: true, Reboot: model.RebootNever, RestartOthers: true})
+		w.expectRow("n2", model.StepFailed, "other units were restarted for a new /lib/libc.so.6")
+		w.enter("n3", false)
+		w.expectMaintenance(model.MaintenanceEntered, "n2: since the host's last turn, "+ssh)
+	})
+}
+
 func TestMaintenance_BackInServiceIsReported(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.enter("n2", false)

@@ -97,10 +97,13 @@ func (c Condition) lostUnits(before Condition) (all []Loss) {
 
 // unitLoss returns no Kind if a unit is no worse than before.
 func unitLoss(name string, was, is unit.Summary) (Kind, string) {
+	ran := was.Well || was.Active && was.Settling && was.Restarts == 1 // one death is no loop
 	switch {
+	case was.Settling && is.Failed && !ran && was.Duty != unit.Job:
+		return Warning, is.Description
 	case was.Exited && is.Failed: // a one-shot whose effect should last, such as a firewall
 		return Warning, is.Description
-	case !was.Well, was.Duty == unit.Job, is.Stopped && was.Duty != unit.Always:
+	case !ran, was.Duty == unit.Job, is.Stopped && was.Duty != unit.Always:
 		return "", ""
 	case is.Well && was.Restarts == 0 && is.Restarts > 0:
 		return Warning, name + " has died, and was restarted"

@@ -25,6 +25,7 @@ const (
 type Summary struct {
 	Duty        Duty     `json:"duty"`
 	Well        bool     `json:"well,omitempty"` // it runs, and has not just died
+	Active      bool     `json:"active,omitempty"`
 	Stopped     bool     `json:"stopped,omitempty"`
 	Exited      bool     `json:"exited,omitempty"`   // it is active without a process
 	Settling    bool     `json:"settling,omitempty"` // it has died, and has not run for SettleTime since
@@ -59,14 +60,18 @@ func (p properties) duty() Duty {
 }
 
 func (p properties) summary(ctx context.Context) Summary {
-	s := Summary{Duty: p.duty(), Stopped: p.in("inactive"), Failed: p.in("failed"), Restarts: p.restarts()}
+	s := Summary{Duty: p.duty(), Active: p.active(), Stopped: p.in("inactive"), Failed: p.in("failed"), Restarts: p.restarts()}
 	s.Aliases = slices.DeleteFunc(p.units("Names"), func(name string) bool { return name == p.name() })
 	settled := SettleTime
 	if s.Restarts > 0 && exitedCleanly(ctx, p.name()) {
 		s.Restarts = 0
 		settled = recycleTime
 	}
+	pause := time.Duration(get[uint64](p, "RestartUSec")) * time.Microsecond
 	switch {
+	case p.restarting() && p.text("Result") == "success" && pause >= SettleTime: // Restart= serves as a timer
+		s.Duty = Job
+		s.Well = true
 	case !p.active():
 		s.Description = p.describe()
 		s.Settling = p.restarting()
