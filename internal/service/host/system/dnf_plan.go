@@ -139,7 +139,8 @@ func resolveRPMs(ctx context.Context, installed versions, args []string) (dnfTra
 	out, err := run(ctx, "dnf", slices.Concat(args, []string{"--debuglevel=2", "--assumeno"})...) // declining the transaction is an error
 	t := parseTransaction(out, installed)
 	if len(t.changes) == 0 && (err != nil || !strings.Contains(out, "Nothing to do")) {
-		return t, fmt.Errorf("resolve the updates: %w; see `dnf upgrade --assumeno`", cmp.Or(err, errors.New("dnf printed no transaction")))
+		err = cmp.Or(err, errors.New("dnf printed no transaction"))
+		return t, fmt.Errorf("resolve the updates: %w", withRemedy(err, "see `dnf upgrade --assumeno`"))
 	}
 	return t, nil
 }

@@ -115,6 +115,9 @@ func securityByHand(builds []build, whole versions) (script string) {
 		if whole[name] == "2" {
 			script += "apt-mark hold " + name + ";"
 		}
+		if whole[name] == "" { // a patch leaves out, and names, the fix for a package that the whole upgrade would remove
+			script += pinCommand(name, "version 2", 999)
+		}
 	}
 	if whole["newa"] == "" { // of two alternatives, a patch takes the one that the whole upgrade takes
 		script += pinCommand("newa", "version 1", -1)

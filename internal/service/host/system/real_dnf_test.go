@@ -69,6 +69,7 @@ func TestRealDnf_Stories(t *testing.T) {
 		"scriptlet": {builds: []build{{"lib", "1", "", ""}, {"lib", "2", inMain, "\n\n%posttrans -p <lua>\nerror('full')"}},
 			want: "POSTTRANS...dnf reinstall lib"},
 		"new key":           {builds: update("lib", inVendor), setUp: signed, want: "rpm --import", check: "! rpm -q gpg-pubkey"},
+		"no key":            {builds: lib, setUp: "echo gpgcheck=1 >>/etc/dnf/dnf.conf", want: "any GPG...imports no key"},
 		"known key":         {builds: update("lib", inVendor), setUp: signedLists + "dnf -y makecache", want: "[lib=2-1] []"},
 		"new key for lists": {builds: update("lib", inVendor), setUp: signedLists, want: "run `dnf makecache`"},
 		"no advisories":     {builds: lib, setUp: repoSetting(inSecurity, "enabled=0"), way: security, want: "has security advisories"},

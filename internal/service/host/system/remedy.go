@@ -14,8 +14,8 @@ var remedies = []struct {
 		"if you expect that change, accept it with `apt-get update --allow-releaseinfo-change`"},
 	{regexp.MustCompile(`invalid for APT::Default-Release`), "correct that setting in /etc/apt/apt.conf.d"},
 	{regexp.MustCompile(`is not valid yet|is expired`), "check the host's clock, and whether the mirror is still kept up to date"},
-	{regexp.MustCompile(`GPG check FAILED|Public key for`),
-		"a patch imports no key: if you trust the one that gpgkey= names in /etc/yum.repos.d, import it with `rpm --import`"},
+	{regexp.MustCompile(`GPG check FAILED|Public key for|not have any GPG`),
+		"a patch imports no key: if you trust the repository's key (see gpgkey= in /etc/yum.repos.d), import it with `rpm --import`"},
 	{regexp.MustCompile(`GPG signature verification`), "a patch imports no key: run `dnf makecache`, and accept the key if you trust it"},
 	{regexp.MustCompile(`NO_PUBKEY|EXPKEYSIG|Missing key|is not signed`), "install the repository's current key"},
 	{regexp.MustCompile(`(?i)(could not|unable to) (connect|resolve)|temporary failure|connection (failed|refused|reset)|timed out|` +

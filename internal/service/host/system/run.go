@@ -38,7 +38,7 @@ func run(ctx context.Context, program string, args ...string) (string, error) {
 // cause matches the lines in which apt, dpkg and dnf say what is wrong.
 var cause = regexp.MustCompile(`^(E: |dpkg: | \S.* : (Depends|PreDepends|Breaks|Conflicts): | .* subprocess returned |` +
 	`  (Cannot initiate|Could not (connect|resolve)|Temporary failure|Connection|429|50\d) |` +
-	`Public key for |[Ee]rror\b.*\w| Problem|  - |.* is a duplicate with )`)
+	`Public key for |However, you do not have any GPG|[Ee]rror\b.*\w| Problem|  - |.* is a duplicate with )`)
 
 // quoteCause returns the first errors in a package manager's output, or else its end, as one line without passwords.
 func quoteCause(output string) string {
