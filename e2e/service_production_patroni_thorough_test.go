@@ -35,6 +35,7 @@ restapi:
   keyfile: /etc/pki/host.key
   cafile: /etc/pki/ca.pem
   verify_client: required
+ctl: {cacert: /etc/pki/ca.pem, certfile: /etc/pki/host.pem, keyfile: /etc/pki/host.key}
 bootstrap:
   initdb: [no-sync, data-checksums, locale: C]
   dcs:
