@@ -24,6 +24,7 @@ func atLevel3(u model.Upgrade) model.Upgrade {
 	u.Moved, u.Impact, u.ScheduleState, u.Wait.Unanswered = nil, nil, nil, false
 	u.Soaked, u.SoakedAt, u.Asked, u.Wait.At = 0, "", "", ""
 	u.Options.Soak, u.Options.Stall, u.Options.More = 0, 0, nil
+	u.ScheduledTry = 0
 	u.Events, u.Pass, u.NoReturn, u.Approved, u.ServiceBackups, u.Finalize = nil, "", nil, "", nil, nil
 	u.Archive.Service, u.Archive.Services, u.Archive.Restart, u.Archive.Hosts = "", nil, false, nil
 	if u.MoreTurns, u.Waves = nil, 0; u.Turn != nil {
