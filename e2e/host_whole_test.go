@@ -33,7 +33,7 @@ func doorModule(version string) lab.Deb {
 
 // hostNoise adds units that must raise no alarm: a job that keeps failing, an old failure, a worker that
 // exits to be restarted, and a service that unpacks its code and deletes it.
-const hostNoise = `cd /etc/systemd/system
+const hostNoise = `systemctl log-target journal; systemctl log-level info; cd /etc/systemd/system
 unit() { printf '[Service]\nExecStart=/bin/sh -c "%s"\n[Install]\nWantedBy=multi-user.target\n' "$2" > $1.service; }
 unit job 'sleep 3; exit 1'
 unit broken 'exit 1'

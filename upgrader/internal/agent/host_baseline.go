@@ -3,7 +3,6 @@ package agent
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -14,16 +13,15 @@ import (
 	"github.com/theseusd/theseus/internal/service/host/hazard"
 	"github.com/theseusd/theseus/internal/service/host/system"
 	"github.com/theseusd/theseus/internal/service/host/unit"
-	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/peer"
 )
 
 // baseline is the condition of this host before its turn. The turn fails if the host ends up worse. The file
-// outlasts such a turn until the host is repaired, and keeps its services drained meanwhile.
+// stays until the run is over and the host is repaired.
 type baseline struct {
 	Turn   string              `json:"turn"` // see turnKey
 	Before condition.Condition `json:"before"`
+	// Passed is the ID of the run, once the turn has passed. From then on an operator may have stopped a unit.
+	Passed string `json:"passed,omitempty"`
 	// Earlier is Before of an earlier turn whose faults an operator has accepted. They are warnings in this turn.
 	Earlier condition.Condition `json:"earlier,omitzero"`
 	// Excused names the losses that the drains of the services in Drained may have caused, such as a stopped
@@ -70,6 +68,15 @@ func (t *hostTurn) recordBaseline(ctx context.Context) error {
 	return t.writeBaseline(baseline{Turn: t.journal.Key, Before: now, Earlier: old.Before})
 }
 
+func (t *hostTurn) markPassed() error {
+	b, err := t.readBaseline()
+	if err != nil || b.Turn == "" {
+		return err
+	}
+	b.Passed = t.Upgrade.ID
+	return t.writeBaseline(b)
+}
+
 // excuseDrains is called after a drain, and adds its effects to the baseline.
 func (t *hostTurn) excuseDrains(ctx context.Context) error {
 	b, err := t.readBaseline()
@@ -106,6 +113,7 @@ func (a *Agent) compare(ctx context.Context, b baseline) (v comparison, err erro
 		switch {
 		case loss.Kind == condition.Warning:
 			v.warnings = append(v.warnings, loss.Text)
+		case loss.Kind == condition.Stopped && b.Passed != "":
 		case !slices.Contains(b.Excused, loss.Name):
 			v.faults = append(v.faults, loss.Text)
 			v.final = v.final || !now.Booting && (loss.Kind == condition.Stopped || loss.Kind == condition.Broken)
@@ -135,7 +143,7 @@ const (
 // excused, and the remaining warnings are returned.
 func (t *hostTurn) awaitBaseline(ctx context.Context, undrained bool) (warnings []string, err error) {
 	b, err := t.readBaseline()
-	if err != nil || b.Turn == "" { // the host has passed, and theseusd was killed before it could say so
+	if err != nil || b.Turn == "" { // an earlier release has begun the turn
 		return nil, err
 	}
 	if undrained && len(b.Excused) > 0 {
@@ -169,42 +177,4 @@ func (t *hostTurn) awaitBaseline(ctx context.Context, undrained bool) (warnings 
 		return v.warnings, nil
 	}
 	return nil, err
-}
-
-// unrepaired describes the faults that this host still has from a turn that is over, or returns "".
-func (a *Agent) unrepaired(ctx context.Context) (string, error) {
-	b, err := a.readBaseline()
-	if err != nil || b.Turn == "" {
-		return "", err
-	}
-	if over, err := a.confirm(ctx, func(p ledger.Picture) bool { return !a.holdsHost(p) }); !over {
-		return "", err
-	}
-	v, err := a.compare(ctx, b)
-	if err != nil {
-		return "", err
-	}
-	if len(v.faults) == 0 {
-		return "", a.dropBaseline(b.Turn)
-	}
-	return "since the host's last turn, " + hazard.List(v.faults, 10), nil
-}
-
-// pathHostFaults asks a member for the result of unrepaired.
-const pathHostFaults = "/host/faults"
-
-func (a *Agent) answerHostFaults(ctx context.Context, _ json.RawMessage) (any, error) {
-	return a.unrepaired(ctx)
-}
-
-// describeWorseHosts names the other hosts that a turn has left worse off. Their services may be healthy, and still
-// drained. It leaves a member that does not answer to the gate.
-func (t worker) describeWorseHosts(ctx context.Context) []string {
-	return peer.Everyone(ctx, t.Members, func(ctx context.Context, m model.Member) []string {
-		var faults string
-		if m.ID == t.Self.ID || t.Agent.Cluster.Call(ctx, m.ID, pathHostFaults, struct{}{}, &faults) != nil || faults == "" {
-			return nil
-		}
-		return []string{m.Name + ": " + faults}
-	})
 }

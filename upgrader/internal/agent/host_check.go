@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"slices"
 	"sync"
 
@@ -109,13 +110,22 @@ func (a *Agent) noteOnce(ctx context.Context, up *model.Upgrade, cause error) er
 	return cause
 }
 
-// verifyHost probes this host's services once more, after the last turn.
+// verifyHost checks this host and its services once more, after the last turn.
 func (a *Agent) verifyHost(ctx context.Context, t *task) error {
 	if err := (worker{a, t}).awaitUnprepared(ctx); err != nil {
 		return err
 	}
 	if _, _, err := (&outage{worker: worker{a, t}}).probeAll(ctx); err != nil {
 		return a.noteOnce(ctx, t.Upgrade, err)
+	}
+	if t.Upgrade.Member(a.Self.ID).Step == model.StepDone { // a skipped host may have a fault that the run has accepted
+		faults, err := a.unrepaired(ctx)
+		if faults != "" {
+			err = errors.New(faults + ": " + lossRemedy)
+		}
+		if err != nil {
+			return a.noteOnce(ctx, t.Upgrade, err)
+		}
 	}
 	t.outcome = rollout.Action{Op: fsm.OpUpgradeVerified, Body: fsm.UpgradeMember{ID: t.Upgrade.ID, Member: a.Self.ID, Note: a.Self.Name + ": verified"}}
 	return nil

@@ -149,7 +149,7 @@ func (t *hostTurn) finish(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := t.dropBaseline(t.journal.Key); err != nil {
+	if err := t.markPassed(); err != nil {
 		return err
 	}
 	return t.end(model.StepDone, "")

@@ -93,6 +93,9 @@ func (t *hostTurn) prepare(ctx context.Context) error {
 	if err := t.pass(ctx, out, true); err != nil {
 		return errors.New(err.Error()) // drop the failure type, so that the step is retried
 	}
+	if err := t.checkDoneHosts(ctx); err != nil {
+		return err
+	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.prepared = t.turnKey(t.Upgrade)

@@ -119,7 +119,8 @@ func (o *outage) enter(ctx context.Context) error {
 	if err := o.takeOutNotingUnits(ctx, out); err != nil {
 		return err
 	}
-	warnings := append(o.describeUnprotected(ctx), o.describeWorseHosts(ctx)...)
+	others := slices.DeleteFunc(slices.Concat(o.successors()), func(id string) bool { return slices.Contains(m.Exclude, id) })
+	warnings := append(o.describeUnprotected(ctx), o.faultsOf(ctx, others)...)
 	if err := o.mayEnter(ctx, out); err != nil { // a drain may take minutes
 		return err
 	}

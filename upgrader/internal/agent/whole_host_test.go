@@ -66,6 +66,19 @@ func TestPatch_UnitMustSettleAfterDeath(t *testing.T) {
 	}
 }
 
+func TestPatch_UnitDiesAfterProbation(t *testing.T) {
+	for event, patched := range map[string]string{"n2 [done]": "n2", "n1 patch": "n2 n1", "n3 patch": "n2 n1 n3"} {
+		run(t, event, 3, func(w *world) {
+			n2 := guardedWorld(w)
+			w.at(event, func() { breaksSSH(n2) })
+			w.runOnHosts(patchHosts)
+			expect(w, "patched", w.hostsOf("patch"), patched)
+			expect(w, "status", w.upgrade().Status(), "failed")
+			w.expectText("message", w.told(), ssh+" has failed")
+		})
+	}
+}
+
 func TestPatch_OptionalUnitIsWarning(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		n2 := guardedWorld(w)

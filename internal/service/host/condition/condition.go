@@ -135,13 +135,16 @@ func (c Condition) unit(name string) unit.Summary {
 
 func (c Condition) lostMounts(before Condition) (all []Loss) {
 	for _, dir := range slices.Sorted(maps.Keys(before.Mounts)) {
-		switch is, mounted := c.Mounts[dir]; {
+		was := before.Mounts[dir]
+		is, mounted := c.Mounts[dir]
+		otherSource := is.Source != was.Source && c.BootID == before.BootID // a boot may name the devices differently
+		switch {
 		case c.ignores(dir):
 		case !mounted:
 			all = append(all, Loss{Name: dir, Text: dir + " is no longer mounted", Kind: Broken})
-		case is.Type != before.Mounts[dir].Type && is.Type != "autofs":
-			all = append(all, Loss{Name: dir, Text: dir + " is now " + is.Type + ", not " + before.Mounts[dir].Type, Kind: Broken})
-		case is.ReadOnly && !before.Mounts[dir].ReadOnly:
+		case (is.Type != was.Type || otherSource) && is.Type != "autofs":
+			all = append(all, Loss{Name: dir, Text: dir + " has another file system", Kind: Broken})
+		case is.ReadOnly && !was.ReadOnly:
 			all = append(all, Loss{Name: dir, Text: dir + " has become read-only", Kind: Broken})
 		}
 	}

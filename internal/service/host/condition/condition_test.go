@@ -78,7 +78,7 @@ func TestLosses_WorkerRecyclesItself(t *testing.T) {
 func TestLosses_MountsAndNetwork(t *testing.T) {
 	fakehost.Run(t, func(h *fakehost.Host) {
 		const lasting = "/dev/a / ext4 rw 0 0\nsystemd-1 /net autofs rw 0 0\n"
-		h.Files(mountTable+"="+lasting+`/dev/b /my\040data xfs rw 0 0
+		h.Files(mountTable+"="+lasting+`/dev/b /my\040data overlay rw 0 0
 /dev/c /logs xfs rw 0 0
 nas:/ /net nfs4 rw 0 0
 tmpfs /run/user/0 tmpfs rw 0 0
@@ -99,10 +99,10 @@ func TestLosses_Others(t *testing.T) {
 	mounted := func(kind string) Condition { return Condition{Mounts: map[string]Mount{"/a": {Type: kind}}} }
 	sick := Condition{Unhealthy: "it fails"}
 	for want, losses := range map[string][]Loss{
-		"warning: a.timer no longer runs":  Condition{}.Losses(Condition{Units: map[string]unit.Summary{"a.timer": {Duty: unit.Always, Well: true}}}),
-		"broken: /a is now tmpfs, not xfs": mounted("tmpfs").Losses(mounted("xfs")),
-		"unhealthy: it fails":              sick.Losses(Condition{}),
-		"":                                 sick.Losses(sick),
+		"warning: a.timer no longer runs":    Condition{}.Losses(Condition{Units: map[string]unit.Summary{"a.timer": {Duty: unit.Always, Well: true}}}),
+		"broken: /a has another file system": mounted("tmpfs").Losses(mounted("xfs")),
+		"unhealthy: it fails":                sick.Losses(Condition{}),
+		"":                                   sick.Losses(sick),
 		"warning: only its services were checked: no helper": sick.Losses(Condition{Unknown: "no helper"}),
 	} {
 		if got := describe(losses); got != want {

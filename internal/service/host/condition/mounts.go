@@ -20,15 +20,17 @@ import (
 // Mount is a mounted file system.
 type Mount struct {
 	Type     string `json:"type"`
+	Source   string `json:"source"`
 	ReadOnly bool   `json:"read-only,omitempty"`
 }
 
 var (
 	// fleetingType and fleetingDir match the mounts of the kernel, and those that come and go with containers,
 	// snaps, sessions and jobs.
-	fleetingType = regexp.MustCompile(`^(proc|sysfs|dev(pts|tmpfs)|cgroup2?|mqueue|nsfs|rpc_pipefs|overlay|squashfs|` +
+	fleetingType = regexp.MustCompile(`^(proc|sysfs|dev(pts|tmpfs)|cgroup2?|mqueue|nsfs|rpc_pipefs|squashfs|` +
 		`fuse\.(fuse-overlayfs|lxcfs|snapfuse|portal|gvfsd-fuse))$`)
 	fleetingDir = regexp.MustCompile(`^/(proc|sys|dev|run)(/|$)|/\.zfs/|/overlay(2|-containers)?(/|$)|/containers/[0-9a-f]{64}/|` +
+		`/(merged|rootfs)(/|$)|` +
 		`^/(tmp|var/tmp|snap|var/snap|var/lib/(docker|containerd|containers/storage|kubelet|lx[cd]|incus|machines|snapd))/`)
 
 	unescape = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace
@@ -64,7 +66,7 @@ func mounts() (map[string]Mount, error) {
 	for _, e := range table {
 		expires := slices.ContainsFunc(onDemand, func(dir string) bool { return tree.Within(e.dir, dir) })
 		if !expires && !fleetingType.MatchString(e.kind) && !fleetingDir.MatchString(e.dir) {
-			all[e.dir] = Mount{Type: e.kind, ReadOnly: e.has("ro")}
+			all[e.dir] = Mount{Type: e.kind, Source: e.source, ReadOnly: e.has("ro")}
 		}
 		if e.kind == "autofs" {
 			onDemand = append(onDemand, e.dir)
