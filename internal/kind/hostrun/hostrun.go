@@ -115,7 +115,9 @@ func result(run model.HostRun, w model.HostWork) string {
 	case !run.Patch:
 		parts = append(parts, "not rebooted")
 	}
-	if len(w.LeftOut) > 0 {
+	if len(w.LeftOut) > 0 && run.Security {
+		parts = append(parts, "security updates of "+list(w.LeftOut, 5)+" were left out")
+	} else if len(w.LeftOut) > 0 {
 		parts = append(parts, "updates of "+list(w.LeftOut, 5)+" were left out")
 	}
 	if w.NeedsReboot != "" {

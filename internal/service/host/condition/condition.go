@@ -144,6 +144,8 @@ func (c Condition) lostMounts(before Condition) (all []Loss) {
 			all = append(all, Loss{Name: dir, Text: dir + " is no longer mounted", Kind: Broken})
 		case (is.Type != was.Type || otherSource) && is.Type != "autofs":
 			all = append(all, Loss{Name: dir, Text: dir + " has another file system", Kind: Broken})
+		case is.Subtree != was.Subtree && dir != "/": // the root may be a new snapshot
+			all = append(all, Loss{Name: dir, Text: dir + " shows " + is.Subtree + " instead of " + was.Subtree, Kind: Broken})
 		case is.ReadOnly && !was.ReadOnly:
 			all = append(all, Loss{Name: dir, Text: dir + " has become read-only", Kind: Broken})
 		}
@@ -154,7 +156,12 @@ func (c Condition) lostMounts(before Condition) (all []Loss) {
 func (c Condition) lostNetwork(before Condition) (all []Loss) {
 	for _, port := range slices.Sorted(maps.Keys(before.Ports)) {
 		owner := before.Ports[port]
-		if _, open := c.Ports[port]; !open && !c.ignores(owner) && before.Units[owner].Duty != unit.Job && !ephemeral(port) {
+		open := c.Ports[port] != "" || c.Ports[strings.TrimSuffix(port, onLoopback)] != ""
+		switch {
+		case open, c.ignores(owner), before.Units[owner].Duty == unit.Job, ephemeral(port):
+		case c.Ports[port+onLoopback] != "":
+			all = append(all, Loss{Name: port, Text: owner + " now has " + port + " only" + onLoopback, Kind: Warning})
+		default:
 			all = append(all, Loss{Name: port, Text: owner + " no longer listens on " + port, Kind: Warning})
 		}
 	}

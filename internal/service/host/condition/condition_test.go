@@ -77,21 +77,36 @@ func TestLosses_WorkerRecyclesItself(t *testing.T) {
 
 func TestLosses_MountsAndNetwork(t *testing.T) {
 	fakehost.Run(t, func(h *fakehost.Host) {
-		const lasting = "/dev/a / ext4 rw 0 0\nsystemd-1 /net autofs rw 0 0\n"
-		h.Files(mountTable+"="+lasting+`/dev/b /my\040data overlay rw 0 0
-/dev/c /logs xfs rw 0 0
-nas:/ /net nfs4 rw 0 0
-tmpfs /run/user/0 tmpfs rw 0 0
-/dev/a /var/lib/containers/storage/overlay ext4 rw 0 0
-overlay /srv/docker/x/merged overlay rw 0 0`,
+		const lasting = "2 1 0:1 / / rw - ext4 /dev/a rw\n2 1 0:1 / /net rw - autofs systemd-1 rw\n"
+		h.Files(mountTable+"="+lasting+`2 1 0:1 / /my\040data rw - overlay /dev/b rw
+2 1 0:1 / /logs rw - xfs /dev/c rw
+2 1 0:1 / /net rw - nfs4 nas:/ rw
+2 1 0:1 / /run/user/0 rw - tmpfs tmpfs rw
+2 1 0:1 / /var/lib/containers/storage/overlay rw - ext4 /dev/a rw
+2 1 0:1 / /srv/docker/x/merged rw - overlay overlay rw`,
 			"/proc/net/tcp=0: 00000000:0016 00000000:0000 0A 0:0 0:0 0 0 0 7\n1: 00000000:9000 00000000:0000 0A 0:0 0:0 0 0 0 8",
 			"/proc/net/route=eth0 00004D0A 00000000 0001 0 0 0 00FFFFFF 0 0 0\ndocker0 000011AC 00000000 0001 0 0 0 0000FFFF 0 0 0")
 		h.Process(fakehost.Process{Unit: "ssh.service", Writes: "socket:[7]"})
 		h.Process(fakehost.Process{Unit: "rpc.service", Writes: "socket:[8]"})
 		before := read(h)
-		h.Files(mountTable+"="+lasting+"/dev/c /logs xfs ro 0 0", "/proc/net/tcp=", "/proc/net/route=")
+		h.Files(mountTable+"="+lasting+"2 1 0:1 / /logs rw - xfs /dev/c ro", "/proc/net/tcp=", "/proc/net/route=")
 		fakehost.Equal(h, describe(read(h).Losses(before)), "broken: /logs has become read-only; broken: /my data is no longer mounted; "+
 			"warning: ssh.service no longer listens on 22/tcp; warning: the route to 10.77.0.0/24 is gone")
+	})
+}
+
+func TestLosses_NarrowedPortAndOtherSubtree(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		h.Process(fakehost.Process{Unit: "api.service", Writes: "socket:[7]"})
+		with := func(address, subtree string) Condition {
+			h.Files("/proc/net/tcp=0: "+address+":1F40 00000000:0000 0A 0:0 0:0 0 0 0 7",
+				mountTable+"=2 1 0:1 "+subtree+" /data rw shared:1 - xfs /dev/a rw")
+			return read(h)
+		}
+		before := with("00000000", "/full")
+		fakehost.Equal(h, describe(with("0100007F", "/empty").Losses(before)),
+			"broken: /data shows /empty instead of /full; warning: api.service now has 8000/tcp only on loopback")
+		fakehost.Equal(h, before.Losses(with("0100007F", "/full")), nil)
 	})
 }
 
@@ -130,7 +145,7 @@ func TestMountProblems(t *testing.T) {
 		"wrong UUID":         {fstab: `UUID="1a-2b" /data xfs nofail`, want: "which does not exist"},
 		"never mounted":      {fstab: listed + "/dev/b /new xfs defualts", want: "requires /new"},
 	}, func(h *fakehost.Host, c testCase) {
-		h.Files(mountTable+"=/dev/a / ext4 rw 0 0\n/dev/b /data xfs rw 0 0", "/etc/fstab="+c.fstab, "/dev/b", "/data/", "/link -> /data")
+		h.Files(mountTable+"=2 1 0:1 / / rw - ext4 /dev/a rw\n2 1 0:1 / /data rw - xfs /dev/b rw", "/etc/fstab="+c.fstab, "/dev/b", "/data/", "/link -> /data")
 		h.Unit("multi-user.target", fakehost.Props{entered: uint64(5)})
 		h.Unit("data.mount", fakehost.Props{entered: uint64(9)}, c.unit)
 		found, err := MountProblems(h.Context(), func(string) bool { return false })

@@ -21,6 +21,7 @@ import (
 type Mount struct {
 	Type     string `json:"type"`
 	Source   string `json:"source"`
+	Subtree  string `json:"subtree"` // the directory of the file system that is shown, as by a bind mount
 	ReadOnly bool   `json:"read-only,omitempty"`
 }
 
@@ -36,37 +37,52 @@ var (
 	unescape = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace
 )
 
-// entry is a line of fstab or of /proc/PID/mounts.
+// entry is a line of fstab or of mountTable.
 type entry struct {
 	source, dir, kind string
+	subtree           string
 	options           []string
 }
 
 func (e entry) has(option string) bool { return slices.Contains(e.options, option) }
 
-func readTable(file string) (all []entry, err error) {
-	text, err := os.ReadFile(file)
+func readFstab() (all []entry, err error) {
+	text, err := os.ReadFile("/etc/fstab")
 	for line := range strings.Lines(string(text)) {
 		if f := strings.Fields(line); len(f) >= 2 && !strings.HasPrefix(f[0], "#") {
 			f = append(f, "", "") // systemd accepts a line without type and options
-			all = append(all, entry{unescape(f[0]), filepath.Clean(unescape(f[1])), f[2], strings.Split(f[3], ",")})
+			all = append(all, entry{source: unescape(f[0]), dir: filepath.Clean(unescape(f[1])), kind: f[2], options: strings.Split(f[3], ",")})
 		}
 	}
 	return all, err
 }
 
 // mountTable has the host's mounts, even if this process has a mount namespace of its own.
-const mountTable = "/proc/1/mounts"
+const mountTable = "/proc/1/mountinfo"
+
+func readMounts() (all []entry, err error) {
+	text, err := os.ReadFile(mountTable)
+	for line := range strings.Lines(string(text)) {
+		ofMount, ofFileSystem, _ := strings.Cut(strings.TrimSpace(line), " - ")
+		m, f := strings.Split(ofMount, " "), strings.Split(ofFileSystem, " ")
+		if len(m) >= 6 && len(f) >= 3 {
+			subtree := strings.TrimSuffix(unescape(m[3]), "//deleted")
+			options := strings.Split(m[5]+","+f[2], ",")
+			all = append(all, entry{source: unescape(f[1]), dir: unescape(m[4]), kind: f[0], subtree: subtree, options: options})
+		}
+	}
+	return all, err
+}
 
 // mounts returns the lasting mounts of the host.
 func mounts() (map[string]Mount, error) {
-	table, err := readTable(mountTable)
+	table, err := readMounts()
 	all := map[string]Mount{}
 	var onDemand []string
 	for _, e := range table {
 		expires := slices.ContainsFunc(onDemand, func(dir string) bool { return tree.Within(e.dir, dir) })
 		if !expires && !fleetingType.MatchString(e.kind) && !fleetingDir.MatchString(e.dir) {
-			all[e.dir] = Mount{Type: e.kind, Source: e.source, ReadOnly: e.has("ro")}
+			all[e.dir] = Mount{Type: e.kind, Source: e.source, Subtree: e.subtree, ReadOnly: e.has("ro")}
 		}
 		if e.kind == "autofs" {
 			onDemand = append(onDemand, e.dir)
@@ -77,11 +93,11 @@ func mounts() (map[string]Mount, error) {
 
 // MountProblems returns the lines of fstab that would fail at the next boot, and the mounts that would not return.
 func MountProblems(ctx context.Context, ignores func(dir string) bool) (found []string, err error) {
-	fstab, err := readTable("/etc/fstab")
+	fstab, err := readFstab()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	table, err := readTable(mountTable)
+	table, err := readMounts()
 	if err != nil {
 		return nil, err
 	}

@@ -38,6 +38,19 @@ func fromHex(text string) uint32 {
 	return uint32(n)
 }
 
+// addressOf decodes an address that is printed as 32-bit words in the host's byte order.
+func addressOf(text string) netip.Addr {
+	var raw []byte
+	for word := range slices.Chunk([]byte(text), 8) {
+		raw = binary.NativeEndian.AppendUint32(raw, fromHex(string(word)))
+	}
+	address, _ := netip.AddrFromSlice(raw)
+	return address
+}
+
+// onLoopback ends the name of a port that other hosts cannot reach.
+const onLoopback = " on loopback"
+
 // ephemeral reports whether the kernel may have chosen a port, so that it differs after a restart.
 func ephemeral(port string) bool {
 	number, _, _ := strings.Cut(port, "/")
@@ -53,8 +66,11 @@ func Listeners() (map[string]string, error) {
 		protocol := table[:3]
 		err := eachRow(table, func(f []string) {
 			const listening, unconnected = "0A", "07"
-			_, number, _ := strings.Cut(f[1], ":")
+			address, number, _ := strings.Cut(f[1], ":")
 			port := fmt.Sprint(fromHex(number), "/", protocol)
+			if addressOf(address).IsLoopback() {
+				port += onLoopback
+			}
 			if f[3] == listening || protocol == "udp" && f[3] == unconnected && !ephemeral(port) {
 				ports[f[9]] = port
 			}
@@ -71,6 +87,9 @@ func Listeners() (map[string]string, error) {
 			}
 		}
 	}
+	for _, port := range ports {
+		delete(owners, port+onLoopback)
+	}
 	return owners, nil
 }
 
@@ -81,9 +100,8 @@ var fleetingDevice = regexp.MustCompile(`^(lo$|veth|docker|br-[0-9a-f]{12}|podma
 // the table has one for each temporary address of the host.
 func routes() (all []string, err error) {
 	err = eachRow("route", func(f []string) {
-		address, _ := netip.AddrFromSlice(binary.NativeEndian.AppendUint32(nil, fromHex(f[1])))
 		if f[0] != "Iface" && !fleetingDevice.MatchString(f[0]) {
-			all = append(all, fmt.Sprint(address, "/", bits.OnesCount32(fromHex(f[7]))))
+			all = append(all, fmt.Sprint(addressOf(f[1]), "/", bits.OnesCount32(fromHex(f[7]))))
 		}
 	})
 	if err != nil {

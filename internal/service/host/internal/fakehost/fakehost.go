@@ -62,7 +62,7 @@ func Each[C any](t *testing.T, cases map[string]C, test func(*Host, C)) {
 			h := &Host{T: t, lastPID: FirstPID - 1, units: map[string]Props{}, hooks: map[string]func() error{}}
 			h.Files("/tmp/", "/usr/bin/", "/run/systemd/", "/dev/null", "/etc/group", "/proc/sys/kernel/random/boot_id=first",
 				"/etc/passwd=root:x:0:0::/:/bin/sh\nnobody:x:65534:65534::/:/bin/sh\n")
-			h.Files("/proc/1/mounts", "/proc/net/tcp", "/proc/net/udp", "/proc/net/route")
+			h.Files("/proc/1/mountinfo", "/proc/net/tcp", "/proc/net/udp", "/proc/net/route")
 			h.Check(os.Chmod("/dev/null", 0o666))
 			h.serveSystemd()
 			test(h, cases[name])
