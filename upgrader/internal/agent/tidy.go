@@ -64,6 +64,9 @@ func (a *Agent) settle(ctx context.Context, in *instance, service string) error 
 	if over, err := a.turnOver(ctx, service); !over {
 		return err
 	}
+	if whole, err := a.readHostJournal(); err != nil || slices.Contains(whole.Stopped, service) { // tidyHost runs its after-start first
+		return err
+	}
 	if j.AfterStart {
 		if err := a.runCurrent(ctx, service, manifest.AfterStart); err != nil {
 			return fmt.Errorf("the after-start command of %s failed, and will be retried: %w", service, err)
