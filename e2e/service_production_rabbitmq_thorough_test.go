@@ -19,7 +19,8 @@ import (
 )
 
 // productionRabbitMQ has its own node name and port, and takes clients only with a certificate and a password.
-// Erlang gets one scheduler, because the hosts share their cores.
+// Erlang gets one scheduler, because the hosts share their cores. Only the first node is listed, because it starts
+// alone, and RabbitMQ 4 would wait for the others.
 const productionRabbitMQ = `install -d /etc/rabbitmq/conf.d /etc/systemd/system/rabbitmq-server.service.d
 echo NODENAME=orders@$NAME > /etc/rabbitmq/rabbitmq-env.conf
 cat > /etc/rabbitmq/rabbitmq.conf <<END
@@ -27,7 +28,7 @@ default_user = shop
 default_pass = S3cret-shop
 cluster_partition_handling = pause_minority
 cluster_formation.peer_discovery_backend = classic_config
-$(for i in 1 2 3; do echo cluster_formation.classic_config.nodes.$i = orders@n$i; done)
+cluster_formation.classic_config.nodes.1 = orders@n1
 log.file = /var/log/rabbitmq/orders.log
 END
 cat > /etc/rabbitmq/conf.d/tls.conf <<END
