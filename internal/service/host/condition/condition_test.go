@@ -110,6 +110,16 @@ func TestLosses_NarrowedPortAndOtherSubtree(t *testing.T) {
 	})
 }
 
+func TestLosses_FstabMountOfContainers(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		const dir = "/var/lib/docker/volumes"
+		h.Files("/etc/fstab=/dev/b "+dir+" xfs nofail", mountTable+"=2 1 0:1 / "+dir+" rw - xfs /dev/b rw")
+		before := read(h)
+		h.Files(mountTable + "=")
+		fakehost.Equal(h, describe(read(h).Losses(before)), "broken: "+dir+" is no longer mounted")
+	})
+}
+
 func TestLosses_Others(t *testing.T) {
 	mounted := func(kind string) Condition { return Condition{Mounts: map[string]Mount{"/a": {Type: kind}}} }
 	sick := Condition{Unhealthy: "it fails"}

@@ -48,6 +48,9 @@ func (e entry) has(option string) bool { return slices.Contains(e.options, optio
 
 func readFstab() (all []entry, err error) {
 	text, err := os.ReadFile("/etc/fstab")
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
 	for line := range strings.Lines(string(text)) {
 		if f := strings.Fields(line); len(f) >= 2 && !strings.HasPrefix(f[0], "#") {
 			f = append(f, "", "") // systemd accepts a line without type and options
@@ -76,12 +79,17 @@ func readMounts() (all []entry, err error) {
 
 // mounts returns the lasting mounts of the host.
 func mounts() (map[string]Mount, error) {
+	fstab, err := readFstab()
+	if err != nil {
+		return nil, err
+	}
 	table, err := readMounts()
 	all := map[string]Mount{}
 	var onDemand []string
 	for _, e := range table {
 		expires := slices.ContainsFunc(onDemand, func(dir string) bool { return tree.Within(e.dir, dir) })
-		if !expires && !fleetingType.MatchString(e.kind) && !fleetingDir.MatchString(e.dir) {
+		fleeting := fleetingType.MatchString(e.kind) || fleetingDir.MatchString(e.dir)
+		if !expires && (!fleeting || hasDir(e.dir, fstab)) {
 			all[e.dir] = Mount{Type: e.kind, Source: e.source, Subtree: e.subtree, ReadOnly: e.has("ro")}
 		}
 		if e.kind == "autofs" {
@@ -94,7 +102,7 @@ func mounts() (map[string]Mount, error) {
 // MountProblems returns the lines of fstab that would fail at the next boot, and the mounts that would not return.
 func MountProblems(ctx context.Context, ignores func(dir string) bool) (found []string, err error) {
 	fstab, err := readFstab()
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err != nil {
 		return nil, err
 	}
 	table, err := readMounts()
@@ -111,7 +119,7 @@ func MountProblems(ctx context.Context, ignores func(dir string) bool) (found []
 		}
 		e.dir = resolve(e.dir, table)
 		delete(unlisted, e.dir)
-		if text := e.problem(isMounted(e.dir, table)); text != "" && !ignores(e.dir) {
+		if text := e.problem(hasDir(e.dir, table)); text != "" && !ignores(e.dir) {
 			found = append(found, text)
 		}
 	}
@@ -130,13 +138,13 @@ func MountProblems(ctx context.Context, ignores func(dir string) bool) (found []
 	return found, nil
 }
 
-func isMounted(dir string, table []entry) bool {
+func hasDir(dir string, table []entry) bool {
 	return slices.ContainsFunc(table, func(e entry) bool { return e.dir == dir })
 }
 
 // resolve follows the links in a mount point. It avoids touching a mounted one, whose server may hang.
 func resolve(dir string, table []entry) string {
-	if isMounted(dir, table) {
+	if hasDir(dir, table) {
 		return dir
 	}
 	real, _ := filepath.EvalSymlinks(dir) // systemd creates a missing directory
