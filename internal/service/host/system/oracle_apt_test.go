@@ -15,8 +15,11 @@ func pick(r *rand.Rand, choices ...string) string { return choices[r.IntN(len(ch
 var drawnNames = []string{"pa", "pb", "pc", "pd", "pe", "pf"}
 
 // drawDebs returns packages that are installed in version 2, with some of the versions 1 to 4 in random suites.
+// Most archives are consistent, as Debian's is: two packages that need each other's version are in the same suite.
 func drawDebs(r *rand.Rand) []build {
 	builds := []build{{"newa", "1", inMain, ""}, {"newb", "1", inSecurity, "Provides: virtual"}}
+	consistent := r.IntN(5) > 0
+	suites := map[string]string{} // of the previous package, by version
 	for i, name := range drawnNames {
 		tie := ""
 		if i%2 == 1 {
@@ -32,7 +35,11 @@ func drawDebs(r *rand.Rand) []build {
 				b.fields += pick(r, "Depends: newa", "Depends: newa | newb", "Depends: virtual", "Recommends: newb", "Depends: "+other+" (>= 3)",
 					"Breaks: "+other+" (<< 3)", pick(r, "Depends: nowhere", "Conflicts: "+other, "Pre-Depends: newa"))
 			}
-			if b.source = pick(r, inMain, inMain, inSecurity, inSecurity, "bookworm-updates", inBackports, ""); b.source != "" {
+			if !consistent || !strings.Contains(tie, "Depends") {
+				suites[version] = pick(r, inMain, inMain, inSecurity, inSecurity, "bookworm-updates", inBackports, "")
+			}
+			b.source = suites[version]
+			if b.source != "" {
 				builds = append(builds, b)
 			}
 		}
@@ -55,6 +62,9 @@ func drawAptSettings(r *rand.Rand) (script string, exclude []string) {
 			script += pick(r, pinCommand(name, "version 1", 1001), pinCommand(name, "version 3", 995), pinCommand(name, "version 4", -1),
 				pinCommand(name, "release n="+inBackports, 600))
 		}
+	}
+	if r.IntN(4) > 0 { // a patch only refuses a removal, so most hosts hold such packages
+		script += "for p in $(apt-get -s dist-upgrade | grep ^Remv | cut -d ' ' -f 2); do apt-mark hold $p; done;"
 	}
 	return script, exclude
 }
