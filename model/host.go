@@ -17,6 +17,7 @@ type Host struct {
 	Maintenance *Maintenance // nil unless it is in maintenance
 	State       string       `json:",omitempty"` // for display: the host's progress in the current run or maintenance, or else its unhealthy services
 	Offline     bool         `json:",omitempty"` // its member does not answer
+	Labels      Labels       `json:",omitempty"`
 }
 
 // HostStatus is the state of a host's operating system.
@@ -60,6 +61,8 @@ type HostPlan struct {
 	OK       bool          `json:"ok"` // no finding blocks the start
 	Findings []Finding     `json:"findings"`
 	Hosts    []PlannedHost `json:"hosts"` // in the expected order of their turns; empty after a refusal
+	// Groups limit which hosts may be out together. They are set if Options.Beside is true.
+	Groups []Group `json:"groups,omitempty"`
 }
 
 // PlannedHost is one host of a HostPlan.
@@ -67,6 +70,10 @@ type PlannedHost struct {
 	Name string `json:"name"`
 	HostWork
 	Leads []string `json:"leads,omitempty"` // the services in Restart that this host leads
+	First bool     `json:"first,omitempty"` // it is one of Options.First
+	// Round numbers the sets of hosts that would be out together if all turns took equally long, from 1. It is set
+	// if Options.Beside is true and the host needs a turn.
+	Round int `json:"round,omitempty"`
 }
 
 // PackageChange is an update of one of the distribution's packages.
@@ -164,7 +171,7 @@ const (
 )
 
 // Maintenance records that a host is out of service for an operator's own work. A cluster has at
-// most one, from protocol level 8 on.
+// most one at protocol level 8, and one for each host from level 9 on.
 type Maintenance struct {
 	ID     string
 	Member string // ID
@@ -182,6 +189,8 @@ type Maintenance struct {
 	// leaves too few voters for a quorum.
 	Exclude      []string `json:",omitempty"`
 	IgnoreQuorum bool     `json:",omitempty"`
+	// Beside lets it begin while hosts of other groups are out, from protocol level 9 on.
+	Beside bool `json:",omitempty"`
 }
 
 // Repeats reports whether m has the same host, owner and reason as an earlier maintenance.
@@ -195,6 +204,7 @@ type MaintenanceRequest struct {
 	Stop         bool     `json:"stop,omitempty"`
 	Exclude      []string `json:"exclude,omitempty"` // names or IDs
 	IgnoreQuorum bool     `json:"ignore-quorum,omitempty"`
+	Beside       bool     `json:"beside,omitempty"`
 }
 
 // PatchSchedule says when the cluster patches its hosts by itself.
@@ -203,13 +213,16 @@ type PatchSchedule struct {
 	Security bool   `json:"security,omitempty"`
 
 	// Records have these fields from protocol level 9 on.
+	Name          string        `json:"name,omitempty"` // "" for the default schedule
 	NoReboot      bool          `json:"no-reboot,omitempty"`
 	RestartOthers bool          `json:"restart-others,omitempty"`
 	Options       *PatchOptions `json:"options,omitempty"` // nil selects the defaults
 }
 
 // HasOptions reports whether the schedule uses a field of protocol level 9.
-func (s PatchSchedule) HasOptions() bool { return s.NoReboot || s.RestartOthers || s.Options != nil }
+func (s PatchSchedule) HasOptions() bool {
+	return s.Name != "" || s.NoReboot || s.RestartOthers || s.Options != nil
+}
 
 // PatchOptions are the run options of a scheduled patch, in the form of a start request. Durations are texts
 // such as "90s". An empty field selects the default.
@@ -221,6 +234,11 @@ type PatchOptions struct {
 	HoldAfter  int      `json:"holdAfter,omitempty"`
 	Exclude    []string `json:"exclude,omitempty"` // names or IDs
 	Ignore     []string `json:"ignore,omitempty"`
+	On         string   `json:"on,omitempty"`
+	Parallel   string   `json:"parallel,omitempty"`
+	Apart      string   `json:"apart,omitempty"`
+	First      string   `json:"first,omitempty"`
+	Bake       string   `json:"bake,omitempty"`
 }
 
 // PatchScheduleStatus is the patch schedule with its last result. Times are RFC 3339.

@@ -35,6 +35,9 @@ type Receipt struct {
 	NoReturn string `json:"no-return,omitempty"` // when the upgrade passed its point of no return
 
 	Hosts *HostRun `json:"hosts,omitempty"` // a patch or a reboot, which has no Archive and no versions
+	// Untried names the versions that other hosts got and no first host did; Superseded is as in Bake.
+	Untried    []string `json:"untried,omitempty"`
+	Superseded []string `json:"superseded,omitempty"`
 }
 
 // Approval identifies who started or scheduled an upgrade, according to the audit trail.

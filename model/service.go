@@ -111,6 +111,11 @@ type Instance struct {
 	// one that it reported, if any, and Image is a constant.
 	Registered bool `json:"registered,omitempty"`
 
+	// Cluster is the last answer of the manifest's cluster command, or "" if there has been none. FormerCluster is a
+	// different earlier answer, until an operator accepts the change. Records have both from protocol level 9 on.
+	Cluster       string `json:"cluster,omitempty"`
+	FormerCluster string `json:"former-cluster,omitempty"`
+
 	Timeout  time.Duration `json:"timeout"`            // of the current tree's manifest
 	Commands []string      `json:"commands,omitempty"` // the names of that manifest's commands
 	// MaxUnavailable is that manifest's max-unavailable, for restarts.
@@ -167,6 +172,7 @@ type Preparation struct {
 	Step    PreparationStep `json:"step"`
 	Member  string          `json:"member,omitempty"`  // ID of the member whose host was last asked to run a command
 	Failure string          `json:"failure,omitempty"` // why that command failed
+	Cluster string          `json:"cluster,omitempty"` // see Instance.Cluster; from protocol level 9 on
 }
 
 // Stuck reports whether unprepare has failed, and is being retried.
@@ -205,4 +211,5 @@ type ServiceMember struct {
 
 	DebVersion string `json:",omitempty"` // see ServiceBuild
 	Registered bool   `json:",omitempty"` // see Instance
+	Cluster    string `json:",omitempty"` // see Instance
 }

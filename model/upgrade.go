@@ -144,6 +144,9 @@ type Options struct {
 	Window string `json:"window,omitempty"`
 	// Exclude holds the IDs of the members left out of this run.
 	Exclude []string `json:"exclude,omitempty"`
+	// On and First hold the IDs of the members that OptionOn and OptionFirst matched at the start.
+	On    []string `json:"on,omitempty"`
+	First []string `json:"first,omitempty"`
 
 	Hold      bool          `json:"hold,omitempty"`       // completion waits for the operator
 	HoldAfter int           `json:"hold-after,omitempty"` // pause after this many members; 0: never
@@ -255,6 +258,8 @@ type Upgrade struct {
 	// ScheduledTry numbers the patches that the schedule has started in one opening of its window, from 1. Records have it
 	// from protocol level 9 on.
 	ScheduledTry int `json:"scheduled-try,omitempty"`
+	// Bake is set once the hosts of Options.First are being watched, from protocol level 9 on.
+	Bake *Bake `json:"bake,omitempty"`
 
 	// The remaining fields are for upgrades of services.
 
@@ -264,7 +269,7 @@ type Upgrade struct {
 	ServiceBackups []ServiceBackup `json:"service-backups,omitempty"`
 	Finalize       *Finalization   `json:"finalize,omitempty"` // from protocol level 8 on
 
-	// MoreTurns holds the open turns of a wave other than Turn. It is empty while Turn is nil.
+	// MoreTurns holds the open turns other than Turn. It is empty while Turn is nil.
 	MoreTurns []Turn `json:"more-turns,omitempty"`
 	Waves     int    `json:"waves,omitempty"` // number of waves granted in this run
 }
@@ -339,7 +344,7 @@ type Canary struct {
 }
 
 // Turn is a lease that lets one member go out of service. An upgrade has one turn at a time, unless its
-// service allows several instances to be down at once.
+// service allows several instances to be down at once, or it has OptionParallel.
 type Turn struct {
 	Member  string `json:"member"`
 	Attempt int    `json:"attempt"`

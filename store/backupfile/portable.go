@@ -24,7 +24,8 @@ func atLevel3(u model.Upgrade) model.Upgrade {
 	u.Moved, u.Impact, u.ScheduleState, u.Wait.Unanswered = nil, nil, nil, false
 	u.Soaked, u.SoakedAt, u.Asked, u.Wait.At = 0, "", "", ""
 	u.Options.Soak, u.Options.Stall, u.Options.More = 0, 0, nil
-	u.ScheduledTry = 0
+	u.ScheduledTry, u.Bake = 0, nil
+	u.Options.On, u.Options.First = nil, nil
 	u.Events, u.Pass, u.NoReturn, u.Approved, u.ServiceBackups, u.Finalize = nil, "", nil, "", nil, nil
 	u.Archive.Service, u.Archive.Services, u.Archive.Restart, u.Archive.Hosts = "", nil, false, nil
 	if u.MoreTurns, u.Waves = nil, 0; u.Turn != nil {
@@ -42,6 +43,7 @@ func atLevel3(u model.Upgrade) model.Upgrade {
 	if u.Schedule != nil {
 		s := *u.Schedule
 		s.Options.Soak, s.Options.Stall, s.Options.More = 0, 0, nil
+		s.Options.On, s.Options.First = nil, nil
 		u.Schedule = &s
 	}
 	u.Archive.Migrations = slices.Clone(u.Archive.Migrations)

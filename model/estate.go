@@ -1,0 +1,59 @@
+package model
+
+import (
+	"slices"
+	"time"
+)
+
+// The options in Options.More that select and order the hosts of a run, from protocol level 9 on.
+const (
+	OptionOn       = "on"       // the selector behind Options.On, such as env=staging or n1,n2
+	OptionParallel = "parallel" // how many hosts may have their turns at once, such as 10 or 25%
+	OptionApart    = "apart"    // a label; hosts with the same value are never out together
+	OptionFirst    = "first"    // the selector behind Options.First
+	OptionBake     = "bake"     // how long the first hosts are watched, such as 72h
+)
+
+// IgnoreCluster in Options.Ignore accepts that instances have moved to another cluster of their service.
+const IgnoreCluster = "cluster"
+
+// Beside reports whether only a host's own groups can hold its turn up. Otherwise a host goes only while no other is out.
+func (o Options) Beside() bool {
+	return o.More[OptionOn]+o.More[OptionParallel]+o.More[OptionApart]+o.More[OptionFirst] != ""
+}
+
+// Selects reports whether the option on includes a member. Without that option it includes all.
+func (o Options) Selects(id string) bool { return len(o.On) == 0 || slices.Contains(o.On, id) }
+
+// Bake is the progress of the watch over a run's first hosts.
+type Bake struct {
+	Passed time.Duration `json:"passed"`         // summed over all leaders
+	At     string        `json:"at"`             // when Passed was recorded, RFC 3339; for display only
+	Over   bool          `json:"over,omitempty"` // the first hosts have passed their last check, so the others may go
+	// Superseded names the versions of the run for which the archive had a later one by then.
+	Superseded []string `json:"superseded,omitempty"`
+}
+
+// Labels holds the labels of one host by name.
+type Labels map[string]string
+
+// Group is a set of hosts of which only a few may be out at once.
+type Group struct {
+	Name    string   `json:"name"`              // for display
+	Service string   `json:"service,omitempty"` // set for a cluster of a service
+	Cluster string   `json:"cluster,omitempty"` // see Instance.Cluster
+	Hosts   []string `json:"hosts"`             // names
+	Budget  int      `json:"budget"`
+}
+
+// InCluster reports whether the instance counts as a member of a cluster of its service. An instance whose cluster is
+// unknown counts in all of them, and "" stands for any cluster.
+func (in Instance) InCluster(cluster string) bool {
+	return cluster == "" || in.Cluster == "" || in.Cluster == cluster || in.FormerCluster == cluster
+}
+
+// SharesCluster reports whether two members may have instances in the same cluster of a service.
+func (m Member) SharesCluster(other Member, service string) bool {
+	a, b := m.Instance(service), other.Instance(service)
+	return a != nil && b != nil && (b.InCluster(a.Cluster) || a.FormerCluster != "" && b.InCluster(a.FormerCluster))
+}
