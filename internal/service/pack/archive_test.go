@@ -78,6 +78,16 @@ func TestBuild_Deb(t *testing.T) {
 	}
 }
 
+func TestBuild_RepackedDeb(t *testing.T) {
+	for _, version := range []string{"1%3a1.20+ds-0+deb13u1", "1.20~dfsg1-2", "1.20.dfsg.2-1", "1.20+repack+ds-1"} {
+		p := newProject(t, "/bin/app: app_$VERSION-*.deb")
+		p.write("app_1.20.1+ds-1.deb", "another version", 0o644)
+		p.write("app_1.20~rc1+ds-1.deb", "another version", 0o644)
+		p.write("app_"+version+".deb", debOf(t, "", "./bin/app=program"), 0o644)
+		p.wantTree("bin/ 755", "bin/app 755 program")
+	}
+}
+
 func TestBuild_TarGz(t *testing.T) {
 	p := newProject(t, "/app: dist/app.tar.gz:app-*/run", "/srv: dist/app.tar.gz:.")
 	p.write("dist/app.tar.gz", compress(t, ".gz", tarOf(t, "app-v1/run=program")), 0o644)

@@ -91,6 +91,9 @@ func splitArchive(origin, name string) (pattern, inside string, isArchive bool) 
 // epoch matches a Debian epoch such as "1:", which may be present in only one of $VERSION and a file's name.
 var epoch = regexp.MustCompile(`\d+(:|%3a)`)
 
+// repacked matches the mark, before the revision, of a version from whose source Debian has removed files.
+var repacked = regexp.MustCompile(`([+~.](ds|dfsg|repack)(\.?\d+)*)+-`)
+
 // matchOne returns the one file that matches a path whose last element may be a glob.
 func matchOne(pattern string) (string, error) {
 	dir, base := filepath.Dir(pattern), filepath.Base(pattern)
@@ -98,11 +101,20 @@ func matchOne(pattern string) (string, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return "", err
 	}
-	var matches []string
+	fits := func(name string) bool {
+		ok, _ := path.Match(epoch.ReplaceAllString(base, ""), epoch.ReplaceAllString(name, ""))
+		return ok || name == base
+	}
+	var matches, marked []string
 	for _, e := range entries {
-		if ok, _ := path.Match(epoch.ReplaceAllString(base, ""), epoch.ReplaceAllString(e.Name(), "")); ok || e.Name() == base {
+		if fits(e.Name()) {
 			matches = append(matches, e.Name())
+		} else if fits(repacked.ReplaceAllString(e.Name(), "-")) {
+			marked = append(marked, e.Name())
 		}
+	}
+	if len(matches) == 0 {
+		matches = marked
 	}
 	switch len(matches) {
 	case 0:
