@@ -89,7 +89,7 @@ func TestProduction_Galera(t *testing.T) {
 	l.setUp("grep -v ^10.6.1 " + upgraded)
 	l.patch(unit)
 	l.setUp("echo >> /usr/bin/mariadb-check") // so that the package's files are others
-	l.adoptRecipe(service, lab.OnDebian("", "sed -i s,/usr/share/mysql,/usr/share/mariadb, galera.yaml"), debs...)
+	l.adoptRecipe(service, "", debs...)
 	l.upgradeAdopted(unit)
 	wantWords(t, strings.Join(l.onEach("grep -hs 'CREATE TABLE .global_priv' /var/backups/theseus-services/galera/*/mysql.sql || true"), ""), "global_priv")
 	l.wantWrites(traffic, "mariadb -Ne 'SELECT id FROM shop.orders'")

@@ -91,12 +91,14 @@ const (
 	Unprepare      Command = "unprepare"
 	Finalize       Command = "finalize"
 	Rank           Command = "rank"
+	Cluster        Command = "cluster"
 )
 
 var (
 	basicCommands    = []Command{Start, Stop, RunningVersion, Healthy}
-	optionalCommands = []Command{Leader, HandOver, SafeToStop, Check, Drain, Undrain, Backup, BeforeRollback, AfterStart, Prepare, Unprepare, Finalize, Rank}
-	allCommands      = slices.Concat(basicCommands, optionalCommands)
+	optionalCommands = []Command{Leader, HandOver, SafeToStop, Check, Drain, Undrain, Backup, BeforeRollback,
+		AfterStart, Prepare, Unprepare, Finalize, Rank, Cluster}
+	allCommands = slices.Concat(basicCommands, optionalCommands)
 )
 
 // Level8 returns the first of the named commands that protocol level 8 introduced, or "". Earlier releases

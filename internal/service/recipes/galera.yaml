@@ -19,6 +19,7 @@ timeout: 30m
 files:
   /usr/sbin/mariadbd: mariadb-server-core_$VERSION-*.deb
   /usr/bin/mariadb-upgrade: mariadb-server-core_$VERSION-*.deb
+  # /usr/share/mysql up to 10.11, and /usr/share/mariadb since.
   /usr/share/mysql: [mariadb-server-core_$VERSION-*.deb, mariadb-server_$VERSION-*.deb]
   /usr/bin/mariadb: mariadb-client-core_$VERSION-*.deb
   /usr/bin/mariadb-check: mariadb-client-core_$VERSION-*.deb

@@ -28,6 +28,7 @@ running-version: curl -fsS --max-time 5 "${URL:-http://127.0.0.1:8080}/version"
 healthy: curl -fsS --max-time 5 "${URL:-http://127.0.0.1:8080}/health"
 
 # leader: myservice is-leader               # exits 0 on the leader, which goes last
+# cluster: myservice cluster-id             # prints the same on all members of one cluster; default: all are one
 # hand-over: myservice step-down            # makes another instance lead
 # safe-to-stop: myservice has-spare         # default: all other instances are healthy
 # check: exec "$THESEUS_NEW/usr/local/bin/myservice" --check-config     # before anything stops

@@ -4,6 +4,7 @@ package recipes
 import (
 	"embed"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -14,6 +15,12 @@ var files embed.FS
 func Names() []string {
 	return []string{"etcd", "redis", "postgresql", "patroni", "pgbouncer",
 		"nginx", "haproxy", "podman", "nats", "galera", "zookeeper", "rabbitmq", "generic"}
+}
+
+// KnowsCluster reports whether the code for a recipe's service has the command cluster. The manifests do not name that
+// command, because an older root helper would refuse them.
+func KnowsCluster(service string) bool {
+	return !slices.Contains([]string{"nginx", "pgbouncer", "podman"}, service)
 }
 
 // Text returns the manifest of a recipe.

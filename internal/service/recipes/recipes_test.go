@@ -83,7 +83,7 @@ func TestRecipes_Build(t *testing.T) {
 
 // TestRecipes_Commands checks the syntax of each command, including those in commented-out fields.
 func TestRecipes_Commands(t *testing.T) {
-	optional := regexp.MustCompile(`(?m)^( *)# ((from|rollback|timeout|user|leader|hand-over|safe-to-stop|check|backup|drain|undrain|before-rollback|after-start|prepare|unprepare|finalize|rank): )`)
+	optional := regexp.MustCompile(`(?m)^( *)# ((from|rollback|timeout|user|leader|hand-over|safe-to-stop|check|backup|drain|undrain|before-rollback|after-start|prepare|unprepare|finalize|rank|cluster): )`)
 	for _, name := range Names() {
 		text, err := Text(name)
 		check(t, err)

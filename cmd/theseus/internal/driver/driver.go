@@ -36,6 +36,9 @@ type Driver struct {
 	// Probe answers healthy, running-version and leader. It returns an error if the instance is unhealthy,
 	// and as much of the state as it knows.
 	Probe func(context.Context, *Instance) (State, error)
+	// Cluster, if not nil, returns the name or ID of the instance's cluster. Two members of one cluster must never
+	// get different answers, so in doubt it returns an error.
+	Cluster func(context.Context, *Instance) (string, error)
 	// Commands are the other commands.
 	Commands map[manifest.Command]func(context.Context, *Instance) error
 }
@@ -88,6 +91,14 @@ func (d Driver) run(ctx context.Context, in *Instance, c manifest.Command) (code
 		if err := do(ctx, in); err != nil {
 			return exitNo, err
 		}
+		return 0, nil
+	}
+	if c == manifest.Cluster && d.Cluster != nil {
+		name, err := d.Cluster(ctx, in)
+		if err != nil {
+			return exitNo, err
+		}
+		fmt.Fprintln(in.Stdout, name)
 		return 0, nil
 	}
 	if !slices.Contains([]manifest.Command{manifest.Healthy, manifest.RunningVersion, manifest.Leader, recipes.Probe, recipes.Settings}, c) {

@@ -70,3 +70,17 @@ func TestRun_AddressOfAnotherHost(t *testing.T) {
 		}
 	}
 }
+
+func TestMajority(t *testing.T) {
+	for votes, want := range map[string]string{"a": "a", "b a a": "a", "a down a": "a", "a b": "", "a down down": "", "a a b b": "", "": ""} {
+		got, err := Majority(t.Context(), strings.Fields(votes), func(_ context.Context, vote string) (string, error) {
+			if vote == "down" {
+				return "", errors.New(vote)
+			}
+			return vote, nil
+		})
+		if got != want || (err != nil) != (want == "") {
+			t.Errorf("%q: got %q, %v; want %q", votes, got, err, want)
+		}
+	}
+}

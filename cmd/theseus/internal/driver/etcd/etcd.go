@@ -28,6 +28,7 @@ var Driver = driver.Driver{
 	},
 	Addresses: []string{"METRICS_URL"},
 	Probe:     probe,
+	Cluster:   clusterID,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.Backup: backup, manifest.SafeToStop: safeToStop, manifest.HandOver: handOver,
 	},
@@ -64,6 +65,23 @@ func probe(ctx context.Context, in *driver.Instance) (driver.State, error) {
 		return driver.State{}, err
 	}
 	return driver.State{Version: self.version, Leader: self.leads}, c.healthy(ctx, self)
+}
+
+// clusterID returns the ID that the header of each answer has.
+func clusterID(ctx context.Context, in *driver.Instance) (string, error) {
+	c, _, err := connect(ctx, in)
+	if err != nil {
+		return "", err
+	}
+	answer, err := c.admin(ctx, "Cluster/MemberList", nil)
+	if err != nil {
+		return "", fmt.Errorf("list the members: %w", err)
+	}
+	id := answer.message(1).number(1)
+	if id == 0 {
+		return "", errors.New("the member reports no cluster ID")
+	}
+	return fmt.Sprintf("%x", id), nil
 }
 
 func backup(ctx context.Context, in *driver.Instance) error {

@@ -18,10 +18,12 @@ import (
 
 // Driver is called by the recipe galera.
 var Driver = driver.Driver{
-	Name:   "galera",
-	Starts: func(l recipes.Launch) bool { return isServer(l.Running) && replicates(l) },
-	Shares: true,
-	Probe:  probe,
+	Name:    "galera",
+	Starts:  func(l recipes.Launch) bool { return isServer(l.Running) && replicates(l) },
+	Shares:  true,
+	Adapt:   adapt,
+	Probe:   probe,
+	Cluster: clusterID,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.Backup: backup, manifest.SafeToStop: safeToStop, manifest.AfterStart: afterStart,
 	},
@@ -37,6 +39,14 @@ func replicates(l recipes.Launch) bool {
 	return err == nil && o.enabled("wsrep-on")
 }
 
+// adapt names the directory in which MariaDB 11 and later keep their messages and scripts.
+func adapt(recipe string, _ recipes.Launch) string {
+	if _, err := os.Stat("/usr/share/mariadb/english"); err != nil {
+		return recipe
+	}
+	return strings.Replace(recipe, "/usr/share/mysql:", "/usr/share/mariadb:", 1)
+}
+
 func probe(ctx context.Context, in *driver.Instance) (driver.State, error) {
 	n, err := ask(ctx, in)
 	if err != nil {
@@ -44,6 +54,15 @@ func probe(ctx context.Context, in *driver.Instance) (driver.State, error) {
 	}
 	version, _, _ := strings.Cut(n["version"], "-")
 	return driver.State{Version: version}, n.healthy()
+}
+
+// clusterID returns the state UUID. Outside the primary component a node may have none, or an outdated one.
+func clusterID(ctx context.Context, in *driver.Instance) (string, error) {
+	n, err := ask(ctx, in)
+	if err != nil {
+		return "", err
+	}
+	return n["wsrep_cluster_state_uuid"], n.healthy()
 }
 
 // check proves that the new program runs, and that the node would join its cluster again.

@@ -19,9 +19,10 @@ import (
 
 // Driver is called by the recipe haproxy.
 var Driver = driver.Driver{
-	Name:   "haproxy",
-	Starts: func(l recipes.Launch) bool { return filepath.Base(l.Next.Args[0]) == "haproxy" },
-	Probe:  probe,
+	Name:    "haproxy",
+	Starts:  func(l recipes.Launch) bool { return filepath.Base(l.Next.Args[0]) == "haproxy" },
+	Probe:   probe,
+	Cluster: clusterID,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.Rank: rank, manifest.SafeToStop: safeToStop, manifest.Drain: drain, manifest.Undrain: undrain,
 	},

@@ -105,3 +105,15 @@ func findKeepalived(ctx context.Context, in *driver.Instance) (k keepalived, err
 	k.peers, err = c.peers.choose(in, "PEERS", k.file)
 	return k, err
 }
+
+// clusterID returns the virtual address. A host with several may share each of them with other hosts.
+func clusterID(ctx context.Context, in *driver.Instance) (string, error) {
+	k, err := findKeepalived(ctx, in)
+	if err != nil {
+		return "", err
+	}
+	if len(k.addresses) != 1 {
+		return "", fmt.Errorf("the host has %d virtual addresses, and only a single one identifies its peers", len(k.addresses))
+	}
+	return k.addresses[0], nil
+}

@@ -26,31 +26,33 @@ func (c config) clientAddress(flag func(names ...string) string) string {
 	return net.JoinHostPort(driver.Dialable(host), cmp.Or(flag("-p", "--port", "-port"), port, string(c.Port), "4222"))
 }
 
-// readGreeting returns the version of a server without a monitoring port. That is enough only without JetStream,
+// readGreeting returns the version and the cluster of a server without a monitoring port. That is enough only without JetStream,
 // whose groups the greeting does not show, and without TLS, since the server would log each probe as an error.
-func (s server) readGreeting(ctx context.Context) (version string, err error) {
+func (s server) readGreeting(ctx context.Context) (v varz, err error) {
 	needsMonitor := fmt.Errorf("NATS has no monitoring port, which the recipe needs with JetStream or TLS: "+
 		"add 'http: 127.0.0.1:8222' to its configuration and restart it, or set MONITOR_URL in %s", s.in.EnvFile())
 	if s.tls.Server != "" {
-		return "", needsMonitor
+		return v, needsMonitor
 	}
 	ctx, cancel := s.in.Request(ctx)
 	defer cancel()
 	c, err := new(net.Dialer).DialContext(ctx, "tcp", s.clientAddress)
 	if err != nil {
-		return "", fmt.Errorf("ask NATS: %w", err)
+		return v, fmt.Errorf("ask NATS: %w", err)
 	}
 	context.AfterFunc(ctx, func() { c.Close() })
 	line, err := bufio.NewReader(io.LimitReader(c, 1<<20)).ReadString('\n')
 	var info struct {
-		Version   string
-		JetStream bool
+		Version, Cluster string
+		JetStream        bool
 	}
 	if json.Unmarshal([]byte(strings.TrimPrefix(line, "INFO ")), &info) != nil || info.Version == "" {
-		return "", fmt.Errorf("ask NATS at %s: %w", s.clientAddress, cmp.Or(ctx.Err(), err, errors.New("the answer is no greeting")))
+		return v, fmt.Errorf("ask NATS at %s: %w", s.clientAddress, cmp.Or(ctx.Err(), err, errors.New("the answer is no greeting")))
 	}
 	if info.JetStream {
-		return "", needsMonitor
+		return v, needsMonitor
 	}
-	return info.Version, nil
+	v.Version = info.Version
+	v.Cluster.Name = info.Cluster
+	return v, nil
 }

@@ -23,6 +23,7 @@ type varz struct {
 	Version, Host string
 	Port, Routes  int
 	TLSRequired   bool `json:"tls_required"`
+	Cluster       struct{ Name string }
 	JetStream     struct{ Meta *cluster }
 }
 
@@ -32,7 +33,7 @@ func connect(ctx context.Context, in *driver.Instance) (s server, err error) {
 		return s, err
 	}
 	if s.monitor == "" {
-		s.Version, err = s.readGreeting(ctx)
+		s.varz, err = s.readGreeting(ctx)
 		return s, err
 	}
 	s.varz, err = get[varz](ctx, s, s.monitor+"/varz")

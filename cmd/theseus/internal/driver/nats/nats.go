@@ -29,6 +29,7 @@ var Driver = driver.Driver{
 	},
 	Addresses: []string{"MONITOR_URL"},
 	Probe:     probe,
+	Cluster:   clusterID,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.SafeToStop: safeToStop, manifest.AfterStart: afterStart,
 	},
@@ -52,6 +53,22 @@ func probe(ctx context.Context, in *driver.Instance) (driver.State, error) {
 		return state, errors.New("JetStream has no meta leader, and the server has no route to another one")
 	}
 	return state, s.healthz(ctx, "?js-enabled-only=true")
+}
+
+// clusterID returns the cluster's name. A server refuses a route from one with another name.
+func clusterID(ctx context.Context, in *driver.Instance) (string, error) {
+	s, err := connect(ctx, in)
+	switch {
+	case err != nil:
+		return "", err
+	case s.linked:
+		return "", errors.New("the server has a gateway or is a leaf node, so JetStream's quorum may span several clusters")
+	case s.clusterName == "":
+		return "", errors.New("the configuration names no cluster, and a generated name changes with restarts")
+	case s.clusterName != s.Cluster.Name:
+		return "", fmt.Errorf("the server runs in the cluster %q, but its configuration names %q", s.Cluster.Name, s.clusterName)
+	}
+	return s.clusterName, nil
 }
 
 // afterStart waits until each stream and consumer of this server has caught up.

@@ -26,7 +26,7 @@ func (s *scalar) UnmarshalJSON(raw []byte) error {
 	return nil
 }
 
-// config is the part of the server's configuration that says how to reach it.
+// config is the part of the server's configuration that says how to reach it, and to which cluster it belongs.
 type config struct {
 	Listen, Host, Net, Port, HTTP, HTTPS scalar
 
@@ -41,6 +41,10 @@ type config struct {
 	}
 	SystemAccount string          `json:"system_account"`
 	Accounts      json.RawMessage // a map, or a list of names
+
+	Cluster         struct{ Name scalar }
+	Gateway         json.RawMessage
+	Leaf, LeafNodes struct{ Remotes json.RawMessage }
 }
 
 // readConfig parses a file as the server does, with its includes, and with the variables of env.
@@ -104,6 +108,8 @@ type settings struct {
 	clientAddress         string
 	tls                   driver.TLSFiles
 	user, password, creds string // of the system account
+	clusterName           string // "" if the servers make one up
+	linked                bool   // the server connects to other clusters
 }
 
 func readSettings(in *driver.Instance) (s settings, err error) {
@@ -117,6 +123,8 @@ func readSettings(in *driver.Instance) (s settings, err error) {
 	found := func(value string) driver.Found { return driver.Found{Value: value, Origin: cmp.Or(file, in.Unit)} }
 	s.monitor = strings.TrimSuffix(in.Setting("MONITOR_URL", found(c.monitorURL(p.Flag))), "/")
 	s.clientAddress = c.clientAddress(p.Flag)
+	s.clusterName = cmp.Or(p.Flag("--cluster_name", "-cluster_name"), string(c.Cluster.Name))
+	s.linked = c.Gateway != nil || c.Leaf.Remotes != nil || c.LeafNodes.Remotes != nil
 	s.tls.Server = in.Path(cmp.Or(p.Flag("--tlscert", "-tlscert"), c.TLS.Cert))
 	var cert, key string
 	if driver.SuitsClient(s.tls.Server) {

@@ -71,6 +71,8 @@ type status struct {
 	ServerVersion int  `json:"server_version"`
 	Unlocked      bool `json:"cluster_unlocked"`
 	Pause         bool
+	SystemID      string `json:"database_system_identifier"`
+	Patroni       struct{ Scope string }
 	XLog          struct {
 		Location int64
 		Received int64 `json:"received_location"`

@@ -26,6 +26,7 @@ var Driver = driver.Driver{
 	Adapt:     adapt,
 	Addresses: []string{"URL"},
 	Probe:     probe,
+	Cluster:   clusterID,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.SafeToStop: safeToStop, manifest.Drain: drain, manifest.Undrain: undrain, manifest.HandOver: handOver,
 	},
@@ -75,6 +76,18 @@ func probe(ctx context.Context, in *driver.Instance) (state driver.State, err er
 		return state, fmt.Errorf("the state of PostgreSQL is %q: see Patroni's log", self.State)
 	}
 	return driver.State{Version: fmt.Sprintf("%d.%d", self.ServerVersion/10000, self.ServerVersion%10000), Leader: self.leads()}, nil
+}
+
+// clusterID returns the scope and PostgreSQL's system identifier. A clone differs only in the first.
+func clusterID(ctx context.Context, in *driver.Instance) (string, error) {
+	_, self, err := connect(ctx, in)
+	if err != nil {
+		return "", err
+	}
+	if self.State != "running" || self.Patroni.Scope == "" || self.SystemID == "" {
+		return "", fmt.Errorf("the member reports no scope and system identifier of a running PostgreSQL; its state is %q", self.State)
+	}
+	return self.Patroni.Scope + "/" + self.SystemID, nil
 }
 
 // check proves what the other commands need. A member that is down is left to the probes.

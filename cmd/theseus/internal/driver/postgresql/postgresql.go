@@ -26,6 +26,7 @@ var Driver = driver.Driver{
 	Adapt:     adapt,
 	Addresses: []string{"PGHOST"},
 	Probe:     probe,
+	Cluster:   clusterID,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.Drain: drain, manifest.SafeToStop: safeToStop, manifest.Rank: rank,
 	},
@@ -78,6 +79,20 @@ func (h health) streamedLately() bool {
 	}
 	info, err := os.Stat(note)
 	return err == nil && info.ModTime().After(h.Started) && time.Since(info.ModTime()) < time.Minute
+}
+
+// clusterID returns the system identifier, which a standby must share with its primary.
+func clusterID(ctx context.Context, in *driver.Instance) (string, error) {
+	s, err := connect(ctx, in)
+	if err != nil {
+		return "", err
+	}
+	defer s.close(ctx)
+	system, err := queryRow[struct{ ID string }](ctx, s, "select system_identifier::text from pg_control_system()")
+	if err != nil {
+		return "", in.Using(fmt.Errorf("read the system identifier: %w", err), "PGUSER")
+	}
+	return system.ID, nil
 }
 
 const managerQuery = `select coalesce(min(substring(lower(name) from '^patroni|^repmgr|pgautofailover')), '') from (

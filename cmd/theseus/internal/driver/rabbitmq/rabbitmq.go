@@ -27,6 +27,7 @@ var Driver = driver.Driver{
 	Starts:    func(l recipes.Launch) bool { return isServer(l.Next) },
 	Addresses: []string{"URL"},
 	Probe:     probe,
+	Cluster:   clusterID,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.Backup: backup, manifest.SafeToStop: safeToStop, manifest.Drain: drain, manifest.Undrain: undrain,
 		manifest.Unprepare: rebalance, manifest.Finalize: finalize,
@@ -66,6 +67,21 @@ func query[T any](ctx context.Context, in *driver.Instance, program string, args
 		err = fmt.Errorf("%s %s prints %.100q: %w", program, args[0], out, problem)
 	}
 	return answer, err
+}
+
+// clusterID returns the random ID that the first node has stored. The cluster's name will not do: by default each
+// node may report its own.
+func clusterID(ctx context.Context, in *driver.Instance) (string, error) {
+	out, err := run(ctx, in, "rabbitmqctl", "eval", "rabbit_runtime_parameters:value_global(internal_cluster_id).")
+	if err != nil {
+		return "", err
+	}
+	_, rest, _ := strings.Cut(string(out), `<<"rabbitmq-cluster-id-`)
+	id, _, found := strings.Cut(rest, `">>`)
+	if !found {
+		return "", fmt.Errorf("the node has no cluster ID: rabbitmqctl prints %.100q", out)
+	}
+	return id, nil
 }
 
 // check proves that the makers' programs reach the node, and that the step to the new version is allowed. A node that

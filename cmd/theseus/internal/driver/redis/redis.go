@@ -11,10 +11,11 @@ import (
 
 // Driver is called for the data servers of the recipe redis.
 var Driver = driver.Driver{
-	Name:   "redis",
-	Starts: serverKind.starts,
-	Adapt:  serverKind.adapt,
-	Probe:  probe,
+	Name:    "redis",
+	Starts:  serverKind.starts,
+	Adapt:   serverKind.adapt,
+	Probe:   probe,
+	Cluster: clusterID,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.Backup: connected(backup), manifest.SafeToStop: connected(safeToStop),
 		manifest.Drain: connected(drain), manifest.Undrain: connected(undrain), manifest.HandOver: connected(handOver),

@@ -12,10 +12,11 @@ import (
 
 // SentinelDriver is called for the sentinels of the recipe redis.
 var SentinelDriver = driver.Driver{
-	Name:   "redis-sentinel",
-	Starts: sentinelKind.starts,
-	Adapt:  sentinelKind.adapt,
-	Probe:  probeSentinel,
+	Name:    "redis-sentinel",
+	Starts:  sentinelKind.starts,
+	Adapt:   sentinelKind.adapt,
+	Probe:   probeSentinel,
+	Cluster: sentinelClusterID,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: checkSentinel, manifest.SafeToStop: sentinelSafeToStop, manifest.BeforeRollback: sentinelBeforeRollback,
 	},

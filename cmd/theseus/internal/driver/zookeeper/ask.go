@@ -80,29 +80,42 @@ func (s settings) ask(ctx context.Context, in *driver.Instance, urls ...string) 
 	return report{}, errors.New(strings.Join(failures, ", and "))
 }
 
+// parse returns an endpoint's URL, and its TLS configuration if it needs one.
+func (s settings) parse(address string) (u *url.URL, config *tls.Config, err error) {
+	u, err = url.Parse(address)
+	if err == nil && (u.Scheme == "tls" || u.Scheme == "https") {
+		config, err = s.tls.Config(u.Hostname())
+	}
+	return u, config, err
+}
+
+// dial returns a connection with the deadline of ctx.
+func dial(ctx context.Context, address string, config *tls.Config) (net.Conn, error) {
+	c, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	deadline, _ := ctx.Deadline()
+	c.SetDeadline(deadline)
+	if config != nil {
+		c = tls.Client(c, config)
+	}
+	return c, nil
+}
+
 func (s settings) askAt(ctx context.Context, address string) (report, error) {
-	u, err := url.Parse(address)
+	u, config, err := s.parse(address)
 	if err != nil {
 		return report{}, err
-	}
-	var config *tls.Config
-	if u.Scheme == "tls" || u.Scheme == "https" {
-		if config, err = s.tls.Config(u.Hostname()); err != nil {
-			return report{}, err
-		}
 	}
 	if strings.HasPrefix(u.Scheme, "http") {
 		return askAdmin(ctx, u, config)
 	}
-	c, err := new(net.Dialer).DialContext(ctx, "tcp", u.Host)
+	c, err := dial(ctx, u.Host, config)
 	if err != nil {
 		return report{}, err
 	}
 	defer c.Close()
-	deadline, _ := ctx.Deadline()
-	if c.SetDeadline(deadline); config != nil {
-		c = tls.Client(c, config)
-	}
 	if _, err := io.WriteString(c, "srvr"); err != nil {
 		return report{}, err
 	}

@@ -82,3 +82,15 @@ func TestRecoverySet(t *testing.T) {
 		}
 	}
 }
+
+func TestFirstVoter(t *testing.T) {
+	for ensemble, want := range map[string]string{
+		"server.2=a:2888:3888:participant\nserver.1=b:2888:3888:participant;0.0.0.0:2181\nversion=0": "b:2888",
+		"server.1=a:2888:3888:observer\nserver.2=[::2]:2888:3888|c:2889:3889:participant":            "[::2]:2888",
+		"": "",
+	} {
+		if got, err := firstVoter(ensemble); got != want || (err != nil) != (want == "") {
+			t.Errorf("%q: got %q, %v; want %q", ensemble, got, err, want)
+		}
+	}
+}
