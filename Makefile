@@ -234,7 +234,7 @@ thorough-power:
 	$(GO) test $(limit) -tags thorough -run PowerCuts -json ./store
 
 thorough-managers: packages
-	$(GO) test $(limit) -timeout=2h -tags thorough -run TestReal -json ./internal/service/host/system
+	$(GO) test $(limit) -timeout=2h -tags thorough -run TestReal -json ./internal/host/system
 
 thorough-e2e: packages machines
 	$(GO) test $(limit) -timeout=3h -tags thorough -count=1 -parallel=4 -json ./e2e/...

@@ -8,8 +8,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/rootcall"
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/service/host"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -19,8 +20,9 @@ import (
 // openServices creates the agent for this host's services.
 func (u *Upgrader) openServices() {
 	here := host.Config{Root: u.ServiceRoot, Member: u.Self.Name, Trust: u.Keys.Now}
+	calls := rootcall.Open(here)
 	u.agent = agent.New(agent.Config{Self: u.Self, Records: u.Store, Cluster: u.Cluster, DataDir: u.DataDir, Wake: u.loop.Wake, Log: u.Log,
-		Host: host.Open(here), Package: u.trustedArchive, System: host.OpenSystem(here), Offline: host.OpenOffline(here), Raft: u.Cluster,
+		Host: calls, Package: u.trustedArchive, System: calls, Offline: calls, Raft: u.Cluster,
 		Quorum: func(ctx context.Context, p ledger.Picture) error { return u.Absence.CheckQuorum(ctx, p, u.Self.ID) }})
 	u.keyRelay = &agent.KeyRelay{Agent: u.agent, Host: here}
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/upgrade"
-	"github.com/theseusd/theseus/internal/service/host"
-	"github.com/theseusd/theseus/internal/service/host/system"
+	"github.com/theseusd/theseus/internal/host/patch"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/staging"
 )
 
@@ -27,10 +27,10 @@ func hostEnableCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		notes, err := host.Enable(c.Context(), root)
+		notes, err := patch.Enable(c.Context(), root)
 		if err == nil && len(keys) > 0 {
-			err = host.PinHostKeys(root, trust.Keys())
-			notes = append(notes, "the keys for packages of debs are in "+root+host.HostKeysFile)
+			err = patch.PinHostKeys(root, trust.Keys())
+			notes = append(notes, "the keys for packages of debs are in "+root+patch.HostKeysFile)
 		}
 		if err != nil {
 			return err
@@ -54,7 +54,7 @@ func hostDisableCommand(a *cli.App) *cobra.Command {
 		if err := checkRoot(root); err != nil {
 			return err
 		}
-		kept, err := host.Disable(root)
+		kept, err := patch.Disable(root)
 		if kept == "" {
 			return a.Tell(err, "this host is not enabled")
 		}

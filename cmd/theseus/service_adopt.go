@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/internal/service/host"
-	"github.com/theseusd/theseus/internal/service/host/shell"
+	"github.com/theseusd/theseus/internal/host/adopt"
+	"github.com/theseusd/theseus/internal/host/shell"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 )
@@ -84,7 +84,7 @@ func checkRoot(root string) error {
 	return nil
 }
 
-func adoptOptions(root string, keys []string) (o host.AdoptOptions, err error) {
+func adoptOptions(root string, keys []string) (o adopt.Options, err error) {
 	o.Root = root
 	if err := checkRoot(root); err != nil {
 		return o, err
@@ -107,7 +107,7 @@ func adoptOptions(root string, keys []string) (o host.AdoptOptions, err error) {
 	return o, nil
 }
 
-func planAdoption(ctx context.Context, path string, o host.AdoptOptions) (plans []host.Plan, skipped []string, err error) {
+func planAdoption(ctx context.Context, path string, o adopt.Options) (plans []adopt.Plan, skipped []string, err error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return nil, nil, model.Problemf(model.NotFound, "open the package: %v", err)
@@ -120,10 +120,10 @@ func planAdoption(ctx context.Context, path string, o host.AdoptOptions) (plans 
 		return nil, nil, fmt.Errorf("open the package: %w", err)
 	}
 	defer f.Close()
-	return host.PlanAdoption(ctx, f, info.Size(), o)
+	return adopt.PlanAdoption(ctx, f, info.Size(), o)
 }
 
-func confirmAdoption(c *cobra.Command, a *cli.App, plans []host.Plan, root string) error {
+func confirmAdoption(c *cobra.Command, a *cli.App, plans []adopt.Plan, root string) error {
 	for _, plan := range plans {
 		for _, line := range describeAdoption(plan, strings.TrimSuffix(root, "/")) {
 			a.Tell(nil, "%s", line)
@@ -137,7 +137,7 @@ func confirmAdoption(c *cobra.Command, a *cli.App, plans []host.Plan, root strin
 }
 
 // describeAdoption lists the permissions that an adoption grants.
-func describeAdoption(p host.Plan, root string) []string {
+func describeAdoption(p adopt.Plan, root string) []string {
 	m := p.Manifest
 	lines := []string{"service " + m.Name}
 	add := func(label, text string) { lines = append(lines, labelled(label, text)) }

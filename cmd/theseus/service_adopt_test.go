@@ -5,12 +5,12 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/host/adopt"
 	"github.com/theseusd/theseus/internal/service/manifest"
 )
 
 func TestAdoptPreview_MultiLineCommand(t *testing.T) {
-	var plan host.Plan
+	var plan adopt.Plan
 	plan.Manifest.Commands = map[manifest.Command]string{"health": "set -e\ncurl \x1b[2K\r\u202e/healthz\n"}
 	var out strings.Builder
 	a := &cli.App{Stderr: &out}

@@ -19,7 +19,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/internal/driver/rabbitmq"
 	"github.com/theseusd/theseus/cmd/theseus/internal/driver/redis"
 	"github.com/theseusd/theseus/cmd/theseus/internal/driver/zookeeper"
-	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/host/instance"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes"
 )
@@ -85,7 +85,7 @@ func withRunning(recipeNames []string, units []recipes.Launch) ([]string, error)
 
 // runningServiceNamed returns the service that `service register` would give this name, or nil.
 func runningServiceNamed(ctx context.Context, name string) []manifest.Service {
-	units, _ := host.RunningUnits(ctx) // without systemd there is none
+	units, _ := instance.RunningUnits(ctx) // without systemd there is none
 	for _, recipe := range registrable() {
 		running, _ := runningServices(recipe, units) // tests parse each recipe
 		if i := slices.IndexFunc(running, func(m manifest.Service) bool { return m.Name == name }); i >= 0 {
@@ -119,7 +119,7 @@ func adaptRecipe(ctx context.Context, recipe string, text []byte) ([]byte, error
 	if err != nil {
 		return nil, err
 	}
-	units, _ := host.RunningUnits(ctx) // a package may be built on any machine, by a user who cannot ask systemd
+	units, _ := instance.RunningUnits(ctx) // a package may be built on any machine, by a user who cannot ask systemd
 	adapted := string(text)
 	for _, m := range shipped {
 		if found := unitsOf(m, units); len(found) == 1 {

@@ -15,8 +15,9 @@ import (
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
-	"github.com/theseusd/theseus/internal/service/host"
-	"github.com/theseusd/theseus/internal/service/host/shell"
+	"github.com/theseusd/theseus/internal/host/instance"
+	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/internal/host/shell"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
@@ -65,13 +66,13 @@ var (
 	packageCommand = regexp.MustCompile(`(?m)^\s*(backup|before-rollback|finalize):`)
 )
 
-func testServices(ctx context.Context, root, arg string) (all []host.DryRun, err error) {
+func testServices(ctx context.Context, root, arg string) (all []instance.DryRun, err error) {
 	config, _ := readMemberConfig(root) // the host name will do
 	hostname, _ := os.Hostname()
 	member := cmp.Or(config.Name, hostname)
-	if host.Has(root, arg) {
-		d, err := host.TestService(ctx, root, member, arg)
-		return []host.DryRun{d}, err
+	if records.Has(root, arg) {
+		d, err := instance.TestService(ctx, root, member, arg)
+		return []instance.DryRun{d}, err
 	}
 	services, err := readRegistration(ctx, arg, true)
 	if err != nil {
@@ -90,7 +91,7 @@ func testServices(ctx context.Context, root, arg string) (all []host.DryRun, err
 		services = source.Services
 	}
 	for _, m := range services {
-		d, err := host.TestManifest(ctx, root, member, m)
+		d, err := instance.TestManifest(ctx, root, member, m)
 		if err != nil {
 			return nil, err
 		}
@@ -103,7 +104,7 @@ func testServices(ctx context.Context, root, arg string) (all []host.DryRun, err
 }
 
 func dryRunTable(w io.Writer, raw json.RawMessage) error {
-	all, err := table.Decode[[]host.DryRun](raw)
+	all, err := table.Decode[[]instance.DryRun](raw)
 	for i, d := range all {
 		if i > 0 {
 			fmt.Fprintln(w)

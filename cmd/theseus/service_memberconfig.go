@@ -10,7 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/theseusd/theseus/cmd/theseus/setup"
-	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/staging"
 )
@@ -51,7 +51,7 @@ func (c memberConfig) keys() ([]string, error) {
 			files = append(files, whole)
 		}
 		for _, file := range files {
-			if err := host.CheckProtected(c.root, file); err != nil {
+			if err := disk.CheckProtected(c.root, file); err != nil {
 				return nil, err
 			}
 		}

@@ -16,8 +16,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/internal/service/host"
-	"github.com/theseusd/theseus/internal/service/host/shell"
+	"github.com/theseusd/theseus/internal/host/adopt"
+	"github.com/theseusd/theseus/internal/host/instance"
+	"github.com/theseusd/theseus/internal/host/patch"
+	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/internal/host/shell"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/internal/textfile"
@@ -31,7 +34,7 @@ func serviceRegisterCommand(a *cli.App) *cobra.Command {
 		if err := checkRoot(root); err != nil {
 			return err
 		}
-		defer func() { tellAll(a, host.UnprotectedNotes(c.Context(), root)) }() // after a failure too
+		defer func() { tellAll(a, patch.UnprotectedNotes(c.Context(), root)) }() // after a failure too
 		all, err := planRegistrations(c.Context(), a, root, args)
 		if err != nil || len(all) == 0 {
 			return err
@@ -59,7 +62,7 @@ registers every running service that has a recipe. It runs the probes first, and
 // serviceDetectCommand tells the root helper which running units `register` would find.
 func serviceDetectCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("detect", "Print the recipe of each running unit that has one, as JSON", 0, 0, func(c *cobra.Command, _ []string) error {
-		units, err := host.RunningUnits(c.Context())
+		units, err := instance.RunningUnits(c.Context())
 		if err != nil {
 			return err
 		}
@@ -84,7 +87,7 @@ func registrable() []string {
 	return slices.DeleteFunc(recipes.Names(), func(name string) bool { return name == "generic" })
 }
 
-func planRegistrations(ctx context.Context, a *cli.App, root string, args []string) (all []host.Registration, err error) {
+func planRegistrations(ctx context.Context, a *cli.App, root string, args []string) (all []adopt.Registration, err error) {
 	config, _ := readMemberConfig(root) // the host name will do
 	hostname, _ := os.Hostname()
 	named, known := len(args) > 0, 0
@@ -97,12 +100,12 @@ func planRegistrations(ctx context.Context, a *cli.App, root string, args []stri
 			return nil, err
 		}
 		for _, m := range services {
-			if known++; !named && host.IsRegistered(root, m.Name) { // its manifest may have been edited
+			if known++; !named && records.IsRegistered(root, m.Name) { // its manifest may have been edited
 				a.Tell(nil, "%s is registered already", m.Name)
 				continue
 			}
-			r, err := host.PlanRegistration(ctx, root, cmp.Or(config.Name, hostname), m)
-			if !named && errors.Is(err, host.ErrAdopted) {
+			r, err := adopt.PlanRegistration(ctx, root, cmp.Or(config.Name, hostname), m)
+			if !named && errors.Is(err, adopt.ErrAdopted) {
 				a.Tell(nil, "%v", err)
 				continue
 			} else if err != nil {
@@ -136,7 +139,7 @@ func readRegistration(ctx context.Context, arg string, named bool) (running []ma
 		}
 		return all, nil
 	}
-	units, err := host.RunningUnits(ctx)
+	units, err := instance.RunningUnits(ctx)
 	if err == nil {
 		running, err = runningServices(arg, units)
 	}
@@ -146,7 +149,7 @@ func readRegistration(ctx context.Context, arg string, named bool) (running []ma
 	return running, err
 }
 
-func confirmRegistration(c *cobra.Command, a *cli.App, all []host.Registration) error {
+func confirmRegistration(c *cobra.Command, a *cli.App, all []adopt.Registration) error {
 	for _, r := range all {
 		m := r.Manifest
 		user, _ := shell.LookupUser(r.RunAs) // the plan has checked it
@@ -167,7 +170,7 @@ func confirmRegistration(c *cobra.Command, a *cli.App, all []host.Registration) 
 }
 
 // register writes no manifest until every service has passed its probes.
-func register(ctx context.Context, a *cli.App, all []host.Registration) error {
+func register(ctx context.Context, a *cli.App, all []adopt.Registration) error {
 	var failures []string
 	for _, r := range all {
 		p, warnings, err := r.Try(ctx)

@@ -4,17 +4,18 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/host/adopt"
+	"github.com/theseusd/theseus/internal/host/records"
 )
 
 func serviceReleaseCommand(a *cli.App) *cobra.Command {
 	var root string
 	c := cli.Leaf("release NAME", "End the registration or the adoption of a service on this host", 1, 1, func(c *cobra.Command, args []string) error {
 		result := "its paths are plain files of the current version"
-		if host.IsRegistered(root, args[0]) {
+		if records.IsRegistered(root, args[0]) {
 			result = "its manifest is removed, and reboots no longer check it"
 		}
-		notes, err := host.Release(c.Context(), root, args[0])
+		notes, err := adopt.Release(c.Context(), root, args[0])
 		if err != nil {
 			return err
 		}

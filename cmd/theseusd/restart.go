@@ -9,7 +9,8 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cmd/theseusd/config"
-	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/records"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader"
@@ -47,8 +48,8 @@ func (d *daemon) nextStart() (problems []string) {
 
 // lostServices names the adopted services that a changed service-root would hide from this member.
 func lostServices(now, next string) (problems []string) {
-	before, errBefore := host.OpenLocal(host.Config{Root: now}).Services(context.Background())
-	after, errAfter := host.OpenLocal(host.Config{Root: next}).Services(context.Background())
+	before, errBefore := records.OpenLocal(host.Config{Root: now}).Services(context.Background())
+	after, errAfter := records.OpenLocal(host.Config{Root: next}).Services(context.Background())
 	if err := errors.Join(errBefore, errAfter); err != nil && now != next {
 		return []string{"service-root: " + err.Error()}
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/cmd/theseusd/internal/helper"
-	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/host"
 )
 
 func serviceHelperCommand(stderr io.Writer) *cobra.Command {

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/host/shell"
 	"github.com/theseusd/theseus/internal/scrub"
-	"github.com/theseusd/theseus/internal/service/host/shell"
 	"github.com/theseusd/theseus/store/fsm"
 )
 

@@ -16,7 +16,7 @@ import (
 
 	"github.com/theseusd/theseus"
 	"github.com/theseusd/theseus/internal/durable"
-	"github.com/theseusd/theseus/internal/service/host/tree"
+	"github.com/theseusd/theseus/internal/host/tree"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/durable"
-	"github.com/theseusd/theseus/internal/service/host/tree"
+	"github.com/theseusd/theseus/internal/host/tree"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -21,7 +21,8 @@ var (
 )
 
 var (
-	hostTests   = suite{dir: "internal/service/host"}
+	hostTests = []suite{{dir: "internal/host/instance"}, {dir: "internal/host/deploy"}, {dir: "internal/host/adopt"},
+		{dir: "internal/host/patch"}, {dir: "internal/host/rootcall"}, {dir: "internal/host"}, helperTests}
 	helperTests = suite{dir: "cmd/theseusd/internal/helper"}
 )
 
@@ -36,10 +37,17 @@ var targets = []target{
 	{"upgrader/internal/agent", []suite{agentTests}},
 
 	// The code that runs as root.
-	{"internal/service/host", []suite{hostTests, helperTests}},
-	{"internal/service/host/hazard", []suite{{dir: "internal/service/host/hazard", skip: "OtherMountNamespace"}, hostTests}}, // the sandbox forbids mounts
-	{"internal/service/host/proc", []suite{{dir: "internal/service/host/proc"}, hostTests}},
-	{"internal/service/host/system", []suite{{dir: "internal/service/host/system"}, hostTests}},
-	{"internal/service/host/unit", []suite{{dir: "internal/service/host/unit"}, hostTests}},
+	{"internal/host", hostTests},
+	{"internal/host/adopt", hostTests},
+	{"internal/host/deploy", hostTests},
+	{"internal/host/disk", hostTests},
+	{"internal/host/instance", hostTests},
+	{"internal/host/patch", hostTests},
+	{"internal/host/records", hostTests},
+	{"internal/host/rootcall", hostTests},
+	{"internal/host/hazard", append([]suite{{dir: "internal/host/hazard", skip: "OtherMountNamespace"}}, hostTests...)}, // the sandbox forbids mounts
+	{"internal/host/proc", append([]suite{{dir: "internal/host/proc"}}, hostTests...)},
+	{"internal/host/system", append([]suite{{dir: "internal/host/system"}}, hostTests...)},
+	{"internal/host/unit", append([]suite{{dir: "internal/host/unit"}}, hostTests...)},
 	{"cmd/theseusd/internal/helper", []suite{helperTests}},
 }

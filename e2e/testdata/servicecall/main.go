@@ -9,13 +9,14 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/rootcall"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
 func main() {
-	if err := call(context.Background(), host.Open(host.Config{Member: "n1"}), os.Args[1:]); err != nil {
+	if err := call(context.Background(), rootcall.Open(host.Config{Member: "n1"}), os.Args[1:]); err != nil {
 		fmt.Println("error:", err)
 	}
 }

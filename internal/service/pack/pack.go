@@ -20,7 +20,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/durable"
-	"github.com/theseusd/theseus/internal/service/host/shell"
+	"github.com/theseusd/theseus/internal/host/shell"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"

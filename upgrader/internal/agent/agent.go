@@ -15,8 +15,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/service/host"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/drive"
 	"github.com/theseusd/theseus/upgrader/ledger"

@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"github.com/theseusd/theseus/internal/crash"
-	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/host"
 )
 
 // failure is the error of a command or check that ran and did not pass. It can end a turn. Any

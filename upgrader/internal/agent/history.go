@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/host"
 )
 
 const (

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/durable"
-	"github.com/theseusd/theseus/internal/service/host/condition"
-	"github.com/theseusd/theseus/internal/service/host/hazard"
-	"github.com/theseusd/theseus/internal/service/host/system"
-	"github.com/theseusd/theseus/internal/service/host/unit"
+	"github.com/theseusd/theseus/internal/host/condition"
+	"github.com/theseusd/theseus/internal/host/hazard"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/host/unit"
 )
 
 // baseline is the condition of this host before its turn. The turn fails if the host ends up worse. The file

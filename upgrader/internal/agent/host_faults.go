@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/theseusd/theseus/internal/service/host/hazard"
+	"github.com/theseusd/theseus/internal/host/hazard"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"

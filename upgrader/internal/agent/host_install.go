@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/crash"
-	"github.com/theseusd/theseus/internal/service/host/system"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )

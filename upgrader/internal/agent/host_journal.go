@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 
 	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/service/host/condition"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 

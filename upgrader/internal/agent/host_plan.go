@@ -6,9 +6,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/service/host"
-	"github.com/theseusd/theseus/internal/service/host/system"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/service/recipes"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/service/host/system"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"

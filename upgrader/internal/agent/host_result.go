@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/crash"
-	"github.com/theseusd/theseus/internal/service/host"
-	"github.com/theseusd/theseus/internal/service/host/hazard"
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/hazard"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/rollout"

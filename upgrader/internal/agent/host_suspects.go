@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/host/hazard"
 	"github.com/theseusd/theseus/internal/service/deb"
-	"github.com/theseusd/theseus/internal/service/host/hazard"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"

@@ -6,7 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/rootcall"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/jobs"
@@ -34,7 +35,7 @@ func (k *KeyRelay) relay(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	issues, err := host.RelayKeys(ctx, k.Host, lists)
+	issues, err := rootcall.Open(k.Host).RelayKeys(ctx, lists)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if err == nil && !slices.Equal(issues, k.issues) {

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/service/host/condition"
-	"github.com/theseusd/theseus/internal/service/host/hazard"
+	"github.com/theseusd/theseus/internal/host/condition"
+	"github.com/theseusd/theseus/internal/host/hazard"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"

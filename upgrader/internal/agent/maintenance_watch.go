@@ -5,7 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/service/host/condition"
+	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"

@@ -3,7 +3,7 @@ package agent_test
 import (
 	"testing"
 
-	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )

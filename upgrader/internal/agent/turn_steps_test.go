@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/model"
 )
 

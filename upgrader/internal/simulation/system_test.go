@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/service/host"
-	"github.com/theseusd/theseus/internal/service/host/condition"
-	"github.com/theseusd/theseus/internal/service/host/system"
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/condition"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 )

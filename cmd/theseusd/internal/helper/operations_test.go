@@ -11,12 +11,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/host/rootcall"
 	"github.com/theseusd/theseus/model"
 )
 
 func TestAnswer_LogsOnlyChanges(t *testing.T) {
-	for op, want := range map[host.Operation]bool{host.OpProbe: false, host.OpSwitch: true, host.OpPatch: true} {
+	for op, want := range map[rootcall.Operation]bool{rootcall.OpProbe: false, rootcall.OpSwitch: true, rootcall.OpPatch: true} {
 		var log strings.Builder
 		Server{Root: t.TempDir(), Log: slog.New(slog.NewTextHandler(&log, nil))}.answer(t.Context(), request(op), &call{})
 		if strings.Contains(log.String(), "operation="+string(op)) != want {
@@ -27,7 +27,7 @@ func TestAnswer_LogsOnlyChanges(t *testing.T) {
 
 func TestResumeAll_FinishesInterruptedSwitch(t *testing.T) {
 	f := start(t, true, os.Geteuid())
-	f.call(request(host.OpDrift)) // the running helper is past its own resumeAll
+	f.call(request(rootcall.OpDrift)) // the running helper is past its own resumeAll
 	f.write(f.root+"/usr/lib/theseus-services/app/state.json", fmt.Sprintf(`{"intent": {"from": %q, "to": %[1]q}}`, f.app().Image))
 	var log strings.Builder
 	var calls sync.WaitGroup
@@ -41,7 +41,7 @@ func TestResumeAll_FinishesInterruptedSwitch(t *testing.T) {
 
 func TestServer_RequestLimits(t *testing.T) {
 	f := start(t, true, os.Geteuid())
-	q := request(host.OpProbe)
+	q := request(rootcall.OpProbe)
 	line := must(json.Marshal(q))
 	if a := f.receive(f.send(append(line, strings.Repeat(" ", maxRequest-len(line)-1)...))); a.Error != "" {
 		t.Errorf("the largest request: %+v", a)
@@ -52,14 +52,14 @@ func TestServer_RequestLimits(t *testing.T) {
 	}
 	q.Services = []string{"app", "app"}
 	f.wantRefusal(f.call(q), model.Malformed, "2 services")
-	q.Operation = host.OpReboot
+	q.Operation = rootcall.OpReboot
 	f.wantRefusal(f.call(q), model.Malformed, "2 services")
 }
 
 func TestServe_CancelsCommandOfLostCaller(t *testing.T) {
 	f := start(t, true, os.Geteuid())
 	f.write(f.root+"/etc/theseus/services/db.yaml", "start: exit\nstop: exit\nhealthy: sleep 600\nprobe-timeout: 5m\n")
-	q := request(host.OpProbe)
+	q := request(rootcall.OpProbe)
 	q.Services = []string{"db"}
 	conn := f.send(must(json.Marshal(q)))
 	f.check(conn.(*net.UnixConn).CloseWrite())

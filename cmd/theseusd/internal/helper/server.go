@@ -1,6 +1,6 @@
 // Package helper is the root helper: it performs privileged operations on a host and its services
 // for an unprivileged theseusd. Callers are trusted only to choose an operation; see SECURITY.md.
-// The protocol is in package host.
+// The protocol is in package rootcall.
 package helper
 
 import (
@@ -19,7 +19,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/internal/host/rootcall"
 	"github.com/theseusd/theseus/internal/strictjson"
 	"github.com/theseusd/theseus/model"
 )
@@ -68,14 +70,14 @@ func (s Server) Serve(ctx context.Context, l *net.UnixListener) error {
 
 // resumeAll finishes the switches that the helper's death interrupted, without waiting for theseusd.
 func (s Server) resumeAll(ctx context.Context, calls *sync.WaitGroup) {
-	all, err := host.OpenLocal(host.Config{Root: s.Root}).Services(ctx)
+	all, err := records.OpenLocal(host.Config{Root: s.Root}).Services(ctx)
 	if err != nil {
 		s.Log.Error("list the services", "error", err)
 	}
 	for _, service := range all {
 		if service.Switching {
-			q := host.Request{Operation: host.OpResume, Services: []string{service.Name}}
-			calls.Go(func() { s.answer(ctx, q, nil) })
+			q := rootcall.Request{Operation: rootcall.OpResume, Services: []string{service.Name}}
+			calls.Go(func() { s.answer(ctx, q, &call{}) })
 		}
 	}
 }
@@ -91,7 +93,7 @@ func (s Server) serve(ctx context.Context, conn *net.UnixConn) {
 	c := &call{conn: conn, in: bufio.NewReader(conn)}
 	defer context.AfterFunc(ctx, func() { conn.CloseRead() })()
 	err := s.checkCaller(c)
-	var q host.Request
+	var q rootcall.Request
 	if err == nil {
 		q, err = c.readRequest()
 	}
@@ -109,7 +111,7 @@ func (s Server) serve(ctx context.Context, conn *net.UnixConn) {
 		ctx, cancel = context.WithTimeout(ctx, q.Limit)
 		defer cancel()
 	}
-	if q.Operation != host.OpInstall && q.Operation != host.OpFreezeDebs { // these two operations go on to read a package from the connection
+	if q.Operation != rootcall.OpInstall && q.Operation != rootcall.OpFreezeDebs { // these two operations go on to read a package from the connection
 		go func() { // cancel the command if the caller disconnects; a switch ignores this
 			c.in.ReadByte()
 			cancel()
@@ -134,7 +136,7 @@ func (s Server) checkCaller(c *call) error {
 	return nil
 }
 
-func (c *call) readRequest() (q host.Request, err error) {
+func (c *call) readRequest() (q rootcall.Request, err error) {
 	c.conn.SetReadDeadline(time.Now().Add(ioLimit))
 	defer c.conn.SetReadDeadline(time.Time{})
 	var line []byte
@@ -149,13 +151,13 @@ func (c *call) readRequest() (q host.Request, err error) {
 		return q, err
 	}
 	var version struct{ Protocol int }
-	if json.Unmarshal(line, &version) == nil && version.Protocol != host.Protocol {
-		return q, model.Problemf(model.Refused, "the root helper speaks protocol %d, but theseusd speaks %d: install the deb or rpm of the cluster's version", host.Protocol, version.Protocol)
+	if json.Unmarshal(line, &version) == nil && version.Protocol != rootcall.Protocol {
+		return q, model.Problemf(model.Refused, "the root helper speaks protocol %d, but theseusd speaks %d: install the deb or rpm of the cluster's version", rootcall.Protocol, version.Protocol)
 	}
 	if err = strictjson.Decode(line, &q); err == nil && !plainName().MatchString(q.Member) {
 		err = fmt.Errorf("a member that manages services needs a name of letters, digits and _.:@-, not %.64q", q.Member)
 	}
-	if err == nil && ((len(q.Services) == 0) != q.Operation.OfHost() || len(q.Services) > 1 && q.Operation != host.OpInstall) {
+	if err == nil && ((len(q.Services) == 0) != q.Operation.OfHost() || len(q.Services) > 1 && q.Operation != rootcall.OpInstall) {
 		err = fmt.Errorf("the request names %d services, which is the wrong number for its operation", len(q.Services))
 	}
 	if err != nil {
@@ -164,8 +166,8 @@ func (c *call) readRequest() (q host.Request, err error) {
 	return q, nil
 }
 
-func (c *call) respond(a host.Response) error {
-	a.Level = host.HelperLevel
+func (c *call) respond(a rootcall.Response) error {
+	a.Level = rootcall.HelperLevel
 	c.conn.SetWriteDeadline(time.Now().Add(ioLimit))
 	return json.NewEncoder(c.conn).Encode(a)
 }
@@ -176,6 +178,6 @@ func (c *call) Read(p []byte) (int, error) {
 	return c.in.Read(p)
 }
 
-func failed(err error) host.Response {
-	return host.Response{Error: err.Error(), Kind: model.KindOf(err)}
+func failed(err error) rootcall.Response {
+	return rootcall.Response{Error: err.Error(), Kind: model.KindOf(err)}
 }

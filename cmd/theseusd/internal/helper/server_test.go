@@ -14,7 +14,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/adopt"
+	"github.com/theseusd/theseus/internal/host/deploy"
+	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/internal/host/rootcall"
 	"github.com/theseusd/theseus/internal/service/pack"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -75,11 +79,11 @@ func start(t *testing.T, pinned bool, caller int) fixture {
 	f := fixture{T: t, root: t.TempDir()}
 	f.key = *f.newKey()
 	f.write(f.root+"/app", "1.0.0")
-	pkg, o := f.build("1.0.0", &f.key), host.AdoptOptions{Root: f.root, DefaultMember: "n1"}
+	pkg, o := f.build("1.0.0", &f.key), adopt.Options{Root: f.root, DefaultMember: "n1"}
 	if pinned {
 		o.Keys = []string{f.key.Public()}
 	}
-	plans, _, err := host.PlanAdoption(t.Context(), bytes.NewReader(pkg), int64(len(pkg)), o)
+	plans, _, err := adopt.PlanAdoption(t.Context(), bytes.NewReader(pkg), int64(len(pkg)), o)
 	f.check(err)
 	must(plans[0].Adopt(t.Context()))
 
@@ -91,8 +95,8 @@ func start(t *testing.T, pinned bool, caller int) fixture {
 	return f
 }
 
-func request(op host.Operation) host.Request {
-	return host.Request{Protocol: host.Protocol, Operation: op, Member: "n1", Services: []string{"app"}}
+func request(op rootcall.Operation) rootcall.Request {
+	return rootcall.Request{Protocol: rootcall.Protocol, Operation: op, Member: "n1", Services: []string{"app"}}
 }
 
 func (f fixture) send(line []byte) net.Conn {
@@ -103,20 +107,22 @@ func (f fixture) send(line []byte) net.Conn {
 	return conn
 }
 
-func (f fixture) receive(conn net.Conn) (a host.Response) {
+func (f fixture) receive(conn net.Conn) (a rootcall.Response) {
 	f.Helper()
 	f.check(json.NewDecoder(conn).Decode(&a))
 	return a
 }
 
-func (f fixture) call(q host.Request) host.Response { return f.receive(f.send(must(json.Marshal(q)))) }
+func (f fixture) call(q rootcall.Request) rootcall.Response {
+	return f.receive(f.send(must(json.Marshal(q))))
+}
 
 // install sends the helper the proof for the package "offered". If the helper asks for the content, install
 // sends the package "sent", which may be a different one.
-func (f fixture) install(offered, sent []byte) (a host.Response, asked bool) {
-	_, proof, err := host.OpenPackage(f.Context(), bytes.NewReader(offered), int64(len(offered)))
+func (f fixture) install(offered, sent []byte) (a rootcall.Response, asked bool) {
+	_, proof, err := deploy.OpenPackage(f.Context(), bytes.NewReader(offered), int64(len(offered)))
 	f.check(err)
-	q := request(host.OpInstall)
+	q := request(rootcall.OpInstall)
 	q.Proof, q.Size = proof, int64(len(sent))
 	conn := f.send(must(json.Marshal(q)))
 	if a = f.receive(conn); !a.Send {
@@ -127,10 +133,10 @@ func (f fixture) install(offered, sent []byte) (a host.Response, asked bool) {
 }
 
 func (f fixture) app() host.Service {
-	return must(host.OpenLocal(host.Config{Root: f.root}).Services(f.Context()))[0]
+	return must(records.OpenLocal(host.Config{Root: f.root}).Services(f.Context()))[0]
 }
 
-func (f fixture) wantRefusal(a host.Response, kind model.Kind, text string) {
+func (f fixture) wantRefusal(a rootcall.Response, kind model.Kind, text string) {
 	f.Helper()
 	if a.Kind != kind || !strings.Contains(a.Error, text) {
 		f.Errorf("got %+v, want %s with %q", a, kind, text)
@@ -149,12 +155,12 @@ func (f fixture) await(file, text string) {
 
 func TestServer_RefusesOtherUser(t *testing.T) {
 	f := start(t, true, os.Geteuid()+1)
-	f.wantRefusal(f.call(request(host.OpProbe)), model.Forbidden, "does not serve user")
+	f.wantRefusal(f.call(request(rootcall.OpProbe)), model.Forbidden, "does not serve user")
 }
 
 func TestServer_NoPinnedKeys(t *testing.T) {
 	f := start(t, false, os.Geteuid())
-	f.wantRefusal(f.call(request(host.OpProbe)), model.Refused, "no keys were pinned")
+	f.wantRefusal(f.call(request(rootcall.OpProbe)), model.Refused, "no keys were pinned")
 }
 
 func TestServer_RefusesBadRequests(t *testing.T) {
@@ -188,15 +194,15 @@ func TestServer_RefusesFilesWritableByOthers(t *testing.T) {
 	f.write(f.root+"/etc/theseus/services/app.env", "A=b")
 	for _, path := range []string{"/etc/theseus/services/app.env", "/etc/theseus", "/usr/lib/theseus-services/app/adoption.json", "/usr/lib/theseus-services/app"} {
 		f.check(os.Chmod(f.root+path, 0o775))
-		f.wantRefusal(f.call(request(host.OpProbe)), model.Refused, "can change "+f.root+path+",")
+		f.wantRefusal(f.call(request(rootcall.OpProbe)), model.Refused, "can change "+f.root+path+",")
 		f.check(os.Chmod(f.root+path, 0o755))
 	}
-	if a := f.call(request(host.OpProbe)); !a.Probe.Healthy {
+	if a := f.call(request(rootcall.OpProbe)); !a.Probe.Healthy {
 		t.Errorf("%+v", a)
 	}
 	if os.Geteuid() == 0 {
 		f.check(os.Chown(f.root+"/etc/theseus/services/app.env", 1, 1))
-		f.wantRefusal(f.call(request(host.OpProbe)), model.Refused, "can change")
+		f.wantRefusal(f.call(request(rootcall.OpProbe)), model.Refused, "can change")
 	}
 }
 
@@ -225,13 +231,13 @@ func TestSwitch_CallerDisconnects(t *testing.T) {
 	f := start(t, true, os.Geteuid())
 	pkg := f.build("1.0.1", &f.key)
 	f.install(pkg, pkg)
-	q := request(host.OpSwitch)
+	q := request(rootcall.OpSwitch)
 	q.Image = slices.DeleteFunc(f.app().Installed, func(image string) bool { return image == f.app().Image })[0]
 	f.write(f.root+"/gate", "")
 	conn := f.send(must(json.Marshal(q)))
 	f.await("/stopping", "")
 	conn.Close()
-	f.call(request(host.OpProbe))
+	f.call(request(rootcall.OpProbe))
 	f.check(os.Remove(f.root + "/gate"))
 	f.await("/started", "1.0.1")
 }
@@ -239,7 +245,7 @@ func TestSwitch_CallerDisconnects(t *testing.T) {
 func TestKeys_ListRevokesKeyWithoutInstall(t *testing.T) {
 	f := start(t, true, os.Geteuid())
 	text := must(keylist.List{Number: 1, Threshold: 1, Keys: []model.TrustedKey{{Name: "next", Key: f.newKey().Public()}}}.Text())
-	q := request(host.OpKeys)
+	q := request(rootcall.OpKeys)
 	q.Lists = []model.KeyList{{List: text, Signatures: string(f.key.SignDocument([]byte(text), "keys"))}}
 	if a := f.call(q); a.Error != "" {
 		t.Fatal(a.Error)
@@ -251,7 +257,7 @@ func TestKeys_ListRevokesKeyWithoutInstall(t *testing.T) {
 
 func TestMemberName_CannotBeChangedByCaller(t *testing.T) {
 	f := start(t, true, os.Geteuid())
-	dir, q := f.root+"/usr/lib/theseus-services/app/", request(host.OpRun)
+	dir, q := f.root+"/usr/lib/theseus-services/app/", request(rootcall.OpRun)
 	q.Image, q.Command = f.app().Image, "drain"
 	drain := func(caller, want string) {
 		q.Member = caller

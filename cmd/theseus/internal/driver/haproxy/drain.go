@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cmd/theseus/internal/driver"
-	"github.com/theseusd/theseus/internal/service/host/unit"
+	"github.com/theseusd/theseus/internal/host/unit"
 )
 
 // held returns the virtual addresses that this host has now.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/theseusd/theseus/cmd/theseus/internal/driver"
 	"github.com/theseusd/theseus/internal/durable"
-	"github.com/theseusd/theseus/internal/service/host/unit"
+	"github.com/theseusd/theseus/internal/host/unit"
 	"github.com/theseusd/theseus/internal/service/recipes"
 )
 

@@ -1,0 +1,174 @@
+// Package condition records the units, mounts, ports and routes of a host, and compares two such records. It
+// also finds the mounts that a reboot would lose.
+package condition
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/host/unit"
+)
+
+// Condition is the state of a host.
+type Condition struct {
+	Units  map[string]unit.Summary `json:"units,omitempty"`
+	Mounts map[string]Mount        `json:"mounts,omitempty"` // by directory
+	Ports  map[string]string       `json:"ports,omitempty"`  // the unit or program that listens, by a name such as "22/tcp"
+	Routes []string                `json:"routes,omitempty"` // their destinations
+
+	Unhealthy string   `json:"unhealthy,omitempty"` // the failure of the healthy command in host.yaml
+	Ignore    []string `json:"ignore,omitempty"`    // the ignore list of host.yaml
+	Managed   []string `json:"managed,omitempty"`   // the units of Theseus and of its services, which have their own probes
+	BootID    string   `json:"boot-id,omitempty"`
+	Booting   bool     `json:"booting,omitempty"` // the host is starting or shutting down
+	Unknown   string   `json:"unknown,omitempty"` // why the host could not be recorded
+}
+
+// Read records this host. It needs root.
+func Read(ctx context.Context) (c Condition, err error) {
+	shutdown, err := unit.Unit{Name: "shutdown.target", Timeout: time.Minute}.State(ctx)
+	if err != nil {
+		return c, err
+	}
+	c.BootID = system.CurrentBoot("").ID
+	c.Booting = shutdown.Changing
+	if c.Units, err = unit.Summaries(ctx); err != nil {
+		return c, err
+	}
+	if c.Mounts, err = mounts(); err != nil {
+		return c, err
+	}
+	if c.Ports, err = Listeners(); err != nil {
+		return c, err
+	}
+	c.Routes, err = routes()
+	return c, err
+}
+
+// Loss is something that was well, and no longer is.
+type Loss struct {
+	Name string // of the unit, mount, port or route, or "healthy"
+	Text string
+	Kind Kind
+}
+
+// Kind classifies a Loss.
+type Kind string
+
+const (
+	Warning   Kind = "warning"   // it does not fail a turn
+	Stopped   Kind = "stopped"   // a unit was stopped, or has exited
+	Changing  Kind = "changing"  // a unit may still start
+	Settling  Kind = "settling"  // a unit has died, and must show that it now keeps running
+	Broken    Kind = "broken"    // a unit has failed, or a mount is lost
+	Unhealthy Kind = "unhealthy" // the healthy command fails
+)
+
+// Losses compares c with an earlier record.
+func (c Condition) Losses(before Condition) []Loss {
+	if c.Unknown != "" || before.Unknown != "" {
+		return []Loss{{Name: "unknown", Text: "only its services were checked: " + cmp.Or(c.Unknown, before.Unknown), Kind: Warning}}
+	}
+	all := slices.Concat(c.lostUnits(before), c.lostMounts(before), c.lostNetwork(before))
+	if c.Unhealthy != "" && before.Unhealthy == "" {
+		all = append(all, Loss{Name: "healthy", Text: c.Unhealthy, Kind: Unhealthy})
+	}
+	return all
+}
+
+func (c Condition) ignores(name string) bool {
+	return slices.Contains(c.Managed, name) || system.Config{Ignore: c.Ignore}.Ignores(name)
+}
+
+func (c Condition) lostUnits(before Condition) (all []Loss) {
+	for _, name := range slices.Sorted(maps.Keys(before.Units)) {
+		kind, text := unitLoss(name, before.Units[name], c.unit(name))
+		if kind != "" && !c.ignores(name) {
+			all = append(all, Loss{Name: name, Text: text, Kind: kind})
+		}
+	}
+	return all
+}
+
+// unitLoss returns no Kind if a unit is no worse than before.
+func unitLoss(name string, was, is unit.Summary) (Kind, string) {
+	ran := was.Well || was.Active && was.Settling && was.Restarts == 1 // one death is no loop
+	switch {
+	case was.Settling && is.Failed && !ran && was.Duty != unit.Job:
+		return Warning, is.Description
+	case was.Exited && is.Failed: // a one-shot whose effect should last, such as a firewall
+		return Warning, is.Description
+	case !ran, was.Duty == unit.Job, is.Stopped && was.Duty != unit.Always:
+		return "", ""
+	case is.Well && was.Restarts == 0 && is.Restarts > 0:
+		return Warning, name + " has died, and was restarted"
+	case is.Well && was.Duty == unit.Always && is.Duty == unit.Optional:
+		return Warning, name + " no longer starts at boot"
+	case is.Well:
+		return "", ""
+	case was.Duty == unit.Optional, strings.HasSuffix(name, ".timer"), strings.HasSuffix(name, ".path"):
+		return Warning, is.Description
+	case is.Stopped:
+		return Stopped, is.Description
+	case is.Failed:
+		return Broken, is.Description
+	case is.Settling:
+		return Settling, is.Description
+	}
+	return Changing, is.Description
+}
+
+// unit also finds a unit that an update has renamed, if the old name is still an alias.
+func (c Condition) unit(name string) unit.Summary {
+	for other, s := range c.Units {
+		if other == name || slices.Contains(s.Aliases, name) {
+			return s
+		}
+	}
+	return unit.Summary{Stopped: true, Description: name + " no longer runs"}
+}
+
+func (c Condition) lostMounts(before Condition) (all []Loss) {
+	for _, dir := range slices.Sorted(maps.Keys(before.Mounts)) {
+		was := before.Mounts[dir]
+		is, mounted := c.Mounts[dir]
+		otherSource := is.Source != was.Source && c.BootID == before.BootID // a boot may name the devices differently
+		switch {
+		case c.ignores(dir):
+		case !mounted:
+			all = append(all, Loss{Name: dir, Text: dir + " is no longer mounted", Kind: Broken})
+		case (is.Type != was.Type || otherSource) && is.Type != "autofs":
+			all = append(all, Loss{Name: dir, Text: dir + " has another file system", Kind: Broken})
+		case is.Subtree != was.Subtree && dir != "/": // the root may be a new snapshot
+			all = append(all, Loss{Name: dir, Text: dir + " shows " + is.Subtree + " instead of " + was.Subtree, Kind: Broken})
+		case is.ReadOnly && !was.ReadOnly:
+			all = append(all, Loss{Name: dir, Text: dir + " has become read-only", Kind: Broken})
+		}
+	}
+	return all
+}
+
+func (c Condition) lostNetwork(before Condition) (all []Loss) {
+	for _, port := range slices.Sorted(maps.Keys(before.Ports)) {
+		owner := before.Ports[port]
+		open := c.Ports[port] != "" || c.Ports[strings.TrimSuffix(port, onLoopback)] != ""
+		switch {
+		case open, c.ignores(owner), before.Units[owner].Duty == unit.Job, ephemeral(port):
+		case c.Ports[port+onLoopback] != "":
+			all = append(all, Loss{Name: port, Text: owner + " now has " + port + " only" + onLoopback, Kind: Warning})
+		default:
+			all = append(all, Loss{Name: port, Text: owner + " no longer listens on " + port, Kind: Warning})
+		}
+	}
+	for _, route := range before.Routes {
+		if !slices.Contains(c.Routes, route) {
+			all = append(all, Loss{Name: route, Text: "the route to " + route + " is gone", Kind: Warning})
+		}
+	}
+	return all
+}

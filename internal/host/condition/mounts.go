@@ -1,0 +1,180 @@
+package condition
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/host/tree"
+	"github.com/theseusd/theseus/internal/host/unit"
+)
+
+// Mount is a mounted file system.
+type Mount struct {
+	Type     string `json:"type"`
+	Source   string `json:"source"`
+	Subtree  string `json:"subtree"` // the directory of the file system that is shown, as by a bind mount
+	ReadOnly bool   `json:"read-only,omitempty"`
+}
+
+var (
+	// fleetingType and fleetingDir match the mounts of the kernel, and those that come and go with containers,
+	// snaps, sessions and jobs.
+	fleetingType = regexp.MustCompile(`^(proc|sysfs|dev(pts|tmpfs)|cgroup2?|mqueue|nsfs|rpc_pipefs|squashfs|` +
+		`fuse\.(fuse-overlayfs|lxcfs|snapfuse|portal|gvfsd-fuse))$`)
+	fleetingDir = regexp.MustCompile(`^/(proc|sys|dev|run)(/|$)|/\.zfs/|/overlay(2|-containers)?(/|$)|/containers/[0-9a-f]{64}/|` +
+		`/(merged|rootfs)(/|$)|` +
+		`^/(tmp|var/tmp|snap|var/snap|var/lib/(docker|containerd|containers/storage|kubelet|lx[cd]|incus|machines|snapd))/`)
+
+	unescape = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace
+)
+
+// entry is a line of fstab or of mountTable.
+type entry struct {
+	source, dir, kind string
+	subtree           string
+	options           []string
+}
+
+func (e entry) has(option string) bool { return slices.Contains(e.options, option) }
+
+func readFstab() (all []entry, err error) {
+	text, err := os.ReadFile("/etc/fstab")
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	for line := range strings.Lines(string(text)) {
+		if f := strings.Fields(line); len(f) >= 2 && !strings.HasPrefix(f[0], "#") {
+			f = append(f, "", "") // systemd accepts a line without type and options
+			all = append(all, entry{source: unescape(f[0]), dir: filepath.Clean(unescape(f[1])), kind: f[2], options: strings.Split(f[3], ",")})
+		}
+	}
+	return all, err
+}
+
+// mountTable has the host's mounts, even if this process has a mount namespace of its own.
+const mountTable = "/proc/1/mountinfo"
+
+func readMounts() (all []entry, err error) {
+	text, err := os.ReadFile(mountTable)
+	for line := range strings.Lines(string(text)) {
+		ofMount, ofFileSystem, _ := strings.Cut(strings.TrimSpace(line), " - ")
+		m, f := strings.Split(ofMount, " "), strings.Split(ofFileSystem, " ")
+		if len(m) >= 6 && len(f) >= 3 {
+			subtree := strings.TrimSuffix(unescape(m[3]), "//deleted")
+			options := strings.Split(m[5]+","+f[2], ",")
+			all = append(all, entry{source: unescape(f[1]), dir: unescape(m[4]), kind: f[0], subtree: subtree, options: options})
+		}
+	}
+	return all, err
+}
+
+// mounts returns the lasting mounts of the host.
+func mounts() (map[string]Mount, error) {
+	fstab, err := readFstab()
+	if err != nil {
+		return nil, err
+	}
+	table, err := readMounts()
+	all := map[string]Mount{}
+	var onDemand []string
+	for _, e := range table {
+		expires := slices.ContainsFunc(onDemand, func(dir string) bool { return tree.Within(e.dir, dir) })
+		fleeting := fleetingType.MatchString(e.kind) || fleetingDir.MatchString(e.dir)
+		if !expires && (!fleeting || hasDir(e.dir, fstab)) {
+			all[e.dir] = Mount{Type: e.kind, Source: e.source, Subtree: e.subtree, ReadOnly: e.has("ro")}
+		}
+		if e.kind == "autofs" {
+			onDemand = append(onDemand, e.dir)
+		}
+	}
+	return all, err
+}
+
+// MountProblems returns the lines of fstab that would fail at the next boot, and the mounts that would not return.
+func MountProblems(ctx context.Context, ignores func(dir string) bool) (found []string, err error) {
+	fstab, err := readFstab()
+	if err != nil {
+		return nil, err
+	}
+	table, err := readMounts()
+	if err != nil {
+		return nil, err
+	}
+	unlisted, err := mounts()
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range fstab {
+		if !filepath.IsAbs(e.dir) || e.kind == "swap" || e.has("noauto") && !e.has("x-systemd.automount") {
+			continue
+		}
+		e.dir = resolve(e.dir, table)
+		delete(unlisted, e.dir)
+		if text := e.problem(hasDir(e.dir, table)); text != "" && !ignores(e.dir) {
+			found = append(found, text)
+		}
+	}
+	for _, dir := range slices.Sorted(maps.Keys(unlisted)) {
+		if kind := unlisted[dir].Type; dir == "/" || kind == "zfs" || kind == "autofs" || ignores(dir) {
+			continue
+		}
+		returns, err := unit.MountedAtBoot(ctx, dir)
+		if err != nil {
+			return nil, err
+		}
+		if !returns {
+			found = append(found, dir+" is mounted, but neither /etc/fstab nor a unit mounts it at boot")
+		}
+	}
+	return found, nil
+}
+
+func hasDir(dir string, table []entry) bool {
+	return slices.ContainsFunc(table, func(e entry) bool { return e.dir == dir })
+}
+
+// resolve follows the links in a mount point. It avoids touching a mounted one, whose server may hang.
+func resolve(dir string, table []entry) string {
+	if hasDir(dir, table) {
+		return dir
+	}
+	real, _ := filepath.EvalSymlinks(dir) // systemd creates a missing directory
+	return cmp.Or(real, dir)
+}
+
+// problem says why a line of fstab would stop the boot or lose a mount, or returns "".
+func (e entry) problem(mounted bool) string {
+	switch {
+	case !mounted && (e.has("nofail") || e.has("x-systemd.automount")):
+		return ""
+	case e.sourceMissing():
+		return fmt.Sprintf("/etc/fstab mounts %s from %s, which does not exist", e.dir, e.source)
+	case !mounted:
+		return fmt.Sprintf("/etc/fstab requires %s, which is not mounted now, so the boot may stop there", e.dir)
+	}
+	return ""
+}
+
+// plainTag matches the tags whose values udev does not escape in the names of its links.
+var plainTag = regexp.MustCompile(`^((?:PART)?(?:UUID|LABEL))="?([\w.-]+)"?$`)
+
+func (e entry) sourceMissing() bool {
+	path := e.source
+	if m := plainTag.FindStringSubmatch(path); m != nil {
+		path = "/dev/disk/by-" + strings.ToLower(m[1]) + "/" + m[2]
+	}
+	if !filepath.IsAbs(path) || strings.HasPrefix(path, "//") || path == "/dev/root" || strings.HasPrefix(e.kind, "fuse") {
+		return false
+	}
+	_, err := os.Stat(path)
+	return errors.Is(err, fs.ErrNotExist)
+}

@@ -1,0 +1,129 @@
+package host_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/deploy"
+	. "github.com/theseusd/theseus/internal/host/internal/hosttest"
+	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/model"
+	"golang.org/x/sys/unix"
+)
+
+// unprivileged runs do with the file permissions of a user other than root.
+func unprivileged(do func()) {
+	if os.Geteuid() == 0 {
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+		unix.Setfsuid(65534)
+		defer unix.Setfsuid(0)
+	}
+	do()
+}
+
+func TestServices_InaccessibleLinkIsNotAnIssue(t *testing.T) {
+	t.Parallel()
+	f, _ := adopted(t)
+	f.check(os.Chmod(filepath.Dir(f.root), 0o755))
+	f.check(os.Chmod(f.root+"/usr/bin", 0))
+	defer os.Chmod(f.root+"/usr/bin", 0o755)
+	unprivileged(func() {
+		local := records.OpenLocal(host.Config{Root: f.root})
+		if all := Must(local.Services(t.Context())); len(all) != 1 || len(all[0].Issues) > 0 {
+			t.Errorf("%+v", all)
+		}
+		f.wantText(strings.Join(Must(deploy.Drift(t.Context(), local, "app")), "\n"), Program+" cannot be checked")
+	})
+}
+
+func TestAdoptAgain_FilesNewerThanProcess(t *testing.T) {
+	t.Parallel()
+	for _, change := range []string{"replaced link", "changed script"} {
+		t.Run(change, func(t *testing.T) {
+			t.Parallel()
+			f, _ := adopted(t)
+			pkg := f.build("1.0.0")
+			f.shell("sh", "-s", f.root+Program).do("exec 3< " + f.root + Program)
+			time.Sleep(50 * time.Millisecond) // at least one tick of the clocks of files and processes
+			if change == "replaced link" {
+				f.check(os.Remove(f.root + Program))
+			}
+			f.write(f.root+Program, "#!/bin/sh\necho 0.9.0\n")
+			_, err := f.adopt(pkg)
+			f.wantProblem(err, model.Refused, "may not be version 1.0.0")
+
+			f.write(f.root+"/running", "0.9.0\n") // a restart
+			if done := Must(f.adopt(pkg)); done.Version != "0.9.0" {
+				t.Errorf("%+v", done)
+			}
+		})
+	}
+}
+
+func TestDrift_SuggestedCommandRestoresLink(t *testing.T) {
+	t.Parallel()
+	f, _ := adopted(t)
+	f.check(os.Remove(f.root + Program))
+	f.check(os.Remove(f.root + Library))
+	f.write(f.root+Library+"/orders", "1")
+	for _, drift := range Must(f.Drift(t.Context(), "app")) {
+		f.check(exec.Command("sh", "-c", strings.Split(drift, "`")[1]).Run())
+	}
+	f.wantNoDrift()
+	f.wantFiles("1.0.0")
+	f.wantText(f.read(records.ReplacedFile(Library)+"/orders"), "1")
+}
+
+func TestInspect_DroppedFiles(t *testing.T) {
+	t.Parallel()
+	f := installed(t)
+	with := func(version string, names ...string) string {
+		return f.buildWith(version, func(dir string) []string {
+			for _, name := range names {
+				f.write(dir+Library+name, "")
+			}
+			return nil
+		})
+	}
+	for _, name := range []string{"/local_settings.py", "/obsolete.py", "/app-1.0.jar", "/__pycache__/a.pyc"} {
+		f.write(f.root+Library+name, "")
+	}
+	Must(f.adopt(with("1.0.1", "/obsolete.py")))
+	inspect := func(pkg string) (found map[model.Severity]string) {
+		f.check(f.install(pkg))
+		found = map[model.Severity]string{}
+		for _, finding := range Must(f.Inspect(t.Context(), "app", f.imageOf(pkg))).Findings {
+			found[finding.Severity] += finding.Name + ": " + finding.What
+		}
+		return found
+	}
+	next, removes := with("1.1.0", "/app-1.1.jar"), "drift: the upgrade removes "+f.root+Library
+	found := inspect(next)
+	f.wantText(found[model.Soft], removes+"/local_settings.py, which")
+	f.wantText(found[model.Advice], removes+"/app-1.0.jar, which")
+
+	f.switchTo(f.imageOf(next))
+	if found := inspect(with("1.2.0")); len(found) > 0 {
+		t.Errorf("from a package's tree: %v", found)
+	}
+}
+
+// Reinstalled files with the same contents but other modification times have the same digest, but cannot be
+// used in place of the tree.
+func TestAdoptAgain_SameFilesReinstalled(t *testing.T) {
+	t.Parallel()
+	f, _ := adopted(t)
+	f.check(os.Remove(f.root + Program))
+	f.check(os.Remove(f.root + Library))
+	f.writeFiles(f.root, "1.0.0")
+	f.check(os.Chtimes(f.root+Program, time.Time{}, time.Now().Add(-time.Hour)))
+	Must(f.adopt(f.build("1.0.0")))
+	f.wantNoDrift()
+}

@@ -1,0 +1,37 @@
+package host_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/theseusd/theseus/internal/host/instance"
+	"github.com/theseusd/theseus/internal/host/internal/fakehost"
+	. "github.com/theseusd/theseus/internal/host/internal/hosttest"
+	"github.com/theseusd/theseus/internal/service/manifest"
+)
+
+func TestDryRun_OnlyHarmlessCommands(t *testing.T) {
+	type testCase struct {
+		props      fakehost.Props
+		file, want string
+	}
+	fakehost.Each(t, map[string]testCase{
+		"healthy":        {want: "[yes yes yes]"},
+		"unhealthy":      {props: fakehost.Inactive, want: "[failed (exit status 1) yes, as far as...fails yes]"},
+		"other instance": {props: fakehost.Inactive, file: "/healthy", want: "although the command succeeds yes yes]"},
+	}, func(h *fakehost.Host, c testCase) {
+		FakeRegistration(h, "app", "drain: exit", "safe-to-stop: exit")
+		h.Files("/usr/bin/theseus*=#!/bin/sh\ntest ${THESEUS_NEW+set}", c.file)
+		h.Unit(AppUnit, c.props, fakehost.Props{"User": "nobody"})
+		m := Must(FakeApp.ReadRegistration()).Manifest
+		m.Commands[manifest.Check] = "theseus recipe etcd check"
+		d := Must(instance.TestManifest(h.Context(), "", "n1", m))
+		var answers []string
+		for _, a := range d.Answers {
+			answers = append(answers, a.Answer)
+		}
+		h.Says(fmt.Sprint(answers), c.want)
+		fakehost.Equal(h, d, instance.DryRun{Service: "app", Unit: AppUnit, User: "nobody", Answers: d.Answers, NotRun: []manifest.Command{manifest.Drain}})
+		fakehost.Equal(h, Must(instance.TestService(h.Context(), "", "n1", "app")).User, "nobody")
+	})
+}

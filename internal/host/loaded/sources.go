@@ -1,0 +1,189 @@
+package loaded
+
+import (
+	"bufio"
+	"bytes"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/theseusd/theseus/internal/host/proc"
+)
+
+// A process does not show which modules its interpreter has read. So this file follows the import statements,
+// beginning at the script.
+
+// language says how an interpreter finds modules.
+type language struct {
+	program  *regexp.Regexp
+	suffix   string
+	variable string   // the environment variable with further directories
+	dirs     []string // patterns; without the standard library if that is updated with the interpreter
+	imports  func(keyword, rest string) []string
+	// whole is set if an import stands for every module below the directory of that name, since a
+	// program may compute the names of its plug-ins.
+	whole bool
+}
+
+var languages = []language{
+	{program: regexp.MustCompile(`^(platform-)?python[\d.]*$`), suffix: ".py", variable: "PYTHONPATH", imports: pythonImports, whole: true,
+		dirs: []string{"/usr/local/lib*/python3*/*-packages", "/usr/lib*/python3*/*-packages"}},
+	{program: regexp.MustCompile(`^perl[\d.]*$`), suffix: ".pm", variable: "PERL5LIB", imports: requiredFiles,
+		dirs: []string{"/usr/share/perl5", "/usr/lib/*/perl5/5*", "/usr/*/perl5/vendor_perl"}},
+	{program: regexp.MustCompile(`^ruby[\d.]*$`), suffix: ".rb", variable: "RUBYLIB", imports: requiredFiles, whole: true,
+		dirs: []string{"/usr/lib/ruby/vendor_ruby", "/usr/share/rubygems-integration/*/gems/*/lib", "/usr/share/gems/gems/*/lib"}},
+	{program: regexp.MustCompile(`^((ba|da)?sh|node(js)?|php[\d.]*|lua[\d.]*)$`)}, // only the script is known
+}
+
+var (
+	pythonName   = regexp.MustCompile(`^\w+`)
+	requiredName = regexp.MustCompile(`^['"]?(\w[\w/:-]*)`)
+)
+
+// pythonImports returns the top-level names in "import a.b, c" or "from a.b import c".
+func pythonImports(keyword, rest string) (names []string) {
+	switch keyword {
+	case "from":
+		names = append(names, pythonName.FindString(rest))
+	case "import":
+		for part := range strings.SplitSeq(rest, ",") {
+			names = append(names, pythonName.FindString(strings.TrimSpace(part)))
+		}
+	}
+	return names
+}
+
+// requiredFiles returns the path in "use A::B;" or "require 'a/b'".
+func requiredFiles(keyword, rest string) []string {
+	if keyword != "use" && keyword != "require" {
+		return nil
+	}
+	if m := requiredName.FindStringSubmatch(rest); m != nil {
+		return []string{strings.ReplaceAll(m[1], "::", "/")}
+	}
+	return nil
+}
+
+// The limits of a search. Any user can start a process, and root reads its files.
+const (
+	maxEntries = 50_000
+	maxBytes   = 64 << 20
+)
+
+// search collects the source files of one process.
+type search struct {
+	language
+	path           []string
+	names          map[string]bool
+	files          []string
+	entries, bytes int
+}
+
+// sources returns the script of an interpreter, and the modules that it may have imported.
+func sources(pid int, program string, args []string) []string {
+	name := temporarySuffix.ReplaceAllString(filepath.Base(program), "")
+	i := slices.IndexFunc(languages, func(l language) bool { return l.program.MatchString(name) })
+	if i < 0 || len(args) == 0 {
+		return nil
+	}
+	s := search{language: languages[i], names: map[string]bool{"": true}}
+	home := proc.WorkingDirectory(pid)
+	script, module := s.entry(args, home)
+	if script != "" {
+		s.files = []string{script}
+		home = filepath.Dir(script)
+	}
+	if s.imports == nil {
+		return s.files
+	}
+	s.path = append(filepath.SplitList(proc.Variable(pid, s.variable)), home)
+	virtualEnv := filepath.Join(args[0], "../../lib/python3*/site-packages")
+	for _, pattern := range append([]string{virtualEnv}, s.dirs...) {
+		dirs, _ := filepath.Glob(pattern) // a malformed pattern matches nothing
+		s.path = append(s.path, dirs...)
+	}
+	s.add(module)
+	for i := 0; i < len(s.files); i++ {
+		s.read(s.files[i])
+	}
+	return s.files
+}
+
+// entry returns the script in a command line, and the name of the program's own module. A generated launcher
+// may load the module that has its name without an import statement.
+func (s *search) entry(args []string, dir string) (script, module string) {
+	for i, arg := range args {
+		if arg == "-m" && i+1 < len(args) {
+			return "", pythonName.FindString(args[i+1])
+		}
+		if !filepath.IsAbs(arg) {
+			arg = filepath.Join(dir, arg)
+		}
+		real, _ := filepath.EvalSymlinks(arg) // "" is no regular file
+		if isRegular(real) && !s.program.MatchString(filepath.Base(real)) {
+			return real, strings.ReplaceAll(filepath.Base(arg), "-", "_")
+		}
+	}
+	return "", ""
+}
+
+// add adds the files of a module, from the first directory that has any.
+func (s *search) add(name string) {
+	if s.names[name] {
+		return
+	}
+	s.names[name] = true
+	known := len(s.files)
+	for _, dir := range s.path {
+		base := filepath.Join(dir, name)
+		if isRegular(base + s.suffix) {
+			s.files = append(s.files, base+s.suffix)
+		}
+		if s.whole && dir != "/" { // "import sys" does not mean /sys
+			filepath.WalkDir(base+"/", s.visit)
+		}
+		if len(s.files) > known {
+			return
+		}
+	}
+}
+
+func (s *search) visit(file string, d fs.DirEntry, err error) error {
+	s.entries++
+	switch {
+	case err != nil || s.entries > maxEntries:
+		return fs.SkipAll
+	case d.IsDir() && slices.Contains([]string{"__pycache__", "test", "tests"}, d.Name()):
+		return fs.SkipDir
+	case strings.HasSuffix(file, s.suffix) && isRegular(file):
+		s.files = append(s.files, file)
+	}
+	return nil
+}
+
+// read adds the modules that a file imports.
+func (s *search) read(file string) {
+	f, err := os.OpenFile(file, os.O_RDONLY|syscall.O_NONBLOCK|syscall.O_NOCTTY, 0)
+	if err != nil {
+		return // an update may just have removed it
+	}
+	defer f.Close()
+	for lines := bufio.NewScanner(io.LimitReader(f, int64(maxBytes-s.bytes))); lines.Scan(); {
+		s.bytes += len(lines.Bytes()) + 1
+		keyword, rest, _ := bytes.Cut(bytes.TrimSpace(lines.Bytes()), []byte(" "))
+		for _, name := range s.imports(string(keyword), string(rest)) {
+			s.add(name)
+		}
+	}
+}
+
+// isRegular reports whether a file is a regular one with content. Those of /proc have no size.
+func isRegular(file string) bool {
+	info, err := os.Stat(file)
+	return err == nil && info.Mode().IsRegular() && info.Size() > 0
+}

@@ -1,0 +1,48 @@
+package patch
+
+import (
+	"context"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host/condition"
+	"github.com/theseusd/theseus/internal/host/shell"
+	"github.com/theseusd/theseus/internal/host/system"
+)
+
+// healthyLimit is the timeout of the healthy command in host.yaml.
+const healthyLimit = 30 * time.Second
+
+// Condition implements host.System. A member with a service-root manages only a directory, and records no units or mounts.
+func (l Local) Condition(ctx context.Context) (now condition.Condition, err error) {
+	var c system.Config
+	if l.Enabled() { // a maintenance needs no host.yaml
+		if c, err = l.hostConfig(); err != nil {
+			return now, err
+		}
+	}
+	if l.Root == "" {
+		if now, err = condition.Read(ctx); err != nil {
+			return now, err
+		}
+	}
+	services, err := l.listRunning(ctx)
+	if err != nil {
+		return now, err
+	}
+	for _, r := range services {
+		now.Managed = append(now.Managed, r.unit.Name)
+	}
+	now.Managed = append(now.Managed, l.ownUnits()...)
+	now.Ignore = c.Ignore
+	now.Unhealthy = l.runHealthy(ctx, c)
+	return now, ctx.Err()
+}
+
+// runHealthy returns the failure of the healthy command in host.yaml, or "".
+func (l Local) runHealthy(ctx context.Context, c system.Config) string {
+	if c.Healthy == "" {
+		return ""
+	}
+	return shell.Run(ctx, shell.Command{Name: "the healthy command of " + system.ConfigFile, Line: c.Healthy,
+		Env: shell.Env{"THESEUS_ROOT=" + l.Root}, Timeout: healthyLimit}).Failure
+}

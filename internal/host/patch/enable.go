@@ -1,0 +1,80 @@
+package patch
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+
+	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/host/tree"
+	"github.com/theseusd/theseus/internal/textfile"
+)
+
+// Enable allows patches and reboots of the host below root, by creating host.yaml. It keeps an existing file,
+// or restores the one that Disable renamed. It returns notes for the operator.
+func Enable(ctx context.Context, root string) (notes []string, err error) {
+	l := OpenLocal(host.Config{Root: root})
+	file := l.Root + system.ConfigFile
+	if err := cmp.Or(disk.CheckWritable(filepath.Dir(file), "enable the host"), disk.CheckProtected(l.Root, file)); err != nil {
+		return nil, err
+	}
+	switch {
+	case disk.Exists(file):
+	case disk.Exists(file + disabledSuffix):
+		err = durable.Rename(file+disabledSuffix, file)
+	default:
+		if err = tree.MakeDirs(filepath.Dir(file)); err == nil {
+			err = durable.WriteBytes(file, 0o644, []byte(system.ConfigTemplate))
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	if _, err := l.hostConfig(); err != nil || l.Root != "" {
+		return nil, err
+	}
+	notes = records.StartHelper(ctx)
+	for _, warning := range l.packageManager().Warnings(ctx) {
+		notes = append(notes, "warning: "+warning)
+	}
+	return append(notes, UnprotectedNotes(ctx, root)...), nil
+}
+
+const disabledSuffix = ".disabled"
+
+// Disable undoes Enable. It returns the new name of host.yaml, or "" if the host was not enabled.
+func Disable(root string) (kept string, err error) {
+	file := disk.AbsoluteRoot(root) + system.ConfigFile
+	if err := disk.CheckWritable(filepath.Dir(file), "disable the host"); err != nil || !disk.Exists(file) {
+		return "", err
+	}
+	return file + disabledSuffix, durable.Rename(file, file+disabledSuffix)
+}
+
+// Enabled implements host.System.
+func (l Local) Enabled() bool { return disk.Exists(l.Root + system.ConfigFile) }
+
+// hostConfig reads host.yaml. It fails unless the host is enabled.
+func (l Local) hostConfig() (system.Config, error) {
+	root := l.Root
+	file := root + system.ConfigFile
+	if !l.Enabled() {
+		return system.Config{}, host.Refused("the host is not enabled: run `sudo theseus host enable%s` on it", records.Service{Root: root}.RootFlag())
+	}
+	if err := disk.CheckProtected(root, file); err != nil {
+		return system.Config{}, err
+	}
+	text, err := textfile.ReadFile(file, textfile.Limit)
+	if err != nil {
+		return system.Config{}, host.Refused("%v", err)
+	}
+	c, err := system.ParseConfig(text)
+	if err != nil {
+		return c, host.Refused("%s, %v", file, err)
+	}
+	return c, nil
+}

@@ -1,0 +1,88 @@
+package patch
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/host/loaded"
+	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/host/unit"
+	"github.com/theseusd/theseus/model"
+)
+
+// footprint is what the pending packages of a patch will change.
+type footprint struct {
+	files map[string]bool
+	units []string // patterns of the units that their maintainer scripts restart
+}
+
+func footprintOf(ctx context.Context, m system.Manager, pending []model.PackageChange) (f footprint, err error) {
+	if len(pending) == 0 {
+		return f, nil
+	}
+	for _, one := range pending {
+		f.units = append(f.units, restartedByScript(one.Name)...)
+	}
+	f.files, err = m.Files(ctx, pending)
+	return f, err
+}
+
+// restartCall matches a line of a script that restarts units, and captures their names. Debhelper's lines have
+// a variable for the verb.
+var restartCall = regexp.MustCompile(`(?m)^[^#\n]*\b(?:` +
+	`(?:systemctl|deb-systemd-invoke)(?: +-\S+)* +(?:(?:try-)?restart|\$_dh_action) +([^|&;>\n]+)|` +
+	`(?:invoke-rc\.d|service)(?: +-\S+)* +(\S+) +(?:(?:try-)?restart|\$_dh_action))`)
+
+// restartedByScript returns the units that the postinst of an installed deb restarts. That of its update probably
+// does the same, even if the units run none of its files.
+func restartedByScript(name string) (units []string) {
+	const info = "/var/lib/dpkg/info/"
+	files, _ := filepath.Glob(info + name + ":*.postinst") // the name of a package has no special characters
+	for _, file := range append(files, info+name+".postinst") {
+		script, _ := os.ReadFile(file) // most packages have none
+		for _, m := range restartCall.FindAllStringSubmatch(string(script), -1) {
+			for word := range strings.FieldsSeq(m[1] + m[2]) {
+				word = strings.Trim(word, `'"`)
+				units = append(units, word, word+".service")
+			}
+		}
+	}
+	return units
+}
+
+// replaces reports whether the patch replaces a part of some code.
+func (f footprint) replaces(c loaded.Code) bool {
+	for file := range c.Files {
+		if f.files[file] {
+			return true
+		}
+	}
+	return false
+}
+
+// restarts reports whether a maintainer script is known to restart a unit.
+func (f footprint) restarts(u unit.State) bool {
+	return slices.ContainsFunc(f.units, func(pattern string) bool {
+		matches, _ := filepath.Match(pattern, u.Name) // a malformed pattern matches nothing
+		return matches || slices.Contains(u.Names, pattern)
+	})
+}
+
+// touches reports whether the patch may restart a unit.
+func (f footprint) touches(u unit.State) bool {
+	return f.restarts(u) || len(f.files) > 0 && f.replaces(codeOf(u))
+}
+
+// codeOf returns the code of a unit's processes, plus its program and its unit files.
+func codeOf(u unit.State) loaded.Code {
+	c := loaded.Of(u.Processes, u.Args, records.TreesDir)
+	for _, file := range append([]string{u.Program, u.File}, u.DropIns...) {
+		c.Add(file)
+	}
+	return c
+}

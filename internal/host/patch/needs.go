@@ -1,0 +1,164 @@
+package patch
+
+import (
+	"context"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/host/unit"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+)
+
+// running is a service with the state of its unit, if it has one.
+type running struct {
+	name     string
+	manifest manifest.Service
+	unit     unit.State
+	upstream []unit.State // the units whose stop also stops it
+	err      error        // why its manifest cannot be used
+}
+
+// listRunning returns the services of the host, with each service before its dependencies.
+func (l Local) listRunning(ctx context.Context) (all []running, err error) {
+	services, err := l.Services(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, one := range services {
+		v, err := l.Service(one.Name).View()
+		r := running{name: one.Name, manifest: v.Current.Manifest, err: err}
+		if r.manifest.Unit != "" {
+			if r.unit, err = records.UnitOf(r.manifest).State(ctx); err != nil {
+				return nil, err
+			}
+			if r.upstream, err = records.UnitOf(r.manifest).Upstream(ctx); err != nil {
+				return nil, err
+			}
+		}
+		all = append(all, r)
+	}
+	return inStopOrder(all), nil
+}
+
+// needs reports whether r cannot run without other.
+func (r running) needs(other running) bool {
+	return slices.Contains(r.manifest.Needs, other.name) || r.stopsWith(other.unit.Name)
+}
+
+func (r running) stopsWith(name string) bool {
+	return slices.ContainsFunc(r.upstream, func(u unit.State) bool { return u.Name == name })
+}
+
+// inStopOrder sorts dependents first. It breaks a cycle at an arbitrary, fixed place.
+func inStopOrder(all []running) (sorted []running) {
+	seen := map[string]bool{}
+	var add func(running)
+	add = func(r running) {
+		if seen[r.name] {
+			return
+		}
+		seen[r.name] = true
+		for _, other := range all {
+			if other.needs(r) || slices.Contains(other.unit.After, r.unit.Name) {
+				add(other)
+			}
+		}
+		sorted = append(sorted, r)
+	}
+	for _, r := range all {
+		add(r)
+	}
+	return sorted
+}
+
+// Needs implements host.System.
+func (l Local) Needs(ctx context.Context, run string) (host.Needs, error) {
+	if run == "" {
+		return l.needs(ctx, nil)
+	}
+	f, err := l.frozen(run)
+	if err != nil {
+		return host.Needs{}, err
+	}
+	pending := f.Packages
+	if l.patch().Succeeded() {
+		pending = nil
+	}
+	n, err := l.needs(ctx, pending)
+	if err != nil || !l.patch().Begun() {
+		return n, err
+	}
+	if n.Installing, err = system.Installing(ctx, l.Root); err != nil {
+		return n, err
+	}
+	n.Changed, err = l.patch().Changed(ctx, f.Packages)
+	return n, err
+}
+
+// needs works out whether the host needs a reboot and which services need a restart. It includes the effects
+// of pending, the packages that are not installed yet.
+func (l Local) needs(ctx context.Context, pending []model.PackageChange) (n host.Needs, err error) {
+	root, manager := l.Root, l.packageManager()
+	n.Boot, n.Pending = system.CurrentBoot(root), len(pending) > 0
+	n.Reboot, n.RebootReason = system.NeedsReboot(root, n.Boot.Kernel, system.BootTime())
+	if why := system.RebootFor(pending); why != "" {
+		n.Reboot, n.RebootReason = model.NeedYes, why
+	}
+	n.MissedKernel = system.MissedKernel(root)
+	n.Warnings = system.KernelWarnings(root)
+	if root == "" {
+		n.Locked, n.Inhibited = host.ErrorText(manager.CheckLocks()), host.ErrorText(system.CheckInhibitors(ctx))
+		if need, why := manager.WantsReboot(ctx); n.Reboot != model.NeedYes && need != model.NeedNo {
+			n.Reboot, n.RebootReason = need, why
+		}
+	}
+	all, err := l.listRunning(ctx)
+	if err != nil {
+		return n, err
+	}
+	patch, err := footprintOf(ctx, manager, pending)
+	if err != nil {
+		return n, err
+	}
+	if n.Others, err = l.others(ctx, all, patch); err != nil {
+		return n, err
+	}
+	addServices(&n, all, patch)
+	return n, nil
+}
+
+func addServices(n *host.Needs, all []running, patch footprint) {
+	n.Replaced = map[string]string{}
+	n.Invocations = map[string]string{}
+	n.Dependents = map[string][]string{}
+	var affected []string
+	for _, r := range all {
+		n.Services = append(n.Services, r.name)
+		if r.unit.Active {
+			n.Invocations[r.name] = r.unit.Invocation
+		}
+		for _, other := range all {
+			if other.needs(r) {
+				n.Dependents[r.name] = append(n.Dependents[r.name], other.name)
+			}
+		}
+		if slices.ContainsFunc(n.Others.Restart, r.stopsWith) {
+			n.Others.Services = append(n.Others.Services, r.name)
+		}
+		code := codeOf(r.unit)
+		if code.Replaced != "" {
+			n.Replaced[r.name] = code.Replaced
+		}
+		if code.Replaced != "" && !code.Certain {
+			n.Doubtful = append(n.Doubtful, r.name)
+		}
+		unknown := n.Pending && r.manifest.Unit == "" // without a unit its files are unknown, so assume that the patch affects it
+		if unknown || code.Replaced != "" || patch.replaces(code) || patch.restarts(r.unit) || slices.ContainsFunc(r.upstream, patch.touches) {
+			affected = append(affected, r.name)
+		}
+	}
+	n.Restart = n.WithDependents(affected)
+}

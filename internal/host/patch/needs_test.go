@@ -1,0 +1,113 @@
+package patch
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host/internal/fakehost"
+	. "github.com/theseusd/theseus/internal/host/internal/hosttest"
+	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/model"
+)
+
+func TestNeeds_Restarts(t *testing.T) {
+	type testCase struct {
+		process  fakehost.Process
+		props    fakehost.Props // of app.service
+		file     string
+		restarts bool
+	}
+	requires := func(name string) fakehost.Props { return fakehost.Props{"Requires": []string{name}} }
+	const postinst = "/var/lib/dpkg/info/lib:amd64.postinst="
+	fakehost.Each(t, map[string]testCase{
+		"bystander":             {process: fakehost.Process{Args: "/usr/lib"}},
+		"maps the library":      {process: fakehost.Process{Maps: "/usr/lib/lib.so"}, restarts: true},
+		"stale":                 {process: fakehost.Process{Exe: "/usr/bin/old (deleted)"}, restarts: true},
+		"script through a link": {props: fakehost.Props{"ExecStart": []fakehost.Exec{{Path: "/alias/lib.so"}}}, file: "/alias -> /usr/lib", restarts: true},
+		"drop-in":               {props: fakehost.Props{"DropInPaths": []string{"/usr/lib/lib.so"}}, restarts: true},
+		"requires":              {props: requires("tunnel.service"), restarts: true},
+		"through another unit":  {props: fakehost.Props{"PartOf": []string{"between.target"}}, restarts: true},
+		"only wants":            {props: fakehost.Props{"Wants": []string{"tunnel.service"}}},
+		"systemd's target":      {props: requires("sysinit.target")},
+		"debhelper":             {file: postinst + "\tdeb-systemd-invoke $_dh_action 'a.socket' 'app.service' >/dev/null", restarts: true},
+		"init script":           {file: postinst + "invoke-rc.d --quiet app restart || true", restarts: true},
+		"script reloads":        {file: postinst + "systemctl reload app\n# systemctl restart app"},
+		"without a unit":        {file: records.EnvDir + "/app.yaml=start: exit\nstop: exit\nhealthy: exit", restarts: true},
+	}, func(h *fakehost.Host, c testCase) {
+		EnabledDebian(h)
+		FakeRegistration(h, "app")
+		FakeRegistration(h, "web")
+		h.Files("/usr/lib/lib.so", c.file, records.EnvDir+"/web.yaml=unit: web.service\nhealthy: exit\nneeds: [app]")
+		c.process.Unit = AppUnit
+		h.Process(c.process)
+		h.Process(fakehost.Process{Unit: "tunnel.service", Maps: "/usr/lib/lib.so"})
+		h.Unit("tunnel.service")
+		h.Unit("between.target", fakehost.Inactive, fakehost.Props{"BindsTo": []string{"tunnel.service"}})
+		h.Unit("sysinit.target", fakehost.Props{"FragmentPath": "/usr/lib/lib.so", "Documentation": []string{"man:systemd.special(7)"}})
+		h.Unit(AppUnit, c.props)
+		var want []string
+		if c.restarts {
+			want = []string{"web", "app"}
+		}
+		fakehost.Equal(h, Must(wholeHost.needs(h.Context(), libUpdate)).Restart, want)
+	})
+}
+
+func TestOthers_StaleUnits(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		EnabledDebian(h)
+		FakeRegistration(h, "app")
+		h.Files(system.ConfigFile + "=ignore: [ignored]")
+		for name, props := range map[string]fakehost.Props{
+			"app": {"Requires": []string{"cron.service"}}, "cron": {}, "dbus": {}, "ignored": {}, "theseusd": {},
+			"auditd":  {"RefuseManualStop": true},
+			"backup":  {"TriggeredBy": []string{"backup.timer"}},
+			"brief":   {"TriggeredBy": []string{"brief.timer"}, "ActiveEnterTimestamp": uint64(time.Now().UnixMicro())},
+			"oneshot": {"ActiveState": "activating"},
+		} {
+			h.Unit(name+".service", props)
+			h.Process(fakehost.Process{Unit: name + ".service", Maps: "/usr/lib/a.so (deleted)"})
+		}
+		h.Unit(WebUnit)
+		h.Process(fakehost.Process{Unit: WebUnit, Maps: "/usr/lib/a.so"})
+
+		s := Must(wholeHost.Status(h.Context()))
+		fakehost.Equal(h, s.NeedsRestart, []string{"app"})
+		fakehost.Equal(h, slices.Sorted(maps.Keys(s.Stale)), []string{"auditd.service", "backup.service", "cron.service", "dbus.service"})
+		o := Must(wholeHost.Needs(h.Context(), "")).Others
+		fakehost.Equal(h, o.Reboot, []string{"auditd.service", "dbus.service"})
+		fakehost.Equal(h, o.Services, []string{"app"})
+
+		h.Calls()
+		h.Leaves("TryRestart cron.service", fakehost.Failed)
+		h.Says(Must(wholeHost.RestartOthers(h.Context())).Failure, "cron.service has failed")
+		fakehost.Equal(h, h.Calls(), "TryRestart cron.service")
+		Must(Disable(""))
+		_, err := wholeHost.RestartOthers(h.Context())
+		h.Fails(err, "not enabled")
+	})
+}
+
+func TestPatch_WakesServiceOfSocket(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		EnabledDebian(h)
+		for _, name := range []string{"ssh", "idle", "closed"} {
+			h.Unit(name+".service", fakehost.Props{"TriggeredBy": []string{name + ".socket"}})
+			h.Unit(name + ".socket")
+		}
+		h.Unit("idle.service", fakehost.Inactive)
+		Must(wholeHost.Freeze(h.Context(), "run", model.HostRun{}))
+		Must(wholeHost.Patch(h.Context(), "run"))
+		for _, name := range []string{"ssh.service", "closed.service", "closed.socket"} {
+			h.Unit(name, fakehost.Inactive)
+		}
+		h.Files(system.PatchDir + "/current/result")
+		h.Prints("dpkg-query ${Version}", "installed lib amd64 2")
+		fakehost.Equal(h, Must(wholeHost.Patch(h.Context(), "run")), system.Progress{Done: true})
+		fakehost.Equal(h, regexp.MustCompile(`Start \w+`).FindAllString(h.Calls(), -1), []string{"Start ssh"})
+	})
+}

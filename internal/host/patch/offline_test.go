@@ -1,0 +1,40 @@
+package patch
+
+import (
+	"errors"
+	"os"
+	"slices"
+	"testing"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/internal/fakehost"
+	. "github.com/theseusd/theseus/internal/host/internal/hosttest"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging"
+)
+
+func TestHostKeys_FollowRevocation(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		key, next := NewKey(h.T), NewKey(h.T)
+		l := OpenLocal(host.Config{Root: "/tmp"})
+		_, _, err := l.HostKeys(nil)
+		h.Fails(err, "host enable --trusted-key")
+
+		Must(Enable(t.Context(), "/tmp"))
+		h.Check(errors.Join(PinHostKeys("/tmp", []string{key.Public()}), os.MkdirAll("/tmp"+system.PatchDir, 0o755)))
+		want := func(lists []model.KeyList, key staging.Key) {
+			t.Helper()
+			if got := Must(l.followHostKeys(lists)).Keys; !slices.Equal(got, []string{key.Public()}) {
+				t.Errorf("got %q, want the key %s", got, key.ID())
+			}
+		}
+		want([]model.KeyList{KeyList(model.KeyList{}, next, nil, next)}, key) // not signed by the pinned key
+		want([]model.KeyList{KeyList(model.KeyList{}, key, []model.TrustedKey{{Name: "stolen", Key: key.Public()}}, next)}, next)
+		want(nil, next) // the daemon cannot withdraw that list
+
+		h.Check(os.Chmod("/tmp"+HostKeysFile, 0o666))
+		_, _, err = l.HostKeys(nil)
+		h.Fails(err, "host.keys")
+	})
+}

@@ -1,0 +1,126 @@
+package patch
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/loaded"
+	"github.com/theseusd/theseus/internal/host/proc"
+	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/internal/host/shell"
+	"github.com/theseusd/theseus/internal/host/unit"
+)
+
+// initName stands for process 1 in lists of units.
+const initName = "systemd"
+
+// rebootOnly matches the units whose restart would end sessions, cut the network, or break the clients of the bus.
+var rebootOnly = regexp.MustCompile(`^(dbus(-broker)?|.*getty(@.*)?|gdm3?|lightdm|sddm|networking|network|ifup@.*|NetworkManager)\.service$`)
+
+// ownUnits returns the units of Theseus itself.
+func (l Local) ownUnits() []string {
+	return []string{"theseusd.service", "theseus-service-helper.service", "theseus-patch.service", unit.Of(cmp.Or(l.Daemon, os.Getpid()))}
+}
+
+// otherProcesses returns the processes of the units that are neither Theseus's own, nor its services, nor ignored.
+func (l Local) otherProcesses(services []running) map[string][]int {
+	all := map[string][]int{initName: {1}}
+	for _, pid := range proc.All() {
+		if name := unit.Of(pid); name != "" && !proc.InContainer(pid) {
+			all[name] = append(all[name], pid)
+		}
+	}
+	known := l.knows(services)
+	maps.DeleteFunc(all, func(name string, _ []int) bool { return known(name) })
+	return all
+}
+
+// knows returns a function that reports whether a unit is Theseus's own, one of its services, or ignored.
+func (l Local) knows(services []running) func(name string) bool {
+	c, _ := l.hostConfig() // without a valid file, nothing is ignored
+	names := l.ownUnits()
+	for _, r := range services {
+		names = append(names, r.unit.Name)
+	}
+	return func(name string) bool { return slices.Contains(names, name) || c.Ignores(name) }
+}
+
+// others finds the other units that run replaced code, or will after the patch.
+func (l Local) others(ctx context.Context, services []running, patch footprint) (o host.Others, err error) {
+	if l.Root != "" || !disk.Exists("/run/systemd/private") {
+		return o, nil
+	}
+	o.Stale = map[string]string{}
+	processes := l.otherProcesses(services)
+	for _, name := range slices.Sorted(maps.Keys(processes)) {
+		code := loaded.Of(processes[name], nil, records.TreesDir)
+		if code.Replaced == "" && !patch.replaces(code) {
+			continue
+		}
+		var now unit.State
+		if name != initName {
+			if now, err = (unit.Unit{Name: name, Timeout: time.Minute}).State(ctx); err != nil {
+				return o, err
+			}
+			timerJob := now.Duty == unit.Job && now.AtBoot && !now.Enabled && !rebootOnly.MatchString(name)
+			endsSoon := !now.Active || timerJob && time.Since(now.ActiveSince) < time.Hour
+			ofUser := !slices.ContainsFunc(processes[name], func(pid int) bool { return slices.Contains(now.Processes, pid) })
+			if endsSoon || ofUser {
+				continue
+			}
+		}
+		if code.Replaced != "" {
+			o.Stale[name] = code.Replaced
+		}
+		stopsTheseus := slices.ContainsFunc(l.ownUnits(), func(own string) bool { return slices.Contains(now.StopsWith, own) })
+		switch {
+		case rebootOnly.MatchString(name) || now.RefusesRestart || stopsTheseus:
+			o.Reboot = append(o.Reboot, name)
+		case now.Duty != unit.Job || now.Enabled: // a job must not run twice
+			o.Restart = append(o.Restart, name)
+		}
+	}
+	return o, nil
+}
+
+// RestartLimit is how long RestartOthers waits for one unit.
+const RestartLimit = 10 * time.Minute
+
+// RestartOthers implements host.System.
+func (l Local) RestartOthers(ctx context.Context) (host.Result, error) {
+	_, unlock, err := l.lockPatch(ctx)
+	if err != nil {
+		return host.Result{}, err
+	}
+	defer unlock()
+	n, err := l.needs(ctx, nil)
+	if err != nil {
+		return host.Result{}, err
+	}
+	if err := unit.Reload(ctx); err != nil {
+		return host.Result{}, err
+	}
+	var failures []string
+	for _, name := range n.Others.Restart {
+		if err := restartOther(ctx, name); err != nil {
+			failures = append(failures, err.Error())
+		}
+	}
+	return host.Result{Failure: strings.Join(failures, "; ")}, ctx.Err()
+}
+
+func restartOther(ctx context.Context, name string) error {
+	if name == initName {
+		const line = "systemctl daemon-reexec && systemctl show --property Version" // the second call waits until it is back
+		return shell.Run(ctx, shell.Command{Name: "`systemctl daemon-reexec`", Line: line, Timeout: RestartLimit}).Err()
+	}
+	return unit.Unit{Name: name, Timeout: RestartLimit}.Restart(ctx)
+}

@@ -1,0 +1,160 @@
+package patch
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/host/tree"
+	"github.com/theseusd/theseus/model"
+)
+
+func (l Local) patch() system.Patch {
+	return system.Patch{Dir: system.PatchDir + "/current", Manager: l.packageManager()}
+}
+
+// packageManager returns the package manager that host.yaml names, or the host's default if the file names
+// none or is invalid.
+func (l Local) packageManager() system.Manager {
+	c, _ := l.hostConfig()
+	return c.Manager()
+}
+
+func frozenFile(p system.Patch) string { return p.Dir + "/frozen.json" }
+
+// lockPatch reads host.yaml, and takes the lock that serializes changes to system.PatchDir.
+func (l Local) lockPatch(ctx context.Context) (c system.Config, unlock func(), err error) {
+	if c, err = l.hostConfig(); err != nil {
+		return c, nil, err
+	}
+	if l.Root != "" {
+		return c, nil, host.Refused("a member with a service-root cannot patch its host")
+	}
+	if err := disk.CheckProtected("", system.PatchDir); err != nil {
+		return c, nil, err
+	}
+	if err := tree.MakeDirs(system.PatchDir); err != nil {
+		return c, nil, err
+	}
+	unlock, err = disk.Lock(ctx, system.PatchDir+"/lock", time.Minute, "another patch is being prepared")
+	return c, unlock, err
+}
+
+// Freeze implements host.System.
+func (l Local) Freeze(ctx context.Context, run string, order model.HostRun) (host.Frozen, error) {
+	return l.freezeWith(ctx, run, func(p system.Patch, c system.Config) ([]model.PackageChange, []string, error) {
+		return p.Manager.Resolve(ctx, p, c, order.Security)
+	})
+}
+
+// resolver returns the changes of a patch, and the names of the packages that the patch leaves out.
+type resolver func(system.Patch, system.Config) ([]model.PackageChange, []string, error)
+
+func (l Local) freezeWith(ctx context.Context, run string, resolve resolver) (f host.Frozen, err error) {
+	c, unlock, err := l.lockPatch(ctx)
+	if err != nil {
+		return f, err
+	}
+	defer unlock()
+	p := l.patch()
+	if run == "" {
+		p.Dir = system.PatchDir + "/preview"
+		defer os.RemoveAll(p.Dir)
+	}
+	if f, err = disk.ReadJSON[host.Frozen](frozenFile(p)); err != nil || f.Run != run || run == "" { // a dry run that was killed leaves its list behind
+		if f, err = l.freeze(ctx, p, c, run, resolve); err != nil {
+			return f, err
+		}
+	}
+	f.Needs, err = l.needs(ctx, f.Packages)
+	return f, err
+}
+
+func (l Local) freeze(ctx context.Context, p system.Patch, c system.Config, run string, resolve resolver) (f host.Frozen, err error) {
+	if installing, err := system.Installing(ctx, l.Root); err != nil || installing {
+		return f, cmp.Or(err, system.ErrInstalling)
+	}
+	if err := p.Manager.CheckLocks(); err != nil {
+		return f, model.Problemf(model.Conflict, "%v", err)
+	}
+	if err := os.RemoveAll(p.Dir); err != nil {
+		return f, err
+	}
+	if err := tree.MakeDirs(p.Dir); err != nil {
+		return f, err
+	}
+	f.Run = run
+	f.Packages, f.LeftOut, err = resolve(p, c)
+	if err == nil && run != "" && len(f.Packages) > 0 {
+		err = download(ctx, p, f.Packages)
+	}
+	if err != nil || len(f.Packages) == 0 {
+		defer p.Tidy() // it only frees space
+	}
+	switch locked := p.Manager.CheckLocks(); {
+	case err == nil:
+		return f, disk.WriteJSON(frozenFile(p), f)
+	case ctx.Err() != nil:
+		return f, err
+	case locked != nil:
+		return f, model.Problemf(model.Conflict, "%v", locked)
+	}
+	return f, host.Refused("%v", err)
+}
+
+// download fetches the updates, and syncs them and the package lists to disk, because after a power cut the
+// repository may be unreachable.
+func download(ctx context.Context, p system.Patch, changes []model.PackageChange) error {
+	if err := p.Manager.Download(ctx, p, changes); err != nil {
+		return fmt.Errorf("download the updates: %w", err)
+	}
+	return tree.Sync(p.Dir)
+}
+
+// frozen returns the result that Freeze saved for a patch. It fails if the saved result is gone, or belongs
+// to another patch. Until the installation begins, it also fails if root no longer allows one of the updates.
+func (l Local) frozen(run string) (host.Frozen, error) {
+	p := l.patch()
+	f, err := disk.ReadOptional[host.Frozen](frozenFile(p))
+	if err == nil && f.Run != run {
+		err = host.Refused("the list of updates for this patch is no longer in %s: start the patch again", p.Dir)
+	}
+	if err != nil || len(f.Packages) == 0 || p.Begun() {
+		return f, err
+	}
+	c, err := l.hostConfig()
+	if err != nil {
+		return f, err
+	}
+	if err := l.recheckSigner(p); err != nil {
+		return f, err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute) // a late result is still kept for the next caller
+	defer cancel()
+	if err := p.Recheck(ctx, c, f.Packages); err != nil && ctx.Err() == nil {
+		return f, host.Refused("%v", err)
+	}
+	return f, ctx.Err()
+}
+
+// Patch implements host.System.
+func (l Local) Patch(ctx context.Context, run string) (system.Progress, error) {
+	if installing, err := system.Installing(ctx, l.Root); installing || err != nil { // report a running installation even if the host was disabled after it began
+		return system.Progress{}, err
+	}
+	c, unlock, err := l.lockPatch(ctx)
+	if err != nil {
+		return system.Progress{}, err
+	}
+	defer unlock()
+	f, err := l.frozen(run)
+	if err != nil || len(f.Packages) == 0 {
+		return system.Progress{Done: true}, err
+	}
+	return installAndWake(ctx, l.patch(), c, f.Packages)
+}

@@ -1,0 +1,111 @@
+package patch
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/internal/fakehost"
+	. "github.com/theseusd/theseus/internal/host/internal/hosttest"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/model"
+)
+
+var libUpdate = []model.PackageChange{{Name: "lib", From: "1", To: "2", Security: true}}
+
+func TestPatch_FromFreezeToDone(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		EnabledDebian(h)
+		s := wholeHost
+		frozen := Must(s.Freeze(h.Context(), "run", model.HostRun{}))
+		fakehost.Equal(h, frozen.Packages, libUpdate)
+		h.Says(h.Calls(), "--download-only")
+		fakehost.Equal(h, []bool{frozen.Needs.Pending, disk.Exists(system.PatchDir + "/current/lists")}, []bool{true, true})
+		fakehost.Equal(h, Must(s.Freeze(h.Context(), "run", model.HostRun{})), frozen)
+		fakehost.Equal(h, Must(s.Needs(h.Context(), "run")), frozen.Needs)
+		_, err := s.Patch(h.Context(), "other")
+		h.Fails(err, "start the patch again")
+		fakehost.Equal(h, strings.Contains(h.Calls(), "apt-get"), false)
+
+		fakehost.Equal(h, Must(s.Patch(h.Context(), "run")), system.Progress{})
+		h.Says(h.Calls(), "systemd-run")
+		BeginInstallation(h)
+		Must(Disable(""))
+		fakehost.Equal(h, Must(s.Patch(h.Context(), "run")), system.Progress{})
+		fakehost.Equal(h, Must(s.Needs(h.Context(), "run")).Installing, true)
+
+		h.Unit(PatchUnit, fakehost.Inactive)
+		h.Files(system.ConfigFile, system.PatchDir+"/current/result")
+		h.Prints("dpkg-query ${Version}", "installed lib amd64 2")
+		fakehost.Equal(h, Must(s.Patch(h.Context(), "run")), system.Progress{Done: true})
+		n := Must(s.Needs(h.Context(), "run"))
+		fakehost.Equal(h, n, host.Needs{Boot: n.Boot, Reboot: model.NeedNo, Changed: libUpdate})
+
+		h.Prints("apt-get")
+		fakehost.Equal(h, Must(s.Freeze(h.Context(), "next", model.HostRun{})).Packages, nil)
+		fakehost.Equal(h, Must(s.Patch(h.Context(), "next")), system.Progress{Done: true})
+		fakehost.Equal(h, strings.Contains(h.Calls(), "install"), false)
+	})
+}
+
+func TestFreeze_DryRun(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		EnabledDebian(h)
+		h.Files(system.PatchDir + "/preview/frozen.json={}") // of a dry run that was killed
+		fakehost.Equal(h, Must(wholeHost.Freeze(h.Context(), "", model.HostRun{})).Packages, libUpdate)
+		fakehost.Equal(h, []bool{strings.Contains(h.Calls(), "--download-only"), disk.Exists(system.PatchDir + "/preview"), disk.Exists(system.PatchDir + "/current")}, []bool{false, false, false})
+	})
+}
+
+func TestFreeze_Refusals(t *testing.T) {
+	type testCase struct {
+		setup func(h *fakehost.Host)
+		kind  model.Kind
+		want  string
+	}
+	fakehost.Each(t, map[string]testCase{
+		"disabled":       {func(h *fakehost.Host) { Must(Disable("")) }, model.Refused, "not enabled"},
+		"installing":     {BeginInstallation, model.Conflict, "still running"},
+		"locked":         {func(h *fakehost.Host) { h.Lock(AptLock) }, model.Conflict, "lock is held"},
+		"download fails": {func(h *fakehost.Host) { h.Answer("apt-get --download-only", "exit 1") }, model.Refused, "download the updates"},
+	}, func(h *fakehost.Host, c testCase) {
+		EnabledDebian(h)
+		c.setup(h)
+		_, err := wholeHost.Freeze(h.Context(), "run", model.HostRun{})
+		h.Fails(err, c.want)
+		fakehost.Equal(h, model.KindOf(err), c.kind)
+		fakehost.Equal(h, disk.Exists(system.PatchDir+"/current/lists"), false)
+	})
+}
+
+func TestNeeds_Reboot(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		EnabledDebian(h)
+		h.Lock(AptLock)
+		h.Says(Must(wholeHost.Needs(h.Context(), "")).Locked, "lock is held")
+		h.Files(system.ConfigFile + "=package-manager: dnf")
+		h.Prints("rpm")
+		h.Prints("dnf", "  * glibc", "Reboot is required")
+		fakehost.Equal(h, Must(wholeHost.Needs(h.Context(), "")).RebootReason, "glibc")
+		fakehost.Equal(h, Must(wholeHost.needs(h.Context(), []model.PackageChange{{Name: "kernel"}})).RebootReason, "a new kernel")
+	})
+}
+
+func TestStatus_Updates(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		EnabledDebian(h)
+		FakeRegistration(h, "app")
+		h.Files(`/etc/os-release=PRETTY_NAME="Debian 12"`)
+		h.Prints("apt-get", "Inst a [1] (2 a-security [all])", "Inst b [1] (2 a-security [all])", "Inst c [1] (2 a [all])")
+		s := Must(wholeHost.Status(h.Context()))
+		fakehost.Equal(h, []int{s.Updates, s.SecurityUpdates, s.HeldSecurityUpdates, len(s.Warnings)}, []int{3, 2, 1, 0}) // lib is kept back
+		fakehost.Equal(h, s.Distribution, "Debian 12")
+		s = Must(wholeHost.Status(h.Context()))
+		fakehost.Equal(h, strings.Count(h.Calls(), "dist-upgrade"), 1)
+		h.Files("-" + system.ConfigFile)
+		fakehost.Equal(h, Must(wholeHost.Status(h.Context())).Warnings, s.Warnings)
+	})
+}
+
+var wholeHost = Local{WholeHost}

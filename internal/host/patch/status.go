@@ -1,0 +1,66 @@
+package patch
+
+import (
+	"context"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/host/distro"
+	"github.com/theseusd/theseus/model"
+)
+
+// Status implements host.System.
+func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
+	c, err := l.hostConfig()
+	if s.Enabled = err == nil; !s.Enabled && l.Enabled() {
+		s.Warnings = []string{err.Error()}
+	}
+	n, err := l.needs(ctx, nil)
+	if err != nil {
+		return s, err
+	}
+	s.NeedsReboot, s.RebootReason, s.Kernel, s.BootID = n.Reboot, n.RebootReason, n.Boot.Kernel, n.Boot.ID
+	s.NeedsRestart, s.Replaced = slices.Sorted(maps.Keys(n.Replaced)), packagesOf(ctx, n.Replaced)
+	s.Warnings = append(s.Warnings, l.StrayManifests()...)
+	for _, name := range n.Services {
+		if _, err := l.Service(name).View(); err != nil {
+			s.Warnings = append(s.Warnings, err.Error())
+		}
+	}
+	if l.Root != "" {
+		s.Unknown = "a member with a service-root does not ask the package manager"
+		return s, nil
+	}
+	if err := addUpdates(ctx, &s, c); err != nil {
+		return s, err
+	}
+	s.Stale = packagesOf(ctx, n.Others.Stale)
+	services, err := l.listRunning(ctx)
+	if err != nil {
+		return s, err
+	}
+	ports, err := l.unprotected(services)
+	s.Unprotected = slices.Sorted(maps.Keys(ports))
+	return s, err
+}
+
+// packagesOf replaces each file with the name of its package, or else with its base name.
+func packagesOf(ctx context.Context, files map[string]string) map[string]string {
+	names := map[string]string{}
+	if len(files) == 0 {
+		return names
+	}
+	distinct := slices.Compact(slices.Sorted(maps.Values(files)))
+	owners, _ := distro.System{}.Owners(ctx, distinct) // on an error, the base names are used
+	for key, file := range files {
+		names[key] = filepath.Base(file)
+		for name, owned := range owners {
+			if slices.Contains(owned, file) {
+				names[key], _, _ = strings.Cut(name, ":")
+			}
+		}
+	}
+	return names
+}

@@ -1,0 +1,98 @@
+package patch
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/model"
+)
+
+// addUpdates adds the installed packages, their updates and the package manager's warnings to s. It fails only if ctx ends.
+func addUpdates(ctx context.Context, s *model.HostStatus, c system.Config) error {
+	s.Distribution = system.Distribution()
+	installed, updates, err := pendingUpdates(ctx, c.Manager(), c)
+	s.Installed = installed
+	s.Packages = updates.Packages
+	s.SecurityUnknown = updates.SecurityUnknown
+	s.Unknown = host.ErrorText(err)
+	if ctx.Err() != nil {
+		return cmp.Or(err, ctx.Err())
+	}
+	for _, p := range s.Packages {
+		switch {
+		case p.LeftOut == "" && p.Security:
+			s.Updates++
+			s.SecurityUpdates++
+		case p.LeftOut == "":
+			s.Updates++
+		case p.Security:
+			s.HeldSecurityUpdates++
+		}
+	}
+	s.Warnings = append(s.Warnings, c.Manager().Warnings(ctx)...)
+	s.Warnings = append(s.Warnings, system.PatchWarnings(ctx, c)...)
+	s.Warnings = append(s.Warnings, system.KernelWarnings("")...)
+	return nil
+}
+
+// lastPending caches the installed packages and their updates, because the package manager needs a second or
+// more to list them.
+var lastPending struct {
+	sync.Mutex
+	key       string
+	installed map[string]string
+	updates   system.Updates
+}
+
+// pendingUpdates returns the installed packages and their pending updates. It returns the packages even if the
+// updates cannot be listed.
+func pendingUpdates(ctx context.Context, m system.Manager, c system.Config) (map[string]string, system.Updates, error) {
+	var installed map[string]string
+	var updates system.Updates
+	done := make(chan error, 1)
+	go func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Minute) // a late result is still cached for the next caller
+		defer cancel()
+		var err error
+		installed, updates, err = listUpdates(ctx, m, c)
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return installed, updates, err
+	case <-ctx.Done():
+		return nil, system.Updates{}, errStillListing
+	}
+}
+
+var errStillListing = errors.New("the package manager is still listing the updates: try again")
+
+func listUpdates(ctx context.Context, m system.Manager, c system.Config) (installed map[string]string, updates system.Updates, err error) {
+	lastPending.Lock()
+	defer lastPending.Unlock()
+	key := system.StateKey(m)
+	if key == lastPending.key && key != "" {
+		return lastPending.installed, lastPending.updates, nil
+	}
+	if installed, err = system.Installed(ctx, m); err != nil {
+		return nil, system.Updates{}, err
+	}
+	idle := m.CheckLocks() == nil // a running package manager leaves packages half installed for a moment
+	if idle {
+		if err := m.Check(ctx); err != nil {
+			return installed, system.Updates{}, err
+		}
+	}
+	if updates, err = m.Pending(ctx, c); err != nil {
+		return installed, system.Updates{}, err
+	}
+	if idle { // cache only a result from an idle package manager, so that the next call otherwise checks the database again
+		lastPending.key, lastPending.installed, lastPending.updates = key, installed, updates
+	}
+	return installed, updates, nil
+}

@@ -1,0 +1,185 @@
+package host_test
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/deploy"
+	"github.com/theseusd/theseus/internal/host/internal/fakehost"
+	. "github.com/theseusd/theseus/internal/host/internal/hosttest"
+	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/internal/host/rootcall"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging"
+)
+
+// fakeHelper answers each request on the helper's socket. in has the bytes after the request.
+func fakeHelper(h *fakehost.Host, answer func(q rootcall.Request, in io.Reader, out *json.Encoder)) {
+	l := Must(net.Listen("unix", host.HelperSocket))
+	h.Check(os.Chmod(host.HelperSocket, 0o666))
+	h.Cleanup(func() { l.Close() })
+	go func() {
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			var q rootcall.Request
+			in := bufio.NewReader(conn)
+			if line, _ := in.ReadBytes('\n'); json.Unmarshal(line, &q) == nil {
+				answer(q, in, json.NewEncoder(conn))
+			}
+			conn.Close()
+		}
+	}()
+}
+
+func TestRemote_Errors(t *testing.T) {
+	type testCase struct {
+		op   rootcall.Operation
+		a    *rootcall.Response
+		kind model.Kind
+		want string
+	}
+	old := &rootcall.Response{Level: 1, Error: "cause"}
+	fakehost.Each(t, map[string]testCase{
+		"no answer":                 {rootcall.OpStop, nil, model.Unavailable, "did not answer"},
+		"problem":                   {rootcall.OpStop, &rootcall.Response{Level: rootcall.HelperLevel, Error: "busy", Kind: model.Conflict}, model.Conflict, "busy"},
+		"old helper, old operation": {rootcall.OpSwitch, old, "", "the root helper: cause"},
+		"old helper, reboot":        {rootcall.OpReboot, old, model.Refused, "older than theseusd"},
+		"old helper, stop":          {rootcall.OpStop, old, model.Refused, "older than theseusd"},
+		"old helper, rank":          {rootcall.OpRun, old, model.Refused, "older than theseusd"},
+	}, func(h *fakehost.Host, c testCase) {
+		fakeHelper(h, func(_ rootcall.Request, _ io.Reader, out *json.Encoder) {
+			if c.a != nil {
+				out.Encode(c.a)
+			}
+		})
+		FakeAdoption(h)
+		var err error
+		h.AsNobody(func() {
+			switch r := rootcall.Open(host.Config{}); c.op {
+			case rootcall.OpStop:
+				_, err = r.Stop(h.Context(), "app")
+			case rootcall.OpSwitch:
+				_, err = r.Switch(h.Context(), "app", NewImage)
+			case rootcall.OpReboot:
+				_, err = r.Reboot(h.Context(), "first")
+			case rootcall.OpRun:
+				_, err = r.Run(h.Context(), "app", NewImage, manifest.Rank)
+			}
+		})
+		h.Fails(err, c.want)
+		fakehost.Equal(h, model.KindOf(err), c.kind)
+	})
+}
+
+func TestRemote_OlderHelpers(t *testing.T) {
+	type testCase struct {
+		level             int
+		handOver          rootcall.Operation
+		reason, noVersion string
+		findings          []string
+	}
+	fakehost.Each(t, map[string]testCase{
+		"level 0": {0, rootcall.OpRun, "has failed", "prints nothing", []string{"cannot stop and start web.service", "does not try", "cannot run the manifest's rank"}},
+		"level 1": {1, rootcall.OpRun, "", "", []string{"cannot run the manifest's rank"}},
+		"level 2": {2, rootcall.OpHandOver, "", "", nil},
+	}, func(h *fakehost.Host, c testCase) {
+		FakeAdoption(h)
+		WithDependent(h)
+		h.Unit(AppUnit, fakehost.Failed)
+		EditJSON(h, NewTree+".json", func(t *records.Tree) { t.Manifest.Commands[manifest.Rank] = "echo 1" })
+		fakeHelper(h, func(q rootcall.Request, _ io.Reader, out *json.Encoder) {
+			a := rootcall.Response{Level: c.level, Probe: host.Probe{Healthy: true}, Result: host.Result{Failure: string(q.Operation)}}
+			if c.level < map[rootcall.Operation]int{rootcall.OpInspect: 1, rootcall.OpHandOver: 2}[q.Operation] {
+				a.Error = "has no operation"
+			}
+			if q.Operation == rootcall.OpProbe && q.Limit <= 5*time.Minute {
+				a.Error = "no time is left for systemd"
+			}
+			if q.Done < 0 {
+				a.Error = "refused"
+			}
+			out.Encode(a)
+		})
+		h.Check(os.Chmod(fakehost.Socket, 0o666))
+		h.AsNobody(func() {
+			r := rootcall.Open(host.Config{})
+			p := Must(r.Probe(h.Context(), "app"))
+			h.Says(p.Reason, c.reason)
+			h.Says(p.NoVersion, c.noVersion)
+			WantFindings(h, Must(r.Inspect(h.Context(), "app", NewImage)).Findings, c.findings...)
+			for _, done := range []int{0, -1} { // a current helper's refusal is final
+				result, _ := r.HandOver(h.Context(), "app", NewImage, nil, done)
+				fakehost.Equal(h, result.Failure, string(c.handOver))
+			}
+		})
+		h.Unit(WebUnit, fakehost.Inactive)
+		WantFindings(h, Must(deploy.InspectForOld(h.Context(), FakeApp, NewImage)).Findings, "does not try")
+	})
+}
+
+func TestRouter_UsesHelperWithoutRoot(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		r := rootcall.Open(WholeHost.Config)
+		h.AsNobody(func() { // an unused host has no helper
+			fakehost.Equal(h, Must(r.Needs(h.Context(), "")).Boot.ID, "first")
+			WantFindings(h, Must(r.Check(h.Context(), model.HostRun{})), "not enabled")
+			_, err := r.Needs(h.Context(), "run")
+			h.Fails(err, "cannot be reached")
+		})
+		FakeAdoption(h)
+		issues := func() string { return strings.Join(Must(r.Services(h.Context()))[0].Issues, "\n") }
+		h.Says(issues(), "")
+		h.AsNobody(func() { h.Says(issues(), "needs the root helper, because it runs as the unit") })
+		pkg := []byte(h.Read(fixture{T: h.T, key: NewKey(h.T)}.build("1.0.2")))
+		fakeHelper(h, func(q rootcall.Request, in io.Reader, out *json.Encoder) {
+			if q.Operation == rootcall.OpInstall {
+				out.Encode(rootcall.Response{Send: true})
+				if got, _ := io.ReadAll(io.LimitReader(in, q.Size)); !bytes.Equal(got, pkg) {
+					return
+				}
+			}
+			out.Encode(rootcall.Response{Level: rootcall.HelperLevel, Error: "got " + string(q.Operation)})
+		})
+		h.AsNobody(func() {
+			h.Says(issues(), "no keys were pinned")
+			h.Fails(r.Prune(h.Context(), "app", nil), "got prune")
+			h.Fails(r.Install(h.Context(), bytes.NewReader(pkg), int64(len(pkg)), nil), "got install")
+			_, err := r.Status(h.Context())
+			h.Fails(err, "got status")
+		})
+		EditJSON(h, FakeApp.File(records.AdoptionFile), func(a *records.Adoption) { a.Keys = []string{"key"} })
+		h.Check(os.Chmod(FakeApp.Dir(), 0o777))
+		h.AsNobody(func() { h.Says(issues(), "") })
+	})
+}
+
+func TestRemote_FirstHelper(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		FakeAdoption(h)
+		key, next := NewKey(h.T), NewKey(h.T)
+		EditJSON(h, FakeApp.File(records.AdoptionFile), func(a *records.Adoption) { a.Keys = []string{key.Public()} })
+		pkg := strings.NewReader(h.Read(fixture{T: h.T, key: key}.build("1.0.2")))
+		fakeHelper(h, func(q rootcall.Request, _ io.Reader, out *json.Encoder) { // as built from commit c29b97f2
+			out.Encode(rootcall.Response{Kind: model.Refused, Error: map[rootcall.Operation]string{
+				rootcall.OpKeys: `the root helper has no operation "keys"`,
+				rootcall.OpInstall: `app accepts only packages that are signed with the keys of its adoption: ` +
+					`manifest.yaml, line 2, field "version": "9.2p1" is not a version`,
+			}[q.Operation]})
+		})
+		r := rootcall.Open(host.Config{Trust: func() (staging.Trust, error) { return staging.TrustIn(0, []string{next.Public()}, 1) }})
+		lists := []model.KeyList{KeyList(model.KeyList{}, key, nil, next)}
+		h.AsNobody(func() {
+			h.Fails(r.Install(h.Context(), pkg, pkg.Size(), nil), `older than theseusd, and cannot read the manifest's field "version": install`)
+			h.Says(fmt.Sprint(Must(r.RelayKeys(h.Context(), lists))), "latest key list, because the root helper is older")
+		})
+	})
+}

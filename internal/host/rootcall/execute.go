@@ -1,0 +1,75 @@
+package rootcall
+
+import (
+	"context"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/deploy"
+	"github.com/theseusd/theseus/internal/host/instance"
+	"github.com/theseusd/theseus/internal/host/patch"
+	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/staging"
+)
+
+// Opener returns the package of a request. It may use the directory scratch.
+type Opener func(scratch string) (*staging.Package, error)
+
+// Execute carries out a request in this process. An operation that changes the whole host first checks that root has enabled it.
+func Execute(ctx context.Context, local records.Local, q Request, open Opener) (a Response, err error) {
+	a.Level = HelperLevel
+	whole := patch.Local{Local: local}
+	offer := deploy.Offer{Proof: q.Proof, Lists: q.Lists, Services: q.Services, Open: open}
+	switch q.Operation {
+	case OpStatus:
+		a.Status, err = whole.Status(ctx)
+	case OpCheck:
+		a.Findings, err = whole.Check(ctx, q.Order)
+	case OpFreeze:
+		a.Frozen, err = whole.Freeze(ctx, q.Run, q.Order)
+	case OpFreezeDebs:
+		a.Frozen, err = whole.FreezeOffer(ctx, q.Run, offer, q.Size)
+	case OpHostKeys:
+		err = whole.FollowHostKeys(ctx, q.Lists)
+	case OpNeeds:
+		a.Needs, err = whole.Needs(ctx, q.Run)
+	case OpPatch:
+		a.Progress, err = whole.Patch(ctx, q.Run)
+	case OpCondition:
+		a.Condition, err = whole.Condition(ctx)
+	case OpRestartOthers:
+		a.Result, err = whole.RestartOthers(ctx)
+	case OpReboot:
+		a.Result, err = whole.Reboot(ctx, q.Boot)
+	case OpKeys:
+		err = deploy.FollowKeys(ctx, local, q.Services[0], q.Lists)
+	case OpInstall:
+		err = deploy.InstallOffer(ctx, local, offer)
+	case OpDrift:
+		a.Drift, err = deploy.Drift(ctx, local, q.Services[0])
+	case OpProbe:
+		a.Probe, err = instance.Probe(ctx, local, q.Services[0])
+	case OpInspect:
+		a.Inspection, err = deploy.Inspect(ctx, local, q.Services[0], q.Image)
+	case OpLog:
+		a.Log, err = instance.Log(ctx, local, q.Services[0])
+	case OpRun:
+		a.Result, err = instance.Run(ctx, local, q.Services[0], q.Image, q.Command)
+	case OpSwitch:
+		a.Result, err = deploy.Switch(ctx, local, q.Services[0], q.Image)
+	case OpResume:
+		a.Result, err = deploy.Resume(ctx, local, q.Services[0])
+	case OpPrune:
+		err = deploy.Prune(ctx, local, q.Services[0], q.Keep)
+	case OpStop:
+		a.Result, err = deploy.Stop(ctx, local, q.Services[0])
+	case OpStart:
+		a.Result, err = deploy.Start(ctx, local, q.Services[0])
+	case OpHold:
+		err = deploy.Hold(ctx, local, q.Services[0])
+	case OpHandOver:
+		a.Result, err = instance.HandOver(ctx, local, q.Services[0], q.Image, q.Successors, q.Done)
+	default:
+		err = host.Refused("the root helper has no operation %.64q: install the deb or rpm of the cluster's version", q.Operation)
+	}
+	return a, err
+}

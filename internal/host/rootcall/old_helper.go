@@ -1,0 +1,47 @@
+package rootcall
+
+import (
+	"context"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/internal/host/unit"
+	"github.com/theseusd/theseus/internal/legacy"
+	"github.com/theseusd/theseus/internal/service/manifest"
+)
+
+// fromOldHelper reports whether an error means that a level 0 helper does not know the operation.
+func (a Response) fromOldHelper() bool {
+	return a.Level == 0 && legacy.UnknownOperation(a.Error)
+}
+
+// completeOld adds the unit's state to a probe from a level 0 helper.
+func completeOld(ctx context.Context, p *host.Probe, m manifest.Service) {
+	if p.Version == "" {
+		p.NoVersion = "running-version fails or prints nothing"
+	}
+	if m.Unit == "" {
+		return
+	}
+	if now, err := (unit.Unit{Name: m.Unit, Timeout: records.SystemdLimit}).State(ctx); err == nil { // inspectForOld reports the error
+		p.AddUnit(now)
+	}
+}
+
+// levelFor returns the lowest HelperLevel that understands a request, or 0 if that is below systemLevel.
+func (c Client) levelFor(q Request) int {
+	registered := func(name string) bool { return c.local.Service(name).IsRegistered() }
+	switch {
+	case slices.Contains([]Operation{OpCondition, OpRestartOthers, OpHold}, q.Operation):
+		return wholeHostLevel
+	case q.Operation.OfHost(), slices.Contains([]Operation{OpStop, OpStart, OpHandOver}, q.Operation):
+		return systemLevel
+	case slices.ContainsFunc(q.Services, registered), manifest.Level8(string(q.Command)) != "":
+		return systemLevel
+	}
+	return 0
+}
+
+// partialHelper describes a helper below wholeHostLevel.
+const partialHelper = "the root helper is older than theseusd: it sees no other units or mounts, and may miss security updates"

@@ -1,0 +1,116 @@
+package rootcall
+
+import (
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/condition"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging"
+)
+
+// Protocol is the version of the helper's protocol. A connection carries one Request and one
+// Response, each as a line of JSON. For an install, a Response with Send may come first; the
+// caller then writes the bytes of the package.
+//
+// The helper comes from the deb or rpm and is not upgraded with the cluster, so a later theseusd
+// must go on speaking this version.
+const Protocol = 1
+
+// HelperLevel counts the extensions of Protocol. A helper refuses unknown fields in a request, so an
+// extension may only add operations, with their own request fields, and response fields. Level 1 adds
+// inspect, log and keys, and queries systemd in a probe and a switch. Level 2 adds registered services,
+// the methods of System, and the commands of manifest.Level8. Level 3 adds condition, restart-others and hold.
+const HelperLevel = wholeHostLevel
+
+const (
+	systemLevel    = 2
+	wholeHostLevel = 3
+)
+
+// Operation names a method of Host or System.
+type Operation string
+
+const (
+	OpInstall Operation = "install"
+	OpDrift   Operation = "drift"
+	OpProbe   Operation = "probe"
+	OpInspect Operation = "inspect"
+	OpLog     Operation = "log"
+	OpKeys    Operation = "keys"
+	OpRun     Operation = "run"
+	OpSwitch  Operation = "switch"
+	OpResume  Operation = "resume"
+	OpPrune   Operation = "prune"
+
+	OpStop     Operation = "stop"
+	OpStart    Operation = "start"
+	OpHandOver Operation = "hand-over"
+
+	OpStatus Operation = "status"
+	OpCheck  Operation = "check"
+	OpFreeze Operation = "freeze"
+	OpNeeds  Operation = "needs"
+	OpPatch  Operation = "patch"
+	OpReboot Operation = "reboot"
+
+	OpFreezeDebs Operation = "freeze-debs"
+	OpHostKeys   Operation = "host-keys"
+
+	OpCondition     Operation = "condition"
+	OpRestartOthers Operation = "restart-others"
+	OpHold          Operation = "hold"
+)
+
+// OfHost reports whether the operation concerns the whole host, and so names no service.
+func (o Operation) OfHost() bool {
+	return slices.Contains([]Operation{OpStatus, OpCheck, OpFreeze, OpNeeds, OpPatch, OpReboot, OpFreezeDebs, OpHostKeys, OpCondition, OpRestartOthers}, o)
+}
+
+// Request is a call of the helper. It holds names and digests, but no path, command line or environment.
+type Request struct {
+	Protocol  int           `json:"protocol"`
+	Operation Operation     `json:"operation"`
+	Member    string        `json:"member"`
+	Services  []string      `json:"services"`        // exactly one, except for an install and for an operation on the whole host
+	Limit     time.Duration `json:"limit,omitempty"` // the time until the caller's deadline
+
+	Image   string           `json:"image,omitempty"`
+	Command manifest.Command `json:"command,omitempty"`
+	Keep    []string         `json:"keep,omitempty"`
+
+	Proof staging.Proof   `json:"proof,omitzero"`
+	Lists []model.KeyList `json:"lists,omitempty"`
+	Size  int64           `json:"size,omitempty"` // of the package
+
+	Successors []netip.Addr  `json:"successors,omitempty"`
+	Done       int           `json:"done,omitempty"`
+	Run        string        `json:"run,omitempty"` // ID of a patch; only compared with the stored ID
+	Order      model.HostRun `json:"order,omitzero"`
+	Boot       string        `json:"boot,omitempty"`
+}
+
+// Response is the helper's answer.
+type Response struct {
+	Level int        `json:"level,omitempty"` // the helper's HelperLevel
+	Send  bool       `json:"send,omitempty"`
+	Error string     `json:"error,omitempty"`
+	Kind  model.Kind `json:"kind,omitempty"` // the kind of the error, if it is a model.Problem
+
+	Inspection host.Inspection `json:"inspection,omitzero"`
+	Log        string          `json:"log,omitempty"`
+	Drift      []string        `json:"drift,omitempty"`
+	Probe      host.Probe      `json:"probe,omitzero"`
+	Result     host.Result     `json:"result,omitzero"`
+
+	Status    model.HostStatus    `json:"status,omitzero"`
+	Findings  []model.Finding     `json:"findings,omitempty"`
+	Frozen    host.Frozen         `json:"frozen,omitzero"`
+	Needs     host.Needs          `json:"needs,omitzero"`
+	Condition condition.Condition `json:"condition,omitzero"`
+	Progress  system.Progress     `json:"progress,omitzero"`
+}

@@ -1,0 +1,160 @@
+package rootcall
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/netip"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/deploy"
+	"github.com/theseusd/theseus/internal/host/instance"
+	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/internal/legacy"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+)
+
+func (c Client) Services(ctx context.Context) ([]host.Service, error) {
+	all, err := c.local.Services(ctx)
+	for i := range all {
+		if err := c.checkHelper(ctx, c.local.Service(all[i].Name)); err != nil {
+			all[i].Issues = append(all[i].Issues, err.Error())
+		}
+	}
+	return all, err
+}
+
+// checkHelper returns an error if a service needs the root helper and cannot be managed through it.
+func (c Client) checkHelper(ctx context.Context, s records.Service) error {
+	a, err := s.Permission()
+	if err != nil {
+		return nil
+	}
+	denied := checkDirectAccess(s, a)
+	if denied == nil {
+		return nil
+	}
+	conn, err := c.dial(ctx)
+	if err != nil {
+		return fmt.Errorf("%s needs the root helper, because %v; %w", s.Name, denied, err)
+	}
+	conn.Close()
+	if len(a.Keys) == 0 && !s.IsRegistered() {
+		return errors.New(s.NoKeys())
+	}
+	return nil
+}
+
+func (c Client) Install(ctx context.Context, pkg io.ReaderAt, size int64, lists []model.KeyList) error {
+	o, err := deploy.OpenOffer(ctx, c.local.Local, pkg, size, lists)
+	if err != nil {
+		return err
+	}
+	q := Request{Operation: OpInstall, Proof: o.Proof, Lists: lists, Size: size, Limit: 2 * records.InstallWait}
+	q.Services = slices.DeleteFunc(slices.Clone(o.Services), func(name string) bool { return !c.needsHelper(name) })
+	if len(q.Services) > 0 {
+		a, err := c.call(ctx, q, io.NewSectionReader(pkg, 0, size))
+		if field := legacy.UnreadField(a.Error); field != "" {
+			return host.Refused("the root helper is older than theseusd, and cannot read the manifest's %s: %s", field, host.UpdateHelper)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	o.Services = slices.DeleteFunc(o.Services, func(name string) bool { return slices.Contains(q.Services, name) })
+	return deploy.InstallOffer(ctx, c.local.Local, o)
+}
+
+func (c Client) Probe(ctx context.Context, service string) (host.Probe, error) {
+	v, err := c.local.Service(service).View()
+	if err != nil {
+		return host.Probe{}, err
+	}
+	a, err := c.onService(ctx, service, Request{Operation: OpProbe, Limit: v.Current.Manifest.ProbeLimit() + records.SystemdLimit})
+	if err == nil && a.Level == 0 {
+		completeOld(ctx, &a.Probe, v.Current.Manifest)
+	}
+	return a.Probe, err
+}
+
+func (c Client) Present(ctx context.Context, at host.Place) string {
+	return instance.Present(ctx, c.local.Local, at)
+}
+
+func (c Client) Drift(ctx context.Context, service string) ([]string, error) {
+	a, err := c.onService(ctx, service, Request{Operation: OpDrift})
+	return a.Drift, err
+}
+
+func (c Client) Inspect(ctx context.Context, name, image string) (host.Inspection, error) {
+	a, err := c.onService(ctx, name, Request{Operation: OpInspect, Image: image})
+	s := c.local.Service(name)
+	if a.fromOldHelper() {
+		a.Inspection, err = deploy.InspectForOld(ctx, s, image)
+	}
+	if err == nil && a.Level < systemLevel {
+		deploy.AddUnknownCommands(s, &a.Inspection, image)
+	}
+	return a.Inspection, err
+}
+
+func (c Client) Log(ctx context.Context, service string) (string, error) {
+	a, err := c.onService(ctx, service, Request{Operation: OpLog})
+	if a.fromOldHelper() {
+		return "", nil
+	}
+	return a.Log, err
+}
+
+func (c Client) Run(ctx context.Context, service, image string, command manifest.Command) (host.Result, error) {
+	if command == manifest.Check {
+		if err := deploy.CheckTree(ctx, c.local.Service(service), image); err != nil {
+			return host.Result{}, err
+		}
+	}
+	a, err := c.onService(ctx, service, Request{Operation: OpRun, Image: image, Command: command})
+	return a.Result, err
+}
+
+func (c Client) Switch(ctx context.Context, service, image string) (host.Result, error) {
+	a, err := c.onService(ctx, service, Request{Operation: OpSwitch, Image: image})
+	return a.Result, err
+}
+
+func (c Client) Resume(ctx context.Context, service string) (host.Result, error) {
+	a, err := c.onService(ctx, service, Request{Operation: OpResume})
+	return a.Result, err
+}
+
+func (c Client) Prune(ctx context.Context, service string, keep []string) error {
+	_, err := c.onService(ctx, service, Request{Operation: OpPrune, Keep: keep})
+	return err
+}
+
+func (c Client) Stop(ctx context.Context, service string) (host.Result, error) {
+	a, err := c.onService(ctx, service, Request{Operation: OpStop})
+	return a.Result, err
+}
+
+func (c Client) Start(ctx context.Context, service string) (host.Result, error) {
+	a, err := c.onService(ctx, service, Request{Operation: OpStart})
+	return a.Result, err
+}
+
+func (c Client) Hold(ctx context.Context, service string) error {
+	_, err := c.onService(ctx, service, Request{Operation: OpHold})
+	return err
+}
+
+// HandOver implements host.System. A root helper below systemLevel does not support successors, so it is asked to
+// run the hand-over command without them.
+func (c Client) HandOver(ctx context.Context, service, image string, successors []netip.Addr, done int) (host.Result, error) {
+	a, err := c.onService(ctx, service, Request{Operation: OpHandOver, Image: image, Successors: successors, Done: done})
+	if a.Error != "" && a.Level < systemLevel {
+		return c.Run(ctx, service, image, manifest.HandOver)
+	}
+	return a.Result, err
+}

@@ -1,0 +1,117 @@
+package rootcall
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/condition"
+	"github.com/theseusd/theseus/internal/host/deploy"
+	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/patch"
+	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging"
+)
+
+func (c Client) Enabled() bool { return c.local.Enabled() }
+
+func (c Client) StrayManifests() []string { return c.local.StrayManifests() }
+
+// unused reports whether the host is not enabled and has no services. Its root helper is then off, and not needed.
+func (c Client) unused() bool {
+	all, err := records.ServicesBelow(c.local.Root)
+	return err == nil && len(all) == 0 && !c.Enabled()
+}
+
+func (c Client) Status(ctx context.Context) (model.HostStatus, error) {
+	if c.unused() {
+		return c.local.Status(ctx)
+	}
+	a, err := c.onHost(ctx, Request{Operation: OpStatus})
+	s := a.Status
+	if err == nil && a.Level < wholeHostLevel {
+		s.Warnings = append(s.Warnings, partialHelper+": "+host.UpdateHelper)
+	}
+	if s.Enabled && disk.Exists(c.local.Root+patch.HostKeysFile) { // checked here, because the root helper may read files that theseusd cannot
+		if _, _, err := c.local.HostKeys(nil); err != nil {
+			s.Warnings = append(s.Warnings, "its keys for packages of debs are not updated from key lists, so revocations do not apply to them: "+err.Error())
+		}
+	}
+	return s, err
+}
+
+func (c Client) Check(ctx context.Context, order model.HostRun) ([]model.Finding, error) {
+	if !c.Enabled() { // on a host that is not enabled, the root helper may not be running
+		return c.local.Check(ctx, order)
+	}
+	a, err := c.onHost(ctx, Request{Operation: OpCheck, Order: order})
+	if err == nil && a.Level < wholeHostLevel {
+		f := model.Finding{Name: pass.FindingHelper, Severity: model.Advice, What: partialHelper, Remedy: host.UpdateHelper}
+		if order.RestartOthers {
+			f.Severity = model.Hard
+		}
+		a.Findings = append(a.Findings, f)
+	}
+	return a.Findings, err
+}
+
+func (c Client) Condition(ctx context.Context) (condition.Condition, error) {
+	if c.unused() {
+		return condition.Condition{Unknown: "the host is not enabled"}, nil
+	}
+	a, err := c.onHost(ctx, Request{Operation: OpCondition})
+	if a.Error != "" && a.Level < wholeHostLevel {
+		return condition.Condition{Unknown: "the root helper is older than theseusd"}, nil
+	}
+	return a.Condition, err
+}
+
+func (c Client) RestartOthers(ctx context.Context) (host.Result, error) {
+	a, err := c.onHost(ctx, Request{Operation: OpRestartOthers, Limit: 6 * patch.RestartLimit})
+	return a.Result, err
+}
+
+// freezeLimit is the timeout of a Freeze through the root helper. It equals the longest deadline that a run
+// may have, so the run's own deadline normally applies first.
+const freezeLimit = 7 * 24 * time.Hour
+
+func (c Client) Freeze(ctx context.Context, run string, order model.HostRun) (host.Frozen, error) {
+	a, err := c.onHost(ctx, Request{Operation: OpFreeze, Run: run, Order: order, Limit: freezeLimit})
+	return a.Frozen, err
+}
+
+func (c Client) FreezeDebs(ctx context.Context, run string, pkg io.ReaderAt, size int64, lists []model.KeyList) (host.Frozen, error) {
+	p, proof, err := deploy.OpenPackage(ctx, pkg, size)
+	if err != nil {
+		return host.Frozen{}, err
+	}
+	q := Request{Operation: OpFreezeDebs, Run: run, Proof: proof, Lists: lists, Size: size, Limit: freezeLimit}
+	if c.direct() {
+		a, err := Execute(ctx, c.local.Local, q, func(string) (*staging.Package, error) { return p, nil })
+		return a.Frozen, err
+	}
+	a, err := c.call(ctx, q, io.NewSectionReader(pkg, 0, size))
+	return a.Frozen, err
+}
+
+func (c Client) Needs(ctx context.Context, run string) (host.Needs, error) {
+	if run == "" && c.unused() {
+		return c.local.Needs(ctx, run)
+	}
+	a, err := c.onHost(ctx, Request{Operation: OpNeeds, Run: run})
+	return a.Needs, err
+}
+
+func (c Client) Patch(ctx context.Context, run string) (system.Progress, error) {
+	a, err := c.onHost(ctx, Request{Operation: OpPatch, Run: run})
+	return a.Progress, err
+}
+
+func (c Client) Reboot(ctx context.Context, boot string) (host.Result, error) {
+	a, err := c.onHost(ctx, Request{Operation: OpReboot, Boot: boot, Limit: 2 * patch.RebootCommandLimit})
+	return a.Result, err
+}

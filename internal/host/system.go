@@ -1,0 +1,127 @@
+package host
+
+import (
+	"context"
+	"io"
+	"net/netip"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/host/condition"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/model"
+)
+
+// System is what a member may do with its host as a whole, either directly or through the root helper.
+// Its methods may be repeated after a crash. An error of the kind model.Refused is final, and one of
+// the kind model.Conflict is temporary: wait and retry.
+type System interface {
+	// Enabled reports whether root has written host.yaml. It is cheap.
+	Enabled() bool
+	// StrayManifests describes the files that look like registrations, but are ignored because of their names.
+	StrayManifests() []string
+	// Status returns the pending updates, and the need for a reboot or for restarts.
+	Status(ctx context.Context) (model.HostStatus, error)
+	// Check returns the findings that would prevent a patch or a reboot. It does not refresh the package
+	// lists. Those about the initrd and the mounts are only advice, unless order always reboots.
+	Check(ctx context.Context, order model.HostRun) ([]model.Finding, error)
+	// Condition records the host's units, mounts, ports and routes, and runs the healthy command of host.yaml.
+	Condition(ctx context.Context) (condition.Condition, error)
+
+	// Freeze fixes the package versions that the patch with the ID run will install: it refreshes the package
+	// lists, and resolves and downloads the updates. If run is "", it downloads nothing.
+	Freeze(ctx context.Context, run string, order model.HostRun) (Frozen, error)
+	// Needs returns the installation, restarts and reboot that the patch with the ID run still requires. If
+	// run is "", it considers only what is already installed.
+	Needs(ctx context.Context, run string) (Needs, error)
+	// Patch installs the frozen updates in the background. Call it repeatedly until the result is Done.
+	Patch(ctx context.Context, run string) (system.Progress, error)
+	// RestartOthers restarts the units that are in Needs.Others.Restart now.
+	RestartOthers(ctx context.Context) (Result, error)
+	// Reboot requests a reboot. It does nothing if the host's boot ID is no longer boot, so that a retry
+	// cannot reboot twice.
+	Reboot(ctx context.Context, boot string) (Result, error)
+
+	// Stop stops a service and its companions (the other units that stop with it). Start undoes that.
+	Stop(ctx context.Context, service string) (Result, error)
+	Start(ctx context.Context, service string) (Result, error)
+	// Hold keeps a service that Stop has stopped from starting until Start, even at a boot.
+	Hold(ctx context.Context, service string) error
+	// HandOver runs the hand-over command. successors are the service's other hosts, and successors[:done]
+	// have had their turn.
+	HandOver(ctx context.Context, service, image string, successors []netip.Addr, done int) (Result, error)
+}
+
+// Frozen is the result of System.Freeze.
+type Frozen struct {
+	Run      string                `json:"run,omitempty"`
+	Packages []model.PackageChange `json:"packages,omitempty"`
+	LeftOut  []string              `json:"left-out,omitempty"`
+	Needs    Needs                 `json:"needs,omitzero"` // what the host needs if these packages are installed
+}
+
+// Needs is the work that a host still needs: an installation, restarts or a reboot.
+type Needs struct {
+	Boot         model.Boot `json:"boot"`
+	Reboot       model.Need `json:"reboot"`
+	RebootReason string     `json:"reboot-reason,omitempty"`
+	MissedKernel string     `json:"missed-kernel,omitempty"` // says that this boot did not use the kernel that it should have
+	Warnings     []string   `json:"warnings,omitempty"`      // about a newer kernel that does not run
+
+	// Services holds all services, with each before its dependencies. Restart holds the services that run a
+	// file which was replaced or which the patch will replace, those that the patch may restart, and their dependents.
+	Services []string `json:"services,omitempty"`
+	Restart  []string `json:"restart,omitempty"`
+	// Replaced holds, by service, one replaced file that it runs.
+	Replaced map[string]string `json:"replaced,omitempty"`
+	// Doubtful holds the services in Replaced for which that is only inferred.
+	Doubtful []string `json:"doubtful,omitempty"`
+	// Dependents holds, by service, the services that cannot run without it.
+	Dependents map[string][]string `json:"dependents,omitempty"`
+	// Invocations holds, for each service whose unit runs, an ID that changes with each start.
+	Invocations map[string]string `json:"invocations,omitempty"`
+	Others      Others            `json:"others,omitzero"`
+
+	Pending    bool                  `json:"pending,omitempty"`    // the patch has packages that are not installed yet
+	Installing bool                  `json:"installing,omitempty"` // the package manager is installing them
+	Changed    []model.PackageChange `json:"changed,omitempty"`    // the changes that the patch has made so far
+
+	// Locked and Inhibited name a process that would delay an installation or a reboot.
+	Locked    string `json:"locked,omitempty"`
+	Inhibited string `json:"inhibited,omitempty"`
+}
+
+// WithDependents returns those of the named services that the host has, and their dependents, in stop order.
+func (n Needs) WithDependents(names []string) (all []string) {
+	names = slices.Clone(names)
+	for i := 0; i < len(names); i++ {
+		for _, dependent := range n.Dependents[names[i]] {
+			if !slices.Contains(names, dependent) {
+				names = append(names, dependent)
+			}
+		}
+	}
+	for _, service := range n.Services {
+		if slices.Contains(names, service) {
+			all = append(all, service)
+		}
+	}
+	return all
+}
+
+// Offline extends System for an offline patch, which installs a package of .deb files instead of the updates
+// in the host's repositories.
+type Offline interface {
+	// FreezeDebs is like System.Freeze, but takes the updates from a package. The package must be signed with
+	// a key that root has pinned, or with a key that has replaced it through the signed key lists.
+	FreezeDebs(ctx context.Context, run string, pkg io.ReaderAt, size int64, lists []model.KeyList) (Frozen, error)
+}
+
+// Others describes the units that run old code, and are not services of Theseus.
+type Others struct {
+	Stale map[string]string `json:"stale,omitempty"` // by unit, one replaced file that it runs now
+
+	// The following fields also cover the units whose code the patch is yet to replace.
+	Restart  []string `json:"restart,omitempty"`  // the units that can be restarted
+	Reboot   []string `json:"reboot,omitempty"`   // the units that only a reboot restarts safely
+	Services []string `json:"services,omitempty"` // the services that would stop with those in Restart
+}

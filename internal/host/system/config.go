@@ -1,0 +1,167 @@
+package system
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/theseusd/theseus/internal/host/shell"
+	"github.com/theseusd/theseus/internal/service/manifest"
+)
+
+// ConfigFile must exist for Theseus to patch or reboot the host.
+const ConfigFile = "/etc/theseus/host.yaml"
+
+// ConfigTemplate is the file that `theseus host enable` writes.
+const ConfigTemplate = `# This file allows Theseus to patch and reboot this host. "theseus host disable" ends that.
+#
+# exclude: [grafana, "nvidia-*"]      # packages that a patch leaves out
+# before: zfs snapshot rpool@patch-$(date +%s)   # runs as root before the first package is installed
+# after: if etckeeper unclean; then etckeeper commit patch; fi   # and after the last
+# healthy: test -d /srv/data/www      # runs as root, and succeeds if the host is well
+# ignore: ["backup-*", /mnt/usb]      # units and mount points that do not count when the host is judged
+# reboot: systemctl reboot
+# remove-old-kernels: true            # a patch removes the kernels that "apt-get autoremove" would
+# kernel-pinned: true                 # the host keeps booting its present kernel on purpose
+# package-manager: dnf                # only for a host that has apt too
+`
+
+// Config is the content of ConfigFile.
+type Config struct {
+	Exclude                        []string // patterns for names of packages
+	Ignore                         []string // patterns for names of units, and for mount points
+	Before, After, Healthy, Reboot string   // lines for sh -c
+	PackageManager                 string   // "apt", "dnf", or "" for the host's default
+	RemoveOldKernels               bool
+	KernelPinned                   bool // for a pin that the boot loader's files do not show
+}
+
+var (
+	excludePattern = regexp.MustCompile(`^[\w*?][\w+.*?-]*$`)
+	ignorePattern  = regexp.MustCompile(`^(/[^,[\n]*|[\w*?][\w:@.*?\\-]*)$`)
+)
+
+var switchWord = regexp.MustCompile(`^(?i:true|false|yes|no|on|off|always|never)$`)
+
+// ParseConfig reads ConfigFile. Errors name the line.
+func ParseConfig(text []byte) (c Config, err error) {
+	var doc yaml.Node
+	d := yaml.NewDecoder(bytes.NewReader(text))
+	switch err := d.Decode(&doc); {
+	case errors.Is(err, io.EOF), err == nil && doc.Content[0].Tag == "!!null":
+		return c, nil
+	case err != nil:
+		return c, manifest.SyntaxError(text, err)
+	case doc.Content[0].Kind != yaml.MappingNode:
+		return c, fmt.Errorf("line %d: expected fields such as `exclude: [NAME]`", doc.Content[0].Line)
+	}
+	if more := new(yaml.Node); d.Decode(more) == nil && more.Content[0].Tag != "!!null" {
+		return c, fmt.Errorf("line %d: a second YAML document begins: remove the line ---", more.Line)
+	}
+	if err := manifest.CheckPlain(text, doc.Content[0]); err != nil {
+		return c, err
+	}
+	seen := map[string]bool{}
+	for pair := range slices.Chunk(doc.Content[0].Content, 2) {
+		name := pair[0].Value
+		if seen[name] {
+			return Config{}, fmt.Errorf("line %d, field %q: the field appears twice: keep one", pair[0].Line, name)
+		}
+		seen[name] = true
+		if err := c.set(name, pair[1]); err != nil {
+			return Config{}, fmt.Errorf("line %d, field %q: %w", pair[0].Line, name, err)
+		}
+	}
+	return c, nil
+}
+
+func (c *Config) set(name string, value *yaml.Node) (err error) {
+	switch name {
+	case "exclude":
+		c.Exclude, err = parseList(value, excludePattern, `the name of a package: write a list such as [grafana, "nvidia-*"]`)
+	case "ignore":
+		c.Ignore, err = parseList(value, ignorePattern, `a unit or a mount point: write a list such as ["backup-*", /mnt/usb]`)
+	case "before":
+		c.Before, err = parseCommand(value, "")
+	case "after":
+		c.After, err = parseCommand(value, "")
+	case "healthy":
+		c.Healthy, err = parseCommand(value, "")
+	case "reboot":
+		c.Reboot, err = parseCommand(value, "; to patch without rebooting, use `theseus host patch --no-reboot`")
+	case "remove-old-kernels":
+		c.RemoveOldKernels, err = parseSwitch(value)
+	case "kernel-pinned":
+		c.KernelPinned, err = parseSwitch(value)
+	case "package-manager":
+		if value.Value != "apt" && value.Value != "dnf" {
+			return errors.New("expected apt or dnf")
+		}
+		c.PackageManager = value.Value
+	default:
+		return errors.New("there is no such field: use exclude, before, after, healthy, ignore, reboot, " +
+			"remove-old-kernels, kernel-pinned or package-manager")
+	}
+	return err
+}
+
+// parseCommand reads a line for sh. advice ends the error for a value such as "no".
+func parseCommand(value *yaml.Node, advice string) (string, error) {
+	switch {
+	case value.Tag == "!!null":
+		return "", nil
+	case value.Kind != yaml.ScalarNode:
+		return "", errors.New("expected a command: put it in quotes if it begins with [ or {")
+	case value.Style == 0 && switchWord.MatchString(value.Value):
+		return "", errors.New("expected a command, not true or false: remove the field" + advice)
+	}
+	return value.Value, shell.CheckSyntax(value.Value)
+}
+
+func parseSwitch(value *yaml.Node) (on bool, err error) {
+	if value.Decode(&on) != nil {
+		return false, errors.New("expected true or false, without quotes")
+	}
+	return on, nil
+}
+
+// parseList reads a list, or a single item. expected describes a valid item.
+func parseList(value *yaml.Node, valid *regexp.Regexp, expected string) (list []string, err error) {
+	items := value.Content
+	if value.Kind != yaml.SequenceNode && value.Tag != "!!null" {
+		items = []*yaml.Node{value}
+	}
+	for _, item := range items {
+		if item.Kind != yaml.ScalarNode || !valid.MatchString(item.Value) {
+			return nil, fmt.Errorf("%.64q is not %s", item.Value, expected)
+		}
+		list = append(list, item.Value)
+	}
+	return list, nil
+}
+
+// excludes reports whether a package name matches Exclude, in any case. The name may end in ":architecture".
+func (c Config) excludes(name string) bool {
+	name = strings.ToLower(bareName(name))
+	return slices.ContainsFunc(c.Exclude, func(pattern string) bool { return matches(strings.ToLower(pattern), name) })
+}
+
+// Ignores reports whether a unit's name or a mount point matches Ignore. A pattern may leave out ".service".
+func (c Config) Ignores(name string) bool {
+	return slices.ContainsFunc(c.Ignore, func(pattern string) bool {
+		return matches(path.Clean(pattern), name) || matches(pattern+".service", name)
+	})
+}
+
+// matches knows the wildcards * and ?. A backslash stands for itself, as in systemd's escaped names.
+func matches(pattern, name string) bool {
+	ok, _ := path.Match(strings.ReplaceAll(pattern, `\`, `\\`), name) // parseList rejects malformed patterns
+	return ok
+}

@@ -1,0 +1,64 @@
+package system
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host/shell"
+	"github.com/theseusd/theseus/internal/scrub"
+)
+
+const searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+// run runs a program and returns its output, even if it fails. It is only for programs that change no
+// installed package.
+func run(ctx context.Context, program string, args ...string) (string, error) {
+	var stderr bytes.Buffer
+	cmd := exec.CommandContext(ctx, program, args...)
+	cmd.Env = append(os.Environ(), "LC_ALL=C", "LANGUAGE=", "PATH="+searchPath) // Python ranks LANGUAGE above LC_ALL
+	cmd.Stderr, cmd.WaitDelay = &stderr, 5*time.Second
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	out, err := cmd.Output()
+	if ctx.Err() != nil {
+		return "", fmt.Errorf("%s did not end in time: %w", program, ctx.Err())
+	}
+	if err != nil {
+		err = fmt.Errorf("%s failed (%w): %s", program, err, quoteCause(string(out)+"\n"+stderr.String()))
+	}
+	return string(out), err
+}
+
+// cause matches the lines in which apt, dpkg and dnf say what is wrong.
+var cause = regexp.MustCompile(`^(E: |dpkg: | \S.* : (Depends|PreDepends|Breaks|Conflicts): | .* subprocess returned |` +
+	`  (Cannot initiate|Could not (connect|resolve)|Temporary failure|Connection|429|50\d) |` +
+	`Public key for |However, you do not have any GPG|[Ee]rror\b.*\w| Problem|  - |.* is a duplicate with )`)
+
+// quoteCause returns the first errors in a package manager's output, or else its end, as one line without passwords.
+func quoteCause(output string) string {
+	var causes []string
+	for line := range strings.Lines(strings.ReplaceAll(scrub.Output(output), "\r", "")) {
+		if cause.MatchString(line) && len(causes) < 3 {
+			causes = append(causes, shell.Excerpt(line))
+		}
+	}
+	if len(causes) == 0 {
+		return shell.Excerpt(scrub.Output(output))
+	}
+	return strings.Join(causes, " ")
+}
+
+// quoted quotes arguments for sh.
+func quoted(args []string) string {
+	var words []string
+	for _, arg := range args {
+		words = append(words, "'"+strings.ReplaceAll(arg, "'", `'\''`)+"'")
+	}
+	return strings.Join(words, " ")
+}
