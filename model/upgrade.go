@@ -335,6 +335,10 @@ type Progress struct {
 	LeftUnhealthy bool `json:"left-unhealthy,omitempty"`
 	// Ranks holds the answers of the host's rank commands by service, from protocol level 8 on.
 	Ranks map[string]int `json:"ranks,omitempty"`
+	// Waits says what holds this host up, in a patch or a reboot with Options.Beside. Overdue is set while it has been
+	// silent in its turn for longer than a reboot should take. Records have both from protocol level 9 on.
+	Waits   string `json:"waits,omitempty"`
+	Overdue bool   `json:"overdue,omitempty"`
 }
 
 // Canary is a test write through an upgraded member.

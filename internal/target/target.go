@@ -24,6 +24,25 @@ func With(ctx context.Context, name string) context.Context {
 	return context.WithValue(ctx, key{}, name)
 }
 
+// Name returns the name in ctx, or "".
+func Name(ctx context.Context) string {
+	name, _ := ctx.Value(key{}).(string)
+	return name
+}
+
+// Names reports whether name is a run's ID, or the digest of its package.
+func Names(name string, up *model.Upgrade) bool {
+	return name == up.ID || name == up.RunID() || name == "sha256:"+up.Archive.Digest
+}
+
+// CheckRun returns a conflict if ctx names another run than up.
+func CheckRun(ctx context.Context, up *model.Upgrade) error {
+	if Names(Name(ctx), up) {
+		return nil
+	}
+	return Check(ctx, up.Archive)
+}
+
 // Check returns a conflict if ctx names an upgrade whose package is not the given one.
 func Check(ctx context.Context, a model.Archive) error {
 	name, named := ctx.Value(key{}).(string)

@@ -77,14 +77,8 @@ func receiver() role {
 // holder matches the member that holds the turn.
 func holder() role {
 	return role{"the member whose turn it is", about(func(c proposal, body fsm.UpgradeWait) (bool, error) {
-		current, err := c.on.Upgrade()
-		if err != nil {
-			return false, err
-		}
-		if current == nil || current.ID != body.ID {
-			current, err = c.on.Release()
-		}
-		return current != nil && current.ID == body.ID && current.Turn != nil && current.Turn.Member == c.by.ID, err
+		run, err := c.on.Run(body.ID)
+		return run != nil && run.Turn != nil && run.Turn.Member == c.by.ID, err
 	})}
 }
 

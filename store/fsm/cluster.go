@@ -124,19 +124,20 @@ func reportMember(e entry, c MemberReport) error {
 // removeMember deletes a member's record. It also removes the member from an upgrade's plan and turn, so that
 // the upgrade does not wait for it.
 func removeMember(e entry, c MemberRemove) error {
-	for _, key := range [][]byte{keyUpgrade, keyRelease} {
-		u, ok, err := get[model.Upgrade](e.tx, bucketRecords, key)
+	runs, err := NewView(e.tx).runsAndRelease()
+	if err != nil {
+		return err
+	}
+	for _, run := range runs {
+		err := changeUpgrade(e, run.ID, "", func(u *model.Upgrade) error {
+			*u = without(*u, c.ID)
+			return nil
+		})
 		if err != nil {
 			return err
 		}
-		if !ok {
-			continue
-		}
-		if err := e.put(bucketRecords, key, without(u, c.ID)); err != nil {
-			return err
-		}
 	}
-	err := changeParked(e, func(all []model.Upgrade) []model.Upgrade {
+	err = changeParked(e, func(all []model.Upgrade) []model.Upgrade {
 		for i := range all {
 			all[i] = without(all[i], c.ID)
 		}
@@ -145,12 +146,15 @@ func removeMember(e entry, c MemberRemove) error {
 	if err != nil {
 		return err
 	}
-	if m, err := NewView(e.tx).Maintenance(); err != nil {
+	if err := putMaintenance(e, c.ID, nil); err != nil {
 		return err
-	} else if m != nil && m.Member == c.ID {
-		if err := e.drop(bucketRecords, keyMaintenance); err != nil {
-			return err
-		}
+	}
+	err = changeLabels(e, func(all map[string]model.Labels) error {
+		delete(all, c.ID)
+		return nil
+	})
+	if err != nil {
+		return err
 	}
 	return e.drop(bucketMembers, []byte(c.ID))
 }

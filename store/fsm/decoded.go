@@ -8,10 +8,12 @@ import (
 
 // decoded caches the records that grow with the cluster, or whose number does. Every member reads them for each
 // command of a run, and would spend most of its time decoding them.
-var decoded = memo.New(2048)
+var decoded = memo.New(16384)
 
 // cached reports whether a record is kept in decoded.
 func cached(bucket, key []byte) bool {
-	return bytes.Equal(bucket, bucketMembers) ||
-		bytes.Equal(bucket, bucketRecords) && (bytes.Equal(key, keyUpgrade) || bytes.Equal(key, keyRelease) || bytes.Equal(key, keyStaging))
+	if !bytes.Equal(bucket, bucketRecords) {
+		return bytes.Equal(bucket, bucketMembers) || bytes.Equal(bucket, bucketRuns)
+	}
+	return bytes.Equal(key, keyUpgrade) || bytes.Equal(key, keyRelease) || bytes.Equal(key, keyStaging) || bytes.Equal(key, keyLabels)
 }

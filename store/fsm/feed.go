@@ -22,16 +22,21 @@ func (e entry) note(bucket, key []byte, action changes.Action) {
 	switch {
 	case !bytes.Equal(bucket, bucketRecords):
 		e.feed.Note(one)
-	case bytes.Equal(key, keyUpgrade):
+	case bytes.Equal(key, keyUpgrade) && !e.has(keyRuns), bytes.Equal(key, keyRuns) && !e.has(keyUpgrade):
 		tracking.Action = action
 		e.feed.Note(tracking)
 		return
 	}
 	users := bytes.Equal(bucket, bucketProfiles) || bytes.Equal(bucket, bucketUsers)
-	if !users && e.tx.Bucket(bucketRecords).Get(keyUpgrade) != nil {
+	if !users && (e.has(keyUpgrade) || e.has(keyRuns)) {
 		e.feed.Note(tracking)
 	}
 }
+
+func (e entry) has(key []byte) bool { return e.tx.Bucket(bucketRecords).Get(key) != nil }
+
+// noteRun adds the change of a keyed run to the change feed.
+func (e entry) noteRun() { e.note(bucketRecords, keyRuns, changes.Update) }
 
 // KindTranscript is the change feed's kind for a new transcript line. It uses the same key as the tracking
 // profile, so one filter matches both. Its detail is a Line.

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"math"
 	"slices"
@@ -27,7 +28,15 @@ func addToHistory(e entry, u model.Upgrade) error {
 	if u.Ended == "" {
 		u.Ended = e.at
 	}
-	if err := put(e.tx, bucketHistory, historyKey(e.index), u); err != nil {
+	b, err := behaviourIn(e.tx)
+	if err != nil {
+		return err
+	}
+	key := historyKey(e.index)
+	for b.estate && e.tx.Bucket(bucketHistory).Get(key) != nil { // one command may end several runs
+		key = append(key, '+')
+	}
+	if err := put(e.tx, bucketHistory, key, u); err != nil {
 		return err
 	}
 	var surplus [][]byte
@@ -81,16 +90,28 @@ func (v *View) History() ([]model.Upgrade, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, key := range [][]byte{keyRelease, keyUpgrade} {
-		u, ok, err := get[model.Upgrade](v.tx, bucketRecords, key)
-		if err != nil {
-			return nil, err
-		}
-		if ok && (u.Phase == model.PhaseFinished || u.Phase == model.PhaseFailed) {
-			all = withLatest(all, u)
+	runs, err := v.runsAndRelease()
+	for _, u := range slices.Backward(runs) {
+		if u.Phase == model.PhaseFinished || u.Phase == model.PhaseFailed {
+			all = withLatest(all, *u)
 		}
 	}
-	return all, nil
+	return all, err
+}
+
+// EndedSince returns the entries of the history that ended after a time, newest first. It does not decode the others.
+func (v *View) EndedSince(stamp string) (all []model.Upgrade, err error) {
+	err = v.tx.Bucket(bucketHistory).ForEach(func(key, raw []byte) error {
+		var peek struct {
+			Ended string `json:"ended"`
+		}
+		if err := json.Unmarshal(raw, &peek); err != nil || peek.Ended <= stamp {
+			return err
+		}
+		all = append(all, model.Upgrade{})
+		return decodeRecord(bucketHistory, key, raw, &all[len(all)-1])
+	})
+	return all, err
 }
 
 // withLatest replaces u's entry in all, or prepends u if it has none.
@@ -116,6 +137,26 @@ func (p Past) Newest(seen string) (u *model.Upgrade, key string, err error) {
 	}
 	u = &model.Upgrade{}
 	return u, string(k), decodeRecord(bucketHistory, k, raw, u)
+}
+
+// Since returns this cluster's history entries that are newer than the key seen, oldest first, and the newest key. With
+// an empty key it returns the entries of the last command that added any.
+func (p Past) Since(seen string) (all []*model.Upgrade, newest string, err error) {
+	newest = seen
+	c := p.tx.Bucket(bucketHistory).Cursor()
+	for k, raw := c.First(); k != nil && string(k) != seen && !bytes.Contains(k, []byte("-")); k, raw = c.Next() { // see restoredKey
+		if len(all) == 0 {
+			newest = string(k)
+		} else if seen == "" && !bytes.HasPrefix(k, []byte(newest)) {
+			break
+		}
+		u := &model.Upgrade{}
+		if err := decodeRecord(bucketHistory, k, raw, u); err != nil {
+			return nil, seen, err
+		}
+		all = slices.Insert(all, 0, u)
+	}
+	return all, newest, nil
 }
 
 // HistoryItem finds an entry of View.History by run ID, or the latest run by upgrade ID.

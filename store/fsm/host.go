@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"slices"
+
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
@@ -22,6 +24,10 @@ type HostsStart struct {
 	// Closes is set if the patch schedule started the patch; see model.PatchAttempt.
 	Closes string `json:"closes,omitempty"`
 	Note   string `json:"note"`
+
+	// These fields exist from EstateLevel on.
+	Schedule string   `json:"schedule,omitempty"` // the name of that schedule
+	Beside   []string `json:"beside,omitempty"`   // IDs of the open runs that the proposer has accepted
 }
 
 // HostWork records a host's plan during the checks, or its progress during its turn.
@@ -64,47 +70,62 @@ func ReplacesRun(a model.Archive, before *model.Upgrade) bool {
 	return kind.Of(before).TakesHost && (before.Phase == model.PhaseFailed || before.Phase == model.PhaseStaged && before.Archive.Digest == a.Digest)
 }
 
+// Replaces is like ReplacesRun for a new run u of any kind. If either run selects its hosts, a failed run is replaced
+// only by one that covers all of its unfinished hosts, so that a failure elsewhere stays on record.
+func Replaces(u, before *model.Upgrade) bool {
+	if !kind.Of(u).TakesHost || !ReplacesRun(u.Archive, before) {
+		return false
+	}
+	if before.Phase == model.PhaseStaged || !u.Options.Beside() && !before.Options.Beside() {
+		return true
+	}
+	verifying := !slices.ContainsFunc(before.Members, lags)
+	return !slices.ContainsFunc(before.Members, func(row model.Progress) bool {
+		unfinished := lags(row) || verifying && !row.Verified
+		return unfinished && u.Member(row.ID) == nil && !slices.Contains(u.Options.Exclude, row.ID)
+	})
+}
+
 func startHosts(e entry, c HostsStart) error {
 	u := c.Upgrade
 	if !kind.Of(&u).TakesHost || u.Phase != model.PhaseStaged {
 		return ErrInvalid
 	}
-	before, err := NewView(e.tx).Upgrade()
+	runs, err := NewView(e.tx).Runs()
 	if err != nil {
 		return err
 	}
-	if inMaintenance(e) || u.Archive.Hosts.Offline && (before == nil || before.Archive.Digest != u.Archive.Digest) {
+	stored := slices.ContainsFunc(runs, func(old *model.Upgrade) bool { return old.Archive.Digest == u.Archive.Digest })
+	if e.has(keyMaintenance) && !u.Options.Beside() || u.Archive.Hosts.Offline && !stored {
 		return ErrConflict
 	}
-	replaces := ReplacesRun(u.Archive, before)
-	if replaces {
-		if err := mayStageBeside(e, keyRelease); err != nil {
-			return err
-		}
-	} else if err := mayStage(e); err != nil {
+	replaced, err := mayAddRun(e, &u, c.Beside)
+	if err != nil {
 		return err
 	}
 	if c.Closes != "" {
-		u.ScheduledTry, err = nextTry(e, c.Closes)
+		u.ScheduledTry, err = nextTry(e, c.Schedule, c.Closes)
 		if err != nil {
 			return err
 		}
-		if err := notePatchAttempt(e, PatchAttempt{Attempt: model.PatchAttempt{Closes: c.Closes, Upgrade: u.ID}}); err != nil {
+		attempt := model.PatchAttempt{Closes: c.Closes, Upgrade: u.ID}
+		if err := notePatchAttempt(e, PatchAttempt{Schedule: c.Schedule, Attempt: attempt}); err != nil {
 			return err
 		}
 	}
-	if !replaces {
-		err = vacate(e)
-	} else if before.Phase == model.PhaseFailed && !hostrun.FailedAgain(before) {
-		err = addToHistory(e, *before)
+	for _, old := range replaced {
+		if err := dropReplaced(e, old); err != nil {
+			return err
+		}
 	}
-	if err != nil {
+	return addRun(e, u, c.Note)
+}
+
+func dropReplaced(e entry, old *model.Upgrade) error {
+	if err := e.dropRun(old.ID); err != nil || old.Phase != model.PhaseFailed || hostrun.FailedAgain(old) {
 		return err
 	}
-	if err := e.put(bucketRecords, keyUpgrade, u); err != nil {
-		return err
-	}
-	return startUpgrade(e, UpgradeStart{ID: u.ID, Options: u.Options, Members: u.Members, Note: c.Note})
+	return addToHistory(e, *old)
 }
 
 // noteHostWork applies a HostWork. It fails if the host has lost its turn, so a success also confirms the
@@ -126,17 +147,16 @@ func noteHostWork(e entry, c HostWork) error {
 // giveUpHost ends a host's maintenance at once, or fails its turn. If the host has neither a maintenance nor a
 // turn, it drops the unprepare commands that keep failing on that host.
 func giveUpHost(e entry, c HostRef) error {
-	v := NewView(e.tx)
-	if m, err := v.Maintenance(); err != nil {
-		return err
-	} else if m != nil && m.Member == c.Member {
-		return e.drop(bucketRecords, keyMaintenance)
-	}
-	u, err := v.Upgrade()
+	estate, err := NewView(e.tx).estate()
 	if err != nil {
 		return err
 	}
-	if !kind.Of(u).TakesHost || u.TurnOf(c.Member) == nil {
+	held, _ := estate.Of(c.Member)
+	if slices.ContainsFunc(estate.Maintenances, func(m model.Maintenance) bool { return m.Member == c.Member }) {
+		return putMaintenance(e, c.Member, nil)
+	}
+	u := held.Run
+	if !kind.Of(u).TakesHost {
 		return giveUpUnprepare(e, c.Member)
 	}
 	row := u.Member(c.Member)

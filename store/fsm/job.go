@@ -182,7 +182,11 @@ func changeJob(e entry, id string, change func(*model.Job) error) error {
 	if err != nil {
 		return err
 	}
+	holder := restartHolder(&j)
 	if err := change(&j); err != nil {
+		return err
+	}
+	if err := leaseRestart(e, holder, restartHolder(&j)); err != nil {
 		return err
 	}
 	if err := e.put(bucketJobs, []byte(id), j); err != nil {

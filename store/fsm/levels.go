@@ -9,6 +9,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/lease"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 )
@@ -59,6 +60,7 @@ type behaviour struct {
 
 	// From level 9.
 	retriesPatches bool // the schedule may replace a patch that has failed before any turn
+	estate         bool // see EstateLevel
 }
 
 func behaviourAt(level int) behaviour {
@@ -70,6 +72,7 @@ func behaviourAt(level int) behaviour {
 		typedLines:     level >= 7,
 		typedState:     level >= typedStateLevel,
 		retriesPatches: level >= WholeHostLevel,
+		estate:         level >= EstateLevel,
 	}
 }
 
@@ -86,6 +89,22 @@ func gateTyped(set bool, field string, cluster model.Cluster) error {
 		return nil
 	}
 	return op{level: typedStateLevel}.gate("the field "+field, cluster)
+}
+
+// gateEstate is like gateTyped for the fields of EstateLevel.
+func gateEstate(set bool, field string, cluster model.Cluster) error {
+	if !set {
+		return nil
+	}
+	return op{level: EstateLevel}.gate("the field "+field, cluster)
+}
+
+func (c PatchAttempt) gate(cluster model.Cluster) error {
+	return gateEstate(c.Schedule != "", "schedule", cluster)
+}
+
+func (c ServicePrepare) gate(cluster model.Cluster) error {
+	return gateEstate(c.To.Cluster != "", "cluster", cluster)
 }
 
 // behaviourIn returns the behaviour at the level on record.
@@ -140,7 +159,11 @@ func (c JobMake) gate(cluster model.Cluster) error {
 
 // optionLevels holds the protocol level of each option in Options.More.
 func optionLevels() map[string]int {
-	return map[string]int{model.OptionHealthWait: 7, model.OptionMaxUnavailable: 7}
+	return map[string]int{
+		model.OptionHealthWait: 7, model.OptionMaxUnavailable: 7,
+		model.OptionOn: EstateLevel, model.OptionParallel: EstateLevel, model.OptionApart: EstateLevel,
+		model.OptionFirst: EstateLevel, model.OptionBake: EstateLevel,
+	}
 }
 
 // GateOption returns an error unless a cluster's protocol level allows an option of Options.More.
@@ -159,6 +182,8 @@ func gateOptions(o model.Options, cluster model.Cluster) error {
 		}
 	}
 	switch {
+	case o.On != nil || o.First != nil:
+		return gateEstate(true, "on or first", cluster)
 	case o.Stall != 0:
 		return op{level: 5}.gate("run option stall", cluster)
 	case o.Soak != 0:
@@ -168,10 +193,16 @@ func gateOptions(o model.Options, cluster model.Cluster) error {
 }
 
 func (c ServiceRestart) gate(cluster model.Cluster) error {
+	if err := gateEstate(c.Beside != nil, "beside", cluster); err != nil {
+		return err
+	}
 	return cmp.Or(gateKind(c.Upgrade.Archive, cluster), gateOptions(c.Upgrade.Options, cluster), gateFields(c.Upgrade.Archive.Services, c.Upgrade.Members, cluster))
 }
 
 func (c HostsStart) gate(cluster model.Cluster) error {
+	if err := gateEstate(c.Beside != nil || c.Schedule != "", "beside or schedule", cluster); err != nil {
+		return err
+	}
 	u := c.Upgrade
 	return cmp.Or(gateKind(u.Archive, cluster), gateOptions(u.Options, cluster), gateFields(nil, u.Members, cluster))
 }
@@ -181,7 +212,7 @@ const WholeHostLevel = 9
 
 func (c PatchSchedule) gate(cluster model.Cluster) error {
 	if c.Schedule == nil || !c.Schedule.HasOptions() {
-		return nil
+		return gateEstate(c.Remove != "", "remove", cluster)
 	}
 	return op{level: WholeHostLevel}.gate("an option of the patch schedule", cluster)
 }
@@ -194,6 +225,9 @@ func (c MaintenanceStep) gate(cluster model.Cluster) error {
 }
 
 func (c MaintenanceEnter) gate(cluster model.Cluster) error {
+	if err := gateEstate(c.Beside != nil || c.Maintenance.Beside || !reflect.DeepEqual(c.Seen, lease.Seen{}), "beside or seen", cluster); err != nil {
+		return err
+	}
 	return MaintenanceStep{Serving: c.Maintenance.Serving}.gate(cluster)
 }
 
@@ -256,6 +290,9 @@ func gateFields(builds []model.ServiceBuild, rows []model.Progress, cluster mode
 		return err
 	}
 	for _, row := range rows {
+		if err := gateEstate(row.Waits != "" || row.Overdue, "waits or overdue", cluster); err != nil {
+			return err
+		}
 		if err := gateWork(row.Host, cluster); err != nil {
 			return err
 		}
@@ -281,6 +318,10 @@ func (c NoticePut) gate(cluster model.Cluster) error {
 }
 
 func (c MemberReport) gate(cluster model.Cluster) error {
+	hasCluster := func(in model.Instance) bool { return in.Cluster+in.FormerCluster != "" }
+	if err := gateEstate(slices.ContainsFunc(c.Member.Services, hasCluster), "cluster", cluster); err != nil {
+		return err
+	}
 	if err := gateTyped(c.Member.LostBinary != "", "lost-binary", cluster); err != nil || len(c.Member.Services) == 0 {
 		return err
 	}

@@ -1,11 +1,13 @@
 package fsm
 
 import (
-	"github.com/theseusd/theseus/internal/kind"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/lease"
 	"github.com/theseusd/theseus/model"
 )
 
-// The commands of a maintenance. A maintenance and a turn never overlap.
+// The commands of a maintenance.
 const (
 	OpMaintenanceEnter Op = "maintenance.enter"
 	OpMaintenanceStep  Op = "maintenance.step"
@@ -17,6 +19,10 @@ const (
 type MaintenanceEnter struct {
 	Maintenance model.Maintenance `json:"maintenance"`
 	Note        string            `json:"note"`
+
+	// These fields exist from EstateLevel on.
+	Beside []string   `json:"beside,omitempty"` // as in HostsStart
+	Seen   lease.Seen `json:"seen,omitzero"`
 }
 
 // MaintenanceStep is a compare-and-set on the step of a maintenance. The member on that host sends it.
@@ -39,9 +45,12 @@ type MaintenanceExit struct {
 	Note     string `json:"note"`
 }
 
-var keyMaintenance = []byte("maintenance")
+var (
+	keyMaintenance      = []byte("maintenance")
+	keyMoreMaintenances = []byte("maintenances") // all but the oldest
+)
 
-// Maintenance returns the cluster's maintenance, or nil.
+// Maintenance returns the oldest maintenance, or nil.
 func (v *View) Maintenance() (*model.Maintenance, error) {
 	m, ok, err := get[model.Maintenance](v.tx, bucketRecords, keyMaintenance)
 	if err != nil || !ok {
@@ -50,7 +59,58 @@ func (v *View) Maintenance() (*model.Maintenance, error) {
 	return &m, nil
 }
 
-func inMaintenance(e entry) bool { return e.tx.Bucket(bucketRecords).Get(keyMaintenance) != nil }
+// Maintenances returns all maintenances, oldest first.
+func (v *View) Maintenances() ([]model.Maintenance, error) {
+	oldest, err := v.Maintenance()
+	if oldest == nil {
+		return nil, err
+	}
+	more, _, err := get[[]model.Maintenance](v.tx, bucketRecords, keyMoreMaintenances)
+	return slices.Insert(more, 0, *oldest), err
+}
+
+// maintenanceOf returns a member's maintenance, or nil.
+func maintenanceOf(e entry, member string) (*model.Maintenance, error) {
+	all, err := NewView(e.tx).Maintenances()
+	for i := range all {
+		if all[i].Member == member {
+			return &all[i], err
+		}
+	}
+	return nil, err
+}
+
+// putMaintenance stores a member's maintenance, or removes it if m is nil.
+func putMaintenance(e entry, member string, m *model.Maintenance) error {
+	all, err := NewView(e.tx).Maintenances()
+	if err != nil {
+		return err
+	}
+	switch i := slices.IndexFunc(all, func(old model.Maintenance) bool { return old.Member == member }); {
+	case i >= 0 && m != nil:
+		all[i] = *m
+	case i >= 0:
+		all = slices.Delete(all, i, i+1)
+	case m != nil:
+		all = append(all, *m)
+	}
+	if len(all) == 0 {
+		return e.drop(bucketRecords, keyMaintenance)
+	}
+	if err := e.put(bucketRecords, keyMaintenance, all[0]); err != nil {
+		return err
+	}
+	return putList(e, keyMoreMaintenances, all[1:])
+}
+
+// maintenanceBars reports whether a maintenance bars every step of a run. From EstateLevel on, leases decide.
+func maintenanceBars(e entry) bool {
+	if !e.has(keyMaintenance) {
+		return false
+	}
+	b, err := behaviourIn(e.tx)
+	return err != nil || !b.estate
+}
 
 // BarsMaintenance reports whether run u prevents a maintenance. It returns true if the run has taken a host
 // out of service or is about to, or if the run would mistake the restart of an instance for a failure of the
@@ -59,8 +119,7 @@ func BarsMaintenance(u *model.Upgrade) bool {
 	if u == nil {
 		return false
 	}
-	soaks := kind.Of(u).HasPasses && u.Phase == model.PhaseFinished && !u.Completed
-	return u.Turn != nil || u.Status() == "working" && u.Paused == nil || soaks
+	return u.Turn != nil || u.Status() == "working" && u.Paused == nil || lease.Soaks(u)
 }
 
 func enterMaintenance(e entry, c MaintenanceEnter) error {
@@ -68,52 +127,58 @@ func enterMaintenance(e entry, c MaintenanceEnter) error {
 	if _, err := must[model.Member](e.tx, bucketMembers, []byte(m.Member)); err != nil {
 		return err
 	}
-	for _, key := range [][]byte{keyUpgrade, keyRelease} {
-		if u, ok, err := get[model.Upgrade](e.tx, bucketRecords, key); err != nil {
-			return err
-		} else if ok && BarsMaintenance(&u) {
+	estate, err := NewView(e.tx).estate()
+	if err != nil {
+		return err
+	}
+	for _, u := range estate.Runs {
+		if BarsMaintenance(u) && !m.Beside && !slices.Contains(c.Beside, u.ID) {
 			return ErrConflict
 		}
 	}
-	if old, err := NewView(e.tx).Maintenance(); err != nil {
+	for _, old := range estate.Maintenances {
+		replaces := m.Repeats(old) && old.Step == model.MaintenanceExiting
+		if !replaces && (old.Member == m.Member || !m.Beside) {
+			return ErrConflict
+		}
+	}
+	if err := mayLease(e, lease.Lease{Maintenance: &m}, c.Seen, m.Member); err != nil {
 		return err
-	} else if old != nil && (!m.Repeats(*old) || old.Step != model.MaintenanceExiting) {
-		return ErrConflict
 	}
 	m.Since, m.Step, m.Why = e.at, model.MaintenanceEntering, ""
-	return e.put(bucketRecords, keyMaintenance, m)
+	return putMaintenance(e, m.Member, &m)
 }
 
 func stepMaintenance(e entry, c MaintenanceStep) error {
-	m, err := NewView(e.tx).Maintenance()
+	m, err := maintenanceOf(e, c.Member)
 	switch {
 	case err != nil:
 		return err
-	case m == nil || m.ID != c.ID || m.Member != c.Member || m.Step != c.From:
+	case m == nil || m.ID != c.ID || m.Step != c.From:
 		return ErrConflict
 	case c.To == "":
-		return e.drop(bucketRecords, keyMaintenance)
+		return putMaintenance(e, c.Member, nil)
 	}
 	m.Step, m.Why = c.To, c.Why
 	m.Serving = c.Serving
-	return e.put(bucketRecords, keyMaintenance, m)
+	return putMaintenance(e, c.Member, m)
 }
 
 // exitMaintenance tells a host to exit its maintenance. A maintenance that is still entering is deleted at
 // once, without waiting for the host.
 func exitMaintenance(e entry, c MaintenanceExit) error {
-	m, err := NewView(e.tx).Maintenance()
+	m, err := maintenanceOf(e, c.Member)
 	switch {
 	case err != nil:
 		return err
-	case m == nil || m.Member != c.Member || m.Step == model.MaintenanceExiting:
+	case m == nil || m.Step == model.MaintenanceExiting:
 		return ErrConflict
 	case c.Withdraw != "" && (m.ID != c.Withdraw || m.Step != model.MaintenanceEntering):
 		return ErrConflict
 	case m.Step == model.MaintenanceEntering:
-		return e.drop(bucketRecords, keyMaintenance)
+		return putMaintenance(e, c.Member, nil)
 	}
 	m.Step, m.Why = model.MaintenanceExiting, ""
 	m.Serving = false
-	return e.put(bucketRecords, keyMaintenance, m)
+	return putMaintenance(e, c.Member, m)
 }

@@ -1,9 +1,12 @@
 package fsm
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/lease"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 )
@@ -39,13 +42,6 @@ func (v *View) Preparations() ([]model.Preparation, error) {
 	return all, err
 }
 
-func putPreparations(e entry, all []model.Preparation) error {
-	if len(all) == 0 {
-		return e.drop(bucketRecords, keyPreparations)
-	}
-	return e.put(bucketRecords, keyPreparations, all)
-}
-
 // NeedsPreparation reports whether a host of a service is in maintenance, has its turn, or still waits for one.
 // u and m may be nil.
 func NeedsPreparation(service string, u *model.Upgrade, m *model.Maintenance, members []model.Member) bool {
@@ -62,6 +58,27 @@ func NeedsPreparation(service string, u *model.Upgrade, m *model.Maintenance, me
 	})
 }
 
+// PreparationNeeded is like NeedsPreparation for the hosts of a preparation's cluster, in all runs and maintenances.
+func PreparationNeeded(prep model.Preparation, estate lease.Estate, level int) bool {
+	elsewhere := func(id string) bool {
+		in := estate.Members[id].Instance(prep.Service)
+		return in != nil && !in.InCluster(prep.Cluster)
+	}
+	members := slices.Collect(maps.Values(estate.Members))
+	for _, m := range estate.Maintenances {
+		if !elsewhere(m.Member) && NeedsPreparation(prep.Service, nil, &m, members) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(estate.Runs, func(u *model.Upgrade) bool {
+		part := *u
+		part.Members = slices.DeleteFunc(slices.Clone(u.Members), func(row model.Progress) bool { return elsewhere(row.ID) })
+		// A run that waits for days must not keep a service prepared that another owner has prepared.
+		keeps := u.Turn != nil || !hostrun.Baking(u) && (prep.Upgrade == u.ID || u.Options.Window == "" || level < EstateLevel)
+		return keeps && NeedsPreparation(prep.Service, &part, nil, members)
+	})
+}
+
 // stepPreparation applies a ServicePrepare. It refuses to begin the unprepare while a host still needs the
 // preparation, because that host may already be stopping its instance.
 func stepPreparation(e entry, c ServicePrepare) error {
@@ -70,34 +87,34 @@ func stepPreparation(e entry, c ServicePrepare) error {
 	if err != nil {
 		return err
 	}
-	i := slices.IndexFunc(all, func(p model.Preparation) bool { return p.Service == c.To.Service })
+	i := slices.IndexFunc(all, func(p model.Preparation) bool { return p.Service == c.To.Service && p.Cluster == c.To.Cluster })
 	if i < 0 {
 		i, all = len(all), append(all, model.Preparation{})
 	}
 	if all[i].Step != c.From {
 		return ErrConflict
 	}
-	u, err := v.Upgrade()
+	u, err := v.Run(c.To.Upgrade)
 	if err != nil {
 		return err
 	}
 	if c.To.Step == model.PreparationUndoing && c.From != model.PreparationUndoing {
-		m, err := v.Maintenance()
+		estate, err := v.estate()
 		if err != nil {
 			return err
 		}
-		members, err := v.Members()
+		r, err := v.Recorded("")
 		if err != nil {
 			return err
 		}
-		if NeedsPreparation(c.To.Service, u, m, members) {
+		if PreparationNeeded(c.To, estate, r.Level) {
 			return ErrConflict
 		}
 	}
 	if all[i] = c.To; c.To.Step == "" {
 		all = slices.Delete(all, i, i+1)
 	}
-	if err := putPreparations(e, all); err != nil || u == nil || u.ID != c.To.Upgrade || u.Completed {
+	if err := putList(e, keyPreparations, all); err != nil || u == nil || u.Completed {
 		return err
 	}
 	return noteUpgrade(e, UpgradeRef{ID: u.ID, Note: c.Note})
@@ -113,7 +130,7 @@ func giveUpUnprepare(e entry, member string) error {
 	if len(rest) == len(all) {
 		return ErrConflict
 	}
-	return putPreparations(e, rest)
+	return putList(e, keyPreparations, rest)
 }
 
 // beginFinalize records the point of no return instead of completing the upgrade. The completion follows once

@@ -26,16 +26,13 @@ func changeParked(e entry, change func([]model.Upgrade) []model.Upgrade) error {
 		return err
 	}
 	all = slices.DeleteFunc(change(all), func(u model.Upgrade) bool { return !slices.ContainsFunc(u.Members, lags) })
-	if len(all) == 0 {
-		return e.drop(bucketRecords, keyParked)
-	}
-	return e.put(bucketRecords, keyParked, all)
+	return putList(e, keyParked, all)
 }
 
 // park moves a finished service upgrade to the parked list. It replaces parked upgrades of the same services.
 func park(e entry, u model.Upgrade) error {
 	u.Completed, u.Paused = true, nil
-	if err := e.drop(bucketRecords, keyUpgrade); err != nil {
+	if err := e.dropRun(u.ID); err != nil {
 		return err
 	}
 	if replaced, err := replaceInHistory(e, u); err != nil {
@@ -62,19 +59,22 @@ func recallUpgrade(e entry, c UpgradeMember) error {
 		return err
 	}
 	v := NewView(e.tx)
+	runs, err := v.Runs()
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(runs, func(u *model.Upgrade) bool { return !Over(u) }) {
+		return ErrConflict
+	}
 	release, err := v.Release()
 	if err != nil {
 		return err
 	}
 	if release != nil && release.ID == c.ID {
-		current, err := v.Upgrade()
-		if err != nil {
-			return err
-		}
-		if kind.Of(current).MovesCluster {
+		if len(runs) == 0 || kind.Of(runs[0]).MovesCluster {
 			return ErrConflict
 		}
-		return park(e, *current)
+		return vacate(e)
 	}
 	parked, err := v.Parked()
 	if err != nil {

@@ -3,6 +3,7 @@ package fsm
 import (
 	"cmp"
 	"encoding/json"
+	"strings"
 
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
@@ -19,20 +20,32 @@ const (
 type PatchSchedule struct {
 	Schedule *model.PatchSchedule `json:"schedule,omitempty"`
 	By       string               `json:"by"`
+	Remove   string               `json:"remove,omitempty"` // the name of the schedule to remove, from EstateLevel on
 }
 
 // PatchAttempt records the result of the scheduled patch in one opening of the maintenance window, and queues a
 // notification. It is refused if a patch has already started in that opening, unless that patch may be retried.
 type PatchAttempt struct {
-	Attempt model.PatchAttempt `json:"attempt"`
-	Notice  *model.Notice      `json:"notice,omitempty"`
+	Attempt  model.PatchAttempt `json:"attempt"`
+	Notice   *model.Notice      `json:"notice,omitempty"`
+	Schedule string             `json:"schedule,omitempty"` // its name, from EstateLevel on
 }
 
-var keyPatchSchedule = []byte("patch-schedule")
+// scheduleKey returns the key of a patch schedule. The default schedule has the name "".
+func scheduleKey(name string) []byte {
+	return []byte(strings.TrimSuffix("patch-schedule/"+name, "/"))
+}
 
-// PatchSchedule returns the patch schedule, or nil.
-func (v *View) PatchSchedule() (*model.PatchScheduleStatus, error) {
-	s, ok, err := get[model.PatchScheduleStatus](v.tx, bucketRecords, keyPatchSchedule)
+// PatchSchedules returns all patch schedules, sorted by name.
+func (v *View) PatchSchedules() (all []model.PatchScheduleStatus, err error) {
+	return listPrefix[model.PatchScheduleStatus](v.tx, bucketRecords, scheduleKey(""))
+}
+
+// PatchSchedule returns the default patch schedule, or nil.
+func (v *View) PatchSchedule() (*model.PatchScheduleStatus, error) { return v.namedSchedule("") }
+
+func (v *View) namedSchedule(name string) (*model.PatchScheduleStatus, error) {
+	s, ok, err := get[model.PatchScheduleStatus](v.tx, bucketRecords, scheduleKey(name))
 	if err != nil || !ok {
 		return nil, err
 	}
@@ -42,29 +55,32 @@ func (v *View) PatchSchedule() (*model.PatchScheduleStatus, error) {
 // schedulePatches applies a PatchSchedule. It keeps the last attempt, so that setting a schedule again does
 // not start a second patch in the same window.
 func schedulePatches(e entry, c PatchSchedule) error {
-	old, err := NewView(e.tx).PatchSchedule()
+	name := c.Remove
+	if c.Schedule != nil {
+		name = c.Schedule.Name
+	}
+	old, err := NewView(e.tx).namedSchedule(name)
 	switch {
 	case err != nil:
 		return err
 	case c.Schedule == nil && old == nil:
 		return ErrNotFound
 	case c.Schedule == nil:
-		return e.drop(bucketRecords, keyPatchSchedule)
+		return e.drop(bucketRecords, scheduleKey(name))
 	}
 	s := model.PatchScheduleStatus{PatchSchedule: *c.Schedule, By: c.By, Since: e.at}
 	if old != nil {
 		s.Last = old.Last
 	}
-	return e.put(bucketRecords, keyPatchSchedule, s)
+	return e.put(bucketRecords, scheduleKey(name), s)
 }
 
 // nextTry returns the Upgrade.ScheduledTry of the next patch in the opening that ends at closes. It returns ErrConflict
 // if that opening allows no further patch.
-func nextTry(e entry, closes string) (int, error) {
+func nextTry(e entry, name, closes string) (int, error) {
 	b, levelErr := behaviourIn(e.tx)
-	s, scheduleErr := NewView(e.tx).PatchSchedule()
-	up, err := NewView(e.tx).Upgrade()
-	if err := cmp.Or(levelErr, scheduleErr, err); err != nil {
+	s, err := NewView(e.tx).namedSchedule(name)
+	if err := cmp.Or(levelErr, err); err != nil {
 		return 0, err
 	}
 	if s == nil {
@@ -76,17 +92,22 @@ func nextTry(e entry, closes string) (int, error) {
 		return 0, nil
 	case first:
 		return 1, nil
-	case b.retriesPatches && hostrun.Retriable(up) && up.ID == s.Last.Upgrade:
-		return up.ScheduledTry + 1, nil
 	}
-	return 0, ErrConflict
+	up, err := NewView(e.tx).Run(s.Last.Upgrade)
+	if err != nil {
+		return 0, err
+	}
+	if !b.retriesPatches || !hostrun.Retriable(up) {
+		return 0, ErrConflict
+	}
+	return up.ScheduledTry + 1, nil
 }
 
 func notePatchAttempt(e entry, c PatchAttempt) error {
-	if _, err := nextTry(e, c.Attempt.Closes); err != nil {
+	if _, err := nextTry(e, c.Schedule, c.Attempt.Closes); err != nil {
 		return err
 	}
-	s, err := NewView(e.tx).PatchSchedule()
+	s, err := NewView(e.tx).namedSchedule(c.Schedule)
 	if err != nil {
 		return err
 	}
@@ -98,13 +119,13 @@ func notePatchAttempt(e entry, c PatchAttempt) error {
 	}
 	c.Attempt.At = e.at
 	s.Last = &c.Attempt
-	return e.put(bucketRecords, keyPatchSchedule, s)
+	return e.put(bucketRecords, scheduleKey(c.Schedule), s)
 }
 
 func describePatchSchedule(c PatchSchedule) string {
 	switch {
 	case c.Schedule == nil:
-		return "removed the patch schedule"
+		return strings.TrimSpace("removed the patch schedule " + c.Remove)
 	case c.Schedule.HasOptions():
 		all, _ := json.Marshal(c.Schedule) // cannot fail for this type
 		return "scheduled patches with " + string(all)

@@ -33,6 +33,7 @@ var (
 	bucketTokens   = []byte("tokens")
 	bucketProfiles = profiles.Bucket   // read by recordIn and eachRecord, written by entry.storeProfile
 	bucketHistory  = []byte("history") // upgrades that ended, newest first
+	bucketRuns     = []byte("runs")    // see runParts
 	bucketJobs     = []byte("jobs")
 	bucketAudit    = []byte("audit")  // the audit trail, in chains
 	bucketChains   = []byte("chains") // the last line of each chain
@@ -56,7 +57,7 @@ var (
 func Buckets() [][]byte {
 	return [][]byte{bucketMeta, bucketRecords, bucketMembers, bucketUsers, bucketTokens,
 		bucketProfiles, bucketHistory, bucketJobs, bucketActs, bucketRestore, bucketAnswers, bucketOrder,
-		bucketEnrolled, bucketRemoved, bucketInvites, bucketAudit, bucketChains, bucketReceipts, profiles.ParamsBucket}
+		bucketEnrolled, bucketRemoved, bucketInvites, bucketAudit, bucketChains, bucketReceipts, bucketRuns, profiles.ParamsBucket}
 }
 
 // recordIn returns a record's JSON, or nil if it does not exist.
@@ -166,6 +167,19 @@ func list[R any](tx *bolt.Tx, bucket []byte) ([]R, error) {
 	return all, err
 }
 
+// listPrefix reads the records whose keys begin with prefix, in the order of their keys.
+func listPrefix[R any](tx *bolt.Tx, bucket, prefix []byte) (all []R, err error) {
+	c := tx.Bucket(bucket).Cursor()
+	for key, raw := c.Seek(prefix); bytes.HasPrefix(key, prefix); key, raw = c.Next() {
+		var r R
+		if err := decodeRecord(bucket, key, raw, &r); err != nil {
+			return nil, err
+		}
+		all = append(all, r)
+	}
+	return all, nil
+}
+
 // Archives returns the digests of the packages that the records refer to. No other package is kept.
 func (v *View) Archives() ([]string, error) {
 	var known []string
@@ -174,10 +188,14 @@ func (v *View) Archives() ([]string, error) {
 	} else if ok {
 		known = append(known, s.Archive.Digest)
 	}
-	if u, ok, err := get[model.Upgrade](v.tx, bucketRecords, keyUpgrade); err != nil {
+	runs, err := v.Runs()
+	if err != nil {
 		return nil, err
-	} else if ok && kind.StoresPackage(u.Archive) {
-		known = append(known, u.Archive.Digest)
+	}
+	for _, u := range runs {
+		if kind.StoresPackage(u.Archive) && !slices.Contains(known, u.Archive.Digest) {
+			known = append(known, u.Archive.Digest)
+		}
 	}
 	parked, err := v.Parked()
 	for _, u := range parked {
@@ -214,9 +232,9 @@ func (v *View) Check() error {
 		func() error { _, err := Past{v}.Outbox(); return err },
 		func() error { _, err := v.ScheduledBackups(); return err },
 		func() error { _, err := v.Troubles(); return err },
-		func() error { _, err := v.Maintenance(); return err },
+		func() error { _, err := v.estate(); return err },
 		func() error { _, err := v.Preparations(); return err },
-		func() error { _, err := v.PatchSchedule(); return err },
+		func() error { _, err := v.PatchSchedules(); return err },
 		func() error { _, _, err := get[restoring](tx, bucketRecords, keyRestore); return err },
 		func() error { _, _, err := get[string](tx, bucketRecords, keyHeld); return err },
 		func() error { _, _, err := get[[]Converted](tx, bucketRecords, keyConverted); return err },

@@ -63,7 +63,7 @@ func restoreOps() map[Op]op {
 func (v *View) Untouched() (bool, error) { return untouched(v.tx), nil }
 
 func untouched(tx *bolt.Tx) bool {
-	for _, key := range [][]byte{keyStaging, keyUpgrade, keyRelease} {
+	for _, key := range [][]byte{keyStaging, keyUpgrade, keyRelease, keyRuns} {
 		if tx.Bucket(bucketRecords).Get(key) != nil {
 			return false
 		}

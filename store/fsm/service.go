@@ -72,6 +72,7 @@ type ServiceBackup struct {
 // ServiceRestart stages and starts a rolling restart, which has no package.
 type ServiceRestart struct {
 	Upgrade model.Upgrade `json:"upgrade"`
+	Beside  []string      `json:"beside,omitempty"` // as in HostsStart
 	Note    string        `json:"note"`
 }
 
@@ -164,16 +165,10 @@ func restartService(e entry, c ServiceRestart) error {
 	if kind.Of(&u) != &servicerestart.Kind || u.Phase != model.PhaseStaged {
 		return ErrInvalid
 	}
-	if err := mayStage(e); err != nil {
+	if _, err := mayAddRun(e, &u, c.Beside); err != nil {
 		return err
 	}
-	if err := vacate(e); err != nil {
-		return err
-	}
-	if err := e.put(bucketRecords, keyUpgrade, u); err != nil {
-		return err
-	}
-	return startUpgrade(e, UpgradeStart{ID: u.ID, Options: u.Options, Members: u.Members, Note: c.Note})
+	return addRun(e, u, c.Note)
 }
 
 // completeRun completes a run that does not raise the cluster version. If a finalize command has yet to run,

@@ -52,37 +52,22 @@ func announce(e entry, c StageAnnounce) error {
 
 // mayStage refuses a new upgrade until the previous one has finished, has no open turn and is completed.
 // Otherwise staging would silently make it impossible to roll back the previous upgrade.
-func mayStage(e entry) error { return mayStageBeside(e, keyUpgrade, keyRelease) }
-
-// mayStageBeside is like mayStage, but considers only the upgrades stored under the given keys.
-func mayStageBeside(e entry, keys ...[]byte) error {
-	b, err := behaviourIn(e.tx)
+func mayStage(e entry) error {
+	r, err := NewView(e.tx).Recorded("")
 	if err != nil {
 		return err
 	}
-	if e.tx.Bucket(bucketRecords).Get(keyStaging) != nil {
+	if e.has(keyStaging) {
 		return ErrConflict
 	}
-	for _, key := range keys {
-		u, ok, err := get[model.Upgrade](e.tx, bucketRecords, key)
-		if err != nil {
-			return err
-		}
-		if ok && (u.Phase != model.PhaseFinished || u.Turn != nil || b.stageNeedsCompletion && !u.Completed) {
+	all, err := NewView(e.tx).runsAndRelease()
+	for _, u := range all {
+		open := u.Phase != model.PhaseFinished || u.Turn != nil || behaviourAt(r.Level).stageNeedsCompletion && !u.Completed
+		if open && !Keyed(r.Level, u) {
 			return ErrConflict
 		}
 	}
-	return nil
-}
-
-// vacate moves the current upgrade, if any, out of the way of the next one. The caller has checked with
-// mayStage that the current upgrade is finished.
-func vacate(e entry) error {
-	before, ok, err := get[model.Upgrade](e.tx, bucketRecords, keyUpgrade)
-	if err != nil || !ok {
-		return err
-	}
-	return keepAsRelease(e, before)
+	return err
 }
 
 // changeStaging changes the staging, if it has the given ID.

@@ -1,7 +1,11 @@
 package fsm
 
 import (
+	"slices"
+
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/lease"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -94,12 +98,12 @@ func turnOps() map[Op]op {
 // grantTurn grants the turn to a member, if it is free.
 func grantTurn(e entry, c TurnRef) error {
 	return changeMember(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
-		if !mayTakeTurn(e, u) || u.Turn != nil || p.Step != model.StepWaiting || c.Attempt != p.Attempt+1 {
+		if !mayTakeTurn(e, u) || u.Turn != nil || p.Step != model.StepWaiting || c.Attempt != p.Attempt+1 || hostrun.Dispatched(u) {
 			return ErrConflict
 		}
 		p.Attempt = c.Attempt
 		u.Turn = &model.Turn{Member: c.Member, Attempt: c.Attempt}
-		return nil
+		return mayLease(e, lease.Lease{Run: u}, lease.Seen{}, c.Member)
 	})
 }
 
@@ -112,7 +116,7 @@ func grantRollback(e entry, c TurnRef) error {
 		}
 		p.Attempt, p.Step, p.Since = c.Attempt, model.StepReverting, e.at
 		u.Turn = &model.Turn{Member: c.Member, Attempt: c.Attempt, Back: true}
-		return nil
+		return mayLease(e, lease.Lease{Run: u}, lease.Seen{}, c.Member)
 	})
 }
 
@@ -130,6 +134,7 @@ func claimTurn(e entry, c TurnClaim) error {
 		turn.Claimed, turn.Boot = true, c.Boot
 		p.Claimed, p.Settled = e.at, ""
 		p.Step, p.Since, p.Boot, p.Reason = model.StepClaimed, e.at, c.Boot, ""
+		p.Waits = ""
 		return nil
 	})
 }
@@ -139,27 +144,27 @@ func mayClaim(e entry, u *model.Upgrade) bool {
 	if u.Turn.Back {
 		return mayRollBack(e, u)
 	}
-	return mayTakeTurn(e, u)
+	return mayTakeTurn(e, u) && !(hostrun.Dispatched(u) && hostrun.Halted(u))
 }
 
 // mayTakeTurn reports whether members may be upgraded. That is allowed during the rollout. After the rollout,
 // members may catch up unless a newer upgrade has superseded this one.
 func mayTakeTurn(e entry, u *model.Upgrade) bool {
-	return !inMaintenance(e) && !u.Stop && u.Paused == nil && u.Rollback == "" && (u.Phase == model.PhaseRolling || u.Phase == model.PhaseFinished && isNewest(e, u))
+	return !maintenanceBars(e) && !u.Stop && u.Paused == nil && u.Rollback == "" && (u.Phase == model.PhaseRolling || u.Phase == model.PhaseFinished && isNewest(e, u))
 }
 
 // mayRollBack reports whether members may be reverted.
 func mayRollBack(e entry, u *model.Upgrade) bool {
-	return !inMaintenance(e) && !u.Stop && u.Paused == nil && u.NoReturn == nil && isNewest(e, u) && (u.Phase == model.PhaseReverting || u.Phase == model.PhaseFailed && u.Rollback == "")
+	return !maintenanceBars(e) && !u.Stop && u.Paused == nil && u.NoReturn == nil && isNewest(e, u) && (u.Phase == model.PhaseReverting || u.Phase == model.PhaseFailed && u.Rollback == "")
 }
 
 // isNewest reports whether u is the newest upgrade: no later one is staged or being staged.
 func isNewest(e entry, u *model.Upgrade) bool {
-	if e.tx.Bucket(bucketRecords).Get(keyStaging) != nil {
+	runs, err := NewView(e.tx).Runs()
+	if err != nil || e.has(keyStaging) {
 		return false
 	}
-	current, ok, err := get[model.Upgrade](e.tx, bucketRecords, keyUpgrade)
-	return err == nil && (!ok || current.ID == u.ID)
+	return len(runs) == 0 || slices.ContainsFunc(runs, func(one *model.Upgrade) bool { return one.ID == u.ID })
 }
 
 func hasTurn(u *model.Upgrade, member string, attempt int) bool {
@@ -176,6 +181,7 @@ func stepTurn(e entry, c TurnStep) error {
 			return ErrConflict
 		}
 		p.Step, p.Since, p.Boot, p.Reason, p.LeftUnhealthy = c.To, e.at, c.Boot, c.Reason, c.LeftUnhealthy
+		p.Waits, p.Overdue = "", false
 		switch c.To {
 		case model.StepWaiting, model.StepReverting, model.StepDone, model.StepFailed, model.StepReverted:
 			endTurn(u, c.Member)

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"bytes"
-	"errors"
 	"slices"
 	"time"
 
@@ -104,6 +103,11 @@ func startUpgrade(e entry, c UpgradeStart) error {
 				return err
 			}
 		}
+		if u.Bake != nil && slices.Equal(u.Options.First, c.Options.First) {
+			u.Bake = &model.Bake{Passed: u.Bake.Passed, At: e.at} // counts unless a first host takes another turn
+		} else {
+			u.Bake = nil
+		}
 		u.Phase, u.Since, u.Final = model.PhaseChecking, e.at, ""
 		u.Paused, u.Rollback, u.Back, u.Proof = nil, "", "", nil
 		u.Stop, u.Turn, u.Wait = false, nil, model.Wait{}
@@ -119,7 +123,7 @@ func startUpgrade(e entry, c UpgradeStart) error {
 		if u.Runs == 1 || b.historyPerRun {
 			u.Started = e.at
 		}
-		return nil
+		return acceptClusters(e, u)
 	})
 }
 
@@ -251,7 +255,7 @@ func clearUpgrade(e entry, c UpgradeRef) error {
 	switch {
 	case err != nil:
 		return err
-	case !bytes.Equal(key, keyUpgrade):
+	case bytes.Equal(key, keyRelease):
 		return ErrConflict // already unstaged
 	case u.Phase == model.PhaseFinished && u.Rollback != "":
 		return ErrConflict // a rollback is pending
@@ -271,7 +275,7 @@ func clearUpgrade(e entry, c UpgradeRef) error {
 	if err := endMigration(e, &u, false, "the upgrade was stopped"); err != nil {
 		return err
 	}
-	if err := e.drop(bucketRecords, keyUpgrade); err != nil || u.Runs == 0 {
+	if err := e.dropRun(u.ID); err != nil || u.Runs == 0 {
 		return err
 	}
 	if u.Stop {
@@ -300,21 +304,6 @@ func keepAsRelease(e entry, u model.Upgrade) error {
 	return e.put(bucketRecords, keyRelease, u)
 }
 
-// findUpgrade returns the upgrade with the given ID and its key. That is the current upgrade or the unstaged
-// release.
-func findUpgrade(e entry, id string) (key []byte, u model.Upgrade, err error) {
-	for _, key := range [][]byte{keyUpgrade, keyRelease} {
-		u, ok, err := get[model.Upgrade](e.tx, bucketRecords, key)
-		if err != nil {
-			return nil, u, err
-		}
-		if ok && u.ID == id {
-			return key, u, nil
-		}
-	}
-	return nil, u, ErrConflict
-}
-
 // changeUpgrade changes the upgrade with the given ID, and adds note, if any, to its transcript.
 func changeUpgrade(e entry, id, note string, change func(*model.Upgrade) error) error {
 	return changeUpgradeOf(e, id, "", note, change)
@@ -333,7 +322,13 @@ func changeUpgradeOf(e entry, id, member, note string, change func(*model.Upgrad
 	if err := e.appendLine(&u, before, member, note); err != nil {
 		return err
 	}
-	return errors.Join(e.addLine(u, member, note), e.put(bucketRecords, key, u))
+	if note == "" {
+		return e.putRun(key, u, 0)
+	}
+	if err := e.addLine(u, member, note); err != nil {
+		return err
+	}
+	return e.putRun(key, u, 1)
 }
 
 // changeRecord calls do with the upgrade that has the given ID. It does not store the result.

@@ -84,15 +84,6 @@ func (v *View) Staging() (*model.Staging, error) {
 	return &s, nil
 }
 
-// Upgrade returns the staged, running or ended upgrade, or nil.
-func (v *View) Upgrade() (*model.Upgrade, error) {
-	u, ok, err := get[model.Upgrade](v.tx, bucketRecords, keyUpgrade)
-	if err != nil || !ok {
-		return nil, err
-	}
-	return &u, nil
-}
-
 // Release returns the last finished upgrade if it has been unstaged, or nil. Lagging members still
 // catch up with it.
 func (v *View) Release() (*model.Upgrade, error) {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/lease"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -42,7 +43,7 @@ func grantWave(e entry, c TurnWave) error {
 		}
 		u.Waves = c.Wave
 		setTurns(u, turns)
-		return nil
+		return mayLease(e, lease.Lease{Run: u}, lease.Seen{}, c.Members...)
 	})
 }
 

@@ -46,5 +46,28 @@ func scenarioHosts(level int) []fsm.Command {
 		fsm.New(fsm.OpUpgradeSkip, fsm.UpgradeMember{ID: reboot, Member: "n2"}),
 		scenarioMove(reboot, model.PhaseRolling, model.PhaseVerifying), scenarioMove(reboot, model.PhaseVerifying, model.PhaseFinished),
 		fsm.New(fsm.OpUpgradeComplete, fsm.UpgradeComplete{ID: reboot, Note: "completed"}),
+	}, scenarioEstate(level))
+}
+
+// scenarioEstate plays a patch whose first host bakes, and a maintenance beside it. The patch is then stopped.
+func scenarioEstate(level int) []fsm.Command {
+	if level < fsm.EstateLevel {
+		return nil
+	}
+	const id = "estate"
+	patch := model.Upgrade{ID: id, Archive: model.Archive{Digest: id, Hosts: &model.HostRun{Patch: true}}, Phase: model.PhaseStaged,
+		Options: model.Options{First: []string{"n1"}, More: map[string]string{model.OptionFirst: "env=staging"}},
+		Members: []model.Progress{{ID: "n1", Step: model.StepWaiting}, {ID: "n2", Step: model.StepWaiting}}}
+	return slices.Concat([]fsm.Command{
+		fsm.New(fsm.OpHostsLabel, fsm.HostsLabel{Members: []string{"n1"}, Set: model.Labels{"env": "staging"}}),
+		fsm.New(fsm.OpHostsStart, fsm.HostsStart{Upgrade: patch, Note: "started"}),
+		scenarioMove(id, model.PhaseChecking, model.PhaseRolling),
+		fsm.New(fsm.OpHostWait, fsm.WaitOf(&patch, patch.Members[0], "drill")),
+	}, scenarioTurn(id, "n1", 1, fsm.OpTurnLease, model.StepDone), []fsm.Command{
+		fsm.New(fsm.OpMaintenanceEnter, fsm.MaintenanceEnter{Maintenance: model.Maintenance{ID: id, Member: "n2", Beside: true}}),
+		fsm.New(fsm.OpMaintenanceExit, fsm.MaintenanceExit{Member: "n2"}),
+		fsm.New(fsm.OpRunBake, fsm.RunBake{ID: id, Run: 1, Bake: model.Bake{Over: true}, Note: "baked"}),
+		fsm.New(fsm.OpUpgradeStop, fsm.UpgradeRef{ID: id}),
+		fsm.New(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: id}),
 	})
 }

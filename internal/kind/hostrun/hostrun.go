@@ -26,7 +26,8 @@ var Kind = spec.Kind{
 		Change:   func(a model.Archive, _, _, _ string) string { return name(a) },
 		Finished: finished,
 		Checked: func(up *model.Upgrade, members map[string]model.Member) string {
-			return Differences(up.Members, members)
+			untried := UntriedText(Untried(up.Options, up.Members), 10)
+			return strings.Trim(Differences(up.Members, members)+"; "+untried, "; ")
 		},
 		Completed: func(a model.Archive, _ string) string { return name(a) },
 		Step:      step, Turn: turn,

@@ -1,0 +1,48 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/model"
+)
+
+// OpRunBake records the watch over the first hosts of a run.
+const OpRunBake Op = "run.bake"
+
+// RunBake records the progress or the end of a bake. If Member is set, it fails that first host instead.
+type RunBake struct {
+	ID     string     `json:"id"`
+	Run    int        `json:"run"`
+	Bake   model.Bake `json:"bake"`
+	Member string     `json:"member,omitempty"`
+	Reason string     `json:"reason,omitempty"`
+	Note   string     `json:"note"`
+}
+
+func bakeRun(e entry, c RunBake) error {
+	return changeUpgradeOf(e, c.ID, c.Member, c.Note, func(u *model.Upgrade) error {
+		if u.Runs != c.Run || !hostrun.Baking(u) {
+			return ErrConflict
+		}
+		if c.Member != "" {
+			return failFirstHost(e, u, c)
+		}
+		if u.Bake != nil && u.Bake.Passed > c.Bake.Passed || c.Bake.Over && c.Bake.Passed < hostrun.BakeTime(u.Options) {
+			return ErrConflict
+		}
+		c.Bake.At = e.at
+		u.Bake = &c.Bake
+		return nil
+	})
+}
+
+func failFirstHost(e entry, u *model.Upgrade, c RunBake) error {
+	p := u.Member(c.Member)
+	if p == nil || !slices.Contains(u.Options.First, c.Member) {
+		return ErrConflict
+	}
+	p.Step, p.Since, p.Reason = model.StepFailed, e.at, c.Reason
+	u.Bake = nil
+	return nil
+}

@@ -1,0 +1,159 @@
+package fsm
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	bolt "go.etcd.io/bbolt"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// runParts stores a keyed run in parts, so that a command writes only what it changes. The keys are ID/head, ID/order,
+// ID/row/N, ID/updates/N and ID/line/N.
+type runParts struct {
+	tx *bolt.Tx
+	id string
+}
+
+// runOrder is the part of a run that only a start changes. It may name every host.
+type runOrder struct {
+	Archive model.Archive `json:"archive"`
+	Options model.Options `json:"options"`
+}
+
+// runHead is a run without its other parts.
+type runHead struct {
+	Run   model.Upgrade `json:"run"`
+	Lines int           `json:"lines"` // ever written
+}
+
+type runLine struct {
+	Text  string           `json:"text"`
+	Event *model.LineEvent `json:"event,omitempty"`
+}
+
+func (r runParts) key(part string) []byte { return []byte(r.id + "/" + part) }
+
+func number(n int) string { return fmt.Sprintf("%08d", n) }
+
+func (r runParts) read() (u model.Upgrade, err error) {
+	head, err := must[runHead](r.tx, bucketRuns, r.key("head"))
+	if err != nil {
+		return u, err
+	}
+	order, err := must[runOrder](r.tx, bucketRuns, r.key("order"))
+	if err != nil {
+		return u, err
+	}
+	u = head.Run
+	u.Archive, u.Options = order.Archive, order.Options
+	if u.Members, err = listPrefix[model.Progress](r.tx, bucketRuns, r.key("row/")); err != nil {
+		return u, err
+	}
+	updates, err := listPrefix[[]model.PackageChange](r.tx, bucketRuns, r.key("updates/"))
+	if err != nil {
+		return u, err
+	}
+	if len(updates) != len(u.Members) {
+		return u, fmt.Errorf("run %s has %d rows and %d lists of updates: %w", r.id, len(u.Members), len(updates), ErrUnreadable)
+	}
+	for i, row := range u.Members {
+		if row.Host != nil && len(updates[i]) > 0 {
+			row.Host.Packages = updates[i]
+		}
+	}
+	lines, err := listPrefix[runLine](r.tx, bucketRuns, r.key("line/"))
+	for _, line := range lines {
+		u.Transcript = append(u.Transcript, line.Text)
+		if line.Event != nil {
+			u.Events = append(u.Events, *line.Event)
+		}
+	}
+	return u, err
+}
+
+// write stores the parts that differ from the stored ones. The last newLines lines of the transcript are new.
+func (r runParts) write(u model.Upgrade, newLines int) error {
+	head, _, err := get[runHead](r.tx, bucketRuns, r.key("head"))
+	if err != nil {
+		return err
+	}
+	for i := len(u.Transcript) - newLines; i < len(u.Transcript); i++ {
+		if err := r.writeLine(head.Lines, &u, i); err != nil {
+			return err
+		}
+		head.Lines++
+	}
+	for i, row := range u.Members {
+		if err := r.writeRow(number(i), row); err != nil {
+			return err
+		}
+	}
+	for _, kind := range []string{"row/", "updates/"} {
+		if err := r.deleteFrom(kind, number(len(u.Members))); err != nil {
+			return err
+		}
+	}
+	if err := writePart(r, "order", runOrder{u.Archive, u.Options}); err != nil {
+		return err
+	}
+	u.Archive, u.Options = model.Archive{}, model.Options{}
+	u.Members, u.Transcript, u.Events = nil, nil, nil
+	return writePart(r, "head", runHead{u, head.Lines})
+}
+
+// writeLine stores line i of u's transcript under the number n, and drops the line that this displaces.
+func (r runParts) writeLine(n int, u *model.Upgrade, i int) error {
+	line := runLine{Text: u.Transcript[i]}
+	if at := i - len(u.Transcript) + len(u.Events); at >= 0 {
+		line.Event = &u.Events[at]
+	}
+	if err := writePart(r, "line/"+number(n), line); err != nil || n < transcriptKept {
+		return err
+	}
+	return r.tx.Bucket(bucketRuns).Delete(r.key("line/" + number(n-transcriptKept)))
+}
+
+func (r runParts) writeRow(n string, row model.Progress) error {
+	updates := []model.PackageChange{}
+	if row.Host != nil && len(row.Host.Packages) > 0 {
+		work := *row.Host
+		updates = work.Packages
+		work.Packages = nil
+		row.Host = &work
+	}
+	if err := writePart(r, "row/"+n, row); err != nil {
+		return err
+	}
+	old, stored, err := get[[]model.PackageChange](r.tx, bucketRuns, r.key("updates/"+n))
+	if err != nil || stored && slices.Equal(old, updates) { // much faster than to encode the list
+		return err
+	}
+	return writePart(r, "updates/"+n, updates)
+}
+
+func writePart[R any](r runParts, name string, part R) error {
+	raw, err := json.Marshal(part)
+	if err != nil || bytes.Equal(raw, r.tx.Bucket(bucketRuns).Get(r.key(name))) {
+		return err
+	}
+	return r.tx.Bucket(bucketRuns).Put(r.key(name), raw)
+}
+
+// deleteFrom deletes the parts of a kind, beginning with the number first.
+func (r runParts) deleteFrom(kind, first string) error {
+	var keys [][]byte
+	c := r.tx.Bucket(bucketRuns).Cursor()
+	for key, _ := c.Seek(r.key(kind + first)); bytes.HasPrefix(key, r.key(kind)); key, _ = c.Next() {
+		keys = append(keys, bytes.Clone(key))
+	}
+	for _, key := range keys {
+		if err := r.tx.Bucket(bucketRuns).Delete(key); err != nil {
+			return err
+		}
+	}
+	return nil
+}

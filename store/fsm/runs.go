@@ -1,0 +1,255 @@
+package fsm
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"strings"
+
+	bolt "go.etcd.io/bbolt"
+
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/model"
+)
+
+// The one run with a staged package is stored under keyUpgrade. From EstateLevel on, patches, reboots and restarts of
+// services are keyed: they are stored by ID in bucketRuns, and several may be open.
+
+// EstateLevel is the protocol level from which there are several runs, maintenances and schedules, with leases.
+const EstateLevel = 9
+
+// RunLimit is the number of patches, reboots and restarts that may be open at once.
+const RunLimit = 32
+
+var keyRuns = []byte("runs") // the IDs of the keyed runs, oldest first
+
+// Keyed reports whether a run leaves the place of the staged package free. u may be nil.
+func Keyed(level int, u *model.Upgrade) bool {
+	return level >= EstateLevel && !kind.Of(u).HasPackage && u.Runs > 0
+}
+
+func runIDs(tx *bolt.Tx) ([]string, error) {
+	ids, _, err := get[[]string](tx, bucketRecords, keyRuns)
+	return ids, err
+}
+
+// Runs returns the runs on record: that of the staged package, and then the others, newest first.
+func (v *View) Runs() (all []*model.Upgrade, err error) {
+	staged, ok, err := get[model.Upgrade](v.tx, bucketRecords, keyUpgrade)
+	if err != nil {
+		return nil, err
+	}
+	if ok {
+		all = append(all, &staged)
+	}
+	ids, err := runIDs(v.tx)
+	for _, id := range slices.Backward(ids) {
+		u, err := runParts{v.tx, id}.read()
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, &u)
+	}
+	return all, err
+}
+
+// Upgrade returns the first of Runs, or nil.
+func (v *View) Upgrade() (*model.Upgrade, error) {
+	all, err := v.Runs()
+	if len(all) == 0 {
+		return nil, err
+	}
+	return all[0], err
+}
+
+// Run returns the run on record or the release with that ID, or nil.
+func (v *View) Run(id string) (*model.Upgrade, error) {
+	_, u, err := findUpgrade(entry{tx: v.tx}, id)
+	if errors.Is(err, ErrConflict) {
+		return nil, nil
+	}
+	return &u, err
+}
+
+// runsAndRelease returns every run that may have a turn.
+func (v *View) runsAndRelease() ([]*model.Upgrade, error) {
+	all, err := v.Runs()
+	if err != nil {
+		return nil, err
+	}
+	release, err := v.Release()
+	if release != nil {
+		all = append(all, release)
+	}
+	return all, err
+}
+
+// findUpgrade returns the run with the given ID and its place: keyUpgrade, keyRelease or keyRuns.
+func findUpgrade(e entry, id string) (key []byte, u model.Upgrade, err error) {
+	ids, err := runIDs(e.tx)
+	if err != nil {
+		return nil, u, err
+	}
+	if slices.Contains(ids, id) {
+		u, err = runParts{e.tx, id}.read()
+		return keyRuns, u, err
+	}
+	for _, key := range [][]byte{keyUpgrade, keyRelease} {
+		u, ok, err := get[model.Upgrade](e.tx, bucketRecords, key)
+		if err != nil {
+			return nil, u, err
+		}
+		if ok && u.ID == id {
+			return key, u, nil
+		}
+	}
+	return nil, u, ErrConflict
+}
+
+// putRun stores a changed run at its place. A run that has become keyed, by its start or by a new protocol level, moves.
+func (e entry) putRun(key []byte, u model.Upgrade, newLines int) error {
+	if bytes.Equal(key, keyRuns) {
+		e.noteRun()
+		return runParts{e.tx, u.ID}.write(u, newLines)
+	}
+	r, err := NewView(e.tx).Recorded("")
+	if err != nil {
+		return err
+	}
+	if !Keyed(r.Level, &u) || !validRunID(u.ID) {
+		return e.put(bucketRecords, key, u)
+	}
+	if err := e.addKeyed(u); err != nil {
+		return err
+	}
+	return e.drop(bucketRecords, key)
+}
+
+func validRunID(id string) bool {
+	return id != "" && len(id) < keyLimit/2 && !strings.Contains(id, "/")
+}
+
+func (e entry) addKeyed(u model.Upgrade) error {
+	ids, err := runIDs(e.tx)
+	if err != nil {
+		return err
+	}
+	if err := (runParts{e.tx, u.ID}).write(u, len(u.Transcript)); err != nil {
+		return err
+	}
+	return e.put(bucketRecords, keyRuns, append(ids, u.ID))
+}
+
+// dropRun removes a run on record.
+func (e entry) dropRun(id string) error {
+	ids, err := runIDs(e.tx)
+	if err != nil {
+		return err
+	}
+	if !slices.Contains(ids, id) {
+		return e.drop(bucketRecords, keyUpgrade)
+	}
+	if err := putList(e, keyRuns, minus(ids, id)); err != nil {
+		return err
+	}
+	return runParts{e.tx, id}.deleteFrom("", "")
+}
+
+// putList stores a list as one record, or drops the record if the list is empty.
+func putList[T any](e entry, key []byte, all []T) error {
+	if len(all) == 0 {
+		return e.drop(bucketRecords, key)
+	}
+	return e.put(bucketRecords, key, all)
+}
+
+// Over reports whether a run is completed, and no host is catching up with it.
+func Over(u *model.Upgrade) bool {
+	return u.Phase == model.PhaseFinished && u.Completed && u.Turn == nil
+}
+
+// mayAddRun refuses a new run beside an open one that its proposer has not accepted, so that of two simultaneous
+// starts one wins. It returns the runs that the new one replaces.
+func mayAddRun(e entry, u *model.Upgrade, beside []string) (replaced []*model.Upgrade, err error) {
+	b, err := behaviourIn(e.tx)
+	if err != nil {
+		return nil, err
+	}
+	all, err := NewView(e.tx).runsAndRelease()
+	if err != nil {
+		return nil, err
+	}
+	open := 0
+	for _, old := range all {
+		switch {
+		case b.estate && old.ID == u.ID:
+			return nil, ErrConflict
+		case Replaces(u, old):
+			replaced = append(replaced, old)
+		case Over(old):
+		case slices.Contains(beside, old.ID), u.Options.Beside() && !ShareHosts(u, old):
+			open++
+		default:
+			return nil, ErrConflict
+		}
+	}
+	if open >= RunLimit || e.has(keyStaging) && !u.Options.Beside() {
+		return nil, ErrConflict
+	}
+	if b.estate && !validRunID(u.ID) {
+		return nil, ErrInvalid
+	}
+	return replaced, nil
+}
+
+// ShareHosts reports whether a host is unfinished in both runs.
+func ShareHosts(a, b *model.Upgrade) bool {
+	inA := map[string]bool{}
+	for _, row := range a.Members {
+		inA[row.ID] = inA[row.ID] || lags(row)
+	}
+	return slices.ContainsFunc(b.Members, func(row model.Progress) bool { return lags(row) && inA[row.ID] })
+}
+
+// addRun puts a run without a package of its own on record, and starts it. The caller has called mayAddRun.
+func addRun(e entry, u model.Upgrade, note string) error {
+	b, err := behaviourIn(e.tx)
+	if err != nil {
+		return err
+	}
+	if err := vacate(e); err != nil {
+		return err
+	}
+	if b.estate {
+		err = e.addKeyed(u)
+	} else {
+		err = e.put(bucketRecords, keyUpgrade, u)
+	}
+	if err != nil {
+		return err
+	}
+	return startUpgrade(e, UpgradeStart{ID: u.ID, Options: u.Options, Members: u.Members, Note: note})
+}
+
+// vacate moves the runs that are over to the history, before the next one is put on record.
+func vacate(e entry) error {
+	r, err := NewView(e.tx).Recorded("")
+	if err != nil {
+		return err
+	}
+	all, err := NewView(e.tx).Runs()
+	if err != nil {
+		return err
+	}
+	for _, u := range all {
+		if r.Level < EstateLevel || Over(u) {
+			err = keepAsRelease(e, *u)
+		} else if Keyed(r.Level, u) {
+			err = noteUpgrade(e, UpgradeRef{ID: u.ID}) // moves a run that began at an earlier level
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
