@@ -37,7 +37,7 @@ func (u *Upgrader) duties() []duty {
 		{"update this member's report", u.report},
 		{"reconcile local files with the upgrade record", u.cleaner.Clean},
 		{"vote on a package that is being staged", u.attester.Attend},
-		{"start a scheduled upgrade", u.starter.StartDue},
+		{"start a scheduled upgrade", u.startDue},
 		{"run the post hook after its turn", u.hooks.AfterTurn},
 		{"take its turn in a rolling restart", u.Restarts.TakeTurn},
 		{"enter or exit its host's maintenance", u.agent.Maintain},
@@ -47,6 +47,16 @@ func (u *Upgrader) duties() []duty {
 		{"advance the upgrade", u.driver.Drive},
 		{"raise the protocol level and convert records after completion", u.Conversion.Convert},
 	}
+}
+
+// startDue starts the first run whose scheduled start is due.
+func (u *Upgrader) startDue(ctx context.Context, p ledger.Picture) (acted bool, err error) {
+	for _, up := range p.Runs() {
+		if acted, err := u.starter.StartDue(ctx, p.For(up)); acted || err != nil {
+			return acted, err
+		}
+	}
+	return false, nil
 }
 
 // Run is the main loop: read the record, take one action, write the result. It returns when ctx is
@@ -108,7 +118,11 @@ func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, sleep t
 	}
 	u.timeline.Heed(p, u.Cluster.Leading())
 	if u.Favor != nil && u.Cluster.Leading() {
-		u.Favor(favored(p.Record()))
+		ids := favored(p.Record())
+		for _, up := range p.Others {
+			ids = append(ids, favored(up)...)
+		}
+		u.Favor(ids)
 	}
 	u.agent.Tend(p)
 	u.prober.Heed(p.Daemon(), p.Record() == nil || schedule.Open(p.Record().Options, time.Now()))
@@ -135,8 +149,8 @@ func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, sleep t
 // isIdle reports whether no upgrade depends on the passing of time. The loop can then wait for the record to
 // change, since every start changes it.
 func isIdle(p ledger.Picture) bool {
-	over := func(up *model.Upgrade) bool { return up == nil || up.Completed && up.Turn == nil }
-	return p.Staging == nil && over(p.Upgrade) && over(p.Release)
+	open := func(up *model.Upgrade) bool { return up != nil && (!up.Completed || up.Turn != nil) }
+	return p.Staging == nil && !slices.ContainsFunc(append(p.Runs(), p.Release), open)
 }
 
 // report updates this member's record if it is out of date.

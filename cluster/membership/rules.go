@@ -3,6 +3,7 @@ package membership
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/Masterminds/semver/v3"
@@ -14,10 +15,21 @@ import (
 
 // Frozen returns an error if an upgrade or rollback blocks membership changes (S21).
 func Frozen(v *fsm.View) error {
-	u, err := v.Upgrade()
-	if err != nil || u == nil || u.Phase.Status() != "working" && u.Rollback == "" {
+	r, err := v.Recorded("")
+	if err != nil {
 		return err
 	}
+	runs, err := v.Runs()
+	i := slices.IndexFunc(runs, func(u *model.Upgrade) bool {
+		if fsm.Keyed(r.Level, u) { // it may wait for days, and needs no particular members between its turns
+			return u.Turn != nil
+		}
+		return u.Status() == "working"
+	})
+	if i < 0 {
+		return err
+	}
+	u := runs[i]
 	state := string(u.Phase)
 	if u.Rollback != "" {
 		state = "rolled back"

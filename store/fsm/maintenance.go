@@ -69,8 +69,8 @@ func (v *View) Maintenances() ([]model.Maintenance, error) {
 	return slices.Insert(more, 0, *oldest), err
 }
 
-// maintenanceOf returns a member's maintenance, or nil.
-func maintenanceOf(e entry, member string) (*model.Maintenance, error) {
+// findMaintenance returns a member's maintenance, or nil.
+func findMaintenance(e entry, member string) (*model.Maintenance, error) {
 	all, err := NewView(e.tx).Maintenances()
 	for i := range all {
 		if all[i].Member == member {
@@ -150,7 +150,7 @@ func enterMaintenance(e entry, c MaintenanceEnter) error {
 }
 
 func stepMaintenance(e entry, c MaintenanceStep) error {
-	m, err := maintenanceOf(e, c.Member)
+	m, err := findMaintenance(e, c.Member)
 	switch {
 	case err != nil:
 		return err
@@ -167,7 +167,7 @@ func stepMaintenance(e entry, c MaintenanceStep) error {
 // exitMaintenance tells a host to exit its maintenance. A maintenance that is still entering is deleted at
 // once, without waiting for the host.
 func exitMaintenance(e entry, c MaintenanceExit) error {
-	m, err := maintenanceOf(e, c.Member)
+	m, err := findMaintenance(e, c.Member)
 	switch {
 	case err != nil:
 		return err

@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"encoding/json"
 	"slices"
 	"testing"
 
@@ -22,7 +23,8 @@ func shown(tx *bolt.Tx) map[object]string {
 			all[object{kind, string(key)}] = string(value)
 		}
 	}
-	if raw := tx.Bucket([]byte("records")).Get([]byte("upgrade")); raw != nil {
+	if runs, _ := fsm.NewView(tx).Runs(); len(runs) > 0 {
+		raw, _ := json.Marshal(runs)
 		all[object{"profiles", model.TrackingProfile}] = string(raw)
 	}
 	return all

@@ -49,6 +49,14 @@ func (j *Judge) judge(ctx context.Context, p ledger.Picture, name string) (model
 	if !known {
 		return model.Absence{}, model.Problemf(model.NotFound, "there is no member %q", name).About("members", name)
 	}
+	for _, up := range p.Others { // judge by the run that matters most to m
+		if up.Turn != nil && (kind.Of(up).TakesHost || m.Instance(up.Pass) != nil) {
+			p = p.For(up)
+		}
+	}
+	if len(p.MoreMaintenances) > 0 && p.Maintenance.Member == m.ID {
+		p.Maintenance = &p.MoreMaintenances[0]
+	}
 	away := turnHolder(p)
 	if up := p.Upgrade; kind.Of(up).TakesHost && up.Turn != nil {
 		return model.Absence{}, model.Problemf(model.Conflict, "%s has the turn in %s: wait until it is done (theseus system upgrade status)",

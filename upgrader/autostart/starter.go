@@ -100,7 +100,7 @@ func (a *Starter) begin(ctx context.Context, p ledger.Picture) (acted bool, err 
 		return a.note(ctx, up, schedule.NoteRefused+refusal.Error(), refusal.Error())
 	}
 	return true, a.propose(ctx, fsm.OpScheduleDue, fsm.ScheduleDue{
-		ID: up.ID, Schedule: *up.Schedule, Members: start.Rows(p, up, options.Exclude),
+		ID: up.ID, Schedule: *up.Schedule, Members: start.RowsFor(p, options),
 		Note: start.Note(p, options, up.Schedule.By+", as scheduled") + start.Accepted(up.Schedule.By, found),
 	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
+	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -19,7 +20,7 @@ const trailing = 64
 // longer refers to. It does nothing during a data migration or while members restart, because each member
 // would otherwise compact at startup and delay the others.
 func (c *Cleaner) cleanLog(ctx context.Context, p ledger.Picture) (acted bool, err error) {
-	if migrating(p) || restarting(p.Upgrade) {
+	if migrating(p) || restarting(p.Upgrade) && !fsm.Keyed(p.Cluster.Level, p.Upgrade) {
 		return false, nil
 	}
 	if p.Upgrade != nil && c.compacted != p.Upgrade.ID {
@@ -67,7 +68,7 @@ func (c *Cleaner) inUse(p ledger.Picture, digest string) bool {
 	return c.Receiving(digest) ||
 		slices.ContainsFunc(p.Parked, func(up model.Upgrade) bool { return up.Archive.Digest == digest }) ||
 		p.Staging != nil && p.Staging.Archive.Digest == digest ||
-		p.Upgrade != nil && p.Upgrade.Archive.Digest == digest ||
+		slices.ContainsFunc(p.Runs(), func(up *model.Upgrade) bool { return up.Archive.Digest == digest }) ||
 		p.Release != nil && p.Release.Archive.Digest == digest && rollout.Owes(p.Release)
 }
 

@@ -29,11 +29,19 @@ func resumable(p ledger.Picture) (changes bool, err error) {
 	up := p.Upgrade
 	switch {
 	case up.Paused != nil, rollout.Stalled(p.Job):
-		return true, report.RefuseInMaintenance(p)
+		return true, refuseInMaintenance(p)
 	case up.Phase.Status() == "working":
 		return false, nil
 	}
 	return false, model.Problemf(model.Conflict, "the upgrade is %s and not paused: %s", up.Phase, report.StatusHint)
+}
+
+// refuseInMaintenance returns an error if a maintenance would hold up every host of the run.
+func refuseInMaintenance(p ledger.Picture) error {
+	if p.Upgrade.Options.Beside() {
+		return nil
+	}
+	return report.RefuseInMaintenance(p)
 }
 
 func reversible(p ledger.Picture) (changes bool, err error) {
@@ -50,7 +58,7 @@ func reversible(p ledger.Picture) (changes bool, err error) {
 	case up.Stop:
 		return false, model.Problemf(model.Conflict, "the upgrade is being deleted: %s", report.StatusHint)
 	}
-	return true, cmp.Or(report.RefuseRollback(p), report.RefuseInMaintenance(p))
+	return true, cmp.Or(report.RefuseRollback(p), refuseInMaintenance(p))
 }
 
 func completable(p ledger.Picture) (changes bool, err error) {

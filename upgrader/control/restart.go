@@ -15,7 +15,6 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/readiness"
-	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
 	"github.com/theseusd/theseus/upgrader/start"
 )
@@ -23,39 +22,45 @@ import (
 // Restart starts a rolling restart of a service, with the run options in body. A restart runs as an
 // upgrade to the files that each host already has. It has no soak unless body asks for one.
 func (s *Service) Restart(ctx context.Context, service string, body []byte, by string) error {
+	_, err := s.StartRestart(ctx, service, body, by)
+	return err
+}
+
+// StartRestart is like Restart, and returns the ID of the run.
+func (s *Service) StartRestart(ctx context.Context, service string, body []byte, by string) (id string, err error) {
 	o, err := start.Parse(body, time.Now())
 	if err != nil {
-		return err
+		return "", err
 	}
 	if !o.At.IsZero() {
-		return model.Problemf(model.Refused, "run option at: a restart cannot be scheduled: use --window, or start it at that time")
+		return "", model.Problemf(model.Refused, "run option at: a restart cannot be scheduled: use --window, or start it at that time")
 	}
 	p, err := s.look()
 	if err != nil {
-		return err
+		return "", err
 	}
 	up, err := restartOf(p, service, by)
 	if err != nil {
-		return err
+		return "", err
 	}
-	if err := start.RefuseUnlessIdle(p); err != nil {
-		return err
+	p, beside, err := start.Admit(p.For(up), o)
+	if err != nil {
+		return "", err
 	}
-	p.Upgrade = up
 	options, found, err := s.Checker.Obstacles(ctx, p, o, readiness.Quickly)
 	if err == nil {
 		err = preflight.Refuse(found)
 	}
 	if err != nil {
-		return err
+		return "", err
 	}
-	up.Options, up.Members = options, start.Rows(p, up, options.Exclude)
+	up.Options, up.Members = options, start.RowsFor(p, options)
 	note := fmt.Sprintf("restart of %s started by %s, probation %s", service, by, rollout.Span(options.Probation)) + start.Accepted(by, found)
-	err = s.propose(ctx, fsm.OpServiceRestart, fsm.ServiceRestart{Upgrade: *up, Note: note})
+	err = s.propose(ctx, fsm.OpServiceRestart, fsm.ServiceRestart{Upgrade: *up, Beside: beside, Note: note})
 	if errors.Is(err, fsm.ErrConflict) {
-		return model.Problemf(model.Conflict, "another upgrade was staged meanwhile, or a member is catching up: %s and try again", report.StatusHint)
+		err = model.Problemf(model.Conflict, "another run has begun meanwhile, or a member is catching up: see `theseus run list`, and try again")
 	}
-	return err
+	return up.ID, err
 }
 
 // restartOf returns the upgrade record for a restart. The record lists every command that at least one host

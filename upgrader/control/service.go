@@ -63,16 +63,17 @@ func (s *Service) propose(ctx context.Context, op fsm.Op, body any) error {
 	return ledger.Ledger{Proposer: s.Cluster}.Propose(ctx, op, body)
 }
 
-// lookForTarget is like look, but fails if the request names a different upgrade than the one on record. Each
+// lookForTarget is like look, for the run that the request names. It fails if that run is not on record. Each
 // command then carries that upgrade's ID, so it also fails with a conflict if the upgrade is replaced later.
 func (s *Service) lookForTarget(ctx context.Context) (ledger.Picture, error) {
 	p, err := s.look()
+	p = p.Targeted(ctx)
 	switch {
 	case err != nil:
 	case p.Staging != nil:
 		err = target.Check(ctx, p.Staging.Archive)
 	case p.Record() != nil:
-		err = target.Check(ctx, p.Record().Archive)
+		err = target.CheckRun(ctx, p.Record())
 	}
 	return p, err
 }

@@ -50,7 +50,7 @@ func (s *Service) Start(ctx context.Context, body []byte, by string) error {
 
 // start proposes the start.
 func (s *Service) start(ctx context.Context, p ledger.Picture, o model.Options, note string) error {
-	return s.propose(ctx, fsm.OpUpgradeStart, fsm.UpgradeStart{ID: p.Upgrade.ID, Options: o, Members: start.Rows(p, p.Upgrade, o.Exclude), Note: note})
+	return s.propose(ctx, fsm.OpUpgradeStart, fsm.UpgradeStart{ID: p.Upgrade.ID, Options: o, Members: start.RowsFor(p, o), Note: note})
 }
 
 // afterLostRace handles a start that conflicted with a concurrent request. It returns no error if
@@ -60,7 +60,8 @@ func (s *Service) afterLostRace(before ledger.Picture, o start.Request) error {
 	if err != nil {
 		return err
 	}
-	if !start.InProgress(p) || p.Upgrade.ID != before.Upgrade.ID {
+	p = p.For(p.ByID(before.Upgrade.ID))
+	if !start.InProgress(p) {
 		return explainConflict(fsm.ErrConflict, "started")
 	}
 	_, found := start.Against(p, s.Cluster.Voters(), o)

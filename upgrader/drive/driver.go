@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/internal/crash"
@@ -62,7 +63,7 @@ var errRetryLater = errors.New("retry later")
 // actLimit is the timeout for one proposal or short call.
 const actLimit = 10 * time.Second
 
-// Driver advances the upgrade on record. It is not safe for concurrent use.
+// Driver advances the runs on record. It is not safe for concurrent use.
 type Driver struct {
 	Config
 	view
@@ -73,28 +74,31 @@ type Driver struct {
 	nextSurvey time.Time // earliest next survey after the upgrade has ended
 
 	stagger rollout.Clock // measures the wait for earlier members' trial runs or verifications
+
+	keyed map[string]*Driver // by run ID; see of
 }
 
 // New returns a Driver.
 func New(c Config) *Driver { return &Driver{Config: c} }
 
-// Drive performs the next action that the tables choose, and reports whether there was one.
-func (d *Driver) Drive(ctx context.Context, p ledger.Picture) (acted bool, err error) {
+// driveShown is Drive for the run that p shows, and for the release.
+func (d *Driver) driveShown(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	p.Upgrade = p.Record()
-	d.begin(p)
 	d.notifyNear(p)
 	if p.Upgrade == nil {
+		d.begin(p)
 		if a := rollout.Idle(d.See(p)); a.Do != "" {
 			return true, d.do(ctx, a, p)
 		}
-	} else if acted, err := d.drive(ctx, p); acted || err != nil {
+	} else if acted, err := d.of(p).drive(ctx, p); acted || err != nil {
 		return acted, err
 	}
 	var a rollout.Action
 	if p.Upgrade != nil && p.Release != nil {
 		a = rollout.Leftover(p.Release, p.Upgrade.Phase, d.See(p))
 	}
-	if a.Op == "" && p.Staging == nil && (len(p.Parked) > 0 || !kind.Of(p.Upgrade).MovesCluster) {
+	othersOpen := slices.ContainsFunc(p.Others, func(up *model.Upgrade) bool { return !fsm.Over(up) })
+	if a.Op == "" && p.Staging == nil && !othersOpen && (len(p.Parked) > 0 || !kind.Of(p.Upgrade).MovesCluster) {
 		a = rollout.Recall(p.Upgrade, p.Release, p.Parked, d.See(p))
 	}
 	if a.Op == "" {
@@ -112,8 +116,12 @@ func (d *Driver) notifyNear(p ledger.Picture) {
 	}
 }
 
-// drive performs the next action for the upgrade on record.
+// drive performs the next action for the run in p.
 func (d *Driver) drive(ctx context.Context, p ledger.Picture) (acted bool, err error) {
+	d.begin(p)
+	if acted, err := d.dispatch(ctx, p); acted || err != nil {
+		return acted, err
+	}
 	a := rollout.Next(p.Upgrade, d.See(p))
 	switch {
 	case a.Op != "":

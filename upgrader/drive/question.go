@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/legacy"
 	"github.com/theseusd/theseus/internal/replication"
 	"github.com/theseusd/theseus/model"
@@ -149,6 +150,7 @@ func (d *Driver) pingAwaited(ctx context.Context, p ledger.Picture) (wrote bool,
 	waited := d.toPing(p)
 	if len(waited) == 0 {
 		d.misses = 0
+		d.absentSince = nil
 		return false, nil
 	}
 	if d.Now().Sub(d.pinged) < pingEvery {
@@ -158,16 +160,22 @@ func (d *Driver) pingAwaited(ctx context.Context, p ledger.Picture) (wrote bool,
 	if p.Upgrade.Turn == nil { // allow more time outside a turn: trial runs load the hosts, and no member is out of service
 		within = pingEvery
 	}
+	byRow := hostrun.Dispatched(p.Upgrade) && p.Upgrade.Turn != nil // rollout.Dispatch records each host's absence
 	gone := peer.Everyone(ctx, waited, func(ctx context.Context, m model.Member) []string {
 		ctx, cancel := context.WithTimeout(ctx, within)
 		defer cancel()
-		if err := d.Cluster.Ping(ctx, m.ID); err != nil {
+		if err := d.Cluster.Ping(ctx, m.ID); err != nil && byRow {
+			return []string{m.ID}
+		} else if err != nil {
 			return []string{unhealthy(m, err)}
 		}
 		return nil
 	})
 	d.pinged = d.Now()
 	switch {
+	case byRow:
+		d.noteAbsences(waited, gone)
+		return false, nil
 	case len(gone) == 0:
 		d.misses, d.silentSince = 0, time.Time{}
 		if w := p.Upgrade.Wait; !w.Unanswered && (fsm.TypedState(p.Cluster) || !legacy.Unanswered(w, p.Members)) {
@@ -192,8 +200,7 @@ func (d *Driver) reportAbsentHost(ctx context.Context, p ledger.Picture) (wrote 
 	if d.Now().Sub(d.silentSince) < limit {
 		return false, nil
 	}
-	why := fmt.Sprintf("%s has not returned within %s, and keeps its turn: bring it back, or end its turn with `theseus host give-up %[1]s`",
-		p.Members[p.Upgrade.Turn.Member].Name, rollout.Span(limit))
+	why := rollout.NotReturned(p.Members[p.Upgrade.Turn.Member].Name, p.Upgrade.Options)
 	return d.record(ctx, p, model.Wait{Why: why, Unanswered: true})
 }
 

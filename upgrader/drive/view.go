@@ -18,6 +18,9 @@ type view struct {
 	clock     rollout.Clock
 	soak      rollout.Clock
 	stall     rollout.Clock
+	bake      rollout.Clock
+
+	absentSince map[string]time.Time // by holder of a turn in a dispatched run; zero if it has answered
 }
 
 // waitState holds the answers and the handover count of one wait.
@@ -25,6 +28,7 @@ type waitState struct {
 	healthy     *rollout.Healthy
 	tries       int // handovers
 	answered    map[string]bool
+	asked       time.Time // when rollout.Dispatch got answered
 	apart       []string
 	leaders     []string
 	reasons     map[string]string
@@ -35,26 +39,38 @@ type waitState struct {
 // begin runs before every decision. If a new wait has begun, it discards the previous wait's
 // answers and starts the clocks.
 func (d *Driver) begin(p ledger.Picture) {
-	d.view = d.currentView(p.Upgrade)
+	d.view = d.currentView(p)
 	if d.leading && p.Upgrade != nil {
 		d.measure(p, d.Now())
+		rollout.Baked(&d.bake, p.Upgrade, d.Now())
 	}
 }
 
 // currentView returns the view for the current wait.
-func (d *Driver) currentView(up *model.Upgrade) view {
+func (d *Driver) currentView(p ledger.Picture) view {
 	if !d.Cluster.Leading() {
 		return view{}
 	}
 	v, wait := d.view, ""
-	if up != nil {
-		wait = rollout.WaitKey(up, d.open(up))
+	if p.Upgrade != nil {
+		wait = d.waitKey(p)
 	}
 	if v.wait != wait {
 		v.wait, v.waitState = wait, waitState{}
 	}
 	v.leading = true
 	return v
+}
+
+// yielding is the key of the wait for other work. The run's own wait starts over after it.
+const yielding = "other work"
+
+func (d *Driver) waitKey(p ledger.Picture) string {
+	up := p.Upgrade
+	if up.Paused == nil && rollout.Yields(up, p.Estate(), d.Cluster.Voters()) != "" {
+		return yielding
+	}
+	return rollout.WaitKey(up, d.open(up))
 }
 
 // measure updates the wait timers. Each timer continues from the elapsed time that earlier leaders
@@ -65,18 +81,21 @@ func (v *view) measure(p ledger.Picture, now time.Time) (waited, soaked, idled t
 
 // See returns this member's observations for p, without side effects.
 func (d *Driver) See(p ledger.Picture) rollout.Observed {
-	v := d.currentView(p.Upgrade)
+	v := d.currentView(p)
 	s := rollout.Observed{
 		Me: d.Self.ID, Boot: d.Self.Boot, Leading: v.leading, Voters: d.Cluster.Voters(),
 		Members: p.Members, Version: d.Self.Version, Gate: p.Cluster.Version, Level: p.Cluster.Level, Floor: p.Cluster.Floor,
 		Verdict: p.Members[d.Self.ID].Verdict, Healthy: v.healthy, Tries: v.tries, Answered: v.answered, Apart: v.apart,
 		Leaders: v.leaders, Reasons: v.reasons, Instances: v.instances, Job: p.Job, Maintenance: p.Maintenance != nil,
+		Estate: p.Estate(), Yields: v.wait == yielding, Absent: d.absences(),
 	}
 	if p.Upgrade == nil {
 		return s
 	}
 	s.Armed, s.Open = d.subject(p.Upgrade).Prepared(p.Upgrade), d.open(p.Upgrade)
+	s.Maintenance = s.Maintenance && !p.Upgrade.Options.Beside()
 	if v.leading {
+		s.Baked = rollout.Baked(&v.bake, p.Upgrade, d.Now())
 		s.Waited, s.Soaked, s.Idled = v.measure(p, d.Now())
 	}
 	return s

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -21,7 +22,7 @@ func (d *Driver) recordElapsed(ctx context.Context, p ledger.Picture) (bool, err
 	if !rollout.UnderWay(p.Upgrade) || d.stall.Key != "" && p.Upgrade.Turn == nil {
 		return false, nil
 	}
-	key := rollout.WaitKey(p.Upgrade, d.open(p.Upgrade))
+	key := d.waitKey(p)
 	passed := d.clock.Passed(p.Upgrade.Wait, key, d.Now())
 	if p.Upgrade.Wait.For == key && !d.clock.Due(passed, rollout.Limit(p.Upgrade)) {
 		return false, nil
@@ -40,7 +41,7 @@ func (d *Driver) elapsed(ctx context.Context, p ledger.Picture, key string, pass
 
 // explain records cause as the reason for the wait, so that every member can report it.
 func (d *Driver) explain(ctx context.Context, p ledger.Picture, cause error) error {
-	if cause == nil || !d.Cluster.Leading() || !rollout.UnderWay(p.Upgrade) {
+	if cause == nil || !d.Cluster.Leading() || !rollout.UnderWay(p.Upgrade) || hostrun.Dispatched(p.Upgrade) && p.Upgrade.Turn != nil {
 		return nil
 	}
 	_, err := d.record(ctx, p, model.Wait{Why: ledger.Brief(cause)})
@@ -50,7 +51,7 @@ func (d *Driver) explain(ctx context.Context, p ledger.Picture, cause error) err
 // record copies the reason for waiting from next to the current wait, or clears it. It reports whether the
 // reason changed.
 func (d *Driver) record(ctx context.Context, p ledger.Picture, next model.Wait) (changed bool, err error) {
-	next.For = rollout.WaitKey(p.Upgrade, d.open(p.Upgrade))
+	next.For = d.waitKey(p)
 	if w := p.Upgrade.Wait; w.For == next.For && w.Why == next.Why || w.For != next.For && next.Why == "" {
 		return false, nil
 	}

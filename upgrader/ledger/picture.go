@@ -24,9 +24,16 @@ type Picture struct {
 	Past     []model.Upgrade   // ended upgrades; loaded only by WithPast
 
 	Parked       []model.Upgrade    // finished upgrades of services that a host has yet to catch up with
-	Maintenance  *model.Maintenance // nil unless a host is in maintenance
+	Maintenance  *model.Maintenance // the oldest maintenance, or nil
 	Preparations []model.Preparation
-	whole        *Picture // the picture that Subject derived this one from
+
+	// These fields are set from fsm.EstateLevel on.
+	Others           []*model.Upgrade        // the runs on record other than Upgrade; see For
+	MoreMaintenances []model.Maintenance     // those other than Maintenance
+	Labels           map[string]model.Labels // by member ID
+	Restarting       string                  // see fsm.View.Restarting
+
+	whole *Picture // the picture that Subject derived this one from
 }
 
 // Record returns the upgrade that the loop acts on. If nothing is staged or being staged, that is
@@ -50,9 +57,9 @@ func (p Picture) Daemon() Picture {
 	return p
 }
 
-// ByID returns the upgrade or release with that ID, or nil.
+// ByID returns the run or release with that ID, or nil.
 func (p Picture) ByID(id string) *model.Upgrade {
-	for _, up := range []*model.Upgrade{p.Upgrade, p.Release} {
+	for _, up := range append(p.Runs(), p.Release) {
 		if up != nil && up.ID == id {
 			return up
 		}
@@ -164,16 +171,13 @@ func Read(v *fsm.View) (p Picture, err error) {
 	if p.Staging, err = v.Staging(); err != nil {
 		return p, err
 	}
-	if p.Upgrade, err = v.Upgrade(); err != nil {
+	if err := p.readEstate(v); err != nil {
 		return p, err
 	}
 	if p.Release, err = v.Release(); err != nil {
 		return p, err
 	}
 	if p.Parked, err = v.Parked(); err != nil {
-		return p, err
-	}
-	if p.Maintenance, err = v.Maintenance(); err != nil {
 		return p, err
 	}
 	if p.Preparations, err = v.Preparations(); err != nil {

@@ -43,8 +43,10 @@ func Asked(ctx context.Context, l Log, question json.RawMessage) (*model.Upgrade
 	if err != nil {
 		return nil, err
 	}
-	if up := p.Record(); up != nil && up.ID == q.ID {
-		return up, nil
+	for _, up := range append(p.Runs(), p.Record()) {
+		if up != nil && up.ID == q.ID {
+			return up, nil
+		}
 	}
 	return nil, model.Problemf(model.Conflict, "this member has no record of upgrade %s", q.ID)
 }

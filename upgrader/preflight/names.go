@@ -47,7 +47,11 @@ const (
 // Ignorable returns the names that --ignore accepts: those of soft findings, and of advice.
 func Ignorable() []string {
 	names := []string{Quorum, ClockOffset, DiskErrors, Limits, Companion, Setting, Backup, Issues, Migrations, Rollback, ClockSync, Confinement, DiskLatency, Earlier, healing, model.IgnoreUnhealthy}
+	names = append(names, model.IgnoreCluster, HeldUp)
 	names = append(names, pass.SoftFindings()...)
 	slices.Sort(names)
 	return names
 }
+
+// HeldUp names the finding that a host cannot begin until another of its groups is back.
+const HeldUp = "held-up"

@@ -35,6 +35,7 @@ func (c *Checker) Report(ctx context.Context, body []byte) (model.CheckReport, e
 	if err != nil {
 		return model.CheckReport{}, err
 	}
+	p = p.Targeted(ctx)
 	options, found, err := c.Obstacles(ctx, p, o, Everything)
 	if err != nil {
 		return model.CheckReport{}, err

@@ -58,6 +58,10 @@ func receiptOf(v *fsm.View, p ledger.Picture, u model.Upgrade) (r model.Receipt,
 	if !kind.StoresPackage(u.Archive) {
 		r.Archive = ""
 	}
+	r.Untried = hostrun.Untried(u.Options, u.Members)
+	if u.Bake != nil {
+		r.Superseded = u.Bake.Superseded
+	}
 	if u.NoReturn != nil {
 		r.NoReturn = u.NoReturn.At
 	}
@@ -106,12 +110,14 @@ func approvalOf(v *fsm.View, u model.Upgrade) (model.Approval, error) {
 		return model.Approval{}, err
 	}
 	times := []string{u.Started, schedule.State(&u).Made}
-	patches, err := v.PatchSchedule()
+	schedules, err := v.PatchSchedules()
 	if err != nil {
 		return model.Approval{}, err
 	}
-	if patches != nil && patches.Last != nil && patches.Last.Upgrade == u.ID && patches.Since <= u.Started {
-		times = append(times, patches.Since)
+	for _, patches := range schedules {
+		if patches.Last != nil && patches.Last.Upgrade == u.ID && patches.Since <= u.Started {
+			times = append(times, patches.Since)
+		}
 	}
 	for _, at := range times {
 		if i := slices.IndexFunc(acts, func(a model.Act) bool { return a.At == at }); i >= 0 {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/model"
@@ -119,13 +120,13 @@ func (m *Maker) look() (p ledger.Picture, u *model.Upgrade, past string, err err
 		if p, err = ledger.Read(v); err != nil || fsm.Gate(fsm.OpReceiptPut, p.Cluster) != nil {
 			return err
 		}
-		ended, newest, err := fsm.Past{View: v}.Newest(m.past)
+		ended, newest, err := fsm.Past{View: v}.Since(m.past)
 		if err != nil {
 			return err
 		}
 		past = newest
-		for _, one := range []*model.Upgrade{ended, p.Release, p.Upgrade} {
-			lacks, err := needsReceipt(v, one, one == ended)
+		for _, one := range slices.Concat(ended, []*model.Upgrade{p.Release}, p.Runs()) {
+			lacks, err := needsReceipt(v, one, slices.Contains(ended, one))
 			if err != nil {
 				return err
 			}

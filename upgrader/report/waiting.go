@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/kind/self"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
@@ -29,6 +30,12 @@ func working(p ledger.Picture) (api, state string) {
 	}
 	why := Obstructed(up)
 	switch {
+	case hostrun.Baking(up):
+		return "", strings.TrimSuffix("the first hosts bake; "+why, "; ")
+	case hostrun.Dispatched(up) && row != nil:
+		return p.Members[row.ID].API, strings.TrimSuffix(turnsText(p)+"; "+Obstacle(p), "; ")
+	case row == nil && up.Options.Beside() && Obstacle(p) != "":
+		return "", Obstacle(p)
 	case row == nil && why != "":
 		return "", whole + why
 	case rollout.HeldAtPoint(up):
@@ -86,9 +93,7 @@ func Waiting(p ledger.Picture) *WaitingFor {
 		w.What = schedule.Text(up.Schedule, time.Now())
 		w.Choices = []string{"wait", "theseus system upgrade cancel: the package stays staged", chooseUnstage}
 	}
-	if w.Why = Obstructed(up); p.Maintenance != nil && up.Phase.Status() == "working" && up.Paused == nil {
-		w.Why = MaintenanceText(p)
-	}
+	w.Why = Obstacle(p)
 	if w.Why != "" {
 		w.What += "; blocked by: " + w.Why
 	}
@@ -135,6 +140,9 @@ func runWait(p ledger.Picture) *WaitingFor {
 		w.Choices = append([]string{ChooseResume}, rest...)
 		return w
 	}
+	if hostrun.Baking(up) {
+		return bakeWait(p, w)
+	}
 	if rollout.HeldAtPoint(up) {
 		return pointWait(p)
 	}
@@ -161,6 +169,9 @@ func runWait(p ledger.Picture) *WaitingFor {
 // shows that only after rollout.ReturnLimit.
 func giveUpChoices(p ledger.Picture) []string {
 	up := p.Upgrade
+	if hostrun.Dispatched(up) {
+		return overdueChoices(p)
+	}
 	if !rollout.HoldsHost(up) {
 		return nil
 	}
@@ -208,7 +219,7 @@ func atMost(up *model.Upgrade) string {
 func until(p ledger.Picture, row *model.Progress, since string) (at, then string) {
 	up := p.Upgrade
 	began, err := time.Parse(time.RFC3339Nano, since)
-	if err != nil {
+	if err != nil || yields(p) != "" || hostrun.Dispatched(up) && row != nil {
 		return "", ""
 	}
 	if onProbation(up, row) {
@@ -347,6 +358,10 @@ func rollingWait(p ledger.Picture) string {
 		return fmt.Sprintf("%s to prove that %s works, and can be rolled back, before the next member restarts", p.Members[rollout.Proving(up)].Name, up.Archive.Version)
 	case row == nil && up.Phase == model.PhaseRolling && up.Options.Window != "":
 		return schedule.WindowText(up.Options.Window, time.Now()) + ", then every other member to be up"
+	case hostrun.Dispatched(up) && row == nil:
+		return "a host that its groups can spare"
+	case hostrun.Dispatched(up) && len(up.MoreTurns) > 0:
+		return fmt.Sprintf("%d hosts to end their turns: %s", len(up.Turns()), turnsText(p))
 	case row == nil && Obstructed(up) != "":
 		return "the next member to get the turn"
 	case row == nil && limit > 1:

@@ -264,10 +264,11 @@ func rejoin(v Situation) Action {
 		ID: v.U.ID, Member: v.Me, Note: v.name(v.Me) + ": " + BackOn + v.unitOn(v.Me).Version + ", waits for its turn"}}
 }
 
-func grant(v Situation) Action {
-	p := v.next()
-	return Action{Op: fsm.OpTurnGrant, Body: fsm.TurnRef{
-		ID: v.U.ID, Member: p.ID, Attempt: p.Attempt + 1, Note: fmt.Sprintf("%s: turn granted, attempt %d", v.name(p.ID), p.Attempt+1-p.Before)}}
+func grant(v Situation) Action { return Action{Op: fsm.OpTurnGrant, Body: v.nextTurnOf(v.next())} }
+
+func (v Situation) nextTurnOf(p *model.Progress) fsm.TurnRef {
+	return fsm.TurnRef{ID: v.U.ID, Member: p.ID, Attempt: p.Attempt + 1,
+		Note: fmt.Sprintf("%s: turn granted, attempt %d", v.name(p.ID), p.Attempt+1-p.Before)}
 }
 
 func grantRevert(v Situation) Action {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -20,7 +21,7 @@ import (
 func HoldsHost(u *model.Upgrade) bool { return kind.Of(u).TakesHost && u.Turn != nil && u.Turn.Claimed }
 
 // turnExpired reports whether the leader may end a turn that takes too long.
-func turnExpired(v Situation) bool { return overdue(v) && !HoldsHost(v.U) }
+func turnExpired(v Situation) bool { return overdue(v) && !HoldsHost(v.U) && !hostrun.Dispatched(v.U) }
 
 // ReturnLimit returns how long a host may take to reboot before an alarm is raised.
 func ReturnLimit(o model.Options) time.Duration { return min(15*time.Minute, o.Deadline) }
@@ -28,11 +29,13 @@ func ReturnLimit(o model.Options) time.Duration { return min(15*time.Minute, o.D
 // HostRows is like Rows for a patch or a reboot. Only the hosts to work on have rows.
 func HostRows(up *model.Upgrade, members map[string]model.Member, exclude []string, now string) (rows []model.Progress) {
 	for id := range members {
-		if only := up.Archive.Hosts.Only; slices.Contains(exclude, id) || len(only) > 0 && !slices.Contains(only, id) {
+		if only := up.Archive.Hosts.Only; slices.Contains(exclude, id) || len(only) > 0 && !slices.Contains(only, id) || !up.Options.Selects(id) {
 			continue
 		}
 		row, old := model.Progress{ID: id, Step: model.StepWaiting, Since: now}, up.Member(id)
-		if carryOver(&row, old, old != nil && old.Step == model.StepDone); Finished(row) {
+		first := slices.Contains(up.Options.First, id) // it must try the versions that the others freeze anew
+		carryOver(&row, old, old != nil && old.Step == model.StepDone && !first)
+		if Finished(row) {
 			row.Host = old.Host
 		}
 		rows = append(rows, row)
@@ -135,7 +138,11 @@ func RankOrder(a, b model.Progress) int {
 
 // HostObjection returns why, according to a survey, a host may not go out of service, or "".
 func HostObjection(s Observed, o model.Options, id string) string {
-	var why []string
+	return strings.Join(append(OwnObjections(s, o, id), OthersObjections(s, o, id)...), "; ")
+}
+
+// OwnObjections is the part of HostObjection that concerns the host itself.
+func OwnObjections(s Observed, o model.Options, id string) (why []string) {
 	if !slices.Contains(o.Ignore, model.IgnoreUnhealthy) {
 		for _, in := range s.Instances[id] {
 			if !in.Healthy {
@@ -146,12 +153,12 @@ func HostObjection(s Observed, o model.Options, id string) string {
 	if !s.Answered[id] {
 		why = append(why, describeMember(s, id))
 	}
-	return strings.Join(append(why, OthersObjections(s, o, id)...), "; ")
+	return why
 }
 
 // OthersObjections is the part of HostObjection that concerns the other hosts.
 func OthersObjections(s Observed, o model.Options, id string) (why []string) {
-	own, leaders := model.Member{Services: s.Instances[id]}, map[string][]string{}
+	own := model.Member{Services: s.Instances[id]}
 	byName := func(a, b model.Member) int { return strings.Compare(a.Name+a.ID, b.Name+b.ID) }
 	for _, m := range slices.SortedFunc(maps.Values(s.Members), byName) {
 		excluded := slices.Contains(o.Exclude, m.ID)
@@ -160,19 +167,20 @@ func OthersObjections(s Observed, o model.Options, id string) (why []string) {
 			continue
 		}
 		for _, in := range s.Instances[m.ID] {
-			if in.Leader {
-				leaders[in.Service] = append(leaders[in.Service], m.Name)
+			peer := own.Instance(in.Service)
+			if apart(s.Members, in.Service, id, m.ID) {
+				peer = nil
 			}
-			if m.ID != id && !in.Healthy && !mayBeDown(own.Instance(in.Service), o, excluded) {
+			if m.ID != id && !in.Healthy && !mayBeDown(peer, o, excluded) {
 				why = append(why, describeInstance(m, in))
 			}
 		}
 	}
-	for _, in := range own.Services {
-		if names := leaders[in.Service]; len(names) > 1 {
-			why = append(why, fmt.Sprintf("%s has more than one leader (%s): repair the service, or the manifest's leader command", in.Service, strings.Join(names, ", ")))
-		}
-	}
+	return firstReasons(append(why, RivalLeaders(s, id)...))
+}
+
+// firstReasons keeps three reasons, and counts the rest.
+func firstReasons(why []string) []string {
 	if more := len(why) - 3; more > 0 {
 		return append(why[:3], fmt.Sprintf("and %d more", more))
 	}

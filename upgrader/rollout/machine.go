@@ -68,6 +68,9 @@ const (
 	Recheck   Effect = "probe every instance, and fail a host whose instance is unhealthy and not starting"
 	Confirm   Effect = "probe every instance, and complete if all are healthy"
 	StepAside Effect = "hand leadership to a member of the version that has led"
+
+	Ping       Effect = "ask which members answer"
+	WatchFirst Effect = "watch the first hosts, and end the bake or fail one of them"
 )
 
 const (

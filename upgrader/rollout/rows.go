@@ -33,7 +33,7 @@ func ServiceRows(a model.Archive, members map[string]model.Member, before *model
 		var rows []model.Progress
 		for id, m := range members {
 			in := m.Instance(b.Name)
-			if in == nil {
+			if in == nil || before != nil && !before.Options.Selects(id) {
 				continue
 			}
 			row := model.Progress{ID: id, Service: b.Name, Step: model.StepWaiting, Since: now, From: in.Version, FromDeb: in.DebVersion, Image: in.Image}

@@ -3,9 +3,11 @@ package rollout
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/lease"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
@@ -43,12 +45,47 @@ func (v Situation) hostsToGo() []*model.Progress {
 	return slices.Concat(unhealthy, others, leaders)
 }
 
-// nextHost returns the first of hostsToGo, or nil.
+// nextHost returns the first of hostsToGo, or nil. With Options.Beside it passes over clusters that are held up.
 func (v Situation) nextHost() *model.Progress {
-	if hosts := v.hostsToGo(); len(hosts) > 0 {
+	hosts := v.hostsToGo()
+	if len(hosts) == 0 {
+		return nil
+	}
+	if !v.U.Options.Beside() || !v.kind().HasPasses {
 		return hosts[0]
 	}
-	return nil
+	for i, p := range hosts {
+		earlierPeer := func(other *model.Progress) bool { return !apart(v.Members, v.U.Pass, p.ID, other.ID) }
+		if !slices.ContainsFunc(hosts[:i], earlierPeer) && v.leaseObjection(p.ID) == "" && v.objection(p.ID) == "" {
+			return p
+		}
+	}
+	return hosts[0]
+}
+
+// leaseObjection returns why other runs or a maintenance keep a host from its turn, or "".
+func (v Situation) leaseObjection(id string) string {
+	return v.Estate.Rule(lease.Lease{Run: v.whole}, lease.Seen{}).Hold(id, false).Why
+}
+
+// peers returns the rows whose health matters for a host's turn: all of the pass or, with Options.Beside, those of its
+// cluster. A host of that cluster that the run does not select gets a row for this purpose.
+func (v Situation) peers(id string) []model.Progress {
+	if !v.U.Options.Beside() {
+		return v.U.Members
+	}
+	rows := slices.Clone(v.U.Members)
+	for _, other := range slices.Sorted(maps.Keys(v.Members)) {
+		if v.U.Options.Selects(other) || v.Members[other].Instance(v.U.Pass) == nil {
+			continue
+		}
+		row := model.Progress{ID: other}
+		if slices.Contains(v.U.Options.Exclude, other) {
+			row.Step = model.StepExcluded
+		}
+		rows = append(rows, row)
+	}
+	return slices.DeleteFunc(rows, func(p model.Progress) bool { return apart(v.Members, v.U.Pass, id, p.ID) })
 }
 
 // turnMayRepair reports whether a host's instance is unhealthy and its turn may repair it.
@@ -64,18 +101,14 @@ func (v Situation) objection(id string) string {
 		return ""
 	}
 	var why []string
-	for _, p := range v.U.Members {
+	for _, p := range v.peers(id) {
 		spared := !Included(p) && (pass.Has(v.U, v.U.Pass, manifest.SafeToStop) || slices.Contains(v.U.Options.Ignore, model.IgnoreQuorum))
 		if !v.Answered[p.ID] && !spared {
 			why = append(why, v.describeUnhealthy(p.ID))
 		}
 	}
-	if len(why) == 0 && len(v.Leaders) > 1 {
-		var names []string
-		for _, id := range v.Leaders {
-			names = append(names, v.name(id))
-		}
-		return fmt.Sprintf("%s has more than one leader (%s): repair the service, or the manifest's leader command", v.U.Pass, strings.Join(names, ", "))
+	if len(why) == 0 {
+		return rivals(v.Members, v.U.Pass, id, v.Leaders)
 	}
 	return strings.Join(why, "; ")
 }
@@ -98,7 +131,9 @@ func Objection(u *model.Upgrade, s Observed) string {
 	if v.inWaves() {
 		return v.waveObjection()
 	}
-	othersWait := v.any(func(p model.Progress) bool { return p.ID != v.Me && v.YetToGo(p) })
+	othersWait := v.any(func(p model.Progress) bool {
+		return p.ID != v.Me && v.YetToGo(p) && !apart(v.Members, v.U.Pass, v.Me, p.ID)
+	})
 	if slices.Contains(v.Leaders, v.Me) && v.Answered[v.Me] && othersWait {
 		return "it leads " + v.U.Pass + " by now, and goes last"
 	}

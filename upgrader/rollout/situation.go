@@ -6,6 +6,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/spec"
+	"github.com/theseusd/theseus/internal/lease"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -48,6 +49,11 @@ type Observed struct {
 	Instances map[string][]model.Instance // by member
 
 	Maintenance bool // a host is in maintenance, so no turn is granted
+
+	Estate lease.Estate             // the other runs, the maintenances and the labels
+	Yields bool                     // see Yields; set on the leader only
+	Baked  time.Duration            // elapsed time of the bake, summed over all leaders
+	Absent map[string]time.Duration // by holder of a turn, how long it has failed every ping; missing before the first
 }
 
 // Healthy identifies the process that passed a health check.
@@ -151,7 +157,7 @@ func Called(v Situation) bool { return v.U.Stop || v.U.Paused != nil || v.U.Roll
 // overdue reports whether the current wait has exceeded its limit. A wait for an operator never times out,
 // and a migration has its own deadline.
 func overdue(v Situation) bool {
-	return v.Waited >= Limit(v.U) && (v.turn != nil || v.U.Paused == nil) && v.U.Job == "" && !HeldAtPoint(v.whole)
+	return v.Waited >= Limit(v.U) && (v.turn != nil || v.U.Paused == nil) && v.U.Job == "" && !v.Yields && !HeldAtPoint(v.whole)
 }
 
 // allAtTargetAndIdle reports whether every member runs the target, no turn is open (S13), and no stop,

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/legacy"
 	"github.com/theseusd/theseus/internal/timetext"
 	"github.com/theseusd/theseus/model"
@@ -31,7 +32,7 @@ func Limit(u *model.Upgrade) time.Duration {
 	case model.PhaseVerifying:
 		return verifyingLimit + longestStagger(u) + timeouts(u)
 	}
-	if kind.Of(u).AnyProcessResumes && u.Turn != nil { // allow two probations, because a revert within the turn has its own
+	if kind.Of(u).AnyProcessResumes && u.Turn != nil && !hostrun.Dispatched(u) { // allow two probations, because a revert within the turn has its own
 		return 2*u.Options.Probation + u.Options.Deadline
 	}
 	if p := TurnOf(u); p != nil && p.Step == model.StepProbation {
@@ -62,6 +63,10 @@ func TurnOf(u *model.Upgrade) *model.Progress {
 func WaitKey(u *model.Upgrade, open bool) string {
 	p := TurnOf(u)
 	switch {
+	case hostrun.Baking(u):
+		return "rolling, the first hosts bake"
+	case hostrun.Dispatched(u) && u.Phase == model.PhaseRolling && (p != nil || open && u.Paused == nil):
+		return fmt.Sprintf("rolling, run %d, progress %d", u.Runs, progressIn(u))
 	case p != nil && u.Turn.Wave > 0: // one deadline for all of its turns
 		return fmt.Sprintf("wave %d", u.Turn.Wave)
 	case p != nil && (p.Service != "" || kind.Of(u).TakesHost):
@@ -82,6 +87,18 @@ func WaitKey(u *model.Upgrade, open bool) string {
 		return fmt.Sprintf("%s, %d settled%s", u.Phase, settledIn(u), provenIn(u))
 	}
 	return fmt.Sprintf("%s, run %d%s", u.Phase, u.Runs, jobIn(u))
+}
+
+// progressIn counts the first grants, the claims and the ends of turns. To give a turn back and to get it again is no progress.
+func progressIn(u *model.Upgrade) int {
+	n := settledIn(u)
+	for _, p := range u.Members {
+		n += min(1, p.Attempt-p.Before)
+		if Finished(p) {
+			n++
+		}
+	}
+	return n
 }
 
 // jobIn returns the part of a wait key that names the migration job.

@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -100,7 +101,8 @@ func (v Situation) obstacle() string {
 	case v.kind().TakesHost:
 		return HostObjection(v.Observed, v.U.Options, v.waiting().ID)
 	case !v.inWaves():
-		return v.objection(v.waiting().ID)
+		next := v.waiting().ID
+		return cmp.Or(v.leaseObjection(next), v.objection(next))
 	case len(v.nextWave()) > 0:
 		return ""
 	case v.unhealthyUpgraded() != "":

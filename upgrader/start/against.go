@@ -46,12 +46,10 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 		return o.Options, []model.Finding{preflight.Hard(preflight.Finished, kind.Of(up).Name(up.Archive)+" is finished",
 			"unstage it with `theseus system upgrade unstage`, then stage another package")}
 	}
-	options, found := o.atLevel(p.Cluster)
-	if !kind.Of(up).CanRevert && !o.has("soak") {
-		options.Soak = 0
+	options, found := o.resolve(p)
+	if options.Beside() && preflight.Refuse(found) != nil {
+		return options, found
 	}
-	ids, unknown := excluded(p, o.Exclude)
-	options.Exclude, found = ids, append(found, unknown...)
 	if InProgress(p) {
 		return options, append(found, checkWhileRunning(up, o, options)...)
 	}
@@ -60,13 +58,27 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 		found = append(found, preflight.Hard(preflight.FailedBuild, "this build failed before ("+failed+")",
 			"unstage it with `theseus system upgrade unstage` and stage another package, or retry it with --force"))
 	}
-	if p.Maintenance != nil {
+	if p.Maintenance != nil && !options.Beside() {
 		found = append(found, preflight.Hard(pass.FindingMaintenance, report.MaintenanceText(p), ""))
 	}
 	if kind.Of(up).RestartsMember {
 		found = append(found, checkQuorum(p, voters, options.Exclude)...)
 	}
-	return options, append(found, Ineffective(p, options)...)
+	found = slices.Concat(found, checkBeside(p, options), Ineffective(p, options))
+	options, ofClusters := checkClusters(p, options)
+	return options, append(found, ofClusters...)
+}
+
+// resolve returns the options of a request for the run in p, with IDs in place of names and selectors.
+func (o Request) resolve(p ledger.Picture) (model.Options, []model.Finding) {
+	options, found := o.atLevel(p.Cluster)
+	if !kind.Of(p.Upgrade).CanRevert && !o.has("soak") {
+		options.Soak = 0
+	}
+	ids, unknown := excluded(p, o.Exclude)
+	options.Exclude = ids
+	options, unmatched := selectHosts(p, options)
+	return options, slices.Concat(found, unknown, unmatched)
 }
 
 // checkWhileRunning returns the findings for a start during a running upgrade. Such a start changes nothing,

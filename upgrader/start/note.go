@@ -25,6 +25,11 @@ func Note(p ledger.Picture, o model.Options, by string) string {
 	if hosts := p.Upgrade.Archive.Hosts; hosts != nil && len(hosts.Only) > 0 {
 		note += ", only " + strings.Join(report.Names(p, hosts.Only), ", ")
 	}
+	for _, name := range hostOptions() {
+		if value := o.More[name]; value != "" {
+			note += fmt.Sprintf(", %s %.200s", name, value)
+		}
+	}
 	if o.Force {
 		note += ", with --force"
 	}

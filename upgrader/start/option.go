@@ -80,7 +80,7 @@ func Ineffective(p ledger.Picture, o model.Options) (found []model.Finding) {
 	toGo := 0
 	for id, m := range p.Without(o.Exclude...).Members {
 		u := kind.UnitOn(up, id, m)
-		if (k.MovesCluster || up.Member(id) != nil) && (u.Image != u.Target || !k.HasPackage) {
+		if (k.MovesCluster || up.Member(id) != nil) && o.Selects(id) && (u.Image != u.Target || !k.HasPackage) {
 			toGo++
 		}
 	}
@@ -105,7 +105,7 @@ func checkMaxUnavailable(p ledger.Picture, value string) error {
 		return nil
 	}
 	if kind.Of(p.Upgrade).TakesHost {
-		return errors.New("it is for upgrades of services, and hosts are patched or rebooted one at a time")
+		return errors.New("it is for upgrades of services, and a patch or a reboot has --parallel")
 	}
 	err := errors.New("it is for services, and theseusd is upgraded one member at a time")
 	for _, b := range p.Upgrade.Archive.Services {

@@ -39,6 +39,12 @@ type Body struct {
 	HealthWait *string `json:"healthWait"`
 	// MaxUnavailable is a number, or a string such as "3" or "25%".
 	MaxUnavailable json.RawMessage `json:"maxUnavailable"`
+
+	On       string          `json:"on"`
+	Parallel json.RawMessage `json:"parallel"` // as MaxUnavailable
+	Apart    string          `json:"apart"`
+	First    string          `json:"first"`
+	Bake     string          `json:"bake"`
 }
 
 // Request is a parsed start request, not yet checked against the cluster.
@@ -163,6 +169,9 @@ func (r Body) parseMore(o *model.Options) error {
 			return model.Problemf(model.Malformed, "run option %s: %s", model.OptionMaxUnavailable, why)
 		}
 		more[model.OptionMaxUnavailable] = text
+	}
+	if err := r.parseHostOptions(more); err != nil {
+		return err
 	}
 	if len(more) > 0 {
 		o.More = more

@@ -18,3 +18,10 @@ func Rows(p ledger.Picture, before *model.Upgrade, exclude []string) []model.Pro
 	}
 	return rollout.Rows(p.Members, p.Origin, before, exclude, ledger.Stamp())
 }
+
+// RowsFor returns the rows for a start of p's run with these options.
+func RowsFor(p ledger.Picture, o model.Options) []model.Progress {
+	up := *p.Upgrade
+	up.Options = o
+	return Rows(p, &up, o.Exclude)
+}

@@ -17,6 +17,7 @@ import (
 	"github.com/theseusd/theseus/store/blob"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // Records gives access to this member's records and packages.
@@ -207,6 +208,17 @@ func truncatedError(n int64, err error) error {
 // deletionLimit is how long an upload waits for an upgrade that is being deleted.
 const deletionLimit = 10 * time.Second
 
+// inTheWay returns the run that a new package would replace or must wait for, or nil. A package may be staged beside a
+// patch, a reboot or a restart that rests, or that has selected its hosts.
+func inTheWay(p ledger.Picture) *model.Upgrade {
+	for _, up := range p.Runs() {
+		if !fsm.Keyed(p.Cluster.Level, up) || !up.Options.Beside() && (up.Status() != "working" || rollout.Active(up, time.Now())) {
+			return up
+		}
+	}
+	return nil
+}
+
 // afterDeletion waits for a pending deletion of the upgrade, and returns the picture after it. The package is
 // deleted too, so an upload of the same package must be staged from the beginning.
 func (r *Receiver) afterDeletion(ctx context.Context) (ledger.Picture, error) {
@@ -215,6 +227,7 @@ func (r *Receiver) afterDeletion(ctx context.Context) (ledger.Picture, error) {
 	for {
 		changed := r.Records.Changed()
 		p, err := r.ledger.Look()
+		p = p.For(inTheWay(p))
 		if err != nil || p.Upgrade == nil || !p.Upgrade.Stop {
 			return p, err
 		}

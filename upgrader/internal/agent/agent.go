@@ -9,6 +9,7 @@ package agent
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/drive"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -72,12 +74,15 @@ type Agent struct {
 	ledger ledger.Ledger
 
 	// Used by the main loop only.
-	task        *task
+	tasks       map[lane]*task
 	maintenance *task
-	onceTasks   map[string]*task // by service
+	onceTasks   map[string]*task // by onceCommand.key
 	clock       rollout.Clock    // measures how long the task has been waiting
 
-	noted    string        // the last line that noteOnce wrote; used by one task at a time
+	// waitingTurn is the turnKey of the last turn that could not begin, and waitingSince its first try.
+	waitingTurn  string
+	waitingSince time.Time
+
 	hostBusy chan struct{} // holds a value while an outage or tidyHost runs
 
 	baselineMu sync.Mutex // held while the baseline's file is replaced or removed
@@ -85,6 +90,7 @@ type Agent struct {
 	mu         sync.Mutex // guards the fields below
 	listed     bool       // true once the field instances holds every adopted service
 	instances  map[string]*instance
+	noted      map[string]string // by run, the last line that noteOnce wrote
 	prepared   string            // the turnKey of the turn that this member is ready for
 	cleared    time.Time         // when a survey last allowed this host to stop its instance
 	clearedFor scope             // the services that this survey covered, in a patch or a reboot
@@ -96,7 +102,9 @@ func New(c Config) *Agent {
 	if c.Poll == 0 {
 		c.Poll = time.Second
 	}
-	a := &Agent{Config: c, ledger: ledger.Ledger{Records: c.Records, Proposer: c.Cluster}, instances: map[string]*instance{}, onceTasks: map[string]*task{}, hostBusy: make(chan struct{}, 1)}
+	a := &Agent{Config: c, ledger: ledger.Ledger{Records: c.Records, Proposer: c.Cluster},
+		instances: map[string]*instance{}, tasks: map[lane]*task{}, onceTasks: map[string]*task{},
+		noted: map[string]string{}, hostBusy: make(chan struct{}, 1)}
 	c.Cluster.Handle(pathProbe, a.answerProbe)
 	c.Cluster.Handle(pathList, a.answerList)
 	c.Cluster.Handle(pathPresent, a.answerPresent)
@@ -141,7 +149,13 @@ func (a *Agent) Do(ctx context.Context, p ledger.Picture, action rollout.Action)
 	if work == nil {
 		return fmt.Errorf("perform the action %q for a service or host: %w", action.Do, drive.ErrNoEffect)
 	}
+	if busy := a.turnRun(p); busy != nil && busy.ID != p.Upgrade.ID && action.Do != rollout.WatchFirst {
+		return drive.ErrPending // a check would find the services stopped
+	}
 	t, err := a.run(ctx, p, action.Do, work)
+	if err != nil && !errors.Is(err, drive.ErrPending) && action.Do == rollout.Arm && hostrun.Dispatched(p.Upgrade) {
+		return a.yieldTurn(ctx, p.Upgrade, err)
+	}
 	if err != nil {
 		return err
 	}
@@ -164,13 +178,17 @@ func (a *Agent) doForService(effect rollout.Effect) func(context.Context, *task)
 // Survey implements drive.Subject.
 func (a *Agent) Survey(ctx context.Context, p ledger.Picture) (drive.Survey, error) {
 	t, err := a.run(ctx, p, rollout.Survey, func(ctx context.Context, t *task) error {
+		if hostrun.Dispatched(t.Upgrade) {
+			t.survey = a.ping(ctx, t.Picture)
+			return nil
+		}
 		if kind.Of(t.Upgrade).TakesHost {
 			now := a.surveyAll(ctx, t.Members)
 			t.survey = drive.Survey{Healthy: now.Answered, Reasons: now.Reasons, Instances: now.Instances}
 			return nil
 		}
 		reverts := t.Upgrade.Phase == model.PhaseReverting || t.Upgrade.Phase == model.PhaseFailed
-		t.survey = a.survey(ctx, t.Members, t.Upgrade.Pass).forRevert(reverts).Survey
+		t.survey = a.survey(ctx, a.concerned(t.Picture, t.Upgrade), t.Upgrade.Pass).forRevert(reverts).Survey
 		return nil
 	})
 	if err != nil {

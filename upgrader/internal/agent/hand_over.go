@@ -40,9 +40,10 @@ func (t worker) successors() (done, rest []string) {
 func (t worker) runHandOver(ctx context.Context, service, image string) error {
 	lookup, cancel := context.WithTimeout(ctx, peer.Limit)
 	defer cancel()
+	peers := t.clusterOf(service)
 	resolve := func(ids []string) (all []netip.Addr) {
 		for _, id := range ids {
-			if name, _, err := net.SplitHostPort(t.Members[id].Raft); err == nil && maySucceed(t.Members[id], service) {
+			if name, _, err := net.SplitHostPort(t.Members[id].Raft); err == nil && maySucceed(peers[id], service) {
 				addresses, _ := net.DefaultResolver.LookupNetIP(lookup, "ip", name) // ignore errors: without addresses, the service chooses its own successor
 				for _, address := range addresses {
 					all = append(all, address.Unmap())
@@ -60,7 +61,7 @@ func (t worker) runHandOver(ctx context.Context, service, image string) error {
 // awaitOtherLeader waits until exactly one other instance leads a service, and returns its member's name.
 func (t worker) awaitOtherLeader(ctx context.Context, service string, limit time.Duration) (leader string, err error) {
 	err = t.await(ctx, limit, "another instance to lead", func() (bool, error) {
-		now := t.Agent.survey(ctx, t.Members, service)
+		now := t.Agent.survey(ctx, t.clusterOf(service), service)
 		if len(now.Leaders) != 1 || now.Leaders[0] == t.Self.ID {
 			return false, failure("no other instance has become the only leader")
 		}
@@ -93,15 +94,8 @@ func (t worker) handOverFronted(ctx context.Context, service string) error {
 	return finalIfRefused(err)
 }
 
-// hostsOf counts the hosts that have a service.
-func (t worker) hostsOf(service string) (hosts int) {
-	for _, m := range t.Members {
-		if m.Instance(service) != nil {
-			hosts++
-		}
-	}
-	return hosts
-}
+// hostsOf counts the hosts in this host's cluster of a service.
+func (t worker) hostsOf(service string) int { return len(t.clusterOf(service)) }
 
 func (t worker) handOverService(ctx context.Context, service string) error {
 	s, err := t.service(ctx, service)

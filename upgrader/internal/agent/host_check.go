@@ -5,10 +5,12 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"maps"
 	"slices"
 	"sync"
 
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/lease"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -30,6 +32,8 @@ func (a *Agent) doForHost(effect rollout.Effect) func(context.Context, *task) er
 		rollout.Swap:   a.inHostTurn((*hostTurn).leave),
 		rollout.Watch:  a.inHostTurn((*hostTurn).watch),
 		rollout.Verify: a.verifyHost,
+
+		rollout.WatchFirst: a.watchFirst,
 	}[effect]
 }
 
@@ -104,8 +108,13 @@ func (a *Agent) recordPlan(ctx context.Context, p ledger.Picture) ([]string, err
 // noteOnce writes to the transcript, once, why this host's checks are waiting. It returns that reason.
 func (a *Agent) noteOnce(ctx context.Context, up *model.Upgrade, cause error) error {
 	note := a.Self.Name + ": waits: " + ledger.Brief(cause)
-	if key := up.RunID() + note; ctx.Err() == nil && a.noted != key && a.ledger.Propose(ctx, fsm.OpUpgradeEvent, fsm.UpgradeEvent{ID: up.ID, Member: a.Self.ID, Note: note}) == nil {
-		a.noted = key
+	a.mu.Lock()
+	noted := a.noted[up.RunID()] == note
+	a.mu.Unlock()
+	if !noted && a.ledger.Propose(ctx, fsm.OpUpgradeEvent, fsm.UpgradeEvent{ID: up.ID, Member: a.Self.ID, Note: note}) == nil {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.noted[up.RunID()] = note
 	}
 	return cause
 }
@@ -155,21 +164,31 @@ func (a *Agent) answerHostPlan(ctx context.Context, in json.RawMessage) (any, er
 
 // hostRunFindings is Findings for a patch or a reboot.
 func (a *Agent) hostRunFindings(ctx context.Context, p ledger.Picture, o model.Options) (found []model.Finding) {
-	rows := rollout.HostRows(p.Upgrade, p.Members, o.Exclude, "")
+	up := *p.Upgrade
+	up.Options = o
+	rows := rollout.HostRows(&up, p.Members, o.Exclude, "")
+	up.Members = rows
 	if len(rows) == 0 {
 		return []model.Finding{preflight.Hard(preflight.Options, "every host is left out", "exclude fewer hosts")}
 	}
-	now, each := a.surveyAll(ctx, p.Members), make([][]model.Finding, len(rows))
+	rule := p.Estate().Rule(lease.Lease{Run: &up}, lease.Seen{})
+	out := func(id string) bool { return o.Beside() && rule.Leased(id) } // such a host is checked when it is back
+	members := maps.Clone(a.concerned(p, &up))
+	maps.DeleteFunc(members, func(id string, _ model.Member) bool { return out(id) })
+	now, each := a.surveyAll(ctx, members), make([][]model.Finding, len(rows))
 	var wg sync.WaitGroup
 	for i, row := range rows {
 		if now.Answered[row.ID] {
-			wg.Go(func() { each[i] = a.askHostCheck(ctx, p.Members[row.ID], *p.Upgrade.Archive.Hosts, now) })
+			wg.Go(func() {
+				each[i] = a.askHostCheck(ctx, p.Members[row.ID], *up.Archive.Hosts, among(now, p.Members, rule, o, row.ID))
+			})
 		}
 	}
 	wg.Wait()
 	found = slices.Concat(each...)
 	for _, m := range p.Without(o.Exclude...).Members {
 		switch healthy, answered := now.Answered[m.ID]; {
+		case out(m.ID), o.Beside() && up.Member(m.ID) == nil:
 		case healthy:
 			for _, in := range now.Instances[m.ID] {
 				if !in.Healthy {
@@ -185,10 +204,27 @@ func (a *Agent) hostRunFindings(ctx context.Context, p ledger.Picture, o model.O
 		}
 	}
 	slices.SortStableFunc(found, func(x, y model.Finding) int { return cmp.Compare(x.Member, y.Member) })
+	var rivals []string
+	for _, row := range rows {
+		rivals = appendMissing(rivals, rollout.RivalLeaders(now, row.ID)...)
+	}
+	for _, text := range rivals {
+		found = append(found, preflight.Hard(pass.FindingLeader, text, ""))
+	}
+	found = append(found, heldUp(p, &up, now.Seen())...)
 	if p.Upgrade.Archive.Hosts.Reboot != model.RebootNever {
+		now.Members = p.Members
 		found = append(found, a.quorumFindings(now, rows, o)...)
 	}
 	return found
+}
+
+// among narrows a survey to the hosts that can hold one host up.
+func among(now rollout.Observed, all map[string]model.Member, rule lease.Rule, o model.Options, id string) rollout.Observed {
+	if o.Beside() {
+		now.Members = ledger.Picture{Members: all}.Only(rule.Neighbours(id)).Members
+	}
+	return now
 }
 
 // askHostCheck returns the findings of one host. It runs safe-to-stop only if all instances are healthy,

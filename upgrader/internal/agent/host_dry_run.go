@@ -3,11 +3,13 @@ package agent
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/lease"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
@@ -61,13 +63,28 @@ func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.Hos
 	if text := hostrun.Differences(rows, p.Members); text != "" {
 		plan.Findings = append(plan.Findings, model.Finding{Name: pass.FindingPackages, Severity: model.Advice, What: text})
 	}
-	now := a.surveyAll(ctx, p.Members)
-	plan.Findings = append(plan.Findings, leaderlessServices(now)...)
+	up := *p.Upgrade
+	up.Members = rows
+	if untried := hostrun.Untried(up.Options, rows); len(untried) > 0 {
+		plan.Findings = append(plan.Findings, model.Finding{Name: pass.FindingPackages, Severity: model.Advice,
+			What: hostrun.UntriedText(untried, len(untried))})
+	}
+	now := a.surveyAll(ctx, a.concerned(p, &up))
+	plan.Findings = append(plan.Findings, markIgnored(heldUp(p, &up, now.Seen()), up.Options)...) // only now is it known who reboots
+	var rounds map[string]int
+	if up.Options.Beside() {
+		now.Estate = p.Estate()
+		rounds = rollout.Rounds(up, now)
+		plan.Groups = groupsOf(&up, now)
+	}
+	round := func(row model.Progress) int { return cmp.Or(rounds[row.ID], math.MaxInt) }
+	plan.Findings = append(plan.Findings, leaderlessServices(now, &up)...)
 	slices.SortStableFunc(rows, func(x, y model.Progress) int {
-		return cmp.Or(rollout.HostOrder(now, x.ID, y.ID), rollout.RankOrder(x, y))
+		return cmp.Or(cmp.Compare(round(x), round(y)), rollout.HostOrder(now, x.ID, y.ID), rollout.RankOrder(x, y))
 	})
 	for _, row := range rows {
-		one := model.PlannedHost{Name: p.Members[row.ID].Name, HostWork: *row.Host}
+		one := model.PlannedHost{Name: p.Members[row.ID].Name, HostWork: *row.Host,
+			First: slices.Contains(up.Options.First, row.ID), Round: rounds[row.ID]}
 		for _, in := range now.Instances[row.ID] {
 			if !in.Leader || !slices.Contains(slices.Concat(one.Restart, plans[row.ID].Fronted), in.Service) {
 				continue
@@ -82,20 +99,35 @@ func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.Hos
 	return plan
 }
 
+// groupsOf returns the groups that have a host of a run.
+func groupsOf(up *model.Upgrade, now rollout.Observed) (all []model.Group) {
+	groups := now.Estate.Groups(up.Options.More[model.OptionApart])
+	if up.Archive.Hosts.Reboot != model.RebootNever {
+		groups = append(groups, lease.Voters(now.Voters))
+	}
+	for _, g := range groups {
+		if slices.ContainsFunc(g.Hosts, func(id string) bool { return up.Member(id) != nil }) {
+			all = append(all, g.Shown(now.Estate.Members))
+		}
+	}
+	return all
+}
+
 // leaderlessServices names the services that could hand over, and have no leader. Their instances may be
 // independent, or their leader command wrong.
-func leaderlessServices(now rollout.Observed) (found []model.Finding) {
-	for _, service := range serviceNames(now.Members) {
+func leaderlessServices(now rollout.Observed, up *model.Upgrade) (found []model.Finding) {
+	for _, g := range lease.Clusters(now.Members) {
 		hosts, led := 0, false
-		for _, instances := range now.Instances {
-			if in := (model.Member{Services: instances}).Instance(service); in != nil && slices.Contains(in.Commands, string(manifest.HandOver)) {
+		for _, id := range g.Hosts {
+			in := model.Member{Services: now.Instances[id]}.Instance(g.Service)
+			if in != nil && slices.Contains(in.Commands, string(manifest.HandOver)) {
 				hosts++
 				led = led || in.Leader
 			}
 		}
-		if hosts > 1 && !led {
+		if hosts > 1 && !led && slices.ContainsFunc(g.Hosts, up.Options.Selects) {
 			found = append(found, model.Finding{Name: pass.FindingLeader, Severity: model.Advice,
-				What: "no instance of " + service + " is its leader, so none hands over", Remedy: "if one should be, check the leader command"})
+				What: "no instance of " + g.Name + " is its leader, so none hands over", Remedy: "if one should be, check the leader command"})
 		}
 	}
 	return found

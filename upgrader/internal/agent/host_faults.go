@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,6 +10,8 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/host/hazard"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/lease"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -28,12 +31,15 @@ func (a *Agent) unrepaired(ctx context.Context) (string, error) {
 		return "", err
 	}
 	v, err := a.compare(ctx, b)
-	switch up := p.Upgrade; {
+	watches := func(up *model.Upgrade) bool { // a run that bakes also takes over the baseline of one that has overtaken it
+		return up.Phase == model.PhaseRolling && (up.ID == b.Passed || b.Passed != "" && slices.Contains(up.Options.First, a.Self.ID))
+	}
+	switch {
 	case err != nil:
 		return "", err
 	case len(v.faults) > 0:
 		return "since the host's last turn, " + hazard.List(v.faults, 10), nil
-	case up != nil && up.ID == b.Passed && up.Phase == model.PhaseRolling:
+	case slices.ContainsFunc(p.Runs(), watches):
 		return "", nil
 	}
 	return "", a.dropBaseline(b.Turn)
@@ -82,14 +88,33 @@ func (t worker) faultsOf(ctx context.Context, ids []string) []string {
 
 // checkDoneHosts returns an error, so that the turn waits, if a unit of an earlier host has died after its probation.
 func (t *hostTurn) checkDoneHosts(ctx context.Context) error {
-	var done []string
-	for _, row := range t.Upgrade.Members {
-		if row.Step == model.StepDone {
-			done = append(done, row.ID)
-		}
+	p, err := t.ledger.Look()
+	if err != nil {
+		return err
 	}
-	if faults := t.faultsOf(ctx, done); len(faults) > 0 {
+	if faults := t.faultsOf(ctx, t.witnesses(ctx, p)); len(faults) > 0 {
 		return errors.New(faults[0])
 	}
-	return nil
+	return t.checkLaterFailures(p.For(t.Upgrade))
+}
+
+// witnesses returns the hosts that have had their turn in this run, and are not out again. To keep a large run fast,
+// a dispatched one takes only this host's neighbours and the first and the last of the others, as far as they answer.
+func (t worker) witnesses(ctx context.Context, p ledger.Picture) (ids []string) {
+	rule := p.Estate().Rule(lease.Lease{Run: t.Upgrade}, lease.Seen{})
+	done := slices.DeleteFunc(slices.Clone(t.Upgrade.Members), func(row model.Progress) bool {
+		return row.Step != model.StepDone || rule.Leased(row.ID)
+	})
+	slices.SortStableFunc(done, func(x, y model.Progress) int { return cmp.Compare(x.Settled, y.Settled) })
+	asked := map[string]bool{}
+	neighbours := rule.Neighbours(t.Self.ID)
+	for i, row := range done {
+		ids = append(ids, row.ID)
+		asked[row.ID] = neighbours[row.ID] || i == 0 || i == len(done)-1
+	}
+	if !hostrun.Dispatched(t.Upgrade) {
+		return ids
+	}
+	ready, _ := t.askMembers(ctx, p.Only(asked).Members)
+	return slices.DeleteFunc(ids, func(id string) bool { return !ready[id] })
 }

@@ -60,7 +60,7 @@ func (o *outage) save() error { return writeState(o.hostJournalPath(), o.journal
 
 // holdsHost reports whether a turn or a maintenance has taken this host out of service.
 func (a *Agent) holdsHost(p ledger.Picture) bool {
-	return kind.Of(p.Upgrade).TakesHost && a.hasTurn(p.Upgrade) || p.Maintenance != nil && p.Maintenance.Member == a.Self.ID
+	return kind.Of(a.turnRun(p)).TakesHost || p.MaintenanceOf(a.Self.ID) != nil
 }
 
 // tidyHost starts the services that a turn or a maintenance has left stopped, for example because an

@@ -156,6 +156,11 @@ func (a *Agent) freezeDebs(ctx context.Context, id string) (f host.Frozen, err e
 	if err != nil {
 		return f, err
 	}
+	for _, up := range slices.Backward(p.Runs()) {
+		if kind.Of(up).TakesHost && up.Archive.Hosts.Offline && (id == "" || id == patchID(up)) {
+			p = p.For(up)
+		}
+	}
 	if !kind.Of(p.Upgrade).TakesHost || !p.Upgrade.Archive.Hosts.Offline {
 		return f, model.Problemf(model.Refused, "the package of debs is no longer staged")
 	}

@@ -14,26 +14,11 @@ import (
 
 // surveyAll asks every member whether it is healthy, and probes every instance of every service.
 func (a *Agent) surveyAll(ctx context.Context, members map[string]model.Member) rollout.Observed {
-	s := rollout.Observed{Me: a.Self.ID, Leading: a.Raft.Leading(), Members: members,
-		Answered: map[string]bool{}, Reasons: map[string]string{}, Instances: map[string][]model.Instance{}}
+	s := rollout.Observed{Me: a.Self.ID, Leading: a.Raft.Leading(), Voters: a.Raft.Voters(), Members: members,
+		Instances: map[string][]model.Instance{}}
 	var wg sync.WaitGroup
-	var mu sync.Mutex // guards s
-	wg.Go(func() {
-		peer.Everyone(ctx, members, func(ctx context.Context, m model.Member) []string {
-			var err error
-			if m.ID != a.Self.ID {
-				_, err = peer.Ask(ctx, a.Cluster, m.ID)
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			if err == nil {
-				s.Answered[m.ID] = true
-			} else if peer.IsAnswer(err) {
-				s.Answered[m.ID], s.Reasons[m.ID] = false, ledger.Brief(err)
-			}
-			return nil
-		})
-	})
+	var mu sync.Mutex // guards s.Instances
+	wg.Go(func() { s.Answered, s.Reasons = a.askMembers(ctx, members) })
 	for _, service := range serviceNames(members) {
 		wg.Go(func() {
 			now := a.survey(ctx, members, service)
@@ -52,6 +37,27 @@ func (a *Agent) surveyAll(ctx context.Context, members map[string]model.Member) 
 		slices.SortFunc(instances, func(x, y model.Instance) int { return cmp.Compare(x.Service, y.Service) })
 	}
 	return s
+}
+
+// askMembers asks members whether they are ready. One that does not answer is missing from the result.
+func (a *Agent) askMembers(ctx context.Context, members map[string]model.Member) (ready map[string]bool, reasons map[string]string) {
+	ready, reasons = map[string]bool{}, map[string]string{}
+	var mu sync.Mutex // guards both
+	peer.Everyone(ctx, members, func(ctx context.Context, m model.Member) []string {
+		var err error
+		if m.ID != a.Self.ID {
+			_, err = peer.Ask(ctx, a.Cluster, m.ID)
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		if err == nil {
+			ready[m.ID] = true
+		} else if peer.IsAnswer(err) {
+			ready[m.ID], reasons[m.ID] = false, ledger.Brief(err)
+		}
+		return nil
+	})
+	return ready, reasons
 }
 
 // serviceNames returns the sorted names of the services that members have reported.

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"errors"
 	"maps"
 	"slices"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/preflight"
 )
 
 // suspects holds, by member ID, the package versions that failed turns have installed on that host.
@@ -50,6 +52,26 @@ func suspectsOf(history []model.Upgrade) suspects {
 	return all
 }
 
+// checkLaterFailures returns an error if another run has failed with one of this host's updates since the checks of p's run.
+func (a *Agent) checkLaterFailures(p ledger.Picture) error {
+	work := p.Upgrade.Member(a.Self.ID).Host
+	if work == nil || len(work.Packages) == 0 {
+		return nil
+	}
+	return a.Records.View(func(v *fsm.View) error {
+		later, err := v.EndedSince(p.Upgrade.Started)
+		for _, up := range slices.Backward(p.Others) {
+			if up.Ended == "" || up.Ended > p.Upgrade.Started {
+				later = slices.Insert(later, 0, *up)
+			}
+		}
+		if refused := preflight.Refusals(suspectsOf(later).findings(p, work.Packages)); len(refused) > 0 {
+			return errors.New(refused[0])
+		}
+		return err
+	})
+}
+
 func hasVersion(changes []model.PackageChange, one model.PackageChange) bool {
 	return slices.ContainsFunc(changes, func(c model.PackageChange) bool { return c.Name == one.Name && c.To == one.To })
 }
@@ -71,7 +93,8 @@ func (s suspects) findings(p ledger.Picture, changes []model.PackageChange) (fou
 			}
 		}
 		failed, known := p.Members[id]
-		goesFirst := !slices.Contains(p.Upgrade.Options.Exclude, id) && slices.ContainsFunc(failed.Services, func(in model.Instance) bool { return !in.Healthy })
+		goesFirst := p.Upgrade.Options.Selects(id) && !slices.Contains(p.Upgrade.Options.Exclude, id) &&
+			slices.ContainsFunc(failed.Services, func(in model.Instance) bool { return !in.Healthy })
 		if len(again) == 0 || later && goesFirst {
 			continue
 		}

@@ -60,8 +60,11 @@ func (a *Agent) List(ctx context.Context) ([]model.Service, error) {
 				one = model.ServiceMember{Name: m.Name, Version: fresh.Version, DebVersion: fresh.DebVersion, Image: fresh.Image, Registered: fresh.Registered,
 					Healthy: fresh.Healthy, Leader: fresh.Leader, Reason: fresh.Reason, Issues: fresh.Issues}
 			}
-			if prep := p.Preparation(in.Service); prep.Stuck() && prep.Member == m.ID {
-				one.Issues = append(slices.Clone(one.Issues), prep.Issue(m.Name))
+			one.Cluster = in.Cluster
+			for _, prep := range p.Preparations {
+				if prep.Service == in.Service && prep.Stuck() && prep.Member == m.ID {
+					one.Issues = append(slices.Clone(one.Issues), prep.Issue(m.Name))
+				}
 			}
 			hosts[in.Service] = append(hosts[in.Service], one)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/host/hazard"
+	"github.com/theseusd/theseus/internal/lease"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -20,8 +21,9 @@ import (
 // Maintain takes this host into its maintenance, keeps it there, or takes it out. The main loop calls it in each iteration. The work
 // runs as a separate task, because a paused run may exist at the same time.
 func (a *Agent) Maintain(ctx context.Context, p ledger.Picture) (acted bool, err error) {
-	m, stage := p.Maintenance, ""
-	if m != nil && m.Member == a.Self.ID {
+	m, stage := p.MaintenanceOf(a.Self.ID), ""
+	if m != nil {
+		p.Maintenance, p.MoreMaintenances = m, nil // the task knows only its own
 		stage = m.ID + " " + string(m.Step)
 	}
 	if t := a.maintenance; t != nil && t.stage != stage {
@@ -119,7 +121,10 @@ func (o *outage) enter(ctx context.Context) error {
 	if err := o.takeOutNotingUnits(ctx, out); err != nil {
 		return err
 	}
-	others := slices.DeleteFunc(slices.Concat(o.successors()), func(id string) bool { return slices.Contains(m.Exclude, id) })
+	neighbours := o.Estate().Rule(lease.Lease{Maintenance: m}, lease.Seen{}).Neighbours(m.Member)
+	others := slices.DeleteFunc(slices.Concat(o.successors()), func(id string) bool {
+		return slices.Contains(m.Exclude, id) || m.Beside && !neighbours[id]
+	})
 	warnings := append(o.describeUnprotected(ctx), o.faultsOf(ctx, others)...)
 	if err := o.mayEnter(ctx, out); err != nil { // a drain may take minutes
 		return err
@@ -188,7 +193,8 @@ func (o *outage) mayEnter(ctx context.Context, out scope) error {
 func (o *outage) confirmMaintenance(ctx context.Context) error {
 	m := o.Maintenance
 	stands := func(p ledger.Picture) bool {
-		return p.Maintenance != nil && p.Maintenance.ID == m.ID && p.Maintenance.Step == m.Step
+		now := p.MaintenanceOf(m.Member)
+		return now != nil && now.ID == m.ID && now.Step == m.Step
 	}
 	if current, err := o.confirm(ctx, stands); !current {
 		return cmp.Or(err, errors.New("the cluster has no quorum"))

@@ -78,6 +78,7 @@ func (a *Agent) Instances() (all []model.Instance, known bool) {
 // a start, keeps its recorded state.
 func (a *Agent) Reported(recorded []model.Instance) []model.Instance {
 	all, known := a.Instances()
+	a.withClusters(all, recorded)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, old := range recorded {
@@ -109,12 +110,10 @@ func (a *Agent) poll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	every := restPolls * a.Poll
-	var open *model.Upgrade
+	var runs []*model.Upgrade
 	if len(services) > 0 {
-		if p, err := a.ledger.Look(); err == nil && kind.Of(p.Upgrade).HasPasses && p.Upgrade.Runs > 0 && !p.Upgrade.Completed {
-			every, open = a.Poll, p.Upgrade
-		}
+		p, _ := a.ledger.Look() // the probes go on without records
+		runs = p.Runs()
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -130,7 +129,14 @@ func (a *Agent) poll(ctx context.Context) error {
 			a.instances[s.Name] = newInstance()
 		}
 		in := a.instances[s.Name]
-		in.onTrial = a.onTrial(open, s.Name)
+		every := restPolls * a.Poll
+		in.onTrial = ""
+		for _, up := range runs {
+			if kind.Of(up).HasPasses && up.Runs > 0 && !up.Completed && up.Options.Selects(a.Self.ID) {
+				every = a.Poll
+				in.onTrial = cmp.Or(in.onTrial, a.onTrial(up, s.Name))
+			}
+		}
 		changed = changed || in.state.Healthy && in.expired()
 		if time.Since(in.probed) >= every-a.Poll/10 {
 			a.once(&in.watching, func() { _, _ = a.probe(ctx, s.Name) }) // probe stores its result in the instance

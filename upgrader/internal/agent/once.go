@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/manifest"
@@ -32,23 +33,41 @@ type onceCommand struct {
 	Service string           `json:"service"`
 	Command manifest.Command `json:"command"`
 	Image   string           `json:"image,omitempty"` // the tree whose manifest has the command; "" means the host's current tree
+	Cluster string           `json:"cluster,omitempty"`
 }
 
-// dueCommands returns the commands that the records ask for, at most one for each service.
+func (c onceCommand) key() string { return strings.TrimSuffix(c.Service+"/"+c.Cluster, "/") }
+
+// preparationOf returns the preparation of one cluster of a service, or the zero value.
+func preparationOf(p ledger.Picture, service, cluster string) model.Preparation {
+	for _, prep := range p.Preparations {
+		if prep.Service == service && prep.Cluster == cluster {
+			return prep
+		}
+	}
+	return model.Preparation{}
+}
+
+// dueCommands returns the commands that the records ask for, at most one for each cluster of a service.
 func dueCommands(p ledger.Picture) map[string]onceCommand {
 	due := map[string]onceCommand{}
 	for _, prep := range p.Preparations {
+		c := onceCommand{Service: prep.Service, Command: manifest.Prepare, Image: prep.Image, Cluster: prep.Cluster}
 		switch prep.Step {
 		case model.PreparationRequested:
-			due[prep.Service] = onceCommand{prep.Service, manifest.Prepare, prep.Image}
+			due[c.key()] = c
 		case model.PreparationUndoing:
-			due[prep.Service] = onceCommand{prep.Service, manifest.Unprepare, prep.Image}
+			c.Command = manifest.Unprepare
+			due[c.key()] = c
 		}
 	}
 	if up := p.Upgrade; up.Finalizing() {
 		service := pass.Unfinalized(up)
-		if _, busy := due[service]; !busy || p.Preparation(service).Stuck() {
-			due[service] = onceCommand{service, manifest.Finalize, up.Archive.Build(service).Image}
+		busy := func(prep model.Preparation) bool {
+			return prep.Service == service && !prep.Stuck() && (prep.Step == model.PreparationRequested || prep.Step == model.PreparationUndoing)
+		}
+		if !slices.ContainsFunc(p.Preparations, busy) {
+			due[service] = onceCommand{Service: service, Command: manifest.Finalize, Image: up.Archive.Build(service).Image}
 		}
 	}
 	return due
@@ -85,7 +104,7 @@ func (a *Agent) RunOnce(ctx context.Context, p ledger.Picture, leading bool) (ac
 		}
 	}
 	for _, prep := range p.Preparations {
-		if from := prep.Step; leading && from != model.PreparationUndoing && !fsm.NeedsPreparation(prep.Service, p.Upgrade, p.Maintenance, slices.Collect(maps.Values(p.Members))) {
+		if from := prep.Step; leading && from != model.PreparationUndoing && !fsm.PreparationNeeded(prep, p.Estate(), p.Cluster.Level) {
 			prep.Step, prep.Failure = model.PreparationUndoing, ""
 			return true, ledger.IgnoreConflict(a.ledger.Propose(ctx, fsm.OpServicePrepare, fsm.ServicePrepare{From: from, To: prep}))
 		}
@@ -114,7 +133,7 @@ func (t worker) runOnce(ctx context.Context, c onceCommand) error {
 		t.outcome = rollout.Action{Op: fsm.OpServiceFinalize, Body: fsm.ServiceFinalize{ID: up.ID, Run: up.Runs, Service: c.Service, Failure: failed, Note: note}}
 		return nil
 	}
-	old := t.Preparation(c.Service)
+	old := preparationOf(t.Picture, c.Service, c.Cluster)
 	next := old
 	switch next.Member, next.Failure = id, failed; {
 	case c.Command == manifest.Prepare && failed == "":
@@ -136,8 +155,9 @@ func (t worker) runOnce(ctx context.Context, c onceCommand) error {
 // instances, and among them those that run the command's tree, as finalize must. The ID is "" if no host has the
 // command.
 func (t worker) runOnOneHost(ctx context.Context, c onceCommand) (id string, err error) {
-	now := t.Agent.survey(ctx, t.Members, c.Service)
-	hosts := slices.DeleteFunc(slices.Collect(maps.Values(t.Members)), func(m model.Member) bool {
+	members := t.membersFor(c)
+	now := t.Agent.survey(ctx, members, c.Service)
+	hosts := slices.DeleteFunc(slices.Collect(maps.Values(members)), func(m model.Member) bool {
 		in := m.Instance(c.Service)
 		if answer, answered := now.of[m.ID]; answered {
 			in = &answer.Instance
@@ -170,6 +190,25 @@ func (t worker) runOnOneHost(ctx context.Context, c onceCommand) (id string, err
 	return id, err
 }
 
+// membersFor returns the members that may run a command: those that are known to be in its cluster, or else those that may be.
+func (t worker) membersFor(c onceCommand) map[string]model.Member {
+	certain, possible := map[string]model.Member{}, map[string]model.Member{}
+	for id, m := range t.Members {
+		in := m.Instance(c.Service)
+		if in == nil || !in.InCluster(c.Cluster) || c.Command == manifest.Finalize && !t.Upgrade.Options.Selects(id) {
+			continue
+		}
+		possible[id] = m
+		if in.Cluster == c.Cluster && c.Command != manifest.Finalize {
+			certain[id] = m
+		}
+	}
+	if len(certain) > 0 {
+		return certain
+	}
+	return possible
+}
+
 // packageTimeout returns the timeout of a service in the package on record, or 0.
 func (t worker) packageTimeout(service string) time.Duration {
 	if up := t.Upgrade; up != nil && up.Archive.Build(service) != nil {
@@ -192,7 +231,7 @@ func (a *Agent) answerOnce(ctx context.Context, in json.RawMessage) (any, error)
 	if err != nil {
 		return nil, err
 	}
-	if dueCommands(p)[c.Service] != c {
+	if dueCommands(p)[c.key()] != c {
 		return nil, model.Problemf(model.Conflict, "the requested command is no longer due")
 	}
 	s, err := a.service(ctx, c.Service)
@@ -207,6 +246,9 @@ func (a *Agent) answerOnce(ctx context.Context, in json.RawMessage) (any, error)
 // failure. The request also records that unprepare must run later. image is as in onceCommand.
 func (t worker) awaitPrepared(ctx context.Context, service, image string) error {
 	want := model.Preparation{Service: service, Image: image, Step: model.PreparationRequested}
+	if in := t.Members[t.Self.ID].Instance(service); in != nil {
+		want.Cluster = in.Cluster
+	}
 	if t.hasTurn(t.Upgrade) {
 		want.Upgrade = t.Upgrade.ID
 	}
@@ -217,7 +259,8 @@ func (t worker) awaitPrepared(ctx context.Context, service, image string) error 
 			return err
 		}
 		waited := time.Since(began)
-		switch prep := p.Preparation(service); {
+		prep := preparationOf(p, service, want.Cluster)
+		switch {
 		case prep.Step == model.PreparationDone:
 			return nil
 		case prep.Step == model.PreparationFailed && requested:
@@ -233,7 +276,7 @@ func (t worker) awaitPrepared(ctx context.Context, service, image string) error 
 			}
 			requested = err == nil
 		}
-		if waited >= 3*t.Poll && (requested || p.Preparation(service).Step != model.PreparationFailed) {
+		if waited >= 3*t.Poll && (requested || prep.Step != model.PreparationFailed) {
 			t.announce(t.Self.Name + " waits for the prepare command of " + service)
 		}
 		if err := sleep(ctx, min(max(waited/4, t.Poll/50), t.Poll)); err != nil {
@@ -247,7 +290,12 @@ func (t worker) awaitPrepared(ctx context.Context, service, image string) error 
 func (t worker) awaitUnprepared(ctx context.Context) error {
 	err := t.await(ctx, time.Minute, "unprepare", func() (bool, error) {
 		p, err := t.ledger.Look()
-		if slices.ContainsFunc(p.Preparations, func(prep model.Preparation) bool { return !prep.Stuck() }) {
+		others := p.Estate()
+		others.Runs = p.For(t.Upgrade).Others
+		owed := func(prep model.Preparation) bool {
+			return !prep.Stuck() && !fsm.PreparationNeeded(prep, others, p.Cluster.Level)
+		}
+		if slices.ContainsFunc(p.Preparations, owed) {
 			err = failure("it has not ended")
 		}
 		return false, err

@@ -60,11 +60,12 @@ func (o *outage) gate(ctx context.Context, out scope, strict bool) error {
 	if err != nil {
 		return err
 	}
-	now := o.surveyAll(ctx, p.Members)
-	why := strings.Join(rollout.OthersObjections(o.withStoppedServing(now), o.options, o.Self.ID), "; ")
+	now := o.surveyForStop(ctx, p)
+	objections := othersObjections(o.withStoppedServing(now), o.options, out.member)
 	if strict {
-		why = rollout.HostObjection(now, o.options, o.Self.ID)
+		objections = append(rollout.OwnObjections(now, o.options, o.Self.ID), othersObjections(now, o.options, out.member)...)
 	}
+	why := strings.Join(objections, "; ")
 	if why != "" || ctx.Err() != nil {
 		return cmp.Or(ctx.Err(), failureOf(why))
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/lease"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
@@ -35,11 +36,15 @@ func (a *Agent) Findings(ctx context.Context, p ledger.Picture, o model.Options)
 		return a.hostRunFindings(ctx, p, o)
 	}
 	up := *p.Upgrade
-	up.Members = rollout.ServiceRows(up.Archive, p.Members, p.Upgrade, o.Exclude, "")
+	up.Options.On, up.Options.More = o.On, o.More
+	up.Options.Exclude = o.Exclude
+	up.Members = rollout.ServiceRows(up.Archive, p.Members, &up, o.Exclude, "")
 	if len(up.Members) == 0 {
 		return []model.Finding{preflight.Hard(preflight.Version, "no host has adopted "+up.Archive.Service, "run `theseus service adopt` on each host")}
 	}
 	members := p.Without(o.Exclude...).Members
+	concerned := a.concerned(p, &up)
+	maps.DeleteFunc(members, func(id string, _ model.Member) bool { return !o.Selects(id) && concerned[id].ID == "" })
 	each := make([][]model.Finding, len(up.Archive.Services))
 	var all sync.WaitGroup
 	for i, b := range up.Archive.Services {
@@ -52,6 +57,7 @@ func (a *Agent) Findings(ctx context.Context, p ledger.Picture, o model.Options)
 				}
 			}
 			each[i] = slices.Concat(each[i], serviceFindings(&up, b, p.Members, now), a.leaderless(ctx, &up, b, members, now), a.unadopted(ctx, b.Name, members, now))
+			each[i] = append(each[i], heldUp(p, &up, now.seen(b.Name))...)
 		})
 	}
 	all.Wait()
@@ -149,19 +155,30 @@ func (a *Agent) leaderless(ctx context.Context, up *model.Upgrade, b model.Servi
 	return []model.Finding{f}
 }
 
-func serviceFindings(up *model.Upgrade, b model.ServiceBuild, members map[string]model.Member, now answers) (found []model.Finding) {
+func leaderFindings(up *model.Upgrade, g lease.Group, members map[string]model.Member, now answers) []model.Finding {
 	var leaders []string
 	for _, id := range now.Leaders {
-		leaders = append(leaders, members[id].Name)
+		if slices.Contains(g.Hosts, id) {
+			leaders = append(leaders, members[id].Name)
+		}
 	}
 	slices.Sort(leaders)
 	switch {
 	case len(leaders) > 1:
-		found = append(found, preflight.Hard(pass.FindingLeader, fmt.Sprintf("%s has more than one leader: %s", b.Name, strings.Join(leaders, ", ")),
-			"repair the service, or the manifest's leader command"))
-	case len(leaders) == 1 && !pass.Has(up, b.Name, manifest.HandOver):
-		found = append(found, model.Finding{Name: pass.FindingLeader, Severity: model.Advice,
-			What: fmt.Sprintf("%s leads on %s, which goes last and has no hand-over command: its clients lose their connections, and any failover is up to the service", b.Name, leaders[0])})
+		what := fmt.Sprintf("%s has more than one leader: %s", g.Service, strings.Join(leaders, ", "))
+		return []model.Finding{preflight.Hard(pass.FindingLeader, what, rollout.RivalsRemedy)}
+	case len(leaders) == 1 && !pass.Has(up, g.Service, manifest.HandOver):
+		return []model.Finding{{Name: pass.FindingLeader, Severity: model.Advice, What: g.Service + " leads on " + leaders[0] +
+			", which goes last and has no hand-over command: its clients lose their connections, and any failover is up to the service"}}
+	}
+	return nil
+}
+
+func serviceFindings(up *model.Upgrade, b model.ServiceBuild, members map[string]model.Member, now answers) (found []model.Finding) {
+	for _, g := range lease.Clusters(members) {
+		if g.Service == b.Name {
+			found = append(found, leaderFindings(up, g, members, now)...)
+		}
 	}
 	if text := rollout.PointText(up, b.Name); text != "" && up.NoReturn == nil {
 		f := model.Finding{Name: preflight.Rollback, Severity: model.Advice, What: text + pass.SoakText(up)}
@@ -194,7 +211,7 @@ func (a *Agent) Spared(ctx context.Context, p ledger.Picture, m model.Member) (r
 		}
 		for _, id := range slices.Sorted(maps.Keys(p.Members)) {
 			other := p.Members[id]
-			if id == m.ID || other.Instance(in.Service) == nil || now.Healthy[id] || answered && !own.Healthy {
+			if id == m.ID || !m.SharesCluster(other, in.Service) || now.Healthy[id] || answered && !own.Healthy {
 				continue
 			}
 			why := cmp.Or(now.Reasons[id], "its member does not answer")

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/lease"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
@@ -142,6 +143,17 @@ func (all answers) allHealthy() bool {
 	return len(all.silent) == 0 && !slices.Contains(slices.Collect(maps.Values(all.Healthy)), false)
 }
 
+// seen returns the answers about a service as the rule for leases takes them.
+func (all answers) seen(service string) lease.Seen {
+	seen := lease.Seen{Silent: slices.Sorted(maps.Keys(all.silent)), Unhealthy: map[string][]string{}}
+	for id, healthy := range all.Healthy {
+		if !healthy {
+			seen.Unhealthy[id] = []string{service}
+		}
+	}
+	return seen
+}
+
 // survey probes every instance of a service.
 func (a *Agent) survey(ctx context.Context, members map[string]model.Member, service string) answers {
 	return a.ask(ctx, members, service, func(string) probeQuestion { return probeQuestion{Service: service} })
@@ -157,7 +169,13 @@ func (all answers) forRevert(reverts bool) answers {
 }
 
 func (t *turn) surveyHosts(ctx context.Context) answers {
-	return t.Agent.survey(ctx, t.Members, t.build.Name).forRevert(t.Upgrade.Turn.Back)
+	members, peers := t.Members, t.clusterOf(t.build.Name)
+	if t.Upgrade.Options.Beside() {
+		members = peers
+	}
+	now := t.Agent.survey(ctx, members, t.build.Name).forRevert(t.Upgrade.Turn.Back)
+	now.Leaders = slices.DeleteFunc(now.Leaders, func(id string) bool { return peers[id].ID == "" })
+	return now
 }
 
 // ask sends a probe request to all hosts of a service concurrently.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/crash"
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/drive"
@@ -17,7 +18,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// task is one effect that runs beside the main loop. There is at most one.
+// task is one effect that runs beside the main loop. There is at most one in each lane.
 type task struct {
 	ledger.Picture // the records at the task's start
 	effect         rollout.Effect
@@ -34,6 +35,30 @@ type task struct {
 	err     error
 	ended   time.Time
 	used    bool // the loop has seen the result
+}
+
+// lane is the place of a task. Each run has one for this host's part, and one for the effects of rollout.Dispatch.
+type lane struct {
+	run      string
+	dispatch bool
+}
+
+func laneOf(up *model.Upgrade, effect rollout.Effect) lane {
+	return lane{up.ID, hostrun.Dispatched(up) && (effect == rollout.Survey || effect == rollout.WatchFirst)}
+}
+
+// stageIn is like stageOf for a task in any lane.
+func (a *Agent) stageIn(l lane, p ledger.Picture) string {
+	up := p.ByID(l.run)
+	switch {
+	case up == nil:
+		return ""
+	case l.dispatch:
+		return fmt.Sprint(up.RunID(), up.Phase, hostrun.Baking(up), a.Raft.Leading())
+	case up.Phase == model.PhaseChecking && a.turnRun(p) != nil:
+		return "" // the checks start over after the other run's turn
+	}
+	return a.stageOf(up)
 }
 
 // stageOf returns a key for the state of the record that a task belongs to. The task is obsolete when the key
@@ -67,38 +92,56 @@ func (t *task) running() bool {
 // setWaiting sets the task's reason for waiting; "" clears it.
 func (t *task) setWaiting(why string) { t.why.Store(&why) }
 
-// Tend cancels a task that the record no longer asks for. The main loop calls it in each iteration.
+// Tend cancels the tasks that the records no longer ask for. The main loop calls it in each iteration.
 func (a *Agent) Tend(p ledger.Picture) {
-	if t := a.task; t != nil && t.stage != a.stageOf(p.Upgrade) {
-		a.discard()
+	for l, t := range a.tasks {
+		if t.stage != a.stageIn(l, p) {
+			a.discard(t)
+		}
 	}
 }
 
-// discard cancels the task, and forgets it once it has ended.
-func (a *Agent) discard() {
-	a.task.cancel()
-	if a.task.stage = "obsolete"; !a.task.running() {
-		a.task = nil
+// discard cancels a task, and forgets it once it has ended.
+func (a *Agent) discard(t *task) {
+	t.cancel()
+	t.stage = "obsolete"
+	if !t.running() {
+		delete(a.tasks, laneOf(t.Upgrade, t.effect))
 	}
+}
+
+// endingTurn reports whether a cancelled task of an earlier turn still runs.
+func (a *Agent) endingTurn() bool {
+	for _, t := range a.tasks {
+		if t.stage == "obsolete" && a.hasTurn(t.Upgrade) && t.running() {
+			return true
+		}
+	}
+	return false
 }
 
 // run starts the task for an effect unless it was started before, and returns it once it has
 // succeeded. Until then the error is drive.ErrPending.
 func (a *Agent) run(ctx context.Context, p ledger.Picture, effect rollout.Effect, work func(context.Context, *task) error) (*task, error) {
-	stage := a.stageOf(p.Upgrade)
-	if t := a.task; t != nil && (t.stage != stage || t.effect != effect) {
-		if a.discard(); a.task != nil {
+	l := laneOf(p.Upgrade, effect)
+	stage := a.stageIn(l, p)
+	if t := a.tasks[l]; t != nil && (t.stage != stage || t.effect != effect) {
+		a.discard(t)
+		if a.tasks[l] != nil {
 			return nil, drive.ErrPending
 		}
 	}
-	if a.task == nil {
-		a.task = a.startTask(ctx, p, effect, stage, work)
+	if a.endingTurn() {
+		return nil, drive.ErrPending
 	}
-	t := a.task
+	if a.tasks[l] == nil {
+		a.tasks[l] = a.startTask(ctx, p, effect, stage, work)
+	}
+	t := a.tasks[l]
 	switch {
 	case t.running():
 		if why := t.why.Load(); why != nil {
-			a.explain(ctx, p.Upgrade, *why)
+			a.explain(ctx, p.Upgrade, effect, *why)
 		}
 		return nil, drive.ErrPending
 	case t.err == nil:
@@ -107,7 +150,7 @@ func (a *Agent) run(ctx context.Context, p ledger.Picture, effect rollout.Effect
 		return nil, a.retry(t)
 	}
 	t.used = true
-	a.explain(ctx, p.Upgrade, ledger.Brief(t.err))
+	a.explain(ctx, p.Upgrade, effect, ledger.Brief(t.err))
 	return nil, t.err
 }
 
@@ -128,7 +171,7 @@ func (a *Agent) retry(t *task) error {
 		time.AfterFunc(left, a.Wake)
 		return drive.ErrPending
 	}
-	a.discard()
+	a.discard(t)
 	a.Wake()
 	return drive.ErrPending
 }
@@ -157,9 +200,13 @@ func (a *Agent) conclude(ctx context.Context, p ledger.Picture, t *task) error {
 
 // explain records why this member's turn or the completion is waiting, so that every member can show it. The
 // record holds one reason, so in a wave only the first host records its reason.
-func (a *Agent) explain(ctx context.Context, up *model.Upgrade, why string) {
+func (a *Agent) explain(ctx context.Context, up *model.Upgrade, effect rollout.Effect, why string) {
+	if hostrun.Dispatched(up) && a.hasTurn(up) {
+		a.explainRow(ctx, up, why)
+		return
+	}
 	key := rollout.WaitKey(up, true)
-	speaks := a.hasTurn(up) && up.Turn.Member == a.Self.ID || a.task.effect == rollout.Confirm
+	speaks := a.hasTurn(up) && up.Turn.Member == a.Self.ID || effect == rollout.Confirm || effect == rollout.WatchFirst
 	if !speaks || up.Wait.For == key && up.Wait.Why == why || up.Wait.For != key && why == "" {
 		return
 	}
@@ -168,6 +215,17 @@ func (a *Agent) explain(ctx context.Context, up *model.Upgrade, why string) {
 		w.Passed = max(w.Passed, up.Wait.Passed)
 	}
 	if err := ledger.IgnoreConflict(a.ledger.Propose(ctx, fsm.OpUpgradeWait, fsm.UpgradeWait{ID: up.ID, Wait: w})); err != nil && ctx.Err() == nil {
+		a.Log.Warn("could not record what the turn waits for", "waiting", why, "error", err)
+	}
+}
+
+// explainRow is explain for a run in which each host records its own reason.
+func (a *Agent) explainRow(ctx context.Context, up *model.Upgrade, why string) {
+	row := *up.Member(a.Self.ID)
+	if row.Waits == why || row.Overdue {
+		return
+	}
+	if err := ledger.IgnoreConflict(a.ledger.Propose(ctx, fsm.OpHostWait, fsm.WaitOf(up, row, why))); err != nil && ctx.Err() == nil {
 		a.Log.Warn("could not record what the turn waits for", "waiting", why, "error", err)
 	}
 }

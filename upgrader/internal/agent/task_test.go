@@ -30,7 +30,7 @@ func TestSurvey_CrashedInstanceServesInRevert(t *testing.T) {
 func TestRun_OneTaskAtATime(t *testing.T) {
 	takes := func(d time.Duration) edit {
 		return func(r *rig) {
-			r.task = r.startTask(r.ctx, r.turn.Picture, rollout.Drain, "earlier", func(context.Context, *task) error { time.Sleep(d); return nil })
+			r.tasks[lane{run: r.up.ID}] = r.startTask(r.ctx, r.turn.Picture, rollout.Drain, "earlier", func(context.Context, *task) error { time.Sleep(d); return nil })
 			synctest.Wait()
 		}
 	}
@@ -48,8 +48,8 @@ func TestExplain_RecordsOnlyNewReason(t *testing.T) {
 	recorded := func(why string) edit {
 		return func(r *rig) { r.up.Wait = model.Wait{For: rollout.WaitKey(r.up, true), Why: why, Passed: time.Second} }
 	}
-	checkCases(t, func(r *rig) { r.task = r.turn.task }, func(r *rig) (text string) {
-		r.explain(r.ctx, r.up, "slow")
+	checkCases(t, asIs, func(r *rig) (text string) {
+		r.explain(r.ctx, r.up, rollout.Drain, "slow")
 		for _, w := range proposals[fsm.UpgradeWait](r, fsm.OpUpgradeWait) {
 			text += fmt.Sprint(w.Wait.Why, " ", w.Wait.Passed)
 		}

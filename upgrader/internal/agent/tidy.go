@@ -113,7 +113,8 @@ func (a *Agent) checkRepaired(ctx context.Context, in *instance, service string)
 // turnOver reports whether the cluster's current records show no turn of a service on this host.
 func (a *Agent) turnOver(ctx context.Context, service string) (bool, error) {
 	return a.confirm(ctx, func(p ledger.Picture) bool {
-		return !a.holdsHost(p) && !(a.hasTurn(p.Upgrade) && p.Upgrade.Pass == service)
+		up := a.turnRun(p)
+		return !a.holdsHost(p) && (up == nil || up.Pass != service)
 	})
 }
 
@@ -148,10 +149,15 @@ func (a *Agent) prune(ctx context.Context, s host.Service) error {
 	if err != nil || p.Staging != nil {
 		return err
 	}
-	keep := []string{s.Image, s.Kept, j.Undrain, p.Preparation(s.Name).Image}
+	keep := []string{s.Image, s.Kept, j.Undrain}
+	for _, prep := range p.Preparations {
+		if prep.Service == s.Name {
+			keep = append(keep, prep.Image)
+		}
+	}
 	upgrades := slices.Clone(p.Parked)
-	if p.Upgrade != nil {
-		upgrades = append(upgrades, *p.Upgrade)
+	for _, up := range p.Runs() {
+		upgrades = append(upgrades, *up)
 	}
 	for _, up := range upgrades {
 		if b := up.Archive.Build(s.Name); b != nil {

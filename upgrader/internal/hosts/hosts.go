@@ -20,6 +20,7 @@ type Cluster interface {
 	ledger.Proposer
 	ReadIndex(ctx context.Context) error
 	Leading() bool
+	Voters() []string
 }
 
 // Checker runs the preflight checks before a patch or a reboot starts.

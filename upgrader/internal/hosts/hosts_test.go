@@ -49,6 +49,7 @@ func inCluster(t *testing.T, level int, test func(*cluster)) {
 
 func (c *cluster) View(read func(*fsm.View) error) error { return read(c.records.View()) }
 func (c *cluster) ReadIndex(context.Context) error       { return nil }
+func (c *cluster) Voters() []string                      { return nil }
 func (c *cluster) Leading() bool                         { return true }
 
 func (c *cluster) Propose(_ context.Context, command fsm.Command) (fsm.Answer, error) {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -36,8 +37,9 @@ func (s *Service) List(ctx context.Context) ([]model.Host, error) {
 			h.State = "unhealthy: " + strings.Join(status.Unhealthy, ", ")
 		}
 		h.NeedsRestart = append([]string{}, h.NeedsRestart...)
-		if p.Maintenance != nil && p.Maintenance.Member == id {
-			h.Maintenance = shown(*p.Maintenance)
+		h.Labels = p.Labels[id]
+		if m := p.MaintenanceOf(id); m != nil {
+			h.Maintenance = shown(*m)
 		}
 		all = append(all, h)
 	}
@@ -48,12 +50,12 @@ func (s *Service) List(ctx context.Context) ([]model.Host, error) {
 // state describes a host's part in a maintenance, or in a run that has not finished successfully. It returns
 // "" if there is nothing to report.
 func state(p ledger.Picture, id string, now time.Time) string {
-	if m := p.Maintenance; m != nil && m.Member == id {
+	if m := p.MaintenanceOf(id); m != nil {
 		step := map[model.MaintenanceStep]string{model.MaintenanceEntering: "enters", model.MaintenanceEntered: "in", model.MaintenanceExiting: "exits"}[shown(*m).Step]
 		return strings.TrimSuffix(fmt.Sprintf("%s maintenance by %s (%s): %s", step, m.By, m.Reason, m.Why), ": ")
 	}
-	up := p.Upgrade
-	if !kind.Of(up).TakesHost || up.Phase == model.PhaseFinished || up.Member(id) == nil {
+	up := runOf(p, id)
+	if up == nil {
 		return ""
 	}
 	switch row := *up.Member(id); {
@@ -61,17 +63,38 @@ func state(p ledger.Picture, id string, now time.Time) string {
 		since, _ := time.Parse(time.RFC3339, cmp.Or(cmp.Or(row.Host, &model.HostWork{}).Since, row.Since)) // cannot fail: the store wrote this time
 		return kind.Of(up).Step(up, row, spec.Unit{}) + " (" + rollout.Span(max(0, now.Sub(since)).Round(time.Second)) + ")"
 	case row.Step == model.StepFailed:
-		return "failed: see `theseus system upgrade why`"
+		return "failed: see `theseus run why " + up.ID + "`"
+	case rollout.Finished(row) && hostrun.Baking(up) && slices.Contains(up.Options.First, id):
+		return "bakes"
 	case rollout.Finished(row):
 		return string(row.Step)
 	case up.Phase == model.PhaseFailed:
 		return "had no turn"
 	case up.Phase == model.PhaseChecking:
 		return "is being checked"
+	case !hostrun.Due(up, row):
+		return "waits for the first hosts"
+	case hostrun.Dispatched(up):
+		return strings.TrimSuffix("waits: "+cmp.Or(row.Waits, row.Reason), ": ")
 	case up.Turn != nil:
 		return "waits: " + p.Members[up.Turn.Member].Name + " has the turn"
 	case p.Maintenance != nil:
 		return "waits: " + p.Members[p.Maintenance.Member].Name + " is in maintenance"
 	}
 	return "waits"
+}
+
+// runOf returns the unfinished patch or reboot that matters most to a host, or nil: that of its turn, else one in which
+// it has failed, else the newest.
+func runOf(p ledger.Picture, id string) (found *model.Upgrade) {
+	for _, up := range p.Runs() {
+		switch {
+		case !kind.Of(up).TakesHost || up.Phase == model.PhaseFinished || up.Member(id) == nil:
+		case up.TurnOf(id) != nil:
+			return up
+		case found == nil || up.Member(id).Step == model.StepFailed:
+			found = up
+		}
+	}
+	return found
 }

@@ -7,14 +7,17 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/lease"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/report"
+	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // reasonLimit is the longest reason of a maintenance, in bytes.
@@ -26,10 +29,11 @@ func (s *Service) Maintenance(name string) (model.Maintenance, error) {
 	if err != nil {
 		return model.Maintenance{}, err
 	}
-	if p.Maintenance == nil || p.Maintenance.Member != m.ID {
+	own := p.MaintenanceOf(m.ID)
+	if own == nil {
 		return model.Maintenance{}, model.Problemf(model.NotFound, "%s is not in maintenance", m.Name).About("maintenance", m.Name)
 	}
-	return *shown(*p.Maintenance), nil
+	return *shown(*own), nil
 }
 
 // shown returns a maintenance for the API. Clients of every release take the step entered as the permission to
@@ -56,39 +60,59 @@ func (s *Service) Enter(ctx context.Context, name string, q model.MaintenanceReq
 	if err != nil {
 		return err
 	}
-	wanted := model.Maintenance{ID: fsm.New(fsm.OpMaintenanceEnter, nil).ID, Member: m.ID, By: by, Reason: q.Reason, Stop: q.Stop, Exclude: exclude, IgnoreQuorum: q.IgnoreQuorum}
+	wanted := model.Maintenance{ID: fsm.New(fsm.OpMaintenanceEnter, nil).ID, Member: m.ID, By: by, Reason: q.Reason,
+		Stop: q.Stop, Exclude: exclude, IgnoreQuorum: q.IgnoreQuorum, Beside: q.Beside}
+	if q.Beside && p.Cluster.Level < fsm.EstateLevel {
+		return tooNew("--beside", p.Cluster)
+	}
+	estate := p.Estate()
+	if own := p.MaintenanceOf(m.ID); own != nil || q.Beside {
+		p.Maintenance = own
+	}
 	switch old := p.Maintenance; {
 	case old == nil, wanted.Repeats(*old) && old.Step == model.MaintenanceExiting:
 	case !wanted.Repeats(*old):
 		return report.RefuseInMaintenance(p)
 	case q.Stop && !old.Stop:
 		return model.Problemf(model.Refused, "%s; that maintenance does not stop the services: end it first, or leave out --stop", report.MaintenanceText(p))
-	case old.Step == model.MaintenanceEntering && (!slices.Equal(exclude, old.Exclude) || q.IgnoreQuorum != old.IgnoreQuorum):
-		return model.Problemf(model.Refused, "%s; that maintenance was requested with other values of --exclude or --ignore: end it first", report.MaintenanceText(p))
+	case old.Step == model.MaintenanceEntering && (!slices.Equal(exclude, old.Exclude) || q.IgnoreQuorum != old.IgnoreQuorum || q.Beside != old.Beside):
+		return model.Problemf(model.Refused, "%s; that maintenance was requested with other values of --exclude, --ignore or --beside: end it first", report.MaintenanceText(p))
 	default:
 		return nil
 	}
-	if err := s.refuseDuringRun(p); err != nil {
+	c := fsm.MaintenanceEnter{Maintenance: wanted, Note: fmt.Sprintf("began the maintenance of %s: %q", m.Name, q.Reason)}
+	if err := s.admit(&c, estate, p.Cluster.Level); err != nil {
 		return err
 	}
-	err = s.ledger().Propose(ctx, fsm.OpMaintenanceEnter, fsm.MaintenanceEnter{Maintenance: wanted, Note: fmt.Sprintf("began the maintenance of %s: %q", m.Name, q.Reason)})
+	err = s.ledger().Propose(ctx, fsm.OpMaintenanceEnter, c)
 	if errors.Is(err, fsm.ErrConflict) {
 		return model.Problemf(model.Conflict, "a run or another maintenance has begun meanwhile: see `theseus host list`, and try again")
 	}
 	return err
 }
 
-// refuseDuringRun returns an error while a run may stop a host or one of its services.
-func (s *Service) refuseDuringRun(p ledger.Picture) error {
-	for _, up := range []*model.Upgrade{p.Upgrade, p.Release} {
-		if !fsm.BarsMaintenance(up) {
-			continue
+// admit returns an error unless a maintenance may begin beside the other work, and adds to c what it has accepted.
+func (s *Service) admit(c *fsm.MaintenanceEnter, estate lease.Estate, level int) error {
+	m := &c.Maintenance
+	for _, up := range estate.Runs {
+		soaks := up.Turn == nil && up.Phase == model.PhaseFinished
+		switch {
+		case !fsm.BarsMaintenance(up):
+		case soaks && (level < fsm.EstateLevel || lease.Reserves(up, m.Member)):
+			return model.Problemf(model.Conflict, "%s is not completed, and would treat a restart as a failure: "+
+				"wait for its completion, or run `theseus system upgrade complete`", kind.Of(up).Name(up.Archive))
+		case level < fsm.EstateLevel, rollout.Active(up, time.Now()) && (!m.Beside || kind.Of(up).MovesCluster):
+			return model.Problemf(model.Conflict, "%s is in progress: wait for its end, or pause it with `theseus run pause %s`",
+				kind.Of(up).Name(up.Archive), up.ID)
+		default:
+			c.Beside = append(c.Beside, up.ID)
 		}
-		what := kind.Of(up).Name(up.Archive)
-		if up.Turn == nil && up.Phase == model.PhaseFinished {
-			return model.Problemf(model.Conflict, "%s is not completed, and would treat a restart as a failure: wait for its completion, or run `theseus system upgrade complete`", what)
-		}
-		return model.Problemf(model.Conflict, "%s is in progress: wait for its end, or pause it with `theseus system upgrade pause`", what)
+	}
+	if m.Beside {
+		c.Seen.Voters = s.Cluster.Voters() // the host itself asks for the health of its neighbours before it enters
+	}
+	if hold := estate.Rule(lease.Lease{Maintenance: m}, c.Seen).Hold(m.Member, true); hold.Why != "" {
+		return model.Problemf(model.Conflict, "%s must wait: %s", estate.Members[m.Member].Name, hold.Why)
 	}
 	found, err := s.Restarting()
 	return cmp.Or(err, preflight.Refuse(found))
@@ -97,7 +121,7 @@ func (s *Service) refuseDuringRun(p ledger.Picture) error {
 // Exit asks a host to end its maintenance, if it has one. The maintenance lasts until the host is healthy.
 func (s *Service) Exit(ctx context.Context, name string) error {
 	p, m, err := s.lookAt(name)
-	if err != nil || p.Maintenance == nil || p.Maintenance.Member != m.ID || p.Maintenance.Step == model.MaintenanceExiting {
+	if own := p.MaintenanceOf(m.ID); err != nil || own == nil || own.Step == model.MaintenanceExiting {
 		return err
 	}
 	return ledger.IgnoreConflict(s.ledger().Propose(ctx, fsm.OpMaintenanceExit, fsm.MaintenanceExit{Member: m.ID, Note: "asked " + m.Name + " to end its maintenance"}))

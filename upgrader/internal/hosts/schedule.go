@@ -6,45 +6,74 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/label"
 	"github.com/theseusd/theseus/internal/timetext"
 	"github.com/theseusd/theseus/internal/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/start"
 )
 
 var errNoSchedule = model.Problemf(model.NotFound, "there is no patch schedule: set one with `theseus host schedule \"Sun 02:00-05:00\"`").About("hosts", "schedule")
 
-// Schedule returns the patch schedule. The error is NotFound if there is none.
-func (s *Service) Schedule() (model.PatchScheduleStatus, error) {
-	status, w, err := s.readSchedule()
+// scheduleLimit is the number of schedules.
+const scheduleLimit = 32
+
+// Schedule returns the default patch schedule. The error is NotFound if there is none.
+func (s *Service) Schedule() (model.PatchScheduleStatus, error) { return s.NamedSchedule("") }
+
+// NamedSchedule is like Schedule for the schedule with a name.
+func (s *Service) NamedSchedule(name string) (model.PatchScheduleStatus, error) {
+	all, err := s.Schedules()
+	for _, status := range all {
+		if status.Name == name {
+			return status, err
+		}
+	}
+	return model.PatchScheduleStatus{}, cmp.Or(err, noSchedule(name))
+}
+
+func noSchedule(name string) error {
+	if name == "" {
+		return errNoSchedule
+	}
+	return model.Problemf(model.NotFound, "there is no patch schedule %.70q: `theseus host schedule` lists them", name).About("hosts", "schedule")
+}
+
+// Schedules returns all patch schedules, sorted by name.
+func (s *Service) Schedules() ([]model.PatchScheduleStatus, error) {
+	all, err := s.readSchedules()
 	if err != nil {
-		return status, err
+		return nil, err
 	}
 	p, err := s.ledger().Look()
 	if err != nil {
-		return status, err
+		return nil, err
 	}
-	status.Next = stamp(nextAttempt(p, status, w, time.Now()))
-	return status, nil
+	for i, status := range all {
+		w, err := window.Parse(status.Window)
+		if err != nil {
+			return nil, err
+		}
+		all[i].Next = stamp(nextAttempt(p, status, w, time.Now()))
+	}
+	return all, nil
 }
 
-func (s *Service) readSchedule() (status model.PatchScheduleStatus, w window.Window, err error) {
+func (s *Service) readSchedules() (all []model.PatchScheduleStatus, err error) {
 	err = s.Records.View(func(v *fsm.View) error {
-		stored, err := v.PatchSchedule()
-		if stored == nil {
-			return cmp.Or(err, error(errNoSchedule))
-		}
-		status = *stored
-		w, err = window.Parse(status.Window)
+		all, err = v.PatchSchedules()
 		return err
 	})
-	return status, w, err
+	return all, err
 }
 
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
@@ -59,8 +88,8 @@ func nextAttempt(p ledger.Picture, status model.PatchScheduleStatus, w window.Wi
 	if !served(status, w, now) {
 		return w.Next(now)
 	}
-	up := p.Upgrade
-	if p.Cluster.Level < fsm.WholeHostLevel || !hostrun.Retriable(up) || up.ID != status.Last.Upgrade {
+	up := p.ByID(status.Last.Upgrade)
+	if p.Cluster.Level < fsm.WholeHostLevel || !hostrun.Retriable(up) {
 		return w.Next(w.Until(now))
 	}
 	failed, _ := time.Parse(time.RFC3339, up.Since) // cannot fail: the store wrote this time
@@ -70,7 +99,7 @@ func nextAttempt(p ledger.Picture, status model.PatchScheduleStatus, w window.Wi
 	return w.Next(now)
 }
 
-// SetSchedule sets or replaces the patch schedule.
+// SetSchedule sets or replaces the patch schedule with that name.
 func (s *Service) SetSchedule(ctx context.Context, schedule model.PatchSchedule, by string) (err error) {
 	if schedule.Window, err = timetext.Window(schedule.Window); err == nil {
 		_, err = window.Parse(schedule.Window)
@@ -85,10 +114,19 @@ func (s *Service) SetSchedule(ctx context.Context, schedule model.PatchSchedule,
 	if err := checkScheduled(p, schedule); err != nil {
 		return err
 	}
+	others, err := s.readSchedules()
+	if err != nil {
+		return err
+	}
+	others = slices.DeleteFunc(others, func(old model.PatchScheduleStatus) bool { return old.Name == schedule.Name })
+	if len(others) >= scheduleLimit {
+		return model.Problemf(model.Refused, "there are %d schedules, which is the limit: remove one with `theseus host schedule off --name NAME`",
+			len(others))
+	}
 	return s.ledger().Propose(ctx, fsm.OpPatchSchedule, fsm.PatchSchedule{Schedule: &schedule, By: by})
 }
 
-// RemoveSchedule removes the patch schedule, if there is one. A patch that the schedule has already started
+// RemoveSchedule removes the default patch schedule, if there is one. A patch that the schedule has already started
 // continues.
 func (s *Service) RemoveSchedule(ctx context.Context, by string) error {
 	if _, err := s.look(); err != nil {
@@ -100,6 +138,14 @@ func (s *Service) RemoveSchedule(ctx context.Context, by string) error {
 	return nil
 }
 
+// RemoveNamedSchedule is like RemoveSchedule, but an unknown name is an error, since the schedule that was meant would go on.
+func (s *Service) RemoveNamedSchedule(ctx context.Context, name, by string) error {
+	if _, err := s.NamedSchedule(name); err != nil {
+		return err
+	}
+	return s.ledger().Propose(ctx, fsm.OpPatchSchedule, fsm.PatchSchedule{Remove: name, By: by})
+}
+
 const (
 	schedulePoll = 2 * time.Second
 	refusalPause = time.Minute // before a refused patch is tried again
@@ -109,27 +155,28 @@ const (
 	retryLimit = 10 * time.Minute
 )
 
-// RunSchedule starts one patch in each opening of the window while this member leads, until ctx is done.
+// RunSchedule starts one patch in each opening of each schedule's window while this member leads, until ctx is done.
 func (s *Service) RunSchedule(ctx context.Context) error {
-	var refused time.Time
+	refused := map[string]time.Time{} // by name
 	return jobs.Poll(ctx, schedulePoll, s.Log, "could not start a scheduled patch", func(ctx context.Context) error {
-		if !s.Cluster.Leading() || time.Since(refused) < refusalPause {
-			return nil
+		all, failed := s.readSchedules()
+		for _, status := range all {
+			if !s.Cluster.Leading() || time.Since(refused[status.Name]) < refusalPause {
+				continue
+			}
+			wasRefused, err := s.startDue(ctx, status, time.Now())
+			if wasRefused {
+				refused[status.Name] = time.Now()
+			}
+			failed = errors.Join(failed, err)
 		}
-		wasRefused, err := s.startDue(ctx, time.Now())
-		if wasRefused {
-			refused = time.Now()
-		}
-		return err
+		return failed
 	})
 }
 
-// startDue starts a patch if the window is open, or records why it cannot.
-func (s *Service) startDue(ctx context.Context, now time.Time) (refused bool, err error) {
-	status, w, err := s.readSchedule()
-	if err == errNoSchedule {
-		return false, nil
-	}
+// startDue starts a schedule's patch if its window is open, or records why it cannot.
+func (s *Service) startDue(ctx context.Context, status model.PatchScheduleStatus, now time.Time) (refused bool, err error) {
+	w, err := window.Parse(status.Window)
 	if err != nil || !w.Open(now) {
 		return false, err
 	}
@@ -147,32 +194,62 @@ func (s *Service) startDue(ctx context.Context, now time.Time) (refused bool, er
 	if served(status, w, now) {
 		attempt.Upgrade = status.Last.Upgrade // a refused retry must not make the opening look unused
 	}
-	switch up := p.Upgrade; {
-	case kind.Of(up).TakesHost && up.Archive.Hosts.Patch && up.Status() == "working" && up.Paused == nil && !up.Stop:
-		attempt.Upgrade = up.ID // the patch that is already on record counts as this opening's patch
-		return false, ledger.IgnoreConflict(s.ledger().Propose(ctx, fsm.OpPatchAttempt, fsm.PatchAttempt{Attempt: attempt}))
-	case kind.Of(up).TakesHost && up.Phase == model.PhaseFailed && hostrun.HadTurn(up):
-		// A new patch would skip the failed host, and install the same updates on the next one.
-		err = model.Problemf(model.Conflict, "%s has failed, and an operator must look at it: see `theseus system upgrade why`, then run `theseus host patch` or `theseus system upgrade unstage`", kind.Of(up).Name(up.Archive))
-	default:
+	switch up := earlierPatch(p, status); {
+	case up == nil:
 		err = s.startScheduled(ctx, status, attempt.Closes)
+	case up.Phase == model.PhaseFailed: // a new patch would skip the failed host, and install the same updates on the next one
+		err = model.Problemf(model.Conflict, "%s has failed, and an operator must look at it: see `theseus run why %s`, "+
+			"then repeat it or end it with `theseus run stop %[2]s`", kind.Of(up).Name(up.Archive), up.ID)
+	case up.Paused != nil || up.Stop:
+		err = start.RefuseUnlessIdle(ledger.Picture{Upgrade: up})
+	case len(up.Options.First) > 0:
+		return false, nil // once its last hosts are done, the first hosts get the next patch in the same opening
+	default:
+		attempt.Upgrade = up.ID // it counts as this opening's patch
+		c := fsm.PatchAttempt{Schedule: status.Name, Attempt: attempt}
+		return false, ledger.IgnoreConflict(s.ledger().Propose(ctx, fsm.OpPatchAttempt, c))
 	}
 	if problem := model.KindOf(err); problem != model.Conflict && problem != model.Refused {
 		return false, err
 	}
 	attempt.Refusal = ledger.Brief(err)
-	return true, s.recordRefusal(ctx, p, status.Last, attempt)
+	return true, s.recordRefusal(ctx, p, status, attempt)
+}
+
+// earlierPatch returns the run that keeps a schedule from starting a patch, or nil. That is one which has failed after
+// a turn or is paused, and has hosts of the schedule left; or else a running patch with the schedule's hosts and updates.
+func earlierPatch(p ledger.Picture, status model.PatchScheduleStatus) (running *model.Upgrade) {
+	options := cmp.Or(status.Options, &model.PatchOptions{})
+	var selection model.Options
+	if options.On != "" {
+		selection.On, _ = label.Select(options.On, p.Members, p.Labels) // the start reports the error
+	}
+	left := func(row model.Progress) bool { return selection.Selects(row.ID) && !row.Verified }
+	for _, up := range p.Runs() {
+		if !kind.Of(up).TakesHost || !slices.ContainsFunc(up.Members, left) {
+			continue
+		}
+		if up.Phase == model.PhaseFailed && hostrun.HadTurn(up) || up.Status() == "working" && up.Paused != nil {
+			return up
+		}
+		order, more := up.Archive.Hosts, up.Options.More
+		covers := order.Patch && (status.Security || !order.Security) && (up.Options.Window == "" || up.Options.Window == status.Window)
+		if up.Status() == "working" && covers && more[model.OptionOn] == options.On && more[model.OptionFirst] == options.First {
+			running = up
+		}
+	}
+	return running
 }
 
 // recordRefusal records why the scheduled patch could not start. It sends at most one notification per
 // opening of the window.
-func (s *Service) recordRefusal(ctx context.Context, p ledger.Picture, last *model.PatchAttempt, attempt model.PatchAttempt) error {
-	c := fsm.PatchAttempt{Attempt: attempt}
-	switch {
+func (s *Service) recordRefusal(ctx context.Context, p ledger.Picture, status model.PatchScheduleStatus, attempt model.PatchAttempt) error {
+	c := fsm.PatchAttempt{Schedule: status.Name, Attempt: attempt}
+	switch last := status.Last; {
 	case last == nil || last.Closes != attempt.Closes:
-		id := sha256.Sum256([]byte(p.Cluster.ID + model.NoticePatchRefused + attempt.Closes))
+		id := sha256.Sum256([]byte(p.Cluster.ID + model.NoticePatchRefused + attempt.Closes + status.Name))
 		c.Notice = &model.Notice{ID: "msg_" + hex.EncodeToString(id[:12]), Type: model.NoticePatchRefused, About: model.NoticeData{Cluster: p.Cluster.ID, Reason: attempt.Refusal},
-			Text: "the scheduled patch could not start, and is tried again until " + attempt.Closes + ": " + attempt.Refusal}
+			Text: strings.TrimSpace("the scheduled patch "+status.Name) + " could not start, and is tried again until " + attempt.Closes + ": " + attempt.Refusal}
 	case last.Refusal == attempt.Refusal:
 		return nil
 	}

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/model"
@@ -32,14 +34,21 @@ func (s *Service) startScheduled(ctx context.Context, status model.PatchSchedule
 	if err != nil {
 		return model.Problemf(model.Refused, "%v: set the schedule again", err)
 	}
-	return s.start(ctx, order, o, "the schedule of "+status.By, closes)
+	by := strings.TrimSpace("the schedule "+status.Name) + " of " + status.By
+	_, err = s.start(ctx, order, o, by, fsm.HostsStart{Schedule: status.Name, Closes: closes})
+	return err
 }
+
+var scheduleName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$`)
 
 // checkScheduled refuses options that a start would refuse. It ignores the state of the hosts, which may
 // change before the window opens.
 func checkScheduled(p ledger.Picture, schedule model.PatchSchedule) error {
 	if schedule.HasOptions() && p.Cluster.Level < fsm.WholeHostLevel {
 		return tooNew("an option of the schedule other than --security", p.Cluster)
+	}
+	if schedule.Name != "" && !scheduleName.MatchString(schedule.Name) {
+		return model.Problemf(model.Malformed, "%.70q cannot name a schedule: use 1 to 63 ASCII letters, digits, - and _", schedule.Name)
 	}
 	order, o, err := scheduledRun(schedule)
 	if err != nil {

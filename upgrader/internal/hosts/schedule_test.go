@@ -1,6 +1,7 @@
 package hosts
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -23,7 +24,11 @@ func withSchedule(t *testing.T, test func(*cluster)) {
 // poll runs the schedule at the given day and hour, and returns the ID of the run on record, or "".
 func (c *cluster) poll(day, hour int) string {
 	c.t.Helper()
-	_, err := c.startDue(c.t.Context(), time.Date(2030, 1, day, hour, 0, 0, 0, time.UTC))
+	all, err := c.readSchedules()
+	for _, status := range all {
+		_, startErr := c.startDue(c.t.Context(), status, time.Date(2030, 1, day, hour, 0, 0, 0, time.UTC))
+		err = errors.Join(err, startErr)
+	}
 	c.ok(err)
 	if up := c.picture().Upgrade; up != nil {
 		return up.ID

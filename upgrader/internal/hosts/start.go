@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
@@ -15,7 +16,6 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/readiness"
-	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
 	"github.com/theseusd/theseus/upgrader/start"
 )
@@ -24,6 +24,7 @@ import (
 type attempt struct {
 	ledger.Picture // with the run as its Upgrade
 	found          []model.Finding
+	beside         []string // see start.Admit
 }
 
 // check builds the record of a run and collects its findings. order.Only holds names or IDs.
@@ -44,20 +45,20 @@ func (s *Service) check(ctx context.Context, order model.HostRun, o start.Reques
 	digest := sha256.Sum256([]byte(id)) // identifies the run; it is not the digest of a file
 	archive := model.Archive{Digest: hex.EncodeToString(digest[:]), Images: map[string]string{}}
 	if order.Offline {
-		if archive, err = stagedDebs(ctx, a.Upgrade, order); err != nil {
+		if archive, err = stagedDebs(ctx, a.Targeted(ctx).Upgrade, order); err != nil {
 			return a, err
 		}
 	}
-	if archive.Hosts = &order; fsm.ReplacesRun(archive, a.Upgrade) {
-		a.Upgrade = nil
-	}
-	if err := start.RefuseUnlessIdle(a.Picture); err != nil {
+	archive.Hosts = &order
+	up := &model.Upgrade{ID: id, Phase: model.PhaseStaged, By: by, Since: now, Staged: now, Archive: archive}
+	up.Members = rollout.HostRows(up, a.Members, nil, now)
+	a.Picture, a.beside, err = start.Admit(a.For(up), o)
+	if err != nil {
 		return a, err
 	}
-	up := &model.Upgrade{ID: id, Phase: model.PhaseStaged, By: by, Since: now, Staged: now, Archive: archive}
-	a.Upgrade, up.Members = up, rollout.HostRows(up, a.Members, nil, now)
 	options, found, err := s.Checker.Obstacles(ctx, a.Picture, o, readiness.Quickly)
-	up.Options, up.Members, a.found = options, start.Rows(a.Picture, up, options.Exclude), found
+	up.Options, up.Members = options, start.RowsFor(a.Picture, options)
+	a.found = found
 	return a, err
 }
 
@@ -70,7 +71,7 @@ func stagedDebs(ctx context.Context, up *model.Upgrade, order model.HostRun) (mo
 	case !kind.Of(up).TakesHost || !up.Archive.Hosts.Offline:
 		return model.Archive{}, model.Problemf(model.NotFound, "no package of debs is staged: use `theseus host patch FILE`, or stage it first")
 	}
-	return up.Archive, target.Check(ctx, up.Archive)
+	return up.Archive, target.CheckRun(ctx, up)
 }
 
 // Plan is the dry run of Start. The hosts refresh their package lists, and download nothing.
@@ -85,6 +86,7 @@ func (s *Service) Plan(ctx context.Context, order model.HostRun, options []byte)
 	}
 	if preflight.Refuse(a.found) == nil {
 		plan = s.Agents.PlanHosts(ctx, a.Picture)
+		a.found = slices.DeleteFunc(a.found, func(f model.Finding) bool { return f.Name == preflight.HeldUp }) // the plan has them anew
 	}
 	plan.Findings = append(append([]model.Finding{}, a.found...), plan.Findings...)
 	plan.OK, plan.Hosts = preflight.Refuse(plan.Findings) == nil, append([]model.PlannedHost{}, plan.Hosts...)
@@ -92,25 +94,33 @@ func (s *Service) Plan(ctx context.Context, order model.HostRun, options []byte)
 }
 
 // Start starts a patch or a reboot, with the same run options as an upgrade. It replaces a failed patch or
-// reboot.
+// reboot of the same hosts.
 func (s *Service) Start(ctx context.Context, order model.HostRun, options []byte, by string) error {
-	o, err := start.Parse(options, time.Now())
-	if err != nil {
-		return err
-	}
-	return s.start(ctx, order, o, by, "")
+	_, err := s.StartRun(ctx, order, options, by)
+	return err
 }
 
-// start implements Start. closes is set only for a scheduled patch; see model.PatchAttempt.
-func (s *Service) start(ctx context.Context, order model.HostRun, o start.Request, by, closes string) error {
+// StartRun is like Start, and returns the ID of the run.
+func (s *Service) StartRun(ctx context.Context, order model.HostRun, options []byte, by string) (id string, err error) {
+	o, err := start.Parse(options, time.Now())
+	if err != nil {
+		return "", err
+	}
+	return s.start(ctx, order, o, by, fsm.HostsStart{})
+}
+
+// start implements StartRun. For a scheduled patch, c names the schedule and the end of its window.
+func (s *Service) start(ctx context.Context, order model.HostRun, o start.Request, by string, c fsm.HostsStart) (id string, err error) {
 	a, err := s.check(ctx, order, o, by)
 	if err = cmp.Or(err, preflight.Refuse(a.found)); err != nil {
-		return err
+		return "", err
 	}
-	note := start.Note(a.Picture, a.Upgrade.Options, by) + start.Accepted(by, a.found)
-	err = s.ledger().Propose(ctx, fsm.OpHostsStart, fsm.HostsStart{Upgrade: *a.Upgrade, Closes: closes, Note: note})
+	c.Upgrade, c.Beside = *a.Upgrade, a.beside
+	c.Note = start.Note(a.Picture, a.Upgrade.Options, by) + start.Accepted(by, a.found)
+	err = s.ledger().Propose(ctx, fsm.OpHostsStart, c)
 	if errors.Is(err, fsm.ErrConflict) {
-		return model.Problemf(model.Conflict, "another run or a maintenance has begun meanwhile, or a member is catching up: %s and try again", report.StatusHint)
+		err = model.Problemf(model.Conflict,
+			"another run or a maintenance has begun meanwhile, or a member is catching up: see `theseus run list`, and try again")
 	}
-	return err
+	return c.Upgrade.ID, err
 }

@@ -151,8 +151,10 @@ func upgrading(p ledger.Picture) error {
 	if p.Staging != nil {
 		return model.Problemf(model.Conflict, "%s is being staged: %s", p.Staging.Archive.Title(), remedy)
 	}
-	if up := p.Record(); up != nil && (up.Status() == "working" || up.Turn != nil) {
-		return model.Problemf(model.Conflict, "%s is in progress: %s", kind.Of(up).Name(up.Archive), remedy)
+	for _, up := range p.Estate().Runs {
+		if rollout.Active(up, time.Now()) || up.Status() == "working" && !fsm.Keyed(p.Cluster.Level, up) {
+			return model.Problemf(model.Conflict, "%s is in progress: %s", kind.Of(up).Name(up.Archive), remedy)
+		}
 	}
 	return report.RefuseInMaintenance(p)
 }

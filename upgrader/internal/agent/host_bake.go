@@ -1,0 +1,178 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host/hazard"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
+	"github.com/theseusd/theseus/upgrader/rollout"
+	"github.com/theseusd/theseus/upgrader/schedule"
+)
+
+// The intervals of the watch over a run's first hosts, in units of Config.Poll.
+const (
+	bakePolls    = 2  // between two looks at their reports
+	verdictPolls = 10 // for which a fault must last
+)
+
+// watchFirst runs on the leader while the first hosts of a run bake. It ends when one of them has a lasting fault, or
+// when the others may follow.
+func (a *Agent) watchFirst(ctx context.Context, t *task) error {
+	since := map[string]time.Time{} // by member, the start of its present fault
+	var checked, due time.Time
+	for sleep(ctx, bakePolls*a.Poll) == nil {
+		p, err := a.ledger.Look()
+		up := p.ByID(t.Upgrade.ID)
+		if err != nil || up == nil || up.Bake == nil {
+			return cmp.Or(err, errors.New("the run no longer bakes"))
+		}
+		p = p.For(up)
+		ends := up.Bake.Passed >= hostrun.BakeTime(up.Options) && up.Paused == nil && schedule.Open(up.Options, time.Now())
+		if !ends && len(since) == 0 && !reportsFault(p) && time.Since(checked) < statusPolls*a.Poll {
+			continue
+		}
+		checked = time.Now()
+		found := a.checkFirstHosts(ctx, p)
+		if !ends || due.IsZero() || slices.ContainsFunc(up.Options.First, p.Estate().Disturbed) {
+			due = time.Now()
+		}
+		maps.DeleteFunc(since, func(id string, _ time.Time) bool { return !isFailure(found[id]) })
+		why := ""
+		for _, id := range slices.Sorted(maps.Keys(found)) {
+			if ends || isFailure(found[id]) {
+				why = p.Members[id].Name + ": " + ledger.Brief(found[id])
+			}
+			if isFailure(found[id]) && since[id].IsZero() {
+				since[id] = time.Now()
+			}
+			if isFailure(found[id]) && time.Since(since[id]) >= verdictPolls*a.Poll || time.Since(due) >= up.Options.Deadline {
+				t.outcome = failBake(p, id, found[id])
+				return ctx.Err()
+			}
+		}
+		if old := t.why.Load(); old == nil || *old == "" || why == "" { // a reason's text may differ each time
+			worker{a, t}.announce(why)
+		}
+		if ends && len(found) == 0 {
+			t.outcome = a.endBake(ctx, p)
+			return ctx.Err()
+		}
+	}
+	return ctx.Err()
+}
+
+// reportsFault reports whether a first host has reported an unhealthy instance that no other work explains.
+func reportsFault(p ledger.Picture) bool {
+	return slices.ContainsFunc(p.Upgrade.Options.First, func(id string) bool {
+		return slices.ContainsFunc(p.Members[id].Services, func(in model.Instance) bool { return !in.Healthy }) && !p.Estate().Disturbed(id)
+	})
+}
+
+// checkFirstHosts returns an error for each first host that is not known to be well. It is a failure if the host is
+// known to be unwell, and no other work explains that.
+func (a *Agent) checkFirstHosts(ctx context.Context, p ledger.Picture) map[string]error {
+	found := map[string]error{}
+	var wg sync.WaitGroup
+	var mu sync.Mutex // guards found
+	for _, row := range p.Upgrade.Members {
+		if !slices.Contains(p.Upgrade.Options.First, row.ID) {
+			continue
+		}
+		wg.Go(func() {
+			if err := a.checkFirstHost(ctx, p, row); err != nil {
+				mu.Lock()
+				defer mu.Unlock()
+				found[row.ID] = err
+			}
+		})
+	}
+	wg.Wait()
+	return found
+}
+
+func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, row model.Progress) error {
+	estate := p.Estate()
+	if l, leased := estate.Of(row.ID); leased {
+		return errors.New("it cannot be judged while " + estate.Describe(l))
+	}
+	var faults string
+	if err := a.callHost(ctx, row.ID, 0, pathHostFaults, struct{}{}, &faults); err != nil {
+		return fmt.Errorf("it could not be checked: %v", peer.Silence(err))
+	}
+	explained := estate.Disturbed(row.ID)
+	for _, in := range p.Members[row.ID].Services {
+		answer, err := a.askHost(ctx, row.ID, in.Timeout, probeQuestion{Service: in.Service})
+		if err != nil {
+			return fmt.Errorf("%s could not be probed: %v", in.Service, peer.Silence(err))
+		}
+		if !answer.Healthy {
+			faults = in.Service + " is not healthy: " + answer.Reason
+			explained = explained || answer.Starting
+		}
+	}
+	if faults != "" && explained {
+		return errors.New(faults)
+	}
+	return failureOf(faults)
+}
+
+func failBake(p ledger.Picture, id string, cause error) rollout.Action {
+	reason := "during the bake: " + ledger.Brief(cause)
+	return rollout.Action{Op: fsm.OpRunBake, Body: fsm.RunBake{ID: p.Upgrade.ID, Run: p.Upgrade.Runs, Member: id, Reason: reason,
+		Note: fmt.Sprintf("%s: %s: %s", p.Members[id].Name, model.StepFailed, reason)}}
+}
+
+// endBake returns the command that lets the other hosts follow. It names the versions that the archive has superseded
+// meanwhile, since a later one may be the fix of a regression.
+func (a *Agent) endBake(ctx context.Context, p ledger.Picture) rollout.Action {
+	up := p.Upgrade
+	c := fsm.RunBake{ID: up.ID, Run: up.Runs, Bake: model.Bake{Passed: up.Bake.Passed, Over: true},
+		Note: "the bake is over, and the first hosts are healthy"}
+	var unasked []string
+	if order := up.Archive.Hosts; order.Patch && !order.Offline {
+		c.Bake.Superseded, unasked = a.superseded(ctx, up)
+	}
+	if len(c.Bake.Superseded) > 0 {
+		c.Note += "; the run keeps these versions, which the archive has superseded: " + hazard.List(c.Bake.Superseded, 20)
+	}
+	if len(unasked) > 0 {
+		c.Note += "; it is unknown whether the archive has later versions for " + rollout.Names(unasked, p.Members)
+	}
+	return rollout.Action{Op: fsm.OpRunBake, Body: c}
+}
+
+// superseded compares the updates of the waiting hosts with a new dry run. unasked holds the members where that failed.
+func (a *Agent) superseded(ctx context.Context, up *model.Upgrade) (versions, unasked []string) {
+	rows := slices.DeleteFunc(slices.Clone(up.Members), func(row model.Progress) bool { return row.Step != model.StepWaiting || row.Host == nil })
+	plans, errs := make([]hostPlan, len(rows)), make([]error, len(rows))
+	var wg sync.WaitGroup
+	for i, row := range rows {
+		wg.Go(func() { errs[i] = a.callHost(ctx, row.ID, planLimit/3, pathHostPlan, *up.Archive.Hosts, &plans[i]) })
+	}
+	wg.Wait()
+	for i, row := range rows {
+		if errs[i] != nil {
+			unasked = append(unasked, row.ID)
+		}
+		for _, now := range plans[i].Packages {
+			for _, frozen := range row.Host.Packages {
+				if frozen.Name == now.Name && frozen.To != now.To {
+					versions = append(versions, fmt.Sprintf("%s %s (now %s)", now.Name, frozen.To, now.To))
+				}
+			}
+		}
+	}
+	slices.Sort(versions)
+	return slices.Compact(versions), unasked
+}

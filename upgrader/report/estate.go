@@ -1,0 +1,90 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/kind/spec"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
+	"github.com/theseusd/theseus/upgrader/schedule"
+)
+
+// Obstacle returns what blocks the run in p, or "". Unlike Obstructed, it includes other runs, maintenances and the
+// reasons of single hosts.
+func Obstacle(p ledger.Picture) string {
+	up := p.Upgrade
+	switch {
+	case up.Phase.Status() != "working" || up.Paused != nil && up.Turn == nil:
+		return Obstructed(up)
+	case p.Maintenance != nil && !up.Options.Beside() && up.Turn == nil:
+		return MaintenanceText(p)
+	case hostrun.Dispatched(up):
+		return cmp.Or(rollout.HeldUp(up, p.Members), yields(p), Obstructed(up))
+	}
+	return cmp.Or(yields(p), Obstructed(up))
+}
+
+// yields is rollout.Yields, with the voters according to the members' records.
+func yields(p ledger.Picture) string {
+	if !rollout.Active(p.Upgrade, time.Now()) {
+		return ""
+	}
+	var voters []string
+	for id, m := range p.Members {
+		if !m.Observer {
+			voters = append(voters, id)
+		}
+	}
+	return rollout.Yields(p.Upgrade, p.Estate(), voters)
+}
+
+// turnsText says what each host with a turn is doing.
+func turnsText(p ledger.Picture) string {
+	const listed = 10
+	up := p.Upgrade
+	var all []string
+	for _, turn := range up.Turns() {
+		all = append(all, p.Members[turn.Member].Name+" "+kind.Of(up).Step(up, *up.Member(turn.Member), spec.Unit{}))
+	}
+	if len(all) > listed {
+		all = append(all[:listed], fmt.Sprintf("and %d more", len(all)-listed))
+	}
+	return strings.Join(all, ", ")
+}
+
+func overdueChoices(p ledger.Picture) (choices []string) {
+	for _, row := range p.Upgrade.Members {
+		if row.Overdue {
+			choices = append(choices, "theseus host give-up "+p.Members[row.ID].Name+": the run fails, and the host counts as down")
+		}
+	}
+	return choices
+}
+
+// bakeWait completes the wait of a run whose first hosts bake.
+func bakeWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
+	up := p.Upgrade
+	whole, first := hostrun.BakeTime(up.Options), slices.Clone(up.Options.First)
+	slices.SortFunc(first, func(a, b string) int { return cmp.Compare(p.Members[a].Name, p.Members[b].Name) })
+	w.What = fmt.Sprintf("%s to bake for %s", rollout.Names(first, p.Members), rollout.Span(whole))
+	switch {
+	case up.Bake == nil:
+	case up.Bake.Passed < whole:
+		w.Until = stampOf(timeOf(up.Bake.At).Add(whole - up.Bake.Passed))
+		w.Then = "the other hosts follow"
+		if up.Options.Window != "" {
+			w.Then += ", in the window " + up.Options.Window
+		}
+	case !schedule.Open(up.Options, time.Now()):
+		w.What = "the next window, while the first hosts bake on: " + schedule.WindowText(up.Options.Window, time.Now())
+	default:
+		w.What = "the last check of the first hosts, at the end of their bake"
+	}
+	return w
+}

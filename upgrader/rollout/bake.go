@@ -1,0 +1,56 @@
+package rollout
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+)
+
+// bakeStep is the most time of a bake that a change of leader may lose.
+const bakeStep = 10 * time.Minute
+
+func baking(v Situation) bool { return hostrun.Baking(v.U) && !v.U.Stop && v.idleHost() == nil }
+
+func bakePartDue(v Situation) bool {
+	if !baking(v) || v.U.Bake == nil {
+		return baking(v)
+	}
+	whole, recorded := hostrun.BakeTime(v.U.Options), v.U.Bake.Passed
+	return recorded < whole && (v.Baked >= whole || v.Baked-recorded >= min(whole/20, bakeStep))
+}
+
+func recordBake(v Situation) Action {
+	whole := hostrun.BakeTime(v.U.Options)
+	c := fsm.RunBake{ID: v.U.ID, Run: v.U.Runs, Bake: model.Bake{Passed: min(v.Baked, whole)}}
+	if v.U.Bake == nil {
+		c.Note = "the first hosts are done, and bake for " + Span(whole)
+	}
+	return Action{Op: fsm.OpRunBake, Body: c}
+}
+
+// Baked is like Soaked for the bake of a run's first hosts.
+func Baked(c *Clock, up *model.Upgrade, now time.Time) time.Duration {
+	if !hostrun.Baking(up) {
+		*c = Clock{}
+		return 0
+	}
+	return c.Passed(model.Wait{For: up.RunID(), Passed: cmp.Or(up.Bake, &model.Bake{}).Passed}, up.RunID(), now)
+}
+
+// sickFirstHost describes a first host that reports an unhealthy service after the bake, or returns "".
+func (v Situation) sickFirstHost() string {
+	if v.U.Bake == nil || !v.U.Bake.Over {
+		return ""
+	}
+	for _, id := range v.U.Options.First {
+		for _, in := range v.Members[id].Services {
+			if !in.Healthy && !v.Estate.Disturbed(id) {
+				return describeInstance(v.Members[id], in) + " (it is a first host)"
+			}
+		}
+	}
+	return ""
+}

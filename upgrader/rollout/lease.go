@@ -1,0 +1,136 @@
+package rollout
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/lease"
+	"github.com/theseusd/theseus/internal/window"
+	"github.com/theseusd/theseus/model"
+)
+
+// Seen returns the part of a survey of hosts that the rule for leases needs.
+func (s Observed) Seen() lease.Seen {
+	seen := lease.Seen{Voters: s.Voters, Unhealthy: map[string][]string{}}
+	for id := range s.Members {
+		if !s.Answered[id] {
+			seen.Silent = append(seen.Silent, id)
+		}
+		for _, in := range s.Instances[id] {
+			if !in.Healthy {
+				seen.Unhealthy[id] = append(seen.Unhealthy[id], in.Service)
+			}
+		}
+	}
+	slices.Sort(seen.Silent)
+	return seen
+}
+
+// Yields returns the other work that a run waits for, or "". That wait has no deadline, because the other work has one
+// or is an operator's. Only a run whose hosts go beside others gives up on a maintenance before a turn.
+func Yields(u *model.Upgrade, e lease.Estate, voters []string) (why string) {
+	if u.Turn != nil || len(e.Runs) < 2 && len(e.Leases()) == 0 {
+		return ""
+	}
+	if u.Phase == model.PhaseChecking || u.Phase == model.PhaseVerifying {
+		awaited := Awaited(u)
+		for _, l := range e.Leases() {
+			if awaited[l.Host] && (l.Run != nil || u.Phase == model.PhaseVerifying) {
+				return e.Describe(l)
+			}
+		}
+		return ""
+	}
+	v := Look(u, Observed{Members: e.Members})
+	rule := e.Rule(lease.Lease{Run: u}, lease.Seen{Voters: voters})
+	for _, row := range v.U.Members {
+		if u.Runs == 0 || !v.YetToGo(row) || hostrun.Dispatched(u) && !hostrun.Due(u, row) {
+			continue
+		}
+		switch hold := rule.Hold(row.ID, hostrun.Reboots(u, row)); {
+		case hold.Why == "" && u.Options.Beside() && !hostrun.Dispatched(u) && !v.inWaves():
+			return ""
+		case hold.Passing, hold.Why != "" && !hostrun.Dispatched(u) && (!u.Options.Beside() || v.inWaves()):
+			why = hold.Why
+		}
+	}
+	return why
+}
+
+// Active reports whether a run has taken a host out, or is about to. A run that is paused, bakes or waits for its
+// window is not active.
+func Active(u *model.Upgrade, now time.Time) bool {
+	if u.Turn != nil || u.Rollback != "" {
+		return true
+	}
+	if u.Status() != "working" || u.Paused != nil || hostrun.Baking(u) {
+		return false
+	}
+	if u.Phase != model.PhaseChecking && u.Phase != model.PhaseRolling || u.Options.Window == "" {
+		return true
+	}
+	w, err := window.Parse(u.Options.Window)
+	return err == nil && w.Open(now)
+}
+
+// BesideObjections is like OthersObjections for the holder of a lease that only its own groups can hold up. s is a survey
+// of its neighbours.
+func BesideObjections(s Observed, o model.Options, held lease.Lease, stopsMember bool) (why []string) {
+	if hold := s.Estate.Rule(held, s.Seen()).GroupHold(held.Host, stopsMember); hold.Why != "" {
+		why = append(why, hold.Why)
+	}
+	own := model.Member{Services: s.Instances[held.Host]}
+	for _, id := range o.Exclude {
+		for _, in := range s.Instances[id] {
+			if !in.Healthy && s.Members[id].SharesCluster(s.Members[held.Host], in.Service) && !mayBeDown(own.Instance(in.Service), o, true) {
+				why = append(why, describeInstance(s.Members[id], in))
+			}
+		}
+	}
+	return append(why, RivalLeaders(s, held.Host)...)
+}
+
+// RivalLeaders describes the clusters of a host that have more than one leader, according to a survey of hosts.
+func RivalLeaders(s Observed, id string) (why []string) {
+	for _, own := range s.Instances[id] {
+		var leaders []string
+		for other, instances := range s.Instances {
+			if in := (model.Member{Services: instances}).Instance(own.Service); in != nil && in.Leader {
+				leaders = append(leaders, other)
+			}
+		}
+		if text := rivals(s.Members, own.Service, id, leaders); text != "" {
+			why = append(why, text)
+		}
+	}
+	return why
+}
+
+// RivalsRemedy is the advice for a cluster with more than one leader.
+const RivalsRemedy = "repair the service, or the manifest's leader command; if these are separate clusters, give each a CLUSTER= in its env file"
+
+// rivals describes those leaders of a service that share the cluster of a host, if there are several. A host whose own
+// cluster is unknown does not make rivals of two leaders that are known to be apart.
+func rivals(members map[string]model.Member, service, id string, leaders []string) string {
+	var names []string
+	for _, leader := range leaders {
+		rival := func(other string) bool { return other != leader && !apart(members, service, leader, other) }
+		if !apart(members, service, id, leader) && slices.ContainsFunc(leaders, rival) {
+			names = append(names, cmp.Or(members[leader].Name, leader))
+		}
+	}
+	if len(names) < 2 {
+		return ""
+	}
+	slices.Sort(names)
+	return fmt.Sprintf("%s has more than one leader (%s): %s", service, strings.Join(names, ", "), RivalsRemedy)
+}
+
+// apart reports whether two members are known to run a service in different clusters.
+func apart(members map[string]model.Member, service, a, b string) bool {
+	return members[a].Instance(service) != nil && members[b].Instance(service) != nil && !members[a].SharesCluster(members[b], service)
+}

@@ -1,0 +1,83 @@
+package start
+
+import (
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/lease"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/preflight"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// Admit checks a new run against the others on record. p.Upgrade is the new run. The returned Picture lacks the runs that
+// it replaces, and beside holds the IDs of the open runs that it may join.
+func Admit(p ledger.Picture, o Request) (_ ledger.Picture, beside []string, err error) {
+	up := *p.Upgrade
+	var found []model.Finding
+	up.Options, found = o.resolve(p)
+	up.Members = RowsFor(p, up.Options)
+	if up.Options.Beside() && preflight.Refuse(found) != nil {
+		return p, nil, nil // the hosts are unknown; Against reports these findings
+	}
+	if p.Staging != nil && !up.Options.Beside() {
+		return p, nil, RefuseUnlessIdle(p)
+	}
+	if err := RefuseUnlessIdle(ledger.Picture{Release: p.Release}); err != nil {
+		return p, nil, err
+	}
+	p.Others = slices.DeleteFunc(slices.Clone(p.Others), func(old *model.Upgrade) bool { return fsm.Replaces(&up, old) })
+	for _, old := range p.Others {
+		if err := refuseBeside(p, &up, old); err != nil {
+			return p, nil, err
+		}
+		if !old.Completed {
+			beside = append(beside, old.ID)
+		}
+	}
+	if len(beside) >= fsm.RunLimit {
+		return p, nil, model.Problemf(model.Conflict, "%d runs are open, which is the limit: see `theseus run list`, and end one with `theseus run stop ID`",
+			len(beside))
+	}
+	return p, beside, nil
+}
+
+// refuseBeside returns an error if the run old bars the start of up. Leases keep runs apart in any case; this keeps a
+// command from waiting, or from repeating work, unasked.
+func refuseBeside(p ledger.Picture, up, old *model.Upgrade) error {
+	sameWork := reflect.DeepEqual(up.Archive.Hosts, old.Archive.Hosts) && up.Archive.Service == old.Archive.Service
+	reserved := func(row model.Progress) bool { return lease.Reserves(old, row.ID) }
+	active := rollout.Active(old, time.Now())
+	var bars bool
+	switch {
+	case p.Cluster.Level < fsm.EstateLevel, kind.Of(old).MovesCluster && old.Runs > 0:
+		bars = true
+	case sameWork && old.Status() == "working" && len(differingOptions(up.Options, old.Options)) == 0:
+		bars = true
+	case up.Options.Beside():
+		bars = sameWork && active && fsm.ShareHosts(up, old)
+	default:
+		bars = active || old.Phase == model.PhaseFailed && !old.Options.Beside() || slices.ContainsFunc(up.Members, reserved)
+	}
+	if !bars {
+		return nil
+	}
+	return RefuseUnlessIdle(ledger.Picture{Upgrade: old})
+}
+
+// checkBeside returns a finding for each run that bars a start with these options.
+func checkBeside(p ledger.Picture, o model.Options) (found []model.Finding) {
+	up := *p.Upgrade
+	for _, old := range p.Others {
+		up.Options = o
+		up.Members = RowsFor(p, o)
+		if err := refuseBeside(p, &up, old); err != nil {
+			found = append(found, preflight.Hard(preflight.UnderWay, err.Error(), ""))
+		}
+	}
+	return found
+}
