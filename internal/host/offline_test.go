@@ -64,11 +64,11 @@ func TestFreezeDebs_OnlyWithTrustedKey(t *testing.T) {
 		fakehost.Equal(h, Must(rootcall.Open(host.Config{}).RelayKeys(h.Context(), lists)), nil)
 		fakehost.Equal(h, Must(patch.Enable(h.Context(), "")), nil)
 		fakehost.Equal(h, h.Calls(), "Start "+host.HelperUnit)
-		_, err := rootcall.Open(host.Config{}).FreezeDebs(h.Context(), "run", pkg, pkg.Size(), nil)
+		_, err := rootcall.Open(host.Config{}).FreezeDebs(h.Context(), "run", nil, pkg, pkg.Size(), nil)
 		h.Fails(err, "accepts only debs that are signed")
 		fakehost.Equal(h, Must(rootcall.Open(host.Config{}).RelayKeys(h.Context(), lists)), nil)
 		h.Prints("apt-get", "Inst lib [1] (2 localhost [amd64])")
-		frozen := Must(rootcall.Open(host.Config{}).FreezeDebs(h.Context(), "run", pkg, pkg.Size(), nil))
+		frozen := Must(rootcall.Open(host.Config{}).FreezeDebs(h.Context(), "run", nil, pkg, pkg.Size(), nil))
 		fakehost.Equal(h, frozen.Packages, []model.PackageChange{{Name: "lib", From: "1", To: "2", SecurityUnknown: true}})
 		h.Says(h.Read(system.PatchDir+"/current/repository/Packages"), fmt.Sprintf("SHA256: %x", sha256.Sum256([]byte(h.Read("/debs/lib.deb")))))
 
@@ -91,7 +91,7 @@ func wantPatchRefused(h *fakehost.Host, want string) {
 func TestPatch_LateExclusion(t *testing.T) {
 	fakehost.Run(t, func(h *fakehost.Host) {
 		EnabledDebian(h)
-		Must(patch.OpenLocal(host.Config{}).Freeze(h.Context(), "run", model.HostRun{}))
+		Must(patch.OpenLocal(host.Config{}).Freeze(h.Context(), "run", nil, model.HostRun{}))
 		h.Files(system.ConfigFile + "=exclude: [lib]")
 		wantPatchRefused(h, "lib was excluded")
 		h.Files(system.ConfigFile)

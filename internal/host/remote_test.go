@@ -183,3 +183,17 @@ func TestRemote_FirstHelper(t *testing.T) {
 		})
 	})
 }
+
+func TestRemote_SecondPatch(t *testing.T) {
+	fakehost.Each(t, map[string]int{"old": 2, "new": rootcall.HelperLevel}, func(h *fakehost.Host, level int) {
+		h.Files(`/var/lib/theseus-patch/current/frozen.json={"run": "slow"}`)
+		fakeHelper(h, func(_ rootcall.Request, _ io.Reader, out *json.Encoder) { out.Encode(rootcall.Response{Level: level}) })
+		h.AsNobody(func() {
+			r := rootcall.Open(host.Config{})
+			Must(r.Freeze(h.Context(), "slow", []string{"slow", "urgent"}, model.HostRun{}))
+			Must(r.Freeze(h.Context(), "urgent", []string{"of other hosts"}, model.HostRun{}))
+			_, err := r.Freeze(h.Context(), "urgent", []string{"slow"}, model.HostRun{})
+			h.Says(host.ErrorText(err), map[int]string{2: "too old to keep two"}[level])
+		})
+	})
+}

@@ -28,8 +28,16 @@ type System interface {
 	Condition(ctx context.Context) (condition.Condition, error)
 
 	// Freeze fixes the package versions that the patch with the ID run will install: it refreshes the package
-	// lists, and resolves and downloads the updates. If run is "", it downloads nothing.
-	Freeze(ctx context.Context, run string, order model.HostRun) (Frozen, error)
+	// lists, and resolves and downloads the updates. If run is "", it downloads nothing. Otherwise it deletes the
+	// files of the other patches, except those with an ID in keep.
+	Freeze(ctx context.Context, run string, keep []string, order model.HostRun) (Frozen, error)
+	// Discard deletes the lists and downloads of all patches but those in keep. Their logs stay until the next Freeze.
+	Discard(ctx context.Context, keep []string) error
+
+	// Superseded refreshes the package lists. It returns the frozen versions of a patch (as From) for which the
+	// host's sources now have a later one (as To).
+	Superseded(ctx context.Context, run string) ([]model.PackageChange, error)
+
 	// Needs returns the installation, restarts and reboot that the patch with the ID run still requires. If
 	// run is "", it considers only what is already installed.
 	Needs(ctx context.Context, run string) (Needs, error)
@@ -65,7 +73,7 @@ type Needs struct {
 	Reboot       model.Need `json:"reboot"`
 	RebootReason string     `json:"reboot-reason,omitempty"`
 	MissedKernel string     `json:"missed-kernel,omitempty"` // says that this boot did not use the kernel that it should have
-	Warnings     []string   `json:"warnings,omitempty"`      // about a newer kernel that does not run
+	Warnings     []string   `json:"warnings,omitempty"`      // about a newer kernel that does not run, or an update that is left out
 
 	// Services holds all services, with each before its dependencies. Restart holds the services that run a
 	// file which was replaced or which the patch will replace, those that the patch may restart, and their dependents.
@@ -113,7 +121,7 @@ func (n Needs) WithDependents(names []string) (all []string) {
 type Offline interface {
 	// FreezeDebs is like System.Freeze, but takes the updates from a package. The package must be signed with
 	// a key that root has pinned, or with a key that has replaced it through the signed key lists.
-	FreezeDebs(ctx context.Context, run string, pkg io.ReaderAt, size int64, lists []model.KeyList) (Frozen, error)
+	FreezeDebs(ctx context.Context, run string, keep []string, pkg io.ReaderAt, size int64, lists []model.KeyList) (Frozen, error)
 }
 
 // Others describes the units that run old code, and are not services of Theseus.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/hazard"
 	"github.com/theseusd/theseus/internal/host/records"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/host/unit"
@@ -75,27 +76,37 @@ func inStopOrder(all []running) (sorted []running) {
 }
 
 // Needs implements host.System.
-func (l Local) Needs(ctx context.Context, run string) (host.Needs, error) {
+func (l Local) Needs(ctx context.Context, run string) (n host.Needs, err error) {
 	if run == "" {
 		return l.needs(ctx, nil)
 	}
 	f, err := l.frozen(run)
 	if err != nil {
-		return host.Needs{}, err
-	}
-	pending := f.Packages
-	if l.patch().Succeeded() {
-		pending = nil
-	}
-	n, err := l.needs(ctx, pending)
-	if err != nil || !l.patch().Begun() {
 		return n, err
 	}
-	if n.Installing, err = system.Installing(ctx, l.Root); err != nil {
+	p := l.patch(run)
+	pending, err := p.Outstanding(ctx, f.Packages)
+	if err != nil {
 		return n, err
 	}
-	n.Changed, err = l.patch().Changed(ctx, f.Packages)
-	return n, err
+	if n, err = l.needs(ctx, pending); err != nil {
+		return n, err
+	}
+	if blocked := p.Blocked(f.Packages); len(blocked) > 0 {
+		n.Warnings = append(n.Warnings, "the update of "+hazard.List(blocked, 5)+
+			" is left out, because the package manager keeps it back since newer packages were installed: patch again")
+	}
+	switch installing, err := system.Installing(ctx, l.Root); {
+	case err != nil:
+		return n, err
+	case p.Begun():
+		n.Installing = installing
+		n.Changed, err = p.Changed(ctx, f.Packages)
+		return n, err
+	case installing:
+		n.Locked = system.ErrInstalling.Error()
+	}
+	return n, nil
 }
 
 // needs works out whether the host needs a reboot and which services need a restart. It includes the effects

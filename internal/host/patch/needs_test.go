@@ -100,7 +100,7 @@ func TestPatch_WakesServiceOfSocket(t *testing.T) {
 			h.Unit(name + ".socket")
 		}
 		h.Unit("idle.service", fakehost.Inactive)
-		Must(wholeHost.Freeze(h.Context(), "run", model.HostRun{}))
+		Must(wholeHost.Freeze(h.Context(), "run", nil, model.HostRun{}))
 		Must(wholeHost.Patch(h.Context(), "run"))
 		for _, name := range []string{"ssh.service", "closed.service", "closed.socket"} {
 			h.Unit(name, fakehost.Inactive)

@@ -80,8 +80,8 @@ func (l Local) followHostKeys(lists []model.KeyList) (keylist.Pinned, error) {
 }
 
 // FreezeOffer is FreezeDebs for a package of size bytes that is fetched only once its signature is verified.
-func (l Local) FreezeOffer(ctx context.Context, run string, o deploy.Offer, size int64) (host.Frozen, error) {
-	return l.freezeWith(ctx, run, func(p system.Patch, c system.Config) ([]model.PackageChange, []string, error) {
+func (l Local) FreezeOffer(ctx context.Context, run string, keep []string, o deploy.Offer, size int64) (host.Frozen, error) {
+	return l.freezeWith(ctx, run, keep, func(p system.Patch, c system.Config) ([]model.PackageChange, []string, error) {
 		keys, err := l.followHostKeys(o.Lists)
 		if err != nil {
 			return nil, nil, err

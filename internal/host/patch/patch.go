@@ -14,18 +14,12 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func (l Local) patch() system.Patch {
-	return system.Patch{Dir: system.PatchDir + "/current", Manager: l.packageManager()}
-}
-
 // packageManager returns the package manager that host.yaml names, or the host's default if the file names
 // none or is invalid.
 func (l Local) packageManager() system.Manager {
 	c, _ := l.hostConfig()
 	return c.Manager()
 }
-
-func frozenFile(p system.Patch) string { return p.Dir + "/frozen.json" }
 
 // lockPatch reads host.yaml, and takes the lock that serializes changes to system.PatchDir.
 func (l Local) lockPatch(ctx context.Context) (c system.Config, unlock func(), err error) {
@@ -45,9 +39,30 @@ func (l Local) lockPatch(ctx context.Context) (c system.Config, unlock func(), e
 	return c, unlock, err
 }
 
+// lockIdle is lockPatch for work that has to wait until no package manager runs.
+func (l Local) lockIdle(ctx context.Context) (c system.Config, unlock func(), err error) {
+	if c, unlock, err = l.lockPatch(ctx); err != nil {
+		return c, nil, err
+	}
+	if err = checkIdle(ctx, c); err != nil {
+		unlock()
+	}
+	return c, unlock, err
+}
+
+func checkIdle(ctx context.Context, c system.Config) error {
+	if installing, err := system.Installing(ctx, ""); err != nil || installing {
+		return cmp.Or(err, system.ErrInstalling)
+	}
+	if err := c.Manager().CheckLocks(); err != nil {
+		return model.Problemf(model.Conflict, "%v", err)
+	}
+	return nil
+}
+
 // Freeze implements host.System.
-func (l Local) Freeze(ctx context.Context, run string, order model.HostRun) (host.Frozen, error) {
-	return l.freezeWith(ctx, run, func(p system.Patch, c system.Config) ([]model.PackageChange, []string, error) {
+func (l Local) Freeze(ctx context.Context, run string, keep []string, order model.HostRun) (host.Frozen, error) {
+	return l.freezeWith(ctx, run, keep, func(p system.Patch, c system.Config) ([]model.PackageChange, []string, error) {
 		return p.Manager.Resolve(ctx, p, c, order.Security)
 	})
 }
@@ -55,19 +70,29 @@ func (l Local) Freeze(ctx context.Context, run string, order model.HostRun) (hos
 // resolver returns the changes of a patch, and the names of the packages that the patch leaves out.
 type resolver func(system.Patch, system.Config) ([]model.PackageChange, []string, error)
 
-func (l Local) freezeWith(ctx context.Context, run string, resolve resolver) (f host.Frozen, err error) {
+func (l Local) freezeWith(ctx context.Context, run string, keep []string, resolve resolver) (f host.Frozen, err error) {
+	if len(keep) > maxRuns {
+		return f, host.Refused("a host keeps the updates of at most %d other patches: finish or stop some first", maxRuns)
+	}
+	ended := l.dirsExcept(keep)
 	c, unlock, err := l.lockPatch(ctx)
 	if err != nil {
 		return f, err
 	}
 	defer unlock()
-	p := l.patch()
+	p := l.patch(run)
 	if run == "" {
 		p.Dir = system.PatchDir + "/preview"
+		ended = nil
 		defer os.RemoveAll(p.Dir)
 	}
 	if f, err = disk.ReadJSON[host.Frozen](frozenFile(p)); err != nil || f.Run != run || run == "" { // a dry run that was killed leaves its list behind
-		if f, err = l.freeze(ctx, p, c, run, resolve); err != nil {
+		if f, err = freeze(ctx, p, c, run, ended, resolve); err != nil {
+			return f, err
+		}
+	}
+	if run != "" {
+		if err := makeCurrent(p); err != nil {
 			return f, err
 		}
 	}
@@ -75,15 +100,15 @@ func (l Local) freezeWith(ctx context.Context, run string, resolve resolver) (f 
 	return f, err
 }
 
-func (l Local) freeze(ctx context.Context, p system.Patch, c system.Config, run string, resolve resolver) (f host.Frozen, err error) {
-	if installing, err := system.Installing(ctx, l.Root); err != nil || installing {
-		return f, cmp.Or(err, system.ErrInstalling)
-	}
-	if err := p.Manager.CheckLocks(); err != nil {
-		return f, model.Problemf(model.Conflict, "%v", err)
-	}
-	if err := os.RemoveAll(p.Dir); err != nil {
+// freeze fills p, in place of the directories in ended.
+func freeze(ctx context.Context, p system.Patch, c system.Config, run string, ended []string, resolve resolver) (f host.Frozen, err error) {
+	if err := checkIdle(ctx, c); err != nil {
 		return f, err
+	}
+	for _, dir := range append(ended, p.Dir) {
+		if err := os.RemoveAll(dir); err != nil {
+			return f, err
+		}
 	}
 	if err := tree.MakeDirs(p.Dir); err != nil {
 		return f, err
@@ -119,7 +144,7 @@ func download(ctx context.Context, p system.Patch, changes []model.PackageChange
 // frozen returns the result that Freeze saved for a patch. It fails if the saved result is gone, or belongs
 // to another patch. Until the installation begins, it also fails if root no longer allows one of the updates.
 func (l Local) frozen(run string) (host.Frozen, error) {
-	p := l.patch()
+	p := l.patch(run)
 	f, err := disk.ReadOptional[host.Frozen](frozenFile(p))
 	if err == nil && f.Run != run {
 		err = host.Refused("the list of updates for this patch is no longer in %s: start the patch again", p.Dir)
@@ -144,7 +169,11 @@ func (l Local) frozen(run string) (host.Frozen, error) {
 
 // Patch implements host.System.
 func (l Local) Patch(ctx context.Context, run string) (system.Progress, error) {
-	if installing, err := system.Installing(ctx, l.Root); installing || err != nil { // report a running installation even if the host was disabled after it began
+	p := l.patch(run)
+	switch installing, err := system.Installing(ctx, l.Root); { // even if the host was disabled since
+	case installing && !p.Begun():
+		return system.Progress{Waits: system.ErrInstalling.Error()}, nil
+	case installing || err != nil:
 		return system.Progress{}, err
 	}
 	c, unlock, err := l.lockPatch(ctx)
@@ -156,5 +185,22 @@ func (l Local) Patch(ctx context.Context, run string) (system.Progress, error) {
 	if err != nil || len(f.Packages) == 0 {
 		return system.Progress{Done: true}, err
 	}
-	return installAndWake(ctx, l.patch(), c, f.Packages)
+	if err := makeCurrent(p); err != nil {
+		return system.Progress{}, err
+	}
+	return installAndWake(ctx, p, c, f.Packages)
+}
+
+// Superseded implements host.System.
+func (l Local) Superseded(ctx context.Context, run string) ([]model.PackageChange, error) {
+	c, unlock, err := l.lockIdle(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	f, err := l.frozen(run)
+	if err != nil || len(f.Packages) == 0 {
+		return nil, err
+	}
+	return system.Superseded(ctx, c.Manager(), f.Packages)
 }

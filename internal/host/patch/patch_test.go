@@ -1,6 +1,7 @@
 package patch
 
 import (
+	"os"
 	"strings"
 	"testing"
 
@@ -18,11 +19,11 @@ func TestPatch_FromFreezeToDone(t *testing.T) {
 	fakehost.Run(t, func(h *fakehost.Host) {
 		EnabledDebian(h)
 		s := wholeHost
-		frozen := Must(s.Freeze(h.Context(), "run", model.HostRun{}))
+		frozen := Must(s.Freeze(h.Context(), "run", nil, model.HostRun{}))
 		fakehost.Equal(h, frozen.Packages, libUpdate)
 		h.Says(h.Calls(), "--download-only")
 		fakehost.Equal(h, []bool{frozen.Needs.Pending, disk.Exists(system.PatchDir + "/current/lists")}, []bool{true, true})
-		fakehost.Equal(h, Must(s.Freeze(h.Context(), "run", model.HostRun{})), frozen)
+		fakehost.Equal(h, Must(s.Freeze(h.Context(), "run", nil, model.HostRun{})), frozen)
 		fakehost.Equal(h, Must(s.Needs(h.Context(), "run")), frozen.Needs)
 		_, err := s.Patch(h.Context(), "other")
 		h.Fails(err, "start the patch again")
@@ -43,7 +44,7 @@ func TestPatch_FromFreezeToDone(t *testing.T) {
 		fakehost.Equal(h, n, host.Needs{Boot: n.Boot, Reboot: model.NeedNo, Changed: libUpdate})
 
 		h.Prints("apt-get")
-		fakehost.Equal(h, Must(s.Freeze(h.Context(), "next", model.HostRun{})).Packages, nil)
+		fakehost.Equal(h, Must(s.Freeze(h.Context(), "next", nil, model.HostRun{})).Packages, nil)
 		fakehost.Equal(h, Must(s.Patch(h.Context(), "next")), system.Progress{Done: true})
 		fakehost.Equal(h, strings.Contains(h.Calls(), "install"), false)
 	})
@@ -53,7 +54,7 @@ func TestFreeze_DryRun(t *testing.T) {
 	fakehost.Run(t, func(h *fakehost.Host) {
 		EnabledDebian(h)
 		h.Files(system.PatchDir + "/preview/frozen.json={}") // of a dry run that was killed
-		fakehost.Equal(h, Must(wholeHost.Freeze(h.Context(), "", model.HostRun{})).Packages, libUpdate)
+		fakehost.Equal(h, Must(wholeHost.Freeze(h.Context(), "", nil, model.HostRun{})).Packages, libUpdate)
 		fakehost.Equal(h, []bool{strings.Contains(h.Calls(), "--download-only"), disk.Exists(system.PatchDir + "/preview"), disk.Exists(system.PatchDir + "/current")}, []bool{false, false, false})
 	})
 }
@@ -72,10 +73,10 @@ func TestFreeze_Refusals(t *testing.T) {
 	}, func(h *fakehost.Host, c testCase) {
 		EnabledDebian(h)
 		c.setup(h)
-		_, err := wholeHost.Freeze(h.Context(), "run", model.HostRun{})
+		_, err := wholeHost.Freeze(h.Context(), "run", nil, model.HostRun{})
 		h.Fails(err, c.want)
 		fakehost.Equal(h, model.KindOf(err), c.kind)
-		fakehost.Equal(h, disk.Exists(system.PatchDir+"/current/lists"), false)
+		fakehost.Equal(h, disk.Exists(system.PatchDir+"/run-run/lists"), false)
 	})
 }
 
@@ -109,3 +110,37 @@ func TestStatus_Updates(t *testing.T) {
 }
 
 var wholeHost = Local{WholeHost}
+
+func TestPatch_SeveralRuns(t *testing.T) {
+	fakehost.Each(t, map[string]bool{"own directory": false, "directory of an older helper": true}, func(h *fakehost.Host, older bool) {
+		EnabledDebian(h)
+		ctx := h.Context()
+		Must(wholeHost.Freeze(ctx, "slow", nil, model.HostRun{}))
+		if older {
+			h.Check(os.Remove(currentDir))
+			h.Check(os.Rename(system.PatchDir+"/run-slow", currentDir))
+		}
+		Must(wholeHost.Freeze(ctx, "../urgent", []string{"slow"}, model.HostRun{}))
+		Must(wholeHost.Freeze(ctx, "", nil, model.HostRun{}))
+		Must(wholeHost.Patch(ctx, "../urgent"))
+		h.Says(h.Calls(), system.PatchDir+"/run-.._urgent/install.sh")
+		h.Unit(PatchUnit, fakehost.Props{"ActiveState": "active"})
+		h.Says(Must(wholeHost.Patch(ctx, "slow")).Waits, "still running")
+		h.Says(Must(wholeHost.Needs(ctx, "slow")).Locked, "still running")
+		h.Fails(wholeHost.Discard(ctx, nil), "still running")
+
+		h.Unit(PatchUnit, fakehost.Inactive)
+		h.Check(wholeHost.Discard(ctx, []string{"slow"}))
+		_, err := wholeHost.Needs(ctx, "../urgent")
+		h.Fails(err, "start the patch again")
+		fakehost.Equal(h, Must(wholeHost.Needs(ctx, "slow")).Pending, true)
+		h.Prints("apt-cache policy --", "lib:", "  Candidate: 3")
+		fakehost.Equal(h, Must(wholeHost.Superseded(ctx, "slow")), []model.PackageChange{{Name: "lib", From: "2", To: "3"}})
+		h.Prints("dpkg-query ${Version}", "installed lib amd64 3")
+		fakehost.Equal(h, Must(wholeHost.Needs(ctx, "slow")).Pending, false)
+
+		Must(wholeHost.Freeze(ctx, "next", nil, model.HostRun{}))
+		fakehost.Equal(h, wholeHost.dirsExcept(nil), []string{system.PatchDir + "/run-next"})
+		fakehost.Equal(h, Must(CurrentRun()), "next")
+	})
+}

@@ -25,9 +25,13 @@ func Execute(ctx context.Context, local records.Local, q Request, open Opener) (
 	case OpCheck:
 		a.Findings, err = whole.Check(ctx, q.Order)
 	case OpFreeze:
-		a.Frozen, err = whole.Freeze(ctx, q.Run, q.Order)
+		a.Frozen, err = whole.Freeze(ctx, q.Run, q.Keep, q.Order)
 	case OpFreezeDebs:
-		a.Frozen, err = whole.FreezeOffer(ctx, q.Run, offer, q.Size)
+		a.Frozen, err = whole.FreezeOffer(ctx, q.Run, q.Keep, offer, q.Size)
+	case OpDiscard:
+		err = whole.Discard(ctx, q.Keep)
+	case OpSuperseded:
+		a.Superseded, err = whole.Superseded(ctx, q.Run)
 	case OpHostKeys:
 		err = whole.FollowHostKeys(ctx, q.Lists)
 	case OpNeeds:

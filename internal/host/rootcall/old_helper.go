@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/patch"
 	"github.com/theseusd/theseus/internal/host/records"
 	"github.com/theseusd/theseus/internal/host/unit"
 	"github.com/theseusd/theseus/internal/legacy"
@@ -33,6 +34,8 @@ func completeOld(ctx context.Context, p *host.Probe, m manifest.Service) {
 func (c Client) levelFor(q Request) int {
 	registered := func(name string) bool { return c.local.Service(name).IsRegistered() }
 	switch {
+	case q.Operation == OpDiscard, q.Operation == OpSuperseded:
+		return runsLevel
 	case slices.Contains([]Operation{OpCondition, OpRestartOthers, OpHold}, q.Operation):
 		return wholeHostLevel
 	case q.Operation.OfHost(), slices.Contains([]Operation{OpStop, OpStart, OpHandOver}, q.Operation):
@@ -45,3 +48,17 @@ func (c Client) levelFor(q Request) int {
 
 // partialHelper describes a helper below wholeHostLevel.
 const partialHelper = "the root helper is older than theseusd: it sees no other units or mounts, and may miss security updates"
+
+// checkKeeps refuses a freeze with which a helper below runsLevel would delete the files of a patch in keep.
+func (c Client) checkKeeps(ctx context.Context, run string, keep []string) error {
+	other, err := patch.CurrentRun()
+	if run == "" || len(keep) == 0 || c.direct() || err == nil && (other == run || !slices.Contains(keep, other)) {
+		return nil
+	}
+	a, err := c.onHost(ctx, Request{Operation: OpNeeds}) // any answer has the level
+	if err == nil && a.Level < runsLevel {
+		return host.Refused("another patch is open on this host, and its root helper is too old to keep two: finish or stop that patch, or %s",
+			host.UpdateHelper)
+	}
+	return err
+}

@@ -25,11 +25,13 @@ const Protocol = 1
 // extension may only add operations, with their own request fields, and response fields. Level 1 adds
 // inspect, log and keys, and queries systemd in a probe and a switch. Level 2 adds registered services,
 // the methods of System, and the commands of manifest.Level8. Level 3 adds condition, restart-others and hold.
-const HelperLevel = wholeHostLevel
+// Level 4 keeps several patches, and adds discard and superseded.
+const HelperLevel = runsLevel
 
 const (
 	systemLevel    = 2
 	wholeHostLevel = 3
+	runsLevel      = 4
 )
 
 // Operation names a method of Host or System.
@@ -64,11 +66,15 @@ const (
 	OpCondition     Operation = "condition"
 	OpRestartOthers Operation = "restart-others"
 	OpHold          Operation = "hold"
+
+	OpDiscard    Operation = "discard"
+	OpSuperseded Operation = "superseded"
 )
 
 // OfHost reports whether the operation concerns the whole host, and so names no service.
 func (o Operation) OfHost() bool {
-	return slices.Contains([]Operation{OpStatus, OpCheck, OpFreeze, OpNeeds, OpPatch, OpReboot, OpFreezeDebs, OpHostKeys, OpCondition, OpRestartOthers}, o)
+	return slices.Contains([]Operation{OpStatus, OpCheck, OpFreeze, OpNeeds, OpPatch, OpReboot, OpFreezeDebs, OpHostKeys,
+		OpCondition, OpRestartOthers, OpDiscard, OpSuperseded}, o)
 }
 
 // Request is a call of the helper. It holds names and digests, but no path, command line or environment.
@@ -81,7 +87,7 @@ type Request struct {
 
 	Image   string           `json:"image,omitempty"`
 	Command manifest.Command `json:"command,omitempty"`
-	Keep    []string         `json:"keep,omitempty"`
+	Keep    []string         `json:"keep,omitempty"` // images, or IDs of patches
 
 	Proof staging.Proof   `json:"proof,omitzero"`
 	Lists []model.KeyList `json:"lists,omitempty"`
@@ -89,7 +95,7 @@ type Request struct {
 
 	Successors []netip.Addr  `json:"successors,omitempty"`
 	Done       int           `json:"done,omitempty"`
-	Run        string        `json:"run,omitempty"` // ID of a patch; only compared with the stored ID
+	Run        string        `json:"run,omitempty"` // ID of a patch
 	Order      model.HostRun `json:"order,omitzero"`
 	Boot       string        `json:"boot,omitempty"`
 }
@@ -107,10 +113,11 @@ type Response struct {
 	Probe      host.Probe      `json:"probe,omitzero"`
 	Result     host.Result     `json:"result,omitzero"`
 
-	Status    model.HostStatus    `json:"status,omitzero"`
-	Findings  []model.Finding     `json:"findings,omitempty"`
-	Frozen    host.Frozen         `json:"frozen,omitzero"`
-	Needs     host.Needs          `json:"needs,omitzero"`
-	Condition condition.Condition `json:"condition,omitzero"`
-	Progress  system.Progress     `json:"progress,omitzero"`
+	Status     model.HostStatus      `json:"status,omitzero"`
+	Findings   []model.Finding       `json:"findings,omitempty"`
+	Frozen     host.Frozen           `json:"frozen,omitzero"`
+	Needs      host.Needs            `json:"needs,omitzero"`
+	Condition  condition.Condition   `json:"condition,omitzero"`
+	Progress   system.Progress       `json:"progress,omitzero"`
+	Superseded []model.PackageChange `json:"superseded,omitempty"`
 }

@@ -79,17 +79,24 @@ func (c Client) RestartOthers(ctx context.Context) (host.Result, error) {
 // may have, so the run's own deadline normally applies first.
 const freezeLimit = 7 * 24 * time.Hour
 
-func (c Client) Freeze(ctx context.Context, run string, order model.HostRun) (host.Frozen, error) {
-	a, err := c.onHost(ctx, Request{Operation: OpFreeze, Run: run, Order: order, Limit: freezeLimit})
+func (c Client) Freeze(ctx context.Context, run string, keep []string, order model.HostRun) (host.Frozen, error) {
+	if err := c.checkKeeps(ctx, run, keep); err != nil {
+		return host.Frozen{}, err
+	}
+	a, err := c.onHost(ctx, Request{Operation: OpFreeze, Run: run, Keep: keep, Order: order, Limit: freezeLimit})
 	return a.Frozen, err
 }
 
-func (c Client) FreezeDebs(ctx context.Context, run string, pkg io.ReaderAt, size int64, lists []model.KeyList) (host.Frozen, error) {
+func (c Client) FreezeDebs(ctx context.Context, run string, keep []string, pkg io.ReaderAt, size int64,
+	lists []model.KeyList) (host.Frozen, error) {
+	if err := c.checkKeeps(ctx, run, keep); err != nil {
+		return host.Frozen{}, err
+	}
 	p, proof, err := deploy.OpenPackage(ctx, pkg, size)
 	if err != nil {
 		return host.Frozen{}, err
 	}
-	q := Request{Operation: OpFreezeDebs, Run: run, Proof: proof, Lists: lists, Size: size, Limit: freezeLimit}
+	q := Request{Operation: OpFreezeDebs, Run: run, Keep: keep, Proof: proof, Lists: lists, Size: size, Limit: freezeLimit}
 	if c.direct() {
 		a, err := Execute(ctx, c.local.Local, q, func(string) (*staging.Package, error) { return p, nil })
 		return a.Frozen, err
@@ -114,4 +121,17 @@ func (c Client) Patch(ctx context.Context, run string) (system.Progress, error) 
 func (c Client) Reboot(ctx context.Context, boot string) (host.Result, error) {
 	a, err := c.onHost(ctx, Request{Operation: OpReboot, Boot: boot, Limit: 2 * patch.RebootCommandLimit})
 	return a.Result, err
+}
+
+func (c Client) Discard(ctx context.Context, keep []string) error {
+	a, err := c.onHost(ctx, Request{Operation: OpDiscard, Keep: keep})
+	if a.Error != "" && a.Level < runsLevel { // its next freeze deletes its only patch
+		return nil
+	}
+	return err
+}
+
+func (c Client) Superseded(ctx context.Context, run string) ([]model.PackageChange, error) {
+	a, err := c.onHost(ctx, Request{Operation: OpSuperseded, Run: run, Limit: freezeLimit})
+	return a.Superseded, err
 }

@@ -18,8 +18,8 @@ func (a apt) Resolve(ctx context.Context, p Patch, c Config, securityOnly bool) 
 	if err := a.Check(ctx); err != nil {
 		return nil, nil, err
 	}
-	if _, err := run(ctx, "apt-get", "update", "--quiet", "-o", "APT::Update::Error-Mode=any"); err != nil {
-		return nil, nil, refreshError(err, "/etc/apt")
+	if err := a.refresh(ctx); err != nil {
+		return nil, nil, err
 	}
 	o, err := a.offers(ctx)
 	if err != nil {
@@ -122,6 +122,12 @@ func (apt) Download(ctx context.Context, p Patch, changes []model.PackageChange)
 	}
 	_, err := run(ctx, "apt-get", append(p.installArgs(), "--download-only")...)
 	return withRemedy(err, "")
+}
+
+// keptBack relies on the pins of Download. They are too low for a downgrade.
+func (apt) keptBack(ctx context.Context, p Patch, _ versions, changes []model.PackageChange) ([]string, error) {
+	t, err := simulate(ctx, p.pinnedOptions(), upgradeCommand...)
+	return t.lacks(changes), err
 }
 
 func (apt) barred(ctx context.Context, p Patch, _ versions, changes []model.PackageChange) (names []string, err error) {

@@ -56,6 +56,11 @@ func rpmName(name, arch string) string {
 // the highest.
 func (dnf) versions(ctx context.Context) (versions, error) {
 	out, err := run(ctx, "rpm", "--query", "--all", "--queryformat", `%{NAME} %{ARCH} %|EPOCH?{%{EPOCH}:}|%{VERSION}-%{RELEASE}\n`)
+	return highestRPMs(out), err
+}
+
+// highestRPMs reads lines of name, architecture and version.
+func highestRPMs(out string) versions {
 	all := versions{}
 	for line := range strings.Lines(out) {
 		f := strings.Fields(line)
@@ -68,12 +73,10 @@ func (dnf) versions(ctx context.Context) (versions, error) {
 			}
 		}
 	}
-	return all, err
+	return all
 }
 
-func (dnf) overtaken(installed string, one model.PackageChange) bool {
-	return one.From != "" && installed != one.From && installed != one.To
-}
+func (dnf) compare(a, b string) int { return compareRPM(a, b) }
 
 func (d dnf) Files(ctx context.Context, changes []model.PackageChange) (map[string]bool, error) {
 	installed, err := d.versions(ctx)
@@ -141,4 +144,25 @@ func (dnf) Warnings(context.Context) (warnings []string) {
 	}
 	slices.Sort(warnings)
 	return warnings
+}
+
+func (dnf) refresh(ctx context.Context) error {
+	_, err := run(ctx, "dnf", "--quiet", "--assumeno", "--setopt=cachedir="+dnfCache, "--setopt=*.skip_if_unavailable=0",
+		"makecache", "--refresh")
+	if err != nil {
+		return refreshError(err, "/etc/yum.repos.d")
+	}
+	return nil
+}
+
+func (d dnf) latest(ctx context.Context, names []string) (versions, error) {
+	if err := d.refresh(ctx); err != nil {
+		return nil, err
+	}
+	args := slices.Concat(dnfCached, []string{"--quiet", "repoquery", "--queryformat=%{name} %{arch} %{evr}"})
+	for _, name := range names {
+		args = append(args, bareName(name))
+	}
+	out, err := run(ctx, "dnf", args...)
+	return highestRPMs(out), err
 }

@@ -15,10 +15,8 @@ func (d dnf) Resolve(ctx context.Context, p Patch, c Config, securityOnly bool) 
 	if err := d.Check(ctx); err != nil {
 		return nil, nil, err
 	}
-	_, err := run(ctx, "dnf", "--quiet", "--assumeno", "--setopt=cachedir="+dnfCache, "--setopt=*.skip_if_unavailable=0",
-		"makecache", "--refresh")
-	if err != nil {
-		return nil, nil, refreshError(err, "/etc/yum.repos.d")
+	if err := d.refresh(ctx); err != nil {
+		return nil, nil, err
 	}
 	o, err := d.offers(ctx)
 	if err != nil {
@@ -79,6 +77,11 @@ func (dnf) upgradeArgs(p Patch, changes []model.PackageChange) []string {
 func (d dnf) Download(ctx context.Context, p Patch, changes []model.PackageChange) error {
 	_, err := run(ctx, "dnf", append(d.upgradeArgs(p, changes), "--assumeyes", "--quiet", "--setopt=tsflags=test")...)
 	return withRemedy(err, "")
+}
+
+func (d dnf) keptBack(ctx context.Context, p Patch, installed versions, changes []model.PackageChange) ([]string, error) {
+	t, err := resolveRPMs(ctx, installed, append(d.upgradeArgs(p, changes), "--cacheonly"))
+	return t.lacks(changes), err
 }
 
 func (d dnf) barred(ctx context.Context, p Patch, installed versions, changes []model.PackageChange) ([]string, error) {

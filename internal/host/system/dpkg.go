@@ -22,9 +22,7 @@ func (apt) versions(ctx context.Context) (versions, error) {
 	return all, err
 }
 
-func (apt) overtaken(installed string, one model.PackageChange) bool {
-	return one.From != "" && (installed == "" || deb.Compare(installed, one.To) > 0)
-}
+func (apt) compare(a, b string) int { return deb.Compare(a, b) }
 
 func (a apt) Files(ctx context.Context, changes []model.PackageChange) (map[string]bool, error) {
 	installed, err := a.versions(ctx)

@@ -69,8 +69,8 @@ func TestInstall_Outcome(t *testing.T) {
 func TestOvertaken_ByOperator(t *testing.T) {
 	for _, m := range []Manager{apt{}, dnf{}} {
 		for installed, want := range map[string]bool{"": true, "1": false, "2": false, "3": true} {
-			wantEqual(t, m.overtaken(installed, libUpdate[0]), want)
-			wantEqual(t, m.overtaken(installed, model.PackageChange{To: "2"}), false)
+			wantEqual(t, overtaken(m, installed, libUpdate[0]), want)
+			wantEqual(t, overtaken(m, installed, model.PackageChange{To: "2"}), installed == "3")
 		}
 	}
 }

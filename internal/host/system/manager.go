@@ -48,9 +48,11 @@ type Manager interface {
 	// barred names the frozen changes that the package manager's settings no longer allow.
 	barred(ctx context.Context, p Patch, installed versions, changes []model.PackageChange) ([]string, error)
 	versions(ctx context.Context) (versions, error)
-	// overtaken reports whether an operator has removed a package, or installed another version of it, since
-	// Freeze fixed the patch's versions.
-	overtaken(installed string, one model.PackageChange) bool
+	// keptBack names the frozen changes that an installation would not make now.
+	keptBack(ctx context.Context, p Patch, installed versions, changes []model.PackageChange) ([]string, error)
+	// latest refreshes the package lists, and returns the versions that the sources offer for some packages.
+	latest(ctx context.Context, names []string) (versions, error)
+	compare(a, b string) int
 	// stateFiles returns patterns for the files whose timestamps change whenever the result of Pending may have changed.
 	stateFiles() []string
 }

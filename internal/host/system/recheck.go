@@ -22,6 +22,9 @@ func (p Patch) Recheck(ctx context.Context, c Config, changes []model.PackageCha
 	if err != nil {
 		return err
 	}
+	if err := p.noteBlocked(ctx, installed, changes); err != nil {
+		return err
+	}
 	changes = slices.DeleteFunc(p.remaining(installed, changes), installed.has)
 	if names := slices.DeleteFunc(namesOf(changes), func(name string) bool { return !c.excludes(name) }); len(names) > 0 {
 		return fmt.Errorf("%s was excluded in host.yaml after the patch had started: %s", hazard.List(names, 5), remedy)
@@ -38,11 +41,4 @@ func (p Patch) Recheck(ctx context.Context, c Config, changes []model.PackageCha
 	}
 	os.WriteFile(p.file("checked"), []byte(key), 0o644) // without the file, the next call only takes longer
 	return nil
-}
-
-// remaining returns changes without those that an operator has overtaken.
-func (p Patch) remaining(installed versions, changes []model.PackageChange) []model.PackageChange {
-	return slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool {
-		return p.Manager.overtaken(installed[one.Name], one)
-	})
 }

@@ -105,13 +105,13 @@ func (s fakeSystem) Hold(context.Context, string) error {
 	return nil
 }
 
-func (s fakeSystem) FreezeDebs(ctx context.Context, run string, _ io.ReaderAt, _ int64, _ []model.KeyList) (host.Frozen, error) {
+func (s fakeSystem) FreezeDebs(ctx context.Context, run string, keep []string, _ io.ReaderAt, _ int64, _ []model.KeyList) (host.Frozen, error) {
 	n, err := s.Needs(ctx, run)
 	defer s.lock()()
 	return host.Frozen{Run: run, Packages: s.system.changes(), Needs: n}, cmp.Or(err, s.note("debs"), s.errs["FreezeDebs"])
 }
 
-func (s fakeSystem) Freeze(ctx context.Context, run string, _ model.HostRun) (host.Frozen, error) {
+func (s fakeSystem) Freeze(ctx context.Context, run string, keep []string, _ model.HostRun) (host.Frozen, error) {
 	n, err := s.Needs(ctx, cmp.Or(run, "dry run"))
 	defer s.lock()()
 	return host.Frozen{Run: run, Packages: s.system.changes(), Needs: n}, cmp.Or(err, s.note("download"), s.errs["Freeze"])
@@ -240,3 +240,7 @@ func (w *world) runOnHosts(order model.HostRun) {
 	w.beginOnHosts(order)
 	w.finish()
 }
+
+func (fakeSystem) Discard(context.Context, []string) error { return nil }
+
+func (fakeSystem) Superseded(context.Context, string) ([]model.PackageChange, error) { return nil, nil }

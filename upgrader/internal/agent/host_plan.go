@@ -76,7 +76,7 @@ func (a *Agent) plan(ctx context.Context, id string, order model.HostRun) (p hos
 	case order.Offline:
 		f, err = a.freezeDebs(ctx, id)
 	case order.Patch:
-		f, err = a.System.Freeze(ctx, id, order)
+		f, err = a.System.Freeze(ctx, id, nil, order)
 	default:
 		f.Needs, err = a.System.Needs(ctx, "")
 	}
@@ -172,5 +172,5 @@ func (a *Agent) freezeDebs(ctx context.Context, id string) (f host.Frozen, err e
 	if err != nil {
 		return f, err
 	}
-	return a.Offline.FreezeDebs(ctx, id, pkg, p.Upgrade.Archive.Size, lists)
+	return a.Offline.FreezeDebs(ctx, id, nil, pkg, p.Upgrade.Archive.Size, lists)
 }

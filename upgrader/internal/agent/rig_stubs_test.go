@@ -89,7 +89,7 @@ func (s stubSystem) Start(_ context.Context, service string) (host.Result, error
 	return s.r.call("start " + service)
 }
 
-func (s stubSystem) Freeze(context.Context, string, model.HostRun) (host.Frozen, error) {
+func (s stubSystem) Freeze(context.Context, string, []string, model.HostRun) (host.Frozen, error) {
 	return host.Frozen{Needs: s.r.needs}, resultError(s.r.call("download"))
 }
 

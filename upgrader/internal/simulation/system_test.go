@@ -44,7 +44,7 @@ func (s fakeSystem) onMachine(ctx context.Context, do func(*member) error) error
 	return do(s.m)
 }
 
-func (s fakeSystem) Freeze(ctx context.Context, run string, _ model.HostRun) (f host.Frozen, err error) {
+func (s fakeSystem) Freeze(ctx context.Context, run string, keep []string, _ model.HostRun) (f host.Frozen, err error) {
 	err = s.onMachine(ctx, func(m *member) error {
 		switch {
 		case s.w.hasFlaw(m, failsCheck):
@@ -175,3 +175,7 @@ func (s fakeSystem) Start(ctx context.Context, service string) (host.Result, err
 func (s fakeSystem) HandOver(ctx context.Context, service, image string, _ []netip.Addr, _ int) (host.Result, error) {
 	return s.Run(ctx, service, image, manifest.HandOver)
 }
+
+func (fakeSystem) Discard(context.Context, []string) error { return nil }
+
+func (fakeSystem) Superseded(context.Context, string) ([]model.PackageChange, error) { return nil, nil }

@@ -1,0 +1,74 @@
+package patch
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/system"
+)
+
+// currentDir is a link to the directory of the run that has frozen or installed last. A root helper below level 4
+// knows only this path, and makes it a directory. That directory cannot move, because apt's files in it name its path.
+const currentDir = system.PatchDir + "/current"
+
+// maxRuns limits the disk space that a caller of the root helper can claim.
+const maxRuns = 16
+
+var unsafeInName = regexp.MustCompile(`[^A-Za-z0-9.-]`)
+
+func frozenFile(p system.Patch) string { return p.Dir + "/frozen.json" }
+
+// CurrentRun returns the ID of the run whose list a root helper below level 4 would replace, or "".
+func CurrentRun() (string, error) {
+	f, err := disk.ReadOptional[host.Frozen](frozenFile(system.Patch{Dir: currentDir}))
+	return f.Run, err
+}
+
+// patch returns the directory of a run, which need not exist.
+func (l Local) patch(run string) system.Patch {
+	p := system.Patch{Dir: system.PatchDir + "/run-" + unsafeInName.ReplaceAllString(run, "_"), Manager: l.packageManager()}
+	if current, _ := CurrentRun(); current == run && disk.IsDir(currentDir) { // a damaged list belongs to no run
+		p.Dir = currentDir
+	}
+	return p
+}
+
+func makeCurrent(p system.Patch) error {
+	if disk.IsDir(currentDir) || disk.SameLink(currentDir, p.Dir) {
+		return nil
+	}
+	return errors.Join(os.RemoveAll(currentDir), os.Symlink(p.Dir, currentDir))
+}
+
+// dirsExcept returns the directories of all runs but those in keep. Call it before waiting for the lock, since keep
+// cannot name a run that starts meanwhile.
+func (l Local) dirsExcept(keep []string) []string {
+	dirs, _ := filepath.Glob(system.PatchDir + "/run-*") // the pattern is valid
+	return slices.DeleteFunc(append(dirs, currentDir), func(dir string) bool {
+		return !disk.IsDir(dir) || slices.ContainsFunc(keep, func(run string) bool { return l.patch(run).Dir == dir })
+	})
+}
+
+// Discard implements host.System.
+func (l Local) Discard(ctx context.Context, keep []string) error {
+	ended := l.dirsExcept(keep)
+	if len(ended) == 0 || l.Root != "" {
+		return nil
+	}
+	_, unlock, err := l.lockIdle(ctx)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	for _, dir := range ended {
+		p := system.Patch{Dir: dir}
+		err = errors.Join(err, os.RemoveAll(frozenFile(p)), p.Tidy())
+	}
+	return err
+}
