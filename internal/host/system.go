@@ -31,13 +31,6 @@ type System interface {
 	// lists, and resolves and downloads the updates. If run is "", it downloads nothing. Otherwise it deletes the
 	// files of the other patches, except those with an ID in keep.
 	Freeze(ctx context.Context, run string, keep []string, order model.HostRun) (Frozen, error)
-	// Discard deletes the lists and downloads of all patches but those in keep. Their logs stay until the next Freeze.
-	Discard(ctx context.Context, keep []string) error
-
-	// Superseded refreshes the package lists. It returns the frozen versions of a patch (as From) for which the
-	// host's sources now have a later one (as To).
-	Superseded(ctx context.Context, run string) ([]model.PackageChange, error)
-
 	// Needs returns the installation, restarts and reboot that the patch with the ID run still requires. If
 	// run is "", it considers only what is already installed.
 	Needs(ctx context.Context, run string) (Needs, error)

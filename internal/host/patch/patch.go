@@ -39,27 +39,6 @@ func (l Local) lockPatch(ctx context.Context) (c system.Config, unlock func(), e
 	return c, unlock, err
 }
 
-// lockIdle is lockPatch for work that has to wait until no package manager runs.
-func (l Local) lockIdle(ctx context.Context) (c system.Config, unlock func(), err error) {
-	if c, unlock, err = l.lockPatch(ctx); err != nil {
-		return c, nil, err
-	}
-	if err = checkIdle(ctx, c); err != nil {
-		unlock()
-	}
-	return c, unlock, err
-}
-
-func checkIdle(ctx context.Context, c system.Config) error {
-	if installing, err := system.Installing(ctx, ""); err != nil || installing {
-		return cmp.Or(err, system.ErrInstalling)
-	}
-	if err := c.Manager().CheckLocks(); err != nil {
-		return model.Problemf(model.Conflict, "%v", err)
-	}
-	return nil
-}
-
 // Freeze implements host.System.
 func (l Local) Freeze(ctx context.Context, run string, keep []string, order model.HostRun) (host.Frozen, error) {
 	return l.freezeWith(ctx, run, keep, func(p system.Patch, c system.Config) ([]model.PackageChange, []string, error) {
@@ -102,8 +81,11 @@ func (l Local) freezeWith(ctx context.Context, run string, keep []string, resolv
 
 // freeze fills p, in place of the directories in ended.
 func freeze(ctx context.Context, p system.Patch, c system.Config, run string, ended []string, resolve resolver) (f host.Frozen, err error) {
-	if err := checkIdle(ctx, c); err != nil {
-		return f, err
+	if installing, err := system.Installing(ctx, ""); err != nil || installing {
+		return f, cmp.Or(err, system.ErrInstalling)
+	}
+	if err := c.Manager().CheckLocks(); err != nil {
+		return f, model.Problemf(model.Conflict, "%v", err)
 	}
 	for _, dir := range append(ended, p.Dir) {
 		if err := os.RemoveAll(dir); err != nil {
@@ -189,18 +171,4 @@ func (l Local) Patch(ctx context.Context, run string) (system.Progress, error) {
 		return system.Progress{}, err
 	}
 	return installAndWake(ctx, p, c, f.Packages)
-}
-
-// Superseded implements host.System.
-func (l Local) Superseded(ctx context.Context, run string) ([]model.PackageChange, error) {
-	c, unlock, err := l.lockIdle(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer unlock()
-	f, err := l.frozen(run)
-	if err != nil || len(f.Packages) == 0 {
-		return nil, err
-	}
-	return system.Superseded(ctx, c.Manager(), f.Packages)
 }

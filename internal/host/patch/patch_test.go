@@ -127,15 +127,12 @@ func TestPatch_SeveralRuns(t *testing.T) {
 		h.Unit(PatchUnit, fakehost.Props{"ActiveState": "active"})
 		h.Says(Must(wholeHost.Patch(ctx, "slow")).Waits, "still running")
 		h.Says(Must(wholeHost.Needs(ctx, "slow")).Locked, "still running")
-		h.Fails(wholeHost.Discard(ctx, nil), "still running")
 
 		h.Unit(PatchUnit, fakehost.Inactive)
-		h.Check(wholeHost.Discard(ctx, []string{"slow"}))
+		Must(wholeHost.Freeze(ctx, "third", []string{"slow"}, model.HostRun{}))
 		_, err := wholeHost.Needs(ctx, "../urgent")
 		h.Fails(err, "start the patch again")
 		fakehost.Equal(h, Must(wholeHost.Needs(ctx, "slow")).Pending, true)
-		h.Prints("apt-cache policy --", "lib:", "  Candidate: 3")
-		fakehost.Equal(h, Must(wholeHost.Superseded(ctx, "slow")), []model.PackageChange{{Name: "lib", From: "2", To: "3"}})
 		h.Prints("dpkg-query ${Version}", "installed lib amd64 3")
 		fakehost.Equal(h, Must(wholeHost.Needs(ctx, "slow")).Pending, false)
 

@@ -1,7 +1,6 @@
 package patch
 
 import (
-	"context"
 	"errors"
 	"os"
 	"path/filepath"
@@ -53,22 +52,4 @@ func (l Local) dirsExcept(keep []string) []string {
 	return slices.DeleteFunc(append(dirs, currentDir), func(dir string) bool {
 		return !disk.IsDir(dir) || slices.ContainsFunc(keep, func(run string) bool { return l.patch(run).Dir == dir })
 	})
-}
-
-// Discard implements host.System.
-func (l Local) Discard(ctx context.Context, keep []string) error {
-	ended := l.dirsExcept(keep)
-	if len(ended) == 0 || l.Root != "" {
-		return nil
-	}
-	_, unlock, err := l.lockIdle(ctx)
-	if err != nil {
-		return err
-	}
-	defer unlock()
-	for _, dir := range ended {
-		p := system.Patch{Dir: dir}
-		err = errors.Join(err, os.RemoveAll(frozenFile(p)), p.Tidy())
-	}
-	return err
 }

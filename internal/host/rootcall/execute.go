@@ -28,10 +28,6 @@ func Execute(ctx context.Context, local records.Local, q Request, open Opener) (
 		a.Frozen, err = whole.Freeze(ctx, q.Run, q.Keep, q.Order)
 	case OpFreezeDebs:
 		a.Frozen, err = whole.FreezeOffer(ctx, q.Run, q.Keep, offer, q.Size)
-	case OpDiscard:
-		err = whole.Discard(ctx, q.Keep)
-	case OpSuperseded:
-		a.Superseded, err = whole.Superseded(ctx, q.Run)
 	case OpHostKeys:
 		err = whole.FollowHostKeys(ctx, q.Lists)
 	case OpNeeds:

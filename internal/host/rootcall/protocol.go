@@ -25,7 +25,7 @@ const Protocol = 1
 // extension may only add operations, with their own request fields, and response fields. Level 1 adds
 // inspect, log and keys, and queries systemd in a probe and a switch. Level 2 adds registered services,
 // the methods of System, and the commands of manifest.Level8. Level 3 adds condition, restart-others and hold.
-// Level 4 keeps several patches, and adds discard and superseded.
+// Level 4 keeps the patches that a freeze names in Keep.
 const HelperLevel = runsLevel
 
 const (
@@ -66,15 +66,12 @@ const (
 	OpCondition     Operation = "condition"
 	OpRestartOthers Operation = "restart-others"
 	OpHold          Operation = "hold"
-
-	OpDiscard    Operation = "discard"
-	OpSuperseded Operation = "superseded"
 )
 
 // OfHost reports whether the operation concerns the whole host, and so names no service.
 func (o Operation) OfHost() bool {
 	return slices.Contains([]Operation{OpStatus, OpCheck, OpFreeze, OpNeeds, OpPatch, OpReboot, OpFreezeDebs, OpHostKeys,
-		OpCondition, OpRestartOthers, OpDiscard, OpSuperseded}, o)
+		OpCondition, OpRestartOthers}, o)
 }
 
 // Request is a call of the helper. It holds names and digests, but no path, command line or environment.
@@ -113,11 +110,10 @@ type Response struct {
 	Probe      host.Probe      `json:"probe,omitzero"`
 	Result     host.Result     `json:"result,omitzero"`
 
-	Status     model.HostStatus      `json:"status,omitzero"`
-	Findings   []model.Finding       `json:"findings,omitempty"`
-	Frozen     host.Frozen           `json:"frozen,omitzero"`
-	Needs      host.Needs            `json:"needs,omitzero"`
-	Condition  condition.Condition   `json:"condition,omitzero"`
-	Progress   system.Progress       `json:"progress,omitzero"`
-	Superseded []model.PackageChange `json:"superseded,omitempty"`
+	Status    model.HostStatus    `json:"status,omitzero"`
+	Findings  []model.Finding     `json:"findings,omitempty"`
+	Frozen    host.Frozen         `json:"frozen,omitzero"`
+	Needs     host.Needs          `json:"needs,omitzero"`
+	Condition condition.Condition `json:"condition,omitzero"`
+	Progress  system.Progress     `json:"progress,omitzero"`
 }

@@ -122,16 +122,3 @@ func (c Client) Reboot(ctx context.Context, boot string) (host.Result, error) {
 	a, err := c.onHost(ctx, Request{Operation: OpReboot, Boot: boot, Limit: 2 * patch.RebootCommandLimit})
 	return a.Result, err
 }
-
-func (c Client) Discard(ctx context.Context, keep []string) error {
-	a, err := c.onHost(ctx, Request{Operation: OpDiscard, Keep: keep})
-	if a.Error != "" && a.Level < runsLevel { // its next freeze deletes its only patch
-		return nil
-	}
-	return err
-}
-
-func (c Client) Superseded(ctx context.Context, run string) ([]model.PackageChange, error) {
-	a, err := c.onHost(ctx, Request{Operation: OpSuperseded, Run: run, Limit: freezeLimit})
-	return a.Superseded, err
-}

@@ -110,22 +110,3 @@ func (apt) Check(ctx context.Context) error {
 func (apt) CheckLocks() error {
 	return checkLocks("apt", "/var/lib/dpkg/lock-frontend", "/var/lib/dpkg/lock", aptLists+"/lock")
 }
-
-func (apt) refresh(ctx context.Context) error {
-	if _, err := run(ctx, "apt-get", "update", "--quiet", "-o", "APT::Update::Error-Mode=any"); err != nil {
-		return refreshError(err, "/etc/apt")
-	}
-	return nil
-}
-
-func (a apt) latest(ctx context.Context, names []string) (versions, error) {
-	if err := a.refresh(ctx); err != nil {
-		return nil, err
-	}
-	policies, err := readPolicies(ctx, nil, names)
-	all := versions{}
-	for name, policy := range policies {
-		all[name] = policy.candidate
-	}
-	return all, err
-}

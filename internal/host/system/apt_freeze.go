@@ -18,8 +18,8 @@ func (a apt) Resolve(ctx context.Context, p Patch, c Config, securityOnly bool) 
 	if err := a.Check(ctx); err != nil {
 		return nil, nil, err
 	}
-	if err := a.refresh(ctx); err != nil {
-		return nil, nil, err
+	if _, err := run(ctx, "apt-get", "update", "--quiet", "-o", "APT::Update::Error-Mode=any"); err != nil {
+		return nil, nil, refreshError(err, "/etc/apt")
 	}
 	o, err := a.offers(ctx)
 	if err != nil {

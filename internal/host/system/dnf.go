@@ -56,11 +56,6 @@ func rpmName(name, arch string) string {
 // the highest.
 func (dnf) versions(ctx context.Context) (versions, error) {
 	out, err := run(ctx, "rpm", "--query", "--all", "--queryformat", `%{NAME} %{ARCH} %|EPOCH?{%{EPOCH}:}|%{VERSION}-%{RELEASE}\n`)
-	return highestRPMs(out), err
-}
-
-// highestRPMs reads lines of name, architecture and version.
-func highestRPMs(out string) versions {
 	all := versions{}
 	for line := range strings.Lines(out) {
 		f := strings.Fields(line)
@@ -73,7 +68,7 @@ func highestRPMs(out string) versions {
 			}
 		}
 	}
-	return all
+	return all, err
 }
 
 func (dnf) compare(a, b string) int { return compareRPM(a, b) }
@@ -144,25 +139,4 @@ func (dnf) Warnings(context.Context) (warnings []string) {
 	}
 	slices.Sort(warnings)
 	return warnings
-}
-
-func (dnf) refresh(ctx context.Context) error {
-	_, err := run(ctx, "dnf", "--quiet", "--assumeno", "--setopt=cachedir="+dnfCache, "--setopt=*.skip_if_unavailable=0",
-		"makecache", "--refresh")
-	if err != nil {
-		return refreshError(err, "/etc/yum.repos.d")
-	}
-	return nil
-}
-
-func (d dnf) latest(ctx context.Context, names []string) (versions, error) {
-	if err := d.refresh(ctx); err != nil {
-		return nil, err
-	}
-	args := slices.Concat(dnfCached, []string{"--quiet", "repoquery", "--queryformat=%{name} %{arch} %{evr}"})
-	for _, name := range names {
-		args = append(args, bareName(name))
-	}
-	out, err := run(ctx, "dnf", args...)
-	return highestRPMs(out), err
 }

@@ -50,8 +50,6 @@ type Manager interface {
 	versions(ctx context.Context) (versions, error)
 	// keptBack names the frozen changes that an installation would not make now.
 	keptBack(ctx context.Context, p Patch, installed versions, changes []model.PackageChange) ([]string, error)
-	// latest refreshes the package lists, and returns the versions that the sources offer for some packages.
-	latest(ctx context.Context, names []string) (versions, error)
 	compare(a, b string) int
 	// stateFiles returns patterns for the files whose timestamps change whenever the result of Pending may have changed.
 	stateFiles() []string

@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// While a patch waits for its turn, an operator or an urgent patch may change its packages, and the archive moves on.
+// While a patch waits for its turn, an operator or an urgent patch may change its packages.
 
 // overtaken reports whether a package was removed since the freeze, or is installed at a later version than the frozen one.
 func overtaken(m Manager, installed string, one model.PackageChange) bool {
@@ -67,15 +67,4 @@ func (p Patch) Outstanding(ctx context.Context, changes []model.PackageChange) (
 		return changes, err
 	}
 	return open, err
-}
-
-// Superseded refreshes the package lists, and returns the updates of frozen versions.
-func Superseded(ctx context.Context, m Manager, frozen []model.PackageChange) (updates []model.PackageChange, err error) {
-	latest, err := m.latest(ctx, namesOf(frozen))
-	for _, one := range frozen {
-		if next := latest[one.Name]; next != "" && one.To != replaced && m.compare(next, one.To) > 0 {
-			updates = append(updates, model.PackageChange{Name: one.Name, From: one.To, To: next})
-		}
-	}
-	return updates, err
 }

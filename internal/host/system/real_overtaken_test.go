@@ -9,22 +9,22 @@ import (
 
 // overtaking is a patch of everything in inMain, which waits while an urgent patch installs the builds in inSecurity.
 type overtaking struct {
-	builds                         []build
-	superseded, installed, blocked string
-	outstanding                    int
+	builds             []build
+	installed, blocked string
+	outstanding        int
 }
 
 func overtakings(needs func(name, version string) string) map[string]overtaking {
 	app := build{"app", "1", "", ""}
 	return map[string]overtaking{
 		"newer": {builds: update("lib", inMain, update("app", inMain, build{"lib", "3", inSecurity, ""})...),
-			superseded: "[lib=3", installed: "app:2...lib:3", outstanding: 1},
-		"same":    {builds: update("lib", inMain, build{"lib", "2", inSecurity, ""}), superseded: "[]", installed: "lib:2"},
-		"between": {builds: update("lib", inSecurity, build{"lib", "3", inMain, ""}), superseded: "[]", installed: "lib:3", outstanding: 1},
+			installed: "app:2...lib:3", outstanding: 1},
+		"same":    {builds: update("lib", inMain, build{"lib", "2", inSecurity, ""}), installed: "lib:2"},
+		"between": {builds: update("lib", inSecurity, build{"lib", "3", inMain, ""}), installed: "lib:3", outstanding: 1},
 		"newer dependency": {builds: []build{app, {"app", "2", inMain, needs("new", "1")}, {"new", "1", inMain, ""},
-			{"app", "3", inSecurity, needs("new", "2")}, {"new", "2", inSecurity, ""}}, superseded: "[app=3...new=2", installed: "app:3...new:2"},
+			{"app", "3", inSecurity, needs("new", "2")}, {"new", "2", inSecurity, ""}}, installed: "app:3...new:2"},
 		"needs the older": {builds: update("lib", inMain, update("db", inMain, app, build{"app", "2", inMain, needs("lib", "2")},
-			build{"lib", "3", inSecurity, ""})...), superseded: "[lib=3", installed: "app:1...db:2...lib:3", blocked: "app", outstanding: 1},
+			build{"lib", "3", inSecurity, ""})...), installed: "app:1...db:2...lib:3", blocked: "app", outstanding: 1},
 	}
 }
 
@@ -38,12 +38,12 @@ func (h *realHost) overtake(c overtaking, only func(source string)) {
 	h.patch.Dir = "/var/urgent"
 	urgent, _, err := h.freeze(everything)
 	h.Check(err)
-	superseded, err := Superseded(h.Context(), slow.Manager, frozen)
-	h.Check(err)
-	h.Says(fmt.Sprint(describe(superseded)), c.superseded)
 	h.installExactly(urgent)
 
 	only(inMain)
+	if slow.Manager == (apt{}) { // the archive drops the frozen versions; dnf would not have copied those of a local one
+		h.Files("-/var/repo/" + inMain)
+	}
 	h.patch = slow
 	h.Check(slow.Recheck(h.Context(), h.config, frozen))
 	outstanding, err := slow.Outstanding(h.Context(), frozen)

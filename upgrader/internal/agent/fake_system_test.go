@@ -114,6 +114,9 @@ func (s fakeSystem) FreezeDebs(ctx context.Context, run string, keep []string, _
 func (s fakeSystem) Freeze(ctx context.Context, run string, keep []string, _ model.HostRun) (host.Frozen, error) {
 	n, err := s.Needs(ctx, cmp.Or(run, "dry run"))
 	defer s.lock()()
+	if run != "" && !slices.Contains(keep, run) {
+		s.t.Errorf("the open patch %s is not among %v", run, keep)
+	}
 	return host.Frozen{Run: run, Packages: s.system.changes(), Needs: n}, cmp.Or(err, s.note("download"), s.errs["Freeze"])
 }
 
@@ -240,7 +243,3 @@ func (w *world) runOnHosts(order model.HostRun) {
 	w.beginOnHosts(order)
 	w.finish()
 }
-
-func (fakeSystem) Discard(context.Context, []string) error { return nil }
-
-func (fakeSystem) Superseded(context.Context, string) ([]model.PackageChange, error) { return nil, nil }

@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // planWork returns the services that order stops on a host whose state is n, and whether the host reboots.
@@ -71,12 +72,16 @@ type hostPlan struct {
 // plan returns the updates, restarts and reboot that order requires on this host. id is the patch's ID; if it
 // is "", nothing is downloaded.
 func (a *Agent) plan(ctx context.Context, id string, order model.HostRun) (p hostPlan, err error) {
+	keep, err := a.openPatches()
+	if err != nil {
+		return p, err
+	}
 	var f host.Frozen
 	switch {
 	case order.Offline:
-		f, err = a.freezeDebs(ctx, id)
+		f, err = a.freezeDebs(ctx, id, keep)
 	case order.Patch:
-		f, err = a.System.Freeze(ctx, id, nil, order)
+		f, err = a.System.Freeze(ctx, id, keep, order)
 	default:
 		f.Needs, err = a.System.Needs(ctx, "")
 	}
@@ -108,6 +113,19 @@ func (a *Agent) plan(ctx context.Context, id string, order model.HostRun) (p hos
 		p.Findings = append(p.Findings, found...)
 	}
 	return p, err
+}
+
+// openPatches returns the IDs of the patches that may still install on this host. A failed run freezes anew when it is repeated.
+func (a *Agent) openPatches() (ids []string, err error) {
+	p, err := a.ledger.Look()
+	for _, up := range p.Runs() {
+		row := up.Member(a.Self.ID)
+		open := row != nil && !rollout.Finished(*row) && !up.Completed && up.Phase != model.PhaseFailed
+		if open && kind.Of(up).TakesHost && patchID(up) != "" {
+			ids = append(ids, patchID(up))
+		}
+	}
+	return ids, err
 }
 
 // seriesFindings returns a finding if an update takes a service to another release series.
@@ -148,7 +166,7 @@ func (a *Agent) bootFindings(ctx context.Context) ([]model.Finding, error) {
 
 // freezeDebs fixes the list of updates to install, like System.Freeze, but takes them from the staged package of
 // debs.
-func (a *Agent) freezeDebs(ctx context.Context, id string) (f host.Frozen, err error) {
+func (a *Agent) freezeDebs(ctx context.Context, id string, keep []string) (f host.Frozen, err error) {
 	if err := a.Cluster.ReadIndex(ctx); err != nil { // for a dry run, the package may just have been staged
 		return f, err
 	}
@@ -172,5 +190,5 @@ func (a *Agent) freezeDebs(ctx context.Context, id string) (f host.Frozen, err e
 	if err != nil {
 		return f, err
 	}
-	return a.Offline.FreezeDebs(ctx, id, nil, pkg, p.Upgrade.Archive.Size, lists)
+	return a.Offline.FreezeDebs(ctx, id, keep, pkg, p.Upgrade.Archive.Size, lists)
 }

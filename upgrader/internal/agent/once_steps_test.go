@@ -15,7 +15,7 @@ import (
 func TestRunOnce_ChoosesHost(t *testing.T) {
 	none := all(breaks("once on n1"), breaks("once on n2"))
 	checkCases(t, asIs, func(r *rig) string {
-		r.must(r.turn.runOnce(r.ctx, onceCommand{"db", manifest.Unprepare, "new"}))
+		r.must(r.turn.runOnce(r.ctx, onceCommand{Service: "db", Command: manifest.Unprepare, Image: "new"}))
 		return r.turn.outcome.Body.(fsm.ServicePrepare).Note
 	}, cases{
 		"the first by name":     {asIs, "n1: ran unprepare of db"},

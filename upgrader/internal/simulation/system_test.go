@@ -175,7 +175,3 @@ func (s fakeSystem) Start(ctx context.Context, service string) (host.Result, err
 func (s fakeSystem) HandOver(ctx context.Context, service, image string, _ []netip.Addr, _ int) (host.Result, error) {
 	return s.Run(ctx, service, image, manifest.HandOver)
 }
-
-func (fakeSystem) Discard(context.Context, []string) error { return nil }
-
-func (fakeSystem) Superseded(context.Context, string) ([]model.PackageChange, error) { return nil, nil }
