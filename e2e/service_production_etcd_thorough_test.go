@@ -44,6 +44,7 @@ func TestProduction_Etcd(t *testing.T) {
 	wantWords(t, l.on(l.Hosts[0], "! theseus service test orders-store"), "check of orders-store")
 	l.writeEnv(service, "ETCDCTL_USER=root", "ETCDCTL_PASSWORD=S3cret-root")
 	l.register(service)
+	wantSameCluster := l.wantCluster(service, `[0-9a-f]{8,16}`)
 	out := l.on(l.Hosts[0], "theseus service test orders-store -o table")
 	t.Log(out)
 	wantWords(t, out, "as the user etcd", "URL=https://192.0.2.1:12379 from /etc/etcd/orders.yaml", "ETCDCTL_PASSWORD from /etc/theseus/services/orders-store.env")
@@ -55,6 +56,7 @@ func TestProduction_Etcd(t *testing.T) {
 	})
 	l.restart(service, unit)
 	l.patch(unit)
+	wantSameCluster()
 	l.wantWrites(traffic, productionEtcdctl+"get --prefix --keys-only ''")
 
 	hosts := l.awaitHosts(func(all []model.Host) bool {

@@ -55,6 +55,7 @@ func TestProduction_Galera(t *testing.T) {
 		l.on(h, "systemctl start mariadb || { journalctl --unit mariadb --lines 40; exit 1; }")
 	}
 	l.register(service)
+	wantSameCluster := l.wantCluster(service, `[-0-9a-f]{36}`)
 	const test = "theseus service test galera -o table || true"
 	wantWords(t, l.on(first, test), "as the user mysql", "SOCKET=/run/mysqld/orders.sock")
 	wantWords(t, l.on(first, "mariadb -e 'SET GLOBAL wsrep_desync = ON'; "+test+"; mariadb -e 'SET GLOBAL wsrep_desync = OFF'"), "the node is Donor/Desynced")
@@ -88,6 +89,7 @@ func TestProduction_Galera(t *testing.T) {
 	l.restart(service, unit)
 	l.setUp("grep -v ^10.6.1 " + upgraded)
 	l.patch(unit)
+	wantSameCluster()
 	l.setUp("echo >> /usr/bin/mariadb-check") // so that the package's files are others
 	l.adoptRecipe(service, "", debs...)
 	l.upgradeAdopted(unit)

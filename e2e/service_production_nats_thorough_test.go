@@ -69,6 +69,7 @@ func TestProduction_NATS(t *testing.T) {
 	l.awaitAll("{ ! theseus service register --yes 2>&1 || theseus service release nats; } | grep 'set NATS_USER and NATS_PASSWORD, or NATS_CREDS, in /etc/theseus/services/nats.env'")
 	l.writeEnv(service, "NATS_USER=ops", "NATS_PASSWORD=S3cret-ops")
 	l.register(service)
+	wantSameCluster := l.wantCluster(service, `orders`)
 	wantWords(t, l.on(l.Hosts[0], "theseus service test nats -o table || true"), "MONITOR_URL=https://127.0.0.1:18222 from /etc/nats/orders.conf")
 
 	traffic := startTraffic(t, func(key int) error {
@@ -78,6 +79,7 @@ func TestProduction_NATS(t *testing.T) {
 	l.restart(service, unit)
 	l.setUp("journalctl --unit nats-server | grep 'Entering lame duck mode'")
 	l.patch(unit)
+	wantSameCluster()
 
 	// The upgrade uses Debian's stop, and opens the monitoring ports to the other hosts, which makes the login needless.
 	l.setUp(`sed -i '/Stop\|Kill/d' /etc/systemd/system/nats-server.service.d/orders.conf; systemctl daemon-reload

@@ -82,6 +82,7 @@ func TestProduction_Patroni(t *testing.T) {
 	l.upgradeAdoptedPatroni()
 
 	l.register(service, "etcd")
+	wantSameCluster := l.wantCluster(service, `orders/\d{19}`)
 	out := l.on(l.Hosts[0], "theseus service test "+service+" -o table; test ! -e /etc/theseus/services/postgresql*")
 	t.Log(out)
 	wantWords(t, out, "URL=https://192.0.2.1:8118 from /etc/patroni/orders.yml", "PATRONI_RESTAPI_PASSWORD from PATRONI_RESTAPI_PASSWORD of patroni@orders.service")
@@ -91,6 +92,7 @@ func TestProduction_Patroni(t *testing.T) {
 
 	l.restart(service, unit)
 	l.patch(unit)
+	wantSameCluster()
 	l.wantServerVersion(l.Newest)
 	l.wantWrites(traffic, productionPsql+"'table load'")
 

@@ -76,6 +76,7 @@ func TestProduction_PostgreSQL(t *testing.T) {
 	n1, n2, n3 := l.Hosts[0], l.Hosts[1], l.Hosts[2]
 	l.setUp(giveCertificates("/etc/pki", "postgres") + withMajor(productionPostgreSQL))
 	l.register(service)
+	wantSameCluster := l.wantCluster(service, `\d{19}`)
 	out := l.on(n2, "theseus service test "+service+" -o table; theseus service init postgresql; cat postgresql.yaml")
 	t.Log(out)
 	wantWords(t, out, withMajor("PGPORT=5544 from /var/lib/postgresql/$MAJOR/orders/postmaster.pid"), "unit: "+unit+".service")
@@ -83,6 +84,7 @@ func TestProduction_PostgreSQL(t *testing.T) {
 	traffic := l.writeRows()
 	l.restart(service, unit)
 	l.patch(unit)
+	wantSameCluster()
 	l.wantWrites(traffic, productionPsql+"'table load'")
 
 	l.wantUnknownPeerCountedBy([]*lab.Host{n2}, n3, service, unit, "commits need 1 synchronous standby(s), and 0 would be left")

@@ -131,9 +131,11 @@ func TestProduction_RabbitMQ(t *testing.T) {
 	l.setUp(giveCertificates("/etc/rabbitmq", "rabbitmq") + productionRabbitMQ)
 	wantWrites := startOrders(l)
 	l.register(service)
+	wantSameCluster := l.wantCluster(service, `[-\w]{22}`)
 	l.restart(service, unit)
 	l.setUp("grep 'being put into maintenance' /var/log/rabbitmq/orders.log")
 	l.patch(unit)
+	wantSameCluster()
 
 	// Without a restart, the node has to be revived.
 	l.theseus(0, "host maintenance enter n2 --reason test --wait 10m")

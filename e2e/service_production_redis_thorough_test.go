@@ -66,6 +66,9 @@ func TestProduction_Redis(t *testing.T) {
 	l.wantRegisterAsks("set REDIS_USER and REDISCLI_AUTH", "/etc/theseus/services/redis-server-orders.env")
 	l.writeEnv(service, "REDIS_USER=admin", "REDISCLI_AUTH=S3cret-admin")
 	l.register(service, "redis-server-sessions", sentinel)
+	wantSameCluster := l.wantCluster(service, `orders@192.0.2.1:7001`)
+	wantSameSentinels := l.wantCluster(sentinel, `orders@192.0.2.1:7001`)
+	l.wantCluster("redis-server-sessions", `sessions@192.0.2.1:7002`)
 	out := l.on(l.Hosts[0], "theseus service test redis-server-sessions -o table")
 	t.Log(out)
 	wantWords(t, out, "REDIS_HOST=192.0.2.1 from /etc/redis/common.inc", "REDISCLI_AUTH from /etc/redis/redis-sessions.conf")
@@ -84,6 +87,8 @@ func TestProduction_Redis(t *testing.T) {
 	l.restart(sentinel, sentinelUnit)
 	l.restart(service, unit)
 	l.patch(unit)
+	wantSameCluster()
+	wantSameSentinels()
 	l.wantWrites(traffic, productionRedisCLI+"-p 7001 --user admin -a S3cret-admin keys '*'")
 	l.setUp("if grep -r 'priority 1000000' /etc/redis; then exit 1; fi")
 

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -101,6 +102,26 @@ func (l productionLab) register(services ...string) {
 	}
 	for _, name := range services {
 		l.awaitHealthy(name)
+	}
+}
+
+// wantCluster checks that the instances of a service name one cluster, which matches a pattern. The result checks that
+// they still name that one.
+func (l productionLab) wantCluster(service, pattern string) (wantSame func()) {
+	l.t.Helper()
+	s := awaitAnswer(l.hostLab, "/api/v3/services/"+service, func(s model.Service) bool {
+		return !slices.ContainsFunc(s.Members, func(m model.ServiceMember) bool { return m.Cluster == "" })
+	})
+	name := s.Members[0].Cluster
+	l.t.Logf("%s is the cluster %s", service, name)
+	for _, m := range s.Members {
+		if m.Cluster != name || !regexp.MustCompile("^"+pattern+"$").MatchString(name) {
+			l.t.Errorf("%s names the cluster %q, want the same on all hosts, like %s", m.Name, m.Cluster, pattern)
+		}
+	}
+	return func() {
+		l.t.Helper()
+		l.awaitAll("{ theseus service test " + service + " -o table || true; } | grep '^cluster ' | tee /dev/stderr | grep -F ' " + name + "'")
 	}
 }
 

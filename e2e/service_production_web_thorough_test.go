@@ -137,6 +137,7 @@ func TestProduction_HAProxy(t *testing.T) {
 	}
 	awaitHolder("n3")
 	l.register("haproxy")
+	l.wantCluster("haproxy", `192\.0\.2\.\d+`)
 	t.Log(l.on(l.Hosts[2], "theseus service test haproxy -o table"))
 
 	// HAProxy must never stop on a host that has the address.

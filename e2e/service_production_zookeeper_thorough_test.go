@@ -102,6 +102,7 @@ func TestProduction_ZooKeeper(t *testing.T) {
 	l := newProductionLab(t, nil, []string{"zookeeperd", "zookeeper", "libzookeeper-java"})
 	l.setUp(giveCertificates("/etc/zookeeper/orders", "zookeeper") + productionZooKeeper)
 	l.register(service)
+	wantSameCluster := l.wantCluster(service, `n1:\d+`)
 	wantWords(t, l.on(l.Hosts[0], "theseus service test zookeeper -o table || true"), "CLIENT_URL=tls://192.0.2.1:12281 from /etc/zookeeper/orders/orders.cfg")
 
 	var session zooSession
@@ -120,6 +121,7 @@ func TestProduction_ZooKeeper(t *testing.T) {
 	})
 	l.restart(service, unit)
 	l.patch(unit)
+	wantSameCluster()
 	l.setUp("echo >> /usr/share/java/zookeeper-jute.jar") // so that the package's files are others
 	l.adoptRecipe(service, "", "libzookeeper-java")
 	l.upgradeAdopted(unit)

@@ -70,6 +70,8 @@ func TestRecipe_Etcd(t *testing.T) {
 	learner.start(etcdServer + cluster + "," + peer + " --initial-cluster-state existing")
 	learner.succeeds(manifest.Healthy, manifest.Check, manifest.SafeToStop)
 	learner.fails(manifest.Leader, "")
+	id := in.sh("printf %x $(" + etcdCLI + "member list -w fields | sed -n 's/.*ClusterID. : //p')")
+	wantInCluster(id, in, members[1], learner)
 	in.succeeds(manifest.SafeToStop)
 
 	members[2].unhealthyOnceStopped()

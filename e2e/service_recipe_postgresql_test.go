@@ -62,6 +62,7 @@ func TestRecipe_PostgreSQL(t *testing.T) {
 	primary.succeeds(manifest.Healthy, manifest.Leader, manifest.Check, manifest.Drain, manifest.SafeToStop)
 	standby.succeeds(manifest.Healthy, manifest.Drain, manifest.SafeToStop)
 	standby.fails(manifest.Leader, "")
+	wantInCluster(primary.succeeds(manifest.Cluster), standby)
 
 	primary.synchronous("east")
 	standby.awaitFailure(manifest.SafeToStop, "cannot ask the primary")

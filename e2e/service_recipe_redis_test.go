@@ -80,6 +80,9 @@ func TestRecipe_Redis(t *testing.T) {
 	r.primary.sh("redis-check-rdb dump.rdb")
 	r.replica.succeeds(manifest.Check, manifest.SafeToStop)
 	r.replica.fails(manifest.Leader, "")
+	const id = "echo cache@$REDIS_HOST:$REDIS_PORT"
+	cluster := min(r.primary.sh(id), r.replica.sh(id))
+	wantInCluster(cluster, r.primary, r.replica, r.sentinel, r.otherSentinel)
 
 	// A tool has rewritten the replica's configuration file, without the replicaof line.
 	r.replica.sh("sed -i /replicaof/d conf")
@@ -93,6 +96,7 @@ func TestRecipe_Redis(t *testing.T) {
 	r.primary.succeeds(manifest.Drain, manifest.HandOver, manifest.HandOver) // the second hand-over has nothing to do
 	r.primary.fails(manifest.Leader, "")
 	r.replica.succeeds(manifest.Leader)
+	wantInCluster(cluster, r.primary, r.replica, r.sentinel, r.otherSentinel)
 	r.replica.sh(redisCLI + "get key | grep -x value")
 	r.primary.sh("grep 'maxmemory 123mb' conf; test $(" + redisCLI + "config get save) = save")
 
@@ -125,6 +129,7 @@ func TestRecipe_RedisForeignGroup(t *testing.T) {
 	primary.awaitFailure(manifest.Check, "mymaster at "+recipeHost)
 	r.replica.with("MASTER_NAME=mymaster").awaitFailure(manifest.Check, "correct MASTER_NAME in /etc/theseus/services/redis.env")
 	primary.awaitFailure(manifest.SafeToStop, "not this instance's")
+	primary.fails(manifest.Cluster, "not this instance's")
 
 	// A sentinel is asked about all of its groups.
 	r.sentinel.sh(sentinelCLI + "set cache quorum 9")

@@ -25,7 +25,29 @@ func TestRecipe_RedisPriorityZero(t *testing.T) {
 func TestRecipe_RedisClusterMode(t *testing.T) {
 	t.Parallel()
 	r := recipeRedis{env: []string{"REDIS_HOST=" + recipeHost, "REDISCLI_AUTH=d4t4"}}
-	r.server(t, recipePort(t), "cluster-enabled yes\ncluster-port "+recipePort(t)).awaitFailure(manifest.Check, "cluster mode")
+	const node = "cluster-enabled yes\ncluster-port "
+	port, bus := recipePort(t), recipePort(t)
+	a, b := r.server(t, port, node+bus), r.server(t, recipePort(t), node+recipePort(t))
+	a.awaitFailure(manifest.Check, "cluster mode")
+	a.fails(manifest.Cluster, "joined no cluster")
+	b.sh(redisCLI + "cluster meet $REDIS_HOST " + port + " " + bus)
+	wantInCluster(min(a.sh(redisCLI+"cluster myid"), b.sh(redisCLI+"cluster myid")), a, b)
+}
+
+func TestRecipe_RedisNamesakes(t *testing.T) {
+	t.Parallel()
+	a, b := startRecipeRedis(t), startRecipeRedis(t)
+	cluster := a.primary.succeeds(manifest.Cluster)
+	if b.primary.succeeds(manifest.Cluster) == cluster || b.sentinel.succeeds(manifest.Cluster) == cluster {
+		t.Errorf("both groups are %s", cluster)
+	}
+	a.sentinel.logs("+sentinel ")
+	a.replica.stop()
+	a.sentinel.stop()
+	a.sentinel.startAsUnit(redisSentinel)
+	wantInCluster(cluster, a.primary, a.sentinel)
+	a.otherSentinel.stop()
+	a.primary.fails(manifest.Cluster, "no answer has a majority of 2")
 }
 
 // addReplica starts a further replica, and waits until Sentinel knows its priority.

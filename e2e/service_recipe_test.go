@@ -138,6 +138,9 @@ func (in *recipeInstance) logs(text string) {
 }
 
 func (in *recipeInstance) run(c manifest.Command) (string, error) {
+	if c == manifest.Cluster { // the manifests imply it
+		return in.try(string(c), recipes.Call+in.service.Name+" "+string(c))
+	}
 	if in.service.Commands[c] == "" {
 		in.t.Fatalf("%s has no command %s", in.service.Name, c)
 	}
@@ -185,6 +188,16 @@ func (in *recipeInstance) reports(script string) {
 	in.t.Helper()
 	if got, want := in.succeeds(manifest.RunningVersion), in.sh(script); got != want || !manifest.SameVersion(got, want) {
 		in.t.Fatalf("running-version prints %q, want %q", got, want)
+	}
+}
+
+// wantInCluster checks that the first answer of each instance to the command cluster is this one.
+func wantInCluster(want string, instances ...*recipeInstance) {
+	for _, in := range instances {
+		in.t.Helper()
+		if got := in.succeeds(manifest.Cluster); got != want {
+			in.t.Errorf("cluster of %s prints %q, want %q", in.service.Name, got, want)
+		}
 	}
 }
 

@@ -115,6 +115,9 @@ type Probe struct {
 	Leader  bool   `json:"leader"`
 	// NoVersion is why running-version failed.
 	NoVersion string `json:"no-version,omitempty"`
+	// Cluster names the instance's cluster, or is "" if that is not known now. NoCluster is why the command has failed.
+	Cluster   string `json:"cluster,omitempty"`
+	NoCluster string `json:"no-cluster,omitempty"`
 	// Stale names a process of the service that does not run from the current tree.
 	Stale string `json:"stale,omitempty"`
 	// Unproven says why the unit's processes cannot be shown to run the adopted files.

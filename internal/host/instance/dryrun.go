@@ -92,8 +92,9 @@ func dryRun(ctx context.Context, s records.Service, m manifest.Service, runAs, m
 		}
 		d.Answers = append(d.Answers, a)
 	}
+	d.addCluster(ctx, r, m)
 	for c := range m.Commands {
-		if !slices.Contains(harmless, c) {
+		if !slices.Contains(harmless, c) && c != manifest.Cluster {
 			d.NotRun = append(d.NotRun, c)
 		}
 	}
@@ -108,6 +109,17 @@ func dryRun(ctx context.Context, s records.Service, m manifest.Service, runAs, m
 		}
 	}
 	return d, ctx.Err()
+}
+
+// addCluster adds the instance's cluster. The lack of an answer fails no run, so it is only a warning.
+func (d *DryRun) addCluster(ctx context.Context, r Runner, m manifest.Service) {
+	began := time.Now()
+	switch name, err := r.askCluster(ctx, m); {
+	case err != nil:
+		d.Warnings = append(d.Warnings, fmt.Sprintf("%v; if %s has several clusters, set CLUSTER=name in each member's env file", err, m.Name))
+	case name != "":
+		d.Answers = append(d.Answers, Answer{Command: manifest.Cluster, OK: true, Answer: name, Seconds: time.Since(began).Seconds()})
+	}
 }
 
 // answer interprets a command's outcome in the same way as an upgrade does.

@@ -63,6 +63,15 @@ func Probe(ctx context.Context, l records.Local, name string) (host.Probe, error
 	if p.Image = v.Current.Image; errors.Is(ctx.Err(), context.Canceled) {
 		return host.Probe{}, ctx.Err()
 	}
+	p, err = withProcesses(ctx, s, v, p)
+	if err == nil {
+		r.addCluster(ctx, s.EnvFile(), v.Current.Manifest, &p)
+	}
+	return p, err
+}
+
+// withProcesses completes a probe with the state of the unit and its processes.
+func withProcesses(ctx context.Context, s records.Service, v records.View, p host.Probe) (host.Probe, error) {
 	if v.Unit == "" {
 		if !v.Current.Registered {
 			p.Process, p.Stale = oldestProcess(s, v.Current)

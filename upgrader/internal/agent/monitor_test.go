@@ -34,10 +34,13 @@ func TestReport_Details(t *testing.T) {
 	checkCases(t, asIs, func(r *rig) string {
 		probed(r)
 		in := r.Reported(nil)[0]
-		return in.DebVersion + strings.Join(in.Issues, "")
+		return in.DebVersion + in.Cluster + strings.Join(in.Issues, "")
 	}, cases{
 		"a Debian version":              {deb, "1.0.0-1"},
 		"the protocol level is unknown": {all(deb, breaks("view")), ""},
+		"a cluster":                     {probes(host.Probe{Cluster: "east"}), "east"},
+		"a cluster while down":          {all(probes(host.Probe{Cluster: "east"}), probed, sick("db")), "east"},
+		"a cluster at an unknown level": {all(probes(host.Probe{Cluster: "east"}), breaks("view")), ""},
 		"a stale process":               {probes(host.Probe{Stale: "pid 7"}), "pid 7: restart it"},
 	})
 }

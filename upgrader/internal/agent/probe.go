@@ -87,6 +87,10 @@ func (a *Agent) judge(began time.Time, s host.Service, got host.Probe, last bool
 	in, now := a.instance(s.Name), time.Now()
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if got.NoCluster != "" && !in.noCluster {
+		a.Log.Info("a service does not name its cluster", "service", s.Name, "reason", got.NoCluster)
+	}
+	in.noCluster = got.NoCluster != ""
 	h := &in.history
 	if h.unit != s.Place.Unit {
 		*h = history{since: h.since, unit: s.Place.Unit}
@@ -123,6 +127,7 @@ func (a *Agent) read(s host.Service, got host.Probe) reading {
 		Instance: model.Instance{Service: s.Name, Version: s.Version, Image: s.Image,
 			Healthy: got.Healthy, Reason: got.Reason, Leader: got.Leader, Timeout: s.Timeout, Commands: orNil(s.Commands),
 			DebVersion: a.debVersion(s), Packaged: s.Packaged, MaxUnavailable: s.MaxUnavailable, Issues: orNil(s.Issues)}}
+	r.Cluster = got.Cluster
 	if r.Registered = s.Registered; s.Registered {
 		if manifest.SameVersion(got.Version, got.Version) { // record only the expected version: arbitrary output could rewrite the record on every probe
 			r.Version = got.Version
@@ -189,6 +194,7 @@ func (a *Agent) keep(in *instance, began time.Time, state model.Instance) {
 	if in.latest = state.Reason; state.Registered {
 		state.Version = cmp.Or(state.Version, in.state.Version)
 	}
+	state.Cluster = cmp.Or(state.Cluster, in.state.Cluster)
 	if !in.probed.IsZero() && !in.state.Healthy && !state.Healthy && in.state.Image == state.Image {
 		state.Reason = in.state.Reason
 	}
