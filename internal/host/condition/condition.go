@@ -88,11 +88,22 @@ func (c Condition) ignores(name string) bool {
 func (c Condition) lostUnits(before Condition) (all []Loss) {
 	for _, name := range slices.Sorted(maps.Keys(before.Units)) {
 		kind, text := unitLoss(name, before.Units[name], c.unit(name))
-		if kind != "" && !c.ignores(name) {
+		if kind != "" && !c.ignores(name) && !(kind == Stopped && c.hasNewSocket(name, before)) {
 			all = append(all, Loss{Name: name, Text: text, Kind: kind})
 		}
 	}
 	return all
+}
+
+// hasNewSocket reports whether a socket has begun to listen for a service, or for instances of its template.
+func (c Condition) hasNewSocket(service string, before Condition) bool {
+	for name, s := range c.Units {
+		base, isSocket := strings.CutSuffix(name, ".socket")
+		if isSocket && s.Well && !before.Units[name].Well && (base+".service" == service || slices.Contains(s.Triggers, service)) {
+			return true
+		}
+	}
+	return false
 }
 
 // unitLoss returns no Kind if a unit is no worse than before.

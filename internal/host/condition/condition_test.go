@@ -65,11 +65,32 @@ func TestLosses_Units(t *testing.T) {
 	})
 }
 
+func TestLosses_SocketsAndTimers(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		names := []string{"a.service", "b.service", "c.service", "d.timer"}
+		for _, name := range names {
+			h.Unit(name, fakehost.Props{"WantedBy": []string{"multi-user.target"}})
+		}
+		before := read(h)
+		for _, name := range names {
+			h.Unit(name, fakehost.Inactive)
+		}
+		h.Unit("a.socket")
+		h.Unit("other.socket", fakehost.Props{"Triggers": []string{"b.service"}})
+		h.Unit("c.socket", fakehost.Failed)
+		fakehost.Equal(h, describe(read(h).Losses(before)), "stopped: c.service no longer runs; warning: d.timer no longer runs")
+	})
+}
+
 func TestLosses_WorkerRecyclesItself(t *testing.T) {
 	fakehost.Run(t, func(h *fakehost.Host) {
 		h.Unit("a.service", fakehost.Props{"WantedBy": []string{"multi-user.target"}})
 		before := read(h)
-		h.Unit("a.service", fakehost.Props{"NRestarts": uint32(1), "ActiveEnterTimestamp": uint64(time.Now().Add(-5 * time.Second).UnixMicro())})
+		began := time.Now()
+		h.Unit("a.service", fakehost.Props{"NRestarts": uint32(1), "ActiveEnterTimestamp": uint64(began.Add(-5 * time.Second).UnixMicro())})
+		if losses := read(h).Losses(before); time.Since(began) < unit.SettleTime/2 { // unless the journal says so, it has died
+			fakehost.Equal(h, describe(losses), "settling: a.service has died within the last minute")
+		}
 		h.Prints("journalctl UNIT=a.service", "MESSAGE_ID=7ad2d189f7e94e70a38c781354912448")
 		fakehost.Equal(h, read(h).Losses(before), nil)
 	})

@@ -47,7 +47,7 @@ func Of(pids []int, command []string, own string) Code {
 		key := program + strings.Join(args, " ")
 		if !searched[key] { // workers have the modules of their parent
 			searched[key] = true
-			c.addSources(pid, sources(pid, program, slices.Concat(args, command)))
+			c.AddSources(pid, sources(pid, program, slices.Concat(args, command)))
 		}
 	}
 	return c
@@ -122,8 +122,8 @@ func createdSince(u proc.Use, t time.Time) bool {
 // tick is the precision of a process's start time, and of a file's timestamps.
 const tick = 10 * time.Millisecond
 
-// addSources adds scripts and modules. An interpreter closes them, so only their timestamps show a replacement.
-func (c *Code) addSources(pid int, files []string) {
+// AddSources adds files that were read at the start of a process, and then closed. Only their timestamps show a replacement.
+func (c *Code) AddSources(pid int, files []string) {
 	started, runs := proc.StartTime(pid)
 	for _, file := range files {
 		if real := c.Add(file); runs && ChangedSince(real, started.Add(tick)) {

@@ -45,6 +45,10 @@ func TestSources(t *testing.T) {
 		"launcher":       {"python3.11", "python3 /usr/bin/patroni /etc/passwd", "patroni etcd.py loader.py"},
 		"module":         {"python3", "python3 -m patroni.ctl", "etcd.py loader.py"},
 		"virtualenv":     {"python3", "/opt/env/bin/python -m yaml", "own.py"},
+		"WSGI server":    {"python3", "python3 /usr/bin/gunicorn -b :80 six:app", "gunicorn six.py"},
+		"process title":  {"python3", "gunicorn: master [yaml.wsgi:app]", "loader.py"},
+		"own directory":  {"python3", "python3 /usr/bin/gunicorn --pythonpath=/srv/shop shop", "gunicorn shop.py"},
+		"node":           {"node", "node /opt/app/bin/a.js", "a.js index.js b.js main.js"},
 		"perl":           {"perl", "perl /usr/bin/node.pl", "node.pl Server.pm"},
 		"shell":          {"dash", "/bin/sh /usr/bin/tool", "tool"},
 		"no interpreter": {"cat", "cat /usr/bin/tool", ""},
@@ -53,6 +57,8 @@ func TestSources(t *testing.T) {
 			"/usr/bin/patroni=load_entry_point()", python+"patroni/dcs/etcd.py=from . import unused\nimport yaml",
 			python+"yaml/loader.py=import yaml", python+"yaml/tests/a.py=import unused", python+"six.py=pass", python+"unused.py=pass",
 			"/opt/env/lib/python3.11/site-packages/yaml/own.py=pass",
+			"/usr/bin/gunicorn=run()", "/srv/shop/shop.py=pass", `/opt/app/bin/a.js=const v = require('vv'), b = require("../b.js")`,
+			"/opt/app/b.js=import {x} from '@s/own'", "/opt/app/node_modules/@s/own/main.js=1", "/usr/share/nodejs/vv/index.js=1",
 			"/usr/bin/node.pl=use Net::Server;", "/usr/share/perl5/Net/Server.pm=1;", "/usr/share/perl5/Net/DNS.pm=1;")
 		pid := h.Process(fakehost.Process{Exe: "/usr/bin/" + c.program, Args: c.args})
 		var names []string

@@ -13,6 +13,7 @@ import (
 	"syscall"
 
 	"github.com/theseusd/theseus/internal/host/proc"
+	"github.com/theseusd/theseus/internal/service/recipes"
 )
 
 // A process does not show which modules its interpreter has read. So this file follows the import statements,
@@ -37,11 +38,16 @@ var languages = []language{
 		dirs: []string{"/usr/share/perl5", "/usr/lib/*/perl5/5*", "/usr/*/perl5/vendor_perl"}},
 	{program: regexp.MustCompile(`^ruby[\d.]*$`), suffix: ".rb", variable: "RUBYLIB", imports: requiredFiles, whole: true,
 		dirs: []string{"/usr/lib/ruby/vendor_ruby", "/usr/share/rubygems-integration/*/gems/*/lib", "/usr/share/gems/gems/*/lib"}},
-	{program: regexp.MustCompile(`^((ba|da)?sh|node(js)?|php[\d.]*|lua[\d.]*)$`)}, // only the script is known
+	{program: regexp.MustCompile(`^node(js)?$`), suffix: ".js", variable: "NODE_PATH", imports: nodeImports, whole: true,
+		dirs: []string{"/usr/*/nodejs", "/usr/lib/*/nodejs", "/usr/lib/node_modules"}},
+	{program: regexp.MustCompile(`^((ba|da)?sh|php[\d.]*|lua[\d.]*)$`)}, // only the script is known
 }
 
 var (
-	pythonName   = regexp.MustCompile(`^\w+`)
+	pythonName = regexp.MustCompile(`^\w+`)
+	nodeImport = regexp.MustCompile(`\b(?:require|import|from)[ (]*['"]([\w@./-]+)['"]`)
+	// application matches an argument that may name a module to a server, such as shop.wsgi:app or --app=shop.
+	application  = regexp.MustCompile(`^(?:--[\w-]+=|\[)?([A-Za-z_]\w*)[\w.]*(?::|\]?$)`)
 	requiredName = regexp.MustCompile(`^['"]?(\w[\w/:-]*)`)
 )
 
@@ -67,6 +73,18 @@ func requiredFiles(keyword, rest string) []string {
 		return []string{strings.ReplaceAll(m[1], "::", "/")}
 	}
 	return nil
+}
+
+// nodeImports returns the names and paths in "require('a')" or "import b from './b.js'".
+func nodeImports(keyword, rest string) (names []string) {
+	line := keyword + " " + rest
+	if !strings.Contains(line, "require") && !strings.Contains(line, "import") && !strings.Contains(line, "from") { // far quicker
+		return nil
+	}
+	for _, m := range nodeImport.FindAllStringSubmatch(line, -1) {
+		names = append(names, strings.TrimSuffix(m[1], ".js"))
+	}
+	return names
 }
 
 // The limits of a search. Any user can start a process, and root reads its files.
@@ -102,14 +120,24 @@ func sources(pid int, program string, args []string) []string {
 		return s.files
 	}
 	s.path = append(filepath.SplitList(proc.Variable(pid, s.variable)), home)
+	for dir := home; s.suffix == ".js" && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		s.path = append(s.path, dir+"/node_modules")
+	}
 	virtualEnv := filepath.Join(args[0], "../../lib/python3*/site-packages")
 	for _, pattern := range append([]string{virtualEnv}, s.dirs...) {
 		dirs, _ := filepath.Glob(pattern) // a malformed pattern matches nothing
 		s.path = append(s.path, dirs...)
 	}
 	s.add(module)
+	if s.suffix == ".py" {
+		s.addApplication(strings.Fields(strings.Join(args, " ")), proc.WorkingDirectory(pid))
+	}
+	read := map[string]bool{}
 	for i := 0; i < len(s.files); i++ {
-		s.read(s.files[i])
+		if file := s.files[i]; !read[file] { // a relative import may lead to a file of a whole module
+			read[file] = true
+			s.read(file)
+		}
 	}
 	return s.files
 }
@@ -132,6 +160,21 @@ func (s *search) entry(args []string, dir string) (script, module string) {
 	return "", ""
 }
 
+// addApplication adds the modules that a command line names, as those of gunicorn, uvicorn and celery do.
+func (s *search) addApplication(words []string, dir string) {
+	for own := range strings.SplitSeq(".,"+recipes.Process{Args: words}.Flag("--pythonpath", "--app-dir"), ",") {
+		if !filepath.IsAbs(own) {
+			own = filepath.Join(dir, own)
+		}
+		s.path = append(s.path, own)
+	}
+	for _, word := range words {
+		if m := application.FindStringSubmatch(word); m != nil {
+			s.add(m[1])
+		}
+	}
+}
+
 // add adds the files of a module, from the first directory that has any.
 func (s *search) add(name string) {
 	if s.names[name] {
@@ -139,7 +182,12 @@ func (s *search) add(name string) {
 	}
 	s.names[name] = true
 	known := len(s.files)
-	for _, dir := range s.path {
+	path := s.path
+	if filepath.IsAbs(name) {
+		path = []string{filepath.Dir(name)}
+		name = filepath.Base(name)
+	}
+	for _, dir := range path {
 		base := filepath.Join(dir, name)
 		if isRegular(base + s.suffix) {
 			s.files = append(s.files, base+s.suffix)
@@ -177,6 +225,9 @@ func (s *search) read(file string) {
 		s.bytes += len(lines.Bytes()) + 1
 		keyword, rest, _ := bytes.Cut(bytes.TrimSpace(lines.Bytes()), []byte(" "))
 		for _, name := range s.imports(string(keyword), string(rest)) {
+			if strings.HasPrefix(name, ".") {
+				name = filepath.Join(filepath.Dir(file), name)
+			}
 			s.add(name)
 		}
 	}

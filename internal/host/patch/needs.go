@@ -102,6 +102,11 @@ func (l Local) Needs(ctx context.Context, run string) (n host.Needs, err error) 
 	case p.Begun():
 		n.Installing = installing
 		n.Changed, err = p.Changed(ctx, f.Packages)
+		if err != nil || !p.Succeeded() {
+			return n, err
+		}
+		warnings, err := p.SetAside(ctx, n.Changed)
+		n.Warnings = append(n.Warnings, warnings...)
 		return n, err
 	case installing:
 		n.Locked = system.ErrInstalling.Error()

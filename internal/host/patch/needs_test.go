@@ -4,6 +4,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -92,6 +93,39 @@ func TestOthers_StaleUnits(t *testing.T) {
 	})
 }
 
+func TestOthers_ReplacedUnitFile(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		EnabledDebian(h)
+		for _, name := range []string{"shop", "worker@1", "extended", "overridden", "getty@tty1", "untouched"} {
+			h.Unit(name + ".service")
+			h.Process(fakehost.Process{Unit: name + ".service"}) // it began at the boot
+		}
+		const dir = "/usr/lib/systemd/system/"
+		h.Files(dir+"shop.service", dir+"worker@.service", dir+"extended.service.d/a.conf", dir+"getty@.service",
+			dir+"overridden.service", "/etc/systemd/system/overridden.service")
+		o := Must(wholeHost.Needs(h.Context(), "")).Others
+		fakehost.Equal(h, o.Restart, []string{"extended.service", "shop.service", "worker@1.service"})
+		fakehost.Equal(h, slices.Sorted(maps.Keys(o.Stale)), o.Restart)
+	})
+}
+
+func TestNeeds_NamesFilesThatWereSetAside(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		EnabledDebian(h)
+		Must(wholeHost.Freeze(h.Context(), "run", nil, model.HostRun{}))
+		h.Files("/etc/earlier.dpkg-dist")
+		time.Sleep(50 * time.Millisecond) // timestamps are coarse
+		Must(wholeHost.Patch(h.Context(), "run"))
+		h.Files(system.PatchDir+"/current/result", "/etc/a.dpkg-dist", "/etc/b/c.ucf-dist", "/etc/d.rpmsave", "/usr/bin/own", "/usr/bin/other",
+			"/var/lib/dpkg/diversions=/usr/bin/own\n/usr/bin/own.distrib\n:\n/usr/bin/other\n/usr/bin/other.real\nwrapper\n")
+		h.Prints("dpkg-query ${Version}", "installed lib amd64 2")
+		h.Prints("dpkg-query --listfiles", "/usr/bin/own\nlocally diverted to: /usr/bin/own.distrib\n/usr/bin/other")
+		Must(wholeHost.Patch(h.Context(), "run"))
+		h.Says(strings.Join(Must(wholeHost.Needs(h.Context(), "run")).Warnings, "|"),
+			"merge /etc/a.dpkg-dist, /etc/b/c.ucf-dist|...merge /etc/d.rpmsave|...the update of /usr/bin/own out")
+	})
+}
+
 func TestPatch_WakesServiceOfSocket(t *testing.T) {
 	fakehost.Run(t, func(h *fakehost.Host) {
 		EnabledDebian(h)
@@ -100,14 +134,17 @@ func TestPatch_WakesServiceOfSocket(t *testing.T) {
 			h.Unit(name + ".socket")
 		}
 		h.Unit("idle.service", fakehost.Inactive)
+		h.Unit("moved.service", fakehost.Props{"WantedBy": []string{"multi-user.target"}})
 		Must(wholeHost.Freeze(h.Context(), "run", nil, model.HostRun{}))
 		Must(wholeHost.Patch(h.Context(), "run"))
 		for _, name := range []string{"ssh.service", "closed.service", "closed.socket"} {
 			h.Unit(name, fakehost.Inactive)
 		}
+		h.Unit("moved.socket")
+		h.Unit("moved.service", fakehost.Inactive, fakehost.Props{"TriggeredBy": []string{"moved.socket"}})
 		h.Files(system.PatchDir + "/current/result")
 		h.Prints("dpkg-query ${Version}", "installed lib amd64 2")
 		fakehost.Equal(h, Must(wholeHost.Patch(h.Context(), "run")), system.Progress{Done: true})
-		fakehost.Equal(h, regexp.MustCompile(`Start \w+`).FindAllString(h.Calls(), -1), []string{"Start ssh"})
+		fakehost.Equal(h, regexp.MustCompile(`Start \w+`).FindAllString(h.Calls(), -1), []string{"Start moved", "Start ssh"})
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,6 +17,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/proc"
 	"github.com/theseusd/theseus/internal/host/records"
 	"github.com/theseusd/theseus/internal/host/shell"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/host/unit"
 )
 
@@ -59,10 +61,16 @@ func (l Local) others(ctx context.Context, services []running, patch footprint) 
 		return o, nil
 	}
 	o.Stale = map[string]string{}
+	booted := system.BootTime()
 	processes := l.otherProcesses(services)
 	for _, name := range slices.Sorted(maps.Keys(processes)) {
 		code := loaded.Of(processes[name], nil, records.TreesDir)
-		if code.Replaced == "" && !patch.replaces(code) {
+		unitFiles := packagedUnitFiles(name)
+		changed := func(file string) bool { return loaded.ChangedSince(file, booted) }
+		for _, file := range unitFiles {
+			code.Add(file)
+		}
+		if code.Replaced == "" && !patch.replaces(code) && !slices.ContainsFunc(unitFiles, changed) {
 			continue
 		}
 		var now unit.State
@@ -76,9 +84,12 @@ func (l Local) others(ctx context.Context, services []running, patch footprint) 
 			if endsSoon || ofUser {
 				continue
 			}
+			code.AddSources(now.Processes[0], unitFiles)
 		}
 		if code.Replaced != "" {
 			o.Stale[name] = code.Replaced
+		} else if !patch.replaces(code) {
+			continue
 		}
 		stopsTheseus := slices.ContainsFunc(l.ownUnits(), func(own string) bool { return slices.Contains(now.StopsWith, own) })
 		switch {
@@ -89,6 +100,26 @@ func (l Local) others(ctx context.Context, services []running, patch footprint) 
 		}
 	}
 	return o, nil
+}
+
+// packagedUnitFiles returns the file and the drop-ins that a unit has from packages. An update writes every file of
+// its package, so these also stand for code that the processes do not show. That guess does not justify a reboot.
+func packagedUnitFiles(name string) (files []string) {
+	if rebootOnly.MatchString(name) {
+		return nil
+	}
+	if template, _, found := strings.Cut(name, "@"); found {
+		name = template + "@.service"
+	}
+	own, err := os.Lstat("/etc/systemd/system/" + name)
+	for _, dir := range []string{"/lib/systemd/system/", "/usr/lib/systemd/system/"} {
+		dropIns, _ := filepath.Glob(dir + name + ".d/*.conf") // a malformed pattern matches nothing
+		files = append(files, dropIns...)
+		if err != nil || !own.Mode().IsRegular() {
+			files = append(files, dir+name)
+		}
+	}
+	return files
 }
 
 // RestartLimit is how long RestartOthers waits for one unit.

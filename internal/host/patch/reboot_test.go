@@ -73,6 +73,16 @@ func TestCheck_WholeHost(t *testing.T) {
 	})
 }
 
+func TestCheckBootFiles_MissingInitrd(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		EnabledDebian(h)
+		h.Files("/boot/vmlinuz-"+system.CurrentBoot("").Kernel, "/usr/sbin/update-initramfs")
+		var in host.Inspection
+		h.Check(checkBootFiles(h.Context(), &in, system.Config{}, model.RebootAlways))
+		WantFindings(h, in.Findings, "is missing or empty")
+	})
+}
+
 // The test only compares the commands' names, and runs neither command.
 func TestRebootCommand_NamesItsOrigin(t *testing.T) {
 	for configured, want := range map[string]string{"": "`systemctl reboot`", "true": "the reboot command of " + system.ConfigFile} {

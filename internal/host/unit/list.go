@@ -33,6 +33,7 @@ type Summary struct {
 	Failed      bool     `json:"failed,omitempty"`
 	Description string   `json:"description,omitempty"` // of its state, unless it is well
 	Aliases     []string `json:"aliases,omitempty"`
+	Triggers    []string `json:"triggers,omitempty"` // the services that it starts
 }
 
 // SettleTime is how long a unit must run after an automatic restart to count as well.
@@ -62,6 +63,7 @@ func (p properties) duty() Duty {
 func (p properties) summary(ctx context.Context) Summary {
 	s := Summary{Duty: p.duty(), Active: p.active(), Stopped: p.in("inactive"), Failed: p.in("failed"), Restarts: p.restarts()}
 	s.Aliases = slices.DeleteFunc(p.units("Names"), func(name string) bool { return name == p.name() })
+	s.Triggers = p.units("Triggers")
 	settled := SettleTime
 	if s.Restarts > 0 && exitedCleanly(ctx, p.name()) {
 		s.Restarts = 0
@@ -121,13 +123,13 @@ func Summaries(ctx context.Context) (map[string]Summary, error) {
 	return all, err
 }
 
-// Awake returns the running services that a socket starts on demand.
+// Awake returns the running services that a socket starts on demand, or may start after an update.
 func Awake(ctx context.Context) (names []string, err error) {
 	ctx, b, end := Unit{Timeout: time.Minute}.session(ctx)
 	defer end()
 	units, err := b.list(ctx, "*.service")
 	for _, p := range units {
-		if p.active() && p.duty() == OnDemand && !strings.Contains(p.name(), "@") { // an instance may serve one connection
+		if p.active() && p.duty() != Job && !strings.Contains(p.name(), "@") { // an instance may serve one connection
 			names = append(names, p.name())
 		}
 	}

@@ -141,7 +141,7 @@ func (h *Host) serve(conn net.Conn) {
 
 func (h *Host) reply(m *dbus.Message) ([]any, error) {
 	verb, ofUnit := strings.CutSuffix(m.Headers[dbus.FieldMember].Value().(string), "Unit")
-	name := strings.NewReplacer("_2e", ".", "_2d", "-").Replace(filepath.Base(fmt.Sprint(m.Headers[dbus.FieldPath].Value())))
+	name := strings.NewReplacer("_2e", ".", "_2d", "-", "_40", "@").Replace(filepath.Base(fmt.Sprint(m.Headers[dbus.FieldPath].Value())))
 	if ofUnit {
 		name = m.Body[0].(string)
 	}
@@ -189,7 +189,8 @@ func (h *Host) result(verb, name string, args []any) []any {
 		var running []systemd.UnitStatus
 		for _, name := range slices.Sorted(maps.Keys(h.units)) {
 			state, wanted := h.units[name]["ActiveState"].(string), args[0].([]string)
-			if strings.HasSuffix(name, ".service") && (state == "active" || slices.Contains(wanted, state)) {
+			matches := func(pattern string) bool { return strings.HasSuffix(name, strings.TrimPrefix(pattern, "*")) }
+			if slices.ContainsFunc(args[1].([]string), matches) && (state == "active" || slices.Contains(wanted, state)) {
 				running = append(running, systemd.UnitStatus{Name: name, Path: "/", JobPath: "/"})
 			}
 		}
