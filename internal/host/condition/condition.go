@@ -21,6 +21,11 @@ type Condition struct {
 	Ports  map[string]string       `json:"ports,omitempty"`  // the unit or program that listens, by a name such as "22/tcp"
 	Routes []string                `json:"routes,omitempty"` // their destinations
 
+	Addresses []string          `json:"addresses,omitempty"`
+	Routing   []string          `json:"routing,omitempty"`  // gateways, rules, and the routes of other tables, in words; sorted
+	Firewall  map[string]string `json:"firewall,omitempty"` // a digest for each chain
+	Defects   map[string]string `json:"defects,omitempty"`  // a description, by path or command
+
 	Unhealthy string   `json:"unhealthy,omitempty"` // the failure of the healthy command in host.yaml
 	Ignore    []string `json:"ignore,omitempty"`    // the ignore list of host.yaml
 	Managed   []string `json:"managed,omitempty"`   // the units of Theseus and of its services, which have their own probes
@@ -46,7 +51,13 @@ func Read(ctx context.Context) (c Condition, err error) {
 	if c.Ports, err = Listeners(); err != nil {
 		return c, err
 	}
-	c.Routes, err = routes()
+	if c.Routes, err = routes(); err != nil {
+		return c, err
+	}
+	c.Defects = map[string]string{}
+	c.addRouting(ctx)
+	c.addFirewall(ctx)
+	err = c.addDefects(ctx)
 	return c, err
 }
 
@@ -74,7 +85,7 @@ func (c Condition) Losses(before Condition) []Loss {
 	if c.Unknown != "" || before.Unknown != "" {
 		return []Loss{{Name: "unknown", Text: "only its services were checked: " + cmp.Or(c.Unknown, before.Unknown), Kind: Warning}}
 	}
-	all := slices.Concat(c.lostUnits(before), c.lostMounts(before), c.lostNetwork(before))
+	all := slices.Concat(c.lostUnits(before), c.lostMounts(before), c.lostNetwork(before), c.lostFacilities(before), c.changedFirewall(before))
 	if c.Unhealthy != "" && before.Unhealthy == "" {
 		all = append(all, Loss{Name: "healthy", Text: c.Unhealthy, Kind: Unhealthy})
 	}
@@ -82,13 +93,19 @@ func (c Condition) Losses(before Condition) []Loss {
 }
 
 func (c Condition) ignores(name string) bool {
-	return slices.Contains(c.Managed, name) || system.Config{Ignore: c.Ignore}.Ignores(name)
+	return slices.Contains(c.Managed, name) || c.listed(name)
 }
+
+// listed reports whether the ignore list has a unit or a path.
+func (c Condition) listed(name string) bool { return system.Config{Ignore: c.Ignore}.Ignores(name) }
+
+const notAtBoot = " no longer starts at boot"
 
 func (c Condition) lostUnits(before Condition) (all []Loss) {
 	for _, name := range slices.Sorted(maps.Keys(before.Units)) {
 		kind, text := unitLoss(name, before.Units[name], c.unit(name))
-		if kind != "" && !c.ignores(name) && !(kind == Stopped && c.hasNewSocket(name, before)) {
+		unprobed := text == name+notAtBoot && slices.Contains(c.Managed, name)
+		if unprobed || kind != "" && !c.ignores(name) && !(kind == Stopped && c.hasNewSocket(name, before)) {
 			all = append(all, Loss{Name: name, Text: text, Kind: kind})
 		}
 	}
@@ -119,7 +136,7 @@ func unitLoss(name string, was, is unit.Summary) (Kind, string) {
 	case is.Well && was.Restarts == 0 && is.Restarts > 0:
 		return Warning, name + " has died, and was restarted"
 	case is.Well && was.Duty == unit.Always && is.Duty == unit.Optional:
-		return Warning, name + " no longer starts at boot"
+		return Warning, name + notAtBoot
 	case is.Well:
 		return "", ""
 	case was.Duty == unit.Optional, strings.HasSuffix(name, ".timer"), strings.HasSuffix(name, ".path"):
@@ -167,12 +184,15 @@ func (c Condition) lostMounts(before Condition) (all []Loss) {
 func (c Condition) lostNetwork(before Condition) (all []Loss) {
 	for _, port := range slices.Sorted(maps.Keys(before.Ports)) {
 		owner := before.Ports[port]
-		open := c.Ports[port] != "" || c.Ports[strings.TrimSuffix(port, onLoopback)] != ""
+		public := strings.TrimSuffix(port, onLoopback)
+		mayHaveMoved := port != public || !c.Units[owner].Well || c.highPorts(owner) >= before.highPorts(owner)
 		switch {
-		case open, c.ignores(owner), before.Units[owner].Duty == unit.Job, ephemeral(port):
+		case c.Ports[port] != "", c.listed(owner), before.Units[owner].Duty == unit.Job, ephemeral(port) && mayHaveMoved:
+		case c.Ports[public] != "":
+			all = append(all, Loss{Name: port, Text: owner + " has opened " + public + ", which was only" + onLoopback, Kind: Warning})
 		case c.Ports[port+onLoopback] != "":
 			all = append(all, Loss{Name: port, Text: owner + " now has " + port + " only" + onLoopback, Kind: Warning})
-		default:
+		case !c.ignores(owner):
 			all = append(all, Loss{Name: port, Text: owner + " no longer listens on " + port, Kind: Warning})
 		}
 	}
@@ -182,4 +202,14 @@ func (c Condition) lostNetwork(before Condition) (all []Loss) {
 		}
 	}
 	return all
+}
+
+// highPorts counts the ephemeral ports of a unit that other hosts can reach.
+func (c Condition) highPorts(owner string) (n int) {
+	for port, name := range c.Ports {
+		if name == owner && ephemeral(port) && !strings.HasSuffix(port, onLoopback) {
+			n++
+		}
+	}
+	return n
 }

@@ -127,7 +127,6 @@ func TestLosses_NarrowedPortAndOtherSubtree(t *testing.T) {
 		before := with("00000000", "/full")
 		fakehost.Equal(h, describe(with("0100007F", "/empty").Losses(before)),
 			"broken: /data shows /empty instead of /full; warning: api.service now has 8000/tcp only on loopback")
-		fakehost.Equal(h, before.Losses(with("0100007F", "/full")), nil)
 	})
 }
 

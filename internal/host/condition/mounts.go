@@ -99,13 +99,30 @@ func mounts() (map[string]Mount, error) {
 	return all, err
 }
 
-// MountProblems returns the lines of fstab that would fail at the next boot, and the mounts that would not return.
-func MountProblems(ctx context.Context, ignores func(dir string) bool) (found []string, err error) {
+// fstabProblems returns the directories that fstab mounts at boot, and by directory the lines that would fail.
+func fstabProblems() (problems map[string]string, dirs []string, err error) {
 	fstab, err := readFstab()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	table, err := readMounts()
+	problems = map[string]string{}
+	for _, e := range fstab {
+		if !filepath.IsAbs(e.dir) || e.kind == "swap" || e.has("noauto") && !e.has("x-systemd.automount") {
+			continue
+		}
+		e.dir = resolve(e.dir, table)
+		dirs = append(dirs, e.dir)
+		if text := e.problem(hasDir(e.dir, table)); text != "" {
+			problems[e.dir] = text
+		}
+	}
+	return problems, dirs, err
+}
+
+// MountProblems returns the lines of fstab that would fail at the next boot, and the mounts that would not return.
+func MountProblems(ctx context.Context, ignores func(dir string) bool) (found []string, err error) {
+	problems, dirs, err := fstabProblems()
 	if err != nil {
 		return nil, err
 	}
@@ -113,14 +130,10 @@ func MountProblems(ctx context.Context, ignores func(dir string) bool) (found []
 	if err != nil {
 		return nil, err
 	}
-	for _, e := range fstab {
-		if !filepath.IsAbs(e.dir) || e.kind == "swap" || e.has("noauto") && !e.has("x-systemd.automount") {
-			continue
-		}
-		e.dir = resolve(e.dir, table)
-		delete(unlisted, e.dir)
-		if text := e.problem(hasDir(e.dir, table)); text != "" && !ignores(e.dir) {
-			found = append(found, text)
+	for _, dir := range dirs {
+		delete(unlisted, dir)
+		if problems[dir] != "" && !ignores(dir) {
+			found = append(found, problems[dir])
 		}
 	}
 	for _, dir := range slices.Sorted(maps.Keys(unlisted)) {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/internal/fakehost"
 	. "github.com/theseusd/theseus/internal/host/internal/hosttest"
 	"github.com/theseusd/theseus/internal/host/records"
@@ -106,6 +107,28 @@ func TestOthers_ReplacedUnitFile(t *testing.T) {
 		o := Must(wholeHost.Needs(h.Context(), "")).Others
 		fakehost.Equal(h, o.Restart, []string{"extended.service", "shop.service", "worker@1.service"})
 		fakehost.Equal(h, slices.Sorted(maps.Keys(o.Stale)), o.Restart)
+	})
+}
+
+func TestOthers_LingeringUser(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		EnabledDebian(h)
+		h.Files("/var/lib/systemd/linger/app", "/etc/passwd=root:x:0:0::/:\napp:x:1500:1::/:\nguest:x:1501:1::/:\n")
+		for _, name := range []string{"user@1500.service", "user@1501.service"} {
+			h.Unit(name)
+			h.Process(fakehost.Process{Unit: name + "/app.slice/shop.service", Maps: "/usr/lib/a.so (deleted)"})
+		}
+		fakehost.Equal(h, Must(wholeHost.Needs(h.Context(), "")).Others.Reboot, []string{"user@1500.service"})
+	})
+}
+
+func TestCheckPackages_NoSecuritySource(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		EnabledDebian(h)
+		h.Prints("apt-cache policy", " 500 file:/main ./ Packages", "     release o=Debian,a=stable")
+		var in host.Inspection
+		wholeHost.checkPackages(h.Context(), &in, system.Config{}, model.HostRun{Patch: true})
+		WantFindings(h, in.Findings, "no security source")
 	})
 }
 

@@ -25,7 +25,8 @@ import (
 const initName = "systemd"
 
 // rebootOnly matches the units whose restart would end sessions, cut the network, or break the clients of the bus.
-var rebootOnly = regexp.MustCompile(`^(dbus(-broker)?|.*getty(@.*)?|gdm3?|lightdm|sddm|networking|network|ifup@.*|NetworkManager)\.service$`)
+var rebootOnly = regexp.MustCompile(`^(dbus(-broker)?|.*getty(@.*)?|user@.*|gdm3?|lightdm|sddm|` +
+	`networking|network|ifup@.*|NetworkManager)\.service$`)
 
 // ownUnits returns the units of Theseus itself.
 func (l Local) ownUnits() []string {
@@ -37,6 +38,7 @@ func (l Local) otherProcesses(services []running) map[string][]int {
 	all := map[string][]int{initName: {1}}
 	for _, pid := range proc.All() {
 		if name := unit.Of(pid); name != "" && !proc.InContainer(pid) {
+			name = cmp.Or(unit.LingeringManager(pid), name)
 			all[name] = append(all[name], pid)
 		}
 	}

@@ -83,6 +83,15 @@ func PatchWarnings(ctx context.Context, c Config) (warnings []string) {
 	return warnings
 }
 
+// LacksSecuritySource reports whether apt has package lists, but none from the security archive of the host's release.
+func LacksSecuritySource(ctx context.Context, c Config) bool {
+	if lists, _ := filepath.Glob(aptLists + "/*Packages*"); len(lists) == 0 || c.Manager() != (apt{}) {
+		return false
+	}
+	_, own, err := securitySources(ctx)
+	return err == nil && !own // the freeze reports an apt that fails
+}
+
 // blacklisted returns the installed packages that unattended-upgrades leaves out, and a patch does not.
 func blacklisted(ctx context.Context, c Config, settings string) (names []string) {
 	entries := blacklistEntry.FindAllStringSubmatch(settings, -1)

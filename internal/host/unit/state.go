@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"os/user"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -222,4 +223,20 @@ func Of(pid int) (name string) {
 		}
 	}
 	return ""
+}
+
+// LingeringManager returns the unit user@UID.service that a process runs below, if it outlasts the user's sessions, or "".
+func LingeringManager(pid int) string {
+	raw, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cgroup") // the process may have ended
+	_, rest, found := strings.Cut(string(raw), "/user@")
+	if !found {
+		return ""
+	}
+	uid, _, _ := strings.Cut(rest, ".")
+	if owner, err := user.LookupId(uid); err == nil { // a user of a directory service is not found, and may linger
+		if _, err := os.Stat("/var/lib/systemd/linger/" + owner.Username); err != nil {
+			return ""
+		}
+	}
+	return "user@" + uid + ".service"
 }

@@ -1,0 +1,124 @@
+package condition
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// This file records what all services of a host rely on: its addresses, routing, resolver, disk space, fstab and sshd.
+// Other programs change these too, so a loss is only a warning.
+
+// output runs a program that changes nothing. It returns "" if the host lacks the program, and notes a failure as a defect.
+func (c *Condition) output(ctx context.Context, line string) string {
+	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
+	defer cancel()
+	words := strings.Fields(line)
+	out, err := exec.CommandContext(ctx, words[0], words[1:]...).Output()
+	if err != nil && !errors.Is(err, exec.ErrNotFound) {
+		c.Defects[line] = "`" + line + "` fails"
+	}
+	return string(out)
+}
+
+// addDefects needs the units and the mounts.
+func (c *Condition) addDefects(ctx context.Context) error {
+	const resolver, sshdTest = "/etc/resolv.conf", "sshd -t"
+	text, _ := os.ReadFile(resolver) // it may be a dangling link
+	if !regexp.MustCompile(`(?m)^nameserver\s`).Match(text) {
+		c.Defects[resolver] = resolver + " names no name server"
+	}
+	if c.Units["ssh.service"].Well || c.Units["sshd.service"].Well { // otherwise the test lacks its directory in /run
+		c.output(ctx, sshdTest)
+	}
+	if c.Defects[sshdTest] != "" {
+		c.Defects[sshdTest] = "sshd would not start again: see `" + sshdTest + "`"
+	}
+	for dir, m := range c.Mounts {
+		if m.full(dir) {
+			c.Defects[dir] = dir + " is full"
+		}
+	}
+	problems, _, err := fstabProblems()
+	maps.Copy(c.Defects, problems)
+	return err
+}
+
+// full reports whether a local file system has less than 1 % left. The server of another one may hang.
+func (m Mount) full(dir string) bool {
+	if m.ReadOnly || !slices.Contains([]string{"ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "vfat", "tmpfs"}, m.Type) {
+		return false
+	}
+	var stat unix.Statfs_t
+	return unix.Statfs(dir, &stat) == nil && exhausted(stat)
+}
+
+func exhausted(stat unix.Statfs_t) bool {
+	return stat.Bavail*100 < stat.Blocks || stat.Ffree*100 < stat.Files
+}
+
+// addRouting adds the fixed addresses, the gateways, and the rules and routes of policy routing.
+func (c *Condition) addRouting(ctx context.Context) {
+	for line := range strings.Lines(c.output(ctx, "ip -oneline address show scope global")) {
+		if f := strings.Fields(line); len(f) > 3 && !fleetingDevice.MatchString(f[1]) && !slices.Contains(f, "dynamic") {
+			c.Addresses = append(c.Addresses, f[3])
+		}
+	}
+	for line := range strings.Lines(c.output(ctx, "ip -4 rule") + c.output(ctx, "ip -6 rule")) {
+		if f := strings.Fields(line); len(f) > 1 { // the priority depends on the order of creation
+			c.Routing = append(c.Routing, "routing rule "+strings.Join(f[1:], " "))
+		}
+	}
+	for line := range strings.Lines(c.output(ctx, "ip -oneline route show table all")) {
+		f := strings.Fields(line)
+		switch table := wordAfter(f, "table"); {
+		case table == "local", fleetingDevice.MatchString(wordAfter(f, "dev")):
+		case table != "":
+			c.Routing = append(c.Routing, "route to "+f[0]+" in table "+table)
+		case strings.HasPrefix(line, "default via ") && wordAfter(f, "proto") != "ra":
+			c.Routing = append(c.Routing, "gateway "+wordAfter(f, "via"))
+		}
+	}
+	slices.Sort(c.Routing)
+	c.Routing = slices.Compact(c.Routing)
+}
+
+func wordAfter(words []string, key string) string {
+	if i := slices.Index(words, key); i >= 0 && i+1 < len(words) {
+		return words[i+1]
+	}
+	return ""
+}
+
+func (c Condition) lostFacilities(before Condition) (all []Loss) {
+	for _, name := range slices.Sorted(maps.Keys(c.Defects)) {
+		if before.Defects[name] != c.Defects[name] && !c.ignores(name) {
+			all = append(all, Loss{Name: name, Text: c.Defects[name], Kind: Warning})
+		}
+	}
+	for _, address := range before.Addresses {
+		if !slices.Contains(c.Addresses, address) && !before.movesAddresses() {
+			all = append(all, Loss{Name: address, Text: "the address " + address + " is gone", Kind: Warning})
+		}
+	}
+	for _, entry := range before.Routing {
+		if _, found := slices.BinarySearch(c.Routing, entry); !found {
+			all = append(all, Loss{Name: entry, Text: "the " + entry + " is gone", Kind: Warning})
+		}
+	}
+	return all
+}
+
+// movesAddresses reports whether the host may pass a virtual address to another one.
+func (c Condition) movesAddresses() bool {
+	runs := func(name string) bool { return c.Units[name+".service"].Active }
+	return slices.ContainsFunc([]string{"keepalived", "pacemaker", "vip-manager", "ctdb"}, runs)
+}
