@@ -73,9 +73,9 @@ func clusterID(ctx context.Context, in *driver.Instance) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	answer, err := c.admin(ctx, "Cluster/MemberList", nil)
+	answer, err := c.admin(ctx, "Maintenance/Status", nil) // a learner serves little else
 	if err != nil {
-		return "", fmt.Errorf("list the members: %w", err)
+		return "", fmt.Errorf("ask for the status: %w", err)
 	}
 	id := answer.message(1).number(1)
 	if id == 0 {
