@@ -22,19 +22,21 @@ func TestInspect_Unit(t *testing.T) {
 	}
 	own := OldTree + Program
 	fakehost.Each(t, map[string]testCase{
-		"unrelated processes": {others: []fakehost.Process{{}, {Unit: "cron.service"}, {Exe: "/opt/app"}, {Exe: OldTree + Library + "/cli"}, {Exe: own, Env: "THESEUS_SERVICE=app"}, {Exe: own, Root: "/tmp"}, {Exe: own, Unit: WebUnit}}},
-		"unproven":            {runs: "/bin/sh", want: "runs none"},
-		"stopped":             {runs: "/bin/sh", props: fakehost.Inactive},
-		"starts a copy":       {props: ExecStart("/opt/app"), file: "/opt/app*", want: "starts /opt/app, which is another copy"},
-		"starts a wrapper":    {props: ExecStart("/opt/app"), file: "/opt/app*=#!/bin/sh"},
-		"starts a link":       {props: ExecStart("/opt/app"), file: "/opt/app -> " + Program},
-		"stops a service":     {file: records.EnvDir + "/web.yaml=unit: web.service\nhealthy: exit", want: "also stops the service web"},
-		"second instance":     {others: []fakehost.Process{{Exe: own}}, want: "outside app.service"},
-		"second unit":         {others: []fakehost.Process{{Exe: own, Unit: "two.service"}}, want: "two.service also runs its files"},
+		"unrelated processes":  {others: []fakehost.Process{{}, {Unit: "cron.service"}, {Exe: "/opt/app"}, {Exe: OldTree + Library + "/cli"}, {Exe: own, Env: "THESEUS_SERVICE=app"}, {Exe: own, Root: "/tmp"}, {Exe: own, Unit: WebUnit}}},
+		"unproven":             {runs: "/bin/sh", want: "runs none"},
+		"stopped":              {runs: "/bin/sh", props: fakehost.Inactive},
+		"starts a copy":        {props: ExecStart("/opt/app"), file: "/opt/app*", want: "starts /opt/app, which is another copy"},
+		"starts a wrapper":     {props: ExecStart("/opt/app"), file: "/opt/app*=#!/bin/sh"},
+		"starts a link":        {props: ExecStart("/opt/app"), file: "/opt/app -> " + Program},
+		"stops a service":      {file: records.EnvDir + "/web.yaml=unit: web.service\nhealthy: exit", want: "also stops the service web"},
+		"stops it by an alias": {file: records.EnvDir + "/web.yaml=unit: www\nhealthy: exit", want: "also stops the service web"},
+		"second instance":      {others: []fakehost.Process{{Exe: own}}, want: "outside app.service"},
+		"second unit":          {others: []fakehost.Process{{Exe: own, Unit: "two.service"}}, want: "two.service also runs its files"},
 	}, func(h *fakehost.Host, c testCase) {
 		FakeAdoption(h)
 		WithDependent(h)
 		h.Unit(AppUnit, c.props)
+		h.Unit("www.service", fakehost.Props{"Id": WebUnit})
 		h.Files(c.file)
 		for _, p := range append(c.others, fakehost.Process{Exe: cmp.Or(c.runs, own), Unit: AppUnit}) {
 			h.Process(p)

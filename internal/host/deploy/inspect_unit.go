@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
@@ -22,7 +23,7 @@ import (
 
 // addSurvey adds to an inspection the other units that stop and start with the service, and the hazards of
 // its unit.
-func addSurvey(s records.Service, in *host.Inspection, survey unit.Survey) {
+func addSurvey(ctx context.Context, s records.Service, in *host.Inspection, survey unit.Survey) {
 	for _, c := range survey.Companions {
 		in.Companions = append(in.Companions, c.Name)
 	}
@@ -35,7 +36,12 @@ func addSurvey(s records.Service, in *host.Inspection, survey unit.Survey) {
 	}
 	others, _ := records.ServicesBelow(s.Root) // ignore the error: the caller has just read the same directory
 	for _, other := range others {
-		if a, err := other.View(); err == nil && slices.Contains(in.Companions, a.Unit) {
+		a, err := other.View()
+		if err != nil || a.Unit == "" || len(in.Companions) == 0 {
+			continue
+		}
+		now, _ := records.UnitOf(a.Current.Manifest).State(ctx) // resolves an alias; systemd has just answered the survey
+		if slices.Contains(in.Companions, cmp.Or(now.Name, a.Unit)) {
 			in.Add(pass.FindingUnit, model.Soft, fmt.Sprintf("stopping it also stops the service %s, without that service's safe-to-stop, drain and hand-over", other.Name),
 				"make "+a.Unit+" depend on it with Wants= only")
 		}
@@ -48,7 +54,7 @@ func inspectUnit(ctx context.Context, s records.Service, in *host.Inspection, cu
 	if err != nil {
 		return err
 	}
-	if addSurvey(s, in, survey); current.Registered {
+	if addSurvey(ctx, s, in, survey); current.Registered {
 		return nil
 	}
 	now, err := u.State(ctx)

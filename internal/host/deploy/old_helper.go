@@ -33,7 +33,7 @@ func InspectForOld(ctx context.Context, s records.Service, image string) (in hos
 			in.Add(pass.FindingHelper, model.Soft, "the root helper is older than theseusd, and would leave the units stopped that depend on "+t.Manifest.Unit+
 				"; theseusd cannot look for them ("+err.Error()+")", host.UpdateHelper)
 		}
-		addSurvey(s, &in, survey)
+		addSurvey(ctx, s, &in, survey)
 	}
 	if len(in.Companions) > 0 {
 		in.Add(pass.FindingHelper, model.Hard, "the root helper is older than theseusd, and cannot stop and start "+strings.Join(in.Companions, ", ")+" with the service", host.UpdateHelper)

@@ -93,7 +93,7 @@ type Agent struct {
 	noted      map[string]string // by run, the last line that noteOnce wrote
 	prepared   string            // the turnKey of the turn that this member is ready for
 	cleared    time.Time         // when a survey last allowed this host to stop its instance
-	clearedFor scope             // the services that this survey covered, in a patch or a reboot
+	clearedFor scope             // the services that this survey covered
 	status     *model.HostStatus // the host's last known status
 }
 
@@ -146,6 +146,9 @@ func (a *Agent) Do(ctx context.Context, p ledger.Picture, action rollout.Action)
 	if kind.Of(p.Upgrade).TakesHost {
 		work = a.doForHost(action.Do)
 	}
+	if turnSteps[action.Do] != nil {
+		work = a.takeTurn
+	}
 	if work == nil {
 		return fmt.Errorf("perform the action %q for a service or host: %w", action.Do, drive.ErrNoEffect)
 	}
@@ -167,10 +170,6 @@ func (a *Agent) doForService(effect rollout.Effect) func(context.Context, *task)
 	return map[rollout.Effect]func(context.Context, *task) error{
 		rollout.Check:  a.check,
 		rollout.BackUp: a.backUp,
-		rollout.Arm:    a.inTurn((*turn).prepare),
-		rollout.Drain:  a.inTurn((*turn).drain),
-		rollout.Swap:   a.inTurn((*turn).swap),
-		rollout.Watch:  a.inTurn((*turn).watch),
 		rollout.Verify: a.verify,
 	}[effect]
 }

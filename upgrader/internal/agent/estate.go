@@ -127,7 +127,7 @@ func (a *Agent) yieldTurn(ctx context.Context, up *model.Upgrade, cause error) e
 	if time.Since(a.waitingSince) < min(patience, up.Options.Deadline/3) {
 		return cause
 	}
-	step := worker{a, &task{Picture: ledger.Picture{Upgrade: up}}}.stepTo(row, model.StepWaiting, ledger.Brief(cause), false)
+	step := worker{a, &task{Picture: ledger.Picture{Upgrade: up}}}.stepTo(row, ending{to: model.StepWaiting, reason: ledger.Brief(cause)})
 	return a.ledger.Propose(ctx, step.Op, step.Body)
 }
 

@@ -2,9 +2,12 @@ package agent
 
 import (
 	"errors"
+	"strings"
 
 	"github.com/theseusd/theseus/internal/crash"
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
 // failure is the error of a command or check that ran and did not pass. It can end a turn. Any
@@ -12,6 +15,23 @@ import (
 type failure string
 
 func (f failure) Error() string { return string(f) }
+
+// retry holds an error that repeats its step even if it is a failure, as that of a gate before the turn is claimed.
+type retry struct{ error }
+
+// blameless wraps a failure that the new version on this host has not caused.
+type blameless struct{ error }
+
+func (b blameless) Unwrap() error { return b.error }
+
+// ending is the result of a step that moves the turn on.
+type ending struct {
+	to                   model.Step
+	reason               string
+	blame, leftUnhealthy bool // see fsm.TurnStep
+}
+
+func (e ending) Error() string { return strings.TrimSuffix(string(e.to)+": "+e.reason, ": ") }
 
 func isFailure(err error) bool { return errors.As(err, new(failure)) }
 
@@ -43,5 +63,13 @@ func atCrashPoint(name string, effect func() error) (err error) {
 		}
 		return err
 	})
+	return err
+}
+
+// finalIfRefused turns a refusal into a failure, because a retry would be refused too.
+func finalIfRefused(err error) error {
+	if problem := model.KindOf(err); problem == model.Refused || problem == model.NotFound {
+		return failure(ledger.Brief(err))
+	}
 	return err
 }

@@ -19,9 +19,10 @@ import (
 type path func(*world)
 
 var paths = map[string]path{
-	"upgrade": (*world).begin,
-	"restart": (*world).beginRestart,
-	"patch":   func(w *world) { w.beginOnHosts(patchHosts) },
+	"upgrade":  (*world).begin,
+	"rollback": (*world).askRollback,
+	"restart":  (*world).beginRestart,
+	"patch":    func(w *world) { w.beginOnHosts(patchHosts) },
 	"security": func(w *world) {
 		w.beginOnHosts(model.HostRun{Patch: true, Security: true, Reboot: model.RebootIfNeeded})
 	},
@@ -72,13 +73,14 @@ func losesMount(m *member) {
 
 const (
 	operatorsOwn = "the operator works on the host, perhaps to repair just that; only the exit judges it"
-	noReboot     = "upgrade restart patch security offline scheduled"
+	ranBefore    = "the check is about the new version, and must not bar the way back"
+	noReboot     = "upgrade rollback restart patch security offline scheduled"
 )
 
 var (
 	exceptMaintenance = map[string]string{"maintenance": operatorsOwn}
 	onlyReboots       = map[string]string{"maintenance": operatorsOwn, noReboot: "the host does not reboot"}
-	onlyHostTurns     = map[string]string{"maintenance": operatorsOwn, "upgrade restart": "it changes one service, and watches its companions and neighbours"}
+	onlyHostTurns     = map[string]string{"maintenance": operatorsOwn, "upgrade rollback restart": "it changes one service, and watches its companions and neighbours"}
 )
 
 var guards = map[string]guard{
@@ -87,9 +89,11 @@ var guards = map[string]guard{
 	"sick peer":                    {fault: sickPeer, says: "n3"},
 	"sick peer after the drain":    {at: "drain", fault: sickPeer, says: "n3"},
 	"drain fails":                  {fault: func(m *member) { m.fails["drain"] = always }, says: "drain failed"},
-	"check":                        {fault: failsCheck, says: "check failed", except: exceptMaintenance},
+	"check": {fault: failsCheck, says: "check failed",
+		except: map[string]string{"maintenance": operatorsOwn, "rollback": ranBefore}},
 	"check in the turn": {at: "[claimed]", fault: failsCheck, says: "check failed", except: map[string]string{"maintenance": operatorsOwn,
-		"upgrade": "a package's check may require that no host runs the new version yet; a failed version is reverted"}},
+		"rollback": ranBefore,
+		"upgrade":  "a package's check may require that no host runs the new version yet; a failed version is reverted"}},
 	"quorum": {fault: func(m *member) { m.fails["quorum"] = always }, says: "a voter lags",
 		except: map[string]string{noReboot: "theseusd keeps running"}},
 	"bad boot":             {fault: losesMount, says: "/data would not return", except: onlyReboots},
@@ -131,6 +135,18 @@ func guardedWorld(w *world) *member {
 	return n2
 }
 
+// worldFor is guardedWorld in the state from which a path starts.
+func worldFor(w *world, path string) *member {
+	n2 := guardedWorld(w)
+	if path == "rollback" { // of n2 alone
+		w.options.HoldAfter = 1
+		w.begin()
+		w.until(func() bool { return w.upgrade().Paused != nil })
+		w.story = nil
+	}
+	return n2
+}
+
 func (w *world) told() string {
 	if m := w.picture.Maintenance; m != nil {
 		return m.Why
@@ -145,11 +161,11 @@ func TestGuards_EveryPath(t *testing.T) {
 				continue
 			}
 			run(t, name+"/"+pathName, 3, func(w *world) {
-				n2 := guardedWorld(w)
+				n2 := worldFor(w, pathName)
 				switch {
 				case g.at == "":
 					g.fault(n2)
-				case g.at == "drain" && pathName != "upgrade":
+				case g.at == "drain" && pathName != "upgrade" && pathName != "rollback":
 					w.at("n2 drain@old", func() { g.fault(n2) })
 				default:
 					w.at("n2 "+g.at, func() { g.fault(n2) })
@@ -157,7 +173,11 @@ func TestGuards_EveryPath(t *testing.T) {
 				begin(w)
 				w.wait(45 * time.Second)
 				expect(w, "stops", strings.Join(slices.Compact(strings.Fields(w.hostsOf("stop"))), " "), g.stops)
-				w.expectText("message", w.told(), g.says)
+				says := g.says
+				if pathName == "rollback" { // it has the manifest's timeout in place of health-wait
+					says = strings.Replace(says, "within 4s", "within 5s", 1)
+				}
+				w.expectText("message", w.told(), says)
 				if g.stops != "" {
 					expect(w, "status", w.upgrade().Status(), "failed")
 					expect(w, "undrained", w.hostsOf("undrain")+w.hostsOf("undrain@old") != "", g.serves)
@@ -171,10 +191,10 @@ func TestGuards_EveryPath(t *testing.T) {
 func TestGuards_PathsStopWithoutFault(t *testing.T) {
 	for name, begin := range paths {
 		run(t, name, 3, func(w *world) {
-			guardedWorld(w)
+			worldFor(w, name)
 			begin(w)
 			w.wait(45 * time.Second)
-			if name == "maintenance" {
+			if name == "maintenance" || name == "rollback" {
 				w.expectStops("n2")
 				return
 			}
@@ -206,7 +226,7 @@ func TestGuards_EveryEnding(t *testing.T) {
 	for name, end := range endings {
 		for pathName, begin := range paths {
 			run(t, name+"/"+pathName, 3, func(w *world) {
-				n2 := guardedWorld(w)
+				n2 := worldFor(w, pathName)
 				n2.watchesHost = true
 				go n2.current.agent.WatchHost(n2.current.life)
 				w.at("n2 stop", func() { end(w) })

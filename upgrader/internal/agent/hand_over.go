@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -81,42 +82,48 @@ func maySucceed(m model.Member, service string) bool {
 }
 
 // handOverFronted hands over the services whose clients come through this one, as through pgbouncer.
-func (t worker) handOverFronted(ctx context.Context, service string) error {
-	s, err := t.service(ctx, service)
-	for _, fronted := range s.Fronts {
-		if t.Members[t.Self.ID].Instance(fronted) == nil {
-			continue
-		}
-		if err := t.handOverService(ctx, fronted); err != nil {
-			return fmt.Errorf("%s: %w", fronted, err)
+func (o *outage) handOverFronted(ctx context.Context, s host.Service) error {
+	absent := func(service string) bool { return o.Members[o.Self.ID].Instance(service) == nil }
+	return o.handOverAll(ctx, scope{services: slices.DeleteFunc(slices.Clone(s.Fronts), absent)})
+}
+
+func (o *outage) handOverAll(ctx context.Context, out scope) error {
+	for _, service := range out.services {
+		if err := o.handOverService(ctx, service); err != nil {
+			return o.about(service, err)
 		}
 	}
-	return finalIfRefused(err)
+	if !out.member {
+		return nil
+	}
+	return o.await(ctx, time.Minute, "another member to lead the cluster", func() (bool, error) { return false, o.handOverCluster(ctx) })
 }
 
 // hostsOf counts the hosts in this host's cluster of a service.
 func (t worker) hostsOf(service string) int { return len(t.clusterOf(service)) }
 
-func (t worker) handOverService(ctx context.Context, service string) error {
-	s, err := t.service(ctx, service)
-	if err != nil || t.hostsOf(service) < 2 || !slices.Contains(s.Commands, string(manifest.HandOver)) {
-		return finalIfRefused(err)
+// handOverService moves a service's leadership to another instance. It first checks that this one still leads, so that it
+// never causes a second failover.
+func (o *outage) handOverService(ctx context.Context, service string) error {
+	s, err := o.manifestOf(ctx, service)
+	if err != nil || o.hostsOf(service) < 2 || !defines(s, manifest.HandOver) {
+		return err
 	}
-	own, err := t.probe(ctx, service)
+	own, err := o.probe(ctx, service)
 	if err != nil || !own.Leader {
 		return err
 	}
 	began := time.Now()
-	err = atCrashPoint("host-hand-over", func() error { return finalIfRefused(t.runHandOver(ctx, service, s.Image)) })
+	err = o.at("hand-over", func() error { return finalIfRefused(o.runHandOver(ctx, service, s.Image)) })
 	var leader string
 	if err == nil {
-		leader, err = t.awaitOtherLeader(ctx, service, s.Timeout)
+		leader, err = o.awaitOtherLeader(ctx, service, s.Timeout)
 	}
 	switch {
 	case isFailure(err) && !own.Healthy:
-		return nil
+		return o.excuse(ctx, service, err)
 	case err == nil:
-		t.noteHandOver(ctx, service, leader, began)
+		o.noteHandOver(ctx, service, leader, began)
 	}
 	return err
 }
@@ -152,7 +159,10 @@ func (t worker) noteHandOver(ctx context.Context, service, leader string, began 
 		return
 	}
 	event := fsm.UpgradeEvent{ID: t.Upgrade.ID, Member: t.Self.ID, Note: note}
-	if service == "theseusd" { // an event's Leader field means the cluster's leader, not a service's
+	if service == t.Upgrade.Pass {
+		event.Note = fmt.Sprintf("%s: %s%s in %s", t.Self.Name, rollout.HandedOver, leader, took)
+	}
+	if service == cmp.Or(t.Upgrade.Pass, "theseusd") { // an event's Leader is that of the run's own subject
 		event.Leader, event.Took = leader, took
 	}
 	if err := ledger.IgnoreConflict(t.ledger.Propose(ctx, fsm.OpUpgradeEvent, event)); err != nil {

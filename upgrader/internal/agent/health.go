@@ -4,11 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"sync"
 	"time"
 
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/drive"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -18,127 +17,95 @@ func healthWaitOf(o model.Options) time.Duration {
 	return d
 }
 
-// chosenWait is healthWaitOf for this turn. A revert ignores that option.
-func (t *turn) chosenWait() time.Duration {
-	if t.Upgrade.Turn.Back || t.journal.Failure != "" {
-		return 0
-	}
-	return healthWaitOf(t.Upgrade.Options)
-}
-
-// healthWait returns how long an instance may take to become healthy.
-func (t *turn) healthWait() time.Duration { return cmp.Or(t.chosenWait(), t.build.Timeout) }
-
 // observation is the result of one health check in a turn.
 type observation struct {
-	reading      // of this instance
-	own     bool // a failure of the check is this instance's fault
+	reading                    // of the unhealthy instance, if there is one
+	running map[string]reading // by service, the instances whose process must not change
 }
 
 // hopeless reports whether it is pointless to wait for a newly started instance: it has crashed, systemd has
 // given up on it, or it is healthy but runs the wrong version.
 func (r reading) hopeless() bool { return r.Healthy && r.Mismatch != "" || r.Crashed || r.Down }
 
-// awaitHealthy waits until observe succeeds.
-func (t *turn) awaitHealthy(ctx context.Context, image string, others bool) (o observation, err error) {
-	err = t.await(ctx, t.healthWait(), t.build.Name+" to become healthy", func() (final bool, err error) {
-		o, err = t.observe(ctx, image, others)
+// awaitHealthy waits until job.observe succeeds.
+func (e *executor) awaitHealthy(ctx context.Context, others bool) (o observation, err error) {
+	limit, err := e.job.healthWait(ctx)
+	if err != nil {
+		return o, err
+	}
+	err = e.await(ctx, limit, cmp.Or(e.Upgrade.Pass, "its services")+" to become healthy", func() (final bool, err error) {
+		o, err = e.job.observe(ctx, others)
 		return o.hopeless(), err
 	})
-	if isFailure(err) && !o.hopeless() {
-		err = fmt.Errorf("not healthy within %s: %w", rollout.Span(t.healthWait()), err)
+	if !isFailure(err) {
+		return o, err
 	}
-	return o, err
+	if o.hopeless() {
+		return o, e.describe(ctx, o, "", "", err)
+	}
+	return o, e.describe(ctx, o, "not healthy within "+rollout.Span(limit)+": ", "after "+rollout.Span(limit)+", ", err)
 }
 
-func probationFailure(err error) error {
-	return fmt.Errorf("became unhealthy during its probation: %w", err)
+// describe puts the words for a service's or a host's turn before the failure of an observation. A service's undo adds its own log.
+func (e *executor) describe(ctx context.Context, o observation, ofService, ofHost string, err error) error {
+	if e.only != nil {
+		return fmt.Errorf("%s%w", ofService, err)
+	}
+	return failure(e.withLog(ctx, o.Service, ofHost+err.Error()))
 }
 
-// probation waits until the instance is healthy, and then for the run's probation time, in which the instance
-// must stay healthy and not restart. It begins again if the host starts to shut down.
-func (t *turn) probation(ctx context.Context, image string, others bool) (observation, error) {
-	first, err := t.awaitHealthy(ctx, image, others)
+// probation waits until the services are healthy, and then for the run's probation time, in which they must stay
+// healthy and not restart. It begins again if the host starts to shut down.
+func (e *executor) probation(ctx context.Context, others bool) error {
+	const relapse = "became unhealthy during its probation: "
+	first, err := e.awaitHealthy(ctx, others)
 	if isFailure(err) && first.Crashed {
-		err = probationFailure(err)
+		return fmt.Errorf(relapse+"%w", err)
 	}
+	for end := time.Now().Add(e.options.Probation); err == nil && time.Now().Before(end); {
+		if err := sleep(ctx, min(e.Poll, time.Until(end))); err != nil {
+			return err
+		}
+		o, err := e.job.observe(ctx, others)
+		if retryable(err) || ctx.Err() != nil {
+			return cmp.Or(ctx.Err(), err)
+		}
+		for name, r := range o.running {
+			if before := first.running[name].Process; before != "" && r.Process != "" && r.Process != before && !r.Crashed {
+				return failure(name + " was restarted during its probation")
+			}
+		}
+		if o.Starting {
+			return e.probation(ctx, others)
+		}
+		if err != nil {
+			return e.describe(ctx, o, relapse, "during its probation, ", err)
+		}
+	}
+	return err
+}
+
+// probeAll probes every service of this host. The error describes the first unhealthy service, and bad is the
+// result of its probe.
+func (o *outage) probeAll(ctx context.Context) (all map[string]reading, bad reading, err error) {
+	services, err := o.Host.Services(ctx)
 	if err != nil {
-		return first, err
+		return nil, bad, err
 	}
-	for end := time.Now().Add(t.Upgrade.Options.Probation); time.Now().Before(end); {
-		if err := sleep(ctx, min(t.Poll, time.Until(end))); err != nil {
-			return observation{}, err
+	readings, errs := make([]reading, len(services)), make([]error, len(services))
+	var wg sync.WaitGroup
+	for i, s := range services {
+		wg.Go(func() { readings[i], errs[i] = o.probe(ctx, s.Name) })
+	}
+	wg.Wait()
+	all = map[string]reading{}
+	for i, r := range readings {
+		if errs[i] != nil {
+			return nil, bad, errs[i]
 		}
-		switch o, err := t.observe(ctx, image, others); {
-		case retryable(err):
-			return observation{}, err
-		case ctx.Err() != nil:
-			return observation{}, ctx.Err()
-		case !o.Crashed && o.Process != "" && first.Process != "" && o.Process != first.Process:
-			return observation{own: true}, failure("was restarted during its probation")
-		case o.Starting:
-			return t.probation(ctx, image, others)
-		case err != nil:
-			return o, probationFailure(err)
+		if all[r.Service] = r; !r.Healthy && (err == nil || r.hopeless()) {
+			bad, err = r, failure(fmt.Sprintf("%s is not healthy: %s", r.Service, r.Reason))
 		}
 	}
-	return observation{}, nil
-}
-
-// observe returns a failure unless this instance is healthy and runs image. With others set, it also requires
-// the health of the instances on other hosts, and of this host's other services (the neighbours).
-func (t *turn) observe(ctx context.Context, image string, others bool) (observation, error) {
-	o, err := t.observeService(ctx, image, others)
-	if others && err == nil {
-		o.Starting, err = t.checkNeighbours(ctx)
-		o.own = true
-	}
-	return o, err
-}
-
-// observeService is like observe, but ignores this host's other services. In a wave it uses the other hosts'
-// recorded reports, because if every host in the wave probed all others, the number of requests would be
-// quadratic.
-func (t *turn) observeService(ctx context.Context, image string, others bool) (observation, error) {
-	if others && t.Upgrade.Turn.Wave == 0 {
-		now := t.surveyHosts(ctx)
-		r := now.of[t.Self.ID].reading
-		if err := cmp.Or(now.silent[t.Self.ID], r.check(image)); err != nil {
-			return observation{r, true}, err
-		}
-		return observation{reading: r}, t.checkOthers(t.Upgrade, now.Survey)
-	}
-	r, err := t.probe(ctx, t.build.Name)
-	if err = cmp.Or(err, r.check(image)); err != nil || !others {
-		return observation{r, true}, err
-	}
-	p, err := t.ledger.Look()
-	if err != nil || p.ByID(t.Upgrade.ID) == nil {
-		return observation{reading: r}, err
-	}
-	reported := drive.Survey{Healthy: map[string]bool{}, Reasons: map[string]string{}}
-	for id, m := range p.Members {
-		if in := m.Instance(t.build.Name); in != nil {
-			reported.Healthy[id], reported.Reasons[id] = in.Healthy, in.Reason
-		}
-	}
-	return observation{reading: r}, t.checkOthers(p.ByID(t.Upgrade.ID), reported)
-}
-
-// checkOthers returns a failure if unhealthy instances on hosts without a turn use up max-unavailable
-// and the run has not accepted them. Unreachable members do not count; the next turn waits for them.
-func (t *turn) checkOthers(up *model.Upgrade, now drive.Survey) error {
-	accepted := pass.AcceptsUnhealthy(up) || up.Phase == model.PhaseFinished
-	spare := pass.MaxUnavailable(up, t.build.Name)
-	for _, row := range up.Members {
-		healthy, answered := now.Healthy[row.ID]
-		exempt := !rollout.Included(row) || accepted && !rollout.Finished(row)
-		if row.Service != t.build.Name || !answered || healthy || exempt || up.TurnOf(row.ID) != nil {
-			continue
-		}
-		if spare--; spare == 0 {
-			return failure(fmt.Sprintf("%s is not healthy on %s: %s", t.build.Name, t.Members[row.ID].Name, now.Reasons[row.ID]))
-		}
-	}
-	return nil
+	return all, bad, err
 }

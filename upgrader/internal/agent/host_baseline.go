@@ -77,8 +77,8 @@ func (t *hostTurn) markPassed() error {
 	return t.writeBaseline(b)
 }
 
-// excuseDrains is called after a drain, and adds its effects to the baseline.
-func (t *hostTurn) excuseDrains(ctx context.Context) error {
+// afterHandOver adds the effects of the drains to the baseline.
+func (t *hostTurn) afterHandOver(ctx context.Context) error {
 	b, err := t.readBaseline()
 	drained := appendMissing(b.Drained, t.journal.Drained...)
 	if err != nil || b.Turn != t.journal.Key || len(drained) == len(b.Drained) {

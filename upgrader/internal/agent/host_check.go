@@ -27,10 +27,6 @@ import (
 func (a *Agent) doForHost(effect rollout.Effect) func(context.Context, *task) error {
 	return map[rollout.Effect]func(context.Context, *task) error{
 		rollout.Check:  a.checkHost,
-		rollout.Arm:    a.inHostTurn((*hostTurn).prepare),
-		rollout.Drain:  a.inHostTurn((*hostTurn).drain),
-		rollout.Swap:   a.inHostTurn((*hostTurn).leave),
-		rollout.Watch:  a.inHostTurn((*hostTurn).watch),
 		rollout.Verify: a.verifyHost,
 
 		rollout.WatchFirst: a.watchFirst,

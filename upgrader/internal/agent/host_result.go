@@ -12,12 +12,20 @@ import (
 	"github.com/theseusd/theseus/internal/crash"
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/hazard"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // This file ends the turn of a host: its result, its probation, and its failure.
+
+func (t *hostTurn) result(ctx context.Context) (string, error) {
+	_, err := t.awaitBaseline(ctx, false)
+	if err == nil {
+		err = t.checkResult(ctx)
+	}
+	return hostrun.Describe(t.work), err
+}
 
 // checkResult records what the turn has done. It fails if the host still needs a reboot after its reboot, or
 // a service is known to run a replaced file.
@@ -69,78 +77,39 @@ func describeRebootNeed(n host.Needs) string {
 	return ""
 }
 
-// awaitHealthy waits until every service of the host is healthy.
-func (t *hostTurn) awaitHealthy(ctx context.Context) (all map[string]reading, err error) {
+func (t *hostTurn) healthWait(ctx context.Context) (limit time.Duration, err error) {
 	services, err := t.Host.Services(ctx)
-	if err != nil {
-		return nil, err
-	}
-	var limit time.Duration
 	for _, s := range services {
 		limit = max(limit, s.Timeout)
 	}
-	limit = cmp.Or(healthWaitOf(t.options), limit)
-	var bad reading
-	err = t.await(ctx, limit, "its services to become healthy", func() (final bool, err error) {
-		all, bad, err = t.probeAll(ctx)
-		return bad.hopeless(), err
-	})
-	if !isFailure(err) {
-		return all, err
-	}
-	if !bad.hopeless() {
-		err = fmt.Errorf("after %s, %w", rollout.Span(limit), err)
-	}
-	return nil, failure(t.withLog(ctx, bad.Service, err.Error()))
+	return cmp.Or(healthWaitOf(t.options), limit), err
 }
 
-// watch runs the host's probation, and then undrains its services. It fails if a service becomes unhealthy or
-// restarts.
-func (t *hostTurn) watch(ctx context.Context) error {
-	if t.row.Boot != t.Self.Boot { // the host may have rebooted
-		if err := t.oweAfterStart(ctx); err != nil {
-			return err
-		}
-		if err := t.start(ctx); err != nil {
-			return err
-		}
-	}
-	first, err := t.awaitHealthy(ctx)
-	for end := time.Now().Add(t.options.Probation); err == nil && time.Now().Before(end); {
-		if err := sleep(ctx, min(t.Poll, time.Until(end))); err != nil {
-			return err
-		}
-		now, bad, probeErr := t.probeAll(ctx)
-		switch err = probeErr; {
-		case bad.Starting: // for example, the host is shutting down; begin the probation again
-			return t.watch(ctx)
-		case isFailure(err):
-			err = failure(t.withLog(ctx, bad.Service, "during its probation, "+err.Error()))
-		}
-		for name, r := range now {
-			if before := first[name].Process; err == nil && before != "" && r.Process != "" && r.Process != before {
-				err = failure(name + " was restarted during its probation")
-			}
-		}
-	}
+func (t *hostTurn) observe(ctx context.Context, _ bool) (observation, error) {
+	all, bad, err := t.probeAll(ctx)
 	if err != nil {
-		return err
+		return observation{reading: bad}, err
 	}
-	return t.finish(ctx)
+	return observation{running: all}, nil
 }
 
-// finish undrains the services, and compares the host with its baseline before and after that.
-func (t *hostTurn) finish(ctx context.Context) error {
-	if t.options.Probation > 0 && len(t.work.Restart) > 0 {
-		if _, err := t.awaitBaseline(ctx, false); err != nil {
-			return err
-		}
+func (t *hostTurn) beforeProbation(ctx context.Context, newProcess bool) error {
+	if !newProcess {
+		return nil
 	}
-	if err := t.undrain(ctx); err != nil {
+	if err := t.oweAfterStart(ctx); err != nil {
 		return err
 	}
-	warnings, err := t.awaitBaseline(ctx, true)
-	if err != nil {
+	return t.start(ctx)
+}
+
+// approve compares the host with its baseline.
+func (t *hostTurn) approve(ctx context.Context, undrained bool) error {
+	if !undrained && (t.options.Probation == 0 || len(t.work.Restart) == 0) {
+		return nil
+	}
+	warnings, err := t.awaitBaseline(ctx, undrained)
+	if err != nil || !undrained {
 		return err
 	}
 	if len(warnings) > 0 {
@@ -149,14 +118,13 @@ func (t *hostTurn) finish(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := t.markPassed(); err != nil {
-		return err
-	}
-	return t.end(model.StepDone, "")
+	return t.markPassed()
 }
 
-// fail ends the turn. It starts the stopped services, which stay drained until they are healthy.
-func (t *hostTurn) fail(ctx context.Context, cause error) error {
+func (t *hostTurn) failed() error { return failureOf(t.journal.Failure) }
+
+// undo leaves the updates installed. It starts the stopped services, which stay drained until they are healthy.
+func (t *hostTurn) undo(ctx context.Context, cause error) error {
 	if t.journal.Failure == "" {
 		t.journal.Failure = cause.Error()
 		t.Log.Warn("the turn of this host has failed", "reason", cause)
@@ -183,7 +151,7 @@ func (t *hostTurn) fail(ctx context.Context, cause error) error {
 		}
 		reason += describeChanges(t.order, t.work.Packages)
 	}
-	return t.end(model.StepFailed, reason)
+	return ending{to: model.StepFailed, reason: reason}
 }
 
 // changesNamed is the maximum number of packages that a failure's reason lists. The history lists them all.

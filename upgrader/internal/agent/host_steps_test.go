@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 func rebootNeed(need model.Need) edit {
@@ -55,7 +56,7 @@ func TestCheckHost_FindingsPreventDownload(t *testing.T) {
 
 func TestHostDrain_RepeatsGate(t *testing.T) {
 	cleared := func(ago time.Duration) edit { return func(r *rig) { r.cleared = time.Now().Add(-ago) } }
-	checkCases(t, patches, func(r *rig) string { return r.result(r.hostTurn.drain(r.ctx)) }, cases{
+	checkCases(t, patches, func(r *rig) string { return r.result(r.hostTurn.step(r.ctx, rollout.Drain)) }, cases{
 		"a fresh survey":            {all(peerSick, cleared(answerAge-1)), "[leaving]"},
 		"an old survey":             {all(peerSick, cleared(answerAge)), "[waiting]"},
 		"unhealthy":                 {sick("db"), "[waiting]"},
@@ -66,7 +67,7 @@ func TestHostDrain_RepeatsGate(t *testing.T) {
 func TestHostLeave_AfterInstallation(t *testing.T) {
 	planned := func(r *rig) { r.hostTurn.work.Reboot = true }
 	restart := func(r *rig) { r.needs.Restart = []string{"db"} }
-	checkCases(t, patches, func(r *rig) string { return r.result(r.hostTurn.leave(r.ctx)) + r.work() }, cases{
+	checkCases(t, patches, func(r *rig) string { return r.result(r.hostTurn.carryOut(r.ctx)) + r.work() }, cases{
 		"nothing to stop":                       {has("after-start"), "[probation]"},
 		"a restart":                             {restart, "stop db, start db, [probation]; n1: restarts db"},
 		"no stop without a quorum":              {all(restart, breaks("propose")), "retry; n1: restarts db"},
@@ -89,7 +90,7 @@ func TestHostLook_SavesOwedAfterStart(t *testing.T) {
 }
 
 func TestHostWatch_Verdicts(t *testing.T) {
-	const passed = "<nil>"
+	const passed = "done"
 	checkCases(t, patches, func(r *rig) string { return fmt.Sprint(r.hostTurn.watch(r.ctx)) }, cases{
 		"never healthy":                   {sick("db"), "after 5s, db is not healthy: refused; its log"},
 		"never healthy, in a new process": {all(sick("db"), func(r *rig) { r.hostTurn.row.Boot = "earlier" }), "after 5s, db is not healthy: refused; its log"},
@@ -102,11 +103,10 @@ func TestHostWatch_Verdicts(t *testing.T) {
 
 func TestHostFail_NamesFailedStart(t *testing.T) {
 	checkCases(t, patches, func(r *rig) string {
-		r.must(r.hostTurn.fail(r.ctx, failure("cause")))
-		return r.turn.outcome.Body.(fsm.TurnStep).Note
+		return r.hostTurn.undo(r.ctx, failure("cause")).Error()
 	}, cases{
-		"the start fails":         {all(stoppedDB, fails("start db")), "n1: failed: cause; then start db failed; its log; no package was changed"},
-		"after-start fails again": {all(has("after-start"), fails("after-start"), func(r *rig) { r.hostTurn.journal.Started = []string{"db"} }), "n1: failed: cause; no package was changed"},
+		"the start fails":         {all(stoppedDB, fails("start db")), "failed: cause; then start db failed; its log; no package was changed"},
+		"after-start fails again": {all(has("after-start"), fails("after-start"), func(r *rig) { r.hostTurn.journal.Started = []string{"db"} }), "failed: cause; no package was changed"},
 	})
 }
 

@@ -3,49 +3,33 @@ package agent
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// hostTurn is this host's turn in a patch or a reboot, for the duration of one task. As in a turn of a
-// service, a step that returns an error is retried, and one that finishes sets the task's outcome.
+// hostTurn is the job of a patch or a reboot.
 //
 // Each step asks the host what is left to do. A new process therefore needs only the journal to resume, even
 // after a power cut.
 type hostTurn struct {
-	*outage
-	row   model.Progress
+	executor
 	order model.HostRun
 	work  model.HostWork
 	needs host.Needs
 }
 
-// inHostTurn returns a task function that runs one step of this host's turn.
-func (a *Agent) inHostTurn(step func(*hostTurn, context.Context) error) func(context.Context, *task) error {
-	return func(ctx context.Context, of *task) error {
-		up := of.Upgrade
-		return a.withOutage(ctx, of, a.turnKey(up), up.Options, func(o *outage) error {
-			t := &hostTurn{outage: o, row: *up.Member(a.Self.ID), order: *up.Archive.Hosts}
-			t.work = *cmp.Or(t.row.Host, &model.HostWork{})
-			err := failureOf(t.journal.Failure)
-			if err == nil {
-				err = step(t, ctx)
-			}
-			if isFailure(err) && ctx.Err() == nil {
-				err = t.fail(ctx, err)
-			}
-			return cmp.Or(err, ctx.Err())
-		})
-	}
+func newHostTurn(o *outage, order model.HostRun) *hostTurn {
+	t := &hostTurn{order: order}
+	t.executor = executor{o, *o.Upgrade.Member(o.Self.ID), t}
+	t.work = *cmp.Or(t.row.Host, &model.HostWork{})
+	return t
 }
 
 // patchID returns the ID that was passed to System.Freeze for this patch, or "" in a reboot.
@@ -76,10 +60,8 @@ func (t *hostTurn) look(ctx context.Context) (err error) {
 	return nil
 }
 
-// prepare runs before the turn is claimed. It returns an error, and is retried, while a lock, a shutdown
-// inhibitor or the gate would delay the turn. It waits now, because waiting later in the turn would keep
-// services stopped.
-func (t *hostTurn) prepare(ctx context.Context) error {
+// ready returns an error while a lock, a shutdown inhibitor or the gate would delay the turn.
+func (t *hostTurn) ready(ctx context.Context) error {
 	if err := t.look(ctx); err != nil {
 		return err
 	}
@@ -91,50 +73,31 @@ func (t *hostTurn) prepare(ctx context.Context) error {
 		return fmt.Errorf("%s: %s", t.Self.Name, why)
 	}
 	if err := t.pass(ctx, out, true); err != nil {
-		return errors.New(err.Error()) // drop the failure type, so that the step is retried
+		return retry{err}
 	}
-	if err := t.checkDoneHosts(ctx); err != nil {
-		return err
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.prepared = t.turnKey(t.Upgrade)
-	return nil
+	return t.checkDoneHosts(ctx)
 }
 
 // pass runs the safety checks of outage.gate, and records the time of a success for recentlyCleared.
 func (t *hostTurn) pass(ctx context.Context, out scope, strict bool) error {
 	err := t.gate(ctx, out, strict)
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.cleared, t.clearedFor = (time.Time{}), out; err == nil {
-		t.cleared = time.Now()
-	}
-	return err
+	return t.noteGate(out, time.Now(), err)
 }
 
-// recentlyCleared reports whether the safety checks of outage.gate have passed for this scope so recently that
-// they need not be repeated.
-func (t *hostTurn) recentlyCleared(out scope) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return time.Since(t.cleared) < answerAge && t.clearedFor.member == out.member && slices.Equal(t.clearedFor.services, out.services)
+func (t *hostTurn) expect(ctx context.Context) (scope, error) {
+	err := t.look(ctx)
+	return t.scope(), err
 }
 
-// drain drains the services that the turn is expected to stop, and hands over their leaderships. It gives the
-// turn back if the gate's checks now fail.
-func (t *hostTurn) drain(ctx context.Context) error {
-	if err := t.look(ctx); err != nil {
-		return err
+func (t *hostTurn) admit(ctx context.Context, out scope) error {
+	if t.recentlyCleared(out) {
+		return nil
 	}
-	out := t.scope()
-	if !t.recentlyCleared(out) {
-		if err := t.pass(ctx, out, len(t.journal.Drained) == 0); isFailure(err) {
-			return t.end(rollout.GivenBack(t.Upgrade, t.Self.ID), err.Error())
-		} else if err != nil {
-			return err
-		}
-	}
+	return t.pass(ctx, out, len(t.journal.Drained) == 0)
+}
+
+// recordStart records the host and its planned work, before the turn changes anything.
+func (t *hostTurn) recordStart(ctx context.Context, out scope) error {
 	t.work.Before, t.work.Restart, t.work.Reboot = t.needs.Boot, out.services, out.member
 	if out.member {
 		if err := t.refuseBadBoot(ctx); err != nil {
@@ -144,37 +107,30 @@ func (t *hostTurn) drain(ctx context.Context) error {
 	if err := t.recordBaseline(ctx); err != nil {
 		return err
 	}
-	if err := t.record(ctx, "", ""); err != nil {
-		return err
-	}
-	if err := t.checkAndTakeOut(ctx, out); err != nil {
-		return err
-	}
-	return t.end(model.StepLeaving, "")
+	return t.record(ctx, "", "")
 }
 
-// checkAndTakeOut runs the check command of each service in out, once in a turn, and then takes them out of service.
+// beforeDrain runs the check command of each service in out, once in a turn.
 // The checks of the run may be days old, and cover only the services that were expected to stop.
-func (t *hostTurn) checkAndTakeOut(ctx context.Context, out scope) error {
+func (t *hostTurn) beforeDrain(ctx context.Context, out scope) error {
+	if t.effect == rollout.Drain {
+		if err := t.recordStart(ctx, out); err != nil {
+			return err
+		}
+	}
 	unchecked := slices.DeleteFunc(slices.Clone(out.services), func(s string) bool { return slices.Contains(t.journal.Checked, s) })
 	found, err := t.checkFindings(ctx, unchecked)
-	if err != nil {
+	if err != nil || len(unchecked) == 0 {
 		return err
 	}
 	if refused := refusals(found, t.options); len(refused) > 0 {
 		return failure(strings.Join(refused, "; "))
 	}
-	if len(unchecked) > 0 {
-		t.journal.Checked = append(t.journal.Checked, unchecked...)
-		if err := t.save(); err != nil {
-			return err
-		}
-	}
-	if err := t.takeOut(ctx, out); err != nil {
-		return err
-	}
-	return t.excuseDrains(ctx)
+	t.journal.Checked = append(t.journal.Checked, unchecked...)
+	return t.save()
 }
+
+func (*hostTurn) beforeHandOver(_ context.Context, out scope) (scope, error) { return out, nil }
 
 // record writes the host's progress to the upgrade's record. A success also proves that the cluster has a
 // quorum, and that this host still has its turn: after a reboot the local copy of the record may be stale.
@@ -186,9 +142,8 @@ func (t *hostTurn) record(ctx context.Context, stage model.HostStage, note strin
 	return t.ledger.Propose(ctx, fsm.OpHostWork, fsm.HostWork{ID: up.ID, Run: up.Runs, Member: t.Self.ID, Attempt: t.row.Attempt, Work: work, Note: note})
 }
 
-// leave installs the updates, then reboots the host or restarts its services, and waits until they are
-// healthy.
-func (t *hostTurn) leave(ctx context.Context) error {
+// perform installs the updates, and then reboots the host or restarts its services.
+func (t *hostTurn) perform(ctx context.Context) error {
 	if err := t.look(ctx); err != nil {
 		return err
 	}
@@ -213,19 +168,7 @@ func (t *hostTurn) leave(ctx context.Context) error {
 	if err = cmp.Or(err, ctx.Err()); err != nil {
 		return err
 	}
-	if err := t.start(ctx); err != nil {
-		return err
-	}
-	if _, err := t.awaitHealthy(ctx); err != nil {
-		return err
-	}
-	if _, err := t.awaitBaseline(ctx, false); err != nil {
-		return err
-	}
-	if err := t.checkResult(ctx); err != nil {
-		return err
-	}
-	return t.end(model.StepProbation, hostrun.Describe(t.work))
+	return t.start(ctx)
 }
 
 // restart stops the services in out, and restarts the other units that run old code if the run asks for that.
@@ -292,9 +235,4 @@ func (t *hostTurn) stayDown(ctx context.Context, out scope, stage model.HostStag
 		return err
 	}
 	return t.shutDown(ctx, out, stage, "")
-}
-
-func (t *hostTurn) end(to model.Step, reason string) error {
-	t.outcome = t.stepTo(t.row, to, reason, false)
-	return nil
 }

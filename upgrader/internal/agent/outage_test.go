@@ -45,7 +45,7 @@ func TestTakeOut_Service(t *testing.T) {
 
 func TestTakeOut_RecordsHandOvers(t *testing.T) {
 	leading := func(r *rig) { r.leading = true }
-	checkCases(t, asIs, func(r *rig) string {
+	checkCases(t, func(r *rig) { r.up.Pass, r.up.Members[1].Service = "", "" }, func(r *rig) string {
 		result := r.result(r.hostTurn.takeOut(r.ctx, scope{[]string{"db"}, true}))
 		for _, e := range proposals[fsm.UpgradeEvent](r, fsm.OpUpgradeEvent) {
 			result += ", event with leader=" + e.Leader
@@ -100,7 +100,7 @@ func TestTidyHost_StartsServicesLeftStopped(t *testing.T) {
 
 func TestMayEnter_OnlyCurrentMaintenance(t *testing.T) {
 	own := func(id string) edit {
-		return func(r *rig) { r.turn.Maintenance = &model.Maintenance{ID: id, Step: model.MaintenanceEntering} }
+		return func(r *rig) { r.turn.Maintenance = &model.Maintenance{ID: id, Member: "n1", Step: model.MaintenanceEntering} }
 	}
 	checkCases(t, inMaintenance("n1"), func(r *rig) string { return r.result(r.hostTurn.mayEnter(r.ctx, scope{})) }, cases{
 		"current": {own("m"), "ok"},

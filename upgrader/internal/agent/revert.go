@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -15,30 +16,47 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// fail records in the journal that the turn has failed, and calls recover. own is true if this
-// instance is at fault. If cause is not a failure, fail only returns cause.
-func (t *turn) fail(ctx context.Context, cause error, own bool) error {
-	if !isFailure(cause) {
-		return cause
-	}
-	if err := ctx.Err(); err != nil {
-		return err
+func (t *turn) failed() error { return failureOf(t.journal.Failure) }
+
+func (t *turn) undo(ctx context.Context, cause error) error {
+	switch {
+	case t.effect == rollout.Arm:
+		return t.end(model.StepFailed, cause.Error())
+	case t.effect == rollout.Drain:
+		return t.abort(ctx, cause)
+	case t.journal.Failure != "":
+		return t.recover(ctx)
 	}
 	s, err := t.service(ctx, t.build.Name)
 	if err != nil {
 		return err
 	}
-	up, reason := t.Upgrade, cause.Error()
-	if t.journal.Switched = s.Image == t.target; own && t.journal.Switched {
-		reason = t.withLog(ctx, s.Name, reason)
+	t.journal.Stage = stageFailed
+	t.journal.Failure = cause.Error()
+	if s.Image != t.target {
+		t.journal.Stage = stageFailedEarly
+	} else if !errors.As(cause, new(blameless)) {
+		t.journal.Failure = t.withLog(ctx, s.Name, cause.Error())
+		if !t.Upgrade.Turn.Back && kind.Of(t.Upgrade).HasPackage {
+			t.journal.Stage = stageFailedBuild
+		}
 	}
-	t.journal.Failure = reason
-	t.journal.Blame = own && t.journal.Switched && !up.Turn.Back && kind.Of(up).HasPackage
-	t.Log.Warn("the turn of a service has failed", "service", t.build.Name, "reason", reason)
+	t.Log.Warn("the turn of a service has failed", "service", s.Name, "reason", t.journal.Failure)
 	if err := crash.Point("service-fail", t.save); err != nil {
 		return err
 	}
 	return t.recover(ctx)
+}
+
+// abort undrains the instance and fails the turn before the service is stopped.
+func (t *turn) abort(ctx context.Context, cause error) error {
+	reason := fmt.Sprintf("%v; %s was not stopped", cause, t.build.Name)
+	if err := t.undrainOne(ctx, t.build.Name); isFailure(err) {
+		reason += ", and is still drained: " + err.Error()
+	} else if err != nil {
+		return err
+	}
+	return t.end(model.StepFailed, reason)
 }
 
 // recover ends a turn that has failed. It reverts the host if the new tree was started and a
@@ -48,7 +66,7 @@ func (t *turn) recover(ctx context.Context) error {
 	switch up := t.Upgrade; {
 	case up.Turn.Back:
 		return t.failRevert(ctx, reason)
-	case !kind.Of(up).CanRevert, !t.journal.Switched:
+	case !kind.Of(up).CanRevert, t.journal.Stage == stageFailedEarly:
 		return t.halt(ctx, reason)
 	}
 	if past, err := t.pastPoint(ctx); err != nil {
@@ -56,15 +74,13 @@ func (t *turn) recover(ctx context.Context) error {
 	} else if past {
 		return t.halt(ctx, reason)
 	}
-	err := t.switchTo(ctx, t.row.Image, false)
+	t.target = t.row.Image
+	err := t.switchTree(ctx)
 	if err == nil {
 		err = t.afterStart(ctx)
 	}
 	if err == nil {
-		_, err = t.probation(ctx, t.row.Image, false)
-	}
-	if err == nil {
-		err = t.awaitUndrain(ctx)
+		err = t.bringBack(ctx, false)
 	}
 	if isFailure(err) {
 		return t.end(model.StepFailed, fmt.Sprintf("%s; the revert to %s failed too: %s", reason, t.row.From, t.withLog(ctx, t.build.Name, err.Error())))
@@ -91,12 +107,8 @@ func (t *turn) failRevert(ctx context.Context, reason string) error {
 		healthy, answered := now.Healthy[row.ID]
 		return row.Service == t.build.Name && row.ID != t.Self.ID && row.Step == model.StepReverting && answered && !healthy
 	}
-	if t.journal.Switched && slices.ContainsFunc(t.Upgrade.Members, waits) {
-		t.outcome = t.stepTo(t.row, model.StepReverted, rollout.RevertedUnhealthy, false)
-		step := t.outcome.Body.(fsm.TurnStep)
-		step.LeftUnhealthy = fsm.TypedState(t.Picture.Cluster)
-		t.outcome.Body = step
-		return nil
+	if t.journal.Stage != stageFailedEarly && slices.ContainsFunc(t.Upgrade.Members, waits) {
+		return ending{to: model.StepReverted, reason: rollout.RevertedUnhealthy, leftUnhealthy: fsm.TypedState(t.Picture.Cluster)}
 	}
 	return t.end(model.StepFailed, "could not be reverted: "+reason)
 }
@@ -135,12 +147,4 @@ func (t *turn) ledEarly(now answers) string {
 func (t *turn) recordPoint(ctx context.Context, why string) error {
 	point := rollout.Point(t.Upgrade, "", why)
 	return ledger.IgnoreConflict(t.ledger.Propose(ctx, point.Op, point.Body))
-}
-
-// refuseRevert ends a turn of a rollback that has become impossible.
-func (t *turn) refuseRevert(ctx context.Context, why string) error {
-	if err := t.recordPoint(ctx, why); err != nil {
-		return err
-	}
-	return t.end(model.StepFailed, "was not reverted")
 }

@@ -56,8 +56,8 @@ func (h stubHost) Resume(context.Context, string) (host.Result, error) { return 
 func (h stubHost) Drift(context.Context, string) ([]string, error) {
 	return h.r.services[0].Issues, nil
 }
-func (stubHost) Inspect(context.Context, string, string) (host.Inspection, error) {
-	return host.Inspection{}, nil
+func (h stubHost) Inspect(context.Context, string, string) (host.Inspection, error) {
+	return h.r.inspection, nil
 }
 func (stubHost) Log(context.Context, string) (string, error) { return "its log", nil }
 func (h stubHost) Prune(context.Context, string, []string) error {

@@ -18,6 +18,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/replay"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // A rig runs single steps of n1's agent on stubs, which is much cheaper than a whole run in a world. n1 has its
@@ -36,6 +37,7 @@ type rig struct {
 	probes            map[string]host.Probe // by service; healthy unless it has a Reason
 	peer              model.Instance        // db on n2
 	needs             host.Needs
+	inspection        host.Inspection
 	found             []model.Finding
 	errs              map[string]error // by call; a failure becomes the call's Result
 	voters            []string
@@ -112,8 +114,8 @@ func newRig(t *testing.T, records *fsm.Rehearsal) *rig {
 		Quorum:  func(context.Context, ledger.Picture) error { return resultError(r.call("quorum")) },
 		Package: func(context.Context, model.Archive) (io.ReaderAt, error) { return nil, resultError(r.call("package")) }})
 	w := worker{r.Agent, &task{Picture: ledger.Picture{Upgrade: r.up, Members: r.members}}}
-	r.turn = &turn{worker: w, row: r.up.Members[0], build: build, image: "new", target: "new"}
-	r.hostTurn = &hostTurn{outage: &outage{worker: w, options: r.up.Options}, row: r.up.Members[0], order: model.HostRun{Patch: true, Reboot: model.RebootIfNeeded}}
+	r.turn = newTurn(w)
+	r.hostTurn = newHostTurn(&outage{worker: w, options: r.up.Options}, model.HostRun{Patch: true, Reboot: model.RebootIfNeeded})
 	return r
 }
 
@@ -136,6 +138,8 @@ func (r *rig) result(err error) string {
 	defer r.lock()()
 	end := "ok"
 	switch step, moved := r.turn.outcome.Body.(fsm.TurnStep); {
+	case errors.As(err, new(ending)):
+		end = "[" + string(err.(ending).to) + "]"
 	case isFailure(err):
 		end = "failure"
 	case err != nil:
@@ -174,7 +178,11 @@ func has(commands ...string) edit {
 }
 
 func ignores(name string) edit {
-	return func(r *rig) { r.up.Options.Ignore, r.hostTurn.options.Ignore = []string{name}, []string{name} }
+	return func(r *rig) {
+		r.up.Options.Ignore = []string{name}
+		r.turn.options = r.up.Options
+		r.hostTurn.options = r.up.Options
+	}
 }
 
 // after applies an edit at each probe, once d has passed.
@@ -215,4 +223,9 @@ func staged(r *rig) {
 func started(r *rig) {
 	staged(r)
 	r.apply(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: "u", Options: r.up.Options, Members: r.up.Members})
+}
+
+func (e *executor) step(ctx context.Context, effect rollout.Effect) error {
+	e.effect = effect
+	return e.execute(ctx)
 }

@@ -2,12 +2,14 @@ package agent
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 func TestTry_Obstacles(t *testing.T) {
@@ -23,7 +25,7 @@ func TestTry_Obstacles(t *testing.T) {
 
 func TestTurnPrepare_Checks(t *testing.T) {
 	drift := func(r *rig) { r.services[0].Issues = []string{"changed"} }
-	checkCases(t, has("safe-to-stop"), func(r *rig) string { return r.result(r.turn.prepare(r.ctx)) }, cases{
+	checkCases(t, has("safe-to-stop"), func(r *rig) string { return r.result(r.turn.step(r.ctx, rollout.Arm)) }, cases{
 		"an upgrade":                  {asIs, "package, safe-to-stop, ok"},
 		"an untrusted package":        {refuses("package"), "package, [failed]"},
 		"a revert without its tree":   {all(goesBack, func(r *rig) { r.services[0].Installed = nil }), "[failed]"},
@@ -33,7 +35,7 @@ func TestTurnPrepare_Checks(t *testing.T) {
 }
 
 func TestPrepared_OnlyForItsAttempt(t *testing.T) {
-	checkCases(t, func(r *rig) { r.must(r.turn.prepare(r.ctx)) }, func(r *rig) string { return fmt.Sprint(r.Prepared(r.up)) }, cases{
+	checkCases(t, func(r *rig) { r.must(r.turn.step(r.ctx, rollout.Arm)) }, func(r *rig) string { return fmt.Sprint(r.Prepared(r.up)) }, cases{
 		"the same": {asIs, "1"},
 		"the next": {func(r *rig) { r.up.Turn.Attempt++ }, "0"},
 	})
@@ -42,7 +44,7 @@ func TestPrepared_OnlyForItsAttempt(t *testing.T) {
 var leads = probes(host.Probe{Leader: true})
 
 func TestTurnDrain_Decisions(t *testing.T) {
-	checkCases(t, asIs, func(r *rig) string { return r.result(r.turn.drain(r.ctx)) + r.turn.journal.Undrain }, cases{
+	checkCases(t, asIs, func(r *rig) string { return r.result(r.turn.step(r.ctx, rollout.Drain)) + r.turn.journal.Undrain }, cases{
 		"undrain without drain":       {has("undrain"), "[leaving]new"},
 		"it reports the new version":  {probes(host.Probe{Version: "1.0.1"}), "[failed]"},
 		"so does a stale process":     {probes(host.Probe{Version: "1.0.1", Stale: "pid 7"}), "[leaving]"},
@@ -56,7 +58,7 @@ func TestTurnRecheck_OldSurvey(t *testing.T) {
 	cleared := func(ago time.Duration) edit {
 		return func(r *rig) {
 			r.peer.Healthy = true
-			r.must(r.turn.gate(r.ctx, r.turn.surveyHosts(r.ctx)))
+			r.must(r.turn.recheck(r.ctx))
 			time.Sleep(ago)
 			peerSick(r)
 		}
@@ -73,10 +75,10 @@ func TestTurnRecheck_OldSurvey(t *testing.T) {
 }
 
 func TestSwitchTo_AfterInterruption(t *testing.T) {
-	failed := func(r *rig) { r.turn.journal.Failure = "died" }
-	begun := func(r *rig) { r.turn.journal.Begun = true }
+	failed := func(r *rig) { r.turn.journal = journal{Stage: stageFailed, Failure: "died"} }
+	begun := func(r *rig) { r.turn.journal.Stage = stageSwitching }
 	lastFailed := all(onNewTree, func(r *rig) { r.services[0].Failure = "no start" })
-	checkCases(t, asIs, func(r *rig) string { return r.result(r.turn.switchTo(r.ctx, "new", !r.turn.journal.Switched)) }, cases{
+	checkCases(t, asIs, func(r *rig) string { return r.result(r.turn.switchTree(r.ctx)) }, cases{
 		"another switch is resumed first": {switching, "resume, switch, ok"},
 		"it fails":                        {all(switching, fails("resume")), "resume, failure"},
 		"a revert ignores that failure":   {all(switching, fails("resume"), failed), "resume, switch, ok"},
@@ -111,7 +113,10 @@ func TestCleanStop_Exemptions(t *testing.T) {
 
 func TestTurn_TargetVersionAndHealthWait(t *testing.T) {
 	option := func(r *rig) { r.up.Options.More = map[string]string{model.OptionHealthWait: "9s"} }
-	checkCases(t, option, func(r *rig) string { return fmt.Sprint(r.turn.version(), " ", r.turn.healthWait()) }, cases{
+	checkCases(t, option, func(r *rig) string {
+		wait, _ := r.turn.healthWait(r.ctx)
+		return fmt.Sprint(r.turn.version(), " ", wait)
+	}, cases{
 		"an upgrade": {asIs, "1.0.1 9s"},
 		"a restart":  {restarts, "1.0.0 9s"},
 		"a rollback": {goesBack, "1.0.0 5s"},
@@ -139,11 +144,11 @@ func process(from, to string) edit {
 func TestProbation_Verdicts(t *testing.T) {
 	const passed = "<nil>"
 	checkCases(t, onNewTree, func(r *rig) string {
-		_, err := r.turn.probation(r.ctx, "new", true)
+		err := r.turn.probation(r.ctx, true)
 		return fmt.Sprint(err)
 	}, cases{
 		"never healthy":                 {sick("db"), "not healthy within 5s: refused"},
-		"restarted":                     {process("1", "2"), "was restarted during its probation"},
+		"restarted":                     {process("1", "2"), "db was restarted during its probation"},
 		"its process becomes unknown":   {process("1", ""), passed},
 		"its process becomes known":     {process("", "1"), passed},
 		"an unhealthy peer":             {peerSick, "not healthy within 5s: db is not healthy on n2: "},
@@ -175,7 +180,7 @@ func TestNeighbours_MustStayHealthy(t *testing.T) {
 }
 
 func TestFailRevert_ContinuesOnlyForWaitingHost(t *testing.T) {
-	checkCases(t, all(goesBack, peerSick, func(r *rig) { r.turn.journal.Switched = true }), func(r *rig) string { return r.result(r.turn.failRevert(r.ctx, "died")) }, cases{
+	checkCases(t, all(goesBack, peerSick, func(r *rig) { r.turn.journal.Stage = stageFailed }), func(r *rig) string { return r.result(r.turn.failRevert(r.ctx, "died")) }, cases{
 		"it waits":                 {peerAt(model.StepReverting), "[reverted]"},
 		"it is reverted":           {peerAt(model.StepReverted), "[failed]"},
 		"it waits in another pass": {all(peerAt(model.StepReverting), func(r *rig) { r.up.Members[1].Service = "web" }), "[failed]"},
@@ -202,7 +207,42 @@ func TestHandOver_PrefersHostsThatHadTheirTurn(t *testing.T) {
 
 func TestPassPoint_NeedsQuorum(t *testing.T) {
 	checkCases(t, asIs, func(r *rig) string {
-		passed, err := r.turn.passPoint(r.ctx, "new format")
-		return fmt.Sprint(passed, ", ", r.result(err))
-	}, cases{"recorded": {asIs, "true, ok"}, "no quorum": {breaks("propose"), "false, retry"}})
+		return r.result(r.turn.passPoint(r.ctx, "new format"))
+	}, cases{"recorded": {asIs, "ok"}, "no quorum": {breaks("propose"), "retry"}})
+}
+
+func TestTurnDrain_DependentSinceTheChecks(t *testing.T) {
+	dependent := func(r *rig) {
+		r.inspection.Companions = []string{"web.service"}
+		r.inspection.Add("unit", model.Soft, "stopping it also stops the service web", "")
+	}
+	checkCases(t, all(withWeb, has("drain"), dependent), func(r *rig) string { return r.result(r.turn.step(r.ctx, rollout.Drain)) }, cases{
+		"an upgrade": {asIs, "[failed]"},
+		"a restart":  {restarts, "[failed]"},
+		"accepted":   {ignores("unit"), "drain, [leaving]"},
+		"a rollback": {goesBack, "drain, [leaving]"},
+	})
+}
+
+// The flags are those that releases up to protocol level 8 have written.
+func TestJournal_OfEarlierRelease(t *testing.T) {
+	wrote := func(flags string) edit {
+		return func(r *rig) {
+			r.must(os.WriteFile(r.journalPath("db"), []byte(`{"turn":"u/db/1","undrain":"new"`+flags+"}"), 0o600))
+		}
+	}
+	checkCases(t, all(restarts, onNewTree), func(r *rig) string {
+		j, err := r.readJournal("db")
+		r.must(err)
+		r.turn.effect = rollout.Swap
+		return fmt.Sprintf("%s %s: %s", j.Undrain, j.Stage, r.result(r.turn.take(r.ctx)))
+	}, cases{
+		"drained":     {wrote(""), "new : switch, [probation]"},
+		"begun":       {wrote(`,"begun":true,"after-start":true`), "new switching: switch, [probation]"},
+		"resumed":     {wrote(`,"begun":true,"resumed":true`), "new resumed: [probation]"},
+		"switched":    {wrote(`,"begun":true,"switched":true,"resumed":true`), "new switched: [probation]"},
+		"failed stop": {wrote(`,"begun":true,"failure":"x"`), "new failed-early: [failed]"},
+		"failed":      {wrote(`,"begun":true,"switched":true,"failure":"x"`), "new failed: [failed]"},
+		"blamed":      {wrote(`,"begun":true,"switched":true,"failure":"x","blame":true`), "new failed-build: [failed]"},
+	})
 }

@@ -49,13 +49,9 @@ func (t worker) await(ctx context.Context, limit time.Duration, what string, try
 	}
 }
 
-// stepTo returns the command that moves this host's turn to another step. If blame is set, the new build is
-// marked as failed.
-func (t worker) stepTo(row model.Progress, to model.Step, reason string, blame bool) rollout.Action {
-	note := t.Self.Name + ": " + string(to)
-	if reason != "" {
-		note += ": " + reason
-	}
+// stepTo returns the command that moves this host's turn to another step.
+func (t worker) stepTo(row model.Progress, end ending) rollout.Action {
 	return rollout.Action{Op: fsm.OpTurnStep, Body: fsm.TurnStep{ID: t.Upgrade.ID, Member: t.Self.ID, Attempt: row.Attempt,
-		From: row.Step, To: to, Boot: t.Self.Boot, Reason: reason, Note: note, Failed: blame}}
+		From: row.Step, To: end.to, Boot: t.Self.Boot, Reason: end.reason, Note: t.Self.Name + ": " + end.Error(),
+		Failed: end.blame, LeftUnhealthy: end.leftUnhealthy}}
 }
