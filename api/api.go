@@ -72,6 +72,9 @@ type Deps struct {
 	Services   Services
 	Restarts   restarts
 	Hosts      hosts
+	Estate     estate
+	Runs       runs
+	RunControl runControl
 	Process    Process
 	Support    *support.Collector // nil: members' logs and support bundles are not served
 	Self       model.Member       // this member's identity and version
@@ -125,6 +128,7 @@ type API struct {
 	notified  notificationRoutes
 	services  serviceRoutes
 	hosts     hostRoutes
+	runs      runRoutes
 	support   supportRoutes
 	restart   restartRoutes
 }
@@ -156,7 +160,7 @@ func (a *API) SetReady(d Deps) {
 	a.consensus = consensusRoutes{self: d.Self, records: d.Store, cluster: d.Cluster, leader: d.Cluster.Leader, absence: d.Absence}
 	a.invites = inviteRoutes{records: d.Store, cluster: d.Cluster, acting: a.access.Acting, refused: a.access.Refused}
 	a.cas = caRoutes{d.Cluster}
-	a.tracked = trackingRoutes{status: d.Status, store: d.Store, standing: d.Cluster}
+	a.tracked = trackingRoutes{status: d.Status, runs: d.Runs, store: d.Store, standing: d.Cluster}
 	a.profiles = profile.New(profile.Config{Records: d.Store, Write: a.access.Write, Opened: a.access.Opened, Tracking: d.Status.Profile, TrackingPage: a.tracked.page})
 	a.changed = d.Store.Changed
 	a.events = events.Source{Records: d.Store, Kinds: a.followed(d), Write: a.access.Write, Opened: a.access.Opened,
@@ -165,13 +169,14 @@ func (a *API) SetReady(d Deps) {
 	a.jobs = jobRoutes{jobs: d.Jobs, changed: d.Store.Changed}
 	a.keys = keyRoutes{keys: d.Keys, access: a.access, records: d.Store}
 	a.uploads = uploadRoutes{uploads: d.Uploads, staging: d.Control}
-	a.rollout = rolloutRoutes{rollout: d.Control, steering: d.Control, swap: d.Status.Exec, page: a.tracked.page}
+	a.rollout = rolloutRoutes{rollout: d.Control, steering: d.Control, swap: d.Status.Exec, page: a.tracked.pageOf}
 	a.inspected = inspectionRoutes{checker: d.Checker, verifier: d.Verifier, status: d.Status}
 	a.backups = backupRoutes{backups: d.Backups, note: a.access.Note}
 	a.schedule = backupScheduleRoutes{records: d.Store, access: a.access}
 	a.restores = profileRestoreRoutes{backups: d.Backups, records: d.Store, access: a.access, readIndex: a.gate.readIndex}
-	a.services = serviceRoutes{services: d.Services, page: a.tracked.page}
-	a.hosts = hostRoutes{hosts: d.Hosts, page: a.tracked.page}
+	a.services = serviceRoutes{services: d.Services, control: d.RunControl, page: a.tracked.pageOf}
+	a.hosts = hostRoutes{hosts: d.Hosts, estate: d.Estate, page: a.tracked.pageOf}
+	a.runs = runRoutes{runs: d.Runs, control: d.RunControl, page: a.tracked.pageOf}
 	a.support = supportRoutes{deps: d, info: a.member.ownInfo, note: a.access.Note}
 	a.restart = restartRoutes{d.Restarts}
 	a.past = historyRoutes{records: d.Store}

@@ -127,15 +127,28 @@ func (g *gate) reread(next rest.Handler) rest.Handler {
 // to date, since the client may have seen that upgrade on another member.
 func (g *gate) named(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
-		names := r.Header.Values(target.Header)
-		switch {
-		case len(names) == 0:
-			return next(h, r)
-		case len(names) > 1 || !target.Valid(names[0]):
-			return 0, nil, model.Problemf(model.Malformed, "header %s: expected one value sha256:<64 hex digits>, as in the archive param of the upgrade status", target.Header)
+		name, err := namedRun(r)
+		if err != nil {
+			return 0, nil, err
 		}
-		return g.reread(next)(h, r.WithContext(target.With(r.Context(), names[0])))
+		if name == "" {
+			return next(h, r)
+		}
+		return g.reread(next)(h, r.WithContext(target.With(r.Context(), name)))
 	}
+}
+
+// namedRun returns the ID or digest in a request's header, or "".
+func namedRun(r *http.Request) (string, error) {
+	names := r.Header.Values(target.Header)
+	switch {
+	case len(names) == 0:
+		return "", nil
+	case len(names) > 1 || !target.Valid(names[0]):
+		return "", model.Problemf(model.Malformed, "header %s: expected one value: the ID of a run, or sha256:<64 hex digits>, "+
+			"as in the archive param of the upgrade status", target.Header)
+	}
+	return names[0], nil
 }
 
 func (g *gate) setIndex(h http.Header) {

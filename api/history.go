@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/api/rest"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -83,13 +84,21 @@ func (a *historyRoutes) lines(_ http.Header, r *http.Request) (int, any, error) 
 }
 
 // currentLines returns the parsed transcript of the recorded upgrade.
-func (a *historyRoutes) currentLines(http.Header, *http.Request) (int, any, error) {
+func (a *historyRoutes) currentLines(_ http.Header, r *http.Request) (int, any, error) {
+	name, err := namedRun(r)
+	if err != nil {
+		return 0, nil, err
+	}
 	p, err := ledger.Ledger{Records: a.records}.Look()
 	if err != nil {
 		return 0, nil, err
 	}
+	p = p.Targeted(target.With(r.Context(), name))
 	if p.Upgrade == nil {
 		return 0, nil, report.RefuseAbsent(p)
+	}
+	if name != "" && !target.Names(name, p.Upgrade) {
+		return 0, nil, model.Problemf(model.NotFound, "the run %s is not on record: the history has the transcripts of ended runs", name)
 	}
 	return http.StatusOK, report.Lines(p.Upgrade, slices.Collect(maps.Values(p.Members))), nil
 }

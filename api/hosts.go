@@ -27,21 +27,36 @@ type hosts interface {
 	RemoveSchedule(ctx context.Context, by string) error
 }
 
+// estate has the operations on hosts that work with labels, and with several runs and schedules.
+type estate interface {
+	// ListOn is like List for the hosts that a selector matches.
+	ListOn(ctx context.Context, selector string) ([]model.Host, error)
+	Label(ctx context.Context, names []string, set model.Labels, remove []string) error
+	StartRun(ctx context.Context, order model.HostRun, options []byte, by string) (id string, err error)
+
+	Schedules() ([]model.PatchScheduleStatus, error)
+	NamedSchedule(name string) (model.PatchScheduleStatus, error)
+	RemoveNamedSchedule(ctx context.Context, name, by string) error
+}
+
 type hostRoutes struct {
-	hosts hosts
-	page  func() (rest.Page, error) // the tracking profile
+	hosts  hosts
+	estate estate
+	page   runPage
 }
 
 func (a *API) routeHosts() {
 	const hosts = rest.Root + "/hosts"
 	r, h := a.router, &a.hosts
-	r.Get(hosts, a.list(viewer, listing.Of[model.Host]("hosts", "Name"), h.list).ThatIsCostly()) // costly because it queries every host
+	r.Get(hosts, a.list(viewer, listing.Of[model.Host]("hosts", "Name"), h.list).Asks("on").ThatIsCostly()) // queries every host
+	r.Post(hosts+"/labels", a.write(operator, a.gate.reread(h.label)).WithBody())
 	r.Post(hosts+"/patch", a.write(operator, a.gate.reread(a.gate.named(h.patch))).
 		Asks("security", "no-reboot", "restart-others", "offline", "dry-run").WithOptions())
 	r.Post(hosts+"/reboot", a.write(operator, a.gate.reread(h.reboot)).Asks("host", "if-needed", "dry-run").WithOptions())
-	r.Get(hosts+"/schedule", a.read(viewer, h.schedule))
-	r.Put(hosts+"/schedule", a.write(operator, h.setSchedule).WithBody())
-	r.Delete(hosts+"/schedule", a.write(operator, h.removeSchedule))
+	r.Get(hosts+"/schedule", a.read(viewer, h.schedule).Asks("name"))
+	r.Get(hosts+"/schedules", a.read(viewer, h.schedules))
+	r.Put(hosts+"/schedule", a.write(operator, a.gate.reread(h.setSchedule)).WithBody())
+	r.Delete(hosts+"/schedule", a.write(operator, a.gate.reread(h.removeSchedule)).Asks("name"))
 	r.Get(hosts+"/{name}/maintenance", a.read(viewer, h.maintenance))
 	r.Put(hosts+"/{name}/maintenance", a.write(operator, a.gate.reread(h.enter)).WithBody())
 	r.Delete(hosts+"/{name}/maintenance", a.write(operator, a.gate.reread(h.exit)).Asks("withdraw"))
@@ -49,8 +64,29 @@ func (a *API) routeHosts() {
 }
 
 func (a *hostRoutes) list(_ http.Header, r *http.Request) (int, any, error) {
-	all, err := a.hosts.List(r.Context())
+	selector, err := optionalText(r, "on")
+	if err != nil {
+		return 0, nil, err
+	}
+	all, err := a.estate.ListOn(r.Context(), selector)
 	return http.StatusOK, all, err
+}
+
+// optionalText returns a query parameter, or "" if it is absent. An empty value, as from an unset variable, is an error.
+func optionalText(r *http.Request, name string) (string, error) {
+	text, came, err := rest.QueryValue(r, name)
+	if err == nil && came && text == "" {
+		return "", model.Problemf(model.Malformed, "query parameter %s: it is empty: give it a value or leave it out", name)
+	}
+	return text, err
+}
+
+func (a *hostRoutes) label(_ http.Header, r *http.Request) (int, any, error) {
+	var change model.LabelChange
+	if err := rest.ReadStrict(r, &change); err != nil {
+		return 0, nil, err
+	}
+	return http.StatusOK, rest.Empty{}, a.estate.Label(r.Context(), change.Hosts, change.Set, change.Remove)
 }
 
 func (a *hostRoutes) patch(_ http.Header, r *http.Request) (int, any, error) {
@@ -93,10 +129,11 @@ func (a *hostRoutes) start(r *http.Request, order model.HostRun) (int, any, erro
 		plan, err := a.hosts.Plan(r.Context(), order, options)
 		return http.StatusOK, plan, err
 	}
-	if err := a.hosts.Start(r.Context(), order, options, rest.User(r)); err != nil {
+	id, err := a.estate.StartRun(r.Context(), order, options, rest.User(r))
+	if err != nil {
 		return 0, nil, err
 	}
-	p, err := a.page()
+	p, err := a.page(id)
 	return http.StatusAccepted, p, err
 }
 
@@ -127,12 +164,21 @@ func (a *hostRoutes) exit(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, rest.Empty{}, a.hosts.Exit(r.Context(), r.PathValue("name"))
 }
 
-func (a *hostRoutes) schedule(http.Header, *http.Request) (int, any, error) {
-	status, err := a.hosts.Schedule()
+func (a *hostRoutes) schedules(http.Header, *http.Request) (int, any, error) {
+	all, err := a.estate.Schedules()
+	return http.StatusOK, append([]model.PatchScheduleStatus{}, all...), err
+}
+
+func (a *hostRoutes) schedule(_ http.Header, r *http.Request) (int, any, error) {
+	name, err := optionalText(r, "name")
+	if err != nil {
+		return 0, nil, err
+	}
+	status, err := a.estate.NamedSchedule(name)
 	return http.StatusOK, status, err
 }
 
-func (a *hostRoutes) setSchedule(h http.Header, r *http.Request) (int, any, error) {
+func (a *hostRoutes) setSchedule(_ http.Header, r *http.Request) (int, any, error) {
 	var schedule model.PatchSchedule
 	if err := rest.ReadStrict(r, &schedule); err != nil {
 		return 0, nil, err
@@ -140,9 +186,17 @@ func (a *hostRoutes) setSchedule(h http.Header, r *http.Request) (int, any, erro
 	if err := a.hosts.SetSchedule(r.Context(), schedule, rest.User(r)); err != nil {
 		return 0, nil, err
 	}
-	return a.schedule(h, r)
+	status, err := a.estate.NamedSchedule(schedule.Name)
+	return http.StatusOK, status, err
 }
 
 func (a *hostRoutes) removeSchedule(_ http.Header, r *http.Request) (int, any, error) {
+	name, err := optionalText(r, "name")
+	if err != nil {
+		return 0, nil, err
+	}
+	if name != "" {
+		return http.StatusOK, rest.Empty{}, a.estate.RemoveNamedSchedule(r.Context(), name, rest.User(r))
+	}
 	return http.StatusOK, rest.Empty{}, a.hosts.RemoveSchedule(r.Context(), rest.User(r))
 }

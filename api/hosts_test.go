@@ -53,7 +53,8 @@ func (h *fakeHosts) List(context.Context) ([]model.Host, error) {
 			Enabled: true, Updates: 1, SecurityUpdates: 1, Packages: samplePackages, SecuritySince: sampleTime, NeedsReboot: model.NeedYes, RebootReason: "kernel 6.2",
 			NeedsRestart: []string{"kv"}, Replaced: map[string]string{"kv": "libssl3"}, Kernel: "6.1", BootID: "b1",
 			Distribution: "debian 12", Installed: map[string]string{"libssl3:amd64": "3.0.1"}, Warnings: []string{"needrestart restarts services"}}},
-		{Name: "n2", Leads: []string{}, Offline: true, HostStatus: model.HostStatus{Unknown: "its member does not answer", NeedsReboot: model.NeedUnknown, NeedsRestart: []string{}}},
+		{Name: "n2", Labels: model.Labels{"env": "a"},
+			Leads: []string{}, Offline: true, HostStatus: model.HostStatus{Unknown: "its member does not answer", NeedsReboot: model.NeedUnknown, NeedsRestart: []string{}}},
 	}, h.err
 }
 
@@ -109,6 +110,25 @@ func (h *fakeHosts) RemoveSchedule(_ context.Context, by string) error {
 	return h.ask("remove the schedule by %s", by)
 }
 
+func (h *fakeHosts) ListOn(ctx context.Context, _ string) ([]model.Host, error) { return h.List(ctx) }
+func (h *fakeHosts) NamedSchedule(string) (model.PatchScheduleStatus, error)    { return h.Schedule() }
+func (h *fakeHosts) Schedules() ([]model.PatchScheduleStatus, error)            { return nil, h.err }
+
+func (h *fakeHosts) StartRun(ctx context.Context, order model.HostRun, options []byte, by string) (string, error) {
+	return "u1", h.Start(ctx, order, options, by)
+}
+
+func (h *fakeHosts) Label(_ context.Context, names []string, set model.Labels, remove []string) error {
+	if len(names) == 0 {
+		return model.Problemf(model.Malformed, "there is no host")
+	}
+	return h.ask("label %v with %v without %v", names, set, remove)
+}
+
+func (h *fakeHosts) RemoveNamedSchedule(_ context.Context, name, by string) error {
+	return h.ask("remove the schedule %s by %s", name, by)
+}
+
 // hostRequests has a valid request for each way to change the hosts.
 var hostRequests = []struct {
 	method, path, body string
@@ -121,13 +141,15 @@ var hostRequests = []struct {
 	{"POST", "/patch?offline=true", "", 202, `start offline patch of [], security false, reboot if-needed with "" by admin`, model.TrackingProfile},
 	{"POST", "/reboot", "", 202, `start reboot of [], security false, reboot always with "" by admin`, model.TrackingProfile},
 	{"POST", "/reboot?host=n1&host=n2&if-needed=true&dry-run=true", "", 200, `plan reboot of ["n1" "n2"], security false, reboot if-needed with ""`, `"ok":true`},
-	{"PUT", "/n1/maintenance", `{"reason":"new disk","stop":true,"exclude":["n3"],"ignore-quorum":true}`, 200, "enter n1 {Reason:new disk Stop:true Exclude:[n3] IgnoreQuorum:true} by admin", `"Step":"entering"`},
+	{"PUT", "/n1/maintenance", `{"reason":"new disk","stop":true,"exclude":["n3"],"ignore-quorum":true}`, 200, "enter n1 {Reason:new disk Stop:true Exclude:[n3] IgnoreQuorum:true Beside:false} by admin", `"Step":"entering"`},
 	{"DELETE", "/n1/maintenance", "", 200, "exit n1", "{}"},
 	{"DELETE", "/n1/maintenance?withdraw=x", "", 200, `withdraw "x" of n1`, "{}"},
 	{"DELETE", "/n1/maintenance?withdraw=", "", 200, `withdraw "" of n1`, "{}"},
 	{"DELETE", "/schedule/maintenance", "", 200, "exit schedule", "{}"}, // a host may have the name of a route
 	{"POST", "/n1/give-up", "", 200, "give up n1 by admin", "{}"},
-	{"PUT", "/schedule", `{"window":"Sun 02:00-05:00","security":true}`, 200, "schedule {Window:Sun 02:00-05:00 Security:true NoReboot:false RestartOthers:false Options:<nil>} by admin", `"next":`},
+	{"PUT", "/schedule", `{"window":"Sun 02:00-05:00","security":true}`, 200, "schedule {Window:Sun 02:00-05:00 Security:true Name: NoReboot:false RestartOthers:false Options:<nil>} by admin", `"next":`},
+	{"POST", "/labels", `{"hosts":["n1"],"set":{"env":"a"},"remove":["b"]}`, 200, "label [n1] with map[env:a] without [b]", "{}"},
+	{"DELETE", "/schedule?name=monthly", "", 200, "remove the schedule monthly by admin", "{}"},
 	{"DELETE", "/schedule", "", 200, "remove the schedule by admin", "{}"},
 }
 
@@ -164,6 +186,8 @@ func TestHosts_List(t *testing.T) {
 func TestHosts_BadInput(t *testing.T) {
 	m := readyMember(t)
 	for _, r := range []struct{ method, path, body, says string }{
+		{"DELETE", "/schedule?name=", "", "empty"},
+		{"GET", "?on=", "", "empty"},
 		{"POST", "/patch?dryrun=true", "", "dryrun"},
 		{"POST", "/patch?dry-run=perhaps", "", "dry-run"},
 		{"POST", "/patch?dry-run=false&dry-run=true", "", "dry-run"},

@@ -161,7 +161,7 @@ func TestList_AllHaveFiltersAndETag(t *testing.T) {
 			}
 		}
 	}
-	if lists != 15 {
+	if lists != 16 {
 		t.Errorf("%d lists", lists)
 	}
 	if got := m.want(t, "GET", "/api/v3/users?sort=Name&reverse=true&limit=1", "", 200, "").Body.String(); !strings.Contains(got, `"eve"`) {

@@ -33,8 +33,9 @@ components:
     upgrade:
       name: X-Theseus-Upgrade
       in: header
-      description: the upgrade that the request is for, as the param `archive` of its status; 409 if the current upgrade is a different one
-      schema: {type: string, pattern: "^sha256:[0-9a-f]{64}$"}
+      description: the run that the request is for, as the param `id` or `archive` of its status; a write gets 409 if only others are on record
+      schema: {type: string, pattern: "^(sha256:[0-9a-f]{64}|[0-9A-Za-z-]{1,64})$"}
+    run: {name: id, in: path, required: true, description: the ID of the run, schema: {type: string}}
     limit:
       name: limit
       in: query
@@ -644,6 +645,44 @@ components:
         stall: {type: string, default: 2m, description: "how long a migration may block other writes without progress, before it is paused"}
         healthWait: {type: string, example: 90s, description: "how long a new version of a service may take to become healthy; without it, the manifest's timeout"}
         maxUnavailable: {type: string, example: "10%", description: "lowers how many instances of a service may be down at once: a number or a percentage; without it, the manifest's max-unavailable"}
+        "on": {type: string, example: env=staging, description: "only the hosts with all of these labels, or with these names, as in n1,n2"}
+        parallel: {type: string, example: "25%", description: "how many hosts of a patch or a reboot may be out at once; default: 1"}
+        apart: {type: string, description: a label; hosts with the same value are never out together}
+        first: {type: string, description: "the hosts that go first, in the form of on"}
+        bake: {type: string, example: 72h, description: how long the first hosts are watched before the others follow}
+    Run:
+      type: object
+      required: [ID, Kind, Status, Hosts]
+      properties:
+        ID: {type: string}
+        Kind: {type: string, description: "upgrade, service-upgrade, service-restart, patch or reboot"}
+        Status: {type: string, enum: [staged, working, finished, failed]}
+        Hosts: {type: array, items: {type: string}, description: names}
+        Title: {type: string}
+        State: {type: string, description: "staged, working, waiting, baking, blocked, paused or stopping; at the end, its outcome"}
+        Open: {type: boolean, description: it is on record and not completed}
+        Outcome: {type: string, description: as in the history}
+        Detail: {type: string, description: "its obstacle, its wait or its result, for display"}
+        Done: {type: integer, description: how many of its hosts have nothing left to do}
+        By: {type: string}
+        Starts: {type: integer, description: more than 1 if it was repeated}
+        Started: {type: string, format: date-time}
+        Ended: {type: string, format: date-time}
+        Selection: {type: object, additionalProperties: {type: string}, description: "the options on, parallel, apart, first and bake"}
+    Labels:
+      type: object
+      description: At most 32. A name or value has 1 to 63 ASCII letters and digits, with . _ - or / between them.
+      additionalProperties: {type: string}
+    Group:
+      type: object
+      description: Hosts of which only a few may be out at once.
+      required: [name, hosts, budget]
+      properties:
+        name: {type: string}
+        service: {type: string}
+        cluster: {type: string}
+        hosts: {type: array, items: {type: string}}
+        budget: {type: integer}
     Service:
       type: object
       properties:
@@ -661,6 +700,7 @@ components:
               Registered: {type: boolean, description: "the host's package manager owns its files; Image is then a constant, and Version may be empty"}
               Healthy: {type: boolean, description: also false if the member does not respond}
               Leader: {type: boolean}
+              Cluster: {type: string, description: the last answer of its cluster command; absent if there was none}
               Offline: {type: boolean, description: the member does not answer}
               Reason: {type: string, description: why it is not healthy}
               Issues: {type: array, items: {type: string}, description: "drift, and why the member cannot manage the service"}
@@ -697,6 +737,7 @@ components:
           oneOf: [{$ref: "#/components/schemas/Maintenance"}, {type: "null"}]
         State: {type: string, description: "its part in the current run or maintenance, for display"}
         Offline: {type: boolean, description: its member does not answer}
+        Labels: {$ref: "#/components/schemas/Labels"}
     PackageChange:
       type: object
       description: An update of one of the distribution's packages.
@@ -759,6 +800,9 @@ components:
                 properties:
                   name: {type: string}
                   leads: {type: array, items: {type: string}, description: the services among restart whose leader it has}
+                  first: {type: boolean}
+                  round: {type: integer, description: hosts with the same number are out together if all turns take equally long}
+        groups: {type: array, items: {$ref: "#/components/schemas/Group"}}
     Maintenance:
       type: object
       required: [ID, Member, By, Reason, Since, Step, Stop]
@@ -774,6 +818,7 @@ components:
         Stop: {type: boolean, description: its services are stopped too}
         Exclude: {type: array, items: {type: string}, description: the ids of members that may be down}
         IgnoreQuorum: {type: boolean}
+        Beside: {type: boolean}
     MaintenanceRequest:
       type: object
       additionalProperties: false
@@ -783,10 +828,12 @@ components:
         stop: {type: boolean, description: stop its services too; the exit starts them}
         exclude: {type: array, items: {type: string}, description: names or ids of other members that may be down}
         ignore-quorum: {type: boolean, description: accept that the cluster cannot write while the host is down}
+        beside: {type: boolean, description: "wait only for the host's own groups, while other hosts may be out"}
     PatchSchedule:
       type: object
       required: [window]
       properties:
+        name: {type: string, description: absent for the default schedule; needs protocol level 9}
         window: {type: string, example: "Sun 02:00-05:00 Europe/Berlin", description: as the run option; one patch starts each time it opens}
         security: {type: boolean, description: install only security updates}
         no-reboot: {type: boolean, description: as for a patch; needs protocol level 9}
@@ -803,6 +850,11 @@ components:
             holdAfter: {type: integer, minimum: 0}
             exclude: {type: array, items: {type: string}}
             ignore: {type: array, items: {type: string}}
+            "on": {type: string}
+            parallel: {type: string}
+            apart: {type: string}
+            first: {type: string}
+            bake: {type: string}
     PatchScheduleStatus:
       allOf:
         - $ref: "#/components/schemas/PatchSchedule"
@@ -1052,7 +1104,7 @@ components:
                   host: {$ref: "#/components/schemas/HostWork"}
     NotificationType: {type: string, enum: [upgrade.waiting, member.reverted, upgrade.failed, upgrade.rolled-back, upgrade.finished,
       member.down, member.up, service.unhealthy, service.healthy, service.drift, service.drift-over, backup.failed, backup.recovered,
-      patch.refused, maintenance.lasts]}
+      patch.refused, maintenance.lasts, patch.superseded]}
     SignedReceipt:
       type: object
       description: a JSON Web Signature (RFC 7515) in its flattened form, by ES256
@@ -1578,6 +1630,7 @@ paths:
       summary: The transcript of the current upgrade as data, oldest line first; 404 when nothing is staged.
       description: It has the last 1000 lines. `reverse=true&limit=20` answers the newest 20, `member=n2&kind=step` the steps of one member.
       parameters:
+        - {$ref: "#/components/parameters/upgrade"}
         - {$ref: "#/components/parameters/consistent"}
         - {$ref: "#/components/parameters/limit"}
         - {$ref: "#/components/parameters/offset"}
@@ -1669,7 +1722,7 @@ paths:
       operationId: getUpgradeStatus
       summary: The tracking profile; 404 when nothing is staged.
       description: In a patch or a reboot it has the param `hosts` (a HostRun), and each of `nodes` has `host` (a HostWork) once it is checked.
-      parameters: [{$ref: "#/components/parameters/consistent"}]
+      parameters: [{$ref: "#/components/parameters/consistent"}, {$ref: "#/components/parameters/upgrade"}]
       responses:
         "200": {$ref: "#/components/responses/profile"}
         default: {$ref: "#/components/responses/error"}
@@ -2349,12 +2402,117 @@ paths:
       responses:
         "202": {$ref: "#/components/responses/profile"}
         default: {$ref: "#/components/responses/error"}
+  /api/v3/runs:
+    get:
+      operationId: listRuns
+      summary: The open runs and those of the history, newest first.
+      parameters:
+        - {$ref: "#/components/parameters/consistent"}
+        - {$ref: "#/components/parameters/limit"}
+        - {$ref: "#/components/parameters/offset"}
+        - {$ref: "#/components/parameters/sort"}
+        - {$ref: "#/components/parameters/reverse"}
+        - {$ref: "#/components/parameters/slim"}
+        - {$ref: "#/components/parameters/params"}
+        - {$ref: "#/components/parameters/fields"}
+      responses:
+        "200":
+          description: The runs.
+          content:
+            application/json:
+              schema: {type: array, items: {$ref: "#/components/schemas/Run"}}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/runs/{id}:
+    get:
+      operationId: getRun
+      summary: One entry of the list of runs.
+      parameters: [{$ref: "#/components/parameters/run"}, {$ref: "#/components/parameters/consistent"}]
+      responses:
+        "200":
+          description: The run.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Run"}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/runs/{id}/status:
+    get:
+      operationId: getRunStatus
+      summary: A run in the form of the tracking profile. Once it is in the history, it has the param `past`.
+      parameters: [{$ref: "#/components/parameters/run"}, {$ref: "#/components/parameters/consistent"}]
+      responses:
+        "200": {$ref: "#/components/responses/profile"}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/runs/{id}/pause:
+    post:
+      operationId: pauseRun
+      summary: Pause a run after its current turns.
+      parameters: [{$ref: "#/components/parameters/run"}]
+      responses:
+        "202": {$ref: "#/components/responses/profile"}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/runs/{id}/resume:
+    post:
+      operationId: resumeRun
+      summary: Resume a paused run, or repeat a failed one with its options. The body is only for a repetition.
+      parameters: [{$ref: "#/components/parameters/run"}]
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                exclude: {type: array, items: {type: string}, description: replaces the hosts that are left out}
+                ignore: {type: array, items: {type: string}, description: further soft findings to accept}
+      responses:
+        "202": {$ref: "#/components/responses/profile"}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/runs/{id}/stop:
+    post:
+      operationId: stopRun
+      summary: End a run; 202 if its current turns must end first. 409 for an upgrade that only awaits its completion.
+      parameters: [{$ref: "#/components/parameters/run"}]
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        "202": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/hosts/labels:
+    post:
+      operationId: labelHosts
+      summary: Set and remove labels, on all of the named hosts or on none. Needs protocol level 9.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                hosts: {type: array, items: {type: string}, description: names or ids}
+                set: {$ref: "#/components/schemas/Labels"}
+                remove: {type: array, items: {type: string}, description: names of labels}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/hosts/schedules:
+    get:
+      operationId: listPatchSchedules
+      summary: All patch schedules.
+      parameters: [{$ref: "#/components/parameters/consistent"}]
+      responses:
+        "200":
+          description: The schedules by name.
+          content:
+            application/json:
+              schema: {type: array, items: {$ref: "#/components/schemas/PatchScheduleStatus"}}
+        default: {$ref: "#/components/responses/error"}
   /api/v3/hosts:
     get:
       operationId: listHosts
       summary: The members' hosts, with their pending updates, restarts and reboots. It asks every host, which can take 20 seconds.
       description: The other routes below it need the feature `hosts`, and answer 422 below protocol level 8.
       parameters:
+        - {name: "on", in: query, description: "only these hosts, as in the run option", schema: {type: string}}
         - {$ref: "#/components/parameters/consistent"}
         - {$ref: "#/components/parameters/limit"}
         - {$ref: "#/components/parameters/offset"}
@@ -2396,7 +2554,7 @@ paths:
   /api/v3/hosts/reboot:
     post:
       operationId: rebootHosts
-      summary: Reboot one host at a time. Use the upgrade routes to follow and control it.
+      summary: Reboot hosts. The response shows the new run, with the `id` for the routes of runs.
       description: 404 for an unknown host, 409 during another run or a maintenance.
       parameters:
         - name: host
@@ -2417,7 +2575,9 @@ paths:
     get:
       operationId: getPatchSchedule
       summary: The patch schedule, its last result and its next attempt. 404 if there is none.
-      parameters: [{$ref: "#/components/parameters/consistent"}]
+      parameters:
+        - {$ref: "#/components/parameters/consistent"}
+        - {name: name, in: query, description: "its name; default: the one without", schema: {type: string}}
       responses:
         "200": {$ref: "#/components/responses/patchSchedule"}
         default: {$ref: "#/components/responses/error"}
@@ -2433,6 +2593,7 @@ paths:
         default: {$ref: "#/components/responses/error"}
     delete:
       operationId: deletePatchSchedule
+      parameters: [{name: name, in: query, description: "its name, which must exist; default: the one without", schema: {type: string}}]
       summary: Remove the patch schedule, if there is one. A patch that it has started continues.
       responses:
         "200": {$ref: "#/components/responses/done"}

@@ -20,7 +20,8 @@ type Services interface {
 
 type serviceRoutes struct {
 	services Services
-	page     func() (rest.Page, error) // the tracking profile
+	control  runControl
+	page     runPage
 }
 
 func (a *API) routeServices() {
@@ -54,9 +55,10 @@ func (a *serviceRoutes) restart(_ http.Header, r *http.Request) (int, any, error
 	if err != nil {
 		return 0, nil, err
 	}
-	if err := a.services.Restart(r.Context(), r.PathValue("name"), options, rest.User(r)); err != nil {
+	id, err := a.control.StartRestart(r.Context(), r.PathValue("name"), options, rest.User(r))
+	if err != nil {
 		return 0, nil, err
 	}
-	p, err := a.page()
+	p, err := a.page(id)
 	return http.StatusAccepted, p, err
 }

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/theseusd/theseus/api/profile"
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
@@ -33,6 +34,7 @@ type Status interface {
 // trackingRoutes serves the upgrade's status.
 type trackingRoutes struct {
 	status   Status
+	runs     runs
 	store    *store.Store
 	standing Standing
 
@@ -75,9 +77,44 @@ func (a *trackingRoutes) rendered(kept *atomic.Pointer[snapshot], body func() (a
 	return p, err
 }
 
-func (a *trackingRoutes) get(http.Header, *http.Request) (int, any, error) {
-	p, err := a.page()
+// runPage returns the tracking profile of the run with an ID or a digest. "" selects the staged package's, else the newest.
+type runPage func(name string) (rest.Page, error)
+
+func (a *trackingRoutes) pageOf(name string) (rest.Page, error) {
+	if name == "" {
+		return a.page()
+	}
+	p, err := a.runs.ProfileOf(name)
+	if err != nil {
+		return rest.Page{}, err
+	}
+	return rest.Tagged(p)
+}
+
+func (a *trackingRoutes) get(_ http.Header, r *http.Request) (int, any, error) {
+	name, err := namedRun(r)
+	if err != nil {
+		return 0, nil, err
+	}
+	p, err := a.pageOf(name)
 	return http.StatusOK, p, err
+}
+
+// ofNamedRun calls a route of the profiles so that the tracking profile shows the run that the request names.
+func (a *API) ofNamedRun(route func(*profile.Routes, http.Header, *http.Request) (int, any, error)) rest.Handler {
+	return func(h http.Header, r *http.Request) (int, any, error) {
+		name, err := namedRun(r)
+		if err != nil {
+			return 0, nil, err
+		}
+		if name == "" {
+			return route(&a.profiles, h, r)
+		}
+		routes := a.profiles
+		routes.Tracking = func() (model.Profile, error) { return a.tracked.runs.ProfileOf(name) }
+		routes.TrackingPage = func() (rest.Page, error) { return a.tracked.pageOf(name) }
+		return route(&routes, h, r)
+	}
 }
 
 func (a *trackingRoutes) getProgress(http.Header, *http.Request) (int, any, error) {

@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"github.com/theseusd/theseus/api/rest"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/status"
 )
@@ -28,7 +29,7 @@ type rolloutRoutes struct {
 	rollout  Rollout
 	steering Steering
 	swap     func() (status.ExecAnswer, error) // the state of this member's own swap
-	page     func() (rest.Page, error)         // the tracking profile
+	page     runPage
 }
 
 // run starts the staged upgrade and returns its state.
@@ -40,7 +41,7 @@ func (a *rolloutRoutes) run(_ http.Header, r *http.Request) (int, any, error) {
 	if err := a.rollout.Start(r.Context(), options, rest.User(r)); err != nil {
 		return 0, nil, err
 	}
-	p, err := a.page()
+	p, err := a.page(target.Name(r.Context()))
 	return http.StatusAccepted, p, err
 }
 
@@ -62,7 +63,7 @@ func (a *rolloutRoutes) complete(_ http.Header, r *http.Request) (int, any, erro
 	if err := a.rollout.Complete(r.Context(), decision, rest.User(r)); err != nil {
 		return 0, nil, err
 	}
-	p, err := a.page()
+	p, err := a.page(target.Name(r.Context()))
 	if model.KindOf(err) == model.NotFound { // the upgrade was already unstaged while a member lagged behind
 		return http.StatusOK, rest.Empty{}, nil
 	}
@@ -87,7 +88,7 @@ func (a *rolloutRoutes) steer(r *http.Request, ask func(ctx context.Context, by 
 	if err := ask(r.Context(), rest.User(r)); err != nil {
 		return 0, nil, err
 	}
-	p, err := a.page()
+	p, err := a.page(target.Name(r.Context()))
 	return http.StatusAccepted, p, err
 }
 

@@ -96,12 +96,13 @@ func withoutRetries(all []*Client) (once []*Client) {
 // poll polls once. If over is true, following has ended, and err is its result. Otherwise err is
 // transient.
 func (w *follow) poll(ctx context.Context) (over bool, err error) {
-	u, err := w.ask[0].Upgrade(ctx, false)
+	member := w.ask[0].ForUpgrade(w.Client.upgrade).ForRun(w.Client.run)
+	u, err := member.Upgrade(ctx, false)
 	if err == nil && (u.Over() || w.Client.replaced(u)) || missing(err) {
-		u, err = w.ask[0].Upgrade(ctx, true)
+		u, err = member.Upgrade(ctx, true)
 	}
 	switch what := beingStaged(u, err); {
-	case what != "" && !w.seen && w.Staging != nil:
+	case what != "" && !w.seen && w.Staging != nil && w.Client.run == "":
 		w.Staging(what)
 		w.staging, w.before = true, u
 		return false, nil
@@ -109,8 +110,11 @@ func (w *follow) poll(ctx context.Context) (over bool, err error) {
 		return true, ErrDropped
 	case err == nil && w.Client.replaced(u):
 		return true, ErrCleared
+	case err == nil && u.Past && u.Outcome == model.OutcomeStopped:
+		w.take(u)
+		return true, ErrCleared
 	case err == nil:
-		return w.take(u), nil
+		return w.take(u) || u.Past, nil
 	case ctx.Err() != nil:
 		return true, ctx.Err()
 	case missing(err) && w.seen:
@@ -132,7 +136,7 @@ func (w *follow) take(u Upgrade) (over bool) {
 	}
 	if !w.seen {
 		w.addFallbacks(u.Nodes)
-		w.Client = w.Client.ForUpgrade(cmp.Or(w.Client.upgrade, u.Archive))
+		w.Client = w.Client.ForUpgrade(cmp.Or(w.Client.upgrade, u.Archive)).ForRun(cmp.Or(w.Client.run, u.ID))
 	}
 	w.last, w.seen = u, true
 	if w.See != nil {

@@ -9,17 +9,33 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
+// hostChecksTimeout is longer than a member's own time limits for the checks before a start.
+const hostChecksTimeout = 10 * time.Minute
+
 // Hosts asks every member about its host, and returns the hosts by name.
-func (c *Client) Hosts(ctx context.Context) (all []model.Host, err error) {
-	a, err := c.do(ctx, request{method: http.MethodGet, path: "hosts", within: time.Minute}) // a long timeout, because the hosts' package managers are slow
+func (c *Client) Hosts(ctx context.Context) (all []model.Host, err error) { return c.HostsOn(ctx, "") }
+
+// HostsOn is like Hosts for the hosts that a selector matches, such as env=staging or n1,n2. "" selects all.
+func (c *Client) HostsOn(ctx context.Context, selector string) (all []model.Host, err error) {
+	r := request{method: http.MethodGet, path: "hosts", within: time.Minute} // the hosts' package managers are slow
+	if selector != "" {
+		r.query = url.Values{"on": {selector}}
+	}
+	a, err := c.do(ctx, r)
 	if err != nil {
 		return nil, err
 	}
 	return all, decode("hosts", a.body, &all)
 }
 
-// StartHosts starts a patch or a reboot of the hosts. Follow it like an upgrade. A patch covers all
-// hosts, and reboots either those that need it or none. An offline patch needs its package staged.
+// LabelHosts sets and removes labels, on all of the named hosts or on none.
+func (c *Client) LabelHosts(ctx context.Context, change model.LabelChange) error {
+	_, err := c.Write(ctx, http.MethodPost, "hosts/labels", change, nil)
+	return err
+}
+
+// StartHosts starts a patch or a reboot of the hosts. Follow it like an upgrade. A patch covers the
+// hosts of o.On or all, and reboots either those that need it or none. An offline patch needs its package staged.
 // For a reboot, order.Only may hold names.
 func (c *Client) StartHosts(ctx context.Context, order model.HostRun, o RunOptions) (Upgrade, error) {
 	a, err := c.postHostRun(ctx, order, o, url.Values{})
@@ -63,7 +79,7 @@ func (c *Client) postHostRun(ctx context.Context, order model.HostRun, o RunOpti
 	if err != nil {
 		return answer{}, err
 	}
-	r.query, r.within = query, 10*time.Minute // longer than the member's own time limits for its checks
+	r.query, r.within = query, hostChecksTimeout
 	if order.Offline {
 		return c.act(ctx, r, nil)
 	}
@@ -109,7 +125,7 @@ func (c *Client) PatchSchedule(ctx context.Context) (s model.PatchScheduleStatus
 	return s, err
 }
 
-// SetPatchSchedule sets or replaces the patch schedule.
+// SetPatchSchedule sets or replaces the patch schedule with that name.
 func (c *Client) SetPatchSchedule(ctx context.Context, schedule model.PatchSchedule) (s model.PatchScheduleStatus, err error) {
 	_, err = c.Write(ctx, http.MethodPut, patchSchedulePath, schedule, &s)
 	return s, err
@@ -118,5 +134,23 @@ func (c *Client) SetPatchSchedule(ctx context.Context, schedule model.PatchSched
 // RemovePatchSchedule removes the patch schedule. A patch that it has started continues.
 func (c *Client) RemovePatchSchedule(ctx context.Context) error {
 	_, err := c.Write(ctx, http.MethodDelete, patchSchedulePath, nil, nil)
+	return err
+}
+
+// PatchSchedules returns all patch schedules, sorted by name.
+func (c *Client) PatchSchedules(ctx context.Context) (all []model.PatchScheduleStatus, err error) {
+	_, err = c.Read(ctx, "hosts/schedules", nil, &all)
+	return all, err
+}
+
+// NamedPatchSchedule is like PatchSchedule for the schedule with a name.
+func (c *Client) NamedPatchSchedule(ctx context.Context, name string) (s model.PatchScheduleStatus, err error) {
+	_, err = c.Read(ctx, patchSchedulePath, url.Values{"name": {name}}, &s)
+	return s, err
+}
+
+// RemoveNamedPatchSchedule is like RemovePatchSchedule, but fails with status 404 if no schedule has the name.
+func (c *Client) RemoveNamedPatchSchedule(ctx context.Context, name string) error {
+	_, err := c.do(ctx, request{method: http.MethodDelete, path: patchSchedulePath, query: url.Values{"name": {name}}, within: writeTimeout})
 	return err
 }

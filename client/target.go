@@ -11,7 +11,7 @@ import (
 )
 
 // ForUpgrade returns a client that acts on one upgrade only. archive is the digest of its package
-// as sha256:<hex>, from Upgrade.Archive or BlobInfo.Path. While another upgrade is on record,
+// as sha256:<hex>, from Upgrade.Archive or BlobInfo.Path. While only other runs are on record,
 // Start, Pause, Resume, Rollback, Complete, Cancel and Unstage change nothing and return a refusal
 // with code 409, and a Follower returns ErrCleared.
 //
@@ -46,11 +46,10 @@ func (c *Client) act(ctx context.Context, r request, into any) (answer, error) {
 // recheck returns the name of the upgrade to act on, or "" if there is none. With "", the request is still
 // sent: the member reports that there is no upgrade, or drops the upload in progress.
 func (c *Client) recheck(ctx context.Context) (name string, err error) {
-	a, err := c.get(ctx, request{path: "system/upgrade/status", query: url.Values{"consistent": {"true"}}, header: http.Header{"Cache-Control": {"no-cache"}}})
-	var u Upgrade
-	if err == nil {
-		u, err = upgradeOf(a.body, a.index)
+	if c.run != "" { // a member of an older release refuses an ID
+		return c.run, nil
 	}
+	u, err := c.status(ctx, url.Values{"consistent": {"true"}}, http.Header{"Cache-Control": {"no-cache"}})
 	upload := beingStaged(u, err)
 	switch {
 	case err != nil && !missing(err):

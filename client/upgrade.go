@@ -1,8 +1,10 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"maps"
 	"net/http"
@@ -12,6 +14,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/legacy"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -83,6 +86,14 @@ type RunOptions struct {
 	HealthWait *time.Duration // how long a service may take to become healthy; default: its manifest's timeout
 	// MaxUnavailable lowers how many instances of a service may be down at once, such as "2" or "10%".
 	MaxUnavailable string
+
+	On string // the hosts of the run, such as "env=staging" or "n1,n2"; default: all
+
+	// These options are for patches and reboots.
+	Parallel string         // how many hosts may have their turns at once, such as "10" or "25%"; default 1
+	Apart    string         // a label; hosts with the same value are never out together
+	First    string         // the hosts that go first, in the form of On
+	Bake     *time.Duration // how long those are watched before the others follow
 }
 
 // Names returns the sorted API names of the options that are set.
@@ -101,9 +112,15 @@ func (o RunOptions) body() any {
 
 func (o RunOptions) setOptions() map[string]any {
 	options := map[string]any{}
-	for name, d := range map[string]*time.Duration{"deadline": o.Deadline, "probation": o.Probation, "await": o.Await, "soak": o.Soak, "stall": o.Stall, "healthWait": o.HealthWait} {
+	for name, d := range map[string]*time.Duration{"deadline": o.Deadline, "probation": o.Probation, "await": o.Await, "soak": o.Soak,
+		"stall": o.Stall, "healthWait": o.HealthWait, "bake": o.Bake} {
 		if d != nil {
 			options[name] = d.String()
+		}
+	}
+	for name, text := range map[string]string{"on": o.On, "parallel": o.Parallel, "apart": o.Apart, "first": o.First} {
+		if text != "" {
+			options[name] = text
 		}
 	}
 	if o.At != nil {
@@ -157,7 +174,7 @@ func (c *Client) Start(ctx context.Context, o RunOptions) (Upgrade, error) {
 		return Upgrade{}, err
 	}
 	staged := c.lastStaged.Load()
-	if staged != nil && c.upgrade == "" {
+	if staged != nil && c.upgrade == "" && c.run == "" {
 		c = c.ForUpgrade(*staged)
 	}
 	u, err := c.change(ctx, r)
@@ -199,7 +216,27 @@ func (c *Client) Upgrade(ctx context.Context, consistent bool) (Upgrade, error) 
 	if consistent {
 		query = url.Values{"consistent": {"true"}}
 	}
-	a, err := c.read(ctx, "system/upgrade/status", query)
+	return c.status(ctx, query, http.Header{})
+}
+
+// status reads the run that c is bound to. If its package is gone without a completion, or c is not bound, it reads
+// the run that the member shows by default.
+func (c *Client) status(ctx context.Context, query url.Values, header http.Header) (Upgrade, error) {
+	if name := cmp.Or(c.run, c.upgrade); name != "" {
+		named := header.Clone()
+		named.Set(target.Header, name)
+		u, err := c.readStatus(ctx, query, named)
+		var refused *model.Error
+		gone := u.Past && !u.Completed || errors.As(err, &refused) && refused.Model == "runs"
+		if c.run != "" || !gone {
+			return u, err
+		}
+	}
+	return c.readStatus(ctx, query, header)
+}
+
+func (c *Client) readStatus(ctx context.Context, query url.Values, header http.Header) (Upgrade, error) {
+	a, err := c.get(ctx, request{path: "system/upgrade/status", query: query, header: header})
 	if err != nil {
 		return Upgrade{Index: a.index}, err
 	}
@@ -213,6 +250,13 @@ type Upgrade struct {
 	Raw   json.RawMessage `json:"-"` // the undecoded profile
 	Index uint64          `json:"-"` // log index of the read; 0 if unknown
 	Ahead time.Duration   `json:"-"` // how far the member's clock is ahead of the local one; all times use the member's clock
+
+	// ID identifies the run; older servers leave it empty. Past is set once the run is in the history.
+	ID   string `json:"id,omitempty"`
+	Past bool   `json:"past,omitempty"`
+	// Selection is as in [model.Run], and Superseded as in [model.Bake].
+	Selection  map[string]string `json:"selection,omitempty"`
+	Superseded []string          `json:"superseded,omitempty"`
 
 	// Service is the package's name: "theseus" or that of a service. Older servers leave it empty.
 	Service string `json:"service"`
@@ -275,6 +319,9 @@ type Node struct {
 
 	DebVersion string          `json:"deb-version,omitempty"` // the label of a service's version; see model.VersionLabel
 	Host       *model.HostWork `json:"host,omitempty"`        // set only in a patch or a reboot
+	First      bool            `json:"first,omitempty"`       // it is one of RunOptions.First
+	Waits      string          `json:"waits,omitempty"`       // what holds this host up
+	Overdue    bool            `json:"overdue,omitempty"`     // it has been silent for longer than a reboot should take
 
 	Steps  []StepTime `json:"steps"`  // the steps of the current run, oldest first
 	Impact *Impact    `json:"impact"` // nil if not measured

@@ -22,7 +22,8 @@ const (
 func NoticeTypes() []string {
 	return []string{NoticeWaiting, NoticeReverted, NoticeFailed, NoticeRolledBack, NoticeFinished,
 		NoticeMemberDown, NoticeMemberUp, NoticeServiceUnhealthy, NoticeServiceHealthy,
-		NoticeServiceDrift, NoticeServiceDriftOver, NoticeBackupFailed, NoticeBackupRecovered, NoticePatchRefused, NoticeMaintenance}
+		NoticeServiceDrift, NoticeServiceDriftOver, NoticeBackupFailed, NoticeBackupRecovered, NoticePatchRefused, NoticeMaintenance,
+		NoticeSuperseded}
 }
 
 // Notice is a message and its delivery state for each receiver.

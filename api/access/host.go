@@ -12,7 +12,8 @@ import (
 
 // hostRoutes are the routes that the host token may read. They are the ones that the CLI's status commands
 // use.
-var hostRoutes = []string{"/hosts", "/hosts/{name}/maintenance", "/info", "/jobs", "/services", "/services/{name}", "/system/consensus/peers", "/system/upgrade/status"}
+var hostRoutes = []string{"/hosts", "/hosts/{name}/maintenance", "/info", "/jobs", "/runs",
+	"/services", "/services/{name}", "/system/consensus/peers", "/system/upgrade/status"}
 
 // fromHost reports whether r has the token of this member's host; see package hosttoken.
 func (a *Control) fromHost(r *http.Request) bool {

@@ -34,7 +34,8 @@ func Frozen(v *fsm.View) error {
 	if u.Rollback != "" {
 		state = "rolled back"
 	}
-	return model.Problemf(model.Conflict, "membership is frozen while %s is %s: wait until it has ended (`theseus system upgrade status`)", kind.Of(u).Name(u.Archive), state)
+	return model.Problemf(model.Conflict, "membership is frozen while %s is %s: wait until it has ended (`%s`)",
+		kind.Of(u).Name(u.Archive), state, kind.Command(u, "status"))
 }
 
 // frozenFor is like Frozen, but allows a returning member, which is already in the upgrade's plan.

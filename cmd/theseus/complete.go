@@ -14,9 +14,11 @@ const members = "system/consensus/peers"
 // names.
 func nameCompletions() map[string][]string {
 	return map[string][]string{
-		members:                   {"system ha remove", "system ha transfer", "system ha safe-to-stop", "host reboot", "host give-up", "host maintenance enter", "host maintenance exit"},
+		members: {"system ha remove", "system ha transfer", "system ha safe-to-stop", "host reboot", "host label",
+			"host give-up", "host maintenance enter", "host maintenance exit"},
 		"system/consensus/tokens": {"system ha join-tokens revoke"},
 		"system/upgrade/history":  {"system upgrade history", "system upgrade receipt"},
+		"runs":                    {"run show", "run why", "run pause", "run resume", "run stop", "run receipt"},
 		"jobs":                    {"jobs show", "jobs log", "jobs cancel", "jobs pause", "jobs resume", "jobs pace"},
 		"profiles":                {"profiles show", "profiles get", "profiles set", "profiles params", "profiles destroy"},
 		"users":                   {"users show", "users set-role", "users password", "users token", "users tokens", "users revoke", "users destroy"},

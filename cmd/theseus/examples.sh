@@ -364,12 +364,42 @@ theseus system keys get > current.json
 #: theseus system keys show
 theseus system keys show
 
+#: theseus run list
+theseus run list
+
+#: theseus run show
+theseus run show
+# theseus run show 01a2b3c --follow
+
+#: theseus run why
+theseus run why
+
+#: theseus run pause
+# theseus run pause 01a2b3c
+
+#: theseus run resume
+# theseus run resume
+# theseus run resume 01a2b3c --exclude n2
+
+#: theseus run stop
+# theseus run stop 01a2b3c
+
+#: theseus run receipt
+# theseus run receipt 01a2b3c -o json > receipt.json
+
+#: theseus host label
+theseus host label n1 n2 env=staging role=db
+theseus host label n2 role-
+
 #: theseus host list
 theseus host list
+theseus host list --on env=staging
 
 #: theseus host patch
 # theseus host patch --dry-run
 # theseus host patch --security --hold-after 1 --yes
+# theseus host patch --on env=staging --parallel 25%
+# theseus host patch --first env=staging --bake 72h
 # theseus host patch patches.zip
 
 #: theseus host reboot
@@ -379,6 +409,8 @@ theseus host list
 #: theseus host schedule
 theseus host schedule "Sun 02:00-05:00 Europe/Berlin" --security
 theseus host schedule "Sun 02:00-05:00" --restart-others --probation 5m --ignore quorum
+theseus host schedule "Tue 02:00-05:00" --name monthly --first env=staging --bake 72h --parallel 10
+theseus host schedule off --name monthly
 theseus host schedule off
 
 #: theseus host maintenance enter

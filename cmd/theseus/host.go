@@ -13,7 +13,8 @@ import (
 
 func hostCommand(a *cli.App) *cobra.Command {
 	return cli.Group("host", "Patch and reboot the members' hosts", hostEnableCommand(a), hostDisableCommand(a), hostListCommand(a),
-		upgrade.PatchCommand(a), upgrade.RebootCommand(a), upgrade.PatchScheduleCommand(a), maintenanceCommand(a), hostGiveUpCommand(a))
+		hostLabelCommand(a), upgrade.PatchCommand(a), upgrade.RebootCommand(a), upgrade.PatchScheduleCommand(a),
+		maintenanceCommand(a), hostGiveUpCommand(a))
 }
 
 func hostEnableCommand(a *cli.App) *cobra.Command {

@@ -19,9 +19,13 @@ import (
 )
 
 func hostListCommand(a *cli.App) *cobra.Command {
+	var on string
 	c := cli.Leaf("list", "List the hosts with their pending updates, restarts and reboots", 0, 0, func(c *cobra.Command, _ []string) error {
 		return a.With(c, func(api *client.Client) error {
-			all, err := api.Hosts(c.Context())
+			all, err := api.HostsOn(c.Context(), on)
+			if on != "" {
+				err = cli.TooNew(err, "--on")
+			}
 			if err != nil {
 				return err
 			}
@@ -33,6 +37,7 @@ func hostListCommand(a *cli.App) *cobra.Command {
 		})
 	})
 	c.Long = c.Short + ".\n\nThe counts are based on the last refresh of apt's package lists. -o json also lists the packages."
+	c.Flags().StringVar(&on, "on", "", "only the `HOSTS` with these labels or names, such as env=staging or n1,n2")
 	return c
 }
 
@@ -43,9 +48,11 @@ func hostListTable(w io.Writer, raw json.RawMessage) error {
 	}
 	var notes []string
 	hostsOf := map[string][]string{} // by note
-	table.Head(w, "HOST", "LEADS", "UPDATES", "NEEDS", "+KERNEL", "STATE")
+	labelled := slices.ContainsFunc(all, func(h model.Host) bool { return len(h.Labels) > 0 })
+	table.Head(w, "HOST", table.WideUnless(labelled, "LABELS"), "LEADS", "UPDATES", "NEEDS", "+KERNEL", "STATE")
 	for _, h := range all {
-		table.Row(w, h.Name, orDash(h.Leads...), describeUpdates(h), describeNeeds(h), h.Kernel, describeHostState(h))
+		table.Row(w, h.Name, orDash(describeLabels(h.Labels)), orDash(h.Leads...),
+			describeUpdates(h), describeNeeds(h), h.Kernel, describeHostState(h))
 		for _, note := range hostNotes(h) {
 			if hostsOf[note] == nil {
 				notes = append(notes, note)

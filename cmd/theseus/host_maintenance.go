@@ -35,6 +35,7 @@ exits with 6.`
 	var ignore string
 	c.Flags().StringVar(&q.Reason, "reason", "", "reason for the maintenance, shown to other users")
 	c.Flags().BoolVar(&q.Stop, "stop", false, "stop its services too; exit starts them")
+	c.Flags().BoolVar(&q.Beside, "beside", false, "wait only for this host's own groups, while other hosts may be out")
 	c.Flags().StringSliceVar(&q.Exclude, "exclude", nil, "accept that this other host is down (repeatable)")
 	c.Flags().StringVar(&ignore, "ignore", "", "quorum: accept that the cluster cannot write while the host is down")
 	wait := cli.Duration(c.Flags(), "wait", 10*time.Minute, "how long to wait until the host can safely go down")
@@ -90,6 +91,9 @@ func (e *maintenanceEntry) tellEntered(a *cli.App) error {
 func enterMaintenance(ctx context.Context, a *cli.App, api *client.Client, name string, q model.MaintenanceRequest, wait time.Duration) error {
 	e := maintenanceEntry{api: api, name: name, request: q}
 	why, err := awaitHost(ctx, a, wait, func() (string, error) { return e.poll(ctx) })
+	if q.Beside {
+		err = cli.TooNew(err, "--beside")
+	}
 	switch {
 	case err == nil && why == "":
 		return e.tellEntered(a)

@@ -12,7 +12,8 @@ import (
 func rootCommand(a *cli.App) *cobra.Command {
 	root := cli.Group("theseus", "Operate a Theseus cluster")
 	cli.CommandGroup(root, "Inspect", statusCommand(a), versionCommand(a), infoCommand(a), featuresCommand(a), eventsCommand(a), auditCommand(a), logsCommand(a), supportBundleCommand(a))
-	cli.CommandGroup(root, "Upgrade and manage", systemCommand(a), hostCommand(a), serviceCommand(a), profilesCommand(a), usersCommand(a), jobsCommand(a), backupCommand(a), notifyCommand(a))
+	cli.CommandGroup(root, "Upgrade and manage", systemCommand(a), hostCommand(a), upgrade.RunCommand(a),
+		serviceCommand(a), profilesCommand(a), usersCommand(a), jobsCommand(a), backupCommand(a), notifyCommand(a))
 	cli.CommandGroup(root, "Build and find packages", archive.PackageCommand(a), archive.CatalogCommand(a))
 	root.AddCommand(setupCommand(a), loginCommand(a), logoutCommand(a), contextCommand(a), demo.Command(a), manCommand(a))
 	a.Govern(root)

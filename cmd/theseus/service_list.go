@@ -1,9 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -31,12 +34,14 @@ func listTable(w io.Writer, raw json.RawMessage) error {
 	if err != nil {
 		return err
 	}
-	table.Head(w, "NAME", "VERSIONS", "HEALTHY", "LEADER")
-	for _, s := range all {
-		var leaders []string
+	clustered := slices.ContainsFunc(all, hasClusters)
+	table.Head(w, "NAME", "VERSIONS", "HEALTHY", "LEADER", table.WideUnless(clustered, "CLUSTER"), table.WideUnless(clustered, "HOSTS"))
+	for _, s := range byCluster(all) {
+		var leaders, hosts []string
 		versions, _ := hostsByVersion(s)
 		healthy := 0
 		for _, m := range s.Members {
+			hosts = append(hosts, m.Name)
 			if m.Healthy {
 				healthy++
 			}
@@ -44,9 +49,28 @@ func listTable(w io.Writer, raw json.RawMessage) error {
 				leaders = append(leaders, m.Name)
 			}
 		}
-		table.Row(w, s.Name, strings.Join(versions, ", "), fmt.Sprintf("%d of %d", healthy, len(s.Members)), strings.Join(leaders, ", "))
+		table.Row(w, s.Name, strings.Join(versions, ", "), fmt.Sprintf("%d of %d", healthy, len(s.Members)), strings.Join(leaders, ", "),
+			cmp.Or(s.Members[0].Cluster, "unknown"), strings.Join(hosts, ","))
 	}
 	return nil
+}
+
+func hasClusters(s model.Service) bool {
+	return slices.ContainsFunc(s.Members, func(m model.ServiceMember) bool { return m.Cluster != "" })
+}
+
+// byCluster splits each service into one part for each cluster, and one for the hosts whose cluster is unknown.
+func byCluster(all []model.Service) (parts []model.Service) {
+	for _, s := range all {
+		hosts := map[string][]model.ServiceMember{}
+		for _, m := range s.Members {
+			hosts[m.Cluster] = append(hosts[m.Cluster], m)
+		}
+		for _, cluster := range slices.Sorted(maps.Keys(hosts)) {
+			parts = append(parts, model.Service{Name: s.Name, Members: hosts[cluster]})
+		}
+	}
+	return parts
 }
 
 // hostsByVersion returns the versions of a service in the order of its hosts, and the hosts of each.
@@ -67,7 +91,7 @@ func hostsTable(w io.Writer, raw json.RawMessage) error {
 	if err != nil {
 		return err
 	}
-	table.Head(w, "HOST", "VERSION", "IMAGE", "HEALTHY", "LEADER", "PROBLEMS")
+	table.Head(w, "HOST", "VERSION", "IMAGE", "HEALTHY", "LEADER", table.WideUnless(hasClusters(s), "CLUSTER"), "PROBLEMS")
 	for _, m := range s.Members {
 		problems := m.Issues
 		if m.Reason != "" {
@@ -77,7 +101,8 @@ func hostsTable(w io.Writer, raw json.RawMessage) error {
 		if m.Registered {
 			image = "registered"
 		}
-		table.Row(w, m.Name, model.VersionLabel(m.Version, m.DebVersion), image, table.Yes(m.Healthy), table.Yes(m.Leader), strings.Join(problems, "; "))
+		table.Row(w, m.Name, model.VersionLabel(m.Version, m.DebVersion), image, table.Yes(m.Healthy), table.Yes(m.Leader),
+			cmp.Or(m.Cluster, "unknown"), strings.Join(problems, "; "))
 	}
 	return nil
 }

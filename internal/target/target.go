@@ -1,10 +1,11 @@
 // Package target carries the name of the upgrade that a request is meant for, from the
-// API to the code that acts on the upgrade. The name is the digest of its package.
+// API to the code that acts on the upgrade. The name is its ID, or the digest of its package.
 package target
 
 import (
 	"context"
 	"regexp"
+	"strings"
 
 	"github.com/theseusd/theseus/model"
 )
@@ -12,9 +13,9 @@ import (
 // Header is the request header that holds the name.
 const Header = "X-Theseus-Upgrade"
 
-var form = regexp.MustCompile(`^sha256:[0-9a-f]{64}$`)
+var form = regexp.MustCompile(`^(sha256:[0-9a-f]{64}|[0-9A-Za-z-]{1,64})$`)
 
-// Valid reports whether name has the form sha256:<hex>.
+// Valid reports whether name has the form of an ID, or sha256:<hex>.
 func Valid(name string) bool { return form.MatchString(name) }
 
 type key struct{}
@@ -48,6 +49,9 @@ func Check(ctx context.Context, a model.Archive) error {
 	name, named := ctx.Value(key{}).(string)
 	if !named || name == "sha256:"+a.Digest {
 		return nil
+	}
+	if !strings.HasPrefix(name, "sha256:") {
+		return model.Problemf(model.Conflict, "the run %s is not open: nothing was changed; see `theseus run list`", name)
 	}
 	return Mismatch(name, a.Version, "sha256:"+a.Digest)
 }

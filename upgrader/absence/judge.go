@@ -59,7 +59,7 @@ func (j *Judge) judge(ctx context.Context, p ledger.Picture, name string) (model
 	}
 	away := turnHolder(p)
 	if up := p.Upgrade; kind.Of(up).TakesHost && up.Turn != nil {
-		return model.Absence{}, model.Problemf(model.Conflict, "%s has the turn in %s: wait until it is done (theseus system upgrade status)",
+		return model.Absence{}, model.Problemf(model.Conflict, "%s has the turn in %s: wait until it is done (theseus run list)",
 			p.Members[up.Turn.Member].Name, kind.Of(up).Name(up.Archive)).About("members", m.Name)
 	}
 	if up := p.Record(); up != nil && up.TurnOf(m.ID) != nil {
@@ -71,7 +71,7 @@ func (j *Judge) judge(ctx context.Context, p ledger.Picture, name string) (model
 	}
 	if up := p.Upgrade; !kind.Of(up).RestartsMember && away != "" {
 		if m.Instance(up.Pass) != nil {
-			return model.Absence{}, model.Problemf(model.Conflict, "%s is being restarted on %s: wait until that is done (theseus system upgrade status)",
+			return model.Absence{}, model.Problemf(model.Conflict, "%s is being restarted on %s: wait until that is done (theseus run list)",
 				up.Pass, p.Members[away].Name).About("members", m.Name)
 		}
 		away = "" // a service upgrade leaves the member running

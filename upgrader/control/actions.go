@@ -18,7 +18,7 @@ func actions(p ledger.Picture, voters []string) []report.Action {
 	up := p.Upgrade
 	offer := func(is bool, a report.Action) {
 		if is {
-			all = append(all, a)
+			all = append(all, a.For(up))
 		}
 	}
 	change := func(of func(ledger.Picture) (bool, error)) bool {

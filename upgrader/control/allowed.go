@@ -33,7 +33,7 @@ func resumable(p ledger.Picture) (changes bool, err error) {
 	case up.Phase.Status() == "working":
 		return false, nil
 	}
-	return false, model.Problemf(model.Conflict, "the upgrade is %s and not paused: %s", up.Phase, report.StatusHint)
+	return false, model.Problemf(model.Conflict, "the %s is %s and not paused: %s", report.Noun(up), up.Phase, report.Hint(up))
 }
 
 // refuseInMaintenance returns an error if a maintenance would hold up every host of the run.
@@ -56,7 +56,7 @@ func reversible(p ledger.Picture) (changes bool, err error) {
 	case up.Completed:
 		return false, report.RefuseCompleted(up)
 	case up.Stop:
-		return false, model.Problemf(model.Conflict, "the upgrade is being deleted: %s", report.StatusHint)
+		return false, model.Problemf(model.Conflict, "the %s is being deleted: %s", report.Noun(up), report.Hint(up))
 	}
 	return true, cmp.Or(report.RefuseRollback(p), refuseInMaintenance(p))
 }
@@ -65,7 +65,7 @@ func completable(p ledger.Picture) (changes bool, err error) {
 	up := p.Upgrade
 	switch {
 	case up.Phase != model.PhaseFinished:
-		return false, model.Problemf(model.Conflict, "%s is %s, and only a finished upgrade can be completed: %s", kind.Of(up).Name(up.Archive), up.Phase, report.StatusHint)
+		return false, model.Problemf(model.Conflict, "%s is %s, and only a finished upgrade can be completed: %s", kind.Of(up).Name(up.Archive), up.Phase, report.Hint(up))
 	case up.Completed:
 		return false, nil
 	case up.Rollback != "":
@@ -82,7 +82,7 @@ func completable(p ledger.Picture) (changes bool, err error) {
 func removable(p ledger.Picture) error {
 	up := p.Upgrade
 	if !kind.Of(up).MovesCluster && up.Turn != nil && up.Phase.Status() != "working" {
-		return model.Problemf(model.Conflict, "%s has the turn: wait until it has ended; %s", p.Members[up.Turn.Member].Name, report.StatusHint)
+		return model.Problemf(model.Conflict, "%s has the turn: wait until it has ended; %s", p.Members[up.Turn.Member].Name, report.Hint(up))
 	}
 	if up.Phase == model.PhaseFinished && up.Rollback != "" {
 		return report.RefuseRollingBack(up)

@@ -30,7 +30,8 @@ func pauseRefusal(up *model.Upgrade, j *model.Job) error {
 	case up.Rollback != "":
 		return model.Problemf(model.Conflict, "the rollback has not started yet, and can be paused once it has: %s", report.StatusHint)
 	}
-	return model.Problemf(model.Conflict, "the upgrade is %s, and only one in progress can be paused: %s", up.Phase, report.StatusHint)
+	return model.Problemf(model.Conflict, "the %s is %s, and only one in progress can be paused: %s",
+		report.Noun(up), up.Phase, report.Hint(up))
 }
 
 // Resume continues a paused or held upgrade, or a migration that was paused for lack of progress.

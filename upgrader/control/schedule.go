@@ -59,5 +59,6 @@ func cancelRefusal(p ledger.Picture) error {
 		return model.Problemf(model.Conflict, "the rollback to %s can be cancelled only while it undoes data migrations: wait until it has ended, then `%s` upgrades every member again",
 			pass.Origin(up), report.StartCommand(p.Cluster, up.Archive))
 	}
-	return model.Problemf(model.Conflict, "%s has started already: `theseus system upgrade unstage` ends it after the current step", kind.Of(up).Name(up.Archive))
+	return model.Problemf(model.Conflict, "%s has started already: `%s` ends it after the current step",
+		kind.Of(up).Name(up.Archive), kind.Command(up, "unstage"))
 }

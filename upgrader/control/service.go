@@ -90,7 +90,7 @@ func (s *Service) current(ctx context.Context) (ledger.Picture, error) {
 // explainConflict turns a conflict into a message for the user.
 func explainConflict(err error, verb string) error {
 	if errors.Is(err, fsm.ErrConflict) {
-		return model.Problemf(model.Conflict, "the upgrade changed while it was being %s: %s and try again", verb, report.StatusHint)
+		return model.Problemf(model.Conflict, "the run changed while it was being %s: see `theseus run list` and try again", verb)
 	}
 	return err
 }

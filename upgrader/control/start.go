@@ -48,6 +48,30 @@ func (s *Service) Start(ctx context.Context, body []byte, by string) error {
 	return err
 }
 
+// Continue resumes a paused run, or repeats a failed one with its options. body may hold the options exclude and ignore
+// for the repetition.
+func (s *Service) Continue(ctx context.Context, body []byte, by string) error {
+	p, err := s.current(ctx)
+	if err != nil {
+		return err
+	}
+	o, err := start.Again(p.Upgrade, body)
+	if err != nil {
+		return err
+	}
+	if !start.Repeatable(p.Upgrade) {
+		return s.Resume(ctx, by)
+	}
+	options, found, err := s.Checker.Obstacles(ctx, p, o, readiness.Quickly)
+	if err != nil {
+		return err
+	}
+	if err := preflight.Refuse(found); err != nil {
+		return err
+	}
+	return explainConflict(s.start(ctx, p, options, start.Note(p, options, by)+start.Accepted(by, found)), "repeated")
+}
+
 // start proposes the start.
 func (s *Service) start(ctx context.Context, p ledger.Picture, o model.Options, note string) error {
 	return s.propose(ctx, fsm.OpUpgradeStart, fsm.UpgradeStart{ID: p.Upgrade.ID, Options: o, Members: start.RowsFor(p, o), Note: note})

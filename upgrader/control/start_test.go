@@ -137,7 +137,7 @@ func TestStart_LostRace(t *testing.T) {
 	}{
 		{"another start was faster", ``, another, ""},
 		{"another start, with other options", `{"hold":true}`, another, "different run options: hold"},
-		{"unstaged meanwhile", ``, cleared, "the upgrade changed while it was being started"},
+		{"unstaged meanwhile", ``, cleared, "changed while it was being started"},
 	} {
 		s, l := stagedFor(t, 1)
 		s.Cluster = &racingCluster{soloCluster: l, first: &c.first}

@@ -2,8 +2,8 @@ package control
 
 import (
 	"context"
-	"errors"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -17,6 +17,23 @@ func (s *Service) Unstage(ctx context.Context, by string) (outcome model.Unstage
 	if err != nil {
 		return outcome, err
 	}
+	return s.unstage(ctx, p, by)
+}
+
+// Stop is like Unstage, but never makes an upgrade permanent.
+func (s *Service) Stop(ctx context.Context, by string) (model.Unstaged, error) {
+	p, err := s.current(ctx)
+	if err != nil {
+		return model.Unstaged{}, err
+	}
+	if up := p.Upgrade; kind.Of(up).HasPackage && up.Status() == "finished" && !up.Completed {
+		return model.Unstaged{}, model.Problemf(model.Conflict, "%s has finished, so nothing is left to stop: "+
+			"use `theseus system upgrade complete` or `theseus system upgrade rollback`", kind.Of(up).Name(up.Archive))
+	}
+	return s.unstage(ctx, p, by)
+}
+
+func (s *Service) unstage(ctx context.Context, p ledger.Picture, by string) (outcome model.Unstaged, err error) {
 	if p.Staging != nil {
 		err := s.propose(ctx, fsm.OpStageDrop, fsm.StageRef{ID: p.Staging.ID})
 		return outcome, ledger.IgnoreConflict(err)
@@ -37,11 +54,8 @@ func (s *Service) Unstage(ctx context.Context, by string) (outcome model.Unstage
 		}
 	}
 	err = s.propose(ctx, fsm.OpUpgradeClear, fsm.UpgradeRef{ID: up.ID, Note: up.Archive.Title() + " deleted by " + by})
-	if errors.Is(err, fsm.ErrConflict) {
-		return outcome, model.Problemf(model.Conflict, "the upgrade changed while it was being deleted: %s and try again", report.StatusHint)
-	}
 	if err != nil {
-		return outcome, err
+		return outcome, explainConflict(err, "deleted")
 	}
 	return outcome, s.Deleted(ctx)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/kind/spec"
+	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 	"github.com/theseusd/theseus/upgrader/schedule"
@@ -56,6 +57,14 @@ func turnsText(p ledger.Picture) string {
 		all = append(all[:listed], fmt.Sprintf("and %d more", len(all)-listed))
 	}
 	return strings.Join(all, ", ")
+}
+
+// overdue reports whether a host has been silent in its turn for longer than a reboot should take.
+func overdue(up *model.Upgrade, row model.Progress) bool {
+	if hostrun.Dispatched(up) {
+		return row.Overdue
+	}
+	return rollout.HoldsHost(up) && up.Turn.Member == row.ID && up.Wait.Unanswered && Obstructed(up) != ""
 }
 
 func overdueChoices(p ledger.Picture) (choices []string) {

@@ -56,7 +56,8 @@ func RefuseInBetween(p ledger.Picture, up *model.Upgrade, what string) error {
 func RefuseRollback(p ledger.Picture) error {
 	switch up := p.Upgrade; {
 	case !kind.Of(up).CanRevert:
-		return model.Problemf(model.Conflict, "%s, so there is nothing to roll back: `theseus system upgrade unstage` stops it", kind.Of(up).NoRollback)
+		return model.Problemf(model.Conflict, "%s, so there is nothing to roll back: `%s` stops it",
+			kind.Of(up).NoRollback, kind.Command(up, "unstage"))
 	case up.NoReturn != nil:
 		return model.Problemf(model.Conflict, "%s cannot be rolled back: %s", runName(up), rollout.NoReturnText(up))
 	}

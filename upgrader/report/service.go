@@ -127,7 +127,7 @@ const (
 func pointWait(p ledger.Picture) *WaitingFor {
 	up := pass.Shown(p.Upgrade)
 	w := &WaitingFor{What: "the operator, before the point of no return: " + rollout.PointText(up, up.Pass), Since: waitBegan(up),
-		Choices: []string{chooseApprove, kind.Of(up).Choices.Rollback, chooseStopAtPoint}}
+		Choices: []string{chooseApprove, kind.ChoicesOf(up).Rollback, chooseStopAtPoint}}
 	if rollout.SoaksAtPoint(up) {
 		w.What = fmt.Sprintf("the end of the soak of %s, before the point of no return: %s", rollout.Span(up.Options.Soak), rollout.PointText(up, up.Pass))
 		w.Until, w.Then = pointSoaksUntil(up), "the next host takes that step"

@@ -29,7 +29,7 @@ func SoaksUntil(up *model.Upgrade) string {
 
 // soakWait describes the wait of a soaking upgrade.
 func soakWait(p ledger.Picture) *WaitingFor {
-	up, choose := pass.Shown(p.Upgrade), kind.Of(p.Upgrade).Choices
+	up, choose := pass.Shown(p.Upgrade), kind.ChoicesOf(p.Upgrade)
 	back, then := "until then it can be rolled back to "+pass.Origin(p.Upgrade), "it completes, and cannot be rolled back any more"
 	if why := BoundText(p); why != "" {
 		back, then = "it cannot be rolled back: "+why, "it completes"

@@ -18,6 +18,7 @@ func Profile(p ledger.Picture) model.Profile {
 	p = p.Whole()
 	up := p.Upgrade
 	params := map[string]any{
+		"id":           up.ID,
 		"kind":         kind.Of(up).ID,
 		"status":       up.Status(),
 		"transcript":   append([]string{}, up.Transcript...),
@@ -37,6 +38,12 @@ func Profile(p ledger.Picture) model.Profile {
 	}
 	if up.Archive.Hosts != nil {
 		params["hosts"] = up.Archive.Hosts
+	}
+	if up.Options.Beside() {
+		params["selection"] = selectionOf(up.Options)
+	}
+	if up.Bake != nil && len(up.Bake.Superseded) > 0 {
+		params["superseded"] = up.Bake.Superseded
 	}
 	prof := model.Profile{Name: model.TrackingProfile, ReadOnly: true, Description: "The state of the system upgrade", Params: params}
 	prof.Fill()
@@ -132,6 +139,11 @@ type node struct {
 
 	DebVersion string          `json:"deb-version,omitempty"`
 	Host       *model.HostWork `json:"host,omitempty"` // in a patch or a reboot
+	First      bool            `json:"first,omitempty"`
+	Waits      string          `json:"waits,omitempty"`
+	Overdue    bool            `json:"overdue,omitempty"`
+	Claimed    string          `json:"claimed,omitempty"` // start of its last turn
+	Settled    string          `json:"settled,omitempty"`
 
 	Steps  []StepTime `json:"steps"`            // of this run
 	Impact *Impact    `json:"impact,omitempty"` // absent if it was not probed in this run
@@ -198,6 +210,8 @@ func nodes(p ledger.Picture) []node {
 		m := p.Members[row.ID]
 		u, row := kind.UnitOf(up, row, m), currentRow(p, row)
 		all = append(all, node{ID: row.ID, Service: row.Service, Name: m.Name, API: m.API, Version: u.Version, DebVersion: u.DebVersion, Image: u.Image, Host: row.Host,
+			First: slices.Contains(up.Options.First, row.ID), Waits: row.Waits, Overdue: overdue(up, row),
+			Claimed: row.Claimed, Settled: row.Settled,
 			Step: string(row.Step), Since: row.Since, Reason: row.Reason, Attempt: row.Attempt - row.Before, Steps: append([]StepTime{}, steps[m.Name]...), Impact: impacts[row.ID]})
 	}
 	return all

@@ -67,7 +67,7 @@ const (
 // to wait for.
 func Waiting(p ledger.Picture) *WaitingFor {
 	p = p.Whole()
-	up, choose := p.Upgrade, kind.Of(p.Upgrade).Choices
+	up, choose := p.Upgrade, kind.ChoicesOf(p.Upgrade)
 	var w *WaitingFor
 	switch up.Phase {
 	case model.PhaseStaged:
@@ -101,7 +101,8 @@ func Waiting(p ledger.Picture) *WaitingFor {
 	case !up.Stop && up.Turn == nil && rollout.MovesBack(up):
 		return undoWait(p)
 	case up.Stop:
-		w.What, w.Choices = "the current step to end, then the upgrade is deleted (stop was requested); now: "+w.What, append([]string{"wait"}, giveUpChoices(p)...)
+		w.What = "the current step to end, then the " + Noun(up) + " is deleted (stop was requested); now: " + w.What
+		w.Choices = append([]string{"wait"}, giveUpChoices(p)...)
 	case up.Rollback != "":
 		w.What = "the current step to end, then every member is reverted (asked by " + up.Rollback + "); now: " + w.What
 		if w.Choices = []string{"wait", choose.Stop}; up.Phase == model.PhaseFinished {
@@ -116,8 +117,8 @@ func Waiting(p ledger.Picture) *WaitingFor {
 
 // runWait describes the wait of a running upgrade.
 func runWait(p ledger.Picture) *WaitingFor {
-	up, choose := pass.Shown(p.Upgrade), kind.Of(p.Upgrade).Choices
-	w := &WaitingFor{Since: waitBegan(up), Choices: []string{"wait", ChoosePause, choose.Rollback, choose.Stop}}
+	up, choose := pass.Shown(p.Upgrade), kind.ChoicesOf(p.Upgrade)
+	w := &WaitingFor{Since: waitBegan(up), Choices: []string{"wait", kind.Command(up, "pause") + ": pause after the current step", choose.Rollback, choose.Stop}}
 	switch up.Phase {
 	case model.PhaseChecking:
 		w.What = checkingWait(p)
@@ -137,7 +138,7 @@ func runWait(p ledger.Picture) *WaitingFor {
 	}
 	if up.Paused != nil && row == nil {
 		w.What, w.Since = "the operator: paused by "+up.Paused.By, up.Paused.Since
-		w.Choices = append([]string{ChooseResume}, rest...)
+		w.Choices = append([]string{kind.Command(up, "resume")}, rest...)
 		return w
 	}
 	if hostrun.Baking(up) {
@@ -148,7 +149,7 @@ func runWait(p ledger.Picture) *WaitingFor {
 	}
 	if up.Paused != nil {
 		w.What += "; then it pauses, asked by " + up.Paused.By
-		w.Choices = append([]string{"wait", ChooseResume}, rest...)
+		w.Choices = append([]string{"wait", kind.Command(up, "resume")}, rest...)
 	}
 	if up.Phase == model.PhaseChecking && up.Job != "" {
 		migrationWait(p, w)
@@ -188,7 +189,7 @@ func stopRollbackChoices(up *model.Upgrade) []string {
 	if slices.ContainsFunc(up.Archive.Migrations, func(m model.Migration) bool { return m.Undo }) {
 		return nil
 	}
-	return []string{kind.Of(up).Choices.Stop}
+	return []string{kind.ChoicesOf(up).Stop}
 }
 
 // checkingWait describes the wait in the checking phase: for every trial run, then for the backup.
@@ -236,7 +237,7 @@ func until(p ledger.Picture, row *model.Progress, since string) (at, then string
 	case up.Options.OnFailure == model.OnFailureRollback && up.Phase == model.PhaseRolling && RollbackPossible(p):
 		then = "every member is reverted if the upgrade is still waiting"
 	default:
-		then = "the upgrade fails if it is still waiting; it can be started again"
+		then = "the " + Noun(up) + " fails if it is still waiting; it can be started again"
 	}
 	return stampOf(began.Add(rollout.Limit(up))), then
 }
@@ -258,8 +259,11 @@ func stampOf(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // failedWait describes the wait of a failed upgrade.
 func failedWait(p ledger.Picture) *WaitingFor {
-	up, choose := pass.Shown(p.Upgrade), kind.Of(p.Upgrade).Choices
+	up, choose := pass.Shown(p.Upgrade), kind.ChoicesOf(p.Upgrade)
 	w := &WaitingFor{What: "the operator", Since: up.Since, Choices: []string{chooseStart}}
+	if !kind.Of(up).HasPackage {
+		w.Choices = []string{kind.Command(up, "start") + ": continue with the hosts that are not done"}
+	}
 	if isRolledBack(up) {
 		w.Choices = []string{chooseAgain}
 	}
@@ -300,7 +304,7 @@ func RanTarget(p ledger.Picture) bool {
 // finishedWait describes the wait of a finished upgrade. It returns nil once the upgrade is completed and has
 // no job.
 func finishedWait(p ledger.Picture) *WaitingFor {
-	up, choose := pass.Shown(p.Upgrade), kind.Of(p.Upgrade).Choices
+	up, choose := pass.Shown(p.Upgrade), kind.ChoicesOf(p.Upgrade)
 	late := BehindTarget(p)
 	data := rollout.Unfinished(up, model.Expand, model.Migrate)
 	switch {
@@ -321,7 +325,8 @@ func finishedWait(p ledger.Picture) *WaitingFor {
 	case late == "" && up.Options.Mode == model.ModeBackground:
 		return &WaitingFor{What: "the operator: the data is migrated, and the upgrade can be completed", Since: up.Since, Choices: []string{choose.Complete, choose.Rollback}}
 	case up.Paused != nil:
-		return &WaitingFor{What: "the operator: completion is paused by " + up.Paused.By, Since: up.Paused.Since, Choices: []string{ChooseResume, choose.Complete, choose.Rollback}}
+		return &WaitingFor{What: "the operator: completion is paused by " + up.Paused.By, Since: up.Paused.Since,
+			Choices: []string{kind.Command(up, "resume"), choose.Complete, choose.Rollback}}
 	case late == "" && up.Options.Hold:
 		return &WaitingFor{What: "the operator: completion is on hold", Since: up.Since, Choices: []string{choose.Complete, choose.Rollback}}
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/lease"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
@@ -119,7 +120,8 @@ func (v Situation) describeUnhealthy(id string) string {
 		return fmt.Sprintf("%s is not healthy on %s: %s", v.U.Pass, v.name(id), v.Reasons[id])
 	}
 	if host, member := v.Members[id]; member && host.Instance(v.U.Pass) == nil {
-		return fmt.Sprintf("%s was released on %s: adopt it there again, or stop with `theseus system upgrade unstage`", v.U.Pass, v.name(id))
+		return fmt.Sprintf("%s was released on %s: adopt it there again, or stop with `%s`",
+			v.U.Pass, v.name(id), kind.Command(v.U, "unstage"))
 	}
 	return fmt.Sprintf("%s does not answer, so the health of its %s is unknown: start theseusd there, or remove it with `theseus system ha remove %[1]s`", v.name(id), v.U.Pass)
 }

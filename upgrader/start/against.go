@@ -98,9 +98,9 @@ func checkWhileRunning(up *model.Upgrade, o Request, options model.Options) []mo
 	other = slices.DeleteFunc(other, func(name string) bool { return !o.has(name) })
 	if len(other) > 0 {
 		return []model.Finding{preflight.Hard(preflight.UnderWay, fmt.Sprintf("%s is in progress with different run options: %s", name, strings.Join(other, ", ")),
-			"leave them out; or stop it with `theseus system upgrade unstage`, then stage and start again")}
+			"leave them out; or stop it with `"+kind.Command(up, "unstage")+"`, then stage and start again")}
 	}
-	return []model.Finding{{Name: preflight.UnderWay, Severity: model.Advice, What: name + " is in progress: another start changes nothing", Remedy: report.StatusHint}}
+	return []model.Finding{{Name: preflight.UnderWay, Severity: model.Advice, What: name + " is in progress: another start changes nothing", Remedy: report.Hint(up)}}
 }
 
 // checkRollingBack returns a finding while a rollback or a member's revert is in progress.
@@ -108,7 +108,7 @@ func checkRollingBack(up *model.Upgrade) []model.Finding {
 	if up.Phase != model.PhaseReverting && up.Rollback == "" && (up.Turn == nil || InProgress(ledger.Picture{Upgrade: up})) {
 		return nil
 	}
-	return []model.Finding{preflight.Hard(preflight.RollingBack, kind.Of(up).Name(up.Archive)+" is being rolled back", report.StatusHint+" and try again when that has ended")}
+	return []model.Finding{preflight.Hard(preflight.RollingBack, kind.Of(up).Name(up.Archive)+" is being rolled back", report.Hint(up)+" and try again when that has ended")}
 }
 
 // Undoable reports which migrations can undo their work, and which cannot.

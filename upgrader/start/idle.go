@@ -15,17 +15,19 @@ func RefuseUnlessIdle(p ledger.Picture) error {
 	case up == nil, up.Completed:
 		return nil
 	}
-	what, unstage := kind.Of(up).Name(up.Archive), "delete it with `theseus system upgrade unstage`"
-	remedy := "wait for its end with `theseus system upgrade status --follow`"
+	command := func(verb string) string { return "`" + kind.Command(up, verb) + "`" }
+	what, unstage := kind.Of(up).Name(up.Archive), "delete it with "+command("unstage")
+	remedy := "wait for its end with `" + kind.Command(up, "status") + " --follow`"
 	switch status := up.Status(); {
 	case status == "failed":
-		return model.Problemf(model.Conflict, "%s has failed: repair the cause that `theseus system upgrade why` shows, %s, and repeat this command", what, unstage)
+		return model.Problemf(model.Conflict, "%s has failed: repair the cause that %s shows, %s, and repeat this command",
+			what, command("why"), unstage)
 	case status == "staged":
-		remedy = "start it with `theseus system upgrade start`"
+		remedy = "start it with " + command("start")
 	case status == "finished":
-		remedy = "complete it with `theseus system upgrade complete`"
+		remedy = "complete it with " + command("complete")
 	case up.Paused != nil:
-		remedy = "resume it with `theseus system upgrade resume`"
+		remedy = "resume it with " + command("resume")
 	}
 	return model.Problemf(model.Conflict, "%s is on record (%s) and not completed: %s; or %s", what, up.Status(), remedy, unstage)
 }

@@ -1,11 +1,13 @@
 package status
 
 import (
+	"context"
 	"maps"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -57,19 +59,18 @@ type Config struct {
 type Reader struct {
 	Config
 
-	mu       sync.Mutex // guards rendered
-	rendered rendered   // the tracking profile as last rendered
+	mu       sync.Mutex          // guards rendered
+	rendered map[string]rendered // by the name of the run; "" is the tracking profile
 }
 
 // New returns a Reader.
-func New(c Config) *Reader { return &Reader{Config: c} }
+func New(c Config) *Reader { return &Reader{Config: c, rendered: map[string]rendered{}} }
 
 // rendered is a cached tracking profile, with the log index and member states that it was rendered for.
 type rendered struct {
 	index    uint64
 	unable   map[string]string
 	noLeader string
-	known    bool
 	profile  model.Profile
 	err      error
 }
@@ -78,26 +79,62 @@ func (r *Reader) look() (ledger.Picture, error) { return ledger.Ledger{Records: 
 
 // Profile returns the tracking profile, or a NotFound problem if nothing is staged. It is cached until the
 // records change, so the caller must not modify it.
-func (r *Reader) Profile() (model.Profile, error) {
+func (r *Reader) Profile() (model.Profile, error) { return r.ProfileOf("") }
+
+// ProfileOf is like Profile for the run with an ID or a digest, which may be in the history.
+func (r *Reader) ProfileOf(name string) (model.Profile, error) {
 	index, unable, noLeader := r.Records.Applied(), r.unable(), r.Cluster.NoLeader()
 	r.mu.Lock()
-	last := r.rendered
+	maps.DeleteFunc(r.rendered, func(_ string, old rendered) bool { return old.index != index })
+	last, known := r.rendered[name]
 	r.mu.Unlock()
-	if last.known && last.index == index && last.noLeader == noLeader && maps.Equal(last.unable, unable) && !report.Outlived(last.profile) {
+	if known && last.noLeader == noLeader && maps.Equal(last.unable, unable) && !report.Outlived(last.profile) {
 		return last.profile, last.err
 	}
-	last = rendered{index: index, unable: unable, noLeader: noLeader, known: true}
-	last.profile, last.err = r.render(unable, noLeader)
-	r.mu.Lock()
-	r.rendered = last
-	r.mu.Unlock()
+	last = rendered{index: index, unable: unable, noLeader: noLeader}
+	last.profile, last.err = r.render(name, unable, noLeader)
+	if last.err == nil || name == "" { // a client may ask for any number of unknown names
+		r.mu.Lock()
+		r.rendered[name] = last
+		r.mu.Unlock()
+	}
 	return last.profile, last.err
 }
 
-func (r *Reader) render(unable map[string]string, noLeader string) (model.Profile, error) {
+// Runs returns the runs on record and those in the history, newest first.
+func (r *Reader) Runs() ([]model.Run, error) {
+	p, err := r.look()
+	if err != nil {
+		return nil, err
+	}
+	p.NoLeader = r.Cluster.NoLeader()
+	past, err := r.past()
+	return report.Runs(p, past), err
+}
+
+func (r *Reader) renderPast(p ledger.Picture, name string) (model.Profile, error) {
+	past, err := r.past()
+	if err != nil {
+		return model.Profile{}, err
+	}
+	for _, up := range past {
+		if target.Names(name, &up) {
+			return report.PastProfile(p, up), nil
+		}
+	}
+	return model.Profile{}, report.RefuseUnknownRun(name)
+}
+
+func (r *Reader) render(name string, unable map[string]string, noLeader string) (model.Profile, error) {
 	p, err := r.look()
 	if err != nil {
 		return model.Profile{}, err
+	}
+	if name != "" {
+		p = p.Targeted(target.With(context.Background(), name))
+		if p.Upgrade == nil || !target.Names(name, p.Upgrade) {
+			return r.renderPast(p, name)
+		}
 	}
 	if p.Upgrade == nil {
 		return model.Profile{}, report.RefuseAbsent(p)

@@ -136,3 +136,16 @@ func Offline(c *cobra.Command) *cobra.Command {
 	c.Annotations = map[string]string{offlineAnnotation: "true"}
 	return c
 }
+
+// TooNew explains the answer of a member that lacks a route, a field or a query parameter. Other errors are returned as they are.
+func TooNew(err error, feature string) error {
+	var answer *model.Error
+	if !errors.As(err, &answer) {
+		return err
+	}
+	text := strings.Join(answer.Messages, "; ")
+	if text != "Not Found" && !strings.Contains(text, ": not supported by ") && !legacy.UnknownField(text) {
+		return err
+	}
+	return model.Problemf(model.Refused, "the member runs an older release, which does not have %s", feature)
+}

@@ -46,6 +46,12 @@ func reservedVariables() []string { return []string{"THESEUS_KEY", "THESEUS_TOKE
 // fromVariable is the annotation that marks a flag as set from the environment.
 const fromVariable = "environment"
 
+// ownVariable is the annotation of OwnVariable.
+const ownVariable = "own variable"
+
+// OwnVariable puts the command's name into a flag's variable, because the plain one has another meaning.
+func OwnVariable(f *pflag.Flag) { f.Annotations = map[string][]string{ownVariable: {}} }
+
 // Variable returns a flag's environment variable, or "". If the plain name would clash, it includes the
 // command's name.
 func Variable(c *cobra.Command, f *pflag.Flag) string {
@@ -54,7 +60,7 @@ func Variable(c *cobra.Command, f *pflag.Flag) string {
 	}
 	name := spelled(c.Root().Name(), f.Name)
 	global := c.Root().PersistentFlags().Lookup(f.Name)
-	if global != nil && global != f || slices.Contains(reservedVariables(), name) {
+	if global != nil && global != f || slices.Contains(reservedVariables(), name) || f.Annotations[ownVariable] != nil {
 		return spelled(append(strings.Fields(c.CommandPath()), f.Name)...)
 	}
 	return name

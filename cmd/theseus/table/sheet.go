@@ -21,6 +21,7 @@ func Said(w io.Writer, name string, texts ...string) {
 	width := math.MaxInt
 	if s, is := w.(*sheet); is {
 		width = s.columns
+		s.left = nil // the table above has ended
 	}
 	const names, lines = len("cluster version  "), 10
 	for _, text := range texts {
@@ -44,6 +45,14 @@ func Head(w io.Writer, names ...string) {
 		}
 	}
 	Row(w, names...)
+}
+
+// WideUnless returns the name of a column that only -o wide shows while it is unused.
+func WideUnless(used bool, name string) string {
+	if used {
+		return name
+	}
+	return "+" + name
 }
 
 // keep returns the visible cells of a row.

@@ -89,7 +89,7 @@ func (f *feed) over() bool {
 
 func (f *feed) see(ctx context.Context, e client.Event) (over bool, err error) {
 	if e.Type == model.EventReset { // read before printing: if the read fails, the event is redelivered
-		now, err := f.api.Upgrade(ctx, true)
+		now, err := f.api.ForRun(f.own()).Upgrade(ctx, true)
 		if err != nil {
 			return false, err
 		}
@@ -105,7 +105,27 @@ func (f *feed) see(ctx context.Context, e client.Event) (over bool, err error) {
 	case e.Action == "delete":
 		return false, client.ErrCleared
 	default:
-		f.last, err = e.Upgrade()
+		err = f.update(ctx, e)
 	}
 	return err == nil && f.over(), err
+}
+
+// update takes the state from an event, or reads it if the tracking profile has come to show another run.
+func (f *feed) update(ctx context.Context, e client.Event) error {
+	now, err := e.Upgrade()
+	if err == nil && f.own() != "" && now.ID != "" && now.ID != f.own() {
+		now, err = f.api.ForRun(f.own()).Upgrade(ctx, true)
+	}
+	if err == nil {
+		f.last = now
+	}
+	return err
+}
+
+// own returns the ID of the run that is followed, or "" while that is unknown.
+func (f *feed) own() string {
+	if !f.begun {
+		return ""
+	}
+	return f.last.ID
 }

@@ -41,6 +41,14 @@ func followRequested(a *cli.App, c *cobra.Command, api *client.Client, before cl
 	return nil
 }
 
+// followStarted follows the run that this command has just started, whatever other runs come and go.
+func followStarted(a *cli.App, c *cobra.Command, api *client.Client, u client.Upgrade) error {
+	if u.ID != "" {
+		a.Tell(nil, "started run %s", u.ID)
+	}
+	return followRequested(a, c, api.ForUpgrade(u.Archive).ForRun(u.ID), client.Upgrade{})
+}
+
 // checkInstances fails if an instance that an earlier command has upgraded is unhealthy now, or has drift.
 func checkInstances(ctx context.Context, api *client.Client, u client.Upgrade) error {
 	services, err := api.Services(ctx)
@@ -105,16 +113,14 @@ func detachedAdvice(last client.Upgrade) string {
 	if last.Status == "" {
 		return "could not follow the upgrade; watch it with theseus system upgrade status --follow"
 	}
-	what := "the upgrade"
+	what := titleOf(last)
 	if last.RollBack == model.BackAsked {
 		what = "the rollback"
-	} else if last.Hosts != nil {
-		what = "the " + last.Hosts.Title()
 	}
 	if last.Paused != nil {
-		return fmt.Sprintf("%s is paused by %s; resume it with theseus system upgrade resume", what, last.Paused.By)
+		return fmt.Sprintf("%s is paused by %s; resume it with %s", what, last.Paused.By, commandFor(last, "resume"))
 	}
-	return what + " continues; watch it with theseus system upgrade status --follow"
+	return what + " continues; watch it with " + commandFor(last, "status") + " --follow"
 }
 
 // earlierTranscript returns the transcript of a failed or finished upgrade, so that only new lines are printed.
@@ -135,7 +141,7 @@ func reportEnd(a *cli.App, last client.Upgrade) error {
 	case waitsForRetry(last):
 		return &migrationFailed{*last.Migration}
 	case !last.Over() && (last.Restart || last.Hosts != nil || last.Point != nil && last.Point.Passed != ""):
-		return a.Tell(nil, "paused by %s: check the cluster, then theseus system upgrade resume", last.Paused.By)
+		return a.Tell(nil, "paused by %s: check the cluster, then %s", last.Paused.By, commandFor(last, "resume"))
 	case !last.Over():
 		return a.Tell(nil, "paused by %s: check the cluster, then theseus system upgrade resume, or rollback", last.Paused.By)
 	}
@@ -156,26 +162,29 @@ func reportEnd(a *cli.App, last client.Upgrade) error {
 // followError is the error for losing track of an upgrade, which may still be running.
 type followError struct {
 	err  error
-	seen bool
+	last client.Upgrade
 }
 
-func (e *followError) Error() string { return "follow the upgrade: " + e.err.Error() }
+func (e *followError) Error() string { return "follow " + titleOf(e.last) + ": " + e.err.Error() }
 func (e *followError) Unwrap() error { return e.err }
 
 // Advice returns the remedy to print with the error.
 func (e *followError) Advice() string {
-	if !e.seen {
+	if e.last.Status == "" {
 		return detachedAdvice(client.Upgrade{})
 	}
-	return "the upgrade continues without this command; follow it again with: theseus system upgrade status --follow"
+	return titleOf(e.last) + " continues without this command; follow it again with: " + commandFor(e.last, "status") + " --follow"
 }
 
 func followEnd(last client.Upgrade, err error) error {
+	if last.Outcome == model.OutcomeStopped && (last.Hosts != nil || last.Restart) {
+		return fmt.Errorf("%s was stopped by %s: `%s` shows which hosts are done", titleOf(last), last.AskedBy, commandFor(last, "status"))
+	}
 	var answer *model.Error
 	if errors.As(err, &answer) || errors.Is(err, client.ErrCleared) || errors.Is(err, client.ErrDropped) {
 		return err
 	}
-	return &followError{err, last.Status != ""}
+	return &followError{err, last}
 }
 
 // rolledBackError is the error for an upgrade that another operator rolled back.
@@ -192,8 +201,8 @@ func (e *rolledBackError) Stuck() bool    { return false }
 type upgradeFailed struct{ last client.Upgrade }
 
 func (e *upgradeFailed) Error() string {
-	if e.last.Hosts != nil {
-		return "the " + e.last.Hosts.Title() + " failed: " + e.last.FinalState
+	if e.last.Hosts != nil || e.last.Restart {
+		return titleOf(e.last) + " failed: " + e.last.FinalState
 	}
 	text := "the upgrade failed: " + e.last.FinalState
 	if ahead := e.at(model.StepDone, model.StepSkipped); len(ahead) > 0 && e.last.RollBack == "" {
@@ -204,7 +213,7 @@ func (e *upgradeFailed) Error() string {
 
 // Advice returns the remedy to print with the error.
 func (e *upgradeFailed) Advice() string {
-	const choices = "`theseus system upgrade why` shows what you can do"
+	choices := "`" + commandFor(e.last, "why") + "` shows what you can do"
 	if e.WentBack() && e.last.OfService() { // the hosts may have had different previous versions
 		return "every host runs its previous version; " + choices
 	}
@@ -275,7 +284,7 @@ func blockedBy(u client.Upgrade) string {
 	case u.BeingReverted() != "":
 		return u.BeingReverted() + " will be reverted once every other member is up"
 	case u.Held() && !u.Over():
-		return "paused by " + u.Paused.By + ": resume it with theseus system upgrade resume"
+		return "paused by " + u.Paused.By + ": resume it with " + commandFor(u, "resume")
 	}
 	return ""
 }

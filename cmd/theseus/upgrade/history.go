@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -56,15 +57,16 @@ func historyTable(w io.Writer, raw json.RawMessage) error {
 	if err != nil {
 		return err
 	}
-	table.Head(w, "ID", "FROM", "TO", "OUTCOME", "STARTED", "TOOK", "BY", "REASON")
+	mixed := slices.ContainsFunc(all, func(p historyEntry) bool { return p.Restart || p.Hosts != nil })
+	table.Head(w, "ID", table.WideUnless(mixed, "RUN"), "FROM", "TO", "OUTCOME", "STARTED", "TOOK", "BY", "REASON")
 	for _, p := range all {
-		to := cmp.Or(p.ToLabel, p.To)
+		run, from, to := "upgrade", strings.TrimSpace(p.Service+" "+cmp.Or(p.FromLabel, p.From)), cmp.Or(p.ToLabel, p.To)
 		if p.Restart {
-			to = "restart"
+			run, to = "restart", "-"
 		} else if p.Hosts != nil {
-			p.Service, to = "hosts", p.Hosts.Noun()
+			run, from, to = p.Hosts.Noun(), "-", "-"
 		}
-		table.Row(w, p.ID, strings.TrimSpace(p.Service+" "+cmp.Or(p.FromLabel, p.From)), to, p.outcomeText(), table.Seconds(p.Started), p.Took, p.By, p.Final)
+		table.Row(w, p.ID, run, from, to, p.outcomeText(), table.Seconds(p.Started), p.Took, p.By, p.Final)
 	}
 	return nil
 }

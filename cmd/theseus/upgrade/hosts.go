@@ -12,12 +12,14 @@ import (
 	"math"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/internal/helptext"
 	"github.com/theseusd/theseus/cmd/theseus/archive"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
@@ -32,11 +34,14 @@ const hostRunHelp = `
 
 The command shows the plan, asks for confirmation, and follows the run. The run continues if the
 command ends, as when its own host reboots. The first failure halts it, and there is no rollback.
-theseus system upgrade status, why, pause, resume, history and receipt apply to it too.`
+theseus run shows, pauses, resumes and stops it.
+
+By default a host goes only while no other is out. With --on, --parallel, --apart or --first, only
+its own groups can hold it up: the clusters of its services, and the voters of Theseus.`
 
 // PatchCommand returns `theseus host patch`.
 func PatchCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("patch [FILE]", "Install the distribution's updates on one host at a time", 0, 1, nil)
+	c := cli.Leaf("patch [FILE]", "Install the distribution's updates, by default on one host at a time", 0, 1, nil)
 	c.Long = c.Short + `.
 
 First every host downloads its updates. In its turn, a host stops the services that the updates
@@ -61,7 +66,7 @@ func patchFlags(f *pflag.FlagSet) func(file []string) model.HostRun {
 
 // RebootCommand returns `theseus host reboot`.
 func RebootCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("reboot [NAME ...]", "Reboot the named hosts, or all, one at a time", 0, math.MaxInt, nil)
+	c := cli.Leaf("reboot [NAME ...]", "Reboot the named hosts, or all, by default one at a time", 0, math.MaxInt, nil)
 	c.Long = c.Short + "." + hostRunHelp
 	ifNeeded := c.Flags().Bool("if-needed", false, "reboot only the hosts that are known to need it")
 	return withHostRun(a, c, func(names []string) model.HostRun {
@@ -83,7 +88,23 @@ func hostRunFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, err
 	f.Lookup("probation").Usage = "how long each host must stay healthy before the next one starts"
 	f.Lookup("health-wait").Usage = "how long a host's services may take to become healthy (default: the longest timeout of their manifests)"
 	f.Lookup("ignore").Usage = "accept this soft finding, by `NAME` (repeatable); --dry-run shows them"
-	return options
+	f.Lookup("on").Usage = "only the `HOSTS` with these labels or names, such as env=staging or n1,n2"
+	parallel := f.String("parallel", "", "how many hosts may be out at once, as a `NUMBER` or a percentage (default 1)")
+	apart := f.String("apart", "", "never take out two hosts that have the same value of this `LABEL`")
+	first := f.String("first", "", "begin with these `HOSTS`, given as for --on")
+	bake := cli.Duration(f, "bake", 0, "how long the hosts of --first must stay healthy before the others follow")
+	helptext.FlagGroup(f, "to select and order hosts", "on", "parallel", "apart", "first", "bake")
+	return func(c *cobra.Command) (client.RunOptions, error) {
+		o, err := options(c)
+		o.Parallel, o.Apart, o.First = *parallel, *apart, *first
+		if c.Flags().Changed("bake") {
+			o.Bake = bake
+		}
+		if o.Bake != nil && o.First == "" {
+			return o, cli.Usage(c, errors.New("--bake needs --first, which names the hosts that bake"))
+		}
+		return o, err
+	}
 }
 
 // withHostRun gives a command the flags and the action of a patch or a reboot.
@@ -139,9 +160,9 @@ func (r hostRun) run(args []string, dryRun, confirmed bool) (err error) {
 	if errors.As(err, &refused) {
 		return errors.Join(cli.Misread(r.c, err), unstage())
 	} else if err != nil {
-		return cli.UnlessWaited(r.c.Context(), err, "the run may have been started: see theseus system upgrade status")
+		return cli.UnlessWaited(r.c.Context(), err, "the run may have been started: see theseus run list")
 	}
-	return followRequested(r.app, r.c, r.api.ForUpgrade(u.Archive), client.Upgrade{})
+	return followStarted(r.app, r.c, r.api, u)
 }
 
 // stage stages a package of debs. unstage undoes that, unless the package was staged before or has been started since.
@@ -155,7 +176,7 @@ func (r *hostRun) stage(file string) (unstage func() error, err error) {
 	}
 	in, err := archive.Open(r.app, r.c, file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%w: expected a package of debs; a patch covers every host that --exclude does not name", err)
+		return nil, fmt.Errorf("%w: expected a package of debs; to patch only some hosts, name them with --on", err)
 	}
 	if err != nil {
 		return nil, err
@@ -165,7 +186,8 @@ func (r *hostRun) stage(file string) (unstage func() error, err error) {
 		return nil, err
 	}
 	old, err := onRecord(ctx, r.api)
-	if err == nil && old != nil && old.Hosts != nil && old.Status == "failed" && !slices.ContainsFunc(old.Nodes, func(n client.Node) bool { return n.Attempt > 0 }) {
+	if err == nil && old != nil && old.Hosts != nil && old.Status == "failed" && len(old.Selection) == 0 &&
+		!slices.ContainsFunc(old.Nodes, func(n client.Node) bool { return n.Attempt > 0 }) {
 		_, err = r.api.ForUpgrade(old.Archive).Unstage(ctx) // the earlier run failed in its checks, and changed nothing
 	}
 	if err != nil {
@@ -255,10 +277,12 @@ func (r hostRun) planTable(w io.Writer, raw json.RawMessage) error {
 		var work []*model.HostWork
 		table.Head(w, "HOST", "PLAN", "AFFECTED LEADERS", "NOTE")
 		for _, h := range plan.Hosts {
-			table.Row(w, h.Name, hostrun.Describe(h.HostWork), cmp.Or(strings.Join(h.Leads, ", "), "-"), pendingNote(h.HostWork))
+			table.Row(w, markFirst(h.Name, h.First), hostrun.Describe(h.HostWork),
+				cmp.Or(strings.Join(h.Leads, ", "), "-"), pendingNote(h.HostWork))
 			names, work = append(names, h.Name), append(work, &h.HostWork)
 		}
 		packageChanges(w, r.order, names, work)
+		planGroups(w, plan)
 	}
 	for i, f := range mergeHosts(plan.Findings) {
 		if i == 0 && len(plan.Hosts) > 0 {
@@ -271,6 +295,37 @@ func (r hostRun) planTable(w io.Writer, raw json.RawMessage) error {
 		table.Said(w, severity, f.Name+": "+f.String())
 	}
 	return nil
+}
+
+// planGroups writes the groups of a plan, and the hosts that may be out together.
+func planGroups(w io.Writer, plan model.HostPlan) {
+	if len(plan.Groups) > 0 {
+		table.Row(w, "")
+		table.Head(w, "GROUP", "OUT AT ONCE", "HOSTS")
+	}
+	for _, g := range plan.Groups {
+		table.Row(w, g.Name, strconv.Itoa(g.Budget), strings.Join(g.Hosts, ", "))
+	}
+	rounds := map[int][]string{}
+	for _, h := range plan.Hosts {
+		if h.Round > 0 {
+			rounds[h.Round] = append(rounds[h.Round], markFirst(h.Name, h.First))
+		}
+	}
+	if len(rounds) > 0 {
+		table.Row(w, "")
+		table.Head(w, "ORDER", "OUT TOGETHER, IF ALL TURNS TAKE EQUALLY LONG")
+	}
+	for _, round := range slices.Sorted(maps.Keys(rounds)) {
+		table.Row(w, strconv.Itoa(round), strings.Join(rounds[round], ", "))
+	}
+}
+
+func markFirst(host string, first bool) string {
+	if first {
+		return host + " (first)"
+	}
+	return host
 }
 
 // mergeHosts joins the findings that differ only in their hosts.
@@ -358,7 +413,7 @@ func hostRows(w io.Writer, order model.HostRun, rows []hostRow, boots bool) {
 			work = "planned: " + work
 		}
 		note := pendingNote(*row.work)
-		if row.step == string(model.StepFailed) {
+		if row.step == string(model.StepFailed) || row.step == string(model.StepWaiting) {
 			note = strings.Join(slices.DeleteFunc([]string{row.reason, note}, empty), "; ")
 		}
 		table.Row(w, row.name, row.step, work, fromTo(before.Kernel, after.Kernel), fromTo(before.ID, after.ID), note)

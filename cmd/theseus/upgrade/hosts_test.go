@@ -22,8 +22,9 @@ func TestHostRows_OfflinePatchOfLevel8(t *testing.T) {
 
 // A flag that is added to `host patch` must reach the schedule too.
 func TestPatchSchedule_KeepsEveryFlag(t *testing.T) {
-	const flags = "--await 1m --deadline 2h --exclude n1,n2 --health-wait 1.5s --hold-after 1 --ignore quorum " +
-		"--no-reboot --probation 0s --restart-others --security"
+	const flags = "--apart role --await 1m --bake 3h --deadline 2h --exclude n1,n2 --first n3 " +
+		"--health-wait 1.5s --hold-after 1 --ignore quorum " +
+		"--no-reboot --on env=a --parallel 25% --probation 0s --restart-others --security"
 	c := &cobra.Command{}
 	orderOf, options := patchFlags(c.Flags()), hostRunFlags(c.Flags())
 	if err := c.ParseFlags(strings.Fields(flags)); err != nil {
@@ -34,7 +35,7 @@ func TestPatchSchedule_KeepsEveryFlag(t *testing.T) {
 		t.Errorf("got %s, %v", got, err)
 	}
 	PatchScheduleCommand(&cli.App{}).Flags().VisitAll(func(f *pflag.Flag) {
-		if !c.Flags().Changed(f.Name) {
+		if !c.Flags().Changed(f.Name) && f.Name != "name" {
 			t.Errorf("--%s is not tested", f.Name)
 		}
 	})

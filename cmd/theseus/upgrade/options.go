@@ -24,6 +24,8 @@ func checkKind(o client.RunOptions, it catalog.Item) error {
 		return errors.New("--mode background has no effect on a service, which has no migrations: leave it out; --hold makes the completion wait for you")
 	case !services && o.MaxUnavailable != "":
 		return errors.New("--max-unavailable is for services, and theseusd is upgraded one member at a time: leave it out")
+	case !services && o.On != "":
+		return errors.New("--on is for services, and theseusd is upgraded on every member: leave it out")
 	case !services && o.HealthWait != nil:
 		return errors.New("--health-wait is for services: use --deadline for theseusd")
 	}
@@ -41,7 +43,7 @@ func checkLimit(o client.RunOptions, at hops.Position, it catalog.Item) error {
 // checkBeforeUpload refuses options that a member would refuse only after it has staged the
 // package. A stream can be read only once, so its options are left to the member.
 func checkBeforeUpload(c *cobra.Command, api *client.Client, in *archive.File, o client.RunOptions) error {
-	if in.File == nil || o.MaxUnavailable == "" && o.HealthWait == nil && o.Mode != model.ModeBackground {
+	if in.File == nil || o.On == "" && o.MaxUnavailable == "" && o.HealthWait == nil && o.Mode != model.ModeBackground {
 		return nil
 	}
 	it, err := servicesIn(c.Context(), in)

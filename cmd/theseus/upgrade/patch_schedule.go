@@ -2,9 +2,12 @@ package upgrade
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"io"
+	"maps"
 	"math"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -30,7 +33,10 @@ current host finishes, and the others follow in the next one. A window without a
 that of this machine. theseus notify sends the result, or the reason why nothing was done.
 
 The patch gets the options given here, which replace the earlier ones. If it is refused, or fails
-before any host's turn, it is tried again while the window is open.`
+before any host's turn, it is tried again while the window is open.
+
+A window may also be "daily 02:00-05:00", "2nd Tue 02:00-05:00" or "last Sat 22:00-04:00". Further
+schedules need a --name each. Without arguments, the command shows all.`
 	all := pflag.NewFlagSet("", pflag.ContinueOnError)
 	orderOf, options := patchFlags(all), hostRunFlags(all)
 	var names []string
@@ -40,6 +46,8 @@ before any host's turn, it is tried again while the window is open.`
 			names = append(names, f.Name)
 		}
 	})
+	name := c.Flags().String("name", "", "the schedule to show, set or remove (default: the one without a name)")
+	cli.OwnVariable(c.Flags().Lookup("name"))
 	c.RunE = func(c *cobra.Command, args []string) error {
 		text := strings.Join(args, " ") // a window need not be quoted
 		if text == "" || text == "off" {
@@ -49,17 +57,9 @@ before any host's turn, it is tried again while the window is open.`
 		}
 		switch {
 		case len(args) == 0:
-			return a.With(c, func(api *client.Client) error {
-				status, err := api.PatchSchedule(c.Context())
-				if err != nil {
-					return err
-				}
-				return showPatchSchedule(a, c, api, status, a.Show)
-			})
+			return a.With(c, func(api *client.Client) error { return showSchedules(a, c, api, *name) })
 		case text == "off":
-			return a.With(c, func(api *client.Client) error {
-				return a.Tell(api.RemovePatchSchedule(c.Context()), "there is no patch schedule now; a patch that has started continues")
-			})
+			return a.With(c, func(api *client.Client) error { return removeSchedule(c.Context(), a, api, *name) })
 		}
 		window, err := inZone(text, ownZone)
 		if err != nil {
@@ -70,7 +70,9 @@ before any host's turn, it is tried again while the window is open.`
 			return err
 		}
 		return a.With(c, func(api *client.Client) error {
-			status, err := api.SetPatchSchedule(c.Context(), patchSchedule(window, orderOf(nil), o))
+			schedule := patchSchedule(window, orderOf(nil), o)
+			schedule.Name = *name
+			status, err := api.SetPatchSchedule(c.Context(), schedule)
 			if err != nil {
 				return cli.Misread(c, err)
 			}
@@ -79,6 +81,57 @@ before any host's turn, it is tried again while the window is open.`
 		})
 	}
 	return c
+}
+
+// scheduleNames returns the names of the schedules other than the default one.
+func scheduleNames(ctx context.Context, api *client.Client) (names []string, err error) {
+	all, err := api.PatchSchedules(ctx)
+	if cli.Answered("", http.StatusNotFound)(err) { // an older release has no names
+		return nil, nil
+	}
+	for _, s := range all {
+		if s.Name != "" {
+			names = append(names, s.Name)
+		}
+	}
+	return names, err
+}
+
+// showSchedules shows the schedule with a name. Without one it shows a list, unless only the default schedule exists.
+func showSchedules(a *cli.App, c *cobra.Command, api *client.Client, name string) error {
+	names, err := scheduleNames(c.Context(), api)
+	var status model.PatchScheduleStatus
+	switch {
+	case err != nil:
+		return err
+	case name != "":
+		status, err = api.NamedPatchSchedule(c.Context(), name)
+		err = cli.TooNew(err, "--name")
+	case len(names) > 0:
+		return a.Read(c, schedulesTable, "hosts/schedules")
+	default:
+		status, err = api.PatchSchedule(c.Context())
+	}
+	if err != nil {
+		return err
+	}
+	return showPatchSchedule(a, c, api, status, a.Show)
+}
+
+func removeSchedule(ctx context.Context, a *cli.App, api *client.Client, name string) error {
+	const started = "; a patch that has started continues"
+	if name != "" {
+		return a.Tell(cli.TooNew(api.RemoveNamedPatchSchedule(ctx, name), "--name"), "removed the schedule %s"+started, name)
+	}
+	if err := api.RemovePatchSchedule(ctx); err != nil {
+		return err
+	}
+	names, err := scheduleNames(ctx, api)
+	if len(names) > 0 {
+		return a.Tell(err, "there is no schedule without a name now; these remain until `theseus host schedule off --name NAME`: %s"+started,
+			strings.Join(names, ", "))
+	}
+	return a.Tell(err, "there is no patch schedule now"+started)
 }
 
 func patchSchedule(window string, order model.HostRun, o client.RunOptions) model.PatchSchedule {
@@ -92,7 +145,8 @@ func patchSchedule(window string, order model.HostRun, o client.RunOptions) mode
 	}
 	if o.Said() {
 		s.Options = &model.PatchOptions{Deadline: text(o.Deadline), Probation: text(o.Probation), HealthWait: text(o.HealthWait),
-			Await: text(o.Await), HoldAfter: o.HoldAfter, Exclude: o.Exclude, Ignore: o.Ignore}
+			Await: text(o.Await), HoldAfter: o.HoldAfter, Exclude: o.Exclude, Ignore: o.Ignore,
+			On: o.On, Parallel: o.Parallel, Apart: o.Apart, First: o.First, Bake: text(o.Bake)}
 	}
 	return s
 }
@@ -107,14 +161,14 @@ func showPatchSchedule(a *cli.App, c *cobra.Command, api *client.Client, status 
 	if err := show(c, raw, patchScheduleTable); err != nil {
 		return err
 	}
-	all, err := api.Hosts(c.Context())
+	options := cmp.Or(status.Options, &model.PatchOptions{})
+	all, err := api.HostsOn(c.Context(), options.On)
 	if err != nil {
 		return a.Tell(nil, "warning: could not check that every host is enabled (%v): see `theseus host list`", err)
 	}
-	excluded := cmp.Or(status.Options, &model.PatchOptions{}).Exclude
 	var disabled []string
 	for _, h := range all {
-		if !h.Enabled && !h.Offline && !slices.Contains(excluded, h.Name) {
+		if !h.Enabled && !h.Offline && !slices.Contains(options.Exclude, h.Name) {
 			disabled = append(disabled, h.Name)
 		}
 	}
@@ -129,31 +183,56 @@ func patchScheduleTable(w io.Writer, raw json.RawMessage) error {
 	if err != nil {
 		return err
 	}
+	table.Optional(w, "name", s.Name)
 	table.Row(w, "window", s.Window)
 	table.Row(w, "only security", table.Yes(s.Security))
 	table.Optional(w, "options", scheduleFlags(s.PatchSchedule))
 	table.Row(w, "set by", s.By)
 	table.Row(w, "next", table.Seconds(s.Next))
-	if last := s.Last; last != nil && last.Refusal != "" {
-		table.Said(w, "last", table.Seconds(last.At)+": refused: "+last.Refusal)
-	} else if last != nil {
-		table.Said(w, "last", table.Seconds(last.At)+": started; `theseus system upgrade history` has the result")
+	table.Said(w, "last", lastAttempt(s.Last))
+	return nil
+}
+
+func schedulesTable(w io.Writer, raw json.RawMessage) error {
+	all, err := table.Decode[[]model.PatchScheduleStatus](raw)
+	if err != nil {
+		return err
+	}
+	table.Head(w, "NAME", "WINDOW", "NEXT", "OPTIONS", "+BY", "LAST")
+	for _, s := range all {
+		table.Row(w, cmp.Or(s.Name, "-"), s.Window, table.Seconds(s.Next), scheduleFlags(s.PatchSchedule), s.By, lastAttempt(s.Last))
 	}
 	return nil
+}
+
+func lastAttempt(last *model.PatchAttempt) string {
+	switch {
+	case last == nil:
+		return ""
+	case last.Refusal != "":
+		return table.Seconds(last.At) + ": refused: " + last.Refusal
+	}
+	return table.Seconds(last.At) + ": started run " + last.Upgrade
+}
+
+// valueFlags returns "--NAME VALUE" for each value that is set, sorted.
+func valueFlags(values map[string]string) (flags []string) {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		if values[name] != "" {
+			flags = append(flags, "--"+name+" "+values[name])
+		}
+	}
+	return flags
 }
 
 // scheduleFlags returns the flags of `theseus host patch` that give a schedule's options.
 func scheduleFlags(s model.PatchSchedule) string {
 	o := cmp.Or(s.Options, &model.PatchOptions{})
-	var flags []string
-	for flag, value := range map[string]string{
-		"--deadline": o.Deadline, "--probation": o.Probation, "--health-wait": o.HealthWait, "--await": o.Await,
-		"--exclude": strings.Join(o.Exclude, ","), "--ignore": strings.Join(o.Ignore, ","),
-	} {
-		if value != "" {
-			flags = append(flags, flag+" "+value)
-		}
-	}
+	flags := valueFlags(map[string]string{
+		"deadline": o.Deadline, "probation": o.Probation, "health-wait": o.HealthWait, "await": o.Await,
+		"exclude": strings.Join(o.Exclude, ","), "ignore": strings.Join(o.Ignore, ","),
+		"on": o.On, "parallel": o.Parallel, "apart": o.Apart, "first": o.First, "bake": o.Bake,
+	})
 	for flag, set := range map[string]bool{
 		"--security": s.Security, "--no-reboot": s.NoReboot, "--restart-others": s.RestartOthers,
 		"--hold-after " + strconv.Itoa(o.HoldAfter): o.HoldAfter > 0,

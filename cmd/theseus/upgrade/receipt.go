@@ -201,6 +201,8 @@ func receiptTable(w io.Writer, r model.Receipt) {
 		table.Row(w, "point of no return", table.Seconds(r.NoReturn))
 	}
 	table.Optional(w, "archive", r.Archive)
+	table.Said(w, "untried on first hosts", r.Untried...)
+	table.Said(w, "superseded", r.Superseded...)
 	table.Row(w, "")
 	if r.Hosts != nil {
 		var rows []hostRow

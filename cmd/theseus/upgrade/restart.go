@@ -14,7 +14,7 @@ func RestartCommand(a *cli.App) *cobra.Command {
 
 Each host goes through the steps of an upgrade with its current files: check, drain, hand-over,
 restart, probation. The first failure stops it. There is no soak unless --soak asks for one.
-theseus system upgrade status, pause, resume and unstage apply to a restart too.`
+theseus run shows, pauses, resumes and stops it.`
 	run, wait := runFlags(c.Flags()), cli.MaxWait(c.Flags())
 	for _, ofMigrations := range []string{"mode", "stall", "throttle"} {
 		c.Flags().Lookup(ofMigrations).Hidden = true
@@ -31,7 +31,7 @@ theseus system upgrade status, pause, resume and unstage apply to a restart too.
 				if err != nil {
 					return cli.Misread(c, err)
 				}
-				return followRequested(a, c, api.ForUpgrade(u.Archive), client.Upgrade{})
+				return followStarted(a, c, api, u)
 			})
 		})
 	}

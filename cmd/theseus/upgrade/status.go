@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -95,6 +96,11 @@ func upgradeTable(w io.Writer, raw json.RawMessage) error {
 	}
 	from, to := u.Versions()
 	subjectRow(w, u.Hosts, versions(from, to, u.Restart))
+	if u.Hosts != nil || u.Restart {
+		table.Optional(w, "id", u.ID)
+	}
+	table.Optional(w, "options", strings.Join(valueFlags(u.Selection), " "))
+	table.Said(w, "superseded", u.Superseded...)
 	if u.Point != nil {
 		table.Said(w, "point of no return", u.Point.When...)
 		table.Optional(w, "passed", u.Point.Passed)
@@ -128,7 +134,7 @@ func upgradeTable(w io.Writer, raw json.RawMessage) error {
 	}
 	var rows []hostRow
 	for _, n := range u.Nodes {
-		rows = append(rows, hostRow{n.Name, n.Step, n.Reason, n.Host})
+		rows = append(rows, hostRow{markFirst(n.Name, n.First), n.Step, cmp.Or(n.Waits, n.Reason), n.Host})
 	}
 	hostRows(w, *u.Hosts, rows, false)
 	return nil

@@ -38,7 +38,7 @@ func whyTable(w io.Writer, raw json.RawMessage) error {
 	table.Optional(w, "outcome", outcome(u.Outcome, u.AskedBy))
 	table.Said(w, "doing", currentActivity(u))
 	if u.WaitingFor == nil {
-		table.Row(w, "waiting for", "nothing: the upgrade has ended")
+		table.Row(w, "waiting for", "nothing: "+titleOf(u)+" has ended")
 	} else {
 		table.Said(w, "waiting for", awaited(u.WaitingFor))
 		if u.WaitingFor.Since != "" {
@@ -49,6 +49,12 @@ func whyTable(w io.Writer, raw json.RawMessage) error {
 		}
 		table.Said(w, "you can", u.WaitingFor.Choices...)
 	}
+	for _, n := range u.Nodes {
+		if n.Waits != "" && !u.Over() {
+			table.Said(w, "held up", n.Name+": "+n.Waits)
+		}
+	}
+	table.Said(w, "superseded", u.Superseded...)
 	table.Said(w, "ended", u.FinalState)
 	table.Said(w, "issue", u.Issues...)
 	table.Said(w, "last", u.Transcript[max(0, len(u.Transcript)-linesOfWhy):]...)

@@ -35,15 +35,11 @@ var Kind = spec.Kind{
 		Verification: func(_, limit string) string { return "a last health check on every host" + limit },
 		Check:        "the checks and downloads", Checks: "all checks",
 		Start: func(a model.Archive) string {
-			return "the hosts that are not done are checked again, and " + name(a) + " continues one host at a time"
+			return "the hosts that are not done are checked again, and " + name(a) + " continues"
 		},
 		Complete:        func(a model.Archive) string { return name(a) + " ends" },
 		NoRollback:      "a patch or a reboot cannot be undone",
-		AfterCompletion: "`theseus system upgrade history` names the old versions",
-		Choices: spec.Choices{
-			Stop:    "theseus system upgrade unstage: stop after the current host",
-			Discard: "theseus system upgrade unstage",
-		},
+		AfterCompletion: "`theseus run receipt` names the old versions",
 	},
 }
 

@@ -25,8 +25,6 @@ func words() spec.Words {
 		return up.Archive.Service + " was restarted on " + serviceupgrade.EveryHost(but)
 	}
 	w.NoRollback = "a restart changes no files"
-	w.Choices.Stop = "theseus system upgrade unstage: stop after the current step"
-	w.Choices.Discard = "theseus system upgrade unstage"
 	return w
 }
 

@@ -91,6 +91,7 @@ type Words struct {
 	// rollback that is requested after the completion.
 	NoRollback, AfterCompletion string
 
+	// Choices are for a kind with a package; see kind.ChoicesOf.
 	Choices Choices
 }
 

@@ -103,7 +103,7 @@ func (s suspects) findings(p ledger.Picture, changes []model.PackageChange) (fou
 		}
 		found = append(found, model.Finding{Name: pass.FindingFailedUpdate, Severity: model.Soft, Ignored: slices.Contains(p.Upgrade.Options.Ignore, pass.FindingFailedUpdate),
 			What: "an earlier patch failed on " + failed.Name + " after it had installed " + hazard.List(again, 10) + ", which this patch would install too",
-			Remedy: "find the cause with `theseus system upgrade history`; on every host, hold a bad package or name it under exclude in host.yaml, " +
+			Remedy: "find the cause with `theseus run list`; on every host, hold a bad package or name it under exclude in host.yaml, " +
 				"or wait for a later version; accept harmless ones with --ignore " + pass.FindingFailedUpdate})
 	}
 	return found

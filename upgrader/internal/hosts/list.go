@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -11,23 +12,35 @@ import (
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/kind/spec"
+	"github.com/theseusd/theseus/internal/label"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // List asks every member about its host, and returns the hosts by name.
-func (s *Service) List(ctx context.Context) ([]model.Host, error) {
+func (s *Service) List(ctx context.Context) ([]model.Host, error) { return s.ListOn(ctx, "") }
+
+// ListOn is like List for the hosts that a selector matches. "" selects all.
+func (s *Service) ListOn(ctx context.Context, selector string) ([]model.Host, error) {
 	p, err := s.ledger().Look()
 	if err != nil {
 		return nil, err
 	}
-	statuses := s.Agents.Statuses(ctx, p.Members)
+	var others []string
+	if selector != "" {
+		selected, err := label.Select(selector, p.Members, p.Labels)
+		if err != nil {
+			return nil, model.Problemf(model.Refused, "option on: %v", err)
+		}
+		others = slices.Collect(maps.Keys(p.Without(selected...).Members))
+	}
+	statuses := s.Agents.Statuses(ctx, p.Without(others...).Members)
 	if p, err = s.ledger().Look(); err != nil { // read the records again, because the answers may have taken seconds
 		return nil, err
 	}
 	all := []model.Host{}
-	for id, m := range p.Members {
+	for id, m := range p.Without(others...).Members {
 		status, answered := statuses[id]
 		if !answered {
 			status.NeedsReboot, status.Unknown = model.NeedUnknown, "its member does not answer"

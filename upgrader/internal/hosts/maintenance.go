@@ -100,7 +100,7 @@ func (s *Service) admit(c *fsm.MaintenanceEnter, estate lease.Estate, level int)
 		case !fsm.BarsMaintenance(up):
 		case soaks && (level < fsm.EstateLevel || lease.Reserves(up, m.Member)):
 			return model.Problemf(model.Conflict, "%s is not completed, and would treat a restart as a failure: "+
-				"wait for its completion, or run `theseus system upgrade complete`", kind.Of(up).Name(up.Archive))
+				"wait for its completion, or run `%s`", kind.Of(up).Name(up.Archive), kind.Command(up, "complete"))
 		case level < fsm.EstateLevel, rollout.Active(up, time.Now()) && (!m.Beside || kind.Of(up).MovesCluster):
 			return model.Problemf(model.Conflict, "%s is in progress: wait for its end, or pause it with `theseus run pause %s`",
 				kind.Of(up).Name(up.Archive), up.ID)

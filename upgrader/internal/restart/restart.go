@@ -147,7 +147,7 @@ func (r *Restarter) check(ctx context.Context, ignoreQuorum bool) error {
 
 // upgrading returns an error while an upgrade may stop a member or a service.
 func upgrading(p ledger.Picture) error {
-	const remedy = "restart the members when it has ended; `theseus system upgrade status` shows its state"
+	const remedy = "restart the members when it has ended; `theseus run list` shows its state"
 	if p.Staging != nil {
 		return model.Problemf(model.Conflict, "%s is being staged: %s", p.Staging.Archive.Title(), remedy)
 	}

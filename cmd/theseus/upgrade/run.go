@@ -1,0 +1,215 @@
+package upgrade
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/model"
+)
+
+// RunCommand returns `theseus run`.
+func RunCommand(a *cli.App) *cobra.Command {
+	c := cli.Group("run", "List, follow and steer patches, reboots, restarts and upgrades",
+		runListCommand(a), runShowCommand(a), runWhyCommand(a), runPauseCommand(a), runResumeCommand(a), runStopCommand(a), runReceiptCommand(a))
+	c.Long = c.Short + `.
+
+The beginning of an ID will do if it is unique. Without an ID, a command takes the only open run.
+If several are open, it lists them and exits with 2. If none is open, show, why and receipt take
+the last one. A failed run stays open until it is repeated or stopped.`
+	return c
+}
+
+func runListCommand(a *cli.App) *cobra.Command {
+	return cli.Leaf("list", "List the open runs and the recent ones, newest first", 0, 0, func(c *cobra.Command, _ []string) error {
+		return cli.TooNew(a.Read(c, runsTable, "runs"), runsFeature)
+	})
+}
+
+const runsFeature = "`theseus run`; `theseus system upgrade` shows and steers its one run"
+
+func runsTable(w io.Writer, raw json.RawMessage) error {
+	all, err := table.Decode[[]model.Run](raw)
+	if err != nil {
+		return err
+	}
+	table.Head(w, "ID", "RUN", "STATE", "DONE", "STARTED", "+BY", "+HOSTS", "DETAIL")
+	for _, r := range all {
+		table.Row(w, r.ID, runTitle(r), string(r.State), fmt.Sprintf("%d of %d", r.Done, len(r.Hosts)),
+			table.Seconds(r.Started), r.By, strings.Join(r.Hosts, ","), r.Detail)
+	}
+	return nil
+}
+
+func runTitle(r model.Run) string {
+	if on := r.Selection[model.OptionOn]; on != "" {
+		return r.Title + " on " + on
+	}
+	return r.Title
+}
+
+// pickRun returns the run whose ID begins with args[0], or else the only open one. With orLast, the newest stands in if
+// none is open.
+func pickRun(c *cobra.Command, all []model.Run, args []string, orLast bool) (model.Run, error) {
+	fits, ambiguity := func(r model.Run) bool { return r.Open }, "are open"
+	if len(args) > 0 {
+		if args[0] == "" {
+			return model.Run{}, cli.Usage(c, errors.New("ID is empty: give it a value or leave it out"))
+		}
+		fits = func(r model.Run) bool { return strings.HasPrefix(r.ID, args[0]) || args[0] == historyID(r) }
+		ambiguity = "begin with " + args[0]
+	}
+	found := slices.DeleteFunc(slices.Clone(all), func(r model.Run) bool { return !fits(r) })
+	switch {
+	case len(found) == 1:
+		return found[0], nil
+	case len(found) > 1:
+		var names []string
+		for _, r := range found {
+			names = append(names, fmt.Sprintf("%s (%s, %s)", r.ID, runTitle(r), r.State))
+		}
+		return model.Run{}, cli.Usage(c, fmt.Errorf("%d runs %s, so give the ID of one: %s", len(found), ambiguity, strings.Join(names, "; ")))
+	case len(args) > 0:
+		return model.Run{}, model.Problemf(model.NotFound, "there is no run %.80q: see `theseus run list`", args[0])
+	case orLast && len(all) > 0:
+		return all[0], nil
+	}
+	return model.Run{}, model.Problemf(model.NotFound, "no run is open: see `theseus run list`")
+}
+
+// historyID returns the ID of a run's last start in the history.
+func historyID(r model.Run) string { return (&model.Upgrade{ID: r.ID, Runs: r.Starts}).RunID() }
+
+// runAction acts on one run, with a client that is bound to it.
+type runAction func(c *cobra.Command, api *client.Client, run model.Run) error
+
+// runLeaf returns a command that takes the ID of a run. A command that only reads also works without a leader.
+func runLeaf(a *cli.App, verb, short string, act runAction) *cobra.Command {
+	reads := slices.Contains([]string{"show", "why", "receipt"}, verb)
+	return cli.Leaf(verb+" [ID]", short, 0, 1, func(c *cobra.Command, args []string) error {
+		return a.With(c, func(api *client.Client) error {
+			all, err := api.Runs(c.Context(), !reads)
+			if err != nil {
+				return cli.TooNew(err, runsFeature)
+			}
+			run, err := pickRun(c, all, args, reads)
+			if err != nil {
+				return err
+			}
+			return act(c, api.ForRun(run.ID), run)
+		})
+	})
+}
+
+func showRun(a *cli.App, rows table.Rows) runAction {
+	return func(c *cobra.Command, api *client.Client, _ model.Run) error {
+		u, err := api.Upgrade(c.Context(), false)
+		if err != nil {
+			return err
+		}
+		return a.Show(c, u.Raw, rows)
+	}
+}
+
+func runShowCommand(a *cli.App) *cobra.Command {
+	f := pflag.NewFlagSet("", pflag.ContinueOnError)
+	follow := f.Bool("follow", false, "show the progress of the run until it ends, and exit with its result")
+	wait := cli.MaxWait(f)
+	c := runLeaf(a, "show", "Show a run and each of its hosts", func(c *cobra.Command, api *client.Client, run model.Run) error {
+		if *follow {
+			return wait(c, func() error { return followUpgrade(a, c, api, nil) })
+		}
+		if err := cli.Without(c, "without --follow", "max-wait"); err != nil {
+			return err
+		}
+		return showRun(a, upgradeTable)(c, api, run)
+	})
+	c.Flags().AddFlagSet(f)
+	return c
+}
+
+func runWhyCommand(a *cli.App) *cobra.Command {
+	return runLeaf(a, "why", "Explain what a run is waiting for, and list your options", showRun(a, whyTable))
+}
+
+func runPauseCommand(a *cli.App) *cobra.Command {
+	return runLeaf(a, "pause", "Pause a run after its current turns", func(c *cobra.Command, api *client.Client, run model.Run) error {
+		u, err := api.PauseRun(c.Context(), run.ID)
+		if err != nil {
+			return err
+		}
+		return a.ShowChanged(c, u.Raw, upgradeTable)
+	})
+}
+
+func runResumeCommand(a *cli.App) *cobra.Command {
+	var o client.RunOptions
+	c := runLeaf(a, "resume", "Resume a paused run, or repeat a failed one", func(c *cobra.Command, api *client.Client, run model.Run) error {
+		u, err := api.ResumeRun(c.Context(), run.ID, o)
+		if err != nil {
+			return cli.Misread(c, err)
+		}
+		return a.ShowChanged(c, u.Raw, upgradeTable)
+	})
+	c.Long = c.Short + ".\n\nA failed run continues with the hosts that are not done. It keeps its options, including its window."
+	c.Flags().StringSliceVar(&o.Exclude, "exclude", nil, "repeat a failed run without this host (repeatable; replaces the earlier ones)")
+	c.Flags().StringSliceVar(&o.Ignore, "ignore", nil, "repeat a failed run despite this soft finding, by `NAME` (repeatable)")
+	return c
+}
+
+func runStopCommand(a *cli.App) *cobra.Command {
+	c := runLeaf(a, "stop", "End a run after its current turns", func(c *cobra.Command, api *client.Client, run model.Run) error {
+		if run.Status == "failed" && run.Open {
+			if _, _, err := confirmUnstage(a, c, api); err != nil {
+				return err
+			}
+		}
+		pending, err := api.StopRun(c.Context(), run.ID)
+		if pending {
+			return a.Tell(err, "stopping the %s: its current turns end first; see theseus run show %s", runTitle(run), run.ID)
+		}
+		return a.Tell(err, "the %s has ended", runTitle(run))
+	})
+	c.Long = c.Short + ".\n\nNothing is undone, and the run cannot be resumed. If it has a package, that is deleted."
+	return c
+}
+
+func runReceiptCommand(a *cli.App) *cobra.Command {
+	const short = "Show and verify the signed receipt of a run that has ended"
+	return runLeaf(a, "receipt", short, func(c *cobra.Command, api *client.Client, run model.Run) error {
+		if run.Outcome == "" {
+			return model.Problemf(model.NotFound, "the %s is %s, and gets its receipt when it ends: `theseus run list` has the IDs of earlier runs",
+				runTitle(run), run.State)
+		}
+		return showReceipt(a, c, api, historyID(run))
+	})
+}
+
+// commandFor returns the command line that applies a subcommand of `theseus system upgrade` to u.
+func commandFor(u client.Upgrade, verb string) string {
+	if u.Hosts == nil && !u.Restart {
+		return kind.CommandFor("", verb)
+	}
+	return kind.CommandFor(u.ID, verb)
+}
+
+// titleOf names a run in a sentence.
+func titleOf(u client.Upgrade) string {
+	switch {
+	case u.Hosts != nil:
+		return "the " + u.Hosts.Title()
+	case u.Restart:
+		return "the restart of " + u.Service
+	}
+	return "the upgrade"
+}

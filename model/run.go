@@ -1,0 +1,45 @@
+package model
+
+// Run is an upgrade, a restart of a service, a patch or a reboot, as GET /api/v3/runs lists it.
+type Run struct {
+	ID     string
+	Kind   string   // upgrade, service-upgrade, service-restart, patch or reboot
+	Status string   // staged, working, finished or failed
+	Hosts  []string // sorted names, or IDs for members that have left
+
+	Title   string // for display
+	State   RunState
+	Open    bool    // it is on record and not completed
+	Outcome Outcome `json:",omitempty"`
+	Detail  string  `json:",omitempty"` // for display: its obstacle, its wait or its result
+	Done    int     // how many of Hosts have nothing left to do
+	By      string
+	Starts  int    // more than 1 if it was repeated
+	Started string `json:",omitempty"` // RFC 3339
+	Ended   string `json:",omitempty"`
+	// Selection holds those of the options on, parallel, apart, first and bake that are set.
+	Selection map[string]string `json:",omitempty"`
+}
+
+// RunState is a finer form of a run's status: one of these constants, or else its Outcome.
+type RunState string
+
+const (
+	RunStaged   RunState = "staged"
+	RunWorking  RunState = "working"
+	RunWaiting  RunState = "waiting" // for its window or its start time
+	RunBaking   RunState = "baking"
+	RunBlocked  RunState = "blocked"
+	RunPaused   RunState = "paused"
+	RunStopping RunState = "stopping"
+)
+
+// LabelChange is a request to set and remove labels on hosts.
+type LabelChange struct {
+	Hosts  []string `json:"hosts"` // names or IDs
+	Set    Labels   `json:"set,omitempty"`
+	Remove []string `json:"remove,omitempty"`
+}
+
+// NoticeSuperseded is the type of the message that the archive has later versions than a baked patch installs.
+const NoticeSuperseded = "patch.superseded"

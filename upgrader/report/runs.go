@@ -1,0 +1,139 @@
+package report
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
+	"github.com/theseusd/theseus/upgrader/schedule"
+)
+
+// Runs returns the runs on record and those in the history, newest first. A repeated run is listed once.
+func Runs(p ledger.Picture, history []model.Upgrade) []model.Run {
+	all := []model.Run{}
+	for _, up := range p.Runs() {
+		all = append(all, recordedRun(p.For(up)))
+	}
+	for _, up := range history {
+		if !slices.ContainsFunc(all, func(r model.Run) bool { return r.ID == up.ID }) {
+			all = append(all, pastRun(up, p.Members))
+		}
+	}
+	const notStarted = "~" // sorts after every time
+	slices.SortStableFunc(all, func(a, b model.Run) int {
+		return cmp.Compare(cmp.Or(b.Started, notStarted), cmp.Or(a.Started, notStarted))
+	})
+	return all
+}
+
+func runOf(up *model.Upgrade, members map[string]model.Member) model.Run {
+	r := model.Run{ID: up.ID, Kind: kind.Of(up).ID, Hosts: []string{}, Title: strings.TrimPrefix(runName(up), "the "),
+		By: up.By, Starts: up.Runs, Started: up.Started, Ended: up.Ended, Selection: selectionOf(up.Options)}
+	if up.Archive.Hosts != nil {
+		r.Kind = up.Archive.Hosts.Noun()
+	}
+	unfinished := map[string]bool{} // a host has one row for each service
+	for _, row := range up.Members {
+		unfinished[row.ID] = unfinished[row.ID] || !rollout.Finished(row)
+	}
+	for id, left := range unfinished {
+		r.Hosts = append(r.Hosts, cmp.Or(members[id].Name, id))
+		if !left {
+			r.Done++
+		}
+	}
+	slices.Sort(r.Hosts)
+	return r
+}
+
+func selectionOf(o model.Options) map[string]string {
+	all := map[string]string{}
+	for _, name := range []string{model.OptionOn, model.OptionParallel, model.OptionApart, model.OptionFirst, model.OptionBake} {
+		if o.More[name] != "" {
+			all[name] = o.More[name]
+		}
+	}
+	return all
+}
+
+func recordedRun(p ledger.Picture) model.Run {
+	up := p.Upgrade
+	w := cmp.Or(Waiting(p), &WaitingFor{})
+	r := runOf(up, p.Members)
+	r.Status = up.Status()
+	r.Open = !up.Completed
+	r.Outcome = outcomeOf(up)
+	r.State = runState(up, w)
+	r.Detail = cmp.Or(w.Why, "waits for "+w.What)
+	if r.Outcome != "" {
+		r.Detail = finalNow(up, p.Members)
+	}
+	return r
+}
+
+func runState(up *model.Upgrade, w *WaitingFor) model.RunState {
+	switch outcome := outcomeOf(up); {
+	case outcome != "":
+		return model.RunState(outcome)
+	case up.Schedule != nil:
+		return model.RunWaiting
+	case up.Phase == model.PhaseStaged:
+		return model.RunStaged
+	case up.Stop:
+		return model.RunStopping
+	case up.Paused != nil:
+		return model.RunPaused
+	case hostrun.Baking(up):
+		return model.RunBaking
+	case up.Phase == model.PhaseRolling && up.Turn == nil && !schedule.Open(up.Options, time.Now()):
+		return model.RunWaiting
+	case w.Why != "":
+		return model.RunBlocked
+	}
+	return model.RunWorking
+}
+
+func pastRun(up model.Upgrade, members map[string]model.Member) model.Run {
+	r := runOf(&up, members)
+	r.Status = pastStatus(up)
+	r.Outcome = pastOutcome(up)
+	r.State = model.RunState(cmp.Or(string(r.Outcome), r.Status))
+	r.Detail = pastFinal(up, members)
+	return r
+}
+
+// PastProfile renders a run of the history in the form of the tracking profile.
+func PastProfile(p ledger.Picture, up model.Upgrade) model.Profile {
+	r := pastRun(up, p.Members)
+	up.Phase = model.Phase(r.Status) // a stopped run keeps its last phase
+	prof := Profile(p.For(&up))
+	for _, ofOpenRuns := range []string{"waiting-for", "paused", "staging"} {
+		delete(prof.Params, ofOpenRuns)
+	}
+	maps.Copy(prof.Params, map[string]any{"past": true, "outcome": r.Outcome, "final-state": r.Detail,
+		"issues": []string{}, "actions": []Action{}, "rollback-possible": false})
+	return prof
+}
+
+// RefuseUnknownRun returns the error for a name that no run has.
+func RefuseUnknownRun(name string) error {
+	return model.Problemf(model.NotFound, "there is no run %.80q: `theseus run list` shows the open and the recent ones", name).About("runs", name)
+}
+
+// Hint ends an error about an operation that a run's state does not allow.
+func Hint(up *model.Upgrade) string { return "see `" + kind.Command(up, "status") + "`" }
+
+// Noun returns "upgrade", or "run" for a run that installs no package.
+func Noun(up *model.Upgrade) string {
+	if kind.Of(up).HasPackage {
+		return "upgrade"
+	}
+	return "run"
+}

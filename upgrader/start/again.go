@@ -1,0 +1,37 @@
+package start
+
+import (
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// Repeatable reports whether a run has failed, and was not rolled back.
+func Repeatable(up *model.Upgrade) bool { return up.Status() == "failed" && up.Back == "" }
+
+// Again returns the request that repeats a run with its options. body may replace the exclusions, and accept more findings.
+func Again(up *model.Upgrade, body []byte) (Request, error) {
+	o, err := Parse(body, time.Now())
+	if err != nil {
+		return o, err
+	}
+	for _, name := range o.givenNames {
+		if name != "exclude" && name != "ignore" {
+			return o, model.Problemf(model.Malformed, "run option %s: a resumed run keeps its options, except for exclude and ignore", name)
+		}
+		if !Repeatable(up) {
+			return o, model.Problemf(model.Conflict, "run option %s: it is only for the repetition of a failed run: leave it out", name)
+		}
+	}
+	ignored := slices.Concat(up.Options.Ignore, o.Options.Ignore)
+	slices.Sort(ignored)
+	o.Options = up.Options
+	o.Options.Ignore = slices.Compact(ignored)
+	o.Options.Force = false
+	if up.Held != 0 {
+		o.Options.HoldAfter = 0 // the operator has looked at the first hosts
+	}
+	o.givenNames = append(o.givenNames, "soak")
+	return o, nil
+}
