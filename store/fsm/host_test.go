@@ -168,7 +168,7 @@ func TestPatchSchedule_OnePatchPerOpening(t *testing.T) {
 }
 
 func TestCheck_HostRecords(t *testing.T) {
-	for _, key := range [][]byte{keyMaintenance, keyPatchSchedule} {
+	for _, key := range [][]byte{keyMaintenance, scheduleKey(""), scheduleKey("monthly")} {
 		c := twoHosts(t)
 		err := c.db.Update(func(tx *bolt.Tx) error { return tx.Bucket(bucketRecords).Put(key, []byte(`{"later":1}`)) })
 		if err != nil || c.View((*View).Check) == nil {

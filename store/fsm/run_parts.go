@@ -12,7 +12,7 @@ import (
 )
 
 // runParts stores a keyed run in parts, so that a command writes only what it changes. The keys are ID/head, ID/order,
-// ID/row/N, ID/updates/N and ID/line/N.
+// ID/row/N, ID/updates/N and ID/lines/N.
 type runParts struct {
 	tx *bolt.Tx
 	id string
@@ -65,8 +65,9 @@ func (r runParts) read() (u model.Upgrade, err error) {
 			row.Host.Packages = updates[i]
 		}
 	}
-	lines, err := listPrefix[runLine](r.tx, bucketRuns, r.key("line/"))
-	for _, line := range lines {
+	pages, err := listPrefix[[]runLine](r.tx, bucketRuns, r.key("lines/"))
+	lines := slices.Concat(pages...)
+	for _, line := range lines[max(0, len(lines)-transcriptKept):] {
 		u.Transcript = append(u.Transcript, line.Text)
 		if line.Event != nil {
 			u.Events = append(u.Events, *line.Event)
@@ -105,16 +106,25 @@ func (r runParts) write(u model.Upgrade, newLines int) error {
 	return writePart(r, "head", runHead{u, head.Lines})
 }
 
-// writeLine stores line i of u's transcript under the number n, and drops the line that this displaces.
+// pageLines is the number of lines under one key. A key for each line would slow down every read of the run.
+const pageLines = 20
+
+// writeLine stores line i of u's transcript as the run's line n, and drops a page that is no longer needed.
 func (r runParts) writeLine(n int, u *model.Upgrade, i int) error {
 	line := runLine{Text: u.Transcript[i]}
 	if at := i - len(u.Transcript) + len(u.Events); at >= 0 {
 		line.Event = &u.Events[at]
 	}
-	if err := writePart(r, "line/"+number(n), line); err != nil || n < transcriptKept {
+	page := func(n int) string { return "lines/" + number(n/pageLines) }
+	lines, _, err := get[[]runLine](r.tx, bucketRuns, r.key(page(n)))
+	if err != nil {
 		return err
 	}
-	return r.tx.Bucket(bucketRuns).Delete(r.key("line/" + number(n-transcriptKept)))
+	obsolete := n - transcriptKept - pageLines
+	if err := writePart(r, page(n), append(lines, line)); err != nil || obsolete < 0 {
+		return err
+	}
+	return r.tx.Bucket(bucketRuns).Delete(r.key(page(obsolete)))
 }
 
 func (r runParts) writeRow(n string, row model.Progress) error {

@@ -68,6 +68,9 @@ func (v Situation) leftOut() (names []string) {
 			names = append(names, v.name(p.ID))
 		}
 	}
+	if len(v.U.Options.On) > 0 {
+		names = append(names, fmt.Sprintf("those outside %.200s", v.U.Options.More[model.OptionOn]))
+	}
 	return names
 }
 

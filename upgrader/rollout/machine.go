@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"slices"
+	"sync"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -32,12 +33,12 @@ func decide(rows []phaseRow, phase model.Phase, v Situation) Action {
 
 // phases returns the rows for the upgrade as a whole, in priority order. Start reading at
 // ordinaryPhases.
-func phases() []phaseRow {
+var phases = sync.OnceValue(func() []phaseRow {
 	return slices.Concat(urgentPhases(), ordinaryPhases(), latePhases(), rollbackPhases())
-}
+})
 
 // steps returns the rows for the open turn, in priority order. Start reading at ordinarySteps.
-func steps() []stepRow { return slices.Concat(urgentSteps(), ordinarySteps(), lateSteps()) }
+var steps = sync.OnceValue(func() []stepRow { return slices.Concat(urgentSteps(), ordinarySteps(), lateSteps()) })
 
 // Action is the result of Next. At most one of Op and Do is set; with neither, the member waits.
 type Action struct {

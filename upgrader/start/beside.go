@@ -60,6 +60,8 @@ func refuseBeside(p ledger.Picture, up, old *model.Upgrade) error {
 		bars = true
 	case up.Options.Beside():
 		bars = sameWork && active && fsm.ShareHosts(up, old)
+	case old.Phase == model.PhaseStaged: // debs are staged for a host that cannot patch without them
+		bars = kind.Of(old).TakesHost && kind.Of(up).TakesHost
 	default:
 		bars = active || old.Phase == model.PhaseFailed && !old.Options.Beside() || slices.ContainsFunc(up.Members, reserved)
 	}

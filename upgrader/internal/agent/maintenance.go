@@ -193,7 +193,7 @@ func (o *outage) mayEnter(ctx context.Context, out scope) error {
 func (o *outage) confirmMaintenance(ctx context.Context) error {
 	m := o.Maintenance
 	stands := func(p ledger.Picture) bool {
-		now := p.MaintenanceOf(m.Member)
+		now := p.MaintenanceOf(o.Self.ID)
 		return now != nil && now.ID == m.ID && now.Step == m.Step
 	}
 	if current, err := o.confirm(ctx, stands); !current {

@@ -154,7 +154,7 @@ func TestStart_BadInput(t *testing.T) {
 			`{"onFailure":"rollback"}`:       "cannot be undone",
 			`{"soak":"1h"}`:                  "--hold-after 1",
 			`{"hold":true}`:                  "--hold-after 1",
-			`{"maxUnavailable":"2"}`:         "one at a time",
+			`{"maxUnavailable":"2"}`:         "has --parallel",
 			`{"ignore":["no-such-finding"]}`: "no-such-finding",
 		} {
 			if err := c.Start(t.Context(), patch, []byte(options), "eve"); err == nil || !strings.Contains(err.Error(), want) {
@@ -216,7 +216,7 @@ func TestEnter_Repeated(t *testing.T) {
 			t.Errorf("got %+v, %v", m, err)
 		}
 		c.refused(c.Enter(ctx, "n1", model.MaintenanceRequest{Reason: newDisk.Reason, Stop: true}, "eve"), model.Refused, "does not stop the services")
-		c.refused(c.Enter(ctx, "n1", model.MaintenanceRequest{Reason: newDisk.Reason, Exclude: []string{"n3"}}, "eve"), model.Refused, "other values of --exclude or --ignore")
+		c.refused(c.Enter(ctx, "n1", model.MaintenanceRequest{Reason: newDisk.Reason, Exclude: []string{"n3"}}, "eve"), model.Refused, "other values of --exclude, --ignore or --beside")
 		c.refused(c.Enter(ctx, "n2", newDisk, "eve"), model.Conflict, "`theseus host maintenance exit n1` ends it")
 		c.refused(c.Start(ctx, patch, nil, "eve"), model.Conflict, "n1 is in maintenance by eve")
 		c.ok(c.Exit(ctx, "n1"))

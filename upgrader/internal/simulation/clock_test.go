@@ -22,7 +22,7 @@ const (
 	lanePropose
 	laneList
 	laneService                   // plus the service's index
-	laneSystem  = laneCall + 7    // leaves room for calls to seven members, the most that a scenario has
+	laneSystem  = laneCall + 7    // leaves room for calls to seven members
 	laneCall    = laneService + 2 // plus the called member's index
 	lanes       = laneCall + 8
 )

@@ -113,6 +113,9 @@ func (p *process) Handle(path string, h handler) { p.handlers[path] = h }
 
 func (p *process) Call(ctx context.Context, id, path string, in, out any) error {
 	l := laneCall + lane(p.w.member(id).index)
+	if l >= laneSystem {
+		l *= 16 * lanes // beyond the lanes of all members
+	}
 	if err := p.pause(ctx, l); err != nil {
 		return err
 	}

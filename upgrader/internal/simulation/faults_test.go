@@ -34,7 +34,7 @@ func (o *operator) inject(event string) {
 		o.elect()
 	case "failover":
 		for i := range o.services {
-			o.failOver(i, o.rng.IntN(len(o.members)))
+			o.failOver(o.instances(i), o.rng.IntN(len(o.members)))
 		}
 	case "pause":
 		o.control("pause", (*control.Service).Pause)

@@ -65,6 +65,9 @@ func (w *world) checkHolds(m *member, action string) {
 }
 
 func (w *world) holds(m *member) bool {
+	if w.budget > 0 {
+		return w.MaintenanceOf(m.id) != nil || slices.ContainsFunc(w.Runs(), func(up *model.Upgrade) bool { return up.TurnOf(m.id) != nil })
+	}
 	return w.outHost() == m && (w.Maintenance != nil || w.Upgrade.Turn.Claimed)
 }
 
@@ -96,6 +99,10 @@ func (w *world) checkNeeded(in *instance, action string) {
 }
 
 func (w *world) checkStop(in *instance) {
+	if w.budget > 0 {
+		w.checkEstateStop(in)
+		return
+	}
 	w.checkNeeded(in, "stops")
 	if slices.ContainsFunc(in.host.instances[in.service+1:], func(o *instance) bool { return !o.stopped }) {
 		w.fail("%s stops db before web", in.host.id)
@@ -145,6 +152,10 @@ func (w *world) checkInstall(m *member) {
 }
 
 func (w *world) checkReboot(m *member) {
+	if w.budget > 0 {
+		w.checkEstateReboot(m)
+		return
+	}
 	if w.checkHolds(m, "reboots"); !w.holds(m) {
 		return
 	}

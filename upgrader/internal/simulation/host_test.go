@@ -79,7 +79,7 @@ func (h fakeHost) Run(ctx context.Context, service, image string, c manifest.Com
 		if h.w.current.kind.ofHosts() && (c == manifest.Drain || c == manifest.HandOver) {
 			h.w.checkNeeded(in, "runs "+string(c)+" of")
 		}
-		all := h.w.instances(in.service)
+		all := h.w.peers(in)
 		switch c {
 		case manifest.Check:
 			if h.w.flaws[image] == failsCheck || !slices.Contains(in.installed, image) {
@@ -94,7 +94,7 @@ func (h fakeHost) Run(ctx context.Context, service, image string, c manifest.Com
 		case manifest.Drain, manifest.Undrain:
 			in.drained = c == manifest.Drain
 		case manifest.HandOver:
-			h.w.failOver(in.service, 0)
+			h.w.failOver(all, 0)
 		}
 	})
 	if d := h.w.drainTime; c == manifest.Drain && d > 0 && !sleep(ctx, d) {

@@ -120,6 +120,12 @@ func (w *world) checkSwap(m *member) {
 func (w *world) checkReexec(p *process) {
 	w.checkAlone(p.m)
 	w.checkQuorum(p.m)
+	if w.budget > 0 {
+		if len(ownersIn(w.state)) > 1 {
+			w.fail("%s restarts while another host is out", p.m.id)
+		}
+		return
+	}
 	switch job, up := w.lastRestart(), w.Record(); {
 	case job.State != model.JobRunning && job.State != model.JobWaiting:
 		w.fail("%s restarts for a job that is %s", p.m.id, job.State)
@@ -139,6 +145,10 @@ func (w *world) checkReexec(p *process) {
 }
 
 func (w *world) checkSwitch(in *instance, image string) {
+	if w.budget > 0 {
+		w.checkEstateStop(in)
+		return
+	}
 	up, b, id := w.Upgrade, w.services[in.service], in.host.id
 	if up == nil || up.Pass != b.Name || up.TurnOf(id) == nil || !up.TurnOf(id).Claimed {
 		w.fail("%s switches %s without a turn", id, b.Name)

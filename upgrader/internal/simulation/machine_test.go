@@ -36,8 +36,9 @@ type machine struct {
 
 	pending     []string // packages with an update
 	needsReboot bool
-	broken      bool // a patch has broken its services
-	patch       patch
+	broken      bool             // a patch has broken its services
+	patch       patch            // the last that was frozen or installed
+	frozen      map[string]patch // the others, by run
 
 	locked, inhibited time.Time // until when
 }
@@ -51,6 +52,22 @@ type patch struct {
 	ends     time.Time // zero unless the package manager is running
 	done     bool
 	failed   bool
+}
+
+// patchOf returns a run's patch, without the packages that another run has installed meanwhile.
+func (m *machine) patchOf(run string) patch {
+	if m.patch.run == run {
+		return m.patch
+	}
+	p := m.frozen[run]
+	p.packages = slices.DeleteFunc(slices.Clone(p.packages), func(name string) bool { return !p.done && !slices.Contains(m.pending, name) })
+	return p
+}
+
+// use makes p the current patch.
+func (m *machine) use(p patch) {
+	m.frozen[m.patch.run] = m.patch
+	m.patch = p
 }
 
 func (p patch) toInstall() []string {

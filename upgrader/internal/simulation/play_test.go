@@ -36,20 +36,16 @@ func TestMain(m *testing.M) {
 // simulate plays the scenario of a seed, and returns its trace.
 func simulate(t *testing.T, first kind, seed int) []string {
 	rng := rand.New(rand.NewPCG(uint64(seed), uint64(slices.Index(allKinds, first))))
-	w := &world{scenario: drawScenario(rng, first), rng: rng, clock: clock{taken: map[int64]ticket{}}, flaws: map[string]flaw{}}
-	for i := range w.voters + w.observers {
-		w.members = append(w.members, &member{id: fmt.Sprint("n", i+1), index: i, dir: t.TempDir(), image: imageOf("theseusd", "1.0.0"),
-			machine: machine{reboots: map[string]int{}}})
+	w := newWorld(t, drawScenario(rng, first), rng)
+	for _, m := range w.members[:len(w.members)-w.bare] {
+		for i, b := range w.builds(0) {
+			m.instances = append(m.instances, &instance{host: m, service: i, image: b.Image, installed: []string{b.Image}})
+		}
 	}
-	records, err := replay.New(filepath.Join(t.TempDir(), "records.db"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer records.Close()
-	err = records.Rehearse(func(r *fsm.Rehearsal) error {
-		w.records = r
-		synctest.Test(t, func(*testing.T) { w.playAll() })
-		return w.failure
+	err := w.run(t, func() {
+		for i, r := range w.runs {
+			w.play(i+1, r)
+		}
 	})
 	if err != nil {
 		t.Error(err)
@@ -57,22 +53,38 @@ func simulate(t *testing.T, first kind, seed int) []string {
 	return w.trace
 }
 
-// playAll plays the scenario's runs. It holds the world's lock, except inside calls of unlocked.
-func (w *world) playAll() {
+func newWorld(t *testing.T, s scenario, rng *rand.Rand) *world {
+	w := &world{scenario: s, rng: rng, clock: clock{taken: map[int64]ticket{}}, flaws: map[string]flaw{}}
+	for i := range w.voters + w.observers {
+		w.members = append(w.members, &member{id: fmt.Sprint("n", i+1), index: i, dir: t.TempDir(), image: imageOf("theseusd", "1.0.0"),
+			machine: machine{reboots: map[string]int{}, frozen: map[string]patch{}}})
+	}
+	return w
+}
+
+// run plays a story, and returns the first broken invariant.
+func (w *world) run(t *testing.T, story func()) error {
+	records, err := replay.New(filepath.Join(t.TempDir(), "records.db"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer records.Close()
+	return records.Rehearse(func(r *fsm.Rehearsal) error {
+		w.records = r
+		synctest.Test(t, func(*testing.T) { w.playAll(story) })
+		return w.failure
+	})
+}
+
+// playAll starts the members, and plays a story. It holds the world's lock, except inside calls of unlocked.
+func (w *world) playAll(story func()) {
 	defer w.lock()()
 	w.noteScenario()
-	for _, m := range w.members[:len(w.members)-w.bare] {
-		for i, b := range w.builds(0) {
-			m.instances = append(m.instances, &instance{host: m, service: i, image: b.Image, installed: []string{b.Image}})
-		}
-	}
 	w.must(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: admin}})
 	for range 8 {
 		w.wait()
 	}
-	for i, r := range w.runs {
-		w.play(i+1, r)
-	}
+	story()
 	for _, m := range w.members {
 		w.stop(m, 0)
 	}

@@ -98,7 +98,11 @@ func (p *process) pass() {
 
 func (p *process) report(_ context.Context, picture ledger.Picture) (bool, error) {
 	self, recorded := p.self, picture.Members[p.m.id]
-	if self.Services = p.agent.Reported(recorded.Services); reflect.DeepEqual(self, recorded) {
+	self.Services = p.agent.Reported(recorded.Services)
+	for i := range self.Services {
+		self.Services[i].Cluster = p.m.instances[0].cluster
+	}
+	if reflect.DeepEqual(self, recorded) {
 		return false, nil
 	}
 	return true, p.propose(fsm.OpMemberReport, fsm.MemberReport{Member: self})
@@ -150,7 +154,7 @@ func (s services) Do(ctx context.Context, p ledger.Picture, a rollout.Action) er
 // begin ends any task that belongs to a different effect. The agent would do that too, but with the race
 // described at tend.
 func (s services) begin(e rollout.Effect) {
-	if s.effect != e {
+	if s.effect != e && s.w.budget == 0 { // in an estate, the tasks of several runs go side by side
 		s.effect = e
 		s.tend(ledger.Picture{})
 	}

@@ -18,6 +18,7 @@ const (
 type instance struct {
 	host    *member
 	service int // index in scenario.services
+	cluster string
 
 	image, kept string
 	installed   []string
@@ -72,14 +73,27 @@ func (w *world) instances(service int) (all []*instance) {
 	return all
 }
 
+// peers returns the instances of an instance's cluster, including itself.
+func (w *world) peers(in *instance) []*instance {
+	return slices.DeleteFunc(w.instances(in.service), func(other *instance) bool { return other.cluster != in.cluster })
+}
+
 func (w *world) has(service int, c manifest.Command) bool {
 	return slices.Contains(w.services[service].Commands, string(c))
 }
 
 // stepService records the instances' health, and replaces an unhealthy leader.
 func (w *world) stepService(service int) {
-	led := false
 	for _, in := range w.instances(service) {
+		if peers := w.peers(in); peers[0] == in {
+			w.stepCluster(peers)
+		}
+	}
+}
+
+func (w *world) stepCluster(all []*instance) {
+	led := false
+	for _, in := range all {
 		if in.healthy() {
 			in.well = time.Now()
 		} else {
@@ -89,13 +103,13 @@ func (w *world) stepService(service int) {
 		led = led || in.leads
 	}
 	if !led {
-		w.failOver(service, w.rng.IntN(len(w.members)))
+		w.failOver(all, w.rng.IntN(len(w.members)))
 	}
 }
 
-// failOver moves a service's leadership to one of its healthy followers, selected by pick.
-func (w *world) failOver(service, pick int) {
-	all := w.instances(service)
+// failOver moves a cluster's leadership to one of its healthy followers, selected by pick.
+func (w *world) failOver(all []*instance, pick int) {
+	service := all[0].service
 	fit := slices.DeleteFunc(slices.Clone(all), func(in *instance) bool { return in.leads || !in.healthy() })
 	if len(fit) == 0 || !w.has(service, manifest.Leader) {
 		return

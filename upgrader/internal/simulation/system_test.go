@@ -49,11 +49,14 @@ func (s fakeSystem) Freeze(ctx context.Context, run string, keep []string, _ mod
 		switch {
 		case s.w.hasFlaw(m, failsCheck):
 			return model.Problemf(model.Refused, "the download failed")
+		case run == "":
+			f = host.Frozen{Packages: changesOf(m.pending), Needs: s.needs(patch{packages: m.pending})}
+			return nil
 		case m.patch.run == run:
 		case !m.patch.ends.IsZero():
 			return errInstalling
 		default:
-			m.patch = patch{run: run, packages: slices.Clone(m.pending)}
+			m.use(patch{run: run, packages: slices.Clone(m.pending)})
 		}
 		f = host.Frozen{Run: run, Packages: changesOf(m.patch.packages), Needs: s.needs(m.patch)}
 		return nil
@@ -66,8 +69,11 @@ func (s fakeSystem) Needs(ctx context.Context, run string) (n host.Needs, err er
 		switch run {
 		case "":
 			n = s.needs(patch{})
-		case m.patch.run:
-			n = s.needs(m.patch)
+		case m.patchOf(run).run:
+			if m.patch.ends.IsZero() {
+				m.use(m.patchOf(run))
+			}
+			n = s.needs(m.patchOf(run))
 		default:
 			s.w.fail("%s asks about a patch that it has not frozen", m.id)
 		}
@@ -104,8 +110,9 @@ func (s fakeSystem) needs(p patch) host.Needs {
 	return n
 }
 
-func (s fakeSystem) Patch(ctx context.Context, _ string) (progress system.Progress, err error) {
+func (s fakeSystem) Patch(ctx context.Context, run string) (progress system.Progress, err error) {
 	err = s.onMachine(ctx, func(m *member) error {
+		m.use(m.patchOf(run))
 		switch p := &m.patch; {
 		case p.failed:
 			progress = system.Progress{Done: true, Failure: "dpkg failed"}

@@ -30,6 +30,10 @@ type world struct {
 	lastToRestart *member // the leader at the start of a rolling restart
 	trace         []string
 	failure       error // the first broken invariant
+
+	// In an estate, budget is how many hosts each cluster can spare; otherwise it is 0.
+	budget int
+	runIDs []string
 }
 
 // state is the content of the records.
@@ -99,6 +103,11 @@ func (w *world) apply(by string, c fsm.Command) error {
 	w.jobs, errs[1] = w.records.View().Jobs()
 	if err := errors.Join(errs[:]...); err != nil {
 		w.fail("read the records: %v", err)
+	}
+	if w.budget > 0 {
+		w.noteEstateCommand(by, c.Op, before, refusal)
+		w.checkEstateCommand(before)
+		return refusal
 	}
 	w.noteCommand(by, c.Op, before, refusal)
 	w.checkCommand(before)
