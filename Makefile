@@ -225,7 +225,8 @@ thorough-api:
 	$(GO) run ./e2e/released/apicheck -all $(APIDIFF)
 
 thorough-simulations:
-	$(GO) test $(limit) -tags thorough -run 'TestSim_LargeCluster|TestSim_RollbackAtManySizes|TestWaves_Thousand' -json ./upgrader ./upgrader/rollout
+	$(GO) test $(limit) -tags thorough -run 'TestSim_LargeCluster|TestSim_RollbackAtManySizes|_ThousandHosts' -json ./upgrader ./upgrader/rollout
+	$(GO) test $(limit) -run TestEstate_Sweep -json $(simulator) -estates 1000
 
 thorough-trees:
 	$(GO) test $(limit) -tags thorough -run LargeTree -json ./internal/service/pack

@@ -83,7 +83,7 @@ func TestLeases_MemberRestart(t *testing.T) {
 	c := estateOf(t, Level, "a", "b")
 	c.rollOn("p", "n1")
 	c.must(OpJobMake, JobMake{ID: "j", Action: model.RestartAction})
-	c.must(OpJobTake, JobTake{ID: "j", Epoch: 1})
+	c.must(OpJobTake, JobTake{ID: "j"})
 	turn := JobProgress{ID: "j", Epoch: 1, Checkpoint: "n1/n2/process"}
 	c.must(OpJobProgress, turn)
 	c.answers(ErrConflict, OpTurnLease, leaseOf("p", "n1"))
@@ -170,7 +170,6 @@ func bytesPerCommand(t *testing.T, level, hosts int) int64 {
 func TestRuns_BytesPerCommand(t *testing.T) {
 	ten, hundred := bytesPerCommand(t, Level, 10), bytesPerCommand(t, Level, 100)
 	t.Logf("%d bytes at 10 hosts, and %d at 100", ten, hundred)
-	t.Log("OLD", bytesPerCommand(t, 8, 10), bytesPerCommand(t, 8, 100))
 	if hundred > 2*ten {
 		t.Fail()
 	}

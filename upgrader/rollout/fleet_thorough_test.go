@@ -33,3 +33,9 @@ type messages struct {
 func (f *fleet) perHost() messages {
 	return messages{float64(f.commands) / float64(len(f.members)), float64(f.commands), float64(f.up.Waves + f.drains)}
 }
+
+func TestDispatch_ThousandHosts(t *testing.T) {
+	if widest := rebootEstate(t, 1000); widest != 150 {
+		t.Errorf("%d hosts were out at once", widest)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/report"
 )
@@ -121,6 +122,8 @@ func (w *world) checkEstateStop(in *instance) {
 	switch {
 	case down > w.budget:
 		w.fail("%s stops db, and its cluster is over its budget", in.host.id)
+	case w.has(0, manifest.Prepare) && !in.prepared:
+		w.fail("%s stops db, and its cluster is not prepared", in.host.id)
 	case !in.drained:
 		w.fail("%s stops db without a drain", in.host.id)
 	case in.leads && time.Since(in.elected) > lag && len(w.peers(in)) > 1:

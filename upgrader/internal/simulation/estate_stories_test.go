@@ -216,3 +216,19 @@ func TestEstate_ServiceUpgradeByCluster(t *testing.T) {
 		e.finish(patch)
 	})
 }
+
+func TestEstate_ClusterIsKeptWhileDown(t *testing.T) {
+	tell(t, twoClusters, func(e *estate) {
+		n4 := e.member("n4")
+		n4.instances[0].cured = time.Now().Add(10 * time.Second)
+		n4.instances[0].cluster = "2"
+		e.stop(n4, time.Second)
+		e.pass(8 * time.Second)
+		e.wantText(e.Members["n4"].Services[0].Cluster, "0")
+		e.pass(time.Minute)
+		e.startRun(rebootAll, "parallel 2")
+		e.wantText(fmt.Sprint(e.refusal), `db was in the cluster "0", and now answers "2"`)
+		e.finish(e.startRun(rebootAll, `on n4 ignore ["cluster"]`))
+		e.finish(e.startRun(rebootAll, "on n4"))
+	})
+}

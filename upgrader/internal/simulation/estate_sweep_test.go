@@ -70,7 +70,7 @@ func (e *estate) improvise() {
 		return e.allUp() && len(ownersIn(e.state)) == 0 && !slices.ContainsFunc(e.Runs(), func(up *model.Upgrade) bool { return !up.Completed })
 	})
 	e.until("all instances to serve", func() bool {
-		return !slices.ContainsFunc(e.instances(0), func(in *instance) bool { return in.stopped || in.drained })
+		return !slices.ContainsFunc(e.instances(0), func(in *instance) bool { return in.stopped || in.drained || in.prepared })
 	})
 }
 

@@ -34,7 +34,7 @@ type layout struct {
 
 // inEstate plays a story, and returns the first broken invariant with the trace.
 func inEstate(t *testing.T, seed int, l layout, story func(*estate)) error {
-	db := model.ServiceBuild{Name: "db", Timeout: 5 * time.Second, Commands: []string{"drain", "hand-over", "leader", "undrain"}}
+	db := model.ServiceBuild{Name: "db", Timeout: 5 * time.Second, Commands: []string{"drain", "hand-over", "leader", "prepare", "undrain", "unprepare"}}
 	if l.budget > 1 {
 		db.Commands, db.MaxUnavailable = []string{"drain", "undrain"}, fmt.Sprint(l.budget)
 	}

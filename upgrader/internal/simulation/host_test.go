@@ -64,6 +64,7 @@ func (h fakeHost) Probe(ctx context.Context, service string) (p host.Probe, err 
 		p = host.Probe{Image: in.image, Process: fmt.Sprint(in.starts), Down: in.flaw == failsStart, Starting: in.stopped || time.Since(in.started) < startTime}
 		if p.Healthy = in.healthy(); p.Healthy {
 			p.Version, p.Leader = versionOf(in.image), in.leads
+			p.Cluster = in.cluster
 		} else {
 			p.Reason = "no answer"
 		}
@@ -93,6 +94,10 @@ func (h fakeHost) Run(ctx context.Context, service, image string, c manifest.Com
 			r.Backup = "/backup"
 		case manifest.Drain, manifest.Undrain:
 			in.drained = c == manifest.Drain
+		case manifest.Prepare, manifest.Unprepare:
+			for _, peer := range all {
+				peer.prepared = c == manifest.Prepare
+			}
 		case manifest.HandOver:
 			h.w.failOver(all, 0)
 		}

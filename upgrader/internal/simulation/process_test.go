@@ -84,7 +84,7 @@ func (p *process) pass() {
 	p.runJobs()
 	picture, _ := p.Look()
 	p.tend(picture)
-	for _, duty := range []func(context.Context, ledger.Picture) (bool, error){p.report, p.takeTurn, p.maintain, p.driver.Drive} {
+	for _, duty := range []func(context.Context, ledger.Picture) (bool, error){p.report, p.takeTurn, p.maintain, p.runOnce, p.driver.Drive} {
 		acted, err := duty(p.ctx, picture)
 		if errors.Is(err, drive.ErrNoEffect) {
 			defer p.w.lock()()
@@ -99,9 +99,6 @@ func (p *process) pass() {
 func (p *process) report(_ context.Context, picture ledger.Picture) (bool, error) {
 	self, recorded := p.self, picture.Members[p.m.id]
 	self.Services = p.agent.Reported(recorded.Services)
-	for i := range self.Services {
-		self.Services[i].Cluster = p.m.instances[0].cluster
-	}
 	if reflect.DeepEqual(self, recorded) {
 		return false, nil
 	}
@@ -112,6 +109,10 @@ func (p *process) takeTurn(ctx context.Context, picture ledger.Picture) (bool, e
 	defer p.set(&p.busy, false)
 	p.set(&p.busy, true)
 	return p.restarter.TakeTurn(ctx, picture)
+}
+
+func (p *process) runOnce(ctx context.Context, picture ledger.Picture) (bool, error) {
+	return p.agent.RunOnce(ctx, picture, p.Leading())
 }
 
 // maintain calls Agent.Maintain twice, for the reason given at tend.

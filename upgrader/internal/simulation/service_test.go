@@ -29,6 +29,7 @@ type instance struct {
 	flaw     flaw      // of this process
 	cured    time.Time // the end of an unhealthy period that a restart does not fix
 	drained  bool
+	prepared bool // its cluster is
 	switches int  // in the current run
 	stopped  bool // for a turn or a maintenance of its host
 	replaced bool // it runs a file that a patch has replaced
