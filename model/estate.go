@@ -49,11 +49,11 @@ type Group struct {
 // InCluster reports whether the instance counts as a member of a cluster of its service. An instance whose cluster is
 // unknown counts in all of them, and "" stands for any cluster.
 func (in Instance) InCluster(cluster string) bool {
-	return cluster == "" || in.Cluster == "" || in.Cluster == cluster || in.FormerCluster == cluster
+	return cluster == "" || in.Cluster == "" || in.Cluster == cluster
 }
 
 // SharesCluster reports whether two members may have instances in the same cluster of a service.
 func (m Member) SharesCluster(other Member, service string) bool {
 	a, b := m.Instance(service), other.Instance(service)
-	return a != nil && b != nil && (b.InCluster(a.Cluster) || a.FormerCluster != "" && b.InCluster(a.FormerCluster))
+	return a != nil && b != nil && b.InCluster(a.Cluster)
 }

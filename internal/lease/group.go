@@ -31,7 +31,7 @@ func (g Group) Shown(members map[string]model.Member) model.Group {
 func Voters(ids []string) Group { return Group{Name: "the voters of Theseus", Hosts: ids, Budget: 1} }
 
 // Clusters returns the clusters of all services, sorted. An instance whose cluster is unknown is in every cluster of
-// its service: to take two clusters for one only costs time.
+// its service, and one that has moved is still in its former cluster: to take two clusters for one only costs time.
 func Clusters(members map[string]model.Member) (all []Group) {
 	hosts := map[string]map[string][]string{} // by service and cluster
 	for id, m := range members {

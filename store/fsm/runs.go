@@ -19,7 +19,7 @@ import (
 const EstateLevel = 9
 
 // RunLimit is the number of patches, reboots and restarts that may be open at once.
-const RunLimit = 32
+const RunLimit = 16
 
 var keyRuns = []byte("runs") // the IDs of the keyed runs, oldest first
 

@@ -23,7 +23,7 @@ func (c *Cleaner) cleanLog(ctx context.Context, p ledger.Picture) (acted bool, e
 	if migrating(p) || restarting(p.Upgrade) && !fsm.Keyed(p.Cluster.Level, p.Upgrade) {
 		return false, nil
 	}
-	if p.Upgrade != nil && c.compacted != p.Upgrade.ID {
+	if p.Upgrade != nil && c.compacted != p.Upgrade.ID && !slices.ContainsFunc(p.Runs(), restarting) {
 		err := c.Cluster.Compact(ctx, trailing)
 		if err == nil {
 			c.compacted = p.Upgrade.ID

@@ -158,6 +158,23 @@ func heldUp(p ledger.Picture, up *model.Upgrade, seen lease.Seen) (found []model
 	return found
 }
 
+// silentInMaintenance returns a finding for each host of a new run that is in maintenance and does not answer. All others
+// would wait for its checks.
+func (a *Agent) silentInMaintenance(ctx context.Context, p ledger.Picture, up *model.Upgrade) (found []model.Finding) {
+	asked := map[string]bool{}
+	for _, m := range p.Maintenances() {
+		asked[m.Member] = up.Member(m.Member) != nil && up.Options.Await == 0
+	}
+	ready, _ := a.askMembers(ctx, p.Only(asked).Members)
+	for _, m := range p.Maintenances() {
+		if name := p.Members[m.Member].Name; asked[m.Member] && !ready[m.Member] {
+			found = append(found, model.Finding{Name: preflight.Unreachable, Severity: model.Hard, Member: name,
+				What: "it is in maintenance, and does not answer", Remedy: "leave it out with --exclude " + name})
+		}
+	}
+	return found
+}
+
 // concerned returns the members whose state matters for a new run.
 func (a *Agent) concerned(p ledger.Picture, up *model.Upgrade) map[string]model.Member {
 	if !up.Options.Beside() {

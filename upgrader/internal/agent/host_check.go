@@ -168,7 +168,7 @@ func (a *Agent) hostRunFindings(ctx context.Context, p ledger.Picture, o model.O
 		return []model.Finding{preflight.Hard(preflight.Options, "every host is left out", "exclude fewer hosts")}
 	}
 	rule := p.Estate().Rule(lease.Lease{Run: &up}, lease.Seen{})
-	out := func(id string) bool { return o.Beside() && rule.Leased(id) } // such a host is checked when it is back
+	out := func(id string) bool { return o.Beside() && rule.Leased(id) } // such a host may well be unhealthy now
 	members := maps.Clone(a.concerned(p, &up))
 	maps.DeleteFunc(members, func(id string, _ model.Member) bool { return out(id) })
 	now, each := a.surveyAll(ctx, members), make([][]model.Finding, len(rows))
@@ -200,6 +200,7 @@ func (a *Agent) hostRunFindings(ctx context.Context, p ledger.Picture, o model.O
 		}
 	}
 	slices.SortStableFunc(found, func(x, y model.Finding) int { return cmp.Compare(x.Member, y.Member) })
+	found = append(found, a.silentInMaintenance(ctx, p, &up)...)
 	var rivals []string
 	for _, row := range rows {
 		rivals = appendMissing(rivals, rollout.RivalLeaders(now, row.ID)...)

@@ -158,7 +158,7 @@ func (a *Agent) leaderless(ctx context.Context, up *model.Upgrade, b model.Servi
 func leaderFindings(up *model.Upgrade, g lease.Group, members map[string]model.Member, now answers) []model.Finding {
 	var leaders []string
 	for _, id := range now.Leaders {
-		if slices.Contains(g.Hosts, id) {
+		if slices.Contains(g.Hosts, id) && members[id].Instance(g.Service).InCluster(g.Cluster) {
 			leaders = append(leaders, members[id].Name)
 		}
 	}

@@ -224,12 +224,14 @@ func earlierPatch(p ledger.Picture, status model.PatchScheduleStatus) (running *
 	if options.On != "" {
 		selection.On, _ = label.Select(options.On, p.Members, p.Labels) // the start reports the error
 	}
+	waits := func(row model.Progress) bool { return row.Step == model.StepWaiting }
 	left := func(row model.Progress) bool { return selection.Selects(row.ID) && !row.Verified }
 	for _, up := range p.Runs() {
 		if !kind.Of(up).TakesHost || !slices.ContainsFunc(up.Members, left) {
 			continue
 		}
-		if up.Phase == model.PhaseFailed && hostrun.HadTurn(up) || up.Status() == "working" && up.Paused != nil {
+		heldUp := hostrun.Dispatched(up) && !hostrun.Halted(up) && slices.ContainsFunc(up.Members, waits) // no fault of the patch
+		if up.Phase == model.PhaseFailed && hostrun.HadTurn(up) && !heldUp || up.Status() == "working" && up.Paused != nil {
 			return up
 		}
 		order, more := up.Archive.Hosts, up.Options.More
