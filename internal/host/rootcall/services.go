@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/netip"
 	"slices"
+	"sync"
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/deploy"
@@ -19,8 +20,15 @@ import (
 
 func (c Client) Services(ctx context.Context) ([]host.Service, error) {
 	all, err := c.local.Services(ctx)
+	reach := sync.OnceValue(func() error {
+		conn, err := c.dial(ctx)
+		if err == nil {
+			conn.Close()
+		}
+		return err
+	})
 	for i := range all {
-		if err := c.checkHelper(ctx, c.local.Service(all[i].Name)); err != nil {
+		if err := checkHelper(c.local.Service(all[i].Name), reach); err != nil {
 			all[i].Issues = append(all[i].Issues, err.Error())
 		}
 	}
@@ -28,7 +36,7 @@ func (c Client) Services(ctx context.Context) ([]host.Service, error) {
 }
 
 // checkHelper returns an error if a service needs the root helper and cannot be managed through it.
-func (c Client) checkHelper(ctx context.Context, s records.Service) error {
+func checkHelper(s records.Service, reach func() error) error {
 	a, err := s.Permission()
 	if err != nil {
 		return nil
@@ -37,11 +45,9 @@ func (c Client) checkHelper(ctx context.Context, s records.Service) error {
 	if denied == nil {
 		return nil
 	}
-	conn, err := c.dial(ctx)
-	if err != nil {
+	if err := reach(); err != nil {
 		return fmt.Errorf("%s needs the root helper, because %v; %w", s.Name, denied, err)
 	}
-	conn.Close()
 	if len(a.Keys) == 0 && !s.IsRegistered() {
 		return errors.New(s.NoKeys())
 	}

@@ -25,20 +25,10 @@ func (u Unit) Command(ctx context.Context) (Command, error) {
 	return b.command(ctx, u.Name)
 }
 
-// command asks for each property separately, which costs systemd much less than returning all properties.
 func (b *bus) command(ctx context.Context, name string) (Command, error) {
-	p := properties{}
-	for _, key := range []string{"MainPID", "ExecStart", "Environment", "EnvironmentFiles", "WorkingDirectory"} {
-		err := b.call(ctx, func(c *systemd.Conn) error {
-			property, err := c.GetServicePropertyContext(ctx, name, key)
-			if err == nil {
-				p[key] = property.Value.Value()
-			}
-			return err
-		})
-		if err != nil {
-			return Command{}, fmt.Errorf("query systemd for %s: %w", name, err)
-		}
+	p, err := b.serviceProperties(ctx, name, "MainPID", "ExecStart", "Environment", "EnvironmentFiles", "WorkingDirectory")
+	if err != nil {
+		return Command{}, err
 	}
 	c := Command{Unit: name, MainPID: int(get[uint32](p, "MainPID")), Env: get[[]string](p, "Environment"), Dir: p.text("WorkingDirectory")}
 	for _, row := range p.rows("ExecStart") {

@@ -25,6 +25,24 @@ func (b *bus) properties(ctx context.Context, name string) (p properties, err er
 	return p, nil
 }
 
+// serviceProperties asks for each property separately, which costs systemd much less than returning all.
+func (b *bus) serviceProperties(ctx context.Context, name string, keys ...string) (properties, error) {
+	p := properties{}
+	for _, key := range keys {
+		err := b.call(ctx, func(c *systemd.Conn) error {
+			property, err := c.GetServicePropertyContext(ctx, name, key)
+			if err == nil {
+				p[key] = property.Value.Value()
+			}
+			return err
+		})
+		if err != nil {
+			return nil, fmt.Errorf("query systemd for %s: %w", name, err)
+		}
+	}
+	return p, nil
+}
+
 func get[T any](p properties, name string) T {
 	value, _ := p[name].(T)
 	return value

@@ -147,6 +147,9 @@ func (u Unit) Processes(ctx context.Context) ([]int, error) {
 func (u Unit) User(ctx context.Context) (string, error) {
 	ctx, b, end := u.session(ctx)
 	defer end()
+	if p, err := b.serviceProperties(ctx, u.Name, "User", "MainPID"); err == nil && get[uint32](p, "MainPID") != 0 && p.text("User") != "" {
+		return p.text("User"), nil // each probe asks, so the usual case is cheap
+	}
 	switch p, err := b.properties(ctx, u.Name); {
 	case err != nil:
 		return "", err

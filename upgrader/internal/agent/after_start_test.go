@@ -56,7 +56,7 @@ func TestAfterStart_RunsInPatchAndReboot(t *testing.T) {
 		n1.system.harmless = true
 		w.at("n1 patch", func() { n1.system.boot++; n1.crash(time.Second) })
 		w.runOnHosts(patchHosts)
-		w.expectStory("n1", "patch after-start@old [probation] [done]")
+		w.expectStory("n1", "patch after-start@old check@old [probation] [done]")
 	})
 	run(t, "failure", 1, func(w *world) {
 		w.with("after-start")

@@ -97,6 +97,19 @@ func (t *hostTurn) afterHandOver(ctx context.Context) error {
 	return t.writeBaseline(b)
 }
 
+// checkUntouched adds a warning for each service that the patch has left running, and that would not start again.
+func (t *hostTurn) checkUntouched(ctx context.Context) error {
+	if t.work.Reboot || len(t.work.Packages) == 0 {
+		return nil
+	}
+	restarted := func(service string) bool { return slices.Contains(t.work.Restart, service) }
+	found, err := t.checkFindings(ctx, slices.DeleteFunc(slices.Clone(t.needs.Services), restarted))
+	for _, f := range found {
+		t.work.Warnings = appendMissing(t.work.Warnings, f.What)
+	}
+	return err
+}
+
 // comparison holds the losses of a host since its baseline.
 type comparison struct {
 	faults, warnings []string

@@ -47,6 +47,9 @@ func (t *hostTurn) checkResult(ctx context.Context) error {
 				"or accept that with --ignore unit", service, t.needs.Replaced[service]))
 		}
 	}
+	if err := t.checkUntouched(ctx); err != nil {
+		return err
+	}
 	return t.record(ctx, "", "")
 }
 

@@ -105,7 +105,8 @@ func (a *Agent) HostStatus() *model.HostStatus {
 	return a.status
 }
 
-// statusPolls is the interval at which an enabled host's state is refreshed, in units of Config.Poll.
+// statusPolls is the interval at which an enabled host's state is refreshed, in units of Config.Poll. It grows up to
+// fivefold with the time that a refresh takes.
 const statusPolls = 60
 
 // WatchHost keeps HostStatus current, and starts services that were left stopped, until ctx ends.
@@ -115,11 +116,12 @@ func (a *Agent) WatchHost(ctx context.Context) error {
 		return jobs.Poll(ctx, a.Poll, a.Log, "start the services that were stopped for the work on this host", a.tidyHost)
 	})
 	both.Go(func() error {
-		var last time.Time
+		var due time.Time
 		for sleep(ctx, restPolls*a.Poll) == nil {
-			if enabled := a.System.Enabled(); enabled && time.Since(last) >= statusPolls*a.Poll || !enabled && a.HostStatus() != nil {
+			if enabled := a.System.Enabled(); enabled && !time.Now().Before(due) || !enabled && a.HostStatus() != nil {
+				began := time.Now()
 				a.refreshStatus(ctx)
-				last = time.Now()
+				due = time.Now().Add(min(max(2000*time.Since(began), statusPolls*a.Poll), 5*statusPolls*a.Poll))
 			}
 		}
 		return ctx.Err()

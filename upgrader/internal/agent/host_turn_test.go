@@ -36,7 +36,7 @@ func TestPatch_HarmlessUpdate(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.host("n3").system.harmless = true
 		w.runOnHosts(patchHosts)
-		w.expectStory("n3", "[claimed] [draining] [leaving] patch [probation] [done]")
+		w.expectStory("n3", "[claimed] [draining] [leaving] patch check@old [probation] [done]")
 	})
 }
 

@@ -16,7 +16,8 @@ import (
 // pathList asks a member for the last probes of its instances.
 const pathList = "/service/list"
 
-func (a *Agent) answerList(context.Context, json.RawMessage) (any, error) {
+func (a *Agent) answerList(ctx context.Context, _ json.RawMessage) (any, error) {
+	a.refreshIdle(ctx)
 	all, _ := a.Instances()
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"reflect"
 	"slices"
 	"sync"
 	"time"
@@ -29,9 +30,11 @@ type instance struct {
 
 	// Guarded by Agent.mu.
 	state        model.Instance
-	latest       string    // the reason from the last probe; state keeps the first reason, to avoid rewriting the record
-	probed       time.Time // start of the probe that produced state
-	expires      time.Time // when state is too old to count
+	latest       string       // the reason from the last probe; state keeps the first reason, to avoid rewriting the record
+	probed       time.Time    // start of the probe that produced state
+	expires      time.Time    // when state is too old to count
+	noticed      time.Time    // when it last changed, or was asked about
+	listed       host.Service // as of the last poll
 	history      history
 	onTrial      string // the image installed by an uncompleted run; companion units are checked only for this image
 	noCluster    bool   // the cluster command failed at the last probe
@@ -139,8 +142,16 @@ func (a *Agent) poll(ctx context.Context) error {
 			}
 		}
 		changed = changed || in.state.Healthy && in.expired()
+		if every == a.Poll || !reflect.DeepEqual(in.listed, s) {
+			in.listed = s
+			in.noticed = time.Now()
+		}
+		if a.idle(in) {
+			every = idlePolls * a.Poll
+			in.expires = a.nextExpiry(s)
+		}
 		if time.Since(in.probed) >= every-a.Poll/10 {
-			a.once(&in.watching, func() { _, _ = a.probe(ctx, s.Name) }) // probe stores its result in the instance
+			a.once(&in.watching, func() { _, _ = a.observe(ctx, s.Name) }) // observe stores its result in the instance
 		}
 		a.once(&in.tidying, func() { a.tidy(ctx, in, s) })
 	}

@@ -99,6 +99,7 @@ func TestProbe_CountsOnlyRealCrashes(t *testing.T) {
 
 func TestTidy_OutsideTurn(t *testing.T) {
 	owes := func(r *rig) { r.must(r.writeJournal("db", journal{Turn: "t", Undrain: "old", AfterStart: true})) }
+	stopped := func(r *rig) { r.must(writeState(r.hostJournalPath(), hostJournal{Key: "t", Stopped: []string{"db"}})) }
 	unused := func(r *rig) { r.services[0].Kept = "" }
 	checkCases(t, all(has("after-start"), probed, func(r *rig) { r.services[0].Kept = "new" }), func(r *rig) string {
 		in := r.instance("db")
@@ -106,6 +107,7 @@ func TestTidy_OutsideTurn(t *testing.T) {
 		return r.result(failureOf(in.untidy))
 	}, cases{
 		"owed commands":                 {owes, "after-start, undrain, ok"},
+		"the host still owes its start": {all(owes, stopped), "ok"},
 		"undrain fails":                 {all(owes, fails("undrain")), "after-start, undrain, failure"},
 		"in a maintenance":              {all(owes, inMaintenance("n1")), "ok"},
 		"a staged tree":                 {all(unused, staged), "ok"},

@@ -48,6 +48,12 @@ func (r reading) check(image string) error {
 // probe asks an instance for its state now, and keeps the answer for this member's report. A healthy instance
 // becomes unhealthy only after as many failed probes in a row as the manifest's failure-threshold.
 func (a *Agent) probe(ctx context.Context, name string) (reading, error) {
+	a.notice(name)
+	return a.observe(ctx, name)
+}
+
+// observe is probe for the routine ones, after which an idle instance stays idle.
+func (a *Agent) observe(ctx context.Context, name string) (reading, error) {
 	for failures := 1; ; failures++ {
 		began := time.Now()
 		s, got, err := a.probeOnce(ctx, name)
@@ -98,6 +104,9 @@ func (a *Agent) judge(began time.Time, s host.Service, got host.Probe, last bool
 	if began.Before(h.since) || s.Switching {
 		h = &history{}
 	}
+	if got.Process != h.process { // a loop of restarts shows only in frequent probes
+		in.noticed = now
+	}
 	crash := h.note(now, got)
 	companion := h.companion(got)
 	if crash == "" && got.Healthy && in.onTrial == s.Image && companion != "" {
@@ -117,8 +126,13 @@ func (a *Agent) judge(began time.Time, s host.Service, got host.Probe, last bool
 	}
 	h.well = r.Healthy
 	a.keep(in, began, r.Instance)
-	in.expires = now.Add(restPolls*a.Poll + s.ProbeLimit + answerAge)
+	in.expires = a.nextExpiry(s)
 	return r, true
+}
+
+// nextExpiry returns the time by which the next probe of a service must have ended.
+func (a *Agent) nextExpiry(s host.Service) time.Time {
+	return time.Now().Add(restPolls*a.Poll + s.ProbeLimit + answerAge)
 }
 
 // read turns a probe into a reading.
@@ -199,6 +213,7 @@ func (a *Agent) keep(in *instance, began time.Time, state model.Instance) {
 		state.Reason = in.state.Reason
 	}
 	if !reflect.DeepEqual(in.state, state) || in.expired() {
+		in.noticed = time.Now()
 		a.Wake()
 	}
 	in.state, in.probed = state, began

@@ -89,6 +89,16 @@ func TestPatch_OptionalUnitIsWarning(t *testing.T) {
 	})
 }
 
+func TestPatch_ChecksServiceThatKeptRunning(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		n2 := w.host("n2")
+		n2.system.harmless = true
+		w.at("n2 patch", func() { failsCheck(n2) })
+		w.runOnHosts(patchHosts)
+		w.expectText("result", w.upgrade().Final, "n2: patched, warning: db is not ready for a restart: check failed")
+	})
+}
+
 func TestPatch_LaterHostsLearnOfRestart(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		for _, m := range w.members {
