@@ -26,6 +26,10 @@ type Condition struct {
 	Firewall  map[string]string `json:"firewall,omitempty"` // a digest for each chain
 	Defects   map[string]string `json:"defects,omitempty"`  // a description, by path or command
 
+	Containers []string          `json:"containers,omitempty"`
+	Sockets    map[string]string `json:"sockets,omitempty"` // like Ports, by path
+	At         time.Time         `json:"at,omitzero"`
+
 	Unhealthy string   `json:"unhealthy,omitempty"` // the failure of the healthy command in host.yaml
 	Ignore    []string `json:"ignore,omitempty"`    // the ignore list of host.yaml
 	Managed   []string `json:"managed,omitempty"`   // the units of Theseus and of its services, which have their own probes
@@ -55,6 +59,9 @@ func Read(ctx context.Context) (c Condition, err error) {
 		return c, err
 	}
 	c.Defects = map[string]string{}
+	c.At = time.Now()
+	c.Sockets = unixListeners()
+	c.addContainers(ctx)
 	c.addRouting(ctx)
 	c.addFirewall(ctx)
 	err = c.addDefects(ctx)
@@ -85,7 +92,8 @@ func (c Condition) Losses(before Condition) []Loss {
 	if c.Unknown != "" || before.Unknown != "" {
 		return []Loss{{Name: "unknown", Text: "only its services were checked: " + cmp.Or(c.Unknown, before.Unknown), Kind: Warning}}
 	}
-	all := slices.Concat(c.lostUnits(before), c.lostMounts(before), c.lostNetwork(before), c.lostFacilities(before), c.changedFirewall(before))
+	all := slices.Concat(c.lostUnits(before), c.lostMounts(before), c.lostNetwork(before),
+		c.lostWorkloads(before), c.lostFacilities(before), c.changedFirewall(before))
 	if c.Unhealthy != "" && before.Unhealthy == "" {
 		all = append(all, Loss{Name: "healthy", Text: c.Unhealthy, Kind: Unhealthy})
 	}

@@ -2,6 +2,7 @@ package condition
 
 import (
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -73,6 +74,34 @@ func TestLosses_Facilities(t *testing.T) {
 		now.Managed = []string{"db.service"}
 		fakehost.Equal(h, describe(now.Losses(before)), c.want)
 		fakehost.Equal(h, now.Losses(now), nil)
+	})
+}
+
+func TestLosses_Workloads(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		type props = fakehost.Props
+		const listener = "0: 2 0 00010000 0001 01 7 "
+		h.Files("/usr/lib/flaky.service", "/proc/net/unix="+listener+"/run/php8.2.sock\n"+listener+"/run/php-4711.sock")
+		h.Unit("php.service", props{"WantedBy": []string{"multi-user.target"}})
+		h.Process(fakehost.Process{Unit: "php.service", Writes: "socket:[7]"})
+		h.Unit("consumer.service", props{"WantedBy": []string{}, "UnitFileState": "disabled"})
+		h.Unit("upower.service", props{"WantedBy": []string{}, "UnitFileState": "disabled", "BusName": "a.b"})
+		h.Unit("docker.service")
+		h.Prints("docker ps", "1", "2")
+		h.Prints("docker inspect", "/shop:unless-stopped", "/job:no")
+		before := read(h)
+
+		time.Sleep(50 * time.Millisecond) // timestamps are coarse
+		h.Files("/usr/lib/backup.service", "/proc/net/unix=", "/proc/sys/kernel/random/boot_id=another")
+		h.Unit("consumer.service", fakehost.Inactive)
+		h.Unit("upower.service", fakehost.Inactive)
+		h.Prints("docker ps")
+		for _, name := range []string{"backup.service", "flaky.service"} {
+			h.Unit(name, fakehost.Failed, props{"Type": "oneshot", "FragmentPath": "/usr/lib/" + name})
+		}
+		fakehost.Equal(h, describe(read(h).Losses(before)), "warning: consumer.service is not enabled, so the reboot has ended it; "+
+			"warning: backup.service has failed since its update; warning: the container shop no longer runs; "+
+			"warning: php.service no longer listens on /run/php8.2.sock")
 	})
 }
 

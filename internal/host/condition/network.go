@@ -79,18 +79,24 @@ func Listeners() (map[string]string, error) {
 			return nil, err
 		}
 	}
-	owners := map[string]string{}
-	for _, pid := range proc.All() { // systemd comes first, so a service that has inherited its socket wins
-		for _, inode := range proc.Sockets(pid) {
-			if port, listens := ports[inode]; listens {
-				owners[port] = cmp.Or(unit.Of(pid), proc.Name(pid))
-			}
-		}
-	}
+	owners := ownersOf(ports)
 	for _, port := range ports {
 		delete(owners, port+onLoopback)
 	}
 	return owners, nil
+}
+
+// ownersOf takes the names of sockets by inode, and returns their units or programs by name.
+func ownersOf(names map[string]string) map[string]string {
+	owners := map[string]string{}
+	for _, pid := range proc.All() { // systemd comes first, so a service that has inherited its socket wins
+		for _, inode := range proc.Sockets(pid) {
+			if name, listens := names[inode]; listens {
+				owners[name] = cmp.Or(unit.Of(pid), proc.Name(pid))
+			}
+		}
+	}
+	return owners
 }
 
 // fleetingDevice matches the network devices of containers and virtual machines.

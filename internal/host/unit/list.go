@@ -9,6 +9,7 @@ import (
 
 	systemd "github.com/coreos/go-systemd/v22/dbus"
 	unitfile "github.com/coreos/go-systemd/v22/unit"
+	"golang.org/x/sys/unix"
 )
 
 // Duty says whether a unit is expected to run.
@@ -34,6 +35,9 @@ type Summary struct {
 	Description string   `json:"description,omitempty"` // of its state, unless it is well
 	Aliases     []string `json:"aliases,omitempty"`
 	Triggers    []string `json:"triggers,omitempty"` // the services that it starts
+
+	ByHand  bool      `json:"by-hand,omitempty"` // it could be enabled, and neither a unit nor the bus starts it
+	Updated time.Time `json:"updated,omitzero"`  // only if Failed: the last change of its file or its program
 }
 
 // SettleTime is how long a unit must run after an automatic restart to count as well.
@@ -64,6 +68,10 @@ func (p properties) summary(ctx context.Context) Summary {
 	s := Summary{Duty: p.duty(), Active: p.active(), Stopped: p.in("inactive"), Failed: p.in("failed"), Restarts: p.restarts()}
 	s.Aliases = slices.DeleteFunc(p.units("Names"), func(name string) bool { return name == p.name() })
 	s.Triggers = p.units("Triggers")
+	s.ByHand = s.Duty == Optional && p.text("UnitFileState") == "disabled" && p.text("BusName") == ""
+	if s.Failed && !p.flag("Transient") && p.text("UnitFileState") != "generated" {
+		s.Updated = lastChange(p.text("FragmentPath"), p.program())
+	}
 	settled := SettleTime
 	if s.Restarts > 0 && exitedCleanly(ctx, p.name()) {
 		s.Restarts = 0
@@ -88,6 +96,17 @@ func (p properties) summary(ctx context.Context) Summary {
 		s.Well = true
 	}
 	return s
+}
+
+func lastChange(files ...string) time.Time {
+	var last int64
+	for _, file := range files {
+		var stat unix.Stat_t
+		if unix.Stat(file, &stat) == nil {
+			last = max(last, stat.Ctim.Nano())
+		}
+	}
+	return time.Unix(0, last)
 }
 
 // list returns the properties of the units that match a pattern, except for inactive ones.
