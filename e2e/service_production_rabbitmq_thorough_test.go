@@ -141,7 +141,7 @@ func TestProduction_RabbitMQ(t *testing.T) {
 	l.theseus(0, "host maintenance enter n2 --reason test --wait 10m")
 	l.theseus(0, "host maintenance exit n2")
 	l.awaitAll("[ $NAME != n2 ] || grep 'revived from maintenance' /var/log/rabbitmq/orders.log") // the log is buffered
-	if probes := l.on(l.Hosts[0], "grep -c 'accepting AMQP connection.*(192.0.2.1:' /var/log/rabbitmq/orders.log"); len(probes) > 1 {
+	if probes := l.on(l.Hosts[0], "grep -c 'accepting AMQP connection.*192.0.2.1:[0-9]* ->' /var/log/rabbitmq/orders.log"); len(probes) > 1 {
 		t.Errorf("the log has %s connections of probes", probes)
 	}
 
