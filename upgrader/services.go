@@ -22,7 +22,7 @@ func (u *Upgrader) openServices() {
 	here := host.Config{Root: u.ServiceRoot, Member: u.Self.Name, Trust: u.Keys.Now}
 	calls := rootcall.Open(here)
 	u.agent = agent.New(agent.Config{Self: u.Self, Records: u.Store, Cluster: u.Cluster, DataDir: u.DataDir, Wake: u.loop.Wake, Log: u.Log,
-		Host: calls, Package: u.trustedArchive, System: calls, Offline: calls, Raft: u.Cluster,
+		Host: calls, Package: u.trustedArchive, System: calls, Offline: calls, Raft: u.Cluster, Stamp: calls.Stamp,
 		Quorum: func(ctx context.Context, p ledger.Picture) error { return u.Absence.CheckQuorum(ctx, p, u.Self.ID) }})
 	u.keyRelay = &agent.KeyRelay{Agent: u.agent, Host: here}
 }

@@ -35,6 +35,9 @@ func (c Client) Services(ctx context.Context) ([]host.Service, error) {
 	return all, err
 }
 
+// Stamp is records.Local.Stamp.
+func (c Client) Stamp() string { return c.local.Stamp() }
+
 // checkHelper returns an error if a service needs the root helper and cannot be managed through it.
 func checkHelper(s records.Service, reach func() error) error {
 	a, err := s.Permission()

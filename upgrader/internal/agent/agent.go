@@ -61,6 +61,8 @@ type Config struct {
 	// Package opens this member's copy of an archive, after checking it against the keys that
 	// the member trusts now.
 	Package func(context.Context, model.Archive) (io.ReaderAt, error)
+	// Stamp, if not nil, returns a text that changes when an operator changes the services of the host.
+	Stamp func() string
 	// Wake makes the main loop run another iteration.
 	Wake func()
 	// Poll is the time between two probes during a turn or a soak; 0 means one second.
@@ -82,6 +84,10 @@ type Agent struct {
 	// waitingTurn is the turnKey of the last turn that could not begin, and waitingSince its first try.
 	waitingTurn  string
 	waitingSince time.Time
+
+	// Used by poll only: the last result of Stamp, and the time of the last listing.
+	stamp  string
+	polled time.Time
 
 	hostBusy chan struct{} // holds a value while an outage or tidyHost runs
 

@@ -18,6 +18,29 @@ func (a *Agent) idle(in *instance) bool {
 	return in.state.Healthy && !in.watching && !in.expired() && time.Since(in.noticed) >= alertPolls*a.Poll
 }
 
+// skipsPoll reports whether the services need not be listed now, because all are idle and their files are unchanged.
+func (a *Agent) skipsPoll() bool {
+	if a.Stamp == nil {
+		return false
+	}
+	before := a.stamp
+	a.stamp = a.Stamp()
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	skips := len(a.instances) > 0 && time.Since(a.polled) < idlePolls/2*a.Poll
+	for _, in := range a.instances {
+		if a.stamp != before {
+			in.noticed = time.Now()
+		}
+		if a.idle(in) && in.untidy == "" && time.Since(in.probed) < idlePolls*a.Poll {
+			in.expires = a.nextExpiry(in.listed)
+		} else {
+			skips = false
+		}
+	}
+	return skips
+}
+
 // notice keeps an instance from being idle for a while.
 func (a *Agent) notice(service string) {
 	a.mu.Lock()

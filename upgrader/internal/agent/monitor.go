@@ -110,6 +110,10 @@ func (a *Agent) Run(ctx context.Context) error {
 }
 
 func (a *Agent) poll(ctx context.Context) error {
+	if a.skipsPoll() {
+		return nil
+	}
+	a.polled = time.Now()
 	services, err := a.Host.Services(ctx)
 	if err != nil {
 		return err

@@ -100,7 +100,9 @@ func TestTidyHost_StartsServicesLeftStopped(t *testing.T) {
 
 func TestMayEnter_OnlyCurrentMaintenance(t *testing.T) {
 	own := func(id string) edit {
-		return func(r *rig) { r.turn.Maintenance = &model.Maintenance{ID: id, Member: "n1", Step: model.MaintenanceEntering} }
+		return func(r *rig) {
+			r.turn.Maintenance = &model.Maintenance{ID: id, Member: "n1", Step: model.MaintenanceEntering}
+		}
 	}
 	checkCases(t, inMaintenance("n1"), func(r *rig) string { return r.result(r.hostTurn.mayEnter(r.ctx, scope{})) }, cases{
 		"current": {own("m"), "ok"},
