@@ -73,10 +73,6 @@ func (l Local) checkPackages(ctx context.Context, in *host.Inspection, c system.
 		for _, warning := range system.PatchWarnings(ctx, c) {
 			in.Add(pass.FindingPackages, model.Advice, warning, "")
 		}
-		if !order.Offline && system.LacksSecuritySource(ctx, c) {
-			in.Add(pass.FindingPackages, model.Advice, "apt has no security source, so the patch may leave known flaws open",
-				"add the release's security archive, unless a mirror includes it")
-		}
 	}
 	if l.Root != "" || c.Manager().CheckLocks() != nil { // a running package manager leaves packages half installed for a moment
 		return

@@ -106,7 +106,7 @@ func (l Local) Needs(ctx context.Context, run string) (n host.Needs, err error) 
 			return n, err
 		}
 		warnings, err := p.SetAside(ctx, n.Changed)
-		n.Warnings = append(n.Warnings, warnings...)
+		n.Warnings = slices.Concat(n.Warnings, warnings, system.SourceWarnings(ctx, p.Manager))
 		return n, err
 	case installing:
 		n.Locked = system.ErrInstalling.Error()

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/internal/fakehost"
 	. "github.com/theseusd/theseus/internal/host/internal/hosttest"
 	"github.com/theseusd/theseus/internal/host/records"
@@ -122,13 +121,13 @@ func TestOthers_LingeringUser(t *testing.T) {
 	})
 }
 
-func TestCheckPackages_NoSecuritySource(t *testing.T) {
+func TestFreeze_NoSecuritySource(t *testing.T) {
 	fakehost.Run(t, func(h *fakehost.Host) {
 		EnabledDebian(h)
 		h.Prints("apt-cache policy", " 500 file:/main ./ Packages", "     release o=Debian,a=stable")
-		var in host.Inspection
-		wholeHost.checkPackages(h.Context(), &in, system.Config{}, model.HostRun{Patch: true})
-		WantFindings(h, in.Findings, "no security source")
+		h.Files("/etc/os-release=VERSION_CODENAME=bookworm", "/var/lib/apt/lists/mirror_dists_bookworm_main_Packages")
+		frozen := Must(wholeHost.Freeze(h.Context(), "run", nil, model.HostRun{}))
+		h.Says(strings.Join(frozen.Needs.Warnings, "|"), "add bookworm-security")
 	})
 }
 

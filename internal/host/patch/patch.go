@@ -76,6 +76,7 @@ func (l Local) freezeWith(ctx context.Context, run string, keep []string, resolv
 		}
 	}
 	f.Needs, err = l.needs(ctx, f.Packages)
+	f.Needs.Warnings = append(f.Needs.Warnings, system.SourceWarnings(ctx, p.Manager)...)
 	return f, err
 }
 

@@ -83,13 +83,16 @@ func PatchWarnings(ctx context.Context, c Config) (warnings []string) {
 	return warnings
 }
 
-// LacksSecuritySource reports whether apt has package lists, but none from the security archive of the host's release.
-func LacksSecuritySource(ctx context.Context, c Config) bool {
-	if lists, _ := filepath.Glob(aptLists + "/*Packages*"); len(lists) == 0 || c.Manager() != (apt{}) {
-		return false
+// SourceWarnings reports an apt that has the main archive of the host's release, but not its security archive.
+func SourceWarnings(ctx context.Context, m Manager) []string {
+	codename := osRelease("VERSION_CODENAME")
+	if lists, _ := filepath.Glob(aptLists + "/*_dists_" + codename + "_*Packages*"); len(lists) == 0 || m != (apt{}) {
+		return nil
 	}
-	_, own, err := securitySources(ctx)
-	return err == nil && !own // the freeze reports an apt that fails
+	if _, own, err := securitySources(ctx); own || err != nil { // the freeze reports an apt that fails
+		return nil
+	}
+	return []string{"security fixes may be missing: add " + codename + "-security to apt's sources"}
 }
 
 // blacklisted returns the installed packages that unattended-upgrades leaves out, and a patch does not.
