@@ -9,6 +9,7 @@ var (
 	spacedDash  = regexp.MustCompile(`\s*[-–—]\s*`)
 	spacedComma = regexp.MustCompile(`\s*,\s*`)
 	shortHour   = regexp.MustCompile(`(^|[\s-])([0-9]:)`)
+	everyDay    = regexp.MustCompile(`(?i)^(\s*)daily\s+([0-9]+:)`)
 	longDay     = regexp.MustCompile(`(?i)\b(?:(mon|fri|sun)|(tue)s|(wed)nes|(thu)rs|(sat)ur)day\b`)
 )
 
@@ -19,6 +20,7 @@ func Window(text string) (string, error) {
 	windows := strings.Split(text, ";")
 	for i, w := range windows {
 		w = spacedDash.ReplaceAllString(w, "-")
+		w = everyDay.ReplaceAllString(w, "$1$2")
 		w = spacedComma.ReplaceAllString(w, ",")
 		w = shortHour.ReplaceAllString(w, "${1}0$2")
 		w = longDay.ReplaceAllString(w, "$1$2$3$4$5")

@@ -3,11 +3,12 @@ package window
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
 
-// Window is a set of weekly times at which members may go out of service. It follows the wall clock of its
+// Window is a set of weekly or monthly times at which members may go out of service. It follows the wall clock of its
 // zone. If daylight saving skips a time, the window uses the moment of the jump. If a time occurs twice, the
 // window uses the first occurrence. The zero Window is never open; use Parse.
 type Window struct{ parts []part }
@@ -15,6 +16,7 @@ type Window struct{ parts []part }
 // part is one time range on some days of the week.
 type part struct {
 	days     [7]bool // days on which it opens, by time.Weekday
+	week     int     // which of those days in a month: 1 to 4, lastWeek, or 0 for all
 	from, to int     // seconds since midnight of the opening day
 	zone     *time.Location
 }
@@ -23,21 +25,40 @@ type part struct {
 // as Mon-Fri or Sat,Sun, are the days on which it opens; the default is every day. A window may cross
 // midnight. ZONE is an IANA time zone name; the default is UTC.
 //
-// Do not extend this syntax: it is stored, and members of earlier releases parse it too.
+// One day may follow 1st, 2nd, 3rd, 4th or last, which counts within the month. Windows are stored, and members below
+// protocol level 9 cannot parse that form; see Monthly. Any further syntax needs a new level too.
 func Parse(text string) (Window, error) {
 	var w Window
 	for _, one := range strings.Split(text, ";") {
 		p, err := parsePart(strings.Fields(one))
 		if err != nil {
-			return Window{}, fmt.Errorf("window %q: %w; write it as 22:00-04:00, or Mon-Fri 22:00-04:00 Europe/Berlin", strings.TrimSpace(one), err)
+			return Window{}, fmt.Errorf("window %q: %w; write it as 22:00-04:00, or Mon-Fri 22:00-04:00 Europe/Berlin, or 2nd Tue 02:00-05:00",
+				strings.TrimSpace(one), err)
 		}
 		w.parts = append(w.parts, p)
 	}
 	return w, nil
 }
 
+// Monthly reports whether text is a valid window that counts days within a month.
+func Monthly(text string) bool {
+	w, _ := Parse(text) // an invalid one has no parts
+	return slices.ContainsFunc(w.parts, func(p part) bool { return p.week != 0 })
+}
+
+const lastWeek = -1
+
+var weeks = map[string]int{"1st": 1, "2nd": 2, "3rd": 3, "4th": 4, "first": 1, "second": 2, "third": 3, "fourth": 4, "last": lastWeek}
+
 func parsePart(words []string) (p part, err error) {
 	p = part{days: everyDay(), zone: time.UTC}
+	if len(words) > 2 && !strings.Contains(words[0]+words[1], ":") {
+		p.week = weeks[strings.ToLower(words[0])]
+		if _, err := parseDay(words[1]); err != nil || p.week == 0 {
+			return p, fmt.Errorf("expected days such as Sat,Sun, or one day after 1st, 2nd, 3rd, 4th or last")
+		}
+		words = words[1:]
+	}
 	if len(words) > 0 && !strings.Contains(words[0], ":") {
 		if p.days, err = parseDays(words[0]); err != nil {
 			return p, err
@@ -155,9 +176,12 @@ func (w Window) closes(t time.Time) (end time.Time) {
 	return end
 }
 
-// lookaheadDays bounds the search of Next and Until. It exceeds two weeks, because a clock change may skip a
-// weekly window once.
-const lookaheadDays = 15
+const (
+	// lookaheadDays bounds the search of Until.
+	lookaheadDays = 15
+	// longestGap bounds the search of Next, in days. It exceeds two months, because a clock change may skip a window once.
+	longestGap = 71
+)
 
 // Next returns when w next opens, or t if it is open. The zero Window returns the zero time.
 func (w Window) Next(t time.Time) (next time.Time) {
@@ -165,7 +189,7 @@ func (w Window) Next(t time.Time) (next time.Time) {
 		return t
 	}
 	for _, p := range w.parts {
-		for offset := -2; offset <= lookaheadDays; offset++ {
+		for offset := -2; offset <= longestGap; offset++ {
 			from, _, opens := p.on(t, offset)
 			if opens && from.After(t) && (next.IsZero() || from.Before(next)) {
 				next = from
@@ -193,9 +217,17 @@ func (w Window) Until(t time.Time) time.Time {
 func (p part) on(t time.Time, offset int) (from, to time.Time, opens bool) {
 	y, m, d := t.In(p.zone).Date()
 	midnight := time.Date(y, m, d+offset, 0, 0, 0, 0, time.UTC) // UTC has no clock changes
+	if !p.opensOn(midnight) {
+		return from, to, false
+	}
 	from = wallTime(midnight.Add(time.Duration(p.from)*time.Second), p.zone)
 	to = wallTime(midnight.Add(time.Duration(p.to)*time.Second), p.zone)
-	return from, to, p.days[midnight.Weekday()] && from.Before(to)
+	return from, to, from.Before(to)
+}
+
+func (p part) opensOn(date time.Time) bool {
+	last := date.AddDate(0, 0, 7).Month() != date.Month()
+	return p.days[date.Weekday()] && (p.week == 0 || p.week == (date.Day()+6)/7 || p.week == lastWeek && last)
 }
 
 // wallTime returns the first instant at which zone's wall clock shows clock (given in UTC), or the moment of

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/preflight"
@@ -32,6 +33,9 @@ func (o Request) atLevel(c model.Cluster) (options model.Options, found []model.
 	}
 	if options.Stall > 0 && fsm.Gate(fsm.OpRunStart, c) != nil {
 		refuse("stall", "leave it out; it is available once this upgrade is completed")
+	}
+	if window.Monthly(options.Window) && c.Level < fsm.EstateLevel {
+		refuse("window", "name days of the week only, until an upgrade of every member to this release is completed")
 	}
 	for _, name := range slices.Sorted(maps.Keys(options.More)) {
 		if fsm.GateOption(name, c) != nil {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -46,6 +47,9 @@ var scheduleName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$`)
 func checkScheduled(p ledger.Picture, schedule model.PatchSchedule) error {
 	if schedule.HasOptions() && p.Cluster.Level < fsm.WholeHostLevel {
 		return tooNew("an option of the schedule other than --security", p.Cluster)
+	}
+	if window.Monthly(schedule.Window) && p.Cluster.Level < fsm.EstateLevel {
+		return tooNew("a monthly window", p.Cluster)
 	}
 	if schedule.Name != "" && !scheduleName.MatchString(schedule.Name) {
 		return model.Problemf(model.Malformed, "%.70q cannot name a schedule: use 1 to 63 ASCII letters, digits, - and _", schedule.Name)
