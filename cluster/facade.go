@@ -88,6 +88,11 @@ func (n *Node) Remove(ctx context.Context, member string) error {
 	return nil
 }
 
+// SetRole makes a member, by ID or name, an observer or a voter.
+func (n *Node) SetRole(ctx context.Context, member string, observer bool) error {
+	return n.members.SetRole(ctx, member, observer)
+}
+
 // CAs returns the CAs that API clients must trust.
 func (n *Node) CAs(ctx context.Context) ([]model.CA, error) { return n.cas.List(ctx) }
 

@@ -21,6 +21,7 @@ const (
 	pathJoin     = "/join"
 	pathAdd      = "/add"
 	pathRemove   = "/remove"
+	pathRole     = "/role"
 	pathDemote   = "/demote"
 )
 
@@ -59,6 +60,7 @@ func New(c Config) *Members {
 	c.Calls.Handle(pathAdd, add)
 	c.Calls.Handle(pathAdd+withMaxVoters, addLimited)
 	c.Calls.Handle(pathRemove, ms.answerRemove)
+	c.Calls.Handle(pathRole, ms.answerRole)
 	join, joinLimited := applicationHandlers(ms.answerJoin)
 	c.Calls.HandleNewcomers(pathJoin, join)
 	c.Calls.HandleNewcomers(pathJoin+withMaxVoters, joinLimited)

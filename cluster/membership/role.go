@@ -52,12 +52,9 @@ func applicationHandlers(answer func(ctx context.Context, peer string, a applica
 // has the same result, and an observer that has lost its log gets no vote. The caller holds lockChanges.
 func (ms *Members) withRole(a application) (model.Member, error) {
 	m := a.Member
-	if m.Observer {
-		return m, nil
-	}
 	record, err := ms.recordOf(m.ID)
 	if errors.Is(err, fsm.ErrNotFound) {
-		m.Observer = a.MaxVoters > 0 && len(ms.Raft.Voters()) >= a.MaxVoters
+		m.Observer = m.Observer || a.MaxVoters > 0 && len(ms.Raft.Voters()) >= a.MaxVoters
 		return m, nil
 	}
 	m.Observer = record.Observer

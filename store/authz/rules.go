@@ -45,6 +45,7 @@ func ofMembers() map[fsm.Op]rule {
 		fsm.OpMemberReport: by(itself(func(c fsm.MemberReport) string { return c.Member.ID })).unless(nameTaken), // the leader reports new members
 		fsm.OpMemberEnrol:  by(itself(func(c fsm.MemberEnrol) string { return c.Enrolment.ID }), enroller()),
 		fsm.OpMemberRevoke: onlyBy(leader()),
+		fsm.OpMemberRole:   onlyBy(leader()),
 		fsm.OpMemberRemove: onlyBy(leader()),
 	}
 }

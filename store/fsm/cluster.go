@@ -118,7 +118,7 @@ func reportMember(e entry, c MemberReport) error {
 			return ErrConflict
 		}
 	}
-	return e.put(bucketMembers, []byte(c.Member.ID), c.Member)
+	return putReported(e, c.Member)
 }
 
 // removeMember deletes a member's record. It also removes the member from an upgrade's plan and turn, so that

@@ -23,6 +23,7 @@ func estateOps() map[Op]op {
 		OpTurnLease:  with(leaseTurn, TurnLease{TurnRef: TurnRef{ID: "sample", Member: "sample"}}).from(EstateLevel),
 		OpHostWait:   with(noteHostWait, HostWait{ID: "sample"}).from(EstateLevel),
 		OpRunBake:    with(bakeRun, RunBake{ID: "sample"}).from(EstateLevel),
+		OpMemberRole: with(setMemberRole, MemberRole{ID: "sample"}).from(EstateLevel),
 		OpHostsLabel: with(labelHosts, HostsLabel{}).from(EstateLevel),
 	}
 }

@@ -59,6 +59,7 @@ func scenarioEstate(level int) []fsm.Command {
 		Options: model.Options{First: []string{"n1"}, More: map[string]string{model.OptionFirst: "env=staging"}},
 		Members: []model.Progress{{ID: "n1", Step: model.StepWaiting}, {ID: "n2", Step: model.StepWaiting}}}
 	return slices.Concat([]fsm.Command{
+		fsm.New(fsm.OpMemberRole, fsm.MemberRole{ID: "n1"}),
 		fsm.New(fsm.OpHostsLabel, fsm.HostsLabel{Members: []string{"n1"}, Set: model.Labels{"env": "staging"}}),
 		fsm.New(fsm.OpHostsStart, fsm.HostsStart{Upgrade: patch, Note: "started"}),
 		scenarioMove(id, model.PhaseChecking, model.PhaseRolling),
