@@ -75,6 +75,7 @@ type Deps struct {
 	Estate     estate
 	Runs       runs
 	RunControl runControl
+	Roles      roles
 	Process    Process
 	Support    *support.Collector // nil: members' logs and support bundles are not served
 	Self       model.Member       // this member's identity and version
@@ -157,7 +158,8 @@ func (a *API) SetReady(d Deps) {
 	a.member = memberRoutes{self: d.Self, contained: d.Contained, store: d.Store, leader: d.Cluster.Leader, removed: d.Cluster.Removed,
 		issues: d.Status.Issues, issue: a.access.Issue}
 	a.users = userRoutes{records: d.Store, access: a.access}
-	a.consensus = consensusRoutes{self: d.Self, records: d.Store, cluster: d.Cluster, leader: d.Cluster.Leader, absence: d.Absence}
+	a.consensus = consensusRoutes{self: d.Self, records: d.Store, cluster: d.Cluster, roles: d.Roles,
+		leader: d.Cluster.Leader, absence: d.Absence}
 	a.invites = inviteRoutes{records: d.Store, cluster: d.Cluster, acting: a.access.Acting, refused: a.access.Refused}
 	a.cas = caRoutes{d.Cluster}
 	a.tracked = trackingRoutes{status: d.Status, runs: d.Runs, store: d.Store, standing: d.Cluster}
@@ -175,7 +177,7 @@ func (a *API) SetReady(d Deps) {
 	a.schedule = backupScheduleRoutes{records: d.Store, access: a.access}
 	a.restores = profileRestoreRoutes{backups: d.Backups, records: d.Store, access: a.access, readIndex: a.gate.readIndex}
 	a.services = serviceRoutes{services: d.Services, control: d.RunControl, page: a.tracked.pageOf}
-	a.hosts = hostRoutes{hosts: d.Hosts, estate: d.Estate, page: a.tracked.pageOf}
+	a.hosts = hostRoutes{hosts: d.Hosts, estate: d.Estate, self: d.Self.ID, page: a.tracked.pageOf}
 	a.runs = runRoutes{runs: d.Runs, control: d.RunControl, page: a.tracked.pageOf}
 	a.support = supportRoutes{deps: d, info: a.member.ownInfo, note: a.access.Note}
 	a.restart = restartRoutes{d.Restarts}

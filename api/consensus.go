@@ -8,6 +8,8 @@ import (
 	"github.com/theseusd/theseus/cluster/consensus"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report"
 )
 
 // Members lists and changes the cluster's members.
@@ -17,6 +19,11 @@ type Members interface {
 	Remove(ctx context.Context, member string) error
 	// HandOver transfers leadership to a member, by ID or name, or to any voter if to is "".
 	HandOver(ctx context.Context, to string) error
+}
+
+// roles makes members observers or voters.
+type roles interface {
+	SetRole(ctx context.Context, member string, observer bool) error
 }
 
 // Absence decides whether the cluster can spare a member for a while.
@@ -31,6 +38,7 @@ type consensusRoutes struct {
 	self    model.Member
 	records records
 	cluster Members
+	roles   roles
 	leader  func() (id string, ok bool)
 	absence Absence
 }
@@ -137,4 +145,35 @@ func (a *consensusRoutes) follow(_ http.Header, r *http.Request) (int, any, erro
 
 func (a *consensusRoutes) removeMember(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, rest.Empty{}, a.cluster.Remove(r.Context(), r.PathValue("id"))
+}
+
+func (a *consensusRoutes) setRole(_ http.Header, r *http.Request) (int, any, error) {
+	var ask struct {
+		Role string `json:"role"`
+	}
+	if err := rest.ReadStrict(r, &ask); err != nil {
+		return 0, nil, err
+	}
+	if ask.Role != "voter" && ask.Role != "observer" {
+		return 0, nil, model.Problemf(model.Malformed, "role %.40q: expected voter or observer", ask.Role)
+	}
+	return http.StatusOK, rest.Empty{}, a.roles.SetRole(r.Context(), r.PathValue("id"), ask.Role == "observer")
+}
+
+// groups returns the voters and the clusters of the services, each with its spare budget.
+func (a *consensusRoutes) groups(_ http.Header, r *http.Request) (int, any, error) {
+	peers, err := a.cluster.Peers(r.Context())
+	if err != nil {
+		return 0, nil, err
+	}
+	silent := map[string]bool{}
+	for _, peer := range peers {
+		silent[peer.ConsensusID] = peer.Offline
+	}
+	p, err := ledger.Ledger{Records: a.records}.Look()
+	if err != nil {
+		return 0, nil, err
+	}
+	leader, _ := a.leader()
+	return http.StatusOK, append([]report.Budget{report.VotersBudget(p, silent, leader)}, report.Budgets(p, silent)...), nil
 }

@@ -325,7 +325,7 @@ func (s *script) Profile() (model.Profile, error) {
 }
 
 func (s *script) ProfileOf(string) (model.Profile, error) { return s.Profile() }
-func (s *script) Runs() ([]model.Run, error)              { return []model.Run{}, s.err }
+func (s *script) Runs(bool) ([]model.Run, error)          { return []model.Run{}, s.err }
 
 func (s *script) Continue(ctx context.Context, _ []byte, by string) error { return s.Resume(ctx, by) }
 func (s *script) Stop(ctx context.Context, by string) (model.Unstaged, error) {
@@ -335,6 +335,8 @@ func (s *script) Stop(ctx context.Context, by string) (model.Unstaged, error) {
 func (s *script) StartRestart(ctx context.Context, name string, body []byte, by string) (string, error) {
 	return "u1", oneService{}.Restart(ctx, name, body, by)
 }
+
+func (s *script) SetRole(context.Context, string, bool) error { return s.err }
 
 // steered wraps a runner's jobs, and records the requests to control a migration.
 type steered struct {
@@ -458,7 +460,8 @@ func (notifier) Test(context.Context, string) ([]model.NotifyTest, error) {
 
 func (m *member) deps() Deps {
 	return Deps{Store: m.cluster.store, Cluster: m.cluster, Status: m.upgrader, Control: m.upgrader, Checker: m.upgrader, Verifier: m.upgrader, Absence: m.upgrader, Uploads: m.upgrader, Backups: backupScript{m.upgrader}, Migrations: m.upgrader, Jobs: m.jobs, Keys: trust.New(trust.Config{Records: m.cluster.store}), Process: process{},
-		Services: oneService{}, Hosts: m.hosts, Estate: m.hosts, Runs: m.upgrader, RunControl: m.upgrader, Support: m.collector(),
+		Services: oneService{}, Hosts: m.hosts, Estate: m.hosts, Runs: m.upgrader, RunControl: m.upgrader, Roles: m.upgrader,
+		Support:  m.collector(),
 		Restarts: failedRestart{},
 		Notifier: notifier{notify.New(notify.Config{Records: m.cluster.store})},
 		Self:     model.Member{ID: "m1", Name: "n1", API: "https://127.0.0.1:8092", Raft: "127.0.0.1:8093", Version: "1.0.0", Platform: "linux/amd64"}}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/theseusd/theseus/api/access"
 	"github.com/theseusd/theseus/api/listing"
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/model"
@@ -42,6 +43,7 @@ type estate interface {
 type hostRoutes struct {
 	hosts  hosts
 	estate estate
+	self   string // this member's ID
 	page   runPage
 }
 
@@ -49,7 +51,9 @@ func (a *API) routeHosts() {
 	const hosts = rest.Root + "/hosts"
 	r, h := a.router, &a.hosts
 	r.Get(hosts, a.list(viewer, listing.Of[model.Host]("hosts", "Name"), h.list).Asks("on").ThatIsCostly()) // queries every host
+	r.Get(hosts+"/groups", a.read(viewer, a.consensus.groups).ThatIsCostly())
 	r.Post(hosts+"/labels", a.write(operator, a.gate.reread(h.label)).WithBody())
+	r.Post(access.OwnLabels, a.write(operator, a.gate.reread(h.labelOwn)).WithBody())
 	r.Post(hosts+"/patch", a.write(operator, a.gate.reread(a.gate.named(h.patch))).
 		Asks("security", "no-reboot", "restart-others", "offline", "dry-run").WithOptions())
 	r.Post(hosts+"/reboot", a.write(operator, a.gate.reread(h.reboot)).Asks("host", "if-needed", "dry-run").WithOptions())
@@ -87,6 +91,14 @@ func (a *hostRoutes) label(_ http.Header, r *http.Request) (int, any, error) {
 		return 0, nil, err
 	}
 	return http.StatusOK, rest.Empty{}, a.estate.Label(r.Context(), change.Hosts, change.Set, change.Remove)
+}
+
+func (a *hostRoutes) labelOwn(_ http.Header, r *http.Request) (int, any, error) {
+	var set model.Labels
+	if err := rest.ReadStrict(r, &set); err != nil {
+		return 0, nil, err
+	}
+	return http.StatusOK, rest.Empty{}, a.estate.Label(r.Context(), []string{a.self}, set, nil)
 }
 
 func (a *hostRoutes) patch(_ http.Header, r *http.Request) (int, any, error) {

@@ -119,8 +119,8 @@ func (h *fakeHosts) StartRun(ctx context.Context, order model.HostRun, options [
 }
 
 func (h *fakeHosts) Label(_ context.Context, names []string, set model.Labels, remove []string) error {
-	if len(names) == 0 {
-		return model.Problemf(model.Malformed, "there is no host")
+	if len(set) == 0 {
+		return model.Problemf(model.Malformed, "there is no label")
 	}
 	return h.ask("label %v with %v without %v", names, set, remove)
 }

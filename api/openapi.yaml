@@ -2476,6 +2476,39 @@ paths:
         "200": {$ref: "#/components/responses/done"}
         "202": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/error"}
+  /api/v3/system/labels:
+    post:
+      operationId: labelOwnHost
+      summary: Set labels on the host of the member that answers. Root on that host needs no login for it.
+      requestBody:
+        required: true
+        content:
+          application/json: {schema: {$ref: "#/components/schemas/Labels"}}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/hosts/groups:
+    get:
+      operationId: listGroups
+      summary: The voters and each cluster of a service, with their leaders and spare budgets, as of the hosts' last reports.
+      parameters: [{$ref: "#/components/parameters/consistent"}]
+      responses:
+        "200":
+          description: The groups, the voters first.
+          content:
+            application/json:
+              schema:
+                type: array
+                items:
+                  allOf:
+                    - $ref: "#/components/schemas/Group"
+                    - type: object
+                      required: [spare]
+                      properties:
+                        spare: {type: integer, description: how many more hosts the budget allows to be out; safe-to-stop may still object}
+                        leaders: {type: array, items: {type: string}}
+                        out: {type: object, additionalProperties: {type: string}, description: "why hosts count against the budget, by name"}
+        default: {$ref: "#/components/responses/error"}
   /api/v3/hosts/labels:
     post:
       operationId: labelHosts
@@ -2913,6 +2946,25 @@ paths:
                 to: {type: string, description: "id or name; empty: any"}
       responses:
         "202": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/system/consensus/node/{id}/role:
+    put:
+      operationId: setMemberRole
+      summary: Make a member a voter or an observer. 409 while a host is out, or if the new voters would have no quorum.
+      parameters:
+        - {name: id, in: path, required: true, description: id or name, schema: {type: string}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [role]
+              properties:
+                role: {type: string, enum: [voter, observer]}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/error"}
   /api/v3/system/consensus/node/{id}:
     delete:

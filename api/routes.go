@@ -285,5 +285,6 @@ func (a *API) routeConsensus() {
 	r.Delete(consensus+"/tokens/{name}", a.write(admin, a.invites.revoke))
 	r.Post(consensus+"/enroll", a.open(a.gate.whenStarted(a.gate.unlessStopped(a.invites.enroll))).WithBody())
 	r.Post(consensus+"/transfer", a.write(operator, c.transfer).WithBody())
+	r.Put(consensus+"/node/{id}/role", a.write(admin, c.setRole).WithBody())
 	r.Delete(consensus+"/node/{id}", a.write(admin, c.removeMember))
 }

@@ -13,7 +13,7 @@ import (
 
 // runs reads each of several runs.
 type runs interface {
-	Runs() ([]model.Run, error)
+	Runs(withHistory bool) ([]model.Run, error)
 	// ProfileOf returns the tracking profile of the run with an ID or a digest.
 	ProfileOf(name string) (model.Profile, error)
 }
@@ -45,13 +45,13 @@ func (a *API) routeRuns() {
 	r.Post(runs+"/{id}/stop", steer(s.stop))
 }
 
-func (a *runRoutes) list(http.Header, *http.Request) (int, any, error) {
-	all, err := a.runs.Runs()
+func (a *runRoutes) list(_ http.Header, r *http.Request) (int, any, error) {
+	all, err := a.runs.Runs(r.URL.Query().Get("Open") != "true") // the dashboard polls with that filter
 	return http.StatusOK, all, err
 }
 
 func (a *runRoutes) find(id string) (model.Run, error) {
-	all, err := a.runs.Runs()
+	all, err := a.runs.Runs(true)
 	if err != nil {
 		return model.Run{}, err
 	}

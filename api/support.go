@@ -123,6 +123,7 @@ func (a *supportRoutes) parts(unrecorded error) []support.Part {
 		support.JSON("info", "cluster version, leader and issues", local(a.info)),
 		support.JSON("peers", "members with their roles and versions", d.Cluster.Peers),
 		support.JSON("upgrade", "status and transcript of the current upgrade", local(a.upgrade)),
+		support.JSON("runs", "status and transcript of each open run", local(a.openRuns)),
 		support.JSON("history", "past upgrades", viewed(d.Store, report.History)),
 		support.JSON("transcripts", "details and transcripts of the latest upgrades", viewed(d.Store, latestUpgrades)),
 		support.JSON("check", "findings of `theseus system upgrade check`", func(ctx context.Context) (model.CheckReport, error) { return d.Checker.Report(ctx, nil) }),
@@ -130,6 +131,7 @@ func (a *supportRoutes) parts(unrecorded error) []support.Part {
 		support.JSON("services", "services with version, health and drift on each host", d.Services.List),
 		support.JSON("hosts", "hosts with their updates, needs and maintenance", d.Hosts.List),
 		support.JSON("patch-schedule", "the patch schedule and its last result", viewed(d.Store, (*fsm.View).PatchSchedule)),
+		support.JSON("patch-schedules", "all patch schedules, including the named ones", viewed(d.Store, (*fsm.View).PatchSchedules)),
 		support.JSON("features", "features, with the reason for each that is off", local(d.Status.Features)),
 		support.JSON("jobs", "jobs, without their logs and checkpoints", local(a.jobs)),
 		support.JSON("backups", "names and locations of backups", d.Backups.List),
@@ -167,6 +169,22 @@ func (a *supportRoutes) upgrade() (*model.Profile, error) {
 		return nil, nil
 	}
 	return &p, err
+}
+
+func (a *supportRoutes) openRuns() ([]model.Profile, error) {
+	all, err := a.deps.Runs.Runs(false)
+	open := []model.Profile{}
+	for _, run := range all {
+		if !run.Open {
+			continue
+		}
+		p, err := a.deps.Runs.ProfileOf(run.ID)
+		if err != nil {
+			return nil, err
+		}
+		open = append(open, p)
+	}
+	return open, err
 }
 
 // jobs omits free-form text from migrations, which may quote profiles.

@@ -58,7 +58,7 @@ func (a *Control) LogIn(r *http.Request, needed Role) (*http.Request, error) {
 	}
 	if a.fromHost(r) {
 		rest.SetUser(r, "host:"+a.config.Through)
-		return r, checkHostRequest(r)
+		return a.Acting(r, rest.User(r)), checkHostRequest(r)
 	}
 	who, err := a.whoIsNow(r, needed)
 	rest.SetUser(r, who.User)

@@ -25,8 +25,15 @@ func (a *Control) fromHost(r *http.Request) bool {
 	return err == nil && subtle.ConstantTimeCompare([]byte(shown), []byte(token)) == 1
 }
 
+// OwnLabels is the one route that the host token may write to. It serves `theseus setup --label` on a joining host,
+// which has no login.
+const OwnLabels = rest.Root + "/system/labels"
+
 // checkHostRequest returns an error unless the host's token may make request r.
 func checkHostRequest(r *http.Request) error {
+	if rest.Pattern(r) == OwnLabels {
+		return nil
+	}
 	if r.Method != http.MethodGet || !slices.Contains(hostRoutes, strings.TrimPrefix(rest.Pattern(r), rest.Root)) {
 		return unauthorized("without a login, root on a member's host may only read the status")
 	}

@@ -62,8 +62,7 @@ func (s scrape) hostsOut(f report.Figures) {
 	const name, help = "host_out_since_seconds", "Start time of a host's maintenance, or of its turn in a patch or a reboot."
 	for _, m := range f.Members {
 		s.timestamp(name, help, m.Maintenance, "member", m.Name, "cause", "maintenance")
-		if f.Upgrade != nil && f.Upgrade.TakesHost {
-			s.timestamp(name, help, m.Turn, "member", m.Name, "cause", "turn")
-		}
+		s.timestamp(name, help, m.HostTurn, "member", m.Name, "cause", "turn")
+		s.span("host_turn_limit_seconds", "Deadline plus probation of a host's turn in a patch or a reboot.", m.HostLimit, "member", m.Name)
 	}
 }

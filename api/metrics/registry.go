@@ -128,6 +128,7 @@ func (r *Registry) Collect(out chan<- prometheus.Metric) {
 		s.passes(f)
 		s.host(o.Self.Name, f.Host)
 		s.hostsOut(f)
+		s.runs(f)
 	}
 	if o.Records != nil { // a failed read leaves these values absent, and readiness reports it
 		_ = o.Records.View(func(v *fsm.View) error { return errors.Join(s.backups(v), s.troubles(v)) })

@@ -6,7 +6,11 @@ import "github.com/theseusd/theseus/upgrader/report"
 // instances, because the replicated record would still show a dead host as healthy.
 func (s scrape) services(member string, f report.Figures) {
 	for _, in := range f.Instances {
-		s.is("service_info", "The version of a service on this host.", "service", in.Service, "member", member, "version", in.Version, "image", in.Image)
+		labels := []string{"service", in.Service, "member", member, "version", in.Version, "image", in.Image}
+		if in.Cluster != "" {
+			labels = append(labels, "service_cluster", in.Cluster)
+		}
+		s.is("service_info", "The version of a service on this host.", labels...)
 		s.flag("service_healthy", "Whether the instance on this host is healthy.", in.Healthy, "service", in.Service, "member", member)
 		s.flag("service_leader", "Whether the instance on this host leads its service.", in.Leader, "service", in.Service, "member", member)
 		s.flag("service_drift", "Whether the instance on this host has drifted from its package, or cannot be managed.", len(in.Issues) > 0, "service", in.Service, "member", member)

@@ -15,7 +15,7 @@ const members = "system/consensus/peers"
 func nameCompletions() map[string][]string {
 	return map[string][]string{
 		members: {"system ha remove", "system ha transfer", "system ha safe-to-stop", "host reboot", "host label",
-			"host give-up", "host maintenance enter", "host maintenance exit"},
+			"system ha role", "host give-up", "host maintenance enter", "host maintenance exit"},
 		"system/consensus/tokens": {"system ha join-tokens revoke"},
 		"system/upgrade/history":  {"system upgrade history", "system upgrade receipt"},
 		"runs":                    {"run show", "run why", "run pause", "run resume", "run stop", "run receipt"},

@@ -109,6 +109,10 @@ theseus system ha fail-over-safe 2s
 #: theseus system ha safe-to-stop
 theseus system ha safe-to-stop n2
 
+#: theseus system ha role
+theseus system ha role n3 observer
+theseus system ha role n3 voter
+
 #: theseus system ha transfer
 theseus system ha transfer n2
 
@@ -409,7 +413,7 @@ theseus host list --on env=staging
 #: theseus host schedule
 theseus host schedule "Sun 02:00-05:00 Europe/Berlin" --security
 theseus host schedule "Sun 02:00-05:00" --restart-others --probation 5m --ignore quorum
-theseus host schedule "Tue 02:00-05:00" --name monthly --first env=staging --bake 72h --parallel 10
+theseus host schedule "2nd Tue 02:00-05:00" --name monthly --first env=staging --bake 72h --parallel 10
 theseus host schedule off --name monthly
 theseus host schedule off
 

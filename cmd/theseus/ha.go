@@ -15,6 +15,7 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/setup"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/model"
 )
@@ -32,7 +33,7 @@ func haCommand(a *cli.App) *cobra.Command {
 		memberReader(a, "id", "Print the name of the member at the endpoint (its id with -o json)", "system/consensus/id"),
 		a.Reader("dump", "Show the member's own role in the cluster, and every member", table.Record, "system/consensus/fullstate"),
 		failOverSafeCommand(a), safeToStopCommand(a), joinTokenCommand(a), joinTokensCommand(a), removeCommand(a), transferCommand(a),
-		caCommand(a), changeCommand(a, "rotate-ca", "Create a new CA for the API, to replace the current one", "rotate",
+		roleCommand(a), caCommand(a), changeCommand(a, "rotate-ca", "Create a new CA for the API, to replace the current one", "rotate",
 			"created a new CA for the API. Give it to every client (theseus system ha ca --pem), then run: theseus system ha retire-ca"),
 		changeCommand(a, "retire-ca", "Retire the current CA of the API: clients need the new one from now on", "retire",
 			"retired the CA of the API; the new one signs from now on. Earlier join tokens are revoked: create new ones with theseus system ha join-token"))
@@ -232,6 +233,25 @@ func removeCommand(a *cli.App) *cobra.Command {
 			return a.Tell(nil, "if it was a voter, it held the key of the API's CA, so a new CA is created (below protocol level 6, once the upgrade is completed): theseus system ha ca shows what to do")
 		})
 	})
+}
+
+func roleCommand(a *cli.App) *cobra.Command {
+	c := cli.Leaf("role NAME voter|observer", "Give a member a vote, or take it away", 2, 2, nil)
+	c.Long = c.Short + `.
+
+Keep three or five voters. To move a vote, make the new voter first. The change is refused while a
+host is out, or if the voters would have no quorum afterwards. If it is interrupted, repeat it.`
+	c.RunE = func(c *cobra.Command, args []string) error {
+		name, role := args[0], args[1]
+		if role != setup.Voter && role != setup.Observer {
+			return cli.Usage(c, fmt.Errorf("role %q: expected voter or observer", role))
+		}
+		return a.With(c, func(api *client.Client) error {
+			_, err := api.Write(c.Context(), "PUT", client.Path("system", "consensus", "node", name, "role"), map[string]string{"role": role}, nil)
+			return a.Tell(cli.TooNew(err, "a way to change roles"), "%s has the role %s; theseus system ha peers shows the voters", name, role)
+		})
+	}
+	return c
 }
 
 func transferCommand(a *cli.App) *cobra.Command {

@@ -30,8 +30,13 @@ const signingKey = "packages.key"
 func setupCommand(a *cli.App) *cobra.Command {
 	var s setup.Settings
 	var join setup.Join
+	var labelTexts []string
 	c := cli.Leaf("setup", "Make this host a member: of a new cluster, or of the one named by --join", 0, 0, func(c *cobra.Command, _ []string) error {
 		if err := checkJoin(&join); err != nil {
+			return cli.Usage(c, err)
+		}
+		labels, err := parseLabels(labelTexts)
+		if err != nil {
 			return cli.Usage(c, err)
 		}
 		trust, err := staging.LoadTrust(s.TrustedKeys, false)
@@ -42,6 +47,10 @@ func setupCommand(a *cli.App) *cobra.Command {
 		config, err := setUpHost(c.Context(), a, s, join)
 		if err != nil {
 			return err
+		}
+		if err := setup.Label(c.Context(), config, labels); err != nil {
+			a.Tell(nil, "this host is a member, but its labels were not set: repeat this command, or use `theseus host label`")
+			return cli.TooNew(err, "labels")
 		}
 		if join.URL != "" || join.Role != "" {
 			if role, err := setup.DescribeRole(c.Context(), config, join); model.KindOf(err) == model.Conflict {
@@ -70,6 +79,7 @@ yet, it creates the signing key ` + signingKey + ` in the current directory.`
 	f.StringVar(&s.Advertise, "advertise", "", "host name or address at which other hosts reach this member (default: the address of the default route)")
 	f.StringVar(&s.Listen, "listen", "", "address of the API (default :8092)")
 	f.StringArrayVar(&s.TrustedKeys, "trusted-key", nil, "public key, or file with one, that may sign packages (repeatable)")
+	f.StringSliceVar(&labelTexts, "label", nil, "label of this host as `NAME=VALUE`, such as env=staging (repeatable)")
 	f.StringVar(&join.URL, "join", "", "URL of a member of the cluster to join")
 	f.StringVar(&join.Token, "join-token", "", "token from the first host's setup, or from 'theseus system ha join-token'")
 	f.StringVar(&join.Role, "role", "", fmt.Sprintf("join as a voter or as an observer (default: a voter until the cluster has %d)", setup.RecommendedVoters))

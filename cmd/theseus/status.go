@@ -28,7 +28,8 @@ type overview struct {
 	Answering int             `json:"answering"` // number of voters that respond
 	Quorum    int             `json:"quorum"`
 	Members   []member        `json:"members"`
-	Upgrade   *upgradeSummary `json:"upgrade"` // null: there is none
+	Upgrade   *upgradeSummary `json:"upgrade"`        // null: there is none
+	Runs      []model.Run     `json:"runs,omitempty"` // the open ones
 	Staging   string          `json:"staging,omitempty"`
 	Restart   *restartSummary `json:"restart,omitempty"`
 	Issues    []string        `json:"issues"`
@@ -58,6 +59,7 @@ type upgradeSummary struct {
 	Choices  []string       `json:"choices,omitempty"`
 
 	standing, label string // Status and To, for display
+	id              string
 }
 
 // restartSummary is a rolling restart of the members that is in progress.
@@ -124,11 +126,18 @@ func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview
 	}
 	o.Staging = up.Staging
 	o.count(peers, up.Nodes)
-	if up.Status != "working" { // a working run explains its unhealthy instances itself
+	if up.ID != "" { // an older release has only that run
+		runs, err := api.Runs(c.Context(), false)
+		if err != nil {
+			o.Issues = append(o.Issues, "the runs could not be listed: "+err.Error())
+		}
+		o.Runs = slices.DeleteFunc(runs, func(r model.Run) bool { return !r.Open })
+	}
+	if up.Status != "working" || up.Hosts != nil || len(up.Selection) > 0 { // an upgrade of all hosts explains its unhealthy instances itself
 		o.Issues = append(o.Issues, maintenanceOf(c.Context(), api, o.Services)...)
 	}
 	o.Upgrade = &upgradeSummary{Hosts: up.Hosts, To: up.To, Status: up.Status, Progress: up.Progress, Doing: cmp.Or(up.FinalState, up.WorkingState),
-		label: cmp.Or(up.ToLabel, up.To), standing: client.Standing(up.Status, up.Outcome, up.AskedBy)}
+		id: up.ID, label: cmp.Or(up.ToLabel, up.To), standing: client.Standing(up.Status, up.Outcome, up.AskedBy)}
 	if up.OfService() {
 		o.Upgrade.Service = up.Service
 	}
@@ -138,9 +147,9 @@ func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview
 	return o, nil
 }
 
-// maintenanceOf describes the maintenance of a host with an unhealthy instance, which would otherwise look like an
+// maintenanceOf describes the maintenance of each host with an unhealthy instance, which would otherwise look like an
 // outage. It does not use the list of hosts, which waits for their package managers.
-func maintenanceOf(ctx context.Context, api *client.Client, services []model.Service) []string {
+func maintenanceOf(ctx context.Context, api *client.Client, services []model.Service) (all []string) {
 	asked := map[string]bool{}
 	for _, s := range services {
 		for _, host := range s.Members {
@@ -150,13 +159,14 @@ func maintenanceOf(ctx context.Context, api *client.Client, services []model.Ser
 			asked[host.Name] = true
 			var m model.Maintenance
 			if _, err := api.Read(ctx, client.Path("hosts", host.Name, "maintenance"), nil, &m); err == nil {
-				return []string{fmt.Sprintf("%s is in maintenance by %s since %s (%q): `theseus host maintenance exit %[1]s` ends it", host.Name, m.By, m.Since, m.Reason)}
+				all = append(all, fmt.Sprintf("%s is in maintenance by %s since %s (%q): `theseus host maintenance exit %[1]s` ends it",
+					host.Name, m.By, m.Since, m.Reason))
 			} else if !cli.Answered("", http.StatusNotFound)(err) {
-				return []string{"a host may be in maintenance, which could not be asked: " + err.Error()}
+				return append(all, "a host may be in maintenance, which could not be asked: "+err.Error())
 			}
 		}
 	}
-	return nil
+	return all
 }
 
 // restartInProgress returns the rolling restart that is in progress, or nil.
@@ -236,6 +246,11 @@ func (o *overview) print(w io.Writer) {
 		}
 		table.Said(w, "waits for", u.Waits)
 		table.Said(w, "you can", u.Choices...)
+	}
+	for _, r := range o.Runs {
+		if r.ID != o.Upgrade.id {
+			table.Said(w, "other run", fmt.Sprintf("%s: %s, %d of %d done; see `theseus run show %s`", r.Title, r.State, r.Done, len(r.Hosts), r.ID))
+		}
 	}
 	table.Said(w, "staging", o.Staging)
 	if r := o.Restart; r != nil {

@@ -27,7 +27,7 @@ tests:
           - exp_labels: {job: "theseus", member: "n2", severity: "warning"}
             exp_annotations:
               summary: "n2 of theseus has been in maintenance for over a day."
-              description: "No run can start. `theseus host list` shows the owner and the reason; `theseus host maintenance exit n2` ends it."
+              description: "It holds up its groups, and runs without --on or --parallel. `theseus host list` shows the owner and the reason; `theseus host maintenance exit n2` ends it."
       - eval_time: 24h30m
         alertname: TheseusMemberNotReady
         exp_alerts:

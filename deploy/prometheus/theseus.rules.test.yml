@@ -15,7 +15,7 @@ tests:
           - exp_labels: {job: "theseus", severity: "warning"}
             exp_annotations:
               summary: "The upgrade of theseus waits for an operator."
-              description: "`theseus system upgrade status` shows what it waits for, and the commands to choose from."
+              description: "`theseus run why` shows what it waits for, and the commands to choose from."
   - name: an upgrade that fails at one member
     interval: 1m
     input_series:
@@ -32,7 +32,7 @@ tests:
           - exp_labels: {job: "theseus", severity: "critical"}
             exp_annotations:
               summary: "The upgrade of theseus failed."
-              description: "`theseus system upgrade why` shows the reason. Start it again, roll it back or unstage it: docs/recovery.md."
+              description: "`theseus run why` shows the reason. Start it again, roll it back or unstage it: docs/recovery.md."
       - {eval_time: 9m, alertname: TheseusMemberReverted}
       - eval_time: 12m
         alertname: TheseusMemberReverted
@@ -298,7 +298,7 @@ tests:
           - exp_labels: {job: "theseus", member: "n2", severity: "critical"}
             exp_annotations:
               summary: "n2 of theseus has not come back during its patch or reboot."
-              description: "No other host is patched or rebooted meanwhile. Bring this one back, or run `theseus host give-up n2`."
+              description: "No host of its groups is patched or rebooted meanwhile. Bring this one back, or run `theseus host give-up n2`."
       - {eval_time: 26m, alertname: TheseusMemberNotReady}
       - {eval_time: 60m, alertname: TheseusHostTurnLasts}
       - eval_time: 63m
@@ -307,7 +307,7 @@ tests:
           - exp_labels: {job: "theseus", member: "n2", severity: "critical"}
             exp_annotations:
               summary: "n2 of theseus has been patching or rebooting for longer than the deadline."
-              description: "Its turn does not expire. `theseus system upgrade status` shows what it waits for."
+              description: "Its turn does not expire. `theseus run why` shows what it waits for."
       - {eval_time: 63m, alertname: TheseusMemberTurnTooLong}
   - name: a patch that fails at one host
     interval: 1m
@@ -327,7 +327,7 @@ tests:
           - exp_labels: {job: "theseus", severity: "critical"}
             exp_annotations:
               summary: "The patch or reboot of the hosts of theseus failed."
-              description: "There is no rollback. `theseus system upgrade why` shows the reason and the changed packages. Repair the host, then start again."
+              description: "There is no rollback. `theseus run show` has the reason and the changed packages. Repair the host, then use `theseus run resume`."
       - {eval_time: 21m, alertname: TheseusUpgradeFailed}
       - eval_time: 26m
         alertname: TheseusServiceUnhealthy
@@ -380,3 +380,18 @@ tests:
             exp_annotations:
               summary: "n2 of theseus has had security updates pending for over 8 days."
               description: "`theseus host patch --security` installs them, unless `theseus host list` shows them as held. `theseus host schedule` shows why a scheduled patch did not start."
+
+  - name: a failed patch behind a newer run, and clusters with different versions
+    interval: 1m
+    input_series:
+      - {series: 'theseus_run_info{job="t", run="a", kind="patch", status="failed", state="failed"}', values: 1x60}
+      - {series: 'theseus_run_needs_operator{job="t", run="a"}', values: 1x60}
+      - {series: 'theseus_upgrade_needs_operator{job="t"}', values: 0x60}
+      - {series: 'theseus_service_info{job="t", service="db", service_cluster="a", version="1"}', values: 1x60}
+      - {series: 'theseus_service_info{job="t", service="db", service_cluster="b", version="2"}', values: 1x60}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 50m
+        exp_samples:
+          - {labels: '{alertname="TheseusHostRunFailed"}', value: 1}
+          - {labels: '{alertname="TheseusUpgradeNeedsOperator"}', value: 1}

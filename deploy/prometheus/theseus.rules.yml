@@ -3,19 +3,21 @@ groups:
   - name: theseus
     rules:
       - alert: TheseusUpgradeNeedsOperator
-        expr: max by (job) (theseus_upgrade_needs_operator) == 1
+        expr: max by (job) (theseus_upgrade_needs_operator or theseus_run_needs_operator) == 1
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: The upgrade of {{ $labels.job }} waits for an operator.
-          description: "`theseus system upgrade status` shows what it waits for, and the commands to choose from."
+          description: "`theseus run why` shows what it waits for, and the commands to choose from."
 
       - alert: TheseusUpgradeFailed
-        expr: max by (job) (theseus_upgrade_status{outcome="failed"}) == 1 unless on (job) theseus_host_run_info
+        expr: >-
+          (max by (job) (theseus_upgrade_status{outcome="failed"}) == 1 unless on (job) theseus_host_run_info)
+          or max by (job) (theseus_run_info{kind="service-restart", state="failed"})
         labels: {severity: critical}
         annotations:
           summary: The upgrade of {{ $labels.job }} failed.
-          description: "`theseus system upgrade why` shows the reason. Start it again, roll it back or unstage it: docs/recovery.md."
+          description: "`theseus run why` shows the reason. Start it again, roll it back or unstage it: docs/recovery.md."
 
       - alert: TheseusMemberReverted
         expr: max by (job, member) (theseus_upgrade_member_reverted) == 1 unless on (job) theseus_upgrade_rollback_requested == 1
@@ -103,7 +105,8 @@ groups:
 
       - alert: TheseusServiceVersionsDiffer
         expr: >-
-          count by (job, service) (count by (job, service, version) (theseus_service_info{version!=""})) > 1
+          count by (job, service, service_cluster) (count by (job, service, service_cluster, version) (theseus_service_info{version!=""})) > 1
+          unless on (job) theseus_run_info{kind="patch", status="working"}
           unless on (job) (theseus_host_run_info and on (job) theseus_upgrade_status{status="working"})
           unless on (job, service) (theseus_service_upgrade_info and on (job) theseus_upgrade_status{status="working"})
         for: 30m
@@ -149,11 +152,13 @@ groups:
           description: "`theseus notify troubles` names the members. Start them, or remove them with `theseus system ha remove`."
 
       - alert: TheseusHostRunFailed
-        expr: max by (job) (theseus_upgrade_status{outcome="failed"} and on (job, instance) theseus_host_run_info) == 1
+        expr: >-
+          max by (job) (theseus_upgrade_status{outcome="failed"} and on (job, instance) theseus_host_run_info) == 1
+          or max by (job) (theseus_run_info{kind=~"patch|reboot", state="failed"})
         labels: {severity: critical}
         annotations:
           summary: The patch or reboot of the hosts of {{ $labels.job }} failed.
-          description: "There is no rollback. `theseus system upgrade why` shows the reason and the changed packages. Repair the host, then start again."
+          description: "There is no rollback. `theseus run show` has the reason and the changed packages. Repair the host, then use `theseus run resume`."
 
       - alert: TheseusHostNotBack
         expr: >-
@@ -163,22 +168,24 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.member }} of {{ $labels.job }} has not come back during its patch or reboot."
-          description: "No other host is patched or rebooted meanwhile. Bring this one back, or run `theseus host give-up {{ $labels.member }}`."
+          description: "No host of its groups is patched or rebooted meanwhile. Bring this one back, or run `theseus host give-up {{ $labels.member }}`."
 
       - alert: TheseusHostTurnLasts
-        expr: time() - max by (job, member) (theseus_host_out_since_seconds{cause="turn"}) > max by (job, member) (theseus_upgrade_turn_limit_seconds)
+        expr: >-
+          time() - max by (job, member) (theseus_host_out_since_seconds{cause="turn"})
+          > max by (job, member) (theseus_host_turn_limit_seconds or theseus_upgrade_turn_limit_seconds)
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.member }} of {{ $labels.job }} has been patching or rebooting for longer than the deadline."
-          description: "Its turn does not expire. `theseus system upgrade status` shows what it waits for."
+          description: "Its turn does not expire. `theseus run why` shows what it waits for."
 
       - alert: TheseusHostMaintenanceLasts
         expr: time() - max by (job, member) (theseus_host_out_since_seconds{cause="maintenance"}) > 86400
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.member }} of {{ $labels.job }} has been in maintenance for over a day."
-          description: "No run can start. `theseus host list` shows the owner and the reason; `theseus host maintenance exit {{ $labels.member }}` ends it."
+          description: "It holds up its groups, and runs without --on or --parallel. `theseus host list` shows the owner and the reason; `theseus host maintenance exit {{ $labels.member }}` ends it."
 
       # Eight days, so that a weekly schedule has had its chance.
       - alert: TheseusHostSecurityUpdates

@@ -1,5 +1,5 @@
 // Package hosttoken derives a token from a member's data directory. It lets a local user read the member's
-// status without a login; a user who can read that directory can read the records anyway.
+// status and label its host without a login; a user who can read that directory has the records and its key anyway.
 package hosttoken
 
 import (

@@ -26,7 +26,7 @@ func TestDueNotices_Patch(t *testing.T) {
 			sample.Done(u, "n1", "n2", "n3").Phase, u.Completed = model.PhaseFinished, true
 		},
 		"the patch of the hosts has failed: n2: dpkg failed": func(u *model.Upgrade) { u.Phase, u.Final = model.PhaseFailed, "n2: dpkg failed" },
-		"the patch of the hosts waits for the operator: paused by eve\n- theseus system upgrade resume\n- theseus system upgrade unstage: stop after the current host": func(u *model.Upgrade) {
+		"the patch of the hosts waits for the operator: paused by eve\n- theseus run resume u1\n- theseus run stop u1: stop after the current step": func(u *model.Upgrade) {
 			u.Paused = &model.Pause{By: "eve"}
 		},
 	} {

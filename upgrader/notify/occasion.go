@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,16 +21,16 @@ import (
 // sooner.
 const blockedThreshold = 5 * time.Minute
 
-// dueNotices returns the messages for the current upgrade and the newest one in the history. It is
+// dueNotices returns the messages for the runs on record and the newest ones in the history. It is
 // deterministic, so all members derive the same messages.
-func dueNotices(p ledger.Picture, past *model.Upgrade) (all []model.Notice) {
-	for _, u := range []*model.Upgrade{past, p.Upgrade} {
+func dueNotices(p ledger.Picture, past ...*model.Upgrade) (all []model.Notice) {
+	for _, u := range slices.Concat(past, p.Runs()) {
 		if u != nil && u.Started != "" {
-			all = append(append(all, reverted(p, u)...), ended(p, u)...)
+			all = slices.Concat(all, superseded(p, u), reverted(p, u), ended(p, u))
 		}
 	}
-	if p.Upgrade != nil {
-		all = append(all, waiting(p)...)
+	for _, u := range p.Runs() {
+		all = append(all, waiting(p.For(u))...)
 	}
 	return all
 }
@@ -105,7 +106,11 @@ func ended(p ledger.Picture, u *model.Upgrade) []model.Notice {
 // subject names an upgrade in a message.
 func subject(u *model.Upgrade) string {
 	from, to := pass.Versions(u)
-	return kind.Of(u).Subject(u.Archive, from, to)
+	text := kind.Of(u).Subject(u.Archive, from, to)
+	if on := u.Options.More[model.OptionOn]; on != "" {
+		text += fmt.Sprintf(" on %.200s", on)
+	}
+	return text
 }
 
 // rollbackReason returns why an upgrade is or was rolled back.
@@ -138,17 +143,44 @@ func waiting(p ledger.Picture) []model.Notice {
 		key = u.Wait.For + commands(w) // avoid Since, which shifts a little whenever the wait is recorded
 	}
 	if !w.ForOperator() {
-		if w.Why == "" || u.Wait.Passed < blockedThreshold {
+		if report.Obstructed(u) == "" || u.Wait.Passed < blockedThreshold {
 			return nil
 		}
 		key = u.Wait.For
 	}
+	return []model.Notice{waitNotice(p, u, w, key)}
+}
+
+// heldUp returns a message for each run with an obstacle whose duration is not on record, such as a maintenance or a
+// sick cluster. The sender measures it.
+func heldUp(p ledger.Picture) (all []model.Notice) {
+	for _, u := range p.Runs() {
+		if why := report.LastingObstacle(p.For(u)); why != "" && report.Obstructed(u) == "" {
+			all = append(all, waitNotice(p, u, report.Waiting(p.For(u)), why))
+		}
+	}
+	return all
+}
+
+func waitNotice(p ledger.Picture, u *model.Upgrade, w *report.WaitingFor, key string) model.Notice {
 	n := newNotice(p, u, model.NoticeWaiting, key)
 	n.About.Reason, n.About.Choices = w.What, w.Choices
 	n.Text = fmt.Sprintf("%s waits for %s", subject(u), w.What)
 	for _, c := range w.Choices {
 		n.Text += "\n- " + c
 	}
+	return n
+}
+
+// superseded returns the message that the archive has moved on during a bake.
+func superseded(p ledger.Picture, u *model.Upgrade) []model.Notice {
+	if u.Bake == nil || len(u.Bake.Superseded) == 0 {
+		return nil
+	}
+	n := newNotice(p, u, model.NoticeSuperseded, "")
+	n.About.Reason = fmt.Sprintf("%.1000s", strings.Join(u.Bake.Superseded, ", "))
+	n.Text = fmt.Sprintf("%s installs versions that the archive has superseded, perhaps to fix a regression: %s; `%s` lists all, and `%s` ends it",
+		subject(u), n.About.Reason, kind.Command(u, "status"), kind.Command(u, "unstage"))
 	return []model.Notice{n}
 }
 
@@ -163,17 +195,18 @@ func commands(w *report.WaitingFor) (all string) {
 }
 
 // maintenanceReminder returns one message for each whole day that a maintenance lasts.
-func maintenanceReminder(p ledger.Picture, now time.Time) []model.Notice {
-	m := p.Maintenance
-	if m == nil {
-		return nil
+func maintenanceReminder(p ledger.Picture, now time.Time) (all []model.Notice) {
+	for _, m := range p.Maintenances() {
+		since, err := time.Parse(time.RFC3339, m.Since)
+		days := now.Sub(since) / (24 * time.Hour)
+		if err != nil || days < 1 {
+			continue
+		}
+		p.Maintenance = &m
+		sum := sha256.Sum256(fmt.Appendf(nil, "%s %s %d", p.Cluster.ID, m.ID, days))
+		all = append(all, model.Notice{ID: "msg_" + hex.EncodeToString(sum[:12]), Type: model.NoticeMaintenance,
+			Text:  "upgrades, patches and reboots may be blocked, because " + report.MaintenanceText(p),
+			About: model.NoticeData{Cluster: p.Cluster.ID, Member: p.Members[m.Member].Name, Reason: m.Reason}})
 	}
-	since, err := time.Parse(time.RFC3339, m.Since)
-	days := now.Sub(since) / (24 * time.Hour)
-	if err != nil || days < 1 {
-		return nil
-	}
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s %s %d", p.Cluster.ID, m.ID, days))
-	return []model.Notice{{ID: "msg_" + hex.EncodeToString(sum[:12]), Type: model.NoticeMaintenance, Text: "upgrades, patches and reboots are blocked, because " + report.MaintenanceText(p),
-		About: model.NoticeData{Cluster: p.Cluster.ID, Member: p.Members[m.Member].Name, Reason: m.Reason}}}
+	return all
 }

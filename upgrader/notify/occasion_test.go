@@ -118,6 +118,10 @@ func TestWaiting_NewIDPerReason(t *testing.T) {
 		{"it can be completed", []string{"n1", "n2", "n3"}, nil, []string{sample.Form, sample.Index}},
 	} {
 		u.Migrated = c.migrated
+		u.Job = ""
+		if c.job != nil {
+			u.Job = c.job.ID
+		}
 		for _, n := range dueNotices(ledger.Picture{Upgrade: u, Members: sample.Upgraded(c.on...), Job: c.job}, nil) {
 			if n.Type != model.NoticeWaiting {
 				continue

@@ -1,9 +1,11 @@
 package notify
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/model"
@@ -62,8 +64,9 @@ const (
 // Sender sends messages while this member is the leader.
 type Sender struct {
 	Config
-	past      *model.Upgrade            // the newest upgrade in the history
-	pastKey   string                    // its key in the history
+	past      []*model.Upgrade          // the entries of the history whose messages may not be on record yet
+	pastKey   string                    // the newest key in the history
+	held      map[string]time.Time      // since when each message of heldUp has been due without a break
 	made      map[string]bool           // IDs of the messages seen on record since this member became leader
 	seen      map[string]time.Time      // when a message or claim was first seen
 	receivers map[string]*receiverState // by name
@@ -92,6 +95,7 @@ func (s *Sender) ledger() ledger.Ledger {
 // records. Receivers with a send in flight stay marked as busy.
 func (s *Sender) reset() {
 	s.past, s.pastKey, s.made, s.seen = nil, "", map[string]bool{}, map[string]time.Time{}
+	s.held = nil
 	busy := map[string]*receiverState{}
 	for name, l := range s.receivers {
 		if l.busy {
@@ -168,7 +172,10 @@ func (s *Sender) runPass(ctx context.Context, now time.Time) (sleep time.Duratio
 		return 0, err
 	}
 	soon, added := idle, false
-	for _, n := range append(dueNotices(p, s.past), maintenanceReminder(p, now)...) {
+	if slices.ContainsFunc(p.Runs(), func(u *model.Upgrade) bool { return u.Status() == "working" }) {
+		soon = time.Minute // an obstacle ages, and a window opens, without a change of the records
+	}
+	for _, n := range slices.Concat(dueNotices(p, s.past...), s.lasting(heldUp(p), now), maintenanceReminder(p, now)) {
 		if s.made[n.ID] || box.Has(n.ID) {
 			s.made[n.ID] = true
 			continue
@@ -183,12 +190,23 @@ func (s *Sender) runPass(ctx context.Context, now time.Time) (sleep time.Duratio
 		}
 		added = true
 	}
+	s.past = nil
 	if added {
 		if _, box, err = s.snapshot(); err != nil {
 			return 0, err
 		}
 	}
 	return min(soon, s.deliver(ctx, box, now)), nil
+}
+
+// lasting returns those of the messages that have been due for blockedThreshold.
+func (s *Sender) lasting(due []model.Notice, now time.Time) []model.Notice {
+	before := s.held
+	s.held = map[string]time.Time{}
+	for _, n := range due {
+		s.held[n.ID] = cmp.Or(before[n.ID], now)
+	}
+	return slices.DeleteFunc(due, func(n model.Notice) bool { return now.Sub(s.held[n.ID]) < blockedThreshold })
 }
 
 // since returns the time at which a key was first seen.
@@ -204,13 +222,12 @@ func (s *Sender) snapshot() (p ledger.Picture, box outbox.Box, err error) {
 		if p, err = ledger.Read(v); err != nil {
 			return err
 		}
-		newest, key, err := fsm.Past{View: v}.Newest(s.pastKey)
+		newest, key, err := fsm.Past{View: v}.Since(s.pastKey)
 		if err != nil {
 			return err
 		}
-		if newest != nil {
-			s.past, s.pastKey = newest, key
-		}
+		s.past = append(s.past, newest...)
+		s.pastKey = key
 		box, err = fsm.Past{View: v}.Outbox()
 		return err
 	})

@@ -31,18 +31,31 @@ func Obstacle(p ledger.Picture) string {
 	return cmp.Or(yields(p), Obstructed(up))
 }
 
+// LastingObstacle is like Obstacle, without the waits that need no attention: for another run, and for anything while
+// the run itself is paused, bakes or awaits its window.
+func LastingObstacle(p ledger.Picture) string {
+	if !rollout.Active(p.Upgrade, time.Now()) {
+		return Obstructed(p.Upgrade)
+	}
+	p.Others = nil
+	return Obstacle(p)
+}
+
 // yields is rollout.Yields, with the voters according to the members' records.
 func yields(p ledger.Picture) string {
 	if !rollout.Active(p.Upgrade, time.Now()) {
 		return ""
 	}
-	var voters []string
+	return rollout.Yields(p.Upgrade, p.Estate(), votersOf(p))
+}
+
+func votersOf(p ledger.Picture) (voters []string) {
 	for id, m := range p.Members {
 		if !m.Observer {
 			voters = append(voters, id)
 		}
 	}
-	return rollout.Yields(p.Upgrade, p.Estate(), voters)
+	return voters
 }
 
 // turnsText says what each host with a turn is doing.

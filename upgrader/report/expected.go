@@ -1,9 +1,12 @@
 package report
 
 import (
+	"maps"
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/lease"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -155,6 +158,43 @@ func EndOfRollout(up *model.Upgrade, past []model.Upgrade, now time.Time) string
 		end = earliest
 	}
 	return stampOf(end)
+}
+
+// EndOfDispatch is like EndOfRollout for a run whose hosts go beside others. Its slowest group sets the time, unless
+// the option parallel does. There is no estimate before the first turn or the bake has ended.
+func EndOfDispatch(p ledger.Picture, now time.Time) string {
+	up := p.Upgrade
+	times := turnTimes(up, "")
+	bakes := len(up.Options.First) > 0 && (up.Bake == nil || !up.Bake.Over)
+	if len(times) == 0 || bakes || up.Paused != nil || up.Stop || hostrun.Halted(up) || Obstacle(p) != "" || !schedule.Open(up.Options, now) {
+		return ""
+	}
+	turn := times.expected("") + up.Options.Probation
+	left := map[string]time.Duration{}
+	for _, row := range up.Members {
+		if t := up.TurnOf(row.ID); t != nil && t.Claimed {
+			left[row.ID] = max(0, timeOf(row.Claimed).Add(turn).Sub(now))
+		} else if row.Step == model.StepWaiting {
+			left[row.ID] = turn
+		}
+	}
+	groups := p.Estate().Groups(up.Options.More[model.OptionApart])
+	groups = append(groups, lease.Group{Hosts: slices.Collect(maps.Keys(left)), Budget: hostrun.Parallel(up)})
+	if up.Archive.Hosts.Reboot != model.RebootNever {
+		groups = append(groups, lease.Voters(votersOf(p)))
+	}
+	var longest time.Duration
+	for _, g := range groups {
+		var sum time.Duration
+		for _, id := range g.Hosts {
+			sum += left[id]
+			longest = max(longest, left[id], sum/time.Duration(g.Budget))
+		}
+	}
+	if longest < time.Second {
+		return ""
+	}
+	return stampOf(now.Add(longest))
 }
 
 // waitsAtPoint reports whether the upgrade still has to soak, or wait for an operator, before a point of no

@@ -22,6 +22,15 @@ type Figures struct {
 	Instances []model.Instance // on the responding member's host; not set by FiguresOf
 
 	Host *model.HostStatus // of that host, if it is enabled; not set by FiguresOf
+
+	Runs    []RunFigures // all on record
+	Budgets []Budget     // not set by FiguresOf
+}
+
+// RunFigures holds the metrics of one of several runs.
+type RunFigures struct {
+	model.Run
+	Stuck bool // it needs an operator
 }
 
 // PassFigures holds the metrics of one service in an upgrade.
@@ -44,7 +53,9 @@ type MemberFigures struct {
 	Turn     time.Time     // start of its open turn
 	Took     time.Duration // duration of its last ended turn, including probation
 
-	Maintenance time.Time // start of its host's maintenance
+	Maintenance time.Time     // start of its host's maintenance
+	HostTurn    time.Time     // start of its turn in any patch or reboot
+	HostLimit   time.Duration // how long that turn should take at most
 }
 
 // UpgradeFigures holds the metrics of the upgrade as a whole.
@@ -68,17 +79,24 @@ func FiguresOf(p ledger.Picture) Figures {
 	f := Figures{Version: p.Cluster.Version}
 	for id, m := range p.Members {
 		one := MemberFigures{ID: id, Name: uniqueName(p, m), Version: m.Version}
-		if p.Maintenance != nil && p.Maintenance.Member == id {
-			one.Maintenance = timeOf(p.Maintenance.Since)
+		if out := p.MaintenanceOf(id); out != nil {
+			one.Maintenance = timeOf(out.Since)
+		}
+		for _, up := range p.Runs() {
+			if turn := up.TurnOf(id); turn != nil && turn.Claimed && kind.Of(up).TakesHost {
+				one.HostTurn = timeOf(up.Member(id).Claimed)
+				one.HostLimit = up.Options.Deadline + up.Options.Probation
+			}
 		}
 		f.Members = append(f.Members, one)
 	}
+	for _, up := range p.Runs() {
+		f.Runs = append(f.Runs, RunFigures{Run: recordedRun(p.For(up)), Stuck: stuck(p.For(up))})
+	}
 	if up := p.Upgrade; up != nil {
-		w := Waiting(p)
 		requested := up.Rollback != "" || up.Asked != "" && isRolledBack(up)
-		settled := requested && outcomeOf(up) == model.OutcomeRolledBack // the operator has already dealt with the failure
 		f.Upgrade = &UpgradeFigures{From: up.From, To: up.Archive.Version, Status: up.Status(), Phase: string(up.Phase), Outcome: string(outcomeOf(up)),
-			Progress: float64(Percent(up)) / 100, Stuck: w != nil && (w.Why != "" || w.ForOperator() && !settled), RollbackRequested: requested, TakesHost: kind.Of(up).TakesHost,
+			Progress: float64(Percent(up)) / 100, Stuck: stuck(p), RollbackRequested: requested, TakesHost: kind.Of(up).TakesHost,
 			Began: timeOf(up.Started), Ended: timeOf(up.Ended), Turn: up.Options.Deadline + up.Options.Probation}
 		if kind.Of(up).HasPasses {
 			f.Passes, f.Upgrade.Turn = passFigures(p), rollout.Limit(up)
@@ -89,6 +107,13 @@ func FiguresOf(p ledger.Picture) Figures {
 	}
 	slices.SortFunc(f.Members, func(a, b MemberFigures) int { return cmp.Compare(a.Name, b.Name) })
 	return f
+}
+
+// stuck reports whether the run in p needs an operator.
+func stuck(p ledger.Picture) bool {
+	w := Waiting(p)
+	settled := p.Upgrade.Asked != "" && outcomeOf(p.Upgrade) == model.OutcomeRolledBack // the operator has dealt with the failure
+	return w != nil && (p.NoLeader != "" || LastingObstacle(p) != "" || w.ForOperator() && !settled)
 }
 
 func passFigures(p ledger.Picture) (all []PassFigures) {

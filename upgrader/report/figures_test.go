@@ -38,6 +38,7 @@ func TestFigures_Rollout(t *testing.T) {
 		{ID: "n2", Name: "n2", Version: "1.0.0", Step: model.StepLeaving, Since: at("2026-11-21T10:01:02Z"), Reverted: true, Turn: at("2026-11-21T10:01:00Z")},
 		{ID: "n3", Name: "n3", Step: model.StepWaiting},
 	}, Upgrade: &UpgradeFigures{From: "1.0.0", To: "1.1.0", Status: "working", Phase: "rolling", Progress: 0.3, Began: at(u.Started), Turn: time.Hour + 10*time.Second}}
+	got.Runs = nil // see TestFigures_BakeAndWindowAreNotStuck
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}

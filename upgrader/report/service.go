@@ -150,7 +150,7 @@ func pointSoaksUntil(up *model.Upgrade) string {
 }
 
 // serviceIssues calls add for each local change to a service's files that a host reports. It also adds each
-// failure in the current run, unless that run upgrades theseusd.
+// failure in the runs on record, except for an upgrade of theseusd.
 func serviceIssues(p ledger.Picture, add func(member, what string)) {
 	for id, m := range p.Members {
 		for _, in := range m.Services {
@@ -164,10 +164,15 @@ func serviceIssues(p ledger.Picture, add func(member, what string)) {
 			add(prep.Member, prep.Issue(p.Members[prep.Member].Name))
 		}
 	}
-	up := p.Upgrade
-	if kind.Of(up).MovesCluster {
-		return
+	for _, up := range p.Runs() {
+		if !kind.Of(up).MovesCluster {
+			runFailures(p.For(up), add)
+		}
 	}
+}
+
+func runFailures(p ledger.Picture, add func(member, what string)) {
+	up := p.Upgrade
 	checked := map[string]bool{} // a host's findings are in each of its rows
 	for _, row := range up.Members {
 		if !checked[row.ID] {

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -101,13 +102,16 @@ func (r *Reader) ProfileOf(name string) (model.Profile, error) {
 	return last.profile, last.err
 }
 
-// Runs returns the runs on record and those in the history, newest first.
-func (r *Reader) Runs() ([]model.Run, error) {
+// Runs returns the runs on record, newest first. The history, which may hold megabytes, is optional.
+func (r *Reader) Runs(withHistory bool) ([]model.Run, error) {
 	p, err := r.look()
 	if err != nil {
 		return nil, err
 	}
 	p.NoLeader = r.Cluster.NoLeader()
+	if !withHistory {
+		return report.Runs(p, nil), nil
+	}
 	past, err := r.past()
 	return report.Runs(p, past), err
 }
@@ -187,7 +191,23 @@ func (r *Reader) Figures() (report.Figures, error) {
 	if r.Host != nil {
 		f.Host = r.Host()
 	}
-	return f, nil
+	down, err := r.down()
+	f.Budgets = report.Budgets(p, down)
+	return f, err
+}
+
+// down marks the IDs of the members that the leader has announced as down. A scrape cannot wait for pings.
+func (r *Reader) down() (map[string]bool, error) {
+	down := map[string]bool{}
+	return down, r.Records.View(func(v *fsm.View) error {
+		troubles, err := v.Troubles()
+		for _, one := range troubles.Open {
+			for _, host := range one.Hosts {
+				down[host.ID] = down[host.ID] || one.Type == model.NoticeMemberDown && host.Ended == ""
+			}
+		}
+		return err
+	})
 }
 
 // Progress reports the migrations of the recorded upgrade, or of the previous one; see report.WithData.
@@ -238,6 +258,9 @@ func (r *Reader) expected(p ledger.Picture) (end string, err error) {
 	up := p.Upgrade
 	if up.Phase != model.PhaseRolling && up.Phase != model.PhaseReverting || p.NoLeader != "" || report.Blocked(p) {
 		return "", nil
+	}
+	if hostrun.Dispatched(up) {
+		return report.EndOfDispatch(p, time.Now()), nil
 	}
 	var past []model.Upgrade
 	if len(report.TurnTimes(up)) == 0 || len(up.Archive.Services) > 1 {

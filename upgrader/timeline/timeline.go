@@ -17,7 +17,7 @@ type Timeline struct {
 	Self     string          // this member's ID
 	Recorder *trace.Recorder // nil disables recording
 
-	before *model.Upgrade // the record at the last call of Heed
+	before []*model.Upgrade // the runs at the last call of Heed
 }
 
 // Heed records the spans that have ended since the last call. Each member records its own steps. The leader
@@ -26,11 +26,15 @@ func (t *Timeline) Heed(p ledger.Picture, leading bool) {
 	if t.Recorder == nil {
 		return
 	}
-	before, up := t.before, p.Record()
-	t.before = up
-	if before == nil || up == nil || !up.SameRun(*before) {
-		return
+	for _, before := range t.before {
+		if up := p.ByID(before.ID); up != nil && up.SameRun(*before) {
+			t.compare(p, before, up, leading)
+		}
 	}
+	t.before = p.For(p.Record()).Runs()
+}
+
+func (t *Timeline) compare(p ledger.Picture, before, up *model.Upgrade, leading bool) {
 	for _, now := range up.Members {
 		old := before.Member(now.ID)
 		if old == nil {

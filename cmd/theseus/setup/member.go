@@ -1,14 +1,19 @@
 package setup
 
 import (
+	"context"
+	"net/http"
 	"os"
 
+	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/contexts"
 	"github.com/theseusd/theseus/internal/hosttoken"
+	"github.com/theseusd/theseus/model"
 )
 
 // LocalMember returns a context for the member that a configuration file describes, with a token that
-// may only read the status. It is empty unless this user can read that member's data directory.
+// may only read the status and label that host.
+// It is empty unless this user can read that member's data directory.
 func LocalMember(configFile string) contexts.Context {
 	c, err := ReadConfig(configFile)
 	if err != nil {
@@ -20,4 +25,23 @@ func LocalMember(configFile string) contexts.Context {
 		return contexts.Context{}
 	}
 	return contexts.Context{Endpoints: []string{c.Endpoint()}, CA: string(ca), Token: token}
+}
+
+func localClient(c *Config) (*client.Client, error) {
+	local := LocalMember(c.path)
+	return client.New(client.Config{Endpoint: c.Endpoint(), CA: []byte(local.CA), Token: local.Token})
+}
+
+// Label sets labels on this host, if there are any.
+func Label(ctx context.Context, c *Config, labels model.Labels) error {
+	if len(labels) == 0 {
+		return nil
+	}
+	api, err := localClient(c)
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+	_, err = api.Write(ctx, http.MethodPost, "system/labels", labels, nil)
+	return err
 }

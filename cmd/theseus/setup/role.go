@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -34,8 +33,7 @@ func (j Join) environment(c *Config) []byte {
 // DescribeRole returns a sentence on the role of this host's member, or "" if it needs no mention. It returns a
 // Conflict problem if the member has another role than join asks for.
 func DescribeRole(ctx context.Context, c *Config, join Join) (string, error) {
-	local := LocalMember(c.path)
-	api, err := client.New(client.Config{Endpoint: c.Endpoint(), CA: []byte(local.CA), Token: local.Token})
+	api, err := localClient(c)
 	if err != nil {
 		return "", err
 	}
@@ -52,7 +50,7 @@ func DescribeRole(ctx context.Context, c *Config, join Join) (string, error) {
 }
 
 func describeRole(peers []model.Peer, self, asked string) (string, error) {
-	const change = "To change its role, remove it and join it again with --role (docs/members.md#removing)"
+	const change = "To change its role, use `theseus system ha role`"
 	voters := 0
 	for _, p := range peers {
 		if p.Voter {

@@ -99,6 +99,9 @@ func runLeaf(a *cli.App, verb, short string, act runAction) *cobra.Command {
 	return cli.Leaf(verb+" [ID]", short, 0, 1, func(c *cobra.Command, args []string) error {
 		return a.With(c, func(api *client.Client) error {
 			all, err := api.Runs(c.Context(), !reads)
+			if _, missed := pickRun(c, all, args, reads); err == nil && reads && model.KindOf(missed) == model.NotFound {
+				all, err = api.Runs(c.Context(), true) // it may have just begun through another member
+			}
 			if err != nil {
 				return cli.TooNew(err, runsFeature)
 			}

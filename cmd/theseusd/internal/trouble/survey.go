@@ -76,7 +76,7 @@ type turn struct{ member, service string }
 
 // turnsIn returns the turns that are running, including those of late members and a maintenance.
 func turnsIn(p ledger.Picture) map[turn]bool {
-	upgrades := []*model.Upgrade{p.Upgrade, p.Release}
+	upgrades := append(p.Runs(), p.Release)
 	for i := range p.Parked {
 		upgrades = append(upgrades, &p.Parked[i])
 	}
@@ -92,7 +92,7 @@ func turnsIn(p ledger.Picture) map[turn]bool {
 			}
 		}
 	}
-	if m := p.Maintenance; m != nil {
+	for _, m := range p.Maintenances() {
 		all[turn{member: m.Member}] = true
 	}
 	return all

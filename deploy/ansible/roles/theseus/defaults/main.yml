@@ -17,3 +17,10 @@ theseus_login: ""
 
 # Flags of `theseus system upgrade`.
 theseus_upgrade_flags: ""
+
+# Labels of this host, such as {env: staging}. Its other labels stay.
+theseus_labels: {}
+
+# Patch schedules by name, each with the arguments of `theseus host schedule`. Other schedules stay.
+#   monthly: '"2nd Tue 02:00-05:00 UTC" --first env=staging --bake 72h'
+theseus_schedules: {}

@@ -57,3 +57,6 @@
 - name: Apply them
   ansible.builtin.include_tasks: restart.yml
   when: theseus_stale | length > 0
+
+- name: Set labels and schedules
+  ansible.builtin.import_tasks: estate.yml

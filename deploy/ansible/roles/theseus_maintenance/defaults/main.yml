@@ -7,6 +7,9 @@ theseus_maintenance_reason: "Ansible: {{ ansible_play_name }}"
 # Whether to stop the host's services too. The exit starts them.
 theseus_maintenance_stop: false
 
+# Whether to wait only for the host's own groups, while other hosts may be out.
+theseus_maintenance_beside: false
+
 # How long to wait until the host can safely go down, and afterwards until it is healthy.
 theseus_maintenance_wait: 10m
 

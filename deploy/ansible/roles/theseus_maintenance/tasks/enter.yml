@@ -19,6 +19,6 @@
           - "--reason={{ theseus_maintenance_reason }}"
           - "--stop={{ theseus_maintenance_stop | bool | lower }}"
           - "--wait={{ theseus_maintenance_wait }}"
-      environment: "{{ theseus_maintenance_environment }}"
+      environment: "{{ theseus_maintenance_environment | combine({'THESEUS_BESIDE': theseus_maintenance_beside | bool | lower}) }}"
       delegate_to: "{{ theseus_maintenance_delegate }}"
       become: false

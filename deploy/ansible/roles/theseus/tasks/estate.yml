@@ -1,0 +1,32 @@
+- name: Read this host's labels
+  ansible.builtin.shell: >-
+    theseus host list -o json --on "$(theseus info get -o json | sed -n 's/.*"local_id": *"\([^"]*\)".*/\1/p')"
+  register: theseus_listed
+  changed_when: false
+  when: theseus_labels | length > 0
+
+- name: Label it
+  ansible.builtin.shell: "{{ theseus_cli }} host label {{ theseus_host.Name | quote }} {{ (item.key ~ '=' ~ item.value) | quote }}"
+  vars:
+    theseus_host: "{{ (theseus_listed.stdout | from_json)[0] }}"
+  environment:
+    THESEUS_KEY: "{{ theseus_login }}"
+  delegate_to: "{{ theseus_first }}"
+  loop: "{{ theseus_labels | dict2items }}"
+  when: (theseus_host.Labels | default({})).get(item.key) != item.value | string
+  changed_when: true
+
+- name: Set the patch schedules
+  ansible.builtin.shell: |
+    schedule() { {{ theseus_cli }} host schedule -o table --name {{ item.key | quote }} "$@"; }
+    settings() { schedule | grep -E '^(window|options) '; }
+    before=$(settings)
+    schedule {{ item.value }} >&2 || exit
+    [ "$before" = "$(settings)" ] || echo changed
+  environment:
+    THESEUS_KEY: "{{ theseus_login }}"
+  delegate_to: "{{ theseus_first }}"
+  run_once: true
+  loop: "{{ theseus_schedules | dict2items }}"
+  register: theseus_scheduled
+  changed_when: theseus_scheduled.stdout == "changed"
