@@ -71,20 +71,23 @@ func TestDashboard_Hosts(t *testing.T) {
 	check(t, p.Click("Start the reboot"))
 	shows(t, p, "Rebooting the hosts", "rebooting", "left out")
 	hides(t, p, "1.0.0", "Roll back")
-	check(t, p.Visit("Hosts"))
-	confirm(t, p, "Give up n3")
+	check(t, p.Visit("Estate"))
+	shows(t, p, "3 hosts, 1 open run", "n3 has a turn", "Pause")
+	hides(t, p, "Give up") // it is not overdue
+	answer, err := c.Do(testContext(t), c.Members[0], lab.Text("POST", "/api/v3/hosts/n3/give-up", "", ""))
+	answered(t, answer, err, 200)
 	check(t, p.Visit("Upgrade"))
 	shows(t, p, "The reboot of the hosts has failed", "Start the reboot of the hosts again")
-	confirm(t, p, "Unstage the reboot of the hosts")
+	confirm(t, p, "Stop the reboot of the hosts")
 	check(t, p.Visit("Story"))
 	shows(t, p, "reboot of the hosts", "planned: reboot", "given up by admin")
 
 	check(t, p.Visit("Hosts"))
 	confirm(t, p, "Take n2 out", "reason", "<b>new</b> disk")
 	shows(t, p, "may go: in maintenance by admin", "<b>new</b> disk")
-	hides(t, p, "Patch the hosts", "Take n1 out")
+	hides(t, p, "Reboot n2", "Take n2 out", "Give up")
 
-	answer, err := c.Do(testContext(t), c.Members[0], lab.Text("POST", "/api/v3/users", "", `{"Name":"guest","Password":"looks only"}`))
+	answer, err = c.Do(testContext(t), c.Members[0], lab.Text("POST", "/api/v3/users", "", `{"Name":"guest","Password":"looks only"}`))
 	answered(t, answer, err, 201)
 	answer, err = c.Do(testContext(t), c.Members[0], lab.Text("PUT", "/api/v3/hosts/schedule", "",
 		`{"window":"Sun 02:00-05:00 UTC","security":true,"no-reboot":true,"options":{"ignore":["quorum"]}}`))
@@ -103,6 +106,6 @@ func TestDashboard_Hosts(t *testing.T) {
 	check(t, c.Members[1].Start())
 
 	confirm(t, p, "Put n2 back")
-	check(t, p.Await("Take n1 out"))
+	check(t, p.Await("Take n2 out"))
 	checkPagePolicy(t, p)
 }

@@ -8,7 +8,8 @@ const titles = {
   pause: () => "Pause",
   complete: ({ status }) => (status === "working" ? "Pass the point of no return" : "Complete now"),
   rollback: ({ from }) => `Roll back to ${from}`,
-  unstage: ({ to, status, permanent, run }) => (status === "working" ? "Stop and unstage" : permanent ? `Make ${to} permanent and unstage it` : `Unstage ${run ?? to}`),
+  unstage: ({ to, status, permanent, run }) => (run && status !== "staged" ? `Stop ${run}`
+    : status === "working" ? "Stop and unstage" : permanent ? `Make ${to} permanent and unstage it` : `Unstage ${run ?? to}`),
 };
 
 // actionsOf returns the buttons for an upgrade. An unknown action uses its command as its title.
@@ -23,7 +24,7 @@ export function actionsOf(params) {
     text: (action.body?.force ? "This build has failed before. " : "") + sentence(action.effect),
     main: ["start", "resume"].includes(action.id) && !action.body?.force,
     danger: ["rollback", "unstage"].includes(action.id) || (action.id === "complete" && params.status === "working"),
-    options: action.id === "start",
+    options: action.id === "start" && !about.run, // a repeated run keeps its options
   }));
 }
 

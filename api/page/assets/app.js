@@ -6,6 +6,7 @@ import { upload } from "./upload.js";
 import { Api } from "./views/api.js";
 import { Audit } from "./views/audit.js";
 import { Backups } from "./views/backups.js";
+import { Estate } from "./views/estate.js";
 import { Hosts } from "./views/hosts.js";
 import { Jobs } from "./views/jobs.js";
 import { Login } from "./views/login.js";
@@ -22,6 +23,7 @@ import { Watch } from "./watch.js";
 // The views of a group share one tab, which opens the first of them.
 const views = [
   { name: "now", title: "Now", View: Now },
+  { name: "estate", title: "Estate", View: Estate },
   { name: "upgrade", title: "Upgrade", View: Upgrade },
   { name: "hosts", title: "Hosts", View: Hosts },
   { name: "services", title: "Services", View: Services },

@@ -3,7 +3,7 @@ import { describeWork } from "../hosts.js";
 import { html, useState } from "../html.js";
 import { Prose } from "./prose.js";
 import { Question } from "./question.js";
-import { HostRunOptions, optionsIn } from "./start.js";
+import { HostRunOptions, Selection, optionsIn } from "./start.js";
 import { Changes, WorkNotes } from "./work.js";
 
 const anyPatch = {
@@ -40,22 +40,23 @@ export function useHostRun(session) {
   };
   const again = (form) => dryRun(state.query, { ...state.options, ignore: [...(state.options.ignore ?? []), ...form.getAll("ignore")] });
   const start = async () => {
-    await send(state.query, state.options);
-    location.assign("#/now");
+    const { Params } = await send(state.query, state.options);
+    location.assign(Params.selection ? "#/estate" : "#/now");
   };
-  const subject = `the ${kind} of ${only ?? "the hosts"}`;
+  const subject = `the ${kind} of ${only ?? state.options?.on ?? "the hosts"}`;
   const ask = (question, body) => ({ open, dialog: html`<${Question} key=${state.round} ...${question} close=${() => moveTo(null)}>${body}<//>` });
-  if (!plan) return ask({ title: `Plan ${subject}`, confirm: "Dry run", run: first }, html`<${Choices} kind=${kind} />`);
+  if (!plan) return ask({ title: `Plan ${subject}`, confirm: "Dry run", run: first }, html`<${Choices} kind=${kind} only=${only} />`);
   if (!plan.ok) return ask({ title: `The ${noun} cannot start`, confirm: "Dry run again", run: again }, html`<${HostPlan} plan=${plan} />`);
   return ask({ title: `Start ${subject}?`, confirm: `Start the ${noun}`, danger: true, run: start }, html`
-    <p>One host goes at a time, and the first failure halts the run. <b>It cannot be undone.</b></p><${HostPlan} plan=${plan} />`);
+    <p>${state.options.parallel ? `Up to ${state.options.parallel} of the hosts go at once` : "One host goes at a time"},
+      ${" "}and the first failure halts the run. <b>It cannot be undone.</b></p><${HostPlan} plan=${plan} />`);
 }
 
-const Choices = ({ kind }) => html`
+const Choices = ({ kind, only }) => html`
   <p>The dry run shows what each host would do.${kind === "patch" && " The hosts refresh their package lists for it, which can take minutes."}</p>
   <fieldset>
     ${Object.entries(switches[kind]).map(([name, text]) => html`<label class="accept" key=${name}><input type="checkbox" name=${name} />${text}</label>`)}
-    <${HostRunOptions} />
+    <${HostRunOptions} />${!only && html`<${Selection} />`}
   </fieldset>`;
 
 function HostPlan({ plan }) {
@@ -63,10 +64,11 @@ function HostPlan({ plan }) {
     ${plan.hosts.length > 0 && html`<table>
       <thead><tr><th>Host</th><th>Plan</th></tr></thead>
       <tbody>${plan.hosts.map((host) => html`<tr key=${host.name}>
-        <td><b>${host.name}</b></td>
+        <td><b>${host.name}</b>${host.round && html`<p class="work">round ${host.round}${host.first && ", first"}</p>`}</td>
         <td>${describeWork(host)}${host.leads && html`<p class="work">hands over ${host.leads.join(", ")}</p>`}<${WorkNotes} work=${host} /></td>
       </tr>`)}</tbody>
     </table>`}
+    ${plan.groups?.map(({ name, budget, hosts }) => html`<p class="work" key=${name}>${name}: ${budget} at once of ${hosts.join(", ")}</p>`)}
     <${Changes} hosts=${plan.hosts.map((host) => ({ name: host.name, host }))} />
     ${plan.findings.map((finding, i) => html`<${Finding} key=${i} finding=${finding} />`)}
   </div>`;

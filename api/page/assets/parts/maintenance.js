@@ -22,12 +22,14 @@ export function Absence({ name, session }) {
 // Enter lets the operator accept the other hosts that are down.
 export function Enter({ name, down, session, done }) {
   const run = (form) => session.client.send("PUT", pathOf(name, "maintenance"),
-    { reason: form.get("reason"), stop: form.has("stop"), exclude: form.getAll("exclude"), "ignore-quorum": form.has("ignore-quorum") }).then(done);
+    { reason: form.get("reason"), stop: form.has("stop"), beside: form.has("beside"),
+      exclude: form.getAll("exclude"), "ignore-quorum": form.has("ignore-quorum") }).then(done);
   return html`<${Act} label="Take ${name} out" title="Begin the maintenance of ${name}?" run=${run}>
     <p>It waits until every service can spare ${name}, drains it, and hands over what it leads. Touch the host only once the list says that it may go.</p>
     <fieldset>
       <label>Reason, which others see<input name="reason" required maxlength="500" autocomplete="off" /></label>
       <label class="accept"><input type="checkbox" name="stop" />Stop its services too</label>
+      <label class="accept"><input type="checkbox" name="beside" />Wait only for its own groups, while other hosts may be out</label>
       ${down.map((other) => html`<label class="accept" key=${other}><input type="checkbox" name="exclude" value=${other} />Accept that ${other} is down</label>`)}
       <label class="accept"><input type="checkbox" name="ignore-quorum" />Accept it even if the cluster cannot write while ${name} is down</label>
     </fieldset>

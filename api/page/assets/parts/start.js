@@ -4,12 +4,12 @@ import { ofService } from "../services.js";
 
 // StartOptions lets the operator accept a check's soft findings, by name.
 export function StartOptions({ report, upgrade }) {
-  if (upgrade.hosts) return html`<fieldset><${HostRunOptions} /></fieldset>`;
   const unit = ofService(upgrade) ? "host" : "member";
   const found = [...(report?.findings ?? []), ...(report?.members ?? []).flatMap((member) => member.findings)];
   const soft = [...new Map(found.filter((finding) => finding.severity === "soft").map((finding) => [finding.name, finding])).values()];
   return html`<fieldset>
     ${soft.map((finding) => html`<label class="accept" key=${finding.name}><input type="checkbox" name="ignore" value=${finding.name} />Accept <b>${finding.name}</b>: ${finding.what}</label>`)}
+    ${ofService(upgrade) && html`<${On} />`}
     <${End} upgrade=${upgrade} unit=${unit} />
     <label>If a ${unit} fails<select name="onFailure">
       <option value="halt">${reverts(upgrade) ? `revert that ${unit}, and stop` : "stop"}</option>
@@ -21,6 +21,15 @@ export function StartOptions({ report, upgrade }) {
   </fieldset>`;
 }
 
+export const On = () => html`<label>Only the hosts with these labels or names<input name="on" placeholder="env=staging" /></label>`;
+
+// Selection has the options that select and order the hosts of a patch or a reboot.
+export const Selection = () => html`<${On} />
+  <label>Hosts that may be out at once<input name="parallel" placeholder="1" pattern="[0-9]+%?" /></label>
+  <label>Never two with the same value of the label<input name="apart" placeholder="role" /></label>
+  <label>Begin with the hosts<input name="first" placeholder="env=staging" /></label>
+  <label>Watch those before the others follow, for<input name="bake" placeholder="72h" /></label>`;
+
 // HostRunOptions has the options of a patch or a reboot.
 export const HostRunOptions = () => html`
   <label>Each host has to stay healthy for<input name="probation" placeholder="10s" pattern="([0-9]+(h|m|s|ms))+" /></label>
@@ -31,7 +40,7 @@ const reverts = (upgrade) => !ofService(upgrade) || (upgrade["rollback-possible"
 
 // End asks for the soak or the hold, which come before a point of no return if there is one.
 function End({ upgrade, unit }) {
-  if (!reverts(upgrade)) return upgrade.restart && html`<input type="hidden" name="end" value="0s" />`;
+  if (!reverts(upgrade)) return null;
   const point = upgrade["point-of-no-return"];
   return html`<label>${point ? "Before the point of no return" : `When every ${unit} is done`}<select name="end">
     <option value="">soak for 30 minutes, then ${point ? "pass it" : "complete"}</option>
@@ -44,7 +53,9 @@ function End({ upgrade, unit }) {
 export function optionsIn(form) {
   const options = {};
   const [at, end, ignore] = [form.get("at"), form.get("end"), form.getAll("ignore")];
-  for (const name of ["onFailure", "probation", "window"]) if (form.get(name)) options[name] = form.get(name);
+  for (const name of ["onFailure", "probation", "window", "on", "parallel", "apart", "first", "bake"]) {
+    if (form.get(name)) options[name] = form.get(name);
+  }
   if (at) options.at = new Date(at).toISOString();
   if (end === "hold") options.hold = true;
   else if (end) options.soak = end;

@@ -1,5 +1,4 @@
 // The members' hosts: their updates, their need for restarts and reboots, and the patch schedule.
-import { hasTurn } from "../cluster.js";
 import { html } from "../html.js";
 import { Moment } from "../moment.js";
 import { useHostRun } from "../parts/host_run.js";
@@ -10,27 +9,29 @@ import { Panel } from "../parts/panel.js";
 import { Prose } from "../parts/prose.js";
 import { Changes } from "../parts/work.js";
 import { useRead } from "../read.js";
+import { barsOthers } from "../services.js";
 
 export function Hosts({ seen, session }) {
   const read = useRead(session, "hosts", 5000); // not at each event, because it asks every host
   const { open, dialog } = useHostRun(session);
   const hosts = read.data?.map((host) => ({ ...host, id: host.Name }));
   const { upgrade } = seen;
-  const busy = upgrade && !upgrade.completed && !(upgrade.hosts && upgrade.status === "failed"); // a new run replaces a failed one
-  const lent = hosts?.some((host) => host.Maintenance);
-  const mayRun = session.may("operator") && !busy && !lent;
+  const busy = barsOthers(upgrade);
+  const mayRun = session.may("operator") && !busy;
   const buttons = (host) => {
     const about = { name: host.Name, session, done: read.again };
-    const inTurn = upgrade?.hosts && upgrade.nodes.some((row) => row.name === host.Name && hasTurn(row));
+    const inTurn = upgrade?.nodes.some((row) => row.name === host.Name && row.overdue);
+    const overdue = inTurn || (host.Offline && host.Maintenance?.Step === "exiting");
     const down = hosts.filter((other) => other.Offline && other !== host).map((other) => other.Name);
     return html`
-      ${mayRun && host.Enabled && html`<button onClick=${() => open("reboot", { only: host.Name })}>Reboot ${host.Name}</button>`}
-      ${!lent && (upgrade?.status !== "working" || upgrade.paused) && html`<${Enter} ...${about} down=${down} />`}
+      ${mayRun && host.Enabled && !host.Maintenance && html`<button onClick=${() => open("reboot", { only: host.Name })}>Reboot ${host.Name}</button>`}
+      ${!host.Maintenance && (!busy || upgrade.status !== "working" || upgrade.paused) && html`<${Enter} ...${about} down=${down} />`}
       ${host.Maintenance && host.Maintenance.Step !== "exiting" && html`<${Exit} ...${about} maintenance=${host.Maintenance} />`}
-      ${(inTurn || host.Maintenance) && html`<${GiveUp} ...${about} inTurn=${inTurn} />`}`;
+      ${overdue && html`<${GiveUp} ...${about} inTurn=${inTurn} />`}`;
   };
   const columns = [
-    ["Host", (host) => html`<b>${host.Name}</b><p class="work">${host.Kernel}</p>`],
+    ["Host", (host) => html`<b>${host.Name}</b><p class="work">${host.Kernel}</p>
+      <p class="work">${Object.entries(host.Labels ?? {}).map((pair) => pair.join("=")).join(" ")}</p>`],
     ["Leads", (host) => host.Leads.join(", ") || "-"],
     ["Updates", describeUpdates],
     ["Needs", describeNeeds],
@@ -45,7 +46,7 @@ export function Hosts({ seen, session }) {
     <//>
     ${dialog}
     <div class="panels">
-      <div><${Warnings} hosts=${hosts ?? []} /><${PatchSchedule} session=${session} /></div>
+      <div><${Warnings} hosts=${hosts ?? []} /><${PatchSchedules} session=${session} /></div>
       ${hosts?.some((host) => host.Packages) && html`<${Panel} title="Pending updates"><${Changes} hosts=${hosts.map((host) => ({ name: host.Name, host: { packages: host.Packages } }))} /><//>`}
     </div>
   </div>`;
@@ -97,10 +98,15 @@ const describeOptions = (schedule) => [
   ...Object.entries(schedule.options ?? {}).map(([name, value]) => `${name} ${value}`),
 ].join("; ");
 
-function PatchSchedule({ session }) {
-  const { data, status, problem } = useRead(session, "hosts/schedule", 5000);
-  if (problem) return html`<${Panel} title="Schedule"><p role=${status === 404 ? undefined : "alert"}><${Prose} text=${problem} /></p><//>`;
-  return data && html`<${Panel} title="Schedule" aside="set by ${data.by}"><dl class="schedule">
+function PatchSchedules({ session }) {
+  const { data, problem } = useRead(session, "hosts/schedules", 5000);
+  const lack = problem ?? (data?.length === 0 && "there is no patch schedule: set one with `theseus host schedule`");
+  if (lack) return html`<${Panel} title="Schedule"><p role=${problem && "alert"}><${Prose} text=${lack} /></p><//>`;
+  return data?.map((one) => html`<${PatchSchedule} key=${one.name} data=${one} />`);
+}
+
+function PatchSchedule({ data }) {
+  return html`<${Panel} title="Schedule ${data.name ?? ""}" aside="set by ${data.by}"><dl class="schedule">
     <dt>When</dt><dd>${data.window}</dd>
     <dt>Installs</dt><dd>${data.security ? "security updates" : "all updates"}</dd>
     ${describeOptions(data) && html`<dt>Options</dt><dd>${describeOptions(data)}</dd>`}

@@ -1,5 +1,6 @@
 // The cluster's current state.
-import { columns } from "../cluster.js";
+import { columns, hasTurn } from "../cluster.js";
+import { counted } from "../hosts.js";
 import { html } from "../html.js";
 import { Moment } from "../moment.js";
 import { Actions, openUpgradeView } from "../parts/actions.js";
@@ -12,6 +13,7 @@ import { Member } from "../parts/member.js";
 import { Panel } from "../parts/panel.js";
 import { Passes, Point } from "../parts/point.js";
 import { Remedy } from "../parts/remedy.js";
+import { useOpenRuns } from "../parts/run.js";
 import { Transcript } from "../parts/transcript.js";
 import { Waiting } from "../parts/waiting.js";
 import { RunPackages } from "../parts/work.js";
@@ -20,16 +22,24 @@ import { titleOf, useSubject } from "../services.js";
 import { ServiceSummary } from "./services.js";
 
 const shown = 12; // lines of the transcript
+const cardLimit = 12; // with more members, only those that are at work or in trouble get a card
+
+const notable = (member) => hasTurn(member) || member.offline || member.trouble || ["failed", "reverting"].includes(member.step);
 
 export function Now({ seen, session, uploads }) {
   const { upgrade, members, services } = useSubject(seen, session); // completed upgrades are shown in the history
   const wait = upgrade?.["waiting-for"];
   const issues = seen.upgrade?.issues ?? seen.info.errors;
+  const others = useOpenRuns(session).data?.filter((run) => run.ID !== seen.upgrade?.id) ?? [];
+  const cards = members.length > cardLimit ? members.filter(notable) : members;
   return html`
     <${Headline} seen=${seen} members=${members} />
     <${Hull} seen=${seen} members=${members} />
+    ${others.length > 0 && html`<p class="note"><a href="#/estate">${counted(others.length, "other open run")}</a>: ${
+      others.map((run) => `${run.Title} (${run.State})`).join(", ")}</p>`}
+    ${cards.length < members.length && html`<p class="note"><a href="#/estate">All ${members.length} hosts, by label and by cluster</a></p>`}
     <div class="members" style=${{ "--members": columns(members) }}>
-      ${members.map((member) => html`<${Member} key=${member.id} member=${member} seen=${seen} session=${session} />`)}
+      ${cards.map((member) => html`<${Member} key=${member.id} member=${member} seen=${seen} session=${session} />`)}
     </div>
     ${upgrade && html`<${Passes} upgrade=${upgrade} /><${Point} upgrade=${upgrade} />`}
     ${wait && html`<${Waiting} wait=${wait} failed=${upgrade.outcome === "failed"} />`}

@@ -5,13 +5,13 @@ import { Act } from "../parts/act.js";
 import { Icon } from "../parts/icon.js";
 import { Panel } from "../parts/panel.js";
 import { Prose } from "../parts/prose.js";
-import { optionsIn } from "../parts/start.js";
+import { On, optionsIn } from "../parts/start.js";
 import { useRead } from "../read.js";
-import { healthOf, labelOf } from "../services.js";
+import { barsOthers, healthOf, labelOf } from "../services.js";
 
 export function Services({ seen, session }) {
   const { data: services, problem } = useRead(session, "services", 3000, seen.news.members);
-  const busy = seen.upgrade && !seen.upgrade.completed;
+  const busy = barsOthers(seen.upgrade);
   return html`<header class="headline"><div><h1>Services</h1><p>The adopted and registered services. To upgrade an adopted one, drop its package in the Upgrade view.</p></div></header>
     ${problem && html`<p class="problems" role="alert"><${Prose} text=${problem} /></p>`}
     ${services?.length === 0 && html`<p class="note">No host has adopted or registered a service. Run <code>theseus service register</code> on each host, or begin an adoption with <code>theseus service init</code>.</p>`}
@@ -31,7 +31,8 @@ const versionsOf = (service) => [...new Set(service.Members.map(versionOf).filte
 
 function Host({ host }) {
   return html`<tr>
-    <td><b>${host.Name}</b>${host.Leader && html` <span class="role leader"><${Icon} name="flag" />leader</span>`}</td>
+    <td><b>${host.Name}</b>${host.Leader && html` <span class="role leader"><${Icon} name="flag" />leader</span>`}
+      ${host.Cluster && html`<p class="work">cluster ${host.Cluster}</p>`}</td>
     <td>${versionOf(host)} <small>${host.Registered ? "registered" : html`<code title=${host.Image}>${shortly(host.Image)}</code>`}</small></td>
     <td>
       <p class=${host.Healthy ? "good" : "bad"}><${Icon} name=${host.Healthy ? "check" : "cross"} />${healthOf(host)}${host.Reason && html`: <${Prose} text=${host.Reason} />`}</p>
@@ -46,11 +47,12 @@ function Restart({ service, session }) {
     await session.client.send("POST", `services/${encodeURIComponent(service.Name)}/restart`, optionsIn(form));
     location.assign("#/now");
   };
-  return html`<${Act} label="Restart ${service.Name}" title="Restart ${service.Name} on every host?" run=${run}>
+  return html`<${Act} label="Restart ${service.Name}" title="Restart ${service.Name}?" run=${run}>
     <p>One host at a time, its leader last, with the files that each host has.</p>
     <fieldset>
       ${unhealthy.length > 0 && html`<label class="accept"><input type="checkbox" name="ignore" value="unhealthy" />Accept <b>unhealthy</b>, and begin with ${unhealthy.join(", ")}</label>`}
       <label>Each host has to stay healthy for<input name="probation" placeholder="10s" pattern="([0-9]+(h|m|s|ms))+" /></label>
+      <${On} />
     </fieldset>
   <//>`;
 }

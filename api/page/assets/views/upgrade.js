@@ -22,7 +22,7 @@ export function Upgrade({ seen, session, uploads }) {
     <${Headline} seen=${seen} members=${members} />
     <${Hull} seen=${seen} members=${members} />
     ${upgrade?.staging && html`<p class="note" role="status">${upgrade.staging}</p>`}
-    ${free && session.may("operator") && html`<${Drop} ...${uploads} />`}
+    ${(free || (packagelessName(upgrade) && upgrade.status !== "staged")) && session.may("operator") && html`<${Drop} ...${uploads} />`}
     ${free && !session.may("operator") && html`<p class="note">No upgrade is staged. An operator can stage one.</p>`}
     ${!free && packagelessName(upgrade) && html`<${Waiting} wait=${upgrade["waiting-for"]} failed=${upgrade.outcome === "failed"} /><${Actions} upgrade=${upgrade} session=${session} start="here" />`}
     ${!free && !packagelessName(upgrade) && html`<${Staged} upgrade=${upgrade} session=${session} />`}`;

@@ -1,0 +1,81 @@
+// One of several open runs, with its own buttons and a time line.
+import { actionsOf } from "../actions.js";
+import { hasTurn } from "../cluster.js";
+import { html, useState } from "../html.js";
+import { Moment, span, useClock } from "../moment.js";
+import { useRead } from "../read.js";
+import { packagelessName } from "../services.js";
+import { Act } from "./act.js";
+import { GiveUp } from "./maintenance.js";
+import { Prose } from "./prose.js";
+
+export const useOpenRuns = (session) => useRead(session, "runs?Open=true", 3000);
+
+export function Run({ run, session, changed }) {
+  const news = [run.State, run.Done, run.Detail].join();
+  const { data, problem } = useRead(session, `runs/${run.ID}/status`, 15000, news);
+  const [unfolded] = useState(run.Hosts.length <= 12);
+  const params = data?.Params;
+  const { on, ...options } = run.Selection ?? {};
+  const title = on ? `${run.Title} on ${on}` : run.Title;
+  const end = params?.["expected-end"] ?? (run.State === "baking" && params?.["waiting-for"]?.until);
+  return html`<section class="panel run" data-run=${run.ID} data-state=${run.State}>
+    <header>
+      <h2><span>${run.State}</span> ${title}</h2>
+      <progress max=${run.Hosts.length} value=${run.Done} aria-label="hosts done" /><small>${run.Done} of ${run.Hosts.length} done</small>
+      ${params && session.may("operator") && html`<${Buttons} params=${params} title=${title} session=${session} changed=${changed} />`}
+    </header>
+    <p><${Prose} text=${problem ?? run.Detail} />${end && html`; until about <${Moment} at=${end} />`}</p>
+    ${params?.superseded && html`<p><b>Superseded in the archive:</b> ${params.superseded.join(", ")}</p>`}
+    <p class="work"><code>${run.ID}</code> · by ${run.By}${Object.entries(options).map((pair) => ` · ${pair.join(" ")}`)}</p>
+    ${params && html`<details open=${unfolded}><summary>Time line</summary><${Bars} rows=${params.nodes} /></details>`}
+  </section>`;
+}
+
+const verbs = { pause: ["Pause", "pause"], resume: ["Resume", "resume"], start: ["Repeat", "resume"], unstage: ["Stop", "stop"] };
+
+// A package is started, completed and rolled back in the view that shows it.
+function Buttons({ params, title, session, changed }) {
+  const ofPackage = !packagelessName(params) || params.status === "staged";
+  const actions = actionsOf(params).filter(({ id }) => id in verbs && (!ofPackage || params.status === "working"));
+  return html`<div class="buttons">
+    ${params.nodes.filter((row) => row.overdue).map(({ name }) => html`
+      <${GiveUp} key=${name} name=${name} inTurn session=${session} done=${changed} />`)}
+    ${actions.map(({ id, text, danger }) => {
+      const [label, verb] = verbs[id];
+      const send = () => session.client.send("POST", `runs/${params.id}/${verb}`).then(changed);
+      return html`<${Act} key=${id} label=${label} title="${label} the ${title}?" danger=${danger} run=${send}><p>${text}</p><//>`;
+    })}
+    ${ofPackage && html`<a href="#/upgrade">Open the upgrade</a>`}
+  </div>`;
+}
+
+function Bars({ rows }) {
+  const now = useClock(rows.some(hasTurn) ? 1000 : 0);
+  const turned = (row) => row.claimed && row.step !== "waiting";
+  const turns = rows.filter(turned).map((row) => {
+    const from = +new Date(row.claimed);
+    return { ...row, from, took: Math.max(0, (hasTurn(row) ? now : new Date(row.settled ?? row.since)) - from) };
+  });
+  const { placed, length } = withoutGaps(turns.sort((a, b) => a.from - b.from));
+  const share = (time) => `${(100 * time) / length}%`;
+  const lookOf = (row) => (row.overdue || row.step === "failed" ? "ill" : hasTurn(row) ? "away" : "after");
+  const wordOf = (row) => (row.overdue ? "overdue" : row.waits ? "held up" : (row.host?.stage ?? row.step));
+  return html`<ol class="bars ${rows.length > 24 ? "many" : ""}">${[...placed, ...rows.filter((row) => !turned(row))].map((row) => html`
+    <li key=${row.id} title=${row.waits ?? row.reason}><b title=${row.name}>${row.name}</b>
+      <span>${turned(row) && html`<i class=${lookOf(row)} style=${{ left: share(row.left), width: share(row.took) }} />`}</span>
+      <small>${wordOf(row)}${turned(row) && ` ${span(row.took)}`}</small>
+    </li>`)}</ol>
+    ${placed.length > 0 && html`<p class="work">From <${Moment} at=${placed[0].from} />; times without a turn are left out.</p>`}`;
+}
+
+// withoutGaps places sorted turns on an axis that skips idle times. Beside a bake of days, a turn would have no width.
+function withoutGaps(turns) {
+  let [skipped, reached] = [0, 0];
+  const placed = turns.map((turn) => {
+    skipped += Math.max(0, turn.from - reached);
+    reached = Math.max(reached, turn.from + turn.took);
+    return { ...turn, left: turn.from - skipped };
+  });
+  return { placed, length: Math.max(1, reached - skipped) };
+}

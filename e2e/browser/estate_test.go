@@ -1,0 +1,143 @@
+package browser
+
+import (
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+
+	"github.com/theseusd/theseus/api/page"
+	"github.com/theseusd/theseus/api/rest"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report"
+)
+
+// mockEstate has 100 hosts in 25 clusters. The run "prod" patches 80 of them, and "staging" bakes.
+func mockEstate() ledger.Picture {
+	ago := func(minutes int) string { return model.Stamp(time.Now().Add(-time.Duration(minutes) * time.Minute)) }
+	patch := func(id string, more map[string]string) *model.Upgrade {
+		return &model.Upgrade{ID: id, Runs: 1, By: "ann", Phase: model.PhaseRolling, Started: ago(60), Since: ago(60),
+			Options: model.Options{More: more}, Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}}
+	}
+	prod := patch("prod", map[string]string{"on": "env=prod", "parallel": "10"})
+	staging := patch("staging", map[string]string{"on": "env=staging", "first": "host80", "bake": "72h"})
+	staging.Options.First = []string{"host80"}
+	p := ledger.Picture{Upgrade: prod, Others: []*model.Upgrade{staging}, Members: map[string]model.Member{}, Labels: map[string]model.Labels{}}
+	for i := range 100 {
+		id, run := fmt.Sprint("host", i), p.Runs()[i/80]
+		in := model.Instance{Service: []string{"etcd", "redis"}[i/4%2], Cluster: fmt.Sprintf("<i>%d", i/4), Healthy: i != 98, Leader: i%4 == 3}
+		p.Members[id] = model.Member{ID: id, Name: id, Observer: i > 2, Services: []model.Instance{in}}
+		p.Labels[id] = model.Labels{"env": run.ID, "role": in.Service}
+		row := model.Progress{ID: id, Step: model.StepWaiting}
+		if i < 40 || i == 80 {
+			row = model.Progress{ID: id, Step: model.StepDone, Claimed: ago(60 - i%80), Settled: ago(55 - i%80)}
+		} else if i < 56 && i%4 == 0 {
+			row = model.Progress{ID: id, Step: model.StepLeaving, Claimed: ago(60 - i), Overdue: i == 40,
+				Host: &model.HostWork{Reboot: true, Stage: model.HostRebooting}}
+			run.MoreTurns = append(run.MoreTurns, model.Turn{Member: id, Claimed: true})
+		}
+		run.Members = append(run.Members, row)
+	}
+	prod.Turn, prod.MoreTurns = &prod.MoreTurns[0], prod.MoreTurns[1:]
+	return p
+}
+
+// serveEstate serves the dashboard with the daemon's own reports of p, and sends the paths of writes to the channel.
+func serveEstate(t *testing.T, p ledger.Picture, writes chan<- string) string {
+	var peers []model.Peer
+	var hosts []model.Host
+	answers := map[string]any{}
+	for _, up := range p.Runs() {
+		profile := report.Profile(p.For(up))
+		profile.Params["actions"] = []report.Action{report.PauseAction().For(up), report.UnstageAction(up).For(up)}
+		answers["runs/"+up.ID+"/status"] = profile
+		for _, row := range up.Members {
+			status := model.HostStatus{NeedsReboot: model.NeedYes, NeedsRestart: []string{}}
+			if row.Step == model.StepDone {
+				status.NeedsReboot = model.NeedNo
+			}
+			hosts = append(hosts, model.Host{Name: row.ID, Labels: p.Labels[row.ID], HostStatus: status})
+			peers = append(peers, model.Peer{ConsensusID: row.ID, Name: row.ID, Leader: row.ID == "host0"})
+		}
+	}
+	maps.Copy(answers, map[string]any{
+		"users/ann/token": map[string]string{"Token": "t"}, "users/ann": model.Account{Roles: []string{"operator"}},
+		"info": model.Info{}, "system/consensus/peers": peers, "hosts": hosts,
+		"profiles": []model.Profile{{}}, "profiles/" + model.TrackingProfile: answers["runs/prod/status"],
+		"runs": report.Runs(p, nil), "hosts/groups": report.Budgets(p, nil),
+	})
+	assets := rest.New(slog.New(slog.DiscardHandler), func(err error) error { return err })
+	assets.Get("/", assets.Endpoint(page.Index))
+	assets.Get("/page/*", assets.Endpoint(page.Asset))
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch path := strings.TrimPrefix(r.URL.Path, "/api/v3/"); {
+		case r.Method == http.MethodPost:
+			writes <- path
+			fmt.Fprint(w, "{}")
+		case answers[path] != nil:
+			json.NewEncoder(w).Encode(answers[path])
+		default:
+			assets.ServeHTTP(w, r)
+		}
+	}))
+	t.Cleanup(server.Close)
+	return server.URL
+}
+
+// With -artifacts, the test leaves its pictures.
+func TestEstate_100Hosts(t *testing.T) {
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	writes := make(chan string, 10)
+	address := serveEstate(t, mockEstate(), writes)
+	b, err := Start(t.Context())
+	check(err)
+	defer b.Close()
+	for name, screen := range map[string]Screen{"desk": Desk, "phone": {Width: Phone.Width, Height: Phone.Height, Dark: true}} {
+		p, err := b.Open(address+"/", screen)
+		check(err)
+		check(p.Type("user", "ann"))
+		check(p.Type("password", "secret"))
+		check(p.Click("Log in"))
+		check(p.Await("1 other open run"))
+		check(p.Picture(t.ArtifactDir() + "/now-" + name + ".png"))
+		check(p.Visit("Estate"))
+		for _, text := range []string{"100 hosts, 2 open runs", "20 of 25 groups", "etcd cluster <i>24", "leader host99", "env=prod 80"} {
+			check(p.Await(text))
+		}
+		check(p.do(chromedp.Click(`//*[@data-run="prod"]//summary`)))
+		check(p.do(chromedp.Click(`//*[@data-run="staging"]//button[.="Stop"]`)))
+		check(p.Await("Stop the patch of the hosts on env=staging?"))
+		check(p.Click("Stop"))
+		if got := <-writes; got != "runs/staging/stop" {
+			t.Errorf("the button sent %s", got)
+		}
+		check(p.Visit("Estate")) // waits until the dialog has closed
+		check(p.Picture(t.ArtifactDir() + "/estate-" + name + ".png"))
+		got, err := p.Value(`[document.querySelectorAll(".bars li").length, ...document.body.innerText.match(/Give up \w+/g)]`)
+		if want := `[100,"Give up host40"]`; got != want {
+			t.Errorf("got %s, %v; want %s", got, err, want)
+		}
+		barriers, err := p.Barriers()
+		check(err)
+		overflow, err := p.Overflow()
+		check(err)
+		if faults := slices.Concat(barriers, overflow, p.Troubles()); len(faults) > 0 {
+			t.Errorf("%s: %q", name, faults)
+		}
+		p.Close()
+	}
+}
