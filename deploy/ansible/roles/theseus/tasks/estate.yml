@@ -1,6 +1,14 @@
-- name: Read this host's labels
-  ansible.builtin.shell: >-
-    theseus host list -o json --on "$(theseus info get -o json | sed -n 's/.*"local_id": *"\([^"]*\)".*/\1/p')"
+- name: Ask for this member's ID
+  ansible.builtin.command: theseus info get -o json
+  environment: &theseus_local
+    XDG_CONFIG_HOME: /nonexistent # a saved login could lead to another member
+  register: theseus_info
+  changed_when: false
+  when: theseus_labels | length > 0
+
+- name: Read its host's labels
+  ansible.builtin.command: theseus host list -o json --on {{ (theseus_info.stdout | from_json).local_id }}
+  environment: *theseus_local
   register: theseus_listed
   changed_when: false
   when: theseus_labels | length > 0
