@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,7 +18,7 @@ type Timeline struct {
 	Self     string          // this member's ID
 	Recorder *trace.Recorder // nil disables recording
 
-	before []*model.Upgrade // the runs at the last call of Heed
+	before *ledger.Picture // the records at the last call of Heed
 }
 
 // Heed records the spans that have ended since the last call. Each member records its own steps. The leader
@@ -26,12 +27,13 @@ func (t *Timeline) Heed(p ledger.Picture, leading bool) {
 	if t.Recorder == nil {
 		return
 	}
-	for _, before := range t.before {
+	last := cmp.Or(t.before, &ledger.Picture{})
+	for _, before := range last.For(last.Record()).Runs() {
 		if up := p.ByID(before.ID); up != nil && up.SameRun(*before) {
 			t.compare(p, before, up, leading)
 		}
 	}
-	t.before = p.For(p.Record()).Runs()
+	t.before = &p
 }
 
 func (t *Timeline) compare(p ledger.Picture, before, up *model.Upgrade, leading bool) {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -67,6 +68,9 @@ func Misread(c *cobra.Command, err error) error {
 		text := strings.Join(answer.Messages, "; ")
 		if legacy.UnknownField(text) {
 			text += ": the member runs an older release, which does not have this option: omit it"
+		}
+		if monthlyRefused.MatchString(text) {
+			text = "the member runs an older release, which does not have monthly windows: name days of the week only"
 		}
 		return Usage(c, errors.New(text))
 	}
@@ -149,3 +153,6 @@ func TooNew(err error, feature string) error {
 	}
 	return model.Problemf(model.Refused, "the member runs an older release, which does not have %s", feature)
 }
+
+// monthlyRefused matches the answer of a member that has only weekly windows. A newer one gives a monthly example too.
+var monthlyRefused = regexp.MustCompile(`(?i)"(1st|2nd|3rd|4th|first|second|third|fourth|last)" is not a day.*Europe/Berlin$`)
