@@ -120,8 +120,10 @@ func (apt) Download(ctx context.Context, p Patch, changes []model.PackageChange)
 	if err := p.pin(changes); err != nil {
 		return err
 	}
-	_, err := run(ctx, "apt-get", append(p.installArgs(), "--download-only")...)
-	return withRemedy(err, "")
+	if _, err := run(ctx, "apt-get", append(p.installArgs(), "--download-only")...); err != nil {
+		return withRemedy(err, "")
+	}
+	return p.copyLocalDebs(ctx)
 }
 
 // keptBack relies on the pins of Download. They are too low for a downgrade.

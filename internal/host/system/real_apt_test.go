@@ -177,3 +177,16 @@ func TestRealApt_Microcode(t *testing.T) {
 		fakehost.Equal(h.Host, RebootFor(changes) != "", want == model.NeedYes)
 	})
 }
+
+func TestRealApt_LocalArchive(t *testing.T) {
+	onRealHosts(t, apt{}, map[string]string{"plain": "2", "escaped": "1:2+b1~a"}, func(h *realHost, version string) {
+		h.debian([]build{{"lib", "1", "", ""}, {"lib", version, inMain, ""}})
+		h.sh("sed -i s/copy:/file:/ /etc/apt/sources.list")
+		changes, _, err := h.freeze(everything)
+		h.Check(err)
+		h.sh("cd " + h.patch.Dir + "; mv debs/*.deb .; for f in /var/repo/*/*.deb; do echo >> $f; done")
+		h.Fails(h.patch.copyLocalDebs(h.Context()), "differs from its entry")
+		h.sh("cd " + h.patch.Dir + "; mv *.deb debs; rm /var/repo/*/*.deb")
+		fakehost.Equal(h.Host, h.installExactly(changes)["lib"], version)
+	})
+}
