@@ -186,7 +186,7 @@ unit-plain:
 		-json ./upgrader/binary ./cluster ./upgrader $(filter-out $(simulator),$(tested))
 
 unit-simulator:
-	$(GO) test $(limit) -json $(simulator)
+	$(GO) test $(limit) -skip '^TestStress' -json $(simulator)
 
 unit-era:
 	$(GO) test $(limit) -tags fault,era -run Conversion -json ./store/fsm
@@ -194,6 +194,7 @@ unit-era:
 # RAPID_CHECKS is the number of random cases per property.
 unit-sweeps:
 	RAPID_CHECKS=25 $(GO) test $(limit) -run '^$(slow)$$' -json $(filter-out $(simulator),$(with-slow))
+	$(GO) test $(limit) -run '^TestStress' -json $(simulator)
 
 unit-crashes:
 	$(GO) test $(limit) -tags fault -json $(call only,fault)
@@ -225,7 +226,8 @@ thorough-api:
 	$(GO) run ./e2e/released/apicheck -all $(APIDIFF)
 
 thorough-simulations:
-	$(GO) test $(limit) -tags thorough -run 'TestSim_LargeCluster|TestSim_RollbackAtManySizes|_ThousandHosts' -json ./upgrader ./upgrader/rollout
+	$(GO) test $(limit) -timeout=2h -tags thorough -run 'TestStress_(LargeCluster|RollbackAtManySizes)|_ThousandHosts' \
+		-json $(simulator) ./upgrader ./upgrader/rollout
 	$(GO) test $(limit) -run TestEstate_Sweep -json $(simulator) -estates 1000
 
 thorough-trees:

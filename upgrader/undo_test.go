@@ -1,14 +1,9 @@
-//go:build !race || sweep
-
 package upgrader
 
 import (
 	"errors"
 	"strings"
 	"testing"
-	"time"
-
-	"pgregory.net/rapid"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -104,35 +99,4 @@ echo "log it is to $1 from ${THESEUS_CHECKPOINT:-the beginning}"; echo "checkpoi
 		t.Errorf("after the undo, the record still lists %v and %v", up.Moved, up.Migrated)
 	}
 	c.done(fsm.OpUpgradeRevert, fsm.UpgradeRevert{ID: "m", From: model.PhaseFinished})
-}
-
-// A rollback during migrations, with crashing leaders and failing attempts. The simulation checks that
-// migrations are undone before any member is reverted.
-func TestSim_RollbackWithUndo(t *testing.T) {
-	c, back := emptyRecords(t), 0
-	rapid.Check(t, func(rt *rapid.T) {
-		roll := rapidRoll(rt)
-		s := anySetting(roll)
-		s.build, s.acts, s.mishaps, s.faults, s.options.HoldAfter, s.options.Soak = good, 0, nil, roll("few faults", 3), 0, time.Hour
-		s.options.Hold, s.options.Mode, s.left = false, "", 0
-		s.migrations = []model.Migration{
-			{Name: sample.Form, Phase: model.Migrate, Undo: true, Images: map[string]string{}}, {Name: sample.Index, Phase: model.Migrate, Undo: roll("both", 2) == 0, Images: map[string]string{}}}
-		inWorld(rt, c, s, roll, func(w *world) {
-			for range 2000 {
-				if u := w.upgrade(); u == nil || len(u.Moved) > 0 && w.roll("now", 8) == 0 {
-					break
-				}
-				w.runWithFaults(1)
-			}
-			if u := w.upgrade(); u != nil && len(u.Moved) > 0 && !u.Completed {
-				w.apply(fsm.OpUpgradeRollback, fsm.UpgradeRollback{ID: u.ID, By: "admin"})
-				w.runWithFaults(roll("moves", 200))
-				back++
-			}
-			w.conclude()
-		})
-	})
-	if back == 0 {
-		t.Error("no rollback had a migration to undo")
-	}
 }

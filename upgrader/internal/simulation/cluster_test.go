@@ -120,7 +120,7 @@ func (p *process) Call(ctx context.Context, id, path string, in, out any) error 
 		return err
 	}
 	to := p.processOf(id)
-	if to == nil {
+	if to == nil || id == p.unheard {
 		return errDown
 	}
 	question, err := json.Marshal(in)

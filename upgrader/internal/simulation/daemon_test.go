@@ -40,6 +40,9 @@ func (d daemon) Prepared(up *model.Upgrade) int {
 func (d daemon) Do(ctx context.Context, p ledger.Picture, a rollout.Action) error {
 	d.noteEffect(effectNames[a.Do], a.To)
 	up, id := p.Upgrade, d.m.id
+	if struck, err := d.suffer(up, a); struck {
+		return err
+	}
 	switch a.Do {
 	case rollout.Check:
 		return d.propose(fsm.OpUpgradeChecked, fsm.UpgradeChecked{ID: up.ID, Run: up.Runs, Member: id, Findings: d.findings(up, failsCheck)})
@@ -50,7 +53,8 @@ func (d daemon) Do(ctx context.Context, p ledger.Picture, a rollout.Action) erro
 		d.m.armed = model.Verdict{Upgrade: up.ID, Attempt: up.Turn.Attempt, Reason: "it died"}
 		return nil
 	case rollout.Drain:
-		return d.propose(fsm.OpTurnStep, fsm.TurnStep{ID: up.ID, Member: id, Attempt: up.Turn.Attempt, From: model.StepDraining, To: model.StepLeaving, Boot: d.self.Boot})
+		return d.propose(fsm.OpTurnStep, fsm.TurnStep{ID: up.ID, Member: id, Attempt: up.Turn.Attempt, From: model.StepDraining,
+			To: model.StepLeaving, Boot: d.self.Boot, Note: id + ": restarting (timeout 1h)"})
 	case rollout.Swap:
 		d.swap(up)
 		return nil
@@ -76,8 +80,9 @@ func (d daemon) apart(_ context.Context, p ledger.Picture) ([]string, error) {
 
 // findings returns one finding if the package's binary has a flaw.
 func (d daemon) findings(up *model.Upgrade, f flaw) []string {
+	struck := d.w.strikes(mishap(f))
 	defer d.w.lock()()
-	if d.w.flaws[up.Archive.Images[platform]] == f {
+	if d.w.flaws[up.Archive.Images[platform]] == f || struck {
 		return []string{string(f)}
 	}
 	return nil

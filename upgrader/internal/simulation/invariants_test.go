@@ -70,7 +70,7 @@ func (w *world) checkGrant(up *model.Upgrade, m *member, t model.Turn) {
 	if up.Paused != nil || up.Stop || up.Rollback != "" {
 		w.fail("%s gets a turn despite a pause, stop or rollback", m.id)
 	}
-	if kindOf(up) == daemonUpgrade {
+	if kindOf(up) == daemonUpgrade && !slices.Contains(up.Options.Ignore, model.IgnoreQuorum) {
 		w.checkQuorum(m)
 	}
 	for _, in := range m.instances {

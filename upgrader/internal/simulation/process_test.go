@@ -35,6 +35,7 @@ type process struct {
 	// Used only by the main loop.
 	effect  rollout.Effect // the agent's last effect
 	attempt *attempt
+	stressedLoop
 
 	// Guarded by world.mu.
 	busy    bool            // the loop is in a turn of a rolling restart
@@ -62,13 +63,16 @@ func (w *world) boot(m *member) {
 		Busy: func(time.Duration) {}, Now: time.Now, Log: log})
 
 	shift := time.Duration(1+(m.index+w.firstLoop)%len(w.members)) * offset
+	if w.stress != nil { // any number of loops must fit into a tick
+		shift = shift / offset * tick / time.Duration(len(w.members)+1)
+	}
 	go func() {
 		for sleep(p.ctx, untilTick(shift)) {
 			p.pass()
 		}
 	}()
 	go func() { // runs at a different instant from the loop: a task that waits for the monitor's mutex would stop the clock
-		if sleep(p.ctx, shift+tick/2) {
+		if w.stress == nil && sleep(p.ctx, shift+tick/2) {
 			_ = p.agent.Run(p.ctx) // the error is that of ctx
 		}
 	}()
@@ -81,6 +85,10 @@ func (w *world) boot(m *member) {
 
 // pass performs at most one duty, in the order of Upgrader.duties.
 func (p *process) pass() {
+	if p.w.stress != nil {
+		p.passStressed()
+		return
+	}
 	p.runJobs()
 	picture, _ := p.Look()
 	p.tend(picture)

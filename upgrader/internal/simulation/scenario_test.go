@@ -45,6 +45,7 @@ type scenario struct {
 	bare              int    // number of members, at the end of the list, without services
 	drainTime         time.Duration
 	runs              []run
+	stress            *stress // nil in a recorded scenario
 }
 
 type run struct {

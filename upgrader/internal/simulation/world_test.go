@@ -111,6 +111,7 @@ func (w *world) apply(by string, c fsm.Command) error {
 	}
 	w.noteCommand(by, c.Op, before, refusal)
 	w.checkCommand(before)
+	w.checkStressed(by, c.Op, before, refusal)
 	w.checkHostCommand(by, c.Op, before)
 	return refusal
 }

@@ -1,6 +1,6 @@
 //go:build thorough && (!race || sweep)
 
-package upgrader
+package simulation
 
 // largeCluster is how many members `make thorough` simulates.
 const largeCluster = 1000

@@ -1,6 +1,6 @@
 //go:build !thorough && (!race || sweep)
 
-package upgrader
+package simulation
 
 // largeCluster is how many members `make test-all` simulates; see also scale_thorough_test.go.
 const largeCluster = 150
