@@ -28,7 +28,7 @@ func TestScrape_DuringPatch(t *testing.T) {
 		Host: &model.HostStatus{Enabled: true, Updates: 5, SecurityUpdates: 3, Packages: make([]model.PackageChange, 6), SecuritySince: at(-60).Format(time.RFC3339),
 			NeedsReboot: model.NeedYes, NeedsRestart: []string{"etcd", "patroni"},
 			HeldSecurityUpdates: 1, Stale: map[string]string{"ssh.service": "libssl3"}, Unprotected: []string{"ssh.service"}},
-		Members: []report.MemberFigures{{ID: "1", Name: "n1", Step: model.StepLeaving, Since: time.Unix(1, 0), Turn: at(5), HostTurn: at(5)},
+		Members: []report.MemberFigures{{ID: "1", Name: "n1", Step: model.StepLeaving, Since: time.Unix(1, 0), Turn: at(5), HostTurn: at(5), HostLimit: time.Hour},
 			{ID: "2", Name: "n2", Step: model.StepWaiting}},
 		Upgrade: &report.UpgradeFigures{TakesHost: true, Status: "working", Phase: "rolling", Began: at(0), Ended: at(9), Turn: time.Hour},
 	}, "host_", "upgrade_", "out_of_service"))
