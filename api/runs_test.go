@@ -61,7 +61,8 @@ func TestRuns_SteerOneOfTwo(t *testing.T) {
 	m.says(t, "POST", "/api/v3/runs/u1/stop", "", 409, "has ended (stopped)")
 	m.says(t, "GET", "/api/v3/runs?Open=true", "", 200, `"State":"working"`)
 
-	for _, path := range []string{"system/upgrade/status", "profiles/" + model.TrackingProfile, "profiles/" + model.TrackingProfile + "/params"} {
+	const profile = "profiles/" + model.TrackingProfile
+	for _, path := range []string{"system/upgrade/status", profile, profile + "/params"} {
 		m.says(t, "GET", "/api/v3/"+path, "", 200, `"id":"u2"`)
 		for _, name := range []string{"u1", "sha256:" + strings.Repeat("1", 64)} {
 			if w := m.do("GET", "/api/v3/"+path, "", target.Header, name); !strings.Contains(w.Body.String(), `"outcome":"stopped","past":true`) {

@@ -17,7 +17,7 @@ import (
 )
 
 func hostLabelCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("label HOST ... NAME=VALUE|NAME- ...", "Set or remove labels, by which --on, --first and --apart select hosts", 2, math.MaxInt, nil)
+	c := cli.Leaf("label HOST ... NAME=VALUE|NAME- ...", "Set or remove the labels by which runs select hosts", 2, math.MaxInt, nil)
 	c.Long = c.Short + fmt.Sprintf(`.
 
 NAME- removes a label. A host may have %d labels. A name or value has 1 to 63 ASCII letters and digits,

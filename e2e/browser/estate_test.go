@@ -31,7 +31,8 @@ func mockEstate() ledger.Picture {
 	prod := patch("prod", map[string]string{"on": "env=prod", "parallel": "10"})
 	staging := patch("staging", map[string]string{"on": "env=staging", "first": "host80", "bake": "72h"})
 	staging.Options.First = []string{"host80"}
-	p := ledger.Picture{Upgrade: prod, Others: []*model.Upgrade{staging}, Members: map[string]model.Member{}, Labels: map[string]model.Labels{}}
+	p := ledger.Picture{Upgrade: prod, Others: []*model.Upgrade{staging},
+		Members: map[string]model.Member{}, Labels: map[string]model.Labels{}}
 	for i := range 100 {
 		id, run := fmt.Sprint("host", i), p.Runs()[i/80]
 		in := model.Instance{Service: []string{"etcd", "redis"}[i/4%2], Cluster: fmt.Sprintf("<i>%d", i/4), Healthy: i != 98, Leader: i%4 == 3}

@@ -20,7 +20,7 @@ func TestNormalize_ScheduleSpellings(t *testing.T) {
 		{Keep: 1}: "exactly one", {Every: "1h", At: "02:00", Keep: 1}: "exactly one",
 		{Every: "1h"}: "keep", {Every: "1h", Keep: 1001}: "keep",
 		{Every: "6", Keep: 1}: "every", {Every: "0s", Keep: 1}: "every", {Every: "-1h", Keep: 1}: "every", {Every: "1.5s", Keep: 1}: "every", {Every: "367d", Keep: 1}: "every",
-		{At: "24:00", Keep: 1}: "HH:MM", {At: "02:00-04:00", Keep: 1}: "HH:MM", {At: "02:00; 14:00", Keep: 1}: "HH:MM", {At: "daily 02:00", Keep: 1}: "HH:MM", {At: "noon", Keep: 1}: "HH:MM",
+		{At: "24:00", Keep: 1}: "HH:MM", {At: "02:00-04:00", Keep: 1}: "HH:MM", {At: "02:00; 14:00", Keep: 1}: "HH:MM", {At: "weekly 02:00", Keep: 1}: "HH:MM", {At: "noon", Keep: 1}: "HH:MM",
 		{At: "02:00 Mars/Olympus", Keep: 1}: "time zone", {At: "02:00 Local", Keep: 1}: "time zone",
 	} {
 		if _, err := Normalize(bad); err == nil || !strings.Contains(err.Error(), want) {

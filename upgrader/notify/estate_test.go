@@ -10,8 +10,10 @@ import (
 )
 
 func patchOn(env string, phase model.Phase) *model.Upgrade {
-	return &model.Upgrade{ID: env, Runs: 1, Phase: phase, Started: "2027-01-01T00:00:00Z", Archive: model.Archive{Hosts: &model.HostRun{Patch: true}},
-		Options: model.Options{More: map[string]string{model.OptionOn: "env=" + env}}, Members: []model.Progress{{ID: "1", Step: model.StepWaiting}}}
+	return &model.Upgrade{ID: env, Runs: 1, Phase: phase, Started: "2027-01-01T00:00:00Z",
+		Archive: model.Archive{Hosts: &model.HostRun{Patch: true}},
+		Options: model.Options{More: map[string]string{model.OptionOn: "env=" + env}},
+		Members: []model.Progress{{ID: "1", Step: model.StepWaiting}}}
 }
 
 func TestDueNotices_EveryRun(t *testing.T) {

@@ -179,7 +179,8 @@ func superseded(p ledger.Picture, u *model.Upgrade) []model.Notice {
 	}
 	n := newNotice(p, u, model.NoticeSuperseded, "")
 	n.About.Reason = fmt.Sprintf("%.1000s", strings.Join(u.Bake.Superseded, ", "))
-	n.Text = fmt.Sprintf("%s installs versions that the archive has superseded, perhaps to fix a regression: %s; `%s` lists all, and `%s` ends it",
+	n.Text = fmt.Sprintf("%s installs versions that the archive has superseded, perhaps to fix a regression: %s; "+
+		"`%s` lists all, and `%s` ends it",
 		subject(u), n.About.Reason, kind.Command(u, "status"), kind.Command(u, "unstage"))
 	return []model.Notice{n}
 }

@@ -124,7 +124,7 @@ func PastProfile(p ledger.Picture, up model.Upgrade) model.Profile {
 
 // RefuseUnknownRun returns the error for a name that no run has.
 func RefuseUnknownRun(name string) error {
-	return model.Problemf(model.NotFound, "there is no run %.80q: `theseus run list` shows the open and the recent ones", name).About("runs", name)
+	return model.Problemf(model.NotFound, "there is no run %.80q: `theseus run list` shows the recent ones", name).About("runs", name)
 }
 
 // Hint ends an error about an operation that a run's state does not allow.

@@ -12,7 +12,8 @@ import (
 
 // estate has two clusters of db: a1 to a3 and b1 to b3. a1 has been patched in a minute.
 func estate(now time.Time) ledger.Picture {
-	up := &model.Upgrade{ID: "u1", Runs: 1, Phase: model.PhaseRolling, Options: model.Options{More: map[string]string{model.OptionParallel: "6"}},
+	up := &model.Upgrade{ID: "u1", Runs: 1, Phase: model.PhaseRolling,
+		Options: model.Options{More: map[string]string{model.OptionParallel: "6"}},
 		Archive: model.Archive{Hosts: &model.HostRun{Patch: true, Reboot: model.RebootNever}}}
 	p := ledger.Picture{Upgrade: up, Members: map[string]model.Member{}}
 	for _, id := range strings.Fields("a1 a2 a3 b1 b2 b3") {

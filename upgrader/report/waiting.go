@@ -118,7 +118,8 @@ func Waiting(p ledger.Picture) *WaitingFor {
 // runWait describes the wait of a running upgrade.
 func runWait(p ledger.Picture) *WaitingFor {
 	up, choose := pass.Shown(p.Upgrade), kind.ChoicesOf(p.Upgrade)
-	w := &WaitingFor{Since: waitBegan(up), Choices: []string{"wait", kind.Command(up, "pause") + ": pause after the current step", choose.Rollback, choose.Stop}}
+	w := &WaitingFor{Since: waitBegan(up),
+		Choices: []string{"wait", kind.Command(up, "pause") + ": pause after the current step", choose.Rollback, choose.Stop}}
 	switch up.Phase {
 	case model.PhaseChecking:
 		w.What = checkingWait(p)
