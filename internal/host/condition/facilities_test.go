@@ -12,16 +12,20 @@ import (
 func TestLosses_OutputOfPrograms(t *testing.T) {
 	type testCase struct{ call, before, after, want string }
 	const address = "2: eth0    inet 10.77.0.52/24 scope global secondary eth0"
-	const chain, drop = "table inet filter {\n\tchain input {\n\t\ttype filter hook input priority filter; policy accept;\n", "\t\ttcp dport 22 drop\n"
+	const chain = "table inet filter {\n\tchain input {\n\t\ttype filter hook input priority filter; policy accept;\n"
+	const drop = "\t\ttcp dport 22 drop\n"
 	const changed = "warning: the firewall's rules have changed in "
 	fakehost.Each(t, map[string]testCase{
-		"address":           {"ip address", address, "", "warning: the address 10.77.0.52/24 is gone"},
-		"leased address":    {"ip address", address + " dynamic", "", ""},
-		"rule":              {"ip rule", "32765:\tfrom all to 10.89.0.0/24 lookup 100", "", "warning: the routing rule from all to 10.89.0.0/24 lookup 100 is gone"},
-		"rule renumbered":   {"ip rule", "1:\tfrom all lookup 100", "2:\tfrom all lookup 100", ""},
-		"table":             {"ip route", "10.89.0.0/24 via 10.77.0.3 dev eth0 table 100", "", "warning: the route to 10.89.0.0/24 in table 100 is gone"},
-		"local table":       {"ip route", "local 10.77.0.9 dev eth0 table local proto kernel", "", ""},
-		"gateway":           {"ip route", "default via 10.77.0.254 dev eth0", "default via 10.77.0.99 dev eth0", "warning: the gateway 10.77.0.254 is gone"},
+		"address":        {"ip address", address, "", "warning: the address 10.77.0.52/24 is gone"},
+		"leased address": {"ip address", address + " dynamic", "", ""},
+		"rule": {"ip rule", "32765:\tfrom all to 10.89.0.0/24 lookup 100", "",
+			"warning: the routing rule from all to 10.89.0.0/24 lookup 100 is gone"},
+		"rule renumbered": {"ip rule", "1:\tfrom all lookup 100", "2:\tfrom all lookup 100", ""},
+		"table": {"ip route", "10.89.0.0/24 via 10.77.0.3 dev eth0 table 100", "",
+			"warning: the route to 10.89.0.0/24 in table 100 is gone"},
+		"local table": {"ip route", "local 10.77.0.9 dev eth0 table local proto kernel", "", ""},
+		"gateway": {"ip route", "default via 10.77.0.254 dev eth0", "default via 10.77.0.99 dev eth0",
+			"warning: the gateway 10.77.0.254 is gone"},
 		"flushed":           {"nft", chain + drop, "", changed + "inet filter input"},
 		"blocked":           {"nft", "", chain + drop, changed + "inet filter input"},
 		"empty chain":       {"nft", "", chain, ""},

@@ -33,7 +33,8 @@ func (p Patch) SetAside(ctx context.Context, changed []model.PackageChange) (war
 	files, err := p.Manager.Files(ctx, changed)
 	diverted = slices.DeleteFunc(diverted, func(file string) bool { return !files[file] })
 	if len(diverted) > 0 {
-		warnings = append(warnings, "a local diversion keeps the update of "+hazard.List(diverted, 5)+" out of its place: see `dpkg-divert --list`")
+		warnings = append(warnings,
+			"a local diversion keeps the update of "+hazard.List(diverted, 5)+" out of its place: see `dpkg-divert --list`")
 	}
 	return warnings, err
 }
