@@ -18,7 +18,7 @@ var stackUnits = []string{"etcd", "nginx", "redis-sentinel", "redis-server"}
 // watchUnit makes a unit report its stops and starts as events. $LEADS succeeds on the leader.
 const watchUnit = `
 printf '#!/bin/sh\nPATH=$PATH:/usr/local/bin\nif %s; then event "stop-as-leader %s"; fi\nevent "stop %s"\n' "$LEADS" $UNIT $UNIT > /usr/local/bin/stopping-$UNIT
-chmod +x /usr/local/bin/stopping-$UNIT; mkdir /etc/systemd/system/$UNIT.service.d
+chmod +x /usr/local/bin/stopping-$UNIT; mkdir -p /etc/systemd/system/$UNIT.service.d
 {
 	printf '[Service]\nExecStartPost=+/usr/local/bin/event "ready %s"\nExecStop=\nExecStop=+/usr/local/bin/stopping-%s\n' $UNIT $UNIT
 	systemctl cat $UNIT | grep ^ExecStop= || true

@@ -92,7 +92,7 @@ func (r *Repository) PublishFiles(ctx context.Context, files ...string) error {
 		}
 		name, _, _ := strings.Cut(filepath.Base(file), "_")
 		to := filepath.Join(r.dir, strings.ReplaceAll(filepath.Base(file), "%", "_"))
-		if err := errors.Join(os.MkdirAll(r.dir, 0o755), CopyFile(file, to), r.add(name, control, to)); err != nil {
+		if err := errors.Join(os.MkdirAll(r.dir, 0o755), os.RemoveAll(to), CopyFile(file, to), r.add(name, control, to)); err != nil {
 			return err
 		}
 	}

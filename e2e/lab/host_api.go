@@ -72,15 +72,24 @@ func AskHosts[T any](ctx context.Context, a *HostAPI, path string) (v T, err err
 
 // AwaitHealthy waits until every member has reported a service as healthy.
 func (a *HostAPI) AwaitHealthy(ctx context.Context, service string) error {
+	return a.awaitInstances(ctx, service, len(a.hosts), func(m model.ServiceMember) bool { return !m.Healthy })
+}
+
+func (a *HostAPI) awaitInstances(ctx context.Context, service string, count int, lags func(model.ServiceMember) bool) error {
 	return Until(ctx, "the members to report "+service+" as healthy", func() (bool, error) {
 		s, err := AskHosts[model.Service](ctx, a, "/api/v3/services/"+service+"?consistent=true")
 		if err != nil {
 			return false, err
 		}
-		if len(s.Members) == len(a.hosts) && !slices.ContainsFunc(s.Members, func(m model.ServiceMember) bool { return !m.Healthy }) {
+		if len(s.Members) == count && !slices.ContainsFunc(s.Members, lags) {
 			return true, nil
 		}
 		time.Sleep(4 * LookEvery) // the hosts need the CPU
 		return false, fmt.Errorf("they report %+v", s.Members)
 	})
+}
+
+// AwaitClusters waits until so many instances of a service are healthy, and have named their cluster.
+func (a *HostAPI) AwaitClusters(ctx context.Context, service string, instances int) error {
+	return a.awaitInstances(ctx, service, instances, func(m model.ServiceMember) bool { return !m.Healthy || m.Cluster == "" })
 }

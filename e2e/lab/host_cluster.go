@@ -11,6 +11,7 @@ import (
 
 // SetUpTheseus forms a cluster of the hosts with `theseus setup` from the binaries in bin, and returns the password
 // of admin. It also installs whatever else is in the shared directory bin, and shares the CA as ca.pem.
+// The first three hosts vote.
 func (n *Network) SetUpTheseus(ctx context.Context, bin string) (password string, err error) {
 	shared := filepath.Join(n.Shared, "bin")
 	if err := errors.Join(os.MkdirAll(shared, 0o755), os.Link(bin+"/theseus", shared+"/theseus"), os.Link(bin+"/theseusd", shared+"/theseusd")); err != nil {
@@ -22,7 +23,10 @@ func (n *Network) SetUpTheseus(ctx context.Context, bin string) (password string
 	if err != nil {
 		return "", err
 	}
-	for _, h := range n.Hosts[1:] {
+	for i, h := range n.Hosts[1:] {
+		if i == 2 {
+			join += " --role observer"
+		}
 		if _, err := h.Run(ctx, install+join+" --advertise "+h.IP); err != nil {
 			return "", err
 		}

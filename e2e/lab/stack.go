@@ -3,6 +3,7 @@ package lab
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -24,23 +25,34 @@ type StackOptions struct {
 	Packages  []string      // further packages to install
 }
 
-// The services listen on all addresses, so the recipes need no env files.
-const stackInstall = `cat > /etc/default/etcd <<END
+const etcdSettings = `cat > /etc/default/etcd <<END
 ETCD_NAME=$NAME
 ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:2379
 ETCD_ADVERTISE_CLIENT_URLS=http://$IP:2379
 ETCD_LISTEN_PEER_URLS=http://$IP:2380
 ETCD_INITIAL_ADVERTISE_PEER_URLS=http://$NAME:2380
-ETCD_INITIAL_CLUSTER=n1=http://n1:2380,n2=http://n2:2380,n3=http://n3:2380
-ETCD_ELECTION_TIMEOUT=$ELECTION
+ETCD_INITIAL_CLUSTER=%s
+ETCD_ELECTION_TIMEOUT=%d
 END
-sed -i "/^sentinel monitor/s/127.0.0.1/$PRIMARY/" /etc/redis/sentinel.conf
+`
+
+// EtcdSettings returns a script for Each that makes Debian's etcd on these hosts one cluster.
+func (n *Network) EtcdSettings(election time.Duration) string {
+	var peers []string
+	for _, h := range n.Hosts {
+		peers = append(peers, h.Name+"=http://"+h.Name+":2380")
+	}
+	return fmt.Sprintf(etcdSettings, strings.Join(peers, ","), election.Milliseconds())
+}
+
+// The services listen on all addresses, so the recipes need no env files.
+const stackInstall = `sed -i "/^sentinel monitor/s/127.0.0.1/$PRIMARY/" /etc/redis/sentinel.conf
 printf '%s\n' 'bind 0.0.0.0' 'protected-mode no' | tee -a /etc/redis/redis.conf >> /etc/redis/sentinel.conf
 echo "sentinel down-after-milliseconds mymaster $DOWN_AFTER" >> /etc/redis/sentinel.conf
 echo 'repl-diskless-sync-delay 0' >> /etc/redis/redis.conf
 [ $IP = $PRIMARY ] || echo "replicaof $PRIMARY 6379" >> /etc/redis/redis.conf
 cat > /etc/nginx/conf.d/etcd.conf <<END
-upstream etcd { server n1:2379; server n2:2379; server n3:2379; }
+upstream etcd { $(printf 'server %s; ' $ETCD) }
 server {
 	listen 8080;
 	location / { proxy_pass http://etcd; }
@@ -58,7 +70,7 @@ var StackLeads = map[string]string{
 	"redis-server": "redis-cli role | grep -x master",
 }
 
-// InstallStack installs and starts a Stack, with the primary of Redis on n2. root is the directory that was passed
+// InstallStack installs and starts a Stack, with the primary of Redis on the second host. root is the directory that was passed
 // to BootNetwork.
 func (n *Network) InstallStack(ctx context.Context, root string, o StackOptions) (s *Stack, err error) {
 	s = &Stack{Network: n}
@@ -72,7 +84,9 @@ func (n *Network) InstallStack(ctx context.Context, root string, o StackOptions)
 	if err := apt.Publish(ctx, Deb{Name: "needs-reboot", Version: "2", Files: map[string]string{"/DEBIAN/postinst": "#!/bin/sh\ntouch /run/reboot-required\n"}}); err != nil {
 		return nil, err
 	}
-	if err := n.Each(ctx, fmt.Sprintf("PRIMARY=%s ELECTION=%d DOWN_AFTER=%d\n%s", n.Hosts[1].IP, o.Election.Milliseconds(), o.DownAfter.Milliseconds(), stackInstall)); err != nil {
+	etcd := strings.Join(n.Addresses("2379"), " ")
+	variables := fmt.Sprintf("PRIMARY=%s DOWN_AFTER=%d ETCD=%q\n", n.Hosts[1].IP, o.DownAfter.Milliseconds(), etcd)
+	if err := n.Each(ctx, variables+n.EtcdSettings(o.Election)+stackInstall); err != nil {
 		return nil, err
 	}
 	// Sentinel looks for new replicas only every 10 s.
