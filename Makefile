@@ -13,7 +13,7 @@
 # make fuzz         [TIME=1m] [ONLY=FuzzTar]: each fuzzer in turn
 # make mutants      [ONLY=regexp of paths] [SURVIVORS=1] [WORKERS=n]: changes one operator at a time, and checks that a test fails
 # make bench        benchmarks, each beside a baseline from the same run
-# make bench-scale  how costs grow with the number of members
+# make bench-scale  how costs grow with the number of members, and a patch of 24 hosts beside playbooks
 # make lint         gofmt, vet, staticcheck, and apidiff against the oldest and the newest release
 
 VERSION ?= 0.0.0-dev
@@ -271,8 +271,9 @@ bench: packages
 	$(GO) run ./e2e/bench
 
 # Not part of bench, because it is slow.
-bench-scale:
-	$(GO) run ./e2e/bench scale fleet
+bench-scale: packages
+	@command -v ansible-playbook >/dev/null || $(call install,ansible-core)
+	$(GO) run ./e2e/bench scale fleet estate
 
 # The packages that have files for builds with these tags.
 tagged = grep -rlE --include='*.go' --exclude-dir=.build '^//go:build .*(era|fault|thorough)' . | $(directories)

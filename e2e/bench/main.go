@@ -2,13 +2,14 @@
 // the same machine and run. Results depend on the machine, so a missed target is marked but is not
 // an error. A failed measurement is.
 //
-//	bench          everything except scale and fleet
+//	bench          everything except scale, fleet and estate
 //	bench NAME     one of: service, patch, turn, waves, tree, stage, memory, changes, rollout, handover, busy, hostile, reads, traffic, idle, loss, etcd, drain, trial
 //	bench scale    how costs grow with the number of voters
 //	bench fleet    a hundred members: staging, a rollout, and the loss of the voters
+//	bench estate   a patch of 24 booted hosts in 8 clusters, beside two playbooks
 //
 // The flag -handovers N, before the names, sets the number of hand-overs in the measure handover, and -members N
-// the size of the fleet.
+// the size of the fleet. -clusters N and -reboot TIME size the estate, and -transcripts shows where a patch spends its time.
 package main
 
 import (
@@ -32,10 +33,10 @@ import (
 )
 
 // limit is the overall timeout, including builds.
-const limit = time.Hour
+const limit = 2 * time.Hour
 
 // onRequest names the measures that run only on request, because they are slow.
-var onRequest = []string{"scale", "fleet"}
+var onRequest = []string{"scale", "fleet", "estate"}
 
 type measure struct {
 	name string
@@ -65,6 +66,7 @@ var measures = []measure{
 	{"trial", trial},
 	{"scale", scale},
 	{"fleet", fleet},
+	{"estate", estate},
 }
 
 func main() {

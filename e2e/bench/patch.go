@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -21,30 +20,6 @@ const patchRounds = 3
 // Sentinel notices that it was down.
 const firmware = 10 * time.Second
 
-// patchPlaybook is the equivalent of `theseus host patch`. It reboots with the same command.
-const patchPlaybook = `- hosts: all
-  serial: 1
-  gather_facts: false
-  tasks:
-    - ansible.builtin.apt: {update_cache: true, upgrade: dist}
-    - ansible.builtin.stat: {path: /run/reboot-required}
-      register: marker
-    - ansible.builtin.reboot: {reboot_command: systemctl reboot}
-      when: marker.stat.exists
-    - ansible.builtin.shell: "` + lab.StackHealthy + `"
-      register: health
-      until: health.rc == 0
-      retries: 300
-      delay: 1
-`
-
-// waitingSSH replaces ssh. It waits for a host that is booting, as a connection attempt would.
-const waitingSSH = `#!/bin/sh
-while [ $# -gt 2 ]; do shift; done
-for try in $(seq 100); do "$HOME/$1" true && exec "$HOME/$1" "$2"; sleep 0.1; done
-exit 255
-`
-
 // patching is one set of hosts that Theseus and a playbook patch in turn.
 type patching struct {
 	*lab.Stack
@@ -59,10 +34,7 @@ type patchCost struct {
 
 // patch updates and reboots three hosts with etcd, Redis and nginx, alternately with Theseus and with Ansible.
 func patch(ctx context.Context, b *bench) (err error) {
-	if _, err := exec.LookPath("ansible-playbook"); err != nil || os.Geteuid() != 0 {
-		return errors.New("it needs root, mmdebstrap and ansible-playbook: run `make bench` as root on Debian")
-	}
-	root, err := b.builder.HostRoot(ctx)
+	root, err := b.playbookRoot(ctx)
 	if err != nil {
 		return err
 	}
@@ -75,6 +47,10 @@ func patch(ctx context.Context, b *bench) (err error) {
 	if err := p.prepare(ctx, network, root, b.old); err != nil {
 		return err
 	}
+	api, err := network.API(p.password)
+	if err != nil {
+		return err
+	}
 	network.Firmware = firmware
 	var theseus, ansible []patchCost
 	for range patchRounds {
@@ -84,7 +60,10 @@ func patch(ctx context.Context, b *bench) (err error) {
 		if err != nil {
 			return err
 		}
-		theirs, err := p.round(ctx, func(order []string) *exec.Cmd { return p.playbook(ctx, order) })
+		if _, err := b.transcript(ctx, api); err != nil {
+			return err
+		}
+		theirs, err := p.round(ctx, func(order []string) *exec.Cmd { return playbookCommand(ctx, p.dir, order) })
 		if err != nil {
 			return err
 		}
@@ -126,17 +105,8 @@ func (p *patching) prepare(ctx context.Context, n *lab.Network, root, bin string
 	if p.Stack, err = n.InstallStack(ctx, root, lab.StackOptions{Election: time.Second, DownAfter: 5 * time.Second, Packages: []string{"python3-apt"}}); err != nil {
 		return err
 	}
-	err = errors.Join(os.WriteFile(p.dir+"/play.yml", []byte(patchPlaybook), 0o644), os.WriteFile(p.dir+"/ssh", []byte(waitingSSH), 0o755))
-	for _, h := range n.Hosts {
-		err = errors.Join(err, os.Symlink(h.Shell(), p.dir+"/"+h.IP))
-	}
+	err = errors.Join(writePlaybook(p.dir, 1, lab.StackHealthy), connectAnsible(p.dir, n))
 	return errors.Join(err, n.Each(ctx, "mkdir -p /etc/theseus/services; echo BALANCER_SECONDS=0 > /etc/theseus/services/nginx.env; theseus service register --yes; theseus host enable"))
-}
-
-func (p *patching) playbook(ctx context.Context, order []string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, "ansible-playbook", "-i", strings.Join(order, ","), "play.yml")
-	cmd.Dir, cmd.Env = p.dir, ansibleEnv(p.dir)
-	return cmd
 }
 
 // settle waits until the services are healthy, and Theseus has noticed that.
