@@ -18,7 +18,7 @@
 //     service-reboot, service-bad, service-one-way.
 //   - Restarts, hops and waves: restart, hops, service-restart, service-hops, service-wave.
 //   - Hosts: host-patch (harmless, with a restart, with a reboot, or broken), host-reboot,
-//     host-maintenance (also with --stop, and against a second one or a patch).
+//     host-maintenance (also with --stop, and against a second one or a patch), host-estate.
 //   - Other: data (a fault during a migration), mixed.
 //
 // # Invariants
@@ -52,6 +52,11 @@
 // host reboots at most once, and a broken update reaches at most one host. In the end every host is
 // healthy, undrained and up to date, with a consistent dpkg, no replaced file in use, and every
 // acknowledged write.
+//
+// The kind host-estate (estate_*.go) starts two or three runs and one or two maintenances at once, under the same
+// faults. Its six hosts form four overlapping clusters of services that only write events. By these events, no
+// cluster exceeds its budget, no two voters reboot or are in maintenance at once, and no run works on a host in
+// maintenance. Each run does its work on its own hosts only. It may fail once, after the fault and with a reason.
 //
 // Consecutive runs share their hosts, so a failure that RUN=n does not repeat may need RUNS=n.
 package main

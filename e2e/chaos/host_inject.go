@@ -44,7 +44,7 @@ func (t *hostTrial) strike(ctx, operating context.Context) error {
 	if operating.Err() != nil {
 		return t.openGate()
 	}
-	t.injected = true
+	t.injected.Store(true)
 	t.journal.note("%s %s", t.fault, target.Name)
 	err := errors.Join(t.inject(ctx, target), t.AddEvent(target, "fault"))
 	if t.barred() == "stop" {
@@ -70,7 +70,7 @@ func (t *hostTrial) awaitMoment(ctx context.Context) *lab.Host {
 	case <-ctx.Done():
 	}
 	sleep(ctx, t.delay)
-	holding := t.Hosts[t.nth%size]
+	holding := t.Hosts[t.nth%len(t.Hosts)]
 	if len(t.maintenances) > 0 {
 		holding = t.Hosts[t.maintenances[0].host]
 	}
@@ -103,7 +103,7 @@ func (t *hostTrial) findTarget(ctx context.Context, holding *lab.Host) *lab.Host
 	target := holding
 	switch t.target {
 	case bystander:
-		target = t.except(holding)[t.nth%(size-1)]
+		target = t.except(holding)[t.nth%(len(t.Hosts)-1)]
 	case leader:
 		lab.Until(ctx, "a leader", func() (bool, error) {
 			peers, err := lab.AskHosts[[]model.Peer](ctx, t.api, "/api/v3/system/consensus/peers")
@@ -135,6 +135,10 @@ func (t *hostTrial) inject(ctx context.Context, h *lab.Host) error {
 	case loseQuorum:
 		return runWhenUp(ctx, "systemctl stop theseusd", t.except(h)...)
 	}
+	if t.estate() {
+		return t.pauseOne(ctx, h)
+	}
+	t.resume = resumePath
 	return t.control(ctx, h, pausePath)
 }
 
@@ -146,9 +150,11 @@ func (t *hostTrial) heal(ctx context.Context, h *lab.Host) error {
 	case cutLink:
 		return h.MendLink(ctx)
 	case loseQuorum:
-		return runWhenUp(ctx, "systemctl start theseusd", t.except(h)...)
+		return runWhenUp(ctx, "systemctl start --no-block theseusd", t.except(h)...)
 	case pause:
-		return t.control(ctx, h, resumePath)
+		if t.resume != "" {
+			return t.control(ctx, h, t.resume)
+		}
 	}
 	return nil
 }

@@ -128,14 +128,20 @@ func (s hostScenario) barred() string {
 	return map[string]string{"drain": "stop", "preinst": "reboot", "postinst": "reboot"}[s.gate]
 }
 
-func (t *hostTrial) checkHeldBack(events lab.Events) error {
+// duringFault returns the events from "fault" up to "healing".
+func duringFault(events lab.Events) lab.Events {
 	from := slices.IndexFunc(events, func(e lab.Event) bool { return e.Name == "fault" })
 	to := slices.IndexFunc(events, func(e lab.Event) bool { return e.Name == "healing" })
 	if from < 0 || to < 0 {
 		return nil
 	}
-	if hosts := events[from:to].Hosts(t.barred()); len(hosts) > 0 {
-		return fmt.Errorf("%s on %s during the fault: %s %s", t.barred(), hosts[0], t.fault, events[from].Host)
+	return events[from:to]
+}
+
+func (t *hostTrial) checkHeldBack(events lab.Events) error {
+	during := duringFault(events)
+	if hosts := during.Hosts(t.barred()); len(hosts) > 0 {
+		return fmt.Errorf("%s on %s during the fault: %s %s", t.barred(), hosts[0], t.fault, during[0].Host)
 	}
 	return nil
 }

@@ -10,8 +10,9 @@ import (
 
 // hostScenario describes a run on Debian hosts. Its patch, reboot and maintenances start at the same time.
 type hostScenario struct {
-	update       update // the effect of the patch; empty: no patch
-	reboot       []int  // the hosts to reboot
+	update       update      // the effect of the patch; empty: no patch
+	reboot       []int       // the hosts to reboot
+	together     []estateRun // if set, these runs replace the patch and the reboot
 	maintenances []maintenance
 	via          int // the host that receives the requests, while it answers
 	probation    time.Duration
@@ -48,6 +49,7 @@ func hostKinds() []kind {
 		{"host-patch", 3, drawHostPatch},
 		{"host-reboot", 2, drawHostReboot},
 		{"host-maintenance", 2, drawHostMaintenance},
+		{"host-estate", 3, drawEstate},
 	}
 }
 
@@ -97,7 +99,7 @@ func drawHostMaintenance(_ *artifacts, r *rand.Rand, _ int, s *scenario) {
 // only if the scenario has a patch or a reboot.
 func (h *hostScenario) drawFault(r *rand.Rand, gates, steps []string, turns int) string {
 	faults := []hostFault{killMember, killHelper, cutPower, cutPower, cutLink, loseQuorum}
-	if len(steps) > 0 {
+	if len(steps) > 0 || h.estate() {
 		faults = append(faults, pause)
 	}
 	h.via, h.probation = r.IntN(size), time.Duration(r.IntN(2))*time.Second

@@ -88,7 +88,8 @@ func (t *hostTrial) maintain(ctx context.Context, m maintenance) error {
 	h := t.Hosts[m.host]
 	sleep(ctx, m.delay)
 	t.begin()
-	if err := t.theseus(ctx, "host", "maintenance", "enter", h.Name, "--reason", "chaos", fmt.Sprint("--stop=", m.stop)); err != nil {
+	stop, beside := fmt.Sprint("--stop=", m.stop), fmt.Sprint("--beside=", t.estate())
+	if err := t.theseus(ctx, "host", "maintenance", "enter", h.Name, "--reason", "chaos", stop, beside); err != nil {
 		return err
 	}
 	if err := t.AddEvent(h, "entered"); err != nil {

@@ -12,10 +12,10 @@ import (
 // runsPerSet limits the reuse of hosts, because kv never compacts its log.
 const runsPerSet = 25
 
-// rebootCommand is the hosts' `reboot` command.
-const rebootCommand = "gate reboot; event reboot; systemctl reboot"
+// setReboot is a script that sets a host's `reboot` command.
+const setReboot = `echo 'reboot: "gate reboot; event reboot; systemctl reboot"' > /etc/theseus/host.yaml`
 
-// hostSet is a cluster of Debian hosts with kv, which consecutive runs share. Its zero value has no hosts.
+// hostSet is a cluster of Debian hosts with kv or with estateClusters, which consecutive runs share. Its zero value has no hosts.
 type hostSet struct {
 	*lab.Network
 	apt      *lab.Repository
@@ -27,10 +27,17 @@ type hostSet struct {
 	kvVersion, notesVersion string // the newest version in the apt repository
 }
 
-// boot creates the hosts, unless they exist.
-func (s *hostSet) boot(ctx context.Context, a *artifacts) error {
-	if s.Network != nil {
+// boot creates the hosts, unless they exist. For excess see installEstate.
+func (s *hostSet) boot(ctx context.Context, a *artifacts, estate bool, excess int) error {
+	hosts := size
+	if estate {
+		hosts = estateSize
+	}
+	if s.Network != nil && len(s.Hosts) == hosts {
 		return nil
+	}
+	if err := s.close(); err != nil {
+		return err
 	}
 	bin, binErr := a.builder.Binaries(ctx, v100)
 	root, rootErr := a.builder.HostRoot(ctx)
@@ -43,7 +50,7 @@ func (s *hostSet) boot(ctx context.Context, a *artifacts) error {
 	if s.dir, err = os.MkdirTemp(a.builder.Dir, "theseus-hosts-"); err != nil {
 		return err
 	}
-	if s.Network, err = lab.BootNetwork(ctx, s.dir, root, size); err != nil {
+	if s.Network, err = lab.BootNetwork(ctx, s.dir, root, hosts); err != nil {
 		return err
 	}
 	if err := s.InstallEvents(ctx); err != nil {
@@ -56,10 +63,13 @@ func (s *hostSet) boot(ctx context.Context, a *artifacts) error {
 		return err
 	}
 	s.apt, s.kvVersion, s.notesVersion = s.NewRepository(), "1.0.0", "1.0.0"
+	if estate {
+		return s.installEstate(ctx, excess)
+	}
 	if err := s.InstallKV(ctx, a.builder, s.apt); err != nil {
 		return err
 	}
-	if err := s.Each(ctx, `echo 'reboot: "`+rebootCommand+`"' > /etc/theseus/host.yaml`); err != nil {
+	if err := s.Each(ctx, setReboot); err != nil {
 		return err
 	}
 	return s.api.AwaitHealthy(ctx, "kv")

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
@@ -21,21 +21,31 @@ type hostTrial struct {
 	artifacts *artifacts
 	journal   journal
 	n         int
+	limit     time.Duration
 
 	boots      []int         // the number of boots of each host at the start, plus the boots that the fault caused
 	started    chan struct{} // closed when the first operation has begun
 	begin      func()        // closes started
 	poweredOff *lab.Host     // the target of a power cut
-	injected   bool          // the fault was injected before the operations ended
+	injected   atomic.Bool   // the fault was injected before the operations ended
+	healed     chan struct{} // closed when the fault is over
+	resume     string        // the route that ends the fault pause
+	repeats    atomic.Int32  // how many of several runs have failed
 }
 
 // tryHosts executes a run on a set of hosts. It boots the set if needed, and discards it after a violation.
 func (o options) tryHosts(ctx context.Context, a *artifacts, set *hostSet, s hostScenario, r result) result {
-	t := &hostTrial{hostScenario: s, hostSet: set, artifacts: a, n: r.n, started: make(chan struct{})}
+	t := &hostTrial{hostScenario: s, hostSet: set, artifacts: a, n: r.n, limit: o.hostLimit,
+		started: make(chan struct{}), healed: make(chan struct{})}
 	t.begin = sync.OnceFunc(func() { close(t.started) })
-	err := set.boot(ctx, a)
+	err := set.boot(ctx, a, s.estate(), o.excess)
 	began := time.Now()
-	if r.outcome = "not begun"; err == nil {
+	switch {
+	case err != nil:
+		r.outcome = "not begun"
+	case s.estate():
+		r.outcome, err = t.playEstate(ctx)
+	default:
 		r.outcome, r.requests, err = t.play(ctx)
 	}
 	r.took = time.Since(began)
@@ -43,7 +53,7 @@ func (o options) tryHosts(ctx context.Context, a *artifacts, set *hostSet, s hos
 		r.logs = o.logDir(r.n)
 		err = errors.Join(err, t.keepLogs(r.logs))
 	}
-	if set.runs++; err != nil || set.runs == runsPerSet {
+	if set.runs++; err != nil || set.runs == runsPerSet && !s.estate() {
 		err = errors.Join(err, set.close())
 	}
 	if err != nil {
@@ -54,7 +64,7 @@ func (o options) tryHosts(ctx context.Context, a *artifacts, set *hostSet, s hos
 
 // play executes a run while a client writes through each host. It also returns the number of acknowledged writes.
 func (t *hostTrial) play(ctx context.Context) (outcome string, writes int, err error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, runTimeout, fmt.Errorf("the run took longer than %s", runTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, t.limit, fmt.Errorf("the run took longer than %s", t.limit))
 	defer cancel()
 	if t.update != "" {
 		err = t.publish(ctx, t.artifacts, t.update, fmt.Sprintf("1.%d.0", t.n))
@@ -85,7 +95,7 @@ func (t *hostTrial) play(ctx context.Context) (outcome string, writes int, err e
 	if err == nil && writes == 0 {
 		err = errors.New("kv acknowledged no write")
 	}
-	if !t.injected {
+	if !t.injected.Load() {
 		outcome += ", no fault"
 	}
 	return outcome, writes, errors.Join(err, t.checkEvents())
@@ -102,13 +112,18 @@ func (t *hostTrial) operateWithFault(ctx context.Context) (outcome string, err e
 	defer end()
 	var faultErr error
 	var fault, operations sync.WaitGroup
-	fault.Go(func() { faultErr = t.strike(ctx, operating) })
+	fault.Go(func() {
+		defer close(t.healed)
+		faultErr = t.strike(ctx, operating)
+	})
 	errs := make([]error, len(t.maintenances))
 	for i, m := range t.maintenances {
 		operations.Go(func() { errs[i] = t.maintain(ctx, m) })
 	}
 	outcome = string(model.OutcomeCompleted)
-	if t.update != "" || len(t.reboot) > 0 {
+	if t.estate() {
+		outcome, err = t.runTogether(ctx)
+	} else if t.update != "" || len(t.reboot) > 0 {
 		var s lab.Status
 		if s, err = t.run(ctx, t.update == breaksKV); err == nil {
 			outcome, err = string(s.Outcome), t.checkOutcome(s)
@@ -147,15 +162,14 @@ func (t *hostTrial) countBoots() {
 	}
 }
 
-// keepLogs writes the harness's notes, the events, the status of the last run, and the journals of the hosts to dir.
+// keepLogs writes the harness's notes, the events, the status of the last runs, and the journals of the hosts to dir.
 func (t *hostTrial) keepLogs(dir string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	events, err := t.Events()
 	files := map[string]string{"run.txt": fmt.Sprintf("%s\n\nevents (error: %v):\n%v\n", &t.journal, err, events)}
 	if t.api != nil {
-		s, err := t.status(ctx)
-		files["status.txt"] = fmt.Sprintf("%s %s, waiting for %+v (error: %v)\n%s\n", s.Status, s.Final, s.WaitingFor, err, strings.Join(s.Transcript, "\n"))
+		files["status.txt"] = t.describeRuns(ctx)
 	}
 	for _, h := range t.Hosts {
 		out, err := h.Run(ctx, "journalctl --merge --output short-precise --lines 3000; cat /var/lib/theseus-patch/current/install.log || true")

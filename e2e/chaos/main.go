@@ -20,12 +20,14 @@ type options struct {
 	run        int // number of the only run to execute; 0: all
 	runs       int // number of runs; 0: until the time is up
 	duration   time.Duration
-	side       int    // number of concurrent clusters
-	only, skip string // kinds, or their prefixes
-	dir        string // working directory; empty: a temporary one
-	keep       string // directory for the logs of failed runs
-	all        bool   // keep the logs of every run
-	skipSyncOf string // file name for which fsync is ignored
+	side       int           // number of concurrent clusters
+	only, skip string        // kinds, or their prefixes
+	dir        string        // working directory; empty: a temporary one
+	keep       string        // directory for the logs of failed runs
+	all        bool          // keep the logs of every run
+	skipSyncOf string        // file name for which fsync is ignored
+	excess     int           // added to the budgets in the manifests of an estate
+	hostLimit  time.Duration // timeout of a run on hosts
 }
 
 func main() {
@@ -41,6 +43,8 @@ func main() {
 	flag.StringVar(&o.keep, "keep", ".build/chaos", "directory for the logs of runs that fail")
 	flag.BoolVar(&o.all, "logs", false, "keep the logs of every run")
 	flag.StringVar(&o.skipSyncOf, "forget", "", "ignore fsync for files of this name, to check that power cuts expose the loss")
+	flag.IntVar(&o.excess, "excess", 0, "raise the clusters' budgets in host-estate by this number, to check that the runs expose it")
+	flag.DurationVar(&o.hostLimit, "host-limit", runTimeout, "the time after which a run on hosts counts as stuck")
 	flag.Parse()
 	if len(o.kinds()) == 0 {
 		fmt.Fprintf(os.Stderr, "chaos: no kind matches%s: kinds.go, service.go, turn_kinds.go and host_kinds.go list them\n", o.kind())
