@@ -127,7 +127,9 @@ func TestStress_OperatorRequests(t *testing.T) {
 }
 
 func TestStress_FailedRollback(t *testing.T) {
-	underStress(t, *seeds, func(rng *rand.Rand, s *scenario) { s.stress.mishap = pick(rng, previousLost, previousCrashes) }, func(o *operator) {
+	underStress(t, *seeds, func(rng *rand.Rand, s *scenario) {
+		s.stress.mishap = pick(rng, previousLost, previousCrashes)
+	}, func(o *operator) {
 		o.harass(20+o.rng.IntN(80), o.rng.IntN(4), memberFaults...)
 		o.cause("rollback")
 	})

@@ -116,10 +116,14 @@ func changes(old, up *model.Upgrade) []string {
 			words = append(words, t.Member+"/"+rollout.Limit(up).String())
 		}
 	}
+	rows := map[string]*model.Progress{}
+	for i := range old.Members {
+		rows[old.Members[i].Key()] = &old.Members[i]
+	}
 	for _, row := range up.Members {
-		if i := slices.IndexFunc(old.Members, func(o model.Progress) bool { return o.Key() == row.Key() }); i >= 0 {
-			was := old.Members[i]
-			words = append(words, change(row.Key(), was.Step, row.Step), change("stage", stageOf(was), stageOf(row)), field("findings", len(row.Findings) > len(was.Findings)))
+		if was := rows[row.Key()]; was != nil {
+			words = append(words, change(row.Key(), was.Step, row.Step), change("stage", stageOf(*was), stageOf(row)),
+				field("findings", len(row.Findings) > len(was.Findings)))
 		}
 	}
 	return words
