@@ -22,6 +22,22 @@ func TestRelease_Hosts(t *testing.T) {
 	}
 }
 
+// newReleasedHostLab returns hosts that a release has set up, with this build's programs at hand.
+func newReleasedHostLab(t *testing.T, r released.Release) hostLab {
+	l := newHostLab(t, buildOf(r, v100.Version))
+	for _, name := range []string{"theseus", "theseusd"} {
+		check(t, os.Link(binaries(t, v100)+"/"+name, l.shared("new-"+name)))
+	}
+	return l
+}
+
+func (l hostLab) awaitAllFeatures() {
+	l.await("this build's protocol level", func() (bool, error) {
+		all, err := askHosts[[]model.Feature](l, "/api/v3/features")
+		return err == nil && !slices.ContainsFunc(all, func(f model.Feature) bool { return !f.Active }), err
+	})
+}
+
 // replaceProgram installs this build's theseusd at a path, and restarts the unit that runs it.
 func (l hostLab) replaceProgram(h *lab.Host, path, unit string) {
 	l.t.Helper()
@@ -38,10 +54,7 @@ func (l hostLab) replaceHelper(h *lab.Host) {
 }
 
 func checkReleasedHosts(t *testing.T, r released.Release) {
-	l := newHostLab(t, buildOf(r, v100.Version))
-	for _, name := range []string{"theseus", "theseusd"} {
-		check(t, os.Link(binaries(t, v100)+"/"+name, l.shared("new-"+name)))
-	}
+	l := newReleasedHostLab(t, r)
 	l.onEach(`printf '%s\n' 'exclude: [notes]' 'after: /usr/local/bin/event after' >> /etc/theseus/host.yaml`)
 	wantPatched := func(l hostLab, version string) {
 		l.t.Helper()
@@ -89,10 +102,7 @@ func checkReleasedHosts(t *testing.T, r released.Release) {
 	})
 	l.step("released helper at the new level", func(t *testing.T, l hostLab) {
 		check(t, os.Rename(l.shared("new-theseus"), l.shared("bin/theseus")))
-		l.await("protocol level 9", func() (bool, error) {
-			all, err := askHosts[[]model.Feature](l, "/api/v3/features")
-			return err == nil && !slices.ContainsFunc(all, func(f model.Feature) bool { return !f.Active }), err
-		})
+		l.awaitAllFeatures()
 		l.publish(kvDeb(t, "1.3.0", "", ""))
 		l.theseus(0, patchNow)
 		wantPatched(l, "1.3.0")
