@@ -60,6 +60,7 @@ func TestRelease_FailedPatchAndSchedule(t *testing.T) {
 	l.wantOut(3)
 	runsKV(t, l.kv, "1.1.1", "1.1.1", "1.1.1")
 	l.on(l.Hosts[0], "theseus run receipt "+l.awaitNewestRun(model.RunState(model.OutcomeCompleted)))
+	l.receipt()
 	l.curl("/api/v3/hosts/schedule", "-X", "DELETE")
 	l.theseus(3, "host schedule")
 }

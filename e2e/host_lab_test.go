@@ -2,8 +2,6 @@ package e2e
 
 import (
 	"context"
-	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -16,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/internal/testrig/needs"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/receiptfile"
 )
 
 // hostLab is three Debian hosts that may be patched and rebooted. Each has a member from `theseus setup`, and
@@ -207,14 +206,14 @@ func (l hostLab) awaitEnd() lab.Status {
 }
 
 // receipt returns the receipt of the last run, which the CLI has verified.
-func (l hostLab) receipt() (r model.Receipt) {
+func (l hostLab) receipt() model.Receipt {
 	l.t.Helper()
 	const history = "/api/v3/system/upgrade/history"
 	last := awaitAnswer(l, history+"?consistent=true", func(all []struct{ ID string }) bool { return len(all) > 0 })[0]
 	signed := awaitAnswer(l, history+"/"+last.ID+"/receipt", func(model.SignedReceipt) bool { return true })
 	l.theseus(0, "system upgrade receipt "+last.ID)
-	check(l.t, json.Unmarshal(must[[]byte](l.t)(base64.RawURLEncoding.DecodeString(signed.Payload)), &r))
-	return r
+	ca := must[[]byte](l.t)(os.ReadFile(l.shared("ca.pem")))
+	return must[model.Receipt](l.t)(receiptfile.Verify(signed, ca))
 }
 
 // wantVersions checks a package's version on each host.

@@ -32,6 +32,13 @@ func Sign(r model.Receipt, key crypto.Signer, chain []*x509.Certificate) (s mode
 		certificates = append(certificates, base64.StdEncoding.EncodeToString(c.Raw))
 	}
 	with := (&jose.SignerOptions{}).WithHeader("x5c", certificates)
+	r, work, err := splitWork(r)
+	if err != nil {
+		return s, fmt.Errorf("sign the receipt: %w", err)
+	}
+	if work != "" {
+		with.WithHeader(workHeader, work)
+	}
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: key}, with)
 	if err != nil {
 		return s, fmt.Errorf("sign the receipt: %w", err)
@@ -111,6 +118,11 @@ func Verify(s model.SignedReceipt, cas []byte) (r model.Receipt, err error) {
 	}
 	if _, err := signed.Verify(key); err != nil {
 		return model.Receipt{}, errors.New("the receipt was changed: its signature does not match")
+	}
+	if work, has := signed.Signatures[0].Protected.ExtraHeaders[workHeader].(string); has {
+		if err := joinWork(&r, work); err != nil {
+			return model.Receipt{}, fmt.Errorf("read the receipt's header %s: %w", workHeader, err)
+		}
 	}
 	return r, nil
 }

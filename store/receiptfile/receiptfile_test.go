@@ -7,6 +7,7 @@ import (
 	"crypto/rand"
 	"crypto/x509"
 	"crypto/x509/pkix"
+	"encoding/base64"
 	"encoding/json"
 	"encoding/pem"
 	"errors"
@@ -139,5 +140,19 @@ func TestChain_ReplacedReceipt(t *testing.T) {
 	foreign.Cluster = "another"
 	if _, err := Chain(map[string]model.Receipt{"a": receipt(1, ""), "b": foreign}); err == nil {
 		t.Error("receipts of two clusters are accepted as a chain")
+	}
+}
+
+func TestSign_KeepsLaterFieldsOutOfPayload(t *testing.T) {
+	a, want := newAuthority(t), receipt(1, "")
+	want.Members[0].Host = &model.HostWork{Packages: []model.PackageChange{{Name: "kv", SecurityUnknown: true}}, Stale: []string{"ssh"}}
+	s := a.sign(want, "receipt")
+	payload, err := base64.RawURLEncoding.DecodeString(s.Payload)
+	if err != nil || !strings.Contains(string(payload), `"host":{"packages":[{"name":"kv","to":""}],"before"`) {
+		t.Errorf("the payload is %s: %v", payload, err)
+	}
+	got, err := Verify(s, a.pem())
+	if diff := cmp.Diff(want, got); diff != "" || got.Members[0].Host.Stale == nil {
+		t.Error(diff, err)
 	}
 }
