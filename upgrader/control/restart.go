@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -35,6 +34,10 @@ func (s *Service) StartRestart(ctx context.Context, service string, body []byte,
 	if !o.At.IsZero() {
 		return "", model.Problemf(model.Refused, "run option at: a restart cannot be scheduled: use --window, or start it at that time")
 	}
+	return start.Racing(func() (string, error) { return s.proposeRestart(ctx, service, o, by) })
+}
+
+func (s *Service) proposeRestart(ctx context.Context, service string, o start.Request, by string) (id string, err error) {
 	p, err := s.look()
 	if err != nil {
 		return "", err
@@ -57,9 +60,6 @@ func (s *Service) StartRestart(ctx context.Context, service string, body []byte,
 	up.Options, up.Members = options, start.RowsFor(p, options)
 	note := fmt.Sprintf("restart of %s started by %s, probation %s", service, by, rollout.Span(options.Probation)) + start.Accepted(by, found)
 	err = s.propose(ctx, fsm.OpServiceRestart, fsm.ServiceRestart{Upgrade: *up, Beside: beside, Note: note})
-	if errors.Is(err, fsm.ErrConflict) {
-		err = model.Problemf(model.Conflict, "another run has begun meanwhile, or a member is catching up: see `theseus run list`, and try again")
-	}
 	return up.ID, err
 }
 

@@ -1,6 +1,7 @@
 package start
 
 import (
+	"errors"
 	"reflect"
 	"slices"
 	"time"
@@ -44,6 +45,20 @@ func Admit(p ledger.Picture, o Request) (_ ledger.Picture, beside []string, err 
 			len(beside))
 	}
 	return p, beside, nil
+}
+
+// admissionTries is how often Racing admits a run.
+const admissionTries = 4
+
+// Racing calls begin, which admits and proposes a run, again while other runs begin between those two steps.
+func Racing(begin func() (id string, err error)) (string, error) {
+	for range admissionTries {
+		if id, err := begin(); !errors.Is(err, fsm.ErrConflict) {
+			return id, err
+		}
+	}
+	return "", model.Problemf(model.Conflict,
+		"another run or a maintenance has begun meanwhile, or a member is catching up: see `theseus run list`, and try again")
 }
 
 // refuseBeside returns an error if the run old bars the start of up. Leases keep runs apart in any case; this keeps a

@@ -123,3 +123,13 @@ func TestSchedules_EachForItsHosts(t *testing.T) {
 		}
 	})
 }
+
+func TestStart_TwoAtOnce(t *testing.T) {
+	labelled(t, func(c *cluster) {
+		c.meanwhile = func() { c.ok(c.Start(t.Context(), patch, []byte(`{"on":"n1"}`), "eve")) }
+		c.ok(c.Start(t.Context(), patch, []byte(`{"on":"n2"}`), "eve"))
+		if runs := c.picture().Runs(); len(runs) != 2 {
+			t.Errorf("%d runs have started", len(runs))
+		}
+	})
+}

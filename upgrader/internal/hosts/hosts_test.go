@@ -24,6 +24,7 @@ type cluster struct {
 	records    *fsm.Rehearsal
 	found      []model.Finding // by the hosts' checks
 	restarting []model.Finding
+	meanwhile  func() // runs once, during the next checks
 }
 
 func inCluster(t *testing.T, level int, test func(*cluster)) {
@@ -57,6 +58,10 @@ func (c *cluster) Propose(_ context.Context, command fsm.Command) (fsm.Answer, e
 }
 
 func (c *cluster) Obstacles(_ context.Context, p ledger.Picture, r start.Request, _ readiness.Extent) (model.Options, []model.Finding, error) {
+	if other := c.meanwhile; other != nil {
+		c.meanwhile = nil
+		other()
+	}
 	options, found := start.Against(p, []string{"1", "2", "3"}, r)
 	return options, append(append(found, start.Ineffective(p, options)...), c.found...), nil
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"slices"
 	"time"
 
@@ -111,16 +110,13 @@ func (s *Service) StartRun(ctx context.Context, order model.HostRun, options []b
 
 // start implements StartRun. For a scheduled patch, c names the schedule and the end of its window.
 func (s *Service) start(ctx context.Context, order model.HostRun, o start.Request, by string, c fsm.HostsStart) (id string, err error) {
-	a, err := s.check(ctx, order, o, by)
-	if err = cmp.Or(err, preflight.Refuse(a.found)); err != nil {
-		return "", err
-	}
-	c.Upgrade, c.Beside = *a.Upgrade, a.beside
-	c.Note = start.Note(a.Picture, a.Upgrade.Options, by) + start.Accepted(by, a.found)
-	err = s.ledger().Propose(ctx, fsm.OpHostsStart, c)
-	if errors.Is(err, fsm.ErrConflict) {
-		err = model.Problemf(model.Conflict,
-			"another run or a maintenance has begun meanwhile, or a member is catching up: see `theseus run list`, and try again")
-	}
-	return c.Upgrade.ID, err
+	return start.Racing(func() (string, error) {
+		a, err := s.check(ctx, order, o, by)
+		if err = cmp.Or(err, preflight.Refuse(a.found)); err != nil {
+			return "", err
+		}
+		c.Upgrade, c.Beside = *a.Upgrade, a.beside
+		c.Note = start.Note(a.Picture, a.Upgrade.Options, by) + start.Accepted(by, a.found)
+		return c.Upgrade.ID, s.ledger().Propose(ctx, fsm.OpHostsStart, c)
+	})
 }
