@@ -55,7 +55,7 @@ func (a *Agent) stageIn(l lane, p ledger.Picture) string {
 		return ""
 	case l.dispatch:
 		return fmt.Sprint(up.RunID(), up.Phase, hostrun.Baking(up), a.Raft.Leading())
-	case up.Phase == model.PhaseChecking && a.turnRun(p) != nil:
+	case (up.Phase == model.PhaseChecking || verifiesHosts(up)) && a.turnRun(p) != nil:
 		return "" // the checks start over after the other run's turn
 	}
 	return a.stageOf(up)
@@ -70,7 +70,7 @@ func (a *Agent) stageOf(up *model.Upgrade) string {
 	case a.hasTurn(up):
 		row := up.Member(a.Self.ID)
 		return fmt.Sprint(a.turnKey(up), row.Step, row.Checked)
-	case up.Phase == model.PhaseChecking:
+	case up.Phase == model.PhaseChecking, verifiesHosts(up):
 		return fmt.Sprint(up.RunID(), up.Phase, up.ServiceBackups)
 	}
 	rows := slices.Clone(up.Members)
@@ -78,6 +78,11 @@ func (a *Agent) stageOf(up *model.Upgrade) string {
 		rows[i].Host = nil // Host is a pointer, and its printed address would change the key on each read
 	}
 	return fmt.Sprint(up.RunID(), rollout.WaitKey(up, true), up.Turn != nil, up.Pass, rows)
+}
+
+// verifiesHosts reports whether each host of a run checks itself, which the results of the others must not interrupt.
+func verifiesHosts(up *model.Upgrade) bool {
+	return up.Phase == model.PhaseVerifying && kind.Of(up).TakesHost
 }
 
 func (t *task) running() bool {
