@@ -31,6 +31,9 @@ func bakeRun(e entry, c RunBake) error {
 		if u.Bake != nil && u.Bake.Passed > c.Bake.Passed || c.Bake.Over && c.Bake.Passed < hostrun.BakeTime(u.Options) {
 			return ErrConflict
 		}
+		if u.Bake != nil && len(c.Bake.Superseded) == 0 {
+			c.Bake.Superseded = u.Bake.Superseded
+		}
 		c.Bake.At = e.at
 		u.Bake = &c.Bake
 		return nil

@@ -177,7 +177,7 @@ func superseded(p ledger.Picture, u *model.Upgrade) []model.Notice {
 	if u.Bake == nil || len(u.Bake.Superseded) == 0 {
 		return nil
 	}
-	n := newNotice(p, u, model.NoticeSuperseded, "")
+	n := newNotice(p, u, model.NoticeSuperseded, strings.Join(u.Bake.Superseded, ","))
 	n.About.Reason = fmt.Sprintf("%.1000s", strings.Join(u.Bake.Superseded, ", "))
 	n.Text = fmt.Sprintf("%s installs versions that the archive has superseded, perhaps to fix a regression: %s; "+
 		"`%s` lists all, and `%s` ends it",

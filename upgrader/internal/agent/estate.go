@@ -153,7 +153,8 @@ func heldUp(p ledger.Picture, up *model.Upgrade, seen lease.Seen) (found []model
 		}
 	}
 	for _, why := range slices.Sorted(maps.Keys(held)) {
-		found = append(found, model.Finding{Name: preflight.HeldUp, Severity: severity, What: rollout.Names(held[why], p.Members) + " would wait: " + why})
+		found = append(found, model.Finding{Name: preflight.HeldUp, Severity: severity,
+			What: rollout.Names(held[why], p.Members) + " would wait: " + why, Remedy: "start the run when that is over"})
 	}
 	return found
 }

@@ -10,7 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/theseusd/theseus/internal/host/hazard"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -31,6 +30,11 @@ const (
 func (a *Agent) watchFirst(ctx context.Context, t *task) error {
 	since := map[string]time.Time{} // by member, the start of its present fault
 	var checked, due time.Time
+	var archive sync.WaitGroup
+	defer archive.Wait()
+	watching, stop := context.WithCancel(ctx)
+	defer stop()
+	archive.Go(func() { a.watchArchive(watching, t.Upgrade) })
 	for sleep(ctx, bakePolls*a.Poll) == nil {
 		p, err := a.ledger.Look()
 		up := p.ByID(t.Upgrade.ID)
@@ -65,6 +69,8 @@ func (a *Agent) watchFirst(ctx context.Context, t *task) error {
 			worker{a, t}.announce(why)
 		}
 		if ends && len(found) == 0 {
+			stop()
+			archive.Wait()
 			t.outcome = a.endBake(ctx, p)
 			return ctx.Err()
 		}
@@ -131,48 +137,4 @@ func failBake(p ledger.Picture, id string, cause error) rollout.Action {
 	reason := "during the bake: " + ledger.Brief(cause)
 	return rollout.Action{Op: fsm.OpRunBake, Body: fsm.RunBake{ID: p.Upgrade.ID, Run: p.Upgrade.Runs, Member: id, Reason: reason,
 		Note: fmt.Sprintf("%s: %s: %s", p.Members[id].Name, model.StepFailed, reason)}}
-}
-
-// endBake returns the command that lets the other hosts follow. It names the versions that the archive has superseded
-// meanwhile, since a later one may be the fix of a regression.
-func (a *Agent) endBake(ctx context.Context, p ledger.Picture) rollout.Action {
-	up := p.Upgrade
-	c := fsm.RunBake{ID: up.ID, Run: up.Runs, Bake: model.Bake{Passed: up.Bake.Passed, Over: true},
-		Note: "the bake is over, and the first hosts are healthy"}
-	var unasked []string
-	if order := up.Archive.Hosts; order.Patch && !order.Offline {
-		c.Bake.Superseded, unasked = a.superseded(ctx, up)
-	}
-	if len(c.Bake.Superseded) > 0 {
-		c.Note += "; the run keeps these versions, which the archive has superseded: " + hazard.List(c.Bake.Superseded, 20)
-	}
-	if len(unasked) > 0 {
-		c.Note += "; it is unknown whether the archive has later versions for " + rollout.Names(unasked, p.Members)
-	}
-	return rollout.Action{Op: fsm.OpRunBake, Body: c}
-}
-
-// superseded compares the updates of the waiting hosts with a new dry run. unasked holds the members where that failed.
-func (a *Agent) superseded(ctx context.Context, up *model.Upgrade) (versions, unasked []string) {
-	rows := slices.DeleteFunc(slices.Clone(up.Members), func(row model.Progress) bool { return row.Step != model.StepWaiting || row.Host == nil })
-	plans, errs := make([]hostPlan, len(rows)), make([]error, len(rows))
-	var wg sync.WaitGroup
-	for i, row := range rows {
-		wg.Go(func() { errs[i] = a.callHost(ctx, row.ID, planLimit/3, pathHostPlan, *up.Archive.Hosts, &plans[i]) })
-	}
-	wg.Wait()
-	for i, row := range rows {
-		if errs[i] != nil {
-			unasked = append(unasked, row.ID)
-		}
-		for _, now := range plans[i].Packages {
-			for _, frozen := range row.Host.Packages {
-				if frozen.Name == now.Name && frozen.To != now.To {
-					versions = append(versions, fmt.Sprintf("%s %s (now %s)", now.Name, frozen.To, now.To))
-				}
-			}
-		}
-	}
-	slices.Sort(versions)
-	return slices.Compact(versions), unasked
 }

@@ -140,6 +140,9 @@ func (a *Agent) poll(ctx context.Context) error {
 		every := restPolls * a.Poll
 		in.onTrial = ""
 		for _, up := range runs {
+			if up.Bake != nil && up.Phase == model.PhaseRolling && slices.Contains(up.Options.First, a.Self.ID) {
+				in.noticed = time.Now() // the leader watches this host's reports
+			}
 			if kind.Of(up).HasPasses && up.Runs > 0 && !up.Completed && up.Options.Selects(a.Self.ID) {
 				every = a.Poll
 				in.onTrial = cmp.Or(in.onTrial, a.onTrial(up, s.Name))

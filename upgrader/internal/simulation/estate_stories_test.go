@@ -146,6 +146,16 @@ func TestEstate_WorkDuringBake(t *testing.T) {
 	})
 }
 
+func TestEstate_SupersededIsNamedEarly(t *testing.T) {
+	tell(t, twoClusters, func(e *estate) {
+		id := e.startBake("bake 3m")
+		e.member("n2").superseded = true
+		e.pass(90 * time.Second)
+		e.wantText(fmt.Sprint(e.ByID(id).Bake.Superseded), "2 (now 3)")
+		e.finish(id)
+	})
+}
+
 func TestEstate_SickFirstHostHalts(t *testing.T) {
 	tell(t, twoClusters, func(e *estate) {
 		id := e.startBake("bake 1m")

@@ -35,6 +35,7 @@ type machine struct {
 	reboots   map[string]int // by the ID of the run
 
 	pending     []string // packages with an update
+	superseded  bool     // the archive has a still later version of the first one
 	needsReboot bool
 	broken      bool             // a patch has broken its services
 	patch       patch            // the last that was frozen or installed

@@ -51,6 +51,9 @@ func (s fakeSystem) Freeze(ctx context.Context, run string, keep []string, _ mod
 			return model.Problemf(model.Refused, "the download failed")
 		case run == "":
 			f = host.Frozen{Packages: changesOf(m.pending), Needs: s.needs(patch{packages: m.pending})}
+			if m.superseded {
+				f.Packages[0].To = "3"
+			}
 			return nil
 		case m.patch.run == run:
 		case !m.patch.ends.IsZero():
