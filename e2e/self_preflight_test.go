@@ -62,7 +62,7 @@ func TestCheck_ReportsAllFindings(t *testing.T) {
 	refused(t, a, http.StatusConflict, "n1: nothing can be written in "+closed.Data(), "n2: its clock is ahead of the other members' clocks (1h0m0s, the limit is 500ms)",
 		"--ignore clock-offset", "n3: not enough free disk space", "n3: not enough free inodes", "free or add disk space")
 	a = must[lab.Answer](t)(c.Do(ctx, m, lab.Text("POST", lab.RunPath, "", `{"ignore":["clock-offset","disk"]}`)))
-	refused(t, a, http.StatusUnprocessableEntity, `"disk"`, "clock-offset, clock-sync, commands, companion")
+	refused(t, a, http.StatusUnprocessableEntity, `"disk"`, "clock-offset, clock-sync, cluster, commands, companion")
 	if diff := cmp.Diff(was, must[lab.Status](t)(c.Status(ctx, m))); diff != "" {
 		t.Errorf("the status changed: %s", diff)
 	}

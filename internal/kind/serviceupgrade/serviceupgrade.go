@@ -103,6 +103,9 @@ func turn(up *model.Upgrade, row model.Progress, host string) string {
 	case model.StepDraining:
 		return fmt.Sprintf("%s to be drained on %s, and to hand over if it leads, %s", row.Service, host, limit())
 	case model.StepLeaving:
+		if up.Archive.Restart {
+			return fmt.Sprintf("%s to restart on %s and be healthy, %s", row.Service, host, limit())
+		}
 		return fmt.Sprintf("%s to stop on %s, and %s to start and be healthy, %s", row.Service, host, spec.TurnVersion(up, row), limit())
 	}
 	return fmt.Sprintf("%s to be ready to stop on %s", row.Service, host)
