@@ -72,7 +72,7 @@ type Deps struct {
 	Services   Services
 	Restarts   restarts
 	Hosts      hosts
-	Estate     estate
+	Estate     estate // optional, like the next three; see singleRun
 	Runs       runs
 	RunControl runControl
 	Roles      roles
@@ -154,6 +154,7 @@ func (a *API) Awaits(what string) { a.gate.awaited.Store(&what) }
 
 // SetReady installs the dependencies and releases waiting requests. Call it once.
 func (a *API) SetReady(d Deps) {
+	d = d.withDefaults()
 	a.access = access.New(access.Config{Records: d.Store, Cluster: d.Cluster, Pass: d.Migrations.Pass, Through: d.Self.Name, Log: a.log, DataDir: d.DataDir})
 	a.member = memberRoutes{self: d.Self, contained: d.Contained, store: d.Store, leader: d.Cluster.Leader, removed: d.Cluster.Removed,
 		issues: d.Status.Issues, issue: a.access.Issue}

@@ -237,3 +237,17 @@ func TestHistory_Patch(t *testing.T) {
 	m.says(t, "GET", "/api/v3/system/upgrade/history", "", 200, `"hosts":{"patch":true,"security":true,"reboot":"if-needed"`)
 	m.says(t, "GET", "/api/v3/system/upgrade/history/u1", "", 200, `"host":{"packages":[{"name":"libssl3"`)
 }
+
+func TestHosts_WithoutOptionalDeps(t *testing.T) {
+	m := newMember(t)
+	d := m.deps()
+	d.Estate, d.Runs, d.RunControl, d.Roles = nil, nil, nil, nil
+	m.SetReady(d)
+	m.upgrader.profile = &model.Profile{Params: map[string]any{"status": "working"}}
+	for _, r := range hostRequests {
+		if r.path == "/labels" || strings.Contains(r.path, "name=") {
+			r.status, r.answer = 422, "supports neither"
+		}
+		m.says(t, r.method, hostsPath+r.path, r.body, r.status, r.answer)
+	}
+}

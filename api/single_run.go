@@ -1,0 +1,63 @@
+package api
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// singleRun stands in for the optional fields of Deps. It serves the routes that need only one run and one schedule.
+type singleRun struct{ Deps }
+
+var errSingleRun = model.Problemf(model.Refused, "this server supports neither labels, roles, named schedules nor runs by ID")
+
+func (d Deps) withDefaults() Deps {
+	single := &singleRun{d}
+	d.Estate = cmp.Or[estate](d.Estate, single)
+	d.Runs = cmp.Or[runs](d.Runs, single)
+	d.RunControl = cmp.Or[runControl](d.RunControl, single)
+	d.Roles = cmp.Or[roles](d.Roles, single)
+	return d
+}
+
+func (s *singleRun) ListOn(ctx context.Context, selector string) ([]model.Host, error) {
+	if selector != "" {
+		return nil, errSingleRun
+	}
+	return s.Hosts.List(ctx)
+}
+
+func (s *singleRun) StartRun(ctx context.Context, order model.HostRun, options []byte, by string) (string, error) {
+	return "", s.Hosts.Start(ctx, order, options, by)
+}
+
+func (s *singleRun) StartRestart(ctx context.Context, service string, body []byte, by string) (string, error) {
+	return "", s.Services.Restart(ctx, service, body, by)
+}
+
+func (s *singleRun) NamedSchedule(name string) (model.PatchScheduleStatus, error) {
+	if name != "" {
+		return model.PatchScheduleStatus{}, errSingleRun
+	}
+	return s.Hosts.Schedule()
+}
+
+func (s *singleRun) RemoveNamedSchedule(ctx context.Context, name, by string) error {
+	if name != "" {
+		return errSingleRun
+	}
+	return s.Hosts.RemoveSchedule(ctx, by)
+}
+
+func (s *singleRun) ProfileOf(string) (model.Profile, error) { return s.Status.Profile() }
+
+func (*singleRun) Label(context.Context, []string, model.Labels, []string) error { return errSingleRun }
+func (*singleRun) Schedules() ([]model.PatchScheduleStatus, error)               { return nil, errSingleRun }
+func (*singleRun) Runs(bool) ([]model.Run, error)                                { return nil, errSingleRun }
+func (*singleRun) Continue(context.Context, []byte, string) error                { return errSingleRun }
+func (*singleRun) SetRole(context.Context, string, bool) error                   { return errSingleRun }
+
+func (*singleRun) Stop(context.Context, string) (none model.Unstaged, _ error) {
+	return none, errSingleRun
+}
