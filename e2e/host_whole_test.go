@@ -89,7 +89,9 @@ func (l hostLab) wantResult(want string) {
 }
 
 func checkOldCode(t *testing.T, l hostLab) {
-	l.publish(doorModule("2"))
+	module := doorModule("2")
+	module.Files["/DEBIAN/postinst"] = "#!/bin/sh\nsetsid -f nohup sleep 9999 >/dev/null 2>&1; sleep 1\n" // it must not bar the later patches
+	l.publish(module)
 	l.theseus(0, patchNow)
 	l.wantResult("n1, n2, n3: updates installed, old code still runs in door.service (`theseus host patch --restart-others` ends that)")
 	l.awaitHosts(func(all []model.Host) bool { return all[0].Stale["door.service"] == "libdoor" })
@@ -116,6 +118,7 @@ func checkRequiredUnit(t *testing.T, l hostLab) {
 	wantWords(t, l.theseus(0, "host patch --dry-run"), "restart of kv")
 	l.theseus(0, patchNow)
 	l.wantResult("n1, n2, n3: patched, restarted kv, warning: door.service no longer listens on 2222/tcp")
+	l.onEach("grep -qsa 'sleep.999[9]' /proc/[0-9]*/cmdline")
 	l.wantOut(3)
 	l.wantNoStopAsLeader()
 	l.onEach("grep -qz DOOR=2 /proc/$(systemctl show kv --property MainPID --value)/environ; rm -r " + dropIn + "; systemctl daemon-reload")

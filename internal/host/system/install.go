@@ -133,6 +133,9 @@ func (p Patch) writeScripts(ctx context.Context, c Config, changes []model.Packa
 
 // launch starts install.sh in installUnit.
 func (p Patch) launch(ctx context.Context) error {
+	if err := (unit.Unit{Name: installUnit, Timeout: time.Minute}).Vacate(ctx); err != nil {
+		return err
+	}
 	// KillMode=process spares a daemon that a maintainer script has started outside systemd.
 	args := []string{"--quiet", "--collect", "--unit=" + installUnit, "--description=Theseus installs updates",
 		"--property=WorkingDirectory=" + p.Dir, "--property=KillMode=process", "/bin/sh", p.file("install.sh")}
