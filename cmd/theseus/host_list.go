@@ -37,7 +37,7 @@ func hostListCommand(a *cli.App) *cobra.Command {
 		})
 	})
 	c.Long = c.Short + ".\n\nThe counts are based on the last refresh of apt's package lists. -o json also lists the packages."
-	c.Flags().StringVar(&on, "on", "", "only the `HOSTS` with these labels or names, such as env=staging or n1,n2")
+	cli.SelectorVar(c.Flags(), &on, "on", "only the `HOSTS` with these labels or names, such as env=staging or n1,n2")
 	return c
 }
 

@@ -42,6 +42,26 @@ const selectorLimit = 8 << 10
 // Select returns the sorted IDs of the members that a selector matches. A selector is a list with commas: of hosts'
 // names or IDs, or of labels that a host must all have. One that matches nothing is an error.
 func Select(selector string, members map[string]model.Member, labels map[string]model.Labels) (ids []string, err error) {
+	terms, err := termsOf(selector)
+	if err != nil {
+		return nil, err
+	}
+	if strings.Contains(selector, "=") {
+		ids, err = labelled(terms, members, labels)
+	} else {
+		ids, err = named(terms, members)
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids), err
+}
+
+// CheckSelector returns an error if a selector is malformed.
+func CheckSelector(selector string) error {
+	_, err := termsOf(selector)
+	return err
+}
+
+func termsOf(selector string) ([]string, error) {
 	if len(selector) > selectorLimit {
 		return nil, fmt.Errorf("the selector has %d bytes, and the limit is %d: give the hosts a label", len(selector), selectorLimit)
 	}
@@ -52,23 +72,17 @@ func Select(selector string, members map[string]model.Member, labels map[string]
 		if terms[i] == "" || strings.Contains(term, "=") != byLabel {
 			return nil, fmt.Errorf("%.70q is not a selector: write either names, as in n1,n2, or labels, as in env=staging,role=db", selector)
 		}
+		if _, _, err := Parse(terms[i]); byLabel && err != nil {
+			return nil, err
+		}
 	}
-	if byLabel {
-		ids, err = labelled(terms, members, labels)
-	} else {
-		ids, err = named(terms, members)
-	}
-	slices.Sort(ids)
-	return slices.Compact(ids), err
+	return terms, nil
 }
 
 func labelled(terms []string, members map[string]model.Member, labels map[string]model.Labels) ([]string, error) {
 	ids := slices.Collect(maps.Keys(members))
 	for _, term := range terms {
-		name, value, err := Parse(term)
-		if err != nil {
-			return nil, err
-		}
+		name, value, _ := strings.Cut(term, "=")
 		ids = slices.DeleteFunc(ids, func(id string) bool { return labels[id][name] != value })
 	}
 	if len(ids) == 0 {

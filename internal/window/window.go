@@ -52,7 +52,7 @@ var weeks = map[string]int{"1st": 1, "2nd": 2, "3rd": 3, "4th": 4, "first": 1, "
 
 func parsePart(words []string) (p part, err error) {
 	p = part{days: everyDay(), zone: time.UTC}
-	if len(words) > 2 && !strings.Contains(words[0]+words[1], ":") {
+	if len(words) > 1 && !strings.Contains(words[0]+words[1], ":") {
 		p.week = weeks[strings.ToLower(words[0])]
 		if _, err := parseDay(words[1]); err != nil || p.week == 0 {
 			return p, fmt.Errorf("expected days such as Sat,Sun, or one day after 1st, 2nd, 3rd, 4th or last")

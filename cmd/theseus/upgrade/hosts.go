@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -25,6 +26,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/internal/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"
@@ -90,13 +92,14 @@ func hostRunFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, err
 	f.Lookup("ignore").Usage = "accept this soft finding, by `NAME` (repeatable); --dry-run shows them"
 	f.Lookup("on").Usage = "only the `HOSTS` with these labels or names, such as env=staging or n1,n2"
 	parallel := f.String("parallel", "", "how many hosts may be out at once, as a `NUMBER` or a percentage (default 1)")
-	apart := f.String("apart", "", "never take out two hosts that have the same value of this `LABEL`")
-	first := f.String("first", "", "begin with these `HOSTS`, given as for --on")
+	var apart, first string
+	cli.LabelNameVar(f, &apart, "apart", "never take out two hosts that have the same value of this `LABEL`")
+	cli.SelectorVar(f, &first, "first", "begin with these `HOSTS`, given as for --on")
 	bake := cli.Duration(f, "bake", 0, "how long the hosts of --first must stay healthy before the others follow")
 	helptext.FlagGroup(f, "to select and order hosts", "on", "parallel", "apart", "first", "bake")
 	return func(c *cobra.Command) (client.RunOptions, error) {
 		o, err := options(c)
-		o.Parallel, o.Apart, o.First = *parallel, *apart, *first
+		o.Parallel, o.Apart, o.First = *parallel, apart, first
 		if c.Flags().Changed("bake") {
 			o.Bake = bake
 		}
@@ -282,7 +285,7 @@ func (r hostRun) planTable(w io.Writer, raw json.RawMessage) error {
 			names, work = append(names, h.Name), append(work, &h.HostWork)
 		}
 		packageChanges(w, r.order, names, work)
-		planGroups(w, plan)
+		planGroups(w, plan, r.options.Bake)
 	}
 	for i, f := range mergeHosts(plan.Findings) {
 		if i == 0 && len(plan.Hosts) > 0 {
@@ -298,7 +301,7 @@ func (r hostRun) planTable(w io.Writer, raw json.RawMessage) error {
 }
 
 // planGroups writes the groups of a plan, and the hosts that may be out together.
-func planGroups(w io.Writer, plan model.HostPlan) {
+func planGroups(w io.Writer, plan model.HostPlan, bake *time.Duration) {
 	if len(plan.Groups) > 0 {
 		table.Row(w, "")
 		table.Head(w, "GROUP", "OUT AT ONCE", "HOSTS")
@@ -317,6 +320,11 @@ func planGroups(w io.Writer, plan model.HostPlan) {
 		table.Head(w, "ORDER", "OUT TOGETHER, IF ALL TURNS TAKE EQUALLY LONG")
 	}
 	for _, round := range slices.Sorted(maps.Keys(rounds)) {
+		others := func(h model.PlannedHost) bool { return h.Round == round && !h.First }
+		if bake != nil && slices.ContainsFunc(plan.Hosts, others) {
+			table.Row(w, "-", "a bake of "+timetext.Span(*bake))
+			bake = nil
+		}
 		table.Row(w, strconv.Itoa(round), strings.Join(rounds[round], ", "))
 	}
 }

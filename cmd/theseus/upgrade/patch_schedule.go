@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"maps"
 	"math"
@@ -20,6 +21,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/timetext"
+	"github.com/theseusd/theseus/internal/window"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -189,8 +191,24 @@ func patchScheduleTable(w io.Writer, raw json.RawMessage) error {
 	table.Optional(w, "options", scheduleFlags(s.PatchSchedule))
 	table.Row(w, "set by", s.By)
 	table.Row(w, "next", table.Seconds(s.Next))
+	table.Optional(w, "after the bake", afterBake(s))
 	table.Said(w, "last", lastAttempt(s.Last))
 	return nil
+}
+
+// afterBake says when the other hosts follow the first ones in the next patch of a schedule, or returns "".
+func afterBake(s model.PatchScheduleStatus) string {
+	bake, noBake := timetext.Duration(cmp.Or(s.Options, &model.PatchOptions{}).Bake)
+	next, noNext := time.Parse(time.RFC3339, s.Next)
+	w, noWindow := window.Parse(s.Window)
+	if errors.Join(noBake, noNext, noWindow) != nil {
+		return ""
+	}
+	at := next.Add(bake)
+	if !w.Open(at) {
+		at = w.Next(at)
+	}
+	return "the other hosts follow within the window, at " + table.Seconds(at.UTC().Format(time.RFC3339)) + " or later"
 }
 
 func schedulesTable(w io.Writer, raw json.RawMessage) error {

@@ -27,7 +27,7 @@ func runFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, error) 
 	var o client.RunOptions
 	f.Var(cli.OneOf(&o.OnFailure, "halt", "rollback"), "on-failure", "what to do when a member fails: halt, or rollback (all members)")
 	f.StringVar(&o.MaxUnavailable, "max-unavailable", "", "lower how many instances of a service may be down at once, to a `NUMBER` or a percentage (default: the manifest's)")
-	f.StringVar(&o.On, "on", "", "only the `HOSTS` with these labels or names, such as env=staging or n1,n2 (not for theseusd)")
+	cli.SelectorVar(f, &o.On, "on", "only the `HOSTS` with these labels or names, such as env=staging or n1,n2 (not for theseusd)")
 	f.StringSliceVar(&o.Ignore, "ignore", nil, "accept this soft finding, by `NAME` (repeatable); system upgrade check shows them")
 	f.IntVar(&o.HoldAfter, "hold-after", 0, "pause after this number of members")
 	f.BoolVar(&o.Hold, "hold", false, "do not complete automatically; a rollback stays possible until you run complete")

@@ -1,0 +1,42 @@
+package cli
+
+import (
+	"errors"
+
+	"github.com/spf13/pflag"
+
+	"github.com/theseusd/theseus/internal/label"
+)
+
+// singleValue is a flag value that may be given only once.
+type singleValue struct {
+	text  *string
+	check func(string) error
+}
+
+// SelectorVar defines a flag that selects hosts. To ignore one of two values could take the wrong hosts out.
+func SelectorVar(f *pflag.FlagSet, text *string, name, usage string) {
+	f.Var(&singleValue{text, label.CheckSelector}, name, usage)
+}
+
+// LabelNameVar is like SelectorVar for the name of a label.
+func LabelNameVar(f *pflag.FlagSet, text *string, name, usage string) {
+	f.Var(&singleValue{text, label.CheckWord}, name, usage)
+}
+
+func (v *singleValue) Type() string { return "string" }
+
+func (v *singleValue) String() string {
+	if v.text == nil { // pflag calls String on a zero value
+		return ""
+	}
+	return *v.text
+}
+
+func (v *singleValue) Set(text string) error {
+	if *v.text != "" && *v.text != text {
+		return errors.New("give this flag once; several hosts or labels that select hosts are joined by commas")
+	}
+	*v.text = text
+	return v.check(text)
+}
