@@ -45,7 +45,7 @@ func finalOf(up *model.Upgrade, members map[string]model.Member) string {
 	if kind.Of(up).HasPasses { // a host has one row per service
 		behind = slices.Compact(slices.Sorted(slices.Values(behind)))
 	}
-	return kind.Of(up).Finished(up, members, append(behind, rollout.Unadopted(up)...))
+	return kind.Of(up).Finished(up, members, slices.Concat(behind, rollout.Unselected(up), rollout.Unadopted(up)))
 }
 
 // finalNow is like finalOf for the upgrade on record. It also uses the hosts' reports: since its turn, an

@@ -68,10 +68,15 @@ func (v Situation) leftOut() (names []string) {
 			names = append(names, v.name(p.ID))
 		}
 	}
-	if len(v.U.Options.On) > 0 {
-		names = append(names, fmt.Sprintf("those outside %.200s", v.U.Options.More[model.OptionOn]))
+	return append(names, Unselected(v.U)...)
+}
+
+// Unselected returns a placeholder name for the hosts outside a run's selector, or nil if it has none.
+func Unselected(u *model.Upgrade) []string {
+	if len(u.Options.On) == 0 {
+		return nil
 	}
-	return names
+	return []string{fmt.Sprintf("those outside %.200s", u.Options.More[model.OptionOn])}
 }
 
 // failure returns one line with the members and reasons that failed the upgrade.

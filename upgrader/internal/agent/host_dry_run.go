@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/host/hazard"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/lease"
 	"github.com/theseusd/theseus/internal/service/manifest"
@@ -69,6 +70,7 @@ func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.Hos
 		plan.Findings = append(plan.Findings, model.Finding{Name: pass.FindingPackages, Severity: model.Advice,
 			What: hostrun.UntriedText(untried, len(untried))})
 	}
+	plan.Findings = append(plan.Findings, stillBaking(p, rows)...)
 	now := a.surveyAll(ctx, a.concerned(p, &up))
 	plan.Findings = append(plan.Findings, markIgnored(heldUp(p, &up, now.Seen()), up.Options)...) // only now is it known who reboots
 	var rounds map[string]int
@@ -97,6 +99,29 @@ func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.Hos
 		plan.Hosts = append(plan.Hosts, one)
 	}
 	return plan
+}
+
+// stillBaking names the packages that hosts would get while another run holds them back for its first hosts.
+func stillBaking(p ledger.Picture, rows []model.Progress) (found []model.Finding) {
+	for _, other := range p.Others {
+		for _, row := range rows {
+			held := other.Member(row.ID)
+			if !hostrun.Baking(other) || held == nil || held.Host == nil || held.Step != model.StepWaiting {
+				continue
+			}
+			var names []string
+			for _, one := range row.Host.Packages {
+				if slices.ContainsFunc(held.Host.Packages, func(c model.PackageChange) bool { return c.Name == one.Name }) {
+					names = append(names, one.Name)
+				}
+			}
+			if len(names) > 0 {
+				found = append(found, model.Finding{Name: pass.FindingPackages, Severity: model.Advice, Member: p.Members[row.ID].Name,
+					What: "this patch does not wait for the bake of " + hazard.List(names, 10) + " in run " + other.ID})
+			}
+		}
+	}
+	return found
 }
 
 // groupsOf returns the groups that have a host of a run.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/report"
 )
 
 // twoClusters has the voters n1 in staging, and n2 and n3 in production.
@@ -68,14 +69,18 @@ func (e *estate) startBake(options string) string {
 	return id
 }
 
+func (e *estate) plan(options string) (plan model.HostPlan) {
+	e.ask("plan", func(p *process) (err error) {
+		plan, err = checkedHosts(p).Plan(p.ctx, patchAll, body(options))
+		return err
+	})
+	return plan
+}
+
 func TestEstate_ClustersGoSideBySide(t *testing.T) {
 	tell(t, layout{[]int{0, 1, 2, 0, 1, 2, 0, 1, 2}, 1}, func(e *estate) {
 		e.publish(kernel)
-		var plan model.HostPlan
-		e.ask("plan", func(p *process) (err error) {
-			plan, err = checkedHosts(p).Plan(p.ctx, patchAll, body("parallel 9"))
-			return err
-		})
+		plan := e.plan("parallel 9")
 		if !plan.OK || len(plan.Groups) != 4 || plan.Hosts[1].Round != 2 || plan.Hosts[8].Round > 5 {
 			e.fail("the plan is %+v (%v)", plan, e.refusal)
 		}
@@ -102,7 +107,8 @@ func TestEstate_BrokenStagingHoldsOnlyItself(t *testing.T) {
 		e.publish(dbLib)
 		e.finish(e.startRun(patchAll, "on env=production"))
 		e.wantUnpatched("n1 n4 n5")
-		e.finish(e.restart("on env=production"))
+		restart := e.end(e.restart("on env=production"))
+		e.wantText(report.Summary(*restart, e.Members).Final, "restarted on every host but those outside env=production")
 		e.startRun(rebootAll, "on n2")
 		e.wantText(fmt.Sprint(e.refusal), "the voters of Theseus cannot spare it while n1 is in maintenance")
 	})
@@ -139,6 +145,7 @@ func TestEstate_WorkDuringBake(t *testing.T) {
 		e.until("the exit", func() bool { return e.Maintenance == nil })
 		e.finish(e.restart(""))
 		e.publish(harmless)
+		e.wantText(fmt.Sprint(e.plan("on n6").Findings), "does not wait for the bake of "+dbLib)
 		e.finish(e.startRun(patchAll, "on n1,n4,n5,n6"))
 		e.wantUnpatched("n2 n3")
 		e.finish(id)
