@@ -31,6 +31,9 @@ func dial(ctx context.Context) (*systemd.Conn, error) {
 // which can happen when it is busy.
 func dialPrivate(ctx context.Context, path string) (*dbus.Conn, error) {
 	socket, err := net.DialUnix("unix", nil, &net.UnixAddr{Name: path})
+	for errors.Is(err, unix.ECONNREFUSED) && pause(ctx, 50*time.Millisecond) == nil { // systemd re-executes itself
+		socket, err = net.DialUnix("unix", nil, &net.UnixAddr{Name: path})
+	}
 	if err != nil {
 		return nil, err
 	}

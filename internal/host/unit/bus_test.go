@@ -1,6 +1,7 @@
 package unit
 
 import (
+	"context"
 	"net"
 	"strings"
 	"testing"
@@ -45,5 +46,20 @@ func TestDialPrivate_SendsBEGINSeparately(t *testing.T) {
 	conn.BusObject().Go("org.freedesktop.DBus.Peer.Ping", dbus.FlagNoReplyExpected, nil)
 	if got := <-last; got != "BEGIN\r\n" {
 		t.Errorf("the last read of the authentication has %q", got)
+	}
+}
+
+func TestDialPrivate_WaitsWhileRefused(t *testing.T) {
+	path := t.TempDir() + "/private"
+	l, err := net.ListenUnix("unix", &net.UnixAddr{Name: path})
+	if err != nil {
+		t.Fatal(err)
+	}
+	l.SetUnlinkOnClose(false)
+	l.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
+	defer cancel()
+	if _, err := dialPrivate(ctx, path); err == nil || ctx.Err() == nil {
+		t.Errorf("it gave up early: %v", err)
 	}
 }
