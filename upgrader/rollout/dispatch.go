@@ -26,7 +26,7 @@ func dispatchPhases() []phaseRow {
 	rolling := in(model.PhaseRolling)
 	return []phaseRow{
 		{rolling, leader, "a granted turn may no longer begin", acts(withdrawUnclaimed), withdrawUnclaimed, ""},
-		{rolling, leader, "a host with a turn has become overdue, or has returned", acts(noteOverdue), noteOverdue, ""},
+		{rolling, leader, "a host with a turn has become silent or overdue, or has returned", acts(noteOverdue), noteOverdue, ""},
 		{rolling, leader, "the first hosts are done, and a part of the bake has passed", bakePartDue, recordBake, ""},
 		{rolling, leader, "the first hosts are done, and the bake is not over", baking, do(WatchFirst), ""},
 		{rolling, leader, "a turn is free, and the members' answers are old", needsAnswers, do(Ping), ""},
@@ -86,16 +86,27 @@ func noteOverdue(v Situation) Action {
 		row := *v.U.Member(turn.Member)
 		absent, pinged := v.Absent[row.ID]
 		c := fsm.WaitOf(v.U, row, "")
-		if turn.Claimed && !row.Overdue && absent >= ReturnLimit(v.U.Options) {
+		silent := Silent(v.name(row.ID))
+		reboots := row.Host != nil && row.Host.Stage == model.HostRebooting
+		switch {
+		case pinged && absent == 0 && (row.Overdue || row.Waits == silent): // it has returned
+		case !turn.Claimed || row.Overdue:
+			continue
+		case absent >= ReturnLimit(v.U.Options):
 			c.Overdue = true
 			c.Why = NotReturned(v.name(row.ID), v.U.Options)
+		case absent >= absenceLimit && !reboots && row.Waits != silent:
+			c.Why = silent
+		default:
+			continue
 		}
-		if c.Overdue || row.Overdue && pinged && absent == 0 {
-			return Action{Op: fsm.OpHostWait, Body: c}
-		}
+		return Action{Op: fsm.OpHostWait, Body: c}
 	}
 	return Action{}
 }
+
+// Silent describes a host that has stopped answering in its turn, without a reboot.
+func Silent(name string) string { return name + " does not answer, and keeps its turn" }
 
 // NotReturned describes a host that has been silent in its turn for longer than ReturnLimit.
 func NotReturned(name string, o model.Options) string {

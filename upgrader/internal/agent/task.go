@@ -227,7 +227,7 @@ func (a *Agent) explain(ctx context.Context, up *model.Upgrade, effect rollout.E
 // explainRow is explain for a run in which each host records its own reason.
 func (a *Agent) explainRow(ctx context.Context, up *model.Upgrade, why string) {
 	row := *up.Member(a.Self.ID)
-	if row.Waits == why || row.Overdue {
+	if row.Waits == why || row.Overdue || row.Waits == rollout.Silent(a.Self.Name) { // the leader clears those
 		return
 	}
 	if err := ledger.IgnoreConflict(a.ledger.Propose(ctx, fsm.OpHostWait, fsm.WaitOf(up, row, why))); err != nil && ctx.Err() == nil {

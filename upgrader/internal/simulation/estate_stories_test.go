@@ -208,6 +208,18 @@ func TestEstate_RunWaitsForItsWindow(t *testing.T) {
 	})
 }
 
+func TestEstate_PowerCutIsNamed(t *testing.T) {
+	tell(t, twoClusters, func(e *estate) {
+		e.publish(dbLib)
+		id := e.startRun(patchAll, "on n6")
+		e.until("the installation", func() bool { return e.Upgrade != nil && e.Upgrade.Member("n6").Step == model.StepLeaving })
+		e.powerOff(e.member("n6"), 30*time.Second)
+		e.pass(25 * time.Second)
+		e.wantText(fmt.Sprint(e.describeRuns()), "n6 does not answer")
+		e.finish(id)
+	})
+}
+
 func TestEstate_HostDoesNotReturn(t *testing.T) {
 	tell(t, twoClusters, func(e *estate) {
 		e.current = run{flaw: staysAway, victim: 3}
