@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -13,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -95,6 +97,9 @@ func (a *Agent) plan(ctx context.Context, id string, order model.HostRun) (p hos
 		p.Warnings = f.Needs.Warnings
 		p.Others = othersToRestart(order, f.Needs)
 		p.Stale = staleAfter(f.Needs, slices.Concat(p.Restart, p.Others))
+	}
+	if why := cmp.Or(f.Needs.Inhibited, f.Needs.Locked); why != "" && p.Reboot {
+		p.Findings = append(p.Findings, model.Finding{Name: preflight.HeldUp, Severity: model.Advice, What: "its reboot would wait: " + why})
 	}
 	services, err := a.Host.Services(ctx)
 	if err != nil {

@@ -80,7 +80,9 @@ func (e *estate) plan(options string) (plan model.HostPlan) {
 func TestEstate_ClustersGoSideBySide(t *testing.T) {
 	tell(t, layout{[]int{0, 1, 2, 0, 1, 2, 0, 1, 2}, 1}, func(e *estate) {
 		e.publish(kernel)
+		e.member("n9").inhibited = time.Now().Add(5 * time.Second)
 		plan := e.plan("parallel 9")
+		e.wantText(fmt.Sprint(plan.Findings), "a backup inhibits the shutdown")
 		if !plan.OK || len(plan.Groups) != 4 || plan.Hosts[1].Round != 2 || plan.Hosts[8].Round > 5 {
 			e.fail("the plan is %+v (%v)", plan, e.refusal)
 		}
