@@ -29,31 +29,35 @@ func TestLosses_Units(t *testing.T) {
 		before, after props
 		want          string
 	}
+	const noStart = "warning: a.service would not start again, because "
 	socket, byHand := props{"TriggeredBy": []string{"a.socket"}}, props{"WantedBy": []string{}}
 	dying := props{"NRestarts": uint32(3), "ActiveEnterTimestamp": uint64(time.Now().Add(time.Hour).UnixMicro())}
 	fakehost.Each(t, map[string]testCase{
-		"well":           {},
-		"fails":          {nil, fakehost.Failed, "broken: a.service has failed"},
-		"stops":          {nil, fakehost.Inactive, "stopped: a.service no longer runs"},
-		"init script":    {nil, props{"SubState": "exited"}, "stopped: a.service has no process"},
-		"keeps dying":    {nil, dying, "settling: a.service has died within the last minute"},
-		"died long ago":  {nil, props{"NRestarts": uint32(3)}, "warning: a.service has died, and was restarted"},
-		"starts":         {nil, props{"ActiveState": "activating"}, "changing: a.service is activating"},
-		"disabled":       {nil, byHand, "warning: a.service no longer starts at boot"},
-		"firewall":       {props{"Type": "oneshot", "SubState": "exited"}, fakehost.Failed, "warning: a.service has failed"},
-		"renamed":        {nil, props{"Id": "b.service", "Names": []string{"a.service", "b.service"}}, ""},
-		"had failed":     {fakehost.Failed, fakehost.Failed, ""},
-		"was dying":      {dying, fakehost.Failed, "warning: a.service has failed"},
-		"goes on dying":  {dying, nil, ""},
-		"had died once":  {props{"NRestarts": uint32(1), "ActiveEnterTimestamp": dying["ActiveEnterTimestamp"]}, fakehost.Failed, "broken: a.service has failed"},
-		"pauses":         {nil, props{"ActiveState": "activating", "SubState": "auto-restart", "Result": "success", "RestartUSec": uint64(600e6)}, ""},
-		"one-shot":       {props{"Type": "oneshot"}, fakehost.Failed, ""},
-		"transient":      {props{"Transient": true}, fakehost.Failed, ""},
-		"timer":          {props{"TriggeredBy": []string{"a.timer"}}, fakehost.Failed, ""},
-		"socket, idle":   {socket, fakehost.Inactive, ""},
-		"socket, fails":  {socket, fakehost.Failed, "broken: a.service has failed"},
-		"by hand, stops": {byHand, fakehost.Inactive, ""},
-		"by hand, fails": {byHand, fakehost.Failed, "warning: a.service has failed"},
+		"well":               {},
+		"fails":              {nil, fakehost.Failed, "broken: a.service has failed"},
+		"stops":              {nil, fakehost.Inactive, "stopped: a.service no longer runs"},
+		"init script":        {nil, props{"SubState": "exited"}, "stopped: a.service has no process"},
+		"keeps dying":        {nil, dying, "settling: a.service has died within the last minute"},
+		"died long ago":      {nil, props{"NRestarts": uint32(3)}, "warning: a.service has died, and was restarted"},
+		"starts":             {nil, props{"ActiveState": "activating"}, "changing: a.service is activating"},
+		"disabled":           {nil, byHand, "warning: a.service no longer starts at boot"},
+		"firewall":           {props{"Type": "oneshot", "SubState": "exited"}, fakehost.Failed, "warning: a.service has failed"},
+		"firewall, disabled": {props{"Type": "oneshot", "SubState": "exited"}, byHand, "warning: a.service no longer starts at boot"},
+		"bad unit file":      {nil, props{"LoadState": "bad-setting"}, noStart + "systemd cannot load its unit file"},
+		"not executable":     {nil, props{"ExecStart": []fakehost.Exec{{Path: "/dev/null"}}}, noStart + "its program /dev/null is not executable"},
+		"renamed":            {nil, props{"Id": "b.service", "Names": []string{"a.service", "b.service"}}, ""},
+		"had failed":         {fakehost.Failed, fakehost.Failed, ""},
+		"was dying":          {dying, fakehost.Failed, "warning: a.service has failed"},
+		"goes on dying":      {dying, nil, ""},
+		"had died once":      {props{"NRestarts": uint32(1), "ActiveEnterTimestamp": dying["ActiveEnterTimestamp"]}, fakehost.Failed, "broken: a.service has failed"},
+		"pauses":             {nil, props{"ActiveState": "activating", "SubState": "auto-restart", "Result": "success", "RestartUSec": uint64(600e6)}, ""},
+		"one-shot":           {props{"Type": "oneshot"}, fakehost.Failed, ""},
+		"transient":          {props{"Transient": true}, fakehost.Failed, ""},
+		"timer":              {props{"TriggeredBy": []string{"a.timer"}}, fakehost.Failed, ""},
+		"socket, idle":       {socket, fakehost.Inactive, ""},
+		"socket, fails":      {socket, fakehost.Failed, "broken: a.service has failed"},
+		"by hand, stops":     {byHand, fakehost.Inactive, ""},
+		"by hand, fails":     {byHand, fakehost.Failed, "warning: a.service has failed"},
 	}, func(h *fakehost.Host, c testCase) {
 		h.Unit("a.service", props{"WantedBy": []string{"multi-user.target"}}, c.before)
 		before := read(h)

@@ -63,7 +63,7 @@ func (g group) hazards(p, own properties) (found []Hazard) {
 // with any version.
 func (b *bus) startHazards(ctx context.Context, p properties) (found []Hazard, err error) {
 	cannot := func(format string, args ...any) {
-		found = append(found, Hazard{What: p.name() + " would not start again, because " + fmt.Sprintf(format, args...), Remedy: "repair that first"})
+		found = append(found, noStart(p, fmt.Sprintf(format, args...)))
 	}
 	for _, dependency := range []string{"UpheldBy", "Requires", "BindsTo", "Requisite"} {
 		for _, name := range p.units(dependency) {
@@ -81,18 +81,27 @@ func (b *bus) startHazards(ctx context.Context, p properties) (found []Hazard, e
 			}
 		}
 	}
-	for _, file := range p.rows("EnvironmentFiles") {
-		if matches, _ := filepath.Glob(field[string](file, 0)); len(matches) == 0 && !field[bool](file, 1) && os.Geteuid() == 0 {
-			cannot("its EnvironmentFile=%s is missing", field[string](file, 0))
-		}
-	}
 	if unmet := unmetConditions(ctx, p); unmet != "" {
 		cannot("its conditions are not met (%s)", unmet)
 	}
-	return append(found, missingPrograms(p)...), nil
+	return append(found, unusableFiles(p)...), nil
 }
 
-// missingPrograms returns a hazard for each program that a start needs, and that is gone.
+func noStart(p properties, cause string) Hazard {
+	return Hazard{What: p.name() + " would not start again, because " + cause, Remedy: "repair that first"}
+}
+
+// unusableFiles returns a hazard for each file that a start needs, and cannot use.
+func unusableFiles(p properties) (found []Hazard) {
+	for _, file := range p.rows("EnvironmentFiles") {
+		if matches, _ := filepath.Glob(field[string](file, 0)); len(matches) == 0 && !field[bool](file, 1) && os.Geteuid() == 0 {
+			found = append(found, noStart(p, "its EnvironmentFile="+field[string](file, 0)+" is missing"))
+		}
+	}
+	return append(found, missingPrograms(p)...)
+}
+
+// missingPrograms returns a hazard for each program that a start needs, and that is gone or cannot run.
 func missingPrograms(p properties) (found []Hazard) {
 	if p.text("RootDirectory") != "" || p.text("RootImage") != "" || len(p.rows("BindPaths"))+len(p.rows("BindReadOnlyPaths")) > 0 {
 		return nil // the service sees other files
@@ -100,8 +109,12 @@ func missingPrograms(p properties) (found []Hazard) {
 	for _, command := range slices.Concat(p.rows("ExecStartPre"), p.rows("ExecStart"), p.rows("ExecStartPost")) {
 		program, mayFail := field[string](command, 0), field[bool](command, 2)
 		// Use Lstat, because an adopted link may dangle until the new version brings its file.
-		if _, err := os.Lstat(program); errors.Is(err, fs.ErrNotExist) && filepath.IsAbs(program) && !mayFail {
-			found = append(found, Hazard{What: p.name() + " would not start again, because its program " + program + " is missing", Remedy: "repair that first"})
+		switch info, err := os.Lstat(program); {
+		case mayFail || !filepath.IsAbs(program):
+		case errors.Is(err, fs.ErrNotExist):
+			found = append(found, noStart(p, "its program "+program+" is missing"))
+		case err == nil && info.Mode()&0o111 == 0:
+			found = append(found, noStart(p, "its program "+program+" is not executable"))
 		}
 	}
 	return found

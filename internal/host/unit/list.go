@@ -36,6 +36,9 @@ type Summary struct {
 	Aliases     []string `json:"aliases,omitempty"`
 	Triggers    []string `json:"triggers,omitempty"` // the services that it starts
 
+	AtBoot  bool   `json:"at-boot,omitempty"`  // another unit pulls it in
+	NoStart string `json:"no-start,omitempty"` // why its next start would fail
+
 	ByHand  bool      `json:"by-hand,omitempty"` // it could be enabled, and neither a unit nor the bus starts it
 	Updated time.Time `json:"updated,omitzero"`  // only if Failed: the last change of its file or its program
 }
@@ -68,6 +71,12 @@ func (p properties) summary(ctx context.Context) Summary {
 	s := Summary{Duty: p.duty(), Active: p.active(), Stopped: p.in("inactive"), Failed: p.in("failed"), Restarts: p.restarts()}
 	s.Aliases = slices.DeleteFunc(p.units("Names"), func(name string) bool { return name == p.name() })
 	s.Triggers = p.units("Triggers")
+	s.AtBoot = len(p.units(pullsIn...)) > 0
+	if state := p.text("LoadState"); state == "bad-setting" || state == "error" {
+		s.NoStart = noStart(p, "systemd cannot load its unit file").What
+	} else if found := unusableFiles(p); len(found) > 0 {
+		s.NoStart = found[0].What
+	}
 	s.ByHand = s.Duty == Optional && p.text("UnitFileState") == "disabled" && p.text("BusName") == ""
 	if s.Failed && !p.flag("Transient") && p.text("UnitFileState") != "generated" {
 		s.Updated = lastChange(p.text("FragmentPath"), p.program())
