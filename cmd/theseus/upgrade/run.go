@@ -45,7 +45,11 @@ func runsTable(w io.Writer, raw json.RawMessage) error {
 	}
 	table.Head(w, "ID", "RUN", "STATE", "DONE", "STARTED", "+BY", "+HOSTS", "DETAIL")
 	for _, r := range all {
-		table.Row(w, r.ID, runTitle(r), string(r.State), fmt.Sprintf("%d of %d", r.Done, len(r.Hosts)),
+		state := string(r.State)
+		if r.Open && r.Status == "failed" {
+			state += " (open)"
+		}
+		table.Row(w, r.ID, runTitle(r), state, fmt.Sprintf("%d of %d", r.Done, len(r.Hosts)),
 			table.Seconds(r.Started), r.By, strings.Join(r.Hosts, ","), r.Detail)
 	}
 	return nil

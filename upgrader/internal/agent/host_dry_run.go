@@ -101,12 +101,12 @@ func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.Hos
 	return plan
 }
 
-// stillBaking names the packages that hosts would get while another run holds them back for its first hosts.
+// stillBaking names the packages that hosts would get while they bake in another run.
 func stillBaking(p ledger.Picture, rows []model.Progress) (found []model.Finding) {
 	for _, other := range p.Others {
 		for _, row := range rows {
 			held := other.Member(row.ID)
-			if !hostrun.Baking(other) || held == nil || held.Host == nil || held.Step != model.StepWaiting {
+			if !hostrun.Baking(other) || held == nil || held.Host == nil {
 				continue
 			}
 			var names []string
@@ -115,9 +115,13 @@ func stillBaking(p ledger.Picture, rows []model.Progress) (found []model.Finding
 					names = append(names, one.Name)
 				}
 			}
+			f := model.Finding{Name: pass.FindingPackages, Severity: model.Advice, Member: p.Members[row.ID].Name,
+				What: "this patch does not wait for the bake of " + hazard.List(names, 10) + " in run " + other.ID}
+			if held.Step == model.StepDone {
+				f.Remedy = "that run still gives its other hosts the earlier version: if that is bad, `theseus run stop " + other.ID + "`"
+			}
 			if len(names) > 0 {
-				found = append(found, model.Finding{Name: pass.FindingPackages, Severity: model.Advice, Member: p.Members[row.ID].Name,
-					What: "this patch does not wait for the bake of " + hazard.List(names, 10) + " in run " + other.ID})
+				found = append(found, f)
 			}
 		}
 	}

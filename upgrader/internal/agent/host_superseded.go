@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/theseusd/theseus/internal/host/hazard"
@@ -71,6 +72,7 @@ func (a *Agent) superseded(ctx context.Context, up *model.Upgrade) (versions, un
 	for i, row := range rows {
 		wg.Go(func() { errs[i] = a.callHost(ctx, row.ID, planLimit/3, pathHostPlan, *up.Archive.Hosts, &plans[i]) })
 	}
+	versions = a.abandoned(ctx, up)
 	wg.Wait()
 	for i, row := range rows {
 		if errs[i] != nil {
@@ -86,4 +88,36 @@ func (a *Agent) superseded(ctx context.Context, up *model.Upgrade) (versions, un
 	}
 	slices.Sort(versions)
 	return slices.Compact(versions), unasked
+}
+
+// abandoned names the versions that the first hosts got in a run, and have replaced since. Their health no longer
+// speaks for those.
+func (a *Agent) abandoned(ctx context.Context, up *model.Upgrade) (versions []string) {
+	first := map[string]model.Member{}
+	for _, id := range up.Options.First {
+		first[id] = model.Member{ID: id}
+	}
+	kept := map[string]bool{} // by name and version
+	for id, status := range a.Statuses(ctx, first) {
+		row := up.Member(id)
+		if row == nil || row.Host == nil || len(status.Installed) == 0 {
+			continue
+		}
+		installed := map[string]bool{}
+		for name, version := range status.Installed {
+			plain, _, _ := strings.Cut(name, ":")
+			installed[name+" "+version] = true
+			installed[plain+" "+version] = true
+		}
+		for _, one := range row.Host.Packages {
+			version := one.Name + " " + one.To
+			kept[version] = kept[version] || installed[version] || one.To == ""
+		}
+	}
+	for version, kept := range kept {
+		if !kept {
+			versions = append(versions, version+" (no first host has it any more)")
+		}
+	}
+	return versions
 }

@@ -161,7 +161,9 @@ func TestEstate_SupersededIsNamedEarly(t *testing.T) {
 		e.member("n2").superseded = true
 		e.pass(90 * time.Second)
 		e.wantText(fmt.Sprint(e.ByID(id).Bake.Superseded), "2 (now 3)")
+		e.member("n4").installed = map[string]string{dbLib + ":amd64": "3"}
 		e.finish(id)
+		e.wantText(fmt.Sprint(e.ByID(id).Bake.Superseded), "2 (no first host has it any more)")
 	})
 }
 

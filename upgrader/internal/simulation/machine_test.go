@@ -34,8 +34,9 @@ type machine struct {
 	shutsDown time.Time      // zero unless a reboot was requested
 	reboots   map[string]int // by the ID of the run
 
-	pending     []string // packages with an update
-	superseded  bool     // the archive has a still later version of the first one
+	pending     []string          // packages with an update
+	installed   map[string]string // as its status reports them
+	superseded  bool              // the archive has a still later version of the first one
 	needsReboot bool
 	broken      bool             // a patch has broken its services
 	patch       patch            // the last that was frozen or installed

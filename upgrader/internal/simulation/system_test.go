@@ -19,9 +19,12 @@ type fakeSystem struct{ fakeHost }
 
 var errInstalling = model.Problemf(model.Conflict, "the package manager is running")
 
-func (fakeSystem) StrayManifests() []string                         { return nil }
-func (fakeSystem) Enabled() bool                                    { return true }
-func (fakeSystem) Status(context.Context) (model.HostStatus, error) { return model.HostStatus{}, nil }
+func (fakeSystem) StrayManifests() []string { return nil }
+func (fakeSystem) Enabled() bool            { return true }
+func (s fakeSystem) Status(context.Context) (model.HostStatus, error) {
+	defer s.w.lock()()
+	return model.HostStatus{Installed: s.m.installed}, nil
+}
 
 func (fakeSystem) Check(context.Context, model.HostRun) ([]model.Finding, error) { return nil, nil }
 
