@@ -111,7 +111,8 @@ func (a *Agent) abandoned(ctx context.Context, up *model.Upgrade) (versions []st
 		}
 		for _, one := range row.Host.Packages {
 			version := one.Name + " " + one.To
-			kept[version] = kept[version] || installed[version] || one.To == ""
+			removed := strings.HasPrefix(one.To, "(") // as in "(replaced)"
+			kept[version] = kept[version] || installed[version] || removed
 		}
 	}
 	for version, kept := range kept {
