@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -103,8 +104,8 @@ func givenOptions(body []byte) (names []string, err error) {
 	if err := json.Unmarshal(body, &all); err != nil {
 		return nil, model.Problemf(model.Malformed, "read the run options as JSON: %v", err)
 	}
-	for name, value := range all {
-		switch string(value) {
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		switch string(all[name]) {
 		case "null":
 			continue
 		case `""`:
@@ -112,7 +113,6 @@ func givenOptions(body []byte) (names []string, err error) {
 		}
 		names = append(names, name)
 	}
-	slices.Sort(names)
 	return names, nil
 }
 
