@@ -6,8 +6,10 @@ import { useRead } from "./read.js";
 // ofService reports whether a current or past upgrade is a service upgrade.
 export const ofService = (upgrade) => Boolean(upgrade?.passes);
 
+export const hasBegun = (upgrade) => Boolean(upgrade) && upgrade.status !== "staged" && !upgrade.completed;
+
 // barsOthers reports whether a run is an upgrade of theseusd that has begun. No other run can start beside it.
-export const barsOthers = (upgrade) => upgrade?.kind === "upgrade" && upgrade.status !== "staged" && !upgrade.completed;
+export const barsOthers = (upgrade) => hasBegun(upgrade) && upgrade.kind === "upgrade";
 
 // namesOf returns an upgrade's display versions: with a Debian revision, or for a patch the start of the image digest.
 // of is the name of the service and a space, or "" for theseusd.

@@ -7,17 +7,18 @@ import { Panel } from "../parts/panel.js";
 import { Prose } from "../parts/prose.js";
 import { On, optionsIn } from "../parts/start.js";
 import { useRead } from "../read.js";
-import { barsOthers, healthOf, labelOf } from "../services.js";
+import { barsOthers, hasBegun, healthOf, labelOf } from "../services.js";
 
 export function Services({ seen, session }) {
   const { data: services, problem } = useRead(session, "services", 3000, seen.news.members);
   const busy = barsOthers(seen.upgrade);
+  const inRun = (service) => hasBegun(seen.upgrade) && seen.upgrade.service === service.Name;
   return html`<header class="headline"><div><h1>Services</h1><p>The adopted and registered services. To upgrade an adopted one, drop its package in the Upgrade view.</p></div></header>
     ${problem && html`<p class="problems" role="alert"><${Prose} text=${problem} /></p>`}
     ${services?.length === 0 && html`<p class="note">No host has adopted or registered a service. Run <code>theseus service register</code> on each host, or begin an adoption with <code>theseus service init</code>.</p>`}
     ${busy && services?.length > 0 && html`<p class="note">No service can be restarted until <a href="#/now">the upgrade on record</a> is completed or unstaged.</p>`}
     <div class="services">${services?.map((service) => html`
-      <${Panel} key=${service.Name} title="${service.Name} ${versionsOf(service)}" aside=${!busy && session.may("operator") && html`<${Restart} service=${service} session=${session} />`}>
+      <${Panel} key=${service.Name} title="${service.Name} ${versionsOf(service)}" aside=${!busy && !inRun(service) && session.may("operator") && html`<${Restart} service=${service} session=${session} />`}>
         <table>
           <thead><tr><th>Host</th><th>Runs</th><th>State</th></tr></thead>
           <tbody>${service.Members.map((host) => html`<${Host} key=${host.Name} host=${host} />`)}</tbody>
