@@ -34,7 +34,7 @@ func otherValue(t *testing.T, f *pflag.Flag) (text, value string) {
 	}
 	switch kind := f.Value.Type(); kind {
 	case "string":
-		return "some text", "some text"
+		return "some-text", "some-text"
 	case "bool":
 		return "true", "true"
 	case "int", "int64", "uint64":
