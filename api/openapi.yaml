@@ -728,6 +728,8 @@ components:
         Unprotected: {type: array, items: {type: string}, description: listening units that are neither registered nor adopted}
         Distribution: {type: string, description: "with Installed, what is needed to choose the debs of an offline patch"}
         Installed: {type: object, additionalProperties: {type: string}, description: "the version of each installed package, by name:architecture"}
+        Undo: {$ref: "#/components/schemas/UndoStatus"}
+        FailedKernel: {type: string, description: "a kernel that has failed its trial boot; Kernel is pinned as the default in its place"}
         Kernel: {type: string}
         BootID: {type: string}
         Warnings: {type: array, items: {type: string}}
@@ -760,6 +762,32 @@ components:
         reboot: {type: string, enum: [always, if-needed, never]}
         only: {type: array, items: {type: string}, description: the ids of the hosts to work on; absent means all}
         restart-others: {type: boolean, description: the patch also restarts the other units that run replaced code}
+        undo: {type: boolean, description: the patch installs the versions that each host had before its last patch}
+    HostUndo:
+      type: object
+      description: What can be undone of a host's turn, and after a failed turn what was. Only a host that was enabled with --undo has it.
+      properties:
+        stays: {type: array, items: {$ref: "#/components/schemas/Staying"}, description: the old versions of all other packages are kept}
+        fallback: {type: string, description: the kernel that boots if the trial boot of a new one fails}
+        no-fallback: {type: string, description: why a new kernel has no fallback}
+        result: {type: string, enum: [undone, failed], description: "undone: the host is healthy and undrained; absent: no undo was tried"}
+        reverted: {type: array, items: {type: string}, description: the packages that have their old versions again or were removed again}
+        failed-kernel: {type: string, description: the kernel that the host has left for the fallback}
+    Staying:
+      type: object
+      description: Packages that an undo leaves at their new versions.
+      properties:
+        packages: {type: array, items: {type: string}}
+        why: {type: string}
+    UndoStatus:
+      type: object
+      description: The last patch of a host that was enabled with --undo.
+      properties:
+        Patched: {type: string, format: date-time, description: when that patch began to install; absent if there was none}
+        Packages: {type: array, items: {$ref: "#/components/schemas/PackageChange"}, description: the changes that an undo would take back}
+        Reverted: {type: array, items: {$ref: "#/components/schemas/PackageChange"}, description: the changes that were taken back}
+        Stays: {type: array, items: {$ref: "#/components/schemas/Staying"}}
+        Bytes: {type: integer, description: the size of the kept versions}
     HostWork:
       type: object
       description: "One host's part in a patch or a reboot: the plan before its turn, and the result after it."
@@ -773,7 +801,8 @@ components:
         stale: {type: array, items: {type: string}, description: the units that still run replaced code after the turn}
         warnings: {type: array, items: {type: string}, description: such as a port or a route that the host has lost}
         unplanned: {type: array, items: {type: string}, description: the services that the installation restarted by itself}
-        stage: {type: string, enum: [installing, restarting, rebooting], description: only during the step leaving}
+        undo: {$ref: "#/components/schemas/HostUndo"}
+        stage: {type: string, enum: [installing, restarting, rebooting, undoing], description: only during the step leaving or an undo}
         since: {type: string, format: date-time, description: the start of the stage}
         before: {$ref: "#/components/schemas/Boot"}
         after: {$ref: "#/components/schemas/Boot"}

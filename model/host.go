@@ -51,6 +51,11 @@ type HostStatus struct {
 	Distribution string            `json:",omitempty"`
 	Installed    map[string]string `json:",omitempty"`
 
+	// Undo is set if host.yaml has `undo: true`.
+	Undo *UndoStatus `json:",omitempty"`
+	// FailedKernel has failed its trial boot. Theseus has pinned Kernel as the default in its place.
+	FailedKernel string `json:",omitempty"`
+
 	Kernel   string   `json:",omitempty"`
 	BootID   string   `json:",omitempty"`
 	Warnings []string `json:",omitempty"`
@@ -80,7 +85,7 @@ type PlannedHost struct {
 type PackageChange struct {
 	Name     string `json:"name"`           // includes the architecture if that differs from the host's
 	From     string `json:"from,omitempty"` // "" for a new package
-	To       string `json:"to"`
+	To       string `json:"to"`             // "" for a package that an undo removes
 	Security bool   `json:"security,omitempty"`
 	LeftOut  string `json:"left-out,omitempty"` // why a patch does not install it
 	// SecurityUnknown is set if no source says whether this is a security update. Records have it from protocol level 9 on.
@@ -106,10 +111,15 @@ type HostRun struct {
 	Only []string `json:"only,omitempty"`
 	// RestartOthers makes a patch restart the other units that run replaced code, too. From protocol level 9 on.
 	RestartOthers bool `json:"restart-others,omitempty"`
+	// Undo makes a patch install the versions that each host had before its last patch. From protocol level 9 on.
+	Undo bool `json:"undo,omitempty"`
 }
 
-// Noun returns "patch" or "reboot".
+// Noun returns "patch", "reboot" or "undo".
 func (r HostRun) Noun() string {
+	if r.Undo {
+		return "undo"
+	}
 	if r.Patch {
 		return "patch"
 	}
@@ -117,7 +127,12 @@ func (r HostRun) Noun() string {
 }
 
 // Title names the run for display.
-func (r HostRun) Title() string { return r.Noun() + " of the hosts" }
+func (r HostRun) Title() string {
+	if r.Undo {
+		return "undo of the last patch"
+	}
+	return r.Noun() + " of the hosts"
+}
 
 // HostWork is one host's part in a patch or a reboot: the plan before its turn, and the result after it.
 type HostWork struct {
@@ -133,7 +148,8 @@ type HostWork struct {
 	Stale    []string `json:"stale,omitempty"`    // units that still run replaced code after the turn
 	Warnings []string `json:"warnings,omitempty"` // such as a port or a route that the host has lost
 	// Unplanned names the services that the installation restarted by itself. Later hosts stop them first.
-	Unplanned []string `json:"unplanned,omitempty"`
+	Unplanned []string  `json:"unplanned,omitempty"`
+	Undo      *HostUndo `json:"undo,omitempty"`
 
 	Stage  HostStage `json:"stage,omitempty"` // only during the step leaving
 	Since  string    `json:"since,omitempty"` // start of the stage, RFC 3339
@@ -148,6 +164,7 @@ const (
 	HostInstalling HostStage = "installing"
 	HostRestarting HostStage = "restarting"
 	HostRebooting  HostStage = "rebooting"
+	HostUndoing    HostStage = "undoing" // from protocol level 9 on; also during the step probation
 )
 
 // Empty reports whether the host needs no turn.

@@ -238,9 +238,10 @@ func TestGate_WholeHost(t *testing.T) {
 		all = append(all, PatchSchedule{Schedule: &s})
 	}
 	all = append(all, MaintenanceStep{Serving: true}, MaintenanceEnter{Maintenance: model.Maintenance{Serving: true}})
+	all = append(all, HostsStart{Upgrade: model.Upgrade{Archive: model.Archive{Hosts: &model.HostRun{Patch: true, Undo: true}}}})
 	one := []string{"ssh.service"}
 	for _, w := range []model.HostWork{{Others: one}, {Stale: one}, {Warnings: one}, {Unplanned: one},
-		{Packages: []model.PackageChange{{SecurityUnknown: true}}}} {
+		{Undo: &model.HostUndo{}}, {Stage: model.HostUndoing}, {Packages: []model.PackageChange{{SecurityUnknown: true}}}} {
 		if err := (HostWork{Work: HostWorkAt(8, w)}).gate(model.Cluster{Level: 8}); err != nil {
 			t.Errorf("%+v, reduced to level 8: %v", w, err)
 		}

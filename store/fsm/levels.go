@@ -238,6 +238,10 @@ func HostWorkAt(level int, w model.HostWork) model.HostWork {
 	}
 	w.Others, w.Stale = nil, nil
 	w.Warnings, w.Unplanned = nil, nil
+	w.Undo = nil
+	if w.Stage == model.HostUndoing {
+		w.Stage = model.HostInstalling
+	}
 	w.Packages = slices.Clone(w.Packages)
 	for i := range w.Packages {
 		w.Packages[i].SecurityUnknown = false
@@ -252,7 +256,7 @@ func gateWork(w *model.HostWork, cluster model.Cluster) error {
 	if w == nil || reflect.DeepEqual(*w, HostWorkAt(cluster.Level, *w)) {
 		return nil
 	}
-	return op{level: WholeHostLevel}.gate("the field others, stale, warnings, unplanned or security-unknown", cluster)
+	return op{level: WholeHostLevel}.gate("the field others, stale, warnings, unplanned, undo or security-unknown", cluster)
 }
 
 func (c StageCommit) gate(cluster model.Cluster) error {
@@ -263,6 +267,9 @@ func (c StageCommit) gate(cluster model.Cluster) error {
 func gateKind(a model.Archive, cluster model.Cluster) error {
 	if a.Hosts != nil && a.Hosts.RestartOthers {
 		return op{level: WholeHostLevel}.gate("the option restart-others", cluster)
+	}
+	if a.Hosts != nil && a.Hosts.Undo {
+		return op{level: WholeHostLevel}.gate("the undo of a patch", cluster)
 	}
 	k := kind.OfArchive(a)
 	return op{level: k.Level}.gate("a run of the kind "+k.ID, cluster)

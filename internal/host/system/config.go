@@ -23,7 +23,8 @@ const ConfigFile = "/etc/theseus/host.yaml"
 const ConfigTemplate = `# This file allows Theseus to patch and reboot this host. "theseus host disable" ends that.
 #
 # exclude: [grafana, "nvidia-*"]      # packages that a patch leaves out
-# before: zfs snapshot rpool@patch-$(date +%s)   # runs as root before the first package is installed
+# undo: true                          # keep the old versions, and reinstall them if a turn fails
+# before: tar -C / -czf /root/etc.tgz etc   # runs as root before the first package is installed
 # after: if etckeeper unclean; then etckeeper commit patch; fi   # and after the last
 # healthy: test -d /srv/data/www      # runs as root, and succeeds if the host is well
 # ignore: ["backup-*", /mnt/usb]      # units and mount points that do not count when the host is judged
@@ -39,6 +40,7 @@ type Config struct {
 	Ignore                         []string // patterns for names of units, and for mount points
 	Before, After, Healthy, Reboot string   // lines for sh -c
 	PackageManager                 string   // "apt", "dnf", or "" for the host's default
+	Undo                           bool     // a patch keeps the old versions, and boots a new kernel on trial
 	RemoveOldKernels               bool
 	KernelPinned                   bool // for a pin that the boot loader's files do not show
 }
@@ -98,6 +100,8 @@ func (c *Config) set(name string, value *yaml.Node) (err error) {
 		c.Reboot, err = parseCommand(value, "; to patch without rebooting, use `theseus host patch --no-reboot`")
 	case "remove-old-kernels":
 		c.RemoveOldKernels, err = parseSwitch(value)
+	case "undo":
+		c.Undo, err = parseSwitch(value)
 	case "kernel-pinned":
 		c.KernelPinned, err = parseSwitch(value)
 	case "package-manager":
@@ -106,7 +110,7 @@ func (c *Config) set(name string, value *yaml.Node) (err error) {
 		}
 		c.PackageManager = value.Value
 	default:
-		return errors.New("there is no such field: use exclude, before, after, healthy, ignore, reboot, " +
+		return errors.New("there is no such field: use exclude, before, after, healthy, ignore, reboot, undo, " +
 			"remove-old-kernels, kernel-pinned or package-manager")
 	}
 	return err
