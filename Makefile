@@ -240,7 +240,7 @@ thorough-managers: packages
 	$(GO) test $(limit) -timeout=2h -tags thorough -run TestReal -json ./internal/host/system
 
 thorough-e2e: packages machines
-	$(GO) test $(limit) -timeout=3h -tags thorough -count=1 -parallel=4 -json ./e2e/...
+	$(GO) test $(limit) -timeout=4h -tags thorough -count=1 -parallel=4 -json ./e2e/...
 
 # Download the modules first: chaos has no network inside its namespaces.
 chaos: packages
@@ -301,7 +301,8 @@ packages: test-packages
 
 # Programs that only make thorough needs.
 machines:
-	@$(call provide,runsv=runit lintian rpm podman crun ansible-playbook=ansible-core unzip)
+	@$(call provide,runsv=runit lintian rpm podman crun ansible-playbook=ansible-core unzip \
+		qemu-system-x86_64=qemu-system-x86 qemu-img=qemu-utils sfdisk=fdisk mke2fs=e2fsprogs)
 
 install = { $(root) apt-get update -qq && $(root) apt-get install -y -qq --no-install-recommends $(1); }
 # provide takes PROGRAM or PROGRAM=PACKAGE, and installs the missing ones together, because each call of apt takes seconds.
