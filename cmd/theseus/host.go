@@ -51,11 +51,16 @@ checks only the services that are registered or adopted.`
 
 func hostDisableCommand(a *cli.App) *cobra.Command {
 	var root string
-	c := cli.Leaf("disable", "Stop allowing the cluster to patch and reboot this host", 0, 0, func(*cobra.Command, []string) error {
+	c := cli.Leaf("disable", "Stop allowing the cluster to patch and reboot this host", 0, 0, func(c *cobra.Command, _ []string) error {
 		if err := checkRoot(root); err != nil {
 			return err
 		}
 		kept, err := patch.Disable(root)
+		if err != nil {
+			return err
+		}
+		notes, err := patch.UnpinKernel(c.Context(), root)
+		tellAll(a, notes)
 		if kept == "" {
 			return a.Tell(err, "this host is not enabled")
 		}

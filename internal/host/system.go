@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/host/boot"
 	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/model"
@@ -41,6 +42,10 @@ type System interface {
 	// Reboot requests a reboot. It does nothing if the host's boot ID is no longer boot, so that a retry
 	// cannot reboot twice.
 	Reboot(ctx context.Context, boot string) (Result, error)
+	// Trial carries out a step of a kernel's trial boot. Call it only if Needs.Trial is set, or AwaitsContact is true.
+	Trial(ctx context.Context, step boot.Step) (Result, error)
+	// AwaitsContact reports whether the host will reboot unless it gets boot.StepDisarm. It is cheap.
+	AwaitsContact() bool
 
 	// Stop stops a service and its companions (the other units that stop with it). Start undoes that.
 	Stop(ctx context.Context, service string) (Result, error)
@@ -67,6 +72,7 @@ type Needs struct {
 	RebootReason string     `json:"reboot-reason,omitempty"`
 	MissedKernel string     `json:"missed-kernel,omitempty"` // says that this boot did not use the kernel that it should have
 	Warnings     []string   `json:"warnings,omitempty"`      // about a newer kernel that does not run, or an update that is left out
+	Trial        Trial      `json:"trial,omitzero"`
 
 	// Services holds all services, with each before its dependencies. Restart holds the services that run a
 	// file which was replaced or which the patch will replace, those that the patch may restart, and their dependents.
@@ -89,6 +95,13 @@ type Needs struct {
 	// Locked and Inhibited name a process that would delay an installation or a reboot.
 	Locked    string `json:"locked,omitempty"`
 	Inhibited string `json:"inhibited,omitempty"`
+}
+
+// Trial describes the pin of a host's kernel, and its need for a trial boot.
+type Trial struct {
+	boot.Status
+	Wanted     bool   `json:"wanted,omitempty"`      // the kernel changes, and root has asked for trial boots
+	NoFallback string `json:"no-fallback,omitempty"` // an obstacle in the updates; boot.StepPlan finds those in the boot loader
 }
 
 // WithDependents returns those of the named services that the host has, and their dependents, in stop order.

@@ -125,6 +125,9 @@ func (l Local) needs(ctx context.Context, pending []model.PackageChange) (n host
 	}
 	n.MissedKernel = system.MissedKernel(root)
 	n.Warnings = system.KernelWarnings(root)
+	if n.Trial, err = l.trialNeeds(n.Boot, pending); err != nil {
+		return n, err
+	}
 	if root == "" {
 		n.Locked, n.Inhibited = host.ErrorText(manager.CheckLocks()), host.ErrorText(system.CheckInhibitors(ctx))
 		if need, why := manager.WantsReboot(ctx); n.Reboot != model.NeedYes && need != model.NeedNo {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/host/boot"
 	"github.com/theseusd/theseus/internal/host/distro"
 	"github.com/theseusd/theseus/model"
 )
@@ -24,6 +25,12 @@ func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
 	s.NeedsReboot, s.RebootReason, s.Kernel, s.BootID = n.Reboot, n.RebootReason, n.Boot.Kernel, n.Boot.ID
 	s.NeedsRestart, s.Replaced = slices.Sorted(maps.Keys(n.Replaced)), packagesOf(ctx, n.Replaced)
 	s.Warnings = append(s.Warnings, l.StrayManifests()...)
+	if n.Trial.Stage == boot.Failed {
+		s.FailedKernel = n.Trial.Candidate
+	}
+	if n.Trial.Stage != boot.Unpinned && !n.Trial.HoldsBack() { // otherwise addUpdates adds the note
+		s.Warnings = append(s.Warnings, n.Trial.Note())
+	}
 	for _, name := range n.Services {
 		if _, err := l.Service(name).View(); err != nil {
 			s.Warnings = append(s.Warnings, err.Error())

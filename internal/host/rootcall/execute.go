@@ -40,6 +40,8 @@ func Execute(ctx context.Context, local records.Local, q Request, open Opener) (
 		a.Result, err = whole.RestartOthers(ctx)
 	case OpReboot:
 		a.Result, err = whole.Reboot(ctx, q.Boot)
+	case OpTrial:
+		a.Result, err = whole.Trial(ctx, q.Step)
 	case OpKeys:
 		err = deploy.FollowKeys(ctx, local, q.Services[0], q.Lists)
 	case OpInstall:

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/boot"
 	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/service/manifest"
@@ -59,6 +60,7 @@ const (
 	OpNeeds  Operation = "needs"
 	OpPatch  Operation = "patch"
 	OpReboot Operation = "reboot"
+	OpTrial  Operation = "trial"
 
 	OpFreezeDebs Operation = "freeze-debs"
 	OpHostKeys   Operation = "host-keys"
@@ -70,7 +72,7 @@ const (
 
 // OfHost reports whether the operation concerns the whole host, and so names no service.
 func (o Operation) OfHost() bool {
-	return slices.Contains([]Operation{OpStatus, OpCheck, OpFreeze, OpNeeds, OpPatch, OpReboot, OpFreezeDebs, OpHostKeys,
+	return slices.Contains([]Operation{OpStatus, OpCheck, OpFreeze, OpNeeds, OpPatch, OpReboot, OpTrial, OpFreezeDebs, OpHostKeys,
 		OpCondition, OpRestartOthers}, o)
 }
 
@@ -95,6 +97,7 @@ type Request struct {
 	Run        string        `json:"run,omitempty"` // ID of a patch
 	Order      model.HostRun `json:"order,omitzero"`
 	Boot       string        `json:"boot,omitempty"`
+	Step       boot.Step     `json:"step,omitempty"`
 }
 
 // Response is the helper's answer.

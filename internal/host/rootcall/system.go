@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/boot"
 	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/host/deploy"
 	"github.com/theseusd/theseus/internal/host/disk"
@@ -120,5 +121,12 @@ func (c Client) Patch(ctx context.Context, run string) (system.Progress, error) 
 
 func (c Client) Reboot(ctx context.Context, boot string) (host.Result, error) {
 	a, err := c.onHost(ctx, Request{Operation: OpReboot, Boot: boot, Limit: 2 * patch.RebootCommandLimit})
+	return a.Result, err
+}
+
+func (c Client) AwaitsContact() bool { return c.local.AwaitsContact() }
+
+func (c Client) Trial(ctx context.Context, step boot.Step) (host.Result, error) {
+	a, err := c.onHost(ctx, Request{Operation: OpTrial, Step: step, Limit: 10 * time.Minute}) // a step syncs whole file systems
 	return a.Result, err
 }

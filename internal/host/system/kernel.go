@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/host/boot"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -37,6 +38,15 @@ func RebootFor(changes []model.PackageChange) string {
 	return ""
 }
 
+// NextKernel reports whether the host boots another kernel or microcode once pending is installed, and whether
+// another build has taken the place of the running kernel by then.
+func NextKernel(pending []model.PackageChange) (changes, replaced bool) {
+	k := currentKernels("")
+	namesakes := slices.DeleteFunc(slices.Clone(pending), func(p model.PackageChange) bool { return !strings.Contains(p.Name, k.running) })
+	replaced = HasKernel(namesakes) || changedAfter(k.image(k.running), BootTime())
+	return replaced || k.newer(k.next) || RebootFor(pending) != "", replaced
+}
+
 // kernels describes the kernels of the host below root by their releases.
 type kernels struct {
 	root      string
@@ -45,6 +55,7 @@ type kernels struct {
 	newest    string // of the running kernel's flavour
 	next      string // the kernel that should boot next
 	pin       string // the file that fixes next; "" if the host follows its newest kernel
+	trial     boot.Status
 }
 
 func currentKernels(root string) kernels { return readKernels(root, CurrentBoot(root).Kernel) }
@@ -64,6 +75,13 @@ func readKernels(root, running string) kernels {
 	if chosen != k.newest || !followsUpdates(root, file) {
 		k.pin = file
 	}
+	if root == "" {
+		loader, _ := boot.Read(CurrentBoot("")) // a damaged pin bars every run
+		k.trial = loader.Status
+	}
+	if k.trial.Stage == boot.Failed {
+		k.next = k.trial.Fallback
+	}
 	if c, _ := ParseConfig([]byte(readText(root + ConfigFile))); c.KernelPinned { // a mistake in the file bars every run
 		k.next = cmp.Or(chosen, running)
 		k.pin = ConfigFile
@@ -80,6 +98,9 @@ func (k kernels) newer(release string) bool { return newerKernel(release, k.runn
 func MissedKernel(root string) string { return currentKernels(root).missed(BootTime()) }
 
 func (k kernels) missed(booted time.Time) string {
+	if k.trial.HoldsBack() {
+		return ""
+	}
 	if !k.newer(k.next) || changedAfter(k.image(k.next), booted) || changedAfter(k.root+grubDir(k.root)+"/grub.cfg", booted) {
 		return ""
 	}
@@ -90,6 +111,9 @@ func (k kernels) missed(booted time.Time) string {
 // KernelWarnings reports a newer kernel that the host below root does not boot.
 func KernelWarnings(root string) []string {
 	k := currentKernels(root)
+	if k.trial.HoldsBack() {
+		return []string{k.trial.Note()}
+	}
 	if missed := k.missed(BootTime()); missed != "" {
 		return []string{missed}
 	}

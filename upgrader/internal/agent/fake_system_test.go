@@ -47,6 +47,7 @@ type operatingSystem struct {
 	locked, inhibited string
 	ignoresReboot     bool
 	bootsOldKernel    bool
+	loader            fakeLoader
 	alter             func(*host.Needs) error // if set, modifies each answer
 }
 
@@ -140,6 +141,7 @@ func (s fakeSystem) Needs(_ context.Context, run string) (n host.Needs, err erro
 	if os.staleSSH {
 		n.Others = host.Others{Stale: map[string]string{ssh: "/lib/libc.so.6"}, Restart: []string{ssh}}
 	}
+	os.loader.describe(&n)
 	if os.alter != nil {
 		err = os.alter(&n)
 	}
@@ -175,6 +177,7 @@ func (s fakeSystem) Reboot(context.Context, string) (host.Result, error) {
 		return host.Result{}, err
 	}
 	os.boot++
+	os.loader.start()
 	os.needsReboot = os.bootsOldKernel
 	s.crash(5 * time.Second)
 	return host.Result{}, nil

@@ -24,7 +24,8 @@ type hostJournal struct {
 	// Invocations is Needs.Invocations from before the installation.
 	Invocations map[string]string `json:"invocations,omitempty"`
 	// MissedKernel is Needs.MissedKernel from before the reboot.
-	MissedKernel string `json:"missed-kernel,omitempty"`
+	MissedKernel string        `json:"missed-kernel,omitempty"`
+	Trial        *trialJournal `json:"trial,omitempty"`
 	// Others holds the other units that the turn has restarted.
 	Others []string `json:"others,omitempty"`
 	// OldFiles holds the replaced files that those units ran. An earlier patch may have installed their successors.
@@ -84,6 +85,9 @@ func (a *Agent) tidyHost(ctx context.Context) error {
 		return err
 	} else if err != nil {
 		a.Log.Warn("a service that was stopped for the work on this host did not start", "error", err)
+	}
+	if err := o.settleTrial(ctx); err != nil {
+		return err
 	}
 	return durable.Remove(a.hostJournalPath())
 }

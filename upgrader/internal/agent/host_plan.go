@@ -101,6 +101,9 @@ func (a *Agent) plan(ctx context.Context, id string, order model.HostRun) (p hos
 	if why := cmp.Or(f.Needs.Inhibited, f.Needs.Locked); why != "" && p.Reboot {
 		p.Findings = append(p.Findings, model.Finding{Name: preflight.HeldUp, Severity: model.Advice, What: "its reboot would wait: " + why})
 	}
+	if err := a.planFallback(ctx, &p.HostWork, f.Needs); err != nil {
+		return p, err
+	}
 	services, err := a.Host.Services(ctx)
 	if err != nil {
 		return p, err

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/host/boot"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -13,10 +14,10 @@ import (
 )
 
 // rebooted reports whether the host has had its reboot. Only a new boot ID proves that. If the run reboots
-// every host, a power cut during the turn counts too.
+// every host, a power cut during the turn counts too, unless a kernel still awaits its trial.
 func (t *hostTurn) rebooted() bool {
 	before := t.journal.Rebooting
-	if before == "" && t.order.Reboot == model.RebootAlways && t.row.Step == model.StepLeaving {
+	if before == "" && t.order.Reboot == model.RebootAlways && t.row.Step == model.StepLeaving && t.needs.Trial.Stage != boot.Untried {
 		before = t.work.Before.ID
 	}
 	return before != "" && t.needs.Boot.ID != "" && t.needs.Boot.ID != before
@@ -37,6 +38,9 @@ func (t *hostTurn) reboot(ctx context.Context) error {
 	t.work.Reboot = true
 	out := scope{t.needs.Services, true}
 	if err := t.shutDown(ctx, out, model.HostRebooting, "prepares to reboot"); err != nil {
+		return err
+	}
+	if err := t.armTrial(ctx); err != nil {
 		return err
 	}
 	t.journal.Rebooting = t.needs.Boot.ID

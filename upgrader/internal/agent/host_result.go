@@ -100,6 +100,14 @@ func (t *hostTurn) beforeProbation(ctx context.Context, newProcess bool) error {
 	if !newProcess {
 		return nil
 	}
+	if t.journal.Trial != nil {
+		if err := t.look(ctx); err != nil {
+			return err
+		}
+		if err := t.checkTrial(); err != nil {
+			return err
+		}
+	}
 	if err := t.oweAfterStart(ctx); err != nil {
 		return err
 	}
@@ -120,6 +128,9 @@ func (t *hostTurn) approve(ctx context.Context, undrained bool) error {
 		if err := t.record(ctx, "", "warning: "+strings.Join(warnings, ", ")); err != nil {
 			return err
 		}
+	}
+	if err := t.acceptKernel(ctx); err != nil {
+		return err
 	}
 	return t.markPassed()
 }

@@ -111,11 +111,12 @@ const statusPolls = 60
 
 // WatchHost keeps HostStatus current, and starts services that were left stopped, until ctx ends.
 func (a *Agent) WatchHost(ctx context.Context) error {
-	both, ctx := errgroup.WithContext(ctx)
-	both.Go(func() error {
+	tasks, ctx := errgroup.WithContext(ctx)
+	tasks.Go(func() error { return a.reportContact(ctx) })
+	tasks.Go(func() error {
 		return jobs.Poll(ctx, a.Poll, a.Log, "start the services that were stopped for the work on this host", a.tidyHost)
 	})
-	both.Go(func() error {
+	tasks.Go(func() error {
 		var due time.Time
 		for sleep(ctx, restPolls*a.Poll) == nil {
 			if enabled := a.System.Enabled(); enabled && !time.Now().Before(due) || !enabled && a.HostStatus() != nil {
@@ -126,7 +127,7 @@ func (a *Agent) WatchHost(ctx context.Context) error {
 		}
 		return ctx.Err()
 	})
-	return both.Wait()
+	return tasks.Wait()
 }
 
 // Statuses asks every member for the state of its host. Members that do not answer are missing.

@@ -104,6 +104,9 @@ func (t *hostTurn) recordStart(ctx context.Context, out scope) error {
 			return err
 		}
 	}
+	if err := t.pinKernel(ctx); err != nil {
+		return err
+	}
 	if err := t.recordBaseline(ctx); err != nil {
 		return err
 	}
@@ -145,6 +148,9 @@ func (t *hostTurn) record(ctx context.Context, stage model.HostStage, note strin
 // perform installs the updates, and then reboots the host or restarts its services.
 func (t *hostTurn) perform(ctx context.Context) error {
 	if err := t.look(ctx); err != nil {
+		return err
+	}
+	if err := t.checkTrial(); err != nil {
 		return err
 	}
 	if t.needs.Pending {

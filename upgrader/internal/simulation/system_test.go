@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/boot"
 	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/service/manifest"
@@ -32,6 +33,10 @@ func (fakeSystem) Check(context.Context, model.HostRun) ([]model.Finding, error)
 func (fakeSystem) Condition(context.Context) (condition.Condition, error) {
 	return condition.Condition{}, nil
 }
+
+func (fakeSystem) AwaitsContact() bool { return false }
+
+func (fakeSystem) Trial(context.Context, boot.Step) (host.Result, error) { return host.Result{}, nil }
 
 func (fakeSystem) RestartOthers(context.Context) (host.Result, error) { return host.Result{}, nil }
 
