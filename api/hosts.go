@@ -56,6 +56,7 @@ func (a *API) routeHosts() {
 	r.Post(access.OwnLabels, a.write(operator, a.gate.reread(h.labelOwn)).WithBody())
 	r.Post(hosts+"/patch", a.write(operator, a.gate.reread(a.gate.named(h.patch))).
 		Asks("security", "no-reboot", "restart-others", "offline", "dry-run").WithOptions())
+	r.Post(hosts+"/undo", a.write(operator, a.gate.reread(h.undo)).Asks("no-reboot", "restart-others", "dry-run").WithOptions())
 	r.Post(hosts+"/reboot", a.write(operator, a.gate.reread(h.reboot)).Asks("host", "if-needed", "dry-run").WithOptions())
 	r.Get(hosts+"/schedule", a.read(viewer, h.schedule).Asks("name"))
 	r.Get(hosts+"/schedules", a.read(viewer, h.schedules))
@@ -103,13 +104,26 @@ func (a *hostRoutes) labelOwn(_ http.Header, r *http.Request) (int, any, error) 
 
 func (a *hostRoutes) patch(_ http.Header, r *http.Request) (int, any, error) {
 	security, err := rest.QuerySwitch(r, "security")
-	noReboot, rebootErr := rest.QuerySwitch(r, "no-reboot")
 	offline, offlineErr := rest.QuerySwitch(r, "offline")
-	others, othersErr := rest.QuerySwitch(r, "restart-others")
-	if err = cmp.Or(err, rebootErr, offlineErr, othersErr); err != nil {
+	if err = cmp.Or(err, offlineErr); err != nil {
 		return 0, nil, err
 	}
-	order := model.HostRun{Patch: true, Security: security, Offline: offline, RestartOthers: others, Reboot: model.RebootIfNeeded}
+	return a.install(r, model.HostRun{Patch: true, Security: security, Offline: offline})
+}
+
+func (a *hostRoutes) undo(_ http.Header, r *http.Request) (int, any, error) {
+	return a.install(r, model.HostRun{Patch: true, Undo: true})
+}
+
+// install adds the switches that a patch shares with an undo.
+func (a *hostRoutes) install(r *http.Request, order model.HostRun) (int, any, error) {
+	noReboot, err := rest.QuerySwitch(r, "no-reboot")
+	others, othersErr := rest.QuerySwitch(r, "restart-others")
+	if err = cmp.Or(err, othersErr); err != nil {
+		return 0, nil, err
+	}
+	order.RestartOthers = others
+	order.Reboot = model.RebootIfNeeded
 	if noReboot {
 		order.Reboot = model.RebootNever
 	}

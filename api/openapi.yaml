@@ -770,6 +770,7 @@ components:
         stays: {type: array, items: {$ref: "#/components/schemas/Staying"}, description: the old versions of all other packages are kept}
         fallback: {type: string, description: the kernel that boots if the trial boot of a new one fails}
         no-fallback: {type: string, description: why a new kernel has no fallback}
+        patched: {type: string, format: date-time, description: "in a run that is an undo, the start of the patch that it takes back"}
         result: {type: string, enum: [undone, failed], description: "undone: the host is healthy and undrained; absent: no undo was tried"}
         reverted: {type: array, items: {type: string}, description: the packages that have their old versions again or were removed again}
         failed-kernel: {type: string, description: the kernel that the host has left for the fallback}
@@ -785,7 +786,7 @@ components:
       properties:
         Patched: {type: string, format: date-time, description: when that patch began to install; absent if there was none}
         Packages: {type: array, items: {$ref: "#/components/schemas/PackageChange"}, description: the changes that an undo would take back}
-        Reverted: {type: array, items: {$ref: "#/components/schemas/PackageChange"}, description: the changes that were taken back}
+        Reverted: {type: array, items: {$ref: "#/components/schemas/PackageChange"}, description: the changes that are not in effect}
         Stays: {type: array, items: {$ref: "#/components/schemas/Staying"}}
         Bytes: {type: integer, description: the size of the kept versions}
     HostWork:
@@ -2593,7 +2594,7 @@ paths:
   /api/v3/hosts/patch:
     post:
       operationId: patchHosts
-      summary: Install the distribution's updates on one host at a time. It cannot be undone. Use the upgrade routes to follow and control it.
+      summary: Install the distribution's updates on one host at a time. Use the upgrade routes to follow and control it.
       description: A dry run refreshes the hosts' package lists, and downloads nothing. 409 during another run or a maintenance.
       parameters:
         - {name: security, in: query, description: true installs only security updates, schema: {type: boolean, default: false}}
@@ -2604,6 +2605,23 @@ paths:
           schema: {type: boolean, default: false}
         - {name: offline, in: query, description: "true installs the debs of the staged package, and uses no repository", schema: {type: boolean, default: false}}
         - {$ref: "#/components/parameters/upgrade"}
+        - {$ref: "#/components/parameters/dry-run"}
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/RunOptions"}
+      responses:
+        "200": {$ref: "#/components/responses/hostPlan"}
+        "202": {$ref: "#/components/responses/profile"}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/hosts/undo:
+    post:
+      operationId: undoHosts
+      summary: Reinstall the versions that each host had before its last patch, in the turns of a patch.
+      description: Each host must have been enabled with --undo. 422 below protocol level 9, 409 during another run or a maintenance.
+      parameters:
+        - {name: no-reboot, in: query, description: as for a patch, schema: {type: boolean, default: false}}
+        - {name: restart-others, in: query, description: as for a patch, schema: {type: boolean, default: false}}
         - {$ref: "#/components/parameters/dry-run"}
       requestBody:
         content:

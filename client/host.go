@@ -36,7 +36,7 @@ func (c *Client) LabelHosts(ctx context.Context, change model.LabelChange) error
 
 // StartHosts starts a patch or a reboot of the hosts. Follow it like an upgrade. A patch covers the
 // hosts of o.On or all, and reboots either those that need it or none. An offline patch needs its package staged.
-// For a reboot, order.Only may hold names.
+// An undo is a patch with order.Undo. For a reboot, order.Only may hold names.
 func (c *Client) StartHosts(ctx context.Context, order model.HostRun, o RunOptions) (Upgrade, error) {
 	a, err := c.postHostRun(ctx, order, o, url.Values{})
 	if err != nil {

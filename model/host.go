@@ -85,7 +85,7 @@ type PlannedHost struct {
 type PackageChange struct {
 	Name     string `json:"name"`           // includes the architecture if that differs from the host's
 	From     string `json:"from,omitempty"` // "" for a new package
-	To       string `json:"to"`             // "" for a package that an undo removes
+	To       string `json:"to"`             // may be PackageRemoved in an undo
 	Security bool   `json:"security,omitempty"`
 	LeftOut  string `json:"left-out,omitempty"` // why a patch does not install it
 	// SecurityUnknown is set if no source says whether this is a security update. Records have it from protocol level 9 on.

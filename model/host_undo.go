@@ -9,6 +9,8 @@ type HostUndo struct {
 	// Both are empty if the turn boots no new kernel.
 	Fallback   string `json:"fallback,omitempty"`
 	NoFallback string `json:"no-fallback,omitempty"`
+	// Patched is set in a run with HostRun.Undo: when the patch that it takes back began to install, RFC 3339.
+	Patched string `json:"patched,omitempty"`
 
 	Result UndoResult `json:"result,omitempty"` // empty unless an undo was tried
 	// Reverted names those of HostWork.Packages whose old versions were reinstalled, or that were removed again.
@@ -16,6 +18,9 @@ type HostUndo struct {
 	// FailedKernel is the kernel that the host has left for Fallback.
 	FailedKernel string `json:"failed-kernel,omitempty"`
 }
+
+// PackageRemoved stands for the version of a package that an undo removes, because the patch had added it.
+const PackageRemoved = "(removed)"
 
 // Staying names packages that cannot be undone.
 type Staying struct {
@@ -34,7 +39,7 @@ const (
 // UndoStatus describes the last patch of a host that keeps old versions.
 type UndoStatus struct {
 	Patched string `json:",omitempty"` // when that patch began to install, RFC 3339; empty if there was none
-	// Packages holds the changes that `theseus host undo` would take back, and Reverted those that were taken back.
+	// Packages holds the changes that `theseus host undo` would take back, and Reverted those that are not in effect.
 	Packages []PackageChange `json:",omitempty"`
 	Reverted []PackageChange `json:",omitempty"`
 	Stays    []Staying       `json:",omitempty"`

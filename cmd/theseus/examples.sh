@@ -406,6 +406,10 @@ theseus host list --on env=staging
 # theseus host patch --first env=staging --bake 72h
 # theseus host patch patches.zip
 
+#: theseus host undo
+# theseus host undo --dry-run
+# theseus host undo --on n1,n2 --yes
+
 #: theseus host reboot
 # theseus host reboot --if-needed
 # theseus host reboot n2 --yes

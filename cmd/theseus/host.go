@@ -13,13 +13,14 @@ import (
 
 func hostCommand(a *cli.App) *cobra.Command {
 	return cli.Group("host", "Patch and reboot the members' hosts", hostEnableCommand(a), hostDisableCommand(a), hostListCommand(a),
-		hostLabelCommand(a), upgrade.PatchCommand(a), upgrade.RebootCommand(a), upgrade.PatchScheduleCommand(a),
+		hostLabelCommand(a), upgrade.PatchCommand(a), upgrade.UndoCommand(a), upgrade.RebootCommand(a), upgrade.PatchScheduleCommand(a),
 		maintenanceCommand(a), hostGiveUpCommand(a))
 }
 
 func hostEnableCommand(a *cli.App) *cobra.Command {
 	var root string
 	var keys []string
+	var undo bool
 	c := cli.Leaf("enable", "Allow the cluster to patch and reboot this host", 0, 0, func(c *cobra.Command, _ []string) error {
 		if err := checkRoot(root); err != nil {
 			return err
@@ -29,6 +30,12 @@ func hostEnableCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		notes, err := patch.Enable(c.Context(), root)
+		if err == nil && c.Flags().Changed("undo") {
+			err = patch.SetUndo(root, undo)
+		}
+		if undo {
+			notes = append(notes, "undo is on: from the next patch on, the host keeps the old versions, and reinstalls them if its turn fails")
+		}
 		if err == nil && len(keys) > 0 {
 			err = patch.PinHostKeys(root, trust.Keys())
 			notes = append(notes, "the keys for packages of debs are in "+root+patch.HostKeysFile)
@@ -45,6 +52,7 @@ func hostEnableCommand(a *cli.App) *cobra.Command {
 Run it as root on each host. It needs no login. Register the host's services first: a reboot
 checks only the services that are registered or adopted.`
 	c.Flags().StringArrayVar(&keys, "trusted-key", nil, "public key, or file with one, that may sign a package of debs (repeatable; replaces the earlier ones)")
+	c.Flags().BoolVar(&undo, "undo", false, "keep the old versions in each patch, and take a failed turn back; --undo=false ends that")
 	c.Flags().StringVar(&root, "root", "", rootUsage)
 	return cli.Offline(c)
 }

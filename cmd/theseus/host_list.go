@@ -15,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -49,10 +50,12 @@ func hostListTable(w io.Writer, raw json.RawMessage) error {
 	var notes []string
 	hostsOf := map[string][]string{} // by note
 	labelled := slices.ContainsFunc(all, func(h model.Host) bool { return len(h.Labels) > 0 })
-	table.Head(w, "HOST", table.WideUnless(labelled, "LABELS"), "LEADS", "UPDATES", "NEEDS", "+KERNEL", "STATE")
+	undoes := slices.ContainsFunc(all, func(h model.Host) bool { return h.Undo != nil })
+	table.Head(w, "HOST", table.WideUnless(labelled, "LABELS"), "LEADS", "UPDATES", "NEEDS",
+		table.WideUnless(undoes, "UNDO"), "+KERNEL", "STATE")
 	for _, h := range all {
 		table.Row(w, h.Name, orDash(describeLabels(h.Labels)), orDash(h.Leads...),
-			describeUpdates(h), describeNeeds(h), h.Kernel, describeHostState(h))
+			describeUpdates(h), describeNeeds(h), describeUndo(h), h.Kernel, describeHostState(h))
 		for _, note := range hostNotes(h) {
 			if hostsOf[note] == nil {
 				notes = append(notes, note)
@@ -122,6 +125,21 @@ func describeNeeds(h model.Host) string {
 	return orDash(needs...)
 }
 
+// describeUndo says what `host undo` would take back.
+func describeUndo(h model.Host) string {
+	switch u := h.Undo; {
+	case u == nil && h.Unknown != "":
+		return "unknown"
+	case u == nil:
+		return "off"
+	case len(u.Packages) > 0:
+		return fmt.Sprintf("%s of %.10s", model.Counted(len(u.Packages), "package"), u.Patched)
+	case len(u.Reverted) > 0:
+		return "on the old versions"
+	}
+	return "nothing kept"
+}
+
 func describeHostState(h model.Host) string {
 	switch {
 	case h.Offline:
@@ -149,6 +167,9 @@ func hostNotes(h model.Host) (notes []string) {
 	}
 	if len(h.Unprotected) > 0 {
 		notes = append(notes, "listening units are unprotected: "+strings.Join(h.Unprotected, ", ")+"; see `theseus service register`")
+	}
+	if h.Undo != nil {
+		notes = append(notes, hostrun.StayNotes(h.Undo.Stays)...)
 	}
 	return append(notes, h.Warnings...)
 }

@@ -70,6 +70,11 @@ func HostPoints() []string {
 	}
 }
 
+// UndoPoints returns the crash points at which the undo of a host's turn saves its next stage, in order.
+func UndoPoints() []string {
+	return []string{"host-undo-stopping", "host-undo-reinstalling", "host-undo-proving", "host-undo-ended"}
+}
+
 // HostTurnPoints returns the crash points of a host's turn, in order.
 func HostTurnPoints() []string {
 	return []string{

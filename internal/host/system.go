@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/theseusd/theseus/internal/host/boot"
 	"github.com/theseusd/theseus/internal/host/condition"
@@ -30,7 +31,8 @@ type System interface {
 
 	// Freeze fixes the package versions that the patch with the ID run will install: it refreshes the package
 	// lists, and resolves and downloads the updates. If run is "", it downloads nothing. Otherwise it deletes the
-	// files of the other patches, except those with an ID in keep.
+	// files of the other patches, except those with an ID in keep. With `undo: true` in host.yaml it keeps the old versions,
+	// and a repeated call renews them. With order.Undo, the patch installs those of the host's last patch.
 	Freeze(ctx context.Context, run string, keep []string, order model.HostRun) (Frozen, error)
 	// Needs returns the installation, restarts and reboot that the patch with the ID run still requires. If
 	// run is "", it considers only what is already installed.
@@ -91,6 +93,7 @@ type Needs struct {
 	Pending    bool                  `json:"pending,omitempty"`    // the patch has packages that are not installed yet
 	Installing bool                  `json:"installing,omitempty"` // the package manager is installing them
 	Changed    []model.PackageChange `json:"changed,omitempty"`    // the changes that the patch has made so far
+	WayBack    *WayBack              `json:"way-back,omitempty"`   // nil if the patch keeps no old versions
 
 	// Locked and Inhibited name a process that would delay an installation or a reboot.
 	Locked    string `json:"locked,omitempty"`
@@ -102,6 +105,16 @@ type Trial struct {
 	boot.Status
 	Wanted     bool   `json:"wanted,omitempty"`      // the kernel changes, and root has asked for trial boots
 	NoFallback string `json:"no-fallback,omitempty"` // an obstacle in the updates; boot.StepPlan finds those in the boot loader
+}
+
+// UndoSuffix turns the ID of a patch into that of the undo of its failed turn.
+const UndoSuffix = "/undo"
+
+// WayBack describes the old versions that a host keeps for a patch, or that an undo installs.
+type WayBack struct {
+	Stays    []model.Staying `json:"stays,omitempty"`
+	Outdated bool            `json:"outdated,omitempty"` // the host has changed since, so Freeze must be repeated
+	Begun    time.Time       `json:"begun,omitzero"`     // when the patch began to replace them
 }
 
 // WithDependents returns those of the named services that the host has, and their dependents, in stop order.

@@ -84,6 +84,9 @@ func ended(p ledger.Picture, u *model.Upgrade) []model.Notice {
 		n = newNotice(p, u, model.NoticeFailed, string(s.Outcome))
 		n.About.Reason = s.Final
 		n.Text = fmt.Sprintf("%s has failed", subject(u)) + because(s.Final)
+		if kind.Of(u).TakesHost && hostrun.Undone(u) {
+			n.Text = subject(u) + " has halted, and its failed turn was undone" + because(s.Final)
+		}
 		if u.ScheduledTry > 0 && hostrun.Retriable(u) {
 			n.Text += "; no host had a turn, and the schedule tries again while its window is open"
 		}

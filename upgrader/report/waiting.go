@@ -280,6 +280,7 @@ func failedWait(p ledger.Picture) *WaitingFor {
 	if names := pending(p, failedAfterUpdates); names != "" {
 		w.Choices = slices.Insert(w.Choices, 0, "first repair "+names+"; if an update is at fault, hold that package on every host; otherwise the next run installs it on the next host")
 	}
+	w.Choices = append(undoChoices(p), w.Choices...)
 	if row := rollout.TurnOf(up); row != nil {
 		w.What, w.Since = rollingWait(p), waitBegan(up)
 	} else if names := pending(p, func(r model.Progress) bool { return r.Step == model.StepReverting }); names != "" && up.Back == "" {
@@ -289,7 +290,7 @@ func failedWait(p ledger.Picture) *WaitingFor {
 }
 
 func failedAfterUpdates(r model.Progress) bool {
-	return r.Step == model.StepFailed && r.Host != nil && r.Host.After != (model.Boot{}) && len(r.Host.Packages) > 0
+	return r.Step == model.StepFailed && r.Host != nil && r.Host.After != (model.Boot{}) && len(r.Host.Packages) > 0 && !wasUndone(r)
 }
 
 // RanTarget reports whether any member runs the target, or the build of an earlier uncompleted upgrade.

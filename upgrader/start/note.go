@@ -51,8 +51,8 @@ func Note(p ledger.Picture, o model.Options, by string) string {
 	if len(o.Exclude) > 0 {
 		note += "; leaves out " + strings.Join(report.Names(p, o.Exclude), ", ")
 	}
-	if k := kind.Of(p.Upgrade); k.TakesHost {
-		return note + "; " + k.NoRollback
+	if kind.Of(p.Upgrade).TakesHost {
+		return note
 	}
 	if len(o.Exclude) > 0 {
 		note += ", which completion waits for"

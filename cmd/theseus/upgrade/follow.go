@@ -16,6 +16,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/live"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -214,6 +215,9 @@ func (e *upgradeFailed) Error() string {
 // Advice returns the remedy to print with the error.
 func (e *upgradeFailed) Advice() string {
 	choices := "`" + commandFor(e.last, "why") + "` shows what you can do"
+	if e.last.Hosts != nil {
+		return choices
+	}
 	if e.WentBack() && e.last.OfService() { // the hosts may have had different previous versions
 		return "every host runs its previous version; " + choices
 	}
@@ -223,8 +227,11 @@ func (e *upgradeFailed) Advice() string {
 	return choices
 }
 
-// WentBack reports whether no member runs the new version any more.
+// WentBack reports whether no member runs the new version any more, or whether every failed turn of a host was undone.
 func (e *upgradeFailed) WentBack() bool {
+	if e.last.Hosts != nil {
+		return e.undoEnded(model.Undone) && !e.undoEnded("") && !e.Stuck()
+	}
 	if e.last.RollBack != "" {
 		return e.last.RollBack == model.BackDone
 	}
@@ -242,7 +249,16 @@ func (e *upgradeFailed) at(steps ...model.Step) (names []string) {
 }
 
 // Stuck reports whether a rollback failed and needs an operator.
-func (e *upgradeFailed) Stuck() bool { return e.last.RollBack == model.BackFailed }
+func (e *upgradeFailed) Stuck() bool {
+	return e.last.RollBack == model.BackFailed || e.undoEnded(model.UndoFailed)
+}
+
+// undoEnded reports whether the undo of a failed host has this result.
+func (e *upgradeFailed) undoEnded(result model.UndoResult) bool {
+	return slices.ContainsFunc(e.last.Nodes, func(n client.Node) bool {
+		return model.Step(n.Step) == model.StepFailed && hostrun.UndoResult(n.Host) == result
+	})
+}
 
 // transcriptPrinter prints each transcript line once, or on a terminal passes it to the live screen.
 type transcriptPrinter struct {

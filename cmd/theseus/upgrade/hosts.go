@@ -35,7 +35,7 @@ import (
 const hostRunHelp = `
 
 The command shows the plan, asks for confirmation, and follows the run. The run continues if the
-command ends, as when its own host reboots. The first failure halts it, and there is no rollback.
+command ends, as when its own host reboots. The first failure halts it.
 theseus run shows, pauses, resumes and stops it.
 
 By default a host goes only while no other is out. With --on, --parallel, --apart or --first, only
@@ -48,17 +48,46 @@ func PatchCommand(a *cli.App) *cobra.Command {
 
 First every host downloads its updates. In its turn, a host stops the services that the updates
 affect, installs, reboots if it needs to, and must become healthy before the next host starts.
-With FILE, the updates come from a package that theseus package build --debs has made.` + hostRunHelp
+With FILE, the updates come from a package that theseus package build --debs has made.
+
+A host that was enabled with --undo reinstalls its old versions if its turn fails. The exit code is then 7
+if it is healthy again, and 8 if not. Other hosts keep the updates.` + hostRunHelp
 	return withHostRun(a, c, patchFlags(c.Flags()))
 }
 
 // patchFlags defines the flags that a patch has, and a reboot has not.
 func patchFlags(f *pflag.FlagSet) func(file []string) model.HostRun {
 	security := f.Bool("security", false, "install only security updates")
+	installs := installFlags(f)
+	return func(file []string) model.HostRun {
+		order := installs()
+		order.Security = *security
+		order.Offline = len(file) > 0
+		return order
+	}
+}
+
+// UndoCommand returns `theseus host undo`.
+func UndoCommand(a *cli.App) *cobra.Command {
+	c := cli.Leaf("undo", "Reinstall the versions that each host had before its last patch", 0, 0, nil)
+	c.Long = c.Short + `.
+
+The hosts must have been enabled with --undo before that patch. They take turns as in a patch. Data,
+kernels and the effects of maintainer scripts stay. Later patches refuse the versions that were undone.` + hostRunHelp
+	installs := installFlags(c.Flags())
+	return withHostRun(a, c, func([]string) model.HostRun {
+		order := installs()
+		order.Undo = true
+		return order
+	})
+}
+
+// installFlags defines the flags that a patch shares with an undo.
+func installFlags(f *pflag.FlagSet) func() model.HostRun {
 	noReboot := f.Bool("no-reboot", false, "do not reboot; the result names the hosts that need it")
 	others := f.Bool("restart-others", false, "also restart unregistered units that run replaced code, or reboot for units such as dbus")
-	return func(file []string) model.HostRun {
-		order := model.HostRun{Patch: true, Security: *security, Offline: len(file) > 0, RestartOthers: *others, Reboot: model.RebootIfNeeded}
+	return func() model.HostRun {
+		order := model.HostRun{Patch: true, RestartOthers: *others, Reboot: model.RebootIfNeeded}
 		if *noReboot {
 			order.Reboot = model.RebootNever
 		}
@@ -263,12 +292,18 @@ func (r hostRun) confirm() error {
 	if err := cmp.Or(table.Write(r.app.Stderr, raw, "table", r.app.Columns(), r.planTable), refusalOf(plan)); err != nil {
 		return err
 	}
-	yes, err := r.app.AskYes(r.c.Context(), "Start the "+r.order.Noun()+"? It cannot be undone.")
+	question := "Start the " + r.order.Noun() + "?"
+	if !slices.ContainsFunc(plan.Hosts, hasUndo) {
+		question += " It cannot be undone."
+	}
+	yes, err := r.app.AskYes(r.c.Context(), question)
 	if err == nil && !yes {
 		err = &declined{"nothing was changed"}
 	}
 	return err
 }
+
+func hasUndo(h model.PlannedHost) bool { return h.Undo != nil }
 
 func (r hostRun) planTable(w io.Writer, raw json.RawMessage) error {
 	plan, err := table.Decode[model.HostPlan](raw)
@@ -278,13 +313,19 @@ func (r hostRun) planTable(w io.Writer, raw json.RawMessage) error {
 	if len(plan.Hosts) > 0 {
 		var names []string
 		var work []*model.HostWork
-		table.Head(w, "HOST", "PLAN", "AFFECTED LEADERS", "NOTE")
+		undoes := !r.order.Undo && slices.ContainsFunc(plan.Hosts, hasUndo)
+		table.Head(w, "HOST", "PLAN", table.WideUnless(undoes, "CAN UNDO"), "AFFECTED LEADERS", "NOTE")
 		for _, h := range plan.Hosts {
-			table.Row(w, markFirst(h.Name, h.First), hostrun.Describe(h.HostWork),
+			undo := "-"
+			if !r.order.Undo {
+				undo = cmp.Or(hostrun.UndoPlan(h.HostWork), undo)
+			}
+			table.Row(w, markFirst(h.Name, h.First), hostrun.Describe(h.HostWork), undo,
 				cmp.Or(strings.Join(h.Leads, ", "), "-"), pendingNote(h.HostWork))
 			names, work = append(names, h.Name), append(work, &h.HostWork)
 		}
 		packageChanges(w, r.order, names, work)
+		undoNotes(w, names, work)
 		planGroups(w, plan, r.options.Bake)
 	}
 	for i, f := range mergeHosts(plan.Findings) {
@@ -420,6 +461,7 @@ func hostRows(w io.Writer, order model.HostRun, rows []hostRow, boots bool) {
 		} else if !row.work.Empty() {
 			work = "planned: " + work
 		}
+		work += map[model.UndoResult]string{model.Undone: "; undone", model.UndoFailed: "; undo failed"}[hostrun.UndoResult(row.work)]
 		note := pendingNote(*row.work)
 		if row.step == string(model.StepFailed) || row.step == string(model.StepWaiting) {
 			note = strings.Join(slices.DeleteFunc([]string{row.reason, note}, empty), "; ")
@@ -427,6 +469,23 @@ func hostRows(w io.Writer, order model.HostRun, rows []hostRow, boots bool) {
 		table.Row(w, row.name, row.step, work, fromTo(before.Kernel, after.Kernel), fromTo(before.ID, after.ID), note)
 	}
 	packageChanges(w, order, names, changed)
+	undoNotes(w, names, changed)
+}
+
+// undoNotes writes what was undone on the hosts, and what cannot be. Its arguments are those of packageChanges.
+func undoNotes(w io.Writer, names []string, work []*model.HostWork) {
+	var notes []model.Finding
+	for i, name := range names {
+		for _, note := range hostrun.UndoNotes(*work[i]) {
+			notes = append(notes, model.Finding{Member: name, What: note})
+		}
+	}
+	if len(notes) > 0 {
+		table.Row(w, "")
+	}
+	for _, f := range mergeHosts(notes) {
+		table.Said(w, "undo", f.String())
+	}
 }
 
 func fromTo(from, to string) string { return strings.Join(slices.Compact([]string{from, to}), " -> ") }

@@ -25,7 +25,11 @@ func (l Local) Check(ctx context.Context, order model.HostRun) ([]model.Finding,
 		in.Add(pass.FindingEnabled, model.Hard, err.Error(), "")
 		return in.Findings, nil
 	}
-	l.checkPackages(ctx, &in, c, order)
+	if !order.Undo { // an undo may be the repair of the package database
+		l.checkPackages(ctx, &in, c, order)
+	} else if !c.Undo {
+		in.Add(pass.FindingEnabled, model.Hard, errNoUndo.Error(), "")
+	}
 	if failure := l.runHealthy(ctx, c); failure != "" {
 		in.Add(model.IgnoreUnhealthy, model.Soft, failure, "repair the host, or correct that command")
 	}

@@ -1,9 +1,12 @@
 package patch
 
 import (
-	"cmp"
 	"context"
+	"fmt"
+	"os"
 	"path/filepath"
+	"regexp"
+	"strings"
 
 	"github.com/theseusd/theseus/internal/durable"
 	"github.com/theseusd/theseus/internal/host"
@@ -19,7 +22,10 @@ import (
 func Enable(ctx context.Context, root string) (notes []string, err error) {
 	l := OpenLocal(host.Config{Root: root})
 	file := l.Root + system.ConfigFile
-	if err := cmp.Or(disk.CheckWritable(filepath.Dir(file), "enable the host"), disk.CheckProtected(l.Root, file)); err != nil {
+	if err := disk.CheckWritable(filepath.Dir(file), "enable the host"); err != nil {
+		return nil, err
+	}
+	if err := disk.CheckProtected(l.Root, file); err != nil {
 		return nil, err
 	}
 	switch {
@@ -43,6 +49,41 @@ func Enable(ctx context.Context, root string) (notes []string, err error) {
 	}
 	return append(notes, UnprotectedNotes(ctx, root)...), nil
 }
+
+// undoLines match the setting in host.yaml, its example, and the end of the file.
+var undoLines = []*regexp.Regexp{
+	regexp.MustCompile(`(?m)^undo:[ \t]*\w*`), regexp.MustCompile(`(?m)^# undo: true`), regexp.MustCompile(`\z`),
+}
+
+// SetUndo changes the setting undo of an enabled host, and leaves the rest of host.yaml as it is.
+func SetUndo(root string, on bool) error {
+	l := OpenLocal(host.Config{Root: root})
+	if c, err := l.hostConfig(); err != nil || c.Undo == on {
+		return err
+	}
+	file, err := filepath.EvalSymlinks(l.Root + system.ConfigFile)
+	if err != nil {
+		return err
+	}
+	info, err := os.Stat(file)
+	if err != nil {
+		return err
+	}
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	line := fmt.Sprint("undo: ", on)
+	for _, place := range undoLines {
+		edited := []byte(withNewline(place.ReplaceAllString(withNewline(string(text)), line)))
+		if c, err := system.ParseConfig(edited); err == nil && c.Undo == on {
+			return durable.WriteBytes(file, info.Mode().Perm(), edited)
+		}
+	}
+	return host.Refused("%s has a layout that this command cannot edit: set `%s` there by hand", file, line)
+}
+
+func withNewline(text string) string { return strings.TrimSuffix(text, "\n") + "\n" }
 
 const disabledSuffix = ".disabled"
 

@@ -92,6 +92,9 @@ func (l Local) Needs(ctx context.Context, run string) (n host.Needs, err error) 
 	if n, err = l.needs(ctx, pending); err != nil {
 		return n, err
 	}
+	if err := l.addWayBack(&n, p, run); err != nil {
+		return n, err
+	}
 	if blocked := p.Blocked(f.Packages); len(blocked) > 0 {
 		n.Warnings = append(n.Warnings, "the update of "+hazard.List(blocked, 5)+
 			" is left out, because the package manager keeps it back since newer packages were installed: patch again")

@@ -14,9 +14,11 @@ import (
 // A maintainer script may stop a service and leave its start to a socket. A broken update would then show only
 // at the next connection. So a patch starts such a service again, if it ran before the installation.
 
+func awakeFile(p system.Patch) string { return p.Dir + "/awake.json" }
+
 // installAndWake is system.Patch.Install, followed by those starts.
 func installAndWake(ctx context.Context, p system.Patch, c system.Config, changes []model.PackageChange) (system.Progress, error) {
-	file := p.Dir + "/awake.json"
+	file := awakeFile(p)
 	if !p.Begun() {
 		names, err := unit.Awake(ctx)
 		if err != nil {

@@ -41,6 +41,9 @@ func (l Local) lockPatch(ctx context.Context) (c system.Config, unlock func(), e
 
 // Freeze implements host.System.
 func (l Local) Freeze(ctx context.Context, run string, keep []string, order model.HostRun) (host.Frozen, error) {
+	if order.Undo {
+		return l.freezeWith(ctx, run, keep, resolveUndo(ctx, run))
+	}
 	return l.freezeWith(ctx, run, keep, func(p system.Patch, c system.Config) ([]model.PackageChange, []string, error) {
 		return p.Manager.Resolve(ctx, p, c, order.Security)
 	})
@@ -75,7 +78,13 @@ func (l Local) freezeWith(ctx context.Context, run string, keep []string, resolv
 			return f, err
 		}
 	}
-	f.Needs, err = l.needs(ctx, f.Packages)
+	if err := l.keep(ctx, p, c, f); err != nil {
+		return f, err
+	}
+	if f.Needs, err = l.needs(ctx, f.Packages); err != nil {
+		return f, err
+	}
+	err = l.addWayBack(&f.Needs, p, run)
 	f.Needs.Warnings = append(f.Needs.Warnings, system.SourceWarnings(ctx, p.Manager)...)
 	return f, err
 }
@@ -118,6 +127,9 @@ func freeze(ctx context.Context, p system.Patch, c system.Config, run string, en
 // download fetches the updates, and syncs them and the package lists to disk, because after a power cut the
 // repository may be unreachable.
 func download(ctx context.Context, p system.Patch, changes []model.PackageChange) error {
+	if p.IsUndo() {
+		return tree.Sync(p.Dir)
+	}
 	if err := p.Manager.Download(ctx, p, changes); err != nil {
 		return fmt.Errorf("download the updates: %w", err)
 	}
@@ -170,6 +182,11 @@ func (l Local) Patch(ctx context.Context, run string) (system.Progress, error) {
 	}
 	if err := makeCurrent(p); err != nil {
 		return system.Progress{}, err
+	}
+	if p.IsUndo() {
+		if c, err = l.prepareUndo(ctx, run, c, f.Packages); err != nil {
+			return system.Progress{}, err
+		}
 	}
 	return installAndWake(ctx, p, c, f.Packages)
 }

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/disk"
@@ -29,17 +30,24 @@ func CurrentRun() (string, error) {
 	return f.Run, err
 }
 
-// patch returns the directory of a run, which need not exist.
+// patch returns the directory of a run, which need not exist. The undo of a failed turn is inside that of its patch.
 func (l Local) patch(run string) system.Patch {
+	run, ofTurn := strings.CutSuffix(run, host.UndoSuffix)
 	p := system.Patch{Dir: system.PatchDir + "/run-" + unsafeInName.ReplaceAllString(run, "_"), Manager: l.packageManager()}
 	if current, _ := CurrentRun(); current == run && disk.IsDir(currentDir) { // a damaged list belongs to no run
 		p.Dir = currentDir
+	}
+	if ofTurn {
+		p.Dir += host.UndoSuffix
+	}
+	if p.IsUndo() {
+		return p.AsUndo()
 	}
 	return p
 }
 
 func makeCurrent(p system.Patch) error {
-	if disk.IsDir(currentDir) || disk.SameLink(currentDir, p.Dir) {
+	if disk.IsDir(currentDir) || disk.SameLink(currentDir, p.Dir) || strings.HasSuffix(p.Dir, host.UndoSuffix) {
 		return nil
 	}
 	return errors.Join(os.RemoveAll(currentDir), os.Symlink(p.Dir, currentDir))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/host/boot"
 	"github.com/theseusd/theseus/internal/host/distro"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -42,6 +43,13 @@ func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
 	}
 	if err := addUpdates(ctx, &s, c); err != nil {
 		return s, err
+	}
+	if c.Undo {
+		if undo, err := system.UndoStatus(ctx); err != nil {
+			s.Warnings = append(s.Warnings, "it is unknown what can be undone: "+err.Error())
+		} else {
+			s.Undo = &undo
+		}
 	}
 	s.Stale = packagesOf(ctx, n.Others.Stale)
 	services, err := l.listRunning(ctx)

@@ -34,6 +34,8 @@ func completeOld(ctx context.Context, p *host.Probe, m manifest.Service) {
 func (c Client) levelFor(q Request) int {
 	registered := func(name string) bool { return c.local.Service(name).IsRegistered() }
 	switch {
+	case q.Order.Undo:
+		return runsLevel
 	case slices.Contains([]Operation{OpCondition, OpRestartOthers, OpHold}, q.Operation):
 		return wholeHostLevel
 	case q.Operation.OfHost(), slices.Contains([]Operation{OpStop, OpStart, OpHandOver}, q.Operation):

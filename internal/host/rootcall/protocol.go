@@ -26,7 +26,7 @@ const Protocol = 1
 // extension may only add operations, with their own request fields, and response fields. Level 1 adds
 // inspect, log and keys, and queries systemd in a probe and a switch. Level 2 adds registered services,
 // the methods of System, and the commands of manifest.Level8. Level 3 adds condition, restart-others and hold.
-// Level 4 keeps the patches that a freeze names in Keep.
+// Level 4 keeps the patches that a freeze names in Keep and their old versions.
 const HelperLevel = runsLevel
 
 const (

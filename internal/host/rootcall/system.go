@@ -50,6 +50,10 @@ func (c Client) Check(ctx context.Context, order model.HostRun) ([]model.Finding
 		return c.local.Check(ctx, order)
 	}
 	a, err := c.onHost(ctx, Request{Operation: OpCheck, Order: order})
+	if err == nil && a.Level < runsLevel && c.local.KeepsOldVersions() {
+		return []model.Finding{{Name: pass.FindingHelper, Severity: model.Hard,
+			What: "the root helper is too old for the setting undo in host.yaml", Remedy: host.UpdateHelper}}, nil
+	}
 	if err == nil && a.Level < wholeHostLevel {
 		f := model.Finding{Name: pass.FindingHelper, Severity: model.Advice, What: partialHelper, Remedy: host.UpdateHelper}
 		if order.RestartOthers {

@@ -29,7 +29,7 @@ func (p Patch) ResolveOffline(ctx context.Context, c Config) (changes []model.Pa
 	if err := p.index(ctx); err != nil {
 		return nil, nil, err
 	}
-	if err := p.useRepository(ctx); err != nil {
+	if err := p.useRepository(ctx, ""); err != nil {
 		return nil, nil, fmt.Errorf("build an index of the debs: %w", err)
 	}
 	o, err := readOffers(ctx, p.aptOptions(), func(string) bool { return true }) // any newer deb may hold a security fix
@@ -67,12 +67,13 @@ func (p Patch) checkComplete(ctx context.Context, c Config, o offers, t transact
 	return nil
 }
 
-// useRepository makes Repository the only source of this patch's apt.
-func (p Patch) useRepository(ctx context.Context) error {
+// useRepository makes Repository the only source of this patch's apt. more holds further lines of its configuration.
+func (p Patch) useRepository(ctx context.Context, more string) error {
 	if err := os.WriteFile(p.file("sources.list"), []byte("deb [trusted=yes] file:"+p.Repository()+" ./\n"), 0o644); err != nil {
 		return err
 	}
-	if err := p.configureApt(fmt.Sprintf("Dir::Etc::sourcelist %q;\nDir::Etc::sourceparts \"-\";\nAPT::Default-Release \"\";\n", p.file("sources.list"))); err != nil {
+	more += fmt.Sprintf("Dir::Etc::sourcelist %q;\nDir::Etc::sourceparts \"-\";\nAPT::Default-Release \"\";\n", p.file("sources.list"))
+	if err := p.configureApt(more); err != nil {
 		return err
 	}
 	_, err := run(ctx, "apt-get", "--config-file", p.file("apt.conf"), "update", "--quiet")
@@ -107,13 +108,17 @@ func (p Patch) index(ctx context.Context) error {
 		}
 		debs = append(debs, one)
 		if host.builtFor(one) == "" {
-			fmt.Fprintf(&index, "%s\nFilename: ./%s\nSize: %d\nSHA256: %x\n\n", strings.TrimSpace(control), filepath.Base(path), size, sum)
+			index.WriteString(indexEntry(control, path, size, sum))
 		}
 	}
 	if err := host.check(debs); err != nil {
 		return err
 	}
 	return os.WriteFile(p.Repository()+"/Packages", []byte(index.String()), 0o644)
+}
+
+func indexEntry(control, path string, size int64, sum []byte) string {
+	return fmt.Sprintf("%s\nFilename: ./%s\nSize: %d\nSHA256: %x\n\n", strings.TrimSpace(control), filepath.Base(path), size, sum)
 }
 
 func hashFile(path string) (sum []byte, size int64, err error) {

@@ -37,6 +37,7 @@ const ConfigTemplate = `# This file allows Theseus to patch and reboot this host
 // Config is the content of ConfigFile.
 type Config struct {
 	Exclude                        []string // patterns for names of packages
+	UndoAnySeries                  []string // patterns for names of packages whose daemons may go back to another series
 	Ignore                         []string // patterns for names of units, and for mount points
 	Before, After, Healthy, Reboot string   // lines for sh -c
 	PackageManager                 string   // "apt", "dnf", or "" for the host's default
@@ -88,6 +89,8 @@ func (c *Config) set(name string, value *yaml.Node) (err error) {
 	switch name {
 	case "exclude":
 		c.Exclude, err = parseList(value, excludePattern, `the name of a package: write a list such as [grafana, "nvidia-*"]`)
+	case "undo-any-series":
+		c.UndoAnySeries, err = parseList(value, excludePattern, `the name of a package: write a list such as [shop, "shop-*"]`)
 	case "ignore":
 		c.Ignore, err = parseList(value, ignorePattern, `a unit or a mount point: write a list such as ["backup-*", /mnt/usb]`)
 	case "before":
@@ -110,7 +113,7 @@ func (c *Config) set(name string, value *yaml.Node) (err error) {
 		}
 		c.PackageManager = value.Value
 	default:
-		return errors.New("there is no such field: use exclude, before, after, healthy, ignore, reboot, undo, " +
+		return errors.New("there is no such field: use exclude, before, after, healthy, ignore, reboot, undo, undo-any-series, " +
 			"remove-old-kernels, kernel-pinned or package-manager")
 	}
 	return err
@@ -152,9 +155,11 @@ func parseList(value *yaml.Node, valid *regexp.Regexp, expected string) (list []
 }
 
 // excludes reports whether a package name matches Exclude, in any case. The name may end in ":architecture".
-func (c Config) excludes(name string) bool {
+func (c Config) excludes(name string) bool { return matchesPackage(c.Exclude, name) }
+
+func matchesPackage(patterns []string, name string) bool {
 	name = strings.ToLower(bareName(name))
-	return slices.ContainsFunc(c.Exclude, func(pattern string) bool { return matches(strings.ToLower(pattern), name) })
+	return slices.ContainsFunc(patterns, func(pattern string) bool { return matches(strings.ToLower(pattern), name) })
 }
 
 // Ignores reports whether a unit's name or a mount point matches Ignore. A pattern may leave out ".service".

@@ -37,7 +37,9 @@ export APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none NEEDRESTART_SUSP
 finish() { echo "$1" >result.new && sync result.new && mv result.new result && sync .; exit; }
 [ -e before.done ] || (cd / && sh "$OLDPWD/before.sh") || finish "the 'before' command of ` + ConfigFile + `"
 touch before.done && sync .
+` + keepScript + `
 %s
+: >after.begun
 (cd / && sh "$OLDPWD/after.sh") || finish "the 'after' command of ` + ConfigFile + `"
 finish ""
 `
@@ -119,6 +121,9 @@ func (p Patch) writeScripts(ctx context.Context, c Config, changes []model.Packa
 	if err := p.notePresent(installed, changes); err != nil {
 		return err
 	}
+	if err := p.confirmKept(c, installed); err != nil {
+		return err
+	}
 	lines, err := p.Manager.script(p, c, p.remaining(installed, changes))
 	if err != nil {
 		return err
@@ -165,6 +170,11 @@ func (p Patch) outcome(ctx context.Context, failedStep string, changes []model.P
 		if !isNew(one) && !versions.has(one) {
 			failure := fmt.Sprintf("the package manager succeeded, but %s is not at version %s (see %s)", one.Name, one.To, p.file("install.log"))
 			return Progress{Done: true, Failure: failure}, nil
+		}
+	}
+	if p.IsUndo() { // it may have begun with a broken database
+		if err := p.Manager.Check(ctx); err != nil {
+			return Progress{Done: true, Failure: err.Error()}, ctx.Err()
 		}
 	}
 	if err := durable.WriteBytes(p.file("succeeded"), 0o644, nil); err != nil {

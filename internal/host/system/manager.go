@@ -86,7 +86,9 @@ func StateKey(m Manager) (key string) {
 type versions map[string]string
 
 // has reports whether a change has been made.
-func (v versions) has(one model.PackageChange) bool { return cmp.Or(v[one.Name], replaced) == one.To }
+func (v versions) has(one model.PackageChange) bool {
+	return cmp.Or(v[one.Name], replaced) == one.To || v[one.Name] == "" && isRemoval(one)
+}
 
 // Installed returns the version of each installed package, by name:architecture.
 func Installed(ctx context.Context, m Manager) (map[string]string, error) {

@@ -14,7 +14,7 @@ import (
 
 // overtaken reports whether a package was removed since the freeze, or is installed at a later version than the frozen one.
 func overtaken(m Manager, installed string, one model.PackageChange) bool {
-	if installed == "" || one.To == replaced {
+	if installed == "" || one.To == replaced || isRemoval(one) {
 		return installed != one.From
 	}
 	return m.compare(installed, one.To) > 0

@@ -18,6 +18,9 @@ func (p Patch) Recheck(ctx context.Context, c Config, changes []model.PackageCha
 	if key == readText(p.file("checked")) {
 		return nil
 	}
+	if p.IsUndo() {
+		return p.recheckUndo(ctx, key, changes)
+	}
 	installed, err := p.Manager.versions(ctx)
 	if err != nil {
 		return err

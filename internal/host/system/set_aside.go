@@ -15,6 +15,9 @@ import (
 
 // SetAside returns warnings about the files that a finished installation has kept out of use. A fix may be among them.
 func (p Patch) SetAside(ctx context.Context, changed []model.PackageChange) (warnings []string, err error) {
+	if p.IsUndo() {
+		return p.modeWarnings(changed)
+	}
 	attempt, err := os.Stat(p.file("attempt.1"))
 	if err != nil {
 		return nil, err

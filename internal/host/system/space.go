@@ -13,6 +13,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
+const spareSpace = 64 << 20
+
 // checkSpace returns an error if the updates may not fit on the disk. It allows for dpkg keeping the old
 // files of one package at a time.
 func (p Patch) checkSpace(ctx context.Context, c Config, changes []model.PackageChange) error {
@@ -40,7 +42,7 @@ func (p Patch) checkSpace(ctx context.Context, c Config, changes []model.Package
 			}
 		}
 	}
-	if err := checkFree("/usr", added+largest+64<<20, "free some space"); err != nil || !HasKernel(changes) {
+	if err := checkFree("/usr", added+largest+spareSpace, "free some space"); err != nil || !HasKernel(changes) {
 		return err
 	}
 	freed, err := p.prunedSize(ctx, c)

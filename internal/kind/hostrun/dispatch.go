@@ -37,7 +37,7 @@ func FreeTurns(up *model.Upgrade) int {
 	}
 	limit := Parallel(up)
 	switch after := up.Options.HoldAfter; {
-	case Halted(up):
+	case Halted(up), slices.ContainsFunc(up.Members, Undoing):
 		return 0
 	case done == 0:
 		limit = 1

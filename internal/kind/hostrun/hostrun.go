@@ -38,8 +38,8 @@ var Kind = spec.Kind{
 			return "the hosts that are not done are checked again, and " + name(a) + " continues"
 		},
 		Complete:        func(a model.Archive) string { return name(a) + " ends" },
-		NoRollback:      "a patch or a reboot cannot be undone",
-		AfterCompletion: "`theseus run receipt` names the old versions",
+		NoRollback:      "a patch or a reboot cannot be undone as a whole; a host that was enabled with --undo takes its own failed turn back",
+		AfterCompletion: "`theseus run receipt` names the old versions, and `theseus host undo` reinstalls those that the hosts have kept",
 	},
 }
 
@@ -91,6 +91,8 @@ func finished(up *model.Upgrade, members map[string]model.Member, _ []string) st
 func result(run model.HostRun, w model.HostWork) string {
 	var parts []string
 	switch {
+	case run.Undo:
+		parts = append(parts, undoSummary(w))
 	case len(w.Packages) > 0 && len(w.LeftOut) > 0:
 		parts = append(parts, "patched in part")
 	case len(w.Packages) > 0 && run.Security:
@@ -114,7 +116,7 @@ func result(run model.HostRun, w model.HostWork) string {
 	}
 	if len(w.LeftOut) > 0 && run.Security {
 		parts = append(parts, "security updates of "+list(w.LeftOut, 5)+" were left out")
-	} else if len(w.LeftOut) > 0 {
+	} else if len(w.LeftOut) > 0 && !run.Undo {
 		parts = append(parts, "updates of "+list(w.LeftOut, 5)+" were left out")
 	}
 	if w.NeedsReboot != "" {
@@ -130,6 +132,9 @@ func result(run model.HostRun, w model.HostWork) string {
 }
 
 func staleRemedy(run model.HostRun) string {
+	if run.Undo && !run.RestartOthers {
+		return "`theseus host undo --restart-others` ends that"
+	}
 	if run.RestartOthers {
 		return "a reboot ends that"
 	}
@@ -177,6 +182,8 @@ func step(_ *model.Upgrade, row model.Progress, _ spec.Unit) string {
 	switch {
 	case row.Step == model.StepWaiting:
 		return "checks whether its services can spare it"
+	case Undoing(row):
+		return "undoes its failed turn"
 	case row.Step == model.StepDraining:
 		return "drains and hands over"
 	case row.Step == model.StepProbation:
@@ -194,6 +201,9 @@ func step(_ *model.Upgrade, row model.Progress, _ spec.Unit) string {
 }
 
 func turn(up *model.Upgrade, row model.Progress, host string) string {
+	if Undoing(row) {
+		return host + " to undo its failed turn"
+	}
 	switch row.Step {
 	case model.StepProbation:
 		return fmt.Sprintf("%s to stay healthy for %s", host, timetext.Span(up.Options.Probation))

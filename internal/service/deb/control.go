@@ -35,10 +35,15 @@ func ParseControl(text []byte) (Package, error) {
 	if err != nil && !errors.Is(err, io.EOF) {
 		return Package{}, fmt.Errorf("not a list of control fields: %.200q", err)
 	}
-	source, _, _ := strings.Cut(fields.Get("Source"), " ") // a version may follow
-	return Package{Name: strings.ToLower(fields.Get("Package")), Version: fields.Get("Version"), Arch: fields.Get("Architecture"),
-		MultiArch: fields.Get("Multi-Arch"), Source: source, Breaks: fields.Get("Breaks"), Provides: fields.Get("Provides"),
-		Depends: strings.Trim(fields.Get("Pre-Depends")+", "+fields.Get("Depends"), ", ")}, nil
+	return FromFields(fields.Get), nil
+}
+
+// FromFields returns the package whose control fields get returns.
+func FromFields(get func(name string) string) Package {
+	source, _, _ := strings.Cut(get("Source"), " ") // a version may follow
+	return Package{Name: strings.ToLower(get("Package")), Version: get("Version"), Arch: get("Architecture"),
+		MultiArch: get("Multi-Arch"), Source: source, Breaks: get("Breaks"), Provides: get("Provides"),
+		Depends: strings.Trim(get("Pre-Depends")+", "+get("Depends"), ", ")}
 }
 
 var (

@@ -51,11 +51,33 @@ var upstream = regexp.MustCompile(`^(?:\d+:)?(?:.*really\.?)?(\d+(?:\.\d+)*)`)
 
 // Series returns the release series of a deb's or rpm's version, such as 15 for PostgreSQL and 3.5 for etcd. It
 // returns "" if the recipe has no series, or the version no number.
-func Series(recipe, version string) string {
+func Series(recipe, version string) string { return leading(version, seriesRules[recipe].numbers) }
+
+func leading(version string, n int) string {
 	found := upstream.FindStringSubmatch(version)
 	if found == nil {
 		return ""
 	}
 	numbers := strings.Split(found[1], ".")
-	return strings.Join(numbers[:min(len(numbers), seriesRules[recipe].numbers)], ".")
+	return strings.Join(numbers[:min(len(numbers), n)], ".")
+}
+
+// OfPackage returns a recipe for which SetsSeries is true, or "". All such recipes agree on the series.
+func OfPackage(name string) string {
+	for recipe := range seriesRules {
+		if SetsSeries(recipe, name) {
+			return recipe
+		}
+	}
+	return ""
+}
+
+// SeriesStep returns the series before and after an update. Without a recipe, the series of 1.22.1 is 1.22, and that of
+// 252.38 is 252.
+func SeriesStep(recipe, from, to string) (before, after string) {
+	n := seriesRules[recipe].numbers
+	if n == 0 {
+		n = max(1, strings.Count(leading(from, 3), "."), strings.Count(leading(to, 3), "."))
+	}
+	return leading(from, n), leading(to, n)
 }

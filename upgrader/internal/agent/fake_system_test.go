@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
@@ -36,6 +37,11 @@ type operatingSystem struct {
 	installTakes  time.Duration
 	installEnds   time.Time
 	installFails  string
+
+	keeps, outdated        bool // it has a way back; that must be renewed
+	stays                  []model.Staying
+	undone                 bool
+	undoRefused, undoFails string
 
 	units    map[string]unit.Summary // the other units
 	mounts   map[string]condition.Mount
@@ -115,6 +121,10 @@ func (s fakeSystem) FreezeDebs(ctx context.Context, run string, keep []string, _
 func (s fakeSystem) Freeze(ctx context.Context, run string, keep []string, _ model.HostRun) (host.Frozen, error) {
 	n, err := s.Needs(ctx, cmp.Or(run, "dry run"))
 	defer s.lock()()
+	s.system.outdated = false
+	if strings.HasSuffix(run, host.UndoSuffix) {
+		return s.system.freezeUndo()
+	}
 	if run != "" && !slices.Contains(keep, run) {
 		s.t.Errorf("the open patch %s is not among %v", run, keep)
 	}
@@ -126,10 +136,16 @@ func (s fakeSystem) Needs(_ context.Context, run string) (n host.Needs, err erro
 	os := &s.system
 	n = host.Needs{Boot: model.Boot{ID: fmt.Sprint("boot", os.boot)}, Reboot: model.NeedNo, Services: []string{"db"},
 		Pending: run != "" && !os.installed, Locked: os.locked, Inhibited: os.inhibited}
+	if os.keeps && run != "" {
+		n.WayBack = &host.WayBack{Stays: os.stays, Outdated: os.outdated, Begun: os.installEnds}
+	}
+	if strings.HasSuffix(run, host.UndoSuffix) {
+		n.Pending = !os.undone
+	}
 	if n.Pending && !os.harmless {
 		n.Restart = n.Services
 	}
-	if run != "" && os.installed {
+	if run != "" && !n.Pending {
 		n.Changed = os.changes()
 	}
 	if os.needsReboot {
@@ -148,11 +164,14 @@ func (s fakeSystem) Needs(_ context.Context, run string) (n host.Needs, err erro
 	return n, err
 }
 
-func (s fakeSystem) Patch(context.Context, string) (system.Progress, error) {
+func (s fakeSystem) Patch(_ context.Context, run string) (system.Progress, error) {
 	defer s.lock()()
 	os := &s.system
 	if os.locked != "" {
 		return system.Progress{Waits: os.locked}, nil
+	}
+	if strings.HasSuffix(run, host.UndoSuffix) {
+		return s.reinstall()
 	}
 	if os.installEnds.IsZero() {
 		os.installEnds = time.Now().Add(os.installTakes)

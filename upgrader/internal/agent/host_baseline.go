@@ -160,7 +160,7 @@ func (t *hostTurn) awaitBaseline(ctx context.Context, undrained bool) (warnings 
 		return nil, err
 	}
 	if undrained && len(b.Excused) > 0 {
-		b.Excused = nil
+		b.Excused, b.Drained = nil, nil // an undo drains again
 		if err := t.writeBaseline(b); err != nil {
 			return nil, err
 		}

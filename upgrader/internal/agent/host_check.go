@@ -7,6 +7,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/theseusd/theseus/internal/kind/hostrun"
@@ -97,8 +98,9 @@ func (a *Agent) recordPlan(ctx context.Context, p ledger.Picture) ([]string, err
 		return nil, err
 	}
 	w := fsm.HostWorkAt(p.Cluster.Level, plan.HostWork)
-	return append(preflight.Refusals(failed.findings(p, w.Packages)), refusals(plan.Findings, up.Options)...),
-		a.ledger.Propose(ctx, fsm.OpHostWork, fsm.HostWork{ID: up.ID, Run: up.Runs, Member: a.Self.ID, Work: w, Note: a.Self.Name + ": plan: " + hostrun.Describe(w)})
+	note := strings.Join(append([]string{a.Self.Name + ": plan: " + hostrun.Describe(w)}, hostrun.UndoNotes(w)...), "; ")
+	return append(preflight.Refusals(failed.findings(p, a.Self.ID, w)), refusals(plan.Findings, up.Options)...),
+		a.ledger.Propose(ctx, fsm.OpHostWork, fsm.HostWork{ID: up.ID, Run: up.Runs, Member: a.Self.ID, Work: w, Note: note})
 }
 
 // noteOnce writes to the transcript, once, why this host's checks are waiting. It returns that reason.

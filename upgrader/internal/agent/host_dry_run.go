@@ -56,7 +56,7 @@ func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.Hos
 		return model.HostPlan{Findings: []model.Finding{preflight.Hard(pass.FindingPackages, "the history cannot be read: "+ledger.Brief(err), "")}}
 	}
 	for _, row := range rows {
-		for _, f := range append(failed.findings(p, row.Host.Packages), markIgnored(plans[row.ID].Findings, p.Upgrade.Options)...) {
+		for _, f := range append(failed.findings(p, row.ID, *row.Host), markIgnored(plans[row.ID].Findings, p.Upgrade.Options)...) {
 			f.Member = p.Members[row.ID].Name
 			plan.Findings = append(plan.Findings, f)
 		}

@@ -28,11 +28,16 @@ func (t *hostTurn) install(ctx context.Context) error {
 			return err
 		}
 	}
+	return t.awaitInstallation(ctx, func() error { return t.stayDown(ctx, out, model.HostInstalling) })
+}
+
+// awaitInstallation starts the package manager, and waits for its end. It calls delayed while a lock keeps it from starting.
+func (t *hostTurn) awaitInstallation(ctx context.Context, delayed func() error) error {
 	defer t.setWaiting("")
 	for began, done := time.Now(), false; !done; {
 		var progress system.Progress
 		err := crash.Point("host-install", func() (err error) {
-			progress, err = t.System.Patch(ctx, patchID(t.Upgrade))
+			progress, err = t.System.Patch(ctx, t.installation())
 			return finalIfRefused(err)
 		})
 		switch done = progress.Done; {
@@ -53,7 +58,7 @@ func (t *hostTurn) install(ctx context.Context) error {
 			return ctx.Err()
 		}
 		if !done && progress.Waits != "" {
-			if err := t.stayDown(ctx, out, model.HostInstalling); err != nil {
+			if err := delayed(); err != nil {
 				return err
 			}
 		}

@@ -47,7 +47,8 @@ type hostJournal struct {
 	// Rebooting is the ID of the boot in which the reboot was requested.
 	Rebooting string `json:"rebooting,omitempty"`
 	// Failure is why the turn has failed. Once it is set, the turn is never resumed.
-	Failure string `json:"failure,omitempty"`
+	Failure string       `json:"failure,omitempty"`
+	Undo    *undoJournal `json:"undo,omitempty"`
 }
 
 func (a *Agent) hostJournalPath() string { return filepath.Join(a.DataDir, "host-turn.json") }

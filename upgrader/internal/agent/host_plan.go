@@ -92,6 +92,7 @@ func (a *Agent) plan(ctx context.Context, id string, order model.HostRun) (p hos
 	}
 	out := planWork(order, f.Needs)
 	p.HostWork = model.HostWork{Packages: f.Packages, LeftOut: f.LeftOut, Restart: out.services, Reboot: out.member, Before: f.Needs.Boot}
+	p.Undo = withWayBack(p.Undo, order, f.Needs)
 	if !p.Reboot {
 		p.NeedsReboot = describeRebootNeed(f.Needs)
 		p.Warnings = f.Needs.Warnings

@@ -57,6 +57,7 @@ func (t *hostTurn) checkResult(ctx context.Context) error {
 func (t *hostTurn) noteResult() {
 	w := &t.work
 	w.Packages = t.needs.Changed
+	w.Undo = withWayBack(w.Undo, t.order, t.needs)
 	w.Restart = t.journal.Restarted
 	w.Others = t.journal.Others
 	w.Reboot = t.rebooted() || t.row.Step == model.StepProbation && w.Reboot
@@ -137,7 +138,7 @@ func (t *hostTurn) approve(ctx context.Context, undrained bool) error {
 
 func (t *hostTurn) failed() error { return failureOf(t.journal.Failure) }
 
-// undo leaves the updates installed. It starts the stopped services, which stay drained until they are healthy.
+// undo takes the work back if the host can. In any case it starts the stopped services, which stay drained until they are healthy.
 func (t *hostTurn) undo(ctx context.Context, cause error) error {
 	if t.journal.Failure == "" {
 		t.journal.Failure = cause.Error()
@@ -145,6 +146,9 @@ func (t *hostTurn) undo(ctx context.Context, cause error) error {
 		if err := crash.Point("host-fail", t.save); err != nil {
 			return err
 		}
+	}
+	if err := t.takeBack(ctx); err != nil {
+		return err
 	}
 	reason, stopped := t.journal.Failure, len(t.journal.Stopped) > 0
 	if err := t.start(ctx); retryable(err) {
@@ -157,13 +161,14 @@ func (t *hostTurn) undo(ctx context.Context, cause error) error {
 		return err
 	case err == nil:
 		t.noteResult()
+		undone := t.noteUndo()
 		if err := t.record(ctx, "", ""); err != nil {
 			return err
 		}
 		if len(t.journal.OldFiles) > 0 {
 			reason += "; other units were restarted for a new " + hazard.List(t.journal.OldFiles, 10)
 		}
-		reason += describeChanges(t.order, t.work.Packages)
+		reason += describeChanges(t.order, t.work.Packages) + undone
 	}
 	return ending{to: model.StepFailed, reason: reason}
 }

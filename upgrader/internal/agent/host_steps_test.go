@@ -144,7 +144,7 @@ func TestSuspects_MatchByNameAndVersion(t *testing.T) {
 		"another package of that version": {[]model.PackageChange{ssl}, 0},
 		"another package is no cure":      {[]model.PackageChange{libc, {Name: "libssl3", To: "3"}}, 1},
 	} {
-		if got := (suspects{"n1": {libc}}).findings(p, c.changes); len(got) != c.want {
+		if got := (suspects{"n1": {{PackageChange: libc}}}).findings(p, "n1", model.HostWork{Packages: c.changes}); len(got) != c.want {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}

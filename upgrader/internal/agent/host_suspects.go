@@ -1,11 +1,13 @@
 package agent
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"slices"
 
 	"github.com/theseusd/theseus/internal/host/hazard"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/service/deb"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
@@ -14,8 +16,23 @@ import (
 	"github.com/theseusd/theseus/upgrader/preflight"
 )
 
-// suspects holds, by member ID, the package versions that failed turns have installed on that host.
-type suspects map[string][]model.PackageChange
+// suspects holds, by member ID, the package versions that failed turns have installed on that host, or that were undone there.
+type suspects map[string][]suspectVersion
+
+type suspectVersion struct {
+	model.PackageChange
+	run  string
+	fate fate
+}
+
+type fate int
+
+const (
+	unresolved fate = iota
+	undone          // its turn has failed, and the host was healthy again without it
+	cleared         // the host was healthy again with it
+	withdrawn       // an operator has undone it, for a fault that a turn may not notice
+)
 
 // readSuspects collects the suspects from the history, which also has the patches that were unstaged.
 func (a *Agent) readSuspects() (all suspects, err error) {
@@ -37,12 +54,18 @@ func suspectsOf(history []model.Upgrade) suspects {
 		for _, row := range up.Members {
 			switch {
 			case row.Host == nil || row.Host.After == (model.Boot{}) || row.Attempt == row.Before: // skip the row: its Packages were only planned, or were installed in an earlier run
+			case isUndo(&up):
+				for _, one := range row.Host.Packages {
+					if bad := (model.PackageChange{Name: one.Name, To: one.From}); one.To != model.PackageRemoved && !hasVersion(proven, bad) {
+						all[row.ID] = append(all[row.ID], suspectVersion{bad, up.ID, withdrawn})
+					}
+				}
 			case row.Step == model.StepDone:
 				done = append(done, row.Host.Packages...)
 			case row.Step == model.StepFailed:
 				for _, one := range row.Host.Packages {
-					if !hasVersion(proven, one) {
-						all[row.ID] = append(all[row.ID], one)
+					if f := fateOf(*row.Host, one); f != cleared && !hasVersion(proven, one) {
+						all[row.ID] = append(all[row.ID], suspectVersion{one, up.ID, f})
 					}
 				}
 			}
@@ -50,6 +73,20 @@ func suspectsOf(history []model.Upgrade) suspects {
 		proven = append(proven, done...)
 	}
 	return all
+}
+
+func isUndo(up *model.Upgrade) bool { return up.Archive.Hosts != nil && up.Archive.Hosts.Undo }
+
+func fateOf(w model.HostWork, one model.PackageChange) fate {
+	switch {
+	case hostrun.UndoResult(&w) != model.Undone:
+		return unresolved
+	case slices.Contains(w.Undo.Reverted, one.Name):
+		return undone
+	case w.Undo.FailedKernel == "":
+		return cleared
+	}
+	return unresolved
 }
 
 // checkLaterFailures returns an error if another run has failed with one of this host's updates since the checks of p's run.
@@ -65,7 +102,7 @@ func (a *Agent) checkLaterFailures(p ledger.Picture) error {
 				later = slices.Insert(later, 0, *up)
 			}
 		}
-		if refused := preflight.Refusals(suspectsOf(later).findings(p, work.Packages)); len(refused) > 0 {
+		if refused := preflight.Refusals(suspectsOf(later).findings(p, a.Self.ID, *work)); len(refused) > 0 {
 			return errors.New(refused[0])
 		}
 		return err
@@ -76,35 +113,55 @@ func hasVersion(changes []model.PackageChange, one model.PackageChange) bool {
 	return slices.ContainsFunc(changes, func(c model.PackageChange) bool { return c.Name == one.Name && c.To == one.To })
 }
 
-// findings returns a finding for each failed host if the run in p would install one of that host's suspects
-// again.
-//
-// There is no finding if the changes may fix the fault: they include a later version of one suspect, and the
-// failed host is still unhealthy. That host goes first, so it tests the fix together with the other suspects.
-func (s suspects) findings(p ledger.Picture, changes []model.PackageChange) (found []model.Finding) {
+// findings returns a finding for each failed host if the run in p would install one of that host's suspects again, as
+// part of the work of the host with the ID own.
+func (s suspects) findings(p ledger.Picture, own string, work model.HostWork) (found []model.Finding) {
+	if isUndo(p.Upgrade) {
+		return nil
+	}
 	for _, id := range slices.Sorted(maps.Keys(s)) {
 		var again []string
-		later := false
-		for _, one := range changes {
-			if hasVersion(s[id], one) {
-				again = append(again, one.Name+" "+one.To)
-			} else if slices.ContainsFunc(s[id], func(c model.PackageChange) bool { return c.Name == one.Name && deb.Compare(one.To, c.To) > 0 }) {
-				later = true
+		what := "an earlier patch failed on "
+		for _, one := range s[id] {
+			if hasVersion(work.Packages, one.PackageChange) && !s.mayRetry(p, id, one, own, work) {
+				again = appendMissing(again, one.Name+" "+one.To)
+				if one.fate == withdrawn {
+					what = "an earlier patch was undone on "
+				}
 			}
 		}
-		failed, known := p.Members[id]
-		goesFirst := p.Upgrade.Options.Selects(id) && !slices.Contains(p.Upgrade.Options.Exclude, id) &&
-			slices.ContainsFunc(failed.Services, func(in model.Instance) bool { return !in.Healthy })
-		if len(again) == 0 || later && goesFirst {
+		if len(again) == 0 {
 			continue
 		}
-		if !known {
-			failed.Name = "a former member"
-		}
-		found = append(found, model.Finding{Name: pass.FindingFailedUpdate, Severity: model.Soft, Ignored: slices.Contains(p.Upgrade.Options.Ignore, pass.FindingFailedUpdate),
-			What: "an earlier patch failed on " + failed.Name + " after it had installed " + hazard.List(again, 10) + ", which this patch would install too",
+		found = append(found, model.Finding{Name: pass.FindingFailedUpdate, Severity: model.Soft,
+			Ignored: slices.Contains(p.Upgrade.Options.Ignore, pass.FindingFailedUpdate),
+			What: what + cmp.Or(p.Members[id].Name, "a former member") + " after it had installed " + hazard.List(again, 10) +
+				", which this patch would install too",
 			Remedy: "find the cause with `theseus run list`; on every host, hold a bad package or name it under exclude in host.yaml, " +
 				"or wait for a later version; accept harmless ones with --ignore " + pass.FindingFailedUpdate})
 	}
 	return found
+}
+
+// mayRetry reports whether the host own may install a suspect of the host id, because a later version of another suspect may
+// fix the fault. The attempt must cost little: the failed host is still unhealthy and goes first, or a failure is undone again.
+func (s suspects) mayRetry(p ledger.Picture, id string, one suspectVersion, own string, work model.HostWork) bool {
+	newest := map[string]string{}
+	for _, other := range s[id] {
+		if newest[other.Name] == "" || deb.Compare(other.To, newest[other.Name]) > 0 {
+			newest[other.Name] = other.To
+		}
+	}
+	shared := slices.DeleteFunc(slices.Clone(work.Packages), func(c model.PackageChange) bool { return newest[c.Name] == "" })
+	later := slices.ContainsFunc(shared, func(c model.PackageChange) bool { return deb.Compare(c.To, newest[c.Name]) > 0 })
+	failed, known := p.Members[id]
+	inRun := known && p.Upgrade.Options.Selects(id) && !slices.Contains(p.Upgrade.Options.Exclude, id)
+	if one.fate == undone && hasVersion(hostrun.Undoable(work), one.PackageChange) {
+		// A host that lacks some of the suspects cannot see their fix, and leaves the refusal to the failed one.
+		return later || inRun && own != id && slices.ContainsFunc(s[id], func(other suspectVersion) bool {
+			return other.run == one.run && other.fate == undone &&
+				!slices.ContainsFunc(shared, func(c model.PackageChange) bool { return c.Name == other.Name })
+		})
+	}
+	return later && inRun && slices.ContainsFunc(failed.Services, func(in model.Instance) bool { return !in.Healthy })
 }

@@ -42,7 +42,7 @@ func patchID(up *model.Upgrade) string {
 
 // look asks the host what is left to do.
 func (t *hostTurn) look(ctx context.Context) (err error) {
-	if t.needs, err = t.System.Needs(ctx, patchID(t.Upgrade)); err != nil {
+	if t.needs, err = t.System.Needs(ctx, t.installation()); err != nil {
 		return finalIfRefused(err)
 	}
 	if t.needs.Boot.ID == "" && t.order.Reboot != model.RebootNever {
@@ -72,6 +72,9 @@ func (t *hostTurn) ready(ctx context.Context) error {
 	if why := t.needs.Inhibited; why != "" && out.member {
 		return fmt.Errorf("%s: %s", t.Self.Name, why)
 	}
+	if err := t.renewWayBack(ctx); err != nil {
+		return err
+	}
 	if err := t.pass(ctx, out, true); err != nil {
 		return retry{err}
 	}
@@ -99,6 +102,7 @@ func (t *hostTurn) admit(ctx context.Context, out scope) error {
 // recordStart records the host and its planned work, before the turn changes anything.
 func (t *hostTurn) recordStart(ctx context.Context, out scope) error {
 	t.work.Before, t.work.Restart, t.work.Reboot = t.needs.Boot, out.services, out.member
+	t.work.Undo = withWayBack(t.work.Undo, t.order, t.needs)
 	if out.member {
 		if err := t.refuseBadBoot(ctx); err != nil {
 			return err
@@ -138,7 +142,11 @@ func (*hostTurn) beforeHandOver(_ context.Context, out scope) (scope, error) { r
 // record writes the host's progress to the upgrade's record. A success also proves that the cluster has a
 // quorum, and that this host still has its turn: after a reboot the local copy of the record may be stale.
 func (t *hostTurn) record(ctx context.Context, stage model.HostStage, note string) error {
-	if t.work.Stage, t.work.Since = stage, ""; note != "" {
+	if stage == "" && t.journal.Undo != nil && t.journal.Undo.Planned > 0 && t.journal.Undo.Stage != undoEnded {
+		stage = model.HostUndoing
+	}
+	t.work.Stage, t.work.Since = stage, ""
+	if note != "" {
 		note = t.Self.Name + ": " + note
 	}
 	up, work := t.Upgrade, fsm.HostWorkAt(t.Picture.Cluster.Level, t.work)

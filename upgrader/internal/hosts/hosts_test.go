@@ -179,7 +179,7 @@ func TestStart_NamedHosts(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
 		c.ok(c.Start(t.Context(), model.HostRun{Reboot: model.RebootAlways, Only: []string{"n2", "2"}}, nil, "eve"))
 		up := c.picture().Upgrade
-		if len(up.Members) != 1 || up.Members[0].ID != "2" || !strings.Contains(up.Transcript[0], ", only n2; a patch or a reboot cannot be undone") {
+		if len(up.Members) != 1 || up.Members[0].ID != "2" || !strings.Contains(up.Transcript[0], ", only n2") {
 			t.Errorf("got %+v", up)
 		}
 		c.refused(c.Start(t.Context(), patch, nil, "eve"), model.Conflict, "the reboot of the hosts is on record")

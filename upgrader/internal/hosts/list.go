@@ -75,6 +75,8 @@ func state(p ledger.Picture, id string, now time.Time) string {
 	case up.TurnOf(id) != nil:
 		since, _ := time.Parse(time.RFC3339, cmp.Or(cmp.Or(row.Host, &model.HostWork{}).Since, row.Since)) // cannot fail: the store wrote this time
 		return kind.Of(up).Step(up, row, spec.Unit{}) + " (" + rollout.Span(max(0, now.Sub(since)).Round(time.Second)) + ")"
+	case row.Step == model.StepFailed && hostrun.UndoResult(row.Host) == model.Undone:
+		return "undone: see `theseus run why " + up.ID + "`"
 	case row.Step == model.StepFailed:
 		return "failed: see `theseus run why " + up.ID + "`"
 	case rollout.Finished(row) && hostrun.Baking(up) && slices.Contains(up.Options.First, id):

@@ -231,11 +231,13 @@ func earlierPatch(p ledger.Picture, status model.PatchScheduleStatus) (running *
 			continue
 		}
 		heldUp := hostrun.Dispatched(up) && !hostrun.Halted(up) && slices.ContainsFunc(up.Members, waits) // no fault of the patch
-		if up.Phase == model.PhaseFailed && hostrun.HadTurn(up) && !heldUp || up.Status() == "working" && up.Paused != nil {
+		needsOperator := hostrun.HadTurn(up) && !heldUp && !hostrun.Undone(up)                            // failed-update keeps undone versions out
+		if up.Phase == model.PhaseFailed && needsOperator || up.Status() == "working" && up.Paused != nil {
 			return up
 		}
 		order, more := up.Archive.Hosts, up.Options.More
-		covers := order.Patch && (status.Security || !order.Security) && (up.Options.Window == "" || up.Options.Window == status.Window)
+		covers := order.Patch && !order.Undo && (status.Security || !order.Security) &&
+			(up.Options.Window == "" || up.Options.Window == status.Window)
 		if up.Status() == "working" && covers && more[model.OptionOn] == options.On && more[model.OptionFirst] == options.First {
 			running = up
 		}

@@ -37,6 +37,9 @@ func (s *Service) check(ctx context.Context, order model.HostRun, o start.Reques
 	if order.RestartOthers && a.Cluster.Level < fsm.WholeHostLevel {
 		return a, tooNew("--restart-others", a.Cluster)
 	}
+	if order.Undo && a.Cluster.Level < fsm.WholeHostLevel {
+		return a, tooNew("an undo", a.Cluster)
+	}
 	if order.Only, err = findAll(a.Picture, order.Only); err != nil {
 		return a, err
 	}

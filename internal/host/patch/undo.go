@@ -1,0 +1,162 @@
+package patch
+
+import (
+	"context"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/host/unit"
+	"github.com/theseusd/theseus/model"
+)
+
+var errNoUndo = host.Refused("the host keeps no old versions: `sudo theseus host enable --undo` on it applies from its next patch on; " +
+	"select other hosts with --on")
+
+// KeepsOldVersions reports whether host.yaml allows an undo.
+func (l Local) KeepsOldVersions() bool {
+	c, _ := l.hostConfig() // an invalid file allows nothing
+	return c.Undo
+}
+
+// keep prepares the way back from a frozen patch, unless it has a current one.
+func (l Local) keep(ctx context.Context, p system.Patch, c system.Config, f host.Frozen) error {
+	if len(f.Packages) == 0 || p.IsUndo() || p.Begun() || !c.Undo && f.Run == "" {
+		return nil
+	}
+	if !c.Undo {
+		return os.RemoveAll(system.KeptDir)
+	}
+	if _, current, err := p.Prepared(c); current || err != nil {
+		return err
+	}
+	services, err := l.listRunning(ctx)
+	if err != nil {
+		return err
+	}
+	var programs []string
+	for _, r := range services {
+		programs = append(programs, r.unit.Program)
+	}
+	units, err := unit.Summaries(ctx)
+	if err != nil {
+		return err
+	}
+	maps.DeleteFunc(units, func(_ string, s unit.Summary) bool { return !s.Active || s.Duty == unit.Job && !s.Exited })
+	k := system.Kept{Run: f.Run, Units: slices.Sorted(maps.Keys(units))}
+	if err := p.Keep(ctx, c, k, f.Packages, programs); err != nil && ctx.Err() == nil {
+		return host.Refused("%v", err)
+	}
+	return ctx.Err()
+}
+
+// addWayBack sets n.WayBack. For an undo, it also makes the services restart that are down, since their code is unknown.
+func (l Local) addWayBack(n *host.Needs, p system.Patch, run string) (err error) {
+	c, _ := l.hostConfig() // an invalid file allows no undo
+	var k system.Kept
+	current := true
+	switch {
+	case p.IsUndo():
+		if k, err = p.Undoing(); n.Pending {
+			down := slices.DeleteFunc(slices.Clone(n.Services), func(s string) bool { return n.Invocations[s] != "" })
+			n.Restart = n.WithDependents(append(down, n.Restart...))
+		}
+	case !c.Undo:
+		return nil
+	case p.Begun():
+		if k, err = system.LastKept(); k.Run != run {
+			return err
+		}
+	case n.Pending:
+		k, current, err = p.Prepared(c)
+	}
+	n.WayBack = &host.WayBack{Stays: k.Stays(), Outdated: !current, Begun: k.Begun}
+	return err
+}
+
+// resolveUndo is the resolver of an undo. That of a failed turn may take back only its own patch.
+func resolveUndo(ctx context.Context, run string) resolver {
+	return func(p system.Patch, c system.Config) ([]model.PackageChange, []string, error) {
+		if !c.Undo {
+			return nil, nil, errNoUndo
+		}
+		k, _ := system.LastKept() // Resolve reports the error
+		if failed, ofTurn := strings.CutSuffix(run, host.UndoSuffix); ofTurn && k.Run != failed {
+			return nil, nil, host.Refused("%s does not have the old versions of this patch", system.KeptDir)
+		}
+		return p.ResolveUndo(ctx, c)
+	}
+}
+
+// prepareUndo returns the settings for the installation of an undo, and chooses the units that it restarts.
+//
+// The undo of a failed turn does not repeat the before command, which may need the broken service or overwrite a backup.
+func (l Local) prepareUndo(ctx context.Context, run string, c system.Config, changes []model.PackageChange) (system.Config, error) {
+	p := l.patch(run)
+	failed, ofTurn := strings.CutSuffix(run, host.UndoSuffix)
+	if ofTurn {
+		c.Before = ""
+	}
+	if ofTurn && !l.patch(failed).OwesAfter() {
+		c.After = ""
+	}
+	if p.Begun() {
+		return c, nil
+	}
+	if !c.Undo {
+		return c, errNoUndo
+	}
+	k, err := p.Undoing()
+	if err != nil {
+		return c, err
+	}
+	now, err := unit.Summaries(ctx)
+	if err != nil {
+		return c, err
+	}
+	names := slices.DeleteFunc(k.Units, func(name string) bool { return !now[name].Failed && !now[name].Settling })
+	if ofTurn {
+		touched, err := l.touchedByTurn(ctx, l.patch(failed), k.Begun, changes)
+		if err != nil {
+			return c, err
+		}
+		names = append(names, touched...)
+	}
+	services, err := l.listRunning(ctx)
+	if err != nil {
+		return c, err
+	}
+	slices.Sort(names)
+	return c, p.RestartAfterUndo(slices.DeleteFunc(slices.Compact(names), l.knows(services)))
+}
+
+// touchedByTurn returns the units that have stopped in a failed turn, or were started with the code that its undo replaces.
+func (l Local) touchedByTurn(ctx context.Context, failed system.Patch, began time.Time, changes []model.PackageChange) ([]string, error) {
+	awake, err := disk.ReadOptional[[]string](awakeFile(failed))
+	if err != nil {
+		return nil, err
+	}
+	n, err := l.needs(ctx, changes)
+	if err != nil {
+		return nil, err
+	}
+	var names []string
+	for _, name := range append(awake, n.Others.Restart...) {
+		if name == initName {
+			continue
+		}
+		now, err := unit.Unit{Name: name, Timeout: time.Minute}.State(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if !now.Active && now.Duty == unit.Always || slices.Contains(n.Others.Restart, name) && now.ActiveSince.After(began) {
+			names = append(names, name)
+		}
+	}
+	return names, nil
+}

@@ -1,0 +1,138 @@
+package system
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/theseusd/theseus/internal/host/hazard"
+	"github.com/theseusd/theseus/internal/host/repack"
+	"github.com/theseusd/theseus/model"
+)
+
+// This file covers what dpkg alone does not take back in a downgrade.
+
+// modeOf describes the mode, the owner and the capabilities of a file. It returns "" for a directory or a missing file.
+func modeOf(file string) string {
+	var stat unix.Stat_t
+	if unix.Lstat(file, &stat) != nil || exists(file+"/") {
+		return ""
+	}
+	mode := fmt.Sprintf("%o %d:%d", stat.Mode&0o7777, stat.Uid, stat.Gid)
+	capabilities := make([]byte, 64)
+	if n, err := unix.Lgetxattr(file, "security.capability", capabilities); err == nil {
+		mode += fmt.Sprintf(" with the capabilities 0x%x", capabilities[:n])
+	}
+	return mode
+}
+
+func modesOf(e repack.Entry) (map[string]string, error) {
+	files, err := e.Files()
+	modes, conffiles := map[string]string{}, e.Conffiles()
+	for _, f := range files {
+		if mode := modeOf(f.Place); mode != "" && conffiles[f.Path].Default == "" {
+			modes[f.Place] = mode
+		}
+	}
+	return modes, err
+}
+
+func (p Patch) oldModes() (map[string]map[string]string, error) {
+	return readJSON[map[string]map[string]string](p.Dir + keptModes)
+}
+
+// modeWarnings compares the files of reinstalled packages with those before the patch.
+func (p Patch) modeWarnings(changed []model.PackageChange) ([]string, error) {
+	modes, err := p.oldModes()
+	var found []string
+	for _, one := range changed {
+		for file, was := range modes[one.Name] {
+			if modeOf(file) != was {
+				found = append(found, file+" (was "+was+")")
+			}
+		}
+	}
+	if len(found) == 0 {
+		return nil, err
+	}
+	slices.Sort(found)
+	return []string{"the mode, owner or capabilities differ from before the patch: " + hazard.List(found, 5)}, nil
+}
+
+// configFunctions are the shell functions for configLines.
+const configFunctions = `put_back() { [ -e "$1" ] || [ -L "$1" ] || { mkdir -p "${1%/*}" && cp -a "$2" "$1"; } || finish "the return of $1"; }
+drop() { [ ! -f "$1" ] || [ "$(md5sum <"$1")" != "$2  -" ] || rm "$1"; }
+refill() { [ -s "$1" ] || cp -a "$2" "$1"; [ -s "$1.dpkg-dist" ] || rm -f "$1.dpkg-dist"; }
+`
+
+// configLines returns the shell lines to run before and after the downgrade. They put back the configuration files that
+// the patch has retired or renamed, and delete those that it has added, unless they were edited since. A repack has an empty
+// default for an edited file that the patch retires, which refill keeps out of use.
+func (k Kept) configLines(now entries) (before, after string) {
+	since := k.Begun.Add(-time.Nanosecond)
+	var known, renamed []string
+	for _, one := range k.Packages {
+		known = append(known, one.Conffiles...)
+	}
+	for _, one := range k.updates() {
+		current := now[one.Name].Conffiles()
+		for _, file := range one.Conffiles {
+			source := KeptDir + keptConfig + file
+			if c, has := current[file]; has && !c.Retired || !exists(source) {
+				continue
+			}
+			renamed = append(renamed, repack.Sum(source))
+			for _, suffix := range []string{".dpkg-old", ".dpkg-backup", ".dpkg-bak"} { // these have any edit since the checks
+				if changedAfter(file+suffix, since) {
+					source = file + suffix
+				}
+			}
+			before += "put_back " + quoted([]string{file, source}) + "\n"
+			after += "refill " + quoted([]string{file, source}) + "\n"
+		}
+		for _, file := range slices.Sorted(maps.Keys(current)) {
+			sum := repack.Sum(file)
+			if !slices.Contains(known, file) && changedAfter(file, since) && (sum == current[file].Default || slices.Contains(renamed, sum)) {
+				before += "drop " + quoted([]string{file, sum}) + "\n"
+			}
+		}
+	}
+	return configFunctions + before, after
+}
+
+// mayPurge reports whether the purge of an added package deletes only its own default configuration. A postrm may delete data.
+func (one keptPackage) mayPurge(e repack.Entry) bool {
+	for file, c := range e.Conffiles() {
+		if repack.Sum(file) != c.Default {
+			return false
+		}
+	}
+	return len(one.Conffiles) == 0 && !exists(e.Info("postrm"))
+}
+
+// lostFileLines returns shell lines that install a deb again if one of its files is missing. dpkg loses a file that the patch
+// has moved to another package, if it takes that package back last.
+func (p Patch) lostFileLines(k Kept, now entries) (lines string, err error) {
+	modes, err := p.oldModes()
+	for _, one := range k.updates() {
+		files, _ := now[one.Name].Files() // without a list, every file is tested
+		for _, f := range files {
+			delete(modes[one.Name], f.Place)
+		}
+		if gone := slices.Sorted(maps.Keys(modes[one.Name])); len(gone) > 0 {
+			lines += "for file in " + quoted(gone) + `; do [ -e "$file" ] || [ -L "$file" ] || { ` +
+				dpkgCommand + " --install " + quoted([]string{p.oldDeb(one.Name)}) + " || finish dpkg; break; }; done\n"
+		}
+	}
+	return lines, err
+}
+
+const dpkgCommand = "dpkg --force-confdef --force-confold"
+
+func (p Patch) oldDeb(name string) string {
+	return p.Repository() + "/" + strings.ReplaceAll(name, ":", "_") + ".deb"
+}

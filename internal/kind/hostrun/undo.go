@@ -1,0 +1,109 @@
+package hostrun
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// UndoResult returns how the undo of a host's failed turn has ended, or "". w may be nil.
+func UndoResult(w *model.HostWork) model.UndoResult {
+	if w == nil || w.Undo == nil {
+		return ""
+	}
+	return w.Undo.Result
+}
+
+// Undone reports whether a patch has halted, and every host that failed is healthy again after its undo.
+func Undone(up *model.Upgrade) bool {
+	return up.Archive.Hosts.Patch && Halted(up) && !slices.ContainsFunc(up.Members, func(row model.Progress) bool {
+		return row.Step == model.StepFailed && UndoResult(row.Host) != model.Undone
+	})
+}
+
+// Undoing reports whether a host's turn has failed, and is being undone.
+func Undoing(row model.Progress) bool { return row.Host != nil && row.Host.Stage == model.HostUndoing }
+
+// Undoable returns the packages whose old versions a host keeps.
+func Undoable(w model.HostWork) []model.PackageChange {
+	return slices.DeleteFunc(slices.Clone(w.Packages), func(one model.PackageChange) bool {
+		return w.Undo == nil || slices.ContainsFunc(w.Undo.Stays, func(s model.Staying) bool { return slices.Contains(s.Packages, one.Name) })
+	})
+}
+
+// UndoPlan says in a few words how much of a host's work can be undone. It returns "" if there is no such work.
+func UndoPlan(w model.HostWork) string {
+	var parts []string
+	switch kept := len(Undoable(w)); {
+	case len(w.Packages) == 0:
+	case w.Undo == nil:
+		return "not enabled"
+	case kept == len(w.Packages):
+		parts = append(parts, "all packages")
+	case kept == 0:
+		parts = append(parts, "no package")
+	default:
+		parts = append(parts, fmt.Sprintf("%d of %d packages", kept, len(w.Packages)))
+	}
+	if w.Undo != nil && w.Undo.Fallback != "" {
+		parts = append(parts, "fallback to kernel "+w.Undo.Fallback)
+	} else if w.Undo != nil && w.Undo.NoFallback != "" {
+		parts = append(parts, "no fallback kernel")
+	}
+	return strings.Join(parts, ", ")
+}
+
+// UndoNotes describes what was undone of a host's work, and what cannot be.
+func UndoNotes(w model.HostWork) (notes []string) {
+	u := w.Undo
+	if u == nil {
+		return nil
+	}
+	if u.Patched != "" && len(w.Packages) > 0 {
+		notes = append(notes, "takes back the patch of "+u.Patched)
+	}
+	var old, removed []string
+	for _, one := range w.Packages {
+		if reverted := slices.Contains(u.Reverted, one.Name); reverted && one.From == "" {
+			removed = append(removed, one.Name)
+		} else if reverted {
+			old = append(old, one.Name+" "+one.From)
+		}
+	}
+	if len(old) > 0 {
+		notes = append(notes, "old versions reinstalled: "+list(old, 10))
+	}
+	if len(removed) > 0 {
+		notes = append(notes, "removed again: "+list(removed, 10))
+	}
+	if u.FailedKernel != "" {
+		notes = append(notes, "kernel "+u.FailedKernel+" has failed its trial")
+	}
+	if u.NoFallback != "" {
+		notes = append(notes, "no fallback kernel: "+u.NoFallback)
+	}
+	return append(notes, StayNotes(u.Stays)...)
+}
+
+// StayNotes describes the packages that an undo leaves.
+func StayNotes(stays []model.Staying) (notes []string) {
+	for _, s := range stays {
+		notes = append(notes, "no undo of "+list(s.Packages, 10)+" ("+s.Why+")")
+	}
+	return notes
+}
+
+// undoSummary is the start of a host's result in a run that is an undo.
+func undoSummary(w model.HostWork) string {
+	switch {
+	case len(w.Packages) > 0 && len(w.LeftOut) > 0:
+		return "old versions reinstalled, except for " + list(w.LeftOut, 5)
+	case len(w.Packages) > 0:
+		return "old versions reinstalled"
+	case len(w.LeftOut) > 0:
+		return "no undo of " + list(w.LeftOut, 5)
+	}
+	return "nothing to undo"
+}

@@ -1,0 +1,33 @@
+package report
+
+import (
+	"strings"
+
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+func wasUndone(r model.Progress) bool { return hostrun.UndoResult(r.Host) == model.Undone }
+
+// undoChoices returns the choices after a failed patch that concern its undo.
+func undoChoices(p ledger.Picture) (choices []string) {
+	up := p.Upgrade
+	if order := up.Archive.Hosts; order == nil || !order.Patch || order.Undo {
+		return nil
+	}
+	if hostrun.Undone(up) {
+		choices = append(choices, "wait for newer versions, which a schedule installs by itself; the turn of "+pending(p, wasUndone)+
+			" was undone, and needs no repair")
+	}
+	var patched []string
+	for _, r := range up.Members {
+		if w := r.Host; w != nil && w.Undo != nil && w.After != (model.Boot{}) && len(hostrun.Undoable(*w)) > len(w.Undo.Reverted) {
+			patched = append(patched, r.ID)
+		}
+	}
+	if len(patched) > 0 {
+		choices = append(choices, "theseus host undo --on "+strings.Join(Names(p, patched), ",")+": reinstall the old versions there")
+	}
+	return choices
+}
