@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -43,6 +44,7 @@ func (v *VirtualHost) PowerOn() error {
 	})
 	process := exec.Command(line[0], line[1:]...)
 	process.Stderr = os.Stderr
+	process.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // the scheduler shares the CPU by session
 	if err := process.Start(); err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ type VirtualImage struct {
 
 // VirtualImage takes minutes to build the image, and keeps it in .build until `make clean`.
 func (b *Builder) VirtualImage(ctx context.Context) (image VirtualImage, err error) {
-	image.dir = filepath.Join(b.root, ".build", "debian-virtual-1") // raise the number whenever imageScript changes
+	image.dir = filepath.Join(b.root, ".build", "debian-virtual-2") // raise the number whenever imageScript changes
 	_, err = b.Once("debian-virtual", func(string) error {
 		if _, err := os.Stat(image.dir); err == nil {
 			return nil

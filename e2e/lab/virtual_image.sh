@@ -39,10 +39,12 @@ echo '127.0.0.1 localhost vm' >root/etc/hosts
 : >root/etc/apt/sources.list
 printf '/dev/vda1 / ext4 defaults 0 0\n/dev/vda2 /boot/efi vfat defaults 0 0\n' >root/etc/fstab
 printf '[Match]\nName=eth0\n[Network]\nAddress=192.0.2.200/24\n' >root/etc/systemd/network/lab.network
+rm root/etc/grub.d/{05,20,30}_*
+# With fixed addresses qemu reuses its translations, so that programs start twice as fast.
 put root/etc/default/grub <<'END'
 GRUB_TIMEOUT=0
 GRUB_DISTRIBUTOR=Debian
-GRUB_CMDLINE_LINUX="console=ttyS0 net.ifnames=0 mitigations=off no_timer_check quiet"
+GRUB_CMDLINE_LINUX="console=ttyS0 net.ifnames=0 mitigations=off no_timer_check norandmaps nokaslr cryptomgr.notests quiet"
 GRUB_TERMINAL=serial
 GRUB_SERIAL_COMMAND=serial
 END
@@ -58,7 +60,7 @@ printf '\0%d' $?
 END
 chroot root systemctl --quiet enable systemd-networkd lab-shell.socket
 chroot root systemctl --quiet mask {apt-daily,apt-daily-upgrade,dpkg-db-backup,fstrim,e2scrub_all}.timer e2scrub_reap getty.target \
-	systemd-networkd-wait-online
+	systemd-networkd-wait-online modprobe@.service lvm2-monitor
 
 # GRUB is installed from inside, where it sees no disk of this machine. The third partition is free.
 put root/first-boot 755 <<'END'

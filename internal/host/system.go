@@ -103,7 +103,8 @@ type Needs struct {
 // Trial describes the pin of a host's kernel, and its need for a trial boot.
 type Trial struct {
 	boot.Status
-	Wanted     bool   `json:"wanted,omitempty"`      // the kernel changes, and root has asked for trial boots
+	Allowed    bool   `json:"allowed,omitempty"`     // root has asked for trial boots
+	Wanted     bool   `json:"wanted,omitempty"`      // a trial is allowed, and the kernel is known to change
 	NoFallback string `json:"no-fallback,omitempty"` // an obstacle in the updates; boot.StepPlan finds those in the boot loader
 }
 

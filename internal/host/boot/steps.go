@@ -129,12 +129,13 @@ func (l Loader) Accept(ctx context.Context) error {
 	return l.Settle(ctx)
 }
 
-// Settle withdraws a trial that has not begun, and removes the pin if there is no candidate.
+// Settle withdraws a trial that has not begun, and removes the pin if there is no candidate. A rebuilt initrd
+// counts only after a trial has failed: it asks for no reboot, so its pin could last for months.
 func (l Loader) Settle(ctx context.Context) error {
-	if l.Candidate == "" {
+	if l.Candidate == "" || l.grub.first.Release == l.Fallback && l.tried.Boot == "" {
 		return Unpin(ctx)
 	}
-	if l.Stage == Untried {
+	if l.tried.Boot == l.now.ID {
 		if err := remove(triedFile); err != nil {
 			return err
 		}

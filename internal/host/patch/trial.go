@@ -72,7 +72,8 @@ func (l Local) trialNeeds(now model.Boot, pending []model.PackageChange) (t host
 	}
 	loader, err := boot.Read(now)
 	t.Status = loader.Status
-	if err != nil || !l.triesKernels(t.Status) {
+	t.Allowed = l.triesKernels(t.Status)
+	if err != nil || !t.Allowed {
 		return t, err
 	}
 	changes, replaced := system.NextKernel(pending)

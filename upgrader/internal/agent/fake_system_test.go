@@ -97,7 +97,8 @@ func (s fakeSystem) Check(_ context.Context, order model.HostRun) ([]model.Findi
 
 func (s fakeSystem) Condition(context.Context) (condition.Condition, error) {
 	defer s.lock()()
-	return condition.Condition{Units: maps.Clone(s.system.units), Mounts: s.system.mounts, BootID: fmt.Sprint(s.system.boot)}, nil
+	return condition.Condition{Units: maps.Clone(s.system.units), Mounts: s.system.mounts, BootID: fmt.Sprint(s.system.boot),
+		Unhealthy: s.system.loader.harm()}, nil
 }
 
 func (s fakeSystem) RestartOthers(context.Context) (host.Result, error) {

@@ -48,15 +48,20 @@ func (t *hostTurn) reboot(ctx context.Context) error {
 	if err := t.save(); err != nil {
 		return err
 	}
+	return t.endBoot(ctx, t.journal.Rebooting, out, model.HostRebooting)
+}
+
+// endBoot requests the reboot that ends the boot with this ID, and waits for it.
+func (t *hostTurn) endBoot(ctx context.Context, id string, out scope, stage model.HostStage) error {
 	delayed := false
 	err := t.await(ctx, t.options.Deadline, "its reboot", func() (final bool, _ error) {
 		if delayed {
-			if err := t.stayDown(ctx, out, model.HostRebooting); err != nil {
+			if err := t.stayDown(ctx, out, stage); err != nil {
 				return true, err
 			}
 		}
 		err := atCrashPoint("host-reboot", func() error {
-			r, err := t.System.Reboot(ctx, t.journal.Rebooting)
+			r, err := t.System.Reboot(ctx, id)
 			return resultError(r, finalIfRefused(err))
 		})
 		if delayed = model.KindOf(err) == model.Conflict; delayed {
@@ -67,12 +72,12 @@ func (t *hostTurn) reboot(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return t.awaitNewBoot(ctx)
+	return t.awaitNewBoot(ctx, id)
 }
 
 // awaitNewBoot waits for the boot ID to change, and fails if it is unchanged after the time limit. If the ID
 // cannot be read it keeps waiting, because the host may have rebooted.
-func (t *hostTurn) awaitNewBoot(ctx context.Context) error {
+func (t *hostTurn) awaitNewBoot(ctx context.Context, old string) error {
 	defer t.setWaiting("")
 	limit := rollout.ReturnLimit(t.options)
 	for began := time.Now(); ; {
@@ -80,7 +85,7 @@ func (t *hostTurn) awaitNewBoot(ctx context.Context) error {
 			return err
 		}
 		switch err := t.look(ctx); {
-		case err == nil && t.rebooted():
+		case err == nil && t.needs.Boot.ID != old:
 			return nil
 		case time.Since(began) <= limit:
 		case err == nil:

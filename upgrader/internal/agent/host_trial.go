@@ -16,6 +16,7 @@ import (
 // trialJournal is the part of a hostJournal about the boot loader. A turn that has one settles the pin at its end.
 type trialJournal struct {
 	Kernel  string `json:"kernel,omitempty"`  // the candidate whose trial this turn has armed
+	Failed  bool   `json:"failed,omitempty"`  // the turn has failed in or after that trial
 	Leaving string `json:"leaving,omitempty"` // the ID of the trial boot, once the reboot into the fallback was requested
 }
 
@@ -48,22 +49,27 @@ func (a *Agent) planFallback(ctx context.Context, w *model.HostWork, n host.Need
 	return err
 }
 
+// wantsPin reports whether the turn has a fallback. Any update may rebuild the initrd, and then ask for a reboot.
+func (t *hostTurn) wantsPin(ctx context.Context) (bool, error) {
+	if t.work.Undo != nil && t.work.Undo.Fallback != "" {
+		return true, nil
+	}
+	n, work := t.needs, t.work
+	n.Trial.Wanted = n.Trial.Wanted || n.Trial.Allowed && n.Pending && t.order.Reboot != model.RebootNever
+	err := t.planFallback(ctx, &work, n)
+	return work.Undo != nil && work.Undo.Fallback != "", finalIfRefused(err)
+}
+
 // pinKernel makes the running kernel the default, before anything stops. It fails if a fallback of the plan is gone.
 func (t *hostTurn) pinKernel(ctx context.Context) error {
-	hasFallback := func() bool { return t.work.Undo != nil && t.work.Undo.Fallback != "" }
-	if !hasFallback() {
-		if err := t.planFallback(ctx, &t.work, t.needs); err != nil {
-			return finalIfRefused(err)
-		}
-	}
-	if !hasFallback() && t.needs.Trial.Stage == boot.Unpinned {
-		return nil
-	}
-	t.journal.Trial = &trialJournal{}
-	if err := t.save(); err != nil || !hasFallback() {
+	wanted, err := t.wantsPin(ctx)
+	if err != nil || !wanted && t.needs.Trial.Stage == boot.Unpinned {
 		return err
 	}
-	undoOf(&t.work).Fallback = t.needs.Boot.Kernel // the host may have rebooted since the plan
+	t.journal.Trial = &trialJournal{}
+	if err := t.save(); err != nil || !wanted {
+		return err
+	}
 	return t.trialStep(ctx, boot.StepPin, "kernel "+t.needs.Boot.Kernel+" could not be kept as the fallback")
 }
 
@@ -93,6 +99,11 @@ func (t *hostTurn) trialIs(stage boot.Stage) bool {
 // checkTrial returns a failure if the host has come back from this turn's trial with the fallback.
 func (t *hostTurn) checkTrial() error {
 	trial := t.needs.Trial
+	if t.trialIs(boot.OnTrial) || t.trialIs(boot.Failed) { // the plan may not have foreseen the trial
+		undo := undoOf(&t.work)
+		undo.Fallback = trial.Fallback
+		undo.NoFallback = ""
+	}
 	switch {
 	case !t.trialIs(boot.Failed):
 		return nil
@@ -101,6 +112,38 @@ func (t *hostTurn) checkTrial() error {
 	}
 	return failure(fmt.Sprintf("kernel %s failed its trial boot: it did not start, reached no other member, or was interrupted; "+
 		"see the host's console, or `journalctl --boot -1`", trial.Candidate))
+}
+
+// failTrial blames the failure of the turn on its trial boot, if it has had one.
+func (t *hostTurn) failTrial() {
+	if t.trialIs(boot.OnTrial) || t.trialIs(boot.Failed) {
+		t.journal.Trial.Failed = true
+	}
+	if trial := t.journal.Trial; trial != nil && trial.Failed {
+		undoOf(&t.work).FailedKernel = trial.Kernel
+	}
+}
+
+// leaveTrial reboots a host that runs a failed kernel into its fallback, once.
+func (t *hostTurn) leaveTrial(ctx context.Context) error {
+	for t.trialIs(boot.OnTrial) {
+		trial, id := t.journal.Trial, t.needs.Boot.ID
+		if trial.Leaving != "" && trial.Leaving != id {
+			return failure("it has booted kernel " + trial.Kernel + " again in spite of the pin: check its boot loader and its reboot command")
+		}
+		out := scope{t.needs.Services, true}
+		if err := t.shutDown(ctx, out, model.HostUndoing, "reboots into kernel "+t.needs.Trial.Fallback); err != nil {
+			return err
+		}
+		trial.Leaving = id
+		if err := t.save(); err != nil {
+			return err
+		}
+		if err := t.endBoot(ctx, id, out, model.HostUndoing); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // acceptKernel makes a kernel that has passed the turn the default.
@@ -144,5 +187,5 @@ func (a *Agent) reportContact(ctx context.Context) error {
 func (a *Agent) hasContact(ctx context.Context, p ledger.Picture) bool {
 	answered, _ := a.askMembers(ctx, p.Members)
 	delete(answered, a.Self.ID)
-	return len(answered) > 0 || len(p.Members) == 1 && a.Raft.Leading()
+	return len(answered) > 0 || len(p.Members) == 1 && len(a.Raft.Voters()) == 1
 }

@@ -91,6 +91,7 @@ func (t *hostTurn) takeBack(ctx context.Context) error {
 	if err := t.look(ctx); retryable(err) {
 		return err
 	}
+	t.failTrial()
 	if t.journal.Undo == nil {
 		if !t.canUndo() {
 			return nil
@@ -137,6 +138,9 @@ func (t *hostTurn) undoStep(ctx context.Context, u *undoJournal) (next undoStage
 	}
 	if u.Planned == 0 && !t.leftKernel() {
 		return undoEnded, nil
+	}
+	if err := t.leaveTrial(ctx); err != nil {
+		return "", err
 	}
 	u.Result = model.Undone
 	return undoEnded, t.proveUndo(ctx)
