@@ -789,6 +789,7 @@ components:
         Reverted: {type: array, items: {$ref: "#/components/schemas/PackageChange"}, description: the changes that are not in effect}
         Stays: {type: array, items: {$ref: "#/components/schemas/Staying"}}
         Bytes: {type: integer, description: the size of the kept versions}
+        Unknown: {type: string, description: why the other fields could not be determined}
     HostWork:
       type: object
       description: "One host's part in a patch or a reboot: the plan before its turn, and the result after it."

@@ -17,7 +17,7 @@ var masks = []struct {
 	{regexp.MustCompile(`\b(\d+(\.\d+)?(ms|s|m|h))+\b`), "DURATION"},
 	{regexp.MustCompile(`\bn[1-3]\b`), "MEMBER"}, // the order of the turns depends on the leader
 	{regexp.MustCompile(`(?m), the leader$`), ""},
-	{regexp.MustCompile(`  (kv, theseus|theseus, kv|kv|theseus|-)( |\n|$)`), "  LEADS "}, // a cell of a table
+	{regexp.MustCompile(`  (kv, theseus|theseus, kv|kv|etcd|theseus|-)( |\n|$)`), "  LEADS "}, // a cell of a table
 	{regexp.MustCompile(`\s+`), " "},
 }
 

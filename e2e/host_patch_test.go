@@ -33,29 +33,29 @@ func TestHosts_PatchAndMaintain(t *testing.T) {
 	l.step("offline", checkOfflinePatch)
 }
 
-// walkStep returns the blocks of one numbered step of the manual's patchWalk.
-func walkStep(t *testing.T, number string) []block {
+// walkStep returns the blocks of one numbered step of a walk in the manual.
+func walkStep(t *testing.T, page, number string) []block {
 	t.Helper()
-	all := slices.DeleteFunc(blocksOf(t, filepath.Join(builder.Root(), "docs", patchWalk)), func(b block) bool { return !strings.HasPrefix(b.step, number+". ") })
+	all := slices.DeleteFunc(blocksOf(t, filepath.Join(builder.Root(), "docs", page)), func(b block) bool { return !strings.HasPrefix(b.step, number+". ") })
 	if len(all) == 0 {
-		t.Fatalf("%s has no step %s", patchWalk, number)
+		t.Fatalf("%s has no step %s", page, number)
 	}
 	return all
 }
 
-// walk runs a step of patchWalk on the operator's machine, and compares its output.
-func (l hostLab) walk(number string, env ...string) {
+// walk runs a step of a walk on the operator's machine, and compares its output.
+func (l hostLab) walk(page, number string, env ...string) {
 	l.t.Helper()
 	env = slices.Concat(l.CLI(l.t.Context(), l.Hosts[0], l.password).Env, env,
 		[]string{"PATH=" + l.shared("bin") + ":" + os.Getenv("PATH"), "THESEUS_PROBATION=1s", asOnTerminal})
-	runBlocks(l.t, l.t.TempDir(), env, "", walkStep(l.t, number), append(l.Enter(), "sh", "-eu")...)
+	runBlocks(l.t, l.t.TempDir(), env, "", walkStep(l.t, page, number), append(l.Enter(), "sh", "-eu")...)
 }
 
 // One host undoes the lab's set-up, and repeats it as the manual says.
 func checkRegistration(t *testing.T, l hostLab) {
 	h := l.Hosts[2]
 	l.on(h, "theseus service release kv; rm /etc/theseus/host.yaml; cp /share/kv.yaml .")
-	for _, b := range walkStep(t, "1") {
+	for _, b := range walkStep(t, patchWalk, "1") {
 		printed := l.on(h, strings.ReplaceAll(b.code, "sudo ", ""))
 		t.Log(printed)
 		wantShown(t, b, printed)
@@ -121,8 +121,8 @@ func checkPatchAndReboot(t *testing.T, l hostLab) {
 	})
 	before, boots := l.onEach(bootID), l.boots()
 
-	l.walk("2")
-	l.walk("3") // the CLI keeps following the run while its member's host reboots
+	l.walk(patchWalk, "2")
+	l.walk(patchWalk, "3") // the CLI keeps following the run while its member's host reboots
 	s := l.awaitEnd()
 	endsAs(t, s, model.OutcomeCompleted, "patched, rebooted")
 	l.wantOut(3)
@@ -178,7 +178,7 @@ func checkHostMaintenance(t *testing.T, l hostLab) {
 
 func checkBrokenUpdate(t *testing.T, l hostLab) {
 	l.publish(kvDeb(t, "1.2.0", "exits", ""), notesDeb("1.2.0", ""))
-	l.walk("4", "THESEUS_HEALTH_WAIT=5s")
+	l.walk(patchWalk, "4", "THESEUS_HEALTH_WAIT=5s")
 	first := l.wantOut(1)[0]
 	endsAs(t, l.awaitEnd(), model.OutcomeFailed, first.Name, "kv")
 	l.wantVersions("kv", onlyOn(first, "1.2.0", "1.1.0"))

@@ -55,7 +55,8 @@ func TestHosts_Undo(t *testing.T) {
 	must[lab.DebianPatch](t)(l.InstallDebian(ctx, must[string](t)(builder.HostRoot(ctx)), l.apt, packages, nil))
 	check(t, l.Each(ctx, l.EtcdSettings(5*time.Second)+`echo '# mine' | tee -a /etc/default/ssh /etc/ssh/sshd_config
 		apt-get clean; systemctl daemon-reload; systemctl start etcd ssh; theseus service register --yes; theseus host enable`))
-	l.onEach("theseus host enable --undo")
+	enable := walkStep(t, undoWalk, "1")[0]
+	wantShown(t, enable, l.onEach(strings.TrimPrefix(enable.code, "sudo "))[0])
 	l.awaitHealthy("etcd")
 	const edits = "md5sum /etc/default/{etcd,ssh} /etc/ssh/sshd_config; systemctl is-active etcd ssh"
 	const state = "PACKAGES='etcd-server openssh-server'; " + packageState + "; ls /etc/ssh/sshd_config.d; " + edits
@@ -63,12 +64,10 @@ func TestHosts_Undo(t *testing.T) {
 	writer := lab.StartTraffic(ctx, lab.EtcdWriter(l.Dial, l.Addresses("2379")))
 
 	l.rebuild("etcd-server", "u1", `printf '#!/bin/sh\necho "panic: nil map" >&2; exit 2\n' > usr/bin/etcd`)
-	l.theseus(0, "host patch --dry-run")
-	l.theseus(7, patchNow)
+	l.walk(undoWalk, "2")
+	l.walk(undoWalk, "3")
 	l.wantUndo(model.Undone)
-	l.theseus(0, "host list")
-	l.theseus(0, "run why")
-	l.theseus(6, "host patch --dry-run")
+	l.walk(undoWalk, "4")
 	l.wantAsBefore(state, before)
 
 	const newDefaults = "echo '# new' | tee -a etc/default/* usr/share/openssh/sshd_config || true"
@@ -85,9 +84,7 @@ func TestHosts_Undo(t *testing.T) {
 	endsAs(t, l.awaitEnd(), model.OutcomeCompleted)
 	l.wantAsBefore(edits, edited)
 
-	l.theseus(0, "host list")
-	l.theseus(0, "host undo --dry-run")
-	l.theseus(0, "host undo --yes --probation 1s")
+	l.walk(undoWalk, "5")
 	l.wantAsBefore(state, before)
 	wantWords(t, unwrapped(l.theseus(6, "host patch --dry-run")), "an earlier patch was undone on")
 

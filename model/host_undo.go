@@ -44,4 +44,5 @@ type UndoStatus struct {
 	Reverted []PackageChange `json:",omitempty"`
 	Stays    []Staying       `json:",omitempty"`
 	Bytes    int64           `json:",omitempty"` // the size of the kept versions
+	Unknown  string          `json:",omitempty"` // why the fields above could not be determined
 }

@@ -128,7 +128,7 @@ func describeNeeds(h model.Host) string {
 // describeUndo says what `host undo` would take back.
 func describeUndo(h model.Host) string {
 	switch u := h.Undo; {
-	case u == nil && h.Unknown != "":
+	case u == nil && h.Unknown != "", u != nil && u.Unknown != "":
 		return "unknown"
 	case u == nil:
 		return "off"
@@ -168,7 +168,9 @@ func hostNotes(h model.Host) (notes []string) {
 	if len(h.Unprotected) > 0 {
 		notes = append(notes, "listening units are unprotected: "+strings.Join(h.Unprotected, ", ")+"; see `theseus service register`")
 	}
-	if h.Undo != nil {
+	if h.Undo != nil && h.Undo.Unknown != "" {
+		notes = append(notes, "it is unknown what can be undone: "+h.Undo.Unknown)
+	} else if h.Undo != nil {
 		notes = append(notes, hostrun.StayNotes(h.Undo.Stays)...)
 	}
 	return append(notes, h.Warnings...)

@@ -327,7 +327,7 @@ tests:
           - exp_labels: {job: "theseus", severity: "critical"}
             exp_annotations:
               summary: "The patch or reboot of the hosts of theseus failed."
-              description: "There is no rollback. `theseus run show` has the reason and the changed packages. Repair the host, then use `theseus run resume`."
+              description: "`theseus run show` has the reason, the changed packages and any undo. `theseus run why` says what to do."
       - {eval_time: 21m, alertname: TheseusUpgradeFailed}
       - eval_time: 26m
         alertname: TheseusServiceUnhealthy

@@ -158,7 +158,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The patch or reboot of the hosts of {{ $labels.job }} failed.
-          description: "There is no rollback. `theseus run show` has the reason and the changed packages. Repair the host, then use `theseus run resume`."
+          description: "`theseus run show` has the reason, the changed packages and any undo. `theseus run why` says what to do."
 
       - alert: TheseusHostNotBack
         expr: >-

@@ -1,7 +1,9 @@
 // Words for hosts, and for their work in a patch or a reboot.
 
 // nounOf names a run of hosts, which is the field hosts of a current or past upgrade.
-export const nounOf = (run) => (run.patch ? "patch" : "reboot");
+export const nounOf = (run) => (run.undo ? "undo" : run.patch ? "patch" : "reboot");
+
+export const hostRunTitle = (run) => `${nounOf(run)} of the ${run.undo ? "last patch" : "hosts"}`;
 
 export const counted = (count, noun) => `${count} ${noun}${count === 1 ? "" : "s"}`;
 
@@ -10,6 +12,23 @@ export function describeWork({ packages, reboot, restart = [], others = [] }) {
   const units = [...restart, ...others].join(", ");
   const parts = [packages && counted(packages.length, "package"), reboot ? "reboot" : units && `restart of ${units}`];
   return parts.filter(Boolean).join(", ") || "nothing to do";
+}
+
+export const stayNotes = (stays = []) => stays.map(({ packages, why }) => `no undo of ${packages.join(", ")} (${why})`);
+
+// undoNotes says what can be undone of a host's work, what was, and what stays.
+export function undoNotes({ undo, packages = [] }) {
+  if (!undo) return [];
+  const kept = packages.filter(({ name }) => !undo.stays?.some((one) => one.packages.includes(name))).length;
+  const plan = undo.patched ? `takes back the patch of ${undo.patched}` : `can undo ${counted(kept, "package")}`;
+  return [
+    { undone: "undone, and healthy again", failed: "the undo has failed" }[undo.result] ?? (kept > 0 && plan),
+    undo.reverted && `old versions reinstalled: ${undo.reverted.join(", ")}`,
+    undo["failed-kernel"] && `kernel ${undo["failed-kernel"]} has failed its trial`,
+    undo.fallback && `fallback to kernel ${undo.fallback}`,
+    undo["no-fallback"] && `no fallback kernel: ${undo["no-fallback"]}`,
+    ...stayNotes(undo.stays),
+  ].filter(Boolean);
 }
 
 // inHostRun gives a member of a run of hosts its work in place of its version.

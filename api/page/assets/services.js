@@ -1,6 +1,6 @@
 // Helpers for services: their hosts, shown instead of the members, and the names of their upgrades.
 import { membersOf } from "./cluster.js";
-import { inHostRun, nounOf } from "./hosts.js";
+import { hostRunTitle, inHostRun } from "./hosts.js";
 import { useRead } from "./read.js";
 
 // ofService reports whether a current or past upgrade is a service upgrade.
@@ -30,7 +30,7 @@ export const packagelessName = (upgrade) => (upgrade.restart || upgrade.hosts ? 
 // titleOf names an upgrade of the history.
 export function titleOf(past) {
   if (past.restart) return `restart of ${past.service}`;
-  if (past.hosts) return `${nounOf(past.hosts)} of the hosts`;
+  if (past.hosts) return hostRunTitle(past.hosts);
   return `${past.service ? `${past.service} ` : ""}${past["from-label"] ?? past.from} → ${past["to-label"] ?? past.to}`;
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/boot"
 	"github.com/theseusd/theseus/internal/host/distro"
 	"github.com/theseusd/theseus/internal/host/system"
@@ -45,11 +46,9 @@ func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
 		return s, err
 	}
 	if c.Undo {
-		if undo, err := system.UndoStatus(ctx); err != nil {
-			s.Warnings = append(s.Warnings, "it is unknown what can be undone: "+err.Error())
-		} else {
-			s.Undo = &undo
-		}
+		undo, err := system.UndoStatus(ctx)
+		undo.Unknown = host.ErrorText(err)
+		s.Undo = &undo
 	}
 	s.Stale = packagesOf(ctx, n.Others.Stale)
 	services, err := l.listRunning(ctx)

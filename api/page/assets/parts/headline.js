@@ -1,6 +1,6 @@
 // The cluster's state as one sentence and three numbers in fixed positions.
 import { quorumOf } from "../cluster.js";
-import { nounOf } from "../hosts.js";
+import { hostRunTitle, nounOf } from "../hosts.js";
 import { html } from "../html.js";
 import { impactOf } from "../impact.js";
 import { span, useClock } from "../moment.js";
@@ -52,10 +52,10 @@ function restarting(upgrade, hosts) {
 }
 
 function hostRun(upgrade) {
-  const name = `The ${nounOf(upgrade.hosts)} of the hosts`;
+  const name = `The ${hostRunTitle(upgrade.hosts)}`;
   if (upgrade.status === "staged") return { title: "An offline patch of the hosts is staged", more: "Nothing has changed yet." };
   if (upgrade.status !== "working") return { title: `${name} has ${upgrade.status}`, more: upgrade["final-state"] };
-  const doing = upgrade.hosts.patch ? "Patching the hosts" : "Rebooting the hosts";
+  const doing = { patch: "Patching the hosts", reboot: "Rebooting the hosts", undo: "Undoing the last patch" }[nounOf(upgrade.hosts)];
   return { title: upgrade.paused ? `${name} is paused` : doing, more: upgrade["working-state"] ?? upgrade["waiting-for"]?.what };
 }
 

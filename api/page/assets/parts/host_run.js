@@ -15,6 +15,7 @@ const anyPatch = {
 const switches = {
   patch: { security: "Install only security updates", ...anyPatch },
   "offline patch": anyPatch,
+  undo: anyPatch,
   reboot: { "if-needed": "Only if the host is known to need it" },
 };
 
@@ -43,13 +44,20 @@ export function useHostRun(session) {
     const { Params } = await send(state.query, state.options);
     location.assign(Params.selection ? "#/estate" : "#/now");
   };
-  const subject = `the ${kind} of ${only ?? state.options?.on ?? "the hosts"}`;
+  const subject = `the ${kind} ${noun === "undo" ? "on" : "of"} ${only ?? state.options?.on ?? "the hosts"}`;
   const ask = (question, body) => ({ open, dialog: html`<${Question} key=${state.round} ...${question} close=${() => moveTo(null)}>${body}<//>` });
   if (!plan) return ask({ title: `Plan ${subject}`, confirm: "Dry run", run: first }, html`<${Choices} kind=${kind} only=${only} />`);
   if (!plan.ok) return ask({ title: `The ${noun} cannot start`, confirm: "Dry run again", run: again }, html`<${HostPlan} plan=${plan} />`);
   return ask({ title: `Start ${subject}?`, confirm: `Start the ${noun}`, danger: true, run: start }, html`
     <p>${state.options.parallel ? `Up to ${state.options.parallel} of the hosts go at once` : "One host goes at a time"},
-      ${" "}and the first failure halts the run. <b>It cannot be undone.</b></p><${HostPlan} plan=${plan} />`);
+      ${" "}and the first failure halts the run. <b>${lacking(plan.hosts)}</b></p><${HostPlan} plan=${plan} />`);
+}
+
+// lacking names the hosts whose work cannot be undone.
+function lacking(hosts) {
+  if (!hosts.some((host) => host.undo)) return "It cannot be undone.";
+  const names = hosts.filter((host) => !host.undo && host.packages).map((host) => host.name);
+  return names.length > 0 && `It cannot be undone on ${names.join(", ")}.`;
 }
 
 const Choices = ({ kind, only }) => html`

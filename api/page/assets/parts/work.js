@@ -1,15 +1,16 @@
-// The hosts' work in a patch or a reboot: packages, kernels, and what stays undone.
-import { changesOf } from "../hosts.js";
+// The hosts' work in a patch or a reboot: packages, kernels, and what is left.
+import { changesOf, undoNotes } from "../hosts.js";
 import { html } from "../html.js";
 import { Panel } from "./panel.js";
 
-// WorkNotes shows a host's change of kernel, what the run leaves undone there, and its warnings.
+// WorkNotes shows a host's change of kernel, what the run leaves out there, its undo, and its warnings.
 export function WorkNotes({ work }) {
   const [before, after] = [work.before?.kernel, work.after?.kernel];
   return html`
     ${after && after !== before && html`<p class="work">kernel ${before} → ${after}</p>`}
     ${work["left-out"] && html`<p class="work">left out: ${work["left-out"].join(", ")}</p>`}
     ${work.stale && html`<p class="work">old code stays in ${work.stale.join(", ")}</p>`}
+    ${undoNotes(work).map((text) => html`<p class="work" key=${text}>${text}</p>`)}
     ${work.warnings?.map((text) => html`<p class="work" key=${text}>warning: ${text}</p>`)}
     ${work["needs-reboot"] && html`<p class="work">${work["needs-reboot"]}</p>`}`;
 }
@@ -33,6 +34,7 @@ export function Changes({ hosts }) {
 // begun and has no result may have any part of its packages.
 export function RunPackages({ members }) {
   const titleOf = ({ host, step, attempt, attempts }) => {
+    if (host.undo?.reverted) return "Packages changed before the undo";
     if (host.after) return "Changed packages";
     return step !== "waiting" && (attempt ?? attempts) > 0 ? "Packages that may have changed" : "Planned packages";
   };

@@ -1,4 +1,5 @@
 // The members' hosts: their updates, their need for restarts and reboots, and the patch schedule.
+import { counted, stayNotes } from "../hosts.js";
 import { html } from "../html.js";
 import { Moment } from "../moment.js";
 import { useHostRun } from "../parts/host_run.js";
@@ -35,6 +36,7 @@ export function Hosts({ seen, session }) {
     ["Leads", (host) => host.Leads.join(", ") || "-"],
     ["Updates", describeUpdates],
     ["Needs", describeNeeds],
+    ...(hosts?.some((host) => host.Undo) ? [["Undo", describeUndo]] : []),
     ["State", (host) => html`<${State} host=${host} />`],
     ...(session.may("operator") ? [["Actions", buttons]] : []),
   ];
@@ -43,6 +45,7 @@ export function Hosts({ seen, session }) {
   return html`<div class="hosts">
     <${List} title="Hosts" note="Updates are counted by each host's package lists, as they were last refreshed." read=${read} rows=${hosts} columns=${columns} above=${notice}>
       ${mayRun && hosts && html`<button class="main" onClick=${() => open("patch")}>Patch the hosts</button><button onClick=${() => open("reboot")}>Reboot the hosts</button>`}
+      ${mayRun && hosts?.some((host) => host.Undo?.Packages) && html`<button onClick=${() => open("undo")}>Undo the last patch</button>`}
     <//>
     ${dialog}
     <div class="panels">
@@ -70,6 +73,13 @@ function describeNeeds({ NeedsReboot, RebootReason, NeedsRestart, Replaced, Stal
   return [NeedsReboot !== "no" && "reboot: unknown", restarts && `restart: ${restarts}`].filter(Boolean).join(", ") || "-";
 }
 
+function describeUndo({ Undo, Unknown }) {
+  if (!Undo) return Unknown ? "unknown" : "off";
+  if (Undo.Unknown) return "unknown";
+  if (!Undo.Packages) return Undo.Reverted ? "on the old versions" : "nothing kept";
+  return html`${counted(Undo.Packages.length, "package")}<p class="work">patched <${Moment} at=${Undo.Patched} /></p>`;
+}
+
 function State({ host }) {
   const lack = host.Offline ? "does not answer" : !host.Enabled && "not enabled";
   if (host.Maintenance) return html`<${Maintenance} maintenance=${host.Maintenance} />${lack && html`<p class="work">${lack}</p>`}`;
@@ -84,6 +94,8 @@ const notesOf = (host) => [
   host.SecurityUnknown && `the security updates are unknown: ${host.SecurityUnknown}`,
   host.Stale && `unregistered units run replaced code: ${Object.keys(host.Stale).join(", ")}; use \`theseus host patch --restart-others\``,
   host.Unprotected && `listening units are unprotected: ${host.Unprotected.join(", ")}; see \`theseus service register\``,
+  host.Undo?.Unknown && `it is unknown what can be undone: ${host.Undo.Unknown}`,
+  ...stayNotes(host.Undo?.Stays),
   ...(host.Warnings ?? []),
 ].filter(Boolean);
 

@@ -18,6 +18,9 @@ theseus_login: ""
 # Flags of `theseus system upgrade`.
 theseus_upgrade_flags: ""
 
+# true runs `theseus host enable --undo`, which allows patches and reboots, and has a failed patch undone. false changes nothing.
+theseus_undo: false
+
 # Labels of this host, such as {env: staging}. Its other labels stay.
 theseus_labels: {}
 

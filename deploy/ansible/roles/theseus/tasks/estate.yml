@@ -24,6 +24,15 @@
   when: (theseus_host.Labels | default({})).get(item.key) != item.value | string
   changed_when: true
 
+- name: Allow patches, and their undo
+  ansible.builtin.shell: |
+    before=$(cat /etc/theseus/host.yaml)
+    theseus host enable --undo >&2 || exit
+    [ "$before" = "$(cat /etc/theseus/host.yaml)" ] || echo changed
+  register: theseus_enabled
+  changed_when: theseus_enabled.stdout == "changed"
+  when: theseus_undo | bool
+
 - name: Set the patch schedules
   ansible.builtin.shell: |
     schedule() { {{ theseus_cli }} host schedule -o table --name {{ item.key | quote }} "$@"; }
