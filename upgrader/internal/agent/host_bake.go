@@ -112,6 +112,9 @@ func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, row model.
 	if l, leased := estate.Of(row.ID); leased {
 		return errors.New("it cannot be judged while " + estate.Describe(l))
 	}
+	if err := a.checkNotUndone(p, row); err != nil {
+		return err
+	}
 	var faults string
 	if err := a.callHost(ctx, row.ID, 0, pathHostFaults, struct{}{}, &faults); err != nil {
 		return fmt.Errorf("it could not be checked: %v", peer.Silence(err))

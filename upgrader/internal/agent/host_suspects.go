@@ -95,18 +95,37 @@ func (a *Agent) checkLaterFailures(p ledger.Picture) error {
 	if work == nil || len(work.Packages) == 0 {
 		return nil
 	}
-	return a.Records.View(func(v *fsm.View) error {
+	later, err := a.laterSuspects(p)
+	if refused := preflight.Refusals(later.findings(p, a.Self.ID, *work)); len(refused) > 0 {
+		return errors.New(refused[0])
+	}
+	return err
+}
+
+// checkNotUndone returns a failure if an operator has undone an update that a first host has tried for p's run.
+func (a *Agent) checkNotUndone(p ledger.Picture, row model.Progress) error {
+	later, err := a.laterSuspects(p)
+	for _, one := range later[row.ID] {
+		if one.fate == withdrawn && row.Host != nil && hasVersion(row.Host.Packages, one.PackageChange) {
+			return failure(one.Name + " " + one.To + " was undone")
+		}
+	}
+	return err
+}
+
+// laterSuspects returns the suspects of the other runs that were open at the start of p's run, or have started since.
+func (a *Agent) laterSuspects(p ledger.Picture) (all suspects, err error) {
+	err = a.Records.View(func(v *fsm.View) error {
 		later, err := v.EndedSince(p.Upgrade.Started)
 		for _, up := range slices.Backward(p.Others) {
 			if up.Ended == "" || up.Ended > p.Upgrade.Started {
 				later = slices.Insert(later, 0, *up)
 			}
 		}
-		if refused := preflight.Refusals(suspectsOf(later).findings(p, a.Self.ID, *work)); len(refused) > 0 {
-			return errors.New(refused[0])
-		}
+		all = suspectsOf(later)
 		return err
 	})
+	return all, err
 }
 
 func hasVersion(changes []model.PackageChange, one model.PackageChange) bool {
