@@ -31,15 +31,28 @@ func Stop(ctx context.Context, l records.Local, name string) (host.Result, error
 	if err != nil {
 		return host.Result{}, err
 	}
-	if err := noteCompanions(ctx, s, &v, records.Intent{}); err != nil {
+	back := l.Root == "" && undoIsDue()
+	if err := noteCompanions(ctx, s, &v, records.Intent{Back: back}); err != nil {
 		return host.Result{Failure: err.Error()}, nil
 	}
-	w := switcher{Service: s, Runner: r, from: v.Current, to: v.Current, companions: v.Companions, mayBeDown: v.Stopped}
+	w := switcher{Service: s, Runner: r, from: v.Current, to: v.Current, companions: v.Companions, mayBeDown: v.Stopped || back, back: back}
 	v.Stopped, v.Began, v.Boot = true, time.Now(), records.BootID()
 	if err := disk.WriteJSON(s.File(records.StateFile), v.State); err != nil {
 		return host.Result{}, fmt.Errorf("record the stop of %s, which was not stopped: %w", name, err)
 	}
 	return w.stopOnly(context.WithoutCancel(ctx)), nil
+}
+
+// undoIsDue reports whether the undo of a failed turn is about to reinstall. As in a rollback, neither a unit that the
+// update has broken nor a stop that hangs may prevent that.
+func undoIsDue() bool {
+	p := system.Patch{Dir: system.PatchDir + "/current" + host.UndoSuffix}
+	k, err := p.Undoing()
+	staying := 0
+	for _, s := range k.Stays() {
+		staying += len(s.Packages)
+	}
+	return err == nil && staying < len(k.Packages) && !p.Begun()
 }
 
 func (w switcher) stopOnly(ctx context.Context) host.Result {

@@ -64,9 +64,10 @@ func (p Patch) modeWarnings(changed []model.PackageChange) ([]string, error) {
 }
 
 // configFunctions are the shell functions for configLines.
-const configFunctions = `put_back() { [ -e "$1" ] || [ -L "$1" ] || { mkdir -p "${1%/*}" && cp -a "$2" "$1"; } || finish "the return of $1"; }
+const configFunctions = `copy() { cp --archive --no-target-directory --remove-destination "$@"; }
+put_back() { [ -e "$1" ] || [ -L "$1" ] || { mkdir -p "${1%/*}" && copy "$2" "$1"; } || finish "the return of $1"; }
 drop() { [ ! -f "$1" ] || [ "$(md5sum <"$1")" != "$2  -" ] || rm "$1"; }
-refill() { [ -s "$1" ] || cp -a "$2" "$1"; [ -s "$1.dpkg-dist" ] || rm -f "$1.dpkg-dist"; }
+refill() { [ -s "$1" ] || copy "$2" "$1"; [ -s "$1.dpkg-dist" ] || rm -f "$1.dpkg-dist"; }
 `
 
 // configLines returns the shell lines to run before and after the downgrade. They put back the configuration files that

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/theseusd/theseus/internal/host/hazard"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
@@ -138,6 +139,7 @@ func (s suspects) findings(p ledger.Picture, own string, work model.HostWork) (f
 	if isUndo(p.Upgrade) {
 		return nil
 	}
+	named := map[string]bool{} // an operator undoes the same versions on many hosts
 	for _, id := range slices.Sorted(maps.Keys(s)) {
 		var again []string
 		what := "an earlier patch failed on "
@@ -149,9 +151,11 @@ func (s suspects) findings(p ledger.Picture, own string, work model.HostWork) (f
 				}
 			}
 		}
-		if len(again) == 0 {
+		versions := strings.Join(again, ", ")
+		if len(again) == 0 || named[versions] {
 			continue
 		}
+		named[versions] = true
 		found = append(found, model.Finding{Name: pass.FindingFailedUpdate, Severity: model.Soft,
 			Ignored: slices.Contains(p.Upgrade.Options.Ignore, pass.FindingFailedUpdate),
 			What: what + cmp.Or(p.Members[id].Name, "a former member") + " after it had installed " + hazard.List(again, 10) +
