@@ -18,7 +18,7 @@ var update = flag.Bool("update", false, "rewrite the golden files")
 // wholeTraces lists the seeds whose full traces are kept in addition to their digests. Only these run under the
 // race detector.
 var wholeTraces = map[kind][]int{daemonUpgrade: {13, 36}, serviceUpgrade: {1, 2, 29, 34}, serviceRestart: {5, 24}, memberRestart: {5, 7, 10},
-	hostPatch: {1}, hostReboot: {3}, hostMaintenance: {1}}
+	hostPatch: {1}, hostReboot: {3}, hostMaintenance: {1}, hostUndo: {1}}
 
 func TestSimulation_Golden(t *testing.T) {
 	for _, k := range allKinds {

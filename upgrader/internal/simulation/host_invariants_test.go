@@ -32,6 +32,8 @@ func (w *world) checkHostCommand(by string, op fsm.Op, before state) {
 		w.fail("%s has ended the turn of %s", by, t.Member)
 	case t != nil && up.Turn == nil && up.Member(t.Member).Step == model.StepDone, op == fsm.OpUpgradeVerified && w.Maintenance == nil:
 		w.checkInService(w.member(by))
+	case w.keeps && t != nil && op == fsm.OpTurnStep && up.Member(t.Member).Step == model.StepFailed:
+		w.checkUndone(w.member(t.Member), up)
 	case up.Phase == model.PhaseFinished && old.Phase != up.Phase:
 		w.checkFinished(up)
 	}
@@ -89,7 +91,7 @@ func (w *world) toInstall(m *member) []string {
 func (w *world) checkNeeded(in *instance, action string) {
 	m := in.host
 	w.checkHolds(m, action)
-	if w.Maintenance != nil || !w.holds(m) || w.Upgrade.Member(m.id).Host.Before.ID != m.boot().ID {
+	if w.Maintenance != nil || !w.holds(m) || m.undoesTurn() || w.Upgrade.Member(m.id).Host.Before.ID != m.boot().ID {
 		return // after a power cut the plan may be out of date
 	}
 	restarts := w.Upgrade.Archive.Hosts.Patch && slices.ContainsFunc(m.instances[:in.service+1], func(o *instance) bool { return o.stopped || mustRestart(w.toInstall(m), o) })
@@ -202,7 +204,9 @@ func (w *world) checkFinished(up *model.Upgrade) {
 		case slices.Contains(up.Options.Exclude, m.id):
 		case row == nil:
 			w.fail("the run has finished without %s", m.id)
-		case order.Patch && (len(m.pending) > 0 || slices.ContainsFunc(m.instances, func(in *instance) bool { return in.replaced })):
+		case order.Undo && len(m.back.packages) > 0:
+			w.fail("the undo has finished, and %s has new versions", m.id)
+		case order.Patch && (len(m.pending) > 0 && !order.Undo || slices.ContainsFunc(m.instances, func(in *instance) bool { return in.replaced })):
 			w.fail("the patch has finished, and %s has updates or runs a replaced file", m.id)
 		case m.needsReboot && order.Reboot != model.RebootNever:
 			w.fail("the run has finished, and %s needs a reboot", m.id)
@@ -232,7 +236,7 @@ func (w *world) checkExplained() {
 }
 
 // wrongWords matches an empty version, or the offer of a rollback.
-var wrongWords = regexp.MustCompile(`upgrade to |runs  | on "|upgrade rollback|rolled back|reverted|"rollback-possible":true`)
+var wrongWords = regexp.MustCompile(`upgrade to |runs  | on "|upgrade rollback|rolled back|reverted(?:[^"]|"[^:])|"rollback-possible":true`)
 
 func (w *world) checkWords() {
 	status, err := json.Marshal(report.Profile(w.Picture))

@@ -41,6 +41,7 @@ type machine struct {
 	broken      bool             // a patch has broken its services
 	patch       patch            // the last that was frozen or installed
 	frozen      map[string]patch // the others, by run
+	back        wayBack
 
 	locked, inhibited time.Time // until when
 }
@@ -54,6 +55,7 @@ type patch struct {
 	ends     time.Time // zero unless the package manager is running
 	done     bool
 	failed   bool
+	undo     bool
 }
 
 // patchOf returns a run's patch, without the packages that another run has installed meanwhile.
@@ -62,6 +64,9 @@ func (m *machine) patchOf(run string) patch {
 		return m.patch
 	}
 	p := m.frozen[run]
+	if p.undo {
+		return p
+	}
 	p.packages = slices.DeleteFunc(slices.Clone(p.packages), func(name string) bool { return !p.done && !slices.Contains(m.pending, name) })
 	return p
 }
@@ -129,12 +134,16 @@ func (w *world) hasFlaw(m *member, f flaw) bool {
 
 func (w *world) finishInstall(m *member) {
 	p := &m.patch
+	if p.undo {
+		w.finishUndo(m)
+		return
+	}
 	if p.ends, p.failed = (time.Time{}), w.hasFlaw(m, failsInstall); p.failed {
 		w.note(m.id, "fails to install")
 		return
 	}
 	w.note(m.id, "has installed")
-	p.done, m.broken = true, w.hasFlaw(m, unhealthy)
+	p.done, m.broken = true, w.hasFlaw(m, unhealthy) || w.hasFlaw(m, incurable)
 	m.pending = slices.DeleteFunc(m.pending, func(name string) bool { return slices.Contains(p.packages, name) })
 	m.needsReboot = m.needsReboot || slices.Contains(p.packages, kernel) || slices.Contains(p.packages, messaging)
 	for _, in := range m.instances {

@@ -158,6 +158,8 @@ func (w *world) due(e event, lines int) bool {
 		return m != nil && slices.ContainsFunc(m.instances, func(in *instance) bool { return in.drained })
 	case e.at == whileInstalling:
 		return slices.ContainsFunc(w.members, func(m *member) bool { return !m.patch.ends.IsZero() })
+	case e.at >= beforeUndo:
+		return slices.ContainsFunc(w.members, func(m *member) bool { return m.undoMoment() == e.at })
 	case up == nil:
 		return false
 	case e.at == beforeSwap:

@@ -20,7 +20,7 @@ const (
 
 var (
 	kinds    = []kind{daemonUpgrade, serviceUpgrade, serviceRestart, memberRestart}
-	allKinds = slices.Concat(kinds, hostKinds)
+	allKinds = slices.Concat(kinds, hostKinds, []kind{hostUndo})
 )
 
 func (k kind) ofService() bool { return k == serviceUpgrade || k == serviceRestart }
@@ -44,6 +44,7 @@ type scenario struct {
 	line              string // the services' versions without their last number
 	bare              int    // number of members, at the end of the list, without services
 	drainTime         time.Duration
+	keeps             bool // the hosts keep their old versions
 	runs              []run
 	stress            *stress // nil in a recorded scenario
 }
@@ -76,6 +77,9 @@ const (
 	afterCompletion
 	whileDraining // in a host's turn or maintenance
 	whileInstalling
+	beforeUndo
+	whileUndoing
+	afterUndo
 )
 
 // forever is an absence that lasts until both runs are over.
@@ -86,6 +90,9 @@ func pick[T any](rng *rand.Rand, from ...T) T { return from[rng.IntN(len(from))]
 func oneIn(rng *rand.Rand, n int) bool { return rng.IntN(n) == 0 }
 
 func drawScenario(rng *rand.Rand, first kind) scenario {
+	if first == hostUndo {
+		return drawUndoScenario(rng)
+	}
 	if first.ofHosts() {
 		return drawHostScenario(rng, first)
 	}

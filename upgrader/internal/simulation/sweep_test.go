@@ -15,7 +15,7 @@ func TestSimulation_Sweep(t *testing.T) {
 	}
 	for _, k := range allKinds {
 		last := *seeds
-		if k.ofHosts() { // their runs take more time
+		if k.ofHosts() || k == hostUndo { // their runs take more time
 			last /= 5
 		}
 		for seed := 1; seed <= last; seed++ {

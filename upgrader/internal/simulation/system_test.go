@@ -52,7 +52,7 @@ func (s fakeSystem) onMachine(ctx context.Context, do func(*member) error) error
 	return do(s.m)
 }
 
-func (s fakeSystem) Freeze(ctx context.Context, run string, keep []string, _ model.HostRun) (f host.Frozen, err error) {
+func (s fakeSystem) Freeze(ctx context.Context, run string, keep []string, order model.HostRun) (f host.Frozen, err error) {
 	err = s.onMachine(ctx, func(m *member) error {
 		switch {
 		case s.w.hasFlaw(m, failsCheck):
@@ -66,6 +66,8 @@ func (s fakeSystem) Freeze(ctx context.Context, run string, keep []string, _ mod
 		case m.patch.run == run:
 		case !m.patch.ends.IsZero():
 			return errInstalling
+		case order.Undo:
+			m.use(patch{run: run, packages: m.back.packages, undo: true})
 		default:
 			m.use(patch{run: run, packages: slices.Clone(m.pending)})
 		}
@@ -96,7 +98,7 @@ func (s fakeSystem) Needs(ctx context.Context, run string) (n host.Needs, err er
 func (s fakeSystem) needs(p patch) host.Needs {
 	m, pending := s.m, p.toInstall()
 	n := host.Needs{Boot: m.boot(), Reboot: model.NeedNo, Replaced: map[string]string{},
-		Pending: len(pending) > 0, Installing: !p.ends.IsZero()}
+		Pending: len(pending) > 0, Installing: !p.ends.IsZero(), WayBack: s.w.wayBackOf(m, p)}
 	if m.needsReboot || slices.Contains(pending, kernel) {
 		n.Reboot, n.RebootReason = model.NeedYes, "a new kernel"
 	}
@@ -135,6 +137,7 @@ func (s fakeSystem) Patch(ctx context.Context, run string) (progress system.Prog
 		default:
 			s.w.note(m.id, "host install")
 			s.w.checkInstall(m)
+			m.keep(*p)
 			p.ends = time.Now().Add(installTime)
 			if len(m.instances) > 0 && slices.Contains(p.packages, eager) {
 				m.instances[0].stopped = false
