@@ -93,7 +93,7 @@ func (e Entry) data(next successor) (all []member, listed []byte, err error) {
 			info = target // the host has a link in place of the directory, as with a merged /usr
 		}
 		conf, isConf := conffiles[f.Path]
-		if conf.Retired || errors.Is(err, fs.ErrNotExist) && next.defaults[f.Path] == nil {
+		if conf.Retired || errors.Is(err, fs.ErrNotExist) && !isConf {
 			continue
 		}
 		if isConf {

@@ -66,6 +66,7 @@ func (p Patch) modeWarnings(changed []model.PackageChange) ([]string, error) {
 // configFunctions are the shell functions for configLines.
 const configFunctions = `copy() { cp --archive --no-target-directory --remove-destination "$@"; }
 put_back() { [ -e "$1" ] || [ -L "$1" ] || { mkdir -p "${1%/*}" && copy "$2" "$1"; } || finish "the return of $1"; }
+note_absent() { [ -e "$1" ] || [ -L "$1" ] || { echo "$1" >>absent; sync absent; }; }
 drop() { [ ! -f "$1" ] || [ "$(md5sum <"$1")" != "$2  -" ] || rm "$1"; }
 refill() { [ -s "$1" ] || copy "$2" "$1"; [ -s "$1.dpkg-dist" ] || rm -f "$1.dpkg-dist"; }
 `
@@ -83,7 +84,11 @@ func (k Kept) configLines(now entries) (before, after string) {
 		current := now[one.Name].Conffiles()
 		for _, file := range one.Conffiles {
 			source := KeptDir + keptConfig + file
-			if c, has := current[file]; has && !c.Retired || !exists(source) {
+			if c, has := current[file]; has && !c.Retired {
+				continue
+			}
+			if !exists(source) { // dpkg has forgotten that root had deleted it
+				before += "note_absent " + quoted([]string{file}) + "\n"
 				continue
 			}
 			renamed = append(renamed, repack.Sum(source))
@@ -102,7 +107,7 @@ func (k Kept) configLines(now entries) (before, after string) {
 			}
 		}
 	}
-	return configFunctions + before, after
+	return configFunctions + before, after + `[ ! -e absent ] || xargs -d '\n' -a absent rm -f` + "\n"
 }
 
 // mayPurge reports whether the purge of an added package deletes only its own default configuration. A postrm may delete data.
