@@ -36,7 +36,8 @@ func TestHosts_PatchAndMaintain(t *testing.T) {
 // walkStep returns the blocks of one numbered step of a walk in the manual.
 func walkStep(t *testing.T, page, number string) []block {
 	t.Helper()
-	all := slices.DeleteFunc(blocksOf(t, filepath.Join(builder.Root(), "docs", page)), func(b block) bool { return !strings.HasPrefix(b.step, number+". ") })
+	all := blocksOf(t, filepath.Join(builder.Root(), "docs", page))
+	all = slices.DeleteFunc(all, func(b block) bool { return !strings.HasPrefix(b.step, number+". ") })
 	if len(all) == 0 {
 		t.Fatalf("%s has no step %s", page, number)
 	}

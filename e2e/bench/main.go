@@ -3,7 +3,8 @@
 // an error. A failed measurement is.
 //
 //	bench          everything except scale, fleet and estate
-//	bench NAME     one of: service, patch, turn, waves, tree, stage, memory, changes, rollout, handover, busy, hostile, reads, traffic, idle, loss, etcd, drain, trial
+//	bench NAME     one of: service, patch, undo, turn, waves, tree, stage, memory, changes, rollout, handover,
+//	               busy, hostile, reads, traffic, idle, loss, etcd, drain, trial
 //	bench scale    how costs grow with the number of voters
 //	bench fleet    a hundred members: staging, a rollout, and the loss of the voters
 //	bench estate   a patch of 24 booted hosts in 8 clusters, beside two playbooks
@@ -47,6 +48,7 @@ type measure struct {
 var measures = []measure{
 	{"service", service},
 	{"patch", patch},
+	{"undo", undo},
 	{"turn", turn},
 	{"waves", waves},
 	{"tree", tree},

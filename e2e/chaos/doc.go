@@ -18,7 +18,8 @@
 //     service-reboot, service-bad, service-one-way.
 //   - Restarts, hops and waves: restart, hops, service-restart, service-hops, service-wave.
 //   - Hosts: host-patch (harmless, with a restart, with a reboot, or broken), host-reboot,
-//     host-maintenance (also with --stop, and against a second one or a patch), host-estate.
+//     host-maintenance (also with --stop, and against a second one or a patch), host-estate,
+//     host-undo (a broken update, which no host may keep).
 //   - Other: data (a fault during a migration), mixed.
 //
 // # Invariants

@@ -85,7 +85,7 @@ func (t *hostTrial) awaitMoment(ctx context.Context) *lab.Host {
 		}
 		s, err := t.status(ctx)
 		if t.gate != "" {
-			if reached(s, "done") >= t.turn {
+			if reached(s, "done") >= t.turn && !t.undo {
 				err = t.CloseGate(t.gate)
 			}
 			return false, err

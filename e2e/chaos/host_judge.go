@@ -32,10 +32,10 @@ func (t *hostTrial) updated(ctx context.Context, name, version string) (hosts []
 	return hosts, nil
 }
 
-// checkContained checks that at most one host has the broken update.
+// checkContained checks that at most one host has the broken update, and none after an undo.
 func (t *hostTrial) checkContained(ctx context.Context) error {
 	hosts, err := t.updated(ctx, "kv", t.kvVersion)
-	if len(hosts) > 1 {
+	if len(hosts) > 1 || len(hosts) > 0 && t.undo {
 		return fmt.Errorf("the broken update reached %v", hosts)
 	}
 	return err
@@ -120,9 +120,9 @@ func (t *hostTrial) checkMaintenance(events lab.Events, m maintenance) error {
 
 // barred returns the event that must not happen during the fault, or "". A host that waits at a gate in its turn
 // must not go on to stop kv or to reboot while another host is down, or without a quorum. At other moments no
-// event is barred, because the fault may come just after the host's check.
+// event is barred, because the fault may come just after the host's check. An undo may stop a broken kv at any time.
 func (s hostScenario) barred() string {
-	if s.fault != cutPower && s.fault != cutLink && s.fault != loseQuorum {
+	if s.undo || s.fault != cutPower && s.fault != cutLink && s.fault != loseQuorum {
 		return ""
 	}
 	return map[string]string{"drain": "stop", "preinst": "reboot", "postinst": "reboot"}[s.gate]

@@ -11,6 +11,7 @@ import (
 // hostScenario describes a run on Debian hosts. Its patch, reboot and maintenances start at the same time.
 type hostScenario struct {
 	update       update      // the effect of the patch; empty: no patch
+	undo         bool        // the hosts keep their old versions, and only the undo waits at the gate
 	reboot       []int       // the hosts to reboot
 	together     []estateRun // if set, these runs replace the patch and the reboot
 	maintenances []maintenance
@@ -50,6 +51,7 @@ func hostKinds() []kind {
 		{"host-reboot", 2, drawHostReboot},
 		{"host-maintenance", 2, drawHostMaintenance},
 		{"host-estate", 3, drawEstate},
+		{"host-undo", 2, drawHostUndo},
 	}
 }
 
@@ -67,6 +69,11 @@ func drawHostPatch(_ *artifacts, r *rand.Rand, _ int, s *scenario) {
 		steps, turns = steps[:slices.Index(steps, "probation")], 1
 	}
 	s.hosts, s.what = h, string(h.update)+": "+h.drawFault(r, gates, steps, turns)
+}
+
+func drawHostUndo(_ *artifacts, r *rand.Rand, _ int, s *scenario) {
+	s.hosts = &hostScenario{update: breaksKV, undo: true}
+	s.what = s.hosts.drawFault(r, []string{"drain", "preinst", "postinst", "undrain"}, []string{"leaving"}, 1)
 }
 
 func drawHostReboot(_ *artifacts, r *rand.Rand, _ int, s *scenario) {

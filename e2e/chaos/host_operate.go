@@ -21,9 +21,9 @@ func (t *hostTrial) run(ctx context.Context, broken bool) (s lab.Status, err err
 		}
 		path = "/api/v3/hosts/reboot?" + names.Encode()
 	}
-	if broken {
+	if broken && !t.undo { // the limit also applies to the old version
 		options = `,"healthWait":"2s"`
-	} else if t.update == breaksKV {
+	} else if t.update == breaksKV && !t.undo {
 		options = `,"ignore":["unhealthy"]`
 	}
 	if err := t.start(ctx, path, fmt.Sprintf(`{"probation":%q%s}`, t.probation, options)); err != nil {
@@ -120,4 +120,22 @@ func reached(s lab.Status, step string) (n int) {
 		}
 	}
 	return n
+}
+
+// publish offers an update. Every update includes a new version of the package "notes".
+func (t *hostTrial) publish(ctx context.Context, a *artifacts, u update, version string) error {
+	t.notesVersion = version
+	if u == harmless {
+		return t.apt.Publish(ctx, lab.NotesDeb(version, "gate postinst"))
+	}
+	t.kvVersion = version
+	postinst := map[update]string{needsReboot: lab.NeedsReboot}[u]
+	if t.undo && u == breaksKV && t.gate != "" {
+		postinst = "touch /share/gate-" + t.gate
+	}
+	kv, err := a.builder.KVDeb(ctx, version, map[update]string{breaksKV: "exits"}[u], postinst)
+	if err != nil {
+		return err
+	}
+	return t.apt.Publish(ctx, kv, lab.NotesDeb(version, ""))
 }

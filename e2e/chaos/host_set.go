@@ -12,8 +12,8 @@ import (
 // runsPerSet limits the reuse of hosts, because kv never compacts its log.
 const runsPerSet = 25
 
-// setReboot is a script that sets a host's `reboot` command.
-const setReboot = `echo 'reboot: "gate reboot; event reboot; systemctl reboot"' > /etc/theseus/host.yaml`
+// setReboot is a script that sets a host's `reboot` command. kv's data fits all of its versions.
+const setReboot = `printf '%s\n' 'reboot: "gate reboot; event reboot; systemctl reboot"' 'undo-any-series: kv' > /etc/theseus/host.yaml`
 
 // hostSet is a cluster of Debian hosts with kv or with estateClusters, which consecutive runs share. Its zero value has no hosts.
 type hostSet struct {
@@ -85,20 +85,6 @@ func (s *hostSet) close() error {
 	err := errors.Join(s.Close(ctx), os.RemoveAll(s.dir))
 	*s = hostSet{}
 	return err
-}
-
-// publish offers an update. Every update includes a new version of the package "notes".
-func (s *hostSet) publish(ctx context.Context, a *artifacts, u update, version string) error {
-	s.notesVersion = version
-	if u == harmless {
-		return s.apt.Publish(ctx, lab.NotesDeb(version, "gate postinst"))
-	}
-	s.kvVersion = version
-	kv, err := a.builder.KVDeb(ctx, version, map[update]string{breaksKV: "exits"}[u], map[update]string{needsReboot: lab.NeedsReboot}[u])
-	if err != nil {
-		return err
-	}
-	return s.apt.Publish(ctx, kv, lab.NotesDeb(version, ""))
 }
 
 // named returns the host with that name, or nil.

@@ -66,7 +66,8 @@ func (o options) tryHosts(ctx context.Context, a *artifacts, set *hostSet, s hos
 func (t *hostTrial) play(ctx context.Context) (outcome string, writes int, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, t.limit, fmt.Errorf("the run took longer than %s", t.limit))
 	defer cancel()
-	if t.update != "" {
+	err = t.Each(ctx, fmt.Sprint("theseus host enable --undo=", t.undo))
+	if err == nil && t.update != "" {
 		err = t.publish(ctx, t.artifacts, t.update, fmt.Sprintf("1.%d.0", t.n))
 	}
 	if err = errors.Join(err, t.ClearEvents()); err != nil {
@@ -103,7 +104,7 @@ func (t *hostTrial) play(ctx context.Context) (outcome string, writes int, err e
 
 // operateWithFault runs the operations to their end, injects the fault meanwhile, and removes it.
 func (t *hostTrial) operateWithFault(ctx context.Context) (outcome string, err error) {
-	if t.gate != "" && t.turn == 0 {
+	if t.gate != "" && t.turn == 0 && !t.undo {
 		if err := t.CloseGate(t.gate); err != nil {
 			return "not begun", err
 		}

@@ -48,7 +48,8 @@ func TestUndo_Results(t *testing.T) {
 		reason, story string
 	}{
 		"cured": {func(*world, *operatingSystem) {}, model.Undone,
-			"libc6 1 -> 2; old versions reinstalled: libc6 1; the host is healthy again", "stop patch start drain@old stop reinstall start undrain@old [failed]"},
+			"libc6 1 -> 2; old versions reinstalled: libc6 1; the host is healthy again",
+			"stop patch start drain@old stop reinstall start undrain@old [failed]"},
 		"unexpected victim": {func(_ *world, os *operatingSystem) { os.harmless = true }, model.Undone,
 			"healthy again", "patch drain@old stop reinstall start undrain@old [failed]"},
 		"not cured": {func(w *world, _ *operatingSystem) { w.at("n2 reinstall", func() { w.host("n2").sick = true }) }, model.UndoFailed,

@@ -231,7 +231,8 @@ func earlierPatch(p ledger.Picture, status model.PatchScheduleStatus) (running *
 			continue
 		}
 		heldUp := hostrun.Dispatched(up) && !hostrun.Halted(up) && slices.ContainsFunc(up.Members, waits) // no fault of the patch
-		needsOperator := hostrun.HadTurn(up) && !heldUp && !hostrun.Undone(up)                            // failed-update keeps undone versions out
+		// After an undo, failed-update keeps the bad versions out.
+		needsOperator := hostrun.HadTurn(up) && !heldUp && !hostrun.Undone(up)
 		if up.Phase == model.PhaseFailed && needsOperator || up.Status() == "working" && up.Paused != nil {
 			return up
 		}

@@ -206,7 +206,8 @@ func (w *world) checkFinished(up *model.Upgrade) {
 			w.fail("the run has finished without %s", m.id)
 		case order.Undo && len(m.back.packages) > 0:
 			w.fail("the undo has finished, and %s has new versions", m.id)
-		case order.Patch && (len(m.pending) > 0 && !order.Undo || slices.ContainsFunc(m.instances, func(in *instance) bool { return in.replaced })):
+		case order.Patch && len(m.pending) > 0 && !order.Undo,
+			order.Patch && slices.ContainsFunc(m.instances, func(in *instance) bool { return in.replaced }):
 			w.fail("the patch has finished, and %s has updates or runs a replaced file", m.id)
 		case m.needsReboot && order.Reboot != model.RebootNever:
 			w.fail("the run has finished, and %s needs a reboot", m.id)

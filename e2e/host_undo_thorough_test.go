@@ -1,0 +1,166 @@
+//go:build thorough
+
+package e2e
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/crash"
+	"github.com/theseusd/theseus/model"
+)
+
+// Every old deb is repacked.
+func TestUndo_DebiansUpdates(t *testing.T) {
+	t.Parallel()
+	l, ctx := bootHosts(t, v100, 1), testContext(t)
+	h, series := l.Hosts[0], lab.OnDebian("15", "17")
+	names := strings.Fields(`libc6 libc-bin libc-l10n locales openssl systemd libsystemd0 libsystemd-shared libudev1 nginx nginx-common
+		openssh-server openssh-client openssh-sftp-server libpq5 postgresql-` + series + " postgresql-client-" + series +
+		lab.OnDebian(" libssl3", " libssl3t64 openssl-provider-legacy"))
+	offer := must[lab.DebianPatch](t)(l.InstallDebian(ctx, must[string](t)(builder.HostRoot(ctx)), l.apt, nil, names))
+	t.Logf("Debian offers %s to %s", offer.Oldest, offer.Newest)
+	const sql = "cd /; runuser -u postgres -- psql -Atc "
+	l.on(h, `echo '# mine' | tee -a /etc/nginx/nginx.conf /etc/ssh/sshd_config /etc/ssl/openssl.cnf /etc/systemd/journald.conf
+		apt-get clean; systemctl daemon-reload; systemctl enable --now ssh nginx postgresql@`+series+`-main
+		echo 'healthy: pg_isready' > /etc/theseus/host.yaml; theseus host enable --undo; `+sql+"'create table rows as select 1'")
+	const state = "PACKAGES=; " + packageState + "; systemctl is-active ssh nginx; pg_isready; md5sum /etc/ssh/sshd_config"
+	const options = " --yes --probation 1s --restart-others --ignore unprotected"
+	before := l.onEach(state)
+
+	l.theseus(0, "host patch"+options)
+	l.on(h, offer.Installed()+"; "+sql+"'insert into rows values (2)'")
+	l.theseus(0, "host undo"+options)
+	l.wantAsBefore(state, before)
+	if work := l.receipt().Members[0].Host; len(work.Packages) == 0 || strings.Contains(fmt.Sprint(work.Warnings), "mode") {
+		t.Errorf("the undo has done %+v", work)
+	}
+	wantWords(t, l.on(h, sql+"'select count(*) from rows'"), "2")
+}
+
+func TestUndo_NewSeriesStays(t *testing.T) {
+	t.Parallel()
+	l, ctx := bootHosts(t, v100, 1), testContext(t)
+	must[lab.DebianPatch](t)(l.InstallDebian(ctx, must[string](t)(builder.HostRoot(ctx)), l.apt, []string{"etcd-server"}, nil))
+	l.onEach("systemctl daemon-reload; systemctl start etcd; theseus host enable --undo")
+	l.rebuild("etcd-server", "u1", `sed -i 's/^Version: .*/Version: 3.9.0/' DEBIAN/control; printf '#!/bin/false\n' > usr/bin/etcd`)
+	for code, command := range []string{"host patch --dry-run", patchNow} {
+		wantWords(t, unwrapped(l.theseus(code, command+" --ignore unprotected")), "no undo of etcd-server (the step from series 3.")
+	}
+	wantWords(t, l.theseus(0, "host undo --yes --ignore unhealthy"), "no undo of etcd-server")
+	l.wantVersions("etcd-server", everywhere("3.9.0"))
+}
+
+// undoLab offers broken builds of kv to hosts that keep their old versions.
+type undoLab struct {
+	hostLab
+	builds int
+}
+
+const brokenPatch = patchNow + " --on n2"
+
+func newUndoLab(t *testing.T, build lab.Build) *undoLab {
+	l := newLoadedHostLab(t, build)
+	l.onEach("theseus host enable --undo")
+	return &undoLab{hostLab: l}
+}
+
+// try runs a step with a new broken update, after which every host must have the old version. postinst is a line of its script.
+func (u *undoLab) try(name, postinst string, test func(*testing.T, hostLab)) {
+	u.step(name, func(t *testing.T, l hostLab) {
+		u.builds++
+		l.publish(kvDeb(t, fmt.Sprint("1.0.", u.builds), "exits", postinst))
+		test(t, l)
+		l.awaitSettled()
+		l.wantVersions("kv", everywhere("1.0.0"))
+		l.wantOut(1)
+		l.wantClean()
+	})
+}
+
+func TestUndo_KilledAtEveryPoint(t *testing.T) {
+	t.Parallel()
+	u := newUndoLab(t, crash100)
+	for _, name := range append(crash.UndoPoints(), "host-fail") {
+		for _, point := range []string{name + ":before", name + ":after"} {
+			u.try(point, "", func(t *testing.T, l hostLab) {
+				points := slices.Repeat([]string{point}, 3)
+				l.armCrashes(points)
+				l.theseus(7, brokenPatch)
+				l.wantCrashes(points)
+			})
+		}
+	}
+}
+
+// The broken update closes each gate, so that only its undo waits there.
+func TestUndo_PowerCut(t *testing.T) {
+	t.Parallel()
+	u := newUndoLab(t, v100)
+	for _, gate := range []string{"drain", "preinst", "postinst", "undrain"} {
+		u.try(gate, "touch /share/gate-"+gate, func(t *testing.T, l hostLab) {
+			wait := l.begin(l.Hosts[0], strings.Fields(brokenPatch)...)
+			h := l.awaitEvents("at-"+gate, 1)
+			check(t, h.PowerOff(testContext(t)))
+			l.openGate(gate)
+			check(t, h.PowerOn(testContext(t)))
+			wait(7)
+		})
+	}
+	u.try("twice inside dpkg", "touch /share/gate-postinst", func(t *testing.T, l hostLab) {
+		wait := l.begin(l.Hosts[0], strings.Fields(brokenPatch)...)
+		for cut := 1; cut <= 2; cut++ {
+			h := l.awaitEvents("at-postinst", cut)
+			check(t, h.PowerOff(testContext(t)))
+			check(t, h.PowerOn(testContext(t)))
+		}
+		wantWords(t, unwrapped(wait(8)), "interrupted twice", "dpkg --configure -a")
+		l.wantUndo(model.UndoFailed)
+		l.openGate("postinst")
+		l.theseus(0, "host undo --yes --probation 1s --on n2 --ignore unhealthy")
+	})
+}
+
+// A library has no script that would restart its users.
+func TestUndo_OtherUnit(t *testing.T) {
+	t.Parallel()
+	l := bootHosts(t, v100, 1)
+	l.publish(doorDeb("1", fmt.Sprintf(doorScript, 2222)), doorModule("1"))
+	l.onEach("echo '" + lab.RepositorySource + `' > /etc/apt/sources.list; apt-get update -qq; apt-get install -y -qq door
+		printf '%s\n' 'healthy: grep -q :08AE /proc/net/tcp' 'before: event before' 'after: event after' > /etc/theseus/host.yaml
+		theseus host enable --undo`)
+	l.awaitOn(l.Hosts[0], "grep -q :08AE /proc/net/tcp")
+	for i, c := range [][2]string{{"die", ""}, {"exit", ""}, {"sleep", ""}, {"1", "false"}, {"die", needsReboot}} {
+		module := doorModule(fmt.Sprint(i + 2))
+		module.Files = map[string]string{"/usr/share/perl5/Door.pm": c[0], "/DEBIAN/postinst": "#!/bin/sh\n" + c[1]}
+		l.publish(module)
+		l.clearEvents()
+		l.theseus(7, patchNow+" --restart-others --health-wait 30s")
+		if events := fmt.Sprint(l.events()); events != "[{n1 before} {n1 after}]" {
+			t.Errorf("%q: the commands of host.yaml ran as %s", c, events)
+		}
+	}
+}
+
+func TestUndo_DuringBake(t *testing.T) {
+	t.Parallel()
+	l := newUndoLab(t, v100)
+	l.publish(kvDeb(t, "1.0.1", "", ""))
+	wait := l.begin(l.Hosts[0], strings.Fields(patchNow+" --first n2 --bake 24h")...)
+	l.awaitHosts(func(all []model.Host) bool { return all[1].State == "bakes" })
+	l.theseus(0, "host undo --yes --probation 1s --on n2")
+	wantWords(t, unwrapped(wait(1)), "during the bake: kv 1.0.1 was undone")
+	l.wantVersions("kv", everywhere("1.0.0"))
+}
+
+func TestUndo_BrokenUnit(t *testing.T) {
+	t.Parallel()
+	u := newUndoLab(t, v100)
+	const unit, reload = " /usr/lib/systemd/system/kv.service", "; systemctl daemon-reload; exit"
+	for name, postinst := range map[string]string{"invalid": "sed -i /ExecStart/p" + unit, "missing": "rm" + unit} {
+		u.try(name, postinst+reload, func(_ *testing.T, l hostLab) { l.theseus(7, brokenPatch+" --health-wait 1m") })
+	}
+}

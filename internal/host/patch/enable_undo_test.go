@@ -1,0 +1,22 @@
+package patch
+
+import (
+	"testing"
+
+	"github.com/theseusd/theseus/internal/host/internal/fakehost"
+	"github.com/theseusd/theseus/internal/host/system"
+)
+
+func TestSetUndo(t *testing.T) {
+	for text, want := range map[string]string{
+		"exclude: [a] # mine":     "exclude: [a] # mine\nundo: true\n",
+		"undo: no # for now\n":    "undo: true # for now\n",
+		"# undo: true  # keeps\n": "undo: true  # keeps\n",
+		"undo: yes":               "undo: yes",
+	} {
+		h, root := &fakehost.Host{T: t}, t.TempDir()
+		h.Files(root + system.ConfigFile + "=" + text)
+		h.Check(SetUndo(root, true))
+		fakehost.Equal(h, h.Read(root+system.ConfigFile), want)
+	}
+}
