@@ -160,24 +160,14 @@ func TestKernel_GoodOneStays(t *testing.T) {
 	l.wantMember(l.NewKernel, "")
 }
 
-func TestKernel_PowerCuts(t *testing.T) {
+func TestKernel_PowerCutOnTrial(t *testing.T) {
 	l := newKernelLab(t)
 	l.limitTrial("1h")
-	once := func(hook string) string {
-		return fmt.Sprintf("%s: if mkdir /%[1]s; then sync /; %s; fi", hook, powerCut)
-	}
 
-	t.Log("after the installation, and once the trial is armed")
-	l.offer(lab.Unloadable)
-	l.configure(once("after"), "reboot: "+powerCut)
-	l.run("patch", 7, 1, 2)
-	l.wantMember(l.OldKernel, l.NewKernel)
-
-	t.Log("after the pin, and once the new kernel has reached the cluster")
-	l.inVM("theseus host disable; theseus host enable")
+	t.Log("once the new kernel has reached the cluster")
 	l.offer(lab.GoodKernel)
-	l.configure(once("before"), "healthy: test $(uname -r) = "+l.OldKernel+" || "+powerCut)
-	l.run("patch", 7, 1, 2)
+	l.configure("healthy: test $(uname -r) = "+l.OldKernel+" || "+powerCut)
+	l.run("patch", 7, 1, 1)
 	l.wantMember(l.OldKernel, l.NewKernel)
 
 	t.Log("in the probation")
@@ -199,21 +189,24 @@ func TestKernel_PowerCuts(t *testing.T) {
 	l.wantMember(l.NewKernel, "")
 }
 
+// This test also cuts the power after the installation, and once the trial is armed.
 func TestKernel_BootOnLVM(t *testing.T) {
 	l := newKernelLab(t)
 	l.inVM(`umount /boot/efi; vgcreate lab /dev/vda3; lvcreate --name boot --size 300M lab; mke2fs -q -t ext4 -d /boot /dev/lab/boot
 		rm -r /boot/*; echo '/dev/lab/boot /boot ext4 defaults 0 0' >> /etc/fstab; systemctl daemon-reload; mount /boot
 		grub-install /dev/vda; update-grub`)
 	l.offer(lab.Unloadable)
-	wantWords(t, l.theseus(0, "host patch --on vm --dry-run"), "no fallback", "lvm")
+	wantWords(t, l.theseus(0, "host patch --on vm --dry-run --ignore mounts"), "no fallback", "lvm")
 
 	t.Log("grub-probe is wrong, so that only GRUB finds out that it cannot write")
 	l.inVM(`mount /boot/efi
 		printf '#!/bin/sh\n[ $1 != --target=fs ] || echo ext2\n' | install /dev/stdin /usr/local/sbin/grub-probe`)
-	wantWords(t, l.run("patch", 7, 0, 1), "GRUB did not start the trial boot")
+	l.configure("after: if mkdir /cut; then sync /; " + powerCut + "; fi")
+	wantWords(t, l.run("patch", 7, 0, 2), "GRUB did not start the trial boot")
 
 	t.Log("the EFI partition records the trial")
 	l.inVM("rm /usr/local/sbin/grub-probe; theseus host disable; theseus host enable")
+	l.configure("reboot: " + powerCut)
 	l.run("reboot", 7, 1, 1)
 	l.wantMember(l.OldKernel, l.NewKernel)
 

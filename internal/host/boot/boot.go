@@ -68,8 +68,8 @@ func (s Status) Note() string {
 		return fmt.Sprintf("%s, because GRUB did not start the trial boot of kernel %s: it may be unable to write to its disk; "+
 			"`sudo theseus host disable` removes the pin", pinned, s.Candidate)
 	case s.Stage == Failed:
-		return fmt.Sprintf("%s, because kernel %s failed its trial boot: a later kernel gets a new trial, and so does this one if you delete %s",
-			pinned, s.Candidate, triedFile)
+		return fmt.Sprintf("%s, because kernel %s failed its trial boot: "+
+			"a later kernel gets a new trial, and so does this one if you delete %s", pinned, s.Candidate, triedFile)
 	}
 	return ""
 }

@@ -129,7 +129,7 @@ func (t *hostTurn) leaveTrial(ctx context.Context) error {
 	for t.trialIs(boot.OnTrial) {
 		trial, id := t.journal.Trial, t.needs.Boot.ID
 		if trial.Leaving != "" && trial.Leaving != id {
-			return failure("it has booted kernel " + trial.Kernel + " again in spite of the pin: check its boot loader and its reboot command")
+			return failure("it has booted kernel " + trial.Kernel + " again despite the pin: check its boot loader and reboot command")
 		}
 		out := scope{t.needs.Services, true}
 		if err := t.shutDown(ctx, out, model.HostUndoing, "reboots into kernel "+t.needs.Trial.Fallback); err != nil {
