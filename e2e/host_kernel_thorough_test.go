@@ -166,7 +166,7 @@ func TestKernel_PowerCutOnTrial(t *testing.T) {
 
 	t.Log("once the new kernel has reached the cluster")
 	l.offer(lab.GoodKernel)
-	l.configure("healthy: test $(uname -r) = "+l.OldKernel+" || "+powerCut)
+	l.configure("healthy: test $(uname -r) = " + l.OldKernel + " || " + powerCut)
 	l.run("patch", 7, 1, 1)
 	l.wantMember(l.OldKernel, l.NewKernel)
 
