@@ -44,6 +44,12 @@ touch before.done && sync .
 finish ""
 `
 
+// menuScript makes sure that GRUB's menu has the new kernel. update-grub does not sync, so a power cut may lose
+// its work on a separate /boot, although dpkg has recorded the kernel as configured.
+const menuScript = `
+[ ! -e attempt.2 ] || update-grub || finish update-grub
+sync -f /boot/grub`
+
 // PatchDir holds the files of the host's patches.
 const PatchDir = "/var/lib/theseus-patch"
 
@@ -127,6 +133,9 @@ func (p Patch) writeScripts(ctx context.Context, c Config, changes []model.Packa
 	lines, err := p.Manager.script(p, c, p.remaining(installed, changes))
 	if err != nil {
 		return err
+	}
+	if HasKernel(changes) && currentKernels("").trial.Fallback != "" {
+		lines += menuScript
 	}
 	for name, text := range map[string]string{"before.sh": c.Before, "after.sh": c.After, "install.sh": fmt.Sprintf(installScript, lines)} {
 		if err := durable.WriteBytes(p.file(name), 0o600, []byte(text)); err != nil {
