@@ -8,7 +8,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-func wasUndone(r model.Progress) bool { return hostrun.UndoResult(r.Host) == model.Undone }
+func wasUndone(r model.Progress) bool {
+	return hostrun.UndoResult(r.Host) == model.Undone || hostrun.Withdrawn(r)
+}
 
 // undoChoices returns the choices after a failed patch that concern its undo.
 func undoChoices(p ledger.Picture) (choices []string) {
@@ -22,6 +24,9 @@ func undoChoices(p ledger.Picture) (choices []string) {
 	}
 	var patched []string
 	for _, r := range up.Members {
+		if hostrun.Withdrawn(r) {
+			continue
+		}
 		if w := r.Host; w != nil && w.Undo != nil && w.After != (model.Boot{}) && len(hostrun.Undoable(*w)) > len(w.Undo.Reverted) {
 			patched = append(patched, r.ID)
 		}

@@ -265,6 +265,9 @@ func failedWait(p ledger.Picture) *WaitingFor {
 	if !kind.Of(up).HasPackage {
 		w.Choices = []string{kind.Command(up, "start") + ": continue with the hosts that are not done"}
 	}
+	if slices.ContainsFunc(up.Members, wasUndone) {
+		w.Choices = []string{kind.Command(up, "start") + ": try again, once the bad package has a newer version or is excluded"}
+	}
 	if isRolledBack(up) {
 		w.Choices = []string{chooseAgain}
 	}

@@ -23,6 +23,12 @@ func Undone(up *model.Upgrade) bool {
 	})
 }
 
+// WithdrawnSuffix ends the reason of a first host on which an operator has undone the patch during its bake.
+const WithdrawnSuffix = " was undone by `theseus host undo`"
+
+// Withdrawn reports whether a row has such a reason.
+func Withdrawn(row model.Progress) bool { return strings.HasSuffix(row.Reason, WithdrawnSuffix) }
+
 // Undoing reports whether a host's turn has failed, and is being undone.
 func Undoing(row model.Progress) bool { return row.Host != nil && row.Host.Stage == model.HostUndoing }
 

@@ -108,7 +108,7 @@ func (a *Agent) checkNotUndone(p ledger.Picture, row model.Progress) error {
 	later, err := a.laterSuspects(p)
 	for _, one := range later[row.ID] {
 		if one.fate == withdrawn && row.Host != nil && hasVersion(row.Host.Packages, one.PackageChange) {
-			return failure(one.Name + " " + one.To + " was undone")
+			return failure(one.Name + " " + one.To + hostrun.WithdrawnSuffix)
 		}
 	}
 	return err
