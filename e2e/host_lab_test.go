@@ -46,8 +46,19 @@ func newBareHostLab(t *testing.T, build lab.Build) hostLab {
 // bootHosts is like newBareHostLab for any number of hosts.
 func bootHosts(t *testing.T, build lab.Build, hosts int) hostLab {
 	t.Helper()
+	l := bootEmptyHosts(t, hosts)
+	bin := binaries(t, build)
+	check(t, l.InstallEvents(testContext(t)))
+	l.password = must[string](t)(l.SetUpTheseus(testContext(t), bin))
+	l.api = must[*lab.HostAPI](t)(l.API(l.password))
+	return l
+}
+
+// bootEmptyHosts returns hosts without Theseus.
+func bootEmptyHosts(t *testing.T, hosts int) hostLab {
+	t.Helper()
 	needs.Root(t)
-	bin, root := binaries(t, build), must[string](t)(builder.HostRoot(testContext(t)))
+	root := must[string](t)(builder.HostRoot(testContext(t)))
 	ctx, dir := testContext(t), must[string](t)(os.MkdirTemp("", "theseus-hosts-"))
 	network, err := lab.BootNetwork(ctx, dir, root, hosts)
 	l := hostLab{t: t, Network: network, apt: network.NewRepository()}
@@ -56,10 +67,6 @@ func bootHosts(t *testing.T, build lab.Build, hosts int) hostLab {
 		check(t, errors.Join(network.Close(context.Background()), os.RemoveAll(dir)))
 	})
 	check(t, err)
-
-	check(t, network.InstallEvents(ctx))
-	l.password = must[string](t)(network.SetUpTheseus(ctx, bin))
-	l.api = must[*lab.HostAPI](t)(network.API(l.password))
 	return l
 }
 

@@ -48,6 +48,7 @@ func TestHosts_WholeHost(t *testing.T) {
 	l.publish(doorDeb("1", fmt.Sprintf(doorScript, 2222)), doorModule("1"))
 	check(t, l.Each(testContext(t), "apt-get update -qq; apt-get install -y -qq door\n"+hostNoise))
 	underLoad(t, l.kv)
+	l.step("host check", checkFirstLook)
 	l.step("unprotected", checkUnprotected)
 	l.step("old code", checkOldCode)
 	l.step("required unit", checkRequiredUnit)

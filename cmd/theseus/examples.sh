@@ -476,6 +476,10 @@ theseus service release app --root host
 # sudo theseus service test etcd
 # sudo theseus service test myservice.yaml
 
+#: theseus host check
+# sudo theseus host check
+# sudo theseus host check -o json
+
 #: theseus host enable
 # sudo theseus host enable --trusted-key packages.key.pub
 theseus host enable --root host

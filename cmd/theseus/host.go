@@ -12,7 +12,8 @@ import (
 )
 
 func hostCommand(a *cli.App) *cobra.Command {
-	return cli.Group("host", "Patch and reboot the members' hosts", hostEnableCommand(a), hostDisableCommand(a), hostListCommand(a),
+	return cli.Group("host", "Patch and reboot the members' hosts",
+		hostCheckCommand(a), hostEnableCommand(a), hostDisableCommand(a), hostListCommand(a),
 		hostLabelCommand(a), upgrade.PatchCommand(a), upgrade.UndoCommand(a), upgrade.RebootCommand(a), upgrade.PatchScheduleCommand(a),
 		maintenanceCommand(a), hostGiveUpCommand(a))
 }

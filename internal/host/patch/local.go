@@ -4,10 +4,14 @@ package patch
 import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/internal/service/manifest"
 )
 
 // Local is the host on which this process runs.
-type Local struct{ records.Local }
+type Local struct {
+	records.Local
+	found []manifest.Service // unregistered services that count as registered; see Outlook
+}
 
 // OpenLocal returns a Local. It does no I/O.
-func OpenLocal(c host.Config) Local { return Local{records.OpenLocal(c)} }
+func OpenLocal(c host.Config) Local { return Local{Local: records.OpenLocal(c)} }

@@ -17,6 +17,7 @@ import (
 type running struct {
 	name     string
 	manifest manifest.Service
+	runAs    string // "" is the user of its unit
 	unit     unit.State
 	upstream []unit.State // the units whose stop also stops it
 	err      error        // why its manifest cannot be used
@@ -30,16 +31,21 @@ func (l Local) listRunning(ctx context.Context) (all []running, err error) {
 	}
 	for _, one := range services {
 		v, err := l.Service(one.Name).View()
-		r := running{name: one.Name, manifest: v.Current.Manifest, err: err}
-		if r.manifest.Unit != "" {
-			if r.unit, err = records.UnitOf(r.manifest).State(ctx); err != nil {
-				return nil, err
-			}
-			if r.upstream, err = records.UnitOf(r.manifest).Upstream(ctx); err != nil {
-				return nil, err
-			}
+		all = append(all, running{name: one.Name, manifest: v.Current.Manifest, runAs: v.RunAs, err: err})
+	}
+	for _, m := range l.found {
+		if !slices.ContainsFunc(all, func(r running) bool { return r.manifest.Unit == m.Unit }) {
+			all = append(all, running{name: m.Name, manifest: m, runAs: m.User})
 		}
-		all = append(all, r)
+	}
+	for i, r := range all {
+		if r.manifest.Unit == "" {
+			continue
+		}
+		all[i].unit, all[i].upstream, err = records.UnitOf(r.manifest).WithUpstream(ctx)
+		if err != nil {
+			return nil, err
+		}
 	}
 	return inStopOrder(all), nil
 }

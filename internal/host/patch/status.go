@@ -33,9 +33,13 @@ func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
 	if n.Trial.Stage != boot.Unpinned && !n.Trial.HoldsBack() { // otherwise addUpdates adds the note
 		s.Warnings = append(s.Warnings, n.Trial.Note())
 	}
-	for _, name := range n.Services {
-		if _, err := l.Service(name).View(); err != nil {
-			s.Warnings = append(s.Warnings, err.Error())
+	services, err := l.listRunning(ctx)
+	if err != nil {
+		return s, err
+	}
+	for _, r := range services {
+		if r.err != nil {
+			s.Warnings = append(s.Warnings, r.err.Error())
 		}
 	}
 	if l.Root != "" {
@@ -51,10 +55,6 @@ func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
 		s.Undo = &undo
 	}
 	s.Stale = packagesOf(ctx, n.Others.Stale)
-	services, err := l.listRunning(ctx)
-	if err != nil {
-		return s, err
-	}
 	ports, err := l.unprotected(services)
 	s.Unprotected = slices.Sorted(maps.Keys(ports))
 	return s, err

@@ -3,7 +3,6 @@ package system
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -26,9 +25,8 @@ func (apt) Warnings(ctx context.Context) (warnings []string) {
 				` on its own: set APT::Periodic::Unattended-Upgrade "0"; in /etc/apt/apt.conf.d/20auto-upgrades`)
 		}
 	}
-	// Every refresh of the lists writes to this directory.
-	if info, err := os.Stat(aptLists + "/partial"); err == nil && time.Since(info.ModTime()) > 7*24*time.Hour {
-		warnings = append(warnings, "apt's lists were last refreshed on "+info.ModTime().UTC().Format(time.DateOnly)+
+	if at := ListsRefreshed(); !at.IsZero() && time.Since(at) > 7*24*time.Hour {
+		warnings = append(warnings, "apt's lists were last refreshed on "+at.Format(time.DateOnly)+
 			", so updates may be missing: `theseus host patch --dry-run` refreshes them")
 	}
 	if file := needrestartActs(); file != "" && exists("/usr/sbin/needrestart") {

@@ -71,7 +71,11 @@ func (u Unit) State(ctx context.Context) (State, error) {
 	if err != nil {
 		return State{}, err
 	}
-	var system string
+	system, err := b.systemState(ctx)
+	return p.state(system), err
+}
+
+func (b *bus) systemState(ctx context.Context) (system string, err error) {
 	err = b.call(ctx, func(c *systemd.Conn) error {
 		state, err := c.SystemStateContext(ctx)
 		if err == nil {
@@ -79,7 +83,7 @@ func (u Unit) State(ctx context.Context) (State, error) {
 		}
 		return err
 	})
-	return p.state(system), err
+	return system, err
 }
 
 // state takes the state of systemd itself, such as "starting".

@@ -9,25 +9,35 @@ import (
 // stoppedBy lists the inverse of each dependency type in stopsWith.
 var stoppedBy = []string{"Requires", "Requisite", "BindsTo", "PartOf", "StopPropagatedFrom"}
 
-// Upstream returns the units whose stop or restart also stops this one, directly or through other units. It leaves
-// out slices, devices and systemd's own targets, which no update restarts.
-func (u Unit) Upstream(ctx context.Context) (all []State, err error) {
+// WithUpstream returns the unit's state, and the units whose stop or restart also stops it, directly or through other
+// units. It leaves out slices, devices and systemd's own targets, which no update restarts.
+func (u Unit) WithUpstream(ctx context.Context) (own State, upstream []State, err error) {
 	ctx, b, end := u.session(ctx)
 	defer end()
+	system, err := b.systemState(ctx)
+	if err != nil {
+		return own, nil, err
+	}
 	names := []string{u.Name}
 	for i := 0; i < len(names); i++ {
 		p, err := b.properties(ctx, names[i])
 		if err != nil {
-			return nil, err
+			return own, nil, err
 		}
-		if i > 0 && !slices.Contains(get[[]string](p, "Documentation"), "man:systemd.special(7)") {
-			all = append(all, p.state(""))
+		if i == 0 {
+			own = p.state(system)
+		} else if !slices.Contains(get[[]string](p, "Documentation"), "man:systemd.special(7)") {
+			upstream = append(upstream, p.state(""))
 		}
 		for _, name := range p.units(stoppedBy...) {
-			if !slices.Contains(names, name) && !strings.HasSuffix(name, ".slice") && !strings.HasSuffix(name, ".device") {
+			if !slices.Contains(names, name) && !neverStops(name) {
 				names = append(names, name)
 			}
 		}
 	}
-	return all, nil
+	return own, upstream, nil
+}
+
+func neverStops(name string) bool {
+	return name == "-.mount" || strings.HasSuffix(name, ".slice") || strings.HasSuffix(name, ".device")
 }

@@ -1,0 +1,178 @@
+package patch
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/boot"
+	"github.com/theseusd/theseus/internal/host/hazard"
+	"github.com/theseusd/theseus/internal/host/instance"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/host/unit"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/internal/service/recipes"
+	"github.com/theseusd/theseus/model"
+)
+
+// Outlook says what a reboot by hand would do to a host and its clusters.
+type Outlook struct {
+	MayGo    bool // no finding refuses
+	Services []instance.Standing
+	Findings []model.Finding
+	model.HostStatus
+	ListsRefreshed time.Time `json:",omitzero"`
+	// Stays holds the pending updates that an undo could not take back.
+	Stays []model.Staying `json:",omitempty"`
+	// NoFallback says why a new kernel would get no trial boot.
+	NoFallback string `json:",omitempty"`
+}
+
+// The findings that only an Outlook has.
+const (
+	findingLeader = "leader"
+	findingBusy   = "busy"
+)
+
+// electsSafely lists the recipes whose services replace a lost leader within seconds, and lose no write.
+var electsSafely = []string{"etcd", "nats", "zookeeper"}
+
+// Outlook looks at the host, and changes nothing. It treats the services in found as if they were registered.
+func (l Local) Outlook(ctx context.Context, found []manifest.Service) (o Outlook, err error) {
+	l.found = found
+	c, err := l.hostConfig()
+	if err != nil && l.Enabled() {
+		return o, err
+	}
+	scratch, err := system.Scratch(c.Manager())
+	defer os.RemoveAll(scratch.Dir)
+	if err != nil {
+		return o, err
+	}
+	services, err := l.listRunning(ctx)
+	if err != nil {
+		return o, err
+	}
+	o.Services = make([]instance.Standing, len(services))
+	var wg sync.WaitGroup
+	for i, r := range services {
+		wg.Go(func() { o.Services[i] = l.standing(ctx, r) })
+	}
+	var updatesErr error
+	wg.Go(func() { updatesErr = l.previewUpdates(ctx, &o, scratch, c) })
+	var in host.Inspection
+	err = l.checkRebootByHand(ctx, &in, c, services)
+	wg.Wait()
+	for i, r := range services {
+		checkStanding(&in, o.Services[i], r.manifest)
+	}
+	o.Findings = append([]model.Finding{}, in.Findings...)
+	o.MayGo = !slices.ContainsFunc(o.Findings, model.Finding.Refuses)
+	return o, errors.Join(err, updatesErr, ctx.Err())
+}
+
+func (l Local) standing(ctx context.Context, r running) instance.Standing {
+	runner, err := l.runnerOf(ctx, r)
+	if err != nil {
+		return instance.Standing{Name: r.name, Unit: r.manifest.Unit, Spare: model.NeedUnknown, Reason: err.Error()}
+	}
+	return runner.Standing(ctx, r.manifest)
+}
+
+func (l Local) runnerOf(ctx context.Context, r running) (instance.Runner, error) {
+	user, err := r.runAs, r.err
+	if err == nil && user == "" {
+		user, err = unit.Unit{Name: r.manifest.Unit, Timeout: time.Minute}.User(ctx)
+	}
+	if err != nil {
+		return instance.Runner{}, err
+	}
+	return instance.NewRunner(l.Service(r.name), user, l.Member)
+}
+
+func checkStanding(in *host.Inspection, s instance.Standing, m manifest.Service) {
+	switch {
+	case !s.Healthy:
+		in.Add(model.IgnoreUnhealthy, model.Soft, s.Name+" is not healthy, or cannot be asked: "+s.Reason,
+			"`sudo theseus service test "+s.Name+"` shows its settings")
+	case s.Spare == model.NeedNo:
+		in.Add(model.IgnoreQuorum, model.Soft, s.Name+" cannot spare this host: "+s.Reason, "")
+	case s.Leader && slices.Contains(electsSafely, recipes.Of(m)):
+		in.Add(findingLeader, model.Advice, s.Name+" leads here, so its clients would wait for an election", "")
+	case s.Leader:
+		in.Add(findingLeader, model.Soft, s.Name+" leads here, so its clients would wait for a failover, which may lose writes",
+			"hand the leadership over first, as `theseus host reboot` does")
+	case s.Spare == model.NeedUnknown:
+		in.Add(model.IgnoreQuorum, model.Advice, s.Name+" has no safe-to-stop command, so its other hosts were not asked", "")
+	}
+}
+
+// previewUpdates adds the host's status, and the way back from its pending updates.
+func (l Local) previewUpdates(ctx context.Context, o *Outlook, scratch system.Patch, c system.Config) (err error) {
+	o.HostStatus, err = l.Status(ctx)
+	if err != nil {
+		return err
+	}
+	o.ListsRefreshed = system.ListsRefreshed()
+	plan, err := l.Trial(ctx, boot.StepPlan)
+	if err != nil {
+		return err
+	}
+	o.NoFallback = plan.Failure
+	pending := slices.DeleteFunc(slices.Clone(o.Packages), func(one model.PackageChange) bool { return one.LeftOut != "" })
+	if len(pending) == 0 {
+		return nil
+	}
+	if err := scratch.Keep(ctx, c, system.Kept{}, pending, nil); err != nil {
+		return err
+	}
+	kept, _, err := scratch.Prepared(c)
+	o.Stays = kept.Stays()
+	return err
+}
+
+// checkRebootByHand adds a finding for each piece of work that a reboot would interrupt, and each part that would not return.
+func (l Local) checkRebootByHand(ctx context.Context, in *host.Inspection, c system.Config, services []running) error {
+	for _, err := range []error{c.Manager().CheckLocks(), system.CheckInhibitors(ctx)} {
+		if err != nil {
+			in.Add(findingBusy, model.Soft, err.Error(), "")
+		}
+	}
+	if failure := l.runHealthy(ctx, c); failure != "" {
+		in.Add(model.IgnoreUnhealthy, model.Soft, failure, "")
+	}
+	l.checkPackages(ctx, in, c, model.HostRun{})
+	if err := checkBootFiles(ctx, in, c, model.RebootAlways); err != nil {
+		return err
+	}
+	for _, r := range services {
+		if err := r.check(ctx, in, true); err != nil {
+			return err
+		}
+	}
+	units, err := unit.Summaries(ctx)
+	if units["theseusd.service"].Active {
+		in.Add(model.IgnoreQuorum, model.Advice, "theseusd was not asked about its own quorum and runs", "`theseus host reboot` does that")
+	}
+	known := l.knows(services)
+	var byHand []string
+	for _, name := range slices.Sorted(maps.Keys(units)) {
+		switch u := units[name]; {
+		case known(name) || !u.Active:
+		case u.NoStart != "" && u.AtBoot:
+			in.Add(pass.FindingBoot, model.Soft, u.NoStart, "")
+		case u.ByHand:
+			byHand = append(byHand, name)
+		}
+	}
+	if len(byHand) > 0 {
+		in.Add(pass.FindingBoot, model.Advice, "these units run, and would not start at boot: "+hazard.List(byHand, 10), "")
+	}
+	return err
+}

@@ -1,0 +1,39 @@
+package system
+
+import (
+	"fmt"
+	"os"
+	"time"
+)
+
+// Scratch returns a temporary patch, and makes the apt of this process keep its cache there. Otherwise even a question
+// to apt rewrites an outdated cache. The caller removes the patch's directory, after an error too.
+func Scratch(m Manager) (p Patch, err error) {
+	p.Manager = m
+	p.Dir, err = os.MkdirTemp("/var/tmp", "theseus-check-")
+	if err != nil {
+		return p, err
+	}
+	var settings string
+	if own := os.Getenv("APT_CONFIG"); own != "" {
+		settings = readText(own) + "\n"
+	}
+	for _, name := range []string{"pkgcache", "srcpkgcache"} {
+		file := p.file(name + ".bin")
+		copyChecked("/var/cache/apt/"+name+".bin", file, "") // apt rebuilds a missing or damaged cache
+		settings += fmt.Sprintf("Dir::Cache::%s %q;\n", name, file)
+	}
+	if err := os.WriteFile(p.file("apt.conf"), []byte(settings), 0o600); err != nil {
+		return p, err
+	}
+	return p, os.Setenv("APT_CONFIG", p.file("apt.conf"))
+}
+
+// ListsRefreshed returns when apt last tried to refresh its lists, or the zero time. Every refresh writes to that directory.
+func ListsRefreshed() time.Time {
+	info, err := os.Stat(aptLists + "/partial")
+	if err != nil {
+		return time.Time{}
+	}
+	return info.ModTime().UTC()
+}
