@@ -41,6 +41,8 @@ func TestRule_Hold(t *testing.T) {
 	voters := []string{"b1", "w1", "x1"}
 	failed := patch("other", "")
 	failed.Members = []model.Progress{{ID: "b1", Step: model.StepFailed}}
+	undone := patch("other", "")
+	undone.Members = []model.Progress{{ID: "b1", Step: model.StepFailed, Host: &model.HostWork{Undo: &model.HostUndo{Result: model.Undone}}}}
 	soak := &model.Upgrade{Runs: 1, Phase: model.PhaseFinished, Archive: model.Archive{Services: []model.ServiceBuild{{Name: "db"}}},
 		Members: []model.Progress{{ID: "a1"}, {ID: "a2"}}}
 	for name, c := range map[string]struct {
@@ -50,6 +52,7 @@ func TestRule_Hold(t *testing.T) {
 		held  string
 	}{
 		"nothing is out":           {},
+		"an undone turn":           {other: undone},
 		"one cluster":              {other: patch("other", "", "b1"), held: "b1 b2 u"},
 		"a former cluster":         {other: patch("other", "", "a1"), held: "a1 a2 moved u"},
 		"an unknown cluster":       {other: patch("other", "", "u"), held: "a1 a2 b1 b2 moved u"},

@@ -86,6 +86,9 @@ func ended(p ledger.Picture, u *model.Upgrade) []model.Notice {
 		n.Text = fmt.Sprintf("%s has failed", subject(u)) + because(s.Final)
 		if kind.Of(u).TakesHost && hostrun.Undone(u) {
 			n.Text = subject(u) + " has halted, and its failed turn was undone" + because(s.Final)
+			if slices.ContainsFunc(u.Members, func(row model.Progress) bool { return row.Step == model.StepDone }) {
+				n.Text += "; the hosts before it keep their updates"
+			}
 		}
 		if u.ScheduledTry > 0 && hostrun.Retriable(u) {
 			n.Text += "; no host had a turn, and the schedule tries again while its window is open"

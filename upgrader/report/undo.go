@@ -8,10 +8,6 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-func wasUndone(r model.Progress) bool {
-	return hostrun.UndoResult(r.Host) == model.Undone || hostrun.Withdrawn(r)
-}
-
 // undoChoices returns the choices after a failed patch that concern its undo.
 func undoChoices(p ledger.Picture) (choices []string) {
 	up := p.Upgrade
@@ -19,10 +15,11 @@ func undoChoices(p ledger.Picture) (choices []string) {
 		return nil
 	}
 	if hostrun.Undone(up) {
-		choices = append(choices, "wait for newer versions, which a schedule installs by itself; the turn of "+pending(p, wasUndone)+
+		choices = append(choices, "wait for newer versions, which a schedule installs by itself; the turn of "+pending(p, hostrun.TakenBack)+
 			" was undone, and needs no repair")
 	}
 	var patched []string
+	var options string
 	for _, r := range up.Members {
 		if hostrun.Withdrawn(r) {
 			continue
@@ -30,9 +27,12 @@ func undoChoices(p ledger.Picture) (choices []string) {
 		if w := r.Host; w != nil && w.Undo != nil && w.After != (model.Boot{}) && len(hostrun.Undoable(*w)) > len(w.Undo.Reverted) {
 			patched = append(patched, r.ID)
 		}
+		if failedAfterUpdates(r) {
+			options = " --ignore " + model.IgnoreUnhealthy
+		}
 	}
 	if len(patched) > 0 {
-		choices = append(choices, "theseus host undo --on "+strings.Join(Names(p, patched), ",")+": reinstall the old versions there")
+		choices = append(choices, "theseus host undo --on "+strings.Join(Names(p, patched), ",")+options+": reinstall the old versions there")
 	}
 	return choices
 }

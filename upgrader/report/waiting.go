@@ -265,7 +265,7 @@ func failedWait(p ledger.Picture) *WaitingFor {
 	if !kind.Of(up).HasPackage {
 		w.Choices = []string{kind.Command(up, "start") + ": continue with the hosts that are not done"}
 	}
-	if slices.ContainsFunc(up.Members, wasUndone) {
+	if slices.ContainsFunc(up.Members, hostrun.TakenBack) {
 		w.Choices = []string{kind.Command(up, "start") + ": try again, once the bad package has a newer version or is excluded"}
 	}
 	if isRolledBack(up) {
@@ -293,7 +293,7 @@ func failedWait(p ledger.Picture) *WaitingFor {
 }
 
 func failedAfterUpdates(r model.Progress) bool {
-	return r.Step == model.StepFailed && r.Host != nil && r.Host.After != (model.Boot{}) && len(r.Host.Packages) > 0 && !wasUndone(r)
+	return r.Step == model.StepFailed && r.Host != nil && r.Host.After != (model.Boot{}) && len(r.Host.Packages) > 0 && !hostrun.TakenBack(r)
 }
 
 // RanTarget reports whether any member runs the target, or the build of an earlier uncompleted upgrade.

@@ -29,6 +29,11 @@ const WithdrawnSuffix = " was undone by `theseus host undo`"
 // Withdrawn reports whether a row has such a reason.
 func Withdrawn(row model.Progress) bool { return strings.HasSuffix(row.Reason, WithdrawnSuffix) }
 
+// TakenBack reports whether a failed host needs no repair, because its patch was undone.
+func TakenBack(row model.Progress) bool {
+	return UndoResult(row.Host) == model.Undone || Withdrawn(row)
+}
+
 // Undoing reports whether a host's turn has failed, and is being undone.
 func Undoing(row model.Progress) bool { return row.Host != nil && row.Host.Stage == model.HostUndoing }
 

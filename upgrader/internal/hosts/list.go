@@ -46,6 +46,9 @@ func (s *Service) ListOn(ctx context.Context, selector string) ([]model.Host, er
 			status.NeedsReboot, status.Unknown = model.NeedUnknown, "its member does not answer"
 		}
 		h := model.Host{Name: m.Name, HostStatus: status.HostStatus, Leads: append([]string{}, status.Leads...), Offline: !answered, State: state(p, id, time.Now())}
+		if patchedSince(runOf(p, id), h.Undo) && p.MaintenanceOf(id) == nil {
+			h.State = ""
+		}
 		if h.State == "" && len(status.Unhealthy) > 0 {
 			h.State = "unhealthy: " + strings.Join(status.Unhealthy, ", ")
 		}
@@ -75,7 +78,7 @@ func state(p ledger.Picture, id string, now time.Time) string {
 	case up.TurnOf(id) != nil:
 		since, _ := time.Parse(time.RFC3339, cmp.Or(cmp.Or(row.Host, &model.HostWork{}).Since, row.Since)) // cannot fail: the store wrote this time
 		return kind.Of(up).Step(up, row, spec.Unit{}) + " (" + rollout.Span(max(0, now.Sub(since)).Round(time.Second)) + ")"
-	case row.Step == model.StepFailed && hostrun.UndoResult(row.Host) == model.Undone:
+	case row.Step == model.StepFailed && hostrun.TakenBack(row):
 		return "undone: see `theseus run why " + up.ID + "`"
 	case row.Step == model.StepFailed:
 		return "failed: see `theseus run why " + up.ID + "`"
@@ -99,6 +102,11 @@ func state(p ledger.Picture, id string, now time.Time) string {
 	return "waits"
 }
 
+// patchedSince reports whether a run was undone, and the host has had a later patch.
+func patchedSince(up *model.Upgrade, last *model.UndoStatus) bool {
+	return up != nil && hostrun.Undone(up) && last != nil && last.Patched > up.Ended
+}
+
 // runOf returns the unfinished patch or reboot that matters most to a host, or nil: that of its turn, else one in which
 // it has failed, else the newest.
 func runOf(p ledger.Picture, id string) (found *model.Upgrade) {
@@ -107,7 +115,7 @@ func runOf(p ledger.Picture, id string) (found *model.Upgrade) {
 		case !kind.Of(up).TakesHost || up.Phase == model.PhaseFinished || up.Member(id) == nil:
 		case up.TurnOf(id) != nil:
 			return up
-		case found == nil || up.Member(id).Step == model.StepFailed:
+		case found == nil || up.Member(id).Step == model.StepFailed && !hostrun.TakenBack(*up.Member(id)):
 			found = up
 		}
 	}
