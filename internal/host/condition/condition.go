@@ -113,7 +113,7 @@ func (c Condition) lostUnits(before Condition) (all []Loss) {
 	for _, name := range slices.Sorted(maps.Keys(before.Units)) {
 		kind, text := unitLoss(name, before.Units[name], c.unit(name))
 		unprobed := kind != "" && (text == name+notAtBoot || text == c.unit(name).NoStart) && slices.Contains(c.Managed, name)
-		if unprobed || kind != "" && !c.ignores(name) && !(kind == Stopped && c.hasNewSocket(name, before)) {
+		if unprobed && !c.listed(name) || kind != "" && !c.ignores(name) && !(kind == Stopped && c.hasNewSocket(name, before)) {
 			all = append(all, Loss{Name: name, Text: text, Kind: kind})
 		}
 	}
@@ -139,6 +139,8 @@ func unitLoss(name string, was, is unit.Summary) (Kind, string) {
 		return Warning, is.Description
 	case was.Exited && is.Failed: // a one-shot whose effect should last, such as a firewall
 		return Warning, is.Description
+	case is.Well && is.Duty == unit.Always && was.NoStart == "" && is.NoStart != "" && !is.Outdated:
+		return Broken, is.NoStart
 	case (is.Well && is.Duty != unit.Job || was.Exited && is.Exited) && was.NoStart == "" && is.NoStart != "":
 		return Warning, is.NoStart
 	case was.Exited && is.Exited && was.AtBoot && !is.AtBoot:

@@ -36,8 +36,9 @@ type Summary struct {
 	Aliases     []string `json:"aliases,omitempty"`
 	Triggers    []string `json:"triggers,omitempty"` // the services that it starts
 
-	AtBoot  bool   `json:"at-boot,omitempty"`  // another unit pulls it in
-	NoStart string `json:"no-start,omitempty"` // why its next start would fail
+	AtBoot   bool   `json:"at-boot,omitempty"`  // another unit pulls it in
+	NoStart  string `json:"no-start,omitempty"` // why its next start would fail
+	Outdated bool   `json:"outdated,omitempty"` // see State; NoStart may then be wrong
 
 	ByHand  bool      `json:"by-hand,omitempty"` // it could be enabled, and neither a unit nor the bus starts it
 	Updated time.Time `json:"updated,omitzero"`  // only if Failed: the last change of its file or its program
@@ -77,6 +78,7 @@ func (p properties) summary(ctx context.Context) Summary {
 	} else if found := unusableFiles(p); len(found) > 0 {
 		s.NoStart = found[0].What
 	}
+	s.Outdated = p.flag("NeedDaemonReload")
 	s.ByHand = s.Duty == Optional && p.text("UnitFileState") == "disabled" && p.text("BusName") == ""
 	if s.Failed && !p.flag("Transient") && p.text("UnitFileState") != "generated" {
 		s.Updated = lastChange(p.text("FragmentPath"), p.program())
