@@ -50,7 +50,7 @@ func TestUndo_NewSeriesStays(t *testing.T) {
 	for code, command := range []string{"host patch --dry-run", patchNow} {
 		wantWords(t, unwrapped(l.theseus(code, command+" --ignore unprotected")), "no undo of etcd-server (the step from series 3.")
 	}
-	wantWords(t, l.theseus(0, "host undo --yes --ignore unhealthy"), "no undo of etcd-server")
+	wantWords(t, unwrapped(l.theseus(1, "host undo --yes --ignore unhealthy")), "no undo of etcd-server")
 	l.wantVersions("etcd-server", everywhere("3.9.0"))
 }
 
@@ -163,4 +163,36 @@ func TestUndo_BrokenUnit(t *testing.T) {
 	for name, postinst := range map[string]string{"invalid": "sed -i /ExecStart/p" + unit, "missing": "rm" + unit} {
 		u.try(name, postinst+reload, func(_ *testing.T, l hostLab) { l.theseus(7, brokenPatch+" --health-wait 1m") })
 	}
+}
+
+// The update is bad only on the second host, and the third has the patch before it.
+func TestUndo_PartialRun(t *testing.T) {
+	t.Parallel()
+	l := newUndoLab(t, v100)
+	l.publish(kvDeb(t, "1.0.1", "", ""))
+	l.theseus(0, patchNow)
+	l.publish(kvDeb(t, "1.0.2", "", "[ $(hostname) = n2 ] || { echo cannot migrate; exit 1; }"))
+	wantWords(t, unwrapped(l.theseus(7, patchNow+" --first n2 --on n2,n3")), "cannot migrate")
+	wantWords(t, unwrapped(l.theseus(0, "run why")), "theseus host undo --on n2:")
+	wantWords(t, unwrapped(l.theseus(0, "host undo --dry-run")), "2 different patches", "add --on n2")
+	l.theseus(0, "host undo --yes --probation 1s --on n2")
+	l.wantVersions("kv", everywhere("1.0.1"))
+}
+
+// The update leaves the old process running, and a program that cannot start.
+func TestUndo_SeriesAllowedLater(t *testing.T) {
+	t.Parallel()
+	l := bootHosts(t, v100, 1)
+	l.publish(doorDeb("1", fmt.Sprintf(doorScript, 2222)), doorModule("1"))
+	l.onEach("echo '" + lab.RepositorySource + `' > /etc/apt/sources.list; apt-get update -qq; apt-get install -y -qq door
+		theseus host enable --undo`)
+	broken := doorDeb("2", fmt.Sprintf(doorScript, 2222))
+	broken.Files["/DEBIAN/postinst"] = "#!/bin/sh\nchmod -x /usr/bin/door; systemctl daemon-reload\n"
+	l.publish(broken)
+	wantWords(t, unwrapped(l.theseus(1, patchNow)), "door is not executable", "undo-any-series")
+	const undo = "host undo --yes --probation 1s --ignore unhealthy"
+	wantWords(t, unwrapped(l.theseus(1, undo)), "nothing would go back")
+	l.onEach("echo 'undo-any-series: [door]' >> /etc/theseus/host.yaml")
+	l.theseus(0, undo)
+	l.wantVersions("door", everywhere("1"))
 }

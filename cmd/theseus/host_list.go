@@ -134,6 +134,8 @@ func describeUndo(h model.Host) string {
 		return "off"
 	case len(u.Packages) > 0:
 		return fmt.Sprintf("%s of %.10s", model.Counted(len(u.Packages), "package"), u.Patched)
+	case len(u.Reverted) > 0 && len(u.Stays) > 0:
+		return "partly undone"
 	case len(u.Reverted) > 0:
 		return "on the old versions"
 	}

@@ -113,6 +113,7 @@ const UndoSuffix = "/undo"
 
 // WayBack describes the old versions that a host keeps for a patch, or that an undo installs.
 type WayBack struct {
+	Run      string          `json:"run,omitempty"` // the ID of that patch
 	Stays    []model.Staying `json:"stays,omitempty"`
 	Outdated bool            `json:"outdated,omitempty"` // the host has changed since, so Freeze must be repeated
 	Begun    time.Time       `json:"begun,omitzero"`     // when the patch began to replace them

@@ -75,7 +75,7 @@ func SetUndo(root string, on bool) error {
 	}
 	line := fmt.Sprint("undo: ", on)
 	for _, place := range undoLines {
-		edited := []byte(withNewline(place.ReplaceAllString(withNewline(string(text)), line)))
+		edited := []byte(withNewline(place.ReplaceAllString(withNewline(strings.TrimPrefix(string(text), "\ufeff")), line)))
 		if c, err := system.ParseConfig(edited); err == nil && c.Undo == on {
 			return durable.WriteBytes(file, info.Mode().Perm(), edited)
 		}

@@ -13,6 +13,7 @@ func TestSetUndo(t *testing.T) {
 		"undo: no # for now\n":    "undo: true # for now\n",
 		"# undo: true  # keeps\n": "undo: true  # keeps\n",
 		"undo: yes":               "undo: yes",
+		"\ufeffundo: false\r\n":   "undo: true\r\n",
 	} {
 		h, root := &fakehost.Host{T: t}, t.TempDir()
 		h.Files(root + system.ConfigFile + "=" + text)

@@ -34,12 +34,6 @@ type Outlook struct {
 	NoFallback string `json:",omitempty"`
 }
 
-// The findings that only an Outlook has.
-const (
-	findingLeader = "leader"
-	findingBusy   = "busy"
-)
-
 // electsSafely lists the recipes whose services replace a lost leader within seconds, and lose no write.
 var electsSafely = []string{"etcd", "nats", "zookeeper"}
 
@@ -104,9 +98,9 @@ func checkStanding(in *host.Inspection, s instance.Standing, m manifest.Service)
 	case s.Spare == model.NeedNo:
 		in.Add(model.IgnoreQuorum, model.Soft, s.Name+" cannot spare this host: "+s.Reason, "")
 	case s.Leader && slices.Contains(electsSafely, recipes.Of(m)):
-		in.Add(findingLeader, model.Advice, s.Name+" leads here, so its clients would wait for an election", "")
+		in.Add(pass.FindingLeader, model.Advice, s.Name+" leads here, so its clients would wait for an election", "")
 	case s.Leader:
-		in.Add(findingLeader, model.Soft, s.Name+" leads here, so its clients would wait for a failover, which may lose writes",
+		in.Add(pass.FindingLeader, model.Soft, s.Name+" leads here, so its clients would wait for a failover, which may lose writes",
 			"hand the leadership over first, as `theseus host reboot` does")
 	case s.Spare == model.NeedUnknown:
 		in.Add(model.IgnoreQuorum, model.Advice, s.Name+" has no safe-to-stop command, so its other hosts were not asked", "")
@@ -141,7 +135,7 @@ func (l Local) previewUpdates(ctx context.Context, o *Outlook, scratch system.Pa
 func (l Local) checkRebootByHand(ctx context.Context, in *host.Inspection, c system.Config, services []running) error {
 	for _, err := range []error{c.Manager().CheckLocks(), system.CheckInhibitors(ctx)} {
 		if err != nil {
-			in.Add(findingBusy, model.Soft, err.Error(), "")
+			in.Add(pass.FindingBoot, model.Soft, err.Error(), "")
 		}
 	}
 	if failure := l.runHealthy(ctx, c); failure != "" {

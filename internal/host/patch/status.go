@@ -50,7 +50,7 @@ func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
 		return s, err
 	}
 	if c.Undo {
-		undo, err := system.UndoStatus(ctx)
+		undo, err := system.UndoStatus(ctx, c)
 		undo.Unknown = host.ErrorText(err)
 		s.Undo = &undo
 	}

@@ -75,7 +75,7 @@ func (l Local) addWayBack(n *host.Needs, p system.Patch, run string) (err error)
 	case n.Pending:
 		k, current, err = p.Prepared(c)
 	}
-	n.WayBack = &host.WayBack{Stays: k.Stays(), Outdated: !current, Begun: k.Begun}
+	n.WayBack = &host.WayBack{Run: k.Run, Stays: k.Stays(), Outdated: !current, Begun: k.Begun}
 	return err
 }
 

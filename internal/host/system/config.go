@@ -91,6 +91,9 @@ func (c *Config) set(name string, value *yaml.Node) (err error) {
 		c.Exclude, err = parseList(value, excludePattern, `the name of a package: write a list such as [grafana, "nvidia-*"]`)
 	case "undo-any-series":
 		c.UndoAnySeries, err = parseList(value, excludePattern, `the name of a package: write a list such as [shop, "shop-*"]`)
+		if value.Tag == "!!bool" {
+			err = errors.New(`must list packages, such as [shop], or ["*"] for all`)
+		}
 	case "ignore":
 		c.Ignore, err = parseList(value, ignorePattern, `a unit or a mount point: write a list such as ["backup-*", /mnt/usb]`)
 	case "before":

@@ -105,3 +105,11 @@ func TestQuoteCause_HidesPassword(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestQuoteCause_SkipsWarnings(t *testing.T) {
+	got := quoteCause("dpkg: warning: downgrading a from 2 to 1\ndpkg: trying script from the new package instead ...\n" +
+		"dpkg: ... it looks like that went OK\nSetting up a (1) ...\ncannot migrate\ndpkg: error processing package a (--configure):\n")
+	if want := "cannot migrate dpkg: error processing package a (--configure):"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

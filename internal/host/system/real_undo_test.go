@@ -200,7 +200,7 @@ func TestRealUndo_Generations(t *testing.T) {
 		h.config.Before = "false"
 		h.patchKeeping(undoStory{next: "deb app 4", fails: "'before' command"})
 		h.config.Before = ""
-		status, err := UndoStatus(h.Context())
+		status, err := UndoStatus(h.Context(), h.config)
 		h.Check(err)
 		h.Says(fmt.Sprint(describe(status.Packages)), "[app=3?]")
 		h.Says(h.undo(), "[app=2] [] []")
@@ -218,9 +218,9 @@ func TestWhyUnsafe(t *testing.T) {
 		{Name: "linux-image-amd64", From: "6.1.1-1", To: "6.1.2-1"}:             false,
 		{Name: "grub-pc", From: "2.06-1", To: "2.06-2"}:                         false,
 	} {
-		why := Config{}.whyUnsafe(one, []repack.File{{Place: "/bin/daemon"}}, map[string]bool{"/usr/bin/daemon": true})
-		if safe != (why == "") {
-			t.Errorf("%v: %q", one, why)
+		why, doubt := whyUnsafe(one, []repack.File{{Place: "/bin/daemon"}}, map[string]bool{"/usr/bin/daemon": true})
+		if safe != (why+doubt == "") {
+			t.Errorf("%v: %q", one, why+doubt)
 		}
 	}
 }

@@ -19,7 +19,7 @@ func (p Patch) Recheck(ctx context.Context, c Config, changes []model.PackageCha
 		return nil
 	}
 	if p.IsUndo() {
-		return p.recheckUndo(ctx, key, changes)
+		return p.recheckUndo(ctx, c, key, changes)
 	}
 	installed, err := p.Manager.versions(ctx)
 	if err != nil {

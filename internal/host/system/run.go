@@ -40,13 +40,25 @@ var cause = regexp.MustCompile(`^(E: |dpkg: | \S.* : (Depends|PreDepends|Breaks|
 	`  (Cannot initiate|Could not (connect|resolve)|Temporary failure|Connection|429|50\d) |` +
 	`Public key for |However, you do not have any GPG|[Ee]rror\b.*\w| Problem|  - |.* is a duplicate with )`)
 
+var (
+	// aside matches the lines of dpkg about a problem that it gets past.
+	aside = regexp.MustCompile(`^dpkg: (warning: |trying script |\.\.\. )`)
+	// progress matches the lines that announce a step of dpkg.
+	progress = regexp.MustCompile(`\.\.\.|^dpkg: `)
+)
+
 // quoteCause returns the first errors in a package manager's output, or else its end, as one line without passwords.
 func quoteCause(output string) string {
 	var causes []string
+	var previous string
 	for line := range strings.Lines(strings.ReplaceAll(scrub.Output(output), "\r", "")) {
-		if cause.MatchString(line) && len(causes) < 3 {
+		if cause.MatchString(line) && !aside.MatchString(line) && len(causes) < 3 {
+			if len(causes) == 0 && strings.HasPrefix(line, "dpkg: error processing") && !progress.MatchString(previous) {
+				line = previous + line // the last words of a maintainer script
+			}
 			causes = append(causes, shell.Excerpt(line))
 		}
+		previous = line
 	}
 	if len(causes) == 0 {
 		return shell.Excerpt(scrub.Output(output))

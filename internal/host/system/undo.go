@@ -38,7 +38,7 @@ func (aptUndo) script(Patch, Config, []model.PackageChange) (string, error) {
 
 // ResolveUndo is like Manager.Resolve for an undo. leftOut names the packages that stay.
 func (p Patch) ResolveUndo(ctx context.Context, c Config) (changes []model.PackageChange, leftOut []string, err error) {
-	k, now, err := planUndo(ctx)
+	k, now, err := planUndo(ctx, c)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -60,8 +60,9 @@ func (p Patch) ResolveUndo(ctx context.Context, c Config) (changes []model.Packa
 	return changes, leftOut, writeJSON(p.file(undoRecord), k)
 }
 
-func planUndo(ctx context.Context) (Kept, entries, error) {
+func planUndo(ctx context.Context, c Config) (Kept, entries, error) {
 	k, err := LastKept()
+	k.applyDoubts(c)
 	if err != nil || len(k.going()) == 0 {
 		return k, nil, err
 	}
@@ -146,11 +147,11 @@ func (p Patch) simulateUndo(ctx context.Context, changes []model.PackageChange) 
 }
 
 // recheckUndo is Recheck for an undo.
-func (p Patch) recheckUndo(ctx context.Context, key string, changes []model.PackageChange) error {
+func (p Patch) recheckUndo(ctx context.Context, c Config, key string, changes []model.PackageChange) error {
 	if p.Manager.CheckLocks() != nil { // the installation waits for the lock, and checks again
 		return nil
 	}
-	k, _, err := planUndo(ctx)
+	k, _, err := planUndo(ctx, c)
 	if err != nil {
 		return err
 	}

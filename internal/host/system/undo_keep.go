@@ -78,7 +78,7 @@ func (w keeper) keep(ctx context.Context, c Config, programs []string) error {
 			files, _ = e.Files() // secure reports the error
 		}
 		one.Conffiles = slices.Sorted(maps.Keys(w.old[one.Name].Conffiles()))
-		one.Stays = c.whyUnsafe(one.PackageChange, files, running)
+		one.Stays, one.Doubt = whyUnsafe(one.PackageChange, files, running)
 	}
 	w.markTied(w.old.with(w.next))
 	if err := checkFree(filepath.Dir(w.patch.Dir), w.space(), "free some space"); err != nil {
@@ -98,9 +98,12 @@ func (w keeper) keep(ctx context.Context, c Config, programs []string) error {
 		return err
 	}
 	for _, one := range w.going() {
+		one.Secured = true
 		one.Manual = slices.Contains(strings.Fields(manual), one.Name)
 		os.Link(w.nextDeb(one.Name), w.dir+keptDebs+debName(w.next[one.Name])) // without it, the next patch has other sources
 	}
+	w.applyDoubts(c)
+	w.markTied(w.old.with(w.next))
 	return writeJSON(w.dir+keptModes, modes)
 }
 
@@ -234,9 +237,10 @@ func (p Patch) confirmKept(c Config, installed versions) error {
 	if err != nil || current || k.Run == "" {
 		return err
 	}
-	for _, one := range k.going() {
-		if installed[one.Name] != one.From {
-			one.Stays = "changed by another program just before the patch"
+	for i, one := range k.Packages {
+		if one.Secured && installed[one.Name] != one.From {
+			k.Packages[i].Secured = false
+			k.Packages[i].Stays = "changed by another program just before the patch"
 		}
 	}
 	return writeJSON(p.file("kept")+keptRecord, k)

@@ -48,7 +48,9 @@ type Kept struct {
 
 type keptPackage struct {
 	model.PackageChange
-	Stays     string      `json:"stays,omitempty"` // why it cannot go back
+	Stays     string      `json:"stays,omitempty"`   // why it cannot go back
+	Doubt     string      `json:"doubt,omitempty"`   // see whyUnsafe
+	Secured   bool        `json:"secured,omitempty"` // it could go back, but for its own or another's Doubt
 	Old       deb.Package `json:"old,omitzero"`
 	File      string      `json:"file,omitempty"` // the old deb, below the directory
 	Digest    []byte      `json:"digest,omitempty"`
@@ -171,11 +173,12 @@ func (k *Kept) narrow(now entries) (old []model.PackageChange) {
 }
 
 // UndoStatus describes the way back from the host's last patch.
-func UndoStatus(ctx context.Context) (s model.UndoStatus, err error) {
+func UndoStatus(ctx context.Context, c Config) (s model.UndoStatus, err error) {
 	k, err := LastKept()
 	if err != nil || k.Run == "" {
 		return s, err
 	}
+	k.applyDoubts(c)
 	s.Patched = k.Begun.UTC().Format(time.RFC3339)
 	if len(k.going()) > 0 { // never with dnf
 		now, err := readDatabase(ctx)

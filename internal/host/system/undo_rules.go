@@ -19,11 +19,12 @@ var (
 )
 
 // whyUnsafe returns why the undo of a change is not known to be safe, or "". files are those of the installed package.
-func (c Config) whyUnsafe(one model.PackageChange, files []repack.File, programs map[string]bool) string {
+// It returns a doubt instead if root may allow the undo.
+func whyUnsafe(one model.PackageChange, files []repack.File, programs map[string]bool) (why, doubt string) {
 	name := bareName(one.Name)
 	for _, pattern := range []*regexp.Regexp{kernelPackage, versionedKernel, microcodePackage, bootPackage} {
 		if pattern.MatchString(name) {
-			return "kernels, microcode and boot loaders stay installed"
+			return "kernels, microcode and boot loaders stay installed", ""
 		}
 	}
 	recipe := recipes.OfPackage(name)
@@ -34,15 +35,28 @@ func (c Config) whyUnsafe(one model.PackageChange, files []repack.File, programs
 	}
 	switch {
 	case recipe != "" && isNew(one):
-		return "a new server may hold data"
+		return "a new server may hold data", ""
 	case from == to:
-		return ""
+		return "", ""
 	case recipe != "":
-		return step
-	case slices.ContainsFunc(files, ofDaemon) && !matchesPackage(c.UndoAnySeries, name):
-		return step + "; if it does not, list the package under undo-any-series in host.yaml"
+		return step, ""
+	case slices.ContainsFunc(files, ofDaemon):
+		return "", step + "; if it does not, list the package under undo-any-series in host.yaml"
 	}
-	return ""
+	return "", ""
+}
+
+// applyDoubts makes the secured packages stay whose series root has not allowed to go back. markTied must follow.
+func (k Kept) applyDoubts(c Config) {
+	for i, one := range k.Packages {
+		switch {
+		case !one.Secured:
+		case matchesPackage(c.UndoAnySeries, bareName(one.Name)):
+			k.Packages[i].Stays = ""
+		default:
+			k.Packages[i].Stays = one.Doubt
+		}
+	}
 }
 
 // runningPrograms returns the files that the host's processes run, with scripts and jars, and the files in more.

@@ -64,6 +64,7 @@ func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.Hos
 	if text := hostrun.Differences(rows, p.Members); text != "" {
 		plan.Findings = append(plan.Findings, model.Finding{Name: pass.FindingPackages, Severity: model.Advice, What: text})
 	}
+	plan.Findings = append(plan.Findings, mixedUndo(plans, p.Members)...)
 	up := *p.Upgrade
 	up.Members = rows
 	if untried := hostrun.Untried(up.Options, rows); len(untried) > 0 {

@@ -69,6 +69,7 @@ type hostPlan struct {
 	model.HostWork
 	Findings []model.Finding `json:"findings,omitempty"`
 	Fronted  []string        `json:"fronted,omitempty"` // the services that hand over, even if they do not stop
+	Undoes   string          `json:"undoes,omitempty"`  // in an undo, the ID of the patch that goes back
 }
 
 // plan returns the updates, restarts and reboot that order requires on this host. id is the patch's ID; if it
@@ -93,6 +94,9 @@ func (a *Agent) plan(ctx context.Context, id string, order model.HostRun) (p hos
 	out := planWork(order, f.Needs)
 	p.HostWork = model.HostWork{Packages: f.Packages, LeftOut: f.LeftOut, Restart: out.services, Reboot: out.member, Before: f.Needs.Boot}
 	p.Undo = withWayBack(p.Undo, order, f.Needs)
+	if order.Undo && f.Needs.WayBack != nil {
+		p.addUndo(*f.Needs.WayBack)
+	}
 	if !p.Reboot {
 		p.NeedsReboot = describeRebootNeed(f.Needs)
 		p.Warnings = f.Needs.Warnings

@@ -69,6 +69,8 @@ type stubSystem struct {
 	r *rig
 }
 
+func (stubSystem) AwaitsContact() bool { return false }
+
 func (s stubSystem) Enabled() bool {
 	defer s.r.lock()()
 	return !s.r.disabled

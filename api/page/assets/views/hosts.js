@@ -76,6 +76,7 @@ function describeNeeds({ NeedsReboot, RebootReason, NeedsRestart, Replaced, Stal
 function describeUndo({ Undo, Unknown }) {
   if (!Undo) return Unknown ? "unknown" : "off";
   if (Undo.Unknown) return "unknown";
+  if (!Undo.Packages && Undo.Reverted && Undo.Stays) return "partly undone";
   if (!Undo.Packages) return Undo.Reverted ? "on the old versions" : "nothing kept";
   return html`${counted(Undo.Packages.length, "package")}<p class="work">patched <${Moment} at=${Undo.Patched} /></p>`;
 }
