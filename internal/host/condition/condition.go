@@ -111,6 +111,9 @@ const notAtBoot = " no longer starts at boot"
 
 func (c Condition) lostUnits(before Condition) (all []Loss) {
 	for _, name := range slices.Sorted(maps.Keys(before.Units)) {
+		if c.wasRenamed(name, before) {
+			continue
+		}
 		kind, text := unitLoss(name, before.Units[name], c.unit(name))
 		unprobed := kind != "" && (text == name+notAtBoot || text == c.unit(name).NoStart) && slices.Contains(c.Managed, name)
 		if unprobed && !c.listed(name) || kind != "" && !c.ignores(name) && !(kind == Stopped && c.hasNewSocket(name, before)) {
@@ -118,6 +121,16 @@ func (c Condition) lostUnits(before Condition) (all []Loss) {
 		}
 	}
 	return all
+}
+
+// wasRenamed reports whether a service has stopped, and a new one runs its command and starts at boot.
+func (c Condition) wasRenamed(service string, before Condition) bool {
+	for name, s := range c.Units {
+		if s.Well && s.Duty == unit.Always && !before.Units[name].Active && s.Command != "" && s.Command == before.Units[service].Command {
+			return c.unit(service).Stopped
+		}
+	}
+	return false
 }
 
 // hasNewSocket reports whether a socket has begun to listen for a service, or for instances of its template.

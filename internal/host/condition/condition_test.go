@@ -29,7 +29,7 @@ func TestLosses_Units(t *testing.T) {
 		before, after props
 		want          string
 	}
-	const noStart = "warning: a.service would not start again, because "
+	const noStart = "broken: a.service would not start again, because "
 	socket, byHand := props{"TriggeredBy": []string{"a.socket"}}, props{"WantedBy": []string{}}
 	dying := props{"NRestarts": uint32(3), "ActiveEnterTimestamp": uint64(time.Now().Add(time.Hour).UnixMicro())}
 	fakehost.Each(t, map[string]testCase{

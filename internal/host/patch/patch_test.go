@@ -109,7 +109,7 @@ func TestStatus_Updates(t *testing.T) {
 	})
 }
 
-var wholeHost = Local{WholeHost}
+var wholeHost = Local{Local: WholeHost}
 
 func TestPatch_SeveralRuns(t *testing.T) {
 	fakehost.Each(t, map[string]bool{"own directory": false, "directory of an older helper": true}, func(h *fakehost.Host, older bool) {

@@ -2,6 +2,7 @@ package unit
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"slices"
 	"strings"
@@ -35,6 +36,8 @@ type Summary struct {
 	Description string   `json:"description,omitempty"` // of its state, unless it is well
 	Aliases     []string `json:"aliases,omitempty"`
 	Triggers    []string `json:"triggers,omitempty"` // the services that it starts
+	File        string   `json:"file,omitempty"`
+	Command     string   `json:"command,omitempty"` // a digest of its command line, which may hold a secret
 
 	AtBoot   bool   `json:"at-boot,omitempty"`  // another unit pulls it in
 	NoStart  string `json:"no-start,omitempty"` // why its next start would fail
@@ -72,6 +75,10 @@ func (p properties) summary(ctx context.Context) Summary {
 	s := Summary{Duty: p.duty(), Active: p.active(), Stopped: p.in("inactive"), Failed: p.in("failed"), Restarts: p.restarts()}
 	s.Aliases = slices.DeleteFunc(p.units("Names"), func(name string) bool { return name == p.name() })
 	s.Triggers = p.units("Triggers")
+	s.File = p.text("FragmentPath")
+	if args := p.args(); len(args) > 0 {
+		s.Command = fmt.Sprintf("%.4x", sha256.Sum256([]byte(strings.Join(args, " "))))
+	}
 	s.AtBoot = len(p.units(pullsIn...)) > 0
 	if state := p.text("LoadState"); state == "bad-setting" || state == "error" {
 		s.NoStart = noStart(p, "systemd cannot load its unit file").What
