@@ -182,10 +182,7 @@ func TestUndo_PartialRun(t *testing.T) {
 // The update leaves the old process running, and a program that cannot start.
 func TestUndo_SeriesAllowedLater(t *testing.T) {
 	t.Parallel()
-	l := bootHosts(t, v100, 1)
-	l.publish(doorDeb("1", fmt.Sprintf(doorScript, 2222)), doorModule("1"))
-	l.onEach("echo '" + lab.RepositorySource + `' > /etc/apt/sources.list; apt-get update -qq; apt-get install -y -qq door
-		theseus host enable --undo`)
+	l := newDoorLab(t)
 	broken := doorDeb("2", fmt.Sprintf(doorScript, 2222))
 	broken.Files["/DEBIAN/postinst"] = "#!/bin/sh\nchmod -x /usr/bin/door; systemctl daemon-reload\n"
 	l.publish(broken)
@@ -195,4 +192,33 @@ func TestUndo_SeriesAllowedLater(t *testing.T) {
 	l.onEach("echo 'undo-any-series: [door]' >> /etc/theseus/host.yaml")
 	l.theseus(0, undo)
 	l.wantVersions("door", everywhere("1"))
+}
+
+// newDoorLab returns one host that runs door, and keeps its old versions.
+func newDoorLab(t *testing.T) hostLab {
+	l := bootHosts(t, v100, 1)
+	l.publish(doorDeb("1", fmt.Sprintf(doorScript, 2222)), doorModule("1"))
+	l.onEach("echo '" + lab.RepositorySource + `' > /etc/apt/sources.list; apt-get update -qq; apt-get install -y -qq door
+		theseus host enable --undo`)
+	return l
+}
+
+// The update renames a unit, and adds another.
+func TestUndo_RenamedUnit(t *testing.T) {
+	t.Parallel()
+	l := newDoorLab(t)
+	const state = "find /etc/systemd/system -type l; systemctl is-active door gate bell || true"
+	before := l.onEach(state)
+	const units = "/usr/lib/systemd/system/"
+	next := doorDeb("1-1", fmt.Sprintf(doorScript, 2222))
+	next.Files[units+"gate.service"] = next.Files[units+"door.service"]
+	next.Files[units+"bell.service"] = strings.Replace(next.Files[units+"door.service"], "door", "sleep infinity", 1)
+	delete(next.Files, units+"door.service")
+	next.Files["/DEBIAN/preinst"] = "#!/bin/sh\nsystemctl disable --now door\n"
+	next.Files["/DEBIAN/postinst"] = "#!/bin/sh\nsystemctl enable --now gate bell\n"
+	l.publish(next)
+	l.onEach("rm /var/lib/dpkg/info/door.postinst; apt-get clean") // it would enable the old unit
+	l.theseus(0, patchNow)
+	l.theseus(0, "host undo --yes --probation 1s")
+	l.wantAsBefore(state, before)
 }

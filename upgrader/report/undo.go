@@ -27,6 +27,10 @@ func undoChoices(p ledger.Picture) (choices []string) {
 		if w := r.Host; w != nil && w.Undo != nil && w.After != (model.Boot{}) && len(hostrun.Undoable(*w)) > len(w.Undo.Reverted) {
 			patched = append(patched, r.ID)
 		}
+		if w := r.Host; r.Step == model.StepFailed && w != nil && w.Undo != nil && len(w.Packages) == 0 {
+			choices = append(choices, "theseus host undo --on "+p.Members[r.ID].Name+" --ignore "+model.IgnoreUnhealthy+
+				": take its previous patch back, if the restart has shown a fault of that")
+		}
 		if failedAfterUpdates(r) {
 			options = " --ignore " + model.IgnoreUnhealthy
 		}

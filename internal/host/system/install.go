@@ -34,11 +34,13 @@ const installScript = `(umask 077; : >>install.log)
 exec >>install.log 2>&1
 export PATH=` + searchPath + ` LC_ALL=C LANGUAGE= DEBIAN_FRONTEND=noninteractive UCF_FORCE_CONFFOLD=1
 export APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none NEEDRESTART_SUSPEND=1
-finish() { echo "$1" >result.new && sync result.new && mv result.new result && sync .; exit; }
+ended() { ` + endedScript + `; }
+finish() { ended; echo "$1" >result.new && sync result.new && mv result.new result && sync .; exit; }
 [ -e before.done ] || (cd / && sh "$OLDPWD/before.sh") || finish "the 'before' command of ` + ConfigFile + `"
 touch before.done && sync .
 ` + keepScript + `
 %s
+ended
 : >after.begun
 (cd / && sh "$OLDPWD/after.sh") || finish "the 'after' command of ` + ConfigFile + `"
 finish ""
@@ -127,7 +129,7 @@ func (p Patch) writeScripts(ctx context.Context, c Config, changes []model.Packa
 	if err := p.notePresent(installed, changes); err != nil {
 		return err
 	}
-	if err := p.confirmKept(c, installed); err != nil {
+	if err := p.confirmKept(ctx, c, installed); err != nil {
 		return err
 	}
 	lines, err := p.Manager.script(p, c, p.remaining(installed, changes))

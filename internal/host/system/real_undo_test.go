@@ -90,6 +90,7 @@ func (h *realHost) setUpUndo(s undoStory) {
 
 func (h *realHost) playUndo(s undoStory) {
 	h.setUpUndo(s)
+	h.config.UndoAnySeries = s.config.UndoAnySeries
 	before := h.sh(hostState)
 	s.next = cmp.Or(s.next, "deb app 2")
 	h.patchKeeping(s)
@@ -130,6 +131,8 @@ func TestRealUndo_Files(t *testing.T) {
 		"changed mode": {setUp: inCache + "chmod 600 /var/opt/app/version", want: "/var/opt/app/version (was 600 0:0)"},
 		"damaged deb":  {meanwhile: "truncate -s 9 " + KeptDir + keptRepack + "*", want: "is damaged"},
 		"no space":     {old: `deb app 1 'field "Installed-Size: 9000000000"'`, stays: "MiB are free", want: "[] [app]"},
+		"space for one": {old: `deb app 1 'field "Installed-Size: 9000000000"'; deb zoo 1`, next: "deb app 2; deb zoo 2",
+			stays: "MiB are free", want: "[zoo=1] [app]"},
 		"moved file": {old: "deb app 1 'put var/opt/x 1'; deb zoo 1",
 			next: `deb app 2; deb zoo 2 'put var/opt/x 2; field "Replaces: app (<< 2)"'`},
 		"failed postinst": {old: `deb app 1 'field "Depends: lib (= 1)"'; deb lib 1`, fails: "apt-get failed",
@@ -138,6 +141,19 @@ func TestRealUndo_Files(t *testing.T) {
 			next: `deb app 2 'field "Depends: lib (= 2)"'; deb lib 2 'hook preinst false'`},
 		"killed dpkg": {next: `deb app 2 'hook preinst "kill -9 \$PPID"'`, fails: "apt-get failed"},
 	}, (*realHost).playUndo)
+}
+
+func TestRealUndo_RewrittenByScript(t *testing.T) {
+	story := undoStory{old: "deb app 1 'put etc/app/conf 1'", setUp: "put /etc/app/conf mine",
+		next: `deb app 2 'put etc/app/conf 2; hook postinst "echo migrated >/etc/app/conf"'`}
+	edited, daemons := story, story
+	edited.meanwhile = "sleep 0.1; put /etc/app/conf later"
+	edited.want = "[app=1]"
+	edited.check = "is /etc/app/conf later"
+	daemons.setUp += "; chown 7 /etc/app/conf"
+	daemons.want = "[app=1]"
+	daemons.check = "is /etc/app/conf migrated"
+	onRealHosts(t, apt{}, map[string]undoStory{"put back": story, "edited since": edited, "a daemon's": daemons}, (*realHost).playUndo)
 }
 
 func TestRealUndo_Configuration(t *testing.T) {

@@ -178,11 +178,15 @@ func (p Patch) writeUndoScript(k Kept, now entries) error {
 	if err != nil {
 		return err
 	}
+	stop, enable, err := p.unitLines(k, now)
+	if err != nil {
+		return err
+	}
 	before, after := k.configLines(now)
 	for _, one := range k.updates() {
 		before += "mend " + quoted([]string{one.Old.Name + ":" + one.Old.Arch, p.oldDeb(one.Name)}) + "\n"
 	}
-	lines := before + "apt-get --quiet --yes " + quoted(p.undoArgs(k.reversed())) + " || finish apt-get\n" + lost + after
+	lines := stop + before + "apt-get --quiet --yes " + quoted(p.undoArgs(k.reversed())) + " || finish apt-get\n" + lost + after + enable
 	var manual []string
 	for _, one := range k.going() {
 		if e := now[one.Name]; isNew(one.PackageChange) && one.mayPurge(e) {

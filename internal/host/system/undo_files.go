@@ -3,6 +3,7 @@ package system
 import (
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -68,11 +69,13 @@ const configFunctions = `copy() { cp --archive --no-target-directory --remove-de
 put_back() { [ -e "$1" ] || [ -L "$1" ] || { mkdir -p "${1%/*}" && copy "$2" "$1"; } || finish "the return of $1"; }
 note_absent() { [ -e "$1" ] || [ -L "$1" ] || { echo "$1" >>absent; sync absent; }; }
 drop() { [ ! -f "$1" ] || [ "$(md5sum <"$1")" != "$2  -" ] || rm "$1"; }
+reset() { [ "$(md5sum <"$1")" != "$3  -" ] || { copy "$2" "$1.dpkg-tmp" && sync "$1.dpkg-tmp" && mv "$1.dpkg-tmp" "$1"; } ||
+	finish "the return of $1"; }
 refill() { [ -s "$1" ] || copy "$2" "$1"; [ -s "$1.dpkg-dist" ] || rm -f "$1.dpkg-dist"; }
 `
 
 // configLines returns the shell lines to run before and after the downgrade. They put back the configuration files that
-// the patch has retired or renamed, and delete those that it has added, unless they were edited since. A repack has an empty
+// the patch has rewritten, retired or renamed, and delete those that it has added, unless they were edited since. A repack has an empty
 // default for an edited file that the patch retires, which refill keeps out of use.
 func (k Kept) configLines(now entries) (before, after string) {
 	since := k.Begun.Add(-time.Nanosecond)
@@ -85,6 +88,9 @@ func (k Kept) configLines(now entries) (before, after string) {
 		for _, file := range one.Conffiles {
 			source := KeptDir + keptConfig + file
 			if c, has := current[file]; has && !c.Retired {
+				if sum := repack.Sum(file); exists(source) && sum != repack.Sum(source) && k.lastWrote(file) {
+					before += "reset " + quoted([]string{file, source, sum}) + "\n"
+				}
 				continue
 			}
 			if !exists(source) { // dpkg has forgotten that root had deleted it
@@ -108,6 +114,17 @@ func (k Kept) configLines(now entries) (before, after string) {
 		}
 	}
 	return configFunctions + before, after + `[ ! -e absent ] || xargs -d '\n' -a absent rm -f` + "\n"
+}
+
+// lastWrote reports whether the last change of a file was during the work of the package manager. A file of another
+// user than root does not count: Redis Sentinel, for example, keeps its votes in such a file.
+func (k Kept) lastWrote(file string) bool {
+	var stat unix.Stat_t
+	if unix.Stat(file, &stat) != nil || stat.Uid != 0 {
+		return false
+	}
+	ended, err := os.Stat(KeptDir + keptEnded)
+	return err == nil && changedAfter(file, k.Begun) && !changedAfter(file, ended.ModTime())
 }
 
 // mayPurge reports whether the purge of an added package deletes only its own default configuration. A postrm may delete data.

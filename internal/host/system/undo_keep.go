@@ -1,6 +1,7 @@
 package system
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -9,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/theseusd/theseus/internal/host/repack"
 	"github.com/theseusd/theseus/internal/host/tree"
@@ -19,6 +21,7 @@ import (
 // saves k. If k.Run is "", it only finds out which could be secured. programs are those of the host's services.
 func (p Patch) Keep(ctx context.Context, c Config, k Kept, changes []model.PackageChange, programs []string) error {
 	k.State = keptState(c)
+	k.Copied = time.Now()
 	installed, err := p.Manager.versions(ctx)
 	if err != nil {
 		return err
@@ -81,9 +84,7 @@ func (w keeper) keep(ctx context.Context, c Config, programs []string) error {
 		one.Stays, one.Doubt = whyUnsafe(one.PackageChange, files, running)
 	}
 	w.markTied(w.old.with(w.next))
-	if err := checkFree(filepath.Dir(w.patch.Dir), w.space(), "free some space"); err != nil {
-		w.giveUp("with their old versions, " + err.Error())
-	}
+	w.fit()
 	w.fetch(ctx)
 	modes := map[string]map[string]string{}
 	for _, one := range w.updates() {
@@ -155,12 +156,28 @@ func (w keeper) atHand(name string) string {
 
 func (w keeper) inArchive(name string) bool { return w.archived[name].Field("Filename") != "" }
 
+// fit gives up the largest packages until there is space for the others.
+func (w keeper) fit() {
+	size := func(one *keptPackage) int64 { return number(w.old[one.Name], "Installed-Size") }
+	var why string
+	for len(w.going()) > 0 {
+		err := checkFree(filepath.Dir(w.patch.Dir), w.space(), "free some space")
+		if err == nil {
+			return
+		}
+		largest := slices.MaxFunc(w.going(), func(a, b *keptPackage) int { return cmp.Compare(size(a), size(b)) })
+		why = cmp.Or(why, "with their old versions, "+err.Error())
+		largest.Stays = why
+	}
+}
+
+func number(e repack.Entry, field string) int64 {
+	n, _ := strconv.ParseInt(e.Field(field), 10, 64) // an invalid size counts as 0, as it does in apt
+	return n
+}
+
 // space returns the bytes that the old versions may take, plus those that checkSpace has found for the installation.
 func (w keeper) space() int64 {
-	number := func(e repack.Entry, field string) int64 {
-		n, _ := strconv.ParseInt(e.Field(field), 10, 64) // an invalid size counts as 0, as it does in apt
-		return n
-	}
 	var size, largest int64
 	for _, one := range w.Packages {
 		unpacked := number(w.next[one.Name], "Installed-Size") << 10
@@ -222,19 +239,37 @@ func (w keeper) secure(ctx context.Context, one *keptPackage) (modes map[string]
 	if one.Digest, _, err = hashFile(w.dir + one.File); err != nil {
 		return nil, err
 	}
-	if present := slices.DeleteFunc(slices.Clone(one.Conffiles), func(file string) bool { return !exists(file) }); len(present) > 0 {
-		const script = `cd / && cp --archive --parents -t "$0" "$@"` // the cp of Debian 12 fails in any other directory
-		if _, err := run(ctx, "sh", append([]string{"-c", script, w.dir + keptConfig}, present...)...); err != nil {
-			return nil, err
-		}
+	if err := copyConfig(ctx, w.dir, one.Conffiles, time.Time{}); err != nil {
+		return nil, err
 	}
 	return modesOf(e)
 }
 
+// copyConfig copies those of files that have changed after since into the way back in dir.
+func copyConfig(ctx context.Context, dir string, files []string, since time.Time) error {
+	files = slices.DeleteFunc(slices.Clone(files), func(file string) bool { return !changedAfter(file, since) })
+	if len(files) == 0 {
+		return nil
+	}
+	script := `cd / && cp --archive --remove-destination --parents -t "$0" "$@"` // the cp of Debian 12 fails in any other directory
+	if !since.IsZero() {                                                         // otherwise Keep syncs all
+		script += ` && for file; do [ -L "$file" ] || sync "$0$file" || exit; done`
+	}
+	_, err := run(ctx, "sh", append([]string{"-c", script, dir + keptConfig}, files...)...)
+	return err
+}
+
 // confirmKept is the last look at a prepared way back. Another package manager may have run while the patch waited for its lock.
-func (p Patch) confirmKept(c Config, installed versions) error {
+func (p Patch) confirmKept(ctx context.Context, c Config, installed versions) error {
 	k, current, err := p.Prepared(c)
-	if err != nil || current || k.Run == "" {
+	if err != nil || k.Run == "" {
+		return err
+	}
+	var conffiles []string
+	for _, one := range k.Packages {
+		conffiles = append(conffiles, one.Conffiles...)
+	}
+	if err := copyConfig(ctx, p.file("kept"), conffiles, k.Copied); err != nil || current {
 		return err
 	}
 	for i, one := range k.Packages {

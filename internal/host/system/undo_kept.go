@@ -27,22 +27,29 @@ const KeptDir = PatchDir + "/kept"
 const (
 	keptRecord = "/kept.json"
 	keptModes  = "/modes.json" // by package and file, the result of modeOf
-	keptBegun  = "/begun"      // its time is the start of the installation
+	keptBegun  = "/begun"      // its time is the start of the installation; it lists the links that enable units
+	keptEnded  = "/ended"      // the same for the end of the package manager
 	keptDebs   = "/debs/"      // the old and the new debs; the new ones are the next patch's way back
 	keptRepack = "/repacked/"
 	keptConfig = "/config" // the old configuration files, below their paths
 )
 
-// keepScript is the line of installScript that replaces KeptDir.
-const keepScript = `[ ! -d kept ] || { : >kept` + keptBegun + ` && rm -rf ` + KeptDir + ` && mv kept ` + KeptDir +
-	` && sync ` + KeptDir + ` ` + PatchDir + `; } || finish "the move of the old versions"`
+const listLinks = `{ find /etc/systemd/system -type l || :; }`
+
+// keepScript is the line of installScript that replaces KeptDir, and endedScript the one that follows the package manager.
+const (
+	keepScript = `[ ! -d kept ] || { : >keeps && ` + listLinks + ` >kept` + keptBegun + ` && rm -rf ` + KeptDir + ` && mv kept ` + KeptDir +
+		` && sync ` + KeptDir + keptBegun + ` ` + KeptDir + ` ` + PatchDir + ` .; } || finish "the move of the old versions"`
+	endedScript = `[ ! -e keeps ] || [ -d kept ] || [ -e after.begun ] || ` + listLinks + ` >` + KeptDir + keptEnded
+)
 
 // Kept describes the way back from a patch.
 type Kept struct {
 	Run      string        `json:"run"`
 	State    string        `json:"state"` // see keptState
 	Packages []keptPackage `json:"packages"`
-	Units    []string      `json:"units"` // those that were active before the patch
+	Units    []string      `json:"units"`  // those that were active before the patch
+	Copied   time.Time     `json:"copied"` // the configuration files were copied after this time
 	Begun    time.Time     `json:"begun,omitzero"`
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/durable"
 	"github.com/theseusd/theseus/internal/host/condition"
+	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/hazard"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/host/unit"
@@ -28,6 +29,8 @@ type baseline struct {
 	// keepalived. They count only after the undrain.
 	Drained []string `json:"drained,omitempty"`
 	Excused []string `json:"excused,omitempty"`
+	// Undo is set in `host undo`, which may remove the units that the patch has added.
+	Undo bool `json:"undo,omitempty"`
 }
 
 const lossRemedy = "repair that, or list the unit or mount under \"ignore\" in " + system.ConfigFile
@@ -65,7 +68,7 @@ func (t *hostTurn) recordBaseline(ctx context.Context) error {
 	if err != nil {
 		return finalIfRefused(err)
 	}
-	return t.writeBaseline(baseline{Turn: t.journal.Key, Before: now, Earlier: old.Before})
+	return t.writeBaseline(baseline{Turn: t.journal.Key, Before: now, Earlier: old.Before, Undo: t.order.Undo})
 }
 
 func (t *hostTurn) markPassed() error {
@@ -123,7 +126,8 @@ func (a *Agent) compare(ctx context.Context, b baseline) (v comparison, err erro
 		return v, err
 	}
 	for _, loss := range now.Losses(b.Before) {
-		switch {
+		switch file := b.Before.Units[loss.Name].File; {
+		case b.Undo && file != "" && !disk.Exists(file):
 		case loss.Kind == condition.Warning:
 			v.warnings = append(v.warnings, loss.Text)
 		case loss.Kind == condition.Stopped && b.Passed != "":

@@ -10,6 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/crash"
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/hazard"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -258,6 +259,9 @@ func (t *hostTurn) noteUndo() string {
 	switch j.Result {
 	case model.Undone:
 		parts = append(parts, "the host is healthy again")
+		if len(t.work.Warnings) > 0 {
+			parts = append(parts, "warning: "+hazard.List(t.work.Warnings, 3))
+		}
 	case model.UndoFailed:
 		parts = append(parts, "the undo has failed: "+j.Failure)
 	}

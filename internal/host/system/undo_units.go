@@ -1,0 +1,56 @@
+package system
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+var unitFile = regexp.MustCompile(`/systemd/system/[^/@]+\.(service|socket|timer|path)$`)
+
+// unitLines returns the shell lines to run before and after the downgrade. They stop the units that the patch has added,
+// and enable those of the old packages that it has disabled. The old maintainer scripts know of neither.
+func (p Patch) unitLines(k Kept, now entries) (before, after string, err error) {
+	modes, err := p.oldModes()
+	var old []string
+	for _, one := range k.updates() {
+		for file := range modes[one.Name] {
+			if unitFile.MatchString(file) {
+				old = append(old, filepath.Base(file))
+			}
+		}
+	}
+	for _, one := range k.going() {
+		files, _ := now[one.Name].Files() // a package without a list was never unpacked
+		for _, f := range files {
+			name := filepath.Base(f.Path)
+			info, err := os.Lstat(f.Place)
+			isUnit := err == nil && info.Mode().IsRegular() && unitFile.MatchString(f.Path) // a link is an alias of another unit
+			if isUnit && !slices.Contains(slices.Concat(old, k.Units), name) && !strings.Contains(readText(KeptDir+keptBegun), "/"+name+"\n") {
+				before += "timeout 300 systemctl disable --now -- " + quoted([]string{name}) + "\n"
+			}
+		}
+	}
+	for _, link := range lostLinks() {
+		name := filepath.Base(link)
+		if !slices.Contains(old, name) || filepath.Dir(link) == "/etc/systemd/system" { // there a link is a mask or an alias
+			continue
+		}
+		after += "systemctl enable -- " + quoted([]string{name}) + "\n"
+		if slices.Contains(k.Units, name) {
+			after += "timeout 300 systemctl start -- " + quoted([]string{name}) + "\n"
+		}
+	}
+	return before, after, err
+}
+
+// lostLinks returns the links below /etc/systemd/system that the last patch has removed.
+func lostLinks() []string {
+	ended := strings.Fields(readText(KeptDir + keptEnded))
+	if len(ended) == 0 { // a power cut has lost the list
+		return nil
+	}
+	return slices.DeleteFunc(strings.Fields(readText(KeptDir+keptBegun)), func(link string) bool { return slices.Contains(ended, link) })
+}
