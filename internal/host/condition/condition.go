@@ -26,6 +26,7 @@ type Condition struct {
 	Firewall  map[string]string `json:"firewall,omitempty"` // a digest for each chain
 	Defects   map[string]string `json:"defects,omitempty"`  // a description, by path or command
 
+	UnitFiles  []string          `json:"unit-files,omitempty"` // the services that have a file, or a link that enables them
 	Containers []string          `json:"containers,omitempty"`
 	Sockets    map[string]string `json:"sockets,omitempty"` // like Ports, by path
 	At         time.Time         `json:"at,omitzero"`
@@ -60,6 +61,7 @@ func Read(ctx context.Context) (c Condition, err error) {
 	}
 	c.Defects = map[string]string{}
 	c.At = time.Now()
+	c.UnitFiles = unitFiles()
 	c.Sockets = unixListeners()
 	c.addContainers(ctx)
 	c.addRouting(ctx)
@@ -115,33 +117,15 @@ func (c Condition) lostUnits(before Condition) (all []Loss) {
 			continue
 		}
 		kind, text := unitLoss(name, before.Units[name], c.unit(name))
+		if kind == Stopped && c.wasRetired(name, before) {
+			kind, text = Warning, name+" was removed"
+		}
 		unprobed := kind != "" && (text == name+notAtBoot || text == c.unit(name).NoStart) && slices.Contains(c.Managed, name)
 		if unprobed && !c.listed(name) || kind != "" && !c.ignores(name) && !(kind == Stopped && c.hasNewSocket(name, before)) {
 			all = append(all, Loss{Name: name, Text: text, Kind: kind})
 		}
 	}
 	return all
-}
-
-// wasRenamed reports whether a service has stopped, and a new one runs its command and starts at boot.
-func (c Condition) wasRenamed(service string, before Condition) bool {
-	for name, s := range c.Units {
-		if s.Well && s.Duty == unit.Always && !before.Units[name].Active && s.Command != "" && s.Command == before.Units[service].Command {
-			return c.unit(service).Stopped
-		}
-	}
-	return false
-}
-
-// hasNewSocket reports whether a socket has begun to listen for a service, or for instances of its template.
-func (c Condition) hasNewSocket(service string, before Condition) bool {
-	for name, s := range c.Units {
-		base, isSocket := strings.CutSuffix(name, ".socket")
-		if isSocket && s.Well && !before.Units[name].Well && (base+".service" == service || slices.Contains(s.Triggers, service)) {
-			return true
-		}
-	}
-	return false
 }
 
 // unitLoss returns no Kind if a unit is no worse than before.

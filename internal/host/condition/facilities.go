@@ -29,18 +29,21 @@ func (c *Condition) output(ctx context.Context, line string) string {
 	return string(out)
 }
 
+// SSHDTest is the key in Condition.Defects for a configuration that sshd refuses.
+const SSHDTest = "sshd -t"
+
 // addDefects needs the units and the mounts.
 func (c *Condition) addDefects(ctx context.Context) error {
-	const resolver, sshdTest = "/etc/resolv.conf", "sshd -t"
+	const resolver = "/etc/resolv.conf"
 	text, _ := os.ReadFile(resolver) // it may be a dangling link
 	if !regexp.MustCompile(`(?m)^nameserver\s`).Match(text) {
 		c.Defects[resolver] = resolver + " names no name server"
 	}
 	if c.Units["ssh.service"].Well || c.Units["sshd.service"].Well { // otherwise the test lacks its directory in /run
-		c.output(ctx, sshdTest)
+		c.output(ctx, SSHDTest)
 	}
-	if c.Defects[sshdTest] != "" {
-		c.Defects[sshdTest] = "sshd would not start again: see `" + sshdTest + "`"
+	if c.Defects[SSHDTest] != "" {
+		c.Defects[SSHDTest] = "sshd would not start again: see `" + SSHDTest + "`"
 	}
 	for dir, m := range c.Mounts {
 		if m.full(dir) {

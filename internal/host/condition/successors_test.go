@@ -1,0 +1,29 @@
+package condition
+
+import (
+	"testing"
+
+	"github.com/theseusd/theseus/internal/host/unit"
+)
+
+func TestLosses_Successors(t *testing.T) {
+	type units = map[string]unit.Summary
+	const stopped = "stopped: a.service no longer runs"
+	same := unit.Summary{Duty: unit.Always, Well: true, Active: true, Command: "a"}
+	ports := map[string]string{"80/tcp": "a.service"}
+	before := Condition{Units: units{"a.service": same}, UnitFiles: []string{"a.service"}, Ports: ports}
+	for name, c := range map[string]struct {
+		now  Condition
+		want string
+	}{
+		"renamed":          {Condition{Units: units{"b.service": same}, Ports: ports}, ""},
+		"retired":          {Condition{Ports: ports}, "warning: a.service was removed"},
+		"still enabled":    {Condition{UnitFiles: before.UnitFiles, Ports: ports}, stopped},
+		"port closed":      {Condition{}, stopped},
+		"successor failed": {Condition{Units: units{"b.service": {Duty: unit.Always, Failed: true}}, Ports: ports}, stopped},
+	} {
+		if got := describe(c.now.lostUnits(before)); got != c.want {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
