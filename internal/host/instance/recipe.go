@@ -42,7 +42,11 @@ func RunCommand(ctx context.Context, m manifest.Service, c shell.Command) shell.
 	encoded, _ := json.Marshal(launch) // cannot fail: launch has only strings and numbers
 	c.Env = append(slices.Clip(c.Env), recipes.LaunchKey+"="+string(encoded))
 	c.Line, c.Args, c.Wordy = `cli=$1; shift; theseus() { "$cli" "$@"; }; `+c.Line, []string{cli}, true
-	return shell.Run(ctx, c)
+	o := shell.Run(ctx, c)
+	if strings.Contains(o.Failure, cli+": Permission denied") {
+		o.Failure += "; that user must be able to run theseus: install it in /usr/local/bin"
+	}
+	return o
 }
 
 // FindCLI returns the path of theseus: the one beside this program, or else the one on PATH. An unprivileged

@@ -15,12 +15,13 @@ type Standing struct {
 	Cluster             string // "" if it is unknown
 	Healthy, Leader     bool
 	// Spare says whether the cluster can spare the instance. It is unknown if the instance is unhealthy, or has no safe-to-stop.
-	Spare  model.Need
-	Reason string `json:",omitempty"` // why it is unhealthy, or cannot be spared
+	Spare     model.Need
+	Reason    string `json:",omitempty"` // why it is unhealthy, or cannot be spared
+	NoRestart string `json:",omitempty"` // the failure of its check command
 }
 
-// Standing runs the probes of a manifest, and its commands cluster and safe-to-stop.
-func (r Runner) Standing(ctx context.Context, m manifest.Service) Standing {
+// Standing runs the probes of a manifest, and its commands cluster, check and safe-to-stop.
+func (r Runner) Standing(ctx context.Context, m manifest.Service, files string) Standing {
 	p := r.Probe(ctx, m)
 	if m.Unit != "" {
 		now, err := records.UnitOf(m).State(ctx)
@@ -35,6 +36,7 @@ func (r Runner) Standing(ctx context.Context, m manifest.Service) Standing {
 		return s
 	}
 	s.Cluster, _ = r.askCluster(ctx, m) // the name decides nothing here
+	s.NoRestart = r.Run(ctx, m, manifest.Check, "THESEUS_NEW="+files).Failure
 	if m.Commands[manifest.SafeToStop] == "" {
 		return s
 	}

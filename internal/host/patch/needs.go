@@ -18,6 +18,7 @@ type running struct {
 	name     string
 	manifest manifest.Service
 	runAs    string // "" is the user of its unit
+	files    string // the directory of its files; "" is the root
 	unit     unit.State
 	upstream []unit.State // the units whose stop also stops it
 	err      error        // why its manifest cannot be used
@@ -30,8 +31,9 @@ func (l Local) listRunning(ctx context.Context) (all []running, err error) {
 		return nil, err
 	}
 	for _, one := range services {
-		v, err := l.Service(one.Name).View()
-		all = append(all, running{name: one.Name, manifest: v.Current.Manifest, runAs: v.RunAs, err: err})
+		s := l.Service(one.Name)
+		v, err := s.View()
+		all = append(all, running{name: one.Name, manifest: v.Current.Manifest, runAs: v.RunAs, files: s.FilesOf(v.Current), err: err})
 	}
 	for _, m := range l.found {
 		if !slices.ContainsFunc(all, func(r running) bool { return r.manifest.Unit == m.Unit }) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/boot"
+	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/host/hazard"
 	"github.com/theseusd/theseus/internal/host/instance"
 	"github.com/theseusd/theseus/internal/host/system"
@@ -76,7 +77,7 @@ func (l Local) standing(ctx context.Context, r running) instance.Standing {
 	if err != nil {
 		return instance.Standing{Name: r.name, Unit: r.manifest.Unit, Spare: model.NeedUnknown, Reason: err.Error()}
 	}
-	return runner.Standing(ctx, r.manifest)
+	return runner.Standing(ctx, r.manifest, r.files)
 }
 
 func (l Local) runnerOf(ctx context.Context, r running) (instance.Runner, error) {
@@ -97,6 +98,8 @@ func checkStanding(in *host.Inspection, s instance.Standing, m manifest.Service)
 			"`sudo theseus service test "+s.Name+"` shows its settings")
 	case s.Spare == model.NeedNo:
 		in.Add(model.IgnoreQuorum, model.Soft, s.Name+" cannot spare this host: "+s.Reason, "")
+	case s.NoRestart != "":
+		in.Add(pass.FindingCheck, model.Soft, s.Name+" is not ready for a restart: "+s.NoRestart, "")
 	case s.Leader && slices.Contains(electsSafely, recipes.Of(m)):
 		in.Add(pass.FindingLeader, model.Advice, s.Name+" leads here, so its clients would wait for an election", "")
 	case s.Leader:
@@ -150,7 +153,14 @@ func (l Local) checkRebootByHand(ctx context.Context, in *host.Inspection, c sys
 			return err
 		}
 	}
-	units, err := unit.Summaries(ctx)
+	now, err := condition.Read(ctx)
+	if err != nil {
+		return err
+	}
+	if defect := now.Defects[condition.SSHDTest]; defect != "" {
+		in.Add(pass.FindingBoot, model.Soft, defect, "")
+	}
+	units := now.Units
 	if units["theseusd.service"].Active {
 		in.Add(model.IgnoreQuorum, model.Advice, "theseusd was not asked about its own quorum and runs", "`theseus host reboot` does that")
 	}
@@ -168,5 +178,5 @@ func (l Local) checkRebootByHand(ctx context.Context, in *host.Inspection, c sys
 	if len(byHand) > 0 {
 		in.Add(pass.FindingBoot, model.Advice, "these units run, and would not start at boot: "+hazard.List(byHand, 10), "")
 	}
-	return err
+	return nil
 }
