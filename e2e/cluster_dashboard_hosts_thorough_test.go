@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"fmt"
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
@@ -11,9 +12,8 @@ import (
 	"github.com/theseusd/theseus/e2e/browser"
 )
 
-func TestDashboard_Patch(t *testing.T) {
-	t.Parallel()
-	l := newHostLab(t, v100)
+func (l hostLab) dashboard() *browser.Page {
+	t := l.t
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "https", Host: l.Hosts[0].IP + ":8092"})
 	proxy.Transport = l.api.Transport // the browser is not on the hosts' network
 	front := httptest.NewServer(proxy)
@@ -21,6 +21,36 @@ func TestDashboard_Patch(t *testing.T) {
 	p := must[*browser.Page](t)(newBrowser(t).Open(front.URL+"/", browser.Desk))
 	t.Cleanup(p.Close)
 	logInAt(t, p, "admin", l.password)
+	return p
+}
+
+func TestDashboard_Undo(t *testing.T) {
+	t.Parallel()
+	l := newDoorLab(t)
+	p := l.dashboard()
+	l.publish(doorDeb("1-1", "#!/bin/false\n"))
+	check(t, p.Visit("Hosts"))
+	planRun(t, p, "Patch the hosts")
+	shows(t, p, "can undo 1 package")
+	check(t, p.Click("Start the patch"))
+	shows(t, p, "old versions reinstalled: door")
+	check(t, p.Visit("Hosts"))
+	shows(t, p, "on the old versions")
+
+	l.publish(doorDeb("1-2", fmt.Sprintf(doorScript, 2222)))
+	l.theseus(0, patchNow)
+	shows(t, p, "Undo the last patch")
+	planRun(t, p, "Undo the last patch")
+	shows(t, p, "takes back the patch of")
+	check(t, p.Click("Start the undo"))
+	check(t, p.Await("The last upgrade was an undo of the last patch"))
+	l.wantVersions("door", everywhere("1"))
+}
+
+func TestDashboard_Patch(t *testing.T) {
+	t.Parallel()
+	l := newHostLab(t, v100)
+	p := l.dashboard()
 
 	l.publish(notesDeb("1.1.0", ""))
 	check(t, p.Visit("Hosts"))
