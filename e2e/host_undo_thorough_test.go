@@ -215,10 +215,33 @@ func TestUndo_RenamedUnit(t *testing.T) {
 	next.Files[units+"bell.service"] = strings.Replace(next.Files[units+"door.service"], "door", "sleep infinity", 1)
 	delete(next.Files, units+"door.service")
 	next.Files["/DEBIAN/preinst"] = "#!/bin/sh\nsystemctl disable --now door\n"
-	next.Files["/DEBIAN/postinst"] = "#!/bin/sh\nsystemctl enable --now gate bell\n"
+	next.Files["/DEBIAN/postinst"] = `#!/bin/sh
+		for unit in gate.service bell.service; do
+			if deb-systemd-helper was-enabled $unit; then deb-systemd-helper enable $unit; fi
+			systemctl daemon-reload; systemctl is-enabled $unit && systemctl start $unit
+		done`
 	l.publish(next)
 	l.onEach("rm /var/lib/dpkg/info/door.postinst; apt-get clean") // it would enable the old unit
 	l.theseus(0, patchNow)
 	l.theseus(0, "host undo --yes --probation 1s")
 	l.wantAsBefore(state, before)
+
+	next.Version = "1-2"
+	l.publish(next)
+	l.theseus(0, patchNow)
+	l.onEach("systemctl is-enabled gate; systemctl is-enabled bell")
+}
+
+func TestUndo_NamesChangedConfiguration(t *testing.T) {
+	t.Parallel()
+	l := newDoorLab(t)
+	next := doorDeb("1-1", "#!/bin/sh\ngrep good /etc/door && exec sleep infinity\n")
+	next.Files["/etc/door"] = "good"
+	next.Files["/DEBIAN/conffiles"] = "/etc/door\n"
+	l.publish(next)
+	l.onEach("apt-get update -qq; apt-get install -y -qq door; chown daemon /etc/door")
+	next.Version = "1-2"
+	next.Files["/DEBIAN/preinst"] = "#!/bin/sh\necho bad > /etc/door\n"
+	l.publish(next)
+	wantWords(t, unwrapped(l.theseus(8, patchNow)), "kept/config: /etc/door")
 }

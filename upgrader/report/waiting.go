@@ -266,7 +266,8 @@ func failedWait(p ledger.Picture) *WaitingFor {
 		w.Choices = []string{kind.Command(up, "start") + ": continue with the hosts that are not done"}
 	}
 	if slices.ContainsFunc(up.Members, hostrun.TakenBack) {
-		w.Choices = []string{kind.Command(up, "start") + ": try again, once the bad package has a newer version or is excluded"}
+		w.Choices = []string{kind.Command(up, "start") +
+			": try again once the bad package has a newer version; if you have excluded it, add --ignore " + pass.FindingFailedUpdate}
 	}
 	if isRolledBack(up) {
 		w.Choices = []string{chooseAgain}

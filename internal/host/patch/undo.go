@@ -76,6 +76,9 @@ func (l Local) addWayBack(n *host.Needs, p system.Patch, run string) (err error)
 		k, current, err = p.Prepared(c)
 	}
 	n.WayBack = &host.WayBack{Run: k.Run, Stays: k.Stays(), Outdated: !current, Begun: k.Begun}
+	if p.IsUndo() && p.Succeeded() {
+		n.WayBack.ConfigNote = k.ConfigNote()
+	}
 	return err
 }
 

@@ -127,6 +127,22 @@ func (k Kept) lastWrote(file string) bool {
 	return err == nil && changedAfter(file, k.Begun) && !changedAfter(file, ended.ModTime())
 }
 
+// ConfigNote names the configuration files that differ from before the patch, or returns "".
+func (k Kept) ConfigNote() string {
+	var files []string
+	for _, one := range k.Packages {
+		for _, file := range one.Conffiles {
+			if old := KeptDir + keptConfig + file; exists(old) && repack.Sum(old) != repack.Sum(file) {
+				files = append(files, file)
+			}
+		}
+	}
+	if len(files) == 0 {
+		return ""
+	}
+	return "these files differ from their copies in " + KeptDir + keptConfig + ": " + hazard.List(files, 5)
+}
+
 // mayPurge reports whether the purge of an added package deletes only its own default configuration. A postrm may delete data.
 func (one keptPackage) mayPurge(e repack.Entry) bool {
 	for file, c := range e.Conffiles() {

@@ -10,6 +10,14 @@ import (
 
 var unitFile = regexp.MustCompile(`/systemd/system/[^/@]+\.(service|socket|timer|path)$`)
 
+// retireFunction also makes debhelper forget a unit. Otherwise the next update would take it for one that root has disabled.
+const retireFunction = `retire() {
+	timeout 300 systemctl disable --now -- "$1"
+	systemctl reset-failed -- "$1"
+	DPKG_MAINTSCRIPT_PACKAGE=theseus deb-systemd-helper purge "$1"
+}
+`
+
 // unitLines returns the shell lines to run before and after the downgrade. They stop the units that the patch has added,
 // and enable those of the old packages that it has disabled. The old maintainer scripts know of neither.
 func (p Patch) unitLines(k Kept, now entries) (before, after string, err error) {
@@ -29,7 +37,7 @@ func (p Patch) unitLines(k Kept, now entries) (before, after string, err error) 
 			info, err := os.Lstat(f.Place)
 			isUnit := err == nil && info.Mode().IsRegular() && unitFile.MatchString(f.Path) // a link is an alias of another unit
 			if isUnit && !slices.Contains(slices.Concat(old, k.Units), name) && !strings.Contains(readText(KeptDir+keptBegun), "/"+name+"\n") {
-				before += "timeout 300 systemctl disable --now -- " + quoted([]string{name}) + "\n"
+				before += "retire " + quoted([]string{name}) + "\n"
 			}
 		}
 	}
@@ -43,7 +51,7 @@ func (p Patch) unitLines(k Kept, now entries) (before, after string, err error) 
 			after += "timeout 300 systemctl start -- " + quoted([]string{name}) + "\n"
 		}
 	}
-	return before, after, err
+	return retireFunction + before, after, err
 }
 
 // lostLinks returns the links below /etc/systemd/system that the last patch has removed.

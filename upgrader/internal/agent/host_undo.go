@@ -264,6 +264,9 @@ func (t *hostTurn) noteUndo() string {
 		}
 	case model.UndoFailed:
 		parts = append(parts, "the undo has failed: "+j.Failure)
+		if back := t.needs.WayBack; back != nil && back.ConfigNote != "" {
+			parts = append(parts, back.ConfigNote)
+		}
 	}
 	return strings.TrimSuffix("; "+strings.Join(parts, "; "), "; ")
 }
