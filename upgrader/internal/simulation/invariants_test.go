@@ -145,6 +145,9 @@ func (w *world) checkReexec(p *process) {
 }
 
 func (w *world) checkSwitch(in *instance, image string) {
+	if w.budget > 0 && w.revertsInTurn(in, image) { // as below, it is out of service already
+		return
+	}
 	if w.budget > 0 {
 		w.checkEstateStop(in)
 		return
