@@ -251,8 +251,9 @@ func copyConfig(ctx context.Context, dir string, files []string, since time.Time
 	if len(files) == 0 {
 		return nil
 	}
-	script := `cd / && cp --archive --remove-destination --parents -t "$0" "$@"` // the cp of Debian 12 fails in any other directory
-	if !since.IsZero() {                                                         // otherwise Keep syncs all
+	// The cp of Debian 12 fails in any other directory.
+	script := `cd / && cp --archive --remove-destination --parents -t "$0" "$@"`
+	if !since.IsZero() { // otherwise Keep syncs all
 		script += ` && for file; do [ -L "$file" ] || sync "$0$file" || exit; done`
 	}
 	_, err := run(ctx, "sh", append([]string{"-c", script, dir + keptConfig}, files...)...)

@@ -30,13 +30,17 @@ func (p Patch) unitLines(k Kept, now entries) (before, after string, err error) 
 			}
 		}
 	}
+	known := slices.Concat(old, k.Units)
+	for link := range strings.FieldsSeq(readText(KeptDir + keptBegun)) {
+		known = append(known, filepath.Base(link))
+	}
 	for _, one := range k.going() {
 		files, _ := now[one.Name].Files() // a package without a list was never unpacked
 		for _, f := range files {
 			name := filepath.Base(f.Path)
 			info, err := os.Lstat(f.Place)
 			isUnit := err == nil && info.Mode().IsRegular() && unitFile.MatchString(f.Path) // a link is an alias of another unit
-			if isUnit && !slices.Contains(slices.Concat(old, k.Units), name) && !strings.Contains(readText(KeptDir+keptBegun), "/"+name+"\n") {
+			if isUnit && !slices.Contains(known, name) {
 				before += "retire " + quoted([]string{name}) + "\n"
 			}
 		}
