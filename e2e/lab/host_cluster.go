@@ -24,10 +24,16 @@ func (n *Network) SetUpTheseus(ctx context.Context, bin string) (password string
 		return "", err
 	}
 	for i, h := range n.Hosts[1:] {
-		if i == 2 {
-			join += " --role observer"
+		if i > 0 && i%10 == 0 { // a token admits ten hosts
+			if join, err = first.Run(ctx, "theseus setup 2>setup.log || { cat setup.log; exit 1; }"); err != nil {
+				return "", err
+			}
 		}
-		if _, err := h.Run(ctx, install+join+" --advertise "+h.IP); err != nil {
+		options := " --advertise " + h.IP
+		if i >= 2 {
+			options += " --role observer"
+		}
+		if _, err := h.Run(ctx, install+join+options); err != nil {
 			return "", err
 		}
 	}
