@@ -178,9 +178,11 @@ func (h *Host) Shell() string { return filepath.Join(h.dir, "shell") }
 
 // shellScript is the program that Shell returns. It compares the machine ID, because another process may have
 // reused the PID of a systemd that has ended.
+//
+// A shell waits for the command: nsenter would stop for good when a shutdown stops its child.
 const shellScript = `#!/bin/sh
 %[1]s true 2>/dev/null || exit 255
-exec %[1]s env HOME=/root sh -c '[ "$(cat /etc/machine-id)" = %[2]s ] || exit 255; cd; exec sh -c "$0"' "$1"
+exec %[1]s --no-fork env HOME=/root sh -c '[ "$(cat /etc/machine-id)" = %[2]s ] || exit 255; cd; sh -c "$0"; exit' "$1"
 `
 
 func (h *Host) writeShell(m *Machine) error {
