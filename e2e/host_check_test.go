@@ -19,6 +19,6 @@ func checkFirstLook(t *testing.T, l hostLab) {
 	h := l.Hosts[0]
 	l.awaitOn(h, "grep -q :08AE /proc/net/tcp")
 	l.on(h, "chmod -x /usr/bin/door")
-	wantWords(t, l.hostCheck(h, 6), "kv", "have no recipe: door.service", "/usr/bin/door", "do not reboot")
+	wantWords(t, l.hostCheck(h, 6), "kv", "have no recipe: door.service", "/bin/door is not executable", "do not reboot")
 	l.on(h, "chmod +x /usr/bin/door; systemctl restart door")
 }
