@@ -35,7 +35,13 @@ type HostStatus struct {
 	// SecuritySince is the time since which security updates have been pending continuously, RFC 3339.
 	SecuritySince string `json:",omitempty"`
 	// Unknown says why the updates could not be determined. The counts are then 0.
-	Unknown string `json:",omitempty"`
+	Unknown string  `json:",omitempty"`
+	Fixes   []Fixes `json:",omitempty"` // of Packages
+	// Refreshed is the last successful refresh of the package lists, RFC 3339; empty if that is unknown.
+	Refreshed    string `json:",omitempty"`
+	RefreshError string `json:",omitempty"` // why the last daily refresh has failed
+	// AsOf is set if this is an earlier answer, because a new one took longer than the caller would wait. RFC 3339.
+	AsOf string `json:",omitempty"`
 
 	NeedsReboot  Need
 	RebootReason string `json:",omitempty"`
@@ -150,6 +156,7 @@ type HostWork struct {
 	// Unplanned names the services that the installation restarted by itself. Later hosts stop them first.
 	Unplanned []string  `json:"unplanned,omitempty"`
 	Undo      *HostUndo `json:"undo,omitempty"`
+	Fixes     []Fixes   `json:"fixes,omitempty"` // of Packages
 
 	Stage  HostStage `json:"stage,omitempty"` // only during the step leaving
 	Since  string    `json:"since,omitempty"` // start of the stage, RFC 3339

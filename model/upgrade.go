@@ -339,6 +339,8 @@ type Progress struct {
 	// silent in its turn for longer than a reboot should take. Records have both from protocol level 9 on.
 	Waits   string `json:"waits,omitempty"`
 	Overdue bool   `json:"overdue,omitempty"`
+	// Withdrawn is set if a first host has failed because an operator undid the patch during its bake, from protocol level 9 on.
+	Withdrawn bool `json:"withdrawn,omitempty"`
 }
 
 // Canary is a test write through an upgraded member.

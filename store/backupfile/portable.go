@@ -38,7 +38,7 @@ func atLevel3(u model.Upgrade) model.Upgrade {
 	u.Members = slices.Clone(u.Members)
 	for i := range u.Members {
 		u.Members[i].Service, u.Members[i].FromDeb, u.Members[i].Host, u.Members[i].Ranks = "", "", nil, nil
-		u.Members[i].LeftUnhealthy = false
+		u.Members[i].LeftUnhealthy, u.Members[i].Withdrawn = false, false
 		u.Members[i].Waits, u.Members[i].Overdue = "", false
 	}
 	if u.Schedule != nil {

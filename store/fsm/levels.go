@@ -238,7 +238,7 @@ func HostWorkAt(level int, w model.HostWork) model.HostWork {
 	}
 	w.Others, w.Stale = nil, nil
 	w.Warnings, w.Unplanned = nil, nil
-	w.Undo = nil
+	w.Undo, w.Fixes = nil, nil
 	if w.Stage == model.HostUndoing {
 		w.Stage = model.HostInstalling
 	}
@@ -256,7 +256,7 @@ func gateWork(w *model.HostWork, cluster model.Cluster) error {
 	if w == nil || reflect.DeepEqual(*w, HostWorkAt(cluster.Level, *w)) {
 		return nil
 	}
-	return op{level: WholeHostLevel}.gate("the field others, stale, warnings, unplanned, undo or security-unknown", cluster)
+	return op{level: WholeHostLevel}.gate("the field others, stale, warnings, unplanned, undo, fixes or security-unknown", cluster)
 }
 
 func (c StageCommit) gate(cluster model.Cluster) error {
@@ -297,7 +297,7 @@ func gateFields(builds []model.ServiceBuild, rows []model.Progress, cluster mode
 		return err
 	}
 	for _, row := range rows {
-		if err := gateEstate(row.Waits != "" || row.Overdue, "waits or overdue", cluster); err != nil {
+		if err := gateEstate(row.Waits != "" || row.Overdue || row.Withdrawn, "waits, overdue or withdrawn", cluster); err != nil {
 			return err
 		}
 		if err := gateWork(row.Host, cluster); err != nil {
