@@ -79,7 +79,7 @@ func TestDashboard_Hosts(t *testing.T) {
 	check(t, p.Visit("Upgrade"))
 	shows(t, p, "The reboot of the hosts has failed", "Start the reboot of the hosts again")
 	confirm(t, p, "Stop the reboot of the hosts")
-	check(t, p.Visit("Story"))
+	check(t, p.Visit("History"))
 	shows(t, p, "reboot of the hosts", "planned: reboot", "given up by admin")
 
 	check(t, p.Visit("Hosts"))

@@ -60,7 +60,7 @@ func TestDashboard_Patch(t *testing.T) {
 	check(t, p.Click("Start the patch"))
 	check(t, p.Await("The last upgrade was a patch of the hosts"))
 	l.wantVersions("notes", everywhere("1.1.0"))
-	check(t, p.Visit("Story"))
+	check(t, p.Visit("History"))
 	shows(t, p, "Changed packages", "notes\t1.0.0 → 1.1.0\tn1, n2, n3")
 
 	l.publish(notesDeb("1.1.1", ""))

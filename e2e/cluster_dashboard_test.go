@@ -113,7 +113,7 @@ func TestDashboard_Upgrade(t *testing.T) {
 	check(t, p.Await("All 3 members run 1.1.0"))
 	check(t, p.Await("Complete now"))
 	checkAccessible(t, p)
-	check(t, p.Visit("Story"))
+	check(t, p.Visit("History"))
 	check(t, p.Await("leader"))
 	checkAccessible(t, p)
 	checkPagePolicy(t, p)

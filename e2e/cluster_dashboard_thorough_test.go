@@ -38,7 +38,7 @@ func TestDashboard_Accessibility(t *testing.T) {
 	upgraded(t, c, v110, quick)
 	for _, on := range []browser.Screen{browser.Desk, {Width: browser.Phone.Width, Height: browser.Phone.Height, Dark: true}} {
 		p := dashboard(t, b, c.Members[0], on, "admin", adminPassword(t, c))
-		for view, shows := range map[string]string{"Now": "The last upgrade was", "Upgrade": "Drop a package here", "Hosts": "not enabled", "Services": "No host has adopted", "Story": "Signed receipt", "Jobs": "Run a job",
+		for view, shows := range map[string]string{"Now": "The last upgrade was", "Upgrade": "Drop a package here", "Hosts": "not enabled", "Services": "No host has adopted", "History": "Signed receipt", "Jobs": "Run a job",
 			"Backups": "auto-", "Audit": "admin", "Members": "Make leader", "Users": "Set password", "API": "/api/v3/info"} {
 			check(t, p.Visit(view))
 			check(t, p.Await(shows))

@@ -277,7 +277,7 @@ func TestService_PointOfNoReturn(t *testing.T) {
 
 	confirm(t, p, "Restart kv", "probation", "0s")
 	check(t, p.Await("The last upgrade was a restart of kv"))
-	check(t, p.Visit("Story"))
+	check(t, p.Visit("History"))
 	shows(t, p, "kv 1.0.0 → 1.1.0", "kv was restarted on every host")
 	checkPagePolicy(t, p)
 }

@@ -27,7 +27,7 @@ var scenes = []scene{
 	{name: "handover", view: "Now", shows: "leadership, n1 → ", screens: []string{"light", "dark"}},
 	{name: "soaking", view: "Now", shows: "Complete now", screens: []string{"light"}},
 	{name: "finished", view: "Now", do: clickAndConfirm("Complete now"), shows: "The last upgrade was", screens: []string{"light", "phone"}},
-	{name: "story", view: "Story", shows: "Export as JSON", screens: []string{"light", "dark", "phone"}},
+	{name: "history", view: "History", shows: "Export as JSON", screens: []string{"light", "dark", "phone"}},
 	{name: "hosts", view: "Hosts", shows: "not enabled", screens: []string{"light", "phone"}},
 	{name: "jobs", view: "Jobs", do: clickAndConfirm("Run a job"), shows: "asked for by admin", screens: []string{"light"}},
 	{name: "members", view: "Members", shows: "Make leader", screens: []string{"light"}},

@@ -42,7 +42,7 @@ var serviceScenes = []scene{
 	{name: "service-idle", do: clickAndConfirm("Complete now"), shows: "The last upgrade was kv", screens: []string{"light"}},
 	{name: "service-staged", view: "Upgrade", do: func(s *studio, p *browser.Page) error { return p.Choose(s.oneWay) }, shows: "Nothing blocks the start.", screens: []string{"light"}},
 	{name: "service-point", view: "Now", do: startUpgrade("kv 1.1.0", "1s"), shows: "Pass the point of no return", screens: []string{"light", "dark", "phone"}},
-	{name: "service-story", do: passPoint, shows: "The point of no return was passed", screens: []string{"light"}},
+	{name: "service-history", do: passPoint, shows: "The point of no return was passed", screens: []string{"light"}},
 }
 
 // startPatch starts a patch: an upgrade to different files with the same version.
@@ -58,6 +58,6 @@ func passPoint(s *studio, p *browser.Page) error {
 	return inSequence(
 		func() error { return clickAndConfirm("Pass the point of no return")(s, p) },
 		func() error { return p.Await("The last upgrade was kv 1.0.0 → 1.1.0") },
-		func() error { return p.Visit("Story") },
+		func() error { return p.Visit("History") },
 	)
 }

@@ -7,6 +7,7 @@ import { Api } from "./views/api.js";
 import { Audit } from "./views/audit.js";
 import { Backups } from "./views/backups.js";
 import { Estate } from "./views/estate.js";
+import { History } from "./views/history.js";
 import { Hosts } from "./views/hosts.js";
 import { Jobs } from "./views/jobs.js";
 import { Login } from "./views/login.js";
@@ -15,7 +16,6 @@ import { Notifications } from "./views/notifications.js";
 import { Now } from "./views/now.js";
 import { Profiles } from "./views/profiles.js";
 import { Services } from "./views/services.js";
-import { Story } from "./views/story.js";
 import { Upgrade } from "./views/upgrade.js";
 import { Users } from "./views/users.js";
 import { Watch } from "./watch.js";
@@ -27,7 +27,7 @@ const views = [
   { name: "upgrade", title: "Upgrade", View: Upgrade },
   { name: "hosts", title: "Hosts", View: Hosts },
   { name: "services", title: "Services", View: Services },
-  { name: "story", title: "Story", View: Story },
+  { name: "history", title: "History", View: History, oldLink: "#/story" },
   { name: "profiles", title: "Profiles", View: Profiles, group: "Data" },
   { name: "jobs", title: "Jobs", View: Jobs, group: "Data" },
   { name: "backups", title: "Backups", View: Backups, group: "Data" },
@@ -80,7 +80,7 @@ function useUploads(client) {
 
 // useView returns the view named in the URL.
 function useView() {
-  const named = () => views.find((view) => `#/${view.name}` === location.hash) ?? views[0];
+  const named = () => views.find((view) => [`#/${view.name}`, view.oldLink].includes(location.hash)) ?? views[0];
   const [view, setView] = useState(named);
   useEffect(() => {
     const moved = () => {

@@ -4,8 +4,11 @@ import { untouched } from "./steps.js";
 // The steps of a member's upgrade.
 export const way = ["waiting", "claimed", "draining", "leaving", "probation", "done"];
 
-// One-word labels for the steps.
-export const words = { leaving: "restarting" };
+// wordFor labels a step. With a host's work, the step leaving covers the installation, the restarts and the reboot.
+export function wordFor(step, work) {
+  if (step !== "leaving") return step;
+  return work ? (work.stage ?? "working") : "restarting";
+}
 
 // The fraction of a member's plank that is drawn as replaced in each step.
 const shares = { claimed: 0.15, draining: 0.3, leaving: 0.5, probation: 0.75, done: 1, skipped: 1, reverting: 1 };

@@ -5,6 +5,9 @@ export const nounOf = (run) => (run.undo ? "undo" : run.patch ? "patch" : "reboo
 
 export const hostRunTitle = (run) => `${nounOf(run)} of the ${run.undo ? "last patch" : "hosts"}`;
 
+// naturally orders n2 before n10.
+export const naturally = (a, b) => a.localeCompare(b, "en", { numeric: true });
+
 export const counted = (count, noun) => `${count} ${noun}${count === 1 ? "" : "s"}`;
 
 // describeWork says in a few words what a host has to do, or has done.
@@ -40,7 +43,7 @@ export function inHostRun(member) {
 // changesOf returns each distinct change of a package once, with the names of its hosts.
 export function changesOf(hosts) {
   const changes = new Map();
-  for (const { name, host } of hosts) {
+  for (const { name, host } of hosts.toSorted((a, b) => naturally(a.name, b.name))) {
     for (const change of host?.packages ?? []) {
       const key = JSON.stringify(change);
       if (!changes.has(key)) changes.set(key, { ...change, key, hosts: [] });

@@ -1,5 +1,6 @@
 // Keeps an up-to-date copy of the cluster state, as seen by the member that serves the page.
 import { Refused, Unanswered } from "./client.js";
+import { naturally } from "./hosts.js";
 import { eventsOf } from "./stream.js";
 
 const name = "rackn-system-upgrade-tracking";
@@ -91,7 +92,7 @@ export class Watch {
     const [peers, info] = await Promise.all([this.client.get("system/consensus/peers", { signal }), this.client.get("info", { signal: soon })]);
     const last = this.seen.info;
     const before = last && last.local_id !== info.local_id ? last.server_hostname : this.seen.before;
-    this.#see({ peers: peers.sort((a, b) => a.Name.localeCompare(b.Name, "en", { numeric: true })), info, before, served: this.seen.served ?? info.version });
+    this.#see({ peers: peers.sort((a, b) => naturally(a.Name, b.Name)), info, before, served: this.seen.served ?? info.version });
     return this.#often();
   }
 

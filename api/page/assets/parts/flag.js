@@ -4,17 +4,17 @@ import { Icon } from "./icon.js";
 
 const shown = 5000; // milliseconds that the arc stays
 
-// With optional, a missing leader is not shown as a fault.
-export function Flag({ members, optional }) {
+// subject is Theseus or a service. With optional, a missing leader is not shown as a fault.
+export function Flag({ members, subject, optional }) {
   const leader = members.find((member) => member.role === "leader");
   const before = useBefore(leader?.name);
   const place = (name) => (100 * (members.findIndex((member) => member.name === name) + 0.5)) / members.length;
   if (!leader && optional) return html`<div class="mast" />`;
-  if (!leader) return html`<div class="mast"><span class="adrift"><${Icon} name="warning" />no leader</span></div>`;
+  if (!leader) return html`<div class="mast"><span class="adrift"><${Icon} name="warning" />${subject} has no leader</span></div>`;
   const to = place(leader.name);
   return html`<div class="mast">
     ${before && html`<${Arc} from=${place(before)} to=${to} text="leadership, ${before} → ${leader.name}" />`}
-    <div class="flag" style=${{ left: `${to}%` }}><span key=${leader.id}>leader</span></div>
+    <div class="flag ${to > 50 ? "leftward" : ""}" style=${{ left: `${to}%` }}><span key=${leader.id}>${subject} leader</span></div>
   </div>`;
 }
 

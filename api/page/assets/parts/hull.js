@@ -13,8 +13,9 @@ const waves = `M0 93q25 -4 50 0${"t50 0".repeat(23)}`;
 export function Hull({ seen, members, past }) {
   const planks = members.map((member) => ({ member, ...plankOf(member, seen) }));
   const progress = seen.upgrade ? seen.upgrade.progress : 100;
+  const subject = members[0]?.service ?? "Theseus";
   return html`<figure class="hull" role="img" aria-label=${spoken(planks)}>
-    <${Flag} key=${members[0]?.service ?? ""} members=${members} optional=${past || members[0]?.service} />
+    <${Flag} key=${subject} subject=${subject} members=${members} optional=${past || members[0]?.service} />
     <svg viewBox="0 0 ${length} 98" preserveAspectRatio="none" aria-hidden="true">
       <defs>
         <clipPath id="outline"><path d=${outline} /></clipPath>

@@ -16,7 +16,7 @@ export function Member({ member, seen, session }) {
   const { state } = plankOf(member, seen);
   const running = seen.upgrade && !["staged", undefined].includes(seen.upgrade.status) && member.step;
   return html`<article class="member ${state}" aria-label=${member.name}>
-    <header><h3>${member.name}</h3><span class="role ${member.role}"><${Icon} name=${roles[member.role]} />${member.service ? `${member.service}${member.role === "leader" ? " leader" : ""}` : member.role}</span></header>
+    <header><h3>${member.name}</h3><span class="role ${member.role}"><${Icon} name=${roles[member.role]} />${describeRole(member)}</span></header>
     <${member.ofHosts ? Work : Version} member=${member} seen=${seen} />
     ${running && html`<${Rail} member=${member} runs=${seen.upgrade.status === "working"} back=${directionOf(seen.upgrade) === "back"} />`}
     ${member.reason && html`<p class="reason"><${Prose} text=${member.reason} /></p>`}
@@ -75,3 +75,9 @@ function health(member) {
 }
 
 const entries = (count) => (count === 1 ? "1 entry" : `${count.toLocaleString()} entries`);
+
+// In a patch, a bare "leader" could be that of any service.
+function describeRole({ service, role, ofHosts }) {
+  if (service) return role === "leader" ? `${service} leader` : service;
+  return ofHosts && role === "leader" ? "Theseus leader" : role;
+}

@@ -1,5 +1,5 @@
 // One member's upgrade steps, and how long each took.
-import { way, words } from "../cluster.js";
+import { way, wordFor } from "../cluster.js";
 import { html } from "../html.js";
 import { span, useClock } from "../moment.js";
 import { attemptOf, lasted, untouched } from "../steps.js";
@@ -17,7 +17,7 @@ export function Rail({ member, runs, back }) {
   return html`<ol class="rail" aria-label="Steps of ${member.name}">
     ${stops.map((step, i) => {
       const place = end ? (i === at ? "end" : step in steps || (i === 0 && steps.claimed) ? "past" : "future") : placeOf(i, at);
-      return html`<${Stop} key=${step} step=${step} word=${wordFor(step, member)} place=${place} icon=${end} since=${runs && member.since} took=${lasted(steps[step])} />`;
+      return html`<${Stop} key=${step} step=${step} word=${wordFor(step, member.ofHosts && (member.host ?? {}))} place=${place} icon=${end} since=${runs && member.since} took=${lasted(steps[step])} />`;
     })}
   </ol>`;
 }
@@ -26,9 +26,6 @@ function placeOf(i, at) {
   if (i === at) return i === way.length - 1 ? "past" : "present";
   return i < at ? "past" : "future";
 }
-
-// In a patch or a reboot, the step leaving covers the installation, the restarts and the reboot.
-const wordFor = (step, member) => (member.ofHosts && step === "leaving" ? (member.host?.stage ?? "working") : (words[step] ?? step));
 
 function Stop({ step, word, place, icon, since, took }) {
   const counts = place === "present" && since;

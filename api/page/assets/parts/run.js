@@ -1,6 +1,6 @@
 // One of several open runs, with its own buttons and a time line.
 import { actionsOf } from "../actions.js";
-import { hasTurn } from "../cluster.js";
+import { hasTurn, wordFor } from "../cluster.js";
 import { html, useState } from "../html.js";
 import { Moment, span, useClock } from "../moment.js";
 import { useRead } from "../read.js";
@@ -60,7 +60,7 @@ function Bars({ rows }) {
   const { placed, length } = withoutGaps(turns.sort((a, b) => a.from - b.from));
   const share = (time) => `${(100 * time) / length}%`;
   const lookOf = (row) => (row.overdue || row.step === "failed" ? "ill" : hasTurn(row) ? "away" : "after");
-  const wordOf = (row) => (row.overdue ? "overdue" : row.waits ? "held up" : (row.host?.stage ?? row.step));
+  const wordOf = (row) => (row.overdue ? "overdue" : row.waits ? "held up" : (row.host?.stage ?? wordFor(row.step, row.host)));
   return html`<ol class="bars ${rows.length > 24 ? "many" : ""}">${[...placed, ...rows.filter((row) => !turned(row))].map((row) => html`
     <li key=${row.id} title=${row.waits ?? row.reason}><b title=${row.name}>${row.name}</b>
       <span>${turned(row) && html`<i class=${lookOf(row)} style=${{ left: share(row.left), width: share(row.took) }} />`}</span>

@@ -1,5 +1,5 @@
 // The estate at a glance: the open runs, the clusters with their spare budgets, and the hosts by label.
-import { counted } from "../hosts.js";
+import { counted, naturally } from "../hosts.js";
 import { html, useState } from "../html.js";
 import { Icon } from "../parts/icon.js";
 import { Panel } from "../parts/panel.js";
@@ -55,8 +55,6 @@ function lookOf(host, out) {
   if (host.Packages || host.NeedsReboot === "yes" || host.NeedsRestart.length > 0 || host.Stale) return "due";
   return host.Unknown || host.NeedsReboot !== "no" ? "unknown" : "current";
 }
-
-const naturally = (a, b) => a.localeCompare(b, "en", { numeric: true });
 
 function Chips({ names, looks }) {
   return html`<ul class="chips">${names.toSorted(naturally).map((name) => {

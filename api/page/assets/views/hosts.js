@@ -41,7 +41,7 @@ export function Hosts({ seen, session }) {
     ...(session.may("operator") ? [["Actions", buttons]] : []),
   ];
   const notice = html`${!hosts && !read.problem && html`<p class="note" role="status">Asking the hosts…</p>`}
-    ${busy && html`<p class="note">No patch or reboot can start until <a href="#/now">the run on record</a> is over.</p>`}`;
+    ${busy && html`<p class="note">No patch or reboot can start until <a href="#/now">the current run</a> is over.</p>`}`;
   return html`<div class="hosts">
     <${List} title="Hosts" note="Updates are counted by each host's package lists, as they were last refreshed." read=${read} rows=${hosts} columns=${columns} above=${notice}>
       ${mayRun && hosts && html`<button class="main" onClick=${() => open("patch")}>Patch the hosts</button><button onClick=${() => open("reboot")}>Reboot the hosts</button>`}

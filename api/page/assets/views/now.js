@@ -74,5 +74,5 @@ function Rest({ session, uploads }) {
     uploads.send(file);
   };
   return html`${session.may("operator") && html`<${Drop} sending=${uploads.sending} send=${send} />`}
-    ${last && html`<p class="note">The last upgrade was ${(last.restart || last.hosts) && (last.hosts?.undo ? "an " : "a ")}${titleOf(last)}, <${Moment} at=${last.ended} />: ${last.outcome}. <a href="#/story">What happened</a></p>`}`;
+    ${last && html`<p class="note">The last upgrade was ${(last.restart || last.hosts) && (last.hosts?.undo ? "an " : "a ")}${titleOf(last)}, <${Moment} at=${last.ended} />: ${last.outcome}. <a href="#/history">What happened</a></p>`}`;
 }

@@ -16,7 +16,7 @@ export function Services({ seen, session }) {
   return html`<header class="headline"><div><h1>Services</h1><p>The adopted and registered services. To upgrade an adopted one, drop its package in the Upgrade view.</p></div></header>
     ${problem && html`<p class="problems" role="alert"><${Prose} text=${problem} /></p>`}
     ${services?.length === 0 && html`<p class="note">No host has adopted or registered a service. Run <code>theseus service register</code> on each host, or begin an adoption with <code>theseus service init</code>.</p>`}
-    ${busy && services?.length > 0 && html`<p class="note">No service can be restarted until <a href="#/now">the upgrade on record</a> is completed or unstaged.</p>`}
+    ${busy && services?.length > 0 && html`<p class="note">No service can be restarted until <a href="#/now">the current upgrade</a> is completed or unstaged.</p>`}
     <div class="services">${services?.map((service) => html`
       <${Panel} key=${service.Name} title="${service.Name} ${versionsOf(service)}" aside=${!busy && !inRun(service) && session.may("operator") && html`<${Restart} service=${service} session=${session} />`}>
         <table>

@@ -1,4 +1,4 @@
-// Past upgrades: their outcomes and transcripts.
+// Past runs: their outcomes and transcripts.
 import { inHostRun, nounOf } from "../hosts.js";
 import { html, useState } from "../html.js";
 import { millis, Moment, span } from "../moment.js";
@@ -18,14 +18,14 @@ import { titleOf } from "../services.js";
 
 const signs = { completed: "check", soaking: "clock", held: "pause", "rolled-back": "undo", stopped: "final", failed: "cross" };
 
-export function Story({ seen, session }) {
+export function History({ seen, session }) {
   const [chosen, choose] = useState(null);
   const { data: all } = useRead(session, "system/upgrade/history", 30000, seen.news.transcript);
   const id = chosen ?? all?.[0]?.id;
-  return html`<header class="headline"><div><h1>Story</h1><p>The last upgrades of this cluster, and what clients noticed.</p></div></header>
-    ${all?.length === 0 && html`<p class="note">No upgrades yet.</p>`}
+  return html`<header class="headline"><div><h1>History</h1><p>The last upgrades, patches, reboots and restarts, and what clients noticed.</p></div></header>
+    ${all?.length === 0 && html`<p class="note">No runs yet.</p>`}
     ${all?.length > 0 && html`<section class="panel"><table>
-      <thead><tr><th>Upgrade</th><th>Ended</th><th class="wide">By</th><th class="wide">Took</th><th>Outcome</th></tr></thead>
+      <thead><tr><th>Run</th><th>Ended</th><th class="wide">By</th><th class="wide">Took</th><th>Outcome</th></tr></thead>
       <tbody>${all.map((past) => html`<tr key=${past.id} class=${past.id === id ? "chosen" : ""}>
         <td><button class="quiet" aria-pressed=${past.id === id} onClick=${() => choose(past.id)}>${titleOf(past)}</button></td>
         <td><${Moment} at=${past.ended} /></td><td class="wide">${past.by}</td><td class="wide">${span(millis(past.took))}</td>
