@@ -2596,7 +2596,7 @@ paths:
     post:
       operationId: patchHosts
       summary: Install the distribution's updates on one host at a time. Use the upgrade routes to follow and control it.
-      description: A dry run refreshes the hosts' package lists, and downloads nothing. 409 during another run or a maintenance.
+      description: A dry run refreshes the hosts' package lists, and keeps no download. 409 during another run or a maintenance.
       parameters:
         - {name: security, in: query, description: true installs only security updates, schema: {type: boolean, default: false}}
         - {name: no-reboot, in: query, description: "true reboots no host, even if it needs that", schema: {type: boolean, default: false}}

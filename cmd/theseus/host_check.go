@@ -81,8 +81,8 @@ func outlookTable(w io.Writer, raw json.RawMessage) error {
 	standingsTable(w, o.Services)
 	h := model.Host{HostStatus: o.HostStatus}
 	lists := "; the age of the lists is unknown"
-	if !o.ListsRefreshed.IsZero() {
-		lists = "; the lists are " + describeAge(time.Since(o.ListsRefreshed)) + " old"
+	if at, err := time.Parse(time.RFC3339, o.Refreshed); err == nil {
+		lists = "; the lists are at most " + describeAge(time.Since(at)) + " old"
 	}
 	table.Said(w, "updates", describeUpdates(h)+lists)
 	table.Said(w, "needs", describeNeeds(h))

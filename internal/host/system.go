@@ -23,6 +23,9 @@ type System interface {
 	StrayManifests() []string
 	// Status returns the pending updates, and the need for a reboot or for restarts.
 	Status(ctx context.Context) (model.HostStatus, error)
+	// Refresh refreshes the package lists if that is due, and reads the missing CVE ids of the pending updates. It gives way
+	// to a patch. learnt reports whether Status may have changed.
+	Refresh(ctx context.Context) (learnt bool, err error)
 	// Check returns the findings that would prevent a patch or a reboot. It does not refresh the package
 	// lists. Those about the initrd and the mounts are only advice, unless order always reboots.
 	Check(ctx context.Context, order model.HostRun) ([]model.Finding, error)
@@ -30,7 +33,7 @@ type System interface {
 	Condition(ctx context.Context) (condition.Condition, error)
 
 	// Freeze fixes the package versions that the patch with the ID run will install: it refreshes the package
-	// lists, and resolves and downloads the updates. If run is "", it downloads nothing. Otherwise it deletes the
+	// lists, and resolves and downloads the updates. If run is "", it keeps no download. Otherwise it deletes the
 	// files of the other patches, except those with an ID in keep. With `undo: true` in host.yaml it keeps the old versions,
 	// and a repeated call renews them. With order.Undo, the patch installs those of the host's last patch.
 	Freeze(ctx context.Context, run string, keep []string, order model.HostRun) (Frozen, error)
@@ -65,6 +68,9 @@ type Frozen struct {
 	Packages []model.PackageChange `json:"packages,omitempty"`
 	LeftOut  []string              `json:"left-out,omitempty"`
 	Needs    Needs                 `json:"needs,omitzero"` // what the host needs if these packages are installed
+
+	Fixes     []model.Fixes `json:"fixes,omitempty"`
+	FixesRead bool          `json:"fixes-read,omitempty"` // false in an undo, and if an older root helper has frozen the list
 }
 
 // Needs is the work that a host still needs: an installation, restarts or a reboot.

@@ -48,7 +48,7 @@ func PatchCommand(a *cli.App) *cobra.Command {
 
 First every host downloads its updates. In its turn, a host stops the services that the updates
 affect, installs, reboots if it needs to, and must become healthy before the next host starts.
-With FILE, the updates come from a package that theseus package build --debs has made.
+With FILE, the updates come from a package that theseus package build --for or --debs has made.
 
 A host that was enabled with --undo reinstalls its old versions if its turn fails. The exit code is then 7
 if it is healthy again, and 8 if not. Other hosts keep the updates.` + hostRunHelp
@@ -432,6 +432,7 @@ func packageChanges(w io.Writer, order model.HostRun, names []string, work []*mo
 		}
 		table.Row(w, p.Name, cmp.Or(p.From, "(new)"), p.To, security, strings.Join(hosts[p], ", "))
 	}
+	namedFixes(w, names, work)
 }
 
 // hostRow is one host of a run, in the status, the history or a receipt.

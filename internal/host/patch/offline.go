@@ -1,7 +1,6 @@
 package patch
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -44,8 +43,10 @@ func (l Local) HostKeys(offered []model.KeyList) (p keylist.Pinned, changed bool
 	if !disk.Exists(root + HostKeysFile) {
 		return p, false, host.Refused("the host trusts no key for a package of debs: %s", pinHostKeys)
 	}
-	if err := cmp.Or(disk.CheckProtected(root, root+HostKeysFile), disk.CheckProtected(root, root+hostListsFile)); err != nil {
-		return p, false, err
+	for _, file := range []string{HostKeysFile, hostListsFile} {
+		if err := disk.CheckProtected(root, root+file); err != nil {
+			return p, false, err
+		}
 	}
 	trust, err := staging.LoadTrust([]string{root + HostKeysFile}, false)
 	if err != nil {

@@ -28,7 +28,6 @@ type Outlook struct {
 	Services []instance.Standing
 	Findings []model.Finding
 	model.HostStatus
-	ListsRefreshed time.Time `json:",omitzero"`
 	// Stays holds the pending updates that an undo could not take back.
 	Stays []model.Staying `json:",omitempty"`
 	// NoFallback says why a new kernel would get no trial boot.
@@ -116,7 +115,6 @@ func (l Local) previewUpdates(ctx context.Context, o *Outlook, scratch system.Pa
 	if err != nil {
 		return err
 	}
-	o.ListsRefreshed = system.ListsRefreshed()
 	plan, err := l.Trial(ctx, boot.StepPlan)
 	if err != nil {
 		return err

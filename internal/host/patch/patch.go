@@ -29,10 +29,7 @@ func (l Local) lockPatch(ctx context.Context) (c system.Config, unlock func(), e
 	if l.Root != "" {
 		return c, nil, host.Refused("a member with a service-root cannot patch its host")
 	}
-	if err := disk.CheckProtected("", system.PatchDir); err != nil {
-		return c, nil, err
-	}
-	if err := tree.MakeDirs(system.PatchDir); err != nil {
+	if err := makePatchDir(); err != nil {
 		return c, nil, err
 	}
 	unlock, err = disk.Lock(ctx, system.PatchDir+"/lock", time.Minute, "another patch is being prepared")
@@ -62,6 +59,8 @@ func (l Local) freezeWith(ctx context.Context, run string, keep []string, resolv
 		return f, err
 	}
 	defer unlock()
+	refreshing.seize()
+	defer refreshing.Unlock()
 	p := l.patch(run)
 	if run == "" {
 		p.Dir = system.PatchDir + "/preview"
@@ -109,6 +108,10 @@ func freeze(ctx context.Context, p system.Patch, c system.Config, run string, en
 	f.Packages, f.LeftOut, err = resolve(p, c)
 	if err == nil && run != "" && len(f.Packages) > 0 {
 		err = download(ctx, p, f.Packages)
+	}
+	if err == nil && !p.IsUndo() {
+		f.Fixes = frozenFixes(ctx, p, c, f.Packages, run == "")
+		f.FixesRead = true
 	}
 	if err != nil || len(f.Packages) == 0 {
 		defer p.Tidy() // it only frees space
@@ -164,6 +167,7 @@ func (l Local) frozen(run string) (host.Frozen, error) {
 
 // Patch implements host.System.
 func (l Local) Patch(ctx context.Context, run string) (system.Progress, error) {
+	refreshing.interrupt()
 	p := l.patch(run)
 	switch installing, err := system.Installing(ctx, l.Root); { // even if the host was disabled since
 	case installing && !p.Begun():

@@ -18,6 +18,13 @@ func addUpdates(ctx context.Context, s *model.HostStatus, c system.Config) error
 	installed, updates, err := pendingUpdates(ctx, c.Manager(), c)
 	s.Installed = installed
 	s.Packages = updates.Packages
+	s.Fixes = system.KnownFixes(s.Packages)
+	if at := system.ListsRefreshed(c.Manager()); !at.IsZero() {
+		s.Refreshed = at.Format(time.RFC3339)
+	}
+	if s.Enabled && !c.NoRefresh {
+		s.RefreshError = system.LastRefreshes().Error
+	}
 	s.SecurityUnknown = updates.SecurityUnknown
 	s.Unknown = host.ErrorText(err)
 	if ctx.Err() != nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/internal/fakehost"
 	. "github.com/theseusd/theseus/internal/host/internal/hosttest"
 	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/model"
 )
 
 func TestCheckDirectAccess_User(t *testing.T) {
@@ -18,4 +19,12 @@ func TestCheckDirectAccess_User(t *testing.T) {
 			h.Check(checkDirectAccess(FakeApp, records.Adoption{RunAs: "nobody"}))
 		})
 	})
+}
+
+func TestFrozen_OldHelperHasUnknownFixes(t *testing.T) {
+	var a Response
+	a.Frozen.Packages = []model.PackageChange{{Name: "lib", From: "1", To: "2"}}
+	if got := a.frozen(false).Fixes; len(got) != 1 || got[0].Unknown == "" {
+		t.Errorf("got %v, want unknown ids", got)
+	}
 }

@@ -22,6 +22,8 @@ func Execute(ctx context.Context, local records.Local, q Request, open Opener) (
 	switch q.Operation {
 	case OpStatus:
 		a.Status, err = whole.Status(ctx)
+	case OpRefresh:
+		a.Learnt, err = whole.Refresh(ctx)
 	case OpCheck:
 		a.Findings, err = whole.Check(ctx, q.Order)
 	case OpFreeze:

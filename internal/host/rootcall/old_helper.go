@@ -7,6 +7,7 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/patch"
 	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/host/unit"
 	"github.com/theseusd/theseus/internal/legacy"
 	"github.com/theseusd/theseus/internal/service/manifest"
@@ -34,7 +35,7 @@ func completeOld(ctx context.Context, p *host.Probe, m manifest.Service) {
 func (c Client) levelFor(q Request) int {
 	registered := func(name string) bool { return c.local.Service(name).IsRegistered() }
 	switch {
-	case q.Order.Undo:
+	case q.Order.Undo, q.Operation == OpRefresh:
 		return runsLevel
 	case slices.Contains([]Operation{OpCondition, OpRestartOthers, OpHold}, q.Operation):
 		return wholeHostLevel
@@ -48,6 +49,17 @@ func (c Client) levelFor(q Request) int {
 
 // partialHelper describes a helper below wholeHostLevel.
 const partialHelper = "the root helper is older than theseusd: it sees no other units or mounts, and may miss security updates"
+
+const readsNoFixes = "the root helper is older than theseusd, and reads no CVE ids"
+
+// frozen returns the list of a patch, with unknown CVE ids if an older helper has made it.
+func (a Response) frozen(undo bool) host.Frozen {
+	f := a.Frozen
+	if !f.FixesRead && !undo {
+		f.Fixes = system.UnknownFixes(f.Packages, readsNoFixes)
+	}
+	return f
+}
 
 // checkKeeps refuses a freeze with which a helper below runsLevel would delete the files of a patch in keep.
 func (c Client) checkKeeps(ctx context.Context, run string, keep []string) error {

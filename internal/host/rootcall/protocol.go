@@ -26,7 +26,7 @@ const Protocol = 1
 // extension may only add operations, with their own request fields, and response fields. Level 1 adds
 // inspect, log and keys, and queries systemd in a probe and a switch. Level 2 adds registered services,
 // the methods of System, and the commands of manifest.Level8. Level 3 adds condition, restart-others and hold.
-// Level 4 keeps the patches that a freeze names in Keep and their old versions.
+// Level 4 keeps the patches that a freeze names in Keep and their old versions, and adds refresh and the CVE ids.
 const HelperLevel = runsLevel
 
 const (
@@ -68,12 +68,13 @@ const (
 	OpCondition     Operation = "condition"
 	OpRestartOthers Operation = "restart-others"
 	OpHold          Operation = "hold"
+	OpRefresh       Operation = "refresh"
 )
 
 // OfHost reports whether the operation concerns the whole host, and so names no service.
 func (o Operation) OfHost() bool {
 	return slices.Contains([]Operation{OpStatus, OpCheck, OpFreeze, OpNeeds, OpPatch, OpReboot, OpTrial, OpFreezeDebs, OpHostKeys,
-		OpCondition, OpRestartOthers}, o)
+		OpCondition, OpRestartOthers, OpRefresh}, o)
 }
 
 // Request is a call of the helper. It holds names and digests, but no path, command line or environment.
@@ -119,4 +120,5 @@ type Response struct {
 	Needs     host.Needs          `json:"needs,omitzero"`
 	Condition condition.Condition `json:"condition,omitzero"`
 	Progress  system.Progress     `json:"progress,omitzero"`
+	Learnt    bool                `json:"learnt,omitempty"`
 }

@@ -37,12 +37,23 @@ func (c Client) Status(ctx context.Context) (model.HostStatus, error) {
 	if err == nil && a.Level < wholeHostLevel {
 		s.Warnings = append(s.Warnings, partialHelper+": "+host.UpdateHelper)
 	}
+	if err == nil && a.Level < runsLevel {
+		s.Fixes = system.UnknownFixes(s.Packages, readsNoFixes)
+		if s.Enabled {
+			s.RefreshError = "the root helper is too old for a daily refresh: " + host.UpdateHelper
+		}
+	}
 	if s.Enabled && disk.Exists(c.local.Root+patch.HostKeysFile) { // checked here, because the root helper may read files that theseusd cannot
 		if _, _, err := c.local.HostKeys(nil); err != nil {
 			s.Warnings = append(s.Warnings, "its keys for packages of debs are not updated from key lists, so revocations do not apply to them: "+err.Error())
 		}
 	}
 	return s, err
+}
+
+func (c Client) Refresh(ctx context.Context) (bool, error) {
+	a, err := c.onHost(ctx, Request{Operation: OpRefresh, Limit: 3 * patch.RefreshLimit})
+	return a.Learnt, err
 }
 
 func (c Client) Check(ctx context.Context, order model.HostRun) ([]model.Finding, error) {
@@ -89,7 +100,7 @@ func (c Client) Freeze(ctx context.Context, run string, keep []string, order mod
 		return host.Frozen{}, err
 	}
 	a, err := c.onHost(ctx, Request{Operation: OpFreeze, Run: run, Keep: keep, Order: order, Limit: freezeLimit})
-	return a.Frozen, err
+	return a.frozen(order.Undo), err
 }
 
 func (c Client) FreezeDebs(ctx context.Context, run string, keep []string, pkg io.ReaderAt, size int64,
@@ -104,10 +115,10 @@ func (c Client) FreezeDebs(ctx context.Context, run string, keep []string, pkg i
 	q := Request{Operation: OpFreezeDebs, Run: run, Keep: keep, Proof: proof, Lists: lists, Size: size, Limit: freezeLimit}
 	if c.direct() {
 		a, err := Execute(ctx, c.local.Local, q, func(string) (*staging.Package, error) { return p, nil })
-		return a.Frozen, err
+		return a.frozen(false), err
 	}
 	a, err := c.call(ctx, q, io.NewSectionReader(pkg, 0, size))
-	return a.Frozen, err
+	return a.frozen(false), err
 }
 
 func (c Client) Needs(ctx context.Context, run string) (host.Needs, error) {

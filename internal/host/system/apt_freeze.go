@@ -18,13 +18,14 @@ func (a apt) Resolve(ctx context.Context, p Patch, c Config, securityOnly bool) 
 	if err := a.Check(ctx); err != nil {
 		return nil, nil, err
 	}
-	if _, err := run(ctx, "apt-get", "update", "--quiet", "-o", "APT::Update::Error-Mode=any"); err != nil {
+	if err := updateLists(ctx); err != nil {
 		return nil, nil, refreshError(err, "/etc/apt")
 	}
 	o, err := a.offers(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
+	noteRefreshed() // without the note, the lists only seem older
 	if securityOnly && o.unknown != "" {
 		return nil, nil, o.unknownError()
 	}

@@ -25,7 +25,8 @@ func (apt) Warnings(ctx context.Context) (warnings []string) {
 				` on its own: set APT::Periodic::Unattended-Upgrade "0"; in /etc/apt/apt.conf.d/20auto-upgrades`)
 		}
 	}
-	if at := ListsRefreshed(); !at.IsZero() && time.Since(at) > 7*24*time.Hour {
+	at := later(LastRefreshes().Succeeded, oldestFile(aptLists+"/partial")).UTC() // every `apt-get update` writes there
+	if !at.IsZero() && time.Since(at) > 7*24*time.Hour {
 		warnings = append(warnings, "apt's lists were last refreshed on "+at.Format(time.DateOnly)+
 			", so updates may be missing: `theseus host patch --dry-run` refreshes them")
 	}

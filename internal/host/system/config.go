@@ -31,6 +31,7 @@ const ConfigTemplate = `# This file allows Theseus to patch and reboot this host
 # reboot: systemctl reboot
 # remove-old-kernels: true            # a patch removes the kernels that "apt-get autoremove" would
 # kernel-pinned: true                 # the host keeps booting its present kernel on purpose
+# refresh: false                      # no daily refresh of the package lists, and no downloads for CVE ids
 # package-manager: dnf                # only for a host that has apt too
 `
 
@@ -42,6 +43,7 @@ type Config struct {
 	Before, After, Healthy, Reboot string   // lines for sh -c
 	PackageManager                 string   // "apt", "dnf", or "" for the host's default
 	Undo                           bool     // a patch keeps the old versions, and boots a new kernel on trial
+	NoRefresh                      bool     // only a patch refreshes the lists, or downloads debs
 	RemoveOldKernels               bool
 	KernelPinned                   bool // for a pin that the boot loader's files do not show
 }
@@ -108,6 +110,10 @@ func (c *Config) set(name string, value *yaml.Node) (err error) {
 		c.RemoveOldKernels, err = parseSwitch(value)
 	case "undo":
 		c.Undo, err = parseSwitch(value)
+	case "refresh":
+		var on bool
+		on, err = parseSwitch(value)
+		c.NoRefresh = !on && value.Tag != "!!null"
 	case "kernel-pinned":
 		c.KernelPinned, err = parseSwitch(value)
 	case "package-manager":
@@ -117,7 +123,7 @@ func (c *Config) set(name string, value *yaml.Node) (err error) {
 		c.PackageManager = value.Value
 	default:
 		return errors.New("there is no such field: use exclude, before, after, healthy, ignore, reboot, undo, undo-any-series, " +
-			"remove-old-kernels, kernel-pinned or package-manager")
+			"refresh, remove-old-kernels, kernel-pinned or package-manager")
 	}
 	return err
 }

@@ -15,7 +15,7 @@ func TestParseConfig(t *testing.T) {
 	c, err := ParseConfig([]byte(regexp.MustCompile(`(?m)^# `).ReplaceAllString(examples, "")))
 	want := Config{Exclude: []string{"grafana", "nvidia-*"}, Ignore: []string{"backup-*", "/mnt/usb"},
 		Undo: true, Before: "tar -C / -czf /root/etc.tgz etc", After: "if etckeeper unclean; then etckeeper commit patch; fi",
-		Healthy: "test -d /srv/data/www", Reboot: "systemctl reboot", PackageManager: "dnf", RemoveOldKernels: true, KernelPinned: true}
+		Healthy: "test -d /srv/data/www", Reboot: "systemctl reboot", PackageManager: "dnf", RemoveOldKernels: true, KernelPinned: true, NoRefresh: true}
 	if err != nil || !reflect.DeepEqual(c, want) || c.Manager() != (dnf{}) {
 		t.Errorf("the template's examples: %+v, %v", c, err)
 	}

@@ -15,11 +15,10 @@ func (d dnf) Resolve(ctx context.Context, p Patch, c Config, securityOnly bool) 
 	if err := d.Check(ctx); err != nil {
 		return nil, nil, err
 	}
-	_, err := run(ctx, "dnf", "--quiet", "--assumeno", "--setopt=cachedir="+dnfCache, "--setopt=*.skip_if_unavailable=0",
-		"makecache", "--refresh")
-	if err != nil {
-		return nil, nil, refreshError(err, "/etc/yum.repos.d")
+	if err := d.refresh(ctx); err != nil {
+		return nil, nil, err
 	}
+	noteRefreshed() // without the note, the lists only seem older
 	o, err := d.offers(ctx)
 	if err != nil {
 		return nil, nil, err

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -43,6 +44,12 @@ type Manager interface {
 	// Download fetches the packages that Resolve returned into p.
 	Download(ctx context.Context, p Patch, changes []model.PackageChange) error
 
+	// refresh refreshes the host's package lists, without making an operator's command fail.
+	refresh(ctx context.Context) error
+	// listsDate returns a time at which the lists were current, whoever has fetched them, or the zero time.
+	listsDate() time.Time
+	// readFixes reads the CVE ids of changes; see Patch.ReadFixes. It may reuse known, and leaves out the changes that it has not tried.
+	readFixes(ctx context.Context, p Patch, changes []model.PackageChange, known readings, fetch bool) (readings, error)
 	// script returns the lines of installScript that install changes.
 	script(p Patch, c Config, changes []model.PackageChange) (string, error)
 	// barred names the frozen changes that the package manager's settings no longer allow.

@@ -26,8 +26,9 @@ const (
 
 func (b build) control() string {
 	name, arch, _ := strings.Cut(b.name, ":")
+	fields, _, _ := strings.Cut(b.fields, "\n\n")
 	const form = "Package: %s\nVersion: %s\nArchitecture: %s\nMaintainer: none\nDescription: none\n%s"
-	return strings.TrimSpace(fmt.Sprintf(form, name, b.version, cmp.Or(arch, "all"), b.fields)) + "\n"
+	return strings.TrimSpace(fmt.Sprintf(form, name, b.version, cmp.Or(arch, "all"), fields)) + "\n"
 }
 
 func (h *realHost) deb(b build) string {
@@ -36,8 +37,9 @@ func (h *realHost) deb(b build) string {
 	h.Check(w.WriteHeader(&tar.Header{Name: "./control", Mode: 0o644, Size: int64(len(b.control()))}))
 	_, err := io.WriteString(w, b.control())
 	h.Check(errors.Join(err, w.Close()))
+	_, docs, _ := strings.Cut(b.fields, "\n\n")
 	archive := "!<arch>\n"
-	for _, m := range [][2]string{{"debian-binary", "2.0\n"}, {"control.tar", control.String()}, {"data.tar", string(make([]byte, 1024))}} {
+	for _, m := range [][2]string{{"debian-binary", "2.0\n"}, {"control.tar", control.String()}, {"data.tar", h.docs(docs)}} {
 		archive += fmt.Sprintf("%-16s%-12d%-6d%-6d%-8d%-10d`\n%s", m[0], 0, 0, 0, 644, len(m[1]), m[1])
 	}
 	return archive

@@ -29,7 +29,8 @@ func (h *realHost) redHat(builds []build) {
 			"%s\n%%description\n%%files\n%s\n", file, b.name, b.version, fields, scriptlet))
 		script += "cp noarch/" + file + "-1.noarch.rpm " + dir + "\n"
 		if b.source == inSecurity {
-			advisories += fmt.Sprintf(`<update type="security"><id>S-%d</id><pkglist><collection>`+
+			advisories += fmt.Sprintf(`<update type="security"><id>S-%d</id>`+
+				`<references><reference type="cve" id="CVE-2026-%04[1]d"/></references><pkglist><collection>`+
 				`<package name=%q version=%q release="1" epoch="0" arch="noarch"/></collection></pkglist></update>`, i, b.name, b.version)
 		}
 	}

@@ -20,8 +20,14 @@ const searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 // run runs a program and returns its output, even if it fails. It is only for programs that change no
 // installed package.
 func run(ctx context.Context, program string, args ...string) (string, error) {
+	return runIn(ctx, "", program, args...)
+}
+
+// runIn is run in the directory dir.
+func runIn(ctx context.Context, dir, program string, args ...string) (string, error) {
 	var stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, program, args...)
+	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "LC_ALL=C", "LANGUAGE=", "PATH="+searchPath) // Python ranks LANGUAGE above LC_ALL
 	cmd.Stderr, cmd.WaitDelay = &stderr, 5*time.Second
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }

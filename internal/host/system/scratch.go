@@ -3,7 +3,6 @@ package system
 import (
 	"fmt"
 	"os"
-	"time"
 )
 
 // Scratch returns a temporary patch, and makes the apt of this process keep its cache there. Otherwise even a question
@@ -27,13 +26,4 @@ func Scratch(m Manager) (p Patch, err error) {
 		return p, err
 	}
 	return p, os.Setenv("APT_CONFIG", p.file("apt.conf"))
-}
-
-// ListsRefreshed returns when apt last tried to refresh its lists, or the zero time. Every refresh writes to that directory.
-func ListsRefreshed() time.Time {
-	info, err := os.Stat(aptLists + "/partial")
-	if err != nil {
-		return time.Time{}
-	}
-	return info.ModTime().UTC()
 }

@@ -30,6 +30,8 @@ type operatingSystem struct {
 	needsReboot bool
 	successors  []netip.Addr // of the last hand-over
 	done        int          // of the successors
+	refreshes   int
+	fixes       []model.Fixes
 
 	updates       []model.PackageChange // if set, offered instead of the libc6 update
 	harmless      bool                  // the update does not affect db
@@ -87,6 +89,12 @@ func (s fakeSystem) Status(context.Context) (model.HostStatus, error) {
 	return status, s.errs["Status"]
 }
 
+func (s fakeSystem) Refresh(context.Context) (bool, error) {
+	defer s.lock()()
+	s.system.refreshes++
+	return false, nil
+}
+
 func (s fakeSystem) Check(_ context.Context, order model.HostRun) ([]model.Finding, error) {
 	defer s.lock()()
 	if order.Reboot == model.RebootAlways {
@@ -129,7 +137,7 @@ func (s fakeSystem) Freeze(ctx context.Context, run string, keep []string, _ mod
 	if run != "" && !slices.Contains(keep, run) {
 		s.t.Errorf("the open patch %s is not among %v", run, keep)
 	}
-	return host.Frozen{Run: run, Packages: s.system.changes(), Needs: n}, cmp.Or(err, s.note("download"), s.errs["Freeze"])
+	return host.Frozen{Run: run, Fixes: s.system.fixes, Packages: s.system.changes(), Needs: n}, cmp.Or(err, s.note("download"), s.errs["Freeze"])
 }
 
 func (s fakeSystem) Needs(_ context.Context, run string) (n host.Needs, err error) {

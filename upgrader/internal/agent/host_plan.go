@@ -73,7 +73,7 @@ type hostPlan struct {
 }
 
 // plan returns the updates, restarts and reboot that order requires on this host. id is the patch's ID; if it
-// is "", nothing is downloaded.
+// is "", no download is kept.
 func (a *Agent) plan(ctx context.Context, id string, order model.HostRun) (p hostPlan, err error) {
 	keep, err := a.openPatches()
 	if err != nil {
@@ -93,6 +93,7 @@ func (a *Agent) plan(ctx context.Context, id string, order model.HostRun) (p hos
 	}
 	out := planWork(order, f.Needs)
 	p.HostWork = model.HostWork{Packages: f.Packages, LeftOut: f.LeftOut, Restart: out.services, Reboot: out.member, Before: f.Needs.Boot}
+	p.Fixes = f.Fixes
 	p.Undo = withWayBack(p.Undo, order, f.Needs)
 	if order.Undo && f.Needs.WayBack != nil {
 		p.addUndo(*f.Needs.WayBack)

@@ -70,6 +70,21 @@ func (t *hostTurn) noteResult() {
 	}
 }
 
+// fixesOf returns the planned fixes without the packages that w no longer has, as after a failed installation.
+func fixesOf(w model.HostWork) (fixes []model.Fixes) {
+	has := map[string]bool{}
+	for _, one := range w.Packages {
+		has[one.Name] = true
+	}
+	for _, f := range w.Fixes {
+		f.Packages = slices.DeleteFunc(slices.Clone(f.Packages), func(name string) bool { return !has[name] })
+		if len(f.Packages) > 0 {
+			fixes = append(fixes, f)
+		}
+	}
+	return fixes
+}
+
 // describeRebootNeed returns "" only if the host is known to need no reboot.
 func describeRebootNeed(n host.Needs) string {
 	switch n.Reboot {

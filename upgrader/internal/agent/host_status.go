@@ -113,6 +113,7 @@ const statusPolls = 60
 func (a *Agent) WatchHost(ctx context.Context) error {
 	tasks, ctx := errgroup.WithContext(ctx)
 	tasks.Go(func() error { return a.reportContact(ctx) })
+	tasks.Go(func() error { return a.keepFresh(ctx) })
 	tasks.Go(func() error {
 		return jobs.Poll(ctx, a.Poll, a.Log, "start the services that were stopped for the work on this host", a.tidyHost)
 	})

@@ -150,6 +150,7 @@ func (t *hostTurn) record(ctx context.Context, stage model.HostStage, note strin
 		note = t.Self.Name + ": " + note
 	}
 	up, work := t.Upgrade, fsm.HostWorkAt(t.Picture.Cluster.Level, t.work)
+	work.Fixes = fixesOf(work)
 	return t.ledger.Propose(ctx, fsm.OpHostWork, fsm.HostWork{ID: up.ID, Run: up.Runs, Member: t.Self.ID, Attempt: t.row.Attempt, Work: work, Note: note})
 }
 

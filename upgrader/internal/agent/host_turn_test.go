@@ -267,3 +267,30 @@ func TestHostTurn_MemberRemovedDuringItsTurn(t *testing.T) {
 		expect(w, "final state", w.upgrade().Final, "all of its hosts were removed from the cluster")
 	})
 }
+
+func TestPatch_FixesOfInstalledPackages(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		for _, name := range []string{"n1", "n2"} {
+			w.host(name).system.fixes = []model.Fixes{{Packages: []string{"libc6"}, CVEs: []string{"CVE-2026-0001"}}}
+		}
+		w.host("n1").system.installFails = "E: dpkg returned an error code"
+		w.runOnHosts(patchHosts)
+		up := w.upgrade()
+		expect(w, "fixes of n2", len(up.Member("n2").Host.Fixes), 1)
+		expect(w, "fixes of n1", len(up.Member("n1").Host.Fixes), 0)
+	})
+}
+
+func TestRefresh_NotDuringTurn(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		w.host("n2").system.installTakes = 6 * time.Minute
+		for _, name := range []string{"n1", "n2"} {
+			p := w.host(name).current
+			go p.agent.WatchHost(p.life)
+		}
+		w.beginOnHosts(patchHosts)
+		w.wait(5 * time.Minute)
+		expect(w, "refreshes of n2", w.host("n2").system.refreshes, 0)
+		expect(w, "n1 has refreshed", w.host("n1").system.refreshes > 0, true)
+	})
+}

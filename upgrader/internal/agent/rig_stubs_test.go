@@ -71,6 +71,8 @@ type stubSystem struct {
 
 func (stubSystem) AwaitsContact() bool { return false }
 
+func (stubSystem) Refresh(context.Context) (bool, error) { return false, nil }
+
 func (s stubSystem) Enabled() bool {
 	defer s.r.lock()()
 	return !s.r.disabled

@@ -40,6 +40,8 @@ func (fakeSystem) Trial(context.Context, boot.Step) (host.Result, error) { retur
 
 func (fakeSystem) RestartOthers(context.Context) (host.Result, error) { return host.Result{}, nil }
 
+func (fakeSystem) Refresh(context.Context) (bool, error) { return false, nil }
+
 // Hold has no effect, as for a service without a unit.
 func (fakeSystem) Hold(context.Context, string) error { return nil }
 

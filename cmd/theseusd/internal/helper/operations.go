@@ -21,7 +21,10 @@ func (s Server) answer(ctx context.Context, q rootcall.Request, c *call) rootcal
 	if err != nil {
 		a = failed(err)
 	}
-	if !slices.Contains([]rootcall.Operation{rootcall.OpProbe, rootcall.OpDrift, rootcall.OpInspect, rootcall.OpLog, rootcall.OpStatus, rootcall.OpCheck, rootcall.OpNeeds, rootcall.OpCondition}, q.Operation) && (q.Operation != rootcall.OpPatch || a.Progress.Done || err != nil) {
+	readOnly := []rootcall.Operation{rootcall.OpProbe, rootcall.OpDrift, rootcall.OpInspect, rootcall.OpLog, rootcall.OpStatus,
+		rootcall.OpCheck, rootcall.OpNeeds, rootcall.OpCondition}
+	uneventful := q.Operation == rootcall.OpPatch && !a.Progress.Done || q.Operation == rootcall.OpRefresh && !a.Learnt
+	if !slices.Contains(readOnly, q.Operation) && (!uneventful || err != nil) {
 		s.Log.Info("call", "operation", q.Operation, "services", q.Services, "image", q.Image, "command", q.Command, "failure", a.Result.Failure, "error", a.Error)
 	}
 	return a

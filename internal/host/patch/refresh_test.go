@@ -1,0 +1,58 @@
+package patch
+
+import (
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/internal/fakehost"
+	. "github.com/theseusd/theseus/internal/host/internal/hosttest"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/model"
+)
+
+func TestRefresh_StaysAway(t *testing.T) {
+	fakehost.Each(t, map[string]func(*fakehost.Host){
+		"off":        func(h *fakehost.Host) { h.Files(system.ConfigFile + "=refresh: false") },
+		"disabled":   func(*fakehost.Host) { Must(Disable("")) },
+		"locked":     func(h *fakehost.Host) { h.Lock(AptLock) },
+		"installing": BeginInstallation,
+	}, func(h *fakehost.Host, setUp func(*fakehost.Host)) {
+		EnabledDebian(h)
+		setUp(h)
+		learnt, _ := wholeHost.Refresh(h.Context())
+		fakehost.Equal(h, learnt, false)
+		h.Says(h.Calls(), "")
+	})
+}
+
+func TestRefresh_Failure(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		EnabledDebian(h)
+		h.Prints("cp")
+		h.Answer("apt-get theseus-refresh", "echo E: Could not resolve; exit 100")
+		fakehost.Equal(h, Must(wholeHost.Refresh(h.Context())), true)
+		fakehost.Equal(h, Must(wholeHost.Refresh(h.Context())), false)
+		s := Must(wholeHost.Status(h.Context()))
+		h.Says(s.RefreshError, "Could not resolve")
+		h.Says(s.Refreshed, "")
+		Must(wholeHost.Freeze(h.Context(), "", nil, model.HostRun{}))
+		s = Must(wholeHost.Status(h.Context()))
+		h.Says(s.RefreshError, "")
+		Must(time.Parse(time.RFC3339, s.Refreshed))
+	})
+}
+
+func TestRefresh_GivesWayToPatch(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		EnabledDebian(h)
+		h.Prints("cp")
+		h.Answer("apt-get theseus-refresh", ": >/begun; while :; do :; done")
+		go wholeHost.Refresh(h.Context())
+		for !disk.Exists("/begun") {
+			time.Sleep(time.Millisecond)
+		}
+		fakehost.Equal(h, Must(wholeHost.Freeze(h.Context(), "run", nil, model.HostRun{})).Packages, libUpdate)
+		fakehost.Equal(h, disk.Exists("/var/lib/apt/theseus-refresh"), false)
+	})
+}

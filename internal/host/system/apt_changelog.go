@@ -1,0 +1,173 @@
+package system
+
+import (
+	"archive/tar"
+	"cmp"
+	"compress/gzip"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path"
+	"slices"
+	"strings"
+)
+
+const (
+	maxChangelog = 32 << 20 // unpacked; a kernel's has 4 MiB
+	maxFetched   = 512 << 20
+	docDir       = "/usr/share/doc/"
+)
+
+// unreadable is a lasting reason why the CVE ids of an update are unknown.
+type unreadable string
+
+func (e unreadable) Error() string { return string(e) }
+
+const errNoChangelog = unreadable("the package has no changelog")
+
+var errNotFetched = errors.New("the deb is not downloaded")
+
+// changelog is the changelog in a deb.
+type changelog struct {
+	text    string
+	rebuild string // the entry of a binary-only upload
+	link    string // the package that has the text, if this one has only a symbolic link
+}
+
+// changelogOf returns the changelog of b, which may be in another deb of the same source.
+func (p Patch) changelogOf(ctx context.Context, b binary, fetch bool) (changelog, error) {
+	for range 4 { // links may form a circle
+		log, err := p.readDeb(ctx, b, fetch)
+		if err != nil || log.text != "" {
+			return log, err
+		}
+		if log.link == "" {
+			break
+		}
+		others, _ := p.binaries(ctx, log.link) // apt fails for an unknown package
+		i := slices.IndexFunc(others, func(o binary) bool { return o.name == log.link && o.sourceVersion == b.sourceVersion })
+		if i < 0 {
+			return log, fmt.Errorf("the changelog is in the package %.80q, which the sources lack in that version", log.link)
+		}
+		b = others[i]
+	}
+	return changelog{}, errNoChangelog
+}
+
+// readDeb reads the patch's own deb of b, or else a temporary download.
+func (p Patch) readDeb(ctx context.Context, b binary, fetch bool) (changelog, error) {
+	name := path.Base(b.name + "_" + strings.ReplaceAll(b.version, ":", "%3a") + "_" + b.arch + ".deb")
+	for _, file := range []string{p.file("debs/" + name), p.Repository() + "/" + path.Base(b.file)} {
+		if info, err := os.Stat(file); err == nil && !info.IsDir() {
+			return extractChangelog(ctx, file, b)
+		}
+	}
+	if !fetch {
+		return changelog{}, errNotFetched
+	}
+	if b.size > maxFetched {
+		return changelog{}, unreadable(fmt.Sprintf("only a patch downloads a deb of more than %d MiB", maxFetched>>20))
+	}
+	if err := checkFree(p.Dir, 2*b.size+spareSpace, "free some space"); err != nil {
+		return changelog{}, err
+	}
+	file := p.file("debs/partial/" + name)
+	defer os.Remove(file)
+	if err := p.fetchDebs(ctx, b.name+":"+b.arch+"="+b.version); err != nil {
+		return changelog{}, err
+	}
+	return extractChangelog(ctx, file, b)
+}
+
+// fetchDebs has apt download and verify debs, each given as NAME=VERSION, in the patch's debs/partial. It takes no lock.
+func (p Patch) fetchDebs(ctx context.Context, wanted ...string) error {
+	dir := p.file("debs/partial")
+	run(ctx, "chown", "_apt", dir) // if that fails, apt downloads as the caller
+	_, err := runIn(ctx, dir, "apt-get", slices.Concat(p.aptOptions(), []string{"--quiet", "download", "--"}, wanted)...)
+	return withRemedy(err, "")
+}
+
+// extractChangelog writes none of the deb's files to disk.
+func extractChangelog(ctx context.Context, file string, b binary) (changelog, error) {
+	cmd := exec.CommandContext(ctx, "dpkg-deb", "--fsys-tarfile", file)
+	cmd.Env = append(os.Environ(), "DPKG_DEB_THREADS_MAX=1") // the host's services are at work
+	out, err := cmd.StdoutPipe()
+	if err != nil {
+		return changelog{}, err
+	}
+	if err := cmd.Start(); err != nil {
+		return changelog{}, err
+	}
+	defer context.AfterFunc(ctx, func() { out.Close() })() // the children of dpkg-deb outlive it
+	log, err := scanDocs(tar.NewReader(out), b)
+	io.Copy(io.Discard, out) // Wait reports a failure
+	if failure := cmd.Wait(); failure != nil {
+		return changelog{}, fmt.Errorf("dpkg-deb cannot unpack the deb: %w", failure)
+	}
+	return log, err
+}
+
+// scanDocs finds the changelog among a deb's files. changelog.gz is upstream's, unless the package is native and has no other.
+func scanDocs(files *tar.Reader, b binary) (log changelog, err error) {
+	var native changelog
+	var nativeErr error
+	dir := docDir + b.name
+	for err == nil {
+		var h *tar.Header
+		if h, err = files.Next(); err != nil {
+			break
+		}
+		switch path.Join("/", h.Name) {
+		case dir:
+			log.link = linkedPackage(h)
+		case dir + "/changelog.Debian.gz":
+			log.link = linkedPackage(h)
+			log.text, err = gunzip(files)
+		case dir + "/changelog.Debian." + b.arch + ".gz":
+			log.rebuild, err = gunzip(files)
+		case dir + "/changelog.gz":
+			native.link = linkedPackage(h)
+			native.text, nativeErr = gunzip(files)
+		}
+	}
+	if err != io.EOF {
+		return log, err
+	}
+	if log.text != "" || cmp.Or(log.link, b.name) != b.name {
+		return log, nil
+	}
+	native.rebuild = log.rebuild
+	return native, nativeErr
+}
+
+// linkedPackage returns the package into whose documentation a symbolic link points, or "".
+func linkedPackage(h *tar.Header) string {
+	if h.Typeflag != tar.TypeSymlink {
+		return ""
+	}
+	target := h.Linkname
+	if !path.IsAbs(target) {
+		target = path.Join("/", h.Name, "..", target)
+	}
+	name, _, _ := strings.Cut(strings.TrimPrefix(target, docDir), "/")
+	return name
+}
+
+// gunzip returns "" for an empty file or a link.
+func gunzip(packed io.Reader) (string, error) {
+	var text strings.Builder
+	r, err := gzip.NewReader(packed)
+	if err == nil {
+		_, err = io.CopyN(&text, r, maxChangelog+1)
+	}
+	switch err {
+	case io.EOF:
+		return text.String(), nil
+	case nil:
+		return "", unreadable(fmt.Sprintf("the changelog has more than %d MiB", maxChangelog>>20))
+	}
+	return "", unreadable("the changelog is damaged: " + err.Error())
+}
