@@ -93,11 +93,15 @@ func keygenCommand(a *cli.App) *cobra.Command {
 
 func buildCommand(a *cli.App) *cobra.Command {
 	var key keyFlags
-	var version, out, manifest, notes, format, debs string
+	var version, out, manifest, notes, format, debs, hosts, sources string
 	var bins, migrations []string
-	c := cli.Leaf("build {SERVICE.yaml | recipe:NAME | --debs DIR | --version X --bin OS/ARCH=DIR} -o FILE", "Build a package of a service, of debs, or of Theseus", 0, 1, func(c *cobra.Command, args []string) (err error) {
+	c := cli.Leaf("build {SERVICE.yaml | recipe:NAME | --for HOSTS.json | --debs DIR | --version X --bin OS/ARCH=DIR} -o FILE", "Build a package of a service, of debs, or of Theseus", 0, 1, func(c *cobra.Command, args []string) (err error) {
 		var r staging.Recipe
-		if c.Flags().Changed("debs") {
+		if c.Flags().Changed("for") || c.Flags().Changed("sources") {
+			if hosts == "" || len(args)+len(bins)+len(migrations) > 0 || manifest+version+debs != "" {
+				err = cli.Usage(c, errors.New("expected --for HOSTS.json without SERVICE.yaml, --debs, --version, --bin, --migrations and --manifest"))
+			}
+		} else if c.Flags().Changed("debs") {
 			if debs == "" || len(args)+len(bins)+len(migrations) > 0 || manifest+version != "" {
 				err = cli.Usage(c, errors.New("expected --debs DIR without SERVICE.yaml, --version, --bin, --migrations and --manifest"))
 			}
@@ -123,7 +127,9 @@ func buildCommand(a *cli.App) *cobra.Command {
 		if r.Key, err = key.load(); err != nil {
 			return err
 		}
-		if debs != "" {
+		if hosts != "" {
+			err = buildForHosts(c.Context(), a, out, hosts, sources, pack.Options{Key: r.Key, Notes: r.Notes, Format: r.Format})
+		} else if debs != "" {
 			err = pack.BuildDebs(c.Context(), out, debs, pack.Options{Key: r.Key, Notes: r.Notes, Format: r.Format})
 		} else if len(args) == 0 {
 			err = staging.BuildFile(out, r)
@@ -143,6 +149,8 @@ func buildCommand(a *cli.App) *cobra.Command {
 	c.Flags().StringVar(&version, "version", "", "version of the binaries; for a service it overrides the version in SERVICE.yaml")
 	c.Flags().StringArrayVar(&bins, "bin", nil, "directory with theseusd and theseus for a platform, as linux/amd64=DIR (repeatable)")
 	c.Flags().StringArrayVar(&migrations, "migrations", nil, "directory with a platform's programs for the migrations in the manifest, as linux/amd64=DIR (repeatable)")
+	c.Flags().StringVar(&hosts, "for", "", "file with the output of theseus host list -o json; apt fetches the updates of those hosts")
+	c.Flags().StringVar(&sources, "sources", "", "with --for, a .list or .sources file of apt (default: this machine's sources)")
 	c.Flags().StringVar(&debs, "debs", "", "directory with .deb files, for theseus host patch FILE")
 	c.Flags().StringVar(&manifest, "manifest", "", "file with additional manifest fields")
 	c.Flags().StringVar(&notes, "notes", "", "plain-text file with notes that operators see before the upgrade")

@@ -14,6 +14,7 @@ import (
 type aptPolicy struct {
 	installed, candidate string
 	builds               []aptBuild // those above the installed version, newest first
+	offered              []string   // the versions that a source has, newest first
 }
 
 // aptBuild is a version in one source.
@@ -41,8 +42,11 @@ func readPolicies(ctx context.Context, options, names []string) (map[string]aptP
 			p.candidate = strings.TrimPrefix(value, "(none)")
 		} else if m := policyVersion.FindStringSubmatch(line); m != nil {
 			version = m[1]
-		} else if m := policySource.FindStringSubmatch(line); m != nil && deb.Compare(version, p.installed) > 0 {
-			p.builds = append(p.builds, aptBuild{version, m[1]})
+		} else if m := policySource.FindStringSubmatch(line); m != nil && !strings.HasPrefix(m[1], "/") { // a path is dpkg's status
+			p.offered = append(p.offered, version)
+			if deb.Compare(version, p.installed) > 0 {
+				p.builds = append(p.builds, aptBuild{version, m[1]})
+			}
 		}
 		all[name] = p
 	}

@@ -36,12 +36,20 @@ func BuildDebs(ctx context.Context, out, dir string, o Options) error {
 	return err
 }
 
-func buildDebs(ctx context.Context, out, dir string, o Options) error {
+// CheckDebsOptions returns an error if BuildDebs would refuse out or o.
+func CheckDebsOptions(out string, o Options) error {
 	if o.Format == archivefile.TarGz || strings.HasSuffix(out, ".deb") {
 		return errors.New("a package of debs is a zip: give it a name such as patches.zip")
 	}
 	if err := archivefile.CheckNotes(o.Notes); o.Notes != nil && err != nil {
 		return fmt.Errorf("the notes for operators: %v", err)
+	}
+	return nil
+}
+
+func buildDebs(ctx context.Context, out, dir string, o Options) error {
+	if err := CheckDebsOptions(out, o); err != nil {
+		return err
 	}
 	debs, err := readDebs(ctx, dir)
 	if err != nil {

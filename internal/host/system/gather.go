@@ -1,0 +1,226 @@
+package system
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/host/hazard"
+	"github.com/theseusd/theseus/internal/service/deb"
+	"github.com/theseusd/theseus/model"
+)
+
+// Gatherer has this machine's apt fetch the updates of other hosts. It needs no root, and writes only to Dir.
+type Gatherer struct {
+	Dir     string            // an empty directory
+	Sources string            // a file with apt's sources; "" selects this machine's
+	Tell    func(text string) // gets progress and warnings
+}
+
+// inventory describes the hosts that have the same packages.
+type inventory struct {
+	hosts     []string
+	installed versions // by name:architecture
+	native    string
+	archs     []string
+	status    string // for dpkg's database
+}
+
+var validArch = regexp.MustCompile(`^[a-z0-9][a-z0-9-]*$`)
+
+// inventoryOf leaves the relationships out of the status, since apt needs only those of the archive's versions.
+func inventoryOf(h model.Host) (inventory, error) {
+	in := inventory{hosts: []string{h.Name}, installed: h.Installed}
+	var status strings.Builder
+	for _, full := range slices.Sorted(maps.Keys(h.Installed)) {
+		name, arch, _ := strings.Cut(full, ":")
+		if name == "dpkg" {
+			in.native = arch
+		}
+		if arch != "all" && !slices.Contains(in.archs, arch) {
+			in.archs = append(in.archs, arch)
+		}
+		if !validArch.MatchString(arch) || (deb.Package{Name: name, Version: h.Installed[full]}).Check() != nil {
+			return in, fmt.Errorf("%.80q in version %.80q is not a Debian package", full, h.Installed[full])
+		}
+		fmt.Fprintf(&status, "Package: %s\nStatus: install ok installed\nArchitecture: %s\nVersion: %s\n", name, arch, h.Installed[full])
+		if arch != "all" {
+			status.WriteString("Multi-Arch: same\n") // otherwise two architectures of a package conflict
+		}
+		status.WriteString("\n")
+	}
+	in.status = status.String()
+	switch {
+	case len(h.Installed) == 0:
+		return in, errors.New("the list lacks its installed packages, as when a host does not answer")
+	case in.native == "":
+		return in, errors.New("it has no dpkg, and so cannot install debs")
+	}
+	return in, nil
+}
+
+// Gather downloads the debs that hosts need, and returns their directory.
+func (g Gatherer) Gather(ctx context.Context, hosts []model.Host) (dir string, err error) {
+	var all []inventory
+	var archs []string
+	for _, h := range hosts {
+		in, err := inventoryOf(h)
+		if err != nil {
+			return "", fmt.Errorf("%s: %w: list the hosts again, or select the others with `theseus host list --on HOSTS`", h.Name, err)
+		}
+		if i := slices.IndexFunc(all, func(other inventory) bool { return other.status == in.status }); i >= 0 {
+			all[i].hosts = append(all[i].hosts, h.Name)
+			continue
+		}
+		all = append(all, in)
+		archs = append(archs, in.archs...)
+	}
+	slices.Sort(archs)
+	if err := g.refresh(ctx, slices.Compact(archs)); err != nil {
+		return "", err
+	}
+	p := Patch{Dir: g.Dir}
+	var count int
+	for _, in := range all {
+		names := hazard.List(in.hosts, 5)
+		wanted, err := g.resolve(ctx, in, func(text string) { g.Tell("warning: " + names + ": " + text) })
+		if err != nil {
+			return "", fmt.Errorf("%s: %w", names, err)
+		}
+		g.Tell(names + ": " + model.Counted(len(wanted), "deb"))
+		count += len(wanted)
+		if len(wanted) == 0 {
+			continue
+		}
+		if err := p.fetchDebs(ctx, wanted...); err != nil { // apt skips the debs that are there already
+			return "", fmt.Errorf("download the updates: %w", err)
+		}
+	}
+	if count == 0 {
+		return "", errors.New("the sources have no update for these hosts, so no package was written")
+	}
+	return p.file("debs/partial"), nil
+}
+
+// configure makes apt see the packages of in. Of this machine's settings, the pins do not apply; proxies, keys and logins do.
+func (g Gatherer) configure(in inventory) error {
+	p := Patch{Dir: g.Dir}
+	settings := withoutHooks + fmt.Sprintf(`#clear APT::Update::Pre-Invoke;
+APT::Architecture "%s";
+APT::Architectures "%s";
+Dir::State::status "%[3]s/status";
+Dir::State::extended_states "%[3]s/extended_states";
+Dir::Log "%[3]s";
+Dir::Etc::preferences "/dev/null";
+Dir::Etc::preferencesparts "/dev/null";
+APT::Default-Release "";
+APT::Install-Recommends "false";
+APT::Install-Suggests "false";
+APT::Get::Always-Include-Phased-Updates "true";
+APT::Get::AllowUnauthenticated "false";
+Acquire::AllowInsecureRepositories "false";
+Acquire::Languages "none";
+Acquire::GzipIndexes "false";
+`, in.native, strings.Join(in.archs, ","), g.Dir)
+	if g.Sources != "" {
+		file, err := filepath.Abs(g.Sources)
+		if err != nil {
+			return err
+		}
+		settings += fmt.Sprintf("Dir::Etc::sourcelist %q;\nDir::Etc::sourceparts \"-\";\n", file)
+	}
+	// apt would take a status of the same size and second for the one in its cache.
+	return errors.Join(p.configureApt(settings), os.RemoveAll(p.file("pkgcache.bin")), os.WriteFile(p.file("status"), []byte(in.status), 0o644))
+}
+
+func (g Gatherer) refresh(ctx context.Context, archs []string) error {
+	if _, err := exec.LookPath("apt-get"); err != nil {
+		return errors.New("this machine has no apt: run the command on one with the hosts' distribution, or in such a container")
+	}
+	if _, err := os.Stat(g.Sources); err != nil && g.Sources != "" {
+		return fmt.Errorf("read the sources: %w", err)
+	}
+	if len(archs) == 0 {
+		return errors.New("the list has no hosts: write it with `theseus host list -o json`")
+	}
+	if err := g.configure(inventory{native: archs[0], archs: archs}); err != nil {
+		return err
+	}
+	g.Tell("fetching the package lists")
+	options := Patch{Dir: g.Dir}.aptOptions()
+	if err := updateLists(ctx, options...); err != nil {
+		return refreshError(err, cmp.Or(g.Sources, "/etc/apt"))
+	}
+	out, err := run(ctx, "apt-cache", append(options, "policy")...)
+	if err == nil && !securityRelease.MatchString(out) {
+		g.Tell("warning: no source is a security archive, so security fixes may be missing")
+	}
+	return err
+}
+
+// resolve returns the debs that in needs, as NAME=VERSION.
+func (g Gatherer) resolve(ctx context.Context, in inventory, warn func(string)) (wanted []string, err error) {
+	if err := g.configure(in); err != nil {
+		return nil, err
+	}
+	options := Patch{Dir: g.Dir}.aptOptions()
+	policies, err := readPolicies(ctx, options, slices.Sorted(maps.Keys(in.installed)))
+	if err != nil {
+		return nil, err
+	}
+	if err := checkRelease(policies["base-files"]); err != nil {
+		return nil, err
+	}
+	t, err := simulateUpgrade(ctx, options)
+	if err != nil {
+		return nil, fmt.Errorf("resolve the updates: %w", err)
+	}
+	for _, one := range t.changes {
+		if one.From != one.To && one.Name != "theseus" { // apt would reinstall a version to get its relationships
+			wanted = append(wanted, one.Name+"="+one.To)
+		}
+	}
+	lists := map[string][]string{}
+	for _, name := range slices.Sorted(maps.Keys(policies)) {
+		var problem string
+		switch policy := policies[name]; {
+		case name == "theseus" || versionedKernel.MatchString(name): // the archive drops old kernels
+			continue
+		case slices.Contains(t.removed, name):
+			problem = "a patch may be refused, because the updates would remove "
+		case len(policy.offered) == 0 || deb.Compare(policy.offered[0], policy.installed) < 0:
+			problem = "updates may be missing, because the sources have no version, or only older ones, of "
+		case policy.candidate != policy.installed && t.version(name) == "":
+			problem = "the package lacks the updates that apt keeps back: "
+		default:
+			continue
+		}
+		lists[problem] = append(lists[problem], name)
+	}
+	for _, problem := range slices.Sorted(maps.Keys(lists)) {
+		warn(problem + hazard.List(lists[problem], 10))
+	}
+	return wanted, nil
+}
+
+var leadingNumber = regexp.MustCompile(`^\d*`)
+
+// checkRelease compares the versions of base-files, whose first number changes with each release of Debian and Ubuntu LTS.
+func checkRelease(base aptPolicy) error {
+	same := func(version string) bool {
+		return leadingNumber.FindString(version) == leadingNumber.FindString(base.installed)
+	}
+	if len(base.offered) == 0 || same(base.candidate) && slices.ContainsFunc(base.offered, same) {
+		return nil
+	}
+	return fmt.Errorf("apt's sources are for another release (base-files %s, not %s): name the hosts' sources with --sources FILE, "+
+		"and build one package for each release", base.offered[0], base.installed)
+}

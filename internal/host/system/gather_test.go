@@ -1,0 +1,46 @@
+package system
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/theseusd/theseus/model"
+)
+
+func TestRealApt_Gather(t *testing.T) {
+	type testCase struct {
+		installed   versions // on the second host
+		setUp, want string
+	}
+	archive := []build{{"dpkg:s390x", "1", inMain, ""}, {"base-files", "12.4", inMain, ""}, {"theseus", "2", inMain, ""},
+		{"lib:s390x", "2", inSecurity, "Depends: awk"}, {"lib:s390x", "3", inBackports, ""}, {"lib", "9", "", ""},
+		{"gawk", "1", inMain, "Provides: awk"}, {"mawk", "1", inMain, "Provides: awk"}, {"stuck", "2", inMain, "Depends: absent"},
+		{"meta", "2", inSecurity, "Depends: linux-image-2\nRecommends: gawk"}, {"linux-image-2", "2", inSecurity, ""}}
+	onRealHosts(t, apt{}, map[string]testCase{
+		"new kernel": {installed: versions{"meta:all": "1", "theseus:all": "1"}, setUp: pinCommand("lib", "version *", -1),
+			want: "n1: 1 deb; n2: 2 debs; lib_2_s390x.deb linux-image-2_2_all.deb meta_2_all.deb."},
+		"unknown package": {installed: versions{"shop:all": "1"}, want: "warning: n2: updates may be missing...of shop;"},
+		"kept back":       {installed: versions{"stuck:all": "1"}, want: "keeps back: stuck;"},
+		"older release":   {installed: versions{"base-files:all": "11.1"}, want: "another release"},
+		"newer release":   {installed: versions{"base-files:all": "13"}, want: "another release"},
+		"bad version":     {installed: versions{"a:all": "1\nEssential: yes"}, want: "not a Debian package"},
+		"silent host":     {want: "n2: the list lacks"},
+		"changed deb":     {installed: versions{}, setUp: "sed -i s/none/nine/ /var/repo/*/lib_2.deb", want: "Hash Sum mismatch"},
+		"unsigned":        {installed: versions{}, setUp: "sed -i 's/.trusted=yes.//' /etc/apt/sources.list", want: "not signed"},
+	}, func(h *realHost, c testCase) {
+		h.debian(archive)
+		h.sh(c.setUp)
+		hosts := []model.Host{{Name: "n1"}, {Name: "n2"}}
+		hosts[0].Installed = versions{"dpkg:s390x": "1", "lib:s390x": "1", "mawk:all": "1", "base-files:all": "12.4"}
+		hosts[1].Installed = c.installed
+		if c.installed != nil {
+			c.installed["dpkg:s390x"] = "1"
+		}
+		var told string
+		dir, err := Gatherer{Dir: "/var/gather", Tell: func(text string) { told += text + "; " }}.Gather(h.Context(), hosts)
+		if err == nil {
+			told += h.sh("cd "+dir+"; echo *") + "."
+		}
+		h.Says(fmt.Sprint(told, err), c.want)
+	})
+}
