@@ -77,6 +77,7 @@ func start(c Config, b startup) (*Node, error) {
 	n.running.Go(n.calls.Serve)
 	n.running.Go(func() { n.health.Run(n.lifetime) })
 	n.running.Go(func() { n.members.Run(n.lifetime) })
+	n.running.Go(func() { n.members.RecordRecoveredRole(n.lifetime, n.Dir) })
 	n.running.Go(func() { n.cas.Run(n.lifetime) })
 	if err := n.raft.ElectAlone(); err != nil {
 		return nil, errors.Join(err, n.Close())

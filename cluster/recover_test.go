@@ -237,3 +237,31 @@ func TestRecover_InvalidPeersFile(t *testing.T) {
 	m.start(Config{})
 	h.leader().write("as before")
 }
+
+func TestRecover_RecordsRoles(t *testing.T) {
+	h := newCluster(t, 1)
+	voter := h.members[0]
+	h.joinLimited(1, voter, "o")
+	observer := h.members[1]
+	h.sameRecords()
+	for _, m := range h.members {
+		m.kill()
+		m.writePeersFile(fmt.Sprintf(`[{"id":%q,"address":%q,"non_voter":true},{"id":%q,"address":%q}]`,
+			voter.self.ID, voter.self.Raft, observer.self.ID, observer.self.Raft))
+	}
+	voter.start(Config{})
+	voter.kill() // before any leader could record its role
+	observer.start(Config{})
+	voter.start(Config{})
+	for _, m := range h.members {
+		eventually(t, "the roles are swapped", func() error {
+			return m.store.View(func(v *fsm.View) error {
+				record, err := v.Member(m.self.ID)
+				if err == nil && record.Observer != (m == voter) {
+					err = fmt.Errorf("%s has its old role", record.Name)
+				}
+				return err
+			})
+		})
+	}
+}

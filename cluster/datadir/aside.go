@@ -30,7 +30,7 @@ const beforeJoin = "before-join-"
 // memberFiles returns the files that tie a data directory to one cluster. Other files, such as the lock, a
 // token file or data set aside earlier, are never moved.
 func memberFiles() []string {
-	return []string{"raft.db", "raft-wal", "state", "tls", identityFile, joinFile, removedFile, "admin-password", "release.json"}
+	return []string{"raft.db", "raft-wal", "state", "tls", identityFile, joinFile, removedFile, voteFile, "admin-password", "release.json"}
 }
 
 // aside is the content of asideFile. It is written before the first file is moved.

@@ -39,6 +39,16 @@ func (ms *Members) SetRole(ctx context.Context, member string, observer bool) er
 			return fmt.Errorf("take the leader's vote: %w", err)
 		}
 	}
+	return ms.askForRole(ctx, c)
+}
+
+// voteAgrees reports whether Raft's configuration already has the member in that role.
+func (ms *Members) voteAgrees(c fsm.MemberRole) bool {
+	s, there := ms.Raft.Server(c.ID)
+	return there && s.Voter != c.Observer
+}
+
+func (ms *Members) askForRole(ctx context.Context, c fsm.MemberRole) error {
 	return ms.Router.Through(ctx, "change a member's role", func(ctx context.Context, leader string) error {
 		return ms.Calls.Call(ctx, leader, pathRole, c, nil)
 	})
@@ -116,6 +126,9 @@ func (ms *Members) setRoleHere(ctx context.Context, c fsm.MemberRole) error {
 	defer release()
 	if changes, err := ms.checkRole(ctx, c); err != nil || !changes {
 		return err
+	}
+	if ms.voteAgrees(c) {
+		return ms.recordRole(ctx, c)
 	}
 	if !c.Observer {
 		return ms.promote(ctx, c.ID)

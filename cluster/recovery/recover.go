@@ -45,6 +45,9 @@ func Recover(dir string, s *store.Store, self model.Member, log *slog.Logger) er
 		err = ReplaceConfiguration(s, self, raw)
 	}
 	if err == nil {
+		err = noteVote(dir, self.ID, raw)
+	}
+	if err == nil {
 		err = datadir.ForgetRemoved(dir) // the file lists this member, so it no longer counts as removed
 	}
 	if err != nil {
@@ -56,6 +59,15 @@ func Recover(dir string, s *store.Store, self model.Member, log *slog.Logger) er
 	}
 	log.Warn("recovered the quorum with a peers file: the cluster now has the members named there", "kept as", applied)
 	return nil
+}
+
+// noteVote saves the role that a peers file gives to a member. Only a leader can change the member's record.
+func noteVote(dir, id string, raw []byte) error {
+	var peers []filePeer
+	if err := strictjson.Decode(raw, &peers); err != nil {
+		return err
+	}
+	return datadir.NoteRecoveredVote(dir, slices.ContainsFunc(peers, func(p filePeer) bool { return p.ID == id && !p.NonVoter }))
 }
 
 // ReplaceConfiguration replaces Raft's configuration with the members in raw, the content of a peers file.
