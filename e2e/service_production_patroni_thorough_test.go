@@ -82,6 +82,7 @@ func TestProduction_Patroni(t *testing.T) {
 	l.upgradeAdoptedPatroni()
 
 	l.register(service, "etcd")
+	wantWords(t, l.on(l.Hosts[0], "cat /etc/theseus/services/"+service+".yaml"), "needs: [etcd]")
 	wantSameCluster := l.wantCluster(service, `orders/\d{19}`)
 	out := l.on(l.Hosts[0], "theseus service test "+service+" -o table; test ! -e /etc/theseus/services/postgresql*")
 	t.Log(out)

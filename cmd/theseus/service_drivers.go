@@ -66,6 +66,28 @@ func runningServices(recipe string, units []recipes.Launch) (running []manifest.
 	return running, nil
 }
 
+// servicesToRegister is runningServices with the field needs. It reads the services' files, so the root helper must not call it.
+func servicesToRegister(recipe string, units []recipes.Launch) ([]manifest.Service, error) {
+	all, err := runningServices(recipe, units)
+	needs := driverOf(manifest.Service{Name: recipe}).Needs
+	if err != nil || needs == nil {
+		return all, err
+	}
+	for i, m := range all {
+		own := slices.IndexFunc(units, func(l recipes.Launch) bool { return l.Unit == m.Unit })
+		for _, needed := range needs(units[own]) {
+			others, err := runningServices(needed, units)
+			if err != nil {
+				return nil, err
+			}
+			for _, other := range others {
+				all[i].Needs = append(all[i].Needs, other.Name)
+			}
+		}
+	}
+	return all, nil
+}
+
 // withRunning returns the names of some recipes, and those that their services have on this host.
 func withRunning(recipeNames []string, units []recipes.Launch) ([]string, error) {
 	names := slices.Clone(recipeNames)
@@ -87,7 +109,7 @@ func withRunning(recipeNames []string, units []recipes.Launch) ([]string, error)
 func runningServiceNamed(ctx context.Context, name string) []manifest.Service {
 	units, _ := instance.RunningUnits(ctx) // without systemd there is none
 	for _, recipe := range registrable() {
-		running, _ := runningServices(recipe, units) // tests parse each recipe
+		running, _ := servicesToRegister(recipe, units) // tests parse each recipe
 		if i := slices.IndexFunc(running, func(m manifest.Service) bool { return m.Name == name }); i >= 0 {
 			return running[i : i+1]
 		}

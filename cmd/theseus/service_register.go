@@ -141,7 +141,7 @@ func readRegistration(ctx context.Context, arg string, named bool) (running []ma
 	}
 	units, err := instance.RunningUnits(ctx)
 	if err == nil {
-		running, err = runningServices(arg, units)
+		running, err = servicesToRegister(arg, units)
 	}
 	if err == nil && named && len(running) == 0 {
 		err = model.Problemf(model.Refused, "no unit of this host is seen to run %s: start it; or if a script starts it, name its unit in the file of `theseus service init %[1]s`, and register that file", arg)
@@ -154,6 +154,9 @@ func confirmRegistration(c *cobra.Command, a *cli.App, all []adopt.Registration)
 		m := r.Manifest
 		user, _ := shell.LookupUser(r.RunAs) // the plan has checked it
 		lines := []string{"service " + m.Name, labelled("unit", cmp.Or(m.Unit, "none")), labelled("commands run as", user.Name)}
+		if len(m.Needs) > 0 {
+			lines = append(lines, labelled("needs", strings.Join(m.Needs, ", ")))
+		}
 		if r.Replaces() {
 			lines = append(lines, labelled("replaces", r.File()))
 		}

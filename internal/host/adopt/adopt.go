@@ -92,7 +92,12 @@ func (a *adopter) probeFirst(ctx context.Context) {
 		return
 	}
 	why := cmp.Or(p.NoVersion, fmt.Sprintf("running-version printed %q, which is not a version such as 1.2.3", p.Version))
-	a.unknownVersion = host.Refused("%s was not adopted, because %s: check that the service runs, and that %s has the values that this command needs", a.Name, why, a.EnvFile())
+	file := a.EnvFile()
+	if !disk.Exists(filepath.Dir(file)) {
+		file += " (create its directory with `mkdir -p`)"
+	}
+	a.unknownVersion = host.Refused("%s was not adopted, because %s: check that the service runs, and that %s has the values that this command needs",
+		a.Name, why, file)
 }
 
 // checkAccess fails before anything is changed if this user cannot replace the paths.

@@ -44,7 +44,10 @@ func PlanRegistration(ctx context.Context, root, member string, m manifest.Servi
 	if disk.Exists(s.File(records.AdoptionFile)) {
 		return r, fmt.Errorf("%s %w", m.Name, ErrAdopted)
 	}
-	if err := cmp.Or(disk.CheckWritable(s.Root+records.EnvDir, "register the service"), disk.CheckProtected(s.Root, s.EnvFile())); err != nil {
+	if err := disk.CheckWritable(s.Root+records.EnvDir, "register the service"); err != nil {
+		return r, err
+	}
+	if err := disk.CheckProtected(s.Root, s.EnvFile()); err != nil {
 		return r, err
 	}
 	if info, err := os.Stat(s.Root + records.EnvDir); err == nil && info.Mode()&0o005 != 0o005 && info.Sys().(*syscall.Stat_t).Gid == 0 && s.Root == "" {
@@ -80,9 +83,13 @@ func (r Registration) Replaces() bool {
 }
 
 // Try runs the probes and the check command, and returns an error if they fail. Problems with the env file,
-// missing programs and a failing safe-to-stop are only warnings.
+// missing programs and a failing safe-to-stop are only warnings. It creates the directory of the env file, which
+// its errors ask the operator to write.
 func (r Registration) Try(ctx context.Context) (p host.Probe, warnings []string, err error) {
 	m, s := r.Manifest, r.service
+	if err := tree.MakeDirs(filepath.Dir(s.EnvFile())); err != nil {
+		return p, nil, err
+	}
 	p = r.runner.Probe(ctx, m)
 	if m.Unit != "" {
 		now, err := records.UnitOf(m).State(ctx)
@@ -99,6 +106,8 @@ func (r Registration) Try(ctx context.Context) (p host.Probe, warnings []string,
 	switch {
 	case why != "" && len(missing) > 0:
 		return p, nil, host.Refused("%s fails its probes: %s; %s", m.Name, why, strings.Join(missing, "; "))
+	case strings.Contains(why, s.EnvFile()):
+		return p, nil, host.Refused("%s fails its probes: %s", m.Name, why)
 	case why != "":
 		return p, nil, host.Refused("%s fails its probes: %s. Its commands read addresses and passwords from %s", m.Name, why, s.EnvFile())
 	}

@@ -31,6 +31,8 @@ type Driver struct {
 	Shares bool
 	// Adapt, if not nil, rewrites the recipe for the unit that runs the service on this host.
 	Adapt func(recipe string, l recipes.Launch) string
+	// Needs, if not nil, returns the recipes of the services that the instance of a unit depends on.
+	Needs func(recipes.Launch) []string
 	// Addresses are the keys of the env file that must lead to this host.
 	Addresses []string
 	// Probe answers healthy, running-version and leader. It returns an error if the instance is unhealthy,

@@ -24,6 +24,7 @@ var Driver = driver.Driver{
 	Name:      "patroni",
 	Starts:    starts,
 	Adapt:     adapt,
+	Needs:     stores,
 	Addresses: []string{"URL"},
 	Probe:     probe,
 	Cluster:   clusterID,

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"net"
 	"os"
 	"path/filepath"
@@ -41,7 +42,7 @@ func (o options) add(prefix string, node yaml.Node, origin string) {
 		for key, child := range children {
 			o.add(prefix+"."+key, child, origin)
 		}
-	} else if node.Decode(&value) == nil {
+	} else if node.Kind == yaml.SequenceNode || node.Decode(&value) == nil { // of a list, only its presence is kept
 		o[prefix[1:]] = driver.Found{Value: value, Origin: origin}
 	}
 }
@@ -110,6 +111,18 @@ func readOptions(in *driver.Instance) (options, error) {
 		}
 	}
 	return o, nil
+}
+
+// stores returns the recipe of Patroni's configuration store, if it has one. If the options cannot be read, it may be either.
+func stores(l recipes.Launch) []string {
+	in := driver.NewInstance(l, func(string) string { return "" }, nil)
+	o, err := readOptions(in)
+	keys := slices.AppendSeq(slices.Clone(in.Process().Env), maps.Keys(o))
+	return slices.DeleteFunc([]string{"etcd", "zookeeper"}, func(store string) bool {
+		return err == nil && !slices.ContainsFunc(keys, func(key string) bool { // the prefixes also match etcd3
+			return strings.HasPrefix(key, store) || strings.HasPrefix(key, "PATRONI_"+strings.ToUpper(store))
+		})
+	})
 }
 
 // settings say how to reach the members.
