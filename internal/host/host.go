@@ -174,6 +174,11 @@ func (p *Probe) AddUnit(now unit.State) {
 	case now.Active:
 	case p.Healthy:
 		p.Healthy, p.Reason = false, now.Description+", although the healthy command succeeds"
+	case now.Down: // the probes' failures follow from that, and their advice about settings would mislead
+		p.Reason = now.Description
+		if p.NoVersion != "" {
+			p.NoVersion = now.Description
+		}
 	default:
 		p.Reason = fmt.Sprintf("%s, and %s", now.Description, p.Reason)
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/instance"
 	. "github.com/theseusd/theseus/internal/host/internal/hosttest"
@@ -224,5 +225,14 @@ func TestProbe_OtherCopyOfModule(t *testing.T) {
 		if stale, unproven := instance.Proof(s, Must(s.ReadCurrent()), unit.State{Processes: []int{pid}}); (stale+unproven != "") != fails {
 			t.Errorf("%s: got %q", module, stale+unproven)
 		}
+	}
+}
+
+func TestProbe_UnitIsDown(t *testing.T) {
+	const advice, down = "healthy failed: connection refused: set REDIS_PORT", "redis.service is inactive"
+	p := host.Probe{Reason: advice, NoVersion: advice}
+	p.AddUnit(unit.State{Description: down, Down: true})
+	if p.Reason != down || p.NoVersion != down {
+		t.Errorf("got %+v", p)
 	}
 }

@@ -64,7 +64,7 @@ func TestOthers_StaleUnits(t *testing.T) {
 		FakeRegistration(h, "app")
 		h.Files(system.ConfigFile + "=ignore: [ignored]")
 		for name, props := range map[string]fakehost.Props{
-			"app": {"Requires": []string{"cron.service"}}, "cron": {}, "dbus": {}, "ignored": {}, "theseusd": {},
+			"app": {"Requires": []string{"cron.service"}}, "cron": {}, "dbus": {}, "ignored": {}, "theseusd": {}, "theseus-patch": {},
 			"auditd":  {"RefuseManualStop": true},
 			"backup":  {"TriggeredBy": []string{"backup.timer"}},
 			"brief":   {"TriggeredBy": []string{"brief.timer"}, "ActiveEnterTimestamp": uint64(time.Now().UnixMicro())},
