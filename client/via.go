@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -32,6 +33,6 @@ func named(peers []model.Peer) string {
 	for _, p := range peers {
 		names = append(names, p.Name)
 	}
-	slices.Sort(names)
+	natural.Sort(names)
 	return strings.Join(names, ", ")
 }

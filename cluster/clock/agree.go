@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/theseusd/theseus/internal/natural"
 )
 
 // maxSkew is the largest difference at which two clocks still agree.
@@ -55,7 +57,7 @@ func describeSkew(ahead time.Duration, others []reading) string {
 	for _, r := range others {
 		names = append(names, r.name)
 	}
-	slices.Sort(names)
+	natural.Sort(names)
 	where := "ahead of"
 	if ahead < 0 {
 		where = "behind"

@@ -17,6 +17,7 @@ import (
 	"github.com/theseusd/theseus/cluster/internal/panel"
 	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/cluster/port"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -91,7 +92,7 @@ func (w *Watch) readClocks(ctx context.Context, others []consensus.Server) (all 
 		})
 	}
 	wg.Wait()
-	slices.SortFunc(all, func(a, b reading) int { return strings.Compare(a.name, b.name) })
+	slices.SortFunc(all, func(a, b reading) int { return natural.Compare(a.name, b.name) })
 	return all
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/setup"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -61,6 +62,7 @@ func peers(w io.Writer, raw json.RawMessage) error {
 	if err != nil {
 		return err
 	}
+	slices.SortStableFunc(all, func(a, b model.Peer) int { return natural.Compare(a.Name, b.Name) })
 	table.Head(w, "NAME", "+ID", "API", "+RAFT", "VERSION", "+IMAGE", "VOTER", "LEADER", "APPLIED", "OFFLINE")
 	for _, p := range all {
 		table.Row(w, p.Name, p.ConsensusID, p.ApiUrl, p.ConsensusAddr, p.Version, table.Short(p.Image), table.Yes(p.Voter), table.Yes(p.Leader),

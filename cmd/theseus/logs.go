@@ -19,6 +19,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/logtail"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/internal/timetext"
 	"github.com/theseusd/theseus/model"
 )
@@ -108,7 +109,7 @@ func (r *logReader) choose(ctx context.Context, names []string, q client.LogQuer
 	if _, err := r.api.Read(ctx, "system/consensus/peers", nil, &peers); err != nil {
 		return err
 	}
-	slices.SortFunc(peers, func(a, b model.Peer) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(peers, func(a, b model.Peer) int { return natural.Compare(a.Name, b.Name) })
 	var known []string
 	for _, p := range peers {
 		p.Name = cmp.Or(p.Name, p.ConsensusID)

@@ -44,6 +44,7 @@ func main() {
 		os.Exit(cli.ExitCode(context.Canceled)) // force the exit: the command may be blocked writing to a stalled terminal
 	})
 	a := cli.New(buildstamp.Version(versionStamp))
+	a.ExplainAfter = 2 * time.Second
 	a.Local = func() contexts.Context { return setup.LocalMember(setup.ConfigFile) }
 	os.Exit(run(ctx, a, os.Args[1:]))
 }

@@ -17,6 +17,8 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	upgradecmd "github.com/theseusd/theseus/cmd/theseus/upgrade"
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -46,6 +48,8 @@ type member struct {
 	Ready   bool   `json:"ready"`            // as in /readyz: it responds and has a leader
 	Reason  string `json:"reason,omitempty"` // why it is not ready
 	Step    string `json:"step,omitempty"`   // of the upgrade
+
+	stepWord string
 }
 
 type upgradeSummary struct {
@@ -206,10 +210,11 @@ func (o *overview) count(peers []model.Peer, nodes []client.Node) {
 		}
 		if i := slices.IndexFunc(nodes, func(n client.Node) bool { return n.ID == p.ConsensusID }); i >= 0 {
 			m.Step = nodes[i].Step
+			m.stepWord = kind.StepWord(m.Step, nodes[i].Host)
 		}
 		o.Members = append(o.Members, m)
 	}
-	slices.SortFunc(o.Members, func(a, b member) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(o.Members, func(a, b member) int { return natural.Compare(a.Name, b.Name) })
 	o.Quorum = o.Voters/2 + 1
 }
 
@@ -270,7 +275,7 @@ func (o *overview) print(w io.Writer) {
 	}
 	table.Row(w, columns...)
 	for _, m := range o.Members {
-		cells := []string{m.Name, m.Version, m.Role, cmp.Or(m.Reason, table.Yes(m.Ready)), m.Step}
+		cells := []string{m.Name, m.Version, m.Role, cmp.Or(m.Reason, table.Yes(m.Ready)), m.stepWord}
 		table.Row(w, cells[:len(columns)]...)
 	}
 }

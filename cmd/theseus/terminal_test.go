@@ -167,7 +167,7 @@ finished: well
 	if diff := cmp.Diff(want, shown(t, all)); diff != "" {
 		t.Errorf("(-want +got):\n%s\n%q", diff, all)
 	}
-	for _, seen := range []string{"[######....]  leaving", "\x1b[32m"} {
+	for _, seen := range []string{"[######....]  restarting", "\x1b[32m"} {
 		if !strings.Contains(all, seen) {
 			t.Errorf("%q was never drawn: %q", seen, all)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -56,7 +57,7 @@ func (v *versions) ask(c *cobra.Command, api *client.Client) error {
 	for _, p := range peers {
 		v.Members = append(v.Members, memberVersion{cmp.Or(p.Name, p.ConsensusID), p.Version, p.Image})
 	}
-	slices.SortFunc(v.Members, func(a, b memberVersion) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(v.Members, func(a, b memberVersion) int { return natural.Compare(a.Name, b.Name) })
 	return nil
 }
 

@@ -3,6 +3,7 @@
 package kind
 
 import (
+	"cmp"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/kind/self"
 	"github.com/theseusd/theseus/internal/kind/servicerestart"
@@ -48,4 +49,15 @@ func UnitOn(up *model.Upgrade, id string, m model.Member) spec.Unit {
 // StoresPackage reports whether the members store a package file for the run that archive a describes.
 func StoresPackage(a model.Archive) bool {
 	return OfArchive(a).HasPackage || a.Hosts != nil && a.Hosts.Offline
+}
+
+// StepWord names a step for people. work is nil except in a run of hosts.
+func StepWord(step string, work *model.HostWork) string {
+	switch {
+	case model.Step(step) != model.StepLeaving:
+		return step
+	case work == nil:
+		return "restarting"
+	}
+	return cmp.Or(string(work.Stage), "working")
 }

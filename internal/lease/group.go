@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 )
@@ -23,7 +24,7 @@ func (g Group) Shown(members map[string]model.Member) model.Group {
 	for _, id := range g.Hosts {
 		shown.Hosts = append(shown.Hosts, members[id].Name)
 	}
-	slices.Sort(shown.Hosts)
+	natural.Sort(shown.Hosts)
 	return shown
 }
 

@@ -8,9 +8,9 @@ import (
 	"errors"
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/theseusd/theseus/internal/logtail"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -92,7 +92,7 @@ func (c *Collector) members() (all []model.Member, err error) {
 	if !slices.ContainsFunc(all, func(m model.Member) bool { return m.ID == c.Self.ID }) {
 		all = append(all, c.Self)
 	}
-	slices.SortFunc(all, func(a, b model.Member) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(all, func(a, b model.Member) int { return natural.Compare(a.Name, b.Name) })
 	return all, err
 }
 

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/backupfile"
 	"github.com/theseusd/theseus/upgrader/internal/progress"
@@ -126,7 +127,7 @@ func (k *Keeper) List(ctx context.Context) (model.BackupList, error) {
 		})
 	}
 	wg.Wait()
-	slices.Sort(unanswered)
+	natural.Sort(unanswered)
 	if len(failed) > 0 && len(unanswered) == len(p.Members) {
 		problem := model.Problemf(model.Conflict, "no member could list its backups")
 		for _, name := range unanswered {
@@ -151,7 +152,7 @@ func joinCopies(all []model.Backup, name func(id string) string) []model.Backup 
 		joined[i].Copies = append(joined[i].Copies, name(b.Member))
 	}
 	for i := range joined {
-		slices.Sort(joined[i].Copies)
+		natural.Sort(joined[i].Copies)
 	}
 	return joined
 }
@@ -176,7 +177,7 @@ func (k *Keeper) Open(ctx context.Context, name string) (body io.ReadCloser, siz
 			unanswered = append(unanswered, fmt.Sprintf("%s could not send it (%v)", p.Members[id].Name, err))
 		}
 	}
-	slices.Sort(unanswered)
+	natural.Sort(unanswered)
 	return nil, 0, noBackup(name, unanswered)
 }
 

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/internal/throttle"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -97,7 +98,7 @@ func divergence(p ledger.Picture, index uint64, digests map[string]string) (find
 	}
 	var sides []string
 	for _, digest := range slices.Sorted(maps.Keys(having)) {
-		slices.Sort(having[digest])
+		natural.Sort(having[digest])
 		sides = append(sides, fmt.Sprintf("%.12s on %s", digest, strings.Join(having[digest], ", ")))
 	}
 	slices.Sort(sides)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 )
@@ -68,7 +69,7 @@ func undecided(members map[string]model.Member, d tally) model.Finding {
 		for _, id := range ids {
 			names = append(names, members[id].Name)
 		}
-		slices.Sort(names)
+		natural.Sort(names)
 		sides = append(sides, strings.Join(names, ", "))
 	}
 	slices.Sort(sides)

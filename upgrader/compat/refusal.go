@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -35,7 +35,7 @@ func Refusals(p ledger.Picture, a model.Archive) []string {
 	if ahead == len(p.Members) && p.Cluster.Version == a.Version {
 		reasons = append(reasons, "every member runs this build of "+a.Version+" already")
 	}
-	slices.Sort(reasons)
+	natural.Sort(reasons)
 	return reasons
 }
 

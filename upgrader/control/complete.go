@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/strictjson"
 	"github.com/theseusd/theseus/internal/target"
@@ -170,7 +171,7 @@ func completeWithout(p ledger.Picture, named []string, unwell map[string]string)
 		}
 	}
 	if len(reasons) > 0 {
-		slices.Sort(reasons)
+		natural.Sort(reasons)
 		return nil, &model.Problem{Kind: model.Conflict, Messages: reasons}
 	}
 	slices.Sort(ids)

@@ -103,7 +103,7 @@ func (r *Runner) pace(ctx context.Context, id string, change func(*fsm.JobPace))
 	case j.Migration == nil:
 		return j, model.Problemf(model.Conflict, "%s is not a migration: it cannot be paused or slowed down", j.Action).About("jobs", id)
 	case j.State.Over():
-		return j, model.Problemf(model.Conflict, "it is %s", j.State).About("jobs", id)
+		return j, model.Problemf(model.Conflict, "the job is %s", j.State).About("jobs", id)
 	}
 	c := fsm.JobPace{ID: id, Rate: j.Migration.Rate, Paused: j.Migration.Paused}
 	change(&c)
@@ -153,7 +153,7 @@ func (r *Runner) Cancel(ctx context.Context, id, by string) (model.Job, error) {
 	}
 	err = r.propose(ctx, fsm.OpJobCancel, fsm.JobAsk{ID: id, Note: "canceled by " + by})
 	if errors.Is(err, fsm.ErrConflict) {
-		return j, model.Problemf(model.Conflict, "it has ended: there is nothing to cancel").About("jobs", id)
+		return j, model.Problemf(model.Conflict, "the job has ended: there is nothing to cancel").About("jobs", id)
 	}
 	if err != nil {
 		return j, err

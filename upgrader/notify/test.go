@@ -1,7 +1,6 @@
 package notify
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -9,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -52,7 +52,7 @@ func (s *Sender) Test(ctx context.Context, name string) ([]model.NotifyTest, err
 		})
 	}
 	wait.Wait()
-	slices.SortFunc(all, func(a, b model.NotifyTest) int { return cmp.Compare(a.Member, b.Member) })
+	slices.SortFunc(all, func(a, b model.NotifyTest) int { return natural.Compare(a.Member, b.Member) })
 	return all, nil
 }
 

@@ -2,10 +2,10 @@ package peer
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -49,7 +49,7 @@ func Everyone(ctx context.Context, members map[string]model.Member, ask func(con
 		})
 	}
 	wg.Wait()
-	slices.Sort(reasons)
+	natural.Sort(reasons)
 	return reasons
 }
 
@@ -81,7 +81,7 @@ func Unhealthy(ctx context.Context, c Caller, members map[string]model.Member, i
 			down = append(down, members[a.id].Name)
 		}
 	}
-	slices.Sort(down)
-	slices.Sort(unready)
+	natural.Sort(down)
+	natural.Sort(unready)
 	return down, unready
 }

@@ -3,11 +3,11 @@ package preflight
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -50,7 +50,7 @@ func Offsets(readings []Reading) []model.Finding {
 			found = append(found, offsetFinding(r.Member, off))
 		}
 	}
-	slices.SortFunc(found, func(a, b model.Finding) int { return strings.Compare(a.Member, b.Member) })
+	slices.SortFunc(found, func(a, b model.Finding) int { return natural.Compare(a.Member, b.Member) })
 	return found
 }
 

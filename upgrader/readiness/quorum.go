@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -64,8 +65,8 @@ func (c *Checker) checkQuorum(ctx context.Context, p ledger.Picture, o model.Opt
 		}
 		return nil
 	})
-	slices.Sort(lacking.Down)
-	slices.Sort(lacking.Unready)
+	natural.Sort(lacking.Down)
+	natural.Sort(lacking.Unready)
 	out := slices.Concat(lacking.Down, lacking.Unready)
 	short := lacking.Short(len(voters), "each of the others")
 	if len(out) == 0 || short == "" {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/internal/throttle"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -77,7 +78,7 @@ func (c *Checker) tryAll(ctx context.Context, p ledger.Picture, o model.Options,
 		})
 	}
 	wg.Wait()
-	slices.SortFunc(r.Members, func(a, b model.CheckMember) int { return strings.Compare(a.Name+a.ID, b.Name+b.ID) })
+	slices.SortFunc(r.Members, func(a, b model.CheckMember) int { return natural.Compare(a.Name+" "+a.ID, b.Name+" "+b.ID) })
 	r.OK = len(r.Refusals()) == 0
 	return r
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/compat"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -60,7 +61,7 @@ func (c *Checker) Members(ctx context.Context, p ledger.Picture, o model.Options
 	}
 	r.applyIgnores()
 	slices.SortFunc(r.found, func(a, b model.Finding) int {
-		return cmp.Or(strings.Compare(a.Member, b.Member), strings.Compare(a.Name, b.Name), strings.Compare(a.What, b.What))
+		return cmp.Or(natural.Compare(a.Member, b.Member), natural.Compare(a.Name, b.Name), strings.Compare(a.What, b.What))
 	})
 	return r.found, nil
 }

@@ -3,10 +3,10 @@ package readiness
 import (
 	"context"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -42,7 +42,7 @@ func (c *Checker) findUnreachable(ctx context.Context, p ledger.Picture) (found 
 		}
 		return nil
 	})
-	slices.SortFunc(found, func(a, b model.Finding) int { return strings.Compare(a.Member, b.Member) })
+	slices.SortFunc(found, func(a, b model.Finding) int { return natural.Compare(a.Member, b.Member) })
 	return found
 }
 

@@ -2,10 +2,10 @@ package report
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/transcript"
@@ -30,17 +30,23 @@ func Absent(p ledger.Picture) (what, remedy string) {
 func stagingText(p ledger.Picture) string {
 	s := p.Staging
 	text := fmt.Sprintf("%s is being staged by %s through %s since %s", s.Archive.Title(), s.Uploader, p.Members[s.Receiver].Name, s.Started)
+	votes := s.Answers
+	if s.Sealed {
+		votes = s.Attests
+	}
 	var late []string
 	for id, m := range p.Members {
-		if _, attested := s.Attests[id]; s.Sealed && s.Awaits(id) && !attested {
+		if _, voted := votes[id]; s.Awaits(id) && !voted {
 			late = append(late, m.Name)
 		}
 	}
-	slices.Sort(late)
-	switch len(late) {
-	case 0:
+	natural.Sort(late)
+	switch {
+	case len(late) == 0:
 		return text
-	case 1:
+	case !s.Sealed:
+		return text + ", and waits for " + strings.Join(late, ", ") + " to report free space"
+	case len(late) == 1:
 		return text + ", and waits for " + late[0] + " to verify its copy"
 	}
 	return text + ", and waits for " + strings.Join(late, ", ") + " to verify their copies"

@@ -36,3 +36,11 @@ func TestRefusal_ExplainsWhyNothingIsStaged(t *testing.T) {
 		t.Error(text)
 	}
 }
+
+func TestAbsent_AwaitedMembers(t *testing.T) {
+	p := ledger.Picture{Staging: &model.Staging{Answers: map[string]model.Vote{"a": {}}},
+		Members: map[string]model.Member{"a": {Name: "n1"}, "b": {Name: "n10"}, "c": {Name: "n2"}}}
+	if what, _ := Absent(p); !strings.HasSuffix(what, "waits for n2, n10 to report free space") {
+		t.Error(what)
+	}
+}

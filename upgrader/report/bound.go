@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/policy"
@@ -62,6 +63,6 @@ func Names(p ledger.Picture, ids []string) []string {
 	for _, id := range ids {
 		all = append(all, p.Members[id].Name)
 	}
-	slices.Sort(all)
+	natural.Sort(all)
 	return all
 }

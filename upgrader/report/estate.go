@@ -10,6 +10,7 @@ import (
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/kind/spec"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -93,7 +94,7 @@ func overdueChoices(p ledger.Picture) (choices []string) {
 func bakeWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
 	up := p.Upgrade
 	whole, first := hostrun.BakeTime(up.Options), slices.Clone(up.Options.First)
-	slices.SortFunc(first, func(a, b string) int { return cmp.Compare(p.Members[a].Name, p.Members[b].Name) })
+	slices.SortFunc(first, func(a, b string) int { return natural.Compare(p.Members[a].Name, p.Members[b].Name) })
 	w.What = fmt.Sprintf("%s to bake for %s", rollout.Names(first, p.Members), rollout.Span(whole))
 	switch {
 	case up.Bake == nil:

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -54,7 +55,7 @@ func disabledReason(p ledger.Picture, self model.Member) string {
 			older = append(older, fmt.Sprintf("%s runs %s", m.Name, m.Version))
 		}
 	}
-	slices.Sort(older)
+	natural.Sort(older)
 	if len(older) > 0 {
 		return "off until every member runs this build: " + strings.Join(older, ", ")
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -105,7 +106,7 @@ func FiguresOf(p ledger.Picture) Figures {
 			f.add(row, p.Members[row.ID], up)
 		}
 	}
-	slices.SortFunc(f.Members, func(a, b MemberFigures) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(f.Members, func(a, b MemberFigures) int { return natural.Compare(a.Name, b.Name) })
 	return f
 }
 

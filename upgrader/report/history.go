@@ -2,9 +2,11 @@ package report
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -232,6 +234,10 @@ func detailOf(u model.Upgrade, members []model.Member) PastUpgrade {
 		p.Members = append(p.Members, PastMember{ID: m.ID, Service: m.Service, Host: m.Host, Name: name(m.ID), From: m.From, Runs: finalVersion(u, m, now[m.ID]), FromDeb: m.FromDeb, RunsDeb: finalDebVersion(u, m), Step: string(m.Step), Reason: m.Reason,
 			Attempts: m.Attempt - m.Before, Claimed: m.Claimed, Settled: m.Settled, Out: between(m.Claimed, m.Settled), Steps: append([]StepTime{}, steps[m.Service][name(m.ID)]...), Impact: impacts[m.ID]})
 	}
+	passOf := func(m PastMember) int {
+		return slices.IndexFunc(u.Members, func(row model.Progress) bool { return row.Service == m.Service })
+	}
+	slices.SortStableFunc(p.Members, func(a, b PastMember) int { return cmp.Or(passOf(a)-passOf(b), natural.Compare(a.Name, b.Name)) })
 	return p
 }
 

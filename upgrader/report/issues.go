@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/schedule"
@@ -15,7 +16,7 @@ func Issues(p ledger.Picture) []string {
 	for _, f := range PresentIssues(p) {
 		all = append(all, f.String())
 	}
-	slices.Sort(all)
+	natural.Sort(all)
 	return all
 }
 

@@ -2,10 +2,10 @@ package report
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -37,7 +37,7 @@ func behind(p ledger.Picture, is func(model.Member) bool) (names []string) {
 			names = append(names, m.Name)
 		}
 	}
-	slices.Sort(names)
+	natural.Sort(names)
 	return names
 }
 

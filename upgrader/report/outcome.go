@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -43,7 +44,7 @@ func finalOf(up *model.Upgrade, members map[string]model.Member) string {
 		}
 	}
 	if kind.Of(up).HasPasses { // a host has one row per service
-		behind = slices.Compact(slices.Sorted(slices.Values(behind)))
+		behind = slices.Compact(natural.Sorted(behind))
 	}
 	return kind.Of(up).Finished(up, members, slices.Concat(behind, rollout.Unselected(up), rollout.Unadopted(up)))
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -49,7 +50,7 @@ func runOf(up *model.Upgrade, members map[string]model.Member) model.Run {
 			r.Done++
 		}
 	}
-	slices.Sort(r.Hosts)
+	natural.Sort(r.Hosts)
 	return r
 }
 

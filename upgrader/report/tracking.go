@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -214,6 +215,7 @@ func nodes(p ledger.Picture) []node {
 			Claimed: row.Claimed, Settled: row.Settled,
 			Step: string(row.Step), Since: row.Since, Reason: row.Reason, Attempt: row.Attempt - row.Before, Steps: append([]StepTime{}, steps[m.Name]...), Impact: impacts[row.ID]})
 	}
+	slices.SortStableFunc(all, func(a, b node) int { return natural.Compare(a.Name, b.Name) })
 	return all
 }
 

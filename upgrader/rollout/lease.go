@@ -9,6 +9,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/lease"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/internal/window"
 	"github.com/theseusd/theseus/model"
 )
@@ -126,7 +127,7 @@ func rivals(members map[string]model.Member, service, id string, leaders []strin
 	if len(names) < 2 {
 		return ""
 	}
-	slices.Sort(names)
+	natural.Sort(names)
 	return fmt.Sprintf("%s has more than one leader (%s): %s", service, strings.Join(names, ", "), RivalsRemedy)
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/internal/replication"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/attest"
@@ -96,7 +97,7 @@ func (d *distributor) unableAmong(p ledger.Picture, names []string) (late, reaso
 			names = slices.DeleteFunc(names, func(n string) bool { return n == name })
 		}
 	}
-	slices.Sort(reasons)
+	natural.Sort(reasons)
 	return names, reasons
 }
 
@@ -143,7 +144,7 @@ func refusals(votes map[string]model.Vote, members map[string]model.Member) []st
 			all = append(all, members[id].Name+": "+reason)
 		}
 	}
-	slices.Sort(all)
+	natural.Sort(all)
 	return all
 }
 
@@ -155,6 +156,6 @@ func notVoted(s *model.Staging, votes map[string]model.Vote, members map[string]
 			names = append(names, m.Name)
 		}
 	}
-	slices.Sort(names)
+	natural.Sort(names)
 	return names
 }

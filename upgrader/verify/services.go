@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -112,11 +113,11 @@ func (v *verification) verifyService(s model.VerifyService, instances map[string
 			leaders = append(leaders, name)
 		}
 	}
-	if slices.Sort(leaders); len(leaders) > 1 {
+	if natural.Sort(leaders); len(leaders) > 1 {
 		v.addFinding(model.Finding{Name: model.FindingLeader, Service: s.Name, What: s.Name + " has more than one leader: " + strings.Join(leaders, ", "),
 			Remedy: "repair the service, or the manifest's leader command"})
 	}
-	slices.SortFunc(s.Hosts, func(a, b model.VerifyHost) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(s.Hosts, func(a, b model.VerifyHost) int { return natural.Compare(a.Name, b.Name) })
 	v.report.Services = append(v.report.Services, s)
 }
 

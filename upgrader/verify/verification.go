@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -153,14 +153,14 @@ func (v *verification) addIssues() error {
 // done sorts the report and marks each member without findings as OK.
 func (v *verification) done() model.VerifyReport {
 	slices.SortFunc(v.report.Findings, func(a, b model.Finding) int {
-		return strings.Compare(a.Member+" "+a.Name+" "+a.What, b.Member+" "+b.Name+" "+b.What)
+		return natural.Compare(a.Member+" "+a.Name+" "+a.What, b.Member+" "+b.Name+" "+b.What)
 	})
 	for _, id := range slices.Sorted(maps.Keys(v.rows)) {
 		row := *v.rows[id]
 		row.OK = !slices.ContainsFunc(v.report.Findings, func(f model.Finding) bool { return f.Member == row.Name })
 		v.report.Members = append(v.report.Members, row)
 	}
-	slices.SortFunc(v.report.Members, func(a, b model.VerifyMember) int { return strings.Compare(a.Name+a.ID, b.Name+b.ID) })
+	slices.SortFunc(v.report.Members, func(a, b model.VerifyMember) int { return natural.Compare(a.Name+" "+a.ID, b.Name+" "+b.ID) })
 	v.report.OK = len(v.report.Findings) == 0
 	return v.report
 }

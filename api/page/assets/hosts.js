@@ -19,10 +19,14 @@ export function describeWork({ packages, reboot, restart = [], others = [] }) {
 
 export const stayNotes = (stays = []) => stays.map(({ packages, why }) => `no undo of ${packages.join(", ")} (${why})`);
 
+// undoable counts the packages whose old versions a host keeps.
+export const undoable = ({ undo, packages = [] }) =>
+  packages.filter(({ name }) => undo && !undo.stays?.some((one) => one.packages.includes(name))).length;
+
 // undoNotes says what can be undone of a host's work, what was, and what stays.
 export function undoNotes({ undo, packages = [] }) {
   if (!undo) return [];
-  const kept = packages.filter(({ name }) => !undo.stays?.some((one) => one.packages.includes(name))).length;
+  const kept = undoable({ undo, packages });
   const plan = undo.patched ? `takes back the patch of ${undo.patched}` : `can undo ${counted(kept, "package")}`;
   return [
     { undone: "undone, and healthy again", failed: "the undo has failed" }[undo.result] ?? (kept > 0 && plan),

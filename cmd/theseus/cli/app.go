@@ -36,6 +36,9 @@ type App struct {
 	InTerminal, OutTerminal, ErrTerminal bool
 	Size                                 func() (columns, rows int) // of the terminal
 
+	// ExplainAfter is how long an upload may stand still before the cause is shown. With 0 it is never shown.
+	ExplainAfter time.Duration
+
 	// Local returns the context of this host's member, or an empty one. It may be nil.
 	Local func() contexts.Context
 

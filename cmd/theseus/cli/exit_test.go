@@ -63,19 +63,20 @@ func (badEnd) Error() string    { return "the upgrade failed" }
 func (e badEnd) WentBack() bool { return e.back }
 func (e badEnd) Stuck() bool    { return e.stuck }
 
-func TestReport_DigitalRebarFormat(t *testing.T) {
+func TestReport(t *testing.T) {
 	for _, c := range []struct {
 		err  error
 		want string
 	}{
 		{nil, ""},
-		{&model.Error{Type: "CREATE", Model: "profiles", Key: "p1", Messages: []string{"already exists"}}, "Error: CREATE: profiles/p1: already exists\n"},
-		{&model.Error{Type: "ValidationError", Model: "profiles", Key: "x", Messages: []string{"a", "b", "c"}}, "Error: ValidationError: profiles/x\n  a\n  b\n  c\n"},
-		{&model.Error{Type: "API_ERROR", Model: "profiles", Messages: []string{"no key given"}}, "Error: API_ERROR: profiles: no key given\n"},
-		{&model.Error{Type: "API_ERROR", Messages: []string{"no model given"}}, "Error: API_ERROR: no model given\n"},
+		{&model.Error{Type: "POST", Model: "services", Key: "kv/restart", Messages: []string{"kv is down"}}, "Error: kv is down\n"},
+		{&model.Error{Type: "CREATE", Model: "profiles", Key: "p1", Messages: []string{"already exists"}}, "Error: profiles/p1: already exists\n"},
+		{&model.Error{Type: "ValidationError", Model: "profiles", Key: "x", Messages: []string{"a", "b", "c"}}, "Error: a\n  b\n  c\n"},
+		{&model.Error{Type: "API_ERROR", Model: "profiles", Messages: []string{"no key given"}}, "Error: no key given\n"},
+		{&model.Error{Type: "API_ERROR", Messages: []string{"no model given"}}, "Error: no model given\n"},
 		{&model.Error{Type: "API_ERROR", Model: "profiles", Key: "x"}, "Error: API_ERROR: profiles/x\n"},
 		{&model.Problem{Messages: []string{"one"}}, "Error: one\n"},
-		{&model.Problem{Model: "system", Key: "upgrade", Messages: []string{"one", "two"}}, "Error: system/upgrade\n  one\n  two\n"},
+		{&model.Problem{Model: "system", Key: "upgrade", Messages: []string{"one", "two"}}, "Error: one\n  two\n"},
 		{errors.Join(errors.New("one"), errors.New("two")), "Error: one\n  two\n"},
 		{errors.New("a\x1b[2Jb\rc"), "Error: a[2Jbc\n"},
 		{context.Canceled, "Error: interrupted\n"},

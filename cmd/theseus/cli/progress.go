@@ -67,7 +67,28 @@ func (p *Progress) Cut(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.whole = false
-	p.draw(table.Printable(fmt.Sprintf("resuming the upload: %v", err)))
+	p.keep(fmt.Sprintf("resuming the upload: %v", err))
+}
+
+// Sent returns the number of bytes sent.
+func (p *Progress) Sent() int64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.sent
+}
+
+// Waiting reports why the upload stands still.
+func (p *Progress) Waiting(why string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.ended {
+		p.keep("waiting: " + why)
+	}
+}
+
+// keep prints a line that is not redrawn.
+func (p *Progress) keep(line string) {
+	p.draw(table.Printable(line))
 	if p.redraw {
 		fmt.Fprintln(p.to)
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/client"
@@ -14,49 +15,54 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Report prints err in the format of Digital Rebar's client. A single message follows the subject on the same
-// line, and several are listed below it. If there is no subject, the first message is used as one.
+// Report prints err. Further messages and the remedies are listed below the first message.
 func Report(w io.Writer, err error) {
 	if err == nil {
 		return
 	}
-	subject, messages := splitError(err)
-	if len(messages) == 1 || len(messages) > 1 && len(subject) == 0 {
-		subject, messages = append(subject, messages[0]), messages[1:]
+	object, messages := splitError(err)
+	lines := slices.Clone(messages)
+	switch {
+	case len(lines) == 0:
+		lines = []string{object}
+	case object != "" && (lines[0] == "Not Found" || lines[0] == "already exists"): // Digital Rebar's texts name no object
+		lines[0] = object + ": " + lines[0]
 	}
-	fmt.Fprintln(w, table.Printable("Error: "+strings.Join(subject, ": ")))
-	for _, m := range append(messages, advice(err)...) {
+	if !as[Detached](err) {
+		lines[0] = "Error: " + lines[0]
+	}
+	fmt.Fprintln(w, table.Printable(lines[0]))
+	for _, m := range append(lines[1:], advice(err)...) {
 		fmt.Fprintln(w, "  "+table.Printable(m))
 	}
 }
 
-// splitError splits err into its subject and messages.
-func splitError(err error) (subject, messages []string) {
+// Detached explains an interruption that is expected. It has the exit code of any other, and is not printed as an error.
+type Detached string
+
+func (d Detached) Error() string { return string(d) }
+func (d Detached) Unwrap() error { return context.Canceled }
+
+// splitError returns the object that err is about, if any, and its messages.
+func splitError(err error) (object string, messages []string) {
 	var answer *model.Error
 	var problem *model.Problem
+	var detached Detached
 	switch {
 	case errors.As(err, &answer):
-		return about(answer.Type, answer.Model, answer.Key), answer.Messages
+		object = strings.Trim(answer.Model+"/"+answer.Key, "/")
+		if len(answer.Messages) == 0 {
+			object = strings.Trim(answer.Type+": "+object, ": ")
+		}
+		return object, answer.Messages
+	case errors.As(err, &detached):
+		return "", []string{string(detached)}
 	case errors.Is(err, context.Canceled):
-		return nil, []string{"interrupted"}
+		return "", []string{"interrupted"}
 	case errors.As(err, &problem):
-		return about("", problem.Model, problem.Key), problem.Messages
+		return strings.Trim(problem.Model+"/"+problem.Key, "/"), problem.Messages
 	}
-	return nil, strings.Split(err.Error(), "\n")
-}
-
-func about(kind, model, key string) []string {
-	var all []string
-	if kind != "" {
-		all = append(all, kind)
-	}
-	if key != "" {
-		model += "/" + key
-	}
-	if model != "" {
-		all = append(all, model)
-	}
-	return all
+	return "", strings.Split(err.Error(), "\n")
 }
 
 // Advise adds a remedy to err, which is printed below its message.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 )
@@ -109,7 +110,7 @@ func step(n client.Node) string {
 	if untouched(n) {
 		return "not upgraded"
 	}
-	return n.Step
+	return kind.StepWord(n.Step, n.Host)
 }
 
 func work(n client.Node) string {

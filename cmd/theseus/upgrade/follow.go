@@ -185,6 +185,9 @@ func followEnd(last client.Upgrade, err error) error {
 	if errors.As(err, &answer) || errors.Is(err, client.ErrCleared) || errors.Is(err, client.ErrDropped) {
 		return err
 	}
+	if own, found := ownReboot(last); found && model.Step(own.Step) != model.StepWaiting && errors.Is(err, context.Canceled) {
+		err = cli.Detached("this host, " + own.Name + ", reboots in its turn")
+	}
 	return &followError{err, last}
 }
 
@@ -267,6 +270,7 @@ type transcriptPrinter struct {
 
 	printed []string
 	mute    bool // the current outage was already reported
+	noted   bool // the reboot of this command's host was announced
 	data    meter
 
 	stuck        string    // the current obstacle
@@ -319,6 +323,10 @@ func (s *transcriptPrinter) see(u client.Upgrade) {
 	for _, line := range fresh {
 		fmt.Fprintln(s.lines, table.Printable(line))
 	}
+	if note := ownRebootNote(u); note != "" && !s.noted {
+		s.noted = true
+		fmt.Fprintln(s.status, table.Printable("note: "+note))
+	}
 	s.reportObstacle(u)
 	if u.Migration != nil && hasMigrationProgress(u) {
 		if line := s.data.line(*u.Migration); line != "" {
@@ -334,6 +342,7 @@ func facts(u client.Upgrade) (all []live.Fact) {
 			all = append(all, live.Fact{Name: name, Text: text, Bad: name == "blocked by" || name == "ended" && u.Status == "failed" && !u.RolledBack()})
 		}
 	}
+	add("note", ownRebootNote(u))
 	add("blocked by", blockedBy(u))
 	if u.WaitingFor == nil {
 		add("now", currentActivity(u))

@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -108,6 +109,6 @@ func pastMembers(w io.Writer, p historyEntry) {
 	}
 	table.Head(w, "MEMBER", "STEP", "FROM", "RUNS", "ATTEMPTS", "CLAIMED", "TURN TOOK", "REASON")
 	for _, m := range p.Members {
-		table.Row(w, m.Name, m.Step, strings.TrimSpace(m.Service+" "+model.VersionLabel(m.From, m.FromDeb)), model.VersionLabel(m.Runs, m.RunsDeb), strconv.Itoa(m.Attempts), table.Seconds(m.Claimed), m.Out, m.Reason)
+		table.Row(w, m.Name, kind.StepWord(m.Step, m.Host), strings.TrimSpace(m.Service+" "+model.VersionLabel(m.From, m.FromDeb)), model.VersionLabel(m.Runs, m.RunsDeb), strconv.Itoa(m.Attempts), table.Seconds(m.Claimed), m.Out, m.Reason)
 	}
 }

@@ -24,7 +24,9 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/archive"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/timetext"
 	"github.com/theseusd/theseus/model"
@@ -51,7 +53,8 @@ affect, installs, reboots if it needs to, and must become healthy before the nex
 With FILE, the updates come from a package that theseus package build --for or --debs has made.
 
 A host that was enabled with --undo reinstalls its old versions if its turn fails. The exit code is then 7
-if it is healthy again, and 8 if not. Other hosts keep the updates.` + hostRunHelp
+if it is healthy again, and 8 if not. A host without --undo keeps the updates of a failed turn. Hosts
+that have finished their turns keep theirs in either case: see theseus host undo.` + hostRunHelp
 	return withHostRun(a, c, patchFlags(c.Flags()))
 }
 
@@ -187,6 +190,10 @@ func (r hostRun) run(args []string, dryRun, confirmed bool) (err error) {
 			return errors.Join(err, unstage())
 		}
 	}
+	var warnings []string
+	if confirmed && r.order.Undo {
+		warnings = r.undoWarnings()
+	}
 	u, err := r.api.StartHosts(r.c.Context(), r.order, r.options)
 	var refused *client.Refusal
 	if errors.As(err, &refused) {
@@ -194,7 +201,24 @@ func (r hostRun) run(args []string, dryRun, confirmed bool) (err error) {
 	} else if err != nil {
 		return cli.UnlessWaited(r.c.Context(), err, "the run may have been started: see theseus run list")
 	}
+	for _, warning := range warnings {
+		r.app.Tell(nil, "warning: %s", warning)
+	}
 	return followStarted(r.app, r.c, r.api, u)
+}
+
+// undoWarnings returns the differences between the hosts of an undo. Only a plan compares their last patches.
+func (r hostRun) undoWarnings() (warnings []string) {
+	plan, err := r.api.PlanHosts(r.c.Context(), r.order, r.options)
+	if err != nil || len(plan.Hosts) == 0 {
+		return []string{"it is unknown whether all hosts take back the same patch: compare the times in their plans below"}
+	}
+	for _, f := range plan.Findings {
+		if f.Name == pass.FindingPackages && f.Severity == model.Advice && f.Member == "" {
+			warnings = append(warnings, f.String())
+		}
+	}
+	return warnings
 }
 
 // stage stages a package of debs. unstage undoes that, unless the package was staged before or has been started since.
@@ -259,7 +283,10 @@ func (r hostRun) dryRun() error {
 	if err != nil {
 		return err
 	}
-	return cmp.Or(r.app.Show(r.c, raw, r.planTable), refusalOf(plan))
+	if err := r.app.Show(r.c, raw, r.planTable); err != nil {
+		return err
+	}
+	return refusalOf(plan)
 }
 
 func (r hostRun) plan() (model.HostPlan, json.RawMessage, error) {
@@ -289,18 +316,41 @@ func (r hostRun) confirm() error {
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(table.Write(r.app.Stderr, raw, "table", r.app.Columns(), r.planTable), refusalOf(plan)); err != nil {
+	if err := table.Write(r.app.Stderr, raw, "table", r.app.Columns(), r.planTable); err != nil {
 		return err
 	}
-	question := "Start the " + r.order.Noun() + "?"
-	if !slices.ContainsFunc(plan.Hosts, hasUndo) {
-		question += " It cannot be undone."
+	if err := refusalOf(plan); err != nil {
+		return err
 	}
-	yes, err := r.app.AskYes(r.c.Context(), question)
+	yes, err := r.app.AskYes(r.c.Context(), "Start the "+r.order.Noun()+"?"+undoCaveat(r.order, plan.Hosts))
 	if err == nil && !yes {
 		err = &declined{"nothing was changed"}
 	}
 	return err
+}
+
+// undoCaveat returns the sentences that say where a run cannot be undone, each after a space.
+func undoCaveat(order model.HostRun, hosts []model.PlannedHost) (text string) {
+	if !slices.ContainsFunc(hosts, hasUndo) {
+		return " It cannot be undone."
+	}
+	var never, partly []string
+	for _, h := range hosts {
+		switch kept := len(hostrun.Undoable(h.HostWork)); {
+		case order.Undo || kept == len(h.Packages):
+		case kept == 0 && (h.Undo == nil || h.Undo.Fallback == ""):
+			never = append(never, h.Name)
+		default:
+			partly = append(partly, h.Name)
+		}
+	}
+	if len(never) > 0 {
+		text += " It cannot be undone on " + strings.Join(natural.Sorted(never), ", ") + "."
+	}
+	if len(partly) > 0 {
+		text += " It can be undone only in part on " + strings.Join(natural.Sorted(partly), ", ") + "."
+	}
+	return text
 }
 
 func hasUndo(h model.PlannedHost) bool { return h.Undo != nil }
@@ -451,6 +501,7 @@ func hostRows(w io.Writer, order model.HostRun, rows []hostRow, boots bool) {
 		wide = ""
 	}
 	table.Head(w, "HOST", "STEP", "WORK", wide+"KERNEL", wide+"BOOT ID", "NOTE")
+	slices.SortStableFunc(rows, func(a, b hostRow) int { return natural.Compare(a.name, b.name) })
 	for _, row := range rows {
 		if row.work == nil {
 			table.Row(w, row.name, row.step, "", "", "", row.reason)
@@ -467,7 +518,7 @@ func hostRows(w io.Writer, order model.HostRun, rows []hostRow, boots bool) {
 		if row.step == string(model.StepFailed) || row.step == string(model.StepWaiting) {
 			note = strings.Join(slices.DeleteFunc([]string{row.reason, note}, empty), "; ")
 		}
-		table.Row(w, row.name, row.step, work, fromTo(before.Kernel, after.Kernel), fromTo(before.ID, after.ID), note)
+		table.Row(w, row.name, kind.StepWord(row.step, row.work), work, fromTo(before.Kernel, after.Kernel), fromTo(before.ID, after.ID), note)
 	}
 	packageChanges(w, order, names, changed)
 	undoNotes(w, names, changed)

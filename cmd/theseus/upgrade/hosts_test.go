@@ -40,3 +40,30 @@ func TestPatchSchedule_KeepsEveryFlag(t *testing.T) {
 		}
 	})
 }
+
+func TestUndoCaveat(t *testing.T) {
+	host := func(name string, undo *model.HostUndo) model.PlannedHost {
+		return model.PlannedHost{Name: name, HostWork: model.HostWork{Packages: []model.PackageChange{{Name: "a"}, {Name: "b"}}, Undo: undo}}
+	}
+	except := func(names ...string) *model.HostUndo {
+		return &model.HostUndo{Stays: []model.Staying{{Packages: names}}}
+	}
+	for want, hosts := range map[string][]model.PlannedHost{
+		"":                                      {host("n1", except()), {Name: "idle"}},
+		" It cannot be undone.":                 {host("n1", nil)},
+		" It cannot be undone on n2, n10.":      {host("n1", except()), host("n10", nil), host("n2", except("a", "b"))},
+		" It can be undone only in part on n1.": {host("n1", except("a"))},
+	} {
+		if got := undoCaveat(model.HostRun{Patch: true}, hosts); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestHostRows_OrderAndSteps(t *testing.T) {
+	var out strings.Builder
+	hostRows(&out, model.HostRun{}, []hostRow{{name: "n10"}, {name: "n2", step: "leaving", work: &model.HostWork{}}}, true)
+	if before, _, _ := strings.Cut(out.String(), "n10"); !strings.Contains(before, "working") {
+		t.Errorf("n2 is not first and working:\n%s", &out)
+	}
+}

@@ -16,6 +16,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/receiptfile"
@@ -236,6 +237,7 @@ func receiptVersions(r model.Receipt) string {
 }
 
 func receiptHosts(w io.Writer, hosts []model.ReceiptMember) {
+	slices.SortFunc(hosts, func(a, b model.ReceiptMember) int { return natural.Compare(a.Service+" "+a.Name, b.Service+" "+b.Name) })
 	table.Head(w, "SERVICE", "HOST", "STEP", "VERSION", "IMAGE")
 	for _, m := range hosts {
 		table.Row(w, m.Service, m.Name, string(m.Step), change(m.Ran, func(e model.Executable) string { return e.Version }),

@@ -15,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -212,6 +213,6 @@ func outcome(o model.Outcome, by string) string {
 func nodeTable(w io.Writer, nodes []client.Node) {
 	table.Head(w, "MEMBER", "STEP", "VERSION", "+IMAGE", "ATTEMPT", "+API", "REASON")
 	for _, n := range nodes {
-		table.Row(w, n.Name, n.Step, model.VersionLabel(n.Version, n.DebVersion), table.Short(n.Image), strconv.Itoa(n.Attempt), n.API, n.Reason)
+		table.Row(w, n.Name, kind.StepWord(n.Step, n.Host), model.VersionLabel(n.Version, n.DebVersion), table.Short(n.Image), strconv.Itoa(n.Attempt), n.API, n.Reason)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind/spec"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/internal/timetext"
 	"github.com/theseusd/theseus/model"
 )
@@ -83,7 +84,7 @@ func finished(up *model.Upgrade, members map[string]model.Member, _ []string) st
 		add("left out", id)
 	}
 	for i, result := range order {
-		order[i] = list(hosts[result], 10) + ": " + result
+		order[i] = list(natural.Sorted(hosts[result]), 10) + ": " + result
 	}
 	return strings.Join(order, "; ")
 }

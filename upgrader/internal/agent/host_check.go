@@ -12,6 +12,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/lease"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -201,7 +202,7 @@ func (a *Agent) hostRunFindings(ctx context.Context, p ledger.Picture, o model.O
 				Remedy: "start it, leave it out with --exclude " + m.Name + ", or wait for it with --await 30m"})
 		}
 	}
-	slices.SortStableFunc(found, func(x, y model.Finding) int { return cmp.Compare(x.Member, y.Member) })
+	slices.SortStableFunc(found, func(x, y model.Finding) int { return natural.Compare(x.Member, y.Member) })
 	found = append(found, a.silentInMaintenance(ctx, p, &up)...)
 	var rivals []string
 	for _, row := range rows {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 )
@@ -35,7 +36,7 @@ func mixedUndo(plans map[string]*hostPlan, members map[string]model.Member) []mo
 		return nil
 	}
 	newest := hosts[slices.Max(slices.Collect(maps.Keys(hosts)))]
-	slices.Sort(newest)
+	natural.Sort(newest)
 	return []model.Finding{{Name: pass.FindingPackages, Severity: model.Advice,
 		What:   fmt.Sprintf("the hosts would take back %d different patches", len(hosts)),
 		Remedy: "for only the newest, add --on " + strings.Join(newest, ",")}}

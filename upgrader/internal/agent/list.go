@@ -1,13 +1,13 @@
 package agent
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
 	"slices"
 	"sync"
 
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -74,7 +74,7 @@ func (a *Agent) List(ctx context.Context) ([]model.Service, error) {
 	all := []model.Service{}
 	for _, name := range slices.Sorted(maps.Keys(hosts)) {
 		s := model.Service{Name: name, Members: hosts[name]}
-		slices.SortFunc(s.Members, func(x, y model.ServiceMember) int { return cmp.Compare(x.Name, y.Name) })
+		slices.SortFunc(s.Members, func(x, y model.ServiceMember) int { return natural.Compare(x.Name, y.Name) })
 		for _, m := range s.Members {
 			if s.Version == "" || manifest.Lower(m.Version, s.Version) {
 				s.Version = m.Version

@@ -12,6 +12,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/lease"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
@@ -123,7 +124,7 @@ func (a *Agent) Companions(p ledger.Picture) (lines []string) {
 			}
 		}
 		for _, line := range slices.Sorted(maps.Keys(hosts)) {
-			slices.SortFunc(hosts[line], func(x, y string) int { return cmp.Compare(p.Members[x].Name, p.Members[y].Name) })
+			slices.SortFunc(hosts[line], func(x, y string) int { return natural.Compare(p.Members[x].Name, p.Members[y].Name) })
 			lines = append(lines, "on "+rollout.Names(hosts[line], p.Members)+" "+line)
 		}
 	}
@@ -162,7 +163,7 @@ func leaderFindings(up *model.Upgrade, g lease.Group, members map[string]model.M
 			leaders = append(leaders, members[id].Name)
 		}
 	}
-	slices.Sort(leaders)
+	natural.Sort(leaders)
 	switch {
 	case len(leaders) > 1:
 		what := fmt.Sprintf("%s has more than one leader: %s", g.Service, strings.Join(leaders, ", "))

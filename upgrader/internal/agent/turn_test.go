@@ -1,6 +1,7 @@
 package agent_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -17,6 +18,7 @@ func TestTurn_Succeeds(t *testing.T) {
 		w.expectStory("n2", "install check "+before+"hand-over "+after)
 		w.expectStory("n3", "install check "+before+after)
 		w.expectStops("n1 n3 n2")
+		expect(w, "the transcript names the restart", strings.Contains(strings.Join(w.upgrade().Transcript, "\n"), "n2: restarting\n"), true)
 		w.expectCompleted()
 		w.expectSpan("probation", w.when("n1", "undrain").Sub(w.when("n1", "[probation]")), w.options.Probation)
 		expect(w, "n3 claims after n1 is done", w.when("n3", "[claimed]").After(w.when("n1", "[done]")), true)

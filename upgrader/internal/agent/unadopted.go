@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -56,6 +56,6 @@ func (a *Agent) unadopted(ctx context.Context, service string, members map[strin
 		}
 		return nil
 	})
-	slices.SortFunc(found, func(x, y model.Finding) int { return strings.Compare(x.Member, y.Member) })
+	slices.SortFunc(found, func(x, y model.Finding) int { return natural.Compare(x.Member, y.Member) })
 	return found
 }

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -51,7 +53,8 @@ func (t worker) await(ctx context.Context, limit time.Duration, what string, try
 
 // stepTo returns the command that moves this host's turn to another step.
 func (t worker) stepTo(row model.Progress, end ending) rollout.Action {
+	note := strings.TrimSuffix(kind.StepWord(string(end.to), row.Host)+": "+end.reason, ": ")
 	return rollout.Action{Op: fsm.OpTurnStep, Body: fsm.TurnStep{ID: t.Upgrade.ID, Member: t.Self.ID, Attempt: row.Attempt,
-		From: row.Step, To: end.to, Boot: t.Self.Boot, Reason: end.reason, Note: t.Self.Name + ": " + end.Error(),
+		From: row.Step, To: end.to, Boot: t.Self.Boot, Reason: end.reason, Note: t.Self.Name + ": " + note,
 		Failed: end.blame, LeftUnhealthy: end.leftUnhealthy}}
 }

@@ -1,5 +1,5 @@
 // The dialogs that start a patch or a reboot: first its options, then the dry run's plan with the confirmation.
-import { describeWork } from "../hosts.js";
+import { describeWork, naturally, undoable } from "../hosts.js";
 import { html, useState } from "../html.js";
 import { Prose } from "./prose.js";
 import { Question } from "./question.js";
@@ -56,8 +56,10 @@ export function useHostRun(session) {
 // lacking names the hosts whose work cannot be undone.
 function lacking(hosts) {
   if (!hosts.some((host) => host.undo)) return "It cannot be undone.";
-  const names = hosts.filter((host) => !host.undo && host.packages).map((host) => host.name);
-  return names.length > 0 && `It cannot be undone on ${names.join(", ")}.`;
+  const on = (text, some) => (some.length > 0 ? `${text} on ${some.map((host) => host.name).sort(naturally).join(", ")}.` : "");
+  const losing = hosts.filter((host) => !host.undo?.patched && undoable(host) < host.packages?.length);
+  const partly = losing.filter((host) => undoable(host) > 0 || host.undo?.fallback);
+  return `${on("It cannot be undone", losing.filter((host) => !partly.includes(host)))} ${on("It can be undone only in part", partly)}`;
 }
 
 const Choices = ({ kind, only }) => html`
