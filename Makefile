@@ -1,4 +1,5 @@
 # make demo         under load, three members revert a bad version of the example service, upgrade it, and upgrade themselves; KEEP=1 leaves them running
+# make demo-hosts   as root on Debian 12: two etcd clusters are patched and rebooted, and a bad update is undone; KEEP=1 leaves them running
 # make try          `theseus demo`: three members and the example service, each with a bad and a good package, to try in the browser
 # make test         unit tests, the simulator, and one end-to-end story for each job; without root it names what it leaves out
 # make test-all     make test, then make test-rest: lint, the race detector, sweeps and the other end-to-end tests; needs root
@@ -40,7 +41,7 @@ tags    := $(subst $(space),$(comma),$(strip $(subst $(comma), ,$(TAGS)) $(if $(
 # Faulty builds are compiled once, and the linker selects the fault. e2e/lab links a placeholder and overwrites it.
 ldflags  = -ldflags './cmd/$(1)=-s -w -X main.versionStamp=theseus-version:$(1)=$(VERSION);$(FAULT:%= -X github.com/theseusd/theseus/internal/fault.kind=%)'
 
-.PHONY: build release publish deb rpm demo try screenshots test quick unit race e2e thorough chaos fuzz bench bench-scale lint clean packages machines
+.PHONY: build release publish deb rpm demo demo-hosts try screenshots test quick unit race e2e thorough chaos fuzz bench bench-scale lint clean packages machines
 .PHONY: test-all test-rest test-packages unit-simulator e2e-stories thorough-managers
 .PHONY: unit-race unit-plain unit-era unit-sweeps unit-crashes e2e-tests thorough-api thorough-sweeps thorough-simulations thorough-trees thorough-power thorough-e2e
 
@@ -106,6 +107,15 @@ endef
 
 demo:
 	$(GO) run ./e2e/demo
+
+# The hosts get their packages through this machine's apt, whose lists must be fresh.
+demo-hosts:
+	@test -z '$(root)' || { echo 'make demo-hosts boots containers, which needs root: sudo env "PATH=$$PATH" make demo-hosts'; exit 1; }
+	@grep -qs bookworm /etc/os-release || { echo 'make demo-hosts needs the apt of Debian 12; make demo runs on any Linux'; exit 1; }
+	@apt-get update -qq
+	@$(call provide,ip=iproute2 mmdebstrap)
+	$(GO) build -o .build/demo-hosts ./e2e/demo/hosts
+	.build/demo-hosts
 
 try:
 	@$(MAKE) --no-print-directory build VERSION=1.0.0 BIN=.build/try

@@ -4,9 +4,6 @@ package e2e
 
 import (
 	"fmt"
-	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/browser"
@@ -14,9 +11,7 @@ import (
 
 func (l hostLab) dashboard() *browser.Page {
 	t := l.t
-	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "https", Host: l.Hosts[0].IP + ":8092"})
-	proxy.Transport = l.api.Transport // the browser is not on the hosts' network
-	front := httptest.NewServer(proxy)
+	front := l.api.Dashboard(l.Hosts[0])
 	t.Cleanup(front.Close)
 	p := must[*browser.Page](t)(newBrowser(t).Open(front.URL+"/", browser.Desk))
 	t.Cleanup(p.Close)

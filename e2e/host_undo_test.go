@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -17,11 +16,7 @@ const packageState = `dpkg --audit; dpkg --verify $PACKAGES | grep -v '\.wants' 
 // rebuild offers an update of one of Debian's packages from InstallDebian. change runs in its tree.
 func (l hostLab) rebuild(name, suffix, change string) {
 	l.t.Helper()
-	dir := l.t.TempDir()
-	file := filepath.Join(dir, name+"_"+suffix+".deb")
-	must[string](l.t)(lab.Output(testContext(l.t), dir, nil, "sh", "-ec", "dpkg-deb -R "+l.shared("debs/base/"+name)+`_*.deb tree; cd tree
-		sed -i '/^Version:/s/$/+`+suffix+`/' DEBIAN/control; rm DEBIAN/md5sums; `+change+"; dpkg-deb -Znone --build . "+file))
-	check(l.t, l.apt.PublishFiles(testContext(l.t), file))
+	check(l.t, l.apt.Rebuild(testContext(l.t), name, suffix, change))
 }
 
 // wantUndo checks that the last run has halted at its first host with this result, and returns that host's work.
@@ -63,7 +58,7 @@ func TestHosts_Undo(t *testing.T) {
 	before, edited := l.onEach(state), l.onEach(edits)
 	writer := lab.StartTraffic(ctx, lab.EtcdWriter(l.Dial, l.Addresses("2379")))
 
-	l.rebuild("etcd-server", "u1", `printf '#!/bin/sh\necho "panic: nil map" >&2; exit 2\n' > usr/bin/etcd`)
+	l.rebuild("etcd-server", "u1", lab.EtcdPanics)
 	l.walk(undoWalk, "2")
 	l.walk(undoWalk, "3")
 	l.wantUndo(model.Undone)

@@ -59,6 +59,7 @@ type Repository struct {
 	dir     string
 	entries map[string]string // the entries of the package index, by package
 	changed time.Time
+	label   string // a line of its Release file
 }
 
 // RepositorySource is the line of sources.list for a Repository.
@@ -67,6 +68,13 @@ const RepositorySource = "deb [trusted=yes] file:" + SharedDir + "/apt ./"
 // NewRepository returns the network's repository. It exists after the first Publish.
 func (n *Network) NewRepository() *Repository {
 	return &Repository{dir: filepath.Join(n.Shared, "apt"), entries: map[string]string{}, changed: time.Now().Add(-time.Hour)}
+}
+
+// NewSecurityRepository is like NewRepository, for a repository whose packages count as security updates.
+func (n *Network) NewSecurityRepository() *Repository {
+	r := n.NewRepository()
+	r.label = "Label: Lab-Security\n"
+	return r
 }
 
 // Publish builds packages, and offers them instead of their earlier versions.
@@ -99,6 +107,23 @@ func (r *Repository) PublishFiles(ctx context.Context, files ...string) error {
 	return r.writeIndex()
 }
 
+// Rebuild offers an update of one of Debian's packages from InstallDebian, with +suffix after its version. change is a
+// script that runs in the package's tree, with the suffix as $1.
+func (r *Repository) Rebuild(ctx context.Context, name, suffix, change string) error {
+	dir, err := os.MkdirTemp("", "rebuild-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	script := `dpkg-deb -R "$0"_*.deb tree; cd tree; sed -i "/^Version:/s/$/+$1/" DEBIAN/control; rm DEBIAN/md5sums
+		` + change + `; dpkg-deb -Znone --build . "$2"`
+	file := filepath.Join(dir, name+"_"+suffix+".deb")
+	if _, err := Output(ctx, dir, nil, "sh", "-ec", script, filepath.Join(r.dir, "../debs/base", name), suffix, file); err != nil {
+		return err
+	}
+	return r.PublishFiles(ctx, file)
+}
+
 func (r *Repository) add(name, control, file string) error {
 	content, err := os.ReadFile(file)
 	r.entries[name] = fmt.Sprintf("%sFilename: ./%s\nSize: %d\nSHA256: %x\n", control, filepath.Base(file), len(content), sha256.Sum256(content))
@@ -111,7 +136,8 @@ func (r *Repository) writeIndex() error {
 	}
 	r.changed = r.changed.Add(time.Second) // apt assumes that a file with the same time is unchanged
 	index := strings.Join(slices.Sorted(maps.Values(r.entries)), "\n")
-	release := fmt.Sprintf("Origin: Lab\nDate: %s\nSHA256:\n %x %d Packages\n", r.changed.UTC().Format(time.RFC1123), sha256.Sum256([]byte(index)), len(index))
+	release := fmt.Sprintf("Origin: Lab\n%sDate: %s\nSHA256:\n %x %d Packages\n",
+		r.label, r.changed.UTC().Format(time.RFC1123), sha256.Sum256([]byte(index)), len(index))
 	return errors.Join(r.replace("Packages", index), r.replace("Release", release))
 }
 

@@ -8,7 +8,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log"
 	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"slices"
 	"strings"
@@ -47,6 +51,14 @@ func (a *HostAPI) Send(ctx context.Context, h *Host, method, path, body string) 
 	defer response.Body.Close()
 	answer, err = io.ReadAll(response.Body)
 	return response.StatusCode, answer, err
+}
+
+// Dashboard starts a proxy to the member on h, on this machine's loopback, for a browser that is not on the hosts' network.
+func (a *HostAPI) Dashboard(h *Host) *httptest.Server {
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "https", Host: h.IP + ":8092"})
+	proxy.Transport = a.Transport
+	proxy.ErrorLog = log.New(io.Discard, "", 0) // the host may reboot, which the browser sees as 502
+	return httptest.NewServer(proxy)
 }
 
 // ErrNotFound is the error that AskHosts returns for the status 404.

@@ -64,6 +64,14 @@ func (n *Network) Each(ctx context.Context, script string) error {
 	return all
 }
 
+// Names returns the names of the hosts.
+func (n *Network) Names() (all []string) {
+	for _, h := range n.Hosts {
+		all = append(all, h.Name)
+	}
+	return all
+}
+
 // Addresses returns the address of a port on each host.
 func (n *Network) Addresses(port string) (all []string) {
 	for _, h := range n.Hosts {
