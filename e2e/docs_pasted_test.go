@@ -19,12 +19,13 @@ type document struct {
 	before string // setup that the page assumes
 }
 
-// The quickstart starts its own cluster, which serviceWalk uses too. TestHosts_PatchAndMaintain runs patchWalk, and
-// TestHosts_Undo undoWalk. The other pages need test machines, so only `make thorough` runs them.
+// The quickstart starts its own cluster, which serviceWalk uses too. TestHosts_Undo runs undoWalk.
+// The other pages need test machines, so only `make thorough` runs them.
 const (
 	quickstart     = "quickstart.md"
 	serviceWalk    = "services.md#Ship a new version"
 	patchWalk      = "hosts.md#Patch a cluster"
+	estateWalk     = "estate.md#Patch staging, then production"
 	undoWalk       = "undo.md#The morning after a bad update"
 	installCluster = "install.md#Set up a cluster"
 	installDeb     = "install.md#From a deb or rpm"
@@ -126,7 +127,7 @@ func goCaches(t *testing.T) (env []string) {
 
 // Every shell block must belong to one of the document lists, or it would never be run.
 func TestDocs_AllBlocksListed(t *testing.T) {
-	listed := []string{quickstart, serviceWalk, patchWalk, undoWalk, installCluster, installDeb, installAnsible, inContainers}
+	listed := []string{quickstart, serviceWalk, patchWalk, estateWalk, undoWalk, installCluster, installDeb, installAnsible, inContainers}
 	for _, d := range slices.Concat(onPackages, onClusters, onReleases) {
 		listed = append(listed, d.name)
 	}

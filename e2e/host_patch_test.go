@@ -45,22 +45,18 @@ func walkStep(t *testing.T, page, number string) []block {
 }
 
 // walk runs a step of a walk on the operator's machine, and compares its output.
-func (l hostLab) walk(page, number string, env ...string) {
+func (l hostLab) walk(page, number string) {
 	l.t.Helper()
-	env = slices.Concat(l.CLI(l.t.Context(), l.Hosts[0], l.password).Env, env,
+	env := slices.Concat(l.CLI(l.t.Context(), l.Hosts[0], l.password).Env,
 		[]string{"PATH=" + l.shared("bin") + ":" + os.Getenv("PATH"), "THESEUS_PROBATION=1s", asOnTerminal})
 	runBlocks(l.t, l.t.TempDir(), env, "", walkStep(l.t, page, number), append(l.Enter(), "sh", "-eu")...)
 }
 
-// One host undoes the lab's set-up, and repeats it as the manual says.
+// One host undoes the lab's set-up, and repeats it.
 func checkRegistration(t *testing.T, l hostLab) {
 	h := l.Hosts[2]
 	l.on(h, "theseus service release kv; rm /etc/theseus/host.yaml; cp /share/kv.yaml .")
-	for _, b := range walkStep(t, patchWalk, "1") {
-		printed := l.on(h, strings.ReplaceAll(b.code, "sudo ", ""))
-		t.Log(printed)
-		wantShown(t, b, printed)
-	}
+	wantWords(t, l.on(h, "theseus service register kv.yaml --yes; theseus host enable"), "kv: healthy", "registered kv in", "enabled: ")
 }
 
 // securityArchive gives a host a security archive that has none of its packages.
@@ -122,8 +118,8 @@ func checkPatchAndReboot(t *testing.T, l hostLab) {
 	})
 	before, boots := l.onEach(bootID), l.boots()
 
-	l.walk(patchWalk, "2")
-	l.walk(patchWalk, "3") // the CLI keeps following the run while its member's host reboots
+	wantWords(t, l.theseus(0, "host patch --dry-run"), "1 package, restart of kv")
+	l.theseus(0, patchNow) // the CLI keeps following the run while its member's host reboots
 	s := l.awaitEnd()
 	endsAs(t, s, model.OutcomeCompleted, "patched, rebooted")
 	l.wantOut(3)
@@ -179,7 +175,8 @@ func checkHostMaintenance(t *testing.T, l hostLab) {
 
 func checkBrokenUpdate(t *testing.T, l hostLab) {
 	l.publish(kvDeb(t, "1.2.0", "exits", ""), notesDeb("1.2.0", ""))
-	l.walk(patchWalk, "4", "THESEUS_HEALTH_WAIT=5s")
+	wantWords(t, unwrapped(l.theseus(1, patchNow+" --health-wait 5s")),
+		"kv is not healthy", "changed packages: kv 1.1.0 -> 1.2.0, notes 1.1.0 -> 1.2.0")
 	first := l.wantOut(1)[0]
 	endsAs(t, l.awaitEnd(), model.OutcomeFailed, first.Name, "kv")
 	l.wantVersions("kv", onlyOn(first, "1.2.0", "1.1.0"))

@@ -1,0 +1,83 @@
+//go:build thorough
+
+package e2e
+
+import (
+	"bufio"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/testrig/needs"
+	"github.com/theseusd/theseus/model"
+)
+
+func TestWalk_PatchCluster(t *testing.T) {
+	t.Parallel()
+	l, ctx := newBareHostLab(t, v100), testContext(t)
+	apt := l.NewSecurityRepository()
+	must[lab.DebianPatch](t)(l.InstallDebian(ctx, must[string](t)(builder.HostRoot(ctx)), apt, []string{"etcd-server"}, nil))
+	must[string](t)(apt.OfferEtcd(ctx, lab.EtcdNeedsReboot))
+	check(t, l.Each(ctx, l.EtcdSettings(5*time.Second)+"systemctl daemon-reload; systemctl start etcd; apt-get update -qq"))
+	register := walkStep(t, patchWalk, "1")[0]
+	for _, printed := range l.onEach(strings.ReplaceAll(register.code, "sudo ", "")) {
+		t.Log(printed)
+		wantShown(t, register, printed)
+	}
+	l.awaitHealthy("etcd")
+	l.awaitHosts(func(all []model.Host) bool {
+		return !slices.ContainsFunc(all, func(h model.Host) bool { return h.Updates != 1 || !h.Enabled })
+	})
+	l.walk(patchWalk, "2")
+	l.walk(patchWalk, "3")
+	must[string](t)(apt.OfferEtcd(ctx, lab.EtcdPanics))
+	l.walk(patchWalk, "4")
+}
+
+// The demo checks its own claims. A reader then follows the manual on its hosts.
+func TestWalk_DemoHosts(t *testing.T) {
+	t.Parallel()
+	needs.Root(t)
+	must[string](t)(builder.HostRoot(testContext(t))) // so that the demo does not install it beside another test
+	program := filepath.Join(t.TempDir(), "demo")
+	must[string](t)(lab.Output(testContext(t), builder.Root(), nil, "go", "build", "-o", program, "./e2e/demo/hosts"))
+	demo := exec.Command(program)
+	demo.Env = append(os.Environ(), "KEEP=1")
+	demo.Stderr = t.Output()
+	output, err := demo.StdoutPipe()
+	check(t, err)
+	check(t, demo.Start())
+	printed := map[string]string{} // the second word of a line, by its first
+	defer func() {
+		check(t, demo.Process.Signal(os.Interrupt))
+		check(t, demo.Wait())
+		if _, err := os.Stat(printed["shell"]); !os.IsNotExist(err) {
+			t.Errorf("the demo has left its files: %v", err)
+		}
+	}()
+	for lines := bufio.NewScanner(output); printed["Ctrl-C"] == ""; {
+		if !lines.Scan() {
+			t.Fatal("the demo has ended early")
+		}
+		t.Log(lines.Text())
+		if words := strings.Fields(lines.Text()); len(words) > 1 {
+			printed[words[0]] = words[1]
+		}
+	}
+
+	page := must[*http.Response](t)(http.Get(printed["dashboard"]))
+	check(t, page.Body.Close())
+	if page.StatusCode != http.StatusOK {
+		t.Errorf("the dashboard answers %s", page.Status)
+	}
+	steps := blocksOf(t, filepath.Join(builder.Root(), "docs", estateWalk))
+	steps = slices.Insert(steps, len(steps)-1, block{page: "the demo's tools", output: "n5\nexit 7\n",
+		code: "on n5 sudo hostname; offer bad; theseus host patch --yes --first env=staging || echo exit $?\n"})
+	runBlocks(t, t.TempDir(), append(os.Environ(), asOnTerminal, "THESEUS_PROBATION=1s"), "", steps, printed["shell"], "-eu")
+}
