@@ -67,13 +67,19 @@ func TestFollow_OwnHostReboots(t *testing.T) {
 }
 
 func TestStage_SaysWhyItWaits(t *testing.T) {
+	stageUntilTold(t, "uploads", "it waits for n3")
+	stageUntilTold(t, "profiles", "the cluster has not accepted the package yet")
+}
+
+// stageUntilTold holds an upload until the command has printed why. The member's status is a 404 about a collection.
+func stageUntilTold(t *testing.T, collection, why string) {
 	told, tell := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer tell()
 	member := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		if r.Method == http.MethodGet {
 			w.WriteHeader(http.StatusNotFound)
-			io.WriteString(w, `{"Model":"uploads","Messages":["it waits for n3"],"Code":404}`)
+			io.WriteString(w, `{"Model":"`+collection+`","Messages":["it waits for n3"],"Code":404}`)
 			return
 		}
 		io.Copy(io.Discard, r.Body)
@@ -81,7 +87,7 @@ func TestStage_SaysWhyItWaits(t *testing.T) {
 		io.WriteString(w, "{}")
 	}))
 	defer member.Close()
-	stderr := &cancelOn{text: "waiting: it waits for n3\n", cancel: tell}
+	stderr := &cancelOn{text: "waiting: " + why, cancel: tell}
 	a := &cli.App{Stdin: strings.NewReader("zip"), Stdout: io.Discard, Stderr: stderr, Env: func(string) string { return "" },
 		ExplainAfter: time.Millisecond}
 	code := run(t.Context(), a, []string{"system", "upgrade", "stage", "-", "-k", "-E", member.URL})

@@ -102,6 +102,9 @@ func explainWaits(ctx context.Context, api *client.Client, p *cli.Progress, inte
 		if e, is := errors.AsType[*model.Error](err); is && e.Model == "uploads" {
 			state = strings.Join(e.Messages, "; ")
 		}
+		if state == "" && told == "" {
+			state = "the cluster has not accepted the package yet; every member is asked first, and a silent one delays that"
+		}
 		if state != "" && state != told {
 			told = state
 			p.Waiting(state)
