@@ -30,7 +30,7 @@ func (l Local) Reboot(ctx context.Context, boot string) (host.Result, error) {
 		return host.Result{}, cmp.Or(err, system.ErrInstalling)
 	}
 	if l.Root == "" {
-		if err := cmp.Or(system.CheckInhibitors(ctx), c.Manager().CheckLocks()); err != nil {
+		if err := checkUndisturbed(ctx, c); err != nil {
 			return host.Result{}, model.Problemf(model.Conflict, "%v", err)
 		}
 	}
@@ -64,4 +64,12 @@ func (l Local) shuttingDown(ctx context.Context) bool {
 	}
 	now, _ := unit.Unit{Name: "shutdown.target", Timeout: records.SystemdLimit}.State(ctx) // the caller then reports the command's result
 	return now.HostStops
+}
+
+// checkUndisturbed returns an error if a reboot would interrupt an inhibitor or the package manager.
+func checkUndisturbed(ctx context.Context, c system.Config) error {
+	if err := system.CheckInhibitors(ctx); err != nil {
+		return err
+	}
+	return c.Manager().CheckLocks()
 }

@@ -71,17 +71,37 @@ func (p Patch) confirm(ctx context.Context, c Config, t transaction) (transactio
 	if err := p.pin(t.changes); err != nil {
 		return t, err
 	}
-	safe, err := simulate(ctx, p.pinnedOptions(), upgradeCommand...)
+	updates := slices.DeleteFunc(slices.Clone(t.changes), isNew)
+	safe, err := p.rehearse(ctx, updates)
 	if err != nil {
 		return t, fmt.Errorf("resolve the updates: %w; see `apt-get --simulate dist-upgrade`", err)
 	}
-	if causes := safe.lacks(slices.DeleteFunc(slices.Clone(t.changes), isNew)); len(causes) > 0 && len(t.removed) > 0 {
+	if causes := safe.lacks(updates); len(causes) > 0 && len(t.removed) > 0 {
 		return t, removalError(t.removed, causes)
 	}
 	if len(safe.changes) == 0 {
 		return safe, nil
 	}
 	return safe, p.checkSpace(ctx, c, safe.changes)
+}
+
+// rehearse simulates the installation. Unlike dist-upgrade, upgradeCommand keeps an update back if a newly recommended package
+// is unavailable, as with a kernel in an offline patch. rehearse then turns recommendations off for the patch.
+func (p Patch) rehearse(ctx context.Context, updates []model.PackageChange) (transaction, error) {
+	with, err := simulate(ctx, p.pinnedOptions(), upgradeCommand...)
+	if err != nil || len(with.lacks(updates)) == 0 {
+		return with, err
+	}
+	without, err := simulate(ctx, append(p.pinnedOptions(), "--no-install-recommends", "--no-install-suggests"), upgradeCommand...)
+	if err != nil || len(without.lacks(updates)) >= len(with.lacks(updates)) {
+		return with, err
+	}
+	settings, err := os.ReadFile(p.file("apt.conf"))
+	if err != nil {
+		return with, err
+	}
+	settings = append(settings, `APT { Install-Recommends "false"; Install-Suggests "false"; };`+"\n"...)
+	return without, durable.WriteBytes(p.file("apt.conf"), 0o644, settings)
 }
 
 // removalError refuses the updates in causes, which would remove packages.

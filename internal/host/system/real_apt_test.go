@@ -192,3 +192,17 @@ func TestRealApt_LocalArchive(t *testing.T) {
 		fakehost.Equal(h.Host, h.installExactly(changes)["lib"], version)
 	})
 }
+
+func TestRealApt_MissingRecommendation(t *testing.T) {
+	kernel := []build{{"meta", "1", "", ""}, {"meta", "2", inSecurity, "Depends: image"}, {"image", "2", inMain, "Recommends: firmware"}}
+	whole := append(slices.Clone(kernel), build{"firmware", "1", inMain, ""})
+	onRealHosts(t, apt{}, map[string]story{
+		"offline":   {builds: kernel, way: offline, want: "[image=2? meta=2?] []"},
+		"security":  {builds: kernel, way: security, want: "[image=2 meta=2!] []"},
+		"excluded":  {builds: whole, config: Config{Exclude: []string{"firmware"}}, want: "[image=2 meta=2!] []"},
+		"available": {builds: whole, want: "[firmware=1 image=2 meta=2!] []"},
+	}, func(h *realHost, s story) {
+		h.debian(s.builds)
+		h.play(s)
+	})
+}
