@@ -10,8 +10,8 @@ import (
 )
 
 // hostFiles lists the files of a host, except for logs and the services' data.
-const hostFiles = `find / -xdev \( -path /var/log -o -path /var/lib/etcd -o -path /var/lib/redis -o -path /etc/redis \) -prune \
-	-o -type d -print -o -printf '%p %C@\n' | sort`
+const hostFiles = `find / -xdev \( -path /var/log -o -path /var/lib/etcd -o -path /var/lib/redis -o -path /etc/redis \
+	-o -path /var/lib/postgresql -o -path /var/lib/theseus \) -prune -o -type d -print -o -printf '%p %C@\n' | sort`
 
 // The hosts have only the CLI. The primary of Redis is on the second one.
 func TestHostCheck_WithoutDaemon(t *testing.T) {

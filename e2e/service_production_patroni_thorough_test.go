@@ -78,6 +78,7 @@ func TestProduction_Patroni(t *testing.T) {
 	const service, unit = "patroni-orders", "patroni@orders"
 	l := newProductionLab(t, []string{"patroni", "python3-etcd", "etcd-server", "curl"}, postgresqlPatch)
 	l.startPatroni()
+	l.checkPatroniHosts()
 	traffic := l.writeRows()
 	l.upgradeAdoptedPatroni()
 
@@ -102,6 +103,27 @@ func TestProduction_Patroni(t *testing.T) {
 	l.on(l.Hosts[0], patroniAPI+`/config -X PATCH -d '{"pause": null}'`)
 	l.awaitAll(patroniAPI + "/patroni | grep -v '\"pause\": true'")
 	l.wantUnknownPeerCounted(l.patroniReplica(service), service, unit, "0 of 1 required replica(s)")
+}
+
+// checkPatroniHosts runs `theseus host check` while no service is registered.
+func (l productionLab) checkPatroniHosts() {
+	var replicas []*lab.Host
+	for _, h := range l.Hosts {
+		if strings.Contains(l.on(h, patroniAPI+"/patroni"), `"role": "replica"`) {
+			replicas = append(replicas, h)
+		} else {
+			wantWords(l.t, l.hostCheck(h, 6), "patroni-orders")
+		}
+	}
+	l.on(replicas[0], hostFiles+" > /run/files")
+	l.awaitOn(replicas[0], "theseus host check")
+	wantWords(l.t, l.hostCheck(replicas[0], 0), "patroni-orders", "Nothing is reserved")
+	l.on(replicas[0], hostFiles+" | diff /run/files -")
+
+	l.on(replicas[1], "systemctl stop patroni@orders")
+	wantWords(l.t, l.hostCheck(replicas[0], 6), "patroni-orders cannot spare this host")
+	l.on(replicas[1], "systemctl start patroni@orders")
+	l.awaitAll(patroniAPI + "/health && " + patroniAPI + "/cluster | grep sync_standby")
 }
 
 // serverVersion returns PostgreSQL's version from the builds of postgresqlPatch.
