@@ -3,7 +3,6 @@
 package system
 
 import (
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -16,8 +15,7 @@ import (
 func TestDebianArchive_Fixes(t *testing.T) {
 	h := &realHost{Host: &fakehost.Host{T: t}, patch: Patch{Dir: t.TempDir(), Manager: apt{}}}
 	p, ctx, arch := h.patch, t.Context(), h.sh("dpkg --print-architecture")
-	_, err := exec.LookPath("dpkg-parsechangelog")
-	h.Check(err)
+	h.sh("command -v dpkg-parsechangelog")
 	g := Gatherer{Dir: p.Dir, Tell: func(text string) { t.Log(text) }}
 	h.Check(g.refresh(ctx, []string{arch}))
 	ssl, kernel := "libssl3t64", "linux-image-cloud-"+arch

@@ -137,8 +137,13 @@ Acquire::GzipIndexes "false";
 		}
 		settings += fmt.Sprintf("Dir::Etc::sourcelist %q;\nDir::Etc::sourceparts \"-\";\n", file)
 	}
-	// apt would take a status of the same size and second for the one in its cache.
-	return errors.Join(p.configureApt(settings), os.RemoveAll(p.file("pkgcache.bin")), os.WriteFile(p.file("status"), []byte(in.status), 0o644))
+	if err := p.configureApt(settings); err != nil {
+		return err
+	}
+	if err := os.WriteFile(p.file("status"), []byte(in.status), 0o644); err != nil {
+		return err
+	}
+	return os.RemoveAll(p.file("pkgcache.bin")) // apt would take a status of the same size and second for the one in its cache
 }
 
 func (g Gatherer) refresh(ctx context.Context, archs []string) error {
