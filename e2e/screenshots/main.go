@@ -1,6 +1,6 @@
 // Command screenshots takes pictures of the dashboard in its main states, of three real
 // members: one build fails and is reverted, and the next one is rolled out. Then the example
-// service is patched, and upgraded across a point of no return.
+// service is patched, and upgraded across a point of no return. Last, nine hosts are patched, which needs root.
 //
 //	screenshots DIR
 package main
@@ -23,7 +23,7 @@ import (
 )
 
 // limit is the overall timeout, including builds.
-const limit = 20 * time.Minute
+const limit = 40 * time.Minute
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -48,8 +48,20 @@ func run(ctx context.Context, args []string) (err error) {
 	if err := os.MkdirAll(args[0], 0o755); err != nil {
 		return err
 	}
-	s := &studio{out: args[0]}
-	if err := s.open(ctx, after.Dir); err != nil {
+	w, err := lab.NewBuilder(after.Dir)
+	if err != nil {
+		return err
+	}
+	if err := pictureScenes(ctx, w, args[0]); err != nil {
+		return err
+	}
+	fmt.Println("estate")
+	return pictureEstate(ctx, w, args[0])
+}
+
+func pictureScenes(ctx context.Context, w *lab.Builder, out string) error {
+	s := &studio{out: out}
+	if err := s.open(ctx, w); err != nil {
 		return err
 	}
 	defer s.close(context.WithoutCancel(ctx))
@@ -74,11 +86,7 @@ type studio struct {
 	screens map[string]*browser.Page
 }
 
-func (s *studio) open(ctx context.Context, dir string) error {
-	w, err := lab.NewBuilder(dir)
-	if err != nil {
-		return err
-	}
+func (s *studio) open(ctx context.Context, w *lab.Builder) error {
 	old, err := w.Binaries(ctx, lab.Build{Version: "1.0.0"})
 	if err != nil {
 		return err
@@ -98,7 +106,7 @@ func (s *studio) open(ctx context.Context, dir string) error {
 			return err
 		}
 	}
-	if s.cluster, err = lab.Start(ctx, lab.Plan{Dir: filepath.Join(dir, "cluster"), Bin: old, TrustedKey: key + ".pub", Prepare: lab.WithServices}); err != nil {
+	if s.cluster, err = lab.Start(ctx, lab.Plan{Dir: filepath.Join(w.Dir, "cluster"), Bin: old, TrustedKey: key + ".pub", Prepare: lab.WithServices}); err != nil {
 		return err
 	}
 	if err := s.openService(ctx, w, key); err != nil {
@@ -118,17 +126,22 @@ func (s *studio) logIn() error {
 	}
 	s.screens = map[string]*browser.Page{}
 	for name, screen := range map[string]browser.Screen{"light": browser.Desk, "dark": {Width: browser.Desk.Width, Height: browser.Desk.Height, Dark: true}, "phone": browser.Phone} {
-		p, err := s.browser.Open(s.cluster.Members[1].Endpoint()+"/", screen)
+		p, err := openDashboard(s.browser, s.cluster.Members[1].Endpoint(), strings.TrimSpace(string(password)), screen)
 		if err != nil {
 			return err
 		}
 		s.screens[name] = p
-		err = errors.Join(p.Type("user", "admin"), p.Type("password", strings.TrimSpace(string(password))), p.Click("Log in"), p.Await("live, through"))
-		if err != nil {
-			return err
-		}
 	}
 	return nil
+}
+
+// openDashboard opens a dashboard, and logs in as admin.
+func openDashboard(b *browser.Browser, endpoint, password string, screen browser.Screen) (*browser.Page, error) {
+	p, err := b.Open(endpoint+"/", screen)
+	if err != nil {
+		return nil, err
+	}
+	return p, errors.Join(p.Type("user", "admin"), p.Type("password", password), p.Click("Log in"), p.Await("live, through"))
 }
 
 func (s *studio) close(ctx context.Context) {
