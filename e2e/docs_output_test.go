@@ -15,7 +15,7 @@ var masks = []struct {
 	{regexp.MustCompile(`(\d{4}-\d\d-\d\dT)?\d\d:\d\d:\d\d(\.\d+)?Z?`), "TIME"},
 	{regexp.MustCompile(`\b(sha256:)?[0-9a-f]{8,}\b`), "DIGEST"},
 	{regexp.MustCompile(`\b(\d+(\.\d+)?(ms|s|m|h))+\b`), "DURATION"},
-	{regexp.MustCompile(`\bn[1-6]\b`), "MEMBER"},      // the order of the turns depends on the leader
+	{regexp.MustCompile(`\bn[1-6]\b`), "MEMBER"},           // the order of the turns depends on the leader
 	{regexp.MustCompile(`\b3\.[45]\.\d[\w.+~-]*`), "ETCD"}, // its version depends on Debian's release
 	{regexp.MustCompile(`(?m), the leader$`), ""},
 	{regexp.MustCompile(`  ((kv|etcd), theseus|theseus, kv|kv|etcd|theseus|-)( |\n|$)`), "  LEADS "}, // a cell of a table
