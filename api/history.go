@@ -105,16 +105,47 @@ func (a *historyRoutes) currentLines(_ http.Header, r *http.Request) (int, any, 
 
 func (a *historyRoutes) receipt(_ http.Header, r *http.Request) (int, any, error) {
 	var one fsm.ReceiptPut
-	err := a.records.View(func(v *fsm.View) error {
-		of, err := report.HistoryItem(v, r.PathValue("id"))
-		if err != nil {
-			return err
-		}
-		one, err = fsm.Past{View: v}.Receipt(of.ID)
-		if errors.Is(err, fsm.ErrNotFound) {
-			return model.Problemf(model.NotFound, "upgrade %s has no receipt: a receipt is created a few seconds after an upgrade ends, unless the upgrade started before every member could measure its impact; the cluster keeps the last 100", of.ID)
-		}
+	err := a.records.View(func(v *fsm.View) (err error) {
+		one, err = findReceipt(v, r.PathValue("id"))
 		return err
 	})
 	return http.StatusOK, one.Receipt, err
+}
+
+func (a *historyRoutes) receiptCA(_ http.Header, r *http.Request) (int, any, error) {
+	var ca struct{ Certificate string }
+	err := a.records.View(func(v *fsm.View) error {
+		one, err := findReceipt(v, r.PathValue("id"))
+		if err != nil {
+			return err
+		}
+		ca.Certificate, err = fsm.Past{View: v}.ReceiptCA(one.Upgrade)
+		if errors.Is(err, fsm.ErrNotFound) {
+			return model.Problemf(model.NotFound, "no CA is kept with the receipt of %s: use that of `theseus system ha ca --pem`", one.Upgrade)
+		}
+		return err
+	})
+	return http.StatusOK, ca, err
+}
+
+// findReceipt also finds the receipt of a run that has left the history.
+func findReceipt(v *fsm.View, id string) (fsm.ReceiptPut, error) {
+	one, err := fsm.Past{View: v}.Receipt(id)
+	if !errors.Is(err, fsm.ErrNotFound) {
+		return one, err
+	}
+	of, err := report.HistoryItem(v, id)
+	if model.KindOf(err) == model.NotFound {
+		return one, model.Problemf(model.NotFound, "the history holds no upgrade %.80q, and no receipt is kept for it: "+
+			"give a whole ID from `theseus run list` or `theseus host history NAME`", id)
+	}
+	if err != nil {
+		return one, err
+	}
+	one, err = fsm.Past{View: v}.Receipt(of.ID)
+	if errors.Is(err, fsm.ErrNotFound) {
+		return one, model.Problemf(model.NotFound, "upgrade %s has no receipt: a receipt is created a few seconds after an upgrade ends, "+
+			"unless the upgrade started before every member could measure its impact; `theseus host retention` says how long it is kept", of.ID)
+	}
+	return one, err
 }

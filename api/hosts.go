@@ -8,6 +8,7 @@ import (
 	"github.com/theseusd/theseus/api/access"
 	"github.com/theseusd/theseus/api/listing"
 	"github.com/theseusd/theseus/api/rest"
+	"github.com/theseusd/theseus/internal/hostreport"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -30,14 +31,18 @@ type hosts interface {
 
 // estate has the operations on hosts that work with labels, and with several runs and schedules.
 type estate interface {
-	// ListOn is like List for the hosts that a selector matches.
-	ListOn(ctx context.Context, selector string) ([]model.Host, error)
+	// ListOn is like List for the hosts that a selector matches. If quick is set, it waits for no host.
+	ListOn(ctx context.Context, selector string, quick bool) ([]model.Host, error)
 	Label(ctx context.Context, names []string, set model.Labels, remove []string) error
 	StartRun(ctx context.Context, order model.HostRun, options []byte, by string) (id string, err error)
 
 	Schedules() ([]model.PatchScheduleStatus, error)
 	NamedSchedule(name string) (model.PatchScheduleStatus, error)
 	RemoveNamedSchedule(ctx context.Context, name, by string) error
+
+	Report(ctx context.Context, q hostreport.Query) (model.HostReport, error)
+	Retention() (model.RetentionStatus, error)
+	SetRetention(ctx context.Context, r model.Retention) error
 }
 
 type hostRoutes struct {
@@ -50,8 +55,11 @@ type hostRoutes struct {
 func (a *API) routeHosts() {
 	const hosts = rest.Root + "/hosts"
 	r, h := a.router, &a.hosts
-	r.Get(hosts, a.list(viewer, listing.Of[model.Host]("hosts", "Name"), h.list).Asks("on").ThatIsCostly()) // queries every host
+	r.Get(hosts, a.list(viewer, listing.Of[model.Host]("hosts", "Name"), h.list).Asks("on", "quick").ThatIsCostly()) // queries every host
 	r.Get(hosts+"/groups", a.read(viewer, a.consensus.groups).ThatIsCostly())
+	r.Get(hosts+"/report", a.read(viewer, h.report).Asks("since", "until", "on", "cve", "format").ThatIsCostly())
+	r.Get(hosts+"/retention", a.read(viewer, h.retention))
+	r.Put(hosts+"/retention", a.write(admin, a.gate.reread(h.setRetention)).WithBody())
 	r.Post(hosts+"/labels", a.write(operator, a.gate.reread(h.label)).WithBody())
 	r.Post(access.OwnLabels, a.write(operator, a.gate.reread(h.labelOwn)).WithBody())
 	r.Post(hosts+"/patch", a.write(operator, a.gate.reread(a.gate.named(h.patch))).
@@ -73,7 +81,11 @@ func (a *hostRoutes) list(_ http.Header, r *http.Request) (int, any, error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	all, err := a.estate.ListOn(r.Context(), selector)
+	quick, err := rest.QuerySwitch(r, "quick")
+	if err != nil {
+		return 0, nil, err
+	}
+	all, err := a.estate.ListOn(r.Context(), selector, quick)
 	return http.StatusOK, all, err
 }
 

@@ -6,7 +6,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
+	"github.com/theseusd/theseus/internal/hostreport"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -110,9 +112,19 @@ func (h *fakeHosts) RemoveSchedule(_ context.Context, by string) error {
 	return h.ask("remove the schedule by %s", by)
 }
 
-func (h *fakeHosts) ListOn(ctx context.Context, _ string) ([]model.Host, error) { return h.List(ctx) }
-func (h *fakeHosts) NamedSchedule(string) (model.PatchScheduleStatus, error)    { return h.Schedule() }
-func (h *fakeHosts) Schedules() ([]model.PatchScheduleStatus, error)            { return nil, h.err }
+func (h *fakeHosts) ListOn(ctx context.Context, _ string, _ bool) ([]model.Host, error) {
+	return h.List(ctx)
+}
+
+func (*fakeHosts) Report(_ context.Context, q hostreport.Query) (model.HostReport, error) {
+	return hostreport.Begin(q, time.Now())
+}
+
+func (*fakeHosts) Retention() (none model.RetentionStatus, _ error)    { return none, nil }
+func (*fakeHosts) SetRetention(context.Context, model.Retention) error { return nil }
+
+func (h *fakeHosts) NamedSchedule(string) (model.PatchScheduleStatus, error) { return h.Schedule() }
+func (h *fakeHosts) Schedules() ([]model.PatchScheduleStatus, error)         { return nil, h.err }
 
 func (h *fakeHosts) StartRun(ctx context.Context, order model.HostRun, options []byte, by string) (string, error) {
 	return "u1", h.Start(ctx, order, options, by)

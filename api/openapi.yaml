@@ -717,6 +717,10 @@ components:
         SecurityUnknown: {type: string, description: why the host cannot tell which security updates it lacks}
         SecuritySince: {type: string, format: date-time, description: since when it has had security updates without a break}
         Unknown: {type: string, description: why the updates could not be determined; the counts are then 0}
+        Fixes: {type: array, items: {$ref: "#/components/schemas/Fixes"}}
+        Refreshed: {type: string, format: date-time, description: the last successful refresh of its package lists}
+        RefreshError: {type: string, description: why the last daily refresh has failed}
+        AsOf: {type: string, format: date-time, description: "with quick, the time of an earlier answer that stands in for a slow one"}
         NeedsReboot: {type: string, enum: ["yes", "no", unknown]}
         RebootReason: {type: string, description: "why it needs a reboot, or why that is unknown"}
         NeedsRestart: {type: array, items: {type: string}, description: the services that run a replaced file}
@@ -751,6 +755,72 @@ components:
         security: {type: boolean}
         security-unknown: {type: boolean, description: no source says whether this is a security update}
         left-out: {type: string, description: why a patch does not install it}
+    Fixes:
+      type: object
+      description: The CVE ids that the updates of some packages name. An update that names none has no entry.
+      required: [packages]
+      properties:
+        packages: {type: array, items: {type: string}}
+        cves: {type: array, items: {type: string}}
+        unknown: {type: string, description: why cves may be incomplete}
+    DatedUpdate:
+      allOf:
+        - $ref: "#/components/schemas/PackageChange"
+        - type: object
+          properties:
+            first-seen: {type: string, format: date-time, description: when the host first had such an update of the package pending}
+            days: {type: number, description: "from first-seen to the installation, or to the host's answer"}
+            reverted: {type: boolean, description: "the turn has failed, and taken it back"}
+    HostChange:
+      type: object
+      required: [kind, began, ended]
+      properties:
+        kind: {type: string, enum: [patch, reboot, undo, found, silence], description: found is a change that no run has recorded}
+        began: {type: string, format: date-time}
+        ended: {type: string, format: date-time}
+        run: {type: string, description: also the id of its receipt}
+        by: {type: string}
+        failure: {type: string, description: why the turn has failed}
+        packages: {type: array, items: {$ref: "#/components/schemas/DatedUpdate"}}
+        fixes: {type: array, items: {$ref: "#/components/schemas/Fixes"}}
+        restarted: {type: array, items: {type: string}}
+        booted: {type: string, description: "the running kernel, if the host has rebooted"}
+    ReportedHost:
+      type: object
+      required: [name, state, pending, changes]
+      properties:
+        name: {type: string}
+        labels: {$ref: "#/components/schemas/Labels"}
+        state: {type: string, enum: [unknown, pending, installed, current, in-use, absent, removed], description: see docs/audit.md}
+        why: {type: array, items: {type: string}}
+        recorded: {type: string, format: date-time, description: when its records begin}
+        heard: {type: string, format: date-time, description: "the time of pending, which is old if the host does not answer"}
+        refreshed: {type: string, format: date-time}
+        distribution: {type: string}
+        kernel: {type: string}
+        pending: {type: array, items: {$ref: "#/components/schemas/DatedUpdate"}}
+        fixes: {type: array, items: {$ref: "#/components/schemas/Fixes"}}
+        changes: {type: array, items: {$ref: "#/components/schemas/HostChange"}, description: newest first}
+    HostReport:
+      type: object
+      required: [cluster, made, notes, hosts]
+      properties:
+        cluster: {type: string}
+        made: {type: string, format: date-time}
+        since: {type: string, format: date-time}
+        until: {type: string, format: date-time, description: exclusive}
+        "on": {type: string}
+        cve: {type: string}
+        notes: {type: array, items: {type: string}}
+        hosts: {type: array, items: {$ref: "#/components/schemas/ReportedHost"}}
+    RetentionStatus:
+      type: object
+      required: [days, mib, bytes]
+      properties:
+        days: {type: integer}
+        mib: {type: integer}
+        bytes: {type: integer, description: in use}
+        dropped: {type: string, format: date-time, description: the time of the newest record that was dropped}
     HostRun:
       type: object
       description: Marks a patch or a reboot of the hosts, which has no versions. Only an offline patch has a package.
@@ -802,6 +872,7 @@ components:
         others: {type: array, items: {type: string}, description: the units that are restarted for restart-others}
         stale: {type: array, items: {type: string}, description: the units that still run replaced code after the turn}
         warnings: {type: array, items: {type: string}, description: such as a port or a route that the host has lost}
+        fixes: {type: array, items: {$ref: "#/components/schemas/Fixes"}}
         unplanned: {type: array, items: {type: string}, description: the services that the installation restarted by itself}
         undo: {$ref: "#/components/schemas/HostUndo"}
         stage: {type: string, enum: [installing, restarting, rebooting, undoing], description: only during the step leaving or an undo}
@@ -1748,6 +1819,19 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/SignedReceipt"}
         default: {$ref: "#/components/responses/error"}
+  /api/v3/system/upgrade/history/{id}/receipt/ca:
+    parameters: [{name: id, in: path, required: true, schema: {type: string}}]
+    get:
+      operationId: getReceiptCA
+      summary: The CA from the time of a receipt, which a rotation or a restore may have replaced since.
+      parameters: [{$ref: "#/components/parameters/consistent"}]
+      responses:
+        "200":
+          description: The certificate in PEM.
+          content:
+            application/json:
+              schema: {type: object, required: [Certificate], properties: {Certificate: {type: string}}}
+        default: {$ref: "#/components/responses/error"}
   /api/v3/system/upgrade/status:
     get:
       operationId: getUpgradeStatus
@@ -2540,6 +2624,59 @@ paths:
                         leaders: {type: array, items: {type: string}}
                         out: {type: object, additionalProperties: {type: string}, description: "why hosts count against the budget, by name"}
         default: {$ref: "#/components/responses/error"}
+  /api/v3/hosts/report:
+    get:
+      operationId: getHostReport
+      summary: The hosts' pending updates and recorded changes. It asks every selected host. Needs protocol level 9.
+      parameters:
+        - {name: since, in: query, description: "a date in UTC, such as 2026-01-31, 2026-01 or 30d", schema: {type: string}}
+        - {name: until, in: query, description: a date; the period ends with it, schema: {type: string}}
+        - {name: "on", in: query, description: "only these hosts, as in the run option", schema: {type: string}}
+        - {name: cve, in: query, description: report only on the fix of this id, schema: {type: string}}
+        - {name: format, in: query, schema: {type: string, enum: [json, csv, html], default: json}}
+        - {$ref: "#/components/parameters/consistent"}
+      responses:
+        "200":
+          description: The report.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/HostReport"}
+            text/csv:
+              schema: {type: string}
+            text/html:
+              schema: {type: string}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/hosts/retention:
+    get:
+      operationId: getRetention
+      summary: How long the hosts' history and the receipts are kept. Needs protocol level 9.
+      parameters: [{$ref: "#/components/parameters/consistent"}]
+      responses:
+        "200":
+          description: The bounds, and the size.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/RetentionStatus"}
+        default: {$ref: "#/components/responses/error"}
+    put:
+      operationId: setRetention
+      summary: Set the retention, and drop the records beyond it at once. An absent value stays as it is.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                days: {type: integer, maximum: 3660}
+                mib: {type: integer, maximum: 2048, description: at least 16}
+      responses:
+        "200":
+          description: The bounds, and the size.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/RetentionStatus"}
+        default: {$ref: "#/components/responses/error"}
   /api/v3/hosts/labels:
     post:
       operationId: labelHosts
@@ -2576,6 +2713,10 @@ paths:
       summary: The members' hosts, with their pending updates, restarts and reboots. It asks every host, which can take 20 seconds.
       description: The other routes below it need the feature `hosts`, and answer 422 below protocol level 8.
       parameters:
+        - name: quick
+          in: query
+          description: answer within a second, with the last answer of a slow host, and without Installed and Fixes
+          schema: {type: boolean}
         - {name: "on", in: query, description: "only these hosts, as in the run option", schema: {type: string}}
         - {$ref: "#/components/parameters/consistent"}
         - {$ref: "#/components/parameters/limit"}

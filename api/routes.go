@@ -262,6 +262,7 @@ func (a *API) routeUpgrade() {
 	r.Get(upgrade+"/history/{id}", a.read(viewer, a.past.get))
 	r.Get(upgrade+"/history/{id}/transcript", a.list(viewer, lines, a.past.lines))
 	r.Get(upgrade+"/history/{id}/receipt", a.read(viewer, a.past.receipt))
+	r.Get(upgrade+"/history/{id}/receipt/ca", a.read(viewer, a.past.receiptCA))
 }
 
 func (a *API) routeConsensus() {

@@ -4,13 +4,14 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/theseusd/theseus/internal/hostreport"
 	"github.com/theseusd/theseus/model"
 )
 
 // singleRun stands in for the optional fields of Deps. It serves the routes that need only one run and one schedule.
 type singleRun struct{ Deps }
 
-var errSingleRun = model.Problemf(model.Refused, "this server supports neither labels, roles, named schedules nor runs by ID")
+var errSingleRun = model.Problemf(model.Refused, "this server supports neither labels, roles, reports, named schedules nor runs by ID")
 
 func (d Deps) withDefaults() Deps {
 	single := &singleRun{d}
@@ -21,7 +22,7 @@ func (d Deps) withDefaults() Deps {
 	return d
 }
 
-func (s *singleRun) ListOn(ctx context.Context, selector string) ([]model.Host, error) {
+func (s *singleRun) ListOn(ctx context.Context, selector string, _ bool) ([]model.Host, error) {
 	if selector != "" {
 		return nil, errSingleRun
 	}
@@ -54,10 +55,16 @@ func (s *singleRun) ProfileOf(string) (model.Profile, error) { return s.Status.P
 
 func (*singleRun) Label(context.Context, []string, model.Labels, []string) error { return errSingleRun }
 func (*singleRun) Schedules() ([]model.PatchScheduleStatus, error)               { return nil, errSingleRun }
+func (*singleRun) Retention() (none model.RetentionStatus, _ error)              { return none, errSingleRun }
+func (*singleRun) SetRetention(context.Context, model.Retention) error           { return errSingleRun }
 func (*singleRun) Runs(bool) ([]model.Run, error)                                { return nil, errSingleRun }
 func (*singleRun) Continue(context.Context, []byte, string) error                { return errSingleRun }
 func (*singleRun) SetRole(context.Context, string, bool) error                   { return errSingleRun }
 
 func (*singleRun) Stop(context.Context, string) (none model.Unstaged, _ error) {
+	return none, errSingleRun
+}
+
+func (*singleRun) Report(context.Context, hostreport.Query) (none model.HostReport, _ error) {
 	return none, errSingleRun
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"time"
 
 	"github.com/theseusd/theseus/model"
@@ -14,14 +15,14 @@ import (
 // the body is truncated or stalls for a minute.
 func (c *Client) Download(ctx context.Context, path string, w io.Writer) (size int64, err error) {
 	err = c.tryMembers(true, func(member *Client) (err error) {
-		size, err = member.download(ctx, path, w)
+		size, err = member.download(ctx, path, nil, w)
 		return err
 	})
 	return size, err
 }
 
-func (c *Client) download(ctx context.Context, path string, w io.Writer) (size int64, err error) {
-	r := request{method: http.MethodGet, path: path, within: stallLimit}
+func (c *Client) download(ctx context.Context, path string, query url.Values, w io.Writer) (size int64, err error) {
+	r := request{method: http.MethodGet, path: path, query: query, within: stallLimit}
 	limited, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	stall := time.AfterFunc(r.within, func() { cancel(context.DeadlineExceeded) })

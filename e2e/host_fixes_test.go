@@ -13,10 +13,10 @@ import (
 func checkPackageForHosts(t *testing.T, l hostLab) {
 	var changelog strings.Builder
 	packer := gzip.NewWriter(&changelog)
-	fmt.Fprint(packer, "notes (1.3.1) stable; urgency=high\n  * CVE-2026-100{1,2,3,4}\nnotes (1.3.0) stable; urgency=low\n  * CVE-2025-1000\n")
+	fmt.Fprint(packer, "notes (1.4.1) stable; urgency=high\n  * CVE-2026-100{1,2,3,4}\nnotes (1.4.0) stable; urgency=low\n  * CVE-2025-1000\n")
 	check(t, packer.Close())
-	image := lab.Deb{Name: "notes-image-2", Version: "1.3.1"}
-	l.publish(image, lab.Deb{Name: "notes", Version: "1.3.1", Depends: image.Name,
+	image := lab.Deb{Name: "notes-image-2", Version: "1.4.1"}
+	l.publish(image, lab.Deb{Name: "notes", Version: "1.4.1", Depends: image.Name,
 		Files: map[string]string{"/usr/share/doc/notes/changelog.gz": changelog.String()}})
 	const brief = "notes: CVE-2026-1001, CVE-2026-1002, CVE-2026-1003 and 1 more"
 	wantWords(t, l.theseus(0, "host patch --dry-run"), brief, "not a scan")

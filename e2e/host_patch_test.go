@@ -30,6 +30,7 @@ func TestHosts_PatchAndMaintain(t *testing.T) {
 	l.step("maintenance", checkHostMaintenance)
 	l.step("broken update", checkBrokenUpdate)
 	l.step("schedule", checkPatchSchedule)
+	l.step("audit", checkAudit)
 	l.step("package for the hosts", checkPackageForHosts)
 	l.step("offline", checkOfflinePatch)
 }

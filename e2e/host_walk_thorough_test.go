@@ -79,5 +79,5 @@ func TestWalk_DemoHosts(t *testing.T) {
 	steps := blocksOf(t, filepath.Join(builder.Root(), "docs", estateWalk))
 	steps = slices.Insert(steps, len(steps)-1, block{page: "the demo's tools", output: "n5\nexit 7\n",
 		code: "on n5 sudo hostname; offer bad; theseus host patch --yes --first env=staging || echo exit $?\n"})
-	runBlocks(t, t.TempDir(), append(os.Environ(), asOnTerminal, "THESEUS_PROBATION=1s"), "", steps, printed["shell"], "-eu")
+	runBlocks(t, t.TempDir(), append(os.Environ(), asOnTerminal, "THESEUS_QUICK=false", "THESEUS_PROBATION=1s"), "", steps, printed["shell"], "-eu")
 }

@@ -58,7 +58,7 @@ func (s *Router) call(h Handler, header http.Header, r *http.Request) (status in
 func (s *Router) write(w http.ResponseWriter, r *http.Request, v *request, status int, body any) {
 	v.status = status // set early, in case the body is aborted
 	if f, ok := body.(Download); ok {
-		s.logAccess(r, v, status, s.send(w, f))
+		s.logAccess(r, v, status, s.send(w, r, f))
 		return
 	}
 	if pieces, ok := body.(Stream); ok {

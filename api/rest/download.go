@@ -16,12 +16,15 @@ type Download struct {
 
 // send writes a download, and disconnects a client that stalls. Content-Length lets the client
 // detect truncation.
-func (s *Router) send(w http.ResponseWriter, d Download) int {
+func (s *Router) send(w http.ResponseWriter, r *http.Request, d Download) int {
 	defer d.Body.Close()
 	w.Header().Set("Content-Type", d.Kind)
 	w.Header().Set("Content-Length", strconv.FormatInt(d.Size, 10))
 	if s.drain.isOn() {
 		w.Header().Set("Connection", "close")
+	}
+	if r.Method == http.MethodHead {
+		return 0
 	}
 	n, err := io.Copy(paced{w, http.NewResponseController(w)}, d.Body)
 	if err != nil || n != d.Size {

@@ -399,6 +399,16 @@ theseus host label n2 role-
 theseus host list
 theseus host list --on env=staging
 
+#: theseus host history
+theseus host history n1 --since "last month" --until "last month"
+
+#: theseus host report
+theseus host report --since 90d --on env=staging -o html > report.html
+theseus host report --cve CVE-2024-6387
+
+#: theseus host retention
+theseus host retention --days 800
+
 #: theseus host patch
 # theseus host patch --dry-run
 # theseus host patch --security --hold-after 1 --yes

@@ -15,7 +15,7 @@ func hostCommand(a *cli.App) *cobra.Command {
 	return cli.Group("host", "Patch and reboot the members' hosts",
 		hostCheckCommand(a), hostEnableCommand(a), hostDisableCommand(a), hostListCommand(a),
 		hostLabelCommand(a), upgrade.PatchCommand(a), upgrade.UndoCommand(a), upgrade.RebootCommand(a), upgrade.PatchScheduleCommand(a),
-		maintenanceCommand(a), hostGiveUpCommand(a))
+		maintenanceCommand(a), hostGiveUpCommand(a), hostHistoryCommand(a), hostReportCommand(a), hostRetentionCommand(a))
 }
 
 func hostEnableCommand(a *cli.App) *cobra.Command {

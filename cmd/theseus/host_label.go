@@ -3,9 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"math"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -69,13 +67,4 @@ func parseLabels(texts []string) (model.Labels, error) {
 		labels[name] = value
 	}
 	return labels, nil
-}
-
-// describeLabels returns labels in the form of a selector.
-func describeLabels(labels model.Labels) string {
-	var all []string
-	for _, name := range slices.Sorted(maps.Keys(labels)) {
-		all = append(all, name+"="+labels[name])
-	}
-	return strings.Join(all, ",")
 }

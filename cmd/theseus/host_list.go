@@ -2,13 +2,17 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
 	"maps"
+	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -16,14 +20,19 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/label"
 	"github.com/theseusd/theseus/model"
 )
 
 func hostListCommand(a *cli.App) *cobra.Command {
 	var on string
+	var quick bool
 	c := cli.Leaf("list", "List the hosts with their pending updates, restarts and reboots", 0, 0, func(c *cobra.Command, _ []string) error {
 		return a.With(c, func(api *client.Client) error {
-			all, err := api.HostsOn(c.Context(), on)
+			if format, _ := a.Format(c); !c.Flags().Changed("quick") { // With has checked the format
+				quick = format != "json" && format != "yaml"
+			}
+			all, err := listHosts(c.Context(), api, on, quick)
 			if on != "" {
 				err = cli.TooNew(err, "--on")
 			}
@@ -37,9 +46,45 @@ func hostListCommand(a *cli.App) *cobra.Command {
 			return a.Show(c, raw, hostListTable)
 		})
 	})
-	c.Long = c.Short + ".\n\nThe counts are based on the last refresh of apt's package lists. -o json also lists the packages."
+	c.Long = c.Short + `.
+
+LISTS is the age of the package lists behind the counts. An enabled host refreshes them daily.
+The table comes within a second: a host that needs longer gives its last answer, with its time.
+-o json waits for new answers, up to 25 seconds, and also lists the packages.`
+	c.Flags().BoolVar(&quick, "quick", false, "take the last answer of a slow host (default for the table; --quick=false waits)")
 	cli.SelectorVar(c.Flags(), &on, "on", "only the `HOSTS` with these labels or names, such as env=staging or n1,n2")
 	return c
+}
+
+func listHosts(ctx context.Context, api *client.Client, on string, quick bool) (all []model.Host, err error) {
+	if quick {
+		query := url.Values{"quick": {"true"}}
+		if on != "" {
+			query.Set("on", on)
+		}
+		_, err := api.Read(ctx, "hosts", query, &all)
+		if !cli.Answered(model.Malformed, http.StatusBadRequest, http.StatusNotAcceptable)(err) { // an earlier release refuses the parameter
+			return all, err
+		}
+	}
+	return api.HostsOn(ctx, on)
+}
+
+// age returns the time since an RFC 3339 stamp in its largest unit.
+func age(stamp string) string {
+	at, err := time.Parse(time.RFC3339, stamp)
+	switch d := max(0, time.Since(at)); {
+	case err != nil:
+		return "unknown"
+	case d >= 48*time.Hour:
+		return fmt.Sprintf("%dd", d/(24*time.Hour))
+	case d >= time.Hour:
+		return fmt.Sprintf("%dh", d/time.Hour)
+	case d >= time.Minute:
+		return fmt.Sprintf("%dm", d/time.Minute)
+	default:
+		return fmt.Sprintf("%ds", d/time.Second)
+	}
 }
 
 func hostListTable(w io.Writer, raw json.RawMessage) error {
@@ -51,11 +96,11 @@ func hostListTable(w io.Writer, raw json.RawMessage) error {
 	hostsOf := map[string][]string{} // by note
 	labelled := slices.ContainsFunc(all, func(h model.Host) bool { return len(h.Labels) > 0 })
 	undoes := slices.ContainsFunc(all, func(h model.Host) bool { return h.Undo != nil })
-	table.Head(w, "HOST", table.WideUnless(labelled, "LABELS"), "LEADS", "UPDATES", "NEEDS",
+	table.Head(w, "HOST", table.WideUnless(labelled, "LABELS"), "LEADS", "UPDATES", "LISTS", "NEEDS",
 		table.WideUnless(undoes, "UNDO"), "+KERNEL", "STATE")
 	for _, h := range all {
-		table.Row(w, h.Name, orDash(describeLabels(h.Labels)), orDash(h.Leads...),
-			describeUpdates(h), describeNeeds(h), describeUndo(h), h.Kernel, describeHostState(h))
+		table.Row(w, h.Name, orDash(label.Join(h.Labels)), orDash(h.Leads...),
+			describeUpdates(h), age(h.Refreshed), describeNeeds(h), describeUndo(h), h.Kernel, describeHostState(h))
 		for _, note := range hostNotes(h) {
 			if hostsOf[note] == nil {
 				notes = append(notes, note)
@@ -148,12 +193,20 @@ func describeHostState(h model.Host) string {
 		return orDash(h.State, "does not answer")
 	case !h.Enabled:
 		return orDash(h.State, "not enabled")
+	case h.AsOf != "" && h.Unknown == "":
+		return orDash(h.State, "as of "+age(h.AsOf)+" ago")
 	}
 	return orDash(h.State)
 }
 
 // hostNotes returns a host's warnings, and the reason for each unknown value.
 func hostNotes(h model.Host) (notes []string) {
+	if h.AsOf != "" {
+		notes = append(notes, "a new answer takes longer: list again, or wait for it with --quick=false")
+	}
+	if h.RefreshError != "" {
+		notes = append(notes, "the daily refresh of the package lists has failed: "+h.RefreshError)
+	}
 	if h.Unknown != "" && !h.Offline {
 		notes = append(notes, "the updates are unknown: "+h.Unknown)
 	}

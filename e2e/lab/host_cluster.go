@@ -45,6 +45,7 @@ func (n *Network) CLI(ctx context.Context, via *Host, password string, args ...s
 	line := slices.Concat(n.Enter(), []string{n.Shared + "/bin/theseus"}, args)
 	cmd := exec.CommandContext(ctx, line[0], line[1:]...)
 	cmd.Env = []string{"HOME=" + n.Shared, "THESEUS_ENDPOINT=https://" + via.IP + ":8092", "THESEUS_CA_CERT=" + n.Shared + "/ca.pem", "THESEUS_KEY=admin:" + password}
+	cmd.Env = append(cmd.Env, "THESEUS_QUICK=false") // hosts that share a busy machine may need more than a second
 	return cmd
 }
 

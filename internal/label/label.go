@@ -36,6 +36,15 @@ func Parse(text string) (name, value string, err error) {
 	return name, value, CheckWord(value)
 }
 
+// Join returns labels in the form of a selector.
+func Join(labels model.Labels) string {
+	var all []string
+	for _, name := range slices.Sorted(maps.Keys(labels)) {
+		all = append(all, name+"="+labels[name])
+	}
+	return strings.Join(all, ",")
+}
+
 // selectorLimit is the longest selector in bytes.
 const selectorLimit = 8 << 10
 

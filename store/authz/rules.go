@@ -200,6 +200,8 @@ func ofHosts() map[fsm.Op]rule {
 		fsm.OpHostsLabel:       onlyBy(user()).upTo(outputLimit),
 		fsm.OpTurnLease:        onlyBy(leader()),
 		fsm.OpHostWait:         by(itself(func(c fsm.HostWait) string { return c.Member })),
+		fsm.OpHostObserve:      onlyBy(itself(func(c fsm.HostObserve) string { return c.Member })).upTo(dataLimit),
+		fsm.OpRetentionSet:     onlyBy(user()),
 		fsm.OpRunBake:          onlyBy(leader()),
 		fsm.OpPatchAttempt:     onlyBy(leader()),
 	}

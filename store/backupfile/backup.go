@@ -28,12 +28,13 @@ const (
 // The kinds of records that a backup holds.
 const (
 	History  = "history"
+	Evidence = "host-evidence"
 	Profiles = "profiles"
 	Users    = "users"
 )
 
 // Kinds returns the record kinds in the order in which a backup holds them.
-func Kinds() []string { return []string{History, Profiles, Users} }
+func Kinds() []string { return []string{History, Evidence, Profiles, Users} }
 
 // Record is one record: a line of a backup.
 type Record struct {
@@ -79,6 +80,9 @@ func NewWriter(w io.Writer, h model.BackupHeader) *Writer {
 func (b *Writer) Add(r Record) error {
 	if r.Bucket == History && b.err == nil {
 		r.Value, b.err = foldNewer(r.Value)
+	}
+	if r.Bucket == Evidence && b.err == nil {
+		r, b.err = wrapEvidence(r)
 	}
 	b.records++
 	b.line(r)

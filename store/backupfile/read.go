@@ -116,6 +116,9 @@ func (b *reader) next(f func(model.BackupHeader, Record) error) (more bool, err 
 }
 
 func (b *reader) take(r *Record) error {
+	if err := unwrapEvidence(r); err != nil {
+		return err
+	}
 	place := r.Place()
 	if bytes.Compare(b.last, place) >= 0 {
 		return errors.New("the record is out of order")
@@ -144,6 +147,8 @@ func readStrictly(r *Record) (err error) {
 	case History:
 		r.Value, err = unfoldNewer(r.Value)
 		return err
+	case Evidence:
+		return checkEvidence(*r)
 	case Profiles:
 		return named(*r, func(p *model.Profile) string { return p.Name })
 	case Users:

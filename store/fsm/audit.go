@@ -264,6 +264,7 @@ var audited = sync.OnceValue(func() map[Op]auditedOp {
 		OpMaintenanceExit:  in(model.AuditUpgrade, func(c MaintenanceExit) string { return c.Note }),
 		OpPatchSchedule:    in(model.AuditUpgrade, describePatchSchedule),
 
+		OpRetentionSet:     in(model.AuditAdmin, describeRetention),
 		OpBackupSchedule:   in(model.AuditAdmin, wordsOfBackupSchedule),
 		OpBackupUnschedule: in(model.AuditAdmin, func(BackupUnschedule) string { return "removed the backup schedule" }),
 		OpProfilesRestore:  in(model.AuditAdmin, wordsOfProfilesRestore),

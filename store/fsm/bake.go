@@ -12,12 +12,13 @@ const OpRunBake Op = "run.bake"
 
 // RunBake records the progress or the end of a bake. If Member is set, it fails that first host instead.
 type RunBake struct {
-	ID     string     `json:"id"`
-	Run    int        `json:"run"`
-	Bake   model.Bake `json:"bake"`
-	Member string     `json:"member,omitempty"`
-	Reason string     `json:"reason,omitempty"`
-	Note   string     `json:"note"`
+	ID        string     `json:"id"`
+	Run       int        `json:"run"`
+	Bake      model.Bake `json:"bake"`
+	Member    string     `json:"member,omitempty"`
+	Reason    string     `json:"reason,omitempty"`
+	Withdrawn bool       `json:"withdrawn,omitempty"` // see model.Progress
+	Note      string     `json:"note"`
 }
 
 func bakeRun(e entry, c RunBake) error {
@@ -46,6 +47,7 @@ func failFirstHost(e entry, u *model.Upgrade, c RunBake) error {
 		return ErrConflict
 	}
 	p.Step, p.Since, p.Reason = model.StepFailed, e.at, c.Reason
+	p.Withdrawn = c.Withdrawn
 	u.Bake = nil
 	return nil
 }

@@ -7,11 +7,19 @@ import (
 	"math"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 )
 
-// historyKept is the number of upgrades in the history. The oldest are evicted.
+// historyKept is the number of upgrades in the history. The oldest are evicted. From EstateLevel on, as many runs that
+// have changed nothing are kept beside them.
 const historyKept = 20
+
+var keyIdleRuns = []byte("idle-runs") // the history keys of those runs, oldest first
+
+// ChangedNothing reports whether a run is a patch or a reboot in which no host has had a turn.
+func ChangedNothing(u *model.Upgrade) bool { return kind.Of(u).TakesHost && !hostrun.HadTurn(u) }
 
 // historyKey returns the key of the history entry for a log index. Keys decrease as the index grows, so that
 // the newest entry sorts first.
@@ -39,9 +47,19 @@ func addToHistory(e entry, u model.Upgrade) error {
 	if err := put(e.tx, bucketHistory, key, u); err != nil {
 		return err
 	}
+	idle, _, err := get[[]string](e.tx, bucketRecords, keyIdleRuns)
+	if err != nil {
+		return err
+	}
+	if b.estate && ChangedNothing(&u) {
+		return keepIdleRuns(e, append(idle, string(key)))
+	}
 	var surplus [][]byte
 	c, kept := e.tx.Bucket(bucketHistory).Cursor(), 0
 	for k, _ := c.First(); k != nil; k, _ = c.Next() {
+		if slices.Contains(idle, string(k)) {
+			continue
+		}
 		if kept++; kept > historyKept {
 			surplus = append(surplus, bytes.Clone(k))
 		}
@@ -52,6 +70,16 @@ func addToHistory(e entry, u model.Upgrade) error {
 		}
 	}
 	return nil
+}
+
+func keepIdleRuns(e entry, keys []string) error {
+	if len(keys) > historyKept {
+		if err := e.tx.Bucket(bucketHistory).Delete([]byte(keys[0])); err != nil {
+			return err
+		}
+		keys = keys[1:]
+	}
+	return put(e.tx, bucketRecords, keyIdleRuns, keys)
 }
 
 // updateHistory copies the current state of the release (the last finished upgrade) into its history entry,

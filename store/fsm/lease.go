@@ -25,6 +25,9 @@ func estateOps() map[Op]op {
 		OpRunBake:    with(bakeRun, RunBake{ID: "sample"}).from(EstateLevel),
 		OpMemberRole: with(setMemberRole, MemberRole{ID: "sample"}).from(EstateLevel),
 		OpHostsLabel: with(labelHosts, HostsLabel{}).from(EstateLevel),
+
+		OpHostObserve:  with(observeHost, HostObserve{Member: "sample"}).from(EstateLevel),
+		OpRetentionSet: with(setRetention, model.Retention{}).from(EstateLevel),
 	}
 }
 

@@ -103,6 +103,10 @@ func (c PatchAttempt) gate(cluster model.Cluster) error {
 	return gateEstate(c.Schedule != "", "schedule", cluster)
 }
 
+func (c ReceiptPut) gate(cluster model.Cluster) error {
+	return gateEstate(c.Packed != nil || c.Idle, "packed or idle", cluster)
+}
+
 func (c ServicePrepare) gate(cluster model.Cluster) error {
 	return gateEstate(c.To.Cluster != "", "cluster", cluster)
 }

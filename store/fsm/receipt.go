@@ -1,6 +1,13 @@
 package fsm
 
-import "github.com/theseusd/theseus/model"
+import (
+	"bytes"
+
+	bolt "go.etcd.io/bbolt"
+
+	"github.com/theseusd/theseus/internal/evidence"
+	"github.com/theseusd/theseus/model"
+)
 
 // OpReceiptPut adds the receipt of an upgrade.
 const OpReceiptPut Op = "receipt.put"
@@ -12,18 +19,25 @@ type ReceiptPut struct {
 	Upgrade string              `json:"upgrade"` // id of the run
 	Outcome model.Outcome       `json:"outcome"`
 	Receipt model.SignedReceipt `json:"receipt"`
+
+	// These fields exist from EstateLevel on.
+	Packed []byte `json:"packed,omitempty"` // the payload of Receipt; see evidence.Pack
+	Idle   bool   `json:"idle,omitempty"`   // the run has changed nothing, so the receipt is not kept as evidence
 }
 
-// receiptsKept is the number of receipts kept. The oldest are evicted.
+// receiptsKept is the number of recent receipts. The oldest are evicted, and stay only in the evidence.
 const receiptsKept = 100
 
 func putReceipt(e entry, c ReceiptPut) error {
-	last, _, err := Past{NewView(e.tx)}.LastReceipt()
+	last, _, err := lastReceipt(e.tx)
 	if err != nil {
 		return err
 	}
 	if c.Number != last.Number+1 {
 		return ErrConflict
+	}
+	if err := e.writeEvidence(func(w *evidenceWriter) error { return w.keepReceipt(c) }); err != nil {
+		return err
 	}
 	if err := put(e.tx, bucketReceipts, sequence(uint64(c.Number)), c); err != nil || c.Number <= receiptsKept {
 		return err
@@ -31,22 +45,84 @@ func putReceipt(e entry, c ReceiptPut) error {
 	return e.tx.Bucket(bucketReceipts).Delete(sequence(uint64(c.Number - receiptsKept)))
 }
 
-// LastReceipt returns the newest receipt. ok is false if there is none.
-func (p Past) LastReceipt() (r ReceiptPut, ok bool, err error) {
-	key, raw := p.tx.Bucket(bucketReceipts).Cursor().Last()
+func (w *evidenceWriter) keepReceipt(c ReceiptPut) error {
+	cas, err := Authorities(NewView(w.tx))
+	if err != nil || c.Idle {
+		return err
+	}
+	r := evidence.Receipt{Number: c.Number, Outcome: c.Outcome, Signed: c.Receipt, Packed: c.Packed, CA: string(cas.Current.Cert)}
+	return w.log(evidence.ReceiptSubject+c.Upgrade, evidence.Record{Receipt: &r})
+}
+
+// keepEarlierReceipts begins the evidence with the receipts of earlier protocol levels.
+func (w *evidenceWriter) keepEarlierReceipts() error {
+	all, err := list[ReceiptPut](w.tx, bucketReceipts)
+	for _, c := range all {
+		if err := w.keepReceipt(c); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+func lastReceipt(tx *bolt.Tx) (r ReceiptPut, ok bool, err error) {
+	key, raw := tx.Bucket(bucketReceipts).Cursor().Last()
 	if key == nil {
 		return r, false, nil
 	}
 	return r, true, decodeRecord(bucketReceipts, key, raw, &r)
 }
 
+func (c ReceiptPut) unpacked() (_ ReceiptPut, err error) {
+	c.Receipt, err = evidence.Unpack(c.Receipt, c.Packed)
+	c.Packed = nil
+	return c, err
+}
+
+// LastReceipt returns the newest receipt. ok is false if there is none.
+func (p Past) LastReceipt() (r ReceiptPut, ok bool, err error) {
+	if r, ok, err = lastReceipt(p.tx); err == nil {
+		r, err = r.unpacked()
+	}
+	return r, ok, err
+}
+
 // Receipt returns the newest receipt of a run, or ErrNotFound.
-func (p Past) Receipt(run string) (r ReceiptPut, err error) {
+func (p Past) Receipt(run string) (ReceiptPut, error) {
 	c := p.tx.Bucket(bucketReceipts).Cursor()
 	for key, raw := c.Last(); key != nil; key, raw = c.Prev() {
-		if err := decodeRecord(bucketReceipts, key, raw, &r); err != nil || r.Upgrade == run {
+		if !bytes.Contains(raw, []byte(run)) {
+			continue
+		}
+		var r ReceiptPut
+		if err := decodeRecord(bucketReceipts, key, raw, &r); err != nil {
 			return r, err
 		}
+		if r.Upgrade == run {
+			return r.unpacked()
+		}
 	}
-	return ReceiptPut{}, ErrNotFound
+	kept, err := p.keptReceipt(run)
+	if err != nil {
+		return ReceiptPut{}, err
+	}
+	return ReceiptPut{Number: kept.Number, Upgrade: run, Outcome: kept.Outcome, Receipt: kept.Signed, Packed: kept.Packed}.unpacked()
+}
+
+// ReceiptCA returns the CA (PEM) from the time of a run's receipt, or ErrNotFound if the evidence has no such receipt.
+func (p Past) ReceiptCA(run string) (string, error) {
+	kept, err := p.keptReceipt(run)
+	return kept.CA, err
+}
+
+func (p Past) keptReceipt(run string) (kept evidence.Receipt, err error) {
+	suffix := []byte("/" + evidence.ReceiptSubject + run)
+	c := p.tx.Bucket(bucketEvidence).Cursor()
+	for key, raw := c.Last(); key != nil; key, raw = c.Prev() {
+		if bytes.HasSuffix(key, suffix) {
+			err = decodeRecord(bucketEvidence, key, raw, &evidence.Record{Receipt: &kept})
+			return kept, err
+		}
+	}
+	return kept, ErrNotFound
 }

@@ -10,8 +10,10 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
+	"github.com/theseusd/theseus/internal/evidence"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/strictjson"
+	"github.com/theseusd/theseus/store/backupfile"
 	"github.com/theseusd/theseus/store/fsm/changes"
 	"github.com/theseusd/theseus/store/fsm/fault"
 	"github.com/theseusd/theseus/store/fsm/profiles"
@@ -39,9 +41,10 @@ var (
 	bucketChains   = []byte("chains") // the last line of each chain
 	bucketActs     = []byte("acts")   // audit lines that are not chained yet
 	bucketReceipts = []byte("receipts")
-	bucketRestore  = []byte("restore") // records of a backup that are not swapped in yet
-	bucketAnswers  = []byte("answers") // request id to answer
-	bucketOrder    = []byte("order")   // eviction order of the answers
+	bucketEvidence = []byte(backupfile.Evidence) // see package evidence
+	bucketRestore  = []byte("restore")           // records of a backup that are not swapped in yet
+	bucketAnswers  = []byte("answers")           // request id to answer
+	bucketOrder    = []byte("order")             // eviction order of the answers
 )
 
 var (
@@ -57,7 +60,7 @@ var (
 func Buckets() [][]byte {
 	return [][]byte{bucketMeta, bucketRecords, bucketMembers, bucketUsers, bucketTokens,
 		bucketProfiles, bucketHistory, bucketJobs, bucketActs, bucketRestore, bucketAnswers, bucketOrder,
-		bucketEnrolled, bucketRemoved, bucketInvites, bucketAudit, bucketChains, bucketReceipts, bucketRuns, profiles.ParamsBucket}
+		bucketEnrolled, bucketRemoved, bucketInvites, bucketAudit, bucketChains, bucketReceipts, bucketRuns, bucketEvidence, profiles.ParamsBucket}
 }
 
 // recordIn returns a record's JSON, or nil if it does not exist.
@@ -229,6 +232,7 @@ func (v *View) Check() error {
 		func() error { return readable[model.Act](tx, bucketAudit) },
 		func() error { return readable[chainEnd](tx, bucketChains) },
 		func() error { return readable[ReceiptPut](tx, bucketReceipts) },
+		func() error { return readable[evidence.Record](tx, bucketEvidence) },
 		func() error { _, err := Past{v}.Outbox(); return err },
 		func() error { _, err := v.ScheduledBackups(); return err },
 		func() error { _, err := v.Troubles(); return err },

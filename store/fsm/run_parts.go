@@ -30,6 +30,18 @@ type runHead struct {
 	Lines int           `json:"lines"` // ever written
 }
 
+// runUpdates is the part of a row that is large, and rarely changes.
+type runUpdates struct {
+	Packages []model.PackageChange `json:"packages,omitempty"`
+	Fixes    []model.Fixes         `json:"fixes,omitempty"`
+}
+
+func (u runUpdates) equal(v runUpdates) bool {
+	return slices.Equal(u.Packages, v.Packages) && slices.EqualFunc(u.Fixes, v.Fixes, func(a, b model.Fixes) bool {
+		return a.Unknown == b.Unknown && slices.Equal(a.Packages, b.Packages) && slices.Equal(a.CVEs, b.CVEs)
+	})
+}
+
 type runLine struct {
 	Text  string           `json:"text"`
 	Event *model.LineEvent `json:"event,omitempty"`
@@ -53,7 +65,7 @@ func (r runParts) read() (u model.Upgrade, err error) {
 	if u.Members, err = listPrefix[model.Progress](r.tx, bucketRuns, r.key("row/")); err != nil {
 		return u, err
 	}
-	updates, err := listPrefix[[]model.PackageChange](r.tx, bucketRuns, r.key("updates/"))
+	updates, err := listPrefix[runUpdates](r.tx, bucketRuns, r.key("updates/"))
 	if err != nil {
 		return u, err
 	}
@@ -61,8 +73,8 @@ func (r runParts) read() (u model.Upgrade, err error) {
 		return u, fmt.Errorf("run %s has %d rows and %d lists of updates: %w", r.id, len(u.Members), len(updates), ErrUnreadable)
 	}
 	for i, row := range u.Members {
-		if row.Host != nil && len(updates[i]) > 0 {
-			row.Host.Packages = updates[i]
+		if row.Host != nil {
+			row.Host.Packages, row.Host.Fixes = updates[i].Packages, updates[i].Fixes
 		}
 	}
 	pages, err := listPrefix[[]runLine](r.tx, bucketRuns, r.key("lines/"))
@@ -128,18 +140,18 @@ func (r runParts) writeLine(n int, u *model.Upgrade, i int) error {
 }
 
 func (r runParts) writeRow(n string, row model.Progress) error {
-	updates := []model.PackageChange{}
-	if row.Host != nil && len(row.Host.Packages) > 0 {
+	var updates runUpdates
+	if row.Host != nil {
 		work := *row.Host
-		updates = work.Packages
-		work.Packages = nil
+		updates = runUpdates{work.Packages, work.Fixes}
+		work.Packages, work.Fixes = nil, nil
 		row.Host = &work
 	}
 	if err := writePart(r, "row/"+n, row); err != nil {
 		return err
 	}
-	old, stored, err := get[[]model.PackageChange](r.tx, bucketRuns, r.key("updates/"+n))
-	if err != nil || stored && slices.Equal(old, updates) { // much faster than to encode the list
+	old, stored, err := get[runUpdates](r.tx, bucketRuns, r.key("updates/"+n))
+	if err != nil || stored && old.equal(updates) { // much faster than to encode the list
 		return err
 	}
 	return writePart(r, "updates/"+n, updates)

@@ -182,10 +182,14 @@ func stepTurn(e entry, c TurnStep) error {
 		}
 		p.Step, p.Since, p.Boot, p.Reason, p.LeftUnhealthy = c.To, e.at, c.Boot, c.Reason, c.LeftUnhealthy
 		p.Waits, p.Overdue = "", false
+		began := ChangesHost(u, c.Member)
 		switch c.To {
 		case model.StepWaiting, model.StepReverting, model.StepDone, model.StepFailed, model.StepReverted:
 			endTurn(u, c.Member)
 			p.Settled = e.at
+		}
+		if began && (c.To == model.StepDone || c.To == model.StepFailed) {
+			return recordTurn(e, u, *p)
 		}
 		return nil
 	})

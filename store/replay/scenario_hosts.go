@@ -61,6 +61,8 @@ func scenarioEstate(level int) []fsm.Command {
 	return slices.Concat([]fsm.Command{
 		fsm.New(fsm.OpMemberRole, fsm.MemberRole{ID: "n1"}),
 		fsm.New(fsm.OpHostsLabel, fsm.HostsLabel{Members: []string{"n1"}, Set: model.Labels{"env": "staging"}}),
+		fsm.New(fsm.OpRetentionSet, model.Retention{Days: 800}),
+		fsm.New(fsm.OpHostObserve, fsm.HostObserve{Member: "n2", Changes: []model.HostChange{{Kind: model.ChangeFound}}}),
 		fsm.New(fsm.OpHostsStart, fsm.HostsStart{Upgrade: patch, Note: "started"}),
 		scenarioMove(id, model.PhaseChecking, model.PhaseRolling),
 		fsm.New(fsm.OpHostWait, fsm.WaitOf(&patch, patch.Members[0], "drill")),

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/evidence"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/receiptfile"
@@ -159,6 +160,13 @@ func (m *Maker) make(ctx context.Context, p ledger.Picture, u model.Upgrade) err
 	if err != nil {
 		return err
 	}
-	err = ledger.Ledger{Proposer: m.Cluster}.Propose(ctx, fsm.OpReceiptPut, fsm.ReceiptPut{Number: r.Number, Upgrade: r.Upgrade, Outcome: r.Outcome, Receipt: signed})
-	return ledger.IgnoreConflict(err)
+	c := fsm.ReceiptPut{Number: r.Number, Upgrade: r.Upgrade, Outcome: r.Outcome, Receipt: signed}
+	if p.Cluster.Level >= fsm.EstateLevel {
+		c.Idle = fsm.ChangedNothing(&u)
+		c.Receipt, c.Packed, err = evidence.Pack(signed)
+		if err != nil {
+			return err
+		}
+	}
+	return ledger.IgnoreConflict(ledger.Ledger{Proposer: m.Cluster}.Propose(ctx, fsm.OpReceiptPut, c))
 }

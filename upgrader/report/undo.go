@@ -21,7 +21,7 @@ func undoChoices(p ledger.Picture) (choices []string) {
 	var patched []string
 	var options string
 	for _, r := range up.Members {
-		if hostrun.Withdrawn(r) {
+		if r.Withdrawn {
 			continue
 		}
 		if w := r.Host; w != nil && w.Undo != nil && w.After != (model.Boot{}) && len(hostrun.Undoable(*w)) > len(w.Undo.Reverted) {

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
@@ -15,7 +14,7 @@ func TestFailedWait_UndoneInBake(t *testing.T) {
 		Packages: []model.PackageChange{{Name: "kv", From: "1", To: "2"}}}
 	up := &model.Upgrade{ID: "u", Runs: 1, Phase: model.PhaseFailed, Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}}
 	up.Members = []model.Progress{
-		{ID: "a", Step: model.StepFailed, Host: work, Reason: "during the bake: kv 2" + hostrun.WithdrawnSuffix},
+		{ID: "a", Step: model.StepFailed, Host: work, Reason: "during the bake: kv 2 was undone by `theseus host undo`", Withdrawn: true},
 		{ID: "b", Step: model.StepDone, Host: work},
 	}
 	p := ledger.Picture{Upgrade: up, Members: map[string]model.Member{"a": {ID: "a", Name: "n1"}, "b": {ID: "b", Name: "n2"}}}

@@ -36,11 +36,28 @@ func HostRows(up *model.Upgrade, members map[string]model.Member, exclude []stri
 		first := slices.Contains(up.Options.First, id) // it must try the versions that the others freeze anew
 		carryOver(&row, old, old != nil && old.Step == model.StepDone && !first)
 		if Finished(row) {
-			row.Host = old.Host
+			row.Host = withFewFixes(old.Host)
 		}
 		rows = append(rows, row)
 	}
 	return byName(rows, members)
+}
+
+// withFewFixes leaves out long lists of CVE ids. A start carries the work of all finished hosts in one command, and a kernel
+// names thousands. w may be nil.
+func withFewFixes(w *model.HostWork) *model.HostWork {
+	const most = 100
+	if w == nil {
+		return nil
+	}
+	short := *w
+	short.Fixes = slices.Clone(w.Fixes)
+	for i, f := range short.Fixes {
+		if len(f.CVEs) > most {
+			short.Fixes[i] = model.Fixes{Packages: f.Packages, Unknown: "an earlier start has installed it: see `theseus host history`"}
+		}
+	}
+	return &short
 }
 
 // idleHost returns the first waiting host that needs no turn, or nil.

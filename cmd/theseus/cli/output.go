@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 )
 
-// Format returns the output format, one of table.Formats.
+// Format returns the output format, one of table.Formats or of MoreFormats.
 func (a *App) Format(c *cobra.Command) (string, error) {
 	switch a.flags.output {
 	case "":
@@ -24,10 +24,22 @@ func (a *App) Format(c *cobra.Command) (string, error) {
 		}
 		return "json", nil
 	}
-	if known := table.Formats(); !slices.Contains(known, a.flags.output) {
+	known := append(table.Formats(), strings.Fields(c.Annotations[formatsAnnotation])...)
+	if !slices.Contains(known, a.flags.output) {
 		return "", Usage(c, fmt.Errorf("output %q: expected %s", a.flags.output, strings.Join(known, ", ")))
 	}
 	return a.flags.output, nil
+}
+
+const formatsAnnotation = "formats"
+
+// MoreFormats lets -o name formats that a command writes by itself.
+func MoreFormats(c *cobra.Command, names ...string) *cobra.Command {
+	if c.Annotations == nil {
+		c.Annotations = map[string]string{}
+	}
+	c.Annotations[formatsAnnotation] = strings.Join(names, " ")
+	return c
 }
 
 // Asked returns the explicitly requested format, or "".

@@ -24,6 +24,16 @@ func LabelNameVar(f *pflag.FlagSet, text *string, name, usage string) {
 	f.Var(&singleValue{text, label.CheckWord}, name, usage)
 }
 
+// TextVar defines a flag that refuses an empty value, and a second one.
+func TextVar(f *pflag.FlagSet, text *string, name, usage string) {
+	f.Var(&singleValue{text, func(text string) error {
+		if text == "" {
+			return errors.New("give it a value, or leave it out")
+		}
+		return nil
+	}}, name, usage)
+}
+
 func (v *singleValue) Type() string { return "string" }
 
 func (v *singleValue) String() string {

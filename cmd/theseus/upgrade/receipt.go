@@ -38,7 +38,20 @@ These two files are enough to verify it offline:
 
 With several files it also verifies that each receipt follows the one before.`
 	files := c.Flags().StringArray("file", nil, "verify the receipt in this file offline (repeatable)")
+	pem := c.Flags().Bool("pem", false, "print the CA from the time of the receipt ID, which a rotation or a restore may have replaced")
 	c.RunE = func(c *cobra.Command, args []string) error {
+		if *pem && (len(args) == 0 || len(*files) > 0) {
+			return cli.Usage(c, errors.New("--pem needs an ID, and no --file"))
+		}
+		if *pem {
+			return a.With(c, func(api *client.Client) error {
+				ca, err := keptCA(c.Context(), api, args[0])
+				if err == nil {
+					_, err = a.Stdout.Write(ca)
+				}
+				return cli.TooNew(err, "--pem")
+			})
+		}
 		if len(*files) == 0 {
 			return a.With(c, func(api *client.Client) error { return showReceipt(a, c, api, strings.Join(args, "")) })
 		}
@@ -66,6 +79,13 @@ func showReceipt(a *cli.App, c *cobra.Command, api *client.Client, id string) er
 		return model.Problemf(model.NotFound, "no upgrade has ended yet")
 	}
 	signed, r, err := awaitReceipt(c.Context(), api, of)
+	verdict := "verified: the cluster has signed this receipt"
+	if unknown := new(receiptfile.UnknownCAError); errors.As(err, &unknown) {
+		if ca, lack := keptCA(c.Context(), api, of.ID); lack == nil {
+			r, err = receiptfile.Verify(signed, ca)
+			verdict = "verified with an earlier CA, which the cluster has kept: `theseus system upgrade receipt " + of.ID + " --pem` prints it"
+		}
+	}
 	if err != nil {
 		return err
 	}
@@ -73,7 +93,6 @@ func showReceipt(a *cli.App, c *cobra.Command, api *client.Client, id string) er
 	if err != nil {
 		return err
 	}
-	verdict := "verified: the cluster has signed this receipt"
 	if outdated(r, of) {
 		verdict += fmt.Sprintf("; the upgrade's outcome has since changed to %q, and no receipt for that is signed yet", of.Outcome)
 	}
@@ -133,6 +152,12 @@ func readReceipt(ctx context.Context, api *client.Client, id string) (signed mod
 		err = fmt.Errorf("%w; if the CA was replaced since, verify it with --file and the CA certificate in use at that time", err)
 	}
 	return signed, r, err
+}
+
+func keptCA(ctx context.Context, api *client.Client, id string) ([]byte, error) {
+	var ca model.CA
+	_, err := api.Read(ctx, client.Path("system", "upgrade", "history", id, "receipt", "ca"), nil, &ca)
+	return []byte(ca.Certificate), err
 }
 
 // verifyFiles verifies receipts without a member.

@@ -110,6 +110,9 @@ func runLeaf(a *cli.App, verb, short string, act runAction) *cobra.Command {
 				return cli.TooNew(err, runsFeature)
 			}
 			run, err := pickRun(c, all, args, reads)
+			if verb == "receipt" && len(args) > 0 && model.KindOf(err) == model.NotFound { // a receipt outlasts its run
+				return showReceipt(a, c, api, args[0])
+			}
 			if err != nil {
 				return err
 			}

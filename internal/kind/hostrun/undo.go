@@ -23,15 +23,9 @@ func Undone(up *model.Upgrade) bool {
 	})
 }
 
-// WithdrawnSuffix ends the reason of a first host on which an operator has undone the patch during its bake.
-const WithdrawnSuffix = " was undone by `theseus host undo`"
-
-// Withdrawn reports whether a row has such a reason.
-func Withdrawn(row model.Progress) bool { return strings.HasSuffix(row.Reason, WithdrawnSuffix) }
-
 // TakenBack reports whether a failed host needs no repair, because its patch was undone.
 func TakenBack(row model.Progress) bool {
-	return UndoResult(row.Host) == model.Undone || Withdrawn(row)
+	return UndoResult(row.Host) == model.Undone || row.Withdrawn
 }
 
 // Undoing reports whether a host's turn has failed, and is being undone.

@@ -63,6 +63,8 @@ type Config struct {
 	Package func(context.Context, model.Archive) (io.ReaderAt, error)
 	// Stamp, if not nil, returns a text that changes when an operator changes the services of the host.
 	Stamp func() string
+	// PackageStamp is like Stamp for the installed packages and their lists.
+	PackageStamp func() string
 	// Wake makes the main loop run another iteration.
 	Wake func()
 	// Poll is the time between two probes during a turn or a soak; 0 means one second.
@@ -92,6 +94,7 @@ type Agent struct {
 	hostBusy chan struct{} // holds a value while an outage or tidyHost runs
 
 	baselineMu sync.Mutex // held while the baseline's file is replaced or removed
+	quickBusy  sync.Mutex // held during a refresh for quickStatus
 
 	mu         sync.Mutex // guards the fields below
 	listed     bool       // true once the field instances holds every adopted service
@@ -101,6 +104,7 @@ type Agent struct {
 	cleared    time.Time         // when a survey last allowed this host to stop its instance
 	clearedFor scope             // the services that this survey covered
 	status     *model.HostStatus // the host's last known status
+	statusAt   string            // when its refresh began
 }
 
 // New returns an Agent, and registers its handlers for calls from other members. Call Run too.

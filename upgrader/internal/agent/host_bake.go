@@ -139,5 +139,5 @@ func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, row model.
 func failBake(p ledger.Picture, id string, cause error) rollout.Action {
 	reason := "during the bake: " + ledger.Brief(cause)
 	return rollout.Action{Op: fsm.OpRunBake, Body: fsm.RunBake{ID: p.Upgrade.ID, Run: p.Upgrade.Runs, Member: id, Reason: reason,
-		Note: fmt.Sprintf("%s: %s: %s", p.Members[id].Name, model.StepFailed, reason)}}
+		Withdrawn: errors.Is(cause, errWithdrawn), Note: fmt.Sprintf("%s: %s: %s", p.Members[id].Name, model.StepFailed, reason)}}
 }

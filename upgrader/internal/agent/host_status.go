@@ -33,8 +33,16 @@ type Status struct {
 	Unhealthy []string // the services that failed the last probe
 }
 
-func (a *Agent) answerHostStatus(ctx context.Context, _ json.RawMessage) (any, error) {
-	s := Status{HostStatus: a.refreshStatus(ctx)}
+func (a *Agent) answerHostStatus(ctx context.Context, raw json.RawMessage) (any, error) {
+	var q statusQuestion
+	if err := json.Unmarshal(raw, &q); err != nil {
+		return nil, err
+	}
+	ask := a.refreshStatus
+	if q.Quick {
+		ask = a.quickStatus
+	}
+	s := Status{HostStatus: ask(ctx)}
 	instances, _ := a.Instances()
 	for _, in := range instances {
 		if in.Leader {
@@ -54,6 +62,7 @@ func (a *Agent) answerHostStatus(ctx context.Context, _ json.RawMessage) (any, e
 func (a *Agent) refreshStatus(ctx context.Context) model.HostStatus {
 	ctx, cancel := context.WithTimeout(ctx, statusLimit)
 	defer cancel()
+	began := ledger.Stamp()
 	s, err := a.System.Status(ctx)
 	if err != nil {
 		s = model.HostStatus{Enabled: a.System.Enabled(), NeedsReboot: model.NeedUnknown, Unknown: ledger.Brief(err)}
@@ -72,7 +81,7 @@ func (a *Agent) refreshStatus(ctx context.Context) model.HostStatus {
 		}
 	}
 	if !errors.Is(ctx.Err(), context.Canceled) {
-		a.status = &s
+		a.status, a.statusAt = &s, began
 	}
 	return s
 }
@@ -105,10 +114,6 @@ func (a *Agent) HostStatus() *model.HostStatus {
 	return a.status
 }
 
-// statusPolls is the interval at which an enabled host's state is refreshed, in units of Config.Poll. It grows up to
-// fivefold with the time that a refresh takes.
-const statusPolls = 60
-
 // WatchHost keeps HostStatus current, and starts services that were left stopped, until ctx ends.
 func (a *Agent) WatchHost(ctx context.Context) error {
 	tasks, ctx := errgroup.WithContext(ctx)
@@ -117,41 +122,45 @@ func (a *Agent) WatchHost(ctx context.Context) error {
 	tasks.Go(func() error {
 		return jobs.Poll(ctx, a.Poll, a.Log, "start the services that were stopped for the work on this host", a.tidyHost)
 	})
-	tasks.Go(func() error {
-		var due time.Time
-		for sleep(ctx, restPolls*a.Poll) == nil {
-			if enabled := a.System.Enabled(); enabled && !time.Now().Before(due) || !enabled && a.HostStatus() != nil {
-				began := time.Now()
-				a.refreshStatus(ctx)
-				due = time.Now().Add(min(max(2000*time.Since(began), statusPolls*a.Poll), 5*statusPolls*a.Poll))
-			}
-		}
-		return ctx.Err()
-	})
+	tasks.Go(func() error { return a.watchStatus(ctx) })
 	return tasks.Wait()
 }
 
 // Statuses asks every member for the state of its host. Members that do not answer are missing.
 func (a *Agent) Statuses(ctx context.Context, members map[string]model.Member) map[string]Status {
+	ctx, cancel := context.WithTimeout(ctx, statusLimit+peer.Limit)
+	defer cancel()
+	return askAll(members, func(id string) (Status, bool) {
+		if _, err := a.askList(ctx, id); err != nil && !peer.IsAnswer(err) { // this call fails faster than the next if the host is off
+			return Status{}, false
+		}
+		s, _ := a.askStatus(ctx, id, statusQuestion{})
+		return s, true
+	})
+}
+
+// askStatus puts an error into the status too.
+func (a *Agent) askStatus(ctx context.Context, id string, q statusQuestion) (s Status, err error) {
+	err = a.Cluster.Call(ctx, id, pathHostStatus, q, &s)
+	if model.KindOf(err) == model.NotFound {
+		s.HostStatus = model.HostStatus{NeedsReboot: model.NeedUnknown, Unknown: "its member runs an earlier release"}
+	} else if err != nil {
+		s.HostStatus = model.HostStatus{NeedsReboot: model.NeedUnknown, Unknown: ledger.Brief(peer.Silence(err))}
+	}
+	return s, err
+}
+
+func askAll(members map[string]model.Member, ask func(id string) (s Status, answered bool)) map[string]Status {
 	all := map[string]Status{}
 	var wg sync.WaitGroup
 	var mu sync.Mutex // guards all
 	for id := range members {
 		wg.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, statusLimit+peer.Limit)
-			defer cancel()
-			if _, err := a.askList(ctx, id); err != nil && !peer.IsAnswer(err) { // this call fails faster than the next if the host is off
-				return
+			if s, answered := ask(id); answered {
+				mu.Lock()
+				defer mu.Unlock()
+				all[id] = s
 			}
-			var s Status
-			if err := a.Cluster.Call(ctx, id, pathHostStatus, struct{}{}, &s); model.KindOf(err) == model.NotFound {
-				s.HostStatus = model.HostStatus{NeedsReboot: model.NeedUnknown, Unknown: "its member runs an earlier release"}
-			} else if err != nil {
-				s.HostStatus = model.HostStatus{NeedsReboot: model.NeedUnknown, Unknown: ledger.Brief(peer.Silence(err))}
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			all[id] = s
 		})
 	}
 	wg.Wait()

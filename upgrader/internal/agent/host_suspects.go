@@ -3,6 +3,7 @@ package agent
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -103,12 +104,14 @@ func (a *Agent) checkLaterFailures(p ledger.Picture) error {
 	return err
 }
 
-// checkNotUndone returns a failure if an operator has undone an update that a first host has tried for p's run.
+const errWithdrawn = failure("was undone by `theseus host undo`")
+
+// checkNotUndone returns errWithdrawn if an operator has undone an update that a first host has tried for p's run.
 func (a *Agent) checkNotUndone(p ledger.Picture, row model.Progress) error {
 	later, err := a.laterSuspects(p)
 	for _, one := range later[row.ID] {
 		if one.fate == withdrawn && row.Host != nil && hasVersion(row.Host.Packages, one.PackageChange) {
-			return failure(one.Name + " " + one.To + hostrun.WithdrawnSuffix)
+			return fmt.Errorf("%s %s %w", one.Name, one.To, errWithdrawn)
 		}
 	}
 	return err

@@ -31,6 +31,7 @@ type Checker interface {
 // Agents asks the members about their hosts.
 type Agents interface {
 	Statuses(ctx context.Context, members map[string]model.Member) map[string]agent.Status
+	QuickStatuses(ctx context.Context, members map[string]model.Member) map[string]agent.Status
 	PlanHosts(ctx context.Context, p ledger.Picture) model.HostPlan
 }
 

@@ -72,6 +72,10 @@ func (c *cluster) Statuses(context.Context, map[string]model.Member) map[string]
 	return map[string]agent.Status{"1": known, "2": {HostStatus: known.HostStatus, Unhealthy: []string{"db"}}}
 }
 
+func (c *cluster) QuickStatuses(context.Context, map[string]model.Member) map[string]agent.Status {
+	return nil
+}
+
 func (c *cluster) PlanHosts(context.Context, ledger.Picture) model.HostPlan {
 	return model.HostPlan{Hosts: []model.PlannedHost{{Name: "n1"}}}
 }

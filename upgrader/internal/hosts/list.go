@@ -13,16 +13,17 @@ import (
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/internal/label"
+	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // List asks every member about its host, and returns the hosts by name.
-func (s *Service) List(ctx context.Context) ([]model.Host, error) { return s.ListOn(ctx, "") }
+func (s *Service) List(ctx context.Context) ([]model.Host, error) { return s.ListOn(ctx, "", false) }
 
-// ListOn is like List for the hosts that a selector matches. "" selects all.
-func (s *Service) ListOn(ctx context.Context, selector string) ([]model.Host, error) {
+// ListOn is like List for the hosts that a selector matches. "" selects all. quick is as in Agent.QuickStatuses.
+func (s *Service) ListOn(ctx context.Context, selector string, quick bool) ([]model.Host, error) {
 	p, err := s.ledger().Look()
 	if err != nil {
 		return nil, err
@@ -35,7 +36,11 @@ func (s *Service) ListOn(ctx context.Context, selector string) ([]model.Host, er
 		}
 		others = slices.Collect(maps.Keys(p.Without(selected...).Members))
 	}
-	statuses := s.Agents.Statuses(ctx, p.Without(others...).Members)
+	ask := s.Agents.Statuses
+	if quick {
+		ask = s.Agents.QuickStatuses
+	}
+	statuses := ask(ctx, p.Without(others...).Members)
 	if p, err = s.ledger().Look(); err != nil { // read the records again, because the answers may have taken seconds
 		return nil, err
 	}
@@ -59,7 +64,7 @@ func (s *Service) ListOn(ctx context.Context, selector string) ([]model.Host, er
 		}
 		all = append(all, h)
 	}
-	slices.SortFunc(all, func(a, b model.Host) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(all, func(a, b model.Host) int { return natural.Compare(a.Name, b.Name) })
 	return all, ctx.Err()
 }
 

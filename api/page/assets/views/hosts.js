@@ -8,6 +8,7 @@ import { List } from "../parts/list.js";
 import { Enter, Exit, GiveUp, Maintenance } from "../parts/maintenance.js";
 import { Panel } from "../parts/panel.js";
 import { Prose } from "../parts/prose.js";
+import { Report } from "../parts/report.js";
 import { Changes } from "../parts/work.js";
 import { useRead } from "../read.js";
 import { barsOthers } from "../services.js";
@@ -46,6 +47,7 @@ export function Hosts({ seen, session }) {
     <${List} title="Hosts" note="Updates are counted by each host's package lists, as they were last refreshed." read=${read} rows=${hosts} columns=${columns} above=${notice}>
       ${mayRun && hosts && html`<button class="main" onClick=${() => open("patch")}>Patch the hosts</button><button onClick=${() => open("reboot")}>Reboot the hosts</button>`}
       ${mayRun && hosts?.some((host) => host.Undo?.Packages) && html`<button onClick=${() => open("undo")}>Undo the last patch</button>`}
+      <${Report} session=${session} />
     <//>
     ${dialog}
     <div class="panels">
@@ -55,14 +57,15 @@ export function Hosts({ seen, session }) {
   </div>`;
 }
 
-function describeUpdates({ Unknown, Updates, SecurityUpdates, HeldSecurityUpdates, SecurityUnknown, SecuritySince, Packages }) {
+function describeUpdates({ Unknown, Updates, SecurityUpdates, HeldSecurityUpdates, SecurityUnknown, SecuritySince, Packages, Refreshed }) {
   if (Unknown) return "unknown";
   const held = (Packages?.length ?? 0) - Updates;
   const security = SecurityUpdates > 0
     ? ` (${SecurityUnknown ? "at least " : ""}${SecurityUpdates} security)`
     : SecurityUnknown && " (security unknown)";
   return html`${Updates}${security}${held > 0 && `, ${held} held`}${HeldSecurityUpdates > 0 && ` (${HeldSecurityUpdates} security)`}
-    ${SecuritySince && html`<p class="work">security since <${Moment} at=${SecuritySince} /></p>`}`;
+    ${SecuritySince && html`<p class="work">security since <${Moment} at=${SecuritySince} /></p>`}
+    ${Refreshed && html`<p class="work">lists of <${Moment} at=${Refreshed} /></p>`}`;
 }
 
 function describeNeeds({ NeedsReboot, RebootReason, NeedsRestart, Replaced, Stale = {} }) {
@@ -92,6 +95,7 @@ const notesOf = (host) => [
   !host.Enabled && !host.Offline && "to allow patches and reboots, run `sudo theseus host enable` there",
   host.Unknown && !host.Offline && `the updates are unknown: ${host.Unknown}`,
   host.NeedsReboot === "unknown" && host.RebootReason && `the need for a reboot is unknown: ${host.RebootReason}`,
+  host.RefreshError && `the daily refresh of the package lists has failed: ${host.RefreshError}`,
   host.SecurityUnknown && `the security updates are unknown: ${host.SecurityUnknown}`,
   host.Stale && `unregistered units run replaced code: ${Object.keys(host.Stale).join(", ")}; use \`theseus host patch --restart-others\``,
   host.Unprotected && `listening units are unprotected: ${host.Unprotected.join(", ")}; see \`theseus service register\``,

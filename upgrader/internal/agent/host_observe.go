@@ -1,0 +1,79 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/evidence"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+)
+
+// statusPolls is the interval at which an enabled host's state is refreshed, in units of Config.Poll. It grows up to
+// fivefold with the time that a refresh takes.
+const statusPolls = 60
+
+// watchStatus refreshes and records the host's state at intervals, and soon after its packages or their lists have changed.
+func (a *Agent) watchStatus(ctx context.Context) error {
+	var due time.Time
+	var stamp, observed string
+	for sleep(ctx, restPolls*a.Poll) == nil {
+		if !a.System.Enabled() {
+			due = time.Time{}
+			if a.HostStatus() != nil {
+				a.refreshStatus(ctx)
+			}
+			continue
+		}
+		before := stamp
+		if a.PackageStamp != nil {
+			stamp = a.PackageStamp()
+		}
+		changed := stamp != observed && stamp == before // the package manager has come to rest
+		if time.Now().Before(due) && (!changed || a.runIsBusy()) {
+			continue
+		}
+		began := time.Now()
+		observed = stamp
+		err := a.observeHost(ctx)
+		if errors.Is(err, fsm.ErrConflict) {
+			observed = ""
+		} else if err != nil && ctx.Err() == nil {
+			a.Log.Warn("could not record the state of this host; retrying", "error", err)
+		}
+		due = time.Now().Add(min(max(2000*time.Since(began), statusPolls*a.Poll), 5*statusPolls*a.Poll))
+	}
+	return ctx.Err()
+}
+
+// runIsBusy reports whether a run with this host is in its checks or in a turn.
+func (a *Agent) runIsBusy() bool {
+	p, err := a.ledger.Look()
+	return err != nil || slices.ContainsFunc(p.Runs(), func(up *model.Upgrade) bool {
+		return up.Member(a.Self.ID) != nil && (up.Phase == model.PhaseChecking || up.Turn != nil)
+	})
+}
+
+// observeHost refreshes the host's state, and records it if it is new. It returns fsm.ErrConflict if a turn came between.
+func (a *Agent) observeHost(ctx context.Context) error {
+	var old evidence.Host
+	var cluster model.Cluster
+	err := a.Records.View(func(v *fsm.View) (err error) {
+		if cluster, err = v.Cluster(); err != nil {
+			return err
+		}
+		old, err = v.RecordedHost(a.Self.Name)
+		return err
+	})
+	s := a.refreshStatus(ctx)
+	if err != nil || s.Unknown != "" || len(s.Installed) == 0 || fsm.Gate(fsm.OpHostObserve, cluster) != nil {
+		return err
+	}
+	h, changes, due := evidence.Observe(old, s, time.Now())
+	if !due {
+		return nil
+	}
+	return a.ledger.Propose(ctx, fsm.OpHostObserve, fsm.HostObserve{Member: a.Self.ID, Host: h, Changes: changes})
+}
