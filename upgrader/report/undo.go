@@ -35,8 +35,12 @@ func undoChoices(p ledger.Picture) (choices []string) {
 			options = " --ignore " + model.IgnoreUnhealthy
 		}
 	}
+	effect := ": reinstall the old versions there"
+	if options != "" && up.Options.Beside() { // the failed host counts against its cluster while the run is open
+		effect += ", after `theseus run stop " + up.ID + "`"
+	}
 	if len(patched) > 0 {
-		choices = append(choices, "theseus host undo --on "+strings.Join(Names(p, patched), ",")+options+": reinstall the old versions there")
+		choices = append(choices, "theseus host undo --on "+strings.Join(Names(p, patched), ",")+options+effect)
 	}
 	return choices
 }
