@@ -20,6 +20,7 @@ func checkAudit(t *testing.T, l hostLab) {
 	notes := notesDeb("1.4.0", "")
 	notes.Files["/usr/share/doc/notes/changelog.gz"] = changelog.String()
 	l.publish(notes)
+	l.theseus(0, "host patch --dry-run") // n3 reads the ids now, and not in a few minutes
 	l.on(l.Hosts[2], "apt-mark hold notes")
 	l.theseus(0, patchNow)
 	awaitAnswer(l, "/api/v3/hosts/report?cve=CVE-2026-1234", func(r model.HostReport) bool { return len(r.Hosts[2].Pending) == 1 })

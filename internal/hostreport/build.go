@@ -61,10 +61,10 @@ func (s *Source) unknown() string {
 func (s *Source) Report(r model.HostReport, fix *Fix) model.ReportedHost {
 	h := model.ReportedHost{Name: s.Name, Labels: s.Labels, Recorded: s.Recorded, Heard: s.Heard, Refreshed: s.Refreshed,
 		Distribution: s.Distribution, Kernel: s.Boot.Kernel, Changes: []model.HostChange{}}
-	h.Pending, h.Fixes = fix.narrow(s.Pending, s.Fixes)
+	h.Pending, h.Fixes = fix.narrow(s.Host, s.Pending, s.Fixes)
 	h.Pending = withDays(h.Pending, s.Heard)
 	for _, c := range slices.Backward(s.Changes) {
-		c.Packages, c.Fixes = fix.narrow(c.Packages, c.Fixes)
+		c.Packages, c.Fixes = fix.narrow(s.Host, c.Packages, c.Fixes)
 		c.Packages = withDays(c.Packages, c.Ended)
 		if InPeriod(r, c) && (fix == nil || len(c.Packages) > 0) {
 			h.Changes = append(h.Changes, c)

@@ -25,9 +25,11 @@ func NewFix(id string) *Fix { return &Fix{id: id, bounds: map[string]map[string]
 
 // Learn notes those of a host's pending or installed updates that name the id.
 func (f *Fix) Learn(h evidence.Host, updates []model.DatedUpdate, fixes []model.Fixes) {
-	updates, _ = f.narrow(updates, fixes)
 	compare := system.VersionOrder(h.Installed)
 	for _, one := range updates {
+		if !f.namedBy(one, fixes) {
+			continue
+		}
 		if f.bounds[h.Distribution] == nil {
 			f.bounds[h.Distribution] = map[string]bounds{}
 		}
@@ -52,25 +54,33 @@ func bare(name string) string {
 	return name
 }
 
-// narrow returns the updates that name the id. A nil Fix keeps all.
-func (f *Fix) narrow(updates []model.DatedUpdate, fixes []model.Fixes) (naming []model.DatedUpdate, only []model.Fixes) {
+func (f *Fix) namedBy(one model.DatedUpdate, fixes []model.Fixes) bool {
+	return slices.Contains(FixesOf(fixes, one.Name).CVEs, f.id)
+}
+
+// narrow returns those of a host's updates that bring the fix or take it away, and the ids of the former. A nil Fix keeps all.
+func (f *Fix) narrow(h evidence.Host, updates []model.DatedUpdate, fixes []model.Fixes) (kept []model.DatedUpdate, only []model.Fixes) {
 	if f == nil {
 		return updates, fixes
 	}
-	var names []string
-	for _, group := range fixes {
-		if slices.Contains(group.CVEs, f.id) {
-			names = append(names, group.Packages...)
+	compare := system.VersionOrder(h.Installed)
+	for _, one := range updates {
+		b := f.bounds[h.Distribution][bare(one.Name)]
+		known := b.lacks != "" && one.From != "" && !strings.HasPrefix(one.To, "(") // see model.PackageRemoved
+		spans := func(low, high string) bool {
+			return known && compare(low, b.lacks) <= 0 && compare(high, b.has) >= 0 && compare(low, high) < 0
+		}
+		if f.namedBy(one, fixes) || spans(one.From, one.To) {
+			kept = append(kept, one)
+			only = append(only, model.Fixes{Packages: []string{one.Name}, CVEs: []string{f.id}})
+		} else if spans(one.To, one.From) {
+			kept = append(kept, one)
 		}
 	}
-	if names == nil {
-		return nil, nil
-	}
-	naming = slices.DeleteFunc(slices.Clone(updates), func(one model.DatedUpdate) bool { return !slices.Contains(names, one.Name) })
-	return naming, []model.Fixes{{Packages: names, CVEs: []string{f.id}}}
+	return kept, only
 }
 
-// judge returns the state of the fix on a host that has answered. pending holds its updates that name the id.
+// judge returns the state of the fix on a host that has answered. pending holds its updates that bring it.
 func (f *Fix) judge(s *Source, pending []model.DatedUpdate) (model.HostState, []string) {
 	known := f.bounds[s.Distribution]
 	if len(pending) > 0 {

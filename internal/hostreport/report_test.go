@@ -79,6 +79,16 @@ func TestReport_States(t *testing.T) {
 	}
 }
 
+func TestReport_FixTakenAwayAndNotReadYet(t *testing.T) {
+	s := &Source{Status: &model.HostStatus{Enabled: true, Installed: map[string]string{"libssl3:amd64": "1"},
+		Packages: []model.PackageChange{{Name: "libssl3", From: "1", To: "2"}, {Name: "other", From: "1", To: "2"}}}}
+	s.Host = evidence.Host{Heard: model.Stamp(now), Installed: map[string]string{"libssl3:amd64": "2"}}
+	s.Update(now)
+	if h := s.Report(model.HostReport{}, fixIn("libssl3", "1", "2")); len(h.Pending) != 1 || len(h.Changes) != 1 || h.Changes[0].Fixes != nil {
+		t.Errorf("got %+v", h)
+	}
+}
+
 func TestBegin_Refusals(t *testing.T) {
 	for q, want := range map[Query]string{
 		{Since: "2027"}: "in the future", {Since: "2026-02", Until: "2026-01"}: "is not after",

@@ -34,14 +34,17 @@ func Open(h model.ReportedHost) string {
 			held++
 		}
 	}
-	text := strconv.Itoa(len(h.Pending))
+	if security+held == 0 {
+		return strconv.Itoa(len(h.Pending))
+	}
+	var parts []string
 	if security > 0 {
-		text += fmt.Sprintf(", %d security", security)
+		parts = append(parts, fmt.Sprint(security, " security"))
 	}
 	if held > 0 {
-		text += fmt.Sprintf(", %d held", held)
+		parts = append(parts, fmt.Sprint(held, " held"))
 	}
-	return text
+	return fmt.Sprintf("%d (%s)", len(h.Pending), strings.Join(parts, ", "))
 }
 
 // Oldest returns the days of the oldest pending update, or "".

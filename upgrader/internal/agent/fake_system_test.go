@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
@@ -45,10 +46,11 @@ type operatingSystem struct {
 	undone                 bool
 	undoRefused, undoFails string
 
-	units    map[string]unit.Summary // the other units
-	mounts   map[string]condition.Mount
-	staleSSH bool // ssh.service runs old code
-	held     bool // db cannot start
+	units       map[string]unit.Summary // the other units
+	mounts      map[string]condition.Mount
+	staleSSH    bool // ssh.service runs old code
+	statusTakes atomic.Int64
+	held        bool // db cannot start
 
 	found             []model.Finding
 	atBoot            []model.Finding // found only for a reboot
@@ -81,6 +83,7 @@ func (h fakeSystem) StrayManifests() []string {
 }
 
 func (s fakeSystem) Status(context.Context) (model.HostStatus, error) {
+	time.Sleep(time.Duration(s.system.statusTakes.Load()))
 	defer s.lock()()
 	status := model.HostStatus{Enabled: true, NeedsReboot: model.NeedNo}
 	if !s.system.installed {

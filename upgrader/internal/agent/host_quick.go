@@ -49,7 +49,7 @@ func (a *Agent) lastStatus() model.HostStatus {
 	enabled := a.System.Enabled()
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.status == nil || a.status.Enabled != enabled {
+	if a.status == nil || a.status.Enabled != enabled || a.status.Unknown != "" {
 		return model.HostStatus{Enabled: enabled, NeedsReboot: model.NeedUnknown, Unknown: "it is still counting them", AsOf: ledger.Stamp()}
 	}
 	s := *a.status

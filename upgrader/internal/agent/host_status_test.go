@@ -48,3 +48,20 @@ func TestStatuses_AgeOfSecurityUpdates(t *testing.T) {
 		expect(w, "the next update is newer", w.statuses()["n2"].SecuritySince > first, true)
 	})
 }
+
+// The clock is simulated.
+func TestQuickStatuses_SlowAndDeadHosts(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		w.statuses()
+		w.host("n2").system.statusTakes.Store(int64(15 * time.Second))
+		w.host("n3").crash(time.Hour)
+		began := time.Now()
+		all := w.host("n1").current.agent.QuickStatuses(w.t.Context(), w.picture.Members)
+		expect(w, "within a second", time.Since(began) < time.Second, true)
+		expect(w, "answers", len(all), 2)
+		expect(w, "n1 is new", all["n1"].AsOf, "")
+		expect(w, "n2 is marked as old", fmt.Sprint(all["n2"].Updates, all["n2"].AsOf != ""), "1 true")
+		w.host("n2").system.statusTakes.Store(0)
+		w.wait(time.Minute)
+	})
+}
