@@ -27,6 +27,7 @@ const (
 	patchWalk      = "hosts.md#Patch a cluster"
 	estateWalk     = "estate.md#Patch staging, then production"
 	undoWalk       = "undo.md#The morning after a bad update"
+	auditWalk      = "audit.md#Answer an auditor"
 	installCluster = "install.md#Set up a cluster"
 	installDeb     = "install.md#From a deb or rpm"
 	installAnsible = "install.md#With Ansible"
@@ -127,7 +128,7 @@ func goCaches(t *testing.T) (env []string) {
 
 // Every shell block must belong to one of the document lists, or it would never be run.
 func TestDocs_AllBlocksListed(t *testing.T) {
-	listed := []string{quickstart, serviceWalk, patchWalk, estateWalk, undoWalk, installCluster, installDeb, installAnsible, inContainers}
+	listed := []string{quickstart, serviceWalk, patchWalk, estateWalk, undoWalk, auditWalk, installCluster, installDeb, installAnsible, inContainers}
 	for _, d := range slices.Concat(onPackages, onClusters, onReleases) {
 		listed = append(listed, d.name)
 	}

@@ -25,7 +25,7 @@ func checkAudit(t *testing.T, l hostLab) {
 	l.theseus(0, patchNow)
 	awaitAnswer(l, "/api/v3/hosts/report?cve=CVE-2026-1234", func(r model.HostReport) bool { return len(r.Hosts[2].Pending) == 1 })
 	for _, step := range []string{"1", "2", "3", "4"} {
-		l.walk("audit.md", step)
+		l.walk(auditWalk, step)
 	}
 
 	var got []string
