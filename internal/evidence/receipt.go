@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/theseusd/theseus/model"
 )
@@ -15,31 +16,31 @@ type Receipt struct {
 	Number  int                 `json:"number"`
 	Outcome model.Outcome       `json:"outcome"`
 	Signed  model.SignedReceipt `json:"signed"`
-	Packed  []byte              `json:"packed,omitempty"` // see Pack
+	Packed  string              `json:"packed,omitempty"` // see Pack
 	CA      string              `json:"ca"`               // PEM
 }
 
 // Pack takes the payload out of a receipt, and compresses it. Most hosts of a run have the same packages.
-func Pack(whole model.SignedReceipt) (rest model.SignedReceipt, packed []byte, err error) {
+func Pack(whole model.SignedReceipt) (rest model.SignedReceipt, packed string, err error) {
 	payload, err := base64.RawURLEncoding.DecodeString(whole.Payload)
 	if err != nil {
-		return rest, nil, err
+		return rest, "", err
 	}
 	var out bytes.Buffer
 	w := gzip.NewWriter(&out)
 	if _, err := w.Write(payload); err != nil {
-		return rest, nil, err
+		return rest, "", err
 	}
 	err = w.Close()
-	return model.SignedReceipt{Protected: whole.Protected, Signature: whole.Signature}, out.Bytes(), err
+	return model.SignedReceipt{Protected: whole.Protected, Signature: whole.Signature}, base64.StdEncoding.EncodeToString(out.Bytes()), err
 }
 
 // Unpack reverses Pack. Without packed it returns s as it is.
-func Unpack(s model.SignedReceipt, packed []byte) (model.SignedReceipt, error) {
-	if packed == nil {
+func Unpack(s model.SignedReceipt, packed string) (model.SignedReceipt, error) {
+	if packed == "" {
 		return s, nil
 	}
-	r, err := gzip.NewReader(bytes.NewReader(packed))
+	r, err := gzip.NewReader(base64.NewDecoder(base64.StdEncoding, strings.NewReader(packed)))
 	if err != nil {
 		return s, fmt.Errorf("unpack the receipt: %w", err)
 	}

@@ -104,7 +104,7 @@ func (c PatchAttempt) gate(cluster model.Cluster) error {
 }
 
 func (c ReceiptPut) gate(cluster model.Cluster) error {
-	return gateEstate(c.Packed != nil || c.Idle, "packed or idle", cluster)
+	return gateEstate(c.Packed != "" || c.Idle, "packed or idle", cluster)
 }
 
 func (c ServicePrepare) gate(cluster model.Cluster) error {

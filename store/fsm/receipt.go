@@ -21,7 +21,7 @@ type ReceiptPut struct {
 	Receipt model.SignedReceipt `json:"receipt"`
 
 	// These fields exist from EstateLevel on.
-	Packed []byte `json:"packed,omitempty"` // the payload of Receipt; see evidence.Pack
+	Packed string `json:"packed,omitempty"` // the payload of Receipt; see evidence.Pack
 	Idle   bool   `json:"idle,omitempty"`   // the run has changed nothing, so the receipt is not kept as evidence
 }
 
@@ -75,7 +75,7 @@ func lastReceipt(tx *bolt.Tx) (r ReceiptPut, ok bool, err error) {
 
 func (c ReceiptPut) unpacked() (_ ReceiptPut, err error) {
 	c.Receipt, err = evidence.Unpack(c.Receipt, c.Packed)
-	c.Packed = nil
+	c.Packed = ""
 	return c, err
 }
 
