@@ -234,7 +234,7 @@ theseus backup create --reason "before the move"
 theseus backup list
 
 #: theseus backup get
-theseus backup get "$(theseus backup list -o name | tail -n 1)" cluster.backup
+theseus backup get "$(theseus backup list -o name | head -n 1)" cluster.backup
 
 #: theseus backup verify
 theseus backup verify cluster.backup

@@ -24,6 +24,8 @@ type Source struct {
 
 	evidence.Host
 	Changes []model.HostChange // oldest first
+
+	unrecorded bool // Update has added to Changes
 }
 
 // Update brings the recorded state up to the host's answer.
@@ -41,6 +43,7 @@ func (s *Source) Update(now time.Time) {
 		}
 	}
 	s.Host = h
+	s.unrecorded = len(found) > 0
 	s.Changes = append(s.Changes, found...)
 }
 
@@ -79,6 +82,9 @@ func (s *Source) Report(r model.HostReport, fix *Fix) model.ReportedHost {
 		h.State, h.Why = fix.judge(s, h.Pending)
 	default:
 		h.State, h.Why = s.judge()
+	}
+	if s.unrecorded {
+		h.Why = slices.Insert(h.Why, 0, "its latest change is not recorded yet")
 	}
 	if s.Removed {
 		h.State = model.HostRemoved

@@ -99,7 +99,8 @@ func (f *Fix) judge(s *Source, pending []model.DatedUpdate) (model.HostState, []
 		case b.lacks != "" && compare(version, b.lacks) <= 0:
 			found[model.HostPending] = append(found[model.HostPending], fmt.Sprintf("%s %s lacks the fix", name, version))
 		case compare(version, b.has) < 0:
-			found[model.HostUnknown] = append(found[model.HostUnknown], fmt.Sprintf("it has %s %s, and the fix is known from %s on", name, version, b.has))
+			why := fmt.Sprintf("it has %s %s, and the fix came with %s or earlier", name, version, b.has)
+			found[model.HostUnknown] = append(found[model.HostUnknown], why)
 		case s.notInUse(name, b.has) != nil:
 			found[model.HostInstalled] = s.notInUse(name, b.has)
 		default:

@@ -84,7 +84,8 @@ func TestReport_FixTakenAwayAndNotReadYet(t *testing.T) {
 		Packages: []model.PackageChange{{Name: "libssl3", From: "1", To: "2"}, {Name: "other", From: "1", To: "2"}}}}
 	s.Host = evidence.Host{Heard: model.Stamp(now), Installed: map[string]string{"libssl3:amd64": "2"}}
 	s.Update(now)
-	if h := s.Report(model.HostReport{}, fixIn("libssl3", "1", "2")); len(h.Pending) != 1 || len(h.Changes) != 1 || h.Changes[0].Fixes != nil {
+	h := s.Report(model.HostReport{}, fixIn("libssl3", "1", "2"))
+	if len(h.Pending) != 1 || len(h.Changes) != 1 || h.Changes[0].Fixes != nil || !slices.Contains(h.Why, "its latest change is not recorded yet") {
 		t.Errorf("got %+v", h)
 	}
 }
