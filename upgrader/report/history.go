@@ -237,7 +237,9 @@ func detailOf(u model.Upgrade, members []model.Member) PastUpgrade {
 	passOf := func(m PastMember) int {
 		return slices.IndexFunc(u.Members, func(row model.Progress) bool { return row.Service == m.Service })
 	}
-	slices.SortStableFunc(p.Members, func(a, b PastMember) int { return cmp.Or(passOf(a)-passOf(b), natural.Compare(a.Name, b.Name)) })
+	if !slices.ContainsFunc(p.Members, func(m PastMember) bool { return m.Name == m.ID }) { // as after a restore; the rows are in order of name
+		slices.SortStableFunc(p.Members, func(a, b PastMember) int { return cmp.Or(passOf(a)-passOf(b), natural.Compare(a.Name, b.Name)) })
+	}
 	return p
 }
 
