@@ -26,7 +26,7 @@ func TestPastUpgrade(t *testing.T) {
 	for _, m := range p.Members {
 		members = append(members, m.Name+" "+m.Step+" "+m.Out)
 	}
-	want := []string{"3 excluded ", "n1 done 12.1s", "n2 failed 0s"}
+	want := []string{"n1 done 12.1s", "n2 failed 0s", "3 excluded "}
 	if !slices.Equal(members, want) || !slices.Equal(p.Options.Exclude, []string{"3"}) {
 		t.Errorf("%q, without %v, want %q", members, p.Options.Exclude, want)
 	}
