@@ -96,6 +96,9 @@ func TestDashboard_Hosts(t *testing.T) {
 	check(t, v.Visit("Hosts"))
 	shows(t, v, "<b>new</b> disk", "Sun 02:00-05:00", "security updates", "no-reboot; ignore quorum")
 	hides(t, v, "Put n2 back", "Give up n2")
+	must[string](t)(v.Value(`(window.saved = new Promise((done) => { URL.createObjectURL = (file) => (done(file.text()), "#") }), "")`))
+	confirm(t, v, "Save a report")
+	wantWords(t, must[string](t)(v.Value("window.saved")), "Patch report", "History of n2", "reboot by admin", "given up by admin")
 	check(t, v.Visit("Audit")) // in a group
 	shows(t, v, "began the maintenance of n2")
 
