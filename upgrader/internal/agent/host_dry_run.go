@@ -27,53 +27,19 @@ const planLimit = 3 * time.Minute
 func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.HostPlan) {
 	ctx, cancel := context.WithTimeout(ctx, planLimit)
 	defer cancel()
-	rows := slices.Clone(p.Upgrade.Members)
-	errs := make([]error, len(rows))
-	plans := map[string]*hostPlan{}
-	var wg sync.WaitGroup
-	for i := range rows {
-		answer := &hostPlan{}
-		plans[rows[i].ID] = answer
-		rows[i].Host = &answer.HostWork
-		wg.Go(func() {
-			errs[i] = a.Cluster.Call(ctx, rows[i].ID, pathHostPlan, *p.Upgrade.Archive.Hosts, answer)
-			if errs[i] == nil && slices.ContainsFunc(p.Members[rows[i].ID].Services, func(in model.Instance) bool { return hasRank(in.Commands) }) {
-				errs[i] = a.Cluster.Call(ctx, rows[i].ID, pathRanks, struct{}{}, &rows[i].Ranks)
-			}
-		})
+	up := *p.Upgrade
+	up.Members = slices.Clone(up.Members)
+	plans, unanswered := a.askPlans(ctx, p, up.Members)
+	if len(unanswered) > 0 {
+		return model.HostPlan{Findings: unanswered}
 	}
-	wg.Wait()
-	for i, err := range errs {
-		if err != nil {
-			plan.Findings = append(plan.Findings, model.Finding{Name: pass.FindingPackages, Severity: model.Hard, Member: p.Members[rows[i].ID].Name, What: ledger.Brief(peer.Silence(err))})
-		}
-	}
-	if len(plan.Findings) > 0 {
-		return plan
-	}
-	failed, err := a.readSuspects()
+	found, err := a.planFindings(p, up.Members, plans)
 	if err != nil {
 		return model.HostPlan{Findings: []model.Finding{preflight.Hard(pass.FindingPackages, "the history cannot be read: "+ledger.Brief(err), "")}}
 	}
-	for _, row := range rows {
-		for _, f := range append(failed.findings(p, row.ID, *row.Host), markIgnored(plans[row.ID].Findings, p.Upgrade.Options)...) {
-			f.Member = p.Members[row.ID].Name
-			plan.Findings = append(plan.Findings, f)
-		}
-	}
-	if text := hostrun.Differences(rows, p.Members); text != "" {
-		plan.Findings = append(plan.Findings, model.Finding{Name: pass.FindingPackages, Severity: model.Advice, What: text})
-	}
-	plan.Findings = append(plan.Findings, mixedUndo(plans, p.Members)...)
-	up := *p.Upgrade
-	up.Members = rows
-	if untried := hostrun.Untried(up.Options, rows); len(untried) > 0 {
-		plan.Findings = append(plan.Findings, model.Finding{Name: pass.FindingPackages, Severity: model.Advice,
-			What: hostrun.UntriedText(untried, len(untried))})
-	}
-	plan.Findings = append(plan.Findings, stillBaking(p, rows)...)
 	now := a.surveyAll(ctx, a.concerned(p, &up))
-	plan.Findings = append(plan.Findings, markIgnored(heldUp(p, &up, now.Seen()), up.Options)...) // only now is it known who reboots
+	held := markIgnored(heldUp(p, &up, now.Seen()), up.Options) // only now is it known who reboots
+	plan.Findings = slices.Concat(found, held, leaderlessServices(now, &up))
 	var rounds map[string]int
 	if up.Options.Beside() {
 		now.Estate = p.Estate()
@@ -81,25 +47,82 @@ func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.Hos
 		plan.Groups = groupsOf(&up, now)
 	}
 	round := func(row model.Progress) int { return cmp.Or(rounds[row.ID], math.MaxInt) }
-	plan.Findings = append(plan.Findings, leaderlessServices(now, &up)...)
-	slices.SortStableFunc(rows, func(x, y model.Progress) int {
+	slices.SortStableFunc(up.Members, func(x, y model.Progress) int {
 		return cmp.Or(cmp.Compare(round(x), round(y)), rollout.HostOrder(now, x.ID, y.ID), rollout.RankOrder(x, y))
 	})
-	for _, row := range rows {
-		one := model.PlannedHost{Name: p.Members[row.ID].Name, HostWork: *row.Host,
-			First: slices.Contains(up.Options.First, row.ID), Round: rounds[row.ID]}
-		for _, in := range now.Instances[row.ID] {
-			if !in.Leader || !slices.Contains(slices.Concat(one.Restart, plans[row.ID].Fronted), in.Service) {
-				continue
-			}
-			if one.Leads = append(one.Leads, in.Service); !slices.Contains(in.Commands, string(manifest.HandOver)) {
-				plan.Findings = append(plan.Findings, model.Finding{Name: pass.FindingLeader, Severity: model.Advice, Member: one.Name,
-					What: in.Service + " leads there and has no hand-over command: its clients lose their connections, and any failover is up to the service"})
-			}
-		}
-		plan.Hosts = append(plan.Hosts, one)
+	for _, row := range up.Members {
+		name := p.Members[row.ID].Name
+		leads, found := affectedLeaders(name, plans[row.ID], now.Instances[row.ID])
+		plan.Findings = append(plan.Findings, found...)
+		plan.Hosts = append(plan.Hosts, model.PlannedHost{Name: name, HostWork: *row.Host, Leads: leads,
+			First: slices.Contains(up.Options.First, row.ID), Round: rounds[row.ID]})
 	}
 	return plan
+}
+
+// askPlans fills in each row's work and ranks. It returns the whole answers by member, and a finding for each missing one.
+func (a *Agent) askPlans(ctx context.Context, p ledger.Picture, rows []model.Progress) (map[string]*hostPlan, []model.Finding) {
+	errs := make([]error, len(rows))
+	plans := map[string]*hostPlan{}
+	var wg sync.WaitGroup
+	for i, row := range rows {
+		answer := &hostPlan{}
+		plans[row.ID] = answer
+		rows[i].Host = &answer.HostWork
+		ranked := slices.ContainsFunc(p.Members[row.ID].Services, func(in model.Instance) bool { return hasRank(in.Commands) })
+		wg.Go(func() {
+			errs[i] = a.Cluster.Call(ctx, row.ID, pathHostPlan, *p.Upgrade.Archive.Hosts, answer)
+			if errs[i] == nil && ranked {
+				errs[i] = a.Cluster.Call(ctx, row.ID, pathRanks, struct{}{}, &rows[i].Ranks)
+			}
+		})
+	}
+	wg.Wait()
+	var unanswered []model.Finding
+	for i, err := range errs {
+		if err != nil {
+			unanswered = append(unanswered, model.Finding{Name: pass.FindingPackages, Severity: model.Hard,
+				Member: p.Members[rows[i].ID].Name, What: ledger.Brief(peer.Silence(err))})
+		}
+	}
+	return plans, unanswered
+}
+
+// planFindings returns the findings of each host's plan, and then those from a comparison of the plans.
+func (a *Agent) planFindings(p ledger.Picture, rows []model.Progress, plans map[string]*hostPlan) (found []model.Finding, err error) {
+	failed, err := a.readSuspects()
+	if err != nil {
+		return nil, err
+	}
+	for _, row := range rows {
+		for _, f := range append(failed.findings(p, row.ID, *row.Host), markIgnored(plans[row.ID].Findings, p.Upgrade.Options)...) {
+			f.Member = p.Members[row.ID].Name
+			found = append(found, f)
+		}
+	}
+	if text := hostrun.Differences(rows, p.Members); text != "" {
+		found = append(found, model.Finding{Name: pass.FindingPackages, Severity: model.Advice, What: text})
+	}
+	found = append(found, mixedUndo(plans, p.Members)...)
+	if untried := hostrun.Untried(p.Upgrade.Options, rows); len(untried) > 0 {
+		found = append(found, model.Finding{Name: pass.FindingPackages, Severity: model.Advice, What: hostrun.UntriedText(untried, len(untried))})
+	}
+	return append(found, stillBaking(p, rows)...), nil
+}
+
+// affectedLeaders returns the services whose leaders a host's plan interrupts, and a finding for each that cannot hand over.
+func affectedLeaders(host string, plan *hostPlan, instances []model.Instance) (services []string, found []model.Finding) {
+	for _, in := range instances {
+		if !in.Leader || !slices.Contains(slices.Concat(plan.Restart, plan.Fronted), in.Service) {
+			continue
+		}
+		services = append(services, in.Service)
+		if !slices.Contains(in.Commands, string(manifest.HandOver)) {
+			found = append(found, model.Finding{Name: pass.FindingLeader, Severity: model.Advice, Member: host,
+				What: in.Service + " leads there and has no hand-over command: its clients lose their connections, and any failover is up to the service"})
+		}
+	}
+	return services, found
 }
 
 // stillBaking names the packages that hosts would get while they bake in another run.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
 )
 
 // refreshPolls is the least time between two calls of System.Refresh, in units of Config.Poll.
@@ -37,9 +37,5 @@ func (a *Agent) keepFresh(ctx context.Context) error {
 // inHostTurn reports whether this host may be having its turn in a patch or a reboot.
 func (a *Agent) inHostTurn() bool {
 	p, err := a.ledger.Look()
-	return err != nil || slices.ContainsFunc(p.Runs(), func(up *model.Upgrade) bool {
-		row := up.Member(a.Self.ID)
-		return row != nil && !up.Completed && kind.Of(up).TakesHost &&
-			slices.Contains([]model.Step{model.StepDraining, model.StepLeaving, model.StepProbation}, row.Step)
-	})
+	return err != nil || slices.ContainsFunc(p.Runs(), func(up *model.Upgrade) bool { return fsm.ChangesHost(up, a.Self.ID) })
 }
