@@ -343,3 +343,15 @@ func TestMaintenance_ServingAgain(t *testing.T) {
 		}
 	})
 }
+
+func TestList_QuickNamesItsShortWait(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		for _, quick := range []bool{true, false} {
+			all, err := c.ListOn(t.Context(), "n3", quick)
+			c.ok(err)
+			if warnings := strings.Join(all[0].Warnings, "\n"); strings.Contains(warnings, "--quick=false") != quick {
+				t.Errorf("quick %t: the warnings of a silent host are %q", quick, warnings)
+			}
+		}
+	})
+}

@@ -50,6 +50,9 @@ func (s *Service) ListOn(ctx context.Context, selector string, quick bool) ([]mo
 		if !answered {
 			status.NeedsReboot, status.Unknown = model.NeedUnknown, "its member does not answer"
 		}
+		if !answered && quick {
+			status.Warnings = []string{"a quick list waits less than a second for a member; --quick=false waits longer"}
+		}
 		h := model.Host{Name: m.Name, HostStatus: status.HostStatus, Leads: append([]string{}, status.Leads...), Offline: !answered, State: state(p, id, time.Now())}
 		if patchedSince(runOf(p, id), h.Undo) && p.MaintenanceOf(id) == nil {
 			h.State = ""
