@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"math"
@@ -71,26 +72,64 @@ schedules need a --name each. Without arguments, the command shows all.`
 		if err != nil {
 			return err
 		}
-		return a.With(c, func(api *client.Client) error {
-			schedule := patchSchedule(window, orderOf(nil), o)
-			schedule.Name = *name
-			status, err := api.SetPatchSchedule(c.Context(), schedule)
-			if err != nil {
-				return cli.Misread(c, err)
-			}
-			dryRun := strings.TrimSpace("theseus host patch --dry-run " + scheduleFlags(status.PatchSchedule))
-			return a.Tell(showPatchSchedule(a, c, api, status, a.ShowChanged), "`%s` shows whether this patch could start now", dryRun)
-		})
+		schedule := patchSchedule(window, orderOf(nil), o)
+		schedule.Name = *name
+		return a.With(c, func(api *client.Client) error { return setSchedule(a, c, api, schedule) })
 	}
 	return c
 }
 
-// scheduleNames returns the names of the schedules other than the default one.
-func scheduleNames(ctx context.Context, api *client.Client) (names []string, err error) {
+func setSchedule(a *cli.App, c *cobra.Command, api *client.Client, schedule model.PatchSchedule) error {
+	before, err := listSchedules(c.Context(), api)
+	if err != nil {
+		return err
+	}
+	status, err := api.SetPatchSchedule(c.Context(), schedule)
+	if err != nil {
+		return cli.Misread(c, err)
+	}
+	err = showPatchSchedule(a, c, api, status, a.ShowChanged)
+	for _, old := range before {
+		if warning := scheduleWarning(old.PatchSchedule, status.PatchSchedule); warning != "" {
+			a.Tell(nil, "warning: %s", warning)
+		}
+	}
+	dryRun := strings.TrimSpace("theseus host patch --dry-run " + scheduleFlags(status.PatchSchedule))
+	return a.Tell(err, "`%s` shows whether this patch could start now", dryRun)
+}
+
+// scheduleWarning returns a warning if a new schedule drops an option of an old one, or bypasses its first hosts.
+func scheduleWarning(old, set model.PatchSchedule) string {
+	if old.Name == set.Name {
+		kept := strings.Fields(scheduleFlags(set))
+		dropped := func(word string) bool { return strings.HasPrefix(word, "--") && !slices.Contains(kept, word) }
+		if slices.ContainsFunc(strings.Fields(scheduleFlags(old)), dropped) {
+			return "the schedule has lost options: to keep them, set it again with " + scheduleFlags(old)
+		}
+		return ""
+	}
+	theirs := cmp.Or(old.Options, &model.PatchOptions{})
+	ours := cmp.Or(set.Options, &model.PatchOptions{})
+	if theirs.First == "" || ours.First != "" || ours.On == theirs.First {
+		return ""
+	}
+	off := strings.TrimSuffix("theseus host schedule off --name "+set.Name, " --name ")
+	return fmt.Sprintf("the schedule %s also exists, and tries updates on %s first. This one does not: if that is a mistake, run `%s`",
+		cmp.Or(old.Name, "without a name"), theirs.First, off)
+}
+
+// listSchedules returns nothing for an older release, which has only the default schedule.
+func listSchedules(ctx context.Context, api *client.Client) ([]model.PatchScheduleStatus, error) {
 	all, err := api.PatchSchedules(ctx)
-	if cli.Answered("", http.StatusNotFound)(err) { // an older release has no names
+	if cli.Answered("", http.StatusNotFound)(err) {
 		return nil, nil
 	}
+	return all, err
+}
+
+// scheduleNames returns the names of the schedules other than the default one.
+func scheduleNames(ctx context.Context, api *client.Client) (names []string, err error) {
+	all, err := listSchedules(ctx, api)
 	for _, s := range all {
 		if s.Name != "" {
 			names = append(names, s.Name)
