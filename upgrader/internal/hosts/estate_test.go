@@ -67,6 +67,20 @@ func TestStart_BadSelection(t *testing.T) {
 	})
 }
 
+func TestPlan_SkipsTheFirstHostsOfASchedule(t *testing.T) {
+	labelled(t, func(c *cluster) {
+		options := &model.PatchOptions{On: "n1,n2", First: "env=staging"}
+		c.ok(c.SetSchedule(t.Context(), model.PatchSchedule{Name: "weekly", Window: "Tue 02:00-05:00", Options: options}, "eve"))
+		for request, want := range map[string]bool{`{}`: true, `{"on":"n2"}`: true, `{"on":"n1,n3"}`: false, `{"first":"n1"}`: false} {
+			plan, err := c.Plan(t.Context(), patch, []byte(request))
+			c.ok(err)
+			if strings.Contains(fmt.Sprint(plan.Findings), "weekly tries updates on env=staging first") != want || !plan.OK {
+				t.Errorf("%s: got %+v", request, plan)
+			}
+		}
+	})
+}
+
 func TestEstate_RefusedAtLevel8(t *testing.T) {
 	inCluster(t, 8, func(c *cluster) {
 		for i, err := range []error{

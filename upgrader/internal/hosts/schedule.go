@@ -78,25 +78,26 @@ func (s *Service) readSchedules() (all []model.PatchScheduleStatus, err error) {
 
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
-// served reports whether a patch has already started in the current opening of the window.
+// served reports whether a patch has already started in the opening around now. An opening is known by its end.
 func served(status model.PatchScheduleStatus, w window.Window, now time.Time) bool {
 	return status.Last != nil && status.Last.Upgrade != "" && status.Last.Closes == stamp(w.Until(now))
 }
 
 // nextAttempt returns when the schedule may next start a patch.
 func nextAttempt(p ledger.Picture, status model.PatchScheduleStatus, w window.Window, now time.Time) time.Time {
-	if !served(status, w, now) {
-		return w.Next(now)
+	open := w.Next(now)
+	if !served(status, w, open) {
+		return open
 	}
 	up := p.ByID(status.Last.Upgrade)
 	if p.Cluster.Level < fsm.WholeHostLevel || !hostrun.Retriable(up) {
-		return w.Next(w.Until(now))
+		return w.Next(w.Until(open))
 	}
 	failed, _ := time.Parse(time.RFC3339, up.Since) // cannot fail: the store wrote this time
 	if due := failed.Add(min(time.Duration(up.ScheduledTry)*retryStep, retryLimit)); due.After(now) {
 		return w.Next(due)
 	}
-	return w.Next(now)
+	return open
 }
 
 // SetSchedule sets or replaces the patch schedule with that name.

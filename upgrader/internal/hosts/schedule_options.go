@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/label"
 	"github.com/theseusd/theseus/internal/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -65,4 +66,28 @@ func checkScheduled(p ledger.Picture, schedule model.PatchSchedule) error {
 		return model.Problemf(model.Refused, "run option exclude: no host is left to patch: exclude fewer, or use `theseus host schedule off`")
 	}
 	return preflight.Refuse(slices.DeleteFunc(found, func(f model.Finding) bool { return f.Name != preflight.Options }))
+}
+
+// skippedFirst returns advice if a patch without first hosts takes a host that a schedule patches only after its first ones.
+func skippedFirst(p ledger.Picture, schedules []model.PatchScheduleStatus) (found []model.Finding) {
+	up := p.Upgrade
+	if order := up.Archive.Hosts; !order.Patch || order.Undo || len(up.Options.First) > 0 {
+		return nil
+	}
+	for _, s := range schedules {
+		if s.Options == nil || s.Options.First == "" {
+			continue
+		}
+		first, _ := label.Select(s.Options.First, p.Members, p.Labels) // the schedule's start reports these errors
+		on, _ := label.Select(s.Options.On, p.Members, p.Labels)
+		follows := func(row model.Progress) bool {
+			return !slices.Contains(first, row.ID) && (s.Options.On == "" || slices.Contains(on, row.ID))
+		}
+		if slices.ContainsFunc(up.Members, follows) {
+			found = append(found, model.Finding{Name: preflight.Options, Severity: model.Advice,
+				What:   strings.TrimSpace("the schedule "+s.Name) + " tries updates on " + s.Options.First + " first, and this patch does not",
+				Remedy: "unless it is urgent, add --first and --bake"})
+		}
+	}
+	return found
 }

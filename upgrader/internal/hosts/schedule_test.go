@@ -8,8 +8,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/theseusd/theseus/internal/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/start"
 )
 
@@ -221,5 +223,14 @@ func TestSchedule_NoRetry(t *testing.T) {
 			c.ok(err)
 			c.refused(c.startScheduled(t.Context(), status, status.Last.Closes), model.Conflict, "") // as from a leader with stale records
 		})
+	}
+}
+
+func TestNextAttempt_StartMovedAfterItsPatch(t *testing.T) {
+	w, err := window.Parse("Wed 04:00-06:00")
+	status := model.PatchScheduleStatus{Last: &model.PatchAttempt{Upgrade: "u", Closes: "2026-12-30T06:00:00Z"}}
+	next := nextAttempt(ledger.Picture{}, status, w, time.Date(2026, 12, 30, 3, 0, 0, 0, time.UTC))
+	if err != nil || stamp(next) != "2027-01-06T04:00:00Z" {
+		t.Errorf("got %s, %v", next, err)
 	}
 }

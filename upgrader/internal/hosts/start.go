@@ -76,7 +76,7 @@ func stagedDebs(ctx context.Context, up *model.Upgrade, order model.HostRun) (mo
 	return up.Archive, target.CheckRun(ctx, up)
 }
 
-// Plan is the dry run of Start. The hosts refresh their package lists, and download nothing.
+// Plan is the dry run of Start. The hosts refresh their package lists, and keep no download.
 func (s *Service) Plan(ctx context.Context, order model.HostRun, options []byte) (plan model.HostPlan, err error) {
 	o, err := start.Parse(options, time.Now())
 	if err != nil {
@@ -90,6 +90,11 @@ func (s *Service) Plan(ctx context.Context, order model.HostRun, options []byte)
 		plan = s.Agents.PlanHosts(ctx, a.Picture)
 		a.found = slices.DeleteFunc(a.found, func(f model.Finding) bool { return f.Name == preflight.HeldUp }) // the plan has them anew
 	}
+	schedules, err := s.readSchedules()
+	if err != nil {
+		return plan, err
+	}
+	a.found = append(a.found, skippedFirst(a.Picture, schedules)...)
 	plan.Findings = append(append([]model.Finding{}, a.found...), plan.Findings...)
 	plan.OK, plan.Hosts = preflight.Refuse(plan.Findings) == nil, append([]model.PlannedHost{}, plan.Hosts...)
 	return plan, nil
