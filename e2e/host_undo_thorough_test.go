@@ -177,6 +177,7 @@ func TestUndo_PartialRun(t *testing.T) {
 	wantWords(t, unwrapped(l.theseus(0, "host undo --dry-run")), "2 different patches", "add --on n2")
 	l.theseus(0, "host undo --yes --probation 1s --on n2")
 	l.wantVersions("kv", everywhere("1.0.1"))
+	wantWords(t, unwrapped(l.theseus(0, "host undo --dry-run")), "this undo takes back an earlier one")
 }
 
 // The update leaves the old process running, and a program that cannot start.

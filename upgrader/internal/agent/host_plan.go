@@ -70,6 +70,7 @@ type hostPlan struct {
 	Findings []model.Finding `json:"findings,omitempty"`
 	Fronted  []string        `json:"fronted,omitempty"` // the services that hand over, even if they do not stop
 	Undoes   string          `json:"undoes,omitempty"`  // in an undo, the ID of the patch that goes back
+	Undone   string          `json:"undone,omitempty"`  // or of the host's last patch, if nothing of it is left
 }
 
 // plan returns the updates, restarts and reboot that order requires on this host. id is the patch's ID; if it

@@ -2,8 +2,6 @@ package agent
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host"
@@ -21,23 +19,31 @@ func (p *hostPlan) addUndo(back host.WayBack) {
 		p.Findings = append(p.Findings, model.Finding{Name: pass.FindingPackages, Severity: model.Soft,
 			What:   "nothing would go back: " + strings.Join(hostrun.StayNotes(back.Stays), ", "),
 			Remedy: "select the other hosts with --on"})
+	} else {
+		p.Undone = back.Run
 	}
 }
 
-// mixedUndo returns a finding if hosts would take back different patches, as after a run that has reached only some.
-func mixedUndo(plans map[string]*hostPlan, members map[string]model.Member) []model.Finding {
+// mixedUndo returns findings if hosts would take back an earlier patch than the newest, which has reached only some.
+func mixedUndo(plans map[string]*hostPlan, members map[string]model.Member) (found []model.Finding) {
 	hosts := map[string][]string{} // by the ID of a patch, which begins with its time
+	var newest, undone string
 	for id, plan := range plans {
+		newest = max(newest, plan.Undoes)
+		undone = max(undone, plan.Undone)
 		if plan.Undoes != "" {
 			hosts[plan.Undoes] = append(hosts[plan.Undoes], members[id].Name)
 		}
 	}
-	if len(hosts) < 2 {
-		return nil
+	if len(hosts) > 0 && undone > newest {
+		found = append(found, model.Finding{Name: pass.FindingPackages, Severity: model.Advice,
+			What:   "nothing is left of the newest patch, so this undo takes back an earlier one",
+			Remedy: "if only the newest was bad, no undo is needed"})
 	}
-	newest := hosts[slices.Max(slices.Collect(maps.Keys(hosts)))]
-	natural.Sort(newest)
-	return []model.Finding{{Name: pass.FindingPackages, Severity: model.Advice,
-		What:   fmt.Sprintf("the hosts would take back %d different patches", len(hosts)),
-		Remedy: "for only the newest, add --on " + strings.Join(newest, ",")}}
+	if len(hosts) > 1 {
+		found = append(found, model.Finding{Name: pass.FindingPackages, Severity: model.Advice,
+			What:   fmt.Sprintf("the hosts would take back %d different patches", len(hosts)),
+			Remedy: "for only the newest, add --on " + strings.Join(natural.Sorted(hosts[newest]), ",")})
+	}
+	return found
 }
