@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"reflect"
 	"sync"
 	"time"
 
@@ -52,6 +53,7 @@ func addUpdates(ctx context.Context, s *model.HostStatus, c system.Config) error
 var lastPending struct {
 	sync.Mutex
 	key       string
+	config    system.Config
 	installed map[string]string
 	updates   system.Updates
 }
@@ -83,7 +85,8 @@ func listUpdates(ctx context.Context, m system.Manager, c system.Config) (instal
 	lastPending.Lock()
 	defer lastPending.Unlock()
 	key := system.StateKey(m)
-	if key == lastPending.key && key != "" {
+	// c may be older than the file in the key, because this call may have waited for the lock.
+	if key == lastPending.key && key != "" && reflect.DeepEqual(c, lastPending.config) {
 		return lastPending.installed, lastPending.updates, nil
 	}
 	if installed, err = system.Installed(ctx, m); err != nil {
@@ -100,6 +103,7 @@ func listUpdates(ctx context.Context, m system.Manager, c system.Config) (instal
 	}
 	if idle { // cache only a result from an idle package manager, so that the next call otherwise checks the database again
 		lastPending.key, lastPending.installed, lastPending.updates = key, installed, updates
+		lastPending.config = c
 	}
 	return installed, updates, nil
 }

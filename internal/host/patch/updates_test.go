@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"os/exec"
+	"strings"
 	"testing"
 
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/testrig/needs"
+	"github.com/theseusd/theseus/model"
 )
 
 // brokenManager is the host's package manager with a broken database and no updates.
@@ -56,5 +59,25 @@ func TestPendingUpdates_KeepsCallersDeadline(t *testing.T) {
 	cancel()
 	if _, _, err := pendingUpdates(ctx, m, c); !errors.Is(err, errStillListing) {
 		t.Errorf("got %v, want %v", err, errStillListing)
+	}
+}
+
+// excludingManager has one update, which any exclusion leaves out.
+type excludingManager struct{ brokenManager }
+
+func (excludingManager) Check(context.Context) error { return nil }
+
+func (excludingManager) Pending(_ context.Context, c system.Config) (system.Updates, error) {
+	return system.Updates{Packages: []model.PackageChange{{Name: "kv", LeftOut: strings.Join(c.Exclude, "")}}}, nil
+}
+
+func TestPendingUpdates_NotCachedAcrossSettings(t *testing.T) {
+	needs.Program(t, "dpkg-query")
+	for _, exclude := range []string{"kv", "k*"} {
+		c := system.Config{PackageManager: "apt", Exclude: []string{exclude}}
+		_, updates, err := pendingUpdates(t.Context(), excludingManager{brokenManager{c.Manager(), nil}}, c)
+		if err != nil || updates.Packages[0].LeftOut != exclude {
+			t.Errorf("exclude %s: got %+v, %v", exclude, updates, err)
+		}
 	}
 }
