@@ -20,11 +20,7 @@ import (
 
 func TestWalk_PatchCluster(t *testing.T) {
 	t.Parallel()
-	l, ctx := newBareHostLab(t, v100), testContext(t)
-	apt := l.NewSecurityRepository()
-	must[lab.DebianPatch](t)(l.InstallDebian(ctx, must[string](t)(builder.HostRoot(ctx)), apt, []string{"etcd-server"}, nil))
-	must[string](t)(apt.OfferEtcd(ctx, lab.EtcdNeedsReboot))
-	check(t, l.Each(ctx, l.EtcdSettings(5*time.Second)+"systemctl daemon-reload; systemctl start etcd; apt-get update -qq"))
+	l, apt := newEtcdWalkLab(t)
 	register := walkStep(t, patchWalk, "1")[0]
 	for _, printed := range l.onEach(strings.ReplaceAll(register.code, "sudo ", "")) {
 		t.Log(printed)
@@ -36,8 +32,34 @@ func TestWalk_PatchCluster(t *testing.T) {
 	})
 	l.walk(patchWalk, "2")
 	l.walk(patchWalk, "3")
-	must[string](t)(apt.OfferEtcd(ctx, lab.EtcdPanics))
+	must[string](t)(apt.OfferEtcd(testContext(t), lab.EtcdPanics))
 	l.walk(patchWalk, "4")
+}
+
+// newEtcdWalkLab returns three hosts with an unregistered etcd, and an archive with a good update of it.
+func newEtcdWalkLab(t *testing.T) (hostLab, *lab.Repository) {
+	l, ctx := newBareHostLab(t, v100), testContext(t)
+	apt := l.NewSecurityRepository()
+	must[lab.DebianPatch](t)(l.InstallDebian(ctx, must[string](t)(builder.HostRoot(ctx)), apt, []string{"etcd-server"}, nil))
+	must[string](t)(apt.OfferEtcd(ctx, lab.EtcdNeedsReboot))
+	check(t, l.Each(ctx, l.EtcdSettings(5*time.Second)+"systemctl daemon-reload; systemctl start etcd; apt-get update -qq"))
+	return l, apt
+}
+
+// The first host that goes back has no quorum, so its turn fails.
+func TestWalk_UndoWithAllInstancesDown(t *testing.T) {
+	t.Parallel()
+	l, _ := newEtcdWalkLab(t)
+	l.onEach("theseus service register --yes; theseus host enable --undo; dpkg-query --show etcd-server > version")
+	l.awaitHealthy("etcd")
+	l.theseus(0, patchNow+" --no-reboot")
+	l.onEach("rm /run/reboot-required; install /bin/false /usr/bin/etcd; systemctl restart etcd || true")
+	wantWords(t, unwrapped(l.theseus(8, "host undo --yes --probation 1s --ignore unhealthy")), "etcd.service")
+	wantWords(t, unwrapped(l.theseus(0, "run why")), "only lacks a quorum")
+	l.theseus(0, "run resume")
+	l.theseus(0, "run show --follow")
+	l.awaitHealthy("etcd")
+	l.onEach("dpkg-query --show etcd-server | diff version -")
 }
 
 // The demo checks its own claims. A reader then follows the manual on its hosts.

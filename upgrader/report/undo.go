@@ -44,3 +44,12 @@ func undoChoices(p ledger.Picture) (choices []string) {
 	}
 	return choices
 }
+
+// repairChoice returns the advice about hosts that have failed with their packages installed.
+func repairChoice(up *model.Upgrade, names string) string {
+	if up.Archive.Hosts.Undo {
+		return "first repair " + names + ", unless its service only lacks a quorum because its peers are down: " +
+			"then continue, so that the next host gets its old versions too"
+	}
+	return "first repair " + names + "; if an update is at fault, hold that package on every host; otherwise the next run installs it on the next host"
+}

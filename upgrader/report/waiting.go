@@ -282,7 +282,7 @@ func failedWait(p ledger.Picture) *WaitingFor {
 	}
 	w.Choices = append(w.Choices, choose.Discard)
 	if names := pending(p, failedAfterUpdates); names != "" {
-		w.Choices = slices.Insert(w.Choices, 0, "first repair "+names+"; if an update is at fault, hold that package on every host; otherwise the next run installs it on the next host")
+		w.Choices = slices.Insert(w.Choices, 0, repairChoice(up, names))
 	}
 	w.Choices = append(undoChoices(p), w.Choices...)
 	if row := rollout.TurnOf(up); row != nil {
