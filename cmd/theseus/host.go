@@ -36,6 +36,8 @@ func hostEnableCommand(a *cli.App) *cobra.Command {
 		}
 		if undo {
 			notes = append(notes, "undo is on: from the next patch on, the host keeps the old versions, and reinstalls them if its turn fails")
+		} else if c.Flags().Changed("undo") {
+			notes = append(notes, "undo is off: the next patch deletes the old versions that the host has kept")
 		}
 		if err == nil && len(keys) > 0 {
 			err = patch.PinHostKeys(root, trust.Keys())

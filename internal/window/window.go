@@ -52,6 +52,9 @@ var weeks = map[string]int{"1st": 1, "2nd": 2, "3rd": 3, "4th": 4, "first": 1, "
 
 func parsePart(words []string) (p part, err error) {
 	p = part{days: everyDay(), zone: time.UTC}
+	if !strings.Contains(strings.Join(words, ""), ":") {
+		return p, fmt.Errorf("expected times with hours and minutes")
+	}
 	if len(words) > 1 && !strings.Contains(words[0]+words[1], ":") {
 		p.week = weeks[strings.ToLower(words[0])]
 		if _, err := parseDay(words[1]); err != nil || p.week == 0 {

@@ -2,6 +2,7 @@ package window
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 	_ "time/tzdata"
@@ -90,6 +91,12 @@ func TestParse_Invalid(t *testing.T) {
 		if w, err := Parse(text); err == nil {
 			t.Errorf("%q is read as %+v", text, w)
 		}
+	}
+}
+
+func TestParse_BlamesTheTimes(t *testing.T) {
+	if _, err := Parse("Tue 2am-5am"); err == nil || !strings.Contains(err.Error(), "expected times") {
+		t.Errorf("got %v", err)
 	}
 }
 

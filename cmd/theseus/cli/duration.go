@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -33,8 +34,9 @@ func (d *duration) String() string {
 
 func (d *duration) Set(text string) error {
 	parsed, err := timetext.Duration(text)
-	if err == nil {
-		*d = duration(parsed)
+	if err != nil {
+		return errors.New("expected a duration such as 30s, 10m, 1h30m or 6d")
 	}
-	return err
+	*d = duration(parsed)
+	return nil
 }
