@@ -1,5 +1,6 @@
 # Builds a VirtualImage in the current directory: the files "disk" and "releases", and a tree for each KernelFault.
 set -euo pipefail
+unset TMPDIR # it does not exist in the chroot
 read -r old new < <(apt-cache pkgnames linux-image-6.1. | sed -n 's/^linux-image-\(.*-cloud-amd64\)$/\1/p' | sort -V | tail -2 | xargs)
 [ -n "$new" ] || { echo "apt does not offer two kernels of Debian 12: run apt-get update" >&2; exit 1; }
 echo "$old $new" >releases
