@@ -26,7 +26,7 @@ func TestDeb_DebianPackageOfSameName(t *testing.T) {
 	dir, source := directoryOf(t, []string{"1.4.0"}), t.TempDir()
 	check(t, os.Chmod(dir, 0o755))
 	check(t, released.Release{Commit: "c29b97f2"}.Extract(testContext(t), builder.Root(), source))
-	must[string](t)(lab.Output(testContext(t), source, nil, "make", "deb", "VERSION=1.3.0", "BIN=bin", "SOURCE_DATE_EPOCH=1790000000"))
+	must[string](t)(lab.Output(t.Context(), source, nil, "make", "deb", "VERSION=1.3.0", "BIN=bin", "SOURCE_DATE_EPOCH=1790000000"))
 	check(t, lab.CopyFile(filepath.Join(source, "bin/release/theseus_1.3.0-1_amd64.deb"), filepath.Join(dir, "old.deb")))
 	must[string](t)(lab.Output(testContext(t), dir, os.Environ(), "sh", "-ec", "mkdir repo; cd repo; apt-get download theseus"))
 	m, err := lab.BootRoot(testContext(t), t.TempDir(), dir, debian(t, "unattended-upgrades", "clustalo", "muscle", "libgsl27"), true)

@@ -29,7 +29,7 @@ func debian(t *testing.T, more ...string) (dir string) {
 func shipped(t *testing.T, version string) (dir string) {
 	t.Helper()
 	bin := must[string](t)(builder.Once("shipped/"+version, func(path string) error {
-		_, err := lab.Output(testContext(t), builder.Root(), nil, "make", "--no-print-directory", "deb", "rpm", "VERSION="+version, "BIN="+path)
+		_, err := lab.Output(t.Context(), builder.Root(), nil, "make", "--no-print-directory", "deb", "rpm", "VERSION="+version, "BIN="+path)
 		return err
 	}))
 	return filepath.Join(bin, "release")

@@ -18,7 +18,7 @@ func TestPublish_Reproducible(t *testing.T) {
 	var sums []string
 	for _, cache := range []string{"", "GOCACHE=" + t.TempDir()} {
 		dir := sourceCopy(t)
-		_, err := lab.Output(testContext(t), dir, append(os.Environ(), cache), "make", "--no-print-directory", "release",
+		_, err := lab.Output(t.Context(), dir, append(os.Environ(), cache), "make", "--no-print-directory", "release",
 			"VERSION=1.4.0", "BIN=bin/1.4.0", "KEY="+key(t, "release"), "SOURCE_DATE_EPOCH=1")
 		check(t, err)
 		sums = append(sums, string(must[[]byte](t)(os.ReadFile(filepath.Join(dir, "bin/1.4.0/release/SHA256SUMS")))))
