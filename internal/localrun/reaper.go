@@ -56,7 +56,7 @@ func StartReaper(name string) (*Reaper, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("start the reaper: %w", err), os.Remove(dir))
 	}
-	go exitWithGo(os.Getppid())
+	exitWithGo(os.Getppid())
 	// Make dir readable for all, because other users run executables from it.
 	return r, errors.Join(r.Include(dir), os.Chmod(dir, 0o755), os.Setenv("TMPDIR", dir))
 }
@@ -79,17 +79,20 @@ func (r *Reaper) End() error {
 // Leave stops the reaper without cleaning up.
 func (r *Reaper) Leave() error { return errors.Join(r.Include(""), r.cmd.Wait()) }
 
-// exitWithGo exits when the parent go command is gone. A killed go command leaves its tests running.
+// exitWithGo makes this process exit once the parent go command is gone. A killed go command leaves its tests running.
+// It reads the parent's name before it returns, because a dead parent has none.
 func exitWithGo(parent int) {
 	name, err := os.ReadFile(fmt.Sprintf("/proc/%d/comm", parent))
 	if err != nil || string(name) != "go\n" {
 		return
 	}
-	for range time.Tick(time.Second) {
-		if os.Getppid() != parent {
-			os.Exit(1)
+	go func() {
+		for range time.Tick(time.Second) {
+			if os.Getppid() != parent {
+				os.Exit(1)
+			}
 		}
-	}
+	}()
 }
 
 // reap is the main function of the reaper process.

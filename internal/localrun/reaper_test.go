@@ -150,7 +150,7 @@ func TestReaper_GoCommandKilled(t *testing.T) {
 	must(t, os.Symlink(self, path))
 	r := startHarness(t, path, "go")
 	must(t, r.cmd.Process.Kill())
-	r.cmd.Wait()
+	r.cmd.Process.Wait() // cmd.Wait would wait without a limit for the harness to close stderr
 	r.waitGone()
 }
 
