@@ -157,7 +157,18 @@ func (s services) Survey(ctx context.Context, p ledger.Picture) (drive.Survey, e
 
 func (s services) Do(ctx context.Context, p ledger.Picture, a rollout.Action) error {
 	s.begin(a.Do)
-	return s.agent.Do(ctx, p, a)
+	err := s.agent.Do(ctx, p, a)
+	if errors.Is(err, drive.ErrPending) && s.endsAtOnce(p.Upgrade, a.Do) {
+		s.w.clock.pause(s.m.index, laneLoop)
+		return s.agent.Do(ctx, p, a)
+	}
+	return err
+}
+
+// endsAtOnce reports whether the task of an effect makes no call into the world: the check of a host that has
+// finished in an earlier run. Goroutine order decides whether the call that starts such a task also sees its end.
+func (s services) endsAtOnce(up *model.Upgrade, e rollout.Effect) bool {
+	return e == rollout.Check && up.Archive.Hosts != nil && rollout.Finished(*up.Member(s.m.id))
 }
 
 // begin ends any task that belongs to a different effect. The agent would do that too, but with the race
