@@ -111,14 +111,14 @@ func TestStart_IneffectiveOptions(t *testing.T) {
 	}
 }
 
-// racingCluster applies another command just before a start.
+// racingCluster applies another command just before the first proposal.
 type racingCluster struct {
 	*soloCluster
 	first *fsm.Command
 }
 
 func (o *racingCluster) Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error) {
-	if first := o.first; first != nil && c.Op == fsm.OpUpgradeStart {
+	if first := o.first; first != nil {
 		o.first = nil
 		if a, err := o.soloCluster.Propose(ctx, *first); err != nil || a.Err() != nil {
 			return a, err

@@ -36,14 +36,16 @@ func (s *Service) Stop(ctx context.Context, by string) (model.Unstaged, error) {
 func (s *Service) unstage(ctx context.Context, p ledger.Picture, by string) (outcome model.Unstaged, err error) {
 	if p.Staging != nil {
 		err := s.propose(ctx, fsm.OpStageDrop, fsm.StageRef{ID: p.Staging.ID})
-		return outcome, ledger.IgnoreConflict(err)
+		return outcome, explainConflict(err, "deleted")
 	}
 	up := p.Upgrade
 	if up == nil {
 		return outcome, report.RefuseAbsent(p)
 	}
 	if up.Phase.Status() == "working" {
-		return model.Unstaged{Pending: true}, ledger.IgnoreConflict(s.stop(ctx, p, by))
+		// A conflict is not retried: if the upgrade has just finished, that would make it permanent.
+		err := s.stop(ctx, p, by)
+		return model.Unstaged{Pending: err == nil}, explainConflict(err, "stopped")
 	}
 	if err := removable(p); err != nil {
 		return outcome, err
