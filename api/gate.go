@@ -123,18 +123,18 @@ func (g *gate) reread(next rest.Handler) rest.Handler {
 	}
 }
 
-// named adds the upgrade that a request names, if any, to the request's context. It first brings the store up
-// to date, since the client may have seen that upgrade on another member.
+// named adds the upgrade that a request names, if any, to the request's context. In either case it brings the
+// store up to date, since the client may have seen a newer state of the upgrade on another member.
 func (g *gate) named(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		name, err := namedRun(r)
 		if err != nil {
 			return 0, nil, err
 		}
-		if name == "" {
-			return next(h, r)
+		if name != "" {
+			r = r.WithContext(target.With(r.Context(), name))
 		}
-		return g.reread(next)(h, r.WithContext(target.With(r.Context(), name)))
+		return g.reread(next)(h, r)
 	}
 }
 

@@ -105,6 +105,22 @@ func TestRead_Consistent(t *testing.T) {
 	m.want(t, "GET", "/api/v3/system/upgrade/status?consistent=true", "", 503, "")
 }
 
+// By its old records, a member might answer that a run is already paused, resumed or running, and do nothing.
+func TestSteering_Returns503IfMemberCannotCatchUp(t *testing.T) {
+	m := readyMember(t)
+	m.cluster.noIndex = model.Problemf(model.Unavailable, "no leader")
+	for method, actions := range map[string][]string{
+		"POST":   {"run", "pause", "resume", "rollback", "complete"},
+		"DELETE": {"run", "stage"},
+	} {
+		for _, action := range actions {
+			if w := m.do(method, "/api/v3/system/upgrade/"+action, ""); w.Code != 503 {
+				t.Errorf("%s %s: %d %s", method, action, w.Code, w.Body)
+			}
+		}
+	}
+}
+
 // The member may be behind or cut off from the others, so it must catch up before it answers 404.
 func TestDelete_Returns503IfMemberCannotCatchUp(t *testing.T) {
 	m := memberWithUsers(t)

@@ -62,7 +62,7 @@ func (a *API) routeHosts() {
 	r.Put(hosts+"/retention", a.write(admin, a.gate.reread(h.setRetention)).WithBody())
 	r.Post(hosts+"/labels", a.write(operator, a.gate.reread(h.label)).WithBody())
 	r.Post(access.OwnLabels, a.write(operator, a.gate.reread(h.labelOwn)).WithBody())
-	r.Post(hosts+"/patch", a.write(operator, a.gate.reread(a.gate.named(h.patch))).
+	r.Post(hosts+"/patch", a.write(operator, a.gate.named(h.patch)).
 		Asks("security", "no-reboot", "restart-others", "offline", "dry-run").WithOptions())
 	r.Post(hosts+"/undo", a.write(operator, a.gate.reread(h.undo)).Asks("no-reboot", "restart-others", "dry-run").WithOptions())
 	r.Post(hosts+"/reboot", a.write(operator, a.gate.reread(h.reboot)).Asks("host", "if-needed", "dry-run").WithOptions())
