@@ -16,7 +16,8 @@ description: |-
   rolling upgrades for clustered services
   The daemon theseusd upgrades etcd, Redis, PostgreSQL, nginx or your own
   service, and itself, from one signed package: one host at a time, leader
-  last. It reverts a version that fails. theseus is its command line.
+  last. It reverts a version that fails. It also patches and reboots the
+  hosts. theseus is its command line.
 
 contents:
   - {src: "${BIN}/theseus", dst: /usr/bin/theseus, expand: true, file_info: &program {mode: 0755}}
