@@ -43,7 +43,7 @@ func TestAudit_SameOnEveryMember(t *testing.T) {
 	answered(t, a, err, http.StatusOK)
 	export := filepath.Join(t.TempDir(), "audit.jsonl")
 	check(t, os.WriteFile(export, []byte(must[string](t)(c.CLI(ctx, follower, "audit", "export"))), 0o600))
-	leader := must[*lab.Member](t)(c.Leader(ctx, follower))
+	leader := leaderOf(t, c, follower)
 	must[string](t)(c.CLI(ctx, follower, "system", "ha", "transfer", follower.Name))
 	check(t, leader.Kill(ctx))
 	must[string](t)(c.CLI(ctx, follower, "system", "ha", "join-token"))

@@ -19,7 +19,7 @@ import (
 func TestBackupSchedule(t *testing.T) {
 	t.Parallel()
 	c, ctx := newCluster(t, nil), testContext(t)
-	first := must[*lab.Member](t)(c.Leader(ctx, c.Members[0]))
+	first := leaderOf(t, c, c.Members[0])
 	m := followers(t, c)[0]
 	run := func(args ...string) string { t.Helper(); return must[string](t)(c.CLI(ctx, m, args...)) }
 	awaitBackup := func(after uint64) model.Backup {
@@ -80,7 +80,7 @@ func TestBackupSchedule(t *testing.T) {
 		run(append(restore, "kept", "--profile", "kept empty")...)
 		_, err := c.CLI(ctx, m, append(restore, "kept-large")...)
 		if r.Level == 3 && err != nil && strings.Contains(err.Error(), "send the request to the leader") {
-			_, err = c.CLI(ctx, must[*lab.Member](t)(c.Leader(ctx, m)), append(restore, "kept-large")...)
+			_, err = c.CLI(ctx, leaderOf(t, c, m), append(restore, "kept-large")...)
 		}
 		check(t, err)
 		var value json.RawMessage

@@ -28,7 +28,7 @@ func TestJob_RetriesAcrossLeaders(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
 	ctx := testContext(t)
-	leader := must[*lab.Member](t)(c.Leader(ctx, c.Members[0]))
+	leader := leaderOf(t, c, c.Members[0])
 	rest := followers(t, c)
 	down, next := rest[0], rest[1]
 	check(t, down.Signal(syscall.SIGSTOP))

@@ -29,13 +29,13 @@ func TestObserver_UpgradedFirst(t *testing.T) {
 	c.Members = append(c.Members, o)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	check(t, c.CreateProfile(ctx, o, "through-the-observer"))
-	leader := must[*lab.Member](t)(c.Leader(ctx, o))
-	follower := followers(t, c)[0]
-	if follower == o {
-		follower = followers(t, c)[1]
+	check(t, c.Staged(ctx, o, archive(t, v110)))
+	leader := leaderOf(t, c, o)
+	follower := c.Members[0]
+	if follower == leader {
+		follower = c.Members[1]
 	}
 
-	check(t, c.Staged(ctx, o, archive(t, v110)))
 	check(t, c.Run(ctx, o, quick))
 	end := followed(t, c)
 

@@ -82,7 +82,7 @@ func TestTroubles_NotifiedAtStartAndEnd(t *testing.T) {
 	// By the time the new leader announces the next trouble, it would also have sent any duplicates of the
 	// earlier ones.
 	next := first.Member
-	if must[*lab.Member](t)(c.Leader(ctx, next)) == next {
+	if leaderOf(t, c, next) == next {
 		next = second.Member
 	}
 	running := *c

@@ -232,7 +232,7 @@ func TestRelease_ColdSwapAndRestore(t *testing.T) {
 			if err == nil || !strings.Contains(err.Error(), "send the backup to the leader") {
 				t.Fatalf("a follower was given a profile that it cannot forward: %v", err)
 			}
-			_, err = fresh.CLI(ctx, must[*lab.Member](t)(fresh.Leader(ctx, follower)), "backup", "restore", "--yes", had.backup)
+			_, err = fresh.CLI(ctx, leaderOf(t, fresh, follower), "backup", "restore", "--yes", had.backup)
 		}
 		check(t, err)
 		fresh.Auth = login

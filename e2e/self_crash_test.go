@@ -84,32 +84,28 @@ func seed(t *testing.T) *rand.Rand {
 func TestUpgrade_RecoversFromCrash(t *testing.T) {
 	t.Parallel()
 	random := seed(t)
-	var mu sync.Mutex // guards reached and ran
-	reached, ran := map[string]bool{}, 0
-	all := kills(t, random)
-	t.Run("kill", func(t *testing.T) {
-		for _, k := range all {
-			pick := crashRoles{leader: leads(k, random), follower: random.IntN(2)}
-			t.Run(k.String(), func(t *testing.T) {
-				t.Parallel()
-				died := killedOnce(t, k, pick)
-				mu.Lock()
-				defer mu.Unlock()
-				ran++
-				reached[k.point+":"+k.when] = reached[k.point+":"+k.when] || died
-			})
-		}
-	})
-	for point, yes := range reached {
-		if !yes && ran == len(all) {
-			t.Errorf("no run reached the crash point %s", point)
-		}
+	for _, k := range kills(t, random) {
+		pick := crashRoles{leader: leads(k, random), follower: random.IntN(2)}
+		t.Run(k.String(), func(t *testing.T) {
+			t.Parallel()
+			for range crashTries {
+				if killedOnce(t, k, pick) || t.Failed() {
+					return
+				}
+			}
+			t.Errorf("none of %d upgrades reached the crash point", crashTries)
+		})
 	}
 }
+
+// crashTries is the most upgrades that run for one crash. On a busy machine, an election can take the leadership
+// from the victim before it reaches a leader-only point.
+const crashTries = 3
 
 // killedOnce runs an upgrade with one crash, and reports whether the crash happened: a follower does not
 // reach leader-only points.
 func killedOnce(t *testing.T, k kill, pick crashRoles) (died bool) {
+	archive(t, v110) // build it before the leader is chosen and the load starts
 	c := newCluster(t, func(p *lab.Plan) { p.Bin, p.Prepare = binaries(t, crash100), withCrashPoint(k) })
 	ctx := testContext(t)
 	victim := c.Members[pick.leader]
@@ -121,7 +117,6 @@ func killedOnce(t *testing.T, k kill, pick crashRoles) (died bool) {
 	}
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	survivors := slices.DeleteFunc(slices.Clone(c.Members), func(m *lab.Member) bool { return m == victim })
-	archive(t, v110) // build it before the load starts
 	load := must[*lab.Load](t)(c.StartLoad(ctx, loadPace))
 	check(t, c.Staged(ctx, survivors[pick.follower], archive(t, v110)))
 	check(t, os.Mkdir(filepath.Dir(crashMarker(victim)), 0o755))

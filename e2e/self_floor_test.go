@@ -32,7 +32,7 @@ func TestOlderLeader_TransfersLeadership(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
 	ctx := testContext(t)
-	old := must[*lab.Member](t)(c.Leader(ctx, c.Members[0]))
+	old := leaderOf(t, c, c.Members[0])
 	newer := done(c, heldAfter(t, c, old, `{"probation":"0s","holdAfter":2}`))
 	check(t, c.Transfer(ctx, newer[0]))
 	check(t, lab.Until(ctx, "the floor to be on record", func() (bool, error) { return logged(newer[0], "the minimum leader version is 1.1.0") }))
@@ -57,7 +57,7 @@ func TestDoneMember_UpgradedAgainIfOnOldBinary(t *testing.T) {
 	c := newCluster(t, nil)
 	ctx := testContext(t)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
-	m := must[*lab.Member](t)(c.Leader(ctx, c.Members[0]))
+	m := leaderOf(t, c, c.Members[0])
 	first := done(c, heldAfter(t, c, m, `{"probation":"0s","holdAfter":1}`))[0]
 	check(t, first.Stop(ctx))
 	swap(t, first, v100)

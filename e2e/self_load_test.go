@@ -77,7 +77,7 @@ func (h hostile) hold(ctx context.Context, c *lab.Cluster, m *lab.Member, begun 
 func checkConnectionFlood(t *testing.T, c *lab.Cluster) {
 	ctx, disperse := context.WithCancel(testContext(t))
 	defer disperse()
-	m := must[*lab.Member](t)(c.Leader(ctx, c.Members[0]))
+	m := leaderOf(t, c, c.Members[0])
 	begun := make(chan bool)
 	for i := range descriptors + 120 {
 		h := body

@@ -88,7 +88,7 @@ func TestManualUpgrade_ContainerMember(t *testing.T) {
 		return len(left) == 0, err
 	}))
 
-	leader := must[*lab.Member](t)(c.Leader(ctx, c.Members[0]))
+	leader := leaderOf(t, c, c.Members[0])
 	for _, m := range append(followers(t, c), leader) {
 		check(t, m.Stop(ctx))
 		swap(t, m, v110)

@@ -25,7 +25,7 @@ func loseLeader(t *testing.T, c *lab.Cluster, name string) (killed *lab.Member) 
 	before := awaitMigration(t, c, c.Members[0], name, "the third attempt to wait", func(j model.Job) bool {
 		return j.Attempts == 2 && j.State == model.JobRunning && j.Done >= allItems*8/10
 	})
-	killed = must[*lab.Member](t)(c.Leader(ctx, c.Members[0]))
+	killed = leaderOf(t, c, c.Members[0])
 	if len(children(t, killed)) != 1 {
 		t.Errorf("the leader runs %v", children(t, killed))
 	}

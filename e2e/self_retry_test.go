@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -14,14 +13,21 @@ func TestRetry_ResumesFailedUpgrade(t *testing.T) {
 	spans, collected := withCollector(t)
 	c := newCluster(t, collected)
 	ctx := testContext(t)
-	rest := followers(t, c)
-	slices.SortFunc(rest, func(a, b *lab.Member) int { return strings.Compare(a.Name, b.Name) })
-	first, last := rest[0], rest[1] // in upgrade order
-	through := c.Named(must[lab.Snapshot](t)(c.Look(ctx)).Leader)
-	check(t, c.Staged(ctx, through, archive(t, v110)))
-	back := outageOf(t, c, first, v110)
-	check(t, c.Run(ctx, through, `{"probation":"3s","deadline":"10s"}`))
+	check(t, c.Staged(ctx, c.Members[0], archive(t, v110)))
+	outages := map[*lab.Member]<-chan outage{}
+	for _, m := range c.Members {
+		outages[m] = outageOf(t, c, m, v110)
+	}
+	check(t, c.Run(ctx, c.Members[0], `{"probation":"10s","deadline":"30s"}`))
+	// The roles come from the run, because an election on a busy machine changes the order of the turns.
+	begun := until(t, c, c.Members[0], "the first turn", func(s lab.Status) bool { return len(turns(s.Transcript)) > 0 })
+	first := c.Named(turns(begun.Transcript)[0])
+	rest := allBut(c, first)
+	through, last := rest[0], rest[1]
 	scrapes := []scraped{onProbation(t, c, through, first)}
+	if leaderOf(t, c, through) == last {
+		through, last = last, through
+	}
 	check(t, last.Signal(syscall.SIGSTOP))
 
 	failed := lab.Status{}
@@ -30,13 +36,13 @@ func TestRetry_ResumesFailedUpgrade(t *testing.T) {
 		return failed.Status == "failed", err
 	}))
 
-	if want := last.Name + ": did not answer for 10s, so no member could restart"; !strings.Contains(failed.Final, want) {
+	if want := last.Name + ": did not answer for 30s, so no member could restart"; !strings.Contains(failed.Final, want) {
 		t.Errorf("final state %q, want %q", failed.Final, want)
 	}
 	check(t, last.Signal(syscall.SIGCONT))
 	check(t, last.AwaitReady(ctx))
 	scrapes = append(scrapes, checkMetrics(t, c, failed, c.Members...)...)
-	sawOutage(t, must[scraped](t)(scrape(ctx, c, first)), moment(t, failed, first.Name+": restarting ("), <-back)
+	sawOutage(t, must[scraped](t)(scrape(ctx, c, first)), moment(t, failed, first.Name+": restarting ("), <-outages[first])
 	middle := must[lab.Snapshot](t)(c.Look(ctx))
 	check(t, c.Run(ctx, through, quick))
 	end := followed(t, c)

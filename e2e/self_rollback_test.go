@@ -72,7 +72,7 @@ func TestHold_RollbackAndRerun(t *testing.T) {
 	if diff := cmp.Diff(had, capabilities(t, c)); diff != "" {
 		t.Errorf("capabilities are not as before: %s", diff)
 	}
-	leader := must[*lab.Member](t)(c.Leader(ctx, m))
+	leader := leaderOf(t, c, m)
 	if order := turns(back.Transcript); len(order) != 6 || leader.Name == order[5] {
 		t.Errorf("the members went in the order %v, and %s leads", order, leader.Name)
 	}

@@ -15,7 +15,7 @@ func TestRollback_OnFailure(t *testing.T) {
 	c := newCluster(t, nil)
 	ctx := testContext(t)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
-	leader := must[*lab.Member](t)(c.Leader(ctx, c.Members[0]))
+	leader := leaderOf(t, c, c.Members[0])
 	check(t, c.Staged(ctx, leader, archive(t, v110)))
 	check(t, c.Run(ctx, leader, `{"probation":"1s","deadline":"30s","onFailure":"rollback"}`))
 	order := until(t, c, leader, "the first to be done", func(s lab.Status) bool { return len(turns(s.Transcript)) == 1 && s.InStep("done") == 1 })

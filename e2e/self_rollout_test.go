@@ -116,7 +116,7 @@ func TestConsistentRead_DeposedLeader(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
 	ctx := testContext(t)
-	leader := must[*lab.Member](t)(c.Leader(ctx, c.Members[0]))
+	leader := leaderOf(t, c, c.Members[0])
 	follower := followers(t, c)[0]
 	check(t, c.CreateProfile(ctx, follower, "fresh"))
 	write := func(value string) {

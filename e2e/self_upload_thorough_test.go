@@ -18,7 +18,7 @@ func TestUpload_KillAndLeaderChanges(t *testing.T) {
 	ctx := testContext(t)
 	file, digest := paddedPackage(t, 64<<20)
 	size := sizeOf(t, file)
-	leader := must[*lab.Member](t)(c.Leader(ctx, c.Members[0]))
+	leader := leaderOf(t, c, c.Members[0])
 	first, second := followers(t, c)[0], followers(t, c)[1]
 
 	s := cutAt(t, c, first, file, digest, size*2/5)

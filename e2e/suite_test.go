@@ -192,6 +192,17 @@ func upgradedWith(t *testing.T, c *lab.Cluster, file, options string) lab.Status
 	return followed(t, c)
 }
 
+// leaderOf returns the leader that m knows. It waits for an election, which a busy machine can cause at any time.
+func leaderOf(t *testing.T, c *lab.Cluster, m *lab.Member) (leader *lab.Member) {
+	t.Helper()
+	ctx := testContext(t)
+	check(t, lab.Until(ctx, "a leader", func() (_ bool, err error) {
+		leader, err = c.Leader(ctx, m)
+		return err == nil, err
+	}))
+	return leader
+}
+
 func followers(t *testing.T, c *lab.Cluster) []*lab.Member {
 	t.Helper()
 	return must[[]*lab.Member](t)(c.Followers(testContext(t)))
