@@ -79,6 +79,18 @@ func TestPatch_BreaksService(t *testing.T) {
 	})
 }
 
+// A turn that fails before its health check leaves the result of a probe from before the stop.
+func TestPatch_EarlyFailureKeepsBrokenServiceDrained(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		w.host("n2").system.installFails = "E: dpkg returned an error code"
+		w.at("n2 patch", func() { w.host("n2").sick = true })
+		w.runOnHosts(patchHosts)
+		w.wait(time.Minute)
+		w.expectStory("n2", "stop patch start [failed]")
+		w.expectText("issues", w.host("n2").issues(), "db stays drained until it is healthy")
+	})
+}
+
 func TestPatch_SlowInstallIsAwaited(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.host("n2").system.installTakes = 4 * w.options.Deadline

@@ -77,13 +77,7 @@ func (a *Agent) settle(ctx context.Context, in *instance, service string) error 
 		}
 	}
 	if j.Undrain != "" {
-		a.mu.Lock()
-		healthy := in.state.Healthy
-		a.mu.Unlock()
-		if !healthy {
-			return fmt.Errorf("%s %w", service, errStaysDrained)
-		}
-		if err := a.checkRepaired(ctx, in, service); err != nil {
+		if err := a.mayUndrain(ctx, in, service); err != nil {
 			return err
 		}
 		if err := resultError(a.Host.Run(ctx, service, j.Undrain, manifest.Undrain)); err != nil {
@@ -91,6 +85,26 @@ func (a *Agent) settle(ctx context.Context, in *instance, service string) error 
 		}
 	}
 	return durable.Remove(a.journalPath(service))
+}
+
+// mayUndrain returns an error unless an instance is healthy and its host is repaired.
+func (a *Agent) mayUndrain(ctx context.Context, in *instance, service string) error {
+	unhealthy := fmt.Errorf("%s %w", service, errStaysDrained)
+	a.mu.Lock()
+	healthy := in.state.Healthy
+	a.mu.Unlock()
+	if !healthy {
+		return unhealthy
+	}
+	if err := a.checkRepaired(ctx, in, service); err != nil {
+		return err
+	}
+	// If the turn failed before its health check, the last probe may be older than the stop.
+	r, err := a.observe(ctx, service)
+	if err == nil && !r.Healthy {
+		return unhealthy
+	}
+	return err
 }
 
 // checkRepaired returns an error while the host is worse off than before its last turn. An instance may pass its
