@@ -177,18 +177,19 @@ func checkHostMaintenance(t *testing.T, l hostLab) {
 
 func checkBrokenUpdate(t *testing.T, l hostLab) {
 	l.publish(kvDeb(t, "1.2.0", "exits", ""), notesDeb("1.2.0", ""))
-	wantWords(t, unwrapped(l.theseus(1, patchNow+" --health-wait 5s")),
-		"kv is not healthy", "changed packages: kv 1.1.0 -> 1.2.0, notes 1.1.0 -> 1.2.0")
+	// Either the start or the health check notices the exit.
+	wantWords(t, unwrapped(l.theseus(1, patchNow)),
+		"kv.service has failed", "changed packages: kv 1.1.0 -> 1.2.0, notes 1.1.0 -> 1.2.0")
 	first := l.wantOut(1)[0]
 	endsAs(t, l.awaitEnd(), model.OutcomeFailed, first.Name, "kv")
 	l.wantVersions("kv", onlyOn(first, "1.2.0", "1.1.0"))
-	l.on(first, "test -e /var/lib/kv/drained")
 
 	wantWords(t, l.theseus(1, patchNow+" --ignore unhealthy"), "failed on "+first.Name, "kv 1.2.0, notes 1.2.0", "--ignore failed-update", "nothing was changed")
 
 	// The next patch fixes the service, and begins with the unhealthy host.
 	l.publish(kvDeb(t, "1.2.1", "", ""))
 	wantWords(t, l.theseus(6, patchNow), "kv is not healthy")
+	l.on(first, "test -e /var/lib/kv/drained")
 	l.theseus(0, patchNow+" --ignore unhealthy")
 	l.wantOut(3)
 	runsKV(t, l.kv, "1.2.1", "1.2.1", "1.2.1")
