@@ -64,6 +64,9 @@ systemctl daemon-reload; systemctl start --no-block etcd redis-server nginx`
 // StackHealthy is a script that succeeds if the services of a host are healthy.
 const StackHealthy = `etcdctl endpoint health && redis-cli info replication | grep -E 'role:master|master_link_status:up' && redis-cli -e -p 26379 sentinel ckquorum mymaster && curl -fsS http://127.0.0.1:8080/ready`
 
+// redisReplicates is a script that succeeds on a connected replica, and on a primary with both replicas.
+const redisReplicates = "redis-cli info replication | grep -E 'connected_slaves:2|master_link_status:up'"
+
 // StackLeads holds, for each unit with a leader, a script that succeeds on the leader's host.
 var StackLeads = map[string]string{
 	"etcd":         "curl -fsS http://127.0.0.1:2379/metrics | grep -x 'etcd_server_is_leader 1'",
@@ -90,7 +93,7 @@ func (n *Network) InstallStack(ctx context.Context, root string, o StackOptions)
 		return nil, err
 	}
 	// Sentinel looks for new replicas only every 10 s.
-	if err := s.await(ctx, "redis-cli info replication | grep -E 'connected_slaves:2|master_link_status:up'"); err != nil {
+	if err := s.await(ctx, redisReplicates); err != nil {
 		return nil, err
 	}
 	if err := n.Each(ctx, "systemctl start redis-sentinel"); err != nil {
@@ -109,9 +112,10 @@ func (s *Stack) await(ctx context.Context, script string) error {
 	})
 }
 
-// AwaitHealthy waits until all services are healthy, and every Sentinel knows all instances.
+// AwaitHealthy waits until all services are healthy, Redis has one primary, and every Sentinel knows all instances.
+// A primary that was rebooted without a hand-over returns as a second primary, until Sentinel demotes it.
 func (s *Stack) AwaitHealthy(ctx context.Context) error {
-	return s.await(ctx, StackHealthy+" && redis-cli -p 26379 info sentinel | grep status=ok.*slaves=2,sentinels=3")
+	return s.await(ctx, StackHealthy+" && "+redisReplicates+" && redis-cli -p 26379 info sentinel | grep status=ok.*slaves=2,sentinels=3")
 }
 
 // Downgrade installs the oldest builds again, and restarts nothing.
