@@ -108,7 +108,9 @@ func sawOut(t *testing.T, c *lab.Cluster, name string, gap time.Duration) (bool,
 			continue
 		}
 		out, err := time.ParseDuration(n.Impact.Out)
-		if err == nil && out >= gap/2 && out <= 2*gap && n.Impact.Failed > 0 {
+		// A probe waits 10 s for its answer, so a shorter outage need not fail any.
+		failuresCounted := n.Impact.Failed > 0 || out < 15*time.Second
+		if err == nil && out >= gap/2 && out <= 2*gap && failuresCounted {
 			return true, nil
 		}
 		return false, errors.Join(err, fmt.Errorf("it did not serve for %s, and members saw %+v", gap, n.Impact))
