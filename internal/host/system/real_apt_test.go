@@ -65,6 +65,9 @@ func (h *realHost) debian(builds []build) {
 				b.control(), file, len(content), sha256.Sum256([]byte(content)))
 		}
 	}
+	// apt trusts its cache while this file keeps its size and its time in whole seconds. A test can install
+	// a version of the same length within that second.
+	h.sh("touch -d '1 minute ago' " + dpkgStatus)
 	for _, suite := range slices.Sorted(maps.Keys(indexes)) {
 		dir, index := "/var/repo/"+suite, indexes[suite]
 		h.Files(dir + "/Packages=" + index)
