@@ -33,6 +33,9 @@ func onRealHosts[C any](t *testing.T, m Manager, cases map[string]C, test func(*
 		runInNamespace(t, m)
 		return
 	}
+	if err := syscall.Mount("proc", "/proc", "proc", 0, ""); err != nil {
+		t.Fatalf("mount /proc: %v", err)
+	}
 	syscall.Umask(0o022)
 	for _, name := range slices.Sorted(maps.Keys(cases)) {
 		t.Run(name, func(t *testing.T) {
@@ -65,7 +68,10 @@ func runInNamespace(t *testing.T, m Manager) {
 	_, subtests, _ := strings.Cut(flag.Lookup("test.run").Value.String(), "/")
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$/"+subtests, fmt.Sprint("-test.v=", testing.Verbose()))
 	cmd.Env = []string{inNamespace + "=1", "PATH=" + searchPath, "HOME=/var/tmp", "TMPDIR=/var/tmp", "LANGUAGE=de"}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWNET} // Go makes the mounts private
+	cmd.SysProcAttr = &syscall.SysProcAttr{
+		Unshareflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWNET, // Go makes the mounts private
+		Cloneflags:   syscall.CLONE_NEWPID,                       // another test's processes would count as this host's daemons
+	}
 	cmd.Stdout = t.Output()
 	cmd.Stderr = cmd.Stdout
 	if err := cmd.Run(); err != nil {
