@@ -51,11 +51,6 @@ func runRole(r string) {
 		answers.Scan()
 	case "tell":
 		fmt.Println(os.Getenv("SAY"))
-	case "limits":
-		var l unix.Rlimit
-		unix.Getrlimit(unix.RLIMIT_NOFILE, &l)
-		nice, _ := unix.Getpriority(unix.PRIO_PROCESS, 0)
-		fmt.Printf("log files %d, nice %d\n", l.Cur, 20-nice)
 	case "stubborn": // starts a child that ignores SIGTERM, and waits for it
 		child := exec.Command("/bin/sh", "-c", "trap '' TERM; echo $$ > "+os.Getenv("PIDS")+"; echo log began; while :; do sleep 1; done")
 		child.Stdout = os.Stdout
@@ -153,7 +148,8 @@ func TestRun_ResourceLimits(t *testing.T) {
 		t.Errorf("the memory limit did not stop a 1 GiB allocation: %v", err)
 	}
 	logged := ""
-	p = process("limits")
+	// The limits are set after the start, and before a checkpoint is answered.
+	p.Args = []string{"-c", "echo checkpoint 0 1 x; read go; echo log files $(ulimit -n), nice $(nice)"}
 	p.Log = func(text string) { logged = text }
 	prio, err := syscall.Getpriority(syscall.PRIO_PROCESS, 0) // 20 minus the nice value (getpriority(2))
 	if err != nil {
