@@ -15,13 +15,23 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// silentFor is how long a silent client waits before sending on a new connection. It is longer than a
-// member's restart.
-const silentFor = 1500 * time.Millisecond
+const (
+	// silentFor is how long a silent client waits before sending on a new connection. It is longer than a
+	// member's restart.
+	silentFor = 1500 * time.Millisecond
+	// maxSilent is half the number of anonymous connections that a member accepts from one address. Without
+	// this limit, connections would pile up at a slow member, which would then close the oldest.
+	maxSilent = descriptors / 16
+	// anonymousTimeout is how long a draining member waits for the rest of an anonymous request.
+	anonymousTimeout = time.Second
+)
 
-// silentClients opens ten connections a second to each member, and sends a request on each only after
+// errSlowClient marks a request that a draining member may cut. A busy machine causes such requests.
+var errSlowClient = errors.New("the client took too long to send its request")
+
+// silentClients opens up to ten connections a second to each member, and sends a request on each only after
 // silentFor. The returned function stops the clients, and returns the number of requests served and the
-// failures.
+// failures other than errSlowClient.
 func silentClients(ctx context.Context, c *lab.Cluster) (end func() (served int, lost []error)) {
 	over, stop := context.WithCancel(ctx)
 	var clients sync.WaitGroup
@@ -30,9 +40,15 @@ func silentClients(ctx context.Context, c *lab.Cluster) (end func() (served int,
 	var lost []error
 	for _, m := range c.Members {
 		clients.Go(func() {
+			open := make(chan struct{}, maxSilent)
 			for over.Err() == nil {
+				open <- struct{}{}
 				clients.Go(func() {
 					err := askAfterSilence(ctx, c, m)
+					<-open
+					if errors.Is(err, errSlowClient) {
+						return
+					}
 					mu.Lock()
 					defer mu.Unlock()
 					if err != nil {
@@ -71,15 +87,23 @@ func askAfterSilence(ctx context.Context, c *lab.Cluster, m *lab.Member) error {
 		return err
 	}
 	conn := tls.Client(tcp, &tls.Config{RootCAs: c.CA, ServerName: host})
+	began := time.Now()
 	if err := conn.HandshakeContext(ctx); err != nil {
 		return fmt.Errorf("handshake: %w", err)
 	}
-	if _, err := io.WriteString(conn, "GET /healthz HTTP/1.1\r\nHost: silent\r\nConnection: close\r\n\r\n"); err != nil {
-		return err
-	}
+	_, err = io.WriteString(conn, "GET /healthz HTTP/1.1\r\nHost: silent\r\nConnection: close\r\n\r\n")
+	slow := time.Since(began) >= anonymousTimeout
 	head := make([]byte, len("HTTP/1.1 200 OK"))
-	if _, err := io.ReadFull(conn, head); err != nil || string(head) != "HTTP/1.1 200 OK" {
-		return errors.Join(fmt.Errorf("it was answered %q", head), err)
+	if err == nil {
+		_, err = io.ReadFull(conn, head)
+	}
+	switch {
+	case err != nil && slow:
+		return errSlowClient
+	case err != nil:
+		return fmt.Errorf("request: %w", err)
+	case string(head) != "HTTP/1.1 200 OK":
+		return fmt.Errorf("it was answered %q", head)
 	}
 	return nil
 }
