@@ -20,7 +20,7 @@ func TestBackupSchedule(t *testing.T) {
 	t.Parallel()
 	c, ctx := newCluster(t, nil), testContext(t)
 	first := leaderOf(t, c, c.Members[0])
-	m := followers(t, c)[0]
+	m := allBut(c, first)[0]
 	run := func(args ...string) string { t.Helper(); return must[string](t)(c.CLI(ctx, m, args...)) }
 	awaitBackup := func(after uint64) model.Backup {
 		t.Helper()

@@ -29,7 +29,7 @@ func TestJob_RetriesAcrossLeaders(t *testing.T) {
 	c := newCluster(t, nil)
 	ctx := testContext(t)
 	leader := leaderOf(t, c, c.Members[0])
-	rest := followers(t, c)
+	rest := allBut(c, leader)
 	down, next := rest[0], rest[1]
 	check(t, down.Signal(syscall.SIGSTOP))
 	var j model.Job

@@ -89,7 +89,7 @@ func TestManualUpgrade_ContainerMember(t *testing.T) {
 	}))
 
 	leader := leaderOf(t, c, c.Members[0])
-	for _, m := range append(followers(t, c), leader) {
+	for _, m := range append(allBut(c, leader), leader) {
 		check(t, m.Stop(ctx))
 		swap(t, m, v110)
 		check(t, setcap(caps)(m))

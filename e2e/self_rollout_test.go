@@ -117,7 +117,7 @@ func TestConsistentRead_DeposedLeader(t *testing.T) {
 	c := newCluster(t, nil)
 	ctx := testContext(t)
 	leader := leaderOf(t, c, c.Members[0])
-	follower := followers(t, c)[0]
+	follower := allBut(c, leader)[0]
 	check(t, c.CreateProfile(ctx, follower, "fresh"))
 	write := func(value string) {
 		a, err := c.Do(ctx, follower, lab.Text("POST", "/api/v3/profiles/fresh/params/k", "", value))
