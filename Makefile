@@ -219,9 +219,9 @@ stories = ^(TestUpgrade_NoClientErrors|TestService_UpgradeRollbackRestart|TestHo
 e2e-stories:
 	$(GO) test $(limit) -count=1 -run '$(stories)' -json ./e2e
 
-# Most end-to-end tests wait more than they compute.
+# Four tests at a time keep two cores busy. With more, members miss their deadlines on a slow machine.
 e2e-tests: packages
-	$(GO) test $(limit) -count=1 -parallel=6 -skip '$(stories)' -json ./e2e/...
+	$(GO) test $(limit) -timeout=2h -count=1 -parallel=4 -skip '$(stories)' -json ./e2e/...
 
 # Not part of test-all. It includes the sweeps.
 race:
