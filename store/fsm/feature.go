@@ -48,5 +48,7 @@ func Features() []Feature {
 		{Name: "hosts", What: "registered services, and patches, reboots and maintenance of hosts", Needs: OpHostsStart},
 		{Name: "whole-host", What: "restarting unregistered units in a patch, and options and retries of the patch schedule",
 			Needs: OpHostsStart, Level: WholeHostLevel},
+		{Name: "cluster-identity", What: "one group for the instances of a cluster, whatever their services are called",
+			Needs: OpHostsStart, Level: IdentityLevel},
 	}, nextFeatures()...)
 }

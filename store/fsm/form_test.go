@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/theseusd/theseus/internal/evidence"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm/outbox"
 )
@@ -31,6 +32,7 @@ func storedRecords() map[string]reflect.Type {
 		"token": reflect.TypeFor[model.Token](), "upgrade": reflect.TypeFor[model.Upgrade](), "user": reflect.TypeFor[model.User](),
 		"scheduled-backups": reflect.TypeFor[ScheduledBackups](), "troubles": reflect.TypeFor[Troubles](),
 		"maintenance": reflect.TypeFor[model.Maintenance](), "patch-schedule": reflect.TypeFor[model.PatchScheduleStatus](),
+		"evidence": reflect.TypeFor[evidence.Record](),
 	}
 }
 

@@ -256,10 +256,12 @@ func TestGate_WholeHost(t *testing.T) {
 }
 
 // Operators and tests read from the features whether the cluster has reached this build's level.
-func TestFeatures_OneIsOffAtLevel8(t *testing.T) {
-	for _, f := range Features() {
-		if off := f.Gate(model.Cluster{Level: 8, Version: "2.0.0"}) != nil; off != (f.Name == "whole-host") {
-			t.Errorf("%s is off: %t", f.Name, off)
+func TestFeatures_OffBelowTheirLevel(t *testing.T) {
+	for level, want := range map[int][]string{8: {"whole-host", "cluster-identity"}, 9: {"cluster-identity"}, Level: nil} {
+		for _, f := range Features() {
+			if off := f.Gate(model.Cluster{Level: level, Version: "2.0.0"}) != nil; off != slices.Contains(want, f.Name) {
+				t.Errorf("%s is off at level %d: %t", f.Name, level, off)
+			}
 		}
 	}
 }

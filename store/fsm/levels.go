@@ -76,6 +76,9 @@ func behaviourAt(level int) behaviour {
 	}
 }
 
+// IdentityLevel is the protocol level of release 1.5. From it on, a group follows its cluster's ID across service names.
+const IdentityLevel = 10
+
 const typedStateLevel = 8
 
 // TypedState reports whether a cluster's records may hold certain state in typed fields. At earlier levels,
