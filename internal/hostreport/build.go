@@ -8,11 +8,9 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/evidence"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/model"
 )
-
-// listsAge is how old a host's package lists may be if it is to count as current. They are refreshed daily.
-const listsAge = 48 * time.Hour
 
 // Source is what the cluster knows of a host.
 type Source struct {
@@ -24,6 +22,9 @@ type Source struct {
 
 	evidence.Host
 	Changes []model.HostChange // oldest first
+
+	Mentions      []system.Mention // its answer about the packages of Fix.Changelogs
+	MentionsError error
 
 	unrecorded bool // Update has added to Changes
 }
@@ -83,6 +84,9 @@ func (s *Source) Report(r model.HostReport, fix *Fix) model.ReportedHost {
 	default:
 		h.State, h.Why = s.judge()
 	}
+	if s.MentionsError != nil {
+		h.Why = append(h.Why, "its changelogs were not read: "+s.MentionsError.Error())
+	}
 	if s.unrecorded {
 		h.Why = slices.Insert(h.Why, 0, "its latest change is not recorded yet")
 	}
@@ -129,7 +133,7 @@ func (s *Source) judge() (model.HostState, []string) {
 func (s *Source) doubts() (why []string) {
 	if s.Refreshed == "" {
 		why = append(why, "no refresh of its package lists is known")
-	} else if between(s.Refreshed, s.Heard) > listsAge {
+	} else if between(s.Refreshed, s.Heard) > system.ListsAge {
 		why = append(why, "its package lists are of "+Minute(s.Refreshed))
 	}
 	if s.Status.RefreshError != "" {

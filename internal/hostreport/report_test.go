@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/evidence"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -35,10 +36,70 @@ func fixIn(name, from, to string) *Fix {
 	return fix
 }
 
+// patched gives the host an old record of an update that names the id.
+func patched(name, from, to string) func(*Source) {
+	return func(s *Source) {
+		s.Changes = append(s.Changes, model.HostChange{Ended: "2026-02",
+			Packages: []model.DatedUpdate{{PackageChange: model.PackageChange{Name: name, From: from, To: to}}},
+			Fixes:    []model.Fixes{{Packages: []string{name}, CVEs: []string{id}}}})
+	}
+}
+
+func has(name, version string) func(*Source) {
+	return func(s *Source) { s.Status.Installed[name+":amd64"] = version }
+}
+
+func changelog(name, version string, named bool) func(*Source) {
+	return func(s *Source) {
+		s.Mentions = append(s.Mentions, system.Mention{Package: name, Version: version, Named: named})
+	}
+}
+
+func all(changes ...func(*Source)) func(*Source) {
+	return func(s *Source) {
+		for _, change := range changes {
+			change(s)
+		}
+	}
+}
+
+// In each case the host has installed an update that names the id, of a package from the kernel's source.
+func TestReport_RunningKernel(t *testing.T) {
+	const before, after = "6.8.0-45.45", "6.8.0-50.51"
+	for name, c := range map[string]struct {
+		updated, release string
+		installed        []string // pairs of a name and a version
+		want             model.HostState
+	}{
+		"excluded": {"linux-libc-dev", "6.8.0-45-generic", []string{"linux-image-6.8.0-45-generic", before}, model.HostPending},
+		"booted":   {"linux-libc-dev", "6.8.0-50-generic", []string{"linux-image-6.8.0-50-generic", after}, model.HostInUse},
+		"not booted": {"linux-libc-dev", "6.8.0-45-generic",
+			[]string{"linux-image-6.8.0-45-generic", before, "linux-image-6.8.0-50-generic", after}, model.HostInstalled},
+		"AWS":           {"linux-tools-common", "6.8.0-1015-aws", []string{"linux-image-6.8.0-1015-aws", "6.8.0-1015.16"}, model.HostUnknown},
+		"container":     {"linux-libc-dev", "6.9.0-1-generic", nil, model.HostUnknown},
+		"Proxmox":       {"proxmox-kernel-6.8", "6.8.0-45-pve", []string{"proxmox-kernel-6.8.0-45-pve-signed", before}, model.HostInstalled},
+		"UEK":           {"kernel-uek-core", before + ".x86_64", nil, model.HostInstalled},
+		"rt":            {"kernel-rt-core", after + ".x86_64+rt", nil, model.HostInUse},
+		"rpm's headers": {"kernel-headers", before + ".x86_64", nil, model.HostPending},
+		"firmware":      {"linux-firmware", "6.8.0-45-generic", nil, model.HostInUse},
+	} {
+		got := stateOf(fixIn(c.updated, before, after), all(patched(c.updated, before, after), has(c.updated, after), func(s *Source) {
+			s.Status.Kernel = c.release
+			for pair := range slices.Chunk(c.installed, 2) {
+				has(pair[0], pair[1])(s)
+			}
+		}))
+		if got != c.want {
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
+		}
+	}
+}
+
 func TestReport_States(t *testing.T) {
 	same := func(*Source) {}
 	silent := func(s *Source) { s.Status = nil }
 	stale := func(s *Source) { s.Status.Stale = map[string]string{"ssh": "libc6"} }
+	fixed := patched("libssl3", "1", "2")
 	oldLists := func(s *Source) { s.Status.Refreshed = model.Stamp(now.AddDate(0, 0, -3)) }
 	for name, c := range map[string]struct {
 		fix    *Fix
@@ -57,21 +118,29 @@ func TestReport_States(t *testing.T) {
 		"may need a reboot":  {nil, func(s *Source) { s.Status.NeedsReboot = model.NeedUnknown }, model.HostInstalled},
 
 		"id that nothing names":   {NewFix(id), same, model.HostUnknown},
-		"fixed":                   {fixIn("libssl3", "1", "2"), same, model.HostInUse},
+		"fixed":                   {fixIn("libssl3", "1", "2"), fixed, model.HostInUse},
 		"fixed and silent":        {fixIn("libssl3", "1", "2"), silent, model.HostUnknown},
-		"stale since a later one": {fixIn("libssl3", "1", "2"), stale, model.HostInUse},
-		"stale since the fix": {fixIn("libssl3", "3", "4"), func(s *Source) {
-			stale(s)
-			s.Status.Installed["libssl3:amd64"] = "4"
-		}, model.HostInstalled},
+		"stale since a later one": {fixIn("libssl3", "1", "2"), all(fixed, stale), model.HostInUse},
+		"stale since the fix": {fixIn("libssl3", "3", "4"), all(patched("libssl3", "3", "4"), has("libssl3", "4"), stale),
+			model.HostInstalled},
+		"another host's word":  {fixIn("libssl3", "1", "3"), same, model.HostUnknown},
+		"own changelog":        {fixIn("libssl3", "1", "2"), changelog("libssl3", "3", true), model.HostInUse},
+		"changelog without it": {fixIn("libssl3", "1", "2"), all(fixed, changelog("libssl3", "3", false)), model.HostUnknown},
+		"second fix":           {fixIn("libssl3", "3", "4"), changelog("libssl3", "3", true), model.HostPending},
+		"modules' changelog":   {fixIn("linux-libc-dev", "5", "6"), changelog("linux-modules-6.1.0-9-amd64", "6.1.9", true), model.HostInUse},
+		"headers' changelog":   {fixIn("linux-libc-dev", "5", "6"), changelog("linux-libc-dev", "6", true), model.HostUnknown},
+		"higher branch":        {fixIn("libssl3", "1", "2"), all(fixed, has("libssl3", "3~bpo12+1")), model.HostUnknown},
+		"lower branch":         {fixIn("libssl3", "4~bpo12+1", "5~bpo12+1"), same, model.HostUnknown},
 		"not offered":          {fixIn("libssl3", "3", "10"), same, model.HostPending},
 		"between":              {fixIn("libssl3", "2", "4"), same, model.HostUnknown},
 		"other distribution":   {fixIn("libssl3", "1", "2"), func(s *Source) { s.Status.Distribution = "other" }, model.HostUnknown},
 		"other package":        {fixIn("nginx", "1", "2"), same, model.HostAbsent},
 		"other one, old lists": {fixIn("nginx", "1", "2"), oldLists, model.HostUnknown},
-		"kernel not booted":    {fixIn("linux-image-amd64", "6.1.9", "6.1.20"), same, model.HostInstalled},
-		"kernel booted":        {fixIn("linux-image-amd64", "6.1.8", "6.1.9"), same, model.HostInUse},
-		"other kernel":         {fixIn("linux-image-cloud-amd64", "6.1.9", "6.1.20"), same, model.HostUnknown},
+		"kernel not booted": {fixIn("linux-image-amd64", "6.1.9", "6.1.20"), patched("linux-image-amd64", "6.1.9", "6.1.20"),
+			model.HostInstalled},
+		"kernel booted": {fixIn("linux-image-amd64", "6.1.8", "6.1.9"), patched("linux-image-amd64", "6.1.8", "6.1.9"),
+			model.HostInUse},
+		"other kernel": {fixIn("linux-image-cloud-amd64", "6.1.8", "6.1.20"), same, model.HostUnknown},
 	} {
 		if got := stateOf(c.fix, c.change); got != c.want {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)

@@ -56,3 +56,16 @@ func TestRefresh_GivesWayToPatch(t *testing.T) {
 		fakehost.Equal(h, disk.Exists("/var/lib/apt/theseus-refresh"), false)
 	})
 }
+
+func TestRefresh_FailureInPatch(t *testing.T) {
+	fakehost.Each(t, map[string]string{"daily": "", "only in patches": "refresh: false"}, func(h *fakehost.Host, config string) {
+		EnabledDebian(h)
+		h.Files(system.ConfigFile + "=" + config)
+		Must(wholeHost.Freeze(h.Context(), "", nil, model.HostRun{}))
+		h.Answer("apt-get update", "echo E: Could not resolve; exit 100")
+		_, err := wholeHost.Freeze(h.Context(), "", nil, model.HostRun{})
+		h.Fails(err, "Could not resolve")
+		h.Says(Must(wholeHost.Status(h.Context())).RefreshError, "Could not resolve")
+		fakehost.Equal(h, system.LastRefreshes().Due(time.Now().Add(time.Hour)), true)
+	})
+}

@@ -23,8 +23,10 @@ func addUpdates(ctx context.Context, s *model.HostStatus, c system.Config) error
 	if at := system.ListsRefreshed(c.Manager()); !at.IsZero() {
 		s.Refreshed = at.Format(time.RFC3339)
 	}
-	if s.Enabled && !c.NoRefresh {
-		s.RefreshError = system.LastRefreshes().Error
+	// Without a daily refresh, nothing may ever clear a failure. It counts until the lists from before it are too old anyway.
+	daily := s.Enabled && !c.NoRefresh
+	if last := system.LastRefreshes(); daily || time.Since(last.Failed) < system.ListsAge {
+		s.RefreshError = last.Error
 	}
 	s.SecurityUnknown = updates.SecurityUnknown
 	s.Unknown = host.ErrorText(err)

@@ -19,13 +19,17 @@ func (a apt) Resolve(ctx context.Context, p Patch, c Config, securityOnly bool) 
 		return nil, nil, err
 	}
 	if err := updateLists(ctx); err != nil {
-		return nil, nil, refreshError(err, "/etc/apt")
+		err = refreshError(err, "/etc/apt")
+		if a.CheckLocks() == nil { // another apt's lock says nothing about the sources
+			noteRefresh(ctx, err) // the refresh's own error matters more
+		}
+		return nil, nil, err
 	}
 	o, err := a.offers(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	noteRefreshed() // without the note, the lists only seem older
+	noteRefresh(ctx, nil) // without the note, the lists only seem older
 	if securityOnly && o.unknown != "" {
 		return nil, nil, o.unknownError()
 	}

@@ -16,9 +16,10 @@ func (d dnf) Resolve(ctx context.Context, p Patch, c Config, securityOnly bool) 
 		return nil, nil, err
 	}
 	if err := d.refresh(ctx); err != nil {
+		noteRefresh(ctx, err) // the refresh's own error matters more
 		return nil, nil, err
 	}
-	noteRefreshed() // without the note, the lists only seem older
+	noteRefresh(ctx, nil) // without the note, the lists only seem older
 	o, err := d.offers(ctx)
 	if err != nil {
 		return nil, nil, err

@@ -22,9 +22,12 @@ var (
 
 // HasKernel reports whether changes include a kernel.
 func HasKernel(changes []model.PackageChange) bool {
-	return slices.ContainsFunc(changes, func(p model.PackageChange) bool {
-		return kernelPackage.MatchString(p.Name) && !strings.Contains(p.Name, "-dbg")
-	})
+	return slices.ContainsFunc(changes, func(p model.PackageChange) bool { return IsKernel(p.Name) })
+}
+
+// IsKernel reports whether a package holds a kernel's image, or only depends on one.
+func IsKernel(name string) bool {
+	return kernelPackage.MatchString(name) && !strings.Contains(name, "-dbg")
 }
 
 // RebootFor returns why the host will need a reboot once changes are installed, or "".

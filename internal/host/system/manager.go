@@ -50,6 +50,8 @@ type Manager interface {
 	listsDate() time.Time
 	// readFixes reads the CVE ids of changes; see Patch.ReadFixes. It may reuse known, and leaves out the changes that it has not tried.
 	readFixes(ctx context.Context, p Patch, changes []model.PackageChange, known readings, fetch bool) (readings, error)
+	// mentions is Mentions for packages that are installed.
+	mentions(ctx context.Context, id string, packages versions) ([]Mention, error)
 	// script returns the lines of installScript that install changes.
 	script(p Patch, c Config, changes []model.PackageChange) (string, error)
 	// barred names the frozen changes that the package manager's settings no longer allow.

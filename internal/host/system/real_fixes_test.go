@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/theseusd/theseus/internal/host/internal/fakehost"
@@ -124,5 +125,35 @@ func TestRealDnf_Fixes(t *testing.T) {
 		h.wantFixes(h.readFixes(changes, false), "{[lib] [0002 0003] } {[tool] [] no advisory describes the new version}")
 		h.sh("touch -d 2020-01-01 " + dnfCache + "/*/repodata/*; dnf makecache --refresh")
 		fakehost.Equal(h.Host, ListsRefreshed(dnf{}).Year() > 2020, true)
+	})
+}
+
+func TestRealApt_Mentions(t *testing.T) {
+	builds := []build{{"fixed", "2", inMain, "\n\nfixed/changelog.Debian.gz fixed=2#0002 fixed=1#0001"},
+		{"linked", "2", inMain, "\n\nlinked -> fixed"}, {"native", "3", inMain, "\n\nnative/changelog.gz native=3#00011"},
+		{"bare", "1", inMain, ""}}
+	onRealHosts(t, apt{}, map[string][]build{"installed": builds}, func(h *realHost, builds []build) {
+		h.Check(syscall.Mount("tmpfs", docDir, "tmpfs", 0, ""))
+		h.debian(builds)
+		h.Files(docDir+"fixed/", docDir+"native/")
+		h.sh("dpkg --install /var/repo/every/*.deb")
+		got, err := Mentions(h.Context(), apt{}, "CVE-2026-0001", []string{"fixed", "linked", "native", "bare", "../doc/fixed"})
+		h.Check(err)
+		fakehost.Equal(h.Host, got, []Mention{{"fixed", "2", true}, {"linked", "2", true}, {"native", "3", false}})
+	})
+}
+
+func TestRealDnf_Mentions(t *testing.T) {
+	const spec = "Name: fixed\nVersion: 2\nRelease: 1\nSummary: none\nLicense: none\nBuildArch: noarch\n%description\n%files\n" +
+		"%changelog\n* Mon Jan 05 2026 Nobody\n- Fix CVE-2026-0001\n"
+	onRealHosts(t, dnf{}, map[string]string{"installed": spec}, func(h *realHost, spec string) {
+		h.redHat(update("bare", inVendor))
+		h.Files("/var/tmp/fixed.spec=" + spec)
+		h.sh("rpmbuild -bb --define '_rpmdir /var/fixed' /var/tmp/fixed.spec; rpm --install /var/fixed/*/*.rpm")
+		for id, want := range map[string]bool{"CVE-2026-0001": true, "CVE-2026-0002": false} {
+			got, err := Mentions(h.Context(), dnf{}, id, []string{"fixed", "bare", "absent"})
+			h.Check(err)
+			fakehost.Equal(h.Host, got, []Mention{{"fixed", "2-1", want}})
+		}
 	})
 }

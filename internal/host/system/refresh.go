@@ -19,6 +19,9 @@ import (
 
 const refreshFile = PatchDir + "/refresh.json"
 
+// ListsAge is how old a host's package lists may be if it is to count as current. They are refreshed daily.
+const ListsAge = 48 * time.Hour
+
 // Refreshes records Theseus's own refreshes of the package lists.
 type Refreshes struct {
 	Succeeded time.Time `json:",omitzero"`
@@ -42,24 +45,27 @@ func (r Refreshes) save() error {
 	return durable.WriteBytes(refreshFile, 0o644, text)
 }
 
-func noteRefreshed() error { return Refreshes{Succeeded: time.Now()}.save() }
-
 // Due reports whether the host's own time of day has come since the last success. A failure is retried after an hour.
 func (r Refreshes) Due(now time.Time) bool {
 	name, _ := os.Hostname() // it tells clones with one machine ID apart
 	offset := time.Duration(crc32.ChecksumIEEE([]byte(readText("/etc/machine-id")+name))%(24*60)) * time.Minute
 	slot := now.Add(-offset).Truncate(24 * time.Hour).Add(offset)
-	return r.Succeeded.Before(slot) && now.Sub(r.Failed) >= time.Hour
+	if !r.Failed.IsZero() {
+		return now.Sub(r.Failed) >= time.Hour
+	}
+	return r.Succeeded.Before(slot)
 }
 
 var errListsInUse = errors.New("the package lists are in use")
 
-// RefreshLists refreshes the package lists, and records the success or failure. A refresh that is canceled or gives way stays due.
-func RefreshLists(ctx context.Context, m Manager) error {
-	err := m.refresh(ctx)
+// RefreshLists refreshes the package lists, and records the success or failure.
+func RefreshLists(ctx context.Context, m Manager) error { return noteRefresh(ctx, m.refresh(ctx)) }
+
+// noteRefresh records the result of a refresh. One that is canceled or gives way stays due.
+func noteRefresh(ctx context.Context, err error) error {
 	switch {
 	case err == nil:
-		return noteRefreshed()
+		return Refreshes{Succeeded: time.Now()}.save()
 	case errors.Is(err, errListsInUse), errors.Is(ctx.Err(), context.Canceled):
 		return nil
 	}

@@ -119,6 +119,7 @@ func New(c Config) *Agent {
 	c.Cluster.Handle(pathList, a.answerList)
 	c.Cluster.Handle(pathPresent, a.answerPresent)
 	c.Cluster.Handle(pathHostStatus, a.answerHostStatus)
+	c.Cluster.Handle(pathHostMentions, answerHostMentions)
 	c.Cluster.Handle(pathHostCheck, a.answerHostCheck)
 	c.Cluster.Handle(pathHostPlan, a.answerHostPlan)
 	c.Cluster.Handle(pathHostFaults, a.answerHostFaults)

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent"
@@ -32,6 +33,7 @@ type Checker interface {
 type Agents interface {
 	Statuses(ctx context.Context, members map[string]model.Member) map[string]agent.Status
 	QuickStatuses(ctx context.Context, members map[string]model.Member) map[string]agent.Status
+	Mentions(ctx context.Context, member, cve string, packages []string) ([]system.Mention, error)
 	PlanHosts(ctx context.Context, p ledger.Picture) model.HostPlan
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -74,6 +75,10 @@ func (c *cluster) Statuses(context.Context, map[string]model.Member) map[string]
 
 func (c *cluster) QuickStatuses(context.Context, map[string]model.Member) map[string]agent.Status {
 	return nil
+}
+
+func (c *cluster) Mentions(context.Context, string, string, []string) ([]system.Mention, error) {
+	return nil, nil
 }
 
 func (c *cluster) PlanHosts(context.Context, ledger.Picture) model.HostPlan {

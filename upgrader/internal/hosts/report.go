@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/theseusd/theseus/internal/evidence"
@@ -41,13 +42,40 @@ func (s *Service) Report(ctx context.Context, q hostreport.Query) (r model.HostR
 	}
 	began := model.Stamp(time.Now())
 	statuses := s.Agents.Statuses(ctx, asked)
-	err = s.Records.View(func(v *fsm.View) error {
+	var fix *hostreport.Fix
+	err = s.Records.View(func(v *fsm.View) (err error) {
 		if err := selected.complete(v, p, statuses, began); err != nil {
 			return err
 		}
-		return selected.fill(&r, v)
+		if r.CVE == "" {
+			return selected.addChanges(v, r, func(*hostreport.Source, []byte) bool { return true })
+		}
+		fix, err = selected.traceFix(v, r.CVE)
+		return err
 	})
+	if err != nil {
+		return r, err
+	}
+	if fix != nil {
+		s.askChangelogs(ctx, asked, selected, fix, r.CVE)
+	}
+	err = s.Records.View(func(v *fsm.View) error { return selected.fill(&r, v, fix) })
 	return r, errors.Join(err, ctx.Err())
+}
+
+// askChangelogs adds what the hosts' installed changelogs say about a CVE id.
+func (s *Service) askChangelogs(ctx context.Context, members map[string]model.Member, all sources, fix *hostreport.Fix, cve string) {
+	var calls sync.WaitGroup
+	for id, m := range members {
+		source := all[m.Name]
+		if source.Status == nil {
+			continue
+		}
+		if packages := fix.Changelogs(*source.Status); packages != nil {
+			calls.Go(func() { source.Mentions, source.MentionsError = s.Agents.Mentions(ctx, id, cve, packages) })
+		}
+	}
+	calls.Wait()
 }
 
 func (s *Service) lookAtEvidence() (ledger.Picture, error) {
@@ -113,16 +141,7 @@ func (all sources) complete(v *fsm.View, p ledger.Picture, statuses map[string]a
 	return nil
 }
 
-func (all sources) fill(r *model.HostReport, v *fsm.View) (err error) {
-	var fix *hostreport.Fix
-	if r.CVE == "" {
-		err = all.addChanges(v, *r, func(*hostreport.Source, []byte) bool { return true })
-	} else {
-		fix, err = all.traceFix(v, r.CVE)
-	}
-	if err != nil {
-		return err
-	}
+func (all sources) fill(r *model.HostReport, v *fsm.View, fix *hostreport.Fix) error {
 	for _, name := range slices.SortedFunc(maps.Keys(all), natural.Compare) {
 		s := all[name]
 		s.Update(time.Now())

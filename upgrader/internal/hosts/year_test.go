@@ -20,6 +20,7 @@ import (
 
 	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/internal/evidence"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/hostreport"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
@@ -32,7 +33,7 @@ import (
 
 // estate plays nightly patches through the log of a real store, with real receipts. Its hosts all have one status.
 type estate struct {
-	Agents // only Statuses is called
+	Agents // only Statuses and Mentions are called
 
 	t       testing.TB
 	dir     string
@@ -111,6 +112,14 @@ func (e *estate) Statuses(_ context.Context, members map[string]model.Member) ma
 		all[id] = agent.Status{HostStatus: e.status}
 	}
 	return all
+}
+
+// Mentions plays changelogs that keep all their entries.
+func (e *estate) Mentions(_ context.Context, _, _ string, packages []string) (all []system.Mention, _ error) {
+	for _, name := range packages {
+		all = append(all, system.Mention{Package: name, Version: e.status.Installed[name+":amd64"], Named: true})
+	}
+	return all, nil
 }
 
 // observe lets half a day pass. A benchmark plays in the past, and does not wait.
