@@ -62,6 +62,7 @@ checks only the services that are registered or adopted.`
 
 func hostDisableCommand(a *cli.App) *cobra.Command {
 	var root string
+	var unpin bool
 	c := cli.Leaf("disable", "Stop allowing the cluster to patch and reboot this host", 0, 0, func(c *cobra.Command, _ []string) error {
 		if err := checkRoot(root); err != nil {
 			return err
@@ -70,13 +71,14 @@ func hostDisableCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		notes, err := patch.UnpinKernel(c.Context(), root)
+		notes, err := patch.UnpinKernel(c.Context(), root, unpin)
 		tellAll(a, notes)
 		if kept == "" {
 			return a.Tell(err, "this host is not enabled")
 		}
 		return a.Tell(err, "disabled; its settings are kept in %s", kept)
 	})
+	c.Flags().BoolVar(&unpin, "unpin", false, "remove the kernel's pin even if a kernel that failed its trial boot becomes the default")
 	c.Flags().StringVar(&root, "root", "", rootUsage)
 	return cli.Offline(c)
 }

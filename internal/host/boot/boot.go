@@ -24,6 +24,7 @@ const (
 	pinFile    = ownDir + "/pin.json"
 	triedFile  = ownDir + "/tried"
 	keptInitrd = "/boot/theseus.initrd"
+	expiryFile = "/etc/kernel/postinst.d/theseus-unpin"
 	envName    = "/theseus.env" // in ownDir, or in one of efiDirs
 )
 
@@ -53,6 +54,9 @@ type Status struct {
 
 // HoldsBack reports whether the pin keeps a candidate from running.
 func (s Status) HoldsBack() bool { return s.Stage == Untried || s.Stage == Failed }
+
+// KeepsOutBadKernel reports whether the candidate has really been started, and has failed.
+func (s Status) KeepsOutBadKernel() bool { return s.Stage == Failed && !s.Skipped }
 
 // Note explains the pin to an operator. It returns "" if there is none.
 func (s Status) Note() string {

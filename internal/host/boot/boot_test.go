@@ -68,7 +68,7 @@ func (h *testHost) at(want Stage) Loader {
 
 func (h *testHost) wantNoTrace() {
 	h.Helper()
-	for _, pattern := range []string{"/boot/theseus*", "/boot/*/theseus*", "/etc/systemd/system/*", customFile} {
+	for _, pattern := range []string{"/boot/theseus*", "/boot/*/theseus*", "/etc/systemd/system/*", customFile, expiryFile} {
 		files, _ := filepath.Glob(pattern)
 		fakehost.Equal(h.Host, files, nil)
 	}
@@ -78,20 +78,21 @@ func TestPlan(t *testing.T) {
 	type testCase struct{ file, probe, answer, want string }
 	menu := grubFile + "=" + grubText("0", "1")
 	fakehost.Each(t, map[string]testCase{
-		"plain":          {},
-		"saved nothing":  {file: grubFile + "=" + grubText("${saved_entry}", "1")},
-		"no GRUB":        {file: "-" + grubDir, want: "not Debian's GRUB"},
-		"BLS":            {file: menu + "blscfg\n", want: "not Debian's GRUB"},
-		"Proxmox":        {file: "/etc/kernel/proxmox-boot-uuids", want: "proxmox-boot-tool"},
-		"unused GRUB":    {file: `/proc/cmdline=initrd=\initrd ro`, want: "not started by GRUB"},
-		"no custom.cfg":  {file: strings.ReplaceAll(menu, "custom", "other"), want: "41_custom"},
-		"signed":         {file: menu + "set check_signatures=enforce\n", want: "signatures"},
-		"Xen first":      {file: grubFile + "=menuentry Xen {\n}\n" + grubText("0", "1"), want: "first entry"},
-		"operator's pin": {file: grubFile + "=" + grubText("1>2", "1"), want: `set to "1>2"`},
-		"custom default": {file: customFile + "=default=mine", want: `set to "mine"`},
-		"removed":        {file: "-" + imageOf("1"), want: "no longer in /boot"},
-		"RAID":           {probe: "abstraction", answer: "diskfilter\nmdraid1x", want: "on diskfilter mdraid1x"},
-		"btrfs":          {probe: "fs", answer: "btrfs", want: "on btrfs"},
+		"plain":            {},
+		"saved nothing":    {file: grubFile + "=" + grubText("${saved_entry}", "1")},
+		"no GRUB":          {file: "-" + grubDir, want: "not Debian's GRUB"},
+		"BLS":              {file: menu + "blscfg\n", want: "not Debian's GRUB"},
+		"Proxmox":          {file: "/etc/kernel/proxmox-boot-uuids", want: "proxmox-boot-tool"},
+		"unused GRUB":      {file: `/proc/cmdline=initrd=\initrd ro`, want: "not started by GRUB"},
+		"no custom.cfg":    {file: strings.ReplaceAll(menu, "custom", "other"), want: "41_custom"},
+		"signed":           {file: menu + "set check_signatures=enforce\n", want: "signatures"},
+		"Xen first":        {file: grubFile + "=menuentry Xen {\n}\n" + grubText("0", "1"), want: "first entry"},
+		"operator's pin":   {file: grubFile + "=" + grubText("1>2", "1"), want: `set to "1>2"`},
+		"custom default":   {file: customFile + "=default=mine", want: `set to "mine"`},
+		"unknown branches": {file: strings.ReplaceAll(menu, "savedefault", "if [ $initrdfail ]; then true; fi"), want: "without an initrd"},
+		"removed":          {file: "-" + imageOf("1"), want: "no longer in /boot"},
+		"RAID":             {probe: "abstraction", answer: "diskfilter\nmdraid1x", want: "on diskfilter mdraid1x"},
+		"btrfs":            {probe: "fs", answer: "btrfs", want: "on btrfs"},
 	}, func(fake *fakehost.Host, c testCase) {
 		h := newHost(fake)
 		h.Files(c.file)
@@ -181,6 +182,13 @@ func TestTrial(t *testing.T) {
 			h.install("3", "2", "1")
 			h.Says(h.at(Untried).Note(), "gives kernel 3 its trial")
 		},
+		"fails, and outlasts Theseus": func(h *testHost) {
+			fail(h)
+			h.Check(h.at(Failed).Settle(h.Context()))
+			h.Says(h.Read(expiryFile), `"$1" gt '2'`)
+			h.Check(Unpin(h.Context()))
+			h.wantNoTrace()
+		},
 		"is skipped": func(h *testHost) {
 			h.boot("1", "")
 			h.Says(h.at(Failed).Note(), "GRUB did not start")
@@ -231,6 +239,28 @@ func TestTrial(t *testing.T) {
 		h.Check(h.at(Untried).Arm())
 		story(h)
 	})
+}
+
+func TestMenu_InitrdlessEntry(t *testing.T) {
+	const text = `menuentry 'Ubuntu' $menuentry_id_option 'gnulinux-simple-uuid' {
+	recordfail
+	if [ x$grub_platform = xxen ]; then insmod xzio; fi
+	if [ "${initrdfail}" = 1 ]; then
+		linux	/vmlinuz-1 root=PARTUUID=a ro
+		initrd	/initrd.img-1
+	else
+		linux	/vmlinuz-1 root=PARTUUID=a ro panic=-1
+	fi
+	initrdfail
+}
+`
+	g := parseGrub(text, "")
+	menu := pin{Entry: g.first}.menu(g, marker("b"))
+	for part, want := range map[string]int{"/vmlinuz-1": 2, "/initrd.img-1": 2, "xzio": 2, "initrdfail": 0, "panic=-1": 0} {
+		if strings.Count(menu, part) != want {
+			t.Fatalf("want %q %d times in:\n%s", part, want, menu)
+		}
+	}
 }
 
 func FuzzGrub(f *testing.F) {

@@ -31,7 +31,12 @@ var (
 	savedLine   = regexp.MustCompile(`(?m)^saved_entry=(.*)`)
 	// These functions write to grubenv. The first would make a trial the default, and Ubuntu's would halt or divert the next boot.
 	recordingLine = regexp.MustCompile(`(?m)^[ \t]*(savedefault|recordfail|initrdfail)\n`)
+	initrdChoice  = regexp.MustCompile(`(?ms)^[ \t]*if \[ "\$\{initrdfail\}" = 1 \]; then\n(.*?)^[ \t]*else\n.*?^[ \t]*fi\n`)
 )
+
+// commands returns the body for a copy of e. With GRUB_FORCE_PARTUUID, Ubuntu's entries load the initrd only after an
+// attempt without it has panicked. A copy records no attempts, so it always loads the initrd.
+func (e entry) commands() string { return initrdChoice.ReplaceAllString(e.Body, "$1") }
 
 func readGrub() grubConfig {
 	return parseGrub(readText(grubFile)+readText(customFile), readText(grubDir+"/grubenv"))

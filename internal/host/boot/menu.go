@@ -23,7 +23,7 @@ func removeHook() error {
 }
 
 // fallbackEntry reads grub.cfg again, without the pin, if the pinned kernel has been removed.
-const fallbackEntry = `# Theseus writes this file. "theseus host disable" removes it.
+const fallbackEntry = `# Theseus writes this file. "theseus host disable --unpin" removes it.
 menuentry 'Linux %s, pinned by Theseus' %s--id theseus-fallback {
 %s	boot
 	set theseus_unpinned=true
@@ -65,13 +65,14 @@ func (p pin) menu(g grubConfig, marker string) string {
 	if g.first.Unrestricted {
 		access = "--unrestricted "
 	}
-	body := p.Entry.Body
+	body := p.Entry.commands()
 	if p.copyFits() {
 		body = strings.ReplaceAll(body, filepath.Base(initrdOf(p.Entry.Release)), filepath.Base(keptInitrd))
 	}
 	text := fmt.Sprintf(fallbackEntry, p.Entry.Release, access, body)
 	if marker != "" {
-		text += fmt.Sprintf(trialEntry, g.first.Release, access, linuxLine.ReplaceAllString(g.first.Body, "$1 "+trialArgs+" "+marker+"$3"))
+		body = linuxLine.ReplaceAllString(g.first.commands(), "$1 "+trialArgs+" "+marker+"$3")
+		text += fmt.Sprintf(trialEntry, g.first.Release, access, body)
 		trial = fmt.Sprintf(trialChoice, p.Env.locate())
 	}
 	var tests []string

@@ -52,6 +52,9 @@ func (l Loader) newPin(ctx context.Context) (p pin, err error) {
 	if p.Entry.Release == "" || p.Image == 0 {
 		return p, fmt.Errorf("the running kernel %s is no longer in /boot, or not in %s", release, grubFile)
 	}
+	if strings.Contains(p.Entry.commands(), "initrdfail") {
+		return p, errors.New("GRUB's entry may boot without an initrd, in an unknown way: unset GRUB_FORCE_PARTUUID, and run `update-grub`")
+	}
 	if err := checkSpace(release); err != nil {
 		return p, err
 	}
@@ -143,7 +146,10 @@ func (l Loader) Settle(ctx context.Context) error {
 	if err := write(menuFile, l.pin.menu(l.grub, "")); err != nil {
 		return err
 	}
-	return StopTimer(ctx)
+	if err := StopTimer(ctx); err != nil {
+		return err
+	}
+	return l.setExpiry()
 }
 
 // Unpin leaves the boot loader as it was before Pin.
@@ -159,5 +165,5 @@ func Unpin(ctx context.Context) error {
 			return err
 		}
 	}
-	return errors.Join(remove(keptInitrd), remove(ownDir))
+	return errors.Join(remove(keptInitrd), remove(ownDir), remove(expiryFile))
 }

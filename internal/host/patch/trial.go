@@ -84,12 +84,18 @@ func (l Local) trialNeeds(now model.Boot, pending []model.PackageChange) (t host
 	return t, nil
 }
 
-// UnpinKernel leaves the boot loader of the host below root as Theseus found it. It returns notes for the operator.
-func UnpinKernel(ctx context.Context, root string) (notes []string, err error) {
+// UnpinKernel leaves the boot loader of the host below root as Theseus found it. Without force, it keeps a pin
+// that a failed kernel makes necessary. It returns notes for the operator.
+func UnpinKernel(ctx context.Context, root string, force bool) (notes []string, err error) {
 	if root != "" {
 		return nil, nil
 	}
 	loader, _ := boot.Read(system.CurrentBoot("")) // a damaged pin is removed too
+	if loader.KeepsOutBadKernel() && !force {
+		note := "kernel " + loader.Fallback + " stays pinned, because kernel " + loader.Candidate + " failed its trial boot: " +
+			"the installation of a later kernel removes the pin, and so does `sudo theseus host disable --unpin`"
+		return []string{note}, loader.Settle(ctx)
+	}
 	if err := boot.Unpin(ctx); err != nil || loader.Stage == boot.Unpinned {
 		return nil, err
 	}

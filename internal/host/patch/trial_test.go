@@ -40,3 +40,23 @@ func TestTrial_NeedsAndPermission(t *testing.T) {
 		Must(wholeHost.Trial(h.Context(), boot.StepDisarm))
 	})
 }
+
+func TestUnpinKernel_AfterFailedTrial(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		entry := func(release string) string {
+			return "menuentry 'gnulinux-" + release + "-advanced-a' {\nlinux /vmlinuz-" + release + "\n}\n"
+		}
+		h.Files("/boot/grub/grub.cfg="+entry("2")+entry("1")+"source /custom.cfg", "/boot/vmlinuz-1", "/boot/vmlinuz-2",
+			"/proc/cmdline=BOOT_IMAGE=/vmlinuz-1", "/etc/systemd/system/")
+		h.Prints("grub-probe", "ext2")
+		earlier := model.Boot{ID: "earlier", Kernel: "1"}
+		h.Check(Must(boot.Read(earlier)).Pin(h.Context()))
+		h.Check(Must(boot.Read(earlier)).Arm())
+		h.Files("/boot/grub/theseus/theseus.env=used")
+
+		h.Says(Must(UnpinKernel(h.Context(), "", false))[0], "kernel 1 stays pinned")
+		fakehost.Equal(h, Must(boot.Read(system.CurrentBoot(""))).Stage, boot.Failed)
+		h.Says(Must(UnpinKernel(h.Context(), "", true))[1], "the next boot uses kernel 2")
+		fakehost.Equal(h, Must(boot.Read(system.CurrentBoot(""))).Stage, boot.Unpinned)
+	})
+}

@@ -3,7 +3,9 @@ package system
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -31,7 +33,7 @@ func grubDir(root string) string {
 }
 
 // chosenKernel returns the installed kernel that the boot loader's default names, and the file that says so.
-// Both are "" if the boot loader takes its first entry, or is not known.
+// Both are "" if the boot loader takes its newest kernel, or is not known.
 func chosenKernel(root string, installed []string) (release, file string) {
 	entry, file := defaultEntry(root)
 	for _, one := range installed {
@@ -39,10 +41,36 @@ func chosenKernel(root string, installed []string) (release, file string) {
 			release = one
 		}
 	}
-	if release == "" {
+	switch {
+	case release != "":
+		return release, file
+	case strings.Contains(file, "/grub"):
+		return topLevelKernel(root, installed)
+	}
+	return "", ""
+}
+
+// topLevelKernel is chosenKernel for a kernel that stays GRUB's first entry when newer ones arrive.
+func topLevelKernel(root string, installed []string) (release, file string) {
+	releaseOf := func(image string) string { return strings.TrimPrefix(filepath.Base(image), "vmlinuz-") }
+	menu := grubDir(root) + "/grub.cfg"
+	images := grubImages(readText(root + menu))
+	first := releaseOf(images["0"])
+	if !slices.Contains(installed, first) {
 		return "", ""
 	}
-	return release, file
+	settings, _ := filepath.Glob(root + "/etc/default/grub.d/*.cfg")
+	for _, path := range append(settings, root+"/etc/default/grub") {
+		if releaseOf(lastSetting(path, "GRUB_TOP_LEVEL=")) == first {
+			return first, strings.TrimPrefix(path, root)
+		}
+	}
+	for _, image := range images {
+		if other := releaseOf(image); slices.Contains(installed, other) && newerKernel(other, first) {
+			return first, menu
+		}
+	}
+	return "", ""
 }
 
 // defaultEntry returns the default of Proxmox's boot tool, of systemd-boot or of GRUB.

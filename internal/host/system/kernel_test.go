@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"os"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -64,6 +65,7 @@ func TestNeedsReboot_Pins(t *testing.T) {
 			"submenu 'A' {\n\tmenuentry 'D' {\n\t\tlinux\t/vmlinuz-%[2]s\n\t}\n\tmenuentry 'D' {\n\t\tlinux\t/vmlinuz-%s\n\t}\n}\n",
 			entry, newKernel, oldKernel)
 	}
+	oldFirst := strings.Replace(menu("0"), newKernel, oldKernel, 1)
 	const saved = "/etc/default/grub=GRUB_DEFAULT=saved"
 	for name, c := range map[string]struct {
 		files  []string
@@ -71,6 +73,10 @@ func TestNeedsReboot_Pins(t *testing.T) {
 	}{
 		"no boot loader": {},
 		"first entry":    {[]string{menu("0"), "/boot/grub/grubenv=saved_entry=" + oldKernel}, false},
+		"top level":      {[]string{oldFirst}, true},
+		"outdated menu":  {[]string{strings.ReplaceAll(oldFirst, newKernel, oldKernel)}, false},
+		"top level, set before the update": {[]string{strings.ReplaceAll(oldFirst, newKernel, oldKernel),
+			"/etc/default/grub.d/pin.cfg=GRUB_TOP_LEVEL=/boot/vmlinuz-" + oldKernel}, true},
 		"title":          {[]string{menu("Advanced>Debian, with Linux " + oldKernel)}, true},
 		"position":       {[]string{menu("1>1")}, true},
 		"saved":          {[]string{menu("${saved_entry}"), "/boot/grub/grubenv=saved_entry=gnulinux-" + oldKernel + "-advanced"}, true},
