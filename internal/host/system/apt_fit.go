@@ -21,7 +21,7 @@ type platform struct {
 	id, release string // as in os-release
 }
 
-// builtFor returns the other release or architecture that the deb of an installed package is for, or "".
+// builtFor returns the other distribution, release or architecture that the deb of an installed package is for, or "".
 func (h platform) builtFor(one deb.Package) string {
 	installed := h.installed[one.Name]
 	if installed == "" {
@@ -33,8 +33,42 @@ func (h platform) builtFor(one deb.Package) string {
 	if mark := h.mark(one.Version); mark != "" && mark != h.release && mark != h.mark(installed) {
 		return "release " + mark
 	}
+	if h.ofOtherDistribution(one, installed) {
+		return "another distribution"
+	}
+	if one.Name == "base-files" && releaseMarks[h.id] != nil && !sameBase(one.Version, installed) {
+		return "another release"
+	}
 	return ""
 }
+
+// changedByUbuntu holds packages that each host has from its distribution, and that Ubuntu never takes unchanged from Debian.
+var changedByUbuntu = []string{"base-files", "dpkg", "libc6"}
+
+// ubuntuBuild matches a version that Ubuntu has changed or rebuilt.
+var ubuntuBuild = regexp.MustCompile(`ubuntu|\dbuild\d`)
+
+func debianBuild(version string) bool {
+	return releaseMarks["debian"].MatchString(version) && !ubuntuBuild.MatchString(version)
+}
+
+// ofOtherDistribution tells Debian's debs from Ubuntu's. A package that the host already has from the other one may stay with it.
+func (h platform) ofOtherDistribution(one deb.Package, installed string) bool {
+	switch {
+	case slices.Contains(changedByUbuntu, one.Name):
+		return ubuntuBuild.MatchString(one.Version) != ubuntuBuild.MatchString(installed)
+	case h.id == "ubuntu":
+		return debianBuild(one.Version) && !debianBuild(installed)
+	case h.id == "debian":
+		return strings.Contains(one.Version, "ubuntu") && !strings.Contains(installed, "ubuntu")
+	}
+	return false
+}
+
+// baseRelease matches the part of a version of base-files that lasts for a release: 13ubuntu10 of 13ubuntu10.2, and 13 of 13.8+deb13u8.
+var baseRelease = regexp.MustCompile(`^([\d.]+ubuntu\d+|\d*)`)
+
+func sameBase(a, b string) bool { return baseRelease.FindString(a) == baseRelease.FindString(b) }
 
 func (h platform) mark(version string) string {
 	if pattern := releaseMarks[h.id]; pattern != nil && h.release != "" {

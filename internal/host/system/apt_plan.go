@@ -33,10 +33,14 @@ func parseSimulation(output string) (t transaction) {
 	return t
 }
 
+// samePhase replaces the machine ID by which apt decides whether a phased update is due. With their own IDs, the later
+// hosts of a run would get updates that the first ones have skipped. It is constant, so that plans and separate runs agree too.
+var samePhase = []string{"-o", "APT::Machine-ID=74686573657573000000000000000000"}
+
 // simulate returns what a command of apt-get would do.
 func simulate(ctx context.Context, options []string, command ...string) (transaction, error) {
 	quiet := []string{"--simulate", "-o", "APT::Get::AutomaticRemove=false", "-o", "APT::Get::Assume-Yes=false"}
-	out, err := run(ctx, "apt-get", slices.Concat(options, command, quiet)...)
+	out, err := run(ctx, "apt-get", slices.Concat(options, command, quiet, samePhase)...)
 	return parseSimulation(out), err
 }
 

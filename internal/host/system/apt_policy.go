@@ -27,7 +27,7 @@ var (
 
 // readPolicies returns the policies of packages, by apt's names for them.
 func readPolicies(ctx context.Context, options, names []string) (map[string]aptPolicy, error) {
-	out, err := run(ctx, "apt-cache", slices.Concat(options, []string{"policy", "--"}, names)...)
+	out, err := run(ctx, "apt-cache", slices.Concat(options, samePhase, []string{"policy", "--"}, names)...)
 	all := map[string]aptPolicy{}
 	var name, version string
 	for line := range strings.SplitSeq(out, "\n") {

@@ -29,6 +29,7 @@ type Gatherer struct {
 type inventory struct {
 	hosts     []string
 	installed versions // by name:architecture
+	ubuntu    bool     // or a derivative of it
 	native    string
 	archs     []string
 	status    string // for dpkg's database
@@ -38,12 +39,15 @@ var validArch = regexp.MustCompile(`^[a-z0-9][a-z0-9-]*$`)
 
 // inventoryOf leaves the relationships out of the status, since apt needs only those of the archive's versions.
 func inventoryOf(h model.Host) (inventory, error) {
-	in := inventory{hosts: []string{h.Name}, installed: h.Installed}
+	in := inventory{hosts: []string{h.Name}, installed: h.Installed, ubuntu: strings.HasPrefix(h.Distribution, "Ubuntu")}
 	var status strings.Builder
 	for _, full := range slices.Sorted(maps.Keys(h.Installed)) {
 		name, arch, _ := strings.Cut(full, ":")
 		if name == "dpkg" {
 			in.native = arch
+		}
+		if slices.Contains(changedByUbuntu, name) && ubuntuBuild.MatchString(h.Installed[full]) {
+			in.ubuntu = true
 		}
 		if arch != "all" && !slices.Contains(in.archs, arch) {
 			in.archs = append(in.archs, arch)
@@ -124,7 +128,9 @@ Dir::Etc::preferencesparts "/dev/null";
 APT::Default-Release "";
 APT::Install-Recommends "false";
 APT::Install-Suggests "false";
-APT::Get::Always-Include-Phased-Updates "true";
+APT::Get::Always-Include-Phased-Updates "false";
+APT::Get::Never-Include-Phased-Updates "true";
+APT::Get::Phase-Policy "false";
 APT::Get::AllowUnauthenticated "false";
 Acquire::AllowInsecureRepositories "false";
 Acquire::Languages "none";
@@ -177,6 +183,9 @@ func (g Gatherer) resolve(ctx context.Context, in inventory, warn func(string)) 
 		return nil, err
 	}
 	options := Patch{Dir: g.Dir}.aptOptions()
+	if err := checkOrigins(ctx, options, in); err != nil {
+		return nil, err
+	}
 	policies, err := readPolicies(ctx, options, slices.Sorted(maps.Keys(in.installed)))
 	if err != nil {
 		return nil, err
@@ -204,7 +213,7 @@ func (g Gatherer) resolve(ctx context.Context, in inventory, warn func(string)) 
 		case len(policy.offered) == 0 || deb.Compare(policy.offered[0], policy.installed) < 0:
 			problem = "updates may be missing, because the sources have no version, or only older ones, of "
 		case policy.candidate != policy.installed && t.version(name) == "":
-			problem = "the package lacks the updates that apt keeps back: "
+			problem = "the package lacks the updates that are phased, or that apt keeps back: "
 		default:
 			continue
 		}
@@ -216,13 +225,23 @@ func (g Gatherer) resolve(ctx context.Context, in inventory, warn func(string)) 
 	return wanted, nil
 }
 
-var leadingNumber = regexp.MustCompile(`^\d*`)
-
-// checkRelease compares the versions of base-files, whose first number changes with each release of Debian and Ubuntu LTS.
-func checkRelease(base aptPolicy) error {
-	same := func(version string) bool {
-		return leadingNumber.FindString(version) == leadingNumber.FindString(base.installed)
+// checkOrigins refuses Debian's archive for Ubuntu and its derivatives, and Ubuntu's for any other host.
+func checkOrigins(ctx context.Context, options []string, in inventory) error {
+	foreign := "Ubuntu"
+	if in.ubuntu {
+		foreign = "Debian"
 	}
+	out, err := run(ctx, "apt-cache", append(options, "policy")...)
+	if err == nil && strings.Contains(out, "o="+foreign+",") {
+		return fmt.Errorf("apt's sources are for another distribution (%s): name the hosts' sources with --sources FILE, "+
+			"and build one package for each release", foreign)
+	}
+	return err
+}
+
+// checkRelease compares the versions of base-files.
+func checkRelease(base aptPolicy) error {
+	same := func(version string) bool { return sameBase(version, base.installed) }
 	if len(base.offered) == 0 || same(base.candidate) && slices.ContainsFunc(base.offered, same) {
 		return nil
 	}

@@ -15,18 +15,24 @@ func TestRealApt_Gather(t *testing.T) {
 	archive := []build{{"dpkg:s390x", "1", inMain, ""}, {"base-files", "12.4", inMain, ""}, {"theseus", "2", inMain, ""},
 		{"lib:s390x", "2", inSecurity, "Depends: awk"}, {"lib:s390x", "3", inBackports, ""}, {"lib", "9", "", ""},
 		{"gawk", "1", inMain, "Provides: awk"}, {"mawk", "1", inMain, "Provides: awk"}, {"stuck", "2", inMain, "Depends: absent"},
+		{"halted", "2", inMain, "Phased-Update-Percentage: 0"},
 		{"meta", "2", inSecurity, "Depends: linux-image-2\nRecommends: gawk"}, {"linux-image-2", "2", inSecurity, ""}}
 	onRealHosts(t, apt{}, map[string]testCase{
 		"new kernel": {installed: versions{"meta:all": "1", "theseus:all": "1"}, setUp: pinCommand("lib", "version *", -1),
 			want: "n1: 1 deb; n2: 2 debs; lib_2_s390x.deb linux-image-2_2_all.deb meta_2_all.deb."},
-		"unknown package": {installed: versions{"shop:all": "1"}, want: "warning: n2: updates may be missing...of shop;"},
-		"kept back":       {installed: versions{"stuck:all": "1"}, want: "keeps back: stuck;"},
-		"older release":   {installed: versions{"base-files:all": "11.1"}, want: "another release"},
-		"newer release":   {installed: versions{"base-files:all": "13"}, want: "another release"},
-		"bad version":     {installed: versions{"a:all": "1\nEssential: yes"}, want: "not a Debian package"},
-		"silent host":     {want: "n2: the list lacks"},
-		"changed deb":     {installed: versions{}, setUp: "sed -i s/none/nine/ /var/repo/*/lib_2.deb", want: "Hash Sum mismatch"},
-		"unsigned":        {installed: versions{}, setUp: "sed -i 's/.trusted=yes.//' /etc/apt/sources.list", want: "not signed"},
+		"unknown package":  {installed: versions{"shop:all": "1"}, want: "warning: n2: updates may be missing...of shop;"},
+		"kept back":        {installed: versions{"stuck:all": "1"}, want: "keeps back: stuck;"},
+		"older release":    {installed: versions{"base-files:all": "11.1"}, want: "another release"},
+		"newer release":    {installed: versions{"base-files:all": "13"}, want: "another release"},
+		"Ubuntu":           {installed: versions{"base-files:all": "12ubuntu4.7"}, want: "another distribution"},
+		"Ubuntu's sources": {installed: versions{}, setUp: "sed -i s/Debian/Ubuntu/ /var/repo/*/Release", want: "another distribution"},
+		"Ubuntu, from a mirror without an origin": {installed: versions{"base-files:all": "12ubuntu4.7"},
+			setUp: "sed -i /Origin/d /var/repo/*/Release", want: "another release"},
+		"halted":      {installed: versions{"halted:all": "1"}, want: "keeps back: halted; n2: 0 debs"},
+		"bad version": {installed: versions{"a:all": "1\nEssential: yes"}, want: "not a Debian package"},
+		"silent host": {want: "n2: the list lacks"},
+		"changed deb": {installed: versions{}, setUp: "sed -i s/none/nine/ /var/repo/*/lib_2.deb", want: "Hash Sum mismatch"},
+		"unsigned":    {installed: versions{}, setUp: "sed -i 's/.trusted=yes.//' /etc/apt/sources.list", want: "not signed"},
 	}, func(h *realHost, c testCase) {
 		h.debian(archive)
 		h.sh(c.setUp)

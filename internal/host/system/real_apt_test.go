@@ -209,3 +209,28 @@ func TestRealApt_MissingRecommendation(t *testing.T) {
 		h.play(s)
 	})
 }
+
+func TestRealApt_PhasedUpdates(t *testing.T) {
+	var builds []build
+	for i := range 12 {
+		name := fmt.Sprint("lib", i)
+		builds = append(builds, build{name, "1", "", ""}, build{name, "2", inMain, "Phased-Update-Percentage: 50"})
+	}
+	onRealHosts(t, apt{}, map[string][]build{"two machine IDs": builds}, func(h *realHost, builds []build) {
+		h.debian(builds)
+		h.Files("/etc/machine-id=" + strings.Repeat("a", 32))
+		staging, leftOut, err := h.freeze(everything)
+		h.Check(err)
+		if len(staging) == 0 || len(leftOut) == 0 {
+			h.Fatalf("apt has not phased the updates: it takes %v", describe(staging))
+		}
+		h.Files("/etc/machine-id=" + strings.Repeat("b", 32))
+		production, _, err := h.freeze(everything)
+		h.Check(err)
+		fakehost.Equal(h.Host, production, staging)
+		pending, err := apt{}.Pending(h.Context(), h.config)
+		h.Check(err)
+		fakehost.Equal(h.Host, slices.DeleteFunc(pending.Packages, func(one model.PackageChange) bool { return one.LeftOut != "" }), staging)
+		h.installExactly(production)
+	})
+}
