@@ -35,7 +35,7 @@ func hostEnableCommand(a *cli.App) *cobra.Command {
 			err = patch.SetUndo(root, undo)
 		}
 		if undo {
-			notes = append(notes, "undo is on: from the next patch on, the host keeps the old versions, and reinstalls them if its turn fails")
+			notes = append(notes, patch.UndoNote(root))
 		} else if c.Flags().Changed("undo") {
 			notes = append(notes, "undo is off: the next patch deletes the old versions that the host has kept")
 		}

@@ -83,6 +83,14 @@ func SetUndo(root string, on bool) error {
 	return host.Refused("%s has a layout that this command cannot edit: set `%s` there by hand", file, line)
 }
 
+// UndoNote tells the operator the effect of `undo: true` on the enabled host below root.
+func UndoNote(root string) string {
+	if c, err := OpenLocal(host.Config{Root: root}).hostConfig(); err == nil && !c.CanUndo() {
+		return "warning: this host uses dnf, so it keeps no old versions, and a failed turn is not undone; a trial boot needs Debian's GRUB"
+	}
+	return "undo is on: from the next patch on, the host keeps the old versions, and reinstalls them if its turn fails"
+}
+
 func withNewline(text string) string { return strings.TrimSuffix(text, "\n") + "\n" }
 
 const disabledSuffix = ".disabled"

@@ -21,3 +21,11 @@ func TestSetUndo(t *testing.T) {
 		fakehost.Equal(h, h.Read(root+system.ConfigFile), want)
 	}
 }
+
+func TestUndoNote(t *testing.T) {
+	for manager, want := range map[string]string{"apt": "keeps the old versions", "dnf": "keeps no old versions"} {
+		h, root := &fakehost.Host{T: t}, t.TempDir()
+		h.Files(root + system.ConfigFile + "=package-manager: " + manager)
+		h.Says(UndoNote(root), want)
+	}
+}

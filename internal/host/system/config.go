@@ -39,6 +39,7 @@ const ConfigTemplate = `# This file allows Theseus to patch and reboot this host
 type Config struct {
 	Exclude                        []string // patterns for names of packages
 	UndoAnySeries                  []string // patterns for names of packages whose daemons may go back to another series
+	UndoExclude                    []string // patterns for names of packages that never go back
 	Ignore                         []string // patterns for names of units, and for mount points
 	Before, After, Healthy, Reboot string   // lines for sh -c
 	PackageManager                 string   // "apt", "dnf", or "" for the host's default
@@ -96,6 +97,8 @@ func (c *Config) set(name string, value *yaml.Node) (err error) {
 		if value.Tag == "!!bool" {
 			err = errors.New(`must list packages, such as [shop], or ["*"] for all`)
 		}
+	case "undo-exclude":
+		c.UndoExclude, err = parseList(value, excludePattern, `the name of a package: write a list such as [shop, "shop-*"]`)
 	case "ignore":
 		c.Ignore, err = parseList(value, ignorePattern, `a unit or a mount point: write a list such as ["backup-*", /mnt/usb]`)
 	case "before":
@@ -123,7 +126,7 @@ func (c *Config) set(name string, value *yaml.Node) (err error) {
 		c.PackageManager = value.Value
 	default:
 		return errors.New("there is no such field: use exclude, before, after, healthy, ignore, reboot, undo, undo-any-series, " +
-			"refresh, remove-old-kernels, kernel-pinned or package-manager")
+			"undo-exclude, refresh, remove-old-kernels, kernel-pinned or package-manager")
 	}
 	return err
 }

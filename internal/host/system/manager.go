@@ -78,9 +78,15 @@ func (c Config) Manager() Manager {
 	return apt{}
 }
 
+// CanUndo reports whether the host's package manager has an undo.
+func (c Config) CanUndo() bool { return c.Manager() == apt{} }
+
 // StateKey changes whenever the results of Pending or Installed may have changed.
-func StateKey(m Manager) (key string) {
-	for _, pattern := range append(m.stateFiles(), ConfigFile) {
+func StateKey(m Manager) string { return filesKey(append(m.stateFiles(), ConfigFile)...) }
+
+// filesKey changes with the files that match the patterns.
+func filesKey(patterns ...string) (key string) {
+	for _, pattern := range patterns {
 		paths, _ := filepath.Glob(pattern)
 		for _, path := range paths {
 			if info, err := os.Stat(path); err == nil {

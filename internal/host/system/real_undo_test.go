@@ -91,6 +91,7 @@ func (h *realHost) setUpUndo(s undoStory) {
 func (h *realHost) playUndo(s undoStory) {
 	h.setUpUndo(s)
 	h.config.UndoAnySeries = s.config.UndoAnySeries
+	h.config.UndoExclude = s.config.UndoExclude
 	before := h.sh(hostState)
 	s.next = cmp.Or(s.next, "deb app 2")
 	h.patchKeeping(s)
@@ -198,6 +199,8 @@ func TestRealUndo_Sets(t *testing.T) {
 		"pinned":           {meanwhile: pinCommand("app", "version 1", -1)},
 		"daemon":           {old: "deb app 1.1.0" + daemon, next: "deb app 1.2.0", stays: "series 1.1 to 1.2", want: "[] [app]"},
 		"daemon, allowed":  {old: "deb app 1.1.0" + daemon, next: "deb app 1.2.0", config: Config{UndoAnySeries: []string{"a*"}}},
+		"excluded": {old: "deb app 1; deb zoo 1", next: "deb app 2; deb zoo 2", config: Config{UndoExclude: []string{"a*"}},
+			stays: "undo-exclude", want: "[zoo=1] [app]"},
 		"database": {config: Config{UndoAnySeries: []string{"*"}},
 			old: "deb mariadb-server 10.11.1; for p in app client lib plugin; do deb $p 1; done",
 			next: `deb mariadb-server 11.4.1 'field "Depends: lib (>= 2)"; field "Breaks: plugin (<< 2)"'
@@ -228,6 +231,9 @@ func TestWhyUnsafe(t *testing.T) {
 		{Name: "postgresql-15", From: "15.18-0+deb12u1", To: "15.20-0+deb12u1"}: true,
 		{Name: "postgresql-16", To: "16.1-1"}:                                   false,
 		{Name: "etcd-server", From: "3.4.23-4", To: "3.5.16-4"}:                 false,
+		{Name: "opensearch", From: "2.19.1", To: "2.19.2"}:                      false,
+		{Name: "opensearch", From: "2.19.1-1", To: "2.19.1-2"}:                  true,
+		{Name: "mysql-server-8.0", From: "8.0.32-1", To: "8.0.33-1"}:            false,
 		{Name: "systemd", From: "252.38-1", To: "252.39-1"}:                     true,
 		{Name: "shop", From: "3.5", To: "3.6.1"}:                                false,
 		{Name: "shop", From: "1", To: "2"}:                                      false,

@@ -80,7 +80,7 @@ func keptState(c Config) string {
 	if info, err := os.Stat(dpkgStatus); err == nil {
 		changed = info.ModTime()
 	}
-	return fmt.Sprint(changed.UnixNano(), c.UndoAnySeries)
+	return fmt.Sprint(changed.UnixNano(), c.UndoAnySeries) + strings.Join(c.UndoExclude, " ")
 }
 
 // Prepared returns the way back from a patch that has not begun, and whether it still fits the host.

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/theseusd/theseus/internal/host/proc"
 	"github.com/theseusd/theseus/internal/host/repack"
@@ -15,6 +16,9 @@ import (
 var (
 	// bootPackage matches, beside the kernels and the microcode, the packages whose effect only a boot would show.
 	bootPackage = regexp.MustCompile(`^(linux-headers-|grub2?-|shim(-|$)|systemd-boot)`)
+	// oneWayServer matches the servers that mark or migrate their data in any release, and do not support a lower one afterwards.
+	oneWayServer = regexp.MustCompile(`^((elasticsearch|kibana)(-oss)?|opensearch(-dashboards)?|wazuh-indexer|graylog-datanode|` +
+		`gitlab-[ce]e|mysql-(community-|commercial-)?server(-core)?(-[\d.]+)?|percona-(server|xtradb-cluster)-server)$`)
 	serviceFile = regexp.MustCompile(`/systemd/system/[^/]+\.service$|^/etc/init\.d/.`)
 )
 
@@ -26,6 +30,9 @@ func whyUnsafe(one model.PackageChange, files []repack.File, programs map[string
 		if pattern.MatchString(name) {
 			return "kernels, microcode and boot loaders stay installed", ""
 		}
+	}
+	if isOneWay(one) {
+		return oneWay, ""
 	}
 	recipe := recipes.OfPackage(name)
 	from, to := recipes.SeriesStep(recipe, one.From, one.To)
@@ -46,11 +53,24 @@ func whyUnsafe(one model.PackageChange, files []repack.File, programs map[string
 	return "", ""
 }
 
-// applyDoubts makes the secured packages stay whose series root has not allowed to go back. markTied must follow.
+const oneWay = "an older release may refuse the data that this one has opened"
+
+// isOneWay reports whether a change brings another release of a oneWayServer, and not only another build.
+func isOneWay(one model.PackageChange) bool {
+	from, _, _ := strings.Cut(one.From, "-")
+	to, _, _ := strings.Cut(one.To, "-")
+	return oneWayServer.MatchString(bareName(one.Name)) && from != to
+}
+
+// applyDoubts makes the secured packages stay that root has excluded, or not allowed to leave their series. markTied must follow.
 func (k Kept) applyDoubts(c Config) {
 	for i, one := range k.Packages {
 		switch {
 		case !one.Secured:
+		case isOneWay(one.PackageChange): // an earlier release has secured it
+			k.Packages[i].Stays = oneWay
+		case matchesPackage(c.UndoExclude, one.Name):
+			k.Packages[i].Stays = "listed under undo-exclude in host.yaml"
 		case matchesPackage(c.UndoAnySeries, bareName(one.Name)):
 			k.Packages[i].Stays = ""
 		default:
