@@ -57,13 +57,24 @@ func (p Patch) changelogOf(ctx context.Context, b binary, fetch bool) (changelog
 	return changelog{}, errNoChangelog
 }
 
+func (b binary) cacheName() string {
+	return path.Base(b.name + "_" + strings.ReplaceAll(b.version, ":", "%3a") + "_" + b.arch + ".deb")
+}
+
+// ownDeb returns the patch's file of b, or "".
+func (p Patch) ownDeb(b binary) string {
+	for _, file := range []string{p.file("debs/" + b.cacheName()), p.Repository() + "/" + path.Base(b.file)} {
+		if info, err := os.Stat(file); err == nil && !info.IsDir() {
+			return file
+		}
+	}
+	return ""
+}
+
 // readDeb reads the patch's own deb of b, or else a temporary download.
 func (p Patch) readDeb(ctx context.Context, b binary, fetch bool) (changelog, error) {
-	name := path.Base(b.name + "_" + strings.ReplaceAll(b.version, ":", "%3a") + "_" + b.arch + ".deb")
-	for _, file := range []string{p.file("debs/" + name), p.Repository() + "/" + path.Base(b.file)} {
-		if info, err := os.Stat(file); err == nil && !info.IsDir() {
-			return extractChangelog(ctx, file, b)
-		}
+	if file := p.ownDeb(b); file != "" {
+		return extractChangelog(ctx, file, b)
 	}
 	if !fetch {
 		return changelog{}, errNotFetched
@@ -74,7 +85,7 @@ func (p Patch) readDeb(ctx context.Context, b binary, fetch bool) (changelog, er
 	if err := checkFree(p.Dir, 2*b.size+spareSpace, "free some space"); err != nil {
 		return changelog{}, err
 	}
-	file := p.file("debs/partial/" + name)
+	file := p.file("debs/partial/" + b.cacheName())
 	defer os.Remove(file)
 	if err := p.fetchDebs(ctx, b.name+":"+b.arch+"="+b.version); err != nil {
 		return changelog{}, err
@@ -90,24 +101,32 @@ func (p Patch) fetchDebs(ctx context.Context, wanted ...string) error {
 	return withRemedy(err, "")
 }
 
-// extractChangelog writes none of the deb's files to disk.
-func extractChangelog(ctx context.Context, file string, b binary) (changelog, error) {
+func extractChangelog(ctx context.Context, file string, b binary) (log changelog, err error) {
+	err = scanDeb(ctx, file, func(files *tar.Reader) (err error) {
+		log, err = scanDocs(files, b)
+		return err
+	})
+	return log, err
+}
+
+// scanDeb passes a deb's files to scan, and writes none of them to disk.
+func scanDeb(ctx context.Context, file string, scan func(*tar.Reader) error) error {
 	cmd := exec.CommandContext(ctx, "dpkg-deb", "--fsys-tarfile", file)
 	cmd.Env = append(os.Environ(), "DPKG_DEB_THREADS_MAX=1") // the host's services are at work
 	out, err := cmd.StdoutPipe()
 	if err != nil {
-		return changelog{}, err
+		return err
 	}
 	if err := cmd.Start(); err != nil {
-		return changelog{}, err
+		return err
 	}
 	defer context.AfterFunc(ctx, func() { out.Close() })() // the children of dpkg-deb outlive it
-	log, err := scanDocs(tar.NewReader(out), b)
+	err = scan(tar.NewReader(out))
 	io.Copy(io.Discard, out) // Wait reports a failure
 	if failure := cmd.Wait(); failure != nil {
-		return changelog{}, fmt.Errorf("dpkg-deb cannot unpack the deb: %w", failure)
+		return fmt.Errorf("dpkg-deb cannot unpack the deb: %w", failure)
 	}
-	return log, err
+	return err
 }
 
 // scanDocs finds the changelog among a deb's files. changelog.gz is upstream's, unless the package is native and has no other.

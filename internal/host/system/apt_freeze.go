@@ -148,7 +148,10 @@ func (apt) Download(ctx context.Context, p Patch, changes []model.PackageChange)
 	if _, err := run(ctx, "apt-get", append(p.installArgs(), "--download-only")...); err != nil {
 		return withRemedy(err, "")
 	}
-	return p.copyLocalDebs(ctx)
+	if err := p.copyLocalDebs(ctx); err != nil {
+		return err
+	}
+	return p.checkFileSystems(ctx, changes)
 }
 
 // keptBack relies on the pins of Download. They are too low for a downgrade.

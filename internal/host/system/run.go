@@ -44,6 +44,7 @@ func runIn(ctx context.Context, dir, program string, args ...string) (string, er
 // cause matches the lines in which apt, dpkg and dnf say what is wrong.
 var cause = regexp.MustCompile(`^(E: |dpkg: | \S.* : (Depends|PreDepends|Breaks|Conflicts): | .* subprocess returned |` +
 	`  (Cannot initiate|Could not (connect|resolve)|Temporary failure|Connection|429|50\d) |` +
+	`.*(No space left on device|Disk quota exceeded|Read-only file system)|` +
 	`Public key for |However, you do not have any GPG|[Ee]rror\b.*\w| Problem|  - |.* is a duplicate with )`)
 
 var (
