@@ -28,6 +28,13 @@ type Patch struct {
 
 func (p Patch) file(name string) string { return filepath.Join(p.Dir, name) }
 
+// The output of these two steps is for root alone. In the log, logDivider follows that of the first.
+const (
+	beforeStep = "the 'before' command of " + ConfigFile
+	afterStep  = "the 'after' command of " + ConfigFile
+	logDivider = "--- the installation begins ---"
+)
+
 // installScript is the shell script of an installation; %s stands for the lines from Manager.script. It
 // writes the name of the failed step, or "" on success, to the file "result".
 const installScript = `(umask 077; : >>install.log)
@@ -36,13 +43,14 @@ export PATH=` + searchPath + ` LC_ALL=C LANGUAGE= DEBIAN_FRONTEND=noninteractive
 export APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none NEEDRESTART_SUSPEND=1
 ended() { ` + endedScript + `; }
 finish() { ended; echo "$1" >result.new && sync result.new && mv result.new result && sync .; exit; }
-[ -e before.done ] || (cd / && sh "$OLDPWD/before.sh") || finish "the 'before' command of ` + ConfigFile + `"
+[ -e before.done ] || (cd / && sh "$OLDPWD/before.sh") || finish "` + beforeStep + `"
+echo '` + logDivider + `'
 touch before.done && sync .
 ` + keepScript + `
 %s
 ended
 : >after.begun
-(cd / && sh "$OLDPWD/after.sh") || finish "the 'after' command of ` + ConfigFile + `"
+(cd / && sh "$OLDPWD/after.sh") || finish "` + afterStep + `"
 finish ""
 `
 
@@ -98,6 +106,12 @@ func (p Patch) Install(ctx context.Context, c Config, changes []model.PackageCha
 	}
 	if err := p.Manager.CheckLocks(); err != nil {
 		return Progress{Waits: err.Error()}, nil
+	}
+	if p.owesCheck() {
+		return Progress{Waits: "the updates must be checked again, because the package manager was in use"}, nil
+	}
+	if err := p.checkStillKept(); err != nil {
+		return Progress{Done: true, Failure: err.Error()}, nil
 	}
 	attempt := "attempt.1"
 	if p.Begun() {
@@ -165,9 +179,14 @@ func (p Patch) launch(ctx context.Context) error {
 // outcome asks the package manager what the installation has changed. failedStep is the content of the file
 // "result".
 func (p Patch) outcome(ctx context.Context, failedStep string, changes []model.PackageChange) (Progress, error) {
+	if failedStep == beforeStep || failedStep == afterStep {
+		return Progress{Done: true, Failure: failedStep + " failed: root can read its output in " + p.file("install.log")}, nil
+	}
 	if failedStep != "" {
 		log, err := os.ReadFile(p.file("install.log"))
-		return Progress{Done: true, Failure: fmt.Sprintf("%s failed: %s (see %s)", failedStep, quoteCause(string(log)), p.file("install.log"))}, err
+		parts := strings.Split(string(log), logDivider)
+		why := quoteCause(parts[len(parts)-1])
+		return Progress{Done: true, Failure: fmt.Sprintf("%s failed: %s (see %s)", failedStep, why, p.file("install.log"))}, err
 	}
 	if m := failedScriptlet.FindStringSubmatch(readText(p.file("install.log"))); m != nil {
 		failure := fmt.Sprintf("%s: remove the cause (see %s), and run `dnf reinstall %s`", m[0], p.file("install.log"), m[1])

@@ -46,6 +46,31 @@ func TestInstall_WaitsForLock(t *testing.T) {
 	})
 }
 
+func TestInstall_WaitsForSkippedCheck(t *testing.T) {
+	fakehost.Each(t, map[string]string{"patch": "", "undo": "/patch/" + undoRecord + "={}"}, func(h *fakehost.Host, record string) {
+		p := aptPatch(h)
+		h.Files(record)
+		h.Lock("/var/lib/dpkg/lock")
+		h.Check(p.Recheck(h.Context(), Config{}, libUpdate))
+		h.Files("-/var/lib/dpkg/lock")
+		got, err := p.Install(h.Context(), Config{}, libUpdate)
+		h.Check(err)
+		h.Says(got.Waits, "checked again")
+		fakehost.Equal(h, p.Begun(), false)
+	})
+}
+
+func TestInstall_InterruptedUndoOfEarlierPatch(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		p := aptPatch(h).AsUndo()
+		h.Files(p.file("attempt.1"), p.file(undoRecord)+`={"run":"first"}`, KeptDir+keptRecord+`={"run":"second"}`)
+		got, err := p.Install(h.Context(), Config{}, libUpdate)
+		h.Check(err)
+		h.Says(got.Failure, "no longer holds")
+		fakehost.Equal(h, strings.Contains(h.Calls(), "systemd-run"), false)
+	})
+}
+
 func TestInstall_Outcome(t *testing.T) {
 	type testCase struct{ result, installed, failure string }
 	fakehost.Each(t, map[string]testCase{

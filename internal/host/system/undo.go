@@ -148,8 +148,8 @@ func (p Patch) simulateUndo(ctx context.Context, changes []model.PackageChange) 
 
 // recheckUndo is Recheck for an undo.
 func (p Patch) recheckUndo(ctx context.Context, c Config, key string, changes []model.PackageChange) error {
-	if p.Manager.CheckLocks() != nil { // the installation waits for the lock, and checks again
-		return nil
+	if p.Manager.CheckLocks() != nil {
+		return p.skipCheck()
 	}
 	k, _, err := planUndo(ctx, c)
 	if err != nil {
@@ -161,7 +161,26 @@ func (p Patch) recheckUndo(ctx context.Context, c Config, key string, changes []
 	if err := p.simulateUndo(ctx, changes); err != nil {
 		return err
 	}
-	return os.WriteFile(p.file("checked"), []byte(key), 0o644)
+	return p.noteChecked(key)
+}
+
+// checkStillKept refuses an undo, even an interrupted one, once root or a later patch has removed its way back.
+func (p Patch) checkStillKept() error {
+	if !p.IsUndo() {
+		return nil
+	}
+	own, err := p.Undoing()
+	if err != nil {
+		return err
+	}
+	last, err := LastKept()
+	if err != nil {
+		return err
+	}
+	if last.Run != own.Run || !last.Copied.Equal(own.Copied) {
+		return errors.New(KeptDir + " no longer holds the patch that this undo takes back: check the packages with `dpkg --audit`")
+	}
+	return nil
 }
 
 // undoScript is the body of installScript for an undo. The units may have reached their start limits, which would fail a
