@@ -238,6 +238,9 @@ func (p part) opensOn(date time.Time) bool {
 func wallTime(clock time.Time, zone *time.Location) time.Time {
 	for t := clock.Add(-maxZoneOffset).In(zone); ; {
 		start, end := t.ZoneBounds()
+		if !end.IsZero() && !end.After(t) { // beyond a zone's table, Go ends a leap year a day early
+			end = end.Add(24 * time.Hour)
+		}
 		_, offset := t.Zone()
 		at := clock.Add(-time.Duration(offset) * time.Second)
 		switch {

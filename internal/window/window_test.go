@@ -196,3 +196,14 @@ func TestOpen_DependsOnlyOnTimeOfDayInUTC(t *testing.T) {
 		}
 	})
 }
+
+// The tables of Go's zones end before 2028, and those of Debian before 2040.
+func TestNext_EndOfLeapYear(t *testing.T) {
+	w := mustParse(t, "02:00-05:00 Europe/Berlin")
+	for _, day := range []string{"2028-11-01", "2028-12-31", "2040-11-01", "2040-12-30", "2040-12-31", "2041-01-01"} {
+		noon := at(t, day+"T12:00:00+01:00")
+		if got, want := w.Next(noon), noon.Add(14*time.Hour); !got.Equal(want) {
+			t.Errorf("after %s: %s, want %s", noon, got, want)
+		}
+	}
+}
