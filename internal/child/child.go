@@ -13,9 +13,10 @@ import (
 
 // Bounds are the restrictions on a command and its descendants.
 type Bounds struct {
-	Grace time.Duration       // from SIGTERM to SIGKILL, once the context is done
-	Files *Files              // files that it may access; nil means no restriction
-	User  *syscall.Credential // nil means this process's user
+	Grace  time.Duration       // from SIGTERM to SIGKILL, once the context is done
+	Files  *Files              // files that it may access; nil means no restriction
+	User   *syscall.Credential // nil means this process's user
+	Limits *Limits             // nil means those of this process
 }
 
 // Start starts cmd in a new process group and, if possible, in a new cgroup, which descendants cannot leave.
@@ -62,11 +63,8 @@ func (b Bounds) start(cmd *exec.Cmd, waited <-chan struct{}) error {
 	started := make(chan error)
 	go onOwnThread(func() {
 		err := unix.PthreadSigmask(unix.SIG_SETMASK, &unix.Sigset_t{}, nil)
-		if err == nil && b.Files != nil {
-			err = b.Files.restrict()
-		}
 		if err == nil {
-			err = cmd.Start()
+			err = b.startRestricted(cmd)
 		}
 		started <- err
 		if err == nil {
@@ -74,6 +72,18 @@ func (b Bounds) start(cmd *exec.Cmd, waited <-chan struct{}) error {
 		}
 	})
 	return <-started
+}
+
+func (b Bounds) startRestricted(cmd *exec.Cmd) error {
+	if b.Limits != nil {
+		return b.startLimited(cmd)
+	}
+	if b.Files != nil {
+		if err := b.Files.restrict(); err != nil {
+			return err
+		}
+	}
+	return cmd.Start()
 }
 
 // onOwnThread calls f on a thread that exits when f returns. It avoids the main thread, which never exits.

@@ -130,15 +130,12 @@ func (p Program) run(ctx context.Context, limit *deadline, from string) error {
 	if err != nil {
 		return err
 	}
-	end, err := child.Start(cmd, child.Bounds{Grace: stopLimit, Files: p.Files})
+	end, err := child.Start(cmd, child.Bounds{Grace: stopLimit, Files: p.Files, Limits: p.limits()})
 	if err != nil {
 		return fmt.Errorf("start it: %w", err)
 	}
 	defer end()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(2*stopLimit, func() { out.Close() }) })() // a child that left the process group may keep the pipe open forever
-	if err := p.setLimits(cmd.Process.Pid); err != nil {
-		cancel(err)
-	}
 	if err := p.serveProtocol(ctx, limit, out, in); err != nil {
 		cancel(err)
 	}
@@ -152,24 +149,15 @@ func (p Program) run(ctx context.Context, limit *deadline, from string) error {
 	return nil
 }
 
-// setLimits sets the resource limits and priority of a newly started process.
-func (p Program) setLimits(pid int) error {
-	limits := map[int]uint64{unix.RLIMIT_NOFILE: openFiles, unix.RLIMIT_CORE: 0}
+func (p Program) limits() *child.Limits {
+	l := &child.Limits{Resources: map[int]uint64{unix.RLIMIT_NOFILE: openFiles, unix.RLIMIT_CORE: 0}}
 	if p.Memory > 0 {
-		limits[unix.RLIMIT_DATA] = uint64(p.Memory)
+		l.Resources[unix.RLIMIT_DATA] = uint64(p.Memory)
 	}
-	for which, most := range limits {
-		if err := unix.Prlimit(pid, which, &unix.Rlimit{Cur: most, Max: most}, nil); err != nil && !errors.Is(err, unix.ESRCH) {
-			return fmt.Errorf("limit its resources: %w", err)
-		}
+	if p.Polite {
+		l.Nice = niceness
 	}
-	if !p.Polite {
-		return nil
-	}
-	if err := unix.Setpriority(unix.PRIO_PROCESS, pid, niceness); err != nil && !errors.Is(err, unix.ESRCH) {
-		return fmt.Errorf("lower its priority: %w", err)
-	}
-	return nil
+	return l
 }
 
 // serveProtocol reads the migration's output until EOF, and acknowledges its checkpoints.

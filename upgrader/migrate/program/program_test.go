@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -142,14 +143,13 @@ func TestRun_ProtocolErrors(t *testing.T) {
 
 func TestRun_ResourceLimits(t *testing.T) {
 	p := process("")
-	p.Path, p.Args = "/bin/sh", []string{"-c", "echo checkpoint 0 1 x; read go; head -c 1G /dev/zero | tail >/dev/null"}
+	p.Path, p.Args = "/bin/sh", []string{"-c", "head -c 1G /dev/zero | tail >/dev/null"}
 	p.Env, p.Memory = []string{"PATH=/usr/bin:/bin"}, 64<<20
 	if err := p.Run(testContext(t), ""); err == nil || !strings.Contains(err.Error(), "memory exhausted") {
 		t.Errorf("the memory limit did not stop a 1 GiB allocation: %v", err)
 	}
 	logged := ""
-	// The limits are set after the start, and before a checkpoint is answered.
-	p.Args = []string{"-c", "echo checkpoint 0 1 x; read go; echo log files $(ulimit -n), nice $(nice)"}
+	p.Args = []string{"-c", "echo log files $(ulimit -n), nice $(nice)"}
 	p.Log = func(text string) { logged = text }
 	prio, err := syscall.Getpriority(syscall.PRIO_PROCESS, 0) // 20 minus the nice value (getpriority(2))
 	if err != nil {
@@ -160,6 +160,20 @@ func TestRun_ResourceLimits(t *testing.T) {
 			t.Errorf("polite %t: %q, want %q", polite, logged, want)
 		}
 	}
+}
+
+// A limit that is set after the start loses the race with the shell's first line in some of these runs.
+func TestRun_LimitsPrecedeStart(t *testing.T) {
+	p := Program{Path: "/bin/sh", Args: []string{"-c", "ulimit -d >&2; exit 1"}, Memory: 64 << 20}
+	var runs sync.WaitGroup
+	for range 100 {
+		runs.Go(func() {
+			if err := p.Run(testContext(t), ""); !strings.Contains(fmt.Sprint(err), "65536") {
+				t.Errorf("the shell's limit: %v", err)
+			}
+		})
+	}
+	runs.Wait()
 }
 
 func TestDeadline_ExcludesPauses(t *testing.T) {
