@@ -150,7 +150,10 @@ func (c *Config) Save() error {
 		return err
 	}
 	owner := old.Sys().(*syscall.Stat_t)
-	return errors.Join(durable.WriteBytes(path, old.Mode().Perm(), text), os.Chown(path, int(owner.Uid), int(owner.Gid)))
+	if err := durable.WriteBytes(path, old.Mode().Perm(), text); err != nil {
+		return err
+	}
+	return os.Chown(path, int(owner.Uid), int(owner.Gid))
 }
 
 // Data returns the path of a file in the member's data directory.

@@ -51,7 +51,10 @@ func (a adopter) lacking(t records.Tree) (paths []string) {
 
 // capture copies the existing host paths to the scratch tree.
 func (a adopter) capture(layout tree.Layout, paths []string) error {
-	if err := errors.Join(deploy.NewScratch(a.Service), tree.MakeDirs(deploy.ScratchTree(a.Service))); err != nil {
+	if err := deploy.NewScratch(a.Service); err != nil {
+		return err
+	}
+	if err := tree.MakeDirs(deploy.ScratchTree(a.Service)); err != nil {
 		return err
 	}
 	for _, path := range paths {
@@ -82,7 +85,10 @@ func (a adopter) newBaseline(layout tree.Layout, before records.Tree, st records
 	if a.version == "" {
 		t.Manifest.Version = before.Manifest.Version
 	}
-	if err := errors.Join(layout.LinkNeighbours(deploy.ScratchTree(a.Service)), layout.CopyParents(deploy.ScratchTree(a.Service))); err != nil {
+	if err := layout.LinkNeighbours(deploy.ScratchTree(a.Service)); err != nil {
+		return t, err
+	}
+	if err := layout.CopyParents(deploy.ScratchTree(a.Service)); err != nil {
 		return t, err
 	}
 	files, err := tree.WriteIndex(deploy.ScratchTree(a.Service), deploy.ScratchIndex(a.Service))
@@ -169,7 +175,10 @@ func (a adopter) amendTree(layout tree.Layout, t records.Tree) (records.Tree, er
 		if _, err := tree.WriteIndex(dir, a.Index(t.Image)); err != nil {
 			return err
 		}
-		return errors.Join(tree.Sync(dir), a.WriteTree(t))
+		if err := tree.Sync(dir); err != nil {
+			return err
+		}
+		return a.WriteTree(t)
 	})
 }
 

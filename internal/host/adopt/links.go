@@ -10,13 +10,14 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/theseusd/theseus/internal/durable"
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/hazard"
 	"github.com/theseusd/theseus/internal/host/records"
 	"github.com/theseusd/theseus/internal/host/tree"
-	"golang.org/x/sys/unix"
 )
 
 // link replaces a host path with a symlink that goes through the "current" link, and reports whether it did.
@@ -51,10 +52,7 @@ func swapSpare(file string) error {
 	case errors.Is(err, unix.ENOENT):
 		err = os.Rename(records.Spare(file), file)
 	case errors.Is(err, unix.EINVAL) && !disk.IsDir(file) && !disk.IsDir(records.Spare(file)): // the file system cannot exchange files, for example NFS
-		second := records.Spare(file) + "-0"
-		if err = os.Link(file, second); err == nil {
-			err = errors.Join(os.Rename(records.Spare(file), file), os.Rename(second, records.Spare(file)))
-		}
+		err = exchangeByRenames(records.Spare(file), file)
 	case err != nil:
 		err = fmt.Errorf("exchange %s in one step: %w (NFS and the lower layer of an overlay do not allow it: name the files in the directory instead)", file, err)
 	}
@@ -62,6 +60,19 @@ func swapSpare(file string) error {
 		return err
 	}
 	return durable.SyncDir(filepath.Dir(file))
+}
+
+// exchangeByRenames replaces file with spare in one step, and then gives the old file the name of spare.
+func exchangeByRenames(spare, file string) error {
+	second := spare + "-0"
+	if err := os.Link(file, second); err != nil {
+		return err
+	}
+	if err := os.Rename(spare, file); err != nil {
+		os.Remove(second) // it would fail the next attempt
+		return err
+	}
+	return os.Rename(second, spare)
 }
 
 func exchangeFiles(one, other string) error {
@@ -112,7 +123,10 @@ func settle(s records.Service, path, dir string, links map[string]string) error 
 		}
 		own := records.Spare(file) + link[len(path):]
 		if was, err := os.Readlink(own); err == nil && was != target && disk.SameLink(dir+link, target) {
-			if err := errors.Join(swapForLink(own, target), setAside(own)); err != nil {
+			if err := swapForLink(own, target); err != nil {
+				return err
+			}
+			if err := setAside(own); err != nil {
 				return err
 			}
 		}
@@ -147,7 +161,13 @@ func unlink(s records.Service, path, dir string) error {
 	} else if target, _ := os.Readlink(inTree); !strings.HasSuffix(target, "/"+records.CurrentLink+path) {
 		return nil
 	}
-	return errors.Join(setAside(inTree), swapForLink(inTree, file), setAside(inTree))
+	if err := setAside(inTree); err != nil {
+		return err
+	}
+	if err := swapForLink(inTree, file); err != nil {
+		return err
+	}
+	return setAside(inTree)
 }
 
 // moveOut exchanges a file in a tree with the link that points to it. If that is not possible, it copies the

@@ -39,7 +39,10 @@ Type=oneshot
 func condition(marker string) string { return "ConditionKernelCommandLine=" + marker + "\n" }
 
 func writeTimer(marker string) error {
-	return errors.Join(write(serviceFile, serviceText), write(timerFile, fmt.Sprintf(timerText, condition(marker))))
+	if err := write(serviceFile, serviceText); err != nil {
+		return err
+	}
+	return write(timerFile, fmt.Sprintf(timerText, condition(marker)))
 }
 
 // TimerRuns reports whether this boot is a trial that ends in a reboot unless StopTimer is called. It needs no root.

@@ -276,7 +276,10 @@ func Commit(s records.Service, image string) error {
 	if err := Discard(s, image); err != nil {
 		return err
 	}
-	if err := errors.Join(os.Rename(ScratchTree(s), s.TreeDir(image)), os.Rename(ScratchIndex(s), s.Index(image))); err != nil {
+	if err := os.Rename(ScratchTree(s), s.TreeDir(image)); err != nil {
+		return err
+	}
+	if err := os.Rename(ScratchIndex(s), s.Index(image)); err != nil {
 		return err
 	}
 	return tree.Sync(s.Dir())

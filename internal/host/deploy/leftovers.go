@@ -1,7 +1,6 @@
 package deploy
 
 import (
-	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -60,5 +59,8 @@ func Discard(s records.Service, image string) error {
 			return err
 		}
 	}
-	return errors.Join(os.RemoveAll(s.Index(image)), os.RemoveAll(dir))
+	if err := os.RemoveAll(s.Index(image)); err != nil {
+		return err
+	}
+	return os.RemoveAll(dir)
 }

@@ -1,7 +1,6 @@
 package patch
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -50,7 +49,10 @@ func makeCurrent(p system.Patch) error {
 	if disk.IsDir(currentDir) || disk.SameLink(currentDir, p.Dir) || strings.HasSuffix(p.Dir, host.UndoSuffix) {
 		return nil
 	}
-	return errors.Join(os.RemoveAll(currentDir), os.Symlink(p.Dir, currentDir))
+	if err := os.RemoveAll(currentDir); err != nil {
+		return err
+	}
+	return os.Symlink(p.Dir, currentDir)
 }
 
 // dirsExcept returns the directories of all runs but those in keep. Call it before waiting for the lock, since keep

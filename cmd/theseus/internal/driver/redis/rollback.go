@@ -3,7 +3,6 @@ package redis
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -73,11 +72,15 @@ func beforeRollback(ctx context.Context, in *driver.Instance) error {
 	if !slices.ContainsFunc(logs, unreadable) {
 		return nil
 	}
-	err = os.Mkdir(logDir+suffix, 0o700)
-	for _, file := range slices.Backward(logs) { // the manifest first, so that Redis misses no file that it lists
-		err = errors.Join(err, durable.Rename(file, filepath.Join(logDir+suffix, filepath.Base(file))))
+	if err := os.Mkdir(logDir+suffix, 0o700); err != nil {
+		return err
 	}
-	return err
+	for _, file := range slices.Backward(logs) { // the manifest first, so that Redis misses no file that it lists
+		if err := durable.Rename(file, filepath.Join(logDir+suffix, filepath.Base(file))); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // oldVersionReads asks the distribution's checker. It reports false if there is none, or if the checker is a link
