@@ -36,22 +36,9 @@ func hookRuns(c *lab.Cluster) string {
 	return string(text)
 }
 
-// rollingRestart runs `theseus system restart` through the first member. It repeats the command if that was
-// refused because a member answered too slowly, which happens on a busy machine.
-func rollingRestart(t *testing.T, c *lab.Cluster, flags ...string) (out string, err error) {
-	t.Helper()
-	ctx := testContext(t)
-	timedOut := regexp.MustCompile(`(?s)does not answer on .*deadline exceeded.*no member was restarted`)
-	check(t, lab.Until(ctx, "every member to answer the restart's check", func() (bool, error) {
-		out, err = c.CLI(ctx, c.Members[0], append([]string{"system", "restart"}, flags...)...)
-		return err == nil || !timedOut.MatchString(err.Error()), err
-	}))
-	return out, err
-}
-
 func restartFails(t *testing.T, c *lab.Cluster, code int, words ...string) {
 	t.Helper()
-	_, err := rollingRestart(t, c)
+	_, err := c.CLI(testContext(t), c.Members[0], "system", "restart")
 	if exit := new(exec.ExitError); !errors.As(err, &exit) || exit.ExitCode() != code {
 		t.Fatalf("got %v, want exit code %d", err, code)
 	}
@@ -90,7 +77,7 @@ func TestRestart_RefusesBadSettingAppliesGoodOne(t *testing.T) {
 
 	check(t, configure(n3, "metrics-public: true\n"))
 	var j model.Job
-	out := must[string](t)(rollingRestart(t, c, "--format", "json"))
+	out := must[string](t)(c.CLI(ctx, n1, "system", "restart", "--format", "json"))
 	if check(t, json.Unmarshal([]byte(out), &j)); j.State != model.JobDone || j.Done != 3 {
 		t.Errorf("the job is %s", out)
 	}

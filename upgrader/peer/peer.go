@@ -37,6 +37,11 @@ func Ask(ctx context.Context, c Caller, member string) (h Health, err error) {
 func Everyone(ctx context.Context, members map[string]model.Member, ask func(context.Context, model.Member) []string) []string {
 	ctx, cancel := context.WithTimeout(ctx, Limit)
 	defer cancel()
+	return Gather(ctx, members, ask)
+}
+
+// Gather is like Everyone, with no time limit but that of ctx.
+func Gather(ctx context.Context, members map[string]model.Member, ask func(context.Context, model.Member) []string) []string {
 	var wg sync.WaitGroup
 	var mu sync.Mutex
 	var reasons []string

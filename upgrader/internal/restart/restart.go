@@ -129,7 +129,9 @@ func (r *Restarter) check(ctx context.Context, ignoreQuorum bool) error {
 	if n := len(r.Cluster.Voters()); !rollout.CanSpareVoter(n) && !ignoreQuorum {
 		return model.Problemf(model.Refused, "a cluster of %s loses its quorum while one restarts, and requests wait until it is back: add voters, or accept that with --ignore quorum", model.Counted(n, "voter"))
 	}
-	problems := peer.Everyone(ctx, p.Members, func(ctx context.Context, m model.Member) (found []string) {
+	ctx, cancel := context.WithTimeout(ctx, callLimit)
+	defer cancel()
+	problems := peer.Gather(ctx, p.Members, func(ctx context.Context, m model.Member) (found []string) {
 		var a checkAnswer
 		if err := r.Cluster.Call(ctx, m.ID, pathCheck, struct{}{}, &a); err != nil {
 			return []string{peer.Finding(m, err).String()}

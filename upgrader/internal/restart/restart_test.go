@@ -42,6 +42,7 @@ type node struct {
 	down, dies   bool // dies: it does not start again
 	drained      bool
 	caughtUpAt   time.Time
+	delay        time.Duration // of each answer
 	notSpareable error
 }
 
@@ -91,6 +92,13 @@ func (w *world) Save(_ context.Context, _, _ int64, checkpoint string) error {
 }
 
 func (w *world) Call(ctx context.Context, member, path string, in, out any) error {
+	if delay := w.nodes[member].delay; delay > 0 {
+		select {
+		case <-time.After(delay):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
 	w.calls.Lock()
 	defer w.calls.Unlock()
 	n := w.nodes[member]
@@ -189,6 +197,18 @@ func TestRun_ContinuesFromCheckpoint(t *testing.T) {
 		w.nodes["b"].boot("2")
 		if err := w.run(t.Context()); err != nil || !slices.Equal(w.restarted, []string{"c", "a"}) {
 			t.Errorf("restarted %q, %v", w.restarted, err)
+		}
+	})
+}
+
+func TestCheck_SlowMember(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld()
+		for delay, passes := range map[time.Duration]bool{15 * time.Second: true, time.Hour: false} {
+			w.nodes["c"].delay = delay
+			if err := w.nodes["a"].r.check(t.Context(), false); (err == nil) != passes {
+				t.Errorf("with an answer after %s: %v", delay, err)
+			}
 		}
 	})
 }
