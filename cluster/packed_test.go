@@ -63,26 +63,12 @@ func TestStaging_SendsOnlyChanges(t *testing.T) {
 		"the receiver lacks it":         {without: []int{1}, whole: []int{0, 2}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := newCluster(t, 3)
-			receiver := h.members[1]
-			for i, m := range h.members {
-				if !slices.Contains(c.without, i) {
-					m.upload(previous)
+			var h *harness
+			for attempt := 0; h == nil; attempt++ {
+				if attempt == 10 {
+					t.Fatal("the leader has changed in each staging")
 				}
-			}
-			base := h.announce(receiver, sha256.Sum256(previous), size)
-			answer, err := h.leader().node.Propose(h.ctx(), fsm.New(fsm.OpStageCommit,
-				fsm.StageCommit{ID: "s", Upgrade: model.Upgrade{ID: "u", Archive: base, Phase: model.PhaseFinished, Completed: true}}))
-			must(t, errors.Join(err, answer.Err()))
-			receiver.upload(next)
-			term := receiver.node.raft.Term()
-			staged := h.stageContent(receiver, next)
-			for _, m := range h.members {
-				must(t, m.node.ReadIndex(h.ctx()))
-				m.wantPackage(staged, next)
-			}
-			if receiver.node.raft.Term() != term || h.leader() != h.members[0] {
-				t.Skip("the leader changed, and a new one sends whole chunks")
+				h = stageAfter(t, previous, next, c.without)
 			}
 			for i, m := range h.members {
 				if received := m.received.Load(); received > size/10 != slices.Contains(c.whole, i) {
@@ -91,4 +77,31 @@ func TestStaging_SendsOnlyChanges(t *testing.T) {
 			}
 		})
 	}
+}
+
+// stageAfter stages next through n2 of a new cluster, whose members have previous unless they are in without.
+// It returns nil if the leader has changed, since a new one sends whole chunks.
+func stageAfter(t *testing.T, previous, next []byte, without []int) *harness {
+	h := newCluster(t, 3)
+	receiver := h.members[1]
+	for i, m := range h.members {
+		if !slices.Contains(without, i) {
+			m.upload(previous)
+		}
+	}
+	base := h.announce(receiver, sha256.Sum256(previous), len(previous))
+	answer, err := h.leader().node.Propose(h.ctx(), fsm.New(fsm.OpStageCommit,
+		fsm.StageCommit{ID: "s", Upgrade: model.Upgrade{ID: "u", Archive: base, Phase: model.PhaseFinished, Completed: true}}))
+	must(t, errors.Join(err, answer.Err()))
+	receiver.upload(next)
+	term := receiver.node.raft.Term()
+	staged := h.stageContent(receiver, next)
+	for _, m := range h.members {
+		must(t, m.node.ReadIndex(h.ctx()))
+		m.wantPackage(staged, next)
+	}
+	if receiver.node.raft.Term() != term || h.leader() != h.members[0] {
+		return nil
+	}
+	return h
 }

@@ -31,7 +31,7 @@ var errSlowClient = errors.New("the client took too long to send its request")
 
 // silentClients opens up to ten connections a second to each member, and sends a request on each only after
 // silentFor. The returned function stops the clients, and returns the number of requests served and the
-// failures other than errSlowClient.
+// failures. A member drains once, so it may cut no more slow clients than are open at one time.
 func silentClients(ctx context.Context, c *lab.Cluster) (end func() (served int, lost []error)) {
 	over, stop := context.WithCancel(ctx)
 	var clients sync.WaitGroup
@@ -41,16 +41,18 @@ func silentClients(ctx context.Context, c *lab.Cluster) (end func() (served int,
 	for _, m := range c.Members {
 		clients.Go(func() {
 			open := make(chan struct{}, maxSilent)
+			cut := 0
 			for over.Err() == nil {
 				open <- struct{}{}
 				clients.Go(func() {
 					err := askAfterSilence(ctx, c, m)
 					<-open
-					if errors.Is(err, errSlowClient) {
-						return
-					}
 					mu.Lock()
 					defer mu.Unlock()
+					if errors.Is(err, errSlowClient) && cut < maxSilent {
+						cut++
+						return
+					}
 					if err != nil {
 						lost = append(lost, fmt.Errorf("%s: %w", m.Name, err))
 						return

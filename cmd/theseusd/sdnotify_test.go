@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 )
@@ -107,7 +108,16 @@ func TestSdNotify_IgnoresWatchdogOfOtherProcess(t *testing.T) {
 
 func TestSdNotify_NoManager(t *testing.T) {
 	t.Setenv("NOTIFY_SOCKET", "")
-	m := newServiceManager(slog.New(slog.DiscardHandler))
+	var log strings.Builder
+	m := newServiceManager(slog.New(slog.NewTextHandler(&log, nil)))
 	m.Ready("serving")
-	m.KeepAlive(t.Context()) // returns at once
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
+	defer cancel()
+	m.KeepAlive(ctx)
+	if ctx.Err() != nil {
+		t.Error("it sends heartbeats to no manager")
+	}
+	if log.Len() > 0 {
+		t.Errorf("it has logged: %s", &log)
+	}
 }
