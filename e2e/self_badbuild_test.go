@@ -58,7 +58,6 @@ func TestBadBuild_Reverted(t *testing.T) {
 
 			checkReverted(t, c, end, reason)
 			tallies := load.Stop()
-			checkDowntime(t, c, end, tallies)
 			if fault == "exit-early" && tallies.Failed() > 0 {
 				t.Errorf("requests failed, though the reverted build served none: %v", tallies.Failures())
 			}

@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"errors"
 	"syscall"
 	"testing"
 
@@ -49,8 +48,8 @@ func TestFailedMember_RevertedIfOnNewBinary(t *testing.T) {
 	s := until(t, c, m, "a member on probation", func(s lab.Status) bool { return s.InStep("probation") == 1 })
 	out := upgrading(c, s)
 	m = others(c, out, s) // on a busy machine another member may lead by now
-	check(t, killWatchers(out))
 	check(t, out.Signal(syscall.SIGSTOP))
+	signalWatchers(t, out, syscall.SIGKILL) // they would restore the old binary before the failure is recorded
 	until(t, c, m, "its deadline to pass", func(s lab.Status) bool { return s.InStep("failed") == 1 })
 	check(t, out.Signal(syscall.SIGCONT))
 
@@ -60,17 +59,6 @@ func TestFailedMember_RevertedIfOnNewBinary(t *testing.T) {
 		t.Errorf("upgrade ended as %+v", back)
 	}
 	runs(t, c, before, v100, anyPID)
-}
-
-// killWatchers kills m's watchers, which would restore the old binary before the failure is recorded.
-func killWatchers(m *lab.Member) error {
-	all, err := m.Processes()
-	for _, p := range all {
-		if !p.Serves() {
-			err = errors.Join(err, p.Signal(syscall.SIGKILL))
-		}
-	}
-	return err
 }
 
 // upgrading returns the member that is being upgraded in s.

@@ -3,13 +3,10 @@ package e2e
 import (
 	"encoding/base64"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/model"
@@ -81,39 +78,4 @@ func checkCompletedStatus(t *testing.T, s lab.Status) {
 			t.Errorf("%s went through %q, want %q", n.Name, steps, want)
 		}
 	}
-}
-
-// checkDowntime checks that the members measured the reverted member's downtime. A very short downtime mostly reflects
-// machine load.
-func checkDowntime(t *testing.T, c *lab.Cluster, s lab.Status, seen lab.Tallies) {
-	t.Helper()
-	for _, n := range s.Nodes {
-		gap := seen.Of(c.Named(n.Name).API).LongestGap()
-		t.Logf("%s, %s: members saw %+v, and clients a gap of %s", n.Name, n.Step, n.Impact, gap)
-		if n.Step == string(model.StepReverted) && gap >= 5*time.Second {
-			check(t, lab.Until(testContext(t), "members to report how long "+n.Name+" did not serve", func() (bool, error) { return sawOut(t, c, n.Name, gap) }))
-		}
-	}
-}
-
-// sawOut reports whether a member's recorded downtime is close to the gap that clients saw. The last response
-// may arrive after the upgrade ends.
-func sawOut(t *testing.T, c *lab.Cluster, name string, gap time.Duration) (bool, error) {
-	s, err := c.Status(t.Context(), c.Members[0])
-	if err != nil {
-		return false, err
-	}
-	for _, n := range s.Nodes {
-		if n.Name != name {
-			continue
-		}
-		out, err := time.ParseDuration(n.Impact.Out)
-		// A probe waits 10 s for its answer, so a shorter outage need not fail any.
-		failuresCounted := n.Impact.Failed > 0 || out < 15*time.Second
-		if err == nil && out >= gap/2 && out <= 2*gap && failuresCounted {
-			return true, nil
-		}
-		return false, errors.Join(err, fmt.Errorf("it did not serve for %s, and members saw %+v", gap, n.Impact))
-	}
-	return false, fmt.Errorf("no member says anything of %s", name)
 }

@@ -9,23 +9,27 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/upgrader/binary/launch"
+	"github.com/theseusd/theseus/upgrader/binary/watcher"
 )
 
 func (d *daemon) openListeners(context.Context) (err error) {
-	if d.apiListener, err = listener(d.inherited, inheritAPI, d.conf.Listen, d.portLimit()); err != nil {
+	if d.apiListener, err = listener(d.inherited, inheritAPI, d.conf.Listen, d.reclaimPort()); err != nil {
 		return err
 	}
 	d.raftListener, err = listener(d.inherited, inheritRaft, d.conf.RaftListen, 0)
 	return err
 }
 
-// portLimit returns how long to wait for the API port to become free. During an attempt, the watcher keeps
-// the socket open until it notices that another process has started the daemon.
-func (d *daemon) portLimit() time.Duration {
-	if d.own != nil {
-		if _, open, err := d.own.Records().Attempt(); err == nil && open {
-			return 5 * time.Second
-		}
+// reclaimPort continues a stopped watcher, and returns how long to wait for the API port to become free. A watcher
+// keeps the socket open until it notices that another process has started the daemon.
+func (d *daemon) reclaimPort() time.Duration {
+	if d.inherited.Again {
+		return 0
+	}
+	watched := watcher.Continue(d.own.Path)
+	_, open, _ := d.own.Records().Attempt() // /proc may hide the watcher
+	if watched || open {
+		return 5 * time.Second
 	}
 	return 0
 }

@@ -105,6 +105,7 @@ func shrinkHeap() {
 func (d *daemon) run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return d.upgrader.Run(ctx) })
+	g.Go(func() error { return d.own.KeepWatcher(ctx, d.log) })
 	g.Go(func() error { return d.upgrader.CompareRecords(ctx) })
 	g.Go(func() error { return d.upgrader.ProbeOthers(ctx) })
 	g.Go(func() error { return d.upgrader.WatchServices(ctx) })

@@ -36,6 +36,8 @@ type Plan struct {
 // then until Close, the watcher restarts the daemon if it dies. Any earlier attempt is superseded. Arm is
 // idempotent; if it fails, nothing is armed.
 func (o *Own) Arm(p Plan) error {
+	o.arming.Lock()
+	defer o.arming.Unlock()
 	a, err := o.attempt(p)
 	if err != nil {
 		return fmt.Errorf("prepare the upgrade attempt: %w", err)

@@ -27,6 +27,7 @@ type Own struct {
 	digests digest.Cache // of Path and the sidecar files
 
 	standby *watcher.Standby // for the next Arm, or nil
+	arming  sync.Mutex       // held while a watcher is started
 
 	files sync.Mutex // held while sidecar files are created or removed
 }

@@ -32,7 +32,7 @@ const (
 )
 
 // Resume starts a watcher from the previous binary if an attempt is open and has none. The daemon calls it at
-// startup.
+// startup, and every few seconds during an attempt.
 func Resume(path string) error {
 	a, open, err := attempt.Beside(path).Attempt()
 	if err != nil || !open || watched(path) {
