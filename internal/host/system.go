@@ -30,6 +30,7 @@ type System interface {
 	// lists. Those about the initrd and the mounts are only advice, unless order always reboots.
 	Check(ctx context.Context, order model.HostRun) ([]model.Finding, error)
 	// Condition records the host's units, mounts, ports and routes, and runs the healthy command of host.yaml.
+	// The first call after Reboot also starts the services that ran before it, and now wait for a client of their socket.
 	Condition(ctx context.Context) (condition.Condition, error)
 
 	// Freeze fixes the package versions that the patch with the ID run will install: it refreshes the package

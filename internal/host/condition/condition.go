@@ -21,6 +21,9 @@ type Condition struct {
 	Ports  map[string]string       `json:"ports,omitempty"`  // the unit or program that listens, by a name such as "22/tcp"
 	Routes []string                `json:"routes,omitempty"` // their destinations
 
+	FileSystems []string `json:"file-systems,omitempty"` // the UUIDs on all devices, mounted or not
+	BadFstab    []string `json:"bad-fstab,omitempty"`    // the directories whose lines would fail; Defects says why
+
 	Addresses []string          `json:"addresses,omitempty"`
 	Routing   []string          `json:"routing,omitempty"`  // gateways, rules, and the routes of other tables, in words; sorted
 	Firewall  map[string]string `json:"firewall,omitempty"` // a digest for each chain
@@ -50,10 +53,11 @@ func Read(ctx context.Context) (c Condition, err error) {
 	if c.Units, err = unit.Summaries(ctx); err != nil {
 		return c, err
 	}
-	if c.Mounts, err = mounts(); err != nil {
+	if c.Mounts, err = mounts(ctx); err != nil {
 		return c, err
 	}
-	if c.Ports, err = Listeners(); err != nil {
+	processes := c.serviceProcesses()
+	if c.Ports, err = portsOf(processes); err != nil {
 		return c, err
 	}
 	if c.Routes, err = routes(); err != nil {
@@ -62,11 +66,13 @@ func Read(ctx context.Context) (c Condition, err error) {
 	c.Defects = map[string]string{}
 	c.At = time.Now()
 	c.UnitFiles = unitFiles()
-	c.Sockets = unixListeners()
+	c.Sockets = unixListeners(processes)
 	c.addContainers(ctx)
 	c.addRouting(ctx)
 	c.addFirewall(ctx)
-	err = c.addDefects(ctx)
+	c.addSSHD(ctx)
+	c.addFileSystems()
+	err = c.addDefects()
 	return c, err
 }
 
@@ -94,7 +100,7 @@ func (c Condition) Losses(before Condition) []Loss {
 	if c.Unknown != "" || before.Unknown != "" {
 		return []Loss{{Name: "unknown", Text: "only its services were checked: " + cmp.Or(c.Unknown, before.Unknown), Kind: Warning}}
 	}
-	all := slices.Concat(c.lostUnits(before), c.lostMounts(before), c.lostNetwork(before),
+	all := slices.Concat(c.lostUnits(before), c.lostSSHD(before), c.lostMounts(before), c.lostNetwork(before),
 		c.lostWorkloads(before), c.lostFacilities(before), c.changedFirewall(before))
 	if c.Unhealthy != "" && before.Unhealthy == "" {
 		all = append(all, Loss{Name: "healthy", Text: c.Unhealthy, Kind: Unhealthy})
@@ -117,11 +123,14 @@ func (c Condition) lostUnits(before Condition) (all []Loss) {
 			continue
 		}
 		kind, text := unitLoss(name, before.Units[name], c.unit(name))
-		if kind == Stopped && c.wasRetired(name, before) {
-			kind, text = Warning, name+" was removed"
+		if kind == Stopped {
+			kind, text = c.explainStop(name, before)
 		}
-		unprobed := kind != "" && (text == name+notAtBoot || text == c.unit(name).NoStart) && slices.Contains(c.Managed, name)
-		if unprobed && !c.listed(name) || kind != "" && !c.ignores(name) && !(kind == Stopped && c.hasNewSocket(name, before)) {
+		if kind == "" || c.listed(name) {
+			continue
+		}
+		aboutNextStart := text == name+notAtBoot || text == c.unit(name).NoStart // no probe sees that
+		if aboutNextStart || !slices.Contains(c.Managed, name) {
 			all = append(all, Loss{Name: name, Text: text, Kind: kind})
 		}
 	}
@@ -131,14 +140,24 @@ func (c Condition) lostUnits(before Condition) (all []Loss) {
 // unitLoss returns no Kind if a unit is no worse than before.
 func unitLoss(name string, was, is unit.Summary) (Kind, string) {
 	ran := was.Well || was.Active && was.Settling && was.Restarts == 1 // one death is no loop
+	updated := is.Updated.After(was.Updated)
+	lostStart := was.NoStart == "" && is.NoStart != ""
 	switch {
+	case is.Idle && lostStart && (ran || was.Idle) && !is.Outdated:
+		return Broken, is.NoStart
+	case was.Idle && updated && is.Failed:
+		return Broken, is.Description
+	case was.Idle && updated && !is.Well && !is.Stopped:
+		return Changing, is.Description
+	case was.Idle && is.Failed: // it may have been broken before
+		return Warning, is.Description
 	case was.Settling && is.Failed && !ran && was.Duty != unit.Job:
 		return Warning, is.Description
 	case was.Exited && is.Failed: // a one-shot whose effect should last, such as a firewall
 		return Warning, is.Description
-	case is.Well && is.Duty == unit.Always && was.NoStart == "" && is.NoStart != "" && !is.Outdated:
+	case is.Well && is.Duty == unit.Always && lostStart && !is.Outdated:
 		return Broken, is.NoStart
-	case (is.Well && is.Duty != unit.Job || was.Exited && is.Exited) && was.NoStart == "" && is.NoStart != "":
+	case (is.Well && is.Duty != unit.Job || was.Exited && is.Exited) && lostStart:
 		return Warning, is.NoStart
 	case was.Exited && is.Exited && was.AtBoot && !is.AtBoot:
 		return Warning, name + notAtBoot
@@ -172,33 +191,13 @@ func (c Condition) unit(name string) unit.Summary {
 	return unit.Summary{Stopped: true, Description: name + " no longer runs"}
 }
 
-func (c Condition) lostMounts(before Condition) (all []Loss) {
-	for _, dir := range slices.Sorted(maps.Keys(before.Mounts)) {
-		was := before.Mounts[dir]
-		is, mounted := c.Mounts[dir]
-		otherSource := is.Source != was.Source && c.BootID == before.BootID // a boot may name the devices differently
-		switch {
-		case c.ignores(dir):
-		case !mounted:
-			all = append(all, Loss{Name: dir, Text: dir + " is no longer mounted", Kind: Broken})
-		case (is.Type != was.Type || otherSource) && is.Type != "autofs":
-			all = append(all, Loss{Name: dir, Text: dir + " has another file system", Kind: Broken})
-		case is.Subtree != was.Subtree && dir != "/": // the root may be a new snapshot
-			all = append(all, Loss{Name: dir, Text: dir + " shows " + is.Subtree + " instead of " + was.Subtree, Kind: Broken})
-		case is.ReadOnly && !was.ReadOnly:
-			all = append(all, Loss{Name: dir, Text: dir + " has become read-only", Kind: Broken})
-		}
-	}
-	return all
-}
-
 func (c Condition) lostNetwork(before Condition) (all []Loss) {
 	for _, port := range slices.Sorted(maps.Keys(before.Ports)) {
 		owner := before.Ports[port]
 		public := strings.TrimSuffix(port, onLoopback)
 		mayHaveMoved := port != public || !c.Units[owner].Well || c.highPorts(owner) >= before.highPorts(owner)
 		switch {
-		case c.Ports[port] != "", c.listed(owner), before.Units[owner].Duty == unit.Job, ephemeral(port) && mayHaveMoved:
+		case c.Ports[port] != "", c.listed(owner), c.mayEnd(owner, before), ephemeral(port) && mayHaveMoved:
 		case c.Ports[public] != "":
 			all = append(all, Loss{Name: port, Text: owner + " has opened " + public + ", which was only" + onLoopback, Kind: Warning})
 		case c.Ports[port+onLoopback] != "":
@@ -213,6 +212,13 @@ func (c Condition) lostNetwork(before Condition) (all []Loss) {
 		}
 	}
 	return all
+}
+
+// mayEnd reports whether a unit is a job, or has stopped after its work for a job, a login or a client.
+func (c Condition) mayEnd(name string, before Condition) bool {
+	was, known := before.Units[name]
+	served := known && was.Duty != unit.Always && !was.ByHand && c.unit(name).Stopped
+	return was.Duty == unit.Job || served
 }
 
 // highPorts counts the ephemeral ports of a unit that other hosts can reach.

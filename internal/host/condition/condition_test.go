@@ -24,7 +24,6 @@ func read(h *fakehost.Host) Condition {
 }
 
 func TestLosses_Units(t *testing.T) {
-	type props = fakehost.Props
 	type testCase struct {
 		before, after props
 		want          string
@@ -111,7 +110,9 @@ func TestLosses_MountsAndNetwork(t *testing.T) {
 2 1 0:1 / /srv/docker/x/merged rw - overlay overlay rw`,
 			"/proc/net/tcp=0: 00000000:0016 00000000:0000 0A 0:0 0:0 0 0 0 7\n1: 00000000:9000 00000000:0000 0A 0:0 0:0 0 0 0 8",
 			"/proc/net/route=eth0 00004D0A 00000000 0001 0 0 0 00FFFFFF 0 0 0\ndocker0 000011AC 00000000 0001 0 0 0 0000FFFF 0 0 0")
+		h.Unit("ssh.service")
 		h.Process(fakehost.Process{Unit: "ssh.service", Writes: "socket:[7]"})
+		h.Unit("rpc.service", fakehost.Props{"SubState": "exited"})
 		h.Process(fakehost.Process{Unit: "rpc.service", Writes: "socket:[8]"})
 		before := read(h)
 		h.Files(mountTable+"="+lasting+"2 1 0:1 / /logs rw - xfs /dev/c ro", "/proc/net/tcp=", "/proc/net/route=")
@@ -122,6 +123,7 @@ func TestLosses_MountsAndNetwork(t *testing.T) {
 
 func TestLosses_NarrowedPortAndOtherSubtree(t *testing.T) {
 	fakehost.Run(t, func(h *fakehost.Host) {
+		h.Unit("api.service")
 		h.Process(fakehost.Process{Unit: "api.service", Writes: "socket:[7]"})
 		with := func(address, subtree string) Condition {
 			h.Files("/proc/net/tcp=0: "+address+":1F40 00000000:0000 0A 0:0 0:0 0 0 0 7",
@@ -176,8 +178,10 @@ func TestMountProblems(t *testing.T) {
 		"removed from fstab": {unit: fakehost.Props{entered: uint64(1), "SourcePath": "/etc/fstab"}, want: lost},
 		"enabled unit":       {unit: fakehost.Props{"FragmentPath": "/a", "WantedBy": []string{"local-fs.target"}}},
 		"disabled unit":      {unit: fakehost.Props{"FragmentPath": "/a"}, want: lost},
-		"wrong UUID":         {fstab: `UUID="1a-2b" /data xfs nofail`, want: "which does not exist"},
-		"never mounted":      {fstab: listed + "/dev/b /new xfs defualts", want: "requires /new"},
+		"noauto since the boot": {fstab: "/dev/b /data xfs noauto", want: lost,
+			unit: fakehost.Props{"FragmentPath": "/a", "SourcePath": "/etc/fstab", "RequiredBy": []string{"local-fs.target"}}},
+		"wrong UUID":    {fstab: `UUID="1a-2b" /data xfs nofail`, want: "which does not exist"},
+		"never mounted": {fstab: listed + "/dev/b /new xfs defualts", want: "requires /new"},
 	}, func(h *fakehost.Host, c testCase) {
 		h.Files(mountTable+"=2 1 0:1 / / rw - ext4 /dev/a rw\n2 1 0:1 / /data rw - xfs /dev/b rw", "/etc/fstab="+c.fstab, "/dev/b", "/data/", "/link -> /data")
 		h.Unit("multi-user.target", fakehost.Props{entered: uint64(5)})

@@ -14,12 +14,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// This file records what all services of a host rely on: its addresses, routing, resolver, disk space, fstab and sshd.
+// This file records what all services of a host rely on: its addresses, routing, resolver, disk space and fstab.
 // Other programs change these too, so a loss is only a warning.
+
+const programLimit = 20 * time.Second
 
 // output runs a program that changes nothing. It returns "" if the host lacks the program, and notes a failure as a defect.
 func (c *Condition) output(ctx context.Context, line string) string {
-	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, programLimit)
 	defer cancel()
 	words := strings.Fields(line)
 	out, err := exec.CommandContext(ctx, words[0], words[1:]...).Output()
@@ -29,21 +31,12 @@ func (c *Condition) output(ctx context.Context, line string) string {
 	return string(out)
 }
 
-// SSHDTest is the key in Condition.Defects for a configuration that sshd refuses.
-const SSHDTest = "sshd -t"
-
-// addDefects needs the units and the mounts.
-func (c *Condition) addDefects(ctx context.Context) error {
+// addDefects needs the mounts.
+func (c *Condition) addDefects() error {
 	const resolver = "/etc/resolv.conf"
 	text, _ := os.ReadFile(resolver) // it may be a dangling link
 	if !regexp.MustCompile(`(?m)^nameserver\s`).Match(text) {
 		c.Defects[resolver] = resolver + " names no name server"
-	}
-	if c.Units["ssh.service"].Well || c.Units["sshd.service"].Well { // otherwise the test lacks its directory in /run
-		c.output(ctx, SSHDTest)
-	}
-	if c.Defects[SSHDTest] != "" {
-		c.Defects[SSHDTest] = "sshd would not start again: see `" + SSHDTest + "`"
 	}
 	for dir, m := range c.Mounts {
 		if m.full(dir) {
@@ -52,6 +45,7 @@ func (c *Condition) addDefects(ctx context.Context) error {
 	}
 	problems, _, err := fstabProblems()
 	maps.Copy(c.Defects, problems)
+	c.BadFstab = slices.Sorted(maps.Keys(problems))
 	return err
 }
 
@@ -103,7 +97,7 @@ func wordAfter(words []string, key string) string {
 
 func (c Condition) lostFacilities(before Condition) (all []Loss) {
 	for _, name := range slices.Sorted(maps.Keys(c.Defects)) {
-		if before.Defects[name] != c.Defects[name] && !c.ignores(name) {
+		if name != SSHDTest && before.Defects[name] != c.Defects[name] && !c.ignores(name) {
 			all = append(all, Loss{Name: name, Text: c.Defects[name], Kind: Warning})
 		}
 	}

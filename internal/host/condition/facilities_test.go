@@ -56,7 +56,7 @@ func TestLosses_Facilities(t *testing.T) {
 	fakehost.Each(t, map[string]testCase{
 		"resolver":         {writes("/etc/resolv.conf="), "warning: /etc/resolv.conf names no name server"},
 		"fstab":            {writes("/etc/fstab=/dev/sdz1 /mnt ext4"), "warning: /etc/fstab mounts /mnt from /dev/sdz1, which does not exist"},
-		"sshd":             {answers("sshd", "exit 255"), "warning: sshd would not start again: see `sshd -t`"},
+		"sshd":             {answers("sshd", "exit 255"), "broken: sshd would not start again: see `sshd -t`"},
 		"firewall unknown": {answers("nft", "exit 1"), "warning: `nft --stateless --terse list ruleset` fails"},
 		"exposed":          {writes(listens("00000000:0016", high)), "warning: ssh.service has opened 22/tcp, which was only on loopback"},
 		"high port moves":  {writes(listens(local, "00000000:C384")), ""},
@@ -83,7 +83,6 @@ func TestLosses_Facilities(t *testing.T) {
 
 func TestLosses_Workloads(t *testing.T) {
 	fakehost.Run(t, func(h *fakehost.Host) {
-		type props = fakehost.Props
 		const listener = "0: 2 0 00010000 0001 01 7 "
 		h.Files("/usr/lib/flaky.service", "/proc/net/unix="+listener+"/run/php8.2.sock\n"+listener+"/run/php-4711.sock")
 		h.Unit("php.service", props{"WantedBy": []string{"multi-user.target"}})

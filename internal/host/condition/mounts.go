@@ -23,6 +23,8 @@ type Mount struct {
 	Source   string `json:"source"`
 	Subtree  string `json:"subtree"` // the directory of the file system that is shown, as by a bind mount
 	ReadOnly bool   `json:"read-only,omitempty"`
+	ByHand   bool   `json:"by-hand,omitempty"` // the next boot would not mount it
+	UUID     string `json:"uuid,omitempty"`    // of its file system, if udev knows it
 }
 
 var (
@@ -45,6 +47,9 @@ type entry struct {
 }
 
 func (e entry) has(option string) bool { return slices.Contains(e.options, option) }
+
+// atBoot reports whether a line of fstab asks for a mount at boot.
+func (e entry) atBoot() bool { return !e.has("noauto") || e.has("x-systemd.automount") }
 
 func readFstab() (all []entry, err error) {
 	text, err := os.ReadFile("/etc/fstab")
@@ -77,13 +82,19 @@ func readMounts() (all []entry, err error) {
 	return all, err
 }
 
-// mounts returns the lasting mounts of the host.
-func mounts() (map[string]Mount, error) {
+// mounts returns the mounts of the host, without those of containers, sessions and jobs.
+func mounts(ctx context.Context) (map[string]Mount, error) {
 	fstab, err := readFstab()
 	if err != nil {
 		return nil, err
 	}
 	table, err := readMounts()
+	if err != nil {
+		return nil, err
+	}
+	for i := range fstab {
+		fstab[i].dir = resolve(fstab[i].dir, table)
+	}
 	all := map[string]Mount{}
 	var onDemand []string
 	for _, e := range table {
@@ -96,7 +107,31 @@ func mounts() (map[string]Mount, error) {
 			onDemand = append(onDemand, e.dir)
 		}
 	}
-	return all, err
+	return all, markByHand(ctx, all, fstab)
+}
+
+// markByHand asks systemd about the mounts that fstab does not request. It removes those that a job or a client mounts for itself.
+func markByHand(ctx context.Context, all map[string]Mount, fstab []entry) error {
+	var unlisted []string
+	for dir, m := range all {
+		listed := slices.ContainsFunc(fstab, func(e entry) bool { return e.dir == dir && e.atBoot() })
+		dataset := m.Type == "zfs" && !strings.Contains(m.Source, "@") // ZFS mounts all but snapshots
+		if dir != "/" && !listed && !dataset && m.Type != "autofs" {
+			unlisted = append(unlisted, dir)
+		}
+	}
+	units, err := unit.Mounts(ctx, unlisted)
+	for dir, u := range units {
+		lineRemoved := u.FromFstab && !hasDir(dir, fstab)
+		switch m := all[dir]; {
+		case lineRemoved, u.Duty == unit.Optional:
+			m.ByHand = true
+			all[dir] = m
+		case u.Duty != unit.Always:
+			delete(all, dir)
+		}
+	}
+	return err
 }
 
 // fstabProblems returns the directories that fstab mounts at boot, and by directory the lines that would fail.
@@ -108,7 +143,7 @@ func fstabProblems() (problems map[string]string, dirs []string, err error) {
 	table, err := readMounts()
 	problems = map[string]string{}
 	for _, e := range fstab {
-		if !filepath.IsAbs(e.dir) || e.kind == "swap" || e.has("noauto") && !e.has("x-systemd.automount") {
+		if !filepath.IsAbs(e.dir) || e.kind == "swap" || !e.atBoot() {
 			continue
 		}
 		e.dir = resolve(e.dir, table)
@@ -126,25 +161,17 @@ func MountProblems(ctx context.Context, ignores func(dir string) bool) (found []
 	if err != nil {
 		return nil, err
 	}
-	unlisted, err := mounts()
+	mounted, err := mounts(ctx)
 	if err != nil {
 		return nil, err
 	}
 	for _, dir := range dirs {
-		delete(unlisted, dir)
 		if problems[dir] != "" && !ignores(dir) {
 			found = append(found, problems[dir])
 		}
 	}
-	for _, dir := range slices.Sorted(maps.Keys(unlisted)) {
-		if kind := unlisted[dir].Type; dir == "/" || kind == "zfs" || kind == "autofs" || ignores(dir) {
-			continue
-		}
-		returns, err := unit.MountedAtBoot(ctx, dir)
-		if err != nil {
-			return nil, err
-		}
-		if !returns {
+	for _, dir := range slices.Sorted(maps.Keys(mounted)) {
+		if mounted[dir].ByHand && !ignores(dir) {
 			found = append(found, dir+" is mounted, but neither /etc/fstab nor a unit mounts it at boot")
 		}
 	}

@@ -60,7 +60,21 @@ func ephemeral(port string) bool {
 
 // Listeners returns, by a name such as "22/tcp", the unit that listens on each port, or else the program. It
 // leaves out the sockets of the kernel and of the processes that this user cannot see.
-func Listeners() (map[string]string, error) {
+func Listeners() (map[string]string, error) { return portsOf(proc.All()) }
+
+// serviceProcesses returns systemd and the processes of its services. It leaves out those of logins, and the jobs
+// that a service such as cron runs in sessions of their own.
+func (c Condition) serviceProcesses() []int {
+	return slices.DeleteFunc(proc.All(), func(pid int) bool {
+		service, known := c.Units[unit.Of(pid)]
+		if !known {
+			return pid != 1 && unit.LingeringManager(pid) == ""
+		}
+		return service.MainPID != 0 && proc.Session(pid) != proc.Session(service.MainPID)
+	})
+}
+
+func portsOf(pids []int) (map[string]string, error) {
 	ports := map[string]string{} // by the socket's inode
 	for _, table := range []string{"tcp", "tcp6", "udp", "udp6"} {
 		protocol := table[:3]
@@ -79,7 +93,7 @@ func Listeners() (map[string]string, error) {
 			return nil, err
 		}
 	}
-	owners := ownersOf(ports)
+	owners := ownersOf(ports, pids)
 	for _, port := range ports {
 		delete(owners, port+onLoopback)
 	}
@@ -87,9 +101,9 @@ func Listeners() (map[string]string, error) {
 }
 
 // ownersOf takes the names of sockets by inode, and returns their units or programs by name.
-func ownersOf(names map[string]string) map[string]string {
+func ownersOf(names map[string]string, pids []int) map[string]string {
 	owners := map[string]string{}
-	for _, pid := range proc.All() { // systemd comes first, so a service that has inherited its socket wins
+	for _, pid := range pids { // systemd comes first, so a service that has inherited its socket wins
 		for _, inode := range proc.Sockets(pid) {
 			if name, listens := names[inode]; listens {
 				owners[name] = cmp.Or(unit.Of(pid), proc.Name(pid))

@@ -21,6 +21,8 @@ func (c *Condition) addContainers(ctx context.Context) {
 		if !runs {
 			continue
 		}
+		// The engine holds the published ports of its containers, which come and go.
+		maps.DeleteFunc(c.Ports, func(_, owner string) bool { return owner == engine+".service" })
 		ids := strings.TrimSpace(c.output(ctx, engine+" ps --quiet --filter status=running"))
 		if ids == "" {
 			continue
@@ -37,7 +39,7 @@ func (c *Condition) addContainers(ctx context.Context) {
 }
 
 // unixListeners returns the unit that listens at each path, unless that path seems to have a process ID or a random part.
-func unixListeners() map[string]string {
+func unixListeners(pids []int) map[string]string {
 	lasting, generated := regexp.MustCompile(`^/(run|var/(run|lib))/.*\.sock(et)?$`), regexp.MustCompile(`\d{3}|[0-9a-f]{8}`)
 	table, _ := os.ReadFile("/proc/net/unix") // systemd needs a kernel that has it
 	paths := map[string]string{}              // by the socket's inode
@@ -47,7 +49,7 @@ func unixListeners() map[string]string {
 			paths[f[6]] = f[7]
 		}
 	}
-	return ownersOf(paths)
+	return ownersOf(paths, pids)
 }
 
 func (c Condition) lostWorkloads(before Condition) (all []Loss) {

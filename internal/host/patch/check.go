@@ -102,7 +102,7 @@ func checkBootFiles(ctx context.Context, in *host.Inspection, c system.Config, r
 	problems, err := condition.MountProblems(ctx, c.Ignores)
 	if len(problems) > 0 {
 		in.Add(pass.FindingMounts, severity, hazard.List(problems, 10),
-			"before a reboot, correct /etc/fstab, or list the directory under \"ignore\" in "+system.ConfigFile)
+			"before a reboot, unmount it, correct /etc/fstab, or list the directory under \"ignore\" in "+system.ConfigFile)
 	}
 	return err
 }

@@ -21,6 +21,9 @@ func (l Local) Condition(ctx context.Context) (now condition.Condition, err erro
 		}
 	}
 	if l.Root == "" {
+		if err := wakeAfterReboot(ctx); err != nil {
+			return now, err
+		}
 		if now, err = condition.Read(ctx); err != nil {
 			return now, err
 		}

@@ -170,3 +170,16 @@ func TestPatch_WakesServiceOfSocket(t *testing.T) {
 		fakehost.Equal(h, regexp.MustCompile(`Start \w+`).FindAllString(h.Calls(), -1), []string{"Start moved", "Start ssh"})
 	})
 }
+
+func TestRebootOnly(t *testing.T) {
+	for names, want := range map[string]bool{
+		"getty@tty1 user@1000 rc-local lxc@web lxcfs systemd-nspawn@db libvirtd openvpn-client@site frr bird strongswan-starter": true,
+		"cron ssh birdwatcher user-sync networkd-dispatcher":                                                                     false,
+	} {
+		for name := range strings.FieldsSeq(names) {
+			if rebootOnly.MatchString(name+".service") != want {
+				t.Errorf("%s: want %t", name, want)
+			}
+		}
+	}
+}

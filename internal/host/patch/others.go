@@ -24,9 +24,17 @@ import (
 // initName stands for process 1 in lists of units.
 const initName = "systemd"
 
-// rebootOnly matches the units whose restart would end sessions, cut the network, or break the clients of the bus.
-var rebootOnly = regexp.MustCompile(`^(dbus(-broker)?|.*getty(@.*)?|user@.*|gdm3?|lightdm|sddm|` +
-	`networking|network|ifup@.*|NetworkManager)\.service$`)
+// rebootOnly matches the units that cannot be restarted safely.
+var rebootOnly = regexp.MustCompile(`^(` + strings.Join([]string{
+	// A restart would end sessions, or break the clients of the bus.
+	`dbus(-broker)?|.*getty|user|gdm3?|lightdm|sddm|xdm|emergency|rescue`,
+	// It would cut the network, which may carry the cluster's traffic.
+	`networking|network|ifup|NetworkManager|ModemManager|wpa_supplicant.*|openvpn.*|tinc|ipsec|(open|libre|strong)swan.*|frr|quagga|bird6?`,
+	// It would stop guests, or take their file systems away.
+	`lx[cd].*|incus.*|systemd-nspawn|libvirt.*|virtlo(g|ck)d|xendomains|zfs-fuse`,
+	// It would run a script of the boot again.
+	`rc-local|cloud-(init.*|config|final)`,
+}, "|") + `)(@.*)?\.service$`)
 
 // ownUnits returns the units of Theseus itself.
 func (l Local) ownUnits() []string {
@@ -80,7 +88,7 @@ func (l Local) others(ctx context.Context, services []running, patch footprint) 
 			if now, err = (unit.Unit{Name: name, Timeout: time.Minute}).State(ctx); err != nil {
 				return o, err
 			}
-			timerJob := now.Duty == unit.Job && now.AtBoot && !now.Enabled && !rebootOnly.MatchString(name)
+			timerJob := now.Duty == unit.Job && now.HasStarter && !now.Enabled && !rebootOnly.MatchString(name)
 			endsSoon := !now.Active || timerJob && time.Since(now.ActiveSince) < time.Hour
 			ofUser := !slices.ContainsFunc(processes[name], func(pid int) bool { return slices.Contains(now.Processes, pid) })
 			if endsSoon || ofUser {

@@ -33,6 +33,9 @@ func (l Local) Reboot(ctx context.Context, boot string) (host.Result, error) {
 		if err := checkUndisturbed(ctx, c); err != nil {
 			return host.Result{}, model.Problemf(model.Conflict, "%v", err)
 		}
+		if err := noteAwake(ctx, c, boot); err != nil {
+			return host.Result{}, err
+		}
 	}
 	ctx = context.WithoutCancel(ctx) // the shutdown also stops the root helper, which must not cancel the command
 	o := shell.Run(ctx, command)

@@ -47,7 +47,10 @@ func (l Local) keep(ctx context.Context, p system.Patch, c system.Config, f host
 	if err != nil {
 		return err
 	}
-	maps.DeleteFunc(units, func(_ string, s unit.Summary) bool { return !s.Active || s.Duty == unit.Job && !s.Exited })
+	maps.DeleteFunc(units, func(_ string, s unit.Summary) bool {
+		endsSoon := s.Duty == unit.Job && !s.Exited
+		return endsSoon || !(s.Active || s.Idle)
+	})
 	k := system.Kept{Run: f.Run, Units: slices.Sorted(maps.Keys(units))}
 	if err := p.Keep(ctx, c, k, f.Packages, programs); err != nil && ctx.Err() == nil {
 		return host.Refused("%v", err)

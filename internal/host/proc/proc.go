@@ -65,13 +65,19 @@ func Executable(pid int) Use {
 }
 
 // Started returns when a process started, in clock ticks since the boot, or 0 if it has ended.
-func Started(pid int) (ticks uint64) {
+func Started(pid int) (ticks uint64) { return statField(pid, 22) }
+
+// Session returns the session ID of a process, or 0 if it has ended.
+func Session(pid int) uint64 { return statField(pid, 6) }
+
+// statField returns a field after the name, by its number in proc_pid_stat(5).
+func statField(pid, number int) (value uint64) {
 	raw, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
-	const starttime = 19 // counted from the field after the name, which may contain anything
-	if fields := strings.Fields(string(raw[bytes.LastIndexByte(raw, ')')+1:])); len(fields) > starttime {
-		ticks, _ = strconv.ParseUint(fields[starttime], 10, 64)
+	const first = 3 // the name, which may contain anything, is the second
+	if fields := strings.Fields(string(raw[bytes.LastIndexByte(raw, ')')+1:])); len(fields) > number-first {
+		value, _ = strconv.ParseUint(fields[number-first], 10, 64)
 	}
-	return ticks
+	return value
 }
 
 // Variable returns the value that an environment variable had when a process was started.

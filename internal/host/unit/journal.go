@@ -2,7 +2,9 @@ package unit
 
 import (
 	"context"
+	"math"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -19,10 +21,32 @@ func (u Unit) Log(ctx context.Context, since time.Time) string {
 	return string(out)
 }
 
-// exitedCleanly reports whether the journal shows that a unit's last run has ended with a success. systemd
-// itself forgets that at the restart.
-func exitedCleanly(ctx context.Context, name string) bool {
-	const succeeded, failed = "MESSAGE_ID=7ad2d189f7e94e70a38c781354912448", "MESSAGE_ID=d9b373ed55a64feb8242e02dbe79a49c"
-	out, err := exec.CommandContext(ctx, "journalctl", "--lines=1", "--output=export", "_PID=1", "UNIT="+name, succeeded, failed).Output()
-	return err == nil && strings.Contains(string(out), succeeded)
+// Messages of systemd about a unit, from its catalog.
+const (
+	unitSucceeded = "MESSAGE_ID=7ad2d189f7e94e70a38c781354912448"
+	unitFailed    = "MESSAGE_ID=d9b373ed55a64feb8242e02dbe79a49c"
+	stopJobDone   = "MESSAGE_ID=9d1aaa27d60140bd96365438aad20286"
+	stopJobBegun  = "MESSAGE_ID=de5b426a63be47a7b6ac3eaac82e2f6f"
+	startJobDone  = "MESSAGE_ID=39f53479d3a045ac8e11786248231fbf"
+)
+
+// lastMessage returns the fields of the latest of these messages about a unit. Without a journal there are none.
+func lastMessage(ctx context.Context, name string, messages ...string) []string {
+	args := append([]string{"--boot", "--lines=1", "--output=export", "_PID=1", "UNIT=" + name}, messages...)
+	out, _ := exec.CommandContext(ctx, "journalctl", args...).Output()
+	return strings.Split(string(out), "\n")
+}
+
+// endedAsPlanned reports whether the journal shows that a unit's last run has ended with a success, or at its
+// RuntimeMaxSec=. systemd itself forgets that at the restart.
+func endedAsPlanned(ctx context.Context, p properties) bool {
+	fields := lastMessage(ctx, p.name(), unitSucceeded, unitFailed)
+	limit := get[uint64](p, "RuntimeMaxUSec")
+	expired := limit != 0 && limit != math.MaxUint64 && slices.Contains(fields, "UNIT_RESULT=timeout")
+	return expired || slices.Contains(fields, unitSucceeded)
+}
+
+// endedUnasked reports whether the journal shows the start of an inactive unit, and no later request to stop it.
+func endedUnasked(ctx context.Context, name string) bool {
+	return slices.Contains(lastMessage(ctx, name, startJobDone, stopJobBegun, stopJobDone), startJobDone)
 }

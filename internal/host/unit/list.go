@@ -9,18 +9,7 @@ import (
 	"time"
 
 	systemd "github.com/coreos/go-systemd/v22/dbus"
-	unitfile "github.com/coreos/go-systemd/v22/unit"
 	"golang.org/x/sys/unix"
-)
-
-// Duty says whether a unit is expected to run.
-type Duty string
-
-const (
-	Always   Duty = "always"    // it starts at boot, and keeps running
-	OnDemand Duty = "on-demand" // a socket starts it, and it may exit when it is idle
-	Optional Duty = "optional"  // an operator or a program has started it
-	Job      Duty = "job"       // a one-shot, a transient unit, a login prompt, or the service of a timer or a path unit
 )
 
 // Summary is the state of a unit, for a comparison with a later one.
@@ -31,7 +20,7 @@ type Summary struct {
 	Stopped     bool     `json:"stopped,omitempty"`
 	Exited      bool     `json:"exited,omitempty"`   // it is active without a process
 	Settling    bool     `json:"settling,omitempty"` // it has died, and has not run for SettleTime since
-	Restarts    int      `json:"restarts,omitempty"` // see State; 0 if it last exited with a success
+	Restarts    int      `json:"restarts,omitempty"` // see State; 0 if its last run has ended as planned
 	Failed      bool     `json:"failed,omitempty"`
 	Description string   `json:"description,omitempty"` // of its state, unless it is well
 	Aliases     []string `json:"aliases,omitempty"`
@@ -39,12 +28,19 @@ type Summary struct {
 	File        string   `json:"file,omitempty"`
 	Command     string   `json:"command,omitempty"` // a digest of its command line, which may hold a secret
 
-	AtBoot   bool   `json:"at-boot,omitempty"`  // another unit pulls it in
+	AtBoot   bool   `json:"at-boot,omitempty"`  // the next boot would start it
 	NoStart  string `json:"no-start,omitempty"` // why its next start would fail
 	Outdated bool   `json:"outdated,omitempty"` // see State; NoStart may then be wrong
 
 	ByHand  bool      `json:"by-hand,omitempty"` // it could be enabled, and neither a unit nor the bus starts it
-	Updated time.Time `json:"updated,omitzero"`  // only if Failed: the last change of its file or its program
+	Updated time.Time `json:"updated,omitzero"`  // the last change of its file or its program
+
+	Idle     bool   `json:"idle,omitempty"`      // it is stopped, and its socket listens
+	HasPort  bool   `json:"has-port,omitempty"`  // only if Idle: that socket is on the network
+	PausedBy string `json:"paused-by,omitempty"` // a running job that conflicts with it
+	Finished bool   `json:"finished,omitempty"`  // its process has exited with 0, and nobody had asked it to stop
+	OnBus    bool   `json:"on-bus,omitempty"`    // it has a name on D-Bus
+	MainPID  int    `json:"main-pid,omitempty"`  // if Finished, that of the process which has exited
 }
 
 // SettleTime is how long a unit must run after an automatic restart to count as well.
@@ -53,45 +49,46 @@ const SettleTime = time.Minute
 // recycleTime replaces SettleTime for a worker that exits on purpose, to be restarted.
 const recycleTime = 3 * time.Second
 
-// pullsIn lists the dependency types through which a unit is started with another.
-var pullsIn = []string{"WantedBy", "RequiredBy", "BoundBy", "UpheldBy"}
-
-func (p properties) duty() Duty {
-	triggers := p.units("TriggeredBy")
-	switch {
-	case p.text("Type") == "oneshot", p.flag("Transient"), strings.Contains(p.name(), "getty"):
-		return Job
-	case slices.ContainsFunc(triggers, func(name string) bool { return strings.HasSuffix(name, ".socket") }):
-		return OnDemand
-	case len(triggers) > 0:
-		return Job
-	case len(p.units(pullsIn...)) > 0:
-		return Always
-	}
-	return Optional
-}
-
-func (p properties) summary(ctx context.Context) Summary {
-	s := Summary{Duty: p.duty(), Active: p.active(), Stopped: p.in("inactive"), Failed: p.in("failed"), Restarts: p.restarts()}
+func (g *graph) summary(ctx context.Context, p properties) Summary {
+	s := Summary{Duty: g.duty(p), Active: p.active(), Failed: p.in("failed"), Restarts: p.restarts()}
+	s.Stopped = p.in("inactive") && !p.hasJob()
+	s.MainPID = int(get[uint32](p, "MainPID"))
+	s.OnBus = p.text("BusName") != ""
 	s.Aliases = slices.DeleteFunc(p.units("Names"), func(name string) bool { return name == p.name() })
 	s.Triggers = p.units("Triggers")
 	s.File = p.text("FragmentPath")
 	if args := p.args(); len(args) > 0 {
 		s.Command = fmt.Sprintf("%.4x", sha256.Sum256([]byte(strings.Join(args, " "))))
 	}
-	s.AtBoot = len(p.units(pullsIn...)) > 0
-	if state := p.text("LoadState"); state == "bad-setting" || state == "error" {
-		s.NoStart = noStart(p, "systemd cannot load its unit file").What
-	} else if found := unusableFiles(p); len(found) > 0 {
-		s.NoStart = found[0].What
-	}
+	s.AtBoot = g.startsAtBoot(p)
+	s.NoStart = p.whyNoStart()
 	s.Outdated = p.flag("NeedDaemonReload")
-	s.ByHand = s.Duty == Optional && p.text("UnitFileState") == "disabled" && p.text("BusName") == ""
-	if s.Failed && !p.flag("Transient") && p.text("UnitFileState") != "generated" {
+	s.ByHand = s.Duty == Optional && p.text("UnitFileState") == "disabled" && !s.OnBus && !p.hasStarter()
+	if !p.flag("Transient") && p.text("UnitFileState") != "generated" {
 		s.Updated = lastChange(p.text("FragmentPath"), p.program())
 	}
+	s.judge(ctx, p)
+	return s
+}
+
+func (p properties) whyNoStart() string {
+	state := p.text("LoadState")
+	if state == "bad-setting" || state == "error" {
+		return noStart(p, "systemd cannot load its unit file").What
+	}
+	if state != "loaded" && p.in("inactive") {
+		return noStart(p, "its unit file is "+strings.ReplaceAll(state, "-", " ")).What
+	}
+	if found := unusableFiles(p); len(found) > 0 {
+		return found[0].What
+	}
+	return ""
+}
+
+// judge decides whether the unit is well.
+func (s *Summary) judge(ctx context.Context, p properties) {
 	settled := SettleTime
-	if s.Restarts > 0 && exitedCleanly(ctx, p.name()) {
+	if s.Restarts > 0 && endedAsPlanned(ctx, p) {
 		s.Restarts = 0
 		settled = recycleTime
 	}
@@ -113,7 +110,6 @@ func (p properties) summary(ctx context.Context) Summary {
 	default:
 		s.Well = true
 	}
-	return s
 }
 
 func lastChange(files ...string) time.Time {
@@ -149,63 +145,58 @@ func (b *bus) list(ctx context.Context, patterns ...string) (all []properties, e
 }
 
 // Summaries returns the services, sockets, timers and path units that are active, changing or failed, by name.
+// It adds the services that wait for a client of their socket, that a job keeps stopped, or that have finished.
 func Summaries(ctx context.Context) (map[string]Summary, error) {
 	ctx, b, end := Unit{Timeout: time.Minute}.session(ctx)
 	defer end()
 	units, err := b.list(ctx, "*.service", "*.socket", "*.timer", "*.path")
+	if err != nil {
+		return nil, err
+	}
+	g := b.graph(ctx, units...)
 	all := map[string]Summary{}
 	for _, p := range units {
-		all[p.name()] = p.summary(ctx)
+		all[p.name()] = g.summary(ctx, p)
 	}
-	return all, err
-}
-
-// Awake returns the running services that a socket starts on demand, or may start after an update.
-func Awake(ctx context.Context) (names []string, err error) {
-	ctx, b, end := Unit{Timeout: time.Minute}.session(ctx)
-	defer end()
-	units, err := b.list(ctx, "*.service")
 	for _, p := range units {
-		if p.active() && p.duty() != Job && !strings.Contains(p.name(), "@") { // an instance may serve one connection
-			names = append(names, p.name())
+		switch {
+		case p.is("socket") && p.active() && !p.flag("Accept"):
+			for name, s := range g.inactive(ctx, p.units("Triggers")) {
+				s.Idle = s.Stopped
+				s.HasPort = all[name].HasPort || p.hasPort()
+				all[name] = s
+			}
+		case !p.stopped() && g.ends(p):
+			for name, s := range g.inactive(ctx, p.units("Conflicts", "ConflictedBy")) {
+				s.PausedBy = p.name()
+				all[name] = s
+			}
 		}
 	}
-	return names, err
+	for name, s := range g.inactive(ctx, g.finished(ctx)) {
+		s.Finished = true
+		s.MainPID = int(get[uint32](g.unit(name), "ExecMainPID"))
+		all[name] = s
+	}
+	return all, g.err
 }
 
-// Wake starts an idle service whose socket listens, as its next client would. It does not wait for the start.
-func (u Unit) Wake(ctx context.Context) error {
-	ctx, b, end := u.session(ctx)
-	defer end()
-	p, err := b.properties(ctx, u.Name)
-	if err != nil || !p.in("inactive") || p.duty() != OnDemand || p.flag("RefuseManualStart") || p.text("LoadState") != "loaded" {
-		return err
-	}
-	for _, name := range p.units("TriggeredBy") {
-		trigger, err := b.properties(ctx, name)
-		if err != nil {
-			return err
-		}
-		if trigger.active() {
-			return u.explain(ctx, "start", b.enqueue(ctx, u.Name))
-		}
-	}
-	return nil
+// finished returns the enabled daemons that have exited with 0 by themselves.
+func (g *graph) finished(ctx context.Context) []string {
+	return slices.DeleteFunc(g.unit("multi-user.target").units("Wants"), func(name string) bool {
+		p := g.unit(name)
+		succeeded := p.in("inactive") && get[int32](p, "ExecMainCode") == exited && get[int32](p, "ExecMainStatus") == 0
+		return !succeeded || g.duty(p) != Always || !endedUnasked(ctx, name)
+	})
 }
 
-// MountedAtBoot reports whether a boot would mount a directory without a line in fstab. That is so if it has a
-// unit file that another unit pulls in, or if this boot has mounted it in another way, as with a script.
-func MountedAtBoot(ctx context.Context, dir string) (bool, error) {
-	ctx, b, end := Unit{Timeout: time.Minute}.session(ctx)
-	defer end()
-	p, err := b.properties(ctx, unitfile.UnitNamePathEscape(dir)+".mount")
-	switch {
-	case err != nil || p.text("SourcePath") == "/etc/fstab" || p.flag("Transient"):
-		return false, err
-	case p.text("FragmentPath") != "":
-		return p.startsAtBoot(), nil
+// inactive returns the summaries of the inactive services among the named units.
+func (g *graph) inactive(ctx context.Context, names []string) map[string]Summary {
+	all := map[string]Summary{}
+	for _, name := range names {
+		if strings.HasSuffix(name, ".service") && g.unit(name).in("inactive") {
+			all[name] = g.summary(ctx, g.unit(name))
+		}
 	}
-	boot, err := b.properties(ctx, "multi-user.target")
-	const entered = "ActiveEnterTimestampMonotonic"
-	return !boot.active() || get[uint64](p, entered) <= get[uint64](boot, entered), err
+	return all
 }

@@ -86,7 +86,8 @@ func (p properties) activeSince() time.Time {
 	return time.UnixMicro(int64(get[uint64](p, "ActiveEnterTimestamp")))
 }
 
-func (p properties) startsAtBoot() bool {
+// hasStarter reports whether another unit pulls the unit in or triggers it.
+func (p properties) hasStarter() bool {
 	return len(p.units(pullsIn...))+len(p.units("TriggeredBy")) > 0
 }
 
@@ -98,6 +99,9 @@ func (p properties) steady() bool {
 // restarting reports whether the unit has died, and waits for the restart that Restart= asks for.
 func (p properties) restarting() bool { return strings.Contains(p.text("SubState"), "auto-restart") }
 
+// The values of ExecMainCode, as in waitid(2).
+const exited, killed, dumped = 1, 2, 3
+
 // describe gives the unit's state and how its last process ended.
 func (p properties) describe() string {
 	text := p.name() + " is " + p.text("ActiveState")
@@ -107,7 +111,6 @@ func (p properties) describe() string {
 	case p.in("failed"):
 		text = p.name() + " has failed"
 	}
-	const exited, killed, dumped = 1, 2, 3 // as in waitid(2)
 	code, status := get[int32](p, "ExecMainCode"), get[int32](p, "ExecMainStatus")
 	switch result := p.text("Result"); {
 	case p.active():

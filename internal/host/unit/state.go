@@ -51,7 +51,8 @@ type State struct {
 	Processes []int    // the main one first
 
 	File           string   // the unit file
-	AtBoot         bool     // another unit pulls it in or triggers it, so it starts at boot
+	AtBoot         bool     // the next boot would start it, or its socket or timer
+	HasStarter     bool     // another unit pulls it in or triggers it
 	After          []string // the units that start before it
 	StopsWith      []string // the units that systemd stops as a direct result of stopping this one
 	Names          []string // with its aliases
@@ -72,7 +73,12 @@ func (u Unit) State(ctx context.Context) (State, error) {
 		return State{}, err
 	}
 	system, err := b.systemState(ctx)
-	return p.state(system), err
+	if err != nil {
+		return State{}, err
+	}
+	g := b.graph(ctx, p)
+	s := g.state(p, system)
+	return s, g.err
 }
 
 func (b *bus) systemState(ctx context.Context) (system string, err error) {
@@ -87,17 +93,18 @@ func (b *bus) systemState(ctx context.Context) (system string, err error) {
 }
 
 // state takes the state of systemd itself, such as "starting".
-func (p properties) state(system string) State {
+func (g *graph) state(p properties, system string) State {
 	s := State{Name: p.name(), Description: p.describe(), Active: p.active(), Enabled: strings.HasPrefix(p.text("UnitFileState"), "enabled"),
 		Invocation: fmt.Sprintf("%x", get[[]byte](p, "InvocationID")), Restarts: p.restarts(),
 		Program: p.program(), Args: p.args(), Processes: p.processes()}
 	s.File, s.After, s.StopsWith, s.HostStops = p.text("FragmentPath"), p.units("After"), p.units(stopsWith...), system == "stopping"
-	s.AtBoot = p.startsAtBoot()
+	s.AtBoot = g.availableAtBoot(p)
+	s.HasStarter = p.hasStarter()
 	s.Names = p.units("Names")
 	s.DropIns = get[[]string](p, "DropInPaths")
 	s.Outdated = p.flag("NeedDaemonReload")
 	s.ActiveSince = p.activeSince()
-	s.Duty = p.duty()
+	s.Duty = g.duty(p)
 	s.RefusesRestart = p.flag("RefuseManualStop") || p.flag("RefuseManualStart")
 	s.Changing = p.hasJob() && !p.restarting() || system == "stopping" || !s.Active && (system == "initializing" || system == "starting")
 	s.Killed = map[string]string{"timeout": "systemd killed it at its TimeoutStopSec=", "core-dump": "it dumped core", "oom-kill": "it ran out of memory"}[p.text("Result")]
@@ -240,10 +247,8 @@ func LingeringManager(pid int) string {
 		return ""
 	}
 	uid, _, _ := strings.Cut(rest, ".")
-	if owner, err := user.LookupId(uid); err == nil { // a user of a directory service is not found, and may linger
-		if _, err := os.Stat("/var/lib/systemd/linger/" + owner.Username); err != nil {
-			return ""
-		}
+	if owner, err := user.LookupId(uid); err == nil && !lingers(owner) { // a user of a directory service is not found, and may linger
+		return ""
 	}
 	return "user@" + uid + ".service"
 }

@@ -18,16 +18,14 @@ func (u Unit) WithUpstream(ctx context.Context) (own State, upstream []State, er
 	if err != nil {
 		return own, nil, err
 	}
+	g := b.graph(ctx)
 	names := []string{u.Name}
 	for i := 0; i < len(names); i++ {
-		p, err := b.properties(ctx, names[i])
-		if err != nil {
-			return own, nil, err
-		}
+		p := g.unit(names[i])
 		if i == 0 {
-			own = p.state(system)
+			own = g.state(p, system)
 		} else if !slices.Contains(get[[]string](p, "Documentation"), "man:systemd.special(7)") {
-			upstream = append(upstream, p.state(""))
+			upstream = append(upstream, g.state(p, ""))
 		}
 		for _, name := range p.units(stoppedBy...) {
 			if !slices.Contains(names, name) && !neverStops(name) {
@@ -35,7 +33,7 @@ func (u Unit) WithUpstream(ctx context.Context) (own State, upstream []State, er
 			}
 		}
 	}
-	return own, upstream, nil
+	return own, upstream, g.err
 }
 
 func neverStops(name string) bool {

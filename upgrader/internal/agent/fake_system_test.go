@@ -48,6 +48,7 @@ type operatingSystem struct {
 
 	units       map[string]unit.Summary // the other units
 	mounts      map[string]condition.Mount
+	badFstab    []string
 	staleSSH    bool // ssh.service runs old code
 	statusTakes atomic.Int64
 	held        bool // db cannot start
@@ -109,7 +110,7 @@ func (s fakeSystem) Check(_ context.Context, order model.HostRun) ([]model.Findi
 func (s fakeSystem) Condition(context.Context) (condition.Condition, error) {
 	defer s.lock()()
 	return condition.Condition{Units: maps.Clone(s.system.units), Mounts: s.system.mounts, BootID: fmt.Sprint(s.system.boot),
-		Unhealthy: s.system.loader.harm()}, nil
+		BadFstab: s.system.badFstab, Unhealthy: s.system.loader.harm()}, nil
 }
 
 func (s fakeSystem) RestartOthers(context.Context) (host.Result, error) {

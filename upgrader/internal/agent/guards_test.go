@@ -69,6 +69,7 @@ func failsCheck(m *member)  { m.fails["check"] = always }
 func breaksSSH(m *member)   { m.system.units[ssh] = failedUnit }
 func losesMount(m *member) {
 	m.system.atBoot = []model.Finding{{Name: "mounts", Severity: model.Soft, What: "/data would not return"}}
+	m.system.badFstab = []string{"/data"}
 }
 
 const (

@@ -3,7 +3,6 @@ package agent
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/host/boot"
@@ -30,13 +29,16 @@ func (t *hostTurn) expectsReboot() bool { return t.work.Reboot && t.needs.Reboot
 // reboot stops all services and reboots the host. It normally does not return, because the reboot ends this
 // process.
 func (t *hostTurn) reboot(ctx context.Context) error {
+	out := scope{t.needs.Services, true}
 	if t.journal.Rebooting == "" {
-		if err := t.refuseBadBoot(ctx); err != nil {
+		if err := t.refuseBadBoot(ctx, out); err != nil {
+			return err
+		}
+		if err := t.forgetEndedMounts(); err != nil {
 			return err
 		}
 	}
 	t.work.Reboot = true
-	out := scope{t.needs.Services, true}
 	if err := t.shutDown(ctx, out, model.HostRebooting, "prepares to reboot"); err != nil {
 		return err
 	}
@@ -94,13 +96,4 @@ func (t *hostTurn) awaitNewBoot(ctx context.Context, old string) error {
 			t.announce(fmt.Sprintf("%s cannot tell whether it has rebooted: %s", t.Self.Name, ledger.Brief(err)))
 		}
 	}
-}
-
-// refuseBadBoot returns a failure if the host would not come back whole from a reboot.
-func (t *hostTurn) refuseBadBoot(ctx context.Context) error {
-	found, err := t.bootFindings(ctx)
-	if refused := refusals(found, t.options); len(refused) > 0 {
-		return failure("it was not rebooted, because " + strings.Join(refused, "; "))
-	}
-	return finalIfRefused(err)
 }

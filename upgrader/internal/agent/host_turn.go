@@ -104,7 +104,7 @@ func (t *hostTurn) recordStart(ctx context.Context, out scope) error {
 	t.work.Before, t.work.Restart, t.work.Reboot = t.needs.Boot, out.services, out.member
 	t.work.Undo = withWayBack(t.work.Undo, t.order, t.needs)
 	if out.member {
-		if err := t.refuseBadBoot(ctx); err != nil {
+		if err := t.refuseBadBoot(ctx, out); err != nil {
 			return err
 		}
 	}

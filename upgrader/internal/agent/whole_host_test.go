@@ -276,3 +276,24 @@ func TestPlanHosts_FindingsOfServices(t *testing.T) {
 		w.expectText("findings", found, "no instance of db is its leader")
 	})
 }
+
+func TestPatch_RebootWaitsForSnapshot(t *testing.T) {
+	for name, ends := range map[string]bool{"unmounted": true, "stays": false} {
+		run(t, name, 3, func(w *world) {
+			n2 := w.host("n2")
+			n2.system.asksForReboot = true
+			n2.system.mounts = map[string]condition.Mount{"/snapshot": {ByHand: true}}
+			n2.system.atBoot = []model.Finding{{Name: "mounts", Severity: model.Soft, What: "/snapshot would not return"}}
+			w.beginOnHosts(patchHosts)
+			w.wait(w.options.Deadline / 2)
+			expect(w, "rebooted", w.hostsOf("reboot"), "")
+			expect(w, "db is stopped", n2.stopped, false)
+			if ends {
+				n2.system.mounts = nil
+				n2.system.atBoot = nil
+			}
+			w.finish()
+			expect(w, "completed", w.upgrade().Completed, ends)
+		})
+	}
+}

@@ -16,6 +16,7 @@ type Process struct {
 	Args, Env    string
 	Maps, Writes string // one file each
 	Started      int    // in ticks since the boot; 1 by default
+	Session      int
 	OwnMounts    bool
 }
 
@@ -26,7 +27,8 @@ func (h *Host) Process(p Process) int {
 	h.Files(dir+"/exe -> "+cmp.Or(p.Exe, "/bin/sh"), dir+"/cwd -> "+cmp.Or(p.Cwd, "/"), dir+"/root -> "+cmp.Or(p.Root, "/"),
 		dir+"/cmdline="+strings.ReplaceAll(p.Args, " ", "\x00"), dir+"/environ="+strings.ReplaceAll(p.Env, " ", "\x00"),
 		dir+"/maps=0-1 r-xp 0 0:0 0 "+p.Maps+"\n", dir+"/fd/3 -> "+cmp.Or(p.Writes, "pipe:[1]"), dir+"/cgroup=0::/"+p.Unit+"\n",
-		fmt.Sprintf("%s/stat=%d (a) b) S%s %d 0", dir, h.lastPID, strings.Repeat(" 0", 18), cmp.Or(p.Started, 1)), "/sys/fs/cgroup/"+p.Unit+"/")
+		fmt.Sprintf("%s/stat=%d (a) b) S 0 0 %d%s %d 0", dir, h.lastPID, p.Session, strings.Repeat(" 0", 15), cmp.Or(p.Started, 1)),
+		"/sys/fs/cgroup/"+p.Unit+"/")
 	h.appendLine("/sys/fs/cgroup/"+p.Unit+"/cgroup.procs", fmt.Sprint(h.lastPID))
 	if p.OwnMounts {
 		h.Files(dir + "/ns/mnt -> mnt:[2]")

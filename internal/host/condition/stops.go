@@ -1,6 +1,7 @@
 package condition
 
 import (
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -8,7 +9,33 @@ import (
 	"github.com/theseusd/theseus/internal/host/unit"
 )
 
-// This file recognizes the services that an update has stopped on purpose.
+// This file recognizes the services that have stopped for a harmless reason.
+
+// explainStop judges a service that should run, and has stopped without a failure. It returns no Kind if nothing is lost.
+func (c Condition) explainStop(service string, before Condition) (Kind, string) {
+	is := c.unit(service)
+	switch {
+	case c.wasRetired(service, before):
+		return Warning, service + " was removed"
+	case c.hasNewSocket(service, before):
+		return "", ""
+	case is.PausedBy != "":
+		return Warning, service + " is stopped while " + is.PausedBy + " runs"
+	case is.Finished && is.OnBus: // the bus starts it again
+		return "", ""
+	case c.finishedItsWork(service, before):
+		return Warning, service + " has ended by itself, with exit status 0"
+	}
+	return Stopped, is.Description
+}
+
+// finishedItsWork reports whether a process that served no clients has exited with 0, untouched by the update.
+func (c Condition) finishedItsWork(service string, before Condition) bool {
+	was, is := before.Units[service], c.unit(service)
+	sameProcess := is.MainPID == was.MainPID && c.BootID == before.BootID
+	listeners := slices.AppendSeq(slices.Collect(maps.Values(before.Ports)), maps.Values(before.Sockets))
+	return is.Finished && sameProcess && is.Updated.Equal(was.Updated) && !slices.Contains(listeners, service)
+}
 
 // wasRenamed reports whether a service has stopped, and a new one runs its command and starts at boot.
 func (c Condition) wasRenamed(service string, before Condition) bool {
@@ -40,7 +67,7 @@ func (c Condition) wasRetired(service string, before Condition) bool {
 		}
 	}
 	for name, s := range c.Units {
-		if _, known := before.Units[name]; !known && !s.Well && s.Duty != unit.Job {
+		if _, known := before.Units[name]; !known && !s.Well && !s.Idle && s.Duty != unit.Job {
 			return false
 		}
 	}
