@@ -74,13 +74,23 @@ func (p Plan) Adopt(ctx context.Context) (done Adopted, err error) {
 // enableHelper enables the root helper's socket, which stays off on a host without services. If that fails,
 // it returns a note for the operator.
 func enableHelper(ctx context.Context, s records.Service) (notes []string) {
-	if s.Root != "" || os.Geteuid() != 0 {
+	if !usesHelper(s) {
 		return nil
 	}
+	if notes := unmanageable(s); notes != nil {
+		return notes
+	}
+	return records.StartHelper(ctx)
+}
+
+func usesHelper(s records.Service) bool { return s.Root == "" && os.Geteuid() == 0 }
+
+// unmanageable returns a note for the operator if the root helper would refuse a service.
+func unmanageable(s records.Service) []string {
 	if err := (records.Local{}).CheckPrivileged(s.Name); err != nil {
 		return []string{"unless theseusd runs as root, it cannot manage the service yet: " + err.Error()}
 	}
-	return records.StartHelper(ctx)
+	return nil
 }
 
 // probeFirst records the version and the health of the service before any change.

@@ -123,10 +123,16 @@ func (r Registration) Register(ctx context.Context) (notes []string, err error) 
 	if err := tree.MakeDirs(filepath.Dir(r.File())); err != nil {
 		return nil, err
 	}
+	if usesHelper(r.service) {
+		notes = records.StartHelper(ctx) // theseusd probes through the helper as soon as it sees the manifest
+	}
 	if err := durable.WriteBytes(r.File(), 0o644, r.Manifest.FormatRegistered()); err != nil {
 		return nil, err
 	}
-	return enableHelper(ctx, r.service), nil
+	if usesHelper(r.service) {
+		notes = append(notes, unmanageable(r.service)...)
+	}
+	return notes, nil
 }
 
 // UnknownNeeds returns a warning if the manifest needs a service that this host does not have, or "".

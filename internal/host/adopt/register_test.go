@@ -1,6 +1,7 @@
 package adopt
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -75,5 +76,21 @@ func TestRoot_KeepsAwayFromWholeHost(t *testing.T) {
 		fakehost.Equal(h, enableHelper(h.Context(), records.Service{Root: "/tmp", Name: "app"}), nil)
 		fakehost.Equal(h, Must(system.Installing(h.Context(), "/tmp")), false)
 		fakehost.Equal(h, h.Calls(), "")
+	})
+}
+
+func TestRegister_StartsHelperFirst(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		r := Registration{service: FakeApp}
+		h.Unit(host.HelperUnit)
+		h.On("Start "+host.HelperUnit, func() error {
+			if disk.Exists(r.File()) {
+				return errors.New("theseusd has already probed, and found no helper")
+			}
+			return nil
+		})
+		if notes := fmt.Sprint(Must(r.Register(h.Context()))); strings.Contains(notes, "needs the root helper") {
+			h.Check(errors.New(notes))
+		}
 	})
 }
