@@ -18,7 +18,8 @@ func hostLabelCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("label HOST ... NAME=VALUE|NAME- ...", "Set or remove the labels by which runs select hosts", 2, math.MaxInt, nil)
 	c.Long = c.Short + fmt.Sprintf(`.
 
-NAME- removes a label. A host may have %d labels. A name or value has 1 to 63 ASCII letters and digits,
+NAME- removes a label, and fails if none of the hosts has it.
+A host may have %d labels. A name or value has 1 to 63 ASCII letters and digits,
 with . _ - or / between them. A run that has started keeps its hosts.`, label.Limit)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		change, err := parseLabelChange(args)

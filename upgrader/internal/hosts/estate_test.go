@@ -28,6 +28,7 @@ func TestLabel_BadInputChangesNothing(t *testing.T) {
 		c.refused(c.Label(ctx, []string{"n1", "n2"}, many, nil), model.Refused, "may have 32 labels")
 		c.refused(c.Label(ctx, []string{"n2", "n9"}, model.Labels{"a": "b"}, nil), model.NotFound, "no host")
 		c.refused(c.Label(ctx, n2, model.Labels{"a": "b"}, []string{"a"}), model.Malformed, "both set and removed")
+		c.refused(c.Label(ctx, n2, nil, []string{"evn"}), model.NotFound, "there is no label evn on n2")
 		for _, value := range []string{"", "a b", "<b>", "a,b", "a\n", "a-", strings.Repeat("a", 64)} {
 			c.refused(c.Label(ctx, n2, model.Labels{"a": value}, nil), model.Malformed, "1 to 63")
 		}

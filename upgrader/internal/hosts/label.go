@@ -35,6 +35,12 @@ func (s *Service) Label(ctx context.Context, names []string, set model.Labels, r
 	if err != nil {
 		return err
 	}
+	for _, name := range remove {
+		if !slices.ContainsFunc(ids, func(id string) bool { return p.Labels[id][name] != "" }) {
+			return model.Problemf(model.NotFound, "there is no label %s on %s, so nothing was changed: `theseus host list` shows the labels",
+				name, rollout.Names(ids, p.Members))
+		}
+	}
 	note := "labelled " + rollout.Names(ids, p.Members) + ": " + strings.Join(changes, " ")
 	err = s.ledger().Propose(ctx, fsm.OpHostsLabel, fsm.HostsLabel{Members: ids, Set: set, Remove: remove, Note: note})
 	if errors.Is(err, fsm.ErrInvalid) {
