@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
+	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
 const (
@@ -131,10 +132,24 @@ func (g *gate) named(next rest.Handler) rest.Handler {
 		if err != nil {
 			return 0, nil, err
 		}
-		if name != "" {
-			r = r.WithContext(target.With(r.Context(), name))
+		if name == "" {
+			return g.reread(next)(h, r)
 		}
-		return g.reread(next)(h, r)
+		return g.reread(g.unambiguous(next))(h, r.WithContext(target.With(r.Context(), name)))
+	}
+}
+
+// unambiguous refuses a request whose context names more than one run.
+func (g *gate) unambiguous(next rest.Handler) rest.Handler {
+	return func(h http.Header, r *http.Request) (int, any, error) {
+		p, err := ledger.Ledger{Records: g.store}.Look()
+		if err != nil {
+			return 0, nil, err
+		}
+		if err := target.CheckUnique(target.Name(r.Context()), p.Runs()); err != nil {
+			return 0, nil, err
+		}
+		return next(h, r)
 	}
 }
 

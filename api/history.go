@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -130,22 +131,22 @@ func (a *historyRoutes) receiptCA(_ http.Header, r *http.Request) (int, any, err
 
 // findReceipt also finds the receipt of a run that has left the history.
 func findReceipt(v *fsm.View, id string) (fsm.ReceiptPut, error) {
-	one, err := fsm.Past{View: v}.Receipt(id)
+	one, err := fsm.Past{View: v}.Receipt(cmp.Or(fsm.Past{View: v}.KeptRun(id), id))
 	if !errors.Is(err, fsm.ErrNotFound) {
 		return one, err
 	}
 	of, err := report.HistoryItem(v, id)
 	if model.KindOf(err) == model.NotFound {
-		return one, model.Problemf(model.NotFound, "the history holds no upgrade %.80q, and no receipt is kept for it: "+
-			"give a whole ID from `theseus run list` or `theseus host history NAME`", id)
+		return one, model.Problemf(model.NotFound, "the history holds no run %.80q, and no receipt is kept for it: "+
+			"give an ID from `theseus run list` or `theseus host history NAME`", id)
 	}
 	if err != nil {
 		return one, err
 	}
 	one, err = fsm.Past{View: v}.Receipt(of.ID)
 	if errors.Is(err, fsm.ErrNotFound) {
-		return one, model.Problemf(model.NotFound, "upgrade %s has no receipt: a receipt is created a few seconds after an upgrade ends, "+
-			"unless the upgrade started before every member could measure its impact; `theseus host retention` says how long it is kept", of.ID)
+		return one, model.Problemf(model.NotFound, "run %s has no receipt: a receipt is created a few seconds after a run ends, "+
+			"unless it started before every member could measure its impact; `theseus host retention` says how long it is kept", of.ID)
 	}
 	return one, err
 }

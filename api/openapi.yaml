@@ -730,6 +730,7 @@ components:
           additionalProperties: {type: string}
           description: for each other unit that runs replaced code, that code's package or else its file
         Unprotected: {type: array, items: {type: string}, description: listening units that are neither registered nor adopted}
+        HostBound: {type: array, items: {type: string}, description: those of Unprotected that serve only their own host}
         Distribution: {type: string, description: "with Installed, what is needed to choose the debs of an offline patch"}
         Installed: {type: object, additionalProperties: {type: string}, description: "the version of each installed package, by name:architecture"}
         Undo: {$ref: "#/components/schemas/UndoStatus"}
@@ -874,6 +875,8 @@ components:
         warnings: {type: array, items: {type: string}, description: such as a port or a route that the host has lost}
         fixes: {type: array, items: {$ref: "#/components/schemas/Fixes"}}
         unplanned: {type: array, items: {type: string}, description: the services that the installation restarted by itself}
+        sources: {type: object, additionalProperties: {type: string}, description: "the source package by package, if it has another name"}
+        failure: {type: string, description: "why the turn has failed, once its undo has begun"}
         undo: {$ref: "#/components/schemas/HostUndo"}
         stage: {type: string, enum: [installing, restarting, rebooting, undoing], description: only during the step leaving or an undo}
         since: {type: string, format: date-time, description: the start of the stage}
@@ -965,7 +968,8 @@ components:
           properties:
             by: {type: string}
             since: {type: string, format: date-time}
-            next: {type: string, format: date-time, description: the next attempt}
+            next: {type: string, format: date-time, description: "the next attempt; absent while the schedule waits"}
+            waits: {type: string, description: the run that must end before the next attempt}
             last:
               type: object
               description: the result in the last opening of the window

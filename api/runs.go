@@ -56,7 +56,7 @@ func (a *runRoutes) find(id string) (model.Run, error) {
 		return model.Run{}, err
 	}
 	for _, run := range all {
-		if run.ID == id {
+		if target.Is(id, run.ID) {
 			return run, nil
 		}
 	}

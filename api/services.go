@@ -45,7 +45,8 @@ func (a *serviceRoutes) get(_ http.Header, r *http.Request) (int, any, error) {
 	name := r.PathValue("name")
 	i := slices.IndexFunc(all, func(s model.Service) bool { return s.Name == name })
 	if i < 0 {
-		return 0, nil, model.Problemf(model.NotFound, "no host has adopted a service %q, or registered one: run `theseus service register` on its hosts, or see `theseus service list`", name).About("services", name)
+		return 0, nil, model.Problemf(model.NotFound, "no host has adopted a service %q, or registered one: run `theseus service register` "+
+			"on its hosts, or see `theseus service list`; a new one shows after its first probe", name).About("services", name)
 	}
 	return http.StatusOK, all[i], nil
 }

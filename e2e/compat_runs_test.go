@@ -9,6 +9,7 @@ import (
 
 	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/e2e/released"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -46,7 +47,7 @@ func TestRelease_FailedPatchAndSchedule(t *testing.T) {
 	wantWords(t, strings.Join(now.Transcript, "\n"), failed.Transcript...)
 	wantWords(t, l.theseus(0, "host schedule"), schedule)
 	wantWords(t, l.theseus(0, "system upgrade why"), broken.Name, "kv")
-	wantWords(t, l.theseus(0, "system upgrade history"), first)
+	wantWords(t, l.theseus(0, "system upgrade history"), target.Short(first))
 	l.theseus(0, "system upgrade receipt "+first)
 	runs := must[[]model.Run](t)(askHosts[[]model.Run](l, runsPath))
 	if len(runs) != 2 || runs[0].Status != "failed" || runs[1].ID != first || runs[1].Kind != "patch" || len(runs[1].Hosts) != 3 {

@@ -37,6 +37,7 @@ func missingLines(shown, printed string) (missing []string) {
 	for line := range strings.Lines(printed) {
 		unused = append(unused, masked(line))
 	}
+	unused = append(unused, unfolded(printed)...)
 	for line := range strings.Lines(strings.ReplaceAll(shown, "\n    ", " ")) {
 		want := masked(line)
 		if want == "" || want == "..." || strings.Contains(want, "handed leadership") { // an election can make a hand-over needless
@@ -50,6 +51,17 @@ func missingLines(shown, printed string) (missing []string) {
 		}
 	}
 	return missing
+}
+
+// unfolded returns each line joined with one or more of the indented lines below it, since a long text is folded.
+func unfolded(printed string) (all []string) {
+	lines := strings.Split(printed, "\n")
+	for first := range lines {
+		for last := first + 1; last < len(lines) && strings.HasPrefix(lines[last], "  "); last++ {
+			all = append(all, masked(strings.Join(lines[first:last+1], " ")))
+		}
+	}
+	return all
 }
 
 // wantShown checks that a block has printed the output that its page shows.

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -87,7 +88,7 @@ func checkWorkDuringBake(t *testing.T, l hostLab) {
 	l.theseus(0, patchNow)
 	l.wantVersions("app", everywhere("1.3.1"))
 
-	wantWords(t, l.theseus(0, "run list"), id, string(model.RunBaking))
+	wantWords(t, l.theseus(0, "run list"), target.Short(id), string(model.RunBaking))
 	l.theseus(0, "run stop "+id)
 	wait(1)
 }

@@ -277,7 +277,7 @@ func (l hostLab) wantReboots(before []int, rebooted ...*lab.Host) {
 func wantWords(t *testing.T, text string, words ...string) {
 	t.Helper()
 	for _, w := range words {
-		if !strings.Contains(text, w) {
+		if !strings.Contains(unwrapped(text), unwrapped(w)) {
 			t.Errorf("%q lacks %q", text, w)
 		}
 	}

@@ -52,6 +52,8 @@ type HostStatus struct {
 	Stale map[string]string `json:",omitempty"`
 	// Unprotected names the units that listen on the network, and are neither registered nor adopted.
 	Unprotected []string `json:",omitempty"`
+	// HostBound names those of Unprotected that need no protection, because they serve only their own host, as sshd does.
+	HostBound []string `json:",omitempty"`
 
 	// Distribution and Installed are for choosing the debs of an offline patch. Installed maps name:architecture to the version.
 	Distribution string            `json:",omitempty"`
@@ -157,6 +159,10 @@ type HostWork struct {
 	Unplanned []string  `json:"unplanned,omitempty"`
 	Undo      *HostUndo `json:"undo,omitempty"`
 	Fixes     []Fixes   `json:"fixes,omitempty"` // of Packages
+
+	// Records have these fields from protocol level 10 on.
+	Sources map[string]string `json:"sources,omitempty"` // the source package by package, if it is known and has another name
+	Failure string            `json:"failure,omitempty"` // why the turn has failed, once its undo has begun
 
 	Stage  HostStage `json:"stage,omitempty"` // only during the step leaving
 	Since  string    `json:"since,omitempty"` // start of the stage, RFC 3339
@@ -270,7 +276,8 @@ type PatchScheduleStatus struct {
 	PatchSchedule
 	By    string        `json:"by"`
 	Since string        `json:"since"`
-	Next  string        `json:"next,omitempty"` // the next attempt; not stored
+	Next  string        `json:"next,omitempty"`  // the next attempt, unless Waits is set; not stored
+	Waits string        `json:"waits,omitempty"` // describes a run that must end first; not stored
 	Last  *PatchAttempt `json:"last,omitempty"`
 }
 

@@ -5,7 +5,7 @@ type Run struct {
 	ID     string
 	Kind   string   // upgrade, service-upgrade, service-restart, patch or reboot
 	Status string   // staged, working, finished or failed
-	Hosts  []string // sorted names, or IDs for members that have left
+	Hosts  []string // sorted names, or IDs for the members from before a restore
 
 	Title   string // for display
 	State   RunState

@@ -86,12 +86,12 @@ func outlookTable(w io.Writer, raw json.RawMessage) error {
 	}
 	table.Said(w, "updates", describeUpdates(h)+lists)
 	table.Said(w, "needs", describeNeeds(h))
-	if len(o.Unprotected) > 0 {
-		table.Said(w, "not asked", "these listen, and have no recipe: "+orDash(o.Unprotected...))
+	if units := needProtection(o.HostStatus); len(units) > 0 {
+		table.Said(w, "not asked", "these listen, and have no recipe: "+orDash(units...))
 	}
 	table.Said(w, "undo", describeWayBack(o)...)
 	h.Unprotected = nil
-	table.Said(w, "note", hostNotes(h)...)
+	table.Said(w, "note", hostNotes(w, h)...)
 	for _, f := range o.Findings {
 		label := "warning"
 		if f.Refuses() {

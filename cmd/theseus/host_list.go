@@ -96,18 +96,20 @@ func hostListTable(w io.Writer, raw json.RawMessage) error {
 	hostsOf := map[string][]string{} // by note
 	labelled := slices.ContainsFunc(all, func(h model.Host) bool { return len(h.Labels) > 0 })
 	undoes := slices.ContainsFunc(all, func(h model.Host) bool { return h.Undo != nil })
-	table.Head(w, "HOST", table.WideUnless(labelled, "LABELS"), "LEADS", "UPDATES", "LISTS", "NEEDS",
-		table.WideUnless(undoes, "UNDO"), "+KERNEL", "STATE")
+	head := []string{"HOST", table.WideUnless(labelled, "LABELS"), "LEADS", "UPDATES", "LISTS", "NEEDS",
+		table.WideUnless(undoes, "UNDO"), "+KERNEL", "STATE"}
+	var rows [][]string
 	for _, h := range all {
-		table.Row(w, h.Name, orDash(label.Join(h.Labels)), orDash(h.Leads...),
-			describeUpdates(h), age(h.Refreshed), describeNeeds(h), describeUndo(h), h.Kernel, describeHostState(h))
-		for _, note := range hostNotes(h) {
+		rows = append(rows, []string{h.Name, orDash(label.Join(h.Labels)), orDash(h.Leads...),
+			describeUpdates(h), age(h.Refreshed), describeNeeds(h), describeUndo(h), h.Kernel, describeHostState(h)})
+		for _, note := range hostNotes(w, h) {
 			if hostsOf[note] == nil {
 				notes = append(notes, note)
 			}
 			hostsOf[note] = append(hostsOf[note], h.Name)
 		}
 	}
+	table.Grid(w, head, rows)
 	if len(notes) > 0 {
 		table.Row(w, "")
 	}
@@ -157,12 +159,12 @@ func describeNeeds(h model.Host) string {
 	for _, service := range h.NeedsRestart {
 		restarts = append(restarts, service+" ("+h.Replaced[service]+")")
 	}
-	for i, unit := range slices.Sorted(maps.Keys(h.Stale)) {
-		if i == staleShown {
-			restarts = append(restarts, fmt.Sprintf("%d more", len(h.Stale)-i))
-			break
+	if len(h.Stale) > staleShown {
+		restarts = append(restarts, model.Counted(len(h.Stale), "unit"))
+	} else {
+		for _, unit := range slices.Sorted(maps.Keys(h.Stale)) {
+			restarts = append(restarts, unit+" ("+h.Stale[unit]+")")
 		}
-		restarts = append(restarts, unit+" ("+h.Stale[unit]+")")
 	}
 	if len(restarts) > 0 {
 		needs = append(needs, "restart: "+strings.Join(restarts, ", "))
@@ -200,7 +202,7 @@ func describeHostState(h model.Host) string {
 }
 
 // hostNotes returns a host's warnings, and the reason for each unknown value.
-func hostNotes(h model.Host) (notes []string) {
+func hostNotes(w io.Writer, h model.Host) (notes []string) {
 	if h.AsOf != "" {
 		notes = append(notes, "a new answer takes longer: list again, or wait for it with --quick=false")
 	}
@@ -217,11 +219,11 @@ func hostNotes(h model.Host) (notes []string) {
 		notes = append(notes, "the security updates are unknown: "+h.SecurityUnknown)
 	}
 	if len(h.Stale) > 0 {
-		units := strings.Join(slices.Sorted(maps.Keys(h.Stale)), ", ")
+		units := table.List(w, slices.Sorted(maps.Keys(h.Stale)), 5)
 		notes = append(notes, "unregistered units run replaced code: "+units+"; use `theseus host patch --restart-others`, or else a reboot")
 	}
-	if len(h.Unprotected) > 0 {
-		notes = append(notes, "listening units are unprotected: "+strings.Join(h.Unprotected, ", ")+"; see `theseus service register`")
+	if units := needProtection(h.HostStatus); len(units) > 0 {
+		notes = append(notes, "listening units are unprotected: "+table.List(w, units, 5)+"; see `theseus service register`")
 	}
 	if h.Undo != nil && h.Undo.Unknown != "" {
 		notes = append(notes, "it is unknown what can be undone: "+h.Undo.Unknown)
@@ -229,4 +231,9 @@ func hostNotes(h model.Host) (notes []string) {
 		notes = append(notes, hostrun.StayNotes(h.Undo.Stays)...)
 	}
 	return append(notes, h.Warnings...)
+}
+
+// needProtection returns the unprotected listeners that serve more than their own host.
+func needProtection(s model.HostStatus) []string {
+	return slices.DeleteFunc(slices.Clone(s.Unprotected), func(name string) bool { return slices.Contains(s.HostBound, name) })
 }

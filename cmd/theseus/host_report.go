@@ -17,6 +17,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/host/hazard"
 	"github.com/theseusd/theseus/internal/hostreport"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -94,7 +95,7 @@ func reportTable(w io.Writer, r model.HostReport) {
 		for _, c := range h.Changes {
 			title := hostreport.Describe(c)
 			if c.Run != "" {
-				title += " (receipt " + c.Run + ")"
+				title += " (receipt " + target.Short(c.Run) + ")"
 			}
 			updateTable(w, h, c.Ended, title, c.Packages, c.Fixes)
 		}

@@ -16,14 +16,18 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/cmd/theseus/upgrade"
 	upgradecmd "github.com/theseusd/theseus/cmd/theseus/upgrade"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/natural"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 )
 
 // overview is the command's JSON output.
 type overview struct {
+	run client.Upgrade // of which Upgrade is the summary
+
 	Version   string          `json:"version"` // of the cluster
 	Leader    string          `json:"leader"`  // "" if the responding member knows no leader
 	Voters    int             `json:"voters"`
@@ -129,6 +133,7 @@ func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview
 		return o, err
 	}
 	o.Staging = up.Staging
+	o.run = up
 	o.count(peers, up.Nodes)
 	if up.ID != "" { // an older release has only that run
 		runs, err := api.Runs(c.Context(), false)
@@ -237,11 +242,12 @@ func (o *overview) print(w io.Writer) {
 	if u := o.Upgrade; u == nil {
 		table.Row(w, "upgrade", "none")
 	} else {
-		what := strings.TrimSpace(u.Service + " to " + u.label)
+		noun, what := "upgrade", strings.TrimSpace(u.Service+" to "+u.label)
 		if u.Hosts != nil {
+			noun = "run"
 			what = u.Hosts.Title()
 		}
-		table.Row(w, "upgrade", fmt.Sprintf("%s: %s, %d %%", what, u.standing, u.Progress))
+		table.Row(w, noun, fmt.Sprintf("%s: %s, %d %%", what, u.standing, u.Progress))
 		if !strings.HasSuffix(u.Waits, u.Doing) { // do not print the same obstacle twice
 			label := "now"
 			if u.Status == "failed" { // the cause may have been repaired since
@@ -254,7 +260,8 @@ func (o *overview) print(w io.Writer) {
 	}
 	for _, r := range o.Runs {
 		if r.ID != o.Upgrade.id {
-			table.Said(w, "other run", fmt.Sprintf("%s: %s, %d of %d done; see `theseus run show %s`", r.Title, r.State, r.Done, len(r.Hosts), r.ID))
+			table.Said(w, "other run", fmt.Sprintf("%s: %s, %d of %d done; see `theseus run show %s`",
+				r.Title, r.State, r.Done, len(r.Hosts), target.Short(r.ID)))
 		}
 	}
 	table.Said(w, "staging", o.Staging)
@@ -265,7 +272,11 @@ func (o *overview) print(w io.Writer) {
 	for _, s := range o.Services {
 		table.Row(w, "service", serviceSummary(s))
 	}
-	table.Said(w, "issue", o.Issues...)
+	issues := o.Issues
+	if o.run.FinalState != "" {
+		issues = upgrade.OtherIssues(o.run, issues)
+	}
+	table.Said(w, "issue", issues...)
 	table.Row(w, "")
 	columns := []string{"MEMBER", "VERSION", "ROLE", "READY", "STEP"}
 	if o.Upgrade == nil {

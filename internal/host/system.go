@@ -72,6 +72,8 @@ type Frozen struct {
 
 	Fixes     []model.Fixes `json:"fixes,omitempty"`
 	FixesRead bool          `json:"fixes-read,omitempty"` // false in an undo, and if an older root helper has frozen the list
+
+	Sources map[string]string `json:"sources,omitempty"` // see model.HostWork
 }
 
 // Needs is the work that a host still needs: an installation, restarts or a reboot.

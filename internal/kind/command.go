@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/theseusd/theseus/internal/kind/spec"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -22,7 +23,7 @@ func CommandFor(id, verb string) string {
 		return "theseus system upgrade " + verb
 	}
 	renamed := map[string]string{"status": "show", "start": "resume", "unstage": "stop", "complete": "stop"}
-	return "theseus run " + cmp.Or(renamed[verb], verb) + " " + id
+	return "theseus run " + cmp.Or(renamed[verb], verb) + " " + target.Short(id)
 }
 
 // ChoicesOf returns the commands that the status of a run offers.

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -120,7 +121,9 @@ func (e Estate) Describe(l Lease) string {
 }
 
 // Title names one of several runs.
-func Title(up *model.Upgrade) string { return kind.Of(up).Name(up.Archive) + " (" + up.ID + ")" }
+func Title(up *model.Upgrade) string {
+	return kind.Of(up).Name(up.Archive) + " (" + target.Short(up.ID) + ")"
+}
 
 // Reserves reports whether a run keeps all other runs away from a host, even between its turns. An upgrade of theseusd
 // does so until all members are settled on one version. A run of services does so while it would take a restart for a

@@ -7,6 +7,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -136,7 +137,7 @@ func (r Rule) Hold(host string, stopsMember bool) Hold {
 	}
 	for _, up := range r.estate.Runs {
 		if r.yieldsTo(up) && Reserves(up, host) {
-			return Hold{Why: Title(up) + " is not completed: see `theseus run why " + up.ID + "`", Passing: true}
+			return Hold{Why: Title(up) + " is not completed: see `theseus run why " + target.Short(up.ID) + "`", Passing: true}
 		}
 	}
 	return r.GroupHold(host, stopsMember)

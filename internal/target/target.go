@@ -31,9 +31,9 @@ func Name(ctx context.Context) string {
 	return name
 }
 
-// Names reports whether name is a run's ID, or the digest of its package.
+// Names reports whether name is a run's whole or short ID, or the digest of its package.
 func Names(name string, up *model.Upgrade) bool {
-	return name == up.ID || name == up.RunID() || name == "sha256:"+up.Archive.Digest
+	return Is(name, up.ID) || Is(name, up.RunID()) || name == "sha256:"+up.Archive.Digest
 }
 
 // CheckRun returns a conflict if ctx names another run than up.

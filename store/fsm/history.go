@@ -9,6 +9,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -187,11 +188,11 @@ func (p Past) Since(seen string) (all []*model.Upgrade, newest string, err error
 	return all, newest, nil
 }
 
-// HistoryItem finds an entry of View.History by run ID, or the latest run by upgrade ID.
+// HistoryItem finds an entry of View.History by run ID, or the latest run by upgrade ID. Both may be short.
 func HistoryItem(all []model.Upgrade, id string) (u model.Upgrade, found bool) {
-	i := slices.IndexFunc(all, func(u model.Upgrade) bool { return u.RunID() == id })
+	i := slices.IndexFunc(all, func(u model.Upgrade) bool { return target.Is(id, u.RunID()) })
 	if i < 0 {
-		i = slices.IndexFunc(all, func(u model.Upgrade) bool { return u.ID == id })
+		i = slices.IndexFunc(all, func(u model.Upgrade) bool { return target.Is(id, u.ID) })
 	}
 	if i < 0 {
 		return u, false

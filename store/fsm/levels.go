@@ -240,6 +240,9 @@ func (c MaintenanceEnter) gate(cluster model.Cluster) error {
 
 // HostWorkAt returns a copy of w without the fields that a protocol level lacks.
 func HostWorkAt(level int, w model.HostWork) model.HostWork {
+	if level < IdentityLevel {
+		w.Sources, w.Failure = nil, ""
+	}
 	if level >= WholeHostLevel {
 		return w
 	}
@@ -262,6 +265,9 @@ func (c HostWork) gate(cluster model.Cluster) error { return gateWork(&c.Work, c
 func gateWork(w *model.HostWork, cluster model.Cluster) error {
 	if w == nil || reflect.DeepEqual(*w, HostWorkAt(cluster.Level, *w)) {
 		return nil
+	}
+	if w.Sources != nil || w.Failure != "" {
+		return op{level: IdentityLevel}.gate("the field sources or failure", cluster)
 	}
 	return op{level: WholeHostLevel}.gate("the field others, stale, warnings, unplanned, undo, fixes or security-unknown", cluster)
 }

@@ -2,10 +2,12 @@ package fsm
 
 import (
 	"bytes"
+	"strings"
 
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/theseusd/theseus/internal/evidence"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -113,6 +115,17 @@ func (p Past) Receipt(run string) (ReceiptPut, error) {
 func (p Past) ReceiptCA(run string) (string, error) {
 	kept, err := p.keptReceipt(run)
 	return kept.CA, err
+}
+
+// KeptRun returns the whole ID of the newest run that has a kept receipt and this short ID, or else "".
+func (p Past) KeptRun(short string) string {
+	c := p.tx.Bucket(bucketEvidence).Cursor()
+	for key, _ := c.Last(); key != nil; key, _ = c.Prev() {
+		if _, run, found := strings.Cut(string(key), "/"+evidence.ReceiptSubject); found && target.Short(run) == short {
+			return run
+		}
+	}
+	return ""
 }
 
 func (p Past) keptReceipt(run string) (kept evidence.Receipt, err error) {

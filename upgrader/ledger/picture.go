@@ -17,11 +17,12 @@ type Picture struct {
 	Members  map[string]model.Member
 	Staging  *model.Staging
 	Upgrade  *model.Upgrade
-	Release  *model.Upgrade    // the last finished upgrade, if it has been unstaged
-	Job      *model.Job        // the record's current migration job
-	Unable   map[string]string // by ID, why a member cannot work; for display only
-	NoLeader string            // why this member knows no leader, or ""; for display only
-	Past     []model.Upgrade   // ended upgrades; loaded only by WithPast
+	Release  *model.Upgrade          // the last finished upgrade, if it has been unstaged
+	Job      *model.Job              // the record's current migration job
+	Unable   map[string]string       // by ID, why a member cannot work; for display only
+	NoLeader string                  // why this member knows no leader, or ""; for display only
+	Former   map[string]model.Member // Members and the removed members of some runs; see Shown
+	Past     []model.Upgrade         // ended upgrades; loaded only by WithPast
 
 	Parked       []model.Upgrade    // finished upgrades of services that a host has yet to catch up with
 	Maintenance  *model.Maintenance // the oldest maintenance, or nil

@@ -25,7 +25,9 @@ func TestDueNotices_Patch(t *testing.T) {
 		"the patch of the hosts has finished: n1, n2, n3: patched": func(u *model.Upgrade) {
 			sample.Done(u, "n1", "n2", "n3").Phase, u.Completed = model.PhaseFinished, true
 		},
-		"the patch of the hosts has failed: n2: dpkg failed": func(u *model.Upgrade) { u.Phase, u.Final = model.PhaseFailed, "n2: dpkg failed" },
+		"the patch of the hosts has failed: n2: dpkg failed; see `theseus run why u1`": func(u *model.Upgrade) {
+			u.Phase, u.Final = model.PhaseFailed, "n2: dpkg failed"
+		},
 		"the patch of the hosts waits for the operator: paused by eve\n- theseus run resume u1\n- theseus run stop u1: stop after the current step": func(u *model.Upgrade) {
 			u.Paused = &model.Pause{By: "eve"}
 		},

@@ -93,6 +93,9 @@ func ended(p ledger.Picture, u *model.Upgrade) []model.Notice {
 		if u.ScheduledTry > 0 && hostrun.Retriable(u) {
 			n.Text += "; no host had a turn, and the schedule tries again while its window is open"
 		}
+		if kind.Of(u).TakesHost {
+			n.Text += "; see `" + kind.Command(u, "why") + "`"
+		}
 	case s.Outcome == model.OutcomeRolledBack:
 		// Earlier releases report every rollback as a failure. Use the same message ID as they do, so that a new
 		// leader on another version sends no duplicate.

@@ -1,7 +1,6 @@
 package receipt
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 
@@ -14,7 +13,6 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
-	"github.com/theseusd/theseus/upgrader/schedule"
 )
 
 func outcomeOf(u model.Upgrade) model.Outcome { return report.Summary(u, nil).Outcome }
@@ -50,6 +48,9 @@ func receiptOf(v *fsm.View, p ledger.Picture, u model.Upgrade) (r model.Receipt,
 	if some {
 		r.Previous = receiptfile.Digest(last.Receipt)
 	}
+	if p.Members, err = ledger.WithFormer(v, p.Members, u); err != nil {
+		return r, err
+	}
 	of := report.Summary(u, p.Members)
 	r.Number, r.Cluster, r.Upgrade = last.Number+1, p.Cluster.ID, of.ID
 	r.From, r.To, r.Archive, r.Outcome, r.Final, r.Completed = of.From, of.To, of.Archive, of.Outcome, of.Final, of.Completed
@@ -66,7 +67,7 @@ func receiptOf(v *fsm.View, p ledger.Picture, u model.Upgrade) (r model.Receipt,
 		r.NoReturn = u.NoReturn.At
 	}
 	for _, row := range u.Members {
-		m := memberOf(u, row, cmp.Or(p.Members[row.ID].Name, row.ID))
+		m := memberOf(u, row, p.Members[row.ID].Name)
 		if row.Service != "" {
 			m.Service, m.Ran = row.Service, treesOf(&u, row, p.Members[row.ID])
 		}
@@ -98,31 +99,4 @@ func treesOf(u *model.Upgrade, row model.Progress, m model.Member) []model.Execu
 		ran = append(ran, model.Executable{Version: u.Archive.Build(row.Service).Version, Image: target})
 	}
 	return ran
-}
-
-// auditSearchLimit is how many audit entries about upgrades are searched for the start.
-const auditSearchLimit = 1000
-
-// approvalOf returns the audit entry that started or scheduled an upgrade, or that set the patch schedule.
-func approvalOf(v *fsm.View, u model.Upgrade) (model.Approval, error) {
-	acts, err := fsm.Past{View: v}.ActsOf(model.AuditUpgrade, 0, auditSearchLimit)
-	if err != nil {
-		return model.Approval{}, err
-	}
-	times := []string{u.Started, schedule.State(&u).Made}
-	schedules, err := v.PatchSchedules()
-	if err != nil {
-		return model.Approval{}, err
-	}
-	for _, patches := range schedules {
-		if patches.Last != nil && patches.Last.Upgrade == u.ID && patches.Since <= u.Started {
-			times = append(times, patches.Since)
-		}
-	}
-	for _, at := range times {
-		if i := slices.IndexFunc(acts, func(a model.Act) bool { return a.At == at }); i >= 0 {
-			return model.Approval{Actor: acts[i].Actor, At: acts[i].At, Index: acts[i].Index}, nil
-		}
-	}
-	return model.Approval{}, nil
 }

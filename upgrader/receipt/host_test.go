@@ -35,7 +35,8 @@ func TestReceipt_ScheduledPatch(t *testing.T) {
 	m, l := startedUpgrade(t)
 	set := fsm.New(fsm.OpPatchSchedule, fsm.PatchSchedule{Schedule: &model.PatchSchedule{Window: "02:00-05:00"}, By: "eve"})
 	begin := fsm.New(fsm.OpHostsStart, fsm.HostsStart{Closes: "monday",
-		Upgrade: model.Upgrade{ID: "p", Phase: model.PhaseStaged, Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}}})
+		Upgrade: model.Upgrade{ID: "p", By: "the schedule of eve", Phase: model.PhaseStaged,
+			Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}}})
 	set = set.GivenBy(model.Actor{By: "eve"}, fsm.Level)
 	set.At, begin.At = "2001-01-01T12:00:00Z", "2001-01-02T02:00:00Z"
 	l.must(move(model.PhaseChecking, model.PhaseFailed), fsm.New(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: "u"}), set, begin,
@@ -51,5 +52,28 @@ func TestReceipt_ScheduledPatch(t *testing.T) {
 		fsm.New(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: "q", From: model.PhaseChecking, To: model.PhaseFailed}))
 	if _, due, _, err := m.look(); due != nil || err != nil {
 		t.Errorf("a repeated failure is due for a receipt: %+v, %v", due, err)
+	}
+}
+
+func TestReceipt_ScheduleChangedSince(t *testing.T) {
+	m, l := startedUpgrade(t)
+	set := func(name, at string) fsm.Command {
+		c := fsm.New(fsm.OpPatchSchedule, fsm.PatchSchedule{Schedule: &model.PatchSchedule{Name: name, Window: "02:00-05:00"}, By: "eve"})
+		c = c.GivenBy(model.Actor{By: "eve"}, fsm.Level)
+		c.At = at
+		return c
+	}
+	patch := model.Upgrade{ID: "p", By: "the schedule weekly of eve", Phase: model.PhaseStaged}
+	patch.Archive.Hosts = &model.HostRun{Patch: true}
+	begin := fsm.New(fsm.OpHostsStart, fsm.HostsStart{Schedule: "weekly", Closes: "monday", Upgrade: patch})
+	begin.At = "2001-01-03T02:00:00Z"
+	const approved = "2001-01-01T12:00:00Z"
+	l.must(move(model.PhaseChecking, model.PhaseFailed), fsm.New(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: "u"}),
+		set("weekly", approved), set("", "2001-01-02T12:00:00Z"), begin, set("weekly", "2001-01-04T12:00:00Z"),
+		fsm.New(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: "p", From: model.PhaseChecking, To: model.PhaseFailed}))
+	l.settle(m)
+	l.settle(m)
+	if got := l.receipts("p")[0].Approved; got.By != "eve" || got.At != approved {
+		t.Errorf("approved by %+v", got)
 	}
 }

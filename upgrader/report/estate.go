@@ -95,7 +95,7 @@ func bakeWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
 	up := p.Upgrade
 	whole, first := hostrun.BakeTime(up.Options), slices.Clone(up.Options.First)
 	slices.SortFunc(first, func(a, b string) int { return natural.Compare(p.Members[a].Name, p.Members[b].Name) })
-	w.What = fmt.Sprintf("%s to bake for %s", rollout.Names(first, p.Members), rollout.Span(whole))
+	w.What = fmt.Sprintf("%s to bake for %s", rollout.Names(first, p.Shown()), rollout.Span(whole))
 	switch {
 	case up.Bake == nil:
 	case up.Bake.Passed < whole:

@@ -2,6 +2,7 @@ package report
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -63,13 +64,13 @@ type PastOptions struct {
 	Probation string   `json:"probation"`
 	Soak      string   `json:"soak,omitempty"`
 	Window    string   `json:"window,omitempty"`
-	Exclude   []string `json:"exclude,omitempty"` // names, or IDs for members that have left
+	Exclude   []string `json:"exclude,omitempty"` // names, or IDs after a restore
 }
 
 // PastMember is one member's result in an ended upgrade.
 type PastMember struct {
 	ID       string `json:"id"`
-	Name     string `json:"name"` // its ID if it has left the cluster
+	Name     string `json:"name"` // its ID after a restore
 	From     string `json:"from"` // its version before the upgrade
 	Runs     string `json:"runs"` // its version at the end; "" if unknown
 	Step     string `json:"step"`
@@ -99,7 +100,11 @@ func History(v *fsm.View) ([]Past, error) {
 	if err != nil {
 		return nil, err
 	}
-	list, now := []Past{}, ledger.ByID(members)
+	now, err := ledger.WithFormer(v, ledger.ByID(members), all...)
+	if err != nil {
+		return nil, err
+	}
+	list := []Past{}
 	for _, u := range all {
 		list = append(list, Summary(u, now))
 	}
@@ -133,7 +138,7 @@ func Lines(u *model.Upgrade, now []model.Member) []transcript.Line {
 	return transcript.Read(u, names)
 }
 
-// findPast returns an ended upgrade and the current members.
+// findPast returns an ended upgrade, and the current members with its removed ones.
 func findPast(v *fsm.View, id string) (u model.Upgrade, now []model.Member, err error) {
 	all, err := v.History()
 	if err != nil {
@@ -141,10 +146,13 @@ func findPast(v *fsm.View, id string) (u model.Upgrade, now []model.Member, err 
 	}
 	u, found := fsm.HistoryItem(all, id)
 	if !found {
-		return u, nil, model.Problemf(model.NotFound, "the history holds no upgrade %q: `theseus system upgrade history` lists all", id)
+		return u, nil, model.Problemf(model.NotFound, "the history holds no run %q: `theseus system upgrade history` lists all", id)
 	}
-	now, err = v.Members()
-	return u, now, err
+	if now, err = v.Members(); err != nil {
+		return u, nil, err
+	}
+	named, err := ledger.WithFormer(v, ledger.ByID(now), u)
+	return u, slices.Collect(maps.Values(named)), err
 }
 
 // Summary returns an upgrade's entry in the history list. now holds the current members by ID.

@@ -39,7 +39,7 @@ func startIssues(p ledger.Picture) []string {
 func PresentIssues(p ledger.Picture) (all []model.Finding) {
 	p = p.Whole()
 	add := func(id, what string) {
-		all = append(all, model.Finding{Name: model.FindingIssue, Member: p.Members[id].Name, What: what})
+		all = append(all, model.Finding{Name: model.FindingIssue, Member: p.Shown()[id].Name, What: what})
 	}
 	serviceIssues(p, add)
 	if p = p.Daemon(); p.Upgrade != nil {

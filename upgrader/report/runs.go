@@ -24,7 +24,7 @@ func Runs(p ledger.Picture, history []model.Upgrade) []model.Run {
 	}
 	for _, up := range history {
 		if !slices.ContainsFunc(all, func(r model.Run) bool { return r.ID == up.ID }) {
-			all = append(all, pastRun(up, p.Members))
+			all = append(all, pastRun(up, p.Shown()))
 		}
 	}
 	const notStarted = "~" // sorts after every time
@@ -67,14 +67,14 @@ func selectionOf(o model.Options) map[string]string {
 func recordedRun(p ledger.Picture) model.Run {
 	up := p.Upgrade
 	w := cmp.Or(Waiting(p), &WaitingFor{})
-	r := runOf(up, p.Members)
+	r := runOf(up, p.Shown())
 	r.Status = up.Status()
 	r.Open = !up.Completed
 	r.Outcome = outcomeOf(up)
 	r.State = runState(up, w)
 	r.Detail = cmp.Or(w.Why, "waits for "+w.What)
 	if r.Outcome != "" {
-		r.Detail = finalNow(up, p.Members)
+		r.Detail = finalNow(up, p.Shown())
 	}
 	return r
 }
@@ -112,7 +112,7 @@ func pastRun(up model.Upgrade, members map[string]model.Member) model.Run {
 
 // PastProfile renders a run of the history in the form of the tracking profile.
 func PastProfile(p ledger.Picture, up model.Upgrade) model.Profile {
-	r := pastRun(up, p.Members)
+	r := pastRun(up, p.Shown())
 	up.Phase = model.Phase(r.Status) // a stopped run keeps its last phase
 	prof := Profile(p.For(&up))
 	for _, ofOpenRuns := range []string{"waiting-for", "paused", "staging"} {

@@ -55,7 +55,7 @@ func Profile(p ledger.Picture) model.Profile {
 func addCourse(params map[string]any, p ledger.Picture) {
 	up := p.Upgrade
 	if status := up.Status(); status == "finished" || status == "failed" {
-		params["final-state"] = finalNow(up, p.Members)
+		params["final-state"] = finalNow(up, p.Shown())
 	}
 	if up.Phase == model.PhaseRolling || up.Phase == model.PhaseReverting {
 		node, state := working(p)
@@ -208,7 +208,7 @@ func nodes(p ledger.Picture) []node {
 	up := pass.Shown(p.Upgrade)
 	all, impacts, steps := []node{}, impactsOf(up), stepsOf(up)
 	for _, row := range up.Members {
-		m := p.Members[row.ID]
+		m := p.Shown()[row.ID]
 		u, row := kind.UnitOf(up, row, m), currentRow(p, row)
 		all = append(all, node{ID: row.ID, Service: row.Service, Name: m.Name, API: m.API, Version: u.Version, DebVersion: u.DebVersion, Image: u.Image, Host: row.Host,
 			First: slices.Contains(up.Options.First, row.ID), Waits: row.Waits, Overdue: overdue(up, row),

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
@@ -37,7 +38,7 @@ func undoChoices(p ledger.Picture) (choices []string) {
 	}
 	effect := ": reinstall the old versions there"
 	if options != "" && up.Options.Beside() { // the failed host counts against its cluster while the run is open
-		effect += ", after `theseus run stop " + up.ID + "`"
+		effect += ", after `theseus run stop " + target.Short(up.ID) + "`"
 	}
 	if len(patched) > 0 {
 		choices = append(choices, "theseus host undo --on "+strings.Join(Names(p, patched), ",")+options+effect)

@@ -109,10 +109,13 @@ func (r *Reader) Runs(withHistory bool) ([]model.Run, error) {
 		return nil, err
 	}
 	p.NoLeader = r.Cluster.NoLeader()
-	if !withHistory {
-		return report.Runs(p, nil), nil
+	var past []model.Upgrade
+	if withHistory {
+		if past, err = r.past(); err != nil {
+			return nil, err
+		}
 	}
-	past, err := r.past()
+	p, err = ledger.Ledger{Records: r.Records}.WithFormer(p, past...)
 	return report.Runs(p, past), err
 }
 
@@ -123,7 +126,8 @@ func (r *Reader) renderPast(p ledger.Picture, name string) (model.Profile, error
 	}
 	for _, up := range past {
 		if target.Names(name, &up) {
-			return report.PastProfile(p, up), nil
+			p, err = ledger.Ledger{Records: r.Records}.WithFormer(p, up)
+			return report.PastProfile(p, up), err
 		}
 	}
 	return model.Profile{}, report.RefuseUnknownRun(name)
@@ -135,6 +139,9 @@ func (r *Reader) render(name string, unable map[string]string, noLeader string) 
 		return model.Profile{}, err
 	}
 	if name != "" {
+		if err := target.CheckUnique(name, p.Runs()); err != nil {
+			return model.Profile{}, err
+		}
 		p = p.Targeted(target.With(context.Background(), name))
 		if p.Upgrade == nil || !target.Names(name, p.Upgrade) {
 			return r.renderPast(p, name)
@@ -298,6 +305,10 @@ func (r *Reader) past() (all []model.Upgrade, err error) {
 // forDisplay adds the fields of p that are only for display.
 func (r *Reader) forDisplay(p ledger.Picture, unable map[string]string) (ledger.Picture, error) {
 	p.Unable = unable
+	p, err := ledger.Ledger{Records: r.Records}.WithFormer(p)
+	if err != nil {
+		return p, err
+	}
 	return ledger.Ledger{Records: r.Records}.WithPast(p, func(m model.Member) bool { return len(report.Unexpected(p, m)) > 0 })
 }
 

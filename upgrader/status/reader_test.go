@@ -1,6 +1,7 @@
 package status
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/compare"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report"
 )
 
 // fakeCluster has a leader, and members that cannot work.
@@ -17,25 +19,54 @@ type fakeCluster struct{ unable map[string]string }
 func (s fakeCluster) Unable() map[string]string { return s.unable }
 func (fakeCluster) NoLeader() string            { return "" }
 
-func TestIssues_MemberCannotAppend(t *testing.T) {
+// readerAfter returns a Reader of two members, after more commands.
+func readerAfter(t *testing.T, more ...fsm.Command) *Reader {
 	s, err := store.Open(t.TempDir(), store.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { s.Close() })
-	for i, c := range []fsm.Command{
+	for i, c := range append([]fsm.Command{
 		fsm.New(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: "admin"}}),
 		fsm.New(fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: "1", Name: "n1"}}),
 		fsm.New(fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: "2", Name: "n2"}}),
-	} {
+	}, more...) {
 		if a := s.Apply([]store.Entry{{Index: uint64(i + 1), Term: 1, Data: c.Encode()}})[0]; a.Err() != nil {
 			t.Fatalf("%s: %v", c.Op, a.Err())
 		}
 	}
-	r := New(Config{Notifications: func(ledger.Records) ([]string, error) { return nil, nil }, Records: s, Comparer: &compare.Comparer{},
-		Cluster: fakeCluster{unable: map[string]string{"2": "cannot write to its log: no space left on device"}}})
+	return New(Config{Notifications: func(ledger.Records) ([]string, error) { return nil, nil }, Records: s, Comparer: &compare.Comparer{},
+		Cluster: fakeCluster{}})
+}
+
+func TestIssues_MemberCannotAppend(t *testing.T) {
+	r := readerAfter(t)
+	r.Cluster = fakeCluster{unable: map[string]string{"2": "cannot write to its log: no space left on device"}}
 	issues, err := r.Issues()
 	if err != nil || len(issues) != 1 || !strings.HasPrefix(issues[0], "n2: cannot write to its log") {
 		t.Errorf("the issues are %q, %v", issues, err)
+	}
+}
+
+func TestPastRun_RemovedHostByShortID(t *testing.T) {
+	up := model.Upgrade{ID: fsm.New(fsm.OpHostsStart, nil).ID, Phase: model.PhaseStaged,
+		Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}, Members: []model.Progress{{ID: "1"}, {ID: "2"}}}
+	r := readerAfter(t, fsm.New(fsm.OpHostsStart, fsm.HostsStart{Upgrade: up}),
+		fsm.New(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: up.ID, From: model.PhaseChecking, To: model.PhaseFailed}),
+		fsm.New(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: up.ID}),
+		fsm.New(fsm.OpMemberRevoke, fsm.MemberRevoke{ID: "2"}), fsm.New(fsm.OpMemberRemove, fsm.MemberRemove{ID: "2"}))
+	if runs, err := r.Runs(true); err != nil || fmt.Sprint(runs[0].Hosts) != "[n1 n2]" {
+		t.Errorf("the list: %+v, %v", runs, err)
+	}
+	if p, err := r.ProfileOf(up.ID[:12]); err != nil || !strings.Contains(fmt.Sprint(p.Params["nodes"]), " n2 ") {
+		t.Errorf("the status: %+v, %v", p.Params, err)
+	}
+	var past report.PastUpgrade
+	err := r.Records.View(func(v *fsm.View) (err error) {
+		past, err = report.HistoryItem(v, up.ID[:12])
+		return err
+	})
+	if err != nil || past.Members[1].Name != "n2" {
+		t.Errorf("the history: %+v, %v", past, err)
 	}
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"errors"
 	"io"
 	"math"
@@ -44,6 +45,8 @@ type App struct {
 
 	flags flags
 	typed string // user:password entered at the prompt
+	// lacksLogin is set if the command has tried this host's member with no setting at all.
+	lacksLogin bool
 }
 
 // terminal reports whether f is a terminal that can redraw a line.
@@ -81,10 +84,13 @@ func (a *App) Run(ctx context.Context, root *cobra.Command, args []string) int {
 	if err != nil && ctx.Err() != nil && !errors.Is(err, context.Canceled) {
 		err = ctx.Err() // err is a side effect of the interrupt
 	}
+	if a.lacksLogin && as[x509.UnknownAuthorityError](err) {
+		err = &noLoginError{err}
+	}
 	if err != nil && cmp.Or(a.Asked(), formatIn(args, a.Env)) == "json" {
 		reportJSON(a.Stderr, err)
 	} else {
-		Report(a.Stderr, err)
+		report(a.Stderr, a.Columns(), err)
 	}
 	return ExitCode(err)
 }

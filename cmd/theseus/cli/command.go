@@ -33,7 +33,10 @@ func Group(name, short string, members ...*cobra.Command) *cobra.Command {
 // Leaf returns a command that takes between least and most arguments.
 func Leaf(use, short string, least, most int, run func(c *cobra.Command, args []string) error) *cobra.Command {
 	return &cobra.Command{Use: use, Short: short, RunE: run, DisableFlagsInUseLine: true, Args: func(c *cobra.Command, args []string) error {
-		if len(args) < least || len(args) > most {
+		if len(args) > most {
+			return Usage(c, fmt.Errorf("unexpected argument %.70q%s; usage: %s", args[most], CommaHint(c, args), c.UseLine()))
+		}
+		if len(args) < least {
 			return Usage(c, fmt.Errorf("usage: %s", c.UseLine()))
 		}
 		return nil

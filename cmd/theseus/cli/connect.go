@@ -64,6 +64,7 @@ func (a *App) connect() (*client.Client, error) {
 	if conf.Token == "" && conf.User == "" {
 		conf.Token = in.Token
 	}
+	a.lacksLogin = len(in.Endpoints) == 0 && a.flags.endpoint+a.flags.ca+conf.Token+conf.User == ""
 	if conf.CA, err = a.CACert(); err != nil {
 		return nil, err
 	}
@@ -76,6 +77,17 @@ func (a *App) connect() (*client.Client, error) {
 	}
 	return api, nil
 }
+
+// noLoginError explains the TLS error of a user who can read neither a login nor the CA of this host's member.
+type noLoginError struct{ error }
+
+func (e *noLoginError) Unwrap() error { return e.error }
+
+func (e *noLoginError) Error() string {
+	return "this user has no login for the member on this host: run the command with sudo"
+}
+
+func (e *noLoginError) Advice() string { return "or log in once with `theseus login`" }
 
 // CACert returns the PEM CA certificate from the flags or environment, or nil.
 func (a *App) CACert() ([]byte, error) {

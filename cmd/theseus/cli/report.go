@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net/http"
 	"slices"
 	"strings"
@@ -16,7 +17,15 @@ import (
 )
 
 // Report prints err. Further messages and the remedies are listed below the first message.
-func Report(w io.Writer, err error) {
+func Report(w io.Writer, err error) { report(w, math.MaxInt, err) }
+
+// Lengthy is an error whose text is a paragraph. It is printed like the texts of table.Brief.
+type Lengthy interface {
+	error
+	Lengthy() bool
+}
+
+func report(w io.Writer, columns int, err error) {
 	if err == nil {
 		return
 	}
@@ -31,11 +40,19 @@ func Report(w io.Writer, err error) {
 	if !as[Detached](err) {
 		lines[0] = "Error: " + lines[0]
 	}
+	remedies := advice(err)
+	if long, is := errors.AsType[Lengthy](err); is && long.Lengthy() {
+		width := table.PageWidth(columns) - len(indent)
+		lines = table.Wrapped(table.Abridged(strings.Join(lines, " ")), width)
+		remedies = table.Wrapped(strings.Join(remedies, " "), width)
+	}
 	fmt.Fprintln(w, table.Printable(lines[0]))
-	for _, m := range append(lines[1:], advice(err)...) {
-		fmt.Fprintln(w, "  "+table.Printable(m))
+	for _, m := range append(lines[1:], remedies...) {
+		fmt.Fprintln(w, indent+table.Printable(m))
 	}
 }
+
+const indent = "  "
 
 // Detached explains an interruption that is expected. It has the exit code of any other, and is not printed as an error.
 type Detached string
@@ -92,6 +109,7 @@ func advice(err error) []string {
 		all = append(all, "theseus system upgrade status shows the members whose version differs from the cluster's, and what to do")
 	}
 	switch {
+	case as[*noLoginError](err):
 	case errors.As(err, &e) && e.Code == http.StatusUnauthorized:
 		all = append(all, "log in with `theseus login`, or set THESEUS_KEY=user:password or THESEUS_TOKEN")
 	case errors.As(err, &authority):

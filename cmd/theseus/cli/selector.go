@@ -2,7 +2,10 @@ package cli
 
 import (
 	"errors"
+	"fmt"
+	"strings"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/theseusd/theseus/internal/label"
@@ -16,7 +19,28 @@ type singleValue struct {
 
 // SelectorVar defines a flag that selects hosts. To ignore one of two values could take the wrong hosts out.
 func SelectorVar(f *pflag.FlagSet, text *string, name, usage string) {
-	f.Var(&singleValue{text, label.CheckSelector}, name, usage)
+	f.Var(&selectorValue{singleValue: singleValue{text, label.CheckSelector}, flags: f}, name, usage)
+}
+
+type selectorValue struct {
+	singleValue
+	flags *pflag.FlagSet
+	after int // the number of arguments before the flag
+}
+
+func (v *selectorValue) Set(text string) error {
+	v.after = v.flags.NArg()
+	return v.singleValue.Set(text)
+}
+
+// CommaHint ends an error about arguments that follow a selector, as in --first n1 n2. For others it returns "".
+func CommaHint(c *cobra.Command, args []string) (hint string) {
+	c.Flags().Visit(func(f *pflag.Flag) {
+		if v, is := f.Value.(*selectorValue); is && v.after < len(args) {
+			hint = fmt.Sprintf(": join hosts and labels by commas, as in --%s %s,%s", f.Name, v, strings.Join(args[v.after:], ","))
+		}
+	})
+	return hint
 }
 
 // LabelNameVar is like SelectorVar for the name of a label.

@@ -27,6 +27,9 @@ func (s *scene) members(now time.Time, room int) []line {
 		nodes = nodes[:room-1]
 	}
 	rows := [][]string{{"MEMBER", "PROGRESS", "STEP", "VERSION", "WORK", "TOOK", "LEFT", "OUT OF SERVICE"}}
+	if s.upgrade.Hosts != nil {
+		rows[0][0] = "HOST"
+	}
 	colours := []string{quiet}
 	usual := meanTurn(s.upgrade.Nodes)
 	for _, n := range nodes {

@@ -64,11 +64,14 @@ func numbers(v any) any {
 // Formats returns the formats that Write supports.
 func Formats() []string { return []string{"json", "yaml", "table", "wide", "name"} }
 
+// padding is the space between two columns.
+const padding = 2
+
 // Write prints raw in one of Formats. Tables wrap prose at the given width.
 func Write(out io.Writer, raw json.RawMessage, format string, columns int, t Rows) error {
 	switch format {
 	case "table", "wide":
-		w := &sheet{Writer: tabwriter.NewWriter(out, 0, 0, 2, ' ', 0), wide: format == "wide", columns: columns}
+		w := &sheet{Writer: tabwriter.NewWriter(out, 0, 0, padding, ' ', 0), wide: format == "wide", columns: columns}
 		return errors.Join(t(w, raw), w.Flush())
 	case "yaml":
 		return writeYAML(out, raw)

@@ -17,6 +17,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/live"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -45,7 +46,7 @@ func followRequested(a *cli.App, c *cobra.Command, api *client.Client, before cl
 // followStarted follows the run that this command has just started, whatever other runs come and go.
 func followStarted(a *cli.App, c *cobra.Command, api *client.Client, u client.Upgrade) error {
 	if u.ID != "" {
-		a.Tell(nil, "started run %s", u.ID)
+		a.Tell(nil, "started run %s", target.Short(u.ID))
 	}
 	return followRequested(a, c, api.ForUpgrade(u.Archive).ForRun(u.ID), client.Upgrade{})
 }
@@ -219,7 +220,7 @@ func (e *upgradeFailed) Error() string {
 func (e *upgradeFailed) Advice() string {
 	choices := "`" + commandFor(e.last, "why") + "` shows what you can do"
 	if e.last.Hosts != nil {
-		return choices
+		return "hosts: " + hostCounts(e.last) + "; " + choices + "; `" + commandFor(e.last, "status") + " -o wide` has the details"
 	}
 	if e.WentBack() && e.last.OfService() { // the hosts may have had different previous versions
 		return "every host runs its previous version; " + choices
@@ -229,6 +230,9 @@ func (e *upgradeFailed) Advice() string {
 	}
 	return choices
 }
+
+// Lengthy implements cli.Lengthy.
+func (e *upgradeFailed) Lengthy() bool { return e.last.Hosts != nil }
 
 // WentBack reports whether no member runs the new version any more, or whether every failed turn of a host was undone.
 func (e *upgradeFailed) WentBack() bool {
@@ -316,6 +320,12 @@ func (s *transcriptPrinter) see(u client.Upgrade) {
 	}
 	fresh := newTranscriptLines(s.printed, u.Transcript)
 	s.printed = append(s.printed, fresh...)
+	if u.Hosts != nil {
+		fresh = slices.Clone(fresh)
+		for i, line := range fresh {
+			fresh[i] = s.progressLine(u, line)
+		}
+	}
 	if s.screen != nil {
 		s.screen.See(u, fresh, facts(u))
 		return
@@ -344,6 +354,9 @@ func facts(u client.Upgrade) (all []live.Fact) {
 	}
 	add("note", ownRebootNote(u))
 	add("blocked by", blockedBy(u))
+	if u.Hosts != nil {
+		add("cause", strings.Join(failedTurns(u), "; "))
+	}
 	if u.WaitingFor == nil {
 		add("now", currentActivity(u))
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -22,8 +23,28 @@ func historyCommand(a *cli.App) *cobra.Command {
 		if len(args) == 0 {
 			return a.Read(c, historyTable, "system/upgrade/history")
 		}
-		return a.Read(c, pastTable, client.Path("system", "upgrade", "history", args[0]))
+		id, err := wholeID(a, c, args[0])
+		if err != nil {
+			return err
+		}
+		return a.Read(c, pastTable, client.Path("system", "upgrade", "history", id))
 	})
+}
+
+// wholeID completes a short ID from the history, because a member of an earlier release takes only whole ones.
+func wholeID(a *cli.App, c *cobra.Command, id string) (string, error) {
+	if !target.IsShort(id) {
+		return id, nil
+	}
+	var all []historyEntry
+	err := a.With(c, func(api *client.Client) error {
+		_, err := api.Read(c.Context(), "system/upgrade/history", nil, &all)
+		return err
+	})
+	if i := slices.IndexFunc(all, func(p historyEntry) bool { return target.Is(id, p.ID) }); i >= 0 {
+		id = all[i].ID
+	}
+	return id, err
 }
 
 // outcomeText returns the outcome, or an older server's status.
@@ -67,7 +88,11 @@ func historyTable(w io.Writer, raw json.RawMessage) error {
 		} else if p.Hosts != nil {
 			run, from, to = p.Hosts.Noun(), "-", "-"
 		}
-		table.Row(w, p.ID, run, from, to, p.outcomeText(), table.Seconds(p.Started), p.Took, p.By, p.Final)
+		reason := p.Final
+		if p.Hosts != nil && !table.Wide(w) {
+			reason = table.Cut(reason, 60)
+		}
+		table.Row(w, shownID(w, p.ID), run, from, to, p.outcomeText(), table.Seconds(p.Started), p.Took, p.By, reason)
 	}
 	return nil
 }
@@ -104,7 +129,7 @@ func pastMembers(w io.Writer, p historyEntry) {
 		for _, m := range p.Members {
 			rows = append(rows, hostRow{m.Name, m.Step, m.Reason, m.Host})
 		}
-		hostRows(w, *p.Hosts, rows, false)
+		hostRows(w, *p.Hosts, rows, false, p.Final)
 		return
 	}
 	table.Head(w, "MEMBER", "STEP", "FROM", "RUNS", "ATTEMPTS", "CLAIMED", "TURN TOOK", "REASON")

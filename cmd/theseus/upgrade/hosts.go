@@ -19,6 +19,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/archive"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/label"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -113,6 +114,7 @@ func hostRunFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, err
 	f.Lookup("probation").Usage = "how long each host must stay healthy before the next one starts"
 	f.Lookup("health-wait").Usage = "how long a host's services may take to become healthy (default: the longest timeout of their manifests)"
 	f.Lookup("ignore").Usage = "accept this soft finding, by `NAME` (repeatable); --dry-run shows them"
+	f.Lookup("window").Usage = strings.Replace(f.Lookup("window").Usage, "members may be upgraded", "turns may begin", 1)
 	f.Lookup("on").Usage = "only the `HOSTS` with these labels or names, such as env=staging or n1,n2"
 	parallel := f.String("parallel", "", "how many hosts may be out at once, as a `NUMBER` or a percentage (default 1)")
 	var apart, first string
@@ -144,6 +146,9 @@ func withHostRun(a *cli.App, c *cobra.Command, orderOf func(args []string) model
 		if err != nil {
 			return err
 		}
+		if hint := cli.CommaHint(c, args); hint != "" && orderOf(args).Offline && isNoFile(args[0]) {
+			return cli.Usage(c, fmt.Errorf("there is no file %.70q%s", args[0], hint))
+		}
 		if !*yes && !*dryRun && !a.InTerminal {
 			return cli.Usage(c, errors.New("cannot prompt without a terminal: confirm the start with --yes, or see the plan with --dry-run"))
 		}
@@ -155,6 +160,12 @@ func withHostRun(a *cli.App, c *cobra.Command, orderOf func(args []string) model
 		})
 	}
 	return c
+}
+
+// isNoFile reports whether an argument has the form of a selector, and names no file.
+func isNoFile(arg string) bool {
+	_, err := os.Stat(arg)
+	return errors.Is(err, fs.ErrNotExist) && label.CheckSelector(arg) == nil && !strings.ContainsAny(arg, "./:") && arg != "-"
 }
 
 // hostRun is a patch or a reboot that a command asks for.
@@ -274,7 +285,7 @@ func (r hostRun) dryRun() error {
 	if err != nil {
 		return err
 	}
-	if err := r.app.Show(r.c, raw, r.planTable); err != nil {
+	if err := r.app.Show(r.c, raw, r.dryRunTable); err != nil {
 		return err
 	}
 	return refusalOf(plan)
@@ -307,7 +318,11 @@ func (r hostRun) confirm() error {
 	if err != nil {
 		return err
 	}
-	if err := table.Write(r.app.Stderr, raw, "table", r.app.Columns(), r.planTable); err != nil {
+	format := "table"
+	if r.app.Asked() == "wide" {
+		format = "wide"
+	}
+	if err := table.Write(r.app.Stderr, raw, format, r.app.Columns(), r.planTable); err != nil {
 		return err
 	}
 	if err := refusalOf(plan); err != nil {

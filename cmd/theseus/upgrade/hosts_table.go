@@ -2,111 +2,107 @@ package upgrade
 
 import (
 	"cmp"
-	"encoding/json"
 	"io"
-	"maps"
+	"math"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/natural"
-	"github.com/theseusd/theseus/internal/timetext"
 	"github.com/theseusd/theseus/model"
 )
 
-// undoCaveat returns the sentences that say where a run cannot be undone, each after a space.
-func undoCaveat(order model.HostRun, hosts []model.PlannedHost) (text string) {
-	if !slices.ContainsFunc(hosts, hasUndo) {
-		return " It cannot be undone."
+// hostRow is one host of a run, in the status, the history or a receipt.
+type hostRow struct {
+	name, step, reason string
+	work               *model.HostWork // nil until the host has run its checks
+}
+
+// hostRows writes a row for each host of a run, and the package changes of the hosts that have had their turn.
+// Kernels and boot IDs are shown if boots is true, and otherwise only with -o wide. Nothing in said is repeated.
+func hostRows(w io.Writer, order model.HostRun, rows []hostRow, boots bool, said string) {
+	var cells [][]string
+	var checked, changed []hostRow
+	slices.SortStableFunc(rows, func(a, b hostRow) int { return natural.Compare(a.name, b.name) })
+	for _, row := range rows {
+		if row.work == nil {
+			cells = append(cells, []string{row.name, row.step, "", "", ""})
+			continue
+		}
+		work, before, after := hostrun.Describe(*row.work), row.work.Before, cmp.Or(row.work.After, row.work.Before)
+		if row.work.After != (model.Boot{}) {
+			changed = append(changed, row)
+		} else if !row.work.Empty() {
+			work = "planned: " + work
+		}
+		work += map[model.UndoResult]string{model.Undone: "; undone", model.UndoFailed: "; undo failed"}[hostrun.UndoResult(row.work)]
+		step := kind.StepWord(row.step, row.work)
+		cells = append(cells, []string{row.name, step, work, fromTo(before.Kernel, after.Kernel), fromTo(before.ID, after.ID)})
+		checked = append(checked, row)
 	}
-	var never, partly []string
+	table.Grid(w, []string{"HOST", "STEP", "WORK", table.WideUnless(boots, "KERNEL"), table.WideUnless(boots, "BOOT ID")}, cells)
+	table.Row(w, "")
+	packageChanges(w, order, changed)
+	hostNotes(w, "reason", rows, func(h hostRow) []string {
+		if h.step != string(model.StepFailed) && h.step != string(model.StepWaiting) {
+			return nil
+		}
+		return unsaid(said, h.reason)
+	})
+	pendingNotes(w, checked)
+	undoNotes(w, changed, said)
+}
+
+// unsaid returns the texts that are no part of said.
+func unsaid(said string, texts ...string) []string {
+	return slices.DeleteFunc(texts, func(text string) bool { return strings.Contains(said, text) })
+}
+
+// A summary has this many notes of one sort, and this many names in a list.
+const notesShown, namesShown = 4, 5
+
+// hostNotes writes each distinct note once, after the names of its hosts.
+func hostNotes(w io.Writer, label string, hosts []hostRow, notesOf func(hostRow) []string) {
+	var notes []string
+	names := map[string][]string{} // by note
 	for _, h := range hosts {
-		switch kept := len(hostrun.Undoable(h.HostWork)); {
-		case order.Undo || kept == len(h.Packages):
-		case kept == 0 && (h.Undo == nil || h.Undo.Fallback == ""):
-			never = append(never, h.Name)
-		default:
-			partly = append(partly, h.Name)
-		}
-	}
-	if len(never) > 0 {
-		text += " It cannot be undone on " + strings.Join(natural.Sorted(never), ", ") + "."
-	}
-	if len(partly) > 0 {
-		text += " It can be undone only in part on " + strings.Join(natural.Sorted(partly), ", ") + "."
-	}
-	return text
-}
-
-func hasUndo(h model.PlannedHost) bool { return h.Undo != nil }
-
-func (r hostRun) planTable(w io.Writer, raw json.RawMessage) error {
-	plan, err := table.Decode[model.HostPlan](raw)
-	if err != nil {
-		return err
-	}
-	if len(plan.Hosts) > 0 {
-		var names []string
-		var work []*model.HostWork
-		undoes := !r.order.Undo && slices.ContainsFunc(plan.Hosts, hasUndo)
-		table.Head(w, "HOST", "PLAN", table.WideUnless(undoes, "CAN UNDO"), "AFFECTED LEADERS", "NOTE")
-		for _, h := range plan.Hosts {
-			undo := "-"
-			if !r.order.Undo {
-				undo = cmp.Or(hostrun.UndoPlan(h.HostWork), undo)
+		for _, note := range slices.DeleteFunc(slices.Clone(notesOf(h)), empty) {
+			if names[note] == nil {
+				notes = append(notes, note)
 			}
-			table.Row(w, markFirst(h.Name, h.First), hostrun.Describe(h.HostWork), undo,
-				cmp.Or(strings.Join(h.Leads, ", "), "-"), pendingNote(h.HostWork))
-			names, work = append(names, h.Name), append(work, &h.HostWork)
+			names[note] = append(names[note], h.name)
 		}
-		packageChanges(w, r.order, names, work)
-		undoNotes(w, names, work)
-		planGroups(w, plan, r.options.Bake)
 	}
-	for i, f := range mergeHosts(plan.Findings) {
-		if i == 0 && len(plan.Hosts) > 0 {
-			table.Row(w, "")
-		}
-		severity := string(f.Severity)
-		if f.Ignored {
-			severity = "accepted"
-		}
-		table.Said(w, severity, f.Name+": "+f.String())
+	for i, note := range notes {
+		notes[i] = table.List(w, natural.Sorted(names[note]), 2*namesShown) + ": " + note
 	}
-	return nil
+	table.Brief(w, label, table.First(w, notes, notesShown)...)
 }
 
-// planGroups writes the groups of a plan, and the hosts that may be out together.
-func planGroups(w io.Writer, plan model.HostPlan, bake *time.Duration) {
-	if len(plan.Groups) > 0 {
-		table.Row(w, "")
-		table.Head(w, "GROUP", "OUT AT ONCE", "HOSTS")
-	}
-	for _, g := range plan.Groups {
-		table.Row(w, g.Name, strconv.Itoa(g.Budget), strings.Join(g.Hosts, ", "))
-	}
-	rounds := map[int][]string{}
-	for _, h := range plan.Hosts {
-		if h.Round > 0 {
-			rounds[h.Round] = append(rounds[h.Round], markFirst(h.Name, h.First))
+// pendingNotes writes the warnings of the hosts' turns, and the work that is still pending after the run.
+func pendingNotes(w io.Writer, hosts []hostRow) {
+	hostNotes(w, "warning", hosts, func(h hostRow) []string { return h.work.Warnings })
+	hostNotes(w, "note", hosts, func(h hostRow) []string {
+		notes := []string{h.work.NeedsReboot}
+		if len(h.work.LeftOut) > 0 {
+			notes = append(notes, "left out: "+table.List(w, h.work.LeftOut, namesShown))
 		}
-	}
-	if len(rounds) > 0 {
-		table.Row(w, "")
-		table.Head(w, "ORDER", "OUT TOGETHER, IF ALL TURNS TAKE EQUALLY LONG")
-	}
-	for _, round := range slices.Sorted(maps.Keys(rounds)) {
-		others := func(h model.PlannedHost) bool { return h.Round == round && !h.First }
-		if bake != nil && slices.ContainsFunc(plan.Hosts, others) {
-			table.Row(w, "-", "a bake of "+timetext.Span(*bake))
-			bake = nil
+		if len(h.work.Stale) > 0 {
+			notes = append(notes, "old code stays in "+table.List(w, h.work.Stale, hostrun.Few))
 		}
-		table.Row(w, strconv.Itoa(round), strings.Join(rounds[round], ", "))
+		return notes
+	})
+}
+
+// undoNotes writes what was undone on the hosts, and what cannot be.
+func undoNotes(w io.Writer, hosts []hostRow, said string) {
+	most := hostrun.Few
+	if table.Wide(w) {
+		most = math.MaxInt
 	}
+	hostNotes(w, "undo", hosts, func(h hostRow) []string { return unsaid(said, hostrun.UndoNotesUpTo(*h.work, most)...) })
 }
 
 func markFirst(host string, first bool) string {
@@ -131,102 +127,6 @@ func mergeHosts(findings []model.Finding) (merged []model.Finding) {
 		}
 	}
 	return merged
-}
-
-// pendingNote describes the work that is still pending on a host after a run, and the warnings of its turn.
-func pendingNote(w model.HostWork) string {
-	var notes []string
-	if len(w.LeftOut) > 0 {
-		notes = append(notes, "left out: "+strings.Join(w.LeftOut, ", "))
-	}
-	if len(w.Stale) > 0 {
-		notes = append(notes, "old code stays in "+strings.Join(w.Stale, ", "))
-	}
-	for _, warning := range w.Warnings {
-		notes = append(notes, "warning: "+warning)
-	}
-	return strings.Join(slices.DeleteFunc(append(notes, w.NeedsReboot), empty), "; ")
-}
-
-// packageChanges writes each distinct change of a package once, with its hosts. work[i] describes the work on
-// host names[i], and may be nil.
-func packageChanges(w io.Writer, order model.HostRun, names []string, work []*model.HostWork) {
-	hosts := map[model.PackageChange][]string{}
-	for i, name := range names {
-		for _, p := range cmp.Or(work[i], &model.HostWork{}).Packages {
-			hosts[p] = append(hosts[p], name)
-		}
-	}
-	if len(hosts) == 0 {
-		return
-	}
-	table.Row(w, "")
-	table.Head(w, "PACKAGE", "FROM", "TO", "SECURITY", "HOSTS")
-	for _, p := range slices.SortedFunc(maps.Keys(hosts), func(a, b model.PackageChange) int {
-		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To), slices.Compare(hosts[a], hosts[b]))
-	}) {
-		security := table.Yes(p.Security)
-		if !p.Security && (p.SecurityUnknown || order.Offline) { // records below protocol level 9 lack the mark
-			security = "unknown"
-		}
-		table.Row(w, p.Name, cmp.Or(p.From, "(new)"), p.To, security, strings.Join(hosts[p], ", "))
-	}
-	namedFixes(w, names, work)
-}
-
-// hostRow is one host of a run, in the status, the history or a receipt.
-type hostRow struct {
-	name, step, reason string
-	work               *model.HostWork // nil until the host has run its checks
-}
-
-// hostRows writes a row for each host of a run, and the package changes of the hosts that have had their turn.
-// Kernels and boot IDs are shown if boots is true, and otherwise only with -o wide.
-func hostRows(w io.Writer, order model.HostRun, rows []hostRow, boots bool) {
-	var names []string
-	var changed []*model.HostWork
-	wide := "+"
-	if boots {
-		wide = ""
-	}
-	table.Head(w, "HOST", "STEP", "WORK", wide+"KERNEL", wide+"BOOT ID", "NOTE")
-	slices.SortStableFunc(rows, func(a, b hostRow) int { return natural.Compare(a.name, b.name) })
-	for _, row := range rows {
-		if row.work == nil {
-			table.Row(w, row.name, row.step, "", "", "", row.reason)
-			continue
-		}
-		work, before, after := hostrun.Describe(*row.work), row.work.Before, cmp.Or(row.work.After, row.work.Before)
-		if row.work.After != (model.Boot{}) {
-			names, changed = append(names, row.name), append(changed, row.work)
-		} else if !row.work.Empty() {
-			work = "planned: " + work
-		}
-		work += map[model.UndoResult]string{model.Undone: "; undone", model.UndoFailed: "; undo failed"}[hostrun.UndoResult(row.work)]
-		note := pendingNote(*row.work)
-		if row.step == string(model.StepFailed) || row.step == string(model.StepWaiting) {
-			note = strings.Join(slices.DeleteFunc([]string{row.reason, note}, empty), "; ")
-		}
-		table.Row(w, row.name, kind.StepWord(row.step, row.work), work, fromTo(before.Kernel, after.Kernel), fromTo(before.ID, after.ID), note)
-	}
-	packageChanges(w, order, names, changed)
-	undoNotes(w, names, changed)
-}
-
-// undoNotes writes what was undone on the hosts, and what cannot be. Its arguments are those of packageChanges.
-func undoNotes(w io.Writer, names []string, work []*model.HostWork) {
-	var notes []model.Finding
-	for i, name := range names {
-		for _, note := range hostrun.UndoNotes(*work[i]) {
-			notes = append(notes, model.Finding{Member: name, What: note})
-		}
-	}
-	if len(notes) > 0 {
-		table.Row(w, "")
-	}
-	for _, f := range mergeHosts(notes) {
-		table.Said(w, "undo", f.String())
-	}
 }
 
 func fromTo(from, to string) string { return strings.Join(slices.Compact([]string{from, to}), " -> ") }

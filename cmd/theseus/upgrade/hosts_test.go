@@ -14,7 +14,7 @@ import (
 func TestHostRows_OfflinePatchOfLevel8(t *testing.T) {
 	work := model.HostWork{Packages: []model.PackageChange{{Name: "libssl3", From: "1", To: "2"}}, After: model.Boot{ID: "b"}}
 	var out strings.Builder
-	hostRows(&out, model.HostRun{Patch: true, Offline: true}, []hostRow{{name: "n1", work: &work}}, true)
+	hostRows(&out, model.HostRun{Patch: true, Offline: true}, []hostRow{{name: "n1", work: &work}}, true, "")
 	if !strings.Contains(out.String(), "unknown") {
 		t.Errorf("the receipt claims to know whether this is a security update:\n%s", &out)
 	}
@@ -62,7 +62,7 @@ func TestUndoCaveat(t *testing.T) {
 
 func TestHostRows_OrderAndSteps(t *testing.T) {
 	var out strings.Builder
-	hostRows(&out, model.HostRun{}, []hostRow{{name: "n10"}, {name: "n2", step: "leaving", work: &model.HostWork{}}}, true)
+	hostRows(&out, model.HostRun{}, []hostRow{{name: "n10"}, {name: "n2", step: "leaving", work: &model.HostWork{}}}, true, "")
 	if before, _, _ := strings.Cut(out.String(), "n10"); !strings.Contains(before, "working") {
 		t.Errorf("n2 is not first and working:\n%s", &out)
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/internal/timetext"
 	"github.com/theseusd/theseus/internal/window"
 	"github.com/theseusd/theseus/model"
@@ -66,7 +67,7 @@ schedules need a --name each. Without arguments, the command shows all.`
 		}
 		window, err := inZone(text, ownZone)
 		if err != nil {
-			return cli.Usage(c, err)
+			return cli.Usage(c, fmt.Errorf("%w%s", err, cli.CommaHint(c, afterWindow(args))))
 		}
 		o, err := options(c)
 		if err != nil {
@@ -77,6 +78,16 @@ schedules need a --name each. Without arguments, the command shows all.`
 		return a.With(c, func(api *client.Client) error { return setSchedule(a, c, api, schedule) })
 	}
 	return c
+}
+
+// afterWindow returns the arguments that follow the longest valid window, if there is one.
+func afterWindow(args []string) []string {
+	for n := len(args); n > 0; n-- {
+		if _, err := inZone(strings.Join(args[:n], " "), ownZone); err == nil {
+			return args[n:]
+		}
+	}
+	return nil
 }
 
 func setSchedule(a *cli.App, c *cobra.Command, api *client.Client, schedule model.PatchSchedule) error {
@@ -229,10 +240,17 @@ func patchScheduleTable(w io.Writer, raw json.RawMessage) error {
 	table.Row(w, "only security", table.Yes(s.Security))
 	table.Optional(w, "options", scheduleFlags(s.PatchSchedule))
 	table.Row(w, "set by", s.By)
-	table.Row(w, "next", table.Seconds(s.Next))
+	table.Said(w, "next", nextPatch(s))
 	table.Optional(w, "after the bake", afterBake(s))
 	table.Said(w, "last", lastAttempt(s.Last))
 	return nil
+}
+
+func nextPatch(s model.PatchScheduleStatus) string {
+	if s.Waits != "" {
+		return "waits, because " + s.Waits
+	}
+	return table.Seconds(s.Next)
 }
 
 // afterBake says when the other hosts follow the first ones in the next patch of a schedule, or returns "".
@@ -257,7 +275,7 @@ func schedulesTable(w io.Writer, raw json.RawMessage) error {
 	}
 	table.Head(w, "NAME", "WINDOW", "NEXT", "OPTIONS", "+BY", "LAST")
 	for _, s := range all {
-		table.Row(w, cmp.Or(s.Name, "-"), s.Window, table.Seconds(s.Next), scheduleFlags(s.PatchSchedule), s.By, lastAttempt(s.Last))
+		table.Row(w, cmp.Or(s.Name, "-"), s.Window, nextPatch(s), scheduleFlags(s.PatchSchedule), s.By, lastAttempt(s.Last))
 	}
 	return nil
 }
@@ -269,7 +287,7 @@ func lastAttempt(last *model.PatchAttempt) string {
 	case last.Refusal != "":
 		return table.Seconds(last.At) + ": refused: " + last.Refusal
 	}
-	return table.Seconds(last.At) + ": started run " + last.Upgrade
+	return table.Seconds(last.At) + ": started run " + target.Short(last.Upgrade)
 }
 
 // valueFlags returns "--NAME VALUE" for each value that is set, sorted.

@@ -17,6 +17,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/natural"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/receiptfile"
@@ -73,7 +74,7 @@ func showReceipt(a *cli.App, c *cobra.Command, api *client.Client, id string) er
 		return err
 	}
 	of := historyEntry{ID: id}
-	if i := slices.IndexFunc(all, func(p historyEntry) bool { return id == "" || p.ID == id }); i >= 0 {
+	if i := slices.IndexFunc(all, func(p historyEntry) bool { return id == "" || target.Is(id, p.ID) }); i >= 0 {
 		of = all[i]
 	} else if id == "" {
 		return model.Problemf(model.NotFound, "no upgrade has ended yet")
@@ -211,11 +212,15 @@ func verifyFiles(a *cli.App, c *cobra.Command, names []string) error {
 
 func receiptTable(w io.Writer, r model.Receipt) {
 	table.Row(w, "receipt", fmt.Sprintf("%d, signed by %s at %s", r.Number, r.By, table.Seconds(r.Signed)))
-	table.Row(w, "upgrade", r.Upgrade)
+	if r.Hosts != nil || r.Restart {
+		table.Row(w, "id", r.Upgrade)
+	} else {
+		table.Row(w, "upgrade", r.Upgrade)
+	}
 	table.Optional(w, "service", r.Service)
 	subjectRow(w, r.Hosts, receiptVersions(r))
 	table.Row(w, "outcome", outcome(r.Outcome, r.AskedBy))
-	table.Row(w, "reason", r.Final)
+	table.Said(w, "reason", r.Final)
 	table.Row(w, "staged by", r.StagedBy)
 	table.Row(w, "approved by", approvedBy(r.Approved))
 	if r.Forced {
@@ -227,15 +232,15 @@ func receiptTable(w io.Writer, r model.Receipt) {
 		table.Row(w, "point of no return", table.Seconds(r.NoReturn))
 	}
 	table.Optional(w, "archive", r.Archive)
-	table.Said(w, "untried on first hosts", r.Untried...)
-	table.Said(w, "superseded", r.Superseded...)
+	table.Said(w, "untried on first hosts", table.First(w, r.Untried, notesShown)...)
+	table.Said(w, "superseded", table.First(w, r.Superseded, notesShown)...)
 	table.Row(w, "")
 	if r.Hosts != nil {
 		var rows []hostRow
 		for _, m := range r.Members {
 			rows = append(rows, hostRow{name: m.Name, step: string(m.Step), work: m.Host})
 		}
-		hostRows(w, *r.Hosts, rows, true)
+		hostRows(w, *r.Hosts, rows, true, r.Final)
 		return
 	}
 	if r.Service != "" {

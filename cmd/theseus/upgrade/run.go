@@ -15,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -43,16 +44,33 @@ func runsTable(w io.Writer, raw json.RawMessage) error {
 	if err != nil {
 		return err
 	}
-	table.Head(w, "ID", "RUN", "STATE", "DONE", "STARTED", "+BY", "+HOSTS", "DETAIL")
+	head := []string{"ID", "RUN", "STATE", "DONE", "STARTED", "+BY", "+HOSTS", "DETAIL"}
+	var rows [][]string
 	for _, r := range all {
 		state := string(r.State)
 		if r.Open && r.Status == "failed" {
 			state += " (open)"
 		}
-		table.Row(w, r.ID, runTitle(r), state, fmt.Sprintf("%d of %d", r.Done, len(r.Hosts)),
-			table.Seconds(r.Started), r.By, strings.Join(r.Hosts, ","), r.Detail)
+		id := uniqueID(r, all)
+		if table.Wide(w) {
+			id = r.ID
+		}
+		title := strings.Replace(runTitle(r), " of the hosts", "", 1)
+		rows = append(rows, []string{id, title, state, fmt.Sprintf("%d of %d", r.Done, len(r.Hosts)),
+			table.Seconds(r.Started), r.By, strings.Join(r.Hosts, ","), r.Detail})
 	}
+	table.CutLast(w, head, rows)
+	table.Grid(w, head, rows)
 	return nil
+}
+
+// uniqueID returns the short ID of a run, unless another run has the same.
+func uniqueID(r model.Run, all []model.Run) string {
+	short := target.Short(r.ID)
+	if slices.ContainsFunc(all, func(other model.Run) bool { return other.ID != r.ID && strings.HasPrefix(other.ID, short) }) {
+		return r.ID
+	}
+	return short
 }
 
 func runTitle(r model.Run) string {
@@ -70,7 +88,7 @@ func pickRun(c *cobra.Command, all []model.Run, args []string, orLast bool) (mod
 		if args[0] == "" {
 			return model.Run{}, cli.Usage(c, errors.New("ID is empty: give it a value or leave it out"))
 		}
-		fits = func(r model.Run) bool { return strings.HasPrefix(r.ID, args[0]) || args[0] == historyID(r) }
+		fits = func(r model.Run) bool { return strings.HasPrefix(r.ID, args[0]) || target.Is(args[0], historyID(r)) }
 		ambiguity = "begin with " + args[0]
 	}
 	found := slices.DeleteFunc(slices.Clone(all), func(r model.Run) bool { return !fits(r) })
@@ -80,7 +98,7 @@ func pickRun(c *cobra.Command, all []model.Run, args []string, orLast bool) (mod
 	case len(found) > 1:
 		var names []string
 		for _, r := range found {
-			names = append(names, fmt.Sprintf("%s (%s, %s)", r.ID, runTitle(r), r.State))
+			names = append(names, fmt.Sprintf("%s (%s, %s)", uniqueID(r, all), runTitle(r), r.State))
 		}
 		return model.Run{}, cli.Usage(c, fmt.Errorf("%d runs %s, so give the ID of one: %s", len(found), ambiguity, strings.Join(names, "; ")))
 	case len(args) > 0:
@@ -186,7 +204,7 @@ func runStopCommand(a *cli.App) *cobra.Command {
 		}
 		pending, err := api.StopRun(c.Context(), run.ID)
 		if pending {
-			return a.Tell(err, "stopping the %s: its current turns end first; see theseus run show %s", runTitle(run), run.ID)
+			return a.Tell(err, "stopping the %s: its current turns end first; see theseus run show %s", runTitle(run), target.Short(run.ID))
 		}
 		return a.Tell(err, "the %s has ended", runTitle(run))
 	})

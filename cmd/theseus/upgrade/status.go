@@ -1,7 +1,6 @@
 package upgrade
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -90,18 +89,21 @@ func upgradeTable(w io.Writer, raw json.RawMessage) error {
 		return err
 	}
 	u := profile.Params
+	if u.Hosts != nil {
+		hostRunTable(w, u)
+		return nil
+	}
 	obstacle(w, u.WaitingFor)
 	table.Row(w, "status", client.Standing(u.Status, u.Outcome, u.AskedBy))
 	if u.OfService() {
 		table.Row(w, "service", u.Service)
 	}
 	from, to := u.Versions()
-	subjectRow(w, u.Hosts, versions(from, to, u.Restart))
-	if u.Hosts != nil || u.Restart {
-		table.Optional(w, "id", u.ID)
+	table.Row(w, "version", versions(from, to, u.Restart))
+	if u.Restart {
+		table.Optional(w, "id", shownID(w, u.ID))
 	}
 	table.Optional(w, "options", strings.Join(valueFlags(u.Selection), " "))
-	table.Said(w, "superseded", u.Superseded...)
 	if u.Point != nil {
 		table.Said(w, "point of no return", u.Point.When...)
 		table.Optional(w, "passed", u.Point.Passed)
@@ -129,15 +131,7 @@ func upgradeTable(w io.Writer, raw json.RawMessage) error {
 	table.Said(w, "ended", u.FinalState)
 	table.Optional(w, "next", u.Staging)
 	table.Row(w, "")
-	if u.Hosts == nil {
-		nodeTable(w, u.Nodes)
-		return nil
-	}
-	var rows []hostRow
-	for _, n := range u.Nodes {
-		rows = append(rows, hostRow{markFirst(n.Name, n.First), n.Step, cmp.Or(n.Waits, n.Reason), n.Host})
-	}
-	hostRows(w, *u.Hosts, rows, false)
+	nodeTable(w, u.Nodes)
 	return nil
 }
 

@@ -30,6 +30,10 @@ func whyTable(w io.Writer, raw json.RawMessage) error {
 		return err
 	}
 	u := profile.Params
+	if u.Hosts != nil {
+		hostRunWhy(w, u)
+		return nil
+	}
 	obstacle(w, u.WaitingFor)
 	table.Row(w, "status", client.Standing(u.Status, u.Outcome, u.AskedBy))
 	if u.OfService() {
@@ -49,12 +53,6 @@ func whyTable(w io.Writer, raw json.RawMessage) error {
 		}
 		table.Said(w, "you can", u.WaitingFor.Choices...)
 	}
-	for _, n := range u.Nodes {
-		if n.Waits != "" && !u.Over() {
-			table.Said(w, "held up", n.Name+": "+n.Waits)
-		}
-	}
-	table.Said(w, "superseded", u.Superseded...)
 	table.Said(w, "ended", u.FinalState)
 	table.Said(w, "issue", u.Issues...)
 	table.Said(w, "last", u.Transcript[max(0, len(u.Transcript)-linesOfWhy):]...)

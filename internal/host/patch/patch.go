@@ -109,6 +109,9 @@ func freeze(ctx context.Context, p system.Patch, c system.Config, run string, en
 	if err == nil && run != "" && len(f.Packages) > 0 {
 		err = download(ctx, p, f.Packages)
 	}
+	if err == nil {
+		f.Sources = p.Sources(ctx, f.Packages)
+	}
 	if err == nil && !p.IsUndo() {
 		f.Fixes = frozenFixes(ctx, p, c, f.Packages, run == "")
 		f.FixesRead = true

@@ -57,6 +57,7 @@ func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
 	s.Stale = packagesOf(ctx, n.Others.Stale)
 	ports, err := l.unprotected(services)
 	s.Unprotected = slices.Sorted(maps.Keys(ports))
+	s.HostBound = l.hostBound(ports)
 	return s, err
 }
 

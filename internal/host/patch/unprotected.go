@@ -37,7 +37,8 @@ func (l Local) unprotected(services []running) (map[string][]string, error) {
 	return ports, err
 }
 
-// checkUnprotected adds a soft finding for each unprotected service that has a recipe, and one advice for the rest.
+// checkUnprotected adds a soft finding for each unprotected service that has a recipe, and one advice for the others that
+// are not host-bound.
 func (l Local) checkUnprotected(ctx context.Context, in *host.Inspection, services []running) error {
 	ports, err := l.unprotected(services)
 	if err != nil || len(ports) == 0 {
@@ -48,17 +49,15 @@ func (l Local) checkUnprotected(ctx context.Context, in *host.Inspection, servic
 		in.Add(pass.FindingUnprotected, model.Soft, "it is unknown which of its listening services have a recipe: "+err.Error(), "")
 	}
 	var rest []string
+	harmless := l.hostBound(ports)
 	for _, name := range slices.Sorted(maps.Keys(ports)) {
 		listener := name + " (" + hazard.List(ports[name], 3) + ")"
-		if name == initName {
-			listener = "socket units of " + listener
-		}
-		if recipes[name] == "" {
+		if recipes[name] != "" {
+			in.Add(pass.FindingUnprotected, model.Soft, listener+" is not registered, so an update or a reboot would stop it unasked",
+				"run `sudo theseus service register "+recipes[name]+"` on its host")
+		} else if !slices.Contains(harmless, name) {
 			rest = append(rest, listener)
-			continue
 		}
-		in.Add(pass.FindingUnprotected, model.Soft, listener+" is not registered, so an update or a reboot would stop it unasked",
-			"run `sudo theseus service register "+recipes[name]+"` on its host")
 	}
 	if len(rest) > 0 {
 		in.Add(pass.FindingUnprotected, model.Advice, "an update or a reboot stops these services unasked: "+hazard.List(rest, 30),

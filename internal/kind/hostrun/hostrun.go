@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind/spec"
@@ -27,7 +28,7 @@ var Kind = spec.Kind{
 		Change:   func(a model.Archive, _, _, _ string) string { return name(a) },
 		Finished: finished,
 		Checked: func(up *model.Upgrade, members map[string]model.Member) string {
-			untried := UntriedText(Untried(up.Options, up.Members), 10)
+			untried := UntriedText(Untried(up.Options, up.Members), Few)
 			return strings.Trim(Differences(up.Members, members)+"; "+untried, "; ")
 		},
 		Completed: func(a model.Archive, _ string) string { return name(a) },
@@ -167,7 +168,18 @@ func Differences(rows []model.Progress, members map[string]model.Member) string 
 	if len(found) == 0 {
 		return ""
 	}
-	return "the hosts get different versions of " + list(found, 10)
+	return "the hosts get different versions of " + list(found, Few)
+}
+
+// Few is the number of packages that a sentence names. The record of the run has all.
+const Few = 3
+
+// NamedOrCounted joins a few items, and gives only the number of more: the first of 90 packages say nothing about the rest.
+func NamedOrCounted(items []string) string {
+	if len(items) > Few {
+		return strconv.Itoa(len(items))
+	}
+	return strings.Join(items, ", ")
 }
 
 // list joins the first few items, and says how many more there are.

@@ -2,6 +2,7 @@ package hostrun
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/theseusd/theseus/model"
 )
@@ -23,3 +24,8 @@ func Retriable(up *model.Upgrade) bool {
 // FailedAgain reports whether the schedule's retry of a patch has failed before any turn too. The first failure stands for
 // all: a repeat gets no notification and no receipt, and the next patch drops it from the history.
 func FailedAgain(up *model.Upgrade) bool { return Retriable(up) && up.ScheduledTry > 1 && up.Runs == 1 }
+
+// ScheduledBy returns the Upgrade.By of a scheduled patch. The default schedule has no name.
+func ScheduledBy(schedule, user string) string {
+	return strings.TrimSpace("the schedule "+schedule) + " of " + user
+}

@@ -3,7 +3,6 @@ package hostrun
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/theseusd/theseus/model"
 )
@@ -38,30 +37,27 @@ func Undoable(w model.HostWork) []model.PackageChange {
 	})
 }
 
-// UndoPlan says in a few words how much of a host's work can be undone. It returns "" if there is no such work.
+// UndoPlan says in a few words how many of a host's packages can be undone. It returns "" if it has none.
 func UndoPlan(w model.HostWork) string {
-	var parts []string
 	switch kept := len(Undoable(w)); {
 	case len(w.Packages) == 0:
+		return ""
 	case w.Undo == nil:
 		return "not enabled"
 	case kept == len(w.Packages):
-		parts = append(parts, "all packages")
+		return "all packages"
 	case kept == 0:
-		parts = append(parts, "no package")
+		return "no package"
 	default:
-		parts = append(parts, fmt.Sprintf("%d of %d packages", kept, len(w.Packages)))
+		return fmt.Sprintf("%d of %d packages", kept, len(w.Packages))
 	}
-	if w.Undo != nil && w.Undo.Fallback != "" {
-		parts = append(parts, "fallback to kernel "+w.Undo.Fallback)
-	} else if w.Undo != nil && w.Undo.NoFallback != "" {
-		parts = append(parts, "no fallback kernel")
-	}
-	return strings.Join(parts, ", ")
 }
 
 // UndoNotes describes what was undone of a host's work, and what cannot be.
-func UndoNotes(w model.HostWork) (notes []string) {
+func UndoNotes(w model.HostWork) []string { return UndoNotesUpTo(w, Few) }
+
+// UndoNotesUpTo is like UndoNotes, and names at most this many packages in a note.
+func UndoNotesUpTo(w model.HostWork, most int) (notes []string) {
 	u := w.Undo
 	if u == nil {
 		return nil
@@ -78,10 +74,10 @@ func UndoNotes(w model.HostWork) (notes []string) {
 		}
 	}
 	if len(old) > 0 {
-		notes = append(notes, "old versions reinstalled: "+list(old, 10))
+		notes = append(notes, "old versions reinstalled: "+NamedOrCounted(old))
 	}
 	if len(removed) > 0 {
-		notes = append(notes, "removed again: "+list(removed, 10))
+		notes = append(notes, "removed again: "+list(removed, most))
 	}
 	if u.FailedKernel != "" {
 		notes = append(notes, "kernel "+u.FailedKernel+" has failed its trial")
@@ -89,13 +85,15 @@ func UndoNotes(w model.HostWork) (notes []string) {
 	if u.NoFallback != "" {
 		notes = append(notes, "no fallback kernel: "+u.NoFallback)
 	}
-	return append(notes, StayNotes(u.Stays)...)
+	return append(notes, stayNotes(u.Stays, most)...)
 }
 
 // StayNotes describes the packages that an undo leaves.
-func StayNotes(stays []model.Staying) (notes []string) {
+func StayNotes(stays []model.Staying) []string { return stayNotes(stays, Few) }
+
+func stayNotes(stays []model.Staying, most int) (notes []string) {
 	for _, s := range stays {
-		notes = append(notes, "no undo of "+list(s.Packages, 10)+" ("+s.Why+")")
+		notes = append(notes, "no undo of "+list(s.Packages, most)+" ("+s.Why+")")
 	}
 	return notes
 }

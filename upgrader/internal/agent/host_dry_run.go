@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/internal/lease"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -140,9 +141,10 @@ func stillBaking(p ledger.Picture, rows []model.Progress) (found []model.Finding
 				}
 			}
 			f := model.Finding{Name: pass.FindingPackages, Severity: model.Advice, Member: p.Members[row.ID].Name,
-				What: "this patch does not wait for the bake of " + hazard.List(names, 10) + " in run " + other.ID}
+				What: "this patch does not wait for the bake of " + hazard.List(names, hostrun.Few) + " in run " + target.Short(other.ID)}
 			if held.Step == model.StepDone {
-				f.Remedy = "that run still gives its other hosts the earlier version: if that is bad, `theseus run stop " + other.ID + "`"
+				f.Remedy = "that run still gives its other hosts the earlier version: if that is bad, " +
+					"`theseus run stop " + target.Short(other.ID) + "`"
 			}
 			if len(names) > 0 {
 				found = append(found, f)

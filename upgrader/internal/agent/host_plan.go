@@ -95,6 +95,7 @@ func (a *Agent) plan(ctx context.Context, id string, order model.HostRun) (p hos
 	out := planWork(order, f.Needs)
 	p.HostWork = model.HostWork{Packages: f.Packages, LeftOut: f.LeftOut, Restart: out.services, Reboot: out.member, Before: f.Needs.Boot}
 	p.Fixes = f.Fixes
+	p.Sources = f.Sources
 	p.Undo = withWayBack(p.Undo, order, f.Needs)
 	if order.Undo && f.Needs.WayBack != nil {
 		p.addUndo(*f.Needs.WayBack)

@@ -17,3 +17,9 @@ func TestPlan_NamesFrontedServices(t *testing.T) {
 		"it keeps running":   {func(r *rig) { r.needs.Restart = nil }, "[]"},
 	})
 }
+
+func TestDescribeChanges_CountsMany(t *testing.T) {
+	if got := describeChanges(model.HostRun{Patch: true}, make([]model.PackageChange, 90)); got != "; changed packages: 90" {
+		t.Errorf("got %q", got)
+	}
+}

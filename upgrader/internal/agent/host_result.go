@@ -181,15 +181,12 @@ func (t *hostTurn) undo(ctx context.Context, cause error) error {
 			return err
 		}
 		if len(t.journal.OldFiles) > 0 {
-			reason += "; other units were restarted for a new " + hazard.List(t.journal.OldFiles, 10)
+			reason += "; other units were restarted for a new " + hazard.List(t.journal.OldFiles, hostrun.Few)
 		}
 		reason += describeChanges(t.order, t.work.Packages) + undone
 	}
 	return ending{to: model.StepFailed, reason: reason}
 }
-
-// changesNamed is the maximum number of packages that a failure's reason lists. The history lists them all.
-const changesNamed = 200
 
 func describeChanges(order model.HostRun, changes []model.PackageChange) string {
 	var all []string
@@ -198,7 +195,7 @@ func describeChanges(order model.HostRun, changes []model.PackageChange) string 
 	}
 	switch {
 	case len(all) > 0:
-		return "; changed packages: " + hazard.List(all, changesNamed)
+		return "; changed packages: " + hostrun.NamedOrCounted(all)
 	case order.Patch:
 		return "; no package was changed"
 	}

@@ -67,6 +67,9 @@ func (a *Agent) refreshStatus(ctx context.Context) model.HostStatus {
 	if err != nil {
 		s = model.HostStatus{Enabled: a.System.Enabled(), NeedsReboot: model.NeedUnknown, Unknown: ledger.Brief(err)}
 	}
+	if instances, _ := a.Instances(); model.KindOf(err) == model.Unavailable && !s.Enabled && len(instances) == 0 {
+		s.Unknown = "its root helper is off until `sudo theseus host enable` runs there"
+	}
 	if faults, err := a.unrepaired(ctx); err != nil {
 		s.Warnings = append(s.Warnings, "it is unknown whether it has recovered from its last turn: "+ledger.Brief(err))
 	} else if faults != "" {

@@ -161,7 +161,7 @@ func (s suspects) findings(p ledger.Picture, own string, work model.HostWork) (f
 		named[versions] = true
 		found = append(found, model.Finding{Name: pass.FindingFailedUpdate, Severity: model.Soft,
 			Ignored: slices.Contains(p.Upgrade.Options.Ignore, pass.FindingFailedUpdate),
-			What: what + cmp.Or(p.Members[id].Name, "a former member") + " after it had installed " + hazard.List(again, 10) +
+			What: what + cmp.Or(p.Members[id].Name, "a former member") + " after it had installed " + hazard.List(again, hostrun.Few) +
 				", which this patch would install too",
 			Remedy: "find the cause with `theseus run list`; on every host, hold a bad package or name it under exclude in host.yaml, " +
 				"or wait for a later version; accept harmless ones with --ignore " + pass.FindingFailedUpdate})

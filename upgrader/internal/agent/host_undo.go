@@ -101,6 +101,7 @@ func (t *hostTurn) takeBack(ctx context.Context) error {
 		t.journal.Drained = nil // the turn may have failed after its undrain
 		t.journal.Failure = strings.TrimSuffix(t.journal.Failure, "; "+lossRemedy)
 	}
+	t.work.Failure = t.journal.Failure
 	t.options.Ignore = append(slices.Clone(t.options.Ignore), model.IgnoreUnhealthy) // a broken instance may have to be killed
 	for u := t.journal.Undo; u.Stage != undoEnded; {
 		next, err := t.undoStep(ctx, u)

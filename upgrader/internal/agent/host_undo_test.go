@@ -1,6 +1,7 @@
 package agent_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -38,6 +39,9 @@ func (w *world) expectUndo(result model.UndoResult, reason string) {
 	w.t.Helper()
 	w.expectRow("n2", model.StepFailed, reason)
 	expect(w, "result", hostrun.UndoResult(w.upgrade().Member("n2").Host), result)
+	if row := w.upgrade().Member("n2"); result != "" && (row.Host.Failure == "" || !strings.HasPrefix(row.Reason, row.Host.Failure)) {
+		w.t.Errorf("the undo has the cause %q, and the turn %q", row.Host.Failure, row.Reason)
+	}
 	expect(w, "patched hosts", w.hostsOf("patch"), "n2")
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/internal/label"
 	"github.com/theseusd/theseus/internal/natural"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -87,9 +88,9 @@ func state(p ledger.Picture, id string, now time.Time) string {
 		since, _ := time.Parse(time.RFC3339, cmp.Or(cmp.Or(row.Host, &model.HostWork{}).Since, row.Since)) // cannot fail: the store wrote this time
 		return kind.Of(up).Step(up, row, spec.Unit{}) + " (" + rollout.Span(max(0, now.Sub(since)).Round(time.Second)) + ")"
 	case row.Step == model.StepFailed && hostrun.TakenBack(row):
-		return "undone: see `theseus run why " + up.ID + "`"
+		return "undone: see `theseus run why " + target.Short(up.ID) + "`"
 	case row.Step == model.StepFailed:
-		return "failed: see `theseus run why " + up.ID + "`"
+		return "failed: see `theseus run why " + target.Short(up.ID) + "`"
 	case rollout.Finished(row) && hostrun.Baking(up) && slices.Contains(up.Options.First, id):
 		return "bakes"
 	case rollout.Finished(row):

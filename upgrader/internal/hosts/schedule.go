@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/label"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/internal/timetext"
 	"github.com/theseusd/theseus/internal/window"
 	"github.com/theseusd/theseus/model"
@@ -63,9 +64,32 @@ func (s *Service) Schedules() ([]model.PatchScheduleStatus, error) {
 		if err != nil {
 			return nil, err
 		}
-		all[i].Next = stamp(nextAttempt(p, status, w, time.Now()))
+		all[i].Waits = describeEarlier(earlierPatch(p, status))
+		if all[i].Waits == "" {
+			all[i].Next = stamp(nextAttempt(p, status, w, time.Now()))
+		}
 	}
 	return all, nil
+}
+
+// describeEarlier says why the result of earlierPatch leaves the time of the next patch open, or returns "".
+func describeEarlier(up *model.Upgrade) string {
+	var state string
+	switch {
+	case up == nil:
+		return ""
+	case up.Phase == model.PhaseFailed:
+		state = "has failed, and needs an operator"
+	case up.Paused != nil:
+		state = "is paused"
+	case hostrun.Baking(up):
+		state = "bakes"
+	case len(up.Options.First) > 0:
+		state = "has hosts left"
+	default:
+		return ""
+	}
+	return "an earlier " + up.Archive.Hosts.Noun() + " " + state + ": see `" + kind.Command(up, "why") + "`"
 }
 
 func (s *Service) readSchedules() (all []model.PatchScheduleStatus, err error) {
@@ -200,7 +224,7 @@ func (s *Service) startDue(ctx context.Context, status model.PatchScheduleStatus
 		err = s.startScheduled(ctx, status, attempt.Closes)
 	case up.Phase == model.PhaseFailed: // a new patch would skip the failed host, and install the same updates on the next one
 		err = model.Problemf(model.Conflict, "%s has failed, and an operator must look at it: see `theseus run why %s`, "+
-			"then repeat it or end it with `theseus run stop %[2]s`", kind.Of(up).Name(up.Archive), up.ID)
+			"then repeat it or end it with `theseus run stop %[2]s`", kind.Of(up).Name(up.Archive), target.Short(up.ID))
 	case up.Paused != nil || up.Stop:
 		err = start.RefuseUnlessIdle(ledger.Picture{Upgrade: up})
 	case len(up.Options.First) > 0:

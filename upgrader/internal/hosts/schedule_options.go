@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/label"
 	"github.com/theseusd/theseus/internal/window"
 	"github.com/theseusd/theseus/model"
@@ -36,7 +37,7 @@ func (s *Service) startScheduled(ctx context.Context, status model.PatchSchedule
 	if err != nil {
 		return model.Problemf(model.Refused, "%v: set the schedule again", err)
 	}
-	by := strings.TrimSpace("the schedule "+status.Name) + " of " + status.By
+	by := hostrun.ScheduledBy(status.Name, status.By)
 	_, err = s.start(ctx, order, o, by, fsm.HostsStart{Schedule: status.Name, Closes: closes})
 	return err
 }
