@@ -3,6 +3,7 @@ package e2e
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/browser"
@@ -62,7 +63,7 @@ func TestDashboard_Hosts(t *testing.T) {
 	shows(t, p, "Start the reboot of n2?", "It cannot be undone.")
 	wantRebooted(false, false, false)
 	check(t, p.Click("Start the reboot"))
-	check(t, p.Await("The last upgrade was a reboot of the hosts"))
+	check(t, p.Await("The last run was a reboot of the hosts"))
 	wantRebooted(false, true, false)
 
 	check(t, os.WriteFile(c.Members[2].Root()+"/stuck", nil, 0o644))
@@ -76,11 +77,15 @@ func TestDashboard_Hosts(t *testing.T) {
 	hides(t, p, "Give up") // it is not overdue
 	answer, err := c.Do(testContext(t), c.Members[0], lab.Text("POST", "/api/v3/hosts/n3/give-up", "", ""))
 	answered(t, answer, err, 200)
+	check(t, p.Visit("Now"))
+	shows(t, p, "The reboot of the hosts has failed", "n3: given up by admin")
+	showsOnce(t, p, "its turn was given up")
 	check(t, p.Visit("Upgrade"))
 	shows(t, p, "The reboot of the hosts has failed", "Start the reboot of the hosts again")
 	confirm(t, p, "Stop the reboot of the hosts")
 	check(t, p.Visit("History"))
 	shows(t, p, "reboot of the hosts", "planned: reboot", "given up by admin")
+	showsOnce(t, p, "its turn was given up")
 
 	check(t, p.Visit("Hosts"))
 	confirm(t, p, "Take n2 out", "reason", "<b>new</b> disk")
@@ -111,4 +116,11 @@ func TestDashboard_Hosts(t *testing.T) {
 	confirm(t, p, "Put n2 back")
 	check(t, p.Await("Take n2 out"))
 	checkPagePolicy(t, p)
+}
+
+func showsOnce(t *testing.T, p *browser.Page, text string) {
+	t.Helper()
+	if shown := must[string](t)(p.Text()); strings.Count(shown, text) != 1 {
+		t.Errorf("the page does not show %q exactly once:\n%s", text, shown)
+	}
 }

@@ -38,7 +38,7 @@ func TestDashboard_Undo(t *testing.T) {
 	planRun(t, p, "Undo the last patch")
 	shows(t, p, "takes back the patch of")
 	check(t, p.Click("Start the undo"))
-	check(t, p.Await("The last upgrade was an undo of the last patch"))
+	check(t, p.Await("The last run was an undo of the last patch"))
 	l.wantVersions("door", everywhere("1"))
 }
 
@@ -53,7 +53,7 @@ func TestDashboard_Patch(t *testing.T) {
 	shows(t, p, "Start the patch of the hosts?", "It cannot be undone.", "notes security unknown\t1.0.0 → 1.1.0")
 	l.wantVersions("notes", everywhere("1.0.0"))
 	check(t, p.Click("Start the patch"))
-	check(t, p.Await("The last upgrade was a patch of the hosts"))
+	check(t, p.Await("The last run was a patch of the hosts"))
 	l.wantVersions("notes", everywhere("1.1.0"))
 	check(t, p.Visit("History"))
 	shows(t, p, "Changed packages", "notes security unknown\t1.0.0 → 1.1.0\tn1, n2, n3")
@@ -68,7 +68,7 @@ func TestDashboard_Patch(t *testing.T) {
 	planRun(t, p, "Plan the offline patch")
 	shows(t, p, "Start the offline patch of the hosts?", "notes security unknown\t1.1.0 → 1.1.1")
 	check(t, p.Click("Start the patch"))
-	check(t, p.Await("The last upgrade was a patch of the hosts"))
+	check(t, p.Await("The last run was a patch of the hosts"))
 	l.wantVersions("notes", everywhere("1.1.1"))
 
 	l.publish(notesDeb("1.2.0", `echo 'E: <b>no</b> room' >&2; exit 1`))

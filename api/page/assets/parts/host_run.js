@@ -80,8 +80,14 @@ function HostPlan({ plan }) {
     </table>`}
     ${plan.groups?.map(({ name, budget, hosts }) => html`<p class="work" key=${name}>${name}: ${budget} at once of ${hosts.join(", ")}</p>`)}
     <${Changes} hosts=${plan.hosts.map((host) => ({ name: host.name, host }))} />
-    ${plan.findings.map((finding, i) => html`<${Finding} key=${i} finding=${finding} />`)}
+    ${merged(plan.findings).map((finding, i) => html`<${Finding} key=${i} finding=${finding} />`)}
   </div>`;
+}
+
+// merged joins the findings that differ only in their hosts.
+function merged(findings) {
+  const groups = Map.groupBy(findings, (finding) => JSON.stringify({ ...finding, member: !finding.member }));
+  return [...groups.values()].map((same) => ({ ...same[0], member: same[0].member && same.map(({ member }) => member).join(", ") }));
 }
 
 function Finding({ finding: { name, severity, member, what, remedy, ignored } }) {

@@ -1,5 +1,6 @@
 // A member's card: its version and its progress in the upgrade.
 import { directionOf, hasTurn, plankOf, shortly } from "../cluster.js";
+import { causeOf, unsaid } from "../failure.js";
 import { html } from "../html.js";
 import { Moment, span } from "../moment.js";
 import { healthOf } from "../services.js";
@@ -14,12 +15,13 @@ const roles = { leader: "flag", follower: "ring", observer: "eye", host: "ring" 
 
 export function Member({ member, seen, session }) {
   const { state } = plankOf(member, seen);
+  const reason = unsaid(seen.upgrade, causeOf(member));
   const running = seen.upgrade && !["staged", undefined].includes(seen.upgrade.status) && member.step;
   return html`<article class="member ${state}" aria-label=${member.name}>
     <header><h3>${member.name}</h3><span class="role ${member.role}"><${Icon} name=${roles[member.role]} />${describeRole(member)}</span></header>
     <${member.ofHosts ? Work : Version} member=${member} seen=${seen} />
     ${running && html`<${Rail} member=${member} runs=${seen.upgrade.status === "working"} back=${directionOf(seen.upgrade) === "back"} />`}
-    ${member.reason && html`<p class="reason"><${Prose} text=${member.reason} /></p>`}
+    ${reason && html`<p class="reason"><${Prose} text=${reason} /></p>`}
     ${member.trouble && html`<p class="reason"><${Prose} text=${member.trouble} /></p>`}
     ${member.offline && !hasTurn(member) && html`<${Absence} name=${member.name} session=${session} />`}
     ${member.probed?.Issues?.map((issue) => html`<p key=${issue} class="reason">drift: <${Prose} text=${issue} /></p>`)}
@@ -34,7 +36,8 @@ function Version({ member, seen }) {
     <code title=${member.image}>${shortly(member.image)}</code></p>`;
 }
 
-const Work = ({ member }) => html`<div><p class="version of-host"><b>${member.version}</b></p>${member.host && html`<${WorkNotes} work=${member.host} />`}</div>`;
+const Work = ({ member, seen }) => html`<div><p class="version of-host"><b>${member.version}</b></p>
+  ${member.host && html`<${WorkNotes} work=${member.host} run=${seen.upgrade} />`}</div>`;
 
 // targetOf returns the version that members are moving to, or "" if there is none.
 function targetOf(upgrade) {

@@ -1,6 +1,7 @@
 // One of several open runs, with its own buttons and a time line.
 import { actionsOf } from "../actions.js";
 import { hasTurn, wordFor } from "../cluster.js";
+import { shortID } from "../hosts.js";
 import { html, useState } from "../html.js";
 import { Moment, span, useClock } from "../moment.js";
 import { useRead } from "../read.js";
@@ -27,7 +28,8 @@ export function Run({ run, session, changed }) {
     </header>
     <p><${Prose} text=${problem ?? run.Detail} />${end && html`; until about <${Moment} at=${end} />`}</p>
     ${params?.superseded && html`<p><b>Superseded in the archive:</b> ${params.superseded.join(", ")}</p>`}
-    <p class="work"><code>${run.ID}</code> · by ${run.By}${Object.entries(options).map((pair) => ` · ${pair.join(" ")}`)}</p>
+    <p class="work"><code>${shortID(run.ID)}</code> · by ${run.By}${
+      Object.entries(options).map((pair) => ` · ${pair.join(" ")}`)}</p>
     ${params && html`<details open=${unfolded}><summary>Time line</summary><${Bars} rows=${params.nodes} /></details>`}
   </section>`;
 }

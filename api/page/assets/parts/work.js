@@ -1,29 +1,39 @@
 // The hosts' work in a patch or a reboot: packages, kernels, and what is left.
-import { changesOf, undoNotes } from "../hosts.js";
+import { unsaid } from "../failure.js";
+import { changesOf, counted, few, undoNotes } from "../hosts.js";
 import { html } from "../html.js";
 import { Panel } from "./panel.js";
 
 // WorkNotes shows a host's change of kernel, what the run leaves out there, its undo, and its warnings.
-export function WorkNotes({ work }) {
+export function WorkNotes({ work, run }) {
   const [before, after] = [work.before?.kernel, work.after?.kernel];
   return html`
     ${after && after !== before && html`<p class="work">kernel ${before} → ${after}</p>`}
-    ${work["left-out"] && html`<p class="work">left out: ${work["left-out"].join(", ")}</p>`}
-    ${work.stale && html`<p class="work">old code stays in ${work.stale.join(", ")}</p>`}
-    ${undoNotes(work).map((text) => html`<p class="work" key=${text}>${text}</p>`)}
+    ${work["left-out"] && html`<p class="work">left out: ${few(work["left-out"])}</p>`}
+    ${work.stale && html`<p class="work">old code stays in ${few(work.stale)}</p>`}
+    ${undoNotes(work).filter((text) => unsaid(run, text)).map((text) => html`<p class="work" key=${text}>${text}</p>`)}
     ${work.warnings?.map((text) => html`<p class="work" key=${text}>warning: ${text}</p>`)}
     ${work["needs-reboot"] && html`<p class="work">${work["needs-reboot"]}</p>`}`;
 }
 
 const securityOf = (change) => (change.security ? "security" : change["security-unknown"] && "security unknown");
 
-// Changes lists the packages of some hosts, each of which has a name and its work as host.
+// Changes lists the packages of some hosts, each of which has a name and its work as host. A long list is folded away.
 export function Changes({ hosts }) {
   const changes = changesOf(hosts);
-  return changes.length > 0 && html`<div class="changes" tabindex="0" role="group" aria-label="Packages"><table>
+  const table = changes.length > 0 && html`<${ChangesTable} changes=${changes} />`;
+  if (changes.length <= 5) return table;
+  const count = (some) => new Set(some.map(({ name }) => name)).size;
+  const marks = [...Map.groupBy(changes.filter(securityOf), securityOf)].map(([mark, some]) => `, ${count(some)} ${mark}`);
+  return html`<details><summary>${counted(count(changes), "package")}${marks}</summary>${table}</details>`;
+}
+
+function ChangesTable({ changes }) {
+  return html`<div class="changes" tabindex="0" role="group" aria-label="Packages"><table>
     <thead><tr><th>Package</th><th>Version</th><th>Hosts</th></tr></thead>
     <tbody>${changes.map((change) => html`<tr key=${change.key}>
-      <td>${change.name}${securityOf(change) && html` <small>${securityOf(change)}</small>`}</td>
+      <td>${change.source !== change.name && html`<small>${change.source}:</small> `}${change.name}${
+        securityOf(change) && html` <small>${securityOf(change)}</small>`}</td>
       <td>${change.from ?? "new"} → ${change.to}${change["left-out"] && html` <small>left out: ${change["left-out"]}</small>`}</td>
       <td>${change.hosts.join(", ")}</td>
     </tr>`)}</tbody>

@@ -1,4 +1,5 @@
 // Past runs: their outcomes and transcripts.
+import { unsaid, withoutCauses } from "../failure.js";
 import { inHostRun, nounOf } from "../hosts.js";
 import { html, useState } from "../html.js";
 import { millis, Moment, span } from "../moment.js";
@@ -41,27 +42,28 @@ function Past({ id, session, news }) {
   if (!past || !lines) return null;
   const impacted = past.members.some((member) => member.impact);
   return html`
-    <${Panel} title=${titleOf(past)} aside=${html`<${Prose} text=${past["final-state"]} />`}><${Replay} past=${past} lines=${lines} /><${Timeline} past=${past} lines=${lines} /><//>
+    <${Panel} title=${titleOf(past)} aside=${html`<${Prose} text=${past["final-state"]} />`}>
+      <${Replay} past=${past} lines=${withoutCauses(past, lines)} /><${Timeline} past=${past} lines=${lines} /><//>
     ${past["point-of-no-return"]?.passed && html`<${Point} upgrade=${past} />`}
     <div class="panels">
       <div>
         ${impacted && html`<${Panel} title="Impact on clients" aside="by requests that members sent through each other"><${Impact} members=${past.members} /><//>`}
-        <${Panel} title=${past.service || past.hosts ? "Hosts" : "Members"} aside=${`${past.runs === 1 ? "one run" : `${past.runs} runs`}, probation ${past.options.probation}`}><${Outcomes} members=${past.hosts ? past.members.map(inHostRun) : past.members} /><//>
+        <${Panel} title=${past.service || past.hosts ? "Hosts" : "Members"} aside=${`${past.runs === 1 ? "one run" : `${past.runs} runs`}, probation ${past.options.probation}`}><${Outcomes} run=${past} members=${past.hosts ? past.members.map(inHostRun) : past.members} /><//>
         <${RunPackages} members=${past.members} />
       </div>
       <${Panel} title="Transcript" aside=${html`<${Export} past=${past} session=${session} />`}>
         <input type="search" placeholder="Filter, such as n2" aria-label="Filter the transcript" onInput=${(event) => setOnly(event.target.value)} />
-        <${Transcript} lines=${lines.filter((line) => `${line.at} ${line.text}`.includes(only))} />
+        <${Transcript} lines=${withoutCauses(past, lines).filter((line) => `${line.at} ${line.text}`.includes(only))} />
       <//>
     </div>`;
 }
 
 // Outcomes shows each member's steps, their durations, and the member's outcome.
-const Outcomes = ({ members }) => html`<ul class="outcomes">${members.map((member) => html`<li key=${member.id + member.service}>
+const Outcomes = ({ run, members }) => html`<ul class="outcomes">${members.map((member) => html`<li key=${member.id + member.service}>
   <h3>${member.name} <small>${changeOf(member)}</small></h3>
   <${Rail} member=${member} />
-  ${member.host && html`<${WorkNotes} work=${member.host} />`}
-  ${member.reason && html`<p><small><${Prose} text=${member.reason} /></small></p>`}
+  ${member.host && html`<${WorkNotes} work=${member.host} run=${run} />`}
+  ${unsaid(run, member.reason) && html`<p><small><${Prose} text=${member.reason} /></small></p>`}
 </li>`)}</ul>`;
 
 function changeOf({ ofHosts, host, version, service, from, runs, step }) {

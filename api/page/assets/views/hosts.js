@@ -71,7 +71,7 @@ function describeUpdates({ Unknown, Updates, SecurityUpdates, HeldSecurityUpdate
 function describeNeeds({ NeedsReboot, RebootReason, NeedsRestart, Replaced, Stale = {} }) {
   if (NeedsReboot === "yes") return `reboot: ${RebootReason}`;
   const others = Object.entries(Stale).map(([unit, cause]) => `${unit} (${cause})`);
-  const shown = others.length > 3 ? [...others.slice(0, 3), `${others.length - 3} more`] : others; // the warnings name all
+  const shown = others.length > 3 ? [counted(others.length, "unit")] : others; // the warnings name all
   const restarts = [...NeedsRestart.map((service) => `${service} (${Replaced[service]})`), ...shown].join(", ");
   return [NeedsReboot !== "no" && "reboot: unknown", restarts && `restart: ${restarts}`].filter(Boolean).join(", ") || "-";
 }
@@ -90,6 +90,8 @@ function State({ host }) {
   return html`<${Prose} text=${[host.State, lack].filter(Boolean).join(", ") || "-"} />`;
 }
 
+const needProtection = ({ Unprotected = [], HostBound = [] }) => Unprotected.filter((unit) => !HostBound.includes(unit));
+
 // notesOf returns a host's warnings, and the reasons for what is unknown.
 const notesOf = (host) => [
   !host.Enabled && !host.Offline && "to allow patches and reboots, run `sudo theseus host enable` there",
@@ -98,7 +100,8 @@ const notesOf = (host) => [
   host.RefreshError && `the daily refresh of the package lists has failed: ${host.RefreshError}`,
   host.SecurityUnknown && `the security updates are unknown: ${host.SecurityUnknown}`,
   host.Stale && `unregistered units run replaced code: ${Object.keys(host.Stale).join(", ")}; use \`theseus host patch --restart-others\``,
-  host.Unprotected && `listening units are unprotected: ${host.Unprotected.join(", ")}; see \`theseus service register\``,
+  needProtection(host).length > 0 &&
+    `listening units are unprotected: ${needProtection(host).join(", ")}; see \`theseus service register\``,
   host.Undo?.Unknown && `it is unknown what can be undone: ${host.Undo.Unknown}`,
   ...stayNotes(host.Undo?.Stays),
   ...(host.Warnings ?? []),
@@ -127,7 +130,7 @@ function PatchSchedule({ data }) {
     <dt>When</dt><dd>${data.window}</dd>
     <dt>Installs</dt><dd>${data.security ? "security updates" : "all updates"}</dd>
     ${describeOptions(data) && html`<dt>Options</dt><dd>${describeOptions(data)}</dd>`}
-    <dt>Next</dt><dd><${Moment} at=${data.next} /></dd>
+    <dt>Next</dt><dd>${data.waits ? html`waits, because <${Prose} text=${data.waits} />` : html`<${Moment} at=${data.next} />`}</dd>
     ${data.last && html`<dt>Last</dt><dd><${Moment} at=${data.last.at} />, ${data.last.refusal ? html`<${Icon} name="warning" /> refused: <${Prose} text=${data.last.refusal} />` : "started"}</dd>`}
   </dl><//>`;
 }

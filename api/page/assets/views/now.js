@@ -1,5 +1,6 @@
 // The cluster's current state.
 import { columns, hasTurn } from "../cluster.js";
+import { isNews, withoutCauses } from "../failure.js";
 import { counted } from "../hosts.js";
 import { html } from "../html.js";
 import { Moment } from "../moment.js";
@@ -29,7 +30,7 @@ const notable = (member) => hasTurn(member) || member.offline || member.trouble 
 export function Now({ seen, session, uploads }) {
   const { upgrade, members, services } = useSubject(seen, session); // completed upgrades are shown in the history
   const wait = upgrade?.["waiting-for"];
-  const issues = seen.upgrade?.issues ?? seen.info.errors;
+  const issues = (seen.upgrade?.issues ?? seen.info.errors).filter((issue) => isNews(upgrade, issue));
   const others = useOpenRuns(session).data?.filter((run) => run.ID !== seen.upgrade?.id) ?? [];
   const cards = members.length > cardLimit ? members.filter(notable) : members;
   return html`
@@ -52,18 +53,20 @@ export function Now({ seen, session, uploads }) {
         <${RunPackages} members=${members} />
         ${members.some((member) => member.impact) && html`<${Panel} title="Impact on clients" aside="by requests that members send through each other"><${Impact} members=${members} /><//>`}
       </div>
-      ${upgrade && html`<${Panel} title="Transcript" aside="the last lines"><${LastLines} session=${session} news=${upgrade.transcript.at(-1)} /><//>`}
+      ${upgrade && html`<${Panel} title="Transcript" aside="the last lines"><${LastLines} session=${session} run=${upgrade} /><//>`}
     </div>`;
 }
 
-function LastLines({ session, news }) {
-  const { data: lines } = useRead(session, "system/upgrade/transcript", 30000, news);
-  return html`<${Transcript} lines=${lines?.slice(-shown) ?? []} />`;
+function LastLines({ session, run }) {
+  const { data: lines } = useRead(session, "system/upgrade/transcript", 30000, run.transcript.at(-1));
+  return html`<${Transcript} lines=${withoutCauses(run, lines?.slice(-shown) ?? [])} />`;
 }
 
 const Issues = ({ issues, session }) => html`<ul class="issues">
   ${issues.map((issue) => html`<li key=${issue}><${Icon} name="warning" /><div><${Remedy} text=${issue} session=${session} /></div></li>`)}
 </ul>`;
+
+const articleOf = (run) => (run.restart || run.hosts) && (run.hosts?.undo ? "an " : "a ");
 
 // Rest is the view while no upgrade is staged.
 function Rest({ session, uploads }) {
@@ -74,5 +77,6 @@ function Rest({ session, uploads }) {
     uploads.send(file);
   };
   return html`${session.may("operator") && html`<${Drop} sending=${uploads.sending} send=${send} />`}
-    ${last && html`<p class="note">The last upgrade was ${(last.restart || last.hosts) && (last.hosts?.undo ? "an " : "a ")}${titleOf(last)}, <${Moment} at=${last.ended} />: ${last.outcome}. <a href="#/history">What happened</a></p>`}`;
+    ${last && html`<p class="note">The last ${last.hosts ? "run" : "upgrade"} was ${articleOf(last)}${titleOf(last)},
+      ${" "}<${Moment} at=${last.ended} />: ${last.outcome}. <a href="#/history">What happened</a></p>`}`;
 }
