@@ -107,4 +107,17 @@ func checkReleasedHosts(t *testing.T, r released.Release) {
 		l.theseus(0, patchNow)
 		wantPatched(l, "1.3.0")
 	})
+	if r.Level < 9 {
+		return
+	}
+	l.step("undo from the files of the released helper", func(t *testing.T, l hostLab) {
+		l.on(oldHelper, "theseus host enable --undo")
+		l.publish(kvDeb(t, "1.3.1", "", ""))
+		l.theseus(0, patchNow+" --on "+oldHelper.Name)
+		l.wantVersions("kv", onlyOn(oldHelper, "1.3.1", "1.3.0"))
+		check(t, os.Link(l.shared("bin/theseus"), l.shared("new-theseus")))
+		l.replaceHelper(oldHelper)
+		l.theseus(0, "host undo --yes --probation 1s --on "+oldHelper.Name)
+		runsKV(t, l.kv, "1.3.0", "1.3.0", "1.3.0")
+	})
 }
