@@ -15,3 +15,14 @@ func TestTurnsIn_EveryRunAndMaintenance(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 }
+
+func TestSurvey_FailingUnprepare(t *testing.T) {
+	for failure, want := range map[string]state{"": good, "exit status 1": bad} {
+		p := ledger.Picture{Members: map[string]model.Member{"n1": {ID: "n1", Services: []model.Instance{{Service: "db", Healthy: true}}}},
+			Preparations: []model.Preparation{{Service: "db", Member: "n1", Step: model.PreparationUndoing, Failure: failure}}}
+		all := survey(p, []model.Peer{{ConsensusID: "n1"}}, false, nil)
+		if got := all[subject{model.NoticeServiceDrift, "db", "n1"}]; got.state != want {
+			t.Errorf("with the failure %q: %+v", failure, got)
+		}
+	}
+}

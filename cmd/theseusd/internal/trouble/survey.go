@@ -58,8 +58,9 @@ func survey(p ledger.Picture, peers []model.Peer, scheduled bool, failure *model
 			add(model.NoticeServiceUnhealthy, in.Service, known, !in.Healthy, in.Reason)
 			// Leave drift unknown for an unhealthy instance without issues: an instance reports a process of another
 			// version only while it is healthy.
-			drifts := len(in.Issues) > 0
-			add(model.NoticeServiceDrift, in.Service, known && (in.Healthy || drifts), drifts, strings.Join(in.Issues, "; "))
+			issues := slices.Concat(in.Issues, stuckOn(p, m, in.Service))
+			drifts := len(issues) > 0
+			add(model.NoticeServiceDrift, in.Service, known && (in.Healthy || drifts), drifts, strings.Join(issues, "; "))
 		}
 	}
 	if failure != nil {
@@ -68,6 +69,16 @@ func survey(p ledger.Picture, peers []model.Peer, scheduled bool, failure *model
 		all[subject{kind: model.NoticeBackupFailed}] = condition{state: good}
 	}
 	return all
+}
+
+// stuckOn describes the unprepare commands of a service that keep failing on a member's host.
+func stuckOn(p ledger.Picture, m model.Member, service string) (issues []string) {
+	for _, prep := range p.Preparations {
+		if prep.Stuck() && prep.Member == m.ID && prep.Service == service {
+			issues = append(issues, prep.Issue(m.Name))
+		}
+	}
+	return issues
 }
 
 // turn identifies an instance that an upgrade or rolling restart has taken out of service. service is "" for
