@@ -78,6 +78,9 @@ func ended(p ledger.Picture, u *model.Upgrade) []model.Notice {
 	case u.Phase == model.PhaseFinished:
 		n = newNotice(p, u, model.NoticeFinished, "")
 		n.Text = fmt.Sprintf("%s has finished: %s", subject(u), s.Final)
+		if service := pass.Unfinalized(u); service != "" {
+			n.Text += "; the finalize command of " + service + " is still to run, and a failure of it gets another message"
+		}
 	case hostrun.FailedAgain(u):
 		return nil
 	case s.Outcome == model.OutcomeFailed:

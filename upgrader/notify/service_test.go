@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/theseusd/theseus/model"
@@ -22,6 +23,17 @@ func TestDueNotices_IncludeServiceName(t *testing.T) {
 	for i, n := range all {
 		if got := [2]string{n.About.Service, n.Text}; got != want[i] {
 			t.Errorf("got %q, want %q", got, want[i])
+		}
+	}
+}
+
+func TestDueNotices_FinalizeIsPending(t *testing.T) {
+	for done, want := range map[string]bool{"": true, "db": false} {
+		u := &model.Upgrade{ID: "u", Phase: model.PhaseFinished, Started: "2026-11-21T10:00:00Z", Finalize: &model.Finalization{Done: []string{done}},
+			Archive: model.Archive{Service: "db", Services: []model.ServiceBuild{{Name: "db", Commands: []string{"finalize"}}}},
+			Members: []model.Progress{{ID: "1", Service: "db", Step: model.StepDone}}}
+		if text := ended(ledger.Picture{}, u)[0].Text; strings.Contains(text, "still to run") != want {
+			t.Errorf("with %q finalized: %s", done, text)
 		}
 	}
 }
