@@ -701,6 +701,7 @@ components:
               Healthy: {type: boolean, description: also false if the member does not respond}
               Leader: {type: boolean}
               Cluster: {type: string, description: the last answer of its cluster command; absent if there was none}
+              Group: {type: string, description: "the name of its cluster's group, which may span services; absent without Cluster"}
               Offline: {type: boolean, description: the member does not answer}
               Reason: {type: string, description: why it is not healthy}
               Issues: {type: array, items: {type: string}, description: "drift, and why the member cannot manage the service"}

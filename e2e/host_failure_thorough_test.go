@@ -94,7 +94,7 @@ func TestReboot_WaitsForServiceToCatchUp(t *testing.T) {
 	l.wantReboots(boots, l.Hosts...)
 }
 
-// The update is harmless, so the two remaining members can take their turns.
+// The update may have broken that host, so the others wait for an operator.
 func TestPatch_MemberRemovedDuringItsTurn(t *testing.T) {
 	t.Parallel()
 	l := newLoadedHostLab(t, v100)
@@ -105,6 +105,9 @@ func TestPatch_MemberRemovedDuringItsTurn(t *testing.T) {
 	l.wantStandstill()
 	l.wantVersions("notes", onlyOn(h, "1.1.0", "1.0.0"))
 	l.begin(l.others(h)[0], "system", "ha", "remove", h.Name)(0)
+	endsAs(t, l.awaitEnd(), model.OutcomeFailed, h.Name, "removed from the cluster")
+	l.wantVersions("notes", onlyOn(h, "1.1.0", "1.0.0"))
+	l.begin(l.others(h)[0], strings.Fields(patchNow+" --no-reboot")...)(0)
 	endsAs(t, l.awaitEnd(), model.OutcomeCompleted)
 	l.wantVersions("notes", everywhere("1.1.0"))
 }

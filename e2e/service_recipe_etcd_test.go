@@ -72,6 +72,7 @@ func TestRecipe_Etcd(t *testing.T) {
 	learner.fails(manifest.Leader, "")
 	id := in.sh("printf %x $(" + etcdCLI + "member list -w fields | sed -n 's/.*ClusterID. : //p')")
 	wantInCluster(id, in, members[1], learner)
+	wantPeers(in)
 	in.succeeds(manifest.SafeToStop)
 
 	members[2].unhealthyOnceStopped()

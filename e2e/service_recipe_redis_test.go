@@ -83,6 +83,7 @@ func TestRecipe_Redis(t *testing.T) {
 	const id = "echo cache@$REDIS_HOST:$REDIS_PORT"
 	cluster := min(r.primary.sh(id), r.replica.sh(id))
 	wantInCluster(cluster, r.primary, r.replica, r.sentinel, r.otherSentinel)
+	wantPeers(r.primary, r.sentinel)
 
 	// A tool has rewritten the replica's configuration file, without the replicaof line.
 	r.replica.sh("sed -i /replicaof/d conf")

@@ -138,7 +138,7 @@ func (in *recipeInstance) logs(text string) {
 }
 
 func (in *recipeInstance) run(c manifest.Command) (string, error) {
-	if c == manifest.Cluster { // the manifests imply it
+	if c == manifest.Cluster || c == recipes.Peers { // the manifests imply these
 		return in.try(string(c), recipes.Call+in.service.Name+" "+string(c))
 	}
 	if in.service.Commands[c] == "" {
@@ -197,6 +197,16 @@ func wantInCluster(want string, instances ...*recipeInstance) {
 		in.t.Helper()
 		if got := in.succeeds(manifest.Cluster); got != want {
 			in.t.Errorf("cluster of %s prints %q, want %q", in.service.Name, got, want)
+		}
+	}
+}
+
+// wantPeers checks that each instance lists the one address that all servers of these tests have.
+func wantPeers(instances ...*recipeInstance) {
+	for _, in := range instances {
+		in.t.Helper()
+		if got := in.succeeds(recipes.Peers); got != recipeHost {
+			in.t.Errorf("peers of %s prints %q, want %s", in.service.Name, got, recipeHost)
 		}
 	}
 }

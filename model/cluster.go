@@ -65,6 +65,8 @@ type Member struct {
 
 	// Services are the host's adopted services, sorted by name, from protocol level 7 on.
 	Services []Instance `json:"services,omitempty"`
+	// PeerAddresses are those of the host's addresses that are among the Peers of any instance, from protocol level 10 on.
+	PeerAddresses []string `json:"peer-addresses,omitempty"`
 }
 
 // Verdict explains why an attempt ended with the previous binary restored.

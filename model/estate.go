@@ -52,7 +52,8 @@ func (in Instance) InCluster(cluster string) bool {
 	return cluster == "" || in.Cluster == "" || in.Cluster == cluster
 }
 
-// SharesCluster reports whether two members may have instances in the same cluster of a service.
+// SharesCluster reports whether two members may have instances in the same cluster of a service. It compares only the
+// names of the service and the cluster.
 func (m Member) SharesCluster(other Member, service string) bool {
 	a, b := m.Instance(service), other.Instance(service)
 	return a != nil && b != nil && b.InCluster(a.Cluster)

@@ -116,6 +116,12 @@ type Instance struct {
 	Cluster       string `json:"cluster,omitempty"`
 	FormerCluster string `json:"former-cluster,omitempty"`
 
+	// Records have these fields from protocol level 10 on.
+	ClusterFrom ClusterSource `json:"cluster-from,omitempty"` // "" with a root helper of 1.4
+	ClusterID   string        `json:"cluster-id,omitempty"`   // the cluster command's last answer, while Cluster is from the env file
+	Program     string        `json:"program,omitempty"`      // the manifest's recipe, if that knows clusters
+	Peers       []string      `json:"peers,omitempty"`        // the IP addresses that the service lists for its cluster, sorted
+
 	Timeout  time.Duration `json:"timeout"`            // of the current tree's manifest
 	Commands []string      `json:"commands,omitempty"` // the names of that manifest's commands
 	// MaxUnavailable is that manifest's max-unavailable, for restarts.
@@ -123,6 +129,15 @@ type Instance struct {
 	// Issues describes drift, and anything that keeps the member from managing the service.
 	Issues []string `json:"issues,omitempty"`
 }
+
+// ClusterSource says where an instance gets the name of its cluster.
+type ClusterSource string
+
+const (
+	ClusterFromEnv     ClusterSource = "env" // CLUSTER= in the env file
+	ClusterFromCommand ClusterSource = "command"
+	ClusterFromNowhere ClusterSource = "nowhere"
+)
 
 // Instance returns the member's instance of a service, or nil if its host has not adopted it.
 func (m Member) Instance(service string) *Instance {
@@ -212,4 +227,6 @@ type ServiceMember struct {
 	DebVersion string `json:",omitempty"` // see ServiceBuild
 	Registered bool   `json:",omitempty"` // see Instance
 	Cluster    string `json:",omitempty"` // see Instance
+	// Group is the name of the instance's Group, which may span services. It is "" while Cluster is.
+	Group string `json:",omitempty"`
 }

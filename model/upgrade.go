@@ -260,6 +260,9 @@ type Upgrade struct {
 	ScheduledTry int `json:"scheduled-try,omitempty"`
 	// Bake is set once the hosts of Options.First are being watched, from protocol level 9 on.
 	Bake *Bake `json:"bake,omitempty"`
+	// Lost describes the failed turns of hosts that were removed from the cluster, and so have no rows. They halt the run until
+	// its next start. Records have it from protocol level 10 on.
+	Lost []string `json:"lost,omitempty"`
 
 	// The remaining fields are for upgrades of services.
 

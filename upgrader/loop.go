@@ -190,6 +190,9 @@ func (u *Upgrader) self(ctx context.Context, p ledger.Picture) model.Member {
 	} else if adopted, _ := u.agent.Instances(); len(adopted) > 0 {
 		self.Issues = append(self.Issues, fmt.Sprintf("its host has adopted %s, and the cluster is at protocol level %d, which does not support services: complete an upgrade of every member to this release", adopted[0].Service, p.Cluster.Level))
 	}
+	addresses, err := u.agent.PeerAddresses(p.Members)
+	u.troubles.note(ctx, "compare its addresses with the peers of services", err)
+	self.PeerAddresses = addresses
 	for i, issue := range self.Issues { // match the stored form: a path may contain invalid UTF-8
 		self.Issues[i] = strings.ToValidUTF8(issue, "\uFFFD")
 	}

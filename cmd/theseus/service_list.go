@@ -59,15 +59,22 @@ func hasClusters(s model.Service) bool {
 	return slices.ContainsFunc(s.Members, func(m model.ServiceMember) bool { return m.Cluster != "" })
 }
 
-// byCluster splits each service into one part for each cluster, and one for the hosts whose cluster is unknown.
+// byCluster returns one part for each cluster, which may span services, and one for the hosts of a service whose cluster is unknown.
 func byCluster(all []model.Service) (parts []model.Service) {
 	for _, s := range all {
 		hosts := map[string][]model.ServiceMember{}
 		for _, m := range s.Members {
-			hosts[m.Cluster] = append(hosts[m.Cluster], m)
+			cluster := cmp.Or(m.Group, m.Cluster)
+			hosts[cluster] = append(hosts[cluster], m)
 		}
 		for _, cluster := range slices.Sorted(maps.Keys(hosts)) {
-			parts = append(parts, model.Service{Name: s.Name, Members: hosts[cluster]})
+			i := slices.IndexFunc(parts, func(part model.Service) bool { return cluster != "" && part.Members[0].Group == cluster })
+			if i < 0 {
+				parts = append(parts, model.Service{Name: s.Name, Members: hosts[cluster]})
+				continue
+			}
+			parts[i].Name += "," + s.Name
+			parts[i].Members = append(parts[i].Members, hosts[cluster]...)
 		}
 	}
 	return parts

@@ -118,6 +118,11 @@ type Probe struct {
 	// Cluster names the instance's cluster, or is "" if that is not known now. NoCluster is why the command has failed.
 	Cluster   string `json:"cluster,omitempty"`
 	NoCluster string `json:"no-cluster,omitempty"`
+	// ClusterFrom, ClusterID and Peers are as in model.Instance, or empty if they are not known now. NoPeers is like NoCluster.
+	ClusterFrom model.ClusterSource `json:"cluster-from,omitempty"`
+	ClusterID   string              `json:"cluster-id,omitempty"`
+	Peers       string              `json:"peers,omitempty"` // separated by spaces
+	NoPeers     string              `json:"no-peers,omitempty"`
 	// Stale names a process of the service that does not run from the current tree.
 	Stale string `json:"stale,omitempty"`
 	// Unproven says why the unit's processes cannot be shown to run the adopted files.

@@ -1,21 +1,40 @@
 package lease
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
 	"github.com/theseusd/theseus/internal/natural"
-	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 )
 
 // Group is a set of hosts with a budget.
 type Group struct {
 	Name             string
-	Service, Cluster string   // set for a cluster of a service
+	Service, Cluster string   // set for a cluster; Service is the program if the instances have several names
 	Hosts            []string // member IDs, sorted
 	Budget           int
+	Services         map[string][]string // by host, the services whose health counts
+	Certain          []Placed            // the instances, without those that only may belong to it
+
+	names aliases
+}
+
+// Has reports whether an instance of a service counts in the group.
+func (g Group) Has(service string) bool {
+	return slices.ContainsFunc(g.Hosts, func(id string) bool { return slices.Contains(g.Services[id], service) })
+}
+
+// Among returns those of a host's instances that count in the group.
+func (g Group) Among(host string, instances []model.Instance) []model.Instance {
+	return slices.DeleteFunc(slices.Clone(instances), func(in model.Instance) bool { return !slices.Contains(g.Services[host], in.Service) })
+}
+
+// Owns reports whether a host's instance is in the cluster by its present answer.
+func (g Group) Owns(host, service string) bool {
+	return slices.ContainsFunc(g.Certain, func(in Placed) bool {
+		return in.Host == host && in.Service == service && g.names.main(in.Cluster) == g.Cluster
+	})
 }
 
 // Shown returns the group with the names of its hosts.
@@ -31,55 +50,13 @@ func (g Group) Shown(members map[string]model.Member) model.Group {
 // Voters returns the group of Theseus's voters.
 func Voters(ids []string) Group { return Group{Name: "the voters of Theseus", Hosts: ids, Budget: 1} }
 
-// Clusters returns the clusters of all services, sorted. An instance whose cluster is unknown is in every cluster of
-// its service, and one that has moved is still in its former cluster: to take two clusters for one only costs time.
-func Clusters(members map[string]model.Member) (all []Group) {
-	hosts := map[string]map[string][]string{} // by service and cluster
-	for id, m := range members {
-		for _, in := range m.Services {
-			if hosts[in.Service] == nil {
-				hosts[in.Service] = map[string][]string{}
-			}
-			for _, cluster := range slices.Compact([]string{in.Cluster, cmp.Or(in.FormerCluster, in.Cluster)}) {
-				hosts[in.Service][cluster] = append(hosts[in.Service][cluster], id)
-			}
-		}
-	}
-	for _, service := range slices.Sorted(maps.Keys(hosts)) {
-		clusters := hosts[service]
-		for _, cluster := range slices.Sorted(maps.Keys(clusters)) {
-			g := Group{Name: service, Service: service, Cluster: cluster, Hosts: clusters[cluster]}
-			certain := len(g.Hosts)
-			if cluster != "" {
-				g.Name += " cluster " + cluster
-				g.Hosts = append(g.Hosts, clusters[""]...)
-			} else if len(clusters) > 1 {
-				continue
-			}
-			slices.Sort(g.Hosts)
-			g.Budget = budgetOf(g, certain, members)
-			all = append(all, g)
-		}
-	}
-	return all
-}
-
-// budgetOf returns the lowest max-unavailable of a cluster's instances. A percentage refers to size.
-func budgetOf(g Group, size int, members map[string]model.Member) int {
-	budget := size
-	for _, id := range g.Hosts {
-		in := members[id].Instance(g.Service)
-		if slices.Contains(in.Commands, string(manifest.Leader)) {
-			return 1
-		}
-		budget = min(budget, manifest.Unavailable(in.MaxUnavailable, size))
-	}
-	return budget
-}
-
 // Groups returns all groups but the voters. apart is the label of the option apart, or "".
 func (e Estate) Groups(apart string) []Group {
-	all := append(Clusters(e.Members), e.labelled(apart)...)
+	all := Clusters(e.Members)
+	if !e.Level9 {
+		all = slices.Concat(all, namesakes(all), withStrays(all, e.Members))
+	}
+	all = append(all, e.labelled(apart)...)
 	unknown := Group{Name: "the hosts without a known service", Budget: 1}
 	for id, m := range e.Members {
 		if len(m.Services) == 0 && e.Labels[id][apart] == "" {

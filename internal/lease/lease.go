@@ -71,6 +71,8 @@ type Estate struct {
 	Runs         []*model.Upgrade        // including the release, while a member catches up with it
 	Maintenances []model.Maintenance
 	Restarting   string // ID of the member that has the turn in a rolling restart
+	// Level9 leaves out the groups that protocol level 9 lacks. Only fsm needs it: a proposer may be stricter than the log.
+	Level9 bool
 }
 
 // Leases returns the leases that are held.
@@ -103,7 +105,7 @@ func (e Estate) Of(host string) (Lease, bool) {
 func (e Estate) Disturbed(host string) bool {
 	m := e.Members[host]
 	return slices.ContainsFunc(e.Leases(), func(l Lease) bool {
-		shares := func(in model.Instance) bool { return m.SharesCluster(e.Members[l.Host], in.Service) }
+		shares := func(in model.Instance) bool { return Counterpart(e.Members[l.Host], in) != nil }
 		return l.Host == host || slices.ContainsFunc(m.Services, shares)
 	})
 }

@@ -111,15 +111,23 @@ func (r Rule) count(g Group, absent map[string]absence) *tally {
 	for _, id := range g.Hosts {
 		if a, out := absent[id]; out {
 			t.out = append(t.out, a)
-		} else if r.unhealthy(id, g) && !slices.Contains(r.owner.options().Exclude, id) {
-			t.out = append(t.out, absence{host: id, Hold: Hold{Why: g.Service + " is not healthy on " + r.name(id)}})
+		} else if sick := r.unhealthy(id, g); len(sick) > 0 && !slices.Contains(r.owner.options().Exclude, id) {
+			t.out = append(t.out, absence{host: id, Hold: Hold{Why: sick[0] + " is not healthy on " + r.name(id)}})
 		}
 	}
 	return t
 }
 
-func (r Rule) unhealthy(id string, g Group) bool {
-	return slices.Contains(r.seen.Unhealthy[id], g.Service)
+// unhealthy returns the unhealthy services of a host that count in a group.
+func (r Rule) unhealthy(id string, g Group) []string {
+	return slices.DeleteFunc(slices.Clone(g.Services[id]), func(service string) bool { return !slices.Contains(r.seen.Unhealthy[id], service) })
+}
+
+// costsNothing reports whether a group has already lost a host's instances. In a group of several clusters one instance is
+// enough, because each cluster also has a group of its own.
+func (r Rule) costsNothing(id string, g Group) bool {
+	sick := len(r.unhealthy(id, g))
+	return sick > 0 && (g.Service == "" || sick == len(g.Services[id]))
 }
 
 func (r Rule) name(id string) string { return r.estate.Members[id].Name }
@@ -157,7 +165,7 @@ func (r Rule) GroupHold(host string, stopsMember bool) Hold {
 	for _, t := range r.groups[host] {
 		others := 0
 		for _, a := range t.out {
-			if a.host == host || !a.leased && r.unhealthy(host, t.Group) { // to stop an unhealthy instance costs nothing
+			if a.host == host || !a.leased && r.costsNothing(host, t.Group) {
 				continue
 			}
 			others++

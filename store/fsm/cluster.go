@@ -129,6 +129,9 @@ func removeMember(e entry, c MemberRemove) error {
 		return err
 	}
 	for _, run := range runs {
+		if err := haltForRemoval(e, run, c.ID); err != nil {
+			return err
+		}
 		err := changeUpgrade(e, run.ID, "", func(u *model.Upgrade) error {
 			*u = without(*u, c.ID)
 			return nil

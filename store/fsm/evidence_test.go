@@ -96,11 +96,36 @@ func TestHostObserve_RefusedAroundTurn(t *testing.T) {
 	}
 }
 
+func TestHostObserve_CannotEraseOthers(t *testing.T) {
+	large := strings.Repeat("x", 1<<20)
+	for name, flood := range map[string]func(c *commands, n int) HostObserve{
+		"large changes": func(_ *commands, n int) HostObserve { return observation(n, model.HostChange{Failure: large}) },
+		"many changes":  func(_ *commands, n int) HostObserve { return observation(n, make([]model.HostChange, 50000)...) },
+		"new names": func(c *commands, n int) HostObserve {
+			c.must(OpMemberReport, MemberReport{Member: model.Member{ID: "n1", Name: fmt.Sprint("alias", n)}})
+			return HostObserve{Member: "n1", Host: evidence.Host{Distribution: large}}
+		},
+	} {
+		c := estateOf(t, Level, "", "")
+		c.must(OpRetentionSet, model.Retention{MiB: evidence.MinMiB})
+		c.must(OpHostObserve, HostObserve{Member: "n2", Changes: []model.HostChange{{Booted: "of n2"}}})
+		var err error
+		for n := 0; n < 20 && err == nil; n++ {
+			err = c.do(OpHostObserve, flood(c, n))
+		}
+		if all := c.hostChanges(); !errors.Is(err, ErrInvalid) || len(all) == 0 || all[0].Booted != "of n2" {
+			t.Errorf("%s: the last answer is %v, and %d changes are kept", name, err, len(all))
+		}
+		c.must(OpHostObserve, HostObserve{Member: "n2", Host: evidence.Host{Revision: 1, Distribution: large}})
+	}
+}
+
 func TestEvidence_SizeBound(t *testing.T) {
-	c := estateOf(t, Level, "")
+	c := estateOf(t, Level, make([]string, 18)...)
 	c.must(OpRetentionSet, model.Retention{MiB: evidence.MinMiB})
 	for n := range 18 {
-		c.must(OpHostObserve, observation(n, model.HostChange{Booted: fmt.Sprint(n), Failure: strings.Repeat("x", 1<<20)}))
+		change := model.HostChange{Booted: fmt.Sprint(n), Failure: strings.Repeat("x", 1<<20)}
+		c.must(OpHostObserve, HostObserve{Member: fmt.Sprint("n", n+1), Changes: []model.HostChange{change}})
 	}
 	if all := c.hostChanges(); len(all) != 15 || all[0].Booted != "3" {
 		t.Errorf("%d changes are kept, from number %s on", len(all), all[0].Booted)
@@ -128,6 +153,20 @@ func TestEvidence_WrongClockDropsLittle(t *testing.T) {
 		c.give(late)
 		if got, want := len(c.hostChanges()), []int{7, 0}[i]; got != want {
 			t.Errorf("%s leaves %d changes, want %d", late.Op, got, want)
+		}
+	}
+}
+
+func TestHostObserve_QuotaRefills(t *testing.T) {
+	c := estateOf(t, Level, "")
+	c.must(OpRetentionSet, model.Retention{MiB: evidence.MinMiB})
+	change := model.HostChange{Failure: strings.Repeat("x", 1<<20)}
+	for _, step := range []struct{ day, kept int }{{0, 1}, {0, 2}, {0, 3}, {0, 3}, {50, 4}, {0, 4}, {50, 4}, {150, 5}} {
+		one := New(OpHostObserve, observation(len(c.hostChanges()), change))
+		one.At = model.Stamp(time.Date(2027, 1, 1+step.day, 0, 0, 0, 0, time.UTC))
+		c.give(one)
+		if kept := len(c.hostChanges()); kept != step.kept {
+			t.Fatalf("%+v: %d changes are kept", step, kept)
 		}
 	}
 }

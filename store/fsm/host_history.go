@@ -41,7 +41,12 @@ func observeHost(e entry, c HostObserve) error {
 	if old.Revision != c.Host.Revision || slices.ContainsFunc(runs, func(u *model.Upgrade) bool { return ChangesHost(u, m.ID) }) {
 		return ErrConflict
 	}
-	return e.writeEvidence(func(w *evidenceWriter) error { return w.putHost(m.Name, c.Host, c.Changes...) })
+	return e.writeEvidence(func(w *evidenceWriter) error {
+		if err := w.charge(m.Name, c); err != nil {
+			return err
+		}
+		return w.putHost(m.Name, c.Host, c.Changes...)
+	})
 }
 
 // ChangesHost reports whether a member has begun a turn of a patch or a reboot.

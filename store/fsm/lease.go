@@ -72,6 +72,7 @@ func mayLease(e entry, owner lease.Lease, seen lease.Seen, hosts ...string) erro
 	if err != nil {
 		return err
 	}
+	estate.Level9 = !b.joinsClusters
 	rule := estate.Rule(owner, seen)
 	for _, id := range hosts {
 		stopsMember := owner.Run == nil || hostrun.Reboots(owner.Run, *owner.Run.Member(id))

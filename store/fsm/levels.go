@@ -61,6 +61,12 @@ type behaviour struct {
 	// From level 9.
 	retriesPatches bool // the schedule may replace a patch that has failed before any turn
 	estate         bool // see EstateLevel
+
+	// From level 10.
+	joinsClusters   bool // see IdentityLevel
+	haltsOnRemoval  bool // a run halts if a member is removed in its turn
+	limitsObserving bool // each member has a quota for host.observe
+	catchesUpBeside bool // see CatchesUpBeside
 }
 
 func behaviourAt(level int) behaviour {
@@ -69,15 +75,22 @@ func behaviourAt(level int) behaviour {
 		stageNeedsCompletion: four, checksCompletion: four, failedByImage: four, recordsRequester: four, updatesHistory: four,
 		historyPerRun: five, stampsWaits: five, keepsRate: five, transcribesJob: five,
 		chainsAudit: six, splitsProfiles: six, restoresAnyKey: six,
-		typedLines:     level >= 7,
-		typedState:     level >= typedStateLevel,
-		retriesPatches: level >= WholeHostLevel,
-		estate:         level >= EstateLevel,
+		typedLines:      level >= 7,
+		typedState:      level >= typedStateLevel,
+		retriesPatches:  level >= WholeHostLevel,
+		estate:          level >= EstateLevel,
+		joinsClusters:   level >= IdentityLevel,
+		haltsOnRemoval:  level >= IdentityLevel,
+		limitsObserving: level >= IdentityLevel,
+		catchesUpBeside: level >= IdentityLevel,
 	}
 }
 
 // IdentityLevel is the protocol level of release 1.5. From it on, a group follows its cluster's ID across service names.
 const IdentityLevel = 10
+
+// CatchesUpBeside reports whether a late member may catch up while keyed runs are open. Leases keep their turns apart.
+func CatchesUpBeside(cluster model.Cluster) bool { return behaviourAt(cluster.Level).catchesUpBeside }
 
 const typedStateLevel = 8
 
@@ -337,7 +350,27 @@ func (c NoticePut) gate(cluster model.Cluster) error {
 	return op{level: serviceLevel}.gate("a notification about a service", cluster)
 }
 
+// InstanceAt returns an instance without those facts about its cluster that a protocol level lacks.
+func InstanceAt(level int, in model.Instance) model.Instance {
+	if level < IdentityLevel {
+		in.ClusterFrom, in.ClusterID = "", ""
+		in.Program, in.Peers = "", nil
+	}
+	if level < EstateLevel {
+		in.Cluster, in.FormerCluster = "", ""
+	}
+	return in
+}
+
+// HasIdentity reports whether an instance uses a field of IdentityLevel.
+func HasIdentity(in model.Instance) bool {
+	return in.ClusterFrom != "" || in.ClusterID+in.Program != "" || in.Peers != nil
+}
+
 func (c MemberReport) gate(cluster model.Cluster) error {
+	if c.Member.PeerAddresses != nil || slices.ContainsFunc(c.Member.Services, HasIdentity) {
+		return op{level: IdentityLevel}.gate("the field cluster-from, cluster-id, program, peers or peer-addresses", cluster)
+	}
 	hasCluster := func(in model.Instance) bool { return in.Cluster+in.FormerCluster != "" }
 	if err := gateEstate(slices.ContainsFunc(c.Member.Services, hasCluster), "cluster", cluster); err != nil {
 		return err

@@ -60,6 +60,9 @@ func NeedsPreparation(service string, u *model.Upgrade, m *model.Maintenance, me
 
 // PreparationNeeded is like NeedsPreparation for the hosts of a preparation's cluster, in all runs and maintenances.
 func PreparationNeeded(prep model.Preparation, estate lease.Estate, level int) bool {
+	if level >= IdentityLevel {
+		estate.Members = withPreparedPeers(prep, estate.Members)
+	}
 	elsewhere := func(id string) bool {
 		in := estate.Members[id].Instance(prep.Service)
 		return in != nil && !in.InCluster(prep.Cluster)
@@ -77,6 +80,23 @@ func PreparationNeeded(prep model.Preparation, estate lease.Estate, level int) b
 		keeps := u.Turn != nil || !hostrun.Baking(u) && (prep.Upgrade == u.ID || u.Options.Window == "" || level < EstateLevel)
 		return keeps && NeedsPreparation(prep.Service, &part, nil, members)
 	})
+}
+
+// withPreparedPeers returns the members as if all instances of a preparation's cluster had its names for service and cluster.
+func withPreparedPeers(prep model.Preparation, members map[string]model.Member) map[string]model.Member {
+	all := maps.Clone(members)
+	for _, m := range members {
+		in := m.Instance(prep.Service)
+		if in == nil || in.Cluster != prep.Cluster {
+			continue
+		}
+		for id, other := range members {
+			if lease.Peer(other, *in) != nil {
+				all[id] = model.Member{ID: id, Services: []model.Instance{{Service: prep.Service, Cluster: prep.Cluster}}}
+			}
+		}
+	}
+	return all
 }
 
 // stepPreparation applies a ServicePrepare. It refuses to begin the unprepare while a host still needs the

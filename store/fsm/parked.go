@@ -8,8 +8,8 @@ import (
 )
 
 // A host may still be behind after a service upgrade has finished. When such an upgrade is unstaged, or the
-// next one is staged, it is parked: its record and package are kept. Once the host is back and the cluster is
-// idle, the host's member makes the parked upgrade current again (recalls it) and takes a normal turn.
+// next one is staged, it is parked: its record and package are kept. Once the host is back and no other package is
+// at work, the host's member makes the parked upgrade current again (recalls it) and takes a normal turn.
 
 var keyParked = []byte("parked")
 
@@ -59,7 +59,7 @@ func recallUpgrade(e entry, c UpgradeMember) error {
 		return err
 	}
 	v := NewView(e.tx)
-	runs, err := v.Runs()
+	runs, err := barringLateMembers(e)
 	if err != nil {
 		return err
 	}

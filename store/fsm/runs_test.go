@@ -174,3 +174,30 @@ func TestRuns_BytesPerCommand(t *testing.T) {
 		t.Fail()
 	}
 }
+
+func TestMemberRemove_HaltsRun(t *testing.T) {
+	for name, last := range map[string]model.Step{"in its turn": model.StepLeaving, "after its turn has failed": model.StepFailed} {
+		t.Run(name, func(t *testing.T) {
+			for level, want := range map[int]error{EstateLevel: nil, Level: ErrConflict} {
+				c := estateOf(t, level, "a", "b")
+				c.rollOn("p", "n1", "n2")
+				c.must(OpTurnLease, leaseOf("p", "n1"))
+				c.must(OpTurnClaim, TurnClaim{ID: "p", Member: "n1", Attempt: 1})
+				c.must(OpTurnStep, TurnStep{ID: "p", Member: "n1", Attempt: 1, From: model.StepClaimed, To: last})
+				c.must(OpMemberRemove, MemberRemove{ID: "n1"})
+				c.answers(want, OpTurnLease, leaseOf("p", "n2"))
+			}
+		})
+	}
+}
+
+func TestLeases_EqualAnswersFromLevel10(t *testing.T) {
+	for level, want := range map[int]error{EstateLevel: nil, Level: ErrConflict} {
+		c := estateOf(t, level, "a")
+		c.must(OpMemberReport, MemberReport{Member: model.Member{ID: "n2", Services: []model.Instance{{Service: "db-2", Cluster: "a"}}}})
+		c.rollOn("p", "n1")
+		c.rollOn("q", "n2")
+		c.must(OpTurnLease, leaseOf("p", "n1"))
+		c.answers(want, OpTurnLease, leaseOf("q", "n2"))
+	}
+}

@@ -164,7 +164,22 @@ func isNewest(e entry, u *model.Upgrade) bool {
 	if err != nil || e.has(keyStaging) {
 		return false
 	}
-	return len(runs) == 0 || slices.ContainsFunc(runs, func(one *model.Upgrade) bool { return one.ID == u.ID })
+	if slices.ContainsFunc(runs, func(one *model.Upgrade) bool { return one.ID == u.ID }) {
+		return true
+	}
+	runs, err = barringLateMembers(e)
+	return err == nil && len(runs) == 0
+}
+
+// barringLateMembers returns the runs that must end before a member catches up with an earlier upgrade.
+func barringLateMembers(e entry) ([]*model.Upgrade, error) {
+	v := NewView(e.tx)
+	r, err := v.Recorded("")
+	if err != nil {
+		return nil, err
+	}
+	runs, err := v.Runs()
+	return slices.DeleteFunc(runs, func(u *model.Upgrade) bool { return behaviourAt(r.Level).catchesUpBeside && Keyed(r.Level, u) }), err
 }
 
 func hasTurn(u *model.Upgrade, member string, attempt int) bool {

@@ -115,6 +115,7 @@ func startUpgrade(e entry, c UpgradeStart) error {
 		u.Ended, u.Soaked, u.SoakedAt, u.Asked = "", 0, "", ""
 		u.Impact, u.Pass, u.Approved = nil, "", ""
 		u.MoreTurns, u.Waves = nil, 0
+		u.Lost = nil
 		setScheduleIssues(u)
 		if err := endMigration(e, u, false, "the upgrade was started again"); err != nil {
 			return err

@@ -49,6 +49,9 @@ func (j *Judge) judge(ctx context.Context, p ledger.Picture, name string) (model
 	if !known {
 		return model.Absence{}, model.Problemf(model.NotFound, "there is no member %q", name).About("members", name)
 	}
+	if p.Release != nil && p.Release.Turn != nil {
+		p = p.ForLateMembers()
+	}
 	for _, up := range p.Others { // judge by the run that matters most to m
 		if up.Turn != nil && (kind.Of(up).TakesHost || m.Instance(up.Pass) != nil) {
 			p = p.For(up)

@@ -206,7 +206,7 @@ func (r *Releases) handleLateClaim(ctx context.Context, in json.RawMessage) (any
 	if p, err = r.Ledger.Look(); err != nil {
 		return nil, err
 	}
-	if up := p.Record(); up != nil && up.Turn != nil && up.Turn.Member == c.Member && up.Turn.Boot == c.Boot {
+	if up := p.Daemon().Record(); up != nil && up.Turn != nil && up.Turn.Member == c.Member && up.Turn.Boot == c.Boot {
 		return lateTurn{Attempt: up.Turn.Attempt}, nil
 	}
 	return nil, model.Problemf(model.Conflict, "the turn of %s is over", name)

@@ -97,8 +97,8 @@ func (d *Driver) driveShown(ctx context.Context, p ledger.Picture) (acted bool, 
 	if p.Upgrade != nil && p.Release != nil {
 		a = rollout.Leftover(p.Release, p.Upgrade.Phase, d.See(p))
 	}
-	othersOpen := slices.ContainsFunc(p.Others, func(up *model.Upgrade) bool { return !fsm.Over(up) })
-	if a.Op == "" && p.Staging == nil && !othersOpen && (len(p.Parked) > 0 || !kind.Of(p.Upgrade).MovesCluster) {
+	othersBar := !fsm.CatchesUpBeside(p.Cluster) && slices.ContainsFunc(p.Others, func(up *model.Upgrade) bool { return !fsm.Over(up) })
+	if a.Op == "" && p.Staging == nil && !othersBar && (len(p.Parked) > 0 || !kind.Of(p.Upgrade).MovesCluster) {
 		a = rollout.Recall(p.Upgrade, p.Release, p.Parked, d.See(p))
 	}
 	if a.Op == "" {

@@ -18,6 +18,9 @@ import (
 // of one run does not hold up the others.
 func (d *Driver) Drive(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	maps.DeleteFunc(d.keyed, func(id string, _ *Driver) bool { return p.ByID(id) == nil })
+	if late := p.ForLateMembers(); late.Upgrade != p.Upgrade && rollout.CatchUpDue(p.Release, p.Parked, d.See(late)) {
+		p = late
+	}
 	acted, err = d.driveShown(ctx, p)
 	for _, up := range p.Others {
 		if acted && err == nil {

@@ -35,7 +35,7 @@ func (r *Runner) turnOf(up *model.Upgrade) turn {
 
 // heldBy reports whether a member still has this turn.
 func (t turn) heldBy(p ledger.Picture, member string) bool {
-	up := p.Record()
+	up := p.ForLateMembers().Record()
 	return up != nil && up.ID == t.Upgrade && up.Turn != nil && up.Turn.Member == member && up.Turn.Attempt == t.Attempt
 }
 

@@ -53,6 +53,14 @@ func (p Picture) For(up *model.Upgrade) Picture {
 	return p
 }
 
+// ForLateMembers returns p with all keyed runs among Others, so that they do not hide the release from Record.
+func (p Picture) ForLateMembers() Picture {
+	if fsm.CatchesUpBeside(p.Cluster) && fsm.Keyed(p.Cluster.Level, p.Upgrade) {
+		return p.For(nil)
+	}
+	return p
+}
+
 // Targeted returns p for the run that ctx names. It returns p itself if ctx names none of the runs on record.
 func (p Picture) Targeted(ctx context.Context) Picture {
 	for _, up := range p.Runs() {

@@ -43,7 +43,7 @@ func Asked(ctx context.Context, l Log, question json.RawMessage) (*model.Upgrade
 	if err != nil {
 		return nil, err
 	}
-	for _, up := range append(p.Runs(), p.Record()) {
+	for _, up := range append(p.Runs(), p.ForLateMembers().Record()) {
 		if up != nil && up.ID == q.ID {
 			return up, nil
 		}

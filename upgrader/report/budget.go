@@ -45,14 +45,14 @@ func Budgets(p ledger.Picture, silent map[string]bool) (all []Budget) {
 	for _, g := range p.Estate().Groups("") {
 		b := Budget{Group: g.Shown(p.Members), Out: map[string]string{}}
 		for _, id := range g.Hosts {
-			name, in := p.Members[id].Name, p.Members[id].Instance(g.Service)
+			name, instances := p.Members[id].Name, g.Among(id, p.Members[id].Services)
 			switch {
 			case out[id] != "" || silent[id]:
 				b.Out[name] = cmp.Or(out[id], silentText)
-			case in != nil && !in.Healthy:
+			case slices.ContainsFunc(instances, func(in model.Instance) bool { return !in.Healthy }):
 				b.Out[name] = "is not healthy"
 			}
-			if in != nil && in.Leader && !silent[id] && in.Cluster == g.Cluster {
+			if !silent[id] && slices.ContainsFunc(instances, func(in model.Instance) bool { return in.Leader && g.Owns(id, in.Service) }) {
 				b.Leaders = append(b.Leaders, name)
 			}
 		}

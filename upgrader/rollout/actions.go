@@ -81,8 +81,7 @@ func Unselected(u *model.Upgrade) []string {
 
 // failure returns one line with the members and reasons that failed the upgrade.
 func (v Situation) failure() string {
-	var why []string
-	why = append(why, v.Apart...)
+	why := slices.Concat(v.Apart, v.U.Lost)
 	if v.U.Proof != nil {
 		why = append(why, v.U.Proof.Findings...)
 	}

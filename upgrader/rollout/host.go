@@ -175,7 +175,6 @@ func OwnObjections(s Observed, o model.Options, id string) (why []string) {
 
 // OthersObjections is the part of HostObjection that concerns the other hosts.
 func OthersObjections(s Observed, o model.Options, id string) (why []string) {
-	own := model.Member{Services: s.Instances[id]}
 	byName := func(a, b model.Member) int { return strings.Compare(a.Name+a.ID, b.Name+b.ID) }
 	for _, m := range slices.SortedFunc(maps.Values(s.Members), byName) {
 		excluded := slices.Contains(o.Exclude, m.ID)
@@ -184,11 +183,7 @@ func OthersObjections(s Observed, o model.Options, id string) (why []string) {
 			continue
 		}
 		for _, in := range s.Instances[m.ID] {
-			peer := own.Instance(in.Service)
-			if apart(s.Members, in.Service, id, m.ID) {
-				peer = nil
-			}
-			if m.ID != id && !in.Healthy && !mayBeDown(peer, o, excluded) {
+			if m.ID != id && !in.Healthy && !mayBeDown(s.counterpart(id, m.ID, in.Service), o, excluded) {
 				why = append(why, describeInstance(m, in))
 			}
 		}
@@ -205,7 +200,7 @@ func firstReasons(why []string) []string {
 }
 
 // mayBeDown reports whether this host may go out of service although another host's instance is unhealthy.
-// own is this host's instance of the same service, or nil.
+// own is this host's instance of the same cluster, or nil.
 func mayBeDown(own *model.Instance, o model.Options, excluded bool) bool {
 	costsNothing := own == nil || !own.Healthy
 	if excluded {

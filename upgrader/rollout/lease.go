@@ -84,10 +84,9 @@ func BesideObjections(s Observed, o model.Options, held lease.Lease, stopsMember
 	if hold := s.Estate.Rule(held, s.Seen()).GroupHold(held.Host, stopsMember); hold.Why != "" {
 		why = append(why, hold.Why)
 	}
-	own := model.Member{Services: s.Instances[held.Host]}
 	for _, id := range o.Exclude {
 		for _, in := range s.Instances[id] {
-			if !in.Healthy && s.Members[id].SharesCluster(s.Members[held.Host], in.Service) && !mayBeDown(own.Instance(in.Service), o, true) {
+			if !in.Healthy && !mayBeDown(s.counterpart(held.Host, id, in.Service), o, true) {
 				why = append(why, describeInstance(s.Members[id], in))
 			}
 		}
@@ -95,16 +94,30 @@ func BesideObjections(s Observed, o model.Options, held lease.Lease, stopsMember
 	return append(why, RivalLeaders(s, held.Host)...)
 }
 
+// counterpart returns the surveyed instance of a host that may back up another host's service, or nil.
+func (s Observed) counterpart(host, other, service string) *model.Instance {
+	own := model.Member{Services: s.Instances[host]}
+	if in := lease.Counterpart(s.Members[host], lease.Recorded(s.Members, other, service).Instance); in != nil {
+		return own.Instance(in.Service)
+	}
+	if apart(s.Members, service, host, other) {
+		return nil
+	}
+	return own.Instance(service)
+}
+
 // RivalLeaders describes the clusters of a host that have more than one leader, according to a survey of hosts.
 func RivalLeaders(s Observed, id string) (why []string) {
-	for _, own := range s.Instances[id] {
-		var leaders []string
-		for other, instances := range s.Instances {
-			if in := (model.Member{Services: instances}).Instance(own.Service); in != nil && in.Leader {
-				leaders = append(leaders, other)
+	var leaders []lease.Placed
+	for host, instances := range s.Instances {
+		for _, in := range instances {
+			if in.Leader {
+				leaders = append(leaders, lease.Recorded(s.Members, host, in.Service))
 			}
 		}
-		if text := rivals(s.Members, own.Service, id, leaders); text != "" {
+	}
+	for _, own := range s.Instances[id] {
+		if text := describeRivals(s.Members, lease.Recorded(s.Members, id, own.Service), leaders); text != "" {
 			why = append(why, text)
 		}
 	}
@@ -112,26 +125,34 @@ func RivalLeaders(s Observed, id string) (why []string) {
 }
 
 // RivalsRemedy is the advice for a cluster with more than one leader.
-const RivalsRemedy = "repair the service, or the manifest's leader command; if these are separate clusters, give each a CLUSTER= in its env file"
+const RivalsRemedy = "repair the service, or the manifest's leader command; " +
+	"if these are separate clusters, give each a CLUSTER= in the env files of all of its hosts"
 
-// rivals describes those leaders of a service that share the cluster of a host, if there are several. A host whose own
-// cluster is unknown does not make rivals of two leaders that are known to be apart.
-func rivals(members map[string]model.Member, service, id string, leaders []string) string {
-	var names []string
-	for _, leader := range leaders {
-		rival := func(other string) bool { return other != leader && !apart(members, service, leader, other) }
-		if !apart(members, service, id, leader) && slices.ContainsFunc(leaders, rival) {
-			names = append(names, cmp.Or(members[leader].Name, leader))
-		}
+// rivals is describeRivals for the hosts that lead one service, or its cluster under another name.
+func rivals(members map[string]model.Member, service, id string, hosts []string) string {
+	own := lease.Recorded(members, id, service)
+	var leaders []lease.Placed
+	for _, host := range hosts {
+		leaders = append(leaders, lease.Recorded(members, host, service))
 	}
-	if len(names) < 2 {
+	return describeRivals(members, own, leaders)
+}
+
+// describeRivals describes the leaders of an instance's cluster, if there are several.
+func describeRivals(members map[string]model.Member, own lease.Placed, leaders []lease.Placed) string {
+	var names []string
+	for _, host := range lease.Rivals(own.Instance, leaders) {
+		names = append(names, cmp.Or(members[host].Name, host))
+	}
+	if len(names) == 0 {
 		return ""
 	}
 	natural.Sort(names)
-	return fmt.Sprintf("%s has more than one leader (%s): %s", service, strings.Join(names, ", "), RivalsRemedy)
+	return fmt.Sprintf("%s has more than one leader (%s): %s", cmp.Or(own.Program, own.Service), strings.Join(names, ", "), RivalsRemedy)
 }
 
 // apart reports whether two members are known to run a service in different clusters.
 func apart(members map[string]model.Member, service, a, b string) bool {
-	return members[a].Instance(service) != nil && members[b].Instance(service) != nil && !members[a].SharesCluster(members[b], service)
+	one, other := members[a].Instance(service), members[b].Instance(service)
+	return one != nil && other != nil && !lease.SameCluster(*one, *other)
 }

@@ -143,6 +143,17 @@ func Lags(u *model.Upgrade, m model.Member) bool {
 	})
 }
 
+// CatchUpDue reports whether a member is catching up with the release, which may be nil, or whether this one must begin to
+// catch up with it or with a parked upgrade.
+func CatchUpDue(release *model.Upgrade, parked []model.Upgrade, s Observed) bool {
+	if release != nil {
+		if v := Look(release, s); release.Turn != nil || v.any(v.YetToGo) || mustCatchUp(v) {
+			return true
+		}
+	}
+	return Recall(nil, release, parked, s).Op != ""
+}
+
 // Recall returns the action that makes an earlier upgrade the current one again, so that this member can
 // catch up with it. It applies only if the member lags behind that upgrade and the cluster is idle. current
 // is the recorded upgrade and release is the last upgrade of theseusd; either may be nil.

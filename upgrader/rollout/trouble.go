@@ -150,7 +150,8 @@ func checksFailed(v Situation) bool {
 // rolloutFailed reports whether the rollout has failed: a member failed or was reverted, the canary test
 // failed, or the versions' records diverged.
 func rolloutFailed(v Situation) bool {
-	return v.turn == nil && (len(v.Apart) > 0 || v.U.Proof != nil && len(v.U.Proof.Findings) > 0 || v.anyRow(func(p model.Progress) bool {
+	disproved := v.U.Proof != nil && len(v.U.Proof.Findings) > 0
+	return v.turn == nil && (len(v.Apart) > 0 || disproved || len(v.U.Lost) > 0 || v.anyRow(func(p model.Progress) bool {
 		return p.Step == model.StepFailed || p.Step == model.StepReverted
 	}))
 }

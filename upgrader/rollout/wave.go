@@ -115,7 +115,7 @@ func (v Situation) obstacle() string {
 func (v Situation) waveObjection() string {
 	failed := func(p model.Progress) bool { return p.Step == model.StepFailed || p.Step == model.StepReverted }
 	switch {
-	case v.U.Phase == model.PhaseRolling && v.any(failed):
+	case v.U.Phase == model.PhaseRolling && (v.any(failed) || len(v.U.Lost) > 0):
 		return "another host of its wave has failed"
 	case v.turnMayRepair(v.Me):
 		return ""

@@ -154,11 +154,11 @@ func checkClusters(p ledger.Picture, o model.Options) (model.Options, []model.Fi
 	}
 	up := *p.Upgrade
 	up.Members = RowsFor(p, o)
-	found := movedInstances(p, o, up.Members)
+	found := append(movedInstances(p, o, up.Members), checkPeers(p, o, up.Members)...)
 	for _, b := range up.Archive.Services {
 		clusters, whole := 0, true
 		for _, g := range lease.Clusters(p.Members) {
-			if g.Service == b.Name && slices.ContainsFunc(g.Hosts, o.Selects) {
+			if g.Has(b.Name) && slices.ContainsFunc(g.Hosts, o.Selects) {
 				clusters++
 				whole = whole && !slices.ContainsFunc(g.Hosts, func(id string) bool { return !o.Selects(id) })
 			}

@@ -9,11 +9,13 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/lease"
 	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/peer"
+	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // Services probes the services that hosts have adopted.
@@ -48,6 +50,7 @@ func (v *verification) verifyServices(ctx context.Context, current *model.Upgrad
 	if err != nil {
 		return err
 	}
+	var leaders []lease.Placed
 	for _, name := range slices.Sorted(maps.Keys(adopted)) {
 		instances, silent := v.by.Services.Inspect(ctx, v.Members, name)
 		for id, err := range silent {
@@ -60,20 +63,56 @@ func (v *verification) verifyServices(ctx context.Context, current *model.Upgrad
 				v.addFinding(f)
 			}
 		}
-		v.verifyService(expectedOf(name, instances, current, past), instances)
+		v.verifyService(name, instances, current, past)
+		leaders = append(leaders, v.leadersOf(name, instances)...)
 	}
+	v.verifyLeaders(leaders)
 	return nil
 }
 
-// expectedOf returns the version and image that every host of a service should run: those of its last finished
+func (v *verification) leadersOf(service string, instances map[string]model.Instance) (leaders []lease.Placed) {
+	for _, id := range slices.Sorted(maps.Keys(instances)) {
+		if instances[id].Leader {
+			leaders = append(leaders, lease.Recorded(v.Members, id, service))
+		}
+	}
+	return leaders
+}
+
+// verifyLeaders adds one finding for each cluster with several leaders.
+func (v *verification) verifyLeaders(leaders []lease.Placed) {
+	for _, leader := range leaders {
+		var names []string
+		for _, id := range lease.Rivals(leader.Instance, leaders) {
+			names = append(names, v.Members[id].Name)
+		}
+		natural.Sort(names)
+		what := cmp.Or(leader.Program, leader.Service) + " has more than one leader: " + strings.Join(names, ", ")
+		if len(names) > 0 && !slices.ContainsFunc(v.report.Findings, func(f model.Finding) bool { return f.What == what }) {
+			v.addFinding(model.Finding{Name: model.FindingLeader, Service: leader.Service, What: what, Remedy: rollout.RivalsRemedy})
+		}
+	}
+}
+
+// peersOf narrows the instances of a service to the cluster of one host.
+func (v *verification) peersOf(own lease.Placed, all map[string]model.Instance) map[string]model.Instance {
+	peers := maps.Clone(all)
+	maps.DeleteFunc(peers, func(id string, _ model.Instance) bool {
+		return !lease.SameCluster(own.Instance, lease.Recorded(v.Members, id, own.Service).Instance)
+	})
+	return peers
+}
+
+// expectedOf returns the version and image that these hosts of a service should run: those of their last finished
 // upgrade. If no host runs that version, or the history no longer has that upgrade, it returns the package that
 // most hosts run. If all hosts still run the files from their adoption, which may differ, it returns their
 // lowest version and accepts any image.
 func expectedOf(service string, instances map[string]model.Instance, current *model.Upgrade, past []model.Upgrade) model.VerifyService {
 	want, all := model.VerifyService{Name: service, Hosts: []model.VerifyHost{}}, slices.Collect(maps.Values(instances))
+	ids := slices.Collect(maps.Keys(instances))
 	for _, u := range past {
 		b := u.Archive.Build(service)
-		if b == nil || !kind.Of(&u).HasPackage || u.Phase != model.PhaseFinished {
+		if b == nil || !kind.Of(&u).HasPackage || u.Phase != model.PhaseFinished || !slices.ContainsFunc(ids, u.Options.Selects) {
 			continue
 		}
 		if current != nil && current.ID == u.ID || slices.ContainsFunc(all, func(in model.Instance) bool { return in.Image == b.Image }) {
@@ -99,23 +138,17 @@ func expectedOf(service string, instances map[string]model.Instance, current *mo
 	return want
 }
 
-func (v *verification) verifyService(s model.VerifyService, instances map[string]model.Instance) {
-	var leaders []string
+func (v *verification) verifyService(service string, instances map[string]model.Instance, current *model.Upgrade, past []model.Upgrade) {
+	s := expectedOf(service, instances, current, past)
 	for id, in := range instances {
 		name := v.Members[id].Name
-		for _, f := range instanceFindings(s, in) {
+		peers := v.peersOf(lease.Recorded(v.Members, id, service), instances) // staging may be ahead of production
+		for _, f := range instanceFindings(expectedOf(service, peers, current, past), in) {
 			f.Member, f.Service = name, s.Name
 			v.addFinding(f)
 		}
 		ok := !slices.ContainsFunc(v.report.Findings, func(f model.Finding) bool { return f.Member == name && f.Service == s.Name })
 		s.Hosts = append(s.Hosts, model.VerifyHost{Name: name, OK: ok, Version: in.Version, DebVersion: in.DebVersion, Image: in.Image, Healthy: in.Healthy, Leader: in.Leader})
-		if in.Leader {
-			leaders = append(leaders, name)
-		}
-	}
-	if natural.Sort(leaders); len(leaders) > 1 {
-		v.addFinding(model.Finding{Name: model.FindingLeader, Service: s.Name, What: s.Name + " has more than one leader: " + strings.Join(leaders, ", "),
-			Remedy: "repair the service, or the manifest's leader command"})
 	}
 	slices.SortFunc(s.Hosts, func(a, b model.VerifyHost) int { return natural.Compare(a.Name, b.Name) })
 	v.report.Services = append(v.report.Services, s)

@@ -31,7 +31,8 @@ func TestVerifyService(t *testing.T) {
 		{"no host runs the upgrade on record", readopted, readopted, &past[2], []string{"name-of-n1 version", "name-of-n2 version"}},
 	} {
 		v, instances := newVerification(&Verifier{}, idleCluster("n1", "n2")), map[string]model.Instance{"n1": c.n1, "n2": c.n2}
-		v.verifyService(expectedOf("kv", instances, c.current, past), instances)
+		v.verifyService("kv", instances, c.current, past)
+		v.verifyLeaders(v.leadersOf("kv", instances))
 		var got []string
 		for _, f := range v.done().Findings {
 			got = append(got, f.Member+" "+f.Name)
@@ -41,6 +42,27 @@ func TestVerifyService(t *testing.T) {
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: found %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+func TestVerifyService_ByCluster(t *testing.T) {
+	onStaging := model.Upgrade{Phase: model.PhaseFinished, Options: model.Options{On: []string{"n1"}},
+		Archive: model.Archive{Services: []model.ServiceBuild{{Name: "kv", Version: "1.1", Image: "new"}}}}
+	for cluster, want := range map[string]int{"production": 0, "staging": 2} {
+		instances := map[string]model.Instance{
+			"n1": {Service: "kv", Cluster: "staging", Version: "1.1", Image: "new", Healthy: true, Leader: true},
+			"n2": {Service: "kv", Cluster: cluster, Version: "1.0", Image: "old", Healthy: true, Leader: true},
+		}
+		p := idleCluster()
+		for id, in := range instances {
+			p.Members[id] = model.Member{ID: id, Name: id, Services: []model.Instance{in}}
+		}
+		v := newVerification(&Verifier{}, p)
+		v.verifyService("kv", instances, &onStaging, []model.Upgrade{onStaging})
+		v.verifyLeaders(v.leadersOf("kv", instances))
+		if found := v.done().Findings; len(found) != want {
+			t.Errorf("with n2 in %s: found %+v", cluster, found)
 		}
 	}
 }

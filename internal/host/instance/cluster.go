@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes"
+	"github.com/theseusd/theseus/model"
 )
 
 const maxClusterName = 128 // bytes
@@ -34,6 +35,11 @@ func (r Runner) askCluster(ctx context.Context, m manifest.Service) (string, err
 	if name := r.clusterOverride(); name != "" {
 		return parseCluster("CLUSTER in the env file", name)
 	}
+	return r.askClusterID(ctx, m)
+}
+
+// askClusterID is like askCluster, but ignores the env file's name.
+func (r Runner) askClusterID(ctx context.Context, m manifest.Service) (string, error) {
 	line := clusterCommand(m)
 	if line == "" {
 		return "", nil
@@ -73,21 +79,36 @@ type clusterMemory struct {
 	asking  bool
 }
 
-// clusterMemories holds a *clusterMemory for each env file.
+// clusterMemories holds a *clusterMemory for each env file and command.
 var clusterMemories sync.Map
 
-// addCluster completes a probe. Only a healthy instance is asked.
+// remembered returns the answer of a command from its clusterMemory. Only a healthy instance is asked.
+func (r Runner) remembered(ctx context.Context, envFile, line string, p *host.Probe, ask func() (string, error)) (string, error) {
+	key := [2]string{envFile, line}
+	if line == "" || !p.Healthy {
+		clusterMemories.Delete(key) // the instance may be joining another cluster
+		return "", nil
+	}
+	memory, _ := clusterMemories.LoadOrStore(key, &clusterMemory{})
+	return memory.(*clusterMemory).get(ctx, fmt.Sprint(r.env, p.Process, p.Leader), ask)
+}
+
+// addCluster completes a probe. The command also runs beside a name in the env file, since another member may lack that name.
 func (r Runner) addCluster(ctx context.Context, envFile string, m manifest.Service, p *host.Probe) {
-	ask := func() (string, error) { return r.askCluster(context.WithoutCancel(ctx), m) }
-	var err error
-	switch line := clusterCommand(m); {
-	case line == "" || r.clusterOverride() != "":
-		p.Cluster, err = ask()
-	case p.Healthy:
-		memory, _ := clusterMemories.LoadOrStore(envFile, &clusterMemory{})
-		p.Cluster, err = memory.(*clusterMemory).get(ctx, fmt.Sprint(line, r.env, p.Process, p.Leader), ask)
+	line := clusterCommand(m)
+	id, err := r.remembered(ctx, envFile, line, p, func() (string, error) { return r.askClusterID(context.WithoutCancel(ctx), m) })
+	switch {
+	case r.clusterOverride() != "":
+		p.Cluster, err = r.askCluster(ctx, m) // the name is the remedy for a command that fails
+		if err == nil {
+			p.ClusterFrom = model.ClusterFromEnv
+			p.ClusterID = id
+		}
+	case line != "":
+		p.ClusterFrom = model.ClusterFromCommand
+		p.Cluster = id
 	default:
-		clusterMemories.Delete(envFile) // the instance may be joining another cluster
+		p.ClusterFrom = model.ClusterFromNowhere
 	}
 	p.NoCluster = host.ErrorText(err)
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/theseusd/theseus/internal/host/internal/fakehost"
 	"github.com/theseusd/theseus/internal/host/shell"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/recipes"
+	"github.com/theseusd/theseus/model"
 )
 
 func TestProbe_Cluster(t *testing.T) {
@@ -46,7 +48,31 @@ func TestProbe_Cluster(t *testing.T) {
 				break
 			}
 		}
-		fakehost.Equal(h, p, host.Probe{Healthy: !c.down, Cluster: c.want, NoCluster: c.reason})
+		fakehost.Equal(h, []string{p.Cluster, p.NoCluster}, []string{c.want, c.reason})
+	})
+}
+
+func TestProbe_Identity(t *testing.T) {
+	type testCase struct {
+		recipe, env string
+		want        host.Probe
+	}
+	const peers = "192.0.2.1 192.0.2.2"
+	fakehost.Each(t, map[string]testCase{
+		"an ID":   {"etcd", "", host.Probe{Cluster: "x", ClusterFrom: model.ClusterFromCommand, Peers: peers}},
+		"a name":  {"etcd", "CLUSTER=a", host.Probe{Cluster: "a", ClusterFrom: model.ClusterFromEnv, ClusterID: "x", Peers: peers}},
+		"neither": {"nginx", "", host.Probe{ClusterFrom: model.ClusterFromNowhere}},
+	}, func(h *fakehost.Host, c testCase) {
+		h.Prints("theseus cluster", "x")
+		h.Prints("theseus peers", "192.0.2.2 127.0.1.1 0.0.0.0 ::ffff:192.0.2.1 192.0.2.2")
+		m := manifest.Service{Timeout: time.Hour, Commands: map[manifest.Command]string{manifest.Healthy: recipes.Call + c.recipe + " healthy"}}
+		r, p := Runner{env: shell.Env{c.env}}, host.Probe{Healthy: true}
+		c.want.Healthy = true
+		for late := time.Now().Add(5 * time.Minute); time.Now().Before(late) && p != c.want; time.Sleep(10 * time.Millisecond) {
+			r.addCluster(h.Context(), h.Name(), m, &p)
+			r.addPeers(h.Context(), h.Name(), m, &p)
+		}
+		fakehost.Equal(h, p, c.want)
 	})
 }
 

@@ -66,6 +66,7 @@ func Probe(ctx context.Context, l records.Local, name string) (host.Probe, error
 	p, err = withProcesses(ctx, s, v, p)
 	if err == nil {
 		r.addCluster(ctx, s.EnvFile(), v.Current.Manifest, &p)
+		r.addPeers(ctx, s.EnvFile(), v.Current.Manifest, &p)
 	}
 	return p, err
 }

@@ -24,7 +24,7 @@ func Parallel(up *model.Upgrade) int {
 
 // Halted reports whether a host has failed, so that no further turn begins.
 func Halted(up *model.Upgrade) bool {
-	return slices.ContainsFunc(up.Members, func(row model.Progress) bool { return row.Step == model.StepFailed })
+	return len(up.Lost) > 0 || slices.ContainsFunc(up.Members, func(row model.Progress) bool { return row.Step == model.StepFailed })
 }
 
 // FreeTurns returns how many further turns a run may open now. Its first host goes alone.

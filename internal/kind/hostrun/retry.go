@@ -11,7 +11,7 @@ import (
 
 // HadTurn reports whether a host has had a turn, counting turns from before the run was started again.
 func HadTurn(up *model.Upgrade) bool {
-	return slices.ContainsFunc(up.Members, func(row model.Progress) bool {
+	return len(up.Lost) > 0 || slices.ContainsFunc(up.Members, func(row model.Progress) bool {
 		return row.Claimed != "" || row.Before > 0 || row.Step == model.StepFailed && row.Attempt > 0
 	})
 }

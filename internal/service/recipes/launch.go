@@ -15,6 +15,7 @@ const Call = "theseus recipe "
 const (
 	Probe    = "probe"    // prints an Answer
 	Settings = "settings" // prints the settings that a probe uses
+	Peers    = "peers"    // prints the IP addresses that the service lists for its cluster
 )
 
 // LaunchKey is the environment variable in which that code receives a Launch, as JSON.

@@ -23,6 +23,11 @@ func KnowsCluster(service string) bool {
 	return !slices.Contains([]string{"nginx", "pgbouncer", "podman"}, service)
 }
 
+// NamesClusterByMember reports whether a recipe's service has no cluster ID, so that its answer changes with the members.
+func NamesClusterByMember(service string) bool {
+	return slices.Contains([]string{"redis", "redis-sentinel", "zookeeper"}, service)
+}
+
 // Text returns the manifest of a recipe.
 func Text(name string) ([]byte, error) {
 	text, err := files.ReadFile(name + ".yaml")

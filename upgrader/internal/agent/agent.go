@@ -87,6 +87,9 @@ type Agent struct {
 	waitingTurn  string
 	waitingSince time.Time
 
+	addresses     []string // of this host, as of addressesRead
+	addressesRead time.Time
+
 	// Used by poll only: the last result of Stamp, and the time of the last listing.
 	stamp  string
 	polled time.Time

@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -11,7 +10,6 @@ import (
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/lease"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/drive"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
@@ -30,36 +28,20 @@ func (a *Agent) turnRun(p ledger.Picture) *model.Upgrade {
 	return nil
 }
 
-// clusterOf returns the members that may share this host's cluster of a service, including this one.
-func (t worker) clusterOf(service string) map[string]model.Member {
-	own := t.Members[t.Self.ID]
-	members := maps.Clone(t.Members)
-	maps.DeleteFunc(members, func(_ string, m model.Member) bool {
-		return m.Instance(service) == nil || own.Instance(service) != nil && !own.SharesCluster(m, service)
-	})
-	return members
+// clusterOf returns the instances that share this host's cluster of a service, including its own, by member ID.
+func (t worker) clusterOf(service string) map[string]model.Instance {
+	return peersOf(t.Members, t.Self.ID, service)
 }
 
-// withClusters completes the clusters of probed instances from the recorded ones. An answer is kept while the instance
-// gives none, and a changed answer leaves the earlier one as the former cluster.
-func (a *Agent) withClusters(probed, recorded []model.Instance) {
-	for i := range probed {
-		in := &probed[i]
-		old := cmp.Or(model.Member{Services: recorded}.Instance(in.Service), &model.Instance{})
-		if old.Cluster == "" && in.Cluster != "" && !a.recordsClusters() {
-			in.Cluster = ""
-		}
-		in.Cluster = cmp.Or(in.Cluster, old.Cluster)
-		in.FormerCluster = cmp.Or(old.FormerCluster, old.Cluster)
-		if in.FormerCluster == in.Cluster {
-			in.FormerCluster = ""
+func peersOf(members map[string]model.Member, host, service string) map[string]model.Instance {
+	own := lease.Recorded(members, host, service)
+	peers := map[string]model.Instance{}
+	for id, m := range members {
+		if in := lease.Peer(m, own.Instance); in != nil {
+			peers[id] = *in
 		}
 	}
-}
-
-func (a *Agent) recordsClusters() bool {
-	p, err := a.ledger.Look()
-	return err == nil && p.Cluster.Level >= fsm.EstateLevel
+	return peers
 }
 
 // surveyForStop surveys the hosts that matter for a stop on this host. Those are all hosts, or its neighbours if its

@@ -1,6 +1,7 @@
 package agent_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -29,6 +30,8 @@ type machine struct {
 	stopped     bool
 	pid         string
 	rank        int
+	service     string // in place of db
+	recipe      string
 
 	released   bool
 	present    string // the answer of Present
@@ -62,7 +65,8 @@ func (h fakeHost) Services(context.Context) ([]host.Service, error) {
 	if h.released {
 		return nil, nil
 	}
-	return []host.Service{{Name: "db", Version: versions[h.image], Image: h.image, Kept: h.kept, Installed: slices.Clone(h.installed),
+	return []host.Service{{Name: cmp.Or(h.service, "db"), Recipe: h.recipe,
+		Version: versions[h.image], Image: h.image, Kept: h.kept, Installed: slices.Clone(h.installed),
 		Timeout: h.build.Timeout, ProbeLimit: time.Second, Threshold: h.threshold, Commands: h.build.Commands,
 		Switching: h.intent != "", Failure: h.failure, Issues: h.replaced}}, nil
 }

@@ -44,7 +44,7 @@ func (t worker) runHandOver(ctx context.Context, service, image string) error {
 	peers := t.clusterOf(service)
 	resolve := func(ids []string) (all []netip.Addr) {
 		for _, id := range ids {
-			if name, _, err := net.SplitHostPort(t.Members[id].Raft); err == nil && maySucceed(peers[id], service) {
+			if name, _, err := net.SplitHostPort(t.Members[id].Raft); err == nil && maySucceed(t.Members[id], peers[id].Service) {
 				addresses, _ := net.DefaultResolver.LookupNetIP(lookup, "ip", name) // ignore errors: without addresses, the service chooses its own successor
 				for _, address := range addresses {
 					all = append(all, address.Unmap())
@@ -62,7 +62,7 @@ func (t worker) runHandOver(ctx context.Context, service, image string) error {
 // awaitOtherLeader waits until exactly one other instance leads a service, and returns its member's name.
 func (t worker) awaitOtherLeader(ctx context.Context, service string, limit time.Duration) (leader string, err error) {
 	err = t.await(ctx, limit, "another instance to lead", func() (bool, error) {
-		now := t.Agent.survey(ctx, t.clusterOf(service), service)
+		now := t.surveyEach(ctx, t.clusterOf(service))
 		if len(now.Leaders) != 1 || now.Leaders[0] == t.Self.ID {
 			return false, failure("no other instance has become the only leader")
 		}

@@ -174,10 +174,11 @@ func leaderlessServices(now rollout.Observed, up *model.Upgrade) (found []model.
 	for _, g := range lease.Clusters(now.Members) {
 		hosts, led := 0, false
 		for _, id := range g.Hosts {
-			in := model.Member{Services: now.Instances[id]}.Instance(g.Service)
-			if in != nil && slices.Contains(in.Commands, string(manifest.HandOver)) {
-				hosts++
-				led = led || in.Leader
+			for _, in := range g.Among(id, now.Instances[id]) {
+				if slices.Contains(in.Commands, string(manifest.HandOver)) {
+					hosts++
+					led = led || in.Leader
+				}
 			}
 		}
 		if hosts > 1 && !led && slices.ContainsFunc(g.Hosts, up.Options.Selects) {

@@ -75,5 +75,9 @@ func (a *Agent) observeHost(ctx context.Context) error {
 	if !due {
 		return nil
 	}
-	return a.ledger.Propose(ctx, fsm.OpHostObserve, fsm.HostObserve{Member: a.Self.ID, Host: h, Changes: changes})
+	err = a.ledger.Propose(ctx, fsm.OpHostObserve, fsm.HostObserve{Member: a.Self.ID, Host: h, Changes: changes})
+	if errors.Is(err, fsm.ErrInvalid) {
+		return errors.New("this host has used up its share of the history: raise the bound with `theseus host retention --mib`")
+	}
+	return err
 }

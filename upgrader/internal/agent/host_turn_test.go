@@ -10,6 +10,7 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // In these tests n2 has the first turn, since n1 leads the cluster and n3 leads db.
@@ -271,6 +272,11 @@ func TestHostTurn_MemberRemovedDuringItsTurn(t *testing.T) {
 	}
 	run(t, "others wait", 3, func(w *world) {
 		lose(w, rebootHosts)
+		w.expectText("result", w.upgrade().Final, "n2: it was removed from the cluster in the step leaving")
+		w.expectStops("n2")
+		rows := rollout.HostRows(w.upgrade(), w.picture.Members, nil, "")
+		w.must(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: w.upgrade().ID, Options: w.options, Members: rows})
+		w.finish()
 		w.expectCompleted()
 		expect(w, "reboots", w.hostsOf("reboot"), "n1 n3")
 	})

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/theseusd/theseus/internal/lease"
 	"github.com/theseusd/theseus/internal/natural"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
@@ -44,6 +45,7 @@ func (a *Agent) List(ctx context.Context) ([]model.Service, error) {
 		return nil, err
 	}
 	maps.DeleteFunc(p.Members, func(_ string, m model.Member) bool { return len(m.Services) == 0 })
+	clusters := lease.Clusters(p.Members)
 	hosts := map[string][]model.ServiceMember{}
 	var mu sync.Mutex // guards hosts
 	peer.Everyone(ctx, p.Members, func(ctx context.Context, m model.Member) []string {
@@ -62,6 +64,9 @@ func (a *Agent) List(ctx context.Context) ([]model.Service, error) {
 					Healthy: fresh.Healthy, Leader: fresh.Leader, Reason: fresh.Reason, Issues: fresh.Issues}
 			}
 			one.Cluster = in.Cluster
+			if i := slices.IndexFunc(clusters, func(g lease.Group) bool { return g.Cluster != "" && g.Owns(m.ID, in.Service) }); i >= 0 {
+				one.Group = clusters[i].Name
+			}
 			for _, prep := range p.Preparations {
 				if prep.Service == in.Service && prep.Stuck() && prep.Member == m.ID {
 					one.Issues = append(slices.Clone(one.Issues), prep.Issue(m.Name))

@@ -38,6 +38,7 @@ type instance struct {
 	history      history
 	onTrial      string // the image installed by an uncompleted run; companion units are checked only for this image
 	noCluster    bool   // the cluster command failed at the last probe
+	noPeers      bool   // so did the recipe's list of peers
 	watching     bool   // a goroutine is probing the instance
 	tidying      bool   // a goroutine is running tidy for the instance
 	untidy       string // the error of the last tidy

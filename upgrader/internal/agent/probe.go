@@ -11,6 +11,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -97,6 +98,10 @@ func (a *Agent) judge(began time.Time, s host.Service, got host.Probe, last bool
 		a.Log.Info("a service does not name its cluster", "service", s.Name, "reason", got.NoCluster)
 	}
 	in.noCluster = got.NoCluster != ""
+	if got.NoPeers != "" && !in.noPeers {
+		a.Log.Info("a service does not list its peers", "service", s.Name, "reason", got.NoPeers)
+	}
+	in.noPeers = got.NoPeers != ""
 	h := &in.history
 	if h.unit != s.Place.Unit {
 		*h = history{since: h.since, unit: s.Place.Unit}
@@ -141,7 +146,12 @@ func (a *Agent) read(s host.Service, got host.Probe) reading {
 		Instance: model.Instance{Service: s.Name, Version: s.Version, Image: s.Image,
 			Healthy: got.Healthy, Reason: got.Reason, Leader: got.Leader, Timeout: s.Timeout, Commands: orNil(s.Commands),
 			DebVersion: a.debVersion(s), Packaged: s.Packaged, MaxUnavailable: s.MaxUnavailable, Issues: orNil(s.Issues)}}
-	r.Cluster = got.Cluster
+	r.Cluster, r.ClusterID = got.Cluster, got.ClusterID
+	r.ClusterFrom = got.ClusterFrom
+	r.Peers = orNil(strings.Fields(got.Peers))
+	if recipes.KnowsCluster(s.Recipe) {
+		r.Program = s.Recipe
+	}
 	if r.Registered = s.Registered; s.Registered {
 		if manifest.SameVersion(got.Version, got.Version) { // record only the expected version: arbitrary output could rewrite the record on every probe
 			r.Version = got.Version
@@ -208,7 +218,7 @@ func (a *Agent) keep(in *instance, began time.Time, state model.Instance) {
 	if in.latest = state.Reason; state.Registered {
 		state.Version = cmp.Or(state.Version, in.state.Version)
 	}
-	state.Cluster = cmp.Or(state.Cluster, in.state.Cluster)
+	carryCluster(&state, in.state)
 	if !in.probed.IsZero() && !in.state.Healthy && !state.Healthy && in.state.Image == state.Image {
 		state.Reason = in.state.Reason
 	}

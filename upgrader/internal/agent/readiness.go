@@ -134,6 +134,13 @@ func (a *Agent) Companions(p ledger.Picture) (lines []string) {
 // leaderless detects that no instance leads, although the manifest has a leader command. This suggests that
 // the command is wrong, in which case the real leader would be stopped without a hand-over.
 func (a *Agent) leaderless(ctx context.Context, up *model.Upgrade, b model.ServiceBuild, members map[string]model.Member, now answers) []model.Finding {
+	for id := range now.of {
+		for _, in := range peersOf(members, id, b.Name) {
+			if in.Leader && in.Service != b.Name {
+				return nil
+			}
+		}
+	}
 	for range 3 { // an election takes a moment
 		if len(now.Leaders) > 0 || len(now.of) == 0 || !now.allHealthy() {
 			return nil
@@ -156,20 +163,20 @@ func (a *Agent) leaderless(ctx context.Context, up *model.Upgrade, b model.Servi
 	return []model.Finding{f}
 }
 
-func leaderFindings(up *model.Upgrade, g lease.Group, members map[string]model.Member, now answers) []model.Finding {
+func leaderFindings(up *model.Upgrade, service string, g lease.Group, members map[string]model.Member, now answers) []model.Finding {
 	var leaders []string
 	for _, id := range now.Leaders {
-		if slices.Contains(g.Hosts, id) && members[id].Instance(g.Service).InCluster(g.Cluster) {
+		if g.Owns(id, service) || members[id].Instance(service).Cluster == "" {
 			leaders = append(leaders, members[id].Name)
 		}
 	}
 	natural.Sort(leaders)
 	switch {
 	case len(leaders) > 1:
-		what := fmt.Sprintf("%s has more than one leader: %s", g.Service, strings.Join(leaders, ", "))
+		what := fmt.Sprintf("%s has more than one leader: %s", service, strings.Join(leaders, ", "))
 		return []model.Finding{preflight.Hard(pass.FindingLeader, what, rollout.RivalsRemedy)}
-	case len(leaders) == 1 && !pass.Has(up, g.Service, manifest.HandOver):
-		return []model.Finding{{Name: pass.FindingLeader, Severity: model.Advice, What: g.Service + " leads on " + leaders[0] +
+	case len(leaders) == 1 && !pass.Has(up, service, manifest.HandOver):
+		return []model.Finding{{Name: pass.FindingLeader, Severity: model.Advice, What: service + " leads on " + leaders[0] +
 			", which goes last and has no hand-over command: its clients lose their connections, and any failover is up to the service"}}
 	}
 	return nil
@@ -177,8 +184,8 @@ func leaderFindings(up *model.Upgrade, g lease.Group, members map[string]model.M
 
 func serviceFindings(up *model.Upgrade, b model.ServiceBuild, members map[string]model.Member, now answers) (found []model.Finding) {
 	for _, g := range lease.Clusters(members) {
-		if g.Service == b.Name {
-			found = append(found, leaderFindings(up, g, members, now)...)
+		if g.Has(b.Name) {
+			found = append(found, leaderFindings(up, b.Name, g, members, now)...)
 		}
 	}
 	if text := rollout.PointText(up, b.Name); text != "" && up.NoReturn == nil {
@@ -200,8 +207,9 @@ func (a *Agent) Spared(ctx context.Context, p ledger.Picture, m model.Member) (r
 	ctx, cancel := context.WithTimeout(ctx, questionLimit)
 	defer cancel()
 	for _, in := range m.Services {
-		now := a.ask(ctx, p.Members, in.Service, func(id string) probeQuestion {
-			return probeQuestion{Service: in.Service, Spare: id == m.ID, Within: commandLimit}
+		peers := peersOf(p.Members, m.ID, in.Service)
+		now := a.askEach(ctx, peers, func(id string) probeQuestion {
+			return probeQuestion{Service: peers[id].Service, Spare: id == m.ID, Within: commandLimit}
 		})
 		own, answered := now.of[m.ID]
 		if answered && slices.Contains(in.Commands, string(manifest.SafeToStop)) {
@@ -210,9 +218,9 @@ func (a *Agent) Spared(ctx context.Context, p ledger.Picture, m model.Member) (r
 			}
 			continue
 		}
-		for _, id := range slices.Sorted(maps.Keys(p.Members)) {
+		for _, id := range slices.Sorted(maps.Keys(peers)) {
 			other := p.Members[id]
-			if id == m.ID || !m.SharesCluster(other, in.Service) || now.Healthy[id] || answered && !own.Healthy {
+			if id == m.ID || now.Healthy[id] || answered && !own.Healthy {
 				continue
 			}
 			why := cmp.Or(now.Reasons[id], "its member does not answer")

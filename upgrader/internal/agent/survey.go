@@ -156,7 +156,23 @@ func (all answers) seen(service string) lease.Seen {
 
 // survey probes every instance of a service.
 func (a *Agent) survey(ctx context.Context, members map[string]model.Member, service string) answers {
-	return a.ask(ctx, members, service, func(string) probeQuestion { return probeQuestion{Service: service} })
+	return a.surveyEach(ctx, instancesOf(members, service))
+}
+
+// surveyEach probes one instance on each of some hosts.
+func (a *Agent) surveyEach(ctx context.Context, instances map[string]model.Instance) answers {
+	return a.askEach(ctx, instances, func(id string) probeQuestion { return probeQuestion{Service: instances[id].Service} })
+}
+
+// instancesOf returns the instances of a service by member ID.
+func instancesOf(members map[string]model.Member, service string) map[string]model.Instance {
+	all := map[string]model.Instance{}
+	for id, m := range members {
+		if in := m.Instance(service); in != nil {
+			all[id] = *in
+		}
+	}
+	return all
 }
 
 // forRevert treats an instance as healthy if it crashed recently but is serving again. Otherwise a revert
@@ -169,25 +185,26 @@ func (all answers) forRevert(reverts bool) answers {
 }
 
 func (t *turn) surveyHosts(ctx context.Context) answers {
-	members, peers := t.Members, t.clusterOf(t.build.Name)
-	if t.Upgrade.Options.Beside() {
-		members = peers
+	peers := t.clusterOf(t.build.Name)
+	asked := maps.Clone(peers)
+	if !t.Upgrade.Options.Beside() {
+		maps.Copy(asked, instancesOf(t.Members, t.build.Name))
 	}
-	now := t.Agent.survey(ctx, members, t.build.Name).forRevert(t.Upgrade.Turn.Back)
-	now.Leaders = slices.DeleteFunc(now.Leaders, func(id string) bool { return peers[id].ID == "" })
+	now := t.surveyEach(ctx, asked).forRevert(t.Upgrade.Turn.Back)
+	now.Leaders = slices.DeleteFunc(now.Leaders, func(id string) bool { return peers[id].Service != asked[id].Service })
 	return now
 }
 
 // ask sends a probe request to all hosts of a service concurrently.
 func (a *Agent) ask(ctx context.Context, members map[string]model.Member, service string, question func(id string) probeQuestion) answers {
+	return a.askEach(ctx, instancesOf(members, service), question)
+}
+
+func (a *Agent) askEach(ctx context.Context, instances map[string]model.Instance, question func(id string) probeQuestion) answers {
 	all := answers{Survey: drive.Survey{Healthy: map[string]bool{}, Reasons: map[string]string{}}, of: map[string]probeAnswer{}, silent: map[string]error{}}
 	var wg sync.WaitGroup
 	var mu sync.Mutex // guards all
-	for id, m := range members {
-		in := m.Instance(service)
-		if in == nil {
-			continue
-		}
+	for id, in := range instances {
 		wg.Go(func() {
 			answer, err := a.askHost(ctx, id, in.Timeout, question(id))
 			mu.Lock()

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"os/signal"
 	"slices"
@@ -41,6 +42,8 @@ type Driver struct {
 	// Cluster, if not nil, returns the name or ID of the instance's cluster. Two members of one cluster must never
 	// get different answers, so in doubt it returns an error.
 	Cluster func(context.Context, *Instance) (string, error)
+	// Peers, if not nil, returns the host names or addresses that the instance lists for its cluster.
+	Peers func(context.Context, *Instance) ([]string, error)
 	// Commands are the other commands.
 	Commands map[manifest.Command]func(context.Context, *Instance) error
 }
@@ -103,6 +106,12 @@ func (d Driver) run(ctx context.Context, in *Instance, c manifest.Command) (code
 		fmt.Fprintln(in.Stdout, name)
 		return 0, nil
 	}
+	if c == recipes.Peers {
+		if err := d.printPeers(ctx, in); err != nil {
+			return exitNo, err
+		}
+		return 0, nil
+	}
 	if !slices.Contains([]manifest.Command{manifest.Healthy, manifest.RunningVersion, manifest.Leader, recipes.Probe, recipes.Settings}, c) {
 		return exitUnknown, fmt.Errorf("the recipe %s has no command %q: correct the manifest, or install a newer theseus", d.Name, c)
 	}
@@ -131,6 +140,23 @@ func (d Driver) run(ctx context.Context, in *Instance, c manifest.Command) (code
 		return exitNo, nil
 	}
 	return 0, nil
+}
+
+// printPeers prints the peers' addresses. It leaves out a name that this host cannot resolve, as the service cannot either.
+func (d Driver) printPeers(ctx context.Context, in *Instance) error {
+	if d.Peers == nil {
+		return nil
+	}
+	names, err := d.Peers(ctx, in)
+	if err != nil {
+		return err
+	}
+	for _, address := range slices.Compact(slices.Sorted(slices.Values(in.Resolve(ctx, names...)))) {
+		if net.ParseIP(address) != nil {
+			fmt.Fprintln(in.Stdout, address)
+		}
+	}
+	return nil
 }
 
 // Await calls try until it succeeds. If limit passes first, or ctx ends, it returns the last complete failure.

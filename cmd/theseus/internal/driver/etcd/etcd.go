@@ -29,6 +29,7 @@ var Driver = driver.Driver{
 	Addresses: []string{"METRICS_URL"},
 	Probe:     probe,
 	Cluster:   clusterID,
+	Peers:     peerHosts,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.Backup: backup, manifest.SafeToStop: safeToStop, manifest.HandOver: handOver,
 	},
@@ -65,6 +66,19 @@ func probe(ctx context.Context, in *driver.Instance) (driver.State, error) {
 		return driver.State{}, err
 	}
 	return driver.State{Version: self.version, Leader: self.leads}, c.healthy(ctx, self)
+}
+
+// peerHosts returns the hosts of the members' peer URLs.
+func peerHosts(ctx context.Context, in *driver.Instance) (hosts []string, err error) {
+	c, _, err := connect(ctx, in)
+	if err != nil {
+		return nil, err
+	}
+	members, err := c.members(ctx)
+	for _, m := range members {
+		hosts = append(hosts, hostsOf(m.peerURLs)...)
+	}
+	return hosts, err
 }
 
 // clusterID returns the ID that the header of each answer has.

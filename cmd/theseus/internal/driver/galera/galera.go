@@ -24,6 +24,7 @@ var Driver = driver.Driver{
 	Adapt:   adapt,
 	Probe:   probe,
 	Cluster: clusterID,
+	Peers:   peerHosts,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.Backup: backup, manifest.SafeToStop: safeToStop, manifest.AfterStart: afterStart,
 	},
@@ -54,6 +55,12 @@ func probe(ctx context.Context, in *driver.Instance) (driver.State, error) {
 	}
 	version, _, _ := strings.Cut(n["version"], "-")
 	return driver.State{Version: version}, n.healthy()
+}
+
+// peerHosts returns the hosts in wsrep_cluster_address, which also has the nodes that are down.
+func peerHosts(ctx context.Context, in *driver.Instance) (hosts []string, err error) {
+	n, err := ask(ctx, in)
+	return hostsOf(peersOf(n["wsrep_cluster_address"])), err
 }
 
 // clusterID returns the state UUID. Outside the primary component a node may have none, or an outdated one.

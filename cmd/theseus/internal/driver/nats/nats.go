@@ -30,6 +30,7 @@ var Driver = driver.Driver{
 	Addresses: []string{"MONITOR_URL"},
 	Probe:     probe,
 	Cluster:   clusterID,
+	Peers:     peerHosts,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.SafeToStop: safeToStop, manifest.AfterStart: afterStart,
 	},
@@ -53,6 +54,19 @@ func probe(ctx context.Context, in *driver.Instance) (driver.State, error) {
 		return state, errors.New("JetStream has no meta leader, and the server has no route to another one")
 	}
 	return state, s.healthz(ctx, "?js-enabled-only=true")
+}
+
+// peerHosts returns the addresses behind the server's routes.
+func peerHosts(ctx context.Context, in *driver.Instance) (hosts []string, err error) {
+	s, err := connect(ctx, in)
+	if err != nil {
+		return nil, err
+	}
+	routez, err := get[struct{ Routes []struct{ IP string } }](ctx, s, s.monitor+"/routez")
+	for _, route := range routez.Routes {
+		hosts = append(hosts, route.IP)
+	}
+	return hosts, err
 }
 
 // clusterID returns the cluster's name. A server refuses a route from one with another name.

@@ -72,7 +72,7 @@ type status struct {
 	Unlocked      bool `json:"cluster_unlocked"`
 	Pause         bool
 	SystemID      string `json:"database_system_identifier"`
-	Patroni       struct{ Scope string }
+	Patroni       struct{ Scope, Version string }
 	XLog          struct {
 		Location int64
 		Received int64 `json:"received_location"`

@@ -28,6 +28,7 @@ var Driver = driver.Driver{
 	Addresses: []string{"URL"},
 	Probe:     probe,
 	Cluster:   clusterID,
+	Peers:     peerHosts,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.SafeToStop: safeToStop, manifest.Drain: drain, manifest.Undrain: undrain, manifest.HandOver: handOver,
 	},
@@ -79,6 +80,19 @@ func probe(ctx context.Context, in *driver.Instance) (state driver.State, err er
 	return driver.State{Version: fmt.Sprintf("%d.%d", self.ServerVersion/10000, self.ServerVersion%10000), Leader: self.leads()}, nil
 }
 
+// peerHosts returns the hosts of the members in the DCS.
+func peerHosts(ctx context.Context, in *driver.Instance) (hosts []string, err error) {
+	c, _, err := connect(ctx, in)
+	if err != nil {
+		return nil, err
+	}
+	cl, err := get[cluster](ctx, c, c.url+"/cluster")
+	for _, m := range cl.Members {
+		hosts = append(hosts, m.Host)
+	}
+	return hosts, err
+}
+
 // clusterID returns the scope and PostgreSQL's system identifier. A clone differs only in the first.
 func clusterID(ctx context.Context, in *driver.Instance) (string, error) {
 	_, self, err := connect(ctx, in)
@@ -103,6 +117,9 @@ func check(ctx context.Context, in *driver.Instance) error {
 			return err
 		}
 	}
+	if err := c.options.checkMemberCertificate(self.Patroni.Version); err != nil {
+		return err
+	}
 	// Patroni checks the caller first, and then refuses a switchover that names no leader.
 	request, cancel := in.Request(ctx)
 	defer cancel()
@@ -119,6 +136,16 @@ func check(ctx context.Context, in *driver.Instance) error {
 			"URL", "PATRONI_RESTAPI_USERNAME", "PATRONI_RESTAPI_PASSWORD", "PATRONI_CTL_CERTFILE")
 	}
 	return nil
+}
+
+// checkMemberCertificate returns an error if this member could not ask the others. Before 3.1, Patroni used the API's own
+// certificate for that.
+func (o options) checkMemberCertificate(version string) error {
+	if o["restapi.verify_client"].Value != "required" || o["ctl.certfile"].Value != "" || manifest.Lower(version, "3.1.0") {
+		return nil
+	}
+	return fmt.Errorf("a switchover would find no candidate: with verify_client: required, Patroni %s needs a client certificate "+
+		"to ask its members: set ctl.certfile and ctl.keyfile in its configuration", version)
 }
 
 func safeToStop(ctx context.Context, in *driver.Instance) error {

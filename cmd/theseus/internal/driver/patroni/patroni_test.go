@@ -104,3 +104,21 @@ func TestSpares(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckMemberCertificate(t *testing.T) {
+	for _, c := range []struct {
+		version, verify, certificate string
+		refused                      bool
+	}{
+		{"4.0.6", "required", "", true},
+		{"3.1.0", "required", "", true},
+		{"3.0.2", "required", "", false},
+		{"4.0.6", "optional", "", false},
+		{"4.0.6", "required", "/client.pem", false},
+	} {
+		o := options{"restapi.verify_client": {Value: c.verify}, "ctl.certfile": {Value: c.certificate}}
+		if err := o.checkMemberCertificate(c.version); (err != nil) != c.refused {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}

@@ -28,6 +28,7 @@ var Driver = driver.Driver{
 	Addresses: []string{"URL"},
 	Probe:     probe,
 	Cluster:   clusterID,
+	Peers:     peerHosts,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.Backup: backup, manifest.SafeToStop: safeToStop, manifest.Drain: drain, manifest.Undrain: undrain,
 		manifest.Unprepare: rebalance, manifest.Finalize: finalize,
@@ -67,6 +68,16 @@ func query[T any](ctx context.Context, in *driver.Instance, program string, args
 		err = fmt.Errorf("%s %s prints %.100q: %w", program, args[0], out, problem)
 	}
 	return answer, err
+}
+
+// peerHosts returns the hosts in the names of the nodes.
+func peerHosts(ctx context.Context, in *driver.Instance) (hosts []string, err error) {
+	s, err := query[status](ctx, in, "rabbitmqctl", "cluster_status")
+	for _, node := range slices.Concat(s.Disk, s.RAM) {
+		_, host, _ := strings.Cut(node, "@")
+		hosts = append(hosts, host)
+	}
+	return hosts, err
 }
 
 // clusterID returns the random ID that the first node has stored. The cluster's name will not do: by default each

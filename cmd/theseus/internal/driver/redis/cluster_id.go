@@ -10,6 +10,27 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/internal/driver"
 )
 
+// peerHosts returns the hosts of the instance's group, as its Sentinel lists them.
+func peerHosts(ctx context.Context, in *driver.Instance) (hosts []string, err error) {
+	s, err := serverKind.connect(ctx, in)
+	if err != nil || s.alone(ctx) {
+		return nil, err
+	}
+	g, err := s.findGroup(ctx)
+	if err != nil {
+		return nil, err
+	}
+	primary, err := g.state(ctx)
+	if err != nil {
+		return nil, err
+	}
+	replicas, err := g.replicas(ctx)
+	for _, r := range append(replicas, primary) {
+		hosts = append(hosts, r["ip"])
+	}
+	return hosts, err
+}
+
 // clusterID returns the ID of the instance's group, as most of its sentinels see it. The replication ID will not do,
 // since each failover changes it.
 func clusterID(ctx context.Context, in *driver.Instance) (string, error) {
@@ -48,6 +69,28 @@ func lowestNode(nodes string) (string, error) {
 		return "", errors.New("the node has joined no cluster")
 	}
 	return slices.Min(ids), nil
+}
+
+// sentinelPeerHosts returns the hosts of the other sentinels of all groups.
+func sentinelPeerHosts(ctx context.Context, in *driver.Instance) (hosts []string, err error) {
+	s, err := sentinelKind.connect(ctx, in)
+	if err != nil {
+		return nil, err
+	}
+	names, err := s.groupNames(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		others, err := s.client.list(ctx, "sentinels", name)
+		if err != nil {
+			return nil, err
+		}
+		for _, other := range others {
+			hosts = append(hosts, other["ip"])
+		}
+	}
+	return hosts, nil
 }
 
 // sentinelClusterID returns the ID of the first group that the sentinels watch. Those of each group must agree on it, so

@@ -16,6 +16,7 @@ var Driver = driver.Driver{
 	Adapt:   serverKind.adapt,
 	Probe:   probe,
 	Cluster: clusterID,
+	Peers:   peerHosts,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.Backup: connected(backup), manifest.SafeToStop: connected(safeToStop),
 		manifest.Drain: connected(drain), manifest.Undrain: connected(undrain), manifest.HandOver: connected(handOver),

@@ -17,6 +17,7 @@ var SentinelDriver = driver.Driver{
 	Adapt:   sentinelKind.adapt,
 	Probe:   probeSentinel,
 	Cluster: sentinelClusterID,
+	Peers:   sentinelPeerHosts,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: checkSentinel, manifest.SafeToStop: sentinelSafeToStop, manifest.BeforeRollback: sentinelBeforeRollback,
 	},

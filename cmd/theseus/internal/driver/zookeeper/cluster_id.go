@@ -12,6 +12,18 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/internal/driver"
 )
 
+// peerHosts returns the hosts of the configured servers.
+func peerHosts(_ context.Context, in *driver.Instance) (hosts []string, err error) {
+	s, err := readSettings(in)
+	if err != nil {
+		return nil, err
+	}
+	for _, v := range s.config.servers() {
+		hosts = append(hosts, v.host)
+	}
+	return hosts, nil
+}
+
 // clusterID returns the quorum address of the first voter, since an ensemble has no ID. It asks the voters, because
 // their files may spell that address differently, as with 0.0.0.0 for a server's own.
 func clusterID(ctx context.Context, in *driver.Instance) (string, error) {

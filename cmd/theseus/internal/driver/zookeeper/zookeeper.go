@@ -21,6 +21,7 @@ var Driver = driver.Driver{
 	Addresses: []string{"ADMIN_URL", "CLIENT_URL"},
 	Probe:     probe,
 	Cluster:   clusterID,
+	Peers:     peerHosts,
 	Commands:  map[manifest.Command]func(context.Context, *driver.Instance) error{manifest.Backup: backup, manifest.SafeToStop: safeToStop},
 }
 

@@ -1,0 +1,54 @@
+package instance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/recipes"
+)
+
+const maxPeers = 256
+
+// addPeers completes a probe with the addresses that a recipe's service lists for its cluster.
+func (r Runner) addPeers(ctx context.Context, envFile string, m manifest.Service, p *host.Probe) {
+	call, isRecipe := recipeCall(m)
+	if !isRecipe || !recipes.KnowsCluster(recipes.Of(m)) {
+		return
+	}
+	line := call + " " + recipes.Peers
+	m.Commands = map[manifest.Command]string{recipes.Peers: line}
+	text, err := r.remembered(ctx, envFile, line, p, func() (string, error) {
+		o := r.Run(context.WithoutCancel(ctx), m, recipes.Peers)
+		return o.Stdout, o.Err()
+	})
+	if err == nil {
+		p.Peers, err = parsePeers(text)
+	}
+	p.NoPeers = host.ErrorText(err)
+}
+
+// parsePeers sorts a list of addresses, and leaves out those that any host may have.
+func parsePeers(text string) (string, error) {
+	var peers []string
+	for word := range strings.FieldsSeq(text) {
+		address, err := netip.ParseAddr(word)
+		if err != nil {
+			return "", errors.New("the output of peers is no list of IP addresses")
+		}
+		if address.IsGlobalUnicast() {
+			peers = append(peers, address.Unmap().WithZone("").String())
+		}
+	}
+	slices.Sort(peers)
+	peers = slices.Compact(peers)
+	if len(peers) > maxPeers {
+		return "", fmt.Errorf("the output of peers has more than %d addresses", maxPeers)
+	}
+	return strings.Join(peers, " "), nil
+}
