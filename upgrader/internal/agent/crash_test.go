@@ -111,7 +111,7 @@ func TestCrash_BeforeRevert(t *testing.T) {
 		n1.crash(time.Second)
 		n1.sick, n1.errs["Switch"] = false, nil
 		w.finish()
-		w.expectStory("n1", "stop start:new stop start:old undrain [reverted]")
+		w.expectStory("n1", "stop start:new safe-to-stop stop start:old undrain [reverted]")
 	})
 }
 

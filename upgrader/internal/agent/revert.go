@@ -74,6 +74,11 @@ func (t *turn) recover(ctx context.Context) error {
 	} else if past {
 		return t.halt(ctx, reason)
 	}
+	if err := t.admitRevert(ctx); isFailure(err) {
+		return t.halt(ctx, fmt.Sprintf("%s; it still serves, and is reverted once it can be spared: %v", reason, err))
+	} else if err != nil {
+		return err
+	}
 	t.target = t.row.Image
 	err := t.switchTree(ctx)
 	if err == nil {
@@ -88,6 +93,60 @@ func (t *turn) recover(ctx context.Context) error {
 		return err
 	}
 	return t.end(model.StepReverted, reason)
+}
+
+// admitRevert is the gate and the hand-over for an instance that has failed its turn, and serves all the same. After a
+// failure here, the failed run gives the host another turn for its revert.
+func (t *turn) admitRevert(ctx context.Context) error {
+	s, err := t.service(ctx, t.build.Name)
+	if err != nil || s.Switching || s.Image == t.row.Image {
+		return err // the revert has begun
+	}
+	if serves, err := t.serves(ctx); err != nil || !serves {
+		return err
+	}
+	refusal := t.withdrawAgain(ctx)
+	if !isFailure(refusal) {
+		return refusal
+	}
+	if serves, err := t.serves(ctx); err != nil || !serves {
+		return err // the instance has died meanwhile, which also fails its commands
+	}
+	return refusal
+}
+
+func (t *turn) serves(ctx context.Context) (bool, error) {
+	own, err := t.probe(ctx, t.build.Name)
+	return own.Healthy || own.Serves, err
+}
+
+func (t *turn) withdrawAgain(ctx context.Context) error {
+	if err := t.checkBudget(ctx); err != nil {
+		return err
+	}
+	if err := t.checkSafeToStop(ctx, t.build.Name, "this instance"); err != nil {
+		return err
+	}
+	return t.handOverService(ctx, t.build.Name)
+}
+
+// checkBudget returns a failure if the other instances of this host's cluster use up max-unavailable.
+func (t *turn) checkBudget(ctx context.Context) error {
+	peers := t.clusterOf(t.build.Name)
+	maps.DeleteFunc(peers, func(id string, _ model.Instance) bool {
+		return id == t.Self.ID || slices.Contains(t.options.Exclude, id)
+	})
+	now := t.surveyEach(ctx, peers).forRevert(true)
+	var out []string
+	for _, id := range slices.Sorted(maps.Keys(peers)) {
+		if !now.Healthy[id] || t.Upgrade.TurnOf(id) != nil {
+			out = append(out, id)
+		}
+	}
+	if ctx.Err() != nil || len(out) < pass.MaxUnavailable(t.Upgrade, t.build.Name) {
+		return ctx.Err()
+	}
+	return failure(t.build.Name + " is unavailable on " + rollout.Names(out, t.Members))
 }
 
 // halt ends the turn and leaves the instance as it is. The monitor undrains it once it is healthy.

@@ -8,6 +8,16 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
+// gateFor returns the event before the revert of an instance with such probes. Only one that serves has any.
+func gateFor(alter func(*host.Probe)) string {
+	var p host.Probe
+	alter(&p)
+	if p.Reason != "" {
+		return ""
+	}
+	return "safe-to-stop "
+}
+
 func TestTurn_BadVersion(t *testing.T) {
 	for name, c := range map[string]struct {
 		alter  func(*host.Probe)
@@ -23,7 +33,7 @@ func TestTurn_BadVersion(t *testing.T) {
 		run(t, name, 2, func(w *world) {
 			w.host("n1").alterOn("new", c.alter)
 			w.roll()
-			w.expectStory("n1", "stop start:new stop start:old undrain [reverted]")
+			w.expectStory("n1", "stop start:new "+gateFor(c.alter)+"stop start:old undrain [reverted]")
 			w.expectRow("n1", model.StepReverted, c.reason)
 			w.expectSpan("verdict", w.when("n1", "stop").Sub(w.when("n1", "start:new")), c.waits)
 			w.expectSpan("probation of the old version", w.when("n1", "undrain").Sub(w.when("n1", "start:old")), w.options.Probation)
@@ -58,7 +68,7 @@ func TestProbation_Fails(t *testing.T) {
 		run(t, name, 2, func(w *world) {
 			w.host("n1").duringProbation(c.alter)
 			w.roll()
-			w.expectStory("n1", "[probation] stop start:old undrain [reverted]")
+			w.expectStory("n1", "[probation] "+gateFor(c.alter)+"stop start:old undrain [reverted]")
 			w.expectRow("n1", model.StepReverted, c.reason)
 			w.expectBlame(true)
 		})
@@ -69,9 +79,46 @@ func TestProbation_PeerUnhealthy(t *testing.T) {
 	inWorld(t, 2, func(w *world) {
 		w.host("n1").duringProbation(func(*host.Probe) { w.host("n2").sick = true })
 		w.roll()
-		w.expectRow("n1", model.StepReverted, "db is not healthy on n2: refused")
+		w.wait(time.Minute)
+		w.expectRow("n1", model.StepFailed, "db is not healthy on n2: refused")
+		w.expectStory("n1", "[probation] [failed] undrain")
+		w.expectImages("new old")
+		w.host("n1").alter = nil
+		w.host("n2").sick = false
+		w.wait(time.Minute)
 		w.expectImages("old old")
 		w.expectBlame(false)
+	})
+}
+
+func TestRevert_ServingInstance(t *testing.T) {
+	run(t, "asks safe-to-stop", 3, func(w *world) {
+		n1 := w.host("n1")
+		w.at("n1 start:new", func() { n1.fails["safe-to-stop"] = always })
+		n1.duringProbation(func(p *host.Probe) { p.Process = "another" })
+		w.begin()
+		w.wait(20 * time.Second)
+		w.expectText("result", w.upgrade().Final, "safe-to-stop failed")
+		w.expectStops("n1")
+		n1.fails["safe-to-stop"] = 0
+		w.wait(time.Minute)
+		w.expectImages("old old old")
+	})
+	run(t, "dies in safe-to-stop", 3, func(w *world) {
+		n1 := w.host("n1")
+		w.at("n1 start:new", func() {
+			n1.fails["safe-to-stop"] = always
+			w.at("n1 safe-to-stop", func() { n1.fails["healthy:new"] = always })
+		})
+		n1.duringProbation(func(p *host.Probe) { p.Process = "another" })
+		w.roll()
+		w.expectStory("n1", "[probation] safe-to-stop stop start:old undrain [reverted]")
+	})
+	run(t, "hands over", 3, func(w *world) {
+		w.at("n1 start:new", func() { w.leaders = []string{"n1"} })
+		w.host("n1").duringProbation(func(p *host.Probe) { p.Process = "another" })
+		w.roll()
+		w.expectStory("n1", "[probation] safe-to-stop hand-over stop start:old undrain [reverted]")
 	})
 }
 
@@ -87,7 +134,7 @@ func TestProbation_ToleratedUnhealthyPeers(t *testing.T) {
 		w.options.Ignore = []string{model.IgnoreUnhealthy}
 		w.host("n2").duringProbation(func(*host.Probe) { w.host("n1").sick = true })
 		w.roll()
-		w.expectRow("n2", model.StepReverted, "db is not healthy on n1")
+		w.expectRow("n2", model.StepFailed, "db is not healthy on n1")
 	})
 }
 

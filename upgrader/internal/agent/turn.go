@@ -67,7 +67,7 @@ func (t *turn) end(to model.Step, reason string) ending {
 	return ending{to: to, reason: reason, blame: t.journal.Stage == stageFailedBuild}
 }
 
-// perform switches the service to the turn's tree. It needs no quorum, and neither does the revert of a version that fails here.
+// perform switches the service to the turn's tree. It needs no quorum, and neither does the revert of an unhealthy version.
 func (t *turn) perform(ctx context.Context) error {
 	if err := t.recheck(ctx); err != nil {
 		return t.giveBack(err)

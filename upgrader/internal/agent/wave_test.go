@@ -50,7 +50,7 @@ func TestWave_UnhealthyHostsOutsideWave(t *testing.T) {
 		reason string
 	}{
 		"below the limit": {[]string{"n2"}, model.StepDone, ""},
-		"at the limit":    {[]string{"n2", "n3"}, model.StepReverted, "db is not healthy on n3: refused"},
+		"at the limit":    {[]string{"n2", "n3"}, model.StepFailed, "db is not healthy on n3: refused"},
 	} {
 		run(t, name, 3, func(w *world) {
 			w.inWaves()
@@ -61,7 +61,7 @@ func TestWave_UnhealthyHostsOutsideWave(t *testing.T) {
 				}
 			})
 			w.begin()
-			w.until(func() bool { return w.hostsOf("[done]")+w.hostsOf("[reverted]") != "" })
+			w.until(func() bool { return w.hostsOf("[done]")+w.hostsOf("[failed]") != "" })
 			w.expectRow("n1", c.step, c.reason)
 		})
 	}

@@ -107,14 +107,6 @@ func (w *world) checkBaked(up *model.Upgrade) {
 	}
 }
 
-// revertsInTurn reports whether a drained instance leaves the build that has just failed its probation.
-func (w *world) revertsInTurn(in *instance, image string) bool {
-	return in.drained && image != in.image && slices.ContainsFunc(w.Runs(), func(up *model.Upgrade) bool {
-		turn, row := up.TurnOf(in.host.id), up.Member(in.host.id)
-		return turn != nil && !turn.Back && row.Step == model.StepProbation && row.Image == image
-	})
-}
-
 // checkEstateStop requires that the cluster of a serving instance can spare it.
 func (w *world) checkEstateStop(in *instance) {
 	w.checkHolds(in.host, "stops db")

@@ -265,3 +265,47 @@ func TestEstate_ClusterIsKeptWhileDown(t *testing.T) {
 		e.finish(e.startRun(rebootAll, "on n4"))
 	})
 }
+
+func TestEstate_RevertWaitsForSickPeer(t *testing.T) {
+	tell(t, twoClusters, func(e *estate) {
+		e.number = 1
+		e.stage(serviceUpgrade)
+		e.ask("upgrade", func(p *process) error { return controls(p).Start(p.ctx, body("probation 20s on env=staging"), admin) })
+		e.until("a probation", func() bool {
+			return e.Upgrade.Turn != nil && e.Upgrade.Member(e.Upgrade.Turn.Member).Step == model.StepProbation
+		})
+		upgraded := e.member(e.Upgrade.Turn.Member).instances[0]
+		e.pass(lag + time.Second)
+		for _, peer := range e.peers(upgraded) {
+			if peer != upgraded && !peer.leads {
+				peer.cured = time.Now().Add(time.Minute)
+			}
+		}
+		e.end(e.Upgrade.ID)
+		e.wantText(upgraded.image, imageOf("db", "1.0.1"))
+		e.until("the revert", func() bool { return upgraded.image == imageOf("db", "1.0.0") })
+	})
+}
+
+func TestEstate_LateHostCatchesUpDuringBake(t *testing.T) {
+	for _, k := range []kind{daemonUpgrade, serviceUpgrade} {
+		tell(t, twoClusters, func(e *estate) {
+			e.number = 1
+			e.stop(e.member("n6"), 3*time.Minute)
+			e.stage(k)
+			e.ask("upgrade", func(p *process) error {
+				return controls(p).Start(p.ctx, body(`soak 1h exclude ["n6"] ignore ["quorum"]`), admin)
+			})
+			e.until("the soak", func() bool { return e.Upgrade.Phase == model.PhaseFinished })
+			missed := e.Upgrade.ID
+			e.ask("complete", func(p *process) error { return controls(p).Complete(p.ctx, []byte(`{"without":["n6"]}`), admin) })
+			e.finish(missed)
+			id := e.startBake(`bake 5m on n1,n4,n5,n2 exclude ["n6"] ignore ["quorum"]`)
+			e.until("n6 to catch up", func() bool { return e.ByID(missed) != nil && e.ByID(missed).Member("n6").Step == model.StepDone })
+			if up := e.ByID(id); up == nil || up.Bake == nil || up.Bake.Over {
+				e.fail("n6 has waited for the end of the bake")
+			}
+			e.finish(id)
+		})
+	}
+}

@@ -104,7 +104,7 @@ func (w *world) checkAlone(m *member) {
 
 func (w *world) checkSwap(m *member) {
 	w.checkAlone(m)
-	up := w.Record()
+	up := w.Daemon().Record()
 	switch t := up.TurnOf(m.id); {
 	case kindOf(up) != daemonUpgrade:
 		w.fail("a %s restarts %s", kindOf(up), m.id)
@@ -145,9 +145,6 @@ func (w *world) checkReexec(p *process) {
 }
 
 func (w *world) checkSwitch(in *instance, image string) {
-	if w.budget > 0 && w.revertsInTurn(in, image) { // as below, it is out of service already
-		return
-	}
 	if w.budget > 0 {
 		w.checkEstateStop(in)
 		return
@@ -169,7 +166,8 @@ func (w *world) checkSwitch(in *instance, image string) {
 		w.fail("%s reverts %s after the point of no return", id, b.Name)
 	case !restarts && !reverts && oneWay && up.NoReturn == nil:
 		w.fail("%s passes the point of no return of %s without a record", id, b.Name)
-	case !in.healthy() || reverts && !up.TurnOf(id).Back: // it is out of service already
+	case !in.healthy(): // it is out of service already
+	case reverts && !up.TurnOf(id).Back && time.Since(in.ill) < lag: // it has recovered since its last probe
 	case w.has(in.service, manifest.Drain) && !in.drained:
 		w.fail("%s stops %s without a drain", id, b.Name)
 	case w.has(in.service, manifest.HandOver) && in.leads && time.Since(in.elected) > lag && len(w.instances(in.service)) > 1:
