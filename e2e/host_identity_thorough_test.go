@@ -34,7 +34,8 @@ func (l hostLab) awaitGroup(name string) {
 func TestEstate_OneEtcdUnderSeveralNames(t *testing.T) {
 	t.Parallel()
 	l, ctx := newBareHostLab(t, v100), testContext(t)
-	must[lab.DebianPatch](t)(l.InstallDebian(ctx, must[string](t)(builder.HostRoot(ctx)), l.apt, []string{"etcd-server", "etcd-client"}, nil))
+	root := must[string](t)(builder.HostRoot(ctx))
+	must[lab.DebianPatch](t)(l.InstallDebian(ctx, root, l.apt, []string{"etcd-server", "etcd-client"}, nil))
 	check(t, l.Each(ctx, l.EtcdSettings(5*time.Second)+memberUnit))
 	const register, patch = "theseus service register --yes", patchNow + " --parallel 3 --no-reboot"
 	for _, h := range l.Hosts[:2] {

@@ -121,7 +121,8 @@ type Probe struct {
 	// ClusterFrom, ClusterID and Peers are as in model.Instance, or empty if they are not known now. NoPeers is like NoCluster.
 	ClusterFrom model.ClusterSource `json:"cluster-from,omitempty"`
 	ClusterID   string              `json:"cluster-id,omitempty"`
-	Peers       string              `json:"peers,omitempty"` // separated by spaces
+	Peers       string              `json:"peers,omitempty"`       // separated by spaces
+	ListsPeers  bool                `json:"lists-peers,omitempty"` // Peers is known, even if it is empty
 	NoPeers     string              `json:"no-peers,omitempty"`
 	// Stale names a process of the service that does not run from the current tree.
 	Stale string `json:"stale,omitempty"`

@@ -28,6 +28,10 @@ func (g Group) Strays(members map[string]model.Member) (hosts []string) {
 		return nil
 	}
 	for _, id := range slices.Sorted(maps.Keys(members)) {
+		sharesBudget := func(in model.Instance) bool { return in.Cluster != "" && g.names.main(in.Cluster) == g.Cluster }
+		if slices.ContainsFunc(members[id].Services, sharesBudget) {
+			continue // such as an arbitrator with a manifest of its own
+		}
 		if slices.ContainsFunc(members[id].PeerAddresses, func(address string) bool { return listed[address] }) {
 			hosts = append(hosts, id)
 		}

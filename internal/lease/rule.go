@@ -120,7 +120,8 @@ func (r Rule) count(g Group, absent map[string]absence) *tally {
 
 // unhealthy returns the unhealthy services of a host that count in a group.
 func (r Rule) unhealthy(id string, g Group) []string {
-	return slices.DeleteFunc(slices.Clone(g.Services[id]), func(service string) bool { return !slices.Contains(r.seen.Unhealthy[id], service) })
+	healthy := func(service string) bool { return !slices.Contains(r.seen.Unhealthy[id], service) }
+	return slices.DeleteFunc(slices.Clone(g.Services[id]), healthy)
 }
 
 // costsNothing reports whether a group has already lost a host's instances. In a group of several clusters one instance is

@@ -9,8 +9,9 @@ import (
 )
 
 func TestGate_Identity(t *testing.T) {
-	members := []model.Member{{PeerAddresses: []string{"192.0.2.1"}}}
-	for _, in := range []model.Instance{{ClusterFrom: model.ClusterFromEnv}, {ClusterID: "x"}, {Program: "etcd"}, {Peers: []string{"192.0.2.1"}}} {
+	peers := []string{"192.0.2.1"}
+	members := []model.Member{{PeerAddresses: peers}}
+	for _, in := range []model.Instance{{ClusterFrom: model.ClusterFromEnv}, {ClusterID: "x"}, {Program: "etcd"}, {Peers: peers}} {
 		members = append(members, model.Member{Services: []model.Instance{in}})
 		if HasIdentity(InstanceAt(9, in)) {
 			t.Errorf("level 9 keeps %+v", in)

@@ -29,7 +29,7 @@ func TestDueNotices_IncludeServiceName(t *testing.T) {
 
 func TestDueNotices_FinalizeIsPending(t *testing.T) {
 	for done, want := range map[string]bool{"": true, "db": false} {
-		u := &model.Upgrade{ID: "u", Phase: model.PhaseFinished, Started: "2026-11-21T10:00:00Z", Finalize: &model.Finalization{Done: []string{done}},
+		u := &model.Upgrade{ID: "u", Phase: model.PhaseFinished, Finalize: &model.Finalization{Done: []string{done}},
 			Archive: model.Archive{Service: "db", Services: []model.ServiceBuild{{Name: "db", Commands: []string{"finalize"}}}},
 			Members: []model.Progress{{ID: "1", Service: "db", Step: model.StepDone}}}
 		if text := ended(ledger.Picture{}, u)[0].Text; strings.Contains(text, "still to run") != want {

@@ -42,7 +42,7 @@ func checkPeers(p ledger.Picture, o model.Options, rows []model.Progress) (found
 // strayFinding refuses only a run whose hosts go beside others. In any other run, each turn waits for all hosts.
 func strayFinding(p ledger.Picture, o model.Options, g lease.Group, strays []string) model.Finding {
 	f := model.Finding{Name: model.IgnoreCluster, Severity: model.Advice,
-		What:   fmt.Sprintf("%s lists peers on %s, where Theseus knows no instance of that cluster", g.Name, rollout.Names(strays, p.Members)),
+		What:   fmt.Sprintf("%s lists peers on %s, where Theseus knows none of its instances", g.Name, rollout.Names(strays, p.Members)),
 		Remedy: "run `theseus service register` there, correct CLUSTER= in the env files, or remove former peers from the service"}
 	if o.Beside() {
 		f.Severity = model.Soft
@@ -67,7 +67,8 @@ func crowdedHost(g lease.Group, m model.Member) []model.Finding {
 		}
 		if len(here) > 1 && elsewhere > 0 && elsewhere <= len(here) {
 			return []model.Finding{{Name: model.IgnoreCluster, Severity: model.Soft, Member: m.Name,
-				What:   fmt.Sprintf("its turn may stop %d of the %d instances of %s: %s", len(here), len(here)+elsewhere, g.Name, strings.Join(here, ", ")),
+				What: fmt.Sprintf("its turn may stop %d of the %d instances of %s: %s",
+					len(here), len(here)+elsewhere, g.Name, strings.Join(here, ", ")),
 				Remedy: "move one to another host"}}
 		}
 	}

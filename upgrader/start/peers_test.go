@@ -23,11 +23,13 @@ func TestCheckClusters_Peers(t *testing.T) {
 	}{
 		"the lists agree":          {etcd("b"), parallel, ""},
 		"a peer is not registered": {nil, parallel, model.Soft},
+		"an arbitrator":            {[]model.Instance{{Service: "arbitrator", Cluster: "x"}}, parallel, ""},
 		"one host at a time":       {nil, model.Options{}, model.Advice},
 		"a run on other hosts":     {nil, elsewhere, ""},
 		"two of three on one host": {etcd("b", "c"), model.Options{}, model.Soft},
 	} {
-		p := ledger.Picture{Upgrade: &model.Upgrade{Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}}, Members: map[string]model.Member{
+		patch := &model.Upgrade{Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}}
+		p := ledger.Picture{Upgrade: patch, Members: map[string]model.Member{
 			"n1": {ID: "n1", Services: etcd("a")},
 			"n2": {ID: "n2", Services: c.n2, PeerAddresses: []string{"192.0.2.2"}},
 			"n3": {ID: "n3"},

@@ -65,9 +65,11 @@ func TestProbe_Identity(t *testing.T) {
 	}, func(h *fakehost.Host, c testCase) {
 		h.Prints("theseus cluster", "x")
 		h.Prints("theseus peers", "192.0.2.2 127.0.1.1 0.0.0.0 ::ffff:192.0.2.1 192.0.2.2")
-		m := manifest.Service{Timeout: time.Hour, Commands: map[manifest.Command]string{manifest.Healthy: recipes.Call + c.recipe + " healthy"}}
+		m := manifest.Service{Timeout: time.Hour, Commands: map[manifest.Command]string{
+			manifest.Healthy: recipes.Call + c.recipe + " healthy"}}
 		r, p := Runner{env: shell.Env{c.env}}, host.Probe{Healthy: true}
 		c.want.Healthy = true
+		c.want.ListsPeers = c.want.Peers != ""
 		for late := time.Now().Add(5 * time.Minute); time.Now().Before(late) && p != c.want; time.Sleep(10 * time.Millisecond) {
 			r.addCluster(h.Context(), h.Name(), m, &p)
 			r.addPeers(h.Context(), h.Name(), m, &p)

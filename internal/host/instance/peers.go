@@ -25,11 +25,12 @@ func (r Runner) addPeers(ctx context.Context, envFile string, m manifest.Service
 	m.Commands = map[manifest.Command]string{recipes.Peers: line}
 	text, err := r.remembered(ctx, envFile, line, p, func() (string, error) {
 		o := r.Run(context.WithoutCancel(ctx), m, recipes.Peers)
-		return o.Stdout, o.Err()
+		return o.Stdout + "\n", o.Err() // an empty text would be no answer
 	})
 	if err == nil {
 		p.Peers, err = parsePeers(text)
 	}
+	p.ListsPeers = err == nil && text != ""
 	p.NoPeers = host.ErrorText(err)
 }
 

@@ -18,7 +18,7 @@ import (
 // carryCluster completes an instance from an earlier state. An answer is kept while the instance gives none, and a name from
 // the env file until it is known to be gone.
 func carryCluster(in *model.Instance, old model.Instance) {
-	if in.Peers == nil {
+	if in.Peers == nil && in.Program == old.Program {
 		in.Peers = old.Peers
 	}
 	id := lease.ClusterID(old)
@@ -43,6 +43,7 @@ func (a *Agent) withClusters(probed, recorded []model.Instance) {
 		in := &probed[i]
 		old := cmp.Or(model.Member{Services: recorded}.Instance(in.Service), &model.Instance{})
 		carryCluster(in, *old)
+		in.Peers = orNil(in.Peers)
 		in.FormerCluster = cmp.Or(old.FormerCluster, old.Cluster)
 		if in.FormerCluster == in.Cluster || in.Cluster == "" || a.renamed(*in) {
 			in.FormerCluster = ""

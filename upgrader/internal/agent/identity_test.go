@@ -84,10 +84,16 @@ func TestCluster_HandOverAcrossNames(t *testing.T) {
 
 func TestPeerAddresses_OnlyListedOnes(t *testing.T) {
 	inWorld(t, 2, func(w *world) {
-		w.host("n1").alter = func(p *host.Probe) { p.Peers = "127.42.0.2 127.42.0.9" }
+		w.host("n1").alter = func(p *host.Probe) { p.Peers, p.ListsPeers = "127.42.0.2 127.42.0.9", true }
 		w.wait(time.Minute)
 		for name, want := range map[string]string{"n1": "[] <nil>", "n2": "[127.42.0.2] <nil>"} {
 			expect(w, "addresses of "+name, fmt.Sprint(w.host(name).current.agent.PeerAddresses(w.picture.Members)), want)
 		}
+		w.host("n1").alter = nil
+		w.wait(time.Minute)
+		expect(w, "peers without an answer", len(w.picture.Members["n1"].Services[0].Peers), 2)
+		w.host("n1").alter = func(p *host.Probe) { p.ListsPeers = true }
+		w.wait(time.Minute)
+		expect(w, "peers after an empty answer", len(w.picture.Members["n1"].Services[0].Peers), 0)
 	})
 }

@@ -148,7 +148,9 @@ func (a *Agent) read(s host.Service, got host.Probe) reading {
 			DebVersion: a.debVersion(s), Packaged: s.Packaged, MaxUnavailable: s.MaxUnavailable, Issues: orNil(s.Issues)}}
 	r.Cluster, r.ClusterID = got.Cluster, got.ClusterID
 	r.ClusterFrom = got.ClusterFrom
-	r.Peers = orNil(strings.Fields(got.Peers))
+	if got.ListsPeers {
+		r.Peers = append([]string{}, strings.Fields(got.Peers)...) // nil would keep the earlier list
+	}
 	if recipes.KnowsCluster(s.Recipe) {
 		r.Program = s.Recipe
 	}
