@@ -720,7 +720,7 @@ components:
         Unknown: {type: string, description: why the updates could not be determined; the counts are then 0}
         Fixes: {type: array, items: {$ref: "#/components/schemas/Fixes"}}
         Refreshed: {type: string, format: date-time, description: the last successful refresh of its package lists}
-        RefreshError: {type: string, description: why the last daily refresh has failed}
+        RefreshError: {type: string, description: why the last refresh has failed}
         AsOf: {type: string, format: date-time, description: "with quick, the time of an earlier answer that stands in for a slow one"}
         NeedsReboot: {type: string, enum: ["yes", "no", unknown]}
         RebootReason: {type: string, description: "why it needs a reboot, or why that is unknown"}

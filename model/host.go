@@ -39,7 +39,7 @@ type HostStatus struct {
 	Fixes   []Fixes `json:",omitempty"` // of Packages
 	// Refreshed is the last successful refresh of the package lists, RFC 3339; empty if that is unknown.
 	Refreshed    string `json:",omitempty"`
-	RefreshError string `json:",omitempty"` // why the last daily refresh has failed
+	RefreshError string `json:",omitempty"` // why the last refresh has failed
 	// AsOf is set if this is an earlier answer, because a new one took longer than the caller would wait. RFC 3339.
 	AsOf string `json:",omitempty"`
 

@@ -207,7 +207,7 @@ func hostNotes(w io.Writer, h model.Host) (notes []string) {
 		notes = append(notes, "a new answer takes longer: list again, or wait for it with --quick=false")
 	}
 	if h.RefreshError != "" {
-		notes = append(notes, "the daily refresh of the package lists has failed: "+h.RefreshError)
+		notes = append(notes, "the last refresh of the package lists has failed: "+h.RefreshError)
 	}
 	if h.Unknown != "" && !h.Offline {
 		notes = append(notes, "the updates are unknown: "+h.Unknown)

@@ -97,7 +97,7 @@ const notesOf = (host) => [
   !host.Enabled && !host.Offline && "to allow patches and reboots, run `sudo theseus host enable` there",
   host.Unknown && !host.Offline && `the updates are unknown: ${host.Unknown}`,
   host.NeedsReboot === "unknown" && host.RebootReason && `the need for a reboot is unknown: ${host.RebootReason}`,
-  host.RefreshError && `the daily refresh of the package lists has failed: ${host.RefreshError}`,
+  host.RefreshError && `the last refresh of the package lists has failed: ${host.RefreshError}`,
   host.SecurityUnknown && `the security updates are unknown: ${host.SecurityUnknown}`,
   host.Stale && `unregistered units run replaced code: ${Object.keys(host.Stale).join(", ")}; use \`theseus host patch --restart-others\``,
   needProtection(host).length > 0 &&
