@@ -100,9 +100,14 @@ func hostListTable(w io.Writer, raw json.RawMessage) error {
 		table.WideUnless(undoes, "UNDO"), "+KERNEL", "STATE"}
 	var rows [][]string
 	for _, h := range all {
+		own := hostNotes(w, h)
+		if state, command, found := strings.Cut(h.State, ": see `theseus run "); found && h.Maintenance == nil { // a cell would fold it
+			h.State = state
+			own = slices.Insert(own, 0, "see `theseus run "+command)
+		}
 		rows = append(rows, []string{h.Name, orDash(label.Join(h.Labels)), orDash(h.Leads...),
 			describeUpdates(h), age(h.Refreshed), describeNeeds(h), describeUndo(h), h.Kernel, describeHostState(h)})
-		for _, note := range hostNotes(w, h) {
+		for _, note := range own {
 			if hostsOf[note] == nil {
 				notes = append(notes, note)
 			}

@@ -113,6 +113,10 @@ func TestFailedPatch_SaysCauseOnce(t *testing.T) {
 	for _, rows := range []table.Rows{whyTable, upgradeTable} {
 		wantScreen(t, rendered(t, "table", rows, runProfile{u}), cause, "healthy again", "run resume "+shortID, "its disk is full")
 	}
+	changed, planned, _ := strings.Cut(rendered(t, "wide", upgradeTable, runProfile{u}), "\nplanned:\n")
+	if strings.Count(changed, "  n1, n2\n") != 90 || strings.Count(planned, "  n3\n") != 90 {
+		t.Errorf("-o wide lacks packages:\n%s%s", changed, planned)
+	}
 	var out strings.Builder
 	(&transcriptPrinter{lines: &out, status: &out, printed: []string{}}).see(u)
 	cli.Report(&out, &upgradeFailed{u})

@@ -24,7 +24,7 @@ type hostRow struct {
 // Kernels and boot IDs are shown if boots is true, and otherwise only with -o wide. Nothing in said is repeated.
 func hostRows(w io.Writer, order model.HostRun, rows []hostRow, boots bool, said string) {
 	var cells [][]string
-	var checked, changed []hostRow
+	var checked, changed, planned []hostRow
 	slices.SortStableFunc(rows, func(a, b hostRow) int { return natural.Compare(a.name, b.name) })
 	for _, row := range rows {
 		if row.work == nil {
@@ -36,6 +36,7 @@ func hostRows(w io.Writer, order model.HostRun, rows []hostRow, boots bool, said
 			changed = append(changed, row)
 		} else if !row.work.Empty() {
 			work = "planned: " + work
+			planned = append(planned, row)
 		}
 		work += map[model.UndoResult]string{model.Undone: "; undone", model.UndoFailed: "; undo failed"}[hostrun.UndoResult(row.work)]
 		step := kind.StepWord(row.step, row.work)
@@ -45,6 +46,10 @@ func hostRows(w io.Writer, order model.HostRun, rows []hostRow, boots bool, said
 	table.Grid(w, []string{"HOST", "STEP", "WORK", table.WideUnless(boots, "KERNEL"), table.WideUnless(boots, "BOOT ID")}, cells)
 	table.Row(w, "")
 	packageChanges(w, order, changed)
+	if order.Patch && len(planned) > 0 && table.Wide(w) {
+		table.Row(w, "planned:")
+		packageChanges(w, order, planned)
+	}
 	hostNotes(w, "reason", rows, func(h hostRow) []string {
 		if h.step != string(model.StepFailed) && h.step != string(model.StepWaiting) {
 			return nil

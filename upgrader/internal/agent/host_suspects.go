@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/service/deb"
 	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -145,10 +146,12 @@ func (s suspects) findings(p ledger.Picture, own string, work model.HostWork) (f
 	named := map[string]bool{} // an operator undoes the same versions on many hosts
 	for _, id := range slices.Sorted(maps.Keys(s)) {
 		var again []string
+		var run string
 		what := "an earlier patch failed on "
 		for _, one := range s[id] {
 			if hasVersion(work.Packages, one.PackageChange) && !s.mayRetry(p, id, one, own, work) {
 				again = appendMissing(again, one.Name+" "+one.To)
+				run = cmp.Or(run, one.run)
 				if one.fate == withdrawn {
 					what = "an earlier patch was undone on "
 				}
@@ -163,7 +166,8 @@ func (s suspects) findings(p ledger.Picture, own string, work model.HostWork) (f
 			Ignored: slices.Contains(p.Upgrade.Options.Ignore, pass.FindingFailedUpdate),
 			What: what + cmp.Or(p.Members[id].Name, "a former member") + " after it had installed " + hazard.List(again, hostrun.Few) +
 				", which this patch would install too",
-			Remedy: "find the cause with `theseus run list`; on every host, hold a bad package or name it under exclude in host.yaml, " +
+			Remedy: "find the cause with `theseus run why " + target.Short(run) + "`; " +
+				"on every host, hold a bad package or name it under exclude in host.yaml, " +
 				"or wait for a later version; accept harmless ones with --ignore " + pass.FindingFailedUpdate})
 	}
 	return found
