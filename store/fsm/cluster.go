@@ -128,7 +128,14 @@ func removeMember(e entry, c MemberRemove) error {
 	if err != nil {
 		return err
 	}
+	b, err := behaviourIn(e.tx)
+	if err != nil {
+		return err
+	}
 	for _, run := range runs {
+		if b.keepsPatched && run.Completed && run.Archive.Hosts != nil {
+			continue
+		}
 		if err := haltForRemoval(e, run, c.ID); err != nil {
 			return err
 		}

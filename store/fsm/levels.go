@@ -65,6 +65,7 @@ type behaviour struct {
 	// From level 10.
 	joinsClusters   bool // see IdentityLevel
 	haltsOnRemoval  bool // a run halts if a member is removed in its turn
+	keepsPatched    bool // a completed patch or reboot keeps the row of a removed member
 	limitsObserving bool // each member has a quota for host.observe
 	catchesUpBeside bool // see CatchesUpBeside
 }
@@ -80,6 +81,7 @@ func behaviourAt(level int) behaviour {
 		retriesPatches:  level >= WholeHostLevel,
 		estate:          level >= EstateLevel,
 		joinsClusters:   level >= IdentityLevel,
+		keepsPatched:    level >= IdentityLevel,
 		haltsOnRemoval:  level >= IdentityLevel,
 		limitsObserving: level >= IdentityLevel,
 		catchesUpBeside: level >= IdentityLevel,

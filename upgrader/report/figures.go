@@ -103,7 +103,9 @@ func FiguresOf(p ledger.Picture) Figures {
 			f.Passes, f.Upgrade.Turn = passFigures(p), rollout.Limit(up)
 		}
 		for _, row := range pass.Shown(up).Members {
-			f.add(row, p.Members[row.ID], up)
+			if m, known := p.Members[row.ID]; known || !up.Completed {
+				f.add(row, m, up)
+			}
 		}
 	}
 	slices.SortFunc(f.Members, func(a, b MemberFigures) int { return natural.Compare(a.Name, b.Name) })

@@ -36,7 +36,7 @@ func readerAfter(t *testing.T, more ...fsm.Command) *Reader {
 		}
 	}
 	return New(Config{Notifications: func(ledger.Records) ([]string, error) { return nil, nil }, Records: s, Comparer: &compare.Comparer{},
-		Cluster: fakeCluster{}})
+		Cluster: fakeCluster{}, Actions: func(ledger.Picture) []report.Action { return nil }})
 }
 
 func TestIssues_MemberCannotAppend(t *testing.T) {
@@ -52,8 +52,8 @@ func TestPastRun_RemovedHostByShortID(t *testing.T) {
 	up := model.Upgrade{ID: fsm.New(fsm.OpHostsStart, nil).ID, Phase: model.PhaseStaged,
 		Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}, Members: []model.Progress{{ID: "1"}, {ID: "2"}}}
 	r := readerAfter(t, fsm.New(fsm.OpHostsStart, fsm.HostsStart{Upgrade: up}),
-		fsm.New(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: up.ID, From: model.PhaseChecking, To: model.PhaseFailed}),
-		fsm.New(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: up.ID}),
+		fsm.New(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: up.ID, From: model.PhaseChecking, To: model.PhaseFinished}),
+		fsm.New(fsm.OpUpgradeComplete, fsm.UpgradeComplete{ID: up.ID, Without: []string{"1", "2"}}),
 		fsm.New(fsm.OpMemberRevoke, fsm.MemberRevoke{ID: "2"}), fsm.New(fsm.OpMemberRemove, fsm.MemberRemove{ID: "2"}))
 	if runs, err := r.Runs(true); err != nil || fmt.Sprint(runs[0].Hosts) != "[n1 n2]" {
 		t.Errorf("the list: %+v, %v", runs, err)

@@ -77,7 +77,7 @@ func Brief(w io.Writer, name string, texts ...string) {
 
 // Abridged leaves out the middle of a long message, which begins with its cause and ends with its result or remedy.
 func Abridged(text string) string {
-	const head, tail = 650, 250
+	const head, tail = 650, 600 // the tail may hold a second cause, that of the undo
 	if len(text) <= head+tail {
 		return text
 	}
