@@ -313,6 +313,7 @@ packages: test-packages
 machines:
 	@$(call provide,runsv=runit lintian rpm podman crun ansible-playbook=ansible-core unzip \
 		qemu-system-x86_64=qemu-system-x86 qemu-img=qemu-utils sfdisk=fdisk mke2fs=e2fsprogs dpkg-parsechangelog=dpkg-dev)
+	@test -e /usr/share/OVMF/OVMF_VARS_4M.ms.fd || $(call install,ovmf)
 
 install = { $(root) apt-get update -qq && $(root) apt-get install -y -qq --no-install-recommends $(1); }
 # provide takes PROGRAM or PROGRAM=PACKAGE, and installs the missing ones together, because each call of apt takes seconds.

@@ -31,9 +31,9 @@ const (
 	powerCut = "echo b > /proc/sysrq-trigger"
 )
 
-func newKernelLab(t *testing.T) *kernelLab {
+func newKernelLab(t *testing.T, variant lab.BootVariant) *kernelLab {
 	l := &kernelLab{hostLab: bootHosts(t, v100, 2)}
-	l.VirtualImage = must[lab.VirtualImage](t)(builder.VirtualImage(t.Context()))
+	l.VirtualImage = must[lab.VirtualImage](t)(builder.VirtualImage(t.Context(), variant))
 	l.vm = must[*lab.VirtualHost](t)(l.AddVirtualHost(testContext(t), l.VirtualImage))
 	check(t, l.vm.PowerOn())
 	t.Cleanup(func() {
@@ -106,14 +106,14 @@ func (l *kernelLab) wantMember(kernel, failed string) {
 
 func (l *kernelLab) wantLoaderAsBefore() {
 	l.t.Helper()
-	const script = "cat /boot/grub/custom.cfg; find /boot -name '*theseus*'; find /etc/systemd -type f -name 'theseus-trial*'"
+	const script = "cat /boot/grub/custom.cfg; find /boot /etc/kernel -name '*theseus*'; find /etc/systemd -type f -name 'theseus-trial*'"
 	if got := l.inVM(script); got != operatorsMenu {
 		l.t.Errorf("custom.cfg and the files of Theseus are:\n%s", got)
 	}
 }
 
 func TestKernel_BadOnesFallBack(t *testing.T) {
-	l := newKernelLab(t)
+	l := newKernelLab(t, lab.BIOS)
 	l.limitTrial("45s")
 	l.configure("after: echo broken by a trigger > /boot/initrd.img-" + l.OldKernel)
 	for _, c := range []struct {
@@ -134,12 +134,42 @@ func TestKernel_BadOnesFallBack(t *testing.T) {
 	wantWords(t, l.theseus(0, "host list"), "pinned", l.OldKernel)
 	l.run("reboot", 0, 0, 1)
 	l.wantMember(l.OldKernel, l.NewKernel)
-	wantWords(t, l.inVM("theseus host disable"), "the next boot uses kernel "+l.NewKernel)
+	wantWords(t, l.inVM("theseus host disable --unpin"), "the next boot uses kernel "+l.NewKernel)
 	l.wantLoaderAsBefore()
 }
 
+// badThenGood offers a kernel that finds no disk, and then a good one, each with a login open. sign is the first one's complaint.
+func (l *kernelLab) badThenGood(sign string) {
+	t := l.t
+	l.limitTrial("1h")
+	l.offer(lab.NoDiskDriver)
+	check(t, l.vm.LogIn(testContext(t)))
+	wantWords(t, l.run("patch", 7, 1, 1), "kernel "+l.NewKernel+" failed its trial boot")
+	wantWords(t, l.vm.Console(), sign)
+	l.wantMember(l.OldKernel, l.NewKernel)
+	wantWords(t, l.inVM("theseus host disable; theseus host enable"), "stays pinned")
+
+	l.offer(lab.GoodKernel)
+	check(t, l.vm.LogIn(testContext(t)))
+	l.run("patch", 0, 1, 0)
+	l.wantMember(l.NewKernel, "")
+	l.wantLoaderAsBefore()
+}
+
+func TestKernel_Initrdless(t *testing.T) {
+	l := newKernelLab(t, lab.Initrdless)
+	wantWords(t, l.vm.Console(), "Unable to mount root fs") // the host's own entry needs two attempts
+	l.badThenGood("Gave up waiting for root")
+}
+
+func TestKernel_SecureBoot(t *testing.T) {
+	l := newKernelLab(t, lab.SecureBoot)
+	wantWords(t, l.inVM("mokutil --sb-state; findmnt --target /boot"), "SecureBoot enabled", "/dev/mapper/lab-root")
+	l.badThenGood("dracut-initqueue")
+}
+
 func TestKernel_GoodOneStays(t *testing.T) {
-	l := newKernelLab(t)
+	l := newKernelLab(t, lab.BIOS)
 	l.limitTrial("1h")
 	l.offer(lab.GoodKernel)
 	wantWords(t, l.theseus(0, "host patch --on vm --dry-run"), "fallback to kernel "+l.OldKernel)
@@ -161,7 +191,7 @@ func TestKernel_GoodOneStays(t *testing.T) {
 }
 
 func TestKernel_PowerCutOnTrial(t *testing.T) {
-	l := newKernelLab(t)
+	l := newKernelLab(t, lab.BIOS)
 	l.limitTrial("1h")
 
 	t.Log("once the new kernel has reached the cluster")
@@ -191,7 +221,7 @@ func TestKernel_PowerCutOnTrial(t *testing.T) {
 
 // This test also cuts the power after the installation, and once the trial is armed.
 func TestKernel_BootOnLVM(t *testing.T) {
-	l := newKernelLab(t)
+	l := newKernelLab(t, lab.BIOS)
 	l.inVM(`umount /boot/efi; vgcreate lab /dev/vda3; lvcreate --name boot --size 300M lab; mke2fs -q -t ext4 -d /boot /dev/lab/boot
 		rm -r /boot/*; echo '/dev/lab/boot /boot ext4 defaults 0 0' >> /etc/fstab; systemctl daemon-reload; mount /boot
 		grub-install /dev/vda; update-grub`)
@@ -211,6 +241,10 @@ func TestKernel_BootOnLVM(t *testing.T) {
 	l.wantMember(l.OldKernel, l.NewKernel)
 
 	postrm := must[[]byte](t)(os.ReadFile(builder.Root() + "/deploy/package/deb/postrm"))
-	l.inVM("systemctl stop theseusd; sh -s purge <<'END'\n" + string(postrm) + "END")
+	const installed = "run-parts --regex theseus /etc/kernel/postinst.d --arg " // as a kernel's package does
+	l.inVM(installed + "7.0.0-1-amd64")
+	wantWords(t, l.inVM("systemctl stop theseusd; sh -s purge <<'END'\n"+string(postrm)+"END"), "stays pinned")
+	l.inVM(installed + l.NewKernel + "; grep Theseus /boot/grub/custom.cfg")
+	l.inVM(installed + "7.0.0-1-amd64")
 	l.wantLoaderAsBefore()
 }

@@ -18,19 +18,25 @@ import (
 // qemu emulates the processor, so that it needs no /dev/kvm.
 const qemu = "qemu-system-x86_64 -accel tcg -m 1024 -display none -vga none -device virtio-rng-pci"
 
-// VirtualHost is a Debian 12 host with its own disk, GRUB and kernel. A Network can have one.
+// secureFirmware is OVMF with Microsoft's keys. Changes to its variables last until the power is cut.
+const secureFirmware = "-machine q35,smm=on -global driver=cfi.pflash01,property=secure,value=on " +
+	"-drive if=pflash,format=raw,readonly=on,file=/usr/share/OVMF/OVMF_CODE_4M.secboot.fd " +
+	"-drive if=pflash,format=raw,snapshot=on,file=/usr/share/OVMF/OVMF_VARS_4M.ms.fd"
+
+// VirtualHost is a Debian 12 host with its own disk, GRUB and kernel, and with sshd and logind. A Network can have one.
 type VirtualHost struct {
 	Name, IP string
 
 	network *Network
+	variant BootVariant
 	dir     string
 	process *exec.Cmd // nil while the power is off
 }
 
 // AddVirtualHost connects a host whose power is off. Call its PowerOff before the network's Close.
 func (n *Network) AddVirtualHost(ctx context.Context, image VirtualImage) (*VirtualHost, error) {
-	v := &VirtualHost{Name: "vm", IP: "192.0.2.200", network: n, dir: filepath.Dir(n.Shared)}
-	if _, err := Output(ctx, v.dir, nil, "qemu-img", "create", "-f", "qcow2", "-F", "raw", "-b", image.dir+"/disk", "vm.disk"); err != nil {
+	v := &VirtualHost{Name: "vm", IP: "192.0.2.200", network: n, variant: image.variant, dir: filepath.Dir(n.Shared)}
+	if _, err := Output(ctx, v.dir, nil, "qemu-img", "create", "-f", "qcow2", "-F", "raw", "-b", image.file("disk"), "vm.disk"); err != nil {
 		return nil, err
 	}
 	return v, n.bridge.ip(ctx, "tuntap add vm mode tap", "link set vm master br0 up")
@@ -42,6 +48,9 @@ func (v *VirtualHost) PowerOn() error {
 		"-chardev", "file,id=log,append=on,path=" + v.dir + "/vm.console", "-serial", "chardev:log",
 		"-drive", "if=virtio,file=" + v.dir + "/vm.disk", "-nic", "tap,ifname=vm,script=no,downscript=no,model=virtio-net-pci",
 	})
+	if v.variant == SecureBoot {
+		line = append(line, strings.Fields(secureFirmware)...)
+	}
 	process := exec.Command(line[0], line[1:]...)
 	process.Stderr = os.Stderr
 	process.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // the scheduler shares the CPU by session
@@ -70,6 +79,14 @@ func (v *VirtualHost) Console() string {
 // Run waits until the host is up, and is then like Host.Run.
 func (v *VirtualHost) Run(ctx context.Context, script string) (string, error) {
 	return v.run(ctx, script, "")
+}
+
+// LogIn opens a login by ssh, which lasts until the host's next boot.
+func (v *VirtualHost) LogIn(ctx context.Context) error {
+	_, err := v.Run(ctx, `systemctl start ssh systemd-user-sessions
+		systemd-run --unit lab-login ssh -tt -o StrictHostKeyChecking=accept-new admin@localhost sleep infinity
+		until systemctl is-active user@1000; do systemctl is-active lab-login; sleep 2; done`)
+	return err
 }
 
 // Share replaces a directory in the host's SharedDir with a copy of the network's.

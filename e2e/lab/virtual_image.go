@@ -13,15 +13,28 @@ import (
 //go:embed virtual_image.sh
 var imageScript string
 
+// BootVariant is the way in which a VirtualHost boots.
+type BootVariant string
+
+const (
+	BIOS BootVariant = "bios" // with initramfs-tools, and the root on a partition
+	// Initrdless is BIOS with the GRUB entries of Ubuntu's cloud images. An entry tries its kernel without an initrd first.
+	// Here that attempt always panics, because the disk's driver is a module.
+	Initrdless BootVariant = "initrdless"
+	SecureBoot BootVariant = "secure-boot" // with UEFI, shim and dracut; the root and /boot are on LVM
+)
+
 // VirtualImage is the disk of a VirtualHost, and the files of a newer kernel. Both kernels are Debian's.
 type VirtualImage struct {
 	OldKernel, NewKernel string // releases
+	variant              BootVariant
 	dir                  string
 }
 
-// VirtualImage takes minutes to build the image, and keeps it in .build until `make clean`.
-func (b *Builder) VirtualImage(ctx context.Context) (image VirtualImage, err error) {
-	image.dir = filepath.Join(b.root, ".build", "debian-virtual-2") // raise the number whenever imageScript changes
+// VirtualImage takes minutes to build the images of all variants, and keeps them in .build until `make clean`.
+func (b *Builder) VirtualImage(ctx context.Context, variant BootVariant) (image VirtualImage, err error) {
+	image.variant = variant
+	image.dir = filepath.Join(b.root, ".build", "debian-virtual-3") // raise the number whenever imageScript changes
 	_, err = b.Once("debian-virtual", func(string) error {
 		if _, err := os.Stat(image.dir); err == nil {
 			return nil
@@ -43,6 +56,8 @@ func (b *Builder) VirtualImage(ctx context.Context) (image VirtualImage, err err
 	return image, err
 }
 
+func (i VirtualImage) file(name string) string { return filepath.Join(i.dir, string(i.variant), name) }
+
 // KernelFault is a defect of the package from KernelDebs.
 type KernelFault string
 
@@ -60,7 +75,7 @@ const (
 func (i VirtualImage) KernelDebs(version string, fault KernelFault) ([]Deb, error) {
 	kernel := Deb{Name: "linux-image-" + i.NewKernel, Version: version}
 	kernel.Files = map[string]string{"/DEBIAN/postinst": "#!/bin/sh\nupdate-grub\n"}
-	tree := os.DirFS(filepath.Join(i.dir, string(fault)))
+	tree := os.DirFS(i.file(string(fault)))
 	err := fs.WalkDir(tree, ".", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
