@@ -1,10 +1,10 @@
 package adopt
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/theseusd/theseus/internal/host"
@@ -82,15 +82,12 @@ func TestRoot_KeepsAwayFromWholeHost(t *testing.T) {
 func TestRegister_StartsHelperFirst(t *testing.T) {
 	fakehost.Run(t, func(h *fakehost.Host) {
 		r := Registration{service: FakeApp}
-		h.Unit(host.HelperUnit)
+		var first atomic.Bool
 		h.On("Start "+host.HelperUnit, func() error {
-			if disk.Exists(r.File()) {
-				return errors.New("theseusd has already probed, and found no helper")
-			}
+			first.Store(!disk.Exists(r.File()))
 			return nil
 		})
-		if notes := fmt.Sprint(Must(r.Register(h.Context()))); strings.Contains(notes, "needs the root helper") {
-			h.Check(errors.New(notes))
-		}
+		Must(r.Register(h.Context()))
+		fakehost.Equal(h, first.Load(), true)
 	})
 }
