@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/model"
@@ -47,7 +48,8 @@ func TestService_FailoverBeforePointOfNoReturn(t *testing.T) {
 	check(t, lab.Until(ctx, "n1 to be safe to stop", func() (bool, error) { return safe(m).Status == http.StatusOK, nil }))
 }
 
-// A member is down during an upgrade of theseusd and then during one of a service.
+// A member is down during an upgrade of theseusd and then during one of a service. It returns while a restart
+// waits for its window.
 func TestService_MemberMissesBothUpgrades(t *testing.T) {
 	t.Parallel()
 	c, kv := newKV(t, nil)
@@ -63,6 +65,10 @@ func TestService_MemberMissesBothUpgrades(t *testing.T) {
 		must[string](t)(c.CLI(ctx, m, "system", "upgrade", "complete", "--without", late.Name))
 		statusWhen(t, c, m, "the completion", func(s lab.Status) bool { return s.Completed })
 	}
+	closed := time.Now().UTC().AddDate(0, 0, 3).Format("Mon") + " 02:00-05:00 UTC"
+	options := `{"exclude":["` + late.Name + `"],"ignore":["quorum"],"window":"` + closed + `"}`
+	a, err := c.Do(ctx, m, lab.Text("POST", "/api/v3/services/kv/restart", "", options))
+	answered(t, a, err, http.StatusAccepted)
 	check(t, late.Start())
 	check(t, lab.Until(ctx, "n3 to catch up with both", func() (bool, error) {
 		now, err := c.Look(ctx)
