@@ -298,7 +298,7 @@ lint:
 
 # Programs that the tests need, installed if missing: first those of make test, then the others.
 test-packages:
-	@$(call provide,getcap=libcap2-bin setcap=libcap2-bin curl ip=iproute2 /lib/systemd/systemd=systemd mmdebstrap)
+	@$(call provide,getcap=libcap2-bin setcap=libcap2-bin curl ip=iproute2 /lib/systemd/systemd=systemd mmdebstrap ssh=openssh-client)
 
 packages: test-packages
 	@$(call provide,minisign openssl chromium etcdctl=etcd-client redis-check-rdb=redis-tools \

@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"context"
-	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -189,20 +188,30 @@ func paste(t *testing.T, dir string, env []string, name, before string, shell ..
 // runBlocks runs blocks in one shell, and compares their output with their pages.
 func runBlocks(t *testing.T, dir string, env []string, before string, all []block, shell ...string) {
 	t.Helper()
+	pasteBlocks(t, before, all, func(script string) (string, error) {
+		file := filepath.Join(t.TempDir(), "pasted")
+		check(t, os.WriteFile(file, []byte(script), 0o600))
+		out, err := os.CreateTemp(t.TempDir(), "out")
+		check(t, err)
+		defer out.Close()
+		cmd := exec.CommandContext(testContext(t), shell[0], append(shell[1:], file)...)
+		cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, env, out, out // a file, so that background processes hold no pipe open
+		err = cmd.Run()
+		return string(must[[]byte](t)(os.ReadFile(out.Name()))), err
+	})
+}
+
+// pasteBlocks passes the blocks to run as one script, and compares the output of each with its page.
+func pasteBlocks(t *testing.T, before string, all []block, run func(script string) (output string, err error)) {
+	t.Helper()
 	all = slices.DeleteFunc(all, func(b block) bool { return b.notRun != "" })
 	const mark = "=== next block ===\n"
 	script := before + "\n"
 	for _, b := range all {
 		script += "echo '" + strings.TrimSpace(mark) + "'\n" + b.code
 	}
-	file := filepath.Join(t.TempDir(), "pasted")
-	check(t, os.WriteFile(file, []byte(script), 0o600))
-	out, err := os.CreateTemp(t.TempDir(), "out")
-	check(t, err)
-	cmd := exec.CommandContext(testContext(t), shell[0], append(shell[1:], file)...)
-	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, env, out, out // a file, so that background processes hold no pipe open
-	err = errors.Join(cmd.Run(), out.Close())
-	printed := strings.Split(string(must[[]byte](t)(os.ReadFile(out.Name()))), mark)
+	output, err := run(script)
+	printed := strings.Split(output, mark)
 	t.Log(printed[0])
 	for i, text := range printed[1:] {
 		t.Logf("%s:%d:\n%s", all[i].page, all[i].line, text)

@@ -46,7 +46,13 @@ func newBareHostLab(t *testing.T, build lab.Build) hostLab {
 // bootHosts is like newBareHostLab for any number of hosts.
 func bootHosts(t *testing.T, build lab.Build, hosts int) hostLab {
 	t.Helper()
-	l := bootEmptyHosts(t, hosts)
+	return bootEmptyHosts(t, hosts).withMembers(build)
+}
+
+// withMembers makes a cluster of the hosts.
+func (l hostLab) withMembers(build lab.Build) hostLab {
+	t := l.t
+	t.Helper()
 	bin := binaries(t, build)
 	check(t, l.InstallEvents(testContext(t)))
 	l.password = must[string](t)(l.SetUpTheseus(testContext(t), bin))
@@ -58,7 +64,11 @@ func bootHosts(t *testing.T, build lab.Build, hosts int) hostLab {
 func bootEmptyHosts(t *testing.T, hosts int) hostLab {
 	t.Helper()
 	needs.Root(t)
-	root := must[string](t)(builder.HostRoot(testContext(t)))
+	return bootRoot(t, must[string](t)(builder.HostRoot(testContext(t))), hosts)
+}
+
+func bootRoot(t *testing.T, root string, hosts int) hostLab {
+	t.Helper()
 	ctx, dir := testContext(t), must[string](t)(os.MkdirTemp("", "theseus-hosts-"))
 	network, err := lab.BootNetwork(ctx, dir, root, hosts)
 	l := hostLab{t: t, Network: network, apt: network.NewRepository()}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -33,25 +32,6 @@ func TestHosts_PatchAndMaintain(t *testing.T) {
 	l.step("audit", checkAudit)
 	l.step("package for the hosts", checkPackageForHosts)
 	l.step("offline", checkOfflinePatch)
-}
-
-// walkStep returns the blocks of one numbered step of a walk in the manual.
-func walkStep(t *testing.T, page, number string) []block {
-	t.Helper()
-	all := blocksOf(t, filepath.Join(builder.Root(), "docs", page))
-	all = slices.DeleteFunc(all, func(b block) bool { return !strings.HasPrefix(b.step, number+". ") })
-	if len(all) == 0 {
-		t.Fatalf("%s has no step %s", page, number)
-	}
-	return all
-}
-
-// walk runs a step of a walk on the operator's machine, and compares its output.
-func (l hostLab) walk(page, number string) {
-	l.t.Helper()
-	env := slices.Concat(l.CLI(l.t.Context(), l.Hosts[0], l.password).Env,
-		[]string{"PATH=" + l.shared("bin") + ":" + os.Getenv("PATH"), "THESEUS_PROBATION=1s", asOnTerminal})
-	runBlocks(l.t, l.t.TempDir(), env, "", walkStep(l.t, page, number), append(l.Enter(), "sh", "-eu")...)
 }
 
 // One host undoes the lab's set-up, and repeats it.

@@ -50,8 +50,9 @@ func TestHosts_Undo(t *testing.T) {
 	must[lab.DebianPatch](t)(l.InstallDebian(ctx, must[string](t)(builder.HostRoot(ctx)), l.apt, packages, nil))
 	check(t, l.Each(ctx, l.EtcdSettings(5*time.Second)+`echo '# mine' | tee -a /etc/default/ssh /etc/ssh/sshd_config
 		apt-get clean; systemctl daemon-reload; systemctl start etcd ssh; theseus service register --yes; theseus host enable`))
-	enable := walkStep(t, undoWalk, "1")[0]
-	wantShown(t, enable, l.onEach(strings.TrimPrefix(enable.code, "sudo "))[0])
+	for _, h := range l.Hosts {
+		l.walkOn(h, undoWalk, "1")
+	}
 	l.awaitHealthy("etcd")
 	const edits = "md5sum /etc/default/{etcd,ssh} /etc/ssh/sshd_config; systemctl is-active etcd ssh"
 	const state = "PACKAGES='etcd-server openssh-server'; " + packageState + "; ls /etc/ssh/sshd_config.d; " + edits

@@ -20,36 +20,41 @@ import (
 
 func TestWalk_PatchCluster(t *testing.T) {
 	t.Parallel()
-	l, apt := newEtcdWalkLab(t)
-	register := walkStep(t, patchWalk, "1")[0]
-	for _, printed := range l.onEach(strings.ReplaceAll(register.code, "sudo ", "")) {
-		t.Log(printed)
-		wantShown(t, register, printed)
+	l := bootEmptyHosts(t, 4)
+	desk := l.Hosts[3] // a login on a member would end with its reboot
+	l.Network = l.Part("n1", "n2", "n3")
+	l = l.withMembers(v100)
+	apt := l.offerEtcdWalk()
+	l.on(desk, "install /share/bin/theseus /usr/local/bin; echo '"+l.password+"' | theseus login https://"+l.Hosts[0].IP+
+		":8092 --ca-cert /share/ca.pem --user admin")
+	for _, h := range l.Hosts {
+		l.walkOn(h, patchWalk, "1")
 	}
 	l.awaitHealthy("etcd")
 	l.awaitHosts(func(all []model.Host) bool {
 		return !slices.ContainsFunc(all, func(h model.Host) bool { return h.Updates != 1 || !h.Enabled })
 	})
 	l.walk(patchWalk, "2")
-	l.walk(patchWalk, "3")
+	l.walkOn(desk, patchWalk, "3")
 	must[string](t)(apt.OfferEtcd(testContext(t), lab.EtcdPanics))
 	l.walk(patchWalk, "4")
 }
 
-// newEtcdWalkLab returns three hosts with an unregistered etcd, and an archive with a good update of it.
-func newEtcdWalkLab(t *testing.T) (hostLab, *lab.Repository) {
-	l, ctx := newBareHostLab(t, v100), testContext(t)
+// offerEtcdWalk gives the hosts an unregistered etcd, and returns an archive with a good update of it.
+func (l hostLab) offerEtcdWalk() *lab.Repository {
+	t, ctx := l.t, testContext(l.t)
 	apt := l.NewSecurityRepository()
 	must[lab.DebianPatch](t)(l.InstallDebian(ctx, must[string](t)(builder.HostRoot(ctx)), apt, []string{"etcd-server"}, nil))
 	must[string](t)(apt.OfferEtcd(ctx, lab.EtcdNeedsReboot))
 	check(t, l.Each(ctx, l.EtcdSettings(5*time.Second)+"systemctl daemon-reload; systemctl start etcd; apt-get update -qq"))
-	return l, apt
+	return apt
 }
 
 // The first host that goes back has no quorum, so its turn fails.
 func TestWalk_UndoWithAllInstancesDown(t *testing.T) {
 	t.Parallel()
-	l, _ := newEtcdWalkLab(t)
+	l := newBareHostLab(t, v100)
+	l.offerEtcdWalk()
 	l.onEach("theseus service register --yes; theseus host enable --undo; dpkg-query --show etcd-server > version")
 	l.awaitHealthy("etcd")
 	l.theseus(0, patchNow+" --no-reboot")

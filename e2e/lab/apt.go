@@ -152,21 +152,24 @@ func DebianBuilds(ctx context.Context, names ...string) (oldest, newest []string
 }
 
 func buildsIn(ctx context.Context, env, names []string) (oldest, newest []string, err error) {
+	offers, err := Output(ctx, "/", env, "apt-cache", append([]string{"madison"}, names...)...)
+	if err != nil {
+		return nil, nil, err
+	}
+	builds := map[string][]string{} // newest first
+	for line := range strings.Lines(offers) {
+		if fields := strings.Split(line, "|"); strings.HasSuffix(strings.TrimSpace(line), "Packages") {
+			name := strings.TrimSpace(fields[0])
+			builds[name] = append(builds[name], name+"="+strings.TrimSpace(fields[1]))
+		}
+	}
 	for _, name := range names {
-		offers, err := Output(ctx, "/", env, "apt-cache", "madison", name)
-		if err != nil {
-			return nil, nil, err
-		}
-		var versions []string // newest first
-		for line := range strings.Lines(offers) {
-			if fields := strings.Split(line, "|"); strings.HasSuffix(strings.TrimSpace(line), "Packages") {
-				versions = append(versions, strings.TrimSpace(fields[1]))
-			}
-		}
-		if len(versions) == 0 {
+		offered := builds[name]
+		if len(offered) == 0 {
 			return nil, nil, fmt.Errorf("apt offers no package %s: run apt-get update", name)
 		}
-		oldest, newest = append(oldest, name+"="+versions[len(versions)-1]), append(newest, name+"="+versions[0])
+		oldest = append(oldest, offered[len(offered)-1])
+		newest = append(newest, offered[0])
 	}
 	return oldest, newest, nil
 }

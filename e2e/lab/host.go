@@ -30,37 +30,6 @@ type Host struct {
 	broken  atomic.Pointer[error] // why a reboot has failed
 }
 
-// trimBoot leaves only the journal and D-Bus among the units that start at boot. The others need devices.
-const trimBoot = `cd "$1"; rm -rf lib/systemd/system/*.wants etc/systemd/system/*.wants etc/apt/sources.list etc/apt/sources.list.d/*
-mkdir -p lib/systemd/system/sysinit.target.wants var/log/journal
-for unit in systemd-journald.service systemd-journal-flush.service dbus.socket; do ln -s ../$unit lib/systemd/system/sysinit.target.wants; done`
-
-// HostRoot returns the files of a minimal Debian with systemd and without apt sources. They take a minute to
-// install, so they are kept in .build until `make clean`.
-func (b *Builder) HostRoot(ctx context.Context) (string, error) {
-	if err := checkRelease(); err != nil {
-		return "", err
-	}
-	// Raise the number whenever the installed files change.
-	kept := filepath.Join(b.root, ".build", "debian-host-1"+OnDebian("", "-trixie"))
-	_, err := b.Once("debian-host", func(string) error {
-		if _, err := os.Stat(kept); err == nil {
-			return nil
-		}
-		partial := fmt.Sprint(kept, ".", os.Getpid())
-		if err := os.MkdirAll(partial, 0o755); err != nil {
-			return err
-		}
-		_, err := Output(ctx, "/", nil, "mmdebstrap", "--quiet", "--variant=minbase", "--include=systemd,dbus,procps",
-			"--customize-hook="+trimBoot, OnDebian("bookworm", "trixie"), partial)
-		if err != nil {
-			return err
-		}
-		return os.Rename(partial, kept)
-	})
-	return kept, err
-}
-
 func (h *Host) disk() string { return filepath.Join(h.dir, "layer") }
 
 // makeDisk creates the layer that keeps the host's changes to its root. names is its /etc/hosts.
@@ -107,6 +76,9 @@ func (h *Host) boot(ctx context.Context) error {
 		"ROOT=" + h.root, "BOOT_ID=" + id, "SHARED_AT=" + SharedDir, "JOIN=nsenter --net=" + h.namespace.path(), "TARGET=multi-user.target",
 		"UNITS=/run/units:", // the colon adds systemd's usual directories
 	}}
+	if _, err := os.Stat(h.root + stockUpdates); err == nil {
+		m.bootEnv = append(m.bootEnv, "STOCK=1")
+	}
 	h.boots.Add(1)
 	if err := m.boot(ctx); err != nil {
 		return fmt.Errorf("boot %s: %w", h.Name, err)
@@ -187,5 +159,8 @@ exec %[1]s --no-fork env HOME=/root sh -c '[ "$(cat /etc/machine-id)" = %[2]s ] 
 
 func (h *Host) writeShell(m *Machine) error {
 	script := fmt.Sprintf(shellScript, strings.Join(m.Enter(), " "), h.machineID)
-	return errors.Join(os.WriteFile(h.Shell()+".new", []byte(script), 0o755), os.Rename(h.Shell()+".new", h.Shell()))
+	if err := os.WriteFile(h.Shell()+".new", []byte(script), 0o755); err != nil {
+		return err
+	}
+	return os.Rename(h.Shell()+".new", h.Shell())
 }

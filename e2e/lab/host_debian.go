@@ -10,7 +10,7 @@ import (
 // debianDownload is a script that runs on this machine. It resolves dependencies against the packages that the
 // hosts have installed.
 const debianDownload = `mkdir -p base/partial oldest newest
-apt-get install -qq --download-only --no-install-recommends -o Dir::State::status="$ROOT/var/lib/dpkg/status" -o Dir::Cache="$PWD" -o Dir::Cache::archives=base \
+apt-get install -qq --download-only --reinstall --no-install-recommends -o Dir::State::status="$ROOT/var/lib/dpkg/status" -o Dir::Cache="$PWD" -o Dir::Cache::archives=base \
 	-o Debug::NoLocking=true -o APT::Sandbox::User=root $PACKAGES
 [ -z "$OLDEST" ] || { (cd oldest; apt-get download -qq $OLDEST); (cd newest; apt-get download -qq $NEWEST); }
 for build in $OLDEST; do rm -f base/"${build%%=*}"_*.deb; done`

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"sync"
 )
 
@@ -39,13 +40,13 @@ var trixieLists struct {
 }
 
 // AptEnv returns an environment in which this machine's apt offers the packages of the hosts' release. root comes
-// from HostRoot, and is passed on as ROOT.
+// from HostRoot or StockRoot, and is passed on as ROOT.
 func AptEnv(ctx context.Context, root string) ([]string, error) {
 	env := append(os.Environ(), "ROOT="+root)
 	if OnDebian(true, false) {
 		return env, nil
 	}
-	env = append(env, "APT_CONFIG="+root+"-apt/apt.conf")
+	env = append(env, "APT_CONFIG="+filepath.Dir(root)+"/trixie-apt/apt.conf")
 	trixieLists.Do(func() { _, trixieLists.err = Output(ctx, "/", env, "sh", "-ec", fetchTrixieLists) })
 	return env, trixieLists.err
 }

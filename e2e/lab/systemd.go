@@ -36,6 +36,7 @@ exec $JOIN unshare --cgroup --mount --pid --uts --ipc $NET --propagation private
 `
 
 // bootScript sets up the machine's root and execs systemd. A Host sets BOOT_ID, and brings its own layer.
+// Only a stock host runs generators, and logs the messages of systemd itself.
 const bootScript = `
 [ -z "$NET" ] || ip link set lo up
 [ -n "$BOOT_ID" ] || mount -t tmpfs -o mode=755 tmpfs "$DIR/layer"
@@ -63,7 +64,9 @@ for name in null zero full random urandom tty; do
 	touch "$root/dev/$name"
 	mount --bind "/dev/$name" "$root/dev/$name"
 done
-ln -s pts/ptmx "$root/dev/ptmx" # for PrivateDevices=
+mkdir "$root/dev/pts"
+mount -t devpts -o newinstance,ptmxmode=666,gid=5,mode=620 devpts "$root/dev/pts"
+ln -s pts/ptmx "$root/dev/ptmx"
 mkdir -p "$root/run/units" "$root/run/none" "$root/run/disk" "$root${SHARED_AT:=$SHARED}"
 mount --bind "$DIR/layer/upper" "$root/run/disk"
 cp -R "$DIR/units/." "$root/run/units"
@@ -72,9 +75,12 @@ mkdir "$root/run/old"
 cd "$root"
 pivot_root . run/old
 umount -l /run/old
-exec env -i container=theseus PATH="$PATH" LANG=C \
-	SYSTEMD_UNIT_PATH="$UNITS" SYSTEMD_GENERATOR_PATH=/run/none SYSTEMD_ENVIRONMENT_GENERATOR_PATH=/run/none \
-	/lib/systemd/systemd --system --unit="${TARGET:-basic.target}" --show-status=no --log-target=null
+log=journal
+if [ -z "$STOCK" ]; then
+	log=null generators="SYSTEMD_GENERATOR_PATH=/run/none SYSTEMD_ENVIRONMENT_GENERATOR_PATH=/run/none"
+fi
+exec env -i container=theseus PATH="$PATH" LANG=C SYSTEMD_UNIT_PATH="$UNITS" $generators setpriv --bounding-set -sys_time,-sys_module \
+	/lib/systemd/systemd --system --unit="${TARGET:-basic.target}" --show-status=no --log-target=$log
 `
 
 // targets are the targets that a service with default dependencies needs.

@@ -1,0 +1,90 @@
+package e2e
+
+import (
+	_ "embed"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/testrig/needs"
+)
+
+//go:embed testdata/life.sh
+var ordinaryLife string
+
+// ubuntuDefaults lets a socket start sshd, and needrestart restart services without asking.
+const ubuntuDefaults = `systemctl disable --quiet --now ssh.service; systemctl enable --quiet --now ssh.socket
+echo '$nrconf{restart} = "a";' > /etc/needrestart/conf.d/automatic.conf`
+
+// stockLab is three stock servers with Debian's etcd, set up with the README's commands.
+type stockLab struct {
+	hostLab
+	root string
+}
+
+func newStockLab(t *testing.T, packages ...string) stockLab {
+	t.Helper()
+	needs.Root(t)
+	root := must[string](t)(builder.StockRoot(testContext(t)))
+	l, ctx := bootRoot(t, root, 3).withMembers(v100), testContext(t)
+	l.apt = l.NewSecurityRepository()
+	must[lab.DebianPatch](t)(l.InstallDebian(ctx, root, l.apt, append(packages, "etcd-server"), nil))
+	check(t, l.Each(ctx, l.EtcdSettings(5*time.Second)+"systemctl daemon-reload; systemctl start etcd"))
+	for _, h := range l.Hosts {
+		wantNoWarning(t, l.sudo(h, "theseus service register --yes", 0))
+		wantNoWarning(t, l.sudo(h, "theseus host enable --undo", 0))
+	}
+	l.awaitHealthy("etcd")
+	return stockLab{l, root}
+}
+
+// offerRealUpdates offers Debian's updates, and a changed build of etcd.
+func (l stockLab) offerRealUpdates(etcd string) {
+	l.t.Helper()
+	updates := must[int](l.t)(l.apt.OfferStockUpdates(testContext(l.t), l.root))
+	if updates == 0 {
+		l.t.Fatal("Debian offers no updates")
+	}
+	must[string](l.t)(l.apt.OfferEtcd(testContext(l.t), etcd))
+}
+
+const nothingPending = "apt-get update -qq; apt-get --simulate dist-upgrade | grep '^0 upgraded, 0 newly installed, 0 to remove and 0 not'"
+
+func wantNoWarning(t *testing.T, text string) {
+	t.Helper()
+	if strings.Contains(strings.ToLower(text), "warning") {
+		t.Errorf("a healthy host has a warning: %s", text)
+	}
+}
+
+// wantOneScreen checks that text fits a terminal of 40 lines and 100 columns.
+func wantOneScreen(t *testing.T, text string) {
+	t.Helper()
+	rows := 0
+	for line := range strings.Lines(text) {
+		rows += max(1, (len([]rune(strings.TrimRight(line, "\n")))+99)/100)
+	}
+	if rows > 40 {
+		t.Errorf("the output takes %d lines", rows)
+	}
+}
+
+// Only n3 gets the updates, which take minutes on each host.
+func TestStock_FirstPatch(t *testing.T) {
+	t.Parallel()
+	l := newStockLab(t)
+	desk, h := l.Hosts[0], l.Hosts[2]
+	l.on(h, ubuntuDefaults)
+	l.on(h, ordinaryLife)
+	check(t, h.StayLoggedIn(t.Context()))
+	l.offerRealUpdates(lab.EtcdNeedsReboot)
+	boots := l.boots()
+
+	l.sudo(desk, "theseus host patch --yes --on n3", 0)
+
+	wantNoWarning(t, l.awaitEnd().Final)
+	l.wantReboots(boots, h)
+	l.on(h, nothingPending)
+	l.awaitOn(h, "for work in backup login cron; do grep $work /share/life; done")
+}
