@@ -22,6 +22,7 @@ export DEBIAN_FRONTEND=noninteractive
 
 const debianInstall = withoutStart + `shopt -s nullglob
 apt-get install -y -qq --no-install-recommends --allow-downgrades /share/debs/{base,oldest}/*.deb > install.log || { tail install.log; exit 1; }
+systemctl try-restart ssh.service systemd-logind.service # or they would run old code
 echo '` + RepositorySource + `' > /etc/apt/sources.list`
 
 // DebianPatch is the oldest and the newest build of some of Debian's packages, as NAME=VERSION.
