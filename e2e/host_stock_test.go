@@ -30,7 +30,9 @@ func newStockLab(t *testing.T, packages ...string) stockLab {
 	l, ctx := bootRoot(t, root, 3).withMembers(v100), testContext(t)
 	l.apt = l.NewSecurityRepository()
 	must[lab.DebianPatch](t)(l.InstallDebian(ctx, root, l.apt, append(packages, "etcd-server"), nil))
-	check(t, l.Each(ctx, l.EtcdSettings(5*time.Second)+"systemctl daemon-reload; systemctl start etcd"))
+	check(t, l.Each(ctx, l.EtcdSettings(5*time.Second)+"systemctl daemon-reload; systemctl start etcd; apt-get update -qq"))
+	wantWords(t, l.sudo(l.Hosts[0], "theseus host enable", 0), "warning: unattended-upgrades")
+	l.onEach(`echo 'APT::Periodic::Unattended-Upgrade "0";' > /etc/apt/apt.conf.d/20auto-upgrades`)
 	for _, h := range l.Hosts {
 		wantNoWarning(t, l.sudo(h, "theseus service register --yes", 0))
 		wantNoWarning(t, l.sudo(h, "theseus host enable --undo", 0))
