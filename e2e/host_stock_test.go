@@ -60,18 +60,6 @@ func wantNoWarning(t *testing.T, text string) {
 	}
 }
 
-// wantOneScreen checks that text fits a terminal of 40 lines and 100 columns.
-func wantOneScreen(t *testing.T, text string) {
-	t.Helper()
-	rows := 0
-	for line := range strings.Lines(text) {
-		rows += max(1, (len([]rune(strings.TrimRight(line, "\n")))+99)/100)
-	}
-	if rows > 40 {
-		t.Errorf("the output takes %d lines", rows)
-	}
-}
-
 // Only n3 gets the updates, which take minutes on each host.
 func TestStock_FirstPatch(t *testing.T) {
 	t.Parallel()

@@ -114,3 +114,16 @@ func TestStock_HarmfulPatches(t *testing.T) {
 		l.awaitHealthy("etcd")
 	}
 }
+
+// wantOneScreen checks that text fits a terminal of 40 lines and 100 columns.
+func wantOneScreen(t *testing.T, text string) {
+	t.Helper()
+	rows := 0
+	for line := range strings.Lines(text) {
+		rows += max(1, (len([]rune(strings.TrimRight(line, "\n")))+99)/100)
+	}
+	if rows > 40 {
+		t.Errorf("the output takes %d lines", rows)
+	}
+}
+

@@ -70,3 +70,25 @@ func upgrading(c *lab.Cluster, s lab.Status) *lab.Member {
 	}
 	return nil
 }
+
+// Covers rule S5 of docs/dev/protocol.md.
+func TestDoneMember_UpgradedAgainIfOnOldBinary(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, nil)
+	ctx := testContext(t)
+	before := must[lab.Snapshot](t)(c.Look(ctx))
+	m := leaderOf(t, c, c.Members[0])
+	first := done(c, heldAfter(t, c, m, `{"probation":"0s","holdAfter":1}`))[0]
+	check(t, first.Stop(ctx))
+	swap(t, first, v100)
+	check(t, first.Start())
+	until(t, c, m, "it to wait for another turn", func(s lab.Status) bool { return s.InStep("waiting") == 3 })
+
+	asked(t, c, m, resumePath)
+	end := followed(t, c)
+
+	if end.Status != "finished" || !end.Completed {
+		t.Errorf("upgrade ended as %+v", end)
+	}
+	runs(t, c, before, v110, anyPID)
+}

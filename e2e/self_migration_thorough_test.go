@@ -150,3 +150,59 @@ func stillOpen(t *testing.T, c *lab.Cluster, m *lab.Member, name, later string) 
 }
 
 const completePath = "/api/v3/system/upgrade/complete"
+
+// A rollback ends the migration, and the previous version reads the partly migrated data. The next package
+// can undo the migration entirely.
+func TestMigration_EndedByRollback(t *testing.T) {
+	t.Parallel()
+	const name = "item-wait-0"
+	c := newCluster(t, nil)
+	ctx := testContext(t)
+	before := must[lab.Snapshot](t)(c.Look(ctx))
+	seedAllItems(t, c)
+	load := must[*lab.Load](t)(c.StartLoad(ctx, loadPace))
+	m := c.Members[0]
+	check(t, c.Staged(ctx, m, migrating(t, v110, name)))
+	check(t, c.Run(ctx, m, `{"probation":"0s","mode":"background","throttle":`+slow+`}`))
+	j := awaitMigration(t, c, m, name, "some items to be moved", func(j model.Job) bool { return j.Done >= allItems/20 })
+
+	asked(t, c, m, rollbackPath)
+	back := until(t, c, m, "all to be back", func(s lab.Status) bool { return s.Status == "failed" })
+
+	if back.Final != "rolled back to 1.0.0" || back.Back != model.BackDone {
+		t.Errorf("status after rollback: %+v", back)
+	}
+	runs(t, c, before, v100, samePID)
+	j = awaitMigration(t, c, m, name, "the job to be over", func(now model.Job) bool { return now.ID == j.ID && now.State.Over() })
+	if j.State != model.JobCanceled || j.Attempts != 0 || j.Done >= allItems {
+		t.Errorf("the job is %+v", j)
+	}
+	for _, m := range c.Members {
+		awaitNoMigration(t, m)
+		all := items(t, c, m)
+		if n := inForm(all, 2); n < int(j.Done) || n > int(j.Done)+itemsPerCheckpoint {
+			t.Errorf("%s has %d items in the new form, and the job moved %d", m.Name, n, j.Done)
+		}
+	}
+	if r := progress(t, c, m); r.State == "running" {
+		t.Errorf("unexpected result: %+v", r)
+	}
+
+	const undoes = "item-undo-0"
+	a, err := c.Do(ctx, m, lab.Request{Method: "DELETE", Path: lab.StagePath})
+	answered(t, a, err, http.StatusOK)
+	check(t, c.Staged(ctx, m, migrating(t, v110, undoes)))
+	check(t, c.Run(ctx, m, `{"probation":"0s","mode":"background","throttle":`+fast+`}`))
+	awaitMigration(t, c, m, undoes, "some items to be moved again", func(j model.Job) bool { return j.Done >= allItems/10 })
+	asked(t, c, m, rollbackPath)
+	back = until(t, c, m, "all to be rolled back again", func(s lab.Status) bool { return s.Status == "failed" })
+	if back.Back != model.BackDone || !strings.Contains(strings.Join(back.Transcript, "\n"), undoes+": moved back") {
+		t.Errorf("status after rollback: %+v", back)
+	}
+	for _, m := range c.Members {
+		if n := inForm(items(t, c, m), 1); n != allItems {
+			t.Errorf("%s has %d of %d items in the old form", m.Name, n, allItems)
+		}
+	}
+	checkServedExcept(t, load, nil, m)
+}

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"net/http"
+	"syscall"
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
@@ -29,4 +30,37 @@ func TestRun_MemberDown(t *testing.T) {
 	if end := followed(t, c); end.Status != "finished" {
 		t.Errorf("the upgrade ended %+v", end)
 	}
+}
+
+func TestStage_MemberDown(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, nil)
+	ctx := testContext(t)
+	up, down := c.Members[0], c.Members[2]
+	check(t, down.Kill(ctx))
+	check(t, lab.Until(ctx, "a leader", func() (bool, error) { _, err := c.Leader(ctx, up); return err == nil, err }))
+	before := clusterState(t, c)
+
+	a := must[lab.Answer](t)(c.Stage(ctx, up, archive(t, v110)))
+
+	refused(t, a, http.StatusUnprocessableEntity, down.Name, "start it", "remove")
+	unchanged(t, c, before)
+}
+
+func TestRun_RefusedIfBinaryDirBecameUnwritable(t *testing.T) {
+	t.Parallel()
+	if syscall.Geteuid() != 0 {
+		t.Fatal("run as root: the members run as another user, whose directory is taken away")
+	}
+	c := newCluster(t, func(p *lab.Plan) { p.User = nobody() })
+	ctx := testContext(t)
+	m := c.Members[1]
+	check(t, c.Staged(ctx, c.Members[0], archive(t, v110)))
+	before := clusterState(t, c)
+	check(t, syscall.Chown(m.Bin(), 0, 0))
+
+	a := must[lab.Answer](t)(c.Do(ctx, c.Members[0], lab.Request{Method: "POST", Path: lab.RunPath}))
+
+	refused(t, a, http.StatusConflict, m.Name, m.Bin())
+	unchanged(t, c, before)
 }

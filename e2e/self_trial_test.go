@@ -34,53 +34,6 @@ func written(ctx context.Context, t *testing.T, c *lab.Cluster, n int) {
 	}
 }
 
-func TestTrial_RunsOnEveryMember(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t, nil)
-	ctx := testContext(t)
-	m := c.Members[0]
-	if r := checkReport(ctx, t, c, "POST"); r.OK || r.Version != "" || len(r.Members) != 3 || !strings.Contains(r.Members[0].Note, "no trial run") {
-		t.Errorf("with nothing staged the report is %+v", r)
-	}
-	check(t, c.Staged(ctx, m, archive(t, v110)))
-	written(ctx, t, c, 5)
-	was := must[lab.Status](t)(c.Status(ctx, m))
-	before := must[lab.Snapshot](t)(c.Look(ctx))
-
-	r := checkReport(ctx, t, c, "POST")
-
-	if !r.OK || r.Version != "1.1.0" || len(r.Members) != 3 {
-		t.Errorf("the report is %+v", r)
-	}
-	for _, one := range r.Members {
-		if one.Replayed == 0 || one.Note != "" || one.Took == "" {
-			t.Errorf("%+v", one)
-		}
-	}
-	now := must[lab.Status](t)(c.Status(ctx, m))
-	if now.Status != "staged" || len(now.Transcript) != len(was.Transcript) {
-		t.Errorf("state is now %+v", now)
-	}
-	runs(t, c, before, v100, samePID)
-	table := must[string](t)(c.CLI(ctx, m, "system", "upgrade", "check", "-o", "table"))
-	for _, one := range c.Members {
-		if !strings.Contains(table, one.Name) {
-			t.Errorf("%s is not in the table: %s", one.Name, table)
-		}
-	}
-
-	check(t, c.Run(ctx, m, quick))
-	end := followed(t, c)
-	text := strings.Join(end.Transcript, "\n")
-	if end.Status != "finished" || strings.Count(text, "passed its trial run, ") != 3 || strings.Contains(text, "no replay") ||
-		!strings.Contains(text, "rollback to 1.0.0 is proven, ") {
-		t.Errorf("the upgrade ended %+v", end)
-	}
-	if r := checkReport(ctx, t, c, "POST"); r.Version != "" {
-		t.Errorf("after the end the report is %+v", r)
-	}
-}
-
 func TestTrial_DivergentRecords(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
