@@ -24,7 +24,7 @@ func (l productionLab) upgradeWithBackup(service, unit, program string, debs ...
 	l.adoptRecipe(service, "", debs...)
 	l.upgradeAdopted(unit)
 	l.setUp("shopt -s nullglob; for dir in /var/backups/theseus-services/" + service + "/*; do cp -r $dir /share/backup; done")
-	l.theseus(0, "system upgrade unstage --yes")
+	l.theseus(0, "system upgrade unstage")
 }
 
 func TestRestore_Etcd(t *testing.T) {
