@@ -95,11 +95,5 @@ func TestProduction_Galera(t *testing.T) {
 	l.upgradeAdopted(unit)
 	wantWords(t, strings.Join(l.onEach("grep -hs 'CREATE TABLE .global_priv' /var/backups/theseus-services/galera/*/mysql.sql || true"), ""), "global_priv")
 	l.wantWrites(traffic, "mariadb -Ne 'SELECT id FROM shop.orders'")
-
-	// The restore of recovery.md brings a dropped user back on every node.
-	l.on(first, "mariadb -e 'DROP USER shop'")
-	l.setUp(`shopt -s nullglob; for dump in /var/backups/theseus-services/galera/*/mysql.sql; do cp $dump /share; done`)
-	l.on(first, "mariadb mysql < /share/mysql.sql; mariadb -e 'FLUSH PRIVILEGES'")
-	l.awaitAll("mariadb -e 'SHOW GRANTS FOR shop'")
 	l.wantUnknownPeerCounted(l.Hosts[2], service, unit, "only 1 of 3 nodes would be left")
 }

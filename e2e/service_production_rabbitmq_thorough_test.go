@@ -187,10 +187,6 @@ func TestProduction_RabbitMQSeries(t *testing.T) {
 		-e 's|^  /usr/lib/rabbitmq: .*|  /opt/rabbitmq/sbin: new/sbin\n  /opt/rabbitmq/escript: new/escript\n  /opt/rabbitmq/plugins: new/plugins|' rabbitmq.yaml`)
 	l.upgradeAdopted(unit, "--ignore drift") // 3.13 lacks some files of 3.12
 	wantWords(t, strings.Join(l.onEach("cat /var/backups/theseus-services/rabbitmq/*/definitions.json || true"), ""), `"orders"`)
-	const ctl = "runuser -u rabbitmq -- env $(systemctl show -P Environment rabbitmq-server | grep -o 'PATH=[^ ]*') /opt/rabbitmq/sbin/rabbitmqctl "
-	l.setUp("shopt -s nullglob; for file in /var/backups/theseus-services/rabbitmq/*/definitions.json; do install -m 644 $file /share; done")
-	l.on(l.Hosts[0], "cd /share; "+ctl+"delete_user shop; "+ctl+"import_definitions definitions.json") // the restore of recovery.md
-	l.awaitOn(l.Hosts[1], "cd /; "+ctl+"list_permissions | grep ^shop")
 	flags := l.on(l.Hosts[0], "cat /var/lib/rabbitmq/mnesia/orders@n1-feature_flags")
 	if wantWords(t, flags, "message_containers"); strings.Contains(flags, "khepri_db") {
 		t.Error("an experimental feature flag was enabled")

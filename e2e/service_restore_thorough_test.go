@@ -13,7 +13,7 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// These tests follow "Restoring a service" in recovery.md. The value "old" is written before the upgrade, and "new" after it.
+// These tests follow "Restoring a service" in recovery.md. The value "old" is written before the backup, and "new" after it.
 
 // upgradeWithBackup adopts and upgrades a service, and copies the upgrade's backup to /share/backup. program is a file of its package.
 func (l productionLab) upgradeWithBackup(service, unit, program string, debs ...string) {
@@ -27,6 +27,31 @@ func (l productionLab) upgradeWithBackup(service, unit, program string, debs ...
 	l.theseus(0, "system upgrade unstage")
 }
 
+// restoreCommands returns the manual's indented block that begins with these words.
+func restoreCommands(t *testing.T, first string) string {
+	t.Helper()
+	page := must[[]byte](t)(os.ReadFile(filepath.Join(builder.Root(), "docs/recovery.md")))
+	return string(regexp.MustCompile(`(?s)` + regexp.QuoteMeta(first) + `.*?\n\n`).Find(page))
+}
+
+func TestRestore_Galera(t *testing.T) {
+	t.Parallel()
+	l := newProductionLab(t, []string{"mariadb-server"}, nil)
+	first := l.Hosts[0]
+	l.setUp(giveCertificates("/etc/mysql/pki", "mysql") + productionGalera)
+	l.on(first, "galera_new_cluster; mariadb -e 'CREATE USER old'")
+	for _, h := range l.others(first) {
+		l.on(h, "systemctl start mariadb")
+	}
+	l.on(first, "THESEUS_BACKUP=/share SOCKET=/run/mysqld/orders.sock theseus recipe galera backup; mariadb -e 'DROP USER old'")
+	l.awaitAll("! mariadb -e 'SHOW GRANTS FOR old'")
+
+	l.setUp("cd /share\n" + restoreCommands(t, "{ echo 'SET wsrep_on"))
+
+	l.on(first, "mariadb -e 'CREATE USER new'")
+	l.awaitAll("mariadb -e 'SHOW GRANTS FOR old; SHOW GRANTS FOR new'")
+}
+
 func TestRestore_Etcd(t *testing.T) {
 	t.Parallel()
 	l := newProductionLab(t, []string{"etcd-server", "etcd-client"}, nil)
@@ -35,8 +60,7 @@ func TestRestore_Etcd(t *testing.T) {
 	l.upgradeWithBackup("etcd", "etcd", "/usr/bin/etcd", "etcd-server", "etcd-client")
 	l.awaitAll("etcdctl put key new")
 
-	page := must[[]byte](t)(os.ReadFile(filepath.Join(builder.Root(), "docs/recovery.md")))
-	steps := string(regexp.MustCompile(`(?s)etcdutl snapshot restore.*?\n\n`).Find(page))
+	steps := restoreCommands(t, "etcdutl snapshot restore")
 	forHost := strings.NewReplacer("etcdutl", lab.OnDebian("etcdctl", "etcdutl"), "name n1", "name $NAME", " http://n1", " http://$NAME")
 	l.setUp("theseus service release etcd; systemctl stop etcd; mv /var/lib/etcd/default aside")
 	l.setUp("cd /share/backup\n" + forHost.Replace(steps) + "systemctl start etcd")
@@ -74,7 +98,8 @@ func TestRestore_ZooKeeper(t *testing.T) {
 	t.Parallel()
 	const client = "JVMFLAGS=-XX:TieredStopAtLevel=1 /usr/share/zookeeper/bin/zkCli.sh "
 	l := newProductionLab(t, []string{"zookeeperd"}, nil)
-	l.setUp(`echo ${NAME#n} > /var/lib/zookeeper/myid; printf '%s\n' server.{1=n1,2=n2,3=n3}:2888:3888 >> /etc/zookeeper/conf/zoo.cfg
+	l.setUp(`echo ${NAME#n} > /var/lib/zookeeper/myid; sed -i 's|^dataDir=.*|dataDir=/var/lib/zookeeper|' /etc/zookeeper/conf/zoo.cfg
+		printf '%s\n' server.{1=n1,2=n2,3=n3}:2888:3888 admin.enableServer=false >> /etc/zookeeper/conf/zoo.cfg
 		echo 'JAVA_OPTS="-Xmx128m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC"' >> /etc/default/zookeeper
 		` + generateZooKeeperUnit + "; systemctl start zookeeper")
 	l.awaitOn(l.Hosts[0], client+"create /key old || "+client+"get /key")
@@ -87,4 +112,15 @@ func TestRestore_ZooKeeper(t *testing.T) {
 
 	l.awaitAll(client + "get /key | grep -x old")
 	l.awaitHealthy("zookeeper")
+}
+
+func TestRestore_RabbitMQ(t *testing.T) {
+	t.Parallel()
+	l := installOn(bootHosts(t, v100, 1), []string{"rabbitmq-server"}, nil)
+	l.setUp(startRabbitMQ + `; rabbitmqctl add_vhost old; install -d -o rabbitmq /backup; cd /backup
+		runuser -u rabbitmq -- env THESEUS_BACKUP=/backup theseus recipe rabbitmq backup; rabbitmqctl delete_vhost old`)
+
+	l.setUp("cd /backup; rabbitmqctl import_definitions < definitions.json")
+
+	l.awaitAll("rabbitmqctl list_vhosts | grep -x old")
 }
