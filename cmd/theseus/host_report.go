@@ -83,11 +83,12 @@ func showReport(a *cli.App, c *cobra.Command, o client.ReportOptions) error {
 }
 
 func reportTable(w io.Writer, r model.HostReport) {
-	table.Head(w, "HOST", "STATE", "PENDING", "OLDEST (DAYS)", "ENTRIES", "RECORDED SINCE", "REMARKS")
+	var rows [][]string
 	for _, h := range r.Hosts {
-		table.Row(w, h.Name, string(h.State), hostreport.Open(h), orDash(hostreport.Oldest(h)), strconv.Itoa(len(h.Changes)),
-			orDash(hostreport.Minute(h.Recorded)), orDash(strings.Join(h.Why, "; ")))
+		rows = append(rows, []string{h.Name, string(h.State), hostreport.Open(h), orDash(hostreport.Oldest(h)), strconv.Itoa(len(h.Changes)),
+			orDash(hostreport.Minute(h.Recorded)), orDash(strings.Join(h.Why, "; "))})
 	}
+	table.Grid(w, []string{"HOST", "STATE", "PENDING", "OLDEST (DAYS)", "ENTRIES", "RECORDED SINCE", "REMARKS"}, rows)
 	for _, h := range r.Hosts {
 		if len(h.Pending) > 0 {
 			updateTable(w, h, h.Heard, "pending", h.Pending, h.Fixes)
@@ -107,6 +108,11 @@ func reportTable(w io.Writer, r model.HostReport) {
 func updateTable(w io.Writer, h model.ReportedHost, at, title string, updates []model.DatedUpdate, all []model.Fixes) {
 	table.Row(w, "")
 	table.Row(w, fmt.Sprintf("%s, %s: %s", h.Name, hostreport.Minute(at), title))
+	const mostListed = 5
+	if len(updates) > mostListed && !table.Wide(w) {
+		table.Row(w, model.Counted(len(updates), "package")+"; -o wide lists them")
+		return
+	}
 	if len(updates) > 0 {
 		table.Head(w, "PACKAGE", "FROM", "TO", "SECURITY", "FIRST SEEN", "DAYS", "CVE IDS")
 	}
