@@ -126,4 +126,3 @@ func wantOneScreen(t *testing.T, text string) {
 		t.Errorf("the output takes %d lines", rows)
 	}
 }
-
