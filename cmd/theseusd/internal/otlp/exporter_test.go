@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -83,8 +84,12 @@ func TestExporter_FailingCollector(t *testing.T) {
 }
 
 func TestExporter_HangingCollector(t *testing.T) {
-	asked, end := make(chan struct{}, 1), make(chan struct{})
-	x, _ := run(t, func(http.ResponseWriter, *http.Request) { asked <- struct{}{}; <-end })
+	asked, end := make(chan struct{}), make(chan struct{})
+	first := sync.OnceFunc(func() { close(asked) })
+	x, _ := run(t, func(http.ResponseWriter, *http.Request) {
+		first()
+		<-end
+	})
 	defer close(end)
 	x.Take(trace.Span{})
 	ctx, cancel := context.WithCancel(t.Context())
