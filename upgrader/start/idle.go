@@ -16,7 +16,7 @@ func RefuseUnlessIdle(p ledger.Picture) error {
 		return nil
 	}
 	command := func(verb string) string { return "`" + kind.Command(up, verb) + "`" }
-	what, unstage := kind.Of(up).Name(up.Archive), "delete it with "+command("unstage")
+	what, unstage := kind.Of(up).Name(up.Archive), "end it with "+command("unstage")
 	remedy := "wait for its end with `" + kind.Command(up, "status") + " --follow`"
 	switch status := up.Status(); {
 	case status == "failed":
