@@ -58,7 +58,9 @@ func TestProbe_Concurrent(t *testing.T) {
 		return `cd "$THESEUS_ROOT"; touch ` + own + `; until [ -e a ] && [ -e b ] && [ -e c ]; do sleep 0.01; done; `
 	}
 	f.switchTo(f.stage("1.1.0", "healthy", meet("a")+"echo sick; exit 1", "leader", meet("b"), "running-version", meet("c")+"echo ' v1.1.0'; echo more"))
-	if got, want := Must(f.Probe(t.Context(), "app")), (host.Probe{Image: f.app().Image, Reason: "healthy failed (exit status 1): sick", Version: "v1.1.0", Leader: true}); got != want {
+	want := host.Probe{Image: f.app().Image, Reason: "healthy failed (exit status 1): sick", Version: "v1.1.0", Leader: true,
+		ClusterFrom: model.ClusterFromNowhere}
+	if got := Must(f.Probe(t.Context(), "app")); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

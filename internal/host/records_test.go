@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/internal/fakehost"
 	. "github.com/theseusd/theseus/internal/host/internal/hosttest"
 	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/model"
 )
 
 func TestStateAt_KeptTree(t *testing.T) {
@@ -62,6 +63,7 @@ func TestRecords_OfRegistrationWithoutUnit(t *testing.T) {
 		fakehost.Equal(h, Must(deploy.Drift(h.Context(), WholeHost, "app")), nil)
 		fakehost.Equal(h, Must(instance.Log(h.Context(), WholeHost, "app")), "")
 		fakehost.Equal(h, Must(deploy.Switch(h.Context(), WholeHost, "app", Must(FakeApp.Installed())[0])), host.Result{})
-		fakehost.Equal(h, Must(instance.Probe(h.Context(), WholeHost, "app")), host.Probe{Image: Must(FakeApp.Installed())[0], Healthy: true})
+		want := host.Probe{Image: Must(FakeApp.Installed())[0], Healthy: true, ClusterFrom: model.ClusterFromNowhere}
+		fakehost.Equal(h, Must(instance.Probe(h.Context(), WholeHost, "app")), want)
 	})
 }
