@@ -14,8 +14,8 @@ import (
 // pace is a rate at which a migration takes several seconds, so that it overlaps other writes.
 var pace = fmt.Sprint(allItems / 6)
 
-// Migration rates. With slow, a migration outlasts the rollout; with fast, it takes a second or two.
-var slow, fast = fmt.Sprint(allItems / 30), fmt.Sprint(allItems)
+// slow is a rate at which a migration outlasts the rollout.
+var slow = fmt.Sprint(allItems / 30)
 
 // loseLeader kills the leader in the middle of the third attempt and starts it
 // again.

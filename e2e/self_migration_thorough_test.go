@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"encoding/base64"
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -206,3 +207,6 @@ func TestMigration_EndedByRollback(t *testing.T) {
 	}
 	checkServedExcept(t, load, nil, m)
 }
+
+// fast is a rate at which a migration takes a second or two.
+var fast = fmt.Sprint(allItems)

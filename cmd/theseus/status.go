@@ -16,7 +16,6 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
-	"github.com/theseusd/theseus/cmd/theseus/upgrade"
 	upgradecmd "github.com/theseusd/theseus/cmd/theseus/upgrade"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/natural"
@@ -274,7 +273,7 @@ func (o *overview) print(w io.Writer) {
 	}
 	issues := o.Issues
 	if o.run.FinalState != "" {
-		issues = upgrade.OtherIssues(o.run, issues)
+		issues = upgradecmd.OtherIssues(o.run, issues)
 	}
 	table.Said(w, "issue", issues...)
 	table.Row(w, "")
