@@ -969,8 +969,8 @@ components:
           properties:
             by: {type: string}
             since: {type: string, format: date-time}
-            next: {type: string, format: date-time, description: "the next attempt; absent while the schedule waits"}
-            waits: {type: string, description: the run that must end before the next attempt}
+            next: {type: string, format: date-time, description: "the next attempt, which starts nothing while waits is set"}
+            waits: {type: string, description: the run that must end before the next patch}
             last:
               type: object
               description: the result in the last opening of the window

@@ -276,7 +276,7 @@ type PatchScheduleStatus struct {
 	PatchSchedule
 	By    string        `json:"by"`
 	Since string        `json:"since"`
-	Next  string        `json:"next,omitempty"`  // the next attempt, unless Waits is set; not stored
+	Next  string        `json:"next,omitempty"`  // the next attempt, which starts nothing while Waits is set; not stored
 	Waits string        `json:"waits,omitempty"` // describes a run that must end first; not stored
 	Last  *PatchAttempt `json:"last,omitempty"`
 }

@@ -65,9 +65,7 @@ func (s *Service) Schedules() ([]model.PatchScheduleStatus, error) {
 			return nil, err
 		}
 		all[i].Waits = describeEarlier(earlierPatch(p, status))
-		if all[i].Waits == "" {
-			all[i].Next = stamp(nextAttempt(p, status, w, time.Now()))
-		}
+		all[i].Next = stamp(nextAttempt(p, status, w, time.Now()))
 	}
 	return all, nil
 }
