@@ -25,6 +25,7 @@ func atLevel3(u model.Upgrade) model.Upgrade {
 	u.Soaked, u.SoakedAt, u.Asked, u.Wait.At = 0, "", "", ""
 	u.Options.Soak, u.Options.Stall, u.Options.More = 0, 0, nil
 	u.ScheduledTry, u.Bake = 0, nil
+	u.Lost = nil
 	u.Options.On, u.Options.First = nil, nil
 	u.Events, u.Pass, u.NoReturn, u.Approved, u.ServiceBackups, u.Finalize = nil, "", nil, "", nil, nil
 	u.Archive.Service, u.Archive.Services, u.Archive.Restart, u.Archive.Hosts = "", nil, false, nil
