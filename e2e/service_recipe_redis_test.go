@@ -83,6 +83,7 @@ func TestRecipe_Redis(t *testing.T) {
 	const id = "echo cache@$REDIS_HOST:$REDIS_PORT"
 	cluster := min(r.primary.sh(id), r.replica.sh(id))
 	wantInCluster(cluster, r.primary, r.replica, r.sentinel, r.otherSentinel)
+	r.sentinel.sh("until " + sentinelCLI + "sentinels cache | grep -x runid; do sleep 0.1; done") // they meet through periodic messages
 	wantPeers(r.primary, r.sentinel)
 
 	// A tool has rewritten the replica's configuration file, without the replicaof line.
