@@ -125,8 +125,7 @@ func RivalLeaders(s Observed, id string) (why []string) {
 }
 
 // RivalsRemedy is the advice for a cluster with more than one leader.
-const RivalsRemedy = "repair the service, or the manifest's leader command; " +
-	"if these are separate clusters, give each a CLUSTER= in the env files of all of its hosts"
+const RivalsRemedy = "repair the service, or the manifest's leader command; if these are separate clusters, give each a CLUSTER= in its env file"
 
 // rivals is describeRivals for the hosts that lead one service, or its cluster under another name.
 func rivals(members map[string]model.Member, service, id string, hosts []string) string {
