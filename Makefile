@@ -37,9 +37,9 @@ empty   :=
 space   := $(empty) $(empty)
 tags    := $(subst $(space),$(comma),$(strip $(subst $(comma), ,$(TAGS)) $(if $(FAULT),fault)))
 
-# Each binary carries a version stamp that can be read without running it (internal/buildstamp).
+# Each binary carries a version stamp that can be read without running it (internal/member/buildstamp).
 # Faulty builds are compiled once, and the linker selects the fault. e2e/lab links a placeholder and overwrites it.
-ldflags  = -ldflags './cmd/$(1)=-s -w -X main.versionStamp=theseus-version:$(1)=$(VERSION);$(FAULT:%= -X github.com/theseusd/theseus/internal/fault.kind=%)'
+ldflags  = -ldflags './cmd/$(1)=-s -w -X main.versionStamp=theseus-version:$(1)=$(VERSION);$(FAULT:%= -X github.com/theseusd/theseus/internal/testrig/fault.kind=%)'
 
 .PHONY: build release publish deb rpm demo demo-hosts try screenshots test quick unit race e2e thorough chaos fuzz bench bench-scale lint clean packages machines
 .PHONY: test-all test-rest test-packages unit-simulator e2e-stories thorough-managers
@@ -171,7 +171,7 @@ directories = sed 's,/[^/]*$$,,' | sort -u
 # The race detector is five times slower, so it tests only those packages of the daemon whose code or
 # tests are concurrent, or have sweeps to leave out. `make race` covers all packages.
 concurrent = ^\s*go |\.Go\(|[/"]sync[/"]|\bchan\b|AfterFunc|synctest|httptest\.New.*Server|^//go:build .*!race
-single     = /(e2e|cmd/theseus|examples|internal/kv|model|service/pack|service/recipes)(/|$$)
+single     = /(e2e|cmd/theseus|examples|internal/service/kv|model|service/pack|service/recipes)(/|$$)
 sources    = --include='*.go' --exclude-dir=.build --exclude-dir=testdata
 tested     = $(shell grep -rlE $(sources) --exclude-dir=e2e '^func (Test|Fuzz|Example)' . | $(directories))
 raced      = $(filter $(tested),$(shell grep -rlE $(sources) '$(concurrent)' . | $(directories) | grep -vE '$(single)'))

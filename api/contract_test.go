@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/api/apitest"
-	"github.com/theseusd/theseus/internal/textfile"
+	"github.com/theseusd/theseus/internal/text/textfile"
 )
 
 // contract is openapi.yaml. Every request and response in the tests is validated against it.

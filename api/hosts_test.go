@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/hostreport"
+	"github.com/theseusd/theseus/internal/estate/hostreport"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )

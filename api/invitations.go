@@ -8,7 +8,7 @@ import (
 	"github.com/theseusd/theseus/api/access"
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/cluster/join"
-	"github.com/theseusd/theseus/internal/timetext"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )

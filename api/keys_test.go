@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/buildstamp"
+	"github.com/theseusd/theseus/internal/member/buildstamp"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/keylist"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/theseusd/theseus/api/listing"
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/target"
+	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/report"
 )

@@ -5,7 +5,7 @@ package api
 import (
 	"encoding/json"
 
-	"github.com/theseusd/theseus/internal/fault"
+	"github.com/theseusd/theseus/internal/testrig/fault"
 )
 
 // MarshalJSON makes a build with FAULT=schema break API compatibility: its info response lacks one

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/theseusd/theseus/internal/hostreport"
+	"github.com/theseusd/theseus/internal/estate/hostreport"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/support"
+	"github.com/theseusd/theseus/internal/member/support"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/report"

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/logtail"
-	"github.com/theseusd/theseus/internal/support"
+	"github.com/theseusd/theseus/internal/member/logtail"
+	"github.com/theseusd/theseus/internal/member/support"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )

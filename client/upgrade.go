@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/legacy"
-	"github.com/theseusd/theseus/internal/target"
+	"github.com/theseusd/theseus/internal/member/legacy"
+	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/cluster/consensus"
 	"github.com/theseusd/theseus/cluster/join"
-	"github.com/theseusd/theseus/internal/replication"
+	"github.com/theseusd/theseus/internal/member/replication"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/replication"
+	"github.com/theseusd/theseus/internal/member/replication"
 )
 
 // A member whose disk hangs must be reported as lagging, although it answers heartbeats and pings and

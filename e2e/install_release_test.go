@@ -9,8 +9,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/internal/buildstamp"
-	"github.com/theseusd/theseus/internal/localrun"
+	"github.com/theseusd/theseus/internal/member/buildstamp"
+	"github.com/theseusd/theseus/internal/member/localrun"
 )
 
 // The same binaries give the same release files, regardless of path and file times. `make thorough` checks

@@ -12,7 +12,7 @@ import (
 
 	"aead.dev/minisign"
 
-	"github.com/theseusd/theseus/internal/buildstamp"
+	"github.com/theseusd/theseus/internal/member/buildstamp"
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 

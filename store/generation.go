@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/store/blob"
 	"github.com/theseusd/theseus/store/boltfile"
 	"github.com/theseusd/theseus/store/fsm"

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/crash"
+	"github.com/theseusd/theseus/internal/testrig/crash"
 	"github.com/theseusd/theseus/store/fsm"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/crash"
+	"github.com/theseusd/theseus/internal/testrig/crash"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/binary/launch"

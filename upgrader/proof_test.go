@@ -19,7 +19,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/raft"
 
-	"github.com/theseusd/theseus/internal/buildstamp"
+	"github.com/theseusd/theseus/internal/member/buildstamp"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging/archivefile"
 	"github.com/theseusd/theseus/store"
@@ -217,7 +217,7 @@ func daemon(t *testing.T, dir, fault string) string {
 	path, tags := filepath.Join(dir, "theseusd-"+fault), ""
 	flags := "-s -w -X main.versionStamp=" + buildstamp.Text("theseusd", "1.0.0")
 	if fault != "" {
-		tags, flags = "fault", flags+" -X github.com/theseusd/theseus/internal/fault.kind="+fault
+		tags, flags = "fault", flags+" -X github.com/theseusd/theseus/internal/testrig/fault.kind="+fault
 	}
 	cmd := exec.Command("go", "build", "-tags", tags, "-ldflags", flags, "-o", path, "../cmd/theseusd")
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")

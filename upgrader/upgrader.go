@@ -9,7 +9,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/theseusd/theseus/internal/trace"
+	"github.com/theseusd/theseus/internal/member/trace"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"

@@ -10,7 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/api/passhash"
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/graceful"
+	"github.com/theseusd/theseus/internal/member/graceful"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )

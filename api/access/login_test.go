@@ -11,7 +11,7 @@ import (
 
 	"github.com/theseusd/theseus/api/passhash"
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/graceful"
+	"github.com/theseusd/theseus/internal/member/graceful"
 )
 
 // basicOf returns the Basic login of user admin.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/proxy"
+	"github.com/theseusd/theseus/internal/member/proxy"
 )
 
 func TestThrottle_BehindProxy(t *testing.T) {

@@ -3,7 +3,7 @@ package metrics
 import (
 	"time"
 
-	"github.com/theseusd/theseus/internal/backupschedule"
+	"github.com/theseusd/theseus/internal/member/backupschedule"
 	"github.com/theseusd/theseus/store/fsm"
 )
 

@@ -7,7 +7,7 @@ import (
 	"net/http"
 
 	"github.com/theseusd/theseus/api/listing"
-	"github.com/theseusd/theseus/internal/logtail"
+	"github.com/theseusd/theseus/internal/member/logtail"
 )
 
 // Process gives access to this member's log and certificate.

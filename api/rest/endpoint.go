@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/strictjson"
-	"github.com/theseusd/theseus/internal/textfile"
+	"github.com/theseusd/theseus/internal/text/strictjson"
+	"github.com/theseusd/theseus/internal/text/textfile"
 	"github.com/theseusd/theseus/model"
 )
 

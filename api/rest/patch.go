@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"github.com/theseusd/theseus/api/internal/jsonpatch"
-	"github.com/theseusd/theseus/internal/strictjson"
+	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/natural"
+	"github.com/theseusd/theseus/internal/text/natural"
 )
 
 // maxSkew is the largest difference at which two clocks still agree.

@@ -3,7 +3,7 @@ package commit
 import (
 	"strings"
 
-	"github.com/theseusd/theseus/internal/fault"
+	"github.com/theseusd/theseus/internal/testrig/fault"
 	"github.com/theseusd/theseus/store/fsm"
 )
 

@@ -14,8 +14,8 @@ import (
 
 	"github.com/theseusd/theseus/cluster/join"
 	"github.com/theseusd/theseus/cluster/pki"
-	"github.com/theseusd/theseus/internal/durable"
-	"github.com/theseusd/theseus/internal/strictjson"
+	"github.com/theseusd/theseus/internal/os/durable"
+	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"

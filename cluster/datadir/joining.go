@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 
 	"github.com/theseusd/theseus/cluster/join"
-	"github.com/theseusd/theseus/internal/durable"
-	"github.com/theseusd/theseus/internal/strictjson"
+	"github.com/theseusd/theseus/internal/os/durable"
+	"github.com/theseusd/theseus/internal/text/strictjson"
 )
 
 const (

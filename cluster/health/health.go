@@ -11,7 +11,7 @@ import (
 
 	"github.com/theseusd/theseus/cluster/consensus"
 	"github.com/theseusd/theseus/cluster/port"
-	"github.com/theseusd/theseus/internal/replication"
+	"github.com/theseusd/theseus/internal/member/replication"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster/port"
-	"github.com/theseusd/theseus/internal/replication"
+	"github.com/theseusd/theseus/internal/member/replication"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster/internal/panel"
-	"github.com/theseusd/theseus/internal/strictjson"
+	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster/port"
-	"github.com/theseusd/theseus/internal/strictjson"
+	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )

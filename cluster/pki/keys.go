@@ -15,7 +15,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/os/durable"
 )
 
 // ProtocolCluster is the ALPN protocol that API clients offer, in addition to HTTP, if they trust only the

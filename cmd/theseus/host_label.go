@@ -10,7 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/internal/label"
+	"github.com/theseusd/theseus/internal/estate/label"
 	"github.com/theseusd/theseus/model"
 )
 

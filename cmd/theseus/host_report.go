@@ -15,9 +15,9 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
-	"github.com/theseusd/theseus/internal/host/hazard"
-	"github.com/theseusd/theseus/internal/hostreport"
-	"github.com/theseusd/theseus/internal/target"
+	"github.com/theseusd/theseus/internal/estate/hostreport"
+	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/service/hazard"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -18,9 +18,9 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
-	"github.com/theseusd/theseus/internal/logtail"
-	"github.com/theseusd/theseus/internal/natural"
-	"github.com/theseusd/theseus/internal/timetext"
+	"github.com/theseusd/theseus/internal/member/logtail"
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 )
 

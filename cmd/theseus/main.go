@@ -17,10 +17,10 @@ import (
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/contexts"
-	"github.com/theseusd/theseus/cmd/theseus/internal/driver"
 	"github.com/theseusd/theseus/cmd/theseus/setup"
-	"github.com/theseusd/theseus/internal/buildstamp"
-	"github.com/theseusd/theseus/internal/kv"
+	"github.com/theseusd/theseus/internal/member/buildstamp"
+	"github.com/theseusd/theseus/internal/service/kv"
+	"github.com/theseusd/theseus/internal/service/recipes/driver"
 )
 
 // shutdownTimeout is how long an interrupted command may take to clean up, such as a demo removing its members.

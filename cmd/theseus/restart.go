@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
-	"github.com/theseusd/theseus/internal/legacy"
+	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/model"
 )
 

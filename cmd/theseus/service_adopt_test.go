@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/internal/host/adopt"
+	"github.com/theseusd/theseus/internal/service/adopt"
 	"github.com/theseusd/theseus/internal/service/manifest"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/theseusd/theseus/cmd/theseus/setup"
 	"github.com/theseusd/theseus/internal/host/disk"
-	"github.com/theseusd/theseus/internal/textfile"
+	"github.com/theseusd/theseus/internal/text/textfile"
 	"github.com/theseusd/theseus/staging"
 )
 

@@ -16,14 +16,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/internal/host/adopt"
-	"github.com/theseusd/theseus/internal/host/instance"
 	"github.com/theseusd/theseus/internal/host/patch"
-	"github.com/theseusd/theseus/internal/host/records"
-	"github.com/theseusd/theseus/internal/host/shell"
+	"github.com/theseusd/theseus/internal/os/shell"
+	"github.com/theseusd/theseus/internal/service/adopt"
+	"github.com/theseusd/theseus/internal/service/instance"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes"
-	"github.com/theseusd/theseus/internal/textfile"
+	"github.com/theseusd/theseus/internal/service/records"
+	"github.com/theseusd/theseus/internal/text/textfile"
 	"github.com/theseusd/theseus/model"
 )
 

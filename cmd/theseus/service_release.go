@@ -4,8 +4,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/internal/host/adopt"
-	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/internal/service/adopt"
+	"github.com/theseusd/theseus/internal/service/records"
 )
 
 func serviceReleaseCommand(a *cli.App) *cobra.Command {

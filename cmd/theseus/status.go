@@ -18,8 +18,8 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	upgradecmd "github.com/theseusd/theseus/cmd/theseus/upgrade"
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/natural"
-	"github.com/theseusd/theseus/internal/target"
+	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/api/passhash"
-	"github.com/theseusd/theseus/internal/durable"
-	"github.com/theseusd/theseus/internal/textfile"
+	"github.com/theseusd/theseus/internal/os/durable"
+	"github.com/theseusd/theseus/internal/text/textfile"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/textfile"
+	"github.com/theseusd/theseus/internal/text/textfile"
 )
 
 // certFiles names the PEM files of a certificate chain and its private key.

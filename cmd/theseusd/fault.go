@@ -6,7 +6,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/theseusd/theseus/internal/fault"
+	"github.com/theseusd/theseus/internal/testrig/fault"
 )
 
 // These hooks turn a test build (make build FAULT=KIND) into a bad release, which passes its

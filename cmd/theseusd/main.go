@@ -30,8 +30,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/cmd/theseusd/config"
-	"github.com/theseusd/theseus/internal/buildstamp"
-	"github.com/theseusd/theseus/internal/crash"
+	"github.com/theseusd/theseus/internal/member/buildstamp"
+	"github.com/theseusd/theseus/internal/testrig/crash"
 	"github.com/theseusd/theseus/upgrader/binary/digest"
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 )

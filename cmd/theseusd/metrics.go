@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster/pki"
-	"github.com/theseusd/theseus/internal/graceful"
-	"github.com/theseusd/theseus/internal/logtail"
+	"github.com/theseusd/theseus/internal/member/graceful"
+	"github.com/theseusd/theseus/internal/member/logtail"
 	"github.com/theseusd/theseus/store"
 )
 

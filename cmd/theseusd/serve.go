@@ -18,9 +18,9 @@ import (
 	"github.com/theseusd/theseus/cmd/theseusd/internal/autobackup"
 	"github.com/theseusd/theseus/cmd/theseusd/internal/owndeb"
 	"github.com/theseusd/theseus/cmd/theseusd/internal/trouble"
-	"github.com/theseusd/theseus/internal/buildstamp"
-	"github.com/theseusd/theseus/internal/crash"
-	"github.com/theseusd/theseus/internal/logtail"
+	"github.com/theseusd/theseus/internal/member/buildstamp"
+	"github.com/theseusd/theseus/internal/member/logtail"
+	"github.com/theseusd/theseus/internal/testrig/crash"
 	"github.com/theseusd/theseus/upgrader/binary/attempt"
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 )

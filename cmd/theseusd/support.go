@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/scrub"
-	"github.com/theseusd/theseus/internal/support"
+	"github.com/theseusd/theseus/internal/member/support"
+	"github.com/theseusd/theseus/internal/text/scrub"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 )

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cmd/theseusd/internal/otlp"
-	"github.com/theseusd/theseus/internal/trace"
+	"github.com/theseusd/theseus/internal/member/trace"
 )
 
 // spansLimit is how long a slow collector may delay an exit.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
-	crashpoint "github.com/theseusd/theseus/internal/crash"
+	crashpoint "github.com/theseusd/theseus/internal/testrig/crash"
 )
 
 // The old and new versions of the example service.

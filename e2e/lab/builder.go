@@ -99,7 +99,11 @@ func (b *Builder) Binaries(ctx context.Context, build Build) (dir string, err er
 		return "", err
 	}
 	return b.Once("bin/"+name, func(path string) error {
-		if _, err := os.Stat(filepath.Join(source, "internal", "buildstamp")); errors.Is(err, os.ErrNotExist) {
+		makefile, err := os.ReadFile(filepath.Join(source, "Makefile"))
+		if err != nil {
+			return err
+		}
+		if !strings.Contains(string(makefile), "main.versionStamp") {
 			// Run make for each build, because the programs of this commit have no version stamp to rewrite.
 			_, err := Output(ctx, source, nil, "make", "--no-print-directory", "build", "VERSION="+build.Version, "BIN="+path)
 			return err

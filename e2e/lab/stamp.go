@@ -7,13 +7,13 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/localrun"
+	"github.com/theseusd/theseus/internal/member/localrun"
 )
 
 // versionPlaceholder returns a placeholder as long as version.
 func versionPlaceholder(version string) string { return strings.Repeat("0", len(version)) }
 
-// faultPlaceholder is linked into a build in the place of its fault; see internal/fault.
+// faultPlaceholder is linked into a build in the place of its fault; see internal/testrig/fault.
 const faultPlaceholder = "theseus-fault-placeholder"
 
 // stampsFault reports whether the fault is written into the binary after linking. The Makefile

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/host/adopt"
 	"github.com/theseusd/theseus/internal/host/disk"
-	. "github.com/theseusd/theseus/internal/host/internal/hosttest"
-	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/internal/service/adopt"
+	"github.com/theseusd/theseus/internal/service/records"
+	. "github.com/theseusd/theseus/internal/testrig/hosttest"
 	"github.com/theseusd/theseus/model"
 	"golang.org/x/sys/unix"
 )

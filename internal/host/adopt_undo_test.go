@@ -3,7 +3,7 @@ package host_test
 import (
 	"testing"
 
-	. "github.com/theseusd/theseus/internal/host/internal/hosttest"
+	. "github.com/theseusd/theseus/internal/testrig/hosttest"
 	"github.com/theseusd/theseus/model"
 )
 

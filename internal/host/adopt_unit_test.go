@@ -6,13 +6,13 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/internal/host"
-	"github.com/theseusd/theseus/internal/host/adopt"
 	"github.com/theseusd/theseus/internal/host/disk"
-	"github.com/theseusd/theseus/internal/host/internal/fakehost"
-	. "github.com/theseusd/theseus/internal/host/internal/hosttest"
-	"github.com/theseusd/theseus/internal/host/records"
 	"github.com/theseusd/theseus/internal/host/rootcall"
+	"github.com/theseusd/theseus/internal/service/adopt"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/records"
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
+	. "github.com/theseusd/theseus/internal/testrig/hosttest"
 )
 
 // unitPackage installs app on a fake host, and returns a package for its unit.

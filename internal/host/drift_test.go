@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
-	"github.com/theseusd/theseus/internal/host/deploy"
-	. "github.com/theseusd/theseus/internal/host/internal/hosttest"
-	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/internal/service/deploy"
+	"github.com/theseusd/theseus/internal/service/records"
+	. "github.com/theseusd/theseus/internal/testrig/hosttest"
 	"github.com/theseusd/theseus/model"
 	"golang.org/x/sys/unix"
 )

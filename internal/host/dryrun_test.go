@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/host/instance"
-	"github.com/theseusd/theseus/internal/host/internal/fakehost"
-	. "github.com/theseusd/theseus/internal/host/internal/hosttest"
+	"github.com/theseusd/theseus/internal/service/instance"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
+	. "github.com/theseusd/theseus/internal/testrig/hosttest"
 )
 
 func TestDryRun_OnlyHarmlessCommands(t *testing.T) {

@@ -5,9 +5,9 @@ import (
 	"os"
 	"testing"
 
-	. "github.com/theseusd/theseus/internal/host/internal/hosttest"
 	"github.com/theseusd/theseus/internal/host/patch"
 	"github.com/theseusd/theseus/internal/host/system"
+	. "github.com/theseusd/theseus/internal/testrig/hosttest"
 	"github.com/theseusd/theseus/model"
 )
 

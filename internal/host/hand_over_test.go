@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/internal/host/disk"
-	. "github.com/theseusd/theseus/internal/host/internal/hosttest"
-	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/internal/service/records"
+	. "github.com/theseusd/theseus/internal/testrig/hosttest"
 )
 
 func TestHandOver_OnlyToPeers(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/internal/host/disk"
-	. "github.com/theseusd/theseus/internal/host/internal/hosttest"
-	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/internal/service/records"
+	. "github.com/theseusd/theseus/internal/testrig/hosttest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/keylist"

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/internal/host"
-	. "github.com/theseusd/theseus/internal/host/internal/hosttest"
-	"github.com/theseusd/theseus/internal/host/records"
 	"github.com/theseusd/theseus/internal/host/rootcall"
+	"github.com/theseusd/theseus/internal/service/records"
+	. "github.com/theseusd/theseus/internal/testrig/hosttest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 )

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/theseusd/theseus/internal/kind/spec"
-	"github.com/theseusd/theseus/internal/target"
+	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
 )
 

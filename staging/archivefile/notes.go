@@ -7,7 +7,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/theseusd/theseus/internal/textfile"
+	"github.com/theseusd/theseus/internal/text/textfile"
 )
 
 // CheckNotes fails for notes that cannot be shown unchanged on a page and in a terminal.

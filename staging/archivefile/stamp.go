@@ -5,7 +5,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/buildstamp"
+	"github.com/theseusd/theseus/internal/member/buildstamp"
 )
 
 // Each binary must state the manifest's version, and be built for the platform in its path.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/model"
 )
 

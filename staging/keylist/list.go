@@ -8,7 +8,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/theseusd/theseus/internal/strictjson"
+	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 )

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 
-	"github.com/theseusd/theseus/internal/evidence"
-	"github.com/theseusd/theseus/internal/strictjson"
+	"github.com/theseusd/theseus/internal/estate/evidence"
+	"github.com/theseusd/theseus/internal/text/strictjson"
 )
 
 // The CLIs of earlier releases verify the backups that they download, and reject records of unknown kinds. So a record

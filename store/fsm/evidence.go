@@ -9,7 +9,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
-	"github.com/theseusd/theseus/internal/evidence"
+	"github.com/theseusd/theseus/internal/estate/evidence"
 	"github.com/theseusd/theseus/model"
 )
 

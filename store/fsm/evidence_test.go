@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/evidence"
+	"github.com/theseusd/theseus/internal/estate/evidence"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/evidence"
+	"github.com/theseusd/theseus/internal/estate/evidence"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm/outbox"
 )

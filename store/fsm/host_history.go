@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/evidence"
+	"github.com/theseusd/theseus/internal/estate/evidence"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 )

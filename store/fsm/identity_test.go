@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/lease"
+	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -3,7 +3,7 @@ package fsm
 import (
 	"maps"
 
-	"github.com/theseusd/theseus/internal/label"
+	"github.com/theseusd/theseus/internal/estate/label"
 	"github.com/theseusd/theseus/model"
 )
 

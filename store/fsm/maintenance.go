@@ -3,7 +3,7 @@ package fsm
 import (
 	"slices"
 
-	"github.com/theseusd/theseus/internal/lease"
+	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/model"
 )
 

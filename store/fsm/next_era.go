@@ -5,7 +5,7 @@ package fsm
 import (
 	"encoding/json"
 
-	"github.com/theseusd/theseus/internal/strictjson"
+	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -10,9 +10,9 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
-	"github.com/theseusd/theseus/internal/evidence"
+	"github.com/theseusd/theseus/internal/estate/evidence"
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/strictjson"
+	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/store/backupfile"
 	"github.com/theseusd/theseus/store/fsm/changes"
 	"github.com/theseusd/theseus/store/fsm/fault"

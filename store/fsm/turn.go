@@ -3,9 +3,9 @@ package fsm
 import (
 	"slices"
 
+	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
-	"github.com/theseusd/theseus/internal/lease"
 	"github.com/theseusd/theseus/model"
 )
 

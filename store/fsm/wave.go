@@ -3,8 +3,8 @@ package fsm
 import (
 	"slices"
 
+	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/lease"
 	"github.com/theseusd/theseus/model"
 )
 

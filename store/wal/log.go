@@ -7,7 +7,7 @@ import (
 	"os"
 	"sync"
 
-	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/store/boltfile"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/replication"
+	"github.com/theseusd/theseus/internal/member/replication"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/theseusd/theseus/internal/natural"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/backupfile"
 	"github.com/theseusd/theseus/upgrader/internal/progress"

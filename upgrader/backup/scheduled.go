@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/backupfile"
 	"github.com/theseusd/theseus/store/fsm"

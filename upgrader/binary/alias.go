@@ -7,7 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 

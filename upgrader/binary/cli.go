@@ -8,7 +8,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/upgrader/binary/digest"
 	"github.com/theseusd/theseus/upgrader/binary/fileattr"
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"

@@ -9,7 +9,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/upgrader/binary/digest"
 	"github.com/theseusd/theseus/upgrader/binary/fileattr"
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"

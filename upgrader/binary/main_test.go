@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/localrun"
+	"github.com/theseusd/theseus/internal/member/localrun"
 	"github.com/theseusd/theseus/internal/testrig/needs"
 	"github.com/theseusd/theseus/upgrader/binary/digest"
 )

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/localrun"
+	"github.com/theseusd/theseus/internal/member/localrun"
 	"github.com/theseusd/theseus/upgrader/binary/attempt"
 	"github.com/theseusd/theseus/upgrader/binary/digest"
 	"github.com/theseusd/theseus/upgrader/binary/filelock"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/upgrader/binary/fileattr"
 )
 

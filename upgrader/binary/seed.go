@@ -7,7 +7,7 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/upgrader/binary/digest"
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )

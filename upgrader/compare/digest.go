@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/theseusd/theseus/internal/natural"
-	"github.com/theseusd/theseus/internal/throttle"
+	"github.com/theseusd/theseus/internal/member/throttle"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/natural"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 )

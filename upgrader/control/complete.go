@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/natural"
+	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/internal/service/pass"
-	"github.com/theseusd/theseus/internal/strictjson"
-	"github.com/theseusd/theseus/internal/target"
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/target"
+	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
 )
 

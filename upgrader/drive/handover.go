@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/theseusd/theseus/internal/crash"
+	"github.com/theseusd/theseus/internal/testrig/crash"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"

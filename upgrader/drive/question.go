@@ -10,8 +10,8 @@ import (
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
-	"github.com/theseusd/theseus/internal/legacy"
-	"github.com/theseusd/theseus/internal/replication"
+	"github.com/theseusd/theseus/internal/member/legacy"
+	"github.com/theseusd/theseus/internal/member/replication"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"

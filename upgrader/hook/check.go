@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/theseusd/theseus/internal/child"
+	"github.com/theseusd/theseus/internal/os/child"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/preflight"
 )

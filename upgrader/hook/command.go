@@ -8,8 +8,8 @@ import (
 	"os/exec"
 	"time"
 
-	"github.com/theseusd/theseus/internal/child"
-	"github.com/theseusd/theseus/internal/scrub"
+	"github.com/theseusd/theseus/internal/os/child"
+	"github.com/theseusd/theseus/internal/text/scrub"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/lease"
-	"github.com/theseusd/theseus/internal/target"
+	"github.com/theseusd/theseus/internal/estate/lease"
+	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )

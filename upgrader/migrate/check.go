@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/logtail"
+	"github.com/theseusd/theseus/internal/member/logtail"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"

@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"github.com/theseusd/theseus/internal/child"
+	"github.com/theseusd/theseus/internal/os/child"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/migrate/program"
 )

@@ -1,6 +1,6 @@
 package policy
 
-import "github.com/theseusd/theseus/internal/window"
+import "github.com/theseusd/theseus/internal/text/window"
 
 // Window is the times at which members may go out of service.
 //

@@ -3,7 +3,7 @@ package preflight
 import (
 	"strings"
 
-	"github.com/theseusd/theseus/internal/child"
+	"github.com/theseusd/theseus/internal/os/child"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -3,7 +3,7 @@ package preflight
 import (
 	"time"
 
-	"github.com/theseusd/theseus/internal/fault"
+	"github.com/theseusd/theseus/internal/testrig/fault"
 )
 
 // Wall returns the wall-clock time that members compare. In a build with FAULT=clock-ahead it is an hour

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/theseusd/theseus/internal/backupschedule"
+	"github.com/theseusd/theseus/internal/member/backupschedule"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/compare"

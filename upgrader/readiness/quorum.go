@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/theseusd/theseus/internal/natural"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"

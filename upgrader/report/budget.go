@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/lease"
+	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/legacy"
+	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/lease"
+	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/replay"

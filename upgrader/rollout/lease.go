@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
-	"github.com/theseusd/theseus/internal/lease"
-	"github.com/theseusd/theseus/internal/natural"
-	"github.com/theseusd/theseus/internal/window"
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/legacy"
+	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/legacy"
-	"github.com/theseusd/theseus/internal/window"
+	"github.com/theseusd/theseus/internal/member/legacy"
+	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/window"
+	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/preflight"

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/manifest"
-	"github.com/theseusd/theseus/internal/strictjson"
-	"github.com/theseusd/theseus/internal/timetext"
-	"github.com/theseusd/theseus/internal/window"
+	"github.com/theseusd/theseus/internal/text/strictjson"
+	"github.com/theseusd/theseus/internal/text/timetext"
+	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/rollout"

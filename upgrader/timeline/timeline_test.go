@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/trace"
+	"github.com/theseusd/theseus/internal/member/trace"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"

@@ -3,7 +3,7 @@ package transcript
 import (
 	"strings"
 
-	"github.com/theseusd/theseus/internal/legacy"
+	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -7,8 +7,8 @@ import (
 	"os"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/durable"
-	"github.com/theseusd/theseus/internal/strictjson"
+	"github.com/theseusd/theseus/internal/os/durable"
+	"github.com/theseusd/theseus/internal/text/strictjson"
 )
 
 const agreementVersion = 1

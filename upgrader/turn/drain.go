@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/crash"
-	"github.com/theseusd/theseus/internal/legacy"
+	"github.com/theseusd/theseus/internal/member/legacy"
+	"github.com/theseusd/theseus/internal/testrig/crash"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/hook"
 	"github.com/theseusd/theseus/upgrader/ledger"

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/natural"
-	"github.com/theseusd/theseus/internal/replication"
+	"github.com/theseusd/theseus/internal/member/replication"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/attest"
 	"github.com/theseusd/theseus/upgrader/internal/progress"

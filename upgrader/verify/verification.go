@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/theseusd/theseus/internal/natural"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"

@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/internal/proxy"
+	"github.com/theseusd/theseus/internal/member/proxy"
 	"github.com/theseusd/theseus/staging/catalog"
 )
 

@@ -18,7 +18,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/service/pack"
 	"github.com/theseusd/theseus/internal/service/recipes"
-	"github.com/theseusd/theseus/internal/textfile"
+	"github.com/theseusd/theseus/internal/text/textfile"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"

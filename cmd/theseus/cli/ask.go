@@ -12,7 +12,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/theseusd/theseus/cmd/theseus/table"
-	"github.com/theseusd/theseus/internal/textfile"
+	"github.com/theseusd/theseus/internal/text/textfile"
 )
 
 // Ask prompts the user, and returns fallback for an empty answer. An interrupt or end of input returns

@@ -11,7 +11,7 @@ import (
 	"unicode"
 
 	"github.com/theseusd/theseus/client"
-	"github.com/theseusd/theseus/internal/textfile"
+	"github.com/theseusd/theseus/internal/text/textfile"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/theseusd/theseus/internal/timetext"
+	"github.com/theseusd/theseus/internal/text/timetext"
 )
 
 // Duration adds a flag like pflag's Duration, which also takes days, as in 1d.

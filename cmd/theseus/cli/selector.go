@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/theseusd/theseus/internal/label"
+	"github.com/theseusd/theseus/internal/estate/label"
 )
 
 // singleValue is a flag value that may be given only once.

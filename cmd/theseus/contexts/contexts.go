@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/durable"
-	"github.com/theseusd/theseus/internal/textfile"
+	"github.com/theseusd/theseus/internal/os/durable"
+	"github.com/theseusd/theseus/internal/text/textfile"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/theseusd/theseus/internal/localrun"
+	"github.com/theseusd/theseus/internal/member/localrun"
 )
 
 const host = "127.0.0.1"

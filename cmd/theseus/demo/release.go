@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/cmd/theseus/setup"
-	"github.com/theseusd/theseus/internal/buildstamp"
-	"github.com/theseusd/theseus/internal/localrun"
+	"github.com/theseusd/theseus/internal/member/buildstamp"
+	"github.com/theseusd/theseus/internal/member/localrun"
 	"github.com/theseusd/theseus/staging"
 )
 

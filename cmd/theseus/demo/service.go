@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/theseusd/theseus/internal/kv"
-	"github.com/theseusd/theseus/internal/localrun"
+	"github.com/theseusd/theseus/internal/member/localrun"
+	"github.com/theseusd/theseus/internal/service/kv"
 	"github.com/theseusd/theseus/internal/service/pack"
 	"github.com/theseusd/theseus/model"
 )

@@ -7,7 +7,7 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/contexts"
-	"github.com/theseusd/theseus/internal/hosttoken"
+	"github.com/theseusd/theseus/internal/member/hosttoken"
 	"github.com/theseusd/theseus/model"
 )
 

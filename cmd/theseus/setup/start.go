@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/durable"
-	"github.com/theseusd/theseus/internal/host/tree"
+	"github.com/theseusd/theseus/internal/os/durable"
+	"github.com/theseusd/theseus/internal/service/tree"
 	"github.com/theseusd/theseus/model"
 )
 

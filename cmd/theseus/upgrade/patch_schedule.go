@@ -21,9 +21,9 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
-	"github.com/theseusd/theseus/internal/target"
-	"github.com/theseusd/theseus/internal/timetext"
-	"github.com/theseusd/theseus/internal/window"
+	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/text/timetext"
+	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
 )
 

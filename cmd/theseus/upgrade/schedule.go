@@ -9,7 +9,7 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/internal/timetext"
+	"github.com/theseusd/theseus/internal/text/timetext"
 )
 
 // schedule applies --at and --window to o. Empty values are ignored.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/timetext"
+	"github.com/theseusd/theseus/internal/text/timetext"
 )
 
 // inZone normalizes the windows in text. Windows without a time zone get this machine's zone, since the

@@ -21,7 +21,7 @@ var (
 )
 
 var (
-	hostTests = []suite{{dir: "internal/host/instance"}, {dir: "internal/host/deploy"}, {dir: "internal/host/adopt"},
+	hostTests = []suite{{dir: "internal/service/instance"}, {dir: "internal/service/deploy"}, {dir: "internal/service/adopt"},
 		{dir: "internal/host/patch"}, {dir: "internal/host/rootcall"}, {dir: "internal/host"}, helperTests}
 	helperTests = suite{dir: "cmd/theseusd/internal/helper"}
 )
@@ -38,16 +38,16 @@ var targets = []target{
 
 	// The code that runs as root.
 	{"internal/host", hostTests},
-	{"internal/host/adopt", hostTests},
-	{"internal/host/deploy", hostTests},
+	{"internal/service/adopt", hostTests},
+	{"internal/service/deploy", hostTests},
 	{"internal/host/disk", hostTests},
-	{"internal/host/instance", hostTests},
+	{"internal/service/instance", hostTests},
 	{"internal/host/patch", hostTests},
-	{"internal/host/records", hostTests},
+	{"internal/service/records", hostTests},
 	{"internal/host/rootcall", hostTests},
-	{"internal/host/hazard", append([]suite{{dir: "internal/host/hazard", skip: "OtherMountNamespace"}}, hostTests...)}, // the sandbox forbids mounts
-	{"internal/host/proc", append([]suite{{dir: "internal/host/proc"}}, hostTests...)},
+	{"internal/service/hazard", append([]suite{{dir: "internal/service/hazard", skip: "OtherMountNamespace"}}, hostTests...)}, // the sandbox forbids mounts
+	{"internal/os/proc", append([]suite{{dir: "internal/os/proc"}}, hostTests...)},
 	{"internal/host/system", append([]suite{{dir: "internal/host/system"}}, hostTests...)},
-	{"internal/host/unit", append([]suite{{dir: "internal/host/unit"}}, hostTests...)},
+	{"internal/os/unit", append([]suite{{dir: "internal/os/unit"}}, hostTests...)},
 	{"cmd/theseusd/internal/helper", []suite{helperTests}},
 }

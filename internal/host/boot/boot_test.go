@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/host/internal/fakehost"
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -5,7 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/os/durable"
 )
 
 // expiryScript does the work of Unpin where Theseus is disabled or purged. Otherwise the host would never boot a later kernel.

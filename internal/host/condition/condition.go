@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/host/system"
-	"github.com/theseusd/theseus/internal/host/unit"
+	"github.com/theseusd/theseus/internal/os/unit"
 )
 
 // Condition is the state of a host.

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/host/internal/fakehost"
-	"github.com/theseusd/theseus/internal/host/unit"
+	"github.com/theseusd/theseus/internal/os/unit"
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
 )
 
 func describe(losses []Loss) string {

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/host/hazard"
+	"github.com/theseusd/theseus/internal/service/hazard"
 )
 
 // fleetingRule matches the tables, chains and rules that come and go with containers, virtual machines and bans.

@@ -13,8 +13,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/host/tree"
-	"github.com/theseusd/theseus/internal/host/unit"
+	"github.com/theseusd/theseus/internal/os/unit"
+	"github.com/theseusd/theseus/internal/service/tree"
 )
 
 // Mount is a mounted file system.

@@ -15,8 +15,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/host/proc"
-	"github.com/theseusd/theseus/internal/host/unit"
+	"github.com/theseusd/theseus/internal/os/proc"
+	"github.com/theseusd/theseus/internal/os/unit"
 )
 
 // eachRow calls do for each row of a table in /proc/net. A kernel without IPv6 lacks some tables.

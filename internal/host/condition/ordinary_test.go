@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/host/internal/fakehost"
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
 )
 
 type props = fakehost.Props

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/host/unit"
+	"github.com/theseusd/theseus/internal/os/unit"
 )
 
 // This file recognizes the services that have stopped for a harmless reason.

@@ -3,7 +3,7 @@ package condition
 import (
 	"testing"
 
-	"github.com/theseusd/theseus/internal/host/unit"
+	"github.com/theseusd/theseus/internal/os/unit"
 )
 
 func TestLosses_Successors(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/host/proc"
-	"github.com/theseusd/theseus/internal/host/unit"
+	"github.com/theseusd/theseus/internal/os/proc"
+	"github.com/theseusd/theseus/internal/os/unit"
 )
 
 // This file covers the work that no enabled service stands for: units started by hand, jobs, containers and Unix sockets.

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/durable"
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/model"
 	"golang.org/x/sys/unix"
 )

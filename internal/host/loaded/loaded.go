@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/theseusd/theseus/internal/host/proc"
+	"github.com/theseusd/theseus/internal/os/proc"
 )
 
 // Code is the code of a group of processes.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/host/internal/fakehost"
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
 )
 
 func TestOf_DeletedFiles(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/theseusd/theseus/internal/host/proc"
+	"github.com/theseusd/theseus/internal/os/proc"
 	"github.com/theseusd/theseus/internal/service/recipes"
 )
 

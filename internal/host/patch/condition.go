@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/host/condition"
-	"github.com/theseusd/theseus/internal/host/shell"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/os/shell"
 )
 
 // healthyLimit is the timeout of the healthy command in host.yaml.

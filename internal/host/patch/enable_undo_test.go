@@ -3,8 +3,8 @@ package patch
 import (
 	"testing"
 
-	"github.com/theseusd/theseus/internal/host/internal/fakehost"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
 )
 
 func TestSetUndo(t *testing.T) {

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host/loaded"
-	"github.com/theseusd/theseus/internal/host/records"
 	"github.com/theseusd/theseus/internal/host/system"
-	"github.com/theseusd/theseus/internal/host/unit"
+	"github.com/theseusd/theseus/internal/os/unit"
+	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/model"
 )
 

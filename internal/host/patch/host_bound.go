@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/host/proc"
-	"github.com/theseusd/theseus/internal/host/unit"
+	"github.com/theseusd/theseus/internal/os/proc"
+	"github.com/theseusd/theseus/internal/os/unit"
 )
 
 // hostBound returns the listeners that serve only their own host, sorted. No other host could take their clients over, so

@@ -3,8 +3,8 @@ package patch
 
 import (
 	"github.com/theseusd/theseus/internal/host"
-	"github.com/theseusd/theseus/internal/host/records"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/records"
 )
 
 // Local is the host on which this process runs.

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/host/internal/fakehost"
-	. "github.com/theseusd/theseus/internal/host/internal/hosttest"
-	"github.com/theseusd/theseus/internal/host/records"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/service/records"
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
+	. "github.com/theseusd/theseus/internal/testrig/hosttest"
 	"github.com/theseusd/theseus/model"
 )
 

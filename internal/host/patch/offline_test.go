@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/internal/host"
-	"github.com/theseusd/theseus/internal/host/internal/fakehost"
-	. "github.com/theseusd/theseus/internal/host/internal/hosttest"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
+	. "github.com/theseusd/theseus/internal/testrig/hosttest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 )

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/durable"
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/system"
-	"github.com/theseusd/theseus/internal/host/unit"
+	"github.com/theseusd/theseus/internal/os/durable"
+	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/model"
 )
 

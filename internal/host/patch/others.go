@@ -14,11 +14,11 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/loaded"
-	"github.com/theseusd/theseus/internal/host/proc"
-	"github.com/theseusd/theseus/internal/host/records"
-	"github.com/theseusd/theseus/internal/host/shell"
 	"github.com/theseusd/theseus/internal/host/system"
-	"github.com/theseusd/theseus/internal/host/unit"
+	"github.com/theseusd/theseus/internal/os/proc"
+	"github.com/theseusd/theseus/internal/os/shell"
+	"github.com/theseusd/theseus/internal/os/unit"
+	"github.com/theseusd/theseus/internal/service/records"
 )
 
 // initName stands for process 1 in lists of units.

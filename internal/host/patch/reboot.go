@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
-	"github.com/theseusd/theseus/internal/host/records"
-	"github.com/theseusd/theseus/internal/host/shell"
 	"github.com/theseusd/theseus/internal/host/system"
-	"github.com/theseusd/theseus/internal/host/unit"
+	"github.com/theseusd/theseus/internal/os/shell"
+	"github.com/theseusd/theseus/internal/os/unit"
+	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/system"
-	"github.com/theseusd/theseus/internal/host/tree"
+	"github.com/theseusd/theseus/internal/service/tree"
 	"github.com/theseusd/theseus/model"
 )
 

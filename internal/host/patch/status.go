@@ -9,8 +9,8 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/boot"
-	"github.com/theseusd/theseus/internal/host/distro"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/service/distro"
 	"github.com/theseusd/theseus/model"
 )
 

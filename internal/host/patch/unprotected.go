@@ -13,9 +13,9 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/host/disk"
-	"github.com/theseusd/theseus/internal/host/hazard"
-	"github.com/theseusd/theseus/internal/host/instance"
-	"github.com/theseusd/theseus/internal/host/shell"
+	"github.com/theseusd/theseus/internal/os/shell"
+	"github.com/theseusd/theseus/internal/service/hazard"
+	"github.com/theseusd/theseus/internal/service/instance"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 )

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/service/deb"
+	"github.com/theseusd/theseus/internal/os/deb"
 )
 
 // Entry is one paragraph of dpkg's database or of apt's index.

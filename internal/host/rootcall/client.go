@@ -17,8 +17,8 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/patch"
-	"github.com/theseusd/theseus/internal/host/records"
-	"github.com/theseusd/theseus/internal/host/shell"
+	"github.com/theseusd/theseus/internal/os/shell"
+	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/model"
 )
 

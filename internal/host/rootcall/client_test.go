@@ -4,9 +4,9 @@ import (
 	"os"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/host/internal/fakehost"
-	. "github.com/theseusd/theseus/internal/host/internal/hosttest"
-	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/internal/service/records"
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
+	. "github.com/theseusd/theseus/internal/testrig/hosttest"
 	"github.com/theseusd/theseus/model"
 )
 

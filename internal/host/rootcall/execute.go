@@ -4,10 +4,10 @@ import (
 	"context"
 
 	"github.com/theseusd/theseus/internal/host"
-	"github.com/theseusd/theseus/internal/host/deploy"
-	"github.com/theseusd/theseus/internal/host/instance"
 	"github.com/theseusd/theseus/internal/host/patch"
-	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/internal/service/deploy"
+	"github.com/theseusd/theseus/internal/service/instance"
+	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/staging"
 )
 

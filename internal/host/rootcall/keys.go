@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host"
-	"github.com/theseusd/theseus/internal/host/deploy"
-	"github.com/theseusd/theseus/internal/host/records"
+	"github.com/theseusd/theseus/internal/service/deploy"
+	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 )

@@ -10,11 +10,11 @@ import (
 	"sync"
 
 	"github.com/theseusd/theseus/internal/host"
-	"github.com/theseusd/theseus/internal/host/deploy"
-	"github.com/theseusd/theseus/internal/host/instance"
-	"github.com/theseusd/theseus/internal/host/records"
-	"github.com/theseusd/theseus/internal/legacy"
+	"github.com/theseusd/theseus/internal/member/legacy"
+	"github.com/theseusd/theseus/internal/service/deploy"
+	"github.com/theseusd/theseus/internal/service/instance"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/model"
 )
 

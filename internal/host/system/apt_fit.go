@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/service/deb"
+	"github.com/theseusd/theseus/internal/os/deb"
 )
 
 // releaseMarks match, by distribution, the number of the release in the version of an update.

@@ -3,7 +3,7 @@ package system
 import (
 	"testing"
 
-	"github.com/theseusd/theseus/internal/service/deb"
+	"github.com/theseusd/theseus/internal/os/deb"
 )
 
 func TestPlatform_OtherDistribution(t *testing.T) {

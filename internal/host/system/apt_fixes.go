@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/service/deb"
+	"github.com/theseusd/theseus/internal/os/deb"
 	"github.com/theseusd/theseus/model"
 )
 

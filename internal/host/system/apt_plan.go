@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/service/deb"
+	"github.com/theseusd/theseus/internal/os/deb"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/service/deb"
+	"github.com/theseusd/theseus/internal/os/deb"
 )
 
 // aptPolicy is what `apt-cache policy` says about one package.

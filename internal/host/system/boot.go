@@ -12,7 +12,7 @@ import (
 	"github.com/godbus/dbus/v5"
 	"golang.org/x/sys/unix"
 
-	"github.com/theseusd/theseus/internal/host/hazard"
+	"github.com/theseusd/theseus/internal/service/hazard"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/host/hazard"
+	"github.com/theseusd/theseus/internal/service/hazard"
 	"github.com/theseusd/theseus/model"
 )
 

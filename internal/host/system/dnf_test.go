@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/host/internal/fakehost"
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/service/deb"
+	"github.com/theseusd/theseus/internal/os/deb"
 	"github.com/theseusd/theseus/model"
 )
 

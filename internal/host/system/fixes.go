@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -13,8 +13,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/host/hazard"
-	"github.com/theseusd/theseus/internal/service/deb"
+	"github.com/theseusd/theseus/internal/os/deb"
+	"github.com/theseusd/theseus/internal/service/hazard"
 	"github.com/theseusd/theseus/model"
 )
 

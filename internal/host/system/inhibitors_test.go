@@ -3,7 +3,7 @@ package system
 import (
 	"testing"
 
-	"github.com/theseusd/theseus/internal/host/internal/fakehost"
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
 )
 
 func TestCheckInhibitors_OnlyBlockedShutdown(t *testing.T) {

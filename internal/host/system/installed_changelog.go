@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/service/deb"
+	"github.com/theseusd/theseus/internal/os/deb"
 )
 
 // Mention says whether the changelog of an installed package names a CVE id.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/host/internal/fakehost"
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
 	"github.com/theseusd/theseus/model"
 )
 

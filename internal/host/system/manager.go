@@ -15,8 +15,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/theseusd/theseus/internal/durable"
-	"github.com/theseusd/theseus/internal/host/proc"
+	"github.com/theseusd/theseus/internal/os/durable"
+	"github.com/theseusd/theseus/internal/os/proc"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/host/internal/fakehost"
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
 )
 
 // drawRPMs returns packages that are installed in version 2, with some of the versions 2 to 4 in random repositories.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/host/internal/fakehost"
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
 )
 
 // overtaking is a patch of everything in inMain, which waits while an urgent patch installs the builds in inSecurity.

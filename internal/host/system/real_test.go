@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/host/internal/fakehost"
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
 	"github.com/theseusd/theseus/model"
 )
 

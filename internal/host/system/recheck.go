@@ -6,7 +6,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/host/hazard"
+	"github.com/theseusd/theseus/internal/service/hazard"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/theseusd/theseus/internal/host/shell"
-	"github.com/theseusd/theseus/internal/scrub"
+	"github.com/theseusd/theseus/internal/os/shell"
+	"github.com/theseusd/theseus/internal/text/scrub"
 )
 
 const searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/host/repack"
-	"github.com/theseusd/theseus/internal/host/tree"
+	"github.com/theseusd/theseus/internal/service/tree"
 	"github.com/theseusd/theseus/model"
 )
 

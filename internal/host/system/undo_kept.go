@@ -13,9 +13,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/durable"
 	"github.com/theseusd/theseus/internal/host/repack"
-	"github.com/theseusd/theseus/internal/service/deb"
+	"github.com/theseusd/theseus/internal/os/deb"
+	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/host/proc"
 	"github.com/theseusd/theseus/internal/host/repack"
+	"github.com/theseusd/theseus/internal/os/proc"
 	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/model"
 )

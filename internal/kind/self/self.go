@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind/spec"
-	"github.com/theseusd/theseus/internal/timetext"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 )
 

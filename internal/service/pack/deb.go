@@ -12,7 +12,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/ulikunitz/xz"
 
-	"github.com/theseusd/theseus/internal/service/deb"
+	"github.com/theseusd/theseus/internal/os/deb"
 )
 
 // A .deb is an ar archive: see deb(5).

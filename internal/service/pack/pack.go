@@ -19,10 +19,10 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/durable"
-	"github.com/theseusd/theseus/internal/host/shell"
+	"github.com/theseusd/theseus/internal/os/durable"
+	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/service/manifest"
-	"github.com/theseusd/theseus/internal/textfile"
+	"github.com/theseusd/theseus/internal/text/textfile"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"

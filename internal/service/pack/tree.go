@@ -15,8 +15,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/buildstamp"
-	"github.com/theseusd/theseus/internal/service/deb"
+	"github.com/theseusd/theseus/internal/member/buildstamp"
+	"github.com/theseusd/theseus/internal/os/deb"
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 

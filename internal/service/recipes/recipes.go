@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-//go:embed *.yaml
+//go:embed */*.yaml
 var files embed.FS
 
 // Names returns the names of the recipes.
@@ -30,7 +30,7 @@ func NamesClusterByMember(service string) bool {
 
 // Text returns the manifest of a recipe.
 func Text(name string) ([]byte, error) {
-	text, err := files.ReadFile(name + ".yaml")
+	text, err := files.ReadFile(name + "/" + name + ".yaml")
 	if err != nil {
 		return nil, fmt.Errorf("there is no recipe %q: choose one of %s", name, strings.Join(Names(), ", "))
 	}

@@ -6,7 +6,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
-	"github.com/theseusd/theseus/internal/fault"
+	"github.com/theseusd/theseus/internal/testrig/fault"
 )
 
 // extraField is the field that only a build with FAULT=oneway can read.

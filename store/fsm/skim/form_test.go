@@ -5,7 +5,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/strictjson"
+	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -9,7 +9,7 @@ import (
 	"os"
 	"syscall"
 
-	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/os/durable"
 )
 
 // Recovery from a failed binary writes records after the swap, when the disk may be full. Begin therefore

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/durable"
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/service/manifest"
 )
 

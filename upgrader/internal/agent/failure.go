@@ -4,8 +4,8 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/crash"
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/testrig/crash"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )

@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/theseusd/theseus/internal/host/hazard"
+	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
-	"github.com/theseusd/theseus/internal/lease"
+	"github.com/theseusd/theseus/internal/service/hazard"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/crash"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/testrig/crash"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )

@@ -4,9 +4,9 @@ import (
 	"context"
 	"path/filepath"
 
-	"github.com/theseusd/theseus/internal/durable"
 	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/evidence"
+	"github.com/theseusd/theseus/internal/estate/evidence"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/theseusd/theseus/internal/host/hazard"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/service/hazard"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"

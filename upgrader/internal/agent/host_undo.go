@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/crash"
 	"github.com/theseusd/theseus/internal/host"
-	"github.com/theseusd/theseus/internal/host/hazard"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/service/hazard"
+	"github.com/theseusd/theseus/internal/testrig/crash"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/lease"
+	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/theseusd/theseus/internal/lease"
-	"github.com/theseusd/theseus/internal/natural"
+	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/peer"
 )

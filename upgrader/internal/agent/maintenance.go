@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/host/condition"
-	"github.com/theseusd/theseus/internal/host/hazard"
-	"github.com/theseusd/theseus/internal/lease"
+	"github.com/theseusd/theseus/internal/service/hazard"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"

@@ -7,7 +7,7 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/os/durable"
 )
 
 // stateFile is the content of a file that the agent keeps in the data directory.

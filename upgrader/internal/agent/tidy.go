@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/durable"
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )

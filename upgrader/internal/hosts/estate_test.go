@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/label"
+	"github.com/theseusd/theseus/internal/estate/label"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/host/system"
-	"github.com/theseusd/theseus/internal/target"
+	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/replay"

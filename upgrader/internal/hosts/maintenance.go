@@ -10,8 +10,8 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/lease"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"

@@ -19,9 +19,9 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster/pki"
-	"github.com/theseusd/theseus/internal/evidence"
+	"github.com/theseusd/theseus/internal/estate/evidence"
+	"github.com/theseusd/theseus/internal/estate/hostreport"
 	"github.com/theseusd/theseus/internal/host/system"
-	"github.com/theseusd/theseus/internal/hostreport"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/backupfile"

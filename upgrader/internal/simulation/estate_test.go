@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/target"
+	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/hosts"

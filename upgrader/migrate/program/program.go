@@ -24,8 +24,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/theseusd/theseus/internal/child"
-	"github.com/theseusd/theseus/internal/scrub"
+	"github.com/theseusd/theseus/internal/os/child"
+	"github.com/theseusd/theseus/internal/text/scrub"
 )
 
 const (

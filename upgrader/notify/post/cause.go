@@ -16,7 +16,7 @@ import (
 
 	"github.com/wneessen/go-mail/smtp"
 
-	"github.com/theseusd/theseus/internal/proxy"
+	"github.com/theseusd/theseus/internal/member/proxy"
 )
 
 // redact converts the error of an HTTP attempt into one that is safe to log.

@@ -9,7 +9,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/theseusd/theseus/internal/backupschedule"
+	"github.com/theseusd/theseus/internal/member/backupschedule"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/jobs"

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/backupschedule"
+	"github.com/theseusd/theseus/internal/member/backupschedule"
 	"github.com/theseusd/theseus/internal/testrig/testrecords"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"

@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/theseusd/theseus/internal/proxy"
-	"github.com/theseusd/theseus/internal/trace"
+	"github.com/theseusd/theseus/internal/member/proxy"
+	"github.com/theseusd/theseus/internal/member/trace"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 	spans "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/theseusd/theseus/internal/trace"
+	"github.com/theseusd/theseus/internal/member/trace"
 )
 
 // run starts an exporter that sends to a collector until the test ends.

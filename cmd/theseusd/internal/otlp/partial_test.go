@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/trace"
+	"github.com/theseusd/theseus/internal/member/trace"
 )
 
 func TestExporter_PartialSuccess(t *testing.T) {

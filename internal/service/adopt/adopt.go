@@ -1,0 +1,293 @@
+// Package adopt carries out the commands with which root adopts, registers and releases a service.
+package adopt
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/os/durable"
+	"github.com/theseusd/theseus/internal/service/deploy"
+	"github.com/theseusd/theseus/internal/service/instance"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/records"
+	"github.com/theseusd/theseus/internal/service/tree"
+	"github.com/theseusd/theseus/internal/testrig/crash"
+	"github.com/theseusd/theseus/model"
+)
+
+// Adopt carries out a plan. It restarts nothing, can be repeated, and finishes an adoption that was
+// interrupted. An adoption that fails is undone.
+func (p Plan) Adopt(ctx context.Context) (done Adopted, err error) {
+	a := adopter{Plan: p, Service: p.service}
+	if a.runner, err = instance.NewRunner(a.Service, p.RunAs, p.Member); err != nil {
+		return done, err
+	}
+	a.probeFirst(ctx)
+	if _, err := a.ReadCurrent(); err != nil && a.unknownVersion != nil {
+		return done, a.unknownVersion
+	}
+	if err := p.checkAccess(); err != nil {
+		return done, err
+	}
+	unlock, err := lockForOperator(ctx, a.Service)
+	if err != nil {
+		return done, err
+	}
+	defer unlock()
+	if a.earlier, err = p.earlier(); err != nil { // read and check the earlier adoption again, now under the lock
+		return done, err
+	}
+	saved, err := takeSnapshot(a.Service)
+	if err != nil {
+		return done, err
+	}
+	done, err = a.adopt(ctx)
+	if err = errors.Join(err, os.RemoveAll(a.File(records.ScratchDir))); err != nil {
+		notes, undoErr := a.undo(context.WithoutCancel(ctx), saved)
+		for _, note := range notes {
+			err = fmt.Errorf("%w; %s", err, note)
+		}
+		if undoErr != nil {
+			err = fmt.Errorf("%w; undo the adoption: %w", err, undoErr)
+		}
+		return Adopted{}, err
+	}
+	if err := a.finish(done.Image); err != nil {
+		return Adopted{}, fmt.Errorf("finish the adoption of %s: %w: remove the cause, and %s", a.Name, err, a.AdoptAgain())
+	}
+	for _, file := range slices.Sorted(maps.Keys(deploy.Leftovers(a.Service, p.Manifest.Paths))) {
+		done.Notes = append(done.Notes, file+" holds files that the running service may still use, and is kept until Theseus restarts the service")
+	}
+	done.Notes = append(done.Notes, enableHelper(ctx, p.service)...)
+	return done, nil
+}
+
+// enableHelper enables the root helper's socket, which stays off on a host without services. If that fails,
+// it returns a note for the operator.
+func enableHelper(ctx context.Context, s records.Service) (notes []string) {
+	if !usesHelper(s) {
+		return nil
+	}
+	if notes := unmanageable(s); notes != nil {
+		return notes
+	}
+	return records.StartHelper(ctx)
+}
+
+func usesHelper(s records.Service) bool { return s.Root == "" && os.Geteuid() == 0 }
+
+// unmanageable returns a note for the operator if the root helper would refuse a service.
+func unmanageable(s records.Service) []string {
+	if err := (records.Local{}).CheckPrivileged(s.Name); err != nil {
+		return []string{"unless theseusd runs as root, it cannot manage the service yet: " + err.Error()}
+	}
+	return nil
+}
+
+// probeFirst records the version and the health of the service before any change.
+func (a *adopter) probeFirst(ctx context.Context) {
+	p := a.runner.Probe(ctx, a.Manifest)
+	a.healthy = p.Healthy
+	if instance.IsVersion(p.Version) {
+		a.version = p.Version
+		return
+	}
+	why := cmp.Or(p.NoVersion, fmt.Sprintf("running-version printed %q, which is not a version such as 1.2.3", p.Version))
+	file := a.EnvFile()
+	if !disk.Exists(filepath.Dir(file)) {
+		file += " (create its directory with `mkdir -p`)"
+	}
+	a.unknownVersion = host.Refused("%s was not adopted, because %s: check that the service runs, and that %s has the values that this command needs",
+		a.Name, why, file)
+}
+
+// checkAccess fails before anything is changed if this user cannot replace the paths.
+func (p Plan) checkAccess() error {
+	for _, path := range append([]string{records.TreesDir + "/" + p.service.Name}, p.Manifest.Paths...) {
+		if err := disk.CheckWritable(filepath.Dir(p.service.Root+path), "adopt the service"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// lockForOperator takes the locks that keep other adoptions, releases, installs and switches from running. It
+// refuses while a switch is unfinished.
+func lockForOperator(ctx context.Context, s records.Service) (unlock func(), err error) {
+	if err := tree.MakeDirs(s.Dir()); err != nil {
+		return nil, err
+	}
+	unlockHost, err := disk.Lock(ctx, s.Root+records.TreesDir+"/.lock", records.InstallWait, "another service is being adopted or released")
+	if err != nil {
+		return nil, err
+	}
+	unlockService, err := s.LockAll(ctx, time.Second)
+	if err != nil {
+		unlockHost()
+		return nil, err
+	}
+	return func() { unlockService(); unlockHost() }, nil
+}
+
+// adopter does the steps of one adoption, under all locks.
+type adopter struct {
+	Plan
+	records.Service
+	runner         instance.Runner
+	earlier        records.Adoption // zero in a first adoption
+	version        string           // the running version
+	unknownVersion error            // why version is ""
+	healthy        bool             // before the adoption
+
+	record  records.Adoption
+	swapped []string // the paths that this adoption has made links
+}
+
+// adopt performs the steps that undo can reverse.
+func (a *adopter) adopt(ctx context.Context) (done Adopted, err error) {
+	st, err := disk.ReadOptional[records.State](a.File(records.StateFile))
+	if err != nil {
+		return done, err
+	}
+	if st.Intent != nil {
+		return done, interruptedSwitch(a.Service)
+	}
+	a.record = a.newRecord()
+	layout := tree.Layout{Root: a.Root, Paths: a.record.Paths, Links: a.record.Links}
+
+	current, intact := a.intactTree()
+	if !intact && a.version == "" && (current.Image == "" || a.earlier.Unfinished == "") {
+		return done, a.unknownVersion
+	}
+	hazards, err := a.checkHazards(ctx)
+	if err != nil {
+		return done, err
+	}
+	doubts, err := a.checkVersion(ctx, current)
+	if err != nil {
+		return done, err
+	}
+	missing := a.record.Paths
+	if intact {
+		missing = a.lacking(current)
+		a.record.Adding = missing
+	} else if a.record.Retained, err = a.retained(current); err != nil {
+		return done, err
+	}
+	if err := a.capture(layout, missing); err != nil {
+		return done, err
+	}
+	holds, err := planHolds(ctx, a.Service, &a.record)
+	if err != nil {
+		return done, err
+	}
+
+	if err := crash.Point("adopt-record", func() error { return disk.WriteJSON(a.File(records.AdoptionFile), a.record) }); err != nil {
+		return done, err
+	}
+	if err := a.recordPackaged(current); err != nil {
+		return done, err
+	}
+	if intact {
+		current, err = a.amend(layout, current, st)
+	} else {
+		current, err = a.newBaseline(layout, current, st)
+	}
+	if err != nil {
+		return done, err
+	}
+	trial, err := a.putToUse(ctx, current, len(missing) > 0)
+	if err != nil {
+		return done, err
+	}
+	if err := crash.Point("adopt-hold", func() error { return holds.apply(ctx) }); err != nil {
+		return done, err
+	}
+	for _, path := range a.swapped {
+		if err := checkUnchanged(a.Service, path, a.TreeDir(current.Image)); err != nil {
+			return done, err
+		}
+	}
+	return Adopted{Version: current.Manifest.Version, Image: current.Image, Notes: slices.Concat(hazards, doubts, trial, holds.notes)}, nil
+}
+
+// putToUse tests a tree that has new files, links the paths to it, and probes the service again.
+func (a *adopter) putToUse(ctx context.Context, t records.Tree, hasNew bool) (notes []string, err error) {
+	if hasNew {
+		if notes, err = a.tryTree(ctx, t); err != nil {
+			return nil, err
+		}
+	}
+	for _, path := range a.Manifest.Paths {
+		err := crash.Point("adopt-link", func() error {
+			swapped, err := link(a.Service, path)
+			if swapped {
+				a.swapped = append(a.swapped, path)
+			}
+			return err
+		})
+		if err != nil {
+			return nil, fmt.Errorf("replace %s by a link: %w", a.Root+path, err)
+		}
+	}
+	more, err := a.probeAgain(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return append(notes, more...), a.proveUnit(ctx, t)
+}
+
+// newRecord returns the record of this adoption, marked as unfinished.
+func (a adopter) newRecord() records.Adoption {
+	m := a.Manifest
+	record := records.Adoption{Format: records.Format, Paths: m.Paths, Unit: m.Unit, User: m.User, RunAs: a.RunAs, Keys: a.Keys, OwnKeys: a.OwnKeys,
+		Links: map[string]string{}, Holds: a.earlier.Holds, Retained: a.earlier.Retained, Unfinished: "adopt"}
+	if a.earlier.Format == 0 {
+		record.PID = os.Getpid()
+	}
+	maps.Copy(record.Links, a.earlier.Links)
+	return record
+}
+
+// finish moves the installed files into the current tree, and marks the record as finished.
+func (a adopter) finish(image string) error {
+	record, dir := a.record, a.TreeDir(image)
+	for _, path := range a.swapped {
+		if err := crash.Point("adopt-settle", func() error { return settle(a.Service, path, dir, record.Links) }); err != nil {
+			return err
+		}
+	}
+	if len(a.swapped) > 0 { // index the moved files' new timestamps
+		if _, err := tree.WriteIndex(dir, a.Index(image)); err != nil {
+			return err
+		}
+	}
+	if !sameKeys(record.Keys, a.earlier.Keys) { // the keys changed, and a stolen old key may have signed the stored key lists
+		if err := durable.Remove(a.File(records.KeyListsFile)); err != nil {
+			return err
+		}
+	}
+	if err := errors.Join(disk.WriteJSON(a.File(records.MemberFile), a.Member), exemptFromNeedrestart(a.Service, record.Paths)); err != nil {
+		return err
+	}
+	if a.Manifest.Commands[manifest.Backup] != "" {
+		if err := tree.MakeDirs(a.Backups()); err != nil {
+			return err
+		}
+	}
+	record.Unfinished, record.PID, record.Adding = "", 0, nil
+	return crash.Point("adopt-done", func() error { return disk.WriteJSON(a.File(records.AdoptionFile), record) })
+}
+
+func interruptedSwitch(s records.Service) error {
+	return model.Problemf(model.Conflict, "a switch of %s was interrupted: start theseusd, which finishes the switch; or delete %s and start the service yourself", s.Name, s.File(records.StateFile))
+}

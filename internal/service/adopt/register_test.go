@@ -1,0 +1,93 @@
+package adopt
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/patch"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/records"
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
+	. "github.com/theseusd/theseus/internal/testrig/hosttest"
+)
+
+func TestRegistration_OfUnit(t *testing.T) {
+	type testCase struct {
+		lines, file, err, warning string
+		props                     fakehost.Props
+	}
+	fakehost.Each(t, map[string]testCase{
+		"healthy":               {},
+		"unknown unit":          {props: fakehost.Props{"LoadState": "not-found"}, err: "is not-found"},
+		"unknown user":          {props: fakehost.Props{"User": "stranger"}, err: "stranger is not in /etc/passwd"},
+		"unit is taken":         {file: records.EnvDir + "/b.yaml=unit: app.service\nhealthy: exit", err: "belongs to the service b"},
+		"inactive":              {props: fakehost.Inactive, file: "/healthy", err: "although the healthy command succeeds. Its commands"},
+		"check lacks a program": {lines: "check: gone", err: "check failed...calls gone"},
+		"drain lacks a program": {lines: "drain: gone", warning: "calls gone"},
+		"not safe to stop":      {lines: "safe-to-stop: exit 1", warning: "could not spare"},
+	}, func(h *fakehost.Host, c testCase) {
+		FakeRegistration(h, "web")
+		FakeRegistration(h, "app", c.lines)
+		h.Unit(AppUnit, c.props)
+		h.Files(c.file)
+		var warnings []string
+		r, err := PlanRegistration(h.Context(), "", "n1", Must(FakeApp.ReadRegistration()).Manifest)
+		if err == nil {
+			_, warnings, err = r.Try(h.Context())
+		}
+		h.Fails(err, c.err)
+		h.Says(strings.Join(warnings, "\n"), c.warning)
+	})
+}
+
+func TestRegister_WritesManifestAndStartsHelper(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		FakeCommands(h)
+		m := Must(manifest.ParseRegistered([]byte("unit: app.service\nhealthy: exit"), "app", nil))
+		r := Must(PlanRegistration(h.Context(), "", "n1", m))
+		fakehost.Equal(h, []bool{r.Replaces(), records.Has("", "app")}, []bool{false, false})
+		fakehost.Equal(h, Must(r.Register(h.Context())), nil)
+		fakehost.Equal(h, h.Calls(), "Start "+host.HelperUnit)
+		fakehost.Equal(h, []bool{r.Replaces(), records.Has("", "app")}, []bool{false, true})
+		FakeRegistration(h, "app")
+		fakehost.Equal(h, r.Replaces(), true)
+		fakehost.Equal(h, Must(Release(h.Context(), "", "app")), nil)
+		fakehost.Equal(h, disk.Exists(FakeApp.Dir()), false)
+		Must(r.Register(h.Context()))
+		PutJSON(h, FakeApp.File(records.StateFile), records.State{Stopped: true})
+		h.Says(fmt.Sprint(Must(Release(h.Context(), "", "app"))), "will not start it again")
+		h.Check(os.Chmod(records.EnvDir, 0o700))
+		_, err := PlanRegistration(h.Context(), "", "n1", m)
+		h.Fails(err, "only root can list")
+	})
+}
+
+func TestRoot_KeepsAwayFromWholeHost(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		EnabledDebian(h)
+		BeginInstallation(h)
+		fakehost.Equal(h, Must(patch.Enable(h.Context(), "/tmp")), nil)
+		fakehost.Equal(h, enableHelper(h.Context(), records.Service{Root: "/tmp", Name: "app"}), nil)
+		fakehost.Equal(h, Must(system.Installing(h.Context(), "/tmp")), false)
+		fakehost.Equal(h, h.Calls(), "")
+	})
+}
+
+func TestRegister_StartsHelperFirst(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		r := Registration{service: FakeApp}
+		var first atomic.Bool
+		h.On("Start "+host.HelperUnit, func() error {
+			first.Store(!disk.Exists(r.File()))
+			return nil
+		})
+		Must(r.Register(h.Context()))
+		fakehost.Equal(h, first.Load(), true)
+	})
+}

@@ -1,0 +1,157 @@
+// Package instance runs the commands and probes of a service's manifest, and proves which files its processes run.
+package instance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/os/shell"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/records"
+	"github.com/theseusd/theseus/internal/service/tree"
+)
+
+// Runner runs the commands of one service.
+type Runner struct {
+	env  shell.Env
+	user shell.User
+}
+
+// NewRunner returns the runner for a user; "" is the user of a registered service's unit.
+func NewRunner(s records.Service, runAs, member string) (r Runner, err error) {
+	if runAs == "" {
+		if runAs, err = s.UnitUser(); err != nil {
+			return r, host.Refused("%s: %v", s.Name, err)
+		}
+	}
+	if r.user, err = shell.LookupUser(runAs); err != nil {
+		return r, host.Refused("%s: %v", s.Name, err)
+	}
+	if !r.user.Reachable() {
+		return r, host.Refused("the commands of %s run as the user %s: run this as root or as that user", s.Name, r.user.Name)
+	}
+	if r.env, err = shell.ReadEnv(s.EnvFile()); err != nil {
+		return r, host.Refused("%s: %v", s.Name, err)
+	}
+	r.env = append(r.env, "THESEUS_ROOT="+s.Root, "THESEUS_MEMBER="+member, "THESEUS_SERVICE="+s.Name)
+	return r, nil
+}
+
+// Run runs a command of a manifest. A command that the manifest lacks succeeds.
+func (r Runner) Run(ctx context.Context, m manifest.Service, c manifest.Command, env ...string) shell.Outcome {
+	if m.Commands[c] == "" {
+		return shell.Outcome{}
+	}
+	env = slices.Concat(r.env, []string{"THESEUS_VERSION=" + m.Version}, env)
+	limit := m.Timeout
+	if slices.Contains(Probes, c) {
+		limit = m.ProbeLimit()
+	}
+	return RunCommand(ctx, m, shell.Command{Name: string(c), Line: m.Commands[c], Env: env, User: r.user, Timeout: limit})
+}
+
+// runningVersion returns the first line that running-version prints.
+func (r Runner) runningVersion(ctx context.Context, m manifest.Service) (version string, err error) {
+	o := r.Run(ctx, m, manifest.RunningVersion)
+	if err := o.Err(); err != nil {
+		return "", err
+	}
+	version, _, _ = strings.Cut(strings.TrimSpace(o.Stdout), "\n")
+	if version = strings.TrimSpace(version); !IsVersion(version) {
+		version, _, _ = strings.Cut(strings.TrimSpace(r.env.Mask(o.Stdout)), "\n")
+	}
+	return shell.Excerpt(version), nil
+}
+
+func IsVersion(text string) bool { return manifest.SameVersion(text, text) }
+
+// runnable are the commands that Run accepts. The others belong to a probe or a switch.
+var runnable = []manifest.Command{manifest.Check, manifest.Backup, manifest.SafeToStop, manifest.Drain, manifest.Undrain, manifest.HandOver,
+	manifest.AfterStart, manifest.Prepare, manifest.Unprepare, manifest.Finalize, manifest.Rank}
+
+// Run implements host.Host.
+func Run(ctx context.Context, l records.Local, name, image string, c manifest.Command) (host.Result, error) {
+	return run(ctx, l, name, image, c)
+}
+
+func run(ctx context.Context, l records.Local, name, image string, c manifest.Command, env ...string) (result host.Result, err error) {
+	if !slices.Contains(runnable, c) {
+		return result, host.Refused("%.64q is not a command that can be run separately: use one of %v", c, runnable)
+	}
+	s := l.Service(name)
+	v, err := s.View()
+	if err != nil {
+		return result, err
+	}
+	t, err := s.Reachable(v, image)
+	if err != nil || t.Manifest.Commands[c] == "" {
+		return result, err
+	}
+	r, err := NewRunner(s, v.RunAs, l.Member)
+	if err != nil {
+		return result, err
+	}
+	switch c {
+	case manifest.Check:
+		env = []string{"THESEUS_NEW=" + s.FilesOf(t)}
+	case manifest.Backup:
+		if result.Backup, err = newBackupDir(s, r.user); err != nil {
+			return host.Result{}, fmt.Errorf("create a directory for the backup of %s: %w", name, err)
+		}
+		env = []string{"THESEUS_BACKUP=" + result.Backup}
+	}
+	o := r.Run(ctx, t.Manifest, c, env...)
+	if result.Failure = o.Failure; c == manifest.Rank && o.Failure == "" {
+		result.Rank, result.Failure = r.parseRank(o.Stdout)
+	}
+	if c == manifest.Backup && result.Failure == "" {
+		err = tree.Sync(result.Backup)
+		if result.Empty = !hasData(result.Backup); result.Empty && strings.Contains(t.Manifest.Commands[c], "THESEUS_BACKUP") {
+			result.Failure = "backup succeeded, but wrote no data to $THESEUS_BACKUP (" + result.Backup + ")"
+		}
+	}
+	if result.Failure != "" && errors.Is(ctx.Err(), context.Canceled) {
+		err = ctx.Err()
+	}
+	return result, err
+}
+
+func (r Runner) parseRank(output string) (rank int, failure string) {
+	rank, err := strconv.Atoi(strings.TrimSpace(output))
+	if err != nil {
+		return 0, fmt.Sprintf("rank printed %.60q, which is not an integer: correct the manifest", strings.TrimSpace(r.env.Mask(output)))
+	}
+	return rank, ""
+}
+
+// hasData reports whether a directory holds anything but directories and empty files.
+func hasData(dir string) (found bool) {
+	filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
+		if err == nil && !d.IsDir() {
+			info, err := d.Info()
+			found = found || err == nil && info.Size() > 0
+		}
+		return nil
+	})
+	return found
+}
+
+func newBackupDir(s records.Service, owner shell.User) (string, error) {
+	if err := tree.MakeDirs(s.Backups()); err != nil {
+		return "", err
+	}
+	dir, err := os.MkdirTemp(s.Backups(), time.Now().UTC().Format("20060102T150405Z-"))
+	if err != nil {
+		return "", err
+	}
+	return dir, owner.Own(dir)
+}

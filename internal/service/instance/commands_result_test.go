@@ -1,0 +1,45 @@
+package instance
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/os/shell"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/records"
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
+	. "github.com/theseusd/theseus/internal/testrig/hosttest"
+)
+
+func TestRun_BackupOrCancellation(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		FakeAdoption(h)
+		fakehost.Equal(h, Must(Run(h.Context(), WholeHost, "app", NewImage, manifest.Backup)), host.Result{})
+		EditJSON(h, NewTree+".json", func(t *records.Tree) { t.Manifest.Commands[manifest.Backup] = "cd $THESEUS_BACKUP && echo >a && : >b" })
+		got := Must(Run(h.Context(), WholeHost, "app", NewImage, manifest.Backup))
+		fakehost.Equal(h, got, host.Result{Backup: got.Backup})
+		ctx, cancel := context.WithCancel(h.Context())
+		cancel()
+		_, err := Run(ctx, WholeHost, "app", NewImage, manifest.Backup)
+		h.Fails(err, "canceled")
+	})
+}
+
+func TestRunningVersion_MasksOtherOutput(t *testing.T) {
+	m := manifest.Service{ProbeTimeout: time.Hour, Commands: map[manifest.Command]string{manifest.RunningVersion: "echo bad $PASSWORD"}}
+	if got := Must(Runner{env: shell.Env{"PASSWORD=hunter2secret"}}.runningVersion(t.Context(), m)); !strings.HasPrefix(got, "bad") || strings.Contains(got, "hunter2") {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestExpand_KeepsUnpairedQuotes(t *testing.T) {
+	for _, word := range []string{`"`, `"a`, "aba"} {
+		if got := expand([]string{"$A"}, func(string) string { return word }); !slices.Equal(got, []string{word}) {
+			t.Errorf("%s: got %q", word, got)
+		}
+	}
+}

@@ -1,0 +1,163 @@
+// Package haproxy is the code of the recipe for HAProxy, with or without keepalived.
+package haproxy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/recipes"
+	"github.com/theseusd/theseus/internal/service/recipes/driver"
+)
+
+// Driver is called by the recipe haproxy.
+var Driver = driver.Driver{
+	Name:    "haproxy",
+	Starts:  func(l recipes.Launch) bool { return filepath.Base(l.Next.Args[0]) == "haproxy" },
+	Probe:   probe,
+	Cluster: clusterID,
+	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
+		manifest.Check: check, manifest.Rank: rank, manifest.SafeToStop: safeToStop, manifest.Drain: drain, manifest.Undrain: undrain,
+	},
+}
+
+// configPaths returns the files and directories that the unit names with -f.
+func configPaths(in *driver.Instance) (paths []string) {
+	for i, arg := range in.Next.Args {
+		if i > 0 && in.Next.Args[i-1] == "-f" {
+			paths = append(paths, in.Path(arg))
+		}
+	}
+	return strings.Fields(in.Setting("HAPROXY_CONF", driver.Found{Value: strings.Join(paths, " "), Origin: "-f of " + in.Unit}, driver.Default("/etc/haproxy/haproxy.cfg")))
+}
+
+// config is the part of HAProxy's configuration that the recipe needs.
+type config struct {
+	socket driver.Found // the first stats socket in the file system
+	binds  []bind
+}
+
+// bind is a TCP listener. Its host is "" for all addresses.
+type bind struct{ host, port string }
+
+func readConfig(in *driver.Instance) (c config, err error) {
+	for _, path := range configPaths(in) {
+		files, _ := filepath.Glob(path + "/*.cfg")
+		if info, err := os.Stat(path); err != nil || !info.IsDir() {
+			files = []string{path}
+		}
+		for _, file := range files {
+			text, err := os.ReadFile(file)
+			if err != nil {
+				return c, in.Using(fmt.Errorf("read the configuration: %w", err), "HAPROXY_CONF")
+			}
+			c.add(file, os.Expand(string(text), in.Next.Getenv))
+		}
+	}
+	return c, nil
+}
+
+func (c *config) add(file, text string) {
+	section := ""
+	for line := range strings.Lines(text) {
+		line, _, _ = strings.Cut(line, "#")
+		words := append(strings.Fields(strings.ReplaceAll(line, `"`, "")), "", "", "")
+		switch {
+		case slices.Contains([]string{"global", "defaults", "frontend", "listen", "backend", "peers", "log-forward"}, words[0]):
+			section = words[0]
+		case words[0] == "stats" && words[1] == "socket" && c.socket.Value == "":
+			if path := strings.TrimPrefix(words[2], "unix@"); filepath.IsAbs(path) {
+				c.socket = driver.Found{Value: path, Origin: file}
+			}
+		case words[0] == "bind" && (section == "frontend" || section == "listen"):
+			for address := range strings.SplitSeq(words[1], ",") {
+				address = strings.NewReplacer("ipv4@", "", "ipv6@", "", "tcp@", "", "tcp4@", "", "tcp6@", "", "[", "", "]", "").Replace(address)
+				if at := strings.LastIndex(address, ":"); at >= 0 && !strings.ContainsAny(address, "@/") {
+					port, _, _ := strings.Cut(address[at+1:], "-")
+					if host := address[:at]; driver.Dialable(host) == host {
+						c.binds = append(c.binds, bind{host, port})
+					} else {
+						c.binds = append(c.binds, bind{"", port})
+					}
+				}
+			}
+		}
+	}
+}
+
+// portAt returns a port on which an HAProxy with this configuration listens at an address, or "".
+func (c config) portAt(address string) string {
+	if i := slices.IndexFunc(c.binds, func(b bind) bool { return b.host == "" || b.host == address }); i >= 0 {
+		return c.binds[i].port
+	}
+	return ""
+}
+
+// showInfo asks the worker process, through its own socket or the master's.
+func showInfo(ctx context.Context, in *driver.Instance, c config) (string, error) {
+	master, _, _ := strings.Cut(in.Next.Flag("-S"), ",")
+	socket, command := in.Setting("HAPROXY_SOCKET", c.socket, driver.Found{Value: master, Origin: "-S of " + in.Unit}), "show info\n"
+	if socket == "" {
+		return "", fmt.Errorf("HAProxy has no stats socket: add one to its section global, or set HAPROXY_SOCKET in %s", in.EnvFile())
+	} else if socket == master {
+		command = "@1 " + command
+	}
+	ctx, cancel := in.Request(ctx)
+	defer cancel()
+	conn, err := new(net.Dialer).DialContext(ctx, "unix", socket)
+	if err != nil {
+		return "", err
+	}
+	defer conn.Close()
+	deadline, _ := ctx.Deadline()
+	conn.SetDeadline(deadline)
+	if _, err := io.WriteString(conn, command); err != nil {
+		return "", err
+	}
+	conn.(*net.UnixConn).CloseWrite() // the master waits for further commands
+	info, err := io.ReadAll(io.LimitReader(conn, 1<<20))
+	return string(info), err
+}
+
+func probe(ctx context.Context, in *driver.Instance) (state driver.State, err error) {
+	c, err := readConfig(in)
+	if err != nil {
+		return state, err
+	}
+	info, err := showInfo(ctx, in, c)
+	_, rest, found := strings.Cut(info, "\nVersion: ")
+	if err == nil && !found {
+		err = fmt.Errorf("the answer is %.100q", info)
+	}
+	if err != nil {
+		return state, in.Using(fmt.Errorf("ask HAProxy: %w", err), "HAPROXY_SOCKET")
+	}
+	state.Version = rest[:strings.IndexAny(rest+"\n", "-\n")] // without the build's suffix
+	if strings.Contains(info, "\nStopping: 1") {
+		return state, errors.New("HAProxy is stopping")
+	}
+	k, err := findKeepalived(ctx, in)
+	if err == nil && k.manages() && !k.active && !drained(in) {
+		err = fmt.Errorf("%s does not run, so this host cannot take the virtual address: start it, or disable it", k.unit)
+	}
+	return state, err
+}
+
+// check has the new program test the configuration.
+func check(ctx context.Context, in *driver.Instance) error {
+	program, args := "/usr/sbin/haproxy", []string{"-c"}
+	if len(in.Next.Args) > 0 && filepath.Base(in.Next.Args[0]) == "haproxy" {
+		program = in.Next.Args[0]
+	}
+	for _, path := range configPaths(in) {
+		args = append(args, "-f", path)
+	}
+	return in.RunNew(ctx, program, args...)
+}
