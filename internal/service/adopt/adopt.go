@@ -61,13 +61,14 @@ func (p Plan) Adopt(ctx context.Context) (done Adopted, err error) {
 		}
 		return Adopted{}, err
 	}
+	// theseusd probes through the helper as soon as the adoption is finished.
+	done.Notes = append(done.Notes, enableHelper(ctx, p.service)...)
 	if err := a.finish(done.Image); err != nil {
 		return Adopted{}, fmt.Errorf("finish the adoption of %s: %w: remove the cause, and %s", a.Name, err, a.AdoptAgain())
 	}
 	for _, file := range slices.Sorted(maps.Keys(deploy.Leftovers(a.Service, p.Manifest.Paths))) {
 		done.Notes = append(done.Notes, file+" holds files that the running service may still use, and is kept until Theseus restarts the service")
 	}
-	done.Notes = append(done.Notes, enableHelper(ctx, p.service)...)
 	return done, nil
 }
 

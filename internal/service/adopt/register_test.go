@@ -91,3 +91,19 @@ func TestRegister_StartsHelperFirst(t *testing.T) {
 		fakehost.Equal(h, first.Load(), true)
 	})
 }
+
+func TestAdopt_StartsHelperFirst(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		FakeAdoption(h)
+		p := fakePlan()
+		p.Keys = []string{NewKey(t).Public()}
+		var first atomic.Bool
+		h.On("Start "+host.HelperUnit, func() error {
+			a, err := FakeApp.ReadAdoption()
+			first.Store(a.Unfinished != "")
+			return err
+		})
+		Must(p.Adopt(h.Context()))
+		fakehost.Equal(h, first.Load(), true)
+	})
+}
