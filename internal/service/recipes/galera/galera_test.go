@@ -88,3 +88,16 @@ func TestReadLogin_SocketOfRPMs(t *testing.T) {
 		t.Errorf("got %q, %v; want %q", l.socket, err, want)
 	}
 }
+
+func TestHostsOf_ClusterAddress(t *testing.T) {
+	for address, want := range map[string]string{
+		"gcomm://192.0.2.1, 192.0.2.2:4567":                               "[192.0.2.1 192.0.2.2]",
+		"gcomm://[2001:db8::1]:4567,b?gmcast.listen_addr=tcp://[::]:4567": "[2001:db8::1 b]",
+		"gcomm://?pc.wait_prim=no":                                        "[]",
+		"":                                                                "[]",
+	} {
+		if got := fmt.Sprint(hostsOf(peersOf(address))); got != want {
+			t.Errorf("%q: got %s, want %s", address, got, want)
+		}
+	}
+}

@@ -62,6 +62,9 @@ func peerHosts(ctx context.Context, in *driver.Instance) (hosts []string, err er
 	if err != nil {
 		return nil, err
 	}
+	if s.monitor == "" {
+		return nil, errors.New("NATS lists its routes only at a monitoring port: add 'http: 127.0.0.1:8222' to its configuration")
+	}
 	routez, err := get[struct{ Routes []struct{ IP string } }](ctx, s, s.monitor+"/routez")
 	for _, route := range routez.Routes {
 		hosts = append(hosts, route.IP)

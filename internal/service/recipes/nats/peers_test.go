@@ -3,10 +3,12 @@ package nats
 import (
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
@@ -33,5 +35,38 @@ func TestAskPeers_SilentReplica(t *testing.T) {
 		if !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("led by %s: got %v, want %q", leader, err, want)
 		}
+	}
+}
+
+func TestPeerHosts(t *testing.T) {
+	answers := map[string]string{"/varz": `{"server_name": "a"}`, "/routez": `{"num_routes": 2, "routes": [
+		{"rid": 7, "did_solicit": true, "ip": "192.0.2.2", "port": 6222},
+		{"rid": 8, "did_solicit": false, "ip": "2001:db8::3", "port": 41234}]}`}
+	monitor := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, answers[r.URL.Path]) }))
+	defer monitor.Close()
+	env := map[string]string{"MONITOR_URL": monitor.URL}
+	in := driver.NewInstance(recipes.Launch{CallLimit: time.Hour}, func(key string) string { return env[key] }, nil)
+	if got, want := fmt.Sprint(Driver.Peers(t.Context(), in)), "[192.0.2.2 2001:db8::3] <nil>"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestPeerHosts_NoMonitoringPort(t *testing.T) {
+	clients, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer clients.Close()
+	go func() {
+		if c, err := clients.Accept(); err == nil {
+			fmt.Fprintln(c, `INFO {"version": "2.9.10", "cluster": "orders"}`)
+			c.Close()
+		}
+	}()
+	_, port, _ := net.SplitHostPort(clients.Addr().String())
+	l := recipes.Launch{Next: recipes.Process{Args: []string{"nats-server", "-p", port}}, CallLimit: time.Hour}
+	_, err = Driver.Peers(t.Context(), driver.NewInstance(l, func(string) string { return "" }, nil))
+	if want := "only at a monitoring port"; !strings.Contains(fmt.Sprint(err), want) {
+		t.Errorf("got %v, want %q", err, want)
 	}
 }

@@ -3,10 +3,14 @@ package patroni
 import (
 	"encoding/json"
 	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
@@ -120,5 +124,18 @@ func TestCheckMemberCertificate(t *testing.T) {
 		if err := o.checkMemberCertificate(c.version); (err != nil) != c.refused {
 			t.Errorf("%+v: %v", c, err)
 		}
+	}
+}
+
+func TestPeerHosts(t *testing.T) {
+	answers := map[string]string{"/patroni": `{"state": "running"}`, "/cluster": `{"members": [
+		{"name": "a", "role": "leader", "state": "running", "api_url": "http://api-a:8008/patroni", "host": "192.0.2.1", "port": 5432},
+		{"name": "b", "role": "replica", "state": "stopped", "api_url": "http://api-b:8008/patroni", "host": "db-b", "port": 5432}]}`}
+	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, answers[r.URL.Path]) }))
+	defer api.Close()
+	l := recipes.Launch{Next: recipes.Process{Args: []string{"patroni"}}, CallLimit: time.Hour}
+	in := driver.NewInstance(l, func(key string) string { return map[string]string{"URL": api.URL}[key] }, nil)
+	if got, want := fmt.Sprint(Driver.Peers(t.Context(), in)), "[192.0.2.1 db-b] <nil>"; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/Masterminds/semver/v3"
 
@@ -147,5 +148,18 @@ func TestKnock_NodeResets(t *testing.T) {
 	defer c.Close()
 	if err := knock(c); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestPeerHosts(t *testing.T) {
+	const answer = `{"disk_nodes": ["rabbit@a", "orders@b.example.com"], "ram_nodes": ["rabbit@192.0.2.3"], "running_nodes": ["rabbit@a"]}`
+	dir := t.TempDir()
+	if err := os.WriteFile(dir+"/rabbitmqctl", []byte("#!/bin/sh\n[ $2 = cluster_status ] && echo '"+answer+"'"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	next := recipes.Process{Args: []string{dir + "/rabbitmq-server"}, Env: []string{"HOME=" + dir}}
+	in := driver.NewInstance(recipes.Launch{Next: next, CallLimit: time.Hour}, func(string) string { return "" }, nil)
+	if got, want := fmt.Sprint(Driver.Peers(t.Context(), in)), "[a b.example.com 192.0.2.3] <nil>"; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

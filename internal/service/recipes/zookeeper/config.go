@@ -98,7 +98,9 @@ func (c config) servers() (all []server) {
 		}
 		addresses, client, _ := strings.Cut(c[key], ";")
 		s := server{id: id, group: groups[id], weight: 1}
-		if s.host, _, found = strings.Cut(strings.TrimPrefix(addresses, "["), "]"); !found {
+		if bracketed, isIPv6 := strings.CutPrefix(addresses, "["); isIPv6 {
+			s.host, _, _ = strings.Cut(bracketed, "]")
+		} else {
 			s.host, _, _ = strings.Cut(addresses, ":")
 		}
 		var err error

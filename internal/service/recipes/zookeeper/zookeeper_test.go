@@ -3,8 +3,13 @@ package zookeeper
 import (
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/theseusd/theseus/internal/service/recipes"
+	"github.com/theseusd/theseus/internal/service/recipes/driver"
 )
 
 func configOf(text string) config {
@@ -92,5 +97,25 @@ func TestFirstVoter(t *testing.T) {
 		if got, err := firstVoter(ensemble); got != want || (err != nil) != (want == "") {
 			t.Errorf("%q: got %q, %v; want %q", ensemble, got, err, want)
 		}
+	}
+}
+
+func TestPeerHosts(t *testing.T) {
+	dir := t.TempDir()
+	for name, text := range map[string]string{
+		"myid":    "1",
+		"zoo.cfg": "dataDir=" + dir + "\ndynamicConfigFile=" + dir + "/dynamic",
+		"dynamic": `server.1=a:2888:3888:participant;0.0.0.0:2181
+			server.2=[2001:db8::2]:2888:3888
+			server.3=192.0.2.3:2888:3888|[2001:db8::3]:2888:3888
+			server.4=d:2888:3888:observer;[::]:2181`,
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	in := driver.NewInstance(recipes.Launch{}, func(key string) string { return map[string]string{"ZOOCFG": dir + "/zoo.cfg"}[key] }, nil)
+	if got, want := fmt.Sprint(Driver.Peers(t.Context(), in)), "[a 2001:db8::2 192.0.2.3 d] <nil>"; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
