@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/member/graceful"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -40,8 +41,8 @@ func (a *Control) byToken(ctx context.Context, host, secret string) (Login, erro
 	if err != nil {
 		return Login{}, err
 	}
-	expires, err := time.Parse(time.RFC3339, t.token.Expires)
-	if err != nil || t.token.Join || !time.Now().Before(expires) {
+	expires := timetext.Stored(t.token.Expires)
+	if t.token.Join || !time.Now().Before(expires) {
 		return Login{}, badToken()
 	}
 	return Login{User: t.token.User, Role: t.role, Token: t.token.ID(), Ends: expires, hash: hash}, nil

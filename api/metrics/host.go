@@ -1,8 +1,7 @@
 package metrics
 
 import (
-	"time"
-
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/report"
 )
@@ -51,7 +50,7 @@ func (s scrape) updates(member string, h *model.HostStatus) {
 	for class, count := range counts {
 		s.gauge("host_updates", "Pending updates of this host's packages; a patch installs all but the class left-out.", float64(count), "member", member, "class", class)
 	}
-	if since, err := time.Parse(time.RFC3339, h.SecuritySince); err == nil {
+	if since := timetext.Stored(h.SecuritySince); !since.IsZero() {
 		s.timestamp("host_security_since_seconds", "Time since which this host has continuously had pending security updates.", since, "member", member)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/cluster/commit"
 	"github.com/theseusd/theseus/cluster/join"
 	"github.com/theseusd/theseus/cluster/pki"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -131,7 +132,6 @@ func checkToken(v *fsm.View, token string, now time.Time) error {
 // hasValidToken reports whether an unexpired token has the given hash.
 func hasValidToken(all []model.JoinToken, hash string, now time.Time) bool {
 	return slices.ContainsFunc(all, func(t model.JoinToken) bool {
-		expires, err := time.Parse(time.RFC3339, t.Expires)
-		return t.Hash == hash && err == nil && !now.After(expires)
+		return t.Hash == hash && !now.After(timetext.Stored(t.Expires))
 	})
 }

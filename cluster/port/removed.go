@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster/pki"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -18,7 +19,7 @@ func (e *RemovedError) Error() string {
 		name = e.ID
 	}
 	when := ""
-	if at, err := time.Parse(time.RFC3339, e.At); err == nil {
+	if at := timetext.Stored(e.At); !at.IsZero() {
 		when = " on " + at.Format(time.RFC3339)
 	}
 	return name + " was removed from the cluster" + when + ": to join again it needs an empty data directory and a join token"

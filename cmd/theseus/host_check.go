@@ -20,6 +20,7 @@ import (
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/service/instance"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -81,7 +82,7 @@ func outlookTable(w io.Writer, raw json.RawMessage) error {
 	standingsTable(w, o.Services)
 	h := model.Host{HostStatus: o.HostStatus}
 	lists := "; the age of the lists is unknown"
-	if at, err := time.Parse(time.RFC3339, o.Refreshed); err == nil {
+	if at := timetext.Stored(o.Refreshed); !at.IsZero() {
 		lists = "; the lists are at most " + describeAge(time.Since(at)) + " old"
 	}
 	table.Said(w, "updates", describeUpdates(h)+lists)

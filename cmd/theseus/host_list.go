@@ -21,6 +21,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/estate/label"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -72,9 +73,9 @@ func listHosts(ctx context.Context, api *client.Client, on string, quick bool) (
 
 // age returns the time since an RFC 3339 stamp in its largest unit.
 func age(stamp string) string {
-	at, err := time.Parse(time.RFC3339, stamp)
+	at := timetext.Stored(stamp)
 	switch d := max(0, time.Since(at)); {
-	case err != nil:
+	case at.IsZero():
 		return "unknown"
 	case d >= 48*time.Hour:
 		return fmt.Sprintf("%dd", d/(24*time.Hour))

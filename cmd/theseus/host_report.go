@@ -17,7 +17,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/estate/hostreport"
 	"github.com/theseusd/theseus/internal/member/target"
-	"github.com/theseusd/theseus/internal/service/hazard"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -118,7 +118,7 @@ func updateTable(w io.Writer, h model.ReportedHost, at, title string, updates []
 	}
 	for _, one := range updates {
 		fixes := hostreport.FixesOf(all, one.Name)
-		name, ids := one.Name, []string{hazard.List(fixes.CVEs, 2)}
+		name, ids := one.Name, []string{natural.List(fixes.CVEs, 2)}
 		if remark := hostreport.Remark(one); remark != "" {
 			name += " (" + remark + ")"
 		}

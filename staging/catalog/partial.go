@@ -52,7 +52,7 @@ func openPartial(path string, item Item) (*partial, error) {
 
 // lock locks the file, and checks that the previous lock holder has not renamed it.
 func (p *partial) lock() error {
-	err := syscall.Flock(int(p.file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+	err := durable.Flock(p.file, syscall.LOCK_EX|syscall.LOCK_NB)
 	if err != nil && !errors.Is(err, syscall.EWOULDBLOCK) {
 		return err
 	}

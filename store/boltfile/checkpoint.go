@@ -1,13 +1,13 @@
 package boltfile
 
 import (
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/fnv"
 	"os"
 	"syscall"
-	"time"
 
 	bolt "go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
@@ -212,15 +212,11 @@ func recoverCheckpoint(path string) error {
 
 // lock waits for the file lock that bbolt uses (flock in bolt_unix.go). Closing f releases it.
 func lock(f *os.File) error {
-	for end := time.Now().Add(lockWait); ; time.Sleep(50 * time.Millisecond) {
-		err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
-		if !errors.Is(err, syscall.EWOULDBLOCK) {
-			return err
-		}
-		if time.Now().After(end) {
-			return bolterrors.ErrTimeout
-		}
+	err := durable.Lock(context.Background(), f, lockWait)
+	if errors.Is(err, durable.ErrLocked) {
+		return bolterrors.ErrTimeout
 	}
+	return err
 }
 
 // The layout of a bbolt meta page (Page and Meta in bbolt's internal/common): the page header, which starts

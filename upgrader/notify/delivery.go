@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/fsm/outbox"
@@ -99,6 +100,6 @@ func retryDelay(failures int, err error) time.Duration {
 
 // expired reports whether a message is too old to be retried.
 func expired(n model.Notice, now time.Time) bool {
-	at, err := time.Parse(time.RFC3339Nano, n.At)
-	return err == nil && now.Sub(at) > maxAge
+	at := timetext.Stored(n.At)
+	return !at.IsZero() && now.Sub(at) > maxAge
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
@@ -210,9 +211,9 @@ func commands(w *report.WaitingFor) (all string) {
 // maintenanceReminder returns one message for each whole day that a maintenance lasts.
 func maintenanceReminder(p ledger.Picture, now time.Time) (all []model.Notice) {
 	for _, m := range p.Maintenances() {
-		since, err := time.Parse(time.RFC3339, m.Since)
+		since := timetext.Stored(m.Since)
 		days := now.Sub(since) / (24 * time.Hour)
-		if err != nil || days < 1 {
+		if since.IsZero() || days < 1 {
 			continue
 		}
 		p.Maintenance = &m

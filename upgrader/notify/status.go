@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/fsm/outbox"
@@ -66,7 +67,7 @@ func Issues(records ledger.Records) (issues []string, err error) {
 }
 
 func issueOf(r model.ReceiverStatus, now time.Time) string {
-	made, err := time.Parse(time.RFC3339Nano, r.Since)
+	made := timetext.Stored(r.Since)
 	messages := "1 message"
 	if r.Waiting != 1 {
 		messages = fmt.Sprintf("%d messages", r.Waiting)
@@ -76,7 +77,7 @@ func issueOf(r model.ReceiverStatus, now time.Time) string {
 		return ""
 	case r.Waiting == 0:
 		return fmt.Sprintf("notifications: %s did not get the last message, which was %s; `theseus notify test %s` tests the receiver", r.Name, r.Error, r.Name)
-	case err == nil && now.Sub(made) > issueThreshold:
+	case !made.IsZero() && now.Sub(made) > issueThreshold:
 		return fmt.Sprintf("notifications: %s has not received %s since %s: %s; `theseus notify test %s` tests the receiver", r.Name, messages, r.Since, r.Error, r.Name)
 	}
 	return ""

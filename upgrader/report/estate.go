@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -67,10 +68,7 @@ func turnsText(p ledger.Picture) string {
 	for _, turn := range up.Turns() {
 		all = append(all, p.Members[turn.Member].Name+" "+kind.Of(up).Step(up, *up.Member(turn.Member), spec.Unit{}))
 	}
-	if len(all) > listed {
-		all = append(all[:listed], fmt.Sprintf("and %d more", len(all)-listed))
-	}
-	return strings.Join(all, ", ")
+	return strings.Join(natural.First(all, listed), ", ")
 }
 
 // overdue reports whether a host has been silent in its turn for longer than a reboot should take.
@@ -99,7 +97,7 @@ func bakeWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
 	switch {
 	case up.Bake == nil:
 	case up.Bake.Passed < whole:
-		w.Until = stampOf(timeOf(up.Bake.At).Add(whole - up.Bake.Passed))
+		w.Until = stampOf(timetext.Stored(up.Bake.At).Add(whole - up.Bake.Passed))
 		w.Then = "the other hosts follow"
 		if up.Options.Window != "" {
 			w.Then += ", in the window " + up.Options.Window

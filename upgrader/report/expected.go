@@ -8,6 +8,7 @@ import (
 	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -26,9 +27,8 @@ func TurnTimes(up *model.Upgrade) map[string]time.Duration { return turnTimes(up
 func turnTimes(up *model.Upgrade, service string) turns {
 	times := map[string]time.Duration{}
 	for _, row := range up.Members {
-		began, errBegan := time.Parse(time.RFC3339Nano, row.Claimed)
-		ended, errEnded := time.Parse(time.RFC3339Nano, row.Settled)
-		if took := ended.Sub(began); errBegan == nil && errEnded == nil && took > 0 && row.Step != model.StepFailed && row.Service == service {
+		took, _ := timetext.Between(row.Claimed, row.Settled)
+		if took > 0 && row.Step != model.StepFailed && row.Service == service {
 			times[row.ID] = max(0, took-up.Options.Probation)
 		}
 	}
@@ -92,19 +92,15 @@ func PhaseTime(past []model.Upgrade, phase model.Phase) time.Duration {
 
 // stepBegan returns the start of the current turn, or else of the wait for one.
 func stepBegan(up *model.Upgrade) time.Time {
-	at := func(stamp string) time.Time {
-		t, _ := time.Parse(time.RFC3339Nano, stamp) // the zero time if there is none
-		return t
-	}
 	if row := rollout.TurnOf(up); row != nil && up.Turn.Claimed {
-		return at(row.Claimed)
+		return timetext.Stored(row.Claimed)
 	}
-	last := at(up.Since)
+	last := timetext.Stored(up.Since)
 	proved := time.Time{}
 	if up.Proof != nil {
-		proved = at(up.Proof.At)
+		proved = timetext.Stored(up.Proof.At)
 	}
-	for _, t := range []time.Time{at(up.Wait.At).Add(-up.Wait.Passed), lastSettled(up, at), proved} {
+	for _, t := range []time.Time{timetext.Stored(up.Wait.At).Add(-up.Wait.Passed), lastSettled(up, timetext.Stored), proved} {
 		if t.After(last) {
 			last = t
 		}
@@ -114,7 +110,7 @@ func stepBegan(up *model.Upgrade) time.Time {
 
 func lastSettled(up *model.Upgrade, at func(string) time.Time) (last time.Time) {
 	for _, row := range up.Members {
-		if t := at(row.Settled); t.After(last) {
+		if t := timetext.Stored(row.Settled); t.After(last) {
 			last = t
 		}
 	}
@@ -148,7 +144,7 @@ func EndOfRollout(up *model.Upgrade, past []model.Upgrade, now time.Time) string
 		if up.Turn.Wave > 0 {
 			began = rows[0].Since
 		}
-		end = timeOf(began).Add(probation + later)
+		end = timetext.Stored(began).Add(probation + later)
 		earliest = now.Add(later)
 	}
 	if !end.After(now) {
@@ -173,7 +169,7 @@ func EndOfDispatch(p ledger.Picture, now time.Time) string {
 	left := map[string]time.Duration{}
 	for _, row := range up.Members {
 		if t := up.TurnOf(row.ID); t != nil && t.Claimed {
-			left[row.ID] = max(0, timeOf(row.Claimed).Add(turn).Sub(now))
+			left[row.ID] = max(0, timetext.Stored(row.Claimed).Add(turn).Sub(now))
 		} else if row.Step == model.StepWaiting {
 			left[row.ID] = turn
 		}
@@ -230,8 +226,7 @@ func turnsLeft(up *model.Upgrade) (rows []model.Progress) {
 // must be rendered again, even if no record has changed.
 func ExpectedEnd(p model.Profile) time.Time {
 	text, _ := p.Params["expected-end"].(string)
-	end, _ := time.Parse(time.RFC3339, text)
-	return end
+	return timetext.Stored(text)
 }
 
 // Blocked reports whether the rollout cannot continue after the current turn, because another participant

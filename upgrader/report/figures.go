@@ -8,6 +8,7 @@ import (
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -81,11 +82,11 @@ func FiguresOf(p ledger.Picture) Figures {
 	for id, m := range p.Members {
 		one := MemberFigures{ID: id, Name: uniqueName(p, m), Version: m.Version}
 		if out := p.MaintenanceOf(id); out != nil {
-			one.Maintenance = timeOf(out.Since)
+			one.Maintenance = timetext.Stored(out.Since)
 		}
 		for _, up := range p.Runs() {
 			if turn := up.TurnOf(id); turn != nil && turn.Claimed && kind.Of(up).TakesHost {
-				one.HostTurn = timeOf(up.Member(id).Claimed)
+				one.HostTurn = timetext.Stored(up.Member(id).Claimed)
 				one.HostLimit = up.Options.Deadline + up.Options.Probation
 			}
 		}
@@ -98,7 +99,7 @@ func FiguresOf(p ledger.Picture) Figures {
 		requested := up.Rollback != "" || up.Asked != "" && isRolledBack(up)
 		f.Upgrade = &UpgradeFigures{From: up.From, To: up.Archive.Version, Status: up.Status(), Phase: string(up.Phase), Outcome: string(outcomeOf(up)),
 			Progress: float64(Percent(up)) / 100, Stuck: stuck(p), RollbackRequested: requested, TakesHost: kind.Of(up).TakesHost,
-			Began: timeOf(up.Started), Ended: timeOf(up.Ended), Turn: up.Options.Deadline + up.Options.Probation}
+			Began: timetext.Stored(up.Started), Ended: timetext.Stored(up.Ended), Turn: up.Options.Deadline + up.Options.Probation}
 		if kind.Of(up).HasPasses {
 			f.Passes, f.Upgrade.Turn = passFigures(p), rollout.Limit(up)
 		}
@@ -140,10 +141,10 @@ func (f *Figures) add(row model.Progress, m model.Member, up *model.Upgrade) {
 		f.Members = append(f.Members, MemberFigures{ID: row.ID, Name: row.ID})
 	}
 	one := &f.Members[i]
-	one.Step, one.Since = row.Step, timeOf(row.Since)
+	one.Step, one.Since = row.Step, timetext.Stored(row.Since)
 	// A rollback also marks members that never had a turn as reverted, so check Attempt too.
 	one.Reverted = row.Service == "" && row.Step == model.StepReverted && row.Attempt > 0 || m.Verdict != nil && m.Verdict.Upgrade == up.ID
-	began, ended := timeOf(row.Claimed), timeOf(row.Settled)
+	began, ended := timetext.Stored(row.Claimed), timetext.Stored(row.Settled)
 	switch {
 	case up.TurnOf(row.ID) != nil && up.TurnOf(row.ID).Claimed:
 		one.Turn = began
@@ -160,11 +161,6 @@ func uniqueName(p ledger.Picture, m model.Member) string {
 		}
 	}
 	return cmp.Or(m.Name, m.ID)
-}
-
-func timeOf(stamp string) time.Time {
-	t, _ := time.Parse(time.RFC3339Nano, stamp) // the zero time if there is none
-	return t
 }
 
 // Took returns the upgrade's duration so far, or 0 if it was never started.

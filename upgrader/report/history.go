@@ -9,6 +9,7 @@ import (
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -265,10 +266,9 @@ func optionsOf(o model.Options, members map[string]model.Member) PastOptions {
 // between formats the time between two timestamps, or returns "" if one is missing. They may come from
 // different members' clocks, so a negative result becomes 0.
 func between(from, to string) string {
-	a, errFrom := time.Parse(time.RFC3339, from)
-	b, errTo := time.Parse(time.RFC3339, to)
-	if errFrom != nil || errTo != nil {
+	d, known := timetext.Between(from, to)
+	if !known {
 		return ""
 	}
-	return rollout.Span(max(0, b.Sub(a).Round(time.Millisecond)))
+	return rollout.Span(max(0, d.Round(time.Millisecond)))
 }

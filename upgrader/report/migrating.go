@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/model"
@@ -82,11 +81,7 @@ func stallsAt(up *model.Upgrade, j *model.Job) string {
 		stamp, _, _ := strings.Cut(j.Log[len(j.Log)-1], " ")
 		last = max(last, stamp)
 	}
-	t, err := time.Parse(time.RFC3339Nano, last)
-	if err != nil {
-		return ""
-	}
-	return stampOf(t.Add(rollout.StallOf(up, j.Action)))
+	return stampAfter(last, rollout.StallOf(up, j.Action))
 }
 
 // undoWait describes the wait of a rollback while migrations are undone.

@@ -3,6 +3,7 @@ package report
 import (
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -23,7 +24,7 @@ func hadTurn(u *model.Upgrade, member string) bool {
 	if row == nil {
 		return false
 	}
-	started, _ := time.Parse(time.RFC3339Nano, u.Started) // the zero time if there is none
-	claimed, err := time.Parse(time.RFC3339Nano, row.Claimed)
-	return err == nil && !claimed.Before(started)
+	started := timetext.Stored(u.Started)
+	claimed := timetext.Stored(row.Claimed)
+	return !claimed.IsZero() && !claimed.Before(started)
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -143,12 +144,11 @@ func rateOf(j *model.Job) float64 {
 	if len(j.Migration.Recent) > 0 {
 		from = j.Migration.Recent[0]
 	}
-	began, errBegan := time.Parse(time.RFC3339Nano, from.At)
-	reported, errTold := time.Parse(time.RFC3339Nano, j.Migration.Told)
-	if errBegan != nil || errTold != nil || !reported.After(began) || j.Done <= from.Done {
+	took, _ := timetext.Between(from.At, j.Migration.Told)
+	if took <= 0 || j.Done <= from.Done {
 		return 0
 	}
-	return float64(j.Done-from.Done) / reported.Sub(began).Seconds()
+	return float64(j.Done-from.Done) / took.Seconds()
 }
 
 // percentOf returns done as a percentage of total, rounded down, or 0 if total is unknown.

@@ -2,7 +2,6 @@ package report
 
 import (
 	"fmt"
-	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/pass"
@@ -142,11 +141,7 @@ func pointSoaksUntil(up *model.Upgrade) string {
 	if at == "" {
 		at = waitBegan(up)
 	}
-	t, err := time.Parse(time.RFC3339Nano, at)
-	if err != nil {
-		return ""
-	}
-	return stampOf(t.Add(up.Options.Soak - up.Soaked))
+	return stampAfter(at, up.Options.Soak-up.Soaked)
 }
 
 // serviceIssues calls add for each local change to a service's files that a host reports. It also adds each

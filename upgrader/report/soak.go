@@ -6,6 +6,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -20,11 +21,7 @@ func SoaksUntil(up *model.Upgrade) string {
 	if at == "" {
 		at = up.Since
 	}
-	t, err := time.Parse(time.RFC3339Nano, at)
-	if err != nil {
-		return ""
-	}
-	return stampOf(t.Add(up.Options.Soak - up.Soaked))
+	return stampAfter(at, up.Options.Soak-up.Soaked)
 }
 
 // soakWait describes the wait of a soaking upgrade.
@@ -46,4 +43,13 @@ func CompletesNext(p ledger.Picture, up *model.Upgrade) bool {
 	up = pass.Shown(up)
 	return up.Phase == model.PhaseFinished && !up.Completed && !rollout.Soaking(up) && up.Turn == nil && up.Paused == nil && up.Rollback == "" &&
 		!up.Options.Hold && up.Options.Mode != model.ModeBackground && Behind(p, up) == "" && len(rollout.Unfinished(up, model.Expand, model.Migrate)) == 0
+}
+
+// stampAfter returns the time that lies d after a stored timestamp, or "" if that is missing.
+func stampAfter(stamp string, d time.Duration) string {
+	t := timetext.Stored(stamp)
+	if t.IsZero() {
+		return ""
+	}
+	return stampOf(t.Add(d))
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -184,7 +185,7 @@ func stepsOf(up *model.Upgrade) map[string][]StepTime {
 // lastRun returns the last run's transcript lines of one kind.
 func lastRun(up *model.Upgrade, kind transcript.Kind) []transcript.Line {
 	return slices.DeleteFunc(transcript.Read(up, nil), func(l transcript.Line) bool {
-		return l.Kind != kind || timeOf(l.At).Before(timeOf(up.Started))
+		return l.Kind != kind || timetext.Stored(l.At).Before(timetext.Stored(up.Started))
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/kind/self"
 	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -220,13 +221,13 @@ func atMost(up *model.Upgrade) string {
 // timeout follows the leader's own measurement.
 func until(p ledger.Picture, row *model.Progress, since string) (at, then string) {
 	up := p.Upgrade
-	began, err := time.Parse(time.RFC3339Nano, since)
-	if err != nil || yields(p) != "" || hostrun.Dispatched(up) && row != nil {
+	began := timetext.Stored(since)
+	if began.IsZero() || yields(p) != "" || hostrun.Dispatched(up) && row != nil {
 		return "", ""
 	}
 	if onProbation(up, row) {
 		if up.Turn.Wave > 0 { // use the row's own time, because since is the start of the whole wave
-			began = timeOf(row.Since)
+			began = timetext.Stored(row.Since)
 		}
 		return stampOf(began.Add(up.Options.Probation)), "the member is " + string(settledStep(up.Turn))
 	}
@@ -399,8 +400,8 @@ func pending(p ledger.Picture, is func(model.Progress) bool) string {
 
 // waitBegan returns the start of the current wait, for display.
 func waitBegan(up *model.Upgrade) string {
-	at, err := time.Parse(time.RFC3339Nano, up.Wait.At)
-	if err == nil && up.Wait.For == rollout.WaitKey(up, schedule.Open(up.Options, time.Now())) {
+	at := timetext.Stored(up.Wait.At)
+	if !at.IsZero() && up.Wait.For == rollout.WaitKey(up, schedule.Open(up.Options, time.Now())) {
 		return stampOf(at.Add(-up.Wait.Passed))
 	}
 	if row := rollout.TurnOf(up); row != nil {

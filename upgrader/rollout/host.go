@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -192,12 +193,7 @@ func OthersObjections(s Observed, o model.Options, id string) (why []string) {
 }
 
 // firstReasons keeps three reasons, and counts the rest.
-func firstReasons(why []string) []string {
-	if more := len(why) - 3; more > 0 {
-		return append(why[:3], fmt.Sprintf("and %d more", more))
-	}
-	return why
-}
+func firstReasons(why []string) []string { return natural.First(why, 3) }
 
 // mayBeDown reports whether this host may go out of service although another host's instance is unhealthy.
 // own is this host's instance of the same cluster, or nil.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -147,13 +148,10 @@ func (v Situation) describeUnavailable() string {
 // Names lists members by name, and counts those beyond the first ten.
 func Names(ids []string, members map[string]model.Member) string {
 	var names []string
-	for _, id := range ids[:min(len(ids), namesListed)] {
+	for _, id := range ids {
 		names = append(names, Situation{Observed: Observed{Members: members}}.name(id))
 	}
-	if more := len(ids) - len(names); more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(names, ", "), more)
-	}
-	return strings.Join(names, ", ")
+	return natural.List(names, namesListed)
 }
 
 func grantWave(v Situation) Action {

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/member/trace"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
@@ -106,9 +106,7 @@ type span struct{ trace.Span }
 
 // between returns a span between two recorded timestamps.
 func between(from, to string) span {
-	start, _ := time.Parse(time.RFC3339Nano, from) // timestamps are validated when they are applied
-	end, _ := time.Parse(time.RFC3339Nano, to)
-	return span{trace.Span{Start: start, End: end}}
+	return span{trace.Span{Start: timetext.Stored(from), End: timetext.Stored(to)}}
 }
 
 // fail marks the span as failed if the member's turn did not succeed.

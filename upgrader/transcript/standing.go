@@ -3,6 +3,7 @@ package transcript
 import (
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -61,10 +62,9 @@ func Spent(lines []Line) map[model.Phase]time.Duration {
 			paused = paused || l.pauses
 			continue
 		}
-		from, errFrom := time.Parse(time.RFC3339, began.At)
-		to, errTo := time.Parse(time.RFC3339, l.At)
-		if errFrom == nil && errTo == nil && to.After(from) && !paused && !l.Begins() && l.Phase != model.PhaseFailed {
-			all[began.Phase] = to.Sub(from)
+		took, _ := timetext.Between(began.At, l.At)
+		if took > 0 && !paused && !l.Begins() && l.Phase != model.PhaseFailed {
+			all[began.Phase] = took
 		}
 		began, paused = l, false
 	}

@@ -3,9 +3,9 @@ package profilerestore
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/policy"
@@ -46,10 +46,10 @@ func (s migrationState) mismatch(backup model.BackupHeader, history []model.Upgr
 	if why := versionGap(backup.Version, s.cluster.Version, slices.Concat(s.upgrades, history)); why != "" {
 		return why
 	}
-	made, _ := time.Parse(time.RFC3339, backup.Made) // an invalid time is earlier than every migration
+	made := timetext.Stored(backup.Made) // an invalid time is earlier than every migration
 	since := func(stamp string) bool {
-		t, err := time.Parse(time.RFC3339Nano, stamp)
-		return err == nil && !t.Before(made)
+		t := timetext.Stored(stamp)
+		return !t.IsZero() && !t.Before(made)
 	}
 	for _, j := range s.jobs {
 		switch {

@@ -1,6 +1,7 @@
 package contexts
 
 import (
+	"context"
 	"errors"
 	"os"
 	"path/filepath"
@@ -22,7 +23,7 @@ func lock(path string) (release func() error, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := durable.Lock(f, lockWait); err != nil {
+	if err := durable.Lock(context.Background(), f, lockWait); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
 	return f.Close, nil

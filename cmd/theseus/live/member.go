@@ -12,6 +12,8 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -45,7 +47,7 @@ func (s *scene) members(now time.Time, room int) []line {
 		all = append(all, line{text, colours[i]})
 	}
 	if more := len(s.upgrade.Nodes) - len(nodes); more > 0 {
-		all = append(all, line{fmt.Sprintf("and %d more", more), quiet})
+		all = append(all, line{natural.More(more), quiet})
 	}
 	return all
 }
@@ -143,7 +145,7 @@ func turn(n client.Node, now time.Time) time.Duration {
 	for _, s := range n.Steps {
 		switch step := model.Step(s.Step); {
 		case step == model.StepClaimed:
-			began = parseTime(s.Began)
+			began = timetext.Stored(s.Began)
 		case step == model.StepWaiting || step == model.StepReverting:
 			began = time.Time{}
 		}
@@ -152,7 +154,7 @@ func turn(n client.Node, now time.Time) time.Duration {
 		return 0
 	}
 	if !hasTurn(n) {
-		now = parseTime(n.Steps[len(n.Steps)-1].Began)
+		now = timetext.Stored(n.Steps[len(n.Steps)-1].Began)
 	}
 	return now.Sub(began)
 }

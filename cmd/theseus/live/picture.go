@@ -7,6 +7,7 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -94,7 +95,7 @@ func (s *scene) head(now time.Time, columns int) string {
 	case u.To != "":
 		text = fmt.Sprintf("upgrade%s from %s to %s: %s, %d %%", of, from, to, client.Standing(u.Status, u.Outcome, u.AskedBy), u.Progress)
 	}
-	if end := parseTime(u.ExpectedEnd); end.After(now) {
+	if end := timetext.Stored(u.ExpectedEnd); end.After(now) {
 		text += ", about " + formatDuration(end.Sub(now)) + " left"
 	}
 	return text + strings.Repeat(" ", max(2, columns-1-len(text)-len(at))) + at
@@ -112,7 +113,7 @@ func factLines(facts []Fact, now time.Time, columns int) (all []line) {
 			colour = bad
 		}
 		text := f.Text
-		if end := parseTime(f.Until); !end.IsZero() {
+		if end := timetext.Stored(f.Until); !end.IsZero() {
 			text = fmt.Sprintf("%s, in %s; %s", end.UTC().Format(time.TimeOnly), formatDuration(end.Sub(now)), text)
 		}
 		for _, part := range table.Folded(text, columns-width-3, linesOfFact) {
@@ -141,16 +142,10 @@ func (s *scene) paint(l line, columns int) string {
 // clock shortens a transcript line's timestamp to the time of day.
 func clock(line string) string {
 	stamp, text, _ := strings.Cut(line, " ")
-	if at := parseTime(stamp); !at.IsZero() {
+	if at := timetext.Stored(stamp); !at.IsZero() {
 		return at.UTC().Format(time.TimeOnly) + " " + text
 	}
 	return line
-}
-
-// parseTime parses an API timestamp. It returns the zero time if the text is invalid.
-func parseTime(text string) time.Time {
-	at, _ := time.Parse(time.RFC3339Nano, text)
-	return at
 }
 
 // formatDuration formats a duration in whole seconds.

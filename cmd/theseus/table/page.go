@@ -1,12 +1,13 @@
 package table
 
 import (
-	"fmt"
 	"io"
 	"math"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/theseusd/theseus/internal/text/natural"
 )
 
 // This file keeps a summary within one screen. -o wide shows all that it leaves out.
@@ -45,10 +46,10 @@ func Width(w io.Writer) int {
 
 // List joins the first few items, and counts the others.
 func List(w io.Writer, items []string, most int) string {
-	if len(items) <= most || Wide(w) {
+	if Wide(w) {
 		return strings.Join(items, ", ")
 	}
-	return fmt.Sprintf("%s and %d more", strings.Join(items[:most], ", "), len(items)-most)
+	return natural.List(items, most)
 }
 
 // First returns the first few texts, and one that counts the others.
@@ -56,7 +57,7 @@ func First(w io.Writer, texts []string, most int) []string {
 	if len(texts) <= most+1 || Wide(w) {
 		return texts
 	}
-	return append(slices.Clone(texts[:most]), fmt.Sprintf("and %d more, which -o wide shows", len(texts)-most))
+	return append(slices.Clone(texts[:most]), natural.More(len(texts)-most)+", which -o wide shows")
 }
 
 // Brief is like Said, but leaves out the middle of a text that would fill the screen.

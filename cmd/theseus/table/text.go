@@ -7,6 +7,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -26,8 +27,8 @@ func Yes(b bool) string {
 
 // Seconds truncates a timestamp to seconds.
 func Seconds(stamp string) string {
-	t, err := time.Parse(time.RFC3339, stamp)
-	if err != nil {
+	t := timetext.Stored(stamp)
+	if t.IsZero() {
 		return stamp
 	}
 	return t.UTC().Format(time.RFC3339)

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/cmd/theseus/table"
-	"github.com/theseusd/theseus/internal/service/hazard"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -16,8 +16,8 @@ func namedFixes(w io.Writer, hosts []hostRow) {
 	named, unknown := map[string][]string{}, map[string][]string{} // the hosts, by line
 	for _, h := range hosts {
 		for _, f := range h.work.Fixes {
-			packages := hazard.List(f.Packages, 2) + ": "
-			if line := packages + hazard.List(f.CVEs, 3); len(f.CVEs) > 0 {
+			packages := natural.List(f.Packages, 2) + ": "
+			if line := packages + natural.List(f.CVEs, 3); len(f.CVEs) > 0 {
 				named[line] = append(named[line], h.name)
 			}
 			if line := packages + f.Unknown; f.Unknown != "" {
@@ -27,7 +27,7 @@ func namedFixes(w io.Writer, hosts []hostRow) {
 	}
 	withHosts := func(hosts map[string][]string) (lines []string) {
 		for _, line := range slices.Sorted(maps.Keys(hosts)) {
-			lines = append(lines, line+" ("+hazard.List(hosts[line], 3)+")")
+			lines = append(lines, line+" ("+natural.List(hosts[line], 3)+")")
 		}
 		return lines
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/textfile"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/receiptfile"
 )
@@ -127,8 +128,7 @@ func awaitReceipt(ctx context.Context, api *client.Client, of historyEntry) (sig
 }
 
 func justEnded(of historyEntry) bool {
-	at, err := time.Parse(time.RFC3339, of.Ended)
-	return err == nil && time.Since(at) < time.Minute
+	return time.Since(timetext.Stored(of.Ended)) < time.Minute
 }
 
 func outdated(r model.Receipt, of historyEntry) bool {

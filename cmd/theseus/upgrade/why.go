@@ -10,6 +10,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/text/timetext"
 )
 
 func whyCommand(a *cli.App) *cobra.Command {
@@ -61,8 +62,8 @@ func whyTable(w io.Writer, raw json.RawMessage) error {
 
 // relativeTime formats a time with its distance from now.
 func relativeTime(text string) string {
-	t, err := time.Parse(time.RFC3339Nano, text)
-	if err != nil {
+	t := timetext.Stored(text)
+	if t.IsZero() {
 		return text
 	}
 	if d := time.Until(t).Round(time.Second); d > 0 {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/evidence"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -108,9 +109,7 @@ func withDays(updates []model.DatedUpdate, until string) []model.DatedUpdate {
 
 // between takes a missing time for the year 1.
 func between(from, to string) time.Duration {
-	a, _ := time.Parse(time.RFC3339, from)
-	b, _ := time.Parse(time.RFC3339, to)
-	return b.Sub(a)
+	return timetext.Stored(to).Sub(timetext.Stored(from))
 }
 
 func (s *Source) judge() (model.HostState, []string) {

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/service/hazard"
+	"github.com/theseusd/theseus/internal/text/natural"
 )
 
 // fleetingRule matches the tables, chains and rules that come and go with containers, virtual machines and bans.
@@ -79,5 +79,5 @@ func (c Condition) changedFirewall(before Condition) []Loss {
 		return nil
 	}
 	slices.Sort(names)
-	return []Loss{{Name: "firewall", Text: "the firewall's rules have changed in " + hazard.List(slices.Compact(names), 3), Kind: Warning}}
+	return []Loss{{Name: "firewall", Text: "the firewall's rules have changed in " + natural.List(slices.Compact(names), 3), Kind: Warning}}
 }

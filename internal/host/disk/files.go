@@ -59,27 +59,19 @@ func Lock(ctx context.Context, path string, limit time.Duration, busy string) (u
 	if err != nil {
 		return nil, fmt.Errorf("lock the service: %w", err)
 	}
-	late := time.Now().Add(limit)
-	for pause := time.Millisecond; ; pause = min(2*pause, 20*time.Millisecond) {
-		switch err = unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); {
-		case err == nil:
-			return func() {
-				unix.Flock(int(f.Fd()), unix.LOCK_UN) // a forked child shares the descriptor until its exec
-				f.Close()
-			}, nil
-		case !errors.Is(err, unix.EWOULDBLOCK):
-			err = fmt.Errorf("lock %s: %w", path, err)
-		case ctx.Err() != nil:
-			err = fmt.Errorf("%s: %w", busy, ctx.Err())
-		case time.Now().After(late):
-			err = model.Problemf(model.Conflict, "%s: try again when that has ended", busy)
-		default:
-			time.Sleep(pause)
-			continue
-		}
-		f.Close()
-		return nil, err
+	switch err = durable.Lock(ctx, f, limit); {
+	case err == nil:
+		return func() {
+			durable.Flock(f, unix.LOCK_UN) // a forked child shares the descriptor until its exec
+			f.Close()
+		}, nil
+	case errors.Is(err, ctx.Err()):
+		err = fmt.Errorf("%s: %w", busy, err)
+	case errors.Is(err, durable.ErrLocked):
+		err = model.Problemf(model.Conflict, "%s: try again when that has ended", busy)
 	}
+	f.Close()
+	return nil, err
 }
 
 func Writable(dir string) bool { return unix.Access(dir, unix.W_OK|unix.X_OK) == nil }

@@ -11,9 +11,9 @@ import (
 	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/unit"
-	"github.com/theseusd/theseus/internal/service/hazard"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/service/records"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -101,7 +101,7 @@ func checkBootFiles(ctx context.Context, in *host.Inspection, c system.Config, r
 	}
 	problems, err := condition.MountProblems(ctx, c.Ignores)
 	if len(problems) > 0 {
-		in.Add(pass.FindingMounts, severity, hazard.List(problems, 10),
+		in.Add(pass.FindingMounts, severity, natural.List(problems, 10),
 			"before a reboot, unmount it, correct /etc/fstab, or list the directory under \"ignore\" in "+system.ConfigFile)
 	}
 	return err

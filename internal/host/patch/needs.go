@@ -7,9 +7,9 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/unit"
-	"github.com/theseusd/theseus/internal/service/hazard"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/records"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -104,7 +104,7 @@ func (l Local) Needs(ctx context.Context, run string) (n host.Needs, err error) 
 		return n, err
 	}
 	if blocked := p.Blocked(f.Packages); len(blocked) > 0 {
-		n.Warnings = append(n.Warnings, "the update of "+hazard.List(blocked, 5)+
+		n.Warnings = append(n.Warnings, "the update of "+natural.List(blocked, 5)+
 			" is left out, because the package manager keeps it back since newer packages were installed: patch again")
 	}
 	switch installing, err := system.Installing(ctx, l.Root); {

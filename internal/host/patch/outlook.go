@@ -14,11 +14,11 @@ import (
 	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/unit"
-	"github.com/theseusd/theseus/internal/service/hazard"
 	"github.com/theseusd/theseus/internal/service/instance"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/service/recipes"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -174,7 +174,7 @@ func (l Local) checkRebootByHand(ctx context.Context, in *host.Inspection, c sys
 		}
 	}
 	if len(byHand) > 0 {
-		in.Add(pass.FindingBoot, model.Advice, "these units run, and would not start at boot: "+hazard.List(byHand, 10), "")
+		in.Add(pass.FindingBoot, model.Advice, "these units run, and would not start at boot: "+natural.List(byHand, 10), "")
 	}
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/os/durable"
-	"github.com/theseusd/theseus/internal/service/hazard"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -112,7 +112,7 @@ func (p Patch) rehearse(ctx context.Context, updates []model.PackageChange) (tra
 func removalError(removed, causes []string) error {
 	return fmt.Errorf("the update of %s would remove %s: if that is right, as for a renamed package, run `apt-get install %s` "+
 		"in a maintenance; otherwise list the update under \"exclude\" in %s",
-		hazard.List(causes, 5), hazard.List(removed, 5), strings.Join(causes, " "), ConfigFile)
+		natural.List(causes, 5), natural.List(removed, 5), strings.Join(causes, " "), ConfigFile)
 }
 
 // upgradeCommand installs what pin allows, and never removes a package. It names none, so that apt marks

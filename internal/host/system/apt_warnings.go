@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/service/hazard"
+	"github.com/theseusd/theseus/internal/text/natural"
 )
 
 func (apt) Warnings(ctx context.Context) (warnings []string) {
@@ -77,7 +77,7 @@ func PatchWarnings(ctx context.Context, c Config) (warnings []string) {
 	}
 	if names := blacklisted(ctx, c, settings); len(names) > 0 {
 		warnings = append(warnings, "a patch does not obey the Package-Blacklist of unattended-upgrades, and would update "+
-			hazard.List(names, 5)+": to prevent that, use `apt-mark hold`, or \"exclude\" in "+ConfigFile)
+			natural.List(names, 5)+": to prevent that, use `apt-mark hold`, or \"exclude\" in "+ConfigFile)
 	}
 	return warnings
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/godbus/dbus/v5"
 	"golang.org/x/sys/unix"
 
-	"github.com/theseusd/theseus/internal/service/hazard"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -51,7 +51,7 @@ func NeedsReboot(root, release string, booted time.Time) (model.Need, string) {
 	case exists(root + "/run/reboot-required"):
 		packages, _ := os.ReadFile(root + "/run/reboot-required.pkgs") // optional
 		if names := slices.Compact(slices.Sorted(strings.FieldsSeq(string(packages)))); len(names) > 0 {
-			return model.NeedYes, hazard.List(names, 3)
+			return model.NeedYes, natural.List(names, 3)
 		}
 		return model.NeedYes, "/run/reboot-required exists"
 	case missed != "":

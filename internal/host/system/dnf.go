@@ -12,7 +12,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/theseusd/theseus/internal/service/hazard"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -125,7 +125,7 @@ func parseRebootHint(output string) (model.Need, string) {
 	for _, m := range rebootHintItem.FindAllStringSubmatch(output, -1) {
 		names = append(names, m[1])
 	}
-	return model.NeedYes, hazard.List(names, 3)
+	return model.NeedYes, natural.List(names, 3)
 }
 
 var appliesUpdates = regexp.MustCompile(`(?mi)^\s*apply_updates\s*=\s*(yes|true|1|on)\b`)

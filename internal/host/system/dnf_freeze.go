@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/service/hazard"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -42,7 +42,7 @@ func (d dnf) Resolve(ctx context.Context, p Patch, c Config, securityOnly bool) 
 func (d dnf) freeze(ctx context.Context, p Patch, t transaction, installed versions) error {
 	const remedy = "run `dnf upgrade` in a maintenance, or list the update that causes it under \"exclude\" in " + ConfigFile
 	if len(t.removed) > 0 {
-		return fmt.Errorf("an update would remove or downgrade %s: %s", hazard.List(t.removed, 5), remedy)
+		return fmt.Errorf("an update would remove or downgrade %s: %s", natural.List(t.removed, 5), remedy)
 	}
 	if _, err := run(ctx, "cp", "--archive", "--reflink=auto", dnfCache+"/.", p.file("lists")); err != nil {
 		return fmt.Errorf("copy dnf's lists: %w", err)
@@ -52,7 +52,7 @@ func (d dnf) freeze(ctx context.Context, p Patch, t transaction, installed versi
 		return err
 	}
 	if differ := slices.Concat(again.lacks(t.changes), t.lacks(again.changes), again.removed); len(differ) > 0 {
-		return fmt.Errorf("dnf does not keep to its own plan for %s: %s", hazard.List(differ, 5), remedy)
+		return fmt.Errorf("dnf does not keep to its own plan for %s: %s", natural.List(differ, 5), remedy)
 	}
 	if !HasKernel(t.changes) {
 		return nil

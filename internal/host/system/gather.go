@@ -14,7 +14,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/os/deb"
-	"github.com/theseusd/theseus/internal/service/hazard"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -94,7 +94,7 @@ func (g Gatherer) Gather(ctx context.Context, hosts []model.Host) (dir string, e
 	p := Patch{Dir: g.Dir}
 	var count int
 	for _, in := range all {
-		names := hazard.List(in.hosts, 5)
+		names := natural.List(in.hosts, 5)
 		wanted, err := g.resolve(ctx, in, func(text string) { g.Tell("warning: " + names + ": " + text) })
 		if err != nil {
 			return "", fmt.Errorf("%s: %w", names, err)
@@ -220,7 +220,7 @@ func (g Gatherer) resolve(ctx context.Context, in inventory, warn func(string)) 
 		lists[problem] = append(lists[problem], name)
 	}
 	for _, problem := range slices.Sorted(maps.Keys(lists)) {
-		warn(problem + hazard.List(lists[problem], 10))
+		warn(problem + natural.List(lists[problem], 10))
 	}
 	return wanted, nil
 }

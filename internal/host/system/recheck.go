@@ -6,7 +6,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/service/hazard"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -48,7 +48,7 @@ func (p Patch) Recheck(ctx context.Context, c Config, changes []model.PackageCha
 	}
 	changes = slices.DeleteFunc(p.remaining(installed, changes), installed.has)
 	if names := slices.DeleteFunc(namesOf(changes), func(name string) bool { return !c.excludes(name) }); len(names) > 0 {
-		return fmt.Errorf("%s was excluded in host.yaml after the patch had started: %s", hazard.List(names, 5), remedy)
+		return fmt.Errorf("%s was excluded in host.yaml after the patch had started: %s", natural.List(names, 5), remedy)
 	}
 	if p.Manager.CheckLocks() != nil {
 		return p.skipCheck()
@@ -61,7 +61,7 @@ func (p Patch) Recheck(ctx context.Context, c Config, changes []model.PackageCha
 		return err
 	}
 	if len(names) > 0 {
-		return fmt.Errorf("%s was held or pinned, or lost its source, after the patch had started: %s", hazard.List(names, 5), remedy)
+		return fmt.Errorf("%s was held or pinned, or lost its source, after the patch had started: %s", natural.List(names, 5), remedy)
 	}
 	return p.noteChecked(key)
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/service/hazard"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -24,10 +24,10 @@ func (p Patch) SetAside(ctx context.Context, changed []model.PackageChange) (war
 	}
 	unused, saved := configurationCopies(attempt.ModTime().Add(-time.Nanosecond))
 	if len(unused) > 0 {
-		warnings = append(warnings, "new configuration is not in use, because the old one has local changes: merge "+hazard.List(unused, 5))
+		warnings = append(warnings, "new configuration is not in use, because the old one has local changes: merge "+natural.List(unused, 5))
 	}
 	if len(saved) > 0 {
-		warnings = append(warnings, "local changes of the configuration are no longer in use: merge "+hazard.List(saved, 5))
+		warnings = append(warnings, "local changes of the configuration are no longer in use: merge "+natural.List(saved, 5))
 	}
 	diverted := localDiversions()
 	if len(diverted) == 0 {
@@ -37,7 +37,7 @@ func (p Patch) SetAside(ctx context.Context, changed []model.PackageChange) (war
 	diverted = slices.DeleteFunc(diverted, func(file string) bool { return !files[file] })
 	if len(diverted) > 0 {
 		warnings = append(warnings,
-			"a local diversion keeps the update of "+hazard.List(diverted, 5)+" out of its place: see `dpkg-divert --list`")
+			"a local diversion keeps the update of "+natural.List(diverted, 5)+" out of its place: see `dpkg-divert --list`")
 	}
 	return warnings, err
 }

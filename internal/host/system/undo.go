@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/os/durable"
-	"github.com/theseusd/theseus/internal/service/hazard"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -141,7 +141,7 @@ func (p Patch) simulateUndo(ctx context.Context, changes []model.PackageChange) 
 		return slices.ContainsFunc(changes, func(one model.PackageChange) bool { return one.Name == name })
 	})
 	if len(lost) > 0 {
-		return fmt.Errorf("the old versions would remove %s; %s", hazard.List(lost, 5), remedy)
+		return fmt.Errorf("the old versions would remove %s; %s", natural.List(lost, 5), remedy)
 	}
 	return nil
 }

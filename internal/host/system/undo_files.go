@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/theseusd/theseus/internal/host/repack"
-	"github.com/theseusd/theseus/internal/service/hazard"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -61,7 +61,7 @@ func (p Patch) modeWarnings(changed []model.PackageChange) ([]string, error) {
 		return nil, err
 	}
 	slices.Sort(found)
-	return []string{"the mode, owner or capabilities differ from before the patch: " + hazard.List(found, 5)}, nil
+	return []string{"the mode, owner or capabilities differ from before the patch: " + natural.List(found, 5)}, nil
 }
 
 // configFunctions are the shell functions for configLines.
@@ -140,7 +140,7 @@ func (k Kept) ConfigNote() string {
 	if len(files) == 0 {
 		return ""
 	}
-	return "these files differ from their copies in " + KeptDir + keptConfig + ": " + hazard.List(files, 5)
+	return "these files differ from their copies in " + KeptDir + keptConfig + ": " + natural.List(files, 5)
 }
 
 // mayPurge reports whether the purge of an added package deletes only its own default configuration. A postrm may delete data.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -104,5 +105,5 @@ func UntriedText(versions []string, limit int) string {
 	if len(versions) == 0 {
 		return ""
 	}
-	return "no first host tries these versions in this run: " + list(versions, limit)
+	return "no first host tries these versions in this run: " + natural.List(versions, limit)
 }

@@ -62,7 +62,7 @@ func Describe(w model.HostWork) string {
 }
 
 func restarts(w model.HostWork) string {
-	return list(slices.Concat(w.Restart, w.Others), len(w.Restart)+5)
+	return natural.List(slices.Concat(w.Restart, w.Others), len(w.Restart)+5)
 }
 
 // finished describes a finished run, with the hosts grouped by their results. A host with pending updates or
@@ -85,7 +85,7 @@ func finished(up *model.Upgrade, members map[string]model.Member, _ []string) st
 		add("left out", id)
 	}
 	for i, result := range order {
-		order[i] = list(natural.Sorted(hosts[result]), 10) + ": " + result
+		order[i] = natural.List(natural.Sorted(hosts[result]), 10) + ": " + result
 	}
 	return strings.Join(order, "; ")
 }
@@ -117,18 +117,18 @@ func result(run model.HostRun, w model.HostWork) string {
 		parts = append(parts, "not rebooted")
 	}
 	if len(w.LeftOut) > 0 && run.Security {
-		parts = append(parts, "security updates of "+list(w.LeftOut, 5)+" were left out")
+		parts = append(parts, "security updates of "+natural.List(w.LeftOut, 5)+" were left out")
 	} else if len(w.LeftOut) > 0 && !run.Undo {
-		parts = append(parts, "updates of "+list(w.LeftOut, 5)+" were left out")
+		parts = append(parts, "updates of "+natural.List(w.LeftOut, 5)+" were left out")
 	}
 	if w.NeedsReboot != "" {
 		parts = append(parts, w.NeedsReboot)
 	}
 	if len(w.Stale) > 0 {
-		parts = append(parts, "old code still runs in "+list(w.Stale, 5)+" ("+staleRemedy(run)+")")
+		parts = append(parts, "old code still runs in "+natural.List(w.Stale, 5)+" ("+staleRemedy(run)+")")
 	}
 	if len(w.Warnings) > 0 {
-		parts = append(parts, "warning: "+list(w.Warnings, 3))
+		parts = append(parts, "warning: "+natural.List(w.Warnings, 3))
 	}
 	return strings.Join(parts, ", ")
 }
@@ -168,7 +168,7 @@ func Differences(rows []model.Progress, members map[string]model.Member) string 
 	if len(found) == 0 {
 		return ""
 	}
-	return "the hosts get different versions of " + list(found, Few)
+	return "the hosts get different versions of " + natural.List(found, Few)
 }
 
 // Few is the number of packages that a sentence names. The record of the run has all.
@@ -178,14 +178,6 @@ const Few = 3
 func NamedOrCounted(items []string) string {
 	if len(items) > Few {
 		return strconv.Itoa(len(items))
-	}
-	return strings.Join(items, ", ")
-}
-
-// list joins the first few items, and says how many more there are.
-func list(items []string, limit int) string {
-	if len(items) > limit {
-		return fmt.Sprintf("%s and %d more", strings.Join(items[:limit], ", "), len(items)-limit)
 	}
 	return strings.Join(items, ", ")
 }

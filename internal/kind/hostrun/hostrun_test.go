@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/internal/kind/spec"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -82,7 +83,7 @@ func TestStep_NamesStage(t *testing.T) {
 
 func TestList_CountsBeyondLimit(t *testing.T) {
 	for limit, want := range map[int]string{2: "a, b and 1 more", 3: "a, b, c"} {
-		if got := list([]string{"a", "b", "c"}, limit); got != want {
+		if got := natural.List([]string{"a", "b", "c"}, limit); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

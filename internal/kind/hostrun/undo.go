@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -77,7 +78,7 @@ func UndoNotesUpTo(w model.HostWork, most int) (notes []string) {
 		notes = append(notes, "old versions reinstalled: "+NamedOrCounted(old))
 	}
 	if len(removed) > 0 {
-		notes = append(notes, "removed again: "+list(removed, most))
+		notes = append(notes, "removed again: "+natural.List(removed, most))
 	}
 	if u.FailedKernel != "" {
 		notes = append(notes, "kernel "+u.FailedKernel+" has failed its trial")
@@ -93,7 +94,7 @@ func StayNotes(stays []model.Staying) []string { return stayNotes(stays, Few) }
 
 func stayNotes(stays []model.Staying, most int) (notes []string) {
 	for _, s := range stays {
-		notes = append(notes, "no undo of "+list(s.Packages, most)+" ("+s.Why+")")
+		notes = append(notes, "no undo of "+natural.List(s.Packages, most)+" ("+s.Why+")")
 	}
 	return notes
 }
@@ -102,11 +103,11 @@ func stayNotes(stays []model.Staying, most int) (notes []string) {
 func undoSummary(w model.HostWork) string {
 	switch {
 	case len(w.Packages) > 0 && len(w.LeftOut) > 0:
-		return "old versions reinstalled, except for " + list(w.LeftOut, 5)
+		return "old versions reinstalled, except for " + natural.List(w.LeftOut, 5)
 	case len(w.Packages) > 0:
 		return "old versions reinstalled"
 	case len(w.LeftOut) > 0:
-		return "no undo of " + list(w.LeftOut, 5)
+		return "no undo of " + natural.List(w.LeftOut, 5)
 	}
 	return "nothing to undo"
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -20,34 +21,28 @@ const (
 // time after the last good backup. One backup therefore makes up for any number of missed times. The record
 // must hold a schedule.
 func Due(r fsm.ScheduledBackups, now time.Time) (time.Time, error) {
-	since := parseTime(r.Since).Truncate(time.Second) // truncate to whole seconds, the precision of Backup.Made
-	if r.Last == nil || parseTime(r.Last.Made).Sub(now) > maxSkew {
+	since := timetext.Stored(r.Since).Truncate(time.Second) // truncate to whole seconds, the precision of Backup.Made
+	if r.Last == nil || timetext.Stored(r.Last.Made).Sub(now) > maxSkew {
 		if since.After(now) {
 			return now, nil
 		}
 		return since, nil
 	}
-	return after(*r.Schedule, since, parseTime(r.Last.Made))
+	return after(*r.Schedule, since, timetext.Stored(r.Last.Made))
 }
 
 // NextAttempt returns Due, or the time of the retry after a failure.
 func NextAttempt(r fsm.ScheduledBackups, now time.Time) (time.Time, error) {
-	if r.Failure == nil || parseTime(r.Failure.At).Sub(now) > maxSkew {
+	if r.Failure == nil || timetext.Stored(r.Failure.At).Sub(now) > maxSkew {
 		return Due(r, now)
 	}
-	failed := parseTime(r.Failure.At)
+	failed := timetext.Stored(r.Failure.At)
 	retry := failed.Add(min(firstRetry<<min(r.Failure.Attempts-1, 10), lastRetry))
-	regular, err := after(*r.Schedule, parseTime(r.Since).Truncate(time.Second), failed)
+	regular, err := after(*r.Schedule, timetext.Stored(r.Since).Truncate(time.Second), failed)
 	if regular.Before(retry) {
 		return regular, err
 	}
 	return retry, err
-}
-
-// parseTime parses a recorded time. It returns the zero time for invalid text, which makes a backup due.
-func parseTime(text string) time.Time {
-	t, _ := time.Parse(time.RFC3339Nano, text)
-	return t
 }
 
 // ErrNoSchedule returns the error for a cluster that has no backup schedule.
@@ -91,11 +86,11 @@ func LastGood(v *fsm.View) (last time.Time, err error) {
 		return last, err
 	}
 	if len(others) > 0 {
-		last = parseTime(others[0].Made)
+		last = timetext.Stored(others[0].Made)
 	}
 	r, err := v.ScheduledBackups()
-	if r.Last != nil && parseTime(r.Last.Made).After(last) {
-		last = parseTime(r.Last.Made)
+	if r.Last != nil && timetext.Stored(r.Last.Made).After(last) {
+		last = timetext.Stored(r.Last.Made)
 	}
 	return last, err
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -39,8 +40,8 @@ func TestAfter_TimeOfDay(t *testing.T) {
 		{"02:30 Europe/Berlin", "2026-03-28T01:30:00Z", "2026-03-29T01:00:00Z"}, // daylight saving time skips this time of day
 		{"02:30 Europe/Berlin", "2026-10-25T00:30:00Z", "2026-10-26T01:30:00Z"}, // this time of day occurs twice
 	} {
-		got, err := after(model.BackupSchedule{At: c.at}, time.Time{}, parseTime(c.last))
-		if err != nil || !got.Equal(parseTime(c.want)) {
+		got, err := after(model.BackupSchedule{At: c.at}, time.Time{}, timetext.Stored(c.last))
+		if err != nil || !got.Equal(timetext.Stored(c.want)) {
 			t.Errorf("%s after %s: got %s, %v; want %s", c.at, c.last, got.UTC(), err, c.want)
 		}
 	}
@@ -54,7 +55,7 @@ func FuzzNormalize(f *testing.F) {
 		if err != nil {
 			return
 		}
-		now := parseTime("2026-03-28T01:30:00Z")
+		now := timetext.Stored("2026-03-28T01:30:00Z")
 		if next, err := after(s, now, now); err != nil || !next.After(now) {
 			t.Errorf("%+v: next at %s, %v", s, next, err)
 		}

@@ -1,6 +1,7 @@
 package durable
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -8,18 +9,35 @@ import (
 	"time"
 )
 
-// Lock takes an exclusive lock on f, waiting at most limit. Closing f releases the lock.
-func Lock(f *os.File, limit time.Duration) error {
-	for end := time.Now().Add(limit); ; time.Sleep(5 * time.Millisecond) {
-		err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
-		if err == nil {
+// ErrLocked means that another process holds the lock of a file.
+var ErrLocked = errors.New("another process has held it")
+
+// Lock takes an exclusive lock on f, waiting until ctx ends or the limit has passed. Closing f releases the lock.
+func Lock(ctx context.Context, f *os.File, limit time.Duration) error {
+	late := time.Now().Add(limit)
+	for pause := time.Millisecond; ; pause = min(2*pause, 10*time.Millisecond) {
+		switch err := Flock(f, syscall.LOCK_EX|syscall.LOCK_NB); {
+		case err == nil:
 			return nil
-		}
-		if !errors.Is(err, syscall.EWOULDBLOCK) {
+		case !errors.Is(err, syscall.EWOULDBLOCK):
 			return fmt.Errorf("lock %s: %w", f.Name(), err)
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case !time.Now().Before(late):
+			return fmt.Errorf("lock %s: %w for %s: stop that process and try again", f.Name(), ErrLocked, limit)
 		}
-		if time.Now().After(end) {
-			return fmt.Errorf("lock %s: another process has held it for %s: stop that process and try again", f.Name(), limit)
-		}
+		time.Sleep(pause)
 	}
+}
+
+// Flock calls flock(2) on f.
+func Flock(f *os.File, how int) error {
+	raw, err := f.SyscallConn()
+	if err != nil {
+		return err
+	}
+	if e := raw.Control(func(fd uintptr) { err = syscall.Flock(int(fd), how) }); e != nil {
+		return e
+	}
+	return err
 }

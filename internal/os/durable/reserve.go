@@ -1,6 +1,7 @@
 package durable
 
 import (
+	"context"
 	"errors"
 	"os"
 	"syscall"
@@ -31,7 +32,7 @@ func openLocked(name string, modes ...int) (f *os.File, err error) {
 		if f, err = os.OpenFile(name, mode|os.O_CREATE, 0o600); err != nil {
 			return nil, err
 		}
-		if err = Lock(f, reserveTimeout); err == nil {
+		if err = Lock(context.Background(), f, reserveTimeout); err == nil {
 			return f, nil
 		}
 		f.Close()

@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/distro"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/records"
+	"github.com/theseusd/theseus/internal/text/natural"
 )
 
 // This file applies Debian's version and dependency rules to the Debian packages that a tree comes from. The
@@ -84,9 +85,7 @@ func checkDebs(ctx context.Context, s records.Service, next manifest.Debs) error
 		}
 	}
 	if found := deb.Objections(next.Own, next.Along, installed); len(found) > 0 {
-		if more := len(found) - 2; more > 0 { // list at most two, because only 500 bytes of an error are recorded
-			found = append(found[:2], fmt.Sprintf("and %d more", more))
-		}
+		found = natural.First(found, 2) // only 500 bytes of an error are recorded
 		return host.Refused("%s", strings.Join(found, "; "))
 	}
 	return nil

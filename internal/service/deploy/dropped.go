@@ -9,10 +9,10 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/disk"
-	"github.com/theseusd/theseus/internal/service/hazard"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/internal/service/tree"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -67,7 +67,7 @@ func addDropped(s records.Service, in *host.Inspection, image string) error {
 		if paths := dropped[severity]; len(paths) > 0 {
 			// List the shallowest paths first: they are the most likely to have been added locally.
 			slices.SortStableFunc(paths, func(a, b string) int { return strings.Count(a, "/") - strings.Count(b, "/") })
-			in.Add(pass.FindingDrift, severity, fmt.Sprintf("the upgrade removes %s, which no known package installed", hazard.List(paths, 5)),
+			in.Add(pass.FindingDrift, severity, fmt.Sprintf("the upgrade removes %s, which no known package installed", natural.List(paths, 5)),
 				"add the files that the service needs to the package; or release the service, move them out of the adopted directory and adopt again")
 		}
 	}

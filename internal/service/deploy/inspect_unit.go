@@ -14,10 +14,10 @@ import (
 	"github.com/theseusd/theseus/internal/os/proc"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/distro"
-	"github.com/theseusd/theseus/internal/service/hazard"
 	"github.com/theseusd/theseus/internal/service/instance"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/service/records"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -92,7 +92,7 @@ func addLeftBehind(ctx context.Context, p instance.Prover, in *host.Inspection, 
 		// With a merged /usr, a package may list /usr/lib/x as /lib/x.
 		files = slices.DeleteFunc(files, func(file string) bool { return !loaded[p.Root+file] && !loaded[p.Root+"/usr"+file] })
 		if len(files) > 0 {
-			in.Add(pass.FindingUnit, model.Soft, fmt.Sprintf("it has loaded files of the package %s that are not adopted, and would stay on the old version: %s", own.Name, hazard.List(files, 3)),
+			in.Add(pass.FindingUnit, model.Soft, fmt.Sprintf("it has loaded files of the package %s that are not adopted, and would stay on the old version: %s", own.Name, natural.List(files, 3)),
 				"add those files or their directory to the manifest's files field, and adopt the service again")
 		}
 	}

@@ -10,10 +10,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/theseusd/theseus/internal/os/proc"
 	"github.com/theseusd/theseus/internal/service/tree"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -111,7 +111,7 @@ func (s Service) refusal(p place, found []finding) error {
 	}
 	remedy := "leave it out of the manifest's files field"
 	if safe := s.safePaths(p, found); len(safe) > 0 {
-		remedy = "in the manifest's files field, name " + List(safe, 40) + " instead"
+		remedy = "in the manifest's files field, name " + natural.List(safe, 40) + " instead"
 	}
 	if f.remedy == "" && f.path != p.path && !f.shallow {
 		for _, outer := range found {
@@ -137,14 +137,6 @@ func (s Service) safePaths(p place, found []finding) (safe []string) {
 		safe = append(safe, path)
 	}
 	return safe
-}
-
-// List joins at most limit items, and counts the others.
-func List(items []string, limit int) string {
-	if len(items) > limit {
-		return fmt.Sprintf("%s and %d more", strings.Join(items[:limit], ", "), len(items)-limit)
-	}
-	return strings.Join(items, ", ")
 }
 
 // use records that a process uses a file within an adopted path.

@@ -186,14 +186,6 @@ func TestCheck_ParentOfInterpretedCode(t *testing.T) {
 	})
 }
 
-func TestList_CountsTheRest(t *testing.T) {
-	for limit, want := range map[int]string{1: "a and 1 more", 2: "a, b"} {
-		if got := List([]string{"a", "b"}, limit); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
-	}
-}
-
 func TestRefusal_AdvisesMoveOfOutermostFinding(t *testing.T) {
 	inner := finding{path: "/a/b/c"}
 	for _, c := range []struct {

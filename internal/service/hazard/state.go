@@ -16,6 +16,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/os/proc"
 	"github.com/theseusd/theseus/internal/service/tree"
+	"github.com/theseusd/theseus/internal/text/natural"
 )
 
 // This file finds data, logs and configuration that no process has open. An upgrade replaces an adopted
@@ -184,5 +185,5 @@ func (s Service) dropped(p place) []string {
 	if len(lacking) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("warning: an upgrade to this package removes %s: if the service needs any of these files, add them to the package", List(lacking, 5))}
+	return []string{fmt.Sprintf("warning: an upgrade to this package removes %s: if the service needs any of these files, add them to the package", natural.List(lacking, 5))}
 }

@@ -1,4 +1,4 @@
-// Package natural orders names as people expect: n2 before n10.
+// Package natural orders and lists names as people expect: n2 before n10, and only the first of many.
 //
 // The order is for display. Earlier releases order by bytes, so the state machine and the order of turns must not use it.
 package natural

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/durable"
 	"golang.org/x/sys/unix"
 )
 
@@ -111,13 +112,4 @@ func Alive(pid int) bool {
 }
 
 // Take calls flock(2) on f.
-func Take(f *os.File, how int) error {
-	raw, err := f.SyscallConn()
-	if err != nil {
-		return err
-	}
-	if e := raw.Control(func(fd uintptr) { err = unix.Flock(int(fd), how) }); e != nil {
-		return e
-	}
-	return err
-}
+func Take(f *os.File, how int) error { return durable.Flock(f, how) }

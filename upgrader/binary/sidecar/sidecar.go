@@ -4,6 +4,7 @@
 package sidecar
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -159,7 +160,7 @@ func (f Files) Locked(do func() error) error {
 		return fmt.Errorf("lock the directory of the executable: %w", err)
 	}
 	defer d.Close()
-	if err := durable.Lock(d, lockLimit); err != nil {
+	if err := durable.Lock(context.Background(), d, lockLimit); err != nil {
 		return fmt.Errorf("lock the directory of the executable: %w", err)
 	}
 	return do()

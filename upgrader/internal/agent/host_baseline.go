@@ -13,7 +13,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/os/unit"
-	"github.com/theseusd/theseus/internal/service/hazard"
+	"github.com/theseusd/theseus/internal/text/natural"
 )
 
 // baseline is the condition of this host before its turn. The turn fails if the host ends up worse. The file
@@ -178,20 +178,18 @@ func (t *hostTurn) awaitBaseline(ctx context.Context, undrained bool) (warnings 
 		}
 		late := time.Since(began) >= gracePolls*t.Poll
 		if len(v.faults) == 0 && undrained && b.Before.Unknown == "" {
-			return late, failureOf(hazard.List(v.warnings, maxWarnings))
+			return late, failureOf(natural.List(v.warnings, maxWarnings))
 		}
 		overdue := time.Since(began) >= limit && v.settling < len(v.faults)
-		return overdue || late && v.final, failureOf(hazard.List(v.faults, 10))
+		return overdue || late && v.final, failureOf(natural.List(v.faults, 10))
 	})
 	switch {
 	case retryable(err):
 		return nil, err
 	case len(v.faults) > 0:
 		return nil, fmt.Errorf("the host is worse off than before its turn: %w; %s", err, lossRemedy)
-	case len(v.warnings) > maxWarnings:
-		return append(v.warnings[:maxWarnings], fmt.Sprintf("and %d more", len(v.warnings)-maxWarnings)), nil
 	case len(v.warnings) > 0:
-		return v.warnings, nil
+		return natural.First(v.warnings, maxWarnings), nil
 	}
 	return nil, err
 }

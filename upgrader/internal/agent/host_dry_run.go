@@ -11,9 +11,9 @@ import (
 	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/target"
-	"github.com/theseusd/theseus/internal/service/hazard"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -141,7 +141,7 @@ func stillBaking(p ledger.Picture, rows []model.Progress) (found []model.Finding
 				}
 			}
 			f := model.Finding{Name: pass.FindingPackages, Severity: model.Advice, Member: p.Members[row.ID].Name,
-				What: "this patch does not wait for the bake of " + hazard.List(names, hostrun.Few) + " in run " + target.Short(other.ID)}
+				What: "this patch does not wait for the bake of " + natural.List(names, hostrun.Few) + " in run " + target.Short(other.ID)}
 			if held.Step == model.StepDone {
 				f.Remedy = "that run still gives its other hosts the earlier version: if that is bad, " +
 					"`theseus run stop " + target.Short(other.ID) + "`"

@@ -11,7 +11,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
-	"github.com/theseusd/theseus/internal/service/hazard"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -38,7 +38,7 @@ func (a *Agent) unrepaired(ctx context.Context) (string, error) {
 	case err != nil:
 		return "", err
 	case len(v.faults) > 0:
-		return "since the host's last turn, " + hazard.List(v.faults, 10), nil
+		return "since the host's last turn, " + natural.List(v.faults, 10), nil
 	case slices.ContainsFunc(p.Runs(), watches):
 		return "", nil
 	}

@@ -11,9 +11,9 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
-	"github.com/theseusd/theseus/internal/service/hazard"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/testrig/crash"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -181,7 +181,7 @@ func (t *hostTurn) undo(ctx context.Context, cause error) error {
 			return err
 		}
 		if len(t.journal.OldFiles) > 0 {
-			reason += "; other units were restarted for a new " + hazard.List(t.journal.OldFiles, hostrun.Few)
+			reason += "; other units were restarted for a new " + natural.List(t.journal.OldFiles, hostrun.Few)
 		}
 		reason += describeChanges(t.order, t.work.Packages) + undone
 	}

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"github.com/theseusd/theseus/internal/kind/hostrun"
-	"github.com/theseusd/theseus/internal/service/hazard"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -40,7 +40,7 @@ func (a *Agent) recordSuperseded(ctx context.Context, id string, versions []stri
 }
 
 func supersededNote(versions []string) string {
-	return "the run keeps these versions, which the archive has superseded: " + hazard.List(versions, 20)
+	return "the run keeps these versions, which the archive has superseded: " + natural.List(versions, 20)
 }
 
 // endBake returns the command that lets the other hosts follow. It names the versions that the archive has superseded

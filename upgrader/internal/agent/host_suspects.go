@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/internal/os/deb"
-	"github.com/theseusd/theseus/internal/service/hazard"
 	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -164,7 +164,7 @@ func (s suspects) findings(p ledger.Picture, own string, work model.HostWork) (f
 		named[versions] = true
 		found = append(found, model.Finding{Name: pass.FindingFailedUpdate, Severity: model.Soft,
 			Ignored: slices.Contains(p.Upgrade.Options.Ignore, pass.FindingFailedUpdate),
-			What: what + cmp.Or(p.Members[id].Name, "a former member") + " after it had installed " + hazard.List(again, hostrun.Few) +
+			What: what + cmp.Or(p.Members[id].Name, "a former member") + " after it had installed " + natural.List(again, hostrun.Few) +
 				", which this patch would install too",
 			Remedy: "find the cause with `theseus run why " + target.Short(run) + "`; " +
 				"on every host, hold a bad package or name it under exclude in host.yaml, " +

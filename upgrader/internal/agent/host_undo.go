@@ -10,8 +10,8 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
-	"github.com/theseusd/theseus/internal/service/hazard"
 	"github.com/theseusd/theseus/internal/testrig/crash"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -261,7 +261,7 @@ func (t *hostTurn) noteUndo() string {
 	case model.Undone:
 		parts = append(parts, "the host is healthy again")
 		if len(t.work.Warnings) > 0 {
-			parts = append(parts, "warning: "+hazard.List(t.work.Warnings, 3))
+			parts = append(parts, "warning: "+natural.List(t.work.Warnings, 3))
 		}
 	case model.UndoFailed:
 		parts = append(parts, "the undo has failed: "+j.Failure)

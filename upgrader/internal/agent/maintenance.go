@@ -11,8 +11,8 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/host/condition"
-	"github.com/theseusd/theseus/internal/service/hazard"
 	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -253,5 +253,5 @@ func (o *outage) checkNoWorse(ctx context.Context) error {
 		return nil
 	}
 	return failure(fmt.Sprintf("the host is worse off than before its maintenance: %s; repair that, or accept it with `theseus host give-up %s`",
-		hazard.List(faults, 10), o.Self.Name))
+		natural.List(faults, 10), o.Self.Name))
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -85,7 +86,7 @@ func state(p ledger.Picture, id string, now time.Time) string {
 	}
 	switch row := *up.Member(id); {
 	case up.TurnOf(id) != nil:
-		since, _ := time.Parse(time.RFC3339, cmp.Or(cmp.Or(row.Host, &model.HostWork{}).Since, row.Since)) // cannot fail: the store wrote this time
+		since := timetext.Stored(cmp.Or(cmp.Or(row.Host, &model.HostWork{}).Since, row.Since))
 		return kind.Of(up).Step(up, row, spec.Unit{}) + " (" + rollout.Span(max(0, now.Sub(since)).Round(time.Second)) + ")"
 	case row.Step == model.StepFailed && hostrun.TakenBack(row):
 		return "undone: see `theseus run why " + target.Short(up.ID) + "`"

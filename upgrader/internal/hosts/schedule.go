@@ -115,7 +115,7 @@ func nextAttempt(p ledger.Picture, status model.PatchScheduleStatus, w window.Wi
 	if p.Cluster.Level < fsm.WholeHostLevel || !hostrun.Retriable(up) {
 		return w.Next(w.Until(open))
 	}
-	failed, _ := time.Parse(time.RFC3339, up.Since) // cannot fail: the store wrote this time
+	failed := timetext.Stored(up.Since)
 	if due := failed.Add(min(time.Duration(up.ScheduledTry)*retryStep, retryLimit)); due.After(now) {
 		return w.Next(due)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
@@ -42,7 +43,8 @@ func opening(cluster string, subjects []subject, seen map[subject]condition, now
 		}
 	}
 	w, reason := wordsFor(one.Type, one.Service), ledger.Brief(errors.New(seen[first].reason))
-	switch one.Text = w.start + listed(namesOf(one, "")); {
+	one.Text = w.start + natural.List(namesOf(one, ""), namesInText)
+	switch {
 	case reason == "":
 	case len(one.Hosts) == 0:
 		one.Text += " " + reason
@@ -64,7 +66,7 @@ func ending(cluster string, one model.Trouble, seen map[subject]condition) model
 		{recovered, w.end}, {released, one.Service + " was released on "}, {removed, "removed from the cluster: "},
 	} {
 		if names := namesOf(one, how.ended); len(names) > 0 {
-			parts = append(parts, how.text+listed(names))
+			parts = append(parts, how.text+natural.List(names, namesInText))
 		}
 	}
 	if len(one.Hosts) == 0 {
@@ -99,11 +101,4 @@ func namesOf(one model.Trouble, ended string) (names []string) {
 		}
 	}
 	return names
-}
-
-func listed(names []string) string {
-	if more := len(names) - namesInText; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:namesInText], ", "), more)
-	}
-	return strings.Join(names, ", ")
 }
