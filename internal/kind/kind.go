@@ -4,6 +4,7 @@ package kind
 
 import (
 	"cmp"
+
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/kind/self"
 	"github.com/theseusd/theseus/internal/kind/servicerestart"
@@ -17,12 +18,12 @@ func OfArchive(a model.Archive) *spec.Kind {
 	switch {
 	case a.Hosts != nil:
 		return &hostrun.Kind
-	case !a.OfServices():
-		return &self.Kind
-	case a.Restart:
+	case a.OfServices() && a.Restart:
 		return &servicerestart.Kind
+	case a.OfServices():
+		return &serviceupgrade.Kind
 	}
-	return &serviceupgrade.Kind
+	return &self.Kind // the first kind has no mark
 }
 
 // Of returns the kind of a run. Without a run, the rules for theseusd apply.
@@ -48,8 +49,15 @@ func UnitOn(up *model.Upgrade, id string, m model.Member) spec.Unit {
 
 // StoresPackage reports whether the members store a package file for the run that archive a describes.
 func StoresPackage(a model.Archive) bool {
-	return OfArchive(a).HasPackage || a.Hosts != nil && a.Hosts.Offline
+	k := OfArchive(a)
+	return k.HasPackage || k.StoresFile(a)
 }
+
+// Dispatched reports whether each host of a run begins as soon as its groups allow; see package dispatch. up may be nil.
+func Dispatched(up *model.Upgrade) bool { return Of(up).TakesHost && up.Options.Beside() }
+
+// Noun returns the word for a run in lists: its variant, or the ID of its kind.
+func Noun(up *model.Upgrade) string { return cmp.Or(Of(up).Variant(up.Archive), Of(up).ID) }
 
 // StepWord names a step for people. work is nil except in a run of hosts.
 func StepWord(step string, work *model.HostWork) string {

@@ -28,7 +28,8 @@ func atLevel3(u model.Upgrade) model.Upgrade {
 	u.Lost = nil
 	u.Options.On, u.Options.First = nil, nil
 	u.Events, u.Pass, u.NoReturn, u.Approved, u.ServiceBackups, u.Finalize = nil, "", nil, "", nil, nil
-	u.Archive.Service, u.Archive.Services, u.Archive.Restart, u.Archive.Hosts = "", nil, false, nil
+	a := u.Archive
+	u.Archive = model.Archive{Digest: a.Digest, Size: a.Size, Version: a.Version, Images: a.Images, CLIs: a.CLIs, Rules: a.Rules}
 	if u.MoreTurns, u.Waves = nil, 0; u.Turn != nil {
 		turn := *u.Turn
 		turn.Wave, u.Turn = 0, &turn
@@ -48,7 +49,7 @@ func atLevel3(u model.Upgrade) model.Upgrade {
 		s.Options.On, s.Options.First = nil, nil
 		u.Schedule = &s
 	}
-	u.Archive.Migrations = slices.Clone(u.Archive.Migrations)
+	u.Archive.Migrations = slices.Clone(a.Migrations)
 	for i := range u.Archive.Migrations {
 		m := &u.Archive.Migrations[i]
 		m.Stall, m.Undo = 0, false

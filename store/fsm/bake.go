@@ -3,7 +3,7 @@ package fsm
 import (
 	"slices"
 
-	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -23,13 +23,13 @@ type RunBake struct {
 
 func bakeRun(e entry, c RunBake) error {
 	return changeUpgradeOf(e, c.ID, c.Member, c.Note, func(u *model.Upgrade) error {
-		if u.Runs != c.Run || !hostrun.Baking(u) {
+		if u.Runs != c.Run || !dispatch.Baking(u) {
 			return ErrConflict
 		}
 		if c.Member != "" {
 			return failFirstHost(e, u, c)
 		}
-		if u.Bake != nil && u.Bake.Passed > c.Bake.Passed || c.Bake.Over && c.Bake.Passed < hostrun.BakeTime(u.Options) {
+		if u.Bake != nil && u.Bake.Passed > c.Bake.Passed || c.Bake.Over && c.Bake.Passed < dispatch.BakeTime(u.Options) {
 			return ErrConflict
 		}
 		if u.Bake != nil && len(c.Bake.Superseded) == 0 {

@@ -6,6 +6,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -133,7 +134,7 @@ func removeMember(e entry, c MemberRemove) error {
 		return err
 	}
 	for _, run := range runs {
-		if b.keepsPatched && run.Completed && run.Archive.Hosts != nil {
+		if b.keepsPatched && run.Completed && kind.Of(run).TakesHost {
 			continue
 		}
 		if err := haltForRemoval(e, run, c.ID); err != nil {

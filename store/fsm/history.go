@@ -7,8 +7,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
 )
@@ -20,7 +20,7 @@ const historyKept = 20
 var keyIdleRuns = []byte("idle-runs") // the history keys of those runs, oldest first
 
 // ChangedNothing reports whether a run is a patch or a reboot in which no host has had a turn.
-func ChangedNothing(u *model.Upgrade) bool { return kind.Of(u).TakesHost && !hostrun.HadTurn(u) }
+func ChangedNothing(u *model.Upgrade) bool { return kind.Of(u).TakesHost && !dispatch.HadTurn(u) }
 
 // historyKey returns the key of the history entry for a log index. Keys decrease as the index grows, so that
 // the newest entry sorts first.

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -18,7 +17,7 @@ const (
 // hostLevel is the protocol level that introduced patches, reboots, maintenance and registered services.
 const hostLevel = 8
 
-// HostsStart stages and starts a patch or a reboot.
+// HostsStart stages and starts a run whose turns take whole hosts, such as a patch or a reboot.
 type HostsStart struct {
 	Upgrade model.Upgrade `json:"upgrade"`
 	// Closes is set if the patch schedule started the patch; see model.PatchAttempt.
@@ -67,13 +66,17 @@ func hostOps() map[Op]op {
 // ReplacesRun reports whether a new patch or reboot with archive a may replace before, the recorded run. It
 // may replace a failed patch or reboot, and the record that staged the same package. before may be nil.
 func ReplacesRun(a model.Archive, before *model.Upgrade) bool {
-	return kind.Of(before).TakesHost && (before.Phase == model.PhaseFailed || before.Phase == model.PhaseStaged && before.Archive.Digest == a.Digest)
+	if !kind.Of(before).Supersedes {
+		return false
+	}
+	stagedIt := before.Phase == model.PhaseStaged && before.Archive.Digest == a.Digest
+	return stagedIt || before.Phase == model.PhaseFailed
 }
 
 // Replaces is like ReplacesRun for a new run u of any kind. If either run selects its hosts, a failed run is replaced
 // only by one that covers all of its unfinished hosts, so that a failure elsewhere stays on record.
 func Replaces(u, before *model.Upgrade) bool {
-	if !kind.Of(u).TakesHost || !ReplacesRun(u.Archive, before) {
+	if kind.Of(u) != kind.Of(before) || !ReplacesRun(u.Archive, before) {
 		return false
 	}
 	if before.Phase == model.PhaseStaged || !u.Options.Beside() && !before.Options.Beside() {
@@ -96,7 +99,9 @@ func startHosts(e entry, c HostsStart) error {
 		return err
 	}
 	stored := slices.ContainsFunc(runs, func(old *model.Upgrade) bool { return old.Archive.Digest == u.Archive.Digest })
-	if e.has(keyMaintenance) && !u.Options.Beside() || u.Archive.Hosts.Offline && !stored {
+	lacksFile := kind.StoresPackage(u.Archive) && !stored
+	hostIsOut := e.has(keyMaintenance) && !u.Options.Beside()
+	if lacksFile || hostIsOut {
 		return ErrConflict
 	}
 	replaced, err := mayAddRun(e, &u, c.Beside)
@@ -122,7 +127,7 @@ func startHosts(e entry, c HostsStart) error {
 }
 
 func dropReplaced(e entry, old *model.Upgrade) error {
-	if err := e.dropRun(old.ID); err != nil || old.Phase != model.PhaseFailed || hostrun.FailedAgain(old) {
+	if err := e.dropRun(old.ID); err != nil || old.Phase != model.PhaseFailed || kind.Of(old).Repeats(old) {
 		return err
 	}
 	return addToHistory(e, *old)

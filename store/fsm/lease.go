@@ -4,8 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/lease"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -75,7 +76,7 @@ func mayLease(e entry, owner lease.Lease, seen lease.Seen, hosts ...string) erro
 	estate.Level9 = !b.joinsClusters
 	rule := estate.Rule(owner, seen)
 	for _, id := range hosts {
-		stopsMember := owner.Run == nil || hostrun.Reboots(owner.Run, *owner.Run.Member(id))
+		stopsMember := owner.Run == nil || kind.Of(owner.Run).Reboots(owner.Run.Archive, *owner.Run.Member(id))
 		if rule.Hold(id, stopsMember).Why != "" {
 			return ErrConflict
 		}
@@ -85,8 +86,8 @@ func mayLease(e entry, owner lease.Lease, seen lease.Seen, hosts ...string) erro
 
 func leaseTurn(e entry, c TurnLease) error {
 	return changeMember(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
-		free := hostrun.Dispatched(u) && mayTakeTurn(e, u) && hostrun.FreeTurns(u) > 0
-		if !free || !hostrun.Due(u, *p) || c.Attempt != p.Attempt+1 {
+		free := kind.Dispatched(u) && mayTakeTurn(e, u) && dispatch.FreeTurns(u) > 0
+		if !free || !dispatch.Due(u, *p) || c.Attempt != p.Attempt+1 {
 			return ErrConflict
 		}
 		if err := mayLease(e, lease.Lease{Run: u}, c.Seen, c.Member); err != nil {
@@ -122,7 +123,7 @@ func WaitOf(u *model.Upgrade, row model.Progress, why string) HostWait {
 
 func noteHostWait(e entry, c HostWait) error {
 	return changeMember(e, c.ID, c.Member, "", func(u *model.Upgrade, p *model.Progress) error {
-		if !hostrun.Dispatched(u) || p.Attempt != c.Attempt || p.Step != c.Step {
+		if !kind.Dispatched(u) || p.Attempt != c.Attempt || p.Step != c.Step {
 			return ErrConflict
 		}
 		p.Waits, p.Overdue = c.Why, c.Overdue

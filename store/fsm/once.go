@@ -4,9 +4,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 )
@@ -77,7 +77,7 @@ func PreparationNeeded(prep model.Preparation, estate lease.Estate, level int) b
 		part := *u
 		part.Members = slices.DeleteFunc(slices.Clone(u.Members), func(row model.Progress) bool { return elsewhere(row.ID) })
 		// A run that waits for days must not keep a service prepared that another owner has prepared.
-		keeps := u.Turn != nil || !hostrun.Baking(u) && (prep.Upgrade == u.ID || u.Options.Window == "" || level < EstateLevel)
+		keeps := u.Turn != nil || !dispatch.Baking(u) && (prep.Upgrade == u.ID || u.Options.Window == "" || level < EstateLevel)
 		return keeps && NeedsPreparation(prep.Service, &part, nil, members)
 	})
 }

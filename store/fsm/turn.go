@@ -3,9 +3,9 @@ package fsm
 import (
 	"slices"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -98,7 +98,7 @@ func turnOps() map[Op]op {
 // grantTurn grants the turn to a member, if it is free.
 func grantTurn(e entry, c TurnRef) error {
 	return changeMember(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
-		if !mayTakeTurn(e, u) || u.Turn != nil || p.Step != model.StepWaiting || c.Attempt != p.Attempt+1 || hostrun.Dispatched(u) {
+		if !mayTakeTurn(e, u) || u.Turn != nil || p.Step != model.StepWaiting || c.Attempt != p.Attempt+1 || kind.Dispatched(u) {
 			return ErrConflict
 		}
 		p.Attempt = c.Attempt
@@ -144,7 +144,7 @@ func mayClaim(e entry, u *model.Upgrade) bool {
 	if u.Turn.Back {
 		return mayRollBack(e, u)
 	}
-	return mayTakeTurn(e, u) && !(hostrun.Dispatched(u) && hostrun.Halted(u))
+	return mayTakeTurn(e, u) && !(kind.Dispatched(u) && dispatch.Halted(u))
 }
 
 // mayTakeTurn reports whether members may be upgraded. That is allowed during the rollout. After the rollout,

@@ -47,15 +47,12 @@ func (a *Attester) commit(ctx context.Context, p ledger.Picture) error {
 	}
 	staged := model.Upgrade{
 		ID: s.ID, Archive: s.Archive, From: p.Cluster.Version, Phase: model.PhaseStaged, By: s.Uploader,
-		Options: model.Options{Exclude: s.Exclude}, Members: rollout.Rows(p.Members, p.Origin, nil, s.Exclude, now), Since: now, Staged: now,
+		Options: model.Options{Exclude: s.Exclude}, Since: now, Staged: now,
 		Transcript: transcript,
 	}
-	if kind.OfArchive(s.Archive).HasPasses {
-		staged.Members = rollout.ServiceRows(s.Archive, p.Members, nil, s.Exclude, now)
+	staged.Members = rollout.RowsOf(&staged, p.Members, p.Origin, s.Exclude, now)
+	if !kind.Of(&staged).MovesCluster {
 		staged.From = pass.Lowest(staged.Members)
-	} else if kind.OfArchive(s.Archive).TakesHost {
-		staged.From, staged.Members = "", nil
-		staged.Members = rollout.HostRows(&staged, p.Members, s.Exclude, now)
 	}
 	return a.ledger.Propose(ctx, fsm.OpStageCommit, fsm.StageCommit{ID: s.ID, Upgrade: staged})
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
@@ -16,11 +17,11 @@ import (
 // Refusals returns the reasons, sorted by member name, why members may not be upgraded to this package.
 // p.Past must be loaded if a member is above the cluster version.
 func Refusals(p ledger.Picture, a model.Archive) []string {
-	if a.Hosts != nil { // each host chooses its own debs in the checking phase
-		return nil
-	}
-	if a.OfServices() {
+	switch k := kind.OfArchive(a); {
+	case k.HasPasses:
 		return pass.Refusals(a, p.Members)
+	case !k.HasPackage: // it has no version
+		return nil
 	}
 	var reasons []string
 	ahead := 0

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/member/replication"
 	"github.com/theseusd/theseus/model"
@@ -160,7 +159,7 @@ func (d *Driver) pingAwaited(ctx context.Context, p ledger.Picture) (wrote bool,
 	if p.Upgrade.Turn == nil { // allow more time outside a turn: trial runs load the hosts, and no member is out of service
 		within = pingEvery
 	}
-	byRow := hostrun.Dispatched(p.Upgrade) && p.Upgrade.Turn != nil // rollout.Dispatch records each host's absence
+	byRow := kind.Dispatched(p.Upgrade) && p.Upgrade.Turn != nil // rollout.Dispatch records each host's absence
 	gone := peer.Everyone(ctx, waited, func(ctx context.Context, m model.Member) []string {
 		ctx, cancel := context.WithTimeout(ctx, within)
 		defer cancel()

@@ -7,7 +7,7 @@ import (
 	"maps"
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -52,7 +52,7 @@ const answersAge = 5 * time.Second
 
 // dispatch performs the next action of rollout.Dispatch.
 func (d *Driver) dispatch(ctx context.Context, p ledger.Picture) (acted bool, err error) {
-	if !d.leading || !hostrun.Dispatched(p.Upgrade) {
+	if !d.leading || !kind.Dispatched(p.Upgrade) {
 		return false, nil
 	}
 	if d.Now().Sub(d.asked) > answersAge {

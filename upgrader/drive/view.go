@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -58,7 +57,7 @@ func (d *Driver) currentView(p ledger.Picture) view {
 	}
 	if v.wait != wait {
 		v.wait, v.waitState = wait, waitState{}
-		if hostrun.Dispatched(p.Upgrade) && p.Upgrade.Turn != nil { // one survey serves several grants; see answersAge
+		if kind.Dispatched(p.Upgrade) && p.Upgrade.Turn != nil { // one survey serves several grants; see answersAge
 			v.waitState = waitState{answered: d.answered, reasons: d.reasons, asked: d.asked}
 		}
 	}

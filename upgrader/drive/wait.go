@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -41,7 +41,7 @@ func (d *Driver) elapsed(ctx context.Context, p ledger.Picture, key string, pass
 
 // explain records cause as the reason for the wait, so that every member can report it.
 func (d *Driver) explain(ctx context.Context, p ledger.Picture, cause error) error {
-	if cause == nil || !d.Cluster.Leading() || !rollout.UnderWay(p.Upgrade) || hostrun.Dispatched(p.Upgrade) && p.Upgrade.Turn != nil {
+	if cause == nil || !d.Cluster.Leading() || !rollout.UnderWay(p.Upgrade) || kind.Dispatched(p.Upgrade) && p.Upgrade.Turn != nil {
 		return nil
 	}
 	_, err := d.record(ctx, p, model.Wait{Why: ledger.Brief(cause)})

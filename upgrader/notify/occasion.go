@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
@@ -82,24 +81,12 @@ func ended(p ledger.Picture, u *model.Upgrade) []model.Notice {
 		if service := pass.Unfinalized(u); service != "" {
 			n.Text += "; the finalize command of " + service + " is still to run, and a failure of it gets another message"
 		}
-	case hostrun.FailedAgain(u):
+	case kind.Of(u).Repeats(u):
 		return nil
 	case s.Outcome == model.OutcomeFailed:
 		n = newNotice(p, u, model.NoticeFailed, string(s.Outcome))
 		n.About.Reason = s.Final
-		n.Text = fmt.Sprintf("%s has failed", subject(u)) + because(s.Final)
-		if kind.Of(u).TakesHost && hostrun.Undone(u) {
-			n.Text = subject(u) + " has halted, and its failed turn was undone" + because(s.Final)
-			if slices.ContainsFunc(u.Members, func(row model.Progress) bool { return row.Step == model.StepDone }) {
-				n.Text += "; the hosts before it keep their updates"
-			}
-		}
-		if u.ScheduledTry > 0 && hostrun.Retriable(u) {
-			n.Text += "; no host had a turn, and the schedule tries again while its window is open"
-		}
-		if kind.Of(u).TakesHost {
-			n.Text += "; see `" + kind.Command(u, "why") + "`"
-		}
+		n.Text = kind.Of(u).Failed(u, subject(u), because(s.Final), kind.Command(u, "why"))
 	case s.Outcome == model.OutcomeRolledBack:
 		// Earlier releases report every rollback as a failure. Use the same message ID as they do, so that a new
 		// leader on another version sends no duplicate.

@@ -2,10 +2,9 @@ package receipt
 
 import (
 	"math"
-	"regexp"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/schedule"
@@ -20,20 +19,11 @@ func approvalOf(v *fsm.View, u model.Upgrade) (model.Approval, error) {
 	for _, approves := range []func(model.Act) bool{
 		func(a model.Act) bool { return a.At == u.Started },
 		func(a model.Act) bool { return a.At == schedule.State(&u).Made },
-		func(a model.Act) bool { return a.At <= u.Started && setsScheduleOf(a, u) },
+		func(a model.Act) bool { return a.At <= u.Started && kind.Of(&u).ApprovedBy(&u, a) },
 	} {
 		if i := slices.IndexFunc(acts, approves); i >= 0 {
 			return model.Approval{Actor: acts[i].Actor, At: acts[i].At, Index: acts[i].Index}, nil
 		}
 	}
 	return model.Approval{}, nil
-}
-
-// scheduleSet matches the audit entry that sets a patch schedule, and its name. The state machine writes it, so its words are fixed.
-var scheduleSet = regexp.MustCompile(`^scheduled (?:security )?patches (?:with .*?"name":"([^"]+)")?`)
-
-// setsScheduleOf reports whether an entry sets the schedule that has started u. That schedule may have changed since.
-func setsScheduleOf(a model.Act, u model.Upgrade) bool {
-	m := scheduleSet.FindStringSubmatch(a.What)
-	return m != nil && u.By == hostrun.ScheduledBy(m[1], a.By)
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -20,10 +19,13 @@ func outcomeOf(u model.Upgrade) model.Outcome { return report.Summary(u, nil).Ou
 // needsReceipt reports whether an upgrade's outcome still needs a receipt. An upgrade of theseusd without
 // probe results gets none, since such an upgrade began before every member supported probes.
 func needsReceipt(v *fsm.View, u *model.Upgrade, past bool) (bool, error) {
-	if u == nil || len(u.Impact) == 0 && !(!kind.Of(u).MovesCluster && u.Runs > 0) || outcomeOf(*u) == "" || !past && !ended(u) {
+	if u == nil || outcomeOf(*u) == "" || kind.Of(u).Repeats(u) {
 		return false, nil
 	}
-	if hostrun.FailedAgain(u) {
+	needsNoProbes := !kind.Of(u).MovesCluster && u.Runs > 0
+	recorded := len(u.Impact) > 0 || needsNoProbes
+	over := past || ended(u)
+	if !recorded || !over {
 		return false, nil
 	}
 	r, err := fsm.Past{View: v}.Receipt(u.RunID())
@@ -55,14 +57,11 @@ func receiptOf(v *fsm.View, p ledger.Picture, u model.Upgrade) (r model.Receipt,
 	r.Number, r.Cluster, r.Upgrade = last.Number+1, p.Cluster.ID, of.ID
 	r.From, r.To, r.Archive, r.Outcome, r.Final, r.Completed = of.From, of.To, of.Archive, of.Outcome, of.Final, of.Completed
 	r.StagedBy, r.AskedBy, r.Staged, r.Started, r.Ended = of.By, of.AskedBy, of.Staged, of.Started, of.Ended
-	r.Forced, r.Service, r.Restart, r.Hosts = u.Options.Force, u.Archive.Service, u.Archive.Restart, u.Archive.Hosts
+	r.Forced, r.Service = u.Options.Force, u.Archive.Service
 	if !kind.StoresPackage(u.Archive) {
 		r.Archive = ""
 	}
-	r.Untried = hostrun.Untried(u.Options, u.Members)
-	if u.Bake != nil {
-		r.Superseded = u.Bake.Superseded
-	}
+	kind.Of(&u).AddToReceipt(&u, &r)
 	if u.NoReturn != nil {
 		r.NoReturn = u.NoReturn.At
 	}

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/timetext"
@@ -27,7 +27,7 @@ func Obstacle(p ledger.Picture) string {
 		return Obstructed(up)
 	case p.Maintenance != nil && !up.Options.Beside() && up.Turn == nil:
 		return MaintenanceText(p)
-	case hostrun.Dispatched(up):
+	case kind.Dispatched(up):
 		return cmp.Or(rollout.HeldUp(up, p.Members), yields(p), Obstructed(up))
 	}
 	return cmp.Or(yields(p), Obstructed(up))
@@ -73,7 +73,7 @@ func turnsText(p ledger.Picture) string {
 
 // overdue reports whether a host has been silent in its turn for longer than a reboot should take.
 func overdue(up *model.Upgrade, row model.Progress) bool {
-	if hostrun.Dispatched(up) {
+	if kind.Dispatched(up) {
 		return row.Overdue
 	}
 	return rollout.HoldsHost(up) && up.Turn.Member == row.ID && up.Wait.Unanswered && Obstructed(up) != ""
@@ -91,7 +91,7 @@ func overdueChoices(p ledger.Picture) (choices []string) {
 // bakeWait completes the wait of a run whose first hosts bake.
 func bakeWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
 	up := p.Upgrade
-	whole, first := hostrun.BakeTime(up.Options), slices.Clone(up.Options.First)
+	whole, first := dispatch.BakeTime(up.Options), slices.Clone(up.Options.First)
 	slices.SortFunc(first, func(a, b string) int { return natural.Compare(p.Members[a].Name, p.Members[b].Name) })
 	w.What = fmt.Sprintf("%s to bake for %s", rollout.Names(first, p.Shown()), rollout.Span(whole))
 	switch {

@@ -5,8 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/lease"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
@@ -100,7 +101,7 @@ func stepBegan(up *model.Upgrade) time.Time {
 	if up.Proof != nil {
 		proved = timetext.Stored(up.Proof.At)
 	}
-	for _, t := range []time.Time{timetext.Stored(up.Wait.At).Add(-up.Wait.Passed), lastSettled(up, timetext.Stored), proved} {
+	for _, t := range []time.Time{timetext.Stored(up.Wait.At).Add(-up.Wait.Passed), lastSettled(up), proved} {
 		if t.After(last) {
 			last = t
 		}
@@ -108,7 +109,7 @@ func stepBegan(up *model.Upgrade) time.Time {
 	return last
 }
 
-func lastSettled(up *model.Upgrade, at func(string) time.Time) (last time.Time) {
+func lastSettled(up *model.Upgrade) (last time.Time) {
 	for _, row := range up.Members {
 		if t := timetext.Stored(row.Settled); t.After(last) {
 			last = t
@@ -162,7 +163,7 @@ func EndOfDispatch(p ledger.Picture, now time.Time) string {
 	up := p.Upgrade
 	times := turnTimes(up, "")
 	bakes := len(up.Options.First) > 0 && (up.Bake == nil || !up.Bake.Over)
-	if len(times) == 0 || bakes || up.Paused != nil || up.Stop || hostrun.Halted(up) || Obstacle(p) != "" || !schedule.Open(up.Options, now) {
+	if len(times) == 0 || bakes || up.Paused != nil || up.Stop || dispatch.Halted(up) || Obstacle(p) != "" || !schedule.Open(up.Options, now) {
 		return ""
 	}
 	turn := times.expected("") + up.Options.Probation
@@ -175,8 +176,8 @@ func EndOfDispatch(p ledger.Picture, now time.Time) string {
 		}
 	}
 	groups := p.Estate().Groups(up.Options.More[model.OptionApart])
-	groups = append(groups, lease.Group{Hosts: slices.Collect(maps.Keys(left)), Budget: hostrun.Parallel(up)})
-	if up.Archive.Hosts.Reboot != model.RebootNever {
+	groups = append(groups, lease.Group{Hosts: slices.Collect(maps.Keys(left)), Budget: dispatch.Parallel(up)})
+	if kind.Of(up).MayReboot(up.Archive) {
 		groups = append(groups, lease.Voters(votersOf(p)))
 	}
 	var longest time.Duration

@@ -74,6 +74,7 @@ type UpgradeFigures struct {
 
 	RollbackRequested bool // by an operator; it stays true after the rollback
 	TakesHost         bool // it is a patch or a reboot
+	KeepsBinary       bool // it does not replace theseusd
 }
 
 // FiguresOf returns the metrics for p.
@@ -99,7 +100,8 @@ func FiguresOf(p ledger.Picture) Figures {
 		requested := up.Rollback != "" || up.Asked != "" && isRolledBack(up)
 		f.Upgrade = &UpgradeFigures{From: up.From, To: up.Archive.Version, Status: up.Status(), Phase: string(up.Phase), Outcome: string(outcomeOf(up)),
 			Progress: float64(Percent(up)) / 100, Stuck: stuck(p), RollbackRequested: requested, TakesHost: kind.Of(up).TakesHost,
-			Began: timetext.Stored(up.Started), Ended: timetext.Stored(up.Ended), Turn: up.Options.Deadline + up.Options.Probation}
+			KeepsBinary: !kind.Of(up).MovesCluster,
+			Began:       timetext.Stored(up.Started), Ended: timetext.Stored(up.Ended), Turn: up.Options.Deadline + up.Options.Probation}
 		if kind.Of(up).HasPasses {
 			f.Passes, f.Upgrade.Turn = passFigures(p), rollout.Limit(up)
 		}
@@ -176,8 +178,11 @@ func (u UpgradeFigures) Took(now time.Time) time.Duration {
 
 // Left reports whether the record shows a member as restarting into another binary, and since when.
 func (f Figures) Left(id string) (at time.Time, has bool) {
+	if f.Upgrade != nil && f.Upgrade.KeepsBinary {
+		return at, false
+	}
 	for _, m := range f.Members {
-		if m.ID == id && m.Step == model.StepLeaving && len(f.Passes) == 0 && (f.Upgrade == nil || !f.Upgrade.TakesHost) {
+		if m.ID == id && m.Step == model.StepLeaving {
 			return m.Since, !m.Since.IsZero()
 		}
 	}

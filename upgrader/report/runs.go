@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -35,11 +35,8 @@ func Runs(p ledger.Picture, history []model.Upgrade) []model.Run {
 }
 
 func runOf(up *model.Upgrade, members map[string]model.Member) model.Run {
-	r := model.Run{ID: up.ID, Kind: kind.Of(up).ID, Hosts: []string{}, Title: strings.TrimPrefix(runName(up), "the "),
+	r := model.Run{ID: up.ID, Kind: kind.Noun(up), Hosts: []string{}, Title: strings.TrimPrefix(runName(up), "the "),
 		By: up.By, Starts: up.Runs, Started: up.Started, Ended: up.Ended, Selection: selectionOf(up.Options)}
-	if up.Archive.Hosts != nil {
-		r.Kind = up.Archive.Hosts.Noun()
-	}
 	unfinished := map[string]bool{} // a host has one row for each service
 	for _, row := range up.Members {
 		unfinished[row.ID] = unfinished[row.ID] || !rollout.Finished(row)
@@ -91,7 +88,7 @@ func runState(up *model.Upgrade, w *WaitingFor) model.RunState {
 		return model.RunStopping
 	case up.Paused != nil:
 		return model.RunPaused
-	case hostrun.Baking(up):
+	case dispatch.Baking(up):
 		return model.RunBaking
 	case up.Phase == model.PhaseRolling && up.Turn == nil && !schedule.Open(up.Options, time.Now()):
 		return model.RunWaiting

@@ -81,9 +81,6 @@ func addPasses(params map[string]any, up *model.Upgrade) {
 	if to != "" {
 		params["to-label"] = to
 	}
-	if up.Archive.Restart {
-		params["restart"] = true
-	}
 	if point := PointOf(up); point != nil {
 		params["point-of-no-return"] = point
 	}

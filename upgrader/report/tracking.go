@@ -35,19 +35,15 @@ func Profile(p ledger.Picture) model.Profile {
 	addCourse(params, p)
 	addRequests(params, p)
 	params["rollback-possible"] = RollbackPossible(p)
-	if params["service"] = staging.Product; kind.Of(up).HasPasses {
+	params["service"] = staging.Product
+	if kind.Of(up).HasPasses {
 		addPasses(params, up)
-	}
-	if up.Archive.Hosts != nil {
-		params["hosts"] = up.Archive.Hosts
 	}
 	if up.Options.Beside() {
 		params["selection"] = selectionOf(up.Options)
 	}
-	if up.Bake != nil && len(up.Bake.Superseded) > 0 {
-		params["superseded"] = up.Bake.Superseded
-	}
 	prof := model.Profile{Name: model.TrackingProfile, ReadOnly: true, Description: "The state of the system upgrade", Params: params}
+	kind.Of(up).AddToProfile(up, &prof)
 	prof.Fill()
 	return prof
 }

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/kind/self"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/timetext"
@@ -31,9 +31,9 @@ func working(p ledger.Picture) (api, state string) {
 	}
 	why := Obstructed(up)
 	switch {
-	case hostrun.Baking(up):
+	case dispatch.Baking(up):
 		return "", strings.TrimSuffix("the first hosts bake; "+why, "; ")
-	case hostrun.Dispatched(up) && row != nil:
+	case kind.Dispatched(up) && row != nil:
 		return p.Members[row.ID].API, strings.TrimSuffix(turnsText(p)+"; "+Obstacle(p), "; ")
 	case row == nil && up.Options.Beside() && Obstacle(p) != "":
 		return "", Obstacle(p)
@@ -143,7 +143,7 @@ func runWait(p ledger.Picture) *WaitingFor {
 		w.Choices = append([]string{kind.Command(up, "resume")}, rest...)
 		return w
 	}
-	if hostrun.Baking(up) {
+	if dispatch.Baking(up) {
 		return bakeWait(p, w)
 	}
 	if rollout.HeldAtPoint(up) {
@@ -172,7 +172,7 @@ func runWait(p ledger.Picture) *WaitingFor {
 // shows that only after rollout.ReturnLimit.
 func giveUpChoices(p ledger.Picture) []string {
 	up := p.Upgrade
-	if hostrun.Dispatched(up) {
+	if kind.Dispatched(up) {
 		return overdueChoices(p)
 	}
 	if !rollout.HoldsHost(up) {
@@ -222,7 +222,7 @@ func atMost(up *model.Upgrade) string {
 func until(p ledger.Picture, row *model.Progress, since string) (at, then string) {
 	up := p.Upgrade
 	began := timetext.Stored(since)
-	if began.IsZero() || yields(p) != "" || hostrun.Dispatched(up) && row != nil {
+	if began.IsZero() || yields(p) != "" || kind.Dispatched(up) && row != nil {
 		return "", ""
 	}
 	if onProbation(up, row) {
@@ -263,12 +263,9 @@ func stampOf(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 func failedWait(p ledger.Picture) *WaitingFor {
 	up, choose := pass.Shown(p.Upgrade), kind.ChoicesOf(p.Upgrade)
 	w := &WaitingFor{What: "the operator", Since: up.Since, Choices: []string{chooseStart}}
+	first, start := kind.Of(up).Advice(up, p.Members)
 	if !kind.Of(up).HasPackage {
-		w.Choices = []string{kind.Command(up, "start") + ": continue with the hosts that are not done"}
-	}
-	if slices.ContainsFunc(up.Members, hostrun.TakenBack) {
-		w.Choices = []string{kind.Command(up, "start") +
-			": try again once the bad package has a newer version; if you have excluded it, add --ignore " + pass.FindingFailedUpdate}
+		w.Choices = []string{kind.Command(up, "start") + ": " + start}
 	}
 	if isRolledBack(up) {
 		w.Choices = []string{chooseAgain}
@@ -281,21 +278,13 @@ func failedWait(p ledger.Picture) *WaitingFor {
 	} else if up.Back != model.BackDone && RanTarget(p) {
 		w.Choices = append(w.Choices, choose.Rollback)
 	}
-	w.Choices = append(w.Choices, choose.Discard)
-	if names := pending(p, failedAfterUpdates); names != "" {
-		w.Choices = slices.Insert(w.Choices, 0, repairChoice(up, names))
-	}
-	w.Choices = append(undoChoices(p), w.Choices...)
+	w.Choices = slices.Concat(first, w.Choices, []string{choose.Discard})
 	if row := rollout.TurnOf(up); row != nil {
 		w.What, w.Since = rollingWait(p), waitBegan(up)
 	} else if names := pending(p, func(r model.Progress) bool { return r.Step == model.StepReverting }); names != "" && up.Back == "" {
 		w.What = names + " to be reverted, when every other member is up"
 	}
 	return w
-}
-
-func failedAfterUpdates(r model.Progress) bool {
-	return r.Step == model.StepFailed && r.Host != nil && r.Host.After != (model.Boot{}) && len(r.Host.Packages) > 0 && !hostrun.TakenBack(r)
 }
 
 // RanTarget reports whether any member runs the target, or the build of an earlier uncompleted upgrade.
@@ -372,9 +361,9 @@ func rollingWait(p ledger.Picture) string {
 		return schedule.WindowText(up.Options.Window, time.Now()) + ", and for a host that its groups can spare"
 	case row == nil && up.Phase == model.PhaseRolling && up.Options.Window != "":
 		return schedule.WindowText(up.Options.Window, time.Now()) + ", then every other member to be up"
-	case hostrun.Dispatched(up) && row == nil:
+	case kind.Dispatched(up) && row == nil:
 		return "a host that its groups can spare"
-	case hostrun.Dispatched(up) && len(up.MoreTurns) > 0:
+	case kind.Dispatched(up) && len(up.MoreTurns) > 0:
 		return fmt.Sprintf("%d hosts to end their turns: %s", len(up.Turns()), turnsText(p))
 	case row == nil && Obstructed(up) != "":
 		return "the next member to get the turn"

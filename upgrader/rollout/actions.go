@@ -41,8 +41,8 @@ func move(to model.Phase) func(Situation) Action {
 
 func beginRolling(v Situation) Action {
 	note := string(model.PhaseRolling)
-	if remark := v.kind().Checked; remark != nil {
-		note = strings.TrimSuffix(note+": "+remark(v.U, v.Members), ": ")
+	if remark := v.kind().Checked(v.U, v.Members); remark != "" {
+		note += ": " + remark
 	}
 	return v.moveTo(model.PhaseRolling, "", note)
 }
@@ -96,7 +96,7 @@ func (v Situation) failure() string {
 				why = append(why, names+": "+strings.Join(p.Findings, ", "))
 			}
 		case v.U.Phase == model.PhaseChecking && p.Checked != v.U.Runs:
-			why = append(why, v.name(p.ID)+": no answer from "+v.ownChecks()+" within "+Span(Limit(v.U)))
+			why = append(why, v.name(p.ID)+": no answer from "+v.kind().OwnCheck+" within "+Span(Limit(v.U)))
 		case v.U.Phase == model.PhaseVerifying && !p.Verified:
 			why = append(why, v.name(p.ID)+": not verified within "+Span(Limit(v.U)))
 		}
@@ -134,13 +134,6 @@ func (v Situation) failure() string {
 		changed = "; nothing was changed"
 	}
 	return strings.Join(why, "; ") + changed
-}
-
-func (v Situation) ownChecks() string {
-	if v.kind().TakesHost {
-		return "its checks and downloads"
-	}
-	return "its trial run"
 }
 
 // grantBlockers describes the members whose silence blocked the next turn, or the lack of a quorum that

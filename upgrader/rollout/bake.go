@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -12,18 +12,18 @@ import (
 // bakeStep is the most time of a bake that a change of leader may lose.
 const bakeStep = 10 * time.Minute
 
-func baking(v Situation) bool { return hostrun.Baking(v.U) && !v.U.Stop && v.idleHost() == nil }
+func baking(v Situation) bool { return dispatch.Baking(v.U) && !v.U.Stop && v.idleHost() == nil }
 
 func bakePartDue(v Situation) bool {
 	if !baking(v) || v.U.Bake == nil {
 		return baking(v)
 	}
-	whole, recorded := hostrun.BakeTime(v.U.Options), v.U.Bake.Passed
+	whole, recorded := dispatch.BakeTime(v.U.Options), v.U.Bake.Passed
 	return recorded < whole && (v.Baked >= whole || v.Baked-recorded >= min(whole/20, bakeStep))
 }
 
 func recordBake(v Situation) Action {
-	whole := hostrun.BakeTime(v.U.Options)
+	whole := dispatch.BakeTime(v.U.Options)
 	c := fsm.RunBake{ID: v.U.ID, Run: v.U.Runs, Bake: model.Bake{Passed: min(v.Baked, whole)}}
 	if v.U.Bake == nil {
 		c.Note = "the first hosts are done, and bake for " + Span(whole)
@@ -33,7 +33,7 @@ func recordBake(v Situation) Action {
 
 // Baked is like Soaked for the bake of a run's first hosts.
 func Baked(c *Clock, up *model.Upgrade, now time.Time) time.Duration {
-	if !hostrun.Baking(up) {
+	if !dispatch.Baking(up) {
 		*c = Clock{}
 		return 0
 	}

@@ -7,7 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -16,7 +17,7 @@ import (
 // a host begins as soon as its groups allow. Next still decides each turn and the end of the run. The two are
 // separate because the leader must go on granting turns during its own.
 func Dispatch(u *model.Upgrade, s Observed) Action {
-	if !hostrun.Dispatched(u) {
+	if !kind.Dispatched(u) {
 		return Action{}
 	}
 	return decide(dispatchPhases(), u.Phase, Look(u, s))
@@ -43,8 +44,8 @@ func acts(action func(Situation) Action) condition {
 
 // turnFree reports whether the run itself lets a further host begin.
 func (v Situation) turnFree() bool {
-	due := func(row model.Progress) bool { return hostrun.Due(v.U, row) }
-	return v.Open && !Called(v) && v.idleHost() == nil && hostrun.FreeTurns(v.U) > 0 && v.any(due)
+	due := func(row model.Progress) bool { return dispatch.Due(v.U, row) }
+	return v.Open && !Called(v) && v.idleHost() == nil && dispatch.FreeTurns(v.U) > 0 && v.any(due)
 }
 
 func needsAnswers(v Situation) bool { return v.Answered == nil && v.turnFree() }
@@ -66,7 +67,7 @@ func withdrawUnclaimed(v Situation) Action {
 			why = "a stop or a pause was requested"
 		case !v.Open:
 			why = "the window has closed"
-		case hostrun.Halted(v.U):
+		case dispatch.Halted(v.U):
 			why = "another host has failed"
 		case v.Absent[turn.Member] >= absenceLimit:
 			why = "it does not answer"
@@ -135,7 +136,7 @@ func heldTooLong(v Situation) bool { return v.turn == nil && v.stuck() && v.turn
 
 func failHeld(v Situation) Action {
 	var ids []string
-	for _, row := range v.wholeHostsToGo() {
+	for _, row := range v.hostsToGo() {
 		ids = append(ids, row.ID)
 	}
 	final := fmt.Sprintf("%s had no turn, because no host could begin within %s", Names(ids, v.Members), Span(Limit(v.U)))

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/lease"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -35,17 +35,18 @@ func (v Situation) candidates() (all []candidate) {
 	rule := s.Estate.Rule(lease.Lease{Run: v.U}, s.Seen())
 	sick := v.sickFirstHost()
 	for i, row := range v.U.Members {
-		if !hostrun.Due(v.U, row) {
+		if !dispatch.Due(v.U, row) {
 			continue
 		}
-		c := candidate{&v.U.Members[i], rule.Hold(row.ID, hostrun.Reboots(v.U, row))}
+		c := candidate{&v.U.Members[i], rule.Hold(row.ID, v.kind().Reboots(v.U.Archive, row))}
 		why := cmp.Or(sick, strings.Join(OwnObjections(s, v.U.Options, row.ID), "; "))
 		if why != "" && !rule.Leased(row.ID) && !c.Passing {
 			c.Why = why
 		}
 		all = append(all, c)
 	}
-	order := func(a, b candidate) int { return cmp.Or(HostOrder(s, a.row.ID, b.row.ID), RankOrder(*a.row, *b.row)) }
+	k, survey := v.kind(), s.survey()
+	order := func(a, b candidate) int { return k.Order(v.U, survey, *a.row, *b.row) }
 	slices.SortStableFunc(all, func(a, b candidate) int {
 		return cmp.Or(order(a, b), cmp.Compare(v.urgency(a.row.ID), v.urgency(b.row.ID)))
 	})
@@ -118,7 +119,7 @@ func Rounds(u model.Upgrade, s Observed) map[string]int {
 			}
 			u.Turn, u.MoreTurns = nil, nil
 			round++
-		case hostrun.Baking(&u):
+		case dispatch.Baking(&u):
 			u.Bake = &model.Bake{Over: true}
 		default:
 			return rounds

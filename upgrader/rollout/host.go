@@ -1,7 +1,6 @@
 package rollout
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,7 +8,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
@@ -22,49 +21,35 @@ import (
 func HoldsHost(u *model.Upgrade) bool { return kind.Of(u).TakesHost && u.Turn != nil && u.Turn.Claimed }
 
 // turnExpired reports whether the leader may end a turn that takes too long.
-func turnExpired(v Situation) bool { return overdue(v) && !HoldsHost(v.U) && !hostrun.Dispatched(v.U) }
+func turnExpired(v Situation) bool { return overdue(v) && !HoldsHost(v.U) && !kind.Dispatched(v.U) }
 
 // ReturnLimit returns how long a host may take to reboot before an alarm is raised.
 func ReturnLimit(o model.Options) time.Duration { return min(15*time.Minute, o.Deadline) }
 
 // HostRows is like Rows for a patch or a reboot. Only the hosts to work on have rows.
 func HostRows(up *model.Upgrade, members map[string]model.Member, exclude []string, now string) (rows []model.Progress) {
+	k := kind.Of(up)
+	only := k.Only(up.Archive)
 	for id := range members {
-		if only := up.Archive.Hosts.Only; slices.Contains(exclude, id) || len(only) > 0 && !slices.Contains(only, id) || !up.Options.Selects(id) {
+		named := len(only) == 0 || slices.Contains(only, id)
+		if !named || slices.Contains(exclude, id) || !up.Options.Selects(id) {
 			continue
 		}
 		row, old := model.Progress{ID: id, Step: model.StepWaiting, Since: now}, up.Member(id)
 		first := slices.Contains(up.Options.First, id) // it must try the versions that the others freeze anew
 		carryOver(&row, old, old != nil && old.Step == model.StepDone && !first)
-		if Finished(row) {
-			row.Host = withFewFixes(old.Host)
+		if Finished(row) && old.Host != nil {
+			row.Host = new(k.Carried(*old.Host))
 		}
 		rows = append(rows, row)
 	}
 	return byName(rows, members)
 }
 
-// withFewFixes leaves out long lists of CVE ids. A start carries the work of all finished hosts in one command, and a kernel
-// names thousands. w may be nil.
-func withFewFixes(w *model.HostWork) *model.HostWork {
-	const most = 100
-	if w == nil {
-		return nil
-	}
-	short := *w
-	short.Fixes = slices.Clone(w.Fixes)
-	for i, f := range short.Fixes {
-		if len(f.CVEs) > most {
-			short.Fixes[i] = model.Fixes{Packages: f.Packages, Unknown: "an earlier start has installed it: see `theseus host history`"}
-		}
-	}
-	return &short
-}
-
 // idleHost returns the first waiting host that needs no turn, or nil.
 func (v Situation) idleHost() *model.Progress {
 	for i, p := range v.U.Members {
-		if p.Step == model.StepWaiting && p.Host != nil && p.Host.Empty() {
+		if p.Step == model.StepWaiting && v.kind().Idle(p) {
 			return &v.U.Members[i]
 		}
 	}
@@ -115,44 +100,12 @@ func (v Situation) sharingFindings(p model.Progress) string {
 	return strings.Join(names, ", ")
 }
 
-// wholeHostsToGo returns the waiting hosts in the order of HostOrder, and then of RankOrder.
-func (v Situation) wholeHostsToGo() (rows []*model.Progress) {
-	for i, p := range v.U.Members {
-		if v.YetToGo(p) {
-			rows = append(rows, &v.U.Members[i])
-		}
-	}
-	slices.SortStableFunc(rows, func(a, b *model.Progress) int { return cmp.Or(HostOrder(v.Observed, a.ID, b.ID), RankOrder(*a, *b)) })
-	return rows
-}
-
 // HostOrder orders two hosts for their turns, using the last survey. Hosts with an unhealthy service go
 // first, then those that lead the fewest services. Among equals the cluster's leader goes last.
-func HostOrder(s Observed, a, b string) int {
-	rank := func(id string) (rank int) {
-		for _, in := range s.Instances[id] {
-			if !in.Healthy {
-				return -1
-			}
-			if in.Leader {
-				rank += 2
-			}
-		}
-		if id == s.Me && s.Leading {
-			rank++
-		}
-		return rank
-	}
-	return cmp.Compare(rank(a), rank(b))
-}
+func HostOrder(s Observed, a, b string) int { return s.survey().ByRole(a, b) }
 
-// RankOrder orders two hosts by the answers of their rank commands. The first service by name whose answers
-// differ decides, and a missing answer counts as 0.
-func RankOrder(a, b model.Progress) int {
-	services := slices.AppendSeq(slices.Collect(maps.Keys(a.Ranks)), maps.Keys(b.Ranks))
-	slices.Sort(services)
-	return slices.CompareFunc(services, services, func(s, _ string) int { return cmp.Compare(a.Ranks[s], b.Ranks[s]) })
-}
+// RankOrder orders two hosts by the answers of their rank commands.
+func RankOrder(a, b model.Progress) int { return spec.ByRank(a, b) }
 
 // HostObjection returns why, according to a survey, a host may not go out of service, or "".
 func HostObjection(s Observed, o model.Options, id string) string {

@@ -7,8 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/lease"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
@@ -48,14 +49,18 @@ func Yields(u *model.Upgrade, e lease.Estate, voters []string) (why string) {
 	}
 	v := Look(u, Observed{Members: e.Members})
 	rule := e.Rule(lease.Lease{Run: u}, lease.Seen{Voters: voters})
+	dispatched := kind.Dispatched(u)
+	takesAny := !dispatched && u.Options.Beside() && !v.inWaves() // it passes over a host that is held up
+	needsAll := !dispatched && !takesAny
 	for _, row := range v.U.Members {
-		if u.Runs == 0 || !v.YetToGo(row) || hostrun.Dispatched(u) && !hostrun.Due(u, row) {
+		due := !dispatched || dispatch.Due(u, row)
+		if u.Runs == 0 || !v.YetToGo(row) || !due {
 			continue
 		}
-		switch hold := rule.Hold(row.ID, hostrun.Reboots(u, row)); {
-		case hold.Why == "" && u.Options.Beside() && !hostrun.Dispatched(u) && !v.inWaves():
+		switch hold := rule.Hold(row.ID, kind.Of(u).Reboots(u.Archive, row)); {
+		case hold.Why == "" && takesAny:
 			return ""
-		case hold.Passing, hold.Why != "" && !hostrun.Dispatched(u) && (!u.Options.Beside() || v.inWaves()):
+		case hold.Passing, hold.Why != "" && needsAll:
 			why = hold.Why
 		}
 	}
@@ -68,7 +73,7 @@ func Active(u *model.Upgrade, now time.Time) bool {
 	if u.Turn != nil || u.Rollback != "" {
 		return true
 	}
-	if u.Status() != "working" || u.Paused != nil || hostrun.Baking(u) {
+	if u.Status() != "working" || u.Paused != nil || dispatch.Baking(u) {
 		return false
 	}
 	if u.Phase != model.PhaseChecking && u.Phase != model.PhaseRolling || u.Options.Window == "" {

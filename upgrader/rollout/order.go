@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -85,7 +85,7 @@ func (v Situation) selfWaiting() bool {
 // mayGrant reports whether a turn may be granted now. Reverts ignore the maintenance window. See also Dispatch.
 func (v Situation) mayGrant() bool {
 	open := v.Open || v.U.Phase == model.PhaseReverting || v.U.Phase == model.PhaseFailed
-	return v.turn == nil && !Called(v) && open && !v.Maintenance && !v.Yields && !HeldAtPoint(v.whole) && !hostrun.Dispatched(v.U)
+	return v.turn == nil && !Called(v) && open && !v.Maintenance && !v.Yields && !HeldAtPoint(v.whole) && !kind.Dispatched(v.U)
 }
 
 // nearLeadTime is how long before its turn a member starts closing keep-alive connections.

@@ -8,6 +8,18 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
+// RowsOf returns the rows for a start of a run of any kind: Rows, ServiceRows or HostRows, as its traits ask.
+func RowsOf(up *model.Upgrade, members map[string]model.Member, origin func(model.Member) (version, image string),
+	exclude []string, now string) []model.Progress {
+	switch k := kind.Of(up); {
+	case k.TakesHost:
+		return HostRows(up, members, exclude, now)
+	case k.HasPasses:
+		return ServiceRows(up.Archive, members, up, exclude, now)
+	}
+	return Rows(members, origin, up, exclude, now)
+}
+
 // Rows returns a run's progress rows, one per member, sorted by name. origin gives the version and image that
 // a rollback restores. If before is an earlier run of the same upgrade, finished members stay finished and
 // attempts keep counting.

@@ -1,7 +1,6 @@
 package rollout
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,36 +13,19 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// hostsToGo returns the waiting hosts of the current pass in order, based on the last survey:
-// unhealthy instances first, then the others by rank and name, and the service's leader last. A rollback takes
-// the others in the reverse order of their turns.
-func (v Situation) hostsToGo() []*model.Progress {
-	if v.kind().TakesHost {
-		return v.wholeHostsToGo()
-	}
-	if v.U.Pass == "" {
+// hostsToGo returns the waiting hosts of the current pass in the order of the run's kind, and then by name.
+func (v Situation) hostsToGo() (rows []*model.Progress) {
+	if !v.kind().TakesHost && v.U.Pass == "" {
 		return nil
 	}
-	var unhealthy, others, leaders []*model.Progress
-	for i := range v.U.Members {
-		p := &v.U.Members[i]
-		switch healthy, up := v.Answered[p.ID]; {
-		case !v.YetToGo(*p):
-		case up && !healthy:
-			unhealthy = append(unhealthy, p)
-		case slices.Contains(v.Leaders, p.ID):
-			leaders = append(leaders, p)
-		default:
-			others = append(others, p)
+	for i, p := range v.U.Members {
+		if v.YetToGo(p) {
+			rows = append(rows, &v.U.Members[i])
 		}
 	}
-	slices.SortStableFunc(others, func(a, b *model.Progress) int { return cmp.Compare(a.Ranks[a.Service], b.Ranks[b.Service]) })
-	if slices.Contains(revertPhases(), v.U.Phase) {
-		for _, group := range [][]*model.Progress{unhealthy, others, leaders} {
-			slices.SortStableFunc(group, func(a, b *model.Progress) int { return strings.Compare(b.Claimed, a.Claimed) })
-		}
-	}
-	return slices.Concat(unhealthy, others, leaders)
+	k, survey := v.kind(), v.survey()
+	slices.SortStableFunc(rows, func(a, b *model.Progress) int { return k.Order(v.U, survey, *a, *b) })
+	return rows
 }
 
 // nextHost returns the first of hostsToGo, or nil. With Options.Beside it passes over clusters that are held up.

@@ -56,6 +56,15 @@ type Observed struct {
 	Absent map[string]time.Duration // by holder of a turn, how long it has failed every ping; missing before the first
 }
 
+// survey returns the observations by which a kind orders its hosts.
+func (s Observed) survey() spec.Survey {
+	survey := spec.Survey{Instances: s.Instances, Healthy: s.Answered, Leaders: s.Leaders}
+	if s.Leading {
+		survey.Leader = s.Me
+	}
+	return survey
+}
+
 // Healthy identifies the process that passed a health check.
 type Healthy struct {
 	Member string

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
@@ -32,7 +32,7 @@ func Limit(u *model.Upgrade) time.Duration {
 	case model.PhaseVerifying:
 		return verifyingLimit + longestStagger(u) + timeouts(u)
 	}
-	if kind.Of(u).AnyProcessResumes && u.Turn != nil && !hostrun.Dispatched(u) { // allow two probations, because a revert within the turn has its own
+	if kind.Of(u).AnyProcessResumes && u.Turn != nil && !kind.Dispatched(u) { // allow two probations, because a revert within the turn has its own
 		return 2*u.Options.Probation + u.Options.Deadline
 	}
 	if p := TurnOf(u); p != nil && p.Step == model.StepProbation {
@@ -63,9 +63,9 @@ func TurnOf(u *model.Upgrade) *model.Progress {
 func WaitKey(u *model.Upgrade, open bool) string {
 	p := TurnOf(u)
 	switch {
-	case hostrun.Baking(u):
+	case dispatch.Baking(u):
 		return "rolling, the first hosts bake"
-	case hostrun.Dispatched(u) && u.Phase == model.PhaseRolling && (p != nil || open && u.Paused == nil):
+	case kind.Dispatched(u) && u.Phase == model.PhaseRolling && (p != nil || open && u.Paused == nil):
 		return fmt.Sprintf("rolling, run %d, progress %d", u.Runs, progressIn(u))
 	case p != nil && u.Turn.Wave > 0: // one deadline for all of its turns
 		return fmt.Sprintf("wave %d", u.Turn.Wave)

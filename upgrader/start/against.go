@@ -36,7 +36,8 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 		what, remedy := report.Absent(p)
 		return o.Options, []model.Finding{preflight.Hard(preflight.Staged, what, remedy)}
 	case up.Phase == model.PhaseFinished && kind.Of(up).TakesHost:
-		return o.Options, []model.Finding{preflight.Hard(preflight.Finished, kind.Of(up).Name(up.Archive)+" is finished", "stage a package, or start another run with `theseus host "+up.Archive.Hosts.Noun()+"`")}
+		return o.Options, []model.Finding{preflight.Hard(preflight.Finished, kind.Of(up).Name(up.Archive)+" is finished",
+			"stage a package, or start another run with `theseus host "+kind.Noun(up)+"`")}
 	case up.Phase == model.PhaseFinished && up.Rollback != "":
 		return o.Options, checkRollingBack(up)
 	case up.Phase == model.PhaseFinished && !up.Completed:

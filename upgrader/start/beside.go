@@ -2,7 +2,6 @@ package start
 
 import (
 	"errors"
-	"reflect"
 	"slices"
 	"time"
 
@@ -64,7 +63,8 @@ func Racing(begin func() (id string, err error)) (string, error) {
 // refuseBeside returns an error if the run old bars the start of up. Leases keep runs apart in any case; this keeps a
 // command from waiting, or from repeating work, unasked.
 func refuseBeside(p ledger.Picture, up, old *model.Upgrade) error {
-	sameWork := reflect.DeepEqual(up.Archive.Hosts, old.Archive.Hosts) && up.Archive.Service == old.Archive.Service
+	k := kind.Of(up)
+	sameWork := k.Work(up.Archive) == kind.Of(old).Work(old.Archive)
 	reserved := func(row model.Progress) bool { return lease.Reserves(old, row.ID) }
 	active := rollout.Active(old, time.Now())
 	var bars bool
@@ -76,9 +76,10 @@ func refuseBeside(p ledger.Picture, up, old *model.Upgrade) error {
 	case up.Options.Beside():
 		bars = sameWork && active && fsm.ShareHosts(up, old)
 	case old.Phase == model.PhaseStaged: // debs are staged for a host that cannot patch without them
-		bars = kind.Of(old).TakesHost && kind.Of(up).TakesHost
+		bars = k.Supersedes && kind.Of(old) == k
 	default:
-		bars = active || old.Phase == model.PhaseFailed && !old.Options.Beside() || slices.ContainsFunc(up.Members, reserved)
+		haltsAll := old.Phase == model.PhaseFailed && !old.Options.Beside()
+		bars = active || haltsAll || slices.ContainsFunc(up.Members, reserved)
 	}
 	if !bars {
 		return nil

@@ -119,12 +119,8 @@ func with(o model.Options, name, value string) model.Options {
 func uselessHostOption(p ledger.Picture, o model.Options, rows []model.Progress) (name, why string) {
 	up, k := p.Upgrade, kind.Of(p.Upgrade)
 	for _, name := range hostOptions() {
-		switch {
-		case o.More[name] == "":
-		case k.MovesCluster:
-			return name, "theseusd is upgraded on every member, one at a time: leave it out"
-		case !k.TakesHost && name != model.OptionOn:
-			return name, "it is for patches and reboots: leave it out"
+		if why, remedy := ignored(p, o, name); why != "" {
+			return name, why + ": " + remedy
 		}
 	}
 	apart, first := o.More[model.OptionApart], o.More[model.OptionFirst]

@@ -22,8 +22,8 @@ func Note(p ledger.Picture, o model.Options, by string) string {
 	from, to := pass.Versions(p.Upgrade)
 	note := fmt.Sprintf("%s by %s: %s, %s per member, probation %s",
 		verb, by, kind.Of(p.Upgrade).Change(p.Upgrade.Archive, p.Cluster.Version, from, to), rollout.Span(o.Deadline), rollout.Span(o.Probation))
-	if hosts := p.Upgrade.Archive.Hosts; hosts != nil && len(hosts.Only) > 0 {
-		note += ", only " + strings.Join(report.Names(p, hosts.Only), ", ")
+	if only := kind.Of(p.Upgrade).Only(p.Upgrade.Archive); len(only) > 0 {
+		note += ", only " + strings.Join(report.Names(p, only), ", ")
 	}
 	for _, name := range hostOptions() {
 		if value := o.More[name]; value != "" {

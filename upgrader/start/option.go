@@ -1,13 +1,11 @@
 package start
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -51,11 +49,10 @@ func Ineffective(p ledger.Picture, o model.Options) (found []model.Finding) {
 		found = append(found, preflight.Hard(preflight.Options, "run option "+option+" has no effect: "+why, remedy))
 	}
 	up, k := pass.Shown(p.Upgrade), kind.Of(p.Upgrade)
-	if _, given := o.More[model.OptionHealthWait]; given && k.MovesCluster {
-		add(model.OptionHealthWait, "it is for services, and this is an upgrade of theseusd", "use --deadline")
-	}
-	if err := checkMaxUnavailable(p, o.More[model.OptionMaxUnavailable]); err != nil {
-		add(model.OptionMaxUnavailable, err.Error(), "leave it out")
+	for _, name := range []string{model.OptionHealthWait, model.OptionMaxUnavailable} {
+		if why, remedy := ignored(p, o, name); why != "" {
+			add(name, why, remedy)
+		}
 	}
 	if !k.CanRevert && o.OnFailure == model.OnFailureRollback {
 		add("onFailure", k.NoRollback, "leave it out")
@@ -98,28 +95,10 @@ func Ineffective(p ledger.Picture, o model.Options) (found []model.Finding) {
 	return found
 }
 
-// checkMaxUnavailable returns an error if a value of the option maxUnavailable applies to no
-// service. The option can only lower the limit of a manifest.
-func checkMaxUnavailable(p ledger.Picture, value string) error {
-	if value == "" {
-		return nil
+// ignored asks the kind of p's run why an option in o.More has no effect. why is "" if the option is absent or effective.
+func ignored(p ledger.Picture, o model.Options, name string) (why, remedy string) {
+	if o.More[name] == "" {
+		return "", ""
 	}
-	if kind.Of(p.Upgrade).TakesHost {
-		return errors.New("it is for upgrades of services, and a patch or a reboot has --parallel")
-	}
-	err := errors.New("it is for services, and theseusd is upgraded one member at a time")
-	for _, b := range p.Upgrade.Archive.Services {
-		hosts := 0
-		for _, m := range p.Members {
-			if m.Instance(b.Name) != nil {
-				hosts++
-			}
-		}
-		allowed := manifest.Unavailable(b.MaxUnavailable, hosts)
-		if manifest.Unavailable(value, hosts) <= allowed {
-			return nil
-		}
-		err = fmt.Errorf("this option can only lower the manifest's limit, and the manifest of %s allows %d of %s to be down", b.Name, allowed, model.Counted(hosts, "host"))
-	}
-	return err
+	return kind.Of(p.Upgrade).Ignores(p.Upgrade.Archive, p.Members, name, o.More[name])
 }

@@ -1,7 +1,6 @@
 package start
 
 import (
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -10,13 +9,7 @@ import (
 // Rows returns the member rows for a new run, keeping the previous run's results. The IDs in
 // exclude get excluded rows.
 func Rows(p ledger.Picture, before *model.Upgrade, exclude []string) []model.Progress {
-	if kind.Of(before).TakesHost {
-		return rollout.HostRows(before, p.Members, exclude, ledger.Stamp())
-	}
-	if kind.Of(before).HasPasses {
-		return rollout.ServiceRows(before.Archive, p.Members, before, exclude, ledger.Stamp())
-	}
-	return rollout.Rows(p.Members, p.Origin, before, exclude, ledger.Stamp())
+	return rollout.RowsOf(before, p.Members, p.Origin, exclude, ledger.Stamp())
 }
 
 // RowsFor returns the rows for a start of p's run with these options.

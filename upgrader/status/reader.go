@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -266,7 +266,7 @@ func (r *Reader) expected(p ledger.Picture) (end string, err error) {
 	if up.Phase != model.PhaseRolling && up.Phase != model.PhaseReverting || p.NoLeader != "" || report.Blocked(p) {
 		return "", nil
 	}
-	if hostrun.Dispatched(up) {
+	if kind.Dispatched(up) {
 		return report.EndOfDispatch(p, time.Now()), nil
 	}
 	var past []model.Upgrade

@@ -3,8 +3,8 @@ package verify
 import (
 	"context"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -66,7 +66,7 @@ func (v *Verifier) Verify(ctx context.Context) (model.VerifyReport, error) {
 	if err != nil {
 		return model.VerifyReport{}, err
 	}
-	if up := p.Record(); up != nil && up.Status() == "working" && !hostrun.Baking(up) {
+	if up := p.Record(); up != nil && up.Status() == "working" && !dispatch.Baking(up) {
 		return model.VerifyReport{}, model.Problemf(model.Conflict, "%s is in progress, and verifies every member itself: %s", kind.Of(up).Name(up.Archive), report.StatusHint)
 	}
 	on := newVerification(v, p.Daemon())

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -46,7 +47,7 @@ const failureLimit = 500
 
 // AddTurn notes a turn that has ended, and returns its entry for the history.
 func (h *Host) AddTurn(run *model.Upgrade, row model.Progress, by string) model.HostChange {
-	c := model.HostChange{Kind: model.ChangeKind(run.Archive.Hosts.Noun()), Began: row.Claimed, Ended: row.Settled, Run: run.RunID(), By: by}
+	c := model.HostChange{Kind: model.ChangeKind(kind.Noun(run)), Began: row.Claimed, Ended: row.Settled, Run: run.RunID(), By: by}
 	if row.Step == model.StepFailed {
 		c.Failure = row.Reason
 	}

@@ -55,13 +55,10 @@ func (l Lease) SameOwner(other Lease) bool {
 // ofTheseus reports whether the owner upgrades or restarts theseusd. Such a lease excludes all others.
 func (l Lease) ofTheseus() bool { return l.Maintenance == nil && kind.Of(l.Run).RestartsMember }
 
-// mayStopMember reports whether theseusd may stop under this lease. A patch learns only after its installation whether
-// it reboots.
+// mayStopMember reports whether theseusd may stop under this lease.
 func (l Lease) mayStopMember() bool {
-	if k := kind.Of(l.Run); !k.TakesHost {
-		return k.RestartsMember
-	}
-	return l.Run.Archive.Hosts.Reboot != model.RebootNever
+	k := kind.Of(l.Run)
+	return l.Run == nil || k.RestartsMember || k.MayReboot(l.Run.Archive)
 }
 
 // Estate holds the records that the rule reads.
@@ -127,20 +124,9 @@ func Title(up *model.Upgrade) string {
 	return kind.Of(up).Name(up.Archive) + " (" + target.Short(up.ID) + ")"
 }
 
-// Reserves reports whether a run keeps all other runs away from a host, even between its turns. An upgrade of theseusd
-// does so until all members are settled on one version. A run of services does so while it would take a restart for a
-// failure, or while its hosts run two versions.
+// Reserves reports whether a run keeps all other runs away from a host, even between its turns.
 func Reserves(up *model.Upgrade, host string) bool {
-	k := kind.Of(up)
-	switch {
-	case up.Runs == 0, up.Completed, k.TakesHost:
-		return false
-	case k.MovesCluster:
-		return up.Back != model.BackDone
-	}
-	done := func(row model.Progress) bool { return row.Step == model.StepDone }
-	mixed := k.HasPackage && up.Phase.Status() == "working" && up.Paused == nil && slices.ContainsFunc(up.Members, done)
-	return (mixed || Soaks(up)) && slices.ContainsFunc(up.Members, func(row model.Progress) bool { return row.ID == host })
+	return up.Runs > 0 && !up.Completed && kind.Of(up).Reserves(up, host)
 }
 
 // Soaks reports whether a finished run of services still watches its instances.

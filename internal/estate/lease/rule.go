@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
 )
@@ -81,7 +80,7 @@ func (r Rule) absences() map[string]absence {
 			continue
 		}
 		for _, row := range up.Members {
-			if row.Step == model.StepFailed && !hostrun.TakenBack(row) {
+			if row.Step == model.StepFailed && !kind.Of(up).Recovered(row) {
 				why := fmt.Sprintf("%s has failed in %s: repair it, and repeat that run or end it with `theseus run stop %s`",
 					r.name(row.ID), kind.Of(up).Name(up.Archive), up.ID)
 				all[row.ID] = absence{host: row.ID, Hold: Hold{Why: why}}

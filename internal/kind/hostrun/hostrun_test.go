@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/internal/kind/spec"
-	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -39,7 +38,7 @@ func TestFinished_GroupsHosts(t *testing.T) {
 	rebooted := &model.HostWork{Reboot: true}
 	up := &model.Upgrade{Archive: model.Archive{Hosts: &model.HostRun{}}, Options: model.Options{Exclude: []string{"2"}},
 		Members: []model.Progress{{ID: "1", Host: rebooted}, {ID: "3", Host: rebooted}}}
-	if got := finished(up, members, nil); got != "n1, n3: rebooted; n2: left out" {
+	if got := Kind.Finished(up, members, nil); got != "n1, n3: rebooted; n2: left out" {
 		t.Error(got)
 	}
 }
@@ -75,15 +74,7 @@ func TestStep_NamesStage(t *testing.T) {
 		model.HostRestarting: "restarts db",
 	} {
 		row := model.Progress{Step: model.StepLeaving, Host: &model.HostWork{Stage: stage, Packages: libc("2"), Restart: []string{"db"}}}
-		if got := step(nil, row, spec.Unit{}); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
-	}
-}
-
-func TestList_CountsBeyondLimit(t *testing.T) {
-	for limit, want := range map[int]string{2: "a, b and 1 more", 3: "a, b, c"} {
-		if got := natural.List([]string{"a", "b", "c"}, limit); got != want {
+		if got := Kind.Step(nil, row, spec.Unit{}); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

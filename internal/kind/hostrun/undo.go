@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
@@ -18,7 +19,7 @@ func UndoResult(w *model.HostWork) model.UndoResult {
 
 // Undone reports whether a patch has halted, and every host that failed is healthy again after its undo.
 func Undone(up *model.Upgrade) bool {
-	return up.Archive.Hosts.Patch && Halted(up) && len(up.Lost) == 0 && !slices.ContainsFunc(up.Members, func(row model.Progress) bool {
+	return up.Archive.Hosts.Patch && dispatch.Halted(up) && len(up.Lost) == 0 && !slices.ContainsFunc(up.Members, func(row model.Progress) bool {
 		return row.Step == model.StepFailed && UndoResult(row.Host) != model.Undone
 	})
 }
@@ -27,9 +28,6 @@ func Undone(up *model.Upgrade) bool {
 func TakenBack(row model.Progress) bool {
 	return UndoResult(row.Host) == model.Undone || row.Withdrawn
 }
-
-// Undoing reports whether a host's turn has failed, and is being undone.
-func Undoing(row model.Progress) bool { return row.Host != nil && row.Host.Stage == model.HostUndoing }
 
 // Undoable returns the packages whose old versions a host keeps.
 func Undoable(w model.HostWork) []model.PackageChange {

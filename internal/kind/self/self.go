@@ -15,33 +15,11 @@ const ChooseRollback = "theseus system upgrade rollback: every member is reverte
 
 // Kind is an upgrade of theseusd.
 var Kind = spec.Kind{
-	ID:     "upgrade",
-	Traits: spec.Traits{RestartsMember: true, MovesCluster: true, HasPackage: true, CanRevert: true},
-	Unit: func(up *model.Upgrade, _ model.Progress, m model.Member) spec.Unit {
-		return spec.Unit{Version: m.Version, Image: m.Image, Target: up.Archive.Images[m.Platform], Arrived: up.Archive.RunsOn(m)}
-	},
-	Words: spec.Words{
-		Name:    func(a model.Archive) string { return "the upgrade to " + a.Title() },
-		Subject: func(_ model.Archive, from, to string) string { return "the upgrade from " + from + " to " + to },
-		Change:  func(_ model.Archive, cluster, _, to string) string { return cluster + " -> " + to },
-		Finished: func(up *model.Upgrade, _ map[string]model.Member, but []string) string {
-			if len(but) == 0 {
-				return "every member runs " + up.Archive.Version
-			}
-			return "every member but " + strings.Join(but, ", ") + " runs " + up.Archive.Version
-		},
-		Completed: func(a model.Archive, cluster string) string { return "cluster version " + cluster + " -> " + a.Version },
-		Reverted: func(_ model.Progress, host, from, to string) string {
-			return host + " was reverted from " + from + " to " + to
-		},
-		Step: step, Turn: turn, NextTurn: nextTurn, Verification: verification,
-		Check: "the trial run", Checks: "all trial runs",
-		Start: func(a model.Archive) string {
-			return "every member tests " + a.Version + " first, then they are upgraded one at a time, the leader last"
-		},
-		Complete: func(a model.Archive) string {
-			return "the cluster version moves to " + a.Version + ", and the upgrade cannot be rolled back any more"
-		},
+	ID:      "upgrade",
+	Traits:  spec.Traits{RestartsMember: true, MovesCluster: true, HasPackage: true, CanRevert: true},
+	Answers: answers{spec.Basic{Title: Name}},
+	Phrases: spec.Phrases{
+		Check: "the trial run", OwnCheck: "its trial run", Checks: "all trial runs",
 		Rollback:        "every member is reverted to its previous binary, one at a time",
 		AfterCompletion: "stage a newer release, or restore a backup into a new cluster",
 		Choices: spec.Choices{
@@ -53,7 +31,58 @@ var Kind = spec.Kind{
 	},
 }
 
-func step(_ *model.Upgrade, row model.Progress, u spec.Unit) string {
+// Name names an upgrade.
+func Name(a model.Archive) string { return "the upgrade to " + a.Title() }
+
+type answers struct{ spec.Basic }
+
+func (answers) Unit(up *model.Upgrade, _ model.Progress, m model.Member) spec.Unit {
+	return spec.Unit{Version: m.Version, Image: m.Image, Target: up.Archive.Images[m.Platform], Arrived: up.Archive.RunsOn(m)}
+}
+
+func (answers) Ignores(_ model.Archive, _ map[string]model.Member, option, _ string) (why, remedy string) {
+	switch option {
+	case model.OptionHealthWait:
+		return "it is for services, and this is an upgrade of theseusd", "use --deadline"
+	case model.OptionMaxUnavailable:
+		return "it is for services, and theseusd is upgraded one member at a time", "leave it out"
+	case model.OptionOn, model.OptionParallel, model.OptionApart, model.OptionFirst, model.OptionBake:
+		return "theseusd is upgraded on every member, one at a time", "leave it out"
+	}
+	return "", ""
+}
+
+func (answers) Work(model.Archive) string { return "theseusd" }
+
+// Reserves holds until all members are settled on one version.
+func (answers) Reserves(up *model.Upgrade, _ string) bool { return up.Back != model.BackDone }
+
+func (answers) Subject(_ model.Archive, from, to string) string {
+	return "the upgrade from " + from + " to " + to
+}
+
+func (answers) Change(_ model.Archive, cluster, _, to string) string { return cluster + " -> " + to }
+
+func (answers) Start(a model.Archive) string {
+	return "every member tests " + a.Version + " first, then they are upgraded one at a time, the leader last"
+}
+
+func (answers) Complete(a model.Archive) string {
+	return "the cluster version moves to " + a.Version + ", and the upgrade cannot be rolled back any more"
+}
+
+func (answers) Finished(up *model.Upgrade, _ map[string]model.Member, but []string) string {
+	if len(but) == 0 {
+		return "every member runs " + up.Archive.Version
+	}
+	return "every member but " + strings.Join(but, ", ") + " runs " + up.Archive.Version
+}
+
+func (answers) Completed(a model.Archive, cluster string) string {
+	return "cluster version " + cluster + " -> " + a.Version
+}
+
+func (answers) Step(_ *model.Upgrade, row model.Progress, u spec.Unit) string {
 	return map[model.Step]string{
 		model.StepWaiting:   "prepares to swap its binary",
 		model.StepReverting: "prepares to revert to its previous binary",
@@ -64,14 +93,14 @@ func step(_ *model.Upgrade, row model.Progress, u spec.Unit) string {
 	}[row.Step]
 }
 
-func turn(up *model.Upgrade, row model.Progress, host string) string {
+func (answers) Turn(up *model.Upgrade, row model.Progress, host string) string {
 	if row.Step == model.StepProbation {
 		return fmt.Sprintf("%s to stay healthy for %s", host, timetext.Span(up.Options.Probation))
 	}
 	return fmt.Sprintf("%s to be back on %s, %s at most", host, spec.TurnVersion(up, row), timetext.Span(up.Options.Deadline))
 }
 
-func nextTurn(up *model.Upgrade) string {
+func (answers) NextTurn(up *model.Upgrade) string {
 	end := model.StepDone
 	if up.Phase == model.PhaseReverting {
 		end = model.StepReverted
@@ -79,7 +108,7 @@ func nextTurn(up *model.Upgrade) string {
 	return "every other member to be up before the next one restarts, or leadership to move to one that is " + string(end)
 }
 
-func verification(pending, limit string) string {
+func (answers) Verification(pending, limit string) string {
 	if pending == "" {
 		return "the leader to continue: every member passed the write and read test"
 	}

@@ -2,6 +2,8 @@
 package servicerestart
 
 import (
+	"fmt"
+
 	"github.com/theseusd/theseus/internal/kind/serviceupgrade"
 	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/model"
@@ -10,22 +12,45 @@ import (
 // Kind is a restart of a service.
 var Kind = spec.Kind{
 	ID: "service-restart", Level: 7,
-	Traits: spec.Traits{AnyProcessResumes: true, HasPasses: true},
-	Unit: func(up *model.Upgrade, row model.Progress, m model.Member) spec.Unit {
-		return serviceupgrade.Instance(up, m.Instance(row.Service), row.Image)
-	},
-	Words: words(),
+	Traits:  spec.Traits{AnyProcessResumes: true, HasPasses: true},
+	Answers: answers{serviceupgrade.Answers{Basic: spec.Basic{Title: name}}},
+	Phrases: phrases(),
 }
 
-func words() spec.Words {
-	w := serviceupgrade.Kind.Words
-	w.Name = name
-	w.Subject = func(a model.Archive, _, _ string) string { return name(a) }
-	w.Finished = func(up *model.Upgrade, _ map[string]model.Member, but []string) string {
-		return up.Archive.Service + " was restarted on " + serviceupgrade.EveryHost(but)
-	}
-	w.NoRollback = "a restart changes no files"
-	return w
+func phrases() spec.Phrases {
+	p := serviceupgrade.Kind.Phrases
+	p.NoRollback = "a restart changes no files"
+	return p
 }
 
 func name(a model.Archive) string { return "the restart of " + a.Service }
+
+type answers struct{ serviceupgrade.Answers }
+
+func (answers) Unit(up *model.Upgrade, row model.Progress, m model.Member) spec.Unit {
+	return serviceupgrade.Instance(up, m.Instance(row.Service), row.Image)
+}
+
+// Reserves holds only in the soak, because the hosts never run two versions.
+func (k answers) Reserves(up *model.Upgrade, host string) bool {
+	return up.Phase == model.PhaseFinished && k.Answers.Reserves(up, host)
+}
+
+func (answers) Subject(a model.Archive, _, _ string) string { return name(a) }
+
+func (k answers) Turn(up *model.Upgrade, row model.Progress, host string) string {
+	if row.Step == model.StepLeaving {
+		return fmt.Sprintf("%s to restart on %s and be healthy, %s", row.Service, host, serviceupgrade.Limit(up, row))
+	}
+	return k.Answers.Turn(up, row, host)
+}
+
+func (answers) Finished(up *model.Upgrade, _ map[string]model.Member, but []string) string {
+	return up.Archive.Service + " was restarted on " + spec.EveryHost(but)
+}
+
+func (answers) AddToProfile(_ *model.Upgrade, profile *model.Profile) {
+	profile.Params["restart"] = true
+}
+
+func (answers) AddToReceipt(_ *model.Upgrade, r *model.Receipt) { r.Restart = true }

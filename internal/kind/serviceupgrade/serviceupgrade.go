@@ -2,47 +2,23 @@
 package serviceupgrade
 
 import (
+	"cmp"
 	"fmt"
-	"strings"
+	"slices"
 
 	"github.com/theseusd/theseus/internal/kind/self"
 	"github.com/theseusd/theseus/internal/kind/spec"
-	"github.com/theseusd/theseus/internal/text/timetext"
+	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 )
 
 // Kind is an upgrade of services.
 var Kind = spec.Kind{
 	ID: "service-upgrade", Level: 7,
-	Traits: spec.Traits{HasPackage: true, CanRevert: true, AnyProcessResumes: true, HasPasses: true},
-	Unit: func(up *model.Upgrade, row model.Progress, m model.Member) spec.Unit {
-		target := row.Image
-		if b := up.Archive.Build(row.Service); b != nil {
-			target = b.Image
-		}
-		return Instance(up, m.Instance(row.Service), target)
-	},
-	Words: spec.Words{
-		Name: self.Kind.Name,
-		Subject: func(a model.Archive, from, to string) string {
-			return "the upgrade of " + a.Service + " from " + from + " to " + to
-		},
-		Change: func(a model.Archive, _, from, to string) string { return a.Service + " " + from + " -> " + to },
-		Finished: func(up *model.Upgrade, _ map[string]model.Member, but []string) string {
-			return EveryHost(but) + " runs " + up.Archive.Title()
-		},
-		Completed: func(a model.Archive, _ string) string { return a.Title() },
-		Reverted: func(row model.Progress, host, from, to string) string {
-			return row.Service + " on " + host + " was reverted from " + from + " to " + to
-		},
-		Step: step, Turn: turn,
-		NextTurn:     func(*model.Upgrade) string { return "every instance to be healthy before the next one restarts" },
-		Verification: func(_, limit string) string { return "a last health check on every host" + limit },
-		Check:        "the checks", Checks: "all checks",
-		Start: func(a model.Archive) string {
-			return "every host checks " + a.Title() + " first, then the service restarts on one host at a time, its leader last"
-		},
-		Complete:        func(a model.Archive) string { return "the upgrade to " + a.Title() + " cannot be rolled back any more" },
+	Traits:  spec.Traits{HasPackage: true, CanRevert: true, AnyProcessResumes: true, HasPasses: true},
+	Answers: Answers{spec.Basic{Title: self.Name}},
+	Phrases: spec.Phrases{
+		Check: "the checks", OwnCheck: "its trial run", Checks: "all checks",
 		Rollback:        "every host is reverted to its previous version, one at a time",
 		AfterCompletion: "stage a package of the same or a later version",
 		Choices: spec.Choices{
@@ -52,6 +28,17 @@ var Kind = spec.Kind{
 			Discard:  self.Kind.Choices.Discard,
 		},
 	},
+}
+
+// Answers are those of an upgrade of services. A restart shares most of them.
+type Answers struct{ spec.Basic }
+
+func (Answers) Unit(up *model.Upgrade, row model.Progress, m model.Member) spec.Unit {
+	target := row.Image
+	if b := up.Archive.Build(row.Service); b != nil {
+		target = b.Image
+	}
+	return Instance(up, m.Instance(row.Service), target)
 }
 
 // Instance returns the spec.Unit for an instance that should run the image target. The instance is nil if its
@@ -68,45 +55,64 @@ func Instance(up *model.Upgrade, in *model.Instance, target string) spec.Unit {
 	return u
 }
 
-// EveryHost returns the phrase for all hosts except the given ones.
-func EveryHost(but []string) string {
-	if len(but) == 0 {
-		return "every host"
+func (Answers) Ignores(a model.Archive, members map[string]model.Member, option, value string) (why, remedy string) {
+	switch option {
+	case model.OptionMaxUnavailable:
+		why = aboveManifests(a, members, value)
+	case model.OptionParallel, model.OptionApart, model.OptionFirst, model.OptionBake:
+		why = "it is for patches and reboots"
 	}
-	return "every host but " + strings.Join(but, ", ")
+	return why, "leave it out"
 }
 
-func step(up *model.Upgrade, row model.Progress, u spec.Unit) string {
-	switch row.Step {
-	case model.StepWaiting:
-		return "prepares to restart " + row.Service
-	case model.StepReverting:
-		return "prepares to revert " + row.Service
-	case model.StepDraining:
-		return "drains " + row.Service
-	case model.StepLeaving:
-		return "restarts " + row.Service + " on " + spec.TurnVersion(up, row)
-	case model.StepProbation:
-		return "runs " + row.Service + " " + model.VersionLabel(u.Version, u.DebVersion) + " on probation"
-	}
-	return "has claimed its turn"
-}
-
-func turn(up *model.Upgrade, row model.Progress, host string) string {
-	// Show the manifest's timeout, because it ends a step long before the turn's deadline does.
-	limit := func() string {
-		return timetext.Span(up.Archive.Build(row.Service).Timeout) + " at most for each command"
-	}
-	switch row.Step {
-	case model.StepProbation:
-		return fmt.Sprintf("%s to stay healthy on %s for %s", row.Service, host, timetext.Span(up.Options.Probation))
-	case model.StepDraining:
-		return fmt.Sprintf("%s to be drained on %s, and to hand over if it leads, %s", row.Service, host, limit())
-	case model.StepLeaving:
-		if up.Archive.Restart {
-			return fmt.Sprintf("%s to restart on %s and be healthy, %s", row.Service, host, limit())
+// aboveManifests explains why a value of the option maxUnavailable applies to no service, or returns "".
+func aboveManifests(a model.Archive, members map[string]model.Member, value string) (why string) {
+	for _, b := range a.Services {
+		hosts := 0
+		for _, m := range members {
+			if m.Instance(b.Name) != nil {
+				hosts++
+			}
 		}
-		return fmt.Sprintf("%s to stop on %s, and %s to start and be healthy, %s", row.Service, host, spec.TurnVersion(up, row), limit())
+		allowed := manifest.Unavailable(b.MaxUnavailable, hosts)
+		if manifest.Unavailable(value, hosts) <= allowed {
+			return ""
+		}
+		why = fmt.Sprintf("this option can only lower the manifest's limit, and the manifest of %s allows %d of %s to be down",
+			b.Name, allowed, model.Counted(hosts, "host"))
 	}
-	return fmt.Sprintf("%s to be ready to stop on %s", row.Service, host)
+	return why
+}
+
+// Order puts unhealthy instances first, then the followers by rank, and the service's leader last. Within each
+// of those groups, a rollback reverses the order of the turns.
+func (Answers) Order(up *model.Upgrade, s spec.Survey, a, b model.Progress) int {
+	const unhealthy, follower, leader = 0, 1, 2
+	role := func(id string) int {
+		switch healthy, answered := s.Healthy[id]; {
+		case answered && !healthy:
+			return unhealthy
+		case slices.Contains(s.Leaders, id):
+			return leader
+		}
+		return follower
+	}
+	order := cmp.Compare(role(a.ID), role(b.ID))
+	if up.Phase == model.PhaseReverting || up.Phase == model.PhaseFailed {
+		order = cmp.Or(order, cmp.Compare(b.Claimed, a.Claimed))
+	}
+	if role(a.ID) == follower {
+		order = cmp.Or(order, cmp.Compare(a.Ranks[a.Service], b.Ranks[b.Service]))
+	}
+	return order
+}
+
+func (Answers) Work(a model.Archive) string { return "service " + a.Service }
+
+// Reserves holds while the hosts run two versions, and in the soak, which would take a restart for a failure.
+func (Answers) Reserves(up *model.Upgrade, host string) bool {
+	done := func(row model.Progress) bool { return row.Step == model.StepDone }
+	mixed := up.Phase.Status() == "working" && up.Paused == nil && slices.ContainsFunc(up.Members, done)
+	watches := mixed || up.Phase == model.PhaseFinished
+	return watches && slices.ContainsFunc(up.Members, func(row model.Progress) bool { return row.ID == host })
 }

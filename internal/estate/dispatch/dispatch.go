@@ -1,22 +1,14 @@
-package hostrun
+// Package dispatch has the rules for a run whose hosts go beside each other: how many go at once, which go first, and
+// how long those bake. Package fsm applies the log by these rules, so a change of their results needs a new protocol level.
+package dispatch
 
 import (
-	"cmp"
-	"maps"
 	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/manifest"
-	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
-
-// Package fsm applies the log by these rules, so a change of their results needs a new protocol level.
-
-// Dispatched reports whether each host of a patch or a reboot begins as soon as its groups allow. up may be nil.
-func Dispatched(up *model.Upgrade) bool {
-	return up != nil && up.Archive.Hosts != nil && up.Options.Beside()
-}
 
 // Parallel returns how many hosts of a run may have their turns at once.
 func Parallel(up *model.Upgrade) int {
@@ -78,32 +70,12 @@ func BakeTime(o model.Options) time.Duration {
 	return d
 }
 
-// Reboots reports whether a host is known to reboot in its turn.
-func Reboots(up *model.Upgrade, row model.Progress) bool {
-	return row.Host != nil && row.Host.Reboot || up.Archive.Hosts != nil && up.Archive.Hosts.Reboot == model.RebootAlways
-}
+// Undoing reports whether a host's turn has failed, and is being undone.
+func Undoing(row model.Progress) bool { return row.Host != nil && row.Host.Stage == model.HostUndoing }
 
-// Untried returns the versions that other hosts get and no first host gets, as "NAME VERSION".
-func Untried(o model.Options, rows []model.Progress) []string {
-	if len(o.First) == 0 {
-		return nil
-	}
-	tried := map[string]bool{}
-	for _, row := range rows {
-		first := slices.Contains(o.First, row.ID)
-		for _, one := range cmp.Or(row.Host, &model.HostWork{}).Packages {
-			version := one.Name + " " + one.To
-			tried[version] = tried[version] || first
-		}
-	}
-	maps.DeleteFunc(tried, func(_ string, tried bool) bool { return tried })
-	return slices.Sorted(maps.Keys(tried))
-}
-
-// UntriedText describes at most limit of the versions from Untried, or returns "" if there are none.
-func UntriedText(versions []string, limit int) string {
-	if len(versions) == 0 {
-		return ""
-	}
-	return "no first host tries these versions in this run: " + natural.List(versions, limit)
+// HadTurn reports whether a host has had a turn, counting turns from before the run was started again.
+func HadTurn(up *model.Upgrade) bool {
+	return len(up.Lost) > 0 || slices.ContainsFunc(up.Members, func(row model.Progress) bool {
+		return row.Claimed != "" || row.Before > 0 || row.Step == model.StepFailed && row.Attempt > 0
+	})
 }

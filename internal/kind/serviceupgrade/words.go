@@ -1,0 +1,73 @@
+package serviceupgrade
+
+import (
+	"fmt"
+
+	"github.com/theseusd/theseus/internal/kind/self"
+	"github.com/theseusd/theseus/internal/kind/spec"
+	"github.com/theseusd/theseus/internal/text/timetext"
+	"github.com/theseusd/theseus/model"
+)
+
+func (Answers) Subject(a model.Archive, from, to string) string {
+	return "the upgrade of " + a.Service + " from " + from + " to " + to
+}
+
+func (Answers) Change(a model.Archive, _, from, to string) string {
+	return a.Service + " " + from + " -> " + to
+}
+
+func (Answers) Start(a model.Archive) string {
+	return "every host checks " + a.Title() + " first, then the service restarts on one host at a time, its leader last"
+}
+
+func (Answers) Complete(a model.Archive) string {
+	return self.Name(a) + " cannot be rolled back any more"
+}
+
+func (Answers) Step(up *model.Upgrade, row model.Progress, u spec.Unit) string {
+	switch row.Step {
+	case model.StepWaiting:
+		return "prepares to restart " + row.Service
+	case model.StepReverting:
+		return "prepares to revert " + row.Service
+	case model.StepDraining:
+		return "drains " + row.Service
+	case model.StepLeaving:
+		return "restarts " + row.Service + " on " + spec.TurnVersion(up, row)
+	case model.StepProbation:
+		return "runs " + row.Service + " " + model.VersionLabel(u.Version, u.DebVersion) + " on probation"
+	}
+	return "has claimed its turn"
+}
+
+func (Answers) Turn(up *model.Upgrade, row model.Progress, host string) string {
+	switch row.Step {
+	case model.StepProbation:
+		return fmt.Sprintf("%s to stay healthy on %s for %s", row.Service, host, timetext.Span(up.Options.Probation))
+	case model.StepDraining:
+		return fmt.Sprintf("%s to be drained on %s, and to hand over if it leads, %s", row.Service, host, Limit(up, row))
+	case model.StepLeaving:
+		return fmt.Sprintf("%s to stop on %s, and %s to start and be healthy, %s", row.Service, host, spec.TurnVersion(up, row), Limit(up, row))
+	}
+	return fmt.Sprintf("%s to be ready to stop on %s", row.Service, host)
+}
+
+// Limit describes the manifest's timeout, which ends a step long before the turn's deadline does.
+func Limit(up *model.Upgrade, row model.Progress) string {
+	return timetext.Span(up.Archive.Build(row.Service).Timeout) + " at most for each command"
+}
+
+func (Answers) NextTurn(*model.Upgrade) string {
+	return "every instance to be healthy before the next one restarts"
+}
+
+func (Answers) Finished(up *model.Upgrade, _ map[string]model.Member, but []string) string {
+	return spec.EveryHost(but) + " runs " + up.Archive.Title()
+}
+
+func (Answers) Completed(a model.Archive, _ string) string { return a.Title() }
+
+func (Answers) Reverted(row model.Progress, host, from, to string) string {
+	return row.Service + " on " + host + " was reverted from " + from + " to " + to
+}
