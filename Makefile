@@ -247,7 +247,7 @@ thorough-power:
 	$(GO) test $(limit) -tags thorough -run PowerCuts -json ./store
 
 thorough-managers: packages
-	$(GO) test $(limit) -timeout=2h -tags thorough -run TestReal -json ./internal/host/system
+	$(GO) test $(limit) -timeout=2h -tags thorough -run TestReal -json ./internal/host/installer
 
 thorough-e2e: packages machines
 	$(GO) test $(limit) -timeout=4h -tags thorough -count=1 -parallel=4 -json ./e2e/...

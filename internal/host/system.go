@@ -123,7 +123,7 @@ const UndoSuffix = "/undo"
 // WayBack describes the old versions that a host keeps for a patch, or that an undo installs.
 type WayBack struct {
 	Run        string          `json:"run,omitempty"`         // the ID of that patch
-	ConfigNote string          `json:"config-note,omitempty"` // only after an undo; see system.Kept.ConfigNote
+	ConfigNote string          `json:"config-note,omitempty"` // only after an undo; see undo.Kept.ConfigNote
 	Stays      []model.Staying `json:"stays,omitempty"`
 	Outdated   bool            `json:"outdated,omitempty"` // the host has changed since, so Freeze must be repeated
 	Begun      time.Time       `json:"begun,omitzero"`     // when the patch began to replace them

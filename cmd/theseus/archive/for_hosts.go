@@ -9,7 +9,7 @@ import (
 	"os"
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/host/offline"
 	"github.com/theseusd/theseus/internal/service/pack"
 	"github.com/theseusd/theseus/internal/text/textfile"
 	"github.com/theseusd/theseus/model"
@@ -36,7 +36,7 @@ func buildForHosts(ctx context.Context, a *cli.App, out, list, sources string, o
 	if err := os.Chmod(dir, 0o711); err != nil { // for root, apt downloads as a user of its own
 		return err
 	}
-	g := system.Gatherer{Dir: dir, Sources: sources, Tell: func(text string) { a.Tell(nil, "%s", text) }}
+	g := offline.Gatherer{Dir: dir, Sources: sources, Tell: func(text string) { a.Tell(nil, "%s", text) }}
 	debs, err := g.Gather(ctx, hosts)
 	if ctx.Err() != nil {
 		return ctx.Err()

@@ -23,6 +23,9 @@ var (
 var (
 	hostTests = []suite{{dir: "internal/service/instance"}, {dir: "internal/service/deploy"}, {dir: "internal/service/adopt"},
 		{dir: "internal/host/patch"}, {dir: "internal/host/rootcall"}, {dir: "internal/host"}, helperTests}
+	systemTests = append([]suite{{dir: "internal/host/system"}, {dir: "internal/host/kernel"}, {dir: "internal/host/pkgmgr"},
+		{dir: "internal/host/apt"}, {dir: "internal/host/dnf"}, {dir: "internal/host/offline"}, {dir: "internal/host/undo"},
+		{dir: "internal/host/installer"}}, hostTests...)
 	helperTests = suite{dir: "cmd/theseusd/internal/helper"}
 )
 
@@ -40,14 +43,22 @@ var targets = []target{
 	{"internal/host", hostTests},
 	{"internal/service/adopt", hostTests},
 	{"internal/service/deploy", hostTests},
-	{"internal/host/disk", hostTests},
+	{"internal/host/disk", systemTests},
 	{"internal/service/instance", hostTests},
 	{"internal/host/patch", hostTests},
 	{"internal/service/records", hostTests},
 	{"internal/host/rootcall", hostTests},
 	{"internal/service/hazard", append([]suite{{dir: "internal/service/hazard", skip: "OtherMountNamespace"}}, hostTests...)}, // the sandbox forbids mounts
 	{"internal/os/proc", append([]suite{{dir: "internal/os/proc"}}, hostTests...)},
-	{"internal/host/system", append([]suite{{dir: "internal/host/system"}}, hostTests...)},
+	{"internal/host/apt", systemTests},
+	{"internal/host/cve", systemTests},
+	{"internal/host/dnf", systemTests},
+	{"internal/host/installer", systemTests},
+	{"internal/host/kernel", systemTests},
+	{"internal/host/offline", systemTests},
+	{"internal/host/pkgmgr", systemTests},
+	{"internal/host/system", systemTests},
+	{"internal/host/undo", systemTests},
 	{"internal/os/unit", append([]suite{{dir: "internal/os/unit"}}, hostTests...)},
 	{"cmd/theseusd/internal/helper", []suite{helperTests}},
 }

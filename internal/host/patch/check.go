@@ -8,7 +8,10 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/apt"
 	"github.com/theseusd/theseus/internal/host/condition"
+	"github.com/theseusd/theseus/internal/host/installer"
+	"github.com/theseusd/theseus/internal/host/kernel"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/pass"
@@ -74,14 +77,14 @@ func (l Local) checkPackages(ctx context.Context, in *host.Inspection, c system.
 		in.Add(pass.FindingPackages, model.Hard, "a member with a service-root cannot patch its host", "")
 	}
 	if order.Patch && l.Root == "" {
-		for _, warning := range system.PatchWarnings(ctx, c) {
+		for _, warning := range apt.PatchWarnings(ctx, installer.Manager(c), c) {
 			in.Add(pass.FindingPackages, model.Advice, warning, "")
 		}
 	}
-	if l.Root != "" || c.Manager().CheckLocks() != nil { // a running package manager leaves packages half installed for a moment
+	if l.Root != "" || installer.Manager(c).CheckLocks() != nil { // a running package manager leaves packages half installed for a moment
 		return
 	}
-	switch err := c.Manager().Check(ctx); {
+	switch err := installer.Manager(c).Check(ctx); {
 	case err == nil || errors.Is(err, errors.ErrUnsupported) && !order.Patch:
 	case order.Patch:
 		in.Add(pass.FindingPackages, model.Hard, err.Error(), "")
@@ -96,7 +99,7 @@ func checkBootFiles(ctx context.Context, in *host.Inspection, c system.Config, r
 	if rule == model.RebootAlways {
 		severity = model.Soft
 	}
-	if err := system.CheckInitrd(""); err != nil {
+	if err := kernel.CheckInitrd(""); err != nil {
 		in.Add(pass.FindingInitrd, severity, err.Error(), "")
 	}
 	problems, err := condition.MountProblems(ctx, c.Ignores)

@@ -9,7 +9,9 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/apt"
 	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/installer"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/service/records"
@@ -85,7 +87,7 @@ func SetUndo(root string, on bool) error {
 
 // UndoNote tells the operator the effect of `undo: true` on the enabled host below root.
 func UndoNote(root string) string {
-	if c, err := OpenLocal(host.Config{Root: root}).hostConfig(); err == nil && !c.CanUndo() {
+	if c, err := OpenLocal(host.Config{Root: root}).hostConfig(); err == nil && installer.Manager(c) != (apt.Manager{}) {
 		return "warning: this host uses dnf, so it keeps no old versions, and a failed turn is not undone; a trial boot needs Debian's GRUB"
 	}
 	return "undo is on: from the next patch on, the host keeps the old versions, and reinstalls them if its turn fails"

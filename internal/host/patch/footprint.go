@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host/loaded"
-	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/model"
@@ -21,7 +21,7 @@ type footprint struct {
 	units []string // patterns of the units that their maintainer scripts restart
 }
 
-func footprintOf(ctx context.Context, m system.Manager, pending []model.PackageChange) (f footprint, err error) {
+func footprintOf(ctx context.Context, m pkgmgr.Manager, pending []model.PackageChange) (f footprint, err error) {
 	if len(pending) == 0 {
 		return f, nil
 	}

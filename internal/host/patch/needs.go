@@ -5,6 +5,9 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/apt"
+	"github.com/theseusd/theseus/internal/host/installer"
+	"github.com/theseusd/theseus/internal/host/kernel"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
@@ -107,7 +110,7 @@ func (l Local) Needs(ctx context.Context, run string) (n host.Needs, err error) 
 		n.Warnings = append(n.Warnings, "the update of "+natural.List(blocked, 5)+
 			" is left out, because the package manager keeps it back since newer packages were installed: patch again")
 	}
-	switch installing, err := system.Installing(ctx, l.Root); {
+	switch installing, err := installer.Running(ctx, l.Root); {
 	case err != nil:
 		return n, err
 	case p.Begun():
@@ -116,11 +119,11 @@ func (l Local) Needs(ctx context.Context, run string) (n host.Needs, err error) 
 		if err != nil || !p.Succeeded() {
 			return n, err
 		}
-		warnings, err := p.SetAside(ctx, n.Changed)
-		n.Warnings = slices.Concat(n.Warnings, warnings, system.SourceWarnings(ctx, p.Manager))
+		warnings, err := installer.SetAside(ctx, p, n.Changed)
+		n.Warnings = slices.Concat(n.Warnings, warnings, apt.SourceWarnings(ctx, p.Manager))
 		return n, err
 	case installing:
-		n.Locked = system.ErrInstalling.Error()
+		n.Locked = installer.ErrRunning.Error()
 	}
 	return n, nil
 }
@@ -130,17 +133,17 @@ func (l Local) Needs(ctx context.Context, run string) (n host.Needs, err error) 
 func (l Local) needs(ctx context.Context, pending []model.PackageChange) (n host.Needs, err error) {
 	root, manager := l.Root, l.packageManager()
 	n.Boot, n.Pending = system.CurrentBoot(root), len(pending) > 0
-	n.Reboot, n.RebootReason = system.NeedsReboot(root, n.Boot.Kernel, system.BootTime())
-	if why := system.RebootFor(pending); why != "" {
+	n.Reboot, n.RebootReason = kernel.NeedsReboot(root, n.Boot.Kernel, kernel.BootTime())
+	if why := kernel.RebootFor(pending); why != "" {
 		n.Reboot, n.RebootReason = model.NeedYes, why
 	}
-	n.MissedKernel = system.MissedKernel(root)
-	n.Warnings = system.KernelWarnings(root)
+	n.MissedKernel = kernel.Missed(root)
+	n.Warnings = kernel.Warnings(root)
 	if n.Trial, err = l.trialNeeds(n.Boot, pending); err != nil {
 		return n, err
 	}
 	if root == "" {
-		n.Locked, n.Inhibited = host.ErrorText(manager.CheckLocks()), host.ErrorText(system.CheckInhibitors(ctx))
+		n.Locked, n.Inhibited = host.ErrorText(manager.CheckLocks()), host.ErrorText(kernel.CheckInhibitors(ctx))
 		if need, why := manager.WantsReboot(ctx); n.Reboot != model.NeedYes && need != model.NeedNo {
 			n.Reboot, n.RebootReason = need, why
 		}

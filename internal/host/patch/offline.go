@@ -10,6 +10,8 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/offline"
+	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/service/deploy"
@@ -82,7 +84,7 @@ func (l Local) followHostKeys(lists []model.KeyList) (keylist.Pinned, error) {
 
 // FreezeOffer is FreezeDebs for a package of size bytes that is fetched only once its signature is verified.
 func (l Local) FreezeOffer(ctx context.Context, run string, keep []string, o deploy.Offer, size int64) (host.Frozen, error) {
-	return l.freezeWith(ctx, run, keep, func(p system.Patch, c system.Config) ([]model.PackageChange, []string, error) {
+	return l.freezeWith(ctx, run, keep, func(p pkgmgr.Patch, c system.Config) ([]model.PackageChange, []string, error) {
 		keys, err := l.followHostKeys(o.Lists)
 		if err != nil {
 			return nil, nil, err
@@ -100,14 +102,14 @@ func (l Local) FreezeOffer(ctx context.Context, run string, keep []string, o dep
 		if err := disk.WriteJSON(proofFile(p), o.Proof); err != nil {
 			return nil, nil, err
 		}
-		return p.ResolveOffline(ctx, c)
+		return offline.Resolve(ctx, p, c)
 	})
 }
 
-func proofFile(p system.Patch) string { return p.Dir + "/proof.json" }
+func proofFile(p pkgmgr.Patch) string { return p.Dir + "/proof.json" }
 
 // recheckSigner returns an error if p holds debs whose key the host no longer trusts.
-func (l Local) recheckSigner(p system.Patch) error {
+func (l Local) recheckSigner(p pkgmgr.Patch) error {
 	if !disk.Exists(proofFile(p)) {
 		return nil
 	}
@@ -125,7 +127,7 @@ func (l Local) recheckSigner(p system.Patch) error {
 	return nil
 }
 
-func unpackDebs(p system.Patch, o deploy.Offer, size int64) error {
+func unpackDebs(p pkgmgr.Patch, o deploy.Offer, size int64) error {
 	pkg, err := o.Open(p.Dir)
 	if err != nil {
 		return err

@@ -11,6 +11,8 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/installer"
+	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/os/unit"
@@ -20,10 +22,10 @@ import (
 // A maintainer script or a reboot may leave the start of a service to its socket. A broken update would then show
 // only at the next connection. So a turn starts such a service if it ran before, or if it has a port and was updated.
 
-func awakeFile(p system.Patch) string { return p.Dir + "/awake.json" }
+func awakeFile(p pkgmgr.Patch) string { return p.Dir + "/awake.json" }
 
-// installAndWake is system.Patch.Install, followed by those starts.
-func installAndWake(ctx context.Context, p system.Patch, c system.Config, changes []model.PackageChange) (system.Progress, error) {
+// installAndWake is installer.Advance, followed by those starts.
+func installAndWake(ctx context.Context, p pkgmgr.Patch, c system.Config, changes []model.PackageChange) (system.Progress, error) {
 	if !p.Begun() {
 		// The update may give a socket to a service that has none yet.
 		names, err := servicesWith(ctx, c, func(s unit.Summary) bool { return s.Active && s.Duty != unit.Job })
@@ -34,7 +36,7 @@ func installAndWake(ctx context.Context, p system.Patch, c system.Config, change
 			return system.Progress{}, err
 		}
 	}
-	progress, err := p.Install(ctx, c, changes)
+	progress, err := installer.Advance(ctx, p, c, changes)
 	if err != nil || !progress.Done || progress.Failure != "" {
 		return progress, err
 	}
@@ -48,7 +50,7 @@ func installAndWake(ctx context.Context, p system.Patch, c system.Config, change
 	return progress, nil
 }
 
-func dueAfterInstallation(ctx context.Context, p system.Patch, c system.Config) ([]string, error) {
+func dueAfterInstallation(ctx context.Context, p pkgmgr.Patch, c system.Config) ([]string, error) {
 	began, err := os.Stat(awakeFile(p))
 	if errors.Is(err, os.ErrNotExist) { // an earlier release has begun the installation
 		return nil, nil

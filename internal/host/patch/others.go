@@ -13,8 +13,8 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/kernel"
 	"github.com/theseusd/theseus/internal/host/loaded"
-	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/proc"
 	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/os/unit"
@@ -71,7 +71,7 @@ func (l Local) others(ctx context.Context, services []running, patch footprint) 
 		return o, nil
 	}
 	o.Stale = map[string]string{}
-	booted := system.BootTime()
+	booted := kernel.BootTime()
 	processes := l.otherProcesses(services)
 	for _, name := range slices.Sorted(maps.Keys(processes)) {
 		code := loaded.Of(processes[name], nil, records.TreesDir)

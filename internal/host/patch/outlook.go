@@ -10,9 +10,14 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/apt"
 	"github.com/theseusd/theseus/internal/host/boot"
 	"github.com/theseusd/theseus/internal/host/condition"
+	"github.com/theseusd/theseus/internal/host/installer"
+	"github.com/theseusd/theseus/internal/host/kernel"
+	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/host/undo"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/instance"
 	"github.com/theseusd/theseus/internal/service/manifest"
@@ -44,7 +49,7 @@ func (l Local) Outlook(ctx context.Context, found []manifest.Service) (o Outlook
 	if err != nil && l.Enabled() {
 		return o, err
 	}
-	scratch, err := system.Scratch(c.Manager())
+	scratch, err := apt.Scratch(installer.Manager(c))
 	defer os.RemoveAll(scratch.Dir)
 	if err != nil {
 		return o, err
@@ -110,7 +115,7 @@ func checkStanding(in *host.Inspection, s instance.Standing, m manifest.Service)
 }
 
 // previewUpdates adds the host's status, and the way back from its pending updates.
-func (l Local) previewUpdates(ctx context.Context, o *Outlook, scratch system.Patch, c system.Config) (err error) {
+func (l Local) previewUpdates(ctx context.Context, o *Outlook, scratch pkgmgr.Patch, c system.Config) (err error) {
 	o.HostStatus, err = l.Status(ctx)
 	if err != nil {
 		return err
@@ -124,17 +129,17 @@ func (l Local) previewUpdates(ctx context.Context, o *Outlook, scratch system.Pa
 	if len(pending) == 0 {
 		return nil
 	}
-	if err := scratch.Keep(ctx, c, system.Kept{}, pending, nil); err != nil {
+	if err := undo.Keep(ctx, scratch, c, undo.Kept{}, pending, nil); err != nil {
 		return err
 	}
-	kept, _, err := scratch.Prepared(c)
+	kept, _, err := undo.Prepared(scratch, c)
 	o.Stays = kept.Stays()
 	return err
 }
 
 // checkRebootByHand adds a finding for each piece of work that a reboot would interrupt, and each part that would not return.
 func (l Local) checkRebootByHand(ctx context.Context, in *host.Inspection, c system.Config, services []running) error {
-	for _, err := range []error{c.Manager().CheckLocks(), system.CheckInhibitors(ctx)} {
+	for _, err := range []error{installer.Manager(c).CheckLocks(), kernel.CheckInhibitors(ctx)} {
 		if err != nil {
 			in.Add(pass.FindingBoot, model.Soft, err.Error(), "")
 		}

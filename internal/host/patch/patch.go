@@ -8,7 +8,10 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/apt"
 	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/installer"
+	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/service/tree"
 	"github.com/theseusd/theseus/model"
@@ -16,9 +19,9 @@ import (
 
 // packageManager returns the package manager that host.yaml names, or the host's default if the file names
 // none or is invalid.
-func (l Local) packageManager() system.Manager {
+func (l Local) packageManager() pkgmgr.Manager {
 	c, _ := l.hostConfig()
-	return c.Manager()
+	return installer.Manager(c)
 }
 
 // lockPatch reads host.yaml, and takes the lock that serializes changes to system.PatchDir.
@@ -41,13 +44,13 @@ func (l Local) Freeze(ctx context.Context, run string, keep []string, order mode
 	if order.Undo {
 		return l.freezeWith(ctx, run, keep, resolveUndo(ctx, run))
 	}
-	return l.freezeWith(ctx, run, keep, func(p system.Patch, c system.Config) ([]model.PackageChange, []string, error) {
+	return l.freezeWith(ctx, run, keep, func(p pkgmgr.Patch, c system.Config) ([]model.PackageChange, []string, error) {
 		return p.Manager.Resolve(ctx, p, c, order.Security)
 	})
 }
 
 // resolver returns the changes of a patch, and the names of the packages that the patch leaves out.
-type resolver func(system.Patch, system.Config) ([]model.PackageChange, []string, error)
+type resolver func(pkgmgr.Patch, system.Config) ([]model.PackageChange, []string, error)
 
 func (l Local) freezeWith(ctx context.Context, run string, keep []string, resolve resolver) (f host.Frozen, err error) {
 	if len(keep) > maxRuns {
@@ -84,16 +87,16 @@ func (l Local) freezeWith(ctx context.Context, run string, keep []string, resolv
 		return f, err
 	}
 	err = l.addWayBack(&f.Needs, p, run)
-	f.Needs.Warnings = append(f.Needs.Warnings, system.SourceWarnings(ctx, p.Manager)...)
+	f.Needs.Warnings = append(f.Needs.Warnings, apt.SourceWarnings(ctx, p.Manager)...)
 	return f, err
 }
 
 // freeze fills p, in place of the directories in ended.
-func freeze(ctx context.Context, p system.Patch, c system.Config, run string, ended []string, resolve resolver) (f host.Frozen, err error) {
-	if installing, err := system.Installing(ctx, ""); err != nil || installing {
-		return f, cmp.Or(err, system.ErrInstalling)
+func freeze(ctx context.Context, p pkgmgr.Patch, c system.Config, run string, ended []string, resolve resolver) (f host.Frozen, err error) {
+	if installing, err := installer.Running(ctx, ""); err != nil || installing {
+		return f, cmp.Or(err, installer.ErrRunning)
 	}
-	if err := c.Manager().CheckLocks(); err != nil {
+	if err := installer.Manager(c).CheckLocks(); err != nil {
 		return f, model.Problemf(model.Conflict, "%v", err)
 	}
 	for _, dir := range append(ended, p.Dir) {
@@ -132,7 +135,7 @@ func freeze(ctx context.Context, p system.Patch, c system.Config, run string, en
 
 // download fetches the updates, and syncs them and the package lists to disk, because after a power cut the
 // repository may be unreachable.
-func download(ctx context.Context, p system.Patch, changes []model.PackageChange) error {
+func download(ctx context.Context, p pkgmgr.Patch, changes []model.PackageChange) error {
 	if p.IsUndo() {
 		return tree.Sync(p.Dir)
 	}
@@ -162,7 +165,7 @@ func (l Local) frozen(run string) (host.Frozen, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute) // a late result is still kept for the next caller
 	defer cancel()
-	if err := p.Recheck(ctx, c, f.Packages); err != nil && ctx.Err() == nil {
+	if err := installer.Recheck(ctx, p, c, f.Packages); err != nil && ctx.Err() == nil {
 		return f, host.Refused("%v", err)
 	}
 	return f, ctx.Err()
@@ -172,9 +175,9 @@ func (l Local) frozen(run string) (host.Frozen, error) {
 func (l Local) Patch(ctx context.Context, run string) (system.Progress, error) {
 	refreshing.interrupt()
 	p := l.patch(run)
-	switch installing, err := system.Installing(ctx, l.Root); { // even if the host was disabled since
+	switch installing, err := installer.Running(ctx, l.Root); { // even if the host was disabled since
 	case installing && !p.Begun():
-		return system.Progress{Waits: system.ErrInstalling.Error()}, nil
+		return system.Progress{Waits: installer.ErrRunning.Error()}, nil
 	case installing || err != nil:
 		return system.Progress{}, err
 	}

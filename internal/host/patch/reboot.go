@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/installer"
+	"github.com/theseusd/theseus/internal/host/kernel"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/os/unit"
@@ -26,8 +28,8 @@ func (l Local) Reboot(ctx context.Context, boot string) (host.Result, error) {
 	if err != nil || system.CurrentBoot(l.Root).ID != boot || l.shuttingDown(ctx) {
 		return host.Result{}, err
 	}
-	if installing, err := system.Installing(ctx, l.Root); err != nil || installing {
-		return host.Result{}, cmp.Or(err, system.ErrInstalling)
+	if installing, err := installer.Running(ctx, l.Root); err != nil || installing {
+		return host.Result{}, cmp.Or(err, installer.ErrRunning)
 	}
 	if l.Root == "" {
 		if err := checkUndisturbed(ctx, c); err != nil {
@@ -71,8 +73,8 @@ func (l Local) shuttingDown(ctx context.Context) bool {
 
 // checkUndisturbed returns an error if a reboot would interrupt an inhibitor or the package manager.
 func checkUndisturbed(ctx context.Context, c system.Config) error {
-	if err := system.CheckInhibitors(ctx); err != nil {
+	if err := kernel.CheckInhibitors(ctx); err != nil {
 		return err
 	}
-	return c.Manager().CheckLocks()
+	return installer.Manager(c).CheckLocks()
 }

@@ -7,7 +7,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/theseusd/theseus/internal/host/cve"
 	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/installer"
+	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/service/tree"
 	"github.com/theseusd/theseus/model"
@@ -49,17 +52,17 @@ func (l Local) Refresh(ctx context.Context) (learnt bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	refreshing.cancel.Store(&cancel)
-	if installing, err := system.Installing(ctx, ""); err != nil || installing || c.Manager().CheckLocks() != nil {
+	if installing, err := installer.Running(ctx, ""); err != nil || installing || installer.Manager(c).CheckLocks() != nil {
 		return false, err
 	}
 	if err := makePatchDir(); err != nil {
 		return false, err
 	}
-	due := system.LastRefreshes().Due(time.Now())
+	due := pkgmgr.LastRefreshes().Due(time.Now())
 	if due {
 		ctx, cancel := context.WithTimeout(ctx, RefreshLimit)
 		defer cancel()
-		if err := system.RefreshLists(ctx, c.Manager()); err != nil {
+		if err := pkgmgr.RefreshLists(ctx, installer.Manager(c)); err != nil {
 			return false, err
 		}
 	}
@@ -78,11 +81,11 @@ func makePatchDir() error {
 func learnFixes(ctx context.Context, c system.Config) (learnt bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, RefreshLimit)
 	defer cancel()
-	_, updates, _ := pendingUpdates(ctx, c.Manager(), c) // Status reports the error
-	if !system.FixesDue(updates.Packages) {
+	_, updates, _ := pendingUpdates(ctx, installer.Manager(c), c) // Status reports the error
+	if !cve.Due(updates.Packages) {
 		return false, nil
 	}
-	p := system.Patch{Dir: system.PatchDir + "/changelogs", Manager: c.Manager()}
+	p := pkgmgr.Patch{Dir: system.PatchDir + "/changelogs", Manager: installer.Manager(c)}
 	if err := os.RemoveAll(p.Dir); err != nil {
 		return false, err
 	}
@@ -92,7 +95,7 @@ func learnFixes(ctx context.Context, c system.Config) (learnt bool, err error) {
 }
 
 // frozenFixes reads the CVE ids for a freeze. It leaves them unknown rather than delay the run for long.
-func frozenFixes(ctx context.Context, p system.Patch, c system.Config, changes []model.PackageChange, dryRun bool) []model.Fixes {
+func frozenFixes(ctx context.Context, p pkgmgr.Patch, c system.Config, changes []model.PackageChange, dryRun bool) []model.Fixes {
 	limit := 5 * time.Minute
 	if dryRun {
 		limit = 20 * time.Second

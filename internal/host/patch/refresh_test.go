@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/testrig/fakehost"
 	. "github.com/theseusd/theseus/internal/testrig/hosttest"
@@ -66,6 +67,6 @@ func TestRefresh_FailureInPatch(t *testing.T) {
 		_, err := wholeHost.Freeze(h.Context(), "", nil, model.HostRun{})
 		h.Fails(err, "Could not resolve")
 		h.Says(Must(wholeHost.Status(h.Context())).RefreshError, "Could not resolve")
-		fakehost.Equal(h, system.LastRefreshes().Due(time.Now().Add(time.Hour)), true)
+		fakehost.Equal(h, pkgmgr.LastRefreshes().Due(time.Now().Add(time.Hour)), true)
 	})
 }

@@ -9,7 +9,9 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/host/undo"
 )
 
 // currentDir is a link to the directory of the run that has frozen or installed last. A root helper below level 4
@@ -21,18 +23,18 @@ const maxRuns = 16
 
 var unsafeInName = regexp.MustCompile(`[^A-Za-z0-9.-]`)
 
-func frozenFile(p system.Patch) string { return p.Dir + "/frozen.json" }
+func frozenFile(p pkgmgr.Patch) string { return p.Dir + "/frozen.json" }
 
 // CurrentRun returns the ID of the run whose list a root helper below level 4 would replace, or "".
 func CurrentRun() (string, error) {
-	f, err := disk.ReadOptional[host.Frozen](frozenFile(system.Patch{Dir: currentDir}))
+	f, err := disk.ReadOptional[host.Frozen](frozenFile(pkgmgr.Patch{Dir: currentDir}))
 	return f.Run, err
 }
 
 // patch returns the directory of a run, which need not exist. The undo of a failed turn is inside that of its patch.
-func (l Local) patch(run string) system.Patch {
+func (l Local) patch(run string) pkgmgr.Patch {
 	run, ofTurn := strings.CutSuffix(run, host.UndoSuffix)
-	p := system.Patch{Dir: system.PatchDir + "/run-" + unsafeInName.ReplaceAllString(run, "_"), Manager: l.packageManager()}
+	p := pkgmgr.Patch{Dir: system.PatchDir + "/run-" + unsafeInName.ReplaceAllString(run, "_"), Manager: l.packageManager()}
 	if current, _ := CurrentRun(); current == run && disk.IsDir(currentDir) { // a damaged list belongs to no run
 		p.Dir = currentDir
 	}
@@ -40,12 +42,12 @@ func (l Local) patch(run string) system.Patch {
 		p.Dir += host.UndoSuffix
 	}
 	if p.IsUndo() {
-		return p.AsUndo()
+		return undo.Patch(p)
 	}
 	return p
 }
 
-func makeCurrent(p system.Patch) error {
+func makeCurrent(p pkgmgr.Patch) error {
 	if disk.IsDir(currentDir) || disk.SameLink(currentDir, p.Dir) || strings.HasSuffix(p.Dir, host.UndoSuffix) {
 		return nil
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/boot"
-	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/host/undo"
 	"github.com/theseusd/theseus/internal/service/distro"
 	"github.com/theseusd/theseus/model"
 )
@@ -50,7 +50,7 @@ func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
 		return s, err
 	}
 	if c.Undo {
-		undo, err := system.UndoStatus(ctx, c)
+		undo, err := undo.Status(ctx, c)
 		undo.Unknown = host.ErrorText(err)
 		s.Undo = &undo
 	}

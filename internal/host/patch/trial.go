@@ -7,6 +7,8 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/boot"
+	"github.com/theseusd/theseus/internal/host/installer"
+	"github.com/theseusd/theseus/internal/host/kernel"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/model"
 )
@@ -35,8 +37,8 @@ func (l Local) Trial(ctx context.Context, step boot.Step) (r host.Result, err er
 		r.Failure = host.ErrorText(loader.Plan(ctx))
 		return r, ctx.Err()
 	}
-	if installing, err := system.Installing(ctx, ""); err != nil || installing { // the candidate is not known yet
-		return r, cmp.Or(err, system.ErrInstalling)
+	if installing, err := installer.Running(ctx, ""); err != nil || installing { // the candidate is not known yet
+		return r, cmp.Or(err, installer.ErrRunning)
 	}
 	switch step {
 	case boot.StepPin:
@@ -76,7 +78,7 @@ func (l Local) trialNeeds(now model.Boot, pending []model.PackageChange) (t host
 	if err != nil || !t.Allowed {
 		return t, err
 	}
-	changes, replaced := system.NextKernel(pending)
+	changes, replaced := kernel.Next(pending)
 	t.Wanted = changes || t.Stage == boot.Untried || t.Stage == boot.OnTrial
 	if replaced {
 		t.NoFallback = "kernel " + now.Kernel + " is replaced under its own name"

@@ -10,7 +10,10 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/installer"
+	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/host/undo"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/model"
 )
@@ -25,14 +28,14 @@ func (l Local) KeepsOldVersions() bool {
 }
 
 // keep prepares the way back from a frozen patch, unless it has a current one.
-func (l Local) keep(ctx context.Context, p system.Patch, c system.Config, f host.Frozen) error {
+func (l Local) keep(ctx context.Context, p pkgmgr.Patch, c system.Config, f host.Frozen) error {
 	if len(f.Packages) == 0 || p.IsUndo() || p.Begun() || !c.Undo && f.Run == "" {
 		return nil
 	}
 	if !c.Undo {
-		return os.RemoveAll(system.KeptDir)
+		return os.RemoveAll(undo.KeptDir)
 	}
-	if _, current, err := p.Prepared(c); current || err != nil {
+	if _, current, err := undo.Prepared(p, c); current || err != nil {
 		return err
 	}
 	services, err := l.listRunning(ctx)
@@ -51,32 +54,32 @@ func (l Local) keep(ctx context.Context, p system.Patch, c system.Config, f host
 		endsSoon := s.Duty == unit.Job && !s.Exited
 		return endsSoon || !(s.Active || s.Idle)
 	})
-	k := system.Kept{Run: f.Run, Units: slices.Sorted(maps.Keys(units))}
-	if err := p.Keep(ctx, c, k, f.Packages, programs); err != nil && ctx.Err() == nil {
+	k := undo.Kept{Run: f.Run, Units: slices.Sorted(maps.Keys(units))}
+	if err := undo.Keep(ctx, p, c, k, f.Packages, programs); err != nil && ctx.Err() == nil {
 		return host.Refused("%v", err)
 	}
 	return ctx.Err()
 }
 
 // addWayBack sets n.WayBack. For an undo, it also makes the services restart that are down, since their code is unknown.
-func (l Local) addWayBack(n *host.Needs, p system.Patch, run string) (err error) {
+func (l Local) addWayBack(n *host.Needs, p pkgmgr.Patch, run string) (err error) {
 	c, _ := l.hostConfig() // an invalid file allows no undo
-	var k system.Kept
+	var k undo.Kept
 	current := true
 	switch {
 	case p.IsUndo():
-		if k, err = p.Undoing(); n.Pending {
+		if k, err = undo.ResolvedFrom(p); n.Pending {
 			down := slices.DeleteFunc(slices.Clone(n.Services), func(s string) bool { return n.Invocations[s] != "" })
 			n.Restart = n.WithDependents(append(down, n.Restart...))
 		}
 	case !c.Undo:
 		return nil
 	case p.Begun():
-		if k, err = system.LastKept(); k.Run != run {
+		if k, err = undo.LastKept(); k.Run != run {
 			return err
 		}
 	case n.Pending:
-		k, current, err = p.Prepared(c)
+		k, current, err = undo.Prepared(p, c)
 	}
 	n.WayBack = &host.WayBack{Run: k.Run, Stays: k.Stays(), Outdated: !current, Begun: k.Begun}
 	if p.IsUndo() && p.Succeeded() {
@@ -87,15 +90,15 @@ func (l Local) addWayBack(n *host.Needs, p system.Patch, run string) (err error)
 
 // resolveUndo is the resolver of an undo. That of a failed turn may take back only its own patch.
 func resolveUndo(ctx context.Context, run string) resolver {
-	return func(p system.Patch, c system.Config) ([]model.PackageChange, []string, error) {
+	return func(p pkgmgr.Patch, c system.Config) ([]model.PackageChange, []string, error) {
 		if !c.Undo {
 			return nil, nil, errNoUndo
 		}
-		k, _ := system.LastKept() // Resolve reports the error
+		k, _ := undo.LastKept() // Resolve reports the error
 		if failed, ofTurn := strings.CutSuffix(run, host.UndoSuffix); ofTurn && k.Run != failed {
-			return nil, nil, host.Refused("%s does not have the old versions of this patch", system.KeptDir)
+			return nil, nil, host.Refused("%s does not have the old versions of this patch", undo.KeptDir)
 		}
-		return p.ResolveUndo(ctx, c)
+		return undo.Resolve(ctx, p, c)
 	}
 }
 
@@ -108,7 +111,7 @@ func (l Local) prepareUndo(ctx context.Context, run string, c system.Config, cha
 	if ofTurn {
 		c.Before = ""
 	}
-	if ofTurn && !l.patch(failed).OwesAfter() {
+	if ofTurn && !installer.OwesAfter(l.patch(failed)) {
 		c.After = ""
 	}
 	if p.Begun() {
@@ -117,7 +120,7 @@ func (l Local) prepareUndo(ctx context.Context, run string, c system.Config, cha
 	if !c.Undo {
 		return c, errNoUndo
 	}
-	k, err := p.Undoing()
+	k, err := undo.ResolvedFrom(p)
 	if err != nil {
 		return c, err
 	}
@@ -138,11 +141,11 @@ func (l Local) prepareUndo(ctx context.Context, run string, c system.Config, cha
 		return c, err
 	}
 	slices.Sort(names)
-	return c, p.RestartAfterUndo(slices.DeleteFunc(slices.Compact(names), l.knows(services)))
+	return c, undo.RestartAfter(p, slices.DeleteFunc(slices.Compact(names), l.knows(services)))
 }
 
 // touchedByTurn returns the units that have stopped in a failed turn, or were started with the code that its undo replaces.
-func (l Local) touchedByTurn(ctx context.Context, failed system.Patch, began time.Time, changes []model.PackageChange) ([]string, error) {
+func (l Local) touchedByTurn(ctx context.Context, failed pkgmgr.Patch, began time.Time, changes []model.PackageChange) ([]string, error) {
 	awake, err := disk.ReadOptional[[]string](awakeFile(failed))
 	if err != nil {
 		return nil, err

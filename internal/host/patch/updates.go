@@ -9,23 +9,28 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/apt"
+	"github.com/theseusd/theseus/internal/host/cve"
+	"github.com/theseusd/theseus/internal/host/installer"
+	"github.com/theseusd/theseus/internal/host/kernel"
+	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/model"
 )
 
 // addUpdates adds the installed packages, their updates and the package manager's warnings to s. It fails only if ctx ends.
 func addUpdates(ctx context.Context, s *model.HostStatus, c system.Config) error {
-	s.Distribution = system.Distribution()
-	installed, updates, err := pendingUpdates(ctx, c.Manager(), c)
+	s.Distribution = pkgmgr.Distribution()
+	installed, updates, err := pendingUpdates(ctx, installer.Manager(c), c)
 	s.Installed = installed
 	s.Packages = updates.Packages
-	s.Fixes = system.KnownFixes(s.Packages)
-	if at := system.ListsRefreshed(c.Manager()); !at.IsZero() {
+	s.Fixes = cve.Known(s.Packages)
+	if at := pkgmgr.ListsRefreshed(installer.Manager(c)); !at.IsZero() {
 		s.Refreshed = at.Format(time.RFC3339)
 	}
 	// Without a daily refresh, nothing may ever clear a failure. It counts until the lists from before it are too old anyway.
 	daily := s.Enabled && !c.NoRefresh
-	if last := system.LastRefreshes(); daily || time.Since(last.Failed) < system.ListsAge {
+	if last := pkgmgr.LastRefreshes(); daily || time.Since(last.Failed) < system.ListsAge {
 		s.RefreshError = last.Error
 	}
 	s.SecurityUnknown = updates.SecurityUnknown
@@ -44,9 +49,9 @@ func addUpdates(ctx context.Context, s *model.HostStatus, c system.Config) error
 			s.HeldSecurityUpdates++
 		}
 	}
-	s.Warnings = append(s.Warnings, c.Manager().Warnings(ctx)...)
-	s.Warnings = append(s.Warnings, system.PatchWarnings(ctx, c)...)
-	s.Warnings = append(s.Warnings, system.KernelWarnings("")...)
+	s.Warnings = append(s.Warnings, installer.Manager(c).Warnings(ctx)...)
+	s.Warnings = append(s.Warnings, apt.PatchWarnings(ctx, installer.Manager(c), c)...)
+	s.Warnings = append(s.Warnings, kernel.Warnings("")...)
 	return nil
 }
 
@@ -57,14 +62,14 @@ var lastPending struct {
 	key       string
 	config    system.Config
 	installed map[string]string
-	updates   system.Updates
+	updates   pkgmgr.Updates
 }
 
 // pendingUpdates returns the installed packages and their pending updates. It returns the packages even if the
 // updates cannot be listed.
-func pendingUpdates(ctx context.Context, m system.Manager, c system.Config) (map[string]string, system.Updates, error) {
+func pendingUpdates(ctx context.Context, m pkgmgr.Manager, c system.Config) (map[string]string, pkgmgr.Updates, error) {
 	var installed map[string]string
-	var updates system.Updates
+	var updates pkgmgr.Updates
 	done := make(chan error, 1)
 	go func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Minute) // a late result is still cached for the next caller
@@ -77,31 +82,31 @@ func pendingUpdates(ctx context.Context, m system.Manager, c system.Config) (map
 	case err := <-done:
 		return installed, updates, err
 	case <-ctx.Done():
-		return nil, system.Updates{}, errStillListing
+		return nil, pkgmgr.Updates{}, errStillListing
 	}
 }
 
 var errStillListing = errors.New("the package manager is still listing the updates: try again")
 
-func listUpdates(ctx context.Context, m system.Manager, c system.Config) (installed map[string]string, updates system.Updates, err error) {
+func listUpdates(ctx context.Context, m pkgmgr.Manager, c system.Config) (installed map[string]string, updates pkgmgr.Updates, err error) {
 	lastPending.Lock()
 	defer lastPending.Unlock()
-	key := system.StateKey(m)
+	key := pkgmgr.StateKey(m)
 	// c may be older than the file in the key, because this call may have waited for the lock.
 	if key == lastPending.key && key != "" && reflect.DeepEqual(c, lastPending.config) {
 		return lastPending.installed, lastPending.updates, nil
 	}
-	if installed, err = system.Installed(ctx, m); err != nil {
-		return nil, system.Updates{}, err
+	if installed, err = pkgmgr.Installed(ctx, m); err != nil {
+		return nil, pkgmgr.Updates{}, err
 	}
 	idle := m.CheckLocks() == nil // a running package manager leaves packages half installed for a moment
 	if idle {
 		if err := m.Check(ctx); err != nil {
-			return installed, system.Updates{}, err
+			return installed, pkgmgr.Updates{}, err
 		}
 	}
 	if updates, err = m.Pending(ctx, c); err != nil {
-		return installed, system.Updates{}, err
+		return installed, pkgmgr.Updates{}, err
 	}
 	if idle { // cache only a result from an idle package manager, so that the next call otherwise checks the database again
 		lastPending.key, lastPending.installed, lastPending.updates = key, installed, updates

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/theseusd/theseus/internal/host/installer"
+	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/testrig/needs"
 	"github.com/theseusd/theseus/model"
@@ -14,7 +16,7 @@ import (
 
 // brokenManager is the host's package manager with a broken database and no updates.
 type brokenManager struct {
-	system.Manager
+	pkgmgr.Manager
 	lock error
 }
 
@@ -23,8 +25,8 @@ var errBroken = errors.New("a package is half-configured")
 func (m brokenManager) CheckLocks() error         { return m.lock }
 func (brokenManager) Check(context.Context) error { return errBroken }
 
-func (brokenManager) Pending(context.Context, system.Config) (system.Updates, error) {
-	return system.Updates{}, nil
+func (brokenManager) Pending(context.Context, system.Config) (pkgmgr.Updates, error) {
+	return pkgmgr.Updates{}, nil
 }
 
 func TestPendingUpdates_NotCachedDuringLock(t *testing.T) {
@@ -32,10 +34,10 @@ func TestPendingUpdates_NotCachedDuringLock(t *testing.T) {
 		t.Skip("needs dpkg")
 	}
 	c := system.Config{PackageManager: "apt"}
-	if _, _, err := pendingUpdates(t.Context(), brokenManager{c.Manager(), errors.New("the lock is held")}, c); err != nil {
+	if _, _, err := pendingUpdates(t.Context(), brokenManager{installer.Manager(c), errors.New("the lock is held")}, c); err != nil {
 		t.Fatalf("during the lock: %v", err)
 	}
-	if _, _, err := pendingUpdates(t.Context(), brokenManager{c.Manager(), nil}, c); !errors.Is(err, errBroken) {
+	if _, _, err := pendingUpdates(t.Context(), brokenManager{installer.Manager(c), nil}, c); !errors.Is(err, errBroken) {
 		t.Errorf("after the lock: got %v, want %v", err, errBroken)
 	}
 }
@@ -53,7 +55,7 @@ func (m slowManager) Check(context.Context) error {
 
 func TestPendingUpdates_KeepsCallersDeadline(t *testing.T) {
 	c := system.Config{PackageManager: "apt"}
-	m := slowManager{brokenManager{c.Manager(), nil}, make(chan struct{})}
+	m := slowManager{brokenManager{installer.Manager(c), nil}, make(chan struct{})}
 	defer close(m.release)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -67,15 +69,15 @@ type excludingManager struct{ brokenManager }
 
 func (excludingManager) Check(context.Context) error { return nil }
 
-func (excludingManager) Pending(_ context.Context, c system.Config) (system.Updates, error) {
-	return system.Updates{Packages: []model.PackageChange{{Name: "kv", LeftOut: strings.Join(c.Exclude, "")}}}, nil
+func (excludingManager) Pending(_ context.Context, c system.Config) (pkgmgr.Updates, error) {
+	return pkgmgr.Updates{Packages: []model.PackageChange{{Name: "kv", LeftOut: strings.Join(c.Exclude, "")}}}, nil
 }
 
 func TestPendingUpdates_NotCachedAcrossSettings(t *testing.T) {
 	needs.Program(t, "dpkg-query")
 	for _, exclude := range []string{"kv", "k*"} {
 		c := system.Config{PackageManager: "apt", Exclude: []string{exclude}}
-		_, updates, err := pendingUpdates(t.Context(), excludingManager{brokenManager{c.Manager(), nil}}, c)
+		_, updates, err := pendingUpdates(t.Context(), excludingManager{brokenManager{installer.Manager(c), nil}}, c)
 		if err != nil || updates.Packages[0].LeftOut != exclude {
 			t.Errorf("exclude %s: got %+v, %v", exclude, updates, err)
 		}

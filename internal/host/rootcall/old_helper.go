@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/cve"
 	"github.com/theseusd/theseus/internal/host/patch"
-	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
@@ -56,7 +56,7 @@ const readsNoFixes = "the root helper is older than theseusd, and reads no CVE i
 func (a Response) frozen(undo bool) host.Frozen {
 	f := a.Frozen
 	if !f.FixesRead && !undo {
-		f.Fixes = system.UnknownFixes(f.Packages, readsNoFixes)
+		f.Fixes = cve.Unknown(f.Packages, readsNoFixes)
 	}
 	return f
 }

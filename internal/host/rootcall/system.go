@@ -8,6 +8,7 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/boot"
 	"github.com/theseusd/theseus/internal/host/condition"
+	"github.com/theseusd/theseus/internal/host/cve"
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/patch"
 	"github.com/theseusd/theseus/internal/host/system"
@@ -38,7 +39,7 @@ func (c Client) Status(ctx context.Context) (model.HostStatus, error) {
 		s.Warnings = append(s.Warnings, partialHelper+": "+host.UpdateHelper)
 	}
 	if err == nil && a.Level < runsLevel {
-		s.Fixes = system.UnknownFixes(s.Packages, readsNoFixes)
+		s.Fixes = cve.Unknown(s.Packages, readsNoFixes)
 		if s.Enabled {
 			s.RefreshError = "the root helper is too old for a daily refresh: " + host.UpdateHelper
 		}

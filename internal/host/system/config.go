@@ -166,11 +166,12 @@ func parseList(value *yaml.Node, valid *regexp.Regexp, expected string) (list []
 	return list, nil
 }
 
-// excludes reports whether a package name matches Exclude, in any case. The name may end in ":architecture".
-func (c Config) excludes(name string) bool { return matchesPackage(c.Exclude, name) }
+// Excludes reports whether a package name matches Exclude, in any case. The name may end in ":architecture".
+func (c Config) Excludes(name string) bool { return MatchesPackage(c.Exclude, name) }
 
-func matchesPackage(patterns []string, name string) bool {
-	name = strings.ToLower(bareName(name))
+// MatchesPackage reports whether a package's name matches one of the patterns, in any case.
+func MatchesPackage(patterns []string, name string) bool {
+	name = strings.ToLower(BareName(name))
 	return slices.ContainsFunc(patterns, func(pattern string) bool { return matches(strings.ToLower(pattern), name) })
 }
 
@@ -185,4 +186,17 @@ func (c Config) Ignores(name string) bool {
 func matches(pattern, name string) bool {
 	ok, _ := path.Match(strings.ReplaceAll(pattern, `\`, `\\`), name) // parseList rejects malformed patterns
 	return ok
+}
+
+// WhyLeftOut returns why a patch must not change a package, or "".
+func (c Config) WhyLeftOut(name string, held bool) string {
+	switch {
+	case BareName(name) == "theseus":
+		return "Theseus upgrades itself"
+	case held:
+		return "held"
+	case c.Excludes(name):
+		return "excluded in host.yaml"
+	}
+	return ""
 }

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
 )
 
 func TestParseConfig(t *testing.T) {
@@ -16,11 +18,11 @@ func TestParseConfig(t *testing.T) {
 	want := Config{Exclude: []string{"grafana", "nvidia-*"}, Ignore: []string{"backup-*", "/mnt/usb"},
 		Undo: true, Before: "tar -C / -czf /root/etc.tgz etc", After: "if etckeeper unclean; then etckeeper commit patch; fi",
 		Healthy: "test -d /srv/data/www", Reboot: "systemctl reboot", PackageManager: "dnf", RemoveOldKernels: true, KernelPinned: true, NoRefresh: true}
-	if err != nil || !reflect.DeepEqual(c, want) || c.Manager() != (dnf{}) {
+	if err != nil || !reflect.DeepEqual(c, want) {
 		t.Errorf("the template's examples: %+v, %v", c, err)
 	}
 	for name, want := range map[string]string{"nvidia-driver:i386": "excluded in host.yaml", "grafana-agent": "", "theseus": "Theseus upgrades itself"} {
-		if got := c.whyLeftOut(name, false); got != want {
+		if got := c.WhyLeftOut(name, false); got != want {
 			t.Errorf("%s is left out for %q, want %q", name, got, want)
 		}
 	}
@@ -53,9 +55,9 @@ func TestParseConfig_Mistakes(t *testing.T) {
 
 func TestConfig_Patterns(t *testing.T) {
 	c, err := ParseConfig([]byte(`{exclude: [microcode_ctl, "MariaDB-*", Nginx], ignore: [foo, "getty@*", /mnt/usb/, a\x2db.mount]}`))
-	wantEqual(t, err, nil)
+	fakehost.DeepEqual(t, err, nil)
 	for _, name := range []string{"microcode_ctl", "MariaDB-server", "nginx"} {
-		wantEqual(t, c.excludes(name), true)
+		fakehost.DeepEqual(t, c.Excludes(name), true)
 	}
 	for name, want := range map[string]bool{"foo.service": true, "foo.socket": false, "food.service": false,
 		"getty@tty1.service": true, "/mnt/usb": true, "/mnt": false, `a\x2db.mount`: true} {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/installer"
 	"github.com/theseusd/theseus/internal/host/patch"
-	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/internal/testrig/fakehost"
@@ -74,7 +74,7 @@ func TestRoot_KeepsAwayFromWholeHost(t *testing.T) {
 		BeginInstallation(h)
 		fakehost.Equal(h, Must(patch.Enable(h.Context(), "/tmp")), nil)
 		fakehost.Equal(h, enableHelper(h.Context(), records.Service{Root: "/tmp", Name: "app"}), nil)
-		fakehost.Equal(h, Must(system.Installing(h.Context(), "/tmp")), false)
+		fakehost.Equal(h, Must(installer.Running(h.Context(), "/tmp")), false)
 		fakehost.Equal(h, h.Calls(), "")
 	})
 }

@@ -7,7 +7,10 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/installer"
+	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/host/undo"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/instance"
 	"github.com/theseusd/theseus/internal/service/records"
@@ -46,8 +49,8 @@ func Stop(ctx context.Context, l records.Local, name string) (host.Result, error
 // undoIsDue reports whether the undo of a failed turn is about to reinstall. As in a rollback, neither a unit that the
 // update has broken nor a stop that hangs may prevent that.
 func undoIsDue() bool {
-	p := system.Patch{Dir: system.PatchDir + "/current" + host.UndoSuffix}
-	k, err := p.Undoing()
+	p := pkgmgr.Patch{Dir: system.PatchDir + "/current" + host.UndoSuffix}
+	k, err := undo.ResolvedFrom(p)
 	staying := 0
 	for _, s := range k.Stays() {
 		staying += len(s.Packages)
@@ -103,10 +106,10 @@ func Start(ctx context.Context, l records.Local, name string) (host.Result, erro
 	if !v.Stopped {
 		return host.Result{}, nil
 	}
-	if installing, err := system.Installing(ctx, l.Root); err != nil {
+	if installing, err := installer.Running(ctx, l.Root); err != nil {
 		return host.Result{}, err
 	} else if installing {
-		return host.Result{}, system.ErrInstalling
+		return host.Result{}, installer.ErrRunning
 	}
 	r, err := instance.NewRunner(s, v.RunAs, l.Member)
 	if err != nil {

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"reflect"
 	"strings"
+	"testing"
 )
 
 // Check ends the case on an error.
@@ -40,5 +42,13 @@ func Equal[T any](h *Host, got, want T) {
 	h.Helper()
 	if fmt.Sprintf("%+v", got) != fmt.Sprintf("%+v", want) {
 		h.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+// DeepEqual compares two values in a test that needs no Host.
+func DeepEqual[T any](t *testing.T, got, want T) {
+	t.Helper()
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
 }

@@ -44,3 +44,13 @@ func (h *Host) Debian() {
 	h.Prints("systemd-run")
 	h.Unit("theseus-patch.service", Inactive)
 }
+
+// RedHat sets up a dnf with one update, of the package lib.
+func (h *Host) RedHat() {
+	h.Prints("cp")
+	h.Prints("dnf")
+	h.Answer("dnf check-update", "echo 'lib.x86_64  2-1  repo'; exit 100")
+	h.Answer("dnf upgrade", "echo 'Upgrading:\n lib x86_64 2-1 repo 1 k\n'; exit 1")
+	h.Prints("rpm --all", "lib x86_64 0:1-1", "lib x86_64 0-1", "gpg-pubkey (none) 1-1")
+	h.Prints("rpm --list", "/lib/lib.so")
+}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/theseusd/theseus/internal/host/installer"
+	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/upgrader/peer"
 )
@@ -23,7 +25,7 @@ func answerHostMentions(ctx context.Context, raw json.RawMessage) (any, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, statusLimit)
 	defer cancel()
-	return system.Mentions(ctx, system.Config{}.Manager(), q.CVE, q.Packages)
+	return pkgmgr.Mentions(ctx, installer.Manager(system.Config{}), q.CVE, q.Packages)
 }
 
 // Mentions has a member look for a CVE id in the changelogs of installed packages.

@@ -1,0 +1,186 @@
+// Package dnf lists, freezes and downloads the updates of a host with dnf 4.
+package dnf
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/pkgmgr"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/model"
+)
+
+// Manager is the pkgmgr.Manager for dnf 4. The names of packages for i686 end in ":i686".
+type Manager struct{}
+
+const cacheDir = "/var/cache/dnf"
+
+var rpmDirs = []string{"/var/lib/rpm", "/usr/lib/sysimage/rpm"}
+
+// Check implements pkgmgr.Manager.
+func (Manager) Check(ctx context.Context) error {
+	if path, _ := filepath.EvalSymlinks("/usr/bin/dnf"); path == "" || filepath.Base(path) == "dnf5" {
+		return pkgmgr.Unsupported("the host has no dnf 4, which is the only version that Theseus supports")
+	}
+	if _, err := pkgmgr.Run(ctx, "dnf", "--quiet", "--disablerepo=*", "check", "--duplicates"); err != nil {
+		return fmt.Errorf("%w; after an interrupted update, run `dnf remove --duplicates`", err)
+	}
+	return nil
+}
+
+// CheckLocks implements pkgmgr.Manager.
+func (Manager) CheckLocks() error {
+	return pkgmgr.CheckLocks("rpm", rpmDirs[0]+"/.rpm.lock", rpmDirs[1]+"/.rpm.lock")
+}
+
+// StateFiles implements pkgmgr.Manager.
+func (Manager) StateFiles() []string {
+	files := []string{"/etc/dnf/*", "/etc/dnf/*/*", "/etc/yum.repos.d/*", cacheDir + "/*/repodata/repomd.xml"}
+	for _, dir := range rpmDirs {
+		files = append(files, dir+"/rpmdb.sqlite", dir+"/Packages")
+	}
+	return files
+}
+
+func rpmName(name, arch string) string {
+	if arch == "i686" {
+		return name + ":" + arch
+	}
+	return name
+}
+
+// Versions returns the installed version of each package. If several are installed, as with kernels, it uses
+// the highest.
+func (Manager) Versions(ctx context.Context) (pkgmgr.Versions, error) {
+	out, err := pkgmgr.Run(ctx, "rpm", "--query", "--all", "--queryformat", `%{NAME} %{ARCH} %|EPOCH?{%{EPOCH}:}|%{VERSION}-%{RELEASE}\n`)
+	all := pkgmgr.Versions{}
+	for line := range strings.Lines(out) {
+		f := strings.Fields(line)
+		if len(f) != 3 || f[1] == "(none)" { // a GPG key has no architecture
+			continue
+		}
+		for _, name := range []string{rpmName(f[0], f[1]), f[0] + ":" + f[1]} {
+			if all[name] == "" || system.CompareRPM(f[2], all[name]) > 0 {
+				all[name] = strings.TrimPrefix(f[2], "0:")
+			}
+		}
+	}
+	return all, err
+}
+
+// Compare implements pkgmgr.Manager.
+func (Manager) Compare(a, b string) int { return system.CompareRPM(a, b) }
+
+// Files implements pkgmgr.Manager.
+func (d Manager) Files(ctx context.Context, changes []model.PackageChange) (map[string]bool, error) {
+	installed, err := d.Versions(ctx)
+	var names []string
+	for _, one := range changes {
+		if installed[one.Name] != "" {
+			names = append(names, strings.Replace(one.Name, ":", ".", 1))
+		}
+	}
+	if err != nil || len(names) == 0 {
+		return nil, err
+	}
+	out, err := pkgmgr.Run(ctx, "rpm", append([]string{"--query", "--list", "--"}, names...)...)
+	return pkgmgr.PathSet(out), err
+}
+
+// lastRestartNeed caches the answer of needs-restarting, which takes a second. A reboot clears it.
+var lastRestartNeed struct {
+	sync.Mutex
+	key, output string
+}
+
+// WantsReboot implements pkgmgr.Manager.
+func (d Manager) WantsReboot(ctx context.Context) (model.Need, string) {
+	last := &lastRestartNeed
+	last.Lock()
+	defer last.Unlock()
+	var err error
+	if key := pkgmgr.StateKey(d); key != last.key {
+		last.output, err = pkgmgr.Run(ctx, "dnf", "--disablerepo=*", "needs-restarting", "--reboothint")
+		last.key = key
+	}
+	need, why := parseRebootHint(last.output)
+	if need == model.NeedUnknown {
+		last.key = ""
+		why = "`dnf needs-restarting -r` (from the package dnf-plugins-core) gave no answer: " +
+			cmp.Or(err, errors.New(pkgmgr.QuoteCause(last.output))).Error()
+	}
+	return need, why
+}
+
+var rebootHintItem = regexp.MustCompile(`(?m)^  \* (\S+)`)
+
+func parseRebootHint(output string) (model.Need, string) {
+	switch {
+	case strings.Contains(output, "Reboot should not be necessary"):
+		return model.NeedNo, ""
+	case !strings.Contains(output, "Reboot is required"):
+		return model.NeedUnknown, ""
+	}
+	var names []string
+	for _, m := range rebootHintItem.FindAllStringSubmatch(output, -1) {
+		names = append(names, m[1])
+	}
+	return model.NeedYes, natural.List(names, 3)
+}
+
+var appliesUpdates = regexp.MustCompile(`(?mi)^\s*apply_updates\s*=\s*(yes|true|1|on)\b`)
+
+// Warnings implements pkgmgr.Manager.
+func (Manager) Warnings(context.Context) (warnings []string) {
+	config, _ := os.ReadFile("/etc/dnf/automatic.conf") // the file exists only if dnf-automatic is installed
+	for timer, installs := range map[string]bool{"dnf-automatic-install.timer": true, "dnf-automatic.timer": appliesUpdates.Match(config)} {
+		if installs && disk.Exists("/etc/systemd/system/timers.target.wants/"+timer) {
+			warnings = append(warnings, "dnf-automatic installs updates on its own: run `systemctl disable --now "+timer+"`")
+		}
+	}
+	slices.Sort(warnings)
+	return warnings
+}
+
+// ListsDate relies on dnf, which touches a repository's primary file when it finds it current.
+func (Manager) ListsDate() time.Time { return disk.OldestFile(cacheDir + "/*/repodata/*primary.xml*") }
+
+// Refresh works in dnf's own cache. Another dnf waits for that, and does not fail.
+func (Manager) Refresh(ctx context.Context) error {
+	_, err := pkgmgr.Run(ctx, "dnf", "--quiet", "--assumeno", "--setopt=cachedir="+cacheDir, "--setopt=*.skip_if_unavailable=0",
+		"makecache", "--refresh")
+	if err != nil {
+		return pkgmgr.RefreshError(err, "/etc/yum.repos.d")
+	}
+	return nil
+}
+
+// Sources implements pkgmgr.Manager.
+func (Manager) Sources(ctx context.Context) map[string]string {
+	out, err := pkgmgr.Run(ctx, "rpm", "--query", "--all", "--queryformat", `%{NAME} %{SOURCERPM}\n`)
+	if err != nil {
+		return nil // they only sort a list
+	}
+	return parseSourceRPMs(out)
+}
+
+var sourceRPM = regexp.MustCompile(`(?m)^(\S+) (\S+)-[^-\s]+-[^-\s]+\.rpm$`)
+
+func parseSourceRPMs(text string) map[string]string {
+	sources := map[string]string{}
+	for _, m := range sourceRPM.FindAllStringSubmatch(text, -1) {
+		sources[m[1]] = m[2]
+	}
+	return sources
+}

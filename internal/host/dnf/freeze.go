@@ -1,0 +1,105 @@
+package dnf
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/pkgmgr"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/model"
+)
+
+// Resolve implements pkgmgr.Manager.
+func (d Manager) Resolve(ctx context.Context, p pkgmgr.Patch, c system.Config, securityOnly bool) ([]model.PackageChange, []string, error) {
+	if err := d.Check(ctx); err != nil {
+		return nil, nil, err
+	}
+	if err := d.Refresh(ctx); err != nil {
+		pkgmgr.NoteRefresh(ctx, err) // the refresh's own error matters more
+		return nil, nil, err
+	}
+	pkgmgr.NoteRefresh(ctx, nil) // without the note, the lists only seem older
+	o, err := d.offers(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	var options []string
+	if securityOnly {
+		if o.Unknown != "" {
+			return nil, nil, o.UnknownError()
+		}
+		options = []string{"--security"}
+	}
+	t, err := d.plan(ctx, c, o.Installed, options...)
+	if err == nil && len(t.Changes) > 0 {
+		err = d.freeze(ctx, p, t, o.Installed)
+	}
+	return o.Label(t.Changes), o.LeftOutNames(t, securityOnly), err
+}
+
+// freeze copies dnf's cache, and checks that the installation will carry out t.
+func (d Manager) freeze(ctx context.Context, p pkgmgr.Patch, t pkgmgr.Transaction, installed pkgmgr.Versions) error {
+	const remedy = "run `dnf upgrade` in a maintenance, or list the update that causes it under \"exclude\" in " + system.ConfigFile
+	if len(t.Removed) > 0 {
+		return fmt.Errorf("an update would remove or downgrade %s: %s", natural.List(t.Removed, 5), remedy)
+	}
+	if _, err := pkgmgr.Run(ctx, "cp", "--archive", "--reflink=auto", cacheDir+"/.", p.File("lists")); err != nil {
+		return fmt.Errorf("copy dnf's lists: %w", err)
+	}
+	again, err := resolveRPMs(ctx, installed, d.upgradeArgs(p, t.Changes))
+	if err != nil {
+		return err
+	}
+	if differ := slices.Concat(again.Lacks(t.Changes), t.Lacks(again.Changes), again.Removed); len(differ) > 0 {
+		return fmt.Errorf("dnf does not keep to its own plan for %s: %s", natural.List(differ, 5), remedy)
+	}
+	if !system.HasKernel(t.Changes) {
+		return nil
+	}
+	// rpm's test does not cover the initramfs, which a scriptlet builds.
+	needed := disk.LargestFile("/boot/vmlinuz-[1-9]*") + disk.LargestFile("/boot/initramfs-[1-9]*")
+	return pkgmgr.CheckFree("/boot", needed, "remove old kernels with `dnf remove --oldinstallonly`")
+}
+
+// upgradeArgs returns dnf's arguments for an upgrade that sees only the versions in changes, and cannot import a key.
+func (Manager) upgradeArgs(p pkgmgr.Patch, changes []model.PackageChange) []string {
+	builds := []string{"none-0-0"} // an empty list would include everything
+	for _, one := range changes {
+		if name, arch, _ := strings.Cut(one.Name, ":"); one.To != pkgmgr.Replaced {
+			builds = append(builds, strings.TrimSuffix(name+"-"+one.To+"."+arch, "."))
+		}
+	}
+	return []string{"--setopt=cachedir=" + p.File("lists"), "--setopt=*.metadata_expire=-1", "--setopt=check_config_file_age=0",
+		"--setopt=keepcache=1", "--setopt=*.gpgkey=", "--setopt=includepkgs=", "--setopt=*.includepkgs=",
+		"--setopt=*.includepkgs=" + strings.Join(builds, ","), "--color=never", "--nobest", "upgrade"}
+}
+
+// Download also has rpm test the transaction, which detects file conflicts and a lack of disk space.
+func (d Manager) Download(ctx context.Context, p pkgmgr.Patch, changes []model.PackageChange) error {
+	_, err := pkgmgr.Run(ctx, "dnf", append(d.upgradeArgs(p, changes), "--assumeyes", "--quiet", "--setopt=tsflags=test")...)
+	return pkgmgr.WithRemedy(err, "")
+}
+
+// KeptBack implements pkgmgr.Manager.
+func (d Manager) KeptBack(ctx context.Context, p pkgmgr.Patch, installed pkgmgr.Versions, changes []model.PackageChange) ([]string, error) {
+	t, err := resolveRPMs(ctx, installed, append(d.upgradeArgs(p, changes), "--cacheonly"))
+	return t.Lacks(changes), err
+}
+
+// Barred implements pkgmgr.Manager.
+func (d Manager) Barred(ctx context.Context, p pkgmgr.Patch, installed pkgmgr.Versions, changes []model.PackageChange) ([]string, error) {
+	t, err := resolveRPMs(ctx, installed, append(d.upgradeArgs(p, changes), "--cacheonly"))
+	return t.Lacks(slices.DeleteFunc(slices.Clone(changes), system.IsNew)), err
+}
+
+// Script returns the shell lines that install changes. On a retry, they fail if the interrupted transaction
+// left two versions of a package, which an operator has to repair.
+func (d Manager) Script(p pkgmgr.Patch, _ system.Config, changes []model.PackageChange) (string, error) {
+	return `[ ! -e attempt.2 ] || dnf --disablerepo='*' check --duplicates ||
+	finish "the check after an interruption, which needs 'dnf remove --duplicates',"
+dnf --assumeyes --cacheonly ` + pkgmgr.Quoted(d.upgradeArgs(p, changes)) + ` || finish dnf`, nil
+}

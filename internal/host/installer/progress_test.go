@@ -1,0 +1,111 @@
+package installer
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/pkgmgr"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/host/undo"
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
+	"github.com/theseusd/theseus/model"
+)
+
+func TestInstall_RetriesOnce(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		p := aptPatch(h)
+		for _, step := range []struct {
+			unit    fakehost.Props
+			starts  bool
+			failure string
+		}{
+			{fakehost.Inactive, true, ""},
+			{fakehost.Props{"ActiveState": "active"}, false, ""},
+			{fakehost.Props{"ActiveState": "inactive", "Job": fakehost.Job{ID: 1}, "FragmentPath": "/run/unit"}, false, ""},
+			{fakehost.Props{"Job": fakehost.Job{}}, true, ""},
+			{nil, false, "interrupted twice"},
+		} {
+			h.Unit(installUnit, step.unit)
+			got, err := Advance(h.Context(), p, system.Config{}, append(libUpdate, model.PackageChange{Name: "removed", From: "1", To: "2"}))
+			h.Check(err)
+			h.Says(got.Failure, step.failure)
+			fakehost.Equal(h, got.Done, step.failure != "")
+			fakehost.Equal(h, strings.Contains(h.Calls(), "systemd-run"), step.starts)
+		}
+		pins := h.Read("/patch/preferences")
+		h.Says(pins, "Package: lib\nPin: version 2")
+		fakehost.Equal(h, strings.Contains(pins, "removed"), false)
+	})
+}
+
+func TestInstall_WaitsForLock(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		p := aptPatch(h)
+		h.Lock("/var/lib/dpkg/lock")
+		got, err := Advance(h.Context(), p, system.Config{}, libUpdate)
+		h.Check(err)
+		h.Says(got.Waits, "apt's lock is held")
+		fakehost.Equal(h, p.Begun(), false)
+	})
+}
+
+func TestInstall_WaitsForSkippedCheck(t *testing.T) {
+	fakehost.Each(t, map[string]string{"patch": "", "undo": "/patch/" + pkgmgr.UndoRecord + "={}"}, func(h *fakehost.Host, record string) {
+		p := aptPatch(h)
+		h.Files(record)
+		h.Lock("/var/lib/dpkg/lock")
+		h.Check(Recheck(h.Context(), p, system.Config{}, libUpdate))
+		h.Files("-/var/lib/dpkg/lock")
+		got, err := Advance(h.Context(), p, system.Config{}, libUpdate)
+		h.Check(err)
+		h.Says(got.Waits, "checked again")
+		fakehost.Equal(h, p.Begun(), false)
+	})
+}
+
+func TestInstall_InterruptedUndoOfEarlierPatch(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		p := undo.Patch(aptPatch(h))
+		h.Files(p.File("attempt.1"), p.File(pkgmgr.UndoRecord)+`={"run":"first"}`, undo.KeptDir+undo.KeptRecord+`={"run":"second"}`)
+		got, err := Advance(h.Context(), p, system.Config{}, libUpdate)
+		h.Check(err)
+		h.Says(got.Failure, "no longer holds")
+		fakehost.Equal(h, strings.Contains(h.Calls(), "systemd-run"), false)
+	})
+}
+
+func TestInstall_Outcome(t *testing.T) {
+	type testCase struct{ result, installed, failure string }
+	fakehost.Each(t, map[string]testCase{
+		"installed":     {"", "2", ""},
+		"newer by hand": {"", "3", ""},
+		"unchanged":     {"", "1", "lib is not at version 2"},
+		"failed":        {"apt-get", "2", "apt-get failed: E: cause"},
+	}, func(h *fakehost.Host, c testCase) {
+		p := aptPatch(h)
+		h.Files("/patch/result="+c.result, "/patch/install.log=E: cause")
+		h.Prints("dpkg-query", "installed lib all "+c.installed)
+		got, err := Advance(h.Context(), p, system.Config{}, append(libUpdate, model.PackageChange{Name: "dependency", To: "1"}))
+		h.Check(err)
+		h.Says(got.Failure, c.failure)
+		fakehost.Equal(h, []bool{got.Done, p.Succeeded(), disk.Exists(p.Repository())}, []bool{true, c.failure == "", c.failure != ""})
+		_, err = p.Changed(h.Context(), libUpdate) // without presentFile, as an earlier release left it
+		h.Check(err)
+	})
+}
+
+func TestInstall_Launch(t *testing.T) {
+	type testCase struct{ call, complaint, failure string }
+	fakehost.Each(t, map[string]testCase{
+		"systemd 239": {"systemd-run OOMPolicy", "Unknown assignment: OOMPolicy=continue", ""},
+		"no bus":      {"systemd-run", "Failed to connect to bus", "could not be started...Failed to connect to bus"},
+	}, func(h *fakehost.Host, c testCase) {
+		p := aptPatch(h)
+		h.Answer(c.call, "echo "+c.complaint+" >&2; exit 1")
+		got, err := Advance(h.Context(), p, system.Config{}, libUpdate)
+		h.Check(err)
+		h.Says(got.Failure, c.failure)
+		fakehost.Equal(h, p.Begun(), c.failure == "")
+	})
+}

@@ -1,0 +1,5 @@
+//go:build !thorough
+
+package installer
+
+const aptSeeds, dnfSeeds = 8, 2

@@ -1,0 +1,3 @@
+package pkgmgr
+
+var Overtaken = overtaken

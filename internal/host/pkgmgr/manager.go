@@ -1,0 +1,140 @@
+// Package pkgmgr defines a package manager, and holds the code that apt and dnf share: the directory of a patch,
+// transactions, and the record of refreshes.
+package pkgmgr
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/theseusd/theseus/internal/host/cve"
+	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/os/proc"
+	"github.com/theseusd/theseus/model"
+)
+
+// Manager is the host's package manager.
+type Manager interface {
+	// Check returns an error if the package database is broken.
+	Check(ctx context.Context) error
+	// CheckLocks returns an error if a process holds one of the package manager's locks. The error names the
+	// process.
+	CheckLocks() error
+	// Pending returns the updates of installed packages, including those that a patch leaves out. It does not
+	// Refresh the package lists.
+	Pending(ctx context.Context, c system.Config) (Updates, error)
+	// Files returns the files of the packages in changes, as they are installed now.
+	Files(ctx context.Context, changes []model.PackageChange) (map[string]bool, error)
+	// WantsReboot reports whether the package manager asks for a reboot, and why. It supplements kernel.NeedsReboot.
+	WantsReboot(ctx context.Context) (model.Need, string)
+	// Warnings reports outdated package lists, and programs that would restart services or reboot without
+	// asking the cluster.
+	Warnings(ctx context.Context) []string
+
+	// Resolve refreshes the package lists and copies them to p. It returns the packages that an installation
+	// will change, and the names of those whose updates it leaves out.
+	Resolve(ctx context.Context, p Patch, c system.Config, securityOnly bool) (changes []model.PackageChange, leftOut []string, err error)
+	// Download fetches the packages that Resolve returned into p.
+	Download(ctx context.Context, p Patch, changes []model.PackageChange) error
+
+	// Refresh refreshes the host's package lists, without making an operator's command fail.
+	Refresh(ctx context.Context) error
+	// ListsDate returns a time at which the lists were current, whoever has fetched them, or the zero time.
+	ListsDate() time.Time
+	// ReadFixes reads the CVE ids of changes; see Patch.ReadFixes. It may reuse known, and leaves out the changes that it has not tried.
+	ReadFixes(ctx context.Context, p Patch, changes []model.PackageChange, known cve.Readings, fetch bool) (cve.Readings, error)
+	// Mentions is Mentions for packages that are installed.
+	Mentions(ctx context.Context, id string, packages Versions) ([]system.Mention, error)
+	// Script returns the shell lines that install changes.
+	Script(p Patch, c system.Config, changes []model.PackageChange) (string, error)
+	// Barred names the frozen changes that the package manager's settings no longer allow.
+	Barred(ctx context.Context, p Patch, installed Versions, changes []model.PackageChange) ([]string, error)
+	// Sources returns the source package of each installed package, as far as it is known.
+	Sources(ctx context.Context) map[string]string
+	// Versions returns the installed versions.
+	Versions(ctx context.Context) (Versions, error)
+	// KeptBack names the frozen changes that an installation would not make now.
+	KeptBack(ctx context.Context, p Patch, installed Versions, changes []model.PackageChange) ([]string, error)
+	// Compare orders two versions. A patch moves to the higher one.
+	Compare(a, b string) int
+	// StateFiles returns patterns for the files whose timestamps change whenever the result of Pending may have changed.
+	StateFiles() []string
+}
+
+// Unsupported is the error for a host whose package manager Theseus cannot use.
+type Unsupported string
+
+func (e Unsupported) Error() string { return string(e) }
+func (Unsupported) Unwrap() error   { return errors.ErrUnsupported }
+
+// StateKey changes whenever the results of Pending or Installed may have changed.
+func StateKey(m Manager) string { return disk.FilesKey(append(m.StateFiles(), system.ConfigFile)...) }
+
+// Versions holds the installed version of each package, under its name with and without ":architecture".
+type Versions map[string]string
+
+// Has reports whether a change has been made.
+func (v Versions) Has(one model.PackageChange) bool {
+	removed := v[one.Name] == "" && system.IsRemoval(one)
+	return removed || cmp.Or(v[one.Name], Replaced) == one.To
+}
+
+// Installed returns the version of each installed package, by name:architecture.
+func Installed(ctx context.Context, m Manager) (map[string]string, error) {
+	all, err := m.Versions(ctx)
+	maps.DeleteFunc(all, func(name, _ string) bool { return !strings.Contains(name, ":") })
+	return all, err
+}
+
+// CheckLocks returns an error if a process has locked one of the files. The error names the process.
+func CheckLocks(program string, paths ...string) error {
+	for _, path := range paths {
+		f, err := os.Open(path)
+		if err != nil {
+			continue // the package manager creates the file when it needs it
+		}
+		lock := unix.Flock_t{Type: unix.F_WRLCK}
+		err = unix.FcntlFlock(f.Fd(), unix.F_GETLK, &lock)
+		if f.Close(); err == nil && lock.Type != unix.F_UNLCK {
+			return fmt.Errorf("%s's lock is held by process %d (%s)", program, lock.Pid, proc.Name(int(lock.Pid)))
+		}
+	}
+	return nil
+}
+
+// PathSet returns the set of paths in a list. It also adds each path with the prefix /usr, because with a
+// merged /usr a package may list /usr/lib/x as /lib/x.
+func PathSet(list string) map[string]bool {
+	paths := map[string]bool{}
+	for line := range strings.Lines(list) {
+		path := strings.TrimSuffix(line, "\n")
+		paths[path], paths["/usr"+path] = true, true
+	}
+	return paths
+}
+
+// Distribution returns the name and release of the operating system, or "".
+func Distribution() string { return OSRelease("PRETTY_NAME") }
+
+// OSRelease returns a field of /etc/os-release, or "".
+func OSRelease(field string) string { return disk.LastSetting("/etc/os-release", field+"=") }
+
+// Mentions looks for a CVE id in the changelogs of installed packages. It leaves out a package without a readable
+// changelog, and needs no root.
+func Mentions(ctx context.Context, m Manager, id string, names []string) ([]system.Mention, error) {
+	installed, err := m.Versions(ctx)
+	maps.DeleteFunc(installed, func(name, _ string) bool { return !slices.Contains(names, name) })
+	if err != nil || len(installed) == 0 {
+		return nil, err
+	}
+	return m.Mentions(ctx, id, installed)
+}

@@ -1,0 +1,54 @@
+package pkgmgr
+
+import (
+	"context"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
+	"github.com/theseusd/theseus/model"
+)
+
+// fixedVersions is a package manager that only knows the installed versions.
+type fixedVersions struct {
+	Manager
+	installed Versions
+}
+
+func (m fixedVersions) Versions(context.Context) (Versions, error) { return m.installed, nil }
+
+func TestChanged_OmitsManualUpdates(t *testing.T) {
+	frozen := []model.PackageChange{{Name: "patched", From: "1", To: "2"}, {Name: "by-hand", From: "1", To: "2"}, {Name: "failed", From: "1", To: "2"}}
+	installed := Versions{"patched": "1", "by-hand": "2", "failed": "1"}
+	p := Patch{Dir: t.TempDir(), Manager: fixedVersions{installed: installed}}
+	fakehost.DeepEqual(t, p.NotePresent(installed, frozen), nil)
+	fakehost.DeepEqual(t, os.WriteFile(p.File("attempt.1"), nil, 0o600), nil)
+	installed["patched"] = "2"
+	fakehost.DeepEqual(t, p.NotePresent(installed, frozen), nil) // the second attempt, after a power cut
+	changed, err := p.Changed(t.Context(), frozen)
+	fakehost.DeepEqual(t, err, nil)
+	fakehost.DeepEqual(t, changed, frozen[:1])
+}
+
+func TestQuoted_NotInterpretedByShell(t *testing.T) {
+	const text = `it's $(id) "x" *`
+	out, err := Run(t.Context(), "sh", "-c", "printf '[%s]' "+Quoted([]string{text, ""}))
+	fakehost.DeepEqual(t, err, nil)
+	fakehost.DeepEqual(t, out, "["+text+"][]")
+}
+
+func TestQuoteCause_HidesPassword(t *testing.T) {
+	got := QuoteCause("Hit:1 x\nE: Failed to fetch https://user:hunter2secret@mirror.example/InRelease  401\nReading package lists...\n")
+	if !strings.HasPrefix(got, "E: Failed to fetch") || strings.Contains(got, "hunter2secret") || strings.Contains(got, "Reading") {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestQuoteCause_SkipsWarnings(t *testing.T) {
+	got := QuoteCause("dpkg: warning: downgrading a from 2 to 1\ndpkg: trying script from the new package instead ...\n" +
+		"dpkg: ... it looks like that went OK\nSetting up a (1) ...\ncannot migrate\ndpkg: error processing package a (--configure):\n")
+	if want := "cannot migrate dpkg: error processing package a (--configure):"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -1,5 +1,0 @@
-//go:build thorough
-
-package system
-
-const aptSeeds, dnfSeeds = 300, 100

@@ -1,0 +1,287 @@
+package undo
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host/apt"
+	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/pkgmgr"
+	"github.com/theseusd/theseus/internal/host/repack"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/service/tree"
+	"github.com/theseusd/theseus/model"
+)
+
+// Keep secures the installed versions of the packages in changes, whose updates must have been downloaded. It completes and
+// saves k. If k.Run is "", it only finds out which could be secured. programs are those of the host's services.
+func Keep(ctx context.Context, p pkgmgr.Patch, c system.Config, k Kept, changes []model.PackageChange, programs []string) error {
+	k.State = keptState(c)
+	k.Copied = time.Now()
+	installed, err := p.Manager.Versions(ctx)
+	if err != nil {
+		return err
+	}
+	for _, one := range slices.DeleteFunc(p.Remaining(installed, changes), installed.Has) {
+		one.From = installed[one.Name] // another patch may have come between
+		k.Packages = append(k.Packages, keptPackage{PackageChange: one})
+	}
+	w := keeper{Kept: k, patch: p, dir: p.File("kept")}
+	if err := w.clear(); err != nil {
+		return err
+	}
+	if p.Manager != (apt.Manager{}) {
+		k.giveUp("there is no undo with dnf")
+	} else if len(k.Packages) > 0 {
+		if err := w.keep(ctx, c, programs); err != nil {
+			return fmt.Errorf("keep the old versions: %w", err)
+		}
+	}
+	if k.Run != "" {
+		if err := tree.Sync(w.dir); err != nil {
+			return err
+		}
+	}
+	return writeJSON(w.dir+KeptRecord, k)
+}
+
+// keeper fills the directory of a way back.
+type keeper struct {
+	Kept
+	patch               pkgmgr.Patch
+	dir                 string
+	old, archived, next entries // archived is apt's view of the old versions
+}
+
+func (w keeper) clear() error {
+	if err := os.RemoveAll(w.dir); err != nil {
+		return err
+	}
+	for _, name := range []string{keptDebs, keptRepack, keptConfig} {
+		if err := os.MkdirAll(w.dir+name, 0o700); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (w keeper) keep(ctx context.Context, c system.Config, programs []string) error {
+	if err := w.read(ctx); err != nil {
+		return err
+	}
+	running := runningPrograms(programs)
+	for _, one := range w.going() {
+		var files []repack.File
+		if e := w.old[one.Name]; e.Present() {
+			one.Old = e.Package
+			files, _ = e.Files() // secure reports the error
+		}
+		one.Conffiles = slices.Sorted(maps.Keys(w.old[one.Name].Conffiles()))
+		one.Stays, one.Doubt = whyUnsafe(one.PackageChange, files, running)
+	}
+	w.markTied(w.old.with(w.next))
+	w.fit()
+	w.fetch(ctx)
+	modes := map[string]map[string]string{}
+	for _, one := range w.updates() {
+		var err error
+		if modes[one.Name], err = w.secure(ctx, one); err != nil {
+			one.Stays = "the old version cannot be kept: " + err.Error()
+		}
+	}
+	w.markTied(w.old.with(w.next))
+	manual, err := pkgmgr.Run(ctx, "apt-mark", "showmanual")
+	if err != nil {
+		return err
+	}
+	for _, one := range w.going() {
+		one.Secured = true
+		one.Manual = slices.Contains(strings.Fields(manual), one.Name)
+		os.Link(w.nextDeb(one.Name), w.dir+keptDebs+debName(w.next[one.Name])) // without it, the next patch has other sources
+	}
+	w.applyDoubts(c)
+	w.markTied(w.old.with(w.next))
+	return writeJSON(w.dir+keptModes, modes)
+}
+
+func (w *keeper) read(ctx context.Context) (err error) {
+	var old, next []string
+	for _, one := range w.Packages {
+		next = append(next, one.Name+"="+one.To)
+		if !system.IsNew(one.PackageChange) {
+			old = append(old, one.Name+"="+one.From)
+		}
+	}
+	if w.old, err = readDatabase(ctx); err != nil {
+		return err
+	}
+	show := append(apt.Options(w.patch), "show")
+	if w.next, err = readEntries(ctx, "apt-cache", slices.Concat(show, next)...); err != nil || len(old) == 0 {
+		return err
+	}
+	w.archived, err = readEntries(ctx, "apt-cache", slices.Concat(show, old)...)
+	return err
+}
+
+// updates returns the packages that go back to an old deb.
+func (k Kept) updates() []*keptPackage {
+	return slices.DeleteFunc(k.going(), func(one *keptPackage) bool { return system.IsNew(one.PackageChange) })
+}
+
+// debName returns the name that apt gives to a download.
+func debName(e repack.Entry) string {
+	return e.Name + "_" + strings.ReplaceAll(e.Version, ":", "%3a") + "_" + e.Arch + ".deb"
+}
+
+func (w keeper) nextDeb(name string) string {
+	if file := w.patch.File("debs/" + debName(w.next[name])); disk.Exists(file) {
+		return file
+	}
+	return filepath.Join(w.patch.Repository(), filepath.Base(w.next[name].Field("Filename")))
+}
+
+// atHand returns the old deb of a package from the last patch or from apt's cache, or "".
+func (w keeper) atHand(name string) string {
+	for _, dir := range []string{KeptDir + keptDebs, "/var/cache/apt/archives/"} {
+		if file := dir + debName(w.old[name]); disk.Exists(file) {
+			return file
+		}
+	}
+	return ""
+}
+
+func (w keeper) inArchive(name string) bool { return w.archived[name].Field("Filename") != "" }
+
+// fit gives up the largest packages until there is space for the others.
+func (w keeper) fit() {
+	size := func(one *keptPackage) int64 { return number(w.old[one.Name], "Installed-Size") }
+	var why string
+	for len(w.going()) > 0 {
+		err := pkgmgr.CheckFree(filepath.Dir(w.patch.Dir), w.space(), "free some space")
+		if err == nil {
+			return
+		}
+		largest := slices.MaxFunc(w.going(), func(a, b *keptPackage) int { return cmp.Compare(size(a), size(b)) })
+		why = cmp.Or(why, "with their old versions, "+err.Error())
+		largest.Stays = why
+	}
+}
+
+func number(e repack.Entry, field string) int64 {
+	n, _ := strconv.ParseInt(e.Field(field), 10, 64) // an invalid size counts as 0, as it does in apt
+	return n
+}
+
+// space returns the bytes that the old versions may take, plus those that CheckSpace has found for the installation.
+func (w keeper) space() int64 {
+	var size, largest int64
+	for _, one := range w.Packages {
+		unpacked := number(w.next[one.Name], "Installed-Size") << 10
+		largest = max(largest, unpacked)
+		if system.IsNew(one.PackageChange) {
+			size += unpacked
+		} else if one.Stays == "" {
+			size += number(w.old[one.Name], "Installed-Size") << 10 // a repack may not compress
+		}
+		if !disk.Exists(w.nextDeb(one.Name)) {
+			size += number(w.next[one.Name], "Size")
+		}
+	}
+	return size + largest + apt.SpareSpace
+}
+
+// fetch gets the old debs that still exist. It ignores failures, since secure repacks the others.
+func (w keeper) fetch(ctx context.Context) {
+	if w.Run == "" {
+		return
+	}
+	var wanted []string
+	for _, one := range w.updates() {
+		from, to := w.atHand(one.Name), w.dir+keptDebs+debName(w.old[one.Name])
+		if from != "" && os.Link(from, to) != nil {
+			apt.CopyChecked(from, to, "")
+		} else if from == "" && w.inArchive(one.Name) {
+			wanted = append(wanted, one.Name+"="+one.From)
+		}
+	}
+	if len(wanted) > 0 { // apt downloads as its own user, who may write only there
+		const script = `cd "$0" && { to=$1; shift; apt-get "$@"; mv ./*.deb "$to"; }`
+		pkgmgr.Run(ctx, "sh", slices.Concat([]string{"-c", script, w.patch.File("debs/partial"), w.dir + keptDebs},
+			apt.Options(w.patch), []string{"download"}, wanted)...)
+	}
+}
+
+// secure checks the old deb of a package or repacks it, and copies its configuration. It returns the modes of its other files.
+func (w keeper) secure(ctx context.Context, one *keptPackage) (modes map[string]string, err error) {
+	e := w.old[one.Name]
+	if w.Run == "" && (w.atHand(one.Name) != "" || w.inArchive(one.Name)) {
+		return nil, nil
+	}
+	one.File = keptDebs + debName(e)
+	if !disk.Exists(w.dir+one.File) || !e.CameFrom(ctx, w.dir+one.File) {
+		os.Remove(w.dir + one.File) // it only frees space
+		if err := e.Verify(); err != nil {
+			return nil, fmt.Errorf("no source has its deb, and %w", err)
+		}
+		if w.Run == "" {
+			return nil, nil
+		}
+		one.File = keptRepack + debName(e)
+		if err := e.Build(ctx, w.dir+one.File, w.nextDeb(one.Name)); err != nil {
+			os.Remove(w.dir + one.File)
+			return nil, err
+		}
+	}
+	if one.Digest, _, err = disk.HashFile(w.dir + one.File); err != nil {
+		return nil, err
+	}
+	if err := copyConfig(ctx, w.dir, one.Conffiles, time.Time{}); err != nil {
+		return nil, err
+	}
+	return modesOf(e)
+}
+
+// copyConfig copies those of files that have changed after since into the way back in dir.
+func copyConfig(ctx context.Context, dir string, files []string, since time.Time) error {
+	files = slices.DeleteFunc(slices.Clone(files), func(file string) bool { return !disk.ChangedAfter(file, since) })
+	if len(files) == 0 {
+		return nil
+	}
+	// The cp of Debian 12 fails in any other directory.
+	script := `cd / && cp --archive --remove-destination --parents -t "$0" "$@"`
+	if !since.IsZero() { // otherwise Keep syncs all
+		script += ` && for file; do [ -L "$file" ] || sync "$0$file" || exit; done`
+	}
+	_, err := pkgmgr.Run(ctx, "sh", append([]string{"-c", script, dir + keptConfig}, files...)...)
+	return err
+}
+
+// ConfirmKept is the last look at a prepared way back. Another package manager may have run while the patch waited for its lock.
+func ConfirmKept(ctx context.Context, p pkgmgr.Patch, c system.Config, installed pkgmgr.Versions) error {
+	k, current, err := Prepared(p, c)
+	if err != nil || k.Run == "" {
+		return err
+	}
+	var conffiles []string
+	for _, one := range k.Packages {
+		conffiles = append(conffiles, one.Conffiles...)
+	}
+	if err := copyConfig(ctx, p.File("kept"), conffiles, k.Copied); err != nil || current {
+		return err
+	}
+	for i, one := range k.Packages {
+		if one.Secured && installed[one.Name] != one.From {
+			k.Packages[i].Secured = false
+			k.Packages[i].Stays = "changed by another program just before the patch"
+		}
+	}
+	return writeJSON(p.File("kept")+KeptRecord, k)
+}

@@ -1,0 +1,237 @@
+package undo
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host/apt"
+	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/pkgmgr"
+	"github.com/theseusd/theseus/internal/host/repack"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/os/deb"
+	"github.com/theseusd/theseus/internal/os/durable"
+	"github.com/theseusd/theseus/model"
+)
+
+// KeptDir holds the way back from the host's last patch. Only root can read it. A patch prepares it in its own directory,
+// and moves it here when its installation begins.
+const KeptDir = system.PatchDir + "/kept"
+
+// The contents of such a directory.
+const (
+	KeptRecord = "/kept.json"
+	keptModes  = "/modes.json" // by package and file, the result of modeOf
+	keptBegun  = "/begun"      // its time is the start of the installation; it lists the links that enable units
+	keptEnded  = "/ended"      // the same for the end of the package manager
+	keptDebs   = "/debs/"      // the old and the new debs; the new ones are the next patch's way back
+	keptRepack = "/repacked/"
+	keptConfig = "/config" // the old configuration files, below their paths
+)
+
+const listLinks = `{ find /etc/systemd/system -type l || :; }`
+
+// KeepScript is the line of the installation's script that replaces KeptDir, and EndedScript the one that follows the package manager.
+const (
+	KeepScript = `[ ! -d kept ] || { : >keeps && ` + listLinks + ` >kept` + keptBegun + ` && rm -rf ` + KeptDir + ` && mv kept ` + KeptDir +
+		` && sync ` + KeptDir + keptBegun + ` ` + KeptDir + ` ` + system.PatchDir + ` .; } || finish "the move of the old versions"`
+	EndedScript = `[ ! -e keeps ] || [ -d kept ] || [ -e after.begun ] || ` + listLinks + ` >` + KeptDir + keptEnded
+)
+
+// Kept describes the way back from a patch.
+type Kept struct {
+	Run      string        `json:"run"`
+	State    string        `json:"state"` // see keptState
+	Packages []keptPackage `json:"packages"`
+	Units    []string      `json:"units"`  // those that were active before the patch
+	Copied   time.Time     `json:"copied"` // the configuration files were copied after this time
+	Begun    time.Time     `json:"begun,omitzero"`
+}
+
+type keptPackage struct {
+	model.PackageChange
+	Stays     string      `json:"stays,omitempty"`   // why it cannot go back
+	Doubt     string      `json:"doubt,omitempty"`   // see whyUnsafe
+	Secured   bool        `json:"secured,omitempty"` // it could go back, but for its own or another's Doubt
+	Old       deb.Package `json:"old,omitzero"`
+	File      string      `json:"file,omitempty"` // the old deb, below the directory
+	Digest    []byte      `json:"digest,omitempty"`
+	Manual    bool        `json:"manual,omitempty"` // apt's mark
+	Conffiles []string    `json:"conffiles,omitempty"`
+}
+
+// LastKept reads KeptDir. It returns the zero Kept if there is none.
+func LastKept() (Kept, error) {
+	k, err := readJSON[Kept](KeptDir + KeptRecord)
+	if info, err := os.Stat(KeptDir + keptBegun); err == nil {
+		k.Begun = info.ModTime()
+	}
+	return k, err
+}
+
+// keptState changes when a way back has to be prepared again.
+func keptState(c system.Config) string {
+	var changed time.Time
+	if info, err := os.Stat(apt.DpkgStatus); err == nil {
+		changed = info.ModTime()
+	}
+	return fmt.Sprint(changed.UnixNano(), c.UndoAnySeries) + strings.Join(c.UndoExclude, " ")
+}
+
+// Prepared returns the way back from a patch that has not begun, and whether it still fits the host.
+func Prepared(p pkgmgr.Patch, c system.Config) (k Kept, current bool, err error) {
+	k, err = readJSON[Kept](p.File("kept") + KeptRecord)
+	return k, k.State == keptState(c), err
+}
+
+// Stays groups the packages that cannot go back by their reasons.
+func (k Kept) Stays() (all []model.Staying) {
+	for _, one := range k.Packages {
+		if i := slices.IndexFunc(all, func(s model.Staying) bool { return s.Why == one.Stays }); i >= 0 {
+			all[i].Packages = append(all[i].Packages, one.Name)
+		} else if one.Stays != "" {
+			all = append(all, model.Staying{Packages: []string{one.Name}, Why: one.Stays})
+		}
+	}
+	return all
+}
+
+// going returns the packages that can go back.
+func (k Kept) going() (all []*keptPackage) {
+	for i := range k.Packages {
+		if k.Packages[i].Stays == "" {
+			all = append(all, &k.Packages[i])
+		}
+	}
+	return all
+}
+
+func (k Kept) giveUp(why string) {
+	for _, one := range k.going() {
+		one.Stays = why
+	}
+}
+
+// entries holds packages by apt's names.
+type entries map[string]repack.Entry
+
+func readEntries(ctx context.Context, program string, args ...string) (entries, error) {
+	native, err := pkgmgr.Run(ctx, "dpkg", "--print-architecture")
+	if err != nil {
+		return nil, err
+	}
+	out, err := pkgmgr.Run(ctx, program, args...)
+	return repack.Parse(out, strings.TrimSpace(native)), err
+}
+
+func readDatabase(ctx context.Context) (entries, error) {
+	return readEntries(ctx, "dpkg-query", "--status")
+}
+
+// markTied makes the packages stay that form a set with one that stays. patched holds the host's packages after the patch.
+func (k Kept) markTied(patched entries) {
+	host, back := map[string]deb.Package{}, map[string]deb.Package{}
+	for name, e := range patched {
+		if e.Present() {
+			host[name] = e.Package
+		}
+	}
+	var stay []string
+	for _, one := range k.Packages {
+		if one.Stays == "" {
+			back[one.Name] = one.Old
+		} else if patched[one.Name].Present() {
+			stay = append(stay, one.Name)
+		}
+	}
+	tied := deb.Tied(host, back, stay)
+	for _, one := range k.going() {
+		one.Stays = tied[one.Name]
+	}
+}
+
+// narrow reduces k to the packages that differ from their old state, and marks those that can no longer go back. It
+// returns the changes that it has dropped.
+func (k *Kept) narrow(now entries) (old []model.PackageChange) {
+	var changed []keptPackage
+	for _, one := range k.Packages {
+		switch e := now[one.Name]; {
+		case system.IsNew(one.PackageChange) && !e.Present(), e.Version == one.From && e.Is("installed", "triggers-pending", "triggers-awaited"):
+			old = append(old, one.PackageChange)
+			continue
+		case one.Stays != "":
+		case !e.Present() || e.Version != one.To && e.Version != one.From:
+			one.Stays = "changed again since the patch"
+		case e.Is("hold"):
+			one.Stays = "held; `apt-mark unhold` allows the undo"
+		case one.File != "" && !disk.Exists(KeptDir+one.File):
+			one.Stays = "the old deb is no longer in " + KeptDir
+		}
+		changed = append(changed, one)
+	}
+	k.Packages = changed
+	k.markTied(now)
+	return old
+}
+
+// Status describes the way back from the host's last patch.
+func Status(ctx context.Context, c system.Config) (s model.UndoStatus, err error) {
+	k, err := LastKept()
+	if err != nil || k.Run == "" {
+		return s, err
+	}
+	k.applyDoubts(c)
+	s.Patched = k.Begun.UTC().Format(time.RFC3339)
+	if len(k.going()) > 0 { // never with dnf
+		now, err := readDatabase(ctx)
+		if err != nil {
+			return s, err
+		}
+		s.Reverted = k.narrow(now)
+	}
+	s.Stays = k.Stays()
+	for _, one := range k.going() {
+		s.Packages = append(s.Packages, one.PackageChange)
+	}
+	debs, _ := filepath.Glob(KeptDir + "/*/*.deb") // the pattern is valid
+	for _, file := range debs {
+		s.Bytes += disk.LargestFile(file)
+	}
+	return s, nil
+}
+
+// with returns all with the entries of others in place of its own.
+func (all entries) with(others entries) entries {
+	joined := maps.Clone(all)
+	maps.Copy(joined, others)
+	return joined
+}
+
+// readJSON returns the zero value for a missing file.
+func readJSON[T any](file string) (value T, err error) {
+	raw, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return value, nil
+	}
+	if err == nil && json.Unmarshal(raw, &value) != nil {
+		err = model.Problemf(model.Refused, "%s is damaged: delete it, which gives up the undo of that patch", file)
+	}
+	return value, err
+}
+
+func writeJSON[T any](file string, value T) error {
+	raw, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+	return durable.WriteBytes(file, 0o600, raw)
+}

@@ -1,0 +1,101 @@
+package undo
+
+import (
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/repack"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/os/proc"
+	"github.com/theseusd/theseus/internal/service/recipes"
+	"github.com/theseusd/theseus/model"
+)
+
+var (
+	// bootPackage matches, beside the kernels and the microcode, the packages whose effect only a boot would show.
+	bootPackage = regexp.MustCompile(`^(linux-headers-|grub2?-|shim(-|$)|systemd-boot)`)
+	// oneWayServer matches the servers that mark or migrate their data in any release, and do not support a lower one afterwards.
+	oneWayServer = regexp.MustCompile(`^((elasticsearch|kibana)(-oss)?|opensearch(-dashboards)?|wazuh-indexer|graylog-datanode|` +
+		`gitlab-[ce]e|mysql-(community-|commercial-)?server(-core)?(-[\d.]+)?|percona-(server|xtradb-cluster)-server)$`)
+	serviceFile = regexp.MustCompile(`/systemd/system/[^/]+\.service$|^/etc/init\.d/.`)
+)
+
+// whyUnsafe returns why the undo of a change is not known to be safe, or "". files are those of the installed package.
+// It returns a doubt instead if root may allow the undo.
+func whyUnsafe(one model.PackageChange, files []repack.File, programs map[string]bool) (why, doubt string) {
+	name := system.BareName(one.Name)
+	for _, pattern := range []*regexp.Regexp{system.KernelPackage, system.VersionedKernel, system.MicrocodePackage, bootPackage} {
+		if pattern.MatchString(name) {
+			return "kernels, microcode and boot loaders stay installed", ""
+		}
+	}
+	if isOneWay(one) {
+		return oneWay, ""
+	}
+	recipe := recipes.OfPackage(name)
+	from, to := recipes.SeriesStep(recipe, one.From, one.To)
+	step := fmt.Sprintf("the step from series %s to %s may change a daemon's data for good", from, to)
+	ofDaemon := func(f repack.File) bool {
+		return serviceFile.MatchString(f.Path) || programs[f.Place] || programs["/usr"+f.Place]
+	}
+	switch {
+	case recipe != "" && system.IsNew(one):
+		return "a new server may hold data", ""
+	case from == to:
+		return "", ""
+	case recipe != "":
+		return step, ""
+	case slices.ContainsFunc(files, ofDaemon):
+		return "", step + "; if it does not, list the package under undo-any-series in host.yaml"
+	}
+	return "", ""
+}
+
+const oneWay = "an older release may refuse the data that this one has opened"
+
+// isOneWay reports whether a change brings another release of a oneWayServer, and not only another build.
+func isOneWay(one model.PackageChange) bool {
+	from, _, _ := strings.Cut(one.From, "-")
+	to, _, _ := strings.Cut(one.To, "-")
+	return oneWayServer.MatchString(system.BareName(one.Name)) && from != to
+}
+
+// applyDoubts makes the secured packages stay that root has excluded, or not allowed to leave their series. markTied must follow.
+func (k Kept) applyDoubts(c system.Config) {
+	for i, one := range k.Packages {
+		switch {
+		case !one.Secured:
+		case isOneWay(one.PackageChange): // an earlier release has secured it
+			k.Packages[i].Stays = oneWay
+		case system.MatchesPackage(c.UndoExclude, one.Name):
+			k.Packages[i].Stays = "listed under undo-exclude in host.yaml"
+		case system.MatchesPackage(c.UndoAnySeries, system.BareName(one.Name)):
+			k.Packages[i].Stays = ""
+		default:
+			k.Packages[i].Stays = one.Doubt
+		}
+	}
+}
+
+// runningPrograms returns the files that the host's processes run, with scripts and jars, and the files in more.
+func runningPrograms(more []string) map[string]bool {
+	paths := slices.Clone(more)
+	for _, pid := range slices.DeleteFunc(proc.All(), proc.InContainer) {
+		for _, use := range proc.Code(pid) {
+			if use.Kind != proc.Mapped {
+				paths = append(paths, use.Path)
+			}
+		}
+	}
+	all := map[string]bool{}
+	for _, path := range paths {
+		if real, err := filepath.EvalSymlinks(path); err == nil && !disk.Exists(real+"/") {
+			all[real] = true
+		}
+	}
+	return all
+}
