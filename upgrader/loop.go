@@ -40,9 +40,9 @@ func (u *Upgrader) duties() []duty {
 		{"start a scheduled upgrade", u.startDue},
 		{"run the post hook after its turn", u.hooks.AfterTurn},
 		{"take its turn in a rolling restart", u.Restarts.TakeTurn},
-		{"enter or exit its host's maintenance", u.agent.Maintain},
+		{"enter or exit its host's maintenance", u.agent.Maintenance.Maintain},
 		{"run the prepare, unprepare and finalize commands of services", func(ctx context.Context, p ledger.Picture) (bool, error) {
-			return u.agent.RunOnce(ctx, p, u.Cluster.Leading())
+			return u.agent.Executor.RunOnce(ctx, p, u.Cluster.Leading())
 		}},
 		{"advance the upgrade", u.driver.Drive},
 		{"raise the protocol level and convert records after completion", u.Conversion.Convert},
@@ -124,7 +124,7 @@ func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, sleep t
 		}
 		u.Favor(ids)
 	}
-	u.agent.Tend(p)
+	u.agent.Executor.Tend(p)
 	u.prober.Heed(p.Daemon(), p.Record() == nil || schedule.Open(p.Record().Options, time.Now()))
 	for _, d := range duties {
 		u.loop.Busy(actLimit)
@@ -181,16 +181,16 @@ func (u *Upgrader) self(ctx context.Context, p ledger.Picture) model.Member {
 		self.Issues = append(self.Issues, u.Troubles()...)
 	}
 	if fsm.Gate(fsm.OpUpgradePass, p.Cluster) == nil {
-		self.Services = u.agent.Reported(p.Members[self.ID].Services)
+		self.Services = u.agent.Monitor.Reported(p.Members[self.ID].Services)
 		registered := func(in model.Instance) bool { return in.Registered }
 		if i := slices.IndexFunc(self.Services, registered); i >= 0 && fsm.Gate(fsm.OpHostsStart, p.Cluster) != nil {
 			u.troubles.note(ctx, "report its registered services", fmt.Errorf("%s is registered on this host, and the cluster ignores it at protocol level %d: complete an upgrade of every member to this release", self.Services[i].Service, p.Cluster.Level))
 			self.Services = append([]model.Instance(nil), slices.DeleteFunc(self.Services, registered)...)
 		}
-	} else if adopted, _ := u.agent.Instances(); len(adopted) > 0 {
+	} else if adopted, _ := u.agent.Monitor.Instances(); len(adopted) > 0 {
 		self.Issues = append(self.Issues, fmt.Sprintf("its host has adopted %s, and the cluster is at protocol level %d, which does not support services: complete an upgrade of every member to this release", adopted[0].Service, p.Cluster.Level))
 	}
-	addresses, err := u.agent.PeerAddresses(p.Members)
+	addresses, err := u.agent.Monitor.PeerAddresses(p.Members)
 	u.troubles.note(ctx, "compare its addresses with the peers of services", err)
 	self.PeerAddresses = addresses
 	for i, issue := range self.Issues { // match the stored form: a path may contain invalid UTF-8

@@ -74,7 +74,7 @@ func (u *Upgrader) needs(q readiness.Question) preflight.Needs {
 // readiness returns the configuration of this member's readiness checker.
 func (u *Upgrader) readiness() readiness.Config {
 	return readiness.Config{Self: u.Self, Cluster: u.Cluster, Records: u.Store, Comparer: u.comparer, TrialLimit: u.trials.Limit,
-		Machine: u.machine, Prerequisites: u.candidate.Prerequisites, Try: u.try, Estimate: u.Migrations.Estimate, Services: u.agent.Findings,
+		Machine: u.machine, Prerequisites: u.candidate.Prerequisites, Try: u.try, Estimate: u.Migrations.Estimate, Services: u.agent.Executor.Findings,
 		Restarting: u.restarting}
 }
 

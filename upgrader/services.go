@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -16,6 +15,8 @@ import (
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
+	"github.com/theseusd/theseus/upgrader/internal/services"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/trial"
 )
@@ -24,11 +25,11 @@ import (
 func (u *Upgrader) openServices() {
 	here := host.Config{Root: u.ServiceRoot, Member: u.Self.Name, Trust: u.Keys.Now}
 	calls := rootcall.Open(here)
-	u.agent = agent.New(agent.Config{Self: u.Self, Records: u.Store, Cluster: u.Cluster, DataDir: u.DataDir, Wake: u.loop.Wake, Log: u.Log,
+	u.agent = agent.New(&local.Config{Self: u.Self, Records: u.Store, Cluster: u.Cluster, DataDir: u.DataDir, Wake: u.loop.Wake, Log: u.Log,
 		Host: calls, Package: u.trustedArchive, System: calls, Offline: calls, Raft: u.Cluster, Stamp: calls.Stamp,
 		PackageStamp: func() string { return pkgmgr.StateKey(installer.Manager(system.Config{})) },
 		Quorum:       func(ctx context.Context, p ledger.Picture) error { return u.Absence.CheckQuorum(ctx, p, u.Self.ID) }})
-	u.keyRelay = &agent.KeyRelay{Agent: u.agent, Host: here}
+	u.keyRelay = &services.KeyRelay{Agent: u.agent.Services, Host: here}
 }
 
 // WatchServices probes this host and its services, and relays the cluster's key lists to the services, until
@@ -42,7 +43,9 @@ func (u *Upgrader) WatchServices(ctx context.Context) error {
 }
 
 // Services returns the adopted and registered services of the cluster, with the state of each host.
-func (u *Upgrader) Services(ctx context.Context) ([]model.Service, error) { return u.agent.List(ctx) }
+func (u *Upgrader) Services(ctx context.Context) ([]model.Service, error) {
+	return u.agent.Services.List(ctx)
+}
 
 // trustedArchive opens this member's copy of a package. It fails unless a currently trusted key has signed
 // the package.
@@ -57,19 +60,15 @@ func (u *Upgrader) trustedArchive(ctx context.Context, a model.Archive) (io.Read
 // unpack extracts this member's part of a package, and returns the reasons for a failure.
 func (u *Upgrader) unpack(ctx context.Context, a model.Archive) []string {
 	if !kind.OfArchive(a).MovesCluster {
-		return u.agent.Unpack(ctx, a)
+		return u.agent.Services.Unpack(ctx, a)
 	}
 	return u.candidate.Unpack(ctx, a)
 }
 
 // try runs the upgrade's trial run on this member, without recording the result.
 func (u *Upgrader) try(ctx context.Context, up *model.Upgrade) trial.Result {
-	switch k := kind.Of(up); {
-	case k.MovesCluster:
+	if kind.Of(up).MovesCluster {
 		return u.candidate.Try(ctx, up)
-	case !k.HasPasses:
-		return trial.Result{Note: "no trial run: `theseus host " + up.Archive.Hosts.Noun() + " --dry-run` shows the plan"}
 	}
-	began := time.Now()
-	return trial.Result{Findings: u.agent.Try(ctx, up), Took: time.Since(began)}
+	return u.agent.Executor.KindOf(up).Try(ctx, up)
 }

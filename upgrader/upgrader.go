@@ -37,6 +37,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/internal/agent"
 	"github.com/theseusd/theseus/upgrader/internal/hosts"
 	"github.com/theseusd/theseus/upgrader/internal/restart"
+	"github.com/theseusd/theseus/upgrader/internal/services"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/migrate"
@@ -167,7 +168,7 @@ type Upgrader struct {
 	troubles *troubles
 
 	agent     *agent.Agent
-	keyRelay  *agent.KeyRelay
+	keyRelay  *services.KeyRelay
 	trials    *trial.Runner
 	candidate *candidate.Examiner
 	holder    *turn.Holder
@@ -205,9 +206,9 @@ func New(c Config) *Upgrader {
 	u.Notifier = notify.New(notify.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Poster: post.New(), Log: c.Log})
 	u.Status = status.New(status.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Comparer: u.comparer, Notifications: notify.Issues,
 		Actions:    func(p ledger.Picture) []report.Action { return u.Control.Actions(p) },
-		Companions: func(p ledger.Picture) []string { return u.agent.Companions(p) },
-		Host:       func() *model.HostStatus { return u.agent.HostStatus() },
-		Instances:  func() ([]model.Instance, bool) { return u.agent.Instances() }})
+		Companions: func(p ledger.Picture) []string { return u.agent.Services.Companions(p) },
+		Host:       func() *model.HostStatus { return u.agent.Inventory.HostStatus() },
+		Instances:  func() ([]model.Instance, bool) { return u.agent.Monitor.Instances() }})
 	u.Migrations = migrate.New(migrate.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, DataDir: c.DataDir, Access: c.Access,
 		Package: u.pkg, Busy: u.loop.Busy, Log: c.Log})
 	u.Conversion = convert.New(convert.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster})
@@ -221,10 +222,12 @@ func New(c Config) *Upgrader {
 		Admit: admitted.Admit, Arriving: admitted.Arriving, Room: u.spaceRefusals, Completed: admitted.Completed, Log: c.Log})
 	u.openDuties()
 	u.Control = control.New(control.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Checker: u.Checker, Data: u.Migrations, Uploads: u.Uploads,
-		Deleted: u.cleaner.Dropped, Unwell: u.agent.Unwell})
-	u.Hosts = &hosts.Service{Records: c.Store, Cluster: c.Cluster, Checker: u.Checker, Agents: u.agent, Restarting: u.restarting, Log: c.Log}
-	u.Verifier = &verify.Verifier{Config: verify.Config{Cluster: c.Cluster, Records: c.Store, Canary: u.canary, Comparer: u.comparer, Services: u.agent, Hosts: u.agent}}
-	u.Absence = &absence.Judge{Records: c.Store, Cluster: c.Cluster, Services: u.agent}
+		Deleted: u.cleaner.Dropped, Unwell: u.agent.Services.Unwell})
+	u.Hosts = &hosts.Service{Records: c.Store, Cluster: c.Cluster, Checker: u.Checker,
+		Agents: u.agent.Hosts(), Restarting: u.restarting, Log: c.Log}
+	u.Verifier = &verify.Verifier{Config: verify.Config{Cluster: c.Cluster, Records: c.Store, Canary: u.canary, Comparer: u.comparer,
+		Services: u.agent.Services, Hosts: u.agent.Services}}
+	u.Absence = &absence.Judge{Records: c.Store, Cluster: c.Cluster, Services: u.agent.Services}
 	c.Cluster.Handle(verify.PathStanding, u.answerStanding)
 	c.Cluster.Handle(notify.PathTest, u.Notifier.AnswerTest)
 	return u
@@ -260,8 +263,9 @@ func (u *Upgrader) openDuties() {
 		Obstacles: func(ctx context.Context, p ledger.Picture, o start.Request) (model.Options, []model.Finding, error) {
 			return u.Checker.Obstacles(ctx, p, o, readiness.Quickly)
 		}})
-	u.driver = drive.New(drive.Config{Self: c.Self, Cluster: c.Cluster, Applied: c.Store.Applied, Daemon: daemonSubject{u}, Services: u.agent, Apart: u.comparer.Apart,
-		Near: u.holder.Exchange.Near, Busy: u.loop.Busy, Now: time.Now, Log: c.Log})
+	u.driver = drive.New(drive.Config{Self: c.Self, Cluster: c.Cluster, Applied: c.Store.Applied, Daemon: daemonSubject{u}, Services: u.agent.Executor,
+		Apart: u.comparer.Apart,
+		Near:  u.holder.Exchange.Near, Busy: u.loop.Busy, Now: time.Now, Log: c.Log})
 }
 
 // Stalled reports whether the main loop hangs. The member may still serve requests, but cannot take

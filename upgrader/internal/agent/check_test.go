@@ -46,7 +46,7 @@ func TestCheck_HostWithoutService(t *testing.T) {
 		w.host("n1").released = true
 		w.wait(2 * time.Second)
 		w.stage()
-		expect(w, "findings", len(w.host("n1").current.agent.Try(w.t.Context(), w.upgrade())), 0)
+		expect(w, "findings", len(w.host("n1").current.agent.Services.Try(w.t.Context(), w.upgrade()).Findings), 0)
 		w.expectStory("n1", "")
 	})
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/drive"
 	"github.com/theseusd/theseus/upgrader/internal/agent"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
 )
@@ -52,11 +53,11 @@ func (m *member) boot() {
 		handlers: map[string]func(context.Context, json.RawMessage) (any, error){}}
 	p.life, p.kill = context.WithCancel(m.t.Context())
 	log := slog.New(slog.DiscardHandler)
-	p.agent = agent.New(agent.Config{Self: p.self, Host: fakeHost{p}, Records: m.world, Cluster: p, DataDir: m.dir, Wake: m.wake, Log: log,
+	p.agent = agent.New(&local.Config{Self: p.self, Host: fakeHost{p}, Records: m.world, Cluster: p, DataDir: m.dir, Wake: m.wake, Log: log,
 		System: fakeSystem{fakeHost{p}}, Offline: fakeSystem{fakeHost{p}}, Raft: follower{p}, Quorum: p.quorum,
 		Package: func(context.Context, model.Archive) (io.ReaderAt, error) { return strings.NewReader(""), nil }})
 	p.Handle(peer.PathHealth, func(context.Context, json.RawMessage) (any, error) { return peer.Health{}, nil })
-	p.driver = drive.New(drive.Config{Self: p.self, Cluster: p, Services: p.agent, Busy: func(time.Duration) {}, Now: time.Now, Log: log})
+	p.driver = drive.New(drive.Config{Self: p.self, Cluster: p, Services: p.agent.Executor, Busy: func(time.Duration) {}, Now: time.Now, Log: log})
 	defer m.lock()()
 	m.current = p
 	go p.agent.Run(p.life)
@@ -75,16 +76,16 @@ func (m *member) reachable() bool { return !m.silent && m.current.life.Err() == 
 
 // pass runs one iteration of the main loop.
 func (p *process) pass(now ledger.Picture) (acted bool, err error) {
-	p.agent.Tend(now)
+	p.agent.Executor.Tend(now)
 	self, recorded := p.self, now.Members[p.name]
-	self.Services = p.agent.Reported(recorded.Services)
+	self.Services = p.agent.Monitor.Reported(recorded.Services)
 	if self.Boot != recorded.Boot || !p.unreported && !reflect.DeepEqual(self.Services, recorded.Services) {
 		return true, ledger.Ledger{Proposer: p}.Propose(p.life, fsm.OpMemberReport, fsm.MemberReport{Member: self})
 	}
-	if acted, err := p.agent.Maintain(p.life, now); acted {
+	if acted, err := p.agent.Maintenance.Maintain(p.life, now); acted {
 		return true, err
 	}
-	if acted, err := p.agent.RunOnce(p.life, now, p.Leading()); acted {
+	if acted, err := p.agent.Executor.RunOnce(p.life, now, p.Leading()); acted {
 		return true, err
 	}
 	return p.driver.Drive(p.life, now)

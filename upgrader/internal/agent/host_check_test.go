@@ -44,7 +44,7 @@ func TestFindings_Hosts(t *testing.T) {
 	} {
 		run(t, name, 3, func(w *world) {
 			c.change(w, w.host("n2"))
-			expect(w, "findings", describeFindings(w.host("n1").current.agent.Findings(w.t.Context(), w.proposing(patchHosts), w.options)), c.want)
+			expect(w, "findings", describeFindings(w.host("n1").current.agent.Executor.Findings(w.t.Context(), w.proposing(patchHosts), w.options)), c.want)
 		})
 	}
 }
@@ -53,8 +53,8 @@ func TestFindings_RebootWouldLoseQuorum(t *testing.T) {
 	for voters, want := range map[int]string{1: "", 2: "soft quorum"} {
 		run(t, fmt.Sprint(voters), voters, func(w *world) {
 			a := w.host("n1").current.agent
-			expect(w, "reboot", describeFindings(a.Findings(w.t.Context(), w.proposing(rebootHosts), w.options)), want)
-			expect(w, "no reboot", describeFindings(a.Findings(w.t.Context(), w.proposing(model.HostRun{Patch: true, Reboot: model.RebootNever}), w.options)), "")
+			expect(w, "reboot", describeFindings(a.Executor.Findings(w.t.Context(), w.proposing(rebootHosts), w.options)), want)
+			expect(w, "no reboot", describeFindings(a.Executor.Findings(w.t.Context(), w.proposing(model.HostRun{Patch: true, Reboot: model.RebootNever}), w.options)), "")
 		})
 	}
 }
@@ -64,7 +64,7 @@ func TestPlanHosts_LeaderLast(t *testing.T) {
 		w.leaders, w.host("n2").system.harmless, w.host("n3").system.needsReboot = []string{"n1"}, true, true
 		w.without("hand-over")
 		a := w.host("n1").current.agent
-		plan, got := a.PlanHosts(w.t.Context(), w.proposing(patchHosts)), ""
+		plan, got := a.Patching.PlanHosts(w.t.Context(), w.proposing(patchHosts)), ""
 		for _, h := range plan.Hosts {
 			got += fmt.Sprintln(h.Name, len(h.Packages), h.Restart, h.Reboot, h.Leads)
 		}
@@ -72,7 +72,7 @@ func TestPlanHosts_LeaderLast(t *testing.T) {
 		expect(w, "findings", describeFindings(plan.Findings), "advice leader n1")
 
 		w.host("n2").errs["Freeze"] = errors.New("apt-get update failed")
-		plan = a.PlanHosts(w.t.Context(), w.proposing(patchHosts))
+		plan = a.Patching.PlanHosts(w.t.Context(), w.proposing(patchHosts))
 		expect(w, "findings after a failure", describeFindings(plan.Findings), "hard packages n2")
 		expect(w, "hosts after a failure", len(plan.Hosts), 0)
 	})

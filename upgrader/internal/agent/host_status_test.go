@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/internal/agent"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
 )
 
-func (w *world) statuses() map[string]agent.Status {
+func (w *world) statuses() map[string]inventory.Status {
 	w.publish()
-	return w.host("n1").current.agent.Statuses(w.t.Context(), w.picture.Members)
+	return w.host("n1").current.agent.Inventory.Statuses(w.t.Context(), w.picture.Members)
 }
 
 func TestStatuses_RebootNeedUnknownAfterError(t *testing.T) {
@@ -56,7 +56,7 @@ func TestQuickStatuses_SlowAndDeadHosts(t *testing.T) {
 		w.host("n2").system.statusTakes.Store(int64(15 * time.Second))
 		w.host("n3").crash(time.Hour)
 		began := time.Now()
-		all := w.host("n1").current.agent.QuickStatuses(w.t.Context(), w.picture.Members)
+		all := w.host("n1").current.agent.Inventory.QuickStatuses(w.t.Context(), w.picture.Members)
 		expect(w, "within a second", time.Since(began) < time.Second, true)
 		expect(w, "answers", len(all), 2)
 		expect(w, "n1 is new", all["n1"].AsOf, "")

@@ -29,7 +29,7 @@ func (w *world) failPatch() {
 }
 
 func (w *world) planFindings() []model.Finding {
-	return w.host("n1").current.agent.PlanHosts(w.t.Context(), w.proposing(patchHosts)).Findings
+	return w.host("n1").current.agent.Patching.PlanHosts(w.t.Context(), w.proposing(patchHosts)).Findings
 }
 
 func (w *world) patchAgain(id string) {

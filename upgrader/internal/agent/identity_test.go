@@ -87,7 +87,7 @@ func TestPeerAddresses_OnlyListedOnes(t *testing.T) {
 		w.host("n1").alter = func(p *host.Probe) { p.Peers, p.ListsPeers = "127.42.0.2 127.42.0.9", true }
 		w.wait(time.Minute)
 		for name, want := range map[string]string{"n1": "[] <nil>", "n2": "[127.42.0.2] <nil>"} {
-			expect(w, "addresses of "+name, fmt.Sprint(w.host(name).current.agent.PeerAddresses(w.picture.Members)), want)
+			expect(w, "addresses of "+name, fmt.Sprint(w.host(name).current.agent.Monitor.PeerAddresses(w.picture.Members)), want)
 		}
 		w.host("n1").alter = nil
 		w.wait(time.Minute)

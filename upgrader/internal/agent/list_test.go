@@ -14,7 +14,7 @@ func TestList_ReportsEveryHostsInstance(t *testing.T) {
 		w.leaders, w.host("n1").image, w.host("n2").sick = []string{"n1"}, "new", true
 		w.wait(4 * time.Second)
 		w.host("n3").silent = true
-		got, err := w.host("n1").current.agent.List(w.t.Context())
+		got, err := w.host("n1").current.agent.Services.List(w.t.Context())
 		want := []model.Service{{Name: "db", Version: "1.0.0", Members: []model.ServiceMember{
 			{Name: "n1", Version: "1.0.1", Image: "new", Healthy: true, Leader: true},
 			{Name: "n2", Version: "1.0.0", Image: "old", Reason: "refused"},
@@ -29,7 +29,7 @@ func TestList_ReportsEveryHostsInstance(t *testing.T) {
 func TestInspect_ReportsDriftAndSilentMembers(t *testing.T) {
 	inWorld(t, 2, func(w *world) {
 		w.host("n1").drift, w.host("n2").silent = []string{"a changed"}, true
-		got, silent := w.host("n1").current.agent.Inspect(w.t.Context(), w.picture.Members, "db")
+		got, silent := w.host("n1").current.agent.Services.Inspect(w.t.Context(), w.picture.Members, "db")
 		if len(got) != 1 || !reflect.DeepEqual(got["n1"].Issues, []string{"a changed"}) || silent["n2"] == nil {
 			w.t.Errorf("got %+v, silent %v", got, silent)
 		}
@@ -50,6 +50,6 @@ func TestHazards_OnlyHardUnitFindings(t *testing.T) {
 	inWorld(t, 2, func(w *world) {
 		w.host("n2").inspection.Findings = []model.Finding{
 			{Name: "unit", Severity: model.Hard, What: "masked"}, {Name: "unit", Severity: model.Soft, What: "slow"}, {Name: "env", Severity: model.Hard, What: "unset"}}
-		expect(w, "hazards", fmt.Sprint(w.host("n1").current.agent.Hazards(w.t.Context(), w.picture.Members, "db")), "[n2: db: masked]")
+		expect(w, "hazards", fmt.Sprint(w.host("n1").current.agent.Services.Hazards(w.t.Context(), w.picture.Members, "db")), "[n2: db: masked]")
 	})
 }

@@ -18,7 +18,7 @@ func TestSurvey_ResultUsedOnceAndOnlyIfFresh(t *testing.T) {
 			p, up := w.picture, w.staged()
 			up.Pass, p.Upgrade = "db", &up
 			pending := func() bool {
-				_, err := w.host("n1").current.agent.Survey(w.t.Context(), p)
+				_, err := w.host("n1").current.agent.Executor.Survey(w.t.Context(), p)
 				return errors.Is(err, drive.ErrPending)
 			}
 			w.threshold, w.host("n1").sick = 2, true // the survey takes two probes, a second apart

@@ -271,7 +271,7 @@ func TestPlanHosts_FindingsOfServices(t *testing.T) {
 		p, up := w.picture, w.stagedOnHosts(patchHosts)
 		p.Upgrade = &up
 		w.publish()
-		found := fmt.Sprint(w.host("n1").current.agent.PlanHosts(w.t.Context(), p).Findings)
+		found := fmt.Sprint(w.host("n1").current.agent.Patching.PlanHosts(w.t.Context(), p).Findings)
 		w.expectText("findings", found, "n2: db is not ready for a restart: check failed")
 		w.expectText("findings", found, "no instance of db is its leader")
 	})

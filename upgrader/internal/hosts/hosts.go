@@ -1,5 +1,5 @@
 // Package hosts handles operators' requests about hosts: the list, patches and reboots, maintenance, and
-// the patch schedule. Package agent does the work on each host.
+// the patch schedule. The packages below it do the work on each host.
 package hosts
 
 import (
@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/internal/agent"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/readiness"
 	"github.com/theseusd/theseus/upgrader/start"
@@ -31,8 +31,8 @@ type Checker interface {
 
 // Agents asks the members about their hosts.
 type Agents interface {
-	Statuses(ctx context.Context, members map[string]model.Member) map[string]agent.Status
-	QuickStatuses(ctx context.Context, members map[string]model.Member) map[string]agent.Status
+	Statuses(ctx context.Context, members map[string]model.Member) map[string]inventory.Status
+	QuickStatuses(ctx context.Context, members map[string]model.Member) map[string]inventory.Status
 	Mentions(ctx context.Context, member, cve string, packages []string) ([]system.Mention, error)
 	PlanHosts(ctx context.Context, p ledger.Picture) model.HostPlan
 }

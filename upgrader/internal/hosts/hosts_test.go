@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/replay"
-	"github.com/theseusd/theseus/upgrader/internal/agent"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/readiness"
 	"github.com/theseusd/theseus/upgrader/start"
@@ -68,12 +68,12 @@ func (c *cluster) Obstacles(_ context.Context, p ledger.Picture, r start.Request
 }
 
 // Statuses returns the hosts' states, except that n3 does not answer.
-func (c *cluster) Statuses(context.Context, map[string]model.Member) map[string]agent.Status {
-	known := agent.Status{HostStatus: model.HostStatus{NeedsReboot: model.NeedNo}}
-	return map[string]agent.Status{"1": known, "2": {HostStatus: known.HostStatus, Unhealthy: []string{"db"}}}
+func (c *cluster) Statuses(context.Context, map[string]model.Member) map[string]inventory.Status {
+	known := inventory.Status{HostStatus: model.HostStatus{NeedsReboot: model.NeedNo}}
+	return map[string]inventory.Status{"1": known, "2": {HostStatus: known.HostStatus, Unhealthy: []string{"db"}}}
 }
 
-func (c *cluster) QuickStatuses(context.Context, map[string]model.Member) map[string]agent.Status {
+func (c *cluster) QuickStatuses(context.Context, map[string]model.Member) map[string]inventory.Status {
 	return nil
 }
 

@@ -24,7 +24,7 @@ import (
 // List asks every member about its host, and returns the hosts by name.
 func (s *Service) List(ctx context.Context) ([]model.Host, error) { return s.ListOn(ctx, "", false) }
 
-// ListOn is like List for the hosts that a selector matches. "" selects all. quick is as in Agent.QuickStatuses.
+// ListOn is like List for the hosts that a selector matches. "" selects all. quick is as in inventory.Watcher.QuickStatuses.
 func (s *Service) ListOn(ctx context.Context, selector string, quick bool) ([]model.Host, error) {
 	p, err := s.ledger().Look()
 	if err != nil {

@@ -27,7 +27,7 @@ import (
 	"github.com/theseusd/theseus/store/backupfile"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/receiptfile"
-	"github.com/theseusd/theseus/upgrader/internal/agent"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
 	"github.com/theseusd/theseus/upgrader/receipt"
 )
 
@@ -106,10 +106,10 @@ func (*estate) Call(context.Context, string, string, any, any) error { return ni
 func (*estate) Leading() bool                                        { return true }
 func (*estate) Leadership() <-chan struct{}                          { return nil }
 
-func (e *estate) Statuses(_ context.Context, members map[string]model.Member) map[string]agent.Status {
-	all := map[string]agent.Status{}
+func (e *estate) Statuses(_ context.Context, members map[string]model.Member) map[string]inventory.Status {
+	all := map[string]inventory.Status{}
 	for id := range members {
-		all[id] = agent.Status{HostStatus: e.status}
+		all[id] = inventory.Status{HostStatus: e.status}
 	}
 	return all
 }

@@ -129,8 +129,8 @@ func (e *estate) startRun(order model.HostRun, options string) (id string) {
 // checkedHosts is hostControls with the findings of the members.
 func checkedHosts(p *process) *hosts.Service {
 	s := hostControls(p)
-	s.Agents = p.agent
-	s.Checker = &readiness.Checker{Config: readiness.Config{Cluster: p, Records: waitless{p}, Services: p.agent.Findings}}
+	s.Agents = p.agent.Hosts()
+	s.Checker = &readiness.Checker{Config: readiness.Config{Cluster: p, Records: waitless{p}, Services: p.agent.Executor.Findings}}
 	return s
 }
 

@@ -141,7 +141,7 @@ func (o *operator) complete(atPoint bool) {
 		var body struct {
 			Without []string `json:"without"`
 		}
-		shown, unwell := pass.Shown(picture.Upgrade), p.agent.Unwell(p.ctx, picture)
+		shown, unwell := pass.Shown(picture.Upgrade), p.agent.Services.Unwell(p.ctx, picture)
 		for id, m := range picture.Members {
 			if !atPoint && (report.Lags(shown, m) || unwell[id] != "") {
 				body.Without = append(body.Without, id)
@@ -216,7 +216,7 @@ func (o *operator) outcome() string {
 }
 
 func controls(p *process) *control.Service {
-	return control.New(control.Config{Self: p.self, Records: p, Cluster: p, Checker: checker{p}, Data: checker{p}, Unwell: p.agent.Unwell,
+	return control.New(control.Config{Self: p.self, Records: p, Cluster: p, Checker: checker{p}, Data: checker{p}, Unwell: p.agent.Services.Unwell,
 		Deleted: func(context.Context) error { return nil }})
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/drive"
 	"github.com/theseusd/theseus/upgrader/internal/agent"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/restart"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -55,7 +56,7 @@ func (w *world) boot(m *member) {
 
 	log := slog.New(slog.DiscardHandler)
 	p.Handle(peer.PathHealth, p.health)
-	p.agent = agent.New(agent.Config{Self: p.self, Host: fakeHost{p}, Records: p, Cluster: p, DataDir: m.dir, Wake: func() {}, Log: log,
+	p.agent = agent.New(&local.Config{Self: p.self, Host: fakeHost{p}, Records: p, Cluster: p, DataDir: m.dir, Wake: func() {}, Log: log,
 		System: fakeSystem{fakeHost{p}}, Raft: p, Quorum: func(ctx context.Context, _ ledger.Picture) error { return restartable{p}.Spared(ctx) },
 		Package: func(context.Context, model.Archive) (io.ReaderAt, error) { return nil, nil }})
 	p.restarter = restart.New(restart.Config{Self: p.self, Records: p, Cluster: p, Daemon: restartable{p}, Log: log})
@@ -106,7 +107,7 @@ func (p *process) pass() {
 
 func (p *process) report(_ context.Context, picture ledger.Picture) (bool, error) {
 	self, recorded := p.self, picture.Members[p.m.id]
-	self.Services = p.agent.Reported(recorded.Services)
+	self.Services = p.agent.Monitor.Reported(recorded.Services)
 	if reflect.DeepEqual(self, recorded) {
 		return false, nil
 	}
@@ -120,16 +121,16 @@ func (p *process) takeTurn(ctx context.Context, picture ledger.Picture) (bool, e
 }
 
 func (p *process) runOnce(ctx context.Context, picture ledger.Picture) (bool, error) {
-	return p.agent.RunOnce(ctx, picture, p.Leading())
+	return p.agent.Executor.RunOnce(ctx, picture, p.Leading())
 }
 
 // maintain calls Agent.Maintain twice, for the reason given at tend.
 func (p *process) maintain(ctx context.Context, picture ledger.Picture) (bool, error) {
-	if acted, err := p.agent.Maintain(ctx, picture); acted || picture.Maintenance == nil {
+	if acted, err := p.agent.Maintenance.Maintain(ctx, picture); acted || picture.Maintenance == nil {
 		return acted, err
 	}
 	p.w.clock.pause(p.m.index, laneLoop)
-	return p.agent.Maintain(ctx, picture)
+	return p.agent.Maintenance.Maintain(ctx, picture)
 }
 
 func (p *process) set(flag *bool, to bool) {
@@ -137,30 +138,30 @@ func (p *process) set(flag *bool, to bool) {
 	*flag = to
 }
 
-// tend calls Agent.Tend twice, because a canceled task may not have ended by the time the first call checks
+// tend calls Executor.Tend twice, because a canceled task may not have ended by the time the first call checks
 // it.
 func (p *process) tend(picture ledger.Picture) {
-	p.agent.Tend(picture)
+	p.agent.Executor.Tend(picture)
 	p.w.clock.pause(p.m.index, laneLoop)
-	p.agent.Tend(picture)
+	p.agent.Executor.Tend(picture)
 }
 
 // services wraps the agent and traces its effects.
 type services struct{ *process }
 
-func (s services) Prepared(up *model.Upgrade) int { return s.agent.Prepared(up) }
+func (s services) Prepared(up *model.Upgrade) int { return s.agent.Executor.Prepared(up) }
 
 func (s services) Survey(ctx context.Context, p ledger.Picture) (drive.Survey, error) {
 	s.begin(rollout.Survey)
-	return s.agent.Survey(ctx, p)
+	return s.agent.Executor.Survey(ctx, p)
 }
 
 func (s services) Do(ctx context.Context, p ledger.Picture, a rollout.Action) error {
 	s.begin(a.Do)
-	err := s.agent.Do(ctx, p, a)
+	err := s.agent.Executor.Do(ctx, p, a)
 	if errors.Is(err, drive.ErrPending) && s.endsAtOnce(p.Upgrade, a.Do) {
 		s.w.clock.pause(s.m.index, laneLoop)
-		return s.agent.Do(ctx, p, a)
+		return s.agent.Executor.Do(ctx, p, a)
 	}
 	return err
 }

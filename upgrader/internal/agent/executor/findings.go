@@ -1,0 +1,55 @@
+package executor
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/estate/lease"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/preflight"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// HeldUp returns findings for the hosts of a new run that its groups cannot spare now. They are advice while another host
+// can go. The faults of the run's own hosts have findings of their own, and do not count here. rebooting is keyed by member ID.
+func HeldUp(p ledger.Picture, up *model.Upgrade, seen lease.Seen, rebooting map[string]bool) (found []model.Finding) {
+	if !up.Options.Beside() {
+		return nil
+	}
+	inRun := func(id string) bool { return up.Member(id) != nil }
+	seen.Silent = slices.DeleteFunc(seen.Silent, inRun)
+	maps.DeleteFunc(seen.Unhealthy, func(id string, _ []string) bool { return inRun(id) })
+	rule := p.For(up).Estate().Rule(lease.Lease{Run: up}, seen)
+	severity := model.Soft
+	held := map[string][]string{} // by reason
+	for _, row := range up.Members {
+		hold := rule.Hold(row.ID, rebooting[row.ID])
+		if hold.Why == "" || hold.Passing {
+			severity = model.Advice
+		}
+		if hold.Why != "" {
+			held[hold.Why] = local.AppendMissing(held[hold.Why], row.ID)
+		}
+	}
+	for _, why := range slices.Sorted(maps.Keys(held)) {
+		found = append(found, model.Finding{Name: preflight.HeldUp, Severity: severity,
+			What: rollout.Names(held[why], p.Members) + " would wait: " + why, Remedy: "start the run when that is over"})
+	}
+	return found
+}
+
+// Refusals returns the texts of the findings that a run with these options does not accept.
+func Refusals(found []model.Finding, o model.Options) []string {
+	return preflight.Refusals(MarkIgnored(found, o))
+}
+
+// MarkIgnored returns a copy of found, in which the soft findings that o accepts are marked.
+func MarkIgnored(found []model.Finding, o model.Options) []model.Finding {
+	found = slices.Clone(found)
+	for i, f := range found {
+		found[i].Ignored = f.Severity == model.Soft && slices.Contains(o.Ignore, f.Name)
+	}
+	return found
+}

@@ -1,0 +1,179 @@
+package executor
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"net"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
+	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
+	"github.com/theseusd/theseus/upgrader/internal/agent/step"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// Successors returns the IDs of the other members. Those that have had their turn come first, so that
+// a leadership moves only once.
+func (t *Task) Successors() (done, rest []string) {
+	for _, id := range slices.Sorted(maps.Keys(t.Members)) {
+		hadTurn := func(row model.Progress) bool {
+			return row.ID == id && (row.Service == "" || row.Service == t.Upgrade.Pass) && rollout.Finished(row) != t.Upgrade.TurnOf(t.Self.ID).Back
+		}
+		switch {
+		case id == t.Self.ID:
+		case t.HasTurn(t.Upgrade) && slices.ContainsFunc(t.Upgrade.Members, hadTurn):
+			done = append(done, id)
+		default:
+			rest = append(rest, id)
+		}
+	}
+	return done, rest
+}
+
+// runHandOver runs a service's hand-over command, with the addresses of its other hosts.
+func (t *Task) runHandOver(ctx context.Context, service, image string) error {
+	lookup, cancel := context.WithTimeout(ctx, peer.Limit)
+	defer cancel()
+	peers := t.ClusterOf(service)
+	resolve := func(ids []string) (all []netip.Addr) {
+		for _, id := range ids {
+			if name, _, err := net.SplitHostPort(t.Members[id].Raft); err == nil && maySucceed(t.Members[id], peers[id].Service) {
+				addresses, _ := net.DefaultResolver.LookupNetIP(lookup, "ip", name) // ignore errors: without addresses, the service chooses its own successor
+				for _, address := range addresses {
+					all = append(all, address.Unmap())
+				}
+			}
+		}
+		return all
+	}
+	done, rest := t.Successors()
+	preferred := resolve(done)
+	r, err := t.System.HandOver(ctx, service, image, slices.Concat(preferred, resolve(rest)), len(preferred))
+	return step.ResultError(r, cmp.Or(err, ctx.Err()))
+}
+
+// awaitOtherLeader waits until exactly one other instance leads a service, and returns its member's name.
+func (t *Task) awaitOtherLeader(ctx context.Context, service string, limit time.Duration) (leader string, err error) {
+	err = t.Await(ctx, limit, "another instance to lead", func() (bool, error) {
+		now := t.Monitor.SurveyEach(ctx, t.ClusterOf(service))
+		if len(now.Leaders) != 1 || now.Leaders[0] == t.Self.ID {
+			return false, step.Failure("no other instance has become the only leader")
+		}
+		leader = t.Members[now.Leaders[0]].Name
+		return false, nil
+	})
+	if step.IsFailure(err) {
+		err = fmt.Errorf("hand-over: %w after %s", err, rollout.Span(limit))
+	}
+	return leader, err
+}
+
+// maySucceed reports whether a member's host should take over a service. Clients may reach the service through
+// another one, so all services of that host must be healthy.
+func maySucceed(m model.Member, service string) bool {
+	return m.Instance(service) != nil && !slices.ContainsFunc(m.Services, func(in model.Instance) bool { return in.Service != service && !in.Healthy })
+}
+
+// handOverFronted hands over the services whose clients come through this one, as through pgbouncer.
+func (o *Outage) handOverFronted(ctx context.Context, s host.Service) error {
+	absent := func(service string) bool { return o.Members[o.Self.ID].Instance(service) == nil }
+	return o.handOverAll(ctx, Scope{Services: slices.DeleteFunc(slices.Clone(s.Fronts), absent)})
+}
+
+func (o *Outage) handOverAll(ctx context.Context, out Scope) error {
+	for _, service := range out.Services {
+		if err := o.HandOverService(ctx, service); err != nil {
+			return o.about(service, err)
+		}
+	}
+	if !out.Member {
+		return nil
+	}
+	return o.Await(ctx, time.Minute, "another member to lead the cluster", func() (bool, error) { return false, o.handOverCluster(ctx) })
+}
+
+// HostsOf counts the hosts in this host's cluster of a service.
+func (t *Task) HostsOf(service string) int { return len(t.ClusterOf(service)) }
+
+// HandOverService moves a service's leadership to another instance. It first checks that this one still leads, so that it
+// never causes a second failover.
+func (o *Outage) HandOverService(ctx context.Context, service string) error {
+	s, err := o.manifestOf(ctx, service)
+	if err != nil || o.HostsOf(service) < 2 || !local.Defines(s, manifest.HandOver) {
+		return err
+	}
+	own, err := o.Monitor.Probe(ctx, service)
+	if err != nil || !own.Leader {
+		return err
+	}
+	began := time.Now()
+	err = o.at("hand-over", func() error { return step.FinalIfRefused(o.runHandOver(ctx, service, s.Image)) })
+	var leader string
+	if err == nil {
+		leader, err = o.awaitOtherLeader(ctx, service, s.Timeout)
+	}
+	switch {
+	case step.IsFailure(err) && !own.Healthy:
+		return o.excuse(ctx, service, err)
+	case err == nil:
+		o.noteHandOver(ctx, service, leader, began)
+	}
+	return err
+}
+
+// handOverCluster transfers the Raft leadership to another voter, if this member leads. It prefers voters
+// that have had their turn, so that the leadership moves only once.
+func (t *Task) handOverCluster(ctx context.Context) (err error) {
+	for _, id := range slices.Concat(t.Successors()) {
+		if !slices.Contains(t.Raft.Voters(), id) || !t.Raft.Leading() {
+			continue
+		}
+		began := time.Now()
+		short, cancel := context.WithTimeout(ctx, 2*peer.Limit)
+		if _, err = peer.Ask(short, t.Config.Cluster, id); err == nil {
+			err = t.Raft.HandOver(short, id)
+		}
+		if cancel(); err == nil {
+			t.noteHandOver(ctx, "theseusd", t.Members[id].Name, began)
+			return nil
+		}
+	}
+	if err != nil && t.Raft.Leading() {
+		return step.Failure("theseusd could not hand over its leadership: " + ledger.Brief(ledger.ByName(err, t.Members)))
+	}
+	return nil
+}
+
+// noteHandOver adds a line to the transcript of a turn.
+func (t *Task) noteHandOver(ctx context.Context, service, leader string, began time.Time) {
+	took := rollout.Span(time.Since(began).Round(time.Millisecond))
+	note := fmt.Sprintf("%s: %s: %s%s in %s", t.Self.Name, service, rollout.HandedOver, leader, took)
+	if t.Log.Info("transferred the leadership of a service", "service", service, "to", leader); !t.HasTurn(t.Upgrade) {
+		return
+	}
+	event := fsm.UpgradeEvent{ID: t.Upgrade.ID, Member: t.Self.ID, Note: note}
+	if service == t.Upgrade.Pass {
+		event.Note = fmt.Sprintf("%s: %s%s in %s", t.Self.Name, rollout.HandedOver, leader, took)
+	}
+	if service == cmp.Or(t.Upgrade.Pass, "theseusd") { // an event's Leader is that of the run's own subject
+		event.Leader, event.Took = leader, took
+	}
+	if err := ledger.IgnoreConflict(t.Ledger().Propose(ctx, fsm.OpUpgradeEvent, event)); err != nil {
+		t.Log.Warn("could not add the hand-over to the transcript", "error", err)
+	}
+}
+
+// ClusterOf returns the instances that share this host's cluster of a service, including its own, by member ID.
+func (t *Task) ClusterOf(service string) map[string]model.Instance {
+	return monitor.PeersOf(t.Members, t.Self.ID, service)
+}

@@ -1,0 +1,86 @@
+package journal
+
+import (
+	"path/filepath"
+
+	"github.com/theseusd/theseus/internal/host/condition"
+	"github.com/theseusd/theseus/model"
+)
+
+// Host is the state of a host's turn or maintenance. It is kept on the host, which needs it even when
+// the cluster is unreachable. Pending undrains are in the journals of the services.
+type Host struct {
+	Key string `json:"key"` // of the turn or the maintenance
+	// Drained holds the services that were drained. Boot is the ID of the boot in which that happened.
+	Boot    string   `json:"boot,omitempty"`
+	Drained []string `json:"drained,omitempty"`
+	// Processes holds, by service, the process that was drained. A later process may not be.
+	Processes map[string]string `json:"processes,omitempty"`
+	// Checked holds the services whose check command has passed in this turn.
+	Checked []string `json:"checked,omitempty"`
+	// Invocations is Needs.Invocations from before the installation.
+	Invocations map[string]string `json:"invocations,omitempty"`
+	// MissedKernel is Needs.MissedKernel from before the reboot.
+	MissedKernel string `json:"missed-kernel,omitempty"`
+	Trial        *Trial `json:"trial,omitempty"`
+	// Others holds the other units that the turn has restarted.
+	Others []string `json:"others,omitempty"`
+	// OldFiles holds the replaced files that those units ran. An earlier patch may have installed their successors.
+	OldFiles []string `json:"old-files,omitempty"`
+	// Daemon is the Member.Boot of the theseusd that has last drained the host for its maintenance, and
+	// Quiet holds the units that its drains have stopped.
+	Daemon string   `json:"daemon,omitempty"`
+	Quiet  []string `json:"quiet,omitempty"`
+	// Entered is the host at the start of its maintenance, after the drains.
+	Entered *condition.Condition `json:"entered,omitempty"`
+	// Stopped holds the services to start again, in the order of their stops.
+	Stopped []string `json:"stopped,omitempty"`
+	// Served holds the stopped services that were healthy until they were stopped.
+	Served []string `json:"served,omitempty"`
+	// Started holds the services whose after-start command is still to run.
+	Started []string `json:"started,omitempty"`
+	// Restarted holds every service that was stopped at any time.
+	Restarted []string `json:"restarted,omitempty"`
+	// Rebooting is the ID of the boot in which the reboot was requested.
+	Rebooting string `json:"rebooting,omitempty"`
+	// Failure is why the turn has failed. Once it is set, the turn is never resumed.
+	Failure string `json:"failure,omitempty"`
+	Undo    *Undo  `json:"undo,omitempty"`
+}
+
+// HostPath returns the file of the host's journal.
+func (d Dir) HostPath() string { return filepath.Join(string(d), "host-turn.json") }
+
+// ReadHost returns the zero journal if there is none.
+func (d Dir) ReadHost() (j Host, err error) {
+	return Read[Host](d.HostPath(), "start the host's services by hand")
+}
+
+// Trial is the part of a Host about the boot loader. A turn that has one settles the pin at its end.
+type Trial struct {
+	Kernel  string `json:"kernel,omitempty"`  // the candidate whose trial this turn has armed
+	Failed  bool   `json:"failed,omitempty"`  // the turn has failed in or after that trial
+	Leaving string `json:"leaving,omitempty"` // the ID of the trial boot, once the reboot into the fallback was requested
+}
+
+// Undo is the state of the undo of a failed patch. Its stage only advances, so a turn is undone at most once.
+type Undo struct {
+	Stage    UndoStage             `json:"stage"`
+	Changed  []model.PackageChange `json:"changed,omitempty"`  // by the patch
+	Planned  int                   `json:"planned,omitempty"`  // the number of packages that go back
+	Declined string                `json:"declined,omitempty"` // why their reinstallation has not begun
+	Result   model.UndoResult      `json:"result,omitempty"`
+	Failure  string                `json:"failure,omitempty"` // only with model.UndoFailed
+}
+
+// UndoStage says how far an undo has come.
+type UndoStage string
+
+// The stages of an undo, in their order.
+const (
+	UndoPlanning     UndoStage = "planning"
+	UndoStopping     UndoStage = "stopping"
+	UndoReinstalling UndoStage = "reinstalling"
+	UndoProving      UndoStage = "proving"
+	UndoEnded        UndoStage = "ended"
+)

@@ -1,0 +1,182 @@
+// Package inventory keeps track of this host's packages and pending updates, records their changes, and asks other
+// members about theirs.
+package inventory
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/theseusd/theseus/internal/os/durable"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
+	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/baseline"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
+)
+
+// Watcher knows the state of one host.
+type Watcher struct {
+	*local.Config
+	monitor   *monitor.Monitor
+	baselines *baseline.Keeper
+
+	quickBusy sync.Mutex // held during a refresh for quickStatus
+
+	mu       sync.Mutex        // guards the fields below, and the file of securitySince
+	status   *model.HostStatus // the host's last known status
+	statusAt string            // when its refresh began
+}
+
+// New returns a Watcher that answers other members. Call WatchStatus and KeepFresh too.
+func New(c *local.Config, mon *monitor.Monitor, baselines *baseline.Keeper) *Watcher {
+	w := &Watcher{Config: c, monitor: mon, baselines: baselines}
+	c.Cluster.Handle(pathHostStatus, w.answerHostStatus)
+	c.Cluster.Handle(pathHostMentions, answerHostMentions)
+	return w
+}
+
+// pathHostStatus asks a member for the state of its host.
+const pathHostStatus = "/host/status"
+
+// statusLimit is how long a host may take to find its updates.
+const statusLimit = 20 * time.Second
+
+// Status is a member's answer about its host.
+type Status struct {
+	model.HostStatus
+	Leads     []string // the services that this host led at the last probe; see model.Host
+	Unhealthy []string // the services that failed the last probe
+}
+
+func (w *Watcher) answerHostStatus(ctx context.Context, raw json.RawMessage) (any, error) {
+	var q statusQuestion
+	if err := json.Unmarshal(raw, &q); err != nil {
+		return nil, err
+	}
+	ask := w.refreshStatus
+	if q.Quick {
+		ask = w.quickStatus
+	}
+	s := Status{HostStatus: ask(ctx)}
+	instances, _ := w.monitor.Instances()
+	for _, in := range instances {
+		if in.Leader {
+			s.Leads = append(s.Leads, in.Service)
+		}
+		if !in.Healthy {
+			s.Unhealthy = append(s.Unhealthy, in.Service)
+		}
+	}
+	if w.Raft.Leading() {
+		s.Leads = append(s.Leads, staging.Product)
+	}
+	return s, nil
+}
+
+// refreshStatus asks the host for its state, and keeps the answer for the metrics.
+func (w *Watcher) refreshStatus(ctx context.Context) model.HostStatus {
+	ctx, cancel := context.WithTimeout(ctx, statusLimit)
+	defer cancel()
+	began := ledger.Stamp()
+	s, err := w.System.Status(ctx)
+	if err != nil {
+		s = model.HostStatus{Enabled: w.System.Enabled(), NeedsReboot: model.NeedUnknown, Unknown: ledger.Brief(err)}
+	}
+	if instances, _ := w.monitor.Instances(); model.KindOf(err) == model.Unavailable && !s.Enabled && len(instances) == 0 {
+		s.Unknown = "its root helper is off until `sudo theseus host enable` runs there"
+	}
+	if faults, err := w.baselines.Unrepaired(ctx); err != nil {
+		s.Warnings = append(s.Warnings, "it is unknown whether it has recovered from its last turn: "+ledger.Brief(err))
+	} else if faults != "" {
+		s.Warnings = append(s.Warnings, faults+": "+baseline.LossRemedy)
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	pending := s.SecurityUpdates+s.HeldSecurityUpdates > 0
+	if s.Enabled && s.Unknown == "" && (pending || s.SecurityUnknown == "") {
+		if s.SecuritySince, err = w.securitySince(pending); err != nil {
+			s.Warnings = append(s.Warnings, "the age of its security updates is unknown: "+ledger.Brief(err))
+		}
+	}
+	if !errors.Is(ctx.Err(), context.Canceled) {
+		w.status, w.statusAt = &s, began
+	}
+	return s
+}
+
+// securitySince returns the time since which security updates have been pending. It keeps that time in a
+// file.
+func (w *Watcher) securitySince(pending bool) (string, error) {
+	file := filepath.Join(w.DataDir, "security-updates-since")
+	since, err := os.ReadFile(file)
+	switch {
+	case !pending && err == nil:
+		return "", durable.Remove(file)
+	case !pending:
+		return "", nil
+	case errors.Is(err, fs.ErrNotExist):
+		since = []byte(ledger.Stamp())
+		err = durable.WriteBytes(file, 0o600, since)
+	}
+	return string(since), err
+}
+
+// HostStatus returns the cached state of this host. It returns nil if the host is not enabled, or has not
+// been queried yet.
+func (w *Watcher) HostStatus() *model.HostStatus {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.status == nil || !w.status.Enabled {
+		return nil
+	}
+	return w.status
+}
+
+// Statuses asks every member for the state of its host. Members that do not answer are missing.
+func (w *Watcher) Statuses(ctx context.Context, members map[string]model.Member) map[string]Status {
+	ctx, cancel := context.WithTimeout(ctx, statusLimit+peer.Limit)
+	defer cancel()
+	return askAll(members, func(id string) (Status, bool) {
+		if _, err := w.monitor.AskList(ctx, id); err != nil && !peer.IsAnswer(err) { // this call fails faster than the next if the host is off
+			return Status{}, false
+		}
+		s, _ := w.askStatus(ctx, id, statusQuestion{})
+		return s, true
+	})
+}
+
+// askStatus puts an error into the status too.
+func (w *Watcher) askStatus(ctx context.Context, id string, q statusQuestion) (s Status, err error) {
+	err = w.Cluster.Call(ctx, id, pathHostStatus, q, &s)
+	if model.KindOf(err) == model.NotFound {
+		s.HostStatus = model.HostStatus{NeedsReboot: model.NeedUnknown, Unknown: "its member runs an earlier release"}
+	} else if err != nil {
+		s.HostStatus = model.HostStatus{NeedsReboot: model.NeedUnknown, Unknown: ledger.Brief(peer.Silence(err))}
+	}
+	return s, err
+}
+
+func askAll(members map[string]model.Member, ask func(id string) (s Status, answered bool)) map[string]Status {
+	all := map[string]Status{}
+	var wg sync.WaitGroup
+	var mu sync.Mutex // guards all
+	for id := range members {
+		wg.Go(func() {
+			if s, answered := ask(id); answered {
+				mu.Lock()
+				defer mu.Unlock()
+				all[id] = s
+			}
+		})
+	}
+	wg.Wait()
+	return all
+}

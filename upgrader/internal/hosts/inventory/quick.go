@@ -1,0 +1,68 @@
+package inventory
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
+)
+
+// The waits of a list that answers within a second.
+const (
+	quickRefresh = 450 * time.Millisecond // of a member for its host
+	quickAnswer  = 750 * time.Millisecond // for a member
+)
+
+// statusQuestion is the body of pathHostStatus. Earlier releases ignore it.
+type statusQuestion struct {
+	Quick bool `json:",omitempty"`
+}
+
+// quickStatus returns the host's last state if a refresh is slow. That refresh goes on, for the next caller.
+func (w *Watcher) quickStatus(ctx context.Context) (s model.HostStatus) {
+	fresh := make(chan model.HostStatus, 1)
+	go func() {
+		if !w.quickBusy.TryLock() {
+			return
+		}
+		defer w.quickBusy.Unlock()
+		ctx := context.WithoutCancel(ctx) // both calls have their own limits
+		var probes sync.WaitGroup
+		probes.Go(func() { w.monitor.RefreshIdle(ctx) })
+		status := w.refreshStatus(ctx)
+		probes.Wait()
+		fresh <- status
+	}()
+	select {
+	case s = <-fresh:
+	case <-time.After(quickRefresh):
+		s = w.lastStatus()
+	}
+	s.Installed, s.Fixes = nil, nil
+	return s
+}
+
+func (w *Watcher) lastStatus() model.HostStatus {
+	enabled := w.System.Enabled()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.status == nil || w.status.Enabled != enabled || w.status.Unknown != "" {
+		return model.HostStatus{Enabled: enabled, NeedsReboot: model.NeedUnknown, Unknown: "it is still counting them", AsOf: ledger.Stamp()}
+	}
+	s := *w.status
+	s.AsOf = w.statusAt
+	return s
+}
+
+// QuickStatuses is like Statuses, but takes the last known state of a slow host, and gives a member little time.
+func (w *Watcher) QuickStatuses(ctx context.Context, members map[string]model.Member) map[string]Status {
+	ctx, cancel := context.WithTimeout(ctx, quickAnswer)
+	defer cancel()
+	return askAll(members, func(id string) (Status, bool) {
+		s, err := w.askStatus(ctx, id, statusQuestion{Quick: true})
+		return s, err == nil || peer.IsAnswer(err)
+	})
+}

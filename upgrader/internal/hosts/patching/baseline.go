@@ -1,0 +1,156 @@
+package patching
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/estate/lease"
+	"github.com/theseusd/theseus/internal/host/condition"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/os/unit"
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
+	"github.com/theseusd/theseus/upgrader/internal/agent/step"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/baseline"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/blame"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// recordBaseline records the host once in each turn.
+func (t *turn) recordBaseline(ctx context.Context) error {
+	old, err := t.agent.baselines.Read()
+	if err != nil || old.Turn == t.Journal.Key {
+		return err
+	}
+	now, err := t.System.Condition(ctx)
+	if err != nil {
+		return step.FinalIfRefused(err)
+	}
+	return t.agent.baselines.Write(baseline.Baseline{Turn: t.Journal.Key, Before: now, Earlier: old.Before, Undo: t.order.Undo})
+}
+
+func (t *turn) markPassed() error {
+	b, err := t.agent.baselines.Read()
+	if err != nil || b.Turn == "" {
+		return err
+	}
+	b.Passed = t.Upgrade.ID
+	return t.agent.baselines.Write(b)
+}
+
+// AfterHandOver adds the effects of the drains to the baseline.
+func (t *turn) AfterHandOver(ctx context.Context) error {
+	b, err := t.agent.baselines.Read()
+	drained := local.AppendMissing(b.Drained, t.Journal.Drained...)
+	if err != nil || b.Turn != t.Journal.Key || len(drained) == len(b.Drained) {
+		return err
+	}
+	now, err := t.System.Condition(ctx)
+	if err != nil {
+		return step.FinalIfRefused(err)
+	}
+	b.Drained = drained
+	for _, loss := range now.Losses(b.Before) {
+		if loss.Kind == condition.Stopped || loss.Kind == condition.Unhealthy {
+			b.Excused = local.AppendMissing(b.Excused, loss.Name)
+		}
+	}
+	return t.agent.baselines.Write(b)
+}
+
+// checkUntouched adds a warning for each service that the patch has left running, and that would not start again.
+func (t *turn) checkUntouched(ctx context.Context) error {
+	if t.work.Reboot || len(t.work.Packages) == 0 {
+		return nil
+	}
+	restarted := func(service string) bool { return slices.Contains(t.work.Restart, service) }
+	found, err := t.agent.checkFindings(ctx, slices.DeleteFunc(slices.Clone(t.needs.Services), restarted))
+	for _, f := range found {
+		t.work.Warnings = local.AppendMissing(t.work.Warnings, f.What)
+	}
+	return err
+}
+
+const (
+	// unitWait is how long the other units of a host may take to start, unless the run sets health-wait.
+	unitWait = 5 * time.Minute
+	// maxWarnings limits the warnings of one host in the record.
+	maxWarnings = 10
+)
+
+// awaitBaseline waits until everything is well that was well before the turn. If undrained is set, no loss is
+// excused, and the remaining warnings are returned.
+func (t *turn) awaitBaseline(ctx context.Context, undrained bool) (warnings []string, err error) {
+	b, err := t.agent.baselines.Read()
+	if err != nil || b.Turn == "" { // an earlier release has begun the turn
+		return nil, err
+	}
+	if undrained && len(b.Excused) > 0 {
+		b.Excused, b.Drained = nil, nil // an undo drains again
+		if err := t.agent.baselines.Write(b); err != nil {
+			return nil, err
+		}
+	}
+	var v baseline.Comparison
+	began := time.Now()
+	limit := cmp.Or(executor.HealthWaitOf(t.Options), unitWait)
+	err = t.Await(ctx, max(limit, 2*unit.SettleTime), "the rest of the host", func() (final bool, err error) {
+		if v, err = t.agent.baselines.Compare(ctx, b); err != nil {
+			return true, step.FinalIfRefused(err)
+		}
+		late := time.Since(began) >= baseline.GracePolls*t.Poll
+		if len(v.Faults) == 0 && undrained && b.Before.Unknown == "" {
+			return late, step.FailureOf(natural.List(v.Warnings, maxWarnings))
+		}
+		overdue := time.Since(began) >= limit && v.Settling < len(v.Faults)
+		return overdue || late && v.Final, step.FailureOf(natural.List(v.Faults, 10))
+	})
+	switch {
+	case step.Retryable(err):
+		return nil, err
+	case len(v.Faults) > 0:
+		return nil, fmt.Errorf("the host is worse off than before its turn: %w; %s", err, baseline.LossRemedy)
+	case len(v.Warnings) > 0:
+		return natural.First(v.Warnings, maxWarnings), nil
+	}
+	return nil, err
+}
+
+// checkDoneHosts returns an error, so that the turn waits, if a unit of an earlier host has died after its probation.
+func (t *turn) checkDoneHosts(ctx context.Context) error {
+	p, err := t.Ledger().Look()
+	if err != nil {
+		return err
+	}
+	if faults := t.agent.baselines.FaultsOf(ctx, t.Members, t.witnesses(ctx, p)); len(faults) > 0 {
+		return errors.New(faults[0])
+	}
+	return blame.CheckLaterFailures(t.Records, p.For(t.Upgrade), t.Self.ID)
+}
+
+// witnesses returns the hosts that have had their turn in this run, and are not out again. To keep a large run fast,
+// a dispatched one takes only this host's neighbours and the first and the last of the others, as far as they answer.
+func (t *turn) witnesses(ctx context.Context, p ledger.Picture) (ids []string) {
+	rule := p.Estate().Rule(lease.Lease{Run: t.Upgrade}, lease.Seen{})
+	done := slices.DeleteFunc(slices.Clone(t.Upgrade.Members), func(row model.Progress) bool {
+		return row.Step != model.StepDone || rule.Leased(row.ID)
+	})
+	slices.SortStableFunc(done, func(x, y model.Progress) int { return cmp.Compare(x.Settled, y.Settled) })
+	asked := map[string]bool{}
+	neighbours := rule.Neighbours(t.Self.ID)
+	for i, row := range done {
+		ids = append(ids, row.ID)
+		asked[row.ID] = neighbours[row.ID] || i == 0 || i == len(done)-1
+	}
+	if !hostrun.Dispatched(t.Upgrade) {
+		return ids
+	}
+	ready, _ := t.Monitor.AskMembers(ctx, p.Only(asked).Members)
+	return slices.DeleteFunc(ids, func(id string) bool { return !ready[id] })
+}

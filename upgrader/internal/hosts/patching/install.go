@@ -1,0 +1,94 @@
+package patching
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/testrig/crash"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
+	"github.com/theseusd/theseus/upgrader/internal/agent/step"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// install stops the services that the patch affects, and waits for the package manager without a time limit.
+func (t *turn) install(ctx context.Context) error {
+	out := executor.Scope{Services: t.affected()}
+	if !t.needs.Installing {
+		if err := t.shutDown(ctx, out, model.HostInstalling, "installs "+model.Counted(len(t.work.Packages), "package")); err != nil {
+			return err
+		}
+	}
+	if t.Journal.Invocations == nil {
+		t.Journal.Invocations = t.needs.Invocations
+		if err := t.Save(); err != nil {
+			return err
+		}
+	}
+	return t.awaitInstallation(ctx, func() error { return t.stayDown(ctx, out, model.HostInstalling) })
+}
+
+// awaitInstallation starts the package manager, and waits for its end. It calls delayed while a lock keeps it from starting.
+func (t *turn) awaitInstallation(ctx context.Context, delayed func() error) error {
+	defer t.SetWaiting("")
+	for began, done := time.Now(), false; !done; {
+		var progress system.Progress
+		err := crash.Point("host-install", func() (err error) {
+			progress, err = t.System.Patch(ctx, t.installation())
+			return step.FinalIfRefused(err)
+		})
+		switch done = progress.Done; {
+		case err != nil || done:
+			if err = cmp.Or(err, step.FailureOf(progress.Failure)); err != nil {
+				return err
+			}
+		case progress.Waits != "" && time.Since(began) > t.Options.Deadline:
+			return step.Failure(fmt.Sprintf("the installation could not begin within %s: %s", rollout.Span(t.Options.Deadline), progress.Waits))
+		case progress.Waits != "":
+			t.Announce(t.Self.Name + ": " + progress.Waits)
+		case time.Since(began) > t.Options.Deadline:
+			t.Announce(fmt.Sprintf("the package manager on %s has run for more than %s, and is never killed: see `systemctl status theseus-patch` there", t.Self.Name, rollout.Span(t.Options.Deadline)))
+		default:
+			t.Announce("")
+		}
+		if !done && step.Sleep(ctx, min(max(time.Since(began)/10, t.Poll/10), t.Poll)) != nil {
+			return ctx.Err()
+		}
+		if !done && progress.Waits != "" {
+			if err := delayed(); err != nil {
+				return err
+			}
+		}
+	}
+	return t.look(ctx)
+}
+
+// noteUnplanned records the services that the installation has restarted or stopped by itself. No plan can foresee
+// every maintainer script, so the first host shows the later ones what they must drain and stop.
+func (t *turn) noteUnplanned(ctx context.Context) error {
+	var found []string
+	for _, service := range t.needs.Services {
+		before := t.Journal.Invocations[service]
+		if before != "" && before != t.needs.Invocations[service] && !slices.Contains(t.Journal.Restarted, service) {
+			found = append(found, service)
+		}
+	}
+	if len(found) == 0 {
+		return nil
+	}
+	warning := "the installation restarted " + strings.Join(found, ", ") + " unasked"
+	t.work.Unplanned = local.AppendMissing(t.work.Unplanned, found...)
+	t.work.Warnings = local.AppendMissing(t.work.Warnings, warning)
+	if err := t.record(ctx, model.HostInstalling, warning); err != nil {
+		return err
+	}
+	t.Journal.Restarted = append(t.Journal.Restarted, found...)
+	t.Journal.Started = local.AppendMissing(t.Journal.Started, found...)
+	return t.Save()
+}

@@ -1,0 +1,160 @@
+package patching
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// planWork returns the services that order stops on a host whose state is n, and whether the host reboots.
+func planWork(order model.HostRun, n host.Needs) executor.Scope {
+	needed := n.Reboot == model.NeedYes || order.RestartOthers && len(n.Others.Reboot) > 0
+	switch {
+	case order.Reboot == model.RebootAlways, order.Reboot == model.RebootIfNeeded && needed:
+		return executor.Scope{Services: n.Services, Member: true}
+	case order.Patch && order.RestartOthers:
+		return executor.Scope{Services: n.WithDependents(slices.Concat(n.Restart, n.Others.Services))}
+	case order.Patch:
+		return executor.Scope{Services: n.Restart}
+	}
+	return executor.Scope{}
+}
+
+// othersToRestart returns the other units that order restarts on a host that does not reboot.
+func othersToRestart(order model.HostRun, n host.Needs) []string {
+	if !order.RestartOthers {
+		return nil
+	}
+	return n.Others.Restart
+}
+
+// staleAfter returns the services and units that run old code, except for those in restarted.
+func staleAfter(n host.Needs, restarted []string) []string {
+	all := slices.Concat(slices.Sorted(maps.Keys(n.Replaced)), slices.Sorted(maps.Keys(n.Others.Stale)))
+	return slices.DeleteFunc(all, func(name string) bool { return slices.Contains(restarted, name) })
+}
+
+// scope is planWork for this turn.
+func (t *turn) scope() executor.Scope {
+	n := t.needs
+	n.Restart = t.affected()
+	return planWork(t.order, n)
+}
+
+// affected returns the services that the patch affects, including those that it has restarted on another host.
+func (t *turn) affected() []string {
+	services := slices.Clone(t.needs.Restart)
+	for _, row := range t.Upgrade.Members {
+		if row.Host != nil && t.needs.Pending {
+			services = append(services, row.Host.Unplanned...)
+		}
+	}
+	return t.needs.WithDependents(services)
+}
+
+// hostPlan is the work of one host, and the obstacles to it.
+type hostPlan struct {
+	model.HostWork
+	Findings []model.Finding `json:"findings,omitempty"`
+	Fronted  []string        `json:"fronted,omitempty"` // the services that hand over, even if they do not stop
+	Undoes   string          `json:"undoes,omitempty"`  // in an undo, the ID of the patch that goes back
+	Undone   string          `json:"undone,omitempty"`  // or of the host's last patch, if nothing of it is left
+}
+
+// plan returns the updates, restarts and reboot that order requires on this host. id is the patch's ID; if it
+// is "", no download is kept.
+func (a *Agent) plan(ctx context.Context, id string, order model.HostRun) (p hostPlan, err error) {
+	keep, err := a.openPatches()
+	if err != nil {
+		return p, err
+	}
+	var f host.Frozen
+	switch {
+	case order.Offline:
+		f, err = a.freezeDebs(ctx, id, keep)
+	case order.Patch:
+		f, err = a.System.Freeze(ctx, id, keep, order)
+	default:
+		f.Needs, err = a.System.Needs(ctx, "")
+	}
+	if err != nil {
+		return p, err
+	}
+	out := planWork(order, f.Needs)
+	p.HostWork = model.HostWork{Packages: f.Packages, LeftOut: f.LeftOut, Restart: out.Services, Reboot: out.Member, Before: f.Needs.Boot}
+	p.Fixes = f.Fixes
+	p.Sources = f.Sources
+	p.Undo = withWayBack(p.Undo, order, f.Needs)
+	if order.Undo && f.Needs.WayBack != nil {
+		p.addUndo(*f.Needs.WayBack)
+	}
+	if !p.Reboot {
+		p.NeedsReboot = describeRebootNeed(f.Needs)
+		p.Warnings = f.Needs.Warnings
+		p.Others = othersToRestart(order, f.Needs)
+		p.Stale = staleAfter(f.Needs, slices.Concat(p.Restart, p.Others))
+	}
+	if err := a.planFallback(ctx, &p.HostWork, f.Needs); err != nil {
+		return p, err
+	}
+	services, err := a.Host.Services(ctx)
+	if err != nil {
+		return p, err
+	}
+	for _, s := range services {
+		if slices.Contains(p.Restart, s.Name) {
+			p.Fronted = append(p.Fronted, s.Fronts...)
+		}
+	}
+	found, err := a.workFindings(ctx, order, p.HostWork, f.Needs, services)
+	p.Findings = append(p.Findings, found...)
+	return p, err
+}
+
+// openPatches returns the IDs of the patches that may still install on this host. A failed run freezes anew when it is repeated.
+func (a *Agent) openPatches() (ids []string, err error) {
+	p, err := a.Ledger().Look()
+	for _, up := range p.Runs() {
+		row := up.Member(a.Self.ID)
+		open := row != nil && !rollout.Finished(*row) && !up.Completed && up.Phase != model.PhaseFailed
+		if open && kind.Of(up).TakesHost && patchID(up) != "" {
+			ids = append(ids, patchID(up))
+		}
+	}
+	return ids, err
+}
+
+// freezeDebs fixes the list of updates to install, like System.Freeze, but takes them from the staged package of
+// debs.
+func (a *Agent) freezeDebs(ctx context.Context, id string, keep []string) (f host.Frozen, err error) {
+	if err := a.Cluster.ReadIndex(ctx); err != nil { // for a dry run, the package may just have been staged
+		return f, err
+	}
+	p, err := a.Ledger().Look()
+	if err != nil {
+		return f, err
+	}
+	for _, up := range slices.Backward(p.Runs()) {
+		if kind.Of(up).TakesHost && up.Archive.Hosts.Offline && (id == "" || id == patchID(up)) {
+			p = p.For(up)
+		}
+	}
+	if !kind.Of(p.Upgrade).TakesHost || !p.Upgrade.Archive.Hosts.Offline {
+		return f, model.Problemf(model.Refused, "the package of debs is no longer staged")
+	}
+	pkg, err := a.Package(ctx, p.Upgrade.Archive)
+	if err != nil {
+		return f, err
+	}
+	lists, err := a.KeyLists()
+	if err != nil {
+		return f, err
+	}
+	return a.Offline.FreezeDebs(ctx, id, keep, pkg, p.Upgrade.Archive.Size, lists)
+}

@@ -1,0 +1,47 @@
+package patching
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/theseusd/theseus/model"
+	. "github.com/theseusd/theseus/upgrader/internal/agent/rig"
+)
+
+func TestPlan_NamesFrontedServices(t *testing.T) {
+	checkCases(t, All(patches, WithWeb, func(r *Rig) { r.Services[1].Fronts = []string{"db"} }), func(r *Rig) string {
+		p, err := turnOf(r).agent.plan(r.Ctx, "", model.HostRun{Patch: true})
+		r.Must(err)
+		return fmt.Sprint(p.Fronted)
+	}, Cases{
+		"the front restarts": {func(r *Rig) { r.Needs.Restart = []string{"web"} }, "[db]"},
+		"it keeps running":   {func(r *Rig) { r.Needs.Restart = nil }, "[]"},
+	})
+}
+
+func TestDescribeChanges_CountsMany(t *testing.T) {
+	if got := describeChanges(model.HostRun{Patch: true}, make([]model.PackageChange, 90)); got != "; changed packages: 90" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestHostCheck_AsksOnlyUsableHost(t *testing.T) {
+	checkCases(t, Fails("safe-to-stop"), func(r *Rig) (names string) {
+		for _, f := range turnOf(r).agent.askHostCheck(r.Ctx, r.Self, model.HostRun{}, turnOf(r).Monitor.SurveyAll(r.Ctx, r.Members)) {
+			names += f.Name
+		}
+		return names
+	}, Cases{"usable": {AsIs, "safe-to-stop"}, "no helper": {Breaks(pathHostCheck), "helper"}, "an unhealthy peer": {PeerSick, ""}})
+}
+
+func TestPlanHosts_AsksForRanks(t *testing.T) {
+	ranked := func(r *Rig) { r.Self.Services[0].Commands = []string{"rank"} }
+	checkCases(t, All(patches, func(r *Rig) { r.Up.Members = r.Up.Members[:1] }), func(r *Rig) string {
+		plan := turnOf(r).agent.PlanHosts(r.Ctx, turnOf(r).Picture)
+		return fmt.Sprint(r.Calls, len(plan.Hosts))
+	}, Cases{
+		"no rank command": {AsIs, "[/host/plan] 1"},
+		"a rank command":  {ranked, "[/host/plan /host/ranks] 1"},
+		"the plan fails":  {All(ranked, Breaks(pathHostPlan)), "[/host/plan] 0"},
+	})
+}

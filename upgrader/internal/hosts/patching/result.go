@@ -1,0 +1,175 @@
+package patching
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
+	"github.com/theseusd/theseus/upgrader/internal/agent/step"
+)
+
+// This file ends the turn of a host: its result, its probation, and its failure.
+
+func (t *turn) Result(ctx context.Context) (string, error) {
+	_, err := t.awaitBaseline(ctx, false)
+	if err == nil {
+		err = t.checkResult(ctx)
+	}
+	return hostrun.Describe(t.work), err
+}
+
+// checkResult records what the turn has done. It fails if the host still needs a reboot after its reboot, or
+// a service is known to run a replaced file.
+func (t *turn) checkResult(ctx context.Context) error {
+	if err := t.look(ctx); err != nil {
+		return err
+	}
+	t.noteResult()
+	if t.work.Reboot && t.needs.Reboot == model.NeedYes {
+		return step.Failure("it still needs a reboot after its reboot (" + t.needs.RebootReason + "): check its boot loader")
+	}
+	if missed := t.needs.MissedKernel; t.work.Reboot && missed != "" && missed != t.Journal.MissedKernel {
+		return step.Failure(missed)
+	}
+	for _, service := range slices.Sorted(maps.Keys(t.needs.Replaced)) {
+		accepted := slices.Contains(t.needs.Doubtful, service) || slices.Contains(t.Options.Ignore, pass.FindingUnit)
+		if t.order.Patch && !t.work.Reboot && !accepted { // no process survives a reboot
+			return step.Failure(fmt.Sprintf("%s still runs the replaced file %s: restart it by hand, and check that its stop ends all of its processes; "+
+				"or accept that with --ignore unit", service, t.needs.Replaced[service]))
+		}
+	}
+	if err := t.checkUntouched(ctx); err != nil {
+		return err
+	}
+	return t.record(ctx, "", "")
+}
+
+// noteResult overwrites the planned work with the work that was done.
+func (t *turn) noteResult() {
+	w := &t.work
+	w.Packages = t.needs.Changed
+	w.Undo = withWayBack(w.Undo, t.order, t.needs)
+	w.Restart = t.Journal.Restarted
+	w.Others = t.Journal.Others
+	w.Reboot = t.rebooted() || t.Row.Step == model.StepProbation && w.Reboot
+	w.After = t.needs.Boot
+	w.Stale = staleAfter(t.needs, nil)
+	w.Warnings = local.AppendMissing(w.Warnings, t.needs.Warnings...)
+	w.NeedsReboot = ""
+	if !w.Reboot {
+		w.NeedsReboot = describeRebootNeed(t.needs)
+	}
+}
+
+// fixesOf returns the planned fixes without the packages that w no longer has, as after a failed installation.
+func fixesOf(w model.HostWork) (fixes []model.Fixes) {
+	has := map[string]bool{}
+	for _, one := range w.Packages {
+		has[one.Name] = true
+	}
+	for _, f := range w.Fixes {
+		f.Packages = slices.DeleteFunc(slices.Clone(f.Packages), func(name string) bool { return !has[name] })
+		if len(f.Packages) > 0 {
+			fixes = append(fixes, f)
+		}
+	}
+	return fixes
+}
+
+// describeRebootNeed returns "" only if the host is known to need no reboot.
+func describeRebootNeed(n host.Needs) string {
+	switch n.Reboot {
+	case model.NeedYes:
+		return "needs a reboot (" + n.RebootReason + ")"
+	case model.NeedUnknown:
+		return "may need a reboot (" + n.RebootReason + ")"
+	}
+	return ""
+}
+
+func (t *turn) BeforeProbation(ctx context.Context, newProcess bool) error {
+	if newProcess && t.Journal.Trial != nil {
+		if err := t.look(ctx); err != nil {
+			return err
+		}
+		if err := t.checkTrial(); err != nil {
+			return err
+		}
+	}
+	return t.BaseJob.BeforeProbation(ctx, newProcess)
+}
+
+// Approve compares the host with its baseline.
+func (t *turn) Approve(ctx context.Context, undrained bool) error {
+	if !undrained && (t.Options.Probation == 0 || len(t.work.Restart) == 0) {
+		return nil
+	}
+	warnings, err := t.awaitBaseline(ctx, undrained)
+	if err != nil || !undrained {
+		return err
+	}
+	if len(warnings) > 0 {
+		t.work.Warnings = local.AppendMissing(t.work.Warnings, warnings...)
+		if err := t.record(ctx, "", "warning: "+strings.Join(warnings, ", ")); err != nil {
+			return err
+		}
+	}
+	if err := t.acceptKernel(ctx); err != nil {
+		return err
+	}
+	return t.markPassed()
+}
+
+// Undo takes the work back if the host can. In any case it starts the stopped services, which stay drained until they are healthy.
+func (t *turn) Undo(ctx context.Context, cause error) error {
+	if err := t.SaveFailure(cause); err != nil {
+		return err
+	}
+	if err := t.takeBack(ctx); err != nil {
+		return err
+	}
+	reason, stopped := t.Journal.Failure, len(t.Journal.Stopped) > 0
+	if err := t.Start(ctx); step.Retryable(err) {
+		return err
+	} else if err != nil && stopped {
+		reason += "; then " + err.Error()
+	}
+	switch err := t.look(ctx); {
+	case step.Retryable(err):
+		return err
+	case err == nil:
+		t.noteResult()
+		undone := t.noteUndo()
+		if err := t.record(ctx, "", ""); err != nil {
+			return err
+		}
+		if len(t.Journal.OldFiles) > 0 {
+			reason += "; other units were restarted for a new " + natural.List(t.Journal.OldFiles, hostrun.Few)
+		}
+		reason += describeChanges(t.order, t.work.Packages) + undone
+	}
+	return step.Ending{To: model.StepFailed, Reason: reason}
+}
+
+func describeChanges(order model.HostRun, changes []model.PackageChange) string {
+	var all []string
+	for _, p := range changes {
+		all = append(all, fmt.Sprintf("%s %s -> %s", p.Name, cmp.Or(p.From, "(new)"), p.To))
+	}
+	switch {
+	case len(all) > 0:
+		return "; changed packages: " + hostrun.NamedOrCounted(all)
+	case order.Patch:
+		return "; no package was changed"
+	}
+	return ""
+}

@@ -1,0 +1,128 @@
+package patching
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/agent/step"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// archivePolls is the time between two looks at the archive during a bake, in units of Config.Poll.
+const archivePolls = 6 * 3600
+
+// watchArchive records superseded versions while the operator still has time to stop the run.
+func (a *Agent) watchArchive(ctx context.Context, up *model.Upgrade) {
+	every := min(archivePolls*a.Poll, max(hostrun.BakeTime(up.Options)/3, inventory.StatusPolls*a.Poll))
+	for step.Sleep(ctx, every) == nil {
+		versions, _ := a.superseded(ctx, up) // endBake names the hosts that cannot tell
+		if err := a.recordSuperseded(ctx, up.ID, versions); err != nil && ctx.Err() == nil {
+			a.Log.Warn("could not record the superseded versions", "run", up.ID, "error", err)
+		}
+	}
+}
+
+func (a *Agent) recordSuperseded(ctx context.Context, id string, versions []string) error {
+	p, err := a.Ledger().Look()
+	up := p.ByID(id)
+	if err != nil || up == nil || up.Bake == nil || len(versions) == 0 || slices.Equal(versions, up.Bake.Superseded) {
+		return err
+	}
+	bake := model.Bake{Passed: up.Bake.Passed, Superseded: versions}
+	return a.Ledger().Propose(ctx, fsm.OpRunBake, fsm.RunBake{ID: id, Run: up.Runs, Bake: bake, Note: supersededNote(versions)})
+}
+
+func supersededNote(versions []string) string {
+	return "the run keeps these versions, which the archive has superseded: " + natural.List(versions, 20)
+}
+
+// endBake returns the command that lets the other hosts follow. It names the versions that the archive has superseded
+// meanwhile, since a later one may be the fix of a regression.
+func (a *Agent) endBake(ctx context.Context, p ledger.Picture) rollout.Action {
+	up := p.Upgrade
+	c := fsm.RunBake{ID: up.ID, Run: up.Runs, Bake: model.Bake{Passed: up.Bake.Passed, Over: true},
+		Note: "the bake is over, and the first hosts are healthy"}
+	var unasked []string
+	c.Bake.Superseded, unasked = a.superseded(ctx, up)
+	if len(c.Bake.Superseded) > 0 {
+		c.Note += "; " + supersededNote(c.Bake.Superseded)
+	}
+	if len(unasked) > 0 {
+		c.Note += "; it is unknown whether the archive has later versions for " + rollout.Names(unasked, p.Members)
+	}
+	return rollout.Action{Op: fsm.OpRunBake, Body: c}
+}
+
+// superseded compares the updates of the waiting hosts with a new dry run. unasked holds the members where that failed.
+func (a *Agent) superseded(ctx context.Context, up *model.Upgrade) (versions, unasked []string) {
+	if order := up.Archive.Hosts; !order.Patch || order.Offline {
+		return nil, nil
+	}
+	settled := func(row model.Progress) bool { return row.Step != model.StepWaiting || row.Host == nil }
+	rows := slices.DeleteFunc(slices.Clone(up.Members), settled)
+	plans, errs := make([]hostPlan, len(rows)), make([]error, len(rows))
+	var wg sync.WaitGroup
+	for i, row := range rows {
+		wg.Go(func() {
+			errs[i] = a.monitor.CallHost(ctx, row.ID, planLimit/3, pathHostPlan, *up.Archive.Hosts, &plans[i])
+		})
+	}
+	versions = a.abandoned(ctx, up)
+	wg.Wait()
+	for i, row := range rows {
+		if errs[i] != nil {
+			unasked = append(unasked, row.ID)
+		}
+		for _, now := range plans[i].Packages {
+			for _, frozen := range row.Host.Packages {
+				if frozen.Name == now.Name && frozen.To != now.To {
+					versions = append(versions, fmt.Sprintf("%s %s (now %s)", now.Name, frozen.To, now.To))
+				}
+			}
+		}
+	}
+	slices.Sort(versions)
+	return slices.Compact(versions), unasked
+}
+
+// abandoned names the versions that the first hosts got in a run, and have replaced since. Their health no longer
+// speaks for those.
+func (a *Agent) abandoned(ctx context.Context, up *model.Upgrade) (versions []string) {
+	first := map[string]model.Member{}
+	for _, id := range up.Options.First {
+		first[id] = model.Member{ID: id}
+	}
+	kept := map[string]bool{} // by name and version
+	for id, status := range a.inventory.Statuses(ctx, first) {
+		row := up.Member(id)
+		if row == nil || row.Host == nil || len(status.Installed) == 0 {
+			continue
+		}
+		installed := map[string]bool{}
+		for name, version := range status.Installed {
+			plain, _, _ := strings.Cut(name, ":")
+			installed[name+" "+version] = true
+			installed[plain+" "+version] = true
+		}
+		for _, one := range row.Host.Packages {
+			version := one.Name + " " + one.To
+			removed := strings.HasPrefix(one.To, "(") // as in "(replaced)"
+			kept[version] = kept[version] || installed[version] || removed
+		}
+	}
+	for version, kept := range kept {
+		if !kept {
+			versions = append(versions, version+" (no first host has it any more)")
+		}
+	}
+	return versions
+}

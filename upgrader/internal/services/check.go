@@ -1,0 +1,194 @@
+package services
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
+	"github.com/theseusd/theseus/upgrader/internal/agent/step"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
+	"github.com/theseusd/theseus/upgrader/trial"
+)
+
+// This file has the effects that run outside a turn. None of them stops a service.
+
+// Unpack installs the trees of an archive for the services of this host, and returns the failures.
+func (a *Agent) Unpack(ctx context.Context, archive model.Archive) []string {
+	if err := a.install(ctx, archive); err != nil {
+		return []string{ledger.Brief(err)}
+	}
+	return nil
+}
+
+func (a *Agent) install(ctx context.Context, archive model.Archive) error {
+	services, err := a.Host.Services(ctx)
+	if err != nil || !kind.OfArchive(archive).HasPackage {
+		return err
+	}
+	if !slices.ContainsFunc(services, func(s host.Service) bool { return archive.Build(s.Name) != nil }) {
+		return nil
+	}
+	pkg, err := a.Package(ctx, archive)
+	if err != nil {
+		return err
+	}
+	missing := func(s host.Service) bool {
+		b := archive.Build(s.Name)
+		return b != nil && !slices.Contains(s.Installed, b.Image)
+	}
+	if !slices.ContainsFunc(services, missing) {
+		return nil
+	}
+	lists, err := a.KeyLists()
+	if err != nil {
+		return err
+	}
+	return a.Host.Install(ctx, pkg, archive.Size, lists)
+}
+
+// Try returns the obstacles to an upgrade on this host. It unpacks the package, looks for local changes to
+// the adopted files (drift), inspects each service, and runs its check and rank commands.
+func (a *Agent) Try(ctx context.Context, up *model.Upgrade) trial.Result {
+	began := time.Now()
+	_, findings := a.tryAll(ctx, up)
+	return trial.Result{Findings: findings, Took: time.Since(began)}
+}
+
+func (a *Agent) tryAll(ctx context.Context, up *model.Upgrade) (ranks map[string]int, findings []string) {
+	if findings = a.Unpack(ctx, up.Archive); len(findings) > 0 {
+		return nil, findings
+	}
+	for _, b := range up.Archive.Services {
+		s, err := a.Service(ctx, b.Name)
+		if model.KindOf(err) == model.NotFound && !slices.ContainsFunc(up.Members, func(p model.Progress) bool { return p.ID == a.Self.ID && p.Service == b.Name }) {
+			continue
+		}
+		if err == nil {
+			err = a.try(ctx, up, b, s)
+		}
+		if err != nil {
+			findings = append(findings, b.Name+": "+ledger.Brief(err))
+		}
+	}
+	if len(findings) > 0 {
+		return nil, findings
+	}
+	ranks, err := a.ranks(ctx, up.Archive)
+	if err != nil {
+		return nil, []string{ledger.Brief(err)}
+	}
+	return ranks, nil
+}
+
+// ranks returns the ranks of this host's instances in a run. An upgrade takes the commands from its package.
+func (a *Agent) ranks(ctx context.Context, run model.Archive) (map[string]int, error) {
+	all, err := a.Host.Services(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var ranked []host.Service
+	for _, s := range all {
+		b := run.Build(s.Name)
+		if b == nil {
+			continue
+		}
+		if kind.OfArchive(run).HasPackage {
+			s.Image, s.Commands = b.Image, b.Commands
+		}
+		ranked = append(ranked, s)
+	}
+	return a.monitor.Ranks(ctx, ranked)
+}
+
+func (a *Agent) try(ctx context.Context, up *model.Upgrade, b model.ServiceBuild, s host.Service) error {
+	drift, err := a.Host.Drift(ctx, b.Name)
+	if err != nil {
+		return err
+	}
+	if len(drift) > 0 {
+		return errors.New(strings.Join(drift, "; "))
+	}
+	image := s.Image
+	if kind.Of(up).HasPackage {
+		if image = b.Image; image == s.Image {
+			return nil
+		}
+		if err := manifest.MayFollow(b.Version, b.From, s.Version); err != nil {
+			return err
+		}
+	}
+	inspection, err := a.Host.Inspect(ctx, b.Name, image)
+	if err != nil {
+		return err
+	}
+	for _, f := range inspection.Findings {
+		// Soft findings count only in the checking phase, when the record says which ones the operator has
+		// accepted.
+		if f.Severity == model.Hard || f.Severity == model.Soft && up.Phase == model.PhaseChecking && !slices.Contains(up.Options.Ignore, f.Name) {
+			return errors.New(f.String())
+		}
+	}
+	return step.ResultError(a.Host.Run(ctx, b.Name, image, manifest.Check))
+}
+
+func (a *Agent) check(ctx context.Context, t *executor.Task) error {
+	ranks, findings := a.tryAll(ctx, t.Upgrade)
+	t.SetChecked(ranks, findings)
+	return ctx.Err()
+}
+
+// backUp makes the next service backup that is due. A failed backup is recorded as a finding, which ends the
+// run.
+func (a *Agent) backUp(ctx context.Context, t *executor.Task) error {
+	up := t.Upgrade
+	service, _ := rollout.BackupHost(up, t.Members)
+	made, err := a.Host.Run(ctx, service, up.Archive.Build(service).Image, manifest.Backup)
+	if err != nil {
+		return err
+	}
+	if made.Failure != "" {
+		t.SetChecked(nil, []string{fmt.Sprintf("%s: %s; fix the cause, or start with --no-backup", service, made.Failure)})
+		return ctx.Err()
+	}
+	note := fmt.Sprintf("%s: made a backup of %s in %s", a.Self.Name, service, made.Backup)
+	if made.Empty {
+		note = fmt.Sprintf("%s: the backup command of %s succeeded, and left %s empty", a.Self.Name, service, made.Backup)
+	}
+	t.Outcome = rollout.Action{Op: fsm.OpServiceBackup, Body: fsm.ServiceBackup{ID: up.ID, Member: a.Self.ID,
+		Backup: model.ServiceBackup{Service: service, Member: a.Self.Name, Path: made.Backup, Run: up.Runs},
+		Note:   note}}
+	return nil
+}
+
+// verify probes this host's instances once more, after the last turn.
+func (a *Agent) verify(ctx context.Context, t *executor.Task) error {
+	if err := t.AwaitUnprepared(ctx); err != nil {
+		return err
+	}
+	up := t.Upgrade
+	for _, row := range up.Members {
+		if row.ID != a.Self.ID {
+			continue
+		}
+		r, err := a.monitor.Probe(ctx, row.Service)
+		if err != nil {
+			return err
+		}
+		if err := r.Check(pass.Target(up, row)); err != nil {
+			return fmt.Errorf("%s on %s: %v", row.Service, a.Self.Name, err)
+		}
+	}
+	t.SetVerified()
+	return nil
+}
