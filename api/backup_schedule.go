@@ -19,11 +19,7 @@ type backupScheduleRoutes struct {
 }
 
 func (a *backupScheduleRoutes) get(http.Header, *http.Request) (int, any, error) {
-	var status model.BackupScheduleStatus
-	err := a.records.View(func(v *fsm.View) (err error) {
-		status, err = backupschedule.Status(v, time.Now())
-		return err
-	})
+	status, err := fsm.Find(a.records, backupschedule.Status, time.Now())
 	return http.StatusOK, status, err
 }
 

@@ -45,11 +45,7 @@ type followedMember struct {
 }
 
 func memberOf(r records, id string) (any, error) {
-	var m model.Member
-	err := r.View(func(v *fsm.View) (err error) {
-		m, err = v.Member(id)
-		return err
-	})
+	m, err := fsm.Find(r, (*fsm.View).Member, id)
 	return followedMember{ConsensusID: m.ID, ConsensusAddr: m.Raft, ApiUrl: m.API, Name: m.Name, Observer: m.Observer,
 		Version: m.Version, Image: m.Image, Platform: m.Platform, Issues: append([]string{}, m.Issues...)}, err
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
-	"github.com/theseusd/theseus/upgrader/transcript"
 )
 
 const (
@@ -57,30 +56,18 @@ func (a *historyRoutes) listActs(_ http.Header, r *http.Request) (int, any, erro
 }
 
 func (a *historyRoutes) list(http.Header, *http.Request) (int, any, error) {
-	var all []report.Past
-	err := a.records.View(func(v *fsm.View) (err error) {
-		all, err = report.History(v)
-		return err
-	})
+	all, err := fsm.Read(a.records, report.History)
 	return http.StatusOK, all, err
 }
 
 func (a *historyRoutes) get(_ http.Header, r *http.Request) (int, any, error) {
-	var one report.PastUpgrade
-	err := a.records.View(func(v *fsm.View) (err error) {
-		one, err = report.HistoryItem(v, r.PathValue("id"))
-		return err
-	})
+	one, err := fsm.Find(a.records, report.HistoryItem, r.PathValue("id"))
 	return http.StatusOK, one, err
 }
 
 // lines returns the parsed transcript of a past upgrade.
 func (a *historyRoutes) lines(_ http.Header, r *http.Request) (int, any, error) {
-	var all []transcript.Line
-	err := a.records.View(func(v *fsm.View) (err error) {
-		all, err = report.HistoryLines(v, r.PathValue("id"))
-		return err
-	})
+	all, err := fsm.Find(a.records, report.HistoryLines, r.PathValue("id"))
 	return http.StatusOK, all, err
 }
 
@@ -105,11 +92,7 @@ func (a *historyRoutes) currentLines(_ http.Header, r *http.Request) (int, any, 
 }
 
 func (a *historyRoutes) receipt(_ http.Header, r *http.Request) (int, any, error) {
-	var one fsm.ReceiptPut
-	err := a.records.View(func(v *fsm.View) (err error) {
-		one, err = findReceipt(v, r.PathValue("id"))
-		return err
-	})
+	one, err := fsm.Find(a.records, findReceipt, r.PathValue("id"))
 	return http.StatusOK, one.Receipt, err
 }
 

@@ -54,11 +54,7 @@ func (a *notificationRoutes) list(http.Header, *http.Request) (int, any, error) 
 
 // troubles lists the open troubles.
 func (a *notificationRoutes) troubles(http.Header, *http.Request) (int, any, error) {
-	var record fsm.Troubles
-	err := a.records.View(func(v *fsm.View) (err error) {
-		record, err = v.Troubles()
-		return err
-	})
+	record, err := fsm.Read(a.records, (*fsm.View).Troubles)
 	return http.StatusOK, append([]model.Trouble{}, record.Open...), err
 }
 

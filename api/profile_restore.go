@@ -42,11 +42,7 @@ func (a *profileRestoreRoutes) restore(_ http.Header, r *http.Request) (int, any
 	if err := requireCommand(a.records, fsm.OpProfilesRestore, "restoring single profiles"); err != nil {
 		return 0, nil, err
 	}
-	var plan model.ProfileRestore
-	err = a.records.View(func(v *fsm.View) (err error) {
-		plan, err = selection.Plan(v)
-		return err
-	})
+	plan, err := fsm.Read(a.records, selection.Plan)
 	switch {
 	case err != nil || dryRun:
 		return http.StatusOK, plan, err

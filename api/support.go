@@ -154,11 +154,7 @@ func local[V any](read func() (V, error)) func(context.Context) (V, error) {
 
 func viewed[V any](in records, read func(*fsm.View) (V, error)) func(context.Context) (V, error) {
 	return func(context.Context) (value V, err error) {
-		err = in.View(func(v *fsm.View) (err error) {
-			value, err = read(v)
-			return err
-		})
-		return value, err
+		return fsm.Read(in, read)
 	}
 }
 

@@ -73,11 +73,7 @@ func accountOf(u model.User) model.Account {
 
 // account returns the named user from the current records.
 func (a *userRoutes) account(name string) (model.Account, error) {
-	var u model.User
-	err := a.records.View(func(v *fsm.View) (err error) {
-		u, err = v.User(name)
-		return err
-	})
+	u, err := fsm.Find(a.records, (*fsm.View).User, name)
 	return accountOf(u), userError(name, err)
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/cluster/membership"
 	"github.com/theseusd/theseus/cluster/port"
 	"github.com/theseusd/theseus/cluster/route"
+	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
 // Unjoined is the message, with a remedy, for a member that is still waiting to be added.
@@ -129,10 +130,8 @@ func (n *Node) Run(ctx context.Context) error {
 		if err := n.cas.Renew(ctx); err != nil {
 			n.Log.Error("could not renew the certificates of this member", "error", err)
 		}
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, next) {
 			return ctx.Err()
-		case <-time.After(next):
 		}
 	}
 }

@@ -176,9 +176,5 @@ func (s *Store) DigestAt(index uint64) (digest string, known bool) {
 
 // Digest returns View.Digest of the current records.
 func (s *Store) Digest() (digest string, err error) {
-	err = s.View(func(v *fsm.View) error {
-		digest, err = v.Digest()
-		return err
-	})
-	return digest, err
+	return fsm.Read(s, (*fsm.View).Digest)
 }

@@ -23,11 +23,7 @@ func (r restartable) Busy(d time.Duration)          { r.u.loop.Busy(d) }
 func (r restartable) Undrain()                      { r.u.Process.Recover() }
 
 func (r restartable) Jobs() (all []model.Job, err error) {
-	err = r.u.Store.View(func(v *fsm.View) error {
-		all, err = v.Jobs()
-		return err
-	})
-	return all, err
+	return fsm.Read(r.u.Store, (*fsm.View).Jobs)
 }
 
 // Check reports what would prevent a restart. That includes a binary replaced on disk, which a restart would

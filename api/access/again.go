@@ -32,11 +32,7 @@ func (a *Control) currentRole(who Login) (Role, error) {
 		t, err := a.tokenAt(who.hash)
 		return t.role, err
 	}
-	var u model.User
-	err := a.config.Records.View(func(v *fsm.View) (err error) {
-		u, err = v.User(who.User)
-		return err
-	})
+	u, err := fsm.Find(a.config.Records, (*fsm.View).User, who.User)
 	if err == nil && u.Password != who.hash {
 		err = fsm.ErrNotFound
 	}

@@ -98,11 +98,7 @@ func (a *Control) Note(r *http.Request, class model.AuditClass, what string) err
 // line writes an audit line in the format of the cluster's protocol level. If that level has no hash chains
 // yet, an audit line that has a Sum is dropped.
 func (a *Control) line(ctx context.Context, act model.Act) error {
-	var cluster model.Cluster
-	err := a.config.Records.View(func(v *fsm.View) (err error) {
-		cluster, err = v.Cluster()
-		return err
-	})
+	cluster, err := fsm.Read(a.config.Records, (*fsm.View).Cluster)
 	if err != nil || act.Sum != nil && fsm.Gate(fsm.OpAudit, cluster) != nil {
 		return err
 	}

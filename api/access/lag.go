@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/api/rest"
+	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
 // A user, a password, a role or a token may just have been written through another member. So this member catches up
@@ -25,10 +26,7 @@ func (a *Control) catchUp(ctx context.Context, paced bool) error {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	if paced {
-		select {
-		case <-time.After(time.Until(time.Now().Truncate(lookupInterval).Add(lookupInterval))):
-		case <-ctx.Done():
-		}
+		sleep.For(ctx, time.Until(time.Now().Truncate(lookupInterval).Add(lookupInterval)))
 	}
 	return a.config.Cluster.ReadIndex(ctx)
 }

@@ -120,10 +120,7 @@ func (a *Control) tryPassword(ctx context.Context, g guess) (Login, guess, error
 
 // userOrNobody reads a user. An unknown user gets a hash too, so that the time of a refusal reveals no names.
 func (a *Control) userOrNobody(name string) (u model.User, known bool, err error) {
-	err = a.config.Records.View(func(v *fsm.View) (err error) {
-		u, err = v.User(name)
-		return err
-	})
+	u, err = fsm.Find(a.config.Records, (*fsm.View).User, name)
 	if errors.Is(err, fsm.ErrNotFound) {
 		return model.User{Password: passhash.Nobody()}, false, nil
 	}

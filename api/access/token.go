@@ -146,11 +146,7 @@ const tokensLimit = 5000
 
 // checkTokenLimit returns an error if the user has reached tokensLimit.
 func (a *Control) checkTokenLimit(user string, now time.Time) error {
-	var all []model.Token
-	err := a.config.Records.View(func(v *fsm.View) (err error) {
-		all, err = v.LoginTokens(user)
-		return err
-	})
+	all, err := fsm.Find(a.config.Records, (*fsm.View).LoginTokens, user)
 	if err != nil || len(all) < tokensLimit {
 		return err
 	}

@@ -99,11 +99,7 @@ func describeChange(i int, c fsm.ParamChange) string {
 // explainConflict returns an error that names the refused change, as far as the current records show it. It does not
 // include values.
 func (a *Routes) explainConflict(changes fsm.ParamsChange) error {
-	var i int
-	err := a.Records.View(func(v *fsm.View) (err error) {
-		i, err = v.Misfit(changes)
-		return err
-	})
+	i, err := fsm.Find(a.Records, (*fsm.View).Misfit, changes)
 	c := changes.Changes[i]
 	switch {
 	case err == nil:

@@ -216,11 +216,7 @@ func (g *sizeLimiter) write(all map[string]sizeFunc, commit func() error) error 
 func (g *sizeLimiter) reserve(name string, change sizeFunc) (by int, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	var s sizes
-	err = g.records.View(func(v *fsm.View) (err error) {
-		s, err = change(v, name)
-		return err
-	})
+	s, err := fsm.Find(g.records, change, name)
 	if err != nil {
 		return 0, err
 	}

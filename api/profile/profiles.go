@@ -46,10 +46,7 @@ func (a *Routes) Profile(name string) (p model.Profile, err error) {
 	if name == model.TrackingProfile {
 		return a.Tracking()
 	}
-	err = a.Records.View(func(v *fsm.View) error {
-		p, err = v.Profile(name)
-		return err
-	})
+	p, err = fsm.Find(a.Records, (*fsm.View).Profile, name)
 	p.Fill()
 	return p, profileError(name, err)
 }

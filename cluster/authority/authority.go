@@ -10,6 +10,7 @@ import (
 	"github.com/theseusd/theseus/cluster/consensus"
 	"github.com/theseusd/theseus/cluster/port"
 	"github.com/theseusd/theseus/cluster/route"
+	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
 // Paths of the CA calls between members.
@@ -73,9 +74,6 @@ func (a *Authority) Run(ctx context.Context) {
 		if !a.Keys.Serving() {
 			continue // skip the pause: clients are waiting for a certificate
 		}
-		select {
-		case <-time.After(retryDelay):
-		case <-ctx.Done():
-		}
+		sleep.For(ctx, retryDelay)
 	}
 }

@@ -136,11 +136,7 @@ func (i Issuer) Open(a model.Authority) ([]byte, error) {
 // Purposed creates a key with a certificate from the API CA that names a single purpose, given as a URI. Only
 // voters can create such a key.
 func (i Issuer) Purposed(purpose string) (key crypto.Signer, chain []*x509.Certificate, err error) {
-	var cas model.Authorities
-	err = i.Store.View(func(v *fsm.View) (err error) {
-		cas, err = fsm.Authorities(v)
-		return err
-	})
+	cas, err := fsm.Read(i.Store, fsm.Authorities)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -92,11 +92,7 @@ func describeCA(a model.Authority, state string, members []model.Member, has fun
 // distrust removes retired CAs from this member's tls/ca.pem once no member's API certificate needs them.
 // done means that no retired CA is left in the file.
 func (a *Authority) distrust(ctx context.Context) (done bool, err error) {
-	var cas model.Authorities
-	err = a.Store.View(func(v *fsm.View) (err error) {
-		cas, err = fsm.Authorities(v)
-		return err
-	})
+	cas, err := fsm.Read(a.Store, fsm.Authorities)
 	if err != nil || cas.Number == 0 {
 		return err == nil, err
 	}

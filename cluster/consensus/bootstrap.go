@@ -41,9 +41,5 @@ func Bootstrap(s *store.Store, self model.Member, begin []fsm.Command) error {
 
 // Record returns the cluster record from the local store, or fsm.ErrNotFound.
 func Record(s *store.Store) (c model.Cluster, err error) {
-	err = s.View(func(v *fsm.View) error {
-		c, err = v.Cluster()
-		return err
-	})
-	return c, err
+	return fsm.Read(s, (*fsm.View).Cluster)
 }

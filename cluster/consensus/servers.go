@@ -9,7 +9,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/theseusd/theseus/cluster/port"
-	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
@@ -68,11 +67,7 @@ func (r *Raft) Admit(id string) error {
 	if len(servers) == 0 || slices.ContainsFunc(servers, func(s Server) bool { return s.ID == id }) {
 		return nil
 	}
-	var removal model.Removal
-	err := r.store.View(func(v *fsm.View) (err error) {
-		removal, err = v.Removal(id)
-		return err
-	})
+	removal, err := fsm.Find(r.store, (*fsm.View).Removal, id)
 	if err == nil {
 		return &port.RemovedError{Removal: removal}
 	}

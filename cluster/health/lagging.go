@@ -4,10 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"time"
 
 	"github.com/theseusd/theseus/cluster/port"
 	"github.com/theseusd/theseus/internal/member/replication"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -34,9 +34,7 @@ func (h *Health) answerLagging(ctx context.Context, _ string, body []byte) (any,
 		if !errors.As(err, new(*port.NotLeaderError)) && !errors.As(err, new(*port.UnreachableError)) {
 			return a, err
 		}
-		select {
-		case <-time.After(lostRetryDelay):
-		case <-ctx.Done():
+		if !sleep.For(ctx, lostRetryDelay) {
 			return nil, err
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster/pki"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -57,9 +58,7 @@ func Enrol(ctx context.Context, j Invitation, r Request, log *slog.Logger) (Answ
 			return Answer{}, fmt.Errorf("join %s: %w", j.URL, err)
 		}
 		log.Warn("waiting for the member at the join URL", "url", j.URL, "error", err)
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !sleep.For(ctx, pause) {
 			return Answer{}, fmt.Errorf("join %s: %w", j.URL, err)
 		}
 	}

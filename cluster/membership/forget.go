@@ -29,11 +29,7 @@ func (ms *Members) Run(ctx context.Context) {
 // forgetGone deletes the records of members that are not in Raft's configuration. Such records are left
 // behind if the previous leader died during a removal, or if a peers file replaced the configuration.
 func (ms *Members) forgetGone(ctx context.Context) {
-	var members []model.Member
-	err := ms.Store.View(func(v *fsm.View) (err error) {
-		members, err = v.Members()
-		return err
-	})
+	members, err := fsm.Read(ms.Store, (*fsm.View).Members)
 	if err != nil {
 		ms.Log.Warn("could not check for removed members", "error", err)
 		return

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -29,10 +30,7 @@ func (ms *Members) TellAddress(ctx context.Context) {
 				"If the address should not have changed, set --advertise to the previous host", "from", s.Address, "to", ms.Self.Raft, "error", err)
 			logged = text
 		}
-		select {
-		case <-time.After(joinPause):
-		case <-ctx.Done():
-		}
+		sleep.For(ctx, joinPause)
 	}
 }
 

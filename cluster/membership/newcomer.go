@@ -9,6 +9,7 @@ import (
 	"github.com/theseusd/theseus/cluster/consensus"
 	"github.com/theseusd/theseus/cluster/join"
 	"github.com/theseusd/theseus/cluster/port"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -63,9 +64,7 @@ func (n Newcomer) ask(ctx context.Context, peers []join.Peer, question func(ctx 
 				n.learnLeader(ctx, p.ID)
 			}
 		}
-		select {
-		case <-time.After(joinPause):
-		case <-ctx.Done():
+		if !sleep.For(ctx, joinPause) {
 			return model.Problemf(model.Unavailable, "join: this member was not added to the cluster in time: %w", last)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster/datadir"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
@@ -20,10 +21,7 @@ func (ms *Members) RecordRecoveredRole(ctx context.Context, dir string) {
 			logged = err.Error()
 			ms.Log.Warn("the role from the peers file is not recorded yet; trying again", "error", err)
 		}
-		select {
-		case <-time.After(time.Second):
-		case <-ctx.Done():
-		}
+		sleep.For(ctx, time.Second)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster/port"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -62,11 +63,7 @@ func (ms *Members) withRole(a application) (model.Member, error) {
 }
 
 func (ms *Members) recordOf(id string) (m model.Member, err error) {
-	err = ms.Store.View(func(v *fsm.View) (err error) {
-		m, err = v.Member(id)
-		return err
-	})
-	return m, err
+	return fsm.Find(ms.Store, (*fsm.View).Member, id)
 }
 
 // AwaitRole waits until this member's own record has arrived, and reports whether it is an observer. The member
@@ -79,9 +76,7 @@ func (ms *Members) AwaitRole(ctx context.Context) (observer bool, err error) {
 		case err != nil, record.Observer, slices.Contains(ms.Raft.Voters(), ms.Self.ID):
 			return record.Observer, err
 		}
-		select {
-		case <-time.After(5 * time.Millisecond):
-		case <-ctx.Done():
+		if !sleep.For(ctx, 5*time.Millisecond) {
 			return false, model.Problemf(model.Unavailable, "join: this member's role did not reach it: %w", ctx.Err())
 		}
 	}

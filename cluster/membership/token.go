@@ -93,11 +93,7 @@ func actorName(ctx context.Context) string {
 
 // RevokeJoinToken revokes a join token by name. Joiners that enrolled with it can no longer be added.
 func (ms *Members) RevokeJoinToken(ctx context.Context, name string) error {
-	var all []model.JoinToken
-	err := ms.Store.View(func(v *fsm.View) (err error) {
-		all, err = v.JoinTokens()
-		return err
-	})
+	all, err := fsm.Read(ms.Store, (*fsm.View).JoinTokens)
 	if err != nil {
 		return fmt.Errorf("revoke a join token: %w", err)
 	}

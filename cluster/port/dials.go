@@ -10,6 +10,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
 // dialsAtOnce limits concurrent dials to one member. After a leader change, every waiting write needs a
@@ -47,9 +49,7 @@ func (d *dials) to(ctx context.Context, member string, dial func() (net.Conn, er
 		return nil, fmt.Errorf("wait for earlier connection attempts: %w", ctx.Err())
 	}
 	if delay := s.nextDelay(); delay > 0 {
-		select {
-		case <-time.After(delay):
-		case <-ctx.Done():
+		if !sleep.For(ctx, delay) {
 			return nil, fmt.Errorf("wait after earlier connection attempts: %w", ctx.Err())
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"net"
 	"syscall"
 	"time"
+
+	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
 // Refuses reports whether a member's host refuses connections, which means that the member's process has
@@ -21,9 +23,7 @@ func (c *Calls) Refuses(ctx context.Context, member string) bool {
 			return errors.Is(err, syscall.ECONNREFUSED)
 		}
 		conn.Close()
-		select {
-		case <-time.After(closingLimit):
-		case <-ctx.Done():
+		if !sleep.For(ctx, closingLimit) {
 			return false
 		}
 	}

@@ -17,11 +17,7 @@ func (d *daemon) checkBinaryVersion(context.Context) error {
 	if err != nil {
 		return err
 	}
-	var r fsm.Recorded
-	err = d.store.View(func(v *fsm.View) (err error) {
-		r, err = v.Recorded(id.ID)
-		return err
-	})
+	r, err := fsm.Find(d.store, (*fsm.View).Recorded, id.ID)
 	if err == nil && r.Cluster != "" {
 		err = fsm.Released(r.Level)
 	}

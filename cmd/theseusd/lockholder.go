@@ -17,6 +17,7 @@ import (
 
 	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/cmd/theseusd/config"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/upgrader/binary/filelock"
 )
 
@@ -42,10 +43,8 @@ func lockOrYield(ctx context.Context, c config.Config, log *slog.Logger, lock fu
 		if why == nil || ctx.Err() == nil { // an earlier error is more useful than the timeout
 			why = unwell
 		}
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, lockHolderTimeout/100) {
 			return false, fmt.Errorf("%w, which does not report healthy at this process's listen address; stop it first, or start this one with its own --data-dir: %w", held, why)
-		case <-time.After(lockHolderTimeout / 100):
 		}
 	}
 }

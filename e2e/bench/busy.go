@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
 const busyClients = 600
@@ -21,7 +22,7 @@ func busy(ctx context.Context, b *bench) error {
 		if err != nil {
 			return err
 		}
-		pause(ctx, baselineTime)
+		sleep.For(ctx, baselineTime)
 		began := time.Now()
 		_, err = roll(ctx, c, through)
 		took, tallies := time.Since(began), ws.Stop()

@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"golang.org/x/sync/errgroup"
 )
 
@@ -23,7 +24,7 @@ func probeDisk(ctx context.Context, dir string) (stop func() ([]span, error)) {
 		if err != nil {
 			return err
 		}
-		for ; err == nil && ctx.Err() == nil; pause(ctx, probeEvery) {
+		for ; err == nil && ctx.Err() == nil; sleep.For(ctx, probeEvery) {
 			began := time.Now()
 			_, err = f.WriteString("probe\n")
 			err = errors.Join(err, f.Sync())

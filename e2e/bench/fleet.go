@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
 var fleetSize = flag.Int("members", 100, "the number of members in the measure fleet")
@@ -135,7 +136,7 @@ func (r *fleetResult) freezeVoters(ctx context.Context, c *lab.Cluster) (err err
 		return err
 	}
 	err = signal(syscall.SIGSTOP)
-	pause(ctx, freezeTime)
+	sleep.For(ctx, freezeTime)
 	if err := errors.Join(err, signal(syscall.SIGCONT)); err != nil {
 		return err
 	}
@@ -181,7 +182,7 @@ func (r *fleetResult) upgrade(ctx context.Context, c *lab.Cluster) (err error) {
 		return err
 	}
 	r.elections = elections - r.elections
-	pause(ctx, idleTime)
+	sleep.For(ctx, idleTime)
 	r.after, err = observerMemory(ctx, c, func() error { return nil })
 	return err
 }
@@ -190,7 +191,7 @@ func (r *fleetResult) upgrade(ctx context.Context, c *lab.Cluster) (err error) {
 func awaitCompletion(ctx context.Context, c *lab.Cluster) error {
 	var s lab.Status
 	err := lab.Until(ctx, "the upgrade to end", func() (_ bool, err error) {
-		pause(ctx, time.Second)
+		sleep.For(ctx, time.Second)
 		s, err = c.Status(ctx, c.Members[0])
 		return s.Completed || s.Status == "failed", err
 	})

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
 const (
@@ -93,7 +94,7 @@ func (ws *writers) awaitAll(ctx context.Context, since time.Time) error {
 	defer cancel()
 	for _, w := range ws.each {
 		for !w.Tally().Last.After(since) {
-			if pause(ctx, time.Millisecond); ctx.Err() != nil {
+			if sleep.For(ctx, time.Millisecond); ctx.Err() != nil {
 				return fmt.Errorf("wait for a write through %s: %w", w.Name, ctx.Err())
 			}
 		}

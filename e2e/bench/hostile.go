@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
 const (
@@ -58,13 +59,13 @@ func startHostileClients(ctx context.Context, c *lab.Cluster) {
 		go func() {
 			for ctx.Err() == nil {
 				disturb(ctx, c, i, connected)
-				pause(ctx, hostilePause)
+				sleep.For(ctx, hostilePause)
 			}
 			connected()
 		}()
 	}
 	first.Wait()
-	pause(ctx, settling)
+	sleep.For(ctx, settling)
 }
 
 // disturb holds one connection until the member closes it. There are four kinds of client: silent on the Raft
@@ -99,14 +100,7 @@ func disturb(ctx context.Context, c *lab.Cluster, i int, connected func()) {
 func sendSlowly(ctx context.Context, to io.Writer) {
 	_, err := fmt.Fprintf(to, "POST %s HTTP/1.1\r\nHost: hostile\r\nContent-Type: application/json\r\nContent-Length: 1000\r\n\r\n", enrolPath)
 	for err == nil && ctx.Err() == nil {
-		pause(ctx, hostilePause)
+		sleep.For(ctx, hostilePause)
 		_, err = io.WriteString(to, " ")
-	}
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
 const (
@@ -52,12 +53,12 @@ func idleShares(ctx context.Context, c *lab.Cluster) (s cpuShare, err error) {
 	if err != nil {
 		return s, err
 	}
-	pause(ctx, idleRest)
+	sleep.For(ctx, idleRest)
 	before, err := cpuTicks(c)
 	if err != nil {
 		return s, err
 	}
-	pause(ctx, idleTime)
+	sleep.For(ctx, idleTime)
 	after, err := cpuTicks(c)
 	if err != nil {
 		return s, err
@@ -144,10 +145,10 @@ func loseLeader(ctx context.Context, c *lab.Cluster, how syscall.Signal, back fu
 	if err != nil {
 		return 0, err
 	}
-	pause(ctx, baselineTime)
+	sleep.For(ctx, baselineTime)
 	lost := time.Now()
 	err = leader.Signal(how)
-	pause(ctx, lossTime)
+	sleep.For(ctx, lossTime)
 	ended := time.Now()
 	err = errors.Join(err, back(leader)) // before stopping the writers, which may be waiting for the leader
 	ws.Stop()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
 const (
@@ -133,9 +134,7 @@ type span struct{ from, to time.Time }
 // awaitBaseline waits for baselineTime and returns that interval.
 func awaitBaseline(ctx context.Context) (s span, err error) {
 	s.from = time.Now()
-	select {
-	case <-time.After(baselineTime):
-	case <-ctx.Done():
+	if !sleep.For(ctx, baselineTime) {
 		err = ctx.Err()
 	}
 	s.to = time.Now()

@@ -57,11 +57,7 @@ func (c *Copy) Index() (index uint64, err error) {
 
 // Digest returns the copy's View.Digest.
 func (c *Copy) Digest() (digest string, err error) {
-	err = c.View(func(v *fsm.View) error {
-		digest, err = v.Digest()
-		return err
-	})
-	return digest, err
+	return fsm.Read(c, (*fsm.View).Digest)
 }
 
 // Check returns an error unless this version can decode every record.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/blob"
 )
@@ -44,10 +45,8 @@ func (a *Attester) startHasher(ctx context.Context, s *model.Staging) {
 			if h.sum.Size() > before {
 				pause = hashEvery
 			}
-			select {
-			case <-ctx.Done():
+			if !sleep.For(ctx, pause) {
 				return
-			case <-time.After(pause):
 			}
 		}
 	}()

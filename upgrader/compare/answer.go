@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -117,9 +118,7 @@ func (c *Comparer) digestAt(ctx context.Context, index uint64) (string, error) {
 		if digest, known := c.Records.DigestAt(index); known {
 			return digest, nil
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !sleep.For(ctx, pause) {
 			return "", fmt.Errorf("there is no digest of the records at index %d: %w", index, ctx.Err())
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/strictjson"
@@ -97,10 +98,8 @@ func (s *Service) awaitFinalize(ctx context.Context, run *model.Upgrade) error {
 		case up.Phase == model.PhaseFailed:
 			return model.Problemf(model.Conflict, "the upgrade was not completed: %s", up.Final)
 		}
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, 50*time.Millisecond) {
 			return ctx.Err()
-		case <-time.After(50 * time.Millisecond):
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/member/replication"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -41,10 +42,8 @@ func (d *Driver) askHealth(ctx context.Context, _ ledger.Picture, member string)
 			d.healthy = &rollout.Healthy{Member: member, Boot: h.Boot}
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, pause) {
 			return fmt.Errorf("%s is still catching up with the log: it has applied entry %d, and must reach entry %d", member, h.Applied, target)
-		case <-time.After(pause):
 		}
 	}
 }

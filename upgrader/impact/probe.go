@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -103,10 +104,8 @@ func (p *Prober) ask(ctx context.Context, m model.Member, w probeRequest) error 
 		if err == nil {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, max(minRetryDelay, time.Since(began)/retryDivisor)) {
 			return err
-		case <-time.After(max(minRetryDelay, time.Since(began)/retryDivisor)):
 		}
 	}
 }

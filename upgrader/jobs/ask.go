@@ -180,10 +180,7 @@ func (r *Runner) needed(j model.Job) (is bool, err error) {
 
 // Job returns the job with that ID.
 func (r *Runner) Job(id string) (j model.Job, err error) {
-	err = r.Store.View(func(v *fsm.View) error {
-		j, err = v.Job(id)
-		return err
-	})
+	j, err = fsm.Find(r.Store, (*fsm.View).Job, id)
 	if errors.Is(err, fsm.ErrNotFound) {
 		err = model.Problemf(model.NotFound, "Not Found").About("jobs", id)
 	}

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
@@ -104,12 +105,12 @@ func (r *Runner) Run(ctx context.Context) error {
 	defer r.wait.Wait()
 	for ctx.Err() == nil {
 		changed, led := r.Store.Steered(), r.Cluster.Leadership()
-		sleep, err := r.pass(ctx)
+		delay, err := r.pass(ctx)
 		if ctx.Err() != nil {
 			break
 		}
 		if r.note(err); err != nil {
-			sleep = errorDelay
+			delay = errorDelay
 		}
 		if len(r.attempts) == 0 && !r.Cluster.Leading() {
 			changed = nil // an idle follower need not wake up on writes
@@ -119,7 +120,7 @@ func (r *Runner) Run(ctx context.Context) error {
 		case <-changed:
 		case <-led:
 		case <-r.ended:
-		case <-time.After(sleep):
+		case <-time.After(delay):
 		}
 	}
 	return ctx.Err()
@@ -139,7 +140,7 @@ func (r *Runner) note(err error) {
 
 // pass cancels stale attempts and starts due jobs. It returns how long the loop may sleep unless the records
 // change.
-func (r *Runner) pass(ctx context.Context) (sleep time.Duration, err error) {
+func (r *Runner) pass(ctx context.Context) (delay time.Duration, err error) {
 	r.forgetEnded() // do this before reading the records, so that they include the results of the ended attempts
 	var all []model.Job
 	leading := r.Cluster.Leading()
@@ -149,14 +150,14 @@ func (r *Runner) pass(ctx context.Context) (sleep time.Duration, err error) {
 		}
 	}
 	r.endStale(all)
-	sleep = idle
+	delay = idle
 	for _, j := range all {
 		action := r.action(j)
 		if action == nil || r.attempts[j.ID] != nil || j.State != model.JobWaiting && j.State != model.JobRunning {
 			continue // a later version's job waits for a leader that knows its action
 		}
 		if left := r.retryDelay(j); left > 0 {
-			sleep = min(sleep, left)
+			delay = min(delay, left)
 			continue
 		}
 		if paused, err := r.isPaused(j); err != nil || paused {
@@ -169,7 +170,7 @@ func (r *Runner) pass(ctx context.Context) (sleep time.Duration, err error) {
 			return 0, err
 		}
 	}
-	return sleep, nil
+	return delay, nil
 }
 
 // action returns the Action for a job, or nil if this version has none.
@@ -181,19 +182,11 @@ func (r *Runner) action(j model.Job) Action {
 }
 
 func (r *Runner) jobs() (all []model.Job, err error) {
-	err = r.Store.View(func(v *fsm.View) error {
-		all, err = v.Jobs()
-		return err
-	})
-	return all, err
+	return fsm.Read(r.Store, (*fsm.View).Jobs)
 }
 
 func (r *Runner) isPaused(j model.Job) (paused bool, err error) {
-	err = r.Store.View(func(v *fsm.View) error {
-		paused, err = v.Resting(j)
-		return err
-	})
-	return paused, err
+	return fsm.Find(r.Store, (*fsm.View).Resting, j)
 }
 
 func (r *Runner) forgetEnded() {
@@ -273,11 +266,7 @@ func (r *Runner) begin(ctx context.Context, j model.Job, action Action) error {
 }
 
 func (r *Runner) job(id string) (j model.Job, err error) {
-	err = r.Store.View(func(v *fsm.View) error {
-		j, err = v.Job(id)
-		return err
-	})
-	return j, err
+	return fsm.Find(r.Store, (*fsm.View).Job, id)
 }
 
 // describeCheckpoint describes the position that an attempt continues from.
@@ -311,10 +300,7 @@ func (r *Runner) do(ctx context.Context, j model.Job, action Action) {
 		if err == nil || errors.Is(err, fsm.ErrConflict) || errors.Is(err, fsm.ErrNotFound) {
 			return
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(errorDelay):
-		}
+		sleep.For(ctx, errorDelay)
 	}
 }
 

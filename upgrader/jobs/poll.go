@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"log/slog"
 	"time"
+
+	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
 // Poll calls do, with a pause between calls, until ctx is done. It logs a failure with the message
@@ -16,10 +18,8 @@ func Poll(ctx context.Context, pause time.Duration, log *slog.Logger, message st
 			log.Warn(message, "error", err)
 		}
 		logged = fmt.Sprint(err)
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, pause) {
 			return ctx.Err()
-		case <-time.After(pause):
 		}
 	}
 }

@@ -32,11 +32,7 @@ type Ledger struct {
 
 // Look returns the current Picture from the local records.
 func (l Ledger) Look() (p Picture, err error) {
-	err = l.View(func(v *fsm.View) (err error) {
-		p, err = Read(v)
-		return err
-	})
-	return p, err
+	return fsm.Read(l, Read)
 }
 
 // WithPast adds the upgrade history to p if the predicate fits is true for any member. Look leaves the

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/store/fsm"
@@ -124,18 +125,12 @@ func (r *Runner) cancelOnStall(ctx context.Context, job model.Job) (_ context.Co
 	var watch sync.WaitGroup
 	watch.Go(func() {
 		for {
-			var j model.Job
-			err := r.Records.View(func(v *fsm.View) (err error) {
-				j, err = v.Job(job.ID)
-				return err
-			})
+			j, err := fsm.Find(r.Records, (*fsm.View).Job, job.ID)
 			if err == nil && rollout.Stalled(&j) {
 				cancel(jobs.ErrAgain)
 			}
-			select {
-			case <-ctx.Done():
+			if !sleep.For(ctx, stallEvery) {
 				return
-			case <-time.After(stallEvery):
 			}
 		}
 	})

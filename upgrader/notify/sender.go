@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/fsm/outbox"
@@ -109,7 +110,7 @@ func (s *Sender) reset() {
 func (s *Sender) Run(ctx context.Context) error {
 	for lastErr := ""; ; {
 		changed, led := s.Records.Changed(), s.Cluster.Leadership()
-		sleep, err := s.runPass(ctx, time.Now())
+		delay, err := s.runPass(ctx, time.Now())
 		if err == nil {
 			lastErr = ""
 		}
@@ -118,7 +119,7 @@ func (s *Sender) Run(ctx context.Context) error {
 				lastErr = err.Error()
 				s.Log.Warn("could not send notifications; trying again", "error", err)
 			}
-			sleep = errorDelay
+			delay = errorDelay
 		}
 		if !s.Cluster.Leading() {
 			changed = nil // a follower need not wake up for writes
@@ -132,12 +133,9 @@ func (s *Sender) Run(ctx context.Context) error {
 		case name := <-s.ended:
 			s.receivers[name].busy = false
 			continue
-		case <-time.After(sleep):
+		case <-time.After(delay):
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(minPassInterval):
-		}
+		sleep.For(ctx, minPassInterval)
 	}
 }
 
@@ -158,7 +156,7 @@ func (s *Sender) wait() {
 
 // runPass records new messages and starts the attempts that are due. sleep is the time until the next pass if
 // nothing changes.
-func (s *Sender) runPass(ctx context.Context, now time.Time) (sleep time.Duration, err error) {
+func (s *Sender) runPass(ctx context.Context, now time.Time) (delay time.Duration, err error) {
 	const idle = time.Hour
 	if !s.Cluster.Leading() {
 		s.reset()

@@ -103,11 +103,7 @@ func (r *round) checkRequirements() ([]model.Finding, error) {
 }
 
 func (r *round) params(profile string) (map[string]any, error) {
-	var p model.Profile
-	err := r.checker.Records.View(func(v *fsm.View) (err error) {
-		p, err = v.Profile(profile)
-		return err
-	})
+	p, err := fsm.Find(r.checker.Records, (*fsm.View).Profile, profile)
 	if errors.Is(err, fsm.ErrNotFound) {
 		return nil, nil
 	}
@@ -125,20 +121,13 @@ func (r *round) backup(maxAge time.Duration) ([]model.Finding, error) {
 }
 
 func (r *round) lastBackup() (made time.Time, some bool, err error) {
-	err = r.checker.Records.View(func(v *fsm.View) (err error) {
-		made, err = backupschedule.LastGood(v)
-		return err
-	})
+	made, err = fsm.Read(r.checker.Records, backupschedule.LastGood)
 	return made, !made.IsZero(), err
 }
 
 // data returns the progress of an upgrade's migrations.
 func (r *round) data(up *model.Upgrade) (model.MigrationReport, error) {
-	var all []model.Job
-	err := r.checker.Records.View(func(v *fsm.View) (err error) {
-		all, err = v.Jobs()
-		return err
-	})
+	all, err := fsm.Read(r.checker.Records, (*fsm.View).Jobs)
 	if err != nil {
 		return model.MigrationReport{}, err
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/evidence"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/receiptfile"
@@ -79,10 +80,8 @@ func (m *Maker) Run(ctx context.Context) error {
 			case <-led:
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, settleDelay) {
 			return ctx.Err()
-		case <-time.After(settleDelay):
 		}
 	}
 }

@@ -245,11 +245,7 @@ func (r *Reader) Features() ([]model.Feature, error) {
 // dataReport returns the progress of an upgrade's migrations. It reads the jobs before the upgrade record, so
 // that the upgrade record includes the result of every job that was seen to have ended.
 func (r *Reader) dataReport(of func(ledger.Picture) *model.Upgrade) (m model.MigrationReport, err error) {
-	var all []model.Job
-	err = r.Records.View(func(v *fsm.View) (err error) {
-		all, err = v.Jobs()
-		return err
-	})
+	all, err := fsm.Read(r.Records, (*fsm.View).Jobs)
 	if err != nil {
 		return m, err
 	}
@@ -295,11 +291,7 @@ func (r *Reader) Plan(to string, known []string) (model.Plan, error) {
 
 // past returns the ended upgrades, newest first.
 func (r *Reader) past() (all []model.Upgrade, err error) {
-	err = r.Records.View(func(v *fsm.View) (err error) {
-		all, err = v.History()
-		return err
-	})
-	return all, err
+	return fsm.Read(r.Records, (*fsm.View).History)
 }
 
 // forDisplay adds the fields of p that are only for display.

@@ -39,11 +39,7 @@ func New(c Config) *Keys { return &Keys{Config: c} }
 
 // follow returns the chain of key lists that this member accepts, and the number of lists on record.
 func (k *Keys) follow() (c keylist.Chain, have int, err error) {
-	var lists []model.KeyList
-	err = k.Records.View(func(v *fsm.View) (err error) {
-		lists, err = v.KeyLists()
-		return err
-	})
+	lists, err := fsm.Read(k.Records, (*fsm.View).KeyLists)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if err == nil && !slices.Equal(lists, k.seen) {

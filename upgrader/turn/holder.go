@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/binary"
@@ -67,10 +68,7 @@ func (h *Holder) Arm(ctx context.Context, up *model.Upgrade) error {
 		var cause syscall.Errno
 		errors.As(err, &cause)
 		err = h.blocked(ctx, up, fmt.Errorf("%s has no room on its disk%s: free or add disk space, and it continues automatically (%w)", h.Self.Name, dirOf(err), cause))
-		select {
-		case <-ctx.Done():
-		case <-time.After(diskFullDelay):
-		}
+		sleep.For(ctx, diskFullDelay)
 		return err
 	case launch.Passing(err), errors.Is(err, os.ErrDeadlineExceeded): // the host is busy, and the watcher was slow to start
 		return err

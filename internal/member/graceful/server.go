@@ -10,6 +10,8 @@ import (
 	"net"
 	"net/http"
 	"time"
+
+	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
 const (
@@ -199,9 +201,7 @@ func waitForZero(ctx context.Context, count func(time.Time) int) (left int, err 
 		if left = count(time.Now()); left == 0 {
 			return 0, nil
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !sleep.For(ctx, pause) {
 			return left, ctx.Err()
 		}
 	}

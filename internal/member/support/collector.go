@@ -85,10 +85,7 @@ func (c *Collector) handleReport(context.Context, json.RawMessage) (any, error) 
 // members returns the members on record, by name. It always includes this one, which may not have
 // caught up yet.
 func (c *Collector) members() (all []model.Member, err error) {
-	err = c.Records.View(func(v *fsm.View) (err error) {
-		all, err = v.Members()
-		return err
-	})
+	all, err = fsm.Read(c.Records, (*fsm.View).Members)
 	if !slices.ContainsFunc(all, func(m model.Member) bool { return m.ID == c.Self.ID }) {
 		all = append(all, c.Self)
 	}

@@ -55,11 +55,7 @@ func (r *Runner) Run(ctx context.Context) error {
 
 func (r *Runner) pass(ctx context.Context, now time.Time) error {
 	leading := r.Cluster.Leading() // check leadership before reading the record: by then a leader has applied the previous leader's results
-	var record fsm.ScheduledBackups
-	err := r.Records.View(func(v *fsm.View) (err error) {
-		record, err = v.ScheduledBackups()
-		return err
-	})
+	record, err := fsm.Read(r.Records, (*fsm.View).ScheduledBackups)
 	if err != nil {
 		return err
 	}
