@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/internal/backup"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/backupfile"
 )
@@ -37,7 +38,7 @@ func TestRestore_InterruptAtPrompt(t *testing.T) {
 		defer nobody.Close()
 		ctx, cancel := context.WithCancel(t.Context())
 		a := &cli.App{Stdin: keyboard, Stdout: io.Discard, Stderr: interrupted(cancel), Env: func(string) string { return "" }}
-		root := cli.Group("theseus", "", backupCommand(a))
+		root := cli.Group("theseus", "", backup.Command(a))
 		a.Govern(root)
 		if code := a.Run(ctx, root, []string{"backup", "restore", file}); code != 130 {
 			t.Errorf("exit code %d, want 130", code)

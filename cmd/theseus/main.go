@@ -3,8 +3,8 @@
 // Data goes to stdout; messages, progress and errors go to stderr. Data is a table on a terminal
 // and JSON elsewhere, unless -o selects a format. The exit codes are in cli/exit.go.
 //
-// root.go builds the command tree. Each small command group is a file here, named after the group.
-// The large ones are the packages upgrade, archive and demo. All of them use package cli.
+// root.go builds the command tree. Each group of commands is a package: upgrade, archive, setup, demo, and those
+// in internal. All of them use package cli.
 package main
 
 import (
@@ -17,6 +17,7 @@ import (
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/contexts"
+	"github.com/theseusd/theseus/cmd/theseus/internal/services"
 	"github.com/theseusd/theseus/cmd/theseus/setup"
 	"github.com/theseusd/theseus/internal/member/buildstamp"
 	"github.com/theseusd/theseus/internal/service/kv"
@@ -35,7 +36,7 @@ func main() {
 		return
 	}
 	if len(os.Args) > 1 && os.Args[1] == "recipe" { // `theseus recipe` runs at each probe, so it skips building the command tree
-		os.Exit(driver.Main(drivers, os.Args[2:]))
+		os.Exit(driver.Main(services.Drivers, os.Args[2:]))
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, func() {

@@ -6,16 +6,30 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/archive"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/demo"
+	"github.com/theseusd/theseus/cmd/theseus/internal/access"
+	"github.com/theseusd/theseus/cmd/theseus/internal/audit"
+	"github.com/theseusd/theseus/cmd/theseus/internal/backup"
+	"github.com/theseusd/theseus/cmd/theseus/internal/ha"
+	"github.com/theseusd/theseus/cmd/theseus/internal/hosts"
+	"github.com/theseusd/theseus/cmd/theseus/internal/inspect"
+	"github.com/theseusd/theseus/cmd/theseus/internal/jobs"
+	"github.com/theseusd/theseus/cmd/theseus/internal/notify"
+	"github.com/theseusd/theseus/cmd/theseus/internal/profiles"
+	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
+	"github.com/theseusd/theseus/cmd/theseus/internal/services"
+	"github.com/theseusd/theseus/cmd/theseus/setup"
 	"github.com/theseusd/theseus/cmd/theseus/upgrade"
 )
 
 func rootCommand(a *cli.App) *cobra.Command {
 	root := cli.Group("theseus", "Operate a Theseus cluster")
-	cli.CommandGroup(root, "Inspect", statusCommand(a), versionCommand(a), infoCommand(a), featuresCommand(a), eventsCommand(a), auditCommand(a), logsCommand(a), supportBundleCommand(a))
-	cli.CommandGroup(root, "Upgrade and manage", systemCommand(a), hostCommand(a), upgrade.RunCommand(a),
-		serviceCommand(a), profilesCommand(a), usersCommand(a), jobsCommand(a), backupCommand(a), notifyCommand(a))
+	cli.CommandGroup(root, "Inspect", inspect.StatusCommand(a), inspect.VersionCommand(a), inspect.InfoCommand(a), inspect.FeaturesCommand(a),
+		inspect.EventsCommand(a), audit.Command(a), inspect.LogsCommand(a), inspect.SupportBundleCommand(a))
+	cli.CommandGroup(root, "Upgrade and manage", systemCommand(a), hosts.Command(a), runs.Command(a),
+		services.Command(a), profiles.Command(a), access.UsersCommand(a), jobs.Command(a), backup.Command(a), notify.Command(a))
 	cli.CommandGroup(root, "Build and find packages", archive.PackageCommand(a), archive.CatalogCommand(a))
-	root.AddCommand(setupCommand(a), loginCommand(a), logoutCommand(a), contextCommand(a), demo.Command(a), manCommand(a))
+	root.AddCommand(setup.Command(a), access.LoginCommand(a), access.LogoutCommand(a), access.ContextCommand(a),
+		demo.Command(a), manCommand(a))
 	a.Govern(root)
 	addExamples(root)
 	complete(a, root)
@@ -23,5 +37,6 @@ func rootCommand(a *cli.App) *cobra.Command {
 }
 
 func systemCommand(a *cli.App) *cobra.Command {
-	return cli.Group("system", "Manage upgrades, members and trusted keys", upgrade.Command(a), restartCommand(a), haCommand(a), keysCommand(a))
+	return cli.Group("system", "Manage upgrades, members and trusted keys",
+		upgrade.Command(a), ha.RestartCommand(a), ha.Command(a), ha.KeysCommand(a))
 }

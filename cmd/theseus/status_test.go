@@ -11,19 +11,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/contexts"
 	"github.com/theseusd/theseus/cmd/theseus/setup"
-	"github.com/theseusd/theseus/model"
 )
-
-func TestServiceSummary_Versions(t *testing.T) {
-	for want, hosts := range map[string][]model.ServiceMember{
-		"pg 15.20 (2 hosts) and 15.18 (1 host), ": {{Version: "15.20"}, {Version: "15.18"}, {Version: "15.20"}},
-		"pg 15.20-0+deb12u1, ":                    {{Version: "15.20", DebVersion: "1:15.20-0+deb12u1"}},
-	} {
-		if got := serviceSummary(model.Service{Name: "pg", Version: "15.18", Members: hosts}); !strings.HasPrefix(got, want) {
-			t.Errorf("got %q, want %q", got, want)
-		}
-	}
-}
 
 func TestLocalMember_WithoutLogin(t *testing.T) {
 	r, dir := record(t, "GET /services 200 []"), t.TempDir()

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"os"
 	"slices"
 	"strings"
 
@@ -13,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/model"
 )
 
 // Format returns the output format, one of table.Formats or of MoreFormats.
@@ -81,4 +84,36 @@ func (a *App) ShowChanged(c *cobra.Command, raw json.RawMessage, t table.Rows) e
 		return a.Tell(nil, "done; the result has no names for -o name to print")
 	}
 	return err
+}
+
+// TellAll is like Tell for each of the notes.
+func (a *App) TellAll(notes []string) {
+	for _, note := range notes {
+		a.Tell(nil, "%s", note)
+	}
+}
+
+// Overwrite is the flag --force of a command that writes a file.
+type Overwrite struct{ force bool }
+
+// OverwriteFlag adds that flag to c.
+func OverwriteFlag(c *cobra.Command) *Overwrite {
+	var o Overwrite
+	c.Flags().BoolVar(&o.force, "force", false, "overwrite the file if it exists")
+	return &o
+}
+
+// Allows returns an error if the file exists, and the flag is not set.
+func (o *Overwrite) Allows(file string) error {
+	if file == "" || o.force {
+		return nil
+	}
+	_, err := os.Lstat(file)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return err
+	}
+	return model.Problemf(model.Conflict, "%s exists: choose another name, or overwrite it with --force", file)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/theseusd/theseus/internal/estate/label"
+	"github.com/theseusd/theseus/model"
 )
 
 // singleValue is a flag value that may be given only once.
@@ -73,4 +74,20 @@ func (v *singleValue) Set(text string) error {
 	}
 	*v.text = text
 	return v.check(text)
+}
+
+// ParseLabels reads arguments of the form NAME=VALUE.
+func ParseLabels(texts []string) (model.Labels, error) {
+	labels := model.Labels{}
+	for _, text := range texts {
+		name, value, err := label.Parse(text)
+		if err != nil {
+			return nil, err
+		}
+		if labels[name] != "" && labels[name] != value {
+			return nil, fmt.Errorf("the label %s is given two values: leave one out", name)
+		}
+		labels[name] = value
+	}
+	return labels, nil
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
@@ -28,10 +27,7 @@ func (s *scene) members(now time.Time, room int) []line {
 		slices.SortStableFunc(nodes, func(a, b client.Node) int { return cmp.Compare(s.rank(a), s.rank(b)) })
 		nodes = nodes[:room-1]
 	}
-	rows := [][]string{{"MEMBER", "PROGRESS", "STEP", "VERSION", "WORK", "TOOK", "LEFT", "OUT OF SERVICE"}}
-	if s.upgrade.Hosts != nil {
-		rows[0][0] = "HOST"
-	}
+	rows := [][]string{{cmp.Or(s.words.Member, "MEMBER"), "PROGRESS", "STEP", "VERSION", "WORK", "TOOK", "LEFT", "OUT OF SERVICE"}}
 	colours := []string{quiet}
 	usual := meanTurn(s.upgrade.Nodes)
 	for _, n := range nodes {
@@ -39,7 +35,8 @@ func (s *scene) members(now time.Time, room int) []line {
 		if hasTurn(n) && usual > took {
 			left = formatDuration(usual - took)
 		}
-		rows = append(rows, []string{n.Name, bar(n), step(n), model.VersionLabel(n.Version, n.DebVersion), work(n), durationOrEmpty(took), left, outOfService(n)})
+		rows = append(rows, []string{n.Name, bar(n), step(n), model.VersionLabel(n.Version, n.DebVersion),
+			s.words.Work[n.Name], durationOrEmpty(took), left, outOfService(n)})
 		colours = append(colours, s.colourOf(n))
 	}
 	all := []line{{}}
@@ -116,13 +113,6 @@ func step(n client.Node) string {
 		return "not upgraded"
 	}
 	return kind.StepWord(n.Step, n.Host)
-}
-
-func work(n client.Node) string {
-	if n.Host == nil {
-		return ""
-	}
-	return hostrun.Describe(*n.Host)
 }
 
 // bar returns a progress bar with two cells per completed step.

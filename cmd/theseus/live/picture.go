@@ -21,6 +21,7 @@ type Fact struct {
 // scene is the state to draw.
 type scene struct {
 	upgrade client.Upgrade
+	words   Wording
 	facts   []Fact
 	lines   []string // transcript lines since following began
 	colour  bool
@@ -86,8 +87,8 @@ func (s *scene) head(now time.Time, columns int) string {
 		of = " of " + u.Service
 	}
 	switch {
-	case u.Hosts != nil:
-		text = fmt.Sprintf("%s: %s, %d %%", u.Hosts.Title(), client.Standing(u.Status, u.Outcome, u.AskedBy), u.Progress)
+	case s.words.Title != "":
+		text = fmt.Sprintf("%s: %s, %d %%", s.words.Title, client.Standing(u.Status, u.Outcome, u.AskedBy), u.Progress)
 	case u.Restart:
 		text = fmt.Sprintf("restart%s: %s, %d %%", of, client.Standing(u.Status, u.Outcome, u.AskedBy), u.Progress)
 	case u.RollBack == model.BackAsked:

@@ -40,7 +40,7 @@ func TestPicture_ShowsMemberSilentForLong(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
 		s := Open(&out, false, func() (int, int) { return 80, 24 })
-		s.See(client.Upgrade{To: "1.1.0"}, nil, nil)
+		s.See(client.Upgrade{To: "1.1.0"}, Wording{}, nil, nil)
 		s.Lost("n1 restarts")
 		<-time.After(outageDelay / 2)
 		synctest.Wait()
@@ -53,7 +53,7 @@ func TestPicture_ShowsMemberSilentForLong(t *testing.T) {
 			t.Errorf("not shown: %q", out.String())
 		}
 		out.Reset()
-		s.See(client.Upgrade{To: "1.1.0"}, nil, nil)
+		s.See(client.Upgrade{To: "1.1.0"}, Wording{}, nil, nil)
 		if strings.Contains(out.String(), "n1 restarts") {
 			t.Errorf("shown after an answer: %q", out.String())
 		}

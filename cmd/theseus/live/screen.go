@@ -42,10 +42,18 @@ func (s *Screen) tick() {
 	}
 }
 
+// Wording holds the texts in which a kind of run differs from an upgrade. Each is optional.
+type Wording struct {
+	Title  string
+	Member string            // the heading of the first column
+	Work   map[string]string // by the name of the member
+}
+
 // See shows a state, its new transcript lines and further facts.
-func (s *Screen) See(u client.Upgrade, fresh []string, facts []Fact) {
+func (s *Screen) See(u client.Upgrade, words Wording, fresh []string, facts []Fact) {
 	s.change(func() {
 		s.scene.upgrade, s.scene.facts, s.scene.silent, s.seen = u, facts, time.Time{}, true
+		s.scene.words = words
 		s.scene.lines = append(s.scene.lines, fresh...)
 	})
 }

@@ -1,8 +1,10 @@
 package table
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -75,3 +77,11 @@ func Folded(text string, width, most int) (lines []string) {
 	}
 	return append(lines, rest)
 }
+
+// OrDash joins the parts that are not empty, or returns a dash.
+func OrDash(parts ...string) string {
+	return cmp.Or(strings.Join(slices.DeleteFunc(parts, Empty), ", "), "-")
+}
+
+// Empty reports whether a text is empty.
+func Empty(text string) bool { return text == "" }

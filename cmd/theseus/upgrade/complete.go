@@ -7,6 +7,7 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -43,7 +44,7 @@ func complete(a *cli.App, c *cobra.Command, api *client.Client, without []string
 	if string(raw) == "{}" { // the upgrade was already unstaged, so there is no state to show
 		return a.Tell(nil, "completed")
 	}
-	return a.ShowChanged(c, raw, upgradeTable)
+	return a.ShowChanged(c, raw, runs.StatusTable)
 }
 
 // completionChecksData reports whether completion verifies migrated data. It is false if the server does not say.

@@ -1,7 +1,6 @@
 package upgrade
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -13,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/archive"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -78,7 +78,7 @@ func (g *guide) run() error {
 	if !supportsStaging(info) {
 		return g.upgradeSingle(api, info)
 	}
-	known, err := onRecord(g.c.Context(), api)
+	known, err := runs.OnRecord(g.c.Context(), api)
 	if err != nil {
 		return err
 	}
@@ -94,8 +94,8 @@ func (g *guide) run() error {
 
 // join follows the running upgrade if it is the requested one.
 func (g *guide) join(api *client.Client, known client.Upgrade) error {
-	if known.Hosts != nil {
-		return model.Problemf(model.Conflict, "the %s is in progress: wait for its end with `theseus system upgrade status --follow`", known.Hosts.Title())
+	if t := runs.ViewOf(known).Traits(); !t.Versioned {
+		return model.Problemf(model.Conflict, "the %s is in progress: wait for its end with `theseus system upgrade status --follow`", t.Title)
 	}
 	if g.file != "" {
 		in, err := g.archive("")
@@ -114,7 +114,7 @@ func (g *guide) join(api *client.Client, known client.Upgrade) error {
 			return cli.Misread(g.c, err)
 		}
 	}
-	return followRequested(g.app, g.c, api, client.Upgrade{})
+	return runs.FollowRequested(g.app, g.c, api, client.Upgrade{})
 }
 
 // upgradeStaged shows the preview, asks for confirmation, and runs the upgrade.
@@ -147,7 +147,7 @@ func (g *guide) upgradeStaged(api *client.Client) error {
 			return cli.Misread(g.c, err)
 		}
 	}
-	return followRequested(g.app, g.c, api, u)
+	return runs.FollowRequested(g.app, g.c, api, u)
 }
 
 // chooseMode prompts for the migration mode if there are migrations and no mode was given.
@@ -186,10 +186,10 @@ func (g *guide) upgradeSingle(api *client.Client, info model.Info) error {
 	return upgradeWithPackage(g.app, g.c, api, in, info, g.o)
 }
 
-// declined is the error for a declined confirmation.
-type declined struct{ then string }
+// Declined is the error for a declined confirmation.
+type Declined struct{ Then string }
 
-func (e *declined) Error() string { return "not started, as you declined: " + e.then }
+func (e *Declined) Error() string { return "not started, as you declined: " + e.Then }
 
 func (g *guide) confirmOrDecline(question, otherwise string) error {
 	if g.yes {
@@ -197,25 +197,16 @@ func (g *guide) confirmOrDecline(question, otherwise string) error {
 	}
 	yes, err := g.app.AskYes(g.c.Context(), question)
 	if err == nil && !yes {
-		err = &declined{otherwise}
+		err = &Declined{otherwise}
 	}
 	return err
-}
-
-// onRecord returns the cluster's upgrade, or nil.
-func onRecord(ctx context.Context, api *client.Client) (*client.Upgrade, error) {
-	u, err := api.Upgrade(ctx, true)
-	if cli.Answered("", http.StatusNotFound)(err) {
-		return nil, nil
-	}
-	return &u, err
 }
 
 // put stages the named package unless it is already staged, and returns its digest. If the package is
 // refused, the user may name another.
 func (g *guide) put(api *client.Client, known *client.Upgrade) (name string, err error) {
 	staged := ""
-	if known != nil && known.Status != "finished" && known.Hosts == nil {
+	if known != nil && known.Status != "finished" && runs.ViewOf(*known).Traits().Versioned {
 		staged, name = known.To, known.Archive
 	}
 	if g.staged {
@@ -246,7 +237,7 @@ func (g *guide) putArchive(api *client.Client, known *client.Upgrade, in *archiv
 	if err := checkBeforeUpload(g.c, api, in, g.o); err != nil {
 		return "", err
 	}
-	blob, _, err := stage(g.app, g.c, api, in, g.o.Exclude)
+	blob, _, err := Stage(g.app, g.c, api, in, g.o.Exclude)
 	return blob.Path, err
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/internal/hops"
+	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -20,7 +21,7 @@ const pollEvery = 500 * time.Millisecond
 func (j *multiHop) runHops() (err error) {
 	defer func() {
 		if j.last.Raw != nil && j.app.Lines() != j.app.Stdout {
-			err = errors.Join(err, j.app.Show(j.c, j.last.Raw, upgradeTable))
+			err = errors.Join(err, j.app.Show(j.c, j.last.Raw, runs.StatusTable))
 		}
 	}()
 	if u := j.pending(); u == nil || u.Status == "staged" {
@@ -41,7 +42,7 @@ func (j *multiHop) runHops() (err error) {
 
 // nextStep returns advice for a hop that ended with err, or "" if the error already includes advice.
 func nextStep(err error) string {
-	var failed *upgradeFailed
+	var failed *runs.Failed
 	switch {
 	case errors.As(err, &failed) && !failed.Stuck():
 		return "; repair the cause and repeat the command, with --force if the build failed; to replace the package, run `theseus system upgrade unstage` first"
@@ -62,14 +63,14 @@ func (j *multiHop) runHop(h hops.Hop, final bool) error {
 	if err != nil {
 		return err
 	}
-	if j.last, err = watch(j.app, j.c, api, printed); err != nil {
+	if j.last, err = runs.Watch(j.app, j.c, api, printed); err != nil {
 		return err
 	}
-	switch err := reportEnd(j.app, j.last); {
+	switch err := runs.ReportEnd(j.app, j.last); {
 	case err != nil:
 		return err
 	case j.last.RolledBack():
-		return &rolledBackError{j.last}
+		return &runs.RolledBackError{Last: j.last}
 	case !j.last.Over():
 		return model.Problemf(model.Conflict, "the upgrade to %s is paused: run `theseus system upgrade resume`, then repeat this command", h.Item.Version)
 	}
@@ -90,11 +91,11 @@ func (j *multiHop) runHop(h hops.Hop, final bool) error {
 func (j *multiHop) begin(h hops.Hop) (api *client.Client, printed []string, err error) {
 	ctx, file := j.c.Context(), j.files[h.Item.SHA256]
 	if file == nil {
-		return j.api.ForUpgrade(j.record.Archive), earlierTranscript(*j.record), nil
+		return j.api.ForUpgrade(j.record.Archive), runs.EarlierTranscript(*j.record), nil
 	}
 	u, known, err := upgradeWithDigest(ctx, j.api, file.Digest)
 	if err == nil && !known {
-		if _, _, err = stage(j.app, j.c, j.api, file, nil); err == nil {
+		if _, _, err = Stage(j.app, j.c, j.api, file, nil); err == nil {
 			u, _, err = upgradeWithDigest(ctx, j.api, file.Digest)
 		}
 	}
@@ -107,7 +108,7 @@ func (j *multiHop) begin(h hops.Hop) (api *client.Client, printed []string, err 
 			return nil, nil, cli.Misread(j.c, err)
 		}
 	}
-	return api, earlierTranscript(u), nil
+	return api, runs.EarlierTranscript(u), nil
 }
 
 // optionsFor returns the run options for a hop. It drops migration options that do not apply to the hop,
@@ -153,7 +154,7 @@ func (j *multiHop) complete(api *client.Client) error {
 	for heard := time.Now(); ; {
 		u, err := api.Upgrade(ctx, true)
 		switch {
-		case transient(err) && time.Since(heard) < outageTimeout:
+		case transient(err) && time.Since(heard) < runs.OutageTimeout:
 		case cli.Answered("", http.StatusNotFound)(err), err == nil && u.Archive != archive:
 			return client.ErrCleared
 		case err != nil:
@@ -188,13 +189,13 @@ func completedMeanwhile(ctx context.Context, api *client.Client, archive string)
 // undoneInSoak follows a hop that failed or was rolled back during its soak, and returns the error that stops
 // the remaining hops.
 func (j *multiHop) undoneInSoak(api *client.Client) (err error) {
-	if j.last, err = watch(j.app, j.c, api, j.last.Transcript); err != nil {
+	if j.last, err = runs.Watch(j.app, j.c, api, j.last.Transcript); err != nil {
 		return err
 	}
 	if j.last.RolledBack() {
-		return &rolledBackError{j.last}
+		return &runs.RolledBackError{Last: j.last}
 	}
-	return &upgradeFailed{j.last}
+	return runs.ViewOf(j.last).Failure()
 }
 
 // transient reports whether a member did not answer, or had no leader.

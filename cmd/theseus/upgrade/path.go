@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/internal/hops"
+	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -71,7 +72,7 @@ func position(ctx context.Context, api *client.Client, target catalog.Item) (hop
 
 // findPath plans the hops to the target. It changes nothing.
 func findPath(ctx context.Context, api *client.Client, target catalog.Item, items []catalog.Item) (p path, err error) {
-	if p.record, err = onRecord(ctx, api); err != nil {
+	if p.record, err = runs.OnRecord(ctx, api); err != nil {
 		return p, err
 	}
 	at, err := position(ctx, api, target)
@@ -89,7 +90,9 @@ func (p path) plan(at hops.Position, target catalog.Item, items []catalog.Item) 
 		return p, err
 	}
 	i := slices.IndexFunc(items, func(it catalog.Item) bool { return it.Name == subject(*u) && manifest.SameVersion(it.Version, u.To) })
-	if u.Restart || u.Hosts != nil || i < 0 || items[i].Name != target.Name || manifest.Lower(target.Version, u.To) || !started(u) && u.Archive != "sha256:"+items[i].SHA256 {
+	onPath := runs.ViewOf(*u).Traits().Upgrade && i >= 0 && items[i].Name == target.Name && !manifest.Lower(target.Version, u.To)
+	otherPackage := onPath && !started(u) && u.Archive != "sha256:"+items[i].SHA256
+	if !onPath || otherPackage {
 		return p, pendingUpgradeError(*u, target)
 	}
 	first := items[i]
@@ -111,10 +114,8 @@ func (p path) plan(at hops.Position, target catalog.Item, items []catalog.Item) 
 // pendingUpgradeError refuses a path because of another upgrade that is not completed.
 func pendingUpgradeError(u client.Upgrade, target catalog.Item) error {
 	what, remedy := fmt.Sprintf("an upgrade to %s %s", subject(u), u.To), "delete it with `theseus system upgrade unstage`"
-	if u.Restart {
-		what = "a restart of " + subject(u)
-	} else if u.Hosts != nil {
-		what = "a " + u.Hosts.Title()
+	if t := runs.ViewOf(u).Traits(); !t.Upgrade {
+		what = "a " + t.Title
 	}
 	switch u.Status {
 	case "working":

@@ -7,6 +7,7 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
 )
 
 func pauseCommand(a *cli.App) *cobra.Command {
@@ -30,7 +31,7 @@ func actionCommand(a *cli.App, c *cobra.Command, ask func(*client.Client, contex
 			if err != nil {
 				return err
 			}
-			return a.ShowChanged(c, u.Raw, upgradeTable)
+			return a.ShowChanged(c, u.Raw, runs.StatusTable)
 		})
 	}
 	return c

@@ -49,7 +49,7 @@ func (g *guide) showPlan(api *client.Client) error {
 	lines := []string{"the plan, from " + strings.TrimSpace(p.Service+" "+cmp.Or(p.FromLabel, p.From)) + " to " + cmp.Or(p.ToLabel, p.To)}
 	for _, h := range p.Hops {
 		from, to := hopVersions(p, h)
-		lines = append(lines, "  "+strings.Join(slices.DeleteFunc([]string{from + " -> " + to, h.Reason}, empty), ": "))
+		lines = append(lines, "  "+strings.Join(slices.DeleteFunc([]string{from + " -> " + to, h.Reason}, table.Empty), ": "))
 	}
 	for _, f := range p.First {
 		lines = append(lines, "  first: "+f)
@@ -66,8 +66,6 @@ func (g *guide) write(lines ...string) {
 		fmt.Fprintln(g.app.Stderr, table.Printable(l))
 	}
 }
-
-func empty(s string) bool { return s == "" }
 
 // preflight holds the fields of a check report that all server versions send.
 type preflight struct {
@@ -109,7 +107,7 @@ func (r preflight) lines() (lines []string, refusing int) {
 	}
 	for _, m := range r.Members {
 		if len(m.Findings) == 0 {
-			lines = append(lines, strings.Join(slices.DeleteFunc([]string{"  " + m.Name + ": ready", m.Note}, empty), ", "))
+			lines = append(lines, strings.Join(slices.DeleteFunc([]string{"  " + m.Name + ": ready", m.Note}, table.Empty), ", "))
 		}
 		for _, f := range m.Findings {
 			add(m.Name, f)

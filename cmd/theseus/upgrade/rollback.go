@@ -8,6 +8,7 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
 )
 
 func rollbackCommand(a *cli.App) *cobra.Command {
@@ -40,10 +41,10 @@ code is 0 when every member was reverted, 8 when one could not be.`
 // followRollback follows a rollback, skipping the transcript lines in before. An older server reports a requested
 // rollback as a failure, which counts as success here.
 func followRollback(a *cli.App, c *cobra.Command, api *client.Client, before []string) error {
-	err := followUpgrade(a, c, api, before)
-	var failed *upgradeFailed
+	last, err := runs.Follow(a, c, api, before)
+	var failed *runs.Failed
 	if errors.As(err, &failed) && failed.WentBack() {
-		return a.Tell(nil, "%s", failed.last.FinalState)
+		return a.Tell(nil, "%s", last.FinalState)
 	}
 	return err
 }

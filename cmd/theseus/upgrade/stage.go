@@ -48,7 +48,7 @@ func stageFile(a *cli.App, c *cobra.Command, api *client.Client, file string, ex
 		return err
 	}
 	defer in.Close()
-	blob, _, err := stage(a, c, api, in, exclude)
+	blob, _, err := Stage(a, c, api, in, exclude)
 	if err != nil {
 		return err
 	}
@@ -63,8 +63,8 @@ func stageFile(a *cli.App, c *cobra.Command, api *client.Client, file string, ex
 	})
 }
 
-// stage uploads a package and shows the progress.
-func stage(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, exclude []string) (blob model.BlobInfo, created bool, err error) {
+// Stage uploads a package and shows the progress.
+func Stage(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, exclude []string) (blob model.BlobInfo, created bool, err error) {
 	p := a.Progress(in, in.Size, "the package is being checked")
 	ctx, cancel := context.WithCancel(c.Context())
 	defer cancel()

@@ -1,20 +1,17 @@
 package upgrade
 
 import (
-	"errors"
-	"fmt"
-
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
 )
 
 func unstageCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("unstage", "Delete the staged package; a running upgrade stops after the current step", 0, 0, func(c *cobra.Command, _ []string) error {
 		return a.With(c, func(api *client.Client) error {
-			api, ahead, err := confirmUnstage(a, c, api)
+			api, ahead, err := runs.ConfirmUnstage(a, c, api)
 			if err != nil {
 				return err
 			}
@@ -33,40 +30,4 @@ func unstageCommand(a *cli.App) *cobra.Command {
 	c.Aliases = []string{"remove"} // Digital Rebar's name
 	c.Long = c.Short + ".\n\nIf the upgrade has finished, unstaging completes it first, so it can no longer be\nrolled back. On a terminal the command asks for confirmation in that case."
 	return c
-}
-
-// confirmUnstage prompts on a terminal if unstaging would make an upgrade permanent, or leave members on the
-// version of a failed upgrade. It returns a client bound to that upgrade, and a description of those members.
-func confirmUnstage(a *cli.App, c *cobra.Command, api *client.Client) (_ *client.Client, ahead string, err error) {
-	u, err := onRecord(c.Context(), api)
-	if err == nil && u != nil {
-		ahead = leftAhead(*u)
-	}
-	if !a.InTerminal {
-		return api, ahead, nil // unstage reports its own errors
-	}
-	if err != nil || u == nil || u.Staging != "" {
-		return api, "", err
-	}
-	api = api.ForUpgrade(u.Archive)
-	question := fmt.Sprintf("Every member runs %s. Unstaging makes that permanent, as `theseus system upgrade complete` does; `theseus system upgrade rollback` returns to %s. Make %[1]s permanent?", u.To, u.From)
-	if ahead != "" {
-		question = "The upgrade has failed. Once it is unstaged, " + ahead + ". Unstage it?"
-	} else if u.Status != "finished" || u.Completed {
-		return api, "", nil
-	}
-	yes, err := a.AskYes(c.Context(), question)
-	if err == nil && !yes {
-		err = errors.New("not unstaged, as you declined: nothing was changed")
-	}
-	return api, ahead, err
-}
-
-// leftAhead describes the hosts that a failed service upgrade left on the new version, or returns "".
-func leftAhead(u client.Upgrade) string {
-	names := namesAt(u, model.StepDone)
-	if u.Status != "failed" || !u.OfService() || u.Restart || names == "" {
-		return ""
-	}
-	return fmt.Sprintf("%s %s stays on %s, and cannot be rolled back", u.Service, u.To, names)
 }

@@ -1,3 +1,8 @@
+// Package upgrade implements `theseus system upgrade` and its subcommands, most of them in a file of
+// their name. The members make all decisions; this package sends requests, and package runs shows the results.
+//
+//	upgrade.go  stage, start and follow in one command
+//	guide.go    the interactive form; preview.go shows the plan and findings before it confirms
 package upgrade
 
 import (
@@ -13,15 +18,16 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/archive"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
 	"github.com/theseusd/theseus/model"
 )
 
 // Command returns `theseus system upgrade`.
 func Command(a *cli.App) *cobra.Command {
 	c := cli.Group("upgrade FILE", "Stage a package, start the upgrade and follow it to the end",
-		stageCommand(a), startCommand(a), statusCommand(a), upgradeProgressCommand(a), whyCommand(a), packageCommand(a), planCommand(a), checkCommand(a), verifyUpgradeCommand(a), pauseCommand(a), resumeCommand(a),
+		stageCommand(a), startCommand(a), statusCommand(a), runs.ProgressCommand(a), whyCommand(a), packageCommand(a), planCommand(a), checkCommand(a), verifyUpgradeCommand(a), pauseCommand(a), resumeCommand(a),
 		rollbackCommand(a), completeCommand(a),
-		cancelCommand(a), unstageCommand(a), historyCommand(a), receiptCommand(a))
+		cancelCommand(a), unstageCommand(a), runs.HistoryCommand(a), runs.ReceiptCommand(a))
 	c.Long = c.Short + `.
 
 If the package is already staged, the command starts or retries its upgrade, or follows
@@ -33,7 +39,7 @@ Without a FILE, on a terminal, the command asks for what is missing: the address
 member, a login, the package. It shows the plan and the findings of a trial run on every
 member, and starts only after you confirm.
 ` + toHelp + archive.Help
-	run, wait := runFlags(c.Flags()), cli.MaxWait(c.Flags())
+	run, wait := runs.Flags(c.Flags()), cli.MaxWait(c.Flags())
 	var guided guideFlags
 	guided.define(c.Flags())
 	var to toFlags
@@ -114,7 +120,7 @@ func rolling(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File,
 		if err := checkBeforeUpload(c, api, in, o); err != nil {
 			return err
 		}
-		blob, created, err := stage(a, c, api, in, o.Exclude)
+		blob, created, err := Stage(a, c, api, in, o.Exclude)
 		if err != nil {
 			return err
 		}
@@ -131,7 +137,7 @@ func rolling(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File,
 			return cli.Misread(c, err)
 		}
 	}
-	return followRequested(a, c, api, u)
+	return runs.FollowRequested(a, c, api, u)
 }
 
 // upgradeWithDigest returns the recorded upgrade if its package has this digest.

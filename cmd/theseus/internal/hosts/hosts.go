@@ -1,0 +1,101 @@
+// Package hosts implements `theseus host`, and the view of its runs. No other package of the CLI tells them from other runs.
+package hosts
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/internal/services"
+	"github.com/theseusd/theseus/internal/host/patch"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/staging"
+)
+
+// Command returns `theseus host`.
+func Command(a *cli.App) *cobra.Command {
+	return cli.Group("host", "Patch and reboot the members' hosts",
+		checkCommand(a), enableCommand(a), disableCommand(a), listCommand(a),
+		labelCommand(a), patchCommand(a), undoCommand(a), rebootCommand(a), scheduleCommand(a),
+		maintenanceCommand(a), giveUpCommand(a), historyCommand(a), reportCommand(a), retentionCommand(a))
+}
+
+func enableCommand(a *cli.App) *cobra.Command {
+	var root string
+	var keys []string
+	var undo bool
+	c := cli.Leaf("enable", "Allow the cluster to patch and reboot this host", 0, 0, func(c *cobra.Command, _ []string) error {
+		if err := services.CheckRoot(root); err != nil {
+			return err
+		}
+		trust, err := staging.LoadTrust(keys, false)
+		if err != nil {
+			return err
+		}
+		notes, err := patch.Enable(c.Context(), root)
+		if err == nil && c.Flags().Changed("undo") {
+			err = patch.SetUndo(root, undo)
+		}
+		if undo {
+			notes = append(notes, patch.UndoNote(root))
+		} else if c.Flags().Changed("undo") {
+			notes = append(notes, "undo is off: the next patch deletes the old versions that the host has kept")
+		}
+		if err == nil && len(keys) > 0 {
+			err = patch.PinHostKeys(root, trust.Keys())
+			notes = append(notes, "the keys for packages of debs are in "+root+patch.HostKeysFile)
+		}
+		if err != nil {
+			return err
+		}
+		a.Tell(nil, "enabled: the cluster may patch and reboot this host; its settings are in %s", root+system.ConfigFile)
+		a.TellAll(notes)
+		return nil
+	})
+	c.Long = c.Short + `.
+
+Run it as root on each host. It needs no login. Register the host's services first: a reboot
+checks only the services that are registered or adopted.`
+	c.Flags().StringArrayVar(&keys, "trusted-key", nil, "public key, or file with one, that may sign a package of debs (repeatable; replaces the earlier ones)")
+	c.Flags().BoolVar(&undo, "undo", false, "keep the old versions in each patch, and take a failed turn back; --undo=false ends that")
+	c.Flags().StringVar(&root, "root", "", services.RootUsage)
+	return cli.Offline(c)
+}
+
+func disableCommand(a *cli.App) *cobra.Command {
+	var root string
+	var unpin bool
+	c := cli.Leaf("disable", "Stop allowing the cluster to patch and reboot this host", 0, 0, func(c *cobra.Command, _ []string) error {
+		if err := services.CheckRoot(root); err != nil {
+			return err
+		}
+		kept, err := patch.Disable(root)
+		if err != nil {
+			return err
+		}
+		notes, err := patch.UnpinKernel(c.Context(), root, unpin)
+		a.TellAll(notes)
+		if kept == "" {
+			return a.Tell(err, "this host is not enabled")
+		}
+		return a.Tell(err, "disabled; its settings are kept in %s", kept)
+	})
+	c.Flags().BoolVar(&unpin, "unpin", false, "remove the kernel's pin even if a kernel that failed its trial boot becomes the default")
+	c.Flags().StringVar(&root, "root", "", services.RootUsage)
+	return cli.Offline(c)
+}
+
+func giveUpCommand(a *cli.App) *cobra.Command {
+	c := cli.Leaf("give-up NAME", "End the turn or maintenance of a host that does not come back", 1, 1, func(c *cobra.Command, args []string) error {
+		return a.With(c, func(api *client.Client) error {
+			return a.Tell(api.GiveUpHost(c.Context(), args[0]), "gave up %s: it counts as down until it is healthy again", args[0])
+		})
+	})
+	c.Long = c.Short + `.
+
+If it was the host's turn in a patch or a reboot, that run fails. While the host is down, further runs and
+maintenances need --exclude NAME, and every quorum must tolerate a second member being down.
+
+If the host has no turn and no maintenance, this drops an unprepare command that keeps failing there.`
+	return c
+}

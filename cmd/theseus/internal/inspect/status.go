@@ -1,0 +1,296 @@
+// Package inspect implements the single commands that only read, such as `theseus status` and `theseus logs`.
+package inspect
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
+	"github.com/theseusd/theseus/cmd/theseus/internal/services"
+	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/cmd/theseus/upgrade"
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/model"
+)
+
+// overview is the command's JSON output.
+type overview struct {
+	run client.Upgrade // of which Upgrade is the summary
+
+	Version   string          `json:"version"` // of the cluster
+	Leader    string          `json:"leader"`  // "" if the responding member knows no leader
+	Voters    int             `json:"voters"`
+	Answering int             `json:"answering"` // number of voters that respond
+	Quorum    int             `json:"quorum"`
+	Members   []member        `json:"members"`
+	Upgrade   *upgradeSummary `json:"upgrade"`        // null: there is none
+	Runs      []model.Run     `json:"runs,omitempty"` // the open ones
+	Staging   string          `json:"staging,omitempty"`
+	Restart   *restartSummary `json:"restart,omitempty"`
+	Issues    []string        `json:"issues"`
+	Services  []model.Service `json:"services,omitempty"`
+
+	missing       []string // voters that are unreachable or not working
+	observersDown int
+}
+
+type member struct {
+	Name    string `json:"name"`
+	Version string `json:"version"`
+	Role    string `json:"role"`
+	Ready   bool   `json:"ready"`            // as in /readyz: it responds and has a leader
+	Reason  string `json:"reason,omitempty"` // why it is not ready
+	Step    string `json:"step,omitempty"`   // of the upgrade
+
+	stepWord string
+}
+
+type upgradeSummary struct {
+	Service  string         `json:"service,omitempty"`
+	Hosts    *model.HostRun `json:"hosts,omitempty"` // a patch or a reboot
+	To       string         `json:"to"`
+	Status   string         `json:"status"`
+	Progress int            `json:"progress"` // per cent
+	Doing    string         `json:"doing,omitempty"`
+	Waits    string         `json:"waiting-for,omitempty"`
+	Choices  []string       `json:"choices,omitempty"`
+
+	standing, label string // Status and To, for display
+	id              string
+}
+
+// restartSummary is a rolling restart of the members that is in progress.
+type restartSummary struct {
+	Job  string `json:"job"`
+	Done int64  `json:"done"` // members that have restarted
+}
+
+// StatusCommand returns `theseus status`.
+func StatusCommand(a *cli.App) *cobra.Command {
+	c := cli.Leaf("status", "Show the cluster, its members and its upgrade on one screen", 0, 0, nil)
+	follow := upgrade.FollowFlags(a, c)
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if followed, err := follow(c); followed || err != nil {
+			return err
+		}
+		return a.With(c, func(api *client.Client) error {
+			o, err := fetchOverview(c, a, api)
+			if err != nil {
+				return err
+			}
+			raw, err := json.Marshal(o)
+			if err != nil {
+				return err
+			}
+			err = a.Show(c, raw, func(w io.Writer, _ json.RawMessage) error { o.print(w); return nil })
+			return errors.Join(err, o.quorumError())
+		})
+	}
+	return c
+}
+
+func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview, err error) {
+	var info model.Info
+	if _, err := api.Read(c.Context(), "info", nil, &info); err != nil {
+		return o, err
+	}
+	if slices.Contains(info.Errors, model.MemberRemoved) { // the others refuse it, which would look like a lost quorum
+		return o, model.Problemf(model.Unavailable, "%s was removed from the cluster, and does not know its status: ask another member, "+
+			"or join %[1]s again (docs/members.md#removing)", info.ServerHostname)
+	}
+	var peers []model.Peer
+	if _, err := api.Read(c.Context(), "system/consensus/peers", nil, &peers); err != nil {
+		return o, err
+	}
+	a.Remember(peers)
+	o.Version, o.Issues = info.ClusterVersion, append([]string{}, info.Errors...)
+	if o.Services, err = api.Services(c.Context()); err != nil && !cli.Answered("", http.StatusNotFound)(err) { // a 404 is fine: earlier releases have no services
+		o.Issues = append(o.Issues, "the services could not be listed: "+err.Error())
+	} else if o.Restart, err = restartInProgress(c.Context(), api); err != nil { // skipped if the services failed: a stopped store would refuse this too, after slow retries
+		o.Issues = append(o.Issues, "the jobs could not be listed: "+err.Error())
+	}
+	up, err := api.Upgrade(c.Context(), false)
+	var refused *model.Error
+	if errors.As(err, &refused) && refused.Code == http.StatusNotFound {
+		if refused.Model == "uploads" {
+			o.Staging = strings.Join(refused.Messages, "; ")
+		}
+		o.count(peers, nil)
+		o.Issues = append(o.Issues, maintenanceOf(c.Context(), api, o.Services)...)
+		return o, nil
+	}
+	if err != nil {
+		return o, err
+	}
+	o.Staging = up.Staging
+	o.run = up
+	o.count(peers, up.Nodes)
+	if up.ID != "" { // an older release has only that run
+		all, err := api.Runs(c.Context(), false)
+		if err != nil {
+			o.Issues = append(o.Issues, "the runs could not be listed: "+err.Error())
+		}
+		o.Runs = slices.DeleteFunc(all, func(r model.Run) bool { return !r.Open })
+	}
+	ofAllHosts := runs.ViewOf(up).Traits().Versioned && len(up.Selection) == 0
+	if up.Status != "working" || !ofAllHosts { // an upgrade of all hosts explains its unhealthy instances itself
+		o.Issues = append(o.Issues, maintenanceOf(c.Context(), api, o.Services)...)
+	}
+	o.Upgrade = &upgradeSummary{Hosts: up.Hosts, To: up.To, Status: up.Status, Progress: up.Progress, Doing: cmp.Or(up.FinalState, up.WorkingState),
+		id: up.ID, label: cmp.Or(up.ToLabel, up.To), standing: client.Standing(up.Status, up.Outcome, up.AskedBy)}
+	if up.OfService() {
+		o.Upgrade.Service = up.Service
+	}
+	if up.WaitingFor != nil {
+		o.Upgrade.Waits, o.Upgrade.Choices = up.WaitingFor.What, up.WaitingFor.Choices
+	}
+	return o, nil
+}
+
+// maintenanceOf describes the maintenance of each host with an unhealthy instance, which would otherwise look like an
+// outage. It does not use the list of hosts, which waits for their package managers.
+func maintenanceOf(ctx context.Context, api *client.Client, services []model.Service) (all []string) {
+	asked := map[string]bool{}
+	for _, s := range services {
+		for _, host := range s.Members {
+			if host.Healthy || asked[host.Name] {
+				continue
+			}
+			asked[host.Name] = true
+			var m model.Maintenance
+			if _, err := api.Read(ctx, client.Path("hosts", host.Name, "maintenance"), nil, &m); err == nil {
+				all = append(all, fmt.Sprintf("%s is in maintenance by %s since %s (%q): `theseus host maintenance exit %[1]s` ends it",
+					host.Name, m.By, m.Since, m.Reason))
+			} else if !cli.Answered("", http.StatusNotFound)(err) {
+				return append(all, "a host may be in maintenance, which could not be asked: "+err.Error())
+			}
+		}
+	}
+	return all
+}
+
+// restartInProgress returns the rolling restart that is in progress, or nil.
+func restartInProgress(ctx context.Context, api *client.Client) (*restartSummary, error) {
+	var jobs []model.Job
+	if _, err := api.Read(ctx, "jobs", nil, &jobs); err != nil && !cli.Answered("", http.StatusNotFound)(err) {
+		return nil, err
+	}
+	for _, j := range jobs {
+		if j.Action == model.RestartAction && (j.State == model.JobRunning || j.State == model.JobWaiting) {
+			return &restartSummary{Job: j.ID, Done: j.Done}, nil
+		}
+	}
+	return nil, nil
+}
+
+// count adds the members, each with its step in the upgrade.
+func (o *overview) count(peers []model.Peer, nodes []client.Node) {
+	o.Members = []member{}
+	led := slices.ContainsFunc(peers, func(p model.Peer) bool { return p.Leader })
+	for _, p := range peers {
+		m := member{Name: cmp.Or(p.Name, p.ConsensusID), Version: p.Version, Role: "observer", Ready: led && !p.Offline, Reason: p.Reason}
+		if p.Voter {
+			m.Role = "voter"
+			o.Voters++
+		}
+		switch {
+		case p.Voter && !p.Offline:
+			o.Answering++
+		case p.Voter:
+			o.missing = append(o.missing, m.Name)
+		case p.Offline:
+			o.observersDown++
+		}
+		if p.Leader {
+			m.Role, o.Leader = "leader", m.Name
+		}
+		if i := slices.IndexFunc(nodes, func(n client.Node) bool { return n.ID == p.ConsensusID }); i >= 0 {
+			m.Step = nodes[i].Step
+			m.stepWord = kind.StepWord(m.Step, nodes[i].Host)
+		}
+		o.Members = append(o.Members, m)
+	}
+	slices.SortFunc(o.Members, func(a, b member) int { return natural.Compare(a.Name, b.Name) })
+	o.Quorum = o.Voters/2 + 1
+}
+
+// quorumError returns an error if the cluster has no quorum. An election in progress is not an error.
+func (o *overview) quorumError() error {
+	if o.Leader != "" || o.Answering >= o.Quorum {
+		return nil
+	}
+	return model.Problemf(model.Unavailable, "the quorum is lost, so writes fail: %d of %d voters answer, and %d are needed. "+
+		"Start the members that are down: %s. If they are lost for good, recover the quorum (docs/recovery.md)",
+		o.Answering, o.Voters, o.Quorum, strings.Join(o.missing, ", "))
+}
+
+func (o *overview) print(w io.Writer) {
+	table.Row(w, "cluster", fmt.Sprintf("%s, %d of %d voters answer, a quorum is %d", o.Version, o.Answering, o.Voters, o.Quorum))
+	if o.observersDown > 0 {
+		table.Row(w, "observers", fmt.Sprintf("%d of %d answer", len(o.Members)-o.Voters-o.observersDown, len(o.Members)-o.Voters))
+	}
+	table.Row(w, "leader", cmp.Or(o.Leader, "none"))
+	if u := o.Upgrade; u == nil {
+		table.Row(w, "upgrade", "none")
+	} else {
+		noun, what := "upgrade", strings.TrimSpace(u.Service+" to "+u.label)
+		if t := runs.ViewOf(o.run).Traits(); !t.Versioned {
+			noun = "run"
+			what = t.Title
+		}
+		table.Row(w, noun, fmt.Sprintf("%s: %s, %d %%", what, u.standing, u.Progress))
+		if !strings.HasSuffix(u.Waits, u.Doing) { // do not print the same obstacle twice
+			label := "now"
+			if u.Status == "failed" { // the cause may have been repaired since
+				label = "ended"
+			}
+			table.Said(w, label, u.Doing)
+		}
+		table.Said(w, "waits for", u.Waits)
+		table.Said(w, "you can", u.Choices...)
+	}
+	for _, r := range o.Runs {
+		if r.ID != o.Upgrade.id {
+			table.Said(w, "other run", fmt.Sprintf("%s: %s, %d of %d done; see `theseus run show %s`",
+				r.Title, r.State, r.Done, len(r.Hosts), target.Short(r.ID)))
+		}
+	}
+	table.Said(w, "staging", o.Staging)
+	if r := o.Restart; r != nil {
+		table.Said(w, "restart", fmt.Sprintf("in progress, %d of %s restarted", r.Done, model.Counted(len(o.Members), "member")),
+			"follow it with `theseus jobs log "+r.Job+" --follow`")
+	}
+	for _, s := range o.Services {
+		table.Row(w, "service", services.Summary(s))
+	}
+	issues := o.Issues
+	if o.run.FinalState != "" {
+		issues = runs.ViewOf(o.run).OtherIssues(issues)
+	}
+	table.Said(w, "issue", issues...)
+	table.Row(w, "")
+	columns := []string{"MEMBER", "VERSION", "ROLE", "READY", "STEP"}
+	if o.Upgrade == nil {
+		columns = columns[:4]
+	} else if o.Upgrade.Service != "" {
+		columns[1], columns[4] = "THESEUSD", "STEP OF "+o.Upgrade.Service
+	}
+	table.Row(w, columns...)
+	for _, m := range o.Members {
+		cells := []string{m.Name, m.Version, m.Role, cmp.Or(m.Reason, table.Yes(m.Ready)), m.stepWord}
+		table.Row(w, cells[:len(columns)]...)
+	}
+}

@@ -1,0 +1,62 @@
+package runs
+
+import (
+	"encoding/json"
+	"io"
+	"time"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/text/timetext"
+)
+
+// LinesOfWhy is the number of transcript lines shown with a reason.
+const LinesOfWhy = 5
+
+// WhyTable explains why an upgrade is not progressing.
+func WhyTable(w io.Writer, raw json.RawMessage) error {
+	profile, err := table.Decode[struct{ Params client.Upgrade }](raw)
+	if err != nil {
+		return err
+	}
+	ViewOf(profile.Params).WriteWhy(w)
+	return nil
+}
+
+func (v upgradeView) WriteWhy(w io.Writer) {
+	u := v.run
+	obstacle(w, u.WaitingFor)
+	table.Row(w, "status", client.Standing(u.Status, u.Outcome, u.AskedBy))
+	if u.OfService() {
+		table.Row(w, "service", u.Service)
+	}
+	table.Optional(w, "outcome", Outcome(u.Outcome, u.AskedBy))
+	table.Said(w, "doing", currentActivity(u))
+	if u.WaitingFor == nil {
+		table.Row(w, "waiting for", "nothing: "+titleOf(u)+" has ended")
+	} else {
+		table.Said(w, "waiting for", Awaited(u.WaitingFor))
+		if u.WaitingFor.Since != "" {
+			table.Row(w, "since", RelativeTime(u.WaitingFor.Since))
+		}
+		if u.WaitingFor.Until != "" {
+			table.Said(w, "until", RelativeTime(u.WaitingFor.Until)+"; then "+u.WaitingFor.Then)
+		}
+		table.Said(w, "you can", u.WaitingFor.Choices...)
+	}
+	table.Said(w, "ended", u.FinalState)
+	table.Said(w, "issue", u.Issues...)
+	table.Said(w, "last", u.Transcript[max(0, len(u.Transcript)-LinesOfWhy):]...)
+}
+
+// RelativeTime formats a time with its distance from now.
+func RelativeTime(text string) string {
+	t := timetext.Stored(text)
+	if t.IsZero() {
+		return text
+	}
+	if d := time.Until(t).Round(time.Second); d > 0 {
+		return text + " (in " + d.String() + ")"
+	}
+	return text + " (" + time.Since(t).Round(time.Second).String() + " ago)"
+}

@@ -1,0 +1,136 @@
+package services
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/model"
+)
+
+func listCommand(a *cli.App) *cobra.Command {
+	return cli.Leaf("list", "List the registered and adopted services of the cluster", 0, 0, func(c *cobra.Command, _ []string) error {
+		return a.Read(c, listTable, "services")
+	})
+}
+
+func showCommand(a *cli.App) *cobra.Command {
+	return cli.Leaf("show NAME", "Show the version, health and role of a service on each host", 1, 1, func(c *cobra.Command, args []string) error {
+		return a.Read(c, hostsTable, client.Path("services", args[0]))
+	})
+}
+
+func listTable(w io.Writer, raw json.RawMessage) error {
+	all, err := table.Decode[[]model.Service](raw)
+	if err != nil {
+		return err
+	}
+	clustered := slices.ContainsFunc(all, hasClusters)
+	table.Head(w, "NAME", "VERSIONS", "HEALTHY", "LEADER", table.WideUnless(clustered, "CLUSTER"), table.WideUnless(clustered, "HOSTS"))
+	for _, s := range byCluster(all) {
+		var leaders, hosts []string
+		versions, _ := hostsByVersion(s)
+		healthy := 0
+		for _, m := range s.Members {
+			hosts = append(hosts, m.Name)
+			if m.Healthy {
+				healthy++
+			}
+			if m.Leader {
+				leaders = append(leaders, m.Name)
+			}
+		}
+		table.Row(w, s.Name, strings.Join(versions, ", "), fmt.Sprintf("%d of %d", healthy, len(s.Members)), strings.Join(leaders, ", "),
+			cmp.Or(s.Members[0].Cluster, "unknown"), strings.Join(hosts, ","))
+	}
+	return nil
+}
+
+func hasClusters(s model.Service) bool {
+	return slices.ContainsFunc(s.Members, func(m model.ServiceMember) bool { return m.Cluster != "" })
+}
+
+// byCluster returns one part for each cluster, which may span services, and one for the hosts of a service whose cluster is unknown.
+func byCluster(all []model.Service) (parts []model.Service) {
+	for _, s := range all {
+		hosts := map[string][]model.ServiceMember{}
+		for _, m := range s.Members {
+			cluster := cmp.Or(m.Group, m.Cluster)
+			hosts[cluster] = append(hosts[cluster], m)
+		}
+		for _, cluster := range slices.Sorted(maps.Keys(hosts)) {
+			i := slices.IndexFunc(parts, func(part model.Service) bool { return cluster != "" && part.Members[0].Group == cluster })
+			if i < 0 {
+				parts = append(parts, model.Service{Name: s.Name, Members: hosts[cluster]})
+				continue
+			}
+			parts[i].Name += "," + s.Name
+			parts[i].Members = append(parts[i].Members, hosts[cluster]...)
+		}
+	}
+	return parts
+}
+
+// hostsByVersion returns the versions of a service in the order of its hosts, and the hosts of each.
+func hostsByVersion(s model.Service) (versions []string, hosts map[string][]string) {
+	hosts = map[string][]string{}
+	for _, m := range s.Members {
+		version := model.VersionLabel(m.Version, m.DebVersion)
+		if hosts[version] == nil {
+			versions = append(versions, version)
+		}
+		hosts[version] = append(hosts[version], m.Name)
+	}
+	return versions, hosts
+}
+
+func hostsTable(w io.Writer, raw json.RawMessage) error {
+	s, err := table.Decode[model.Service](raw)
+	if err != nil {
+		return err
+	}
+	table.Head(w, "HOST", "VERSION", "IMAGE", "HEALTHY", "LEADER", table.WideUnless(hasClusters(s), "CLUSTER"), "PROBLEMS")
+	for _, m := range s.Members {
+		problems := m.Issues
+		if m.Reason != "" {
+			problems = append([]string{m.Reason}, problems...)
+		}
+		image := table.Short(m.Image)
+		if m.Registered {
+			image = "registered"
+		}
+		table.Row(w, m.Name, model.VersionLabel(m.Version, m.DebVersion), image, table.Yes(m.Healthy), table.Yes(m.Leader),
+			cmp.Or(m.Cluster, "unknown"), strings.Join(problems, "; "))
+	}
+	return nil
+}
+
+// Summary describes a service's health in one line.
+func Summary(s model.Service) string {
+	var unhealthy []string
+	for _, m := range s.Members {
+		if !m.Healthy {
+			unhealthy = append(unhealthy, m.Name)
+		}
+	}
+	versions, hosts := hostsByVersion(s)
+	for i, version := range versions {
+		if len(versions) > 1 {
+			versions[i] += " (" + model.Counted(len(hosts[version]), "host") + ")"
+		}
+	}
+	text := fmt.Sprintf("%s, healthy on %d of %s", strings.TrimSpace(s.Name+" "+strings.Join(versions, " and ")), len(s.Members)-len(unhealthy), model.Counted(len(s.Members), "host"))
+	if len(unhealthy) > 0 {
+		text += fmt.Sprintf(", unhealthy on %s: see `theseus service show %s`", strings.Join(unhealthy, ", "), s.Name)
+	}
+	return text
+}
