@@ -2,7 +2,6 @@ package archive
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -149,29 +148,16 @@ func showItems(a *cli.App, c *cobra.Command, items []catalog.Item) error {
 	if items == nil {
 		items = []catalog.Item{} // encode as [], not null
 	}
-	raw, err := json.Marshal(items)
-	if err != nil {
-		return err
-	}
-	return a.Show(c, raw, itemTable)
+	return cli.ShowValue(a, c, items, table.Of(itemTable))
 }
 
 func showItem(a *cli.App, c *cobra.Command, item catalog.Item) error {
-	raw, err := json.Marshal(item)
-	if err != nil {
-		return err
-	}
-	return a.Show(c, raw, table.Record)
+	return cli.ShowValue(a, c, item, table.Record)
 }
 
-func itemTable(w io.Writer, raw json.RawMessage) error {
-	items, err := table.Decode[[]catalog.Item](raw)
-	if err != nil {
-		return err
-	}
+func itemTable(w io.Writer, items []catalog.Item) {
 	table.Head(w, "NAME", "CHANNEL", "SIZE", "PLATFORMS", "DESCRIPTION")
 	for _, it := range items {
 		table.Row(w, it.Reference(), it.Channel, table.Size(it.Size), strings.Join(it.Platforms, ","), it.Description)
 	}
-	return nil
 }

@@ -2,7 +2,6 @@ package archive
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"io"
 
@@ -51,11 +50,7 @@ func verifyReleaseCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		raw, err := json.Marshal(releaseOutput{r.Signer, r.Files, r.Missing})
-		if err != nil {
-			return err
-		}
-		return a.Show(c, raw, releasedTable)
+		return cli.ShowValue(a, c, releaseOutput{r.Signer, r.Files, r.Missing}, table.Of(releasedTable))
 	})
 	c.Flags().StringArrayVar(&keys, "trusted-key", nil, "trusted public key, or a file of keys (repeatable)")
 	return c
@@ -68,11 +63,7 @@ type releaseOutput struct {
 	Missing []string `json:"missing,omitempty"`
 }
 
-func releasedTable(w io.Writer, raw json.RawMessage) error {
-	r, err := table.Decode[releaseOutput](raw)
-	if err != nil {
-		return err
-	}
+func releasedTable(w io.Writer, r releaseOutput) {
 	table.Row(w, "signed by", cmp.Or(r.Signer, "nobody"))
 	for _, name := range r.Files {
 		table.Row(w, name, "matches")
@@ -80,5 +71,4 @@ func releasedTable(w io.Writer, raw json.RawMessage) error {
 	for _, name := range r.Missing {
 		table.Row(w, name, "not here")
 	}
-	return nil
 }

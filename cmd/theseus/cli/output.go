@@ -76,6 +76,15 @@ func (a *App) Show(c *cobra.Command, raw json.RawMessage, t table.Rows) error {
 	return table.Write(a.Stdout, raw, format, a.Columns(), t)
 }
 
+// ShowValue is like App.Show for a value that is not encoded yet.
+func ShowValue[V any](a *App, c *cobra.Command, value V, t table.Rows) error {
+	raw, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+	return a.Show(c, raw, t)
+}
+
 // ShowChanged is like Show, for the result of a change. The change has already happened, so it is not an
 // error if -o name finds nothing to print.
 func (a *App) ShowChanged(c *cobra.Command, raw json.RawMessage, t table.Rows) error {

@@ -22,6 +22,17 @@ func Decode[V any](raw json.RawMessage) (v V, err error) {
 	return v, nil
 }
 
+// Of returns the Rows that decode a response, and pass it to write.
+func Of[V any](write func(io.Writer, V)) Rows {
+	return func(w io.Writer, raw json.RawMessage) error {
+		v, err := Decode[V](raw)
+		if err == nil {
+			write(w, v)
+		}
+		return err
+	}
+}
+
 // Fields renders an object with one line per field, sorted by name.
 func Fields(w io.Writer, raw json.RawMessage) error {
 	object, err := Decode[map[string]json.RawMessage](raw)

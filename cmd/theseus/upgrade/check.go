@@ -45,7 +45,7 @@ func check(a *cli.App, c *cobra.Command, api *client.Client, o client.RunOptions
 	if err := api.Check(c.Context(), o, &raw); err != nil {
 		return cli.Misread(c, err)
 	}
-	if err := a.Show(c, raw, checkTable); err != nil {
+	if err := a.Show(c, raw, table.Of(checkTable)); err != nil {
 		return err
 	}
 	report, err := table.Decode[model.CheckReport](raw)
@@ -59,11 +59,7 @@ func check(a *cli.App, c *cobra.Command, api *client.Client, o client.RunOptions
 	return model.Problemf(model.Refused, "findings that block the upgrade: %d", len(refusals))
 }
 
-func checkTable(w io.Writer, raw json.RawMessage) error {
-	r, err := table.Decode[model.CheckReport](raw)
-	if err != nil {
-		return err
-	}
+func checkTable(w io.Writer, r model.CheckReport) {
 	if r.Version != "" {
 		table.Row(w, "version", r.Version)
 	}
@@ -76,7 +72,6 @@ func checkTable(w io.Writer, raw json.RawMessage) error {
 		found = append(found, m.Findings...)
 	}
 	findingsTable(w, found)
-	return nil
 }
 
 // findingsTable shows findings, and below them what to do about each.

@@ -1,7 +1,6 @@
 package upgrade
 
 import (
-	"encoding/json"
 	"io"
 	"net/http"
 	"strings"
@@ -17,14 +16,10 @@ import (
 const packagePath = "system/upgrade/package"
 
 func packageCommand(a *cli.App) *cobra.Command {
-	return a.Reader("package", "Show the staged package: its signer, platforms and notes for operators", packageTable, packagePath)
+	return a.Reader("package", "Show the staged package: its signer, platforms and notes for operators", table.Of(packageTable), packagePath)
 }
 
-func packageTable(w io.Writer, raw json.RawMessage) error {
-	p, err := table.Decode[model.Package](raw)
-	if err != nil {
-		return err
-	}
+func packageTable(w io.Writer, p model.Package) {
 	table.Optional(w, "version", p.Version)
 	table.Row(w, "archive", p.Digest)
 	table.Row(w, "signed by", signedBy(p))
@@ -33,7 +28,6 @@ func packageTable(w io.Writer, raw json.RawMessage) error {
 		table.Row(w, "migration", m.Name+", phase "+string(m.Phase))
 	}
 	table.Text(w, "notes", p.Notes)
-	return nil
 }
 
 // signedBy returns the package's signing keys, under the names that the member has for them.

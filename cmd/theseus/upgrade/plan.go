@@ -60,7 +60,7 @@ func plan(a *cli.App, c *cobra.Command, api *client.Client, to, newest string, k
 	if err != nil {
 		return err
 	}
-	return a.Show(c, raw, planTable)
+	return a.Show(c, raw, table.Of(planTable))
 }
 
 // planService shows the path of a service through the catalog.
@@ -76,18 +76,10 @@ func planService(a *cli.App, c *cobra.Command, api *client.Client, to *toFlags) 
 	if err != nil {
 		return err
 	}
-	raw, err := json.Marshal(p.asPlan())
-	if err != nil {
-		return err
-	}
-	return a.Show(c, raw, planTable)
+	return cli.ShowValue(a, c, p.asPlan(), table.Of(planTable))
 }
 
-func planTable(w io.Writer, raw json.RawMessage) error {
-	p, err := table.Decode[model.Plan](raw)
-	if err != nil {
-		return err
-	}
+func planTable(w io.Writer, p model.Plan) {
 	table.Optional(w, "service", p.Service)
 	table.Row(w, "version", cmp.Or(p.FromLabel, p.From)+" -> "+cmp.Or(p.ToLabel, p.To))
 	for _, f := range p.First {
@@ -97,7 +89,7 @@ func planTable(w io.Writer, raw json.RawMessage) error {
 		table.Row(w, "warning", warning)
 	}
 	if len(p.Hops) == 0 {
-		return nil
+		return
 	}
 	table.Row(w, "")
 	table.Head(w, "FROM", "TO", "AVAILABLE", "BACKUP", "REASON")
@@ -106,14 +98,13 @@ func planTable(w io.Writer, raw json.RawMessage) error {
 		table.Row(w, from, to, available(h.Known), table.Yes(h.Backup), h.Reason)
 	}
 	if len(p.Steps) == 0 { // older servers send no steps
-		return nil
+		return
 	}
 	table.Row(w, "")
 	table.Head(w, "STEP", "TAKES", "WHAT")
 	for _, s := range p.Steps {
 		table.Row(w, s.Step, cmp.Or(s.Takes, "-"), s.What)
 	}
-	return nil
 }
 
 // available describes whether a step's release is available: staged, or named by --known or a catalog.

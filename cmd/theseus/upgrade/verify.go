@@ -36,7 +36,7 @@ func verify(a *cli.App, c *cobra.Command, api *client.Client) error {
 	if err := api.Verify(c.Context(), &raw); err != nil {
 		return err
 	}
-	if err := a.Show(c, raw, verifyTable); err != nil {
+	if err := a.Show(c, raw, table.Of(verifyTable)); err != nil {
 		return err
 	}
 	report, err := table.Decode[model.VerifyReport](raw)
@@ -46,11 +46,7 @@ func verify(a *cli.App, c *cobra.Command, api *client.Client) error {
 	return err
 }
 
-func verifyTable(w io.Writer, raw json.RawMessage) error {
-	r, err := table.Decode[model.VerifyReport](raw)
-	if err != nil {
-		return err
-	}
+func verifyTable(w io.Writer, r model.VerifyReport) {
 	table.Row(w, "version", r.Version)
 	table.Row(w, "cluster version", r.Cluster)
 	table.Optional(w, "archive", r.Archive)
@@ -66,7 +62,6 @@ func verifyTable(w io.Writer, raw json.RawMessage) error {
 		table.Row(w, "note: "+note)
 	}
 	findingLines(w, r.Findings)
-	return nil
 }
 
 func serviceLines(w io.Writer, services []model.VerifyService) {

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 )
 
-// ContextCommand returns `theseus list`.
+// ContextCommand returns `theseus context`.
 func ContextCommand(a *cli.App) *cobra.Command {
 	list := cli.Leaf("list", "List the saved contexts", 0, 0, func(c *cobra.Command, _ []string) error {
 		book, err := contexts.Read(contexts.Path(a.Env))
@@ -27,7 +27,7 @@ func ContextCommand(a *cli.App) *cobra.Command {
 		if current == "" && variable != "" {
 			a.Tell(nil, "%s is set: commands use %s instead of these contexts", variable, a.Env(variable))
 		}
-		return a.Show(c, raw, contextList)
+		return a.Show(c, raw, table.Of(contextList))
 	})
 	use := cli.Leaf("use NAME", "Set the current context", 1, 1, func(_ *cobra.Command, args []string) error {
 		chosen, err := changeContext(a, args[0], func(b *contexts.Book) { b.Current = args[0] })
@@ -75,14 +75,9 @@ func shownOf(b contexts.Book, current string) []contextRow {
 	return all
 }
 
-func contextList(w io.Writer, raw json.RawMessage) error {
-	all, err := table.Decode[[]contextRow](raw)
-	if err != nil {
-		return err
-	}
+func contextList(w io.Writer, all []contextRow) {
 	table.Head(w, "NAME", "CURRENT", "USER", "EXPIRES", "ENDPOINTS")
 	for _, c := range all {
 		table.Row(w, c.Name, table.Yes(c.Current), c.User, c.Expires, strings.Join(c.Endpoints, " "))
 	}
-	return nil
 }

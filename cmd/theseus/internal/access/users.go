@@ -1,7 +1,6 @@
 package access
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"net/url"
@@ -23,7 +22,7 @@ const roles = "viewer, operator or admin"
 // UsersCommand returns `theseus users`.
 func UsersCommand(a *cli.App) *cobra.Command {
 	return cli.Group("users", "Manage users, roles, passwords and tokens",
-		a.Reader("list", "List the users", userList, "users"),
+		a.Reader("list", "List the users", table.Of(userList), "users"),
 		cli.Leaf("show NAME", "Show a user", 1, 1, func(c *cobra.Command, args []string) error {
 			return a.Read(c, table.Record, client.Path("users", args[0]))
 		}),
@@ -37,7 +36,7 @@ func UsersCommand(a *cli.App) *cobra.Command {
 		}),
 		tokenCommand(a),
 		cli.Leaf("tokens NAME", "List a user's valid tokens", 1, 1, func(c *cobra.Command, args []string) error {
-			return a.Read(c, tokenList, client.Path("users", args[0], "tokens"))
+			return a.Read(c, table.Of(tokenList), client.Path("users", args[0], "tokens"))
 		}),
 		cli.Leaf("revoke NAME ID", "Revoke a user's token and all tokens created with it", 2, 2, func(c *cobra.Command, args []string) error {
 			return changeUser(a, c, "DELETE", client.Path("users", args[0], "tokens", args[1]), nil, "revoked token %s of %s", args[1], args[0])
@@ -107,26 +106,16 @@ func tokenCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-func userList(w io.Writer, raw json.RawMessage) error {
-	all, err := table.Decode[[]model.Account](raw)
-	if err != nil {
-		return err
-	}
+func userList(w io.Writer, all []model.Account) {
 	table.Head(w, "NAME", "ROLE")
 	for _, u := range all {
 		table.Row(w, u.Name, strings.Join(u.Roles, ", "))
 	}
-	return nil
 }
 
-func tokenList(w io.Writer, raw json.RawMessage) error {
-	all, err := table.Decode[[]model.TokenInfo](raw)
-	if err != nil {
-		return err
-	}
+func tokenList(w io.Writer, all []model.TokenInfo) {
 	table.Head(w, "ID", "ROLE", "MADE", "EXPIRES", "MADE WITH")
 	for _, t := range all {
 		table.Row(w, t.ID, t.Role, t.Made, t.Expires, t.Parent)
 	}
-	return nil
 }

@@ -38,21 +38,16 @@ func Command(a *cli.App) *cobra.Command {
 			if _, err := api.Read(c.Context(), "audit", q, &raw); err != nil {
 				return err
 			}
-			return a.Show(c, raw, actsTable)
+			return a.Show(c, raw, table.Of(actsTable))
 		})
 	}
 	c.AddCommand(exportCommand(a), verifyCommand(a))
 	return c
 }
 
-func actsTable(w io.Writer, raw json.RawMessage) error {
-	acts, err := table.Decode[[]model.Act](raw)
-	if err != nil {
-		return err
-	}
+func actsTable(w io.Writer, acts []model.Act) {
 	table.Head(w, "INDEX", "AT", "BY", "FROM", "THROUGH", "WHAT")
 	for _, a := range acts {
 		table.Row(w, strconv.FormatUint(a.Index, 10), table.Seconds(a.At), a.By, a.From, a.Through, a.What)
 	}
-	return nil
 }

@@ -155,11 +155,7 @@ func readExportedTrail(name string) (*auditfile.Trail, error) {
 // showVerifiedTrail prints the summary of a trail that passed verification.
 func showVerifiedTrail(a *cli.App, c *cobra.Command, trail, earlier *auditfile.Trail) error {
 	all := trail.Summaries(earlier)
-	raw, err := json.Marshal(all)
-	if err != nil {
-		return err
-	}
-	if err := a.Show(c, raw, classesTable); err != nil {
+	if err := cli.ShowValue(a, c, all, table.Of(classesTable)); err != nil {
 		return err
 	}
 	if trail.Unchained > 0 {
@@ -173,11 +169,7 @@ func showVerifiedTrail(a *cli.App, c *cobra.Command, trail, earlier *auditfile.T
 	return a.Tell(nil, "no change was found")
 }
 
-func classesTable(w io.Writer, raw json.RawMessage) error {
-	all, err := table.Decode[[]auditfile.Summary](raw)
-	if err != nil {
-		return err
-	}
+func classesTable(w io.Writer, all []auditfile.Summary) {
 	table.Head(w, "CLASS", "LINES", "FIRST", "LAST", "IN FILE TOO")
 	for _, s := range all {
 		same := ""
@@ -186,5 +178,4 @@ func classesTable(w io.Writer, raw json.RawMessage) error {
 		}
 		table.Row(w, string(s.Class), strconv.Itoa(s.Lines), table.Seconds(s.First), table.Seconds(s.Last), same)
 	}
-	return nil
 }

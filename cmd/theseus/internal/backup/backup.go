@@ -27,7 +27,7 @@ import (
 func Command(a *cli.App) *cobra.Command {
 	return cli.Group("backup", "Back up the cluster's records, and restore them",
 		createCommand(a),
-		a.Reader("list", "List the backups on all members, newest first", backupsTable, "backups"),
+		a.Reader("list", "List the backups on all members, newest first", table.Of(backupsTable), "backups"),
 		getCommand(a),
 		cli.Leaf("remove NAME", "Remove a backup from all members that have it", 1, 1, func(c *cobra.Command, args []string) error {
 			return a.With(c, func(api *client.Client) error {
@@ -72,7 +72,7 @@ member keeps a copy.`
 			if err != nil {
 				return err
 			}
-			return a.ShowChanged(c, raw, backupTable)
+			return a.ShowChanged(c, raw, table.Of(backupTable))
 		})
 	}
 	return c
@@ -149,11 +149,7 @@ func verifyCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		raw, err := json.Marshal(found)
-		if err != nil {
-			return err
-		}
-		return a.Show(c, raw, backedUpTable)
+		return cli.ShowValue(a, c, found, table.Of(backedUpTable))
 	}))
 }
 
@@ -215,11 +211,7 @@ func restore(a *cli.App, c *cobra.Command, api *client.Client, path string) erro
 	return a.Tell(err, "restored %s and %s; log in with the passwords from the backup", model.Counted(r.Profiles, "profile"), model.Counted(r.Users, "user"))
 }
 
-func backupsTable(w io.Writer, raw json.RawMessage) error {
-	list, err := table.Decode[model.BackupList](raw)
-	if err != nil {
-		return err
-	}
+func backupsTable(w io.Writer, list model.BackupList) {
 	table.Head(w, "NAME", "MADE", "VERSION", "SIZE", "STORED ON", "BY", "REASON")
 	for _, b := range list.Backups {
 		table.Row(w, b.Name, table.Seconds(b.Made), b.Version, table.Size(b.Size), whereBackup(b), b.By, b.Reason)
@@ -231,14 +223,9 @@ func backupsTable(w io.Writer, raw json.RawMessage) error {
 			table.Row(w, name+" did not answer: its backups are not in this list")
 		}
 	}
-	return nil
 }
 
-func backupTable(w io.Writer, raw json.RawMessage) error {
-	b, err := table.Decode[model.Backup](raw)
-	if err != nil {
-		return err
-	}
+func backupTable(w io.Writer, b model.Backup) {
 	table.Row(w, "name", b.Name)
 	table.Row(w, "made", table.Seconds(b.Made))
 	table.Row(w, "version", b.Version)
@@ -246,7 +233,6 @@ func backupTable(w io.Writer, raw json.RawMessage) error {
 	table.Row(w, "sha256", b.SHA256+" (without the last line)")
 	table.Row(w, "stored on", whereBackup(b))
 	table.Optional(w, "no copy", b.Alone)
-	return nil
 }
 
 // whereBackup lists the members that store a backup. Older servers report only one, by ID.
@@ -257,11 +243,7 @@ func whereBackup(b model.Backup) string {
 	return strings.Join(b.Copies, ", ")
 }
 
-func backedUpTable(w io.Writer, raw json.RawMessage) error {
-	c, err := table.Decode[model.BackupContents](raw)
-	if err != nil {
-		return err
-	}
+func backedUpTable(w io.Writer, c model.BackupContents) {
 	table.Row(w, "made", table.Seconds(c.Header.Made))
 	table.Row(w, "by", c.Header.By)
 	table.Row(w, "reason", c.Header.Reason)
@@ -271,5 +253,4 @@ func backedUpTable(w io.Writer, raw json.RawMessage) error {
 	table.Row(w, "users", strconv.Itoa(c.Users))
 	table.Row(w, "records", strconv.Itoa(c.Records))
 	table.Row(w, "sha256", c.SHA256+" (without the last line)")
-	return nil
 }

@@ -71,7 +71,7 @@ func (p *profileRestore) run(c *cobra.Command, source string, yes bool) error {
 		if err != nil {
 			return err
 		}
-		return p.app.ShowChanged(c, raw, profileRestoreTable)
+		return p.app.ShowChanged(c, raw, table.Of(profileRestoreTable))
 	})
 }
 
@@ -128,16 +128,11 @@ func changesOf(p model.RestoredProfile) string {
 	return strings.Join(parts, "; ")
 }
 
-func profileRestoreTable(w io.Writer, raw json.RawMessage) error {
-	r, err := table.Decode[model.ProfileRestore](raw)
-	if err != nil {
-		return err
-	}
+func profileRestoreTable(w io.Writer, r model.ProfileRestore) {
 	table.Row(w, "backup", fmt.Sprintf("%s, version %s", table.Seconds(r.Backup.Made), r.Backup.Version))
 	for _, p := range r.Profiles {
 		table.Said(w, "profile", p.Name+": "+changesOf(p))
 	}
 	table.Said(w, "mismatch", r.Mismatch)
 	table.Row(w, "restored", table.Yes(r.Restored))
-	return nil
 }

@@ -19,7 +19,7 @@ import (
 func scheduleCommand(a *cli.App) *cobra.Command {
 	return cli.Group("schedule", "Schedule regular backups by the leader",
 		scheduleSetCommand(a),
-		a.Reader("show", "Show the schedule, its last successful backup and its next attempt", backupScheduleTable, "backups/schedule"),
+		a.Reader("show", "Show the schedule, its last successful backup and its next attempt", table.Of(backupScheduleTable), "backups/schedule"),
 		cli.Leaf("remove", "Remove the schedule; its backups stay", 0, 0, func(c *cobra.Command, _ []string) error {
 			return a.With(c, func(api *client.Client) error {
 				return a.Tell(api.RemoveBackupSchedule(c.Context()), "removed the backup schedule; its backups stay")
@@ -51,17 +51,13 @@ made before an upgrade are not counted or removed.`
 			if err != nil {
 				return err
 			}
-			return a.ShowChanged(c, raw, backupScheduleTable)
+			return a.ShowChanged(c, raw, table.Of(backupScheduleTable))
 		})
 	}
 	return c
 }
 
-func backupScheduleTable(w io.Writer, raw json.RawMessage) error {
-	s, err := table.Decode[model.BackupScheduleStatus](raw)
-	if err != nil {
-		return err
-	}
+func backupScheduleTable(w io.Writer, s model.BackupScheduleStatus) {
 	table.Optional(w, "every", s.Every)
 	table.Optional(w, "at", s.At)
 	table.Row(w, "keep", strconv.Itoa(s.Keep))
@@ -77,5 +73,4 @@ func backupScheduleTable(w io.Writer, raw json.RawMessage) error {
 		table.Row(w, "failed", fmt.Sprintf("%s since %s, last on %s", model.Counted(f.Attempts, "attempt"), table.Seconds(f.Since), f.Member))
 		table.Said(w, "error", f.Error)
 	}
-	return nil
 }

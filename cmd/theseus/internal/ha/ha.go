@@ -135,22 +135,17 @@ exit code is 0 if the cluster can write without NAME, and 6, with the reason, if
 			if _, err := api.Read(c.Context(), client.Path("system", "consensus", "safe-to-stop", args[0]), nil, &raw); err != nil {
 				return err
 			}
-			return a.Show(c, raw, safeToStopTable)
+			return a.Show(c, raw, table.Of(safeToStopTable))
 		})
 	}
 	return c
 }
 
-func safeToStopTable(w io.Writer, raw json.RawMessage) error {
-	a, err := table.Decode[model.Absence](raw)
-	if err != nil {
-		return err
-	}
+func safeToStopTable(w io.Writer, a model.Absence) {
 	table.Row(w, fmt.Sprintf("%s may be stopped: %d of %d voters are left, and a quorum is %d", a.Member, a.Left, a.Voters, a.Quorum))
 	for _, note := range a.Notes {
 		table.Row(w, note)
 	}
-	return nil
 }
 
 func joinTokenCommand(a *cli.App) *cobra.Command {

@@ -3,7 +3,6 @@ package hosts
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -34,11 +33,7 @@ func checkCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return cmp.Or(c.Context().Err(), host.Refused("it is unknown whether this host may reboot: %v", err))
 		}
-		raw, err := json.Marshal(o)
-		if err != nil {
-			return err
-		}
-		if err := a.Show(c, raw, outlookTable); err != nil || o.MayGo {
+		if err := cli.ShowValue(a, c, o, table.Of(outlookTable)); err != nil || o.MayGo {
 			return err
 		}
 		first := o.Findings[slices.IndexFunc(o.Findings, model.Finding.Refuses)]
@@ -75,11 +70,7 @@ func lookAtHost(ctx context.Context) (patch.Outlook, error) {
 	return patch.OpenLocal(host.Config{Member: cmp.Or(config.Name, hostname)}).Outlook(ctx, found)
 }
 
-func outlookTable(w io.Writer, raw json.RawMessage) error {
-	o, err := table.Decode[patch.Outlook](raw)
-	if err != nil {
-		return err
-	}
+func outlookTable(w io.Writer, o patch.Outlook) {
 	standingsTable(w, o.Services)
 	h := model.Host{HostStatus: o.HostStatus}
 	lists := "; the age of the lists is unknown"
@@ -105,7 +96,6 @@ func outlookTable(w io.Writer, raw json.RawMessage) error {
 		table.Row(w, "")
 		table.Row(w, "This host may reboot now. Nothing is reserved: another host may get the same answer.")
 	}
-	return nil
 }
 
 func standingsTable(w io.Writer, all []instance.Standing) {

@@ -2,7 +2,6 @@ package hosts
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"maps"
@@ -39,11 +38,7 @@ func listCommand(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			raw, err := json.Marshal(all)
-			if err != nil {
-				return err
-			}
-			return a.Show(c, raw, hostListTable)
+			return cli.ShowValue(a, c, all, table.Of(hostListTable))
 		})
 	})
 	c.Long = c.Short + `.
@@ -87,11 +82,7 @@ func age(stamp string) string {
 	}
 }
 
-func hostListTable(w io.Writer, raw json.RawMessage) error {
-	all, err := table.Decode[[]model.Host](raw)
-	if err != nil {
-		return err
-	}
+func hostListTable(w io.Writer, all []model.Host) {
 	var notes []string
 	hostsOf := map[string][]string{} // by note
 	labelled := slices.ContainsFunc(all, func(h model.Host) bool { return len(h.Labels) > 0 })
@@ -121,7 +112,6 @@ func hostListTable(w io.Writer, raw json.RawMessage) error {
 	for _, note := range notes {
 		table.Said(w, "note", strings.Join(hostsOf[note], ", ")+": "+note)
 	}
-	return nil
 }
 
 func describeUpdates(h model.Host) string {

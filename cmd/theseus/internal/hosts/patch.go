@@ -287,7 +287,7 @@ func (r hostRun) dryRun() error {
 	if err != nil {
 		return err
 	}
-	if err := r.app.Show(r.c, raw, r.dryRunTable); err != nil {
+	if err := r.app.Show(r.c, raw, table.Of(r.dryRunTable)); err != nil {
 		return err
 	}
 	return refusalOf(plan)
@@ -324,7 +324,7 @@ func (r hostRun) confirm() error {
 	if r.app.Asked() == "wide" {
 		format = "wide"
 	}
-	if err := table.Write(r.app.Stderr, raw, format, r.app.Columns(), r.planTable); err != nil {
+	if err := table.Write(r.app.Stderr, raw, format, r.app.Columns(), table.Of(r.writePlan)); err != nil {
 		return err
 	}
 	if err := refusalOf(plan); err != nil {

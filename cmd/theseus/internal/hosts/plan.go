@@ -2,7 +2,6 @@ package hosts
 
 import (
 	"cmp"
-	"encoding/json"
 	"io"
 	"maps"
 	"slices"
@@ -43,25 +42,12 @@ func undoCaveat(order model.HostRun, hosts []model.PlannedHost) (text string) {
 
 func hasUndo(h model.PlannedHost) bool { return h.Undo != nil }
 
-// dryRunTable is planTable with the next step.
-func (r hostRun) dryRunTable(w io.Writer, raw json.RawMessage) error {
-	plan, err := table.Decode[model.HostPlan](raw)
-	if err != nil {
-		return err
-	}
+// dryRunTable is writePlan with the next step.
+func (r hostRun) dryRunTable(w io.Writer, plan model.HostPlan) {
 	r.writePlan(w, plan)
 	if plan.OK && slices.ContainsFunc(plan.Hosts, func(h model.PlannedHost) bool { return !h.Empty() }) {
 		table.Brief(w, "next", "repeat `theseus host "+r.order.Noun()+"` without --dry-run")
 	}
-	return nil
-}
-
-func (r hostRun) planTable(w io.Writer, raw json.RawMessage) error {
-	plan, err := table.Decode[model.HostPlan](raw)
-	if err == nil {
-		r.writePlan(w, plan)
-	}
-	return err
 }
 
 // writePlan begins with the findings that block the start, and with the services that stop and the hosts that reboot.

@@ -71,11 +71,7 @@ func showReport(a *cli.App, c *cobra.Command, o client.ReportOptions) error {
 			}
 			return out.Flush()
 		}
-		raw, err := json.Marshal(r)
-		if err != nil {
-			return err
-		}
-		return a.Show(c, raw, func(w io.Writer, _ json.RawMessage) error {
+		return cli.ShowValue(a, c, r, func(w io.Writer, _ json.RawMessage) error {
 			reportTable(w, r)
 			return nil
 		})

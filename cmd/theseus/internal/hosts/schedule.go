@@ -160,7 +160,7 @@ func showSchedules(a *cli.App, c *cobra.Command, api *client.Client, name string
 		status, err = api.NamedPatchSchedule(c.Context(), name)
 		err = cli.TooNew(err, "--name")
 	case len(names) > 0:
-		return a.Read(c, schedulesTable, "hosts/schedules")
+		return a.Read(c, table.Of(schedulesTable), "hosts/schedules")
 	default:
 		status, err = api.PatchSchedule(c.Context())
 	}
@@ -210,7 +210,7 @@ func showPatchSchedule(a *cli.App, c *cobra.Command, api *client.Client, status 
 	if err != nil {
 		return err
 	}
-	if err := show(c, raw, patchScheduleTable); err != nil {
+	if err := show(c, raw, table.Of(patchScheduleTable)); err != nil {
 		return err
 	}
 	options := cmp.Or(status.Options, &model.PatchOptions{})
@@ -230,11 +230,7 @@ func showPatchSchedule(a *cli.App, c *cobra.Command, api *client.Client, status 
 	return a.Tell(nil, "warning: the patch is refused while a host is not enabled: run `sudo theseus host enable` on %s", strings.Join(disabled, ", "))
 }
 
-func patchScheduleTable(w io.Writer, raw json.RawMessage) error {
-	s, err := table.Decode[model.PatchScheduleStatus](raw)
-	if err != nil {
-		return err
-	}
+func patchScheduleTable(w io.Writer, s model.PatchScheduleStatus) {
 	table.Optional(w, "name", s.Name)
 	table.Row(w, "window", s.Window)
 	table.Row(w, "only security", table.Yes(s.Security))
@@ -243,7 +239,6 @@ func patchScheduleTable(w io.Writer, raw json.RawMessage) error {
 	table.Said(w, "next", nextPatch(s))
 	table.Optional(w, "after the bake", afterBake(s))
 	table.Said(w, "last", lastAttempt(s.Last))
-	return nil
 }
 
 func nextPatch(s model.PatchScheduleStatus) string {
@@ -268,16 +263,11 @@ func afterBake(s model.PatchScheduleStatus) string {
 	return "the other hosts follow within the window, at " + table.Seconds(at.UTC().Format(time.RFC3339)) + " or later"
 }
 
-func schedulesTable(w io.Writer, raw json.RawMessage) error {
-	all, err := table.Decode[[]model.PatchScheduleStatus](raw)
-	if err != nil {
-		return err
-	}
+func schedulesTable(w io.Writer, all []model.PatchScheduleStatus) {
 	table.Head(w, "NAME", "WINDOW", "NEXT", "OPTIONS", "+BY", "LAST")
 	for _, s := range all {
 		table.Row(w, cmp.Or(s.Name, "-"), s.Window, nextPatch(s), scheduleFlags(s.PatchSchedule), s.By, lastAttempt(s.Last))
 	}
-	return nil
 }
 
 func lastAttempt(last *model.PatchAttempt) string {

@@ -98,7 +98,7 @@ func TestPlan_ManyPackages(t *testing.T) {
 	}
 	plan.Hosts[0].Reboot = false
 	plan.Hosts[0].Others = plan.Hosts[0].Stale
-	rows := hostRun{order: model.HostRun{Patch: true}}.planTable
+	rows := table.Of(hostRun{order: model.HostRun{Patch: true}}.writePlan)
 	text := rendered(t, "table", rows, plan)
 	wantScreen(t, text, "90 in all, 30 security", "45 ids", "n2, n3: stops etcd, nginx", "fallback to kernel", "nginx is not ready")
 	if !strings.HasPrefix(text, "soft") {

@@ -1,7 +1,6 @@
 package inspect
 
 import (
-	"encoding/json"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -13,19 +12,15 @@ import (
 
 // FeaturesCommand returns `theseus features`.
 func FeaturesCommand(a *cli.App) *cobra.Command {
-	return a.Reader("features", "Show which features are available, and which are off until an upgrade is completed", featuresTable, "features")
+	return a.Reader("features", "Show which features are available, and which are off until an upgrade is completed",
+		table.Of(featuresTable), "features")
 }
 
-func featuresTable(w io.Writer, raw json.RawMessage) error {
-	all, err := table.Decode[[]model.Feature](raw)
-	if err != nil {
-		return err
-	}
+func featuresTable(w io.Writer, all []model.Feature) {
 	table.Head(w, "FEATURE", "ON", "WHAT", "WHY NOT")
 	for _, f := range all {
 		table.Row(w, f.Name, table.Yes(f.Active), f.What, f.Reason)
 	}
-	return nil
 }
 
 // InfoCommand returns `theseus info`.

@@ -91,11 +91,7 @@ func StatusCommand(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			raw, err := json.Marshal(o)
-			if err != nil {
-				return err
-			}
-			err = a.Show(c, raw, func(w io.Writer, _ json.RawMessage) error { o.print(w); return nil })
+			err = cli.ShowValue(a, c, o, func(w io.Writer, _ json.RawMessage) error { o.print(w); return nil })
 			return errors.Join(err, o.quorumError())
 		})
 	}

@@ -82,11 +82,7 @@ of failed hooks, migrations and service commands: read it before you share it.`
 			if err := durable.WriteBytes(file, 0o600, bundle); err != nil {
 				return err
 			}
-			raw, err := json.Marshal(writtenBundle{file, index})
-			if err != nil {
-				return err
-			}
-			return a.Show(c, raw, bundleTable)
+			return cli.ShowValue(a, c, writtenBundle{file, index}, table.Of(bundleTable))
 		})
 	}
 	return c
@@ -114,11 +110,7 @@ func bundleIndex(bundle []byte) (index model.BundleIndex, err error) {
 	return index, err
 }
 
-func bundleTable(w io.Writer, raw json.RawMessage) error {
-	b, err := table.Decode[writtenBundle](raw)
-	if err != nil {
-		return err
-	}
+func bundleTable(w io.Writer, b writtenBundle) {
 	var missing []string
 	for _, p := range b.Parts {
 		if p.Missing != "" {
@@ -128,5 +120,4 @@ func bundleTable(w io.Writer, raw json.RawMessage) error {
 	table.Row(w, "wrote", b.Name)
 	table.Row(w, "parts", fmt.Sprintf("%d of %d, collected by %s", len(b.Parts)-len(missing), len(b.Parts), b.Through))
 	table.Said(w, "missing", missing...)
-	return nil
 }

@@ -19,7 +19,7 @@ import (
 // Command returns `theseus jobs`.
 func Command(a *cli.App) *cobra.Command {
 	return cli.Group("jobs", "Manage jobs: tasks that the leader runs once for the cluster",
-		a.Reader("list", "List the jobs, newest first", jobsTable, "jobs"),
+		a.Reader("list", "List the jobs, newest first", table.Of(jobsTable), "jobs"),
 		cli.Leaf("show ID", "Show one job", 1, 1, func(c *cobra.Command, args []string) error {
 			return a.Read(c, Table, client.Path("jobs", args[0]))
 		}),
@@ -138,16 +138,11 @@ func LogLinesAfter(lines []string, last string) []string {
 	return lines
 }
 
-func jobsTable(w io.Writer, raw json.RawMessage) error {
-	all, err := table.Decode[[]model.Job](raw)
-	if err != nil {
-		return err
-	}
+func jobsTable(w io.Writer, all []model.Job) {
 	table.Head(w, "ID", "ACTION", "STATE", "DONE", "FAILED", "MADE", "ENDED", "BY", "ERROR")
 	for _, j := range all {
 		table.Row(w, j.ID, j.Action, jobState(j), jobProgress(j), strconv.Itoa(j.Attempts), table.Seconds(j.Made), table.Seconds(j.Ended), j.By, j.Error)
 	}
-	return nil
 }
 
 // jobState returns a job's state for display. Paused is not a stored state, since a migration may run until

@@ -23,7 +23,7 @@ const route = "notifications"
 // Command returns `theseus notify`.
 func Command(a *cli.App) *cobra.Command {
 	return cli.Group("notify", "Manage notifications about upgrades and troubles",
-		a.Reader("list", "List the receivers and their delivery status", receiverList, route),
+		a.Reader("list", "List the receivers and their delivery status", table.Of(receiverList), route),
 		setCommand(a),
 		cli.Leaf("delete NAME", "Delete a receiver and its pending messages", 1, 1, func(c *cobra.Command, args []string) error {
 			return a.With(c, func(api *client.Client) error {
@@ -32,7 +32,7 @@ func Command(a *cli.App) *cobra.Command {
 			})
 		}),
 		testCommand(a),
-		a.Reader("troubles", "List the troubles that were announced and are unresolved", troubleList, "troubles"))
+		a.Reader("troubles", "List the troubles that were announced and are unresolved", table.Of(troubleList), "troubles"))
 }
 
 func setCommand(a *cli.App) *cobra.Command {
@@ -117,7 +117,7 @@ func testCommand(a *cli.App) *cobra.Command {
 			if _, err := api.Write(c.Context(), "POST", client.Path(route, args[0], "test"), nil, &raw); err != nil {
 				return err
 			}
-			if err := a.ShowChanged(c, raw, testList); err != nil {
+			if err := a.ShowChanged(c, raw, table.Of(testList)); err != nil {
 				return err
 			}
 			all, err := table.Decode[[]model.NotifyTest](raw)
@@ -136,23 +136,14 @@ func testCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-func testList(w io.Writer, raw json.RawMessage) error {
-	all, err := table.Decode[[]model.NotifyTest](raw)
-	if err != nil {
-		return err
-	}
+func testList(w io.Writer, all []model.NotifyTest) {
 	table.Head(w, "SENT BY", "RECEIVED", "ERROR")
 	for _, one := range all {
 		table.Row(w, one.Member, table.Yes(one.Error == ""), one.Error)
 	}
-	return nil
 }
 
-func receiverList(w io.Writer, raw json.RawMessage) error {
-	all, err := table.Decode[[]model.ReceiverStatus](raw)
-	if err != nil {
-		return err
-	}
+func receiverList(w io.Writer, all []model.ReceiverStatus) {
 	table.Head(w, "NAME", "AT", "EVENTS", "RECEIVED", "WAITING", "GIVEN UP", "ERROR")
 	for _, r := range all {
 		events := strings.Join(r.Events, ", ")
@@ -161,14 +152,9 @@ func receiverList(w io.Writer, raw json.RawMessage) error {
 		}
 		table.Row(w, r.Name, r.Place, events, r.Received, fmt.Sprint(r.Waiting), fmt.Sprint(r.GivenUp), r.Error)
 	}
-	return nil
 }
 
-func troubleList(w io.Writer, raw json.RawMessage) error {
-	all, err := table.Decode[[]model.Trouble](raw)
-	if err != nil {
-		return err
-	}
+func troubleList(w io.Writer, all []model.Trouble) {
 	table.Head(w, "TYPE", "SINCE", "STILL ON", "MESSAGE")
 	for _, one := range all {
 		var affected []string
@@ -179,5 +165,4 @@ func troubleList(w io.Writer, raw json.RawMessage) error {
 		}
 		table.Row(w, one.Type, table.Seconds(one.Since), strings.Join(affected, ", "), one.Text)
 	}
-	return nil
 }

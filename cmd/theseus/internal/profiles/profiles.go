@@ -29,7 +29,7 @@ func Command(a *cli.App) *cobra.Command {
 		return func(c *cobra.Command, args []string) error { return do(a, c, args) }
 	}
 	return cli.Group("profiles", "Manage profiles: named sets of parameters",
-		a.Reader("list", "List the profiles", profileList, "profiles"),
+		a.Reader("list", "List the profiles", table.Of(profileList), "profiles"),
 		cli.Leaf("show NAME", "Show a profile", 1, 1, func(c *cobra.Command, args []string) error {
 			return a.Read(c, table.Record, client.Path("profiles", args[0]))
 		}),
@@ -137,14 +137,9 @@ func send(a *cli.App, c *cobra.Command, path string, body json.RawMessage, t tab
 	})
 }
 
-func profileList(w io.Writer, raw json.RawMessage) error {
-	all, err := table.Decode[[]model.Profile](raw)
-	if err != nil {
-		return err
-	}
+func profileList(w io.Writer, all []model.Profile) {
 	table.Head(w, "NAME", "PARAMS", "READ-ONLY", "DESCRIPTION")
 	for _, p := range all {
 		table.Row(w, p.Name, strconv.Itoa(len(p.Params)), table.Yes(p.ReadOnly), p.Description)
 	}
-	return nil
 }

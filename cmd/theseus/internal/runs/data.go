@@ -40,7 +40,7 @@ migrated, or with exit code 1 when a migration has failed too often to be retrie
 			if err := cli.Without(c, "without --follow", "max-wait"); err != nil {
 				return err
 			}
-			return a.Read(c, progressTable, "system/upgrade/progress")
+			return a.Read(c, table.Of(progressTable), "system/upgrade/progress")
 		}
 		return wait(c, func() error {
 			return a.With(c, func(api *client.Client) error { return followData(a, c, api) })
@@ -70,7 +70,7 @@ func followData(a *cli.App, c *cobra.Command, api *client.Client) error {
 		}
 		if err, over := dataEnd(r); over {
 			if lines != a.Stdout {
-				err = errors.Join(a.Show(c, raw, progressTable), err)
+				err = errors.Join(a.Show(c, raw, table.Of(progressTable)), err)
 			}
 			return err
 		}
@@ -165,17 +165,13 @@ func hasMigrationProgress(u client.Upgrade) bool {
 }
 
 // progressTable renders migration progress.
-func progressTable(w io.Writer, raw json.RawMessage) error {
-	r, err := table.Decode[model.MigrationReport](raw)
-	if err != nil {
-		return err
-	}
+func progressTable(w io.Writer, r model.MigrationReport) {
 	table.Optional(w, "version", r.Version)
 	table.Optional(w, "mode", r.Mode)
 	table.Row(w, "state", r.State)
 	table.Row(w, "what", r.What)
 	if len(r.Migrations) == 0 {
-		return nil
+		return
 	}
 	table.Row(w, "done", strconv.Itoa(r.Percent)+" %")
 	table.Row(w, "")
@@ -184,7 +180,6 @@ func progressTable(w io.Writer, raw json.RawMessage) error {
 		table.Row(w, m.Name, string(m.Phase), m.State, counts(m.MigrationCount), strconv.Itoa(m.Percent)+" %", rate(m.Rate), formatTimeLeft(m.ETA),
 			strconv.Itoa(m.Attempts), m.Job, m.Error)
 	}
-	return nil
 }
 
 func counts(c model.MigrationCount) string {

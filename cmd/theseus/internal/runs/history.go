@@ -2,7 +2,6 @@ package runs
 
 import (
 	"cmp"
-	"encoding/json"
 	"io"
 	"slices"
 	"strconv"
@@ -22,13 +21,13 @@ import (
 func HistoryCommand(a *cli.App) *cobra.Command {
 	return cli.Leaf("history [ID]", "List past upgrades, or show one in full", 0, 1, func(c *cobra.Command, args []string) error {
 		if len(args) == 0 {
-			return a.Read(c, historyTable, "system/upgrade/history")
+			return a.Read(c, table.Of(historyTable), "system/upgrade/history")
 		}
 		id, err := wholeID(a, c, args[0])
 		if err != nil {
 			return err
 		}
-		return a.Read(c, pastTable, client.Path("system", "upgrade", "history", id))
+		return a.Read(c, table.Of(pastTable), client.Path("system", "upgrade", "history", id))
 	})
 }
 
@@ -77,11 +76,7 @@ type HistoryEntry struct {
 
 func (p HistoryEntry) view() View { return ViewOf(client.Upgrade{Restart: p.Restart, Hosts: p.Hosts}) }
 
-func historyTable(w io.Writer, raw json.RawMessage) error {
-	all, err := table.Decode[[]HistoryEntry](raw)
-	if err != nil {
-		return err
-	}
+func historyTable(w io.Writer, all []HistoryEntry) {
 	mixed := slices.ContainsFunc(all, func(p HistoryEntry) bool { return !p.view().Traits().Upgrade })
 	table.Head(w, "ID", table.WideUnless(mixed, "RUN"), "FROM", "TO", "OUTCOME", "STARTED", "TOOK", "BY", "REASON")
 	for _, p := range all {
@@ -99,14 +94,9 @@ func historyTable(w io.Writer, raw json.RawMessage) error {
 		}
 		table.Row(w, ShownID(w, p.ID), t.Noun, from, to, p.outcomeText(), table.Seconds(p.Started), p.Took, p.By, reason)
 	}
-	return nil
 }
 
-func pastTable(w io.Writer, raw json.RawMessage) error {
-	p, err := table.Decode[HistoryEntry](raw)
-	if err != nil {
-		return err
-	}
+func pastTable(w io.Writer, p HistoryEntry) {
 	table.Row(w, "id", p.ID)
 	table.Optional(w, "service", p.Service)
 	subjectRow(w, p.view().Traits(), versions(cmp.Or(p.FromLabel, p.From), cmp.Or(p.ToLabel, p.To), p.Restart))
@@ -125,7 +115,6 @@ func pastTable(w io.Writer, raw json.RawMessage) error {
 	for _, line := range p.Transcript {
 		table.Row(w, line)
 	}
-	return nil
 }
 
 func (upgradeView) WritePast(w io.Writer, p HistoryEntry) {

@@ -191,11 +191,7 @@ func verifyFiles(a *cli.App, c *cobra.Command, names []string) error {
 	if err != nil {
 		return err
 	}
-	raw, err := json.Marshal(all)
-	if err != nil {
-		return err
-	}
-	err = a.Show(c, raw, func(w io.Writer, _ json.RawMessage) error {
+	err = cli.ShowValue(a, c, all, func(w io.Writer, _ json.RawMessage) error {
 		for i, r := range all {
 			if i > 0 {
 				table.Row(w, "")

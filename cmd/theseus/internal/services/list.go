@@ -2,7 +2,6 @@ package services
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"io"
 	"maps"
@@ -19,21 +18,17 @@ import (
 
 func listCommand(a *cli.App) *cobra.Command {
 	return cli.Leaf("list", "List the registered and adopted services of the cluster", 0, 0, func(c *cobra.Command, _ []string) error {
-		return a.Read(c, listTable, "services")
+		return a.Read(c, table.Of(listTable), "services")
 	})
 }
 
 func showCommand(a *cli.App) *cobra.Command {
 	return cli.Leaf("show NAME", "Show the version, health and role of a service on each host", 1, 1, func(c *cobra.Command, args []string) error {
-		return a.Read(c, hostsTable, client.Path("services", args[0]))
+		return a.Read(c, table.Of(hostsTable), client.Path("services", args[0]))
 	})
 }
 
-func listTable(w io.Writer, raw json.RawMessage) error {
-	all, err := table.Decode[[]model.Service](raw)
-	if err != nil {
-		return err
-	}
+func listTable(w io.Writer, all []model.Service) {
 	clustered := slices.ContainsFunc(all, hasClusters)
 	table.Head(w, "NAME", "VERSIONS", "HEALTHY", "LEADER", table.WideUnless(clustered, "CLUSTER"), table.WideUnless(clustered, "HOSTS"))
 	for _, s := range byCluster(all) {
@@ -52,7 +47,6 @@ func listTable(w io.Writer, raw json.RawMessage) error {
 		table.Row(w, s.Name, strings.Join(versions, ", "), fmt.Sprintf("%d of %d", healthy, len(s.Members)), strings.Join(leaders, ", "),
 			cmp.Or(s.Members[0].Cluster, "unknown"), strings.Join(hosts, ","))
 	}
-	return nil
 }
 
 func hasClusters(s model.Service) bool {
@@ -93,11 +87,7 @@ func hostsByVersion(s model.Service) (versions []string, hosts map[string][]stri
 	return versions, hosts
 }
 
-func hostsTable(w io.Writer, raw json.RawMessage) error {
-	s, err := table.Decode[model.Service](raw)
-	if err != nil {
-		return err
-	}
+func hostsTable(w io.Writer, s model.Service) {
 	table.Head(w, "HOST", "VERSION", "IMAGE", "HEALTHY", "LEADER", table.WideUnless(hasClusters(s), "CLUSTER"), "PROBLEMS")
 	for _, m := range s.Members {
 		problems := m.Issues
@@ -111,7 +101,6 @@ func hostsTable(w io.Writer, raw json.RawMessage) error {
 		table.Row(w, m.Name, model.VersionLabel(m.Version, m.DebVersion), image, table.Yes(m.Healthy), table.Yes(m.Leader),
 			cmp.Or(m.Cluster, "unknown"), strings.Join(problems, "; "))
 	}
-	return nil
 }
 
 // Summary describes a service's health in one line.
