@@ -154,7 +154,7 @@ func (s *Sender) wait() {
 	}
 }
 
-// runPass records new messages and starts the attempts that are due. sleep is the time until the next pass if
+// runPass records new messages and starts the attempts that are due. delay is the time until the next pass if
 // nothing changes.
 func (s *Sender) runPass(ctx context.Context, now time.Time) (delay time.Duration, err error) {
 	const idle = time.Hour
