@@ -1,6 +1,8 @@
 package e2e
 
 import (
+	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -67,4 +69,60 @@ func topFolder(importPath string) (folder string, ours bool) {
 	rest, ours := strings.CutPrefix(importPath+"/.", "github.com/theseusd/theseus/")
 	folder, _, _ = strings.Cut(rest, "/")
 	return folder, ours
+}
+
+// The engine reaches a host or a service only through drive.Subject, and the executor only through executor.Kind.
+func TestEngine_LinksNoWorkOfAKind(t *testing.T) {
+	t.Parallel()
+	const ofKinds = `upgrader/internal/(hosts|services)|internal/service/(adopt|deploy)`
+	for forbidden, packages := range map[string][]string{
+		ofKinds + `|internal/host|upgrader/internal/agent`:    {"rollout", "drive", "start", "report", "status", "receipt", "notify", "turn"},
+		ofKinds + `|internal/host/(patch|installer|rootcall)`: {"internal/agent/executor"},
+	} {
+		match := regexp.MustCompile(`(?m)/theseus/(` + forbidden + `)(/.*)?$`)
+		for _, name := range packages {
+			linked := must[string](t)(lab.Output(t.Context(), builder.Root(), nil, "go", "list", "-deps", "./upgrader/"+name))
+			if found := match.FindAllString(linked, -1); len(found) > 0 {
+				t.Errorf("upgrader/%s links %q", name, found)
+			}
+		}
+	}
+}
+
+// mayNameKinds lists the folders and files that may import a kind's package, or read its mark in the record.
+var mayNameKinds = []string{
+	// The kinds' own code.
+	"internal/kind/", "internal/host/", "upgrader/internal/hosts/", "cmd/theseus/internal/host",
+	// The wiring, which also turns a package into a record.
+	"upgrader/internal/agent/agent.go", "upgrader/admission/admit.go", "upgrader/trust/keys.go",
+	// Stored commands.
+	"model/", "store/fsm/levels.go", "store/fsm/patch_schedule.go", "store/fsm/service.go",
+	// Released fields and names.
+	"upgrader/report/history.go", "upgrader/report/choices.go", "upgrader/rollout/deprecated.go",
+}
+
+func TestKinds_NamedOnlyByWiring(t *testing.T) {
+	t.Parallel()
+	naming := regexp.MustCompile(`/internal/kind/\w+"|\b(Archive|archive|a)\.(Hosts|Restart)\b[^(]`)
+	format := `{{range .GoFiles}}{{$.Dir}}/{{println .}}{{end}}`
+	files := must[string](t)(lab.Output(t.Context(), builder.Root(), nil, "go", "list", "-f", format, "./..."))
+	used := map[string]bool{}
+	for file := range strings.SplitSeq(strings.TrimSpace(files), "\n") {
+		source := must[[]byte](t)(os.ReadFile(file))
+		found := naming.FindString(strings.ReplaceAll(string(source), "/internal/kind/spec", ""))
+		name := strings.TrimPrefix(file, builder.Root()+"/")
+		if found == "" || strings.HasPrefix(name, "e2e/") {
+			continue
+		}
+		if i := slices.IndexFunc(mayNameKinds, func(prefix string) bool { return strings.HasPrefix(name, prefix) }); i >= 0 {
+			used[mayNameKinds[i]] = true
+		} else {
+			t.Errorf("%s names a kind of run (%s): ask kind.Of instead", name, found)
+		}
+	}
+	for _, entry := range mayNameKinds {
+		if !used[entry] {
+			t.Errorf("%s names no kind any more: remove it from mayNameKinds", entry)
+		}
+	}
 }

@@ -13,17 +13,25 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
+// marked lists the kinds that have a mark in the record. An upgrade of theseusd, the oldest kind, has none.
+var marked = []*spec.Kind{&hostrun.Kind, &serviceupgrade.Kind, &servicerestart.Kind}
+
 // OfArchive returns the kind of run that archive a describes.
 func OfArchive(a model.Archive) *spec.Kind {
-	switch {
-	case a.Hosts != nil:
-		return &hostrun.Kind
-	case a.OfServices() && a.Restart:
-		return &servicerestart.Kind
-	case a.OfServices():
-		return &serviceupgrade.Kind
+	for _, k := range marked {
+		if k.Marks(a) {
+			return k
+		}
 	}
-	return &self.Kind // the first kind has no mark
+	return &self.Kind
+}
+
+// Ignorable returns the names of the kinds' own findings that --ignore accepts.
+func Ignorable() (names []string) {
+	for _, k := range marked {
+		names = append(names, k.Ignorable()...)
+	}
+	return names
 }
 
 // Of returns the kind of a run. Without a run, the rules for theseusd apply.

@@ -2,8 +2,6 @@ package control
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"slices"
 	"time"
@@ -11,9 +9,8 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/newrun"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/preflight"
-	"github.com/theseusd/theseus/upgrader/readiness"
 	"github.com/theseusd/theseus/upgrader/rollout"
 	"github.com/theseusd/theseus/upgrader/start"
 )
@@ -34,38 +31,29 @@ func (s *Service) StartRestart(ctx context.Context, service string, body []byte,
 	if !o.At.IsZero() {
 		return "", model.Problemf(model.Refused, "run option at: a restart cannot be scheduled: use --window, or start it at that time")
 	}
-	return start.Racing(func() (string, error) { return s.proposeRestart(ctx, service, o, by) })
+	check := func() (newrun.Draft, error) { return s.checkRestart(ctx, service, o, by) }
+	return newrun.Start(check, func(d newrun.Draft) error {
+		note := fmt.Sprintf("restart of %s started by %s, probation %s", service, by, rollout.Span(d.Upgrade.Options.Probation))
+		note += start.Accepted(by, d.Findings)
+		return s.propose(ctx, fsm.OpServiceRestart, fsm.ServiceRestart{Upgrade: *d.Upgrade, Beside: d.Beside, Note: note})
+	})
 }
 
-func (s *Service) proposeRestart(ctx context.Context, service string, o start.Request, by string) (id string, err error) {
+func (s *Service) checkRestart(ctx context.Context, service string, o start.Request, by string) (newrun.Draft, error) {
 	p, err := s.look()
 	if err != nil {
-		return "", err
+		return newrun.Draft{}, err
 	}
-	up, err := restartOf(p, service, by)
+	archive, err := restartOf(p, service)
 	if err != nil {
-		return "", err
+		return newrun.Draft{}, err
 	}
-	p, beside, err := start.Admit(p.For(up), o)
-	if err != nil {
-		return "", err
-	}
-	options, found, err := s.Checker.Obstacles(ctx, p, o, readiness.Quickly)
-	if err == nil {
-		err = preflight.Refuse(found)
-	}
-	if err != nil {
-		return "", err
-	}
-	up.Options, up.Members = options, start.RowsFor(p, options)
-	note := fmt.Sprintf("restart of %s started by %s, probation %s", service, by, rollout.Span(options.Probation)) + start.Accepted(by, found)
-	err = s.propose(ctx, fsm.OpServiceRestart, fsm.ServiceRestart{Upgrade: *up, Beside: beside, Note: note})
-	return up.ID, err
+	return newrun.Check(ctx, s.Checker, p, archive, o, by)
 }
 
-// restartOf returns the upgrade record for a restart. The record lists every command that at least one host
+// restartOf returns the archive of a restart. It lists every command that at least one host
 // has, and allows waves only if all hosts have the same MaxUnavailable.
-func restartOf(p ledger.Picture, service, by string) (*model.Upgrade, error) {
+func restartOf(p ledger.Picture, service string) (model.Archive, error) {
 	var build *model.ServiceBuild
 	for _, m := range p.Members {
 		in := m.Instance(service)
@@ -85,13 +73,8 @@ func restartOf(p ledger.Picture, service, by string) (*model.Upgrade, error) {
 		}
 	}
 	if build == nil {
-		return nil, model.Problemf(model.NotFound, "no host has adopted a service %q, or registered one: run `theseus service register` on its hosts, or see `theseus service list`", service).About("services", service)
+		return model.Archive{}, model.Problemf(model.NotFound, "no host has adopted a service %q, or registered one: "+
+			"run `theseus service register` on its hosts, or see `theseus service list`", service).About("services", service)
 	}
-	id, now := fsm.New(fsm.OpServiceRestart, nil).ID, ledger.Stamp()
-	name := sha256.Sum256([]byte(id))
-	up := &model.Upgrade{ID: id, From: build.Version, Phase: model.PhaseStaged, By: by, Since: now, Staged: now,
-		Archive: model.Archive{Digest: hex.EncodeToString(name[:]), Version: build.Version, Images: map[string]string{},
-			Service: service, Services: []model.ServiceBuild{*build}, Restart: true}}
-	up.Members = rollout.ServiceRows(up.Archive, p.Members, nil, nil, now)
-	return up, nil
+	return model.Archive{Version: build.Version, Service: service, Services: []model.ServiceBuild{*build}, Restart: true}, nil
 }

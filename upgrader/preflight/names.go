@@ -3,6 +3,7 @@ package preflight
 import (
 	"slices"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 )
@@ -48,7 +49,7 @@ const (
 func Ignorable() []string {
 	names := []string{Quorum, ClockOffset, DiskErrors, Limits, Companion, Setting, Backup, Issues, Migrations, Rollback, ClockSync, Confinement, DiskLatency, Earlier, healing, model.IgnoreUnhealthy}
 	names = append(names, model.IgnoreCluster, HeldUp)
-	names = append(names, pass.SoftFindings()...)
+	names = slices.Concat(names, pass.SoftFindings(), kind.Ignorable())
 	slices.Sort(names)
 	return names
 }

@@ -79,15 +79,6 @@ func overdue(up *model.Upgrade, row model.Progress) bool {
 	return rollout.HoldsHost(up) && up.Turn.Member == row.ID && up.Wait.Unanswered && Obstructed(up) != ""
 }
 
-func overdueChoices(p ledger.Picture) (choices []string) {
-	for _, row := range p.Upgrade.Members {
-		if row.Overdue {
-			choices = append(choices, "theseus host give-up "+p.Members[row.ID].Name+": the run fails, and the host counts as down")
-		}
-	}
-	return choices
-}
-
 // bakeWait completes the wait of a run whose first hosts bake.
 func bakeWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
 	up := p.Upgrade

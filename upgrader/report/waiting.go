@@ -8,7 +8,6 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/self"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
@@ -52,17 +51,6 @@ func working(p ledger.Picture) (api, state string) {
 	what := kind.Of(up).Step(up, *row, kind.UnitOf(up, *row, m))
 	return m.API, fmt.Sprintf("%s%s %s (attempt %d)", whole, m.Name, what, row.Attempt-row.Before)
 }
-
-// The operator's choices, as commands.
-const (
-	chooseStart   = "theseus system upgrade start: continue where it stopped, once `theseus system upgrade check` finds no problems"
-	chooseAgain   = "theseus system upgrade start: every member is upgraded to the new version again"
-	ChooseForce   = "theseus system upgrade start --force: retry this build, which failed before"
-	ChoosePause   = "theseus system upgrade pause: pause after the current step"
-	ChooseResume  = "theseus system upgrade resume"
-	ChooseBack    = self.ChooseRollback
-	chooseUnstage = "theseus system upgrade unstage"
-)
 
 // Waiting describes an upgrade's current wait and the operator's choices. It returns nil if nothing is left
 // to wait for.
@@ -166,32 +154,6 @@ func runWait(p ledger.Picture) *WaitingFor {
 	}
 	w.Choices = append(w.Choices, giveUpChoices(p)...)
 	return w
-}
-
-// giveUpChoices returns the way out of a turn that never expires. The host may be down in any step, and the record
-// shows that only after rollout.ReturnLimit.
-func giveUpChoices(p ledger.Picture) []string {
-	up := p.Upgrade
-	if kind.Dispatched(up) {
-		return overdueChoices(p)
-	}
-	if !rollout.HoldsHost(up) {
-		return nil
-	}
-	command := "theseus host give-up " + p.Members[up.Turn.Member].Name
-	if up.Wait.Unanswered && Obstructed(up) != "" {
-		return []string{command + ": the run fails, and the host counts as down"}
-	}
-	return []string{command + ": only if `theseus host list` shows that it does not answer, and it cannot return"}
-}
-
-// stopRollbackChoices returns the choice that stops a rollback midway. It returns no choice if migrations may
-// have been undone, because members would stay on a version that needs the migrated data.
-func stopRollbackChoices(up *model.Upgrade) []string {
-	if slices.ContainsFunc(up.Archive.Migrations, func(m model.Migration) bool { return m.Undo }) {
-		return nil
-	}
-	return []string{kind.ChoicesOf(up).Stop}
 }
 
 // checkingWait describes the wait in the checking phase: for every trial run, then for the backup.

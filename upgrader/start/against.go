@@ -6,12 +6,13 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/report"
 )
+
+const findingMaintenance = "maintenance"
 
 // Inspectable returns p adjusted for checking the next upgrade: a finished upgrade counts as the running
 // release.
@@ -60,7 +61,7 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 			"unstage it with `theseus system upgrade unstage` and stage another package, or retry it with --force"))
 	}
 	if p.Maintenance != nil && !options.Beside() {
-		found = append(found, preflight.Hard(pass.FindingMaintenance, report.MaintenanceText(p), ""))
+		found = append(found, preflight.Hard(findingMaintenance, report.MaintenanceText(p), ""))
 	}
 	if kind.Of(up).RestartsMember {
 		found = append(found, checkQuorum(p, voters, options.Exclude)...)

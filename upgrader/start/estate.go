@@ -119,7 +119,7 @@ func with(o model.Options, name, value string) model.Options {
 func uselessHostOption(p ledger.Picture, o model.Options, rows []model.Progress) (name, why string) {
 	up, k := p.Upgrade, kind.Of(p.Upgrade)
 	for _, name := range hostOptions() {
-		if why, remedy := ignored(p, o, name); why != "" {
+		if why, remedy := refusal(p, o, name); why != "" {
 			return name, why + ": " + remedy
 		}
 	}

@@ -50,7 +50,7 @@ func Ineffective(p ledger.Picture, o model.Options) (found []model.Finding) {
 	}
 	up, k := pass.Shown(p.Upgrade), kind.Of(p.Upgrade)
 	for _, name := range []string{model.OptionHealthWait, model.OptionMaxUnavailable} {
-		if why, remedy := ignored(p, o, name); why != "" {
+		if why, remedy := refusal(p, o, name); why != "" {
 			add(name, why, remedy)
 		}
 	}
@@ -95,10 +95,10 @@ func Ineffective(p ledger.Picture, o model.Options) (found []model.Finding) {
 	return found
 }
 
-// ignored asks the kind of p's run why an option in o.More has no effect. why is "" if the option is absent or effective.
-func ignored(p ledger.Picture, o model.Options, name string) (why, remedy string) {
+// refusal asks the kind of p's run why an option in o.More has no effect. why is "" if the option is absent or effective.
+func refusal(p ledger.Picture, o model.Options, name string) (why, remedy string) {
 	if o.More[name] == "" {
 		return "", ""
 	}
-	return kind.Of(p.Upgrade).Ignores(p.Upgrade.Archive, p.Members, name, o.More[name])
+	return kind.Of(p.Upgrade).Refuses(p.Upgrade.Archive, p.Members, name, o.More[name])
 }

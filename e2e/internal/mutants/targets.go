@@ -17,7 +17,8 @@ type suite struct {
 var (
 	rolloutTests = suite{dir: "upgrader/rollout"}
 	agentTests   = suite{dir: "upgrader/internal/agent"}
-	kindTests    = []suite{{dir: "internal/kind"}, {dir: "internal/kind/hostrun"}}
+	kindTests    = []suite{{dir: "internal/kind"}, {dir: "internal/kind/hostrun"}, rolloutTests, {dir: "internal/estate/lease"},
+		{dir: "upgrader/start"}, {dir: "upgrader/report"}, {dir: "upgrader/notify"}, {dir: "upgrader/receipt"}}
 )
 
 var (
@@ -31,6 +32,7 @@ var (
 
 var targets = []target{
 	{"upgrader/rollout", []suite{rolloutTests}},
+	{"internal/estate/dispatch", kindTests},
 	{"internal/kind", kindTests},
 	{"internal/kind/hostrun", kindTests},
 	{"internal/kind/self", kindTests},

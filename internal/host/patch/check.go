@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/installer"
 	"github.com/theseusd/theseus/internal/host/kernel"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/service/records"
@@ -25,23 +26,23 @@ func (l Local) Check(ctx context.Context, order model.HostRun) ([]model.Finding,
 	var in host.Inspection
 	c, err := l.hostConfig()
 	if err != nil {
-		in.Add(pass.FindingEnabled, model.Hard, err.Error(), "")
+		in.Add(hostrun.FindingEnabled, model.Hard, err.Error(), "")
 		return in.Findings, nil
 	}
 	if !order.Undo { // an undo may be the repair of the package database
 		l.checkPackages(ctx, &in, c, order)
 	} else if !c.Undo {
-		in.Add(pass.FindingEnabled, model.Hard, errNoUndo.Error(), "")
+		in.Add(hostrun.FindingEnabled, model.Hard, errNoUndo.Error(), "")
 	}
 	if failure := l.runHealthy(ctx, c); failure != "" {
 		in.Add(model.IgnoreUnhealthy, model.Soft, failure, "repair the host, or correct that command")
 	}
 	if _, _, err := l.HostKeys(nil); order.Offline && err != nil {
-		in.Add(pass.FindingEnabled, model.Hard, err.Error(), "")
+		in.Add(hostrun.FindingEnabled, model.Hard, err.Error(), "")
 	}
 	reboots := order.Reboot != model.RebootNever
 	if _, err := l.rebootCommand(c); err != nil && reboots {
-		in.Add(pass.FindingBoot, model.Hard, err.Error(), "")
+		in.Add(hostrun.FindingBoot, model.Hard, err.Error(), "")
 	}
 	if reboots && l.Root == "" {
 		if err := l.checkOwnBoot(ctx, &in); err != nil {
@@ -74,11 +75,11 @@ func (l Local) Check(ctx context.Context, order model.HostRun) ([]model.Finding,
 // kernel or boot loader may not boot. A repair may need the reboot, so an operator can accept that.
 func (l Local) checkPackages(ctx context.Context, in *host.Inspection, c system.Config, order model.HostRun) {
 	if order.Patch && l.Root != "" {
-		in.Add(pass.FindingPackages, model.Hard, "a member with a service-root cannot patch its host", "")
+		in.Add(hostrun.FindingPackages, model.Hard, "a member with a service-root cannot patch its host", "")
 	}
 	if order.Patch && l.Root == "" {
 		for _, warning := range apt.PatchWarnings(ctx, installer.Manager(c), c) {
-			in.Add(pass.FindingPackages, model.Advice, warning, "")
+			in.Add(hostrun.FindingPackages, model.Advice, warning, "")
 		}
 	}
 	if l.Root != "" || installer.Manager(c).CheckLocks() != nil { // a running package manager leaves packages half installed for a moment
@@ -87,9 +88,9 @@ func (l Local) checkPackages(ctx context.Context, in *host.Inspection, c system.
 	switch err := installer.Manager(c).Check(ctx); {
 	case err == nil || errors.Is(err, errors.ErrUnsupported) && !order.Patch:
 	case order.Patch:
-		in.Add(pass.FindingPackages, model.Hard, err.Error(), "")
+		in.Add(hostrun.FindingPackages, model.Hard, err.Error(), "")
 	default:
-		in.Add(pass.FindingPackages, model.Soft, err.Error(), "")
+		in.Add(hostrun.FindingPackages, model.Soft, err.Error(), "")
 	}
 }
 
@@ -100,11 +101,11 @@ func checkBootFiles(ctx context.Context, in *host.Inspection, c system.Config, r
 		severity = model.Soft
 	}
 	if err := kernel.CheckInitrd(""); err != nil {
-		in.Add(pass.FindingInitrd, severity, err.Error(), "")
+		in.Add(hostrun.FindingInitrd, severity, err.Error(), "")
 	}
 	problems, err := condition.MountProblems(ctx, c.Ignores)
 	if len(problems) > 0 {
-		in.Add(pass.FindingMounts, severity, natural.List(problems, 10),
+		in.Add(hostrun.FindingMounts, severity, natural.List(problems, 10),
 			"before a reboot, unmount it, correct /etc/fstab, or list the directory under \"ignore\" in "+system.ConfigFile)
 	}
 	return err
@@ -114,7 +115,7 @@ func checkBootFiles(ctx context.Context, in *host.Inspection, c system.Config, r
 func (l Local) checkOwnBoot(ctx context.Context, in *host.Inspection) error {
 	own := unit.Of(cmp.Or(l.Daemon, os.Getpid()))
 	if own == "" {
-		in.Add(pass.FindingBoot, model.Soft, "theseusd does not run as a unit of systemd, and may not start after a reboot", "install it with `theseus setup`")
+		in.Add(hostrun.FindingBoot, model.Soft, "theseusd does not run as a unit of systemd, and may not start after a reboot", "install it with `theseus setup`")
 		return nil
 	}
 	names := []string{own}
@@ -127,7 +128,7 @@ func (l Local) checkOwnBoot(ctx context.Context, in *host.Inspection) error {
 			return err
 		}
 		if !now.Enabled {
-			in.Add(pass.FindingBoot, model.Soft, name+" would not start at boot", "run `systemctl enable "+name+"`")
+			in.Add(hostrun.FindingBoot, model.Soft, name+" would not start at boot", "run `systemctl enable "+name+"`")
 		}
 	}
 	return nil
@@ -148,7 +149,7 @@ func (r running) check(ctx context.Context, in *host.Inspection, reboots bool) e
 		}
 	}
 	if reboots && !r.unit.AtBoot {
-		in.Add(pass.FindingBoot, model.Soft, r.unit.Name+" would not start at boot", "run `systemctl enable "+r.unit.Name+"`")
+		in.Add(hostrun.FindingBoot, model.Soft, r.unit.Name+" would not start at boot", "run `systemctl enable "+r.unit.Name+"`")
 	}
 	return err
 }

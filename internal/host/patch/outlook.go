@@ -18,6 +18,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/host/undo"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/instance"
 	"github.com/theseusd/theseus/internal/service/manifest"
@@ -103,7 +104,7 @@ func checkStanding(in *host.Inspection, s instance.Standing, m manifest.Service)
 	case s.Spare == model.NeedNo:
 		in.Add(model.IgnoreQuorum, model.Soft, s.Name+" cannot spare this host: "+s.Reason, "")
 	case s.NoRestart != "":
-		in.Add(pass.FindingCheck, model.Soft, s.Name+" is not ready for a restart: "+s.NoRestart, "")
+		in.Add(hostrun.FindingCheck, model.Soft, s.Name+" is not ready for a restart: "+s.NoRestart, "")
 	case s.Leader && slices.Contains(electsSafely, recipes.Of(m)):
 		in.Add(pass.FindingLeader, model.Advice, s.Name+" leads here, so its clients would wait for an election", "")
 	case s.Leader:
@@ -141,7 +142,7 @@ func (l Local) previewUpdates(ctx context.Context, o *Outlook, scratch pkgmgr.Pa
 func (l Local) checkRebootByHand(ctx context.Context, in *host.Inspection, c system.Config, services []running) error {
 	for _, err := range []error{installer.Manager(c).CheckLocks(), kernel.CheckInhibitors(ctx)} {
 		if err != nil {
-			in.Add(pass.FindingBoot, model.Soft, err.Error(), "")
+			in.Add(hostrun.FindingBoot, model.Soft, err.Error(), "")
 		}
 	}
 	if failure := l.runHealthy(ctx, c); failure != "" {
@@ -161,7 +162,7 @@ func (l Local) checkRebootByHand(ctx context.Context, in *host.Inspection, c sys
 		return err
 	}
 	if defect := now.Defects[condition.SSHDTest]; defect != "" {
-		in.Add(pass.FindingBoot, model.Soft, defect, "")
+		in.Add(hostrun.FindingBoot, model.Soft, defect, "")
 	}
 	units := now.Units
 	if units["theseusd.service"].Active {
@@ -173,13 +174,13 @@ func (l Local) checkRebootByHand(ctx context.Context, in *host.Inspection, c sys
 		switch u := units[name]; {
 		case known(name) || !u.Active:
 		case u.NoStart != "" && u.AtBoot:
-			in.Add(pass.FindingBoot, model.Soft, u.NoStart, "")
+			in.Add(hostrun.FindingBoot, model.Soft, u.NoStart, "")
 		case u.ByHand:
 			byHand = append(byHand, name)
 		}
 	}
 	if len(byHand) > 0 {
-		in.Add(pass.FindingBoot, model.Advice, "these units run, and would not start at boot: "+natural.List(byHand, 10), "")
+		in.Add(hostrun.FindingBoot, model.Advice, "these units run, and would not start at boot: "+natural.List(byHand, 10), "")
 	}
 	return nil
 }

@@ -13,9 +13,9 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/service/instance"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
@@ -46,21 +46,21 @@ func (l Local) checkUnprotected(ctx context.Context, in *host.Inspection, servic
 	}
 	recipes, err := detectRecipes(ctx)
 	if err != nil {
-		in.Add(pass.FindingUnprotected, model.Soft, "it is unknown which of its listening services have a recipe: "+err.Error(), "")
+		in.Add(hostrun.FindingUnprotected, model.Soft, "it is unknown which of its listening services have a recipe: "+err.Error(), "")
 	}
 	var rest []string
 	harmless := l.hostBound(ports)
 	for _, name := range slices.Sorted(maps.Keys(ports)) {
 		listener := name + " (" + natural.List(ports[name], 3) + ")"
 		if recipes[name] != "" {
-			in.Add(pass.FindingUnprotected, model.Soft, listener+" is not registered, so an update or a reboot would stop it unasked",
+			in.Add(hostrun.FindingUnprotected, model.Soft, listener+" is not registered, so an update or a reboot would stop it unasked",
 				"run `sudo theseus service register "+recipes[name]+"` on its host")
 		} else if !slices.Contains(harmless, name) {
 			rest = append(rest, listener)
 		}
 	}
 	if len(rest) > 0 {
-		in.Add(pass.FindingUnprotected, model.Advice, "an update or a reboot stops these services unasked: "+natural.List(rest, 30),
+		in.Add(hostrun.FindingUnprotected, model.Advice, "an update or a reboot stops these services unasked: "+natural.List(rest, 30),
 			"register a manifest for each that needs a drain or has a quorum")
 	}
 	return nil

@@ -9,9 +9,6 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// FindingFailedUpdate names the finding about a version that has failed on another host.
-const FindingFailedUpdate = "failed-update"
-
 func (k answers) Failed(up *model.Upgrade, subject, because, why string) string {
 	text := k.Basic.Failed(up, subject, because, why)
 	if Undone(up) {

@@ -12,6 +12,7 @@ import (
 // Kind is a patch or a reboot.
 var Kind = spec.Kind{
 	ID: "hosts", Level: 8,
+	Marks:   func(a model.Archive) bool { return a.Hosts != nil },
 	Traits:  spec.Traits{AnyProcessResumes: true, TakesHost: true, Supersedes: true},
 	Answers: answers{spec.Basic{Title: name}},
 	Phrases: spec.Phrases{

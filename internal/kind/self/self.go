@@ -40,7 +40,7 @@ func (answers) Unit(up *model.Upgrade, _ model.Progress, m model.Member) spec.Un
 	return spec.Unit{Version: m.Version, Image: m.Image, Target: up.Archive.Images[m.Platform], Arrived: up.Archive.RunsOn(m)}
 }
 
-func (answers) Ignores(_ model.Archive, _ map[string]model.Member, option, _ string) (why, remedy string) {
+func (answers) Refuses(_ model.Archive, _ map[string]model.Member, option, _ string) (why, remedy string) {
 	switch option {
 	case model.OptionHealthWait:
 		return "it is for services, and this is an upgrade of theseusd", "use --deadline"

@@ -12,6 +12,7 @@ import (
 // Kind is a restart of a service.
 var Kind = spec.Kind{
 	ID: "service-restart", Level: 7,
+	Marks:   func(a model.Archive) bool { return a.OfServices() && a.Restart },
 	Traits:  spec.Traits{AnyProcessResumes: true, HasPasses: true},
 	Answers: answers{serviceupgrade.Answers{Basic: spec.Basic{Title: name}}},
 	Phrases: phrases(),

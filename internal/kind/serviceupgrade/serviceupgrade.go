@@ -15,6 +15,7 @@ import (
 // Kind is an upgrade of services.
 var Kind = spec.Kind{
 	ID: "service-upgrade", Level: 7,
+	Marks:   func(a model.Archive) bool { return a.OfServices() && !a.Restart },
 	Traits:  spec.Traits{HasPackage: true, CanRevert: true, AnyProcessResumes: true, HasPasses: true},
 	Answers: Answers{spec.Basic{Title: self.Name}},
 	Phrases: spec.Phrases{
@@ -55,7 +56,7 @@ func Instance(up *model.Upgrade, in *model.Instance, target string) spec.Unit {
 	return u
 }
 
-func (Answers) Ignores(a model.Archive, members map[string]model.Member, option, value string) (why, remedy string) {
+func (Answers) Refuses(a model.Archive, members map[string]model.Member, option, value string) (why, remedy string) {
 	switch option {
 	case model.OptionMaxUnavailable:
 		why = aboveManifests(a, members, value)

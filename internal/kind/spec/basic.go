@@ -18,9 +18,12 @@ func (Basic) Unit(_ *model.Upgrade, row model.Progress, _ model.Member) Unit {
 	return Unit{Arrived: row.Step == model.StepDone || row.Step == model.StepSkipped}
 }
 
-func (Basic) Ignores(_ model.Archive, _ map[string]model.Member, option, _ string) (why, remedy string) {
-	if option == model.OptionMaxUnavailable {
+func (Basic) Refuses(_ model.Archive, _ map[string]model.Member, option, _ string) (why, remedy string) {
+	switch option {
+	case model.OptionMaxUnavailable:
 		return "it is for upgrades of services, and a patch or a reboot has --parallel", "leave it out"
+	case model.OptionFirst, model.OptionBake: // they need work for the effect rollout.WatchFirst
+		return "it is for patches and reboots", "leave it out"
 	}
 	return "", ""
 }
@@ -30,6 +33,7 @@ func (Basic) Order(_ *model.Upgrade, s Survey, a, b model.Progress) int {
 }
 
 func (Basic) StoresFile(model.Archive) bool              { return false }
+func (Basic) Ignorable() []string                        { return nil }
 func (Basic) Only(model.Archive) []string                { return nil }
 func (Basic) Idle(model.Progress) bool                   { return false }
 func (Basic) Carried(w model.HostWork) model.HostWork    { return w }

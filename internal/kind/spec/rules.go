@@ -15,8 +15,10 @@ type Rules interface {
 	Unit(up *model.Upgrade, row model.Progress, m model.Member) Unit
 	// StoresFile reports whether the members store a file for a run without the trait HasPackage.
 	StoresFile(a model.Archive) bool
-	// Ignores explains why a given run option has no effect, or returns "". members is keyed by ID, here and below.
-	Ignores(a model.Archive, members map[string]model.Member, option, value string) (why, remedy string)
+	// Ignorable returns the names of the kind's own findings that --ignore accepts.
+	Ignorable() []string
+	// Refuses explains why a given run option has no effect, or returns "". members is keyed by ID, here and below.
+	Refuses(a model.Archive, members map[string]model.Member, option, value string) (why, remedy string)
 
 	// Only returns the IDs of the hosts that a run with the trait TakesHost is limited to, or nil for all.
 	Only(a model.Archive) []string

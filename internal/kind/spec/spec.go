@@ -1,12 +1,16 @@
 // Package spec has the types that describe a kind of run. Package kind picks the kind of a record.
 package spec
 
+import "github.com/theseusd/theseus/model"
+
 // Kind describes a kind of run to the decision tables, the reports and the state machine.
 type Kind struct {
 	// ID names the kind in the API.
 	ID string
 	// Level is the lowest protocol level at which the records may hold a run of this kind.
 	Level int
+	// Marks reports whether an archive describes a run of this kind.
+	Marks func(a model.Archive) bool
 	Traits
 	Phrases
 	Answers

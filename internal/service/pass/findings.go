@@ -1,6 +1,6 @@
 package pass
 
-// These findings apply only to services. Their names must not change, because scripts use them.
+// These findings are about the instances of services, in a run of any kind. Their names must not change, because scripts use them.
 const (
 	FindingCommands   = "commands"
 	FindingDrift      = "drift"
@@ -15,20 +15,5 @@ const (
 
 // SoftFindings returns the names of the findings that may be soft, which an operator can ignore.
 func SoftFindings() []string {
-	return []string{FindingBoot, FindingCommands, FindingDrift, FindingFailedUpdate, FindingHelper, FindingLeader, FindingSafeToStop, FindingUnadopted, FindingUnit,
-		FindingCheck, FindingInitrd, FindingMounts, FindingPackages, FindingSeries, FindingUnprotected}
+	return []string{FindingCommands, FindingDrift, FindingHelper, FindingLeader, FindingSafeToStop, FindingUnadopted, FindingUnit}
 }
-
-// These findings apply only to patches and reboots.
-const (
-	FindingEnabled      = "enabled"
-	FindingBoot         = "boot"
-	FindingPackages     = "packages"
-	FindingFailedUpdate = "failed-update"
-	FindingMaintenance  = "maintenance"
-	FindingCheck        = "check"
-	FindingInitrd       = "initrd"
-	FindingMounts       = "mounts"
-	FindingSeries       = "series"
-	FindingUnprotected  = "unprotected"
-)

@@ -11,9 +11,8 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
+	"github.com/theseusd/theseus/upgrader/internal/newrun"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/readiness"
-	"github.com/theseusd/theseus/upgrader/start"
 )
 
 // Cluster is the Service's interface to the cluster.
@@ -22,11 +21,6 @@ type Cluster interface {
 	ReadIndex(ctx context.Context) error
 	Leading() bool
 	Voters() []string
-}
-
-// Checker runs the preflight checks before a patch or a reboot starts.
-type Checker interface {
-	Obstacles(ctx context.Context, p ledger.Picture, o start.Request, e readiness.Extent) (model.Options, []model.Finding, error)
 }
 
 // Agents asks the members about their hosts.
@@ -41,7 +35,7 @@ type Agents interface {
 type Service struct {
 	Records ledger.Records
 	Cluster Cluster
-	Checker Checker
+	Checker newrun.Checker
 	Agents  Agents
 	// Restarting returns a finding while a rolling restart of the members runs.
 	Restarting func() ([]model.Finding, error)

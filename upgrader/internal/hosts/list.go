@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/label"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
@@ -92,7 +93,7 @@ func state(p ledger.Picture, id string, now time.Time) string {
 		return "undone: see `theseus run why " + target.Short(up.ID) + "`"
 	case row.Step == model.StepFailed:
 		return "failed: see `theseus run why " + target.Short(up.ID) + "`"
-	case rollout.Finished(row) && hostrun.Baking(up) && slices.Contains(up.Options.First, id):
+	case rollout.Finished(row) && dispatch.Baking(up) && slices.Contains(up.Options.First, id):
 		return "bakes"
 	case rollout.Finished(row):
 		return string(row.Step)
@@ -100,9 +101,9 @@ func state(p ledger.Picture, id string, now time.Time) string {
 		return "had no turn"
 	case up.Phase == model.PhaseChecking:
 		return "is being checked"
-	case !hostrun.Due(up, row):
+	case !dispatch.Due(up, row):
 		return "waits for the first hosts"
-	case hostrun.Dispatched(up):
+	case kind.Dispatched(up):
 		return strings.TrimSuffix("waits: "+cmp.Or(row.Waits, row.Reason), ": ")
 	case up.Turn != nil:
 		return "waits: " + p.Members[up.Turn.Member].Name + " has the turn"

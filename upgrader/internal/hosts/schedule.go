@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/label"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
@@ -80,7 +81,7 @@ func describeEarlier(up *model.Upgrade) string {
 		state = "has failed, and needs an operator"
 	case up.Paused != nil:
 		state = "is paused"
-	case hostrun.Baking(up):
+	case dispatch.Baking(up):
 		state = "bakes"
 	case len(up.Options.First) > 0:
 		state = "has hosts left"
@@ -253,9 +254,9 @@ func earlierPatch(p ledger.Picture, status model.PatchScheduleStatus) (running *
 		if !kind.Of(up).TakesHost || !slices.ContainsFunc(up.Members, left) {
 			continue
 		}
-		heldUp := hostrun.Dispatched(up) && !hostrun.Halted(up) && slices.ContainsFunc(up.Members, waits) // no fault of the patch
+		heldUp := kind.Dispatched(up) && !dispatch.Halted(up) && slices.ContainsFunc(up.Members, waits) // no fault of the patch
 		// After an undo, failed-update keeps the bad versions out.
-		needsOperator := hostrun.HadTurn(up) && !heldUp && !hostrun.Undone(up)
+		needsOperator := dispatch.HadTurn(up) && !heldUp && !hostrun.Undone(up)
 		if up.Phase == model.PhaseFailed && needsOperator || up.Status() == "working" && up.Paused != nil {
 			return up
 		}

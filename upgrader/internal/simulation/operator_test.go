@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -99,7 +100,7 @@ func (o *operator) options() []byte {
 		options.Ignore = []string{model.IgnoreQuorum}
 	}
 	if o.current.kind == hostPatch { // the operator has repaired whatever failed before
-		options.Ignore = append(options.Ignore, pass.FindingFailedUpdate)
+		options.Ignore = append(options.Ignore, hostrun.FindingFailedUpdate)
 	}
 	var fields map[string]json.RawMessage
 	raw, _ := json.Marshal(options)

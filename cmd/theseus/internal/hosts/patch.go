@@ -22,7 +22,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/cmd/theseus/upgrade"
 	"github.com/theseusd/theseus/internal/estate/label"
-	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"
@@ -218,7 +218,7 @@ func (r hostRun) undoWarnings() (warnings []string) {
 		return []string{"it is unknown whether all hosts take back the same patch: compare the times in their plans below"}
 	}
 	for _, f := range plan.Findings {
-		if f.Name == pass.FindingPackages && f.Severity == model.Advice && f.Member == "" {
+		if f.Name == hostrun.FindingPackages && f.Severity == model.Advice && f.Member == "" {
 			warnings = append(warnings, f.String())
 		}
 	}
@@ -300,7 +300,7 @@ func (r hostRun) plan() (model.HostPlan, json.RawMessage, error) {
 	}
 	mayReboot := func(h model.PlannedHost) bool { return len(h.Packages) > 0 && !h.Reboot }
 	if r.order.Reboot == model.RebootIfNeeded && slices.ContainsFunc(plan.Hosts, mayReboot) {
-		plan.Findings = append(plan.Findings, model.Finding{Name: pass.FindingBoot, Severity: model.Advice,
+		plan.Findings = append(plan.Findings, model.Finding{Name: hostrun.FindingBoot, Severity: model.Advice,
 			What: "installing an update may make a reboot necessary, and that host is then rebooted too", Remedy: "--no-reboot prevents that"})
 	}
 	raw, err := json.Marshal(plan)

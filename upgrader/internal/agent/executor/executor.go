@@ -95,7 +95,7 @@ func (e *Executor) Do(ctx context.Context, p ledger.Picture, action rollout.Acti
 		return drive.ErrPending // a check would find the services stopped
 	}
 	t, err := e.run(ctx, p, action.Do, work)
-	if err != nil && !errors.Is(err, drive.ErrPending) && action.Do == rollout.Arm && k.Dispatched(p.Upgrade) {
+	if err != nil && !errors.Is(err, drive.ErrPending) && action.Do == rollout.Arm && kind.Dispatched(p.Upgrade) {
 		return e.yieldTurn(ctx, p.Upgrade, err)
 	}
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/estate/lease"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -13,8 +14,8 @@ import (
 )
 
 // HeldUp returns findings for the hosts of a new run that its groups cannot spare now. They are advice while another host
-// can go. The faults of the run's own hosts have findings of their own, and do not count here. rebooting is keyed by member ID.
-func HeldUp(p ledger.Picture, up *model.Upgrade, seen lease.Seen, rebooting map[string]bool) (found []model.Finding) {
+// can go. The faults of the run's own hosts have findings of their own, and do not count here.
+func HeldUp(p ledger.Picture, up *model.Upgrade, seen lease.Seen) (found []model.Finding) {
 	if !up.Options.Beside() {
 		return nil
 	}
@@ -25,7 +26,7 @@ func HeldUp(p ledger.Picture, up *model.Upgrade, seen lease.Seen, rebooting map[
 	severity := model.Soft
 	held := map[string][]string{} // by reason
 	for _, row := range up.Members {
-		hold := rule.Hold(row.ID, rebooting[row.ID])
+		hold := rule.Hold(row.ID, kind.Of(up).Reboots(up.Archive, row))
 		if hold.Why == "" || hold.Passing {
 			severity = model.Advice
 		}

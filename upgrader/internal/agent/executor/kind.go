@@ -2,7 +2,10 @@ package executor
 
 import (
 	"context"
+	"maps"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/drive"
@@ -24,10 +27,6 @@ type Kind interface {
 	Work(effect rollout.Effect) Work
 	// TakeTurn opens the Outage of this host's turn, and executes a Turn with the kind's Job.
 	TakeTurn(ctx context.Context, t *Task) error
-	// Dispatched reports whether rollout.Dispatch grants the turns of a run.
-	Dispatched(up *model.Upgrade) bool
-	// Baking reports whether such a run watches its first hosts now.
-	Baking(up *model.Upgrade) bool
 }
 
 // BaseKind has the defaults of a Kind whose turns take a whole host.
@@ -39,8 +38,11 @@ func (BaseKind) Findings(context.Context, ledger.Picture, model.Options) []model
 // Try passes.
 func (BaseKind) Try(context.Context, *model.Upgrade) trial.Result { return trial.Result{} }
 
-// Survey asks every member, and probes every instance.
+// Survey asks every member, and probes every instance. In a dispatched run, each host probes its neighbours itself.
 func (BaseKind) Survey(ctx context.Context, t *Task) drive.Survey {
+	if kind.Dispatched(t.Upgrade) {
+		return t.ping(ctx)
+	}
 	now := t.Monitor.SurveyAll(ctx, t.Members)
 	return drive.Survey{Healthy: now.Answered, Reasons: now.Reasons, Instances: now.Instances}
 }
@@ -59,12 +61,6 @@ func (BaseKind) Work(effect rollout.Effect) Work {
 	}[effect]
 }
 
-// Dispatched is false.
-func (BaseKind) Dispatched(*model.Upgrade) bool { return false }
-
-// Baking is false.
-func (BaseKind) Baking(*model.Upgrade) bool { return false }
-
 type unregistered struct{ BaseKind }
 
 func (unregistered) Findings(_ context.Context, p ledger.Picture, _ model.Options) []model.Finding {
@@ -73,3 +69,29 @@ func (unregistered) Findings(_ context.Context, p ledger.Picture, _ model.Option
 
 func (unregistered) Work(rollout.Effect) Work              { return nil }
 func (unregistered) TakeTurn(context.Context, *Task) error { return drive.ErrNoEffect }
+
+// ping answers rollout.Ping. It asks only the members that can hold up a host which is due, and counts the others as
+// answering. A host with a lease is not asked either, since it counts as out in any case.
+func (t *Task) ping(ctx context.Context) drive.Survey {
+	p := t.Picture
+	var due []string
+	for _, row := range p.Upgrade.Members {
+		if dispatch.Due(p.Upgrade, row) {
+			due = append(due, row.ID)
+		}
+	}
+	rule := p.Estate().Rule(lease.Lease{Run: p.Upgrade}, lease.Seen{})
+	asked := rule.Neighbours(due...)
+	for _, id := range t.Raft.Voters() {
+		asked[id] = true
+	}
+	maps.DeleteFunc(asked, func(id string, _ bool) bool { return rule.Leased(id) })
+	var s drive.Survey
+	s.Healthy, s.Reasons = t.Monitor.AskMembers(ctx, p.Only(asked).Members)
+	for id := range p.Members {
+		if !asked[id] {
+			s.Healthy[id] = true
+		}
+	}
+	return s
+}

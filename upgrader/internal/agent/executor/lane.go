@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/testrig/crash"
 	"github.com/theseusd/theseus/model"
@@ -25,7 +26,7 @@ type lane struct {
 
 func (e *Executor) laneOf(up *model.Upgrade, effect rollout.Effect) lane {
 	ofLeader := effect == rollout.Survey || effect == rollout.WatchFirst
-	return lane{up.ID, ofLeader && e.KindOf(up).Dispatched(up)}
+	return lane{up.ID, ofLeader && kind.Dispatched(up)}
 }
 
 // stageIn is like stageOf for a task in any lane.
@@ -35,7 +36,7 @@ func (e *Executor) stageIn(l lane, p ledger.Picture) string {
 	case up == nil:
 		return ""
 	case l.dispatch:
-		return fmt.Sprint(up.RunID(), up.Phase, e.KindOf(up).Baking(up), e.Raft.Leading())
+		return fmt.Sprint(up.RunID(), up.Phase, dispatch.Baking(up), e.Raft.Leading())
 	case (up.Phase == model.PhaseChecking || verifiesHosts(up)) && e.TurnRun(p) != nil:
 		return "" // the checks start over after the other run's turn
 	}
@@ -163,7 +164,7 @@ func (e *Executor) conclude(ctx context.Context, p ledger.Picture, t *Task) erro
 // explain records why this member's turn or the completion is waiting, so that every member can show it. The
 // record holds one reason, so in a wave only the first host records its reason.
 func (e *Executor) explain(ctx context.Context, up *model.Upgrade, effect rollout.Effect, why string) {
-	if e.KindOf(up).Dispatched(up) && e.HasTurn(up) {
+	if kind.Dispatched(up) && e.HasTurn(up) {
 		e.explainRow(ctx, up, why)
 		return
 	}

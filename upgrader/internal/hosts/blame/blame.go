@@ -13,7 +13,6 @@ import (
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/internal/os/deb"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -167,13 +166,13 @@ func (s Suspects) Findings(p ledger.Picture, own string, work model.HostWork) (f
 			continue
 		}
 		named[versions] = true
-		found = append(found, model.Finding{Name: pass.FindingFailedUpdate, Severity: model.Soft,
-			Ignored: slices.Contains(p.Upgrade.Options.Ignore, pass.FindingFailedUpdate),
+		found = append(found, model.Finding{Name: hostrun.FindingFailedUpdate, Severity: model.Soft,
+			Ignored: slices.Contains(p.Upgrade.Options.Ignore, hostrun.FindingFailedUpdate),
 			What: what + cmp.Or(p.Members[id].Name, "a former member") + " after it had installed " + natural.List(again, hostrun.Few) +
 				", which this patch would install too",
 			Remedy: "find the cause with `theseus run why " + target.Short(run) + "`; " +
 				"on every host, hold a bad package or name it under exclude in host.yaml, " +
-				"or wait for a later version; accept harmless ones with --ignore " + pass.FindingFailedUpdate})
+				"or wait for a later version; accept harmless ones with --ignore " + hostrun.FindingFailedUpdate})
 	}
 	return found
 }

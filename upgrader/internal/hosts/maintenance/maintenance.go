@@ -13,7 +13,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/host/condition"
-	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -195,7 +195,7 @@ func (o *outage) describeUnprotected(ctx context.Context) (all []string) {
 		return []string{"it is unknown whether it has services that are not registered: " + ledger.Brief(err)}
 	}
 	for _, f := range found {
-		if f.Name == pass.FindingUnprotected && f.Severity == model.Soft {
+		if f.Name == hostrun.FindingUnprotected && f.Severity == model.Soft {
 			all = append(all, f.What)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
@@ -48,7 +48,7 @@ func (a *Agent) watchFirst(ctx context.Context, t *executor.Task) error {
 			return cmp.Or(err, errors.New("the run no longer bakes"))
 		}
 		p = p.For(up)
-		ends := up.Bake.Passed >= hostrun.BakeTime(up.Options) && up.Paused == nil && schedule.Open(up.Options, time.Now())
+		ends := up.Bake.Passed >= dispatch.BakeTime(up.Options) && up.Paused == nil && schedule.Open(up.Options, time.Now())
 		if !ends && len(since) == 0 && !reportsFault(p) && time.Since(checked) < inventory.StatusPolls*a.Poll {
 			continue
 		}

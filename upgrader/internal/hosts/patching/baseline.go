@@ -10,7 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/host/condition"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
@@ -148,7 +148,7 @@ func (t *turn) witnesses(ctx context.Context, p ledger.Picture) (ids []string) {
 		ids = append(ids, row.ID)
 		asked[row.ID] = neighbours[row.ID] || i == 0 || i == len(done)-1
 	}
-	if !hostrun.Dispatched(t.Upgrade) {
+	if !kind.Dispatched(t.Upgrade) {
 		return ids
 	}
 	ready, _ := t.Monitor.AskMembers(ctx, p.Only(asked).Members)

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host/condition"
-	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
@@ -41,7 +41,7 @@ func (t *turn) checkBoot(ctx context.Context) (final bool, err error) {
 		return true, nil
 	}
 	why := step.Failure("it was not rebooted, because " + strings.Join(refused, "; "))
-	others := slices.DeleteFunc(found, func(f model.Finding) bool { return f.Name == pass.FindingMounts })
+	others := slices.DeleteFunc(found, func(f model.Finding) bool { return f.Name == hostrun.FindingMounts })
 	if len(executor.Refusals(others, t.Options)) > 0 {
 		return true, why
 	}
@@ -56,7 +56,7 @@ func (t *turn) checkBoot(ctx context.Context) (final bool, err error) {
 // their end. They have passed refuseBadBoot only if they are gone, unless the operator expects them back.
 func (t *turn) forgetEndedMounts() error {
 	b, err := t.agent.baselines.Read()
-	if err != nil || b.Turn == "" || slices.Contains(t.Options.Ignore, pass.FindingMounts) {
+	if err != nil || b.Turn == "" || slices.Contains(t.Options.Ignore, hostrun.FindingMounts) {
 		return err
 	}
 	maps.DeleteFunc(b.Before.Mounts, func(_ string, m condition.Mount) bool { return m.ByHand })

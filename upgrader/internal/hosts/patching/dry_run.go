@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/target"
@@ -39,10 +40,10 @@ func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.Hos
 	}
 	found, err := a.planFindings(p, up.Members, plans)
 	if err != nil {
-		return model.HostPlan{Findings: []model.Finding{preflight.Hard(pass.FindingPackages, "the history cannot be read: "+ledger.Brief(err), "")}}
+		return model.HostPlan{Findings: []model.Finding{preflight.Hard(hostrun.FindingPackages, "the history cannot be read: "+ledger.Brief(err), "")}}
 	}
 	now := a.monitor.SurveyAll(ctx, a.monitor.Concerned(p, &up))
-	held := executor.MarkIgnored(heldUp(p, &up, now.Seen()), up.Options) // only now is it known who reboots
+	held := executor.MarkIgnored(executor.HeldUp(p, &up, now.Seen()), up.Options) // only now is it known who reboots
 	plan.Findings = slices.Concat(found, held, leaderlessServices(now, &up))
 	var rounds map[string]int
 	if up.Options.Beside() {
@@ -85,7 +86,7 @@ func (a *Agent) askPlans(ctx context.Context, p ledger.Picture, rows []model.Pro
 	var unanswered []model.Finding
 	for i, err := range errs {
 		if err != nil {
-			unanswered = append(unanswered, model.Finding{Name: pass.FindingPackages, Severity: model.Hard,
+			unanswered = append(unanswered, model.Finding{Name: hostrun.FindingPackages, Severity: model.Hard,
 				Member: p.Members[rows[i].ID].Name, What: ledger.Brief(peer.Silence(err))})
 		}
 	}
@@ -105,11 +106,11 @@ func (a *Agent) planFindings(p ledger.Picture, rows []model.Progress, plans map[
 		}
 	}
 	if text := hostrun.Differences(rows, p.Members); text != "" {
-		found = append(found, model.Finding{Name: pass.FindingPackages, Severity: model.Advice, What: text})
+		found = append(found, model.Finding{Name: hostrun.FindingPackages, Severity: model.Advice, What: text})
 	}
 	found = append(found, mixedUndo(plans, p.Members)...)
 	if untried := hostrun.Untried(p.Upgrade.Options, rows); len(untried) > 0 {
-		found = append(found, model.Finding{Name: pass.FindingPackages, Severity: model.Advice, What: hostrun.UntriedText(untried, len(untried))})
+		found = append(found, model.Finding{Name: hostrun.FindingPackages, Severity: model.Advice, What: hostrun.UntriedText(untried, len(untried))})
 	}
 	return append(found, stillBaking(p, rows)...), nil
 }
@@ -134,7 +135,7 @@ func stillBaking(p ledger.Picture, rows []model.Progress) (found []model.Finding
 	for _, other := range p.Others {
 		for _, row := range rows {
 			held := other.Member(row.ID)
-			if !hostrun.Baking(other) || held == nil || held.Host == nil {
+			if !dispatch.Baking(other) || held == nil || held.Host == nil {
 				continue
 			}
 			var names []string
@@ -143,7 +144,7 @@ func stillBaking(p ledger.Picture, rows []model.Progress) (found []model.Finding
 					names = append(names, one.Name)
 				}
 			}
-			f := model.Finding{Name: pass.FindingPackages, Severity: model.Advice, Member: p.Members[row.ID].Name,
+			f := model.Finding{Name: hostrun.FindingPackages, Severity: model.Advice, Member: p.Members[row.ID].Name,
 				What: "this patch does not wait for the bake of " + natural.List(names, hostrun.Few) + " in run " + target.Short(other.ID)}
 			if held.Step == model.StepDone {
 				f.Remedy = "that run still gives its other hosts the earlier version: if that is bad, " +

@@ -100,7 +100,7 @@ func (a *Agent) Findings(ctx context.Context, p ledger.Picture, o model.Options)
 	for _, text := range rivals {
 		found = append(found, preflight.Hard(pass.FindingLeader, text, ""))
 	}
-	found = append(found, heldUp(p, &up, now.Seen())...)
+	found = append(found, executor.HeldUp(p, &up, now.Seen())...)
 	if p.Upgrade.Archive.Hosts.Reboot != model.RebootNever {
 		now.Members = p.Members
 		found = append(found, a.quorumFindings(now, rows, o)...)
@@ -201,7 +201,7 @@ func seriesFindings(s host.Service, changes []model.PackageChange) []model.Findi
 	for _, one := range changes {
 		from, to := recipes.Series(s.Recipe, one.From), recipes.Series(s.Recipe, one.To)
 		if recipes.SetsSeries(s.Recipe, one.Name) && one.From != "" && from != to {
-			return []model.Finding{{Name: pass.FindingSeries, Severity: model.Soft,
+			return []model.Finding{{Name: hostrun.FindingSeries, Severity: model.Soft,
 				What: fmt.Sprintf("the update of %s takes %s from series %s to %s, which may change its data for good", one.Name, s.Name, from, to),
 				Remedy: "meet the conditions for that step in its upgrade notes and in recipes.md, which a patch does not check; " +
 					"or list the package under \"exclude\" in " + system.ConfigFile}}
@@ -218,7 +218,7 @@ func (a *Agent) checkFindings(ctx context.Context, services []string) (found []m
 			return nil, err
 		}
 		if err != nil {
-			found = append(found, model.Finding{Name: pass.FindingCheck, Severity: model.Soft,
+			found = append(found, model.Finding{Name: hostrun.FindingCheck, Severity: model.Soft,
 				What: service + " is not ready for a restart: " + err.Error(), Remedy: "remove the cause"})
 		}
 	}
@@ -228,15 +228,6 @@ func (a *Agent) checkFindings(ctx context.Context, services []string) (found []m
 // bootFindings returns the reasons why this host would not come back whole from a reboot now.
 func (a *Agent) bootFindings(ctx context.Context) ([]model.Finding, error) {
 	found, err := a.System.Check(ctx, model.HostRun{Reboot: model.RebootAlways})
-	names := []string{pass.FindingBoot, pass.FindingInitrd, pass.FindingMounts, pass.FindingPackages}
+	names := []string{hostrun.FindingBoot, hostrun.FindingInitrd, hostrun.FindingMounts, hostrun.FindingPackages}
 	return slices.DeleteFunc(found, func(f model.Finding) bool { return !slices.Contains(names, f.Name) }), err
-}
-
-// heldUp is executor.HeldUp with the hosts that are known to reboot.
-func heldUp(p ledger.Picture, up *model.Upgrade, seen lease.Seen) []model.Finding {
-	rebooting := map[string]bool{}
-	for _, row := range up.Members {
-		rebooting[row.ID] = hostrun.Reboots(up, row)
-	}
-	return executor.HeldUp(p, up, seen, rebooting)
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -22,7 +22,7 @@ const archivePolls = 6 * 3600
 
 // watchArchive records superseded versions while the operator still has time to stop the run.
 func (a *Agent) watchArchive(ctx context.Context, up *model.Upgrade) {
-	every := min(archivePolls*a.Poll, max(hostrun.BakeTime(up.Options)/3, inventory.StatusPolls*a.Poll))
+	every := min(archivePolls*a.Poll, max(dispatch.BakeTime(up.Options)/3, inventory.StatusPolls*a.Poll))
 	for step.Sleep(ctx, every) == nil {
 		versions, _ := a.superseded(ctx, up) // endBake names the hosts that cannot tell
 		if err := a.recordSuperseded(ctx, up.ID, versions); err != nil && ctx.Err() == nil {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
-	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
@@ -16,7 +15,7 @@ func (p *hostPlan) addUndo(back host.WayBack) {
 	if len(p.Packages) > 0 {
 		p.Undoes = back.Run
 	} else if len(back.Stays) > 0 {
-		p.Findings = append(p.Findings, model.Finding{Name: pass.FindingPackages, Severity: model.Soft,
+		p.Findings = append(p.Findings, model.Finding{Name: hostrun.FindingPackages, Severity: model.Soft,
 			What:   "nothing would go back: " + strings.Join(hostrun.StayNotes(back.Stays), ", "),
 			Remedy: "select the other hosts with --on"})
 	} else {
@@ -36,12 +35,12 @@ func mixedUndo(plans map[string]*hostPlan, members map[string]model.Member) (fou
 		}
 	}
 	if len(hosts) > 0 && undone > newest {
-		found = append(found, model.Finding{Name: pass.FindingPackages, Severity: model.Advice,
+		found = append(found, model.Finding{Name: hostrun.FindingPackages, Severity: model.Advice,
 			What:   "nothing is left of the newest patch, so this undo takes back an earlier one",
 			Remedy: "if only the newest was bad, no undo is needed"})
 	}
 	if len(hosts) > 1 {
-		found = append(found, model.Finding{Name: pass.FindingPackages, Severity: model.Advice,
+		found = append(found, model.Finding{Name: hostrun.FindingPackages, Severity: model.Advice,
 			What:   fmt.Sprintf("the hosts would take back %d different patches", len(hosts)),
 			Remedy: "for only the newest, add --on " + strings.Join(natural.Sorted(hosts[newest]), ",")})
 	}
