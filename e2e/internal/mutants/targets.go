@@ -16,9 +16,12 @@ type suite struct {
 
 var (
 	rolloutTests = suite{dir: "upgrader/rollout"}
-	agentTests   = suite{dir: "upgrader/internal/agent"}
 	kindTests    = []suite{{dir: "internal/kind"}, {dir: "internal/kind/hostrun"}, rolloutTests, {dir: "internal/estate/lease"},
 		{dir: "upgrader/start"}, {dir: "upgrader/report"}, {dir: "upgrader/notify"}, {dir: "upgrader/receipt"}}
+	agentTests = []suite{{dir: "upgrader/internal/agent/executor"}, {dir: "upgrader/internal/agent/monitor"},
+		{dir: "upgrader/internal/services"}, {dir: "upgrader/internal/hosts/blame"},
+		{dir: "upgrader/internal/hosts/maintenance"}, {dir: "upgrader/internal/hosts/patching"},
+		{dir: "upgrader/internal/agent"}}
 )
 
 var (
@@ -39,7 +42,17 @@ var targets = []target{
 	{"internal/kind/servicerestart", kindTests},
 	{"internal/kind/serviceupgrade", kindTests},
 	{"internal/kind/spec", kindTests},
-	{"upgrader/internal/agent", []suite{agentTests}},
+	{"upgrader/internal/agent/executor", agentTests},
+	{"upgrader/internal/agent/journal", agentTests},
+	{"upgrader/internal/agent/local", agentTests},
+	{"upgrader/internal/agent/monitor", agentTests},
+	{"upgrader/internal/agent/step", agentTests},
+	{"upgrader/internal/services", agentTests},
+	{"upgrader/internal/hosts/baseline", agentTests},
+	{"upgrader/internal/hosts/blame", agentTests},
+	{"upgrader/internal/hosts/inventory", agentTests},
+	{"upgrader/internal/hosts/maintenance", agentTests},
+	{"upgrader/internal/hosts/patching", agentTests},
 
 	// The code that runs as root.
 	{"internal/host", hostTests},

@@ -71,7 +71,8 @@ func (a *Agent) tryAll(ctx context.Context, up *model.Upgrade) (ranks map[string
 	}
 	for _, b := range up.Archive.Services {
 		s, err := a.Service(ctx, b.Name)
-		if model.KindOf(err) == model.NotFound && !slices.ContainsFunc(up.Members, func(p model.Progress) bool { return p.ID == a.Self.ID && p.Service == b.Name }) {
+		own := func(row model.Progress) bool { return row.ID == a.Self.ID && row.Service == b.Name }
+		if model.KindOf(err) == model.NotFound && !slices.ContainsFunc(up.Members, own) {
 			continue
 		}
 		if err == nil {
@@ -135,7 +136,8 @@ func (a *Agent) try(ctx context.Context, up *model.Upgrade, b model.ServiceBuild
 	for _, f := range inspection.Findings {
 		// Soft findings count only in the checking phase, when the record says which ones the operator has
 		// accepted.
-		if f.Severity == model.Hard || f.Severity == model.Soft && up.Phase == model.PhaseChecking && !slices.Contains(up.Options.Ignore, f.Name) {
+		unaccepted := f.Severity == model.Soft && up.Phase == model.PhaseChecking && !slices.Contains(up.Options.Ignore, f.Name)
+		if f.Severity == model.Hard || unaccepted {
 			return errors.New(f.String())
 		}
 	}

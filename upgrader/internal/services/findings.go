@@ -30,7 +30,8 @@ func (a *Agent) Findings(ctx context.Context, p ledger.Picture, o model.Options)
 	up.Options.Exclude = o.Exclude
 	up.Members = rollout.ServiceRows(up.Archive, p.Members, &up, o.Exclude, "")
 	if len(up.Members) == 0 {
-		return []model.Finding{preflight.Hard(preflight.Version, "no host has adopted "+up.Archive.Service, "run `theseus service adopt` on each host")}
+		return []model.Finding{preflight.Hard(preflight.Version, "no host has adopted "+up.Archive.Service,
+			"run `theseus service adopt` on each host")}
 	}
 	members := p.Without(o.Exclude...).Members
 	concerned := a.monitor.Concerned(p, &up)
@@ -39,14 +40,16 @@ func (a *Agent) Findings(ctx context.Context, p ledger.Picture, o model.Options)
 	var all sync.WaitGroup
 	for i, b := range up.Archive.Services {
 		all.Go(func() {
-			q := monitor.Question{Service: b.Name, Image: b.Image, Drift: true, Inspect: true, Spare: pass.Has(&up, b.Name, manifest.SafeToStop), Within: monitor.CommandLimit}
-			now := a.monitor.Ask(ctx, members, b.Name, func(string) monitor.Question { return q })
+			q := monitor.Question{Service: b.Name, Image: b.Image, Drift: true, Inspect: true, Spare: pass.Has(&up, b.Name, manifest.SafeToStop),
+				Within: monitor.CommandLimit}
+			now := a.monitor.Ask(ctx, members, q)
 			for _, row := range up.Members {
 				if row.Service == b.Name {
 					each[i] = append(each[i], hostFindings(&up, row, p.Members[row.ID], now, o)...)
 				}
 			}
-			each[i] = slices.Concat(each[i], serviceFindings(&up, b, p.Members, now), a.leaderless(ctx, &up, b, members, now), a.unadopted(ctx, b.Name, members, now))
+			each[i] = slices.Concat(each[i], serviceFindings(&up, b, p.Members, now), a.leaderless(ctx, &up, b, members, now),
+				a.unadopted(ctx, b.Name, members, now))
 			each[i] = append(each[i], executor.HeldUp(p, &up, now.Seen(b.Name))...)
 		})
 	}
@@ -63,7 +66,8 @@ func hostFindings(up *model.Upgrade, row model.Progress, m model.Member, now mon
 	switch {
 	case !rollout.Included(row):
 		if !pass.Has(up, row.Service, manifest.SafeToStop) {
-			add(preflight.Quorum, model.Soft, "it is left out, so "+row.Service+" may be down there while another host restarts, and the manifest has no safe-to-stop",
+			add(preflight.Quorum, model.Soft,
+				"it is left out, so "+row.Service+" may be down there while another host restarts, and the manifest has no safe-to-stop",
 				"include it, or accept that with --ignore quorum")
 		}
 		return found
@@ -71,14 +75,16 @@ func hostFindings(up *model.Upgrade, row model.Progress, m model.Member, now mon
 		return nil
 	case !answered:
 		add(preflight.Unreachable, model.Hard, fmt.Sprintf("it does not answer (%v)", peer.Silence(now.Silent[m.ID])),
-			fmt.Sprintf("start it; or leave it out with --exclude %s, then it is upgraded when it is back; or start with --await 30m to wait for it", m.Name))
+			fmt.Sprintf("start it; or leave it out with --exclude %s, then it is upgraded when it is back; "+
+				"or start with --await 30m to wait for it", m.Name))
 		return found
 	}
 	for _, issue := range answer.Drift {
 		add(pass.FindingDrift, model.Hard, row.Service+": "+issue, "")
 	}
 	if !answer.Healthy {
-		add(model.IgnoreUnhealthy, model.Soft, row.Service+" is not healthy: "+answer.Reason, "repair it (if this upgrade fixes it, unhealthy hosts are upgraded first)")
+		add(model.IgnoreUnhealthy, model.Soft, row.Service+" is not healthy: "+answer.Reason,
+			"repair it (if this upgrade fixes it, unhealthy hosts are upgraded first)")
 	}
 	if why := pass.Refusal(up.Archive, row.Service, m.Platform, answer.Instance); why != "" {
 		add(preflight.Version, model.Hard, why, "")
@@ -91,7 +97,8 @@ func hostFindings(up *model.Upgrade, row model.Progress, m model.Member, now mon
 		add(pass.FindingUnit, model.Advice, companionText(row.Service, answer.Companions), "")
 	}
 	if answer.Needed != "" && now.AllHealthy() {
-		add(pass.FindingSafeToStop, model.Soft, row.Service+" cannot spare this instance now, so its turn would wait: "+answer.Needed, "remove the cause")
+		add(pass.FindingSafeToStop, model.Soft, row.Service+" cannot spare this instance now, so its turn would wait: "+answer.Needed,
+			"remove the cause")
 	}
 	return found
 }
@@ -106,7 +113,7 @@ func (a *Agent) Companions(p ledger.Picture) (lines []string) {
 	defer cancel()
 	for _, b := range p.Upgrade.Archive.Services {
 		hosts := map[string][]string{} // by line
-		for id, answer := range a.monitor.Ask(ctx, p.Members, b.Name, func(string) monitor.Question { return monitor.Question{Service: b.Name, Inspect: true} }).ByMember {
+		for id, answer := range a.monitor.Ask(ctx, p.Members, monitor.Question{Service: b.Name, Inspect: true}).ByMember {
 			if len(answer.Companions) > 0 {
 				line := companionText(b.Name, answer.Companions)
 				hosts[line] = append(hosts[line], id)
@@ -122,7 +129,8 @@ func (a *Agent) Companions(p ledger.Picture) (lines []string) {
 
 // leaderless detects that no instance leads, although the manifest has a leader command. This suggests that
 // the command is wrong, in which case the real leader would be stopped without a hand-over.
-func (a *Agent) leaderless(ctx context.Context, up *model.Upgrade, b model.ServiceBuild, members map[string]model.Member, now monitor.Answers) []model.Finding {
+func (a *Agent) leaderless(ctx context.Context, up *model.Upgrade, b model.ServiceBuild, members map[string]model.Member,
+	now monitor.Answers) []model.Finding {
 	for id := range now.ByMember {
 		for _, in := range monitor.PeersOf(members, id, b.Name) {
 			if in.Leader && in.Service != b.Name {
@@ -152,7 +160,8 @@ func (a *Agent) leaderless(ctx context.Context, up *model.Upgrade, b model.Servi
 	return []model.Finding{f}
 }
 
-func leaderFindings(up *model.Upgrade, service string, g lease.Group, members map[string]model.Member, now monitor.Answers) []model.Finding {
+func leaderFindings(up *model.Upgrade, service string, g lease.Group, members map[string]model.Member,
+	now monitor.Answers) []model.Finding {
 	var leaders []string
 	for _, id := range now.Leaders {
 		if g.Owns(id, service) || members[id].Instance(service).Cluster == "" {
@@ -171,7 +180,8 @@ func leaderFindings(up *model.Upgrade, service string, g lease.Group, members ma
 	return nil
 }
 
-func serviceFindings(up *model.Upgrade, b model.ServiceBuild, members map[string]model.Member, now monitor.Answers) (found []model.Finding) {
+func serviceFindings(up *model.Upgrade, b model.ServiceBuild, members map[string]model.Member,
+	now monitor.Answers) (found []model.Finding) {
 	for _, g := range lease.Clusters(members) {
 		if g.Has(b.Name) {
 			found = append(found, leaderFindings(up, b.Name, g, members, now)...)
@@ -213,7 +223,8 @@ func (a *Agent) Spared(ctx context.Context, p ledger.Picture, m model.Member) (r
 				continue
 			}
 			why := cmp.Or(now.Reasons[id], "its member does not answer")
-			reasons = append(reasons, fmt.Sprintf("%s cannot spare %s while it is not healthy on %s (%s): repair that first", in.Service, m.Name, other.Name, why))
+			reasons = append(reasons, fmt.Sprintf("%s cannot spare %s while it is not healthy on %s (%s): repair that first", in.Service, m.Name,
+				other.Name, why))
 		}
 	}
 	return reasons

@@ -11,8 +11,9 @@ import (
 
 // Inspect probes every instance of a service now, and looks for local changes to its files (drift). Both
 // results are keyed by member ID.
-func (a *Agent) Inspect(ctx context.Context, members map[string]model.Member, service string) (instances map[string]model.Instance, silent map[string]error) {
-	now := a.monitor.Ask(ctx, members, service, func(string) monitor.Question { return monitor.Question{Service: service, Drift: true} })
+func (a *Agent) Inspect(ctx context.Context, members map[string]model.Member,
+	service string) (instances map[string]model.Instance, silent map[string]error) {
+	now := a.monitor.Ask(ctx, members, monitor.Question{Service: service, Drift: true})
 	instances = map[string]model.Instance{}
 	for id, answer := range now.ByMember {
 		instances[id] = answer.Instance
@@ -23,10 +24,11 @@ func (a *Agent) Inspect(ctx context.Context, members map[string]model.Member, se
 // Hazards finds the units of a service that could not be stopped or started again, and the hosts that run the
 // service without having adopted it.
 func (a *Agent) Hazards(ctx context.Context, members map[string]model.Member, service string) (found []model.Finding) {
-	now := a.monitor.Ask(ctx, members, service, func(string) monitor.Question { return monitor.Question{Service: service, Inspect: true} })
+	now := a.monitor.Ask(ctx, members, monitor.Question{Service: service, Inspect: true})
 	for id, answer := range now.ByMember {
 		for _, f := range answer.Findings {
-			if f.Name == pass.FindingUnit && f.Severity == model.Hard && f.What != answer.Mismatch { // skip a version mismatch, which Inspect already reports
+			// Skip a version mismatch, which Inspect already reports.
+			if f.Name == pass.FindingUnit && f.Severity == model.Hard && f.What != answer.Mismatch {
 				f.Member, f.What = members[id].Name, service+": "+f.What
 				found = append(found, f)
 			}

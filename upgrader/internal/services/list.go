@@ -29,15 +29,15 @@ func (a *Agent) List(ctx context.Context) ([]model.Service, error) {
 		mu.Lock()
 		defer mu.Unlock()
 		for _, in := range m.Services {
-			one := model.ServiceMember{Name: m.Name, Version: in.Version, DebVersion: in.DebVersion, Image: in.Image, Registered: in.Registered, Issues: in.Issues}
+			one := describe(m, in)
 			switch fresh := (model.Member{Services: now}).Instance(in.Service); {
 			case err != nil:
 				one.Offline, one.Reason = true, "its member does not answer"
 			case fresh == nil:
 				one.Reason = "it has not been probed since its member started"
 			default:
-				one = model.ServiceMember{Name: m.Name, Version: fresh.Version, DebVersion: fresh.DebVersion, Image: fresh.Image, Registered: fresh.Registered,
-					Healthy: fresh.Healthy, Leader: fresh.Leader, Reason: fresh.Reason, Issues: fresh.Issues}
+				one = describe(m, *fresh)
+				one.Healthy, one.Leader, one.Reason = fresh.Healthy, fresh.Leader, fresh.Reason
 			}
 			one.Cluster = in.Cluster
 			if i := slices.IndexFunc(clusters, func(g lease.Group) bool { return g.Cluster != "" && g.Owns(m.ID, in.Service) }); i >= 0 {
@@ -64,4 +64,10 @@ func (a *Agent) List(ctx context.Context) ([]model.Service, error) {
 		all = append(all, s)
 	}
 	return all, nil
+}
+
+// describe returns an instance without its health.
+func describe(m model.Member, in model.Instance) model.ServiceMember {
+	return model.ServiceMember{Name: m.Name, Version: in.Version, DebVersion: in.DebVersion, Image: in.Image,
+		Registered: in.Registered, Issues: in.Issues}
 }

@@ -39,7 +39,8 @@ func (t *turn) noteNeighbours(ctx context.Context) error {
 func (t *turn) checkNeighbours(ctx context.Context) (starting bool, err error) {
 	for _, name := range t.Journal.Neighbours {
 		if r, err := t.Monitor.Probe(ctx, name); err == nil && !r.Healthy && !r.Serves {
-			return r.Starting, step.Failure(fmt.Sprintf("%s was healthy on this host before the restart of %s, and is not now: %s", name, t.Build.Name, r.Reason))
+			return r.Starting, step.Failure(fmt.Sprintf("%s was healthy on this host before the restart of %s, and is not now: %s", name,
+				t.Build.Name, r.Reason))
 		}
 	}
 	return false, nil

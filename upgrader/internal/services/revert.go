@@ -90,7 +90,8 @@ func (t *turn) recover(ctx context.Context) error {
 		err = t.BringBack(ctx, false)
 	}
 	if step.IsFailure(err) {
-		return t.end(model.StepFailed, fmt.Sprintf("%s; the revert to %s failed too: %s", reason, t.Row.From, t.WithLog(ctx, t.Build.Name, err.Error())))
+		return t.end(model.StepFailed,
+			fmt.Sprintf("%s; the revert to %s failed too: %s", reason, t.Row.From, t.WithLog(ctx, t.Build.Name, err.Error())))
 	} else if err != nil {
 		return err
 	}

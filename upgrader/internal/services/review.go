@@ -33,7 +33,7 @@ func (d suspect) String() string { return fmt.Sprintf("%s on %s: %s", d.row.Serv
 // suspects probes the instances that must be healthy now, and returns those that are not.
 func (a *Agent) suspects(ctx context.Context, up *model.Upgrade, members map[string]model.Member, within time.Duration) (all []suspect) {
 	for _, b := range up.Archive.Services {
-		now := a.monitor.Ask(ctx, members, b.Name, func(string) monitor.Question { return monitor.Question{Service: b.Name, Log: true, Within: within} })
+		now := a.monitor.Ask(ctx, members, monitor.Question{Service: b.Name, Log: true, Within: within})
 		for _, row := range up.Members {
 			if row.Service != b.Name || !rollout.Watched(up, row) || members[row.ID].Instance(b.Name) == nil {
 				continue

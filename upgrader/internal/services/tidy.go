@@ -119,7 +119,8 @@ func (a *Agent) prune(ctx context.Context, s host.Service) error {
 		if b := up.Archive.Build(s.Name); b != nil {
 			keep = append(keep, b.Image)
 		}
-		for _, row := range up.Members { // keep the tree that a rollback needs: the host itself may no longer keep it after a switch to its kept tree
+		// Keep the tree that a rollback needs: the host itself may no longer keep it after a switch to its kept tree.
+		for _, row := range up.Members {
 			if row.ID == a.Self.ID && row.Service == s.Name && !up.Completed {
 				keep = append(keep, row.Image)
 			}

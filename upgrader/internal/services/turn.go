@@ -121,8 +121,10 @@ func (t *turn) switchTree(ctx context.Context) error {
 		}
 	}
 	stage := t.Journal.Stage
-	restarts := !kind.Of(t.Upgrade).HasPackage && (stage == "" || stage == journal.StageSwitching) || t.Upgrade.Turn.Back && stage == ""
-	if s.Image == t.target && !restarts {
+	unswitched := stage == "" || stage == journal.StageSwitching
+	restarts := !kind.Of(t.Upgrade).HasPackage && unswitched
+	rollsBack := t.Upgrade.Turn.Back && stage == ""
+	if s.Image == t.target && !restarts && !rollsBack {
 		if stage == journal.StageSwitching || stage == journal.StageResumed {
 			return step.FailureOf(s.Failure) // the switch has already ended, under the monitor, the root helper or an earlier process
 		}
@@ -184,7 +186,7 @@ func (t *turn) Observe(ctx context.Context, others bool) (executor.Observation, 
 	return executor.Observation{Reading: r, Running: map[string]monitor.Reading{t.Build.Name: r}}, err
 }
 
-// observeService is like observe, but ignores this host's other services. In a wave it uses the other hosts'
+// observeService is like Observe, but ignores this host's other services. In a wave it uses the other hosts'
 // recorded reports, because if every host in the wave probed all others, the number of requests would be
 // quadratic.
 func (t *turn) observeService(ctx context.Context, others bool) (monitor.Reading, error) {
@@ -225,7 +227,8 @@ func (t *turn) checkOthers(up *model.Upgrade, now drive.Survey) error {
 			continue
 		}
 		if spare--; spare == 0 {
-			return step.Blameless(step.Failure(fmt.Sprintf("%s is not healthy on %s: %s", t.Build.Name, t.Members[row.ID].Name, now.Reasons[row.ID])))
+			return step.Blameless(step.Failure(fmt.Sprintf("%s is not healthy on %s: %s", t.Build.Name, t.Members[row.ID].Name,
+				now.Reasons[row.ID])))
 		}
 	}
 	return nil

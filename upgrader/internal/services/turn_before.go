@@ -57,7 +57,8 @@ func (t *turn) refuseDrift(ctx context.Context) error {
 	if own, err := t.Monitor.Probe(ctx, t.Build.Name); err != nil || !own.Healthy {
 		return err
 	}
-	return model.Problemf(model.Refused, "was not reverted, because it is healthy and has drift (undo the local changes and roll back again; to discard the added files instead, stop the instance first): %s", drift[0])
+	return model.Problemf(model.Refused, "was not reverted, because it is healthy and has drift (undo the local changes and roll back "+
+		"again; to discard the added files instead, stop the instance first): %s", drift[0])
 }
 
 func (t *turn) scope() executor.Scope { return executor.Scope{Services: []string{t.Build.Name}} }
@@ -145,7 +146,8 @@ func (t *turn) AfterHandOver(ctx context.Context) error {
 func (t *turn) recheck(ctx context.Context) error {
 	s, err := t.Service(ctx, t.Build.Name)
 	stage := t.Journal.Stage
-	begun := s.Switching || stage == journal.StageResumed || stage == journal.StageSwitched || s.Image == t.target && kind.Of(t.Upgrade).HasPackage
+	linked := s.Image == t.target && kind.Of(t.Upgrade).HasPackage
+	begun := s.Switching || stage == journal.StageResumed || stage == journal.StageSwitched || linked
 	if err != nil || begun || t.RecentlyCleared(t.scope()) {
 		return err
 	}

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
 	"github.com/theseusd/theseus/upgrader/peer"
 )
@@ -24,7 +24,7 @@ func (a *Agent) answerPresent(ctx context.Context, at host.Place) (string, error
 
 // unadopted finds the members whose hosts run a service without having adopted it. now holds the responses of
 // the hosts that have adopted it.
-func (a *Agent) unadopted(ctx context.Context, service string, members map[string]model.Member, now monitor.Answers) (found []model.Finding) {
+func (a *Agent) unadopted(ctx context.Context, service string, members map[string]model.Member, now monitor.Answers) []model.Finding {
 	if len(now.ByMember) == 0 {
 		return nil
 	}
@@ -35,8 +35,10 @@ func (a *Agent) unadopted(ctx context.Context, service string, members map[strin
 	}
 	others := maps.Clone(members)
 	maps.DeleteFunc(others, func(_ string, m model.Member) bool { return m.Instance(service) != nil })
-	var mu sync.Mutex // guards found
-	peer.Everyone(ctx, others, func(ctx context.Context, m model.Member) []string {
+	ctx, cancel := context.WithTimeout(ctx, peer.Limit)
+	defer cancel()
+	found := local.AskAll(others, func(id string) (model.Finding, bool) {
+		m := others[id]
 		var how string
 		err := a.Cluster.Call(ctx, m.ID, pathPresent, at, &how)
 		f := model.Finding{Name: pass.FindingUnadopted, Severity: model.Soft, Member: m.Name, Remedy: "run `theseus service " + verb + "` there",
@@ -45,13 +47,7 @@ func (a *Agent) unadopted(ctx context.Context, service string, members map[strin
 			f.Severity, f.Remedy = model.Advice, ""
 			f.What = fmt.Sprintf("it has not %s %s, and cannot determine whether its host runs it (%v)", done, service, peer.Silence(err))
 		}
-		mu.Lock()
-		defer mu.Unlock()
-		if how != "" || err != nil {
-			found = append(found, f)
-		}
-		return nil
+		return f, how != "" || err != nil
 	})
-	slices.SortFunc(found, func(x, y model.Finding) int { return natural.Compare(x.Member, y.Member) })
-	return found
+	return slices.SortedFunc(maps.Values(found), func(x, y model.Finding) int { return natural.Compare(x.Member, y.Member) })
 }

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -22,7 +22,7 @@ func (t *Task) RunAfterStart(ctx context.Context, service string, limit time.Dur
 	if model.KindOf(err) == model.NotFound { // the service is no longer managed
 		return nil
 	}
-	if err != nil || !slices.Contains(s.Commands, string(manifest.AfterStart)) {
+	if err != nil || !local.Defines(s, manifest.AfterStart) {
 		return err
 	}
 	limit = cmp.Or(limit, s.Timeout)

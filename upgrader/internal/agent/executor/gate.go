@@ -143,9 +143,10 @@ func (o *Outage) NoteGate(out Scope, at time.Time, gate error) error {
 
 // RecentlyCleared reports whether a gate has passed for this scope so recently that it need not be repeated.
 func (o *Outage) RecentlyCleared(out Scope) bool {
-	o.executor.mu.Lock()
-	defer o.executor.mu.Unlock()
-	return time.Since(o.executor.cleared) < monitor.AnswerAge && o.executor.clearedFor.Member == out.Member && slices.Equal(o.executor.clearedFor.Services, out.Services)
+	e := o.executor
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return time.Since(e.cleared) < monitor.AnswerAge && e.clearedFor.Member == out.Member && slices.Equal(e.clearedFor.Services, out.Services)
 }
 
 // PassGate runs the safety checks of Outage.Gate, and records the time of a success for RecentlyCleared.

@@ -27,7 +27,8 @@ import (
 func (t *Task) Successors() (done, rest []string) {
 	for _, id := range slices.Sorted(maps.Keys(t.Members)) {
 		hadTurn := func(row model.Progress) bool {
-			return row.ID == id && (row.Service == "" || row.Service == t.Upgrade.Pass) && rollout.Finished(row) != t.Upgrade.TurnOf(t.Self.ID).Back
+			inPass := row.Service == "" || row.Service == t.Upgrade.Pass
+			return row.ID == id && inPass && rollout.Finished(row) != t.Upgrade.TurnOf(t.Self.ID).Back
 		}
 		switch {
 		case id == t.Self.ID:
@@ -48,7 +49,8 @@ func (t *Task) runHandOver(ctx context.Context, service, image string) error {
 	resolve := func(ids []string) (all []netip.Addr) {
 		for _, id := range ids {
 			if name, _, err := net.SplitHostPort(t.Members[id].Raft); err == nil && maySucceed(t.Members[id], peers[id].Service) {
-				addresses, _ := net.DefaultResolver.LookupNetIP(lookup, "ip", name) // ignore errors: without addresses, the service chooses its own successor
+				// Ignore errors: without addresses, the service chooses its own successor.
+				addresses, _ := net.DefaultResolver.LookupNetIP(lookup, "ip", name)
 				for _, address := range addresses {
 					all = append(all, address.Unmap())
 				}
@@ -81,7 +83,8 @@ func (t *Task) awaitOtherLeader(ctx context.Context, service string, limit time.
 // maySucceed reports whether a member's host should take over a service. Clients may reach the service through
 // another one, so all services of that host must be healthy.
 func maySucceed(m model.Member, service string) bool {
-	return m.Instance(service) != nil && !slices.ContainsFunc(m.Services, func(in model.Instance) bool { return in.Service != service && !in.Healthy })
+	return m.Instance(service) != nil &&
+		!slices.ContainsFunc(m.Services, func(in model.Instance) bool { return in.Service != service && !in.Healthy })
 }
 
 // handOverFronted hands over the services whose clients come through this one, as through pgbouncer.

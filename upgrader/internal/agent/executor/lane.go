@@ -24,7 +24,7 @@ type lane struct {
 	dispatch bool
 }
 
-func (e *Executor) laneOf(up *model.Upgrade, effect rollout.Effect) lane {
+func laneOf(up *model.Upgrade, effect rollout.Effect) lane {
 	ofLeader := effect == rollout.Survey || effect == rollout.WatchFirst
 	return lane{up.ID, ofLeader && kind.Dispatched(up)}
 }
@@ -79,7 +79,7 @@ func (e *Executor) Tend(p ledger.Picture) {
 // discard cancels a task, and forgets it once it has ended.
 func (e *Executor) discard(t *Task) {
 	if t.Discard() {
-		delete(e.tasks, e.laneOf(t.Upgrade, t.Effect))
+		delete(e.tasks, laneOf(t.Upgrade, t.Effect))
 	}
 }
 
@@ -96,7 +96,7 @@ func (e *Executor) endingTurn() bool {
 // run starts the task for an effect unless it was started before, and returns it once it has
 // succeeded. Until then the error is drive.ErrPending.
 func (e *Executor) run(ctx context.Context, p ledger.Picture, effect rollout.Effect, work Work) (*Task, error) {
-	l := e.laneOf(p.Upgrade, effect)
+	l := laneOf(p.Upgrade, effect)
 	stage := e.stageIn(l, p)
 	if t := e.tasks[l]; t != nil && (t.Stage != stage || t.Effect != effect) {
 		e.discard(t)
@@ -179,9 +179,7 @@ func (e *Executor) explain(ctx context.Context, up *model.Upgrade, effect rollou
 		return
 	}
 	w := model.Wait{For: key, Why: why, Passed: max(e.clock.Passed(up.Wait, key, time.Now()), recorded.Passed)}
-	if err := ledger.IgnoreConflict(e.Ledger().Propose(ctx, fsm.OpUpgradeWait, fsm.UpgradeWait{ID: up.ID, Wait: w})); err != nil && ctx.Err() == nil {
-		e.Log.Warn("could not record what the turn waits for", "waiting", why, "error", err)
-	}
+	e.recordWait(ctx, why, rollout.Action{Op: fsm.OpUpgradeWait, Body: fsm.UpgradeWait{ID: up.ID, Wait: w}})
 }
 
 // explainRow is explain for a run in which each host records its own reason.
@@ -190,7 +188,11 @@ func (e *Executor) explainRow(ctx context.Context, up *model.Upgrade, why string
 	if row.Waits == why || row.Overdue || row.Waits == rollout.Silent(e.Self.Name) { // the leader clears those
 		return
 	}
-	if err := ledger.IgnoreConflict(e.Ledger().Propose(ctx, fsm.OpHostWait, fsm.WaitOf(up, row, why))); err != nil && ctx.Err() == nil {
+	e.recordWait(ctx, why, rollout.Action{Op: fsm.OpHostWait, Body: fsm.WaitOf(up, row, why)})
+}
+
+func (e *Executor) recordWait(ctx context.Context, why string, wait rollout.Action) {
+	if err := ledger.IgnoreConflict(e.Ledger().Propose(ctx, wait.Op, wait.Body)); err != nil && ctx.Err() == nil {
 		e.Log.Warn("could not record what the turn waits for", "waiting", why, "error", err)
 	}
 }

@@ -64,7 +64,8 @@ func dueCommands(p ledger.Picture) map[string]onceCommand {
 	if up := p.Upgrade; up.Finalizing() {
 		service := pass.Unfinalized(up)
 		busy := func(prep model.Preparation) bool {
-			return prep.Service == service && !prep.Stuck() && (prep.Step == model.PreparationRequested || prep.Step == model.PreparationUndoing)
+			runs := prep.Step == model.PreparationRequested || prep.Step == model.PreparationUndoing
+			return prep.Service == service && !prep.Stuck() && runs
 		}
 		if !slices.ContainsFunc(p.Preparations, busy) {
 			due[service] = onceCommand{Service: service, Command: manifest.Finalize, Image: up.Archive.Build(service).Image}
@@ -128,7 +129,8 @@ func (t *Task) runOnce(ctx context.Context, c onceCommand) error {
 			failed += "; nothing was reverted: fix the cause, and repeat finalize with `theseus system upgrade start`"
 			note = string(model.PhaseFailed) + ": " + failed
 		}
-		t.Outcome = rollout.Action{Op: fsm.OpServiceFinalize, Body: fsm.ServiceFinalize{ID: up.ID, Run: up.Runs, Service: c.Service, Failure: failed, Note: note}}
+		t.Outcome = rollout.Action{Op: fsm.OpServiceFinalize,
+			Body: fsm.ServiceFinalize{ID: up.ID, Run: up.Runs, Service: c.Service, Failure: failed, Note: note}}
 		return nil
 	}
 	old := preparationOf(t.Picture, c.Service, c.Cluster)
@@ -160,7 +162,12 @@ func (t *Task) runOnOneHost(ctx context.Context, c onceCommand) (id string, err 
 		if answer, answered := now.ByMember[m.ID]; answered {
 			in = &answer.Instance
 		}
-		return in == nil || c.Image == "" && !slices.Contains(in.Commands, string(c.Command)) || c.Command == manifest.Finalize && in.Image != c.Image
+		if in == nil {
+			return true
+		}
+		lacksCommand := c.Image == "" && !slices.Contains(in.Commands, string(c.Command))
+		lacksTree := c.Command == manifest.Finalize && in.Image != c.Image
+		return lacksCommand || lacksTree
 	})
 	if len(hosts) == 0 && c.Command != manifest.Unprepare {
 		return "", step.Failure("no host has a manifest with " + string(c.Command))

@@ -99,8 +99,8 @@ type Scope struct {
 func (o *Outage) Stop(ctx context.Context, services []string) error {
 	instances, _ := o.Monitor.Instances()
 	for _, service := range services {
-		if in := (model.Member{Services: instances}).Instance(service); in != nil && in.Healthy && !slices.Contains(o.Journal.Served, service) {
-			o.Journal.Served = append(o.Journal.Served, service)
+		if in := (model.Member{Services: instances}).Instance(service); in != nil && in.Healthy {
+			o.Journal.Served = local.AppendMissing(o.Journal.Served, service)
 		}
 		o.Journal.Stopped = append(slices.DeleteFunc(o.Journal.Stopped, func(s string) bool { return s == service }), service)
 		o.Journal.Restarted = local.AppendMissing(o.Journal.Restarted, service)
@@ -178,7 +178,7 @@ func (o *Outage) startOne(ctx context.Context, service string) error {
 func (o *Outage) OweAfterStart(ctx context.Context) error {
 	services, err := o.Host.Services(ctx)
 	for _, s := range services {
-		if slices.Contains(s.Commands, string(manifest.AfterStart)) {
+		if local.Defines(s, manifest.AfterStart) {
 			o.Journal.Started = local.AppendMissing(o.Journal.Started, s.Name)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 )
 
-// Service is the state of a turn, kept on the host so that it is available when the cluster is not. Each
+// Service is the state of a service's turn, kept on the host so that it is available when the cluster is not. Each
 // service has one file in the data directory, from the drain until the turn is over and the instance is
 // undrained.
 type Service struct {

@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
@@ -84,4 +85,22 @@ func Handle[Q, A any](c Cluster, path string, answer func(context.Context, Q) (A
 		}
 		return answer(ctx, question)
 	})
+}
+
+// AskAll calls ask for all keys of hosts at once, and returns the answers that it keeps.
+func AskAll[H, A any](hosts map[string]H, ask func(id string) (answer A, keep bool)) map[string]A {
+	all := map[string]A{}
+	var wg sync.WaitGroup
+	var mu sync.Mutex // guards all
+	for id := range hosts {
+		wg.Go(func() {
+			if answer, keep := ask(id); keep {
+				mu.Lock()
+				defer mu.Unlock()
+				all[id] = answer
+			}
+		})
+	}
+	wg.Wait()
+	return all
 }

@@ -47,7 +47,8 @@ func (h *history) note(now time.Time, got host.Probe) (crash string) {
 	case h.proven && got.Restarts > h.restarts:
 		h.crashed, h.crash = now, "it has died, and systemd has restarted it"
 	case replaced && len(h.starts) >= loopStarts:
-		h.crashed, h.crash = now, fmt.Sprintf("it keeps being restarted: %d times within %s", len(h.starts), now.Sub(h.starts[0]).Round(time.Second))
+		h.crashed = now
+		h.crash = fmt.Sprintf("it keeps being restarted: %d times within %s", len(h.starts), now.Sub(h.starts[0]).Round(time.Second))
 	case replaced:
 		h.proven = false
 	}

@@ -30,7 +30,8 @@ func (mon *Monitor) SurveyAll(ctx context.Context, members map[string]model.Memb
 				s.Instances[id] = append(s.Instances[id], answer.Instance)
 			}
 			for id, err := range now.Silent {
-				s.Instances[id] = append(s.Instances[id], model.Instance{Service: service, Reason: "it could not be probed: " + ledger.Brief(peer.Silence(err))})
+				s.Instances[id] = append(s.Instances[id],
+					model.Instance{Service: service, Reason: "it could not be probed: " + ledger.Brief(peer.Silence(err))})
 			}
 		})
 	}

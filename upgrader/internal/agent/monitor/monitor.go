@@ -113,7 +113,9 @@ func (mon *Monitor) Reported(recorded []model.Instance) []model.Instance {
 	defer mon.mu.Unlock()
 	for _, old := range recorded {
 		in := mon.instances[old.Service]
-		if in == nil && !known || in != nil && !slices.ContainsFunc(all, func(one model.Instance) bool { return one.Service == old.Service }) {
+		unlisted := in == nil && !known
+		unprobed := in != nil && model.Member{Services: all}.Instance(old.Service) == nil
+		if unlisted || unprobed {
 			all = append(all, old)
 		}
 	}

@@ -127,7 +127,9 @@ func (mon *Monitor) judge(began time.Time, s host.Service, got host.Probe, last 
 	} else {
 		r.Starting = h.starting(now, got, s.Timeout)
 	}
-	doubtful := r.Healthy && got.Unproven+r.Defect != "" || !r.Healthy && h.well && !r.Crashed
+	unproven := r.Healthy && got.Unproven+r.Defect != ""
+	newlyIll := !r.Healthy && h.well && !r.Crashed
+	doubtful := unproven || newlyIll
 	if doubtful && !last && !s.Switching {
 		return r, false
 	}
@@ -144,7 +146,8 @@ func (mon *Monitor) nextExpiry(s host.Service) time.Time {
 
 // read turns a probe into a reading.
 func (mon *Monitor) read(s host.Service, got host.Probe) Reading {
-	r := Reading{Running: got.Version, Mismatch: got.Stale, Stale: got.Stale != "", Defect: got.NoVersion, Process: got.Process, Down: got.Down,
+	r := Reading{Running: got.Version, Mismatch: got.Stale, Stale: got.Stale != "", Defect: got.NoVersion,
+		Process: got.Process, Down: got.Down,
 		Instance: model.Instance{Service: s.Name, Version: s.Version, Image: s.Image,
 			Healthy: got.Healthy, Reason: got.Reason, Leader: got.Leader, Timeout: s.Timeout, Commands: orNil(s.Commands),
 			DebVersion: mon.debVersion(s), Packaged: s.Packaged, MaxUnavailable: s.MaxUnavailable, Issues: orNil(s.Issues)}}
@@ -157,7 +160,8 @@ func (mon *Monitor) read(s host.Service, got host.Probe) Reading {
 		r.Program = s.Recipe
 	}
 	if r.Registered = s.Registered; s.Registered {
-		if manifest.SameVersion(got.Version, got.Version) { // record only the expected version: arbitrary output could rewrite the record on every probe
+		// Record only the expected version: arbitrary output could rewrite the record on every probe.
+		if manifest.SameVersion(got.Version, got.Version) {
 			r.Version = got.Version
 		}
 	} else if got.Version != "" && !manifest.SameVersion(got.Version, s.Version) {

@@ -80,7 +80,8 @@ func (mon *Monitor) inspect(ctx context.Context, q Question) (answer Answer, err
 	}
 	if q.Inspect {
 		if answer.Inspection, err = mon.Host.Inspect(short, s.Name, image); err != nil {
-			answer.Findings = []model.Finding{{Name: pass.FindingUnit, Severity: model.Hard, What: "it could not be inspected: " + ledger.Brief(err)}}
+			answer.Findings = []model.Finding{{Name: pass.FindingUnit, Severity: model.Hard,
+				What: "it could not be inspected: " + ledger.Brief(err)}}
 		}
 	}
 	if q.Spare && answer.Healthy {
@@ -180,14 +181,15 @@ func (all Answers) ForRevert(reverts bool) Answers {
 	return all
 }
 
-// Ask sends a probe request to all hosts of a service concurrently.
-func (mon *Monitor) Ask(ctx context.Context, members map[string]model.Member, service string, question func(id string) Question) Answers {
-	return mon.AskEach(ctx, InstancesOf(members, service), question)
+// Ask sends a probe request to all hosts of its service concurrently.
+func (mon *Monitor) Ask(ctx context.Context, members map[string]model.Member, q Question) Answers {
+	return mon.AskEach(ctx, InstancesOf(members, q.Service), func(string) Question { return q })
 }
 
 // AskEach is like Ask for one instance on each of some hosts.
 func (mon *Monitor) AskEach(ctx context.Context, instances map[string]model.Instance, question func(id string) Question) Answers {
-	all := Answers{Survey: drive.Survey{Healthy: map[string]bool{}, Reasons: map[string]string{}}, ByMember: map[string]Answer{}, Silent: map[string]error{}}
+	all := Answers{Survey: drive.Survey{Healthy: map[string]bool{}, Reasons: map[string]string{}}, ByMember: map[string]Answer{},
+		Silent: map[string]error{}}
 	var wg sync.WaitGroup
 	var mu sync.Mutex // guards all
 	for id, in := range instances {

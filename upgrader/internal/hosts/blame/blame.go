@@ -59,7 +59,8 @@ func suspectsOf(history []model.Upgrade) Suspects {
 		var done []model.PackageChange
 		for _, row := range up.Members {
 			switch {
-			case row.Host == nil || row.Host.After == (model.Boot{}) || row.Attempt == row.Before: // skip the row: its Packages were only planned, or were installed in an earlier run
+			// Skip the row: its Packages were only planned, or were installed in an earlier run.
+			case row.Host == nil || row.Host.After == (model.Boot{}) || row.Attempt == row.Before:
 			case isUndo(&up):
 				for _, one := range row.Host.Packages {
 					if bad := (model.PackageChange{Name: one.Name, To: one.From}); one.To != model.PackageRemoved && !hasVersion(proven, bad) {

@@ -144,7 +144,7 @@ func (w *Watcher) HostStatus() *model.HostStatus {
 func (w *Watcher) Statuses(ctx context.Context, members map[string]model.Member) map[string]Status {
 	ctx, cancel := context.WithTimeout(ctx, statusLimit+peer.Limit)
 	defer cancel()
-	return askAll(members, func(id string) (Status, bool) {
+	return local.AskAll(members, func(id string) (Status, bool) {
 		if _, err := w.monitor.AskList(ctx, id); err != nil && !peer.IsAnswer(err) { // this call fails faster than the next if the host is off
 			return Status{}, false
 		}
@@ -162,21 +162,4 @@ func (w *Watcher) askStatus(ctx context.Context, id string, q statusQuestion) (s
 		s.HostStatus = model.HostStatus{NeedsReboot: model.NeedUnknown, Unknown: ledger.Brief(peer.Silence(err))}
 	}
 	return s, err
-}
-
-func askAll(members map[string]model.Member, ask func(id string) (s Status, answered bool)) map[string]Status {
-	all := map[string]Status{}
-	var wg sync.WaitGroup
-	var mu sync.Mutex // guards all
-	for id := range members {
-		wg.Go(func() {
-			if s, answered := ask(id); answered {
-				mu.Lock()
-				defer mu.Unlock()
-				all[id] = s
-			}
-		})
-	}
-	wg.Wait()
-	return all
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
 )
@@ -61,7 +62,7 @@ func (w *Watcher) lastStatus() model.HostStatus {
 func (w *Watcher) QuickStatuses(ctx context.Context, members map[string]model.Member) map[string]Status {
 	ctx, cancel := context.WithTimeout(ctx, quickAnswer)
 	defer cancel()
-	return askAll(members, func(id string) (Status, bool) {
+	return local.AskAll(members, func(id string) (Status, bool) {
 		s, err := w.askStatus(ctx, id, statusQuestion{Quick: true})
 		return s, err == nil || peer.IsAnswer(err)
 	})

@@ -76,7 +76,12 @@ func (a *Agent) Maintain(ctx context.Context, p ledger.Picture) (acted bool, err
 	case t.Running():
 		why := t.Waiting()
 		next.Serving = a.serving.Load() && p.Cluster.Level >= fsm.WholeHostLevel
-		if why == nil || *why == m.Why && next.Serving == m.Serving || *why == "" && m.Step != model.MaintenanceEntered {
+		if why == nil {
+			return false, nil
+		}
+		recorded := *why == m.Why && next.Serving == m.Serving
+		betweenWaits := *why == "" && m.Step != model.MaintenanceEntered
+		if recorded || betweenWaits {
 			return false, nil
 		}
 		next.Why = *why
@@ -94,7 +99,8 @@ func (a *Agent) Maintain(ctx context.Context, p ledger.Picture) (acted bool, err
 // maintain enters or exits the maintenance, and retries until it succeeds or an operator gives it up.
 func (a *Agent) maintain(ctx context.Context, t *executor.Task) error {
 	m := *t.Maintenance
-	options := model.Options{Exclude: m.Exclude, Ignore: []string{model.IgnoreUnhealthy}} // the maintenance may be meant to repair an unhealthy service
+	// The maintenance may be meant to repair an unhealthy service.
+	options := model.Options{Exclude: m.Exclude, Ignore: []string{model.IgnoreUnhealthy}}
 	if m.IgnoreQuorum {
 		options.Ignore = append(options.Ignore, model.IgnoreQuorum)
 	}
@@ -284,6 +290,6 @@ func (o *outage) checkNoWorse(ctx context.Context) error {
 	if len(faults) == 0 {
 		return nil
 	}
-	return step.Failure(fmt.Sprintf("the host is worse off than before its maintenance: %s; repair that, or accept it with `theseus host give-up %s`",
-		natural.List(faults, 10), o.Self.Name))
+	return step.Failure(fmt.Sprintf("the host is worse off than before its maintenance: %s; repair that, "+
+		"or accept it with `theseus host give-up %s`", natural.List(faults, 10), o.Self.Name))
 }

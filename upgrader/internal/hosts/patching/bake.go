@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/baseline"
@@ -66,7 +67,8 @@ func (a *Agent) watchFirst(ctx context.Context, t *executor.Task) error {
 			if step.IsFailure(found[id]) && since[id].IsZero() {
 				since[id] = time.Now()
 			}
-			if step.IsFailure(found[id]) && time.Since(since[id]) >= verdictPolls*a.Poll || time.Since(due) >= up.Options.Deadline {
+			lasting := step.IsFailure(found[id]) && time.Since(since[id]) >= verdictPolls*a.Poll
+			if lasting || time.Since(due) >= up.Options.Deadline {
 				t.Outcome = failBake(p, id, found[id])
 				return ctx.Err()
 			}
@@ -94,23 +96,16 @@ func reportsFault(p ledger.Picture) bool {
 // checkFirstHosts returns an error for each first host that is not known to be well. It is a failure if the host is
 // known to be unwell, and no other work explains that.
 func (a *Agent) checkFirstHosts(ctx context.Context, p ledger.Picture) map[string]error {
-	found := map[string]error{}
-	var wg sync.WaitGroup
-	var mu sync.Mutex // guards found
+	first := map[string]model.Progress{}
 	for _, row := range p.Upgrade.Members {
-		if !slices.Contains(p.Upgrade.Options.First, row.ID) {
-			continue
+		if slices.Contains(p.Upgrade.Options.First, row.ID) {
+			first[row.ID] = row
 		}
-		wg.Go(func() {
-			if err := a.checkFirstHost(ctx, p, row); err != nil {
-				mu.Lock()
-				defer mu.Unlock()
-				found[row.ID] = err
-			}
-		})
 	}
-	wg.Wait()
-	return found
+	return local.AskAll(first, func(id string) (error, bool) {
+		err := a.checkFirstHost(ctx, p, first[id])
+		return err, err != nil
+	})
 }
 
 func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, row model.Progress) error {

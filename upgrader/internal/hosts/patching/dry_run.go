@@ -40,7 +40,8 @@ func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.Hos
 	}
 	found, err := a.planFindings(p, up.Members, plans)
 	if err != nil {
-		return model.HostPlan{Findings: []model.Finding{preflight.Hard(hostrun.FindingPackages, "the history cannot be read: "+ledger.Brief(err), "")}}
+		unread := preflight.Hard(hostrun.FindingPackages, "the history cannot be read: "+ledger.Brief(err), "")
+		return model.HostPlan{Findings: []model.Finding{unread}}
 	}
 	now := a.monitor.SurveyAll(ctx, a.monitor.Concerned(p, &up))
 	held := executor.MarkIgnored(executor.HeldUp(p, &up, now.Seen()), up.Options) // only now is it known who reboots
@@ -124,7 +125,8 @@ func affectedLeaders(host string, plan *hostPlan, instances []model.Instance) (s
 		services = append(services, in.Service)
 		if !slices.Contains(in.Commands, string(manifest.HandOver)) {
 			found = append(found, model.Finding{Name: pass.FindingLeader, Severity: model.Advice, Member: host,
-				What: in.Service + " leads there and has no hand-over command: its clients lose their connections, and any failover is up to the service"})
+				What: in.Service + " leads there and has no hand-over command: its clients lose their connections, " +
+					"and any failover is up to the service"})
 		}
 	}
 	return services, found

@@ -34,7 +34,7 @@ import (
 // hostFindings returns the obstacles on this host that do not depend on its updates.
 func (a *Agent) hostFindings(ctx context.Context, order model.HostRun) ([]model.Finding, error) {
 	found, err := a.System.Check(ctx, order)
-	if err != nil || slices.ContainsFunc(found, func(f model.Finding) bool { return f.Severity == model.Hard }) {
+	if err != nil || slices.ContainsFunc(found, isHard) {
 		return found, err
 	}
 	faults, err := a.baselines.Unrepaired(ctx)
@@ -85,7 +85,8 @@ func (a *Agent) Findings(ctx context.Context, p ledger.Picture, o model.Options)
 				}
 			}
 		case answered:
-			found = append(found, model.Finding{Name: preflight.Unreachable, Severity: model.Hard, Member: m.Name, What: "theseusd is not ready: " + now.Reasons[m.ID]})
+			found = append(found, model.Finding{Name: preflight.Unreachable, Severity: model.Hard, Member: m.Name,
+				What: "theseusd is not ready: " + now.Reasons[m.ID]})
 		case o.Await == 0:
 			found = append(found, model.Finding{Name: preflight.Unreachable, Severity: model.Hard, Member: m.Name, What: "it does not answer",
 				Remedy: "start it, leave it out with --exclude " + m.Name + ", or wait for it with --await 30m"})
@@ -122,12 +123,13 @@ func (a *Agent) askHostCheck(ctx context.Context, m model.Member, order model.Ho
 	if err := a.Cluster.Call(ctx, m.ID, pathHostCheck, order, &found); err != nil {
 		found = []model.Finding{preflight.Hard(pass.FindingHelper, "its host could not be checked: "+ledger.Brief(peer.Silence(err)), "")}
 	}
-	if !slices.ContainsFunc(found, func(f model.Finding) bool { return f.Severity == model.Hard }) && rollout.HostObjection(now, model.Options{}, m.ID) == "" {
+	if !slices.ContainsFunc(found, isHard) && rollout.HostObjection(now, model.Options{}, m.ID) == "" {
 		for _, in := range m.Services {
 			answer, err := a.monitor.AskHost(ctx, m.ID, in.Timeout, monitor.Question{Service: in.Service, Spare: true, Within: monitor.CommandLimit})
 			if err == nil && answer.Needed != "" {
 				found = append(found, model.Finding{Name: pass.FindingSafeToStop, Severity: model.Soft,
-					What: in.Service + " cannot spare this instance now, so a turn that stops it would wait: " + answer.Needed, Remedy: "remove the cause"})
+					What:   in.Service + " cannot spare this instance now, so a turn that stops it would wait: " + answer.Needed,
+					Remedy: "remove the cause"})
 			}
 		}
 	}
@@ -156,7 +158,8 @@ func (a *Agent) quorumFindings(now rollout.Observed, rows []model.Progress, o mo
 		return nil
 	}
 	return []model.Finding{{Name: preflight.Quorum, Severity: model.Soft, What: short,
-		Remedy: cmp.Or(lacking.Help(), "add a third voter") + "; or accept with --ignore quorum that nothing can be written while a host reboots"}}
+		Remedy: cmp.Or(lacking.Help(), "add a third voter") +
+			"; or accept with --ignore quorum that nothing can be written while a host reboots"}}
 }
 
 // silentInMaintenance returns a finding for each host of a new run that is in maintenance and does not answer. All others
@@ -231,3 +234,5 @@ func (a *Agent) bootFindings(ctx context.Context) ([]model.Finding, error) {
 	names := []string{hostrun.FindingBoot, hostrun.FindingInitrd, hostrun.FindingMounts, hostrun.FindingPackages}
 	return slices.DeleteFunc(found, func(f model.Finding) bool { return !slices.Contains(names, f.Name) }), err
 }
+
+func isHard(f model.Finding) bool { return f.Severity == model.Hard }

@@ -53,7 +53,8 @@ func (t *turn) awaitInstallation(ctx context.Context, delayed func() error) erro
 		case progress.Waits != "":
 			t.Announce(t.Self.Name + ": " + progress.Waits)
 		case time.Since(began) > t.Options.Deadline:
-			t.Announce(fmt.Sprintf("the package manager on %s has run for more than %s, and is never killed: see `systemctl status theseus-patch` there", t.Self.Name, rollout.Span(t.Options.Deadline)))
+			t.Announce(fmt.Sprintf("the package manager on %s has run for more than %s, and is never killed: "+
+				"see `systemctl status theseus-patch` there", t.Self.Name, rollout.Span(t.Options.Deadline)))
 		default:
 			t.Announce("")
 		}

@@ -93,7 +93,8 @@ func (t *turn) awaitNewBoot(ctx context.Context, old string) error {
 			return nil
 		case time.Since(began) <= limit:
 		case err == nil:
-			return step.Failure(fmt.Sprintf("the reboot did not happen within %s: its boot ID is unchanged; look for the cause in its journal, and in the reboot command if %s sets one", rollout.Span(limit), system.ConfigFile))
+			return step.Failure(fmt.Sprintf("the reboot did not happen within %s: its boot ID is unchanged; "+
+				"look for the cause in its journal, and in the reboot command if %s sets one", rollout.Span(limit), system.ConfigFile))
 		default:
 			t.Announce(fmt.Sprintf("%s cannot tell whether it has rebooted: %s", t.Self.Name, ledger.Brief(err)))
 		}

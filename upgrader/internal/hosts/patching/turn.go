@@ -142,7 +142,8 @@ func (t *turn) record(ctx context.Context, stage model.HostStage, note string) e
 	}
 	up, work := t.Upgrade, fsm.HostWorkAt(t.Picture.Cluster.Level, t.work)
 	work.Fixes = fixesOf(work)
-	return t.Ledger().Propose(ctx, fsm.OpHostWork, fsm.HostWork{ID: up.ID, Run: up.Runs, Member: t.Self.ID, Attempt: t.Row.Attempt, Work: work, Note: note})
+	return t.Ledger().Propose(ctx, fsm.OpHostWork,
+		fsm.HostWork{ID: up.ID, Run: up.Runs, Member: t.Self.ID, Attempt: t.Row.Attempt, Work: work, Note: note})
 }
 
 // Perform installs the updates, and then reboots the host or restarts its services.
