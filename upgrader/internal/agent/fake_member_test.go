@@ -12,11 +12,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/drive"
 	"github.com/theseusd/theseus/upgrader/internal/agent"
+	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
+	"github.com/theseusd/theseus/upgrader/internal/agent/rig"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
 )
@@ -27,9 +30,10 @@ type member struct {
 	machine
 	system      operatingSystem
 	name, dir   string
-	silent      bool // no call reaches it or leaves it
-	unreported  bool // its recorded report is not updated
-	watchesHost bool // its processes run WatchHost
+	silent      bool          // no call reaches it or leaves it
+	unreported  bool          // its recorded report is not updated
+	watchesHost bool          // its processes run WatchHost
+	kind        executor.Kind // if set, its processes carry out runs of hosts with it
 	boots       int
 	current     *process
 	reboot      time.Time // when it restarts after a crash
@@ -38,24 +42,27 @@ type member struct {
 // process is one run of a member's theseusd, and its access to the cluster.
 type process struct {
 	*member
-	life     context.Context
-	kill     context.CancelFunc
-	self     model.Member
-	agent    *agent.Agent
-	driver   *drive.Driver
-	handlers map[string]func(context.Context, json.RawMessage) (any, error)
+	life   context.Context
+	kill   context.CancelFunc
+	self   model.Member
+	agent  *agent.Agent
+	driver *drive.Driver
+	rig.Handlers
 }
 
 // boot starts a process, wired as in package upgrader.
 func (m *member) boot() {
 	m.boots++
 	p := &process{member: m, self: model.Member{ID: m.name, Name: m.name, Raft: "127.42.0." + m.name[1:] + ":1", Version: "1.0.0", Boot: fmt.Sprint(m.boots)},
-		handlers: map[string]func(context.Context, json.RawMessage) (any, error){}}
+		Handlers: rig.Handlers{}}
 	p.life, p.kill = context.WithCancel(m.t.Context())
 	log := slog.New(slog.DiscardHandler)
 	p.agent = agent.New(&local.Config{Self: p.self, Host: fakeHost{p}, Records: m.world, Cluster: p, DataDir: m.dir, Wake: m.wake, Log: log,
 		System: fakeSystem{fakeHost{p}}, Offline: fakeSystem{fakeHost{p}}, Raft: follower{p}, Quorum: p.quorum,
 		Package: func(context.Context, model.Archive) (io.ReaderAt, error) { return strings.NewReader(""), nil }})
+	if m.kind != nil {
+		p.agent.Executor = executor.New(p.agent.Executor.Config, p.agent.Monitor, map[string]executor.Kind{hostrun.Kind.ID: m.kind})
+	}
 	p.Handle(peer.PathHealth, func(context.Context, json.RawMessage) (any, error) { return peer.Health{}, nil })
 	p.driver = drive.New(drive.Config{Self: p.self, Cluster: p, Services: p.agent.Executor, Busy: func(time.Duration) {}, Now: time.Now, Log: log})
 	defer m.lock()()
@@ -144,10 +151,6 @@ func (p *process) ReadIndex(context.Context) error {
 	return p.connected()
 }
 
-func (p *process) Handle(path string, answer func(context.Context, json.RawMessage) (any, error)) {
-	p.handlers[path] = answer
-}
-
 // Call fails at once if the member is dead, and hangs if the member is unreachable.
 func (p *process) Call(ctx context.Context, name, path string, in, out any) error {
 	unlock := p.lock()
@@ -161,15 +164,8 @@ func (p *process) Call(ctx context.Context, name, path string, in, out any) erro
 	if to.life.Err() != nil {
 		return errors.New("connection refused")
 	}
-	raw, err := json.Marshal(in)
+	raw, err := to.Answer(ctx, path, in)
 	if err != nil {
-		return err
-	}
-	answer, err := to.handlers[path](ctx, raw)
-	if err != nil {
-		return err
-	}
-	if raw, err = json.Marshal(answer); err != nil {
 		return err
 	}
 	return json.Unmarshal(raw, out)

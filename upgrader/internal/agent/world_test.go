@@ -2,7 +2,6 @@ package agent_test
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -13,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/store/replay"
+	"github.com/theseusd/theseus/upgrader/internal/agent/rig"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -47,22 +46,13 @@ func run(t *testing.T, name string, hosts int, test func(*world)) {
 // db's leader.
 func inWorld(t *testing.T, hosts int, test func(*world)) {
 	t.Parallel()
-	db, err := replay.New(filepath.Join(t.TempDir(), "records.db"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer db.Close()
-	err = db.Rehearse(func(records *fsm.Rehearsal) error {
+	rig.Rehearse(t, func(records *fsm.Rehearsal) {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t, records, hosts)
 			defer w.end()
 			test(w)
 		})
-		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func newWorld(t *testing.T, records *fsm.Rehearsal, hosts int) *world {

@@ -2,7 +2,6 @@ package hosts
 
 import (
 	"context"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -11,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/store/replay"
+	"github.com/theseusd/theseus/upgrader/internal/agent/rig"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/readiness"
@@ -29,12 +28,7 @@ type cluster struct {
 }
 
 func inCluster(t *testing.T, level int, test func(*cluster)) {
-	db, err := replay.New(filepath.Join(t.TempDir(), "records.db"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer db.Close()
-	err = db.Rehearse(func(records *fsm.Rehearsal) error {
+	rig.Rehearse(t, func(records *fsm.Rehearsal) {
 		c := &cluster{t: t, records: records}
 		c.Service = &Service{Records: c, Cluster: c, Checker: c, Agents: c, Restarting: func() ([]model.Finding, error) { return c.restarting, nil }}
 		c.must(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: level}, Admin: model.User{Name: "admin"}})
@@ -42,11 +36,7 @@ func inCluster(t *testing.T, level int, test func(*cluster)) {
 			c.must(fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: id, Name: "n" + id}})
 		}
 		test(c)
-		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func (c *cluster) View(read func(*fsm.View) error) error { return read(c.records.View()) }

@@ -14,8 +14,6 @@ import (
 
 // The methods in this file give a process access to the records and to the other members.
 
-type handler = func(context.Context, json.RawMessage) (any, error)
-
 var (
 	errDown     = errors.New("connection refused")
 	errNoLeader = errors.New("no leader")
@@ -109,8 +107,6 @@ func (p *process) Ping(_ context.Context, id string) error {
 	return nil
 }
 
-func (p *process) Handle(path string, h handler) { p.handlers[path] = h }
-
 func (p *process) Call(ctx context.Context, id, path string, in, out any) error {
 	l := laneCall + lane(p.w.member(id).index)
 	if l >= laneSystem {
@@ -123,16 +119,11 @@ func (p *process) Call(ctx context.Context, id, path string, in, out any) error 
 	if to == nil || id == p.unheard {
 		return errDown
 	}
-	question, err := json.Marshal(in)
-	if err != nil {
-		return err
-	}
-	answer, err := to.handlers[path](ctx, question)
+	raw, err := to.Answer(ctx, path, in)
 	if err := cmp.Or(p.pause(ctx, l), err); err != nil {
 		return err
 	}
-	raw, err := json.Marshal(answer)
-	return cmp.Or(err, json.Unmarshal(raw, out))
+	return json.Unmarshal(raw, out)
 }
 
 func (p *process) health(context.Context, json.RawMessage) (any, error) {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"path/filepath"
 	"runtime/debug"
 	"slices"
 	"testing"
@@ -13,7 +12,7 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/store/replay"
+	"github.com/theseusd/theseus/upgrader/internal/agent/rig"
 	"github.com/theseusd/theseus/upgrader/internal/restart"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -64,16 +63,11 @@ func newWorld(t *testing.T, s scenario, rng *rand.Rand) *world {
 
 // run plays a story, and returns the first broken invariant.
 func (w *world) run(t *testing.T, story func()) error {
-	records, err := replay.New(filepath.Join(t.TempDir(), "records.db"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer records.Close()
-	return records.Rehearse(func(r *fsm.Rehearsal) error {
+	rig.Rehearse(t, func(r *fsm.Rehearsal) {
 		w.records = r
 		synctest.Test(t, func(*testing.T) { w.playAll(story) })
-		return w.failure
 	})
+	return w.failure
 }
 
 // playAll starts the members, and plays a story. It holds the world's lock, except inside calls of unlocked.

@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/drive"
 	"github.com/theseusd/theseus/upgrader/internal/agent"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
+	"github.com/theseusd/theseus/upgrader/internal/agent/rig"
 	"github.com/theseusd/theseus/upgrader/internal/restart"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -31,7 +32,7 @@ type process struct {
 	driver    *drive.Driver
 	agent     *agent.Agent
 	restarter *restart.Restarter
-	handlers  map[string]handler
+	rig.Handlers
 
 	// Used only by the main loop.
 	effect  rollout.Effect // the agent's last effect
@@ -49,7 +50,7 @@ func (w *world) boot(m *member) {
 	if m.boots++; m.boots > 1 {
 		w.note(m.id, "starts", versionOf(m.image))
 	}
-	p := &process{w: w, m: m, handlers: map[string]handler{}, noted: map[string]bool{}, self: model.Member{ID: m.id, Name: m.id,
+	p := &process{w: w, m: m, Handlers: rig.Handlers{}, noted: map[string]bool{}, self: model.Member{ID: m.id, Name: m.id,
 		Version: versionOf(m.image), Image: m.image, Platform: platform, Boot: fmt.Sprint(m.id, "-", m.boots), Observer: !w.votes(m), Verdict: m.verdict}}
 	p.ctx, p.exit = context.WithCancel(context.Background())
 	m.process, m.planned = p, false

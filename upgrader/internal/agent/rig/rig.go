@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"log/slog"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -17,7 +16,6 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/store/replay"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -79,13 +77,9 @@ type Cases map[string]struct {
 
 // CheckCases runs step for each case, on a new rig with base and the case's edit.
 func CheckCases(t *testing.T, base Edit, step func(*Rig) string, each Cases) {
-	db, err := replay.New(filepath.Join(t.TempDir(), "records.db"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer db.Close()
+	var tests []func(*fsm.Rehearsal)
 	for name, c := range each {
-		err := db.Rehearse(func(records *fsm.Rehearsal) error {
+		tests = append(tests, func(records *fsm.Rehearsal) {
 			t.Run(name, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					r := newRig(t, records)
@@ -95,12 +89,9 @@ func CheckCases(t *testing.T, base Edit, step func(*Rig) string, each Cases) {
 					}
 				})
 			})
-			return nil
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
 	}
+	Rehearse(t, tests...)
 }
 
 func newRig(t *testing.T, records *fsm.Rehearsal) *Rig {
@@ -115,7 +106,8 @@ func newRig(t *testing.T, records *fsm.Rehearsal) *Rig {
 	r.Up = &model.Upgrade{ID: "u", Phase: model.PhaseRolling, Runs: 1, Pass: "db", Turn: &model.Turn{Member: "n1", Attempt: 1},
 		Archive: model.Archive{Service: "db", Services: []model.ServiceBuild{build}},
 		Options: model.Options{Deadline: 8 * time.Second, Probation: 3 * time.Second}}
-	r.Apply(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: "admin"}})
+	r.Apply(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level},
+		Admin: model.User{Name: "admin"}})
 	for _, id := range r.Voters {
 		r.Members[id] = model.Member{ID: id, Name: id, Raft: "127.42.0." + id[1:] + ":1", Version: "1.0.0", Services: []model.Instance{r.Peer}}
 		r.Apply(fsm.OpMemberReport, fsm.MemberReport{Member: r.Members[id]})
