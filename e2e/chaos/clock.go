@@ -33,7 +33,7 @@ func drawClock(a *artifacts, r *rand.Rand, n int, s *scenario) {
 
 // jumps applies each clock offset to a member in turn, and then resets the clock.
 func jumps(at moment, w memberRole, all []jump) injector {
-	return func(ctx context.Context, t *trial) error {
+	return func(ctx context.Context, t *clusterRun) error {
 		if !at.await(ctx, t) {
 			return nil
 		}

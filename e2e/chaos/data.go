@@ -43,7 +43,7 @@ func drawData(a *artifacts, r *rand.Rand, n int, s *scenario) {
 
 // killOne kills the daemon of a member, but not its watcher.
 func killOne(at moment, w memberRole, downtime time.Duration) injector {
-	return func(ctx context.Context, t *trial) error {
+	return func(ctx context.Context, t *clusterRun) error {
 		if !at.await(ctx, t) {
 			return nil
 		}
@@ -52,7 +52,7 @@ func killOne(at moment, w memberRole, downtime time.Duration) injector {
 }
 
 // moving reports whether the migration has started.
-func (t *trial) moving(ctx context.Context) bool {
+func (t *clusterRun) moving(ctx context.Context) bool {
 	for _, m := range t.c.Members {
 		ask, cancel := context.WithTimeout(ctx, pollTimeout)
 		var r model.MigrationReport
@@ -68,7 +68,7 @@ func (t *trial) moving(ctx context.Context) bool {
 func itemProfile(i int) string { return fmt.Sprintf("item-%02d", i) }
 
 // seed creates the items to migrate, in their old form.
-func (t *trial) seed(ctx context.Context) error {
+func (t *clusterRun) seed(ctx context.Context) error {
 	if t.migration == "" {
 		return nil
 	}
@@ -98,7 +98,7 @@ func (t *trial) seed(ctx context.Context) error {
 }
 
 // checkMigratedOnce checks that a finished upgrade migrated every item exactly once.
-func (t *trial) checkMigratedOnce(ctx context.Context, outcome string) error {
+func (t *clusterRun) checkMigratedOnce(ctx context.Context, outcome string) error {
 	if t.migration == "" || !strings.HasSuffix(outcome, "finished") {
 		return nil
 	}

@@ -2,9 +2,9 @@
 // from the seed, upgrades three members under load, removes the fault, and checks the invariants
 // below. It exits 0 only if all runs pass. CONTRIBUTING.md says how to run it.
 //
-// trial.go is one run from start to verdict. kinds.go lists the kinds of run, inject.go injects
-// their faults, and judge.go checks the result. Runs have their own namespaces (world.go), so they
-// leave nothing behind. The files host_*.go do the same for patches, reboots and maintenance of hosts.
+// trial.go takes every run from start to verdict. Its subject is a cluster of processes (cluster.go) or a
+// set of hosts (host.go), each with its invariants in *_checks.go. kinds.go lists the kinds of run, and inject.go
+// and host_inject.go inject their faults. Runs have their own namespaces (world.go), so they leave nothing behind.
 //
 // # Kinds
 //
@@ -54,7 +54,7 @@
 // healthy, undrained and up to date, with a consistent dpkg, no replaced file in use, and every
 // acknowledged write.
 //
-// The kind host-estate (estate_*.go) starts two or three runs and one or two maintenances at once, under the same
+// The kind host-estate (estate.go) starts two or three runs and one or two maintenances at once, under the same
 // faults. Its six hosts form four overlapping clusters of services that only write events. By these events, no
 // cluster exceeds its budget, no two voters reboot or are in maintenance at once, and no run works on a host in
 // maintenance. Each run does its work on its own hosts only. It may fail once, after the fault and with a reason.

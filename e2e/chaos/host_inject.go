@@ -38,7 +38,7 @@ const clearanceAge = 2 * time.Second
 
 // strike waits for the moment, injects the fault and removes it. The events "fault" and "healing" enclose the time in
 // which the fault is sure to be active. It gives up waiting when operating ends.
-func (t *hostTrial) strike(ctx, operating context.Context) error {
+func (t *hostRun) strike(ctx, operating context.Context) error {
 	holding := t.awaitMoment(operating)
 	target := t.findTarget(operating, holding)
 	if operating.Err() != nil {
@@ -56,7 +56,7 @@ func (t *hostTrial) strike(ctx, operating context.Context) error {
 	return errors.Join(err, t.AddEvent(target, "healing"), t.heal(ctx, target))
 }
 
-func (t *hostTrial) openGate() error {
+func (t *hostRun) openGate() error {
 	if !t.GateClosed(t.gate) {
 		return nil
 	}
@@ -64,7 +64,7 @@ func (t *hostTrial) openGate() error {
 }
 
 // awaitMoment waits for the moment of the fault or the end of ctx, and returns the holder.
-func (t *hostTrial) awaitMoment(ctx context.Context) *lab.Host {
+func (t *hostRun) awaitMoment(ctx context.Context) *lab.Host {
 	select {
 	case <-t.started:
 	case <-ctx.Done():
@@ -99,7 +99,7 @@ func (t *hostTrial) awaitMoment(ctx context.Context) *lab.Host {
 }
 
 // findTarget returns the host with the scenario's role. The result is arbitrary if ctx ends.
-func (t *hostTrial) findTarget(ctx context.Context, holding *lab.Host) *lab.Host {
+func (t *hostRun) findTarget(ctx context.Context, holding *lab.Host) *lab.Host {
 	target := holding
 	switch t.target {
 	case bystander:
@@ -117,11 +117,11 @@ func (t *hostTrial) findTarget(ctx context.Context, holding *lab.Host) *lab.Host
 	return target
 }
 
-func (t *hostTrial) except(h *lab.Host) []*lab.Host {
+func (t *hostRun) except(h *lab.Host) []*lab.Host {
 	return slices.DeleteFunc(slices.Clone(t.Hosts), func(other *lab.Host) bool { return other == h })
 }
 
-func (t *hostTrial) inject(ctx context.Context, h *lab.Host) error {
+func (t *hostRun) inject(ctx context.Context, h *lab.Host) error {
 	switch t.fault {
 	case killMember:
 		return runWhenUp(ctx, "systemctl kill --signal KILL theseusd", h)
@@ -142,7 +142,7 @@ func (t *hostTrial) inject(ctx context.Context, h *lab.Host) error {
 	return t.control(ctx, h, pausePath)
 }
 
-func (t *hostTrial) heal(ctx context.Context, h *lab.Host) error {
+func (t *hostRun) heal(ctx context.Context, h *lab.Host) error {
 	switch t.fault {
 	case cutPower:
 		t.boots[slices.Index(t.Hosts, h)]++
@@ -171,7 +171,7 @@ func runWhenUp(ctx context.Context, script string, hosts ...*lab.Host) (err erro
 }
 
 // control repeats a request until the run has accepted it, or has ended.
-func (t *hostTrial) control(ctx context.Context, h *lab.Host, path string) error {
+func (t *hostRun) control(ctx context.Context, h *lab.Host, path string) error {
 	return lab.Until(ctx, "an answer to "+path, func() (bool, error) {
 		status, err := t.post(ctx, h, path, "")
 		return err == nil || status == http.StatusConflict, err

@@ -12,7 +12,7 @@ import (
 )
 
 // run starts the scenario's patch or reboot, and waits for its end. Only a broken update gets a short time limit.
-func (t *hostTrial) run(ctx context.Context, broken bool) (s lab.Status, err error) {
+func (t *hostRun) run(ctx context.Context, broken bool) (s lab.Status, err error) {
 	path, options := "/api/v3/hosts/patch", ""
 	if len(t.reboot) > 0 {
 		names := url.Values{}
@@ -42,7 +42,7 @@ func (t *hostTrial) run(ctx context.Context, broken bool) (s lab.Status, err err
 }
 
 // start repeats a request until there is a new run. A request without an answer may have started it.
-func (t *hostTrial) start(ctx context.Context, path, options string) error {
+func (t *hostRun) start(ctx context.Context, path, options string) error {
 	var last *string // the first line of the previous run's transcript
 	return lab.Until(ctx, "the run to start", func() (bool, error) {
 		s, err := t.status(ctx)
@@ -64,7 +64,7 @@ func (t *hostTrial) start(ctx context.Context, path, options string) error {
 }
 
 // post sends a request. It returns an unsuccessful response as an error.
-func (t *hostTrial) post(ctx context.Context, h *lab.Host, path, body string) (int, error) {
+func (t *hostRun) post(ctx context.Context, h *lab.Host, path, body string) (int, error) {
 	status, answer, err := t.api.Send(ctx, h, "POST", path, body)
 	if err == nil && status >= http.StatusBadRequest {
 		err = fmt.Errorf("%d %.500s", status, answer)
@@ -74,7 +74,7 @@ func (t *hostTrial) post(ctx context.Context, h *lab.Host, path, body string) (i
 }
 
 // status returns the status of the last run, which is empty if there was none.
-func (t *hostTrial) status(ctx context.Context) (lab.Status, error) {
+func (t *hostRun) status(ctx context.Context) (lab.Status, error) {
 	p, err := lab.AskHosts[struct{ Params lab.Status }](ctx, t.api, lab.StatusPath+"?consistent=true")
 	if errors.Is(err, lab.ErrNotFound) {
 		err = nil
@@ -84,7 +84,7 @@ func (t *hostTrial) status(ctx context.Context) (lab.Status, error) {
 
 // maintain enters a maintenance, keeps it for a while, and exits it. The events "entered" and "exiting" enclose the
 // time in which an operator would work on the host.
-func (t *hostTrial) maintain(ctx context.Context, m maintenance) error {
+func (t *hostRun) maintain(ctx context.Context, m maintenance) error {
 	h := t.Hosts[m.host]
 	sleep(ctx, m.delay)
 	t.begin()
@@ -103,7 +103,7 @@ func (t *hostTrial) maintain(ctx context.Context, m maintenance) error {
 }
 
 // theseus runs the CLI. The maintenance commands wait for members and quorums themselves, so it must succeed.
-func (t *hostTrial) theseus(ctx context.Context, args ...string) error {
+func (t *hostRun) theseus(ctx context.Context, args ...string) error {
 	out, err := t.CLI(ctx, t.Hosts[t.via], t.password, args...).CombinedOutput()
 	t.journal.note("theseus %v (error: %v): %s", args, err, out)
 	if err != nil {
@@ -123,7 +123,7 @@ func reached(s lab.Status, step string) (n int) {
 }
 
 // publish offers an update. Every update includes a new version of the package "notes".
-func (t *hostTrial) publish(ctx context.Context, a *artifacts, u update, version string) error {
+func (t *hostRun) publish(ctx context.Context, a *artifacts, u update, version string) error {
 	t.notesVersion = version
 	if u == harmless {
 		return t.apt.Publish(ctx, lab.NotesDeb(version, "gate postinst"))

@@ -24,10 +24,10 @@ const (
 )
 
 // injector injects a fault and removes it. It stops early when ctx ends, and always removes the fault.
-type injector func(ctx context.Context, t *trial) error
+type injector func(ctx context.Context, t *clusterRun) error
 
 // injectFaults runs all injectors of the scenario concurrently.
-func (t *trial) injectFaults(ctx context.Context) error {
+func (t *clusterRun) injectFaults(ctx context.Context) error {
 	errs := make(chan error, len(t.injectors))
 	for _, s := range t.injectors {
 		go func() { errs <- s(ctx, t) }()
@@ -61,7 +61,7 @@ func (m moment) String() string {
 }
 
 // await waits for the moment. It returns false if the upgrade ends first.
-func (m moment) await(ctx context.Context, t *trial) bool {
+func (m moment) await(ctx context.Context, t *clusterRun) bool {
 	for m.step != "" && !t.w.saw(m.step) || m.moving && !t.moving(ctx) || len(t.events("out", "in")) < m.event {
 		if !sleep(ctx, pollInterval) {
 			return false
@@ -98,7 +98,7 @@ func (w memberRole) String() string {
 }
 
 // find returns the selected member, or any member while there is no leader.
-func (w memberRole) find(ctx context.Context, t *trial) *lab.Member {
+func (w memberRole) find(ctx context.Context, t *clusterRun) *lab.Member {
 	if out := t.events("out"); w.holds && len(out) > 0 {
 		return t.c.Named(out[len(out)-1].member)
 	}
@@ -117,7 +117,7 @@ func (w memberRole) find(ctx context.Context, t *trial) *lab.Member {
 	return t.c.Members[w.nth]
 }
 
-func (t *trial) dead() (names []string) {
+func (t *clusterRun) dead() (names []string) {
 	for _, m := range t.c.Members {
 		if _, runs := m.Daemon(); !runs {
 			names = append(names, m.Name)
@@ -126,12 +126,12 @@ func (t *trial) dead() (names []string) {
 	return names
 }
 
-func (t *trial) runLog() string {
+func (t *clusterRun) runLog() string {
 	return fmt.Sprintf("%s\n%s\nevents: %v\n%s\n", t.what, t.journal, t.events(), t.describeStatus())
 }
 
 // describeStatus describes the last known status of the upgrade.
-func (t *trial) describeStatus() string {
+func (t *clusterRun) describeStatus() string {
 	if t.w == nil {
 		return "not begun"
 	}
@@ -142,7 +142,7 @@ func (t *trial) describeStatus() string {
 }
 
 // revive starts m unless its watcher already has.
-func (t *trial) revive(m *lab.Member) error {
+func (t *clusterRun) revive(m *lab.Member) error {
 	t.journal.markUp(m)
 	if _, runs := m.Daemon(); runs {
 		return nil
@@ -151,7 +151,7 @@ func (t *trial) revive(m *lab.Member) error {
 }
 
 // heal removes any fault that an injector has left.
-func (t *trial) heal(context.Context) (err error) {
+func (t *clusterRun) heal(context.Context) (err error) {
 	for i, m := range t.c.Members {
 		err = errors.Join(err, t.net.join(i), removeFiller(m.Data()), removeFiller(m.Bin()))
 	}
@@ -165,7 +165,7 @@ func (t *trial) heal(context.Context) (err error) {
 }
 
 // resumeAll resumes all stopped processes.
-func (t *trial) resumeAll() {
+func (t *clusterRun) resumeAll() {
 	for _, m := range t.c.Members {
 		all, _ := m.Processes()
 		for _, p := range all {
@@ -176,7 +176,7 @@ func (t *trial) resumeAll() {
 
 // crash lets a member die at a crash point, and starts it again after a while.
 func crash(w memberRole, leader int, downtime time.Duration) injector {
-	return func(ctx context.Context, t *trial) error {
+	return func(ctx context.Context, t *clusterRun) error {
 		m := t.c.Members[leader]
 		if !w.leads {
 			m = t.c.Members[(leader+1+w.nth)%size]
@@ -207,7 +207,7 @@ func exists(path string) bool {
 
 // partition cuts a member off for a while.
 func partition(at moment, w memberRole, c cut, length time.Duration) injector {
-	return func(ctx context.Context, t *trial) error {
+	return func(ctx context.Context, t *clusterRun) error {
 		if !at.await(ctx, t) {
 			return nil
 		}
@@ -228,7 +228,7 @@ const deliveryDelay = 30 * time.Millisecond
 
 // freeze stops a member's process for a while.
 func freeze(at moment, w memberRole, length time.Duration) injector {
-	return func(ctx context.Context, t *trial) error {
+	return func(ctx context.Context, t *clusterRun) error {
 		if !at.await(ctx, t) {
 			return nil
 		}
@@ -252,7 +252,7 @@ func freeze(at moment, w memberRole, length time.Duration) injector {
 
 // full fills a disk of a member for a while.
 func full(at moment, nth int, dir func(*lab.Member) string, length time.Duration) injector {
-	return func(ctx context.Context, t *trial) error {
+	return func(ctx context.Context, t *clusterRun) error {
 		if !at.await(ctx, t) {
 			return nil
 		}
@@ -267,7 +267,7 @@ func full(at moment, nth int, dir func(*lab.Member) string, length time.Duration
 
 // kill kills the daemons of members, with their watchers or without.
 func kill(at moment, victims []int, watchers bool, downtime time.Duration) injector {
-	return func(ctx context.Context, t *trial) (err error) {
+	return func(ctx context.Context, t *clusterRun) (err error) {
 		if !at.await(ctx, t) {
 			return nil
 		}
@@ -296,7 +296,7 @@ func kill(at moment, victims []int, watchers bool, downtime time.Duration) injec
 
 // inOrder returns an injector that runs the given injectors in sequence.
 func inOrder(all []injector) injector {
-	return func(ctx context.Context, t *trial) error {
+	return func(ctx context.Context, t *clusterRun) error {
 		for _, s := range all {
 			if err := s(ctx, t); err != nil {
 				return err
@@ -308,7 +308,7 @@ func inOrder(all []injector) injector {
 
 // sendRequest sends one request through a member and accepts any valid response. Its effect is checked at the end.
 func sendRequest(at moment, through int, method, path string) injector {
-	return func(ctx context.Context, t *trial) error {
+	return func(ctx context.Context, t *clusterRun) error {
 		if !at.await(ctx, t) {
 			return nil
 		}
@@ -325,7 +325,7 @@ func sendRequest(at moment, through int, method, path string) injector {
 
 // flip changes a byte of a file of a member.
 func flip(nth int, where float64, of func(*lab.Member) []string) injector {
-	return func(ctx context.Context, t *trial) error {
+	return func(ctx context.Context, t *clusterRun) error {
 		m := t.c.Members[nth]
 		file := awaitLargeFile(ctx, m, of)
 		if file == "" {

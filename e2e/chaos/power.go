@@ -65,7 +65,7 @@ func drawPower(a *artifacts, r *rand.Rand, n int, s *scenario) {
 }
 
 func outages(at moment, all []outage) injector {
-	return func(ctx context.Context, t *trial) error {
+	return func(ctx context.Context, t *clusterRun) error {
 		if !at.await(ctx, t) {
 			return nil
 		}
@@ -78,7 +78,7 @@ func outages(at moment, all []outage) injector {
 	}
 }
 
-func (o outage) inject(ctx context.Context, t *trial) error {
+func (o outage) inject(ctx context.Context, t *clusterRun) error {
 	var disks []*lossyfs.Disk
 	for i := range o.downtimes {
 		t.journal.markDown(t.c.Members[i], "power cut")
@@ -97,7 +97,7 @@ func (o outage) inject(ctx context.Context, t *trial) error {
 }
 
 // restart remounts the disks of member i after a power cut, and starts it.
-func (o outage) restart(ctx context.Context, t *trial, i int) error {
+func (o outage) restart(ctx context.Context, t *clusterRun, i int) error {
 	m := t.c.Members[i]
 	if err := m.Kill(context.WithoutCancel(ctx)); err != nil {
 		return err

@@ -14,7 +14,7 @@ import (
 // checkEachCanStop stops each member in turn, once the cluster reports it safe to stop, and writes through
 // the others. The most recently started member is stopped last, because a restart would hide that it no
 // longer appends to its log.
-func (t *trial) checkEachCanStop(ctx context.Context) error {
+func (t *clusterRun) checkEachCanStop(ctx context.Context) error {
 	if err := t.ready(ctx); err != nil {
 		return err
 	}
@@ -31,7 +31,7 @@ func (t *trial) checkEachCanStop(ctx context.Context) error {
 	return nil
 }
 
-func (t *trial) checkCanStop(ctx context.Context, m *lab.Member) error {
+func (t *clusterRun) checkCanStop(ctx context.Context, m *lab.Member) error {
 	other := t.others(m)[0]
 	err := withinMinute(ctx, "the member to be safe to stop", func(ctx context.Context) (bool, error) {
 		a, err := t.c.Do(ctx, other, lab.Request{Method: "GET", Path: "/api/v3/system/consensus/safe-to-stop/" + m.Name})
@@ -54,7 +54,7 @@ func (t *trial) checkCanStop(ctx context.Context, m *lab.Member) error {
 }
 
 // restart starts m and waits for its process, so that ready does not start a second one.
-func (t *trial) restart(ctx context.Context, m *lab.Member) error {
+func (t *clusterRun) restart(ctx context.Context, m *lab.Member) error {
 	if err := t.revive(m); err != nil {
 		return err
 	}
@@ -65,7 +65,7 @@ func (t *trial) restart(ctx context.Context, m *lab.Member) error {
 }
 
 // writes waits until a write through m is acknowledged.
-func (t *trial) writes(ctx context.Context, m *lab.Member) error {
+func (t *clusterRun) writes(ctx context.Context, m *lab.Member) error {
 	return withinMinute(ctx, "a write through "+m.Name, func(ctx context.Context) (bool, error) {
 		err := t.c.CreateProfile(ctx, m, fmt.Sprint("written-", time.Now().UnixNano()))
 		return err == nil, err
@@ -82,6 +82,6 @@ func withinMinute(ctx context.Context, what string, cond func(context.Context) (
 	})
 }
 
-func (t *trial) others(m *lab.Member) []*lab.Member {
+func (t *clusterRun) others(m *lab.Member) []*lab.Member {
 	return slices.DeleteFunc(slices.Clone(t.c.Members), func(o *lab.Member) bool { return o == m })
 }

@@ -111,7 +111,7 @@ func drawReboot(a *artifacts, r *rand.Rand, n int, s *scenario) {
 
 // reboot kills every process of some hosts, and starts their members and supervisors again.
 func reboot(at moment, hosts []int, downtime time.Duration) injector {
-	return func(ctx context.Context, t *trial) (err error) {
+	return func(ctx context.Context, t *clusterRun) (err error) {
 		if !at.await(ctx, t) {
 			return nil
 		}
@@ -128,7 +128,7 @@ func reboot(at moment, hosts []int, downtime time.Duration) injector {
 }
 
 // arm enables the scenario's crash point on every member, for one crash each.
-func arm(_ context.Context, t *trial) (err error) {
+func arm(_ context.Context, t *clusterRun) (err error) {
 	for _, m := range t.c.Members {
 		t.journal.target(m)
 		err = errors.Join(err, os.Mkdir(filepath.Dir(crashMarker(m)), 0o755))
@@ -139,7 +139,7 @@ func arm(_ context.Context, t *trial) (err error) {
 // crashInTurn restarts each member that dies at its crash point. If withoutQuorum is positive, the other two
 // members stay down for that long after the first restart.
 func crashInTurn(downtime, withoutQuorum time.Duration) injector {
-	return func(ctx context.Context, t *trial) (err error) {
+	return func(ctx context.Context, t *clusterRun) (err error) {
 		for died := map[*lab.Member]bool{}; err == nil && sleep(ctx, pollInterval); {
 			i := slices.IndexFunc(t.c.Members, func(m *lab.Member) bool { return !died[m] && exists(crashMarker(m)) })
 			if i < 0 {
@@ -166,4 +166,45 @@ func crashInTurn(downtime, withoutQuorum time.Duration) injector {
 		}
 		return err
 	}
+}
+
+// servicePackage returns a signed package of the example service.
+func (t *clusterRun) servicePackage(ctx context.Context, version, fault string, fields ...string) (string, error) {
+	cli, key, err := t.artifacts.tools(ctx)
+	if err != nil {
+		return "", err
+	}
+	fields = append(fields, "timeout: 20s", "rollback: "+t.service.rollback)
+	if t.turns != nil {
+		fields = append(fields, recordingCommands...)
+	}
+	if t.limit > 1 { // only the limit protects the service's quorum
+		fields = append(fields, fmt.Sprint("max-unavailable: ", t.limit), "leader:", "hand-over:", "safe-to-stop:")
+	}
+	return t.artifacts.builder.KVPackage(ctx, cli, key, lab.KVBuild{Version: version, Fault: fault, Fields: fields})
+}
+
+// startService starts and adopts the service, and starts a client that writes to it.
+func (t *clusterRun) startService(ctx context.Context) error {
+	program, err := t.artifacts.builder.KVProgram(ctx)
+	if err != nil {
+		return err
+	}
+	key, err := t.artifacts.key(ctx)
+	if err != nil {
+		return err
+	}
+	adopted, err := t.servicePackage(ctx, kvOld, "")
+	if err != nil {
+		return err
+	}
+	s := t.service
+	if s.kv, err = t.c.StartKV(ctx, program, kvOld); err != nil {
+		return err
+	}
+	if err := s.kv.Adopt(ctx, adopted, key+".pub"); err != nil {
+		return err
+	}
+	s.load = s.kv.StartLoad(ctx, pace)
+	return nil
 }

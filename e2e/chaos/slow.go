@@ -12,7 +12,7 @@ func drawSlow(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	nth, rate := r.IntN(size), one(r, []int{300_000, 400_000})
 	s.what = fmt.Sprintf("n%d at %d kB/s; n%d leads, staged through n%d", nth+1, rate/1000, s.leader+1, s.via+1)
 	s.stageTimeout = 15 * time.Minute // if the member is both receiver and leader, 40 MB cross its link three times, which takes 7 minutes
-	s.before = func(_ context.Context, t *trial) error {
+	s.before = func(_ context.Context, t *clusterRun) error {
 		t.journal.note("n%d: link of %d bytes a second", nth+1, rate)
 		return t.net.throttle(nth, rate)
 	}

@@ -24,9 +24,9 @@ const (
 type tail struct {
 	bytes int // of each write
 	// away, if set, runs against the new leader while the former leader is down.
-	away func(ctx context.Context, t *trial, leader *lab.Member) error
+	away func(ctx context.Context, t *clusterRun, leader *lab.Member) error
 	// back starts the former leader. If it is nil, the member is simply started.
-	back func(ctx context.Context, t *trial, former *lab.Member) error
+	back func(ctx context.Context, t *clusterRun, former *lab.Member) error
 }
 
 func drawTail(a *artifacts, r *rand.Rand, n int, s *scenario) {
@@ -44,9 +44,9 @@ func drawCompaction(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	if first {
 		s.what = "before an uncommitted tail"
 	} else {
-		tl.away = func(ctx context.Context, t *trial, leader *lab.Member) error { return t.unstage(ctx, leader) }
+		tl.away = func(ctx context.Context, t *clusterRun, leader *lab.Member) error { return t.unstage(ctx, leader) }
 	}
-	s.before = func(ctx context.Context, t *trial) error {
+	s.before = func(ctx context.Context, t *clusterRun) error {
 		_, err := t.staged(ctx, t.file)
 		if err == nil && first {
 			err = t.unstage(ctx, t.c.Members[t.via])
@@ -67,18 +67,18 @@ func drawLogFull(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	s.what = fmt.Sprintf("for %s, over an uncommitted tail", length)
 	s.prepare = func(m *lab.Member) error { return mountSmallDisk(m.Data()) }
 	s.between = tail{bytes: one(r, []int{10, largeEntry}),
-		away: func(ctx context.Context, t *trial, leader *lab.Member) error {
+		away: func(ctx context.Context, t *clusterRun, leader *lab.Member) error {
 			t.burst(ctx, leader, "kept", largeEntry)(requestTimeout)
 			return nil
 		},
-		back: func(ctx context.Context, t *trial, former *lab.Member) error {
+		back: func(ctx context.Context, t *clusterRun, former *lab.Member) error {
 			return t.restartWithFullDisk(ctx, former, length)
 		},
 	}.cleanUp
 }
 
 func (tl tail) at(when moment) injector {
-	return func(ctx context.Context, t *trial) error {
+	return func(ctx context.Context, t *clusterRun) error {
 		if !when.await(ctx, t) {
 			return nil
 		}
@@ -89,7 +89,7 @@ func (tl tail) at(when moment) injector {
 	}
 }
 
-func (tl tail) cleanUp(ctx context.Context, t *trial) (err error) {
+func (tl tail) cleanUp(ctx context.Context, t *clusterRun) (err error) {
 	former := memberRole{leads: true}.find(ctx, t)
 	followers := t.others(former)
 	send := t.burst(ctx, former, "uncommitted", tl.bytes)
@@ -120,7 +120,7 @@ func (tl tail) cleanUp(ctx context.Context, t *trial) (err error) {
 }
 
 // burst opens connections to m. send creates a profile over each, and waits up to wait for the responses.
-func (t *trial) burst(ctx context.Context, m *lab.Member, prefix string, bytes int) (send func(wait time.Duration)) {
+func (t *clusterRun) burst(ctx context.Context, m *lab.Member, prefix string, bytes int) (send func(wait time.Duration)) {
 	var conns []*lab.Conn
 	for range tailWrites {
 		if conn, err := lab.Dial(ctx, m.API, t.c.CA); err == nil {
@@ -143,7 +143,7 @@ func (t *trial) burst(ctx context.Context, m *lab.Member, prefix string, bytes i
 }
 
 // unstage deletes the staged package, and waits until the running members have cut it from their logs.
-func (t *trial) unstage(ctx context.Context, through *lab.Member) error {
+func (t *clusterRun) unstage(ctx context.Context, through *lab.Member) error {
 	return lab.Until(ctx, "the package to be unstaged", func() (bool, error) {
 		a, err := t.c.Unstage(ctx, through)
 		t.journal.note("unstage: %d %.200s %v", a.Status, a.Body, err)
@@ -157,7 +157,7 @@ func (t *trial) unstage(ctx context.Context, through *lab.Member) error {
 }
 
 // restartWithFullDisk starts m, and fills its disk before it hears from the others.
-func (t *trial) restartWithFullDisk(ctx context.Context, m *lab.Member, length time.Duration) error {
+func (t *clusterRun) restartWithFullDisk(ctx context.Context, m *lab.Member, length time.Duration) error {
 	i := t.net.of(m)
 	if err := errors.Join(t.net.sever(i, cutPeer), m.Start()); err != nil {
 		return err

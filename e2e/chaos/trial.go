@@ -4,436 +4,90 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
+	"os"
 	"path/filepath"
 	"slices"
-	"strings"
-	"sync"
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/model"
 )
 
-const (
-	size           = 3                // voters
-	maxSize        = 5                // members, with observers
-	runTimeout     = 8 * time.Minute  // timeout of a run, plus one attempt to stage
-	endTimeout     = 3 * time.Minute  // from the removal of the last fault to the end, on a busy machine
-	controlTimeout = 10 * time.Second // timeout for a scenario's control requests
-)
-
-// trial is one run: a cluster and its faults.
-type trial struct {
-	scenario
-	artifacts *artifacts
-	net       network
-	dir       string
-	bin       string // directory of the old build
-	file      string // the archive
-	allLogs   bool
-	c         *lab.Cluster
-	w         *watch
-	l         *load
-	journal   *journal
+// subject is the part of a trial that differs between a cluster of processes and a set of hosts.
+type subject interface {
+	// build makes what the run needs, and returns the time limit for the rest.
+	build(ctx context.Context) (time.Duration, error)
+	// setUp brings the subject to the start of the run, with its clients at work.
+	setUp(ctx context.Context) error
+	// play operates under the faults, and repeats a failed operation without them.
+	play(ctx context.Context) (outcome string, err error)
+	// check stops the clients, and passes each invariant to r.judge. whole says that play has succeeded.
+	check(ctx context.Context, r *result, whole bool)
+	// cleanUp follows every trial. It writes the logs to r.logs, unless that is "".
+	cleanUp(r result) error
 }
 
 // try executes run n. place identifies one of the concurrent clusters, and hosts is the set of hosts that its runs
 // reuse.
-func (o options) try(ctx context.Context, a *artifacts, hosts *hostSet, place, n int) (r result) {
-	began := time.Now()
+func (o options) try(ctx context.Context, a *artifacts, hosts *hostSet, place, n int) result {
 	k, s := o.draw(a, n)
-	if s.power != nil {
-		s.power.skipSyncOf = o.skipSyncOf
-	}
-	r = result{n: n, kind: k, what: s.what}
+	r := result{n: n, kind: k, what: s.what, outcome: "not begun"}
+	var on subject
 	if s.hosts != nil {
-		return o.tryHosts(ctx, a, hosts, *s.hosts, r)
+		on = o.newHostRun(a, *s.hosts, hosts, n)
+	} else {
+		r.judge(hosts.close()) // idle hosts would take CPU
+		on = o.newClusterRun(a, s, place, n)
 	}
-	t := &trial{scenario: s, artifacts: a, net: network{place, s.members}, dir: filepath.Join(a.builder.Dir, "runs", fmt.Sprint(n)), allLogs: o.all,
-		journal: &journal{targets: map[string]bool{}, down: map[string]time.Time{}}}
-	if err := errors.Join(hosts.close(), t.make(ctx)); err != nil { // idle hosts would take CPU
-		r.outcome, r.violations = "not begun", []string{err.Error()}
-		return r
+	r.judge(trial(ctx, on, &r))
+	if len(r.violations) > 0 || o.all {
+		r.logs = filepath.Join(o.keep, fmt.Sprintf("%d-%d", o.seed, n))
 	}
-	limit := runTimeout + t.stageTimeout
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("the run took longer than %s", limit))
-	defer cancel()
-	outcome, violations, err := t.play(ctx, o.seed+uint64(n), &r)
-	if err != nil {
-		violations = append(violations, err.Error())
-	}
-	r.outcome, r.violations, r.took = outcome, violations, time.Since(began)
-	if err := t.cleanUp(&r, o.logDir(n)); err != nil {
-		r.violations = append(r.violations, err.Error())
-	}
+	r.judge(on.cleanUp(r))
 	return r
 }
 
-// logDir returns the directory for the logs of run n.
-func (o options) logDir(n int) string { return filepath.Join(o.keep, fmt.Sprintf("%d-%d", o.seed, n)) }
-
-// make builds the run's binaries and packages, without a timeout.
-func (t *trial) make(ctx context.Context) (err error) {
-	if t.bin, err = t.artifacts.builder.Binaries(ctx, t.old); err != nil {
-		return err
-	}
-	if t.file, err = t.goodPackage(ctx); err != nil || !t.bad() {
-		return err
-	}
-	switch { // the bad package is staged first
-	case t.service != nil:
-		t.file, err = t.servicePackage(ctx, kvNew, t.service.fault)
-	case t.archive != nil:
-		t.file, err = t.archive(ctx, t.artifacts)
-	default:
-		t.file, err = t.pack(ctx, t.next)
-	}
-	return err
-}
-
-// goodPackage returns the package that every member must run in the end.
-func (t *trial) goodPackage(ctx context.Context) (string, error) {
-	if t.service != nil {
-		return t.servicePackage(ctx, kvNew, "")
-	}
-	return t.pack(ctx, t.good())
-}
-
-// pack returns a package of b with the scenario's migration, if any.
-func (t *trial) pack(ctx context.Context, b lab.Build) (string, error) {
-	if t.migration != "" {
-		return t.artifacts.moving(ctx, b, t.migration)
-	}
-	return t.artifacts.archive(ctx, b)
-}
-
-// play executes a run, from starting the cluster to the verdict.
-func (t *trial) play(ctx context.Context, seed uint64, r *result) (outcome string, violations []string, err error) {
-	if err := t.startCluster(ctx); err != nil {
-		return "not begun", nil, fmt.Errorf("make the cluster: %w", err)
-	}
-	if err := t.seed(ctx); err != nil {
-		return "not begun", nil, err
-	}
-	if t.service != nil {
-		if err := t.startService(ctx); err != nil {
-			return "not begun", nil, fmt.Errorf("start the service: %w", err)
-		}
-	}
-	if t.before != nil {
-		if err := t.before(ctx, t); err != nil {
-			return "not begun", nil, err
-		}
-	}
-	if t.l, err = startLoad(ctx, t.c, seed); err != nil {
-		return "not begun", nil, err
-	}
-	t.w = startWatch(ctx, t)
-	if t.turns != nil && t.turns.command != nil {
-		outcome, err = t.operate(ctx)
-	} else {
-		outcome, err = t.upgrade(ctx)
-	}
-	if err == nil && t.verdict == finishes && outcome != "finished" {
-		err = fmt.Errorf("the upgrade ended %s, although the fault should not affect it", outcome)
-	}
-	if err == nil && (t.verdict == recovers && !strings.HasSuffix(outcome, "finished") || t.verdict == stays) {
-		outcome, err = t.retryWithoutFaults(ctx, outcome)
-	}
-	if err != nil {
-		err = fmt.Errorf("%w; last status: %s", err, t.describeStatus())
-	}
-	return outcome, t.judge(ctx, outcome, err == nil, r), err
-}
-
-// startCluster starts the scenario's cluster.
-func (t *trial) startCluster(ctx context.Context) error {
-	key, err := t.artifacts.key(ctx)
+func trial(ctx context.Context, on subject, r *result) error {
+	limit, err := on.build(ctx)
 	if err != nil {
 		return err
 	}
-	if err := t.net.create(); err != nil {
-		return err
-	}
-	t.c, err = lab.Start(ctx, lab.Plan{Dir: t.dir, Bin: t.bin, Size: t.members, Voters: size, TrustedKey: key + ".pub", Prepare: func(m *lab.Member) error {
-		t.net.attach(m)
-		if t.service != nil {
-			if err := lab.WithServices(m); err != nil {
-				return err
-			}
-		}
-		if t.power != nil {
-			return t.power.install(t.net.of(m), m)
-		}
-		if t.prepare == nil {
-			return nil
-		}
-		return t.prepare(m)
-	}})
-	if err == nil && t.leader != 0 {
-		err = t.c.Transfer(ctx, t.c.Members[t.leader])
-	}
-	return err
-}
-
-// upgrade stages and starts the upgrade while injecting faults, and waits for it to end.
-func (t *trial) upgrade(ctx context.Context) (outcome string, err error) {
-	over, stop := context.WithCancel(ctx)
-	defer stop()
-	struck, done := make(chan error, 1), make(chan struct{})
-	begin := sync.OnceFunc(func() {
-		go func() {
-			struck <- t.injectFaults(over)
-			close(done)
-		}()
-	})
-	if t.early {
-		begin()
-	}
-	outcome, err = t.stageAndStart(ctx)
-	begin()
-	if err == nil && outcome == "" && !t.controls {
-		outcome, err = t.ends(ctx, done)
-	}
-	if t.controls {
-		t.awaitControls(over, done)
-	}
-	stop()
-	if err := errors.Join(err, <-struck, t.heal(ctx)); err != nil || outcome == "refused" {
-		return outcome, err
-	}
-	return t.ends(ctx, done) // the last action may have changed the outcome
-}
-
-// awaitControls waits until the scenario has sent all its control requests, or no longer can.
-func (t *trial) awaitControls(ctx context.Context, done <-chan struct{}) {
-	select {
-	case <-done:
-	case <-time.After(controlTimeout):
-	case <-ctx.Done():
-	}
-}
-
-// stageAndStart stages and starts the upgrade, retrying while faults are active. It returns the outcome
-// "refused" if a bad package was correctly refused.
-func (t *trial) stageAndStart(ctx context.Context) (outcome string, err error) {
-	if refused, err := t.staged(ctx, t.file); err != nil || refused {
-		return "refused", err
-	}
-	if t.between != nil {
-		if err := t.between(ctx, t); err != nil {
-			return "", err
-		}
-	}
-	return "", t.started(ctx, t.options)
-}
-
-func (t *trial) staged(ctx context.Context, file string) (refused bool, err error) {
-	upgraded := false
-	err = lab.Until(ctx, "the archive to be staged", func() (bool, error) {
-		ask, cancel := context.WithTimeout(ctx, t.stageTimeout)
-		defer cancel()
-		a, err := t.c.Stage(ask, t.c.Members[t.via], file)
-		if err != nil {
-			return false, err
-		}
-		refused = a.Status == http.StatusUnprocessableEntity && t.verdict == stays && t.service == nil
-		if a.Status == http.StatusOK || a.Status == http.StatusCreated || refused {
-			t.journal.note("stage: %d %.200s", a.Status, a.Body)
-			return true, nil
-		}
-		t.journal.note("stage: %d %.300s", a.Status, a.Body)
-		if strings.Contains(string(a.Body), "every member runs this build") || strings.Contains(string(a.Body), "every host runs this package") {
-			upgraded = true
-			return true, nil
-		}
-		return t.isOver(ctx), fmt.Errorf("stage: %d %.300s", a.Status, a.Body)
-	})
-	if upgraded {
-		return false, errAlreadyUpgraded
-	}
-	return refused, err
-}
-
-// errAlreadyUpgraded means that the upgrade finished before it was unstaged.
-var errAlreadyUpgraded = errors.New("every member runs the archive's build already")
-
-// started sends concurrent start requests through the scenario's members.
-func (t *trial) started(ctx context.Context, options string) error {
-	return lab.Until(ctx, "the upgrade to start", func() (bool, error) {
-		answers := make(chan error, t.starts+1)
-		for i := range t.starts + 1 {
-			go func() {
-				ask, cancel := context.WithTimeout(ctx, 20*time.Second)
-				defer cancel()
-				answers <- t.c.Run(ask, t.c.Members[(t.via+i)%size], options)
-			}()
-		}
-		var errs []error
-		for range t.starts + 1 {
-			errs = append(errs, <-answers)
-		}
-		took := slices.Contains(errs, nil)
-		t.journal.note("start: %v", errs)
-		return took || t.isOver(ctx), errors.Join(errs...)
-	})
-}
-
-// isOver reports whether the upgrade has already started or was cleared by the scenario.
-func (t *trial) isOver(ctx context.Context) bool {
-	outcome, _, err := t.look(ctx, t.c.Members[(t.via+1)%size])
-	return err == nil && (outcome == "working" || outcome == "finished" || outcome == "cleared" && t.clears)
-}
-
-// look returns m's status of the upgrade: staged, working, paused, completing, finished, failed or cleared.
-func (t *trial) look(ctx context.Context, m *lab.Member) (outcome string, s lab.Status, err error) {
-	ask, cancel := context.WithTimeout(ctx, pollTimeout)
+	began := time.Now()
+	defer func() { r.took = time.Since(began) }()
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("the run took longer than %s", limit))
 	defer cancel()
-	s, err = t.c.Status(ask, m)
-	var refusal *model.Error
-	switch {
-	case errors.As(err, &refusal) && refusal.Code == http.StatusNotFound:
-		return "cleared", s, nil
-	case err != nil:
-		return "", s, err
-	case s.Status == "finished" && !s.Completed:
-		return "completing", s, nil
-	case s.Status == "working" && s.WaitingFor != nil && strings.Contains(s.WaitingFor.What, "before the point of no return"):
-		return "completing", s, nil
-	case s.Status == "working" && s.Paused != nil && s.Working == "":
-		return "paused", s, nil
-	}
-	return s.Status, s, nil
-}
-
-// ends waits until all members see the upgrade end. The timeout starts when healed is closed, since progress
-// is not guaranteed during a fault.
-func (t *trial) ends(ctx context.Context, healed <-chan struct{}) (outcome string, err error) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	go func() {
-		select {
-		case <-healed:
-		case <-ctx.Done():
-		}
-		if sleep(ctx, endTimeout) {
-			cancel(fmt.Errorf("the upgrade did not end within %s", endTimeout))
-		}
-	}()
-	err = lab.Until(ctx, "the upgrade to end", func() (bool, error) {
-		outcome = ""
-		for _, m := range t.c.Members {
-			one, s, err := t.look(ctx, m)
-			if err != nil {
-				return false, err
-			}
-			t.resumeUpgrade(ctx, m, one)
-			if !slices.Contains(t.allowed(), one) || outcome != "" && one != outcome {
-				return false, fmt.Errorf("%s reports %s, waiting for %+v", m.Name, one, s.WaitingFor)
-			}
-			outcome = one
-		}
-		return true, nil
-	})
-	return outcome, err
-}
-
-// resumeUpgrade resumes an upgrade that a scenario left paused or held.
-func (t *trial) resumeUpgrade(ctx context.Context, m *lab.Member, outcome string) {
-	path := map[string]string{"paused": resumePath, "completing": completePath}[outcome]
-	if (t.controls || t.migration != "") && path != "" {
-		a, err := t.c.Do(ctx, m, lab.Request{Method: "POST", Path: path})
-		t.journal.note("POST %s: %d %.100s %v", path, a.Status, a.Body, err)
-	}
-}
-
-func (t *trial) allowed() []string {
-	some := []string{"failed"}
-	if t.verdict == recovers || t.verdict == finishes {
-		some = append(some, "finished")
-	}
-	if t.verdict == halts {
-		some = append(some, "paused")
-	}
-	if t.clears {
-		some = append(some, "cleared")
-	}
-	return some
-}
-
-// retryWithoutFaults upgrades again without faults. A good build must then reach every member, even after a bad one was
-// tried.
-func (t *trial) retryWithoutFaults(ctx context.Context, outcome string) (string, error) {
-	t.verdict, t.starts, t.clears = recovers, 0, false
-	if t.turns != nil {
-		t.turns.failures++
-	}
-	if err := t.checkUnchanged(ctx, outcome); err != nil {
-		return outcome, err
-	}
-	if t.restage || t.bad() || outcome == "cleared" {
-		err := t.restageGood(ctx, outcome)
-		if errors.Is(err, errAlreadyUpgraded) {
-			return outcome, nil
-		}
-		if err != nil {
-			return outcome, err
-		}
-	}
-	if err := t.started(ctx, `{"probation":"0s","deadline":"30s","force":true}`); err != nil {
-		return outcome, err
-	}
-	noFaults := make(chan struct{})
-	close(noFaults)
-	end, err := t.ends(ctx, noFaults)
-	if err == nil && end != "finished" {
-		err = fmt.Errorf("without faults, a good build ended %s", end)
-	}
-	return outcome + ", then " + end, err
-}
-
-// checkUnchanged checks that a bad build left every member unchanged.
-func (t *trial) checkUnchanged(ctx context.Context, outcome string) error {
-	if !t.bad() {
-		return nil
-	}
-	if err := t.ready(ctx); err != nil {
+	if err := on.setUp(ctx); err != nil {
 		return err
 	}
-	if t.service != nil {
-		return t.serviceRuns(ctx, outcome, kvOld)
-	}
-	return t.run(ctx, outcome, t.old)
+	r.outcome, err = on.play(ctx)
+	on.check(ctx, r, err == nil)
+	return err
 }
 
-// restageGood unstages the upgrade and stages the good build.
-func (t *trial) restageGood(ctx context.Context, outcome string) error {
-	if outcome == "failed" {
-		err := lab.Until(ctx, "the failed upgrade to be deleted", func() (bool, error) {
-			a, err := t.c.Unstage(ctx, t.c.Members[t.via])
-			return err == nil && (a.Status == http.StatusOK || a.Status == http.StatusNotFound), err
-		})
-		if err != nil {
+// judge records the error of a check as a violation.
+func (r *result) judge(err error) {
+	if err != nil {
+		r.violations = append(r.violations, err.Error())
+	}
+}
+
+// checkWrites checks that kv has acknowledged some writes of its stopped clients, and has lost none.
+func checkWrites(ctx context.Context, clients ...*lab.KVLoad) error {
+	for _, c := range clients {
+		if err := c.Lost(ctx); err != nil {
 			return err
 		}
 	}
-	file, err := t.goodPackage(ctx)
-	if err != nil {
-		return err
+	if !slices.ContainsFunc(clients, func(c *lab.KVLoad) bool { return c.Acknowledged > 0 }) {
+		return errors.New("kv acknowledged no write")
 	}
-	_, err = t.staged(ctx, file)
+	return nil
+}
+
+// writeLogs writes texts to dir, by the names of their files.
+func writeLogs(dir string, texts map[string]string) error {
+	err := os.MkdirAll(dir, 0o755)
+	for name, text := range texts {
+		err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
+	}
 	return err
-}
-
-// good returns the working build with the same version as the bad one.
-func (t *trial) good() lab.Build {
-	if t.bad() {
-		return v110
-	}
-	return t.next
-}
-
-func (t *trial) bad() bool {
-	return t.next.Fault != "" || t.archive != nil || t.service != nil && t.service.fault != ""
 }

@@ -18,7 +18,7 @@ import (
 // and injectors append "down" and "up" during a fault. The file orders them without a clock.
 type event struct{ member, what string }
 
-func (t *trial) eventFile() string { return filepath.Join(t.dir, "events") }
+func (t *clusterRun) eventFile() string { return filepath.Join(t.dir, "events") }
 
 // installHooks gives a member hooks that record its turns. The sleep makes overlapping turns visible.
 func installHooks(m *lab.Member) error {
@@ -37,7 +37,7 @@ var recordingCommands = []string{
 }
 
 // outage waits while a fault is in effect on some members, and records it.
-func (t *trial) outage(ctx context.Context, length time.Duration, members ...int) error {
+func (t *clusterRun) outage(ctx context.Context, length time.Duration, members ...int) error {
 	f, err := os.OpenFile(t.eventFile(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
 		return err
@@ -55,7 +55,7 @@ func (t *trial) outage(ctx context.Context, length time.Duration, members ...int
 }
 
 // events returns the events so far; with sorts, only those of these sorts.
-func (t *trial) events(sorts ...string) (all []event) {
+func (t *clusterRun) events(sorts ...string) (all []event) {
 	text, _ := os.ReadFile(t.eventFile()) // missing until the first event; checkLimit fails without events
 	for line := range strings.Lines(string(text)) {
 		if member, what, _ := strings.Cut(strings.TrimSpace(line), " "); sorts == nil || slices.Contains(sorts, what) {

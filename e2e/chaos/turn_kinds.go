@@ -80,7 +80,7 @@ func (s *scenario) drawTurns(r *rand.Rand, path []string, command ...string) {
 		at := moment{event: event, after: between(r, 0, one(r, []time.Duration{100, 500, 1500})*time.Millisecond)}
 		what, fault := s.drawTurnFault(r)
 		words = append(words, what+", "+at.String())
-		faults = append(faults, func(ctx context.Context, t *trial) error {
+		faults = append(faults, func(ctx context.Context, t *clusterRun) error {
 			if !at.await(ctx, t) {
 				return nil
 			}
@@ -108,7 +108,7 @@ func (s *scenario) drawTurnFault(r *rand.Rand) (what string, fault injector) {
 	case sort == 2 && s.turns.command != nil:
 		return "kill the CLI", killCLI
 	}
-	return fmt.Sprintf("kill %s for %s", w, length), func(ctx context.Context, t *trial) error {
+	return fmt.Sprintf("kill %s for %s", w, length), func(ctx context.Context, t *clusterRun) error {
 		m := w.find(ctx, t)
 		t.turns.kills[m.Name]++
 		return kill(moment{}, []int{t.net.of(m)}, true, length)(ctx, t)
@@ -116,7 +116,7 @@ func (s *scenario) drawTurnFault(r *rand.Rand) (what string, fault injector) {
 }
 
 // killCLI kills the command, if it is running.
-func killCLI(_ context.Context, t *trial) error {
+func killCLI(_ context.Context, t *clusterRun) error {
 	select {
 	case t.turns.killCLI <- struct{}{}:
 	default:
@@ -125,7 +125,7 @@ func killCLI(_ context.Context, t *trial) error {
 }
 
 // publishCatalog builds a catalog with a package for each hop, and adds it to the command.
-func publishCatalog(ctx context.Context, t *trial) error {
+func publishCatalog(ctx context.Context, t *clusterRun) error {
 	cli, key, err := t.artifacts.tools(ctx)
 	if err != nil {
 		return err

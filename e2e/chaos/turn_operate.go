@@ -34,7 +34,7 @@ func (s *turns) awaitFault() int {
 }
 
 // operate runs the scenario's command to its end while injecting faults.
-func (t *trial) operate(ctx context.Context) (outcome string, err error) {
+func (t *clusterRun) operate(ctx context.Context) (outcome string, err error) {
 	limit := time.Duration(len(t.turns.path)-1) * endTimeout
 	running, stop := context.WithTimeoutCause(ctx, limit, fmt.Errorf("the command did not succeed within %s", limit))
 	struck := make(chan error, 1)
@@ -52,7 +52,7 @@ func (t *trial) operate(ctx context.Context) (outcome string, err error) {
 
 // repeatCommand acts as the manual tells an operator to. It repeats an interrupted command for hops, which
 // resumes. A restart continues without its command, and is repeated only if it failed or never began.
-func (t *trial) repeatCommand(ctx context.Context) error {
+func (t *clusterRun) repeatCommand(ctx context.Context) error {
 	s, failed := t.turns, map[string]bool{}
 	resumes := slices.Equal(s.path, hopsPath)
 	for args := s.command; ; {
@@ -89,7 +89,7 @@ func (t *trial) repeatCommand(ctx context.Context) error {
 }
 
 // runCLI runs the CLI until it exits or an injector kills it.
-func (t *trial) runCLI(ctx context.Context, args []string) error {
+func (t *clusterRun) runCLI(ctx context.Context, args []string) error {
 	ctx, kill := context.WithCancel(ctx)
 	defer kill()
 	go func() {
@@ -106,7 +106,7 @@ func (t *trial) runCLI(ctx context.Context, args []string) error {
 
 // lastOperation returns the state of the last restart or upgrade, or "" if there is none. id tells one failure from
 // another.
-func (t *trial) lastOperation(ctx context.Context) (state, id string, err error) {
+func (t *clusterRun) lastOperation(ctx context.Context) (state, id string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	m := t.c.Members[t.via]

@@ -27,7 +27,7 @@ var turnSteps = []string{"claimed", "draining", "leaving", "probation", "done"}
 // watch polls a cluster. It keeps the last status, the steps seen, and each case in which the upgrade had
 // more members out than allowed.
 type watch struct {
-	t    *trial
+	t    *clusterRun
 	stop context.CancelFunc
 	done sync.WaitGroup
 
@@ -38,7 +38,7 @@ type watch struct {
 	left       map[string]bool // the "member attempt" pairs whose leaving was checked
 }
 
-func startWatch(ctx context.Context, t *trial) *watch {
+func startWatch(ctx context.Context, t *clusterRun) *watch {
 	w := &watch{t: t, steps: map[string]bool{}, left: map[string]bool{}}
 	ctx, w.stop = context.WithCancel(ctx)
 	for _, m := range t.c.Members {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
@@ -12,6 +13,68 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/model"
 )
+
+const estateSize = 6
+
+// estateClusters overlap each other and the voters, which are n1 to n3.
+var estateClusters = []lab.IdleCluster{
+	{Service: "app", Name: "a", Hosts: []string{"n1", "n4"}, Budget: 1},
+	{Service: "app", Name: "b", Hosts: []string{"n2", "n5"}, Budget: 1},
+	{Service: "app", Name: "c", Hosts: []string{"n3", "n6"}, Budget: 1},
+	{Service: "web", Name: "d", Hosts: []string{"n4", "n5", "n6"}, Budget: 2},
+}
+
+// estateRun is one of several runs that start at the same time. No two have the same kind and hosts.
+type estateRun struct {
+	kind  string // as in model.Run
+	hosts []string
+	bakes bool // on its first host
+}
+
+func (r estateRun) on() string { return strings.Join(r.hosts, ",") }
+
+// drawEstate draws a patch, one or two other runs, and one or two maintenances.
+func drawEstate(_ *artifacts, r *rand.Rand, _ int, s *scenario) {
+	shuffled := func() (names []string) {
+		for _, i := range r.Perm(estateSize) {
+			names = append(names, hostName(i))
+		}
+		return names
+	}
+	patched := shuffled()
+	h := &hostScenario{update: one(r, []update{restartsKV, needsReboot})}
+	h.together = []estateRun{{kind: "patch", hosts: patched[:2+r.IntN(2)], bakes: r.IntN(5) == 0}}
+	others := []estateRun{
+		{kind: "patch", hosts: patched[4:]},
+		{kind: "reboot", hosts: shuffled()[:1+r.IntN(2)]},
+		{kind: "service-restart", hosts: shuffled()[:2]},
+	}
+	for _, i := range r.Perm(len(others))[:1+r.IntN(2)] {
+		h.together = append(h.together, others[i])
+	}
+	var words []string
+	for _, run := range h.together {
+		words = append(words, run.kind+" "+run.on())
+	}
+	for _, i := range r.Perm(estateSize)[:1+r.IntN(2)] {
+		m := maintenance{host: i, stop: r.IntN(2) == 0, delay: between(r, 0, 3*time.Second), hold: between(r, 0, 2*time.Second)}
+		h.maintenances = append(h.maintenances, m)
+		words = append(words, "maintenance "+hostName(i))
+	}
+	gates := []string{"drain", "postinst", "entered", "undrain"}
+	if slices.ContainsFunc(h.together, h.reboots) {
+		gates = append(gates, "reboot")
+	}
+	s.hosts = h
+	s.what = fmt.Sprintf("%s: %s", strings.Join(words, " + "), h.drawFault(r, gates, nil, 1))
+}
+
+// estate reports whether the scenario has several runs, on the hosts of estateClusters.
+func (s hostScenario) estate() bool { return len(s.together) > 0 }
+
+func (s hostScenario) reboots(r estateRun) bool {
+	return r.kind == "reboot" || r.kind == "patch" && s.update == needsReboot
+}
 
 const runsPath = "/api/v3/runs"
 
@@ -38,28 +101,8 @@ func (s *hostSet) awaitEstate(ctx context.Context) error {
 	return errors.Join(s.api.AwaitClusters(ctx, "app", estateSize), s.api.AwaitClusters(ctx, "web", estateSize-size))
 }
 
-// playEstate is like play for several runs at once.
-func (t *hostTrial) playEstate(ctx context.Context) (outcome string, err error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, t.limit, fmt.Errorf("the run took longer than %s", t.limit))
-	defer cancel()
-	version := fmt.Sprintf("1.%d.0", t.n)
-	deb := lab.IdleDeb("app", version, map[update]string{needsReboot: lab.NeedsReboot}[t.update])
-	if err := errors.Join(t.apt.Publish(ctx, deb), t.ClearEvents()); err != nil {
-		return "not begun", err
-	}
-	t.countBoots()
-	outcome, err = t.operateWithFault(ctx)
-	if err == nil {
-		err = t.checkEstateEnd(ctx, version)
-	}
-	if !t.injected.Load() {
-		outcome += ", no fault"
-	}
-	return outcome, errors.Join(err, t.checkEstateEvents())
-}
-
 // runTogether completes all runs of the scenario.
-func (t *hostTrial) runTogether(ctx context.Context) (outcome string, err error) {
+func (t *hostRun) runTogether(ctx context.Context) (outcome string, err error) {
 	errs := make([]error, len(t.together))
 	var running sync.WaitGroup
 	for i, r := range t.together {
@@ -76,7 +119,7 @@ func (t *hostTrial) runTogether(ctx context.Context) (outcome string, err error)
 }
 
 // complete starts a run, and repeats it if the fault has made it fail.
-func (t *hostTrial) complete(ctx context.Context, r estateRun) error {
+func (t *hostRun) complete(ctx context.Context, r estateRun) error {
 	var run model.Run
 	for {
 		started, err := t.startAgain(ctx, r, run)
@@ -98,7 +141,7 @@ func (t *hostTrial) complete(ctx context.Context, r estateRun) error {
 
 // startAgain resumes the failed run if it is still open, and otherwise starts a new one. It repeats the request until the
 // list of runs shows its effect, since a request without an answer may have been applied.
-func (t *hostTrial) startAgain(ctx context.Context, r estateRun, failed model.Run) (started model.Run, err error) {
+func (t *hostRun) startAgain(ctx context.Context, r estateRun, failed model.Run) (started model.Run, err error) {
 	var starts map[string]int // by ID, before the first request
 	err = lab.Until(ctx, "the "+r.kind+" of "+r.on()+" to start", func() (bool, error) {
 		all, err := t.listRuns(ctx)
@@ -151,12 +194,12 @@ func (r estateRun) ignoreFailure() string {
 	return `"ignore":["unhealthy"]`
 }
 
-func (t *hostTrial) listRuns(ctx context.Context) ([]model.Run, error) {
+func (t *hostRun) listRuns(ctx context.Context) ([]model.Run, error) {
 	return lab.AskHosts[[]model.Run](ctx, t.api, runsPath+"?consistent=true")
 }
 
 // awaitEnd waits until a run has ended or failed, or is blocked without saying why.
-func (t *hostTrial) awaitEnd(ctx context.Context, run model.Run) (model.Run, error) {
+func (t *hostRun) awaitEnd(ctx context.Context, run model.Run) (model.Run, error) {
 	err := lab.Until(ctx, "the "+run.Kind+" "+run.ID+" to end", func() (bool, error) {
 		sleep(ctx, 3*lab.LookEvery) // poll slowly, because the hosts need the CPU
 		now, err := lab.AskHosts[model.Run](ctx, t.api, runsPath+"/"+run.ID+"?consistent=true")
@@ -174,7 +217,7 @@ func (t *hostTrial) awaitEnd(ctx context.Context, run model.Run) (model.Run, err
 }
 
 // pauseOne pauses the newest run that is working, if there is one.
-func (t *hostTrial) pauseOne(ctx context.Context, via *lab.Host) error {
+func (t *hostRun) pauseOne(ctx context.Context, via *lab.Host) error {
 	var all []model.Run
 	err := lab.Until(ctx, "the list of runs", func() (_ bool, err error) {
 		all, err = t.listRuns(ctx)
@@ -189,7 +232,7 @@ func (t *hostTrial) pauseOne(ctx context.Context, via *lab.Host) error {
 }
 
 // describeRuns returns the transcripts of the newest runs.
-func (t *hostTrial) describeRuns(ctx context.Context) string {
+func (t *hostRun) describeRuns(ctx context.Context) string {
 	all, err := t.listRuns(ctx)
 	text := fmt.Sprintf("(error: %v)\n", err)
 	for _, run := range all[:min(len(all), len(t.together)+1)] {

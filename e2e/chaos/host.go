@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,14 +12,16 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// hostTrial is one run on hosts.
-type hostTrial struct {
+// hostRun is the subject of patches, reboots and maintenances: a set of hosts, and its fault.
+type hostRun struct {
 	hostScenario
 	*hostSet
 	artifacts *artifacts
 	journal   journal
 	n         int
 	limit     time.Duration
+	excess    int           // see installEstate
+	clients   []*lab.KVLoad // one for each host; an estate has none
 
 	boots      []int         // the number of boots of each host at the start, plus the boots that the fault caused
 	started    chan struct{} // closed when the first operation has begun
@@ -33,77 +33,72 @@ type hostTrial struct {
 	repeats    atomic.Int32  // how many of several runs have failed
 }
 
-// tryHosts executes a run on a set of hosts. It boots the set if needed, and discards it after a violation.
-func (o options) tryHosts(ctx context.Context, a *artifacts, set *hostSet, s hostScenario, r result) result {
-	t := &hostTrial{hostScenario: s, hostSet: set, artifacts: a, n: r.n, limit: o.hostLimit,
+func (o options) newHostRun(a *artifacts, s hostScenario, set *hostSet, n int) *hostRun {
+	t := &hostRun{hostScenario: s, hostSet: set, artifacts: a, n: n, limit: o.hostLimit, excess: o.excess,
 		started: make(chan struct{}), healed: make(chan struct{})}
 	t.begin = sync.OnceFunc(func() { close(t.started) })
-	err := set.boot(ctx, a, s.estate(), o.excess)
-	began := time.Now()
-	switch {
-	case err != nil:
-		r.outcome = "not begun"
-	case s.estate():
-		r.outcome, err = t.playEstate(ctx)
-	default:
-		r.outcome, r.requests, err = t.play(ctx)
-	}
-	r.took = time.Since(began)
-	if set.Network != nil && (err != nil || o.all) {
-		r.logs = o.logDir(r.n)
-		err = errors.Join(err, t.keepLogs(r.logs))
-	}
-	if set.runs++; err != nil || set.runs == runsPerSet && !s.estate() {
-		err = errors.Join(err, set.close())
-	}
-	if err != nil {
-		r.violations = []string{err.Error()}
-	}
-	return r
+	return t
 }
 
-// play executes a run while a client writes through each host. It also returns the number of acknowledged writes.
-func (t *hostTrial) play(ctx context.Context) (outcome string, writes int, err error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, t.limit, fmt.Errorf("the run took longer than %s", t.limit))
-	defer cancel()
-	err = t.Each(ctx, fmt.Sprint("theseus host enable --undo=", t.undo))
-	if err == nil && t.update != "" {
-		err = t.publish(ctx, t.artifacts, t.update, fmt.Sprintf("1.%d.0", t.n))
-	}
-	if err = errors.Join(err, t.ClearEvents()); err != nil {
-		return "not begun", 0, err
-	}
-	var clients []*lab.KVLoad
-	for _, h := range t.KV().Hosts {
-		clients = append(clients, (&lab.KV{Hosts: []*lab.KVHost{h}}).StartLoad(ctx, size*pace))
+// version is that of the run's update.
+func (t *hostRun) version() string { return fmt.Sprintf("1.%d.0", t.n) }
+
+func (t *hostRun) build(ctx context.Context) (time.Duration, error) {
+	return t.limit, t.boot(ctx, t.artifacts, t.estate(), t.excess)
+}
+
+func (t *hostRun) setUp(ctx context.Context) error {
+	if err := t.offerUpdate(ctx); err != nil {
+		return err
 	}
 	t.countBoots()
+	if err := t.ClearEvents(); err != nil || t.estate() {
+		return err
+	}
+	for _, h := range t.KV().Hosts {
+		t.clients = append(t.clients, (&lab.KV{Hosts: []*lab.KVHost{h}}).StartLoad(ctx, size*pace))
+	}
+	return nil
+}
+
+func (t *hostRun) offerUpdate(ctx context.Context) error {
+	if t.estate() {
+		return t.apt.Publish(ctx, lab.IdleDeb("app", t.version(), map[update]string{needsReboot: lab.NeedsReboot}[t.update]))
+	}
+	if err := t.Each(ctx, fmt.Sprint("theseus host enable --undo=", t.undo)); err != nil || t.update == "" {
+		return err
+	}
+	return t.publish(ctx, t.artifacts, t.update, t.version())
+}
+
+func (t *hostRun) play(ctx context.Context) (outcome string, err error) {
 	outcome, err = t.operateWithFault(ctx)
-	if err == nil && outcome == string(model.OutcomeFailed) {
+	if err == nil && outcome == string(model.OutcomeFailed) { // the runs of an estate have been repeated already
 		if err = t.retry(ctx); err == nil {
 			outcome += ", then completed"
 		}
 	}
-	if err == nil {
-		err = t.checkEnd(ctx)
-	}
-	for _, c := range clients {
-		c.Stop()
-		if writes += c.Acknowledged; err == nil {
-			err = c.Lost(ctx)
-		}
-	}
-	if err == nil && writes == 0 {
-		err = errors.New("kv acknowledged no write")
-	}
 	if !t.injected.Load() {
 		outcome += ", no fault"
 	}
-	return outcome, writes, errors.Join(err, t.checkEvents())
+	return outcome, err
+}
+
+// cleanUp discards the hosts after a violation, and otherwise leaves them to the next run.
+func (t *hostRun) cleanUp(r result) (err error) {
+	if t.Network != nil && r.logs != "" {
+		err = t.keepLogs(r.logs)
+	}
+	t.runs++
+	worn := t.runs == runsPerSet && !t.estate()
+	if err != nil || len(r.violations) > 0 || worn {
+		err = errors.Join(err, t.close())
+	}
+	return err
 }
 
 // operateWithFault runs the operations to their end, injects the fault meanwhile, and removes it.
-func (t *hostTrial) operateWithFault(ctx context.Context) (outcome string, err error) {
+func (t *hostRun) operateWithFault(ctx context.Context) (outcome string, err error) {
 	if t.gate != "" && t.turn == 0 && !t.undo {
 		if err := t.CloseGate(t.gate); err != nil {
 			return "not begun", err
@@ -137,7 +132,7 @@ func (t *hostTrial) operateWithFault(ctx context.Context) (outcome string, err e
 }
 
 // retry repeats a failed patch or reboot without a fault. A good update replaces a broken one.
-func (t *hostTrial) retry(ctx context.Context) error {
+func (t *hostRun) retry(ctx context.Context) error {
 	if t.update == breaksKV {
 		if err := errors.Join(t.checkContained(ctx), t.publish(ctx, t.artifacts, restartsKV, fmt.Sprintf("1.%d.1", t.n))); err != nil {
 			return err
@@ -156,7 +151,7 @@ func (t *hostTrial) retry(ctx context.Context) error {
 	return err
 }
 
-func (t *hostTrial) countBoots() {
+func (t *hostRun) countBoots() {
 	t.boots = nil
 	for _, h := range t.Hosts {
 		t.boots = append(t.boots, h.Boots())
@@ -164,7 +159,7 @@ func (t *hostTrial) countBoots() {
 }
 
 // keepLogs writes the harness's notes, the events, the status of the last runs, and the journals of the hosts to dir.
-func (t *hostTrial) keepLogs(dir string) error {
+func (t *hostRun) keepLogs(dir string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	events, err := t.Events()
@@ -176,9 +171,5 @@ func (t *hostTrial) keepLogs(dir string) error {
 		out, err := h.Run(ctx, "journalctl --merge --output short-precise --lines 3000; cat /var/lib/theseus-patch/current/install.log || true")
 		files[h.Name+".log"] = fmt.Sprintf("%s\n(error: %.200v)\n", out, err)
 	}
-	err = os.MkdirAll(dir, 0o755)
-	for name, text := range files {
-		err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
-	}
-	return err
+	return writeLogs(dir, files)
 }
