@@ -665,6 +665,7 @@ components:
         Detail: {type: string, description: "its obstacle, its wait or its result, for display"}
         Done: {type: integer, description: how many of its hosts have nothing left to do}
         By: {type: string}
+        Undone: {type: boolean, description: "it has failed, and each failed turn was taken back; the hosts that were done keep their changes"}
         Starts: {type: integer, description: more than 1 if it was repeated}
         Started: {type: string, format: date-time}
         Ended: {type: string, format: date-time}

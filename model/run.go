@@ -17,6 +17,8 @@ type Run struct {
 	Starts  int    // more than 1 if it was repeated
 	Started string `json:",omitempty"` // RFC 3339
 	Ended   string `json:",omitempty"`
+	// Undone is set if the run has failed, and each failed turn was taken back. The hosts that were done keep their changes.
+	Undone bool `json:",omitempty"`
 	// Selection holds those of the options on, parallel, apart, first and bake that are set.
 	Selection map[string]string `json:",omitempty"`
 }

@@ -48,6 +48,8 @@ func runOf(up *model.Upgrade, members map[string]model.Member) model.Run {
 		}
 	}
 	natural.Sort(r.Hosts)
+	broken := func(row model.Progress) bool { return row.Step == model.StepFailed && !kind.Of(up).Recovered(row) }
+	r.Undone = up.Phase == model.PhaseFailed && dispatch.Halted(up) && len(up.Lost) == 0 && !slices.ContainsFunc(up.Members, broken)
 	return r
 }
 

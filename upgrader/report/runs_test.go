@@ -69,3 +69,17 @@ func TestFailureBehindNewerRun(t *testing.T) {
 		t.Errorf("with a silent leader: %+v", got)
 	}
 }
+
+func TestRuns_Undone(t *testing.T) {
+	for result, want := range map[model.UndoResult]bool{model.Undone: true, model.UndoFailed: false, "": false} {
+		p := estate(time.Now())
+		p.Upgrade.Phase = model.PhaseFailed
+		for i, result := range []model.UndoResult{model.Undone, result} {
+			p.Upgrade.Members[i].Step = model.StepFailed
+			p.Upgrade.Members[i].Host = &model.HostWork{Undo: &model.HostUndo{Result: result}}
+		}
+		if got := Runs(p, nil)[0]; got.Undone != want || got.State != "failed" {
+			t.Errorf("%q: got %+v", result, got)
+		}
+	}
+}

@@ -35,7 +35,7 @@ func (s *scene) members(now time.Time, room int) []line {
 		if hasTurn(n) && usual > took {
 			left = formatDuration(usual - took)
 		}
-		rows = append(rows, []string{n.Name, bar(n), step(n), model.VersionLabel(n.Version, n.DebVersion),
+		rows = append(rows, []string{n.Name, bar(n), cmp.Or(s.words.Step[n.Name], step(n)), model.VersionLabel(n.Version, n.DebVersion),
 			s.words.Work[n.Name], durationOrEmpty(took), left, outOfService(n)})
 		colours = append(colours, s.colourOf(n))
 	}

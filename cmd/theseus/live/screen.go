@@ -44,9 +44,9 @@ func (s *Screen) tick() {
 
 // Wording holds the texts in which a kind of run differs from an upgrade. Each is optional.
 type Wording struct {
-	Title  string
-	Member string            // the heading of the first column
-	Work   map[string]string // by the name of the member
+	Title      string
+	Member     string            // the heading of the first column
+	Step, Work map[string]string // by the name of the member
 }
 
 // See shows a state, its new transcript lines and further facts.

@@ -3,6 +3,7 @@ package hosts
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"math"
 	"regexp"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
+	"github.com/theseusd/theseus/cmd/theseus/live"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
@@ -147,4 +149,24 @@ func TestUndoingHost_SaysWhy(t *testing.T) {
 	for _, rows := range []table.Rows{runs.WhyTable, runs.StatusTable} {
 		wantScreen(t, rendered(t, "table", rows, runProfile{u}), cause)
 	}
+}
+
+func undonePatch() client.Upgrade {
+	u := failedPatch()
+	work := *u.Nodes[1].Host
+	work.Undo = &model.HostUndo{Result: model.Undone}
+	u.Nodes[1].Host = &work
+	return u
+}
+
+func TestUndonePatch_SaysSo(t *testing.T) {
+	u := undonePatch()
+	var out strings.Builder
+	screen := live.Open(io.Discard, false, func() (int, int) { return 100, 24 })
+	screen.See(u, view{u}.Live().Wording, nil, nil)
+	screen.Close(&out)
+	wantScreen(t, out.String(), "failed and undone")
+	wantScreen(t, hostCounts(u), "1 done, 1 failed and undone, 1 without a turn")
+	list := json.RawMessage(`[{"Status":"failed","State":"failed","Open":true,"Undone":true},{"Status":"failed","State":"failed"}]`)
+	wantScreen(t, rendered(t, "table", runs.ListTable, list), "failed, undone (open)", "undone")
 }

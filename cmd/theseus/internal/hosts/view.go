@@ -111,6 +111,14 @@ func hostRunSummary(w io.Writer, u client.Upgrade) (said string) {
 	return strings.Join(append(causes, u.FinalState, wait.Why), "\n")
 }
 
+// stepWord names a host's step, and tells an undone turn from other failures.
+func stepWord(n client.Node) string {
+	if model.Step(n.Step) == model.StepFailed && hostrun.UndoResult(n.Host) == model.Undone {
+		return "failed and undone"
+	}
+	return kind.StepWord(n.Step, n.Host)
+}
+
 // hostCounts says how far a run has come, as in "1 done, 1 failed, 1 waiting".
 func hostCounts(u client.Upgrade) string {
 	hosts := map[string]int{}
@@ -118,7 +126,7 @@ func hostCounts(u client.Upgrade) string {
 		if u.Over() && model.Step(n.Step) == model.StepWaiting {
 			hosts["without a turn"]++
 		} else {
-			hosts[kind.StepWord(n.Step, n.Host)]++
+			hosts[stepWord(n)]++
 		}
 	}
 	var counts []string
@@ -146,9 +154,10 @@ func ownReboot(u client.Upgrade) (row client.Node, found bool) {
 // Live announces the reboot of this command's host, which may close the terminal before the command can say anything.
 func (v view) Live() runs.Live {
 	u := v.run
-	words := live.Wording{Title: u.Hosts.Title(), Member: "HOST", Work: map[string]string{}}
+	words := live.Wording{Title: u.Hosts.Title(), Member: "HOST", Step: map[string]string{}, Work: map[string]string{}}
 	for _, n := range u.Nodes {
 		if n.Host != nil {
+			words.Step[n.Name] = stepWord(n)
 			words.Work[n.Name] = hostrun.Describe(*n.Host)
 		}
 	}

@@ -51,6 +51,9 @@ func ListTable(w io.Writer, raw json.RawMessage) error {
 	var rows [][]string
 	for _, r := range all {
 		state := string(r.State)
+		if r.Undone {
+			state += ", undone"
+		}
 		if r.Open && r.Status == "failed" {
 			state += " (open)"
 		}
