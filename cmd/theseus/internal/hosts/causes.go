@@ -60,7 +60,7 @@ func withoutCauses(line string, causes []string) string {
 // error, unless an open turn delays that and no live screen shows the cause meanwhile.
 func (v view) Line(line string, onScreen bool) string {
 	u := v.run
-	if onScreen || runs.NamesAt(u, model.StepClaimed, model.StepDraining, model.StepLeaving, model.StepProbation) == "" {
+	if onScreen || !v.inTurn() {
 		line = withoutCauses(line, append(causesOf(u), u.FinalState))
 	}
 	return table.Abridged(line)
@@ -79,14 +79,22 @@ func (v view) OtherIssues(issues []string) []string {
 	})
 }
 
-// Failure counts a run as undone if every failed turn was.
 func (v view) Failure() *runs.Failed {
 	e := runs.NewFailed(v.run)
 	e.Remedy = "hosts: " + hostCounts(v.run) + "; " + e.Remedy + "; `" + runs.CommandFor(v.run, "status") + " -o wide` has the details"
 	e.Long = true
 	e.UndoFailed = e.UndoFailed || v.undoEnded(model.UndoFailed)
-	e.Undone = v.undoEnded(model.Undone) && !v.undoEnded("") && !e.UndoFailed
+	e.Undone = v.undone()
 	return e
+}
+
+// undone reports whether a turn has failed, and each such turn was undone.
+func (v view) undone() bool {
+	return v.undoEnded(model.Undone) && !v.undoEnded("") && !v.undoEnded(model.UndoFailed)
+}
+
+func (v view) inTurn() bool {
+	return runs.NamesAt(v.run, model.StepClaimed, model.StepDraining, model.StepLeaving, model.StepProbation) != ""
 }
 
 // undoEnded reports whether the undo of a failed host has this result.

@@ -170,3 +170,13 @@ func TestUndonePatch_SaysSo(t *testing.T) {
 	list := json.RawMessage(`[{"Status":"failed","State":"failed","Open":true,"Undone":true},{"Status":"failed","State":"failed"}]`)
 	wantScreen(t, rendered(t, "table", runs.ListTable, list), "failed, undone (open)", "undone")
 }
+
+func TestWhy_WaitsOnlyForRepair(t *testing.T) {
+	for waits, u := range map[bool]client.Upgrade{true: failedPatch(), false: undonePatch()} {
+		text := rendered(t, "table", runs.WhyTable, runProfile{u})
+		wantScreen(t, text, "run resume "+shortID)
+		if strings.Contains(text, "the operator") != waits {
+			t.Errorf("want a wait for the operator: %t\n%s", waits, text)
+		}
+	}
+}

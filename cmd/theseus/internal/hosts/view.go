@@ -31,7 +31,8 @@ func init() {
 type view struct{ run client.Upgrade }
 
 func (v view) Traits() runs.Traits {
-	return runs.Traits{Noun: v.run.Hosts.Noun(), Title: v.run.Hosts.Title()}
+	settled := v.run.Status == "failed" && v.undone() && !v.inTurn()
+	return runs.Traits{Noun: v.run.Hosts.Noun(), Title: v.run.Hosts.Title(), Settled: settled}
 }
 
 func (view) WritePast(w io.Writer, p runs.HistoryEntry) {
@@ -99,8 +100,10 @@ func hostRunSummary(w io.Writer, u client.Upgrade) (said string) {
 		table.Optional(w, "outcome", runs.Outcome(u.Outcome, u.AskedBy))
 	}
 	table.Optional(w, "expected end", u.ExpectedEnd)
-	table.Brief(w, "waiting for", runs.Awaited(wait))
-	table.Optional(w, "since", runs.RelativeTime(wait.Since))
+	if !(view{u}).Traits().Settled {
+		table.Brief(w, "waiting for", runs.Awaited(wait))
+		table.Optional(w, "since", runs.RelativeTime(wait.Since))
+	}
 	if wait.Until != "" {
 		table.Brief(w, "until", runs.RelativeTime(wait.Until)+"; then "+wait.Then)
 	}

@@ -243,7 +243,8 @@ func (o *overview) print(w io.Writer) {
 		table.Row(w, "upgrade", "none")
 	} else {
 		noun, what := "upgrade", strings.TrimSpace(u.Service+" to "+u.label)
-		if t := runs.ViewOf(o.run).Traits(); !t.Versioned {
+		t := runs.ViewOf(o.run).Traits()
+		if !t.Versioned {
 			noun = "run"
 			what = t.Title
 		}
@@ -255,7 +256,9 @@ func (o *overview) print(w io.Writer) {
 			}
 			table.Said(w, label, u.Doing)
 		}
-		table.Said(w, "waits for", u.Waits)
+		if !t.Settled {
+			table.Said(w, "waits for", u.Waits)
+		}
 		table.Said(w, "you can", u.Choices...)
 	}
 	for _, r := range o.Runs {

@@ -41,6 +41,7 @@ type Traits struct {
 	Title     string // without an article, such as "restart of etcd"
 	Upgrade   bool   // `theseus system upgrade` steers it, and may roll it back
 	Versioned bool   // it has one version for all members
+	Settled   bool   // it has failed, but leaves nothing that an operator has to do
 }
 
 // Live holds the optional texts of a run in progress.
