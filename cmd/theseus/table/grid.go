@@ -6,15 +6,13 @@ import (
 	"strings"
 )
 
-// narrowest is the width below which a column is not folded.
+// narrowest is the width below which CutLast does not shorten a cell.
 const narrowest = 20
 
 // Grid writes a table whose head is as for Head. If it is too wide, the cells of its widest columns take several lines.
 func Grid(w io.Writer, head []string, rows [][]string) {
 	widths := columnWidths(w, head, rows)
-	for spanOf(widths) > Width(w) && slices.Max(widths) > narrowest {
-		widths[slices.Index(widths, slices.Max(widths))]--
-	}
+	narrow(widths, head, rows, Width(w))
 	Head(w, slices.Clone(head)...)
 	for _, row := range rows {
 		lines := [][]string{slices.Clone(row)}
@@ -32,6 +30,31 @@ func Grid(w io.Writer, head []string, rows [][]string) {
 		for _, line := range lines {
 			Row(w, line...)
 		}
+	}
+}
+
+// narrow reduces the widest columns until the table fits. A column keeps room for its heading and its longest word.
+func narrow(widths []int, head []string, rows [][]string, room int) {
+	least := make([]int, len(widths))
+	for i, heading := range head {
+		least[i] = len(heading)
+		for _, row := range rows {
+			for word := range strings.FieldsSeq(row[i]) {
+				least[i] = max(least[i], len(word))
+			}
+		}
+	}
+	for spanOf(widths) > room {
+		var widest, most int
+		for i, width := range widths {
+			if width > max(least[i], most) {
+				widest, most = i, width
+			}
+		}
+		if most == 0 {
+			return
+		}
+		widths[widest]--
 	}
 }
 

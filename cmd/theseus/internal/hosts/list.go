@@ -83,6 +83,7 @@ func age(stamp string) string {
 }
 
 func hostListTable(w io.Writer, all []model.Host) {
+	table.Page(w)
 	var notes []string
 	hostsOf := map[string][]string{} // by note
 	labelled := slices.ContainsFunc(all, func(h model.Host) bool { return len(h.Labels) > 0 })
@@ -110,7 +111,7 @@ func hostListTable(w io.Writer, all []model.Host) {
 		table.Row(w, "")
 	}
 	for _, note := range notes {
-		table.Said(w, "note", strings.Join(hostsOf[note], ", ")+": "+note)
+		table.Brief(w, "note", strings.Join(hostsOf[note], ", ")+": "+note)
 	}
 }
 

@@ -180,3 +180,15 @@ func TestWhy_WaitsOnlyForRepair(t *testing.T) {
 		}
 	}
 }
+
+func TestHostList_FitsPage(t *testing.T) {
+	h := model.Host{Name: "n1", Labels: model.Labels{"env": "production", "role": "db"}, Leads: []string{"etcd", "theseus"}, State: "had no turn"}
+	h.Updates = 90
+	h.SecurityUpdates = 30
+	h.NeedsReboot = model.NeedYes
+	h.RebootReason = "kernel 6.1.0-40-cloud-amd64"
+	h.Undo = &model.UndoStatus{Packages: serverWork().Packages, Patched: "2026-01-02T03:04:05Z"}
+	h.Stale = map[string]string{"cron.service": "libc6"}
+	text := rendered(t, "table", table.Of(hostListTable), []model.Host{h})
+	wantScreen(t, text, "role=db", "6.1.0-40-cloud-amd64", "2026-01-02", "`theseus host patch --restart-others`")
+}
