@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -25,25 +26,10 @@ func checkSpelling(body map[string]json.RawMessage) error {
 	}
 	for _, key := range unknown {
 		for _, field := range missing {
-			if resembles(strings.ToLower(strings.TrimSpace(key)), strings.ToLower(field)) {
+			if natural.Resembles(strings.ToLower(strings.TrimSpace(key)), strings.ToLower(field)) {
 				return model.Problemf(model.Malformed, "read the body as JSON: unknown field %.64q: did you mean %q? Nothing was changed", key, field)
 			}
 		}
 	}
 	return nil
-}
-
-// resembles reports whether key has the first four letters of field, or differs from it by one
-// wrong, missing or extra letter, or by two swapped letters.
-func resembles(key, field string) bool {
-	same := 0
-	for same < min(len(key), len(field)) && key[same] == field[same] {
-		same++
-	}
-	key, field = key[same:], field[same:]
-	for key != "" && field != "" && key[len(key)-1] == field[len(field)-1] {
-		key, field = key[:len(key)-1], field[:len(field)-1]
-	}
-	swapped := len(key) == 2 && len(field) == 2 && key[0] == field[1] && key[1] == field[0]
-	return same >= 4 || len(key) <= 1 && len(field) <= 1 || swapped
 }

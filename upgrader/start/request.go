@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/internal/text/window"
@@ -189,8 +190,8 @@ func (r Body) parseSafety(o *model.Options) error {
 		return model.Problemf(model.Malformed, "run option onFailure: %q is neither \"halt\" nor \"rollback\"", r.OnFailure)
 	}
 	for _, name := range r.Ignore {
-		if names := preflight.Ignorable(); !slices.Contains(names, name) {
-			return model.Problemf(model.Refused, "run option ignore: there is no finding %q that may be ignored; valid names are %s", name, strings.Join(names, ", "))
+		if !slices.Contains(preflight.Ignorable(), name) {
+			return refuseIgnore(name)
 		}
 		if !slices.Contains(o.Ignore, name) {
 			o.Ignore = append(o.Ignore, name)
@@ -276,3 +277,14 @@ func duration(field string, text *string, minimum time.Duration, into *time.Dura
 
 // DefaultSoak is the default time from finished to completed.
 const DefaultSoak = 30 * time.Minute
+
+// refuseIgnore returns the error for a name that is not that of a soft finding.
+func refuseIgnore(name string) error {
+	hint := "valid"
+	near := slices.DeleteFunc(preflight.Ignorable(), func(valid string) bool { return !natural.Resembles(strings.ToLower(name), valid) })
+	if len(near) > 0 {
+		hint = "did you mean " + strings.Join(near, " or ") + "? The valid"
+	}
+	return model.Problemf(model.Refused, "run option ignore: there is no finding %q that may be ignored; %s names are %s",
+		name, hint, strings.Join(preflight.Ignorable(), ", "))
+}

@@ -160,3 +160,14 @@ func TestNote_MentionsForce(t *testing.T) {
 		}
 	}
 }
+
+func TestIgnore_SuggestsName(t *testing.T) {
+	for name, want := range map[string]string{
+		"unhelthy": "did you mean unhealthy?", "Failed_Update": "did you mean failed-update?", "weather": "ignored; valid names are",
+	} {
+		_, err := Parse([]byte(`{"ignore":["`+name+`"]}`), time.Now())
+		if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", name, err, want)
+		}
+	}
+}
