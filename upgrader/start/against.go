@@ -157,12 +157,22 @@ func excluded(p ledger.Picture, names []string) (ids []string, found []model.Fin
 	for _, text := range names {
 		m, known := p.Named(text)
 		if !known {
-			found = append(found, preflight.Hard(preflight.Options, fmt.Sprintf("run option exclude: there is no member %q", text), "`theseus system ha peers` lists the members"))
+			noun, list := partsOf(p)
+			found = append(found, preflight.Hard(preflight.Options, fmt.Sprintf("run option exclude: there is no %s %q", noun, text),
+				"`"+list+"` lists the "+noun+"s"))
 		} else if !slices.Contains(ids, m.ID) {
 			ids = append(ids, m.ID)
 		}
 	}
 	return ids, found
+}
+
+// partsOf returns the word for one participant of p's run, and the command that lists them.
+func partsOf(p ledger.Picture) (noun, list string) {
+	if kind.Of(p.Upgrade).TakesHost {
+		return "host", "theseus host list"
+	}
+	return "member", "theseus system ha peers"
 }
 
 // checkQuorum returns a finding if the exclusions leave too few voters.
@@ -176,6 +186,7 @@ func checkQuorum(p ledger.Picture, voters, exclude []string) []model.Finding {
 	if len(exclude) == 0 || len(voters) == 0 || left >= quorum {
 		return nil
 	}
+	noun, _ := partsOf(p)
 	return []model.Finding{preflight.Hard(preflight.Options, fmt.Sprintf("run option exclude: without %s, only %d of %d voters are left, but a quorum needs %d",
-		strings.Join(report.Names(p, exclude), ", "), left, len(voters), quorum), "exclude fewer members")}
+		strings.Join(report.Names(p, exclude), ", "), left, len(voters), quorum), "exclude fewer "+noun+"s")}
 }

@@ -1,6 +1,7 @@
 package start
 
 import (
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -168,6 +169,18 @@ func TestIgnore_SuggestsName(t *testing.T) {
 		_, err := Parse([]byte(`{"ignore":["`+name+`"]}`), time.Now())
 		if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", name, err, want)
+		}
+	}
+}
+
+func TestExclude_NamesHosts(t *testing.T) {
+	p := fourMembers()
+	p.Upgrade.Archive.Hosts = &model.HostRun{Patch: true}
+	ids, found := excluded(p, []string{"n9", "n2", "n3"})
+	text := fmt.Sprint(found, checkQuorum(p, []string{"id1", "id2", "id3"}, ids))
+	for _, want := range []string{`there is no host "n9"`, "`theseus host list`", "exclude fewer hosts"} {
+		if !strings.Contains(text, want) || strings.Contains(text, "member") {
+			t.Errorf("got %s, want %q and no member", text, want)
 		}
 	}
 }

@@ -115,6 +115,8 @@ func hostRunFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, err
 	f.Lookup("deadline").Usage = "time limit for the downloads, and for each time that a host has to wait"
 	f.Lookup("probation").Usage = "how long each host must stay healthy before the next one starts"
 	f.Lookup("health-wait").Usage = "how long a host's services may take to become healthy (default: the longest timeout of their manifests)"
+	f.Lookup("exclude").Usage = "leave this host out, by name or id (repeatable; empty: none)"
+	f.Lookup("hold-after").Usage = "pause after this number of hosts"
 	f.Lookup("ignore").Usage = "accept this soft finding, by `NAME` (repeatable); --dry-run shows them"
 	f.Lookup("window").Usage = strings.Replace(f.Lookup("window").Usage, "members may be upgraded", "turns may begin", 1)
 	f.Lookup("on").Usage = "only the `HOSTS` with these labels or names, such as env=staging or n1,n2"
