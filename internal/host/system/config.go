@@ -145,10 +145,15 @@ func parseCommand(value *yaml.Node, advice string) (string, error) {
 }
 
 func parseSwitch(value *yaml.Node) (on bool, err error) {
-	if value.Decode(&on) != nil {
+	switch {
+	case value.Decode(&on) == nil:
+		return on, nil
+	case value.Kind != yaml.ScalarNode:
+		return false, errors.New("expected true or false")
+	case value.Style != 0 && switchWord.MatchString(value.Value):
 		return false, errors.New("expected true or false, without quotes")
 	}
-	return on, nil
+	return false, fmt.Errorf("expected true or false, not %.64q", value.Value)
 }
 
 // parseList reads a list, or a single item. expected describes a valid item.

@@ -43,6 +43,8 @@ func TestParseConfig_Mistakes(t *testing.T) {
 		"before: ! grep -q x y":     `a leading "!" as a tag`,
 		"ignore: /a, /b":            "is not a unit or a mount point",
 		"kernel-pinned: 6.1.0":      "expected true or false",
+		"undo: ture":                `expected true or false, not "ture"`,
+		`undo: "true"`:              "expected true or false, without quotes",
 		"- grafana":                 "line 1: expected fields",
 		"package-manager: zypper":   "expected apt or dnf",
 		"exclude:\n\t- grafana\n":   "line 2",
