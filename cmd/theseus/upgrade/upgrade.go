@@ -25,7 +25,8 @@ import (
 // Command returns `theseus system upgrade`.
 func Command(a *cli.App) *cobra.Command {
 	c := cli.Group("upgrade FILE", "Stage a package, start the upgrade and follow it to the end",
-		stageCommand(a), startCommand(a), statusCommand(a), runs.ProgressCommand(a), whyCommand(a), packageCommand(a), planCommand(a), checkCommand(a), verifyUpgradeCommand(a), pauseCommand(a), resumeCommand(a),
+		stageCommand(a), startCommand(a), statusCommand(a), runs.ProgressCommand(a), whyCommand(a), packageCommand(a), planCommand(a),
+		checkCommand(a), verifyUpgradeCommand(a), pauseCommand(a), resumeCommand(a),
 		rollbackCommand(a), completeCommand(a),
 		cancelCommand(a), unstageCommand(a), runs.HistoryCommand(a), runs.ReceiptCommand(a))
 	c.Long = c.Short + `.

@@ -81,8 +81,8 @@ func showReport(a *cli.App, c *cobra.Command, o client.ReportOptions) error {
 func reportTable(w io.Writer, r model.HostReport) {
 	var rows [][]string
 	for _, h := range r.Hosts {
-		rows = append(rows, []string{h.Name, string(h.State), hostreport.Open(h), table.OrDash(hostreport.Oldest(h)), strconv.Itoa(len(h.Changes)),
-			table.OrDash(hostreport.Minute(h.Recorded)), table.OrDash(strings.Join(h.Why, "; "))})
+		rows = append(rows, []string{h.Name, string(h.State), hostreport.Open(h), table.OrDash(hostreport.Oldest(h)),
+			strconv.Itoa(len(h.Changes)), table.OrDash(hostreport.Minute(h.Recorded)), table.OrDash(strings.Join(h.Why, "; "))})
 	}
 	table.Grid(w, []string{"HOST", "STATE", "PENDING", "OLDEST (DAYS)", "ENTRIES", "RECORDED SINCE", "REMARKS"}, rows)
 	for _, h := range r.Hosts {

@@ -182,7 +182,8 @@ func TestWhy_WaitsOnlyForRepair(t *testing.T) {
 }
 
 func TestHostList_FitsPage(t *testing.T) {
-	h := model.Host{Name: "n1", Labels: model.Labels{"env": "production", "role": "db"}, Leads: []string{"etcd", "theseus"}, State: "had no turn"}
+	h := model.Host{Name: "n1", Labels: model.Labels{"env": "production", "role": "db"}, Leads: []string{"etcd", "theseus"},
+		State: "had no turn"}
 	h.Updates = 90
 	h.SecurityUpdates = 30
 	h.NeedsReboot = model.NeedYes

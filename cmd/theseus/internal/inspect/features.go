@@ -25,5 +25,6 @@ func featuresTable(w io.Writer, all []model.Feature) {
 
 // InfoCommand returns `theseus info`.
 func InfoCommand(a *cli.App) *cobra.Command {
-	return cli.Group("info", "Inspect the member at the endpoint", a.Reader("get", "Show version, id and features of the member", table.Record, "info"))
+	return cli.Group("info", "Inspect the member at the endpoint",
+		a.Reader("get", "Show version, id and features of the member", table.Record, "info"))
 }

@@ -9,6 +9,7 @@ import (
 
 // Command returns `theseus service`.
 func Command(a *cli.App) *cobra.Command {
-	return cli.Group("service", "Register, adopt and inspect the services on the hosts", registerCommand(a), initCommand(a), testCommand(a), adoptCommand(a),
+	return cli.Group("service", "Register, adopt and inspect the services on the hosts",
+		registerCommand(a), initCommand(a), testCommand(a), adoptCommand(a),
 		listCommand(a), showCommand(a), restartCommand(a), releaseCommand(a), detectCommand(a))
 }
