@@ -162,6 +162,19 @@ func (l productionLab) patch(unit string) {
 	l.wantRestarted(unit, before)
 }
 
+// peerListers are the services whose lists of peers only these tests get from the real programs.
+var peerListers = []string{"galera", "nats", "patroni-orders", "rabbitmq", "zookeeper"}
+
+// awaitPeers waits until the peers that a service lists have put all hosts in one budget, although one has no instance.
+func (l productionLab) awaitPeers(service string) {
+	l.t.Helper()
+	awaitAnswer(l.hostLab, "/api/v3/hosts/groups", func(all []model.Group) bool {
+		return slices.ContainsFunc(all, func(g model.Group) bool {
+			return strings.HasPrefix(g.Name, "the peers of "+service) && len(g.Hosts) == len(l.Hosts)
+		})
+	})
+}
+
 // wantUnknownPeerCounted releases a service on one host, and first freezes and then stops its unit there. A restart
 // must stop nothing on the other hosts, in the end because of a safe-to-stop with these words. The unit stays stopped.
 func (l productionLab) wantUnknownPeerCounted(down *lab.Host, service, unit string, words ...string) {
@@ -176,6 +189,9 @@ func (l productionLab) wantUnknownPeerCountedBy(refusing []*lab.Host, down *lab.
 	awaitAnswer(l.hostLab, "/api/v3/services", func(all []model.Service) bool {
 		return slices.ContainsFunc(all, func(s model.Service) bool { return s.Name == service && len(s.Members) == len(l.Hosts)-1 })
 	})
+	if slices.Contains(peerListers, service) {
+		l.awaitPeers(service)
+	}
 	before := l.starts(unit)
 	l.on(down, "systemctl kill --signal STOP "+unit)
 	l.theseus(6, "service restart "+service+" --ignore unadopted")
