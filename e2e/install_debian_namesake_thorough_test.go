@@ -21,9 +21,10 @@ printf '%s\n' 'Origin: Debian' 'Label: Debian' 'Codename: bookworm' "Date: $(dat
 rm -f /etc/apt/sources.list.d/*; echo "deb [trusted=yes] copy:$PWD ./" > /etc/apt/sources.list
 apt-get update -o APT::Sandbox::User=root`
 
+// This source is built as 1.4.0, because the old deb has 1.3.0, and an upgrade cannot skip a minor version.
 func TestDeb_DebianPackageOfSameName(t *testing.T) {
 	t.Parallel()
-	dir, source := directoryOf(t, []string{"1.5.0"}), t.TempDir()
+	dir, source := directoryOf(t, []string{"1.4.0"}), t.TempDir()
 	check(t, os.Chmod(dir, 0o755))
 	check(t, released.Release{Commit: "c29b97f2"}.Extract(testContext(t), builder.Root(), source))
 	must[string](t)(lab.Output(t.Context(), source, nil, "make", "deb", "VERSION=1.3.0", "BIN=bin", "SOURCE_DATE_EPOCH=1790000000"))
@@ -41,26 +42,26 @@ func TestDeb_DebianPackageOfSameName(t *testing.T) {
 		}
 	}
 	const (
-		install = "apt-get install -y -o Dpkg::Options::=--force-confold ./theseus_1.5.0-1_amd64.deb"
+		install = "apt-get install -y -o Dpkg::Options::=--force-confold ./theseus_1.4.0-1_amd64.deb"
 		status  = "HOME=$PWD ./theseus status -o table"
 	)
 
 	o.types(offerNamesake)
 	wantVersion("apt-get install -y ./old.deb", "1.3.0-1")
 	o.types(`export HOME=$PWD; theseus setup --advertise 127.0.0.1 --trusted-key release.key.pub; systemctl enable --now theseus-service-helper.socket
-		cp /usr/bin/theseus .; theseus system upgrade theseus-1.5.0.zip --soak 0`)
+		cp /usr/bin/theseus .; theseus system upgrade theseus-1.4.0.zip --soak 0`)
 	ca := o.types("cat /var/lib/theseus/tls/ca.pem")
 	o.types("until " + status + " | grep 'apt upgrade. can replace'; do sleep 0.1; done; cp -a /etc/theseus/config.yaml settings")
 
 	wantVersion("unattended-upgrade", "3.")
 	o.types("until " + status + " | grep 'has replaced Theseus'; do sleep 0.1; done")
-	wantVersion(install, "1:1.5.0-1")
+	wantVersion(install, "1:1.4.0-1")
 
 	// Upgrading directly from the old deb works too.
 	o.types("apt-get install -y --allow-downgrades -o Dpkg::Options::=--force-confold ./old.deb")
-	wantVersion(install, "1:1.5.0-1")
+	wantVersion(install, "1:1.4.0-1")
 	for _, script := range []string{"apt upgrade -y", "apt full-upgrade -y", "apt install -y theseus", "unattended-upgrade"} {
-		wantVersion(script, "1:1.5.0-1")
+		wantVersion(script, "1:1.4.0-1")
 	}
 	o.types("systemctl restart theseusd; systemctl is-enabled theseusd; systemctl is-active theseus-service-helper.socket; cmp settings /etc/theseus/config.yaml")
 	o.types("until " + status + " > status && ! grep ^issue status; do sleep 0.1; done")
