@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"flag"
+	"io"
 	"os"
 	"strings"
 	"testing"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/live"
+	"github.com/theseusd/theseus/model"
 )
 
 var update = flag.Bool("update", false, "draw the pictures again")
@@ -81,5 +83,26 @@ func TestQuickstart_ShowsCurrentUpgradeScreen(t *testing.T) {
 	}
 	if !strings.Contains(string(page), "```\n"+picture(t, "testdata/rolling.json", "2026-12-22T00:58:16Z")+"```\n") {
 		t.Error("put testdata/rolling.txt into docs/quickstart.md")
+	}
+}
+
+func TestScreen_RunOfHostsThatHasCompleted(t *testing.T) {
+	for _, c := range []struct {
+		name     string
+		run      client.Upgrade
+		replayed bool
+	}{
+		{"completed", client.Upgrade{Hosts: &model.HostRun{}, Completed: true}, false},
+		{"running", client.Upgrade{Hosts: &model.HostRun{}}, true},
+		{"an upgrade", client.Upgrade{Completed: true}, true},
+	} {
+		var out strings.Builder
+		s := &transcriptPrinter{screen: live.Open(io.Discard, false, func() (int, int) { return 80, 24 })}
+		c.run.Transcript = []string{"2026-01-01T00:00:00Z n1: claimed"}
+		s.see(c.run)
+		s.screen.Close(&out)
+		if strings.Contains(out.String(), "claimed") != c.replayed {
+			t.Errorf("%s: the terminal shows %q", c.name, &out)
+		}
 	}
 }
