@@ -22,6 +22,9 @@ var Kind = spec.Kind{
 	},
 }
 
+// Is reports whether a run is of this kind. up may be nil.
+func Is(up *model.Upgrade) bool { return up != nil && Kind.Marks(up.Archive) }
+
 func name(a model.Archive) string { return "the " + a.Hosts.Title() }
 
 type answers struct{ spec.Basic }

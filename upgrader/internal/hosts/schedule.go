@@ -251,7 +251,7 @@ func earlierPatch(p ledger.Picture, status model.PatchScheduleStatus) (running *
 	waits := func(row model.Progress) bool { return row.Step == model.StepWaiting }
 	left := func(row model.Progress) bool { return selection.Selects(row.ID) && !row.Verified }
 	for _, up := range p.Runs() {
-		if !kind.Of(up).TakesHost || !slices.ContainsFunc(up.Members, left) {
+		if !hostrun.Is(up) || !slices.ContainsFunc(up.Members, left) {
 			continue
 		}
 		heldUp := kind.Dispatched(up) && !dispatch.Halted(up) && slices.ContainsFunc(up.Members, waits) // no fault of the patch

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -47,7 +47,7 @@ func stagedDebs(ctx context.Context, up *model.Upgrade, order model.HostRun) (mo
 	switch {
 	case order.Security:
 		return model.Archive{}, model.Problemf(model.Malformed, "option \"security\": a package of debs does not say which of its debs are security updates: leave this option out")
-	case !kind.Of(up).TakesHost || !up.Archive.Hosts.Offline:
+	case !hostrun.Is(up) || !up.Archive.Hosts.Offline:
 		return model.Archive{}, model.Problemf(model.NotFound, "no package of debs is staged: use `theseus host patch FILE`, or stage it first")
 	}
 	return up.Archive, target.CheckRun(ctx, up)

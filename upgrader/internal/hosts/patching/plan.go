@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/host"
-	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -123,7 +123,7 @@ func (a *Agent) openPatches() (ids []string, err error) {
 	for _, up := range p.Runs() {
 		row := up.Member(a.Self.ID)
 		open := row != nil && !rollout.Finished(*row) && !up.Completed && up.Phase != model.PhaseFailed
-		if open && kind.Of(up).TakesHost && patchID(up) != "" {
+		if open && hostrun.Is(up) && patchID(up) != "" {
 			ids = append(ids, patchID(up))
 		}
 	}
@@ -141,11 +141,11 @@ func (a *Agent) freezeDebs(ctx context.Context, id string, keep []string) (f hos
 		return f, err
 	}
 	for _, up := range slices.Backward(p.Runs()) {
-		if kind.Of(up).TakesHost && up.Archive.Hosts.Offline && (id == "" || id == patchID(up)) {
+		if hostrun.Is(up) && up.Archive.Hosts.Offline && (id == "" || id == patchID(up)) {
 			p = p.For(up)
 		}
 	}
-	if !kind.Of(p.Upgrade).TakesHost || !p.Upgrade.Archive.Hosts.Offline {
+	if !hostrun.Is(p.Upgrade) || !p.Upgrade.Archive.Hosts.Offline {
 		return f, model.Problemf(model.Refused, "the package of debs is no longer staged")
 	}
 	pkg, err := a.Package(ctx, p.Upgrade.Archive)
