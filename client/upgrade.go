@@ -254,6 +254,8 @@ type Upgrade struct {
 	// ID identifies the run; older servers leave it empty. Past is set once the run is in the history.
 	ID   string `json:"id,omitempty"`
 	Past bool   `json:"past,omitempty"`
+	// Kind is such as "upgrade", "service-upgrade", "service-restart" or "hosts". Older servers leave it empty.
+	Kind string `json:"kind,omitempty"`
 	// Selection is as in [model.Run], and Superseded as in [model.Bake].
 	Selection  map[string]string `json:"selection,omitempty"`
 	Superseded []string          `json:"superseded,omitempty"`

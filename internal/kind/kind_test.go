@@ -1,9 +1,11 @@
 package kind
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -65,6 +67,18 @@ func TestWords_FollowState(t *testing.T) {
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestKinds_HaveTheirPhrases(t *testing.T) {
+	for _, k := range append([]*spec.Kind{Of(nil)}, marked...) {
+		rollback := k.NoRollback
+		if k.CanRevert {
+			rollback = k.Rollback
+		}
+		if slices.Contains([]string{k.Check, k.OwnCheck, k.Checks, k.AfterCompletion, rollback}, "") {
+			t.Errorf("the kind %s lacks a phrase: %+v", k.ID, k.Phrases)
 		}
 	}
 }

@@ -28,9 +28,6 @@ func (s *Service) StartRestart(ctx context.Context, service string, body []byte,
 	if err != nil {
 		return "", err
 	}
-	if !o.At.IsZero() {
-		return "", model.Problemf(model.Refused, "run option at: a restart cannot be scheduled: use --window, or start it at that time")
-	}
 	check := func() (newrun.Draft, error) { return s.checkRestart(ctx, service, o, by) }
 	return newrun.Start(check, func(d newrun.Draft) error {
 		note := fmt.Sprintf("restart of %s started by %s, probation %s", service, by, rollout.Span(d.Upgrade.Options.Probation))

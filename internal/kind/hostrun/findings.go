@@ -1,6 +1,9 @@
 package hostrun
 
-import "github.com/theseusd/theseus/model"
+import (
+	"github.com/theseusd/theseus/internal/kind/spec"
+	"github.com/theseusd/theseus/model"
+)
 
 // These findings apply only to patches and reboots. Their names must not change, because scripts use them.
 const (
@@ -21,7 +24,10 @@ func (answers) Ignorable() []string {
 }
 
 func (k answers) Refuses(a model.Archive, members map[string]model.Member, option, value string) (why, remedy string) {
-	if option == model.OptionFirst || option == model.OptionBake {
+	switch option {
+	case spec.OptionAt:
+		return "a " + a.Hosts.Noun() + " cannot be given a start time", "use --window, or `theseus host schedule`"
+	case model.OptionFirst, model.OptionBake:
 		return "", ""
 	}
 	return k.Basic.Refuses(a, members, option, value)

@@ -20,6 +20,8 @@ func (Basic) Unit(_ *model.Upgrade, row model.Progress, _ model.Member) Unit {
 
 func (Basic) Refuses(_ model.Archive, _ map[string]model.Member, option, _ string) (why, remedy string) {
 	switch option {
+	case OptionAt:
+		return "this run cannot be scheduled", "use --window, or start it at that time"
 	case model.OptionMaxUnavailable:
 		return "it is for upgrades of services, and a patch or a reboot has --parallel", "leave it out"
 	case model.OptionFirst, model.OptionBake: // they need work for the effect rollout.WatchFirst
@@ -91,8 +93,8 @@ func (Basic) NextTurn(*model.Upgrade) string {
 
 func (Basic) Verification(_, limit string) string { return "a last health check on every host" + limit }
 
-func (Basic) Finished(_ *model.Upgrade, _ map[string]model.Member, but []string) string {
-	return EveryHost(but) + " of the run is done"
+func (b Basic) Finished(up *model.Upgrade, _ map[string]model.Member, but []string) string {
+	return b.Title(up.Archive) + " has reached " + EveryHost(but)
 }
 
 func (Basic) Reverted(_ model.Progress, host, from, to string) string {

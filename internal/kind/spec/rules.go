@@ -40,6 +40,9 @@ type Rules interface {
 	Reboots(a model.Archive, row model.Progress) bool
 }
 
+// OptionAt names the start time for Rules.Refuses. The other options are those of model.Options.More.
+const OptionAt = "at"
+
 // Unit is one thing on one host that a run acts on: theseusd, or an instance of a service.
 type Unit struct {
 	Version, Image string

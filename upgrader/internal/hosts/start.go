@@ -16,9 +16,6 @@ import (
 
 // check builds the record of a run and collects its findings. order.Only holds names or IDs.
 func (s *Service) check(ctx context.Context, order model.HostRun, o start.Request, by string) (a newrun.Draft, err error) {
-	if !o.At.IsZero() {
-		return a, model.Problemf(model.Refused, "run option at: a %s cannot be given a start time: use --window, or `theseus host schedule`", order.Noun())
-	}
 	if a.Picture, err = s.look(); err != nil {
 		return a, err
 	}

@@ -32,9 +32,11 @@ func (v upgradeView) WriteStatus(w io.Writer) {
 	if u.OfService() {
 		table.Row(w, "service", u.Service)
 	}
-	from, to := u.Versions()
-	table.Row(w, "version", versions(from, to, u.Restart))
-	if u.Restart {
+	if v.Traits().Versioned {
+		from, to := u.Versions()
+		table.Row(w, "version", versions(from, to, u.Restart))
+	}
+	if !v.Traits().Upgrade {
 		table.Optional(w, "id", ShownID(w, u.ID))
 	}
 	table.Optional(w, "options", strings.Join(ValueFlags(u.Selection), " "))

@@ -74,6 +74,9 @@ func (v upgradeView) Traits() Traits {
 	if v.run.Restart {
 		return Traits{Noun: "restart", Title: "restart of " + v.run.Service, Versioned: true}
 	}
+	if !slices.Contains([]string{"", "upgrade", "service-upgrade"}, v.run.Kind) { // a kind without a View, as of a later release
+		return Traits{Noun: v.run.Kind, Title: v.run.Kind}
+	}
 	return Traits{Noun: "upgrade", Title: "upgrade", Upgrade: true, Versioned: true}
 }
 
@@ -85,7 +88,7 @@ func (v upgradeView) Failure() *Failed {
 	u := v.run
 	e := NewFailed(u)
 	ahead := NamesAt(u, model.StepDone, model.StepSkipped)
-	if ahead != "" && u.RollBack == "" && !u.Restart {
+	if ahead != "" && u.RollBack == "" && v.Traits().Upgrade {
 		e.Text += fmt.Sprintf("; on %s: %s", cmp.Or(u.To, "the new version"), ahead)
 	}
 	e.Undone = u.RollBack == model.BackDone

@@ -65,7 +65,11 @@ func (e *Executor) KindOf(up *model.Upgrade) Kind {
 func (e *Executor) Findings(ctx context.Context, p ledger.Picture, o model.Options) []model.Finding {
 	ctx, cancel := context.WithTimeout(ctx, monitor.QuestionLimit)
 	defer cancel()
-	return e.KindOf(p.Upgrade).Findings(ctx, p, o)
+	found := e.KindOf(p.Upgrade).Findings(ctx, p, o)
+	if kind.Of(p.Upgrade).TakesHost {
+		found = append(found, e.wholeHostFindings(ctx, p, o)...)
+	}
+	return found
 }
 
 // Prepared implements drive.Subject.

@@ -19,6 +19,8 @@ import (
 type Kind interface {
 	// Findings returns the obstacles and warnings for starting the run in p with the options o.
 	Findings(ctx context.Context, p ledger.Picture, o model.Options) []model.Finding
+	// HostFindings returns those of one host that answers, in a run with the trait TakesHost. now is a survey of its neighbours.
+	HostFindings(ctx context.Context, up *model.Upgrade, m model.Member, now rollout.Observed) []model.Finding
 	// Try makes this host's checks for an operator, without recording the result.
 	Try(ctx context.Context, up *model.Upgrade) trial.Result
 	// Survey returns the health of the hosts, by which the tables choose the next one.
@@ -34,6 +36,11 @@ type BaseKind struct{}
 
 // Findings finds nothing.
 func (BaseKind) Findings(context.Context, ledger.Picture, model.Options) []model.Finding { return nil }
+
+// HostFindings finds nothing.
+func (BaseKind) HostFindings(context.Context, *model.Upgrade, model.Member, rollout.Observed) []model.Finding {
+	return nil
+}
 
 // Try passes.
 func (BaseKind) Try(context.Context, *model.Upgrade) trial.Result { return trial.Result{} }

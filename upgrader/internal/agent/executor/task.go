@@ -109,6 +109,9 @@ func (t *Task) Await(ctx context.Context, limit time.Duration, what string, try 
 
 // StepTo returns the command that moves this host's turn to another step.
 func (t *Task) StepTo(row model.Progress, end step.Ending) rollout.Action {
+	if kind.Of(t.Upgrade).TakesHost {
+		row.Host = cmp.Or(row.Host, &model.HostWork{}) // a kind need not record any work
+	}
 	note := strings.TrimSuffix(kind.StepWord(string(end.To), row.Host)+": "+end.Reason, ": ")
 	return rollout.Action{Op: fsm.OpTurnStep, Body: fsm.TurnStep{ID: t.Upgrade.ID, Member: t.Self.ID, Attempt: row.Attempt,
 		From: row.Step, To: end.To, Boot: t.Self.Boot, Reason: end.Reason, Note: t.Self.Name + ": " + note,

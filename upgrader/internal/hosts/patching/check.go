@@ -24,7 +24,7 @@ func (a *Agent) checkHost(ctx context.Context, t *executor.Task) error {
 		t.SetChecked(nil, nil)
 		return nil
 	}
-	found, err := a.hostFindings(ctx, *up.Archive.Hosts)
+	found, err := a.ownFindings(ctx, *up.Archive.Hosts)
 	findings := executor.Refusals(found, up.Options)
 	var ranks map[string]int
 	if err == nil && len(findings) == 0 {

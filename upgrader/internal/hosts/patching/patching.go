@@ -32,7 +32,7 @@ type Agent struct {
 // New returns an Agent that answers other members. Call ReportContact too.
 func New(c *local.Config, mon *monitor.Monitor, baselines *baseline.Keeper, packages *inventory.Watcher) *Agent {
 	a := &Agent{Config: c, monitor: mon, baselines: baselines, inventory: packages, noted: map[string]string{}}
-	local.Handle(c.Cluster, pathHostCheck, a.hostFindings)
+	local.Handle(c.Cluster, pathHostCheck, a.ownFindings)
 	local.Handle(c.Cluster, pathHostPlan, func(ctx context.Context, order model.HostRun) (hostPlan, error) { return a.plan(ctx, "", order) })
 	c.Cluster.Handle(pathRanks, func(ctx context.Context, _ json.RawMessage) (any, error) { return a.ranks(ctx) })
 	return a

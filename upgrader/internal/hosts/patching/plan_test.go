@@ -27,7 +27,8 @@ func TestDescribeChanges_CountsMany(t *testing.T) {
 
 func TestHostCheck_AsksOnlyUsableHost(t *testing.T) {
 	checkCases(t, Fails("safe-to-stop"), func(r *Rig) (names string) {
-		for _, f := range turnOf(r).agent.askHostCheck(r.Ctx, r.Self, model.HostRun{}, turnOf(r).Monitor.SurveyAll(r.Ctx, r.Members)) {
+		reboot := &model.Upgrade{Archive: model.Archive{Hosts: &model.HostRun{}}}
+		for _, f := range turnOf(r).agent.HostFindings(r.Ctx, reboot, r.Self, turnOf(r).Monitor.SurveyAll(r.Ctx, r.Members)) {
 			names += f.Name
 		}
 		return names
