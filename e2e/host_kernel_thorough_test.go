@@ -46,10 +46,11 @@ func newKernelLab(t *testing.T, variant lab.BootVariant) *kernelLab {
 		}
 	})
 	check(t, l.vm.Share(testContext(t), "bin"))
-	l.inVM("install /share/bin/* /usr/local/bin; " + l.on(l.Hosts[0], "theseus setup 2>/dev/null") + " --advertise " + l.vm.IP + `
+	notes := l.inVM("install /share/bin/* /usr/local/bin; " + l.on(l.Hosts[0], "theseus setup 2>/dev/null") + " --advertise " + l.vm.IP + `
 		theseus host enable --undo
 		echo '` + lab.RepositorySource + `' > /etc/apt/sources.list
 		echo '` + operatorsMenu + `' > /boot/grub/custom.cfg`)
+	t.Log(notes)
 	return l
 }
 
