@@ -37,11 +37,8 @@ var harmless = []string{
 	"./store/backup.Writer: changed from Writer to " + module + "/store/backupfile.Writer",
 	"./store/backup.NewWriter: changed from " + newWriter + " to " + newWriter,
 	"./store/backup.Read: changed from " + read + " to " + read,
-	"./upgrader/policy.Window: changed from Window to " + module + "/internal/window.Window",
+	"./upgrader/policy.Window: changed from Window to " + module + "/internal/text/window.Window",
 	"./upgrader/policy.ParseWindow: changed from func(string) (Window, error) to func(string) (Window, error)",
-	// No program can name these private types, whose packages have moved.
-	"./cluster/consensus.Raft.Chunks: changed from *" + module + "/internal/chunkwire.Codec to *" + module + "/cluster/internal/chunkwire.Codec",
-	"./upgrader.Upgrader.Restarts: changed from *" + module + "/internal/restart.Restarter to *" + module + "/upgrader/internal/restart.Restarter",
 }
 
 const (
@@ -61,10 +58,19 @@ func breaks(r released.Release, report string) (found []string) {
 		switch {
 		case pkg != nil && !r.Promises(pkg[1]):
 		case slices.Contains(levels, name) && strings.HasPrefix(what, "value changed "):
-		case slices.Contains(contradictions[r.Name()], change), slices.Contains(harmless, change):
+		case slices.Contains(contradictions[r.Name()], change), slices.Contains(harmless, change), onlyMoved(what):
 		default:
 			found = append(found, change)
 		}
 	}
 	return found
+}
+
+// privateFolder matches the path of a package below an internal folder, up to the package's own name.
+var privateFolder = regexp.MustCompile(regexp.QuoteMeta(module) + `/(\w+/)*internal/(\w+/)*`)
+
+// onlyMoved reports whether two signatures differ only in the folders of private packages, which no program can name.
+func onlyMoved(change string) bool {
+	from, to, _ := strings.Cut(strings.TrimPrefix(change, "changed from "), " to ")
+	return from != to && privateFolder.ReplaceAllString(from, "internal/") == privateFolder.ReplaceAllString(to, "internal/")
 }

@@ -23,6 +23,10 @@ func TestBreakingChanges_DependOnRelease(t *testing.T) {
 		{all, "./model.ProfileLimit: value changed from 1048576 to 1", true},
 		{some, "./model.Backup: old is comparable, new is not", false},
 		{all, "./model.Backup: old is comparable, new is not", true},
+		{all, "./api.F: changed from *" + module + "/internal/a.T to *" + module + "/internal/os/a.T", false},
+		{all, "./api.F: changed from *" + module + "/internal/a.T to *" + module + "/internal/os/a.U", true},
+		{all, "./api.F: changed from *" + module + "/a.T to *" + module + "/internal/a.T", true},
+		{all, "./api.F: changed from func(T) to func(T)", true},
 		{some, "a line in an unknown form", true},
 	} {
 		if found := breaks(c.release, "- "+c.change+"\n"); (len(found) > 0) != c.breaks {
