@@ -286,7 +286,7 @@ func (s *transcriptPrinter) see(u client.Upgrade) {
 	s.mute = false
 	if s.printed == nil { // a plain follow shows only the current run
 		s.printed = append([]string{}, u.Earlier()...)
-		if s.screen != nil && u.Hosts != nil && u.Completed { // an operator who returns after a reboot wants the result
+		if s.screen != nil && u.Completed && !ViewOf(u).Traits().Versioned { // an operator who returns after a reboot wants the result
 			s.printed = slices.Clone(u.Transcript)
 		}
 	}

@@ -15,7 +15,6 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/live"
-	"github.com/theseusd/theseus/model"
 )
 
 var update = flag.Bool("update", false, "draw the pictures again")
@@ -92,8 +91,8 @@ func TestScreen_RunOfHostsThatHasCompleted(t *testing.T) {
 		run      client.Upgrade
 		replayed bool
 	}{
-		{"completed", client.Upgrade{Hosts: &model.HostRun{}, Completed: true}, false},
-		{"running", client.Upgrade{Hosts: &model.HostRun{}}, true},
+		{"completed", client.Upgrade{Kind: "hosts", Completed: true}, false},
+		{"running", client.Upgrade{Kind: "hosts"}, true},
 		{"an upgrade", client.Upgrade{Completed: true}, true},
 	} {
 		var out strings.Builder
