@@ -15,6 +15,8 @@ import (
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
+
+	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
 // Page is a browser tab with its own session.
@@ -85,10 +87,8 @@ func (p *Page) Await(text string) error {
 		if shown, readErr = p.Text(); strings.Contains(shown, text) {
 			return nil
 		}
-		select {
-		case <-p.ctx.Done():
+		if !sleep.For(p.ctx, pollInterval) {
 			return context.Cause(p.ctx)
-		case <-time.After(pollInterval):
 		}
 	}
 	if readErr != nil {

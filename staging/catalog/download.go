@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"
@@ -81,20 +82,11 @@ func (c *Catalog) fetch(ctx context.Context, item Item, p *partial) error {
 		if failed == tries {
 			return model.Problemf(model.Unavailable, "%w: %d of %d bytes were received; the same command resumes the download", err, p.have, item.Size)
 		}
-		if err := c.backOff(ctx); err != nil {
+		if err := sleep.OrErr(ctx, c.pause); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-func (c *Catalog) backOff(ctx context.Context) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(c.pause):
-		return nil
-	}
 }
 
 // part reads one stream to its end.

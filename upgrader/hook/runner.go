@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -106,12 +107,7 @@ func (r *Runner) backoff(ctx context.Context, up *model.Upgrade) error {
 	wait := r.Rest(failures)
 	r.Busy(wait + backoffMargin)
 	r.Log.Info("waiting before the drain hook is retried", "rest", wait)
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(wait):
-		return nil
-	}
+	return sleep.OrErr(ctx, wait)
 }
 
 // AfterTurn runs the pending post hook once the turn is over. After a crash the hook may run twice.

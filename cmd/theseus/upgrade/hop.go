@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/internal/hops"
 	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -175,7 +176,7 @@ func (j *multiHop) complete(api *client.Client) error {
 			}
 			continue
 		}
-		if err := sleep(ctx, pollEvery); err != nil {
+		if err := sleep.OrErr(ctx, pollEvery); err != nil {
 			return err
 		}
 	}
@@ -202,13 +203,4 @@ func (j *multiHop) undoneInSoak(api *client.Client) (err error) {
 func transient(err error) bool {
 	var unreachable *client.Unreachable
 	return errors.As(err, &unreachable) || cli.Answered("", http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout)(err)
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging/catalog"
 )
@@ -50,7 +51,7 @@ func (j *multiHop) settle(when, remedy string, next []catalog.Service) error {
 			announced = true
 			j.write(fmt.Sprintf("waiting up to %s for the cluster to pass its verification; found %s, such as: %s", settleLimit, model.Counted(len(problems), "problem"), problems[0]))
 		}
-		if err := sleep(ctx, 4*pollEvery); err != nil {
+		if err := sleep.OrErr(ctx, 4*pollEvery); err != nil {
 			return err
 		}
 	}

@@ -15,3 +15,11 @@ func For(ctx context.Context, d time.Duration) bool {
 		return false
 	}
 }
+
+// OrErr is like For, but returns the error of ctx if that ends first.
+func OrErr(ctx context.Context, d time.Duration) error {
+	if !For(ctx, d) {
+		return ctx.Err()
+	}
+	return nil
+}

@@ -14,6 +14,8 @@ import (
 	systemd "github.com/coreos/go-systemd/v22/dbus"
 	"github.com/godbus/dbus/v5"
 	"golang.org/x/sys/unix"
+
+	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
 // bus is a connection to systemd, for one operation.
@@ -31,7 +33,7 @@ func dial(ctx context.Context) (*systemd.Conn, error) {
 // which can happen when it is busy.
 func dialPrivate(ctx context.Context, path string) (*dbus.Conn, error) {
 	socket, err := net.DialUnix("unix", nil, &net.UnixAddr{Name: path})
-	for errors.Is(err, unix.ECONNREFUSED) && pause(ctx, 50*time.Millisecond) == nil { // systemd re-executes itself
+	for errors.Is(err, unix.ECONNREFUSED) && sleep.For(ctx, 50*time.Millisecond) { // systemd re-executes itself
 		socket, err = net.DialUnix("unix", nil, &net.UnixAddr{Name: path})
 	}
 	if err != nil {
@@ -42,7 +44,7 @@ func dialPrivate(ctx context.Context, path string) (*dbus.Conn, error) {
 		err = conn.Auth([]dbus.Auth{dbus.AuthExternal(strconv.Itoa(os.Geteuid()))})
 	}
 	for err == nil && unread(socket) > 0 {
-		err = pause(ctx, 200*time.Microsecond)
+		err = sleep.OrErr(ctx, 200*time.Microsecond)
 	}
 	if err != nil {
 		socket.Close()
@@ -80,17 +82,8 @@ func (b *bus) call(ctx context.Context, do func(*systemd.Conn) error) (err error
 		} else if !again {
 			return fmt.Errorf("connect to systemd: %w", err)
 		}
-		if b.close(); pause(ctx, 50*time.Millisecond) != nil {
+		if b.close(); !sleep.For(ctx, 50*time.Millisecond) {
 			return fmt.Errorf("systemd does not answer: %w", err)
 		}
-	}
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
 	}
 }

@@ -13,6 +13,7 @@ import (
 	systemd "github.com/coreos/go-systemd/v22/dbus"
 
 	"github.com/theseusd/theseus/internal/os/proc"
+	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
 // ErrTimeout is wrapped in the error of a stop or a start that timed out.
@@ -40,7 +41,7 @@ func (b *bus) await(ctx context.Context, name string, done func(properties) bool
 		if err != nil || done(p) {
 			return p, err
 		}
-		if err := pause(ctx, min(time.Since(began)/8+time.Millisecond, 100*time.Millisecond)); err != nil {
+		if err := sleep.OrErr(ctx, min(time.Since(began)/8+time.Millisecond, 100*time.Millisecond)); err != nil {
 			return nil, err
 		}
 	}

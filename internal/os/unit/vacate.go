@@ -8,6 +8,8 @@ import (
 	"time"
 
 	systemd "github.com/coreos/go-systemd/v22/dbus"
+
+	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
 // Vacate moves the processes that an ended transient unit has left behind to a scope of their own, and waits until
@@ -32,7 +34,7 @@ func (u Unit) Vacate(ctx context.Context) error {
 				return err
 			})
 		}
-		if timeout := pause(ctx, 200*time.Millisecond); timeout != nil {
+		if timeout := sleep.OrErr(ctx, 200*time.Millisecond); timeout != nil {
 			return fmt.Errorf("%s is still loaded: end the processes that `systemctl status %[1]s` shows: %w", u.Name, cmp.Or(err, timeout))
 		}
 	}

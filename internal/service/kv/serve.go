@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
 // requestTimeout is how long a request waits for a leader.
@@ -126,10 +128,8 @@ func retry(ctx context.Context, attempt func() (int, string)) (int, string) {
 		if status != http.StatusServiceUnavailable {
 			return status, text
 		}
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, 20*time.Millisecond) {
 			return status, text
-		case <-time.After(20 * time.Millisecond):
 		}
 	}
 }

@@ -16,6 +16,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
 const (
@@ -66,10 +68,8 @@ func supervise(c config) error {
 			log.Print(err)
 		}
 		s.mu.Unlock()
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, restartDelay) {
 			return nil
-		case <-time.After(restartDelay):
 		}
 	}
 }

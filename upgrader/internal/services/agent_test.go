@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/journal"
@@ -83,7 +84,7 @@ func TestSurvey_CrashedInstanceServesInRevert(t *testing.T) {
 			if s, err := turnOf(r).executor.Survey(r.Ctx, turnOf(r).Picture); err == nil {
 				return fmt.Sprint(s.Healthy["n1"])
 			}
-			r.Must(step.Sleep(r.Ctx, time.Second))
+			r.Must(sleep.OrErr(r.Ctx, time.Second))
 		}
 	}, Cases{
 		"rolling":   {AsIs, "false"},

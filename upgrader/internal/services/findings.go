@@ -10,13 +10,13 @@ import (
 	"sync"
 
 	"github.com/theseusd/theseus/internal/estate/lease"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
-	"github.com/theseusd/theseus/upgrader/internal/agent/step"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/preflight"
@@ -147,7 +147,7 @@ func (a *Agent) leaderless(ctx context.Context, up *model.Upgrade, b model.Servi
 				return nil
 			}
 		}
-		if step.Sleep(ctx, a.Poll) == nil {
+		if sleep.For(ctx, a.Poll) {
 			now = a.monitor.Survey(ctx, members, b.Name)
 		}
 	}

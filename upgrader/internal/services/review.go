@@ -7,11 +7,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
-	"github.com/theseusd/theseus/upgrader/internal/agent/step"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -107,7 +107,7 @@ func (a *Agent) awaitVerdict(ctx context.Context, t *executor.Task) error {
 			t.SetWaiting(suspects[0].String())
 			a.Wake()
 		}
-		if err := step.Sleep(ctx, a.Poll); err != nil {
+		if err := sleep.OrErr(ctx, a.Poll); err != nil {
 			return err
 		}
 	}

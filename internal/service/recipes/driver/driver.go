@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes"
 )
@@ -168,18 +169,8 @@ func Await(ctx context.Context, limit, every time.Duration, try func(context.Con
 		if err == nil || ctx.Err() == nil || last == nil {
 			last = err
 		}
-		if err == nil || Sleep(ctx, every) != nil {
+		if err == nil || !sleep.For(ctx, every) {
 			return last
 		}
-	}
-}
-
-// Sleep waits for d, or until ctx ends.
-func Sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
@@ -150,7 +151,7 @@ func safeToStop(ctx context.Context, in *driver.Instance) error {
 		}
 		if len(refusals) == 0 {
 			return nil
-		} else if time.Now().After(late) || driver.Sleep(ctx, 500*time.Millisecond) != nil {
+		} else if time.Now().After(late) || !sleep.For(ctx, 500*time.Millisecond) {
 			return fmt.Errorf("%d group(s) of JetStream need this server: %w", len(refusals), refusals[0])
 		}
 	}

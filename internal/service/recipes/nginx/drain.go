@@ -12,6 +12,7 @@ import (
 
 	"github.com/prometheus/procfs"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
 )
 
@@ -29,7 +30,7 @@ func (s server) awaitBalancer(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return driver.Sleep(ctx, wait)
+	return sleep.OrErr(ctx, wait)
 }
 
 func drain(ctx context.Context, in *driver.Instance) error {

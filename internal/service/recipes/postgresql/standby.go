@@ -10,6 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
 )
 
@@ -179,7 +180,7 @@ func keepsStandbys(ctx context.Context, primary session, own string) error {
 	if err != nil {
 		return err
 	}
-	for deadline := time.Now().Add(confirmTime); ; driver.Sleep(ctx, 100*time.Millisecond) {
+	for deadline := time.Now().Add(confirmTime); ; sleep.For(ctx, 100*time.Millisecond) {
 		last := time.Now().After(deadline)
 		query, cancel := primary.in.Request(ctx)
 		rows, _ := primary.Query(query, confirmedQuery, mark.Position) // the rows hold the error

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
 )
 
@@ -37,7 +38,7 @@ func (s *server) findGroup(ctx context.Context) (g group, err error) {
 			}
 			first, mayAppear = cmp.Or(first, err), mayAppear || errors.Is(err, errUnlisted)
 		}
-		if !mayAppear || time.Now().After(deadline) || driver.Sleep(ctx, time.Second) != nil {
+		if !mayAppear || time.Now().After(deadline) || !sleep.For(ctx, time.Second) {
 			return g, first
 		}
 	}

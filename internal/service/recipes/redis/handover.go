@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
 )
 
@@ -82,14 +83,14 @@ func (f *failover) promote(ctx context.Context) (string, error) {
 			why = f.ready(ctx, info)
 		}
 		if why != nil {
-			driver.Sleep(ctx, 500*time.Millisecond)
+			sleep.For(ctx, 500*time.Millisecond)
 			continue
 		}
 		if successor, why = f.attempt(ctx); successor != "" || errors.Is(why, errUndecided) {
 			return successor, why
 		}
 		f.do(context.WithoutCancel(ctx), "client", "unpause") // otherwise the pause ends by itself
-		driver.Sleep(ctx, 2*time.Second)
+		sleep.For(ctx, 2*time.Second)
 	}
 	return "", fmt.Errorf("no failover in time: %w", errors.Join(why, ctx.Err()))
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
@@ -38,7 +39,7 @@ func probe(ctx context.Context, in *driver.Instance) (driver.State, error) {
 		if err != nil {
 			return driver.State{}, err
 		}
-		if err = r.serving(); err == nil || time.Now().After(late) || driver.Sleep(ctx, 250*time.Millisecond) != nil {
+		if err = r.serving(); err == nil || time.Now().After(late) || !sleep.For(ctx, 250*time.Millisecond) {
 			return driver.State{Version: r.version, Leader: r.mode == "leader"}, err
 		}
 	}

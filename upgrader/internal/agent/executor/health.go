@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
@@ -60,7 +61,7 @@ func (t *Turn) probation(ctx context.Context, others bool) error {
 		return fmt.Errorf(relapse+"%w", err)
 	}
 	for end := time.Now().Add(t.Options.Probation); err == nil && time.Now().Before(end); {
-		if err := step.Sleep(ctx, min(t.Poll, time.Until(end))); err != nil {
+		if err := sleep.OrErr(ctx, min(t.Poll, time.Until(end))); err != nil {
 			return err
 		}
 		o, err := t.job.Observe(ctx, others)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
@@ -280,7 +281,7 @@ func (t *Task) awaitPrepared(ctx context.Context, service, image string) error {
 		if waited >= 3*t.Poll && (requested || prep.Step != model.PreparationFailed) {
 			t.Announce(t.Self.Name + " waits for the prepare command of " + service)
 		}
-		if err := step.Sleep(ctx, min(max(waited/4, t.Poll/50), t.Poll)); err != nil {
+		if err := sleep.OrErr(ctx, min(max(waited/4, t.Poll/50), t.Poll)); err != nil {
 			return err
 		}
 	}

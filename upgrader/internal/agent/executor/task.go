@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/drive"
@@ -101,7 +102,7 @@ func (t *Task) Await(ctx context.Context, limit time.Duration, what string, try 
 			t.Announce(fmt.Sprintf("%s waits up to %s for %s: %v", t.Self.Name, rollout.Span(limit), what, err))
 			announced = true
 		}
-		if err := step.Sleep(ctx, min(max(waited/4, t.Poll/50), t.Poll, limit-waited)); err != nil {
+		if err := sleep.OrErr(ctx, min(max(waited/4, t.Poll/50), t.Poll, limit-waited)); err != nil {
 			return err
 		}
 	}

@@ -42,12 +42,8 @@ func (c *Config) HoldsHost(p ledger.Picture) bool {
 }
 
 // KeyLists returns the cluster's key lists.
-func (c *Config) KeyLists() (lists []model.KeyList, err error) {
-	err = c.Records.View(func(v *fsm.View) (err error) {
-		lists, err = v.KeyLists()
-		return err
-	})
-	return lists, err
+func (c *Config) KeyLists() ([]model.KeyList, error) {
+	return fsm.Read(c.Records, (*fsm.View).KeyLists)
 }
 
 // Confirm reports whether the predicate passed as holds is true for the cluster's current records. Without a

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/model"
@@ -66,7 +67,7 @@ func (mon *Monitor) Observe(ctx context.Context, name string) (Reading, error) {
 		if r, final := mon.judge(began, s, got, failures >= s.Threshold); final {
 			return r, nil
 		}
-		if err := step.Sleep(ctx, mon.Poll); err != nil {
+		if err := sleep.OrErr(ctx, mon.Poll); err != nil {
 			return Reading{}, err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
@@ -96,7 +97,7 @@ func (mon *Monitor) inspect(ctx context.Context, q Question) (answer Answer, err
 func (mon *Monitor) runSafeToStop(ctx context.Context, s host.Service, image string) error {
 	for tries := 1; ; tries++ {
 		err := step.ResultError(mon.Host.Run(ctx, s.Name, image, manifest.SafeToStop))
-		if err == nil || tries >= s.Threshold || step.Sleep(ctx, mon.Poll) != nil {
+		if err == nil || tries >= s.Threshold || !sleep.For(ctx, mon.Poll) {
 			return err
 		}
 	}
@@ -231,7 +232,7 @@ func (mon *Monitor) CallHost(ctx context.Context, id string, timeout time.Durati
 	ctx, cancel := context.WithTimeout(ctx, 2*timeout+askLimit)
 	defer cancel()
 	go func() {
-		for step.Sleep(ctx, time.Second) == nil {
+		for sleep.For(ctx, time.Second) {
 			if _, err := mon.AskList(ctx, id); err != nil {
 				cancel()
 			}

@@ -2,10 +2,8 @@
 package step
 
 import (
-	"context"
 	"errors"
 	"strings"
-	"time"
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/testrig/crash"
@@ -83,14 +81,4 @@ func FinalIfRefused(err error) error {
 		return Failure(ledger.Brief(err))
 	}
 	return err
-}
-
-// Sleep waits for d, and returns early with the error of ctx.
-func Sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/evidence"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
-	"github.com/theseusd/theseus/upgrader/internal/agent/step"
 )
 
 // StatusPolls is the interval at which an enabled host's state is refreshed, in units of Config.Poll. It grows up to
@@ -21,7 +21,7 @@ const StatusPolls = 60
 func (w *Watcher) WatchStatus(ctx context.Context) error {
 	var due time.Time
 	var stamp, observed string
-	for step.Sleep(ctx, monitor.RestPolls*w.Poll) == nil {
+	for sleep.For(ctx, monitor.RestPolls*w.Poll) {
 		if !w.System.Enabled() {
 			due = time.Time{}
 			if w.HostStatus() != nil {

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/internal/agent/step"
 )
 
 // refreshPolls is the least time between two calls of System.Refresh, in units of Config.Poll.
@@ -19,7 +19,7 @@ const refreshPolls = 120
 func (w *Watcher) KeepFresh(ctx context.Context) error {
 	var logged string
 	polls := refreshPolls + crc32.ChecksumIEEE([]byte(w.Self.ID))%refreshPolls // hosts that start together do not ask together
-	for step.Sleep(ctx, time.Duration(polls)*w.Poll) == nil {
+	for sleep.For(ctx, time.Duration(polls)*w.Poll) {
 		if !w.System.Enabled() || w.inHostTurn() {
 			continue
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -137,7 +138,7 @@ func (a *Agent) maintain(ctx context.Context, t *executor.Task) error {
 			t.Announce(ledger.Brief(err))
 			explained = time.Now()
 		}
-		if err := step.Sleep(ctx, a.Poll); err != nil {
+		if err := sleep.OrErr(ctx, a.Poll); err != nil {
 			return err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/host/condition"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
@@ -47,7 +48,7 @@ func (a *Agent) stayOut(ctx context.Context, t *executor.Task, options model.Opt
 			report(true, backInService+": "+ledger.Brief(err))
 		}
 		warned = err != nil
-		if err := step.Sleep(ctx, monitor.RestPolls*a.Poll); err != nil {
+		if err := sleep.OrErr(ctx, monitor.RestPolls*a.Poll); err != nil {
 			return err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
@@ -42,7 +43,7 @@ func (a *Agent) watchFirst(ctx context.Context, t *executor.Task) error {
 	watching, stop := context.WithCancel(ctx)
 	defer stop()
 	archive.Go(func() { a.watchArchive(watching, t.Upgrade) })
-	for step.Sleep(ctx, bakePolls*a.Poll) == nil {
+	for sleep.For(ctx, bakePolls*a.Poll) {
 		p, err := a.Ledger().Look()
 		up := p.ByID(t.Upgrade.ID)
 		if err != nil || up == nil || up.Bake == nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/testrig/crash"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
@@ -58,7 +59,7 @@ func (t *turn) awaitInstallation(ctx context.Context, delayed func() error) erro
 		default:
 			t.Announce("")
 		}
-		if !done && step.Sleep(ctx, min(max(time.Since(began)/10, t.Poll/10), t.Poll)) != nil {
+		if !done && !sleep.For(ctx, min(max(time.Since(began)/10, t.Poll/10), t.Poll)) {
 			return ctx.Err()
 		}
 		if !done && progress.Waits != "" {

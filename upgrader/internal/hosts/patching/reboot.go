@@ -7,6 +7,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/host/boot"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
@@ -85,7 +86,7 @@ func (t *turn) awaitNewBoot(ctx context.Context, old string) error {
 	defer t.SetWaiting("")
 	limit := rollout.ReturnLimit(t.Options)
 	for began := time.Now(); ; {
-		if err := step.Sleep(ctx, t.Poll); err != nil {
+		if err := sleep.OrErr(ctx, t.Poll); err != nil {
 			return err
 		}
 		switch err := t.look(ctx); {

@@ -8,10 +8,10 @@ import (
 	"sync"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/internal/agent/step"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -23,7 +23,7 @@ const archivePolls = 6 * 3600
 // watchArchive records superseded versions while the operator still has time to stop the run.
 func (a *Agent) watchArchive(ctx context.Context, up *model.Upgrade) {
 	every := min(archivePolls*a.Poll, max(dispatch.BakeTime(up.Options)/3, inventory.StatusPolls*a.Poll))
-	for step.Sleep(ctx, every) == nil {
+	for sleep.For(ctx, every) {
 		versions, _ := a.superseded(ctx, up) // endBake names the hosts that cannot tell
 		if err := a.recordSuperseded(ctx, up.ID, versions); err != nil && ctx.Err() == nil {
 			a.Log.Warn("could not record the superseded versions", "run", up.ID, "error", err)

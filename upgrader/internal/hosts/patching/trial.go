@@ -7,6 +7,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/boot"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/journal"
@@ -173,7 +174,7 @@ func (a *Agent) ReportContact(ctx context.Context) error {
 		if err != nil {
 			a.Log.Warn("the timer of this trial boot still runs", "error", err)
 		}
-		if err := step.Sleep(ctx, a.Poll); err != nil {
+		if err := sleep.OrErr(ctx, a.Poll); err != nil {
 			return err
 		}
 	}
