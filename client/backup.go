@@ -74,26 +74,18 @@ const backupTimeout = 2 * time.Hour
 // Backup creates a backup on the member and stores its description, a [model.Backup], in the value that into
 // points to. It returns once all records are written and a second member has a copy.
 func (c *Client) Backup(ctx context.Context, reason string, into any) error {
-	const path = "backups"
-	r, err := jsonRequest(http.MethodPost, path, map[string]string{"reason": reason})
+	r, err := jsonRequest(http.MethodPost, "backups", map[string]string{"reason": reason})
 	if err != nil {
 		return err
 	}
 	r.within = backupTimeout
-	a, err := c.do(ctx, r)
-	if err != nil {
-		return err
-	}
-	return decode(path, a.body, into)
+	return c.call(ctx, r, into)
 }
 
 // Restore loads a backup of size bytes into a new cluster. It ends all existing logins.
 func (c *Client) Restore(ctx context.Context, body io.Reader, size int64) (r model.Restored, err error) {
 	up := uploadRequest(body, size)
 	up.path = "backups/restore"
-	a, err := c.do(ctx, up)
-	if err != nil {
-		return r, err
-	}
-	return r, decode(up.path, a.body, &r)
+	err = c.call(ctx, up, &r)
+	return r, err
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/member/proxy"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -61,7 +62,7 @@ func (w Watcher) Run(ctx context.Context) error {
 			return nil
 		case ctx.Err() != nil:
 			return ctx.Err()
-		case err != nil && !w.isTransient(err, met):
+		case err != nil && !isTransient(err, met):
 			return err
 		}
 		if err == nil || w.After != before {
@@ -69,25 +70,24 @@ func (w Watcher) Run(ctx context.Context) error {
 			if !met {
 				ask, met = append(ask, w.others(ctx, ask[0])...), true
 			}
-		} else {
-			if w.Lost != nil {
-				w.Lost(err)
-			}
+		} else if w.Lost != nil {
+			w.Lost(err)
 		}
 		if time.Since(heard) > w.Silence {
 			return err
 		}
-		if !rest(ctx, pause) {
+		if !sleep.For(ctx, pause) {
 			return ctx.Err()
 		}
 		ask = append(ask[1:], ask[0])
 	}
 }
 
-// isTransient reports whether err is transient.
-func (w Watcher) isTransient(err error, met bool) bool {
-	var refused *model.Error
-	if errors.As(err, &refused) {
+// isTransient reports whether err is transient: no answer, or a server that is starting or has no leader. A
+// certificate error is transient once any member has answered (met), because it may then concern just one of
+// the other members.
+func isTransient(err error, met bool) bool {
+	if refused, ok := errors.AsType[*model.Error](err); ok {
 		return refused.Code >= 500
 	}
 	var gone *Unreachable

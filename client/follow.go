@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -68,7 +69,7 @@ func (f Follower) Run(ctx context.Context) (Upgrade, error) {
 		case time.Since(heard) > f.Silence+w.rebootAllowance():
 			return w.last, err
 		}
-		if !rest(ctx, f.Every) {
+		if !sleep.For(ctx, f.Every) {
 			return w.last, ctx.Err()
 		}
 	}
@@ -119,7 +120,7 @@ func (w *follow) poll(ctx context.Context) (over bool, err error) {
 		return true, ctx.Err()
 	case missing(err) && w.seen:
 		return true, ErrCleared
-	case !w.isTransient(err):
+	case !isTransient(err, w.seen):
 		return true, err
 	}
 	if w.Lost != nil {
@@ -171,16 +172,4 @@ func beingStaged(u Upgrade, err error) string {
 func missing(err error) bool {
 	var e *model.Error
 	return errors.As(err, &e) && e.Code == http.StatusNotFound
-}
-
-// isTransient reports whether err is transient: no answer, or a server that is starting or has no leader. A
-// certificate error is transient once any member has answered, because it may then concern just one of the
-// other members.
-func (w *follow) isTransient(err error) bool {
-	var e *model.Error
-	if errors.As(err, &e) {
-		return e.Code >= 500
-	}
-	var u *Unreachable
-	return errors.As(err, &u) && (w.seen || retryable(err))
 }

@@ -21,11 +21,8 @@ func (c *Client) HostsOn(ctx context.Context, selector string) (all []model.Host
 	if selector != "" {
 		r.query = url.Values{"on": {selector}}
 	}
-	a, err := c.do(ctx, r)
-	if err != nil {
-		return nil, err
-	}
-	return all, decode("hosts", a.body, &all)
+	err = c.call(ctx, r, &all)
+	return all, err
 }
 
 // LabelHosts sets and removes labels, on all of the named hosts or on none.

@@ -1,9 +1,7 @@
 package client
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"net/http"
 )
 
@@ -16,12 +14,10 @@ func (c *Client) Progress(ctx context.Context, into any) error {
 // Complete makes a finished upgrade permanent. It does not wait for the members listed in without. It waits
 // for the final check of migrated data, and stores the tracking profile in into.
 func (c *Client) Complete(ctx context.Context, without []string, into any) error {
-	const path = "system/upgrade/complete"
-	raw, err := json.Marshal(map[string][]string{"without": without})
+	r, err := jsonRequest(http.MethodPost, "system/upgrade/complete", map[string][]string{"without": without})
 	if err != nil {
 		return err
 	}
-	_, err = c.act(ctx, request{method: http.MethodPost, path: path, body: bytes.NewReader(raw), size: int64(len(raw)),
-		header: http.Header{"Content-Type": {"application/json"}}}, into)
+	_, err = c.act(ctx, r, into)
 	return err
 }

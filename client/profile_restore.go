@@ -36,9 +36,6 @@ func (c *Client) RestoreProfiles(ctx context.Context, o ProfileRestoreOptions) (
 	if o.Force {
 		req.query.Set("force", "true")
 	}
-	a, err := c.do(ctx, req)
-	if err != nil {
-		return r, err
-	}
-	return r, decode(req.path, a.body, &r)
+	err = c.call(ctx, req, &r)
+	return r, err
 }

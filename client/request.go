@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
@@ -15,6 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -81,7 +83,7 @@ func (c *Client) get(ctx context.Context, r request) (a answer, err error) {
 	until := time.Now().Add(c.retryFor)
 	for pause := firstPause; ; pause = min(2*pause, longPause) {
 		a, err = c.do(ctx, r)
-		if !retryable(err) || time.Until(until) < pause || !rest(ctx, pause) {
+		if !retryable(err) || time.Until(until) < pause || !sleep.For(ctx, pause) {
 			return a, err
 		}
 	}
@@ -91,17 +93,6 @@ func (c *Client) get(ctx context.Context, r request) (a answer, err error) {
 func retryable(err error) bool {
 	u, silent := err.(*Unreachable)
 	return silent && !untrusted(u.Err)
-}
-
-func rest(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-t.C:
-		return true
-	}
 }
 
 // Write sends body as JSON, without retrying, and decodes the response into into. Either may be
@@ -154,6 +145,15 @@ func (c *Client) do(ctx context.Context, r request) (a answer, err error) {
 		return err
 	})
 	return a, err
+}
+
+// call is like do, and decodes the response.
+func (c *Client) call(ctx context.Context, r request, into any) error {
+	a, err := c.do(ctx, r)
+	if err != nil {
+		return err
+	}
+	return decode(r.path, a.body, into)
 }
 
 // fastRefusalLimit decides whether a read that gets a 503 tries the next member. A 503 within this time
@@ -256,9 +256,7 @@ func (c *Client) prepare(ctx context.Context, r request) (*http.Request, error) 
 	if err != nil {
 		return nil, fmt.Errorf("make the request %s %s: %w", r.method, r.path, err)
 	}
-	for key, values := range r.header {
-		req.Header[key] = values
-	}
+	maps.Copy(req.Header, r.header)
 	if r.body != nil {
 		req.ContentLength = r.size
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -90,7 +91,7 @@ func (c *Client) Upload(ctx context.Context, u Upload) (blob model.BlobInfo, cre
 			pause = firstPause
 		}
 		w.ask = append(w.ask[1:], w.ask[0])
-		if !rest(ctx, pause) {
+		if !sleep.For(ctx, pause) {
 			return blob, false, w.sent, ctx.Err()
 		}
 	}
@@ -206,8 +207,7 @@ func exclusion(members []string) url.Values {
 
 // isTransient reports whether err is transient.
 func (w *upload) isTransient(err error) bool {
-	var e *model.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*model.Error](err); ok {
 		return e.Code == http.StatusRequestedRangeNotSatisfiable || e.Code == http.StatusConflict && e.Model == "uploads" ||
 			e.Code == http.StatusBadGateway || e.Code == http.StatusServiceUnavailable || e.Code == http.StatusGatewayTimeout
 	}
