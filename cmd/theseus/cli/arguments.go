@@ -63,8 +63,7 @@ func unknownFlag(c *cobra.Command, err error) error {
 
 // Misread turns a server's rejection of a malformed request into a usage error.
 func Misread(c *cobra.Command, err error) error {
-	var answer *model.Error
-	if errors.As(err, &answer) && answer.Code == http.StatusBadRequest {
+	if answer, ok := errors.AsType[*model.Error](err); ok && answer.Code == http.StatusBadRequest {
 		text := strings.Join(answer.Messages, "; ")
 		if legacy.UnknownField(text) {
 			text += ": the member runs an older release, which does not have this option: omit it"

@@ -92,8 +92,7 @@ func either(all ...func(error) bool) func(error) bool {
 // kind.
 func Answered(kind model.Kind, codes ...int) func(error) bool {
 	return func(err error) bool {
-		var e *model.Error
-		if errors.As(err, &e) {
+		if e, ok := errors.AsType[*model.Error](err); ok {
 			return slices.Contains(codes, e.Code)
 		}
 		return kind != "" && model.KindOf(err) == kind

@@ -46,3 +46,11 @@ func (a *App) Tell(err error, format string, args ...any) error {
 	}
 	return err
 }
+
+// Write sends a change to path, and prints the message done if it succeeds.
+func (a *App) Write(c *cobra.Command, method, path string, body any, done string, args ...any) error {
+	return a.With(c, func(api *client.Client) error {
+		_, err := api.Write(c.Context(), method, path, body, nil)
+		return a.Tell(err, done, args...)
+	})
+}

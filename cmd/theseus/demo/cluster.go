@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -157,9 +158,7 @@ func pollUntil(ctx context.Context, what string, detail func() string, look func
 		if last == nil || ctx.Err() == nil { // keep the last error from before the timeout
 			last = err
 		}
-		select {
-		case <-time.After(lookEvery):
-		case <-ctx.Done():
+		if !sleep.For(ctx, lookEvery) {
 			if detail != nil {
 				what += detail()
 			}

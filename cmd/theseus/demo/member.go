@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/theseusd/theseus/internal/member/localrun"
+	"github.com/theseusd/theseus/internal/os/child"
 )
 
 const host = "127.0.0.1"
@@ -68,8 +69,7 @@ func (m *member) start(key string, more ...string) error {
 
 // explainNoexec explains a start error caused by a directory that does not allow execution.
 func (m *member) explainNoexec(err error) error {
-	var fs unix.Statfs_t
-	if errors.Is(err, unix.EACCES) && unix.Statfs(m.dir, &fs) == nil && fs.Flags&unix.ST_NOEXEC != 0 {
+	if errors.Is(err, unix.EACCES) && child.Noexec(m.dir) {
 		return fmt.Errorf("%w: its file system is mounted noexec; set TMPDIR to a directory from which programs may run", err)
 	}
 	return err

@@ -16,6 +16,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/theseusd/theseus"
+	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/service/tree"
 	"github.com/theseusd/theseus/internal/text/textfile"
@@ -135,7 +136,7 @@ func (c *Config) Check(ctx context.Context, daemon string) error {
 // Save writes the configuration with the additions, and preserves the file's owner and mode.
 func (c *Config) Save() error {
 	text, err := c.Text()
-	if err != nil || !c.Changed() && exists(c.path) {
+	if err != nil || !c.Changed() && disk.Exists(c.path) {
 		return err
 	}
 	if err := tree.MakeDirs(filepath.Dir(c.path)); err != nil {

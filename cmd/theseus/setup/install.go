@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus"
+	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/service/tree"
 	"github.com/theseusd/theseus/model"
@@ -39,7 +40,7 @@ func Daemon() (string, error) {
 	}
 	beside := filepath.Join(filepath.Dir(self), "theseusd")
 	for _, path := range []string{beside, rootDaemon} {
-		if exists(path) {
+		if disk.Exists(path) {
 			return path, nil
 		}
 	}
@@ -51,15 +52,10 @@ func CheckHost() error {
 	if os.Geteuid() != 0 {
 		return model.Problemf(model.Forbidden, "setup installs a systemd unit: run it as root")
 	}
-	if !exists("/run/systemd/system") {
+	if !disk.Exists("/run/systemd/system") {
 		return model.Problemf(model.Refused, "this host does not run systemd: start theseusd under your supervisor, as docs/install.md describes")
 	}
 	return nil
-}
-
-func exists(path string) bool {
-	_, err := os.Lstat(path)
-	return err == nil
 }
 
 // run returns a program's output. Its error includes the output.
@@ -76,7 +72,7 @@ func run(ctx context.Context, name string, args ...string) (string, error) {
 
 // create copies a file, unless the destination exists.
 func create(path string, mode fs.FileMode, open func(string) (fs.File, error), from string) error {
-	if exists(path) {
+	if disk.Exists(path) {
 		return nil
 	}
 	source, err := open(from)
@@ -95,7 +91,7 @@ func create(path string, mode fs.FileMode, open func(string) (fs.File, error), f
 
 // installDaemon copies the root-owned binary below root, unless the host has one.
 func installDaemon(root, from string) error {
-	if exists(root + rootDaemon) {
+	if disk.Exists(root + rootDaemon) {
 		return nil
 	}
 	if err := create(root+daemonFile, 0o755, os.DirFS("/").Open, from[1:]); err != nil {
@@ -121,7 +117,7 @@ func Install(ctx context.Context, daemon string) error {
 	if err := installDaemon("", daemon); err != nil {
 		return err
 	}
-	if !exists("/usr/bin/theseus") { // the root helper runs the CLI for the recipes
+	if !disk.Exists("/usr/bin/theseus") { // the root helper runs the CLI for the recipes
 		if err := create("/usr/local/bin/theseus", 0o755, os.DirFS("/").Open, "proc/self/exe"); err != nil {
 			return err
 		}

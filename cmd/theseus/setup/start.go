@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/service/tree"
 	"github.com/theseusd/theseus/model"
@@ -84,7 +85,7 @@ func setJoin(ctx context.Context, c *Config, join Join) error {
 		err = errors.Join(tree.MakeDirs(filepath.Dir(joinDropIn)),
 			durable.WriteBytes(joinSecret, 0o600, join.environment(c)),
 			durable.WriteBytes(joinDropIn, 0o644, []byte("[Service]\nEnvironmentFile=-"+joinSecret+"\n")))
-	case exists(joinDropIn) || exists(joinSecret):
+	case disk.Exists(joinDropIn) || disk.Exists(joinSecret):
 		err = errors.Join(os.RemoveAll(joinDropIn), os.RemoveAll(joinSecret))
 	default:
 		return nil

@@ -42,8 +42,7 @@ code is 0 when every member was reverted, 8 when one could not be.`
 // rollback as a failure, which counts as success here.
 func followRollback(a *cli.App, c *cobra.Command, api *client.Client, before []string) error {
 	last, err := runs.Follow(a, c, api, before)
-	var failed *runs.Failed
-	if errors.As(err, &failed) && failed.WentBack() {
+	if failed, ok := errors.AsType[*runs.Failed](err); ok && failed.WentBack() {
 		return a.Tell(nil, "%s", last.FinalState)
 	}
 	return err

@@ -147,8 +147,7 @@ func upgradeWithDigest(ctx context.Context, api *client.Client, digest string) (
 		return u, false, nil
 	}
 	u, err = api.Upgrade(ctx, true)
-	var refused *model.Error
-	if errors.As(err, &refused) && refused.Code == http.StatusNotFound {
+	if refused, ok := errors.AsType[*model.Error](err); ok && refused.Code == http.StatusNotFound {
 		return client.Upgrade{}, false, nil
 	}
 	if err != nil || u.Archive != "sha256:"+digest {

@@ -1,7 +1,6 @@
 package access
 
 import (
-	"encoding/json"
 	"io"
 	"strings"
 
@@ -20,14 +19,10 @@ func ContextCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		current, variable := a.Current(book)
-		raw, err := json.Marshal(shownOf(book, current))
-		if err != nil {
-			return err
-		}
 		if current == "" && variable != "" {
 			a.Tell(nil, "%s is set: commands use %s instead of these contexts", variable, a.Env(variable))
 		}
-		return a.Show(c, raw, table.Of(contextList))
+		return cli.ShowValue(a, c, shownOf(book, current), table.Of(contextList))
 	})
 	use := cli.Leaf("use NAME", "Set the current context", 1, 1, func(_ *cobra.Command, args []string) error {
 		chosen, err := changeContext(a, args[0], func(b *contexts.Book) { b.Current = args[0] })

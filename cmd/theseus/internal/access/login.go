@@ -187,7 +187,7 @@ func (l *LoginFlow) askToReplace(c *cobra.Command, made contexts.Context) error 
 	yes, err := l.AskYes(c.Context(), fmt.Sprintf("Replace the context, so that %s refers to %s from now on?", made.Name, l.Endpoint))
 	l.replace = yes
 	if err != nil || !yes {
-		return errorOr(err, errKept)
+		return cmp.Or(err, errKept)
 	}
 	return nil
 }

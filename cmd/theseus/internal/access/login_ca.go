@@ -2,6 +2,7 @@ package access
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/pem"
@@ -54,16 +55,9 @@ func (l *LoginFlow) authority(c *cobra.Command) ([]byte, error) {
 	l.Tell(nil, "%s", asOpenSSL(found))
 	l.Tell(nil, "On a member, `openssl x509 -noout -fingerprint -sha256 -in DATA-DIR/tls/ca.pem` prints the same line if it is the right one.")
 	if yes, err := l.AskYes(c.Context(), "Trust it from now on?"); err != nil || !yes {
-		return nil, errorOr(err, errUntrusted)
+		return nil, cmp.Or(err, errUntrusted)
 	}
 	return is, nil
-}
-
-func errorOr(err, other error) error {
-	if err != nil {
-		return err
-	}
-	return other
 }
 
 // asOpenSSL formats a fingerprint as openssl prints it.

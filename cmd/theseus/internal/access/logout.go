@@ -57,8 +57,7 @@ func revoke(ctx context.Context, in contexts.Context) error {
 	}
 	defer api.Close()
 	_, err = api.Write(ctx, http.MethodDelete, client.Path("users", in.User, "tokens", "current"), nil, nil)
-	var refused *model.Error
-	if errors.As(err, &refused) && refused.Code == http.StatusUnauthorized {
+	if refused, ok := errors.AsType[*model.Error](err); ok && refused.Code == http.StatusUnauthorized {
 		return nil
 	}
 	if err != nil {

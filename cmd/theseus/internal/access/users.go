@@ -28,27 +28,19 @@ func UsersCommand(a *cli.App) *cobra.Command {
 		}),
 		createCommand(a),
 		cli.Leaf("set-role NAME ROLE", "Give a user another role: "+roles, 2, 2, func(c *cobra.Command, args []string) error {
-			return changeUser(a, c, "PUT", client.Path("users", args[0]), map[string]any{"Name": args[0], "Roles": args[1:]}, "%s has the role %s", args[0], args[1])
+			return a.Write(c, "PUT", client.Path("users", args[0]), map[string]any{"Name": args[0], "Roles": args[1:]}, "%s has the role %s", args[0], args[1])
 		}),
 		passwordCommand(a),
 		cli.Leaf("destroy NAME", "Delete a user, with the user's tokens", 1, 1, func(c *cobra.Command, args []string) error {
-			return changeUser(a, c, "DELETE", client.Path("users", args[0]), nil, "deleted user %s", args[0])
+			return a.Write(c, "DELETE", client.Path("users", args[0]), nil, "deleted user %s", args[0])
 		}),
 		tokenCommand(a),
 		cli.Leaf("tokens NAME", "List a user's valid tokens", 1, 1, func(c *cobra.Command, args []string) error {
 			return a.Read(c, table.Of(tokenList), client.Path("users", args[0], "tokens"))
 		}),
 		cli.Leaf("revoke NAME ID", "Revoke a user's token and all tokens created with it", 2, 2, func(c *cobra.Command, args []string) error {
-			return changeUser(a, c, "DELETE", client.Path("users", args[0], "tokens", args[1]), nil, "revoked token %s of %s", args[1], args[0])
+			return a.Write(c, "DELETE", client.Path("users", args[0], "tokens", args[1]), nil, "revoked token %s of %s", args[1], args[0])
 		}))
-}
-
-// changeUser sends a change and confirms it on stderr.
-func changeUser(a *cli.App, c *cobra.Command, method, path string, body any, done string, args ...any) error {
-	return a.With(c, func(api *client.Client) error {
-		_, err := api.Write(c.Context(), method, path, body, nil)
-		return a.Tell(err, done, args...)
-	})
 }
 
 const passwordHelp = "\n\nThe password is read from a prompt, or from the first line of stdin. It needs at least 8 characters."
@@ -63,7 +55,7 @@ func createCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		body := map[string]any{"Name": args[0], "Roles": []string{*role}, "Password": password}
-		return changeUser(a, c, "POST", client.Path("users"), body, "created user %s with the role %s", args[0], *role)
+		return a.Write(c, "POST", client.Path("users"), body, "created user %s with the role %s", args[0], *role)
 	}
 	return c
 }
@@ -75,7 +67,7 @@ func passwordCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		body := map[string]string{"Password": password}
-		return changeUser(a, c, "PUT", client.Path("users", args[0], "password"), body, "changed the password of %s; the user's tokens were revoked", args[0])
+		return a.Write(c, "PUT", client.Path("users", args[0], "password"), body, "changed the password of %s; the user's tokens were revoked", args[0])
 	})
 	c.Long = c.Short + "." + passwordHelp
 	return c

@@ -30,10 +30,7 @@ func Command(a *cli.App) *cobra.Command {
 		a.Reader("list", "List the backups on all members, newest first", table.Of(backupsTable), "backups"),
 		getCommand(a),
 		cli.Leaf("remove NAME", "Remove a backup from all members that have it", 1, 1, func(c *cobra.Command, args []string) error {
-			return a.With(c, func(api *client.Client) error {
-				_, err := api.Write(c.Context(), "DELETE", client.Path("backups", args[0]), nil, nil)
-				return a.Tell(err, "removed %s", args[0])
-			})
+			return a.Write(c, "DELETE", client.Path("backups", args[0]), nil, "removed %s", args[0])
 		}),
 		scheduleCommand(a), verifyCommand(a), restoreCommand(a))
 }

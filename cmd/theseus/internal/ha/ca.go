@@ -1,7 +1,6 @@
 package ha
 
 import (
-	"encoding/json"
 	"io"
 	"strings"
 
@@ -16,7 +15,7 @@ import (
 const casPath = "system/consensus/ca"
 
 func caCommand(a *cli.App) *cobra.Command {
-	c := a.Reader("ca", "Show the CA certificates that API clients need", cas, casPath)
+	c := a.Reader("ca", "Show the CA certificates that API clients need", table.Of(cas), casPath)
 	c.Long = c.Short + ".\n\nDuring a rotation there are two: current signs now, and next signs after current is retired. Clients need both until then."
 	onlyPEM := c.Flags().Bool("pem", false, "print only the certificates, for --ca-cert")
 	show := c.RunE
@@ -40,11 +39,7 @@ func caCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-func cas(w io.Writer, raw json.RawMessage) error {
-	all, err := table.Decode[[]model.CA](raw)
-	if err != nil {
-		return err
-	}
+func cas(w io.Writer, all []model.CA) {
 	table.Head(w, "STATE", "FINGERPRINT", "SINCE", "UNTIL", "NOT YET ON")
 	for _, ca := range all {
 		table.Row(w, ca.State, table.Short(ca.Fingerprint), ca.Since, ca.Until, strings.Join(ca.Pending, " "))
@@ -55,14 +50,10 @@ func cas(w io.Writer, raw json.RawMessage) error {
 	case len(all) > 1:
 		table.Row(w, "Give both to every client (--pem prints them), then run: theseus system ha retire-ca")
 	}
-	return nil
 }
 
 func changeCommand(a *cli.App, name, short, how, done string) *cobra.Command {
 	return cli.Leaf(name, short, 0, 0, func(c *cobra.Command, _ []string) error {
-		return a.With(c, func(api *client.Client) error {
-			_, err := api.Write(c.Context(), "POST", casPath+"/"+how, nil, nil)
-			return a.Tell(err, "%s", done)
-		})
+		return a.Write(c, "POST", casPath+"/"+how, nil, "%s", done)
 	})
 }

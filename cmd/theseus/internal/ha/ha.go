@@ -50,16 +50,12 @@ func peersCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 			a.Remember(all)
-			return a.Show(c, raw, peers)
+			return a.Show(c, raw, table.Of(peers))
 		})
 	})
 }
 
-func peers(w io.Writer, raw json.RawMessage) error {
-	all, err := table.Decode[[]model.Peer](raw)
-	if err != nil {
-		return err
-	}
+func peers(w io.Writer, all []model.Peer) {
 	slices.SortStableFunc(all, func(a, b model.Peer) int { return natural.Compare(a.Name, b.Name) })
 	table.Head(w, "NAME", "+ID", "API", "+RAFT", "VERSION", "+IMAGE", "VOTER", "LEADER", "APPLIED", "OFFLINE")
 	for _, p := range all {
@@ -71,7 +67,6 @@ func peers(w io.Writer, raw json.RawMessage) error {
 			table.Row(w, p.Name+": "+p.Reason)
 		}
 	}
-	return nil
 }
 
 // memberReader shows the member whose ID the API returns at path. Programs written for Digital Rebar expect
@@ -130,13 +125,7 @@ Run this before you restart a host, and stop one member at a time. It checks the
 of the other members, as an upgrade does before it restarts a member. The
 exit code is 0 if the cluster can write without NAME, and 6, with the reason, if not.`
 	c.RunE = func(c *cobra.Command, args []string) error {
-		return a.With(c, func(api *client.Client) error {
-			var raw json.RawMessage
-			if _, err := api.Read(c.Context(), client.Path("system", "consensus", "safe-to-stop", args[0]), nil, &raw); err != nil {
-				return err
-			}
-			return a.Show(c, raw, table.Of(safeToStopTable))
-		})
+		return a.Read(c, table.Of(safeToStopTable), client.Path("system", "consensus", "safe-to-stop", args[0]))
 	}
 	return c
 }
@@ -178,10 +167,7 @@ func joinTokenCommand(a *cli.App) *cobra.Command {
 func joinTokensCommand(a *cli.App) *cobra.Command {
 	c := a.Reader("join-tokens", "List the valid join tokens, without their secrets", joinTokens, "system/consensus/tokens")
 	c.AddCommand(cli.Leaf("revoke NAME", "Revoke a join token", 1, 1, func(c *cobra.Command, args []string) error {
-		return a.With(c, func(api *client.Client) error {
-			_, err := api.Write(c.Context(), "DELETE", client.Path("system", "consensus", "tokens", args[0]), nil, nil)
-			return a.Tell(err, "revoked join token %s", args[0])
-		})
+		return a.Write(c, "DELETE", client.Path("system", "consensus", "tokens", args[0]), nil, "revoked join token %s", args[0])
 	}))
 	return c
 }
@@ -252,9 +238,7 @@ host is out, or if the voters would have no quorum afterwards. If it is interrup
 func transferCommand(a *cli.App) *cobra.Command {
 	return cli.Leaf("transfer [MEMBER]", "Transfer leadership to MEMBER, or to any voter", 0, 1, func(c *cobra.Command, args []string) error {
 		to := strings.Join(args, "")
-		return a.With(c, func(api *client.Client) error {
-			_, err := api.Write(c.Context(), "POST", "system/consensus/transfer", map[string]string{"to": to}, nil)
-			return a.Tell(err, "leadership is being handed over; theseus system ha leader shows the new leader")
-		})
+		return a.Write(c, "POST", "system/consensus/transfer", map[string]string{"to": to},
+			"leadership is being handed over; theseus system ha leader shows the new leader")
 	})
 }

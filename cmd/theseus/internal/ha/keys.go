@@ -19,15 +19,11 @@ import (
 // KeysCommand returns `theseus system keys`.
 func KeysCommand(a *cli.App) *cobra.Command {
 	return cli.Group("keys", "Manage the keys that may sign packages",
-		a.Reader("show", "Show the signing keys that the member trusts", trustedKeys, "system/keys"),
+		a.Reader("show", "Show the signing keys that the member trusts", table.Of(trustedKeys), "system/keys"),
 		getKeysCommand(a), installKeysCommand(a))
 }
 
-func trustedKeys(w io.Writer, raw json.RawMessage) error {
-	t, err := table.Decode[model.TrustedKeys](raw)
-	if err != nil {
-		return err
-	}
+func trustedKeys(w io.Writer, t model.TrustedKeys) {
 	table.Head(w, "NAME", "KEY")
 	for _, k := range t.Keys {
 		table.Row(w, k.Name, k.Key)
@@ -42,7 +38,6 @@ func trustedKeys(w io.Writer, raw json.RawMessage) error {
 	table.Row(w, "from", from)
 	table.Row(w, "signatures needed", strconv.Itoa(t.Threshold))
 	table.Optional(w, "issue", t.Issue)
-	return nil
 }
 
 func getKeysCommand(a *cli.App) *cobra.Command {

@@ -17,6 +17,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/internal/jobs"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/member/legacy"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -65,7 +66,7 @@ func restartMembers(a *cli.App, c *cobra.Command, api *client.Client, ignore []s
 		return err
 	}
 	if a.Lines() != a.Stdout {
-		if err := a.Show(c, raw, jobs.Table); err != nil {
+		if err := a.Show(c, raw, table.Of(jobs.Table)); err != nil {
 			return err
 		}
 	}
@@ -125,10 +126,8 @@ func followRestart(ctx context.Context, a *cli.App, api *client.Client, id strin
 		if j.State.Over() || j.State == model.JobFailed {
 			return raw, j, nil
 		}
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, jobs.LogEvery) {
 			return raw, j, ctx.Err()
-		case <-time.After(jobs.LogEvery):
 		}
 	}
 }

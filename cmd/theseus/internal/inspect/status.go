@@ -119,8 +119,7 @@ func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview
 		o.Issues = append(o.Issues, "the jobs could not be listed: "+err.Error())
 	}
 	up, err := api.Upgrade(c.Context(), false)
-	var refused *model.Error
-	if errors.As(err, &refused) && refused.Code == http.StatusNotFound {
+	if refused, ok := errors.AsType[*model.Error](err); ok && refused.Code == http.StatusNotFound {
 		if refused.Model == "uploads" {
 			o.Staging = strings.Join(refused.Messages, "; ")
 		}

@@ -36,11 +36,7 @@ func VersionCommand(a *cli.App) *cobra.Command {
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		v := versions{Client: a.Version, Members: []memberVersion{}}
 		err := a.With(c, func(api *client.Client) error { return v.ask(c, api) })
-		raw, bad := json.Marshal(v)
-		if bad != nil {
-			return bad
-		}
-		return errors.Join(a.Show(c, raw, func(w io.Writer, _ json.RawMessage) error { v.print(w); return nil }), err)
+		return errors.Join(cli.ShowValue(a, c, v, func(w io.Writer, _ json.RawMessage) error { v.print(w); return nil }), err)
 	}
 	return c
 }

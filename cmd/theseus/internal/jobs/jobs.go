@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -21,17 +22,14 @@ func Command(a *cli.App) *cobra.Command {
 	return cli.Group("jobs", "Manage jobs: tasks that the leader runs once for the cluster",
 		a.Reader("list", "List the jobs, newest first", table.Of(jobsTable), "jobs"),
 		cli.Leaf("show ID", "Show one job", 1, 1, func(c *cobra.Command, args []string) error {
-			return a.Read(c, Table, client.Path("jobs", args[0]))
+			return a.Read(c, table.Of(Table), client.Path("jobs", args[0]))
 		}),
 		logCommand(a), runCommand(a),
 		steerCommand(a, "pause", "Pause a migration at its next checkpoint"),
 		steerCommand(a, "resume", "Resume a paused migration"),
 		paceCommand(a),
 		cli.Leaf("cancel ID", "Cancel a job permanently; its changes are not undone", 1, 1, func(c *cobra.Command, args []string) error {
-			return a.With(c, func(api *client.Client) error {
-				_, err := api.Write(c.Context(), "DELETE", client.Path("jobs", args[0]), nil, nil)
-				return a.Tell(err, "canceled %s", args[0])
-			})
+			return a.Write(c, "DELETE", client.Path("jobs", args[0]), nil, "canceled %s", args[0])
 		}))
 }
 
@@ -55,7 +53,7 @@ func runCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 			if !*follow {
-				return a.ShowChanged(c, raw, Table)
+				return a.ShowChanged(c, raw, table.Of(Table))
 			}
 			j, err := table.Decode[model.Job](raw)
 			if err != nil {
@@ -92,7 +90,7 @@ func steerJob(a *cli.App, c *cobra.Command, id, how string, body any) error {
 		if _, err := api.Write(c.Context(), "POST", client.Path("jobs", id, how), body, &raw); err != nil {
 			return err
 		}
-		return a.ShowChanged(c, raw, Table)
+		return a.ShowChanged(c, raw, table.Of(Table))
 	})
 }
 
@@ -120,10 +118,8 @@ func jobLog(a *cli.App, c *cobra.Command, api *client.Client, id string, follow 
 		case j.State == model.JobCanceled:
 			return fmt.Errorf("%s was canceled", j.Action)
 		}
-		select {
-		case <-c.Context().Done():
+		if !sleep.For(c.Context(), LogEvery) {
 			return c.Context().Err()
-		case <-time.After(LogEvery):
 		}
 	}
 }
@@ -163,11 +159,7 @@ func jobProgress(j model.Job) string {
 }
 
 // Table renders one job.
-func Table(w io.Writer, raw json.RawMessage) error {
-	j, err := table.Decode[model.Job](raw)
-	if err != nil {
-		return err
-	}
+func Table(w io.Writer, j model.Job) {
 	table.Row(w, "id", j.ID)
 	table.Row(w, "action", j.Action)
 	table.Row(w, "state", jobState(j))
@@ -187,5 +179,4 @@ func Table(w io.Writer, raw json.RawMessage) error {
 	table.Row(w, "made", table.Seconds(j.Made))
 	table.Row(w, "started", table.Seconds(j.Started))
 	table.Row(w, "ended", table.Seconds(j.Ended))
-	return nil
 }

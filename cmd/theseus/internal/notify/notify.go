@@ -2,6 +2,7 @@
 package notify
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -26,10 +27,7 @@ func Command(a *cli.App) *cobra.Command {
 		a.Reader("list", "List the receivers and their delivery status", table.Of(receiverList), route),
 		setCommand(a),
 		cli.Leaf("delete NAME", "Delete a receiver and its pending messages", 1, 1, func(c *cobra.Command, args []string) error {
-			return a.With(c, func(api *client.Client) error {
-				_, err := api.Write(c.Context(), "DELETE", client.Path(route, args[0]), nil, nil)
-				return a.Tell(err, "deleted receiver %s", args[0])
-			})
+			return a.Write(c, "DELETE", client.Path(route, args[0]), nil, "deleted receiver %s", args[0])
 		}),
 		testCommand(a),
 		a.Reader("troubles", "List the troubles that were announced and are unresolved", table.Of(troubleList), "troubles"))
@@ -146,10 +144,7 @@ func testList(w io.Writer, all []model.NotifyTest) {
 func receiverList(w io.Writer, all []model.ReceiverStatus) {
 	table.Head(w, "NAME", "AT", "EVENTS", "RECEIVED", "WAITING", "GIVEN UP", "ERROR")
 	for _, r := range all {
-		events := strings.Join(r.Events, ", ")
-		if events == "" {
-			events = "all"
-		}
+		events := cmp.Or(strings.Join(r.Events, ", "), "all")
 		table.Row(w, r.Name, r.Place, events, r.Received, fmt.Sprint(r.Waiting), fmt.Sprint(r.GivenUp), r.Error)
 	}
 }

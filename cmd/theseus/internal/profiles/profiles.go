@@ -43,10 +43,7 @@ func Command(a *cli.App) *cobra.Command {
 		}),
 		cli.Leaf("params NAME [JSON]", "Show all params, or replace them (- reads JSON from stdin)", 1, 2, does(params)),
 		cli.Leaf("destroy NAME", "Delete a profile", 1, 1, func(c *cobra.Command, args []string) error {
-			return a.With(c, func(api *client.Client) error {
-				_, err := api.Write(c.Context(), "DELETE", client.Path("profiles", args[0]), nil, nil)
-				return a.Tell(err, "deleted profile %s", args[0])
-			})
+			return a.Write(c, "DELETE", client.Path("profiles", args[0]), nil, "deleted profile %s", args[0])
 		}))
 }
 
@@ -69,7 +66,7 @@ func createProfile(a *cli.App, c *cobra.Command, args []string) error {
 		}
 		body, _ = json.Marshal(map[string]string{"Name": args[0]}) // strings always marshal
 	}
-	return writeProfile(a, c, client.Path("profiles"), body)
+	return send(a, c, client.Path("profiles"), body, table.Fields)
 }
 
 func isFileName(arg string) bool {
@@ -101,11 +98,7 @@ func params(a *cli.App, c *cobra.Command, args []string) error {
 	if isFileName(args[1]) {
 		return cli.Usage(c, fmt.Errorf("%.200q looks like a file: give its JSON on stdin, as in theseus profiles params NAME - < FILE", args[1]))
 	}
-	return writeProfile(a, c, path, json.RawMessage(args[1]))
-}
-
-func writeProfile(a *cli.App, c *cobra.Command, path string, body json.RawMessage) error {
-	return send(a, c, path, body, table.Fields)
+	return send(a, c, path, json.RawMessage(args[1]), table.Fields)
 }
 
 // stdinLimit caps the input read from stdin. It is well above the API's body limit, because indentation is
