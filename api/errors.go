@@ -15,8 +15,7 @@ import (
 // translated converts the lower layers' sentinel errors to model.Problem. An error that it leaves unchanged
 // is treated as an internal error.
 func translated(err error) error {
-	var p *model.Problem
-	if errors.As(err, &p) {
+	if p, ok := errors.AsType[*model.Problem](err); ok {
 		return p
 	}
 	for _, row := range []struct {

@@ -102,8 +102,7 @@ func (f *formFile) finish() error {
 }
 
 func badForm(err error) error {
-	var p *model.Problem
-	if errors.As(err, &p) {
+	if p, ok := errors.AsType[*model.Problem](err); ok {
 		return p
 	}
 	return model.Problemf(model.Malformed, "read the form: %.200v: send the file with curl -F file=@FILE, or --data-binary @FILE", err)

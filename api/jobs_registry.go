@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"net/http"
 
 	"github.com/theseusd/theseus/model"
@@ -26,10 +27,7 @@ func registry(j model.Job) registryJob {
 	if status == "" {
 		status = string(j.State)
 	}
-	updated := j.Ended
-	if updated == "" {
-		updated = max(j.Started, j.Made)
-	}
+	updated := cmp.Or(j.Ended, max(j.Started, j.Made))
 	return registryJob{ID: j.ID, RetryFailed: true, WorkerID: j.Runner, Status: status, ScheduledAt: j.Made,
 		LastUpdated: updated, Action: j.Action, RetriesLeft: max(0, registryRetries-j.Failures), RetriesTotal: registryRetries}
 }

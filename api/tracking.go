@@ -142,12 +142,9 @@ func (a *trackingRoutes) openNumbers() (openProgress, error) {
 		return openProgress{}, err
 	}
 	status := "none"
-	err = a.store.View(func(v *fsm.View) error {
-		u, err := v.Upgrade()
-		if u != nil {
-			status = u.Status()
-		}
-		return err
-	})
+	u, err := fsm.Read(a.store, (*fsm.View).Upgrade)
+	if u != nil {
+		status = u.Status()
+	}
 	return openProgress{Status: status, Mode: m.Mode, State: m.State, MigrationCount: m.MigrationCount}, err
 }

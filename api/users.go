@@ -79,13 +79,10 @@ func (a *userRoutes) account(name string) (model.Account, error) {
 
 func (a *userRoutes) list(http.Header, *http.Request) (int, any, error) {
 	all := []model.Account{}
-	err := a.records.View(func(v *fsm.View) error {
-		users, err := v.Users()
-		for _, u := range users {
-			all = append(all, accountOf(u))
-		}
-		return err
-	})
+	users, err := fsm.Read(a.records, (*fsm.View).Users)
+	for _, u := range users {
+		all = append(all, accountOf(u))
+	}
 	return http.StatusOK, all, err
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -78,10 +79,7 @@ func BuildFile(path string, r Recipe) error {
 // manifest merges the recipe with its extra fields.
 func (r Recipe) manifest() (Manifest, error) {
 	m := Manifest{Name: Product, Version: strings.TrimPrefix(r.Version, "v")}
-	for platform := range r.Bins {
-		m.Platforms = append(m.Platforms, platform)
-	}
-	slices.Sort(m.Platforms)
+	m.Platforms = slices.Sorted(maps.Keys(r.Bins))
 	if len(r.Extra) > 0 {
 		extra, err := decodeManifest(r.Extra)
 		if err != nil {

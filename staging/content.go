@@ -47,8 +47,7 @@ func (f *file) Read(p []byte) (int, error) {
 func (f *file) Close() error { return f.unpacked.Close() }
 
 func damaged(name string, err error) error {
-	var medium *archivefile.Fault
-	if errors.As(err, &medium) {
+	if medium, ok := errors.AsType[*archivefile.Fault](err); ok {
 		return fmt.Errorf("read the package: %s: %w", name, medium.Err)
 	}
 	return archivefile.Refused("%s cannot be unpacked (%v): the archive is damaged; send it again, and compare its checksum with the published one", name, err)

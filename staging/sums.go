@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -69,12 +70,7 @@ func (s sums) format() []byte {
 }
 
 func (s sums) names() []string {
-	names := make([]string, 0, len(s))
-	for name := range s {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return names
+	return slices.Sorted(maps.Keys(s))
 }
 
 // cover checks that s lists exactly the package's files, other than sha256sums and its signature.

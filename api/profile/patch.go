@@ -61,8 +61,7 @@ func (a *Routes) patched(r *http.Request, apply func(rest.Patch, model.Profile) 
 
 // withProfileName adds the profile's name to an error that has no subject.
 func withProfileName(name string, err error) error {
-	var p *model.Problem
-	if errors.As(err, &p) && p.Model == "" {
+	if p, ok := errors.AsType[*model.Problem](err); ok && p.Model == "" {
 		return p.About("profiles", name)
 	}
 	return err

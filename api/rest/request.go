@@ -116,8 +116,7 @@ func (s *Router) logAccess(r *http.Request, v *request, status, size int) {
 func (s *Router) logInternal(r *http.Request, err error) {
 	v := requestOf(r)
 	attrs := []any{"id", v.id, "trace", v.trace.Trace(), "method", r.Method, "path", r.URL.Path, "error", err}
-	var p *panicError
-	if errors.As(err, &p) {
+	if p, ok := errors.AsType[*panicError](err); ok {
 		attrs = append(attrs, "stack", string(p.stack))
 	}
 	s.log.Error("could not answer a request", attrs...)

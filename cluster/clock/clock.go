@@ -99,13 +99,10 @@ func (w *Watch) readClocks(ctx context.Context, others []consensus.Server) (all 
 // memberNames returns the names of the recorded members, by ID.
 func (w *Watch) memberNames() map[string]string {
 	names := map[string]string{}
-	err := w.Store.View(func(v *fsm.View) error {
-		members, err := v.Members()
-		for _, m := range members {
-			names[m.ID] = m.Name
-		}
-		return err
-	})
+	members, err := fsm.Read(w.Store, (*fsm.View).Members)
+	for _, m := range members {
+		names[m.ID] = m.Name
+	}
 	if err != nil {
 		w.Log.Debug("could not read the names of the members", "error", err)
 	}

@@ -89,13 +89,8 @@ func (c *Client) authorized(from string, data []byte) (entry []byte, err error) 
 
 // nameOf returns a member's name, or its ID if it has no record.
 func (c *Client) nameOf(id string) string {
-	name := id
-	_ = c.Store.View(func(v *fsm.View) error {
-		m, err := v.Member(id)
-		if err == nil {
-			name = m.Name
-		}
-		return nil
-	})
-	return name
+	if m, err := fsm.Find(c.Store, (*fsm.View).Member, id); err == nil {
+		return m.Name
+	}
+	return id
 }

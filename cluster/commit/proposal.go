@@ -69,8 +69,7 @@ func mayBeAppended(ctx context.Context, err error) bool {
 	if ctx.Err() != nil {
 		return true // cancelled: err does not show how far the attempt got
 	}
-	var moved *port.NotLeaderError
-	if errors.As(err, &moved) {
+	if moved, ok := errors.AsType[*port.NotLeaderError](err); ok {
 		return moved.InDoubt
 	}
 	var silent *port.UnreachableError

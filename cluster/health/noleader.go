@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -112,13 +113,9 @@ func (h *Health) whyNoLeader(ctx context.Context, long bool) leaderless {
 }
 
 func (h *Health) nameOf(s consensus.Server) string {
-	name := s.ID
-	_ = h.Store.View(func(v *fsm.View) error { // on an error, fall back to the ID
-		m, err := v.Member(name)
-		if err == nil && m.Name != "" {
-			name = m.Name
-		}
-		return err
-	})
-	return name
+	m, err := fsm.Find(h.Store, (*fsm.View).Member, s.ID)
+	if err != nil { // on an error, fall back to the ID
+		return s.ID
+	}
+	return cmp.Or(m.Name, s.ID)
 }

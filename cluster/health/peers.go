@@ -12,13 +12,10 @@ import (
 // Peers returns all members of Raft's configuration, with their recorded and live state.
 func (h *Health) Peers(ctx context.Context) ([]model.Peer, error) {
 	known := map[string]model.Member{}
-	err := h.Store.View(func(v *fsm.View) error {
-		members, err := v.Members()
-		for _, m := range members {
-			known[m.ID] = m
-		}
-		return err
-	})
+	members, err := fsm.Read(h.Store, (*fsm.View).Members)
+	for _, m := range members {
+		known[m.ID] = m
+	}
 	if err != nil {
 		return nil, fmt.Errorf("list the members: %w", err)
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -41,10 +43,7 @@ func (h *Health) Pong() Pong {
 	p := Pong{ID: h.Self.ID, Applied: h.Store.Applied(), Leading: h.Raft.Leading(), Term: h.Raft.Term(), Level: fsm.Level,
 		Unable: h.outOfService(), Since: h.began.UTC().Format(time.RFC3339)}
 	p.Leader, _ = h.Raft.Leader()
-	_ = h.Store.View(func(v *fsm.View) (err error) { // ignore errors: the key is optional
-		p.Key, err = fsm.Key(v, p.Leader)
-		return err
-	})
+	p.Key, _ = fsm.Find(h.Store, fsm.Key, p.Leader) // ignore errors: the key is optional
 	return p
 }
 
@@ -121,8 +120,5 @@ func (h *Health) pingEach(ctx context.Context, servers []consensus.Server, withi
 
 // Alive returns the IDs of the members that answer, allowing time for busy ones.
 func (h *Health) Alive(ctx context.Context) (ids []string) {
-	for id := range h.pingAll(ctx, busyLimit) {
-		ids = append(ids, id)
-	}
-	return ids
+	return slices.Collect(maps.Keys(h.pingAll(ctx, busyLimit)))
 }

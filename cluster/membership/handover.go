@@ -51,14 +51,7 @@ func (ms *Members) HandOver(ctx context.Context, to string) error {
 		return nil
 	}
 	return model.Problemf(model.Unavailable, "hand over to %s: after %d attempts the leader is %s (%v): check that the successor is up and caught up with `theseus system ha peers`",
-		orAny(to), handOverTries, leader, err)
-}
-
-func orAny(id string) string {
-	if id == "" {
-		return "another voter"
-	}
-	return id
+		cmp.Or(to, "another voter"), handOverTries, leader, err)
 }
 
 // candidate resolves a transfer target to a voter's ID. An empty target means any voter, and returns "".

@@ -45,8 +45,7 @@ func (c *Calls) askSelf(ctx context.Context, path string, body []byte, out any) 
 
 // withoutURL strips net/http's url.Error. Its URL holds a member ID, which does not help users.
 func withoutURL(err error) error {
-	var urlErr *url.Error
-	if errors.As(err, &urlErr) {
+	if urlErr, ok := errors.AsType[*url.Error](err); ok {
 		return urlErr.Err
 	}
 	return err

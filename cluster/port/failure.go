@@ -58,14 +58,12 @@ type failure struct {
 
 func failureOf(err error) failure {
 	f := failure{Messages: []string{err.Error()}, Gate: errors.Is(err, fsm.ErrGate)}
-	var moved *NotLeaderError
-	if errors.As(err, &moved) {
+	if moved, ok := errors.AsType[*NotLeaderError](err); ok {
 		f.Elsewhere, f.Leader, f.InDoubt, f.Messages = true, moved.Leader, moved.InDoubt, []string{moved.Cause.Error()}
 	}
 	var away *notMemberError
 	f.Stranger = errors.As(err, &away) && away.byLeader
-	var p *model.Problem
-	if errors.As(err, &p) {
+	if p, ok := errors.AsType[*model.Problem](err); ok {
 		f.Kind, f.Model, f.Key, f.Messages = p.Kind, p.Model, p.Key, p.Messages
 	}
 	return f

@@ -1,6 +1,7 @@
 package port
 
 import (
+	"cmp"
 	"errors"
 	"log/slog"
 	"time"
@@ -14,10 +15,7 @@ import (
 type RemovedError struct{ model.Removal }
 
 func (e *RemovedError) Error() string {
-	name := e.Name
-	if name == "" {
-		name = e.ID
-	}
+	name := cmp.Or(e.Name, e.ID)
 	when := ""
 	if at := timetext.Stored(e.At); !at.IsZero() {
 		when = " on " + at.Format(time.RFC3339)

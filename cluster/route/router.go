@@ -190,8 +190,7 @@ func (r *Router) checkReachable(ctx context.Context, member string) error {
 	ctx, cancel := context.WithTimeout(ctx, silentLimit)
 	defer cancel()
 	err := r.Health.Ping(ctx, member)
-	var unreachable *port.UnreachableError
-	if errors.As(err, &unreachable) {
+	if _, ok := errors.AsType[*port.UnreachableError](err); ok {
 		return err
 	}
 	return nil

@@ -22,11 +22,7 @@ func (d *daemon) checkNewName() error {
 // keepName keeps the recorded name, unless --name sets a different, usable one. A bad name never stops an
 // existing member from starting, since it may be in the middle of an upgrade.
 func (d *daemon) keepName(id string) {
-	var members []model.Member
-	d.store.View(func(v *fsm.View) (err error) { // on a read error there is no name to keep
-		members, err = v.Members()
-		return err
-	})
+	members, _ := fsm.Read(d.store, (*fsm.View).Members) // on a read error there is no name to keep
 	recorded, refusal := renameRefusal(members, id, d.conf.Name)
 	switch {
 	case recorded == "" || recorded == d.conf.Name:

@@ -32,13 +32,10 @@ func (d *daemon) nextStart() (problems []string) {
 		problems = append(problems, f.String())
 	}
 	if !next.NameGuessed && next.Name != d.conf.Name {
-		err := d.store.View(func(v *fsm.View) error {
-			members, err := v.Members()
-			if err == nil {
-				_, err = renameRefusal(members, d.self.ID, next.Name)
-			}
-			return err
-		})
+		members, err := fsm.Read(d.store, (*fsm.View).Members)
+		if err == nil {
+			_, err = renameRefusal(members, d.self.ID, next.Name)
+		}
 		if err != nil {
 			problems = append(problems, fmt.Sprintf("--name %v", err))
 		}

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"os"
@@ -97,9 +98,7 @@ func bareHandler(c bareConfig) http.Handler {
 			http.Error(w, "who are you?", http.StatusUnauthorized)
 			return
 		}
-		for name, values := range c.Header {
-			w.Header()[name] = values
-		}
+		maps.Copy(w.Header(), c.Header)
 		w.Write(body)
 	})
 }

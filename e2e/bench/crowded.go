@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
-	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -39,7 +38,7 @@ func (b *bench) fillWithProfiles(ctx context.Context, c *lab.Cluster, profiles i
 	if _, err := c.CLI(ctx, m, "backup", "restore", "--yes", file); err != nil {
 		return err
 	}
-	if err := logInAgain(ctx, c); err != nil {
+	if err := c.LogIn(ctx, m); err != nil { // a restore ends all sessions
 		return err
 	}
 	return restart(ctx, m) // keep the restore's cost out of the measurement
@@ -53,21 +52,6 @@ func restart(ctx context.Context, m *lab.Member) error {
 		return err
 	}
 	return m.AwaitReady(ctx)
-}
-
-// logInAgain logs in after a restore, which ends all sessions.
-func logInAgain(ctx context.Context, c *lab.Cluster) error {
-	password, err := c.Members[0].Password()
-	if err != nil {
-		return err
-	}
-	c.Auth = "Basic " + base64.StdEncoding.EncodeToString([]byte("admin:"+password))
-	var answer struct{ Token string }
-	if err := c.Get(ctx, c.Members[0], "/api/v3/users/admin/token?ttl=86400", &answer); err != nil {
-		return err
-	}
-	c.Token, c.Auth = answer.Token, "Bearer "+answer.Token
-	return nil
 }
 
 // backupWithProfiles adds profiles to a backup that has none. A backup is JSON lines: a header, the sorted records, and

@@ -134,9 +134,7 @@ type span struct{ from, to time.Time }
 // awaitBaseline waits for baselineTime and returns that interval.
 func awaitBaseline(ctx context.Context) (s span, err error) {
 	s.from = time.Now()
-	if !sleep.For(ctx, baselineTime) {
-		err = ctx.Err()
-	}
+	err = sleep.OrErr(ctx, baselineTime)
 	s.to = time.Now()
 	return s, err
 }

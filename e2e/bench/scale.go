@@ -12,12 +12,10 @@ import (
 // member should be constant. Every turn costs each member some CPU. Here they share one machine, so CPU time
 // is more meaningful than elapsed time.
 func scale(ctx context.Context, b *bench) error {
-	for _, grow := range []func(context.Context, *bench) error{scaleRollout, scaleIdle} {
-		if err := grow(ctx, b); err != nil {
-			return err
-		}
+	if err := scaleRollout(ctx, b); err != nil {
+		return err
 	}
-	return nil
+	return scaleIdle(ctx, b)
 }
 
 // scaleRollout runs the same rolling upgrade at several cluster sizes, in alternating rounds.

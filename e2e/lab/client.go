@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
 // RequestLimit is the timeout of a request.
@@ -88,10 +90,7 @@ func (c *Client) pacer(ctx context.Context) (wait func()) {
 		if behind := time.Since(next); behind > maxBehind {
 			next = next.Add(behind - maxBehind)
 		}
-		select {
-		case <-time.After(time.Until(next)):
-		case <-ctx.Done():
-		}
+		sleep.For(ctx, time.Until(next))
 	}
 }
 
@@ -153,9 +152,7 @@ func (c *Client) note(n int, start time.Time, err error) {
 	defer c.mu.Unlock()
 	c.t.Requests++
 	c.t.Slowest = max(c.t.Slowest, now.Sub(start))
-	if gap := now.Sub(c.t.Last); gap > c.t.Gap {
-		c.t.Gap = gap
-	}
+	c.t.Gap = max(c.t.Gap, now.Sub(c.t.Last))
 	writes := c.Writes != nil && c.Writes(n)
 	if writes {
 		c.t.Stall = max(c.t.Stall, now.Sub(c.lastWrite))

@@ -99,11 +99,11 @@ func (c *Cluster) bootstrap(ctx context.Context, m *Member) error {
 	if c.CA, err = Trust(c.CAFile); err != nil {
 		return err
 	}
-	return c.logIn(ctx, m)
+	return c.LogIn(ctx, m)
 }
 
-// logIn fetches one token for reuse, because password checks are deliberately slow.
-func (c *Cluster) logIn(ctx context.Context, m *Member) error {
+// LogIn fetches one token for reuse, because password checks are deliberately slow.
+func (c *Cluster) LogIn(ctx context.Context, m *Member) error {
 	password, err := m.Password()
 	if err != nil {
 		return err
@@ -302,13 +302,7 @@ func (c *Cluster) Followers(ctx context.Context) ([]*Member, error) {
 	if err != nil {
 		return nil, err
 	}
-	var rest []*Member
-	for _, m := range c.Members {
-		if m != leader {
-			rest = append(rest, m)
-		}
-	}
-	return rest, nil
+	return slices.DeleteFunc(slices.Clone(c.Members), func(m *Member) bool { return m == leader }), nil
 }
 
 // CLI runs theseus against m and returns its stdout.

@@ -244,23 +244,17 @@ func (c *Cluster) Look(ctx context.Context) (Snapshot, error) {
 		if m == nil {
 			return s, fmt.Errorf("the cluster has a member %q that the harness did not start", p.Name)
 		}
-		r, err := c.running(ctx, m)
+		daemon, runs := m.Daemon()
+		if !runs {
+			return s, fmt.Errorf("%s is not running", m.Name)
+		}
+		image, err := daemon.Image()
 		if err != nil {
 			return s, err
 		}
-		r.Version, r.Says = p.Version, p.Image
-		s.Members[p.Name] = r
+		s.Members[p.Name] = Running{PID: daemon.PID, Image: image, Version: p.Version, Says: p.Image}
 	}
 	return s, nil
-}
-
-func (c *Cluster) running(ctx context.Context, m *Member) (Running, error) {
-	p, runs := m.Daemon()
-	if !runs {
-		return Running{}, fmt.Errorf("%s is not running", m.Name)
-	}
-	image, err := p.Image()
-	return Running{PID: p.PID, Image: image}, err
 }
 
 // State returns all profiles as JSON, from a consistent read through m.
@@ -276,10 +270,5 @@ func (c *Cluster) State(ctx context.Context, m *Member) (string, error) {
 // AnyInStep reports whether m shows a member in step.
 func (c *Cluster) AnyInStep(ctx context.Context, m *Member, step model.Step) (bool, error) {
 	s, err := c.Status(ctx, m)
-	for _, n := range s.Nodes {
-		if n.Step == string(step) {
-			return true, nil
-		}
-	}
-	return false, err
+	return s.InStep(string(step)) > 0, err
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -119,9 +120,7 @@ func (m *Machine) bootWith(ctx context.Context, units map[string]string) error {
 	for _, name := range targets {
 		all[name+".target"] = "[Unit]\nDefaultDependencies=no\n"
 	}
-	for name, text := range units {
-		all[name] = text
-	}
+	maps.Copy(all, units)
 	for name, text := range all {
 		if err := os.WriteFile(filepath.Join(m.dir, "units", name), []byte(text), 0o644); err != nil {
 			return err

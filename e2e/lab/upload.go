@@ -3,7 +3,6 @@ package lab
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -95,9 +94,5 @@ func (c *Cluster) SendRest(ctx context.Context, m *Member, file, digest string) 
 // FileDigest returns the SHA-256 of a file, in hex.
 func FileDigest(file string) (string, error) {
 	image, err := FileImage(file)
-	digest, ok := strings.CutPrefix(image, "sha256:")
-	if err == nil && !ok {
-		err = errors.New("no digest: " + image)
-	}
-	return digest, err
+	return strings.TrimPrefix(image, "sha256:"), err
 }

@@ -146,13 +146,11 @@ func connectionError(ctx context.Context, file string, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	var ours *model.Problem
-	if errors.As(err, &ours) {
+	if ours, ok := errors.AsType[*model.Problem](err); ok {
 		return model.Problemf(ours.Kind, "%s: %w", file, ours)
 	}
 	err = proxy.Cause(err)
-	var authority x509.UnknownAuthorityError
-	if errors.As(err, &authority) {
+	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		return model.Problemf(model.Unavailable, "%s: %w: make the system trust the CA of the catalog, or set SSL_CERT_FILE to its file", file, err)
 	}
 	return model.Problemf(model.Unavailable, "%s: %w", file, err)

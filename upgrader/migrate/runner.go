@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -91,10 +92,7 @@ func (r *Runner) Migrate(ctx context.Context, a *jobs.Attempt) error {
 	err = r.launch(ctx, up, m, verb, model.Pass{Job: j.ID, Epoch: j.Epoch, Action: j.Action}, func(one *program.Program) error {
 		one.Env = append(one.Env, "THESEUS_JOB="+j.ID, fmt.Sprintf("THESEUS_ATTEMPT=%d", j.Attempts+1))
 		one.Polite = !j.Migration.Holds
-		one.Deadline = m.Deadline
-		if one.Deadline == 0 {
-			one.Deadline = model.DefaultMigrationDeadline
-		}
+		one.Deadline = cmp.Or(m.Deadline, model.DefaultMigrationDeadline)
 		one.Log = func(text string) { a.Log("%s", text) }
 		one.Keep = func(ctx context.Context, c program.Checkpoint) error {
 			if err := a.Save(ctx, c.Done, c.Total, c.Token); err != nil {

@@ -19,8 +19,7 @@ func Silence(err error) error {
 // with a remedy.
 func Finding(m model.Member, err error) model.Finding {
 	f := model.Finding{Name: model.FindingAnswers, Member: m.Name}
-	var healthErr *model.Problem
-	if errors.As(err, &healthErr) {
+	if healthErr, ok := errors.AsType[*model.Problem](err); ok {
 		f.What = "is not healthy: " + healthErr.Error()
 		return f
 	}

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -44,10 +45,7 @@ func noMigrations(up *model.Upgrade) model.MigrationReport {
 }
 
 func modeOf(up *model.Upgrade) string {
-	if up.Options.Mode == "" {
-		return model.ModeComplete
-	}
-	return up.Options.Mode
+	return cmp.Or(up.Options.Mode, model.ModeComplete)
 }
 
 // Migrations reports the progress of an upgrade's migrations, based on its record and the jobs.

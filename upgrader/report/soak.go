@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -17,10 +18,7 @@ import (
 
 // SoaksUntil returns, for display, when the soak ends if no leader fails.
 func SoaksUntil(up *model.Upgrade) string {
-	at := up.SoakedAt
-	if at == "" {
-		at = up.Since
-	}
+	at := cmp.Or(up.SoakedAt, up.Since)
 	return stampAfter(at, up.Options.Soak-up.Soaked)
 }
 

@@ -113,8 +113,7 @@ func (h *Holder) keepOrigin(row *model.Progress) error {
 		return nil
 	}
 	err := h.Exchange.Own.Recall(row.Image)
-	var gone *binary.NotKeptError
-	if errors.As(err, &gone) {
+	if _, ok := errors.AsType[*binary.NotKeptError](err); ok {
 		h.Exchange.Log.Warn("this member cannot be rolled back", "to", row.From, "error", err)
 		return nil
 	}

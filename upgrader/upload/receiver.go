@@ -198,8 +198,7 @@ func tooLarge(limit int64) error {
 
 // truncatedError wraps the error of a truncated body, unless it is already a Problem.
 func truncatedError(n int64, err error) error {
-	var p *model.Problem
-	if errors.As(err, &p) {
+	if p, ok := errors.AsType[*model.Problem](err); ok {
 		return p
 	}
 	return model.Problemf(model.Malformed, "receive the package: it ended after %d bytes: %v", n, err)

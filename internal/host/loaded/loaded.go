@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/os/proc"
 )
 
@@ -98,7 +99,7 @@ func (c *Code) addUse(u proc.Use, first time.Time) {
 	isCode := u.Kind == proc.Program || library.MatchString(path)
 	switch {
 	case c.Certain || !u.Deleted || u.Written || !packaged.MatchString(path) || cache.MatchString(path):
-	case exists(path) && !mostlyData.MatchString(path):
+	case disk.Exists(path) && !mostlyData.MatchString(path):
 		c.noteReplaced(path, !createdSince(u, first))
 	case !isCode: // a data file or shared memory
 	case !createdSince(u, first): // otherwise the service has unpacked it, as a JVM does
@@ -151,9 +152,4 @@ func (c *Code) noteReplaced(path string, certain bool) {
 		c.Replaced = path
 		c.Certain = certain
 	}
-}
-
-func exists(path string) bool {
-	_, err := os.Lstat(path)
-	return err == nil
 }

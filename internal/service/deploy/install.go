@@ -77,15 +77,6 @@ func ParseManifest(proof staging.Proof) (manifest.Manifest, error) {
 	return m, nil
 }
 
-// Install implements host.Host.
-func Install(ctx context.Context, l records.Local, pkg io.ReaderAt, size int64, lists []model.KeyList) error {
-	o, err := OpenOffer(ctx, l, pkg, size, lists)
-	if err != nil {
-		return err
-	}
-	return InstallOffer(ctx, l, o)
-}
-
 // installation describes a tree that the host lacks and has to unpack.
 type installation struct {
 	records.Service
@@ -93,7 +84,7 @@ type installation struct {
 	next records.Tree
 }
 
-// InstallOffer is like Install, for a package that has not been fetched yet. It installs all trees or none.
+// InstallOffer implements Install of host.Host, for a package that has not been fetched yet. It installs all trees or none.
 func InstallOffer(ctx context.Context, l records.Local, o Offer) (err error) {
 	var missing []installation
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(o.Services))) { // a fixed lock order prevents deadlocks

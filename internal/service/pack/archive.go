@@ -62,8 +62,7 @@ func readArchive(ctx context.Context, file string) (*archive, error) {
 
 // unpackError adds a remedy to an error from unpacking.
 func unpackError(err error) error {
-	var disk *fs.PathError
-	if errors.As(err, &disk) && disk.Op != "read" {
+	if disk, ok := errors.AsType[*fs.PathError](err); ok && disk.Op != "read" {
 		return fmt.Errorf("%w: set TMPDIR to a directory with enough space for the unpacked archive", err)
 	}
 	return fmt.Errorf("it cannot be unpacked (%w): download it again", err)

@@ -56,10 +56,7 @@ func (r *Records) Do(op fsm.Op, body any) {
 // Read calls read on a view of the records and returns its result. An error fails the test.
 func Read[T any](r *Records, read func(*fsm.View) (T, error)) (found T) {
 	r.t.Helper()
-	err := r.View(func(v *fsm.View) (err error) {
-		found, err = read(v)
-		return err
-	})
+	found, err := fsm.Read(r, read)
 	if err != nil {
 		r.t.Fatal(err)
 	}
