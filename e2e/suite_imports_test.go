@@ -92,11 +92,13 @@ func TestEngine_LinksNoWorkOfAKind(t *testing.T) {
 // mayNameKinds lists the folders and files that may import a kind's package, or read its mark in the record.
 var mayNameKinds = []string{
 	// The kinds' own code.
-	"internal/kind/", "internal/host/", "upgrader/internal/hosts/", "cmd/theseus/internal/host",
+	"internal/kind/", "internal/host/", "upgrader/internal/hosts/", "cmd/theseus/internal/hosts/",
 	// The wiring, which also turns a package into a record.
 	"upgrader/internal/agent/agent.go", "upgrader/admission/admit.go", "upgrader/trust/keys.go",
 	// Stored commands.
 	"model/", "store/fsm/levels.go", "store/fsm/patch_schedule.go", "store/fsm/service.go",
+	// A rig of tests.
+	"upgrader/internal/agent/rig/",
 	// Released fields and names.
 	"upgrader/report/history.go", "upgrader/report/choices.go", "upgrader/rollout/deprecated.go",
 }
