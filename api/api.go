@@ -72,7 +72,8 @@ type Deps struct {
 	Services   Services
 	Restarts   restarts
 	Hosts      hosts
-	Estate     estate // optional, like the next three; see singleRun
+	Estate     estate // optional, like the next four; see singleRun
+	Withholder withholder
 	Runs       runs
 	RunControl runControl
 	Roles      roles
@@ -178,7 +179,7 @@ func (a *API) SetReady(d Deps) {
 	a.schedule = backupScheduleRoutes{records: d.Store, access: a.access}
 	a.restores = profileRestoreRoutes{backups: d.Backups, records: d.Store, access: a.access, readIndex: a.gate.readIndex}
 	a.services = serviceRoutes{services: d.Services, control: d.RunControl, page: a.tracked.pageOf}
-	a.hosts = hostRoutes{hosts: d.Hosts, estate: d.Estate, self: d.Self.ID, page: a.tracked.pageOf}
+	a.hosts = hostRoutes{hosts: d.Hosts, estate: d.Estate, withholder: d.Withholder, self: d.Self.ID, page: a.tracked.pageOf}
 	a.runs = runRoutes{runs: d.Runs, control: d.RunControl, page: a.tracked.pageOf}
 	a.support = supportRoutes{deps: d, info: a.member.ownInfo, note: a.access.Note}
 	a.restart = restartRoutes{d.Restarts}

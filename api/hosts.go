@@ -46,10 +46,11 @@ type estate interface {
 }
 
 type hostRoutes struct {
-	hosts  hosts
-	estate estate
-	self   string // this member's ID
-	page   runPage
+	hosts      hosts
+	estate     estate
+	withholder withholder
+	self       string // this member's ID
+	page       runPage
 }
 
 func (a *API) routeHosts() {
@@ -60,6 +61,9 @@ func (a *API) routeHosts() {
 	r.Get(hosts+"/report", a.read(viewer, h.report).Asks("since", "until", "on", "cve", "format").ThatIsCostly())
 	r.Get(hosts+"/retention", a.read(viewer, h.retention))
 	r.Put(hosts+"/retention", a.write(admin, a.gate.reread(h.setRetention)).WithBody())
+	r.Get(hosts+"/withheld", a.read(viewer, h.withheld))
+	r.Post(hosts+"/withheld", a.write(operator, a.gate.reread(h.withhold)).WithBody())
+	r.Delete(hosts+"/withheld", a.write(operator, a.gate.reread(h.allow)).Asks("package", "version"))
 	r.Post(hosts+"/labels", a.write(operator, a.gate.reread(h.label)).WithBody())
 	r.Post(access.OwnLabels, a.write(operator, a.gate.reread(h.labelOwn)).WithBody())
 	r.Post(hosts+"/patch", a.write(operator, a.gate.named(h.patch)).

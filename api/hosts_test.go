@@ -141,6 +141,22 @@ func (h *fakeHosts) RemoveNamedSchedule(_ context.Context, name, by string) erro
 	return h.ask("remove the schedule %s by %s", name, by)
 }
 
+func (h *fakeHosts) Withheld() ([]model.Withheld, error) {
+	return []model.Withheld{{PackageVersion: model.PackageVersion{Package: "kv"}, At: sampleTime}}, h.err
+}
+
+func (h *fakeHosts) Withhold(_ context.Context, q model.WithholdRequest, by string) (r model.WithholdResult, _ error) {
+	if q.Package == "" {
+		return r, model.Problemf(model.Malformed, "there is no package")
+	}
+	r.At, r.Warning = sampleTime, "not pending"
+	return r, h.ask("withhold %v by %s", q, by)
+}
+
+func (h *fakeHosts) Allow(_ context.Context, one model.PackageVersion) error {
+	return h.ask("allow %s", one)
+}
+
 // hostRequests has a valid request for each way to change the hosts.
 var hostRequests = []struct {
 	method, path, body string
@@ -161,6 +177,8 @@ var hostRequests = []struct {
 	{"POST", "/n1/give-up", "", 200, "give up n1 by admin", "{}"},
 	{"PUT", "/schedule", `{"window":"Sun 02:00-05:00","security":true}`, 200, "schedule {Window:Sun 02:00-05:00 Security:true Name: NoReboot:false RestartOthers:false Options:<nil>} by admin", `"next":`},
 	{"POST", "/labels", `{"hosts":["n1"],"set":{"env":"a"},"remove":["b"]}`, 200, "label [n1] with map[env:a] without [b]", "{}"},
+	{"POST", "/withheld", `{"package":"kv","version":"2","reason":"bad"}`, 200, "withhold {kv 2 bad} by admin", "not pending"},
+	{"DELETE", "/withheld?package=kv&version=2%2Bb1", "", 200, "allow kv=2+b1", "{}"},
 	{"DELETE", "/schedule?name=monthly", "", 200, "remove the schedule monthly by admin", "{}"},
 	{"DELETE", "/schedule", "", 200, "remove the schedule by admin", "{}"},
 }

@@ -816,6 +816,17 @@ components:
         cve: {type: string}
         notes: {type: array, items: {type: string}}
         hosts: {type: array, items: {$ref: "#/components/schemas/ReportedHost"}}
+    Withheld:
+      type: object
+      required: [package, reason, by, at]
+      properties:
+        package: {type: string}
+        version: {type: string, description: absent for all versions}
+        source: {type: string, description: the other binaries of this source package are withheld too}
+        reason: {type: string}
+        by: {type: string}
+        at: {type: string, format: date-time}
+        warning: {type: string, description: "in the answer to a POST, if no host is known to have that version pending"}
     RetentionStatus:
       type: object
       required: [days, mib, bytes]
@@ -869,6 +880,7 @@ components:
       properties:
         packages: {type: array, items: {$ref: "#/components/schemas/PackageChange"}}
         left-out: {type: array, items: {type: string}, description: packages whose updates stay pending}
+        withheld: {type: array, items: {type: string}, description: those of them that are withheld}
         restart: {type: array, items: {type: string}, description: "services, in the order in which they stop"}
         reboot: {type: boolean}
         needs-reboot: {type: string, description: why the host still needs a reboot that the run does not allow}
@@ -2682,6 +2694,49 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/RetentionStatus"}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/hosts/withheld:
+    get:
+      operationId: listWithheld
+      summary: The versions that every patch leaves out.
+      parameters: [{$ref: "#/components/parameters/consistent"}]
+      responses:
+        "200":
+          description: At most 256 entries.
+          content:
+            application/json:
+              schema: {type: array, items: {$ref: "#/components/schemas/Withheld"}}
+        default: {$ref: "#/components/responses/error"}
+    post:
+      operationId: withhold
+      summary: Keep a version out of every patch, also of those that have begun. 404 if no host has the package. Needs protocol level 10.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [package, reason]
+              properties:
+                package: {type: string, example: etcd-server}
+                version: {type: string, description: "without it, all versions"}
+                reason: {type: string, maxLength: 200}
+      responses:
+        "200":
+          description: The entry.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Withheld"}
+        default: {$ref: "#/components/responses/error"}
+    delete:
+      operationId: allow
+      summary: Let later patches install a package again. 404 if it has no entry.
+      parameters:
+        - {name: package, in: query, required: true, schema: {type: string}}
+        - {name: version, in: query, schema: {type: string}, description: "without it, all entries of the package"}
+      responses:
+        "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/error"}
   /api/v3/hosts/labels:
     post:

@@ -11,11 +11,13 @@ import (
 // singleRun stands in for the optional fields of Deps. It serves the routes that need only one run and one schedule.
 type singleRun struct{ Deps }
 
-var errSingleRun = model.Problemf(model.Refused, "this server supports neither labels, roles, reports, named schedules nor runs by ID")
+var errSingleRun = model.Problemf(model.Refused,
+	"this server supports neither labels, roles, reports, withheld versions, named schedules nor runs by ID")
 
 func (d Deps) withDefaults() Deps {
 	single := &singleRun{d}
 	d.Estate = cmp.Or[estate](d.Estate, single)
+	d.Withholder = cmp.Or[withholder](d.Withholder, single)
 	d.Runs = cmp.Or[runs](d.Runs, single)
 	d.RunControl = cmp.Or[runControl](d.RunControl, single)
 	d.Roles = cmp.Or[roles](d.Roles, single)
@@ -66,5 +68,12 @@ func (*singleRun) Stop(context.Context, string) (none model.Unstaged, _ error) {
 }
 
 func (*singleRun) Report(context.Context, hostreport.Query) (none model.HostReport, _ error) {
+	return none, errSingleRun
+}
+
+func (*singleRun) Withheld() ([]model.Withheld, error)               { return nil, errSingleRun }
+func (*singleRun) Allow(context.Context, model.PackageVersion) error { return errSingleRun }
+
+func (*singleRun) Withhold(context.Context, model.WithholdRequest, string) (none model.WithholdResult, _ error) {
 	return none, errSingleRun
 }

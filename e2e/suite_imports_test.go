@@ -96,7 +96,7 @@ var mayNameKinds = []string{
 	// The wiring, which also turns a package into a record.
 	"upgrader/internal/agent/agent.go", "upgrader/admission/admit.go", "upgrader/trust/keys.go",
 	// Stored commands.
-	"model/", "store/fsm/levels.go", "store/fsm/patch_schedule.go", "store/fsm/service.go",
+	"model/", "store/fsm/levels.go", "store/fsm/patch_schedule.go", "store/fsm/service.go", "store/fsm/withheld.go",
 	// A rig of tests.
 	"upgrader/internal/agent/rig/",
 	// Released fields and names.

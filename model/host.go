@@ -168,6 +168,8 @@ type HostWork struct {
 	Since  string    `json:"since,omitempty"` // start of the stage, RFC 3339
 	Before Boot      `json:"before"`
 	After  Boot      `json:"after,omitzero"` // set when the host's turn has reached probation, or has failed
+	// Withheld names the packages in LeftOut that are withheld. From protocol level 10 on.
+	Withheld []string `json:"withheld,omitempty"`
 }
 
 // HostStage is how far a host has progressed within its turn.

@@ -263,6 +263,9 @@ type Upgrade struct {
 	// Lost describes the failed turns of hosts that were removed from the cluster, and so have no rows. They halt the run until
 	// its next start. Records have it from protocol level 10 on.
 	Lost []string `json:"lost,omitempty"`
+	// Withheld holds the versions that were withheld since a patch was last started. They stay out of it even if they are
+	// allowed again, because its first hosts may not have tried them. From protocol level 10 on.
+	Withheld []PackageVersion `json:"withheld,omitempty"`
 
 	// The remaining fields are for upgrades of services.
 

@@ -406,6 +406,13 @@ theseus host history n1 --since "last month" --until "last month"
 theseus host report --since 90d --on env=staging -o html > report.html
 theseus host report --cve CVE-2024-6387
 
+#: theseus host withhold
+theseus host withhold bash --reason 'breaks the backup script'
+theseus host withhold
+
+#: theseus host allow
+theseus host allow bash
+
 #: theseus host retention
 theseus host retention --days 800
 

@@ -197,3 +197,18 @@ func TestRemote_SecondPatch(t *testing.T) {
 		})
 	})
 }
+
+func TestRemote_OldHelperCannotWithhold(t *testing.T) {
+	cases := map[string]string{"etcd-client": "etcd-client is withheld, but the root helper is too old", "sudo": ""}
+	fakehost.Each(t, map[string]string{"sibling": "etcd-client", "unrelated": "sudo"}, func(h *fakehost.Host, planned string) {
+		h.Files("/etc/theseus/host.yaml=package-manager: apt", "/var/lib/dpkg/status=Package: etcd-client\nSource: etcd\nVersion: 1\n")
+		fakeHelper(h, func(_ rootcall.Request, _ io.Reader, out *json.Encoder) {
+			out.Encode(rootcall.Response{Level: 4, Kind: model.Malformed, Error: "the root helper cannot read the request"})
+		})
+		h.AsNobody(func() {
+			list := []model.PackageVersion{{Package: "etcd-server", Source: "etcd"}}
+			err := rootcall.Open(host.Config{}).Withhold(h.Context(), "run", list, []model.PackageChange{{Name: planned, To: "2"}})
+			h.Says(host.ErrorText(err), cases[planned])
+		})
+	})
+}

@@ -38,6 +38,10 @@ type System interface {
 	// files of the other patches, except those with an ID in keep. With `undo: true` in host.yaml it keeps the old versions,
 	// and a repeated call renews them. With order.Undo, the patch installs those of the host's last patch.
 	Freeze(ctx context.Context, run string, keep []string, order model.HostRun) (Frozen, error)
+	// Withhold replaces the list of versions that Status and Freeze leave out. With the ID of a run, it instead takes them out of that
+	// frozen patch for good, unless its installation has begun. An older root helper can do neither: the call is then refused
+	// if planned has such a version.
+	Withhold(ctx context.Context, run string, list []model.PackageVersion, planned []model.PackageChange) error
 	// Needs returns the installation, restarts and reboot that the patch with the ID run still requires. If
 	// run is "", it considers only what is already installed.
 	Needs(ctx context.Context, run string) (Needs, error)
@@ -102,6 +106,8 @@ type Needs struct {
 	Pending    bool                  `json:"pending,omitempty"`    // the patch has packages that are not installed yet
 	Installing bool                  `json:"installing,omitempty"` // the package manager is installing them
 	Changed    []model.PackageChange `json:"changed,omitempty"`    // the changes that the patch has made so far
+	Blocked    []string              `json:"blocked,omitempty"`    // the frozen updates that it no longer installs
+	Withheld   []string              `json:"withheld,omitempty"`   // those in Blocked and Frozen.LeftOut that are withheld
 	WayBack    *WayBack              `json:"way-back,omitempty"`   // nil if the patch keeps no old versions
 
 	// Locked and Inhibited name a process that would delay an installation or a reboot.

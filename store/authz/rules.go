@@ -197,6 +197,8 @@ func ofHosts() map[fsm.Op]rule {
 		fsm.OpMaintenanceExit:  onlyBy(user()),
 		fsm.OpMaintenanceStep:  by(itself(func(c fsm.MaintenanceStep) string { return c.Member })),
 		fsm.OpPatchSchedule:    onlyBy(user()),
+		fsm.OpWithhold:         onlyBy(user()),
+		fsm.OpAllow:            onlyBy(user()),
 		fsm.OpHostsLabel:       onlyBy(user()).upTo(outputLimit),
 		fsm.OpTurnLease:        onlyBy(leader()),
 		fsm.OpHostWait:         by(itself(func(c fsm.HostWait) string { return c.Member })),

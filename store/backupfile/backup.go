@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"hash"
 	"io"
+	"slices"
 
 	"github.com/theseusd/theseus/model"
 )
@@ -28,13 +29,14 @@ const (
 // The kinds of records that a backup holds.
 const (
 	History  = "history"
+	Withheld = "host-blocklist"
 	Evidence = "host-evidence"
 	Profiles = "profiles"
 	Users    = "users"
 )
 
 // Kinds returns the record kinds in the order in which a backup holds them.
-func Kinds() []string { return []string{History, Evidence, Profiles, Users} }
+func Kinds() []string { return []string{History, Withheld, Evidence, Profiles, Users} }
 
 // Record is one record: a line of a backup.
 type Record struct {
@@ -81,8 +83,8 @@ func (b *Writer) Add(r Record) error {
 	if r.Bucket == History && b.err == nil {
 		r.Value, b.err = foldNewer(r.Value)
 	}
-	if r.Bucket == Evidence && b.err == nil {
-		r, b.err = wrapEvidence(r)
+	if slices.Contains(wrappedKinds, r.Bucket) && b.err == nil {
+		r, b.err = wrap(r)
 	}
 	b.records++
 	b.line(r)

@@ -26,6 +26,7 @@ func atLevel3(u model.Upgrade) model.Upgrade {
 	u.Options.Soak, u.Options.Stall, u.Options.More = 0, 0, nil
 	u.ScheduledTry, u.Bake = 0, nil
 	u.Lost = nil
+	u.Withheld = nil
 	u.Options.On, u.Options.First = nil, nil
 	u.Events, u.Pass, u.NoReturn, u.Approved, u.ServiceBackups, u.Finalize = nil, "", nil, "", nil, nil
 	a := u.Archive

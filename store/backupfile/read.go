@@ -12,6 +12,7 @@ import (
 	"hash"
 	"io"
 
+	"github.com/theseusd/theseus/internal/estate/evidence"
 	"github.com/theseusd/theseus/internal/text/strictjson"
 	"github.com/theseusd/theseus/model"
 )
@@ -116,7 +117,7 @@ func (b *reader) next(f func(model.BackupHeader, Record) error) (more bool, err 
 }
 
 func (b *reader) take(r *Record) error {
-	if err := unwrapEvidence(r); err != nil {
+	if err := unwrap(r); err != nil {
 		return err
 	}
 	place := r.Place()
@@ -147,6 +148,8 @@ func readStrictly(r *Record) (err error) {
 	case History:
 		r.Value, err = unfoldNewer(r.Value)
 		return err
+	case Withheld:
+		return named(*r, (*model.Withheld).String)
 	case Evidence:
 		return checkEvidence(*r)
 	case Profiles:
@@ -207,3 +210,11 @@ func Peek(r io.ReaderAt, size int64) (h model.BackupHeader, sum string, err erro
 
 // tailSize is an upper bound on the trailer's size.
 const tailSize = 256
+
+func checkEvidence(r Record) error {
+	var value evidence.Record
+	if err := strictjson.Known(r.Value, &value); err != nil {
+		return err
+	}
+	return value.Check(r.Key)
+}

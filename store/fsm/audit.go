@@ -258,6 +258,8 @@ var audited = sync.OnceValue(func() map[Op]auditedOp {
 		OpRestoreCommit:   in(model.AuditAdmin, func(c RestoreCommit) string { return fmt.Sprintf("restored a backup of %d records", c.Records) }),
 
 		OpHostsStart:       in(model.AuditUpgrade, func(c HostsStart) string { return c.Note }),
+		OpWithhold:         in(model.AuditUpgrade, func(c model.Withheld) string { return "withheld " + c.String() + ": " + c.Reason }),
+		OpAllow:            in(model.AuditUpgrade, func(c model.PackageVersion) string { return "allowed " + c.String() }),
 		OpHostsLabel:       in(model.AuditUpgrade, func(c HostsLabel) string { return c.Note }),
 		OpHostGiveUp:       in(model.AuditUpgrade, func(c HostRef) string { return c.Note }),
 		OpMaintenanceEnter: in(model.AuditUpgrade, func(c MaintenanceEnter) string { return c.Note }),

@@ -293,3 +293,20 @@ func TestBackups_KeepsNewest(t *testing.T) {
 		t.Errorf("%d backups recorded: %+v", len(all), all)
 	}
 }
+
+func TestRestore_Withheld(t *testing.T) {
+	old := fresh(t)
+	old.must(OpWithhold, model.Withheld{PackageVersion: model.PackageVersion{Package: "kv", Version: "2"}, Reason: "bad"})
+	old.must(OpRetentionSet, model.Retention{Days: 800}) // a record of evidence, which must sort later
+	file := old.backup()
+	all, found, err := readAll(file)
+	if err != nil || bytes.Contains(file, []byte(`"bucket":"host-`)) {
+		t.Fatalf("an earlier CLI could not verify this backup (%v): %s", err, file)
+	}
+	c := fresh(t)
+	c.put("r", all)
+	c.must(OpRestoreCommit, RestoreCommit{ID: "r", Records: found.Records, Digest: found.Digest, Cluster: "newer"})
+	if list, err := Read(c, (*View).Withheld); err != nil || len(list) != 1 || list[0].String() != "kv=2" || list[0].Reason != "bad" {
+		t.Errorf("restored %+v: %v", list, err)
+	}
+}

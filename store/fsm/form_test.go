@@ -32,6 +32,7 @@ func storedRecords() map[string]reflect.Type {
 		"token": reflect.TypeFor[model.Token](), "upgrade": reflect.TypeFor[model.Upgrade](), "user": reflect.TypeFor[model.User](),
 		"scheduled-backups": reflect.TypeFor[ScheduledBackups](), "troubles": reflect.TypeFor[Troubles](),
 		"maintenance": reflect.TypeFor[model.Maintenance](), "patch-schedule": reflect.TypeFor[model.PatchScheduleStatus](),
+		"withheld": reflect.TypeFor[model.Withheld](),
 		"evidence": reflect.TypeFor[evidence.Record](),
 	}
 }

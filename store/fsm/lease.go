@@ -29,6 +29,9 @@ func estateOps() map[Op]op {
 
 		OpHostObserve:  with(observeHost, HostObserve{Member: "sample"}).from(EstateLevel),
 		OpRetentionSet: with(setRetention, model.Retention{}).from(EstateLevel),
+
+		OpWithhold: with(withhold, model.Withheld{}).from(IdentityLevel),
+		OpAllow:    with(allow, model.PackageVersion{}).from(IdentityLevel),
 	}
 }
 

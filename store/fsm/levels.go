@@ -257,6 +257,7 @@ func (c MaintenanceEnter) gate(cluster model.Cluster) error {
 func HostWorkAt(level int, w model.HostWork) model.HostWork {
 	if level < IdentityLevel {
 		w.Sources, w.Failure = nil, ""
+		w.Withheld = nil
 	}
 	if level >= WholeHostLevel {
 		return w
@@ -282,7 +283,7 @@ func gateWork(w *model.HostWork, cluster model.Cluster) error {
 		return nil
 	}
 	if w.Sources != nil || w.Failure != "" {
-		return op{level: IdentityLevel}.gate("the field sources or failure", cluster)
+		return op{level: IdentityLevel}.gate("the field sources, failure or withheld", cluster)
 	}
 	return op{level: WholeHostLevel}.gate("the field others, stale, warnings, unplanned, undo, fixes or security-unknown", cluster)
 }

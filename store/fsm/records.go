@@ -42,9 +42,10 @@ var (
 	bucketActs     = []byte("acts")   // audit lines that are not chained yet
 	bucketReceipts = []byte("receipts")
 	bucketEvidence = []byte(backupfile.Evidence) // see package evidence
-	bucketRestore  = []byte("restore")           // records of a backup that are not swapped in yet
-	bucketAnswers  = []byte("answers")           // request id to answer
-	bucketOrder    = []byte("order")             // eviction order of the answers
+	bucketWithheld = []byte(backupfile.Withheld)
+	bucketRestore  = []byte("restore") // records of a backup that are not swapped in yet
+	bucketAnswers  = []byte("answers") // request id to answer
+	bucketOrder    = []byte("order")   // eviction order of the answers
 )
 
 var (
@@ -60,7 +61,8 @@ var (
 func Buckets() [][]byte {
 	return [][]byte{bucketMeta, bucketRecords, bucketMembers, bucketUsers, bucketTokens,
 		bucketProfiles, bucketHistory, bucketJobs, bucketActs, bucketRestore, bucketAnswers, bucketOrder,
-		bucketEnrolled, bucketRemoved, bucketInvites, bucketAudit, bucketChains, bucketReceipts, bucketRuns, bucketEvidence, profiles.ParamsBucket}
+		bucketEnrolled, bucketRemoved, bucketInvites, bucketAudit, bucketChains, bucketReceipts, bucketRuns, bucketEvidence,
+		bucketWithheld, profiles.ParamsBucket}
 }
 
 // recordIn returns a record's JSON, or nil if it does not exist.
@@ -233,6 +235,7 @@ func (v *View) Check() error {
 		func() error { return readable[chainEnd](tx, bucketChains) },
 		func() error { return readable[ReceiptPut](tx, bucketReceipts) },
 		func() error { return readable[evidence.Record](tx, bucketEvidence) },
+		func() error { return readable[model.Withheld](tx, bucketWithheld) },
 		func() error { _, err := Past{v}.Outbox(); return err },
 		func() error { _, err := v.ScheduledBackups(); return err },
 		func() error { _, err := v.Troubles(); return err },

@@ -116,6 +116,7 @@ func startUpgrade(e entry, c UpgradeStart) error {
 		u.Impact, u.Pass, u.Approved = nil, "", ""
 		u.MoreTurns, u.Waves = nil, 0
 		u.Lost = nil
+		u.Withheld = nil
 		setScheduleIssues(u)
 		if err := endMigration(e, u, false, "the upgrade was started again"); err != nil {
 			return err

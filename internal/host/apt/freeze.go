@@ -39,7 +39,7 @@ func (a Manager) Resolve(ctx context.Context, p pkgmgr.Patch, c system.Config, s
 	if err := copyLists(p); err != nil {
 		return nil, nil, fmt.Errorf("copy apt's lists: %w", err)
 	}
-	t, err := PlanUpgrade(ctx, c, Options(p))
+	t, err := PlanPatch(ctx, p, c)
 	if err == nil && securityOnly {
 		t, err = securityPart(ctx, p, o, t)
 	}
@@ -160,8 +160,11 @@ func (Manager) Download(ctx context.Context, p pkgmgr.Patch, changes []model.Pac
 	return checkFileSystems(ctx, p, changes)
 }
 
-// KeptBack relies on the pins of Download. They are too low for a downgrade.
+// KeptBack implements pkgmgr.Manager. The pins are too low for a downgrade.
 func (Manager) KeptBack(ctx context.Context, p pkgmgr.Patch, _ pkgmgr.Versions, changes []model.PackageChange) ([]string, error) {
+	if err := pin(p, changes); err != nil {
+		return nil, err
+	}
 	t, err := Simulate(ctx, pinnedOptions(p), upgradeCommand...)
 	return t.Lacks(changes), err
 }

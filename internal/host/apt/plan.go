@@ -55,22 +55,38 @@ func SimulateUpgrade(ctx context.Context, options []string) (pkgmgr.Transaction,
 	return t, nil
 }
 
-// PlanUpgrade returns what `apt-get dist-upgrade` would do if the excluded packages were held, and also those that it would downgrade.
+// PlanPatch is PlanUpgrade with the lists of a patch, in which it records the withheld updates.
+func PlanPatch(ctx context.Context, p pkgmgr.Patch, c system.Config) (pkgmgr.Transaction, error) {
+	t, err := PlanUpgrade(ctx, c, Options(p))
+	if err != nil {
+		return t, err
+	}
+	return t, p.AddWithheld(t.Withheld)
+}
+
+// PlanUpgrade returns what `apt-get dist-upgrade` would do if these packages were held: the excluded and the withheld
+// ones, and those that it would downgrade.
 func PlanUpgrade(ctx context.Context, c system.Config, options []string) (pkgmgr.Transaction, error) {
 	t, err := SimulateUpgrade(ctx, options)
-	var holds []string
+	var holds, withheld []string
 	for err == nil {
+		names, unknown := pkgmgr.Withheld(ctx, Manager{}, t.Changes)
+		if unknown != nil {
+			return t, unknown
+		}
+		withheld = append(withheld, names...)
 		more := slices.DeleteFunc(slices.Clone(t.Removed), func(name string) bool { return c.WhyLeftOut(name, false) == "" })
 		more = slices.DeleteFunc(more, func(name string) bool { return slices.Contains(holds, name) }) // the removal is refused later
 		for _, one := range t.Changes {
 			if slices.Contains(holds, one.Name) {
 				return t, fmt.Errorf("apt would change %s even if it were held: see `apt-get --simulate dist-upgrade`", one.Name)
 			}
-			if c.WhyLeftOut(one.Name, false) != "" || isDowngrade(one) {
+			if c.WhyLeftOut(one.Name, false) != "" || isDowngrade(one) || slices.Contains(names, one.Name) {
 				more = append(more, one.Name)
 			}
 		}
 		if len(more) == 0 {
+			t.Withheld = withheld
 			return t, nil
 		}
 		holds = append(holds, more...)

@@ -170,7 +170,7 @@ func (Manager) Refresh(ctx context.Context) error {
 func (Manager) Sources(ctx context.Context) map[string]string {
 	out, err := pkgmgr.Run(ctx, "rpm", "--query", "--all", "--queryformat", `%{NAME} %{SOURCERPM}\n`)
 	if err != nil {
-		return nil // they only sort a list
+		return nil
 	}
 	return parseSourceRPMs(out)
 }

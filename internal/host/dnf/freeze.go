@@ -35,6 +35,9 @@ func (d Manager) Resolve(ctx context.Context, p pkgmgr.Patch, c system.Config, s
 		options = []string{"--security"}
 	}
 	t, err := d.plan(ctx, c, o.Installed, options...)
+	if err == nil {
+		err = p.AddWithheld(t.Withheld)
+	}
 	if err == nil && len(t.Changes) > 0 {
 		err = d.freeze(ctx, p, t, o.Installed)
 	}

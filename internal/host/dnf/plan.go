@@ -97,14 +97,23 @@ func checkUpdate(ctx context.Context, installed pkgmgr.Versions, options ...stri
 
 var obsoletedRow = regexp.MustCompile(`(?m)^    (\w[\w+.-]*)\.(\w+)\s`)
 
-// plan returns what `dnf upgrade` would do without the excluded packages, and without those that would replace them.
+// plan returns what `dnf upgrade` would do without the excluded and the withheld packages, and without those that would replace them.
 func (Manager) plan(ctx context.Context, c system.Config, installed pkgmgr.Versions, options ...string) (pkgmgr.Transaction, error) {
 	args := slices.Concat(cached, options, []string{"--nobest", "upgrade"})
+	var withheld []string
 	for {
 		t, err := resolveRPMs(ctx, installed, args)
+		if err != nil {
+			return t.Transaction, err
+		}
+		names, err := pkgmgr.Withheld(ctx, Manager{}, t.Changes)
+		if err != nil {
+			return t.Transaction, err
+		}
+		withheld = append(withheld, names...)
 		var more []string
 		for _, one := range t.Changes {
-			if c.WhyLeftOut(one.Name, false) == "" {
+			if c.WhyLeftOut(one.Name, false) == "" && !slices.Contains(names, one.Name) {
 				continue
 			}
 			option := "--exclude=" + cmp.Or(t.replacers[one.Name], system.BareName(one.Name))
@@ -113,8 +122,9 @@ func (Manager) plan(ctx context.Context, c system.Config, installed pkgmgr.Versi
 			}
 			more = append(more, option)
 		}
-		if err != nil || len(more) == 0 {
-			return t.Transaction, err
+		if len(more) == 0 {
+			t.Withheld = withheld
+			return t.Transaction, nil
 		}
 		args = append(args, more...)
 	}

@@ -33,7 +33,7 @@ func noteChecked(p pkgmgr.Patch, key string) error {
 // may depend on that change, so the patch has to be planned again. Recheck is cheap while no setting changes.
 func Recheck(ctx context.Context, p pkgmgr.Patch, c system.Config, changes []model.PackageChange) error {
 	const remedy = "nothing was installed on this host; start the patch again, which will leave that out"
-	key := fmt.Sprint(pkgmgr.StateKey(p.Manager), c.Exclude)
+	key := fmt.Sprint(pkgmgr.StateKey(p.Manager), c.Exclude, p.Withheld())
 	if p.IsUndo() {
 		key += disk.FilesKey(undo.KeptDir+undo.KeptRecord, undo.KeptDir+"/*/*.deb")
 	}

@@ -36,7 +36,7 @@ func Resolve(ctx context.Context, p pkgmgr.Patch, c system.Config) (changes []mo
 	if err != nil {
 		return nil, nil, err
 	}
-	t, err := apt.PlanUpgrade(ctx, c, apt.Options(p))
+	t, err := apt.PlanPatch(ctx, p, c)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/records"
-	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -106,10 +105,7 @@ func (l Local) Needs(ctx context.Context, run string) (n host.Needs, err error) 
 	if err := l.addWayBack(&n, p, run); err != nil {
 		return n, err
 	}
-	if blocked := p.Blocked(f.Packages); len(blocked) > 0 {
-		n.Warnings = append(n.Warnings, "the update of "+natural.List(blocked, 5)+
-			" is left out, because the package manager keeps it back since newer packages were installed: patch again")
-	}
+	addLeftOut(&n, p, f)
 	switch installing, err := installer.Running(ctx, l.Root); {
 	case err != nil:
 		return n, err

@@ -86,6 +86,7 @@ func (l Local) freezeWith(ctx context.Context, run string, keep []string, resolv
 	if f.Needs, err = l.needs(ctx, f.Packages); err != nil {
 		return f, err
 	}
+	addLeftOut(&f.Needs, p, f)
 	err = l.addWayBack(&f.Needs, p, run)
 	f.Needs.Warnings = append(f.Needs.Warnings, apt.SourceWarnings(ctx, p.Manager)...)
 	return f, err

@@ -77,7 +77,9 @@ func (e Unsupported) Error() string { return string(e) }
 func (Unsupported) Unwrap() error   { return errors.ErrUnsupported }
 
 // StateKey changes whenever the results of Pending or Installed may have changed.
-func StateKey(m Manager) string { return disk.FilesKey(append(m.StateFiles(), system.ConfigFile)...) }
+func StateKey(m Manager) string {
+	return disk.FilesKey(append(m.StateFiles(), system.ConfigFile, WithheldFile)...)
+}
 
 // Versions holds the installed version of each package, under its name with and without ":architecture".
 type Versions map[string]string

@@ -22,18 +22,33 @@ func overtaken(m Manager, installed string, one model.PackageChange) bool {
 	return m.Compare(installed, one.To) > 0
 }
 
-// blockedFile names the changes that no longer fit the overtaken packages, as when they need the frozen version of one.
+// blockedFile names the withheld changes, and those that need the frozen version of a withheld or an overtaken package.
 const blockedFile = "blocked"
 
-// NoteBlocked records the changes that no longer fit the installed packages.
-func (p Patch) NoteBlocked(ctx context.Context, installed Versions, changes []model.PackageChange) (err error) {
+// NoteBlocked records the changes that were withheld since the freeze, and those that no longer fit.
+func (p Patch) NoteBlocked(ctx context.Context, installed Versions, changes []model.PackageChange) error {
+	withheld := p.Withheld()
 	var names []string
-	isOvertaken := func(one model.PackageChange) bool { return overtaken(p.Manager, installed[one.Name], one) }
-	open := slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool { return isOvertaken(one) || installed.Has(one) })
-	if len(open) > 0 && slices.ContainsFunc(changes, isOvertaken) && p.Manager.CheckLocks() == nil {
-		if names, err = p.Manager.KeptBack(ctx, p, installed, open); err != nil {
+	var open []model.PackageChange
+	var shortened bool
+	for _, one := range changes {
+		switch {
+		case overtaken(p.Manager, installed[one.Name], one):
+			shortened = true
+		case installed.Has(one):
+		case slices.Contains(withheld, one.Name):
+			shortened = true
+			names = append(names, one.Name)
+		default:
+			open = append(open, one)
+		}
+	}
+	if len(open) > 0 && shortened && p.Manager.CheckLocks() == nil {
+		kept, err := p.Manager.KeptBack(ctx, p, installed, open)
+		if err != nil {
 			return err
 		}
+		names = append(names, kept...)
 	}
 	if len(names) == 0 {
 		return os.RemoveAll(p.File(blockedFile))
@@ -41,8 +56,7 @@ func (p Patch) NoteBlocked(ctx context.Context, installed Versions, changes []mo
 	return durable.WriteBytes(p.File(blockedFile), 0o644, []byte(strings.Join(names, "\n")))
 }
 
-// Blocked names the updates that the installation leaves out, because they do not fit the packages that were installed since
-// the freeze. It reads the result of Recheck.
+// Blocked names the updates in blockedFile, which the installation leaves out. It reads the result of Recheck.
 func (p Patch) Blocked(changes []model.PackageChange) []string {
 	updates := system.NamesOf(slices.DeleteFunc(slices.Clone(changes), system.IsNew))
 	blocked := strings.Fields(disk.ReadText(p.File(blockedFile)))

@@ -19,8 +19,9 @@ type Updates struct {
 
 // Transaction is what the package manager would do.
 type Transaction struct {
-	Changes []model.PackageChange // sorted by name
-	Removed []string
+	Changes  []model.PackageChange // sorted by name
+	Removed  []string
+	Withheld []string // the updates that were left out for WithheldFile
 }
 
 // Version returns the version of a package that t installs, or "".
@@ -96,6 +97,9 @@ func (o Offers) Updates(t Transaction, why func(model.PackageChange) string) Upd
 	all := slices.DeleteFunc(o.Label(t.Changes), func(one model.PackageChange) bool { return one.From == "" })
 	for _, one := range o.leftOut(t) {
 		one.LeftOut = why(one)
+		if slices.Contains(t.Withheld, one.Name) {
+			one.LeftOut = "withheld"
+		}
 		all = append(all, one)
 	}
 	slices.SortStableFunc(all, system.ByName)

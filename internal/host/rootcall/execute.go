@@ -32,6 +32,8 @@ func Execute(ctx context.Context, local records.Local, q Request, open Opener) (
 		a.Frozen, err = whole.FreezeOffer(ctx, q.Run, q.Keep, offer, q.Size)
 	case OpHostKeys:
 		err = whole.FollowHostKeys(ctx, q.Lists)
+	case OpWithhold:
+		err = whole.Withhold(ctx, q.Run, q.Withheld)
 	case OpNeeds:
 		a.Needs, err = whole.Needs(ctx, q.Run)
 	case OpPatch:

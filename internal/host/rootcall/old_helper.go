@@ -11,6 +11,8 @@ import (
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/records"
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/model"
 )
 
 // fromOldHelper reports whether an error means that a level 0 helper does not know the operation.
@@ -73,4 +75,14 @@ func (c Client) checkKeeps(ctx context.Context, run string, keep []string) error
 			host.UpdateHelper)
 	}
 	return err
+}
+
+// refuseWithheld refuses a plan with a withheld version, which a helper below withholdLevel would install.
+func (c Client) refuseWithheld(ctx context.Context, list []model.PackageVersion, planned []model.PackageChange) error {
+	names, err := c.local.WithheldAmong(ctx, list, planned)
+	if err != nil || len(names) == 0 {
+		return err
+	}
+	return host.Refused("the update of %s is withheld, but the root helper is too old to leave it out: hold it on that host, or %s",
+		natural.List(names, 5), host.UpdateHelper)
 }

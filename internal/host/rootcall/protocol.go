@@ -27,12 +27,14 @@ const Protocol = 1
 // inspect, log and keys, and queries systemd in a probe and a switch. Level 2 adds registered services,
 // the methods of System, and the commands of manifest.Level8. Level 3 adds condition, restart-others and hold.
 // Level 4 keeps the patches that a freeze names in Keep and their old versions, and adds refresh and the CVE ids.
-const HelperLevel = runsLevel
+// Level 5 adds withhold.
+const HelperLevel = withholdLevel
 
 const (
 	systemLevel    = 2
 	wholeHostLevel = 3
 	runsLevel      = 4
+	withholdLevel  = 5
 )
 
 // Operation names a method of Host or System.
@@ -69,12 +71,13 @@ const (
 	OpRestartOthers Operation = "restart-others"
 	OpHold          Operation = "hold"
 	OpRefresh       Operation = "refresh"
+	OpWithhold      Operation = "withhold"
 )
 
 // OfHost reports whether the operation concerns the whole host, and so names no service.
 func (o Operation) OfHost() bool {
 	return slices.Contains([]Operation{OpStatus, OpCheck, OpFreeze, OpNeeds, OpPatch, OpReboot, OpTrial, OpFreezeDebs, OpHostKeys,
-		OpCondition, OpRestartOthers, OpRefresh}, o)
+		OpCondition, OpRestartOthers, OpRefresh, OpWithhold}, o)
 }
 
 // Request is a call of the helper. It holds names and digests, but no path, command line or environment.
@@ -99,6 +102,8 @@ type Request struct {
 	Order      model.HostRun `json:"order,omitzero"`
 	Boot       string        `json:"boot,omitempty"`
 	Step       boot.Step     `json:"step,omitempty"`
+
+	Withheld []model.PackageVersion `json:"withheld,omitempty"`
 }
 
 // Response is the helper's answer.

@@ -3,6 +3,7 @@ package rootcall
 import (
 	"context"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
@@ -11,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/cve"
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/patch"
+	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/service/deploy"
 	"github.com/theseusd/theseus/internal/service/pass"
@@ -120,6 +122,22 @@ func (c Client) FreezeDebs(ctx context.Context, run string, keep []string, pkg i
 	}
 	a, err := c.call(ctx, q, io.NewSectionReader(pkg, 0, size))
 	return a.frozen(false), err
+}
+
+func (c Client) Withhold(ctx context.Context, run string, list []model.PackageVersion, planned []model.PackageChange) error {
+	if !c.Enabled() || c.local.Root != "" { // such a host installs nothing
+		return nil
+	}
+	if run == "" {
+		if known, err := disk.ReadOptional[[]model.PackageVersion](pkgmgr.WithheldFile); err == nil && slices.Equal(known, list) {
+			return nil
+		}
+	}
+	a, err := c.onHost(ctx, Request{Operation: OpWithhold, Run: run, Withheld: list})
+	if a.Error != "" && a.Level < withholdLevel {
+		return c.refuseWithheld(ctx, list, planned)
+	}
+	return err
 }
 
 func (c Client) Needs(ctx context.Context, run string) (host.Needs, error) {

@@ -30,7 +30,7 @@ func (k answers) Advice(up *model.Upgrade, members map[string]model.Member) (fir
 	}
 	_, start = k.Basic.Advice(up, members)
 	if slices.ContainsFunc(up.Members, TakenBack) {
-		start = "try again once the bad package has a newer version; if you have excluded it, add --ignore " + FindingFailedUpdate
+		start = "try again once the bad package has a newer version; if you have withheld it, add --ignore " + FindingFailedUpdate
 	}
 	return first, start
 }
@@ -91,5 +91,6 @@ func repairChoice(up *model.Upgrade, names string) string {
 		return "first repair " + names + ", unless its service only lacks a quorum because its peers are down: " +
 			"then continue, so that the next host gets its old versions too"
 	}
-	return "first repair " + names + "; if an update is at fault, hold that package on every host; otherwise the next run installs it on the next host"
+	return "first repair " + names + "; if an update is at fault, keep it out with `theseus host withhold`; " +
+		"otherwise the next run installs it on the next host"
 }

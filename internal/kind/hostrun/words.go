@@ -86,6 +86,9 @@ func result(run model.HostRun, w model.HostWork) string {
 	} else if len(w.LeftOut) > 0 && !run.Undo {
 		parts = append(parts, "updates of "+natural.List(w.LeftOut, 5)+" were left out")
 	}
+	if len(w.Withheld) > 0 {
+		parts = append(parts, "withheld: "+natural.List(w.Withheld, 5))
+	}
 	if w.NeedsReboot != "" {
 		parts = append(parts, w.NeedsReboot)
 	}

@@ -278,3 +278,10 @@ func (w *world) runOnHosts(order model.HostRun) {
 	w.beginOnHosts(order)
 	w.finish()
 }
+
+func (fakeSystem) Withhold(_ context.Context, _ string, list []model.PackageVersion, _ []model.PackageChange) error {
+	if len(list) > 0 {
+		return errors.ErrUnsupported
+	}
+	return nil
+}

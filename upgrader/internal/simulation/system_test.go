@@ -3,6 +3,7 @@ package simulation
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net/netip"
 	"slices"
 	"time"
@@ -197,4 +198,11 @@ func (s fakeSystem) Start(ctx context.Context, service string) (host.Result, err
 
 func (s fakeSystem) HandOver(ctx context.Context, service, image string, _ []netip.Addr, _ int) (host.Result, error) {
 	return s.Run(ctx, service, image, manifest.HandOver)
+}
+
+func (fakeSystem) Withhold(_ context.Context, _ string, list []model.PackageVersion, _ []model.PackageChange) error {
+	if len(list) > 0 {
+		return errors.ErrUnsupported
+	}
+	return nil
 }

@@ -92,6 +92,9 @@ func pendingNotes(w io.Writer, hosts []hostRow) {
 	hostNotes(w, "warning", hosts, func(h hostRow) []string { return h.work.Warnings })
 	hostNotes(w, "note", hosts, func(h hostRow) []string {
 		notes := []string{h.work.NeedsReboot}
+		if len(h.work.Withheld) > 0 {
+			notes = append(notes, "withheld: "+table.List(w, h.work.Withheld, namesShown))
+		}
 		if len(h.work.LeftOut) > 0 {
 			notes = append(notes, "left out: "+table.List(w, h.work.LeftOut, namesShown))
 		}

@@ -172,7 +172,7 @@ func (s Suspects) Findings(p ledger.Picture, own string, work model.HostWork) (f
 			What: what + cmp.Or(p.Members[id].Name, "a former member") + " after it had installed " + natural.List(again, hostrun.Few) +
 				", which this patch would install too",
 			Remedy: "find the cause with `theseus run why " + target.Short(run) + "`; " +
-				"on every host, hold a bad package or name it under exclude in host.yaml, " +
+				"keep a bad package out with `theseus host withhold`, " +
 				"or wait for a later version; accept harmless ones with --ignore " + hostrun.FindingFailedUpdate})
 	}
 	return found

@@ -29,6 +29,7 @@ type Watcher struct {
 	baselines *baseline.Keeper
 
 	quickBusy sync.Mutex // held during a refresh for quickStatus
+	sharing   sync.Mutex // held by ShareWithheld, so that an older list cannot replace a newer one
 
 	mu       sync.Mutex        // guards the fields below, and the file of securitySince
 	status   *model.HostStatus // the host's last known status
@@ -40,6 +41,7 @@ func New(c *local.Config, mon *monitor.Monitor, baselines *baseline.Keeper) *Wat
 	w := &Watcher{Config: c, monitor: mon, baselines: baselines}
 	c.Cluster.Handle(pathHostStatus, w.answerHostStatus)
 	c.Cluster.Handle(pathHostMentions, answerHostMentions)
+	local.Handle(c.Cluster, pathHostPackage, w.answerPackage)
 	return w
 }
 
@@ -86,7 +88,11 @@ func (w *Watcher) refreshStatus(ctx context.Context) model.HostStatus {
 	ctx, cancel := context.WithTimeout(ctx, statusLimit)
 	defer cancel()
 	began := ledger.Stamp()
+	_, unshared := w.ShareWithheld(ctx)
 	s, err := w.System.Status(ctx)
+	if unshared != nil {
+		s.Warnings = append(s.Warnings, "its list of withheld versions is out of date: "+ledger.Brief(unshared))
+	}
 	if err != nil {
 		s = model.HostStatus{Enabled: w.System.Enabled(), NeedsReboot: model.NeedUnknown, Unknown: ledger.Brief(err)}
 	}

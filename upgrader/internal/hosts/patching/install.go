@@ -32,7 +32,15 @@ func (t *turn) install(ctx context.Context) error {
 			return err
 		}
 	}
-	return t.awaitInstallation(ctx, func() error { return t.stayDown(ctx, out, model.HostInstalling) })
+	if err := t.leaveOutWithheld(ctx); err != nil {
+		return err
+	}
+	return t.awaitInstallation(ctx, func() error {
+		if err := t.stayDown(ctx, out, model.HostInstalling); err != nil {
+			return err
+		}
+		return t.leaveOutWithheld(ctx)
+	})
 }
 
 // awaitInstallation starts the package manager, and waits for its end. It calls delayed while a lock keeps it from starting.

@@ -76,10 +76,10 @@ func (a *Agent) plan(ctx context.Context, id string, order model.HostRun) (p hos
 	}
 	var f host.Frozen
 	switch {
-	case order.Offline:
-		f, err = a.freezeDebs(ctx, id, keep)
-	case order.Patch:
+	case order.Undo:
 		f, err = a.System.Freeze(ctx, id, keep, order)
+	case order.Patch:
+		f, err = a.freezeUpdates(ctx, id, keep, order)
 	default:
 		f.Needs, err = a.System.Needs(ctx, "")
 	}
@@ -89,6 +89,7 @@ func (a *Agent) plan(ctx context.Context, id string, order model.HostRun) (p hos
 	out := planWork(order, f.Needs)
 	p.HostWork = model.HostWork{Packages: f.Packages, LeftOut: f.LeftOut, Restart: out.Services, Reboot: out.Member, Before: f.Needs.Boot}
 	p.Fixes = f.Fixes
+	p.Withheld = f.Needs.Withheld
 	p.Sources = f.Sources
 	p.Undo = withWayBack(p.Undo, order, f.Needs)
 	if order.Undo && f.Needs.WayBack != nil {

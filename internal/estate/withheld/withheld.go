@@ -1,0 +1,76 @@
+// Package withheld checks the entries of the list of withheld versions, and matches them against updates.
+package withheld
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// Limit is the length of the list, and ReasonLimit that of a reason in bytes.
+const (
+	Limit       = 256
+	ReasonLimit = 200
+)
+
+// The names and versions of debs and rpms. A version holds no "=", so model.PackageVersion.String is unique.
+var (
+	validName    = regexp.MustCompile(`^[A-Za-z0-9][\w.+-]{0,127}$`)
+	validVersion = regexp.MustCompile(`^([0-9]{1,9}:)?[0-9][\w.+~^-]{0,127}$`)
+)
+
+// Check returns a model.Malformed problem unless p can name a package and a version.
+func Check(p model.PackageVersion) error {
+	for _, name := range []string{p.Package, cmp.Or(p.Source, p.Package)} {
+		if !validName.MatchString(name) {
+			return model.Problemf(model.Malformed,
+				"%.70q is not the name of a package: give one name, such as etcd-server, without a wildcard or an architecture", name)
+		}
+	}
+	if p.Version != "" && !validVersion.MatchString(p.Version) {
+		return model.Problemf(model.Malformed,
+			"%.70q is not a version: write it as `theseus host patch --dry-run -o wide` shows it, or leave it out for all versions", p.Version)
+	}
+	return nil
+}
+
+// Versions returns the entries without their reasons.
+func Versions(entries []model.Withheld) (list []model.PackageVersion) {
+	for _, one := range entries {
+		list = append(list, one.PackageVersion)
+	}
+	return list
+}
+
+// Covers reports whether an entry's version stands for that of an update. Epochs do not count: people leave them out,
+// and they can differ among the binaries of one source.
+func Covers(entry model.PackageVersion, version string) bool {
+	plain := func(v string) string { return v[strings.Index(v, ":")+1:] }
+	return entry.Version == "" || plain(entry.Version) == plain(version)
+}
+
+// Among returns the names of the changes that a list withholds. sources gives the source of each installed package.
+func Among(changes []model.PackageChange, list []model.PackageVersion, sources map[string]string) (names []string) {
+	sourceOf := func(name string) string {
+		name, _, _ = strings.Cut(name, ":")
+		return cmp.Or(sources[name], name)
+	}
+	matched := map[string]bool{} // by source
+	for _, entry := range list {
+		for _, one := range changes {
+			source := sourceOf(one.Name)
+			named := source == entry.Source || source == sourceOf(entry.Package)
+			if named && Covers(entry, one.To) {
+				matched[source] = true
+			}
+		}
+	}
+	for _, one := range changes {
+		if matched[sourceOf(one.Name)] {
+			names = append(names, one.Name)
+		}
+	}
+	return names
+}

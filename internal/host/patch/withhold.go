@@ -1,0 +1,78 @@
+package patch
+
+import (
+	"context"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/pkgmgr"
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/model"
+)
+
+// Withhold implements host.System.Withhold for a current root helper.
+func (l Local) Withhold(ctx context.Context, run string, list []model.PackageVersion) error {
+	if _, err := l.hostConfig(); err != nil {
+		return err
+	}
+	if len(list) > withheld.Limit {
+		return host.Refused("a host withholds at most %d versions", withheld.Limit)
+	}
+	for _, one := range list {
+		if err := withheld.Check(one); err != nil {
+			return err
+		}
+	}
+	if run != "" {
+		return l.withholdFrom(ctx, run, list)
+	}
+	if err := makePatchDir(); err != nil {
+		return err
+	}
+	return disk.WriteJSON(pkgmgr.WithheldFile, list)
+}
+
+func (l Local) withholdFrom(ctx context.Context, run string, list []model.PackageVersion) error {
+	_, unlock, err := l.lockPatch(ctx)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	p := l.patch(run)
+	if p.Begun() || p.IsUndo() {
+		return nil
+	}
+	f, err := disk.ReadOptional[host.Frozen](frozenFile(p)) // Needs and Patch refuse a missing list
+	if err != nil {
+		return err
+	}
+	names, err := pkgmgr.WithheldBy(ctx, p.Manager, list, f.Packages)
+	if err != nil {
+		return err
+	}
+	return p.AddWithheld(names)
+}
+
+// WithheldAmong names the changes that a list keeps out. It needs no root.
+func (l Local) WithheldAmong(ctx context.Context, list []model.PackageVersion, changes []model.PackageChange) ([]string, error) {
+	return pkgmgr.WithheldBy(ctx, l.packageManager(), list, changes)
+}
+
+// addLeftOut adds the withheld updates to n, and those that have left the frozen list.
+func addLeftOut(n *host.Needs, p pkgmgr.Patch, f host.Frozen) {
+	n.Blocked = p.Blocked(f.Packages)
+	var late bool
+	for _, name := range p.Withheld() {
+		blocked := slices.Contains(n.Blocked, name)
+		if blocked || slices.Contains(f.LeftOut, name) {
+			n.Withheld = append(n.Withheld, name)
+		}
+		late = late || blocked
+	}
+	if len(n.Blocked) > 0 && !late {
+		n.Warnings = append(n.Warnings, "the update of "+natural.List(n.Blocked, 5)+
+			" is left out, because the package manager keeps it back since newer packages were installed: patch again")
+	}
+}

@@ -1,0 +1,114 @@
+package hosts
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// Withheld returns the withheld versions.
+func (s *Service) Withheld() ([]model.Withheld, error) {
+	return fsm.Read(s.Records, (*fsm.View).Withheld)
+}
+
+// Withhold keeps a version out of all patches, also of those that have begun. A host must have the package installed.
+func (s *Service) Withhold(ctx context.Context, q model.WithholdRequest, by string) (r model.WithholdResult, err error) {
+	r.PackageVersion = model.PackageVersion{Package: q.Package, Version: q.Version}
+	r.Reason = strings.TrimSpace(q.Reason)
+	r.By = by
+	p, err := s.lookFor(r.PackageVersion)
+	if err != nil {
+		return r, err
+	}
+	if r.Reason == "" || len(r.Reason) > withheld.ReasonLimit || strings.ContainsFunc(r.Reason, unicode.IsControl) {
+		return r, model.Problemf(model.Malformed, "give a reason: one line of at most %d bytes", withheld.ReasonLimit)
+	}
+	found, err := s.findPackage(ctx, p, q.Package)
+	if err != nil {
+		return r, err
+	}
+	r.Source = found.Source
+	r.Warning = unmatched(r.PackageVersion, found.Pending)
+	r.At = ledger.Stamp()
+	err = s.ledger().Propose(ctx, fsm.OpWithhold, r.Withheld)
+	if errors.Is(err, fsm.ErrInvalid) {
+		return r, model.Problemf(model.Refused, "at most %d versions can be withheld at once, or during one patch: "+
+			"remove those that have a successor with `theseus host allow`", withheld.Limit)
+	}
+	return r, err
+}
+
+// Allow lets later patches install the withheld versions of a package, or only one of them.
+func (s *Service) Allow(ctx context.Context, one model.PackageVersion) error {
+	if _, err := s.lookFor(one); err != nil {
+		return err
+	}
+	err := s.ledger().Propose(ctx, fsm.OpAllow, one)
+	if errors.Is(err, fsm.ErrNotFound) {
+		return model.Problemf(model.NotFound, "there is no entry for %s: `theseus host withhold` lists the withheld versions", one).
+			About("hosts", "withheld")
+	}
+	return err
+}
+
+// lookFor is like look for a request that withholds or allows a version.
+func (s *Service) lookFor(one model.PackageVersion) (ledger.Picture, error) {
+	p, err := s.look()
+	if err != nil {
+		return p, err
+	}
+	if err := fsm.Gate(fsm.OpWithhold, p.Cluster); err != nil {
+		return p, model.Problemf(model.Refused, "the cluster is at protocol level %d, which withholds no versions: "+
+			"complete an upgrade of every member to this release", p.Cluster.Level)
+	}
+	return p, withheld.Check(one)
+}
+
+// findPackage merges the hosts' answers about a package. It refuses a name that none knows, which would protect nothing.
+func (s *Service) findPackage(ctx context.Context, p ledger.Picture, name string) (found inventory.Package, err error) {
+	answers := s.Agents.Packages(ctx, p.Members, name)
+	var silent []string
+	for _, id := range slices.Sorted(maps.Keys(p.Members)) {
+		answer, answered := answers[id]
+		if !answered {
+			silent = append(silent, id)
+		}
+		found.Source = cmp.Or(found.Source, answer.Source)
+		found.Pending = local.AppendMissing(found.Pending, answer.Pending...)
+	}
+	if found.Source != "" {
+		return found, nil
+	}
+	text := "no host has the package " + name
+	if len(silent) > 0 {
+		text += " (no answer from " + rollout.Names(silent, p.Members) + ")"
+	}
+	return found, model.Problemf(model.NotFound, "%s: check the name; for a new package, name the installed one whose update brings it", text).
+		About("hosts", "withheld")
+}
+
+// unmatched warns of a version that may be misspelt, or returns "". It may also be one that the hosts have not seen yet.
+func unmatched(one model.PackageVersion, pending []string) string {
+	if one.Version == "" || slices.ContainsFunc(pending, func(version string) bool { return withheld.Covers(one, version) }) {
+		return ""
+	}
+	text := "no host is known to have " + one.String() + " pending, so check the version"
+	if len(pending) > 0 {
+		text += "; pending: " + natural.List(pending, hostrun.Few)
+	}
+	return text
+}

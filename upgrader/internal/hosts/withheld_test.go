@@ -1,0 +1,82 @@
+package hosts
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
+)
+
+// Packages has only n2 know a package, db. n3 does not answer.
+func (c *cluster) Packages(_ context.Context, _ map[string]model.Member, name string) map[string]inventory.Package {
+	installed := map[string]inventory.Package{"db": {Source: "dbs", Pending: []string{"1:2-1"}}}
+	return map[string]inventory.Package{"1": {}, "2": installed[name]}
+}
+
+func (c *cluster) withhold(name, version, reason string) (warning string, err error) {
+	r, err := c.Withhold(c.t.Context(), model.WithholdRequest{Package: name, Version: version, Reason: reason}, "ann")
+	return r.Warning, err
+}
+
+func (c *cluster) wantWithheld(want string) {
+	c.t.Helper()
+	if all, err := c.Withheld(); err != nil || fmt.Sprint(all) != want {
+		c.t.Errorf("withheld: %v (%v), want %s", all, err, want)
+	}
+}
+
+func TestWithhold_BadInput(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		for q, want := range map[[3]string]string{
+			{"", "", "x"}: "not the name", {"db*", "", "x"}: "not the name", {"db:amd64", "", "x"}: "not the name", {"-o", "", "x"}: "not the name",
+			{"db", "v2", "x"}: "not a version", {"db", "2.*", "x"}: "not a version", {"db", "2\n", "x"}: "not a version",
+			{"db", "", " "}: "reason", {"db", "", "a\nb"}: "reason", {"db", "", strings.Repeat("x", 201)}: "reason",
+		} {
+			_, err := c.withhold(q[0], q[1], q[2])
+			c.refused(err, model.Malformed, want)
+		}
+		_, err := c.withhold("bd", "", "x")
+		c.refused(err, model.NotFound, "no host has the package bd (no answer from n3)")
+		c.wantWithheld("[]")
+	})
+	inCluster(t, fsm.EstateLevel, func(c *cluster) {
+		_, err := c.withhold("db", "", "x")
+		c.refused(err, model.Refused, "protocol level 9")
+	})
+}
+
+func TestAllow_LeavesOpenPatch(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		c.ok(c.Start(t.Context(), model.HostRun{Patch: true}, nil, "ann"))
+		for _, version := range []string{"2-1", "3", "2-1"} {
+			warning, err := c.withhold("db", version, "bad")
+			if err != nil || strings.Contains(warning, "pending: 1:2-1") != (version == "3") {
+				t.Errorf("version %s: %q, %v", version, warning, err)
+			}
+		}
+		c.wantWithheld("[db=2-1 db=3]")
+		c.ok(c.Allow(t.Context(), model.PackageVersion{Package: "db", Version: "3"}))
+		c.wantWithheld("[db=2-1]")
+		c.ok(c.Allow(t.Context(), model.PackageVersion{Package: "db"}))
+		c.refused(c.Allow(t.Context(), model.PackageVersion{Package: "db"}), model.NotFound, "no entry for db")
+		if kept := c.picture().Upgrade.Withheld; fmt.Sprint(kept) != "[db=2-1 db=3]" || kept[0].Source != "dbs" {
+			t.Errorf("the patch leaves out %#v", kept)
+		}
+	})
+}
+
+func TestWithhold_Limit(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		for i := range withheld.Limit + 1 {
+			_, err := c.withhold("db", fmt.Sprint(i%withheld.Limit), "bad") // the last replaces the first
+			c.ok(err)
+		}
+		_, err := c.withhold("db", "", "bad")
+		c.refused(err, model.Refused, "at most 256")
+	})
+}
