@@ -32,7 +32,7 @@ func storedRecords() map[string]reflect.Type {
 		"token": reflect.TypeFor[model.Token](), "upgrade": reflect.TypeFor[model.Upgrade](), "user": reflect.TypeFor[model.User](),
 		"scheduled-backups": reflect.TypeFor[ScheduledBackups](), "troubles": reflect.TypeFor[Troubles](),
 		"maintenance": reflect.TypeFor[model.Maintenance](), "patch-schedule": reflect.TypeFor[model.PatchScheduleStatus](),
-		"withheld": reflect.TypeFor[model.Withheld](),
+		"withheld": reflect.TypeFor[model.Withheld](), "quota": reflect.TypeFor[spent](),
 		"evidence": reflect.TypeFor[evidence.Record](),
 	}
 }
@@ -102,6 +102,8 @@ func TestForms_Released(t *testing.T) {
 		end := strings.LastIndexByte(path, '/')
 		switch {
 		case paths[path]:
+		case strings.HasPrefix(path, "record:evidence/"):
+			t.Errorf("the CLI of release 1.4 would reject a backup with the new field %s: keep it in another record", line)
 		case end >= 0 && paths[path[:end]] && !strings.HasSuffix(line, " optional"):
 			t.Errorf("older releases cannot read the new field %s: make it omitempty, and fill it only at a new protocol level", line)
 		case end < 0 && strings.HasPrefix(line, "command:") && slices.ContainsFunc(released, sameLevel(line)):

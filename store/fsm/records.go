@@ -243,6 +243,7 @@ func (v *View) Check() error {
 		func() error { _, err := v.Preparations(); return err },
 		func() error { _, err := v.PatchSchedules(); return err },
 		func() error { _, _, err := get[restoring](tx, bucketRecords, keyRestore); return err },
+		func() error { _, _, err := get[map[string]spent](tx, bucketRecords, keyQuotas); return err },
 		func() error { _, _, err := get[string](tx, bucketRecords, keyHeld); return err },
 		func() error { _, _, err := get[[]Converted](tx, bucketRecords, keyConverted); return err },
 		func() error { _, _, err := get[[]model.Backup](tx, bucketRecords, keyBackups); return err },

@@ -77,7 +77,10 @@ func receiptOf(v *fsm.View, p ledger.Picture, u model.Upgrade) (r model.Receipt,
 }
 
 func memberOf(u model.Upgrade, row model.Progress, name string) model.ReceiptMember {
-	m := model.ReceiptMember{ID: row.ID, Name: name, Step: row.Step, Host: row.Host, Ran: []model.Executable{}}
+	m := model.ReceiptMember{ID: row.ID, Name: name, Step: row.Step, Ran: []model.Executable{}}
+	if row.Host != nil { // a CLI rejects a receipt with unknown fields, and is not upgraded with the cluster
+		m.Host = new(fsm.HostWorkAt(fsm.EstateLevel, *row.Host))
+	}
 	if i := slices.IndexFunc(u.Impact, func(i model.Impact) bool { return i.Member == row.ID }); i >= 0 {
 		seen := u.Impact[i]
 		m.Ran = append(m.Ran, seen.Ran...)

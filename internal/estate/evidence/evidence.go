@@ -60,12 +60,4 @@ func (r Record) Check(key []byte) error {
 type Usage struct {
 	model.RetentionStatus
 	Written uint64 `json:"written"` // numbers the keys with LogPrefix
-	// Spent is keyed by member ID. Records have it from protocol level 10 on.
-	Spent map[string]Spent `json:"spent,omitempty"`
-}
-
-// Spent is the used part of a member's quota for observations.
-type Spent struct {
-	Bytes int64 `json:"bytes"`
-	At    int64 `json:"at"` // Unix time
 }
