@@ -203,7 +203,7 @@ func (Manager) Mentions(ctx context.Context, id string, packages pkgmgr.Versions
 			return nil, err
 		}
 		if entries := installedChangelog(name); entries != nil {
-			all = append(all, system.Mention{name, packages[name], slices.Contains(deb.CVEs(entries), id)})
+			all = append(all, system.Mention{Package: name, Version: packages[name], Named: slices.Contains(deb.CVEs(entries), id)})
 		}
 	}
 	return all, nil

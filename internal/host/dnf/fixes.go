@@ -71,7 +71,8 @@ func (Manager) Mentions(ctx context.Context, id string, packages pkgmgr.Versions
 	out, err := pkgmgr.Run(ctx, "rpm", append(args, slices.Sorted(maps.Keys(packages))...)...)
 	for record := range strings.SplitSeq(out, separator) {
 		if f := strings.SplitN(record, " ", 3); len(f) == 3 && f[2] != "" {
-			all = append(all, system.Mention{f[0], strings.TrimPrefix(f[1], "0:"), slices.Contains(deb.CVEs([]deb.Entry{{Text: f[2]}}), id)})
+			named := slices.Contains(deb.CVEs([]deb.Entry{{Text: f[2]}}), id)
+			all = append(all, system.Mention{Package: f[0], Version: strings.TrimPrefix(f[1], "0:"), Named: named})
 		}
 	}
 	return all, err

@@ -144,7 +144,8 @@ func TestRealApt_Mentions(t *testing.T) {
 		h.sh("dpkg --install /var/repo/every/*.deb")
 		got, err := pkgmgr.Mentions(h.Context(), apt.Manager{}, "CVE-2026-0001", []string{"fixed", "linked", "native", "bare", "../doc/fixed"})
 		h.Check(err)
-		fakehost.Equal(h.Host, got, []system.Mention{{"fixed", "2", true}, {"linked", "2", true}, {"native", "3", false}})
+		fakehost.Equal(h.Host, got, []system.Mention{{Package: "fixed", Version: "2", Named: true},
+			{Package: "linked", Version: "2", Named: true}, {Package: "native", Version: "3", Named: false}})
 	})
 }
 
@@ -158,7 +159,7 @@ func TestRealDnf_Mentions(t *testing.T) {
 		for id, want := range map[string]bool{"CVE-2026-0001": true, "CVE-2026-0002": false} {
 			got, err := pkgmgr.Mentions(h.Context(), dnf.Manager{}, id, []string{"fixed", "bare", "absent"})
 			h.Check(err)
-			fakehost.Equal(h.Host, got, []system.Mention{{"fixed", "2-1", want}})
+			fakehost.Equal(h.Host, got, []system.Mention{{Package: "fixed", Version: "2-1", Named: want}})
 		}
 	})
 }
