@@ -36,9 +36,10 @@ func (s Surface) addJSONTags(r released.Release, root string) error {
 }
 
 func (s Surface) addFile(r released.Release, pkg string, file *ast.File) {
-	for _, tree := range []string{"api", "cmd/theseus"} {
+	// The code of the recipes is part of the CLI.
+	for tree, owner := range map[string]string{"api": "api", "cmd/theseus": "cmd/theseus", "internal/service/recipes": "cmd/theseus"} {
 		if strings.HasPrefix(pkg+"/", tree+"/") {
-			s.add("json "+tree, jsonNames(file)...)
+			s.add("json "+owner, jsonNames(file)...)
 		}
 	}
 	for node := range ast.Preorder(file) {
