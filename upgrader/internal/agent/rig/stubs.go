@@ -74,6 +74,10 @@ func (stubSystem) AwaitsContact() bool { return false }
 
 func (stubSystem) Refresh(context.Context) (bool, error) { return false, nil }
 
+func (stubSystem) Withhold(context.Context, string, []model.PackageVersion, []model.PackageChange) error {
+	return nil
+}
+
 func (s stubSystem) Enabled() bool {
 	defer s.r.Lock()()
 	return !s.r.Disabled

@@ -17,6 +17,7 @@ import (
 	. "github.com/theseusd/theseus/upgrader/internal/agent/rig"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/baseline"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -27,7 +28,8 @@ func checkCases(t *testing.T, base Edit, do func(*Rig) string, each Cases) {
 func setUp(r *Rig) {
 	mon := monitor.New(r.Config)
 	o := &executor.Outage{Task: executor.New(r.Config, mon, nil).NewTask(r.Picture()), Options: r.Up.Options}
-	t := New(r.Config, mon, baseline.New(r.Config), nil).newTurn(o, model.HostRun{Patch: true, Reboot: model.RebootIfNeeded})
+	agent := New(r.Config, mon, baseline.New(r.Config), inventory.New(r.Config, mon, nil))
+	t := agent.newTurn(o, model.HostRun{Patch: true, Reboot: model.RebootIfNeeded})
 	r.Part, r.Options, r.Outcome = t, &t.Options, &t.Outcome
 }
 
