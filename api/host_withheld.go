@@ -34,12 +34,12 @@ func (a *hostRoutes) allow(_ http.Header, r *http.Request) (int, any, error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	if name == "" {
-		return 0, nil, model.Problemf(model.Malformed, "query parameter package: it is missing: name the package to allow")
-	}
 	version, err := optionalText(r, "version")
 	if err != nil {
 		return 0, nil, err
+	}
+	if name == "" {
+		return 0, nil, model.Problemf(model.Malformed, "query parameter package: it is missing: name the package to allow")
 	}
 	return http.StatusOK, rest.Empty{}, a.withholder.Allow(r.Context(), model.PackageVersion{Package: name, Version: version})
 }
