@@ -32,7 +32,36 @@ type Bake struct {
 	Over   bool          `json:"over,omitempty"` // the first hosts have passed their last check, so the others may go
 	// Superseded names the versions of the run for which the archive had a later one by then.
 	Superseded []string `json:"superseded,omitempty"`
+
+	// Records have the remaining fields from protocol level 10 on.
+
+	// Wait is set while the clock stands.
+	Wait *BakeWait `json:"wait,omitempty"`
+	// Crashes holds the IDs of the first hosts' boots that have ended without a shutdown. The bake has begun again after each.
+	Crashes []string `json:"crashes,omitempty"`
 }
+
+// BakeWait says why a first host is not known to be healthy.
+type BakeWait struct {
+	Member string    `json:"member"` // ID
+	Cause  BakeCause `json:"cause"`
+	Why    string    `json:"why"`
+	Since  string    `json:"since"` // when the clock stopped, RFC 3339
+}
+
+// BakeCause classifies a BakeWait.
+type BakeCause string
+
+const (
+	BakeSilent    BakeCause = "silent"    // the host does not answer
+	BakeStopped   BakeCause = "stopped"   // a person has stopped one of its units
+	BakeDisturbed BakeCause = "disturbed" // it or a host of its cluster is out, or is starting
+	BakeFault     BakeCause = "fault"     // it has a fault that may still pass
+	BakeNetwork   BakeCause = "network"   // it has lost routes, rules or firewall tables
+)
+
+// IgnoreNetwork in Options.Ignore accepts that a first host has lost routes, rules or firewall tables.
+const IgnoreNetwork = "network"
 
 // Labels holds the labels of one host by name.
 type Labels map[string]string

@@ -50,6 +50,8 @@ type HostStatus struct {
 	Replaced     map[string]string `json:",omitempty"`
 	// Stale maps each other unit that runs replaced code to that code's package, or else to its file.
 	Stale map[string]string `json:",omitempty"`
+	// OldCode names all packages whose replaced code a service or another unit still runs.
+	OldCode []string `json:",omitempty"`
 	// Unprotected names the units that listen on the network, and are neither registered nor adopted.
 	Unprotected []string `json:",omitempty"`
 	// HostBound names those of Unprotected that need no protection, because they serve only their own host, as sshd does.
@@ -121,6 +123,17 @@ type HostRun struct {
 	RestartOthers bool `json:"restart-others,omitempty"`
 	// Undo makes a patch install the versions that each host had before its last patch. From protocol level 9 on.
 	Undo bool `json:"undo,omitempty"`
+
+	// Records have the remaining fields from protocol level 10 on.
+
+	// Packages limits a patch to the updates of these packages, and to those that they need.
+	Packages []string `json:"packages,omitempty"`
+	// Continues is the ID of a failed patch whose work this one carries on. A host keeps the old versions of both as one patch.
+	Continues string `json:"continues,omitempty"`
+	// UndoOf makes an undo take back the patch with this ID and those that continue it, in place of each host's last patch.
+	UndoOf string `json:"undo-of,omitempty"`
+	// Scheduled is set if a schedule has started the patch.
+	Scheduled *ScheduledPatch `json:"scheduled,omitempty"`
 }
 
 // Noun returns "patch", "reboot" or "undo".
@@ -136,6 +149,9 @@ func (r HostRun) Noun() string {
 
 // Title names the run for display.
 func (r HostRun) Title() string {
+	if r.UndoOf != "" {
+		return "undo of a patch"
+	}
 	if r.Undo {
 		return "undo of the last patch"
 	}
@@ -170,6 +186,12 @@ type HostWork struct {
 	After  Boot      `json:"after,omitzero"` // set when the host's turn has reached probation, or has failed
 	// Withheld names the packages in LeftOut that are withheld. From protocol level 10 on.
 	Withheld []string `json:"withheld,omitempty"`
+	// Blame holds the suspects of a failed turn or bake. If it is nil, all of Packages are. From protocol level 10 on.
+	Blame *Blame `json:"blame,omitempty"`
+	// Repaired is set once a host that has failed is healthy again. From protocol level 10 on.
+	Repaired bool `json:"repaired,omitempty"`
+	// LeftBehind is set if the run goes on without this host, which has failed its checks. From protocol level 10 on.
+	LeftBehind bool `json:"left-behind,omitempty"`
 }
 
 // HostStage is how far a host has progressed within its turn.

@@ -22,6 +22,18 @@ type Withheld struct {
 	Reason string `json:"reason"`
 	By     string `json:"by"`
 	At     string `json:"at"`
+	// Run is the ID of the run whose failure or undo has withheld the version. It is "" after `theseus host withhold`.
+	Run string `json:"run,omitempty"`
+	// SearchOn is the ID of the first host on which a schedule may try this suspect again, apart from the others of its run.
+	// KeptBack counts the tries in which the package manager did not install it.
+	SearchOn string `json:"search-on,omitempty"`
+	KeptBack int    `json:"kept-back,omitempty"`
+}
+
+// Blame names the updates that a failure is evidence against.
+type Blame struct {
+	Packages []PackageChange `json:"packages,omitempty"` // empty if no update is at fault
+	Why      string          `json:"why"`                // the evidence, in a few words
 }
 
 // WithholdRequest asks to withhold a version.

@@ -135,6 +135,8 @@ type Probe struct {
 	Restarts int    `json:"restarts,omitempty"` // automatic restarts by systemd since the last explicit start
 	Starting bool   `json:"starting,omitempty"` // the unit or the host is starting or shutting down
 	Down     bool   `json:"down,omitempty"`     // the unit does not run, and systemd will not start it
+	// StoppedByHand is set if the unit is down, or going down, because a person has asked for that.
+	StoppedByHand bool `json:"stopped-by-hand,omitempty"`
 }
 
 // Result is the outcome of a command or a switch. A method returns an error only if the

@@ -257,7 +257,8 @@ func (c MaintenanceEnter) gate(cluster model.Cluster) error {
 func HostWorkAt(level int, w model.HostWork) model.HostWork {
 	if level < IdentityLevel {
 		w.Sources, w.Failure = nil, ""
-		w.Withheld = nil
+		w.Withheld, w.Blame = nil, nil
+		w.Repaired, w.LeftBehind = false, false
 	}
 	if level >= WholeHostLevel {
 		return w
@@ -282,8 +283,8 @@ func gateWork(w *model.HostWork, cluster model.Cluster) error {
 	if w == nil || reflect.DeepEqual(*w, HostWorkAt(cluster.Level, *w)) {
 		return nil
 	}
-	if w.Sources != nil || w.Failure != "" {
-		return op{level: IdentityLevel}.gate("the field sources, failure or withheld", cluster)
+	if !reflect.DeepEqual(*w, HostWorkAt(WholeHostLevel, *w)) {
+		return op{level: IdentityLevel}.gate("the field sources, failure, withheld, blame, repaired or left-behind", cluster)
 	}
 	return op{level: WholeHostLevel}.gate("the field others, stale, warnings, unplanned, undo, fixes or security-unknown", cluster)
 }
@@ -294,6 +295,9 @@ func (c StageCommit) gate(cluster model.Cluster) error {
 
 // gateKind refuses a run whose kind is newer than the cluster's level.
 func gateKind(a model.Archive, cluster model.Cluster) error {
+	if h := a.Hosts; h != nil && (h.Packages != nil || h.Continues+h.UndoOf != "" || h.Scheduled != nil) {
+		return op{level: IdentityLevel}.gate("the field packages, continues, undo-of or scheduled", cluster)
+	}
 	if a.Hosts != nil && a.Hosts.RestartOthers {
 		return op{level: WholeHostLevel}.gate("the option restart-others", cluster)
 	}

@@ -1,0 +1,28 @@
+package model
+
+// ScheduledPatch describes a patch that a schedule has started.
+type ScheduledPatch struct {
+	Schedule string       `json:"schedule,omitempty"` // its name
+	Purpose  PatchPurpose `json:"purpose"`
+	// Suspects holds the withheld versions that a search tries.
+	Suspects []PackageVersion `json:"suspects,omitempty"`
+	// LacksFirst is set if a first host of the schedule takes no part.
+	LacksFirst bool `json:"lacks-first,omitempty"`
+}
+
+// PatchPurpose says which updates a scheduled patch installs.
+type PatchPurpose string
+
+const (
+	PatchRegular PatchPurpose = "regular"  // all that are not withheld
+	PatchSearch  PatchPurpose = "search"   // some of the suspects of a failed turn, on one first host
+	PatchCatchUp PatchPurpose = "catch-up" // those that have passed a bake, on the hosts that have missed them
+)
+
+// OperatorCall is a reason why patching needs a person.
+type OperatorCall struct {
+	Key     string `json:"key"` // stays the same while the cause lasts
+	Cause   string `json:"cause"`
+	Command string `json:"command"`       // the one command that helps
+	Run     string `json:"run,omitempty"` // the ID of the run concerned
+}
