@@ -137,6 +137,8 @@ type Probe struct {
 	Down     bool   `json:"down,omitempty"`     // the unit does not run, and systemd will not start it
 	// StoppedByHand is set if the unit is down, or going down, because a person has asked for that.
 	StoppedByHand bool `json:"stopped-by-hand,omitempty"`
+	// Restarting is set while a unit that has ended waits for its RestartSec=.
+	Restarting bool `json:"restarting,omitempty"`
 }
 
 // Result is the outcome of a command or a switch. A method returns an error only if the
@@ -189,6 +191,16 @@ func (p *Probe) AddUnit(now unit.State) {
 		}
 	default:
 		p.Reason = fmt.Sprintf("%s, and %s", now.Description, p.Reason)
+	}
+}
+
+// AddEnding completes a probe with the end of the unit's last run. A planned restart is no death.
+func (p *Probe) AddEnding(e unit.Ending) {
+	p.StoppedByHand = e.Cause == unit.Asked
+	p.Restarting = e.Restarting
+	if e.Expired {
+		p.Restarts = 0
+		p.Starting = p.Starting || e.Restarting
 	}
 }
 

@@ -241,7 +241,7 @@ var audited = sync.OnceValue(func() map[Op]auditedOp {
 		OpUpgradeOrder:    in(model.AuditUpgrade, func(c UpgradeSchedule) string { return c.Note }),
 		OpRunOrder:        in(model.AuditUpgrade, func(c UpgradeSchedule) string { return c.Note }),
 		OpUpgradePause:    in(model.AuditUpgrade, func(c UpgradePause) string { return c.Note }),
-		OpUpgradeResume:   in(model.AuditUpgrade, func(c UpgradeRef) string { return c.Note }),
+		OpUpgradeResume:   in(model.AuditUpgrade, func(c UpgradeResume) string { return c.Note }),
 		OpUpgradeRollback: in(model.AuditUpgrade, func(c UpgradeRollback) string { return c.Note }),
 		OpRollbackCancel:  in(model.AuditUpgrade, func(c UpgradeRef) string { return c.Note }),
 		OpUpgradeStop:     in(model.AuditUpgrade, func(c UpgradeRef) string { return c.Note }),

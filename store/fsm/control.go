@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"reflect"
+	"slices"
 
 	"github.com/theseusd/theseus/model"
 )
@@ -13,6 +14,20 @@ type UpgradePause struct {
 	By   string `json:"by"`
 	Run  int    `json:"run"`
 	Note string `json:"note"`
+}
+
+// UpgradeResume ends a pause. With Ignore, from protocol level 10 on, it adds to that option of a working run, paused or not.
+type UpgradeResume struct {
+	ID     string `json:"id"`
+	Note   string `json:"note"`
+	Ignore string `json:"ignore,omitempty"`
+}
+
+func (c UpgradeResume) gate(cluster model.Cluster) error {
+	if c.Ignore == "" {
+		return nil
+	}
+	return op{level: IdentityLevel}.gate("the field ignore", cluster)
 }
 
 // UpgradeAbort ends an upgrade after the current step.
@@ -45,7 +60,7 @@ func controlOps() map[Op]op {
 	ref, order, due := UpgradeRef{ID: "sample"}, UpgradeSchedule{ID: "sample"}, ScheduleDue{ID: "sample"}
 	return map[Op]op{
 		OpUpgradePause:    with(pauseUpgrade, UpgradePause{ID: "sample"}),
-		OpUpgradeResume:   with(resumeUpgrade, ref),
+		OpUpgradeResume:   with(resumeUpgrade, UpgradeResume{ID: "sample"}),
 		OpUpgradeStop:     with(stopUpgrade, ref),
 		OpUpgradeAbort:    with(abortUpgrade, UpgradeAbort{ID: "sample"}).from(4),
 		OpUpgradeSchedule: with(scheduleUpgrade, order),
@@ -72,10 +87,14 @@ func pauseUpgrade(e entry, c UpgradePause) error {
 	})
 }
 
-func resumeUpgrade(e entry, c UpgradeRef) error {
+func resumeUpgrade(e entry, c UpgradeResume) error {
 	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
-		if u.Paused == nil {
+		accepts := c.Ignore != "" && u.Phase.Status() == "working"
+		if u.Paused == nil && !accepts {
 			return ErrConflict
+		}
+		if accepts && !slices.Contains(u.Options.Ignore, c.Ignore) {
+			u.Options.Ignore = append(slices.Clone(u.Options.Ignore), c.Ignore)
 		}
 		u.Paused, u.Wait = nil, model.Wait{}
 		return updateHold(e, u)

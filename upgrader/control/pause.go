@@ -5,6 +5,7 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -47,4 +48,17 @@ func (s *Service) Resume(ctx context.Context, by string) error {
 		return explainConflict(s.propose(ctx, fsm.OpJobPace, fsm.JobPace{ID: p.Job.ID, Rate: p.Job.Migration.Rate, Note: "resumed by " + by}), "resumed")
 	}
 	return explainConflict(s.propose(ctx, fsm.OpUpgradeResume, fsm.UpgradeRef{ID: p.Upgrade.ID, Note: "resumed by " + by}), "resumed")
+}
+
+// acceptLosses resumes a working run although its first hosts have lost routes, rules or firewall tables.
+func (s *Service) acceptLosses(ctx context.Context, p ledger.Picture, by string) error {
+	if _, err := resumable(p); err != nil {
+		return err
+	}
+	if p.Cluster.Level < fsm.IdentityLevel {
+		return model.Problemf(model.Conflict, "a working run keeps its options at protocol level %d: "+
+			"end it with `theseus run stop`, and start another with --ignore network", p.Cluster.Level)
+	}
+	c := fsm.UpgradeResume{ID: p.Upgrade.ID, Ignore: model.IgnoreNetwork, Note: "resumed by " + by + ", who accepts the network's losses"}
+	return explainConflict(s.propose(ctx, fsm.OpUpgradeResume, c), "resumed")
 }

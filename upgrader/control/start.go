@@ -3,6 +3,7 @@ package control
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/internal/member/target"
@@ -60,6 +61,9 @@ func (s *Service) Continue(ctx context.Context, body []byte, by string) error {
 		return err
 	}
 	if !start.Repeatable(p.Upgrade) {
+		if slices.Contains(o.Options.Ignore, model.IgnoreNetwork) && !slices.Contains(p.Upgrade.Options.Ignore, model.IgnoreNetwork) {
+			return s.acceptLosses(ctx, p, by)
+		}
 		return s.Resume(ctx, by)
 	}
 	options, found, err := s.Checker.Obstacles(ctx, p, o, readiness.Quickly)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -20,7 +21,8 @@ func Again(up *model.Upgrade, body []byte) (Request, error) {
 		if name != "exclude" && name != "ignore" {
 			return o, model.Problemf(model.Malformed, "run option %s: a resumed run keeps its options, except for exclude and ignore", name)
 		}
-		if !Repeatable(up) {
+		acceptsLosses := name == "ignore" && kind.Of(up).TakesHost && slices.Equal(o.Options.Ignore, []string{model.IgnoreNetwork})
+		if !Repeatable(up) && !acceptsLosses {
 			return o, model.Problemf(model.Conflict, "run option %s: it is only for the repetition of a failed run: leave it out", name)
 		}
 	}

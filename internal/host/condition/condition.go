@@ -29,8 +29,13 @@ type Condition struct {
 	Firewall  map[string]string `json:"firewall,omitempty"` // a digest for each chain
 	Defects   map[string]string `json:"defects,omitempty"`  // a description, by path or command
 
+	// A root helper of release 1.4 records neither of these.
+	Network Network               `json:"network,omitzero"`
+	Stops   map[string]unit.Cause `json:"stops,omitempty"` // by unit
+
 	UnitFiles  []string          `json:"unit-files,omitempty"` // the services that have a file, or a link that enables them
 	Containers []string          `json:"containers,omitempty"`
+	Podman     bool              `json:"podman,omitempty"`  // root has a container of podman running
 	Sockets    map[string]string `json:"sockets,omitempty"` // like Ports, by path
 	At         time.Time         `json:"at,omitzero"`
 
@@ -53,6 +58,9 @@ func Read(ctx context.Context) (c Condition, err error) {
 	if c.Units, err = unit.Summaries(ctx); err != nil {
 		return c, err
 	}
+	if c.Stops, err = unit.Stops(ctx); err != nil {
+		return c, err
+	}
 	if c.Mounts, err = mounts(ctx); err != nil {
 		return c, err
 	}
@@ -68,7 +76,9 @@ func Read(ctx context.Context) (c Condition, err error) {
 	c.UnitFiles = unitFiles()
 	c.Sockets = unixListeners(processes)
 	c.addContainers(ctx)
+	c.Network.Parts = Parts{}
 	c.addRouting(ctx)
+	c.addResolver()
 	c.addFirewall(ctx)
 	c.addSSHD(ctx)
 	c.addFileSystems()
@@ -101,7 +111,7 @@ func (c Condition) Losses(before Condition) []Loss {
 		return []Loss{{Name: "unknown", Text: "only its services were checked: " + cmp.Or(c.Unknown, before.Unknown), Kind: Warning}}
 	}
 	all := slices.Concat(c.lostUnits(before), c.lostSSHD(before), c.lostMounts(before), c.lostNetwork(before),
-		c.lostWorkloads(before), c.lostFacilities(before), c.changedFirewall(before))
+		c.lostWorkloads(before), c.lostFacilities(before), c.ChangedFirewall(before))
 	if c.Unhealthy != "" && before.Unhealthy == "" {
 		all = append(all, Loss{Name: "healthy", Text: c.Unhealthy, Kind: Unhealthy})
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // This file records what all services of a host rely on: its addresses, routing, resolver, disk space and fstab.
-// Other programs change these too, so a loss is only a warning.
+// Other programs change these too, so a loss is only a warning, unless NetworkLosses has it too.
 
 const programLimit = 20 * time.Second
 
@@ -64,17 +64,30 @@ func exhausted(stat unix.Statfs_t) bool {
 
 // addRouting adds the fixed addresses, the gateways, and the rules and routes of policy routing.
 func (c *Condition) addRouting(ctx context.Context) {
-	for line := range strings.Lines(c.output(ctx, "ip -oneline address show scope global")) {
+	defects := len(c.Defects)
+	links := c.output(ctx, "ip -oneline link show")
+	addresses := c.output(ctx, "ip -oneline address show scope global")
+	rules := c.output(ctx, "ip -4 rule")
+	routes := c.output(ctx, "ip -oneline route show table all")
+	c.Network.NoRouting = links == "" || len(c.Defects) > defects
+	rules += c.output(ctx, "ip -6 rule") // it fails on a kernel without IPv6
+	if !c.Network.NoRouting {
+		usable := c.Network.addLinks(links)
+		c.Network.addRoutes(routes, usable)
+		c.Network.addAddresses(addresses, usable, c.movesAddresses())
+		c.Network.addRules(rules)
+	}
+	for line := range strings.Lines(addresses) {
 		if f := strings.Fields(line); len(f) > 3 && !fleetingDevice.MatchString(f[1]) && !slices.Contains(f, "dynamic") {
 			c.Addresses = append(c.Addresses, f[3])
 		}
 	}
-	for line := range strings.Lines(c.output(ctx, "ip -4 rule") + c.output(ctx, "ip -6 rule")) {
+	for line := range strings.Lines(rules) {
 		if f := strings.Fields(line); len(f) > 1 { // the priority depends on the order of creation
 			c.Routing = append(c.Routing, "routing rule "+strings.Join(f[1:], " "))
 		}
 	}
-	for line := range strings.Lines(c.output(ctx, "ip -oneline route show table all")) {
+	for line := range strings.Lines(routes) {
 		f := strings.Fields(line)
 		switch table := wordAfter(f, "table"); {
 		case table == "local", fleetingDevice.MatchString(wordAfter(f, "dev")):
@@ -117,5 +130,5 @@ func (c Condition) lostFacilities(before Condition) (all []Loss) {
 // movesAddresses reports whether the host may pass a virtual address to another one.
 func (c Condition) movesAddresses() bool {
 	runs := func(name string) bool { return c.Units[name+".service"].Active }
-	return slices.ContainsFunc([]string{"keepalived", "pacemaker", "vip-manager", "ctdb"}, runs)
+	return slices.ContainsFunc([]string{"keepalived", "pacemaker", "vip-manager", "ctdb", "ucarp", "kubelet", "k3s", "rke2-server"}, runs)
 }

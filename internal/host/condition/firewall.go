@@ -19,11 +19,7 @@ var fleetingRule = regexp.MustCompile(`(?i)^\w+ (nat|raw) |docker|netavark|podma
 // chains holds rules by a name such as "inet filter input".
 type chains map[string][]string
 
-func (all chains) add(chain, rule string) {
-	if !fleetingRule.MatchString(chain + " " + rule) {
-		all[chain] = append(all[chain], rule)
-	}
-}
+func (all chains) add(chain, rule string) { all[chain] = append(all[chain], rule) }
 
 // addFirewall records a digest of each chain that has a rule, or drops by default. Only root may see the rules themselves.
 func (c *Condition) addFirewall(ctx context.Context) {
@@ -34,7 +30,12 @@ func (c *Condition) addFirewall(ctx context.Context) {
 	c.Firewall = map[string]string{}
 	for name, rules := range all {
 		slices.Sort(rules) // programs add their rules in the order of their starts
-		c.Firewall[name] = fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(slices.Compact(rules), "\n"))))
+		rules = slices.Compact(rules)
+		c.Network.countRules(name, rules)
+		rules = slices.DeleteFunc(rules, func(rule string) bool { return fleetingRule.MatchString(name + " " + rule) })
+		if len(rules) > 0 {
+			c.Firewall[name] = fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(rules, "\n"))))
+		}
 	}
 }
 
@@ -72,7 +73,8 @@ func iptablesChains(family, saved string) chains {
 	return all
 }
 
-func (c Condition) changedFirewall(before Condition) []Loss {
+// ChangedFirewall returns a warning if the lasting rules differ from those of an earlier record.
+func (c Condition) ChangedFirewall(before Condition) []Loss {
 	names := slices.AppendSeq(slices.Collect(maps.Keys(c.Firewall)), maps.Keys(before.Firewall))
 	names = slices.DeleteFunc(names, func(name string) bool { return c.Firewall[name] == before.Firewall[name] })
 	if len(names) == 0 {

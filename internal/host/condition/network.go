@@ -114,7 +114,8 @@ func ownersOf(names map[string]string, pids []int) map[string]string {
 }
 
 // fleetingDevice matches the network devices of containers and virtual machines.
-var fleetingDevice = regexp.MustCompile(`^(lo$|veth|docker|br-[0-9a-f]{12}|podman|cni|cali|lxc|vnet)`)
+var fleetingDevice = regexp.MustCompile(`^(lo$|veth|docker|br-[0-9a-f]{12}|podman|cni|cali|lxc|vnet|` +
+	`flannel|cilium|kube-|nodelocaldns|vxlan\.calico|tunl|v[ebz]-|vif|fw(br|pr|ln)|tap\w{4}|macvtap|vrrp)`)
 
 // routes returns the destinations of the host's routes. It leaves out IPv6 routes to a single address, since
 // the table has one for each temporary address of the host.

@@ -84,3 +84,17 @@ func unitFiles() (names []string) {
 	slices.Sort(names)
 	return slices.Compact(names)
 }
+
+// Died reports whether a unit that has stopped is known to have done so unasked.
+func (c Condition) Died(name string) bool {
+	return c.Stops[name] == unit.Unasked || c.unit(name).Exited
+}
+
+// Deaths counts the unplanned restarts of a unit since an earlier record.
+func (c Condition) Deaths(name string, before Condition) int {
+	was, is := before.Units[name].Restarts, c.unit(name).Restarts
+	if c.BootID != before.BootID || is < was { // the count has begun again
+		return is
+	}
+	return is - was
+}

@@ -27,6 +27,7 @@ func (c *Condition) addContainers(ctx context.Context) {
 		if ids == "" {
 			continue
 		}
+		c.Podman = c.Podman || engine == "podman"
 		inspect := engine + " inspect --format {{.Name}}:{{.HostConfig.RestartPolicy.Name}} " + ids
 		for entry := range strings.FieldsSeq(c.output(ctx, inspect)) {
 			if name, policy, _ := strings.Cut(entry, ":"); policy == "always" || policy == "unless-stopped" {

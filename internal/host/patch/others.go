@@ -29,7 +29,8 @@ var rebootOnly = regexp.MustCompile(`^(` + strings.Join([]string{
 	// A restart would end sessions, or break the clients of the bus.
 	`dbus(-broker)?|.*getty|user|gdm3?|lightdm|sddm|xdm|emergency|rescue`,
 	// It would cut the network, which may carry the cluster's traffic.
-	`networking|network|ifup|NetworkManager|ModemManager|wpa_supplicant.*|openvpn.*|tinc|ipsec|(open|libre|strong)swan.*|frr|quagga|bird6?`,
+	`networking|network|ifup|systemd-networkd|NetworkManager|ModemManager|wpa_supplicant.*`,
+	`openvpn.*|tinc|ipsec|(open|libre|strong)swan.*|frr|quagga|bird6?`,
 	// It would stop guests, or take their file systems away.
 	`lx[cd].*|incus.*|systemd-nspawn|libvirt.*|virtlo(g|ck)d|xendomains|zfs-fuse`,
 	// It would run a script of the boot again.

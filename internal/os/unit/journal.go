@@ -30,20 +30,31 @@ const (
 	startJobDone  = "MESSAGE_ID=39f53479d3a045ac8e11786248231fbf"
 )
 
+// timedOut is a field of the message unitFailed.
+const timedOut = "UNIT_RESULT=timeout"
+
 // lastMessage returns the fields of the latest of these messages about a unit. Without a journal there are none.
 func lastMessage(ctx context.Context, name string, messages ...string) []string {
-	args := append([]string{"--boot", "--lines=1", "--output=export", "_PID=1", "UNIT=" + name}, messages...)
+	return lastMessages(ctx, name, 1, messages...)
+}
+
+func lastMessages(ctx context.Context, name string, count int, messages ...string) []string {
+	args := append([]string{"--boot", "--lines=" + strconv.Itoa(count), "--output=export", "_PID=1", "UNIT=" + name}, messages...)
 	out, _ := exec.CommandContext(ctx, "journalctl", args...).Output()
 	return strings.Split(string(out), "\n")
 }
 
-// endedAsPlanned reports whether the journal shows that a unit's last run has ended with a success, or at its
+// endedAsPlanned reports whether the journal shows that one of a unit's last runs has ended with a success, or at its
 // RuntimeMaxSec=. systemd itself forgets that at the restart.
-func endedAsPlanned(ctx context.Context, p properties) bool {
-	fields := lastMessage(ctx, p.name(), unitSucceeded, unitFailed)
-	limit := get[uint64](p, "RuntimeMaxUSec")
-	expired := limit != 0 && limit != math.MaxUint64 && slices.Contains(fields, "UNIT_RESULT=timeout")
+func endedAsPlanned(ctx context.Context, p properties, runs int) bool {
+	fields := lastMessages(ctx, p.name(), runs, unitSucceeded, unitFailed)
+	expired := p.hasRuntimeLimit() && slices.Contains(fields, timedOut)
 	return expired || slices.Contains(fields, unitSucceeded)
+}
+
+func (p properties) hasRuntimeLimit() bool {
+	limit := get[uint64](p, "RuntimeMaxUSec")
+	return limit != 0 && limit != math.MaxUint64
 }
 
 // endedUnasked reports whether the journal shows the start of an inactive unit, and no later request to stop it.

@@ -20,7 +20,7 @@ type Summary struct {
 	Stopped     bool     `json:"stopped,omitempty"`
 	Exited      bool     `json:"exited,omitempty"`   // it is active without a process
 	Settling    bool     `json:"settling,omitempty"` // it has died, and has not run for SettleTime since
-	Restarts    int      `json:"restarts,omitempty"` // see State; 0 if its last run has ended as planned
+	Restarts    int      `json:"restarts,omitempty"` // see State; a planned end of one of its last two runs resets it
 	Failed      bool     `json:"failed,omitempty"`
 	Description string   `json:"description,omitempty"` // of its state, unless it is well
 	Aliases     []string `json:"aliases,omitempty"`
@@ -88,9 +88,12 @@ func (p properties) whyNoStart() string {
 // judge decides whether the unit is well.
 func (s *Summary) judge(ctx context.Context, p properties) {
 	settled := SettleTime
-	if s.Restarts > 0 && endedAsPlanned(ctx, p) {
+	if s.Restarts > 0 && endedAsPlanned(ctx, p, 1) {
 		s.Restarts = 0
 		settled = recycleTime
+	}
+	if s.Restarts > 1 && endedAsPlanned(ctx, p, 2) {
+		s.Restarts = 1
 	}
 	pause := time.Duration(get[uint64](p, "RestartUSec")) * time.Microsecond
 	switch {

@@ -88,6 +88,12 @@ func withProcesses(ctx context.Context, s records.Service, v records.View, p hos
 	if p.AddUnit(now); now.Active && !v.Current.Registered {
 		p.Stale, p.Unproven = Proof(s, v.Current, now)
 	}
+	undisturbed := now.Active && now.Restarts == 0
+	if err != nil || undisturbed || now.HostStops {
+		return p, err
+	}
+	ending, err := u.Ending(ctx)
+	p.AddEnding(ending)
 	return p, err
 }
 

@@ -32,13 +32,14 @@ type Agent struct {
 	Patching    *patching.Agent
 	Inventory   *inventory.Watcher
 	Maintenance *maintenance.Agent
+	Baselines   *baseline.Keeper
 }
 
 // New returns an Agent, and registers its handlers for calls from other members. Call Run and WatchHost too.
 func New(c *local.Config) *Agent {
 	c.Poll = cmp.Or(c.Poll, time.Second)
 	baselines := baseline.New(c)
-	a := &Agent{Monitor: monitor.New(c)}
+	a := &Agent{Monitor: monitor.New(c), Baselines: baselines}
 	a.Services = services.New(c, a.Monitor, baselines.CheckRepaired)
 	a.Inventory = inventory.New(c, a.Monitor, baselines)
 	a.Patching = patching.New(c, a.Monitor, baselines, a.Inventory)
@@ -68,6 +69,7 @@ func (a *Agent) WatchHost(ctx context.Context) error {
 	tidy := func(ctx context.Context) error { return e.TidyHost(ctx, a.Patching.SettleTrial) }
 	tasks, ctx := errgroup.WithContext(ctx)
 	tasks.Go(func() error { return a.Patching.ReportContact(ctx) })
+	tasks.Go(func() error { return a.Baselines.MarkBoot(ctx) })
 	tasks.Go(func() error { return a.Inventory.KeepFresh(ctx) })
 	tasks.Go(func() error {
 		return jobs.Poll(ctx, e.Poll, e.Log, "start the services that were stopped for the work on this host", tidy)

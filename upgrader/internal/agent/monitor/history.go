@@ -32,6 +32,7 @@ type history struct {
 
 	crashed time.Time
 	crash   string
+	relapse bool // that crash was not the first within loopWindow
 
 	well   bool      // the instance was last judged healthy
 	unwell time.Time // when the probes began to fail
@@ -45,8 +46,10 @@ func (h *history) note(now time.Time, got host.Probe) (crash string) {
 	}
 	switch {
 	case h.proven && got.Restarts > h.restarts:
+		h.relapse = now.Sub(h.crashed) < loopWindow || got.Restarts > h.restarts+1
 		h.crashed, h.crash = now, "it has died, and systemd has restarted it"
 	case replaced && len(h.starts) >= loopStarts:
+		h.relapse = got.Restarts > 0
 		h.crashed = now
 		h.crash = fmt.Sprintf("it keeps being restarted: %d times within %s", len(h.starts), now.Sub(h.starts[0]).Round(time.Second))
 	case replaced:
@@ -81,4 +84,12 @@ func (h *history) companion(got host.Probe) string {
 // starting reports whether an unhealthy instance is still within its time to start.
 func (h *history) starting(now time.Time, got host.Probe, limit time.Duration) bool {
 	return !got.Healthy && (got.Starting || !h.proven) && now.Sub(h.unwell) < limit
+}
+
+// recovering reports whether an instance is unhealthy only because of a single death, or of restarts that were planned or requested.
+func (h *history) recovering(now time.Time, got host.Probe) bool {
+	if got.Restarting {
+		return h.proven && now.Sub(h.crashed) >= loopWindow
+	}
+	return now.Sub(h.crashed) < crashMemory && !h.relapse && !got.Down
 }

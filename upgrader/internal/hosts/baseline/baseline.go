@@ -6,11 +6,13 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/durable"
+	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/upgrader/internal/agent/journal"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 )
@@ -21,14 +23,21 @@ type Keeper struct {
 
 	mu sync.Mutex // held while the baseline's file is replaced or removed
 
+	started time.Time
+
+	watchMu   sync.Mutex // guards the files of the watches, and the next two fields
+	stopping  bool       // this process has removed its mark of the boot
+	lostSince time.Time  // when Health first saw the present losses of the network
+
 	verdictsMu sync.Mutex
 	verdicts   map[string]verdict // by service; see CheckRepaired
 }
 
 // New returns a Keeper that answers other members.
 func New(c *local.Config) *Keeper {
-	k := &Keeper{Config: c, verdicts: map[string]verdict{}}
+	k := &Keeper{Config: c, started: time.Now(), verdicts: map[string]verdict{}}
 	c.Cluster.Handle(PathHostFaults, k.answerHostFaults)
+	local.Handle(c.Cluster, pathHostLosses, k.unacceptedLosses)
 	return k
 }
 
@@ -48,6 +57,10 @@ type Baseline struct {
 	// keepalived. They count only after the undrain.
 	Drained []string `json:"drained,omitempty"`
 	Excused []string `json:"excused,omitempty"`
+	// Paused names the parts of the network that went when the turn stopped services. They count only after their start.
+	Paused []string `json:"paused,omitempty"`
+	// First is set if the other hosts of the run wait for this one; see Watch.
+	First bool `json:"first,omitempty"`
 	// Undo is set in `host undo`, which may remove the units that the patch has added.
 	Undo bool `json:"undo,omitempty"`
 }
@@ -82,8 +95,11 @@ func (k *Keeper) drop(turn string) error {
 // Comparison holds the losses of a host since its baseline.
 type Comparison struct {
 	Faults, Warnings []string
-	Final            bool // waiting will not repair every fault
-	Settling         int  // the number of faults that are of this kind
+	Units            []string // the names of the units among the faults
+	ByRequest        int      // the number of those units that systemd was told to stop
+	Damaged          bool     // a vital part of the network is among the faults
+	Final            bool     // waiting will not repair every fault
+	Settling         int      // the number of faults that are of this kind
 }
 
 // Compare compares the host as it is now with b.
@@ -97,19 +113,31 @@ func (k *Keeper) Compare(ctx context.Context, b Baseline) (v Comparison, err err
 		case b.Undo && file != "" && !disk.Exists(file):
 		case loss.Kind == condition.Warning:
 			v.Warnings = append(v.Warnings, loss.Text)
-		case loss.Kind == condition.Stopped && b.Passed != "":
+		case b.Passed != "" && stoppedByHand(now, loss):
 		case !slices.Contains(b.Excused, loss.Name):
 			v.Faults = append(v.Faults, loss.Text)
+			if _, isUnit := b.Before.Units[loss.Name]; isUnit {
+				v.Units = append(v.Units, loss.Name)
+			}
+			if now.Stops[loss.Name] == unit.Asked {
+				v.ByRequest++
+			}
 			v.Final = v.Final || !now.Booting && (loss.Kind == condition.Stopped || loss.Kind == condition.Broken)
 			if loss.Kind == condition.Settling {
 				v.Settling++
 			}
 		}
 	}
+	v.addNetwork(networkLosses(ctx, now, b.Before), b, now.Booting)
 	for _, loss := range now.Losses(b.Earlier) {
 		if loss.Kind != condition.Warning {
 			v.Warnings = append(v.Warnings, loss.Text)
 		}
 	}
 	return v, nil
+}
+
+// stoppedByHand reports whether a loss after a turn may be a person's stop. The turn's maintainer scripts have ended by then.
+func stoppedByHand(now condition.Condition, loss condition.Loss) bool {
+	return now.Stops[loss.Name] == unit.Asked || loss.Kind == condition.Stopped && !now.Died(loss.Name)
 }

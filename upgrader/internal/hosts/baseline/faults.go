@@ -19,6 +19,9 @@ import (
 
 // Unrepaired describes the faults that this host has since a turn that is over, or returns "".
 func (k *Keeper) Unrepaired(ctx context.Context) (string, error) {
+	if _, _, err := k.tidyWatches(ctx); err != nil {
+		return "", err
+	}
 	b, err := k.Read()
 	if err != nil || b.Turn == "" {
 		return "", err

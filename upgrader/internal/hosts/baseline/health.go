@@ -1,6 +1,15 @@
 package baseline
 
-import "context"
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/host/condition"
+	"github.com/theseusd/theseus/internal/os/unit"
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
+)
 
 // Health is the state of a first host during a bake, apart from its services.
 type Health struct {
@@ -12,8 +21,118 @@ type Health struct {
 	Crashes []string `json:"crashes,omitempty"` // the IDs of its boots since the turn that have ended without a shutdown
 }
 
-// Health compares this host with its baseline for the bake of a run.
-func (k *Keeper) Health(ctx context.Context, run string) (h Health, err error) {
-	h.Faults, err = k.Unrepaired(ctx)
-	return h, err
+// bootPolls is how long the network and the healthy command may take after a boot, in units of Config.Poll.
+const bootPolls = 120
+
+// Health compares this host with its baseline for the bake of the run with an ID. A host that had no turn records one now.
+func (k *Keeper) Health(ctx context.Context, run string) (Health, error) {
+	now, err := k.System.Condition(ctx)
+	if err != nil {
+		return Health{}, err
+	}
+	p, err := k.currentRecords(ctx)
+	if err != nil {
+		return Health{}, err
+	}
+	up := p.ByID(run)
+	if up == nil || k.HoldsHost(p) {
+		return Health{Unsure: "it is out for other work, or the run has ended"}, nil
+	}
+	last, err := k.Read()
+	if err != nil {
+		return Health{}, err
+	}
+	young := time.Since(k.started) < bootPolls*k.Poll
+	w, err := k.changeWatches(now.BootID, func(w *watches) {
+		switch one := w.Runs[run]; {
+		case one == nil && last.Passed == run: // an earlier release has had the turn
+			w.begin(up, last.Turn, last.Before)
+		case now.Booting && young:
+		case one == nil, one.Start != up.Runs:
+			w.begin(up, "", now)
+		}
+		w.tidy(p, k.Self.ID, now)
+	})
+	one := w.Runs[run]
+	if err != nil || one == nil || one.Start != up.Runs {
+		return Health{Unsure: "it is starting"}, err
+	}
+	e := evidence{now: now, before: one.Before, justBooted: young && now.BootID != one.Before.BootID}
+	e.addLosses()
+	e.addDamage(networkLosses(ctx, now, one.Before).Where(essential))
+	lost := w.losses(run, now)
+	if !k.lasting(lost) || now.Booting && young || e.anyStopped() {
+		e.unsure = append(e.unsure, lost...)
+		lost = nil
+	}
+	return Health{Faults: natural.List(e.faults, 10), Units: e.units, Stopped: natural.List(e.stopped, 10),
+		Unsure: natural.List(e.unsure, 10), Network: natural.List(lost, 10), Crashes: one.Crashes}, nil
+}
+
+// lasting reports whether the network has had losses for longer than the reload of a firewall takes.
+func (k *Keeper) lasting(lost []string) bool {
+	k.watchMu.Lock()
+	defer k.watchMu.Unlock()
+	if len(lost) == 0 {
+		k.lostSince = time.Time{}
+		return false
+	}
+	if k.lostSince.IsZero() {
+		k.lostSince = time.Now()
+	}
+	return time.Since(k.lostSince) >= GracePolls*k.Poll
+}
+
+// evidence sorts the losses of a host by what they say about a patch.
+type evidence struct {
+	now, before condition.Condition
+	justBooted  bool
+
+	faults, units, stopped, unsure []string
+}
+
+func (e *evidence) addLosses() {
+	if e.now.Unknown != "" && e.before.Unknown == "" {
+		e.unsure = append(e.unsure, e.now.Unknown)
+	}
+	for _, loss := range e.now.Losses(e.before) {
+		was, isUnit := e.before.Units[loss.Name]
+		deaths := e.now.Deaths(loss.Name, e.before)
+		keepsDying := was.Well && was.Duty == unit.Always && deaths > 1
+		recovering := loss.Kind == condition.Settling || loss.Kind == condition.Changing
+		switch {
+		case loss.Kind == condition.Warning && !keepsDying:
+		case e.now.Booting:
+			e.unsure = local.AppendMissing(e.unsure, "it is starting or shutting down")
+		case stoppedByHand(e.now, loss):
+			e.stopped = append(e.stopped, loss.Text)
+		case recovering && deaths < 2, loss.Kind == condition.Unhealthy && e.disturbed():
+			e.unsure = append(e.unsure, loss.Text)
+		case isUnit:
+			e.units = local.AppendMissing(e.units, loss.Name)
+			fallthrough
+		default:
+			e.faults = append(e.faults, loss.Text)
+		}
+	}
+}
+
+func (e *evidence) addDamage(lost condition.Parts) {
+	for _, text := range lost.Texts() {
+		if e.disturbed() || lost[text].Learnt {
+			e.unsure = append(e.unsure, text)
+		} else {
+			e.faults = append(e.faults, text)
+		}
+	}
+}
+
+// disturbed reports whether a boot or a stopped unit may explain a loss that belongs to no unit.
+func (e *evidence) disturbed() bool { return e.now.Booting || e.justBooted || e.anyStopped() }
+
+// anyStopped also covers the registered services.
+func (e *evidence) anyStopped() bool {
+	return len(e.stopped) > 0 || slices.ContainsFunc(e.now.Managed, func(name string) bool {
+		return e.before.Units[name].Well && e.now.Stops[name] == unit.Asked
+	})
 }

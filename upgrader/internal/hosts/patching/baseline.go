@@ -20,6 +20,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/internal/hosts/baseline"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/blame"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // recordBaseline records the host once in each turn.
@@ -32,16 +33,35 @@ func (t *turn) recordBaseline(ctx context.Context) error {
 	if err != nil {
 		return step.FinalIfRefused(err)
 	}
-	return t.agent.baselines.Write(baseline.Baseline{Turn: t.Journal.Key, Before: now, Earlier: old.Before, Undo: t.order.Undo})
+	b := baseline.Baseline{Turn: t.Journal.Key, Before: now, Earlier: old.Before, Undo: t.order.Undo, First: t.goesFirst()}
+	return t.keepBaseline(ctx, b)
 }
 
-func (t *turn) markPassed() error {
+// goesFirst reports whether other hosts depend on the result of this one. Without the option first, that holds until one is done.
+func (t *turn) goesFirst() bool {
+	if len(t.Options.First) > 0 {
+		return slices.Contains(t.Options.First, t.Self.ID)
+	}
+	done := func(row model.Progress) bool { return row.Step == model.StepDone }
+	return !t.order.Undo && len(t.Upgrade.Members) > 1 && !slices.ContainsFunc(t.Upgrade.Members, done)
+}
+
+func (t *turn) keepBaseline(ctx context.Context, b baseline.Baseline) error {
+	if b.First {
+		if err := t.agent.baselines.Watch(ctx, t.Upgrade, b); err != nil {
+			return err
+		}
+	}
+	return t.agent.baselines.Write(b)
+}
+
+func (t *turn) markPassed(ctx context.Context) error {
 	b, err := t.agent.baselines.Read()
 	if err != nil || b.Turn == "" {
 		return err
 	}
 	b.Passed = t.Upgrade.ID
-	return t.agent.baselines.Write(b)
+	return t.keepBaseline(ctx, b)
 }
 
 // AfterHandOver adds the effects of the drains to the baseline.
@@ -91,6 +111,8 @@ func (t *turn) awaitBaseline(ctx context.Context, undrained bool) (warnings []st
 	if err != nil || b.Turn == "" { // an earlier release has begun the turn
 		return nil, err
 	}
+	// The maintainer scripts have ended before the probation, so a person may have stopped a unit, and start it again.
+	patient := t.Row.Step == model.StepProbation && len(b.Excused) == 0 && t.Journal.Failure == ""
 	if undrained && len(b.Excused) > 0 {
 		b.Excused, b.Drained = nil, nil // an undo drains again
 		if err := t.agent.baselines.Write(b); err != nil {
@@ -109,7 +131,8 @@ func (t *turn) awaitBaseline(ctx context.Context, undrained bool) (warnings []st
 			return late, step.FailureOf(natural.List(v.Warnings, maxWarnings))
 		}
 		overdue := time.Since(began) >= limit && v.Settling < len(v.Faults)
-		return overdue || late && v.Final, step.FailureOf(natural.List(v.Faults, 10))
+		hopeless := v.Final && !(patient && v.ByRequest == len(v.Faults))
+		return overdue || late && hopeless, step.FailureOf(natural.List(v.Faults, 10))
 	})
 	switch {
 	case step.Retryable(err):
@@ -130,6 +153,9 @@ func (t *turn) checkDoneHosts(ctx context.Context) error {
 	}
 	if faults := t.agent.baselines.FaultsOf(ctx, t.Members, t.witnesses(ctx, p)); len(faults) > 0 {
 		return errors.New(faults[0])
+	}
+	if err := t.checkEarliestHosts(ctx, p); err != nil {
+		return err
 	}
 	return blame.CheckLaterFailures(t.Records, p.For(t.Upgrade), t.Self.ID)
 }
@@ -153,4 +179,24 @@ func (t *turn) witnesses(ctx context.Context, p ledger.Picture) (ids []string) {
 	}
 	ready, _ := t.Monitor.AskMembers(ctx, p.Only(asked).Members)
 	return slices.DeleteFunc(ids, func(id string) bool { return !ready[id] })
+}
+
+// maxEarliest limits the hosts of each step that checkEarliestHosts asks.
+const maxEarliest = 4
+
+// checkEarliestHosts returns an error if the first hosts of a run without a bake have lost parts of their network. A host
+// that has nothing to do may have been the first of an earlier run.
+func (t *turn) checkEarliestHosts(ctx context.Context, p ledger.Picture) error {
+	if len(t.Options.First) > 0 || t.order.Undo || slices.Contains(t.Options.Ignore, model.IgnoreNetwork) {
+		return nil
+	}
+	rows := slices.Clone(t.Upgrade.Members)
+	slices.SortStableFunc(rows, func(x, y model.Progress) int { return cmp.Compare(x.Settled, y.Settled) })
+	asked, count := map[string]bool{}, map[model.Step]int{}
+	for _, row := range rows {
+		count[row.Step]++
+		asked[row.ID] = rollout.Finished(row) && count[row.Step] <= maxEarliest
+	}
+	ready, _ := t.Monitor.AskMembers(ctx, p.Only(asked).Members)
+	return t.agent.baselines.CheckLosses(ctx, t.Upgrade, p.Only(ready).Members)
 }

@@ -128,7 +128,7 @@ func (t *turn) Approve(ctx context.Context, undrained bool) error {
 	if err := t.acceptKernel(ctx); err != nil {
 		return err
 	}
-	return t.markPassed()
+	return t.markPassed(ctx)
 }
 
 // Undo takes the work back if the host can. In any case it starts the stopped services, which stay drained until they are healthy.

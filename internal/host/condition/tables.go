@@ -1,0 +1,52 @@
+package condition
+
+import (
+	"regexp"
+	"strings"
+)
+
+// This file counts the lasting rules of each firewall table. An update may reword or move a rule, so only their number is compared.
+
+var (
+	// banRule matches the chains of tools that open or close the firewall for one client, and a rule that shuts out one address.
+	banRule = regexp.MustCompile(`(?i)f2b|fail2ban|crowdsec|sshguard|miniupnpd|fwknop|keepalived|reqid|` +
+		`(-s \S+/(32|128)|saddr [\da-f.:]+) .*\b(drop|reject)\b`)
+	// engineRule finds the name of a program that makes rules for its guests.
+	engineRule = regexp.MustCompile(`docker|netavark|podman|cni|kube|cali|cilium|flannel|libvirt|lx[cd]|incus`)
+	// guestDevice matches a rule for one guest, or for a network that ends with its guests.
+	guestDevice = regexp.MustCompile(`br-[0-9a-f]{12}|veth|vnet\d|tap\d+i\d`)
+	// guestAddress matches those rules of an engine that serve one guest.
+	guestAddress = regexp.MustCompile(`dnat|-[sd] \S+/(32|128)|[sd]addr [\da-f.:]+ `)
+)
+
+func (n *Network) countRules(chain string, rules []string) {
+	table := chain[:strings.LastIndex(chain, " ")]
+	for _, rule := range rules {
+		rule = strings.ToLower(chain + " " + rule)
+		switch engine := engineRule.FindString(rule); {
+		case banRule.MatchString(rule), guestDevice.MatchString(rule), isHairpin(strings.Fields(rule)):
+		case engine == "":
+			text := "the firewall has lost rules in the table " + table
+			n.Parts[text] = Part{Kind: Firewall, Rules: n.Parts[text].Rules + 1}
+		case !guestAddress.MatchString(rule):
+			n.Parts["the firewall has lost the rules of "+engine+" in the table "+table] = Part{Kind: Firewall, Engine: engine}
+		}
+	}
+}
+
+// isHairpin reports whether a rule lets a container reach its own published port.
+func isHairpin(words []string) bool {
+	source := wordAfter(words, "-s") + wordAfter(words, "saddr")
+	return source != "" && source == wordAfter(words, "-d")+wordAfter(words, "daddr")
+}
+
+// engineRests reports whether an engine needs no rules until its next container starts.
+func (c Condition) engineRests(engine string) bool {
+	switch engine {
+	case "netavark", "podman", "cni":
+		return !c.Podman
+	case "docker":
+		return c.Units["docker.service"].Idle
+	}
+	return false
+}

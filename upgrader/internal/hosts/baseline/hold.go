@@ -1,0 +1,45 @@
+package baseline
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
+)
+
+// This file holds up a run without a bake, if a host that went first has lost parts of its network.
+
+// pathHostLosses asks a member for its unaccepted losses in the run with an ID.
+const pathHostLosses = "/host/losses"
+
+func (k *Keeper) unacceptedLosses(ctx context.Context, run string) ([]string, error) {
+	w, now, err := k.tidyWatches(ctx)
+	return w.losses(run, now), err
+}
+
+// CheckLosses returns an error if one of the hosts has lost routes, rules or firewall tables that nobody has accepted.
+func (k *Keeper) CheckLosses(ctx context.Context, up *model.Upgrade, hosts map[string]model.Member) error {
+	ctx, cancel := context.WithTimeout(ctx, faultsLimit)
+	defer cancel()
+	found := local.AskAll(hosts, func(id string) (string, bool) {
+		var lost []string
+		err := k.Cluster.Call(ctx, id, pathHostLosses, up.ID, &lost)
+		if err != nil && model.KindOf(err) != model.NotFound { // an earlier release keeps no losses
+			return hosts[id].Name + " could not be checked: " + ledger.Brief(peer.Silence(err)), true
+		}
+		return fmt.Sprintf("on %s, %s: to accept that for all hosts, run `%s --ignore network`",
+			hosts[id].Name, natural.List(lost, 2), kind.CommandFor(up.ID, "resume")), len(lost) > 0
+	})
+	if len(found) == 0 {
+		return nil
+	}
+	return errors.New(slices.Min(slices.Collect(maps.Values(found))))
+}
