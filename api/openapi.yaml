@@ -459,6 +459,7 @@ components:
         type: {$ref: "#/components/schemas/NotificationType"}
         service: {type: string}
         since: {type: string, description: when it was announced}
+        call: {type: string, description: the key of its call in hosts/status}
         text: {type: string}
         hosts:
           type: array
@@ -1224,7 +1225,7 @@ components:
                   host: {$ref: "#/components/schemas/HostWork"}
     NotificationType: {type: string, enum: [upgrade.waiting, member.reverted, upgrade.failed, upgrade.rolled-back, upgrade.finished,
       member.down, member.up, service.unhealthy, service.healthy, service.drift, service.drift-over, backup.failed, backup.recovered,
-      patch.refused, maintenance.lasts, patch.superseded]}
+      patch.refused, maintenance.lasts, patch.superseded, patch.needs-operator, patch.resolved]}
     SignedReceipt:
       type: object
       description: a JSON Web Signature (RFC 7515) in its flattened form, by ES256

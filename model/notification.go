@@ -23,7 +23,7 @@ func NoticeTypes() []string {
 	return []string{NoticeWaiting, NoticeReverted, NoticeFailed, NoticeRolledBack, NoticeFinished,
 		NoticeMemberDown, NoticeMemberUp, NoticeServiceUnhealthy, NoticeServiceHealthy,
 		NoticeServiceDrift, NoticeServiceDriftOver, NoticeBackupFailed, NoticeBackupRecovered, NoticePatchRefused, NoticeMaintenance,
-		NoticeSuperseded}
+		NoticeSuperseded, NoticePatchNeedsOperator, NoticePatchResolved}
 }
 
 // Notice is a message and its delivery state for each receiver.
@@ -53,6 +53,9 @@ type NoticeData struct {
 	// level 7 on.
 	Trouble string   `json:"trouble,omitempty"`
 	Members []string `json:"members,omitempty"`
+
+	// NeedsOperator is false if Theseus goes on by itself. The sender sets it, and a webhook always gets it. It is not stored.
+	NeedsOperator bool `json:"needsOperator,omitempty"`
 }
 
 // Delivery is the state of one message for one receiver.

@@ -25,4 +25,7 @@ type OperatorCall struct {
 	Cause   string `json:"cause"`
 	Command string `json:"command"`       // the one command that helps
 	Run     string `json:"run,omitempty"` // the ID of the run concerned
+	On      string `json:"on,omitempty"`  // names the hosts on which to type the command, if that matters
+	// Text has the cause, the age of the oldest waiting security update and the command. It is set in Patching.
+	Text string `json:"text,omitempty"`
 }

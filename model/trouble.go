@@ -13,10 +13,17 @@ const (
 	NoticeBackupRecovered  = "backup.recovered"
 )
 
+// Types of the messages about an OperatorCall, from protocol level 10 on.
+const (
+	NoticePatchNeedsOperator = "patch.needs-operator"
+	NoticePatchResolved      = "patch.resolved"
+)
+
 // TroubleTypes maps the type of each message that announces a trouble to the type that ends it.
 func TroubleTypes() map[string]string {
 	return map[string]string{NoticeMemberDown: NoticeMemberUp, NoticeServiceUnhealthy: NoticeServiceHealthy,
-		NoticeServiceDrift: NoticeServiceDriftOver, NoticeBackupFailed: NoticeBackupRecovered}
+		NoticeServiceDrift: NoticeServiceDriftOver, NoticeBackupFailed: NoticeBackupRecovered,
+		NoticePatchNeedsOperator: NoticePatchResolved}
 }
 
 // Trouble is a fault outside of an upgrade that was announced and is not over yet.
@@ -26,8 +33,10 @@ type Trouble struct {
 	Service string `json:"service,omitempty"`
 	Since   string `json:"since"` // when it was announced, RFC 3339
 	Text    string `json:"text"`  // of that message
-	// Hosts holds the members that the trouble was announced for. It is empty for a failed backup.
+	// Hosts holds the members that the trouble was announced for. It is empty for a failed backup and for a call.
 	Hosts []TroubledHost `json:"hosts,omitempty"`
+	// Call is the Key of its OperatorCall, if it has one. From protocol level 10 on.
+	Call string `json:"call,omitempty"`
 }
 
 // TroubledHost is a member that is or was affected by a trouble.

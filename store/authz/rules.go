@@ -87,6 +87,7 @@ func ofData() map[fsm.Op]rule {
 		fsm.OpRestoreDrop:   by(everyMember()),
 		fsm.OpRestoreCommit: by(user()),
 
+		fsm.OpRestoreDismiss:   onlyBy(user()),
 		fsm.OpBackupSchedule:   onlyBy(user()),
 		fsm.OpBackupUnschedule: onlyBy(user()),
 		fsm.OpBackupAttempt:    onlyBy(leader()),
@@ -203,6 +204,7 @@ func ofHosts() map[fsm.Op]rule {
 		fsm.OpTurnLease:        onlyBy(leader()),
 		fsm.OpHostWait:         by(itself(func(c fsm.HostWait) string { return c.Member })),
 		fsm.OpHostObserve:      onlyBy(itself(func(c fsm.HostObserve) string { return c.Member })).upTo(dataLimit),
+		fsm.OpHostState:        onlyBy(itself(func(c fsm.HostState) string { return c.Member })),
 		fsm.OpRetentionSet:     onlyBy(user()),
 		fsm.OpRunBake:          onlyBy(leader()),
 		fsm.OpPatchAttempt:     onlyBy(leader()),

@@ -30,13 +30,14 @@ const (
 const (
 	History  = "history"
 	Withheld = "host-blocklist"
+	Settings = "host-config" // see Setting
 	Evidence = "host-evidence"
 	Profiles = "profiles"
 	Users    = "users"
 )
 
 // Kinds returns the record kinds in the order in which a backup holds them.
-func Kinds() []string { return []string{History, Withheld, Evidence, Profiles, Users} }
+func Kinds() []string { return []string{History, Withheld, Settings, Evidence, Profiles, Users} }
 
 // Record is one record: a line of a backup.
 type Record struct {

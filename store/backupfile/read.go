@@ -150,6 +150,9 @@ func readStrictly(r *Record) (err error) {
 		return err
 	case Withheld:
 		return named(*r, (*model.Withheld).String)
+	case Settings:
+		_, err = ReadSetting(*r)
+		return err
 	case Evidence:
 		return checkEvidence(*r)
 	case Profiles:

@@ -14,7 +14,7 @@ import (
 
 // wrappedKinds are those kinds. Each begins the keys of its records, which so sort after the digits of the history's own.
 // A further kind must sort between History and Evidence, because the CLI of release 1.4 unwraps the latter.
-var wrappedKinds = []string{Withheld, Evidence}
+var wrappedKinds = []string{Withheld, Settings, Evidence}
 
 type wrapper struct {
 	Transcript []string `json:"transcript"`

@@ -256,6 +256,7 @@ var audited = sync.OnceValue(func() map[Op]auditedOp {
 		OpJobPace:         in(model.AuditWork, func(c JobPace) string { return fmt.Sprintf("job %s: %s", c.ID, c.Note) }),
 		OpBackupMade:      in(model.AuditWork, func(c BackupMade) string { return "made backup " + c.Backup.Name }),
 		OpRestoreCommit:   in(model.AuditAdmin, func(c RestoreCommit) string { return fmt.Sprintf("restored a backup of %d records", c.Records) }),
+		OpRestoreDismiss:  in(model.AuditAdmin, func(RestoreDismiss) string { return "dismissed the gaps of the restore" }),
 
 		OpHostsStart:       in(model.AuditUpgrade, func(c HostsStart) string { return c.Note }),
 		OpWithhold:         in(model.AuditUpgrade, func(c model.Withheld) string { return "withheld " + c.String() + ": " + c.Reason }),

@@ -25,9 +25,13 @@ func (v *View) WriteBackup(w io.Writer, h model.BackupHeader) (sum string, err e
 
 func eachBackedUp(tx *bolt.Tx, f func(backupfile.Record) error) error {
 	for _, kind := range backupfile.Kinds() {
-		err := eachRecord(tx, []byte(kind), func(key, value []byte) error {
-			return f(backupfile.Record{Bucket: kind, Key: key, Value: value})
-		})
+		visit := func(key, value []byte) error { return f(backupfile.Record{Bucket: kind, Key: key, Value: value}) }
+		var err error
+		if kind == backupfile.Settings {
+			err = NewView(tx).eachSetting(visit)
+		} else {
+			err = eachRecord(tx, []byte(kind), visit)
+		}
 		if err != nil {
 			return err
 		}

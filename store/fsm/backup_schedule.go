@@ -75,6 +75,9 @@ func scheduleBackups(e entry, c BackupSchedule) error {
 	if c.Schedule.Keep < 1 {
 		return ErrInvalid
 	}
+	if err := closeGap(e, model.GapBackupSchedule, ""); err != nil {
+		return err
+	}
 	return changeScheduledBackups(e, func(s *ScheduledBackups) error {
 		if old := s.Schedule; old == nil || old.Every != c.Schedule.Every || old.At != c.Schedule.At {
 			s.Since = e.at

@@ -160,11 +160,10 @@ func removeMember(e entry, c MemberRemove) error {
 	if err := putMaintenance(e, c.ID, nil); err != nil {
 		return err
 	}
-	err = changeLabels(e, func(all map[string]model.Labels) error {
-		delete(all, c.ID)
-		return nil
-	})
-	if err != nil {
+	if err := releaseLabels(e, b, c.ID); err != nil {
+		return err
+	}
+	if err := e.drop(bucketRecords, patchStateKey(c.ID)); err != nil {
 		return err
 	}
 	return e.drop(bucketMembers, []byte(c.ID))

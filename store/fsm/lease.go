@@ -28,6 +28,7 @@ func estateOps() map[Op]op {
 		OpHostsLabel: with(labelHosts, HostsLabel{}).from(EstateLevel),
 
 		OpHostObserve:  with(observeHost, HostObserve{Member: "sample"}).from(EstateLevel),
+		OpHostState:    with(putPatchState, HostState{Member: "sample"}).from(IdentityLevel),
 		OpRetentionSet: with(setRetention, model.Retention{}).from(EstateLevel),
 
 		OpWithhold: with(withhold, model.Withheld{}).from(IdentityLevel),

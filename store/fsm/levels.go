@@ -64,6 +64,7 @@ type behaviour struct {
 
 	// From level 10.
 	joinsClusters   bool // see IdentityLevel
+	keepsSetUp      bool // labels outlast their member, and backups hold the settings
 	haltsOnRemoval  bool // a run halts if a member is removed in its turn
 	keepsPatched    bool // a completed patch or reboot keeps the row of a removed member
 	limitsObserving bool // each member has a quota for host.observe
@@ -81,6 +82,7 @@ func behaviourAt(level int) behaviour {
 		retriesPatches:  level >= WholeHostLevel,
 		estate:          level >= EstateLevel,
 		joinsClusters:   level >= IdentityLevel,
+		keepsSetUp:      level >= IdentityLevel,
 		keepsPatched:    level >= IdentityLevel,
 		haltsOnRemoval:  level >= IdentityLevel,
 		limitsObserving: level >= IdentityLevel,
@@ -345,6 +347,13 @@ func gateFields(builds []model.ServiceBuild, rows []model.Progress, cluster mode
 		return GateDebVersions(cluster)
 	}
 	return nil
+}
+
+func (c TroublesPut) gate(cluster model.Cluster) error {
+	if !slices.ContainsFunc(c.Open, func(t model.Trouble) bool { return t.Call != "" }) {
+		return nil
+	}
+	return op{level: IdentityLevel}.gate("the field call", cluster)
 }
 
 func (c NoticePut) gate(cluster model.Cluster) error {

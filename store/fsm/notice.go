@@ -44,7 +44,10 @@ func putReceiver(e entry, c ReceiverPut) error {
 	if was != c.Was {
 		return ErrExists
 	}
-	return e.changeOutbox(ErrConflict, func(b *outbox.Box) bool { return b.Put(c.Receiver) })
+	if err := e.changeOutbox(ErrConflict, func(b *outbox.Box) bool { return b.Put(c.Receiver) }); err != nil {
+		return err
+	}
+	return closeGap(e, model.GapReceiver, c.Receiver.Name)
 }
 
 // ReceiverDelete deletes a receiver.

@@ -239,6 +239,8 @@ func (v *View) Check() error {
 		func() error { _, err := Past{v}.Outbox(); return err },
 		func() error { _, err := v.ScheduledBackups(); return err },
 		func() error { _, err := v.Troubles(); return err },
+		func() error { _, err := v.settings(); return err },
+		func() error { _, err := listPrefix[model.PatchState](tx, bucketRecords, patchStateKey("")); return err },
 		func() error { _, err := v.estate(); return err },
 		func() error { _, err := v.Preparations(); return err },
 		func() error { _, err := v.PatchSchedules(); return err },

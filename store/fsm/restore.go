@@ -56,6 +56,8 @@ func restoreOps() map[Op]op {
 		OpRestorePut:    with(putRestore, RestorePut{ID: "sample"}),
 		OpRestoreCommit: with(commitRestore, RestoreCommit{ID: "sample"}),
 		OpRestoreDrop:   with(dropRestore, RestoreRef{ID: "sample"}),
+
+		OpRestoreDismiss: with(dismissGaps, RestoreDismiss{}).from(IdentityLevel),
 	}
 }
 
@@ -117,6 +119,11 @@ func putRestore(e entry, c RestorePut) error {
 		if !backedUp([]byte(one.Bucket)) || len(one.Key) == 0 || long || len(one.Value) == 0 {
 			return ErrInvalid
 		}
+		if one.Bucket == backupfile.Settings {
+			if _, err := backupfile.ReadSetting(one); err != nil || !b.keepsSetUp {
+				return ErrInvalid
+			}
+		}
 		if err := e.tx.Bucket(bucketRestore).Put(place, one.Value); err != nil {
 			return err
 		}
@@ -144,7 +151,15 @@ func commitRestore(e entry, c RestoreCommit) error {
 		return err
 	}
 	for _, bucket := range append(backupfile.Kinds(), string(bucketTokens), string(bucketJobs)) {
+		if bucket == backupfile.Settings {
+			continue
+		}
 		if err := emptyBucket(e.tx, []byte(bucket)); err != nil {
+			return err
+		}
+	}
+	if behaviourAt(cluster.Level).keepsSetUp {
+		if err := restoreSettings(e, r.Backup); err != nil {
 			return err
 		}
 	}
@@ -166,6 +181,9 @@ func swapIn(e entry, level int) error {
 	upgrades := 0
 	err := e.tx.Bucket(bucketRestore).ForEach(func(place, value []byte) error {
 		bucket, key, _ := bytes.Cut(place, []byte{0})
+		if string(bucket) == backupfile.Settings {
+			return nil
+		}
 		if bytes.Equal(bucket, bucketHistory) && behaviourAt(level).restoresAnyKey {
 			key = restoredKey(e.index, upgrades)
 			upgrades++

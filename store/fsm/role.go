@@ -40,6 +40,11 @@ func putReported(e entry, m model.Member) error {
 	if known && b.estate {
 		m.Observer = old.Observer
 	}
+	if !known {
+		if err := rejoin(e, m); err != nil {
+			return err
+		}
+	}
 	return e.put(bucketMembers, []byte(m.ID), m)
 }
 

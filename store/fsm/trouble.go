@@ -54,3 +54,15 @@ func putTroubles(e entry, c TroublesPut) error {
 	}
 	return e.put(bucketRecords, keyTroubles, Troubles{Revision: t.Revision + 1, Open: c.Open})
 }
+
+// DownSince returns when a member was announced as down, or "" if it counts as up.
+func (t Troubles) DownSince(member string) string {
+	for _, one := range t.Open {
+		for _, h := range one.Hosts {
+			if one.Type == model.NoticeMemberDown && h.ID == member && h.Ended == "" {
+				return one.Since
+			}
+		}
+	}
+	return ""
+}

@@ -225,6 +225,9 @@ func putKeys(e entry, c KeysPut) error {
 	if len(all) != c.Have {
 		return ErrConflict
 	}
+	if err := closeGap(e, model.GapKeyLists, ""); err != nil {
+		return err
+	}
 	return e.put(bucketRecords, keyKeys, append(all, c.List))
 }
 

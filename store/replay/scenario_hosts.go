@@ -66,7 +66,7 @@ func scenarioEstate(level int) []fsm.Command {
 		fsm.New(fsm.OpHostsStart, fsm.HostsStart{Upgrade: patch, Note: "started"}),
 		scenarioMove(id, model.PhaseChecking, model.PhaseRolling),
 		fsm.New(fsm.OpHostWait, fsm.WaitOf(&patch, patch.Members[0], "drill")),
-	}, scenarioWithhold(level), scenarioTurn(id, "n1", 1, fsm.OpTurnLease, model.StepDone), []fsm.Command{
+	}, scenarioWithhold(level), scenarioSetUp(level), scenarioTurn(id, "n1", 1, fsm.OpTurnLease, model.StepDone), []fsm.Command{
 		fsm.New(fsm.OpMaintenanceEnter, fsm.MaintenanceEnter{Maintenance: model.Maintenance{ID: id, Member: "n2", Beside: true}}),
 		fsm.New(fsm.OpMaintenanceExit, fsm.MaintenanceExit{Member: "n2"}),
 		fsm.New(fsm.OpRunBake, fsm.RunBake{ID: id, Run: 1, Bake: model.Bake{Over: true}, Note: "baked"}),

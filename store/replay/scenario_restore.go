@@ -41,3 +41,13 @@ func scenarioRecord(bucket string, key string, value any) backupfile.Record {
 	}
 	return backupfile.Record{Bucket: bucket, Key: []byte(key), Value: raw}
 }
+
+func scenarioSetUp(level int) []fsm.Command {
+	if level < fsm.IdentityLevel {
+		return nil
+	}
+	return []fsm.Command{
+		fsm.New(fsm.OpHostState, fsm.HostState{Member: "n2", State: &model.PatchState{Updates: 1, TakenOver: true}}),
+		fsm.New(fsm.OpRestoreDismiss, fsm.RestoreDismiss{}),
+	}
+}

@@ -1,0 +1,52 @@
+package model
+
+// Patching says whether the hosts are patched, what comes next, and whether a person is needed. Its lists hold hosts' names, and its
+// times are RFC 3339.
+type Patching struct {
+	// Each member is in one of these four lists.
+	Current    []string `json:"current,omitempty"`
+	Behind     []string `json:"behind,omitempty"` // they lack updates, a restart or a reboot
+	Unknown    []string `json:"unknown,omitempty"`
+	NotEnabled []string `json:"not-enabled,omitempty"`
+
+	Scheduled     []string `json:"scheduled,omitempty"`      // the enabled hosts that a schedule covers
+	SecuritySince string   `json:"security-since,omitempty"` // when the oldest waiting security update was first seen
+
+	Summary string         `json:"summary"`
+	Next    string         `json:"next"`
+	NextAt  string         `json:"next-at,omitempty"` // empty if the next step has no set time
+	Calls   []OperatorCall `json:"calls"`             // the most urgent first; empty if nobody is needed
+}
+
+// InUse reports whether a host is enabled, or a person is needed.
+func (p Patching) InUse() bool { return len(p.Current)+len(p.Behind)+len(p.Unknown)+len(p.Calls) > 0 }
+
+// PatchState is an enabled host's last report about its updates. Records have it from protocol level 10 on.
+type PatchState struct {
+	Updates   int  `json:"updates,omitempty"`    // including those that a patch leaves out
+	OldCode   bool `json:"old-code,omitempty"`   // it needs a restart or a reboot
+	Unknown   bool `json:"unknown,omitempty"`    // it may lack more than it knows of
+	TakenOver bool `json:"taken-over,omitempty"` // `host enable --take-over` has turned its other updaters off
+
+	SourceError string          `json:"source-error,omitempty"` // why its last refresh has failed
+	Security    []WaitingUpdate `json:"security,omitempty"`     // the oldest ones, oldest first
+	Restart     *ForeignRestart `json:"restart,omitempty"`      // the last one since the take-over
+}
+
+// WaitingUpdate is a pending security update.
+type WaitingUpdate struct {
+	Package   string `json:"package"`
+	Version   string `json:"version"`
+	Source    string `json:"source,omitempty"`   // the source package of a withheld update
+	LeftOut   string `json:"left-out,omitempty"` // as in PackageChange
+	FirstSeen string `json:"first-seen"`
+	// Since is when the schedule's cycles began to count. They begin again when patches stop leaving the update out.
+	Since string `json:"since"`
+}
+
+// ForeignRestart is a restart of registered services during an update that Theseus did not make.
+type ForeignRestart struct {
+	Services string `json:"services"` // for display, like Packages
+	Packages string `json:"packages"`
+	At       string `json:"at"`
+}
