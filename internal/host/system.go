@@ -36,7 +36,7 @@ type System interface {
 	// Freeze fixes the package versions that the patch with the ID run will install: it refreshes the package
 	// lists, and resolves and downloads the updates. If run is "", it keeps no download. Otherwise it deletes the
 	// files of the other patches, except those with an ID in keep. With `undo: true` in host.yaml it keeps the old versions,
-	// and a repeated call renews them. With order.Undo, the patch installs those of the host's last patch.
+	// and a repeated call renews them. With order.Undo, the patch installs those of order.UndoOf, or of the host's last patch.
 	Freeze(ctx context.Context, run string, keep []string, order model.HostRun) (Frozen, error)
 	// Withhold replaces the list of versions that Status and Freeze leave out. With the ID of a run, it instead takes them out of that
 	// frozen patch for good, unless its installation has begun. An older root helper can do neither: the call is then refused
@@ -47,6 +47,13 @@ type System interface {
 	Needs(ctx context.Context, run string) (Needs, error)
 	// Patch installs the frozen updates in the background. Call it repeatedly until the result is Done.
 	Patch(ctx context.Context, run string) (system.Progress, error)
+	// KeepAs says to which patch a frozen run belongs. Call it before Patch. An older root helper keeps only its last installation.
+	KeepAs(ctx context.Context, run string, l Lineage) error
+	// Links returns the evidence about some packages. run is the ID of their installation, or "".
+	Links(ctx context.Context, run string, packages []string) (Links, error)
+	// FreezeRound is Freeze for the next round in the undo of a failed turn. The round has the ID run+UndoSuffix,
+	// and replaces the round before it. An older root helper has only the zero Round, once.
+	FreezeRound(ctx context.Context, run string, keep []string, r Round) (Frozen, error)
 	// RestartOthers restarts the units that are in Needs.Others.Restart now.
 	RestartOthers(ctx context.Context) (Result, error)
 	// Reboot requests a reboot. It does nothing if the host's boot ID is no longer boot, so that a retry

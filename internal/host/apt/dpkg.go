@@ -2,10 +2,12 @@ package apt
 
 import (
 	"context"
+	"path/filepath"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/deb"
 	"github.com/theseusd/theseus/model"
 )
@@ -67,4 +69,28 @@ func (Manager) Sources(context.Context) map[string]string {
 		sources[b.name] = b.source
 	}
 	return sources
+}
+
+// FilesByPackage implements pkgmgr.Manager. It does not tell the architectures of a package apart.
+func (Manager) FilesByPackage(_ context.Context, names []string) (map[string]map[string]bool, error) {
+	files := map[string]map[string]bool{}
+	for name, list := range ControlFiles(names, "list") {
+		files[name] = pkgmgr.PathSet(list)
+	}
+	return files, nil
+}
+
+// ControlFiles returns the text of a file in dpkg's database, such as "postinst", for each of the named packages that has one.
+func ControlFiles(names []string, kind string) map[string]string {
+	texts := map[string]string{}
+	files, _ := filepath.Glob("/var/lib/dpkg/info/*." + kind) // the pattern is valid
+	for _, file := range files {
+		owner := system.BareName(strings.TrimSuffix(filepath.Base(file), "."+kind))
+		for _, name := range names {
+			if system.BareName(name) == owner {
+				texts[name] += disk.ReadText(file) + "\n"
+			}
+		}
+	}
+	return texts
 }

@@ -98,6 +98,24 @@ func (d Manager) Files(ctx context.Context, changes []model.PackageChange) (map[
 	return pkgmgr.PathSet(out), err
 }
 
+// FilesByPackage implements pkgmgr.Manager.
+func (Manager) FilesByPackage(ctx context.Context, names []string) (map[string]map[string]bool, error) {
+	out, err := pkgmgr.Run(ctx, "rpm", "--query", "--all", "--queryformat", `%{NAME} %{ARCH}\n[%{FILENAMES}\n]\n`)
+	lists := map[string]string{} // a kernel is installed several times
+	for paragraph := range strings.SplitSeq(out, "\n\n") {
+		head, list, _ := strings.Cut(paragraph, "\n")
+		name, arch, _ := strings.Cut(head, " ")
+		lists[rpmName(name, arch)] += list + "\n"
+	}
+	files := map[string]map[string]bool{}
+	for _, name := range names {
+		if list, installed := lists[name]; installed {
+			files[name] = pkgmgr.PathSet(list)
+		}
+	}
+	return files, err
+}
+
 // lastRestartNeed caches the answer of needs-restarting, which takes a second. A reboot clears it.
 var lastRestartNeed struct {
 	sync.Mutex

@@ -134,6 +134,9 @@ func writeScripts(ctx context.Context, p pkgmgr.Patch, c system.Config, changes 
 	if err := undo.ConfirmKept(ctx, p, c, installed); err != nil {
 		return err
 	}
+	if err := undo.PlanRotation(p, installed, changes); err != nil {
+		return err
+	}
 	lines, err := p.Manager.Script(p, c, p.Remaining(installed, changes))
 	if err != nil {
 		return err
@@ -215,3 +218,6 @@ func Manager(c system.Config) pkgmgr.Manager {
 
 // OwesAfter reports whether the installation has ended before its after command.
 func OwesAfter(p pkgmgr.Patch) bool { return !disk.Exists(p.File("after.begun")) }
+
+// SettleAfter records that an undo has run the after command of a failed installation.
+func SettleAfter(p pkgmgr.Patch) error { return durable.WriteBytes(p.File("after.begun"), 0o644, nil) }

@@ -57,7 +57,7 @@ func TestRealInstall_WayBackDeleted(t *testing.T) {
 		h.patchKeeping(undoStory{next: "deb app 2"})
 		back := undo.Patch(pkgmgr.Patch{Dir: system.PatchDir + "/undo"})
 		h.Files(back.Dir + "/")
-		changes, _, err := undo.Resolve(h.Context(), back, h.config)
+		changes, _, err := undo.Resolve(h.Context(), back, h.config, undo.Choice{})
 		h.Check(err)
 		h.Check(Recheck(h.Context(), back, h.config, changes))
 		h.Check(skipCheck(back))

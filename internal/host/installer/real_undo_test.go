@@ -67,11 +67,13 @@ func (h *realHost) patchKeeping(s undoStory) {
 	h.sh("rm /var/debs/*.deb")
 }
 
-func (h *realHost) undo() string {
+func (h *realHost) undo() string { return h.undoChosen(undo.Choice{}) }
+
+func (h *realHost) undoChosen(choice undo.Choice) string {
 	defer func(p pkgmgr.Patch) { h.patch = p }(h.patch)
 	h.patch = undo.Patch(pkgmgr.Patch{Dir: system.PatchDir + "/undo"})
 	h.Files("-"+h.patch.Dir, h.patch.File("units"))
-	changes, leftOut, err := undo.Resolve(h.Context(), h.patch, h.config)
+	changes, leftOut, err := undo.Resolve(h.Context(), h.patch, h.config, choice)
 	if err != nil {
 		return err.Error()
 	}

@@ -35,7 +35,7 @@ func Recheck(ctx context.Context, p pkgmgr.Patch, c system.Config, changes []mod
 	const remedy = "nothing was installed on this host; start the patch again, which will leave that out"
 	key := fmt.Sprint(pkgmgr.StateKey(p.Manager), c.Exclude, p.Withheld())
 	if p.IsUndo() {
-		key += disk.FilesKey(undo.KeptDir+undo.KeptRecord, undo.KeptDir+"/*/*.deb")
+		key += disk.FilesKey(undo.KeptDir+undo.KeptRecord, undo.KeptDir+"*/*/*.deb")
 	}
 	if key == disk.ReadText(p.File(checkedFile)) && !owesCheck(p) {
 		return nil

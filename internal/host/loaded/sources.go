@@ -238,3 +238,9 @@ func isRegular(file string) bool {
 	info, err := os.Stat(file)
 	return err == nil && info.Mode().IsRegular() && info.Size() > 0
 }
+
+// IsInterpreter reports whether a program only runs the code of others.
+func IsInterpreter(program string) bool {
+	name := filepath.Base(program)
+	return name == "java" || name == "env" || slices.ContainsFunc(languages, func(l language) bool { return l.program.MatchString(name) })
+}

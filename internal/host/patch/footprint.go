@@ -2,14 +2,15 @@ package patch
 
 import (
 	"context"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/host/apt"
 	"github.com/theseusd/theseus/internal/host/loaded"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/model"
@@ -25,8 +26,8 @@ func footprintOf(ctx context.Context, m pkgmgr.Manager, pending []model.PackageC
 	if len(pending) == 0 {
 		return f, nil
 	}
-	for _, one := range pending {
-		f.units = append(f.units, restartedByScript(one.Name)...)
+	for _, script := range apt.ControlFiles(system.NamesOf(pending), "postinst") {
+		f.units = append(f.units, restartedByScript(script)...)
 	}
 	f.files, err = m.Files(ctx, pending)
 	return f, err
@@ -40,16 +41,11 @@ var restartCall = regexp.MustCompile(`(?m)^[^#\n]*\b(?:` +
 
 // restartedByScript returns the units that the postinst of an installed deb restarts. That of its update probably
 // does the same, even if the units run none of its files.
-func restartedByScript(name string) (units []string) {
-	const info = "/var/lib/dpkg/info/"
-	files, _ := filepath.Glob(info + name + ":*.postinst") // the name of a package has no special characters
-	for _, file := range append(files, info+name+".postinst") {
-		script, _ := os.ReadFile(file) // most packages have none
-		for _, m := range restartCall.FindAllStringSubmatch(string(script), -1) {
-			for word := range strings.FieldsSeq(m[1] + m[2]) {
-				word = strings.Trim(word, `'"`)
-				units = append(units, word, word+".service")
-			}
+func restartedByScript(script string) (units []string) {
+	for _, m := range restartCall.FindAllStringSubmatch(script, -1) {
+		for word := range strings.FieldsSeq(m[1] + m[2]) {
+			word = strings.Trim(word, `'"`)
+			units = append(units, word, word+".service")
 		}
 	}
 	return units

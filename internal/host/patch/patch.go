@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/installer"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/host/undo"
 	"github.com/theseusd/theseus/internal/service/tree"
 	"github.com/theseusd/theseus/model"
 )
@@ -42,7 +43,8 @@ func (l Local) lockPatch(ctx context.Context) (c system.Config, unlock func(), e
 // Freeze implements host.System.
 func (l Local) Freeze(ctx context.Context, run string, keep []string, order model.HostRun) (host.Frozen, error) {
 	if order.Undo {
-		return l.freezeWith(ctx, run, keep, resolveUndo(ctx, run))
+		undo.FreeForPlan()
+		return l.freezeWith(ctx, run, keep, resolveUndo(ctx, choiceOf(run, order)))
 	}
 	return l.freezeWith(ctx, run, keep, func(p pkgmgr.Patch, c system.Config) ([]model.PackageChange, []string, error) {
 		return p.Manager.Resolve(ctx, p, c, order.Security)

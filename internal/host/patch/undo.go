@@ -1,6 +1,7 @@
 package patch
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"os"
@@ -33,7 +34,7 @@ func (l Local) keep(ctx context.Context, p pkgmgr.Patch, c system.Config, f host
 		return nil
 	}
 	if !c.Undo {
-		return os.RemoveAll(undo.KeptDir)
+		return undo.DeleteKept()
 	}
 	if _, current, err := undo.Prepared(p, c); current || err != nil {
 		return err
@@ -81,24 +82,89 @@ func (l Local) addWayBack(n *host.Needs, p pkgmgr.Patch, run string) (err error)
 	case n.Pending:
 		k, current, err = undo.Prepared(p, c)
 	}
-	n.WayBack = &host.WayBack{Run: k.Run, Stays: k.Stays(), Outdated: !current, Begun: k.Begun}
+	n.WayBack = &host.WayBack{Run: cmp.Or(k.Patch, k.Run), Stays: k.Stays(), Outdated: !current, Begun: k.Begun}
 	if p.IsUndo() && p.Succeeded() {
 		n.WayBack.ConfigNote = k.ConfigNote()
 	}
 	return err
 }
 
-// resolveUndo is the resolver of an undo. That of a failed turn may take back only its own patch.
-func resolveUndo(ctx context.Context, run string) resolver {
+// KeepAs implements host.System. It also records the code of the units, while the services still run.
+func (l Local) KeepAs(ctx context.Context, run string, lineage host.Lineage) error {
+	_, unlock, err := l.lockPatch(ctx)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	p := l.patch(run)
+	f, err := l.frozen(run)
+	if err != nil || p.Begun() {
+		return err
+	}
+	if err := undo.NoteLineage(p, run, lineage); err != nil {
+		return err
+	}
+	return l.rememberLinks(ctx, system.NamesOf(f.Packages))
+}
+
+// RelieveDisk frees some of the space that is reserved for an undo, if the disk is full.
+func (l Local) RelieveDisk() {
+	if l.Root == "" {
+		undo.FreeForRecords()
+	}
+}
+
+// FreezeRound implements host.System.
+func (l Local) FreezeRound(ctx context.Context, run string, keep []string, r host.Round) (host.Frozen, error) {
+	undo.FreeForPlan()
+	if err := l.endRound(ctx, run); err != nil {
+		return host.Frozen{}, err
+	}
+	choice := undo.Choice{Turn: run}
+	if failed := l.patch(run); failed.IsUndo() {
+		k, err := undo.ResolvedFrom(failed)
+		if err != nil {
+			return host.Frozen{}, err
+		}
+		choice = k.Choice
+	}
+	choice.Round = r
+	return l.freezeWith(ctx, run+host.UndoSuffix, keep, resolveUndo(ctx, choice))
+}
+
+// endRound makes way for the next round in the undo of a failed turn.
+func (l Local) endRound(ctx context.Context, run string) error {
+	_, unlock, err := l.lockPatch(ctx)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if installing, err := installer.Running(ctx, l.Root); err != nil || installing {
+		return cmp.Or(err, installer.ErrRunning)
+	}
+	last := l.patch(run + host.UndoSuffix)
+	if !installer.OwesAfter(last) {
+		if err := installer.SettleAfter(l.patch(run)); err != nil {
+			return err
+		}
+	}
+	return os.RemoveAll(frozenFile(last))
+}
+
+// choiceOf returns the subject of an undo. That of a failed turn may take back only its own installation.
+func choiceOf(run string, order model.HostRun) undo.Choice {
+	if failed, ofTurn := strings.CutSuffix(run, host.UndoSuffix); ofTurn {
+		return undo.Choice{Turn: failed}
+	}
+	return undo.Choice{Patch: order.UndoOf}
+}
+
+func resolveUndo(ctx context.Context, choice undo.Choice) resolver {
 	return func(p pkgmgr.Patch, c system.Config) ([]model.PackageChange, []string, error) {
 		if !c.Undo {
 			return nil, nil, errNoUndo
 		}
-		k, _ := undo.LastKept() // Resolve reports the error
-		if failed, ofTurn := strings.CutSuffix(run, host.UndoSuffix); ofTurn && k.Run != failed {
-			return nil, nil, host.Refused("%s does not have the old versions of this patch", undo.KeptDir)
-		}
-		return undo.Resolve(ctx, p, c)
+		return undo.Resolve(ctx, p, c, choice)
 	}
 }
 

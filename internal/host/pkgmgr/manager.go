@@ -34,6 +34,8 @@ type Manager interface {
 	Pending(ctx context.Context, c system.Config) (Updates, error)
 	// Files returns the files of the packages in changes, as they are installed now.
 	Files(ctx context.Context, changes []model.PackageChange) (map[string]bool, error)
+	// FilesByPackage returns a PathSet for each of the named packages that is installed. No name reaches a command or a path.
+	FilesByPackage(ctx context.Context, names []string) (map[string]map[string]bool, error)
 	// WantsReboot reports whether the package manager asks for a reboot, and why. It supplements kernel.NeedsReboot.
 	WantsReboot(ctx context.Context) (model.Need, string)
 	// Warnings reports outdated package lists, and programs that would restart services or reboot without

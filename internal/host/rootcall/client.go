@@ -101,7 +101,7 @@ func (c Client) call(ctx context.Context, q Request, pkg io.Reader) (Response, e
 	defer conn.Close()
 	q.Protocol, q.Member = Protocol, c.local.Member
 	limit := q.Limit
-	q.Order.RestartOthers = false // no helper needs this field, and an older one would refuse it
+	q.Order = forHelper(q.Order)
 	if deadline, has := ctx.Deadline(); has {
 		q.Limit = max(min(q.Limit, time.Until(deadline)), 1)
 	}

@@ -18,6 +18,7 @@ type Opener func(scratch string) (*staging.Package, error)
 func Execute(ctx context.Context, local records.Local, q Request, open Opener) (a Response, err error) {
 	a.Level = HelperLevel
 	whole := patch.Local{Local: local}
+	whole.RelieveDisk()
 	offer := deploy.Offer{Proof: q.Proof, Lists: q.Lists, Services: q.Services, Open: open}
 	switch q.Operation {
 	case OpStatus:
@@ -34,6 +35,12 @@ func Execute(ctx context.Context, local records.Local, q Request, open Opener) (
 		err = whole.FollowHostKeys(ctx, q.Lists)
 	case OpWithhold:
 		err = whole.Withhold(ctx, q.Run, q.Withheld)
+	case OpKeepAs:
+		err = whole.KeepAs(ctx, q.Run, q.Lineage)
+	case OpLinks:
+		a.Links, err = whole.Links(ctx, q.Run, q.Packages)
+	case OpFreezeRound:
+		a.Frozen, err = whole.FreezeRound(ctx, q.Run, q.Keep, q.Round)
 	case OpNeeds:
 		a.Needs, err = whole.Needs(ctx, q.Run)
 	case OpPatch:

@@ -37,6 +37,8 @@ func completeOld(ctx context.Context, p *host.Probe, m manifest.Service) {
 func (c Client) levelFor(q Request) int {
 	registered := func(name string) bool { return c.local.Service(name).IsRegistered() }
 	switch {
+	case q.Order.UndoOf != "", len(q.Order.Packages) > 0, q.Operation == OpFreezeRound:
+		return withholdLevel
 	case q.Order.Undo, q.Operation == OpRefresh:
 		return runsLevel
 	case slices.Contains([]Operation{OpCondition, OpRestartOthers, OpHold}, q.Operation):
@@ -85,4 +87,12 @@ func (c Client) refuseWithheld(ctx context.Context, list []model.PackageVersion,
 	}
 	return host.Refused("the update of %s is withheld, but the root helper is too old to leave it out: hold it on that host, or %s",
 		natural.List(names, 5), host.UpdateHelper)
+}
+
+// forHelper returns an order without the fields that no helper needs, and that an older one would refuse.
+func forHelper(order model.HostRun) model.HostRun {
+	order.RestartOthers = false
+	order.Continues = ""
+	order.Scheduled = nil
+	return order
 }

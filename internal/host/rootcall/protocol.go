@@ -27,7 +27,7 @@ const Protocol = 1
 // inspect, log and keys, and queries systemd in a probe and a switch. Level 2 adds registered services,
 // the methods of System, and the commands of manifest.Level8. Level 3 adds condition, restart-others and hold.
 // Level 4 keeps the patches that a freeze names in Keep and their old versions, and adds refresh and the CVE ids.
-// Level 5 adds withhold.
+// Level 5 adds withhold, keep-as, links and freeze-round, and the fields packages and undo-of of an order.
 const HelperLevel = withholdLevel
 
 const (
@@ -72,12 +72,16 @@ const (
 	OpHold          Operation = "hold"
 	OpRefresh       Operation = "refresh"
 	OpWithhold      Operation = "withhold"
+
+	OpKeepAs      Operation = "keep-as"
+	OpLinks       Operation = "links"
+	OpFreezeRound Operation = "freeze-round"
 )
 
 // OfHost reports whether the operation concerns the whole host, and so names no service.
 func (o Operation) OfHost() bool {
 	return slices.Contains([]Operation{OpStatus, OpCheck, OpFreeze, OpNeeds, OpPatch, OpReboot, OpTrial, OpFreezeDebs, OpHostKeys,
-		OpCondition, OpRestartOthers, OpRefresh, OpWithhold}, o)
+		OpCondition, OpRestartOthers, OpRefresh, OpWithhold, OpKeepAs, OpLinks, OpFreezeRound}, o)
 }
 
 // Request is a call of the helper. It holds names and digests, but no path, command line or environment.
@@ -104,6 +108,9 @@ type Request struct {
 	Step       boot.Step     `json:"step,omitempty"`
 
 	Withheld []model.PackageVersion `json:"withheld,omitempty"`
+	Packages []string               `json:"packages,omitempty"`
+	Lineage  host.Lineage           `json:"lineage,omitzero"`
+	Round    host.Round             `json:"round,omitzero"`
 }
 
 // Response is the helper's answer.
@@ -125,5 +132,6 @@ type Response struct {
 	Needs     host.Needs          `json:"needs,omitzero"`
 	Condition condition.Condition `json:"condition,omitzero"`
 	Progress  system.Progress     `json:"progress,omitzero"`
+	Links     host.Links          `json:"links,omitzero"`
 	Learnt    bool                `json:"learnt,omitempty"`
 }

@@ -49,3 +49,12 @@ func NamesOf(changes []model.PackageChange) (names []string) {
 	}
 	return names
 }
+
+// bootPackage matches, beside the kernels and the microcode, the packages whose effect only a boot would show.
+var bootPackage = regexp.MustCompile(`^(linux-headers-|grub2?-|shim(-|$)|systemd-boot)`)
+
+// IsBooted reports whether a package belongs to a kernel, to microcode or to a boot loader.
+func IsBooted(name string) bool {
+	patterns := []*regexp.Regexp{KernelPackage, VersionedKernel, MicrocodePackage, bootPackage}
+	return slices.ContainsFunc(patterns, func(p *regexp.Regexp) bool { return p.MatchString(BareName(name)) })
+}

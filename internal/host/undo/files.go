@@ -44,6 +44,23 @@ func modesOf(e repack.Entry) (map[string]string, error) {
 	return modes, err
 }
 
+// gatherModes copies the modes of the packages that go back from their installations to an undo.
+func gatherModes(p pkgmgr.Patch, k Kept) error {
+	all := map[string]map[string]string{}
+	for _, d := range k.dirs() {
+		modes, err := readJSON[map[string]map[string]string](d.file(keptModes))
+		if err != nil {
+			return err
+		}
+		for _, one := range k.updates() {
+			if one.Dir == d {
+				all[one.Name] = modes[one.Name]
+			}
+		}
+	}
+	return writeJSON(p.Dir+keptModes, all)
+}
+
 func oldModes(p pkgmgr.Patch) (map[string]map[string]string, error) {
 	return readJSON[map[string]map[string]string](p.Dir + keptModes)
 }
@@ -80,17 +97,17 @@ refill() { [ -s "$1" ] || copy "$2" "$1"; [ -s "$1.dpkg-dist" ] || rm -f "$1.dpk
 // the patch has rewritten, retired or renamed, and delete those that it has added, unless they were edited since. A repack has an empty
 // default for an edited file that the patch retires, which refill keeps out of use.
 func (k Kept) configLines(now entries) (before, after string) {
-	since := k.Begun.Add(-time.Nanosecond)
 	var known, renamed []string
 	for _, one := range k.Packages {
 		known = append(known, one.Conffiles...)
 	}
 	for _, one := range k.updates() {
+		since := one.Dir.begun().Add(-time.Nanosecond)
 		current := now[one.Name].Conffiles()
 		for _, file := range one.Conffiles {
-			source := KeptDir + keptConfig + file
+			source := one.Dir.file(keptConfig + file)
 			if c, has := current[file]; has && !c.Retired {
-				if sum := repack.Sum(file); disk.Exists(source) && sum != repack.Sum(source) && k.lastWrote(file) {
+				if sum := repack.Sum(file); disk.Exists(source) && sum != repack.Sum(source) && one.Dir.lastWrote(file) {
 					before += "reset " + pkgmgr.Quoted([]string{file, source, sum}) + "\n"
 				}
 				continue
@@ -120,13 +137,13 @@ func (k Kept) configLines(now entries) (before, after string) {
 
 // lastWrote reports whether the last change of a file was during the work of the package manager. A file of another
 // user than root does not count: Redis Sentinel, for example, keeps its votes in such a file.
-func (k Kept) lastWrote(file string) bool {
+func (d keptDir) lastWrote(file string) bool {
 	var stat unix.Stat_t
 	if unix.Stat(file, &stat) != nil || stat.Uid != 0 {
 		return false
 	}
-	ended, err := os.Stat(KeptDir + keptEnded)
-	return err == nil && disk.ChangedAfter(file, k.Begun) && !disk.ChangedAfter(file, ended.ModTime())
+	ended, err := os.Stat(d.file(keptEnded))
+	return err == nil && disk.ChangedAfter(file, d.begun()) && !disk.ChangedAfter(file, ended.ModTime())
 }
 
 // ConfigNote names the configuration files that differ from before the patch, or returns "".
@@ -134,7 +151,7 @@ func (k Kept) ConfigNote() string {
 	var files []string
 	for _, one := range k.Packages {
 		for _, file := range one.Conffiles {
-			if old := KeptDir + keptConfig + file; disk.Exists(old) && repack.Sum(old) != repack.Sum(file) {
+			if old := one.Dir.file(keptConfig + file); disk.Exists(old) && repack.Sum(old) != repack.Sum(file) {
 				files = append(files, file)
 			}
 		}
@@ -142,7 +159,7 @@ func (k Kept) ConfigNote() string {
 	if len(files) == 0 {
 		return ""
 	}
-	return "these files differ from their copies in " + KeptDir + keptConfig + ": " + natural.List(files, 5)
+	return "these files differ from their copies in " + k.Dir.file(keptConfig) + ": " + natural.List(files, 5)
 }
 
 // mayPurge reports whether the purge of an added package deletes only its own default configuration. A postrm may delete data.

@@ -65,7 +65,7 @@ func (w keeper) clear() error {
 	if err := os.RemoveAll(w.dir); err != nil {
 		return err
 	}
-	for _, name := range []string{keptDebs, keptRepack, keptConfig} {
+	for _, name := range []string{keptDebs, keptRepack, keptConfig, keptReserve} {
 		if err := os.MkdirAll(w.dir+name, 0o700); err != nil {
 			return err
 		}
@@ -106,6 +106,9 @@ func (w keeper) keep(ctx context.Context, c system.Config, programs []string) er
 		one.Secured = true
 		one.Manual = slices.Contains(strings.Fields(manual), one.Name)
 		os.Link(w.nextDeb(one.Name), w.dir+keptDebs+debName(w.next[one.Name])) // without it, the next patch has other sources
+	}
+	if err := w.reserve(); err != nil {
+		return err
 	}
 	w.applyDoubts(c)
 	w.markTied(w.old.with(w.next))
@@ -148,9 +151,13 @@ func (w keeper) nextDeb(name string) string {
 	return filepath.Join(w.patch.Repository(), filepath.Base(w.next[name].Field("Filename")))
 }
 
-// atHand returns the old deb of a package from the last patch or from apt's cache, or "".
+// atHand returns the old deb of a package from a kept patch or from apt's cache, or "".
 func (w keeper) atHand(name string) string {
-	for _, dir := range []string{KeptDir + keptDebs, "/var/cache/apt/archives/"} {
+	var dirs []string
+	for _, d := range keptDirs() {
+		dirs = append(dirs, d.file(keptDebs))
+	}
+	for _, dir := range append(dirs, "/var/cache/apt/archives/") {
 		if file := dir + debName(w.old[name]); disk.Exists(file) {
 			return file
 		}
@@ -194,6 +201,9 @@ func (w keeper) space() int64 {
 		if !disk.Exists(w.nextDeb(one.Name)) {
 			size += number(w.next[one.Name], "Size")
 		}
+	}
+	for _, reserved := range w.reserves() {
+		size += reserved
 	}
 	return size + largest + apt.SpareSpace
 }

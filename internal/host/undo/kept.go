@@ -1,6 +1,7 @@
 package undo
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -23,8 +24,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// KeptDir holds the way back from the host's last patch. Only root can read it. A patch prepares it in its own directory,
-// and moves it here when its installation begins.
+// KeptDir holds the way back from the host's last installation. Only root can read it. A patch prepares it in its own directory,
+// and moves it here when its installation begins. The earlier ones that the host keeps have a suffix.
 const KeptDir = system.PatchDir + "/kept"
 
 // The contents of such a directory.
@@ -42,7 +43,8 @@ const listLinks = `{ find /etc/systemd/system -type l || :; }`
 
 // KeepScript is the line of the installation's script that replaces KeptDir, and EndedScript the one that follows the package manager.
 const (
-	KeepScript = `[ ! -d kept ] || { : >keeps && ` + listLinks + ` >kept` + keptBegun + ` && rm -rf ` + KeptDir + ` && mv kept ` + KeptDir +
+	KeepScript = `[ ! -d kept ] || { : >keeps && ` + listLinks + ` >kept` + keptBegun + ` && sh -e ` + rotationScript + ` &&
+		mv -T kept ` + KeptDir +
 		` && sync ` + KeptDir + keptBegun + ` ` + KeptDir + ` ` + system.PatchDir + ` .; } || finish "the move of the old versions"`
 	EndedScript = `[ ! -e keeps ] || [ -d kept ] || [ -e after.begun ] || ` + listLinks + ` >` + KeptDir + keptEnded
 )
@@ -55,6 +57,10 @@ type Kept struct {
 	Units    []string      `json:"units"`  // those that were active before the patch
 	Copied   time.Time     `json:"copied"` // the configuration files were copied after this time
 	Begun    time.Time     `json:"begun,omitzero"`
+
+	Patch  string  `json:"patch,omitempty"` // see host.Lineage; release 1.4 has recorded none
+	Dir    keptDir `json:"dir,omitempty"`
+	Choice Choice  `json:"choice,omitzero"` // only in the record of an undo
 }
 
 type keptPackage struct {
@@ -67,16 +73,35 @@ type keptPackage struct {
 	Digest    []byte      `json:"digest,omitempty"`
 	Manual    bool        `json:"manual,omitempty"` // apt's mark
 	Conffiles []string    `json:"conffiles,omitempty"`
+
+	Dir keptDir `json:"dir,omitempty"` // of the installation that has replaced the old version
 }
 
-// LastKept reads KeptDir. It returns the zero Kept if there is none.
-func LastKept() (Kept, error) {
-	k, err := readJSON[Kept](KeptDir + KeptRecord)
-	if info, err := os.Stat(KeptDir + keptBegun); err == nil {
-		k.Begun = info.ModTime()
+// keptDir is the suffix that turns KeptDir into the directory of one installation.
+type keptDir string
+
+func (d keptDir) file(name string) string { return KeptDir + string(d) + name }
+
+// begun returns the start of the installation, or the zero time.
+func (d keptDir) begun() time.Time {
+	info, err := os.Stat(d.file(keptBegun))
+	if err != nil {
+		return time.Time{}
+	}
+	return info.ModTime()
+}
+
+func (d keptDir) read() (Kept, error) {
+	k, err := readJSON[Kept](d.file(KeptRecord))
+	k.Dir, k.Begun = d, d.begun()
+	for i := range k.Packages {
+		k.Packages[i].Dir = d
 	}
 	return k, err
 }
+
+// LastKept reads KeptDir. It returns the zero Kept if there is none.
+func LastKept() (Kept, error) { return keptDir("").read() }
 
 // keptState changes when a way back has to be prepared again.
 func keptState(c system.Config) string {
@@ -110,6 +135,16 @@ func (k Kept) going() (all []*keptPackage) {
 	for i := range k.Packages {
 		if k.Packages[i].Stays == "" {
 			all = append(all, &k.Packages[i])
+		}
+	}
+	return all
+}
+
+// dirs returns the directories of the packages that can go back.
+func (k Kept) dirs() (all []keptDir) {
+	for _, one := range k.going() {
+		if !slices.Contains(all, one.Dir) {
+			all = append(all, one.Dir)
 		}
 	}
 	return all
@@ -161,11 +196,11 @@ func (k Kept) markTied(patched entries) {
 
 // narrow reduces k to the packages that differ from their old state, and marks those that can no longer go back. It
 // returns the changes that it has dropped.
-func (k *Kept) narrow(now entries) (old []model.PackageChange) {
+func (k *Kept) narrow(c system.Config, now entries) (old []model.PackageChange) {
 	var changed []keptPackage
 	for _, one := range k.Packages {
 		switch e := now[one.Name]; {
-		case system.IsNew(one.PackageChange) && !e.Present(), e.Version == one.From && e.Is("installed", "triggers-pending", "triggers-awaited"):
+		case system.IsNew(one.PackageChange) && !e.Present(), e.Version == one.From && now.finished(one.Name):
 			old = append(old, one.PackageChange)
 			continue
 		case one.Stays != "":
@@ -173,41 +208,44 @@ func (k *Kept) narrow(now entries) (old []model.PackageChange) {
 			one.Stays = "changed again since the patch"
 		case e.Is("hold"):
 			one.Stays = "held; `apt-mark unhold` allows the undo"
-		case one.File != "" && !disk.Exists(KeptDir+one.File):
-			one.Stays = "the old deb is no longer in " + KeptDir
+		case one.File != "" && !disk.Exists(one.Dir.file(one.File)):
+			one.Stays = "the old deb is no longer in " + one.Dir.file("")
 		}
 		changed = append(changed, one)
 	}
 	k.Packages = changed
+	k.markExtensions(c, now)
 	k.markTied(now)
 	return old
 }
 
 // Status describes the way back from the host's last patch.
 func Status(ctx context.Context, c system.Config) (s model.UndoStatus, err error) {
-	k, err := LastKept()
+	k, now, err := Choice{}.read(ctx, c)
 	if err != nil || k.Run == "" {
 		return s, err
 	}
-	k.applyDoubts(c)
 	s.Patched = k.Begun.UTC().Format(time.RFC3339)
-	if len(k.going()) > 0 { // never with dnf
-		now, err := readDatabase(ctx)
-		if err != nil {
-			return s, err
-		}
-		s.Reverted = k.narrow(now)
+	if now != nil {
+		s.Reverted = k.narrow(c, now)
 	}
 	s.Stays = k.Stays()
 	for _, one := range k.going() {
 		s.Packages = append(s.Packages, one.PackageChange)
 	}
-	debs, _ := filepath.Glob(KeptDir + "/*/*.deb") // the pattern is valid
+	debs, _ := filepath.Glob(KeptDir + "*/*/*.deb") // the pattern is valid
 	for _, file := range debs {
 		s.Bytes += disk.LargestFile(file)
 	}
 	return s, nil
 }
+
+// finished reports whether a package is installed and configured.
+func (all entries) finished(name string) bool {
+	return all[name].Is("installed", "triggers-pending", "triggers-awaited")
+}
+
+func (all entries) source(name string) string { return cmp.Or(all[name].Source, system.BareName(name)) }
 
 // with returns all with the entries of others in place of its own.
 func (all entries) with(others entries) entries {

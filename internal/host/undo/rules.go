@@ -16,8 +16,6 @@ import (
 )
 
 var (
-	// bootPackage matches, beside the kernels and the microcode, the packages whose effect only a boot would show.
-	bootPackage = regexp.MustCompile(`^(linux-headers-|grub2?-|shim(-|$)|systemd-boot)`)
 	// oneWayServer matches the servers that mark or migrate their data in any release, and do not support a lower one afterwards.
 	oneWayServer = regexp.MustCompile(`^((elasticsearch|kibana)(-oss)?|opensearch(-dashboards)?|wazuh-indexer|graylog-datanode|` +
 		`gitlab-[ce]e|mysql-(community-|commercial-)?server(-core)?(-[\d.]+)?|percona-(server|xtradb-cluster)-server)$`)
@@ -28,10 +26,8 @@ var (
 // It returns a doubt instead if root may allow the undo.
 func whyUnsafe(one model.PackageChange, files []repack.File, programs map[string]bool) (why, doubt string) {
 	name := system.BareName(one.Name)
-	for _, pattern := range []*regexp.Regexp{system.KernelPackage, system.VersionedKernel, system.MicrocodePackage, bootPackage} {
-		if pattern.MatchString(name) {
-			return "kernels, microcode and boot loaders stay installed", ""
-		}
+	if system.IsBooted(name) {
+		return "kernels, microcode and boot loaders stay installed", ""
 	}
 	if isOneWay(one) {
 		return oneWay, ""
@@ -57,11 +53,36 @@ func whyUnsafe(one model.PackageChange, files []repack.File, programs map[string
 
 const oneWay = "an older release may refuse the data that this one has opened"
 
-// isOneWay reports whether a change brings another release of a oneWayServer, and not only another build.
 func isOneWay(one model.PackageChange) bool {
+	return oneWayServer.MatchString(system.BareName(one.Name)) && isNewRelease(one)
+}
+
+// isNewRelease reports whether a change brings another release, and not only another build.
+func isNewRelease(one model.PackageChange) bool {
 	from, _, _ := strings.Cut(one.From, "-")
 	to, _, _ := strings.Cut(one.To, "-")
-	return oneWayServer.MatchString(system.BareName(one.Name)) && from != to
+	return from != to
+}
+
+// markExtensions makes the new releases of a database's extensions stay, unless they are suspects. No probe shows that a
+// database refers to a library that is gone. The extensions that are built with a server follow its series.
+func (k Kept) markExtensions(c system.Config, now entries) {
+	servers := map[string]bool{}
+	for _, one := range k.Packages {
+		if recipes.OfPackage(one.Name) != "" {
+			servers[now.source(one.Name)] = true
+		}
+	}
+	for _, one := range k.going() {
+		allowed := slices.Contains(k.Choice.Round.Only, one.Name) || system.MatchesPackage(c.UndoAnySeries, system.BareName(one.Name))
+		if allowed || servers[now.source(one.Name)] || !isNewRelease(one.PackageChange) || !now.finished(one.Name) {
+			continue
+		}
+		files, _ := now[one.Name].Files() // a package without a list was never unpacked
+		if slices.ContainsFunc(files, func(f repack.File) bool { return system.IsExtension(f.Path) }) {
+			one.Stays = "a database may already use this release of its extension; if none does, list it under undo-any-series in host.yaml"
+		}
+	}
 }
 
 // applyDoubts makes the secured packages stay that root has excluded, or not allowed to leave their series. markTied must follow.

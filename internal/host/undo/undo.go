@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -29,17 +30,23 @@ func Patch(p pkgmgr.Patch) pkgmgr.Patch { return pkgmgr.Patch{Dir: p.Dir, Manage
 // ResolvedFrom returns the way back that an undo was resolved from.
 func ResolvedFrom(p pkgmgr.Patch) (Kept, error) { return readJSON[Kept](p.File(pkgmgr.UndoRecord)) }
 
-func (u manager) Compare(a, b string) int { return u.Manager.Compare(b, a) }
+// Compare ranks no version above another, since an undo may move in either direction. Recheck notices any other change.
+func (manager) Compare(string, string) int { return 0 }
 
 func (manager) Script(pkgmgr.Patch, system.Config, []model.PackageChange) (string, error) {
 	return ". ./undo.sh", nil
 }
 
 // Resolve is like Manager.Resolve for an undo. leftOut names the packages that stay.
-func Resolve(ctx context.Context, p pkgmgr.Patch, c system.Config) (changes []model.PackageChange, leftOut []string, err error) {
-	k, now, err := planUndo(ctx, c)
+func Resolve(ctx context.Context, p pkgmgr.Patch, c system.Config,
+	choice Choice) (changes []model.PackageChange, leftOut []string, err error) {
+	k, now, err := planUndo(ctx, c, choice)
 	if err != nil {
 		return nil, nil, err
+	}
+	if k.goesForward() {
+		changes, err = resolveForward(ctx, p, k, now)
+		return changes, nil, err
 	}
 	for _, s := range k.Stays() {
 		leftOut = append(leftOut, s.Packages...)
@@ -59,15 +66,14 @@ func Resolve(ctx context.Context, p pkgmgr.Patch, c system.Config) (changes []mo
 	return changes, leftOut, writeJSON(p.File(pkgmgr.UndoRecord), k)
 }
 
-func planUndo(ctx context.Context, c system.Config) (Kept, entries, error) {
-	k, err := LastKept()
-	k.applyDoubts(c)
-	if err != nil || len(k.going()) == 0 {
-		return k, nil, err
+func planUndo(ctx context.Context, c system.Config, choice Choice) (Kept, entries, error) {
+	k, now, err := choice.read(ctx, c)
+	if err != nil || now == nil || k.goesForward() {
+		return k, now, err
 	}
-	now, err := readDatabase(ctx)
-	k.narrow(now)
-	return k, now, err
+	k.narrow(c, now)
+	k.limitToRound(now)
+	return k, now, nil
 }
 
 func (k Kept) reversed() (changes []model.PackageChange) {
@@ -81,21 +87,37 @@ func (k Kept) reversed() (changes []model.PackageChange) {
 
 // offerOld makes the old debs the only source of the patch's apt.
 func offerOld(ctx context.Context, p pkgmgr.Patch, c system.Config, k Kept) error {
+	debs := map[string]string{}
+	for _, one := range k.updates() {
+		file := one.Dir.file(one.File)
+		if digest, _, err := disk.HashFile(file); err != nil || !bytes.Equal(digest, one.Digest) {
+			return fmt.Errorf("%s is damaged: delete it, and `theseus host undo` takes the other packages back", file)
+		}
+		debs[one.Name] = file
+	}
+	if err := gatherModes(p, k); err != nil {
+		return err
+	}
+	if err := offer(ctx, p, debs); err != nil || len(debs) == 0 || reserveServes("/usr") {
+		return err
+	}
+	return apt.CheckSpace(ctx, p, c, slices.DeleteFunc(k.reversed(), system.IsRemoval))
+}
+
+// offer makes the debs of some packages the only source of the patch's apt.
+func offer(ctx context.Context, p pkgmgr.Patch, debs map[string]string) error {
 	if err := os.Mkdir(p.Repository(), 0o700); err != nil {
 		return err
 	}
-	if err := os.Link(KeptDir+keptModes, p.Dir+keptModes); err != nil {
-		return err
-	}
 	var index string
-	for _, one := range k.updates() {
-		file := oldDeb(p, one.Name)
-		if err := os.Link(KeptDir+one.File, file); err != nil {
+	for _, name := range slices.Sorted(maps.Keys(debs)) {
+		file := oldDeb(p, name)
+		if err := os.Link(debs[name], file); err != nil {
 			return err
 		}
 		digest, size, err := disk.HashFile(file)
-		if err != nil || !bytes.Equal(digest, one.Digest) {
-			return fmt.Errorf("%s is damaged: delete it, and `theseus host undo` takes the other packages back", KeptDir+one.File)
+		if err != nil {
+			return err
 		}
 		control, err := pkgmgr.Run(ctx, "dpkg-deb", "--field", file)
 		if err != nil {
@@ -107,11 +129,7 @@ func offerOld(ctx context.Context, p pkgmgr.Patch, c system.Config, k Kept) erro
 		return err
 	}
 	// apt would mark each named package as manual, so it gets marks of its own. Its user cannot read the debs.
-	more := fmt.Sprintf("Dir::State::extended_states %q;\nAPT::Sandbox::User \"root\";\n", p.File("marks"))
-	if err := apt.UseRepository(ctx, p, more); err != nil || index == "" {
-		return err
-	}
-	return apt.CheckSpace(ctx, p, c, slices.DeleteFunc(k.reversed(), system.IsRemoval))
+	return apt.UseRepository(ctx, p, fmt.Sprintf("Dir::State::extended_states %q;\nAPT::Sandbox::User \"root\";\n", p.File("marks")))
 }
 
 func undoArgs(p pkgmgr.Patch, changes []model.PackageChange) []string {
@@ -145,11 +163,15 @@ func simulateUndo(ctx context.Context, p pkgmgr.Patch, changes []model.PackageCh
 
 // Recheck returns an error if an undo can no longer make its frozen changes.
 func Recheck(ctx context.Context, p pkgmgr.Patch, c system.Config, changes []model.PackageChange) error {
-	k, _, err := planUndo(ctx, c)
+	own, err := ResolvedFrom(p)
 	if err != nil {
 		return err
 	}
-	if !slices.Equal(k.reversed(), changes) {
+	k, _, err := planUndo(ctx, c, own.Choice)
+	if err != nil {
+		return err
+	}
+	if !k.goesForward() && !slices.Equal(k.reversed(), changes) {
 		return errors.New("packages were changed or held after the undo had started: nothing was reinstalled on this host; start the undo again")
 	}
 	return simulateUndo(ctx, p, changes)
@@ -164,11 +186,11 @@ func CheckStillKept(p pkgmgr.Patch) error {
 	if err != nil {
 		return err
 	}
-	last, err := LastKept()
+	last, err := own.Dir.read()
 	if err != nil {
 		return err
 	}
-	if last.Run != own.Run || !last.Copied.Equal(own.Copied) {
+	if last.Run != own.Run || !last.Copied.Equal(own.Copied) || !disk.Exists(KeptDir) {
 		return errors.New(KeptDir + " no longer holds the patch that this undo takes back: check the packages with `dpkg --audit`")
 	}
 	return nil
@@ -176,10 +198,12 @@ func CheckStillKept(p pkgmgr.Patch) error {
 
 // undoScript is the body of the installation's script for an undo. The units may have reached their start limits, which would fail a
 // postinst. Whether they start is for the host's checks to judge. apt would not mend a half-installed package of the right version.
-const undoScript = `xargs -r -d '\n' -a units systemctl reset-failed --
+const undoScript = freeReserveScript + `
+xargs -r -d '\n' -a units systemctl reset-failed --
 [ -z "$(ls /var/lib/dpkg/updates)" ] || ` + dpkgCommand + ` --configure -a
 mend() { case $(dpkg-query --show --showformat='${Status}' "$1") in *reinstreq* | *half-installed) dpkg --unpack "$2" ;; esac; }
 %s
+` + renewReserveScript + `
 [ ! -s units ] || { systemctl daemon-reload; xargs -d '\n' -a units timeout 300 systemctl restart --; }
 `
 

@@ -33,11 +33,15 @@ func unitLines(p pkgmgr.Patch, k Kept, now entries) (before, after string, err e
 			}
 		}
 	}
-	known := slices.Concat(old, k.Units)
-	for link := range strings.FieldsSeq(disk.ReadText(KeptDir + keptBegun)) {
-		known = append(known, filepath.Base(link))
+	var lost []string
+	for _, d := range k.dirs() {
+		lost = append(lost, d.lostLinks()...)
 	}
 	for _, one := range k.going() {
+		known := slices.Concat(old, k.Units)
+		for link := range strings.FieldsSeq(disk.ReadText(one.Dir.file(keptBegun))) {
+			known = append(known, filepath.Base(link))
+		}
 		files, _ := now[one.Name].Files() // a package without a list was never unpacked
 		for _, f := range files {
 			name := filepath.Base(f.Path)
@@ -48,7 +52,7 @@ func unitLines(p pkgmgr.Patch, k Kept, now entries) (before, after string, err e
 			}
 		}
 	}
-	for _, link := range lostLinks() {
+	for _, link := range lost {
 		name := filepath.Base(link)
 		if !slices.Contains(old, name) || filepath.Dir(link) == "/etc/systemd/system" { // there a link is a mask or an alias
 			continue
@@ -61,11 +65,11 @@ func unitLines(p pkgmgr.Patch, k Kept, now entries) (before, after string, err e
 	return retireFunction + before, after, err
 }
 
-// lostLinks returns the links below /etc/systemd/system that the last patch has removed.
-func lostLinks() []string {
-	ended := strings.Fields(disk.ReadText(KeptDir + keptEnded))
+// lostLinks returns the links below /etc/systemd/system that an installation has removed.
+func (d keptDir) lostLinks() []string {
+	ended := strings.Fields(disk.ReadText(d.file(keptEnded)))
 	if len(ended) == 0 { // a power cut has lost the list
 		return nil
 	}
-	return slices.DeleteFunc(strings.Fields(disk.ReadText(KeptDir+keptBegun)), func(link string) bool { return slices.Contains(ended, link) })
+	return slices.DeleteFunc(strings.Fields(disk.ReadText(d.file(keptBegun))), func(link string) bool { return slices.Contains(ended, link) })
 }

@@ -45,6 +45,10 @@ type operatingSystem struct {
 	stays                  []model.Staying
 	undone                 bool
 	undoRefused, undoFails string
+	links                  host.Links
+	lineage                host.Lineage
+	round                  []model.PackageChange // of the undo
+	reverted               map[string]bool
 
 	units       map[string]unit.Summary // the other units
 	mounts      map[string]condition.Mount
@@ -135,9 +139,6 @@ func (s fakeSystem) Freeze(ctx context.Context, run string, keep []string, _ mod
 	n, err := s.Needs(ctx, cmp.Or(run, "dry run"))
 	defer s.lock()()
 	s.system.outdated = false
-	if strings.HasSuffix(run, host.UndoSuffix) {
-		return s.system.freezeUndo()
-	}
 	if run != "" && !slices.Contains(keep, run) {
 		s.t.Errorf("the open patch %s is not among %v", run, keep)
 	}
@@ -160,6 +161,9 @@ func (s fakeSystem) Needs(_ context.Context, run string) (n host.Needs, err erro
 	}
 	if run != "" && !n.Pending {
 		n.Changed = os.changes()
+		if strings.HasSuffix(run, host.UndoSuffix) {
+			n.Changed = os.round
+		}
 	}
 	if os.needsReboot {
 		n.Reboot, n.RebootReason = model.NeedYes, "kernel 6.2"

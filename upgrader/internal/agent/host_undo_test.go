@@ -1,6 +1,8 @@
 package agent_test
 
 import (
+	"context"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,17 +13,44 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func (os *operatingSystem) freezeUndo() (host.Frozen, error) {
+func (s fakeSystem) KeepAs(_ context.Context, _ string, l host.Lineage) error {
+	defer s.lock()()
+	s.system.lineage = l
+	return nil
+}
+
+func (s fakeSystem) Links(context.Context, string, []string) (host.Links, error) {
+	defer s.lock()()
+	return s.system.links, s.errs["Links"]
+}
+
+func (s fakeSystem) FreezeRound(_ context.Context, _ string, _ []string, r host.Round) (host.Frozen, error) {
+	defer s.lock()()
+	os := &s.system
 	if os.undoRefused != "" {
 		return host.Frozen{}, host.Refused("%s", os.undoRefused)
 	}
-	return host.Frozen{Packages: hostrun.Undoable(model.HostWork{Packages: os.changes(), Undo: &model.HostUndo{Stays: os.stays}})}, nil
+	all := hostrun.Undoable(model.HostWork{Packages: os.changes(), Undo: &model.HostUndo{Stays: os.stays}})
+	os.undone = false
+	os.round = slices.DeleteFunc(all, func(one model.PackageChange) bool {
+		if chosen := slices.Concat(r.Only, r.Forward); len(chosen) > 0 {
+			return !slices.Contains(chosen, one.Name)
+		}
+		return os.reverted[one.Name] || slices.Contains(r.Spare, one.Name)
+	})
+	return host.Frozen{Packages: os.round}, nil
 }
 
 func (s fakeSystem) reinstall() (_ system.Progress, err error) {
 	if !s.system.undone {
 		s.system.undone = s.system.undoFails == ""
 		s.sick = false
+		if s.system.reverted == nil {
+			s.system.reverted = map[string]bool{}
+		}
+		for _, one := range s.system.round {
+			s.system.reverted[one.Name] = !s.system.reverted[one.Name]
+		}
 		err = s.note("reinstall")
 	}
 	return system.Progress{Done: true, Failure: s.system.undoFails}, err

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"context"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -103,4 +104,15 @@ func (w *world) checkUndone(m *member, up *model.Upgrade) {
 	case m.back.run == up.RunID() && (left || m.undoesTurn() && m.patch.done) && !w.hasFlaw(m, incurable) && calm:
 		w.fail("the turn of %s was not undone", m.id)
 	}
+}
+
+func (fakeSystem) KeepAs(context.Context, string, host.Lineage) error { return nil }
+
+// Links finds none, so each undo has one round.
+func (fakeSystem) Links(context.Context, string, []string) (host.Links, error) {
+	return host.Links{}, nil
+}
+
+func (s fakeSystem) FreezeRound(ctx context.Context, run string, keep []string, _ host.Round) (host.Frozen, error) {
+	return s.Freeze(ctx, run+host.UndoSuffix, keep, model.HostRun{Patch: true, Undo: true})
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -49,6 +50,7 @@ func (t *Turn) describe(ctx context.Context, o Observation, ofService, ofHost st
 	if t.only != nil {
 		return fmt.Errorf("%s%w", ofService, err)
 	}
+	t.Journal.Ill = local.AppendMissing(t.Journal.Ill, o.Service)
 	return step.Failure(t.WithLog(ctx, o.Service, ofHost+err.Error()))
 }
 
@@ -70,6 +72,7 @@ func (t *Turn) probation(ctx context.Context, others bool) error {
 		}
 		for name, r := range o.Running {
 			if before := first.Running[name].Process; before != "" && r.Process != "" && r.Process != before && !r.Crashed {
+				t.Journal.Ill = local.AppendMissing(t.Journal.Ill, name)
 				return step.Failure(name + " was restarted during its probation")
 			}
 		}

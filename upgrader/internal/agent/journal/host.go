@@ -46,6 +46,12 @@ type Host struct {
 	// Failure is why the turn has failed. Once it is set, the turn is never resumed.
 	Failure string `json:"failure,omitempty"`
 	Undo    *Undo  `json:"undo,omitempty"`
+	// Ill names the services, units and other parts of the host that have had a fault in the turn or its undo.
+	Ill []string `json:"ill,omitempty"`
+	// Down names the services that were unhealthy before the turn. Only a run that is an undo has it.
+	Down []string `json:"down,omitempty"`
+	// Verdict is the evidence at the time of the failure.
+	Verdict *Verdict `json:"verdict,omitempty"`
 }
 
 // HostPath returns the file of the host's journal.
@@ -63,14 +69,52 @@ type Trial struct {
 	Leaving string `json:"leaving,omitempty"` // the ID of the trial boot, once the reboot into the fallback was requested
 }
 
-// Undo is the state of the undo of a failed patch. Its stage only advances, so a turn is undone at most once.
+// Verdict says which updates a failure points to.
+type Verdict struct {
+	Blame model.Blame `json:"blame"` // unless an undo shows more
+	// Suspects go back first. They are fewer than those of Blame if one of several faults has no link to an update.
+	Suspects model.Blame `json:"suspects"`
+	ByHand   bool        `json:"by-hand,omitempty"` // a person has caused the failure
+}
+
+// Undo is the state of the undo of a failed patch. Each round passes through the stages. The scope only widens, and
+// has at most one round back and one forward, so the undo ends.
 type Undo struct {
 	Stage    UndoStage             `json:"stage"`
 	Changed  []model.PackageChange `json:"changed,omitempty"`  // by the patch
-	Planned  int                   `json:"planned,omitempty"`  // the number of packages that go back
+	Planned  int                   `json:"planned,omitempty"`  // the number of packages in this round
 	Declined string                `json:"declined,omitempty"` // why their reinstallation has not begun
 	Result   model.UndoResult      `json:"result,omitempty"`
-	Failure  string                `json:"failure,omitempty"` // only with model.UndoFailed
+	Failure  string                `json:"failure,omitempty"` // of the last round that has failed
+
+	Scope    UndoScope `json:"scope,omitempty"`
+	Well     []string  `json:"well,omitempty"`     // the daemons that were healthy before this round
+	Forward  []string  `json:"forward,omitempty"`  // if set, this round installs these updates again
+	Reverted []string  `json:"reverted,omitempty"` // the packages that have gone back
+	Returned []string  `json:"returned,omitempty"` // those that have gone forward again, and now stay
+}
+
+// UndoScope says which packages a round takes back.
+type UndoScope string
+
+// The scopes of an undo, in their order.
+const (
+	UndoSuspects UndoScope = "suspects"
+	UndoOthers   UndoScope = "others" // all but the packages of healthy daemons
+	UndoAll      UndoScope = ""
+)
+
+// Widen moves on to the next scope, and reports whether there is one.
+func (u *Undo) Widen() bool {
+	switch u.Scope {
+	case UndoSuspects:
+		u.Scope = UndoOthers
+	case UndoOthers:
+		u.Scope = UndoAll
+	default:
+		return false
+	}
+	return true
 }
 
 // UndoStage says how far an undo has come.

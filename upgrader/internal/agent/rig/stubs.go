@@ -78,6 +78,12 @@ func (stubSystem) Withhold(context.Context, string, []model.PackageVersion, []mo
 	return nil
 }
 
+func (stubSystem) KeepAs(context.Context, string, host.Lineage) error { return nil }
+
+func (stubSystem) Links(context.Context, string, []string) (host.Links, error) {
+	return host.Links{}, nil
+}
+
 func (s stubSystem) Enabled() bool {
 	defer s.r.Lock()()
 	return !s.r.Disabled

@@ -22,6 +22,9 @@ import (
 func (t *turn) install(ctx context.Context) error {
 	out := executor.Scope{Services: t.affected()}
 	if !t.needs.Installing {
+		if err := t.declareLineage(ctx); err != nil {
+			return err
+		}
 		if err := t.shutDown(ctx, out, model.HostInstalling, "installs "+model.Counted(len(t.work.Packages), "package")); err != nil {
 			return err
 		}

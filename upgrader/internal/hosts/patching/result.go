@@ -151,6 +151,7 @@ func (t *turn) Undo(ctx context.Context, cause error) error {
 	case err == nil:
 		t.noteResult()
 		undone := t.noteUndo()
+		t.work.Blame = t.blame()
 		if err := t.record(ctx, "", ""); err != nil {
 			return err
 		}

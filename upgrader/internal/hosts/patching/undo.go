@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/testrig/crash"
 	"github.com/theseusd/theseus/internal/text/natural"
@@ -19,7 +20,6 @@ import (
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/baseline"
-	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
 // This file takes the work of a failed turn back, on a host that has kept the old versions.
@@ -50,39 +50,85 @@ func (t *turn) renewWayBack(ctx context.Context) error {
 	if back := t.needs.WayBack; back == nil || !back.Outdated {
 		return nil
 	}
-	_, err := t.freeze(ctx, patchID(t.Upgrade), t.order)
-	return err
-}
-
-func (t *turn) freeze(ctx context.Context, id string, order model.HostRun) (host.Frozen, error) {
-	keep, err := t.agent.openPatches()
+	keep, err := t.patchesToKeep()
 	if err != nil {
-		return host.Frozen{}, err
+		return err
 	}
-	f, err := t.System.Freeze(ctx, id, local.AppendMissing(keep, patchID(t.Upgrade)), order)
-	return f, step.FinalIfRefused(err)
+	_, err = t.System.Freeze(ctx, patchID(t.Upgrade), keep, t.order)
+	return step.FinalIfRefused(err)
 }
 
-// hasOldVersions reports whether the turn's patch has begun to install with a way back.
-func (t *turn) hasOldVersions() bool {
-	return !t.order.Undo && t.needs.WayBack != nil && !t.needs.WayBack.Begun.IsZero()
+func (t *turn) patchesToKeep() ([]string, error) {
+	keep, err := t.agent.openPatches()
+	return local.AppendMissing(keep, patchID(t.Upgrade)), err
+}
+
+// declareLineage tells the host which patch this turn belongs to, and which patches bake on it or have halted there.
+func (t *turn) declareLineage(ctx context.Context) error {
+	p, err := t.Ledger().Look()
+	if err != nil {
+		return err
+	}
+	identity := func(up *model.Upgrade) string { return cmp.Or(up.Archive.Hosts.Continues, up.ID) }
+	var rolling, halted []string
+	for _, up := range p.Runs() {
+		switch {
+		case !hostrun.Is(up) || up.Completed || !slices.Contains(up.Options.First, t.Self.ID):
+		case up.Phase == model.PhaseFailed:
+			halted = append(halted, identity(up))
+		default:
+			rolling = append(rolling, identity(up))
+		}
+	}
+	slices.Sort(rolling) // the oldest first, since an urgent patch may have first hosts too
+	slices.Sort(halted)
+	slices.Reverse(halted)
+	l := host.Lineage{Patch: identity(t.Upgrade), Baking: append(rolling, halted...)}
+	return step.FinalIfRefused(t.System.KeepAs(ctx, patchID(t.Upgrade), l))
+}
+
+// mayReinstall reports whether the turn's patch has begun to install with a way back, and may be at fault.
+func (t *turn) mayReinstall() bool {
+	byHand := t.Journal.Verdict != nil && t.Journal.Verdict.ByHand
+	return !t.order.Undo && !byHand && t.needs.WayBack != nil && !t.needs.WayBack.Begun.IsZero()
 }
 
 func (t *turn) leftKernel() bool { return t.work.Undo != nil && t.work.Undo.FailedKernel != "" }
 
-func (t *turn) canUndo() bool { return t.hasOldVersions() || t.leftKernel() }
+// newUndo returns the first state of the undo, or nil if the turn has none. A run that is an undo can only go forward.
+func (t *turn) newUndo(ctx context.Context) (*journal.Undo, error) {
+	u := &journal.Undo{Stage: journal.UndoPlanning, Changed: t.needs.Changed}
+	if t.order.Undo && len(u.Changed) > 0 {
+		if err := t.noteIll(ctx); err != nil {
+			return nil, err
+		}
+		u.Forward = t.harmful(ctx, func(name string) bool { return !slices.Contains(t.Journal.Down, name) })
+	}
+	if t.Journal.Verdict != nil {
+		u.Scope = journal.UndoSuspects
+	}
+	if len(u.Forward) == 0 && !t.mayReinstall() && !t.leftKernel() {
+		return nil, ctx.Err()
+	}
+	return u, ctx.Err()
+}
 
 // takeBack advances the undo to its end. It returns no failure: the result is in the journal.
 func (t *turn) takeBack(ctx context.Context) error {
-	if err := t.look(ctx); step.Retryable(err) {
+	err := t.look(ctx)
+	t.failTrial()
+	if err == nil {
+		err = t.judge(ctx)
+	}
+	if step.Retryable(err) {
 		return err
 	}
-	t.failTrial()
 	if t.Journal.Undo == nil {
-		if !t.canUndo() {
-			return nil
+		u, err := t.newUndo(ctx)
+		if err != nil || u == nil {
+			return err
 		}
-		t.Journal.Undo = &journal.Undo{Stage: journal.UndoPlanning, Changed: t.needs.Changed}
+		t.Journal.Undo = u
 		t.Journal.Drained = nil // the turn may have failed after its undrain
 		t.Journal.Failure = strings.TrimSuffix(t.Journal.Failure, "; "+baseline.LossRemedy)
 	}
@@ -96,11 +142,11 @@ func (t *turn) takeBack(ctx context.Context) error {
 		case err == nil:
 			u.Stage = next
 		case u.Stage == journal.UndoPlanning || u.Stage == journal.UndoStopping:
-			*u = journal.Undo{Stage: journal.UndoProving, Changed: u.Changed, Declined: err.Error()}
+			t.decline(u, err)
 		default:
-			u.Stage = journal.UndoEnded
-			u.Result = model.UndoFailed
-			u.Failure = err.Error()
+			if err := t.afterFailedRound(ctx, u, err); err != nil {
+				return err
+			}
 		}
 		if err := crash.Point("host-undo-"+string(u.Stage), t.Save); err != nil {
 			return err
@@ -109,45 +155,46 @@ func (t *turn) takeBack(ctx context.Context) error {
 	return nil
 }
 
+// decline gives up a round before its reinstallation. The host still leaves a failed kernel.
+func (t *turn) decline(u *journal.Undo, cause error) {
+	u.Declined = cause.Error()
+	u.Planned = 0
+	u.Scope = journal.UndoAll
+	u.Stage = journal.UndoEnded
+	if u.Failure == "" && t.leftKernel() {
+		u.Stage = journal.UndoProving
+	}
+}
+
 func (t *turn) undoStep(ctx context.Context, u *journal.Undo) (next journal.UndoStage, err error) {
 	switch u.Stage {
 	case journal.UndoPlanning:
-		if u.Planned, err = t.planUndo(ctx); u.Planned == 0 {
+		promising, err := t.planRound(ctx, u)
+		switch {
+		case u.Planned > 0:
+			return journal.UndoStopping, err
+		case promising:
 			return journal.UndoProving, err
 		}
-		return journal.UndoStopping, err
+		return journal.UndoEnded, err
 	case journal.UndoStopping:
-		if err := t.recordUndoing(ctx, "undoes "+model.Counted(u.Planned, "package")+", because "+t.Journal.Failure); err != nil {
+		note := "undoes " + model.Counted(u.Planned, "package")
+		if len(u.Forward) > 0 {
+			note = "installs " + model.Counted(u.Planned, "update") + " again"
+		}
+		if err := t.recordUndoing(ctx, note+", because "+cmp.Or(u.Failure, t.Journal.Failure)); err != nil {
 			return "", err
 		}
 		return journal.UndoReinstalling, t.stopForUndo(ctx)
 	case journal.UndoReinstalling:
 		return journal.UndoProving, t.reinstall(ctx)
 	}
-	if u.Planned == 0 && !t.leftKernel() {
-		return journal.UndoEnded, nil
-	}
+	t.noteRound(u)
 	if err := t.leaveTrial(ctx); err != nil {
 		return "", err
 	}
 	u.Result = model.Undone
 	return journal.UndoEnded, t.proveUndo(ctx)
-}
-
-// planUndo returns the number of packages that can go back.
-func (t *turn) planUndo(ctx context.Context) (int, error) {
-	if !t.hasOldVersions() {
-		return 0, nil
-	}
-	var f host.Frozen
-	err := t.Await(ctx, t.Options.Deadline, "the package manager", func() (final bool, err error) {
-		f, err = t.freeze(ctx, patchID(t.Upgrade)+host.UndoSuffix, model.HostRun{Patch: true, Undo: true})
-		if model.KindOf(err) == model.Conflict {
-			return false, step.Failure(ledger.Brief(err))
-		}
-		return true, err
-	})
-	return len(f.Packages), err
 }
 
 // recordUndoing fails only if the host has lost its turn. The update may have cut it off from the other members.
@@ -230,29 +277,33 @@ func (t *turn) noteUndo() string {
 	}
 	u := *cmp.Or(t.work.Undo, &model.HostUndo{})
 	u.Result = j.Result
-	u.Reverted = nil
-	if j.Planned > 0 {
-		for _, one := range t.needs.Changed {
-			u.Reverted = append(u.Reverted, one.Name)
-		}
-	}
+	u.Reverted = j.Reverted
 	t.work.Undo = &u
 	t.work.Packages = j.Changed
+	if t.order.Undo {
+		u.Result = model.UndoFailed
+		t.work.Packages = named(j.Changed, without(system.NamesOf(j.Changed), j.Returned))
+	}
 	parts := hostrun.UndoNotes(t.work)
-	if j.Declined != "" {
+	if len(j.Returned) > 0 {
+		parts = append(parts, "updated again, because a daemon failed with the old version: "+natural.List(j.Returned, hostrun.Few))
+	}
+	if j.Declined != "" && len(j.Reverted)+len(j.Forward) > 0 {
+		parts = append(parts, "the undo could not go on: "+j.Declined)
+	} else if j.Declined != "" {
 		parts = append(parts, "no package was undone: "+j.Declined)
 	}
 	switch j.Result {
 	case model.Undone:
+		if stay := without(system.NamesOf(hostrun.Undoable(t.work)), j.Reverted); len(stay) > 0 && !t.order.Undo {
+			parts = append(parts, "still updated: "+hostrun.NamedOrCounted(stay))
+		}
 		parts = append(parts, "the host is healthy again")
 		if len(t.work.Warnings) > 0 {
 			parts = append(parts, "warning: "+natural.List(t.work.Warnings, 3))
 		}
 	case model.UndoFailed:
 		parts = append(parts, "the undo has failed: "+j.Failure)
-		if back := t.needs.WayBack; back != nil && back.ConfigNote != "" {
-			parts = append(parts, back.ConfigNote)
-		}
 	}
 	return strings.TrimSuffix("; "+strings.Join(parts, "; "), "; ")
 }
