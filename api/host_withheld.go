@@ -13,6 +13,7 @@ type withholder interface {
 	Withheld() ([]model.Withheld, error)
 	Withhold(ctx context.Context, q model.WithholdRequest, by string) (model.WithholdResult, error)
 	Allow(ctx context.Context, one model.PackageVersion) error
+	AllowRun(ctx context.Context, id string) error
 }
 
 func (a *hostRoutes) withheld(http.Header, *http.Request) (int, any, error) {
@@ -38,7 +39,15 @@ func (a *hostRoutes) allow(_ http.Header, r *http.Request) (int, any, error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	if name == "" {
+	run, err := optionalText(r, "run")
+	switch {
+	case err != nil:
+		return 0, nil, err
+	case run != "" && name+version != "":
+		return 0, nil, model.Problemf(model.Malformed, "query parameter run: it excludes package and version: give only one of them")
+	case run != "":
+		return http.StatusOK, rest.Empty{}, a.withholder.AllowRun(r.Context(), run)
+	case name == "":
 		return 0, nil, model.Problemf(model.Malformed, "query parameter package: it is missing: name the package to allow")
 	}
 	return http.StatusOK, rest.Empty{}, a.withholder.Allow(r.Context(), model.PackageVersion{Package: name, Version: version})

@@ -63,12 +63,12 @@ func (a *API) routeHosts() {
 	r.Put(hosts+"/retention", a.write(admin, a.gate.reread(h.setRetention)).WithBody())
 	r.Get(hosts+"/withheld", a.read(viewer, h.withheld))
 	r.Post(hosts+"/withheld", a.write(operator, a.gate.reread(h.withhold)).WithBody())
-	r.Delete(hosts+"/withheld", a.write(operator, a.gate.reread(h.allow)).Asks("package", "version"))
+	r.Delete(hosts+"/withheld", a.write(operator, a.gate.reread(h.allow)).Asks("package", "version", "run"))
 	r.Post(hosts+"/labels", a.write(operator, a.gate.reread(h.label)).WithBody())
 	r.Post(access.OwnLabels, a.write(operator, a.gate.reread(h.labelOwn)).WithBody())
 	r.Post(hosts+"/patch", a.write(operator, a.gate.named(h.patch)).
 		Asks("security", "no-reboot", "restart-others", "offline", "dry-run").WithOptions())
-	r.Post(hosts+"/undo", a.write(operator, a.gate.reread(h.undo)).Asks("no-reboot", "restart-others", "dry-run").WithOptions())
+	r.Post(hosts+"/undo", a.write(operator, a.gate.reread(h.undo)).Asks("run", "no-reboot", "restart-others", "dry-run").WithOptions())
 	r.Post(hosts+"/reboot", a.write(operator, a.gate.reread(h.reboot)).Asks("host", "if-needed", "dry-run").WithOptions())
 	r.Get(hosts+"/schedule", a.read(viewer, h.schedule).Asks("name"))
 	r.Get(hosts+"/schedules", a.read(viewer, h.schedules))
@@ -128,7 +128,11 @@ func (a *hostRoutes) patch(_ http.Header, r *http.Request) (int, any, error) {
 }
 
 func (a *hostRoutes) undo(_ http.Header, r *http.Request) (int, any, error) {
-	return a.install(r, model.HostRun{Patch: true, Undo: true})
+	run, err := optionalText(r, "run")
+	if err != nil {
+		return 0, nil, err
+	}
+	return a.install(r, model.HostRun{Patch: true, Undo: true, UndoOf: run})
 }
 
 // install adds the switches that a patch shares with an undo.

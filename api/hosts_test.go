@@ -153,6 +153,8 @@ func (h *fakeHosts) Withhold(_ context.Context, q model.WithholdRequest, by stri
 	return r, h.ask("withhold %v by %s", q, by)
 }
 
+func (h *fakeHosts) AllowRun(_ context.Context, id string) error { return h.ask("allow run %s", id) }
+
 func (h *fakeHosts) Allow(_ context.Context, one model.PackageVersion) error {
 	return h.ask("allow %s", one)
 }

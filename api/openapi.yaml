@@ -827,6 +827,9 @@ components:
         reason: {type: string}
         by: {type: string}
         at: {type: string, format: date-time}
+        run: {type: string, description: the id of the run whose failure or undo has withheld it}
+        search-on: {type: string, description: the id of the first host on which a schedule may try it again}
+        kept-back: {type: integer, description: the tries in which the package manager did not install it}
         warning: {type: string, description: "in the answer to a POST, if no host is known to have that version pending"}
     RetentionStatus:
       type: object
@@ -848,6 +851,23 @@ components:
         only: {type: array, items: {type: string}, description: the ids of the hosts to work on; absent means all}
         restart-others: {type: boolean, description: the patch also restarts the other units that run replaced code}
         undo: {type: boolean, description: the patch installs the versions that each host had before its last patch}
+        undo-of: {type: string, description: the id of the patch that an undo takes back}
+        continues: {type: string, description: the id of a failed patch whose work this one carries on}
+        scheduled:
+          type: object
+          description: Set if a schedule has started the patch.
+          required: [purpose]
+          properties:
+            schedule: {type: string}
+            purpose: {type: string, enum: [regular, search, catch-up]}
+            lacks-first: {type: boolean, description: a first host of the schedule takes no part}
+            suspects:
+              type: array
+              description: the withheld versions that a search tries
+              items:
+                type: object
+                required: [package]
+                properties: {package: {type: string}, version: {type: string}, source: {type: string}}
     HostUndo:
       type: object
       description: What can be undone of a host's turn, and after a failed turn what was. Only a host that was enabled with --undo has it.
@@ -882,6 +902,8 @@ components:
         packages: {type: array, items: {$ref: "#/components/schemas/PackageChange"}}
         left-out: {type: array, items: {type: string}, description: packages whose updates stay pending}
         withheld: {type: array, items: {type: string}, description: those of them that are withheld}
+        repaired: {type: boolean, description: "the host has failed, and is healthy again"}
+        left-behind: {type: boolean, description: "the host has failed its checks, and the run goes on without it"}
         restart: {type: array, items: {type: string}, description: "services, in the order in which they stop"}
         reboot: {type: boolean}
         needs-reboot: {type: string, description: why the host still needs a reboot that the run does not allow}
@@ -2703,7 +2725,7 @@ paths:
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200":
-          description: At most 256 entries.
+          description: At most 1024 entries.
           content:
             application/json:
               schema: {type: array, items: {$ref: "#/components/schemas/Withheld"}}
@@ -2734,7 +2756,8 @@ paths:
       operationId: allow
       summary: Let later patches install a package again. 404 if it has no entry.
       parameters:
-        - {name: package, in: query, required: true, schema: {type: string}}
+        - {name: package, in: query, schema: {type: string}, description: required without run}
+        - {name: run, in: query, schema: {type: string}, description: "the id of a run, whose suspects are all allowed"}
         - {name: version, in: query, schema: {type: string}, description: "without it, all entries of the package"}
       responses:
         "200": {$ref: "#/components/responses/done"}
@@ -2824,6 +2847,12 @@ paths:
       summary: Reinstall the versions that each host had before its last patch, in the turns of a patch.
       description: Each host must have been enabled with --undo. 422 below protocol level 9, 409 during another run or a maintenance.
       parameters:
+        - name: run
+          in: query
+          description: >-
+            The id of a patch. The undo ends it, takes it back on the hosts that it has reached, healthy or not, and withholds its
+            suspects. Needs protocol level 10.
+          schema: {type: string}
         - {name: no-reboot, in: query, description: as for a patch, schema: {type: boolean, default: false}}
         - {name: restart-others, in: query, description: as for a patch, schema: {type: boolean, default: false}}
         - {$ref: "#/components/parameters/dry-run"}

@@ -72,6 +72,7 @@ func (*singleRun) Report(context.Context, hostreport.Query) (none model.HostRepo
 }
 
 func (*singleRun) Withheld() ([]model.Withheld, error)               { return nil, errSingleRun }
+func (*singleRun) AllowRun(context.Context, string) error            { return errSingleRun }
 func (*singleRun) Allow(context.Context, model.PackageVersion) error { return errSingleRun }
 
 func (*singleRun) Withhold(context.Context, model.WithholdRequest, string) (none model.WithholdResult, _ error) {

@@ -33,7 +33,7 @@ func (c *Client) LabelHosts(ctx context.Context, change model.LabelChange) error
 
 // StartHosts starts a patch or a reboot of the hosts. Follow it like an upgrade. A patch covers the
 // hosts of o.On or all, and reboots either those that need it or none. An offline patch needs its package staged.
-// An undo is a patch with order.Undo. For a reboot, order.Only may hold names.
+// An undo is a patch with order.Undo, and order.UndoOf may name the run to take back. For a reboot, order.Only may hold names.
 func (c *Client) StartHosts(ctx context.Context, order model.HostRun, o RunOptions) (Upgrade, error) {
 	a, err := c.postHostRun(ctx, order, o, url.Values{})
 	if err != nil {
@@ -59,6 +59,9 @@ func (c *Client) postHostRun(ctx context.Context, order model.HostRun, o RunOpti
 		query.Set("if-needed", "true")
 	case order.Patch && order.Reboot != model.RebootIfNeeded, !order.Patch && order.Reboot != model.RebootAlways:
 		return answer{}, model.Problemf(model.Malformed, "a %s cannot have the reboot rule %q", order.Noun(), order.Reboot)
+	}
+	if order.UndoOf != "" {
+		query.Set("run", order.UndoOf)
 	}
 	for _, name := range order.Only {
 		query.Add("host", name)

@@ -32,3 +32,9 @@ func (c *Client) Allow(ctx context.Context, name, version string) error {
 	_, err := c.do(ctx, request{method: http.MethodDelete, path: withheldPath, query: query, within: writeTimeout})
 	return err
 }
+
+// AllowRun is like Allow for all versions that the failure or the undo of a run has withheld.
+func (c *Client) AllowRun(ctx context.Context, id string) error {
+	_, err := c.do(ctx, request{method: http.MethodDelete, path: withheldPath, query: url.Values{"run": {id}}, within: writeTimeout})
+	return err
+}

@@ -46,7 +46,8 @@ type BakeWait struct {
 	Member string    `json:"member"` // ID
 	Cause  BakeCause `json:"cause"`
 	Why    string    `json:"why"`
-	Since  string    `json:"since"` // when the clock stopped, RFC 3339
+	Unit   string    `json:"unit,omitempty"` // one that was stopped
+	Since  string    `json:"since"`          // when the clock stopped, RFC 3339
 }
 
 // BakeCause classifies a BakeWait.

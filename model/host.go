@@ -155,6 +155,12 @@ func (r HostRun) Title() string {
 	if r.Undo {
 		return "undo of the last patch"
 	}
+	if r.Scheduled != nil && r.Scheduled.Purpose == PatchSearch {
+		return "search for a bad update"
+	}
+	if r.Scheduled != nil && r.Scheduled.Purpose == PatchCatchUp {
+		return "catch-up patch"
+	}
 	return r.Noun() + " of the hosts"
 }
 

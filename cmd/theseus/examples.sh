@@ -385,6 +385,10 @@ theseus run why
 # theseus run resume
 # theseus run resume 01a2b3c --exclude n2
 
+#: theseus run undo
+# theseus run undo --dry-run
+# theseus run undo 01a2b3c --yes
+
 #: theseus run stop
 # theseus run stop 01a2b3c
 

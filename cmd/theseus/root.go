@@ -25,7 +25,7 @@ func rootCommand(a *cli.App) *cobra.Command {
 	root := cli.Group("theseus", "Operate a Theseus cluster")
 	cli.CommandGroup(root, "Inspect", inspect.StatusCommand(a), inspect.VersionCommand(a), inspect.InfoCommand(a), inspect.FeaturesCommand(a),
 		inspect.EventsCommand(a), audit.Command(a), inspect.LogsCommand(a), inspect.SupportBundleCommand(a))
-	cli.CommandGroup(root, "Upgrade and manage", systemCommand(a), hosts.Command(a), runs.Command(a),
+	cli.CommandGroup(root, "Upgrade and manage", systemCommand(a), hosts.Command(a), runs.Command(a, hosts.RunUndoCommand(a)),
 		services.Command(a), profiles.Command(a), access.UsersCommand(a), jobs.Command(a), backup.Command(a), notify.Command(a))
 	cli.CommandGroup(root, "Build and find packages", archive.PackageCommand(a), archive.CatalogCommand(a))
 	root.AddCommand(setup.Command(a), access.LoginCommand(a), access.LogoutCommand(a), access.ContextCommand(a),

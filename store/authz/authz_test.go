@@ -91,6 +91,7 @@ func bodies(member string) map[fsm.Op]any {
 		fsm.OpCanaryWrite:     fsm.CanaryWrite{Canary: model.Canary{Member: member}},
 		fsm.OpHostWork:        fsm.HostWork{Member: member},
 		fsm.OpHostState:       fsm.HostState{Member: member},
+		fsm.OpHostRepaired:    fsm.UpgradeMember{Member: member},
 		fsm.OpHostObserve:     fsm.HostObserve{Member: member},
 		fsm.OpHostWait:        fsm.HostWait{Member: member},
 		fsm.OpMaintenanceStep: fsm.MaintenanceStep{Member: member},

@@ -206,7 +206,8 @@ func ofHosts() map[fsm.Op]rule {
 		fsm.OpHostObserve:      onlyBy(itself(func(c fsm.HostObserve) string { return c.Member })).upTo(dataLimit),
 		fsm.OpHostState:        onlyBy(itself(func(c fsm.HostState) string { return c.Member })),
 		fsm.OpRetentionSet:     onlyBy(user()),
-		fsm.OpRunBake:          onlyBy(leader()),
+		fsm.OpRunBake:          onlyBy(leader()).upTo(dataLimit),
+		fsm.OpHostRepaired:     onlyBy(itself(func(c fsm.UpgradeMember) string { return c.Member })),
 		fsm.OpPatchAttempt:     onlyBy(leader()),
 	}
 }

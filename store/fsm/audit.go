@@ -260,7 +260,7 @@ var audited = sync.OnceValue(func() map[Op]auditedOp {
 
 		OpHostsStart:       in(model.AuditUpgrade, func(c HostsStart) string { return c.Note }),
 		OpWithhold:         in(model.AuditUpgrade, func(c model.Withheld) string { return "withheld " + c.String() + ": " + c.Reason }),
-		OpAllow:            in(model.AuditUpgrade, func(c model.PackageVersion) string { return "allowed " + c.String() }),
+		OpAllow:            in(model.AuditUpgrade, Allow.describe),
 		OpHostsLabel:       in(model.AuditUpgrade, func(c HostsLabel) string { return c.Note }),
 		OpHostGiveUp:       in(model.AuditUpgrade, func(c HostRef) string { return c.Note }),
 		OpMaintenanceEnter: in(model.AuditUpgrade, func(c MaintenanceEnter) string { return c.Note }),

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
@@ -19,26 +20,68 @@ type RunBake struct {
 	Reason    string     `json:"reason,omitempty"`
 	Withdrawn bool       `json:"withdrawn,omitempty"` // see model.Progress
 	Note      string     `json:"note"`
+
+	// These fields exist from IdentityLevel on.
+	Watch bool         `json:"watch,omitempty"` // the command sets only Bake.Wait and Bake.Crashes
+	Blame *model.Blame `json:"blame,omitempty"` // of Member's failure
+	// At the end of the bake, Proven holds the versions that have passed it. Untried holds those that the others must not get.
+	Proven  Proven                 `json:"proven,omitempty"`
+	Untried []model.PackageVersion `json:"untried,omitempty"`
 }
 
 func bakeRun(e entry, c RunBake) error {
-	return changeUpgradeOf(e, c.ID, c.Member, c.Note, func(u *model.Upgrade) error {
-		if u.Runs != c.Run || !dispatch.Baking(u) {
+	err := changeUpgradeOf(e, c.ID, c.Member, c.Note, func(u *model.Upgrade) error {
+		switch {
+		case u.Runs != c.Run || !dispatch.Baking(u):
 			return ErrConflict
-		}
-		if c.Member != "" {
+		case c.Member != "":
 			return failFirstHost(e, u, c)
+		case c.Watch:
+			return noteWatch(e, u, c.Bake)
 		}
-		if u.Bake != nil && u.Bake.Passed > c.Bake.Passed || c.Bake.Over && c.Bake.Passed < dispatch.BakeTime(u.Options) {
-			return ErrConflict
-		}
-		if u.Bake != nil && len(c.Bake.Superseded) == 0 {
-			c.Bake.Superseded = u.Bake.Superseded
-		}
-		c.Bake.At = e.at
-		u.Bake = &c.Bake
-		return nil
+		return advanceBake(e, u, c)
 	})
+	if err != nil || c.Member == "" {
+		return err
+	}
+	return blameHost(e, c.ID, c.Member)
+}
+
+func advanceBake(e entry, u *model.Upgrade, c RunBake) error {
+	old := cmp.Or(u.Bake, &model.Bake{})
+	outdated := old.Passed > c.Bake.Passed || !slices.Equal(old.Crashes, c.Bake.Crashes)
+	early := c.Bake.Over && c.Bake.Passed < dispatch.BakeTime(u.Options)
+	if outdated || early {
+		return ErrConflict
+	}
+	if len(c.Bake.Superseded) == 0 {
+		c.Bake.Superseded = old.Superseded
+	}
+	if !c.Bake.Over {
+		c.Bake.Wait = old.Wait
+	}
+	c.Bake.At = e.at
+	u.Bake = &c.Bake
+	u.Withheld = append(slices.Clip(u.Withheld), c.Untried...)
+	return noteBaked(e, u, c.Proven)
+}
+
+// noteWatch stops or starts the clock of a bake. A further crash sets it back to zero.
+func noteWatch(e entry, u *model.Upgrade, seen model.Bake) error {
+	if u.Bake == nil || len(seen.Crashes) < len(u.Bake.Crashes) {
+		return ErrConflict
+	}
+	bake := *u.Bake
+	if len(seen.Crashes) > len(bake.Crashes) {
+		bake.Passed = 0
+	}
+	if seen.Wait != nil {
+		seen.Wait.Since = cmp.Or(bake.Wait, &model.BakeWait{Since: e.at}).Since
+	}
+	bake.Wait, bake.Crashes = seen.Wait, seen.Crashes
+	bake.At = e.at
+	u.Bake = &bake
+	return nil
 }
 
 func failFirstHost(e entry, u *model.Upgrade, c RunBake) error {
@@ -48,6 +91,9 @@ func failFirstHost(e entry, u *model.Upgrade, c RunBake) error {
 	}
 	p.Step, p.Since, p.Reason = model.StepFailed, e.at, c.Reason
 	p.Withdrawn = c.Withdrawn
+	if c.Blame != nil && p.Host != nil {
+		p.Host.Blame = c.Blame
+	}
 	u.Bake = nil
 	return nil
 }

@@ -325,13 +325,17 @@ func changeCluster(e entry, change func(*model.Cluster) error) error {
 }
 
 func raiseLevel(e entry, c ClusterLevel) error {
-	return changeCluster(e, func(cluster *model.Cluster) error {
+	err := changeCluster(e, func(cluster *model.Cluster) error {
 		if cluster.Level != c.Before || c.Level <= c.Before {
 			return ErrConflict
 		}
 		cluster.Level = c.Level
 		return nil
 	})
+	if err != nil {
+		return err
+	}
+	return carryBarred(e, c.Before, c.Level)
 }
 
 func moveFloor(e entry, c ClusterFloor) error {

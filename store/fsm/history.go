@@ -128,6 +128,19 @@ func (v *View) History() ([]model.Upgrade, error) {
 	return all, err
 }
 
+// AllRuns is like History, and also has the runs that are at work.
+func (v *View) AllRuns() ([]model.Upgrade, error) {
+	all, err := v.History()
+	if err != nil {
+		return nil, err
+	}
+	runs, err := v.Runs()
+	for _, u := range slices.Backward(runs) {
+		all = withLatest(all, *u)
+	}
+	return all, err
+}
+
 // EndedSince returns the entries of the history that ended after a time, newest first. It does not decode the others.
 func (v *View) EndedSince(stamp string) (all []model.Upgrade, err error) {
 	err = v.tx.Bucket(bucketHistory).ForEach(func(key, raw []byte) error {

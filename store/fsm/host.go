@@ -3,6 +3,7 @@ package fsm
 import (
 	"slices"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 )
@@ -74,8 +75,15 @@ func ReplacesRun(a model.Archive, before *model.Upgrade) bool {
 }
 
 // Replaces is like ReplacesRun for a new run u of any kind. If either run selects its hosts, a failed run is replaced
-// only by one that covers all of its unfinished hosts, so that a failure elsewhere stays on record.
+// only by one that covers all of its unfinished hosts, so that a failure elsewhere stays on record. The undo of a run
+// replaces it between its turns.
 func Replaces(u, before *model.Upgrade) bool {
+	if takesBack(u, before) {
+		return before.Turn == nil && before.Phase != model.PhaseFinished
+	}
+	if sameSchedule(u, before) && kind.Of(before).Harmless(before) {
+		return true
+	}
 	if kind.Of(u) != kind.Of(before) || !ReplacesRun(u.Archive, before) {
 		return false
 	}
@@ -84,7 +92,7 @@ func Replaces(u, before *model.Upgrade) bool {
 	}
 	verifying := !slices.ContainsFunc(before.Members, lags)
 	return !slices.ContainsFunc(before.Members, func(row model.Progress) bool {
-		unfinished := lags(row) || verifying && !row.Verified
+		unfinished := lags(row) || dispatch.LeftBehind(row) || verifying && !row.Verified
 		return unfinished && u.Member(row.ID) == nil && !slices.Contains(u.Options.Exclude, row.ID)
 	})
 }
@@ -117,18 +125,28 @@ func startHosts(e entry, c HostsStart) error {
 		if err := notePatchAttempt(e, PatchAttempt{Schedule: c.Schedule, Attempt: attempt}); err != nil {
 			return err
 		}
+		if err := notePatchStarted(e, &u, c.Closes); err != nil {
+			return err
+		}
 	}
 	for _, old := range replaced {
 		if err := dropReplaced(e, old); err != nil {
 			return err
 		}
 	}
+	if err := withholdPatch(e, &u); err != nil {
+		return err
+	}
 	return addRun(e, u, c.Note)
 }
 
 func dropReplaced(e entry, old *model.Upgrade) error {
-	if err := e.dropRun(old.ID); err != nil || old.Phase != model.PhaseFailed || kind.Of(old).Repeats(old) {
+	if err := e.dropRun(old.ID); err != nil || old.Phase == model.PhaseStaged || kind.Of(old).Repeats(old) {
 		return err
+	}
+	if old.Phase != model.PhaseFailed {
+		old.Stop = true
+		old.Final = "stopped"
 	}
 	return addToHistory(e, *old)
 }

@@ -31,8 +31,9 @@ func estateOps() map[Op]op {
 		OpHostState:    with(putPatchState, HostState{Member: "sample"}).from(IdentityLevel),
 		OpRetentionSet: with(setRetention, model.Retention{}).from(EstateLevel),
 
-		OpWithhold: with(withhold, model.Withheld{}).from(IdentityLevel),
-		OpAllow:    with(allow, model.PackageVersion{}).from(IdentityLevel),
+		OpWithhold:     with(withhold, model.Withheld{}).from(IdentityLevel),
+		OpAllow:        with(allow, Allow{}).from(IdentityLevel),
+		OpHostRepaired: with(noteRepaired, UpgradeMember{ID: "sample"}).from(IdentityLevel),
 	}
 }
 

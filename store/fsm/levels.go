@@ -68,6 +68,7 @@ type behaviour struct {
 	haltsOnRemoval  bool // a run halts if a member is removed in its turn
 	keepsPatched    bool // a completed patch or reboot keeps the row of a removed member
 	limitsObserving bool // each member has a quota for host.observe
+	blames          bool // a failed turn, a failed bake and an undo withhold versions
 	catchesUpBeside bool // see CatchesUpBeside
 }
 
@@ -86,6 +87,7 @@ func behaviourAt(level int) behaviour {
 		keepsPatched:    level >= IdentityLevel,
 		haltsOnRemoval:  level >= IdentityLevel,
 		limitsObserving: level >= IdentityLevel,
+		blames:          level >= IdentityLevel,
 		catchesUpBeside: level >= IdentityLevel,
 	}
 }
@@ -121,6 +123,14 @@ func gateEstate(set bool, field string, cluster model.Cluster) error {
 
 func (c PatchAttempt) gate(cluster model.Cluster) error {
 	return gateEstate(c.Schedule != "", "schedule", cluster)
+}
+
+func (c RunBake) gate(cluster model.Cluster) error {
+	added := c.Watch || c.Blame != nil || c.Proven != nil || c.Untried != nil || c.Bake.Wait != nil || c.Bake.Crashes != nil
+	if !added {
+		return nil
+	}
+	return op{level: IdentityLevel}.gate("a bake's wait, blame or proven versions", cluster)
 }
 
 func (c ReceiptPut) gate(cluster model.Cluster) error {

@@ -65,7 +65,13 @@ func schedulePatches(e entry, c PatchSchedule) error {
 		return err
 	case c.Schedule == nil && old == nil:
 		return ErrNotFound
-	case c.Schedule == nil:
+	}
+	if c.Schedule == nil || old != nil && !bakesAlike(old.PatchSchedule, *c.Schedule) {
+		if err := e.tx.Bucket(bucketRecords).Delete(progressKey(name)); err != nil {
+			return err
+		}
+	}
+	if c.Schedule == nil {
 		return e.drop(bucketRecords, scheduleKey(name))
 	}
 	s := model.PatchScheduleStatus{PatchSchedule: *c.Schedule, By: c.By, Since: e.at}
@@ -97,10 +103,14 @@ func nextTry(e entry, name, closes string) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	if !b.retriesPatches || !hostrun.Retriable(up) {
-		return 0, ErrConflict
+	if b.retriesPatches && hostrun.Retriable(up) {
+		return up.ScheduledTry + 1, nil
 	}
-	return up.ScheduledTry + 1, nil
+	progress, err := NewView(e.tx).ScheduleProgress(name)
+	if err != nil || progress.In(closes).GoesOn {
+		return 1, err
+	}
+	return 0, ErrConflict
 }
 
 func notePatchAttempt(e entry, c PatchAttempt) error {
@@ -116,6 +126,9 @@ func notePatchAttempt(e entry, c PatchAttempt) error {
 		if err := e.changeOutbox(nil, func(b *outbox.Box) bool { return b.Add(*n) }); err != nil {
 			return err
 		}
+	}
+	if err := noteOpening(e, c.Schedule, c.Attempt.Closes); err != nil {
+		return err
 	}
 	c.Attempt.At = e.at
 	s.Last = &c.Attempt

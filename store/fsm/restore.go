@@ -169,6 +169,9 @@ func commitRestore(e entry, c RestoreCommit) error {
 	if err := e.drop(bucketRecords, keyConverted); err != nil { // restored records may be in any format
 		return err
 	}
+	if err := carryBarred(e, r.Backup.Level, cluster.Level); err != nil {
+		return err
+	}
 	if err := feedIn(e.tx).Forget(e.index); err != nil {
 		return err
 	}

@@ -191,7 +191,7 @@ func stepTurn(e entry, c TurnStep) error {
 	if err := rememberFailed(e, c); err != nil {
 		return err
 	}
-	return changeMember(e.about(model.LineStep), c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
+	err := changeMember(e.about(model.LineStep), c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
 		if !hasTurn(u, c.Member, c.Attempt) || p.Step != c.From {
 			return ErrConflict
 		}
@@ -208,6 +208,10 @@ func stepTurn(e entry, c TurnStep) error {
 		}
 		return nil
 	})
+	if err != nil {
+		return err
+	}
+	return blameTurn(e, c)
 }
 
 // rememberFailed records the image that a member was reverted from, so that the same build is also recognized

@@ -147,7 +147,7 @@ func moveUpgrade(e entry, c UpgradeMove) error {
 		if c.To == model.PhaseFinished || c.To == model.PhaseFailed {
 			u.Ended = e.at
 		}
-		return nil
+		return notePatchPhase(e, u)
 	})
 }
 
@@ -275,6 +275,9 @@ func clearUpgrade(e entry, c UpgradeRef) error {
 		return keepAsRelease(e, u)
 	}
 	if err := endMigration(e, &u, false, "the upgrade was stopped"); err != nil {
+		return err
+	}
+	if err := notePatchStopped(e, &u); err != nil {
 		return err
 	}
 	if err := e.dropRun(u.ID); err != nil || u.Runs == 0 {

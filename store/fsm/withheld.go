@@ -1,71 +1,161 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
 // The commands that change the list of withheld versions.
 const (
 	OpWithhold Op = "hosts.withhold" // its body is a model.Withheld
-	OpAllow    Op = "hosts.allow"    // its body is a model.PackageVersion
+	OpAllow    Op = "hosts.allow"    // its body is an Allow
 )
 
-// Withheld returns the withheld versions, sorted by package.
-func (v *View) Withheld() ([]model.Withheld, error) {
-	return list[model.Withheld](v.tx, bucketWithheld)
+// Allow names the entries to remove: those of a package, that of one version, or those that a run has withheld.
+type Allow struct {
+	model.PackageVersion
+	Run string `json:"run,omitempty"`
 }
 
-// withhold adds or replaces an entry. It returns ErrInvalid if a list would exceed withheld.Limit.
+func (c Allow) describe() string {
+	if c.Run != "" {
+		return "allowed the suspects of the run " + c.Run
+	}
+	return "allowed " + c.String()
+}
+
+// Withheld returns the withheld versions, sorted by package. Below IdentityLevel they follow from the history, and are not sorted.
+func (v *View) Withheld() ([]model.Withheld, error) {
+	b, err := behaviourIn(v.tx)
+	if err != nil {
+		return nil, err
+	}
+	if b.blames {
+		return list[model.Withheld](v.tx, bucketWithheld)
+	}
+	runs, err := v.AllRuns()
+	return append([]model.Withheld{}, hostrun.BarredAtLevel9(runs)...), err
+}
+
+// withhold adds or replaces an operator's entry. It returns ErrInvalid if a list would exceed withheld.Limit.
 func withhold(e entry, c model.Withheld) error {
-	if withheld.Check(c.PackageVersion) != nil || len(c.Reason) > withheld.ReasonLimit {
+	if withheld.Check(c.PackageVersion) != nil || len(c.Reason) > withheld.ReasonLimit || c.Run != "" {
 		return ErrInvalid
 	}
-	key := []byte(c.String())
-	if recordIn(e.tx, bucketWithheld, key) == nil && !fewer(e.tx, bucketWithheld, withheld.Limit) {
+	all, err := NewView(e.tx).Withheld()
+	if err != nil {
+		return err
+	}
+	others := slices.DeleteFunc(all, func(w model.Withheld) bool { return w.Run != "" || w.String() == c.String() })
+	if len(others) >= withheld.OperatorLimit {
 		return ErrInvalid
 	}
 	runs, err := NewView(e.tx).Runs()
 	if err != nil {
 		return err
 	}
-	runs = slices.DeleteFunc(runs, func(u *model.Upgrade) bool {
-		return !hostrun.Updates(u) || u.Status() != "working" || slices.Contains(u.Withheld, c.PackageVersion)
-	})
-	if slices.ContainsFunc(runs, func(u *model.Upgrade) bool { return len(u.Withheld) >= withheld.Limit }) {
+	if slices.ContainsFunc(runs, func(u *model.Upgrade) bool { return u.Status() == "working" && len(u.Withheld) >= withheld.Limit }) {
 		return ErrInvalid
 	}
+	return addWithheld(e, []model.Withheld{c})
+}
+
+// addWithheld stores entries, and takes them out of the open patches. A failure never replaces an operator's entry.
+func addWithheld(e entry, entries []model.Withheld) error {
+	if len(entries) == 0 {
+		return nil
+	}
+	for _, one := range entries {
+		key := []byte(one.String())
+		old, known, err := get[model.Withheld](e.tx, bucketWithheld, key)
+		if err != nil {
+			return err
+		}
+		if known && old.Run == "" && one.Run != "" {
+			continue
+		}
+		one.At = e.at
+		if err := put(e.tx, bucketWithheld, key, one); err != nil {
+			return err
+		}
+	}
+	if err := trimWithheld(e); err != nil {
+		return err
+	}
+	return withholdFromRuns(e, entries)
+}
+
+// trimWithheld drops the entries of the oldest failures from a list that is too long.
+func trimWithheld(e entry) error {
+	all, err := NewView(e.tx).Withheld()
+	surplus := len(all) - withheld.Limit
+	if err != nil || surplus <= 0 {
+		return err
+	}
+	all = slices.DeleteFunc(all, func(w model.Withheld) bool { return w.Run == "" })
+	slices.SortStableFunc(all, func(a, b model.Withheld) int { return cmp.Compare(a.At, b.At) })
+	return dropWithheld(e, all[:min(surplus, len(all))])
+}
+
+func dropWithheld(e entry, entries []model.Withheld) error {
+	for _, w := range entries {
+		if err := e.tx.Bucket(bucketWithheld).Delete([]byte(w.String())); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func withholdFromRuns(e entry, entries []model.Withheld) error {
+	runs, err := NewView(e.tx).Runs()
+	if err != nil {
+		return err
+	}
 	for _, run := range runs {
-		note := c.String() + " is withheld by " + c.By + ": hosts that have not begun to install leave it out"
+		var added []model.PackageVersion
+		var names []string
+		for _, one := range entries {
+			accepted := one.Run != "" && hostrun.RetriesFailed(run.Options)
+			if !accepted && !slices.Contains(run.Withheld, one.PackageVersion) {
+				added = append(added, one.PackageVersion)
+				names = append(names, one.String())
+			}
+		}
+		if len(added) == 0 || !hostrun.Updates(run) || run.Status() != "working" {
+			continue
+		}
+		note := "withheld by " + entries[0].By + ", also from the hosts that have not begun to install: " + natural.List(names, hostrun.Few)
 		err := changeUpgrade(e, run.ID, note, func(u *model.Upgrade) error {
-			u.Withheld = append(slices.Clip(u.Withheld), c.PackageVersion)
+			u.Withheld = slices.Concat(u.Withheld, added)
 			return nil
 		})
 		if err != nil {
 			return err
 		}
 	}
-	c.At = e.at
-	return put(e.tx, bucketWithheld, key, c)
+	return nil
 }
 
-// allow removes the entries of a package, or only that of one version. It returns ErrNotFound if there is none.
-func allow(e entry, c model.PackageVersion) error {
+// allow returns ErrNotFound if c names no entry.
+func allow(e entry, c Allow) error {
 	all, err := NewView(e.tx).Withheld()
 	if err != nil {
 		return err
 	}
-	all = slices.DeleteFunc(all, func(w model.Withheld) bool { return w.Package != c.Package || !withheld.Covers(c, w.Version) })
+	all = slices.DeleteFunc(all, func(w model.Withheld) bool {
+		if c.Run != "" {
+			return w.Run != c.Run
+		}
+		named := w.Package == c.Package || w.Source != "" && w.Source == c.Source
+		return !named || !withheld.Covers(c.PackageVersion, w.Version)
+	})
 	if len(all) == 0 {
 		return ErrNotFound
 	}
-	for _, w := range all {
-		if err := e.tx.Bucket(bucketWithheld).Delete([]byte(w.String())); err != nil {
-			return err
-		}
-	}
-	return nil
+	return dropWithheld(e, all)
 }

@@ -46,7 +46,7 @@ func scenarioHosts(level int) []fsm.Command {
 		fsm.New(fsm.OpUpgradeSkip, fsm.UpgradeMember{ID: reboot, Member: "n2"}),
 		scenarioMove(reboot, model.PhaseRolling, model.PhaseVerifying), scenarioMove(reboot, model.PhaseVerifying, model.PhaseFinished),
 		fsm.New(fsm.OpUpgradeComplete, fsm.UpgradeComplete{ID: reboot, Note: "completed"}),
-	}, scenarioEstate(level))
+	}, scenarioEstate(level), scenarioBlame(level))
 }
 
 // scenarioEstate plays a patch whose first host bakes, and a maintenance beside it. The patch is then stopped.
@@ -81,4 +81,24 @@ func scenarioWithhold(level int) []fsm.Command {
 	}
 	drill := model.PackageVersion{Package: "drill", Version: "2"}
 	return []fsm.Command{fsm.New(fsm.OpWithhold, model.Withheld{PackageVersion: drill}), fsm.New(fsm.OpAllow, drill)}
+}
+
+// scenarioBlame plays a patch whose failed turn withholds its update, and the repair of that host.
+func scenarioBlame(level int) []fsm.Command {
+	if level < fsm.IdentityLevel {
+		return nil
+	}
+	const id = "blame"
+	work := model.HostWork{Packages: []model.PackageChange{{Name: "drill", From: "1", To: "2"}}}
+	patch := model.Upgrade{ID: id, Archive: model.Archive{Digest: id, Hosts: &model.HostRun{Patch: true}}, Phase: model.PhaseStaged,
+		Members: []model.Progress{{ID: "n1", Step: model.StepWaiting, Host: &work}}}
+	return slices.Concat([]fsm.Command{
+		fsm.New(fsm.OpHostsStart, fsm.HostsStart{Upgrade: patch, Note: "started"}),
+		scenarioMove(id, model.PhaseChecking, model.PhaseRolling),
+	}, scenarioTurn(id, "n1", 1, fsm.OpTurnGrant, model.StepFailed), []fsm.Command{
+		scenarioMove(id, model.PhaseRolling, model.PhaseFailed),
+		fsm.New(fsm.OpHostRepaired, fsm.UpgradeMember{ID: id, Member: "n1", Note: "repaired"}),
+		fsm.New(fsm.OpAllow, fsm.Allow{Run: id}),
+		fsm.New(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: id}),
+	})
 }

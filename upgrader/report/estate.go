@@ -87,6 +87,9 @@ func bakeWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
 	w.What = fmt.Sprintf("%s to bake for %s", rollout.Names(first, p.Shown()), rollout.Span(whole))
 	switch {
 	case up.Bake == nil:
+	case up.Bake.Wait != nil:
+		w.What += ", of which " + rollout.Span(up.Bake.Passed.Round(time.Second)) + " have passed; the clock stands"
+		w.Why = up.Bake.Wait.Why
 	case up.Bake.Passed < whole:
 		w.Until = stampOf(timetext.Stored(up.Bake.At).Add(whole - up.Bake.Passed))
 		w.Then = "the other hosts follow"

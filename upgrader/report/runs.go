@@ -39,7 +39,7 @@ func runOf(up *model.Upgrade, members map[string]model.Member) model.Run {
 		By: up.By, Starts: up.Runs, Started: up.Started, Ended: up.Ended, Selection: selectionOf(up.Options)}
 	unfinished := map[string]bool{} // a host has one row for each service
 	for _, row := range up.Members {
-		unfinished[row.ID] = unfinished[row.ID] || !rollout.Finished(row)
+		unfinished[row.ID] = unfinished[row.ID] || !rollout.Finished(row) || dispatch.LeftBehind(row)
 	}
 	for id, left := range unfinished {
 		r.Hosts = append(r.Hosts, cmp.Or(members[id].Name, id))

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
@@ -55,7 +56,10 @@ func (v Situation) moveTo(to model.Phase, final, note string) Action {
 // endRun finishes the upgrade after verification or migration, and fails it in any other case.
 func endRun(v Situation) Action {
 	to, final := model.PhaseFailed, v.failure()
-	if v.U.Phase == model.PhaseMigrating || v.U.Phase == model.PhaseVerifying && allVerified(v) {
+	switch succeeded := v.U.Phase == model.PhaseMigrating || v.U.Phase == model.PhaseVerifying && allVerified(v); {
+	case succeeded && v.any(dispatch.LeftBehind):
+		final += "; the other hosts are done"
+	case succeeded:
 		to, final = model.PhaseFinished, v.kind().Finished(v.U, v.Members, append(v.leftOut(), Unadopted(v.U)...))
 	}
 	return v.moveTo(to, final, string(to)+": "+final)
@@ -91,7 +95,7 @@ func (v Situation) failure() string {
 			if text := v.name(p.ID) + ": " + p.Reason; !slices.Contains(why, text) { // skip duplicates: the canary test may have reported the same reason
 				why = append(why, text)
 			}
-		case v.U.Phase == model.PhaseChecking && len(p.Findings) > 0:
+		case v.U.Phase == model.PhaseChecking && len(p.Findings) > 0, dispatch.LeftBehind(p):
 			if names := v.sharingFindings(p); names != "" {
 				why = append(why, names+": "+strings.Join(p.Findings, ", "))
 			}

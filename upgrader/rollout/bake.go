@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"cmp"
+	"fmt"
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
@@ -27,17 +28,27 @@ func recordBake(v Situation) Action {
 	c := fsm.RunBake{ID: v.U.ID, Run: v.U.Runs, Bake: model.Bake{Passed: min(v.Baked, whole)}}
 	if v.U.Bake == nil {
 		c.Note = "the first hosts are done, and bake for " + Span(whole)
+	} else {
+		c.Bake.Crashes = v.U.Bake.Crashes
 	}
 	return Action{Op: fsm.OpRunBake, Body: c}
 }
 
-// Baked is like Soaked for the bake of a run's first hosts.
+// Baked is like Soaked for the bake of a run's first hosts. It counts only the time in which they are healthy.
 func Baked(c *Clock, up *model.Upgrade, now time.Time) time.Duration {
 	if !dispatch.Baking(up) {
 		*c = Clock{}
 		return 0
 	}
-	return c.Passed(model.Wait{For: up.RunID(), Passed: cmp.Or(up.Bake, &model.Bake{}).Passed}, up.RunID(), now)
+	bake := cmp.Or(up.Bake, &model.Bake{})
+	key := fmt.Sprint(up.RunID(), bake.Crashes)
+	if c.stands {
+		c.since = now
+	}
+	c.base = c.Passed(model.Wait{For: key, Passed: bake.Passed}, key, now)
+	c.since = now
+	c.stands = bake.Wait != nil
+	return c.base
 }
 
 // sickFirstHost describes a first host that reports an unhealthy service after the bake, or returns "".

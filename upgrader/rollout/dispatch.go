@@ -9,6 +9,8 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/text/timetext"
+	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -132,14 +134,27 @@ func noteHold(v Situation) Action {
 	return Action{}
 }
 
-func heldTooLong(v Situation) bool { return v.turn == nil && v.stuck() && v.turnFree() }
+func heldTooLong(v Situation) bool {
+	return v.turn == nil && !v.Yields && v.turnFree() && v.Waited >= holdLimit(v.U)
+}
+
+// holdLimit returns how long a run waits while all of its remaining hosts are held up. A scheduled one waits for at most a
+// quarter of its window, because the other hosts need the rest for their next patch.
+func holdLimit(u *model.Upgrade) time.Duration {
+	w, err := window.Parse(u.Options.Window)
+	if err != nil || u.ScheduledTry == 0 {
+		return Limit(u)
+	}
+	opens := w.Next(w.Until(w.Next(timetext.Stored(u.Started))))
+	return min(Limit(u), w.Until(opens).Sub(opens)/4)
+}
 
 func failHeld(v Situation) Action {
 	var ids []string
 	for _, row := range v.hostsToGo() {
 		ids = append(ids, row.ID)
 	}
-	final := fmt.Sprintf("%s had no turn, because no host could begin within %s", Names(ids, v.Members), Span(Limit(v.U)))
+	final := fmt.Sprintf("%s had no turn, because no host could begin within %s", Names(ids, v.Members), Span(holdLimit(v.U)))
 	if held := HeldUp(v.U, v.Members); held != "" {
 		final += ": " + held
 	}

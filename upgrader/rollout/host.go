@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/internal/service/manifest"
@@ -61,8 +62,20 @@ func hostIdle(v Situation) bool {
 }
 
 func skipIdleHost(v Situation) Action {
-	id := v.idleHost().ID
-	return Action{Op: fsm.OpUpgradeSkip, Body: fsm.UpgradeMember{ID: v.U.ID, Member: id, Note: v.name(id) + ": skipped, it has nothing to do"}}
+	row := *v.idleHost()
+	why := "it has nothing to do"
+	if dispatch.LeftBehind(row) {
+		why = "it has failed its checks"
+	}
+	return Action{Op: fsm.OpUpgradeSkip, Body: fsm.UpgradeMember{ID: v.U.ID, Member: row.ID, Note: v.name(row.ID) + ": skipped, " + why}}
+}
+
+// goesOnWithout reports whether the run can leave a host behind: it needs another host, and one of its first hosts.
+func (v Situation) goesOnWithout(row model.Progress) bool {
+	if !dispatch.LeftBehind(row) || v.all(dispatch.LeftBehind) {
+		return false
+	}
+	return len(v.U.Options.First) == 0 || len(dispatch.FirstHosts(v.U)) > 0
 }
 
 // windowClosed reports whether a host would begin its turn outside the window. That can happen after a long

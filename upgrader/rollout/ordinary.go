@@ -103,9 +103,9 @@ func trialRunPending(v Situation) bool {
 // run, even if it has work of its own pending.
 func leaderTimedOut(v Situation) bool { return v.Leading && overdue(v) }
 
-// allChecked reports whether every trial run has passed.
+// allChecked reports whether every trial run has ended, and none keeps the run from going on.
 func allChecked(v Situation) bool {
-	return v.all(func(p model.Progress) bool { return p.Checked == v.U.Runs && len(p.Findings) == 0 })
+	return v.all(func(p model.Progress) bool { return p.Checked == v.U.Runs }) && !checksFailed(v)
 }
 
 // canaryPending reports whether the canary test is due. Before a second member restarts, the first must show

@@ -144,7 +144,8 @@ func rollbackMayBegin(v Situation) bool {
 // is reported at once.
 func checksFailed(v Situation) bool {
 	checked := func(p model.Progress) bool { return p.Checked == v.U.Runs }
-	return v.all(checked) && v.any(func(p model.Progress) bool { return checked(p) && len(p.Findings) > 0 })
+	refuses := func(p model.Progress) bool { return len(p.Findings) > 0 && !v.goesOnWithout(p) }
+	return v.all(checked) && v.any(refuses)
 }
 
 // rolloutFailed reports whether the rollout has failed: a member failed or was reverted, the canary test

@@ -133,6 +133,8 @@ type Clock struct {
 	since time.Time
 	base  time.Duration
 	Told  time.Duration
+
+	stands bool // see Baked
 }
 
 // Passed returns the duration of the wait with the given key. A new key restarts the clock.

@@ -71,6 +71,7 @@ func refuseBeside(p ledger.Picture, up, old *model.Upgrade) error {
 	switch {
 	case p.Cluster.Level < fsm.EstateLevel, kind.Of(old).MovesCluster && old.Runs > 0:
 		bars = true
+	case kind.Of(old).Harmless(old):
 	case sameWork && old.Status() == "working" && len(differingOptions(up.Options, old.Options)) == 0:
 		bars = true
 	case up.Options.Beside():

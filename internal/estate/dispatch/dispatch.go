@@ -79,3 +79,13 @@ func HadTurn(up *model.Upgrade) bool {
 		return row.Claimed != "" || row.Before > 0 || row.Step == model.StepFailed && row.Attempt > 0
 	})
 }
+
+// LeftBehind reports whether a run goes on without a host that has failed its checks.
+func LeftBehind(row model.Progress) bool { return row.Host != nil && row.Host.LeftBehind }
+
+// FirstHosts returns the rows of the first hosts that take part.
+func FirstHosts(up *model.Upgrade) []model.Progress {
+	return slices.DeleteFunc(slices.Clone(up.Members), func(row model.Progress) bool {
+		return !slices.Contains(up.Options.First, row.ID) || LeftBehind(row)
+	})
+}

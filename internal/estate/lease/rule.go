@@ -80,7 +80,7 @@ func (r Rule) absences() map[string]absence {
 			continue
 		}
 		for _, row := range up.Members {
-			if row.Step == model.StepFailed && !kind.Of(up).Recovered(row) {
+			if kind.Of(up).LeftIll(row) {
 				why := fmt.Sprintf("%s has failed in %s: repair it, and repeat that run or end it with `theseus run stop %s`",
 					r.name(row.ID), kind.Of(up).Name(up.Archive), up.ID)
 				all[row.ID] = absence{host: row.ID, Hold: Hold{Why: why}}

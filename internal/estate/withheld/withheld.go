@@ -9,10 +9,11 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Limit is the length of the list, and ReasonLimit that of a reason in bytes.
+// The bounds of the list.
 const (
-	Limit       = 256
-	ReasonLimit = 200
+	Limit         = 1024 // entries; beyond it, those of the oldest failures are dropped
+	OperatorLimit = 256  // entries from `theseus host withhold`
+	ReasonLimit   = 200  // bytes
 )
 
 // The names and versions of debs and rpms. A version holds no "=", so model.PackageVersion.String is unique.
@@ -73,4 +74,36 @@ func Among(changes []model.PackageChange, list []model.PackageVersion, sources m
 		}
 	}
 	return names
+}
+
+// Matches reports whether an entry withholds one of the changes.
+func Matches(entry model.PackageVersion, changes []model.PackageChange, sources map[string]string) bool {
+	return len(Among(changes, []model.PackageVersion{entry}, sources)) > 0
+}
+
+// Of returns the entries that withhold some changes: one for each source.
+func Of(changes []model.PackageChange, sources map[string]string) (list []model.PackageVersion) {
+	seen := map[string]bool{}
+	for _, one := range changes {
+		name, _, _ := strings.Cut(one.Name, ":")
+		entry := model.PackageVersion{Package: name, Version: one.To, Source: cmp.Or(sources[one.Name], sources[name], name)}
+		if !validVersion.MatchString(one.To) { // some rpms have such versions
+			entry.Version = ""
+		}
+		removal := strings.HasPrefix(one.To, "(")
+		if !removal && !seen[entry.Source] && Check(entry) == nil {
+			seen[entry.Source] = true
+			list = append(list, entry)
+		}
+	}
+	return list
+}
+
+// Reason shortens a text to ReasonLimit.
+func Reason(text string) string {
+	text = strings.Join(strings.Fields(text), " ")
+	if len(text) <= ReasonLimit {
+		return text
+	}
+	return strings.ToValidUTF8(text[:ReasonLimit-len("...")], "") + "..."
 }

@@ -17,8 +17,8 @@ func (l Local) Withhold(ctx context.Context, run string, list []model.PackageVer
 	if _, err := l.hostConfig(); err != nil {
 		return err
 	}
-	if len(list) > withheld.Limit {
-		return host.Refused("a host withholds at most %d versions", withheld.Limit)
+	if most := 2 * withheld.Limit; len(list) > most { // a search or a catch-up adds the updates that it does not want
+		return host.Refused("a host withholds at most %d versions", most)
 	}
 	for _, one := range list {
 		if err := withheld.Check(one); err != nil {

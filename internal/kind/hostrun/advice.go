@@ -17,6 +17,9 @@ func (k answers) Failed(up *model.Upgrade, subject, because, why string) string 
 			text += "; the hosts before it keep their updates"
 		}
 	}
+	if names := withheldNames(up); names != "" {
+		text += "; withheld: " + names
+	}
 	if up.ScheduledTry > 0 && Retriable(up) {
 		text += "; no host had a turn, and the schedule tries again while its window is open"
 	}
@@ -29,10 +32,29 @@ func (k answers) Advice(up *model.Upgrade, members map[string]model.Member) (fir
 		first = append(first, repairChoice(up, names))
 	}
 	_, start = k.Basic.Advice(up, members)
-	if slices.ContainsFunc(up.Members, TakenBack) {
-		start = "try again once the bad package has a newer version; if you have withheld it, add --ignore " + FindingFailedUpdate
+	if names := withheldNames(up); names != "" {
+		start = "install the other updates, without " + names
 	}
 	return first, start
+}
+
+// withheldNames names the versions that were withheld during a run, as by its failure.
+func withheldNames(up *model.Upgrade) string {
+	var names []string
+	for _, one := range up.Withheld {
+		names = append(names, one.String())
+	}
+	return natural.List(names, Few)
+}
+
+// UndoWouldHelp reports whether a failed host has updates of a patch whose undo is possible, and was not tried.
+func UndoWouldHelp(up *model.Upgrade, row model.Progress) bool {
+	w := row.Host
+	if !Updates(up) || w == nil || w.Undo == nil || w.Undo.Result != "" || w.Stage != "" {
+		return false
+	}
+	fromEarlierRun := up.Archive.Hosts.Continues != "" && w.Blame != nil && len(w.Blame.Packages) > 0
+	return fromEarlierRun || w.After != (model.Boot{}) && len(Undoable(*w)) > 0
 }
 
 func hostsThat(fit func(model.Progress) bool, up *model.Upgrade, members map[string]model.Member) string {
@@ -46,7 +68,8 @@ func hostsThat(fit func(model.Progress) bool, up *model.Upgrade, members map[str
 }
 
 func failedAfterUpdates(r model.Progress) bool {
-	return r.Step == model.StepFailed && r.Host != nil && r.Host.After != (model.Boot{}) && len(r.Host.Packages) > 0 && !TakenBack(r)
+	w := r.Host
+	return r.Step == model.StepFailed && w != nil && w.After != (model.Boot{}) && len(w.Packages) > 0 && !w.Repaired && !TakenBack(r)
 }
 
 // undoChoices returns the choices after a failed patch that concern its undo.
@@ -55,34 +78,30 @@ func undoChoices(up *model.Upgrade, members map[string]model.Member) (choices []
 		return nil
 	}
 	if Undone(up) {
-		choices = append(choices, "wait for newer versions, which a schedule installs by itself; the turn of "+
+		choices = append(choices, "do nothing: later patches leave the suspects out, and install their fixes; the turn of "+
 			hostsThat(TakenBack, up, members)+" was undone, and needs no repair")
 	}
 	var patched []string
-	var options string
 	for _, r := range up.Members {
 		if r.Withdrawn {
 			continue
 		}
-		if w := r.Host; w != nil && w.Undo != nil && w.After != (model.Boot{}) && len(Undoable(*w)) > len(w.Undo.Reverted) {
+		if w := r.Host; r.Step == model.StepFailed && UndoWouldHelp(up, r) || keepsUndoable(w) {
 			patched = append(patched, members[r.ID].Name)
 		}
-		if w := r.Host; r.Step == model.StepFailed && w != nil && w.Undo != nil && len(w.Packages) == 0 {
+		if w := r.Host; r.Step == model.StepFailed && w != nil && w.Undo != nil && len(w.Packages) == 0 && !UndoWouldHelp(up, r) {
 			choices = append(choices, "theseus host undo --on "+members[r.ID].Name+" --ignore "+model.IgnoreUnhealthy+
 				": take its previous patch back, if the restart has shown a fault of that")
 		}
-		if failedAfterUpdates(r) {
-			options = " --ignore " + model.IgnoreUnhealthy
-		}
-	}
-	effect := ": reinstall the old versions there"
-	if options != "" && up.Options.Beside() { // the failed host counts against its cluster while the run is open
-		effect += ", after `theseus run stop " + target.Short(up.ID) + "`"
 	}
 	if len(patched) > 0 {
-		choices = append(choices, "theseus host undo --on "+strings.Join(natural.Sorted(patched), ",")+options+effect)
+		choices = append(choices, "theseus run undo "+target.Short(up.ID)+": reinstall the old versions on "+natural.List(natural.Sorted(patched), 10))
 	}
 	return choices
+}
+
+func keepsUndoable(w *model.HostWork) bool {
+	return w != nil && w.Undo != nil && w.After != (model.Boot{}) && len(Undoable(*w)) > len(w.Undo.Reverted)
 }
 
 // repairChoice returns the advice about hosts that have failed with their packages installed.
@@ -91,6 +110,5 @@ func repairChoice(up *model.Upgrade, names string) string {
 		return "first repair " + names + ", unless its service only lacks a quorum because its peers are down: " +
 			"then continue, so that the next host gets its old versions too"
 	}
-	return "first repair " + names + "; if an update is at fault, keep it out with `theseus host withhold`; " +
-		"otherwise the next run installs it on the next host"
+	return "first repair " + names + "; later patches leave out the suspects, which `theseus host withhold` lists"
 }

@@ -37,7 +37,6 @@ type answers struct{ spec.Basic }
 func (answers) Variant(a model.Archive) string    { return a.Hosts.Noun() }
 func (answers) StoresFile(a model.Archive) bool   { return a.Hosts.Offline }
 func (answers) Only(a model.Archive) []string     { return a.Hosts.Only }
-func (answers) Work(a model.Archive) string       { return fmt.Sprintf("hosts %+v", *a.Hosts) }
 func (answers) Idle(row model.Progress) bool      { return row.Host != nil && row.Host.Empty() }
 func (answers) Recovered(row model.Progress) bool { return TakenBack(row) }
 
@@ -60,4 +59,11 @@ func (answers) Carried(w model.HostWork) model.HostWork {
 		}
 	}
 	return w
+}
+
+// Work does not depend on who has started a run.
+func (answers) Work(a model.Archive) string {
+	order := *a.Hosts
+	order.Scheduled, order.Continues = nil, ""
+	return fmt.Sprintf("hosts %+v", order)
 }

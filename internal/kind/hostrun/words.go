@@ -14,6 +14,9 @@ import (
 
 // Describe says in a few words what a host has to do, or has done.
 func Describe(w model.HostWork) string {
+	if w.LeftBehind {
+		return "cannot be patched"
+	}
 	var parts []string
 	if len(w.Packages) > 0 {
 		parts = append(parts, model.Counted(len(w.Packages), "package"))

@@ -1,7 +1,11 @@
 // Package spec has the types that describe a kind of run. Package kind picks the kind of a record.
 package spec
 
-import "github.com/theseusd/theseus/model"
+import (
+	"slices"
+
+	"github.com/theseusd/theseus/model"
+)
 
 // Kind describes a kind of run to the decision tables, the reports and the state machine.
 type Kind struct {
@@ -48,4 +52,15 @@ type Traits struct {
 	TakesHost bool
 	// Supersedes is set if a new run takes the place of a failed or a staged run of its kind.
 	Supersedes bool
+}
+
+// LeftIll reports whether a host has failed, and is not known to be healthy again.
+func (k Kind) LeftIll(row model.Progress) bool {
+	repaired := row.Host != nil && row.Host.Repaired
+	return row.Step == model.StepFailed && !repaired && !k.Recovered(row)
+}
+
+// Harmless reports whether a run has failed, and need hold up no other: it has left no host ill, and no work half done.
+func (k Kind) Harmless(up *model.Upgrade) bool {
+	return k.Supersedes && up.Phase == model.PhaseFailed && !slices.ContainsFunc(up.Members, k.LeftIll)
 }

@@ -74,6 +74,9 @@ func (a *Agent) WatchHost(ctx context.Context) error {
 	tasks.Go(func() error {
 		return jobs.Poll(ctx, e.Poll, e.Log, "start the services that were stopped for the work on this host", tidy)
 	})
+	tasks.Go(func() error {
+		return jobs.Poll(ctx, patching.RepairPolls*e.Poll, e.Log, "check whether this host is healthy again", a.Patching.ReportRepair)
+	})
 	tasks.Go(func() error { return a.Inventory.WatchStatus(ctx) })
 	return tasks.Wait()
 }

@@ -91,7 +91,9 @@ func state(p ledger.Picture, id string, now time.Time) string {
 		return kind.Of(up).Step(up, row, spec.Unit{}) + " (" + rollout.Span(max(0, now.Sub(since)).Round(time.Second)) + ")"
 	case row.Step == model.StepFailed && hostrun.TakenBack(row):
 		return "undone: see `theseus run why " + target.Short(up.ID) + "`"
-	case row.Step == model.StepFailed:
+	case row.Step == model.StepFailed && !hostrun.Kind.LeftIll(row):
+		return "failed, and healthy again: see `theseus run why " + target.Short(up.ID) + "`"
+	case row.Step == model.StepFailed, dispatch.LeftBehind(row):
 		return "failed: see `theseus run why " + target.Short(up.ID) + "`"
 	case rollout.Finished(row) && dispatch.Baking(up) && slices.Contains(up.Options.First, id):
 		return "bakes"
@@ -126,7 +128,7 @@ func runOf(p ledger.Picture, id string) (found *model.Upgrade) {
 		case !kind.Of(up).TakesHost || up.Phase == model.PhaseFinished || up.Member(id) == nil:
 		case up.TurnOf(id) != nil:
 			return up
-		case found == nil || up.Member(id).Step == model.StepFailed && !hostrun.TakenBack(*up.Member(id)):
+		case found == nil || hostrun.Kind.LeftIll(*up.Member(id)):
 			found = up
 		}
 	}

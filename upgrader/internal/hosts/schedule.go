@@ -3,25 +3,18 @@ package hosts
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/estate/label"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
-	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/start"
 )
 
 var errNoSchedule = model.Problemf(model.NotFound, "there is no patch schedule: set one with `theseus host schedule \"Sun 02:00-05:00\"`").About("hosts", "schedule")
@@ -65,8 +58,12 @@ func (s *Service) Schedules() ([]model.PatchScheduleStatus, error) {
 		if err != nil {
 			return nil, err
 		}
+		progress, err := s.progressOf(status.Name)
+		if err != nil {
+			return nil, err
+		}
 		all[i].Waits = describeEarlier(earlierPatch(p, status))
-		all[i].Next = stamp(nextAttempt(p, status, w, time.Now()))
+		all[i].Next = stamp(nextAttempt(p, status, progress, w, time.Now()))
 	}
 	return all, nil
 }
@@ -78,7 +75,7 @@ func describeEarlier(up *model.Upgrade) string {
 	case up == nil:
 		return ""
 	case up.Phase == model.PhaseFailed:
-		state = "has failed, and needs an operator"
+		state = "has left a host unhealthy, and needs an operator"
 	case up.Paused != nil:
 		state = "is paused"
 	case dispatch.Baking(up):
@@ -99,6 +96,10 @@ func (s *Service) readSchedules() (all []model.PatchScheduleStatus, err error) {
 	return all, err
 }
 
+func (s *Service) progressOf(schedule string) (fsm.ScheduleProgress, error) {
+	return fsm.Read(s.Records, func(v *fsm.View) (fsm.ScheduleProgress, error) { return v.ScheduleProgress(schedule) })
+}
+
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // served reports whether a patch has already started in the opening around now. An opening is known by its end.
@@ -107,9 +108,9 @@ func served(status model.PatchScheduleStatus, w window.Window, now time.Time) bo
 }
 
 // nextAttempt returns when the schedule may next start a patch.
-func nextAttempt(p ledger.Picture, status model.PatchScheduleStatus, w window.Window, now time.Time) time.Time {
+func nextAttempt(p ledger.Picture, status model.PatchScheduleStatus, progress fsm.ScheduleProgress, w window.Window, now time.Time) time.Time {
 	open := w.Next(now)
-	if !served(status, w, open) {
+	if !served(status, w, open) || progress.In(status.Last.Closes).GoesOn {
 		return open
 	}
 	up := p.ByID(status.Last.Upgrade)
@@ -168,119 +169,4 @@ func (s *Service) RemoveNamedSchedule(ctx context.Context, name, by string) erro
 		return err
 	}
 	return s.ledger().Propose(ctx, fsm.OpPatchSchedule, fsm.PatchSchedule{Remove: name, By: by})
-}
-
-const (
-	schedulePoll = 2 * time.Second
-	refusalPause = time.Minute // before a refused patch is tried again
-
-	// The pause after a patch that has failed before any turn grows by retryStep, up to retryLimit.
-	retryStep  = 30 * time.Second
-	retryLimit = 10 * time.Minute
-)
-
-// RunSchedule starts one patch in each opening of each schedule's window while this member leads, until ctx is done.
-func (s *Service) RunSchedule(ctx context.Context) error {
-	refused := map[string]time.Time{} // by name
-	return jobs.Poll(ctx, schedulePoll, s.Log, "could not start a scheduled patch", func(ctx context.Context) error {
-		all, failed := s.readSchedules()
-		for _, status := range all {
-			if !s.Cluster.Leading() || time.Since(refused[status.Name]) < refusalPause {
-				continue
-			}
-			wasRefused, err := s.startDue(ctx, status, time.Now())
-			if wasRefused {
-				refused[status.Name] = time.Now()
-			}
-			failed = errors.Join(failed, err)
-		}
-		return failed
-	})
-}
-
-// startDue starts a schedule's patch if its window is open, or records why it cannot.
-func (s *Service) startDue(ctx context.Context, status model.PatchScheduleStatus, now time.Time) (refused bool, err error) {
-	w, err := window.Parse(status.Window)
-	if err != nil || !w.Open(now) {
-		return false, err
-	}
-	p, err := s.look()
-	if err != nil || nextAttempt(p, status, w, now).After(now) {
-		return false, err
-	}
-	if err := s.Cluster.ReadIndex(ctx); err != nil {
-		return false, err
-	}
-	if p, err = s.look(); err != nil {
-		return false, err
-	}
-	attempt := model.PatchAttempt{Closes: stamp(w.Until(now))}
-	if served(status, w, now) {
-		attempt.Upgrade = status.Last.Upgrade // a refused retry must not make the opening look unused
-	}
-	switch up := earlierPatch(p, status); {
-	case up == nil:
-		err = s.startScheduled(ctx, status, attempt.Closes)
-	case up.Phase == model.PhaseFailed: // a new patch would skip the failed host, and install the same updates on the next one
-		err = model.Problemf(model.Conflict, "%s has failed, and an operator must look at it: see `theseus run why %s`, "+
-			"then repeat it or end it with `theseus run stop %[2]s`", kind.Of(up).Name(up.Archive), target.Short(up.ID))
-	case up.Paused != nil || up.Stop:
-		err = start.RefuseUnlessIdle(ledger.Picture{Upgrade: up})
-	case len(up.Options.First) > 0:
-		return false, nil // once its last hosts are done, the first hosts get the next patch in the same opening
-	default:
-		attempt.Upgrade = up.ID // it counts as this opening's patch
-		c := fsm.PatchAttempt{Schedule: status.Name, Attempt: attempt}
-		return false, ledger.IgnoreConflict(s.ledger().Propose(ctx, fsm.OpPatchAttempt, c))
-	}
-	if problem := model.KindOf(err); problem != model.Conflict && problem != model.Refused {
-		return false, err
-	}
-	attempt.Refusal = ledger.Brief(err)
-	return true, s.recordRefusal(ctx, p, status, attempt)
-}
-
-// earlierPatch returns the run that keeps a schedule from starting a patch, or nil. That is one which has failed after
-// a turn or is paused, and has hosts of the schedule left; or else a running patch with the schedule's hosts and updates.
-func earlierPatch(p ledger.Picture, status model.PatchScheduleStatus) (running *model.Upgrade) {
-	options := cmp.Or(status.Options, &model.PatchOptions{})
-	var selection model.Options
-	if options.On != "" {
-		selection.On, _ = label.Select(options.On, p.Members, p.Labels) // the start reports the error
-	}
-	waits := func(row model.Progress) bool { return row.Step == model.StepWaiting }
-	left := func(row model.Progress) bool { return selection.Selects(row.ID) && !row.Verified }
-	for _, up := range p.Runs() {
-		if !hostrun.Is(up) || !slices.ContainsFunc(up.Members, left) {
-			continue
-		}
-		heldUp := kind.Dispatched(up) && !dispatch.Halted(up) && slices.ContainsFunc(up.Members, waits) // no fault of the patch
-		// After an undo, failed-update keeps the bad versions out.
-		needsOperator := dispatch.HadTurn(up) && !heldUp && !hostrun.Undone(up)
-		if up.Phase == model.PhaseFailed && needsOperator || up.Status() == "working" && up.Paused != nil {
-			return up
-		}
-		order, more := up.Archive.Hosts, up.Options.More
-		covers := order.Patch && !order.Undo && (status.Security || !order.Security) &&
-			(up.Options.Window == "" || up.Options.Window == status.Window)
-		if up.Status() == "working" && covers && more[model.OptionOn] == options.On && more[model.OptionFirst] == options.First {
-			running = up
-		}
-	}
-	return running
-}
-
-// recordRefusal records why the scheduled patch could not start. It sends at most one notification per
-// opening of the window.
-func (s *Service) recordRefusal(ctx context.Context, p ledger.Picture, status model.PatchScheduleStatus, attempt model.PatchAttempt) error {
-	c := fsm.PatchAttempt{Schedule: status.Name, Attempt: attempt}
-	switch last := status.Last; {
-	case last == nil || last.Closes != attempt.Closes:
-		id := sha256.Sum256([]byte(p.Cluster.ID + model.NoticePatchRefused + attempt.Closes + status.Name))
-		c.Notice = &model.Notice{ID: "msg_" + hex.EncodeToString(id[:12]), Type: model.NoticePatchRefused, About: model.NoticeData{Cluster: p.Cluster.ID, Reason: attempt.Refusal},
-			Text: strings.TrimSpace("the scheduled patch "+status.Name) + " could not start, and is tried again until " + attempt.Closes + ": " + attempt.Refusal}
-	case last.Refusal == attempt.Refusal:
-		return nil
-	}
-	return ledger.IgnoreConflict(s.ledger().Propose(ctx, fsm.OpPatchAttempt, c))
 }

@@ -2,7 +2,6 @@ package hosts
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"regexp"
 	"slices"
@@ -10,7 +9,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/label"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -30,16 +28,6 @@ func scheduledRun(schedule model.PatchSchedule) (model.HostRun, start.Request, e
 	o, err := start.Parse(body, time.Now())
 	o.Options.Window = schedule.Window
 	return order, o, err
-}
-
-func (s *Service) startScheduled(ctx context.Context, status model.PatchScheduleStatus, closes string) error {
-	order, o, err := scheduledRun(status.PatchSchedule)
-	if err != nil {
-		return model.Problemf(model.Refused, "%v: set the schedule again", err)
-	}
-	by := hostrun.ScheduledBy(status.Name, status.By)
-	_, err = s.start(ctx, order, o, by, fsm.HostsStart{Schedule: status.Name, Closes: closes})
-	return err
 }
 
 var scheduleName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$`)

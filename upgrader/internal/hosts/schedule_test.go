@@ -12,7 +12,6 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/start"
 )
 
 // withSchedule runs a test on a cluster that patches itself each night.
@@ -123,11 +122,9 @@ func TestSchedule_AfterFailedPatch(t *testing.T) {
 		}
 		c.wantMessages(1, "an operator must look at it")
 
-		p := c.picture()
-		c.must(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: second, Members: start.Rows(p, p.Upgrade, nil)})
-		c.move(model.PhaseFailed)
-		if c.poll(4, 2) != second {
-			t.Error("a second start that fails in its checks hides the failure on a host")
+		c.must(fsm.OpHostRepaired, fsm.UpgradeMember{ID: second, Member: "1"})
+		if c.poll(3, 3) == second {
+			t.Error("a failed patch blocks the schedule although its host is healthy again")
 		}
 	})
 }
@@ -151,7 +148,7 @@ func TestSchedule_Options(t *testing.T) {
 		up := c.picture().Upgrade
 		want := model.Options{Deadline: 2 * time.Hour, Await: time.Minute, HoldAfter: 1, Window: "02:00-05:00 UTC",
 			Exclude: []string{"3"}, Ignore: []string{"quorum"}, More: map[string]string{model.OptionHealthWait: "9s"}}
-		order := model.HostRun{Patch: true, RestartOthers: true, Reboot: model.RebootNever}
+		order := model.HostRun{Patch: true, RestartOthers: true, Reboot: model.RebootNever, Scheduled: &model.ScheduledPatch{Purpose: model.PatchRegular}}
 		if diff := cmp.Diff(want, up.Options) + cmp.Diff(order, *up.Archive.Hosts); diff != "" {
 			t.Error(diff)
 		}
@@ -221,7 +218,8 @@ func TestSchedule_NoRetry(t *testing.T) {
 			}
 			status, err := c.Schedule()
 			c.ok(err)
-			c.refused(c.startScheduled(t.Context(), status, status.Last.Closes), model.Conflict, "") // as from a leader with stale records
+			stale := opening{Picture: c.picture(), Opening: fsm.Opening{Closes: status.Last.Closes}, schedule: status}
+			c.refused(c.startFirstOf(t.Context(), stale, stale.regular()), model.Conflict, "") // as from a leader with stale records
 		})
 	}
 }
@@ -229,7 +227,7 @@ func TestSchedule_NoRetry(t *testing.T) {
 func TestNextAttempt_StartMovedAfterItsPatch(t *testing.T) {
 	w, err := window.Parse("Wed 04:00-06:00")
 	status := model.PatchScheduleStatus{Last: &model.PatchAttempt{Upgrade: "u", Closes: "2026-12-30T06:00:00Z"}}
-	next := nextAttempt(ledger.Picture{}, status, w, time.Date(2026, 12, 30, 3, 0, 0, 0, time.UTC))
+	next := nextAttempt(ledger.Picture{}, status, fsm.ScheduleProgress{}, w, time.Date(2026, 12, 30, 3, 0, 0, 0, time.UTC))
 	if err != nil || stamp(next) != "2027-01-06T04:00:00Z" {
 		t.Errorf("got %s, %v", next, err)
 	}

@@ -28,6 +28,11 @@ func (s *Service) check(ctx context.Context, order model.HostRun, o start.Reques
 	if order.Only, err = findAll(a.Picture, order.Only); err != nil {
 		return a, err
 	}
+	if order.UndoOf != "" {
+		if order, o.Options, err = s.undoOfRun(a.Picture, order, o.Options); err != nil {
+			return a, err
+		}
+	}
 	var archive model.Archive
 	if order.Offline {
 		if archive, err = stagedDebs(ctx, a.Targeted(ctx).Upgrade, order); err != nil {
@@ -87,15 +92,6 @@ func (s *Service) StartRun(ctx context.Context, order model.HostRun, options []b
 	if err != nil {
 		return "", err
 	}
-	return s.start(ctx, order, o, by, fsm.HostsStart{})
-}
-
-// start implements StartRun. If a schedule asks, scheduled names the schedule and the end of its window.
-func (s *Service) start(ctx context.Context, order model.HostRun, o start.Request, by string, scheduled fsm.HostsStart) (string, error) {
 	check := func() (newrun.Draft, error) { return s.check(ctx, order, o, by) }
-	return newrun.Start(check, func(d newrun.Draft) error {
-		c := d.HostsStart()
-		c.Schedule, c.Closes = scheduled.Schedule, scheduled.Closes
-		return s.ledger().Propose(ctx, fsm.OpHostsStart, c)
-	})
+	return newrun.Start(check, func(d newrun.Draft) error { return s.ledger().Propose(ctx, fsm.OpHostsStart, d.HostsStart()) })
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -46,23 +47,45 @@ func (s *Service) Withhold(ctx context.Context, q model.WithholdRequest, by stri
 	r.At = ledger.Stamp()
 	err = s.ledger().Propose(ctx, fsm.OpWithhold, r.Withheld)
 	if errors.Is(err, fsm.ErrInvalid) {
-		return r, model.Problemf(model.Refused, "at most %d versions can be withheld at once, or during one patch: "+
-			"remove those that have a successor with `theseus host allow`", withheld.Limit)
+		return r, model.Problemf(model.Refused, "at most %d versions can be withheld by hand, and %d during one patch: "+
+			"remove those that have a successor with `theseus host allow`", withheld.OperatorLimit, withheld.Limit)
 	}
 	return r, err
 }
 
-// Allow lets later patches install the withheld versions of a package, or only one of them.
+// Allow lets later patches install the withheld versions of a package and its source, or only one of them.
 func (s *Service) Allow(ctx context.Context, one model.PackageVersion) error {
-	if _, err := s.lookFor(one); err != nil {
+	p, err := s.lookFor(one)
+	if err != nil {
 		return err
 	}
-	err := s.ledger().Propose(ctx, fsm.OpAllow, one)
+	found, _ := s.findPackage(ctx, p, one.Package) // an entry may outlast its package
+	one.Source = found.Source
+	err = s.ledger().Propose(ctx, fsm.OpAllow, fsm.Allow{PackageVersion: one})
 	if errors.Is(err, fsm.ErrNotFound) {
 		return model.Problemf(model.NotFound, "there is no entry for %s: `theseus host withhold` lists the withheld versions", one).
 			About("hosts", "withheld")
 	}
 	return err
+}
+
+// AllowRun lets later patches install the versions that the failure or the undo of a run has withheld.
+func (s *Service) AllowRun(ctx context.Context, id string) error {
+	all, err := s.Withheld()
+	if err != nil {
+		return err
+	}
+	for _, w := range all {
+		if w.Run == "" || !target.Is(id, w.Run) {
+			continue
+		}
+		if _, err := s.lookFor(w.PackageVersion); err != nil {
+			return err
+		}
+		return s.ledger().Propose(ctx, fsm.OpAllow, fsm.Allow{Run: w.Run})
+	}
+	return model.Problemf(model.NotFound, "the run %.80q withholds no version: `theseus host withhold` lists the withheld versions", id).
+		About("hosts", "withheld")
 }
 
 // lookFor is like look for a request that withholds or allows a version.

@@ -72,8 +72,8 @@ func TestAllow_LeavesOpenPatch(t *testing.T) {
 
 func TestWithhold_Limit(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
-		for i := range withheld.Limit + 1 {
-			_, err := c.withhold("db", fmt.Sprint(i%withheld.Limit), "bad") // the last replaces the first
+		for i := range withheld.OperatorLimit + 1 {
+			_, err := c.withhold("db", fmt.Sprint(i%withheld.OperatorLimit), "bad") // the last replaces the first
 			c.ok(err)
 		}
 		_, err := c.withhold("db", "", "bad")

@@ -48,7 +48,7 @@ With FILE, the updates come from a package that theseus package build --for or -
 
 A host that was enabled with --undo reinstalls its old versions if its turn fails. The exit code is then 7
 if it is healthy again, and 8 if not. A host without --undo keeps the updates of a failed turn. Hosts
-that have finished their turns keep theirs in either case: see theseus host undo.` + hostRunHelp
+that have finished their turns keep theirs in either case: see theseus run undo.` + hostRunHelp
 	return withHostRun(a, c, patchFlags(c.Flags()))
 }
 
@@ -70,7 +70,7 @@ func undoCommand(a *cli.App) *cobra.Command {
 	c.Long = c.Short + `.
 
 The hosts must have been enabled with --undo before that patch. They take turns as in a patch. Data,
-kernels and the effects of maintainer scripts stay. Later patches refuse the versions that were undone.` + hostRunHelp
+kernels and the effects of maintainer scripts stay. Later patches leave out the versions that were undone.` + hostRunHelp
 	installs := installFlags(c.Flags())
 	return withHostRun(a, c, func([]string) model.HostRun {
 		order := installs()
@@ -197,7 +197,7 @@ func (r hostRun) run(args []string, dryRun, confirmed bool) (err error) {
 		}
 	}
 	var warnings []string
-	if confirmed && r.order.Undo {
+	if confirmed && r.order.Undo && r.order.UndoOf == "" {
 		warnings = r.undoWarnings()
 	}
 	u, err := r.api.StartHosts(r.c.Context(), r.order, r.options)

@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -61,6 +62,9 @@ func listWithheld(a *cli.App, c *cobra.Command, api *client.Client) error {
 	return cli.ShowValue(a, c, all, func(w io.Writer, _ json.RawMessage) error {
 		table.Row(w, "PACKAGE", "VERSION", "SINCE", "BY", "REASON")
 		for _, one := range all {
+			if one.Run != "" {
+				one.By = "run " + target.Short(one.Run)
+			}
 			table.Row(w, one.Package, cmp.Or(one.Version, "all"), table.Seconds(one.At), one.By, one.Reason)
 		}
 		return nil
@@ -68,10 +72,19 @@ func listWithheld(a *cli.App, c *cobra.Command, api *client.Client) error {
 }
 
 func allowCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("allow PACKAGE[=VERSION]", "Let later patches install a withheld update", 1, 1, nil)
+	c := cli.Leaf("allow [PACKAGE[=VERSION]]", "Let later patches install a withheld update", 0, 1, nil)
 	c.Long = c.Short + `.
 A patch that has begun goes on without it, because its first hosts may not have tried it.`
+	run := c.Flags().String("run", "", "allow all suspects of the run with this `ID`, in place of one package")
 	c.RunE = func(c *cobra.Command, args []string) error {
+		if (*run == "") == (len(args) == 0) {
+			return cli.Usage(c, errors.New("name either a package, or a run with --run"))
+		}
+		if *run != "" {
+			return a.With(c, func(api *client.Client) error {
+				return a.Tell(cli.TooNew(api.AllowRun(c.Context(), *run), withholding), "allowed the suspects of the run %s", *run)
+			})
+		}
 		one, err := parsePackageVersion(args[0])
 		if err != nil {
 			return cli.Usage(c, err)

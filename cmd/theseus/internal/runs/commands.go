@@ -21,15 +21,16 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Command returns `theseus run`.
-func Command(a *cli.App) *cobra.Command {
+// Command returns `theseus run`, with the subcommands that only one kind of run has.
+func Command(a *cli.App, more ...*cobra.Command) *cobra.Command {
 	c := cli.Group("run", "List, follow and steer patches, reboots, restarts and upgrades",
 		runListCommand(a), runShowCommand(a), runWhyCommand(a), runPauseCommand(a), runResumeCommand(a), runStopCommand(a), runReceiptCommand(a))
+	c.AddCommand(more...)
 	c.Long = c.Short + `.
 
 The beginning of an ID will do if it is unique. Without an ID, a command takes the only open run.
 If several are open, it lists them and exits with 2. If none is open, show, why and receipt take
-the last one. A failed run stays open until it is repeated or stopped.`
+the last one. A failed run stays open until it is repeated, replaced or stopped.`
 	return c
 }
 
@@ -86,9 +87,9 @@ func runTitle(r model.Run) string {
 	return r.Title
 }
 
-// pickRun returns the run whose ID begins with args[0], or else the only open one. With orLast, the newest stands in if
+// Pick returns the run whose ID begins with args[0], or else the only open one. With orLast, the newest stands in if
 // none is open.
-func pickRun(c *cobra.Command, all []model.Run, args []string, orLast bool) (model.Run, error) {
+func Pick(c *cobra.Command, all []model.Run, args []string, orLast bool) (model.Run, error) {
 	fits, ambiguity := func(r model.Run) bool { return r.Open }, "are open"
 	if len(args) > 0 {
 		if args[0] == "" {
@@ -127,13 +128,13 @@ func runLeaf(a *cli.App, verb, short string, act runAction) *cobra.Command {
 	return cli.Leaf(verb+" [ID]", short, 0, 1, func(c *cobra.Command, args []string) error {
 		return a.With(c, func(api *client.Client) error {
 			all, err := api.Runs(c.Context(), !reads)
-			if _, missed := pickRun(c, all, args, reads); err == nil && reads && model.KindOf(missed) == model.NotFound {
+			if _, missed := Pick(c, all, args, reads); err == nil && reads && model.KindOf(missed) == model.NotFound {
 				all, err = api.Runs(c.Context(), true) // it may have just begun through another member
 			}
 			if err != nil {
 				return cli.TooNew(err, runsFeature)
 			}
-			run, err := pickRun(c, all, args, reads)
+			run, err := Pick(c, all, args, reads)
 			if verb == "receipt" && len(args) > 0 && model.KindOf(err) == model.NotFound { // a receipt outlasts its run
 				return showReceipt(a, c, api, args[0])
 			}

@@ -28,8 +28,8 @@ type Watcher struct {
 	monitor   *monitor.Monitor
 	baselines *baseline.Keeper
 
-	quickBusy sync.Mutex // held during a refresh for quickStatus
-	sharing   sync.Mutex // held by ShareWithheld, so that an older list cannot replace a newer one
+	quickBusy sync.Mutex    // held during a refresh for quickStatus
+	sharing   chan struct{} // holds a value while the host's list of withheld versions must not change
 
 	mu       sync.Mutex        // guards the fields below, and the file of securitySince
 	status   *model.HostStatus // the host's last known status
@@ -38,7 +38,7 @@ type Watcher struct {
 
 // New returns a Watcher that answers other members. Call WatchStatus and KeepFresh too.
 func New(c *local.Config, mon *monitor.Monitor, baselines *baseline.Keeper) *Watcher {
-	w := &Watcher{Config: c, monitor: mon, baselines: baselines}
+	w := &Watcher{Config: c, monitor: mon, baselines: baselines, sharing: make(chan struct{}, 1)}
 	c.Cluster.Handle(pathHostStatus, w.answerHostStatus)
 	c.Cluster.Handle(pathHostMentions, answerHostMentions)
 	local.Handle(c.Cluster, pathHostPackage, w.answerPackage)
@@ -88,7 +88,7 @@ func (w *Watcher) refreshStatus(ctx context.Context) model.HostStatus {
 	ctx, cancel := context.WithTimeout(ctx, statusLimit)
 	defer cancel()
 	began := ledger.Stamp()
-	_, unshared := w.ShareWithheld(ctx)
+	unshared := w.shareWithheld(ctx)
 	s, err := w.System.Status(ctx)
 	if unshared != nil {
 		s.Warnings = append(s.Warnings, "its list of withheld versions is out of date: "+ledger.Brief(unshared))

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/installer"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/model"
@@ -15,16 +16,33 @@ import (
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
-// ShareWithheld gives this host the cluster's withheld versions, and returns them.
-func (w *Watcher) ShareWithheld(ctx context.Context) ([]model.PackageVersion, error) {
-	w.sharing.Lock()
-	defer w.sharing.Unlock()
+// shareWithheld gives this host the cluster's withheld versions, unless it is freezing a patch.
+func (w *Watcher) shareWithheld(ctx context.Context) error {
+	select {
+	case w.sharing <- struct{}{}:
+		defer func() { <-w.sharing }()
+	default:
+		return nil
+	}
 	entries, err := fsm.Read(w.Records, (*fsm.View).Withheld)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	list := withheld.Versions(entries)
-	return list, w.System.Withhold(ctx, "", list, nil)
+	return w.System.Withhold(ctx, "", withheld.Versions(entries), nil)
+}
+
+// Withholding calls freeze while this host leaves out exactly the versions in list.
+func (w *Watcher) Withholding(ctx context.Context, list []model.PackageVersion, freeze func() (host.Frozen, error)) (host.Frozen, error) {
+	select {
+	case w.sharing <- struct{}{}:
+		defer func() { <-w.sharing }()
+	case <-ctx.Done():
+		return host.Frozen{}, model.Problemf(model.Conflict, "another patch is being prepared")
+	}
+	if err := w.System.Withhold(ctx, "", list, nil); err != nil {
+		return host.Frozen{}, err
+	}
+	return freeze()
 }
 
 // pathHostPackage asks a member about one package of its host.

@@ -5,24 +5,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
-	"github.com/theseusd/theseus/upgrader/internal/agent/local"
-	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
-	"github.com/theseusd/theseus/upgrader/internal/agent/step"
-	"github.com/theseusd/theseus/upgrader/internal/hosts/baseline"
-	"github.com/theseusd/theseus/upgrader/internal/hosts/blame"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/rollout"
 	"github.com/theseusd/theseus/upgrader/schedule"
 )
@@ -33,11 +27,19 @@ const (
 	verdictPolls = 10 // for which a fault must last
 )
 
-// watchFirst runs on the leader while the first hosts of a run bake. It ends when one of them has a lasting fault, or
-// when the others may follow.
+// bakeWatch is the leader's memory of the watch.
+type bakeWatch struct {
+	*Agent
+	task    *executor.Task
+	checked time.Time
+	waiting time.Time            // since when a first host is not known to be well; zero if all are
+	faulty  map[string]time.Time // by member, the start of its present fault
+}
+
+// watchFirst runs on the leader while the first hosts of a run bake. It stops the clock while one of them is not known to be well.
+// It ends when one has a lasting fault, or when the others may follow.
 func (a *Agent) watchFirst(ctx context.Context, t *executor.Task) error {
-	since := map[string]time.Time{} // by member, the start of its present fault
-	var checked, due time.Time
+	w := bakeWatch{Agent: a, task: t, faulty: map[string]time.Time{}}
 	var archive sync.WaitGroup
 	defer archive.Wait()
 	watching, stop := context.WithCancel(ctx)
@@ -51,95 +53,127 @@ func (a *Agent) watchFirst(ctx context.Context, t *executor.Task) error {
 		}
 		p = p.For(up)
 		ends := up.Bake.Passed >= dispatch.BakeTime(up.Options) && up.Paused == nil && schedule.Open(up.Options, time.Now())
-		if !ends && len(since) == 0 && !reportsFault(p) && time.Since(checked) < inventory.StatusPolls*a.Poll {
+		if !w.checkDue(p, ends) {
 			continue
 		}
-		checked = time.Now()
 		found := a.checkFirstHosts(ctx, p)
-		if !ends || due.IsZero() || slices.ContainsFunc(up.Options.First, p.Estate().Disturbed) {
-			due = time.Now()
+		w.checked = time.Now()
+		t.Outcome = w.failure(ctx, p, found)
+		if t.Outcome.Op != "" || ctx.Err() != nil {
+			break
 		}
-		maps.DeleteFunc(since, func(id string, _ time.Time) bool { return !step.IsFailure(found[id]) })
-		why := ""
-		for _, id := range slices.Sorted(maps.Keys(found)) {
-			if ends || step.IsFailure(found[id]) {
-				why = p.Members[id].Name + ": " + ledger.Brief(found[id])
-			}
-			if step.IsFailure(found[id]) && since[id].IsZero() {
-				since[id] = time.Now()
-			}
-			lasting := step.IsFailure(found[id]) && time.Since(since[id]) >= verdictPolls*a.Poll
-			if lasting || time.Since(due) >= up.Options.Deadline {
-				t.Outcome = failBake(p, id, found[id])
-				return ctx.Err()
-			}
+		well, err := w.record(ctx, p, found)
+		if err != nil {
+			return err
 		}
-		if old := t.Waiting(); old == nil || *old == "" || why == "" { // a reason's text may differ each time
-			t.Announce(why)
-		}
-		if ends && len(found) == 0 {
+		if ends && well {
 			stop()
 			archive.Wait()
 			t.Outcome = a.endBake(ctx, p)
-			return ctx.Err()
+			break
 		}
 	}
 	return ctx.Err()
 }
 
-// reportsFault reports whether a first host has reported an unhealthy instance that no other work explains.
+// checkDue reports whether to ask the first hosts. The longer the clock stands, the less often they are asked.
+func (w *bakeWatch) checkDue(p ledger.Picture, ends bool) bool {
+	every := min(inventory.StatusPolls*w.Poll, max(dispatch.BakeTime(p.Upgrade.Options)/10, verdictPolls*w.Poll))
+	switch {
+	case len(w.faulty) > 0:
+		return true
+	case !w.waiting.IsZero():
+		every = min(every, time.Since(w.waiting)/20)
+	case ends || reportsFault(p):
+		return true
+	}
+	return time.Since(w.checked) >= every
+}
+
+// reportsFault reports whether a first host has reported an unhealthy instance.
 func reportsFault(p ledger.Picture) bool {
-	return slices.ContainsFunc(p.Upgrade.Options.First, func(id string) bool {
-		return slices.ContainsFunc(p.Members[id].Services, func(in model.Instance) bool { return !in.Healthy }) && !p.Estate().Disturbed(id)
+	return slices.ContainsFunc(dispatch.FirstHosts(p.Upgrade), func(row model.Progress) bool {
+		return slices.ContainsFunc(p.Members[row.ID].Services, isUnhealthy)
 	})
 }
 
-// checkFirstHosts returns an error for each first host that is not known to be well. It is a failure if the host is
-// known to be unwell, and no other work explains that.
-func (a *Agent) checkFirstHosts(ctx context.Context, p ledger.Picture) map[string]error {
-	first := map[string]model.Progress{}
-	for _, row := range p.Upgrade.Members {
-		if slices.Contains(p.Upgrade.Options.First, row.ID) {
-			first[row.ID] = row
+// failure returns the command that halts the run, or the zero Action.
+func (w *bakeWatch) failure(ctx context.Context, p ledger.Picture, found []firstHost) rollout.Action {
+	up := p.Upgrade
+	if len(found) == 0 {
+		const final = "all of its first hosts were removed from the cluster, so its versions are not proven"
+		return rollout.Action{Op: fsm.OpUpgradeMove,
+			Body: fsm.UpgradeMove{ID: up.ID, From: up.Phase, To: model.PhaseFailed, Final: final, Note: "failed: " + final}}
+	}
+	before := w.faulty
+	w.faulty = map[string]time.Time{}
+	for _, h := range found {
+		if len(h.crashes) > 1 {
+			return w.failBake(ctx, p, h.Member, "it has ended twice without a shutdown", blameQuestion{})
+		}
+		if h.Cause != model.BakeFault {
+			continue
+		}
+		w.faulty[h.Member] = cmp.Or(before[h.Member], time.Now())
+		if time.Since(w.faulty[h.Member]) >= verdictPolls*w.Poll {
+			return w.failBake(ctx, p, h.Member, h.Why, h.faulty)
 		}
 	}
-	return local.AskAll(first, func(id string) (error, bool) {
-		err := a.checkFirstHost(ctx, p, first[id])
-		return err, err != nil
-	})
+	return rollout.Action{}
 }
 
-func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, row model.Progress) error {
-	estate := p.Estate()
-	if l, leased := estate.Of(row.ID); leased {
-		return errors.New("it cannot be judged while " + estate.Describe(l))
+// record stops or starts the clock, and reports whether it runs on.
+func (w *bakeWatch) record(ctx context.Context, p ledger.Picture, found []firstHost) (well bool, err error) {
+	up := p.Upgrade
+	c := fsm.RunBake{ID: up.ID, Run: up.Runs, Watch: true, Bake: model.Bake{Wait: firstWait(p, found), Crashes: slices.Clone(up.Bake.Crashes)}}
+	old, now := cmp.Or(up.Bake.Wait, &model.BakeWait{}), cmp.Or(c.Bake.Wait, &model.BakeWait{})
+	same := old.Member == now.Member && old.Cause == now.Cause // the text may differ each time
+	if same {
+		now.Why = old.Why
 	}
-	if err := blame.CheckNotUndone(a.Records, p, row); err != nil {
-		return err
+	w.task.Announce(now.Why)
+	w.waiting = cmp.Or(w.waiting, time.Now())
+	c.Note = "the bake waits: " + now.Why
+	if now.Cause == "" {
+		w.waiting = time.Time{}
+		c.Note = "the bake goes on"
 	}
-	var faults string
-	if err := a.monitor.CallHost(ctx, row.ID, 0, baseline.PathHostFaults, struct{}{}, &faults); err != nil {
-		return fmt.Errorf("it could not be checked: %v", peer.Silence(err))
-	}
-	explained := estate.Disturbed(row.ID)
-	for _, in := range p.Members[row.ID].Services {
-		answer, err := a.monitor.AskHost(ctx, row.ID, in.Timeout, monitor.Question{Service: in.Service})
-		if err != nil {
-			return fmt.Errorf("%s could not be probed: %v", in.Service, peer.Silence(err))
+	for _, h := range found {
+		if len(h.crashes) > 0 && !slices.Contains(c.Bake.Crashes, h.crashes[0]) {
+			c.Bake.Crashes = append(c.Bake.Crashes, h.crashes[0])
+			c.Note = "the bake begins again: " + p.Members[h.Member].Name + " has ended without a shutdown"
+			same = false
 		}
-		if !answer.Healthy {
-			faults = in.Service + " is not healthy: " + answer.Reason
-			explained = explained || answer.Starting
-		}
 	}
-	if faults != "" && explained {
-		return errors.New(faults)
+	if same || p.Cluster.Level < fsm.IdentityLevel {
+		return now.Cause == "", nil
 	}
-	return step.FailureOf(faults)
+	return false, w.Ledger().Propose(ctx, fsm.OpRunBake, c)
 }
 
-func failBake(p ledger.Picture, id string, cause error) rollout.Action {
-	reason := "during the bake: " + ledger.Brief(cause)
-	return rollout.Action{Op: fsm.OpRunBake, Body: fsm.RunBake{ID: p.Upgrade.ID, Run: p.Upgrade.Runs, Member: id, Reason: reason,
-		Withdrawn: errors.Is(cause, blame.ErrWithdrawn), Note: fmt.Sprintf("%s: %s: %s", p.Members[id].Name, model.StepFailed, reason)}}
+// firstWait returns the wait that an operator can do the most about, or nil if all hosts are well.
+func firstWait(p ledger.Picture, found []firstHost) *model.BakeWait {
+	for _, cause := range []model.BakeCause{model.BakeFault, model.BakeNetwork, model.BakeStopped, model.BakeSilent, model.BakeDisturbed} {
+		for _, h := range found {
+			if h.Cause == cause {
+				h.Why = p.Members[h.Member].Name + ": " + ledger.Brief(errors.New(h.Why))
+				return &h.BakeWait
+			}
+		}
+	}
+	return nil
+}
+
+func (a *Agent) failBake(ctx context.Context, p ledger.Picture, id, why string, q blameQuestion) rollout.Action {
+	up := p.Upgrade
+	reason := "during the bake: " + ledger.Brief(errors.New(why))
+	c := fsm.RunBake{ID: up.ID, Run: up.Runs, Member: id, Reason: reason,
+		Note: fmt.Sprintf("%s: %s: %s", p.Members[id].Name, model.StepFailed, reason)}
+	if p.Cluster.Level >= fsm.IdentityLevel && hostrun.Updates(up) {
+		q.Run = up.ID
+		if err := a.monitor.CallHost(ctx, id, time.Minute, pathHostBlame, q, &c.Blame); err != nil {
+			c.Blame = &model.Blame{Packages: hostrun.Changes(up), Why: "the host could not be asked"}
+		}
+	}
+	return rollout.Action{Op: fsm.OpRunBake, Body: c}
 }

@@ -18,7 +18,6 @@ import (
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/baseline"
-	"github.com/theseusd/theseus/upgrader/internal/hosts/blame"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -154,10 +153,7 @@ func (t *turn) checkDoneHosts(ctx context.Context) error {
 	if faults := t.agent.baselines.FaultsOf(ctx, t.Members, t.witnesses(ctx, p)); len(faults) > 0 {
 		return errors.New(faults[0])
 	}
-	if err := t.checkEarliestHosts(ctx, p); err != nil {
-		return err
-	}
-	return blame.CheckLaterFailures(t.Records, p.For(t.Upgrade), t.Self.ID)
+	return t.checkEarliestHosts(ctx, p)
 }
 
 // witnesses returns the hosts that have had their turn in this run, and are not out again. To keep a large run fast,

@@ -3,17 +3,17 @@ package patching
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/baseline"
-	"github.com/theseusd/theseus/upgrader/internal/hosts/blame"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -30,33 +30,50 @@ func (a *Agent) checkHost(ctx context.Context, t *executor.Task) error {
 	if err == nil && len(findings) == 0 {
 		ranks, err = a.ranks(ctx)
 	}
+	var noUpdates bool
 	if err == nil && len(findings) == 0 {
 		findings, err = a.recordPlan(ctx, t.Picture)
+		noUpdates = err != nil
 	}
 	if err = step.FinalIfRefused(err); step.IsFailure(err) {
 		findings = append(findings, err.Error())
 	} else if err != nil {
 		return a.noteOnce(ctx, up, err)
 	}
+	if len(findings) > 0 && leavesBehind(t.Picture, a.Self.ID, noUpdates) {
+		c := fsm.HostWork{ID: up.ID, Run: up.Runs, Member: a.Self.ID, Work: model.HostWork{LeftBehind: true}}
+		if err := a.Ledger().Propose(ctx, fsm.OpHostWork, c); err != nil {
+			return err
+		}
+	}
 	t.SetChecked(ranks, findings)
 	return ctx.Err()
+}
+
+// leavesBehind reports whether p's run goes on without a host that has failed its checks. noUpdates is set if the host cannot get
+// its updates. Any other finding on a first host holds the others up, because it may come from an earlier patch.
+func leavesBehind(p ledger.Picture, member string, noUpdates bool) bool {
+	up := p.Upgrade
+	switch {
+	case p.Cluster.Level < fsm.IdentityLevel || !hostrun.Updates(up):
+		return false
+	case hostrun.Purpose(up) != "":
+		return noUpdates || !slices.Contains(up.Options.First, member)
+	}
+	return noUpdates && up.Options.More[model.OptionParallel] != ""
 }
 
 // recordPlan fixes the list of this host's updates and records its plan. It returns the findings that refuse those
 // updates.
 func (a *Agent) recordPlan(ctx context.Context, p ledger.Picture) ([]string, error) {
 	up := p.Upgrade
-	plan, err := a.plan(ctx, patchID(up), *up.Archive.Hosts)
-	if err != nil {
-		return nil, err
-	}
-	failed, err := blame.Read(a.Records)
+	plan, err := a.plan(ctx, patchID(up), requestOf(up))
 	if err != nil {
 		return nil, err
 	}
 	w := fsm.HostWorkAt(p.Cluster.Level, plan.HostWork)
 	note := strings.Join(append([]string{a.Self.Name + ": plan: " + hostrun.Describe(w)}, hostrun.UndoNotes(w)...), "; ")
-	return append(preflight.Refusals(failed.Findings(p, a.Self.ID, w)), executor.Refusals(plan.Findings, up.Options)...),
+	return executor.Refusals(plan.Findings, up.Options),
 		a.Ledger().Propose(ctx, fsm.OpHostWork, fsm.HostWork{ID: up.ID, Run: up.Runs, Member: a.Self.ID, Work: w, Note: note})
 }
 
@@ -76,6 +93,10 @@ func (a *Agent) noteOnce(ctx context.Context, up *model.Upgrade, cause error) er
 
 // verifyHost checks this host and its services once more, after the last turn.
 func (a *Agent) verifyHost(ctx context.Context, t *executor.Task) error {
+	if dispatch.LeftBehind(*t.Upgrade.Member(a.Self.ID)) { // it fails the run in any case
+		t.SetVerified()
+		return nil
+	}
 	if err := t.AwaitUnprepared(ctx); err != nil {
 		return err
 	}

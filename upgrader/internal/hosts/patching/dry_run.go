@@ -18,7 +18,6 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
-	"github.com/theseusd/theseus/upgrader/internal/hosts/blame"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/preflight"
@@ -35,14 +34,13 @@ func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.Hos
 	up := *p.Upgrade
 	up.Members = slices.Clone(up.Members)
 	plans, unanswered := a.askPlans(ctx, p, up.Members)
-	if len(unanswered) > 0 {
+	if len(unanswered) == len(up.Members) || preflight.Refuse(unanswered) != nil {
+		for i := range unanswered {
+			unanswered[i].Severity, unanswered[i].Remedy = model.Hard, ""
+		}
 		return model.HostPlan{Findings: unanswered}
 	}
-	found, err := a.planFindings(p, up.Members, plans)
-	if err != nil {
-		unread := preflight.Hard(hostrun.FindingPackages, "the history cannot be read: "+ledger.Brief(err), "")
-		return model.HostPlan{Findings: []model.Finding{unread}}
-	}
+	found := append(unanswered, planFindings(p, up.Members, plans)...)
 	now := a.monitor.SurveyAll(ctx, a.monitor.Concerned(p, &up))
 	held := executor.MarkIgnored(executor.HeldUp(p, &up, now.Seen()), up.Options) // only now is it known who reboots
 	plan.Findings = slices.Concat(found, held, leaderlessServices(now, &up))
@@ -77,7 +75,7 @@ func (a *Agent) askPlans(ctx context.Context, p ledger.Picture, rows []model.Pro
 		rows[i].Host = &answer.HostWork
 		ranked := slices.ContainsFunc(p.Members[row.ID].Services, func(in model.Instance) bool { return monitor.HasRank(in.Commands) })
 		wg.Go(func() {
-			errs[i] = a.Cluster.Call(ctx, row.ID, pathHostPlan, *p.Upgrade.Archive.Hosts, answer)
+			errs[i] = a.Cluster.Call(ctx, row.ID, pathHostPlan, requestOf(p.Upgrade), answer)
 			if errs[i] == nil && ranked {
 				errs[i] = a.Cluster.Call(ctx, row.ID, pathRanks, struct{}{}, &rows[i].Ranks)
 			}
@@ -86,22 +84,24 @@ func (a *Agent) askPlans(ctx context.Context, p ledger.Picture, rows []model.Pro
 	wg.Wait()
 	var unanswered []model.Finding
 	for i, err := range errs {
-		if err != nil {
-			unanswered = append(unanswered, model.Finding{Name: hostrun.FindingPackages, Severity: model.Hard,
-				Member: p.Members[rows[i].ID].Name, What: ledger.Brief(peer.Silence(err))})
+		if err == nil {
+			continue
 		}
+		f := model.Finding{Name: hostrun.FindingPackages, Severity: model.Hard,
+			Member: p.Members[rows[i].ID].Name, What: ledger.Brief(peer.Silence(err))}
+		if model.KindOf(err) == model.Refused && leavesBehind(p, rows[i].ID, true) {
+			rows[i].Host.LeftBehind = true
+			f.Severity, f.Remedy = model.Advice, "the run patches the other hosts, and then fails"
+		}
+		unanswered = append(unanswered, f)
 	}
 	return plans, unanswered
 }
 
 // planFindings returns the findings of each host's plan, and then those from a comparison of the plans.
-func (a *Agent) planFindings(p ledger.Picture, rows []model.Progress, plans map[string]*hostPlan) (found []model.Finding, err error) {
-	failed, err := blame.Read(a.Records)
-	if err != nil {
-		return nil, err
-	}
+func planFindings(p ledger.Picture, rows []model.Progress, plans map[string]*hostPlan) (found []model.Finding) {
 	for _, row := range rows {
-		for _, f := range append(failed.Findings(p, row.ID, *row.Host), executor.MarkIgnored(plans[row.ID].Findings, p.Upgrade.Options)...) {
+		for _, f := range executor.MarkIgnored(plans[row.ID].Findings, p.Upgrade.Options) {
 			f.Member = p.Members[row.ID].Name
 			found = append(found, f)
 		}
@@ -113,7 +113,7 @@ func (a *Agent) planFindings(p ledger.Picture, rows []model.Progress, plans map[
 	if untried := hostrun.Untried(p.Upgrade.Options, rows); len(untried) > 0 {
 		found = append(found, model.Finding{Name: hostrun.FindingPackages, Severity: model.Advice, What: hostrun.UntriedText(untried, len(untried))})
 	}
-	return append(found, stillBaking(p, rows)...), nil
+	return append(found, stillBaking(p, rows)...)
 }
 
 // affectedLeaders returns the services whose leaders a host's plan interrupts, and a finding for each that cannot hand over.

@@ -33,7 +33,9 @@ type Agent struct {
 func New(c *local.Config, mon *monitor.Monitor, baselines *baseline.Keeper, packages *inventory.Watcher) *Agent {
 	a := &Agent{Config: c, monitor: mon, baselines: baselines, inventory: packages, noted: map[string]string{}}
 	local.Handle(c.Cluster, pathHostCheck, a.ownFindings)
-	local.Handle(c.Cluster, pathHostPlan, func(ctx context.Context, order model.HostRun) (hostPlan, error) { return a.plan(ctx, "", order) })
+	local.Handle(c.Cluster, pathHostPlan, func(ctx context.Context, q planRequest) (hostPlan, error) { return a.plan(ctx, "", q) })
+	local.Handle(c.Cluster, pathHostHealth, baselines.Health)
+	local.Handle(c.Cluster, pathHostBlame, a.answerBlame)
 	c.Cluster.Handle(pathRanks, func(ctx context.Context, _ json.RawMessage) (any, error) { return a.ranks(ctx) })
 	return a
 }

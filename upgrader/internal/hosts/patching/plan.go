@@ -69,7 +69,8 @@ type hostPlan struct {
 
 // plan returns the updates, restarts and reboot that order requires on this host. id is the patch's ID; if it
 // is "", no download is kept.
-func (a *Agent) plan(ctx context.Context, id string, order model.HostRun) (p hostPlan, err error) {
+func (a *Agent) plan(ctx context.Context, id string, q planRequest) (p hostPlan, err error) {
+	order := q.HostRun
 	keep, err := a.openPatches()
 	if err != nil {
 		return p, err
@@ -79,7 +80,7 @@ func (a *Agent) plan(ctx context.Context, id string, order model.HostRun) (p hos
 	case order.Undo:
 		f, err = a.System.Freeze(ctx, id, keep, order)
 	case order.Patch:
-		f, err = a.freezeUpdates(ctx, id, keep, order)
+		f, p.Findings, err = a.freezeUpdates(ctx, id, keep, q)
 	default:
 		f.Needs, err = a.System.Needs(ctx, "")
 	}

@@ -58,7 +58,9 @@ func (t *turn) noteResult() {
 	w := &t.work
 	w.Packages = t.needs.Changed
 	w.LeftOut = local.AppendMissing(w.LeftOut, t.needs.Blocked...)
-	w.Withheld = local.AppendMissing(w.Withheld, t.needs.Withheld...)
+	if !narrowed(t.order) {
+		w.Withheld = local.AppendMissing(w.Withheld, t.needs.Withheld...)
+	}
 	w.Undo = withWayBack(w.Undo, t.order, t.needs)
 	w.Restart = t.Journal.Restarted
 	w.Others = t.Journal.Others

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
@@ -37,7 +38,7 @@ func (a *Agent) recordSuperseded(ctx context.Context, id string, versions []stri
 	if err != nil || up == nil || up.Bake == nil || len(versions) == 0 || slices.Equal(versions, up.Bake.Superseded) {
 		return err
 	}
-	bake := model.Bake{Passed: up.Bake.Passed, Superseded: versions}
+	bake := model.Bake{Passed: up.Bake.Passed, Superseded: versions, Crashes: up.Bake.Crashes}
 	return a.Ledger().Propose(ctx, fsm.OpRunBake, fsm.RunBake{ID: id, Run: up.Runs, Bake: bake, Note: supersededNote(versions)})
 }
 
@@ -49,8 +50,16 @@ func supersededNote(versions []string) string {
 // meanwhile, since a later one may be the fix of a regression.
 func (a *Agent) endBake(ctx context.Context, p ledger.Picture) rollout.Action {
 	up := p.Upgrade
-	c := fsm.RunBake{ID: up.ID, Run: up.Runs, Bake: model.Bake{Passed: up.Bake.Passed, Over: true},
+	c := fsm.RunBake{ID: up.ID, Run: up.Runs, Bake: model.Bake{Passed: up.Bake.Passed, Over: true, Crashes: up.Bake.Crashes},
 		Note: "the bake is over, and the first hosts are healthy"}
+	if p.Cluster.Level >= fsm.IdentityLevel && hostrun.Updates(up) {
+		statuses := a.firstStatuses(ctx, up)
+		c.Proven = provenBy(p, statuses)
+		c.Untried = untriedVersions(up, statuses)
+	}
+	if len(c.Untried) > 0 {
+		c.Note += "; a first host is missing, so the run leaves out " + model.Counted(len(c.Untried), "update") + " that no other has tried"
+	}
 	var unasked []string
 	c.Bake.Superseded, unasked = a.superseded(ctx, up)
 	if len(c.Bake.Superseded) > 0 {
@@ -73,7 +82,7 @@ func (a *Agent) superseded(ctx context.Context, up *model.Upgrade) (versions, un
 	var wg sync.WaitGroup
 	for i, row := range rows {
 		wg.Go(func() {
-			errs[i] = a.monitor.CallHost(ctx, row.ID, planLimit/3, pathHostPlan, *up.Archive.Hosts, &plans[i])
+			errs[i] = a.monitor.CallHost(ctx, row.ID, planLimit/3, pathHostPlan, requestOf(up), &plans[i])
 		})
 	}
 	versions = a.abandoned(ctx, up)
@@ -97,22 +106,13 @@ func (a *Agent) superseded(ctx context.Context, up *model.Upgrade) (versions, un
 // abandoned names the versions that the first hosts got in a run, and have replaced since. Their health no longer
 // speaks for those.
 func (a *Agent) abandoned(ctx context.Context, up *model.Upgrade) (versions []string) {
-	first := map[string]model.Member{}
-	for _, id := range up.Options.First {
-		first[id] = model.Member{ID: id}
-	}
 	kept := map[string]bool{} // by name and version
-	for id, status := range a.inventory.Statuses(ctx, first) {
+	for id, status := range a.firstStatuses(ctx, up) {
 		row := up.Member(id)
 		if row == nil || row.Host == nil || len(status.Installed) == 0 {
 			continue
 		}
-		installed := map[string]bool{}
-		for name, version := range status.Installed {
-			plain, _, _ := strings.Cut(name, ":")
-			installed[name+" "+version] = true
-			installed[plain+" "+version] = true
-		}
+		installed := installedVersions(status.HostStatus)
 		for _, one := range row.Host.Packages {
 			version := one.Name + " " + one.To
 			removed := strings.HasPrefix(one.To, "(") // as in "(replaced)"

@@ -2,32 +2,129 @@ package patching
 
 import (
 	"context"
+	"slices"
 
+	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
+	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// freezeUpdates fixes the updates of a patch, without the withheld versions. id is "" in a dry run.
-func (a *Agent) freezeUpdates(ctx context.Context, id string, keep []string, order model.HostRun) (f host.Frozen, err error) {
-	if id == "" { // a version may just have been withheld; a run's own record is later than that
-		if err := a.Cluster.ReadIndex(ctx); err != nil {
-			return f, err
+// planRequest is the order of a run, with the option that changes its updates.
+type planRequest struct {
+	model.HostRun
+	RetriesFailed bool `json:"retries-failed,omitempty"`
+}
+
+func requestOf(up *model.Upgrade) planRequest {
+	return planRequest{*up.Archive.Hosts, hostrun.RetriesFailed(up.Options)}
+}
+
+// narrowed reports whether a patch installs only some versions, and leaves the others out as if they were withheld.
+func narrowed(order model.HostRun) bool {
+	return order.Scheduled != nil && order.Scheduled.Purpose != model.PatchRegular
+}
+
+// withheldFrom returns the withheld versions that a patch leaves out: the operators', and those of failures.
+func (a *Agent) withheldFrom(q planRequest) (byHand, failed []model.PackageVersion, err error) {
+	entries, err := fsm.Read(a.Records, (*fsm.View).Withheld)
+	for _, one := range entries {
+		searched := q.Scheduled != nil && slices.Contains(q.Scheduled.Suspects, one.PackageVersion)
+		if one.Run == "" {
+			byHand = append(byHand, one.PackageVersion)
+		} else if !q.RetriesFailed && !searched {
+			failed = append(failed, one.PackageVersion)
 		}
 	}
-	list, err := a.inventory.ShareWithheld(ctx)
+	return byHand, failed, err
+}
+
+// freezeUpdates fixes the updates of a patch, without the withheld versions. id is "" in a dry run. A root helper that is too old
+// to leave them out causes an error, or a finding if only failures have withheld them.
+func (a *Agent) freezeUpdates(ctx context.Context, id string, keep []string, q planRequest) (f host.Frozen, _ []model.Finding, err error) {
+	if id == "" { // a version may just have been withheld; a run's own record is later than that
+		if err := a.Cluster.ReadIndex(ctx); err != nil {
+			return f, nil, err
+		}
+	}
+	byHand, failed, err := a.withheldFrom(q)
+	if err != nil {
+		return f, nil, err
+	}
+	freeze := a.freezeWithout
+	if narrowed(q.HostRun) {
+		freeze = a.freezeNarrowed
+	}
+	if f, err = freeze(ctx, id, keep, q.HostRun, slices.Concat(byHand, failed)); err != nil {
+		return f, nil, err
+	}
+	if err := a.checkLeftOut(ctx, f, byHand); err != nil {
+		return f, nil, err
+	}
+	if err = a.checkLeftOut(ctx, f, failed); err == nil || model.KindOf(err) != model.Refused {
+		return f, nil, err
+	}
+	return f, []model.Finding{{Name: hostrun.FindingFailedUpdate, Severity: model.Soft, What: "after a failure, " + ledger.Brief(err)}}, nil
+}
+
+// checkLeftOut makes sure that a frozen patch installs no version of a list.
+func (a *Agent) checkLeftOut(ctx context.Context, f host.Frozen, list []model.PackageVersion) error {
+	if len(list) == 0 {
+		return nil
+	}
+	_, err := a.inventory.Withholding(ctx, list, func() (host.Frozen, error) { // in a dry run, the call replaces the host's list
+		return f, a.System.Withhold(ctx, f.Run, list, f.Packages)
+	})
+	return err
+}
+
+func (a *Agent) freezeWithout(ctx context.Context, id string, keep []string, order model.HostRun,
+	list []model.PackageVersion) (host.Frozen, error) {
+	return a.inventory.Withholding(ctx, list, func() (host.Frozen, error) {
+		if order.Offline {
+			return a.freezeDebs(ctx, id, keep)
+		}
+		return a.System.Freeze(ctx, id, keep, order)
+	})
+}
+
+// freezeNarrowed is freezeWithout for a search or a catch-up. A dry run shows which further updates it must leave out.
+func (a *Agent) freezeNarrowed(ctx context.Context, id string, keep []string, order model.HostRun,
+	list []model.PackageVersion) (host.Frozen, error) {
+	f, err := a.freezeWithout(ctx, "", keep, order, list)
 	if err != nil {
 		return f, err
 	}
-	if order.Offline {
-		f, err = a.freezeDebs(ctx, id, keep)
-	} else {
-		f, err = a.System.Freeze(ctx, id, keep, order)
-	}
-	if err != nil || len(list) == 0 {
+	others, err := a.unwanted(ctx, *order.Scheduled, f)
+	if err != nil {
 		return f, err
 	}
-	return f, a.System.Withhold(ctx, id, list, f.Packages) // an older root helper has ignored the list
+	if f, err = a.freezeWithout(ctx, id, keep, order, slices.Concat(list, others)); err != nil {
+		return f, err
+	}
+	f.Needs.Withheld = nil
+	if others, err = a.unwanted(ctx, *order.Scheduled, f); err != nil { // the archive may have changed in between
+		return f, err
+	}
+	return f, a.checkLeftOut(ctx, f, others)
+}
+
+// unwanted returns the updates in f that a search or a catch-up must not install. New packages follow the updates that need them.
+func (a *Agent) unwanted(ctx context.Context, s model.ScheduledPatch, f host.Frozen) (_ []model.PackageVersion, err error) {
+	wanted := s.Suspects
+	if s.Purpose == model.PatchCatchUp {
+		if wanted, err = a.provenAmong(ctx, s.Schedule, f); err != nil {
+			return nil, err
+		}
+	}
+	names := withheld.Among(f.Packages, wanted, f.Sources)
+	others := slices.DeleteFunc(slices.Clone(f.Packages), func(one model.PackageChange) bool {
+		return one.From == "" || slices.Contains(names, one.Name)
+	})
+	return withheld.Of(others, f.Sources), nil
 }
 
 // leaveOutWithheld takes the versions that were withheld since the run's start out of this host's patch.
@@ -40,8 +137,15 @@ func (t *turn) leaveOutWithheld(ctx context.Context) error {
 		return err
 	}
 	up := p.ByID(t.Upgrade.ID)
-	if up == nil || len(up.Withheld) == 0 {
+	if !hostrun.Updates(up) {
 		return nil
 	}
-	return step.FinalIfRefused(t.System.Withhold(ctx, patchID(up), up.Withheld, t.work.Packages))
+	list := up.Withheld
+	if p.Cluster.Level < fsm.IdentityLevel {
+		_, list, err = t.agent.withheldFrom(requestOf(up))
+	}
+	if err != nil || len(list) == 0 {
+		return err
+	}
+	return step.FinalIfRefused(t.System.Withhold(ctx, patchID(up), list, t.work.Packages))
 }

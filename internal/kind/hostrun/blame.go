@@ -1,0 +1,157 @@
+package hostrun
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/model"
+)
+
+// Package fsm applies the log by these rules, so a change of their results needs a new protocol level.
+
+// PatchID returns the ID of the first of the runs that together form one patch.
+func PatchID(up *model.Upgrade) string { return cmp.Or(up.Archive.Hosts.Continues, up.ID) }
+
+// Purpose returns why a schedule has started a run, or "" if none has.
+func Purpose(up *model.Upgrade) model.PatchPurpose {
+	if !Is(up) || up.Archive.Hosts.Scheduled == nil {
+		return ""
+	}
+	return up.Archive.Hosts.Scheduled.Purpose
+}
+
+// RetriesFailed reports whether a run installs the versions that failures have withheld.
+func RetriesFailed(o model.Options) bool { return slices.Contains(o.Ignore, FindingFailedUpdate) }
+
+// Suspects returns the updates that the failure of a host is evidence against.
+func Suspects(w model.HostWork) []model.PackageChange {
+	if w.Blame == nil {
+		return withoutAdded(w.Packages)
+	}
+	if len(w.Blame.Packages) >= len(w.Packages) {
+		return withoutAdded(w.Blame.Packages)
+	}
+	return w.Blame.Packages
+}
+
+// withoutAdded drops the new packages from a whole patch: they stay out with the updates that bring them.
+func withoutAdded(changes []model.PackageChange) []model.PackageChange {
+	updates := slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool { return one.From == "" })
+	if len(updates) == 0 {
+		return changes
+	}
+	return updates
+}
+
+// Sources returns the source packages that any host of a run has named.
+func Sources(up *model.Upgrade) map[string]string {
+	all := map[string]string{}
+	for _, row := range up.Members {
+		if row.Host != nil {
+			maps.Copy(all, row.Host.Sources)
+		}
+	}
+	return all
+}
+
+// Changes returns the updates that any host of a run has got or will get, each version once.
+func Changes(up *model.Upgrade) (all []model.PackageChange) {
+	seen := map[string]bool{}
+	for _, row := range up.Members {
+		for _, one := range cmp.Or(row.Host, &model.HostWork{}).Packages {
+			if key := one.Name + " " + one.To; !seen[key] {
+				seen[key] = true
+				all = append(all, one)
+			}
+		}
+	}
+	return all
+}
+
+// Installed returns the updates that a host has kept from its turn. After a turn that was given up, it returns all that it may have.
+func Installed(row model.Progress) []model.PackageChange {
+	w := row.Host
+	if w == nil || w.After == (model.Boot{}) && w.Stage == "" {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(w.Packages), func(one model.PackageChange) bool {
+		return w.Undo != nil && slices.Contains(w.Undo.Reverted, one.Name)
+	})
+}
+
+// Withdrawn returns the updates that the changes of an undo have taken back.
+func Withdrawn(changes []model.PackageChange) (updates []model.PackageChange) {
+	for _, one := range changes {
+		if one.To != model.PackageRemoved && one.From != "" {
+			updates = append(updates, model.PackageChange{Name: one.Name, From: one.To, To: one.From})
+		}
+	}
+	return updates
+}
+
+// Blamed returns the entries for the failure of a host in a patch.
+func Blamed(up *model.Upgrade, row model.Progress, host string) []model.Withheld {
+	suspects := Suspects(*row.Host)
+	reason := "failed on " + host + ": " + cmp.Or(row.Host.Failure, row.Reason)
+	entries := EntriesFor(up, suspects, Sources(up), reason)
+	searchable := slices.Contains(up.Options.First, row.ID) || Purpose(up) == model.PatchSearch
+	if searchable && len(entries) > 1 && UndoResult(row.Host) == model.Undone {
+		for i := range entries {
+			entries[i].SearchOn = row.ID
+		}
+	}
+	return entries
+}
+
+// EntriesFor returns the entries with which a run withholds some updates.
+func EntriesFor(up *model.Upgrade, updates []model.PackageChange, sources map[string]string, reason string) (all []model.Withheld) {
+	for _, one := range withheld.Of(updates, sources) {
+		all = append(all, model.Withheld{PackageVersion: one, Reason: withheld.Reason(reason), By: "theseus", At: up.Ended, Run: up.ID})
+	}
+	return all
+}
+
+// BarredAtLevel9 returns the versions that release 1.4 refuses: those of failed turns and of undos, unless a later run has
+// installed them successfully. history has the newest run first.
+func BarredAtLevel9(history []model.Upgrade) (all []model.Withheld) {
+	var passed []model.PackageChange
+	for _, up := range history {
+		var done []model.PackageChange
+		for _, row := range up.Members {
+			var entries []model.Withheld
+			switch {
+			case !Is(&up) || row.Host == nil || row.Host.After == (model.Boot{}) || row.Attempt == row.Before:
+			case up.Archive.Hosts.Undo:
+				entries = EntriesFor(&up, Withdrawn(row.Host.Packages), nil, "undone by "+up.By)
+			case row.Step == model.StepDone:
+				done = append(done, row.Host.Packages...)
+			case row.Step == model.StepFailed:
+				entries = Blamed(&up, withoutCleared(row), "a host")
+			}
+			for _, one := range entries {
+				known := slices.ContainsFunc(all, func(w model.Withheld) bool { return w.PackageVersion == one.PackageVersion })
+				if !known && !withheld.Matches(one.PackageVersion, passed, nil) {
+					all = append(all, one)
+				}
+			}
+		}
+		passed = append(passed, done...)
+	}
+	return all[:min(len(all), withheld.Limit)]
+}
+
+// withoutCleared blames only the reverted packages of a host that was healthy with the others.
+func withoutCleared(row model.Progress) model.Progress {
+	w := *row.Host
+	if UndoResult(&w) == model.Undone && w.Undo.FailedKernel == "" {
+		stayed := func(one model.PackageChange) bool { return !slices.Contains(w.Undo.Reverted, one.Name) }
+		w.Blame = &model.Blame{Packages: slices.DeleteFunc(slices.Clone(w.Packages), stayed)}
+	}
+	row.Host = &w
+	return row
+}
+
+// NeedsOperator reports whether a failed run has left a host that is not known to be healthy.
+func NeedsOperator(up *model.Upgrade) bool { return slices.ContainsFunc(up.Members, Kind.LeftIll) }

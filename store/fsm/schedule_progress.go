@@ -1,0 +1,216 @@
+package fsm
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/model"
+)
+
+// ScheduleProgress is what a patch schedule knows beyond its runs, from IdentityLevel on. Backups leave it out.
+type ScheduleProgress struct {
+	Opening Opening `json:"opening"`
+	// Continues is the model.HostRun.Continues of the next search or regular patch.
+	Continues string `json:"continues,omitempty"`
+	// Trying is the end of the opening since which no regular patch has passed its checks, or "".
+	Trying string `json:"trying,omitempty"`
+
+	Proven Proven `json:"proven,omitempty"`
+	// Reached holds the IDs of the hosts that have had their turn with Proven.
+	Reached []string `json:"reached,omitempty"`
+}
+
+// Opening is the work of a schedule in one opening of its window.
+type Opening struct {
+	Closes   string `json:"closes"`
+	Run      string `json:"run,omitempty"`      // the ID of its last run
+	GoesOn   bool   `json:"goes-on,omitempty"`  // that run has ended, and another may follow
+	Failures int    `json:"failures,omitempty"` // the runs that have withheld versions
+	CaughtUp bool   `json:"caught-up,omitempty"`
+	NoSearch bool   `json:"no-search,omitempty"` // a search has failed for another reason than its updates
+}
+
+// SearchLimit is the number of failures after which an opening has no further search. After one more it has no further run.
+const SearchLimit = 4
+
+// In returns the work in the opening that ends at closes.
+func (p ScheduleProgress) In(closes string) Opening {
+	if p.Opening.Closes != closes {
+		return Opening{Closes: closes}
+	}
+	return p.Opening
+}
+
+// Proven holds the last version of each package that has passed a bake, by the release and architecture of the hosts.
+type Proven map[string]map[string]string
+
+// ProvenLimit is the number of proven versions of a schedule. Beyond it only those of the last bake count.
+const ProvenLimit = 8192
+
+func (p Proven) size() (n int) {
+	for _, versions := range p {
+		n += len(versions)
+	}
+	return n
+}
+
+// with returns the union of two sets, in which later wins.
+func (p Proven) with(later Proven) Proven {
+	all := Proven{}
+	for _, set := range []Proven{p, later} {
+		for platform, versions := range set {
+			if all[platform] == nil {
+				all[platform] = map[string]string{}
+			}
+			maps.Copy(all[platform], versions)
+		}
+	}
+	switch {
+	case all.size() <= ProvenLimit:
+		return all
+	case later.size() <= ProvenLimit:
+		return later
+	}
+	return nil
+}
+
+func progressKey(schedule string) []byte { return []byte("schedule-progress/" + schedule) }
+
+// ScheduleProgress returns the progress of the patch schedule with a name.
+func (v *View) ScheduleProgress(schedule string) (ScheduleProgress, error) {
+	p, _, err := get[ScheduleProgress](v.tx, bucketRecords, progressKey(schedule))
+	return p, err
+}
+
+// changeProgress does nothing if the schedule was removed.
+func changeProgress(e entry, schedule string, change func(*ScheduleProgress)) error {
+	if b, err := behaviourIn(e.tx); err != nil || !b.blames || !e.has(scheduleKey(schedule)) {
+		return err
+	}
+	p, err := NewView(e.tx).ScheduleProgress(schedule)
+	if err != nil {
+		return err
+	}
+	change(&p)
+	return put(e.tx, bucketRecords, progressKey(schedule), p)
+}
+
+// changeProgressOf is changeProgress for the schedule that has started a run, if one has.
+func changeProgressOf(e entry, u *model.Upgrade, change func(*ScheduleProgress)) error {
+	if hostrun.Purpose(u) == "" {
+		return nil
+	}
+	return changeProgress(e, u.Archive.Hosts.Scheduled.Schedule, change)
+}
+
+func sameSchedule(a, b *model.Upgrade) bool {
+	if hostrun.Purpose(a) == "" || hostrun.Purpose(b) == "" {
+		return false
+	}
+	return a.Archive.Hosts.Scheduled.Schedule == b.Archive.Hosts.Scheduled.Schedule
+}
+
+// bakesAlike reports whether the bakes of one schedule prove as much as those of another.
+func bakesAlike(a, b model.PatchSchedule) bool {
+	x, y := cmp.Or(a.Options, &model.PatchOptions{}), cmp.Or(b.Options, &model.PatchOptions{})
+	return x.First == y.First && x.Bake == y.Bake
+}
+
+func noteOpening(e entry, schedule, closes string) error {
+	return changeProgress(e, schedule, func(p *ScheduleProgress) { p.Trying = cmp.Or(p.Trying, closes) })
+}
+
+func notePatchStarted(e entry, u *model.Upgrade, closes string) error {
+	return changeProgressOf(e, u, func(p *ScheduleProgress) {
+		p.Opening = p.In(closes)
+		p.Opening.Run = u.ID
+		p.Opening.GoesOn = false
+		if hostrun.Purpose(u) == model.PatchSearch {
+			p.Continues = hostrun.PatchID(u)
+		}
+	})
+}
+
+// noteBaked records the progress of a bake. The versions are proven if it is over.
+func noteBaked(e entry, u *model.Upgrade, versions Proven) error {
+	return changeProgressOf(e, u, func(p *ScheduleProgress) {
+		p.Continues = ""
+		if u.Bake.Over {
+			p.Proven = p.Proven.with(versions)
+			p.Reached = nil
+		}
+	})
+}
+
+// notePatchStopped ends the opening of a run that an operator has stopped. No catch-up carries on the rollout that was stopped.
+func notePatchStopped(e entry, u *model.Upgrade) error {
+	return changeProgressOf(e, u, func(p *ScheduleProgress) {
+		if p.Opening.Run == u.ID {
+			p.Opening.GoesOn = false
+		}
+		if u.Phase != model.PhaseFailed && spreadsProven(u) {
+			p.Proven = nil
+		}
+	})
+}
+
+func spreadsProven(u *model.Upgrade) bool {
+	return hostrun.Purpose(u) == model.PatchCatchUp || u.Bake != nil && u.Bake.Over
+}
+
+// notePatchPhase draws the consequences of the phase that a run has entered.
+func notePatchPhase(e entry, u *model.Upgrade) error {
+	if b, err := behaviourIn(e.tx); err != nil || !b.blames || !hostrun.Updates(u) {
+		return err
+	}
+	if u.Phase == model.PhaseFinished {
+		if err := clearSuspects(e, u); err != nil {
+			return err
+		}
+	}
+	all, err := NewView(e.tx).Withheld()
+	if err != nil {
+		return err
+	}
+	withholds := slices.ContainsFunc(all, func(w model.Withheld) bool { return w.Run == u.ID })
+	return changeProgressOf(e, u, func(p *ScheduleProgress) {
+		if hostrun.Purpose(u) == model.PatchRegular && !hostrun.Retriable(u) {
+			p.Trying = ""
+		}
+		if u.Phase == model.PhaseFinished || u.Phase == model.PhaseFailed {
+			p.endRun(u, withholds && dispatch.Halted(u) && !hostrun.RetriesFailed(u.Options))
+		}
+	})
+}
+
+// endRun records the result of a run. blamed is set if it has failed, and the next one will leave its suspects out.
+func (p *ScheduleProgress) endRun(u *model.Upgrade, blamed bool) {
+	for _, row := range u.Members {
+		if spreadsProven(u) && !lags(row) && !dispatch.LeftBehind(row) && !slices.Contains(p.Reached, row.ID) {
+			p.Reached = append(p.Reached, row.ID)
+		}
+	}
+	purpose := hostrun.Purpose(u)
+	if purpose == model.PatchRegular && !hostrun.Retriable(u) {
+		p.Continues = ""
+		if hostrun.Undone(u) && u.Bake == nil {
+			p.Continues = hostrun.PatchID(u)
+		}
+	}
+	o := &p.Opening
+	if o.Run != u.ID {
+		return
+	}
+	switch {
+	case blamed:
+		o.Failures++
+	case purpose == model.PatchCatchUp:
+		o.CaughtUp = true
+	case purpose == model.PatchSearch:
+		o.NoSearch = u.Phase == model.PhaseFailed
+	}
+	o.GoesOn = o.Failures <= SearchLimit && (blamed || purpose != model.PatchRegular)
+}

@@ -1,0 +1,189 @@
+package hosts
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/estate/lease"
+	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/internal/text/timetext"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// Calls returns the reasons why patching needs a person, the most urgent first. It reads only the records.
+func (s *Service) Calls(now time.Time) (calls []model.OperatorCall, err error) {
+	p, err := s.ledger().Look()
+	if err != nil {
+		return nil, err
+	}
+	for _, up := range p.Runs() {
+		if hostrun.Is(up) {
+			calls = slices.Concat(calls, lostHosts(p, up), illHost(p, up, now), standingBake(p, up, now))
+		}
+	}
+	schedules, err := s.readSchedules()
+	if err != nil {
+		return nil, err
+	}
+	for _, status := range schedules {
+		progress, err := s.progressOf(status.Name)
+		if err != nil {
+			return nil, err
+		}
+		calls = append(calls, stalledSchedule(p, status, progress)...)
+	}
+	more, err := s.unpartedSuspects(p, schedules)
+	return append(calls, more...), err
+}
+
+// lostHosts returns a call for each host that has not returned from its turn.
+func lostHosts(p ledger.Picture, up *model.Upgrade) (calls []model.OperatorCall) {
+	for _, turn := range up.Turns() {
+		silent := !kind.Dispatched(up) && up.Wait.Unanswered && up.Wait.Passed >= rollout.ReturnLimit(up.Options)
+		if name := p.Members[turn.Member].Name; up.Member(turn.Member).Overdue || turn.Claimed && silent {
+			calls = append(calls, model.OperatorCall{Key: "lost/" + turn.Member, Run: up.ID, Command: "theseus host give-up " + name,
+				Cause: name + " has not returned from its turn: bring it back, or end that turn"})
+		}
+	}
+	return calls
+}
+
+// repairGrace is how long a failed host may take to report that it is healthy.
+const repairGrace = 30 * time.Second
+
+// illHost returns a call if a failed run has left a host ill.
+func illHost(p ledger.Picture, up *model.Upgrade, now time.Time) []model.OperatorCall {
+	i := slices.IndexFunc(up.Members, hostrun.Kind.LeftIll)
+	if i < 0 || up.Phase != model.PhaseFailed {
+		return nil
+	}
+	row := up.Members[i]
+	name := p.Members[row.ID].Name
+	call := model.OperatorCall{Key: "ill/" + up.ID, Run: up.ID, Command: "theseus run undo " + target.Short(up.ID),
+		Cause: name + " has failed in " + lease.Title(up) + ": " + withheld.Reason(row.Reason)}
+	if hostrun.UndoWouldHelp(up, row) {
+		return []model.OperatorCall{call}
+	}
+	if now.Sub(timetext.Stored(up.Ended)) < repairGrace {
+		return nil
+	}
+	call.Cause += "; patching goes on once " + name + " is repaired, or without it once that run is stopped"
+	call.Command = kind.Command(up, "unstage")
+	return []model.OperatorCall{call}
+}
+
+// networkGrace is how long a lost route or rule may take to return.
+const networkGrace = time.Minute
+
+// standingBake returns a call if the clock of a bake has stood for too long.
+func standingBake(p ledger.Picture, up *model.Upgrade, now time.Time) []model.OperatorCall {
+	if !dispatch.Baking(up) || up.Bake == nil || up.Bake.Wait == nil {
+		return nil
+	}
+	wait, limit := up.Bake.Wait, up.Options.Deadline
+	name := p.Members[wait.Member].Name
+	call := model.OperatorCall{Key: "bake/" + up.ID, Run: up.ID, Cause: "the bake of " + lease.Title(up) + " waits for " + wait.Why}
+	switch {
+	case wait.Cause == model.BakeNetwork:
+		limit = min(limit, networkGrace)
+		call.Cause += "; take the patch back with `theseus run undo`, or accept that"
+		call.Command = kind.Command(up, "resume") + " --ignore " + model.IgnoreNetwork
+	case p.MaintenanceOf(wait.Member) != nil:
+		call.Command = "theseus host maintenance exit " + name
+	case wait.Cause == model.BakeSilent:
+		call.Cause += "; start that host, or remove it if it is gone for good"
+		call.Command = "theseus system ha remove " + name
+	case wait.Unit != "":
+		call.Cause += "; start it on that host"
+		call.Command = "sudo systemctl start " + wait.Unit
+	default:
+		call.Cause += "; repair that, or take the patch back"
+		call.Command = "theseus run undo " + target.Short(up.ID)
+	}
+	if now.Sub(timetext.Stored(wait.Since)) < limit {
+		return nil
+	}
+	return []model.OperatorCall{call}
+}
+
+// stalledSchedule returns a call if a schedule cannot begin its patch in a second opening either.
+func stalledSchedule(p ledger.Picture, status model.PatchScheduleStatus, progress fsm.ScheduleProgress) []model.OperatorCall {
+	last := status.Last
+	if last == nil || progress.Trying == "" || progress.Trying == last.Closes {
+		return nil
+	}
+	why := last.Refusal
+	if up := p.ByID(last.Upgrade); hostrun.Retriable(up) && hostrun.Purpose(up) == model.PatchRegular {
+		why = cmp.Or(why, up.Final)
+	}
+	call := model.OperatorCall{Key: "schedule/" + status.Name, Command: "theseus host patch --dry-run",
+		Cause: strings.TrimSpace("the schedule "+status.Name) + " has missed a window, and still cannot patch: " + why}
+	if status.Options != nil && status.Options.On != "" {
+		call.Command += " --on " + status.Options.On
+	}
+	switch up := earlierPatch(p, status); {
+	case why == "", up != nil && up.Paused == nil: // a failed run has a call of its own
+		return nil
+	case up != nil:
+		call.Run, call.Command = up.ID, kind.Command(up, "resume")
+	}
+	return []model.OperatorCall{call}
+}
+
+// unpartedSuspects returns a call for each failure that withholds several pending updates, among which no schedule will search.
+func (s *Service) unpartedSuspects(p ledger.Picture, schedules []model.PatchScheduleStatus) (calls []model.OperatorCall, err error) {
+	if len(schedules) == 0 || p.Cluster.Level < fsm.IdentityLevel {
+		return nil, nil
+	}
+	entries, err := s.Withheld()
+	for _, status := range schedules {
+		first, _ := hostsOf(p, status.PatchSchedule)
+		entries = slices.DeleteFunc(entries, func(w model.Withheld) bool { return w.Run == "" || slices.Contains(first, w.SearchOn) })
+	}
+	if err != nil || len(entries) < 2 {
+		return nil, err
+	}
+	pending, err := s.pendingVersions(p)
+	names := map[string][]string{} // by run
+	for _, w := range entries {
+		if pending[w.String()] {
+			names[w.Run] = append(names[w.Run], w.Package)
+		}
+	}
+	for _, run := range slices.Sorted(maps.Keys(names)) {
+		if len(names[run]) > 1 {
+			calls = append(calls, model.OperatorCall{Key: "suspects/" + run, Run: run, Command: "theseus host allow --run " + target.Short(run),
+				Cause: "it is unknown which of " + natural.List(names[run], hostrun.Few) + " is at fault, so all are withheld: " +
+					"name the bad one with `theseus host withhold`, and then allow the others"})
+		}
+	}
+	return calls, err
+}
+
+// pendingVersions returns the updates that the hosts have last recorded, as NAME=VERSION.
+func (s *Service) pendingVersions(p ledger.Picture) (map[string]bool, error) {
+	return fsm.Read(s.Records, func(v *fsm.View) (map[string]bool, error) {
+		pending := map[string]bool{}
+		for _, m := range p.Members {
+			h, err := v.RecordedHost(m.Name)
+			if err != nil {
+				return nil, err
+			}
+			for _, one := range h.Pending {
+				pending[one.Name+"="+one.To] = true
+			}
+		}
+		return pending, nil
+	})
+}

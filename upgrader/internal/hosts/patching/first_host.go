@@ -1,0 +1,135 @@
+package patching
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/estate/lease"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/baseline"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
+)
+
+// This file judges the first hosts of a run during its bake.
+
+const (
+	pathHostHealth = "/host/health" // asks for baseline.Health
+	pathHostBlame  = "/host/blame"
+)
+
+// firstHost is the state of a first host. It has no Cause if the host is known to be well.
+type firstHost struct {
+	model.BakeWait
+	faulty  blameQuestion
+	crashes []string
+}
+
+// blameQuestion asks a first host which updates of a run its faulty services and units are evidence against.
+type blameQuestion struct {
+	Run      string   `json:"run"`
+	Services []string `json:"services,omitempty"`
+	Units    []string `json:"units,omitempty"`
+}
+
+func (a *Agent) answerBlame(ctx context.Context, q blameQuestion) (model.Blame, error) {
+	p, err := a.Ledger().Look()
+	up := p.ByID(q.Run)
+	if err != nil || up == nil || up.Member(a.Self.ID) == nil {
+		return model.Blame{}, cmp.Or(err, errors.New("this host is not in that run"))
+	}
+	s, err := a.System.Status(ctx)
+	if err != nil {
+		return model.Blame{}, err
+	}
+	return a.blameFor(ctx, q.Services, q.Units, triedOn(up, *up.Member(a.Self.ID), s)), nil
+}
+
+// checkFirstHosts returns the states of the first hosts, in the order of their rows.
+func (a *Agent) checkFirstHosts(ctx context.Context, p ledger.Picture) []firstHost {
+	rows := dispatch.FirstHosts(p.Upgrade)
+	found := make([]firstHost, len(rows))
+	var wg sync.WaitGroup
+	for i, row := range rows {
+		wg.Go(func() { found[i] = a.checkFirstHost(ctx, p, row.ID) })
+	}
+	wg.Wait()
+	for i, h := range found {
+		if h.Cause == model.BakeFault && len(h.faulty.Units) == 0 && lacksPeer(p, h, found) {
+			found[i].Cause = model.BakeDisturbed
+		}
+	}
+	return found
+}
+
+// lacksPeer reports whether an unhealthy instance may only lack its quorum, because another first host is off or was stopped.
+func lacksPeer(p ledger.Picture, h firstHost, all []firstHost) bool {
+	for _, other := range all {
+		away := other.Cause == model.BakeSilent || other.Cause == model.BakeStopped
+		for _, service := range h.faulty.Services {
+			if away && lease.Counterpart(p.Members[other.Member], *p.Members[h.Member].Instance(service)) != nil {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, id string) (h firstHost) {
+	because := func(cause model.BakeCause, why string) firstHost {
+		h.Member, h.Cause, h.Why = id, cause, why
+		return h
+	}
+	estate := p.Estate()
+	if l, leased := estate.Of(id); leased {
+		return because(model.BakeDisturbed, "it cannot be judged while "+estate.Describe(l))
+	}
+	health, err := a.askHealth(ctx, p.Upgrade, id)
+	if err != nil {
+		return because(model.BakeSilent, fmt.Sprint("it could not be checked: ", peer.Silence(err)))
+	}
+	h.crashes = health.Crashes
+	h.faulty.Units = health.Units
+	for _, in := range p.Members[id].Services {
+		answer, err := a.monitor.AskHost(ctx, id, in.Timeout, monitor.Question{Service: in.Service})
+		switch {
+		case err != nil:
+			return because(model.BakeSilent, fmt.Sprint(in.Service, " could not be probed: ", peer.Silence(err)))
+		case answer.Healthy:
+		case answer.StoppedByHand:
+			health.Stopped = in.Service + " was stopped"
+		case answer.Recovering, answer.Starting && !answer.Crashed:
+			health.Unsure = in.Service + " is not healthy: " + answer.Reason
+		default:
+			health.Faults = in.Service + " is not healthy: " + answer.Reason
+			h.faulty.Services = append(h.faulty.Services, in.Service)
+		}
+	}
+	switch {
+	case health.Stopped != "": // other units may need the stopped one
+		return because(model.BakeStopped, health.Stopped)
+	case health.Unsure != "":
+		return because(model.BakeDisturbed, health.Unsure)
+	case health.Faults != "" && estate.Disturbed(id):
+		return because(model.BakeDisturbed, health.Faults)
+	case health.Faults != "":
+		return because(model.BakeFault, health.Faults)
+	case health.Network != "" && !slices.Contains(p.Upgrade.Options.Ignore, model.IgnoreNetwork):
+		return because(model.BakeNetwork, health.Network)
+	}
+	return because("", "")
+}
+
+func (a *Agent) askHealth(ctx context.Context, up *model.Upgrade, id string) (h baseline.Health, err error) {
+	err = a.monitor.CallHost(ctx, id, 0, pathHostHealth, up.ID, &h)
+	if err != nil && model.KindOf(err) == model.NotFound { // a member of release 1.4
+		err = a.monitor.CallHost(ctx, id, 0, baseline.PathHostFaults, struct{}{}, &h.Faults)
+	}
+	return h, err
+}

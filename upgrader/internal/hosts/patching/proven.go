@@ -1,0 +1,117 @@
+package patching
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// This file finds the versions that a bake has proved, and those that it has not.
+
+// platformOf names the hosts for which one of them proves a version.
+func platformOf(m model.Member, s model.HostStatus) string { return s.Distribution + " " + m.Platform }
+
+// triedOn returns the updates of a run that a first host has now, also from an earlier run.
+func triedOn(up *model.Upgrade, row model.Progress, s model.HostStatus) []model.PackageChange {
+	if len(s.Installed) == 0 {
+		return hostrun.Installed(row)
+	}
+	installed := installedVersions(s)
+	return slices.DeleteFunc(hostrun.Changes(up), func(one model.PackageChange) bool { return !installed[one.Name+" "+one.To] })
+}
+
+// installedVersions returns a host's packages as "NAME VERSION", with and without their architectures.
+func installedVersions(s model.HostStatus) map[string]bool {
+	installed := map[string]bool{}
+	for name, version := range s.Installed {
+		installed[name+" "+version] = true
+		installed[system.BareName(name)+" "+version] = true
+	}
+	return installed
+}
+
+// provenBy returns the versions of p's run that its first hosts have, unless one of them still runs old code from that source.
+// If that is unknown for one host, nothing is proven.
+func provenBy(p ledger.Picture, statuses map[string]inventory.Status) fsm.Proven {
+	first := dispatch.FirstHosts(p.Upgrade)
+	var old []model.PackageVersion
+	for _, row := range first {
+		s, answered := statuses[row.ID]
+		unnamed := len(s.OldCode) == 0 && (len(s.Stale)+len(s.Replaced) > 0 || s.NeedsReboot == model.NeedYes)
+		if !answered || s.Unknown != "" || unnamed {
+			return nil
+		}
+		for _, name := range s.OldCode {
+			old = append(old, model.PackageVersion{Package: name})
+		}
+	}
+	unproven := withheld.Among(hostrun.Changes(p.Upgrade), old, hostrun.Sources(p.Upgrade))
+	proven := fsm.Proven{}
+	for _, row := range first {
+		s := statuses[row.ID].HostStatus
+		platform := platformOf(p.Members[row.ID], s)
+		for _, one := range triedOn(p.Upgrade, row, s) {
+			if slices.Contains(unproven, one.Name) {
+				continue
+			}
+			if proven[platform] == nil {
+				proven[platform] = map[string]string{}
+			}
+			proven[platform][one.Name] = one.To
+		}
+	}
+	return proven
+}
+
+// untriedVersions returns the versions of a run that none of its first hosts has, if it lacks a first host that might have tried them.
+func untriedVersions(up *model.Upgrade, statuses map[string]inventory.Status) (list []model.PackageVersion) {
+	first := dispatch.FirstHosts(up)
+	scheduled := cmp.Or(up.Archive.Hosts.Scheduled, &model.ScheduledPatch{})
+	if len(first) == len(up.Options.First) && !scheduled.LacksFirst {
+		return nil
+	}
+	var tried []model.PackageChange
+	for _, row := range first {
+		tried = append(tried, triedOn(up, row, statuses[row.ID].HostStatus)...)
+	}
+	sources := hostrun.Sources(up)
+	for _, one := range hostrun.Changes(up) {
+		for _, entry := range withheld.Of([]model.PackageChange{one}, sources) {
+			if !withheld.Matches(entry, tried, sources) {
+				list = append(list, entry)
+			}
+		}
+	}
+	return list
+}
+
+// provenAmong returns the updates in f that a schedule has proved for hosts like this one.
+func (a *Agent) provenAmong(ctx context.Context, schedule string, f host.Frozen) ([]model.PackageVersion, error) {
+	s, err := a.System.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	progress, err := fsm.Read(a.Records, func(v *fsm.View) (fsm.ScheduleProgress, error) { return v.ScheduleProgress(schedule) })
+	versions := progress.Proven[platformOf(a.Self, s)]
+	proven := slices.DeleteFunc(slices.Clone(f.Packages), func(one model.PackageChange) bool { return versions[one.Name] != one.To })
+	return withheld.Of(proven, f.Sources), err
+}
+
+// firstStatuses asks the first hosts of a run for their packages.
+func (a *Agent) firstStatuses(ctx context.Context, up *model.Upgrade) map[string]inventory.Status {
+	first := map[string]model.Member{}
+	for _, row := range dispatch.FirstHosts(up) {
+		first[row.ID] = model.Member{ID: row.ID}
+	}
+	return a.inventory.Statuses(ctx, first)
+}

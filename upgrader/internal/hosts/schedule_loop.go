@@ -1,0 +1,151 @@
+package hosts
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/text/window"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/jobs"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/start"
+)
+
+const (
+	schedulePoll = 2 * time.Second
+	refusalPause = time.Minute // before a refused patch is tried again
+
+	// The pause after a patch that has failed before any turn grows by retryStep, up to retryLimit.
+	retryStep  = 30 * time.Second
+	retryLimit = 10 * time.Minute
+)
+
+// RunSchedule starts the patches of each opening of each schedule's window while this member leads, until ctx is done.
+func (s *Service) RunSchedule(ctx context.Context) error {
+	refused := map[string]time.Time{} // by name
+	return jobs.Poll(ctx, schedulePoll, s.Log, "could not start a scheduled patch", func(ctx context.Context) error {
+		all, failed := s.readSchedules()
+		for _, status := range all {
+			if !s.Cluster.Leading() || time.Since(refused[status.Name]) < refusalPause {
+				continue
+			}
+			wasRefused, err := s.startDue(ctx, status, time.Now())
+			if wasRefused {
+				refused[status.Name] = time.Now()
+			}
+			failed = errors.Join(failed, err)
+		}
+		return failed
+	})
+}
+
+// startDue starts a schedule's patch if its window is open, or records why it cannot.
+func (s *Service) startDue(ctx context.Context, status model.PatchScheduleStatus, now time.Time) (refused bool, err error) {
+	w, err := window.Parse(status.Window)
+	if err != nil || !w.Open(now) {
+		return false, err
+	}
+	if _, due, err := s.lookAtOpening(status, w, now); err != nil || !due {
+		return false, err
+	}
+	if err := s.Cluster.ReadIndex(ctx); err != nil {
+		return false, err
+	}
+	o, due, err := s.lookAtOpening(status, w, now)
+	if err != nil || !due {
+		return false, err
+	}
+	attempt := model.PatchAttempt{Closes: o.Closes}
+	if served(status, w, now) {
+		attempt.Upgrade = status.Last.Upgrade // a refused retry must not make the opening look unused
+	}
+	switch up := earlierPatch(o.Picture, status); {
+	case up == nil:
+		err = s.startFirstOf(ctx, o, slices.Concat(o.catchUp(), o.searches(), o.regular()))
+	case up.Phase == model.PhaseFailed: // the suspects are only a guess until the host is healthy again
+		err = model.Problemf(model.Conflict, "%s has left a host unhealthy, and an operator must look at it: see `theseus run why %s`",
+			kind.Of(up).Name(up.Archive), target.Short(up.ID))
+	case up.Paused != nil || up.Stop:
+		err = start.RefuseUnlessIdle(ledger.Picture{Upgrade: up})
+	case dispatch.Baking(up) && up.Bake != nil && up.Bake.Passed < dispatch.BakeTime(up.Options):
+		if err := s.startFirstOf(ctx, o, o.catchUp()); !isRefusal(err) {
+			return false, err
+		}
+		return true, nil
+	case len(up.Options.First) > 0, hostrun.Purpose(up) == model.PatchSearch, hostrun.Purpose(up) == model.PatchCatchUp:
+		return false, nil // the next patch follows it in the same opening
+	default:
+		attempt.Upgrade = up.ID // it counts as this opening's patch
+		c := fsm.PatchAttempt{Schedule: status.Name, Attempt: attempt}
+		return false, ledger.IgnoreConflict(s.ledger().Propose(ctx, fsm.OpPatchAttempt, c))
+	}
+	if !isRefusal(err) {
+		return false, err
+	}
+	attempt.Refusal = ledger.Brief(err)
+	return true, s.recordRefusal(ctx, o.Picture, status, attempt)
+}
+
+func isRefusal(err error) bool {
+	return err != nil && (model.KindOf(err) == model.Conflict || model.KindOf(err) == model.Refused)
+}
+
+// earlierPatch returns the run that keeps a schedule from starting a patch, or nil. That is one which has left a host of the
+// schedule ill, or is paused before one; or else a running patch of the schedule, or with its hosts and updates.
+func earlierPatch(p ledger.Picture, status model.PatchScheduleStatus) (running *model.Upgrade) {
+	first, others := hostsOf(p, status.PatchSchedule)
+	selected := slices.Concat(first, others)
+	left := func(row model.Progress) bool { return slices.Contains(selected, row.ID) && !row.Verified }
+	ill := func(row model.Progress) bool { return left(row) && hostrun.Kind.LeftIll(row) }
+	for _, up := range p.Runs() {
+		switch {
+		case !hostrun.Is(up):
+		case up.Phase == model.PhaseFailed && slices.ContainsFunc(up.Members, ill):
+			return up
+		case up.Status() != "working":
+		case up.Paused != nil && slices.ContainsFunc(up.Members, left):
+			return up
+		case running == nil && standsFor(up, status.PatchSchedule):
+			running = up
+		}
+	}
+	return running
+}
+
+// standsFor reports whether a run does the work of a schedule.
+func standsFor(up *model.Upgrade, schedule model.PatchSchedule) bool {
+	order, more := up.Archive.Hosts, up.Options.More
+	if purpose := hostrun.Purpose(up); purpose == model.PatchSearch || purpose == model.PatchCatchUp {
+		return order.Scheduled.Schedule == schedule.Name && up.Options.Window == schedule.Window
+	}
+	options := cmp.Or(schedule.Options, &model.PatchOptions{})
+	sameUpdates := hostrun.Updates(up) && len(order.Packages) == 0 && (schedule.Security || !order.Security)
+	sameHosts := more[model.OptionOn] == options.On && more[model.OptionFirst] == options.First
+	return sameUpdates && sameHosts && (up.Options.Window == "" || up.Options.Window == schedule.Window)
+}
+
+// recordRefusal records why the scheduled patch could not start. It sends at most one notification per
+// opening of the window.
+func (s *Service) recordRefusal(ctx context.Context, p ledger.Picture, status model.PatchScheduleStatus, attempt model.PatchAttempt) error {
+	c := fsm.PatchAttempt{Schedule: status.Name, Attempt: attempt}
+	switch last := status.Last; {
+	case last == nil || last.Closes != attempt.Closes:
+		id := sha256.Sum256([]byte(p.Cluster.ID + model.NoticePatchRefused + attempt.Closes + status.Name))
+		c.Notice = &model.Notice{ID: "msg_" + hex.EncodeToString(id[:12]), Type: model.NoticePatchRefused, About: model.NoticeData{Cluster: p.Cluster.ID, Reason: attempt.Refusal},
+			Text: strings.TrimSpace("the scheduled patch "+status.Name) + " could not start, and is tried again until " + attempt.Closes + ": " + attempt.Refusal}
+	case last.Refusal == attempt.Refusal:
+		return nil
+	}
+	return ledger.IgnoreConflict(s.ledger().Propose(ctx, fsm.OpPatchAttempt, c))
+}

@@ -1,0 +1,74 @@
+package hosts
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report"
+)
+
+// undoOfRun completes the request of `theseus run undo`, whose order.UndoOf may name any run of a patch. The undo takes the
+// hosts that the patch has reached, healthy or not, and reboots and restarts as the patch did.
+func (s *Service) undoOfRun(p ledger.Picture, order model.HostRun, o model.Options) (model.HostRun, model.Options, error) {
+	runs, err := s.runsOfPatch(p, order.UndoOf)
+	if err != nil {
+		return order, o, err
+	}
+	last := &runs[0]
+	order.UndoOf = hostrun.PatchID(last)
+	order.RestartOthers = order.RestartOthers || last.Archive.Hosts.RestartOthers
+	if last.Archive.Hosts.Reboot == model.RebootNever {
+		order.Reboot = model.RebootNever
+	}
+	order.Only = nil
+	for _, up := range runs {
+		if up.Turn != nil {
+			return order, o, model.Problemf(model.Conflict, "%s has its turn in that patch: run `%s`, and repeat this command after that turn",
+				p.Members[up.Turn.Member].Name, kind.Command(&up, "pause"))
+		}
+		for _, row := range up.Members {
+			if _, member := p.Members[row.ID]; member && len(hostrun.Installed(row)) > 0 {
+				order.Only = local.AppendMissing(order.Only, row.ID)
+			}
+		}
+	}
+	if len(order.Only) == 0 {
+		return order, o, model.Problemf(model.Refused, "no host has kept an update from the run %s, so there is nothing to undo: "+
+			"`theseus run list` shows the earlier runs", target.Short(last.ID))
+	}
+	o.Ignore = local.AppendMissing(slices.Clone(o.Ignore), model.IgnoreUnhealthy)
+	more := map[string]string{model.OptionParallel: "1"} // only a host's own groups hold it up
+	maps.Copy(more, o.More)
+	o.More = more
+	return order, o, nil
+}
+
+// runsOfPatch returns the run with an ID and the others of its patch, newest first.
+func (s *Service) runsOfPatch(p ledger.Picture, id string) ([]model.Upgrade, error) {
+	if p.Cluster.Level < fsm.IdentityLevel {
+		return nil, model.Problemf(model.Refused, "the cluster is at protocol level %d, which cannot undo a run: "+
+			"use `theseus host undo`, or complete an upgrade of every member to this release", p.Cluster.Level)
+	}
+	all, err := fsm.Read(s.Records, (*fsm.View).AllRuns)
+	if err != nil {
+		return nil, err
+	}
+	named, found := fsm.HistoryItem(all, id)
+	if !found {
+		return nil, report.RefuseUnknownRun(id)
+	}
+	if !hostrun.Updates(&named) {
+		return nil, model.Problemf(model.Refused, "only a patch can be undone, and the run %s is %s: see `theseus run list`",
+			target.Short(named.ID), kind.Of(&named).Name(named.Archive))
+	}
+	return slices.DeleteFunc(all, func(up model.Upgrade) bool {
+		return !hostrun.Updates(&up) || hostrun.PatchID(&up) != hostrun.PatchID(&named)
+	}), nil
+}
