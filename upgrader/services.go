@@ -15,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent"
+	"github.com/theseusd/theseus/upgrader/internal/agent/journal"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/services"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -71,4 +72,10 @@ func (u *Upgrader) try(ctx context.Context, up *model.Upgrade) trial.Result {
 		return u.candidate.Try(ctx, up)
 	}
 	return u.agent.Executor.KindOf(up).Try(ctx, up)
+}
+
+// NetworkAtRisk reports whether the member with a data directory is in a turn that may have damaged its host's network.
+func NetworkAtRisk(dataDir string) bool {
+	j, _ := journal.Dir(dataDir).ReadHost() // the agent reports a damaged journal
+	return j.Network.Stage != ""
 }

@@ -8,15 +8,22 @@ import (
 	"syscall"
 	"time"
 
+	"golang.org/x/sys/unix"
+
+	"github.com/theseusd/theseus/upgrader"
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 	"github.com/theseusd/theseus/upgrader/binary/watcher"
 )
 
 func (d *daemon) openListeners(context.Context) (err error) {
-	if d.apiListener, err = listener(d.inherited, inheritAPI, d.conf.Listen, d.reclaimPort()); err != nil {
+	var lc net.ListenConfig
+	if upgrader.NetworkAtRisk(d.conf.DataDir) { // the member must start to undo an update that has taken its address
+		lc.Control = bindFreely
+	}
+	if d.apiListener, err = listener(lc, d.inherited, inheritAPI, d.conf.Listen, d.reclaimPort()); err != nil {
 		return err
 	}
-	d.raftListener, err = listener(d.inherited, inheritRaft, d.conf.RaftListen, 0)
+	d.raftListener, err = listener(lc, d.inherited, inheritRaft, d.conf.RaftListen, 0)
 	return err
 }
 
@@ -34,13 +41,13 @@ func (d *daemon) reclaimPort() time.Duration {
 	return 0
 }
 
-func listener(inherited *launch.Inheritance, name, address string, limit time.Duration) (net.Listener, error) {
+func listener(lc net.ListenConfig, inherited *launch.Inheritance, name, address string, limit time.Duration) (net.Listener, error) {
 	l, err := inherited.Listener(name)
 	if l != nil || err != nil {
 		return l, err
 	}
 	for end := time.Now().Add(limit); ; time.Sleep(launch.BusyPause) {
-		l, err = net.Listen("tcp", address)
+		l, err = lc.Listen(context.Background(), "tcp", address)
 		if err == nil {
 			return l, nil
 		}
@@ -48,4 +55,11 @@ func listener(inherited *launch.Inheritance, name, address string, limit time.Du
 			return nil, fmt.Errorf("listen for %s: %w", name, err)
 		}
 	}
+}
+
+// bindFreely lets a socket of either family listen on an address that the host lacks.
+func bindFreely(_, _ string, c syscall.RawConn) error {
+	var refused error
+	err := c.Control(func(fd uintptr) { refused = unix.SetsockoptInt(int(fd), unix.IPPROTO_IP, unix.IP_FREEBIND, 1) })
+	return errors.Join(err, refused)
 }

@@ -102,6 +102,21 @@ func TestHostWork_OnlyInChecksOrOwnTurn(t *testing.T) {
 	c.answers(ErrConflict, OpHostWork, work("n1", 1, 1))
 }
 
+func TestResume_AcceptsLosses(t *testing.T) {
+	c := twoHosts(t)
+	c.rollPatch()
+	c.answers(ErrConflict, OpUpgradeResume, UpgradeResume{ID: "p"})
+	accept := UpgradeResume{ID: "p", Ignore: model.IgnoreNetwork}
+	c.must(OpUpgradeResume, accept)
+	c.must(OpUpgradeResume, accept)
+	if got := c.upgrade().Options.Ignore; len(got) != 1 || got[0] != model.IgnoreNetwork {
+		t.Errorf("the run ignores %v", got)
+	}
+	if accept.gate(model.Cluster{Level: WholeHostLevel}) == nil {
+		t.Error("level 9 allows the field")
+	}
+}
+
 func TestMaintenance_ExcludesTurns(t *testing.T) {
 	c := twoHosts(t)
 	c.rollPatch()

@@ -174,7 +174,8 @@ func TestPatch_WakesServiceOfSocket(t *testing.T) {
 func TestRebootOnly(t *testing.T) {
 	for names, want := range map[string]bool{
 		"getty@tty1 user@1000 rc-local lxc@web lxcfs systemd-nspawn@db libvirtd openvpn-client@site frr bird strongswan-starter": true,
-		"cron ssh birdwatcher user-sync networkd-dispatcher":                                                                     false,
+		"systemd-networkd": true,
+		"cron ssh birdwatcher user-sync networkd-dispatcher": false,
 	} {
 		for name := range strings.FieldsSeq(names) {
 			if rebootOnly.MatchString(name+".service") != want {

@@ -70,6 +70,7 @@ func (a *Agent) WatchHost(ctx context.Context) error {
 	tasks, ctx := errgroup.WithContext(ctx)
 	tasks.Go(func() error { return a.Patching.ReportContact(ctx) })
 	tasks.Go(func() error { return a.Baselines.MarkBoot(ctx) })
+	tasks.Go(func() error { return a.Patching.GuardNetwork(ctx, e) })
 	tasks.Go(func() error { return a.Inventory.KeepFresh(ctx) })
 	tasks.Go(func() error {
 		return jobs.Poll(ctx, e.Poll, e.Log, "start the services that were stopped for the work on this host", tidy)

@@ -53,6 +53,8 @@ type operatingSystem struct {
 	units       map[string]unit.Summary // the other units
 	mounts      map[string]condition.Mount
 	badFstab    []string
+	network     condition.Parts
+	stops       map[string]unit.Cause
 	staleSSH    bool // ssh.service runs old code
 	statusTakes atomic.Int64
 	held        bool // db cannot start
@@ -114,6 +116,7 @@ func (s fakeSystem) Check(_ context.Context, order model.HostRun) ([]model.Findi
 func (s fakeSystem) Condition(context.Context) (condition.Condition, error) {
 	defer s.lock()()
 	return condition.Condition{Units: maps.Clone(s.system.units), Mounts: s.system.mounts, BootID: fmt.Sprint(s.system.boot),
+		Network: condition.Network{Parts: maps.Clone(s.system.network)}, Stops: maps.Clone(s.system.stops),
 		BadFstab: s.system.badFstab, Unhealthy: s.system.loader.harm()}, nil
 }
 

@@ -15,6 +15,9 @@ import (
 
 // TakeOut drains the services, and hands over the leaderships in out.
 func (o *Outage) TakeOut(ctx context.Context, out Scope) error {
+	if o.Alone(ctx) {
+		return o.drainAlone(ctx, out)
+	}
 	if err := o.drainAll(ctx, out.Services); err != nil {
 		return err
 	}

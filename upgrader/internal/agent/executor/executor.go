@@ -105,6 +105,9 @@ func (e *Executor) Do(ctx context.Context, p ledger.Picture, action rollout.Acti
 	if err != nil {
 		return err
 	}
+	if t.passedBeforeDamage() {
+		return e.retry(t)
+	}
 	return e.conclude(ctx, p, t)
 }
 

@@ -48,6 +48,9 @@ func othersObjections(now rollout.Observed, o model.Options, stopsMember bool) [
 // quorum survives the stop of everything in out. With strict set, this host's own instances must be healthy too.
 // The gate is "closed" while it fails.
 func (o *Outage) Gate(ctx context.Context, out Scope, strict bool) error {
+	if o.Alone(ctx) {
+		return o.gateAlone(ctx, out)
+	}
 	p, err := o.Ledger().Look()
 	if err != nil {
 		return err

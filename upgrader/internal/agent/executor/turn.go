@@ -73,6 +73,9 @@ func (t *Turn) withdraw(ctx context.Context) error {
 
 // CheckAndTakeOut is Outage.TakeOut with the job's steps in between.
 func (t *Turn) CheckAndTakeOut(ctx context.Context, out Scope) (err error) {
+	if t.Alone(ctx) {
+		return t.drainAlone(ctx, out)
+	}
 	if err := t.job.BeforeDrain(ctx, out); err != nil {
 		return err
 	}

@@ -21,8 +21,9 @@ type Host struct {
 	// Invocations is Needs.Invocations from before the installation.
 	Invocations map[string]string `json:"invocations,omitempty"`
 	// MissedKernel is Needs.MissedKernel from before the reboot.
-	MissedKernel string `json:"missed-kernel,omitempty"`
-	Trial        *Trial `json:"trial,omitempty"`
+	MissedKernel string  `json:"missed-kernel,omitempty"`
+	Trial        *Trial  `json:"trial,omitempty"`
+	Network      Network `json:"network,omitzero"`
 	// Others holds the other units that the turn has restarted.
 	Others []string `json:"others,omitempty"`
 	// OldFiles holds the replaced files that those units ran. An earlier patch may have installed their successors.
@@ -61,6 +62,21 @@ func (d Dir) HostPath() string { return filepath.Join(string(d), "host-turn.json
 func (d Dir) ReadHost() (j Host, err error) {
 	return Read[Host](d.HostPath(), "start the host's services by hand")
 }
+
+// Network is the part of a Host about the harm that a turn may do to the network.
+type Network struct {
+	Stage   NetworkStage `json:"stage,omitempty"`   // "" until the turn changes the host
+	Damage  string       `json:"damage,omitempty"`  // it fails the turn, even after a repair
+	Leaving string       `json:"leaving,omitempty"` // the ID of the boot that the undo ends, because the host is still cut off
+}
+
+// NetworkStage says whether the last installation, restart or reboot may have cut the host off.
+type NetworkStage string
+
+const (
+	NetworkAtRisk  NetworkStage = "at-risk"
+	NetworkChecked NetworkStage = "checked" // the network was unchanged, or a member has answered since
+)
 
 // Trial is the part of a Host about the boot loader. A turn that has one settles the pin at its end.
 type Trial struct {

@@ -97,7 +97,6 @@ type Comparison struct {
 	Faults, Warnings []string
 	Units            []string // the names of the units among the faults
 	ByRequest        int      // the number of those units that systemd was told to stop
-	Damaged          bool     // a vital part of the network is among the faults
 	Final            bool     // waiting will not repair every fault
 	Settling         int      // the number of faults that are of this kind
 }

@@ -65,6 +65,9 @@ func (k *Keeper) Health(ctx context.Context, run string) (Health, error) {
 		e.unsure = append(e.unsure, lost...)
 		lost = nil
 	}
+	if len(e.units) > 0 { // a dead unit may cause the other losses, which must not excuse it
+		e.unsure = nil
+	}
 	return Health{Faults: natural.List(e.faults, 10), Units: e.units, Stopped: natural.List(e.stopped, 10),
 		Unsure: natural.List(e.unsure, 10), Network: natural.List(lost, 10), Crashes: one.Crashes}, nil
 }

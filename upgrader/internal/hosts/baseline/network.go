@@ -51,17 +51,19 @@ func (v *Comparison) addNetwork(lost condition.Parts, b Baseline, booting bool) 
 			v.Warnings = local.AppendMissing(v.Warnings, text)
 		default:
 			v.Faults = append(v.Faults, text)
-			v.Damaged = true
 			v.Final = v.Final || !booting && !part.Learnt
 		}
 	}
 }
 
+// leasePolls is how long DHCP or a router's advertisement may take, in units of Config.Poll.
+const leasePolls = 60
+
 // NetworkChanges describes what a turn has done to the network so far.
 type NetworkChanges struct {
-	Damage []string // the vital losses
-	Slow   bool     // their return may depend on the boot, or on another machine
-	Lesser []string // other changes on this host that could cut it off
+	Damage []string      // the vital losses
+	Grace  time.Duration // how long they may take to return
+	Lesser []string      // other changes on this host that could cut it off
 }
 
 // CompareNetwork compares the network with the baseline of the current turn.
@@ -77,7 +79,14 @@ func (k *Keeper) CompareNetwork(ctx context.Context) (c NetworkChanges, err erro
 	lost := networkLosses(ctx, now, b.Before)
 	maps.DeleteFunc(lost, func(text string, _ condition.Part) bool { return slices.Contains(b.Paused, text) })
 	c.Damage = lost.Where(func(p condition.Part) bool { return p.Vital }).Texts()
-	c.Slow = now.Booting || len(lost.Where(func(p condition.Part) bool { return p.Vital && !p.Learnt })) == 0
+	switch {
+	case now.Booting:
+		c.Grace = bootPolls * k.Poll
+	case len(lost.Where(func(p condition.Part) bool { return p.Vital && !p.Learnt })) == 0:
+		c.Grace = leasePolls * k.Poll
+	default:
+		c.Grace = GracePolls * k.Poll
+	}
 	if now.Unplugged(b.Before.Network.Parts) {
 		return c, nil
 	}

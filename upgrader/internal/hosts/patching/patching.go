@@ -25,8 +25,9 @@ type Agent struct {
 	baselines *baseline.Keeper
 	inventory *inventory.Watcher
 
-	mu    sync.Mutex        // guards noted
-	noted map[string]string // by run, the last line that noteOnce wrote
+	mu         sync.Mutex         // guards the fields below
+	cancelTurn context.CancelFunc // of the last task of a turn
+	noted      map[string]string  // by run, the last line that noteOnce wrote
 }
 
 // New returns an Agent that answers other members. Call ReportContact too.
@@ -56,6 +57,8 @@ func (a *Agent) Work(effect rollout.Effect) executor.Work {
 
 // TakeTurn implements executor.Kind.
 func (a *Agent) TakeTurn(ctx context.Context, t *executor.Task) error {
+	ctx, cancel := a.interruptible(ctx)
+	defer cancel()
 	up := t.Upgrade
 	return t.WithOutage(ctx, a.TurnKey(up), up.Options, func(o *executor.Outage) error {
 		return a.newTurn(o, *up.Archive.Hosts).Execute(ctx)

@@ -135,6 +135,10 @@ func (t *turn) Approve(ctx context.Context, undrained bool) error {
 
 // Undo takes the work back if the host can. In any case it starts the stopped services, which stay drained until they are healthy.
 func (t *turn) Undo(ctx context.Context, cause error) error {
+	cause = t.explainFailure(ctx, cause)
+	if step.Retryable(cause) {
+		return cause
+	}
 	if err := t.SaveFailure(cause); err != nil {
 		return err
 	}

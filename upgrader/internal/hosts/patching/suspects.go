@@ -104,6 +104,8 @@ func (t *turn) verdict(ctx context.Context) journal.Verdict {
 		return journal.Verdict{Blame: blame, Suspects: blame}
 	}
 	switch {
+	case t.Journal.Network.Damage != "" && len(changed) > 0: // any other fault may follow from that
+		return journal.Verdict{Blame: model.Blame{Packages: changed, Why: "the patch has damaged the host's network"}}
 	case len(links.Failed) > 0:
 		return certain(named(t.work.Packages, links.Failed), "the installation of "+natural.List(links.Failed, 3)+" has failed")
 	case len(changed) == 0:

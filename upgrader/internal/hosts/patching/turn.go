@@ -162,6 +162,9 @@ func (t *turn) Perform(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := t.checkNetwork(ctx); err != nil {
+		return err
+	}
 	if err := t.noteUnplanned(ctx); err != nil {
 		return err
 	}
@@ -176,6 +179,9 @@ func (t *turn) Perform(ctx context.Context) error {
 		err = t.restart(ctx, out)
 	}
 	if err = cmp.Or(err, ctx.Err()); err != nil {
+		return err
+	}
+	if err := t.checkNetwork(ctx); err != nil {
 		return err
 	}
 	return t.Start(ctx)
@@ -206,7 +212,7 @@ func (t *turn) restart(ctx context.Context, out executor.Scope) error {
 func (t *turn) shutDown(ctx context.Context, out executor.Scope, stage model.HostStage, note string) error {
 	began := time.Now()
 	err := t.AwaitGate(ctx, out)
-	if err == nil {
+	if err == nil && !t.Alone(ctx) {
 		err = t.record(ctx, stage, note)
 	}
 	if err == nil {
@@ -225,7 +231,16 @@ func (t *turn) shutDown(ctx context.Context, out executor.Scope, stage model.Hos
 			return err
 		}
 	}
-	return t.Stop(ctx, out.Services)
+	stoppedBefore := len(t.Journal.Restarted)
+	if err := t.Stop(ctx, out.Services); err != nil || stage == model.HostUndoing {
+		return err
+	}
+	if len(t.Journal.Restarted) > stoppedBefore {
+		if err := t.agent.baselines.ExcuseStops(ctx); err != nil {
+			return step.FinalIfRefused(err)
+		}
+	}
+	return t.armNetwork()
 }
 
 // stayDown repeats the safety checks (Outage.Gate) while a lock or an inhibitor delays the turn. If the checks

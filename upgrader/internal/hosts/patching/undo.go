@@ -104,7 +104,7 @@ func (t *turn) newUndo(ctx context.Context) (*journal.Undo, error) {
 		}
 		u.Forward = t.harmful(ctx, func(name string) bool { return !slices.Contains(t.Journal.Down, name) })
 	}
-	if t.Journal.Verdict != nil {
+	if t.Journal.Verdict != nil && !t.Alone(ctx) { // a host that is cut off has only one reboot
 		u.Scope = journal.UndoSuspects
 	}
 	if len(u.Forward) == 0 && !t.mayReinstall() && !t.leftKernel() {
@@ -193,12 +193,18 @@ func (t *turn) undoStep(ctx context.Context, u *journal.Undo) (next journal.Undo
 	if err := t.leaveTrial(ctx); err != nil {
 		return "", err
 	}
+	if err := t.rebootIfCutOff(ctx); err != nil {
+		return "", err
+	}
 	u.Result = model.Undone
 	return journal.UndoEnded, t.proveUndo(ctx)
 }
 
 // recordUndoing fails only if the host has lost its turn. The update may have cut it off from the other members.
 func (t *turn) recordUndoing(ctx context.Context, note string) error {
+	if t.Alone(ctx) {
+		return nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	if err := t.record(ctx, model.HostUndoing, note); errors.Is(err, fsm.ErrConflict) {

@@ -1,0 +1,54 @@
+package baseline
+
+import (
+	"net"
+	"testing"
+
+	"github.com/theseusd/theseus/internal/host/condition"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+func TestWatches_LossOutlastsRun(t *testing.T) {
+	with := func(parts condition.Parts) condition.Condition {
+		return condition.Condition{Network: condition.Network{Parts: parts}}
+	}
+	now := with(condition.Parts{})
+	var w watches
+	w.begin(&model.Upgrade{ID: "stopped"}, "turn", with(condition.Parts{"route": {}}))
+	next := &model.Upgrade{ID: "next", Phase: model.PhaseRolling, Members: []model.Progress{{ID: "n1"}}}
+	w.begin(next, "", now)
+	w.tidy(ledger.Picture{Upgrade: next}, "n1", now)
+	if got := w.losses("next", now); len(got) != 1 || len(w.Runs) != 1 {
+		t.Errorf("the next run sees the losses %q and %d runs", got, len(w.Runs))
+	}
+	next.Options.Ignore = []string{model.IgnoreNetwork}
+	w.tidy(ledger.Picture{Upgrade: next}, "n1", now)
+	if got := w.losses("later", now); len(got) > 0 {
+		t.Errorf("accepted losses remain: %q", got)
+	}
+}
+
+func TestAnswersQueries(t *testing.T) {
+	const noError, noName, refused = 0, 3, 5
+	for code, want := range map[byte]bool{noError: true, noName: true, refused: false} {
+		server, err := net.ListenPacket("udp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer server.Close()
+		go func() {
+			for query := make([]byte, 512); ; {
+				n, client, err := server.ReadFrom(query)
+				if err != nil {
+					return
+				}
+				query[2], query[3] = 0x81, 0x80|code
+				server.WriteTo(query[:n], client)
+			}
+		}()
+		if answersQueries(t.Context(), server.LocalAddr().String()) != want {
+			t.Errorf("code %d: want %v", code, want)
+		}
+	}
+}
