@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/host/system"
@@ -286,9 +287,10 @@ func (w *world) runOnHosts(order model.HostRun) {
 	w.finish()
 }
 
-func (fakeSystem) Withhold(_ context.Context, _ string, list []model.PackageVersion, _ []model.PackageChange) error {
-	if len(list) > 0 {
-		return errors.ErrUnsupported
+// Withhold answers like a root helper that cannot leave a version out.
+func (fakeSystem) Withhold(_ context.Context, _ string, list []model.PackageVersion, planned []model.PackageChange) error {
+	if names := withheld.Among(planned, list, nil); len(names) > 0 {
+		return model.Problemf(model.Refused, "the update of %s is withheld", strings.Join(names, ", "))
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package agent_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -39,7 +40,7 @@ func (w *world) patchAgain(id string) {
 	w.finish()
 }
 
-func TestPatch_FailedUpdateRefused(t *testing.T) {
+func TestPatch_OldHelperRefusesFailedUpdate(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.failPatch()
 		w.host("n2").sick = false
@@ -49,7 +50,7 @@ func TestPatch_FailedUpdateRefused(t *testing.T) {
 		expect(w, "dry run", describeFindings(w.planFindings()), "soft failed-update n1, soft failed-update n2, soft failed-update n3")
 		for _, id := range []string{"second", "third"} { // a refused patch does not hide the failed one
 			w.patchAgain(id)
-			w.expectText("final state", w.upgrade().Final, "failed on n2 after it had installed libc6 2, notes 2")
+			w.expectText("final state", w.upgrade().Final, "after a failure, the update of libc6, notes is withheld")
 			w.expectStops("n2")
 		}
 
@@ -69,8 +70,7 @@ func TestPlanHosts_AfterFailedPatch(t *testing.T) {
 	}{
 		"same versions":             {twoUpdates, false, 3},
 		"later version":             {laterLibc[:1], true, 0},
-		"cure of one package":       {laterLibc, false, 0},
-		"no host to try it on":      {laterLibc, true, 3},
+		"one suspect is left":       {laterLibc, false, 3},
 		"earlier version, not cure": {[]model.PackageChange{{Name: "libc6", From: "1", To: "1.5"}, twoUpdates[1]}, false, 3},
 	} {
 		run(t, name, 3, func(w *world) {
@@ -90,13 +90,16 @@ func TestPlanHosts_FailureWithoutChanges(t *testing.T) {
 		w.expectRow("n2", model.StepFailed, "no package was changed")
 		expect(w, "findings", describeFindings(w.planFindings()), "")
 	})
-	run(t, "given up", 3, func(w *world) {
+}
+
+func TestPatch_GivenUpTurnWithholdsAll(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
 		w.host("n2").system.installTakes = time.Hour
 		w.beginOnHosts(patchHosts)
 		w.awaitReason("is never killed")
 		w.must(fsm.OpHostGiveUp, fsm.HostRef{Member: "n2"})
 		w.finish()
 		w.expectRow("n2", model.StepFailed, "given up")
-		expect(w, "findings", describeFindings(w.planFindings()), "")
+		expect(w, "withheld", fmt.Sprint(w.upgrade().Withheld), "[libc6=2]")
 	})
 }

@@ -64,3 +64,10 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 	return ctx.Err() == nil
 }
+
+// forget frees the past instants.
+func (c *clock) forget() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	clear(c.taken)
+}

@@ -100,6 +100,9 @@ func (w *world) checkBaked(up *model.Upgrade) {
 	bake, _ := time.ParseDuration(up.Options.More["bake"])
 	for _, id := range up.Options.First {
 		row := up.Member(id)
+		if row == nil { // it was removed
+			continue
+		}
 		settled, _ := time.Parse(time.RFC3339, row.Settled)
 		if row.Step != model.StepSkipped && (row.Step != model.StepDone || time.Since(settled) < bake) {
 			w.fail("a host follows before %s has baked", id)

@@ -67,6 +67,7 @@ func (h fakeHost) Probe(ctx context.Context, service string) (p host.Probe, err 
 			p.Cluster = in.cluster
 		} else {
 			p.Reason = "no answer"
+			p.StoppedByHand = in.stoppedByHand
 		}
 	})
 	return p, err

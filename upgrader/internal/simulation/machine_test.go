@@ -13,6 +13,7 @@ const (
 	shutdownTime = 500 * time.Millisecond
 	rebootTime   = 6 * time.Second
 	lostTime     = 90 * time.Second // the reboot of a host that does not return in time
+	offTime      = 1000 * time.Hour // until a person switches the host on
 )
 
 // The packages that a host can update. The service web needs db, where a host has both.
@@ -122,6 +123,9 @@ func (w *world) stepMachine(m *member) {
 		away := rebootTime
 		if w.hasFlaw(m, staysAway) {
 			away = lostTime
+		}
+		if w.hasDefect(m, losesHost) {
+			away = offTime
 		}
 		w.powerOff(m, away)
 		m.rebooting = true

@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"time"
 
+	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/drive"
@@ -57,8 +58,12 @@ func (w *world) boot(m *member) {
 
 	log := slog.New(slog.DiscardHandler)
 	p.Handle(peer.PathHealth, p.health)
+	var system host.System = fakeSystem{fakeHost{p}}
+	if w.archive != nil {
+		system = versionedSystem{fakeSystem{fakeHost{p}}}
+	}
 	p.agent = agent.New(&local.Config{Self: p.self, Host: fakeHost{p}, Records: p, Cluster: p, DataDir: m.dir, Wake: func() {}, Log: log,
-		System: fakeSystem{fakeHost{p}}, Raft: p, Quorum: func(ctx context.Context, _ ledger.Picture) error { return restartable{p}.Spared(ctx) },
+		System: system, Raft: p, Quorum: func(ctx context.Context, _ ledger.Picture) error { return restartable{p}.Spared(ctx) },
 		Package: func(context.Context, model.Archive) (io.ReaderAt, error) { return nil, nil }})
 	p.restarter = restart.New(restart.Config{Self: p.self, Records: p, Cluster: p, Daemon: restartable{p}, Log: log})
 	p.driver = drive.New(drive.Config{Self: p.self, Cluster: p, Applied: p.Applied, Daemon: daemon{p}, Services: services{p}, Apart: daemon{p}.apart,
@@ -83,6 +88,9 @@ func (w *world) boot(m *member) {
 			_ = p.agent.WatchHost(p.ctx) // likewise
 		}
 	}()
+	if w.archive != nil {
+		time.AfterFunc(shift+tick/8, p.runSchedule)
+	}
 }
 
 // pass performs at most one duty, in the order of Upgrader.duties.
@@ -181,4 +189,10 @@ func (s services) begin(e rollout.Effect) {
 		s.tend(ledger.Picture{})
 	}
 	s.noteEffect(effectNames[e])
+}
+
+func (p *process) runSchedule() {
+	s := checkedHosts(p)
+	s.Log = slog.New(slog.DiscardHandler)
+	_ = s.RunSchedule(p.ctx) // the error is that of ctx
 }

@@ -34,6 +34,8 @@ type instance struct {
 	stopped  bool // for a turn or a maintenance of its host
 	replaced bool // it runs a file that a patch has replaced
 
+	stoppedByHand bool
+
 	leads   bool
 	elected time.Time
 	well    time.Time // when it was last seen healthy
@@ -41,6 +43,9 @@ type instance struct {
 }
 
 func (in *instance) healthy() bool {
+	if in.stoppedByHand {
+		return false
+	}
 	age := time.Since(in.started)
 	return in.intent == "" && !in.stopped && time.Now().After(in.cured) && age >= startTime && in.flaw != failsStart && in.flaw != unhealthy && (in.flaw != failsLate || age < lateTime)
 }

@@ -3,11 +3,12 @@ package simulation
 import (
 	"cmp"
 	"context"
-	"errors"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/boot"
 	"github.com/theseusd/theseus/internal/host/condition"
@@ -200,9 +201,10 @@ func (s fakeSystem) HandOver(ctx context.Context, service, image string, _ []net
 	return s.Run(ctx, service, image, manifest.HandOver)
 }
 
-func (fakeSystem) Withhold(_ context.Context, _ string, list []model.PackageVersion, _ []model.PackageChange) error {
-	if len(list) > 0 {
-		return errors.ErrUnsupported
+// Withhold answers like a root helper that cannot leave a version out.
+func (fakeSystem) Withhold(_ context.Context, _ string, list []model.PackageVersion, planned []model.PackageChange) error {
+	if names := withheld.Among(planned, list, nil); len(names) > 0 {
+		return model.Problemf(model.Refused, "the update of %s is withheld", strings.Join(names, ", "))
 	}
 	return nil
 }

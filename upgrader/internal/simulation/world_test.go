@@ -34,6 +34,11 @@ type world struct {
 	// In an estate, budget is how many hosts each cluster can spare; otherwise it is 0.
 	budget int
 	runIDs []string
+
+	// Only a year has these. baked and chosen hold "NAME VERSION".
+	archive map[string][]*release
+	baked   map[string]bool // staging has had it until the end of a bake
+	chosen  map[string]bool // an operator has asked for it, or has accepted its defect
 }
 
 // state is the content of the records.
@@ -48,6 +53,7 @@ type member struct {
 	index     int
 	instances []*instance
 	machine
+	packageState
 
 	process *process // nil while it is down
 	boots   int

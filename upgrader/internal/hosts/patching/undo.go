@@ -69,21 +69,20 @@ func (t *turn) declareLineage(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	identity := func(up *model.Upgrade) string { return cmp.Or(up.Archive.Hosts.Continues, up.ID) }
 	var rolling, halted []string
 	for _, up := range p.Runs() {
 		switch {
 		case !hostrun.Is(up) || up.Completed || !slices.Contains(up.Options.First, t.Self.ID):
 		case up.Phase == model.PhaseFailed:
-			halted = append(halted, identity(up))
+			halted = append(halted, hostrun.PatchID(up))
 		default:
-			rolling = append(rolling, identity(up))
+			rolling = append(rolling, hostrun.PatchID(up))
 		}
 	}
 	slices.Sort(rolling) // the oldest first, since an urgent patch may have first hosts too
 	slices.Sort(halted)
 	slices.Reverse(halted)
-	l := host.Lineage{Patch: identity(t.Upgrade), Baking: append(rolling, halted...)}
+	l := host.Lineage{Patch: hostrun.PatchID(t.Upgrade), Baking: append(rolling, halted...)}
 	return step.FinalIfRefused(t.System.KeepAs(ctx, patchID(t.Upgrade), l))
 }
 

@@ -1,0 +1,193 @@
+//go:build !race || sweep
+
+package simulation
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+)
+
+// want requires versions such as "db=1 libdb=0" on some hosts.
+func (y *year) want(hosts []*member, versions string) {
+	for _, m := range hosts {
+		for field := range strings.FieldsSeq(versions) {
+			if name, version, _ := strings.Cut(field, "="); m.versions[name] != number(version) {
+				y.fail("after window %d, %s has %s=%d, want %s", y.week, m.id, name, m.versions[name], field)
+			}
+		}
+	}
+}
+
+func (y *year) wantWithheld(versions string) {
+	all, err := y.records.View().Withheld()
+	if got := strings.Trim(fmt.Sprint(all), "[]"); err != nil || got != versions {
+		y.fail("withheld: %q (%v), want %q", got, err, versions)
+	}
+}
+
+// bake returns the bake of the open patch.
+func (y *year) bake() model.Bake {
+	i := slices.IndexFunc(y.Runs(), dispatch.Baking)
+	if i < 0 || y.Runs()[i].Bake == nil {
+		y.fail("no run bakes: %v", y.describeRuns())
+		return model.Bake{}
+	}
+	return *y.Runs()[i].Bake
+}
+
+// badAmongGood has one bad update, whose fix comes later. tool3 reaches production without delay.
+func badAmongGood(name string, d defect) func(*year) {
+	return func(y *year) {
+		y.release(name, d)
+		y.quietWeek()
+		y.wantWithheld(name + "=1")
+		y.release(name, "")
+		y.quietWeek()
+		y.want(y.production(), "tool3=1 libssl=1 "+name+"=0")
+		y.window()
+		y.want(y.members, name+"=2")
+	}
+}
+
+// inBake has an event that blames nothing. The clock stands meanwhile.
+func inBake(event func(*year)) func(*year) {
+	return func(y *year) {
+		y.window()
+		y.midweek(func() {
+			event(y)
+			if passed := y.bake().Passed; passed >= yearBake {
+				y.fail("the clock of the bake has run to %s", passed)
+			}
+		})
+		y.window()
+		y.want(y.members, "tool3=1 libssl=1")
+		y.wantWithheld("")
+	}
+}
+
+// missing has a production host that takes no part in two windows. It then catches up without the newest, unbaked update.
+func missing(set func(m *member, on bool)) func(*year) {
+	return func(y *year) {
+		m := y.members[4]
+		set(m, true)
+		y.quietWeek()
+		y.quietWeek()
+		y.want(y.members[:4], "tool3=1")
+		set(m, false)
+		y.release("tool4", "")
+		y.window()
+		y.want([]*member{m}, "tool3=1 libssl=1 tool4=0")
+	}
+}
+
+// Each story begins with good updates of tool3 and libssl in the archive.
+var yearStories = map[string]struct {
+	commands string
+	play     func(*year)
+}{
+	"bad service":     {"", badAmongGood("db", breaksDB)},
+	"bad library":     {"", badAmongGood("libdb", breaksDB)},
+	"bad script":      {"", badAmongGood("tool4", failsScript)},
+	"stopped by hand": {"", inBake(func(y *year) { y.stopByHand(y.members[3], 30*time.Second) })},
+	"staging off":     {"", inBake(func(y *year) { y.offFor(y.members[3], func() { y.waitFor(90 * time.Second) }) })},
+	"staging crashes": {"", inBake(func(y *year) {
+		y.waitFor(yearBake)
+		y.crash(y.members[3])
+	})},
+	"cannot refresh": {"", missing(func(m *member, on bool) { m.noRefresh = on })},
+	"not enabled":    {"", missing(func(m *member, on bool) { m.notEnabled = on })},
+	"one of ninety without a link": {"", func(y *year) {
+		y.release("a", "")
+		y.release("a", breaksDB) // it sorts first, so each half that is tried fails
+		for i := range 2 * 87 {
+			y.release(fmt.Sprint("extra", i/2), "")
+		}
+		y.quietWeek()
+		if n := strings.Count(strings.Join(y.trace, "\n"), "installs a 1"); n != 4 {
+			y.fail("%d failed turns in one window, want 4", n)
+		}
+		y.quietWeek()
+		y.window()
+		y.wantWithheld("a=1")
+		y.want(y.members, "a=0 extra0=1 extra1=1 extra86=1 tool3=1 libssl=1")
+	}},
+	"bad dependency": {"", func(y *year) {
+		y.release(dependent, "")
+		badAmongGood(dependency, breaksDB)(y)
+		y.want(y.members, dependent+"=1")
+	}},
+	"regression": {"undo", func(y *year) {
+		y.release("db", regresses)
+		y.quietWeek()
+		y.want(y.members, "db=0")
+		y.wantWithheld("db=1")
+		y.release("db", "")
+		y.quietWeek()
+		y.window()
+		y.want(y.members, "db=2 tool3=1 libssl=1")
+	}},
+	"regression that only a person sees": {"undo", func(y *year) {
+		y.window()
+		y.midweek(func() {
+			y.must(fsm.OpWithhold, model.Withheld{PackageVersion: model.PackageVersion{Package: "tool3"}})
+			y.undo(y.Upgrade.ID)
+		})
+		y.want(y.members, "tool3=0 libssl=0")
+		y.wantWithheld("tool3")
+	}},
+	"production off": {"", func(y *year) {
+		y.quietWeek()
+		y.offFor(y.members[4], y.window)
+		y.release("tool4", "")
+		y.window()
+		y.want(y.production(), "tool3=1 libssl=1 tool4=0")
+	}},
+	"urgent fix": {"patch", func(y *year) {
+		y.window()
+		y.midweek(func() { y.urgentFix("libdb") })
+		y.want(y.production(), "libdb=1 tool3=0")
+		y.window()
+		y.want(y.members, "tool3=1")
+	}},
+	"re-imaged": {"", func(y *year) {
+		y.window()
+		y.midweek(func() { y.reimage(y.members[4]) })
+		y.window()
+		y.want(y.members, "tool3=1 libssl=1")
+	}},
+	"lost route": {"resume", func(y *year) {
+		y.release("tool4", losesRoute)
+		y.quietWeek()
+		y.window()
+		y.want(y.members, "tool4=1")
+	}},
+	"lost host": {"give-up allow", func(y *year) {
+		y.release(kernel, losesHost)
+		y.quietWeek()
+		y.quietWeek()
+		y.window()
+		y.want(y.members, "kernel=0 tool3=1 libssl=1")
+	}},
+}
+
+func TestYear_Stories(t *testing.T) {
+	for name, story := range yearStories {
+		t.Run(name, func(t *testing.T) {
+			inYear(t, 1, func(y *year) {
+				y.release("tool3", "")
+				y.release("libssl", "")
+				story.play(y)
+				if got := strings.Join(y.commands, " "); got != story.commands || len(y.open) > 0 {
+					y.fail("the operator has run %q, want %q; open calls: %v", got, story.commands, y.open)
+				}
+			})
+		})
+	}
+}

@@ -1,0 +1,122 @@
+//go:build !race || sweep
+
+package simulation
+
+import (
+	"flag"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+)
+
+var (
+	yearSeeds = flag.Int("years", 1, "the number of seeds with a schedule that is left alone")
+	yearWeeks = flag.Int("weeks", 13, "the length of each of those years")
+)
+
+func TestYear_Sweep(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes long")
+	}
+	for seed := 1; seed <= *yearSeeds; seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			inYear(t, seed, (*year).improvise)
+		})
+	}
+}
+
+// improvise plays random weeks. The last three are quiet.
+func (y *year) improvise() {
+	disturbed := 0 // the last week with a disturbance
+	for y.failure == nil && y.week < *yearWeeks {
+		for _, name := range yearPackages {
+			if oneIn(y.rng, 4) && (name != kernel || oneIn(y.rng, 2)) {
+				y.release(name, "")
+			}
+		}
+		commands := len(y.commands)
+		if y.week < *yearWeeks-3 && oneIn(y.rng, 2) {
+			y.disturbedWeek()
+			disturbed = y.week
+		} else {
+			y.quietWeek()
+		}
+		if len(y.commands) > commands { // a bad version may take a week to show
+			disturbed = y.week
+		}
+		if y.week >= disturbed+2 {
+			y.checkDelivered()
+		}
+	}
+}
+
+// disturbedWeek has any of a bad version, an event in the window, and an event in the bake.
+func (y *year) disturbedWeek() {
+	for oneIn(y.rng, 2) {
+		name, d := pick(y.rng, yearPackages...), pick(y.rng, breaksDB, breaksDB, failsScript, regresses, losesRoute)
+		if name == kernel {
+			d = losesHost
+		}
+		y.release(name, d)
+	}
+	m := pick(y.rng, y.members...)
+	switch y.rng.IntN(6) {
+	case 0:
+		y.offFor(y.members[3+y.rng.IntN(2)], y.window) // an observer, since a voter may be lost too
+	case 1:
+		m.noRefresh = true
+		y.window()
+		m.noRefresh = false
+	case 2:
+		m.notEnabled = true
+		y.window()
+		m.notEnabled = false
+	default:
+		y.window()
+	}
+	first := pick(y.rng, y.staging()...)
+	y.midweek(pick(y.rng,
+		func() {},
+		func() { y.stopByHand(first, 30*time.Second) },
+		func() { y.offFor(first, func() { y.waitFor(90 * time.Second) }) },
+		func() { y.crash(first) },
+		func() { y.reimage(y.members[3+y.rng.IntN(2)]) },
+		func() {
+			y.settle(func(up *model.Upgrade) bool { return up.Bake.Wait == nil })
+			y.urgentFix("libssl")
+		}))
+}
+
+// checkDelivered requires that every host has the versions that were in the archive before the last two windows, unless a bad one
+// has replaced them or holds them back. No call may be open.
+func (y *year) checkDelivered() {
+	for name, all := range y.archive {
+		due := y.due(name)
+		blocked := y.hasBadSince(name, due) || name == dependent && y.hasBadSince(dependency, y.due(dependency))
+		for _, m := range y.members {
+			if !blocked && m.versions[name] < due {
+				y.fail("%s lacks %s %d from week %d", m.id, name, due, all[due].week)
+			}
+		}
+	}
+	if len(y.open) > 0 {
+		y.fail("calls are still open: %v", y.open)
+	}
+}
+
+func (y *year) due(name string) (n int) {
+	for i, r := range y.archive[name] {
+		if r.week <= y.week-2 {
+			n = i
+		}
+	}
+	return n
+}
+
+func (y *year) hasBadSince(name string, n int) bool {
+	return slices.ContainsFunc(y.archive[name][n:], func(r *release) bool { return r.defect != "" })
+}
