@@ -136,7 +136,8 @@ type Probe struct {
 	Starting bool   `json:"starting,omitempty"` // the unit or the host is starting or shutting down
 	Down     bool   `json:"down,omitempty"`     // the unit does not run, and systemd will not start it
 	// StoppedByHand is set if the unit is down, or going down, because a person has asked for that.
-	StoppedByHand bool `json:"stopped-by-hand,omitempty"`
+	StoppedByHand bool   `json:"stopped-by-hand,omitempty"`
+	Unit          string `json:"unit,omitempty"` // set with StoppedByHand
 	// Restarting is set while a unit that has ended waits for its RestartSec=.
 	Restarting bool `json:"restarting,omitempty"`
 }

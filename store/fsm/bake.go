@@ -76,12 +76,21 @@ func noteWatch(e entry, u *model.Upgrade, seen model.Bake) error {
 		bake.Passed = 0
 	}
 	if seen.Wait != nil {
-		seen.Wait.Since = cmp.Or(bake.Wait, &model.BakeWait{Since: e.at}).Since
+		seen.Wait.Since = e.at
+		if bake.Wait != nil && sameWait(bake.Wait.Cause, seen.Wait.Cause) {
+			seen.Wait.Since = bake.Wait.Since
+		}
 	}
 	bake.Wait, bake.Crashes = seen.Wait, seen.Crashes
 	bake.At = e.at
 	u.Bake = &bake
 	return nil
+}
+
+// sameWait reports whether a wait goes on. A service that keeps restarting alternates between two causes.
+func sameWait(old, now model.BakeCause) bool {
+	unsteady := []model.BakeCause{model.BakeFault, model.BakeDisturbed}
+	return old == now || slices.Contains(unsteady, old) && slices.Contains(unsteady, now)
 }
 
 func failFirstHost(e entry, u *model.Upgrade, c RunBake) error {

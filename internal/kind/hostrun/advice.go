@@ -50,11 +50,14 @@ func withheldNames(up *model.Upgrade) string {
 // UndoWouldHelp reports whether a failed host has updates of a patch whose undo is possible, and was not tried.
 func UndoWouldHelp(up *model.Upgrade, row model.Progress) bool {
 	w := row.Host
-	if !Updates(up) || w == nil || w.Undo == nil || w.Undo.Result != "" || w.Stage != "" {
+	if !Updates(up) || w == nil || w.Undo == nil || w.Undo.Result != "" {
 		return false
 	}
-	fromEarlierRun := up.Archive.Hosts.Continues != "" && w.Blame != nil && len(w.Blame.Packages) > 0
-	return fromEarlierRun || w.After != (model.Boot{}) && len(Undoable(*w)) > 0
+	if len(Installed(row)) > 0 {
+		return len(Undoable(*w)) > 0
+	}
+	failedInBake := w.After == (model.Boot{}) && w.Blame != nil
+	return failedInBake && up.Archive.Hosts.Continues != "" // it has the updates from an earlier run
 }
 
 func hostsThat(fit func(model.Progress) bool, up *model.Upgrade, members map[string]model.Member) string {

@@ -153,5 +153,12 @@ func withoutCleared(row model.Progress) model.Progress {
 	return row
 }
 
-// NeedsOperator reports whether a failed run has left a host that is not known to be healthy.
-func NeedsOperator(up *model.Upgrade) bool { return slices.ContainsFunc(up.Members, Kind.LeftIll) }
+// NeedsOperator reports whether a failed run has left a host that is not known to be healthy. It does not count one that an
+// update has failed to change, which normally reports its health within seconds.
+func NeedsOperator(up *model.Upgrade) bool {
+	return slices.ContainsFunc(up.Members, func(row model.Progress) bool {
+		w := cmp.Or(row.Host, &model.HostWork{})
+		unchanged := w.After != (model.Boot{}) && len(w.Packages) == 0 && len(Suspects(*w)) > 0
+		return Kind.LeftIll(row) && !unchanged
+	})
+}

@@ -94,6 +94,9 @@ func withProcesses(ctx context.Context, s records.Service, v records.View, p hos
 	}
 	ending, err := u.Ending(ctx)
 	p.AddEnding(ending)
+	if p.StoppedByHand {
+		p.Unit = u.Name
+	}
 	return p, err
 }
 

@@ -3,6 +3,7 @@ package hosts
 import (
 	"cmp"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -72,11 +73,16 @@ func illHost(p ledger.Picture, up *model.Upgrade, now time.Time) []model.Operato
 	name := p.Members[row.ID].Name
 	call := model.OperatorCall{Key: "ill/" + up.ID, Run: up.ID, Command: "theseus run undo " + target.Short(up.ID),
 		Cause: name + " has failed in " + lease.Title(up) + ": " + withheld.Reason(row.Reason)}
-	if hostrun.UndoWouldHelp(up, row) {
+	givenUp := row.Host != nil && row.Host.Stage != ""
+	returned := p.Members[row.ID].Boot != row.Boot
+	undoable := hostrun.UndoWouldHelp(up, row)
+	switch {
+	case undoable && !givenUp:
 		return []model.OperatorCall{call}
-	}
-	if now.Sub(timetext.Stored(up.Ended)) < repairGrace {
+	case now.Sub(timetext.Stored(up.Ended)) < repairGrace:
 		return nil
+	case undoable && returned:
+		return []model.OperatorCall{call}
 	}
 	call.Cause += "; patching goes on once " + name + " is repaired, or without it once that run is stopped"
 	call.Command = kind.Command(up, "unstage")
@@ -85,6 +91,9 @@ func illHost(p ledger.Picture, up *model.Upgrade, now time.Time) []model.Operato
 
 // networkGrace is how long a lost route or rule may take to return.
 const networkGrace = time.Minute
+
+// plainUnit matches the names of units that need no quotes in a command.
+var plainUnit = regexp.MustCompile(`^\w[\w@:.-]*$`)
 
 // standingBake returns a call if the clock of a bake has stood for too long.
 func standingBake(p ledger.Picture, up *model.Upgrade, now time.Time) []model.OperatorCall {
@@ -104,8 +113,8 @@ func standingBake(p ledger.Picture, up *model.Upgrade, now time.Time) []model.Op
 	case wait.Cause == model.BakeSilent:
 		call.Cause += "; start that host, or remove it if it is gone for good"
 		call.Command = "theseus system ha remove " + name
-	case wait.Unit != "":
-		call.Cause += "; start it on that host"
+	case plainUnit.MatchString(wait.Unit):
+		call.On = name
 		call.Command = "sudo systemctl start " + wait.Unit
 	default:
 		call.Cause += "; repair that, or take the patch back"
@@ -141,7 +150,8 @@ func stalledSchedule(p ledger.Picture, status model.PatchScheduleStatus, progres
 	return []model.OperatorCall{call}
 }
 
-// unpartedSuspects returns a call for each failure that withholds several pending updates, among which no schedule will search.
+// unpartedSuspects returns a call for each failure that withholds several updates among which no schedule will search, as long
+// as one of them is pending. The repair of its host comes first.
 func (s *Service) unpartedSuspects(p ledger.Picture, schedules []model.PatchScheduleStatus) (calls []model.OperatorCall, err error) {
 	if len(schedules) == 0 || p.Cluster.Level < fsm.IdentityLevel {
 		return nil, nil
@@ -156,13 +166,15 @@ func (s *Service) unpartedSuspects(p ledger.Picture, schedules []model.PatchSche
 	}
 	pending, err := s.pendingVersions(p)
 	names := map[string][]string{} // by run
+	waits := map[string]bool{}
 	for _, w := range entries {
-		if pending[w.String()] {
-			names[w.Run] = append(names[w.Run], w.Package)
-		}
+		names[w.Run] = append(names[w.Run], w.Package)
+		waits[w.Run] = waits[w.Run] || pending[w.String()]
 	}
 	for _, run := range slices.Sorted(maps.Keys(names)) {
-		if len(names[run]) > 1 {
+		up := p.ByID(run)
+		settled := up == nil || up.Completed || hostrun.Kind.Harmless(up)
+		if len(names[run]) > 1 && waits[run] && settled {
 			calls = append(calls, model.OperatorCall{Key: "suspects/" + run, Run: run, Command: "theseus host allow --run " + target.Short(run),
 				Cause: "it is unknown which of " + natural.List(names[run], hostrun.Few) + " is at fault, so all are withheld: " +
 					"name the bad one with `theseus host withhold`, and then allow the others"})

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -108,6 +109,9 @@ func (p *process) Ping(_ context.Context, id string) error {
 }
 
 func (p *process) Call(ctx context.Context, id, path string, in, out any) error {
+	if !slices.ContainsFunc(p.w.members, func(m *member) bool { return m.id == id }) { // it was re-imaged
+		return errDown
+	}
 	l := laneCall + lane(p.w.member(id).index)
 	if l >= laneSystem {
 		l *= 16 * lanes // beyond the lanes of all members

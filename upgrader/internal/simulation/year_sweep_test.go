@@ -92,7 +92,7 @@ func (y *year) disturbedWeek() {
 }
 
 // checkDelivered requires that every host has the versions that were in the archive before the last two windows, unless a bad one
-// has replaced them or holds them back. No call may be open.
+// has replaced them or holds them back, or a bake's evidence has pointed to them. No call may be open.
 func (y *year) checkDelivered() {
 	for name, all := range y.archive {
 		due := y.due(name)
@@ -118,5 +118,5 @@ func (y *year) due(name string) (n int) {
 }
 
 func (y *year) hasBadSince(name string, n int) bool {
-	return slices.ContainsFunc(y.archive[name][n:], func(r *release) bool { return r.defect != "" })
+	return slices.ContainsFunc(y.archive[name][n:], func(r *release) bool { return r.defect != "" || r.framed })
 }

@@ -3,6 +3,7 @@ package simulation
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -36,6 +37,7 @@ const dependent, dependency = "tool1", "tool2"
 type release struct {
 	week   int
 	defect defect
+	framed bool // db uses it, and it has baked beside a regression, so that the evidence points to it
 	shows  bool // a regression has begun
 }
 
@@ -141,8 +143,12 @@ func (s versionedSystem) Check(context.Context, model.HostRun) ([]model.Finding,
 func (s versionedSystem) Condition(context.Context) (condition.Condition, error) {
 	defer s.w.lock()()
 	parts := condition.Parts{"the default route is gone": {Kind: condition.Routing, Vital: true}}
-	if !s.w.hasDefect(s.m, losesRoute) {
-		parts["a route is gone"] = condition.Part{Kind: condition.Routing}
+	for name, all := range s.w.archive {
+		for n, r := range all {
+			if r.defect == losesRoute && s.m.versions[name] != n {
+				parts[fmt.Sprint("the route ", name, n, " is gone")] = condition.Part{Kind: condition.Routing}
+			}
+		}
 	}
 	return condition.Condition{BootID: s.m.id + s.m.boot().ID, Network: condition.Network{Parts: parts}}, nil
 }
@@ -205,6 +211,8 @@ func (s versionedSystem) KeepAs(ctx context.Context, run string, l host.Lineage)
 	})
 }
 
+func usedByDB(name string) bool { return name == "db" || strings.HasPrefix(name, "lib") }
+
 // Links knows that db is its own package, and loads the libraries.
 func (s versionedSystem) Links(_ context.Context, run string, packages []string) (host.Links, error) {
 	defer s.w.lock()()
@@ -212,7 +220,7 @@ func (s versionedSystem) Links(_ context.Context, run string, packages []string)
 	for _, name := range packages {
 		if name == "db" {
 			link.Own = append(link.Own, name)
-		} else if strings.HasPrefix(name, "lib") {
+		} else if usedByDB(name) {
 			link.Loaded = append(link.Loaded, name)
 		}
 	}
@@ -245,7 +253,7 @@ func (s versionedSystem) needsOf(l *frozenList) host.Needs {
 	if slices.Contains(system.NamesOf(l.changes), kernel) {
 		n.WayBack.Stays = []model.Staying{{Packages: []string{kernel}, Why: "a kernel"}}
 	}
-	linked := slices.ContainsFunc(names, func(name string) bool { return name == "db" || strings.HasPrefix(name, "lib") })
+	linked := slices.ContainsFunc(names, usedByDB)
 	if linked || l.undo && n.Pending && !s.m.instances[0].healthy() {
 		n.Restart = n.Services
 	}

@@ -59,8 +59,7 @@ func inYear(t *testing.T, seed int, story func(*year)) {
 		story(y)
 	})
 	if err != nil {
-		lines := strings.Split(err.Error(), "\n")
-		t.Error(strings.Join(lines[max(0, len(lines)-400):], "\n"))
+		t.Error(err)
 	}
 }
 
@@ -124,7 +123,7 @@ func (y *year) settle(rested func(*model.Upgrade) bool) {
 		if dispatch.Baking(up) && up.Bake != nil {
 			return !rested(up)
 		}
-		return up.Status() == "working" || up.Phase == model.PhaseFailed && hostrun.NeedsOperator(up)
+		return up.Status() == "working" || up.Phase == model.PhaseFailed && !hostrun.Kind.Harmless(up)
 	}
 	moved := time.Now()
 	y.until("the end of the week's work", func() bool {
@@ -179,7 +178,12 @@ func (y *year) answer(call model.OperatorCall) {
 	last := words[len(words)-1]
 	is := func(command string) bool { return strings.HasPrefix(call.Command, "theseus "+command) }
 	switch {
-	case is("run undo") && len(y.withDefect(regresses)) > 0:
+	case is("run undo") && len(y.withDefect(regresses))+len(y.withDefect(breaksDB)) > 0:
+		for _, one := range hostrun.Changes(y.ByID(call.Run)) {
+			if r := y.archive[one.Name][number(one.To)]; usedByDB(one.Name) && !y.baked[one.Name+" "+one.To] {
+				r.framed = true
+			}
+		}
 		y.undo(last)
 	case is("host give-up") && len(y.withDefect(losesHost)) > 0:
 		y.command("give-up", func(p *process) error { return checkedHosts(p).GiveUp(p.ctx, last, admin) })
@@ -280,7 +284,7 @@ func (y *year) stopByHand(m *member, d time.Duration) {
 	y.note(m.id, "has db stopped by hand")
 	in := m.instances[0]
 	in.stoppedByHand = true
-	y.waitFor(d)
+	y.pass(d)
 	in.stoppedByHand = false
 	y.start(in, 0)
 }

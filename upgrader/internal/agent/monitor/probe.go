@@ -37,8 +37,9 @@ type Reading struct {
 	Serves   bool `json:"serves,omitempty"`   // it has crashed, but passes its probes again
 	Down     bool `json:"down,omitempty"`     // systemd has stopped restarting it
 
-	StoppedByHand bool `json:"stopped-by-hand,omitempty"` // see host.Probe
-	Recovering    bool `json:"recovering,omitempty"`      // it has died only once lately, and systemd restarts it
+	StoppedByHand bool   `json:"stopped-by-hand,omitempty"` // see host.Probe
+	Unit          string `json:"unit,omitempty"`            // likewise
+	Recovering    bool   `json:"recovering,omitempty"`      // it has died only once lately, and systemd restarts it
 }
 
 // Check returns a failure unless the instance is healthy and runs image.
@@ -152,7 +153,7 @@ func (mon *Monitor) nextExpiry(s host.Service) time.Time {
 // read turns a probe into a reading.
 func (mon *Monitor) read(s host.Service, got host.Probe) Reading {
 	r := Reading{Running: got.Version, Mismatch: got.Stale, Stale: got.Stale != "", Defect: got.NoVersion,
-		Process: got.Process, Down: got.Down, StoppedByHand: got.StoppedByHand,
+		Process: got.Process, Down: got.Down, StoppedByHand: got.StoppedByHand, Unit: got.Unit,
 		Instance: model.Instance{Service: s.Name, Version: s.Version, Image: s.Image,
 			Healthy: got.Healthy, Reason: got.Reason, Leader: got.Leader, Timeout: s.Timeout, Commands: orNil(s.Commands),
 			DebVersion: mon.debVersion(s), Packaged: s.Packaged, MaxUnavailable: s.MaxUnavailable, Issues: orNil(s.Issues)}}

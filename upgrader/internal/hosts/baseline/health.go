@@ -13,12 +13,13 @@ import (
 
 // Health is the state of a first host during a bake, apart from its services.
 type Health struct {
-	Faults  string   `json:"faults,omitempty"`  // the losses that are evidence against the patch
-	Units   []string `json:"units,omitempty"`   // the units among them
-	Stopped string   `json:"stopped,omitempty"` // describes the units that a person has stopped
-	Unsure  string   `json:"unsure,omitempty"`  // why the host cannot be judged yet, as during its boot
-	Network string   `json:"network,omitempty"` // the lost routes, rules and firewall tables
-	Crashes []string `json:"crashes,omitempty"` // the IDs of its boots since the turn that have ended without a shutdown
+	Faults  string   `json:"faults,omitempty"`   // the losses that are evidence against the patch
+	Units   []string `json:"units,omitempty"`    // the units among them
+	Stopped string   `json:"stopped,omitempty"`  // describes the units that a person has stopped
+	ToStart string   `json:"to-start,omitempty"` // the name of one of those
+	Unsure  string   `json:"unsure,omitempty"`   // why the host cannot be judged yet, as during its boot
+	Network string   `json:"network,omitempty"`  // the lost routes, rules and firewall tables
+	Crashes []string `json:"crashes,omitempty"`  // the IDs of its boots since the turn that have ended without a shutdown
 }
 
 // bootPolls is how long the network and the healthy command may take after a boot, in units of Config.Poll.
@@ -68,7 +69,7 @@ func (k *Keeper) Health(ctx context.Context, run string) (Health, error) {
 	if len(e.units) > 0 { // a dead unit may cause the other losses, which must not excuse it
 		e.unsure = nil
 	}
-	return Health{Faults: natural.List(e.faults, 10), Units: e.units, Stopped: natural.List(e.stopped, 10),
+	return Health{Faults: natural.List(e.faults, 10), Units: e.units, Stopped: natural.List(e.stopped, 10), ToStart: e.toStart,
 		Unsure: natural.List(e.unsure, 10), Network: natural.List(lost, 10), Crashes: one.Crashes}, nil
 }
 
@@ -92,6 +93,7 @@ type evidence struct {
 	justBooted  bool
 
 	faults, units, stopped, unsure []string
+	toStart                        string
 }
 
 func (e *evidence) addLosses() {
@@ -109,6 +111,7 @@ func (e *evidence) addLosses() {
 			e.unsure = local.AppendMissing(e.unsure, "it is starting or shutting down")
 		case stoppedByHand(e.now, loss):
 			e.stopped = append(e.stopped, loss.Text)
+			e.toStart = loss.Name
 		case recovering && deaths < 2, loss.Kind == condition.Unhealthy && e.disturbed():
 			e.unsure = append(e.unsure, loss.Text)
 		case isUnit:

@@ -127,7 +127,7 @@ func (w *bakeWatch) record(ctx context.Context, p ledger.Picture, found []firstH
 	up := p.Upgrade
 	c := fsm.RunBake{ID: up.ID, Run: up.Runs, Watch: true, Bake: model.Bake{Wait: firstWait(p, found), Crashes: slices.Clone(up.Bake.Crashes)}}
 	old, now := cmp.Or(up.Bake.Wait, &model.BakeWait{}), cmp.Or(c.Bake.Wait, &model.BakeWait{})
-	same := old.Member == now.Member && old.Cause == now.Cause // the text may differ each time
+	same := old.Member == now.Member && old.Cause == now.Cause && old.Unit == now.Unit // the text may differ each time
 	if same {
 		now.Why = old.Why
 	}

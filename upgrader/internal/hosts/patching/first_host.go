@@ -10,7 +10,9 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/lease"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/baseline"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -48,7 +50,29 @@ func (a *Agent) answerBlame(ctx context.Context, q blameQuestion) (model.Blame, 
 	if err != nil {
 		return model.Blame{}, err
 	}
-	return a.blameFor(ctx, q.Services, q.Units, triedOn(up, *up.Member(a.Self.ID), s)), nil
+	runs, err := fsm.Read(a.Records, (*fsm.View).AllRuns)
+	if err != nil {
+		return model.Blame{}, err
+	}
+	return a.blameFor(ctx, q.Services, q.Units, unbaked(triedOn(up, *up.Member(a.Self.ID), s), runs, a.Self.ID)), nil
+}
+
+// unbaked drops the changes that have passed an earlier bake on a host, unless all have. A run has such changes for its other hosts.
+func unbaked(changes []model.PackageChange, runs []model.Upgrade, member string) []model.PackageChange {
+	baked := map[string]bool{}
+	for _, up := range runs {
+		if up.Bake == nil || !up.Bake.Over || !slices.Contains(up.Options.First, member) {
+			continue
+		}
+		for _, one := range hostrun.Changes(&up) {
+			baked[one.Name+" "+one.To] = true
+		}
+	}
+	rest := slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool { return baked[one.Name+" "+one.To] })
+	if len(rest) == 0 {
+		return changes
+	}
+	return rest
 }
 
 // checkFirstHosts returns the states of the first hosts, in the order of their rows.
@@ -104,6 +128,7 @@ func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, id string)
 		case answer.Healthy:
 		case answer.StoppedByHand:
 			health.Stopped = in.Service + " was stopped"
+			health.ToStart = answer.Unit
 		case answer.Recovering, answer.Starting && !answer.Crashed:
 			health.Unsure = in.Service + " is not healthy: " + answer.Reason
 		default:
@@ -113,6 +138,7 @@ func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, id string)
 	}
 	switch {
 	case health.Stopped != "": // other units may need the stopped one
+		h.Unit = health.ToStart
 		return because(model.BakeStopped, health.Stopped)
 	case health.Unsure != "":
 		return because(model.BakeDisturbed, health.Unsure)
