@@ -67,7 +67,7 @@ func (a *API) routeHosts() {
 	r.Post(hosts+"/labels", a.write(operator, a.gate.reread(h.label)).WithBody())
 	r.Post(access.OwnLabels, a.write(operator, a.gate.reread(h.labelOwn)).WithBody())
 	r.Post(hosts+"/patch", a.write(operator, a.gate.named(h.patch)).
-		Asks("security", "no-reboot", "restart-others", "offline", "dry-run").WithOptions())
+		Asks("security", "only", "no-reboot", "restart-others", "offline", "dry-run").WithOptions())
 	r.Post(hosts+"/undo", a.write(operator, a.gate.reread(h.undo)).Asks("run", "no-reboot", "restart-others", "dry-run").WithOptions())
 	r.Post(hosts+"/reboot", a.write(operator, a.gate.reread(h.reboot)).Asks("host", "if-needed", "dry-run").WithOptions())
 	r.Get(hosts+"/schedule", a.read(viewer, h.schedule).Asks("name"))
@@ -124,7 +124,7 @@ func (a *hostRoutes) patch(_ http.Header, r *http.Request) (int, any, error) {
 	if err = cmp.Or(err, offlineErr); err != nil {
 		return 0, nil, err
 	}
-	return a.install(r, model.HostRun{Patch: true, Security: security, Offline: offline})
+	return a.install(r, model.HostRun{Patch: true, Security: security, Offline: offline, Packages: rest.QueryValues(r, "only")})
 }
 
 func (a *hostRoutes) undo(_ http.Header, r *http.Request) (int, any, error) {

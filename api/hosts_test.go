@@ -71,6 +71,9 @@ func (h *fakeHosts) Start(_ context.Context, order model.HostRun, options []byte
 
 func describeRun(r model.HostRun) string {
 	noun := r.Noun()
+	if r.Packages != nil {
+		noun += fmt.Sprintf(" %q", r.Packages)
+	}
 	if r.Offline {
 		noun = "offline " + noun
 	}
@@ -168,6 +171,8 @@ var hostRequests = []struct {
 	{"POST", "/patch", "", 202, `start patch of [], security false, reboot if-needed with "" by admin`, model.TrackingProfile},
 	{"POST", "/patch?security=true&dry-run=false", `{"holdAfter":1}`, 202, `start patch of [], security true, reboot if-needed with "{\"holdAfter\":1}" by admin`, model.TrackingProfile},
 	{"POST", "/patch?no-reboot=true&dry-run=true", `{"holdAfter":1}`, 200, `plan patch of [], security false, reboot never with "{\"holdAfter\":1}"`, `"name":"libssl3"`},
+	{"POST", "/patch?only=a&only=", "", 202, `start patch ["a" ""] of [], security false, reboot if-needed with "" by admin`,
+		model.TrackingProfile},
 	{"POST", "/patch?offline=true", "", 202, `start offline patch of [], security false, reboot if-needed with "" by admin`, model.TrackingProfile},
 	{"POST", "/reboot", "", 202, `start reboot of [], security false, reboot always with "" by admin`, model.TrackingProfile},
 	{"POST", "/reboot?host=n1&host=n2&if-needed=true&dry-run=true", "", 200, `plan reboot of ["n1" "n2"], security false, reboot if-needed with ""`, `"ok":true`},

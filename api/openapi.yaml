@@ -728,6 +728,7 @@ components:
         RebootReason: {type: string, description: "why it needs a reboot, or why that is unknown"}
         NeedsRestart: {type: array, items: {type: string}, description: the services that run a replaced file}
         Replaced: {type: object, additionalProperties: {type: string}, description: "the package of that file, by service"}
+        OldCode: {type: array, items: {type: string}, description: "the packages whose replaced code still runs, and kernels that are not booted"}
         Stale:
           type: object
           additionalProperties: {type: string}
@@ -2825,6 +2826,10 @@ paths:
       description: A dry run refreshes the hosts' package lists, and keeps no download. 409 during another run or a maintenance.
       parameters:
         - {name: security, in: query, description: true installs only security updates, schema: {type: boolean, default: false}}
+        - name: only
+          in: query
+          description: installs only the update of this package, with what it needs; 422 if no host has it, or below protocol level 10
+          schema: {type: array, maxItems: 64, items: {type: string}}
         - {name: no-reboot, in: query, description: "true reboots no host, even if it needs that", schema: {type: boolean, default: false}}
         - name: restart-others
           in: query

@@ -66,6 +66,9 @@ func (c *Client) postHostRun(ctx context.Context, order model.HostRun, o RunOpti
 	for _, name := range order.Only {
 		query.Add("host", name)
 	}
+	for _, name := range order.Packages {
+		query.Add("only", name)
+	}
 	if order.Security {
 		query.Set("security", "true")
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/internal/testrig/crash"
@@ -245,4 +246,27 @@ func TestUndo_NamesChangedConfiguration(t *testing.T) {
 	next.Files["/DEBIAN/preinst"] = "#!/bin/sh\necho bad > /etc/door\n"
 	l.publish(next)
 	wantWords(t, unwrapped(l.theseus(8, patchNow)), "kept/config: /etc/door")
+}
+
+// The new etcd passes its turns, and later fails on all hosts.
+func TestUndo_LostQuorum(t *testing.T) {
+	t.Parallel()
+	l, ctx := newBareHostLab(t, v100), testContext(t)
+	packages := []string{"etcd-server", "etcd-client"}
+	must[lab.DebianPatch](t)(l.InstallDebian(ctx, must[string](t)(builder.HostRoot(ctx)), l.apt, packages, nil))
+	check(t, l.Each(ctx, l.EtcdSettings(2*time.Second)+
+		"systemctl daemon-reload; systemctl start etcd; theseus service register --yes; theseus host enable --undo"))
+	l.awaitHealthy("etcd")
+	const state = "dpkg-query --show 'etcd*'; etcdctl get key"
+	l.on(l.Hosts[0], "etcdctl put key value")
+	before := l.onEach(state)
+	l.rebuild("etcd-client", "u1", "true")
+	l.rebuild("etcd-server", "u1", `sed -i '/^ExecStart=/i ExecStartPre=/usr/bin/test ! -e /share/late' $(find . -name etcd.service)`)
+	wantWords(t, unwrapped(l.theseus(6, patchNow+" --only etcd-server,ectd")), "no host has the package ectd")
+	l.theseus(0, patchNow+" --only etcd-server")
+	l.onEach("apt list --upgradable | grep etcd-client")
+
+	l.onEach("touch /share/late; ! systemctl restart etcd")
+	l.theseus(0, "host undo --yes --probation 1s --ignore unhealthy --parallel 1")
+	l.wantAsBefore(state, before)
 }

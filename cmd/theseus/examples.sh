@@ -423,6 +423,7 @@ theseus host retention --days 800
 #: theseus host patch
 # theseus host patch --dry-run
 # theseus host patch --security --hold-after 1 --yes
+# theseus host patch --only libssl3,curl
 # theseus host patch --on env=staging --parallel 25%
 # theseus host patch --first env=staging --bake 72h
 # theseus host patch patches.zip

@@ -212,3 +212,28 @@ func TestRemote_OldHelperCannotWithhold(t *testing.T) {
 		})
 	})
 }
+
+func TestRemote_OldHelperUndoesOnlyWhole(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		fakeHelper(h, func(q rootcall.Request, _ io.Reader, out *json.Encoder) {
+			a, o := rootcall.Response{Level: 4, Frozen: host.Frozen{Run: q.Run}}, q.Order
+			if q.Operation != rootcall.OpFreeze || o.Continues+o.UndoOf != "" || o.Scheduled != nil || o.Packages != nil {
+				a.Kind, a.Error = model.Malformed, "the root helper cannot read the request"
+			}
+			out.Encode(a)
+		})
+		h.AsNobody(func() {
+			c, ctx := rootcall.Open(host.Config{}), h.Context()
+			Must(c.Freeze(ctx, "run", nil, model.HostRun{Continues: "a", Scheduled: &model.ScheduledPatch{}}))
+			h.Check(c.KeepAs(ctx, "run", host.Lineage{Patch: "a"}))
+			h.Says(Must(c.Links(ctx, "run", nil)).Unknown, "older")
+			h.Says(Must(c.FreezeRound(ctx, "run", nil, host.Round{})).Run, "run/undo")
+			_, err := c.FreezeRound(ctx, "run", nil, host.Round{Only: []string{"a"}})
+			h.Fails(err, "older than theseusd")
+			for _, order := range []model.HostRun{{Undo: true, UndoOf: "a"}, {Packages: []string{"a"}}} {
+				_, err := c.Freeze(ctx, "run", nil, order)
+				h.Fails(err, "older than theseusd")
+			}
+		})
+	})
+}

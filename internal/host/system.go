@@ -102,6 +102,8 @@ type Needs struct {
 	Restart  []string `json:"restart,omitempty"`
 	// Replaced holds, by service, one replaced file that it runs.
 	Replaced map[string]string `json:"replaced,omitempty"`
+	// OldFiles holds all replaced files of the services. It stays within the root helper.
+	OldFiles []string `json:"-"`
 	// Doubtful holds the services in Replaced for which that is only inferred.
 	Doubtful []string `json:"doubtful,omitempty"`
 	// Dependents holds, by service, the services that cannot run without it.
@@ -170,7 +172,8 @@ type Offline interface {
 
 // Others describes the units that run old code, and are not services of Theseus.
 type Others struct {
-	Stale map[string]string `json:"stale,omitempty"` // by unit, one replaced file that it runs now
+	Stale    map[string]string `json:"stale,omitempty"` // by unit, one replaced file that it runs now
+	OldFiles []string          `json:"-"`               // see Needs
 
 	// The following fields also cover the units whose code the patch is yet to replace.
 	Restart  []string `json:"restart,omitempty"`  // the units that can be restarted

@@ -25,7 +25,7 @@ func TestAptResolve_FreezesLists(t *testing.T) {
 	fakehost.Run(t, func(h *fakehost.Host) {
 		p := aptPatch(h)
 		h.Files("/local=local", listsDir+"/a_Packages -> /local")
-		changes, leftOut, err := p.Manager.Resolve(h.Context(), p, system.Config{}, true)
+		changes, leftOut, err := p.Manager.Resolve(h.Context(), p, system.Config{}, pkgmgr.Selection{Security: true})
 		h.Check(err)
 		fakehost.Equal(h, changes, libUpdate)
 		fakehost.Equal(h, leftOut, nil)
@@ -52,7 +52,7 @@ func TestAptResolve_Refusals(t *testing.T) {
 		if h.Files(c.file); c.call != "" {
 			h.Answer(c.call, c.script)
 		}
-		_, _, err := p.Manager.Resolve(h.Context(), p, system.Config{}, false)
+		_, _, err := p.Manager.Resolve(h.Context(), p, system.Config{}, pkgmgr.Selection{})
 		h.Fails(err, c.want)
 	})
 }

@@ -17,7 +17,8 @@ import (
 )
 
 // Resolve implements pkgmgr.Manager.
-func (a Manager) Resolve(ctx context.Context, p pkgmgr.Patch, c system.Config, securityOnly bool) ([]model.PackageChange, []string, error) {
+func (a Manager) Resolve(ctx context.Context, p pkgmgr.Patch, c system.Config,
+	s pkgmgr.Selection) ([]model.PackageChange, []string, error) {
 	if err := a.Check(ctx); err != nil {
 		return nil, nil, err
 	}
@@ -33,36 +34,40 @@ func (a Manager) Resolve(ctx context.Context, p pkgmgr.Patch, c system.Config, s
 		return nil, nil, err
 	}
 	pkgmgr.NoteRefresh(ctx, nil) // without the note, the lists only seem older
-	if securityOnly && o.Unknown != "" {
+	if s.Security && o.Unknown != "" {
 		return nil, nil, o.UnknownError()
 	}
 	if err := copyLists(p); err != nil {
 		return nil, nil, fmt.Errorf("copy apt's lists: %w", err)
 	}
 	t, err := PlanPatch(ctx, p, c)
-	if err == nil && securityOnly {
-		t, err = securityPart(ctx, p, o, t)
+	if err == nil && (s.Security || len(s.Packages) > 0) {
+		t, err = selectedPart(ctx, p, s, o, t)
 	}
 	if err != nil {
 		return nil, nil, err
 	}
 	t, err = Confirm(ctx, p, c, t)
-	return o.Label(t.Changes), o.LeftOutNames(t, securityOnly), err
+	return o.Label(t.Changes), s.Among(ctx, a, o.LeftOutNames(t, s.Security)), err
 }
 
-// securityPart returns the security updates of a whole upgrade, with the other changes that they need.
-func securityPart(ctx context.Context, p pkgmgr.Patch, o pkgmgr.Offers, whole pkgmgr.Transaction) (t pkgmgr.Transaction, err error) {
+// selectedPart returns the selected updates of a whole upgrade, with the other changes that they need.
+func selectedPart(ctx context.Context, p pkgmgr.Patch, s pkgmgr.Selection, o pkgmgr.Offers,
+	whole pkgmgr.Transaction) (t pkgmgr.Transaction, err error) {
 	if err := pin(p, whole.Changes); err != nil {
 		return t, err
 	}
 	command := []string{"install", "--only-upgrade"}
-	more := system.NamesOf(slices.DeleteFunc(o.Label(whole.Changes), func(one model.PackageChange) bool {
-		return !one.Security || system.IsNew(one)
-	}))
+	kind, flag := "security", "--security"
+	if len(s.Packages) > 0 {
+		kind, flag = "named", "--only"
+		command = append(command, "--no-install-recommends", "--no-install-suggests", "-o", "APT::Get::Upgrade-By-Source-Package=false")
+	}
+	more := s.Updates(ctx, p.Manager, o, whole)
 	for len(more) > 0 {
 		command = append(command, more...)
 		if t, err = Simulate(ctx, pinnedOptions(p), command...); err != nil {
-			return t, fmt.Errorf("resolve the security updates: %w; patch without --security", err)
+			return t, fmt.Errorf("resolve the %s updates: %w; patch without %s", kind, err, flag)
 		}
 		// apt may remove a package that the whole upgrade updates.
 		more = slices.DeleteFunc(slices.Clone(t.Removed), func(name string) bool {

@@ -31,7 +31,7 @@ func TestDnfResolve_Refusals(t *testing.T) {
 		p := dnfPatch(h)
 		h.Answer(c.call, c.script)
 		h.Files(c.file)
-		_, _, err := p.Manager.Resolve(h.Context(), p, system.Config{}, false)
+		_, _, err := p.Manager.Resolve(h.Context(), p, system.Config{}, pkgmgr.Selection{})
 		h.Fails(err, c.want)
 	})
 }

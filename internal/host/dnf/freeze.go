@@ -14,7 +14,8 @@ import (
 )
 
 // Resolve implements pkgmgr.Manager.
-func (d Manager) Resolve(ctx context.Context, p pkgmgr.Patch, c system.Config, securityOnly bool) ([]model.PackageChange, []string, error) {
+func (d Manager) Resolve(ctx context.Context, p pkgmgr.Patch, c system.Config,
+	s pkgmgr.Selection) ([]model.PackageChange, []string, error) {
 	if err := d.Check(ctx); err != nil {
 		return nil, nil, err
 	}
@@ -28,7 +29,7 @@ func (d Manager) Resolve(ctx context.Context, p pkgmgr.Patch, c system.Config, s
 		return nil, nil, err
 	}
 	var options []string
-	if securityOnly {
+	if s.Security {
 		if o.Unknown != "" {
 			return nil, nil, o.UnknownError()
 		}
@@ -38,10 +39,30 @@ func (d Manager) Resolve(ctx context.Context, p pkgmgr.Patch, c system.Config, s
 	if err == nil {
 		err = p.AddWithheld(t.Withheld)
 	}
+	if err == nil && len(s.Packages) > 0 {
+		t, err = d.namedPart(ctx, c, o, t, s.Updates(ctx, d, o, t))
+	}
 	if err == nil && len(t.Changes) > 0 {
 		err = d.freeze(ctx, p, t, o.Installed)
 	}
-	return o.Label(t.Changes), o.LeftOutNames(t, securityOnly), err
+	return o.Label(t.Changes), s.Among(ctx, d, o.LeftOutNames(t, s.Security)), err
+}
+
+// namedPart returns some updates of a whole upgrade, with the other changes that they need.
+func (d Manager) namedPart(ctx context.Context, c system.Config, o pkgmgr.Offers, whole pkgmgr.Transaction,
+	names []string) (t pkgmgr.Transaction, err error) {
+	if len(names) == 0 {
+		return t, nil
+	}
+	args := []string{"--setopt=install_weak_deps=0"}
+	for _, name := range names {
+		args = append(args, system.BareName(name))
+	}
+	t, err = d.plan(ctx, c, o.Installed, args...)
+	if extra := whole.Lacks(t.Changes); err == nil && len(extra) > 0 {
+		err = fmt.Errorf("dnf would install a version of %s that a whole patch would not: patch without --only", natural.List(extra, 5))
+	}
+	return t, err
 }
 
 // freeze copies dnf's cache, and checks that the installation will carry out t.

@@ -99,7 +99,7 @@ var obsoletedRow = regexp.MustCompile(`(?m)^    (\w[\w+.-]*)\.(\w+)\s`)
 
 // plan returns what `dnf upgrade` would do without the excluded and the withheld packages, and without those that would replace them.
 func (Manager) plan(ctx context.Context, c system.Config, installed pkgmgr.Versions, options ...string) (pkgmgr.Transaction, error) {
-	args := slices.Concat(cached, options, []string{"--nobest", "upgrade"})
+	args := slices.Concat(cached, []string{"--nobest", "upgrade"}, options)
 	var withheld []string
 	for {
 		t, err := resolveRPMs(ctx, installed, args)

@@ -28,6 +28,7 @@ type realHost struct {
 	*fakehost.Host
 	patch  pkgmgr.Patch
 	config system.Config
+	only   []string
 }
 
 // Places and limits of the packages below.
@@ -131,7 +132,7 @@ func (h *realHost) freeze(w way) (changes []model.PackageChange, leftOut []strin
 		h.sh("cp /var/repo/every/*.deb " + p.Repository())
 		changes, leftOut, err = offline.Resolve(h.Context(), p, h.config)
 	} else {
-		changes, leftOut, err = p.Manager.Resolve(h.Context(), p, h.config, w == security)
+		changes, leftOut, err = p.Manager.Resolve(h.Context(), p, h.config, pkgmgr.Selection{Security: w == security, Packages: h.only})
 	}
 	if err == nil && len(changes) > 0 {
 		err = p.Manager.Download(h.Context(), p, changes)

@@ -37,6 +37,19 @@ func Next(pending []model.PackageChange) (changes, replaced bool) {
 	return replaced || k.newer(k.next) || RebootFor(pending) != "", replaced
 }
 
+// Unbooted returns those of the installed packages that may belong to a newer kernel than the running one.
+func Unbooted(packages []string) []string {
+	k := currentKernels("")
+	replaced := disk.ChangedAfter(k.image(k.running), BootTime())
+	if !replaced && !k.newer(k.newest) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(packages), func(name string) bool {
+		ofKernel := system.IsKernel(name) || system.VersionedKernel.MatchString(name) || strings.HasPrefix(name, "kernel-modules")
+		return !ofKernel || !replaced && strings.Contains(name, k.running)
+	})
+}
+
 // Releases returns the releases of the installed kernels.
 func Releases() []string { return currentKernels("").installed }
 

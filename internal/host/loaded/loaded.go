@@ -24,6 +24,8 @@ type Code struct {
 	// from timestamps, or from a deleted file that has no successor.
 	Replaced string
 	Certain  bool
+	// Old holds all files that were replaced, some of them several times.
+	Old []string
 
 	own string
 }
@@ -98,7 +100,7 @@ func (c *Code) addUse(u proc.Use, first time.Time) {
 	c.Files[path] = true
 	isCode := u.Kind == proc.Program || library.MatchString(path)
 	switch {
-	case c.Certain || !u.Deleted || u.Written || !packaged.MatchString(path) || cache.MatchString(path):
+	case !u.Deleted || u.Written || !packaged.MatchString(path) || cache.MatchString(path):
 	case disk.Exists(path) && !mostlyData.MatchString(path):
 		c.noteReplaced(path, !createdSince(u, first))
 	case !isCode: // a data file or shared memory
@@ -148,6 +150,7 @@ func (c *Code) noteReplaced(path string, certain bool) {
 	if !packaged.MatchString(path) || strings.HasPrefix(path, c.own+"/") {
 		return
 	}
+	c.Old = append(c.Old, path)
 	if c.Replaced == "" || certain && !c.Certain {
 		c.Replaced = path
 		c.Certain = certain

@@ -180,6 +180,7 @@ func addServices(n *host.Needs, all []running, patch footprint) {
 		code := codeOf(r.unit)
 		if code.Replaced != "" {
 			n.Replaced[r.name] = code.Replaced
+			n.OldFiles = append(n.OldFiles, code.Old...)
 		}
 		if code.Replaced != "" && !code.Certain {
 			n.Doubtful = append(n.Doubtful, r.name)

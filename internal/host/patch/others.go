@@ -99,6 +99,7 @@ func (l Local) others(ctx context.Context, services []running, patch footprint) 
 		}
 		if code.Replaced != "" {
 			o.Stale[name] = code.Replaced
+			o.OldFiles = append(o.OldFiles, code.Old...)
 		} else if !patch.replaces(code) {
 			continue
 		}

@@ -47,7 +47,7 @@ func (l Local) Freeze(ctx context.Context, run string, keep []string, order mode
 		return l.freezeWith(ctx, run, keep, resolveUndo(ctx, choiceOf(run, order)))
 	}
 	return l.freezeWith(ctx, run, keep, func(p pkgmgr.Patch, c system.Config) ([]model.PackageChange, []string, error) {
-		return p.Manager.Resolve(ctx, p, c, order.Security)
+		return p.Manager.Resolve(ctx, p, c, pkgmgr.Selection{Security: order.Security, Packages: order.Packages})
 	})
 }
 

@@ -55,6 +55,9 @@ func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
 		s.Undo = &undo
 	}
 	s.Stale = packagesOf(ctx, n.Others.Stale)
+	if s.OldCode, err = l.oldCode(ctx, n, s.Installed); err != nil {
+		return s, err
+	}
 	ports, err := l.unprotected(services)
 	s.Unprotected = slices.Sorted(maps.Keys(ports))
 	s.HostBound = l.hostBound(ports)

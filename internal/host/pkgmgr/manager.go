@@ -44,7 +44,7 @@ type Manager interface {
 
 	// Resolve refreshes the package lists and copies them to p. It returns the packages that an installation
 	// will change, and the names of those whose updates it leaves out.
-	Resolve(ctx context.Context, p Patch, c system.Config, securityOnly bool) (changes []model.PackageChange, leftOut []string, err error)
+	Resolve(ctx context.Context, p Patch, c system.Config, s Selection) (changes []model.PackageChange, leftOut []string, err error)
 	// Download fetches the packages that Resolve returned into p.
 	Download(ctx context.Context, p Patch, changes []model.PackageChange) error
 

@@ -65,6 +65,10 @@ func result(run model.HostRun, w model.HostWork) string {
 		parts = append(parts, undoSummary(w))
 	case len(w.Packages) > 0 && len(w.LeftOut) > 0:
 		parts = append(parts, "patched in part")
+	case len(w.Packages) > 0 && len(run.Packages) > 0:
+		parts = append(parts, "selected updates installed")
+	case len(run.Packages) > 0 && len(w.LeftOut) == 0:
+		parts = append(parts, "no updates of "+natural.List(run.Packages, 5))
 	case len(w.Packages) > 0 && run.Security:
 		parts = append(parts, "security updates installed")
 	case len(w.Packages) > 0 && len(w.Stale) > 0:
@@ -159,7 +163,9 @@ func (answers) AddToProfile(up *model.Upgrade, profile *model.Profile) {
 }
 
 func (answers) AddToReceipt(up *model.Upgrade, r *model.Receipt) {
-	r.Hosts = up.Archive.Hosts
+	h := up.Archive.Hosts // the CLI of release 1.4 rejects a receipt with any other field
+	r.Hosts = &model.HostRun{Patch: h.Patch, Security: h.Security, Offline: h.Offline, Reboot: h.Reboot, Only: h.Only,
+		RestartOthers: h.RestartOthers, Undo: h.Undo}
 	r.Untried = Untried(up.Options, up.Members)
 	if up.Bake != nil {
 		r.Superseded = up.Bake.Superseded

@@ -25,6 +25,9 @@ func (s *Service) check(ctx context.Context, order model.HostRun, o start.Reques
 	if order.Undo && a.Cluster.Level < fsm.WholeHostLevel {
 		return a, tooNew("an undo", a.Cluster)
 	}
+	if err := s.checkOnly(ctx, a.Picture, order); err != nil {
+		return a, err
+	}
 	if order.Only, err = findAll(a.Picture, order.Only); err != nil {
 		return a, err
 	}

@@ -49,7 +49,15 @@ With FILE, the updates come from a package that theseus package build --for or -
 A host that was enabled with --undo reinstalls its old versions if its turn fails. The exit code is then 7
 if it is healthy again, and 8 if not. A host without --undo keeps the updates of a failed turn. Hosts
 that have finished their turns keep theirs in either case: see theseus run undo.` + hostRunHelp
-	return withHostRun(a, c, patchFlags(c.Flags()))
+	orderOf := patchFlags(c.Flags())
+	only := c.Flags().StringArray("only", nil, "install only the updates of these `PACKAGES`, such as libssl3,curl, with what they need")
+	return withHostRun(a, c, func(file []string) model.HostRun {
+		order := orderOf(file)
+		for _, list := range *only {
+			order.Packages = append(order.Packages, strings.Split(list, ",")...) // an empty name is refused, and must not select all
+		}
+		return order
+	})
 }
 
 // patchFlags defines the flags that a patch has, and a reboot has not.
@@ -232,6 +240,9 @@ func (r *hostRun) stage(file string) (unstage func() error, err error) {
 	ctx := r.c.Context()
 	if r.order.Security {
 		return nil, cli.Usage(r.c, errors.New("--security has no effect with FILE, whose debs do not say which are security updates"))
+	}
+	if len(r.order.Packages) > 0 {
+		return nil, cli.Usage(r.c, errors.New("--only takes names with commas between them, and no FILE: build a package with only those debs"))
 	}
 	if info, err := os.Stat(file); err == nil && (info.IsDir() || strings.HasSuffix(file, ".deb")) {
 		return nil, model.Problemf(model.Refused, "%s is not a package: pack a directory of debs with `theseus package build --debs DIR --key KEY -o patches.zip`", file)

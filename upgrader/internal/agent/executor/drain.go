@@ -112,6 +112,9 @@ func (o *Outage) Undrain(ctx context.Context) error {
 		services = []host.Service{{Name: o.only.Build.Name, Timeout: o.only.Build.Timeout}}
 	}
 	for _, s := range slices.Backward(services) {
+		if o.deferred(s.Name) {
+			continue
+		}
 		err := o.Await(ctx, s.Timeout, "the undrain of "+s.Name, func() (bool, error) { return false, o.UndrainOne(ctx, s.Name) })
 		if err != nil {
 			return o.about(s.Name, err)

@@ -142,6 +142,10 @@ func (o *Outage) Start(ctx context.Context) (failed error) {
 	slices.Reverse(services)
 	var owed []string
 	for _, service := range local.AppendMissing(services, o.Journal.Started...) {
+		if o.deferred(service) {
+			owed = append(owed, service)
+			continue
+		}
 		err := o.startOne(ctx, service)
 		if err == nil {
 			if err = o.RunAfterStart(ctx, service, HealthWaitOf(o.Options)); err != nil {
@@ -154,9 +158,12 @@ func (o *Outage) Start(ctx context.Context) (failed error) {
 			failed = step.Failure(o.WithLog(ctx, service, err.Error()))
 		}
 	}
-	o.Journal.Stopped, o.Journal.Served, o.Journal.Started = nil, nil, owed
+	o.Journal.Stopped = slices.DeleteFunc(o.Journal.Stopped, func(service string) bool { return !o.deferred(service) })
+	o.Journal.Served, o.Journal.Started = nil, owed
 	return cmp.Or(o.Save(), failed)
 }
+
+func (o *Outage) deferred(service string) bool { return slices.Contains(o.Journal.Deferred, service) }
 
 // startOne starts a service if this outage has stopped it.
 func (o *Outage) startOne(ctx context.Context, service string) error {
@@ -212,6 +219,7 @@ func (e *Executor) TidyHost(ctx context.Context, settle func(context.Context, jo
 	if over, err := e.Confirm(ctx, func(p ledger.Picture) bool { return !e.HoldsHost(p) }); !over {
 		return err
 	}
+	j.Deferred = nil
 	o := &Outage{Task: e.NewTask(ledger.Picture{}), Journal: j}
 	if err := o.Start(ctx); step.Retryable(err) {
 		return err

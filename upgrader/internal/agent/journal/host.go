@@ -51,6 +51,9 @@ type Host struct {
 	Ill []string `json:"ill,omitempty"`
 	// Down names the services that were unhealthy before the turn. Only a run that is an undo has it.
 	Down []string `json:"down,omitempty"`
+	// Deferred names the services that cannot be healthy before other hosts have had their turns. The turn does not start,
+	// judge or undrain them. They start as soon as it has ended.
+	Deferred []string `json:"deferred,omitempty"`
 	// Verdict is the evidence at the time of the failure.
 	Verdict *Verdict `json:"verdict,omitempty"`
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"syscall"
 
 	"github.com/theseusd/theseus/internal/os/durable"
 )
@@ -35,5 +36,9 @@ func Write[T any](file string, state T) error {
 	if err != nil {
 		return err
 	}
-	return durable.WriteBytes(file, 0o600, raw)
+	err = durable.WriteBytes(file, 0o600, raw)
+	if errors.Is(err, syscall.ENOSPC) && writeInSpare(file, raw) == nil {
+		return nil
+	}
+	return err
 }

@@ -28,6 +28,9 @@ func (t *turn) install(ctx context.Context) error {
 		if err := t.shutDown(ctx, out, model.HostInstalling, "installs "+model.Counted(len(t.work.Packages), "package")); err != nil {
 			return err
 		}
+		if err := t.holdDeferred(ctx); err != nil {
+			return err
+		}
 	}
 	if t.Journal.Invocations == nil {
 		t.Journal.Invocations = t.needs.Invocations

@@ -87,6 +87,9 @@ func (t *turn) Ready(ctx context.Context) error {
 	if err := t.PassGate(ctx, out, true); err != nil {
 		return step.Retry(err)
 	}
+	if t.repairs() && t.isDown() { // the earlier hosts may need this one to recover
+		return nil
+	}
 	return t.checkDoneHosts(ctx)
 }
 
@@ -103,6 +106,9 @@ func (t *turn) recordStart(ctx context.Context, out executor.Scope) error {
 		if err := t.refuseBadBoot(ctx, out); err != nil {
 			return err
 		}
+	}
+	if err := t.noteDown(ctx); err != nil {
+		return err
 	}
 	if err := t.pinKernel(ctx); err != nil {
 		return err

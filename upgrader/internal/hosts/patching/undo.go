@@ -45,10 +45,13 @@ func withWayBack(undo *model.HostUndo, order model.HostRun, n host.Needs) *model
 	return &u
 }
 
-// renewWayBack keeps the old versions again if the host's packages have changed since the checks.
+// renewWayBack reserves space for the journals, and keeps the old versions again if packages have changed since the checks.
 func (t *turn) renewWayBack(ctx context.Context) error {
-	if back := t.needs.WayBack; back == nil || !back.Outdated {
+	if t.needs.WayBack == nil || t.order.Undo {
 		return nil
+	}
+	if err := t.Journals().KeepSpares(); err != nil || !t.needs.WayBack.Outdated {
+		return err
 	}
 	keep, err := t.patchesToKeep()
 	if err != nil {

@@ -1,0 +1,39 @@
+package pkgmgr
+
+import (
+	"context"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/model"
+)
+
+// Selection limits a patch to some updates, and to the changes that they need. The zero Selection has all updates.
+type Selection struct {
+	Security bool
+	// Packages holds names of binary packages, or else of source packages. They are only compared with the names that
+	// the package manager has resolved, and never reach a command.
+	Packages []string
+}
+
+// Among returns those of some installed packages that Packages selects, or all if it is empty.
+func (s Selection) Among(ctx context.Context, m Manager, names []string) []string {
+	if len(s.Packages) == 0 {
+		return names
+	}
+	sources := m.Sources(ctx)
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		bare := system.BareName(name)
+		_, isBinary := sources[sources[bare]]
+		bySource := !isBinary && slices.Contains(s.Packages, sources[bare])
+		return !bySource && !slices.Contains(s.Packages, bare) && !slices.Contains(s.Packages, name)
+	})
+}
+
+// Updates names the selected updates of a whole upgrade.
+func (s Selection) Updates(ctx context.Context, m Manager, o Offers, whole Transaction) []string {
+	updates := slices.DeleteFunc(o.Label(whole.Changes), func(one model.PackageChange) bool {
+		return system.IsNew(one) || s.Security && !one.Security
+	})
+	return s.Among(ctx, m, system.NamesOf(updates))
+}

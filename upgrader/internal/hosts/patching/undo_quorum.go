@@ -1,0 +1,86 @@
+package patching
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
+	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
+	"github.com/theseusd/theseus/upgrader/internal/agent/step"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// A run that is an undo may find a service down on most of its hosts. If the service needs a quorum, its first
+// instances cannot become healthy in their own turns. The verification at the end of the run judges them.
+
+// repairs reports whether the run is an undo that accepts unhealthy hosts.
+func (t *turn) repairs() bool {
+	return t.order.Undo && slices.Contains(t.Options.Ignore, model.IgnoreUnhealthy)
+}
+
+// isDown reports whether this host has reported an unhealthy instance.
+func (t *turn) isDown() bool {
+	return slices.ContainsFunc(t.Members[t.Self.ID].Services, func(in model.Instance) bool { return !in.Healthy })
+}
+
+// noteDown records the services that are unhealthy before the turn. If one lacks its quorum, all are deferred,
+// since the others may be its clients.
+func (t *turn) noteDown(ctx context.Context) error {
+	if !t.repairs() || len(t.Journal.Drained) > 0 {
+		return nil
+	}
+	all, _, err := t.Monitor.ProbeAll(ctx)
+	if step.Retryable(err) {
+		return err
+	}
+	t.Journal.Down = slices.DeleteFunc(slices.Clone(t.needs.Services), func(service string) bool { return all[service].Healthy })
+	t.Journal.Deferred = nil
+	if slices.ContainsFunc(t.Journal.Down, t.lacksQuorum) {
+		t.Journal.Deferred = t.needs.WithDependents(t.Journal.Down)
+	}
+	return t.Save()
+}
+
+// lacksQuorum reports whether at least half of a service's instances are unhealthy, and have their undo after this one.
+func (t *turn) lacksQuorum(service string) bool {
+	cluster := t.ClusterOf(service)
+	var later int
+	for _, row := range t.Upgrade.Members {
+		in, isPeer := cluster[row.ID]
+		awaitsUndo := !rollout.Finished(row) && row.Host != nil && len(row.Host.Packages) > 0
+		if isPeer && row.ID != t.Self.ID && !in.Healthy && awaitsUndo {
+			later++
+		}
+	}
+	return later > 0 && 2*later >= len(cluster)
+}
+
+// holdDeferred keeps the maintainer scripts from starting a deferred service. They would wait for its quorum.
+func (t *turn) holdDeferred(ctx context.Context) error {
+	for _, service := range t.Journal.Deferred {
+		if err := step.FinalIfRefused(t.System.Hold(ctx, service)); step.Retryable(err) { // it may run, or have no unit
+			return err
+		}
+	}
+	return nil
+}
+
+// Observe probes the services that are not deferred.
+func (t *turn) Observe(ctx context.Context, others bool) (executor.Observation, error) {
+	if len(t.Journal.Deferred) == 0 {
+		return t.BaseJob.Observe(ctx, others)
+	}
+	all, _, err := t.Monitor.ProbeAll(ctx)
+	if step.Retryable(err) {
+		return executor.Observation{}, err
+	}
+	maps.DeleteFunc(all, func(service string, _ monitor.Reading) bool { return slices.Contains(t.Journal.Deferred, service) })
+	for _, service := range slices.Sorted(maps.Keys(all)) {
+		if r := all[service]; !r.Healthy {
+			return executor.Observation{Reading: r}, step.Failure(service + " is not healthy: " + r.Reason)
+		}
+	}
+	return executor.Observation{Running: all}, nil
+}
