@@ -77,8 +77,9 @@ func (a *memberRoutes) ownInfo() (model.Info, error) {
 			return err
 		}
 		issues, err := backupschedule.Issues(v)
-		i.Errors = append(i.Errors, issues...)
-		return err
+		gaps, gapsErr := gapIssues(v)
+		i.Errors = append(append(i.Errors, issues...), gaps...)
+		return errors.Join(err, gapsErr)
 	})
 	if errors.Is(err, fsm.ErrNotFound) { // this member has joined but has not caught up yet
 		return i, nil

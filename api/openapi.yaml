@@ -2189,6 +2189,13 @@ paths:
           content:
             application/json: {schema: {$ref: "#/components/schemas/ProfileRestore"}}
         default: {$ref: "#/components/responses/error"}
+  /api/v3/backups/restore/gaps:
+    delete:
+      operationId: dismissRestoreGaps
+      summary: Stop naming, in the errors of info, what has been missing since a restore. Needs protocol level 10.
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/error"}
   /api/v3/backups/schedule:
     get:
       operationId: getBackupSchedule

@@ -125,6 +125,7 @@ func (a *API) routeMember() {
 	r.Post(rest.Root+"/backups", a.write(operator, a.backups.create).WithBody())
 	r.Post(rest.Root+"/backups/restore", a.write(admin, a.backups.restore).WithBody())
 	r.Post(rest.Root+"/backups/restore/profiles", a.write(admin, a.restores.restore).Asks("profile", "backup", "dry-run", "force").WithBody())
+	r.Delete(rest.Root+"/backups/restore/gaps", a.write(admin, a.dismissGaps))
 	r.Get(rest.Root+"/backups/schedule", a.read(viewer, a.schedule.get))
 	r.Put(rest.Root+"/backups/schedule", a.write(admin, a.schedule.put).WithBody())
 	r.Delete(rest.Root+"/backups/schedule", a.write(admin, a.schedule.delete))

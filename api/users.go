@@ -20,6 +20,7 @@ import (
 type userRoutes struct {
 	records records
 	access  *access.Control
+	self    string // this member's ID
 }
 
 // userName excludes the colon, which ends the name in a login. The name "theseusd" is reserved
@@ -212,8 +213,20 @@ func managed(r *http.Request) (name string, err error) {
 // passwordRequest is a new password.
 type passwordRequest struct{ Password string }
 
+// checkVoter keeps root on an observer from becoming an admin. A voter holds the key of the API's CA anyway.
+func (a *userRoutes) checkVoter() error {
+	m, err := fsm.Find(a.records, (*fsm.View).Member, a.self)
+	if err == nil && m.Observer {
+		return model.Problemf(model.Forbidden, "%s is an observer: set the password of admin on a voter, which `theseus status` names", m.Name)
+	}
+	return err
+}
+
 func (a *userRoutes) changePassword(_ http.Header, r *http.Request) (int, any, error) {
 	name, err := managed(r)
+	if a.access.ResetsAdmin(r) {
+		err = a.checkVoter()
+	}
 	if err != nil {
 		return 0, nil, err
 	}

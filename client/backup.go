@@ -89,3 +89,9 @@ func (c *Client) Restore(ctx context.Context, body io.Reader, size int64) (r mod
 	err = c.call(ctx, up, &r)
 	return r, err
 }
+
+// DismissRestoreGaps ends the issues that name what has been missing since a restore.
+func (c *Client) DismissRestoreGaps(ctx context.Context) error {
+	_, err := c.Write(ctx, http.MethodDelete, "backups/restore/gaps", nil, nil)
+	return err
+}

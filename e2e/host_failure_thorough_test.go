@@ -204,7 +204,8 @@ func TestHostList_WarnsOfOtherUpdaters(t *testing.T) {
 	}})
 	l.on(l.Hosts[1], "apt-get update -qq; apt-get install -y -qq updaters")
 	l.awaitHosts(func(all []model.Host) bool { return len(all[1].Warnings) == 2 })
-	wantWords(t, l.theseus(0, "host list"), "n2: unattended-upgrades may restart services and reboot", periodic, "n2: needrestart restarts services", restart)
+	wantWords(t, l.theseus(0, "host list"), "n2: unattended-upgrades may restart services and reboot", "--take-over",
+		"n2: needrestart restarts services", restart)
 
 	l.on(l.Hosts[1], `sed -i 's/"1"/"0"/' `+periodic+`; sed -i "s/'a'/'l'/" `+restart)
 	l.awaitHosts(func(all []model.Host) bool { return !all[1].Offline && len(all[1].Warnings) == 0 })

@@ -39,7 +39,7 @@ func TestAnsible_InstallAndUpgrade(t *testing.T) {
 		check(t, os.WriteFile(filepath.Join(dir, host), []byte(strings.Join(m.Enter(), " ")), 0o644))
 		check(t, os.WriteFile(filepath.Join(dir, "host_vars", host+".yml"), fmt.Appendf(nil,
 			"theseus_address: %s\ntheseus_settings: {listen: '%[1]s:8092', raft-listen: '%[1]s:8093'}\ntheseus_upgrade_flags: --soak 0 --probation 1s\n"+
-				"theseus_undo: true\n"+
+				"theseus_undo: true\ntheseus_take_over: true\n"+
 				"theseus_labels: {env: staging, rack: 1}\ntheseus_schedules: {monthly: '2nd Tue 02:00-02:01 UTC --on env=staging'}\n", address), 0o644))
 	}
 	env := append(os.Environ(), "HOME="+dir, "MACHINES="+dir, "ANSIBLE_SSH_EXECUTABLE="+filepath.Join(dir, "ssh"),

@@ -60,7 +60,7 @@ func (ms *Members) checkJoiner(ctx context.Context, m model.Member) error {
 		if record, err = v.Cluster(); err != nil {
 			return err
 		}
-		return errors.Join(frozenFor(v, m), checkUnique(v, m), ms.checkEnrolled(v, m, record), ms.checkVersion(m, record))
+		return errors.Join(frozenFor(v, m), checkUnique(v, m, ""), ms.checkEnrolled(v, m, record), ms.checkVersion(m, record))
 	})
 	if err != nil {
 		return err

@@ -23,12 +23,20 @@ func (ms *Members) Enrol(ctx context.Context, r join.Request) (join.Answer, erro
 	if err != nil {
 		return join.Answer{}, model.Problemf(model.Malformed, "join: read CSR: %w", err)
 	}
-	record, err := ms.admissible(r, csr.Key)
+	record, replaced, err := ms.admissible(r, csr.Key)
+	if err == nil && replaced != "" {
+		err = ms.checkSilent(ctx, replaced)
+	}
 	if err != nil {
 		return join.Answer{}, err
 	}
 	if err := ms.noteEnrolment(ctx, record, r, csr.Key); err != nil {
 		return join.Answer{}, err
+	}
+	if replaced != "" { // only now, so that each removal costs a use of the token
+		if err := ms.replace(ctx, replaced, r.Name); err != nil {
+			return join.Answer{}, err
+		}
 	}
 	ms.Log.Info("enrolled a new member", "name", r.Name, "id", r.ID, "raft", r.Raft)
 	return ms.enrolAnswer(r.ID, csr)
@@ -66,8 +74,8 @@ func (ms *Members) enrolAnswer(id string, csr pki.Request) (a join.Answer, err e
 	return a, err
 }
 
-// admissible returns the cluster record, or an error if r may not join with the given key.
-func (ms *Members) admissible(r join.Request, key string) (record model.Cluster, err error) {
+// admissible returns the cluster record and the joiner's predecessor, or an error if r may not join with the given key.
+func (ms *Members) admissible(r join.Request, key string) (record model.Cluster, replaced string, err error) {
 	err = ms.Store.View(func(v *fsm.View) error {
 		if err := checkToken(v, r.Token, time.Now()); err != nil {
 			return err
@@ -78,9 +86,13 @@ func (ms *Members) admissible(r join.Request, key string) (record model.Cluster,
 		if record, err = v.Cluster(); err != nil {
 			return err
 		}
-		return errors.Join(ms.notRemoved(r.ID), frozenFor(v, r.Member()), checkUnique(v, r.Member()), checkKey(v, r.Member(), key, record), ms.checkVersion(r.Member(), record))
+		if replaced, err = predecessor(v, r.Member(), record); err != nil {
+			return err
+		}
+		return errors.Join(ms.notRemoved(r.ID), frozenFor(v, r.Member()), checkUnique(v, r.Member(), replaced),
+			checkKey(v, r.Member(), key, record), ms.checkVersion(r.Member(), record))
 	})
-	return record, err
+	return record, replaced, err
 }
 
 // notRemoved refuses the ID of a removed member, even with a valid token.

@@ -60,6 +60,7 @@ func New(c Config) *Members {
 	c.Calls.Handle(pathAdd, add)
 	c.Calls.Handle(pathAdd+withMaxVoters, addLimited)
 	c.Calls.Handle(pathRemove, ms.answerRemove)
+	c.Calls.Handle(pathReplace, ms.answerReplace)
 	c.Calls.Handle(pathRole, ms.answerRole)
 	join, joinLimited := applicationHandlers(ms.answerJoin)
 	c.Calls.HandleNewcomers(pathJoin, join)

@@ -69,7 +69,7 @@ func (ms *Members) move(ctx context.Context, m model.Member) error {
 	if !there || s.Address == m.Raft {
 		return nil
 	}
-	if err := ms.Store.View(func(v *fsm.View) error { return checkUnique(v, m) }); err != nil {
+	if err := ms.Store.View(func(v *fsm.View) error { return checkUnique(v, m, "") }); err != nil {
 		return err
 	}
 	s.Address = m.Raft

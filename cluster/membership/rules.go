@@ -46,8 +46,8 @@ func frozenFor(v *fsm.View, m model.Member) error {
 	return Frozen(v)
 }
 
-// checkUnique returns an error if another member has m's ID, name or one of its addresses.
-func checkUnique(v *fsm.View, m model.Member) error {
+// checkUnique returns an error if another member has m's ID, name or one of its addresses. It skips the member that m replaces.
+func checkUnique(v *fsm.View, m model.Member, replaced string) error {
 	members, err := v.Members()
 	if err != nil {
 		return err
@@ -57,7 +57,7 @@ func checkUnique(v *fsm.View, m model.Member) error {
 		switch {
 		case old.ID == m.ID && old.Incarnation != m.Incarnation:
 			what = "id " + m.ID + " (its data directory was copied or restored)"
-		case old.ID == m.ID:
+		case old.ID == m.ID, old.ID == replaced:
 		case old.Name == m.Name:
 			what = "name " + m.Name + " (set another one with --name)"
 		case old.API == m.API:

@@ -245,6 +245,9 @@ theseus backup verify cluster.backup
 # theseus backup restore cluster.backup
 # theseus backup restore cluster.backup --profile web --dry-run
 
+#: theseus backup dismiss
+theseus backup dismiss
+
 #: theseus backup remove
 theseus backup remove "$(theseus backup list -o name | tail -n 1)"
 

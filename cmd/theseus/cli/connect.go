@@ -10,7 +10,10 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/spf13/cobra"
+
 	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/contexts"
 	"github.com/theseusd/theseus/internal/text/textfile"
 	"github.com/theseusd/theseus/model"
 )
@@ -76,6 +79,26 @@ func (a *App) connect() (*client.Client, error) {
 		return nil, a.badSetting(endpointSetting, err, a.endpoint(), endpointVariables()...)
 	}
 	return api, nil
+}
+
+// WithLocal is like With for the member on this host, with the token that root derives from its key.
+func (a *App) WithLocal(c *cobra.Command, do func(*client.Client) error) error {
+	if a.flags.endpoint != "" || a.flags.via != "" {
+		return Usage(c, errors.New("--local asks the member on this host: name no other endpoint or member"))
+	}
+	var in contexts.Context
+	if a.Local != nil {
+		in = a.Local()
+	}
+	if len(in.Endpoints) == 0 {
+		return model.Problemf(model.Unauthorized, "this user cannot read the data of a member on this host: run the command with sudo on a voter")
+	}
+	api, err := client.New(client.Config{Endpoint: in.Endpoints[0], CA: []byte(in.CA), Token: in.Token, Patience: a.Patience})
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+	return do(api)
 }
 
 // noLoginError explains the TLS error of a user who can read neither a login nor the CA of this host's member.

@@ -12,7 +12,7 @@ import (
 )
 
 // LocalMember returns a context for the member that a configuration file describes, with a token that
-// may only read the status and label that host.
+// may do only a few things; see package hosttoken.
 // It is empty unless this user can read that member's data directory.
 func LocalMember(configFile string) contexts.Context {
 	c, err := ReadConfig(configFile)

@@ -89,6 +89,8 @@ func TestAptWarnings_OtherUpdaters(t *testing.T) {
 		"not configured": {days: 6, files: []string{automatic}},
 		"off":            {config: "EVERY='0'"},
 		"unattended":     {config: "EVERY='1' REBOOT='true'", want: "restart services and reboot"},
+		"at shutdown":    {config: "EVERY='0' SHUTDOWN='true'", want: "--take-over"},
+		"never periodic": {config: "EVERY='1' ENABLE='0'"},
 		"old lists":      {days: 8, want: "last refreshed"},
 		"Ubuntu":         {files: []string{hook, "/usr/sbin/needrestart"}, want: "needrestart restarts"},
 		"Ubuntu, lists":  {files: []string{hook, "/usr/sbin/needrestart", strings.Replace(automatic, "'a'", "'l'", 1)}},

@@ -12,23 +12,13 @@ import (
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/host/takeover"
 	"github.com/theseusd/theseus/internal/text/natural"
 )
 
 // Warnings implements pkgmgr.Manager.
 func (Manager) Warnings(ctx context.Context) (warnings []string) {
-	if disk.Exists("/usr/bin/unattended-upgrade") {
-		set, err := pkgmgr.Run(ctx, "apt-config", "shell",
-			"EVERY", "APT::Periodic::Unattended-Upgrade", "REBOOT", "Unattended-Upgrade::Automatic-Reboot/b")
-		what := "restart services"
-		if strings.Contains(set, "REBOOT='true'") {
-			what += " and reboot"
-		}
-		if err == nil && strings.Contains(set, "EVERY=") && !strings.Contains(set, "EVERY='0'") {
-			warnings = append(warnings, "unattended-upgrades may "+what+
-				` on its own: set APT::Periodic::Unattended-Upgrade "0"; in /etc/apt/apt.conf.d/20auto-upgrades`)
-		}
-	}
+	warnings = Unattended(ctx)
 	at := pkgmgr.Later(pkgmgr.LastRefreshes().Succeeded, disk.OldestFile(listsDir+"/partial")).UTC() // every `apt-get update` writes there
 	if !at.IsZero() && time.Since(at) > 7*24*time.Hour {
 		warnings = append(warnings, "apt's lists were last refreshed on "+at.Format(time.DateOnly)+
@@ -38,6 +28,28 @@ func (Manager) Warnings(ctx context.Context) (warnings []string) {
 		warnings = append(warnings, "needrestart restarts services on its own after apt: set $nrconf{restart} = 'l'; in "+file)
 	}
 	return warnings
+}
+
+// Unattended returns a warning if unattended-upgrades is set to install updates.
+func Unattended(ctx context.Context) []string {
+	if !disk.Exists("/usr/bin/unattended-upgrade") {
+		return nil
+	}
+	set, err := pkgmgr.Run(ctx, "apt-config", "shell", "EVERY", "APT::Periodic::Unattended-Upgrade", "ENABLE", "APT::Periodic::Enable",
+		"REBOOT", "Unattended-Upgrade::Automatic-Reboot/b", "SHUTDOWN", "Unattended-Upgrade::InstallOnShutdown/b")
+	if err != nil {
+		return []string{"it is unknown whether unattended-upgrades is on: " + err.Error()}
+	}
+	periodic := strings.Contains(set, "EVERY=") && !strings.Contains(set, "EVERY='0'") && !strings.Contains(set, "ENABLE='0'")
+	if !periodic && !strings.Contains(set, "SHUTDOWN='true'") {
+		return nil
+	}
+	what := "restart services"
+	if strings.Contains(set, "REBOOT='true'") {
+		what += " and reboot"
+	}
+	return []string{"unattended-upgrades may " + what + " on its own, and installs versions that bake or are withheld: `" +
+		takeover.Command + "` turns it off"}
 }
 
 var (

@@ -6,10 +6,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -17,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/host/takeover"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
@@ -160,15 +159,17 @@ func parseRebootHint(output string) (model.Need, string) {
 var appliesUpdates = regexp.MustCompile(`(?mi)^\s*apply_updates\s*=\s*(yes|true|1|on)\b`)
 
 // Warnings implements pkgmgr.Manager.
-func (Manager) Warnings(context.Context) (warnings []string) {
-	config, _ := os.ReadFile("/etc/dnf/automatic.conf") // the file exists only if dnf-automatic is installed
-	for timer, installs := range map[string]bool{"dnf-automatic-install.timer": true, "dnf-automatic.timer": appliesUpdates.Match(config)} {
-		if installs && disk.Exists("/etc/systemd/system/timers.target.wants/"+timer) {
-			warnings = append(warnings, "dnf-automatic installs updates on its own: run `systemctl disable --now "+timer+"`")
+func (Manager) Warnings(context.Context) []string { return Automatic() }
+
+// Automatic returns a warning if dnf-automatic is set to install updates.
+func Automatic() []string {
+	applies := appliesUpdates.MatchString(disk.ReadText("/etc/dnf/automatic.conf"))
+	for name, installs := range map[string]bool{"dnf-automatic-install": true, "dnf-automatic": applies, "dnf5-automatic": applies} {
+		if installs && disk.Exists("/etc/systemd/system/timers.target.wants/"+name+".timer") && !disk.Exists(takeover.DropIn(name)) {
+			return []string{"dnf-automatic installs updates on its own: `" + takeover.Command + "` turns it off"}
 		}
 	}
-	slices.Sort(warnings)
-	return warnings
+	return nil
 }
 
 // ListsDate relies on dnf, which touches a repository's primary file when it finds it current.

@@ -60,7 +60,7 @@ func TestDnfWarnings_Automatic(t *testing.T) {
 		h.Files("/etc/systemd/system/timers.target.wants/dnf-automatic.timer")
 		fakehost.Equal(h, Manager{}.Warnings(h.Context()), nil)
 		h.Files("/etc/dnf/automatic.conf=apply_updates = yes")
-		h.Says(fmt.Sprint(Manager{}.Warnings(h.Context())), "--now dnf-automatic.timer")
+		h.Says(fmt.Sprint(Manager{}.Warnings(h.Context())), "--take-over")
 	})
 }
 

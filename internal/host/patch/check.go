@@ -78,7 +78,7 @@ func (l Local) checkPackages(ctx context.Context, in *host.Inspection, c system.
 		in.Add(hostrun.FindingPackages, model.Hard, "a member with a service-root cannot patch its host", "")
 	}
 	if order.Patch && l.Root == "" {
-		for _, warning := range apt.PatchWarnings(ctx, installer.Manager(c), c) {
+		for _, warning := range append(apt.PatchWarnings(ctx, installer.Manager(c), c), otherUpdaters(ctx, installer.Manager(c))...) {
 			in.Add(hostrun.FindingPackages, model.Advice, warning, "")
 		}
 	}

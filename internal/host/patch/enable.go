@@ -45,11 +45,19 @@ func Enable(ctx context.Context, root string) (notes []string, err error) {
 	if _, err := l.hostConfig(); err != nil || l.Root != "" {
 		return nil, err
 	}
-	notes = records.StartHelper(ctx)
+	return append(records.StartHelper(ctx), UnprotectedNotes(ctx, root)...), nil
+}
+
+// PackageNotes returns the package manager's warnings for the operator who enables the host below root.
+func PackageNotes(ctx context.Context, root string) (notes []string) {
+	l := OpenLocal(host.Config{Root: root})
+	if l.Root != "" {
+		return nil
+	}
 	for _, warning := range l.packageManager().Warnings(ctx) {
 		notes = append(notes, "warning: "+warning)
 	}
-	return append(notes, UnprotectedNotes(ctx, root)...), nil
+	return notes
 }
 
 // undoLines match the setting in host.yaml, its example, and the end of the file.

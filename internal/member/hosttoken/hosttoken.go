@@ -1,5 +1,6 @@
 // Package hosttoken derives a token from a member's data directory. It lets a local user read the member's
-// status and label its host without a login; a user who can read that directory has the records and its key anyway.
+// status, label its host and, on a voter, set the password of admin without a login.
+// A user who can read that directory has the records and its key anyway.
 package hosttoken
 
 import (

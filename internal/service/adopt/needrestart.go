@@ -8,6 +8,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/service/records"
+	"github.com/theseusd/theseus/internal/service/tree"
 )
 
 func needrestartFile(s records.Service) string {
@@ -27,6 +28,25 @@ func exemptFromNeedrestart(s records.Service, paths []string) error {
 	return durable.WriteBytes(needrestartFile(s), 0o644, fmt.Appendf(nil, `# Written by theseus service adopt: Theseus restarts %s when these files change.
 push @{$nrconf{blacklist_interp}}, map { qr{^\Q$_\E(/|\z)} } (%s) if -d %s;
 `, s.Name, strings.Join(quoted, ", "), quoted[0]))
+}
+
+func needrestartUnitFile(s records.Service) string {
+	return s.Root + "/etc/needrestart/conf.d/theseus-" + s.Name + ".unit.conf"
+}
+
+// exemptUnit keeps needrestart from restarting a registered unit, also if needrestart is installed only later. It does not
+// use override_rc, where an arbitrary one of the matching entries wins.
+func exemptUnit(s records.Service, unit string) error {
+	file := needrestartUnitFile(s)
+	if unit == "" {
+		return durable.Remove(file)
+	}
+	if err := tree.MakeDirs(filepath.Dir(file)); err != nil {
+		return err
+	}
+	return durable.WriteBytes(file, 0o644, fmt.Appendf(nil, `# Written by theseus service register: Theseus restarts %s.
+push @{$nrconf{blacklist_rc}}, map { qr{^\Q$_\E\z} } (%s) if -e %s;
+`, s.Name, perlString(unit), perlString(s.ManifestFile())))
 }
 
 func perlString(text string) string {

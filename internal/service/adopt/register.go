@@ -31,6 +31,7 @@ type Registration struct {
 
 	service records.Service
 	runner  instance.Runner
+	unit    string // its real name, of which the manifest may have an alias
 }
 
 // ErrAdopted is wrapped in the error for an attempt to register an adopted service.
@@ -59,6 +60,11 @@ func PlanRegistration(ctx context.Context, root, member string, m manifest.Servi
 			return r, host.Refused("%s: %v", m.Name, err)
 		}
 		r.RunAs = cmp.Or(m.User, user)
+		now, err := records.UnitOf(m).State(ctx)
+		if err != nil {
+			return r, err
+		}
+		r.unit = now.Name
 	}
 	others, err := records.ServicesBelow(s.Root)
 	for _, other := range others {
@@ -121,6 +127,9 @@ func (r Registration) Try(ctx context.Context) (p host.Probe, warnings []string,
 // Register writes the manifest, and returns notes for the operator.
 func (r Registration) Register(ctx context.Context) (notes []string, err error) {
 	if err := tree.MakeDirs(filepath.Dir(r.File())); err != nil {
+		return nil, err
+	}
+	if err := exemptUnit(r.service, r.unit); err != nil {
 		return nil, err
 	}
 	if usesHelper(r.service) {

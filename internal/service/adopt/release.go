@@ -177,6 +177,9 @@ func unregister(ctx context.Context, s records.Service) (notes []string, err err
 	if st, _ := disk.ReadOptional[records.State](s.File(records.StateFile)); st.Stopped || st.Intent != nil { // a damaged state file must not prevent the unregistration
 		notes = []string{"Theseus had stopped " + s.Name + ", and will not start it again: check that it is running"}
 	}
+	if err := durable.Remove(needrestartUnitFile(s)); err != nil {
+		return nil, err
+	}
 	if err := durable.Remove(s.ManifestFile()); err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net/url"
@@ -61,14 +62,26 @@ func createCommand(a *cli.App) *cobra.Command {
 }
 
 func passwordCommand(a *cli.App) *cobra.Command {
+	var local bool
 	c := cli.Leaf("password NAME", "Change a user's password and revoke the user's tokens", 1, 1, func(c *cobra.Command, args []string) error {
+		if local && args[0] != "admin" {
+			return cli.Usage(c, errors.New("--local sets only the password of admin, who can then set the others"))
+		}
+		with := a.With
+		if local {
+			with = a.WithLocal
+		}
 		password, err := a.Secret(c.Context(), "New password of "+args[0])
 		if err != nil {
 			return err
 		}
 		body := map[string]string{"Password": password}
-		return a.Write(c, "PUT", client.Path("users", args[0], "password"), body, "changed the password of %s; the user's tokens were revoked", args[0])
+		return with(c, func(api *client.Client) error {
+			_, err := api.Write(c.Context(), "PUT", client.Path("users", args[0], "password"), body, nil)
+			return a.Tell(err, "changed the password of %s; the user's tokens were revoked", args[0])
+		})
 	})
+	c.Flags().BoolVar(&local, "local", false, "as root on a voter, replace a lost password of admin; ignores every login and context")
 	c.Long = c.Short + "." + passwordHelp
 	return c
 }

@@ -32,15 +32,24 @@ func Command(a *cli.App) *cobra.Command {
 		cli.Leaf("remove NAME", "Remove a backup from all members that have it", 1, 1, func(c *cobra.Command, args []string) error {
 			return a.Write(c, "DELETE", client.Path("backups", args[0]), nil, "removed %s", args[0])
 		}),
-		scheduleCommand(a), verifyCommand(a), restoreCommand(a))
+		scheduleCommand(a), verifyCommand(a), restoreCommand(a), dismissCommand(a))
+}
+
+func dismissCommand(a *cli.App) *cobra.Command {
+	return cli.Leaf("dismiss", "Accept what has been missing since a restore", 0, 0, func(c *cobra.Command, _ []string) error {
+		return a.With(c, func(api *client.Client) error {
+			err := cli.TooNew(api.DismissRestoreGaps(c.Context()), "`theseus backup dismiss`")
+			return a.Tell(err, "`theseus status` no longer names what the restore has left out")
+		})
+	})
 }
 
 func createCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("create", "Create a backup on the member that receives the request", 0, 0, nil)
 	c.Long = c.Short + `.
 
-It holds profiles, users with the hashes of their passwords, and the history of
-upgrades. It holds no key of the cluster's CA and no tokens. It is stored in
+It holds profiles, users with the hashes of their passwords, labels, patch schedules,
+withheld versions and the history. It holds no key of the cluster's CA and no tokens. It is stored in
 the data directory, below backups, and only its owner may read it. One more
 member keeps a copy.`
 	reason := c.Flags().String("reason", "", "reason, shown in the list of backups")

@@ -23,7 +23,7 @@ func Command(a *cli.App) *cobra.Command {
 func enableCommand(a *cli.App) *cobra.Command {
 	var root string
 	var keys []string
-	var undo bool
+	var undo, takeOver bool
 	c := cli.Leaf("enable", "Allow the cluster to patch and reboot this host", 0, 0, func(c *cobra.Command, _ []string) error {
 		if err := services.CheckRoot(root); err != nil {
 			return err
@@ -45,10 +45,16 @@ func enableCommand(a *cli.App) *cobra.Command {
 			err = patch.PinHostKeys(root, trust.Keys())
 			notes = append(notes, "the keys for packages of debs are in "+root+patch.HostKeysFile)
 		}
+		if err == nil && takeOver {
+			var note string
+			note, err = patch.TakeOver(c.Context(), root)
+			notes = append(notes, note)
+		}
 		if err != nil {
 			return err
 		}
 		a.Tell(nil, "enabled: the cluster may patch and reboot this host; its settings are in %s", root+system.ConfigFile)
+		a.TellAll(patch.PackageNotes(c.Context(), root))
 		a.TellAll(notes)
 		return nil
 	})
@@ -57,6 +63,7 @@ func enableCommand(a *cli.App) *cobra.Command {
 Run it as root on each host. It needs no login. Register the host's services first: a reboot
 checks only the services that are registered or adopted.`
 	c.Flags().StringArrayVar(&keys, "trusted-key", nil, "public key, or file with one, that may sign a package of debs (repeatable; replaces the earlier ones)")
+	c.Flags().BoolVar(&takeOver, "take-over", false, "turn unattended-upgrades or dnf-automatic off, until 'theseus host disable'")
 	c.Flags().BoolVar(&undo, "undo", false, "keep the old versions in each patch, and take a failed turn back; --undo=false ends that")
 	c.Flags().StringVar(&root, "root", "", services.RootUsage)
 	return cli.Offline(c)
@@ -73,7 +80,12 @@ func disableCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		notes, err := patch.UnpinKernel(c.Context(), root, unpin)
+		notes, err := patch.HandBack(c.Context(), root)
+		if err != nil {
+			return err
+		}
+		a.TellAll(notes)
+		notes, err = patch.UnpinKernel(c.Context(), root, unpin)
 		a.TellAll(notes)
 		if kept == "" {
 			return a.Tell(err, "this host is not enabled")

@@ -21,6 +21,9 @@ theseus_upgrade_flags: ""
 # true runs `theseus host enable --undo`, which allows patches and reboots, and has a failed patch undone. false changes nothing.
 theseus_undo: false
 
+# true runs `theseus host enable --take-over`, which also turns unattended-upgrades or dnf-automatic off. false changes nothing.
+theseus_take_over: false
+
 # Labels of this host, such as {env: staging}. Its other labels stay.
 theseus_labels: {}
 

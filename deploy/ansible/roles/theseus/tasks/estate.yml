@@ -24,14 +24,15 @@
   when: (theseus_host.Labels | default({})).get(item.key) != item.value | string
   changed_when: true
 
-- name: Allow patches, and their undo
+- name: Allow patches
   ansible.builtin.shell: |
-    before=$(cat /etc/theseus/host.yaml)
-    theseus host enable --undo >&2 || exit
-    [ "$before" = "$(cat /etc/theseus/host.yaml)" ] || echo changed
+    settings() { cat /etc/theseus/host.yaml /etc/apt/apt.conf.d/*theseus-take-over /etc/systemd/system/*.d/theseus-take-over.conf 2>/dev/null; }
+    before=$(settings)
+    theseus host enable {{ '--undo' if theseus_undo | bool else '' }} {{ '--take-over' if theseus_take_over | bool else '' }} >&2 || exit
+    [ "$before" = "$(settings)" ] || echo changed
   register: theseus_enabled
   changed_when: theseus_enabled.stdout == "changed"
-  when: theseus_undo | bool
+  when: theseus_undo | bool or theseus_take_over | bool
 
 - name: Set the patch schedules
   ansible.builtin.shell: |

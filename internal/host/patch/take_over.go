@@ -1,0 +1,55 @@
+package patch
+
+import (
+	"context"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/apt"
+	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/dnf"
+	"github.com/theseusd/theseus/internal/host/installer"
+	"github.com/theseusd/theseus/internal/host/pkgmgr"
+	"github.com/theseusd/theseus/internal/host/takeover"
+)
+
+// TakeOver turns off the other updaters of the enabled host below root. It returns a note for the operator.
+func TakeOver(ctx context.Context, root string) (note string, err error) {
+	const rest = " is off until `theseus host disable`, so this host needs a schedule: see `theseus host schedule`"
+	l := OpenLocal(host.Config{Root: root})
+	c, err := l.hostConfig()
+	if err != nil {
+		return "", err
+	}
+	if installer.Manager(c) == (dnf.Manager{}) {
+		return "taken over: dnf-automatic" + rest, takeover.Dnf(ctx, l.Root)
+	}
+	if err := takeover.Apt(l.Root); err != nil {
+		return "", err
+	}
+	if l.Root != "" || apt.Unattended(ctx) == nil {
+		return "taken over: unattended-upgrades" + rest, nil
+	}
+	if err := takeover.End(ctx, ""); err != nil {
+		return "", err
+	}
+	return "", host.Refused("the host is enabled, but not taken over: /etc/apt/apt.conf, or a file that sorts after %s, "+
+		"turns unattended-upgrades on again: remove that setting, and repeat this command", takeover.AptFile)
+}
+
+// HandBack undoes TakeOver. It returns notes for the operator.
+func HandBack(ctx context.Context, root string) (notes []string, err error) {
+	root = disk.AbsoluteRoot(root)
+	taken := !takeover.Since(root).IsZero()
+	if err := takeover.End(ctx, root); err != nil || !taken {
+		return nil, err
+	}
+	return []string{"the host's own automatic updates follow their settings again"}, nil
+}
+
+// otherUpdaters announces the programs that install updates without asking the cluster.
+func otherUpdaters(ctx context.Context, m pkgmgr.Manager) []string {
+	if m == (dnf.Manager{}) {
+		return dnf.Automatic()
+	}
+	return apt.Unattended(ctx)
+}

@@ -1,0 +1,36 @@
+package patch
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/installer"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/host/takeover"
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
+)
+
+func TestTakeOver(t *testing.T) {
+	type testCase struct {
+		files   []string
+		refusal string
+	}
+	fakehost.Each(t, map[string]testCase{
+		"apt":        {files: []string{"/usr/bin/unattended-upgrade"}},
+		"overridden": {files: []string{"/usr/bin/unattended-upgrade", "/etc/apt/apt.conf"}, refusal: "not taken over"},
+		"dnf":        {files: []string{"/usr/bin/dnf", "/etc/systemd/system/timers.target.wants/dnf-automatic-install.timer"}},
+	}, func(h *fakehost.Host, c testCase) {
+		h.Files(append(c.files, system.ConfigFile, "-/run/systemd/system")...)
+		h.Answer("apt-config", `if [ -e /etc/apt/apt.conf ] || [ ! -e `+takeover.AptFile+` ]; then echo "EVERY='1'"; fi`)
+		announced := func() string { return strings.Join(otherUpdaters(h.Context(), installer.Manager(system.Config{})), "") }
+		_, err := TakeOver(h.Context(), "")
+		h.Fails(err, c.refusal)
+		fakehost.Equal(h, announced() == "", err == nil)
+		fakehost.Equal(h, takeover.Since("").IsZero(), err != nil)
+		_, err = HandBack(h.Context(), "")
+		h.Check(err)
+		h.Says(announced(), takeover.Command)
+		fakehost.Equal(h, disk.Exists("/etc/systemd/system/dnf-automatic.service.d"), false)
+	})
+}
