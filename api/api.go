@@ -77,6 +77,7 @@ type Deps struct {
 	Runs       runs
 	RunControl runControl
 	Roles      roles
+	Patching   patchStatus // optional too
 	Process    Process
 	Support    *support.Collector // nil: members' logs and support bundles are not served
 	Self       model.Member       // this member's identity and version
@@ -180,6 +181,7 @@ func (a *API) SetReady(d Deps) {
 	a.restores = profileRestoreRoutes{backups: d.Backups, records: d.Store, access: a.access, readIndex: a.gate.readIndex}
 	a.services = serviceRoutes{services: d.Services, control: d.RunControl, page: a.tracked.pageOf}
 	a.hosts = hostRoutes{hosts: d.Hosts, estate: d.Estate, withholder: d.Withholder, self: d.Self.ID, page: a.tracked.pageOf}
+	a.hosts.patching = d.Patching
 	a.runs = runRoutes{runs: d.Runs, control: d.RunControl, page: a.tracked.pageOf}
 	a.support = supportRoutes{deps: d, info: a.member.ownInfo, note: a.access.Note}
 	a.restart = restartRoutes{d.Restarts}
@@ -187,7 +189,8 @@ func (a *API) SetReady(d Deps) {
 	a.notified = notificationRoutes{notifier: d.Notifier, records: d.Store, access: a.access}
 	// Open the metrics before admitting requests, so that the downtime they report ends no later than a
 	// client's first response.
-	a.metrics.Open(metrics.Sources{Self: d.Self, Process: d.Process, Cluster: d.Cluster, Status: d.Status, Records: d.Store, Checks: a.gate.readinessChecks, Restart: a.restart.last})
+	a.metrics.Open(metrics.Sources{Self: d.Self, Process: d.Process, Cluster: d.Cluster, Status: d.Status, Records: d.Store,
+		Patching: d.Patching.Patching, Checks: a.gate.readinessChecks, Restart: a.restart.last})
 	a.gate.open(d)
 }
 

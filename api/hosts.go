@@ -49,6 +49,7 @@ type hostRoutes struct {
 	hosts      hosts
 	estate     estate
 	withholder withholder
+	patching   patchStatus
 	self       string // this member's ID
 	page       runPage
 }
@@ -58,6 +59,7 @@ func (a *API) routeHosts() {
 	r, h := a.router, &a.hosts
 	r.Get(hosts, a.list(viewer, listing.Of[model.Host]("hosts", "Name"), h.list).Asks("on", "quick").ThatIsCostly()) // queries every host
 	r.Get(hosts+"/groups", a.read(viewer, a.consensus.groups).ThatIsCostly())
+	r.Get(hosts+"/status", a.read(viewer, h.status))
 	r.Get(hosts+"/report", a.read(viewer, h.report).Asks("since", "until", "on", "cve", "format").ThatIsCostly())
 	r.Get(hosts+"/retention", a.read(viewer, h.retention))
 	r.Put(hosts+"/retention", a.write(admin, a.gate.reread(h.setRetention)).WithBody())

@@ -144,6 +144,11 @@ func (h *fakeHosts) RemoveNamedSchedule(_ context.Context, name, by string) erro
 	return h.ask("remove the schedule %s by %s", name, by)
 }
 
+func (h *fakeHosts) Patching(time.Time) (model.Patching, error) {
+	call := model.OperatorCall{Key: "source", Cause: "a key has expired", Command: "theseus", Run: "u", On: "n1", Text: "all of it"}
+	return model.Patching{Behind: []string{"n1"}, SecuritySince: sampleTime, NextAt: sampleTime, Calls: []model.OperatorCall{call}}, h.err
+}
+
 func (h *fakeHosts) Withheld() ([]model.Withheld, error) {
 	return []model.Withheld{{PackageVersion: model.PackageVersion{Package: "kv"}, At: sampleTime}}, h.err
 }
@@ -184,6 +189,7 @@ var hostRequests = []struct {
 	{"POST", "/n1/give-up", "", 200, "give up n1 by admin", "{}"},
 	{"PUT", "/schedule", `{"window":"Sun 02:00-05:00","security":true}`, 200, "schedule {Window:Sun 02:00-05:00 Security:true Name: NoReboot:false RestartOthers:false Options:<nil>} by admin", `"next":`},
 	{"POST", "/labels", `{"hosts":["n1"],"set":{"env":"a"},"remove":["b"]}`, 200, "label [n1] with map[env:a] without [b]", "{}"},
+	{"GET", "/status", "", 200, "", "a key has expired"},
 	{"POST", "/withheld", `{"package":"kv","version":"2","reason":"bad"}`, 200, "withhold {kv 2 bad} by admin", "not pending"},
 	{"DELETE", "/withheld?package=kv&version=2%2Bb1", "", 200, "allow kv=2+b1", "{}"},
 	{"DELETE", "/schedule?name=monthly", "", 200, "remove the schedule monthly by admin", "{}"},

@@ -2726,6 +2726,43 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/RetentionStatus"}
         default: {$ref: "#/components/responses/error"}
+  /api/v3/hosts/status:
+    get:
+      operationId: getPatching
+      summary: Whether the hosts are patched, what comes next, and whether a person is needed. It reads the records, and asks no host.
+      parameters: [{$ref: "#/components/parameters/consistent"}]
+      responses:
+        "200":
+          description: Each member's name is in one of the first four lists.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [summary, next, calls]
+                properties:
+                  current: {type: array, items: {type: string}}
+                  behind: {type: array, items: {type: string}, description: "they lack updates, a restart or a reboot"}
+                  unknown: {type: array, items: {type: string}}
+                  not-enabled: {type: array, items: {type: string}}
+                  scheduled: {type: array, items: {type: string}, description: the enabled hosts that a schedule covers}
+                  security-since: {type: string, format: date-time, description: when the oldest waiting security update was first seen}
+                  summary: {type: string}
+                  next: {type: string}
+                  next-at: {type: string, format: date-time}
+                  calls:
+                    type: array
+                    description: why a person is needed, the most urgent first
+                    items:
+                      type: object
+                      required: [key, cause, command, text]
+                      properties:
+                        key: {type: string, description: stays the same while the cause lasts}
+                        cause: {type: string}
+                        command: {type: string}
+                        run: {type: string}
+                        "on": {type: string, description: "the hosts on which to type the command, if that matters"}
+                        text: {type: string, description: "the cause, the age of the oldest security update, and the command"}
+        default: {$ref: "#/components/responses/error"}
   /api/v3/hosts/withheld:
     get:
       operationId: listWithheld

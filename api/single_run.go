@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"github.com/theseusd/theseus/internal/estate/hostreport"
 	"github.com/theseusd/theseus/model"
@@ -21,6 +22,7 @@ func (d Deps) withDefaults() Deps {
 	d.Runs = cmp.Or[runs](d.Runs, single)
 	d.RunControl = cmp.Or[runControl](d.RunControl, single)
 	d.Roles = cmp.Or[roles](d.Roles, single)
+	d.Patching = cmp.Or[patchStatus](d.Patching, single)
 	return d
 }
 
@@ -66,6 +68,8 @@ func (*singleRun) SetRole(context.Context, string, bool) error                  
 func (*singleRun) Stop(context.Context, string) (none model.Unstaged, _ error) {
 	return none, errSingleRun
 }
+
+func (*singleRun) Patching(time.Time) (none model.Patching, _ error) { return none, errSingleRun }
 
 func (*singleRun) Report(context.Context, hostreport.Query) (none model.HostReport, _ error) {
 	return none, errSingleRun

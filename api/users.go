@@ -217,7 +217,8 @@ type passwordRequest struct{ Password string }
 func (a *userRoutes) checkVoter() error {
 	m, err := fsm.Find(a.records, (*fsm.View).Member, a.self)
 	if err == nil && m.Observer {
-		return model.Problemf(model.Forbidden, "%s is an observer: set the password of admin on a voter, which `theseus status` names", m.Name)
+		return model.Problemf(model.Forbidden,
+			"%s is an observer: set the password of admin on a voter, which `theseus status` names", m.Name)
 	}
 	return err
 }

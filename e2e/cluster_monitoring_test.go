@@ -149,7 +149,9 @@ func sawOutage(t *testing.T, s scraped, left time.Time, o outage) {
 // scheduleMetrics are the metrics that exist only with a backup schedule. TestBackupSchedule checks them.
 var scheduleMetrics = []string{"theseus_backup_due_timestamp_seconds", "theseus_backup_failed_attempts", "theseus_backup_last_success_timestamp_seconds"}
 
-func isHostMetric(name string) bool { return strings.HasPrefix(name, "theseus_host_") }
+func isHostMetric(name string) bool {
+	return strings.HasPrefix(name, "theseus_host_") || strings.HasPrefix(name, "theseus_patching_")
+}
 
 // checkMetricNames runs checkRequiredMetrics for the service metrics, or for those of the members.
 func checkMetricNames(t *testing.T, ofServices bool, scrapes []scraped) {
@@ -162,6 +164,7 @@ func checkMetricNames(t *testing.T, ofServices bool, scrapes []scraped) {
 // Only a host that is being patched has all of these metrics, so the test reads a recorded scrape.
 func TestMetricNames_Hosts(t *testing.T) {
 	text := must[[]byte](t)(os.ReadFile(filepath.Join(builder.Root(), "api", "metrics", "testdata", "patch.txt")))
+	text = append(text, must[[]byte](t)(os.ReadFile(filepath.Join(builder.Root(), "api", "metrics", "testdata", "patching.txt")))...)
 	checkRequiredMetrics(t, []scraped{must[scraped](t)(parseScrape(text))}, isHostMetric)
 }
 

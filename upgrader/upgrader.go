@@ -225,6 +225,7 @@ func New(c Config) *Upgrader {
 		Deleted: u.cleaner.Dropped, Unwell: u.agent.Services.Unwell})
 	u.Hosts = &hosts.Service{Records: c.Store, Cluster: c.Cluster, Checker: u.Checker,
 		Agents: u.agent.Hosts(), Restarting: u.restarting, Log: c.Log}
+	u.Notifier.Hosts = u.Hosts
 	u.Verifier = &verify.Verifier{Config: verify.Config{Cluster: c.Cluster, Records: c.Store, Canary: u.canary, Comparer: u.comparer,
 		Services: u.agent.Services, Hosts: u.agent.Services}}
 	u.Absence = &absence.Judge{Records: c.Store, Cluster: c.Cluster, Services: u.agent.Services}

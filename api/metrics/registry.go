@@ -57,6 +57,8 @@ type Sources struct {
 	Checks func() map[string]bool
 	// Restart, if set, returns the latest rolling restart of the members, or nil.
 	Restart func() (*model.Job, error)
+	// Patching is optional.
+	Patching func(now time.Time) (model.Patching, error)
 }
 
 // Registry holds a member's metrics. It is safe for concurrent use.
@@ -121,6 +123,7 @@ func (r *Registry) Collect(out chan<- prometheus.Metric) {
 	s.disk(o.Process)
 	s.raft(o.Cluster)
 	s.restart(o.Restart)
+	s.patching(o.Sources)
 	if f, err := o.Status.Figures(); err == nil { // without records these metrics are omitted
 		s.cluster(f)
 		s.upgrade(f)

@@ -63,6 +63,9 @@ func (r *recording) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	if key == "RECHECK" && line == "" {
 		line = `404 {"Model":"system","Messages":["nothing is staged"],"Code":404}`
 	}
+	if key == "GET /hosts/status" && line == "" {
+		line = `404 {"Messages":["an earlier release has no such route"],"Code":404}`
+	}
 	status, answer, _ := strings.Cut(line, " ")
 	code, err := strconv.Atoi(status)
 	if err != nil {

@@ -114,7 +114,8 @@ func (d *daemon) run(ctx context.Context) error {
 	g.Go(func() error { return d.upgrader.SendNotifications(ctx) })
 	backups := &autobackup.Runner{Name: d.self.Name, Records: d.store, Cluster: d.node, Files: d.upgrader.Backups, Log: d.log}
 	g.Go(func() error { return backups.Run(ctx) })
-	troubles := &trouble.Watcher{Records: d.store, Cluster: d.node, Grace: d.conf.TroubleGrace, Log: d.log}
+	troubles := &trouble.Watcher{Records: d.store, Cluster: d.node, Patching: d.upgrader.Hosts.Patching,
+		Grace: d.conf.TroubleGrace, Log: d.log}
 	g.Go(func() error { return troubles.Run(ctx) })
 	g.Go(func() error { return d.jobs.Run(ctx) })
 	g.Go(func() error { return d.afterStartupBurst(ctx, startupBurst, d.node.Run) })

@@ -336,6 +336,30 @@ tests:
             exp_annotations:
               summary: "kv is not healthy on n2 of theseus."
               description: "`theseus service show kv` shows the reason."
+  - name: a failed patch pages only when a person is needed
+    interval: 1m
+    input_series:
+      - {series: 'theseus_host_run_info{job="theseus",instance="a"}', values: '1x10'}
+      - {series: 'theseus_upgrade_status{job="theseus",instance="a",status="failed",outcome="failed"}', values: '1x10'}
+      - {series: 'theseus_upgrade_needs_operator{job="theseus",instance="a"}', values: '0x10'}
+      - {series: 'theseus_run_info{job="theseus",instance="a",run="u",kind="patch",state="failed"}', values: '1x10'}
+      - {series: 'theseus_run_needs_operator{job="theseus",instance="a",run="u"}', values: '0x10'}
+      - {series: 'theseus_host_security_since_seconds{job="theseus",instance="a",member="n1"}', values: '-900000x10'}
+      - {series: 'theseus_host_scheduled{job="theseus",instance="a",member="n1"}', values: '1x10'}
+      - {series: 'theseus_raft_leader{job="theseus",instance="a"}', values: '1x10'}
+      - {series: 'theseus_patching_call_info{job="theseus",instance="a",cause="db is late",command="theseus host allow db"}', values: '1x10'}
+      - {series: 'theseus_troubles{job="theseus",instance="a",type="patch.needs-operator"}', values: '0x5 1x5'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: TheseusHostRunFailed}
+      - {eval_time: 5m, alertname: TheseusHostSecurityUpdates}
+      - {eval_time: 5m, alertname: TheseusPatchingNeedsOperator}
+      - eval_time: 8m
+        alertname: TheseusPatchingNeedsOperator
+        exp_alerts:
+          - exp_labels: {job: "theseus", severity: "critical", cause: "db is late", command: "theseus host allow db"}
+            exp_annotations:
+              summary: "Patching of theseus needs an operator: db is late."
+              description: "Run `theseus host allow db`. `theseus status` has any further causes, and the age of the oldest security update."
   - name: a failed upgrade is no failed patch
     interval: 1m
     input_series:

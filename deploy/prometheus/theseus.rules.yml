@@ -151,10 +151,22 @@ groups:
           summary: The leader of {{ $labels.job }} finds a member down, and no upgrade is the cause.
           description: "`theseus notify troubles` names the members. Start them, or remove them with `theseus system ha remove`."
 
+      - alert: TheseusPatchingNeedsOperator
+        expr: >-
+          max by (job, cause, command) (theseus_patching_call_info
+          and on (job, instance) theseus_troubles{type="patch.needs-operator"} > 0 and on (job, instance) theseus_raft_leader == 1)
+        labels: {severity: critical}
+        annotations:
+          summary: "Patching of {{ $labels.job }} needs an operator: {{ $labels.cause }}."
+          description: "Run `{{ $labels.command }}`. `theseus status` has any further causes, and the age of the oldest security update."
+
       - alert: TheseusHostRunFailed
         expr: >-
-          max by (job) (theseus_upgrade_status{outcome="failed"} and on (job, instance) theseus_host_run_info) == 1
-          or max by (job) (theseus_run_info{kind=~"patch|reboot", state="failed"})
+          max by (job) (theseus_upgrade_status{outcome="failed"} and on (job, instance) theseus_host_run_info
+          unless on (job, instance) theseus_upgrade_needs_operator == 0) == 1
+          or max by (job) (theseus_run_info{kind=~"patch|reboot|undo", state="failed"}
+          unless on (job, instance, run) theseus_run_needs_operator == 0)
+        for: 1m
         labels: {severity: critical}
         annotations:
           summary: The patch or reboot of the hosts of {{ $labels.job }} failed.
@@ -187,9 +199,9 @@ groups:
           summary: "{{ $labels.member }} of {{ $labels.job }} has been in maintenance for over a day."
           description: "It holds up its groups, and runs without --on or --parallel. `theseus host list` shows the owner and the reason; `theseus host maintenance exit {{ $labels.member }}` ends it."
 
-      # Eight days, so that a weekly schedule has had its chance.
+      # A host with a schedule raises TheseusPatchingNeedsOperator instead, after two cycles.
       - alert: TheseusHostSecurityUpdates
-        expr: time() - theseus_host_security_since_seconds > 8 * 86400
+        expr: time() - theseus_host_security_since_seconds > 8 * 86400 unless on (job, instance) theseus_host_scheduled == 1
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.member }} of {{ $labels.job }} has had security updates pending for over 8 days."

@@ -76,7 +76,7 @@ func (s *Sender) attempt(ctx context.Context, r model.Receiver, n model.Notice, 
 		return // another member claimed it, or there is no leader
 	}
 	end := fsm.NoticeEnd{Attempt: a}
-	err := s.Poster.Send(ctx, r, n)
+	err := s.send(ctx, r, n)
 	if err != nil {
 		l.until = time.Now().Add(retryDelay(l.failures, err))
 		l.failures++
@@ -91,6 +91,22 @@ func (s *Sender) attempt(ctx context.Context, r model.Receiver, n model.Notice, 
 		}
 	}
 	s.Log.Warn("could not record that a notification was sent; it will be sent again", "receiver", r.Name, "message", n.ID, "error", err)
+}
+
+func (s *Sender) send(ctx context.Context, r model.Receiver, n model.Notice) error {
+	run, err := fsm.Read(s.Records, func(v *fsm.View) (*model.Upgrade, error) { return failedRun(v, n) })
+	if err != nil {
+		return err
+	}
+	n.About.NeedsOperator = needsOperator(n, run)
+	if n.About.NeedsOperator && run != nil && s.Hosts != nil {
+		patching, err := s.Hosts.Patching(time.Now())
+		if err != nil {
+			return err
+		}
+		n = withCall(n, run, patching.Calls)
+	}
+	return s.Poster.Send(ctx, r, n)
 }
 
 // retryDelay doubles with each failure, and is at least the receiver's Retry-After.

@@ -26,11 +26,11 @@ const blockedThreshold = 5 * time.Minute
 func dueNotices(p ledger.Picture, past ...*model.Upgrade) (all []model.Notice) {
 	for _, u := range slices.Concat(past, p.Runs()) {
 		if u != nil && u.Started != "" {
-			all = slices.Concat(all, superseded(p, u), reverted(p, u), ended(p, u))
+			all = append(all, audible(u, slices.Concat(superseded(p, u), reverted(p, u), ended(p, u))...)...)
 		}
 	}
 	for _, u := range p.Runs() {
-		all = append(all, waiting(p.For(u))...)
+		all = append(all, audible(u, waiting(p.For(u))...)...)
 	}
 	return all
 }
@@ -156,7 +156,7 @@ func waiting(p ledger.Picture) []model.Notice {
 func heldUp(p ledger.Picture) (all []model.Notice) {
 	for _, u := range p.Runs() {
 		if why := report.LastingObstacle(p.For(u)); why != "" && report.Obstructed(u) == "" {
-			all = append(all, waitNotice(p, u, report.Waiting(p.For(u)), why))
+			all = append(all, audible(u, waitNotice(p, u, report.Waiting(p.For(u)), why))...)
 		}
 	}
 	return all

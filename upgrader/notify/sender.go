@@ -39,12 +39,18 @@ type Poster interface {
 	Send(ctx context.Context, r model.Receiver, n model.Notice) error
 }
 
+// Hosts knows why patching needs a person.
+type Hosts interface {
+	Patching(now time.Time) (model.Patching, error)
+}
+
 // Config holds a Sender's dependencies.
 type Config struct {
 	Self    model.Member
 	Records Records
 	Cluster Cluster
 	Poster  Poster
+	Hosts   Hosts // optional
 	// Patience is how long to wait for the result of an attempt that a leader has claimed, before retrying. 0
 	// means the longest time that an attempt can take.
 	Patience time.Duration
@@ -53,6 +59,7 @@ type Config struct {
 
 const (
 	waitDebounce    = 3 * time.Second        // how long an upgrade must wait before that is announced
+	repairDebounce  = 35 * time.Second       // how long the failed host of a scheduled patch may take to report its health
 	shutdownGrace   = 2 * time.Second        // for sends in flight when this member stops
 	minPassInterval = 200 * time.Millisecond // most changes of the records do not concern an upgrade
 	errorDelay      = time.Second            // before the next pass after an error
@@ -178,7 +185,7 @@ func (s *Sender) runPass(ctx context.Context, now time.Time) (delay time.Duratio
 			s.made[n.ID] = true
 			continue
 		}
-		if left := s.since(n.ID, now).Add(waitDebounce).Sub(now); n.Type == model.NoticeWaiting && left > 0 {
+		if left := s.since(n.ID, now).Add(debounce(p, n)).Sub(now); left > 0 {
 			soon = min(soon, left)
 			continue
 		}

@@ -119,7 +119,9 @@ func FiguresOf(p ledger.Picture) Figures {
 func stuck(p ledger.Picture) bool {
 	w := Waiting(p)
 	settled := p.Upgrade.Asked != "" && outcomeOf(p.Upgrade) == model.OutcomeRolledBack // the operator has dealt with the failure
-	return w != nil && (p.NoLeader != "" || LastingObstacle(p) != "" || w.ForOperator() && !settled)
+	attention := kind.Of(p.Upgrade).Attention(p.Upgrade)
+	blocked := LastingObstacle(p) != "" && !attention.Patient
+	return w != nil && !attention.Harmless && (p.NoLeader != "" || blocked || w.ForOperator() && !settled)
 }
 
 func passFigures(p ledger.Picture) (all []PassFigures) {

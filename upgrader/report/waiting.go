@@ -225,6 +225,9 @@ func stampOf(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 func failedWait(p ledger.Picture) *WaitingFor {
 	up, choose := pass.Shown(p.Upgrade), kind.ChoicesOf(p.Upgrade)
 	w := &WaitingFor{What: "the operator", Since: up.Since, Choices: []string{chooseStart}}
+	if attention := kind.Of(up).Attention(up); attention.Harmless && attention.Patient {
+		w.What = "nobody: the schedule goes on by itself"
+	}
 	first, start := kind.Of(up).Advice(up, p.Members)
 	if !kind.Of(up).HasPackage {
 		w.Choices = []string{kind.Command(up, "start") + ": " + start}

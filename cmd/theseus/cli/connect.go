@@ -91,7 +91,8 @@ func (a *App) WithLocal(c *cobra.Command, do func(*client.Client) error) error {
 		in = a.Local()
 	}
 	if len(in.Endpoints) == 0 {
-		return model.Problemf(model.Unauthorized, "this user cannot read the data of a member on this host: run the command with sudo on a voter")
+		return model.Problemf(model.Unauthorized,
+			"this user cannot read the data of a member on this host: run the command with sudo on a voter")
 	}
 	api, err := client.New(client.Config{Endpoint: in.Endpoints[0], CA: []byte(in.CA), Token: in.Token, Patience: a.Patience})
 	if err != nil {

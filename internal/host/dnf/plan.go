@@ -46,7 +46,7 @@ func (d Manager) Pending(ctx context.Context, c system.Config) (pkgmgr.Updates, 
 		t, err = checkUpdate(ctx, o.Installed, "--exclude=theseus")
 	}
 	return o.Updates(t, func(one model.PackageChange) string {
-		return cmp.Or(c.WhyLeftOut(one.Name, false), "held by dnf's excludes, locks, priorities or dependencies")
+		return cmp.Or(c.WhyLeftOut(one.Name, false), system.LeftOutByDnf)
 	}), err
 }
 

@@ -30,6 +30,9 @@ func LastRefreshes() (r Refreshes) {
 	return r
 }
 
+// RefreshKey changes whenever the result of LastRefreshes may have changed.
+func RefreshKey() string { return disk.FilesKey(refreshFile) }
+
 func (r Refreshes) save() error {
 	text, err := json.Marshal(r)
 	if err != nil {

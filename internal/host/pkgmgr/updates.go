@@ -98,7 +98,7 @@ func (o Offers) Updates(t Transaction, why func(model.PackageChange) string) Upd
 	for _, one := range o.leftOut(t) {
 		one.LeftOut = why(one)
 		if slices.Contains(t.Withheld, one.Name) {
-			one.LeftOut = "withheld"
+			one.LeftOut = system.LeftOutWithheld
 		}
 		all = append(all, one)
 	}

@@ -197,11 +197,20 @@ func matches(pattern, name string) bool {
 func (c Config) WhyLeftOut(name string, held bool) string {
 	switch {
 	case BareName(name) == "theseus":
-		return "Theseus upgrades itself"
+		return LeftOutSelf
 	case held:
-		return "held"
+		return LeftOutHeld
 	case c.Excludes(name):
-		return "excluded in host.yaml"
+		return LeftOutExcluded
 	}
 	return ""
 }
+
+// Values of model.PackageChange.LeftOut. Released helpers send them, so their words are fixed.
+const (
+	LeftOutSelf     = "Theseus upgrades itself"
+	LeftOutHeld     = "held"
+	LeftOutExcluded = "excluded in host.yaml"
+	LeftOutWithheld = "withheld"
+	LeftOutByDnf    = "held by dnf's excludes, locks, priorities or dependencies"
+)

@@ -53,6 +53,7 @@ func (b Basic) Complete(a model.Archive) string                      { return b.
 func (b Basic) Completed(a model.Archive, _ string) string           { return b.Title(a) }
 func (Basic) Checked(*model.Upgrade, map[string]model.Member) string { return "" }
 func (Basic) Repeats(*model.Upgrade) bool                            { return false }
+func (Basic) Attention(*model.Upgrade) Attention                     { return Attention{} }
 func (Basic) ApprovedBy(*model.Upgrade, model.Act) bool              { return false }
 func (Basic) AddToProfile(*model.Upgrade, *model.Profile)            {}
 func (Basic) AddToReceipt(*model.Upgrade, *model.Receipt)            {}

@@ -40,6 +40,8 @@ type Words interface {
 	Failed(up *model.Upgrade, subject, because, why string) string
 	// Repeats reports whether a run has only repeated a known failure. It then gets no notification, receipt or history.
 	Repeats(up *model.Upgrade) bool
+	// Attention says how much of a run concerns its operator.
+	Attention(up *model.Upgrade) Attention
 	// Advice returns the choices after a failure that come before another start, and the effect of that start.
 	Advice(up *model.Upgrade, members map[string]model.Member) (first []string, start string)
 
@@ -79,4 +81,11 @@ func EveryHost(but []string) string {
 		return "every host"
 	}
 	return "every host but " + strings.Join(but, ", ")
+}
+
+// Attention lists the events of a run that need no person. With the zero value all of them do.
+type Attention struct {
+	Harmless bool // it has failed, and needs no repair
+	Patient  bool // a schedule tries again if an obstacle lasts
+	Quiet    bool // it sends only the notifications that need an operator
 }

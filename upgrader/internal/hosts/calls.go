@@ -45,7 +45,11 @@ func (s *Service) Calls(now time.Time) (calls []model.OperatorCall, err error) {
 		calls = append(calls, stalledSchedule(p, status, progress)...)
 	}
 	more, err := s.unpartedSuspects(p, schedules)
-	return append(calls, more...), err
+	if err != nil {
+		return nil, err
+	}
+	ofHosts, err := s.callsOfHosts(now)
+	return slices.Concat(calls, more, ofHosts), err
 }
 
 // lostHosts returns a call for each host that has not returned from its turn.

@@ -41,6 +41,9 @@ func TestWebhook_SignedMessage(t *testing.T) {
 		if want := signature(key, "msg_1", r.Header.Get("Webhook-Timestamp"), body); r.Header.Get("Webhook-Id") != "msg_1" || r.Header.Get("Webhook-Signature") != want {
 			t.Errorf("headers = %v", r.Header)
 		}
+		if !strings.Contains(string(body), `"needsOperator":false`) {
+			t.Errorf("needsOperator is missing: %s", body)
+		}
 		var got webhookBody
 		if err := json.Unmarshal(body, &got); err != nil || got.Type != model.NoticeFailed || got.Data.To != "1.1.0" || got.Data.Text == "" {
 			t.Errorf("%s: %v", body, err)

@@ -48,10 +48,11 @@ type webhookBody struct {
 type data struct {
 	Text string `json:"text"`
 	model.NoticeData
+	NeedsOperator bool `json:"needsOperator"` // also if it is false
 }
 
 func callWebhook(x *exchange, address string, key []byte, n model.Notice) error {
-	body, err := json.Marshal(webhookBody{Type: n.Type, Timestamp: n.At, Data: data{n.Text, n.About}})
+	body, err := json.Marshal(webhookBody{Type: n.Type, Timestamp: n.At, Data: data{n.Text, n.About, n.About.NeedsOperator}})
 	if err != nil {
 		return err
 	}

@@ -8,11 +8,11 @@ import { namesOf, ofService } from "../services.js";
 import { Icon } from "./icon.js";
 import { Prose } from "./prose.js";
 
-export function Headline({ seen, members }) {
+export function Headline({ seen, members, calls = 0 }) {
   const { title, more } = sentence(seen, members);
   return html`<header class="headline">
     <div><h1 aria-live="polite">${title}</h1><p><${Prose} text=${more ?? ""} /></p></div>
-    <dl><${Numbers} seen=${seen} members=${members} /></dl>
+    <dl><${Numbers} seen=${seen} members=${members} calls=${calls} /></dl>
   </header>`;
 }
 
@@ -82,10 +82,10 @@ const unitOf = (members) => (members[0]?.service ? "host" : "member");
 
 const all = (members, word = "all") => (members.length === 1 ? `the only ${unitOf(members)}` : `${word} ${members.length} ${unitOf(members)}s`);
 
-function Numbers({ seen, members }) {
+function Numbers({ seen, members, calls }) {
   const { upgrade } = seen;
   const impact = impactOf(members);
-  const problems = (upgrade?.issues ?? seen.info.errors).length + members.filter((member) => member.offline || member.probed?.Healthy === false).length;
+  const problems = calls + (upgrade?.issues ?? seen.info.errors).length + members.filter((member) => member.offline || member.probed?.Healthy === false).length;
   const through = members.filter(isThrough).length;
   if (!upgrade || upgrade.completed || upgrade.status === "staged") return html`<${Number} value=${problems} of=${problems === 1 ? "problem" : "problems"} bad=${problems > 0} />`;
   if (upgrade.hosts) return html`<${Number} value=${through} unit="of ${upgrade.nodes.length}" of="hosts done" /><${Left} upgrade=${upgrade} />`;

@@ -12,6 +12,7 @@ import { Icon } from "../parts/icon.js";
 import { Impact } from "../parts/impact.js";
 import { Member } from "../parts/member.js";
 import { Panel } from "../parts/panel.js";
+import { Patching } from "../parts/patching.js";
 import { Passes, Point } from "../parts/point.js";
 import { Remedy } from "../parts/remedy.js";
 import { useOpenRuns } from "../parts/run.js";
@@ -32,9 +33,11 @@ export function Now({ seen, session, uploads }) {
   const wait = upgrade?.["waiting-for"];
   const issues = (seen.upgrade?.issues ?? seen.info.errors).filter((issue) => isNews(upgrade, issue));
   const others = useOpenRuns(session).data?.filter((run) => run.ID !== seen.upgrade?.id) ?? [];
+  const patching = useRead(session, "hosts/status", 5000);
   const cards = members.length > cardLimit ? members.filter(notable) : members;
   return html`
-    <${Headline} seen=${seen} members=${members} />
+    <${Headline} seen=${seen} members=${members} calls=${patching.data?.calls.length} />
+    <${Patching} read=${patching} />
     <${Hull} seen=${seen} members=${members} />
     ${others.length > 0 && html`<p class="note"><a href="#/estate">${counted(others.length, "other open run")}</a>: ${
       others.map((run) => `${run.Title} (${run.State})`).join(", ")}</p>`}

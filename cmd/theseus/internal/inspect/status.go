@@ -42,6 +42,7 @@ type overview struct {
 	Restart   *restartSummary `json:"restart,omitempty"`
 	Issues    []string        `json:"issues"`
 	Services  []model.Service `json:"services,omitempty"`
+	Patching  *model.Patching `json:"patching,omitempty"` // absent if no host is enabled
 
 	missing       []string // voters that are unreachable or not working
 	observersDown int
@@ -117,6 +118,8 @@ func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview
 		o.Issues = append(o.Issues, "the services could not be listed: "+err.Error())
 	} else if o.Restart, err = restartInProgress(c.Context(), api); err != nil { // skipped if the services failed: a stopped store would refuse this too, after slow retries
 		o.Issues = append(o.Issues, "the jobs could not be listed: "+err.Error())
+	} else if o.Patching, err = runs.Patching(c.Context(), api); err != nil {
+		o.Issues = append(o.Issues, "it is unknown whether the hosts are patched: "+err.Error())
 	}
 	up, err := api.Upgrade(c.Context(), false)
 	if refused, ok := errors.AsType[*model.Error](err); ok && refused.Code == http.StatusNotFound {
@@ -238,6 +241,11 @@ func (o *overview) print(w io.Writer) {
 		table.Row(w, "observers", fmt.Sprintf("%d of %d answer", len(o.Members)-o.Voters-o.observersDown, len(o.Members)-o.Voters))
 	}
 	table.Row(w, "leader", cmp.Or(o.Leader, "none"))
+	if p := o.Patching; p != nil {
+		table.Said(w, "patched", p.Summary)
+		table.Said(w, "next", p.Next)
+		runs.WriteNeeded(w, *p)
+	}
 	if u := o.Upgrade; u == nil {
 		table.Row(w, "upgrade", "none")
 	} else {

@@ -174,7 +174,7 @@ func runShowCommand(a *cli.App) *cobra.Command {
 }
 
 func runWhyCommand(a *cli.App) *cobra.Command {
-	return runLeaf(a, "why", "Explain what a run is waiting for, and list your options", showRun(a, WhyTable))
+	return runLeaf(a, "why", "Explain what a run is waiting for, and list your options", explainRun(a))
 }
 
 func runPauseCommand(a *cli.App) *cobra.Command {

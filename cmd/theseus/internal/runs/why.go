@@ -5,9 +5,13 @@ import (
 	"io"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/text/timetext"
+	"github.com/theseusd/theseus/model"
 )
 
 // LinesOfWhy is the number of transcript lines shown with a reason.
@@ -21,6 +25,35 @@ func WhyTable(w io.Writer, raw json.RawMessage) error {
 	}
 	ViewOf(profile.Params).WriteWhy(w)
 	return nil
+}
+
+// explainRun shows WhyTable. For a run on hosts it begins with the reasons why patching needs a person.
+func explainRun(a *cli.App) runAction {
+	return func(c *cobra.Command, api *client.Client, _ model.Run) error {
+		u, err := api.Upgrade(c.Context(), false)
+		if err != nil {
+			return err
+		}
+		var patching *model.Patching
+		if u.Hosts != nil {
+			if patching, err = Patching(c.Context(), api); err != nil {
+				a.Tell(nil, "it is unknown whether patching needs you: %v", err)
+			}
+		}
+		if patching == nil || len(patching.Calls) == 0 && u.Status != "failed" {
+			return a.Show(c, u.Raw, WhyTable)
+		}
+		profile, err := table.Decode[model.Profile](u.Raw)
+		if err != nil {
+			return err
+		}
+		profile.Params["calls"] = patching.Calls
+		return cli.ShowValue(a, c, profile, func(w io.Writer, _ json.RawMessage) error {
+			table.Page(w)
+			WriteNeeded(w, *patching)
+			return WhyTable(w, u.Raw)
+		})
+	}
 }
 
 func (v upgradeView) WriteWhy(w io.Writer) {

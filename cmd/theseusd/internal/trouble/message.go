@@ -23,6 +23,8 @@ type words struct{ start, end, inspect string }
 func wordsFor(kind, service string) words {
 	show := "theseus service show " + service
 	switch kind {
+	case model.NoticePatchNeedsOperator:
+		return words{end: "this no longer needs an operator"}
 	case model.NoticeMemberDown:
 		return words{"theseusd is down on ", "theseusd is up again on ", "theseus status"}
 	case model.NoticeServiceUnhealthy:
@@ -36,6 +38,9 @@ func wordsFor(kind, service string) words {
 // opening returns a new trouble for subjects of the same kind and service, and the message that announces it.
 func opening(cluster string, subjects []subject, seen map[subject]condition, now time.Time) (model.Trouble, model.Notice) {
 	first := subjects[0]
+	if first.call != "" {
+		return callOpening(cluster, seen[first].call, now)
+	}
 	one := model.Trouble{ID: newID(), Type: first.kind, Service: first.service, Since: model.Stamp(now)}
 	for _, s := range subjects {
 		if s.member != "" {

@@ -14,7 +14,8 @@ import (
 type subject struct {
 	kind    string // the type of the message that announces it
 	service string
-	member  string // ID; "" for the backup schedule
+	member  string // ID; "" for the backup schedule and for a call
+	call    string // the Key of a model.OperatorCall
 }
 
 type state int
@@ -31,6 +32,7 @@ type condition struct {
 	state  state
 	name   string // of the member
 	reason string // why it is bad
+	call   model.OperatorCall
 }
 
 // survey returns the condition of every subject.
@@ -47,7 +49,7 @@ func survey(p ledger.Picture, peers []model.Peer, scheduled bool, failure *model
 			} else if known {
 				c.state = good
 			}
-			all[subject{kind, service, id}] = c
+			all[subject{kind: kind, service: service, member: id}] = c
 		}
 		peer, asked := answers[id]
 		judged := asked && !turns[turn{member: id}]

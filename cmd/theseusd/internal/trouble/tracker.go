@@ -91,7 +91,7 @@ func (t *tracker) count(open []model.Trouble, seen map[subject]condition, elapse
 }
 
 func subjectOf(one model.Trouble, member string) subject {
-	return subject{one.Type, one.Service, member}
+	return subject{one.Type, one.Service, member, one.Call}
 }
 
 // The ways in which a trouble can end for one host.
@@ -131,7 +131,7 @@ func (t *tracker) settle(one *model.Trouble, seen map[subject]condition) (over b
 func (t *tracker) due(seen map[subject]condition) (groups [][]subject) {
 	ripe, longest, more := map[subject][]subject{}, map[subject]time.Duration{}, map[subject]bool{}
 	for s, d := range t.failing {
-		switch group := (subject{kind: s.kind, service: s.service}); {
+		switch group := (subject{kind: s.kind, service: s.service, call: s.call}); {
 		case seen[s].state != bad:
 		case d >= t.grace:
 			ripe[group], longest[group] = append(ripe[group], s), max(longest[group], d)
@@ -140,7 +140,8 @@ func (t *tracker) due(seen map[subject]condition) (groups [][]subject) {
 		}
 	}
 	order := func(a, b subject) int {
-		return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.service, b.service), cmp.Compare(seen[a].name, seen[b].name))
+		return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.service, b.service), cmp.Compare(a.call, b.call),
+			cmp.Compare(seen[a].name, seen[b].name))
 	}
 	for _, group := range slices.SortedFunc(maps.Keys(ripe), order) {
 		if !more[group] || longest[group] >= 2*t.grace {

@@ -1,5 +1,6 @@
 // Package trouble announces faults outside of upgrades: a member that is down, a service that is
-// unhealthy or has drifted, and a failing backup schedule. The leader records the open troubles
+// unhealthy or has drifted, a failing backup schedule, and patching that needs a person.
+// The leader records the open troubles
 // together with their messages, and upgrader/notify delivers those.
 //
 // Open troubles are replicated, so a change of leader neither loses nor repeats one. In a crash loop, the
@@ -31,8 +32,9 @@ type Cluster interface {
 
 // Watcher looks for troubles while its member leads.
 type Watcher struct {
-	Records ledger.Records
-	Cluster Cluster
+	Records  ledger.Records
+	Cluster  Cluster
+	Patching func(now time.Time) (model.Patching, error)
 	// Grace is how long a fault must last before it is announced, and how long it must be absent
 	// before it is over.
 	Grace time.Duration
@@ -85,7 +87,15 @@ func (w *Watcher) pass(ctx context.Context, now time.Time) error {
 	// Cap the elapsed time: a pause of this process must not count against other members.
 	elapsed := min(now.Sub(w.last), w.poll()+peer.Limit)
 	w.last = now
-	open, notices := w.tracker.step(p.Cluster.ID, troubles.Open, survey(p, peers, backups.Schedule != nil, backups.Failure), elapsed, now)
+	seen := survey(p, peers, backups.Schedule != nil, backups.Failure)
+	if p.Cluster.Level >= fsm.IdentityLevel {
+		patching, err := w.Patching(now)
+		if err != nil {
+			return err
+		}
+		addCalls(seen, troubles.Open, patching.Calls)
+	}
+	open, notices := w.tracker.step(p.Cluster.ID, troubles.Open, seen, elapsed, now)
 	if reflect.DeepEqual(open, troubles.Open) {
 		return nil
 	}

@@ -27,6 +27,7 @@ type fixture struct {
 	t       *testing.T
 	watcher *Watcher
 	size    int
+	calls   []model.OperatorCall
 	down    map[string]bool
 	seen    int // messages that expect has checked
 }
@@ -42,6 +43,7 @@ func newFixture(t *testing.T, level, size int) *fixture {
 
 func (f *fixture) newLeader() {
 	f.watcher = &Watcher{Records: f, Cluster: f, Grace: grace, Log: slog.New(slog.DiscardHandler)}
+	f.watcher.Patching = func(time.Time) (model.Patching, error) { return model.Patching{Calls: f.calls}, nil }
 }
 
 func (f *fixture) report(name string, services ...model.Instance) {
@@ -236,9 +238,27 @@ func TestSurvey_TroublesDuringTurns(t *testing.T) {
 		p := ledger.Picture{Members: map[string]model.Member{"n1": {Services: []model.Instance{{Service: "kv"}}}},
 			Upgrade: &model.Upgrade{Phase: c.phase, Turn: &model.Turn{Member: "n1"}, Members: []model.Progress{c.row}}}
 		seen := survey(p, []model.Peer{{ConsensusID: "n1", Offline: c.offline}}, false, nil)
-		member, service := seen[subject{model.NoticeMemberDown, "", "n1"}].state, seen[subject{model.NoticeServiceUnhealthy, "kv", "n1"}].state
+		member := seen[subject{kind: model.NoticeMemberDown, member: "n1"}].state
+		service := seen[subject{kind: model.NoticeServiceUnhealthy, service: "kv", member: "n1"}].state
 		if member != c.wantMember || service != c.wantService {
 			t.Errorf("%s: the member is %d and the service %d, want %d and %d", c.name, member, service, c.wantMember, c.wantService)
 		}
 	}
+}
+
+func TestWatcher_Calls(t *testing.T) {
+	f := newFixture(t, fsm.Level, 1)
+	f.calls = []model.OperatorCall{{Key: "a", Text: "one day"}}
+	f.expect(2*grace, "patch.needs-operator one day")
+	f.calls = nil
+	f.expect(grace / 2)
+	f.newLeader()
+	f.calls = []model.OperatorCall{{Key: "b", Text: "another cause"}, {Key: "a", Text: "two days"}}
+	f.expect(2*grace, "patch.needs-operator another cause")
+	f.calls = f.calls[:1]
+	f.expect(2*grace, "patch.resolved this no longer needs an operator")
+
+	older := newFixture(t, fsm.EstateLevel, 1)
+	older.calls = f.calls
+	older.expect(2 * grace)
 }

@@ -27,6 +27,8 @@ type Watcher struct {
 	*local.Config
 	monitor   *monitor.Monitor
 	baselines *baseline.Keeper
+	reporter  reporter
+	foreign   foreignWatch
 
 	quickBusy sync.Mutex    // held during a refresh for quickStatus
 	sharing   chan struct{} // holds a value while the host's list of withheld versions must not change

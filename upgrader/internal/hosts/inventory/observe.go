@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/evidence"
+	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -19,35 +20,52 @@ const StatusPolls = 60
 
 // WatchStatus refreshes and records the host's state at intervals, and soon after its packages or their lists have changed.
 func (w *Watcher) WatchStatus(ctx context.Context) error {
-	var due time.Time
-	var stamp, observed string
+	var pace pace
+	var logged string
 	for sleep.For(ctx, monitor.RestPolls*w.Poll) {
-		if !w.System.Enabled() {
-			due = time.Time{}
-			if w.HostStatus() != nil {
-				w.refreshStatus(ctx)
-			}
-			continue
+		w.observeIfDue(ctx, &pace)
+		watchErr := w.watchForeign(ctx)
+		err := errors.Join(watchErr, w.reportState(ctx))
+		if err != nil && ctx.Err() == nil && err.Error() != logged {
+			w.Log.Warn("could not report the updates of this host; retrying", "error", err)
 		}
-		before := stamp
-		if w.PackageStamp != nil {
-			stamp = w.PackageStamp()
-		}
-		changed := stamp != observed && stamp == before // the package manager has come to rest
-		if time.Now().Before(due) && (!changed || w.runIsBusy()) {
-			continue
-		}
-		began := time.Now()
-		observed = stamp
-		err := w.observeHost(ctx)
-		if errors.Is(err, fsm.ErrConflict) {
-			observed = ""
-		} else if err != nil && ctx.Err() == nil {
-			w.Log.Warn("could not record the state of this host; retrying", "error", err)
-		}
-		due = time.Now().Add(min(max(2000*time.Since(began), StatusPolls*w.Poll), 5*StatusPolls*w.Poll))
+		logged = host.ErrorText(err)
 	}
 	return ctx.Err()
+}
+
+// pace decides when the host is observed next.
+type pace struct {
+	due             time.Time
+	stamp, observed string // Config.PackageStamp at the last poll, and at the last observation
+}
+
+func (w *Watcher) observeIfDue(ctx context.Context, p *pace) {
+	if !w.System.Enabled() {
+		p.due = time.Time{}
+		w.foreign = foreignWatch{}
+		if w.HostStatus() != nil {
+			w.refreshStatus(ctx)
+		}
+		return
+	}
+	before := p.stamp
+	if w.PackageStamp != nil {
+		p.stamp = w.PackageStamp()
+	}
+	changed := p.stamp != p.observed && p.stamp == before // the package manager has come to rest
+	if time.Now().Before(p.due) && (!changed || w.runIsBusy()) {
+		return
+	}
+	began := time.Now()
+	p.observed = p.stamp
+	err := w.observeHost(ctx)
+	if errors.Is(err, fsm.ErrConflict) {
+		p.observed = ""
+	} else if err != nil && ctx.Err() == nil {
+		w.Log.Warn("could not record the state of this host; retrying", "error", err)
+	}
+	p.due = time.Now().Add(min(max(2000*time.Since(began), StatusPolls*w.Poll), 5*StatusPolls*w.Poll))
 }
 
 // runIsBusy reports whether a run with this host is in its checks or in a turn.
@@ -69,15 +87,20 @@ func (w *Watcher) observeHost(ctx context.Context) error {
 		old, err = v.RecordedHost(w.Self.Name)
 		return err
 	})
+	began := time.Now()
 	s := w.refreshStatus(ctx)
 	if err != nil || s.Unknown != "" || len(s.Installed) == 0 || fsm.Gate(fsm.OpHostObserve, cluster) != nil {
 		return err
 	}
 	h, changes, due := evidence.Observe(old, s, time.Now())
 	if !due {
+		w.foreign.note(nil, began)
 		return nil
 	}
 	err = w.Ledger().Propose(ctx, fsm.OpHostObserve, fsm.HostObserve{Member: w.Self.ID, Host: h, Changes: changes})
+	if err == nil {
+		w.foreign.note(changes, began)
+	}
 	if errors.Is(err, fsm.ErrInvalid) {
 		return errors.New("this host has used up its share of the history: raise the bound with `theseus host retention --mib`")
 	}

@@ -1,0 +1,35 @@
+package metrics
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/text/timetext"
+)
+
+// patching adds the state of all hosts together, unless none is enabled.
+func (s scrape) patching(from Sources) {
+	if from.Patching == nil {
+		return
+	}
+	p, err := from.Patching(time.Now())
+	if err != nil || !p.InUse() { // readiness reports a failed read
+		return
+	}
+	states := map[string][]string{"current": p.Current, "behind": p.Behind, "unknown": p.Unknown, "not-enabled": p.NotEnabled}
+	for state, hosts := range states {
+		s.gauge("patching_hosts", "Hosts by the state of their updates.", float64(len(hosts)), "state", state)
+	}
+	s.flag("patching_needs_operator", "Whether patching needs a person.", len(p.Calls) > 0)
+	if len(p.Calls) > 0 {
+		call := p.Calls[0]
+		s.is("patching_call_info", "The most urgent reason why patching needs a person.",
+			"cause", strings.ToValidUTF8(call.Cause, ""), "command", call.Command)
+	}
+	s.timestamp("patching_security_since_seconds", "Time at which the oldest waiting security update was first seen.",
+		timetext.Stored(p.SecuritySince))
+	s.timestamp("patching_next_timestamp_seconds", "Time of the next step of a patch or a schedule.", timetext.Stored(p.NextAt))
+	s.flag("host_scheduled", "Whether a patch schedule covers this host.",
+		slices.Contains(p.Scheduled, from.Self.Name), "member", from.Self.Name)
+}

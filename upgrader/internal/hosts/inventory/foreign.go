@@ -1,0 +1,96 @@
+package inventory
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/estate/lease"
+	"github.com/theseusd/theseus/internal/os/unit"
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
+)
+
+// restartDelay is how long after an update a hook such as needrestart may restart a service.
+const restartDelay = time.Minute
+
+// foreignWatch finds the registered services that start during another tool's update. Only WatchStatus uses it.
+type foreignWatch struct {
+	observed    time.Time // when the last observation began, or the host was last seen out if that is later
+	packages    []string  // those that another tool has updated
+	from, until time.Time // a start between these times belongs to that update
+}
+
+// note takes the changes of an observation.
+func (f *foreignWatch) note(changes []model.HostChange, began time.Time) {
+	for _, c := range changes {
+		for _, one := range c.Packages {
+			if one.From == "" || f.observed.IsZero() {
+				continue
+			}
+			if f.packages == nil {
+				f.from = f.observed
+			}
+			f.packages = append(f.packages, one.Name)
+			f.until = began.Add(restartDelay)
+		}
+	}
+	if began.After(f.observed) {
+		f.observed = began
+	}
+}
+
+// watchForeign hands such a restart to the reporter.
+func (w *Watcher) watchForeign(ctx context.Context) error {
+	f := &w.foreign
+	if f.observed.IsZero() {
+		return nil
+	}
+	p, err := w.Ledger().Look()
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(p.Estate().Leases(), func(l lease.Lease) bool { return l.Host == w.Self.ID }) {
+		*f = foreignWatch{observed: time.Now().Add(monitor.RestPolls * w.Poll)} // the lease may last until the next look
+	}
+	if f.packages == nil || time.Now().After(f.until) || hadTurn(p, w.Self.ID, f.from) {
+		f.packages = nil
+		return nil
+	}
+	restarted, err := w.startedSince(ctx, f.from)
+	if len(restarted) > 0 {
+		const listed = 5
+		w.reporter.restart = &model.ForeignRestart{At: ledger.Stamp(),
+			Services: natural.List(restarted, listed), Packages: natural.List(f.packages, listed)}
+		f.packages = nil
+	}
+	return err
+}
+
+func hadTurn(p ledger.Picture, member string, since time.Time) bool {
+	return slices.ContainsFunc(p.Runs(), func(up *model.Upgrade) bool {
+		row := up.Member(member)
+		return row != nil && row.Claimed != "" && row.Settled >= model.Stamp(since)
+	})
+}
+
+// startedSince names the registered services whose units have started after a time.
+func (w *Watcher) startedSince(ctx context.Context, since time.Time) (names []string, err error) {
+	services, err := w.Host.Services(ctx)
+	for _, s := range services {
+		if !s.Registered || s.Place.Unit == "" {
+			continue
+		}
+		now, err := unit.Unit{Name: s.Place.Unit, Timeout: peer.Limit}.State(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if now.ActiveSince.After(since) {
+			names = append(names, s.Name)
+		}
+	}
+	return names, err
+}

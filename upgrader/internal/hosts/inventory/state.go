@@ -1,0 +1,133 @@
+package inventory
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/estate/evidence"
+	"github.com/theseusd/theseus/internal/host/installer"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/host/takeover"
+	"github.com/theseusd/theseus/internal/text/timetext"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// securityLimit is the number of security updates in a host's state.
+const securityLimit = 64
+
+// reporter keeps the host's model.PatchState on record. Only WatchStatus uses it.
+type reporter struct {
+	reported *model.HostStatus     // the status behind the record
+	restart  *model.ForeignRestart // one that is not on record yet
+}
+
+// unusable stands for the status of a host that has a host.yaml, and cannot use it.
+var unusable = &model.HostStatus{Unknown: "its settings cannot be used"}
+
+// reportState records the host's state if it has changed.
+func (w *Watcher) reportState(ctx context.Context) error {
+	s := w.HostStatus()
+	if s == nil && w.System.Enabled() {
+		s = unusable
+	}
+	if s != nil && s == w.reporter.reported && w.reporter.restart == nil {
+		return nil
+	}
+	old, err := fsm.Find(w.Records, (*fsm.View).PatchState, w.Self.ID)
+	if err != nil || s == nil && old == nil {
+		return err
+	}
+	cluster, err := fsm.Read(w.Records, (*fsm.View).Cluster)
+	if err != nil || fsm.Gate(fsm.OpHostState, cluster) != nil || w.inHostTurn() {
+		return err
+	}
+	var state *model.PatchState
+	if s != nil {
+		if state, err = w.currentState(ctx, *cmp.Or(old, &model.PatchState{}), *s); err != nil {
+			return err
+		}
+	}
+	if !reflect.DeepEqual(state, old) {
+		if err := w.Ledger().Propose(ctx, fsm.OpHostState, fsm.HostState{Member: w.Self.ID, State: state}); err != nil {
+			return err
+		}
+	}
+	w.reporter = reporter{reported: s}
+	return nil
+}
+
+func (w *Watcher) currentState(ctx context.Context, old model.PatchState, s model.HostStatus) (*model.PatchState, error) {
+	recorded, err := fsm.Find(w.Records, (*fsm.View).RecordedHost, w.Self.Name)
+	if err != nil {
+		return nil, err
+	}
+	state := stateOf(old, recorded, s, time.Now())
+	takenOver := takeover.Since("")
+	state.TakenOver = !takenOver.IsZero()
+	state.Restart = cmp.Or(w.reporter.restart, old.Restart)
+	if state.Restart != nil && takenOver.After(timetext.Stored(state.Restart.At)) {
+		state.Restart = nil
+	}
+	var sources map[string]string
+	for i, one := range state.Security {
+		if one.LeftOut != system.LeftOutWithheld || one.Source != "" {
+			continue
+		}
+		if sources == nil {
+			sources = installer.Manager(system.Config{}).Sources(ctx)
+		}
+		state.Security[i].Source = sources[system.BareName(one.Package)]
+	}
+	return &state, nil
+}
+
+// stateOf sums a status up. A host that cannot list its updates keeps those that it had.
+func stateOf(old model.PatchState, recorded evidence.Host, s model.HostStatus, now time.Time) (state model.PatchState) {
+	state.SourceError = ledger.Brief(errors.New(s.RefreshError))
+	if s.Unknown != "" {
+		old.SourceError = cmp.Or(state.SourceError, old.SourceError)
+		old.Unknown = true
+		old.Security = slices.Clone(old.Security)
+		return old
+	}
+	state.OldCode = s.NeedsReboot == model.NeedYes || s.FailedKernel != "" || len(s.NeedsRestart)+len(s.Stale) > 0
+	oldLists := now.Sub(timetext.Stored(s.Refreshed)) > system.ListsAge
+	state.Unknown = oldLists || s.RefreshError != "" || s.NeedsReboot == model.NeedUnknown
+	dated, _, _ := evidence.Observe(recorded, s, now)
+	for _, one := range dated.Pending {
+		if one.LeftOut == system.LeftOutSelf {
+			continue
+		}
+		state.Updates++
+		if one.Security {
+			state.Security = append(state.Security, waitingUpdate(old.Security, one, now))
+		}
+	}
+	slices.SortStableFunc(state.Security, func(a, b model.WaitingUpdate) int { return cmp.Compare(a.FirstSeen, b.FirstSeen) })
+	state.Security = state.Security[:min(len(state.Security), securityLimit)]
+	return state
+}
+
+func waitingUpdate(earlier []model.WaitingUpdate, one model.DatedUpdate, now time.Time) model.WaitingUpdate {
+	u := model.WaitingUpdate{Package: one.Name, Version: one.To, LeftOut: one.LeftOut, FirstSeen: one.FirstSeen, Since: model.Stamp(now)}
+	i := slices.IndexFunc(earlier, func(old model.WaitingUpdate) bool {
+		same := old.Version == one.To || one.FirstSeen <= old.Since // a successor inherits the age, unless the earlier one was installed
+		return old.Package == one.Name && same
+	})
+	if i < 0 {
+		return u
+	}
+	old := earlier[i]
+	u.Source = old.Source
+	u.FirstSeen = min(u.FirstSeen, old.FirstSeen)
+	if freed := old.LeftOut != "" && one.LeftOut == ""; !freed {
+		u.Since = old.Since
+	}
+	return u
+}

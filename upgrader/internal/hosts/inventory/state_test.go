@@ -1,0 +1,43 @@
+package inventory
+
+import (
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/internal/estate/evidence"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/model"
+)
+
+func TestState_CyclesOfAnUpdate(t *testing.T) {
+	day := func(n int) time.Time { return time.Date(2026, 3, 1+n, 0, 0, 0, 0, time.UTC) }
+	var state model.PatchState
+	var recorded evidence.Host
+	for n, step := range []struct {
+		from, to, leftOut string
+		firstSeen, since  int
+	}{
+		{"1", "2", "", 0, 0},
+		{"1", "2", system.LeftOutWithheld, 0, 0},
+		{"1", "3", "", 0, 2}, // the fix gets its two cycles
+		{"1", "4", "", 0, 2},
+		{"4", "5", "", 4, 4},
+	} {
+		update := model.PackageChange{Name: "db", From: step.from, To: step.to, LeftOut: step.leftOut, Security: true}
+		s := model.HostStatus{Packages: []model.PackageChange{update}}
+		recorded, _, _ = evidence.Observe(recorded, s, day(n))
+		state = stateOf(state, recorded, s, day(n))
+		state = stateOf(state, recorded, model.HostStatus{Unknown: "dpkg is broken"}, day(n))
+		u := state.Security[0]
+		if !state.Unknown || u.FirstSeen != model.Stamp(day(step.firstSeen)) || u.Since != model.Stamp(day(step.since)) {
+			t.Errorf("day %d: %+v", n, state)
+		}
+	}
+}
+
+func TestState_WithoutLists(t *testing.T) {
+	s := model.HostStatus{Unknown: "apt has no package lists", RefreshError: "EXPKEYSIG"}
+	if state := stateOf(model.PatchState{}, evidence.Host{}, s, time.Now()); state.SourceError != s.RefreshError {
+		t.Errorf("%+v", state)
+	}
+}

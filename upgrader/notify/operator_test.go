@@ -1,0 +1,43 @@
+package notify
+
+import (
+	"testing"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout/sample"
+)
+
+func TestNeedsOperator_FailedPatch(t *testing.T) {
+	for _, purpose := range []model.PatchPurpose{model.PatchRegular, model.PatchSearch} {
+		for _, undone := range []bool{false, true} {
+			work := &model.HostWork{}
+			if undone {
+				work.Undo = &model.HostUndo{Result: model.Undone}
+			}
+			u := &model.Upgrade{ID: "u", Phase: model.PhaseFailed, Runs: 1,
+				Archive: model.Archive{Hosts: &model.HostRun{Patch: true, Scheduled: &model.ScheduledPatch{Purpose: purpose}}},
+				Members: []model.Progress{{ID: "n1", Step: model.StepFailed, Attempt: 1, Claimed: "then", Host: work}}}
+			started(u)
+			all := dueNotices(ledger.Picture{Upgrade: u, Members: sample.Members()})
+			silent := undone && purpose == model.PatchSearch
+			if (len(all) == 0) != silent || !silent && needsOperator(all[0], u) == undone {
+				t.Errorf("%s, undone %v: the messages are %+v", purpose, undone, all)
+			}
+			for _, n := range all {
+				called := withCall(n, u, []model.OperatorCall{{Command: "other"}, {Run: "u", Command: "undo"}})
+				if delay := debounce(ledger.Picture{Upgrade: u}, n); (delay == 0) != undone || called.About.Choices[0] != "undo" {
+					t.Errorf("%s, undone %v: %+v after %s", purpose, undone, called, delay)
+				}
+			}
+		}
+	}
+}
+
+func TestNeedsOperator_HostIsAway(t *testing.T) {
+	for _, kind := range []string{model.NoticeMemberDown, model.NoticePatchRefused, model.NoticeWaiting} {
+		if needsOperator(model.Notice{Type: kind, About: model.NoticeData{Choices: []string{"wait"}}}, nil) {
+			t.Errorf("%s calls the operator", kind)
+		}
+	}
+}
