@@ -164,7 +164,8 @@ func checkBrokenUpdate(t *testing.T, l hostLab) {
 	endsAs(t, l.awaitEnd(), model.OutcomeFailed, first.Name, "kv")
 	l.wantVersions("kv", onlyOn(first, "1.2.0", "1.1.0"))
 
-	wantWords(t, l.theseus(1, patchNow+" --ignore unhealthy"), "failed on "+first.Name, "kv 1.2.0, notes 1.2.0", "--ignore failed-update", "nothing was changed")
+	l.wantWithheld("kv")
+	wantWords(t, l.theseus(0, "host patch --dry-run --ignore unhealthy"), "withheld")
 
 	// The next patch fixes the service, and begins with the unhealthy host.
 	l.publish(kvDeb(t, "1.2.1", "", ""))

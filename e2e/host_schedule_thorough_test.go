@@ -20,11 +20,12 @@ func TestPatchSchedule_MirrorAway(t *testing.T) {
 
 	type entry struct{ Outcome model.Outcome }
 	const history = "/api/v3/system/upgrade/history"
-	awaitAnswer(l, history, func(all []entry) bool { return len(all) == 2 })
+	awaitAnswer(l, history, func(all []entry) bool { return len(all) == 3 })
+	l.wantVersions("notes", onlyOn(l.Hosts[0], "1.1.0", "1.0.0"))
 	l.on(l.Hosts[1], "rm /etc/apt/sources.list.d/away.list")
 	all := awaitAnswer(l, history, func(all []entry) bool { return all[0].Outcome == model.OutcomeCompleted })
-	if r := l.receipt(); len(all) != 2 || r.Number != 2 {
-		t.Errorf("the history is %v, with %d receipts: want only the first failure and the success", all, r.Number)
+	if r := l.receipt(); len(all) != 3 || r.Number != 3 {
+		t.Errorf("the history is %v, with %d receipts: want n1's patch, the first retry, and the success", all, r.Number)
 	}
 	l.wantVersions("notes", onlyOn(l.Hosts[2], "1.0.0", "1.1.0"))
 	l.wantReboots(boots)

@@ -39,7 +39,7 @@ func TestStock_BadUpdateAmongReal(t *testing.T) {
 	desk, h := l.Hosts[0], l.Hosts[2]
 	check(t, h.StayLoggedIn(t.Context()))
 	l.offerRealUpdates(lab.EtcdPanics)
-	before := l.onEach("dpkg-query --show")
+	before := l.onEach("dpkg-query --show etcd-server")
 
 	_, failure, _ := strings.Cut(l.sudo(desk, "theseus host patch --yes --on n3", 7), "Error:")
 
@@ -47,7 +47,8 @@ func TestStock_BadUpdateAmongReal(t *testing.T) {
 		wantWords(t, text, "etcd.service")
 		wantOneScreen(t, text)
 	}
-	l.wantAsBefore("dpkg-query --show", before)
+	l.wantAsBefore("dpkg-query --show etcd-server", before)
+	l.wantWithheld("etcd-server")
 }
 
 // moreLife follows ordinaryLife. It adds a container, a script's snapshot, a rotation of logs, and three kinds of daemon.

@@ -84,7 +84,7 @@ func TestHosts_Undo(t *testing.T) {
 
 	l.walk(undoWalk, "5")
 	l.wantAsBefore(state, before)
-	wantWords(t, unwrapped(l.theseus(6, "host patch --dry-run")), "an earlier patch was undone on")
+	wantWords(t, unwrapped(l.theseus(0, "host patch --dry-run")), "nothing to do", "withheld")
 
 	writer.Stop()
 	for _, keys := range l.onEach("etcdctl --command-timeout 1m get --prefix --keys-only ''") {

@@ -30,7 +30,7 @@ func TestScrape_DuringPatch(t *testing.T) {
 			HeldSecurityUpdates: 1, Stale: map[string]string{"ssh.service": "libssl3"}, Unprotected: []string{"ssh.service"}},
 		Members: []report.MemberFigures{{ID: "1", Name: "n1", Step: model.StepLeaving, Since: time.Unix(1, 0), Turn: at(5), HostTurn: at(5), HostLimit: time.Hour},
 			{ID: "2", Name: "n2", Step: model.StepWaiting}},
-		Upgrade: &report.UpgradeFigures{TakesHost: true, KeepsBinary: true, Status: "working", Phase: "rolling", Began: at(0), Ended: at(9), Turn: time.Hour},
+		Upgrade: &report.UpgradeFigures{TakesHost: true, Status: "working", Phase: "rolling", Began: at(0), Ended: at(9), Turn: time.Hour},
 	}, "host_", "upgrade_", "out_of_service"))
 }
 

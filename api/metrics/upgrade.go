@@ -23,7 +23,7 @@ func (s scrape) upgrade(f report.Figures) {
 	if up == nil {
 		return
 	}
-	ofDaemon := !up.KeepsBinary
+	ofDaemon := f.OfDaemon()
 	if up.TakesHost {
 		s.is("host_run_info", "The current or latest run is a patch or a reboot of the hosts.")
 	}

@@ -212,5 +212,6 @@ func (p *ScheduleProgress) endRun(u *model.Upgrade, blamed bool) {
 	case purpose == model.PatchSearch:
 		o.NoSearch = u.Phase == model.PhaseFailed
 	}
-	o.GoesOn = o.Failures <= SearchLimit && (blamed || purpose != model.PatchRegular)
+	hostsLeft := u.Phase == model.PhaseFailed && dispatch.HadTurn(u) && !dispatch.Halted(u) // they may be ready later in the opening
+	o.GoesOn = o.Failures <= SearchLimit && (blamed || hostsLeft || purpose != model.PatchRegular)
 }

@@ -74,7 +74,13 @@ type UpgradeFigures struct {
 
 	RollbackRequested bool // by an operator; it stays true after the rollback
 	TakesHost         bool // it is a patch or a reboot
-	KeepsBinary       bool // it does not replace theseusd
+	KeepsBinary       bool // it does not replace theseusd; TakesHost and Figures.Passes imply that
+}
+
+// OfDaemon reports whether the figures' upgrade, if they have one, replaces theseusd.
+func (f Figures) OfDaemon() bool {
+	up := cmp.Or(f.Upgrade, &UpgradeFigures{})
+	return len(f.Passes) == 0 && !up.TakesHost && !up.KeepsBinary
 }
 
 // FiguresOf returns the metrics for p.
@@ -180,7 +186,7 @@ func (u UpgradeFigures) Took(now time.Time) time.Duration {
 
 // Left reports whether the record shows a member as restarting into another binary, and since when.
 func (f Figures) Left(id string) (at time.Time, has bool) {
-	if f.Upgrade != nil && f.Upgrade.KeepsBinary {
+	if !f.OfDaemon() {
 		return at, false
 	}
 	for _, m := range f.Members {

@@ -23,7 +23,7 @@ func TestFailedWait_UndoneInBake(t *testing.T) {
 		command, _, _ := strings.Cut(choice, ":")
 		got = append(got, command)
 	}
-	if want := []string{"theseus host undo --on n2", "theseus run resume u", "theseus run stop u"}; !slices.Equal(got, want) {
+	if want := []string{"theseus run undo u", "theseus run resume u", "theseus run stop u"}; !slices.Equal(got, want) {
 		t.Errorf("the choices are %q, want %q", got, want)
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// A failed host holds up its cluster while its run is open, so the undo would wait.
 func TestUndoChoices_FailedInBake(t *testing.T) {
 	work := &model.HostWork{After: model.Boot{ID: "b"}, Undo: &model.HostUndo{},
 		Packages: []model.PackageChange{{Name: "kv", From: "1", To: "2"}}}
@@ -15,7 +14,7 @@ func TestUndoChoices_FailedInBake(t *testing.T) {
 	up.Options.More = map[string]string{model.OptionFirst: "n1"}
 	up.Members = []model.Progress{{ID: "a", Step: model.StepFailed, Host: work}}
 	got := undoChoices(up, map[string]model.Member{"a": {ID: "a", Name: "n1"}})
-	want := []string{"theseus host undo --on n1 --ignore unhealthy: reinstall the old versions there, after `theseus run stop u`"}
+	want := []string{"theseus run undo u: reinstall the old versions on n1"}
 	if !slices.Equal(got, want) {
 		t.Errorf("the choices are %q, want %q", got, want)
 	}
