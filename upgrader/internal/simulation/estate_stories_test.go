@@ -187,9 +187,13 @@ func TestEstate_FailureStaysInItsCorner(t *testing.T) {
 		e.current = run{flaw: failsInstall, victim: 3}
 		e.publish(dbLib)
 		failed := e.end(e.startRun(patchAll, "on n4")).ID
+		e.member("n4").locked = time.Now().Add(forever) // somebody repairs its packages
 		e.finish(e.startRun(rebootAll, "on env=production"))
 		e.startRun(rebootAll, "on n5")
 		e.wantText(fmt.Sprint(e.refusal), "n4 has failed in the patch")
+		e.member("n4").locked = time.Time{}
+		e.until("the repair", func() bool { return e.ByID(failed).Member("n4").Host.Repaired })
+		e.finish(e.startRun(rebootAll, "on n5"))
 		e.current = run{}
 		e.steer("start", failed)
 		e.finish(failed)

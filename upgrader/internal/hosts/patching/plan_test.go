@@ -10,7 +10,7 @@ import (
 
 func TestPlan_NamesFrontedServices(t *testing.T) {
 	checkCases(t, All(patches, WithWeb, func(r *Rig) { r.Services[1].Fronts = []string{"db"} }), func(r *Rig) string {
-		p, err := turnOf(r).agent.plan(r.Ctx, "", model.HostRun{Patch: true})
+		p, err := turnOf(r).agent.plan(r.Ctx, "", planRequest{HostRun: model.HostRun{Patch: true}})
 		r.Must(err)
 		return fmt.Sprint(p.Fronted)
 	}, Cases{
