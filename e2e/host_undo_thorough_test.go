@@ -270,3 +270,29 @@ func TestUndo_LostQuorum(t *testing.T) {
 	l.theseus(0, "host undo --yes --probation 1s --ignore unhealthy --parallel 1")
 	l.wantAsBefore(state, before)
 }
+
+func TestUndo_SuspectsAndForward(t *testing.T) {
+	t.Parallel()
+	l := newDoorLab(t)
+	notes := func(version string) lab.Deb { return lab.Deb{Name: "notes", Version: version} }
+	picky := func(version, check string) lab.Deb {
+		d := doorDeb(version, fmt.Sprintf(doorScript, 2222))
+		d.Files["/usr/lib/systemd/system/door.service"] += "[Service]\nExecStartPre=" + check + "\n"
+		return d
+	}
+	l.publish(notes("1"), picky("1-1", "/usr/bin/test ! -e /var/converted"))
+	l.onEach("apt-get update -qq; apt-get install -y -qq notes door")
+
+	// The unit is dead by the time that its library is looked for.
+	module := doorModule("2")
+	module.Files["/usr/share/perl5/Door.pm"] = "die"
+	l.publish(module, notes("2"))
+	wantWords(t, unwrapped(l.theseus(7, patchNow+" --restart-others")), "reinstalled: libdoor 1; still updated: notes")
+
+	// The old postinst fails, since its daemon refuses the new data.
+	l.publish(notes("3"), picky("1-2", "/usr/bin/touch /var/converted"))
+	l.theseus(0, patchNow)
+	wantWords(t, unwrapped(l.theseus(8, "host undo --yes --probation 1s")), "with the old version: door; the host is healthy again")
+	l.wantVersions("door", everywhere("1-2"))
+	l.wantVersions("notes", everywhere("2"))
+}
