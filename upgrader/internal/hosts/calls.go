@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/target"
@@ -178,7 +179,8 @@ func (s *Service) unpartedSuspects(p ledger.Picture, schedules []model.PatchSche
 	for _, run := range slices.Sorted(maps.Keys(names)) {
 		up := p.ByID(run)
 		settled := up == nil || up.Completed || hostrun.Kind.Harmless(up)
-		if len(names[run]) > 1 && waits[run] && settled {
+		onlyKernel := !slices.ContainsFunc(names[run], func(name string) bool { return !system.IsBooted(name) }) // it has several packages
+		if len(names[run]) > 1 && waits[run] && settled && !onlyKernel {
 			calls = append(calls, model.OperatorCall{Key: "suspects/" + run, Run: run, Command: "theseus host allow --run " + target.Short(run),
 				Cause: "it is unknown which of " + natural.List(names[run], hostrun.Few) + " is at fault, so all are withheld: " +
 					"name the bad one with `theseus host withhold`, and then allow the others"})

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/estate/label"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/internal/text/window"
@@ -66,12 +65,9 @@ func schedulesByHost(p ledger.Picture, schedules []model.PatchScheduleStatus) ma
 	all := map[string][]model.PatchScheduleStatus{}
 	for _, s := range schedules {
 		s.Options = cmp.Or(s.Options, &model.PatchOptions{})
-		on, _ := label.Select(s.Options.On, p.Members, p.Labels) // a selector that fails covers no host
-		for id, m := range p.Members {
-			selected := s.Options.On == "" || slices.Contains(on, id)
-			if selected && !slices.Contains(s.Options.Exclude, id) && !slices.Contains(s.Options.Exclude, m.Name) {
-				all[id] = append(all[id], s)
-			}
+		first, others := hostsOf(p, s.PatchSchedule)
+		for _, id := range slices.Concat(first, others) {
+			all[id] = append(all[id], s)
 		}
 	}
 	return all
