@@ -19,7 +19,7 @@ var (
 	kindTests    = []suite{{dir: "internal/kind"}, {dir: "internal/kind/hostrun"}, rolloutTests, {dir: "internal/estate/lease"},
 		{dir: "upgrader/start"}, {dir: "upgrader/report"}, {dir: "upgrader/notify"}, {dir: "upgrader/receipt"}}
 	agentTests = []suite{{dir: "upgrader/internal/agent/executor"}, {dir: "upgrader/internal/agent/monitor"},
-		{dir: "upgrader/internal/services"}, {dir: "upgrader/internal/hosts/blame"},
+		{dir: "upgrader/internal/services"},
 		{dir: "upgrader/internal/hosts/maintenance"}, {dir: "upgrader/internal/hosts/patching"},
 		{dir: "upgrader/internal/agent"}}
 )
@@ -49,7 +49,6 @@ var targets = []target{
 	{"upgrader/internal/agent/step", agentTests},
 	{"upgrader/internal/services", agentTests},
 	{"upgrader/internal/hosts/baseline", agentTests},
-	{"upgrader/internal/hosts/blame", agentTests},
 	{"upgrader/internal/hosts/inventory", agentTests},
 	{"upgrader/internal/hosts/maintenance", agentTests},
 	{"upgrader/internal/hosts/patching", agentTests},
