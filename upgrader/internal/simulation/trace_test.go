@@ -22,7 +22,8 @@ var effectNames = map[rollout.Effect]string{
 
 // traced reports whether a command is a decision, rather than bookkeeping.
 func traced(op fsm.Op) bool {
-	return !slices.Contains([]fsm.Op{fsm.OpClusterInit, fsm.OpMemberReport, fsm.OpUpgradeElapsed, fsm.OpUpgradeWait, fsm.OpUpgradeSoak, fsm.OpUpgradeEvent, fsm.OpUpgradeNote}, op)
+	return !slices.Contains([]fsm.Op{fsm.OpClusterInit, fsm.OpMemberReport, fsm.OpUpgradeElapsed, fsm.OpUpgradeWait, fsm.OpUpgradeSoak,
+		fsm.OpHostState, fsm.OpUpgradeEvent, fsm.OpUpgradeNote}, op)
 }
 
 func (w *world) note(words ...string) {
