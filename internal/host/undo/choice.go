@@ -43,7 +43,8 @@ func (choice Choice) read(ctx context.Context, c system.Config) (k Kept, now ent
 	kept := slices.DeleteFunc(slices.Clone(all), func(k Kept) bool { return !k.belongsTo(patch) || k.Copied.IsZero() })
 	if len(kept) > 0 {
 		newest, oldest := kept[0], kept[len(kept)-1]
-		k = Kept{Run: newest.Run, Copied: newest.Copied, Dir: newest.Dir, Units: oldest.Units, Begun: oldest.Begun, Patch: patch, Choice: choice}
+		k = Kept{Run: newest.Run, Copied: newest.Copied, Dir: newest.Dir,
+			Units: oldest.Units, Begun: oldest.Begun, Patch: patch, Choice: choice}
 	}
 	k.Packages = merged(all, patch, now)
 	return k, now, nil

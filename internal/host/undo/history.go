@@ -102,7 +102,7 @@ func withGone(kept []Kept, history []installation) (all []Kept) {
 		}
 		k := Kept{Run: past.Run, Patch: past.Patch, Begun: past.At}
 		for _, one := range past.Changes {
-			k.Packages = append(k.Packages, keptPackage{PackageChange: one, Stays: "the host no longer keeps the old versions of that patch"})
+			k.Packages = append(k.Packages, keptPackage{PackageChange: one, Stays: "the host no longer has the old version"})
 		}
 		all = append(all, k)
 	}

@@ -71,5 +71,6 @@ func (d keptDir) lostLinks() []string {
 	if len(ended) == 0 { // a power cut has lost the list
 		return nil
 	}
-	return slices.DeleteFunc(strings.Fields(disk.ReadText(d.file(keptBegun))), func(link string) bool { return slices.Contains(ended, link) })
+	begun := strings.Fields(disk.ReadText(d.file(keptBegun)))
+	return slices.DeleteFunc(begun, func(link string) bool { return slices.Contains(ended, link) })
 }

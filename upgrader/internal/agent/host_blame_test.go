@@ -15,7 +15,9 @@ import (
 )
 
 // breakable has a daemon's package, a library, and a package without a link.
-var breakable = []model.PackageChange{{Name: "db", From: "1", To: "2"}, {Name: "lib", From: "1", To: "2"}, {Name: "jq", From: "1", To: "2"}}
+var breakable = []model.PackageChange{
+	{Name: "db", From: "1", To: "2"}, {Name: "lib", From: "1", To: "2"}, {Name: "jq", From: "1", To: "2"},
+}
 
 // patchWithFaults makes db and sshd on n2 fail while the functions say so. Their argument holds the packages that have gone back.
 func (w *world) patchWithFaults(links host.Links, db, sshd func(old map[string]bool) bool) *operatingSystem {
