@@ -133,26 +133,25 @@ func TestUndo_WayBackRenewed(t *testing.T) {
 	})
 }
 
+// Like an older root helper, the fake refuses a plan that has a withheld version.
 func TestPlanHosts_AfterUndo(t *testing.T) {
 	for name, c := range map[string]struct {
 		n2, others []model.PackageChange
-		keeps      bool
+		suspect    string
 		findings   int
 	}{
-		"same versions":           {twoUpdates, twoUpdates, true, 3},
-		"cure of one package":     {laterLibc, laterLibc, true, 0},
-		"no way back":             {laterLibc, laterLibc, false, 3},
-		"others lack the package": {laterLibc, twoUpdates[1:], true, 0},
-		"and it has no cure":      {twoUpdates, twoUpdates[1:], true, 1},
+		"same versions":           {twoUpdates, twoUpdates, "libc6", 3},
+		"cure of the suspect":     {laterLibc, laterLibc, "libc6", 0},
+		"no link":                 {laterLibc, laterLibc, "", 3},
+		"others lack the package": {laterLibc, twoUpdates[1:], "libc6", 0},
+		"and it has no cure":      {twoUpdates, twoUpdates[1:], "libc6", 1},
 	} {
 		run(t, name, 3, func(w *world) {
 			w.offer(twoUpdates)
-			w.badUpdate()
+			w.badUpdate().links.Daemons = map[string]host.Link{"db": {Loaded: []string{c.suspect}}}
 			w.runOnHosts(patchHosts)
 			w.wait(time.Minute)
-			for _, m := range w.members {
-				m.system = operatingSystem{updates: c.others, keeps: c.keeps}
-			}
+			w.offer(c.others)
 			w.host("n2").system.updates = c.n2
 			expect(w, "findings", len(w.planFindings()), c.findings)
 		})
