@@ -103,6 +103,9 @@ func (e *evidence) addLosses() {
 	for _, loss := range e.now.Losses(e.before) {
 		was, isUnit := e.before.Units[loss.Name]
 		deaths := e.now.Deaths(loss.Name, e.before)
+		if was.Restarts > 1 { // it died now and then before the patch too
+			deaths = 0
+		}
 		keepsDying := was.Well && was.Duty == unit.Always && deaths > 1
 		recovering := loss.Kind == condition.Settling || loss.Kind == condition.Changing
 		switch {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/internal/host/condition"
+	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
@@ -50,5 +51,16 @@ func TestAnswersQueries(t *testing.T) {
 		if answersQueries(t.Context(), server.LocalAddr().String()) != want {
 			t.Errorf("code %d: want %v", code, want)
 		}
+	}
+}
+
+func TestEvidence_UnitWasFlaky(t *testing.T) {
+	with := func(s unit.Summary) condition.Condition {
+		return condition.Condition{Units: map[string]unit.Summary{"a.service": s}}
+	}
+	e := evidence{before: with(unit.Summary{Duty: unit.Always, Well: true, Restarts: 5}), now: with(unit.Summary{Settling: true, Restarts: 8})}
+	e.addLosses()
+	if len(e.faults) > 0 || len(e.unsure) != 1 {
+		t.Errorf("faults %q, unsure %q", e.faults, e.unsure)
 	}
 }
