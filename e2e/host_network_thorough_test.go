@@ -37,9 +37,10 @@ func uplinkDeb(version, atBoot, postinst string) lab.Deb {
 
 func TestHosts_CutOff(t *testing.T) {
 	t.Parallel()
-	l := newHostLab(t, v100)
+	l, ctx := newHostLab(t, v100), testContext(t)
+	must[lab.DebianPatch](t)(l.InstallDebian(ctx, must[string](t)(builder.HostRoot(ctx)), l.apt, []string{"iproute2"}, nil))
 	n1, n2, n3 := l.Hosts[0], l.Hosts[1], l.Hosts[2]
-	l.publish(uplinkDeb("1", uplinkUp, "if [ -e /share/reconfigures ]; then "+uplinkUp+"; fi"))
+	l.publish(uplinkDeb("1.0.1", uplinkUp, "if [ -e /share/reconfigures ]; then "+uplinkUp+"; fi"))
 	l.onEach("apt-get update -qq; apt-get install -y -qq uplink; theseus host enable --undo")
 	l.on(n1, "cd /share; apt-get download -qq uplink")
 	// undone patches one host first, and returns the number of its reboots.
@@ -47,13 +48,13 @@ func TestHosts_CutOff(t *testing.T) {
 		boots := h.Boots()
 		args := strings.Fields(patchNow + " -o table --first " + h.Name + flags)
 		wantWords(l.t, l.begin(l.others(h)[0], args...)(7), "its network was damaged", "the host is healthy again")
-		l.wantVersions("uplink", everywhere("1"))
+		l.wantVersions("uplink", everywhere("1.0.1"))
 		return h.Boots() - boots
 	}
 
 	l.step("the leader, at once", func(t *testing.T, l hostLab) {
 		l.on(n1, "touch /share/reconfigures") // n1 has founded the cluster, and leads it
-		l.publish(uplinkDeb("2", uplinkDown, uplinkDown))
+		l.publish(uplinkDeb("1.0.2", uplinkDown, uplinkDown))
 		if n := undone(l, n1, " --no-reboot"); n != 0 {
 			t.Errorf("%d reboots", n)
 		}
@@ -61,13 +62,13 @@ func TestHosts_CutOff(t *testing.T) {
 	l.step("a voter, after the reboot", func(t *testing.T, l hostLab) {
 		l.on(n2, `rm /share/reconfigures; mkdir -p /etc/systemd/system/theseusd.service.d
 			printf '[Service]\nEnvironment=THESEUS_LISTEN=`+n2.IP+`:8092\n' > /etc/systemd/system/theseusd.service.d/listen.conf`)
-		l.publish(uplinkDeb("3", uplinkDown, lab.NeedsReboot))
+		l.publish(uplinkDeb("1.0.3", uplinkDown, lab.NeedsReboot))
 		if n := undone(l, n2, ""); n != 2 {
 			t.Errorf("%d reboots, want one for the update and one for its undo", n)
 		}
 	})
 	l.step("a partition", func(t *testing.T, l hostLab) {
-		l.publish(uplinkDeb("4", uplinkUp, "gate postinst"))
+		l.publish(uplinkDeb("1.0.4", uplinkUp, "gate postinst"))
 		check(t, l.CloseGate("postinst"))
 		wait := l.begin(n1, strings.Fields(patchNow+" -o table --on n3 --health-wait 20s")...)
 		l.await("the installation", func() (bool, error) {
@@ -81,23 +82,28 @@ func TestHosts_CutOff(t *testing.T) {
 		l.on(n3, "rm /share/behind-n3")
 		check(t, n3.MendLink(testContext(t)))
 		wait(0)
-		l.wantVersions("uplink", onlyOn(n3, "4", "1"))
-		l.on(n3, "apt-get install -y -qq --allow-downgrades /share/uplink_1_*.deb")
+		l.wantVersions("uplink", onlyOn(n3, "1.0.4", "1.0.1"))
+		l.on(n3, "apt-get install -y -qq --allow-downgrades /share/uplink_1.0.1_*.deb")
 	})
 	l.step("an observer, in its probation", func(t *testing.T, l hostLab) {
 		l.theseus(0, "system ha role n3 observer")
-		l.publish(uplinkDeb("5", uplinkDown, "systemd-run sh -c 'sleep 8; "+uplinkDown+"'"))
-		if n := undone(l, n3, " --probation 1m"); n != 1 {
+		l.publish(uplinkDeb("1.0.5", uplinkDown, "systemd-run sh -c 'sleep 8; "+uplinkDown+"'"))
+		if n := undone(l, n3, " --probation 1m --ignore quorum"); n != 1 {
 			t.Errorf("%d reboots", n)
 		}
 	})
+	l.step("the resolver", func(t *testing.T, l hostLab) {
+		l.on(n2, "echo nameserver "+n1.IP+" > /etc/resolv.conf")
+		l.publish(uplinkDeb("1.0.6", uplinkUp, "ln -sf /run/none /etc/resolv.conf"))
+		undone(l, n2, " --no-reboot")
+	})
 	l.step("a lost route is accepted", func(t *testing.T, l hostLab) {
 		l.onEach("ip route add 198.51.100.0/24 dev eth0")
-		l.publish(uplinkDeb("6", uplinkUp, "ip route del 198.51.100.0/24"))
-		wait := l.begin(n1, strings.Fields(patchNow+" -o table")...)
+		l.publish(uplinkDeb("1.0.7", uplinkUp, "ip route del 198.51.100.0/24"))
+		wait := l.begin(n1, strings.Fields(patchNow+" -o table --no-reboot")...)
 		awaitAnswer(l, lab.StatusPath, func(status json.RawMessage) bool { return bytes.Contains(status, []byte("--ignore network")) })
 		l.theseus(0, "run resume --ignore network")
 		wait(0)
-		l.wantVersions("uplink", everywhere("6"))
+		l.wantVersions("uplink", everywhere("1.0.7"))
 	})
 }

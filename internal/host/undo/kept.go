@@ -44,7 +44,7 @@ const listLinks = `{ find /etc/systemd/system -type l || :; }`
 // KeepScript is the line of the installation's script that replaces KeptDir, and EndedScript the one that follows the package manager.
 const (
 	KeepScript = `[ ! -d kept ] || { : >keeps && ` + listLinks + ` >kept` + keptBegun + ` && sh -e ` + rotationScript + ` &&
-		mv -T kept ` + KeptDir +
+		` + keepResolver + ` && mv -T kept ` + KeptDir +
 		` && sync ` + KeptDir + keptBegun + ` ` + KeptDir + ` ` + system.PatchDir + ` .; } || finish "the move of the old versions"`
 	EndedScript = `[ ! -e keeps ] || [ -d kept ] || [ -e after.begun ] || ` + listLinks + ` >` + KeptDir + keptEnded
 )

@@ -221,7 +221,7 @@ func writeUndoScript(p pkgmgr.Patch, k Kept, now entries) error {
 		before += "mend " + pkgmgr.Quoted([]string{one.Old.Name + ":" + one.Old.Arch, oldDeb(p, one.Name)}) + "\n"
 	}
 	lines := stop + before + "apt-get --quiet --yes " + pkgmgr.Quoted(undoArgs(p, k.reversed())) + " || finish apt-get\n" +
-		lost + after + enable
+		lost + after + k.resolverLine(now) + enable
 	var manual []string
 	for _, one := range k.going() {
 		if e := now[one.Name]; system.IsNew(one.PackageChange) && one.mayPurge(e) {
