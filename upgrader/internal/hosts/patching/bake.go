@@ -76,16 +76,19 @@ func (a *Agent) watchFirst(ctx context.Context, t *executor.Task) error {
 	return ctx.Err()
 }
 
-// checkDue reports whether to ask the first hosts. The longer the clock stands, the less often they are asked.
+// checkDue reports whether to ask the first hosts, which costs each a look at all of its units. The longer the clock stands,
+// the less often they are asked.
 func (w *bakeWatch) checkDue(p ledger.Picture, ends bool) bool {
-	every := min(inventory.StatusPolls*w.Poll, max(dispatch.BakeTime(p.Upgrade.Options)/10, verdictPolls*w.Poll))
-	switch {
+	every := inventory.StatusPolls * w.Poll
+	switch whole := dispatch.BakeTime(p.Upgrade.Options); {
 	case len(w.faulty) > 0:
 		return true
 	case !w.waiting.IsZero():
-		every = min(every, time.Since(w.waiting)/20)
+		every = min(every, max(time.Since(w.waiting)/10, 2*bakePolls*w.Poll))
 	case ends || reportsFault(p):
 		return true
+	case p.Upgrade.Bake.Passed < whole:
+		every = min(every, max(whole/10, verdictPolls*w.Poll))
 	}
 	return time.Since(w.checked) >= every
 }
