@@ -19,6 +19,7 @@ import (
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/baseline"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -31,7 +32,7 @@ func (s *Service) Calls(now time.Time) (calls []model.OperatorCall, err error) {
 	}
 	for _, up := range p.Runs() {
 		if hostrun.Is(up) {
-			calls = slices.Concat(calls, lostHosts(p, up), illHost(p, up, now), standingBake(p, up, now))
+			calls = slices.Concat(calls, lostHosts(p, up), illHost(p, up, now), standingBake(p, up, now), heldByNetwork(up))
 		}
 	}
 	schedules, err := s.readSchedules()
@@ -111,8 +112,8 @@ func standingBake(p ledger.Picture, up *model.Upgrade, now time.Time) []model.Op
 	switch {
 	case wait.Cause == model.BakeNetwork:
 		limit = min(limit, networkGrace)
-		call.Cause += "; take the patch back with `theseus run undo`, or accept that"
-		call.Command = kind.Command(up, "resume") + " --ignore " + model.IgnoreNetwork
+		call.Cause += acceptOrUndo
+		call.Command = acceptCommand(up)
 	case p.MaintenanceOf(wait.Member) != nil:
 		call.Command = "theseus host maintenance exit " + name
 	case wait.Cause == model.BakeSilent:
@@ -129,6 +130,29 @@ func standingBake(p ledger.Picture, up *model.Upgrade, now time.Time) []model.Op
 		return nil
 	}
 	return []model.OperatorCall{call}
+}
+
+// heldByNetwork returns a call if a run without a bake waits, or has failed, because its first host has lost parts of its network.
+func heldByNetwork(up *model.Upgrade) []model.OperatorCall {
+	if up.Phase == model.PhaseFinished || slices.Contains(up.Options.Ignore, model.IgnoreNetwork) {
+		return nil
+	}
+	reasons := []string{up.Wait.Why}
+	for _, row := range up.Members {
+		reasons = append(reasons, row.Waits, row.Reason)
+	}
+	for _, why := range reasons {
+		if losses, _, found := strings.Cut(why, baseline.AcceptAdvice); found {
+			return []model.OperatorCall{{Key: "network/" + up.ID, Run: up.ID, Command: acceptCommand(up), Cause: losses + acceptOrUndo}}
+		}
+	}
+	return nil
+}
+
+const acceptOrUndo = "; take the patch back with `theseus run undo`, or accept that"
+
+func acceptCommand(up *model.Upgrade) string {
+	return kind.Command(up, "resume") + " --ignore " + model.IgnoreNetwork
 }
 
 // stalledSchedule returns a call if a schedule cannot begin its patch in a second opening either.

@@ -246,3 +246,18 @@ func TestSchedule_NoNextTimeWhileBlocked(t *testing.T) {
 		}
 	})
 }
+
+func TestSchedule_CallsInSecondRefusedOpening(t *testing.T) {
+	withSchedule(t, func(c *cluster) {
+		c.found = []model.Finding{{Name: "unreachable", Severity: model.Hard, What: "n2 is down"}}
+		for day, want := range []int{0, 1, 0} {
+			if day == 2 {
+				c.found = nil
+			}
+			c.poll(day+1, 2)
+			if calls, err := c.Calls(time.Now()); err != nil || len(calls) != want {
+				t.Errorf("in opening %d: %v, %v", day+1, calls, err)
+			}
+		}
+	})
+}

@@ -168,6 +168,13 @@ var yearStories = map[string]struct {
 		y.window()
 		y.want(y.members, "tool4=1")
 	}},
+	"lost route without first hosts": {"resume", func(y *year) {
+		options := &model.PatchOptions{On: "env=staging", Deadline: "60s", Probation: "1s"}
+		y.must(fsm.OpPatchSchedule, fsm.PatchSchedule{Schedule: &model.PatchSchedule{Window: yearWindow, Options: options}})
+		y.release("tool4", losesRoute)
+		y.window()
+		y.want(y.staging(), "tool4=1")
+	}},
 	"lost host": {"give-up allow", func(y *year) {
 		y.release(kernel, losesHost)
 		y.quietWeek()

@@ -25,6 +25,9 @@ func (k *Keeper) unacceptedLosses(ctx context.Context, run string) ([]string, er
 	return w.losses(run, now), err
 }
 
+// AcceptAdvice follows the losses in the error of CheckLosses. The call for an operator recognizes that wait by it.
+const AcceptAdvice = ": to accept that for all hosts, run "
+
 // CheckLosses returns an error if one of the hosts has lost routes, rules or firewall tables that nobody has accepted.
 func (k *Keeper) CheckLosses(ctx context.Context, up *model.Upgrade, hosts map[string]model.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, faultsLimit)
@@ -35,7 +38,7 @@ func (k *Keeper) CheckLosses(ctx context.Context, up *model.Upgrade, hosts map[s
 		if err != nil && model.KindOf(err) != model.NotFound { // an earlier release keeps no losses
 			return hosts[id].Name + " could not be checked: " + ledger.Brief(peer.Silence(err)), true
 		}
-		return fmt.Sprintf("on %s, %s: to accept that for all hosts, run `%s --ignore network`",
+		return fmt.Sprintf("on %s, %s"+AcceptAdvice+"`%s --ignore network`",
 			hosts[id].Name, natural.List(lost, 2), kind.CommandFor(up.ID, "resume")), len(lost) > 0
 	})
 	if len(found) == 0 {
