@@ -19,3 +19,10 @@ func TestUndoChoices_FailedInBake(t *testing.T) {
 		t.Errorf("the choices are %q, want %q", got, want)
 	}
 }
+
+// After an urgent fix, `host undo` would take that fix back.
+func TestStaleRemedy_AfterRunUndo(t *testing.T) {
+	if got := staleRemedy(model.HostRun{Patch: true, Undo: true, UndoOf: "u"}); got != "a reboot ends that" {
+		t.Errorf("got %q", got)
+	}
+}

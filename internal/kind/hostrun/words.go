@@ -109,11 +109,11 @@ func result(run model.HostRun, w model.HostWork) string {
 }
 
 func staleRemedy(run model.HostRun) string {
-	if run.Undo && !run.RestartOthers {
-		return "`theseus host undo --restart-others` ends that"
-	}
-	if run.RestartOthers {
+	switch {
+	case run.RestartOthers, run.UndoOf != "", len(run.Packages) > 0: // the commands below would change other packages
 		return "a reboot ends that"
+	case run.Undo:
+		return "`theseus host undo --restart-others` ends that"
 	}
 	return "`theseus host patch --restart-others` ends that"
 }

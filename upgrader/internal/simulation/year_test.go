@@ -3,6 +3,7 @@
 package simulation
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"os"
@@ -18,6 +19,8 @@ import (
 	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/hosts"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
 )
 
 // year is an estate on a weekly schedule, whose operator acts only when called. n1 and n4 are staging.
@@ -230,13 +233,22 @@ func (y *year) command(name string, do func(*process) error) {
 func (y *year) operate(name string, order model.HostRun, options string) {
 	var id string
 	y.command(name, func(p *process) (err error) {
-		id, err = checkedHosts(p).StartRun(p.ctx, order, body(options), admin)
+		s := checkedHosts(p)
+		s.Agents = withPackages{s.Agents}
+		id, err = s.StartRun(p.ctx, order, body(options), admin)
 		return err
 	})
 	y.until(name, func() bool { return y.ByID(id) == nil || y.ByID(id).Status() != "working" })
 	if up := y.ByID(id); up != nil && up.Phase == model.PhaseFailed {
 		y.fail("%s has failed: %s", name, up.Final)
 	}
+}
+
+// withPackages knows every package. The real agents would ask the package manager of the machine that runs the test.
+type withPackages struct{ hosts.Agents }
+
+func (withPackages) Packages(_ context.Context, _ map[string]model.Member, name string) map[string]inventory.Package {
+	return map[string]inventory.Package{"n1": {Source: name}}
 }
 
 func (y *year) undo(id string) {
