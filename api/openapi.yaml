@@ -728,7 +728,7 @@ components:
         RebootReason: {type: string, description: "why it needs a reboot, or why that is unknown"}
         NeedsRestart: {type: array, items: {type: string}, description: the services that run a replaced file}
         Replaced: {type: object, additionalProperties: {type: string}, description: "the package of that file, by service"}
-        OldCode: {type: array, items: {type: string}, description: "the packages whose replaced code still runs, and kernels that are not booted"}
+        OldCode: {type: array, items: {type: string}, description: "the packages whose replaced code still runs, and kernels that are not booted; absent with a root helper of 1.4"}
         Stale:
           type: object
           additionalProperties: {type: string}

@@ -2,14 +2,11 @@ package rootcall
 
 import (
 	"context"
-	"maps"
 	"slices"
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/cve"
-	"github.com/theseusd/theseus/internal/host/kernel"
 	"github.com/theseusd/theseus/internal/host/patch"
-	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
@@ -98,15 +95,4 @@ func forHelper(order model.HostRun) model.HostRun {
 	order.Continues = ""
 	order.Scheduled = nil
 	return order
-}
-
-// knownOldCode returns the part of s.OldCode that a helper below withholdLevel shows: the kernels, and one package of each unit.
-func knownOldCode(s model.HostStatus) []string {
-	var names []string
-	for name := range s.Installed {
-		names = append(names, system.BareName(name))
-	}
-	names = slices.Concat(kernel.Unbooted(names), slices.Collect(maps.Values(s.Replaced)), slices.Collect(maps.Values(s.Stale)))
-	slices.Sort(names)
-	return slices.Compact(names)
 }

@@ -40,9 +40,6 @@ func (c Client) Status(ctx context.Context) (model.HostStatus, error) {
 	if err == nil && a.Level < wholeHostLevel {
 		s.Warnings = append(s.Warnings, partialHelper+": "+host.UpdateHelper)
 	}
-	if err == nil && a.Level < withholdLevel {
-		s.OldCode = knownOldCode(s)
-	}
 	if err == nil && a.Level < runsLevel {
 		s.Fixes = cve.Unknown(s.Packages, readsNoFixes)
 		if s.Enabled {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
@@ -38,11 +39,18 @@ func (k answers) Advice(up *model.Upgrade, members map[string]model.Member) (fir
 	return first, start
 }
 
-// withheldNames names the versions that were withheld during a run, as by its failure.
+// withheldNames names the versions that the failures in a run have withheld.
 func withheldNames(up *model.Upgrade) string {
 	var names []string
-	for _, one := range up.Withheld {
-		names = append(names, one.String())
+	for _, row := range up.Members {
+		if row.Step != model.StepFailed || row.Host == nil {
+			continue
+		}
+		for _, one := range withheld.Of(Suspects(*row.Host), Sources(up)) {
+			if slices.Contains(up.Withheld, one) && !slices.Contains(names, one.String()) {
+				names = append(names, one.String())
+			}
+		}
 	}
 	return natural.List(names, Few)
 }

@@ -26,3 +26,12 @@ func TestStaleRemedy_AfterRunUndo(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestWithheldNames_OnlySuspects(t *testing.T) {
+	work := &model.HostWork{Packages: []model.PackageChange{{Name: "kv", From: "1", To: "2"}}}
+	up := &model.Upgrade{Members: []model.Progress{{Step: model.StepFailed, Host: work}},
+		Withheld: []model.PackageVersion{{Package: "by-hand"}, {Package: "kv", Version: "2", Source: "kv"}}}
+	if got := withheldNames(up); got != "kv=2" {
+		t.Errorf("got %q", got)
+	}
+}

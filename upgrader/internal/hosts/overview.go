@@ -82,7 +82,7 @@ func (c coverage) summary(o model.Patching, now time.Time) string {
 	}
 	add("updates wait on", hostNames(c.where(func(h coveredHost) bool { return h.Updates > 0 })))
 	add("old code runs on", hostNames(c.where(func(h coveredHost) bool { return h.Updates == 0 && h.OldCode })))
-	add("unknown:", o.Unknown)
+	add("unknown (`theseus host list` says why):", o.Unknown)
 	add("not enabled:", o.NotEnabled)
 	if len(o.Scheduled) > 0 {
 		add("in no schedule:", hostNames(c.where(func(h coveredHost) bool { return len(h.schedules) == 0 })))

@@ -71,8 +71,6 @@ func (y *year) release(name string, d defect) {
 	y.archive[name] = append(y.archive[name], &release{week: y.week, defect: d})
 }
 
-func (y *year) latest(name string) *release { return y.archive[name][len(y.archive[name])-1] }
-
 // skipTo stops the daemons until a time.
 func (y *year) skipTo(then time.Time) {
 	for _, m := range y.members {

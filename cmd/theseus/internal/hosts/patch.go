@@ -242,7 +242,7 @@ func (r *hostRun) stage(file string) (unstage func() error, err error) {
 		return nil, cli.Usage(r.c, errors.New("--security has no effect with FILE, whose debs do not say which are security updates"))
 	}
 	if len(r.order.Packages) > 0 {
-		return nil, cli.Usage(r.c, errors.New("--only takes comma-separated names, and no FILE: build a package with only those debs"))
+		return nil, cli.Usage(r.c, errors.New("--only takes no FILE: write several names as in libssl3,curl, or build a package with only those debs"))
 	}
 	if info, err := os.Stat(file); err == nil && (info.IsDir() || strings.HasSuffix(file, ".deb")) {
 		return nil, model.Problemf(model.Refused, "%s is not a package: pack a directory of debs with `theseus package build --debs DIR --key KEY -o patches.zip`", file)
