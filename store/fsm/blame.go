@@ -29,8 +29,7 @@ func noteRepaired(e entry, c UpgradeMember) error {
 
 // blameTurn draws the consequences of a turn that has ended.
 func blameTurn(e entry, c TurnStep) error {
-	mayHaveInstalled := c.From == model.StepLeaving || c.From == model.StepProbation
-	if !mayHaveInstalled || c.To != model.StepDone && c.To != model.StepFailed {
+	if c.To != model.StepDone && c.To != model.StepFailed {
 		return nil
 	}
 	return blameHost(e, c.ID, c.Member)
@@ -44,6 +43,9 @@ func blameHost(e entry, id, member string) error {
 	return changeRecord(e, id, func(u *model.Upgrade) error {
 		row := u.Member(member)
 		if !hostrun.Is(u) || row.Host == nil {
+			return nil
+		}
+		if hostrun.Untouched(*row) && row.Host.Blame == nil { // a bake may blame the updates of an earlier run
 			return nil
 		}
 		m, _, err := get[model.Member](e.tx, bucketMembers, []byte(member))
@@ -159,7 +161,8 @@ func withholdUndone(e entry, u *model.Upgrade, row model.Progress, host string) 
 }
 
 // withholdPatch withholds the updates of the patch that `run undo` takes back, unless its last run already has suspects.
-func withholdPatch(e entry, undo *model.Upgrade) error {
+// If present faults point to some of them, it withholds only those.
+func withholdPatch(e entry, undo *model.Upgrade, evidence []model.PackageChange) error {
 	if !hostrun.Is(undo) || undo.Archive.Hosts.UndoOf == "" {
 		return nil
 	}
@@ -181,6 +184,9 @@ func withholdPatch(e entry, undo *model.Upgrade) error {
 	if slices.ContainsFunc(all, explains) {
 		return nil
 	}
+	if len(evidence) > 0 {
+		return addWithheld(e, hostrun.EntriesFor(undo, evidence, sources, "undone by "+undo.By))
+	}
 	var entries []model.Withheld
 	for _, u := range runs {
 		for _, row := range u.Members {
@@ -197,6 +203,12 @@ func withholdPatch(e entry, undo *model.Upgrade) error {
 // takesBack reports whether a run is the undo of the patch that another belongs to.
 func takesBack(undo, u *model.Upgrade) bool {
 	return hostrun.Is(undo) && hostrun.Updates(u) && undo.Archive.Hosts.UndoOf == hostrun.PatchID(u)
+}
+
+// mayEndForUndo reports whether the undo of a run can take its place. A host that only waits in its turn loses that turn: it may
+// be waiting for the very hosts that the undo will cure.
+func mayEndForUndo(u *model.Upgrade) bool {
+	return hostrun.AtWork(u) == "" && u.Phase != model.PhaseFinished
 }
 
 // carryBarred withholds the versions that a history from an earlier protocol level has barred.

@@ -28,6 +28,9 @@ type HostsStart struct {
 	// These fields exist from EstateLevel on.
 	Schedule string   `json:"schedule,omitempty"` // the name of that schedule
 	Beside   []string `json:"beside,omitempty"`   // IDs of the open runs that the proposer has accepted
+
+	// Suspects holds the updates that the hosts' present faults point to, in the undo of a run. From IdentityLevel on.
+	Suspects []model.PackageChange `json:"suspects,omitempty"`
 }
 
 // HostWork records a host's plan during the checks, or its progress during its turn.
@@ -76,10 +79,10 @@ func ReplacesRun(a model.Archive, before *model.Upgrade) bool {
 
 // Replaces is like ReplacesRun for a new run u of any kind. If either run selects its hosts, a failed run is replaced
 // only by one that covers all of its unfinished hosts, so that a failure elsewhere stays on record. The undo of a run
-// replaces it between its turns.
+// replaces it while no host is at work.
 func Replaces(u, before *model.Upgrade) bool {
 	if takesBack(u, before) {
-		return before.Turn == nil && before.Phase != model.PhaseFinished
+		return mayEndForUndo(before)
 	}
 	if sameSchedule(u, before) && kind.Of(before).Harmless(before) {
 		return true
@@ -134,7 +137,7 @@ func startHosts(e entry, c HostsStart) error {
 			return err
 		}
 	}
-	if err := withholdPatch(e, &u); err != nil {
+	if err := withholdPatch(e, &u, c.Suspects); err != nil {
 		return err
 	}
 	return addRun(e, u, c.Note)
@@ -147,6 +150,10 @@ func dropReplaced(e entry, old *model.Upgrade) error {
 	if old.Phase != model.PhaseFailed {
 		old.Stop = true
 		old.Final = "stopped"
+		for _, turn := range old.Turns() {
+			old.Member(turn.Member).Step = model.StepWaiting
+		}
+		setTurns(old, nil)
 	}
 	return addToHistory(e, *old)
 }

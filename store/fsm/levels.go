@@ -237,6 +237,9 @@ func (c HostsStart) gate(cluster model.Cluster) error {
 	if err := gateEstate(c.Beside != nil || c.Schedule != "", "beside or schedule", cluster); err != nil {
 		return err
 	}
+	if c.Suspects != nil && cluster.Level < IdentityLevel {
+		return op{level: IdentityLevel}.gate("the field suspects", cluster)
+	}
 	u := c.Upgrade
 	return cmp.Or(gateKind(u.Archive, cluster), gateOptions(u.Options, cluster), gateFields(nil, u.Members, cluster))
 }

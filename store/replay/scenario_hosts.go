@@ -89,7 +89,7 @@ func scenarioBlame(level int) []fsm.Command {
 		return nil
 	}
 	const id = "blame"
-	work := model.HostWork{Packages: []model.PackageChange{{Name: "drill", From: "1", To: "2"}}}
+	work := model.HostWork{Packages: []model.PackageChange{{Name: "drill", From: "1", To: "2"}}, Stage: model.HostInstalling}
 	patch := model.Upgrade{ID: id, Archive: model.Archive{Digest: id, Hosts: &model.HostRun{Patch: true}}, Phase: model.PhaseStaged,
 		Members: []model.Progress{{ID: "n1", Step: model.StepWaiting, Host: &work}}}
 	return slices.Concat([]fsm.Command{

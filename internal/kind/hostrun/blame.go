@@ -70,10 +70,25 @@ func Changes(up *model.Upgrade) (all []model.PackageChange) {
 	return all
 }
 
+// Untouched reports whether a host has not begun its work. It records a stage before it stops or installs anything.
+func Untouched(row model.Progress) bool {
+	return row.Host == nil || row.Host.Stage == "" && row.Host.After == (model.Boot{})
+}
+
+// AtWork returns the ID of a host that has its turn and has begun its work, or "".
+func AtWork(up *model.Upgrade) string {
+	for _, turn := range up.Turns() {
+		if !Untouched(*up.Member(turn.Member)) {
+			return turn.Member
+		}
+	}
+	return ""
+}
+
 // Installed returns the updates that a host has kept from its turn. After a turn that was given up, it returns all that it may have.
 func Installed(row model.Progress) []model.PackageChange {
 	w := row.Host
-	if w == nil || w.After == (model.Boot{}) && w.Stage == "" {
+	if Untouched(row) {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(w.Packages), func(one model.PackageChange) bool {

@@ -150,8 +150,8 @@ func TestHealth(t *testing.T) {
 		want   baseline.Health
 	}{
 		"SIGHUP":            {ends(unit.Summary{Stopped: true}, unit.Unasked), fault},
-		"stopped":           {ends(unit.Summary{Stopped: true}, unit.Asked), baseline.Health{Stopped: "down"}},
-		"fails at its stop": {ends(unit.Summary{Failed: true}, unit.Asked), baseline.Health{Stopped: "down"}},
+		"stopped":           {ends(unit.Summary{Stopped: true}, unit.Asked), baseline.Health{Stopped: "down", ToStart: ssh}},
+		"fails at its stop": {ends(unit.Summary{Failed: true}, unit.Asked), baseline.Health{Stopped: "down", ToStart: ssh}},
 		"one death":         {ends(unit.Summary{Settling: true, Restarts: 1}, ""), baseline.Health{Unsure: "down"}},
 		"two deaths":        {ends(unit.Summary{Settling: true, Restarts: 2}, ""), fault},
 		"route":             {func(m *member) { delete(m.system.network, noRoute) }, baseline.Health{Network: noRoute}},

@@ -55,9 +55,10 @@ func TestPatch_OldHelperRefusesFailedUpdate(t *testing.T) {
 		}
 
 		w.options.Ignore = []string{"failed-update"}
-		expect(w, "the accepted finding refuses", w.planFindings()[0].Refuses(), false)
+		expect(w, "once it is accepted", describeFindings(w.planFindings()), "")
 		w.patchAgain("accepted")
 		w.expectCompleted()
+		w.options.Ignore = nil
 		expect(w, "after a success", describeFindings(w.planFindings()), "")
 	})
 }

@@ -3,6 +3,7 @@ package hosts
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/model"
@@ -120,5 +121,18 @@ func TestRunUndo_ReplacesRun(t *testing.T) {
 		}
 		c.wantEntries("[a=2 b=2]")
 		c.refused(undo(runs[0].ID), model.Refused, "only a patch")
+	})
+}
+
+func TestCalls_IllAfterTurn(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		c.must(fsm.OpTurnStep, c.turnOf(anyPatch, model.HostWork{Packages: updatesOf("a"), Undo: &model.HostUndo{}}))
+		for want, id := range []string{"2", "1"} { // n2 has had no turn
+			open := []model.Trouble{{Type: model.NoticeServiceUnhealthy, Service: "db", Hosts: []model.TroubledHost{{ID: id}}}}
+			c.must(fsm.OpTroublesPut, fsm.TroublesPut{After: want, Open: open})
+			if calls, err := c.Calls(time.Now()); err != nil || len(calls) != want {
+				t.Errorf("with db ill on n%s: %v, %v", id, calls, err)
+			}
+		}
 	})
 }

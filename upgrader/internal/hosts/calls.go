@@ -30,9 +30,14 @@ func (s *Service) Calls(now time.Time) (calls []model.OperatorCall, err error) {
 	if err != nil {
 		return nil, err
 	}
+	troubles, err := fsm.Read(s.Records, (*fsm.View).Troubles)
+	if err != nil {
+		return nil, err
+	}
 	for _, up := range p.Runs() {
 		if hostrun.Is(up) {
-			calls = slices.Concat(calls, lostHosts(p, up), illHost(p, up, now), standingBake(p, up, now), heldByNetwork(up))
+			calls = slices.Concat(calls, lostHosts(p, up), illHost(p, up, now), standingBake(p, up, now), heldByNetwork(up),
+				illAfterTurn(up, troubles.Open))
 		}
 	}
 	schedules, err := s.readSchedules()
@@ -93,6 +98,27 @@ func illHost(p ledger.Picture, up *model.Upgrade, now time.Time) []model.Operato
 	call.Cause += "; patching goes on once " + name + " is repaired, or without it once that run is stopped"
 	call.Command = kind.Command(up, "unstage")
 	return []model.OperatorCall{call}
+}
+
+// illAfterTurn returns a call if a patch has hosts left, and a service has become unhealthy on a host that could undo it. A bake
+// and a failed host have calls of their own.
+func illAfterTurn(up *model.Upgrade, troubles []model.Trouble) []model.OperatorCall {
+	if !hostrun.Updates(up) || up.Phase == model.PhaseFinished || dispatch.Baking(up) || hostrun.NeedsOperator(up) {
+		return nil
+	}
+	for _, t := range troubles {
+		for _, h := range t.Hosts {
+			row := up.Member(h.ID)
+			if t.Type != model.NoticeServiceUnhealthy || h.Ended != "" || row == nil {
+				continue
+			}
+			if row.Step == model.StepDone && hostrun.UndoWouldHelp(up, *row) {
+				return []model.OperatorCall{{Key: "ill/" + up.ID, Run: up.ID, Command: "theseus run undo " + target.Short(up.ID),
+					Cause: t.Service + " is not healthy on " + h.Name + " after " + lease.Title(up) + ": repair it, or take the patch back"}}
+			}
+		}
+	}
+	return nil
 }
 
 // networkGrace is how long a lost route or rule may take to return.

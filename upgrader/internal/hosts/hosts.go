@@ -30,6 +30,7 @@ type Agents interface {
 	Mentions(ctx context.Context, member, cve string, packages []string) ([]system.Mention, error)
 	Packages(ctx context.Context, members map[string]model.Member, name string) map[string]inventory.Package
 	PlanHosts(ctx context.Context, p ledger.Picture) model.HostPlan
+	PresentSuspects(ctx context.Context, p ledger.Picture) []model.PackageChange
 }
 
 // Service is safe for concurrent use.

@@ -75,6 +75,8 @@ func (c *cluster) PlanHosts(context.Context, ledger.Picture) model.HostPlan {
 	return model.HostPlan{Hosts: []model.PlannedHost{{Name: "n1"}}}
 }
 
+func (c *cluster) PresentSuspects(context.Context, ledger.Picture) []model.PackageChange { return nil }
+
 func (c *cluster) must(op fsm.Op, body any) {
 	c.t.Helper()
 	c.ok(c.records.Apply(fsm.New(op, body)))

@@ -96,5 +96,11 @@ func (s *Service) StartRun(ctx context.Context, order model.HostRun, options []b
 		return "", err
 	}
 	check := func() (newrun.Draft, error) { return s.check(ctx, order, o, by) }
-	return newrun.Start(check, func(d newrun.Draft) error { return s.ledger().Propose(ctx, fsm.OpHostsStart, d.HostsStart()) })
+	return newrun.Start(check, func(d newrun.Draft) error {
+		c := d.HostsStart()
+		if order.UndoOf != "" {
+			c.Suspects = s.Agents.PresentSuspects(ctx, d.Picture)
+		}
+		return s.ledger().Propose(ctx, fsm.OpHostsStart, c)
+	})
 }

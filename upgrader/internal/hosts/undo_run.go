@@ -29,9 +29,9 @@ func (s *Service) undoOfRun(p ledger.Picture, order model.HostRun, o model.Optio
 	}
 	order.Only = nil
 	for _, up := range runs {
-		if up.Turn != nil {
-			return order, o, model.Problemf(model.Conflict, "%s has its turn in that patch: run `%s`, and repeat this command after that turn",
-				p.Members[up.Turn.Member].Name, kind.Command(&up, "pause"))
+		if id := hostrun.AtWork(&up); id != "" {
+			return order, o, model.Problemf(model.Conflict, "%s has its turn in that patch: run `%s`, and repeat this command after that turn; "+
+				"if the turn waits for hosts that are ill, end it with `theseus host give-up %[1]s`", p.Members[id].Name, kind.Command(&up, "pause"))
 		}
 		for _, row := range up.Members {
 			if _, member := p.Members[row.ID]; member && len(hostrun.Installed(row)) > 0 {

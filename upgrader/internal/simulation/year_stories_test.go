@@ -142,6 +142,32 @@ var yearStories = map[string]struct {
 		y.want(y.members, "tool3=0 libssl=0")
 		y.wantWithheld("tool3")
 	}},
+	"regression while a host waits in its turn": {"undo", func(y *year) {
+		y.release("db", regresses)
+		y.chosen = map[string]bool{"db 1": true, "tool3 1": true, "libssl 1": true}
+		y.skipTo(time.Now().Add(time.Hour))
+		y.drainTime = 10 * time.Second
+		id := y.startRun(patchAll, "on env=production")
+		drained := func(m *member) bool { return m.instances[0].drained }
+		y.until("the second turn", func() bool {
+			return slices.ContainsFunc(y.members, func(m *member) bool { return m.versions["db"] == 1 }) &&
+				slices.ContainsFunc(y.members, func(m *member) bool { return m.versions["db"] == 0 && drained(m) })
+		})
+		y.archive["db"][1].shows = true
+		for _, m := range y.members {
+			y.showDefects(m)
+		}
+		y.pass(25 * time.Second)
+		if y.ByID(id).Turn == nil {
+			y.fail("no host waits in its turn")
+		}
+		y.undo(id)
+		y.want(y.members, "db=0")
+		y.wantWithheld("db=1")
+		y.until("all instances to serve", func() bool {
+			return !slices.ContainsFunc(y.members, func(m *member) bool { return drained(m) || m.instances[0].prepared })
+		})
+	}},
 	"production off": {"", func(y *year) {
 		y.quietWeek()
 		y.offFor(y.members[4], y.window)

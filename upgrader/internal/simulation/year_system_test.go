@@ -278,7 +278,7 @@ func (s versionedSystem) install(l *frozenList) {
 	for _, one := range s.outstanding(l) {
 		d := s.w.archive[one.Name][number(one.To)].defect
 		s.w.note(m.id, "installs", one.Name, one.To, string(d))
-		if m.instances[0].cluster != "0" {
+		if m.instances[0].cluster != "0" && !l.undo {
 			s.w.checkTried(m, one)
 		}
 		if d == failsScript {

@@ -17,7 +17,7 @@ func RunUndoCommand(a *cli.App) *cobra.Command {
 	c.Long = c.Short + `.
 
 Without an ID it takes the only open patch, or else the last one. It ends that run, and also works
-where a service is down. If no failure and no theseus host withhold has named a suspect, all
+where a service is down. If no fault and no theseus host withhold points to a suspect, all
 updates of the patch are withheld. The hosts must have been enabled with --undo before the patch.
 On a terminal the command shows the plan, and asks for confirmation.`
 	f := c.Flags()

@@ -173,7 +173,7 @@ func (a *Agent) failBake(ctx context.Context, p ledger.Picture, id, why string, 
 	c := fsm.RunBake{ID: up.ID, Run: up.Runs, Member: id, Reason: reason,
 		Note: fmt.Sprintf("%s: %s: %s", p.Members[id].Name, model.StepFailed, reason)}
 	if p.Cluster.Level >= fsm.IdentityLevel && hostrun.Updates(up) {
-		q.Run = up.ID
+		q.Patch = hostrun.PatchID(up)
 		if err := a.monitor.CallHost(ctx, id, time.Minute, pathHostBlame, q, &c.Blame); err != nil {
 			c.Blame = &model.Blame{Packages: hostrun.Changes(up), Why: "the host could not be asked"}
 		}

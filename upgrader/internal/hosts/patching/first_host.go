@@ -1,18 +1,14 @@
 package patching
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/lease"
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/baseline"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -21,58 +17,14 @@ import (
 
 // This file judges the first hosts of a run during its bake.
 
-const (
-	pathHostHealth = "/host/health" // asks for baseline.Health
-	pathHostBlame  = "/host/blame"
-)
+// pathHostHealth asks a member for its baseline.Health.
+const pathHostHealth = "/host/health"
 
 // firstHost is the state of a first host. It has no Cause if the host is known to be well.
 type firstHost struct {
 	model.BakeWait
 	faulty  blameQuestion
 	crashes []string
-}
-
-// blameQuestion asks a first host which updates of a run its faulty services and units are evidence against.
-type blameQuestion struct {
-	Run      string   `json:"run"`
-	Services []string `json:"services,omitempty"`
-	Units    []string `json:"units,omitempty"`
-}
-
-func (a *Agent) answerBlame(ctx context.Context, q blameQuestion) (model.Blame, error) {
-	p, err := a.Ledger().Look()
-	up := p.ByID(q.Run)
-	if err != nil || up == nil || up.Member(a.Self.ID) == nil {
-		return model.Blame{}, cmp.Or(err, errors.New("this host is not in that run"))
-	}
-	s, err := a.System.Status(ctx)
-	if err != nil {
-		return model.Blame{}, err
-	}
-	runs, err := fsm.Read(a.Records, (*fsm.View).AllRuns)
-	if err != nil {
-		return model.Blame{}, err
-	}
-	return a.blameFor(ctx, q.Services, q.Units, unbaked(triedOn(up, *up.Member(a.Self.ID), s), runs, a.Self.ID)), nil
-}
-
-// unbaked drops the changes that have passed an earlier bake on a host, unless all have. A run has such changes for its other hosts.
-func unbaked(changes []model.PackageChange, runs []model.Upgrade, member string) []model.PackageChange {
-	baked := map[string]bool{}
-	for _, up := range runs {
-		if up.Bake == nil || !up.Bake.Over || !slices.Contains(up.Options.First, member) {
-			continue
-		}
-		for _, one := range hostrun.Changes(&up) {
-			baked[one.Name+" "+one.To] = true
-		}
-	}
-	rest := slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool { return baked[one.Name+" "+one.To] })
-	if len(rest) == 0 {
-		return changes
-	}
-	return rest
 }
 
 // checkFirstHosts returns the states of the first hosts, in the order of their rows.

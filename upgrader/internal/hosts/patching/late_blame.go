@@ -1,0 +1,79 @@
+package patching
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// This file finds the suspects of a fault that shows after a host's turn.
+
+const pathHostBlame = "/host/blame"
+
+// blameQuestion asks a host which updates of a patch its faulty services and units are evidence against.
+type blameQuestion struct {
+	Patch    string   `json:"patch"` // see hostrun.PatchID
+	Services []string `json:"services,omitempty"`
+	Units    []string `json:"units,omitempty"`
+}
+
+func (a *Agent) answerBlame(ctx context.Context, q blameQuestion) (model.Blame, error) {
+	runs, err := fsm.Read(a.Records, (*fsm.View).AllRuns)
+	i := slices.IndexFunc(runs, func(up model.Upgrade) bool {
+		return hostrun.Updates(&up) && hostrun.PatchID(&up) == q.Patch && up.Member(a.Self.ID) != nil
+	})
+	if i < 0 {
+		return model.Blame{}, cmp.Or(err, errors.New("this host is not in that patch"))
+	}
+	s, err := a.System.Status(ctx)
+	if err != nil {
+		return model.Blame{}, err
+	}
+	tried := triedOn(&runs[i], *runs[i].Member(a.Self.ID), s)
+	return a.blameFor(ctx, q.Services, q.Units, unbaked(tried, runs[i+1:], a.Self.ID)), nil
+}
+
+// unbaked drops the changes that have passed an earlier bake on a host, unless all have. A run has such changes for its other hosts.
+func unbaked(changes []model.PackageChange, runs []model.Upgrade, member string) []model.PackageChange {
+	baked := map[string]bool{}
+	for _, up := range runs {
+		if up.Bake == nil || !up.Bake.Over || !slices.Contains(up.Options.First, member) {
+			continue
+		}
+		for _, one := range hostrun.Changes(&up) {
+			baked[one.Name+" "+one.To] = true
+		}
+	}
+	rest := slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool { return baked[one.Name+" "+one.To] })
+	if len(rest) == 0 {
+		return changes
+	}
+	return rest
+}
+
+// PresentSuspects returns the updates that an unhealthy service points to, among those that the undo in p takes back. It returns nil
+// if no host has such evidence.
+func (a *Agent) PresentSuspects(ctx context.Context, p ledger.Picture) []model.PackageChange {
+	ctx, cancel := context.WithTimeout(ctx, monitor.QuestionLimit)
+	defer cancel()
+	for _, row := range p.Upgrade.Members {
+		q := blameQuestion{Patch: p.Upgrade.Archive.Hosts.UndoOf}
+		for _, in := range p.Members[row.ID].Services {
+			if !in.Healthy {
+				q.Services = append(q.Services, in.Service)
+			}
+		}
+		var blame model.Blame
+		if len(q.Services) > 0 && a.Cluster.Call(ctx, row.ID, pathHostBlame, q, &blame) == nil && blame.Why != noLink {
+			return blame.Packages
+		}
+	}
+	return nil
+}
