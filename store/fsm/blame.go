@@ -62,6 +62,10 @@ func blameHost(e entry, id, member string) error {
 }
 
 func withholdSuspects(e entry, u *model.Upgrade, row model.Progress, host string) error {
+	row, err := withEarlierRuns(e, u, row)
+	if err != nil {
+		return err
+	}
 	entries := hostrun.Blamed(u, row, host)
 	if len(entries) == 0 || hostrun.Purpose(u) != model.PatchSearch {
 		return addWithheld(e, entries)
@@ -80,6 +84,23 @@ func withholdSuspects(e entry, u *model.Upgrade, row model.Progress, host string
 		return err
 	}
 	return addWithheld(e, entries)
+}
+
+// withEarlierRuns adds the updates that a lost host has from the earlier runs of its patch, such as a kernel that it boots only now.
+func withEarlierRuns(e entry, u *model.Upgrade, row model.Progress) (model.Progress, error) {
+	if row.Host.Blame != nil || u.Archive.Hosts.Continues == "" {
+		return row, nil
+	}
+	runs, err := NewView(e.tx).AllRuns()
+	work := *row.Host
+	for _, earlier := range runs {
+		samePatch := hostrun.Updates(&earlier) && hostrun.PatchID(&earlier) == hostrun.PatchID(u)
+		if old := earlier.Member(row.ID); samePatch && old != nil {
+			work.Packages = slices.Concat(work.Packages, hostrun.Installed(*old))
+		}
+	}
+	row.Host = &work
+	return row, err
 }
 
 // searchedEntries returns the remaining suspects of the failure that a search looks into.

@@ -194,11 +194,12 @@ func (p *ScheduleProgress) endRun(u *model.Upgrade, blamed bool) {
 		}
 	}
 	purpose := hostrun.Purpose(u)
-	if purpose == model.PatchRegular && !hostrun.Retriable(u) {
+	switch {
+	case purpose != model.PatchRegular, hostrun.Retriable(u):
+	case !dispatch.Halted(u):
 		p.Continues = ""
-		if hostrun.Undone(u) && u.Bake == nil {
-			p.Continues = hostrun.PatchID(u)
-		}
+	case hostrun.Undone(u) && u.Bake == nil:
+		p.Continues = hostrun.PatchID(u)
 	}
 	o := &p.Opening
 	if o.Run != u.ID {

@@ -61,11 +61,12 @@ func UndoWouldHelp(up *model.Upgrade, row model.Progress) bool {
 	if !Updates(up) || w == nil || w.Undo == nil || w.Undo.Result != "" {
 		return false
 	}
-	if len(Installed(row)) > 0 {
-		return len(Undoable(*w)) > 0
+	if len(Installed(row)) > 0 && len(Undoable(*w)) > 0 {
+		return true
 	}
 	failedInBake := w.After == (model.Boot{}) && w.Blame != nil
-	return failedInBake && up.Archive.Hosts.Continues != "" // it has the updates from an earlier run
+	givenUp := w.Stage != ""
+	return (failedInBake || givenUp) && up.Archive.Hosts.Continues != "" // it has the updates from an earlier run
 }
 
 func hostsThat(fit func(model.Progress) bool, up *model.Upgrade, members map[string]model.Member) string {

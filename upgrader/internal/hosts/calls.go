@@ -49,7 +49,11 @@ func (s *Service) Calls(now time.Time) (calls []model.OperatorCall, err error) {
 		if err != nil {
 			return nil, err
 		}
-		calls = append(calls, stalledSchedule(p, status, progress)...)
+		found := illFirstHost(p, status, progress)
+		if found == nil {
+			found = stalledSchedule(p, status, progress)
+		}
+		calls = append(calls, found...)
 	}
 	more, err := s.unpartedSuspects(p, schedules)
 	if err != nil {
@@ -179,6 +183,25 @@ const acceptOrUndo = "; take the patch back with `theseus run undo`, or accept t
 
 func acceptCommand(up *model.Upgrade) string {
 	return kind.Command(up, "resume") + " --ignore " + model.IgnoreNetwork
+}
+
+// illFirstHost returns a call if a schedule is refused, and a first host is unhealthy with updates whose bake has not begun.
+func illFirstHost(p ledger.Picture, status model.PatchScheduleStatus, progress fsm.ScheduleProgress) []model.OperatorCall {
+	if progress.Continues == "" || status.Last == nil || status.Last.Refusal == "" || earlierPatch(p, status) != nil {
+		return nil
+	}
+	first, _ := hostsOf(p, status.PatchSchedule)
+	for _, id := range first {
+		for _, in := range p.Members[id].Services {
+			if in.Healthy || !strings.Contains(status.Last.Refusal, in.Service) { // a short illness since the refusal does not count
+				continue
+			}
+			return []model.OperatorCall{{Key: "first/" + status.Name, Run: progress.Continues,
+				Cause:   in.Service + " is not healthy on " + p.Members[id].Name + " after an unfinished patch: repair it, or take the patch back",
+				Command: "theseus run undo " + target.Short(progress.Continues)}}
+		}
+	}
+	return nil
 }
 
 // stalledSchedule returns a call if a schedule cannot begin its patch in a second opening either.

@@ -13,7 +13,7 @@ import (
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
-	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -73,9 +73,12 @@ func (s *Service) startDue(ctx context.Context, status model.PatchScheduleStatus
 	switch up := earlierPatch(o.Picture, status); {
 	case up == nil:
 		err = s.startFirstOf(ctx, o, slices.Concat(o.catchUp(), o.searches(), o.regular()))
+	case up.Phase == model.PhaseFailed && now.Sub(timetext.Stored(up.Ended)) < repairGrace:
+		return false, nil
 	case up.Phase == model.PhaseFailed: // the suspects are only a guess until the host is healthy again
-		err = model.Problemf(model.Conflict, "%s has left a host unhealthy, and an operator must look at it: see `theseus run why %s`",
-			kind.Of(up).Name(up.Archive), target.Short(up.ID))
+		attempt.Refusal = kind.Of(up).Name(up.Archive) + " has left a host unhealthy, and an operator must look at it: " +
+			"see `" + kind.Command(up, "why") + "`"
+		return false, s.recordRefusal(ctx, o.Picture, status, attempt) // no host is asked, so the next look needs no pause
 	case up.Paused != nil || up.Stop:
 		err = start.RefuseUnlessIdle(ledger.Picture{Upgrade: up})
 	case dispatch.Baking(up) && up.Bake != nil && up.Bake.Passed < dispatch.BakeTime(up.Options):

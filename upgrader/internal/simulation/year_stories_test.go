@@ -201,6 +201,23 @@ var yearStories = map[string]struct {
 		y.window()
 		y.want(y.staging(), "tool4=1")
 	}},
+	"route lost in a search": {"resume", func(y *year) {
+		y.members[0].notEnabled = true // so that no other first host shows the loss
+		y.release("tool4", losesRoute)
+		y.release("tool6", breaksDB)
+		y.quietWeek()
+		y.window()
+		y.want(y.production(), "tool4=1 tool6=0")
+	}},
+	"host lost with the kernel of an earlier run": {"give-up allow", func(y *year) {
+		y.members[0].notEnabled = true
+		y.release(kernel, losesHost)
+		y.release("tool4", failsScript)
+		y.quietWeek()
+		y.quietWeek()
+		y.window()
+		y.want(y.production(), "kernel=0 tool3=1")
+	}},
 	"lost host": {"give-up allow", func(y *year) {
 		y.release(kernel, losesHost)
 		y.quietWeek()

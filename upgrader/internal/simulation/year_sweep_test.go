@@ -87,7 +87,9 @@ func (y *year) disturbedWeek() {
 		func() { y.reimage(y.members[3+y.rng.IntN(2)]) },
 		func() {
 			y.settle(func(up *model.Upgrade) bool { return up.Bake.Wait == nil })
-			y.urgentFix("libssl")
+			if len(y.withDefect(regresses)) == 0 { // an ill host refuses a patch by hand
+				y.urgentFix("libssl")
+			}
 		}))
 }
 

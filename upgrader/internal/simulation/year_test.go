@@ -103,6 +103,9 @@ func (y *year) midweek(event func()) {
 	}
 	event()
 	y.settle(func(up *model.Upgrade) bool { return up.Bake.Passed >= yearBake && up.Bake.Wait == nil })
+	if !slices.ContainsFunc(y.Runs(), dispatch.Baking) {
+		return
+	}
 	for _, m := range y.staging() {
 		for name, n := range m.versions {
 			y.baked[fmt.Sprint(name, " ", n)] = true
@@ -180,11 +183,7 @@ func (y *year) answer(call model.OperatorCall) {
 	is := func(command string) bool { return strings.HasPrefix(call.Command, "theseus "+command) }
 	switch {
 	case is("run undo") && len(y.withDefect(regresses))+len(y.withDefect(breaksDB)) > 0:
-		for _, one := range hostrun.Changes(y.ByID(call.Run)) {
-			if r := y.archive[one.Name][number(one.To)]; usedByDB(one.Name) && !y.baked[one.Name+" "+one.To] {
-				r.framed = true
-			}
-		}
+		y.frame()
 		y.undo(last)
 	case is("host give-up") && len(y.withDefect(losesHost)) > 0:
 		y.command("give-up", func(p *process) error { return checkedHosts(p).GiveUp(p.ctx, last, admin) })
@@ -207,6 +206,17 @@ func (y *year) answer(call model.OperatorCall) {
 	case is("host patch --dry-run") && slices.ContainsFunc(y.staging(), func(m *member) bool { return m.process == nil }):
 	default:
 		y.fail("a needless call: %+v", call)
+	}
+}
+
+// frame marks the unbaked versions that db uses on staging.
+func (y *year) frame() {
+	for _, m := range y.staging() {
+		for name, n := range m.versions {
+			if usedByDB(name) && !y.baked[fmt.Sprint(name, " ", n)] {
+				y.archive[name][n].framed = true
+			}
+		}
 	}
 }
 

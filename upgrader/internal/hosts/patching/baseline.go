@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
@@ -38,6 +39,9 @@ func (t *turn) recordBaseline(ctx context.Context) error {
 
 // goesFirst reports whether other hosts depend on the result of this one. Without the option first, that holds until one is done.
 func (t *turn) goesFirst() bool {
+	if hostrun.Purpose(t.Upgrade) == model.PatchSearch {
+		return true
+	}
 	if len(t.Options.First) > 0 {
 		return slices.Contains(t.Options.First, t.Self.ID)
 	}
