@@ -35,6 +35,13 @@ func Stops(ctx context.Context) (map[string]Cause, error) {
 		if one.LoadState == "not-found" {
 			continue
 		}
+		ran, err := b.hasRun(ctx, one.Name)
+		if err != nil {
+			return nil, err
+		}
+		if !ran {
+			continue
+		}
 		p, err := b.properties(ctx, one.Name)
 		if err != nil {
 			return nil, err
@@ -44,6 +51,19 @@ func Stops(ctx context.Context) (map[string]Cause, error) {
 		}
 	}
 	return all, nil
+}
+
+// hasRun reports whether a unit was active in this boot. Most stopped units were not, and one property costs much less than all.
+func (b *bus) hasRun(ctx context.Context, name string) (ran bool, err error) {
+	err = b.call(ctx, func(c *systemd.Conn) error {
+		since, err := c.GetUnitPropertyContext(ctx, name, "ActiveEnterTimestamp")
+		ran = err == nil && since.Value.Value() != uint64(0)
+		return err
+	})
+	if err != nil {
+		return false, fmt.Errorf("query systemd for %s: %w", name, err)
+	}
+	return ran, nil
 }
 
 // stopCause needs the journal: a death by SIGHUP or SIGTERM has the result "success", and a requested stop may end as a failure.
