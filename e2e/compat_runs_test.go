@@ -55,7 +55,7 @@ func TestRelease_FailedPatchAndSchedule(t *testing.T) {
 	}
 	wantWords(t, l.on(l.Hosts[0], "theseus run why -o table"), broken.Name, "kv") // this build's CLI
 
-	wantWords(t, l.theseus(0, "host patch --dry-run --ignore unhealthy"), "left out")
+	wantWords(t, l.on(l.Hosts[0], "theseus host patch --dry-run --ignore unhealthy -o table"), "withheld: kv")
 	wantWords(t, l.on(l.Hosts[0], "theseus host withhold -o table"), "kv", "1.1.0")
 	l.publish(kvDeb(t, "1.1.1", "", ""))
 	l.theseus(0, patchNow+" --ignore unhealthy")
