@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/theseusd/theseus/internal/os/unit"
@@ -230,6 +231,7 @@ func TestGuards_EveryEnding(t *testing.T) {
 				n2 := worldFor(w, pathName)
 				n2.watchesHost = true
 				go n2.current.agent.WatchHost(n2.current.life)
+				synctest.Wait() // for its first look at the records, which the test writes without the lock
 				w.at("n2 stop", func() { end(w) })
 				begin(w)
 				w.wait(40 * time.Second)

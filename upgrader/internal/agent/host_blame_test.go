@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
@@ -145,6 +146,7 @@ func TestUndoRun_LostQuorum(t *testing.T) {
 			}
 			for _, m := range w.members {
 				go m.current.agent.WatchHost(m.current.life)
+				synctest.Wait() // for its first look at the records, which the test writes without the lock
 			}
 			w.wait(time.Minute)
 			w.options.Ignore = []string{model.IgnoreUnhealthy}

@@ -3,6 +3,7 @@ package agent_test
 import (
 	"context"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
@@ -180,6 +181,7 @@ func TestTrial_WithdrawnWithoutReboot(t *testing.T) {
 		l, n2 := w.withNewKernel("n2"), w.host("n2")
 		n2.system.ignoresReboot = true
 		go n2.current.agent.WatchHost(n2.current.life)
+		synctest.Wait() // for its first look at the records, which the test writes without the lock
 		w.runOnHosts(rebootHosts)
 		w.until(func() bool { return !l.armed })
 		w.expectFallback("n2", "", "")
@@ -194,6 +196,7 @@ func TestTrial_ContactStopsTimer(t *testing.T) {
 			n1.silent = hosts > 1
 			w.noQuorum = hosts > 1
 			go n1.current.agent.WatchHost(n1.current.life)
+			synctest.Wait() // for its first look at the records, which the test writes without the lock
 			w.wait(time.Minute)
 			expect(w, "the timer runs", n1.system.loader.timer, hosts > 1)
 			n1.silent = false
