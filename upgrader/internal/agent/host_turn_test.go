@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
@@ -305,6 +306,7 @@ func TestRefresh_NotDuringTurn(t *testing.T) {
 		for _, name := range []string{"n1", "n2"} {
 			p := w.host(name).current
 			go p.agent.WatchHost(p.life)
+			synctest.Wait() // for its first look at the records
 		}
 		w.beginOnHosts(patchHosts)
 		w.wait(5 * time.Minute)
