@@ -15,5 +15,9 @@ func cached(bucket, key []byte) bool {
 	if !bytes.Equal(bucket, bucketRecords) {
 		return bytes.Equal(bucket, bucketMembers) || bytes.Equal(bucket, bucketRuns)
 	}
-	return bytes.Equal(key, keyUpgrade) || bytes.Equal(key, keyRelease) || bytes.Equal(key, keyStaging) || bytes.Equal(key, keyLabels)
+	switch string(key) {
+	case string(keyUpgrade), string(keyRelease), string(keyStaging), string(keyLabels), string(keyRuns):
+		return true
+	}
+	return false
 }

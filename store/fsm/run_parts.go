@@ -79,10 +79,12 @@ func (r runParts) read() (u model.Upgrade, err error) {
 	}
 	pages, err := listPrefix[[]runLine](r.tx, bucketRuns, r.key("lines/"))
 	lines := slices.Concat(pages...)
-	for _, line := range lines[max(0, len(lines)-transcriptKept):] {
+	lines = lines[max(0, len(lines)-transcriptKept):]
+	u.Transcript = slices.Grow(u.Transcript, len(lines))
+	for i, line := range lines {
 		u.Transcript = append(u.Transcript, line.Text)
 		if line.Event != nil {
-			u.Events = append(u.Events, *line.Event)
+			u.Events = append(slices.Grow(u.Events, len(lines)-i), *line.Event)
 		}
 	}
 	return u, err
@@ -162,6 +164,7 @@ func writePart[R any](r runParts, name string, part R) error {
 	if err != nil || bytes.Equal(raw, r.tx.Bucket(bucketRuns).Get(r.key(name))) {
 		return err
 	}
+	decoded.Encoded(r.key(name), raw, part)
 	return r.tx.Bucket(bucketRuns).Put(r.key(name), raw)
 }
 

@@ -75,6 +75,8 @@ type Driver struct {
 
 	stagger rollout.Clock // measures the wait for earlier members' trial runs or verifications
 
+	window windowState
+
 	keyed map[string]*Driver // by run ID; see of
 }
 
@@ -109,8 +111,11 @@ func (d *Driver) driveShown(ctx context.Context, p ledger.Picture) (acted bool, 
 
 // notifyNear lets this member prepare for its turn during the turns before it.
 func (d *Driver) notifyNear(p ledger.Picture) {
+	if d.Near == nil {
+		return
+	}
 	near := p.Upgrade != nil && rollout.Near(p.Upgrade, d.See(p))
-	if near != d.near && d.Near != nil {
+	if near != d.near {
 		d.near = near
 		d.Near(near)
 	}

@@ -104,8 +104,21 @@ func (d *Driver) See(p ledger.Picture) rollout.Observed {
 	return s
 }
 
-// open reports whether the run's maintenance window, if any, is open.
-func (d *Driver) open(up *model.Upgrade) bool { return schedule.Open(up.Options, d.Now()) }
+// windowState says whether a window is open during one second.
+type windowState struct {
+	text   string
+	second int64
+	open   bool
+}
+
+// open reports whether the run's maintenance window, if any, is open. It keeps the answer, which takes a read of the time zone's file.
+func (d *Driver) open(up *model.Upgrade) bool {
+	now := d.Now()
+	if d.window.text != up.Options.Window || d.window.second != now.Unix() {
+		d.window = windowState{up.Options.Window, now.Unix(), schedule.Open(up.Options, now)}
+	}
+	return up.Options.Window == "" || d.window.open
+}
 
 const (
 	idle = time.Second           // between passes when nothing changes

@@ -30,8 +30,14 @@ type Ledger struct {
 	Proposer Proposer
 }
 
+// keepsPicture is implemented by Records that have their Picture ready, as the simulator's do.
+type keepsPicture interface{ KeptPicture() Picture }
+
 // Look returns the current Picture from the local records.
 func (l Ledger) Look() (p Picture, err error) {
+	if r, keeps := l.Records.(keepsPicture); keeps {
+		return r.KeptPicture(), nil
+	}
 	return fsm.Read(l, Read)
 }
 
