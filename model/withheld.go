@@ -34,6 +34,8 @@ type Withheld struct {
 type Blame struct {
 	Packages []PackageChange `json:"packages,omitempty"` // empty if no update is at fault
 	Why      string          `json:"why"`                // the evidence, in a few words
+	// Failed names those of Packages whose installation has failed. They are bad, whatever else was.
+	Failed []string `json:"failed,omitempty"`
 }
 
 // WithholdRequest asks to withhold a version.

@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/theseusd/theseus/model"
@@ -38,6 +39,29 @@ func TestNeedsOperator_HostIsAway(t *testing.T) {
 	for _, kind := range []string{model.NoticeMemberDown, model.NoticePatchRefused, model.NoticeWaiting} {
 		if needsOperator(model.Notice{Type: kind, About: model.NoticeData{Choices: []string{"wait"}}}, nil) {
 			t.Errorf("%s calls the operator", kind)
+		}
+	}
+}
+
+func TestSearch_ReportsItsResult(t *testing.T) {
+	for suspects, want := range map[string]int{"bad": 1, "bad good": 0} {
+		work := &model.HostWork{Undo: &model.HostUndo{Result: model.Undone}}
+		u := &model.Upgrade{ID: "u", Phase: model.PhaseFailed, Runs: 1,
+			Archive: model.Archive{Hosts: &model.HostRun{Patch: true, Scheduled: &model.ScheduledPatch{Purpose: model.PatchSearch}}},
+			Members: []model.Progress{{ID: "n1", Step: model.StepFailed, Attempt: 1, Claimed: "then", Host: work}}}
+		for name := range strings.FieldsSeq(suspects) {
+			work.Packages = append(work.Packages, model.PackageChange{Name: name, From: "1", To: "2"})
+			u.Withheld = append(u.Withheld, model.PackageVersion{Package: name, Version: "2", Source: name})
+		}
+		started(u)
+		all := dueNotices(ledger.Picture{Upgrade: u, Members: sample.Members()})
+		if len(all) != want {
+			t.Fatalf("with the suspects %s, the messages are %+v", suspects, all)
+		}
+		for _, n := range all {
+			if needsOperator(n, u) || !strings.Contains(n.Text, "bad=2; that is the bad update") {
+				t.Errorf("the message is %+v", n)
+			}
 		}
 	}
 }

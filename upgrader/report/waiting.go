@@ -322,9 +322,9 @@ func rollingWait(p ledger.Picture) string {
 	switch {
 	case rollout.Proving(up) != "":
 		return fmt.Sprintf("%s to prove that %s works, and can be rolled back, before the next member restarts", p.Members[rollout.Proving(up)].Name, up.Archive.Version)
-	case row == nil && up.Options.Beside() && up.Phase == model.PhaseRolling && up.Options.Window != "":
-		return schedule.WindowText(up.Options.Window, time.Now()) + ", and for a host that its groups can spare"
-	case row == nil && up.Phase == model.PhaseRolling && up.Options.Window != "":
+	case row == nil && up.Options.Beside() && up.Phase == model.PhaseRolling && !schedule.Open(up.Options, time.Now()):
+		return "its next opening: " + schedule.WindowText(up.Options.Window, time.Now())
+	case row == nil && !up.Options.Beside() && up.Phase == model.PhaseRolling && up.Options.Window != "":
 		return schedule.WindowText(up.Options.Window, time.Now()) + ", then every other member to be up"
 	case kind.Dispatched(up) && row == nil:
 		return "a host that its groups can spare"

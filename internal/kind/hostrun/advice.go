@@ -21,6 +21,9 @@ func (k answers) Failed(up *model.Upgrade, subject, because, why string) string 
 	if names := withheldNames(up); names != "" {
 		text += "; withheld: " + names
 	}
+	if foundCulprit(up) {
+		text += "; that is the bad update, so the other suspects are no longer withheld"
+	}
 	if up.ScheduledTry > 0 && Retriable(up) {
 		text += "; no host had a turn, and the schedule tries again while its window is open"
 	}
@@ -40,8 +43,9 @@ func (k answers) Advice(up *model.Upgrade, members map[string]model.Member) (fir
 }
 
 // withheldNames names the versions that the failures in a run have withheld.
-func withheldNames(up *model.Upgrade) string {
-	var names []string
+func withheldNames(up *model.Upgrade) string { return natural.List(withheldVersions(up), Few) }
+
+func withheldVersions(up *model.Upgrade) (names []string) {
 	for _, row := range up.Members {
 		if row.Step != model.StepFailed || row.Host == nil {
 			continue
@@ -52,7 +56,7 @@ func withheldNames(up *model.Upgrade) string {
 			}
 		}
 	}
-	return natural.List(names, Few)
+	return names
 }
 
 // UndoWouldHelp reports whether a failed host has updates of a patch whose undo is possible, and was not tried.

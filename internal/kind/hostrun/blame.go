@@ -75,10 +75,20 @@ func Untouched(row model.Progress) bool {
 	return row.Host == nil || row.Host.Stage == "" && row.Host.After == (model.Boot{})
 }
 
-// AtWork returns the ID of a host that has its turn and has begun its work, or "".
+// AtWork returns the ID of a host that is changing in its turn, or "". One that has recorded a wait does not count, unless it is
+// overdue or about to reboot.
 func AtWork(up *model.Upgrade) string {
 	for _, turn := range up.Turns() {
-		if !Untouched(*up.Member(turn.Member)) {
+		row := *up.Member(turn.Member)
+		if Untouched(row) {
+			continue
+		}
+		reason := up.Wait.Why
+		if up.Options.Beside() {
+			reason = row.Waits
+		}
+		away := row.Overdue || up.Wait.Unanswered || row.Host.Stage == model.HostRebooting
+		if reason == "" || away {
 			return turn.Member
 		}
 	}
@@ -112,12 +122,28 @@ func Blamed(up *model.Upgrade, row model.Progress, host string) []model.Withheld
 	reason := "failed on " + host + ": " + cmp.Or(row.Host.Failure, row.Reason)
 	entries := EntriesFor(up, suspects, Sources(up), reason)
 	searchable := slices.Contains(up.Options.First, row.ID) || Purpose(up) == model.PatchSearch
-	if searchable && len(entries) > 1 && UndoResult(row.Host) == model.Undone {
-		for i := range entries {
+	if !searchable || len(entries) < 2 || UndoResult(row.Host) != model.Undone {
+		return entries
+	}
+	known := failedSource(up, row)
+	for i := range entries {
+		if entries[i].Source != known {
 			entries[i].SearchOn = row.ID
 		}
 	}
 	return entries
+}
+
+// failedSource returns the source whose installation has failed on a host. It returns "" for several, since one may have caused the others.
+func failedSource(up *model.Upgrade, row model.Progress) string {
+	blame := cmp.Or(row.Host.Blame, &model.Blame{})
+	failed := slices.DeleteFunc(slices.Clone(blame.Packages), func(one model.PackageChange) bool {
+		return !slices.Contains(blame.Failed, one.Name)
+	})
+	if sources := withheld.Of(failed, Sources(up)); len(sources) == 1 {
+		return sources[0].Source
+	}
+	return ""
 }
 
 // EntriesFor returns the entries with which a run withholds some updates.

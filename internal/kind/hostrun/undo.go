@@ -9,6 +9,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
+// OpenTurn is the model of the error with which the undo of a run is refused until a turn has ended. Its key is the ID of that turn's run.
+const OpenTurn = "turn"
+
 // UndoResult returns how the undo of a host's failed turn has ended, or "". w may be nil.
 func UndoResult(w *model.HostWork) model.UndoResult {
 	if w == nil || w.Undo == nil {

@@ -136,3 +136,16 @@ func TestCalls_IllAfterTurn(t *testing.T) {
 		}
 	})
 }
+
+func TestRunUndo_EndsTurnThatWaits(t *testing.T) {
+	for stage, ends := range map[model.HostStage]bool{model.HostInstalling: true, model.HostRebooting: false} {
+		inCluster(t, fsm.Level, func(c *cluster) {
+			id := c.turnOf(anyPatch, model.HostWork{Packages: updatesOf("a"), Stage: stage}).ID
+			c.must(fsm.OpUpgradeWait, fsm.UpgradeWait{ID: id, Wait: model.Wait{For: "n1", Why: "n1 waits for the other hosts"}})
+			err := c.Start(t.Context(), model.HostRun{Patch: true, Undo: true, UndoOf: id}, nil, "eve")
+			if ended := c.picture().ByID(id) == nil; ended != ends {
+				t.Errorf("in the stage %s, the patch has ended: %v (%v)", stage, ended, err)
+			}
+		})
+	}
+}

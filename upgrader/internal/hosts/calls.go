@@ -2,7 +2,6 @@ package hosts
 
 import (
 	"cmp"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,11 +10,9 @@ import (
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/estate/withheld"
-	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/target"
-	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -226,55 +223,4 @@ func stalledSchedule(p ledger.Picture, status model.PatchScheduleStatus, progres
 		call.Run, call.Command = up.ID, kind.Command(up, "resume")
 	}
 	return []model.OperatorCall{call}
-}
-
-// unpartedSuspects returns a call for each failure that withholds several updates among which no schedule will search, as long
-// as one of them is pending. The repair of its host comes first.
-func (s *Service) unpartedSuspects(p ledger.Picture, schedules []model.PatchScheduleStatus) (calls []model.OperatorCall, err error) {
-	if len(schedules) == 0 || p.Cluster.Level < fsm.IdentityLevel {
-		return nil, nil
-	}
-	entries, err := s.Withheld()
-	for _, status := range schedules {
-		first, _ := hostsOf(p, status.PatchSchedule)
-		entries = slices.DeleteFunc(entries, func(w model.Withheld) bool { return w.Run == "" || slices.Contains(first, w.SearchOn) })
-	}
-	if err != nil || len(entries) < 2 {
-		return nil, err
-	}
-	pending, err := s.pendingVersions(p)
-	names := map[string][]string{} // by run
-	waits := map[string]bool{}
-	for _, w := range entries {
-		names[w.Run] = append(names[w.Run], w.Package)
-		waits[w.Run] = waits[w.Run] || pending[w.String()]
-	}
-	for _, run := range slices.Sorted(maps.Keys(names)) {
-		up := p.ByID(run)
-		settled := up == nil || up.Completed || hostrun.Kind.Harmless(up)
-		onlyKernel := !slices.ContainsFunc(names[run], func(name string) bool { return !system.IsBooted(name) }) // it has several packages
-		if len(names[run]) > 1 && waits[run] && settled && !onlyKernel {
-			calls = append(calls, model.OperatorCall{Key: "suspects/" + run, Run: run, Command: "theseus host allow --run " + target.Short(run),
-				Cause: "it is unknown which of " + natural.List(names[run], hostrun.Few) + " is at fault, so all are withheld: " +
-					"name the bad one with `theseus host withhold`, and then allow the others"})
-		}
-	}
-	return calls, err
-}
-
-// pendingVersions returns the updates that the hosts have last recorded, as NAME=VERSION.
-func (s *Service) pendingVersions(p ledger.Picture) (map[string]bool, error) {
-	return fsm.Read(s.Records, func(v *fsm.View) (map[string]bool, error) {
-		pending := map[string]bool{}
-		for _, m := range p.Members {
-			h, err := v.RecordedHost(m.Name)
-			if err != nil {
-				return nil, err
-			}
-			for _, one := range h.Pending {
-				pending[one.Name+"="+one.To] = true
-			}
-		}
-		return pending, nil
-	})
 }

@@ -31,7 +31,8 @@ func (s *Service) undoOfRun(p ledger.Picture, order model.HostRun, o model.Optio
 	for _, up := range runs {
 		if id := hostrun.AtWork(&up); id != "" {
 			return order, o, model.Problemf(model.Conflict, "%s has its turn in that patch: run `%s`, and repeat this command after that turn; "+
-				"if the turn waits for hosts that are ill, end it with `theseus host give-up %[1]s`", p.Members[id].Name, kind.Command(&up, "pause"))
+				"if the host does not return, end its turn with `theseus host give-up %[1]s`", p.Members[id].Name, kind.Command(&up, "pause")).
+				About(hostrun.OpenTurn, up.ID)
 		}
 		for _, row := range up.Members {
 			if _, member := p.Members[row.ID]; member && len(hostrun.Installed(row)) > 0 {

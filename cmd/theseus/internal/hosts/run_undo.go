@@ -1,13 +1,19 @@
 package hosts
 
 import (
+	"errors"
+	"net/http"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -19,6 +25,7 @@ func RunUndoCommand(a *cli.App) *cobra.Command {
 Without an ID it takes the only open patch, or else the last one. It ends that run, and also works
 where a service is down. If no fault and no theseus host withhold points to a suspect, all
 updates of the patch are withheld. The hosts must have been enabled with --undo before the patch.
+If a host is installing or rebooting, the command first pauses the patch, and waits for that turn.
 On a terminal the command shows the plan, and asks for confirmation.`
 	f := c.Flags()
 	installs, options, wait := installFlags(f), hostRunFlags(f), cli.MaxWait(f)
@@ -43,9 +50,47 @@ On a terminal the command shows the plan, and asks for confirmation.`
 			}
 			order := installs()
 			order.Undo, order.UndoOf = true, patch.ID
-			return hostRun{a, c, api, order, o}.run(nil, *dryRun, *yes || !a.InTerminal)
+			r := hostRun{a, c, api, order, o}
+			if *dryRun {
+				return r.dryRun()
+			}
+			return r.runAfterTurns(*yes || !a.InTerminal)
 		}
 		return wait(c, func() error { return a.With(c, undo) })
 	}
 	return c
+}
+
+// turnLimit is how long an undo waits for the open turns of its patch.
+const turnLimit = 15 * time.Minute
+
+// runAfterTurns starts the undo of a run. If a host of that run is at work, it pauses the run, and waits for that host.
+func (r hostRun) runAfterTurns(confirmed bool) error {
+	ctx := r.c.Context()
+	paused := ""
+	for began := time.Now(); ; {
+		err := r.run(nil, false, confirmed)
+		refusal, answered := errors.AsType[*model.Error](err)
+		if !answered || refusal.Model != hostrun.OpenTurn || time.Since(began) > turnLimit {
+			return err
+		}
+		if paused != refusal.Key {
+			paused = refusal.Key
+			if err := r.pause(paused); err != nil {
+				return err
+			}
+		}
+		if err := sleep.OrErr(ctx, time.Second); err != nil {
+			return cli.UnlessWaited(ctx, err, "the undo has not begun: see theseus run why")
+		}
+	}
+}
+
+func (r hostRun) pause(id string) error {
+	_, err := r.api.PauseRun(r.c.Context(), id)
+	if refusal, answered := errors.AsType[*model.Error](err); answered && refusal.Code == http.StatusConflict {
+		err = nil // it is stopping, or has just ended
+	}
+	return r.app.Tell(err, "the patch %s begins no further turn; waiting up to %d minutes for its open ones, which `theseus run why` shows",
+		target.Short(id), turnLimit/time.Minute)
 }

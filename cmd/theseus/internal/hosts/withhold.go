@@ -71,32 +71,6 @@ func listWithheld(a *cli.App, c *cobra.Command, api *client.Client) error {
 	})
 }
 
-func allowCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("allow [PACKAGE[=VERSION]]", "Let later patches install a withheld update", 0, 1, nil)
-	c.Long = c.Short + `.
-A patch that has begun goes on without it, because its first hosts may not have tried it.`
-	run := c.Flags().String("run", "", "allow all suspects of the run with this `ID`, in place of one package")
-	c.RunE = func(c *cobra.Command, args []string) error {
-		if (*run == "") == (len(args) == 0) {
-			return cli.Usage(c, errors.New("name either a package, or a run with --run"))
-		}
-		if *run != "" {
-			return a.With(c, func(api *client.Client) error {
-				return a.Tell(cli.TooNew(api.AllowRun(c.Context(), *run), withholding), "allowed the suspects of the run %s", *run)
-			})
-		}
-		one, err := parsePackageVersion(args[0])
-		if err != nil {
-			return cli.Usage(c, err)
-		}
-		return a.With(c, func(api *client.Client) error {
-			err := api.Allow(c.Context(), one.Package, one.Version)
-			return a.Tell(cli.TooNew(err, withholding), "removed %s from the withheld versions", one)
-		})
-	}
-	return c
-}
-
 func parsePackageVersion(arg string) (model.PackageVersion, error) {
 	name, version, hasVersion := strings.Cut(arg, "=")
 	one := model.PackageVersion{Package: name, Version: version}

@@ -107,7 +107,9 @@ func (t *turn) verdict(ctx context.Context) journal.Verdict {
 	case t.Journal.Network.Damage != "" && len(changed) > 0: // any other fault may follow from that
 		return journal.Verdict{Blame: model.Blame{Packages: changed, Why: "the patch has damaged the host's network"}}
 	case len(links.Failed) > 0:
-		return certain(named(t.work.Packages, links.Failed), "the installation of "+natural.List(links.Failed, 3)+" has failed")
+		v := certain(named(t.work.Packages, links.Failed), "the installation of "+natural.List(links.Failed, 3)+" has failed")
+		v.Blame.Failed = links.Failed
+		return v
 	case len(changed) == 0:
 		return certain(nil, "no package was changed")
 	case t.trialIs(boot.Failed) && len(named(changed, links.Boot)) > 0:
@@ -195,7 +197,7 @@ func (t *turn) blame() *model.Blame {
 		return &model.Blame{Packages: suspects, Why: v.Suspects.Why}
 	}
 	if gone := t.outOfUse(all); len(gone) > 0 {
-		return &model.Blame{Packages: gone, Why: "the host was healthy again after the undo"}
+		return &model.Blame{Packages: gone, Why: "the host was healthy again after the undo", Failed: v.Blame.Failed}
 	}
 	return &v.Blame
 }
