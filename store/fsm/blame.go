@@ -198,6 +198,9 @@ func withholdPatch(e entry, undo *model.Upgrade, evidence []model.PackageChange)
 		return err
 	}
 	last := &runs[0]
+	if err := notePatchUndone(e, last); err != nil {
+		return err
+	}
 	changes, sources := hostrun.Changes(last), hostrun.Sources(last)
 	explains := func(w model.Withheld) bool {
 		return w.Run == last.ID || withheld.Matches(w.PackageVersion, changes, sources)

@@ -157,6 +157,15 @@ func notePatchStopped(e entry, u *model.Upgrade) error {
 	})
 }
 
+// notePatchUndone lets the next run of a schedule begin a new patch.
+func notePatchUndone(e entry, u *model.Upgrade) error {
+	return changeProgressOf(e, u, func(p *ScheduleProgress) {
+		if p.Continues == hostrun.PatchID(u) {
+			p.Continues = ""
+		}
+	})
+}
+
 func spreadsProven(u *model.Upgrade) bool {
 	return hostrun.Purpose(u) == model.PatchCatchUp || u.Bake != nil && u.Bake.Over
 }
@@ -195,10 +204,10 @@ func (p *ScheduleProgress) endRun(u *model.Upgrade, blamed bool) {
 	}
 	purpose := hostrun.Purpose(u)
 	switch {
-	case purpose != model.PatchRegular, hostrun.Retriable(u):
+	case purpose != model.PatchRegular, !dispatch.HadTurn(u):
 	case !dispatch.Halted(u):
 		p.Continues = ""
-	case hostrun.Undone(u) && u.Bake == nil:
+	case u.Bake == nil: // its hosts may keep updates that have not baked
 		p.Continues = hostrun.PatchID(u)
 	}
 	o := &p.Opening

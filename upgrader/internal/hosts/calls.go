@@ -46,7 +46,10 @@ func (s *Service) Calls(now time.Time) (calls []model.OperatorCall, err error) {
 		if err != nil {
 			return nil, err
 		}
-		found := illFirstHost(p, status, progress)
+		found, err := s.illFirstHost(p, status, progress)
+		if err != nil {
+			return nil, err
+		}
 		if found == nil {
 			found = stalledSchedule(p, status, progress)
 		}
@@ -183,22 +186,42 @@ func acceptCommand(up *model.Upgrade) string {
 }
 
 // illFirstHost returns a call if a schedule is refused, and a first host is unhealthy with updates whose bake has not begun.
-func illFirstHost(p ledger.Picture, status model.PatchScheduleStatus, progress fsm.ScheduleProgress) []model.OperatorCall {
+func (s *Service) illFirstHost(p ledger.Picture, status model.PatchScheduleStatus,
+	progress fsm.ScheduleProgress) ([]model.OperatorCall, error) {
 	if progress.Continues == "" || status.Last == nil || status.Last.Refusal == "" || earlierPatch(p, status) != nil {
-		return nil
+		return nil, nil
+	}
+	runs, err := fsm.Read(s.Records, (*fsm.View).AllRuns)
+	if err != nil {
+		return nil, err
 	}
 	first, _ := hostsOf(p, status.PatchSchedule)
 	for _, id := range first {
+		run := undoableRun(runs, progress.Continues, id)
 		for _, in := range p.Members[id].Services {
-			if in.Healthy || !strings.Contains(status.Last.Refusal, in.Service) { // a short illness since the refusal does not count
+			if run == "" || in.Healthy || !strings.Contains(status.Last.Refusal, in.Service) { // a short illness since the refusal does not count
 				continue
 			}
-			return []model.OperatorCall{{Key: "first/" + status.Name, Run: progress.Continues,
+			return []model.OperatorCall{{Key: "first/" + status.Name, Run: run,
 				Cause:   in.Service + " is not healthy on " + p.Members[id].Name + " after an unfinished patch: repair it, or take the patch back",
-				Command: "theseus run undo " + target.Short(progress.Continues)}}
+				Command: "theseus run undo " + target.Short(run)}}, nil
 		}
 	}
-	return nil
+	return nil, nil
+}
+
+// undoableRun returns the ID of a run of a patch from which a host has updates that it can undo, or "".
+func undoableRun(runs []model.Upgrade, patch, member string) string {
+	for _, up := range runs {
+		row := up.Member(member)
+		if row == nil || !hostrun.Updates(&up) || hostrun.PatchID(&up) != patch {
+			continue
+		}
+		if len(hostrun.Installed(*row)) > 0 && len(hostrun.Undoable(*row.Host)) > 0 {
+			return up.ID
+		}
+	}
+	return ""
 }
 
 // stalledSchedule returns a call if a schedule cannot begin its patch in a second opening either.
