@@ -34,9 +34,11 @@ func (p *process) View(read func(*fsm.View) error) error {
 	return read(p.w.records.View())
 }
 
-func (p *process) Look() (ledger.Picture, error) {
+func (p *process) Look() (ledger.Picture, error) { return p.KeptPicture(), nil }
+
+func (p *process) KeptPicture() ledger.Picture {
 	defer p.w.lock()()
-	return p.w.Picture, nil
+	return p.w.Picture
 }
 
 func (p *process) Jobs() ([]model.Job, error) {
@@ -63,7 +65,7 @@ func (p *process) Voters() (ids []string) {
 
 func (p *process) ReadIndex(context.Context) error {
 	defer p.w.lock()()
-	if p.w.leader == nil {
+	if p.w.leader == nil || p.m.cutOff {
 		return errNoLeader
 	}
 	return nil
@@ -98,7 +100,11 @@ func (p *process) HandOver(_ context.Context, to string) error {
 
 func (p *process) processOf(id string) *process {
 	defer p.w.lock()()
-	return p.w.member(id).process
+	m := p.w.member(id)
+	if m != p.m && (m.cutOff || p.m.cutOff) {
+		return nil
+	}
+	return m.process
 }
 
 func (p *process) Ping(_ context.Context, id string) error {

@@ -74,7 +74,7 @@ func (w *world) run(t *testing.T, story func()) error {
 func (w *world) playAll(story func()) {
 	defer w.lock()()
 	w.noteScenario()
-	w.must(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: admin}})
+	w.initCluster()
 	for range 8 {
 		w.wait()
 	}
@@ -83,6 +83,10 @@ func (w *world) playAll(story func()) {
 		w.stop(m, 0)
 	}
 	w.unlocked(func() { time.Sleep(time.Minute) }) // for the goroutines to end
+}
+
+func (w *world) initCluster() {
+	w.must(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: admin}})
 }
 
 func (w *world) unlocked(do func()) {

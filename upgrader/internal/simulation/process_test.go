@@ -39,8 +39,11 @@ type process struct {
 	effect  rollout.Effect // the agent's last effect
 	attempt *attempt
 	stressedLoop
+	passed time.Time // the last pass
+	seen   uint64    // world.applied at that time
 
 	// Guarded by world.mu.
+	woken   bool
 	busy    bool            // the loop is in a turn of a rolling restart
 	drained bool            // it has drained for that turn
 	noted   map[string]bool // the effects in the trace since its last command
@@ -62,7 +65,7 @@ func (w *world) boot(m *member) {
 	if w.archive != nil {
 		system = versionedSystem{fakeSystem{fakeHost{p}}}
 	}
-	p.agent = agent.New(&local.Config{Self: p.self, Host: fakeHost{p}, Records: p, Cluster: p, DataDir: m.dir, Wake: func() {}, Log: log,
+	p.agent = agent.New(&local.Config{Self: p.self, Host: fakeHost{p}, Records: p, Cluster: p, DataDir: m.dir, Wake: p.wake, Log: log,
 		System: system, Raft: p, Quorum: func(ctx context.Context, _ ledger.Picture) error { return restartable{p}.Spared(ctx) },
 		Package: func(context.Context, model.Archive) (io.ReaderAt, error) { return nil, nil }})
 	p.restarter = restart.New(restart.Config{Self: p.self, Records: p, Cluster: p, Daemon: restartable{p}, Log: log})
@@ -75,7 +78,9 @@ func (w *world) boot(m *member) {
 	}
 	go func() {
 		for sleep(p.ctx, untilTick(shift)) {
-			p.pass()
+			if !p.naps() {
+				p.pass()
+			}
 		}
 	}()
 	go func() { // runs at a different instant from the loop: a task that waits for the monitor's mutex would stop the clock
@@ -91,6 +96,21 @@ func (w *world) boot(m *member) {
 	if w.archive != nil {
 		time.AfterFunc(shift+tick/8, p.runSchedule)
 	}
+}
+
+func (p *process) wake() { p.set(&p.woken, true) }
+
+// naps reports whether the loop skips a tick. In a year it sleeps for a second as the real one does, unless it has news.
+func (p *process) naps() bool {
+	defer p.w.lock()()
+	news := p.woken || p.seen != p.w.applied
+	if p.w.archive != nil && !news && time.Since(p.passed) < time.Second {
+		return true
+	}
+	p.woken = false
+	p.seen = p.w.applied
+	p.passed = time.Now()
+	return false
 }
 
 // pass performs at most one duty, in the order of Upgrader.duties.
@@ -109,6 +129,7 @@ func (p *process) pass() {
 			p.w.fail("%s: %v", p.m.id, err)
 		}
 		if acted || err != nil {
+			p.wake()
 			return
 		}
 	}

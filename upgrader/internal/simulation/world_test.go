@@ -91,7 +91,7 @@ func (w *world) votes(m *member) bool { return m.index < w.voters }
 
 // votersUp returns the running voters, except the given member.
 func (w *world) votersUp(but *member) []*member {
-	return slices.DeleteFunc(slices.Clone(w.members[:w.voters]), func(m *member) bool { return m.process == nil || m == but })
+	return slices.DeleteFunc(slices.Clone(w.members[:w.voters]), func(m *member) bool { return m.process == nil || m.cutOff || m == but })
 }
 
 func (w *world) majority(n int) bool { return n > w.voters/2 }
@@ -129,6 +129,7 @@ func (w *world) step() {
 			w.boot(m)
 		}
 		w.stepMachine(m)
+		w.stepYear(m)
 	}
 	if w.leader == nil {
 		w.elect()

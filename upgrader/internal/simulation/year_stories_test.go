@@ -95,6 +95,7 @@ var yearStories = map[string]struct {
 	"bad service":     {"", badAmongGood("db", breaksDB)},
 	"bad library":     {"", badAmongGood("libdb", breaksDB)},
 	"bad script":      {"", badAmongGood("tool4", failsScript)},
+	"cut off":         {"", badAmongGood("tool4", cutsLink)},
 	"stopped by hand": {"", inBake(func(y *year) { y.stopByHand(y.members[3], 30*time.Second) })},
 	"staging off":     {"", inBake(func(y *year) { y.offFor(y.members[3], func() { y.waitFor(90 * time.Second) }) })},
 	"staging crashes": {"", inBake(func(y *year) {
@@ -117,6 +118,24 @@ var yearStories = map[string]struct {
 		y.window()
 		y.wantWithheld("a=1")
 		y.want(y.members, "a=0 extra0=1 extra1=1 extra86=1 tool3=1 libssl=1")
+	}},
+	"bad script beside a bad library": {"", func(y *year) {
+		y.release("tool4", failsScript)
+		y.release("libdb", breaksDB)
+		y.quietWeek()
+		y.wantWithheld("libdb=1 tool4=1")
+		if n := strings.Count(strings.Join(y.trace, "\n"), "installs tool4 1"); n != 1 {
+			y.fail("the script has failed %d times", n)
+		}
+	}},
+	"restore in a bake": {"", func(y *year) {
+		y.release("db", breaksDB)
+		y.window()
+		y.midweek(y.restore)
+		y.wantWithheld("db=1")
+		y.quietWeek()
+		y.window()
+		y.want(y.members, "db=0 tool3=1 libssl=1")
 	}},
 	"bad dependency": {"", func(y *year) {
 		y.release(dependent, "")
@@ -217,6 +236,20 @@ var yearStories = map[string]struct {
 		y.quietWeek()
 		y.window()
 		y.want(y.production(), "kernel=0 tool3=1")
+	}},
+	"regression on a host that was lost": {"give-up allow undo", func(y *year) {
+		y.release(kernel, losesHost)
+		y.release("db", regresses)
+		y.quietWeek()
+		y.quietWeek()
+		y.want(y.members, "db=0")
+	}},
+	"regression while a peer is off": {"undo", func(y *year) {
+		y.members[0].notEnabled = true
+		y.release("db", regresses)
+		y.window()
+		y.midweek(func() { y.offFor(y.members[0], func() { y.waitFor(40 * time.Second) }) })
+		y.want(y.members, "db=0")
 	}},
 	"lost host": {"give-up allow", func(y *year) {
 		y.release(kernel, losesHost)

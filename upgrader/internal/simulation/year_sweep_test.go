@@ -14,6 +14,7 @@ import (
 
 var (
 	yearSeeds = flag.Int("years", 1, "the number of seeds with a schedule that is left alone")
+	firstYear = flag.Int("first-year", 1, "the first of those seeds")
 	yearWeeks = flag.Int("weeks", 13, "the length of each of those years")
 )
 
@@ -21,7 +22,7 @@ func TestYear_Sweep(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes long")
 	}
-	for seed := 1; seed <= *yearSeeds; seed++ {
+	for seed := *firstYear; seed < *firstYear+*yearSeeds; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			inYear(t, seed, (*year).improvise)
@@ -57,7 +58,7 @@ func (y *year) improvise() {
 // disturbedWeek has any of a bad version, an event in the window, and an event in the bake.
 func (y *year) disturbedWeek() {
 	for oneIn(y.rng, 2) {
-		name, d := pick(y.rng, yearPackages...), pick(y.rng, breaksDB, breaksDB, failsScript, regresses, losesRoute)
+		name, d := pick(y.rng, yearPackages...), pick(y.rng, breaksDB, breaksDB, failsScript, regresses, losesRoute, cutsLink)
 		if name == kernel {
 			d = losesHost
 		}
@@ -75,6 +76,9 @@ func (y *year) disturbedWeek() {
 		m.notEnabled = true
 		y.window()
 		m.notEnabled = false
+	case 3:
+		m.killedAt = nextOpening().Add(time.Duration(y.rng.IntN(160)) * tick)
+		y.window()
 	default:
 		y.window()
 	}
@@ -85,6 +89,13 @@ func (y *year) disturbedWeek() {
 		func() { y.offFor(first, func() { y.waitFor(90 * time.Second) }) },
 		func() { y.crash(first) },
 		func() { y.reimage(y.members[3+y.rng.IntN(2)]) },
+		func() { y.updateUnattended(pick(y.rng, y.production()...), "tool3") },
+		func() {
+			y.settle(func(*model.Upgrade) bool { return true })
+			if y.spare != nil && len(y.withDefect(regresses))+len(y.withDefect(losesRoute)) == 0 { // the restore would lose their baselines
+				y.restore()
+			}
+		},
 		func() {
 			y.settle(func(up *model.Upgrade) bool { return up.Bake.Wait == nil })
 			if len(y.withDefect(regresses)) == 0 { // an ill host refuses a patch by hand

@@ -27,6 +27,7 @@ const (
 	regresses   defect = "breaks db days later"
 	failsScript defect = "fails to install"
 	losesRoute  defect = "loses a route"
+	cutsLink    defect = "takes the link down"
 	losesHost   defect = "keeps its host from booting"
 )
 
@@ -49,6 +50,8 @@ type packageState struct {
 	kept       map[string][]model.PackageChange // by the ID of a patch
 	noRefresh  bool
 	notEnabled bool
+	cutOff     bool
+	killedAt   time.Time // when its daemon is killed, unless it is zero
 }
 
 func newPackageState() packageState {
@@ -81,9 +84,22 @@ func (w *world) hasDefect(m *member, d defect) bool {
 
 // showDefects makes a host's service as healthy as its versions allow.
 func (w *world) showDefects(m *member) {
+	m.cutOff = w.hasDefect(m, cutsLink)
 	m.broken = w.hasDefect(m, breaksDB) || w.hasDefect(m, regresses)
 	if m.broken {
 		m.instances[0].flaw = unhealthy
+	}
+}
+
+// stepYear kills a daemon if that is due, and ends the leadership of one that is cut off.
+func (w *world) stepYear(m *member) {
+	if !m.killedAt.IsZero() && time.Now().After(m.killedAt) {
+		m.killedAt = time.Time{}
+		w.note(m.id, "is killed")
+		w.stop(m, time.Second)
+	}
+	if m.cutOff && w.leader == m {
+		w.leader = nil
 	}
 }
 
@@ -142,7 +158,10 @@ func (s versionedSystem) Check(context.Context, model.HostRun) ([]model.Finding,
 
 func (s versionedSystem) Condition(context.Context) (condition.Condition, error) {
 	defer s.w.lock()()
-	parts := condition.Parts{"the default route is gone": {Kind: condition.Routing, Vital: true}}
+	parts := condition.Parts{"the address is gone": {Kind: condition.Routing, Vital: true}}
+	if !s.m.cutOff {
+		parts["the default route is gone"] = condition.Part{Kind: condition.Routing, Vital: true}
+	}
 	for name, all := range s.w.archive {
 		for n, r := range all {
 			if r.defect == losesRoute && s.m.versions[name] != n {

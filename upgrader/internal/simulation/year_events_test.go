@@ -1,0 +1,103 @@
+//go:build !race || sweep
+
+package simulation
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/backupfile"
+	"github.com/theseusd/theseus/store/fsm"
+)
+
+// This file has the events of a year, other than bad versions.
+
+func (y *year) powerOn(m *member) {
+	y.note(m.id, "is switched on")
+	m.returns = time.Now()
+	y.showDefects(m)
+	y.start(m.instances[0], time.Second)
+}
+
+func (y *year) offFor(m *member, meanwhile func()) {
+	y.note(m.id, "is shut down")
+	y.powerOff(m, offTime)
+	meanwhile()
+	y.powerOn(m)
+}
+
+// crash cuts a host's power, so that its daemon cannot tidy its directory.
+func (y *year) crash(m *member) {
+	y.note(m.id, "crashes")
+	saved := filepath.Join(y.t.TempDir(), "data")
+	if err := os.CopyFS(saved, os.DirFS(m.dir)); err != nil {
+		y.fail("%v", err)
+	}
+	y.powerOff(m, rebootTime)
+	m.dir = saved
+	y.waitFor(rebootTime + 12*time.Second)
+}
+
+func (y *year) stopByHand(m *member, d time.Duration) {
+	y.note(m.id, "has db stopped by hand")
+	in := m.instances[0]
+	in.stoppedByHand = true
+	y.pass(d)
+	in.stoppedByHand = false
+	y.start(in, 0)
+}
+
+// reimage replaces an observer by a new member with its labels and the first versions.
+func (y *year) reimage(m *member) {
+	y.note(m.id, "is re-imaged")
+	labels := y.Labels[m.id]
+	y.powerOff(m, 2*time.Second)
+	y.must(fsm.OpMemberRemove, fsm.MemberRemove{ID: m.id})
+	y.pass(time.Second)
+	m.id += "b"
+	m.dir = y.t.TempDir()
+	m.packageState = newPackageState()
+	y.powerOn(m)
+	y.pass(3 * time.Second)
+	y.must(fsm.OpHostsLabel, fsm.HostsLabel{Members: []string{m.id}, Set: labels})
+}
+
+// updateUnattended lets another tool install the latest version of a package, if it is a good one.
+func (y *year) updateUnattended(m *member, name string) {
+	if latest := len(y.archive[name]) - 1; y.archive[name][latest].defect == "" {
+		y.note(m.id, "gets", name, "from another tool")
+		m.versions[name] = latest
+	}
+}
+
+// restore replaces Theseus by a new cluster, into which it restores a backup. The hosts keep their packages.
+func (y *year) restore() {
+	y.note("restore")
+	var file bytes.Buffer
+	header := model.BackupHeader{Format: backupfile.Format, Cluster: "c", Version: "1.0.0", Level: fsm.Level}
+	if _, err := y.records.View().WriteBackup(&file, header); err != nil {
+		y.fail("back up: %v", err)
+	}
+	put := fsm.RestorePut{ID: "r"}
+	found, err := backupfile.Read(&file, func(_ model.BackupHeader, r backupfile.Record) error {
+		put.Records = append(put.Records, r)
+		return nil
+	})
+	if err != nil {
+		y.fail("read the backup: %v", err)
+	}
+	for _, m := range y.members {
+		y.stop(m, 2*time.Second)
+		m.dir = y.t.TempDir()
+	}
+	y.pass(time.Second)
+	y.records, y.spare = y.spare, nil
+	y.initCluster()
+	y.pass(3 * time.Second)
+	y.must(fsm.OpRestoreBegin, fsm.RestoreBegin{ID: put.ID, By: admin, Backup: found.Header})
+	y.must(fsm.OpRestorePut, put)
+	y.must(fsm.OpRestoreCommit, fsm.RestoreCommit{ID: put.ID, Records: found.Records, Digest: found.Digest, Cluster: "restored"})
+}

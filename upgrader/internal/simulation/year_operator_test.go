@@ -1,0 +1,165 @@
+//go:build !race || sweep
+
+package simulation
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/hosts"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
+)
+
+// This file is the operator of a year.
+
+// listen answers each new call, every four seconds.
+func (y *year) listen() {
+	if y.leader == nil || time.Now().UnixMilli()%4000 != 0 {
+		return
+	}
+	var err error
+	p := y.leader.process
+	y.unlocked(func() { y.open, err = checkedHosts(p).Calls(time.Now()) })
+	if err != nil {
+		y.fail("read the calls: %v", err)
+	}
+	before := y.answered
+	y.answered = map[string]bool{}
+	for _, call := range y.open {
+		if strings.HasPrefix(call.Key, "bake/") && time.Since(y.woke) < 20*time.Second {
+			continue // its reason dates from before the daemons' pause
+		}
+		y.answered[call.Key] = true
+		if !before[call.Key] {
+			y.note("call:", call.Cause, "=>", call.Command)
+			y.answer(call)
+		}
+	}
+}
+
+// withDefect returns the staging hosts on which a defect is in effect.
+func (y *year) withDefect(d defect) []*member {
+	return slices.DeleteFunc(y.staging(), func(m *member) bool { return !y.hasDefect(m, d) })
+}
+
+// answer runs the command of a call, and fails if the world has no such need.
+func (y *year) answer(call model.OperatorCall) {
+	words := strings.Fields(call.Command)
+	last := words[len(words)-1]
+	is := func(command string) bool { return strings.HasPrefix(call.Command, "theseus "+command) }
+	switch {
+	case is("run undo") && len(y.withDefect(regresses))+len(y.withDefect(breaksDB)) > 0:
+		y.frame()
+		y.undo(last)
+	case is("host give-up") && len(y.withDefect(losesHost)) > 0:
+		y.command("give-up", func(p *process) error { return checkedHosts(p).GiveUp(p.ctx, last, admin) })
+		y.unexplained = true
+		y.member(last).versions[kernel] = 0 // at its console
+		y.powerOn(y.member(last))
+	case is("run resume") && last == model.IgnoreNetwork && len(y.withDefect(losesRoute)) > 0:
+		y.eachBad(func(name string, n int, d defect) { y.chosen[fmt.Sprint(name, " ", n)] = d == losesRoute })
+		y.command("resume", func(p *process) error {
+			return controls(p).Continue(target.With(p.ctx, words[3]), []byte(`{"ignore": ["network"]}`), admin)
+		})
+	case is("host allow --run") && y.unexplained:
+		y.allowSuspects(call)
+	case is("system ha remove") && y.member(last).left.After(time.Now().Add(-time.Hour)): // it is not gone for good
+	case is("host patch --dry-run") && slices.ContainsFunc(y.staging(), func(m *member) bool { return m.process == nil }):
+	default:
+		y.fail("a needless call: %+v", call)
+	}
+}
+
+// allowSuspects does the work of the CLI. The operator adds only a regression to --except, having seen it.
+func (y *year) allowSuspects(call model.OperatorCall) {
+	_, except, _ := strings.Cut(call.Command, " --except ")
+	all, err := y.records.View().Withheld()
+	if err != nil {
+		y.fail("%v", err)
+	}
+	for _, w := range all {
+		r := y.archive[w.Package][number(w.Version)]
+		seen := r.defect == regresses && r.shows
+		if w.Run == call.Run && (w.Package == except || seen) {
+			y.must(fsm.OpWithhold, model.Withheld{PackageVersion: w.PackageVersion})
+		}
+	}
+	y.command("allow", func(p *process) error {
+		if err := checkedHosts(p).AllowRun(p.ctx, call.Run); model.KindOf(err) != model.NotFound { // all may be bad
+			return err
+		}
+		return nil
+	})
+}
+
+// frame marks the unbaked versions that db uses on staging.
+func (y *year) frame() {
+	for _, m := range y.staging() {
+		for name, n := range m.versions {
+			if usedByDB(name) && !y.baked[fmt.Sprint(name, " ", n)] {
+				y.archive[name][n].framed = true
+			}
+		}
+	}
+}
+
+func (y *year) eachBad(visit func(name string, n int, d defect)) {
+	for _, name := range slices.Sorted(maps.Keys(y.archive)) {
+		for n, r := range y.archive[name] {
+			if r.defect != "" {
+				visit(name, n, r.defect)
+			}
+		}
+	}
+}
+
+func (y *year) command(name string, do func(*process) error) {
+	y.commands = append(y.commands, name)
+	if !y.ask(name, do) {
+		y.fail("%s does not work: %v", name, y.refusal)
+	}
+}
+
+// operate starts a run by hand, which must complete.
+func (y *year) operate(name string, order model.HostRun, options string) {
+	var id string
+	y.command(name, func(p *process) (err error) {
+		s := checkedHosts(p)
+		s.Agents = withPackages{s.Agents}
+		id, err = s.StartRun(p.ctx, order, body(options), admin)
+		return err
+	})
+	y.until(name, func() bool { return y.ByID(id) == nil || y.ByID(id).Status() != "working" })
+	if up := y.ByID(id); up != nil && up.Phase == model.PhaseFailed {
+		y.fail("%s has failed: %s", name, up.Final)
+	}
+}
+
+// withPackages knows every package. The real agents would ask the package manager of the machine that runs the test.
+type withPackages struct{ hosts.Agents }
+
+func (withPackages) Packages(_ context.Context, _ map[string]model.Member, name string) map[string]inventory.Package {
+	return map[string]inventory.Package{"n1": {Source: name}}
+}
+
+func (y *year) undo(id string) {
+	y.unexplained = true
+	y.operate("undo", model.HostRun{Patch: true, Undo: true, UndoOf: id, Reboot: model.RebootIfNeeded}, "")
+}
+
+// urgentFix releases a version, and installs only that on all hosts.
+func (y *year) urgentFix(name string) {
+	for _, m := range y.staging() { // the baking run keeps the version that this one replaces
+		y.baked[fmt.Sprint(name, " ", m.versions[name])] = true
+	}
+	y.chosen[fmt.Sprint(name, " ", len(y.archive[name]))] = true
+	y.release(name, "")
+	y.operate("patch", model.HostRun{Patch: true, Packages: []string{name}, Reboot: model.RebootIfNeeded}, "parallel 4")
+}
