@@ -6,12 +6,15 @@ import (
 	"os"
 	"syscall"
 	"testing"
+
+	"github.com/theseusd/theseus/internal/testrig/needs"
 )
 
 func TestWrite_FullDisk(t *testing.T) {
+	needs.Root(t)
 	d := Dir(t.TempDir())
 	if err := syscall.Mount("tmpfs", string(d), "tmpfs", 0, "size=3m"); err != nil {
-		t.Skip("needs a mount:", err)
+		t.Fatal(err)
 	}
 	defer syscall.Unmount(string(d), syscall.MNT_DETACH)
 	if err := d.KeepSpares(); err != nil {
