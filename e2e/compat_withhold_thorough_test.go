@@ -63,7 +63,7 @@ func TestRelease_BarredVersionsAndBake(t *testing.T) {
 	l.awaitNewestRun(model.RunBaking)
 	l.onEach("apt-mark unhold kv tool")
 	wantWords(t, l.on(l.Hosts[0], "theseus host patch --dry-run --on n2 -o table"), "1 package", "withheld")
-	l.on(l.Hosts[0], "theseus run undo --probation 1s "+baking)
+	l.on(l.Hosts[0], "theseus run undo --yes --probation 1s "+baking)
 	l.wantVersions("notes", everywhere("1.0.0"))
 	l.wantWithheld("kv", "notes", "tool")
 	l.receipt()

@@ -140,7 +140,7 @@ func (l *scheduledLab) disturbedBake() {
 		n2, n3, n4 := l.Hosts[1], l.Hosts[2], l.Hosts[3]
 		l.sudo(n2, "systemctl stop etcd", 0)
 		l.awaitLine(id, "the bake waits: n2: etcd was stopped")
-		time.Sleep(30 * time.Second)
+		time.Sleep(30 * time.Second) // the outage outlasts the bake, and the time after which a fault would fail it
 		l.sudo(n2, "systemctl start etcd", 0)
 		l.awaitLine(id, "the bake goes on")
 

@@ -107,7 +107,8 @@ func TestPatch_MemberRemovedDuringItsTurn(t *testing.T) {
 	l.begin(l.others(h)[0], "system", "ha", "remove", h.Name)(0)
 	endsAs(t, l.awaitEnd(), model.OutcomeFailed, h.Name, "removed from the cluster")
 	l.wantVersions("notes", onlyOn(h, "1.1.0", "1.0.0"))
-	l.begin(l.others(h)[0], strings.Fields(patchNow+" --no-reboot")...)(0)
+	l.wantWithheld("notes")
+	l.begin(l.others(h)[0], strings.Fields(patchNow+" --no-reboot --ignore failed-update")...)(0)
 	endsAs(t, l.awaitEnd(), model.OutcomeCompleted)
 	l.wantVersions("notes", everywhere("1.1.0"))
 }

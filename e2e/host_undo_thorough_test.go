@@ -174,7 +174,7 @@ func TestUndo_PartialRun(t *testing.T) {
 	l.theseus(0, patchNow)
 	l.publish(kvDeb(t, "1.0.2", "", "[ $(hostname) = n2 ] || { echo cannot migrate; exit 1; }"))
 	wantWords(t, unwrapped(l.theseus(7, patchNow+" --first n2 --on n2,n3")), "cannot migrate")
-	wantWords(t, unwrapped(l.theseus(0, "run why")), "theseus host undo --on n2:")
+	wantWords(t, unwrapped(l.theseus(0, "run why")), "theseus run undo", "reinstall the old versions on n2")
 	wantWords(t, unwrapped(l.theseus(0, "host undo --dry-run")), "2 different patches", "add --on n2")
 	l.theseus(0, "host undo --yes --probation 1s --on n2")
 	l.wantVersions("kv", everywhere("1.0.1"))

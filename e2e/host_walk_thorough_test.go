@@ -50,7 +50,7 @@ func (l hostLab) offerEtcdWalk() *lab.Repository {
 	return apt
 }
 
-// The first host that goes back has no quorum, so its turn fails.
+// The first host that goes back has no quorum until the second has followed.
 func TestWalk_UndoWithAllInstancesDown(t *testing.T) {
 	t.Parallel()
 	l := newBareHostLab(t, v100)
@@ -59,10 +59,7 @@ func TestWalk_UndoWithAllInstancesDown(t *testing.T) {
 	l.awaitHealthy("etcd")
 	l.theseus(0, patchNow+" --no-reboot")
 	l.onEach("rm /run/reboot-required; install /bin/false /usr/bin/etcd; systemctl restart etcd || true")
-	wantWords(t, unwrapped(l.theseus(8, "host undo --yes --probation 1s --ignore unhealthy")), "etcd.service")
-	wantWords(t, unwrapped(l.theseus(0, "run why")), "only lacks a quorum")
-	l.theseus(0, "run resume")
-	l.theseus(0, "run show --follow")
+	l.theseus(0, "host undo --yes --probation 1s --ignore unhealthy")
 	l.awaitHealthy("etcd")
 	l.onEach("dpkg-query --show etcd-server | diff version -")
 }
