@@ -168,11 +168,12 @@ func withholdUndone(e entry, u *model.Upgrade, row model.Progress, host string) 
 		if !dispatch.Baking(run) || !slices.Contains(run.Options.First, row.ID) {
 			continue
 		}
-		names := withheld.Among(hostrun.Changes(run), withheld.Versions(entries), nil)
-		if len(names) == 0 {
+		baking := hostrun.Changes(run)
+		i := slices.IndexFunc(entries, func(w model.Withheld) bool { return withheld.Matches(w.PackageVersion, baking, nil) })
+		if i < 0 {
 			continue
 		}
-		reason := "during the bake: " + names[0] + " was undone by `theseus host undo`"
+		reason := "during the bake: " + entries[i].Package + " " + entries[i].Version + " was undone by `theseus host undo`"
 		halt := RunBake{ID: run.ID, Run: run.Runs, Member: row.ID, Reason: reason, Withdrawn: true, Note: host + ": failed: " + reason}
 		if err := bakeRun(e, halt); err != nil {
 			return err
