@@ -829,6 +829,7 @@ components:
         by: {type: string}
         at: {type: string, format: date-time}
         run: {type: string, description: the id of the run whose failure or undo has withheld it}
+        failed: {type: boolean, description: its own installation has failed}
         search-on: {type: string, description: the id of the first host on which a schedule may try it again}
         kept-back: {type: integer, description: the tries in which the package manager did not install it}
         warning: {type: string, description: "in the answer to a POST, if no host is known to have that version pending"}

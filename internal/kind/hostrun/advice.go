@@ -68,9 +68,9 @@ func UndoWouldHelp(up *model.Upgrade, row model.Progress) bool {
 	if len(Installed(row)) > 0 && len(Undoable(*w)) > 0 {
 		return true
 	}
-	failedInBake := w.After == (model.Boot{}) && w.Blame != nil
+	illFirstHost := slices.Contains(up.Options.First, row.ID) && w.Blame != nil && !failedUnchanged(w)
 	givenUp := w.Stage != ""
-	return (failedInBake || givenUp) && up.Archive.Hosts.Continues != "" // it has the updates from an earlier run
+	return (illFirstHost || givenUp) && up.Archive.Hosts.Continues != "" // it has the updates from an earlier run
 }
 
 func hostsThat(fit func(model.Progress) bool, up *model.Upgrade, members map[string]model.Member) string {

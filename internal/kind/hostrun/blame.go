@@ -121,29 +121,26 @@ func Blamed(up *model.Upgrade, row model.Progress, host string) []model.Withheld
 	suspects := Suspects(*row.Host)
 	reason := "failed on " + host + ": " + cmp.Or(row.Host.Failure, row.Reason)
 	entries := EntriesFor(up, suspects, Sources(up), reason)
-	searchable := slices.Contains(up.Options.First, row.ID) || Purpose(up) == model.PatchSearch
-	if !searchable || len(entries) < 2 || UndoResult(row.Host) != model.Undone {
-		return entries
-	}
-	known := failedSource(up, row)
-	for i := range entries {
-		if entries[i].Source != known {
+	first := slices.Contains(up.Options.First, row.ID) || Purpose(up) == model.PatchSearch
+	searchable := first && len(entries) > 1 && UndoResult(row.Host) == model.Undone
+	failed := failedVersions(up, row)
+	for i, one := range entries {
+		entries[i].Failed = slices.ContainsFunc(failed, func(v model.PackageVersion) bool { return v.Source == one.Source })
+		certain := entries[i].Failed && len(failed) == 1 // of several, one may have caused the others
+		if searchable && !certain {
 			entries[i].SearchOn = row.ID
 		}
 	}
 	return entries
 }
 
-// failedSource returns the source whose installation has failed on a host. It returns "" for several, since one may have caused the others.
-func failedSource(up *model.Upgrade, row model.Progress) string {
+// failedVersions returns the updates whose installation has failed on a host, one for each source.
+func failedVersions(up *model.Upgrade, row model.Progress) []model.PackageVersion {
 	blame := cmp.Or(row.Host.Blame, &model.Blame{})
 	failed := slices.DeleteFunc(slices.Clone(blame.Packages), func(one model.PackageChange) bool {
 		return !slices.Contains(blame.Failed, one.Name)
 	})
-	if sources := withheld.Of(failed, Sources(up)); len(sources) == 1 {
-		return sources[0].Source
-	}
-	return ""
+	return withheld.Of(failed, Sources(up))
 }
 
 // EntriesFor returns the entries with which a run withholds some updates.
@@ -197,9 +194,10 @@ func withoutCleared(row model.Progress) model.Progress {
 // NeedsOperator reports whether a failed run has left a host that is not known to be healthy. It does not count one that an
 // update has failed to change, which normally reports its health within seconds.
 func NeedsOperator(up *model.Upgrade) bool {
-	return slices.ContainsFunc(up.Members, func(row model.Progress) bool {
-		w := cmp.Or(row.Host, &model.HostWork{})
-		unchanged := w.After != (model.Boot{}) && len(w.Packages) == 0 && len(Suspects(*w)) > 0
-		return Kind.LeftIll(row) && !unchanged
-	})
+	return slices.ContainsFunc(up.Members, func(row model.Progress) bool { return Kind.LeftIll(row) && !failedUnchanged(row.Host) })
+}
+
+// failedUnchanged reports whether an installation has failed without changing a package. w may be nil.
+func failedUnchanged(w *model.HostWork) bool {
+	return w != nil && len(w.Packages) == 0 && w.Blame != nil && len(w.Blame.Failed) > 0
 }

@@ -21,9 +21,10 @@ func (s *Service) unpartedSuspects(p ledger.Picture, schedules []model.PatchSche
 		return nil, nil
 	}
 	entries, err := s.Withheld()
+	entries = slices.DeleteFunc(entries, func(w model.Withheld) bool { return w.Run == "" || w.Failed })
 	for _, status := range schedules {
 		first, _ := hostsOf(p, status.PatchSchedule)
-		entries = slices.DeleteFunc(entries, func(w model.Withheld) bool { return w.Run == "" || slices.Contains(first, w.SearchOn) })
+		entries = slices.DeleteFunc(entries, func(w model.Withheld) bool { return slices.Contains(first, w.SearchOn) })
 	}
 	if err != nil || len(entries) < 2 {
 		return nil, err

@@ -128,6 +128,20 @@ var yearStories = map[string]struct {
 			y.fail("the script has failed %d times", n)
 		}
 	}},
+	"only bad scripts": {"", func(y *year) {
+		y.release("tool3", failsScript)
+		y.release("libssl", failsScript)
+		y.quietWeek()
+		y.wantWithheld("libssl=2 tool3=2")
+	}},
+	"regression after a turn that only reboots": {"undo", func(y *year) {
+		y.members[0].notEnabled = true
+		y.release("db", regresses)
+		y.release(kernel, "")
+		y.release("tool4", failsScript)
+		y.quietWeek()
+		y.want(y.members, "db=0")
+	}},
 	"restore in a bake": {"", func(y *year) {
 		y.release("db", breaksDB)
 		y.window()

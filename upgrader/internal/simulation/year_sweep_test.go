@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
 )
 
 var (
@@ -33,6 +34,7 @@ func TestYear_Sweep(t *testing.T) {
 // improvise plays random weeks. The last three are quiet.
 func (y *year) improvise() {
 	disturbed := 0 // the last week with a disturbance
+	rested := 0    // the week after it, if that had too many bad versions for one window; they get the second cycle
 	for y.failure == nil && y.week < *yearWeeks {
 		for _, name := range yearPackages {
 			if oneIn(y.rng, 4) && (name != kernel || oneIn(y.rng, 2)) {
@@ -49,10 +51,18 @@ func (y *year) improvise() {
 		if len(y.commands) > commands { // a bad version may take a week to show
 			disturbed = y.week
 		}
-		if y.week >= disturbed+2 {
+		if y.week == disturbed+1 && y.searchRests() {
+			rested = y.week
+		}
+		if y.week >= max(disturbed, rested)+2 {
 			y.checkDelivered()
 		}
 	}
+}
+
+func (y *year) searchRests() bool {
+	progress, err := y.records.View().ScheduleProgress("")
+	return err == nil && progress.Opening.Failures >= fsm.SearchLimit
 }
 
 // disturbedWeek has any of a bad version, an event in the window, and an event in the bake.

@@ -133,8 +133,9 @@ func (y *year) settle(rested func(*model.Upgrade) bool) {
 	}
 	moved := time.Now()
 	y.until("the end of the week's work", func() bool {
+		commands := len(y.commands)
 		y.listen()
-		if slices.ContainsFunc(y.Runs(), busy) || y.leader == nil {
+		if slices.ContainsFunc(y.Runs(), busy) || y.leader == nil || len(y.commands) > commands {
 			moved = time.Now()
 		}
 		return time.Since(moved) > 4*time.Second

@@ -7,6 +7,7 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/boot"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/journal"
@@ -110,10 +111,10 @@ func (t *turn) verdict(ctx context.Context) journal.Verdict {
 		v := certain(named(t.work.Packages, links.Failed), "the installation of "+natural.List(links.Failed, 3)+" has failed")
 		v.Blame.Failed = links.Failed
 		return v
+	case t.trialIs(boot.Failed) && len(t.booted(links)) > 0:
+		return certain(t.booted(links), "the trial boot has failed")
 	case len(changed) == 0:
 		return certain(nil, "no package was changed")
-	case t.trialIs(boot.Failed) && len(named(changed, links.Boot)) > 0:
-		return certain(named(changed, links.Boot), "the trial boot has failed")
 	case t.needs.Pending, t.trialIs(boot.Failed): // the faults of the daemons only follow from that
 		return judgeFaults(links, nil, changed)
 	case t.stoppedByHand(ctx):
@@ -124,6 +125,20 @@ func (t *turn) verdict(ctx context.Context) journal.Verdict {
 		v.Suspects.Packages = named(changed, append(system.NamesOf(v.Suspects.Packages), links.Boot...))
 	}
 	return v
+}
+
+// booted returns the updates that a trial boot has tried. If this host had its kernel before the turn, only the plans of the others name it.
+func (t *turn) booted(links host.Links) []model.PackageChange {
+	own := named(t.needs.Changed, links.Boot)
+	if slices.ContainsFunc(system.NamesOf(own), system.IsKernel) {
+		return own
+	}
+	for _, one := range hostrun.Changes(t.Upgrade) {
+		if system.IsKernel(one.Name) {
+			own = append(own, one)
+		}
+	}
+	return own
 }
 
 // noteIll adds the present faults to the journal. While the turn has stopped services, it cannot see any.
@@ -191,10 +206,10 @@ func (t *turn) blame() *model.Blame {
 	}
 	all := slices.Concat(u.Changed, named(v.Blame.Packages, without(system.NamesOf(v.Blame.Packages), system.NamesOf(u.Changed))))
 	if u.Result == model.UndoFailed {
-		return &model.Blame{Packages: all, Why: "the undo has not repaired the host"}
+		return &model.Blame{Packages: all, Why: "the undo has not repaired the host", Failed: v.Blame.Failed}
 	}
 	if suspects := t.outOfUse(v.Suspects.Packages); u.Failure == "" && len(suspects) > 0 {
-		return &model.Blame{Packages: suspects, Why: v.Suspects.Why}
+		return &model.Blame{Packages: suspects, Why: v.Suspects.Why, Failed: v.Blame.Failed}
 	}
 	if gone := t.outOfUse(all); len(gone) > 0 {
 		return &model.Blame{Packages: gone, Why: "the host was healthy again after the undo", Failed: v.Blame.Failed}

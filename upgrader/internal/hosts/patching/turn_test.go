@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/boot"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
@@ -193,3 +195,21 @@ func TestSeriesFindings(t *testing.T) {
 	}
 }
 func patches(r *Rig) { r.Up.Archive = model.Archive{Hosts: &turnOf(r).order} }
+
+func TestVerdict_KernelOfEarlierRun(t *testing.T) {
+	failedTrial := func(r *Rig) {
+		turnOf(r).Journal.Trial = &journal.Trial{Kernel: "6.2"}
+		turnOf(r).needs.Trial.Stage = boot.Failed
+	}
+	planned := func(r *Rig) {
+		turnOf(r).Upgrade.Archive.Hosts = &turnOf(r).order
+		turnOf(r).Upgrade.Members[1].Host = &model.HostWork{Packages: []model.PackageChange{{Name: "curl"}, {Name: "linux-image-amd64"}}}
+	}
+	blamed := func(r *Rig) string {
+		return fmt.Sprint(system.NamesOf(turnOf(r).verdict(context.Background()).Blame.Packages))
+	}
+	checkCases(t, planned, blamed, Cases{
+		"a failed trial": {failedTrial, "[linux-image-amd64]"},
+		"no trial":       {All(), "[]"},
+	})
+}
