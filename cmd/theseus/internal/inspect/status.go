@@ -246,41 +246,14 @@ func (o *overview) print(w io.Writer) {
 		table.Said(w, "next", p.Next)
 		runs.WriteNeeded(w, *p)
 	}
-	if u := o.Upgrade; u == nil {
-		table.Row(w, "upgrade", "none")
-	} else {
-		noun, what := "upgrade", strings.TrimSpace(u.Service+" to "+u.label)
-		t := runs.ViewOf(o.run).Traits()
-		if !t.Versioned {
-			noun = "run"
-			what = t.Title
-		}
-		table.Row(w, noun, fmt.Sprintf("%s: %s, %d %%", what, u.standing, u.Progress))
-		if !strings.HasSuffix(u.Waits, u.Doing) { // do not print the same obstacle twice
-			label := "now"
-			if u.Status == "failed" { // the cause may have been repaired since
-				label = "ended"
-			}
-			table.Said(w, label, u.Doing)
-		}
-		if !t.Settled {
-			table.Said(w, "waits for", u.Waits)
-		}
-		table.Said(w, "you can", u.Choices...)
-	}
-	for _, r := range o.Runs {
-		if r.ID != o.Upgrade.id {
-			table.Said(w, "other run", fmt.Sprintf("%s: %s, %d of %d done; see `theseus run show %s`",
-				r.Title, r.State, r.Done, len(r.Hosts), target.Short(r.ID)))
-		}
-	}
+	o.printRuns(w)
 	table.Said(w, "staging", o.Staging)
 	if r := o.Restart; r != nil {
 		table.Said(w, "restart", fmt.Sprintf("in progress, %d of %s restarted", r.Done, model.Counted(len(o.Members), "member")),
 			"follow it with `theseus jobs log "+r.Job+" --follow`")
 	}
 	for _, s := range o.Services {
-		table.Row(w, "service", services.Summary(s))
+		table.Row(w, "service", services.Summary(s, o.hostsAtWork()...))
 	}
 	issues := o.Issues
 	if o.run.FinalState != "" {
@@ -288,6 +261,52 @@ func (o *overview) print(w io.Writer) {
 	}
 	table.Said(w, "issue", issues...)
 	table.Row(w, "")
+	o.printMembers(w)
+}
+
+// hostsAtWork names the hosts that install or reboot in their turns.
+func (o *overview) hostsAtWork() (names []string) {
+	for _, m := range o.Members {
+		if o.run.Hosts != nil && model.Step(m.Step) == model.StepLeaving {
+			names = append(names, m.Name)
+		}
+	}
+	return names
+}
+
+func (o *overview) printRuns(w io.Writer) {
+	u := o.Upgrade
+	if u == nil {
+		table.Row(w, "upgrade", "none")
+		return
+	}
+	noun, what := "upgrade", strings.TrimSpace(u.Service+" to "+u.label)
+	t := runs.ViewOf(o.run).Traits()
+	if !t.Versioned {
+		noun = "run"
+		what = t.Title
+	}
+	table.Row(w, noun, fmt.Sprintf("%s: %s, %d %%", what, u.standing, u.Progress))
+	if !strings.HasSuffix(u.Waits, u.Doing) { // do not print the same obstacle twice
+		label := "now"
+		if u.Status == "failed" { // the cause may have been repaired since
+			label = "ended"
+		}
+		table.Said(w, label, u.Doing)
+	}
+	if !t.Settled {
+		table.Said(w, "waits for", u.Waits)
+	}
+	table.Said(w, "you can", u.Choices...)
+	for _, r := range o.Runs {
+		if r.ID != o.Upgrade.id {
+			table.Said(w, "other run", fmt.Sprintf("%s: %s, %d of %d done; see `theseus run show %s`",
+				r.Title, r.State, r.Done, len(r.Hosts), target.Short(r.ID)))
+		}
+	}
+}
+
+func (o *overview) printMembers(w io.Writer) {
 	columns := []string{"MEMBER", "VERSION", "ROLE", "READY", "STEP"}
 	if o.Upgrade == nil {
 		columns = columns[:4]

@@ -103,11 +103,15 @@ func hostsTable(w io.Writer, s model.Service) {
 	}
 }
 
-// Summary describes a service's health in one line.
-func Summary(s model.Service) string {
-	var unhealthy []string
+// Summary describes a service's health in one line. inTurn names the hosts on which a patch or a reboot may have stopped it.
+func Summary(s model.Service, inTurn ...string) string {
+	var unhealthy, out []string
 	for _, m := range s.Members {
-		if !m.Healthy {
+		switch {
+		case m.Healthy:
+		case slices.Contains(inTurn, m.Name):
+			out = append(out, m.Name)
+		default:
 			unhealthy = append(unhealthy, m.Name)
 		}
 	}
@@ -117,7 +121,11 @@ func Summary(s model.Service) string {
 			versions[i] += " (" + model.Counted(len(hosts[version]), "host") + ")"
 		}
 	}
-	text := fmt.Sprintf("%s, healthy on %d of %s", strings.TrimSpace(s.Name+" "+strings.Join(versions, " and ")), len(s.Members)-len(unhealthy), model.Counted(len(s.Members), "host"))
+	text := fmt.Sprintf("%s, healthy on %d of %s", strings.TrimSpace(s.Name+" "+strings.Join(versions, " and ")),
+		len(s.Members)-len(unhealthy)-len(out), model.Counted(len(s.Members), "host"))
+	if len(out) > 0 {
+		text += ", out for its turn on " + strings.Join(out, ", ")
+	}
 	if len(unhealthy) > 0 {
 		text += fmt.Sprintf(", unhealthy on %s: see `theseus service show %s`", strings.Join(unhealthy, ", "), s.Name)
 	}

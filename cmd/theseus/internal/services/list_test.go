@@ -17,3 +17,10 @@ func TestServiceSummary_Versions(t *testing.T) {
 		}
 	}
 }
+
+func TestServiceSummary_HostInTurn(t *testing.T) {
+	s := model.Service{Name: "pg", Members: []model.ServiceMember{{Name: "n1"}, {Name: "n2"}, {Name: "n3", Healthy: true}}}
+	if got := Summary(s, "n1", "n3"); !strings.Contains(got, "healthy on 1 of 3 hosts, out for its turn on n1, unhealthy on n2:") {
+		t.Error(got)
+	}
+}
