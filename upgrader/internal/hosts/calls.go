@@ -1,7 +1,6 @@
 package hosts
 
 import (
-	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -185,65 +184,15 @@ func acceptCommand(up *model.Upgrade) string {
 	return kind.Command(up, "resume") + " --ignore " + model.IgnoreNetwork
 }
 
-// illFirstHost returns a call if a schedule is refused, and a first host is unhealthy with updates whose bake has not begun.
-func (s *Service) illFirstHost(p ledger.Picture, status model.PatchScheduleStatus,
-	progress fsm.ScheduleProgress) ([]model.OperatorCall, error) {
-	if progress.Continues == "" || status.Last == nil || status.Last.Refusal == "" || earlierPatch(p, status) != nil {
-		return nil, nil
-	}
-	runs, err := fsm.Read(s.Records, (*fsm.View).AllRuns)
-	if err != nil {
-		return nil, err
-	}
-	first, _ := hostsOf(p, status.PatchSchedule)
-	for _, id := range first {
-		run := undoableRun(runs, progress.Continues, id)
-		for _, in := range p.Members[id].Services {
-			if run == "" || in.Healthy || !strings.Contains(status.Last.Refusal, in.Service) { // a short illness since the refusal does not count
-				continue
-			}
-			return []model.OperatorCall{{Key: "first/" + status.Name, Run: run,
-				Cause:   in.Service + " is not healthy on " + p.Members[id].Name + " after an unfinished patch: repair it, or take the patch back",
-				Command: "theseus run undo " + target.Short(run)}}, nil
-		}
-	}
-	return nil, nil
+// flagWith returns a flag with its values, to be appended to a command. It returns "" if there is no value.
+func flagWith(name string, values ...string) string {
+	value := strings.ReplaceAll(strings.Join(values, ","), " ", "")
+	return flagIf(name+" "+value, value != "")
 }
 
-// undoableRun returns the ID of a run of a patch from which a host has updates that it can undo, or "".
-func undoableRun(runs []model.Upgrade, patch, member string) string {
-	for _, up := range runs {
-		row := up.Member(member)
-		if row == nil || !hostrun.Updates(&up) || hostrun.PatchID(&up) != patch {
-			continue
-		}
-		if len(hostrun.Installed(*row)) > 0 && len(hostrun.Undoable(*row.Host)) > 0 {
-			return up.ID
-		}
+func flagIf(name string, set bool) string {
+	if !set {
+		return ""
 	}
-	return ""
-}
-
-// stalledSchedule returns a call if a schedule cannot begin its patch in a second opening either.
-func stalledSchedule(p ledger.Picture, status model.PatchScheduleStatus, progress fsm.ScheduleProgress) []model.OperatorCall {
-	last := status.Last
-	if last == nil || progress.Trying == "" || progress.Trying == last.Closes {
-		return nil
-	}
-	why := last.Refusal
-	if up := p.ByID(last.Upgrade); hostrun.Retriable(up) && hostrun.Purpose(up) == model.PatchRegular {
-		why = cmp.Or(why, up.Final)
-	}
-	call := model.OperatorCall{Key: "schedule/" + status.Name, Command: "theseus host patch --dry-run",
-		Cause: strings.TrimSpace("the schedule "+status.Name) + " has missed a window, and still cannot patch: " + why}
-	if status.Options != nil && status.Options.On != "" {
-		call.Command += " --on " + status.Options.On
-	}
-	switch up := earlierPatch(p, status); {
-	case why == "", up != nil && up.Paused == nil: // a failed run has a call of its own
-		return nil
-	case up != nil:
-		call.Run, call.Command = up.ID, kind.Command(up, "resume")
-	}
-	return []model.OperatorCall{call}
+	return " --" + name
 }

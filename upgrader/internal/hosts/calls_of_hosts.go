@@ -39,8 +39,8 @@ func (c coverage) unreadSources() []model.OperatorCall {
 	cause := fmt.Sprintf("%s cannot read a source of packages, which needs a repair and then a refresh (%s: %s)",
 		fewHosts(hosts), hosts[0].name, hosts[0].SourceError)
 	command := "theseus host patch --dry-run --no-reboot --on " + selectorOf(hosts)
-	if all := hosts[0].schedules; len(all) > 0 && len(all[0].Options.Ignore) > 0 { // a finding would prevent the refresh
-		command += " --ignore " + strings.Join(all[0].Options.Ignore, ",")
+	if all := hosts[0].schedules; len(all) > 0 { // a finding would prevent the refresh
+		command += flagWith("ignore", all[0].Options.Ignore...)
 	}
 	return []model.OperatorCall{{Key: "source", Cause: cause, Command: command}}
 }

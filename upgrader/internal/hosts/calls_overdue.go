@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/label"
@@ -111,20 +110,9 @@ func (c coverage) patchCommand(late lateUpdate) string {
 	first := c.where(func(h coveredHost) bool { return slices.Contains(firstIDs, h.id) })
 	lateNames := hostNames(late.hosts)
 	on := c.where(func(h coveredHost) bool { return slices.Contains(firstIDs, h.id) || slices.Contains(lateNames, h.name) })
-	words := []string{"theseus host patch --security --yes --on", selectorOf(on)}
-	add := func(flag, value string) {
-		if value != "" {
-			words = append(words, flag, strings.ReplaceAll(value, " ", ""))
-		}
-	}
+	command := "theseus host patch --security --yes --on " + selectorOf(on)
 	if len(first) < len(on) {
-		add("--first", o.First)
-		add("--bake", o.Bake)
+		command += flagWith("first", o.First) + flagWith("bake", o.Bake)
 	}
-	add("--apart", o.Apart)
-	add("--ignore", strings.Join(o.Ignore, ","))
-	if late.schedule.NoReboot {
-		words = append(words, "--no-reboot")
-	}
-	return strings.Join(words, " ")
+	return command + flagWith("apart", o.Apart) + flagWith("ignore", o.Ignore...) + flagIf("no-reboot", late.schedule.NoReboot)
 }

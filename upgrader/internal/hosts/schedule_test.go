@@ -261,3 +261,23 @@ func TestSchedule_CallsInSecondRefusedOpening(t *testing.T) {
 		}
 	})
 }
+
+func TestSchedule_NoCallWhileAnotherRunWorks(t *testing.T) {
+	withSchedule(t, func(c *cluster) {
+		c.ok(c.Start(t.Context(), model.HostRun{Reboot: model.RebootAlways}, nil, "eve"))
+		c.poll(1, 2)
+		c.poll(2, 2)
+		s, err := c.Schedule()
+		c.ok(err)
+		if calls, err := c.Calls(time.Now()); err != nil || len(calls) > 0 || s.Last.Refusal == "" {
+			t.Errorf("after %+v: %v, %v", s.Last, calls, err)
+		}
+	})
+}
+
+func TestDryRunCommand(t *testing.T) {
+	s := model.PatchSchedule{NoReboot: true, Options: &model.PatchOptions{First: "env=a, role=b", Ignore: []string{"boot", "mounts"}}}
+	if got := dryRunCommand(s); got != "theseus host patch --dry-run --first env=a,role=b --ignore boot,mounts --no-reboot" {
+		t.Error(got)
+	}
+}
