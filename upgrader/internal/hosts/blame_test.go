@@ -149,3 +149,17 @@ func TestRunUndo_EndsTurnThatWaits(t *testing.T) {
 		})
 	}
 }
+
+func TestSchedule_WaitsForHostThatIsIllAfterItsTurn(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		c.must(fsm.OpTurnStep, c.turnOf(anyPatch, model.HostWork{Packages: updatesOf("a"), Undo: &model.HostUndo{}}))
+		c.move(model.PhaseFailed)
+		for _, healthy := range []bool{false, true} {
+			p := c.picture()
+			p.Members["1"] = model.Member{ID: "1", Services: []model.Instance{{Service: "db", Healthy: healthy}}}
+			if goesOn := earlierPatch(p, model.PatchScheduleStatus{}) == nil; goesOn != healthy {
+				t.Errorf("db is healthy: %v; the schedule goes on: %v", healthy, goesOn)
+			}
+		}
+	})
+}

@@ -115,7 +115,7 @@ func illAfterTurn(up *model.Upgrade, troubles []model.Trouble) []model.OperatorC
 			if t.Type != model.NoticeServiceUnhealthy || h.Ended != "" || row == nil {
 				continue
 			}
-			if row.Step == model.StepDone && hostrun.UndoWouldHelp(up, *row) {
+			if row.Step == model.StepDone && !row.Verified && hostrun.UndoWouldHelp(up, *row) {
 				return []model.OperatorCall{{Key: "ill/" + up.ID, Run: up.ID, Command: "theseus run undo " + target.Short(up.ID),
 					Cause: t.Service + " is not healthy on " + h.Name + " after " + lease.Title(up) + ": repair it, or take the patch back"}}
 			}

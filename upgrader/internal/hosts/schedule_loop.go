@@ -110,8 +110,8 @@ func earlierPatch(p ledger.Picture, status model.PatchScheduleStatus) (running *
 	first, others := hostsOf(p, status.PatchSchedule)
 	selected := slices.Concat(first, others)
 	left := func(row model.Progress) bool { return slices.Contains(selected, row.ID) && !row.Verified }
-	ill := func(row model.Progress) bool { return left(row) && hostrun.Kind.LeftIll(row) }
 	for _, up := range p.Runs() {
+		ill := func(row model.Progress) bool { return left(row) && (hostrun.Kind.LeftIll(row) || relapsed(p, up, row)) }
 		switch {
 		case !hostrun.Is(up):
 		case up.Phase == model.PhaseFailed && slices.ContainsFunc(up.Members, ill):
@@ -124,6 +124,16 @@ func earlierPatch(p ledger.Picture, status model.PatchScheduleStatus) (running *
 		}
 	}
 	return running
+}
+
+// relapsed reports whether a host has passed its turn, has an unhealthy service now, and could undo the patch. A further patch would
+// end the call for that undo, and carry the same versions to other hosts.
+func relapsed(p ledger.Picture, up *model.Upgrade, row model.Progress) bool {
+	return row.Step == model.StepDone && hostrun.UndoWouldHelp(up, row) && hasIllService(p.Members[row.ID])
+}
+
+func hasIllService(m model.Member) bool {
+	return slices.ContainsFunc(m.Services, func(in model.Instance) bool { return !in.Healthy })
 }
 
 // standsFor reports whether a run does the work of a schedule.

@@ -82,9 +82,7 @@ func (o opening) regular() []choice {
 
 // catchUp returns no run while a host that has the proven versions is unhealthy, since they may be the cause.
 func (o opening) catchUp() []choice {
-	ill := func(id string) bool {
-		return slices.ContainsFunc(o.Members[id].Services, func(in model.Instance) bool { return !in.Healthy })
-	}
+	ill := func(id string) bool { return hasIllService(o.Members[id]) }
 	behind := slices.DeleteFunc(slices.Clone(o.others), func(id string) bool { return slices.Contains(o.progress.Reached, id) })
 	if o.CaughtUp || len(o.progress.Proven) == 0 || len(behind) == 0 || slices.ContainsFunc(slices.Concat(o.first, o.progress.Reached), ill) {
 		return nil
