@@ -234,6 +234,13 @@ var yearStories = map[string]struct {
 		y.window()
 		y.want(y.staging(), "tool4=1")
 	}},
+	"urgent fix beside a lost route": {"patch", func(y *year) {
+		y.release("tool4", losesRoute)
+		y.window()
+		y.steer("stop", y.Upgrade.ID)
+		y.urgentFix("libdb")
+		y.want(y.production(), "libdb=1 tool4=0")
+	}},
 	"route lost in a search": {"resume", func(y *year) {
 		y.members[0].notEnabled = true // so that no other first host shows the loss
 		y.release("tool4", losesRoute)

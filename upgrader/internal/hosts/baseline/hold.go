@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
@@ -22,7 +23,23 @@ const pathHostLosses = "/host/losses"
 
 func (k *Keeper) unacceptedLosses(ctx context.Context, run string) ([]string, error) {
 	w, now, err := k.tidyWatches(ctx)
+	if err != nil {
+		return nil, err
+	}
+	p, err := k.Ledger().Look()
+	if k.hasNewFix(p.ByID(run)) { // the losses of earlier runs are not its fault
+		w.Lost = nil
+	}
 	return w.losses(run, now), err
+}
+
+// hasNewFix reports whether this host has had its turn in a patch of named packages that is not a repetition. up may be nil.
+func (k *Keeper) hasNewFix(up *model.Upgrade) bool {
+	if !hostrun.Is(up) || len(up.Archive.Hosts.Packages) == 0 || up.Runs > 1 {
+		return false
+	}
+	row := up.Member(k.Self.ID)
+	return row != nil && row.Step == model.StepDone
 }
 
 // AcceptAdvice follows the losses in the error of CheckLosses. The call for an operator recognizes that wait by it.
