@@ -157,11 +157,14 @@ func notePatchStopped(e entry, u *model.Upgrade) error {
 	})
 }
 
-// notePatchUndone lets the next run of a schedule begin a new patch.
+// notePatchUndone lets the next run of a schedule begin a new patch. The updates that went back with the suspects must bake again.
 func notePatchUndone(e entry, u *model.Upgrade) error {
 	return changeProgressOf(e, u, func(p *ScheduleProgress) {
 		if p.Continues == hostrun.PatchID(u) {
 			p.Continues = ""
+		}
+		if spreadsProven(u) {
+			p.Proven = nil
 		}
 	})
 }

@@ -2,6 +2,7 @@ package hosts
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -159,6 +160,39 @@ func TestSchedule_WaitsForHostThatIsIllAfterItsTurn(t *testing.T) {
 			p.Members["1"] = model.Member{ID: "1", Services: []model.Instance{{Service: "db", Healthy: healthy}}}
 			if goesOn := earlierPatch(p, model.PatchScheduleStatus{}) == nil; goesOn != healthy {
 				t.Errorf("db is healthy: %v; the schedule goes on: %v", healthy, goesOn)
+			}
+		}
+	})
+}
+
+func TestCalls_UndoLeavesOutDownHost(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		work := model.HostWork{Packages: updatesOf("a"), Undo: &model.HostUndo{}}
+		end := c.turnOf(anyPatch, work)
+		c.must(fsm.OpTurnStep, end)
+		p := c.picture()
+		p.Upgrade.Member("2").Host = p.Upgrade.Member("1").Host
+		down := fsm.Troubles{Open: []model.Trouble{{Type: model.NoticeMemberDown, Since: "then", Hosts: []model.TroubledHost{{ID: "2"}}}}}
+		call := withoutDownHosts(model.OperatorCall{Command: undoCommand(end.ID)}, p, down)
+		if call.Command != undoCommand(end.ID)+" --on n1" {
+			t.Errorf("the call is %+v", call)
+		}
+		c.ok(c.Start(t.Context(), model.HostRun{Patch: true, Undo: true, UndoOf: end.ID}, []byte(`{"on": "n1"}`), "eve"))
+		if earlierPatch(c.picture(), model.PatchScheduleStatus{}) == nil {
+			t.Error("a schedule would start beside the undo")
+		}
+	})
+}
+
+func TestCalls_LostFirstHost(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		c.failTurn(model.HostWork{Packages: updatesOf("a"), Stage: model.HostRebooting})
+		p := c.picture()
+		p.Upgrade.Member("1").Boot = p.Members["1"].Boot
+		for first, want := range map[string]string{"1": "theseus system ha remove n1", "2": "theseus run stop"} {
+			p.Upgrade.Options.First = []string{first}
+			if calls := illHost(p, p.Upgrade, time.Now().Add(time.Hour)); len(calls) != 1 || !strings.HasPrefix(calls[0].Command, want) {
+				t.Errorf("with n%s first: %+v", first, calls)
 			}
 		}
 	})

@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -32,8 +33,11 @@ func (s *Service) Calls(now time.Time) (calls []model.OperatorCall, err error) {
 	}
 	for _, up := range p.Runs() {
 		if hostrun.Is(up) {
-			calls = slices.Concat(calls, lostHosts(p, up), illHost(p, up, now), standingBake(p, up, now), heldByNetwork(up),
+			found := slices.Concat(lostHosts(p, up), illHost(p, up, now), standingBake(p, up, now), heldByNetwork(up),
 				illAfterTurn(up, troubles.Open))
+			for _, call := range found {
+				calls = append(calls, withoutDownHosts(call, p.For(up), troubles))
+			}
 		}
 	}
 	schedules, err := s.readSchedules()
@@ -45,7 +49,7 @@ func (s *Service) Calls(now time.Time) (calls []model.OperatorCall, err error) {
 		if err != nil {
 			return nil, err
 		}
-		found, err := s.illFirstHost(p, status, progress)
+		found, err := s.illFirstHost(p, status, progress, troubles)
 		if err != nil {
 			return nil, err
 		}
@@ -60,6 +64,28 @@ func (s *Service) Calls(now time.Time) (calls []model.OperatorCall, err error) {
 	}
 	ofHosts, err := s.callsOfHosts(now)
 	return slices.Concat(calls, more, ofHosts), err
+}
+
+func undoCommand(run string) string { return "theseus run undo " + target.Short(run) }
+
+// withoutDownHosts limits an advised undo of p's run to the hosts that are up, since one that is down would refuse it.
+func withoutDownHosts(call model.OperatorCall, p ledger.Picture, troubles fsm.Troubles) model.OperatorCall {
+	var up, down []string
+	for _, row := range p.Upgrade.Members {
+		continued := p.Upgrade.Archive.Hosts.Continues != "" && slices.Contains(p.Upgrade.Options.First, row.ID)
+		switch name := p.Members[row.ID].Name; {
+		case name == "", len(hostrun.Installed(row)) == 0 && !continued:
+		case troubles.DownSince(row.ID) == "":
+			up = append(up, name)
+		default:
+			down = append(down, name)
+		}
+	}
+	if call.Command == undoCommand(p.Upgrade.ID) && len(up) > 0 && len(down) > 0 {
+		call.Command += flagWith("on", up...)
+		call.Cause += "; repeat the undo without --on after the return of " + natural.List(down, hostrun.Few)
+	}
+	return call
 }
 
 // lostHosts returns a call for each host that has not returned from its turn.
@@ -85,7 +111,7 @@ func illHost(p ledger.Picture, up *model.Upgrade, now time.Time) []model.Operato
 	}
 	row := up.Members[i]
 	name := p.Members[row.ID].Name
-	call := model.OperatorCall{Key: "ill/" + up.ID, Run: up.ID, Command: "theseus run undo " + target.Short(up.ID),
+	call := model.OperatorCall{Key: "ill/" + up.ID, Run: up.ID, Command: undoCommand(up.ID),
 		Cause: name + " has failed in " + lease.Title(up) + ": " + withheld.Reason(row.Reason)}
 	givenUp := row.Host != nil && row.Host.Stage != ""
 	returned := p.Members[row.ID].Boot != row.Boot
@@ -96,6 +122,10 @@ func illHost(p ledger.Picture, up *model.Upgrade, now time.Time) []model.Operato
 	case now.Sub(timetext.Stored(up.Ended)) < repairGrace:
 		return nil
 	case undoable && returned:
+		return []model.OperatorCall{call}
+	case givenUp && !returned && row.Host.Stage == model.HostRebooting && slices.Contains(up.Options.First, row.ID):
+		call.Cause += startOrRemove // no patch starts while a first host is off
+		call.Command = "theseus system ha remove " + name
 		return []model.OperatorCall{call}
 	}
 	call.Cause += "; patching goes on once " + name + " is repaired, or without it once that run is stopped"
@@ -116,7 +146,7 @@ func illAfterTurn(up *model.Upgrade, troubles []model.Trouble) []model.OperatorC
 				continue
 			}
 			if row.Step == model.StepDone && !row.Verified && hostrun.UndoWouldHelp(up, *row) {
-				return []model.OperatorCall{{Key: "ill/" + up.ID, Run: up.ID, Command: "theseus run undo " + target.Short(up.ID),
+				return []model.OperatorCall{{Key: "ill/" + up.ID, Run: up.ID, Command: undoCommand(up.ID),
 					Cause: t.Service + " is not healthy on " + h.Name + " after " + lease.Title(up) + ": repair it, or take the patch back"}}
 			}
 		}
@@ -146,14 +176,14 @@ func standingBake(p ledger.Picture, up *model.Upgrade, now time.Time) []model.Op
 	case p.MaintenanceOf(wait.Member) != nil:
 		call.Command = "theseus host maintenance exit " + name
 	case wait.Cause == model.BakeSilent:
-		call.Cause += "; start that host, or remove it if it is gone for good"
+		call.Cause += startOrRemove
 		call.Command = "theseus system ha remove " + name
 	case plainUnit.MatchString(wait.Unit):
 		call.On = name
 		call.Command = "sudo systemctl start " + wait.Unit
 	default:
 		call.Cause += "; repair that, or take the patch back"
-		call.Command = "theseus run undo " + target.Short(up.ID)
+		call.Command = undoCommand(up.ID)
 	}
 	if now.Sub(timetext.Stored(wait.Since)) < limit {
 		return nil
@@ -177,6 +207,8 @@ func heldByNetwork(up *model.Upgrade) []model.OperatorCall {
 	}
 	return nil
 }
+
+const startOrRemove = "; start that host, or remove it if it is gone for good"
 
 const acceptOrUndo = "; take the patch back with `theseus run undo`, or accept that"
 

@@ -15,7 +15,7 @@ import (
 
 // illFirstHost returns a call if a schedule is refused, and a first host is unhealthy with updates whose bake has not begun.
 func (s *Service) illFirstHost(p ledger.Picture, status model.PatchScheduleStatus,
-	progress fsm.ScheduleProgress) ([]model.OperatorCall, error) {
+	progress fsm.ScheduleProgress, troubles fsm.Troubles) ([]model.OperatorCall, error) {
 	if progress.Continues == "" || status.Last == nil || status.Last.Refusal == "" || earlierPatch(p, status) != nil {
 		return nil, nil
 	}
@@ -26,13 +26,16 @@ func (s *Service) illFirstHost(p ledger.Picture, status model.PatchScheduleStatu
 	first, _ := hostsOf(p, status.PatchSchedule)
 	for _, id := range first {
 		run := undoableRun(runs, progress.Continues, id)
+		if run == "" || troubles.DownSince(id) != "" { // the last report of a host that is down says nothing
+			continue
+		}
 		for _, in := range p.Members[id].Services {
-			if run == "" || in.Healthy || !strings.Contains(status.Last.Refusal, in.Service) { // a short illness since the refusal does not count
+			if in.Healthy || !strings.Contains(status.Last.Refusal, in.Service) { // a short illness since the refusal does not count
 				continue
 			}
 			return []model.OperatorCall{{Key: "first/" + status.Name, Run: run,
 				Cause:   in.Service + " is not healthy on " + p.Members[id].Name + " after an unfinished patch: repair it, or take the patch back",
-				Command: "theseus run undo " + target.Short(run)}}, nil
+				Command: undoCommand(run)}}, nil
 		}
 	}
 	return nil, nil

@@ -86,7 +86,8 @@ func (s *Service) startDue(ctx context.Context, status model.PatchScheduleStatus
 			return false, err
 		}
 		return true, nil
-	case len(up.Options.First) > 0, hostrun.Purpose(up) == model.PatchSearch, hostrun.Purpose(up) == model.PatchCatchUp:
+	case len(up.Options.First) > 0, up.Archive.Hosts.Undo,
+		hostrun.Purpose(up) == model.PatchSearch, hostrun.Purpose(up) == model.PatchCatchUp:
 		return false, nil // the next patch follows it in the same opening
 	default:
 		attempt.Upgrade = up.ID // it counts as this opening's patch
@@ -105,7 +106,8 @@ func isRefusal(err error) bool {
 }
 
 // earlierPatch returns the run that keeps a schedule from starting a patch, or nil. That is one which has left a host of the
-// schedule ill, or is paused before one; or else a running patch of the schedule, or with its hosts and updates.
+// schedule ill, or is paused before one, or undoes a run on one; or else a running patch of the schedule,
+// or with its hosts and updates.
 func earlierPatch(p ledger.Picture, status model.PatchScheduleStatus) (running *model.Upgrade) {
 	first, others := hostsOf(p, status.PatchSchedule)
 	selected := slices.Concat(first, others)
@@ -117,7 +119,7 @@ func earlierPatch(p ledger.Picture, status model.PatchScheduleStatus) (running *
 		case up.Phase == model.PhaseFailed && slices.ContainsFunc(up.Members, ill):
 			return up
 		case up.Status() != "working":
-		case up.Paused != nil && slices.ContainsFunc(up.Members, left):
+		case (up.Paused != nil || up.Archive.Hosts.UndoOf != "") && slices.ContainsFunc(up.Members, left):
 			return up
 		case running == nil && standsFor(up, status.PatchSchedule):
 			running = up

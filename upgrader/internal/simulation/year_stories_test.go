@@ -201,6 +201,21 @@ var yearStories = map[string]struct {
 			return !slices.ContainsFunc(y.members, func(m *member) bool { return drained(m) || m.instances[0].prepared })
 		})
 	}},
+	"undo after the bake, with a host off": {"undo", func(y *year) {
+		y.members[4].notEnabled = true
+		y.quietWeek()
+		id := y.Upgrade.ID
+		y.window()
+		y.members[4].notEnabled = false
+		y.midweek(func() {
+			y.must(fsm.OpWithhold, model.Withheld{PackageVersion: model.PackageVersion{Package: "tool3"}})
+			y.offFor(y.members[3], func() {
+				y.operate("undo", model.HostRun{Patch: true, Undo: true, UndoOf: id, Reboot: model.RebootIfNeeded}, "on n2,n3")
+			})
+		})
+		y.window()
+		y.want(y.production(), "tool3=0 libssl=0") // no catch-up, since libssl bakes again
+	}},
 	"production off": {"", func(y *year) {
 		y.quietWeek()
 		y.offFor(y.members[4], y.window)
