@@ -49,12 +49,11 @@ type Condition struct {
 
 // Read records this host. It needs root.
 func Read(ctx context.Context) (c Condition, err error) {
-	shutdown, err := unit.Unit{Name: "shutdown.target", Timeout: time.Minute}.State(ctx)
+	c.Booting, err = unit.HostChanges(ctx)
 	if err != nil {
 		return c, err
 	}
 	c.BootID = system.CurrentBoot("").ID
-	c.Booting = shutdown.Changing
 	if c.Units, err = unit.Summaries(ctx); err != nil {
 		return c, err
 	}

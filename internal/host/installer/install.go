@@ -73,8 +73,7 @@ func Running(ctx context.Context, root string) (bool, error) {
 }
 
 func unitRuns(ctx context.Context) (bool, error) {
-	now, err := unit.Unit{Name: installUnit, Timeout: time.Minute}.State(ctx)
-	return now.Active || now.Changing && now.File != "", err
+	return unit.Unit{Name: installUnit, Timeout: time.Minute}.Busy(ctx)
 }
 
 // Advance starts installing the frozen changes, and retries an interrupted installation once. It does not

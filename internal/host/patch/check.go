@@ -23,6 +23,7 @@ import (
 
 // Check implements host.System.
 func (l Local) Check(ctx context.Context, order model.HostRun) ([]model.Finding, error) {
+	ctx = unit.WithSnapshot(ctx)
 	var in host.Inspection
 	c, err := l.hostConfig()
 	if err != nil {

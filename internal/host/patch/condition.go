@@ -7,6 +7,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/shell"
+	"github.com/theseusd/theseus/internal/os/unit"
 )
 
 // healthyLimit is the timeout of the healthy command in host.yaml.
@@ -24,6 +25,7 @@ func (l Local) Condition(ctx context.Context) (now condition.Condition, err erro
 		if err := wakeAfterReboot(ctx); err != nil {
 			return now, err
 		}
+		ctx = unit.WithSnapshot(ctx)
 		if now, err = condition.Read(ctx); err != nil {
 			return now, err
 		}

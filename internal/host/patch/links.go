@@ -85,6 +85,7 @@ func (l Local) footprints(ctx context.Context, names []string) (map[string]footp
 }
 
 func (l Local) presentLinks(ctx context.Context, prints map[string]footprint) (map[string]host.Link, error) {
+	ctx = unit.WithSnapshot(ctx)
 	services, err := l.listRunning(ctx)
 	if err != nil {
 		return nil, err

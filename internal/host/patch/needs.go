@@ -127,6 +127,7 @@ func (l Local) Needs(ctx context.Context, run string) (n host.Needs, err error) 
 // needs works out whether the host needs a reboot and which services need a restart. It includes the effects
 // of pending, the packages that are not installed yet.
 func (l Local) needs(ctx context.Context, pending []model.PackageChange) (n host.Needs, err error) {
+	ctx = unit.WithSnapshot(ctx)
 	root, manager := l.Root, l.packageManager()
 	n.Boot, n.Pending = system.CurrentBoot(root), len(pending) > 0
 	n.Reboot, n.RebootReason = kernel.NeedsReboot(root, n.Boot.Kernel, kernel.BootTime())

@@ -10,12 +10,14 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/boot"
 	"github.com/theseusd/theseus/internal/host/undo"
+	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/distro"
 	"github.com/theseusd/theseus/model"
 )
 
 // Status implements host.System.
 func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
+	ctx = unit.WithSnapshot(ctx)
 	c, err := l.hostConfig()
 	if s.Enabled = err == nil; !s.Enabled && l.Enabled() {
 		s.Warnings = []string{err.Error()}

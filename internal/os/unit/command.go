@@ -26,7 +26,7 @@ func (u Unit) Command(ctx context.Context) (Command, error) {
 }
 
 func (b *bus) command(ctx context.Context, name string) (Command, error) {
-	p, err := b.serviceProperties(ctx, name, "MainPID", "ExecStart", "Environment", "EnvironmentFiles", "WorkingDirectory")
+	p, err := b.single(ctx, name, ofService, "MainPID", "ExecStart", "Environment", "EnvironmentFiles", "WorkingDirectory")
 	if err != nil {
 		return Command{}, err
 	}

@@ -15,6 +15,10 @@ import (
 type properties map[string]any
 
 func (b *bus) properties(ctx context.Context, name string) (p properties, err error) {
+	known := snapshotIn(ctx)
+	if p = known.unit(name); p != nil {
+		return p, nil
+	}
 	err = b.call(ctx, func(c *systemd.Conn) (err error) {
 		p, err = c.GetAllPropertiesContext(ctx, name)
 		return err
@@ -22,15 +26,19 @@ func (b *bus) properties(ctx context.Context, name string) (p properties, err er
 	if err != nil {
 		return nil, fmt.Errorf("query systemd for %s: %w", name, err)
 	}
+	known.add(name, p)
 	return p, nil
 }
 
-// serviceProperties asks for each property separately, which costs systemd much less than returning all.
-func (b *bus) serviceProperties(ctx context.Context, name string, keys ...string) (properties, error) {
+// Interfaces of a unit.
+const ofUnit, ofService = "Unit", "Service"
+
+// single asks for some properties of one interface in their order, which costs systemd much less than returning all.
+func (b *bus) single(ctx context.Context, name, of string, keys ...string) (properties, error) {
 	p := properties{}
 	for _, key := range keys {
 		err := b.call(ctx, func(c *systemd.Conn) error {
-			property, err := c.GetServicePropertyContext(ctx, name, key)
+			property, err := c.GetUnitTypePropertyContext(ctx, name, of, key)
 			if err == nil {
 				p[key] = property.Value.Value()
 			}
@@ -81,6 +89,8 @@ func (p properties) stopped() bool { return p.in("inactive", "failed") }
 func (p properties) hasJob() bool  { return field[uint32](get[[]any](p, "Job"), 0) != 0 }
 
 func (p properties) restarts() int { return int(get[uint32](p, "NRestarts")) }
+
+func (p properties) invocation() string { return fmt.Sprintf("%x", get[[]byte](p, "InvocationID")) }
 
 func (p properties) activeSince() time.Time {
 	return time.UnixMicro(int64(get[uint64](p, "ActiveEnterTimestamp")))

@@ -1,6 +1,7 @@
 package unit
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io/fs"
@@ -95,7 +96,7 @@ func (b *bus) systemState(ctx context.Context) (system string, err error) {
 // state takes the state of systemd itself, such as "starting".
 func (g *graph) state(p properties, system string) State {
 	s := State{Name: p.name(), Description: p.describe(), Active: p.active(), Enabled: strings.HasPrefix(p.text("UnitFileState"), "enabled"),
-		Invocation: fmt.Sprintf("%x", get[[]byte](p, "InvocationID")), Restarts: p.restarts(),
+		Invocation: p.invocation(), Restarts: p.restarts(),
 		Program: p.program(), Args: p.args(), Processes: p.processes()}
 	s.File, s.After, s.StopsWith, s.HostStops = p.text("FragmentPath"), p.units("After"), p.units(stopsWith...), system == "stopping"
 	s.AtBoot = g.availableAtBoot(p)
@@ -158,18 +159,21 @@ func (u Unit) Processes(ctx context.Context) ([]int, error) {
 func (u Unit) User(ctx context.Context) (string, error) {
 	ctx, b, end := u.session(ctx)
 	defer end()
-	if p, err := b.serviceProperties(ctx, u.Name, "User", "MainPID"); err == nil && get[uint32](p, "MainPID") != 0 && p.text("User") != "" {
-		return p.text("User"), nil // each probe asks, so the usual case is cheap
+	service, err := b.single(ctx, u.Name, ofService, "User", "MainPID")
+	if err != nil {
+		return "", err
 	}
-	switch p, err := b.properties(ctx, u.Name); {
+	if get[uint32](service, "MainPID") != 0 && service.text("User") != "" {
+		return service.text("User"), nil
+	}
+	switch p, err := b.single(ctx, u.Name, ofUnit, "LoadState"); {
 	case err != nil:
 		return "", err
 	case p.text("LoadState") != "loaded":
-		return "", fmt.Errorf("the unit %s is %s on this host: install the service first, or correct the manifest's unit field", u.Name, p.text("LoadState"))
-	case p.text("User") != "":
-		return p.text("User"), nil
+		return "", fmt.Errorf("the unit %s is %s on this host: install the service first, or correct the manifest's unit field",
+			u.Name, p.text("LoadState"))
 	}
-	return "root", nil
+	return cmp.Or(service.text("User"), "root"), nil
 }
 
 // Trouble summarizes the failures and restarts of the companions that were running steadily before a stop.

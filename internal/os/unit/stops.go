@@ -53,17 +53,10 @@ func Stops(ctx context.Context) (map[string]Cause, error) {
 	return all, nil
 }
 
-// hasRun reports whether a unit was active in this boot. Most stopped units were not, and one property costs much less than all.
-func (b *bus) hasRun(ctx context.Context, name string) (ran bool, err error) {
-	err = b.call(ctx, func(c *systemd.Conn) error {
-		since, err := c.GetUnitPropertyContext(ctx, name, "ActiveEnterTimestamp")
-		ran = err == nil && since.Value.Value() != uint64(0)
-		return err
-	})
-	if err != nil {
-		return false, fmt.Errorf("query systemd for %s: %w", name, err)
-	}
-	return ran, nil
+// hasRun reports whether a unit was active in this boot. Most stopped units were not.
+func (b *bus) hasRun(ctx context.Context, name string) (bool, error) {
+	p, err := b.single(ctx, name, ofUnit, "ActiveEnterTimestamp")
+	return get[uint64](p, "ActiveEnterTimestamp") != 0, err
 }
 
 // stopCause needs the journal: a death by SIGHUP or SIGTERM has the result "success", and a requested stop may end as a failure.

@@ -10,6 +10,9 @@ import (
 func (u Unit) Wake(ctx context.Context) error {
 	ctx, b, end := u.session(ctx)
 	defer end()
+	if p, err := b.single(ctx, u.Name, ofUnit, "ActiveState"); err != nil || !p.in("inactive") {
+		return err
+	}
 	g := b.graph(ctx)
 	p := g.unit(u.Name)
 	idle := p.in("inactive") && p.text("LoadState") == "loaded" && g.startedBySocket(u.Name)
