@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/system"
@@ -51,19 +52,31 @@ func (a *Agent) HostFindings(ctx context.Context, up *model.Upgrade, m model.Mem
 		found = []model.Finding{preflight.Hard(pass.FindingHelper, "its host could not be checked: "+ledger.Brief(peer.Silence(err)), "")}
 	}
 	if !slices.ContainsFunc(found, isHard) && rollout.HostObjection(now, model.Options{}, m.ID) == "" {
-		for _, in := range m.Services {
-			answer, err := a.monitor.AskHost(ctx, m.ID, in.Timeout, monitor.Question{Service: in.Service, Spare: true, Within: monitor.CommandLimit})
-			if err == nil && answer.Needed != "" {
-				found = append(found, model.Finding{Name: pass.FindingSafeToStop, Severity: model.Soft,
-					What:   in.Service + " cannot spare this instance now, so a turn that stops it would wait: " + answer.Needed,
-					Remedy: "remove the cause"})
-			}
-		}
+		found = append(found, a.spareFindings(ctx, m)...)
 	}
 	for i := range found {
 		found[i].Member = m.Name
 	}
 	return found
+}
+
+// spareFindings runs safe-to-stop for all instances of a host at once.
+func (a *Agent) spareFindings(ctx context.Context, m model.Member) []model.Finding {
+	each := make([][]model.Finding, len(m.Services))
+	var wg sync.WaitGroup
+	for i, in := range m.Services {
+		wg.Go(func() {
+			q := monitor.Question{Service: in.Service, Spare: true, Within: monitor.CommandLimit}
+			answer, err := a.monitor.AskHost(ctx, m.ID, in.Timeout, q)
+			if err == nil && answer.Needed != "" {
+				each[i] = []model.Finding{{Name: pass.FindingSafeToStop, Severity: model.Soft,
+					What:   in.Service + " cannot spare this instance now, so a turn that stops it would wait: " + answer.Needed,
+					Remedy: "remove the cause"}}
+			}
+		})
+	}
+	wg.Wait()
+	return slices.Concat(each...)
 }
 
 // workFindings returns the obstacles to the work that is planned on this host.
