@@ -42,6 +42,7 @@ func (s *server) prefer(ctx context.Context, g group) (restore func(rewritten bo
 		}
 	}
 	if len(demoted) > 0 {
+		defer g.hurry(ctx)()
 		driver.Await(ctx, listingTime, 100*time.Millisecond, func(ctx context.Context) error {
 			replicas, err := g.replicas(ctx)
 			if slices.ContainsFunc(replicas, func(r fields) bool {
@@ -58,6 +59,16 @@ func (s *server) prefer(ctx context.Context, g group) (restore func(rewritten bo
 		}
 		return err
 	}
+}
+
+// The intervals at which Sentinel reads the state of a replica, in milliseconds. It uses the short one in each failover, so a
+// kill that leaves it set until Sentinel's next start does no harm.
+const usualInfoPeriod, shortInfoPeriod = "10000", "1000"
+
+// hurry makes Sentinel see a new priority within a second, until end is called. One before Redis 7 refuses, and takes up to 10 s.
+func (g group) hurry(ctx context.Context) (end func()) {
+	g.sentinel.do(ctx, "sentinel", "debug", "info-period", shortInfoPeriod)
+	return func() { g.sentinel.do(context.WithoutCancel(ctx), "sentinel", "debug", "info-period", usualInfoPeriod) }
 }
 
 // restorePriority undoes a demotion. With rewrite it also corrects the file, to which Sentinel has the running
