@@ -946,6 +946,7 @@ components:
                   leads: {type: array, items: {type: string}, description: the services among restart whose leader it has}
                   first: {type: boolean}
                   round: {type: integer, description: hosts with the same number are out together if all turns take equally long}
+                  stops-early: {type: object, additionalProperties: {type: string}, description: "by service, why it stops before the installation"}
         groups: {type: array, items: {$ref: "#/components/schemas/Group"}}
     Maintenance:
       type: object

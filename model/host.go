@@ -89,6 +89,8 @@ type PlannedHost struct {
 	// Round numbers the sets of hosts that would be out together if all turns took equally long, from 1. It is set
 	// if Options.Beside is true and the host needs a turn.
 	Round int `json:"round,omitempty"`
+	// StopsEarly says, by service, why it stops before the installation. The others in Restart stop after it.
+	StopsEarly map[string]string `json:"stops-early,omitempty"`
 }
 
 // PackageChange is an update of one of the distribution's packages.

@@ -47,6 +47,11 @@ type System interface {
 	Needs(ctx context.Context, run string) (Needs, error)
 	// Patch installs the frozen updates in the background. Call it repeatedly until the result is Done.
 	Patch(ctx context.Context, run string) (system.Progress, error)
+	// Shield makes the next installation of a run unable to stop or restart some services of Needs.Late, or the units that they need.
+	// The shield ends with that installation, or with a call without services.
+	Shield(ctx context.Context, run string, services []string) error
+	// RestartPostponed restarts the units in Needs.Postponed. Stop the services in Needs.Restart first.
+	RestartPostponed(ctx context.Context, run string) (Result, error)
 	// KeepAs says to which patch a frozen run belongs. Call it before Patch. An older root helper keeps only its last installation.
 	KeepAs(ctx context.Context, run string, l Lineage) error
 	// Links returns the evidence about some packages. run is the ID of their installation, or "".
@@ -100,6 +105,12 @@ type Needs struct {
 	// file which was replaced or which the patch will replace, those that the patch may restart, and their dependents.
 	Services []string `json:"services,omitempty"`
 	Restart  []string `json:"restart,omitempty"`
+	// Late holds the services that may run during the pending installation, behind a shield. Early says for each other one why
+	// it may not. An older root helper sets neither, and nor does an undo.
+	Late  []string          `json:"late,omitempty"`
+	Early map[string]string `json:"early,omitempty"`
+	// Postponed holds the units whose restart a shield has put off. Restart has the services that stop with them.
+	Postponed []string `json:"postponed,omitempty"`
 	// Replaced holds, by service, one replaced file that it runs.
 	Replaced map[string]string `json:"replaced,omitempty"`
 	// OldFiles holds all replaced files of the services. It stays within the root helper.

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -41,12 +42,14 @@ const installScript = `(umask 077; : >>install.log)
 exec >>install.log 2>&1
 export PATH=` + pkgmgr.SearchPath + ` LC_ALL=C LANGUAGE= DEBIAN_FRONTEND=noninteractive UCF_FORCE_CONFFOLD=1
 export APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none NEEDRESTART_SUSPEND=1
-ended() { ` + undo.EndedScript + `; }
+rm -f ` + raisedFile + `
+ended() { ` + liftLine + `; ` + undo.EndedScript + `; }
 finish() { ended; echo "$1" >result.new && sync result.new && mv result.new result && sync .; exit; }
 [ -e before.done ] || (cd / && sh "$OLDPWD/before.sh") || finish "` + beforeStep + `"
 echo '` + logDivider + `'
 touch before.done && sync .
 ` + undo.KeepScript + `
+` + raiseLines + `
 %s
 ended
 : >after.begun
@@ -80,6 +83,9 @@ func unitRuns(ctx context.Context) (bool, error) {
 // wait: call it repeatedly until the result is Done. Calls must not overlap.
 func Advance(ctx context.Context, p pkgmgr.Patch, c system.Config, changes []model.PackageChange) (system.Progress, error) {
 	if running, err := unitRuns(ctx); running || err != nil {
+		return system.Progress{}, err
+	}
+	if err := forgetShieldedFailure(p); err != nil {
 		return system.Progress{}, err
 	}
 	switch step, err := os.ReadFile(p.File("result")); {
@@ -159,6 +165,9 @@ func launch(ctx context.Context, p pkgmgr.Patch) error {
 	// KillMode=process spares a daemon that a maintainer script has started outside systemd.
 	args := []string{"--quiet", "--collect", "--unit=" + installUnit, "--description=Theseus installs updates",
 		"--property=WorkingDirectory=" + p.Dir, "--property=KillMode=process", "/bin/sh", p.File("install.sh")}
+	if disk.Exists(p.File(wantedFile)) { // for a script that is killed
+		args = slices.Insert(args, 0, "--property=ExecStopPost=-/bin/sh shield.sh lift")
+	}
 	_, err := pkgmgr.Run(ctx, "systemd-run", append([]string{"--property=OOMPolicy=continue"}, args...)...)
 	if err != nil && strings.Contains(err.Error(), "OOMPolicy") { // systemd before 243 lacks the setting, and always continues
 		_, err = pkgmgr.Run(ctx, "systemd-run", args...)
@@ -176,7 +185,8 @@ func outcome(ctx context.Context, p pkgmgr.Patch, failedStep string, changes []m
 		log, err := os.ReadFile(p.File("install.log"))
 		parts := strings.Split(string(log), logDivider)
 		why := pkgmgr.QuoteCause(parts[len(parts)-1])
-		return system.Progress{Done: true, Failure: fmt.Sprintf("%s failed: %s (see %s)", failedStep, why, p.File("install.log"))}, err
+		failure := fmt.Sprintf("%s failed: %s (see %s)", failedStep, why, p.File("install.log"))
+		return system.Progress{Done: true, Failure: failure, Shielded: failedUnderShield(p)}, err
 	}
 	if m := failedScriptlet.FindStringSubmatch(disk.ReadText(p.File("install.log"))); m != nil {
 		failure := fmt.Sprintf("%s: remove the cause (see %s), and run `dnf reinstall %s`", m[0], p.File("install.log"), m[1])

@@ -2,12 +2,14 @@ package installer
 
 import (
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/host/undo"
+	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/testrig/fakehost"
 	"github.com/theseusd/theseus/model"
 )
@@ -107,5 +109,33 @@ func TestInstall_Launch(t *testing.T) {
 		h.Check(err)
 		h.Says(got.Failure, c.failure)
 		fakehost.Equal(h, p.Begun(), c.failure == "")
+	})
+}
+
+func TestInstall_RepeatsWithoutShield(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		p := aptPatch(h)
+		h.Check(Shield(h.Context(), p, []string{"app.service"}))
+		const dropIn = "/run/systemd/system/app.service.d/" + unit.ShieldName
+		h.Files("/patch/attempt.1", "/patch/attempt.2", "/patch/install.log", "/patch/result=apt-get", p.File(raisedFile), dropIn)
+		got, err := Advance(h.Context(), p, system.Config{}, libUpdate)
+		h.Check(err)
+		fakehost.Equal(h, got.Shielded, true)
+
+		h.Check(Shield(h.Context(), p, nil))
+		fakehost.Equal(h, disk.Exists(dropIn), false)
+		_, err = Advance(h.Context(), p, system.Config{}, libUpdate)
+		h.Check(err)
+		h.Says(h.Calls(), "systemd-run")
+	})
+}
+
+func TestInstall_FullDiskIsNotRepeated(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		p := aptPatch(h)
+		h.Check(syscall.Mount("tmpfs", p.Dir, "tmpfs", 0, "size=1m"))
+		defer syscall.Unmount(p.Dir, 0)
+		h.Files("/patch/result=apt-get", p.File(raisedFile))
+		fakehost.Equal(h, failedUnderShield(p), false)
 	})
 }

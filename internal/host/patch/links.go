@@ -113,8 +113,8 @@ func (l Local) presentLinks(ctx context.Context, prints map[string]footprint) (m
 	return links, nil
 }
 
-func linkOf(u unit.State, prints map[string]footprint) host.Link {
-	link := host.Link{Runs: u.Active && u.Duty != unit.Job && len(u.Processes) > 0}
+// ownCode returns the unit files, the program and the script of a unit, and the program of its main process.
+func ownCode(u unit.State) (loaded.Code, string) {
 	program := u.Program
 	files := slices.Concat([]string{u.File, u.Program}, u.DropIns, u.Args)
 	if len(u.Processes) > 0 {
@@ -127,6 +127,12 @@ func linkOf(u unit.State, prints map[string]footprint) host.Link {
 			own.Add(file)
 		}
 	}
+	return own, program
+}
+
+func linkOf(u unit.State, prints map[string]footprint) host.Link {
+	link := host.Link{Runs: u.Active && u.Duty != unit.Job && len(u.Processes) > 0}
+	own, program := ownCode(u)
 	code := codeOf(u)
 	for _, name := range slices.Sorted(maps.Keys(prints)) {
 		switch f := prints[name]; {

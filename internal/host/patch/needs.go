@@ -105,6 +105,9 @@ func (l Local) Needs(ctx context.Context, run string) (n host.Needs, err error) 
 	if err := l.addWayBack(&n, p, run); err != nil {
 		return n, err
 	}
+	if err := l.addPostponed(ctx, &n, p); err != nil {
+		return n, err
+	}
 	addLeftOut(&n, p, f)
 	switch installing, err := installer.Running(ctx, l.Root); {
 	case err != nil:
@@ -157,7 +160,8 @@ func (l Local) needs(ctx context.Context, pending []model.PackageChange) (n host
 		return n, err
 	}
 	addServices(&n, all, patch)
-	return n, nil
+	err = l.addStops(ctx, &n, all, pending)
+	return n, err
 }
 
 func addServices(n *host.Needs, all []running, patch footprint) {

@@ -69,6 +69,7 @@ func (l Local) addWayBack(n *host.Needs, p pkgmgr.Patch, run string) (err error)
 	current := true
 	switch {
 	case p.IsUndo():
+		n.Late, n.Early = nil, nil
 		if k, err = undo.ResolvedFrom(p); n.Pending {
 			down := slices.DeleteFunc(slices.Clone(n.Services), func(s string) bool { return n.Invocations[s] != "" })
 			n.Restart = n.WithDependents(append(down, n.Restart...))

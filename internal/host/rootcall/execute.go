@@ -45,6 +45,10 @@ func Execute(ctx context.Context, local records.Local, q Request, open Opener) (
 		a.Needs, err = whole.Needs(ctx, q.Run)
 	case OpPatch:
 		a.Progress, err = whole.Patch(ctx, q.Run)
+	case OpShield:
+		err = whole.Shield(ctx, q.Run, q.Shielded)
+	case OpRestartPostponed:
+		a.Result, err = whole.RestartPostponed(ctx, q.Run)
 	case OpCondition:
 		a.Condition, err = whole.Condition(ctx)
 	case OpRestartOthers:

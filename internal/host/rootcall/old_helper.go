@@ -39,6 +39,8 @@ func (c Client) levelFor(q Request) int {
 	switch {
 	case q.Order.UndoOf != "", len(q.Order.Packages) > 0, q.Operation == OpFreezeRound:
 		return withholdLevel
+	case q.Operation == OpShield, q.Operation == OpRestartPostponed:
+		return withholdLevel
 	case q.Order.Undo, q.Operation == OpRefresh:
 		return runsLevel
 	case slices.Contains([]Operation{OpCondition, OpRestartOthers, OpHold}, q.Operation):

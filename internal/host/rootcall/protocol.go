@@ -27,7 +27,7 @@ const Protocol = 1
 // inspect, log and keys, and queries systemd in a probe and a switch. Level 2 adds registered services,
 // the methods of System, and the commands of manifest.Level8. Level 3 adds condition, restart-others and hold.
 // Level 4 keeps the patches that a freeze names in Keep and their old versions, and adds refresh and the CVE ids.
-// Level 5 adds withhold, keep-as, links and freeze-round, and the fields packages and undo-of of an order.
+// Level 5 adds withhold, keep-as, links, freeze-round, shield and restart-postponed, and the fields packages and undo-of of an order.
 const HelperLevel = withholdLevel
 
 const (
@@ -76,12 +76,15 @@ const (
 	OpKeepAs      Operation = "keep-as"
 	OpLinks       Operation = "links"
 	OpFreezeRound Operation = "freeze-round"
+
+	OpShield           Operation = "shield"
+	OpRestartPostponed Operation = "restart-postponed"
 )
 
 // OfHost reports whether the operation concerns the whole host, and so names no service.
 func (o Operation) OfHost() bool {
 	return slices.Contains([]Operation{OpStatus, OpCheck, OpFreeze, OpNeeds, OpPatch, OpReboot, OpTrial, OpFreezeDebs, OpHostKeys,
-		OpCondition, OpRestartOthers, OpRefresh, OpWithhold, OpKeepAs, OpLinks, OpFreezeRound}, o)
+		OpCondition, OpRestartOthers, OpRefresh, OpWithhold, OpKeepAs, OpLinks, OpFreezeRound, OpShield, OpRestartPostponed}, o)
 }
 
 // Request is a call of the helper. It holds names and digests, but no path, command line or environment.
@@ -111,6 +114,7 @@ type Request struct {
 	Packages []string               `json:"packages,omitempty"`
 	Lineage  host.Lineage           `json:"lineage,omitzero"`
 	Round    host.Round             `json:"round,omitzero"`
+	Shielded []string               `json:"shielded,omitempty"` // services
 }
 
 // Response is the helper's answer.

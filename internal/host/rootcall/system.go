@@ -153,6 +153,16 @@ func (c Client) Patch(ctx context.Context, run string) (system.Progress, error) 
 	return a.Progress, err
 }
 
+func (c Client) Shield(ctx context.Context, run string, services []string) error {
+	_, err := c.onHost(ctx, Request{Operation: OpShield, Run: run, Shielded: services})
+	return err
+}
+
+func (c Client) RestartPostponed(ctx context.Context, run string) (host.Result, error) {
+	a, err := c.onHost(ctx, Request{Operation: OpRestartPostponed, Run: run, Limit: 6 * patch.RestartLimit})
+	return a.Result, err
+}
+
 func (c Client) Reboot(ctx context.Context, boot string) (host.Result, error) {
 	a, err := c.onHost(ctx, Request{Operation: OpReboot, Boot: boot, Limit: 2 * patch.RebootCommandLimit})
 	return a.Result, err

@@ -28,6 +28,8 @@ type Progress struct {
 	Done    bool   `json:"done,omitempty"`
 	Failure string `json:"failure,omitempty"` // only if Done
 	Waits   string `json:"waits,omitempty"`   // why the installation has not begun
+	// Shielded is set if a shield may have caused the failure. Once that is lifted, the installation has one more attempt.
+	Shielded bool `json:"shielded,omitempty"`
 }
 
 // Mention says whether the changelog of an installed package names a CVE id.

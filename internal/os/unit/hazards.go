@@ -42,7 +42,7 @@ func (g group) hazards(p, own properties) (found []Hazard) {
 	add(p.name() == "theseusd.service" || p.name() == "theseus-service-helper.service", "performs the upgrade", "make it depend on the service with Wants= only")
 	add(p.text("LoadState") != "loaded", "is "+p.text("LoadState")+", and could not be started again", "repair or unmask it, and run `systemctl daemon-reload`")
 	add(p.flag("Transient"), "is transient, and would no longer exist once stopped", "wait until it exits, or give it a unit file")
-	add(p.flag("RefuseManualStop") && (isOwn || trigger), "has RefuseManualStop=yes", edit)
+	add(p.refusesStop() && (isOwn || trigger), "has RefuseManualStop=yes", edit)
 	add(p.flag("RefuseManualStart") && (isOwn || !pulledIn), "has RefuseManualStart=yes, and could not be started again", edit)
 	add(acts("SuccessAction"), "has SuccessAction="+p.text("SuccessAction")+", which stopping it would trigger", edit)
 	add(isOwn && p.text("KillMode") == "none" && len(p.rows("ExecStop")) == 0, "has KillMode=none and no ExecStop=, so stopping it leaves its processes running", edit)

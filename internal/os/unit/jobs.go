@@ -74,6 +74,11 @@ func (b *bus) stop(ctx context.Context, name string) error {
 	if err != nil || before.stopped() && !before.hasJob() && !before.restarting() {
 		return err
 	}
+	if before.shielded() { // the reload at the end of the installation may have failed
+		if err := Reload(ctx); err != nil {
+			return err
+		}
+	}
 	err = b.call(ctx, func(c *systemd.Conn) error {
 		_, err := c.StopUnitContext(ctx, name, "replace", nil)
 		return err

@@ -56,6 +56,8 @@ type State struct {
 	HasStarter     bool     // another unit pulls it in or triggers it
 	After          []string // the units that start before it
 	StopsWith      []string // the units that systemd stops as a direct result of stopping this one
+	StoppedBy      []string // the inverse, without slices and devices
+	IndirectStop   string   // a setting by which the start of another unit stops it
 	Names          []string // with its aliases
 	DropIns        []string
 	Outdated       bool // systemd has noticed that its files have changed since it read them
@@ -106,7 +108,9 @@ func (g *graph) state(p properties, system string) State {
 	s.Outdated = p.flag("NeedDaemonReload")
 	s.ActiveSince = p.activeSince()
 	s.Duty = g.duty(p)
-	s.RefusesRestart = p.flag("RefuseManualStop") || p.flag("RefuseManualStart")
+	s.StoppedBy = slices.DeleteFunc(p.units(stoppedBy...), neverStops)
+	s.IndirectStop = p.indirectStop()
+	s.RefusesRestart = p.refusesStop() || p.flag("RefuseManualStart")
 	s.Changing = p.hasJob() && !p.restarting() || system == "stopping" || !s.Active && (system == "initializing" || system == "starting")
 	s.Killed = map[string]string{"timeout": "systemd killed it at its TimeoutStopSec=", "core-dump": "it dumped core", "oom-kill": "it ran out of memory"}[p.text("Result")]
 	s.Down = p.stopped() && !s.Changing && !p.restarting()

@@ -75,6 +75,9 @@ func (s *Service) setText(name, text string) error {
 			return errors.New(why)
 		}
 		return nil
+	case "stop-early":
+		s.StopEarly = text == "true"
+		return unless(s.StopEarly || text == "false", "is neither true nor false")
 	case "unit":
 		if s.Unit = strings.TrimSuffix(text, ".service") + ".service"; s.Unit == "theseusd.service" {
 			return errors.New("theseusd is upgraded from a package of its own: name the unit of the service")

@@ -33,6 +33,9 @@ func (m Manifest) Format() []byte {
 		optional("max-unavailable", s.MaxUnavailable)
 		optional("unit", s.Unit)
 		optional("user", s.User)
+		if s.StopEarly {
+			optional("stop-early", "true")
+		}
 		if len(s.Fronts) > 0 {
 			fmt.Fprintf(&text, "    fronts: [%s]\n", strings.Join(s.Fronts, ", "))
 		}

@@ -56,6 +56,8 @@ type Service struct {
 	Needs []string `json:"needs,omitempty"`
 	// Fronts names the services on the same host whose clients come through this one. A host need not have them.
 	Fronts []string `json:"fronts,omitempty"`
+	// StopEarly makes a patch that affects the service stop it before the installation.
+	StopEarly bool `json:"stop-early,omitempty"`
 
 	Commands map[Command]string `json:"commands"` // lines for sh -c
 

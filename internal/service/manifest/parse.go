@@ -107,7 +107,7 @@ func (p *parser) known() []string {
 	for _, c := range allCommands {
 		names = append(names, string(c))
 	}
-	names = append(names, "fronts")
+	names = append(names, "fronts", "stop-early")
 	if p.packed {
 		return append(names, "platform", "paths")
 	}

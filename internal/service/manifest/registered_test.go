@@ -22,7 +22,7 @@ func TestParseRegistered_ExampleInDocs(t *testing.T) {
 
 func TestFormatRegistered_RoundTrip(t *testing.T) {
 	for _, command := range []string{"true", "a\n  b\n", "  indented", "tab\tand: #hash", "é\r\n", "two\n\n"} {
-		text := fmt.Sprintf("unit: app.service\nneeds: [etcd]\nfronts: [db]\ntimeout: 90s\nhealthy: %q\n", command)
+		text := fmt.Sprintf("unit: app.service\nneeds: [etcd]\nfronts: [db]\nstop-early: true\ntimeout: 90s\nhealthy: %q\n", command)
 		want, err := ParseRegistered([]byte(text), "app", nil)
 		if err != nil {
 			t.Fatal(err)
@@ -41,6 +41,7 @@ func TestParseRegistered_Mistakes(t *testing.T) {
 		"name: other":    "this name differs from the file's name, app",
 		"needs: [app]":   "is not the name of another service",
 		"fronts: [app]":  "is not the name of another service",
+		"stop-early: 1":  "neither true nor false",
 		"helthy: x":      "helthy",
 	} {
 		_, err := ParseRegistered([]byte("unit: app.service\nhealthy: x\n"+line+"\n"), "app", nil)

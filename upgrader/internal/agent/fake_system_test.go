@@ -42,6 +42,10 @@ type operatingSystem struct {
 	installEnds   time.Time
 	installFails  string
 
+	late, shielded bool // db may run during the installation; it has a shield
+	needsStop      bool // a script fails under a shield
+	postponed      []string
+
 	keeps, outdated        bool // it has a way back; that must be renewed
 	stays                  []model.Staying
 	undone                 bool
@@ -163,7 +167,11 @@ func (s fakeSystem) Needs(_ context.Context, run string) (n host.Needs, err erro
 	if n.Pending && !os.harmless {
 		n.Restart = n.Services
 	}
+	if n.Pending && os.late {
+		n.Late = n.Services
+	}
 	if run != "" && !n.Pending {
+		n.Postponed = os.postponed
 		n.Changed = os.changes()
 		if strings.HasSuffix(run, host.UndoSuffix) {
 			n.Changed = os.round
@@ -202,6 +210,9 @@ func (s fakeSystem) Patch(_ context.Context, run string) (system.Progress, error
 	}
 	if time.Now().Before(os.installEnds) {
 		return system.Progress{}, nil
+	}
+	if os.shielded && (os.needsStop || os.installFails != "") {
+		return system.Progress{Done: true, Failure: "refused", Shielded: true}, nil
 	}
 	os.installed, os.needsReboot = os.installFails == "", os.needsReboot || os.asksForReboot
 	return system.Progress{Done: true, Failure: os.installFails}, nil

@@ -116,3 +116,9 @@ func (fakeSystem) Links(context.Context, string, []string) (host.Links, error) {
 func (s fakeSystem) FreezeRound(ctx context.Context, run string, keep []string, _ host.Round) (host.Frozen, error) {
 	return s.Freeze(ctx, run+host.UndoSuffix, keep, model.HostRun{Patch: true, Undo: true})
 }
+
+func (fakeSystem) Shield(context.Context, string, []string) error { return nil }
+
+func (fakeSystem) RestartPostponed(context.Context, string) (host.Result, error) {
+	return host.Result{}, nil
+}

@@ -77,6 +77,7 @@ func (r hostRun) writePlan(w io.Writer, plan model.HostPlan) {
 func (r hostRun) planHosts(w io.Writer, plan model.HostPlan) {
 	var hosts []hostRow
 	var cells [][]string
+	early := map[string][]string{} // by host
 	for _, h := range plan.Hosts {
 		undo := "-"
 		if !r.order.Undo {
@@ -84,12 +85,16 @@ func (r hostRun) planHosts(w io.Writer, plan model.HostPlan) {
 		}
 		cells = append(cells, []string{markFirst(h.Name, h.First), hostrun.Describe(h.HostWork), undo, cmp.Or(strings.Join(h.Leads, ", "), "-")})
 		hosts = append(hosts, hostRow{name: h.Name, work: &h.HostWork})
+		for _, service := range slices.Sorted(maps.Keys(h.StopsEarly)) {
+			early[h.Name] = append(early[h.Name], service+" stops early, because "+h.StopsEarly[service])
+		}
 	}
 	undoes := !r.order.Undo && slices.ContainsFunc(plan.Hosts, hasUndo)
 	table.Grid(w, []string{"HOST", "PLAN", table.WideUnless(undoes, "CAN UNDO"), "AFFECTED LEADERS"}, cells)
 	planGroups(w, plan, r.options.Bake)
 	table.Row(w, "")
 	packageChanges(w, r.order, hosts)
+	hostNotes(w, "stop", hosts, func(h hostRow) []string { return early[h.name] })
 	hostNotes(w, "reboot", hosts, func(h hostRow) (notes []string) {
 		if h.work.Reboot && len(h.work.Restart) > 0 {
 			notes = append(notes, "stops "+strings.Join(h.work.Restart, ", "))

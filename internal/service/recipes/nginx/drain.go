@@ -25,12 +25,13 @@ func (s server) drainFile() string {
 	return s.Setting("DRAIN_FILE", found...)
 }
 
-func (s server) awaitBalancer(ctx context.Context) error {
+// awaitBalancer waits until the balancer has seen a change that was made at a time.
+func (s server) awaitBalancer(ctx context.Context, changed time.Time) error {
 	wait, err := s.Seconds("BALANCER_SECONDS", 5*time.Second)
 	if err != nil {
 		return err
 	}
-	return sleep.OrErr(ctx, wait)
+	return sleep.OrErr(ctx, min(wait, wait-time.Since(changed)))
 }
 
 func drain(ctx context.Context, in *driver.Instance) error {
@@ -47,7 +48,11 @@ func drain(ctx context.Context, in *driver.Instance) error {
 		if err != nil && !errors.Is(err, fs.ErrExist) {
 			return in.Using(err, "DRAIN_FILE")
 		}
-		if err := s.awaitBalancer(ctx); err != nil {
+		info, err := os.Lstat(file)
+		if err != nil {
+			return in.Using(err, "DRAIN_FILE")
+		}
+		if err := s.awaitBalancer(ctx, info.ModTime()); err != nil {
 			return err
 		}
 	}
@@ -65,7 +70,7 @@ func undrain(ctx context.Context, in *driver.Instance) error {
 	if err := os.Remove(s.drainFile()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return in.Using(err, "DRAIN_FILE")
 	}
-	return s.awaitBalancer(ctx)
+	return s.awaitBalancer(ctx, time.Now())
 }
 
 // finishRequests waits for the open requests, which a unit's stop would cut after some seconds. Only the workers

@@ -110,11 +110,11 @@ func (o *Outage) CheckSafeToStop(ctx context.Context, service, who string) error
 
 // withStoppedServing returns a copy of a survey in which the healthy instances that this outage has stopped
 // still count as healthy. Otherwise the gate would pass, because it treats stopping an unhealthy instance as
-// harmless.
+// harmless. So do those that stop late, since an update may have broken only their probes.
 func (o *Outage) withStoppedServing(now rollout.Observed) rollout.Observed {
 	own := slices.Clone(now.Instances[o.Self.ID])
 	for i, in := range own {
-		own[i].Healthy = in.Healthy || slices.Contains(o.Journal.Served, in.Service)
+		own[i].Healthy = in.Healthy || slices.Contains(o.Journal.Served, in.Service) || o.stopsLate(in.Service)
 	}
 	now.Instances = maps.Clone(now.Instances)
 	now.Instances[o.Self.ID] = own

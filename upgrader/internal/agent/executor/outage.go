@@ -99,7 +99,8 @@ type Scope struct {
 func (o *Outage) Stop(ctx context.Context, services []string) error {
 	instances, _ := o.Monitor.Instances()
 	for _, service := range services {
-		if in := (model.Member{Services: instances}).Instance(service); in != nil && in.Healthy {
+		in := model.Member{Services: instances}.Instance(service)
+		if in != nil && in.Healthy || o.stopsLate(service) {
 			o.Journal.Served = local.AppendMissing(o.Journal.Served, service)
 		}
 		o.Journal.Stopped = append(slices.DeleteFunc(o.Journal.Stopped, func(s string) bool { return s == service }), service)
@@ -120,6 +121,11 @@ func (o *Outage) Stop(ctx context.Context, services []string) error {
 		}
 	}
 	return nil
+}
+
+// stopsLate reports whether a service was healthy before the installation, and was left running.
+func (o *Outage) stopsLate(service string) bool {
+	return o.Journal.Failure == "" && slices.Contains(o.Journal.Shield.Services, service)
 }
 
 // CheckKilled returns a failure if a service was killed during its stop. That ends the run, because the same kill
@@ -218,6 +224,11 @@ func (e *Executor) TidyHost(ctx context.Context, settle func(context.Context, jo
 	}
 	if over, err := e.Confirm(ctx, func(p ledger.Picture) bool { return !e.HoldsHost(p) }); !over {
 		return err
+	}
+	if j.Shield.Run != "" { // the package manager may still run
+		if err := step.FinalIfRefused(e.System.Shield(ctx, j.Shield.Run, nil)); step.Retryable(err) {
+			return err
+		}
 	}
 	j.Deferred = nil
 	o := &Outage{Task: e.NewTask(ledger.Picture{}), Journal: j}

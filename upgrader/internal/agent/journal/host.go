@@ -24,6 +24,7 @@ type Host struct {
 	MissedKernel string  `json:"missed-kernel,omitempty"`
 	Trial        *Trial  `json:"trial,omitempty"`
 	Network      Network `json:"network,omitzero"`
+	Shield       Shield  `json:"shield,omitzero"`
 	// Others holds the other units that the turn has restarted.
 	Others []string `json:"others,omitempty"`
 	// OldFiles holds the replaced files that those units ran. An earlier patch may have installed their successors.
@@ -66,6 +67,13 @@ func (d Dir) ReadHost() (j Host, err error) {
 	return Read[Host](d.HostPath(), "start the host's services by hand")
 }
 
+// Shield is the part of a Host about the services that run during the installation.
+type Shield struct {
+	Run      string   `json:"run,omitempty"`      // the ID of the last installation that was given a shield
+	Services []string `json:"services,omitempty"` // each of them owes a restart
+	Failed   bool     `json:"failed,omitempty"`   // the installation is repeated without it
+}
+
 // Network is the part of a Host about the harm that a turn may do to the network.
 type Network struct {
 	Stage   NetworkStage `json:"stage,omitempty"`   // "" until the turn changes the host
@@ -93,7 +101,7 @@ type Verdict struct {
 	Blame model.Blame `json:"blame"` // unless an undo shows more
 	// Suspects go back first. They are fewer than those of Blame if one of several faults has no link to an update.
 	Suspects model.Blame `json:"suspects"`
-	ByHand   bool        `json:"by-hand,omitempty"` // a person has caused the failure
+	ByHand   bool        `json:"by-hand,omitempty"` // a person or another host has caused the failure
 }
 
 // Undo is the state of the undo of a failed patch. Each round passes through the stages. The scope only widens, and

@@ -80,6 +80,14 @@ func (stubSystem) Withhold(context.Context, string, []model.PackageVersion, []mo
 
 func (stubSystem) KeepAs(context.Context, string, host.Lineage) error { return nil }
 
+func (s stubSystem) Shield(_ context.Context, _ string, services []string) error {
+	return step.ResultError(s.r.Call(fmt.Sprint("shield ", services)))
+}
+
+func (s stubSystem) RestartPostponed(context.Context, string) (host.Result, error) {
+	return s.r.Call("restart postponed")
+}
+
 func (stubSystem) Links(context.Context, string, []string) (host.Links, error) {
 	return host.Links{}, nil
 }

@@ -59,7 +59,7 @@ func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.Hos
 		leads, found := affectedLeaders(name, plans[row.ID], now.Instances[row.ID])
 		plan.Findings = append(plan.Findings, found...)
 		plan.Hosts = append(plan.Hosts, model.PlannedHost{Name: name, HostWork: *row.Host, Leads: leads,
-			First: slices.Contains(up.Options.First, row.ID), Round: rounds[row.ID]})
+			First: slices.Contains(up.Options.First, row.ID), Round: rounds[row.ID], StopsEarly: plans[row.ID].StopsEarly})
 	}
 	return plan
 }

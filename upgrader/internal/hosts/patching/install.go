@@ -3,6 +3,7 @@ package patching
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,14 +19,18 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// install stops the services that the patch affects, and waits for the package manager without a time limit.
+// install stops or shields the services that the patch affects, and waits for the package manager without a time limit.
 func (t *turn) install(ctx context.Context) error {
 	out := executor.Scope{Services: t.affected()}
+	t.late = t.lateServices()
 	if !t.needs.Installing {
 		if err := t.declareLineage(ctx); err != nil {
 			return err
 		}
-		if err := t.shutDown(ctx, out, model.HostInstalling, "installs "+model.Counted(len(t.work.Packages), "package")); err != nil {
+		if err := t.shutDown(ctx, out, model.HostInstalling, t.installNote()); err != nil {
+			return err
+		}
+		if err := t.shield(ctx, t.late); err != nil {
 			return err
 		}
 		if err := t.holdDeferred(ctx); err != nil {
@@ -41,12 +46,27 @@ func (t *turn) install(ctx context.Context) error {
 	if err := t.leaveOutWithheld(ctx); err != nil {
 		return err
 	}
-	return t.awaitInstallation(ctx, func() error {
+	err := t.awaitInstallation(ctx, func() error {
 		if err := t.stayDown(ctx, out, model.HostInstalling); err != nil {
 			return err
 		}
 		return t.leaveOutWithheld(ctx)
 	})
+	if errors.As(err, new(shieldedFailure)) && !t.Journal.Shield.Failed {
+		return t.installUnshielded(ctx)
+	}
+	return err
+}
+
+func (t *turn) installNote() string {
+	note := "installs " + model.Counted(len(t.work.Packages), "package")
+	switch {
+	case t.Journal.Shield.Failed:
+		return note + " again with its services stopped, because the first attempt has failed"
+	case len(t.late) > 0:
+		return note + ", and keeps " + strings.Join(t.late, ", ") + " running"
+	}
+	return note
 }
 
 // awaitInstallation starts the package manager, and waits for its end. It calls delayed while a lock keeps it from starting.
@@ -59,6 +79,8 @@ func (t *turn) awaitInstallation(ctx context.Context, delayed func() error) erro
 			return step.FinalIfRefused(err)
 		})
 		switch done = progress.Done; {
+		case err == nil && progress.Shielded:
+			return shieldedFailure{step.Failure(progress.Failure)}
 		case err != nil || done:
 			if err = cmp.Or(err, step.FailureOf(progress.Failure)); err != nil {
 				return err
@@ -99,6 +121,9 @@ func (t *turn) noteUnplanned(ctx context.Context) error {
 		return nil
 	}
 	warning := "the installation restarted " + strings.Join(found, ", ") + " unasked"
+	if len(without(found, t.Journal.Shield.Services)) == 0 {
+		warning = strings.Join(found, ", ") + " died during the installation: if that recurs, set stop-early in the manifest"
+	}
 	t.work.Unplanned = local.AppendMissing(t.work.Unplanned, found...)
 	t.work.Warnings = local.AppendMissing(t.work.Warnings, warning)
 	if err := t.record(ctx, model.HostInstalling, warning); err != nil {

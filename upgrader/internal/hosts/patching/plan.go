@@ -49,22 +49,31 @@ func (t *turn) scope() executor.Scope {
 
 // affected returns the services that the patch affects, including those that it has restarted on another host.
 func (t *turn) affected() []string {
-	services := slices.Clone(t.needs.Restart)
+	services := slices.Concat(t.needs.Restart, t.unplanned())
+	if t.Journal.Failure == "" { // once the files are replaced, not every use of an old one shows
+		services = append(services, t.Journal.Shield.Services...)
+	}
+	return t.needs.WithDependents(services)
+}
+
+// unplanned returns the services that the pending installation has restarted or ended on another host.
+func (t *turn) unplanned() (services []string) {
 	for _, row := range t.Upgrade.Members {
 		if row.Host != nil && t.needs.Pending {
 			services = append(services, row.Host.Unplanned...)
 		}
 	}
-	return t.needs.WithDependents(services)
+	return services
 }
 
 // hostPlan is the work of one host, and the obstacles to it.
 type hostPlan struct {
 	model.HostWork
-	Findings []model.Finding `json:"findings,omitempty"`
-	Fronted  []string        `json:"fronted,omitempty"` // the services that hand over, even if they do not stop
-	Undoes   string          `json:"undoes,omitempty"`  // in an undo, the ID of the patch that goes back
-	Undone   string          `json:"undone,omitempty"`  // or of the host's last patch, if nothing of it is left
+	Findings   []model.Finding   `json:"findings,omitempty"`
+	Fronted    []string          `json:"fronted,omitempty"`     // the services that hand over, even if they do not stop
+	StopsEarly map[string]string `json:"stops-early,omitempty"` // see model.PlannedHost
+	Undoes     string            `json:"undoes,omitempty"`      // in an undo, the ID of the patch that goes back
+	Undone     string            `json:"undone,omitempty"`      // or of the host's last patch, if nothing of it is left
 }
 
 // plan returns the updates, restarts and reboot that order requires on this host. id is the patch's ID; if it
@@ -93,6 +102,9 @@ func (a *Agent) plan(ctx context.Context, id string, q planRequest) (p hostPlan,
 	p.Withheld = f.Needs.Withheld
 	p.Sources = f.Sources
 	p.Undo = withWayBack(p.Undo, order, f.Needs)
+	if f.Needs.Pending && !order.Undo {
+		p.StopsEarly = earlyStops(f.Needs)
+	}
 	if order.Undo && f.Needs.WayBack != nil {
 		p.addUndo(*f.Needs.WayBack)
 	}

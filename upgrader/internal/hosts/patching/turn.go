@@ -25,10 +25,12 @@ import (
 // after a power cut.
 type turn struct {
 	executor.BaseJob
-	agent *Agent
-	order model.HostRun
-	work  model.HostWork
-	needs host.Needs
+	agent  *Agent
+	order  model.HostRun
+	work   model.HostWork
+	needs  host.Needs
+	late   []string // the services that run during the installation
+	heldUp bool     // their gate has stayed closed after it
 }
 
 func (a *Agent) newTurn(o *executor.Outage, order model.HostRun) *turn {
@@ -174,6 +176,9 @@ func (t *turn) Perform(ctx context.Context) error {
 	if err := t.noteUnplanned(ctx); err != nil {
 		return err
 	}
+	if err := t.prepareLateStop(ctx); err != nil {
+		return err
+	}
 	// Only now is it known whether the host needs a reboot or restarts: a maintainer script may have asked
 	// for a reboot, or started a service.
 	var err error
@@ -190,6 +195,7 @@ func (t *turn) Perform(ctx context.Context) error {
 	if err := t.checkNetwork(ctx); err != nil {
 		return err
 	}
+	t.Journal.Shield.Services = nil
 	return t.Start(ctx)
 }
 
@@ -200,7 +206,10 @@ func (t *turn) restart(ctx context.Context, out executor.Scope) error {
 	if len(names) == 0 {
 		return nil
 	}
-	if err := t.shutDown(ctx, out, model.HostRestarting, "restarts "+strings.Join(names, ", ")); err != nil || len(t.work.Others) == 0 {
+	if err := t.shutDown(ctx, out, model.HostRestarting, "restarts "+strings.Join(names, ", ")); err != nil {
+		return err
+	}
+	if err := t.restartPostponed(ctx); err != nil || len(t.work.Others) == 0 {
 		return err
 	}
 	t.Journal.Others = local.AppendMissing(t.Journal.Others, t.work.Others...)
@@ -214,18 +223,24 @@ func (t *turn) restart(ctx context.Context, out executor.Scope) error {
 	return step.ResultError(r, step.FinalIfRefused(err))
 }
 
-// shutDown waits for the gate, records the stage, and drains and stops the services in out.
+// shutDown waits for the gate, records the stage, and drains and stops the services in out. For the installation it
+// leaves the late ones running.
 func (t *turn) shutDown(ctx context.Context, out executor.Scope, stage model.HostStage, note string) error {
 	began := time.Now()
-	err := t.AwaitGate(ctx, out)
+	stopping := out.Services
+	if stage == model.HostInstalling {
+		stopping = without(stopping, t.late)
+	}
+	allLate := len(stopping) == 0 && len(out.Services) > 0
+	err := t.awaitStopGate(ctx, out)
 	if err == nil && !t.Alone(ctx) {
 		err = t.record(ctx, stage, note)
 	}
 	if err == nil {
 		err = t.CheckAndTakeOut(ctx, out)
 	}
-	if err == nil && !t.RecentlyCleared(out) { // a drain may take minutes
-		if err = t.AwaitGate(ctx, out); err == nil {
+	if err == nil && !allLate && !t.RecentlyCleared(out) { // a drain may take minutes
+		if err = t.awaitStopGate(ctx, out); err == nil {
 			err = t.CheckAndTakeOut(ctx, out)
 		}
 	}
@@ -238,7 +253,7 @@ func (t *turn) shutDown(ctx context.Context, out executor.Scope, stage model.Hos
 		}
 	}
 	stoppedBefore := len(t.Journal.Restarted)
-	if err := t.Stop(ctx, out.Services); err != nil || stage == model.HostUndoing {
+	if err := t.Stop(ctx, stopping); err != nil || stage == model.HostUndoing {
 		return err
 	}
 	if len(t.Journal.Restarted) > stoppedBefore {

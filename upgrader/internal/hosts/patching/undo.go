@@ -232,7 +232,11 @@ func (t *turn) stopForUndo(ctx context.Context) error {
 	if t.needs.Pending {
 		names = slices.Concat(names, t.Journal.Restarted, slices.DeleteFunc(slices.Clone(t.needs.Services), healthy))
 	}
-	out := executor.Scope{Services: t.needs.WithDependents(names)}
+	names, err = t.shieldUndo(ctx, t.needs.WithDependents(names), healthy)
+	if err != nil {
+		return err
+	}
+	out := executor.Scope{Services: names}
 	for range 2 { // a drain may take minutes
 		if slices.ContainsFunc(out.Services, healthy) {
 			if err := t.AwaitGate(ctx, out); err != nil {

@@ -1,0 +1,44 @@
+#!/bin/sh
+# Stands in for systemctl during a shielded installation, and so also serves deb-systemd-invoke, invoke-rc.d, service and
+# needrestart. It puts off the restart of a shielded unit, whose refusal would fail the caller. A stop still meets that refusal,
+# since its caller may go on to change the service's data.
+set -f
+PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+
+verb=
+for word; do
+	case $word in
+	--user | --global | --root* | --machine* | --host* | -M* | -H*) exec systemctl "$@" ;;
+	stop | restart | try-restart | condrestart | force-reload | *reload-or-*restart) verb=${verb:-$word} ;;
+	esac
+done
+[ -n "$verb" ] || exec systemctl "$@"
+
+after_verb= postponed= others=
+for word; do
+	shift
+	if [ -z "$after_verb" ] || [ "$word" != "${word#-}" ]; then
+		[ "$word" != "$verb" ] || after_verb=1
+		set -- "$@" "$word"
+		continue
+	fi
+	shielded= rest=
+	for unit in $(systemctl show --property Id --value -- "$word"); do # the word may be an alias or a pattern
+		if [ -e "/run/systemd/system/$unit.d/zz-theseus-shield.conf" ] && touch "${0%/*}/../postponed/$unit"; then
+			shielded="$shielded $unit"
+		else
+			rest="$rest $unit"
+		fi
+	done
+	if [ -z "$shielded" ] || [ "$verb" = stop ]; then
+		set -- "$@" "$word"
+		others=1
+	else
+		set -- "$@" $rest
+		postponed=$postponed$shielded
+		others=$others$rest
+	fi
+done
+[ -z "$postponed" ] || echo "Theseus restarts$postponed after the installation." >&2
+[ -z "$postponed" ] || [ -n "$others" ] || exit 0
+exec systemctl "$@"

@@ -1,0 +1,65 @@
+package patch
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/internal/service/records"
+	"github.com/theseusd/theseus/internal/testrig/fakehost"
+	. "github.com/theseusd/theseus/internal/testrig/hosttest"
+	"github.com/theseusd/theseus/model"
+)
+
+func TestNeeds_EarlyStops(t *testing.T) {
+	type testCase struct {
+		ships, manifest string
+		props           fakehost.Props
+		why             string
+	}
+	const unit, own = "unit: app.service\nhealthy: exit\n", "its own lib"
+	fakehost.Each(t, map[string]testCase{
+		"library":        {ships: "/usr/lib/lib.so"},
+		"interpreter":    {ships: "/usr/bin/python3"},
+		"child":          {ships: "/usr/bin/postgres", why: own},
+		"extension":      {ships: "/usr/share/postgresql/15/extension/a.control", why: own},
+		"plug-in":        {ships: "/usr/lib/app", why: own},
+		"needed unit":    {ships: "/usr/bin/tunnel", props: fakehost.Props{"Requires": []string{"tunnel.service"}}, why: "tunnel.service"},
+		"conflict":       {props: fakehost.Props{"ConflictedBy": []string{"backup.service"}}, why: "Conflicts=backup.service"},
+		"usual conflict": {props: fakehost.Props{"Conflicts": []string{"shutdown.target"}}},
+		"down":           {props: fakehost.Failed, why: "does not run"},
+		"asks for it":    {manifest: unit + "stop-early: true", why: "stop-early"},
+		"without a unit": {manifest: "start: exit\nstop: exit\nhealthy: exit", why: "no unit"},
+	}, func(h *fakehost.Host, c testCase) {
+		EnabledDebian(h)
+		FakeRegistration(h, "app")
+		FakeRegistration(h, "web")
+		h.Files("/usr/lib/lib.so", "/usr/bin/python3", "/usr/bin/postgres", "/usr/bin/tunnel", "/var/lib/dpkg/info/lib.list="+c.ships,
+			records.EnvDir+"/app.yaml="+cmp.Or(c.manifest, unit), records.EnvDir+"/web.yaml=unit: web.service\nhealthy: exit\nneeds: [app]")
+		h.Process(fakehost.Process{Unit: AppUnit, Exe: "/usr/bin/python3", Maps: "/usr/lib/lib.so"})
+		h.Process(fakehost.Process{Unit: AppUnit, Exe: "/usr/bin/postgres"})
+		h.Process(fakehost.Process{Unit: "tunnel.service", Exe: "/usr/bin/tunnel"})
+		h.Unit("tunnel.service")
+		h.Unit(AppUnit, c.props)
+		n := Must(wholeHost.needs(h.Context(), libUpdate))
+		h.Says(n.Early["app"], c.why)
+		fakehost.Equal(h, slices.Contains(n.Late, "web"), c.why == "")
+	})
+}
+
+func TestShield_CoversNeededUnits(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		EnabledDebian(h)
+		FakeRegistration(h, "app")
+		FakeRegistration(h, "web")
+		h.Files(records.EnvDir + "/web.yaml=unit: web.service\nhealthy: exit\nneeds: [app]")
+		h.Unit(AppUnit, fakehost.Props{"Requires": []string{"tunnel.service", "system.slice"}})
+		h.Unit("tunnel.service", fakehost.Props{"PartOf": []string{"vpn.target"}})
+		Must(wholeHost.Freeze(h.Context(), "run", nil, model.HostRun{}))
+		h.Fails(wholeHost.Shield(h.Context(), "run", []string{"ssh"}), "no service")
+		h.Check(wholeHost.Shield(h.Context(), "run", []string{"web"}))
+		got := strings.Fields(h.Read(wholeHost.patch("run").File("shield/wanted")))
+		fakehost.Equal(h, got, []string{AppUnit, "tunnel.service", "vpn.target", WebUnit})
+	})
+}
