@@ -1,8 +1,11 @@
 package main
 
 import (
+	"context"
+	"net"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -59,4 +62,21 @@ func TestTable_MarksMissedTarget(t *testing.T) {
 			t.Errorf("marked %v, want %v: %s", marked, wanted, line)
 		}
 	}
+}
+
+func TestWatchPorts_MeanOfClosedTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		back := time.Now().Add(4 * time.Second)
+		end := watchPorts(t.Context(), func(_ context.Context, _, address string) (net.Conn, error) {
+			if address == "rebooting" && !time.Now().After(back) {
+				return nil, net.ErrClosed
+			}
+			conn, _ := net.Pipe()
+			return conn, nil
+		}, []string{"rebooting", "running"})
+		time.Sleep(time.Minute)
+		if got := end(); got != 2*time.Second {
+			t.Errorf("got %s, want 2s", got)
+		}
+	})
 }

@@ -2,12 +2,13 @@
 // the same machine and run. Results depend on the machine, so a missed target is marked but is not
 // an error. A failed measurement is.
 //
-//	bench          everything except scale, fleet and estate
+//	bench          everything except scale, fleet, estate and stock
 //	bench NAME     one of: service, patch, undo, turn, waves, tree, stage, memory, changes, rollout, handover,
 //	               busy, hostile, reads, traffic, idle, loss, etcd, drain, trial
 //	bench scale    how costs grow with the number of voters
 //	bench fleet    a hundred members: staging, a rollout, and the loss of the voters
 //	bench estate   a patch of 24 booted hosts in 8 clusters, beside two playbooks
+//	bench stock    the measure patch on stock servers, with Debian's real updates
 //
 // The flag -handovers N, before the names, sets the number of hand-overs in the measure handover, and -members N
 // the size of the fleet. -clusters N and -reboot TIME size the estate, and -transcripts shows where a patch spends its time.
@@ -37,7 +38,7 @@ import (
 const limit = 2 * time.Hour
 
 // onRequest names the measures that run only on request, because they are slow.
-var onRequest = []string{"scale", "fleet", "estate"}
+var onRequest = []string{"scale", "fleet", "estate", "stock"}
 
 type measure struct {
 	name string
@@ -69,6 +70,7 @@ var measures = []measure{
 	{"scale", scale},
 	{"fleet", fleet},
 	{"estate", estate},
+	{"stock", patchStock},
 }
 
 func main() {

@@ -23,22 +23,73 @@ const firmware = 10 * time.Second
 // patching is one set of hosts that Theseus and a playbook patch in turn.
 type patching struct {
 	*lab.Stack
+	bench         *bench
 	dir, password string
 }
 
 // patchCost holds a patch's duration and its effect on one client each of etcd and Redis.
 type patchCost struct {
 	took, etcdPause, redisPause time.Duration
+	etcdStopped                 time.Duration // the mean of the hosts
 	lost                        int
 }
 
 // patch updates and reboots three hosts with etcd, Redis and nginx, alternately with Theseus and with Ansible.
-func patch(ctx context.Context, b *bench) (err error) {
+func patch(ctx context.Context, b *bench) error {
 	root, err := b.playbookRoot(ctx)
 	if err != nil {
 		return err
 	}
-	p := patching{dir: filepath.Join(b.dir, filepath.Base(b.dir)+"-patch")}
+	return b.withStack(ctx, "patch", root, func(p *patching) error {
+		var theseus, ansible []patchCost
+		for range patchRounds {
+			ours, err := p.byTheseus(ctx)
+			if err != nil {
+				return err
+			}
+			theirs, err := p.byPlaybook(ctx)
+			if err != nil {
+				return err
+			}
+			theseus, ansible = append(theseus, ours), append(ansible, theirs)
+		}
+		patchTable(fmt.Sprintf("medians of %d alternating rounds", patchRounds), theseus, ansible).print(b)
+		return nil
+	})
+}
+
+// patchStock is patch on stock servers with Debian's real updates. Each side gets new hosts.
+func patchStock(ctx context.Context, b *bench) error {
+	if _, err := b.playbookRoot(ctx); err != nil {
+		return err
+	}
+	root, err := b.builder.StockRoot(ctx)
+	if err != nil {
+		return err
+	}
+	var costs [2]patchCost
+	var updates int
+	for i, side := range []func(*patching, context.Context) (patchCost, error){(*patching).byTheseus, (*patching).byPlaybook} {
+		err := b.withStack(ctx, fmt.Sprint("stock", i), root, func(p *patching) (err error) {
+			if updates, err = p.Apt.OfferStockUpdates(ctx, root); err != nil {
+				return err
+			}
+			if costs[i], err = side(p, ctx); err != nil {
+				return err
+			}
+			return p.Each(ctx, "apt-get --simulate dist-upgrade | grep '^0 upgraded'")
+		})
+		if err != nil {
+			return err
+		}
+	}
+	patchTable(fmt.Sprintf("stock hosts with Debian's %d updates, one round", updates), costs[:1], costs[1:]).print(b)
+	return nil
+}
+
+// withStack runs do on three new hosts.
+func (b *bench) withStack(ctx context.Context, name, root string, do func(*patching) error) (err error) {
+	p := &patching{bench: b, dir: filepath.Join(b.dir, filepath.Base(b.dir)+"-"+name)}
 	network, err := lab.BootNetwork(ctx, p.dir, root, members)
 	defer func() { err = errors.Join(err, network.Close(context.WithoutCancel(ctx))) }()
 	if err != nil {
@@ -47,35 +98,33 @@ func patch(ctx context.Context, b *bench) (err error) {
 	if err := p.prepare(ctx, network, root, b.old); err != nil {
 		return err
 	}
-	api, err := network.API(p.password)
-	if err != nil {
-		return err
-	}
 	network.Firmware = firmware
-	var theseus, ansible []patchCost
-	for range patchRounds {
-		ours, err := p.round(ctx, func([]string) *exec.Cmd {
-			return p.CLI(ctx, p.Hosts[0], p.password, "host", "patch", "--yes", "--probation", "0")
-		})
-		if err != nil {
-			return err
-		}
-		if _, err := b.transcript(ctx, api); err != nil {
-			return err
-		}
-		theirs, err := p.round(ctx, func(order []string) *exec.Cmd { return playbookCommand(ctx, p.dir, order) })
-		if err != nil {
-			return err
-		}
-		theseus, ansible = append(theseus, ours), append(ansible, theirs)
-	}
-	patchTable(theseus, ansible).print(b)
-	return nil
+	return do(p)
 }
 
-func patchTable(theseus, ansible []patchCost) *table {
-	t := &table{title: fmt.Sprintf("a patch and a reboot of three hosts with etcd, Redis and nginx, compared with a playbook with serial: 1, medians of %d alternating rounds", patchRounds)}
+func (p *patching) byTheseus(ctx context.Context) (patchCost, error) {
+	cost, err := p.round(ctx, func([]string) *exec.Cmd {
+		return p.CLI(ctx, p.Hosts[0], p.password, "host", "patch", "--yes", "--probation", "0")
+	})
+	if err != nil {
+		return cost, err
+	}
+	api, err := p.API(p.password)
+	if err != nil {
+		return cost, err
+	}
+	_, err = p.bench.transcript(ctx, api)
+	return cost, err
+}
+
+func (p *patching) byPlaybook(ctx context.Context) (patchCost, error) {
+	return p.round(ctx, func(order []string) *exec.Cmd { return playbookCommand(ctx, p.dir, order) })
+}
+
+func patchTable(method string, theseus, ansible []patchCost) *table {
+	t := &table{title: "a patch and a reboot of three hosts with etcd, Redis and nginx, compared with a playbook with serial: 1, " + method}
 	took := func(c patchCost) float64 { return c.took.Seconds() }
+	stopped := func(c patchCost) float64 { return c.etcdStopped.Seconds() }
 	etcd := func(c patchCost) float64 { return millis(c.etcdPause) }
 	redis := func(c patchCost) float64 { return millis(c.redisPause) }
 	pause := func(c patchCost) float64 { return max(etcd(c), redis(c)) }
@@ -86,10 +135,12 @@ func patchTable(theseus, ansible []patchCost) *table {
 		return sum
 	}
 	t.add("playbook, the leaders' hosts last", "%.1f s", median(ansible, took))
+	t.add("  etcd, which has no update, is stopped for", "%.1f s", median(ansible, stopped))
 	t.add("  longest pause of writes", "%.0f ms", median(ansible, pause))
 	t.add("    of etcd; of Redis", "%.0f; %.0f ms", median(ansible, etcd), median(ansible, redis))
 	t.add("  lost writes, all rounds", "%.0f", lost(ansible))
 	t.aim("Theseus, probation 0", "%.1f s", median(theseus, took), median(ansible, took))
+	t.aim("  etcd is stopped for", "%.1f s", median(theseus, stopped), 1.2*median(ansible, stopped))
 	t.aim("  longest pause of writes", "%.0f ms", median(theseus, pause), median(ansible, pause)/4)
 	t.add("    of etcd; of Redis", "%.0f; %.0f ms", median(theseus, etcd), median(theseus, redis))
 	t.aim("  lost writes, all rounds", "%.0f", lost(theseus), 0)
@@ -149,12 +200,14 @@ func (p *patching) round(ctx context.Context, command func(order []string) *exec
 	}
 	cmd, boots := command(p.leadersLast(ctx)), p.Hosts[0].Boots()
 	etcd, redis := lab.StartTraffic(ctx, lab.EtcdWriter(p.Dial, p.Addresses("2379"))), lab.StartTraffic(ctx, lab.RedisWriter(p.Dial, p.Addresses("26379")))
+	stopped := watchPorts(ctx, p.Dial, p.Addresses("2379"))
 	began := time.Now()
 	out, err := cmd.CombinedOutput()
 	c.took = time.Since(began)
 	if err == nil {
 		err = p.AwaitHealthy(ctx) // a pause may outlast the command
 	}
+	c.etcdStopped = stopped()
 	etcd.Stop()
 	if redis.Stop(); err != nil {
 		return c, fmt.Errorf("%s: %w\n%s", cmd, err, out)

@@ -12,6 +12,7 @@ import (
 type Stack struct {
 	*Network
 	DebianPatch
+	Apt *Repository
 }
 
 // StackPatch names the packages of Debian that a Stack has updates for. The Stack also has an update of one
@@ -76,8 +77,8 @@ var StackLeads = map[string]string{
 // InstallStack installs and starts a Stack, with the primary of Redis on the second host. root is the directory that was passed
 // to BootNetwork.
 func (n *Network) InstallStack(ctx context.Context, root string, o StackOptions) (s *Stack, err error) {
-	s = &Stack{Network: n}
 	apt := n.NewRepository()
+	s = &Stack{Network: n, Apt: apt}
 	if _, err := (Deb{Name: "needs-reboot", Version: "1"}).Build(ctx, n.Shared+"/debs/oldest"); err != nil {
 		return nil, err
 	}
