@@ -57,6 +57,9 @@ func TestProduction_Pgbouncer(t *testing.T) {
 	if got := strings.Fields(l.on(first, "cat /share/standby-at-stop")); strings.Join(got, "") != "tttttt" {
 		t.Errorf("pgbouncer must stop only beside a standby, but pg_is_in_recovery() was %q", got)
 	}
+	traffic := l.writeRows()
+	l.patchLibraries(service)
+	l.wantWrites(traffic, productionPsql+"'table load'")
 	l.setUp(`export PGSSLCERT=/share/pki/client.pem PGSSLKEY=/share/pki/client.key
 		psql -Xw -c 'table load' "host=$IP port=6544 user=shop password=S3cret-shop dbname=postgres"`)
 

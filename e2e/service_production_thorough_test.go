@@ -148,9 +148,10 @@ func (l productionLab) restart(service, unit string) {
 	l.awaitHealthy(service)
 }
 
-// patch installs the newest builds, and checks that this restarts a unit, if Debian offers two.
+// patch installs the newest builds, and checks that this restarts a unit, if Debian offers two. A patch of libraries comes first.
 func (l productionLab) patch(unit string) {
 	l.t.Helper()
+	l.patchLibraries(unit)
 	if slices.Equal(l.Oldest, l.Newest) {
 		l.t.Logf("no patch, because Debian offers only %s", l.Newest)
 		return

@@ -228,6 +228,8 @@ func TestProduction_Podman(t *testing.T) {
 	l.register("shop")
 	t.Log(l.on(l.Hosts[0], "theseus service test shop -o table"))
 	l.restart("shop", "shop")
+	l.patchLibraries("shop")
+	wantVersion("1.0.0")
 
 	// The probes must not use up the retries of the container's own health check.
 	l.on(l.Hosts[0], `podman exec shop-web /bin/busybox mv /www/version /www/aside
