@@ -34,7 +34,8 @@ func (s *Service) illFirstHost(p ledger.Picture, status model.PatchScheduleStatu
 				continue
 			}
 			return []model.OperatorCall{{Key: "first/" + status.Name, Run: run,
-				Cause:   in.Service + " is not healthy on " + p.Members[id].Name + " after an unfinished patch: repair it, or take the patch back",
+				Cause: in.Service + " is not healthy on " + p.Members[id].Name +
+					" after an unfinished patch: repair it, or take the patch back",
 				Command: undoCommand(run)}}, nil
 		}
 	}

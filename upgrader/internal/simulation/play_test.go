@@ -86,7 +86,8 @@ func (w *world) playAll(story func()) {
 }
 
 func (w *world) initCluster() {
-	w.must(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: admin}})
+	cluster := model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}
+	w.must(fsm.OpClusterInit, fsm.ClusterInit{Cluster: cluster, Admin: model.User{Name: admin}})
 }
 
 func (w *world) unlocked(do func()) {

@@ -52,7 +52,8 @@ func allowRun(ctx context.Context, a *cli.App, api *client.Client, run string, e
 	for _, name := range except {
 		i := slices.IndexFunc(suspects, func(w model.Withheld) bool { return name == w.Package || name == w.Source || name == w.String() })
 		if i < 0 {
-			return model.Problemf(model.NotFound, "%.70q is no suspect of the run %.70q: `theseus host withhold` lists the suspects", name, run)
+			return model.Problemf(model.NotFound,
+				"%.70q is no suspect of the run %.70q: `theseus host withhold` lists the suspects", name, run)
 		}
 		bad = append(bad, suspects[i])
 	}

@@ -67,23 +67,29 @@ const turnLimit = 15 * time.Minute
 // runAfterTurns starts the undo of a run. If a host of that run is at work, it pauses the run, and waits for that host.
 func (r hostRun) runAfterTurns(confirmed bool) error {
 	ctx := r.c.Context()
-	paused := ""
-	for began := time.Now(); ; {
-		err := r.run(nil, false, confirmed)
-		refusal, answered := errors.AsType[*model.Error](err)
-		if !answered || refusal.Model != hostrun.OpenTurn || time.Since(began) > turnLimit {
-			return err
-		}
-		if paused != refusal.Key {
-			paused = refusal.Key
-			if err := r.pause(paused); err != nil {
-				return err
-			}
-		}
+	err := r.run(nil, false, confirmed)
+	id := runAtWork(err)
+	if id == "" {
+		return err
+	}
+	if err := r.pause(id); err != nil {
+		return err
+	}
+	for began := time.Now(); runAtWork(err) != "" && time.Since(began) < turnLimit; {
 		if err := sleep.OrErr(ctx, time.Second); err != nil {
 			return cli.UnlessWaited(ctx, err, "the undo has not begun: see theseus run why")
 		}
+		_, err = r.api.PlanHosts(ctx, r.order, r.options) // the start reports any other error
 	}
+	return r.run(nil, false, confirmed)
+}
+
+// runAtWork returns the ID of the run whose open turn has refused an undo, or "".
+func runAtWork(err error) string {
+	if refusal, answered := errors.AsType[*model.Error](err); answered && refusal.Model == hostrun.OpenTurn {
+		return refusal.Key
+	}
+	return ""
 }
 
 func (r hostRun) pause(id string) error {
