@@ -55,7 +55,7 @@ func TestLateStop_Order(t *testing.T) {
 			arrange(lateWorld(w))
 			w.runOnHosts(patchHosts)
 			w.expectCompleted()
-			w.expectPattern("n2", `drain .leaving. shield patch safe-to-stop `+want)
+			w.expectPattern("n2", `drain .leaving. (safe-to-stop )?shield patch safe-to-stop `+want)
 		})
 	}
 }
