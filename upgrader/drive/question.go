@@ -143,7 +143,7 @@ func (d *Driver) toPing(p ledger.Picture) map[string]model.Member {
 }
 
 // pingAwaited records that awaited members have stopped or resumed answering, and reports whether it changed the
-// record. This is only for display: every wait has its own deadline.
+// record.
 func (d *Driver) pingAwaited(ctx context.Context, p ledger.Picture) (wrote bool, err error) {
 	waited := d.toPing(p)
 	if len(waited) == 0 {
@@ -158,21 +158,9 @@ func (d *Driver) pingAwaited(ctx context.Context, p ledger.Picture) (wrote bool,
 	if p.Upgrade.Turn == nil { // allow more time outside a turn: trial runs load the hosts, and no member is out of service
 		within = pingEvery
 	}
-	byRow := kind.Dispatched(p.Upgrade) && p.Upgrade.Turn != nil // rollout.Dispatch records each host's absence
-	gone := peer.Everyone(ctx, waited, func(ctx context.Context, m model.Member) []string {
-		ctx, cancel := context.WithTimeout(ctx, within)
-		defer cancel()
-		if err := d.Cluster.Ping(ctx, m.ID); err != nil && byRow {
-			return []string{m.ID}
-		} else if err != nil {
-			return []string{unhealthy(m, err)}
-		}
-		return nil
-	})
-	d.pinged = d.Now()
+	gone := d.ping(ctx, waited, within)
 	switch {
-	case byRow:
-		d.noteAbsences(waited, gone)
+	case kind.Dispatched(p.Upgrade) && p.Upgrade.Turn != nil: // rollout.Dispatch records each host's absence
 		return false, nil
 	case len(gone) == 0:
 		d.misses, d.silentSince = 0, time.Time{}
@@ -187,6 +175,27 @@ func (d *Driver) pingAwaited(ctx context.Context, p ledger.Picture) (wrote bool,
 		return false, nil
 	}
 	return d.record(ctx, p, model.Wait{Why: strings.Join(gone, "; "), Unanswered: fsm.TypedState(p.Cluster)})
+}
+
+// ping notes the absences of some members, and describes those that do not answer.
+func (d *Driver) ping(ctx context.Context, members map[string]model.Member, within time.Duration) []string {
+	var silent []string
+	var mu sync.Mutex // guards silent
+	problems := peer.Everyone(ctx, members, func(ctx context.Context, m model.Member) []string {
+		ctx, cancel := context.WithTimeout(ctx, within)
+		defer cancel()
+		err := d.Cluster.Ping(ctx, m.ID)
+		if err == nil {
+			return nil
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		silent = append(silent, m.ID)
+		return []string{unhealthy(m, err)}
+	})
+	d.pinged = d.Now()
+	d.noteAbsences(members, silent)
+	return problems
 }
 
 // reportAbsentHost records that the host with the turn has been silent for longer than a reboot should take.

@@ -20,7 +20,7 @@ type view struct {
 	stall     rollout.Clock
 	bake      rollout.Clock
 
-	absentSince map[string]time.Time // by holder of a turn in a dispatched run; zero if it has answered
+	absentSince map[string]time.Time // by awaited member; zero if it has answered
 }
 
 // waitState holds the answers and the handover count of one wait.

@@ -203,7 +203,7 @@ func until(p ledger.Picture, row *model.Progress, since string) (at, then string
 	default:
 		then = "the " + Noun(up) + " fails if it is still waiting; it can be started again"
 	}
-	return stampOf(began.Add(rollout.Limit(up))), then
+	return stampOf(began.Add(rollout.HoldLimit(up))), then
 }
 
 // onProbation reports whether the only open turn is in a probation that will end by itself. row is the

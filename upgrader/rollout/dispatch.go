@@ -28,6 +28,7 @@ func Dispatch(u *model.Upgrade, s Observed) Action {
 func dispatchPhases() []phaseRow {
 	rolling := in(model.PhaseRolling)
 	return []phaseRow{
+		{in(model.PhaseChecking), leader, "a host is silent, and the run goes on without it", acts(leaveSilentHost), leaveSilentHost, ""},
 		{rolling, leader, "a granted turn may no longer begin", acts(withdrawUnclaimed), withdrawUnclaimed, ""},
 		{rolling, leader, "a host with a turn has become silent or overdue, or has returned", acts(noteOverdue), noteOverdue, ""},
 		{rolling, leader, "the first hosts are done, and a part of the bake has passed", bakePartDue, recordBake, ""},
@@ -135,14 +136,14 @@ func noteHold(v Situation) Action {
 }
 
 func heldTooLong(v Situation) bool {
-	return v.turn == nil && !v.Yields && v.turnFree() && v.Waited >= holdLimit(v.U)
+	return v.turn == nil && !v.Yields && v.turnFree() && v.Waited >= HoldLimit(v.U)
 }
 
-// holdLimit returns how long a run waits while all of its remaining hosts are held up. A scheduled one waits for at most a
+// HoldLimit returns how long a run waits while all of its remaining hosts are held up. A scheduled one waits for at most a
 // quarter of its window, because the other hosts need the rest for their next patch.
-func holdLimit(u *model.Upgrade) time.Duration {
+func HoldLimit(u *model.Upgrade) time.Duration {
 	w, err := window.Parse(u.Options.Window)
-	if err != nil || u.ScheduledTry == 0 {
+	if err != nil || u.ScheduledTry == 0 || u.Phase != model.PhaseRolling || !kind.Dispatched(u) {
 		return Limit(u)
 	}
 	opens := w.Next(w.Until(w.Next(timetext.Stored(u.Started))))
@@ -154,7 +155,7 @@ func failHeld(v Situation) Action {
 	for _, row := range v.hostsToGo() {
 		ids = append(ids, row.ID)
 	}
-	final := fmt.Sprintf("%s had no turn, because no host could begin within %s", Names(ids, v.Members), Span(holdLimit(v.U)))
+	final := fmt.Sprintf("%s had no turn, because no host could begin within %s", Names(ids, v.Members), Span(HoldLimit(v.U)))
 	if held := HeldUp(v.U, v.Members); held != "" {
 		final += ": " + held
 	}

@@ -53,7 +53,7 @@ type Observed struct {
 	Estate lease.Estate             // the other runs, the maintenances and the labels
 	Yields bool                     // see Yields; set on the leader only
 	Baked  time.Duration            // elapsed time of the bake, summed over all leaders
-	Absent map[string]time.Duration // by holder of a turn, how long it has failed every ping; missing before the first
+	Absent map[string]time.Duration // by awaited member, how long it has failed every ping; missing before the first
 }
 
 // survey returns the observations by which a kind orders its hosts.
