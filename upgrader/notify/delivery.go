@@ -94,12 +94,13 @@ func (s *Sender) attempt(ctx context.Context, r model.Receiver, n model.Notice, 
 }
 
 func (s *Sender) send(ctx context.Context, r model.Receiver, n model.Notice) error {
-	run, err := fsm.Read(s.Records, func(v *fsm.View) (*model.Upgrade, error) { return failedRun(v, n) })
+	run, err := fsm.Read(s.Records, func(v *fsm.View) (*model.Upgrade, error) { return troubledRun(v, n) })
 	if err != nil {
 		return err
 	}
 	n.About.NeedsOperator = needsOperator(n, run)
-	if n.About.NeedsOperator && run != nil && s.Hosts != nil {
+	mayHaveCall := n.About.NeedsOperator || n.Type == model.NoticeWaiting
+	if mayHaveCall && run != nil && s.Hosts != nil {
 		patching, err := s.Hosts.Patching(time.Now())
 		if err != nil {
 			return err

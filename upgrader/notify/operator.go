@@ -26,9 +26,9 @@ func needsOperator(n model.Notice, run *model.Upgrade) bool {
 	return false
 }
 
-// failedRun returns the run whose failure a message reports, or nil.
-func failedRun(v *fsm.View, n model.Notice) (*model.Upgrade, error) {
-	if n.Type != model.NoticeFailed {
+// troubledRun returns the run whose failure or wait a message reports, or nil.
+func troubledRun(v *fsm.View, n model.Notice) (*model.Upgrade, error) {
+	if n.Type != model.NoticeFailed && n.Type != model.NoticeWaiting {
 		return nil, nil
 	}
 	runs, err := v.Runs()
@@ -66,10 +66,11 @@ func debounce(p ledger.Picture, n model.Notice) time.Duration {
 	return 0
 }
 
-// withCall adds a failed run's call to its message, so that the first message has the command too.
+// withCall adds a run's call to its message, so that the first message has the command too.
 func withCall(n model.Notice, run *model.Upgrade, calls []model.OperatorCall) model.Notice {
 	if i := slices.IndexFunc(calls, func(call model.OperatorCall) bool { return call.Run == run.ID }); i >= 0 {
 		n.Text = calls[i].Text + "\n" + n.Text
+		n.About.NeedsOperator = true
 		n.About.Choices = []string{calls[i].Command}
 	}
 	return n

@@ -65,3 +65,12 @@ func TestSearch_ReportsItsResult(t *testing.T) {
 		}
 	}
 }
+
+func TestNeedsOperator_WaitWithCall(t *testing.T) {
+	calls := []model.OperatorCall{{Run: "lost", Command: "theseus host give-up n1"}}
+	for id, want := range map[string]bool{"lost": true, "other": false} {
+		if n := withCall(model.Notice{Type: model.NoticeWaiting}, &model.Upgrade{ID: id}, calls); n.About.NeedsOperator != want {
+			t.Errorf("the wait of the run %s gives %+v", id, n.About)
+		}
+	}
+}

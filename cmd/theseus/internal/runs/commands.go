@@ -138,6 +138,9 @@ func runLeaf(a *cli.App, verb, short string, act runAction) *cobra.Command {
 			if verb == "receipt" && len(args) > 0 && model.KindOf(err) == model.NotFound { // a receipt outlasts its run
 				return showReceipt(a, c, api, args[0])
 			}
+			if err != nil && verb == "why" && len(args) == 0 {
+				tellCalls(c.Context(), a, api)
+			}
 			if err != nil {
 				return err
 			}

@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"context"
 	"encoding/json"
 	"io"
 	"time"
@@ -53,6 +54,20 @@ func explainRun(a *cli.App) runAction {
 			WriteNeeded(w, *patching)
 			return WhyTable(w, u.Raw)
 		})
+	}
+}
+
+// tellCalls says why patching needs a person, if `run why` has no single run to explain.
+func tellCalls(ctx context.Context, a *cli.App, api *client.Client) {
+	patching, err := Patching(ctx, api)
+	if err != nil {
+		a.Tell(nil, "it is unknown whether patching needs you: %v", err)
+	}
+	if patching == nil {
+		return
+	}
+	for _, call := range patching.Calls {
+		a.Tell(nil, "patching needs you: %s", call.Text)
 	}
 }
 
