@@ -3,7 +3,6 @@
 package simulation
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,8 +12,6 @@ import (
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/internal/hosts"
-	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
 )
 
 // This file is the operator of a year.
@@ -33,8 +30,8 @@ func (y *year) listen() {
 	before := y.answered
 	y.answered = map[string]bool{}
 	for _, call := range y.open {
-		if strings.HasPrefix(call.Key, "bake/") && time.Since(y.woke) < 20*time.Second {
-			continue // its reason dates from before the daemons' pause
+		if y.mayBeStale(call) && !before[call.Key] {
+			continue
 		}
 		y.answered[call.Key] = true
 		if !before[call.Key] {
@@ -42,6 +39,12 @@ func (y *year) listen() {
 			y.answer(call)
 		}
 	}
+}
+
+// mayBeStale reports whether the reason for a call may date from before the daemons' pause.
+func (y *year) mayBeStale(call model.OperatorCall) bool {
+	reported := strings.HasPrefix(call.Key, "bake/") || strings.HasPrefix(call.Key, "overdue/")
+	return reported && time.Since(y.woke) < 20*time.Second
 }
 
 // withDefect returns the staging hosts on which a defect is in effect.
@@ -70,11 +73,38 @@ func (y *year) answer(call model.OperatorCall) {
 		})
 	case is("host allow --run") && y.unexplained:
 		y.allowSuspects(call)
+	case is("host allow "+securityTool+"=") && y.overdue() && y.hasBadSince(securityTool, y.due(securityTool)):
+		name, version, _ := strings.Cut(last, "=")
+		y.command("allow", func(p *process) error {
+			return checkedHosts(p).Allow(p.ctx, model.PackageVersion{Package: name, Version: version})
+		})
+	case is("host patch --security") && y.overdue():
+		y.command("patch", func(p *process) error {
+			order := model.HostRun{Patch: true, Security: true, Reboot: model.RebootIfNeeded}
+			return checkedHosts(p).Start(p.ctx, order, optionsOf(call.Command), admin)
+		})
+	case is("system ha remove") && y.member(last) == y.scrapped:
+		y.command("remove", func(p *process) error { return p.propose(fsm.OpMemberRemove, fsm.MemberRemove{ID: last}) })
 	case is("system ha remove") && y.member(last).left.After(time.Now().Add(-time.Hour)): // it is not gone for good
 	case is("host patch --dry-run") && slices.ContainsFunc(y.staging(), func(m *member) bool { return m.process == nil }):
+		y.command("dry run", func(p *process) error {
+			_, err := checkedHosts(p).Plan(p.ctx, patchAll, optionsOf(call.Command))
+			return err
+		})
 	default:
 		y.fail("a needless call: %+v", call)
 	}
+}
+
+// overdue reports whether a host has lacked a security update for two windows.
+func (y *year) overdue() bool {
+	return slices.ContainsFunc(y.members, func(m *member) bool { return m.versions[securityTool] < y.due(securityTool) })
+}
+
+// optionsOf returns the body of a start with those flags of a command that have a value.
+func optionsOf(command string) []byte {
+	flags := slices.DeleteFunc(strings.Split(command, " --")[1:], func(flag string) bool { return !strings.Contains(flag, " ") })
+	return body(strings.Join(flags, " "))
 }
 
 // allowSuspects does the work of the CLI. The operator adds only a regression to --except, having seen it.
@@ -131,22 +161,13 @@ func (y *year) command(name string, do func(*process) error) {
 func (y *year) operate(name string, order model.HostRun, options string) {
 	var id string
 	y.command(name, func(p *process) (err error) {
-		s := checkedHosts(p)
-		s.Agents = withPackages{s.Agents}
-		id, err = s.StartRun(p.ctx, order, body(options), admin)
+		id, err = checkedHosts(p).StartRun(p.ctx, order, body(options), admin)
 		return err
 	})
 	y.until(name, func() bool { return y.ByID(id) == nil || y.ByID(id).Status() != "working" })
 	if up := y.ByID(id); up != nil && up.Phase == model.PhaseFailed {
 		y.fail("%s has failed: %s", name, up.Final)
 	}
-}
-
-// withPackages knows every package. The real agents would ask the package manager of the machine that runs the test.
-type withPackages struct{ hosts.Agents }
-
-func (withPackages) Packages(_ context.Context, _ map[string]model.Member, name string) map[string]inventory.Package {
-	return map[string]inventory.Package{"n1": {Source: name}}
 }
 
 func (y *year) undo(id string) {

@@ -216,6 +216,41 @@ var yearStories = map[string]struct {
 		y.window()
 		y.want(y.production(), "tool3=0 libssl=0") // no catch-up, since libssl bakes again
 	}},
+	"host falls silent in the checks of an undo": {"", func(y *year) {
+		y.quietWeek()
+		id := y.Upgrade.ID
+		y.window()
+		y.midweek(func() {
+			y.must(fsm.OpWithhold, model.Withheld{PackageVersion: model.PackageVersion{Package: "tool3"}})
+			undo := y.startRun(model.HostRun{Patch: true, Undo: true, UndoOf: id, Reboot: model.RebootIfNeeded}, "")
+			y.offFor(y.members[3], func() {
+				y.until("the end of the undo", func() bool { return y.ByID(undo).Phase == model.PhaseFailed })
+				if final := y.ByID(undo).Final; !strings.Contains(final, "n4 does not answer") {
+					y.fail("the undo has ended with %q", final)
+				}
+			})
+		})
+		y.want(y.production(), "tool3=0")
+	}},
+	"first host gone for good": {"remove", func(y *year) {
+		y.window()
+		y.midweek(func() {
+			y.scrapped = y.members[3]
+			y.powerOff(y.scrapped, offTime)
+		})
+		y.window()
+		y.want(y.production(), "tool3=1")
+	}},
+	"security update that stays bad": {"allow allow", func(y *year) { // a call after every two cycles
+		y.release(securityTool, failsScript)
+		for range 6 {
+			y.quietWeek()
+		}
+		y.release(securityTool, "")
+		y.quietWeek()
+		y.quietWeek()
+		y.want(y.members, securityTool+"=2")
+	}},
 	"production off": {"", func(y *year) {
 		y.quietWeek()
 		y.offFor(y.members[4], y.window)

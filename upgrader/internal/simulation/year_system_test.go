@@ -34,6 +34,9 @@ const (
 // The update of dependent needs the latest version of dependency.
 const dependent, dependency = "tool1", "tool2"
 
+// securityTool is the package whose updates are security updates.
+const securityTool = "tool5"
+
 // release is one version of a package. Its number is its index in the package's list.
 type release struct {
 	week   int
@@ -103,13 +106,23 @@ func (w *world) stepYear(m *member) {
 	}
 }
 
+// packageSources makes each package its own source.
+func (p *process) packageSources(context.Context) map[string]string {
+	defer p.w.lock()()
+	sources := map[string]string{}
+	for name := range p.w.archive {
+		sources[name] = name
+	}
+	return sources
+}
+
 // versionedSystem is the host.System of a year. Its installations take no time.
 type versionedSystem struct{ fakeSystem }
 
 func (s versionedSystem) updates() (all []model.PackageChange) {
 	for _, name := range slices.Sorted(maps.Keys(s.w.archive)) {
 		if has, latest := s.m.versions[name], len(s.w.archive[name])-1; has < latest {
-			all = append(all, model.PackageChange{Name: name, From: strconv.Itoa(has), To: strconv.Itoa(latest)})
+			all = append(all, model.PackageChange{Name: name, From: strconv.Itoa(has), To: strconv.Itoa(latest), Security: name == securityTool})
 		}
 	}
 	return all
@@ -142,6 +155,12 @@ func (s versionedSystem) reverse(changes []model.PackageChange) (back []model.Pa
 func (s versionedSystem) Status(context.Context) (model.HostStatus, error) {
 	defer s.w.lock()()
 	status := model.HostStatus{Enabled: true, NeedsReboot: model.NeedNo, Packages: s.updates(), Installed: map[string]string{}}
+	free := holding(status.Packages, s.m.withheld)
+	for i, one := range status.Packages {
+		if !slices.Contains(free, one) {
+			status.Packages[i].LeftOut = system.LeftOutWithheld
+		}
+	}
 	for name := range s.w.archive {
 		status.Installed[name] = strconv.Itoa(s.m.versions[name])
 	}
@@ -192,6 +211,8 @@ func (s versionedSystem) Freeze(ctx context.Context, run string, _ []string, ord
 			l = &frozenList{changes: s.reverse(m.kept[order.UndoOf]), undo: true}
 		case m.noRefresh:
 			return model.Problemf(model.Refused, "its package lists cannot be refreshed")
+		case order.Security:
+			l = &frozenList{changes: only(holding(s.updates(), m.withheld), []string{securityTool})}
 		default:
 			l = &frozenList{changes: only(holding(s.updates(), m.withheld), order.Packages)}
 		}
@@ -272,7 +293,13 @@ func (s versionedSystem) needsOf(l *frozenList) host.Needs {
 	if slices.Contains(system.NamesOf(l.changes), kernel) {
 		n.WayBack.Stays = []model.Staying{{Packages: []string{kernel}, Why: "a kernel"}}
 	}
-	linked := slices.ContainsFunc(names, usedByDB)
+	if n.Pending && !l.undo && !slices.Contains(names, "db") {
+		n.Late = n.Services
+	}
+	if s.m.instances[0].replaced {
+		n.Replaced = map[string]string{"db": "/lib/db"}
+	}
+	linked := n.Replaced != nil || slices.ContainsFunc(names, usedByDB)
 	if linked || l.undo && n.Pending && !s.m.instances[0].healthy() {
 		n.Restart = n.Services
 	}
@@ -308,6 +335,9 @@ func (s versionedSystem) install(l *frozenList) {
 		m.versions[one.Name] = number(one.To)
 		m.needsReboot = m.needsReboot || one.Name == kernel
 		l.changed = append(l.changed, one)
+		if in := m.instances[0]; usedByDB(one.Name) && !in.stopped {
+			in.replaced = true
+		}
 	}
 	l.begun = time.Now()
 	if !l.undo {

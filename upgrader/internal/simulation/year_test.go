@@ -24,6 +24,7 @@ type year struct {
 	*estate
 	t        *testing.T
 	spare    *fsm.Rehearsal // empty records for one restore, or nil
+	scrapped *member        // a host that is gone for good, or nil
 	week     int
 	woke     time.Time // when the daemons last started
 	commands []string  // the operator's
@@ -135,7 +136,8 @@ func (y *year) settle(rested func(*model.Upgrade) bool) {
 	y.until("the end of the week's work", func() bool {
 		commands := len(y.commands)
 		y.listen()
-		if slices.ContainsFunc(y.Runs(), busy) || y.leader == nil || len(y.commands) > commands {
+		called := len(y.commands) > commands || slices.ContainsFunc(y.open, y.mayBeStale)
+		if slices.ContainsFunc(y.Runs(), busy) || y.leader == nil || called {
 			moved = time.Now()
 		}
 		return time.Since(moved) > 4*time.Second

@@ -56,6 +56,8 @@ type Config struct {
 	Stamp func() string
 	// PackageStamp is like Stamp for the installed packages and their lists.
 	PackageStamp func() string
+	// PackageSources returns the source package of each installed package, by name.
+	PackageSources func(context.Context) map[string]string
 	// Wake makes the main loop run another iteration.
 	Wake func()
 	// Poll is the time between two probes during a turn or a soak; agent.New turns 0 into one second.

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/evidence"
-	"github.com/theseusd/theseus/internal/host/installer"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/host/takeover"
 	"github.com/theseusd/theseus/internal/text/timetext"
@@ -80,7 +79,7 @@ func (w *Watcher) currentState(ctx context.Context, old model.PatchState, s mode
 			continue
 		}
 		if sources == nil {
-			sources = installer.Manager(system.Config{}).Sources(ctx)
+			sources = w.PackageSources(ctx)
 		}
 		state.Security[i].Source = sources[system.BareName(one.Package)]
 	}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host"
-	"github.com/theseusd/theseus/internal/host/installer"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -55,7 +54,7 @@ type Package struct {
 }
 
 func (w *Watcher) answerPackage(ctx context.Context, name string) (p Package, err error) {
-	sources := installer.Manager(system.Config{}).Sources(ctx)
+	sources := w.PackageSources(ctx)
 	p.Source = sources[name]
 	if p.Source == "" && slices.Contains(slices.Collect(maps.Values(sources)), name) {
 		p.Source = name
