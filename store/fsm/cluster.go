@@ -111,7 +111,7 @@ func initCluster(e entry, c ClusterInit) error {
 // fixed.
 func reportMember(e entry, c MemberReport) error {
 	if e.tx.Bucket(bucketMembers).Get([]byte(c.Member.ID)) == nil {
-		u, ok, err := get[model.Upgrade](e.tx, bucketRecords, keyUpgrade)
+		u, ok, err := stagedRun(e.tx)
 		if err != nil {
 			return err
 		}

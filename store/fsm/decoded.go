@@ -3,6 +3,8 @@ package fsm
 import (
 	"bytes"
 
+	bolt "go.etcd.io/bbolt"
+
 	"github.com/theseusd/theseus/store/fsm/internal/memo"
 )
 
@@ -20,4 +22,14 @@ func cached(bucket, key []byte) bool {
 		return true
 	}
 	return false
+}
+
+// borrow is like get without the copy, so the caller must not change the result. A missing record has the zero value.
+func borrow[R any](tx *bolt.Tx, bucket, key []byte) (R, error) {
+	var r R
+	if decoded.Lend(key, recordIn(tx, bucket, key), &r) {
+		return r, nil
+	}
+	r, _, err := get[R](tx, bucket, key)
+	return r, err
 }

@@ -35,7 +35,7 @@ func (e entry) note(bucket, key []byte, action changes.Action) {
 
 func (e entry) has(key []byte) bool { return e.tx.Bucket(bucketRecords).Get(key) != nil }
 
-// noteRun adds the change of a keyed run to the change feed.
+// noteRun adds the change of a run in parts to the change feed.
 func (e entry) noteRun() { e.note(bucketRecords, keyRuns, changes.Update) }
 
 // KindTranscript is the change feed's kind for a new transcript line. It uses the same key as the tracking

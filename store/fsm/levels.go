@@ -69,6 +69,7 @@ type behaviour struct {
 	keepsPatched    bool // a completed patch or reboot keeps the row of a removed member
 	limitsObserving bool // each member has a quota for host.observe
 	blames          bool // a failed turn, a failed bake and an undo withhold versions
+	splitsStagedRun bool // see stagedParts
 	catchesUpBeside bool // see CatchesUpBeside
 }
 
@@ -88,6 +89,7 @@ func behaviourAt(level int) behaviour {
 		haltsOnRemoval:  level >= IdentityLevel,
 		limitsObserving: level >= IdentityLevel,
 		blames:          level >= IdentityLevel,
+		splitsStagedRun: level >= IdentityLevel,
 		catchesUpBeside: level >= IdentityLevel,
 	}
 }

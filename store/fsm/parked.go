@@ -94,7 +94,7 @@ func recallUpgrade(e entry, c UpgradeMember) error {
 	if err := vacate(e); err != nil {
 		return err
 	}
-	if err := e.put(bucketRecords, keyUpgrade, u); err != nil {
+	if err := e.putStaged(u); err != nil {
 		return err
 	}
 	return changeUpgradeOf(e.about(model.LineStep), u.ID, c.Member, c.Note, func(*model.Upgrade) error { return nil })

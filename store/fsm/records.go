@@ -174,13 +174,17 @@ func list[R any](tx *bolt.Tx, bucket []byte) ([]R, error) {
 
 // listPrefix reads the records whose keys begin with prefix, in the order of their keys.
 func listPrefix[R any](tx *bolt.Tx, bucket, prefix []byte) (all []R, err error) {
-	c := tx.Bucket(bucket).Cursor()
-	for key, raw := c.Seek(prefix); bytes.HasPrefix(key, prefix); key, raw = c.Next() {
-		var r R
-		if err := decodeRecord(bucket, key, raw, &r); err != nil {
+	c, count := tx.Bucket(bucket).Cursor(), 0
+	for key, _ := c.Seek(prefix); key != nil && bytes.HasPrefix(key, prefix); key, _ = c.Next() {
+		count++
+	}
+	all = slices.Grow(all, count)[:count]
+	key, raw := c.Seek(prefix)
+	for i := range all {
+		if err := decodeRecord(bucket, key, raw, &all[i]); err != nil {
 			return nil, err
 		}
-		all = append(all, r)
+		key, raw = c.Next()
 	}
 	return all, nil
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// runParts stores a keyed run in parts, so that a command writes only what it changes. The keys are ID/head, ID/order,
+// runParts stores a run in parts, so that a command writes only what it changes. The keys are ID/head, ID/order,
 // ID/row/N, ID/updates/N and ID/lines/N.
 type runParts struct {
 	tx *bolt.Tx
@@ -49,6 +49,8 @@ type runLine struct {
 
 func (r runParts) key(part string) []byte { return []byte(r.id + "/" + part) }
 
+func (r runParts) exist() bool { return r.tx.Bucket(bucketRuns).Get(r.key("head")) != nil }
+
 func number(n int) string { return fmt.Sprintf("%08d", n) }
 
 func (r runParts) read() (u model.Upgrade, err error) {
@@ -70,24 +72,39 @@ func (r runParts) read() (u model.Upgrade, err error) {
 		return u, err
 	}
 	if len(updates) != len(u.Members) {
-		return u, fmt.Errorf("run %s has %d rows and %d lists of updates: %w", r.id, len(u.Members), len(updates), ErrUnreadable)
+		return u, fmt.Errorf("run %s has %d rows and %d lists of updates: %w", u.ID, len(u.Members), len(updates), ErrUnreadable)
 	}
 	for i, row := range u.Members {
 		if row.Host != nil {
 			row.Host.Packages, row.Host.Fixes = updates[i].Packages, updates[i].Fixes
 		}
 	}
-	pages, err := listPrefix[[]runLine](r.tx, bucketRuns, r.key("lines/"))
-	lines := slices.Concat(pages...)
-	lines = lines[max(0, len(lines)-transcriptKept):]
-	u.Transcript = slices.Grow(u.Transcript, len(lines))
-	for i, line := range lines {
+	err = r.readLines(&u, head.Lines)
+	return u, err
+}
+
+// readLines sets the transcript of a run to which total lines were written.
+func (r runParts) readLines(u *model.Upgrade, total int) error {
+	first := max(0, total-transcriptKept)
+	u.Transcript = slices.Grow(u.Transcript, total-first)
+	var page []runLine
+	for n := first; n < total; n++ {
+		if n == first || n%pageLines == 0 {
+			var err error
+			if page, err = borrow[[]runLine](r.tx, bucketRuns, r.key(pageOf(n))); err != nil {
+				return err
+			}
+		}
+		if n%pageLines >= len(page) {
+			return fmt.Errorf("run %s lacks line %d: %w", u.ID, n, ErrUnreadable)
+		}
+		line := page[n%pageLines]
 		u.Transcript = append(u.Transcript, line.Text)
 		if line.Event != nil {
-			u.Events = append(slices.Grow(u.Events, len(lines)-i), *line.Event)
+			u.Events = append(slices.Grow(u.Events, total-n), *line.Event)
 		}
 	}
-	return u, err
+	return nil
 }
 
 // write stores the parts that differ from the stored ones. The last newLines lines of the transcript are new.
@@ -123,22 +140,23 @@ func (r runParts) write(u model.Upgrade, newLines int) error {
 // pageLines is the number of lines under one key. A key for each line would slow down every read of the run.
 const pageLines = 20
 
+func pageOf(line int) string { return "lines/" + number(line/pageLines) }
+
 // writeLine stores line i of u's transcript as the run's line n, and drops a page that is no longer needed.
 func (r runParts) writeLine(n int, u *model.Upgrade, i int) error {
 	line := runLine{Text: u.Transcript[i]}
 	if at := i - len(u.Transcript) + len(u.Events); at >= 0 {
 		line.Event = &u.Events[at]
 	}
-	page := func(n int) string { return "lines/" + number(n/pageLines) }
-	lines, _, err := get[[]runLine](r.tx, bucketRuns, r.key(page(n)))
+	lines, _, err := get[[]runLine](r.tx, bucketRuns, r.key(pageOf(n)))
 	if err != nil {
 		return err
 	}
 	obsolete := n - transcriptKept - pageLines
-	if err := writePart(r, page(n), append(lines, line)); err != nil || obsolete < 0 {
+	if err := writePart(r, pageOf(n), append(lines, line)); err != nil || obsolete < 0 {
 		return err
 	}
-	return r.tx.Bucket(bucketRuns).Delete(r.key(page(obsolete)))
+	return r.tx.Bucket(bucketRuns).Delete(r.key(pageOf(obsolete)))
 }
 
 func (r runParts) writeRow(n string, row model.Progress) error {

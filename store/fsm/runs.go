@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// The one run with a staged package is stored under keyUpgrade. From EstateLevel on, patches, reboots and restarts of
+// The one run with a staged package is stored by putStaged. From EstateLevel on, patches, reboots and restarts of
 // services are keyed: they are stored by ID in bucketRuns, and several may be open.
 
 // EstateLevel is the protocol level from which there are several runs, maintenances and schedules, with leases.
@@ -35,7 +35,7 @@ func runIDs(tx *bolt.Tx) ([]string, error) {
 
 // Runs returns the runs on record: that of the staged package, and then the others, newest first.
 func (v *View) Runs() (all []*model.Upgrade, err error) {
-	staged, ok, err := get[model.Upgrade](v.tx, bucketRecords, keyUpgrade)
+	staged, ok, err := stagedRun(v.tx)
 	if err != nil {
 		return nil, err
 	}
@@ -94,14 +94,11 @@ func findUpgrade(e entry, id string) (key []byte, u model.Upgrade, err error) {
 		u, err = runParts{e.tx, id}.read()
 		return keyRuns, u, err
 	}
-	for _, key := range [][]byte{keyUpgrade, keyRelease} {
-		u, ok, err := get[model.Upgrade](e.tx, bucketRecords, key)
-		if err != nil {
-			return nil, u, err
-		}
-		if ok && u.ID == id {
-			return key, u, nil
-		}
+	if u, ok, err := stagedRun(e.tx); err != nil || ok && u.ID == id {
+		return keyUpgrade, u, err
+	}
+	if u, ok, err := get[model.Upgrade](e.tx, bucketRecords, keyRelease); err != nil || ok && u.ID == id {
+		return keyRelease, u, err
 	}
 	return nil, u, ErrConflict
 }
@@ -112,17 +109,20 @@ func (e entry) putRun(key []byte, u model.Upgrade, newLines int) error {
 		e.noteRun()
 		return runParts{e.tx, u.ID}.write(u, newLines)
 	}
+	if bytes.Equal(key, keyRelease) {
+		return e.put(bucketRecords, key, u)
+	}
 	r, err := NewView(e.tx).Recorded("")
 	if err != nil {
 		return err
 	}
 	if !Keyed(r.Level, &u) || !validRunID(u.ID) {
-		return e.put(bucketRecords, key, u)
+		return e.updateStaged(u, newLines)
 	}
 	if err := e.addKeyed(u); err != nil {
 		return err
 	}
-	return e.drop(bucketRecords, key)
+	return e.dropStaged()
 }
 
 func validRunID(id string) bool {
@@ -147,7 +147,7 @@ func (e entry) dropRun(id string) error {
 		return err
 	}
 	if !slices.Contains(ids, id) {
-		return e.drop(bucketRecords, keyUpgrade)
+		return e.dropStaged()
 	}
 	if err := putList(e, keyRuns, minus(ids, id)); err != nil {
 		return err
@@ -223,7 +223,7 @@ func addRun(e entry, u model.Upgrade, note string) error {
 	if b.estate {
 		err = e.addKeyed(u)
 	} else {
-		err = e.put(bucketRecords, keyUpgrade, u)
+		err = e.putStaged(u)
 	}
 	if err != nil {
 		return err

@@ -152,7 +152,7 @@ func commitStage(e entry, c StageCommit) error {
 			return err
 		}
 	}
-	return e.put(bucketRecords, keyUpgrade, c.Upgrade)
+	return e.putStaged(c.Upgrade)
 }
 
 func dropStage(e entry, c StageRef) error {

@@ -297,7 +297,7 @@ func keepAsRelease(e entry, u model.Upgrade) error {
 	}
 	u.Options.Hold, u.Paused = false, nil
 	u.Options.Soak, u.Soaked, u.SoakedAt = 0, 0, ""
-	if err := e.drop(bucketRecords, keyUpgrade); err != nil {
+	if err := e.dropStaged(); err != nil {
 		return err
 	}
 	if err := e.updateHistory(); err != nil {

@@ -29,7 +29,13 @@ func (v *View) Cluster() (model.Cluster, error) {
 }
 
 // Members returns all members, sorted by ID.
-func (v *View) Members() ([]model.Member, error) { return list[model.Member](v.tx, bucketMembers) }
+func (v *View) Members() ([]model.Member, error) {
+	all, err := listPrefix[model.Member](v.tx, bucketMembers, nil)
+	if all == nil {
+		all = []model.Member{}
+	}
+	return all, err
+}
 
 // Member returns a member by ID, or ErrNotFound.
 func (v *View) Member(id string) (model.Member, error) {

@@ -108,7 +108,7 @@ func (p Picture) Without(ids ...string) Picture {
 
 // ByID indexes members by ID.
 func ByID(members []model.Member) map[string]model.Member {
-	all := map[string]model.Member{}
+	all := make(map[string]model.Member, len(members))
 	for _, m := range members {
 		all[m.ID] = m
 	}

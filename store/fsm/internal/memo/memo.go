@@ -10,7 +10,7 @@ import (
 )
 
 // Cache holds two versions of each record, because readers see the old one while a transaction writes the new one.
-// It shares no memory with its callers, and is safe for concurrent use.
+// Only Lend shares memory with its caller. It is safe for concurrent use.
 type Cache struct {
 	records *lru.Cache[string, [2]version]
 }
@@ -31,12 +31,21 @@ func New(records int) *Cache {
 
 // Load sets the value that into points to as if it had decoded raw, and reports whether it could.
 func (c *Cache) Load(key, raw []byte, into any) bool {
+	if !c.Lend(key, raw, into) {
+		return false
+	}
+	to := reflect.ValueOf(into).Elem()
+	planOf(to.Type()).detach(to, false)
+	return true
+}
+
+// Lend is like Load, but the value shares its memory with the cache, and must not be changed.
+func (c *Cache) Lend(key, raw []byte, into any) bool {
 	to := reflect.ValueOf(into).Elem()
 	versions, _ := c.records.Get(string(key))
 	for _, v := range versions {
 		if v.value.IsValid() && v.value.Type() == to.Type() && bytes.Equal(v.raw, raw) {
 			to.Set(v.value)
-			planOf(to.Type()).detach(to, false)
 			return true
 		}
 	}
