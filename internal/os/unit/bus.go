@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"strconv"
+	"sync"
 	"time"
 
 	systemd "github.com/coreos/go-systemd/v22/dbus"
@@ -25,7 +26,8 @@ func dial(ctx context.Context) (*systemd.Conn, error) {
 	if os.Geteuid() != 0 {
 		return systemd.NewSystemConnectionContext(ctx)
 	}
-	return systemd.NewConnection(func() (*dbus.Conn, error) { return dialPrivate(ctx, "/run/systemd/private") })
+	// The library dials twice, for calls and for signals. One connection does both, and systemd sets up all its objects for each.
+	return systemd.NewConnection(sync.OnceValues(func() (*dbus.Conn, error) { return dialPrivate(ctx, "/run/systemd/private") }))
 }
 
 // dialPrivate connects to systemd's private socket, and returns only after systemd has read the last
