@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/theseusd/theseus/internal/member/legacy"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -154,4 +154,4 @@ func TooNew(err error, feature string) error {
 }
 
 // monthlyRefused matches the answer of a member that has only weekly windows. A newer one gives a monthly example too.
-var monthlyRefused = regexp.MustCompile(`(?i)"(1st|2nd|3rd|4th|first|second|third|fourth|last)" is not a day.*Europe/Berlin$`)
+var monthlyRefused = lazyregexp.New(`(?i)"(1st|2nd|3rd|4th|first|second|third|fourth|last)" is not a day.*Europe/Berlin$`)

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -20,6 +19,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/contexts"
 	"github.com/theseusd/theseus/cmd/theseus/internal/access"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 )
@@ -88,7 +88,7 @@ yet, it creates the signing key ` + signingKey + ` in the current directory.`
 }
 
 // tokenForm matches the CA's fingerprint and a secret that needs no quoting for a shell or for systemd.
-var tokenForm = regexp.MustCompile(`^[0-9a-f]{64}\.[A-Za-z0-9_.:/+=@-]+$`)
+var tokenForm = lazyregexp.New(`^[0-9a-f]{64}\.[A-Za-z0-9_.:/+=@-]+$`)
 
 func checkJoin(join *Join) error {
 	join.URL, join.Token = strings.TrimSpace(join.URL), strings.TrimSpace(join.Token)

@@ -3,10 +3,10 @@ package table
 import (
 	"io"
 	"math"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/internal/text/natural"
 )
 
@@ -100,7 +100,7 @@ func Cut(text string, width int) string {
 }
 
 // unbreakable matches a word, or a quoted command, which is there to be copied.
-var unbreakable = regexp.MustCompile("[^\\s`]*`[^`]*`\\S*|\\S+")
+var unbreakable = lazyregexp.New("[^\\s`]*`[^`]*`\\S*|\\S+")
 
 // Wrapped breaks text into lines: between clauses where it can, so that a search finds their words together.
 func Wrapped(text string, width int) (lines []string) {

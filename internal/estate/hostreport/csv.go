@@ -4,11 +4,11 @@ import (
 	"encoding/csv"
 	"io"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/estate/label"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -19,7 +19,7 @@ var columns = []string{"host", "labels", "state", "record", "time", "package", "
 const idsPerCell = 1500
 
 // formula matches where a spreadsheet would begin one. In some locales it splits lines at semicolons.
-var formula = regexp.MustCompile(`(^|[;\t\r\n])([ "]*[=+\-@＝＋－＠])`)
+var formula = lazyregexp.New(`(^|[;\t\r\n])([ "]*[=+\-@＝＋－＠])`)
 
 // row holds cells by column.
 type row map[string]string

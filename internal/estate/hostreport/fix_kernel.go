@@ -1,15 +1,15 @@
 package hostreport
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
 
 // kernelPart matches the packages other than images that are built from a kernel's source, and so name its CVE ids.
-var kernelPart = regexp.MustCompile(`^(` +
+var kernelPart = lazyregexp.New(`^(` +
 	`(linux|kernel[\d.]*|proxmox|pve)(-.+)?-(image|headers|modules|tools|libc-dev|source|doc|devel|kbuild|buildinfo|lib-rust)(-.+)?|` +
 	`linux-(perf|cpupower|compiler|config|support|bpf-dev|binary)(-.+)?|linux-base-.+|kernel-abi-.+|` +
 	`(python3-|lib)?perf|bpftool|rtla|rv|usbip|hyperv-daemons|intel-sdsi|libcpupower.*)$`)
@@ -36,9 +36,9 @@ func (f *Fix) judgeKernel(s *Source) (model.HostState, []string) {
 }
 
 var (
-	debImage = regexp.MustCompile(`^(?:linux-image|proxmox-kernel|pve-kernel)(?:-unsigned)?-(.+?)(?:-unsigned|-signed)?$`)
+	debImage = lazyregexp.New(`^(?:linux-image|proxmox-kernel|pve-kernel)(?:-unsigned)?-(.+?)(?:-unsigned|-signed)?$`)
 	// rpmRelease matches a release that consists of the package's version, the architecture and perhaps a variant.
-	rpmRelease = regexp.MustCompile(`^(.+)\.(?:x86_64|aarch64|ppc64le|s390x|riscv64)`)
+	rpmRelease = lazyregexp.New(`^(.+)\.(?:x86_64|aarch64|ppc64le|s390x|riscv64)`)
 )
 
 // kernelVersion returns the version of the running kernel's package, or "".

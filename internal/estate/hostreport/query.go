@@ -2,10 +2,10 @@
 package hostreport
 
 import (
-	"regexp"
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 )
@@ -13,7 +13,7 @@ import (
 // Query holds the options of a report as a user has typed them. Each may be empty.
 type Query struct{ Since, Until, On, CVE string }
 
-var cveID = regexp.MustCompile(`^(?i:CVE[\pP ]?)?(\d{4})[\pP ](\d{4,12})$`)
+var cveID = lazyregexp.New(`^(?i:CVE[\pP ]?)?(\d{4})[\pP ](\d{4,12})$`)
 
 // Begin checks a query, and returns its report without hosts.
 func Begin(q Query, now time.Time) (model.HostReport, error) {

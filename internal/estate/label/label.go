@@ -4,17 +4,17 @@ package label
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
 
 // Limit is the number of labels that a host may have.
 const Limit = 32
 
-var word = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._/-]{0,61}[A-Za-z0-9])?$`)
+var word = lazyregexp.New(`^[A-Za-z0-9]([A-Za-z0-9._/-]{0,61}[A-Za-z0-9])?$`)
 
 // CheckWord returns an error unless text can be the name or the value of a label.
 func CheckWord(text string) error {

@@ -3,9 +3,9 @@ package withheld
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -18,8 +18,8 @@ const (
 
 // The names and versions of debs and rpms. A version holds no "=", so model.PackageVersion.String is unique.
 var (
-	validName    = regexp.MustCompile(`^[A-Za-z0-9][\w.+-]{0,127}$`)
-	validVersion = regexp.MustCompile(`^([0-9]{1,9}:)?[0-9][\w.+~^-]{0,127}$`)
+	validName    = lazyregexp.New(`^[A-Za-z0-9][\w.+-]{0,127}$`)
+	validVersion = lazyregexp.New(`^([0-9]{1,9}:)?[0-9][\w.+~^-]{0,127}$`)
 )
 
 // Check returns a model.Malformed problem unless p can name a package and a version.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/deb"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -64,7 +64,7 @@ type sourceUpdate struct {
 	debs       []binary // smallest first
 }
 
-var rebuildSuffix = regexp.MustCompile(`\+b\d+$`)
+var rebuildSuffix = lazyregexp.New(`\+b\d+$`)
 
 // bySource groups changes, with the smallest downloads first. settled holds the changes for which there is nothing to read.
 func bySource(changes []model.PackageChange, installed, offered []binary) (groups []sourceUpdate, settled cve.Readings) {
@@ -152,7 +152,7 @@ func binaries(ctx context.Context, p pkgmgr.Patch, names ...string) ([]binary, e
 }
 
 // wrapperSource matches the sources that only sign or name the build of another source.
-var wrapperSource = regexp.MustCompile(`-signed\b|^linux-(meta|latest)\b`)
+var wrapperSource = lazyregexp.New(`-signed\b|^linux-(meta|latest)\b`)
 
 // readSource reads the ids of g. tried is false if the time has run out, or a deb may not be fetched.
 func readSource(ctx context.Context, p pkgmgr.Patch, g sourceUpdate, fetch bool) (r cve.Reading, tried bool) {

@@ -9,15 +9,15 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // localDeb matches a line of --print-uris, and captures the path, the name in the cache, and the digest.
-var localDeb = regexp.MustCompile(`(?m)^'file:(.*)' ([^/\s]+) \d+ (?:SHA256:(\w+))?`)
+var localDeb = lazyregexp.New(`(?m)^'file:(.*)' ([^/\s]+) \d+ (?:SHA256:(\w+))?`)
 
 // CopyLocalDebs puts the debs of file: sources among the downloads. apt leaves them in their archive, which may
 // have dropped them by the host's turn.

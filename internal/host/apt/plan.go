@@ -5,21 +5,21 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/deb"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
 
 // simulated matches a line of `apt-get --simulate`. The groups are the action, the package, its
 // installed version, its next version, and the origins of the next version.
-var simulated = regexp.MustCompile(`(?m)^(Inst|Remv|Purg) (\S+)(?: \[([0-9][\w.+~:-]*)\])?(?: \(([0-9][\w.+~:-]*) ([^\n]*))?`)
+var simulated = lazyregexp.New(`(?m)^(Inst|Remv|Purg) (\S+)(?: \[([0-9][\w.+~:-]*)\])?(?: \(([0-9][\w.+~:-]*) ([^\n]*))?`)
 
-var securityOrigin = regexp.MustCompile(`(?i)[-/]security\b`)
+var securityOrigin = lazyregexp.New(`(?i)[-/]security\b`)
 
 func parseSimulation(output string) (t pkgmgr.Transaction) {
 	for _, m := range simulated.FindAllStringSubmatch(output, -1) {

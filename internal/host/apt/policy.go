@@ -3,12 +3,12 @@ package apt
 import (
 	"context"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/os/deb"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // Policy is what `apt-cache policy` says about one package.
@@ -22,8 +22,8 @@ type Policy struct {
 type build struct{ version, source string }
 
 var (
-	policyVersion = regexp.MustCompile(`^ (?:\*\*\*|   ) (\S+) -?\d+`)
-	policySource  = regexp.MustCompile(`^ {6,}-?\d+ (.*)`)
+	policyVersion = lazyregexp.New(`^ (?:\*\*\*|   ) (\S+) -?\d+`)
+	policySource  = lazyregexp.New(`^ {6,}-?\d+ (.*)`)
 )
 
 // ReadPolicies returns the policies of packages, by apt's names for them.
@@ -77,9 +77,9 @@ func ReadOffers(ctx context.Context, options []string, isFix func(source string)
 }
 
 var (
-	sourceRelease   = regexp.MustCompile(`(?m)^ *-?\d+ (.*)\n +release (.*)`)
-	SecurityRelease = regexp.MustCompile(`(?i)\b[anl]=([^,]*[-/])?security\b`) // in the suite, the codename or the label
-	releaseCodename = regexp.MustCompile(`\bo=(\w+),.*\bn=([a-z]+)`)
+	sourceRelease   = lazyregexp.New(`(?m)^ *-?\d+ (.*)\n +release (.*)`)
+	SecurityRelease = lazyregexp.New(`(?i)\b[anl]=([^,]*[-/])?security\b`) // in the suite, the codename or the label
+	releaseCodename = lazyregexp.New(`\bo=(\w+),.*\bn=([a-z]+)`)
 )
 
 // securitySources returns apt's security archives. own is false if all are for other releases of the host's distribution.

@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/host/takeover"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/internal/text/natural"
 )
 
@@ -53,8 +54,8 @@ func Unattended(ctx context.Context) []string {
 }
 
 var (
-	restartMode = regexp.MustCompile(`(?m)^\s*\$nrconf\{['"]?restart['"]?\}\s*=\s*['"](\w)['"]`)
-	ubuntuMode  = regexp.MustCompile(`(?m)^[^#/\n]*DPkg::Post-Invoke.* -m ?u\b`)
+	restartMode = lazyregexp.New(`(?m)^\s*\$nrconf\{['"]?restart['"]?\}\s*=\s*['"](\w)['"]`)
+	ubuntuMode  = lazyregexp.New(`(?m)^[^#/\n]*DPkg::Post-Invoke.* -m ?u\b`)
 )
 
 // needrestartActs returns the file to edit if needrestart is set to restart services unasked, or else "".
@@ -77,8 +78,8 @@ func needrestartActs() (cause string) {
 }
 
 var (
-	blacklistEntry = regexp.MustCompile(`(?mi)^Unattended-Upgrade::Package-Blacklist:: "(.+)";$`)
-	defaultRelease = regexp.MustCompile(`(?mi)^APT::Default-Release "([a-z]+)";$`)
+	blacklistEntry = lazyregexp.New(`(?mi)^Unattended-Upgrade::Package-Blacklist:: "(.+)";$`)
+	defaultRelease = lazyregexp.New(`(?mi)^APT::Default-Release "([a-z]+)";$`)
 )
 
 // PatchWarnings reports settings of apt that make a patch install more, or less, than root may expect.

@@ -3,9 +3,10 @@ package boot
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // entry is a menu entry that grub-mkconfig has written for a kernel.
@@ -24,14 +25,14 @@ type grubConfig struct {
 }
 
 var (
-	menuEntry   = regexp.MustCompile(`(?ms)^[ \t]*menuentry ([^\n]*)\{\n(.*?)^[ \t]*\}`)
-	entryID     = regexp.MustCompile(`'(gnulinux-(simple|[^' ]+-advanced)-[^' ]*)'`)
-	linuxLine   = regexp.MustCompile(`(?m)^([ \t]*linux[ \t]+\S*/vmlinuz-(\S+).*?)([ \t]--([ \t].*)?)?$`) // arguments after -- are init's
-	defaultLine = regexp.MustCompile(`(?m)^[ \t]*(?:set )?default=(.*)`)
-	savedLine   = regexp.MustCompile(`(?m)^saved_entry=(.*)`)
+	menuEntry   = lazyregexp.New(`(?ms)^[ \t]*menuentry ([^\n]*)\{\n(.*?)^[ \t]*\}`)
+	entryID     = lazyregexp.New(`'(gnulinux-(simple|[^' ]+-advanced)-[^' ]*)'`)
+	linuxLine   = lazyregexp.New(`(?m)^([ \t]*linux[ \t]+\S*/vmlinuz-(\S+).*?)([ \t]--([ \t].*)?)?$`) // arguments after -- are init's
+	defaultLine = lazyregexp.New(`(?m)^[ \t]*(?:set )?default=(.*)`)
+	savedLine   = lazyregexp.New(`(?m)^saved_entry=(.*)`)
 	// These functions write to grubenv. The first would make a trial the default, and Ubuntu's would halt or divert the next boot.
-	recordingLine = regexp.MustCompile(`(?m)^[ \t]*(savedefault|recordfail|initrdfail)\n`)
-	initrdChoice  = regexp.MustCompile(`(?ms)^[ \t]*if \[ "\$\{initrdfail\}" = 1 \]; then\n(.*?)^[ \t]*else\n.*?^[ \t]*fi\n`)
+	recordingLine = lazyregexp.New(`(?m)^[ \t]*(savedefault|recordfail|initrdfail)\n`)
+	initrdChoice  = lazyregexp.New(`(?ms)^[ \t]*if \[ "\$\{initrdfail\}" = 1 \]; then\n(.*?)^[ \t]*else\n.*?^[ \t]*fi\n`)
 )
 
 // commands returns the body for a copy of e. With GRUB_FORCE_PARTUUID, Ubuntu's entries load the initrd only after an
@@ -63,7 +64,7 @@ func parseGrub(text, env string) grubConfig {
 	return g
 }
 
-func lastValue(line *regexp.Regexp, text string) (value string) {
+func lastValue(line *lazyregexp.Regexp, text string) (value string) {
 	for _, m := range line.FindAllStringSubmatch(text, -1) {
 		value = strings.Trim(m[1], "\"' \t")
 	}

@@ -5,15 +5,15 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/internal/text/natural"
 )
 
 // fleetingRule matches the tables, chains and rules that come and go with containers, virtual machines and bans.
-var fleetingRule = regexp.MustCompile(`(?i)^\w+ (nat|raw) |docker|netavark|podman|cni|kube|cali|cilium|flannel|libvirt|lx[cd]|incus|` +
+var fleetingRule = lazyregexp.New(`(?i)^\w+ (nat|raw) |docker|netavark|podman|cni|kube|cali|cilium|flannel|libvirt|lx[cd]|incus|` +
 	`br-[0-9a-f]{12}|f2b|crowdsec|sshguard`)
 
 // chains holds rules by a name such as "inet filter input".

@@ -9,12 +9,12 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/tree"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // Mount is a mounted file system.
@@ -30,9 +30,9 @@ type Mount struct {
 var (
 	// fleetingType and fleetingDir match the mounts of the kernel, and those that come and go with containers,
 	// snaps, sessions and jobs.
-	fleetingType = regexp.MustCompile(`^(proc|sysfs|dev(pts|tmpfs)|cgroup2?|mqueue|nsfs|rpc_pipefs|squashfs|` +
+	fleetingType = lazyregexp.New(`^(proc|sysfs|dev(pts|tmpfs)|cgroup2?|mqueue|nsfs|rpc_pipefs|squashfs|` +
 		`fuse\.(fuse-overlayfs|lxcfs|snapfuse|portal|gvfsd-fuse))$`)
-	fleetingDir = regexp.MustCompile(`^/(proc|sys|dev|run)(/|$)|/\.zfs/|/overlay(2|-containers)?(/|$)|/containers/[0-9a-f]{64}/|` +
+	fleetingDir = lazyregexp.New(`^/(proc|sys|dev|run)(/|$)|/\.zfs/|/overlay(2|-containers)?(/|$)|/containers/[0-9a-f]{64}/|` +
 		`/(merged|rootfs)(/|$)|` +
 		`^/(tmp|var/tmp|snap|var/snap|var/lib/(docker|containerd|containers/storage|kubelet|lx[cd]|incus|machines|snapd))/`)
 
@@ -205,7 +205,7 @@ func (e entry) problem(mounted bool) string {
 }
 
 // plainTag matches the tags whose values udev does not escape in the names of its links.
-var plainTag = regexp.MustCompile(`^((?:PART)?(?:UUID|LABEL))="?([\w.-]+)"?$`)
+var plainTag = lazyregexp.New(`^((?:PART)?(?:UUID|LABEL))="?([\w.-]+)"?$`)
 
 func (e entry) sourceMissing() bool {
 	path := e.source

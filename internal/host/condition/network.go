@@ -10,13 +10,13 @@ import (
 	"math/bits"
 	"net/netip"
 	"os"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/os/proc"
 	"github.com/theseusd/theseus/internal/os/unit"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // eachRow calls do for each row of a table in /proc/net. A kernel without IPv6 lacks some tables.
@@ -114,7 +114,7 @@ func ownersOf(names map[string]string, pids []int) map[string]string {
 }
 
 // fleetingDevice matches the network devices of containers and virtual machines.
-var fleetingDevice = regexp.MustCompile(`^(lo$|veth|docker|br-[0-9a-f]{12}|podman|cni|cali|lxc|vnet|` +
+var fleetingDevice = lazyregexp.New(`^(lo$|veth|docker|br-[0-9a-f]{12}|podman|cni|cali|lxc|vnet|` +
 	`flannel|cilium|kube-|nodelocaldns|vxlan\.calico|tunl|v[ebz]-|vif|fw(br|pr|ln)|tap\w{4}|macvtap|vrrp)`)
 
 // routes returns the destinations of the host's routes. It leaves out IPv6 routes to a single address, since

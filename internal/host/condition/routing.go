@@ -2,18 +2,19 @@ package condition
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // This file finds the parts of a Network in the output of ip(8).
 
 var (
 	// dialledDevice matches the devices of VPNs that get their addresses and routes from a peer.
-	dialledDevice = regexp.MustCompile(`^(tun|tap|tailscale|zt|nebula|wt\d|ppp)`)
+	dialledDevice = lazyregexp.New(`^(tun|tap|tailscale|zt|nebula|wt\d|ppp)`)
 	// fleetingPolicy matches the routing rules of virtual addresses and leases, and the priorities that pods have on AWS.
-	fleetingPolicy = regexp.MustCompile(`proto (keepalived|18|112|dhcp|ra)\b|^(512|1536):`)
+	fleetingPolicy = lazyregexp.New(`proto (keepalived|18|112|dhcp|ra)\b|^(512|1536):`)
 )
 
 const (

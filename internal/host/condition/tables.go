@@ -1,22 +1,23 @@
 package condition
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // This file counts the lasting rules of each firewall table. An update may reword or move a rule, so only their number is compared.
 
 var (
 	// banRule matches the chains of tools that open or close the firewall for one client, and a rule that shuts out one address.
-	banRule = regexp.MustCompile(`(?i)f2b|fail2ban|crowdsec|sshguard|miniupnpd|fwknop|keepalived|reqid|` +
+	banRule = lazyregexp.New(`(?i)f2b|fail2ban|crowdsec|sshguard|miniupnpd|fwknop|keepalived|reqid|` +
 		`(-s \S+/(32|128)|saddr [\da-f.:]+) .*\b(drop|reject)\b`)
 	// engineRule finds the name of a program that makes rules for its guests.
-	engineRule = regexp.MustCompile(`docker|netavark|podman|cni|kube|cali|cilium|flannel|libvirt|lx[cd]|incus`)
+	engineRule = lazyregexp.New(`docker|netavark|podman|cni|kube|cali|cilium|flannel|libvirt|lx[cd]|incus`)
 	// guestDevice matches a rule for one guest, or for a network that ends with its guests.
-	guestDevice = regexp.MustCompile(`br-[0-9a-f]{12}|veth|vnet\d|tap\d+i\d`)
+	guestDevice = lazyregexp.New(`br-[0-9a-f]{12}|veth|vnet\d|tap\d+i\d`)
 	// guestAddress matches those rules of an engine that serve one guest.
-	guestAddress = regexp.MustCompile(`dnat|-[sd] \S+/(32|128)|[sd]addr [\da-f.:]+ `)
+	guestAddress = lazyregexp.New(`dnat|-[sd] \S+/(32|128)|[sd]addr [\da-f.:]+ `)
 )
 
 func (n *Network) countRules(chain string, rules []string) {

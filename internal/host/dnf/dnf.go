@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/host/takeover"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
@@ -140,7 +140,7 @@ func (d Manager) WantsReboot(ctx context.Context) (model.Need, string) {
 	return need, why
 }
 
-var rebootHintItem = regexp.MustCompile(`(?m)^  \* (\S+)`)
+var rebootHintItem = lazyregexp.New(`(?m)^  \* (\S+)`)
 
 func parseRebootHint(output string) (model.Need, string) {
 	switch {
@@ -156,7 +156,7 @@ func parseRebootHint(output string) (model.Need, string) {
 	return model.NeedYes, natural.List(names, 3)
 }
 
-var appliesUpdates = regexp.MustCompile(`(?mi)^\s*apply_updates\s*=\s*(yes|true|1|on)\b`)
+var appliesUpdates = lazyregexp.New(`(?mi)^\s*apply_updates\s*=\s*(yes|true|1|on)\b`)
 
 // Warnings implements pkgmgr.Manager.
 func (Manager) Warnings(context.Context) []string { return Automatic() }
@@ -194,7 +194,7 @@ func (Manager) Sources(ctx context.Context) map[string]string {
 	return parseSourceRPMs(out)
 }
 
-var sourceRPM = regexp.MustCompile(`(?m)^(\S+) (\S+)-[^-\s]+-[^-\s]+\.rpm$`)
+var sourceRPM = lazyregexp.New(`(?m)^(\S+) (\S+)-[^-\s]+-[^-\s]+\.rpm$`)
 
 func parseSourceRPMs(text string) map[string]string {
 	sources := map[string]string{}

@@ -3,7 +3,6 @@ package dnf
 import (
 	"context"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -12,10 +11,11 @@ import (
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/deb"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
 
-var cveReference = regexp.MustCompile(`^CVE-\d{4}-\d{4,19}$`)
+var cveReference = lazyregexp.New(`^CVE-\d{4}-\d{4,19}$`)
 
 // advisories returns the IDs in `dnf updateinfo list`, by package and version.
 func advisories(ctx context.Context, options ...string) (map[string]map[string][]string, error) {

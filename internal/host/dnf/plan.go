@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -23,14 +23,14 @@ var (
 	unlocked = []string{"--disableexcludes=all", "--disableplugin=versionlock"}
 
 	// advisoryRow matches type, name, version and architecture in `dnf updateinfo list --all`.
-	advisoryRow = regexp.MustCompile(`(?m)^[i ] \S+ +(\S+) +(\S+)-([^\s-]+-[^\s-]+)\.(\w+)$`)
+	advisoryRow = lazyregexp.New(`(?m)^[i ] \S+ +(\S+) +(\S+)-([^\s-]+-[^\s-]+)\.(\w+)$`)
 	// updateRow matches name, architecture and version in `dnf check-update`. dnf may wrap a row.
-	updateRow = regexp.MustCompile(`(?m)^(\w[\w+.-]*)\.(\w+)\s+([\w.+~^:]+-[\w.+~^]+)\s`)
+	updateRow = lazyregexp.New(`(?m)^(\w[\w+.-]*)\.(\w+)\s+([\w.+~^:]+-[\w.+~^]+)\s`)
 	// transactionPart matches a heading of dnf's table, and its rows.
-	transactionPart = regexp.MustCompile(`(?m)^([A-Z][\w/ ]*):\n((?: .*\n)+)`)
+	transactionPart = lazyregexp.New(`(?m)^([A-Z][\w/ ]*):\n((?: .*\n)+)`)
 	// transactionRow matches name, architecture and version, and then the lines about replaced packages.
-	transactionRow = regexp.MustCompile(`(?m)^ (\w[\w+.-]*)\s+(\w+)\s+([\w.+~^:]+-[\w.+~^]+)\s+\S+\s+[\d.]+ .*((?:\n +replacing .*)*)`)
-	replacingRow   = regexp.MustCompile(`replacing +(\S+)\.(\w+) `)
+	transactionRow = lazyregexp.New(`(?m)^ (\w[\w+.-]*)\s+(\w+)\s+([\w.+~^:]+-[\w.+~^]+)\s+\S+\s+[\d.]+ .*((?:\n +replacing .*)*)`)
+	replacingRow   = lazyregexp.New(`replacing +(\S+)\.(\w+) `)
 )
 
 // Pending implements pkgmgr.Manager.
@@ -95,7 +95,7 @@ func checkUpdate(ctx context.Context, installed pkgmgr.Versions, options ...stri
 	return t, nil
 }
 
-var obsoletedRow = regexp.MustCompile(`(?m)^    (\w[\w+.-]*)\.(\w+)\s`)
+var obsoletedRow = lazyregexp.New(`(?m)^    (\w[\w+.-]*)\.(\w+)\s`)
 
 // plan returns what `dnf upgrade` would do without the excluded and the withheld packages, and without those that would replace them.
 func (Manager) plan(ctx context.Context, c system.Config, installed pkgmgr.Versions, options ...string) (pkgmgr.Transaction, error) {
@@ -174,4 +174,4 @@ func parseTransaction(output string, installed pkgmgr.Versions) transaction {
 }
 
 // versionedModule matches the package of a module that was built for one kernel.
-var versionedModule = regexp.MustCompile(`^kmod-.*-\d+\.\d+\.\d+-`)
+var versionedModule = lazyregexp.New(`^kmod-.*-\d+\.\d+\.\d+-`)

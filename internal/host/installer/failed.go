@@ -1,18 +1,18 @@
 package installer
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // packageFailure matches the errors of dpkg and dnf that are the fault of one package, and captures its name. A full disk
 // and an unconfigured dependency are not. apt may put a number before the name of a deb.
-var packageFailure = regexp.MustCompile(`(?m)^dpkg: error processing .*\n (?:installed|new|old) (\S+) package .*script subprocess|` +
+var packageFailure = lazyregexp.New(`(?m)^dpkg: error processing .*\n (?:installed|new|old) (\S+) package .*script subprocess|` +
 	`^dpkg: error processing archive \S*/((?:\d+-)?([^/_\s]+))_\S+ .*\n trying to overwrite|` +
 	`^Error in [A-Z]+ scriptlet in rpm package (\S+)`)
 

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -22,6 +21,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/undo"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/os/unit"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -214,7 +214,7 @@ func outcome(ctx context.Context, p pkgmgr.Patch, failedStep string, changes []m
 }
 
 // failedScriptlet matches a failure to set a package up, after which dnf still exits with 0.
-var failedScriptlet = regexp.MustCompile(`Error in (?:POSTIN|POSTTRANS) scriptlet in rpm package (\S+)`)
+var failedScriptlet = lazyregexp.New(`Error in (?:POSTIN|POSTTRANS) scriptlet in rpm package (\S+)`)
 
 // Manager returns the package manager that c names, or else the host's.
 func Manager(c system.Config) pkgmgr.Manager {

@@ -3,11 +3,11 @@ package kernel
 import (
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 func grubDir(root string) string {
@@ -81,7 +81,7 @@ func defaultEntry(root string) (entry, file string) {
 	return entry, file
 }
 
-var grubLine = regexp.MustCompile(`(?m)^([ \t]*)(menuentry|submenu|linux\w*)\s+(\S+)`)
+var grubLine = lazyregexp.New(`(?m)^([ \t]*)(menuentry|submenu|linux\w*)\s+(\S+)`)
 
 // grubImages maps positions in a menu that grub-mkconfig wrote, such as "1>2", to kernel images.
 func grubImages(menu string) map[string]string {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/boot"
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -162,8 +162,8 @@ func (k kernels) checkInitrd() (err error) {
 }
 
 var (
-	debianFlavour = regexp.MustCompile(`-[a-zA-Z].*`)                        // as in 6.1.0-9-cloud-amd64
-	redHatFlavour = regexp.MustCompile(`uek|\.rt|\.elrepo|\.plus|\+[\w-]+$`) // as in 5.14.0-427.el9.x86_64+debug
+	debianFlavour = lazyregexp.New(`-[a-zA-Z].*`)                        // as in 6.1.0-9-cloud-amd64
+	redHatFlavour = lazyregexp.New(`uek|\.rt|\.elrepo|\.plus|\+[\w-]+$`) // as in 5.14.0-427.el9.x86_64+debug
 )
 
 func splitRelease(release string) (version, flavour string) {

@@ -5,7 +5,6 @@ package loaded
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/os/proc"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // Code is the code of a group of processes.
@@ -78,14 +78,14 @@ func (c *Code) Add(path string) (real string) {
 
 var (
 	// packaged matches the directories in which a package manager keeps programs and libraries.
-	packaged = regexp.MustCompile(`^/(usr|opt|bin|sbin|lib\w*|srv|var/(lib|opt|www))/`)
+	packaged = lazyregexp.New(`^/(usr|opt|bin|sbin|lib\w*|srv|var/(lib|opt|www))/`)
 	// mostlyData matches those of them in which a mapped file is code only if its name says so.
-	mostlyData = regexp.MustCompile(`^/(srv|var)/`)
+	mostlyData = lazyregexp.New(`^/(srv|var)/`)
 	// temporarySuffix matches what dpkg and rpm append to the name of a file while they replace it.
-	temporarySuffix = regexp.MustCompile(`(\.dpkg-(new|tmp)|;[0-9a-f]{8})$`)
-	library         = regexp.MustCompile(`\.(jar|so[.0-9]*)$`)
+	temporarySuffix = lazyregexp.New(`(\.dpkg-(new|tmp)|;[0-9a-f]{8})$`)
+	library         = lazyregexp.New(`\.(jar|so[.0-9]*)$`)
 	// cache matches the mapped files that the triggers of unrelated packages write again.
-	cache = regexp.MustCompile(`(\.cache|/locale-archive|/hwdb\.bin|/gschemas\.compiled)$`)
+	cache = lazyregexp.New(`(\.cache|/locale-archive|/hwdb\.bin|/gschemas\.compiled)$`)
 )
 
 func (c *Code) addUse(u proc.Use, first time.Time) {

@@ -7,13 +7,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
 
 	"github.com/theseusd/theseus/internal/os/proc"
 	"github.com/theseusd/theseus/internal/service/recipes"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // A process does not show which modules its interpreter has read. So this file follows the import statements,
@@ -21,7 +21,7 @@ import (
 
 // language says how an interpreter finds modules.
 type language struct {
-	program  *regexp.Regexp
+	program  *lazyregexp.Regexp
 	suffix   string
 	variable string   // the environment variable with further directories
 	dirs     []string // patterns; without the standard library if that is updated with the interpreter
@@ -32,23 +32,23 @@ type language struct {
 }
 
 var languages = []language{
-	{program: regexp.MustCompile(`^(platform-)?python[\d.]*$`), suffix: ".py", variable: "PYTHONPATH", imports: pythonImports, whole: true,
+	{program: lazyregexp.New(`^(platform-)?python[\d.]*$`), suffix: ".py", variable: "PYTHONPATH", imports: pythonImports, whole: true,
 		dirs: []string{"/usr/local/lib*/python3*/*-packages", "/usr/lib*/python3*/*-packages"}},
-	{program: regexp.MustCompile(`^perl[\d.]*$`), suffix: ".pm", variable: "PERL5LIB", imports: requiredFiles,
+	{program: lazyregexp.New(`^perl[\d.]*$`), suffix: ".pm", variable: "PERL5LIB", imports: requiredFiles,
 		dirs: []string{"/usr/share/perl5", "/usr/lib/*/perl5/5*", "/usr/*/perl5/vendor_perl"}},
-	{program: regexp.MustCompile(`^ruby[\d.]*$`), suffix: ".rb", variable: "RUBYLIB", imports: requiredFiles, whole: true,
+	{program: lazyregexp.New(`^ruby[\d.]*$`), suffix: ".rb", variable: "RUBYLIB", imports: requiredFiles, whole: true,
 		dirs: []string{"/usr/lib/ruby/vendor_ruby", "/usr/share/rubygems-integration/*/gems/*/lib", "/usr/share/gems/gems/*/lib"}},
-	{program: regexp.MustCompile(`^node(js)?$`), suffix: ".js", variable: "NODE_PATH", imports: nodeImports, whole: true,
+	{program: lazyregexp.New(`^node(js)?$`), suffix: ".js", variable: "NODE_PATH", imports: nodeImports, whole: true,
 		dirs: []string{"/usr/*/nodejs", "/usr/lib/*/nodejs", "/usr/lib/node_modules"}},
-	{program: regexp.MustCompile(`^((ba|da)?sh|php[\d.]*|lua[\d.]*)$`)}, // only the script is known
+	{program: lazyregexp.New(`^((ba|da)?sh|php[\d.]*|lua[\d.]*)$`)}, // only the script is known
 }
 
 var (
-	pythonName = regexp.MustCompile(`^\w+`)
-	nodeImport = regexp.MustCompile(`\b(?:require|import|from)[ (]*['"]([\w@./-]+)['"]`)
+	pythonName = lazyregexp.New(`^\w+`)
+	nodeImport = lazyregexp.New(`\b(?:require|import|from)[ (]*['"]([\w@./-]+)['"]`)
 	// application matches an argument that may name a module to a server, such as shop.wsgi:app or --app=shop.
-	application  = regexp.MustCompile(`^(?:--[\w-]+=|\[)?([A-Za-z_]\w*)[\w.]*(?::|\]?$)`)
-	requiredName = regexp.MustCompile(`^['"]?(\w[\w/:-]*)`)
+	application  = lazyregexp.New(`^(?:--[\w-]+=|\[)?([A-Za-z_]\w*)[\w.]*(?::|\]?$)`)
+	requiredName = lazyregexp.New(`^['"]?(\w[\w/:-]*)`)
 )
 
 // pythonImports returns the top-level names in "import a.b, c" or "from a.b import c".

@@ -2,18 +2,18 @@ package offline
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/os/deb"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // releaseMarks match, by distribution, the number of the release in the version of an update.
-var releaseMarks = map[string]*regexp.Regexp{
-	"debian": regexp.MustCompile(`.*[+~.](?:deb|bpo|pgdg)(\d\d)(?:[u+]\d|$)`),
-	"ubuntu": regexp.MustCompile(`.*(?:ubuntu[\d.]*[.~]|pgdg)(\d[02468]\.04)\b`),
+var releaseMarks = map[string]*lazyregexp.Regexp{
+	"debian": lazyregexp.New(`.*[+~.](?:deb|bpo|pgdg)(\d\d)(?:[u+]\d|$)`),
+	"ubuntu": lazyregexp.New(`.*(?:ubuntu[\d.]*[.~]|pgdg)(\d[02468]\.04)\b`),
 }
 
 // platform tells the debs that were built for a host from those for another release or architecture.
@@ -47,7 +47,7 @@ func (h platform) builtFor(one deb.Package) string {
 var changedByUbuntu = []string{"base-files", "dpkg", "libc6"}
 
 // ubuntuBuild matches a version that Ubuntu has changed or rebuilt.
-var ubuntuBuild = regexp.MustCompile(`ubuntu|\dbuild\d`)
+var ubuntuBuild = lazyregexp.New(`ubuntu|\dbuild\d`)
 
 func debianBuild(version string) bool {
 	return releaseMarks["debian"].MatchString(version) && !ubuntuBuild.MatchString(version)
@@ -67,7 +67,7 @@ func (h platform) ofOtherDistribution(one deb.Package, installed string) bool {
 }
 
 // baseRelease matches the part of a version of base-files that lasts for a release: 13ubuntu10 of 13ubuntu10.2, and 13 of 13.8+deb13u8.
-var baseRelease = regexp.MustCompile(`^([\d.]+ubuntu\d+|\d*)`)
+var baseRelease = lazyregexp.New(`^([\d.]+ubuntu\d+|\d*)`)
 
 func sameBase(a, b string) bool { return baseRelease.FindString(a) == baseRelease.FindString(b) }
 

@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/deb"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
@@ -38,7 +38,7 @@ type inventory struct {
 	status    string // for dpkg's database
 }
 
-var validArch = regexp.MustCompile(`^[a-z0-9][a-z0-9-]*$`)
+var validArch = lazyregexp.New(`^[a-z0-9][a-z0-9-]*$`)
 
 // inventoryOf leaves the relationships out of the status, since apt needs only those of the archive's versions.
 func inventoryOf(h model.Host) (inventory, error) {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host"
@@ -16,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/internal/service/tree"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/internal/text/textfile"
 )
 
@@ -61,8 +61,8 @@ func PackageNotes(ctx context.Context, root string) (notes []string) {
 }
 
 // undoLines match the setting in host.yaml, its example, and the end of the file.
-var undoLines = []*regexp.Regexp{
-	regexp.MustCompile(`(?m)^undo:[ \t]*\w*`), regexp.MustCompile(`(?m)^# undo: true`), regexp.MustCompile(`\z`),
+var undoLines = []*lazyregexp.Regexp{
+	lazyregexp.New(`(?m)^undo:[ \t]*\w*`), lazyregexp.New(`(?m)^# undo: true`), lazyregexp.New(`\z`),
 }
 
 // SetUndo changes the setting undo of an enabled host, and leaves the rest of host.yaml as it is.

@@ -3,7 +3,6 @@ package patch
 import (
 	"context"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/records"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -35,7 +35,7 @@ func footprintOf(ctx context.Context, m pkgmgr.Manager, pending []model.PackageC
 
 // restartCall matches a line of a script that restarts units, and captures their names. Debhelper's lines have
 // a variable for the verb.
-var restartCall = regexp.MustCompile(`(?m)^[^#\n]*\b(?:` +
+var restartCall = lazyregexp.New(`(?m)^[^#\n]*\b(?:` +
 	`(?:systemctl|deb-systemd-invoke)(?: +-\S+)* +(?:(?:try-)?restart|\$_dh_action) +([^|&;>\n]+)|` +
 	`(?:invoke-rc\.d|service)(?: +-\S+)* +(\S+) +(?:(?:try-)?restart|\$_dh_action))`)
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/proc"
 	"github.com/theseusd/theseus/internal/os/unit"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // linksFile holds host.Links.Daemons from the starts of the installations. A unit that has died no longer shows its code.
@@ -146,7 +146,7 @@ func linkOf(u unit.State, prints map[string]footprint) host.Link {
 }
 
 // rebuildsInitrd matches a script or a list of triggers that has the initrd built again.
-var rebuildsInitrd = regexp.MustCompile(`(?m)^[^#\n]*\b(update-initramfs|dracut|dkms)\b`)
+var rebuildsInitrd = lazyregexp.New(`(?m)^[^#\n]*\b(update-initramfs|dracut|dkms)\b`)
 
 func bootPackages(prints map[string]footprint) []string {
 	names := slices.Sorted(maps.Keys(prints))

@@ -3,13 +3,13 @@ package patch
 import (
 	"context"
 	"path/filepath"
-	"regexp"
 	"slices"
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/kernel"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -36,7 +36,7 @@ func (l Local) oldCode(ctx context.Context, n host.Needs, installed map[string]s
 }
 
 // versionInPath matches the version in a name such as libz.so.1.2.13 or netty-4.1.jar.
-var versionInPath = regexp.MustCompile(`([./-])\d+(\.\d+)*`)
+var versionInPath = lazyregexp.New(`([./-])\d+(\.\d+)*`)
 
 // withSuccessors adds, for each file that is gone, those whose paths differ from it only in a version.
 func withSuccessors(files []string) []string {

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -19,13 +18,14 @@ import (
 	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/records"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // initName stands for process 1 in lists of units.
 const initName = "systemd"
 
 // rebootOnly matches the units that cannot be restarted safely.
-var rebootOnly = regexp.MustCompile(`^(` + strings.Join([]string{
+var rebootOnly = lazyregexp.New(`^(` + strings.Join([]string{
 	// A restart would end sessions, or break the clients of the bus.
 	`dbus(-broker)?|.*getty|user|gdm3?|lightdm|sddm|xdm|emergency|rescue`,
 	// It would cut the network, which may carry the cluster's traffic.

@@ -3,7 +3,6 @@ package patch
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/host/undo"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // currentDir is a link to the directory of the run that has frozen or installed last. A root helper below level 4
@@ -21,7 +21,7 @@ const currentDir = system.PatchDir + "/current"
 // maxRuns limits the disk space that a caller of the root helper can claim.
 const maxRuns = 16
 
-var unsafeInName = regexp.MustCompile(`[^A-Za-z0-9.-]`)
+var unsafeInName = lazyregexp.New(`[^A-Za-z0-9.-]`)
 
 func frozenFile(p pkgmgr.Patch) string { return p.Dir + "/frozen.json" }
 

@@ -2,23 +2,24 @@ package pkgmgr
 
 import (
 	"fmt"
-	"regexp"
+
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // remedies holds the advice for the errors of apt and dnf when they fetch lists or packages. The first match counts.
 var remedies = []struct {
-	sign   *regexp.Regexp
+	sign   *lazyregexp.Regexp
 	advice string
 }{
-	{regexp.MustCompile(`changed its '\w+' value|changed its default priority`),
+	{lazyregexp.New(`changed its '\w+' value|changed its default priority`),
 		"if you expect that change, accept it with `apt-get update --allow-releaseinfo-change`"},
-	{regexp.MustCompile(`invalid for APT::Default-Release`), "correct that setting in /etc/apt/apt.conf.d"},
-	{regexp.MustCompile(`is not valid yet|is expired`), "check the host's clock, and whether the mirror is still kept up to date"},
-	{regexp.MustCompile(`GPG check FAILED|Public key for|not have any GPG`),
+	{lazyregexp.New(`invalid for APT::Default-Release`), "correct that setting in /etc/apt/apt.conf.d"},
+	{lazyregexp.New(`is not valid yet|is expired`), "check the host's clock, and whether the mirror is still kept up to date"},
+	{lazyregexp.New(`GPG check FAILED|Public key for|not have any GPG`),
 		"a patch imports no key: if you trust the repository's key (see gpgkey= in /etc/yum.repos.d), import it with `rpm --import`"},
-	{regexp.MustCompile(`GPG signature verification`), "a patch imports no key: run `dnf makecache`, and accept the key if you trust it"},
-	{regexp.MustCompile(`NO_PUBKEY|EXPKEYSIG|Missing key|is not signed`), "install the repository's current key"},
-	{regexp.MustCompile(`(?i)(could not|unable to) (connect|resolve)|temporary failure|connection (failed|refused|reset)|timed out|` +
+	{lazyregexp.New(`GPG signature verification`), "a patch imports no key: run `dnf makecache`, and accept the key if you trust it"},
+	{lazyregexp.New(`NO_PUBKEY|EXPKEYSIG|Missing key|is not signed`), "install the repository's current key"},
+	{lazyregexp.New(`(?i)(could not|unable to) (connect|resolve)|temporary failure|connection (failed|refused|reset)|timed out|` +
 		`unreachable|curl error \((6|7|28|52|56)\)| (429|50[0234]) |sync in progress|hash sum mismatch`),
 		"a repository cannot be reached, which may be temporary: try again"},
 }

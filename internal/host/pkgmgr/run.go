@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"regexp"
 	"strings"
 	"syscall"
 	"time"
 
 	"github.com/theseusd/theseus/internal/os/shell"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/internal/text/scrub"
 )
 
@@ -43,16 +43,16 @@ func RunIn(ctx context.Context, dir, program string, args ...string) (string, er
 }
 
 // cause matches the lines in which apt, dpkg and dnf say what is wrong.
-var cause = regexp.MustCompile(`^(E: |dpkg: | \S.* : (Depends|PreDepends|Breaks|Conflicts): | .* subprocess returned |` +
+var cause = lazyregexp.New(`^(E: |dpkg: | \S.* : (Depends|PreDepends|Breaks|Conflicts): | .* subprocess returned |` +
 	`  (Cannot initiate|Could not (connect|resolve)|Temporary failure|Connection|429|50\d) |` +
 	`.*(No space left on device|Disk quota exceeded|Read-only file system)|` +
 	`Public key for |However, you do not have any GPG|[Ee]rror\b.*\w| Problem|  - |.* is a duplicate with )`)
 
 var (
 	// aside matches the lines of dpkg about a problem that it gets past.
-	aside = regexp.MustCompile(`^dpkg: (warning: |trying script |\.\.\. )`)
+	aside = lazyregexp.New(`^dpkg: (warning: |trying script |\.\.\. )`)
 	// progress matches the lines that announce a step of dpkg.
-	progress = regexp.MustCompile(`\.\.\.|^dpkg: `)
+	progress = lazyregexp.New(`\.\.\.|^dpkg: `)
 )
 
 // QuoteCause returns the first errors in a package manager's output, or else its end, as one line without passwords.

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -14,6 +13,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // ConfigFile must exist for Theseus to patch or reboot the host.
@@ -50,11 +50,11 @@ type Config struct {
 }
 
 var (
-	excludePattern = regexp.MustCompile(`^[\w*?][\w+.*?-]*$`)
-	ignorePattern  = regexp.MustCompile(`^(/[^,[\n]*|[\w*?][\w:@.*?\\-]*)$`)
+	excludePattern = lazyregexp.New(`^[\w*?][\w+.*?-]*$`)
+	ignorePattern  = lazyregexp.New(`^(/[^,[\n]*|[\w*?][\w:@.*?\\-]*)$`)
 )
 
-var switchWord = regexp.MustCompile(`^(?i:true|false|yes|no|on|off|always|never)$`)
+var switchWord = lazyregexp.New(`^(?i:true|false|yes|no|on|off|always|never)$`)
 
 // ParseConfig reads ConfigFile. Errors name the line.
 func ParseConfig(text []byte) (c Config, err error) {
@@ -157,7 +157,7 @@ func parseSwitch(value *yaml.Node) (on bool, err error) {
 }
 
 // parseList reads a list, or a single item. expected describes a valid item.
-func parseList(value *yaml.Node, valid *regexp.Regexp, expected string) (list []string, err error) {
+func parseList(value *yaml.Node, valid *lazyregexp.Regexp, expected string) (list []string, err error) {
 	items := value.Content
 	if value.Kind != yaml.SequenceNode && value.Tag != "!!null" {
 		items = []*yaml.Node{value}

@@ -1,12 +1,14 @@
 package system
 
-import "regexp"
+import (
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
+)
 
 // databases holds, by the files of an extension, the program that loads it.
-var databases = []struct{ extension, server *regexp.Regexp }{
-	{regexp.MustCompile(`/(postgresql|pgsql[^/]*)/(.*/)?(extension/[^/]+\.control|lib/[^/]+\.so)$`), regexp.MustCompile(`/postgres$`)},
-	{regexp.MustCompile(`/(mysql|mariadb)/plugin/[^/]+\.so$`), regexp.MustCompile(`/(mysqld|mariadbd)$`)},
-	{regexp.MustCompile(`/(redis|valkey)/modules/[^/]+\.so$`), regexp.MustCompile(`/(redis|valkey)-(server|check-rdb)$`)},
+var databases = []struct{ extension, server *lazyregexp.Regexp }{
+	{lazyregexp.New(`/(postgresql|pgsql[^/]*)/(.*/)?(extension/[^/]+\.control|lib/[^/]+\.so)$`), lazyregexp.New(`/postgres$`)},
+	{lazyregexp.New(`/(mysql|mariadb)/plugin/[^/]+\.so$`), lazyregexp.New(`/(mysqld|mariadbd)$`)},
+	{lazyregexp.New(`/(redis|valkey)/modules/[^/]+\.so$`), lazyregexp.New(`/(redis|valkey)-(server|check-rdb)$`)},
 }
 
 // IsExtension reports whether a file is an extension of a database.

@@ -1,20 +1,20 @@
 package system
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
 
 // VersionedKernel matches a package that belongs to one release of the kernel. grep -E reads it too.
-var VersionedKernel = regexp.MustCompile(`^(linux|proxmox|pve)-[a-z0-9.-]*-[0-9]+\.[0-9]+\.[0-9]+`)
+var VersionedKernel = lazyregexp.New(`^(linux|proxmox|pve)-[a-z0-9.-]*-[0-9]+\.[0-9]+\.[0-9]+`)
 
 var (
-	KernelPackage = regexp.MustCompile(`^(linux-image-.*|(proxmox|pve)-kernel-\d.*|raspberrypi-kernel|` +
+	KernelPackage = lazyregexp.New(`^(linux-image-.*|(proxmox|pve)-kernel-\d.*|raspberrypi-kernel|` +
 		`kernel[\d.]*(-(uek|uek64k|rt|16k|64k|ml|lt|plus|debug))*(-core|-uki-virt)?)$`)
-	MicrocodePackage = regexp.MustCompile(`^(intel-microcode|amd64-microcode|microcode_ctl|amd-ucode-firmware)$`)
+	MicrocodePackage = lazyregexp.New(`^(intel-microcode|amd64-microcode|microcode_ctl|amd-ucode-firmware)$`)
 )
 
 // HasKernel reports whether changes include a kernel.
@@ -51,10 +51,10 @@ func NamesOf(changes []model.PackageChange) (names []string) {
 }
 
 // bootPackage matches, beside the kernels and the microcode, the packages whose effect only a boot would show.
-var bootPackage = regexp.MustCompile(`^(linux-headers-|grub2?-|shim(-|$)|systemd-boot)`)
+var bootPackage = lazyregexp.New(`^(linux-headers-|grub2?-|shim(-|$)|systemd-boot)`)
 
 // IsBooted reports whether a package belongs to a kernel, to microcode or to a boot loader.
 func IsBooted(name string) bool {
-	patterns := []*regexp.Regexp{KernelPackage, VersionedKernel, MicrocodePackage, bootPackage}
-	return slices.ContainsFunc(patterns, func(p *regexp.Regexp) bool { return p.MatchString(BareName(name)) })
+	patterns := []*lazyregexp.Regexp{KernelPackage, VersionedKernel, MicrocodePackage, bootPackage}
+	return slices.ContainsFunc(patterns, func(p *lazyregexp.Regexp) bool { return p.MatchString(BareName(name)) })
 }

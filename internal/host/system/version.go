@@ -2,14 +2,14 @@ package system
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/os/deb"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
-var rpmSegment = regexp.MustCompile(`\d+|[a-zA-Z]+|[~^-]`)
+var rpmSegment = lazyregexp.New(`\d+|[a-zA-Z]+|[~^-]`)
 
 // CompareRPM orders two versions of the form [epoch:]version-release as rpm does.
 func CompareRPM(a, b string) int {

@@ -3,7 +3,6 @@ package undo
 import (
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -12,14 +11,15 @@ import (
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/proc"
 	"github.com/theseusd/theseus/internal/service/recipes"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
 
 var (
 	// oneWayServer matches the servers that mark or migrate their data in any release, and do not support a lower one afterwards.
-	oneWayServer = regexp.MustCompile(`^((elasticsearch|kibana)(-oss)?|opensearch(-dashboards)?|wazuh-indexer|graylog-datanode|` +
+	oneWayServer = lazyregexp.New(`^((elasticsearch|kibana)(-oss)?|opensearch(-dashboards)?|wazuh-indexer|graylog-datanode|` +
 		`gitlab-[ce]e|mysql-(community-|commercial-)?server(-core)?(-[\d.]+)?|percona-(server|xtradb-cluster)-server)$`)
-	serviceFile = regexp.MustCompile(`/systemd/system/[^/]+\.service$|^/etc/init\.d/.`)
+	serviceFile = lazyregexp.New(`/systemd/system/[^/]+\.service$|^/etc/init\.d/.`)
 )
 
 // whyUnsafe returns why the undo of a change is not known to be safe, or "". files are those of the installed package.

@@ -3,15 +3,15 @@ package undo
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
-var unitFile = regexp.MustCompile(`/systemd/system/[^/@]+\.(service|socket|timer|path)$`)
+var unitFile = lazyregexp.New(`/systemd/system/[^/@]+\.(service|socket|timer|path)$`)
 
 // retireFunction also makes debhelper forget a unit. Otherwise the next update would take it for one that root has disabled.
 const retireFunction = `retire() {

@@ -1,10 +1,10 @@
 package hostrun
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -27,7 +27,7 @@ func ScheduledBy(schedule, user string) string {
 }
 
 // scheduleSet matches the audit entry that sets a patch schedule, and its name. The state machine writes it, so its words are fixed.
-var scheduleSet = regexp.MustCompile(`^scheduled (?:security )?patches (?:with .*?"name":"([^"]+)")?`)
+var scheduleSet = lazyregexp.New(`^scheduled (?:security )?patches (?:with .*?"name":"([^"]+)")?`)
 
 // ApprovedBy reports whether an entry sets the schedule that has started u. That schedule may have changed since.
 func (answers) ApprovedBy(u *model.Upgrade, a model.Act) bool {

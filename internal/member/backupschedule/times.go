@@ -5,10 +5,10 @@ package backupschedule
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
@@ -60,7 +60,7 @@ func after(s model.BackupSchedule, since, t time.Time) (time.Time, error) {
 	return t.Add(every - passed), nil
 }
 
-var atForm = regexp.MustCompile(`^([A-Za-z,-]+ )?([0-9]{2}:[0-9]{2})( [^\s;]+)$`)
+var atForm = lazyregexp.New(`^([A-Za-z,-]+ )?([0-9]{2}:[0-9]{2})( [^\s;]+)$`)
 
 // parseAt returns a window that opens at the given time. The window lasts longer than any daylight saving
 // jump, so if the jump skips that time, the window opens at the moment of the jump.

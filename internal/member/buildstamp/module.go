@@ -2,9 +2,10 @@ package buildstamp
 
 import (
 	"bytes"
-	"regexp"
 	"runtime/debug"
 	"strings"
+
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // A program from `go install MODULE/cmd/...@v1.2.3` has no stamp. Go's build information names its
@@ -15,9 +16,9 @@ import (
 var modulePath = strings.Join([]string{"path", "github.com/theseusd/theseus/cmd/"}, "\t")
 
 var (
-	moduleLines = regexp.MustCompile(`^([a-z]+)\nmod\t[^\t]+\t([^\t\n]+)[\t\n]`)
-	release     = regexp.MustCompile(`^v\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?$`)
-	pseudo      = regexp.MustCompile(`[-.]\d{14}-[0-9a-f]{12}$`)
+	moduleLines = lazyregexp.New(`^([a-z]+)\nmod\t[^\t]+\t([^\t\n]+)[\t\n]`)
+	release     = lazyregexp.New(`^v\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?$`)
+	pseudo      = lazyregexp.New(`[-.]\d{14}-[0-9a-f]{12}$`)
 )
 
 // tagged returns a module version without its "v", and whether it is a release tag. The version of an

@@ -1,9 +1,9 @@
 package legacy
 
 import (
-	"regexp"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -15,7 +15,7 @@ func UnknownField(message string) bool { return strings.Contains(message, "unkno
 // UnknownOperation reports whether a root helper has refused a request because it does not know the operation.
 func UnknownOperation(message string) bool { return strings.Contains(message, "has no operation") }
 
-var manifestField = regexp.MustCompile(`manifest\.yaml, line \d+, (field "[a-z-]+")`)
+var manifestField = lazyregexp.New(`manifest\.yaml, line \d+, (field "[a-z-]+")`)
 
 // UnreadField returns the manifest field for which a root helper has refused a package, as in `field "version"`,
 // or "".
@@ -27,8 +27,8 @@ func UnreadField(message string) string {
 }
 
 var (
-	runnerLine  = regexp.MustCompile(`^\S+ \S+( begins$| continues from |: done$|: ended, to continue from )`)
-	failureLine = regexp.MustCompile(`^\S+ \S+: failed: `)
+	runnerLine  = lazyregexp.New(`^\S+ \S+( begins$| continues from |: done$|: ended, to continue from )`)
+	failureLine = lazyregexp.New(`^\S+ \S+: failed: `)
 )
 
 // JobLine infers the element of Job.LogKinds for a line of Job.Log.

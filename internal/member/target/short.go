@@ -1,19 +1,19 @@
 package target
 
 import (
-	"regexp"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
 
 // wholeID matches the ID of a run: its time in milliseconds, a random part, and the number of a later start.
-var wholeID = regexp.MustCompile(`^([0-9a-f]{12})-[A-Z2-7]{26,}(-\d+)?$`)
+var wholeID = lazyregexp.New(`^([0-9a-f]{12})-[A-Z2-7]{26,}(-\d+)?$`)
 
 // Short returns the ID of a run as it is shown: without its random part. An ID of another form stays whole.
 func Short(id string) string { return wholeID.ReplaceAllString(id, "$1$2") }
 
-var shortID = regexp.MustCompile(`^[0-9a-f]{12}(-\d+)?$`)
+var shortID = lazyregexp.New(`^[0-9a-f]{12}(-\d+)?$`)
 
 // IsShort reports whether name has the form of a short ID.
 func IsShort(name string) bool { return shortID.MatchString(name) }

@@ -4,16 +4,16 @@ package target
 
 import (
 	"context"
-	"regexp"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
 
 // Header is the request header that holds the name.
 const Header = "X-Theseus-Upgrade"
 
-var form = regexp.MustCompile(`^(sha256:[0-9a-f]{64}|[0-9A-Za-z-]{1,64})$`)
+var form = lazyregexp.New(`^(sha256:[0-9a-f]{64}|[0-9A-Za-z-]{1,64})$`)
 
 // Valid reports whether name has the form of an ID, or sha256:<hex>.
 func Valid(name string) bool { return form.MatchString(name) }

@@ -3,15 +3,16 @@ package deb
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // Entry is the part of a changelog for one version; see deb-changelog(5).
 type Entry struct{ Source, Version, Text string }
 
-var entryHead = regexp.MustCompile(`^(\w[\w+.-]*) \(([^()\s]+)\)(?:\s+[\w+./-]+)*\s*;`)
+var entryHead = lazyregexp.New(`^(\w[\w+.-]*) \(([^()\s]+)\)(?:\s+[\w+./-]+)*\s*;`)
 
 // ParseChangelog returns the entries of a changelog in its order, which is newest first.
 func ParseChangelog(text string) (entries []Entry) {
@@ -50,8 +51,8 @@ func Between(entries []Entry, from, to string) ([]Entry, error) {
 
 // cveID matches an id, even if a line ends after one of its hyphens, and the short form CVE-2024-{1234,1235}.
 var (
-	cveID     = regexp.MustCompile(`CVE-\s*(\d{4})-\s*(\d{0,20})(?:\{([\d,\s]+)\})?`)
-	cveNumber = regexp.MustCompile(`^\d{4,19}$`)
+	cveID     = lazyregexp.New(`CVE-\s*(\d{4})-\s*(\d{0,20})(?:\{([\d,\s]+)\})?`)
+	cveNumber = lazyregexp.New(`^\d{4,19}$`)
 )
 
 // CVEs returns the ids that entries name, sorted and without repeats.

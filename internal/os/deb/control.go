@@ -9,10 +9,11 @@ import (
 	"fmt"
 	"io"
 	"net/textproto"
-	"regexp"
 	"strings"
 
 	"pault.ag/go/debian/version"
+
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // Package holds the fields of a binary package's control file that the rules need; see deb-control(5).
@@ -47,8 +48,8 @@ func FromFields(get func(name string) string) Package {
 }
 
 var (
-	validName = regexp.MustCompile(`^[a-z0-9][a-z0-9+._-]*$`)
-	printable = regexp.MustCompile(`^[ -~\t]*$`)
+	validName = lazyregexp.New(`^[a-z0-9][a-z0-9+._-]*$`)
+	printable = lazyregexp.New(`^[ -~\t]*$`)
 )
 
 // Check returns an error if a package's fields are not valid.
@@ -82,7 +83,7 @@ func parsed(text string) version.Version {
 func Compare(a, b string) int { return version.Compare(parsed(a), parsed(b)) }
 
 // repacked matches the suffix that Debian appends to an upstream version.
-var repacked = regexp.MustCompile(`([+~]|\.dfsg|\.ds).*`)
+var repacked = lazyregexp.New(`([+~]|\.dfsg|\.ds).*`)
 
 // Upstream returns the forms that the software itself may report for a package's version.
 func Upstream(text string) []string {

@@ -2,15 +2,16 @@ package deb
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"pault.ag/go/debian/dependency"
+
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // obsolete matches the operators < and >, which dpkg still reads as <= and >=.
-var obsolete = regexp.MustCompile(`(\(\s*[<>])([^<>=])`)
+var obsolete = lazyregexp.New(`(\(\s*[<>])([^<>=])`)
 
 func parseRelations(field string) ([]dependency.Relation, error) {
 	all, err := dependency.Parse(obsolete.ReplaceAllString(field, "$1=$2"))

@@ -5,17 +5,17 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/internal/text/textfile"
 )
 
 // Env is a list of KEY=value. If a key occurs twice, the later value wins.
 type Env []string
 
-var validKey = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+var validKey = lazyregexp.New(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
 // ReadEnv reads a file as systemd reads an EnvironmentFile. A missing file is empty. Errors quote
 // no value.

@@ -3,20 +3,21 @@ package shell
 import (
 	"cmp"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 var (
-	fileKey     = regexp.MustCompile(`(?i)(FILE|PATH|DIR)$`)
-	switchValue = regexp.MustCompile(`(?i)^(|0|1|true|false|yes|no|on|off)$`)
-	secretKey   = regexp.MustCompile(`(?i)PASS|SECRET|TOKEN|KEY|AUTH|CREDENTIAL|PRIVATE|PWD|(^|_)PW$`)
+	fileKey     = lazyregexp.New(`(?i)(FILE|PATH|DIR)$`)
+	switchValue = lazyregexp.New(`(?i)^(|0|1|true|false|yes|no|on|off)$`)
+	secretKey   = lazyregexp.New(`(?i)PASS|SECRET|TOKEN|KEY|AUTH|CREDENTIAL|PRIVATE|PWD|(^|_)PW$`)
 	// embedded finds passwords within a value: in a URL, in a connection string, and after a user's name.
-	embedded = []*regexp.Regexp{
-		regexp.MustCompile(`://[^/:@\s]*:([^@\s]+)@`),
-		regexp.MustCompile(`(?i)(?:password|passwd|pwd|secret|token)\s*=\s*(?:'([^']+)'|"([^"]+)"|([^\s;&]+))`),
-		regexp.MustCompile(`(?is)^\w*(?:USER|USERNAME|LOGIN)=[^:]*:(.+)`),
+	embedded = []*lazyregexp.Regexp{
+		lazyregexp.New(`://[^/:@\s]*:([^@\s]+)@`),
+		lazyregexp.New(`(?i)(?:password|passwd|pwd|secret|token)\s*=\s*(?:'([^']+)'|"([^"]+)"|([^\s;&]+))`),
+		lazyregexp.New(`(?is)^\w*(?:USER|USERNAME|LOGIN)=[^:]*:(.+)`),
 	}
 )
 

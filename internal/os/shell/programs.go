@@ -4,14 +4,15 @@ import (
 	"cmp"
 	"fmt"
 	"os/exec"
-	"regexp"
 	"slices"
 	"strings"
 
 	"mvdan.cc/sh/v3/syntax"
+
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
-var programName = regexp.MustCompile(`^(/[\w./+-]+|\w[\w.+-]*)$`)
+var programName = lazyregexp.New(`^(/[\w./+-]+|\w[\w.+-]*)$`)
 
 // Programs returns the names and absolute paths that a command line calls, without its own functions and the
 // programs whose presence the line tests. Programs returns none for a line that changes PATH or sources

@@ -9,11 +9,11 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/os/child"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/internal/text/scrub"
 )
 
@@ -60,7 +60,7 @@ const (
 )
 
 // denied matches permission errors, where it matters which user ran the command.
-var denied = regexp.MustCompile(`(?i)permission denied|operation not permitted`)
+var denied = lazyregexp.New(`(?i)permission denied|operation not permitted`)
 
 // Run runs a command until it exits, its time limit passes, or ctx is done.
 func Run(ctx context.Context, c Command) Outcome {

@@ -210,7 +210,7 @@ func (a adopter) recordPackaged(before records.Tree) error {
 func treeDirs(s records.Service) (images []string, err error) {
 	entries, err := os.ReadDir(s.Dir())
 	for _, e := range entries {
-		if image := "sha256:" + e.Name(); records.ValidImage().MatchString(image) {
+		if image := "sha256:" + e.Name(); records.ValidImage.MatchString(image) {
 			images = append(images, image)
 		}
 	}

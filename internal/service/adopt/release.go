@@ -26,7 +26,7 @@ import (
 // It restarts nothing, and finishes a release that was interrupted. It returns notes for the operator.
 func Release(ctx context.Context, root, name string) (notes []string, err error) {
 	s := records.Service{Root: disk.AbsoluteRoot(root), Name: name}
-	if records.ValidName().MatchString(name) {
+	if records.ValidName.MatchString(name) {
 		if err := releaseHolds(ctx, s); err != nil {
 			return nil, err
 		}
@@ -34,7 +34,7 @@ func Release(ctx context.Context, root, name string) (notes []string, err error)
 	if s.IsRegistered() {
 		return unregister(ctx, s)
 	}
-	if !records.ValidName().MatchString(name) || !disk.Exists(s.Dir()) {
+	if !records.ValidName.MatchString(name) || !disk.Exists(s.Dir()) {
 		return nil, model.Problemf(model.NotFound, "no service %.64q is adopted on this host, or registered: adopted ones are in %s, and registered ones in %s", name, s.Root+records.TreesDir, s.Root+records.EnvDir)
 	}
 	if !disk.Writable(s.Dir()) {
@@ -149,7 +149,7 @@ func sweep(s records.Service, keep []string) (notes []string, err error) {
 		switch {
 		case strings.HasPrefix(e.Name(), deploy.WrittenPrefix):
 			notes = append(notes, s.File(e.Name())+" is an earlier tree into which files were written: save them before you delete it")
-		case records.ValidImage().MatchString("sha256:" + strings.TrimSuffix(e.Name(), ".index")):
+		case records.ValidImage.MatchString("sha256:" + strings.TrimSuffix(e.Name(), ".index")):
 			used = used || e.IsDir()
 		default:
 			err = errors.Join(err, os.RemoveAll(s.File(e.Name())))

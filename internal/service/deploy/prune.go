@@ -65,7 +65,7 @@ func deleteTrees(s records.Service, keep []string) error {
 	entries, err := os.ReadDir(s.Dir())
 	for _, e := range entries {
 		digest, _, _ := strings.Cut(e.Name(), ".")
-		if image := "sha256:" + digest; e.Name() == records.ScratchDir || records.ValidImage().MatchString(image) && !slices.Contains(keep, image) {
+		if image := "sha256:" + digest; e.Name() == records.ScratchDir || records.ValidImage.MatchString(image) && !slices.Contains(keep, image) {
 			if e.Name() == digest { // the tree's directory, which is listed before its index
 				err = errors.Join(err, Discard(s, image))
 			} else if err == nil {

@@ -7,9 +7,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/theseusd/theseus/internal/os/proc"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // AppArmor identifies a file by its real path, which changes when the file moves into a tree.
@@ -21,9 +21,7 @@ type profile struct {
 	prepared   bool           // the profile's file already has rules for paths in the trees
 }
 
-var profileHead = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(?m)^[ \t]*(?:profile[ \t]+"?([^\s"]+)"?(?:[ \t]+"?([/@][^\s"]+)"?)?|"?(/[^\s"]+)"?)(?:[ \t]+\w*[ \t]*=?[ \t]*\(.*\))?[ \t]*\{[ \t]*(?:#.*)?$`)
-})
+var profileHead = lazyregexp.New(`(?m)^[ \t]*(?:profile[ \t]+"?([^\s"]+)"?(?:[ \t]+"?([/@][^\s"]+)"?)?|"?(/[^\s"]+)"?)(?:[ \t]+\w*[ \t]*=?[ \t]*\(.*\))?[ \t]*\{[ \t]*(?:#.*)?$`)
 
 // profiles returns the profiles in /etc/apparmor.d that are not disabled.
 func (s Service) profiles() (all []profile) {
@@ -34,7 +32,7 @@ func (s Service) profiles() (all []profile) {
 		if _, err := os.Lstat(dir + "disable/" + e.Name()); err == nil {
 			continue
 		}
-		for _, head := range profileHead().FindAllStringSubmatch(string(text), -1) {
+		for _, head := range profileHead.FindAllStringSubmatch(string(text), -1) {
 			p := profile{file: dir + e.Name(), name: head[1] + head[3], prepared: strings.Contains(string(text), filepath.Base(filepath.Dir(s.Trees)))}
 			if p.attachment = glob(p.name); head[2] != "" {
 				p.attachment = glob(head[2])

@@ -3,15 +3,15 @@ package hazard
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
 
 // sonameLink matches the start of a library's path, up to its major version, in the directories
 // that ldconfig scans by default.
-var sonameLink = regexp.MustCompile(`^(/usr(/local)?)?/lib(32|64)?(/[^/]+-linux-[^/]+)?/lib[^/]*\.so\.[0-9]+`)
+var sonameLink = lazyregexp.New(`^(/usr(/local)?)?/lib(32|64)?(/[^/]+-linux-[^/]+)?/lib[^/]*\.so\.[0-9]+`)
 
 // checkLibrary refuses to adopt a library under any name other than that of its installed file. ldconfig runs
 // during most package installations and points the soname link at the newest file name. After a rollback,

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/records"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/internal/text/scrub"
 )
 
@@ -129,7 +129,7 @@ func Log(ctx context.Context, l records.Local, name string) (string, error) {
 }
 
 // namesCause matches a line such as the last one of a Python traceback, or the first of a Go panic.
-var namesCause = regexp.MustCompile(`^\S*(Error|Exception): |^panic: |\[ERROR\]|(?i)\bfatal\b`)
+var namesCause = lazyregexp.New(`^\S*(Error|Exception): |^panic: |\[ERROR\]|(?i)\bfatal\b`)
 
 // quoteLog quotes the last lines of a log, and an earlier one that names a cause.
 func quoteLog(lines []string) string {

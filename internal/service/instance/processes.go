@@ -14,7 +14,7 @@ func TreeFinder(s records.Service) func(file string) string {
 	return func(file string) string {
 		below, inside := strings.CutPrefix(file, dir+"/")
 		digest, _, _ := strings.Cut(below, "/")
-		if image := "sha256:" + digest; err == nil && inside && records.ValidImage().MatchString(image) {
+		if image := "sha256:" + digest; err == nil && inside && records.ValidImage.MatchString(image) {
 			return image
 		}
 		return ""

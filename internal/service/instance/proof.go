@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/internal/service/tree"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // This file proves that a service runs its current tree. The reported version cannot prove it, because a
@@ -23,8 +23,8 @@ import (
 var (
 	// interpreter matches the names of interpreters. The working directory may be the only sign of which code
 	// they have loaded.
-	interpreter = regexp.MustCompile(`^(python|pypy|node|bun|deno|ruby|perl|php|java|dotnet|mono|beam|lua|tclsh|uwsgi)`)
-	script      = regexp.MustCompile(`\.(py|pyz|[cm]?js|ts|rb|pl|php|sh|lua|tcl|jar|war|dll|beam)$`)
+	interpreter = lazyregexp.New(`^(python|pypy|node|bun|deno|ruby|perl|php|java|dotnet|mono|beam|lua|tclsh|uwsgi)`)
+	script      = lazyregexp.New(`\.(py|pyz|[cm]?js|ts|rb|pl|php|sh|lua|tcl|jar|war|dll|beam)$`)
 )
 
 // Prover compares the files that processes use with one tree.

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -12,13 +11,14 @@ import (
 	"github.com/theseusd/theseus/internal/os/proc"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/tree"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // This file finds copies of adopted code, which a service may run instead of its tree.
 
 var (
-	Loadable = regexp.MustCompile(`\.(jar|so[.0-9]*)$`)
-	soname   = regexp.MustCompile(`^lib.*\.so\.[0-9]+`)
+	Loadable = lazyregexp.New(`\.(jar|so[.0-9]*)$`)
+	soname   = lazyregexp.New(`^lib.*\.so\.[0-9]+`)
 )
 
 // adoptedNamesake returns the adopted program or script with the same name as file, or "".

@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -20,6 +19,7 @@ import (
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // RunCommand runs a command of a manifest. If the command calls `theseus recipe`, the recipe is also given the
@@ -89,9 +89,9 @@ func launchOf(c unit.Command) recipes.Launch {
 }
 
 var (
-	wholeVariable = regexp.MustCompile(`^\$\w+$`)
-	innerVariable = regexp.MustCompile(`\$\$|\$\{\w+\}`)
-	quotedWord    = regexp.MustCompile(`"[^"]*"|'[^']*'|\S+`)
+	wholeVariable = lazyregexp.New(`^\$\w+$`)
+	innerVariable = lazyregexp.New(`\$\$|\$\{\w+\}`)
+	quotedWord    = lazyregexp.New(`"[^"]*"|'[^']*'|\S+`)
 )
 
 // expand replaces variables as systemd does: a word $NAME is split into words, and ${NAME} is not.

@@ -6,9 +6,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"time"
+
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // release holds the file "release" next to the binary: VERSION [FAULT [DELAY]]. It lets one binary act as
@@ -31,7 +32,7 @@ type release struct {
 // A fault belongs to the program that runs the command. drain and stop run before the switch, so drain-fails
 // and stop-hangs affect the upgrade from such a build. KV_FAULT replaces the fault: in a host's env file for
 // the commands, and in the supervisor's environment for the instance.
-var knownFault = regexp.MustCompile(`^(|exits|never-healthy|sickens|wrong-version|(start|stop|drain|undrain|hand-over|safe-to-stop|check|backup)-(fails|hangs))$`)
+var knownFault = lazyregexp.New(`^(|exits|never-healthy|sickens|wrong-version|(start|stop|drain|undrain|hand-over|safe-to-stop|check|backup)-(fails|hangs))$`)
 
 func loadRelease() (release, error) {
 	// Resolve symlinks to find the release file in this binary's own tree.

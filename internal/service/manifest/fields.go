@@ -3,22 +3,21 @@ package manifest
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
 
 var (
-	namePattern     = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-z0-9]([a-z0-9._-]{0,61}[a-z0-9])?$`) })
-	unitPattern     = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\w[\w:.\\-]{0,120}(@[\w:.\\-]{1,120})?\.service$`) })
-	otherUnit       = regexp.MustCompile(`\.(socket|target|timer|mount|path|slice|scope)$`)
-	userPattern     = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\w[\w.-]{0,31}$`) })
-	platformPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-z0-9]{1,20}/[a-z0-9]{1,20}$`) })
+	namePattern     = lazyregexp.New(`^[a-z0-9]([a-z0-9._-]{0,61}[a-z0-9])?$`)
+	unitPattern     = lazyregexp.New(`^\w[\w:.\\-]{0,120}(@[\w:.\\-]{1,120})?\.service$`)
+	otherUnit       = lazyregexp.New(`\.(socket|target|timer|mount|path|slice|scope)$`)
+	userPattern     = lazyregexp.New(`^\w[\w.-]{0,31}$`)
+	platformPattern = lazyregexp.New(`^[a-z0-9]{1,20}/[a-z0-9]{1,20}$`)
 	rollbackRules   = []model.RollbackRule{model.RollbackAlways, model.RollbackUntilLast, model.RollbackUntilLeader, model.RollbackNever}
 )
 
@@ -47,7 +46,7 @@ func (s *Service) setText(name, text string) error {
 		if s.Name = text; text == "theseus" || text == "theseusd" {
 			return fmt.Errorf("%s is reserved: choose another name, or build a package of Theseus itself with --bin", text)
 		}
-		return unless(namePattern().MatchString(text), "is not a service name: use at most 63 lower-case letters and digits, with . _ or - between them")
+		return unless(namePattern.MatchString(text), "is not a service name: use at most 63 lower-case letters and digits, with . _ or - between them")
 	case "version":
 		s.Version = text
 		return checkVersion(text)
@@ -82,13 +81,13 @@ func (s *Service) setText(name, text string) error {
 		if s.Unit = strings.TrimSuffix(text, ".service") + ".service"; s.Unit == "theseusd.service" {
 			return errors.New("theseusd is upgraded from a package of its own: name the unit of the service")
 		}
-		return unless(unitPattern().MatchString(s.Unit) && !otherUnit.MatchString(text), "is not a systemd service: name one such as etcd.service or postgresql@15-main.service")
+		return unless(unitPattern.MatchString(s.Unit) && !otherUnit.MatchString(text), "is not a systemd service: name one such as etcd.service or postgresql@15-main.service")
 	case "user":
 		s.User = text
-		return unless(userPattern().MatchString(text), "is not a user name: name an account of the hosts, such as postgres")
+		return unless(userPattern.MatchString(text), "is not a user name: name an account of the hosts, such as postgres")
 	case "platform":
 		s.Platform = text
-		return unless(platformPattern().MatchString(text), "is not a platform: write it as in linux/amd64")
+		return unless(platformPattern.MatchString(text), "is not a platform: write it as in linux/amd64")
 	}
 	s.Commands[Command(name)] = text
 	return nil

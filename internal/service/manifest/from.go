@@ -2,15 +2,16 @@ package manifest
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
 	"github.com/Masterminds/semver/v3"
+
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 var (
-	hyphenRange = regexp.MustCompile(`(\S+)\s+-\s+(\S+)`)
-	firstBound  = regexp.MustCompile(`^[\s,]*([<>=!~^]*)\s*([^\s,]+)[\s,]*`)
+	hyphenRange = lazyregexp.New(`(\S+)\s+-\s+(\S+)`)
+	firstBound  = lazyregexp.New(`^[\s,]*([<>=!~^]*)\s*([^\s,]+)[\s,]*`)
 )
 
 // CheckFrom returns an error if a string is not a valid value of the "from" field.

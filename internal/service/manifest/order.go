@@ -2,7 +2,6 @@ package manifest
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"github.com/Masterminds/semver/v3"
 
 	"github.com/theseusd/theseus/internal/os/deb"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // version is a version of a service. It is a semantic version, or a more general form with an epoch, any
@@ -23,9 +23,9 @@ type version struct {
 
 var (
 	// The groups are epoch, numbers, a prerelease's word and number, a patch level, and a semver or Debian suffix.
-	wideVersion = regexp.MustCompile(`^(?:(\d{1,9}):)?v?(\d+(?:\.\d+)*)(?:[._~]?((?i:alpha|beta|dev|pre|rc))\.?(\d*)|([._]?[A-Za-z]+\d*|_\d+))?(?:[-~]([0-9A-Za-z.~-]+))?(?:\+[0-9A-Za-z.+~-]+)?$`)
+	wideVersion = lazyregexp.New(`^(?:(\d{1,9}):)?v?(\d+(?:\.\d+)*)(?:[._~]?((?i:alpha|beta|dev|pre|rc))\.?(\d*)|([._]?[A-Za-z]+\d*|_\d+))?(?:[-~]([0-9A-Za-z.~-]+))?(?:\+[0-9A-Za-z.+~-]+)?$`)
 	// earlierVersion matches the start of the versions that protocol level 7 accepts in a manifest.
-	earlierVersion = regexp.MustCompile(`^v?\d+\.\d+`)
+	earlierVersion = lazyregexp.New(`^v?\d+\.\d+`)
 )
 
 func parseVersion(text string) (v version, ok bool) {

@@ -3,8 +3,9 @@ package manifest
 import (
 	"bytes"
 	"fmt"
-	"regexp"
 	"strings"
+
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // packageOnly are the fields that have no meaning for a registered service.
@@ -54,7 +55,7 @@ func (f field) otherServices(own string) (names []string, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if !namePattern().MatchString(text) || text == own {
+		if !namePattern.MatchString(text) || text == own {
 			return nil, item.errorf("%q is not the name of another service: write a list such as [etcd]", text)
 		}
 		names = append(names, text)
@@ -63,7 +64,7 @@ func (f field) otherServices(own string) (names []string, err error) {
 }
 
 // literal matches a command that can be written as a YAML block scalar without escaping.
-var literal = regexp.MustCompile(`^[!-~][\t\n -~]*[!-~]\n?$`)
+var literal = lazyregexp.New(`^[!-~][\t\n -~]*[!-~]\n?$`)
 
 // FormatRegistered returns the manifest of a registered service.
 func (s Service) FormatRegistered() []byte {

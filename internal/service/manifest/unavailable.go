@@ -2,12 +2,13 @@ package manifest
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
-var unavailablePattern = regexp.MustCompile(`^([1-9]\d{0,5}|([1-9]\d?|100)%)$`)
+var unavailablePattern = lazyregexp.New(`^([1-9]\d{0,5}|([1-9]\d?|100)%)$`)
 
 // WrongUnavailable returns what is wrong with a value of max-unavailable, or "".
 func WrongUnavailable(text string) string {

@@ -5,10 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // field is a key of a YAML mapping with its value.
@@ -96,7 +97,7 @@ func document(text []byte) (*yaml.Node, error) {
 }
 
 // pasteArtifact matches artifacts of pasting from a web page or chat: code fences and no-break spaces.
-var pasteArtifact = regexp.MustCompile("(?m)^```|^ *([^ #:\n]+:)?\u00a0")
+var pasteArtifact = lazyregexp.New("(?m)^```|^ *([^ #:\n]+:)?\u00a0")
 
 // SyntaxError explains why the YAML parser has refused text.
 func SyntaxError(text []byte, err error) error {
@@ -111,7 +112,7 @@ func SyntaxError(text []byte, err error) error {
 		strings.TrimPrefix(err.Error(), "yaml: "))
 }
 
-var lineBreak = regexp.MustCompile("\r\n|[\r\n\u0085\u2028\u2029]")
+var lineBreak = lazyregexp.New("\r\n|[\r\n\u0085\u2028\u2029]")
 
 // CheckPlain refuses anchors, aliases and tags. It looks for tags in the text, because the
 // parser drops a bare "!", which would invert the command `! grep -q down FILE`.

@@ -1,13 +1,13 @@
 package pack
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
-var pipe = regexp.MustCompile(`[^|]\|[^|]`)
+var pipe = lazyregexp.New(`[^|]\|[^|]`)
 
 // pipeWarning warns of a backup such as `dump | gzip`, which succeeds although the dump has failed.
 func pipeWarning(s manifest.Service) string {

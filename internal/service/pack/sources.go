@@ -8,10 +8,10 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 var archiveSuffixes = []string{".deb", ".tar.gz", ".tgz"}
@@ -89,10 +89,10 @@ func splitArchive(origin, name string) (pattern, inside string, isArchive bool) 
 }
 
 // epoch matches a Debian epoch such as "1:", which may be present in only one of $VERSION and a file's name.
-var epoch = regexp.MustCompile(`\d+(:|%3a)`)
+var epoch = lazyregexp.New(`\d+(:|%3a)`)
 
 // repacked matches the mark, before the revision, of a version from whose source Debian has removed files.
-var repacked = regexp.MustCompile(`([+~.](ds|dfsg|repack)(\.?\d+)*)+-`)
+var repacked = lazyregexp.New(`([+~.](ds|dfsg|repack)(\.?\d+)*)+-`)
 
 // matchOne returns the one file that matches a path whose last element may be a glob.
 func matchOne(pattern string) (string, error) {

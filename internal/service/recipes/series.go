@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // seriesRule says which deb and rpm packages carry a service's version, and how many of its numbers name a series.
@@ -47,7 +48,7 @@ func SetsSeries(recipe, name string) bool {
 }
 
 // upstream matches the makers' numbers in a package's version. Debian writes a downgrade as 4.0+really3.9.
-var upstream = regexp.MustCompile(`^(?:\d+:)?(?:.*really\.?)?(\d+(?:\.\d+)*)`)
+var upstream = lazyregexp.New(`^(?:\d+:)?(?:.*really\.?)?(\d+(?:\.\d+)*)`)
 
 // Series returns the release series of a deb's or rpm's version, such as 15 for PostgreSQL and 3.5 for etcd. It
 // returns "" if the recipe has no series, or the version no number.

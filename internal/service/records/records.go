@@ -8,10 +8,8 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
@@ -20,6 +18,7 @@ import (
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -102,8 +101,8 @@ type Tree struct {
 type Service struct{ Root, Name string }
 
 var (
-	ValidName  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.@-]{0,127}$`) })
-	ValidImage = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^sha256:[0-9a-f]{64}$`) })
+	ValidName  = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9_.@-]{0,127}$`)
+	ValidImage = lazyregexp.New(`^sha256:[0-9a-f]{64}$`)
 )
 
 func (s Service) Dir() string             { return s.Root + TreesDir + "/" + s.Name }
@@ -121,7 +120,7 @@ func ServicesBelow(root string) (all []Service, err error) {
 	}
 	names, listErr := registeredNames(root)
 	for _, e := range entries {
-		if e.IsDir() && ValidName().MatchString(e.Name()) {
+		if e.IsDir() && ValidName.MatchString(e.Name()) {
 			names = append(names, e.Name())
 		}
 	}
@@ -133,7 +132,7 @@ func ServicesBelow(root string) (all []Service, err error) {
 
 // ReadAdoption reads the adoption's record. The error is model.NotFound if there is none.
 func (s Service) ReadAdoption() (Adoption, error) {
-	if !ValidName().MatchString(s.Name) {
+	if !ValidName.MatchString(s.Name) {
 		return Adoption{}, model.Problemf(model.NotFound, "%.64q is not the name of a service", s.Name)
 	}
 	a, err := disk.ReadJSON[Adoption](s.File(AdoptionFile))
@@ -178,7 +177,7 @@ func (s Service) Tree(image string) (Tree, error) {
 	if image == s.registeredImage() {
 		return s.ReadRegistration()
 	}
-	if !ValidImage().MatchString(image) {
+	if !ValidImage.MatchString(image) {
 		return Tree{}, host.Refused("%.80q is not an image of the form sha256:<hex>", image)
 	}
 	t, err := disk.ReadJSON[Tree](s.TreeDir(image) + ".json")
@@ -203,7 +202,7 @@ func (s Service) Installed() (images []string, err error) {
 	}
 	entries, err := os.ReadDir(s.Dir())
 	for _, e := range entries {
-		if digest, cut := strings.CutSuffix(e.Name(), ".json"); cut && ValidImage().MatchString("sha256:"+digest) {
+		if digest, cut := strings.CutSuffix(e.Name(), ".json"); cut && ValidImage.MatchString("sha256:"+digest) {
 			images = append(images, "sha256:"+digest)
 		}
 	}

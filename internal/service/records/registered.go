@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -17,6 +16,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/internal/text/textfile"
 )
 
@@ -27,7 +27,7 @@ func (s Service) ManifestFile() string { return s.Root + EnvDir + "/" + s.Name +
 
 // IsRegistered reports whether the service has a manifest and is not adopted.
 func (s Service) IsRegistered() bool {
-	return ValidName().MatchString(s.Name) && disk.Exists(s.ManifestFile()) && !disk.Exists(s.File(AdoptionFile))
+	return ValidName.MatchString(s.Name) && disk.Exists(s.ManifestFile()) && !disk.Exists(s.File(AdoptionFile))
 }
 
 // registeredImage returns the image ID of a registered service. The ID is constant, so that a changed
@@ -40,7 +40,7 @@ func (s Service) registeredImage() string {
 func registeredNames(root string) (names []string, err error) {
 	entries, err := os.ReadDir(root + EnvDir)
 	for _, e := range entries {
-		if name, cut := strings.CutSuffix(e.Name(), ".yaml"); cut && !e.IsDir() && ValidName().MatchString(name) {
+		if name, cut := strings.CutSuffix(e.Name(), ".yaml"); cut && !e.IsDir() && ValidName.MatchString(name) {
 			names = append(names, name)
 		}
 	}
@@ -50,7 +50,7 @@ func registeredNames(root string) (names []string, err error) {
 	return names, err
 }
 
-var manifestLike = regexp.MustCompile(`(?i)^[^.].*\.ya?ml(\.txt)?$`)
+var manifestLike = lazyregexp.New(`(?i)^[^.].*\.ya?ml(\.txt)?$`)
 
 // StrayManifests implements host.System.
 func (l Local) StrayManifests() (found []string) {
@@ -58,7 +58,7 @@ func (l Local) StrayManifests() (found []string) {
 	entries, _ := os.ReadDir(root + EnvDir) // registeredNames reports the error
 	for _, e := range entries {
 		name, cut := strings.CutSuffix(e.Name(), ".yaml")
-		if manifestLike.MatchString(e.Name()) && !(cut && ValidName().MatchString(name)) {
+		if manifestLike.MatchString(e.Name()) && !(cut && ValidName.MatchString(name)) {
 			found = append(found, fmt.Sprintf("%q registers no service, because its name is not NAME.yaml in lower case", root+EnvDir+"/"+e.Name()))
 		}
 	}
@@ -142,7 +142,7 @@ func IsRegistered(root, name string) bool {
 // Has reports whether a service is registered or adopted on the host below root.
 func Has(root, name string) bool {
 	s := Service{disk.AbsoluteRoot(root), name}
-	return s.IsRegistered() || ValidName().MatchString(name) && disk.Exists(s.File(AdoptionFile))
+	return s.IsRegistered() || ValidName.MatchString(name) && disk.Exists(s.File(AdoptionFile))
 }
 
 func (s Service) UnknownNeeds(m manifest.Service) string {

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"sync"
 	"unicode"
+
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 const (
@@ -15,9 +17,9 @@ const (
 )
 
 // The expressions are compiled on first use, which keeps them out of the daemon's startup.
-var secretName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)` + label + `$`) })
+var secretName = lazyregexp.New(`(?i)` + label + `$`)
 
-var systemPath = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^/(?:etc|home|mnt|opt|run|srv|tmp|usr|var)/`) })
+var systemPath = lazyregexp.New(`^/(?:etc|home|mnt|opt|run|srv|tmp|usr|var)/`)
 
 // rule replaces the matches of an expression.
 type rule struct {
@@ -89,7 +91,7 @@ func maskRandom(groups []string) string {
 			changes, wasUpper = changes+1, !wasUpper
 		}
 	}
-	if changes*8 < len(groups[0]) || systemPath().MatchString(groups[0]) {
+	if changes*8 < len(groups[0]) || systemPath.MatchString(groups[0]) {
 		return groups[0]
 	}
 	return Mask

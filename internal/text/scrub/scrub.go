@@ -8,11 +8,11 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
+
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // Mask replaces a secret.
@@ -92,17 +92,17 @@ func Output(text string) string { return maskPatterns(text) }
 
 // Field masks the value of a named field.
 func (s *Scrubber) Field(name, value string) string {
-	if value != "" && secretName().MatchString(name) {
+	if value != "" && secretName.MatchString(name) {
 		return Mask
 	}
 	return s.Text(value)
 }
 
-var jsonString = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`"(?:[^"\\]|\\.)*"`) })
+var jsonString = lazyregexp.New(`"(?:[^"\\]|\\.)*"`)
 
 // JSON masks the secrets in every string of a valid JSON document.
 func (s *Scrubber) JSON(document []byte) []byte {
-	return jsonString().ReplaceAllFunc(document, func(literal []byte) []byte {
+	return jsonString.ReplaceAllFunc(document, func(literal []byte) []byte {
 		var text string
 		if json.Unmarshal(literal, &text) != nil {
 			return []byte(`"` + Mask + `"`)

@@ -5,12 +5,13 @@ package timetext
 import (
 	"fmt"
 	"math"
-	"regexp"
 	"strings"
 	"time"
+
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
-var leadingDays = regexp.MustCompile(`^([0-9]+(?:\.[0-9]+)?)d([0-9].*)?$`)
+var leadingDays = lazyregexp.New(`^([0-9]+(?:\.[0-9]+)?)d([0-9].*)?$`)
 
 // Duration is time.ParseDuration with days of 24 hours, as in 1d or 1d12h.
 func Duration(text string) (time.Duration, error) {

@@ -1,14 +1,15 @@
 package timetext
 
 import (
-	"regexp"
 	"strings"
 	"time"
+
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 var (
-	dateAndT    = regexp.MustCompile(`^(\d{4}-\d\d-\d\d)T`)
-	spacedShift = regexp.MustCompile(` ([+-]\d)`)
+	dateAndT    = lazyregexp.New(`^(\d{4}-\d\d-\d\d)T`)
+	spacedShift = lazyregexp.New(` ([+-]\d)`)
 )
 
 // Moment parses an ISO 8601 date and time, with T or a space between them and optional seconds. If the text

@@ -3,16 +3,17 @@ package timetext
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 var (
-	ago     = regexp.MustCompile(`^(?:last |-)?(\d{1,4}) ?(h|hours?|d|days?|w|weeks?|mo|months?|y|years?)(?: ago)?$`)
-	ordinal = regexp.MustCompile(`(\d)(st|nd|rd|th)\b`)
+	ago     = lazyregexp.New(`^(?:last |-)?(\d{1,4}) ?(h|hours?|d|days?|w|weeks?|mo|months?|y|years?)(?: ago)?$`)
+	ordinal = lazyregexp.New(`(\d)(st|nd|rd|th)\b`)
 
 	dayLayouts = []string{"2006-1-2", "2006/1/2", "2006.1.2", "20060102", "2.1.2006", "2/1/2006", "1/2/2006",
 		"2 Jan 2006", "2 January 2006", "Jan 2 2006", "January 2 2006", "2-Jan-2006"}

@@ -1,16 +1,17 @@
 package timetext
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 var (
-	spacedDash  = regexp.MustCompile(`\s*[-–—]\s*`)
-	spacedComma = regexp.MustCompile(`\s*,\s*`)
-	shortHour   = regexp.MustCompile(`(^|[\s-])([0-9]:)`)
-	everyDay    = regexp.MustCompile(`(?i)^(\s*)daily\s+([0-9]+:)`)
-	longDay     = regexp.MustCompile(`(?i)\b(?:(mon|fri|sun)|(tue)s|(wed)nes|(thu)rs|(sat)ur)day\b`)
+	spacedDash  = lazyregexp.New(`\s*[-–—]\s*`)
+	spacedComma = lazyregexp.New(`\s*,\s*`)
+	shortHour   = lazyregexp.New(`(^|[\s-])([0-9]:)`)
+	everyDay    = lazyregexp.New(`(?i)^(\s*)daily\s+([0-9]+:)`)
+	longDay     = lazyregexp.New(`(?i)\b(?:(mon|fri|sun)|(tue)s|(wed)nes|(thu)rs|(sat)ur)day\b`)
 )
 
 // Window normalizes windows, separated by semicolons, to the form that window.Parse accepts in every release:

@@ -2,16 +2,17 @@ package timetext
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"time"
 	_ "time/tzdata" // for hosts without a zone database
+
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // hostZone matches non-IANA names that some zone databases include. Their meaning varies between hosts.
-var hostZone = regexp.MustCompile(`(?i)^(|local|localtime|posixrules|(posix|right)/.*)$`)
+var hostZone = lazyregexp.New(`(?i)^(|local|localtime|posixrules|(posix|right)/.*)$`)
 
-var zoneWord = regexp.MustCompile(`[A-Za-z]+`)
+var zoneWord = lazyregexp.New(`[A-Za-z]+`)
 
 // Zone loads a zone of the IANA database. It corrects the case of names such as utc and europe/berlin.
 func Zone(name string) (*time.Location, error) {

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -47,7 +47,7 @@ func (p *profileRestore) requested(c *cobra.Command) (bool, error) {
 	return false, cli.Without(c, "without --profile", "force")
 }
 
-var storedBackupName = regexp.MustCompile(`^(manual|auto|scheduled)-.*\.backup$`)
+var storedBackupName = lazyregexp.New(`^(manual|auto|scheduled)-.*\.backup$`)
 
 // run restores from a file, or from the stored backup of that name if there is no such file.
 func (p *profileRestore) run(c *cobra.Command, source string, yes bool) error {

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"regexp"
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/internal/text/timetext"
 )
 
@@ -35,7 +35,7 @@ func InZone(text string, zone func() (string, bool)) (string, error) {
 }
 
 // utcRule matches the values of TZ that mean UTC, such as utc, UTC0 and GMT+0.
-var utcRule = regexp.MustCompile(`(?i)^:?(|utc|[a-z]{3,}[+-]?0+(:00)*)$`)
+var utcRule = lazyregexp.New(`(?i)^:?(|utc|[a-z]{3,}[+-]?0+(:00)*)$`)
 
 // checkLocal fails if Go fell back to UTC for a TZ that it cannot read, such as the POSIX rule JST-9.
 func checkLocal() error {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -19,6 +18,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/instance"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/records"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/internal/text/textfile"
 	"github.com/theseusd/theseus/model"
 )
@@ -62,8 +62,8 @@ NAME is a service that is registered or adopted here, or else a recipe. FILE is 
 }
 
 var (
-	filesField     = regexp.MustCompile(`(?m)^\s*files:`)
-	packageCommand = regexp.MustCompile(`(?m)^\s*(backup|before-rollback|finalize):`)
+	filesField     = lazyregexp.New(`(?m)^\s*files:`)
+	packageCommand = lazyregexp.New(`(?m)^\s*(backup|before-rollback|finalize):`)
 )
 
 func testServices(ctx context.Context, root, arg string) (all []instance.DryRun, err error) {

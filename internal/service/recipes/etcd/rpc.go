@@ -10,11 +10,11 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"regexp"
 
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // client calls one member's gRPC methods. etcd's JSON gateway will not do: it is off by default with a
@@ -54,7 +54,7 @@ func denied(err error) bool {
 	return ok && (r.code == permissionDenied || r.code == unauthenticated || deniedText.MatchString(r.text))
 }
 
-var deniedText = regexp.MustCompile(`user name is empty|user (name )?not found|permission denied`)
+var deniedText = lazyregexp.New(`user name is empty|user (name )?not found|permission denied`)
 
 // message is an encoded protocol buffer. The field numbers in this package are those of etcd's rpc.proto.
 type message []byte

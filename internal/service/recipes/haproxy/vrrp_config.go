@@ -5,11 +5,11 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // vrrpConfig collects the addresses in keepalived's configuration.
@@ -37,8 +37,8 @@ func (l addressList) choose(in *driver.Instance, key, file string) ([]string, er
 const maxIncludeDepth = 20
 
 var (
-	condition  = regexp.MustCompile(`^\s*@(\^?)(\S+)`) // the line is for one host, or with ^ for the others
-	definition = regexp.MustCompile(`^\s*\$(\w+)=(.*)`)
+	condition  = lazyregexp.New(`^\s*@(\^?)(\S+)`) // the line is for one host, or with ^ for the others
+	definition = lazyregexp.New(`^\s*\$(\w+)=(.*)`)
 )
 
 func (c *vrrpConfig) read(file string, depth int) error {

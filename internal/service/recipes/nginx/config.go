@@ -7,12 +7,12 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // directive is a statement of the configuration, with its block if it has one.
@@ -26,7 +26,7 @@ type directive struct {
 type block []directive
 
 // token matches a comment, a quoted string, a delimiter or a word. A word may hold ${name}.
-var token = regexp.MustCompile(`(?s)#[^\n]*|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[;{}]|(?:\$\{\w+\}|\\.|[^\s;{}])(?:\$\{\w+\}|\\.|[^\s;{])*`)
+var token = lazyregexp.New(`(?s)#[^\n]*|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[;{}]|(?:\$\{\w+\}|\\.|[^\s;{}])(?:\$\{\w+\}|\\.|[^\s;{])*`)
 
 const maxIncludeDepth = 20
 

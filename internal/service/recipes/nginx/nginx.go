@@ -12,7 +12,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 	"syscall"
@@ -20,6 +19,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // Driver is called by the recipe nginx.
@@ -47,12 +47,12 @@ func program(in *driver.Instance) string {
 }
 
 var (
-	builtFile    = regexp.MustCompile(`--conf-path=(\S+)`)
-	builtVersion = regexp.MustCompile(`nginx version: [^/\s]+/([\d.]+)`)
+	builtFile    = lazyregexp.New(`--conf-path=(\S+)`)
+	builtVersion = lazyregexp.New(`nginx version: [^/\s]+/([\d.]+)`)
 )
 
 // built returns the first group of a pattern in what a program prints for -V, or "".
-func built(ctx context.Context, program string, pattern *regexp.Regexp) string {
+func built(ctx context.Context, program string, pattern *lazyregexp.Regexp) string {
 	out, _ := exec.CommandContext(ctx, program, "-V").CombinedOutput()
 	if match := pattern.FindSubmatch(out); match != nil {
 		return string(match[1])

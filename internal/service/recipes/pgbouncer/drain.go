@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 	"time"
 
@@ -13,9 +12,10 @@ import (
 
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
-var sessionMode = regexp.MustCompile(`(?i)^[^;#]*pool_mode\s*=\s*'?session`)
+var sessionMode = lazyregexp.New(`(?i)^[^;#]*pool_mode\s*=\s*'?session`)
 
 // poolsSessions reports whether a client may keep a server between its transactions. The unit's stop waits for such a
 // client until systemd kills pgbouncer, so only then is there anything to drain.

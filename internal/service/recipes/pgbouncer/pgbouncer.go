@@ -10,12 +10,12 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // Driver is called by the recipe pgbouncer.
@@ -90,7 +90,7 @@ func knock(ctx context.Context, network, address string) error {
 	return nil
 }
 
-var builtVersion = regexp.MustCompile(`PgBouncer (\d+(?:\.\d+)+)`)
+var builtVersion = lazyregexp.New(`PgBouncer (\d+(?:\.\d+)+)`)
 
 // runningVersion reads the program of the running process. Root must not run it, since another user controls it.
 func runningVersion(in *driver.Instance, c *config) (string, error) {
@@ -146,6 +146,6 @@ func check(ctx context.Context, in *driver.Instance) error {
 }
 
 var (
-	noise    = regexp.MustCompile(`[\d-]+ [\d:.]+ \S+ \[\d+\] (.*` + absentUser + `.*)?`) // times, and the end of the trial
-	password = regexp.MustCompile(`password\s*=.*`)                                       // in the line of a rejected database
+	noise    = lazyregexp.New(`[\d-]+ [\d:.]+ \S+ \[\d+\] (.*` + absentUser + `.*)?`) // times, and the end of the trial
+	password = lazyregexp.New(`password\s*=.*`)                                       // in the line of a rejected database
 )

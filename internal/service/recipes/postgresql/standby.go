@@ -3,7 +3,6 @@ package postgresql
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"time"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // role is the answer to roleQuery.
@@ -196,7 +196,7 @@ func keepsStandbys(ctx context.Context, primary session, own string) error {
 	}
 }
 
-var standbyCount = regexp.MustCompile(`(?i)^\s*(?:first|any)?\s*(\d+)\s*\(`)
+var standbyCount = lazyregexp.New(`(?i)^\s*(?:first|any)?\s*(\d+)\s*\(`)
 
 // neededStandbys returns how many standbys a synchronous_standby_names that is not empty asks for.
 func neededStandbys(names string) int {

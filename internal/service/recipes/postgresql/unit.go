@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"github.com/theseusd/theseus/internal/service/recipes"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // shippedMajor is the major version of the recipes' files.
@@ -41,7 +42,7 @@ func option(p recipes.Process, short, long string) string {
 // layout holds the files with which a unit starts its server. Each may be "".
 type layout struct{ program, configDir, configFile string }
 
-var debianCluster = regexp.MustCompile(` (\d+(?:\.\d+)?)[-/ ](\S+) `)
+var debianCluster = lazyregexp.New(` (\d+(?:\.\d+)?)[-/ ](\S+) `)
 
 func layoutOf(l recipes.Launch) layout {
 	if m := debianCluster.FindStringSubmatch(strings.Join(l.Next.Args, " ") + " "); runs(l.Next, "pg_ctlcluster") && m != nil {
@@ -72,7 +73,7 @@ func layoutOf(l recipes.Launch) layout {
 	return found
 }
 
-var configFileOption = regexp.MustCompile(`config[_-]file=(\S+)`)
+var configFileOption = lazyregexp.New(`config[_-]file=(\S+)`)
 
 // runByPatroni reports whether Patroni runs on the host and has taken over a unit's server.
 func runByPatroni(l recipes.Launch, units []recipes.Launch) bool {
@@ -92,8 +93,8 @@ func adapt(recipe string, l recipes.Launch) string {
 }
 
 var (
-	majorInPath = regexp.MustCompile(`(\d\d)[^/]*/bin/postgres$`)
-	filesBlock  = regexp.MustCompile(`(?m)^files:\n(?:  .*\n)*`)
+	majorInPath = lazyregexp.New(`(\d\d)[^/]*/bin/postgres$`)
+	filesBlock  = lazyregexp.New(`(?m)^files:\n(?:  .*\n)*`)
 )
 
 // AdaptFiles rewrites the version and the files of a recipe for a server's program and data directory.

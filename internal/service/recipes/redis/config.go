@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // directive is a line of a configuration file, or an option of the command line.
@@ -125,8 +125,8 @@ func (c *config) primary() string {
 }
 
 var (
-	word   = regexp.MustCompile(`([^\s"']*)(?:"((?:\\.|[^"\\])*)"|'((?:\\'|[^'])*)')|(\S+)`)
-	escape = regexp.MustCompile(`\\(x[0-9a-fA-F]{2}|.)`)
+	word   = lazyregexp.New(`([^\s"']*)(?:"((?:\\.|[^"\\])*)"|'((?:\\'|[^'])*)')|(\S+)`)
+	escape = lazyregexp.New(`\\(x[0-9a-fA-F]{2}|.)`)
 )
 
 // splitLine returns the words of a line of a configuration file, without their quotes.

@@ -7,17 +7,17 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // newerDefault matches a line that 7.0 and later add when they rewrite their file, and that 6.2 refuses.
-var newerDefault = regexp.MustCompile(`(?m)^latency-tracking-info-percentiles 50 99 99\.9\n`)
+var newerDefault = lazyregexp.New(`(?m)^latency-tracking-info-percentiles 50 99 99\.9\n`)
 
 // dropNewerDefaults removes lines that change nothing for a version that knows them.
 func dropNewerDefaults(file string) error {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // kind holds the keys of the env file and the defaults in which a data server and a Sentinel differ.
@@ -31,7 +32,7 @@ var (
 		"/etc/redis/sentinel.conf", "26379", "/usr/bin/redis-sentinel"}
 )
 
-var programName = regexp.MustCompile(`^(?:redis|valkey)-(server|sentinel)$`)
+var programName = lazyregexp.New(`^(?:redis|valkey)-(server|sentinel)$`)
 
 // starts reports whether a unit starts a server of this kind. The running process has overwritten its arguments.
 func (k kind) starts(l recipes.Launch) bool {
