@@ -36,11 +36,13 @@ type PatchState struct {
 // WaitingUpdate is a pending security update.
 type WaitingUpdate struct {
 	Package   string `json:"package"`
+	Installed string `json:"installed,omitempty"`
 	Version   string `json:"version"`
 	Source    string `json:"source,omitempty"`   // the source package of a withheld update
 	LeftOut   string `json:"left-out,omitempty"` // as in PackageChange
 	FirstSeen string `json:"first-seen"`
-	// Since is when the schedule's cycles began to count. They begin again when patches stop leaving the update out.
+	// Since is when the schedule's cycles began to count. They begin again when patches stop leaving the update out, or install
+	// a version on the way to it.
 	Since string `json:"since"`
 }
 

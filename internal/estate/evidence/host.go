@@ -23,7 +23,8 @@ type Host struct {
 	Installed    map[string]string   `json:"installed,omitempty"`
 	Pending      []model.DatedUpdate `json:"pending,omitempty"`
 	Fixes        []model.Fixes       `json:"fixes,omitempty"`
-	// Former holds each package's last update that is no longer pending, so that an undone one keeps its age.
+	// Former holds each package's last update that is no longer pending, so that an undone one keeps its age. For a superseded
+	// update it holds the step to the newer version.
 	Former []model.DatedUpdate `json:"former,omitempty"`
 	// Turns holds the changes that turns have made since Heard, oldest first.
 	Turns []model.PackageChange `json:"turns,omitempty"`

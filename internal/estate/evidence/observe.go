@@ -33,11 +33,17 @@ func Observe(old Host, s model.HostStatus, now time.Time) (h Host, changes []mod
 		h.Settled = h.Heard
 	}
 	for _, one := range s.Packages {
-		h.Pending = append(h.Pending, model.DatedUpdate{PackageChange: one, FirstSeen: old.firstSeen(one, h.Heard)})
+		h.Pending = append(h.Pending, model.DatedUpdate{PackageChange: one, FirstSeen: old.pendingSince(one, h.Heard)})
 	}
 	for _, one := range old.Pending {
-		if !slices.ContainsFunc(s.Packages, func(p model.PackageChange) bool { return p.Name == one.Name && p.From == one.From }) {
+		i := slices.IndexFunc(s.Packages, func(p model.PackageChange) bool { return p.Name == one.Name && p.From == one.From })
+		switch {
+		case i < 0:
 			h.remember(one)
+		case s.Packages[i].To != one.To: // a run may still install the superseded version
+			rest := s.Packages[i]
+			rest.From = one.To
+			h.remember(model.DatedUpdate{PackageChange: rest, FirstSeen: h.Heard})
 		}
 	}
 	if old.Heard == "" {
@@ -51,6 +57,18 @@ func Observe(old Host, s model.HostStatus, now time.Time) (h Host, changes []mod
 	}
 	differs := !slices.Equal(old.Pending, h.Pending) || !reflect.DeepEqual(old.Fixes, h.Fixes) || Settled(s) && old.Settled != old.Heard
 	return h, changes, differs || changes != nil || old.Turns != nil || old.Heard < model.Stamp(now.Add(-heartbeat))
+}
+
+// pendingSince is like firstSeen, but an update loses the age of a superseded version once that is installed.
+func (h *Host) pendingSince(one model.PackageChange, now string) string {
+	for _, list := range [][]model.DatedUpdate{h.Pending, h.Former} {
+		for _, old := range list {
+			if old.Name == one.Name && old.From == one.From && old.To == one.To {
+				return min(now, old.FirstSeen)
+			}
+		}
+	}
+	return h.firstSeen(one, now)
 }
 
 // unexplained returns the differences between two observations that are not the work of turns.

@@ -108,8 +108,11 @@ func (c coverage) patchCommand(late lateUpdate) string {
 	o := late.schedule.Options
 	firstIDs, _ := label.Select(o.First, c.Members, c.Labels) // empty without first hosts
 	first := c.where(func(h coveredHost) bool { return slices.Contains(firstIDs, h.id) })
-	lateNames := hostNames(late.hosts)
-	on := c.where(func(h coveredHost) bool { return slices.Contains(firstIDs, h.id) || slices.Contains(lateNames, h.name) })
+	if up := slices.DeleteFunc(slices.Clone(first), func(h coveredHost) bool { return h.downSince != "" }); len(up) > 0 {
+		first = up // one that is down would refuse the patch
+	}
+	names := hostNames(slices.Concat(first, late.hosts))
+	on := c.where(func(h coveredHost) bool { return slices.Contains(names, h.name) })
 	command := "theseus host patch --security --yes --on " + selectorOf(on)
 	if len(first) < len(on) {
 		command += flagWith("first", o.First) + flagWith("bake", o.Bake)

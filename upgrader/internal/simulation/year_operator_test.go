@@ -30,7 +30,7 @@ func (y *year) listen() {
 	before := y.answered
 	y.answered = map[string]bool{}
 	for _, call := range y.open {
-		if y.mayBeStale(call) && !before[call.Key] {
+		if (y.mayBeStale(call) || y.awaitsHosts(call)) && !before[call.Key] {
 			continue
 		}
 		y.answered[call.Key] = true
@@ -45,6 +45,14 @@ func (y *year) listen() {
 func (y *year) mayBeStale(call model.OperatorCall) bool {
 	reported := strings.HasPrefix(call.Key, "bake/") || strings.HasPrefix(call.Key, "overdue/")
 	return reported && time.Since(y.woke) < 20*time.Second
+}
+
+// awaitsHosts reports whether the operator puts a patch by hand off until all hosts are well, since its checks require that.
+func (y *year) awaitsHosts(call model.OperatorCall) bool {
+	ill := func(m *member) bool {
+		return m.process == nil || m.notEnabled || m.noRefresh || !m.instances[0].healthy()
+	}
+	return strings.Contains(call.Command, "--security") && slices.ContainsFunc(y.members, ill)
 }
 
 // withDefect returns the staging hosts on which a defect is in effect.
@@ -79,6 +87,7 @@ func (y *year) answer(call model.OperatorCall) {
 			return checkedHosts(p).Allow(p.ctx, model.PackageVersion{Package: name, Version: version})
 		})
 	case is("host patch --security") && y.overdue():
+		y.baked[fmt.Sprint(securityTool, " ", len(y.archive[securityTool])-1)] = true // checkBaked covers the bake of this run
 		y.command("patch", func(p *process) error {
 			order := model.HostRun{Patch: true, Security: true, Reboot: model.RebootIfNeeded}
 			return checkedHosts(p).Start(p.ctx, order, optionsOf(call.Command), admin)

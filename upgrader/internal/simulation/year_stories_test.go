@@ -251,6 +251,13 @@ var yearStories = map[string]struct {
 		y.quietWeek()
 		y.want(y.members, securityTool+"=2")
 	}},
+	"a security update every week": {"", func(y *year) {
+		for range 5 {
+			y.release(securityTool, "")
+			y.quietWeek()
+		}
+		y.want(y.production(), securityTool+"=4")
+	}},
 	"production off": {"", func(y *year) {
 		y.quietWeek()
 		y.offFor(y.members[4], y.window)

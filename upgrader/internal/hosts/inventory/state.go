@@ -114,11 +114,9 @@ func stateOf(old model.PatchState, recorded evidence.Host, s model.HostStatus, n
 }
 
 func waitingUpdate(earlier []model.WaitingUpdate, one model.DatedUpdate, now time.Time) model.WaitingUpdate {
-	u := model.WaitingUpdate{Package: one.Name, Version: one.To, LeftOut: one.LeftOut, FirstSeen: one.FirstSeen, Since: model.Stamp(now)}
-	i := slices.IndexFunc(earlier, func(old model.WaitingUpdate) bool {
-		same := old.Version == one.To || one.FirstSeen <= old.Since // a successor inherits the age, unless the earlier one was installed
-		return old.Package == one.Name && same
-	})
+	u := model.WaitingUpdate{Package: one.Name, Installed: one.From, Version: one.To, LeftOut: one.LeftOut,
+		FirstSeen: one.FirstSeen, Since: model.Stamp(now)}
+	i := slices.IndexFunc(earlier, func(old model.WaitingUpdate) bool { return old.Package == one.Name && old.Installed == one.From })
 	if i < 0 {
 		return u
 	}

@@ -22,6 +22,11 @@ func TestState_CyclesOfAnUpdate(t *testing.T) {
 		{"1", "3", "", 0, 2}, // the fix gets its two cycles
 		{"1", "4", "", 0, 2},
 		{"4", "5", "", 4, 4},
+		{"4", "6", "", 4, 4},
+		{"5", "6", "", 5, 6}, // the baked version has arrived
+		{"5", "6", "", 5, 6},
+		{"5", "7", "", 5, 6},
+		{"6", "7", "", 8, 9},
 	} {
 		update := model.PackageChange{Name: "db", From: step.from, To: step.to, LeftOut: step.leftOut, Security: true}
 		s := model.HostStatus{Packages: []model.PackageChange{update}}
