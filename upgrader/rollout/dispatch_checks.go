@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -35,9 +36,9 @@ func leaveSilentHost(v Situation) Action {
 
 // silenceLimit returns how long the checks wait for a silent host.
 func (v Situation) silenceLimit() time.Duration {
-	limit := ReturnLimit(v.U.Options)
-	if !v.Yields { // no host is rebooting for another run
-		limit = min(limit, checkingLimit)
+	o := v.U.Options
+	if v.Yields { // it may be rebooting for another run
+		return max(o.Await, ReturnLimit(o))
 	}
-	return limit + v.U.Options.Await
+	return cmp.Or(o.Await, checkingLimit)
 }

@@ -3,6 +3,7 @@ package rollout
 import (
 	"slices"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/policy"
 )
@@ -151,7 +152,7 @@ func unverified(v Situation) bool {
 
 // allVerified reports whether every participant is verified and still runs the target.
 func allVerified(v Situation) bool {
-	return v.all(func(p model.Progress) bool { return p.Verified && v.unit(p).Arrived })
+	return v.all(func(p model.Progress) bool { return dispatch.LeftBehind(p) || p.Verified && v.unit(p).Arrived })
 }
 
 // completable reports whether the upgrade may complete automatically. If its options ask to wait for an

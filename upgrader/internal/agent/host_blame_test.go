@@ -133,8 +133,9 @@ func TestUndoRun_GoesForward(t *testing.T) {
 }
 
 func TestUndoRun_LostQuorum(t *testing.T) {
-	for _, hosts := range []int{3, 5} {
-		run(t, fmt.Sprint(hosts), hosts, func(w *world) {
+	for _, c := range []struct{ hosts, undone int }{{3, 3}, {5, 5}, {3, 2}} {
+		hosts := c.hosts
+		run(t, fmt.Sprint(c.undone, " of ", hosts), hosts, func(w *world) {
 			w.leaders = nil
 			broken := func(m *member) bool { return !m.system.installed || m.stopped }
 			for _, m := range w.members {
@@ -150,10 +151,12 @@ func TestUndoRun_LostQuorum(t *testing.T) {
 			}
 			w.wait(time.Minute)
 			w.options.Ignore = []string{model.IgnoreUnhealthy}
-			w.runOnHosts(undoHosts)
+			order := undoHosts
+			order.Only = []string{"n1", "n2", "n3", "n4", "n5"}[:c.undone]
+			w.runOnHosts(order)
 			w.expectCompleted()
 			w.wait(time.Minute)
-			expect(w, "undrains", len(strings.Fields(w.hostsOf("undrain@old"))), hosts)
+			expect(w, "undrains", len(strings.Fields(w.hostsOf("undrain@old"))), c.undone)
 		})
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/target"
-	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -33,11 +32,8 @@ func (s *Service) Calls(now time.Time) (calls []model.OperatorCall, err error) {
 	}
 	for _, up := range p.Runs() {
 		if hostrun.Is(up) {
-			found := slices.Concat(lostHosts(p, up), illHost(p, up, now), standingBake(p, up, now), heldByNetwork(up),
+			calls = slices.Concat(calls, lostHosts(p, up), illHost(p, up, now), standingBake(p, up, now), heldByNetwork(up),
 				illAfterTurn(up, troubles.Open))
-			for _, call := range found {
-				calls = append(calls, withoutDownHosts(call, p.For(up), troubles))
-			}
 		}
 	}
 	schedules, err := s.readSchedules()
@@ -67,26 +63,6 @@ func (s *Service) Calls(now time.Time) (calls []model.OperatorCall, err error) {
 }
 
 func undoCommand(run string) string { return "theseus run undo " + target.Short(run) }
-
-// withoutDownHosts limits an advised undo of p's run to the hosts that are up, since one that is down would refuse it.
-func withoutDownHosts(call model.OperatorCall, p ledger.Picture, troubles fsm.Troubles) model.OperatorCall {
-	var up, down []string
-	for _, row := range p.Upgrade.Members {
-		continued := p.Upgrade.Archive.Hosts.Continues != "" && slices.Contains(p.Upgrade.Options.First, row.ID)
-		switch name := p.Members[row.ID].Name; {
-		case name == "", len(hostrun.Installed(row)) == 0 && !continued:
-		case troubles.DownSince(row.ID) == "":
-			up = append(up, name)
-		default:
-			down = append(down, name)
-		}
-	}
-	if call.Command == undoCommand(p.Upgrade.ID) && len(up) > 0 && len(down) > 0 {
-		call.Command += flagWith("on", up...)
-		call.Cause += "; repeat the undo without --on after the return of " + natural.List(down, hostrun.Few)
-	}
-	return call
-}
 
 // lostHosts returns a call for each host that has not returned from its turn.
 func lostHosts(p ledger.Picture, up *model.Upgrade) (calls []model.OperatorCall) {

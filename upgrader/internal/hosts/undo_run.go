@@ -1,8 +1,10 @@
 package hosts
 
 import (
+	"cmp"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
@@ -13,6 +15,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
 )
+
+// undoAwait is how long an undo waits for a silent host, before it goes on with the others.
+const undoAwait = 30 * time.Second
 
 // undoOfRun completes the request of `theseus run undo`, whose order.UndoOf may name any run of a patch. The undo takes the
 // hosts that the patch has reached, healthy or not, and reboots and restarts as the patch did.
@@ -45,6 +50,7 @@ func (s *Service) undoOfRun(p ledger.Picture, order model.HostRun, o model.Optio
 			"`theseus run list` shows the earlier runs", target.Short(last.ID))
 	}
 	o.Ignore = local.AppendMissing(slices.Clone(o.Ignore), model.IgnoreUnhealthy)
+	o.Await = cmp.Or(o.Await, undoAwait)
 	more := map[string]string{model.OptionParallel: "1"} // only a host's own groups hold it up
 	maps.Copy(more, o.More)
 	o.More = more

@@ -3,6 +3,7 @@
 package simulation
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/preflight"
 )
 
 // want requires versions such as "db=1 libdb=0" on some hosts.
@@ -216,21 +218,33 @@ var yearStories = map[string]struct {
 		y.window()
 		y.want(y.production(), "tool3=0 libssl=0") // no catch-up, since libssl bakes again
 	}},
-	"host falls silent in the checks of an undo": {"", func(y *year) {
+	"undo of a host that is off": {"undo", func(y *year) {
 		y.quietWeek()
 		id := y.Upgrade.ID
 		y.window()
 		y.midweek(func() {
 			y.must(fsm.OpWithhold, model.Withheld{PackageVersion: model.PackageVersion{Package: "tool3"}})
-			undo := y.startRun(model.HostRun{Patch: true, Undo: true, UndoOf: id, Reboot: model.RebootIfNeeded}, "")
+			order := model.HostRun{Patch: true, Undo: true, UndoOf: id, Reboot: model.RebootIfNeeded}
 			y.offFor(y.members[3], func() {
+				y.ask("dry run", func(p *process) error {
+					plan, err := checkedHosts(p).Plan(p.ctx, order, body(""))
+					return errors.Join(err, preflight.Refuse(plan.Findings))
+				})
+				if y.refusal != nil {
+					y.fail("the plan is refused: %v", y.refusal)
+					return
+				}
+				undo := y.startRun(order, "")
 				y.until("the end of the undo", func() bool { return y.ByID(undo).Phase == model.PhaseFailed })
 				if final := y.ByID(undo).Final; !strings.Contains(final, "n4 does not answer") {
 					y.fail("the undo has ended with %q", final)
 				}
 			})
+			y.want(y.production(), "tool3=0")
+			y.pass(5 * time.Second)
+			y.undo(id)
 		})
-		y.want(y.production(), "tool3=0")
+		y.want(y.members, "tool3=0")
 	}},
 	"first host gone for good": {"remove", func(y *year) {
 		y.window()

@@ -89,9 +89,10 @@ func (a *Agent) askPlans(ctx context.Context, p ledger.Picture, rows []model.Pro
 		}
 		f := model.Finding{Name: hostrun.FindingPackages, Severity: model.Hard,
 			Member: p.Members[rows[i].ID].Name, What: ledger.Brief(peer.Silence(err))}
-		if model.KindOf(err) == model.Refused && leavesBehind(p, rows[i].ID, true) {
+		silentInUndo := !peer.IsAnswer(err) && p.Upgrade.Archive.Hosts.UndoOf != ""
+		if silentInUndo || model.KindOf(err) == model.Refused && leavesBehind(p, rows[i].ID, true) {
 			rows[i].Host.LeftBehind = true
-			f.Severity, f.Remedy = model.Advice, "the run patches the other hosts, and then fails"
+			f.Severity, f.Remedy = model.Advice, "the run goes on with the other hosts, and then fails"
 		}
 		unanswered = append(unanswered, f)
 	}

@@ -1,10 +1,12 @@
 package patching
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
@@ -43,18 +45,24 @@ func (t *turn) noteDown(ctx context.Context) error {
 	return t.Save()
 }
 
-// lacksQuorum reports whether at least half of a service's instances are unhealthy, and have their undo after this one.
+// lacksQuorum reports whether, apart from this one, at least half of a service's instances are down, and one of those has its undo later.
 func (t *turn) lacksQuorum(service string) bool {
 	cluster := t.ClusterOf(service)
-	var later int
-	for _, row := range t.Upgrade.Members {
-		in, isPeer := cluster[row.ID]
-		awaitsUndo := !rollout.Finished(row) && row.Host != nil && len(row.Host.Packages) > 0
-		if isPeer && row.ID != t.Self.ID && !in.Healthy && awaitsUndo {
-			later++
+	var down int
+	var later bool
+	for id, in := range cluster {
+		row := *cmp.Or(t.Upgrade.Member(id), &model.Progress{})
+		serves := in.Healthy && !dispatch.LeftBehind(row)
+		undone := row.Step == model.StepDone // it lacks only the quorum
+		if id == t.Self.ID || serves || undone {
+			continue
+		}
+		down++
+		if !rollout.Finished(row) && row.Host != nil && len(row.Host.Packages) > 0 {
+			later = true
 		}
 	}
-	return later > 0 && 2*later >= len(cluster)
+	return later && 2*down >= len(cluster)
 }
 
 // holdDeferred keeps the maintainer scripts from starting a deferred service. They would wait for its quorum.
