@@ -312,6 +312,13 @@ var yearStories = map[string]struct {
 		y.urgentFix("libdb")
 		y.want(y.production(), "libdb=1 tool4=0")
 	}},
+	"second patch beside a lost route": {"", func(y *year) {
+		y.release("tool4", losesRoute)
+		y.window()
+		y.startRun(patchAll, "on n1,n4,n5 first env=staging bake 5s")
+		y.pass(30 * time.Second)
+		y.want(y.production(), "tool4=0")
+	}},
 	"route lost in a search": {"resume", func(y *year) {
 		y.members[0].notEnabled = true // so that no other first host shows the loss
 		y.release("tool4", losesRoute)

@@ -61,7 +61,7 @@ func (k *Keeper) Health(ctx context.Context, run string) (Health, error) {
 	e := evidence{now: now, before: one.Before, justBooted: young && now.BootID != one.Before.BootID}
 	e.addLosses()
 	e.addDamage(networkLosses(ctx, now, one.Before).Where(essential))
-	lost := w.losses(run, now)
+	lost := w.losses(now)
 	if !k.lasting(lost) || now.Booting && young || e.anyStopped() {
 		e.unsure = append(e.unsure, lost...)
 		lost = nil

@@ -29,8 +29,9 @@ func (k *Keeper) unacceptedLosses(ctx context.Context, run string) ([]string, er
 	p, err := k.Ledger().Look()
 	if k.hasNewFix(p.ByID(run)) { // the losses of earlier runs are not its fault
 		w.Lost = nil
+		maps.DeleteFunc(w.Runs, func(id string, _ *watch) bool { return id != run })
 	}
-	return w.losses(run, now), err
+	return w.losses(now), err
 }
 
 // hasNewFix reports whether this host has had its turn in a patch of named packages that is not a repetition. up may be nil.

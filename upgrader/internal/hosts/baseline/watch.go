@@ -128,10 +128,11 @@ func acceptsLosses(up *model.Upgrade) bool {
 	return slices.Contains(up.Options.Ignore, model.IgnoreNetwork)
 }
 
-// losses returns the parts of the network that hold up the other hosts of a run.
-func (w watches) losses(run string, now condition.Condition) []string {
+// losses returns the parts of the network that hold up other hosts. Those of every open run count: a later run may carry the same
+// updates, and has seen this host only after them.
+func (w watches) losses(now condition.Condition) []string {
 	lost := now.NetworkLosses(w.Lost)
-	if one := w.Runs[run]; one != nil {
+	for _, one := range w.Runs {
 		maps.Copy(lost, now.NetworkLosses(one.Before.Network.Parts).Where(acceptable))
 	}
 	return lost.Texts()

@@ -20,12 +20,12 @@ func TestWatches_LossOutlastsRun(t *testing.T) {
 	next := &model.Upgrade{ID: "next", Phase: model.PhaseRolling, Members: []model.Progress{{ID: "n1"}}}
 	w.begin(next, "", now)
 	w.tidy(ledger.Picture{Upgrade: next}, "n1", now)
-	if got := w.losses("next", now); len(got) != 1 || len(w.Runs) != 1 {
+	if got := w.losses(now); len(got) != 1 || len(w.Runs) != 1 {
 		t.Errorf("the next run sees the losses %q and %d runs", got, len(w.Runs))
 	}
 	next.Options.Ignore = []string{model.IgnoreNetwork}
 	w.tidy(ledger.Picture{Upgrade: next}, "n1", now)
-	if got := w.losses("later", now); len(got) > 0 {
+	if got := w.losses(now); len(got) > 0 {
 		t.Errorf("accepted losses remain: %q", got)
 	}
 }
