@@ -65,7 +65,7 @@ func estate(ctx context.Context, b *bench) (err error) {
 		t := table{title: fmt.Sprint("the same patch by a playbook with serial: ", serial)}
 		if serial > 1 {
 			t.add("one host of each cluster at once", "%.1f s", theirs)
-			t.add("Theseus, in proportion", "%.2f", ours/theirs)
+			t.aim("Theseus, in proportion", "%.2f", ours/theirs, 1)
 		} else {
 			t.add("one host at a time", "%.1f s", theirs)
 			t.aim("Theseus, in proportion", "%.2f", ours/theirs, 0.25)

@@ -16,7 +16,7 @@ import (
 	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
-var fleetSize = flag.Int("members", 100, "the number of members in the measure fleet")
+var fleetSize = flag.Int("members", 100, "the number of members in the measures fleet and list")
 
 const (
 	smallFleet  = 10
@@ -33,8 +33,9 @@ type fleetResult struct {
 	write                time.Duration
 	staging, stagingCPU  time.Duration // the CPU is the mean of all members
 	rollout              time.Duration
-	rolling              int64 // the largest observer's memory during the rollout
-	elections            int   // during the staging and the rollout
+	turnCPU              time.Duration // the mean of all members, for each turn of the rollout
+	rolling              int64         // the largest observer's memory during the rollout
+	elections            int           // during the staging and the rollout
 	afterKill, afterThaw time.Duration
 }
 
@@ -52,6 +53,7 @@ func fleet(ctx context.Context, b *bench) error {
 	}
 	t := table{title: fmt.Sprintf("%d members compared with %d", *fleetSize, smallFleet)}
 	t.aim("staging's CPU per member", "%.2f", r[1].stagingCPU.Seconds()/r[0].stagingCPU.Seconds(), 2)
+	t.aim("the rollout's CPU per member and turn", "%.2f", r[1].turnCPU.Seconds()/r[0].turnCPU.Seconds(), 2)
 	t.print(b)
 	return nil
 }
@@ -67,6 +69,7 @@ func (r *fleetResult) table(size int) *table {
 	t.add("staging Theseus's package", "%.1f s", r.staging.Seconds())
 	t.add("  CPU per member", "%.0f ms", millis(r.stagingCPU))
 	t.add("its rollout, probation 0", "%.1f s", r.rollout.Seconds())
+	t.add("  CPU per member and turn", "%.1f ms", millis(r.turnCPU))
 	t.add("new leaders during both, with the planned one", "%d", r.elections)
 	t.aim("first write after the leader is killed", "%.1f s", r.afterKill.Seconds(), 10)
 	t.aim(fmt.Sprintf("first write after the voters were frozen for %s", freezeTime), "%.1f s", r.afterThaw.Seconds(), 10)
@@ -168,10 +171,14 @@ func (r *fleetResult) stage(ctx context.Context, c *lab.Cluster, archive string)
 func (r *fleetResult) upgrade(ctx context.Context, c *lab.Cluster) (err error) {
 	began := time.Now()
 	r.rolling, err = observerMemory(ctx, c, func() error {
-		if err := c.Run(ctx, c.Members[0], `{"probation":"0s"}`); err != nil {
-			return err
-		}
-		return awaitCompletion(ctx, c)
+		all, err := cpuTimeDuring(c, func() error {
+			if err := c.Run(ctx, c.Members[0], `{"probation":"0s"}`); err != nil {
+				return err
+			}
+			return awaitCompletion(ctx, c)
+		})
+		r.turnCPU = all / time.Duration(len(c.Members)*len(c.Members))
+		return err
 	})
 	if err != nil {
 		return err

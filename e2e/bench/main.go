@@ -2,16 +2,17 @@
 // the same machine and run. Results depend on the machine, so a missed target is marked but is not
 // an error. A failed measurement is.
 //
-//	bench          everything except scale, fleet, estate and stock
+//	bench          everything except scale, fleet, estate, stock and list
 //	bench NAME     one of: service, patch, undo, turn, waves, tree, stage, memory, changes, rollout, handover,
 //	               busy, hostile, reads, traffic, idle, loss, etcd, drain, trial
 //	bench scale    how costs grow with the number of voters
 //	bench fleet    a hundred members: staging, a rollout, and the loss of the voters
 //	bench estate   a patch of 24 booted hosts in 8 clusters, beside two playbooks
 //	bench stock    the measure patch on stock servers, with Debian's real updates
+//	bench list     `host list` on a hundred booted hosts
 //
 // The flag -handovers N, before the names, sets the number of hand-overs in the measure handover, and -members N
-// the size of the fleet. -clusters N and -reboot TIME size the estate, and -transcripts shows where a patch spends its time.
+// the size of fleet and list. -clusters N and -reboot TIME size the estate, and -transcripts shows where a patch spends its time.
 package main
 
 import (
@@ -38,7 +39,7 @@ import (
 const limit = 2 * time.Hour
 
 // onRequest names the measures that run only on request, because they are slow.
-var onRequest = []string{"scale", "fleet", "estate", "stock"}
+var onRequest = []string{"scale", "fleet", "estate", "stock", "list"}
 
 type measure struct {
 	name string
@@ -71,6 +72,7 @@ var measures = []measure{
 	{"fleet", fleet},
 	{"estate", estate},
 	{"stock", patchStock},
+	{"list", list},
 }
 
 func main() {
