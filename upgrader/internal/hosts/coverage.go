@@ -7,12 +7,14 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // coverage holds the hosts' recorded states, and the schedules that patch them.
@@ -54,11 +56,23 @@ func readCoverage(v *fsm.View) (c coverage, err error) {
 			continue
 		}
 		h := coveredHost{PatchState: *state, id: id, name: m.Name, downSince: troubles.DownSince(id), schedules: covering[id]}
+		h.Updates = max(h.Updates, plannedUpdates(c.Picture, id))
 		c.hosts = append(c.hosts, h)
 	}
 	natural.Sort(c.notEnabled)
 	slices.SortFunc(c.hosts, func(a, b coveredHost) int { return natural.Compare(a.name, b.name) })
 	return c, nil
+}
+
+// plannedUpdates counts the updates that a patch in a turn has yet to give a host. The host reports them only after the turns.
+func plannedUpdates(p ledger.Picture, id string) (n int) {
+	for _, up := range p.Runs() {
+		row := up.Member(id)
+		if hostrun.Updates(up) && up.Turn != nil && row != nil && row.Host != nil && !rollout.Finished(*row) {
+			n = max(n, len(row.Host.Packages))
+		}
+	}
+	return n
 }
 
 func schedulesByHost(p ledger.Picture, schedules []model.PatchScheduleStatus) map[string][]model.PatchScheduleStatus {

@@ -77,6 +77,11 @@ func (s *Service) Plan(ctx context.Context, order model.HostRun, options []byte)
 		return plan, err
 	}
 	a.Findings = append(a.Findings, skippedFirst(a.Picture, schedules)...)
+	elsewhere, err := s.installedElsewhere(a.Picture)
+	if err != nil {
+		return plan, err
+	}
+	a.Findings = append(a.Findings, elsewhere...)
 	plan.Findings = append(append([]model.Finding{}, a.Findings...), plan.Findings...)
 	plan.OK, plan.Hosts = preflight.Refuse(plan.Findings) == nil, append([]model.PlannedHost{}, plan.Hosts...)
 	return plan, nil

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/target"
@@ -14,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
+	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // undoAwait is how long an undo waits for a silent host, before it goes on with the others.
@@ -78,4 +80,35 @@ func (s *Service) runsOfPatch(p ledger.Picture, id string) ([]model.Upgrade, err
 	return slices.DeleteFunc(all, func(up model.Upgrade) bool {
 		return !hostrun.Updates(&up) || hostrun.PatchID(&up) != hostrun.PatchID(&named)
 	}), nil
+}
+
+// installedElsewhere returns advice for the undo of a run, if later patches such as a catch-up have brought its versions to other hosts.
+func (s *Service) installedElsewhere(p ledger.Picture) (found []model.Finding, err error) {
+	order := p.Upgrade.Archive.Hosts
+	if order.UndoOf == "" {
+		return nil, nil
+	}
+	runs, err := fsm.Read(s.Records, (*fsm.View).AllRuns)
+	runs = slices.DeleteFunc(runs, func(up model.Upgrade) bool { return !hostrun.Updates(&up) })
+	var versions []model.PackageVersion
+	for _, up := range runs {
+		if hostrun.PatchID(&up) == order.UndoOf {
+			versions = append(versions, withheld.Of(hostrun.Changes(&up), nil)...)
+		}
+	}
+	for _, up := range runs {
+		var ids []string
+		for _, row := range up.Members {
+			_, isMember := p.Members[row.ID]
+			if isMember && !slices.Contains(order.Only, row.ID) && len(withheld.Among(hostrun.Installed(row), versions, nil)) > 0 {
+				ids = append(ids, row.ID)
+			}
+		}
+		if len(ids) > 0 && up.ID > order.UndoOf { // an ID begins with its time
+			found = append(found, model.Finding{Name: hostrun.FindingPackages, Severity: model.Advice,
+				What:   "a later patch has installed some of these updates on " + rollout.Names(ids, p.Members),
+				Remedy: "`" + undoCommand(up.ID) + "` takes that back"})
+		}
+	}
+	return found, err
 }

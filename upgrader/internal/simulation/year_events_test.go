@@ -18,6 +18,7 @@ import (
 func (y *year) powerOn(m *member) {
 	y.note(m.id, "is switched on")
 	m.returns = time.Now()
+	y.woke = time.Now()
 	y.showDefects(m)
 	y.start(m.instances[0], time.Second)
 }

@@ -3,7 +3,6 @@
 package simulation
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,7 +12,6 @@ import (
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/preflight"
 )
 
 // want requires versions such as "db=1 libdb=0" on some hosts.
@@ -31,6 +29,20 @@ func (y *year) wantWithheld(versions string) {
 	all, err := y.records.View().Withheld()
 	if got := strings.Trim(fmt.Sprint(all), "[]"); err != nil || got != versions {
 		y.fail("withheld: %q (%v), want %q", got, err, versions)
+	}
+}
+
+// wantUndoAdvice requires that the plan for the undo of a run passes, and has some texts in its findings.
+func (y *year) wantUndoAdvice(id string, texts ...string) {
+	var plan model.HostPlan
+	y.ask("dry run", func(p *process) (err error) {
+		plan, err = checkedHosts(p).Plan(p.ctx, model.HostRun{Patch: true, Undo: true, UndoOf: id, Reboot: model.RebootIfNeeded}, body(""))
+		return err
+	})
+	for _, text := range texts {
+		if !plan.OK || !strings.Contains(fmt.Sprint(plan.Findings), text) {
+			y.fail("the plan has the findings %v (%v), want the advice %q", plan.Findings, y.refusal, text)
+		}
 	}
 }
 
@@ -226,14 +238,7 @@ var yearStories = map[string]struct {
 			y.must(fsm.OpWithhold, model.Withheld{PackageVersion: model.PackageVersion{Package: "tool3"}})
 			order := model.HostRun{Patch: true, Undo: true, UndoOf: id, Reboot: model.RebootIfNeeded}
 			y.offFor(y.members[3], func() {
-				y.ask("dry run", func(p *process) error {
-					plan, err := checkedHosts(p).Plan(p.ctx, order, body(""))
-					return errors.Join(err, preflight.Refuse(plan.Findings))
-				})
-				if y.refusal != nil {
-					y.fail("the plan is refused: %v", y.refusal)
-					return
-				}
+				y.wantUndoAdvice(id, "goes on with the other hosts")
 				undo := y.startRun(order, "")
 				y.until("the end of the undo", func() bool { return y.ByID(undo).Phase == model.PhaseFailed })
 				if final := y.ByID(undo).Final; !strings.Contains(final, "n4 does not answer") {
@@ -271,6 +276,32 @@ var yearStories = map[string]struct {
 			y.quietWeek()
 		}
 		y.want(y.production(), securityTool+"=4")
+	}},
+	"plan of an undo after a catch-up": {"", func(y *year) {
+		y.members[4].notEnabled = true
+		y.quietWeek()
+		id := y.Upgrade.ID
+		y.quietWeek()
+		y.members[4].notEnabled = false
+		y.window()
+		y.must(fsm.OpWithhold, model.Withheld{PackageVersion: model.PackageVersion{Package: "tool3", Version: "0"}})
+		y.wantUndoAdvice(id, "some of these updates on n5", "a withheld version of tool3")
+	}},
+	"status in a turn": {"", func(y *year) {
+		y.quietWeek()
+		y.quietWeek()
+		y.pass(10 * time.Second)
+		y.release("tool4", "")
+		id := y.startRun(patchAll, "on env=staging")
+		y.until("a turn", func() bool { return y.ByID(id).Turn != nil })
+		var status model.Patching
+		y.ask("status", func(p *process) (err error) {
+			status, err = checkedHosts(p).Patching(time.Now())
+			return err
+		})
+		if !slices.Equal(status.Behind, []string{"n1", "n4"}) {
+			y.fail("the status is %q", status.Summary)
+		}
 	}},
 	"production off": {"", func(y *year) {
 		y.quietWeek()

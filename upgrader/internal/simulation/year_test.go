@@ -26,7 +26,7 @@ type year struct {
 	spare    *fsm.Rehearsal // empty records for one restore, or nil
 	scrapped *member        // a host that is gone for good, or nil
 	week     int
-	woke     time.Time // when the daemons last started
+	woke     time.Time // when a daemon last started after days
 	commands []string  // the operator's
 	open     []model.OperatorCall
 	answered map[string]bool // the keys of open calls

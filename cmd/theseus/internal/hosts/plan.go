@@ -46,7 +46,7 @@ func hasUndo(h model.PlannedHost) bool { return h.Undo != nil }
 func (r hostRun) dryRunTable(w io.Writer, plan model.HostPlan) {
 	r.writePlan(w, plan)
 	if plan.OK && slices.ContainsFunc(plan.Hosts, func(h model.PlannedHost) bool { return !h.Empty() }) {
-		table.Brief(w, "next", "repeat `theseus host "+r.order.Noun()+"` without --dry-run")
+		table.Brief(w, "next", "repeat this command without --dry-run")
 	}
 }
 

@@ -88,6 +88,9 @@ func (a *Agent) plan(ctx context.Context, id string, q planRequest) (p hostPlan,
 	switch {
 	case order.Undo:
 		f, err = a.System.Freeze(ctx, id, keep, order)
+		if err == nil {
+			p.Findings, err = a.returnsToWithheld(f)
+		}
 	case order.Patch:
 		f, p.Findings, err = a.freezeUpdates(ctx, id, keep, q)
 	default:

@@ -2,8 +2,10 @@ package patching
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/text/natural"
@@ -21,6 +23,18 @@ func (p *hostPlan) addUndo(back host.WayBack) {
 	} else {
 		p.Undone = back.Run
 	}
+}
+
+// returnsToWithheld returns advice if an undo would reinstall a version that is withheld.
+func (a *Agent) returnsToWithheld(f host.Frozen) ([]model.Finding, error) {
+	byHand, failed, err := a.withheldFrom(planRequest{})
+	versions := slices.DeleteFunc(slices.Concat(byHand, failed), func(v model.PackageVersion) bool { return v.Version == "" })
+	names := withheld.Among(f.Packages, versions, f.Sources)
+	if len(names) == 0 {
+		return nil, err
+	}
+	return []model.Finding{{Name: hostrun.FindingPackages, Severity: model.Advice,
+		What: "this undo returns to a withheld version of " + natural.List(names, hostrun.Few), Remedy: "`theseus host withhold` says why"}}, nil
 }
 
 // mixedUndo returns findings if hosts would take back an earlier patch than the newest, which has reached only some.
