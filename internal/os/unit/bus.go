@@ -3,13 +3,14 @@
 package unit
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"strconv"
-	"sync"
 	"time"
 
 	systemd "github.com/coreos/go-systemd/v22/dbus"
@@ -20,14 +21,31 @@ import (
 )
 
 // bus is a connection to systemd, for one operation.
-type bus struct{ conn *systemd.Conn }
+type bus struct {
+	conn *systemd.Conn
+	raw  *dbus.Conn // that of conn
+}
 
-func dial(ctx context.Context) (*systemd.Conn, error) {
-	if os.Geteuid() != 0 {
-		return systemd.NewSystemConnectionContext(ctx)
+func (b *bus) dial(ctx context.Context) (err error) {
+	if os.Geteuid() == 0 {
+		b.raw, err = dialPrivate(ctx, "/run/systemd/private")
+	} else {
+		b.raw, err = dbus.ConnectSystemBus(dbus.WithContext(ctx), dbus.WithAuth(byUserID()))
+	}
+	if err != nil {
+		return err
 	}
 	// The library dials twice, for calls and for signals. One connection does both, and systemd sets up all its objects for each.
-	return systemd.NewConnection(sync.OnceValues(func() (*dbus.Conn, error) { return dialPrivate(ctx, "/run/systemd/private") }))
+	b.conn, err = systemd.NewConnection(func() (*dbus.Conn, error) { return b.raw, nil })
+	return err
+}
+
+func byUserID() dbus.Auth { return dbus.AuthExternal(strconv.Itoa(os.Geteuid())) }
+
+// bufferedSocket spares the library a system call for each field of a header.
+type bufferedSocket struct {
+	*bufio.Reader
+	io.WriteCloser
 }
 
 // dialPrivate connects to systemd's private socket, and returns only after systemd has read the last
@@ -41,9 +59,9 @@ func dialPrivate(ctx context.Context, path string) (*dbus.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	conn, err := dbus.NewConn(socket, dbus.WithContext(ctx))
+	conn, err := dbus.NewConn(bufferedSocket{bufio.NewReader(socket), socket}, dbus.WithContext(ctx))
 	if err == nil {
-		err = conn.Auth([]dbus.Auth{dbus.AuthExternal(strconv.Itoa(os.Geteuid()))})
+		err = conn.Auth([]dbus.Auth{byUserID()})
 	}
 	for err == nil && unread(socket) > 0 {
 		err = sleep.OrErr(ctx, 200*time.Microsecond)
@@ -75,7 +93,7 @@ func (b *bus) close() {
 func (b *bus) call(ctx context.Context, do func(*systemd.Conn) error) (err error) {
 	for again := false; ; again = true {
 		if b.conn == nil {
-			b.conn, err = dial(ctx)
+			err = b.dial(ctx)
 		}
 		if b.conn != nil {
 			if err = do(b.conn); err == nil || errors.As(err, new(dbus.Error)) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	systemd "github.com/coreos/go-systemd/v22/dbus"
+	"github.com/godbus/dbus/v5"
 )
 
 // properties are those of one unit, as org.freedesktop.systemd1(5) lists them. A property that
@@ -19,14 +20,29 @@ func (b *bus) properties(ctx context.Context, name string) (p properties, err er
 	if p = known.unit(name); p != nil {
 		return p, nil
 	}
-	err = b.call(ctx, func(c *systemd.Conn) (err error) {
-		p, err = c.GetAllPropertiesContext(ctx, name)
+	err = b.call(ctx, func(*systemd.Conn) (err error) {
+		p, err = b.getAll(ctx, name)
 		return err
 	})
 	if err != nil {
 		return nil, fmt.Errorf("query systemd for %s: %w", name, err)
 	}
 	known.add(name, p)
+	return p, nil
+}
+
+// getAll is the library's GetAllPropertiesContext without its copy by reflection, which takes half as long as the decoding.
+func (b *bus) getAll(ctx context.Context, name string) (properties, error) {
+	path := dbus.ObjectPath("/org/freedesktop/systemd1/unit/" + systemd.PathBusEscape(name))
+	call := b.raw.Object("org.freedesktop.systemd1", path).CallWithContext(ctx, "org.freedesktop.DBus.Properties.GetAll", 0, "")
+	if call.Err != nil {
+		return nil, call.Err
+	}
+	all := field[map[string]dbus.Variant](call.Body, 0)
+	p := make(properties, len(all))
+	for key, variant := range all {
+		p[key] = variant.Value()
+	}
 	return p, nil
 }
 
