@@ -78,7 +78,7 @@ func (s Service) ReadRegistration() (Tree, error) {
 	} else if err != nil {
 		return t, host.Refused("read the manifest of %s: %v", s.Name, err)
 	}
-	m, err := manifest.ParseRegistered(text, s.Name, nil)
+	m, err := parseOnce(s.Name, text)
 	if err != nil {
 		return t, host.Refused("%s, %v", s.ManifestFile(), err)
 	}
