@@ -59,7 +59,7 @@ func undoableRun(runs []model.Upgrade, patch, member string) string {
 // stalledSchedule returns a call if a schedule cannot begin its patch in a second opening either.
 func stalledSchedule(p ledger.Picture, status model.PatchScheduleStatus, progress fsm.ScheduleProgress) []model.OperatorCall {
 	last := status.Last
-	if last == nil || progress.Trying == "" || progress.Trying == last.Closes {
+	if last == nil || progress.Trying == "" || progress.Trying == last.Closes || undoneSince(p, *last) {
 		return nil
 	}
 	why := last.Refusal
@@ -83,6 +83,13 @@ func stalledSchedule(p ledger.Picture, status model.PatchScheduleStatus, progres
 		return nil
 	}
 	return []model.OperatorCall{call}
+}
+
+// undoneSince reports whether an undo has finished after an attempt, and so may have removed the cause of its refusal.
+func undoneSince(p ledger.Picture, attempt model.PatchAttempt) bool {
+	return slices.ContainsFunc(p.Runs(), func(up *model.Upgrade) bool {
+		return hostrun.Is(up) && up.Archive.Hosts.Undo && up.Phase == model.PhaseFinished && up.Ended > attempt.At
+	})
 }
 
 // dryRunCommand returns the command that has the findings of a schedule's patch.

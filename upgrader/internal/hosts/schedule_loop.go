@@ -159,7 +159,7 @@ func (s *Service) recordRefusal(ctx context.Context, p ledger.Picture, status mo
 		id := sha256.Sum256([]byte(p.Cluster.ID + model.NoticePatchRefused + attempt.Closes + status.Name))
 		c.Notice = &model.Notice{ID: "msg_" + hex.EncodeToString(id[:12]), Type: model.NoticePatchRefused, About: model.NoticeData{Cluster: p.Cluster.ID, Reason: attempt.Refusal},
 			Text: strings.TrimSpace("the scheduled patch "+status.Name) + " could not start, and is tried again until " + attempt.Closes + ": " + attempt.Refusal}
-	case last.Refusal == attempt.Refusal:
+	case last.Refusal == attempt.Refusal && !undoneSince(p, *last):
 		return nil
 	}
 	return ledger.IgnoreConflict(s.ledger().Propose(ctx, fsm.OpPatchAttempt, c))

@@ -84,7 +84,7 @@ func (y *year) answer(call model.OperatorCall) {
 		})
 	case is("host allow --run") && y.unexplained:
 		y.allowSuspects(call)
-	case is("host allow "+securityTool+"=") && y.overdue() && y.hasBadSince(securityTool, y.due(securityTool)):
+	case is("host allow "+securityTool+"=") && y.overdue():
 		name, version, _ := strings.Cut(last, "=")
 		y.command("allow", func(p *process) error {
 			return checkedHosts(p).Allow(p.ctx, model.PackageVersion{Package: name, Version: version})
