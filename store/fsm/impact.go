@@ -48,7 +48,7 @@ func noteProbed(e entry, c UpgradeProbed) error {
 
 const (
 	binariesKept = 20  // binaries per member; each attempt has two
-	seriesKept   = 360 // samples across all members, since every command rewrites the record
+	seriesKept   = 360 // samples across all members, since every command reads the record
 	seriesMin    = 4   // minimum samples per member
 )
 

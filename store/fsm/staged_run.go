@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"reflect"
+
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/theseusd/theseus/model"
@@ -15,7 +17,9 @@ func stagedParts(tx *bolt.Tx) runParts { return runParts{tx, ""} }
 // stagedRun returns the run of the staged package; ok is false when there is none.
 func stagedRun(tx *bolt.Tx) (u model.Upgrade, ok bool, err error) {
 	if parts := stagedParts(tx); parts.exist() {
-		u, err = parts.read()
+		if u, err = parts.read(); err == nil {
+			u.Impact, err = listPrefix[model.Impact](tx, bucketRuns, parts.key("impact/"))
+		}
 		return u, true, err
 	}
 	return get[model.Upgrade](tx, bucketRecords, keyUpgrade)
@@ -34,7 +38,7 @@ func (e entry) putStaged(u model.Upgrade) error {
 	if err := parts.deleteFrom("", ""); err != nil {
 		return err
 	}
-	if err := parts.write(u, len(u.Transcript)); err != nil {
+	if err := writeWithImpact(parts, u, len(u.Transcript)); err != nil {
 		return err
 	}
 	return e.put(bucketRecords, keyUpgrade, model.Upgrade{ID: u.ID})
@@ -47,6 +51,25 @@ func (e entry) updateStaged(u model.Upgrade, newLines int) error {
 		return e.putStaged(u)
 	}
 	e.noteRun()
+	return writeWithImpact(parts, u, newLines)
+}
+
+// writeWithImpact also gives the probes of each member a part. Only an upgrade of theseusd has them.
+func writeWithImpact(parts runParts, u model.Upgrade, newLines int) error {
+	for i := range u.Impact {
+		name := "impact/" + number(i)
+		old, err := borrow[model.Impact](parts.tx, bucketRuns, parts.key(name))
+		if err == nil && !reflect.DeepEqual(&old, &u.Impact[i]) { // faster than to encode it
+			err = writePart(parts, name, u.Impact[i])
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if err := parts.deleteFrom("impact/", number(len(u.Impact))); err != nil {
+		return err
+	}
+	u.Impact = nil
 	return parts.write(u, newLines)
 }
 

@@ -26,6 +26,9 @@ func rolledOut(t *testing.T, level, members int) (c *commands, bytes int64) {
 	for _, row := range start.Members {
 		c.must(OpTurnGrant, TurnRef{ID: "u", Member: row.ID, Attempt: 1, Note: note})
 		c.must(OpTurnClaim, TurnClaim{ID: "u", Member: row.ID, Attempt: 1, Note: note})
+		for range 4 {
+			c.must(OpUpgradeProbed, UpgradeProbed{ID: "u", Run: 1, Member: "n1", Seen: map[string]model.Probes{row.ID: {}}})
+		}
 		c.must(OpTurnStep, TurnStep{ID: "u", Member: row.ID, Attempt: 1, From: model.StepClaimed, To: model.StepDone, Note: note})
 	}
 	after := c.db.Stats().TxStats
