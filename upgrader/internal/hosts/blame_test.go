@@ -128,12 +128,21 @@ func TestRunUndo_ReplacesRun(t *testing.T) {
 func TestCalls_IllAfterTurn(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
 		c.must(fsm.OpTurnStep, c.turnOf(anyPatch, model.HostWork{Packages: updatesOf("a"), Undo: &model.HostUndo{}}))
+		report := func(id string, healthy bool) {
+			m := model.Member{ID: id, Name: "n" + id, Services: []model.Instance{{Service: "db", Healthy: healthy}}}
+			c.must(fsm.OpMemberReport, fsm.MemberReport{Member: m})
+		}
 		for want, id := range []string{"2", "1"} { // n2 has had no turn
+			report(id, false)
 			open := []model.Trouble{{Type: model.NoticeServiceUnhealthy, Service: "db", Hosts: []model.TroubledHost{{ID: id}}}}
 			c.must(fsm.OpTroublesPut, fsm.TroublesPut{After: want, Open: open})
 			if calls, err := c.Calls(time.Now()); err != nil || len(calls) != want {
 				t.Errorf("with db ill on n%s: %v, %v", id, calls, err)
 			}
+		}
+		report("1", true)
+		if calls, err := c.Calls(time.Now()); err != nil || len(calls) > 0 {
+			t.Errorf("after the recovery: %v, %v", calls, err)
 		}
 	})
 }
@@ -165,25 +174,6 @@ func TestSchedule_WaitsForHostThatIsIllAfterItsTurn(t *testing.T) {
 	})
 }
 
-func TestCalls_UndoLeavesOutDownHost(t *testing.T) {
-	inCluster(t, fsm.Level, func(c *cluster) {
-		work := model.HostWork{Packages: updatesOf("a"), Undo: &model.HostUndo{}}
-		end := c.turnOf(anyPatch, work)
-		c.must(fsm.OpTurnStep, end)
-		p := c.picture()
-		p.Upgrade.Member("2").Host = p.Upgrade.Member("1").Host
-		down := fsm.Troubles{Open: []model.Trouble{{Type: model.NoticeMemberDown, Since: "then", Hosts: []model.TroubledHost{{ID: "2"}}}}}
-		call := withoutDownHosts(model.OperatorCall{Command: undoCommand(end.ID)}, p, down)
-		if call.Command != undoCommand(end.ID)+" --on n1" {
-			t.Errorf("the call is %+v", call)
-		}
-		c.ok(c.Start(t.Context(), model.HostRun{Patch: true, Undo: true, UndoOf: end.ID}, []byte(`{"on": "n1"}`), "eve"))
-		if earlierPatch(c.picture(), model.PatchScheduleStatus{}) == nil {
-			t.Error("a schedule would start beside the undo")
-		}
-	})
-}
-
 func TestCalls_LostFirstHost(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
 		c.failTurn(model.HostWork{Packages: updatesOf("a"), Stage: model.HostRebooting})
@@ -194,6 +184,17 @@ func TestCalls_LostFirstHost(t *testing.T) {
 			if calls := illHost(p, p.Upgrade, time.Now().Add(time.Hour)); len(calls) != 1 || !strings.HasPrefix(calls[0].Command, want) {
 				t.Errorf("with n%s first: %+v", first, calls)
 			}
+		}
+	})
+}
+
+func TestRunUndo_HoldsUpSchedule(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		end := c.turnOf(anyPatch, model.HostWork{Packages: updatesOf("a"), Undo: &model.HostUndo{}})
+		c.must(fsm.OpTurnStep, end)
+		c.ok(c.Start(t.Context(), model.HostRun{Patch: true, Undo: true, UndoOf: end.ID}, []byte(`{"on": "n1"}`), "eve"))
+		if earlierPatch(c.picture(), model.PatchScheduleStatus{}) == nil {
+			t.Error("a schedule would start beside the undo")
 		}
 	})
 }

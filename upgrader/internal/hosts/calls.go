@@ -30,10 +30,11 @@ func (s *Service) Calls(now time.Time) (calls []model.OperatorCall, err error) {
 	if err != nil {
 		return nil, err
 	}
+	ill := illInstances(p, troubles)
 	for _, up := range p.Runs() {
 		if hostrun.Is(up) {
 			calls = slices.Concat(calls, lostHosts(p, up), illHost(p, up, now), standingBake(p, up, now), heldByNetwork(up),
-				illAfterTurn(up, troubles.Open))
+				illAfterTurn(up, ill))
 		}
 	}
 	schedules, err := s.readSchedules()
@@ -53,6 +54,11 @@ func (s *Service) Calls(now time.Time) (calls []model.OperatorCall, err error) {
 			found = stalledSchedule(p, status, progress)
 		}
 		calls = append(calls, found...)
+	}
+	if len(calls) == 0 { // those above say more about an ill host
+		if calls, err = s.illScheduledHost(p, schedules, ill); err != nil {
+			return nil, err
+		}
 	}
 	more, err := s.unpartedSuspects(p, schedules)
 	if err != nil {
@@ -107,27 +113,6 @@ func illHost(p ledger.Picture, up *model.Upgrade, now time.Time) []model.Operato
 	call.Cause += "; patching goes on once " + name + " is repaired, or without it once that run is stopped"
 	call.Command = kind.Command(up, "unstage")
 	return []model.OperatorCall{call}
-}
-
-// illAfterTurn returns a call if a patch has hosts left, and a service has become unhealthy on a host that could undo it. A bake
-// and a failed host have calls of their own.
-func illAfterTurn(up *model.Upgrade, troubles []model.Trouble) []model.OperatorCall {
-	if !hostrun.Updates(up) || up.Phase == model.PhaseFinished || dispatch.Baking(up) || hostrun.NeedsOperator(up) {
-		return nil
-	}
-	for _, t := range troubles {
-		for _, h := range t.Hosts {
-			row := up.Member(h.ID)
-			if t.Type != model.NoticeServiceUnhealthy || h.Ended != "" || row == nil {
-				continue
-			}
-			if row.Step == model.StepDone && !row.Verified && hostrun.UndoWouldHelp(up, *row) {
-				return []model.OperatorCall{{Key: "ill/" + up.ID, Run: up.ID, Command: undoCommand(up.ID),
-					Cause: t.Service + " is not healthy on " + h.Name + " after " + lease.Title(up) + ": repair it, or take the patch back"}}
-			}
-		}
-	}
-	return nil
 }
 
 // networkGrace is how long a lost route or rule may take to return.

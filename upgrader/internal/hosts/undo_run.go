@@ -48,8 +48,7 @@ func (s *Service) undoOfRun(p ledger.Picture, order model.HostRun, o model.Optio
 		}
 	}
 	if len(order.Only) == 0 {
-		return order, o, model.Problemf(model.Refused, "no host has kept an update from the run %s, so there is nothing to undo: "+
-			"`theseus run list` shows the earlier runs", target.Short(last.ID))
+		return order, o, s.refuseEmptyUndo(last)
 	}
 	o.Ignore = local.AppendMissing(slices.Clone(o.Ignore), model.IgnoreUnhealthy)
 	o.Await = cmp.Or(o.Await, undoAwait)
@@ -57,6 +56,24 @@ func (s *Service) undoOfRun(p ledger.Picture, order model.HostRun, o model.Optio
 	maps.Copy(more, o.More)
 	o.More = more
 	return order, o, nil
+}
+
+// refuseEmptyUndo names the last patch that has installed something.
+func (s *Service) refuseEmptyUndo(empty *model.Upgrade) error {
+	runs, err := fsm.Read(s.Records, (*fsm.View).AllRuns)
+	if err != nil {
+		return err
+	}
+	remedy := "`theseus run list` shows the earlier runs"
+	installed := func(row model.Progress) bool { return len(hostrun.Installed(row)) > 0 }
+	for _, up := range runs {
+		if hostrun.Updates(&up) && up.ID < empty.ID && slices.ContainsFunc(up.Members, installed) {
+			remedy = "for the last patch before it that has installed one, run `" + undoCommand(up.ID) + "`"
+			break
+		}
+	}
+	return model.Problemf(model.Refused, "no host has kept an update from the run %s, so there is nothing to undo: %s",
+		target.Short(empty.ID), remedy)
 }
 
 // runsOfPatch returns the run with an ID and the others of its patch, newest first.

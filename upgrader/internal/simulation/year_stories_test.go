@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -302,6 +303,28 @@ var yearStories = map[string]struct {
 		if !slices.Equal(status.Behind, []string{"n1", "n4"}) {
 			y.fail("the status is %q", status.Summary)
 		}
+	}},
+	"regression after the patch has ended": {"undo", func(y *year) {
+		y.release("db", "")
+		y.quietWeek()
+		id := y.Upgrade.ID
+		y.window()
+		y.startRun(model.HostRun{Patch: true, Undo: true, UndoOf: y.Upgrade.ID, Reboot: model.RebootIfNeeded}, "")
+		if !strings.Contains(fmt.Sprint(y.refusal), "theseus run undo "+target.Short(id)) {
+			y.fail("the undo of an empty patch gives %v", y.refusal)
+		}
+		y.archive["db"][1].defect = regresses
+		y.midweek(func() {
+			ill := model.Trouble{ID: "t", Type: model.NoticeServiceUnhealthy, Service: "db", Since: model.Stamp(time.Now()),
+				Hosts: []model.TroubledHost{{ID: "n3", Name: "n3"}}}
+			y.must(fsm.OpTroublesPut, fsm.TroublesPut{Open: []model.Trouble{ill}}) // it outlasts the cure
+			y.waitFor(40 * time.Second)
+		})
+		y.wantWithheld("db=1")
+		y.release("db", "")
+		y.quietWeek()
+		y.window()
+		y.want(y.members, "db=2 tool3=1")
 	}},
 	"production off": {"", func(y *year) {
 		y.quietWeek()
