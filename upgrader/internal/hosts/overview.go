@@ -87,7 +87,7 @@ func (c coverage) summary(o model.Patching, now time.Time) string {
 	if len(o.Scheduled) > 0 {
 		add("in no schedule:", hostNames(c.where(func(h coveredHost) bool { return len(h.schedules) == 0 })))
 	}
-	if len(c.withheld) > 0 && len(o.Behind)+len(o.Unknown) > 0 { // otherwise later versions have replaced them all
+	if len(c.withheld) > 0 {
 		parts = append(parts, model.Counted(len(c.withheld), "version")+" withheld")
 	}
 	if o.SecuritySince != "" {
