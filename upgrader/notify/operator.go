@@ -71,7 +71,9 @@ func withCall(n model.Notice, run *model.Upgrade, calls []model.OperatorCall) mo
 	if i := slices.IndexFunc(calls, func(call model.OperatorCall) bool { return call.Run == run.ID }); i >= 0 {
 		n.Text = calls[i].Text + "\n" + n.Text
 		n.About.NeedsOperator = true
-		n.About.Choices = []string{calls[i].Command}
+		if n.Type == model.NoticeFailed { // a wait has choices of its own
+			n.About.Choices = []string{calls[i].Command}
+		}
 	}
 	return n
 }

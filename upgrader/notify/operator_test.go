@@ -69,7 +69,8 @@ func TestSearch_ReportsItsResult(t *testing.T) {
 func TestNeedsOperator_WaitWithCall(t *testing.T) {
 	calls := []model.OperatorCall{{Run: "lost", Command: "theseus host give-up n1"}}
 	for id, want := range map[string]bool{"lost": true, "other": false} {
-		if n := withCall(model.Notice{Type: model.NoticeWaiting}, &model.Upgrade{ID: id}, calls); n.About.NeedsOperator != want {
+		wait := model.Notice{Type: model.NoticeWaiting, About: model.NoticeData{Choices: []string{"wait"}}}
+		if n := withCall(wait, &model.Upgrade{ID: id}, calls); n.About.NeedsOperator != want || n.About.Choices[0] != "wait" {
 			t.Errorf("the wait of the run %s gives %+v", id, n.About)
 		}
 	}
