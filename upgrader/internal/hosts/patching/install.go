@@ -95,11 +95,7 @@ func (t *turn) awaitInstallation(ctx context.Context, delayed func() error) erro
 		default:
 			t.Announce("")
 		}
-		pause := time.Since(began) / 50 // services may be waiting for the end
-		if progress.Waits != "" {
-			pause = time.Since(began) / 10
-		}
-		if !done && !sleep.For(ctx, min(max(pause, t.Poll/10), t.Poll)) {
+		if !done && !sleep.For(ctx, min(max(time.Since(began)/10, t.Poll/10), t.Poll)) {
 			return ctx.Err()
 		}
 		if !done && progress.Waits != "" {
