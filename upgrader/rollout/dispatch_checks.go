@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -13,7 +14,7 @@ import (
 // leaveSilentHost ends the checks of a silent host on its behalf, so that a scheduled patch or the undo of a run reaches the
 // other hosts. A first host is awaited, because its silence may come from an earlier patch.
 func leaveSilentHost(v Situation) Action {
-	if order := v.U.Archive.Hosts; order.Scheduled == nil && order.UndoOf == "" {
+	if !kind.Of(v.U).LeavesSilentHosts(v.U.Archive) {
 		return Action{}
 	}
 	for _, row := range v.U.Members {

@@ -40,6 +40,11 @@ func (answers) Only(a model.Archive) []string     { return a.Hosts.Only }
 func (answers) Idle(row model.Progress) bool      { return row.Host != nil && row.Host.Empty() }
 func (answers) Recovered(row model.Progress) bool { return TakenBack(row) }
 
+// LeavesSilentHosts holds for a scheduled patch, which nobody watches, and for the undo of a run, which is urgent.
+func (answers) LeavesSilentHosts(a model.Archive) bool {
+	return a.Hosts.Scheduled != nil || a.Hosts.UndoOf != ""
+}
+
 // MayReboot holds for most patches, because a patch learns only after its installation whether it reboots.
 func (answers) MayReboot(a model.Archive) bool { return a.Hosts.Reboot != model.RebootNever }
 

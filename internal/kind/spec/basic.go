@@ -38,6 +38,7 @@ func (Basic) StoresFile(model.Archive) bool              { return false }
 func (Basic) Ignorable() []string                        { return nil }
 func (Basic) Only(model.Archive) []string                { return nil }
 func (Basic) Idle(model.Progress) bool                   { return false }
+func (Basic) LeavesSilentHosts(model.Archive) bool       { return false }
 func (Basic) Carried(w model.HostWork) model.HostWork    { return w }
 func (Basic) Recovered(model.Progress) bool              { return false }
 func (b Basic) Work(a model.Archive) string              { return b.Title(a) }

@@ -26,6 +26,8 @@ type Rules interface {
 	Order(up *model.Upgrade, s Survey, a, b model.Progress) int
 	// Idle reports whether a host's checks have found nothing to do, so that it needs no turn.
 	Idle(row model.Progress) bool
+	// LeavesSilentHosts reports whether a run goes on without a host that does not answer during the checks.
+	LeavesSilentHosts(a model.Archive) bool
 	// Carried returns the part of a finished host's work that the next start of the run keeps.
 	Carried(w model.HostWork) model.HostWork
 	// Recovered reports whether a failed host needs no repair.
