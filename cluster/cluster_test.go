@@ -104,6 +104,18 @@ func TestPropose_LargestProfile(t *testing.T) {
 	}
 }
 
+// The followers replace a leader whose process has exited, without waiting for Raft's timeout.
+func TestElection_LeaderCrash(t *testing.T) {
+	h := newCluster(t, 3)
+	leader := h.leader()
+	h.sameRecords()
+	h.disableRaftTimeout()
+	leader.kill()
+	h.leader().write("after")
+	leader.start(Config{})
+}
+
+// Raft's timeout stays on: an append that is still being written can make the followers choose a candidate who then loses.
 func TestPropose_LeaderCrash(t *testing.T) {
 	h := newCluster(t, 3)
 	follower, leader := h.members[1], h.leader()
@@ -125,7 +137,6 @@ func TestPropose_LeaderCrash(t *testing.T) {
 		}
 	}()
 	eventually(t, "writes succeed", func() error { return atLeast(5, len(follower.profiles())) })
-	h.disableRaftTimeout()
 	leader.kill()
 	h.leader()
 	before := len(follower.profiles())
