@@ -831,7 +831,6 @@ components:
         run: {type: string, description: the id of the run whose failure or undo has withheld it}
         failed: {type: boolean, description: its own installation has failed}
         search-on: {type: string, description: the id of the first host on which a schedule may try it again}
-        kept-back: {type: integer, description: the tries in which the package manager did not install it}
         warning: {type: string, description: "in the answer to a POST, if no host is known to have that version pending"}
     RetentionStatus:
       type: object
@@ -862,6 +861,7 @@ components:
           properties:
             schedule: {type: string}
             purpose: {type: string, enum: [regular, search, catch-up]}
+            left-out: {type: array, items: {type: string}, description: the ids of the hosts whose findings would have refused the run}
             lacks-first: {type: boolean, description: a first host of the schedule takes no part}
             suspects:
               type: array

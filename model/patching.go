@@ -5,7 +5,7 @@ package model
 type Patching struct {
 	// Each member is in one of these four lists.
 	Current    []string `json:"current,omitempty"`
-	Behind     []string `json:"behind,omitempty"` // they lack updates, a restart or a reboot
+	Behind     []string `json:"behind,omitempty"` // they lack updates, a restart or a reboot, or have a withheld version
 	Unknown    []string `json:"unknown,omitempty"`
 	NotEnabled []string `json:"not-enabled,omitempty"`
 
@@ -23,10 +23,12 @@ func (p Patching) InUse() bool { return len(p.Current)+len(p.Behind)+len(p.Unkno
 
 // PatchState is an enabled host's last report about its updates. Records have it from protocol level 10 on.
 type PatchState struct {
-	Updates   int  `json:"updates,omitempty"`    // including those that a patch leaves out
-	OldCode   bool `json:"old-code,omitempty"`   // it needs a restart or a reboot
-	Unknown   bool `json:"unknown,omitempty"`    // it may lack more than it knows of
-	TakenOver bool `json:"taken-over,omitempty"` // `host enable --take-over` has turned its other updaters off
+	Updates     int  `json:"updates,omitempty"`      // including those that a patch leaves out
+	OldCode     bool `json:"old-code,omitempty"`     // it needs a restart or a reboot
+	Unknown     bool `json:"unknown,omitempty"`      // it may lack more than it knows of
+	TakenOver   bool `json:"taken-over,omitempty"`   // `host enable --take-over` has turned its other updaters off
+	Undo        bool `json:"undo,omitempty"`         // it keeps the old versions of a patch
+	HasWithheld bool `json:"has-withheld,omitempty"` // a version that is withheld is installed
 
 	SourceError string          `json:"source-error,omitempty"` // why its last refresh has failed
 	Security    []WaitingUpdate `json:"security,omitempty"`     // the oldest ones, oldest first

@@ -27,9 +27,7 @@ type Withheld struct {
 	// Failed is set if its own installation has failed.
 	Failed bool `json:"failed,omitempty"`
 	// SearchOn is the ID of the first host on which a schedule may try this suspect again, apart from the others of its run.
-	// KeptBack counts the tries in which the package manager did not install it.
 	SearchOn string `json:"search-on,omitempty"`
-	KeptBack int    `json:"kept-back,omitempty"`
 }
 
 // Blame names the updates that a failure is evidence against.
@@ -38,6 +36,8 @@ type Blame struct {
 	Why      string          `json:"why"`                // the evidence, in a few words
 	// Failed names those of Packages whose installation has failed. They are bad, whatever else was.
 	Failed []string `json:"failed,omitempty"`
+	// InBake is set if the fault has shown in a bake. No undo has then tested the evidence.
+	InBake bool `json:"in-bake,omitempty"`
 }
 
 // WithholdRequest asks to withhold a version.

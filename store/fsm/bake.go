@@ -102,6 +102,7 @@ func failFirstHost(e entry, u *model.Upgrade, c RunBake) error {
 	p.Withdrawn = c.Withdrawn
 	if c.Blame != nil && p.Host != nil {
 		p.Host.Blame = c.Blame
+		p.Host.Blame.InBake = true
 	}
 	u.Bake = nil
 	return nil

@@ -67,6 +67,11 @@ func withholdSuspects(e entry, u *model.Upgrade, row model.Progress, host string
 		return err
 	}
 	entries := hostrun.Blamed(u, row, host)
+	if len(entries) == 1 {
+		if err := acquitBakeSuspects(e, entries[0]); err != nil {
+			return err
+		}
+	}
 	if len(entries) == 0 || hostrun.Purpose(u) != model.PatchSearch {
 		return addWithheld(e, entries)
 	}
@@ -75,7 +80,7 @@ func withholdSuspects(e entry, u *model.Upgrade, row model.Progress, host string
 	if err != nil {
 		return err
 	}
-	if len(entries) >= len(earlier) { // they cannot be parted
+	if isSameSet(entries, earlier) { // they cannot be parted
 		for i := range entries {
 			entries[i].SearchOn = ""
 		}
@@ -86,21 +91,59 @@ func withholdSuspects(e entry, u *model.Upgrade, row model.Progress, host string
 	return addWithheld(e, entries)
 }
 
-// withEarlierRuns adds the updates that a lost host has from the earlier runs of its patch, such as a kernel that it boots only now.
+func isSameSet(a, b []model.Withheld) bool {
+	inB := withheld.Versions(b)
+	return len(a) == len(b) && !slices.ContainsFunc(a, func(w model.Withheld) bool { return !slices.Contains(inB, w.PackageVersion) })
+}
+
+// acquitBakeSuspects removes the suspects of the failed bakes that culprit was part of. They go through the first hosts again.
+func acquitBakeSuspects(e entry, culprit model.Withheld) error {
+	v := NewView(e.tx)
+	runs, err := v.AllRuns()
+	if err != nil {
+		return err
+	}
+	explained := map[string]bool{} // by run
+	for _, up := range runs {
+		if up.ID != culprit.Run && slices.ContainsFunc(up.Members, failedInBake) {
+			explained[up.ID] = withheld.Matches(culprit.PackageVersion, hostrun.Changes(&up), hostrun.Sources(&up))
+		}
+	}
+	all, err := v.Withheld()
+	if err != nil {
+		return err
+	}
+	return dropWithheld(e, slices.DeleteFunc(all, func(w model.Withheld) bool { return !explained[w.Run] }))
+}
+
+func failedInBake(row model.Progress) bool {
+	return row.Host != nil && row.Host.Blame != nil && row.Host.Blame.InBake
+}
+
+// withEarlierRuns adds the updates that a lost host has from earlier runs, such as a kernel that it boots only now.
 func withEarlierRuns(e entry, u *model.Upgrade, row model.Progress) (model.Progress, error) {
-	if row.Host.Blame != nil || u.Archive.Hosts.Continues == "" {
+	if row.Host.Blame != nil {
 		return row, nil
 	}
 	runs, err := NewView(e.tx).AllRuns()
 	work := *row.Host
 	for _, earlier := range runs {
-		samePatch := hostrun.Updates(&earlier) && hostrun.PatchID(&earlier) == hostrun.PatchID(u)
-		if old := earlier.Member(row.ID); samePatch && old != nil {
+		old := earlier.Member(row.ID)
+		if !hostrun.Updates(&earlier) || earlier.ID == u.ID || old == nil || old.Host == nil {
+			continue
+		}
+		if hostrun.PatchID(&earlier) == hostrun.PatchID(u) || bootsOnlyNow(*old, row) {
 			work.Packages = slices.Concat(work.Packages, hostrun.Installed(*old))
 		}
 	}
 	row.Host = &work
 	return row, err
+}
+
+// bootsOnlyNow reports whether a host was lost in its first reboot since an earlier turn, which has ended before its own reboot.
+func bootsOnlyNow(earlier, lost model.Progress) bool {
+	owedReboot := earlier.Step == model.StepFailed || earlier.Host.NeedsReboot != ""
+	return owedReboot && lost.Host.Stage == model.HostRebooting && earlier.Host.Before.ID == lost.Host.Before.ID
 }
 
 // searchedEntries returns the remaining suspects of the failure that a search looks into.
@@ -126,23 +169,17 @@ func clearSuspects(e entry, u *model.Upgrade) error {
 		return err
 	}
 	installed, sources := hostrun.Changes(u), hostrun.Sources(u)
-	var cleared []model.Withheld
+	var cleared, keptBack []model.Withheld
 	for _, w := range all {
 		retried := isTried(w, u) || w.Run != "" && hostrun.RetriesFailed(u.Options)
 		if retried && withheld.Matches(w.PackageVersion, installed, sources) {
 			cleared = append(cleared, w)
-			continue
+		} else if isTried(w, u) {
+			keptBack = append(keptBack, w)
 		}
-		if !isTried(w, u) {
-			continue
-		}
-		w.KeptBack++
-		if w.KeptBack >= withheld.KeptBackLimit {
-			w.SearchOn = ""
-		}
-		if err := put(e.tx, bucketWithheld, []byte(w.String()), w); err != nil {
-			return err
-		}
+	}
+	if err := noteKeptBack(e, u, keptBack); err != nil {
+		return err
 	}
 	return dropWithheld(e, cleared)
 }

@@ -124,6 +124,9 @@ func gateEstate(set bool, field string, cluster model.Cluster) error {
 }
 
 func (c PatchAttempt) gate(cluster model.Cluster) error {
+	if c.Ready {
+		return op{level: IdentityLevel}.gate("the field ready", cluster)
+	}
 	return gateEstate(c.Schedule != "", "schedule", cluster)
 }
 

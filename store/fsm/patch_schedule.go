@@ -29,6 +29,8 @@ type PatchAttempt struct {
 	Attempt  model.PatchAttempt `json:"attempt"`
 	Notice   *model.Notice      `json:"notice,omitempty"`
 	Schedule string             `json:"schedule,omitempty"` // its name, from EstateLevel on
+	// Ready only records that the cause of the last refusal is gone. From IdentityLevel on.
+	Ready bool `json:"ready,omitempty"`
 }
 
 // scheduleKey returns the key of a patch schedule. The default schedule has the name "".
@@ -114,6 +116,9 @@ func nextTry(e entry, name, closes string) (int, error) {
 }
 
 func notePatchAttempt(e entry, c PatchAttempt) error {
+	if c.Ready {
+		return changeProgress(e, c.Schedule, func(p *ScheduleProgress) { p.Ready = true })
+	}
 	if _, err := nextTry(e, c.Schedule, c.Attempt.Closes); err != nil {
 		return err
 	}

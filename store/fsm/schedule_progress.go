@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 )
@@ -17,6 +18,8 @@ type ScheduleProgress struct {
 	Continues string `json:"continues,omitempty"`
 	// Trying is the end of the opening since which no regular patch has passed its checks, or "".
 	Trying string `json:"trying,omitempty"`
+	// Ready is set if the checks have passed since the last refusal, outside the window.
+	Ready bool `json:"ready,omitempty"`
 
 	Proven Proven `json:"proven,omitempty"`
 	// Reached holds the IDs of the hosts that have had their turn with Proven.
@@ -31,6 +34,8 @@ type Opening struct {
 	Failures int    `json:"failures,omitempty"` // the runs that have withheld versions
 	CaughtUp bool   `json:"caught-up,omitempty"`
 	NoSearch bool   `json:"no-search,omitempty"` // a search has failed for another reason than its updates
+
+	KeptBack withheld.KeptBack `json:"kept-back,omitempty"`
 }
 
 // SearchLimit is the number of failures after which an opening has no further search. After one more it has no further run.
@@ -120,7 +125,22 @@ func bakesAlike(a, b model.PatchSchedule) bool {
 }
 
 func noteOpening(e entry, schedule, closes string) error {
-	return changeProgress(e, schedule, func(p *ScheduleProgress) { p.Trying = cmp.Or(p.Trying, closes) })
+	return changeProgress(e, schedule, func(p *ScheduleProgress) {
+		p.Trying = cmp.Or(p.Trying, closes)
+		p.Ready = false
+	})
+}
+
+// noteKeptBack counts a try for each suspect that a search has not installed.
+func noteKeptBack(e entry, search *model.Upgrade, suspects []model.Withheld) error {
+	return changeProgressOf(e, search, func(p *ScheduleProgress) {
+		for _, w := range suspects {
+			if p.Opening.KeptBack == nil {
+				p.Opening.KeptBack = withheld.KeptBack{}
+			}
+			p.Opening.KeptBack[w.String()]++
+		}
+	})
 }
 
 func notePatchStarted(e entry, u *model.Upgrade, closes string) error {

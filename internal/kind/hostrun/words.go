@@ -52,6 +52,11 @@ func (answers) Finished(up *model.Upgrade, members map[string]model.Member, _ []
 	for _, id := range up.Options.Exclude {
 		add("left out", id)
 	}
+	if scheduled := up.Archive.Hosts.Scheduled; scheduled != nil {
+		for _, id := range scheduled.LeftOut {
+			add("left out, not ready", id)
+		}
+	}
 	for i, result := range order {
 		order[i] = natural.List(natural.Sorted(hosts[result]), 10) + ": " + result
 	}

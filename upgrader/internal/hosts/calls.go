@@ -46,12 +46,12 @@ func (s *Service) Calls(now time.Time) (calls []model.OperatorCall, err error) {
 		if err != nil {
 			return nil, err
 		}
-		found, err := s.illFirstHost(p, status, progress, troubles)
+		found, err := s.illFirstHost(p, status, troubles)
 		if err != nil {
 			return nil, err
 		}
 		if found == nil {
-			found = stalledSchedule(p, status, progress)
+			found = stalledSchedule(p, status, progress, now)
 		}
 		calls = append(calls, found...)
 	}
@@ -60,7 +60,7 @@ func (s *Service) Calls(now time.Time) (calls []model.OperatorCall, err error) {
 			return nil, err
 		}
 	}
-	more, err := s.unpartedSuspects(p, schedules)
+	more, err := s.unpartedSuspects(p, schedules, now)
 	if err != nil {
 		return nil, err
 	}

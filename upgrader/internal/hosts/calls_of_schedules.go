@@ -4,19 +4,20 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
 // illFirstHost returns a call if a schedule is refused, and a first host is unhealthy with updates whose bake has not begun.
-func (s *Service) illFirstHost(p ledger.Picture, status model.PatchScheduleStatus,
-	progress fsm.ScheduleProgress, troubles fsm.Troubles) ([]model.OperatorCall, error) {
-	if progress.Continues == "" || status.Last == nil || status.Last.Refusal == "" || earlierPatch(p, status) != nil {
+func (s *Service) illFirstHost(p ledger.Picture, status model.PatchScheduleStatus, troubles fsm.Troubles) ([]model.OperatorCall, error) {
+	if status.Last == nil || status.Last.Refusal == "" || earlierPatch(p, status) != nil {
 		return nil, nil
 	}
 	runs, err := fsm.Read(s.Records, (*fsm.View).AllRuns)
@@ -25,7 +26,7 @@ func (s *Service) illFirstHost(p ledger.Picture, status model.PatchScheduleStatu
 	}
 	first, _ := hostsOf(p, status.PatchSchedule)
 	for _, id := range first {
-		run := undoableRun(runs, progress.Continues, id)
+		run := undoableRun(runs, unbakedPatch(runs, id), id)
 		if run == "" || troubles.DownSince(id) != "" { // the last report of a host that is down says nothing
 			continue
 		}
@@ -42,6 +43,24 @@ func (s *Service) illFirstHost(p ledger.Picture, status model.PatchScheduleStatu
 	return nil, nil
 }
 
+// unbakedPatch returns the ID of the last patch that has changed a host, or "" if that was undone or a bake has passed since.
+func unbakedPatch(runs []model.Upgrade, member string) string {
+	for _, up := range runs {
+		row := up.Member(member)
+		switch {
+		case row == nil:
+		case up.Bake != nil && up.Bake.Over:
+			return ""
+		case len(hostrun.Installed(*row)) == 0:
+		case hostrun.Updates(&up):
+			return hostrun.PatchID(&up)
+		default:
+			return ""
+		}
+	}
+	return ""
+}
+
 // undoableRun returns the ID of a run of a patch from which a host has updates that it can undo, or "".
 func undoableRun(runs []model.Upgrade, patch, member string) string {
 	for _, up := range runs {
@@ -56,10 +75,18 @@ func undoableRun(runs []model.Upgrade, patch, member string) string {
 	return ""
 }
 
-// stalledSchedule returns a call if a schedule cannot begin its patch in a second opening either.
-func stalledSchedule(p ledger.Picture, status model.PatchScheduleStatus, progress fsm.ScheduleProgress) []model.OperatorCall {
+// missedWindow reports whether a schedule could not begin its patch in a second opening either, and the cause may still be there.
+func missedWindow(last *model.PatchAttempt, progress fsm.ScheduleProgress) bool {
+	return last != nil && progress.Trying != "" && progress.Trying != last.Closes && !progress.Ready
+}
+
+// stalledSchedule returns a call for a missed window. A refusal must have outlasted one retry.
+func stalledSchedule(p ledger.Picture, status model.PatchScheduleStatus, progress fsm.ScheduleProgress, now time.Time) []model.OperatorCall {
 	last := status.Last
-	if last == nil || progress.Trying == "" || progress.Trying == last.Closes || undoneSince(p, *last) {
+	if !missedWindow(last, progress) || undoneSince(p, *last) {
+		return nil
+	}
+	if last.Refusal != "" && now.Sub(timetext.Stored(last.At)) < 2*refusalPause {
 		return nil
 	}
 	why := last.Refusal

@@ -55,19 +55,20 @@ func illAfterTurn(up *model.Upgrade, ill []illInstance) []model.OperatorCall {
 	return nil
 }
 
-// illScheduledHost returns a call if a schedule leaves a host out for an unhealthy service, which also holds up that service's
-// other hosts. A first host has other calls, and a run that accepts unhealthy hosts may be the repair.
+// illScheduledHost returns a call if a schedule cannot patch a host for an unhealthy service, which also holds up that service's
+// other hosts. A bake has calls of its own, and a run that accepts unhealthy hosts may be the repair.
 func (s *Service) illScheduledHost(p ledger.Picture, schedules []model.PatchScheduleStatus, ill []illInstance) ([]model.OperatorCall, error) {
 	var scheduled []string
 	for _, status := range schedules {
-		_, others := hostsOf(p, status.PatchSchedule)
-		scheduled = append(scheduled, others...)
+		first, others := hostsOf(p, status.PatchSchedule)
+		scheduled = slices.Concat(scheduled, first, others)
 	}
 	for _, in := range ill {
 		repairs := func(up *model.Upgrade) bool {
 			return up.Status() == "working" && up.Member(in.ID) != nil && slices.Contains(up.Options.Ignore, model.IgnoreUnhealthy)
 		}
-		if !slices.Contains(scheduled, in.ID) || slices.ContainsFunc(p.Runs(), repairs) {
+		bakes := func(up *model.Upgrade) bool { return dispatch.Baking(up) && slices.Contains(up.Options.First, in.ID) }
+		if !slices.Contains(scheduled, in.ID) || slices.ContainsFunc(p.Runs(), repairs) || slices.ContainsFunc(p.Runs(), bakes) {
 			continue
 		}
 		runs, err := fsm.Read(s.Records, (*fsm.View).AllRuns)
@@ -75,7 +76,7 @@ func (s *Service) illScheduledHost(p ledger.Picture, schedules []model.PatchSche
 			return nil, err
 		}
 		call := model.OperatorCall{Key: "unhealthy/" + in.ID, Command: "theseus service show " + in.service,
-			Cause: in.describe() + ", so its schedule leaves that host out: repair it"}
+			Cause: in.describe() + ", so its schedule cannot patch that host: repair it"}
 		if up := in.recentPatch(runs); up != nil {
 			call = in.undoCall(up)
 		}

@@ -53,6 +53,9 @@ func (c coverage) lateUpdates(now time.Time) (all []lateUpdate) {
 			if _, known := missed[u.Since]; !known {
 				missed[u.Since] = h.missedTwice(u.Since, now)
 			}
+			if c.entryFor(u) != nil { // a host that is off may not have heard of it
+				u.LeftOut = system.LeftOutWithheld
+			}
 			schedule := missed[u.Since]
 			printable := withheld.Check(model.PackageVersion{Package: system.BareName(u.Package), Version: u.Version}) == nil
 			if schedule == nil || seen[u.LeftOut] || !printable {

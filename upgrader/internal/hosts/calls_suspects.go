@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
@@ -16,18 +17,23 @@ import (
 
 // unpartedSuspects returns a call for each failure that withholds several updates among which no schedule will search, as long
 // as one of them is pending. The repair of its host comes first.
-func (s *Service) unpartedSuspects(p ledger.Picture, schedules []model.PatchScheduleStatus) (calls []model.OperatorCall, err error) {
+func (s *Service) unpartedSuspects(p ledger.Picture, schedules []model.PatchScheduleStatus,
+	now time.Time) (calls []model.OperatorCall, err error) {
 	if len(schedules) == 0 || p.Cluster.Level < fsm.IdentityLevel {
 		return nil, nil
 	}
 	entries, err := s.Withheld()
+	if err != nil {
+		return nil, err
+	}
 	entries = slices.DeleteFunc(entries, func(w model.Withheld) bool { return w.Run == "" || w.Failed })
 	for _, status := range schedules {
-		first, _ := hostsOf(p, status.PatchSchedule)
-		entries = slices.DeleteFunc(entries, func(w model.Withheld) bool { return slices.Contains(first, w.SearchOn) })
+		if entries, err = s.withoutSearched(p, status.PatchSchedule, entries, now); err != nil {
+			return nil, err
+		}
 	}
-	if err != nil || len(entries) < 2 {
-		return nil, err
+	if len(entries) < 2 {
+		return nil, nil
 	}
 	pending, err := s.pendingVersions(p)
 	names := map[string][]string{} // by run
@@ -50,6 +56,21 @@ func (s *Service) unpartedSuspects(p ledger.Picture, schedules []model.PatchSche
 		calls = append(calls, call)
 	}
 	return calls, err
+}
+
+// withoutSearched removes the entries that a schedule's search will deal with.
+func (s *Service) withoutSearched(p ledger.Picture, schedule model.PatchSchedule, entries []model.Withheld,
+	now time.Time) ([]model.Withheld, error) {
+	first, _ := hostsOf(p, schedule)
+	entries = slices.DeleteFunc(entries, func(w model.Withheld) bool { return slices.Contains(first, w.SearchOn) })
+	if len(entries) < 2 {
+		return entries, nil
+	}
+	byHost, err := s.suspectsByHost(p.Members, first, now)
+	for _, suspects := range byHost {
+		entries = slices.DeleteFunc(entries, func(w model.Withheld) bool { return slices.Contains(suspects, w) })
+	}
+	return entries, err
 }
 
 // suspectsCall asks for the bad one among a run's suspects. After a reboot from which a host has not returned, it proposes the kernel.

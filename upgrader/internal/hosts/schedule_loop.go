@@ -19,12 +19,14 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/start"
 )
 
 const (
 	schedulePoll = 2 * time.Second
-	refusalPause = time.Minute // before a refused patch is tried again
+	refusalPause = time.Minute      // before a refused patch is tried again
+	reviewPause  = 10 * time.Minute // between two checks of a refused patch outside its window
 
 	// The pause after a patch that has failed before any turn grows by retryStep, up to retryLimit.
 	retryStep  = 30 * time.Second
@@ -33,7 +35,7 @@ const (
 
 // RunSchedule starts the patches of each opening of each schedule's window while this member leads, until ctx is done.
 func (s *Service) RunSchedule(ctx context.Context) error {
-	refused := map[string]time.Time{} // by name
+	refused, reviewed := map[string]time.Time{}, map[string]time.Time{} // by name
 	return jobs.Poll(ctx, schedulePoll, s.Log, "could not start a scheduled patch", func(ctx context.Context) error {
 		all, failed := s.readSchedules()
 		for _, status := range all {
@@ -45,6 +47,10 @@ func (s *Service) RunSchedule(ctx context.Context) error {
 				refused[status.Name] = time.Now()
 			}
 			failed = errors.Join(failed, err)
+			if time.Since(reviewed[status.Name]) >= reviewPause {
+				reviewed[status.Name] = time.Now()
+				failed = errors.Join(failed, s.reviewRefusal(ctx, status, time.Now()))
+			}
 		}
 		return failed
 	})
@@ -99,6 +105,31 @@ func (s *Service) startDue(ctx context.Context, status model.PatchScheduleStatus
 	}
 	attempt.Refusal = ledger.Brief(err)
 	return true, s.recordRefusal(ctx, o.Picture, status, attempt)
+}
+
+// reviewRefusal repeats the checks of a refused patch after its window, so that the call for it ends with its cause.
+func (s *Service) reviewRefusal(ctx context.Context, status model.PatchScheduleStatus, now time.Time) error {
+	w, err := window.Parse(status.Window)
+	if err != nil || w.Open(now) {
+		return err
+	}
+	o := opening{schedule: status}
+	o.progress, err = s.progressOf(status.Name)
+	if err != nil || !missedWindow(status.Last, o.progress) || status.Last.Refusal == "" {
+		return err
+	}
+	if o.Picture, err = s.look(); err != nil || earlierPatch(o.Picture, status) != nil {
+		return err
+	}
+	o.first, o.others = hostsOf(o.Picture, status.PatchSchedule)
+	d, _, err := s.checkFitHosts(ctx, o, o.regular()[0])
+	if isRefusal(err) || preflight.Refuse(d.Findings) != nil {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return s.ledger().Propose(ctx, fsm.OpPatchAttempt, fsm.PatchAttempt{Schedule: status.Name, Ready: true})
 }
 
 func isRefusal(err error) bool {

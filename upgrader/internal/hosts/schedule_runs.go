@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/label"
-	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/window"
@@ -28,8 +27,8 @@ type opening struct {
 	fsm.Opening
 	schedule      model.PatchScheduleStatus
 	progress      fsm.ScheduleProgress
-	withheld      []model.Withheld
-	first, others []string // the IDs of the schedule's hosts
+	suspects      map[string][]model.Withheld // by the first host that is to try them
+	first, others []string                    // the IDs of the schedule's hosts
 }
 
 // lookAtOpening reads the records, and reports whether the schedule may start a run now.
@@ -45,7 +44,7 @@ func (s *Service) lookAtOpening(status model.PatchScheduleStatus, w window.Windo
 	o.Opening = o.progress.In(stamp(w.Until(now)))
 	o.first, o.others = hostsOf(o.Picture, status.PatchSchedule)
 	if o.Cluster.Level >= fsm.IdentityLevel {
-		o.withheld, err = s.Withheld()
+		o.suspects, err = s.suspectsByHost(o.Members, o.first, now)
 	}
 	return o, true, err
 }
@@ -88,18 +87,6 @@ func (o opening) catchUp() []choice {
 		return nil
 	}
 	return []choice{{model.ScheduledPatch{Purpose: model.PatchCatchUp}, behind}}
-}
-
-func (o opening) searches() (all []choice) {
-	if o.NoSearch || o.Failures >= fsm.SearchLimit {
-		return nil
-	}
-	for _, id := range o.first {
-		if suspects := withheld.NextTry(o.withheld, id); len(suspects) > 0 {
-			all = append(all, choice{model.ScheduledPatch{Purpose: model.PatchSearch, Suspects: suspects}, []string{id}})
-		}
-	}
-	return all
 }
 
 // startFirstOf starts the first run that is not refused. Otherwise it returns the last refusal.
@@ -146,6 +133,7 @@ func (s *Service) checkFitHosts(ctx context.Context, o opening, c choice) (d new
 			continue
 		}
 		c.LacksFirst = c.LacksFirst || isFirst
+		c.LeftOut = append(c.LeftOut, row.ID)
 		leftOut = append(leftOut, name+" ("+d.Findings[i].Name+")")
 	}
 	if len(leftOut) == 0 || len(c.hosts) == 0 {

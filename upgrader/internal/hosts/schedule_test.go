@@ -255,7 +255,10 @@ func TestSchedule_CallsInSecondRefusedOpening(t *testing.T) {
 				c.found = nil
 			}
 			c.poll(day+1, 2)
-			if calls, err := c.Calls(time.Now()); err != nil || len(calls) != want {
+			if calls, err := c.Calls(time.Now()); err != nil || len(calls) > 0 {
+				t.Errorf("in opening %d, before a retry: %v, %v", day+1, calls, err)
+			}
+			if calls, err := c.Calls(time.Now().Add(2 * refusalPause)); err != nil || len(calls) != want {
 				t.Errorf("in opening %d: %v, %v", day+1, calls, err)
 			}
 		}
@@ -269,7 +272,7 @@ func TestSchedule_NoCallWhileAnotherRunWorks(t *testing.T) {
 		c.poll(2, 2)
 		s, err := c.Schedule()
 		c.ok(err)
-		if calls, err := c.Calls(time.Now()); err != nil || len(calls) > 0 || s.Last.Refusal == "" {
+		if calls, err := c.Calls(time.Now().Add(2 * refusalPause)); err != nil || len(calls) > 0 || s.Last.Refusal == "" {
 			t.Errorf("after %+v: %v, %v", s.Last, calls, err)
 		}
 	})

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/backupfile"
 	"github.com/theseusd/theseus/store/fsm"
@@ -33,6 +34,11 @@ func (y *year) offFor(m *member, meanwhile func()) {
 // crash cuts a host's power, so that its daemon cannot tidy its directory.
 func (y *year) crash(m *member) {
 	y.note(m.id, "crashes")
+	for _, up := range y.Runs() {
+		if dispatch.Baking(up) {
+			y.crashes[up.ID+m.id]++
+		}
+	}
 	saved := filepath.Join(y.t.TempDir(), "data")
 	if err := os.CopyFS(saved, os.DirFS(m.dir)); err != nil {
 		y.fail("%v", err)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -46,8 +47,8 @@ func (y *year) listen() {
 
 // mayBeStale reports whether the reason for a call may date from before the daemons' pause.
 func (y *year) mayBeStale(call model.OperatorCall) bool {
-	reported := strings.HasPrefix(call.Key, "bake/") || strings.HasPrefix(call.Key, "overdue/")
-	return reported && time.Since(y.woke) < 20*time.Second
+	kind, _, _ := strings.Cut(call.Key, "/")
+	return slices.Contains([]string{"bake", "overdue", "schedule"}, kind) && time.Since(y.woke) < 20*time.Second
 }
 
 // awaitsHosts reports whether the operator puts a patch by hand off until all hosts are well, since its checks require that.
@@ -70,13 +71,15 @@ func (y *year) answer(call model.OperatorCall) {
 	is := func(command string) bool { return strings.HasPrefix(call.Command, "theseus "+command) }
 	switch {
 	case is("run undo") && len(y.withDefect(regresses))+len(y.withDefect(breaksDB)) > 0:
-		y.frame()
+		y.frame(usedByDB)
+		y.undo(last)
+	case is("run undo") && slices.ContainsFunc(y.staging(), func(m *member) bool { return y.crashes[call.Run+m.id] > 1 }):
+		if changes := hostrun.Changes(y.ByID(call.Run)); len(changes) == 1 { // several suspects have a call of their own
+			y.frame(func(name string) bool { return name == changes[0].Name })
+		}
 		y.undo(last)
 	case is("host give-up") && len(y.withDefect(losesHost)) > 0:
-		y.command("give-up", func(p *process) error { return checkedHosts(p).GiveUp(p.ctx, last, admin) })
-		y.unexplained = true
-		y.member(last).versions[kernel] = 0 // at its console
-		y.powerOn(y.member(last))
+		y.giveUp(y.member(last))
 	case is("run resume") && last == model.IgnoreNetwork && len(y.withDefect(losesRoute)) > 0:
 		y.eachBad(func(name string, n int, d defect) { y.chosen[fmt.Sprint(name, " ", n)] = d == losesRoute })
 		y.command("resume", func(p *process) error {
@@ -108,6 +111,13 @@ func (y *year) answer(call model.OperatorCall) {
 	default:
 		y.fail("a needless call: %+v", call)
 	}
+}
+
+func (y *year) giveUp(m *member) {
+	y.command("give-up", func(p *process) error { return checkedHosts(p).GiveUp(p.ctx, m.id, admin) })
+	y.unexplained = true
+	m.versions[kernel] = 0 // at its console
+	y.powerOn(m)
 }
 
 // overdue reports whether a host has lacked a security update for two windows.
@@ -143,11 +153,11 @@ func (y *year) allowSuspects(call model.OperatorCall) {
 	})
 }
 
-// frame marks the unbaked versions that db uses on staging.
-func (y *year) frame() {
+// frame marks the unbaked versions on staging to which the evidence points.
+func (y *year) frame(linked func(name string) bool) {
 	for _, m := range y.staging() {
 		for name, n := range m.versions {
-			if usedByDB(name) && !y.baked[fmt.Sprint(name, " ", n)] {
+			if linked(name) && !y.baked[fmt.Sprint(name, " ", n)] {
 				y.archive[name][n].framed = true
 			}
 		}
@@ -171,15 +181,24 @@ func (y *year) command(name string, do func(*process) error) {
 	}
 }
 
-// operate starts a run by hand, which must complete.
+// operate starts a run by hand. It must complete, unless it boots a bad kernel that an earlier run has left.
 func (y *year) operate(name string, order model.HostRun, options string) {
 	var id string
 	y.command(name, func(p *process) (err error) {
 		id, err = checkedHosts(p).StartRun(p.ctx, order, body(options), admin)
 		return err
 	})
-	y.until(name, func() bool { return y.ByID(id) == nil || y.ByID(id).Status() != "working" })
-	if up := y.ByID(id); up != nil && up.Phase == model.PhaseFailed {
+	lost := false
+	y.until(name, func() bool {
+		for _, m := range y.withDefect(losesHost) {
+			if up := y.ByID(id); up != nil && up.TurnOf(m.id) != nil && up.Member(m.id).Overdue {
+				lost = true
+				y.giveUp(m)
+			}
+		}
+		return y.ByID(id) == nil || y.ByID(id).Status() != "working"
+	})
+	if up := y.ByID(id); up != nil && up.Phase == model.PhaseFailed && !lost {
 		y.fail("%s has failed: %s", name, up.Final)
 	}
 }

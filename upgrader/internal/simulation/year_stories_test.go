@@ -57,6 +57,33 @@ func (y *year) bake() model.Bake {
 	return *y.Runs()[i].Bake
 }
 
+func (y *year) status() (status model.Patching) {
+	y.ask("status", func(p *process) (err error) {
+		status, err = checkedHosts(p).Patching(time.Now())
+		return err
+	})
+	return status
+}
+
+// manyWithoutLink releases 88 updates. The bad one sorts early, so each half that is tried fails, and the search takes two windows.
+func (y *year) manyWithoutLink(bad string) {
+	y.release(bad, "")
+	y.release(bad, breaksDB)
+	for i := range 2 * 87 {
+		y.release(fmt.Sprint("x", i/2), "")
+	}
+}
+
+// interruptedSearch leaves dependent and a bad update among the suspects of a window. The bad one then gets a successor, and
+// dependent needs an update that is no suspect.
+func (y *year) interruptedSearch() {
+	y.release(dependent, "")
+	y.manyWithoutLink("tool0")
+	y.quietWeek()
+	y.release("tool0", "")
+	y.release(dependency, "")
+}
+
 // badAmongGood has one bad update, whose fix comes later. tool3 reaches production without delay.
 func badAmongGood(name string, d defect) func(*year) {
 	return func(y *year) {
@@ -120,11 +147,7 @@ var yearStories = map[string]struct {
 	"cannot refresh": {"", missing(func(m *member, on bool) { m.noRefresh = on })},
 	"not enabled":    {"", missing(func(m *member, on bool) { m.notEnabled = on })},
 	"one of ninety without a link": {"", func(y *year) {
-		y.release("a", "")
-		y.release("a", breaksDB) // it sorts first, so each half that is tried fails
-		for i := range 2 * 87 {
-			y.release(fmt.Sprint("extra", i/2), "")
-		}
+		y.manyWithoutLink("a")
 		y.quietWeek()
 		if n := strings.Count(strings.Join(y.trace, "\n"), "installs a 1"); n != 4 {
 			y.fail("%d failed turns in one window, want 4", n)
@@ -132,7 +155,7 @@ var yearStories = map[string]struct {
 		y.quietWeek()
 		y.window()
 		y.wantWithheld("a=1")
-		y.want(y.members, "a=0 extra0=1 extra1=1 extra86=1 tool3=1 libssl=1")
+		y.want(y.members, "a=0 x0=1 x1=1 x86=1 tool3=1 libssl=1")
 	}},
 	"bad script beside a bad library": {"", func(y *year) {
 		y.release("tool4", failsScript)
@@ -295,12 +318,7 @@ var yearStories = map[string]struct {
 		y.release("tool4", "")
 		id := y.startRun(patchAll, "on env=staging")
 		y.until("a turn", func() bool { return y.ByID(id).Turn != nil })
-		var status model.Patching
-		y.ask("status", func(p *process) (err error) {
-			status, err = checkedHosts(p).Patching(time.Now())
-			return err
-		})
-		if !slices.Equal(status.Behind, []string{"n1", "n4"}) {
+		if status := y.status(); !slices.Equal(status.Behind, []string{"n1", "n4"}) {
 			y.fail("the status is %q", status.Summary)
 		}
 	}},
@@ -403,6 +421,97 @@ var yearStories = map[string]struct {
 		y.window()
 		y.midweek(func() { y.offFor(y.members[0], func() { y.waitFor(40 * time.Second) }) })
 		y.want(y.members, "db=0")
+	}},
+	"searching host is re-imaged": {"", func(y *year) {
+		y.members[0].notEnabled = true
+		y.manyWithoutLink("a")
+		y.window()
+		y.members[0].notEnabled = false
+		y.midweek(func() { y.reimage(y.members[3]) })
+		y.quietWeek()
+		y.window()
+		y.wantWithheld("a=1")
+		y.want(y.members, "a=0 x0=1 x1=1")
+	}},
+	"suspect needs a later update": {"", func(y *year) {
+		y.interruptedSearch()
+		y.quietWeek()
+		y.window()
+		y.want(y.members, "tool0=2 "+dependent+"=1")
+	}},
+	"suspect needs an update that is withheld for a week": {"", func(y *year) {
+		y.interruptedSearch()
+		held := model.PackageVersion{Package: dependency}
+		y.must(fsm.OpWithhold, model.Withheld{PackageVersion: held})
+		y.quietWeek()
+		y.must(fsm.OpAllow, fsm.Allow{PackageVersion: held})
+		y.quietWeek()
+		y.window()
+		y.want(y.members, "tool0=2 "+dependent+"=1")
+		runs := len(y.runIDs)
+		y.window()
+		if len(y.runIDs) > runs+1 {
+			y.fail("the search for a superseded suspect goes on")
+		}
+	}},
+	"regression without a link": {"undo", func(y *year) {
+		y.release("tool4", regresses)
+		y.quietWeek()
+		y.wantWithheld("libssl=1")
+		y.quietWeek()
+		y.wantWithheld("tool4=1")
+		y.window()
+		y.want(y.members, "libssl=1 tool3=1 tool4=0")
+	}},
+	"regression after an urgent fix that a host lacks": {"patch undo", func(y *year) {
+		y.window()
+		y.midweek(func() { y.urgentFix("libdb") })
+		y.release("tool4", "")
+		y.window()
+		y.midweek(func() { y.reimage(y.members[4]) })
+		y.release("tool6", regresses)
+		y.quietWeek()
+		y.wantWithheld("tool6=1")
+	}},
+	"two crashes in a bake": {"undo allow", func(y *year) {
+		y.window()
+		y.midweek(func() {
+			y.crash(y.members[3])
+			y.crash(y.members[3])
+		})
+		y.quietWeek()
+		y.window()
+		y.want(y.members, "tool3=1 libssl=1")
+	}},
+	"first host off for two windows": {"dry run", func(y *year) {
+		y.offFor(y.members[3], func() {
+			y.quietWeek()
+			y.window()
+		})
+		y.midweek(func() { y.waitFor(30 * time.Second) }) // the call ends before the next window
+	}},
+	"daemon killed in the window after a missed one": {"", func(y *year) {
+		y.offFor(y.members[3], y.quietWeek)
+		y.members[3].killedAt = nextOpening().Add(-time.Second / 2)
+		y.window()
+		y.want(y.staging(), "tool3=1")
+	}},
+	"result with a host that was left out": {"", func(y *year) {
+		y.members[4].notEnabled = true
+		y.quietWeek()
+		y.window()
+		if !strings.Contains(strings.Join(y.trace, "\n"), "n5: left out") {
+			y.fail("no result names n5")
+		}
+	}},
+	"status with a withheld version installed": {"", func(y *year) {
+		y.quietWeek()
+		y.quietWeek()
+		y.must(fsm.OpWithhold, model.Withheld{PackageVersion: model.PackageVersion{Package: "tool3", Version: "1"}})
+		y.pass(2 * time.Minute)
+		if status := y.status(); len(status.Current) > 0 || !strings.Contains(status.Summary, "a withheld version is installed on n1") {
+			y.fail("the status is %q", status.Summary)
+		}
 	}},
 	"lost host": {"give-up allow", func(y *year) {
 		y.release(kernel, losesHost)

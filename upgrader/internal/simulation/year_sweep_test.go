@@ -34,7 +34,7 @@ func TestYear_Sweep(t *testing.T) {
 // improvise plays random weeks. The last three are quiet.
 func (y *year) improvise() {
 	disturbed := 0 // the last week with a disturbance
-	rested := 0    // the week after it, if that had too many bad versions for one window; they get the second cycle
+	rested := 0    // the last of the weeks after it in which the search has used all of its failed turns
 	for y.failure == nil && y.week < *yearWeeks {
 		for _, name := range yearPackages {
 			if oneIn(y.rng, 4) && (name != kernel || oneIn(y.rng, 2)) {
@@ -51,13 +51,24 @@ func (y *year) improvise() {
 		if len(y.commands) > commands { // a bad version may take a week to show
 			disturbed = y.week
 		}
-		if y.week == disturbed+1 && y.searchRests() {
+		mayRest := y.week-disturbed <= max(1, y.badInArchive()/2) // the turns of one window find two bad versions at most
+		if y.week == max(disturbed, rested)+1 && mayRest && y.searchRests() {
 			rested = y.week
 		}
 		if y.week >= max(disturbed, rested)+2 {
 			y.checkDelivered()
 		}
 	}
+}
+
+// badInArchive counts the packages whose latest version is bad.
+func (y *year) badInArchive() (n int) {
+	for _, all := range y.archive {
+		if all[len(all)-1].defect != "" {
+			n++
+		}
+	}
+	return n
 }
 
 func (y *year) searchRests() bool {
@@ -122,7 +133,8 @@ func (y *year) checkDelivered() {
 		blocked := y.hasBadSince(name, due) || name == dependent && y.hasBadSince(dependency, y.due(dependency))
 		for _, m := range y.members {
 			if !blocked && m.versions[name] < due {
-				y.fail("%s lacks %s %d from week %d", m.id, name, due, all[due].week)
+				withheld, _ := y.records.View().Withheld()
+				y.fail("%s lacks %s %d from week %d; withheld: %v", m.id, name, due, all[due].week, withheld)
 			}
 		}
 	}

@@ -41,7 +41,7 @@ const securityTool = "tool5"
 type release struct {
 	week   int
 	defect defect
-	framed bool // db uses it, and it has baked beside a regression, so that the evidence points to it
+	framed bool // it is good, but the evidence of a failed bake points to it
 	shows  bool // a regression has begun
 }
 
@@ -142,6 +142,14 @@ func only(changes []model.PackageChange, names []string) []model.PackageChange {
 	return slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool { return len(names) > 0 && !slices.Contains(names, one.Name) })
 }
 
+// selecting returns the changes of some packages, with those that they need.
+func selecting(changes []model.PackageChange, names []string) []model.PackageChange {
+	if slices.Contains(names, dependent) {
+		names = append(slices.Clone(names), dependency)
+	}
+	return only(changes, names)
+}
+
 // reverse returns the undo of those changes that are still in effect.
 func (s versionedSystem) reverse(changes []model.PackageChange) (back []model.PackageChange) {
 	for _, one := range changes {
@@ -154,7 +162,8 @@ func (s versionedSystem) reverse(changes []model.PackageChange) (back []model.Pa
 
 func (s versionedSystem) Status(context.Context) (model.HostStatus, error) {
 	defer s.w.lock()()
-	status := model.HostStatus{Enabled: true, NeedsReboot: model.NeedNo, Packages: s.updates(), Installed: map[string]string{}}
+	status := model.HostStatus{Enabled: true, NeedsReboot: model.NeedNo, Packages: s.updates(), Installed: map[string]string{},
+		Undo: &model.UndoStatus{}}
 	free := holding(status.Packages, s.m.withheld)
 	for i, one := range status.Packages {
 		if !slices.Contains(free, one) {
@@ -214,7 +223,7 @@ func (s versionedSystem) Freeze(ctx context.Context, run string, _ []string, ord
 		case order.Security:
 			l = &frozenList{changes: only(holding(s.updates(), m.withheld), []string{securityTool})}
 		default:
-			l = &frozenList{changes: only(holding(s.updates(), m.withheld), order.Packages)}
+			l = &frozenList{changes: selecting(holding(s.updates(), m.withheld), order.Packages)}
 		}
 		if run != "" {
 			m.lists[run] = l

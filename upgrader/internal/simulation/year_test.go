@@ -10,6 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -30,6 +31,7 @@ type year struct {
 	commands []string  // the operator's
 	open     []model.OperatorCall
 	answered map[string]bool // the keys of open calls
+	crashes  map[string]int  // during a bake, by the IDs of run and host
 	// unexplained is set once a failure has had several suspects that no search can part.
 	unexplained bool
 }
@@ -47,7 +49,7 @@ func inYear(t *testing.T, seed int, story func(*year)) {
 
 func playYear(t *testing.T, seed int, spare *fsm.Rehearsal, story func(*year)) {
 	err := inEstate(t, seed, layout{[]int{0, 1, 1, 0, 1}, 1}, func(e *estate) {
-		y := &year{estate: e, t: t, spare: spare, answered: map[string]bool{}}
+		y := &year{estate: e, t: t, spare: spare, answered: map[string]bool{}, crashes: map[string]int{}}
 		e.archive = map[string][]*release{}
 		e.chosen, e.baked = map[string]bool{}, map[string]bool{}
 		for _, name := range yearPackages {
@@ -91,7 +93,23 @@ func (y *year) window() {
 	y.week++
 	y.note("week", fmt.Sprint(y.week))
 	y.skipTo(nextOpening().Add(-2 * time.Second))
-	y.settle(func(up *model.Upgrade) bool { return up.Bake.Passed < yearBake/2 || up.Bake.Wait != nil })
+	begun := func(up *model.Upgrade) bool { return up.Bake.Passed < yearBake/2 || up.Bake.Wait != nil }
+	y.settle(begun)
+	for y.failure == nil && y.justRefused() {
+		y.waitFor(time.Second)
+		if !y.justRefused() {
+			y.settle(begun)
+		}
+	}
+}
+
+// justRefused reports whether the schedule has yet to repeat a refused start, or to call for it.
+func (y *year) justRefused() bool {
+	status, err := y.records.View().PatchSchedule()
+	if err != nil || status == nil || status.Last == nil {
+		return false
+	}
+	return status.Last.Refusal != "" && time.Since(timetext.Stored(status.Last.At)) < 130*time.Second
 }
 
 // midweek lets the regressions show, plays an event in the bake, and waits for the bake's end.

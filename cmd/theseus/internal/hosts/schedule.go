@@ -227,7 +227,8 @@ func showPatchSchedule(a *cli.App, c *cobra.Command, api *client.Client, status 
 	if len(disabled) == 0 {
 		return nil
 	}
-	return a.Tell(nil, "warning: the patch is refused while a host is not enabled: run `sudo theseus host enable` on %s", strings.Join(disabled, ", "))
+	return a.Tell(nil, "warning: the schedule cannot patch a host that is not enabled: run `sudo theseus host enable` on %s",
+		strings.Join(disabled, ", "))
 }
 
 func patchScheduleTable(w io.Writer, s model.PatchScheduleStatus) {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/evidence"
+	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/host/takeover"
 	"github.com/theseusd/theseus/internal/text/timetext"
@@ -67,6 +68,11 @@ func (w *Watcher) currentState(ctx context.Context, old model.PatchState, s mode
 		return nil, err
 	}
 	state := stateOf(old, recorded, s, time.Now())
+	entries, err := fsm.Read(w.Records, (*fsm.View).Withheld)
+	if err != nil {
+		return nil, err
+	}
+	state.HasWithheld = hasWithheld(s.Installed, entries)
 	takenOver := takeover.Since("")
 	state.TakenOver = !takenOver.IsZero()
 	state.Restart = cmp.Or(w.reporter.restart, old.Restart)
@@ -86,6 +92,19 @@ func (w *Watcher) currentState(ctx context.Context, old model.PatchState, s mode
 	return &state, nil
 }
 
+// hasWithheld reports whether a withheld version is installed. An entry without a version only holds a package where it is.
+func hasWithheld(installed map[string]string, entries []model.Withheld) bool {
+	for name, version := range installed {
+		isIt := func(w model.Withheld) bool {
+			return w.Version != "" && w.Package == system.BareName(name) && withheld.Covers(w.PackageVersion, version)
+		}
+		if slices.ContainsFunc(entries, isIt) {
+			return true
+		}
+	}
+	return false
+}
+
 // stateOf sums a status up. A host that cannot list its updates keeps those that it had.
 func stateOf(old model.PatchState, recorded evidence.Host, s model.HostStatus, now time.Time) (state model.PatchState) {
 	state.SourceError = ledger.Brief(errors.New(s.RefreshError))
@@ -95,6 +114,7 @@ func stateOf(old model.PatchState, recorded evidence.Host, s model.HostStatus, n
 		old.Security = slices.Clone(old.Security)
 		return old
 	}
+	state.Undo = s.Undo != nil
 	state.OldCode = s.NeedsReboot == model.NeedYes || s.FailedKernel != "" || len(s.NeedsRestart)+len(s.Stale) > 0
 	oldLists := now.Sub(timetext.Stored(s.Refreshed)) > system.ListsAge
 	state.Unknown = oldLists || s.RefreshError != "" || s.NeedsReboot == model.NeedUnknown

@@ -37,17 +37,40 @@ func (a *Agent) answerBlame(ctx context.Context, q blameQuestion) (model.Blame, 
 		return model.Blame{}, err
 	}
 	tried := triedOn(&runs[i], *runs[i].Member(a.Self.ID), s)
+	for _, one := range keptFromPatch(runs[i+1:], q.Patch, a.Self.ID, s) {
+		if len(named(tried, []string{one.Name})) == 0 {
+			tried = append(tried, one)
+		}
+	}
 	return a.blameFor(ctx, q.Services, q.Units, unbaked(tried, runs[i+1:], a.Self.ID)), nil
 }
 
-// unbaked drops the changes that have passed an earlier bake on a host, unless all have. A run has such changes for its other hosts.
+// keptFromPatch returns the updates that a host still has from the runs of a patch. The last run lacks those that were withheld since.
+func keptFromPatch(runs []model.Upgrade, patch, member string, s model.HostStatus) (kept []model.PackageChange) {
+	for _, up := range runs {
+		if row := up.Member(member); row != nil && hostrun.Updates(&up) && hostrun.PatchID(&up) == patch {
+			kept = append(kept, hostrun.Installed(*row)...)
+		}
+	}
+	installed := installedVersions(s)
+	return slices.DeleteFunc(kept, func(one model.PackageChange) bool { return !installed[one.Name+" "+one.To] })
+}
+
+// unbaked drops the changes that have passed an earlier bake, unless all have. A run has such changes for the hosts that lag.
+// runs has the newest first.
 func unbaked(changes []model.PackageChange, runs []model.Upgrade, member string) []model.PackageChange {
 	baked := map[string]bool{}
+	bakedSince := false // the host has passed a bake since this run, with all that it had by then
 	for _, up := range runs {
-		if up.Bake == nil || !up.Bake.Over || !slices.Contains(up.Options.First, member) {
-			continue
+		var passed []model.PackageChange
+		if row := up.Member(member); bakedSince && row != nil {
+			passed = hostrun.Installed(*row)
 		}
-		for _, one := range hostrun.Changes(&up) {
+		if up.Bake != nil && up.Bake.Over {
+			passed = hostrun.Changes(&up)
+			bakedSince = bakedSince || slices.Contains(up.Options.First, member)
+		}
+		for _, one := range passed {
 			baked[one.Name+" "+one.To] = true
 		}
 	}

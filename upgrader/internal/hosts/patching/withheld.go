@@ -98,7 +98,11 @@ func (a *Agent) freezeNarrowed(ctx context.Context, id string, keep []string, or
 	if err != nil {
 		return f, err
 	}
-	others, err := a.unwanted(ctx, *order.Scheduled, f)
+	scheduled := *order.Scheduled
+	if scheduled.Suspects, err = a.withNeeded(ctx, keep, order, list, f); err != nil {
+		return f, err
+	}
+	others, err := a.unwanted(ctx, scheduled, f)
 	if err != nil {
 		return f, err
 	}
@@ -106,10 +110,23 @@ func (a *Agent) freezeNarrowed(ctx context.Context, id string, keep []string, or
 		return f, err
 	}
 	f.Needs.Withheld = nil
-	if others, err = a.unwanted(ctx, *order.Scheduled, f); err != nil { // the archive may have changed in between
+	if others, err = a.unwanted(ctx, scheduled, f); err != nil { // the archive may have changed in between
 		return f, err
 	}
 	return f, a.checkLeftOut(ctx, f, others)
+}
+
+// withNeeded returns the suspects of a search, and those other updates of the whole patch that they need.
+func (a *Agent) withNeeded(ctx context.Context, keep []string, order model.HostRun, list []model.PackageVersion,
+	whole host.Frozen) ([]model.PackageVersion, error) {
+	suspects := order.Scheduled.Suspects
+	order.Packages = withheld.Among(whole.Packages, suspects, whole.Sources)
+	if len(order.Packages) == 0 || len(order.Packages) == len(whole.Packages) {
+		return suspects, nil
+	}
+	order.Security = false // whole has applied it
+	f, err := a.freezeWithout(ctx, "", keep, order, list)
+	return slices.Concat(suspects, withheld.Of(f.Packages, f.Sources)), err
 }
 
 // unwanted returns the updates in f that a search or a catch-up must not install. New packages follow the updates that need them.

@@ -1,0 +1,84 @@
+package hosts
+
+import (
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/internal/text/timetext"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+)
+
+// This file chooses the hosts on which a schedule tries the suspects of a failure.
+
+// reportDelay is the time after which a host's record is sure to list an undone update as pending.
+const reportDelay = time.Hour
+
+// suspectsByHost returns the suspects that each of a schedule's first hosts is to try. A suspect stays with the host on which it has
+// failed, until it is superseded. If that host was removed, the next first host that can undo it takes over.
+func suspectsByHost(v *fsm.View, members map[string]model.Member, first []string, now time.Time) (map[string][]model.Withheld, error) {
+	open, err := v.Withheld()
+	if err != nil {
+		return nil, err
+	}
+	open = slices.DeleteFunc(open, func(w model.Withheld) bool { return w.SearchOn == "" })
+	all := map[string][]model.Withheld{}
+	for _, id := range first {
+		if len(open) == 0 {
+			break
+		}
+		pending, err := pendingOn(v, members[id].Name)
+		if err != nil {
+			return nil, err
+		}
+		state, err := v.PatchState(id)
+		if err != nil {
+			return nil, err
+		}
+		takes := func(w model.Withheld) bool {
+			isPending := withheld.Matches(w.PackageVersion, pending, nil)
+			if _, exists := members[w.SearchOn]; !exists {
+				return isPending && state != nil && state.Undo
+			}
+			return w.SearchOn == id && (isPending || now.Sub(timetext.Stored(w.At)) < reportDelay)
+		}
+		var rest []model.Withheld
+		for _, w := range open {
+			if takes(w) {
+				all[id] = append(all[id], w)
+			} else {
+				rest = append(rest, w)
+			}
+		}
+		open = rest
+	}
+	return all, nil
+}
+
+// pendingOn returns the updates that a host has last recorded.
+func pendingOn(v *fsm.View, name string) (pending []model.PackageChange, err error) {
+	h, err := v.RecordedHost(name)
+	for _, one := range h.Pending {
+		pending = append(pending, one.PackageChange)
+	}
+	return pending, err
+}
+
+func (s *Service) suspectsByHost(members map[string]model.Member, first []string, now time.Time) (map[string][]model.Withheld, error) {
+	return fsm.Read(s.Records, func(v *fsm.View) (map[string][]model.Withheld, error) {
+		return suspectsByHost(v, members, first, now)
+	})
+}
+
+func (o opening) searches() (all []choice) {
+	if o.NoSearch || o.Failures >= fsm.SearchLimit {
+		return nil
+	}
+	for _, id := range o.first {
+		if suspects := withheld.NextTry(o.suspects[id], o.KeptBack); len(suspects) > 0 {
+			all = append(all, choice{model.ScheduledPatch{Purpose: model.PatchSearch, Suspects: suspects}, []string{id}})
+		}
+	}
+	return all
+}
