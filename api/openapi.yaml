@@ -861,6 +861,7 @@ components:
           properties:
             schedule: {type: string}
             purpose: {type: string, enum: [regular, search, catch-up]}
+            with-needed: {type: boolean, description: a search also installs the updates that its suspects need}
             left-out: {type: array, items: {type: string}, description: the ids of the hosts whose findings would have refused the run}
             lacks-first: {type: boolean, description: a first host of the schedule takes no part}
             suspects:

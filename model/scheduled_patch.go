@@ -6,6 +6,8 @@ type ScheduledPatch struct {
 	Purpose  PatchPurpose `json:"purpose"`
 	// Suspects holds the withheld versions that a search tries.
 	Suspects []PackageVersion `json:"suspects,omitempty"`
+	// WithNeeded makes a search install the other updates that its suspects need, because they were kept back without them.
+	WithNeeded bool `json:"with-needed,omitempty"`
 	// LeftOut holds the IDs of the hosts that take no part, because their findings would have refused the run.
 	LeftOut []string `json:"left-out,omitempty"`
 	// LacksFirst is set if a first host of the schedule takes no part.

@@ -37,9 +37,12 @@ const (
 func (s *Service) RunSchedule(ctx context.Context) error {
 	refused, reviewed := map[string]time.Time{}, map[string]time.Time{} // by name
 	return jobs.Poll(ctx, schedulePoll, s.Log, "could not start a scheduled patch", func(ctx context.Context) error {
+		if !s.Cluster.Leading() {
+			return nil
+		}
 		all, failed := s.readSchedules()
 		for _, status := range all {
-			if !s.Cluster.Leading() || time.Since(refused[status.Name]) < refusalPause {
+			if time.Since(refused[status.Name]) < refusalPause {
 				continue
 			}
 			wasRefused, err := s.startDue(ctx, status, time.Now())

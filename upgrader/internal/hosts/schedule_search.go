@@ -76,9 +76,12 @@ func (o opening) searches() (all []choice) {
 		return nil
 	}
 	for _, id := range o.first {
-		if suspects := withheld.NextTry(o.suspects[id], o.KeptBack); len(suspects) > 0 {
-			all = append(all, choice{model.ScheduledPatch{Purpose: model.PatchSearch, Suspects: suspects}, []string{id}})
+		suspects := withheld.NextTry(o.suspects[id], o.KeptBack)
+		if len(suspects) == 0 {
+			continue
 		}
+		search := model.ScheduledPatch{Purpose: model.PatchSearch, Suspects: suspects, WithNeeded: o.KeptBack[suspects[0].String()] > 0}
+		all = append(all, choice{search, []string{id}})
 	}
 	return all
 }

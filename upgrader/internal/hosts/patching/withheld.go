@@ -99,8 +99,10 @@ func (a *Agent) freezeNarrowed(ctx context.Context, id string, keep []string, or
 		return f, err
 	}
 	scheduled := *order.Scheduled
-	if scheduled.Suspects, err = a.withNeeded(ctx, keep, order, list, f); err != nil {
-		return f, err
+	if scheduled.WithNeeded {
+		if scheduled.Suspects, err = a.withNeeded(ctx, keep, order, list, f); err != nil {
+			return f, err
+		}
 	}
 	others, err := a.unwanted(ctx, scheduled, f)
 	if err != nil {
