@@ -244,19 +244,25 @@ func (l *scheduledLab) restored() {
 
 // One update among Debian's real ones is bad. n3 is staging, and n2 is production.
 func TestStock_GoodUpdatesPassBadOne(t *testing.T) {
+	badLibrary := doorModule("2")
+	badLibrary.Files["/usr/share/perl5/Door.pm"] = "die"
+	badLibrary.Files["/DEBIAN/postinst"] = "#!/bin/sh\nsystemctl restart door\n"
 	for name, c := range map[string]struct {
 		bad, etcd, healthy string
+		library            lab.Deb
 		windows            int // for staging; production follows one later
 	}{
-		"the unit's own": {"etcd-server", lab.EtcdPanics, "true", 1},
-		"no link":        {"notes", "true", "dpkg-query --show notes | grep 1.0.0", 2},
+		"the unit's own": {"etcd-server", lab.EtcdPanics, "true", doorModule("2"), 1},
+		"a library":      {"libdoor", "true", "true", badLibrary, 2},
+		"no link":        {"notes", "true", "dpkg-query --show notes | grep 1.0.0", doorModule("2"), 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			stock := newStockLab(t)
 			l := &scheduledLab{hostLab: stock.hostLab, options: "--on n2,n3 --first n3 --bake 1s --probation 1s --health-wait 30s"}
-			l.publish(notesDeb("1.0.0", ""))
-			l.onEach(fmt.Sprintf(`apt-get update -qq; apt-get install -y -qq notes; echo 'healthy: "%s"' >> /etc/theseus/host.yaml`, c.healthy))
-			l.publish(notesDeb("1.1.0", ""))
+			l.publish(notesDeb("1.0.0", ""), doorDeb("1", fmt.Sprintf(doorScript, 2222)), doorModule("1"))
+			l.onEach("apt-get update -qq; apt-get install -y -qq notes door")
+			l.onEach(fmt.Sprintf(`echo 'healthy: "%s"' >> /etc/theseus/host.yaml`, c.healthy))
+			l.publish(notesDeb("1.1.0", ""), c.library)
 			stock.offerRealUpdates(c.etcd)
 			for range c.windows {
 				l.openWindow()
