@@ -1,5 +1,5 @@
 # make demo         under load, three members revert a bad version of the example service, upgrade it, and upgrade themselves; KEEP=1 leaves them running
-# make demo-hosts   as root on Debian 12: two etcd clusters are patched and rebooted, and a bad update is undone; KEEP=1 leaves them running
+# make demo-hosts   as root on Debian 12 or 13: two etcd clusters are patched and rebooted, and a bad update is undone; KEEP=1 leaves them running
 # make try          `theseus demo`: three members and the example service, each with a bad and a good package, to try in the browser
 # make test         unit tests, the simulator, and one end-to-end story for each job; without root it names what it leaves out
 # make test-all     make test, then make test-rest: lint, the race detector, sweeps and the other end-to-end tests; needs root
@@ -111,7 +111,8 @@ demo:
 # The hosts get their packages through this machine's apt, whose lists must be fresh.
 demo-hosts:
 	@test -z '$(root)' || { echo 'make demo-hosts boots containers, which needs root: sudo env "PATH=$$PATH" make demo-hosts'; exit 1; }
-	@grep -qs bookworm /etc/os-release || { echo 'make demo-hosts needs the apt of Debian 12; make demo runs on any Linux'; exit 1; }
+	@grep -qsxE 'VERSION_CODENAME=(bookworm|trixie)' /etc/os-release || \
+		{ echo 'make demo-hosts needs the apt of Debian 12 or 13; make demo runs on any Linux'; exit 1; }
 	@apt-get update -qq
 	@$(call provide,ip=iproute2 mmdebstrap)
 	$(GO) build -o .build/demo-hosts ./e2e/demo/hosts

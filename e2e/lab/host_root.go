@@ -142,7 +142,7 @@ func (b *Builder) keptRoot(name string, install func(root string) error) (string
 
 // bootstrap installs Debian with these options of mmdebstrap. dpkg skips its syncs meanwhile.
 func bootstrap(ctx context.Context, root string, options ...string) error {
-	args := append(options, "--quiet", "--dpkgopt=force-unsafe-io", OnDebian("bookworm", "trixie"), root)
+	args := append(options, "--quiet", "--dpkgopt=force-unsafe-io", hostSuite(), root)
 	if _, err := Output(ctx, "/", nil, "mmdebstrap", args...); err != nil {
 		return err
 	}
