@@ -6,8 +6,9 @@
 # make quick        build, vet and the fast tests; run it after every change
 # make race         unit tests and sweeps with the race detector; takes hours
 # make thorough     end-to-end tests at full size; takes hours, and downloads from Debian and, with micromamba, conda-forge
-# make release      VERSION=x.y.z [KEY=file] [BIN=dir]: both binaries, and the published files in BIN/release
-# make deb, rpm     VERSION=x.y.z [BIN=dir]: a Debian or RPM package in BIN/release
+# make release      VERSION=x.y.z [KEY=file] [BIN=dir] [ARCHES=amd64] [SBOM=]: both binaries, and the published files in BIN/release
+#                   With APT_KEY=fingerprint APT_URL=url, also a signed apt repository in BIN/apt-repository
+# make deb, rpm     VERSION=x.y.z [BIN=dir] [ARCHES=arm64]: a Debian or RPM package in BIN/release
 # make build        VERSION=x.y.z BIN=dir [FAULT=kind] [TAGS=a,b]: theseusd and theseus
 # make screenshots  [DIR=.build/screenshots]: pictures of the dashboard's main states, from real members
 # make chaos        [SEED=n [RUN=n]] [RUNS=n] [DURATION=5m] [ONLY=kind] [SKIP=kind]: upgrades, restarts, patches and reboots under injected faults
@@ -16,6 +17,9 @@
 # make bench        benchmarks, each beside a baseline from the same run
 # make bench-scale  how costs grow with the number of members, and a patch of 24 hosts beside playbooks
 # make lint         gofmt, vet, staticcheck, and apidiff against the oldest and the newest release
+# make lint-workflows  actionlint on .github/workflows; without actionlint, micromamba gets it from conda-forge
+# make patch-machine   DISPOSABLE=1 [IMAGE=name]: as root, Theseus installs the real updates of this machine, or of a container of podman
+# make draft-release   VERSION=x.y.z: an unsigned release, as a draft on GitHub for the tag vx.y.z; needs gh
 
 VERSION ?= 0.0.0-dev
 BIN     ?= .build/bin
@@ -42,6 +46,7 @@ tags    := $(subst $(space),$(comma),$(strip $(subst $(comma), ,$(TAGS)) $(if $(
 ldflags  = -ldflags './cmd/$(1)=-s -w -X main.versionStamp=theseus-version:$(1)=$(VERSION);$(FAULT:%= -X github.com/theseusd/theseus/internal/testrig/fault.kind=%)'
 
 .PHONY: build release publish deb rpm demo demo-hosts try screenshots test quick unit race e2e thorough chaos fuzz bench bench-scale lint clean packages machines
+.PHONY: cross-build draft-release lint-workflows patch-machine
 .PHONY: test-all test-rest test-packages unit-simulator e2e-stories thorough-managers
 .PHONY: unit-race unit-plain unit-era unit-sweeps unit-crashes e2e-tests thorough-api thorough-sweeps thorough-simulations thorough-trees thorough-power thorough-e2e
 
@@ -54,29 +59,53 @@ endif
 	@mkdir -p $(BIN)
 	$(GO) build -tags '$(tags)' $(call ldflags,theseusd) $(call ldflags,theseus) -o $(BIN)/ ./cmd/theseusd ./cmd/theseus
 
-release: build
-	@$(MAKE) --no-print-directory publish
+# ARCHES are Go's names. The default is this machine's architecture; a release adds amd64 and arm64. This machine's
+# binaries are always in BIN, because they write the manual pages and the signatures.
+native   = $(shell $(GO) env GOARCH)
+system   = $(shell $(GO) env GOOS)
+arches   = $(sort $(or $(ARCHES),$(native)))
+binaries = $(BIN)$(if $(filter-out $(native),$(1)),/$(system)-$(1))
+
+cross-build: build
+	@$(foreach arch,$(filter-out $(native),$(arches)),GOARCH=$(arch) $(MAKE) --no-print-directory build BIN=$(call binaries,$(arch)) &&) true
+
+release: ARCHES ?= $(native) amd64 arm64
+release: cross-build
+	@$(MAKE) --no-print-directory publish ARCHES='$(arches)'
+
+draft-release: release
+	gh release create 'v$(VERSION)' --draft --verify-tag --title 'Theseus $(VERSION)' --notes 'See CHANGELOG.md.' $(published)/*
 
 # The published files, made from the binaries in BIN and signed with KEY. They are reproducible:
 # every file has the commit's timestamp.
 KEY      ?=
 published = $(BIN)/release
-platform  = $(shell $(GO) env GOOS)-$(shell $(GO) env GOARCH)
-name      = theseus-$(VERSION)-$(platform)
+name      = $(1)-$(VERSION)-$(system)-$(2)
 time      = $(or $(SOURCE_DATE_EPOCH),$(shell git log -1 --format=%ct 2>/dev/null || echo 0))
 
 # The documentation keeps its source layout in a release, so that its links work offline.
 pages = $(sort $(wildcard *.md)) LICENSE docs examples/kv api/openapi.yaml api/testdata/rules.txt $(addprefix deploy/,ansible container grafana prometheus)
 
+# APT_KEY names one or more keys of gpg, and APT_URL is the address at which the repository will be served.
+repository     = $(BIN)/apt-repository
+apt-repository = APT_KEY='$(APT_KEY)' APT_URL='$(APT_URL)' VERSION='$(VERSION)' ARCHES='$(arches)' SOURCE_DATE_EPOCH=$(time) NFPM='$(NFPM)' \
+	deploy/package/apt-repository
+
 publish:
-	rm -rf $(published)
+ifneq ($(APT_KEY)$(APT_URL),)
+	@$(apt-repository) check
+endif
+	rm -rf $(published) $(repository)
 	mkdir $(published)
-	$(BIN)/theseus package build --version $(VERSION) --bin $(subst -,/,$(platform))=$(BIN) $(KEY:%=--key '%') -o $(published)/theseus-$(VERSION).zip
-	tar --create --use-compress-program='gzip -n' --file=$(published)/$(name).tar.gz \
-		--format=gnu --sort=name --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX --mtime=@$(time) --transform='s,^,$(name)/,' \
-		-C $(BIN) theseus theseusd -C $(CURDIR) $(pages)
-	$(call package,deb)
-	$(call package,rpm)
+	$(foreach arch,$(arches),$(call package,deb,$(arch))$(call package,rpm,$(arch))$(call tarball,$(arch)))
+	$(BIN)/theseus package build --version $(VERSION) $(foreach arch,$(arches),--bin $(system)/$(arch)=$(call binaries,$(arch))) \
+		$(KEY:%=--key '%') -o $(published)/theseus-$(VERSION).zip
+	$(if $(SBOM),$(foreach arch,$(arches),$(call sbom,theseus,$(arch))$(call sbom,theseusd,$(arch))),@echo "no SBOM is written: SBOM is empty")
+ifneq ($(APT_KEY),)
+	@$(apt-repository) write $(published) $(repository)
+else
+	@echo "no apt repository is written: APT_KEY=FINGERPRINT APT_URL=URL writes and signs one"
+endif
 	cd $(published) && LC_ALL=C && sha256sum * >SHA256SUMS
 ifneq ($(KEY),)
 	$(BIN)/theseus package release sign $(published)/SHA256SUMS --key '$(KEY)'
@@ -84,13 +113,28 @@ else
 	@echo "$(published) is not signed: KEY=FILE signs it"
 endif
 
-deb rpm: build
+deb rpm: cross-build
 	mkdir -p $(published)
-	$(call package,$@)
+	$(foreach arch,$(arches),$(call package,$@,$(arch)))
+
+# Each of the following recipes ends with an empty line, so that foreach can join them.
+define tarball
+tar --create --use-compress-program='gzip -n' --file=$(published)/$(call name,theseus,$(1)).tar.gz \
+	--format=gnu --sort=name --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX --mtime=@$(time) --transform='s,^,$(call name,theseus,$(1))/,' \
+	-C $(call binaries,$(1)) theseus theseusd -C $(CURDIR) $(pages)
+
+endef
+
+# The tool reads the modules from the binary. SBOM= leaves the SBOMs out.
+SBOM ?= $(GO) run github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.10.0
+define sbom
+$(SBOM) bin -json -std -noserial -notimestamp -version v$(VERSION) -output $(published)/$(call name,$(1),$(2)).cdx.json $(call binaries,$(2))/$(1)
+
+endef
 
 # nfpm is not in go.mod, because it would add a hundred modules.
 NFPM ?= $(GO) run github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.45.2
-made  = $(BIN)/packaged
+made  = $(call binaries,$(2))/packaged
 units = $(if $(filter deb,$(1)),/lib,/usr/lib)/systemd/system
 define package
 rm -rf $(made)
@@ -101,8 +145,9 @@ $(foreach shell,bash fish zsh,$(BIN)/theseus completion $(shell) >$(made)/$(shel
 printf 'theseus (1:%s-1) stable; urgency=medium\n\n  * changelog.gz has what is new.\n\n -- %s  %s\n' '$(subst -,~,$(VERSION))' \
 	"$$(sed -n 's/^maintainer: //p' deploy/package/nfpm.yaml)" "$$(LC_ALL=C date -Rud @$(time))" >$(made)/changelog.Debian
 gzip -9n $(made)/man/* $(made)/changelog*
-VERSION='$(VERSION)' ARCH=$$($(GO) env GOARCH) BIN='$(BIN)' UNITS=$(units) SOURCE_DATE_EPOCH=$(time) $(NFPM) package --config deploy/package/nfpm.yaml --packager $(1) --target $(published)/
+VERSION='$(VERSION)' ARCH=$(2) BIN='$(call binaries,$(2))' UNITS=$(units) SOURCE_DATE_EPOCH=$(time) $(NFPM) package --config deploy/package/nfpm.yaml --packager $(1) --target $(published)/
 rm -r $(made)
+
 endef
 
 demo:
@@ -117,6 +162,14 @@ demo-hosts:
 	@$(call provide,ip=iproute2 mmdebstrap)
 	$(GO) build -o .build/demo-hosts ./e2e/demo/hosts
 	.build/demo-hosts
+
+# Theseus and the updates stay installed. A container is removed afterwards, so IMAGE needs no DISPOSABLE.
+patch-machine:
+	@test -n '$(IMAGE)' || test '$(DISPOSABLE)' = 1 || { echo 'make patch-machine installs Theseus and all updates here: DISPOSABLE=1 allows it'; exit 1; }
+	@test -z '$(root)' || { echo 'make patch-machine needs root: sudo env "PATH=$$PATH" make patch-machine'; exit 1; }
+	rm -rf .build/patch-machine
+	@$(MAKE) --no-print-directory deb rpm VERSION=1.0.0 BIN=.build/patch-machine
+	e2e/machine/$(if $(IMAGE),patch-container '$(IMAGE)',patch) .build/patch-machine/release
 
 try:
 	@$(MAKE) --no-print-directory build VERSION=1.0.0 BIN=.build/try
@@ -152,6 +205,11 @@ inlined = std golang.org/x/crypto/... github.com/klauspost/compress/...
 checks  = test test-rest unit e2e quick lint unit-race unit-plain unit-simulator unit-era unit-sweeps unit-crashes e2e-stories e2e-tests
 $(checks): export GOFLAGS += '-gcflags=all=-dwarf=false -l' $(inlined:%=-gcflags=%=-dwarf=false)
 $(checks): export GOGC = 400
+
+# Debian 13 mounts /tmp with nosuid, which makes the kernel ignore the file capabilities that some tests set.
+ifneq ($(shell findmnt --noheadings --options nosuid --mountpoint /tmp 2>/dev/null),)
+$(checks) race thorough: export TMPDIR ?= /var/tmp
+endif
 
 # The default timeout of ten minutes is too short on a busy machine. lint and quick already run vet.
 limit := -timeout=60m -vet=off
@@ -231,7 +289,7 @@ race:
 # Not part of test-all: all end-to-end tests at full size, simulated rollouts of up to a thousand
 # members, and power cuts, which need /dev/fuse.
 thorough:
-	@$(run-groups) thorough-api,thorough-sweeps,thorough-simulations,thorough-trees,thorough-power,thorough-managers,thorough-e2e
+	@$(run-groups) lint-workflows,thorough-api,thorough-sweeps,thorough-simulations,thorough-trees,thorough-power,thorough-managers,thorough-e2e
 
 thorough-api:
 	$(GO) run ./e2e/released/apicheck -all $(APIDIFF)
@@ -298,9 +356,17 @@ lint:
 	$(STATICCHECK) ./...
 	$(GO) run ./e2e/released/apicheck $(APIDIFF)
 
+ACTIONLINT ?= $(or $(shell command -v actionlint),.build/actionlint/bin/actionlint)
+lint-workflows: $(filter .build/%,$(ACTIONLINT))
+	$(ACTIONLINT) .github/workflows/*.yml
+
+.build/actionlint/bin/actionlint:
+	micromamba create -y -q -p $(CURDIR)/.build/actionlint -c conda-forge actionlint
+
 # Programs that the tests need, installed if missing: first those of make test, then the others.
 test-packages:
-	@$(call provide,getcap=libcap2-bin setcap=libcap2-bin curl ip=iproute2 /lib/systemd/systemd=systemd mmdebstrap ssh=openssh-client)
+	@$(call provide,getcap=libcap2-bin setcap=libcap2-bin curl ip=iproute2 /lib/systemd/systemd=systemd mmdebstrap ssh=openssh-client \
+		chattr=e2fsprogs)
 
 packages: test-packages
 	@$(call provide,minisign openssl chromium etcdctl=etcd-client redis-check-rdb=redis-tools \
@@ -314,7 +380,8 @@ packages: test-packages
 # Programs that only make thorough needs.
 machines:
 	@$(call provide,runsv=runit lintian rpm podman crun ansible-playbook=ansible-core unzip \
-		qemu-system-x86_64=qemu-system-x86 qemu-img=qemu-utils sfdisk=fdisk mke2fs=e2fsprogs dpkg-parsechangelog=dpkg-dev)
+		qemu-system-x86_64=qemu-system-x86 qemu-img=qemu-utils sfdisk=fdisk mke2fs=e2fsprogs dpkg-parsechangelog=dpkg-dev \
+		apt-ftparchive=apt-utils qemu-aarch64=qemu-user)
 	@test -e /usr/share/OVMF/OVMF_VARS_4M.ms.fd || $(call install,ovmf)
 
 install = { $(root) apt-get update -qq && $(root) apt-get install -y -qq --no-install-recommends $(1); }

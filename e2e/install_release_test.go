@@ -48,7 +48,7 @@ func published(t *testing.T, umask string, env ...string) (dir string) {
 	script := "#!/bin/sh\n# " + buildstamp.Text("theseusd", v100.Version) + "\nexec " + binaries(t, v100) + "/theseusd \"$@\"\n"
 	check(t, localrun.WriteProgram(filepath.Join(bin, "theseusd"), strings.NewReader(script)))
 	_, err := lab.Output(testContext(t), builder.Root(), append(os.Environ(), env...), "sh", "-c", `umask "$0"; exec make --no-print-directory publish "$@"`,
-		umask, "VERSION="+v100.Version, "BIN="+bin, "KEY="+key(t, "release"))
+		umask, "VERSION="+v100.Version, "BIN="+bin, "KEY="+key(t, "release"), "SBOM=") // the script has no modules
 	check(t, err)
 	return filepath.Join(bin, "release")
 }
