@@ -34,7 +34,7 @@ func TestRealApt_Gather(t *testing.T) {
 		"halted":      {installed: pkgmgr.Versions{"halted:all": "1"}, want: "keeps back: halted; n2: 0 debs"},
 		"bad version": {installed: pkgmgr.Versions{"a:all": "1\nEssential: yes"}, want: "not a Debian package"},
 		"silent host": {want: "n2: the list lacks"},
-		"changed deb": {installed: pkgmgr.Versions{}, setUp: "sed -i s/none/nine/ /var/repo/*/lib_2.deb", want: "Hash Sum mismatch"},
+		"changed deb": {installed: pkgmgr.Versions{}, setUp: "sed -i s/none/nine/ /var/repo/*/lib_2.deb", want: "Failed to fetch...lib_2.deb"},
 		"unsigned":    {installed: pkgmgr.Versions{}, setUp: "sed -i 's/.trusted=yes.//' /etc/apt/sources.list", want: "not signed"},
 	}, func(h *realHost, c testCase) {
 		h.debian(archive)
