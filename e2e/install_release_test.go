@@ -47,8 +47,9 @@ func published(t *testing.T, umask string, env ...string) (dir string) {
 	// A script with the daemon's version stamp replaces the daemon, to avoid compressing 20 MB six times.
 	script := "#!/bin/sh\n# " + buildstamp.Text("theseusd", v100.Version) + "\nexec " + binaries(t, v100) + "/theseusd \"$@\"\n"
 	check(t, localrun.WriteProgram(filepath.Join(bin, "theseusd"), strings.NewReader(script)))
-	_, err := lab.Output(testContext(t), builder.Root(), append(os.Environ(), env...), "sh", "-c", `umask "$0"; exec make --no-print-directory publish "$@"`,
-		umask, "VERSION="+v100.Version, "BIN="+bin, "KEY="+key(t, "release"), "SBOM=") // the script has no modules
+	const publish = `umask "$0"; exec make --no-print-directory publish SBOM= "$@"` // the script has no modules to list
+	_, err := lab.Output(testContext(t), builder.Root(), append(os.Environ(), env...), "sh", "-c", publish,
+		umask, "VERSION="+v100.Version, "BIN="+bin, "KEY="+key(t, "release"))
 	check(t, err)
 	return filepath.Join(bin, "release")
 }
