@@ -28,6 +28,8 @@ type Recipe struct {
 	// Migrations maps a platform to the directory with a program for each migration that Extra
 	// declares.
 	Migrations map[string]string
+	// Installers is an optional directory with the deb and rpm files of this version, under their usual names.
+	Installers string
 	// Extra is a manifest with additional fields. It must not contradict Version and Bins.
 	Extra []byte
 	// Notes is optional plain text for operators.
@@ -129,6 +131,9 @@ func (r Recipe) programs(m Manifest) (all programs, err error) {
 		if err := all.release(platform, r.Bins[platform], m.Version); err != nil {
 			return nil, err
 		}
+	}
+	if err := all.installers(m, r.Installers); err != nil {
+		return nil, err
 	}
 	return all, all.migrations(m, r.Migrations)
 }

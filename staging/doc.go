@@ -5,6 +5,7 @@
 //	manifest.yaml               name, version, platforms
 //	bin/<os>/<arch>/theseusd    the daemon, for every platform in the manifest
 //	bin/<os>/<arch>/theseus     the CLI (optional)
+//	install/<os>/<arch>/...     theseus.deb and theseus.rpm, for the root helper (optional)
 //	migrations/<os>/<arch>/...  the migrations that the manifest declares
 //	sha256sums                  all other files, in the format of sha256sum -c
 //	sha256sums.minisig          the minisign signature of sha256sums

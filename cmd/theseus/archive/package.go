@@ -93,7 +93,7 @@ func keygenCommand(a *cli.App) *cobra.Command {
 
 func buildCommand(a *cli.App) *cobra.Command {
 	var key keyFlags
-	var version, out, manifest, notes, format, debs, hosts, sources string
+	var version, out, manifest, notes, format, debs, hosts, sources, installers string
 	var bins, migrations []string
 	c := cli.Leaf("build {SERVICE.yaml | recipe:NAME | --for HOSTS.json | --debs DIR | --version X --bin OS/ARCH=DIR} -o FILE", "Build a package of a service, of debs, or of Theseus", 0, 1, func(c *cobra.Command, args []string) (err error) {
 		var r staging.Recipe
@@ -113,6 +113,10 @@ func buildCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		if c.Flags().Changed("installers") && (installers == "" || len(bins) == 0) {
+			return cli.Usage(c, errors.New("--installers DIR is for a package of Theseus: give it a directory, and add --bin"))
+		}
+		r.Installers = installers
 		if out == "" {
 			return cli.Usage(c, errors.New("-o FILE is missing"))
 		}
@@ -149,6 +153,7 @@ func buildCommand(a *cli.App) *cobra.Command {
 	c.Flags().StringVar(&version, "version", "", "version of the binaries; for a service it overrides the version in SERVICE.yaml")
 	c.Flags().StringArrayVar(&bins, "bin", nil, "directory with theseusd and theseus for a platform, as linux/amd64=DIR (repeatable)")
 	c.Flags().StringArrayVar(&migrations, "migrations", nil, "directory with a platform's programs for the migrations in the manifest, as linux/amd64=DIR (repeatable)")
+	c.Flags().StringVar(&installers, "installers", "", "directory with the deb and rpm of these binaries, for the hosts' root helpers")
 	c.Flags().StringVar(&hosts, "for", "", "file with the output of theseus host list -o json; apt fetches the updates of those hosts")
 	c.Flags().StringVar(&sources, "sources", "", "with --for, a .list or .sources file of apt (default: this machine's sources)")
 	c.Flags().StringVar(&debs, "debs", "", "directory with .deb files, for theseus host patch FILE")
