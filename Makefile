@@ -99,7 +99,7 @@ endif
 	mkdir $(published)
 	$(foreach arch,$(arches),$(call package,deb,$(arch))$(call package,rpm,$(arch))$(call tarball,$(arch)))
 	$(BIN)/theseus package build --version $(VERSION) $(foreach arch,$(arches),--bin $(system)/$(arch)=$(call binaries,$(arch))) \
-		$(KEY:%=--key '%') -o $(published)/theseus-$(VERSION).zip
+		--installers $(published) $(KEY:%=--key '%') -o $(published)/theseus-$(VERSION).zip
 	$(if $(SBOM),$(foreach arch,$(arches),$(call sbom,theseus,$(arch))$(call sbom,theseusd,$(arch))),@echo "no SBOM is written: SBOM is empty")
 ifneq ($(APT_KEY),)
 	@$(apt-repository) write $(published) $(repository)
