@@ -12,8 +12,11 @@ import (
 	"github.com/coreos/go-systemd/v22/activation"
 	"github.com/spf13/cobra"
 
+	"github.com/theseusd/theseus"
 	"github.com/theseusd/theseus/cmd/theseusd/internal/helper"
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/rootcall"
+	"github.com/theseusd/theseus/internal/host/selfupgrade"
 )
 
 func serviceHelperCommand(stderr io.Writer) *cobra.Command {
@@ -33,9 +36,24 @@ func serviceHelperCommand(stderr io.Writer) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return helper.Server{Root: *root, Callers: []int{0, uid}, Log: slog.New(slog.NewTextHandler(stderr, nil))}.Serve(c.Context(), listener)
+		units, err := selfupgrade.Units(theseus.HostFiles)
+		if err != nil {
+			return err
+		}
+		server := helper.Server{Root: *root, Callers: []int{0, uid}, Log: slog.New(slog.NewTextHandler(stderr, nil)),
+			Self: rootcall.Identity{Version: version, Units: units}}
+		return server.Serve(c.Context(), listener)
 	}
 	return c
+}
+
+func finishSelfUpgradeCommand(stderr io.Writer) *cobra.Command {
+	return &cobra.Command{
+		Use: selfupgrade.FinishCommand, Short: "Install the files that the root helper has prepared", Hidden: true, Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			return selfupgrade.Helper{}.Finish(c.Context(), slog.New(slog.NewTextHandler(stderr, nil)))
+		},
+	}
 }
 
 // helperSocket returns the socket that systemd passed. It refuses one that the network can reach.

@@ -3,6 +3,7 @@ package patch
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"slices"
@@ -23,7 +24,7 @@ import (
 )
 
 const (
-	// HostKeysFile holds the keys that may sign a package of debs, one on each line.
+	// HostKeysFile holds the keys that may sign a package of debs, or one that replaces the root helper, one on each line.
 	HostKeysFile  = "/etc/theseus/host.keys"
 	hostListsFile = system.PatchDir + "/" + records.KeyListsFile
 	pinHostKeys   = "run `sudo theseus host enable --trusted-key K.pub` on it"
@@ -36,6 +37,23 @@ func PinHostKeys(root string, keys []string) error {
 		return err
 	}
 	return durable.Remove(root + hostListsFile)
+}
+
+// AddHostKeys pins further keys. The key lists stay, and so does each revocation.
+func AddHostKeys(root string, keys []string) error {
+	var pinned []string
+	if disk.Exists(root + HostKeysFile) {
+		trust, err := staging.LoadTrust([]string{root + HostKeysFile}, false)
+		if err != nil {
+			return fmt.Errorf("%w: mend or delete %s", err, root+HostKeysFile)
+		}
+		pinned = trust.Keys()
+	}
+	added := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return slices.Contains(pinned, key) })
+	if len(added) == 0 {
+		return nil
+	}
+	return durable.WriteBytes(root+HostKeysFile, 0o644, []byte(strings.Join(slices.Concat(pinned, added), "\n")+"\n"))
 }
 
 // HostKeys returns the keys that are trusted after applying the stored and the offered key lists to the
@@ -63,9 +81,12 @@ func (l Local) HostKeys(offered []model.KeyList) (p keylist.Pinned, changed bool
 }
 
 // FollowHostKeys stores the key lists whose chain of signatures starts at the pinned keys, so that a revoked
-// key stays revoked.
+// key stays revoked. The host need not be enabled.
 func (l Local) FollowHostKeys(ctx context.Context, lists []model.KeyList) error {
-	_, unlock, err := l.lockPatch(ctx)
+	if _, changed, err := l.HostKeys(lists); err != nil || !changed {
+		return err
+	}
+	unlock, err := l.lockPatchDir(ctx)
 	if err != nil {
 		return err
 	}

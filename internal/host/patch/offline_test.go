@@ -33,6 +33,12 @@ func TestHostKeys_FollowRevocation(t *testing.T) {
 		want([]model.KeyList{KeyList(model.KeyList{}, key, []model.TrustedKey{{Name: "stolen", Key: key.Public()}}, next)}, next)
 		want(nil, next) // the daemon cannot withdraw that list
 
+		other := NewKey(h.T)
+		h.Check(AddHostKeys("/tmp", []string{key.Public(), other.Public()}))
+		if got := Must(l.followHostKeys(nil)).Keys; !slices.Contains(got, other.Public()) || slices.Contains(got, key.Public()) {
+			t.Errorf("got %q, want the added key and not the revoked one", got)
+		}
+
 		h.Check(os.Chmod("/tmp"+HostKeysFile, 0o666))
 		_, _, err = l.HostKeys(nil)
 		h.Fails(err, "host.keys")

@@ -30,14 +30,18 @@ func (l Local) lockPatch(ctx context.Context) (c system.Config, unlock func(), e
 	if c, err = l.hostConfig(); err != nil {
 		return c, nil, err
 	}
+	unlock, err = l.lockPatchDir(ctx)
+	return c, unlock, err
+}
+
+func (l Local) lockPatchDir(ctx context.Context) (unlock func(), err error) {
 	if l.Root != "" {
-		return c, nil, host.Refused("a member with a service-root cannot patch its host")
+		return nil, host.Refused("a member with a service-root cannot patch its host")
 	}
 	if err := makePatchDir(); err != nil {
-		return c, nil, err
+		return nil, err
 	}
-	unlock, err = disk.Lock(ctx, system.PatchDir+"/lock", time.Minute, "another patch is being prepared")
-	return c, unlock, err
+	return disk.Lock(ctx, system.PatchDir+"/lock", time.Minute, "another patch is being prepared")
 }
 
 // Freeze implements host.System.

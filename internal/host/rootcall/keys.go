@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/patch"
 	"github.com/theseusd/theseus/internal/service/deploy"
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/model"
@@ -15,10 +16,13 @@ import (
 
 // relayHostKeys passes new key lists to the root helper, if the host has pinned keys.
 func (c Client) relayHostKeys(ctx context.Context, lists []model.KeyList) error {
-	if _, changed, err := c.local.HostKeys(lists); err != nil || !changed || !c.Enabled() || c.local.Root != "" {
+	if _, changed, err := c.local.HostKeys(lists); err != nil || !changed || c.local.Root != "" {
 		return nil // Status reports the error
 	}
-	_, err := c.onHost(ctx, Request{Operation: OpHostKeys, Lists: lists})
+	a, err := c.onHost(ctx, Request{Operation: OpHostKeys, Lists: lists})
+	if a.Error != "" && a.Level < withholdLevel && !c.Enabled() { // such a helper uses the keys only on an enabled host
+		return nil
+	}
 	return err
 }
 
@@ -34,7 +38,7 @@ func (c Client) followKeys(ctx context.Context, name string, lists []model.KeyLi
 // service that still trusts a key that the member does not, or that has no key left.
 func (c Client) RelayKeys(ctx context.Context, lists []model.KeyList) (issues []string, err error) {
 	if err := c.relayHostKeys(ctx, lists); err != nil {
-		issues = append(issues, "the keys for packages of debs on this host were not updated from the latest key list: "+err.Error())
+		issues = append(issues, "the keys in "+patch.HostKeysFile+" were not updated from the latest key list: "+err.Error())
 	}
 	all, err := records.ServicesBelow(c.local.Root)
 	if err != nil || len(all) == 0 {

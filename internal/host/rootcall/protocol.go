@@ -18,7 +18,7 @@ import (
 // Response, each as a line of JSON. For an install, a Response with Send may come first; the
 // caller then writes the bytes of the package.
 //
-// The helper comes from the deb or rpm and is not upgraded with the cluster, so a later theseusd
+// The helper is upgraded after the cluster, and only if root allows it, so a later theseusd
 // must go on speaking this version.
 const Protocol = 1
 
@@ -27,7 +27,8 @@ const Protocol = 1
 // inspect, log and keys, and queries systemd in a probe and a switch. Level 2 adds registered services,
 // the methods of System, and the commands of manifest.Level8. Level 3 adds condition, restart-others and hold.
 // Level 4 keeps the patches that a freeze names in Keep and their old versions, and adds refresh and the CVE ids.
-// Level 5 adds withhold, keep-as, links, freeze-round, shield and restart-postponed, and the fields packages and undo-of of an order.
+// Level 5 adds withhold, keep-as, links, freeze-round, shield, restart-postponed, identify and upgrade-self, and the fields packages
+// and undo-of of an order.
 const HelperLevel = withholdLevel
 
 const (
@@ -79,12 +80,22 @@ const (
 
 	OpShield           Operation = "shield"
 	OpRestartPostponed Operation = "restart-postponed"
+
+	// The helper's server answers these two itself, without Execute.
+	OpIdentify    Operation = "identify"
+	OpUpgradeSelf Operation = "upgrade-self"
 )
 
 // OfHost reports whether the operation concerns the whole host, and so names no service.
 func (o Operation) OfHost() bool {
 	return slices.Contains([]Operation{OpStatus, OpCheck, OpFreeze, OpNeeds, OpPatch, OpReboot, OpTrial, OpFreezeDebs, OpHostKeys,
-		OpCondition, OpRestartOthers, OpRefresh, OpWithhold, OpKeepAs, OpLinks, OpFreezeRound, OpShield, OpRestartPostponed}, o)
+		OpCondition, OpRestartOthers, OpRefresh, OpWithhold, OpKeepAs, OpLinks, OpFreezeRound, OpShield, OpRestartPostponed,
+		OpIdentify, OpUpgradeSelf}, o)
+}
+
+// SendsPackage reports whether the helper may go on to read a package from the connection.
+func (o Operation) SendsPackage() bool {
+	return o == OpInstall || o == OpFreezeDebs || o == OpUpgradeSelf
 }
 
 // Request is a call of the helper. It holds names and digests, but no path, command line or environment.
@@ -138,4 +149,5 @@ type Response struct {
 	Progress  system.Progress     `json:"progress,omitzero"`
 	Links     host.Links          `json:"links,omitzero"`
 	Learnt    bool                `json:"learnt,omitempty"`
+	Identity  Identity            `json:"identity,omitzero"`
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/rootcall"
+	"github.com/theseusd/theseus/internal/host/selfupgrade"
 	"github.com/theseusd/theseus/internal/service/deploy"
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/staging"
@@ -22,7 +23,7 @@ func (s Server) answer(ctx context.Context, q rootcall.Request, c *call) rootcal
 		a = failed(err)
 	}
 	readOnly := []rootcall.Operation{rootcall.OpProbe, rootcall.OpDrift, rootcall.OpInspect, rootcall.OpLog, rootcall.OpStatus,
-		rootcall.OpCheck, rootcall.OpNeeds, rootcall.OpCondition, rootcall.OpLinks}
+		rootcall.OpCheck, rootcall.OpNeeds, rootcall.OpCondition, rootcall.OpLinks, rootcall.OpIdentify}
 	uneventful := q.Operation == rootcall.OpPatch && !a.Progress.Done || q.Operation == rootcall.OpRefresh && !a.Learnt
 	if !slices.Contains(readOnly, q.Operation) && (!uneventful || err != nil) {
 		s.Log.Info("call", "operation", q.Operation, "services", q.Services, "image", q.Image, "command", q.Command, "failure", a.Result.Failure, "error", a.Error)
@@ -46,7 +47,20 @@ func (s Server) execute(ctx context.Context, q rootcall.Request, c *call) (a roo
 	}
 	open, done := c.receiver(ctx, q)
 	defer done()
+	switch q.Operation {
+	case rootcall.OpIdentify:
+		return rootcall.Response{Identity: s.Self}, nil
+	case rootcall.OpUpgradeSelf:
+		return a, s.upgradeSelf(ctx, deploy.Offer{Proof: q.Proof, Lists: q.Lists, Open: open})
+	}
 	return rootcall.Execute(ctx, local, q, open)
+}
+
+func (s Server) upgradeSelf(ctx context.Context, o deploy.Offer) error {
+	if s.Root != "" {
+		return host.Refused("a root helper with a service-root does not replace itself")
+	}
+	return selfupgrade.Helper{Units: s.Self.Units}.Begin(ctx, o)
 }
 
 // receiver returns the function that opens the package of a request. The caller is asked for its bytes only once the

@@ -41,6 +41,7 @@ type Server struct {
 	Root    string // prefix of every host path; "" for none
 	Callers []int  // the user IDs that may call
 	Log     *slog.Logger
+	Self    rootcall.Identity
 }
 
 // Serve finishes interrupted switches and answers calls until ctx ends. It then waits for the
@@ -111,7 +112,7 @@ func (s Server) serve(ctx context.Context, conn *net.UnixConn) {
 		ctx, cancel = context.WithTimeout(ctx, q.Limit)
 		defer cancel()
 	}
-	if q.Operation != rootcall.OpInstall && q.Operation != rootcall.OpFreezeDebs { // these two operations go on to read a package from the connection
+	if !q.Operation.SendsPackage() {
 		go func() { // cancel the command if the caller disconnects; a switch ignores this
 			c.in.ReadByte()
 			cancel()

@@ -90,7 +90,9 @@ func start(t *testing.T, pinned bool, caller int) fixture {
 	l := must(net.ListenUnix("unix", &net.UnixAddr{Name: f.root + "/s"}))
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error)
-	go func() { ended <- Server{f.root, []int{caller}, slog.New(slog.DiscardHandler)}.Serve(ctx, l) }()
+	go func() {
+		ended <- Server{Root: f.root, Callers: []int{caller}, Log: slog.New(slog.DiscardHandler)}.Serve(ctx, l)
+	}()
 	t.Cleanup(func() { stop(); f.check(<-ended) })
 	return f
 }
