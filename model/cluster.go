@@ -67,6 +67,9 @@ type Member struct {
 	Services []Instance `json:"services,omitempty"`
 	// PeerAddresses are those of the host's addresses that are among the Peers of any instance, from protocol level 10 on.
 	PeerAddresses []string `json:"peer-addresses,omitempty"`
+	// RootNote says that the host's root helper, CLI or units are older than the cluster, with the remedy. Unlike an issue, it
+	// refuses no upgrade. It exists from protocol level 10 on.
+	RootNote string `json:"root-note,omitempty"`
 }
 
 // Verdict explains why an attempt ended with the previous binary restored.

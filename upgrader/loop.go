@@ -193,6 +193,9 @@ func (u *Upgrader) self(ctx context.Context, p ledger.Picture) model.Member {
 	addresses, err := u.agent.Monitor.PeerAddresses(p.Members)
 	u.troubles.note(ctx, "compare its addresses with the peers of services", err)
 	self.PeerAddresses = addresses
+	if p.Cluster.Level >= fsm.IdentityLevel {
+		self.RootNote = u.root.Note()
+	}
 	for i, issue := range self.Issues { // match the stored form: a path may contain invalid UTF-8
 		self.Issues[i] = strings.ToValidUTF8(issue, "\uFFFD")
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/internal/agent"
 	"github.com/theseusd/theseus/upgrader/internal/agent/journal"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
+	"github.com/theseusd/theseus/upgrader/internal/rootwatch"
 	"github.com/theseusd/theseus/upgrader/internal/services"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/trial"
@@ -32,15 +33,18 @@ func (u *Upgrader) openServices() {
 		PackageSources: func(ctx context.Context) map[string]string { return installer.Manager(system.Config{}).Sources(ctx) },
 		Quorum:         func(ctx context.Context, p ledger.Picture) error { return u.Absence.CheckQuorum(ctx, p, u.Self.ID) }})
 	u.keyRelay = &services.KeyRelay{Agent: u.agent.Services, Host: here}
+	u.root = rootwatch.New(rootwatch.Config{Self: u.Self, Records: u.Store, DataDir: u.DataDir, Root: u.ServiceRoot, Helper: calls,
+		Package: func(digest string) (io.ReaderAt, error) { return u.Store.Archive(digest) }, Wake: u.loop.Wake, Log: u.Log})
 }
 
-// WatchServices probes this host and its services, and relays the cluster's key lists to the services, until
-// ctx is done.
+// WatchServices probes this host and its services, relays the cluster's key lists to the services, and has the
+// root helper follow the cluster's version, until ctx is done.
 func (u *Upgrader) WatchServices(ctx context.Context) error {
 	both, ctx := errgroup.WithContext(ctx)
 	both.Go(func() error { return u.agent.Run(ctx) })
 	both.Go(func() error { return u.agent.WatchHost(ctx) })
 	both.Go(func() error { return u.keyRelay.Run(ctx) })
+	both.Go(func() error { return u.root.Run(ctx) })
 	return both.Wait()
 }
 

@@ -37,6 +37,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/internal/agent"
 	"github.com/theseusd/theseus/upgrader/internal/hosts"
 	"github.com/theseusd/theseus/upgrader/internal/restart"
+	"github.com/theseusd/theseus/upgrader/internal/rootwatch"
 	"github.com/theseusd/theseus/upgrader/internal/services"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -169,6 +170,7 @@ type Upgrader struct {
 
 	agent     *agent.Agent
 	keyRelay  *services.KeyRelay
+	root      *rootwatch.Watcher
 	trials    *trial.Runner
 	candidate *candidate.Examiner
 	holder    *turn.Holder
@@ -256,8 +258,8 @@ func (u *Upgrader) openExecutables() {
 func (u *Upgrader) openDuties() {
 	c := u.Config
 	u.cleaner = cleanup.New(cleanup.Config{Self: c.Self, Own: c.Own, Store: c.Store, Cluster: c.Cluster, Process: c.Process,
-		Others: []cleanup.Chore{u.Uploads.Sweep, u.follower.Releases.KeepRunning, u.candidate.KeepCopy}, Receiving: u.Uploads.Holds,
-		Package: u.pkg, Busy: u.loop.Busy, Log: c.Log})
+		Others:    []cleanup.Chore{u.Uploads.Sweep, u.follower.Releases.KeepRunning, u.candidate.KeepCopy, u.root.Keep},
+		Receiving: u.Uploads.Holds, Package: u.pkg, Busy: u.loop.Busy, Log: c.Log})
 	u.attester = attest.New(attest.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Trust: u.Keys.Now,
 		Admitted: u.Uploads.Holds, Room: u.spaceRefusals, Limits: c.Limits, Unpack: u.unpack, Busy: u.loop.Busy, Log: c.Log})
 	u.starter = autostart.New(autostart.Config{Cluster: c.Cluster, Busy: u.loop.Busy, Now: time.Now,

@@ -10,7 +10,7 @@ import (
 
 func TestGate_Identity(t *testing.T) {
 	peers := []string{"192.0.2.1"}
-	members := []model.Member{{PeerAddresses: peers}}
+	members := []model.Member{{PeerAddresses: peers}, {RootNote: "the root helper is older"}}
 	for _, in := range []model.Instance{{ClusterFrom: model.ClusterFromEnv}, {ClusterID: "x"}, {Program: "etcd"}, {Peers: peers}} {
 		members = append(members, model.Member{Services: []model.Instance{in}})
 		if HasIdentity(InstanceAt(9, in)) {

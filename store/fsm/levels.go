@@ -402,6 +402,9 @@ func HasIdentity(in model.Instance) bool {
 }
 
 func (c MemberReport) gate(cluster model.Cluster) error {
+	if c.Member.RootNote != "" && cluster.Level < IdentityLevel {
+		return op{level: IdentityLevel}.gate("the field root-note", cluster)
+	}
 	if c.Member.PeerAddresses != nil || slices.ContainsFunc(c.Member.Services, HasIdentity) {
 		return op{level: IdentityLevel}.gate("the field cluster-from, cluster-id, program, peers or peer-addresses", cluster)
 	}

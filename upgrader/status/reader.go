@@ -9,6 +9,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -181,7 +182,23 @@ func (r *Reader) Issues() ([]string, error) {
 		return nil, err
 	}
 	more, err := r.Notifications(r.Records)
-	return append(report.Issues(p), more...), err
+	return append(append(report.Issues(p), rootNotes(p)...), more...), err
+}
+
+// rootNotes returns each model.Member.RootNote once, with the names of its hosts.
+func rootNotes(p ledger.Picture) (notes []string) {
+	hosts := map[string][]string{}
+	for _, m := range p.Members {
+		if m.RootNote != "" {
+			hosts[m.RootNote] = append(hosts[m.RootNote], m.Name)
+		}
+	}
+	for note, names := range hosts {
+		natural.Sort(names)
+		notes = append(notes, strings.Join(names, ", ")+": "+note)
+	}
+	natural.Sort(notes)
+	return notes
 }
 
 // Figures returns the metrics of the cluster and its upgrade.

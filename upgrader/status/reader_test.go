@@ -39,6 +39,16 @@ func readerAfter(t *testing.T, more ...fsm.Command) *Reader {
 		Cluster: fakeCluster{}, Actions: func(ledger.Picture) []report.Action { return nil }})
 }
 
+func TestIssues_RootNotes(t *testing.T) {
+	noted := func(id string) fsm.Command {
+		return fsm.New(fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: id, Name: "n" + id, RootNote: "old"}})
+	}
+	issues, err := readerAfter(t, noted("10"), noted("2")).Issues()
+	if err != nil || len(issues) != 1 || issues[0] != "n2, n10: old" {
+		t.Errorf("the issues are %q, %v", issues, err)
+	}
+}
+
 func TestIssues_MemberCannotAppend(t *testing.T) {
 	r := readerAfter(t)
 	r.Cluster = fakeCluster{unable: map[string]string{"2": "cannot write to its log: no space left on device"}}

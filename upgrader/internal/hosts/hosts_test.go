@@ -341,6 +341,17 @@ func TestMaintenance_ServingAgain(t *testing.T) {
 	})
 }
 
+func TestList_RootNote(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		c.must(fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: "1", Name: "n1", RootNote: "old"}})
+		all, err := c.ListOn(t.Context(), "n1", false)
+		c.ok(err)
+		if got := strings.Join(all[0].Warnings, "; "); got != "old" {
+			t.Errorf("the warnings are %q", got)
+		}
+	})
+}
+
 func TestList_QuickNamesItsShortWait(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
 		for _, quick := range []bool{true, false} {

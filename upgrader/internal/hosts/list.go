@@ -65,6 +65,9 @@ func (s *Service) ListOn(ctx context.Context, selector string, quick bool) ([]mo
 		}
 		h.NeedsRestart = append([]string{}, h.NeedsRestart...)
 		h.Labels = p.Labels[id]
+		if m.RootNote != "" {
+			h.Warnings = append(slices.Clone(h.Warnings), m.RootNote)
+		}
 		if m := p.MaintenanceOf(id); m != nil {
 			h.Maintenance = shown(*m)
 		}
