@@ -32,6 +32,7 @@ func Command(a *cli.App) *cobra.Command {
 	var s Settings
 	var join Join
 	var labelTexts []string
+	var selfUpgrade bool
 	c := cli.Leaf("setup", "Make this host a member: of a new cluster, or of the one named by --join", 0, 0, func(c *cobra.Command, _ []string) error {
 		if err := checkJoin(&join); err != nil {
 			return cli.Usage(c, err)
@@ -45,9 +46,14 @@ func Command(a *cli.App) *cobra.Command {
 			return err
 		}
 		s.TrustedKeys = trust.Keys()
-		config, err := setUpHost(c.Context(), a, s, join)
+		config, err := setUpHost(c.Context(), a, s, join, selfUpgrade)
 		if err != nil {
 			return err
+		}
+		if selfUpgrade {
+			if err := allowSelfUpgrade(c.Context(), a, config); err != nil {
+				return fmt.Errorf("this host is a member, but --self-upgrade has failed: %w", err)
+			}
 		}
 		if err := Label(c.Context(), config, labels); err != nil {
 			a.Tell(nil, "this host is a member, but its labels were not set: repeat this command, or use `theseus host label`")
@@ -65,7 +71,7 @@ func Command(a *cli.App) *cobra.Command {
 		if join.URL != "" {
 			return a.Tell(nil, "this host is a member of the cluster at %s. As root, `theseus status` shows it; to change anything, run `theseus login %s` first", join.URL, config.Endpoint())
 		}
-		return invite(c, a, config)
+		return invite(c, a, config, selfUpgrade)
 	})
 	c.Long = c.Short + `.
 
@@ -74,7 +80,10 @@ units if the deb or rpm has not, and starts and enables theseusd. It replaces no
 and can be repeated.
 
 On the first host it logs you in, and prints the command for the other hosts. If no key is trusted
-yet, it creates the signing key ` + signingKey + ` in the current directory.`
+yet, it creates the signing key ` + signingKey + ` in the current directory.
+
+With --self-upgrade, an upgrade of Theseus also replaces this host's root helper, CLI and units.
+The trusted keys are then worth root here. It does not allow patches or reboots.`
 	f := c.Flags()
 	f.StringVar(&s.Name, "name", "", "name of this member (default: the host name)")
 	f.StringVar(&s.Advertise, "advertise", "", "host name or address at which other hosts reach this member (default: the address of the default route)")
@@ -84,6 +93,7 @@ yet, it creates the signing key ` + signingKey + ` in the current directory.`
 	f.StringVar(&join.URL, "join", "", "URL of a member of the cluster to join")
 	f.StringVar(&join.Token, "join-token", "", "token from the first host's setup, or from 'theseus system ha join-token'")
 	f.StringVar(&join.Role, "role", "", fmt.Sprintf("join as a voter or as an observer (default: a voter until the cluster has %d)", RecommendedVoters))
+	f.BoolVar(&selfUpgrade, "self-upgrade", false, "let a signed package replace the root helper, CLI and units; its key is then worth root")
 	return cli.Offline(c)
 }
 
@@ -106,7 +116,7 @@ func checkJoin(join *Join) error {
 }
 
 // setUpHost runs all checks, and then starts the member.
-func setUpHost(ctx context.Context, a *cli.App, s Settings, join Join) (*Config, error) {
+func setUpHost(ctx context.Context, a *cli.App, s Settings, join Join, selfUpgrade bool) (*Config, error) {
 	if err := CheckHost(); err != nil {
 		return nil, err
 	}
@@ -120,6 +130,9 @@ func setUpHost(ctx context.Context, a *cli.App, s Settings, join Join) (*Config,
 	}
 	if err == nil {
 		err = checkRunning(ctx, config, join)
+	}
+	if err == nil && selfUpgrade {
+		err = checkSelfUpgrade(ctx, config)
 	}
 	if err == nil {
 		err = config.Check(ctx, daemon)
@@ -188,7 +201,7 @@ func trustNewKey(a *cli.App, config *Config, join Join) error {
 }
 
 // invite logs in with the first member's password, and prints the command for other hosts.
-func invite(c *cobra.Command, a *cli.App, config *Config) error {
+func invite(c *cobra.Command, a *cli.App, config *Config, selfUpgrade bool) error {
 	const byHand = "this host is a member. To add others, run `theseus login` and `theseus system ha join-token`, and on each of them `theseus setup --join URL --join-token TOKEN --trusted-key KEY`"
 	raw, err := os.ReadFile(config.Data("admin-password"))
 	if errors.Is(err, os.ErrNotExist) {
@@ -223,6 +236,9 @@ func invite(c *cobra.Command, a *cli.App, config *Config) error {
 	line := fmt.Sprintf("theseus setup --join '%s' --join-token %s", leader.ApiUrl, made.Token)
 	for _, key := range config.TrustedKeys {
 		line += " --trusted-key " + key
+	}
+	if selfUpgrade {
+		line += " --self-upgrade"
 	}
 	a.Tell(nil, "the dashboard is at %s; the password of admin is in %s", leader.ApiUrl, config.Data("admin-password"))
 	a.Tell(nil, "run this as root on each other host, within an hour. The command contains a secret:")

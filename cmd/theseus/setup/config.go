@@ -43,7 +43,8 @@ type Config struct {
 	text     []byte
 	added    Settings
 
-	limitsVoters bool // the file sets max-voters
+	limitsVoters bool     // the file sets max-voters
+	keyFiles     []string // the file's entries of trusted-key
 }
 
 // ReadConfig reads a configuration file. If the file does not exist, it uses the sample configuration.
@@ -69,7 +70,7 @@ func ReadConfig(path string) (*Config, error) {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return &Config{Settings: Settings{file.Name, file.Advertise, file.Listen, trust.Keys()}, path: path, text: text,
-		dataDir: cmp.Or(file.DataDir, "/var/lib/theseus"), limitsVoters: file.MaxVoters != nil}, nil
+		dataDir: cmp.Or(file.DataDir, "/var/lib/theseus"), limitsVoters: file.MaxVoters != nil, keyFiles: file.Keys}, nil
 }
 
 // Add adds the settings that the file lacks. It returns an error if the file sets one to a different value.

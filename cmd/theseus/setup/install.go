@@ -16,6 +16,7 @@ import (
 
 	"github.com/theseusd/theseus"
 	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/host/selfupgrade"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/service/tree"
 	"github.com/theseusd/theseus/model"
@@ -24,7 +25,7 @@ import (
 const (
 	unit       = "theseusd.service"
 	unitDir    = "/etc/systemd/system/"
-	rootDaemon = "/usr/lib/theseus/theseusd" // the root-owned binary: the member's binary starts as a copy of it, and it runs as the root helper
+	rootDaemon = selfupgrade.HelperLink // the root-owned binary: the member's binary starts as a copy of it, and it runs as the root helper
 
 	// daemonFile is the target of the link rootDaemon. SELinux lets systemd start a program unconfined from
 	// /usr/libexec, and not from /usr/lib.
@@ -113,7 +114,9 @@ func Install(ctx context.Context, daemon string) error {
 		_, err := run(ctx, "systemctl", "cat", unit)
 		return err == nil
 	}
-	embedded := func(path, from string) error { return create(path, 0o644, theseus.HostFiles.Open, from) }
+	embedded := func(path string) error {
+		return create(path, 0o644, theseus.HostFiles.Open, selfupgrade.UnitSources[path])
+	}
 	if err := installDaemon("", daemon); err != nil {
 		return err
 	}
@@ -124,8 +127,7 @@ func Install(ctx context.Context, daemon string) error {
 	}
 	if !known(unit) {
 		const users, dirs = "/etc/sysusers.d/theseus.conf", "/etc/tmpfiles.d/theseus.conf"
-		err := errors.Join(embedded(users, "deploy/package/sysusers.conf"), embedded(dirs, "deploy/package/tmpfiles.conf"),
-			embedded(unitDir+unit+".d/seed.conf", "deploy/package/seed.conf"))
+		err := errors.Join(embedded(users), embedded(dirs), embedded(unitDir+unit+".d/seed.conf"))
 		if err == nil {
 			_, err = run(ctx, "systemd-sysusers", users)
 		}
@@ -133,7 +135,7 @@ func Install(ctx context.Context, daemon string) error {
 			_, err = run(ctx, "systemd-tmpfiles", "--create", dirs)
 		}
 		if err == nil { // install the unit last, so that an interrupted installation is redone
-			err = embedded(unitDir+unit, "docs/systemd/"+unit)
+			err = embedded(unitDir + unit)
 		}
 		if err != nil {
 			return err
@@ -143,7 +145,7 @@ func Install(ctx context.Context, daemon string) error {
 		if known(helper) {
 			continue
 		}
-		if err := embedded(unitDir+helper, "deploy/package/"+helper); err != nil {
+		if err := embedded(unitDir + helper); err != nil {
 			return err
 		}
 	}
