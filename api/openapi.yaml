@@ -571,7 +571,7 @@ components:
         ha_status: {type: string, enum: [Up, In-Sync, Connecting], description: "Up: this member is the leader; Connecting: no leader is known"}
         cluster_version: {type: string}
         features: {type: array, items: {type: string}}
-        errors: {type: array, items: {type: string}, description: problems that prevent the member from working or from being upgraded}
+        errors: {type: array, items: {type: string}, description: "problems of the member and its cluster, such as an obstacle to an upgrade or an older root helper"}
     ClusterState:
       type: object
       properties:
@@ -973,7 +973,7 @@ components:
         reason: {type: string, description: "one line of up to 500 bytes, which tells others why the host is out"}
         stop: {type: boolean, description: stop its services too; the exit starts them}
         exclude: {type: array, items: {type: string}, description: names or ids of other members that may be down}
-        ignore-quorum: {type: boolean, description: accept that the cluster cannot write while the host is down}
+        ignore-quorum: {type: boolean, description: accept that Theseus cannot write while the host is down}
         beside: {type: boolean, description: "wait only for the host's own groups, while other hosts may be out"}
     PatchSchedule:
       type: object

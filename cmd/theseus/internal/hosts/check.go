@@ -41,8 +41,8 @@ func checkCommand(a *cli.App) *cobra.Command {
 	})
 	c.Long = c.Short + `.
 
-Run it as root. It needs no daemon, cluster or login, and changes nothing. It asks each service that
-is registered or has a recipe whether its cluster can spare this host. It exits with 0 if the host
+Run it as root. It needs no daemon or login, and changes nothing. It asks each service that
+is registered or has a recipe whether its own cluster can spare this host. It exits with 0 if the host
 may reboot, and with 6 if not, or if it cannot tell.
 
 It reserves nothing: another host may get the same answer. "theseus host maintenance enter" does.`

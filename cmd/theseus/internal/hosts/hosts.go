@@ -24,7 +24,7 @@ func enableCommand(a *cli.App) *cobra.Command {
 	var root string
 	var keys []string
 	var undo, takeOver bool
-	c := cli.Leaf("enable", "Allow the cluster to patch and reboot this host", 0, 0, func(c *cobra.Command, _ []string) error {
+	c := cli.Leaf("enable", "Allow Theseus to patch and reboot this host", 0, 0, func(c *cobra.Command, _ []string) error {
 		if err := services.CheckRoot(root); err != nil {
 			return err
 		}
@@ -43,7 +43,8 @@ func enableCommand(a *cli.App) *cobra.Command {
 		}
 		if err == nil && len(keys) > 0 {
 			err = patch.PinHostKeys(root, trust.Keys())
-			notes = append(notes, "the keys for packages of debs are in "+root+patch.HostKeysFile)
+			notes = append(notes, "the keys for packages of debs are in "+root+patch.HostKeysFile+
+				"; they are worth root, and may also sign a package that replaces the root helper")
 		}
 		if err == nil && takeOver {
 			var note string
@@ -53,7 +54,7 @@ func enableCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		a.Tell(nil, "enabled: the cluster may patch and reboot this host; its settings are in %s", root+system.ConfigFile)
+		a.Tell(nil, "enabled: Theseus may patch and reboot this host; its settings are in %s", root+system.ConfigFile)
 		a.TellAll(patch.PackageNotes(c.Context(), root))
 		a.TellAll(notes)
 		return nil
@@ -62,7 +63,8 @@ func enableCommand(a *cli.App) *cobra.Command {
 
 Run it as root on each host. It needs no login. Register the host's services first: a reboot
 checks only the services that are registered or adopted.`
-	c.Flags().StringArrayVar(&keys, "trusted-key", nil, "public key, or file with one, that may sign a package of debs (repeatable; replaces the earlier ones)")
+	c.Flags().StringArrayVar(&keys, "trusted-key", nil,
+		"public key, or file with one, that may sign a package of debs or of the root helper (repeatable; replaces the earlier ones)")
 	c.Flags().BoolVar(&takeOver, "take-over", false, "turn unattended-upgrades or dnf-automatic off, until 'theseus host disable'")
 	c.Flags().BoolVar(&undo, "undo", false, "keep the old versions in each patch, and take a failed turn back; --undo=false ends that")
 	c.Flags().StringVar(&root, "root", "", services.RootUsage)
@@ -72,7 +74,7 @@ checks only the services that are registered or adopted.`
 func disableCommand(a *cli.App) *cobra.Command {
 	var root string
 	var unpin bool
-	c := cli.Leaf("disable", "Stop allowing the cluster to patch and reboot this host", 0, 0, func(c *cobra.Command, _ []string) error {
+	c := cli.Leaf("disable", "Stop allowing Theseus to patch and reboot this host", 0, 0, func(c *cobra.Command, _ []string) error {
 		if err := services.CheckRoot(root); err != nil {
 			return err
 		}

@@ -43,6 +43,7 @@ func listCommand(a *cli.App) *cobra.Command {
 	})
 	c.Long = c.Short + `.
 
+LEADS names the services whose leader is on the host, and theseus for the leader of Theseus itself.
 LISTS is the age of the package lists behind the counts. An enabled host refreshes them daily.
 The table comes within a second: a host that needs longer gives its last answer, with its time.
 -o json waits for new answers, up to 25 seconds, and also lists the packages.`

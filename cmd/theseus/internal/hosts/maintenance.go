@@ -24,7 +24,7 @@ func maintenanceCommand(a *cli.App) *cobra.Command {
 }
 
 func maintenanceEnterCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("enter NAME --reason TEXT", "Wait until a host can safely go down, drain it, and transfer its leader roles", 1, 1, nil)
+	c := cli.Leaf("enter NAME --reason TEXT", "Wait until a host can safely go down, drain it, and move services' leaders", 1, 1, nil)
 	c.Long = c.Short + `.
 
 Every run and every other maintenance then treats the host as down, even across reboots, until
@@ -37,7 +37,7 @@ exits with 6.`
 	c.Flags().BoolVar(&q.Stop, "stop", false, "stop its services too; exit starts them")
 	c.Flags().BoolVar(&q.Beside, "beside", false, "wait only for this host's own groups, while other hosts may be out")
 	c.Flags().StringSliceVar(&q.Exclude, "exclude", nil, "accept that this other host is down (repeatable)")
-	c.Flags().StringVar(&ignore, "ignore", "", "quorum: accept that the cluster cannot write while the host is down")
+	c.Flags().StringVar(&ignore, "ignore", "", "quorum: accept that Theseus cannot write while the host is down")
 	wait := cli.Duration(c.Flags(), "wait", 10*time.Minute, "how long to wait until the host can safely go down")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		switch q.IgnoreQuorum = ignore == model.IgnoreQuorum; {

@@ -29,7 +29,7 @@ import (
 
 // scheduleCommand returns `theseus host schedule`.
 func scheduleCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("schedule [WINDOW | off]", "Show, set or remove the window in which the cluster patches itself", 0, math.MaxInt, nil)
+	c := cli.Leaf("schedule [WINDOW | off]", "Show, set or remove the window in which Theseus patches the hosts", 0, math.MaxInt, nil)
 	c.Long = c.Short + `.
 
 One patch starts each time the window opens, such as "Sun 02:00-05:00". If the window closes, the

@@ -81,7 +81,7 @@ type restartSummary struct {
 
 // StatusCommand returns `theseus status`.
 func StatusCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("status", "Show the cluster, its members and its upgrade on one screen", 0, 0, nil)
+	c := cli.Leaf("status", "Show Theseus, its members and its upgrade on one screen", 0, 0, nil)
 	follow := upgrade.FollowFlags(a, c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if followed, err := follow(c); followed || err != nil {
@@ -236,11 +236,11 @@ func (o *overview) quorumError() error {
 }
 
 func (o *overview) print(w io.Writer) {
-	table.Row(w, "cluster", fmt.Sprintf("%s, %d of %d voters answer, a quorum is %d", o.Version, o.Answering, o.Voters, o.Quorum))
+	table.Row(w, "theseus", fmt.Sprintf("%s, %d of %d voters answer, a quorum is %d", o.Version, o.Answering, o.Voters, o.Quorum))
 	if o.observersDown > 0 {
 		table.Row(w, "observers", fmt.Sprintf("%d of %d answer", len(o.Members)-o.Voters-o.observersDown, len(o.Members)-o.Voters))
 	}
-	table.Row(w, "leader", cmp.Or(o.Leader, "none"))
+	table.Row(w, "led by", cmp.Or(o.Leader, "no member"))
 	if p := o.Patching; p != nil {
 		table.Said(w, "patched", p.Summary)
 		table.Said(w, "next", p.Next)
