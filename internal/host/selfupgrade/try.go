@@ -11,33 +11,37 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/rootcall"
 	"github.com/theseusd/theseus/internal/os/shell"
+	"github.com/theseusd/theseus/model"
 )
 
 // tryLimit is the time in which a program must answer.
 const tryLimit = 2 * time.Minute
 
+// broken returns the error for a package whose programs do not work. Its kind keeps the member from advising an installation by hand.
+func broken(format string, args ...any) error {
+	return model.Problemf(model.Malformed, format+": upgrade to a later version that works", args...)
+}
+
 // try runs both new programs, and returns the units of their release.
 func (h Helper) try(ctx context.Context, version string) (units map[string]string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, tryLimit)
 	defer cancel()
-	const remedy = "get a working package of a later version"
 	id, err := h.tryHelper(ctx)
 	if err != nil {
-		return nil, host.Refused("the new root helper does not start (%v): %s", err, remedy)
+		return nil, broken("the new root helper does not start (%v)", err)
 	}
 	if id.Version != version {
-		return nil, host.Refused("the new root helper says that it is %.64q, not %s: %s", id.Version, version, remedy)
+		return nil, broken("the new root helper says that it is %.64q, not %s", id.Version, version)
 	}
 	out, err := pkgmgr.Run(ctx, h.file(newCLI), "--version")
 	if err != nil {
-		return nil, host.Refused("the new CLI does not start (%v): %s", err, remedy)
+		return nil, broken("the new CLI does not start (%v)", err)
 	}
 	if !slices.Contains(strings.Fields(out), version) {
-		return nil, host.Refused("the new CLI says that it is %.64q, not %s: %s", strings.TrimSpace(out), version, remedy)
+		return nil, broken("the new CLI says that it is %.64q, not %s", strings.TrimSpace(out), version)
 	}
 	return id.Units, nil
 }

@@ -200,6 +200,8 @@ func (w *Watcher) progress(l lag) string {
 		return w.byHand(l)
 	case model.KindOf(err) == model.Conflict:
 		return "the member waits, because " + err.Error()
+	case model.KindOf(err) == model.Malformed: // the new programs do not work, so nobody should install them
+		return err.Error()
 	case err != nil:
 		return err.Error() + again
 	case l.failure != "":

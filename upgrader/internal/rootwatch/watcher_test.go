@@ -118,6 +118,15 @@ func TestWatcher_Obstacles(t *testing.T) {
 	}
 }
 
+func TestWatcher_BrokenHelper(t *testing.T) {
+	f := newFixture(t)
+	f.refusal = model.Problemf(model.Malformed, "it does not start")
+	f.expect(1, "it does not start")
+	if strings.Contains(f.Note(), "sudo") {
+		t.Errorf("the note advises an installation: %s", f.Note())
+	}
+}
+
 func TestWatcher_Retries(t *testing.T) {
 	f := newFixture(t)
 	f.refusal = errors.New("another key")
