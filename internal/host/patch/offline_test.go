@@ -34,10 +34,11 @@ func TestHostKeys_FollowRevocation(t *testing.T) {
 		want(nil, next) // the daemon cannot withdraw that list
 
 		other := NewKey(h.T)
-		h.Check(AddHostKeys("/tmp", []string{key.Public(), other.Public()}))
-		if got := Must(l.followHostKeys(nil)).Keys; !slices.Contains(got, other.Public()) || slices.Contains(got, key.Public()) {
-			t.Errorf("got %q, want the added key and not the revoked one", got)
+		h.Check(AddHostKeys("/tmp", []string{other.Public()}))
+		if got := string(Must(os.ReadFile("/tmp" + HostKeysFile))); got != key.Public()+"\n"+other.Public()+"\n" {
+			t.Errorf("the pinned keys are %q, want the first and the added one", got)
 		}
+		want(nil, next) // the list still holds
 
 		h.Check(os.Chmod("/tmp"+HostKeysFile, 0o666))
 		_, _, err = l.HostKeys(nil)
