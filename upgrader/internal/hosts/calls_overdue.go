@@ -53,8 +53,8 @@ func (c coverage) lateUpdates(now time.Time) (all []lateUpdate) {
 			if _, known := missed[u.Since]; !known {
 				missed[u.Since] = h.missedTwice(u.Since, now)
 			}
-			if c.entryFor(u) != nil { // a host that is off may not have heard of it
-				u.LeftOut = system.LeftOutWithheld
+			if u.LeftOut == "" && c.entryFor(u) != nil { // until the host has heard of the entry, an allow would not restart its count
+				continue
 			}
 			schedule := missed[u.Since]
 			printable := withheld.Check(model.PackageVersion{Package: system.BareName(u.Package), Version: u.Version}) == nil
