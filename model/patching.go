@@ -23,12 +23,14 @@ func (p Patching) InUse() bool { return len(p.Current)+len(p.Behind)+len(p.Unkno
 
 // PatchState is an enabled host's last report about its updates. Records have it from protocol level 10 on.
 type PatchState struct {
-	Updates     int  `json:"updates,omitempty"`      // including those that a patch leaves out
-	OldCode     bool `json:"old-code,omitempty"`     // it needs a restart or a reboot
-	Unknown     bool `json:"unknown,omitempty"`      // it may lack more than it knows of
-	TakenOver   bool `json:"taken-over,omitempty"`   // `host enable --take-over` has turned its other updaters off
-	Undo        bool `json:"undo,omitempty"`         // it keeps the old versions of a patch
-	HasWithheld bool `json:"has-withheld,omitempty"` // a version that is withheld is installed
+	Updates   int  `json:"updates,omitempty"`    // including those that a patch leaves out
+	OldCode   bool `json:"old-code,omitempty"`   // it needs a restart or a reboot
+	Unknown   bool `json:"unknown,omitempty"`    // it may lack more than it knows of
+	TakenOver bool `json:"taken-over,omitempty"` // `host enable --take-over` has turned its other updaters off
+	Undo      bool `json:"undo,omitempty"`       // it keeps the old versions of a patch
+
+	// Withheld holds the entries of the withheld versions that it has installed, as NAME=VERSION.
+	Withheld []string `json:"withheld,omitempty"`
 
 	SourceError string          `json:"source-error,omitempty"` // why its last refresh has failed
 	Security    []WaitingUpdate `json:"security,omitempty"`     // the oldest ones, oldest first

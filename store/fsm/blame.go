@@ -247,7 +247,7 @@ func withholdPatch(e entry, undo *model.Upgrade, evidence []model.PackageChange)
 		return nil
 	}
 	if len(evidence) > 0 {
-		return addWithheld(e, hostrun.EntriesFor(undo, evidence, sources, "undone by "+undo.By))
+		return addWithheld(e, hostrun.EntriesFor(undo, evidence, sources, "undone by "+undo.By+"; an unhealthy service uses it"))
 	}
 	var entries []model.Withheld
 	for _, u := range runs {

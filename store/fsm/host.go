@@ -189,7 +189,15 @@ func giveUpHost(e entry, c HostRef) error {
 	if !kind.Of(u).TakesHost {
 		return giveUpUnprepare(e, c.Member)
 	}
+	b, err := behaviourIn(e.tx)
+	if err != nil {
+		return err
+	}
 	row := u.Member(c.Member)
+	when := " in the step " + string(row.Step)
+	if b.blames && row.Host != nil && row.Host.Stage != "" {
+		when = " while it was " + string(row.Host.Stage)
+	}
 	return stepTurn(e, TurnStep{ID: u.ID, Member: c.Member, Attempt: row.Attempt, From: row.Step, To: model.StepFailed, Boot: row.Boot,
-		Reason: "its turn was given up by " + c.By + " in the step " + string(row.Step), Note: c.Note})
+		Reason: "its turn was given up by " + c.By + when, Note: c.Note})
 }

@@ -102,7 +102,7 @@ func (v Situation) failure() string {
 		case v.U.Phase == model.PhaseChecking && p.Checked != v.U.Runs:
 			why = append(why, v.name(p.ID)+": no answer from "+v.kind().OwnCheck+" within "+Span(Limit(v.U)))
 		case v.U.Phase == model.PhaseVerifying && !p.Verified:
-			why = append(why, v.name(p.ID)+": not verified within "+Span(Limit(v.U)))
+			why = append(why, v.name(p.ID)+": not verified within "+Span(Limit(v.U))+unhealthyThere(v.Members[p.ID]))
 		}
 	}
 	why = slices.Compact(why) // a host has a row for each of its services
@@ -378,4 +378,14 @@ func GivenBack(up *model.Upgrade, member string) model.Step {
 		return model.StepFailed
 	}
 	return Yet(up.Turn)
+}
+
+// unhealthyThere returns a clause with the first unhealthy service of a member's last report, or "".
+func unhealthyThere(m model.Member) string {
+	for _, in := range m.Services {
+		if !in.Healthy {
+			return ", and " + in.Service + " is not healthy there"
+		}
+	}
+	return ""
 }

@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -99,6 +100,7 @@ func Rounds(u model.Upgrade, s Observed) map[string]int {
 	u.Phase = model.PhaseRolling
 	u.Options.HoldAfter = 0
 	u.Members = slices.Clone(u.Members)
+	s.Members = maps.Clone(s.Members)
 	s.Estate = lease.Estate{Members: s.Members, Labels: s.Estate.Labels, Runs: []*model.Upgrade{&u}}
 	s.Open = true
 	rounds := map[string]int{}
@@ -116,6 +118,7 @@ func Rounds(u model.Upgrade, s Observed) map[string]int {
 			for _, turn := range u.Turns() {
 				u.Member(turn.Member).Step = model.StepDone
 				u.Member(turn.Member).Attempt++
+				s.Members[turn.Member] = asHealthy(s.Members[turn.Member])
 			}
 			u.Turn, u.MoreTurns = nil, nil
 			round++
@@ -125,4 +128,13 @@ func Rounds(u model.Upgrade, s Observed) map[string]int {
 			return rounds
 		}
 	}
+}
+
+// asHealthy returns a member as it is after a turn that has passed.
+func asHealthy(m model.Member) model.Member {
+	m.Services = slices.Clone(m.Services)
+	for i := range m.Services {
+		m.Services[i].Healthy = true
+	}
+	return m
 }

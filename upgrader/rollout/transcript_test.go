@@ -24,24 +24,30 @@ func TestTranscript_NamesCauseOfFailure(t *testing.T) {
 	auto := func(c *scene) { c.u.Options.OnFailure = model.OnFailureRollback }
 	lost := func(c *scene) { c.s = withLostBinary(c.s, "n3") }
 	backup := func(c *scene) { c.u.ServiceBackups = []model.ServiceBackup{{Service: "kv", Path: "/b", Member: "n1"}} }
+	ill := func(c *scene) {
+		m := c.s.Members["n3"]
+		m.Services = []model.Instance{{Service: "kv"}}
+		c.s.Members["n3"] = m
+	}
 	const point = "the point of no return was passed at noon (new format); "
 	checkCases(t, asIs, note, cases[string]{
-		"a finding":                     {with(isChecking, func(c *scene) { c.u.Members[1].Findings = []string{"disk full"} }), "failed: n2: disk full; nothing was changed"},
-		"the leader's own check hangs":  {with(isChecking, unchecked("n1"), isOverdue), "failed: n1: no answer from its trial run within 2m; nothing was changed"},
-		"no verification":               {with(areVerified("n1", "n2"), areDone("n3"), isOverdue), "failed: n3: not verified within 2m"},
-		"no canary test":                {with(areDone("n2"), isOverdue), "failed: the check that n2 works did not end within 1h"},
-		"no hand-over":                  {with(areDone("n2", "n3"), isProved, isOverdue), "failed: leadership could not be handed over to an upgraded member within 1h"},
-		"the reason of an earlier wait": {with(isOverdue, func(c *scene) { c.u.Wait = model.Wait{For: "earlier", Why: "stale"} }), "failed: no member could get the turn within 1h"},
-		"a silent member":               {with(answering("n3"), isOverdue), "failed: n2: did not answer for 1h, so no member could restart"},
-		"no quorum":                     {with(answering("n2"), isOverdue), "failed: while n2 restarts, 1 of 3 voters would be left, and a quorum is 2: n3 is down"},
-		"a failed member":               {with(failed, lost, answering("n1")), "failed: n2: died"},
-		"automatic rollback":            {with(failed, auto), "rolling back to 1.0.0: n2: died"},
-		"a lost binary":                 {with(failed, auto, lost), "failed: n2: died; not rolled back, because the previous binary is missing on n3"},
-		"past the point":                {with(ofKV, failed, isPastPoint), "failed: n2: died; nothing was reverted: " + point + "no backup was made for this upgrade"},
-		"past the point, with a backup": {with(ofKV, failed, isPastPoint, backup), "failed: n2: died; nothing was reverted: " + point + "the backup of kv is /b on n1"},
-		"another member's last attempt": {with(inTurn("n2", model.StepLeaving), attempted("n2", Attempts), isOverdue), "n2: failed: not back within 1h"},
-		"the leader's own turn":         {with(ofKV, inTurn("n1", model.StepDraining), isOverdue), "n1: failed: its step draining did not end within 1h"},
-		"the leader's last attempt":     {with(ofKV, inTurn("n1", model.StepDraining), attempted("n1", Attempts), isOverdue), "n1: failed: its step draining did not end within 1h"},
+		"a finding":                      {with(isChecking, func(c *scene) { c.u.Members[1].Findings = []string{"disk full"} }), "failed: n2: disk full; nothing was changed"},
+		"the leader's own check hangs":   {with(isChecking, unchecked("n1"), isOverdue), "failed: n1: no answer from its trial run within 2m; nothing was changed"},
+		"no verification":                {with(areVerified("n1", "n2"), areDone("n3"), isOverdue), "failed: n3: not verified within 2m"},
+		"no verification of an ill host": {with(areVerified("n1", "n2"), areDone("n3"), isOverdue, ill), "failed: n3: not verified within 2m, and kv is not healthy there"},
+		"no canary test":                 {with(areDone("n2"), isOverdue), "failed: the check that n2 works did not end within 1h"},
+		"no hand-over":                   {with(areDone("n2", "n3"), isProved, isOverdue), "failed: leadership could not be handed over to an upgraded member within 1h"},
+		"the reason of an earlier wait":  {with(isOverdue, func(c *scene) { c.u.Wait = model.Wait{For: "earlier", Why: "stale"} }), "failed: no member could get the turn within 1h"},
+		"a silent member":                {with(answering("n3"), isOverdue), "failed: n2: did not answer for 1h, so no member could restart"},
+		"no quorum":                      {with(answering("n2"), isOverdue), "failed: while n2 restarts, 1 of 3 voters would be left, and a quorum is 2: n3 is down"},
+		"a failed member":                {with(failed, lost, answering("n1")), "failed: n2: died"},
+		"automatic rollback":             {with(failed, auto), "rolling back to 1.0.0: n2: died"},
+		"a lost binary":                  {with(failed, auto, lost), "failed: n2: died; not rolled back, because the previous binary is missing on n3"},
+		"past the point":                 {with(ofKV, failed, isPastPoint), "failed: n2: died; nothing was reverted: " + point + "no backup was made for this upgrade"},
+		"past the point, with a backup":  {with(ofKV, failed, isPastPoint, backup), "failed: n2: died; nothing was reverted: " + point + "the backup of kv is /b on n1"},
+		"another member's last attempt":  {with(inTurn("n2", model.StepLeaving), attempted("n2", Attempts), isOverdue), "n2: failed: not back within 1h"},
+		"the leader's own turn":          {with(ofKV, inTurn("n1", model.StepDraining), isOverdue), "n1: failed: its step draining did not end within 1h"},
+		"the leader's last attempt":      {with(ofKV, inTurn("n1", model.StepDraining), attempted("n1", Attempts), isOverdue), "n1: failed: its step draining did not end within 1h"},
 	})
 }
 

@@ -2,7 +2,6 @@ package hosts
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -179,10 +178,14 @@ func TestCalls_LostFirstHost(t *testing.T) {
 		c.failTurn(model.HostWork{Packages: updatesOf("a"), Stage: model.HostRebooting})
 		p := c.picture()
 		p.Upgrade.Member("1").Boot = p.Members["1"].Boot
-		for first, want := range map[string]string{"1": "theseus system ha remove n1", "2": "theseus run stop"} {
+		for first, want := range map[string]string{"1": "theseus system ha remove n1", "2": ""} {
 			p.Upgrade.Options.First = []string{first}
-			if calls := illHost(p, p.Upgrade, time.Now().Add(time.Hour)); len(calls) != 1 || !strings.HasPrefix(calls[0].Command, want) {
-				t.Errorf("with n%s first: %+v", first, calls)
+			var got string
+			for _, call := range illHost(p, p.Upgrade, time.Now().Add(time.Hour)) {
+				got += call.Command
+			}
+			if waits := earlierPatch(p, model.PatchScheduleStatus{}) != nil; got != want || waits != (want != "") {
+				t.Errorf("with n%s first, the advice is %q; the schedule waits: %v", first, got, waits)
 			}
 		}
 	})

@@ -72,11 +72,15 @@ func undoCommand(run string) string { return "theseus run undo " + target.Short(
 
 // lostHosts returns a call for each host that has not returned from its turn.
 func lostHosts(p ledger.Picture, up *model.Upgrade) (calls []model.OperatorCall) {
+	choice := "bring it back, and the run goes on; or end that turn"
+	if hostrun.Updates(up) {
+		choice += ", which withholds its updates"
+	}
 	for _, turn := range up.Turns() {
 		silent := !kind.Dispatched(up) && up.Wait.Unanswered && up.Wait.Passed >= rollout.ReturnLimit(up.Options)
 		if name := p.Members[turn.Member].Name; up.Member(turn.Member).Overdue || turn.Claimed && silent {
 			calls = append(calls, model.OperatorCall{Key: "lost/" + turn.Member, Run: up.ID, Command: "theseus host give-up " + name,
-				Cause: name + " has not returned from its turn: bring it back, or end that turn"})
+				Cause: name + " has not returned from its turn: " + choice})
 		}
 	}
 	return calls
@@ -85,9 +89,21 @@ func lostHosts(p ledger.Picture, up *model.Upgrade) (calls []model.OperatorCall)
 // repairGrace is how long a failed host may take to report that it is healthy.
 const repairGrace = 30 * time.Second
 
+// lostInReboot reports whether a host's turn was given up in its reboot, and it has not returned since.
+func lostInReboot(p ledger.Picture, row model.Progress) bool {
+	return row.Host != nil && row.Host.Stage == model.HostRebooting && p.Members[row.ID].Boot == row.Boot
+}
+
+// needsRepair reports whether a failed host holds its schedule up. One that is lost in its reboot does not, unless it is a first
+// host: its whole patch is withheld, so it counts like any host that is down.
+func needsRepair(p ledger.Picture, up *model.Upgrade, row model.Progress) bool {
+	merelyDown := lostInReboot(p, row) && !slices.Contains(up.Options.First, row.ID) && p.Cluster.Level >= fsm.IdentityLevel
+	return hostrun.Kind.LeftIll(row) && !merelyDown
+}
+
 // illHost returns a call if a failed run has left a host ill.
 func illHost(p ledger.Picture, up *model.Upgrade, now time.Time) []model.OperatorCall {
-	i := slices.IndexFunc(up.Members, hostrun.Kind.LeftIll)
+	i := slices.IndexFunc(up.Members, func(row model.Progress) bool { return needsRepair(p, up, row) })
 	if i < 0 || up.Phase != model.PhaseFailed {
 		return nil
 	}
@@ -105,7 +121,7 @@ func illHost(p ledger.Picture, up *model.Upgrade, now time.Time) []model.Operato
 		return nil
 	case undoable && returned:
 		return []model.OperatorCall{call}
-	case givenUp && !returned && row.Host.Stage == model.HostRebooting && slices.Contains(up.Options.First, row.ID):
+	case lostInReboot(p, row) && slices.Contains(up.Options.First, row.ID):
 		call.Cause += startOrRemove // no patch starts while a first host is off
 		call.Command = "theseus system ha remove " + name
 		return []model.OperatorCall{call}

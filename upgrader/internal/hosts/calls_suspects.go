@@ -80,8 +80,8 @@ func (s *Service) suspectsCall(id string, names []string) (model.OperatorCall, e
 	booted := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !system.IsBooted(name) })
 	runs, err := fsm.Read(s.Records, (*fsm.View).AllRuns)
 	run, _ := fsm.HistoryItem(runs, id)
-	lostInReboot := func(row model.Progress) bool { return row.Host != nil && row.Host.Stage == model.HostRebooting }
-	if len(booted) > 0 && slices.ContainsFunc(run.Members, lostInReboot) {
+	wasRebooting := func(row model.Progress) bool { return row.Host != nil && row.Host.Stage == model.HostRebooting }
+	if len(booted) > 0 && slices.ContainsFunc(run.Members, wasRebooting) {
 		call.Cause += "the host did not return from its reboot, so allow all but what it boots, unless you know the cause"
 		call.Command += " --except " + strings.Join(booted, ",")
 	} else {

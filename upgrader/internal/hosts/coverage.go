@@ -87,6 +87,11 @@ func schedulesByHost(p ledger.Picture, schedules []model.PatchScheduleStatus) ma
 	return all
 }
 
+// hasWithheld reports whether a host has a version installed that is still withheld.
+func (c coverage) hasWithheld(h coveredHost) bool {
+	return slices.ContainsFunc(c.withheld, func(w model.Withheld) bool { return slices.Contains(h.Withheld, w.String()) })
+}
+
 // where returns the hosts for which is holds.
 func (c coverage) where(is func(coveredHost) bool) []coveredHost {
 	return slices.DeleteFunc(slices.Clone(c.hosts), func(h coveredHost) bool { return !is(h) })

@@ -53,7 +53,7 @@ func (c coverage) sortHosts() (o model.Patching) {
 	o.NotEnabled = c.notEnabled
 	for _, h := range c.hosts {
 		switch {
-		case h.Updates > 0 || h.OldCode || h.HasWithheld:
+		case h.Updates > 0 || h.OldCode || c.hasWithheld(h):
 			o.Behind = append(o.Behind, h.name)
 		case h.Unknown || h.downSince != "":
 			o.Unknown = append(o.Unknown, h.name)
@@ -82,7 +82,7 @@ func (c coverage) summary(o model.Patching, now time.Time) string {
 	}
 	add("updates wait on", hostNames(c.where(func(h coveredHost) bool { return h.Updates > 0 })))
 	add("old code runs on", hostNames(c.where(func(h coveredHost) bool { return h.Updates == 0 && h.OldCode })))
-	add("a withheld version is installed on", hostNames(c.where(func(h coveredHost) bool { return h.HasWithheld })))
+	add("a withheld version is installed on", hostNames(c.where(c.hasWithheld)))
 	add("unknown (`theseus host list` says why):", o.Unknown)
 	add("not enabled:", o.NotEnabled)
 	if len(o.Scheduled) > 0 {

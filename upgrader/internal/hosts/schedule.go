@@ -75,7 +75,7 @@ func describeEarlier(up *model.Upgrade) string {
 	case up == nil:
 		return ""
 	case up.Phase == model.PhaseFailed:
-		state = "has left a host unhealthy, and needs an operator"
+		state = "has left a host unhealthy"
 	case up.Paused != nil:
 		state = "is paused"
 	case dispatch.Baking(up):

@@ -85,8 +85,7 @@ func (s *Service) startDue(ctx context.Context, status model.PatchScheduleStatus
 	case up.Phase == model.PhaseFailed && now.Sub(timetext.Stored(up.Ended)) < repairGrace:
 		return false, nil
 	case up.Phase == model.PhaseFailed: // the suspects are only a guess until the host is healthy again
-		attempt.Refusal = kind.Of(up).Name(up.Archive) + " has left a host unhealthy, and an operator must look at it: " +
-			"see `" + kind.Command(up, "why") + "`"
+		attempt.Refusal = kind.Of(up).Name(up.Archive) + " has left a host unhealthy: see `" + kind.Command(up, "why") + "`"
 		return false, s.recordRefusal(ctx, o.Picture, status, attempt) // no host is asked, so the next look needs no pause
 	case up.Paused != nil || up.Stop:
 		err = start.RefuseUnlessIdle(ledger.Picture{Upgrade: up})
@@ -147,7 +146,7 @@ func earlierPatch(p ledger.Picture, status model.PatchScheduleStatus) (running *
 	selected := slices.Concat(first, others)
 	left := func(row model.Progress) bool { return slices.Contains(selected, row.ID) && !row.Verified }
 	for _, up := range p.Runs() {
-		ill := func(row model.Progress) bool { return left(row) && (hostrun.Kind.LeftIll(row) || relapsed(p, up, row)) }
+		ill := func(row model.Progress) bool { return left(row) && (needsRepair(p, up, row) || relapsed(p, up, row)) }
 		switch {
 		case !hostrun.Is(up):
 		case up.Phase == model.PhaseFailed && slices.ContainsFunc(up.Members, ill):

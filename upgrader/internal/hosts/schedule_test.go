@@ -120,7 +120,7 @@ func TestSchedule_AfterFailedPatch(t *testing.T) {
 		if c.poll(3, 2) != second {
 			t.Fatal("a patch that has failed on a host is taken to the next one")
 		}
-		c.wantMessages(1, "an operator must look at it")
+		c.wantMessages(1, "has left a host unhealthy")
 
 		c.must(fsm.OpHostRepaired, fsm.UpgradeMember{ID: second, Member: "1"})
 		if c.poll(3, 3) == second {

@@ -33,13 +33,20 @@ func (y *year) wantWithheld(versions string) {
 	}
 }
 
-// wantUndoAdvice requires that the plan for the undo of a run passes, and has some texts in its findings.
-func (y *year) wantUndoAdvice(id string, texts ...string) {
-	var plan model.HostPlan
+func (y *year) planUndo(id string) (plan model.HostPlan) {
 	y.ask("dry run", func(p *process) (err error) {
 		plan, err = checkedHosts(p).Plan(p.ctx, model.HostRun{Patch: true, Undo: true, UndoOf: id, Reboot: model.RebootIfNeeded}, body(""))
 		return err
 	})
+	if len(plan.Hosts) == 0 {
+		y.fail("the plan has no host: %v, %v", plan.Findings, y.refusal)
+	}
+	return plan
+}
+
+// wantUndoAdvice requires that the plan for the undo of a run passes, and has some texts in its findings.
+func (y *year) wantUndoAdvice(id string, texts ...string) {
+	plan := y.planUndo(id)
 	for _, text := range texts {
 		if !plan.OK || !strings.Contains(fmt.Sprint(plan.Findings), text) {
 			y.fail("the plan has the findings %v (%v), want the advice %q", plan.Findings, y.refusal, text)
@@ -203,6 +210,20 @@ var yearStories = map[string]struct {
 		y.quietWeek()
 		y.window()
 		y.want(y.members, "db=2 tool3=1 libssl=1")
+	}},
+	"plan of an undo with an ill host": {"", func(y *year) {
+		y.release("db", "")
+		y.quietWeek()
+		id := y.Upgrade.ID
+		y.window()
+		y.members[1].broken = true
+		y.members[1].instances[0].flaw = unhealthy
+		y.pass(10 * time.Second)
+		for _, h := range y.planUndo(id).Hosts {
+			if h.Round == 0 {
+				y.fail("the order of the plan lacks %s", h.Name)
+			}
+		}
 	}},
 	"regression that only a person sees": {"undo", func(y *year) {
 		y.window()
@@ -512,6 +533,23 @@ var yearStories = map[string]struct {
 		if status := y.status(); len(status.Current) > 0 || !strings.Contains(status.Summary, "a withheld version is installed on n1") {
 			y.fail("the status is %q", status.Summary)
 		}
+		y.must(fsm.OpAllow, fsm.Allow{PackageVersion: model.PackageVersion{Package: "tool3"}})
+		if status := y.status(); strings.Contains(status.Summary, "withheld") {
+			y.fail("after the allow, the status is %q", status.Summary)
+		}
+	}},
+	"production host is given up in its reboot": {"give-up", func(y *year) {
+		y.release(kernel, "")
+		y.quietWeek()
+		y.release("tool4", "")
+		y.skipTo(nextOpening().Add(-2 * time.Second))
+		m := y.members[4]
+		y.until("the reboot", func() bool { return m.versions[kernel] == 1 && m.process == nil })
+		y.powerOff(m, offTime)
+		y.until("the end of the deadline", func() bool { return y.Upgrade.Member(m.id).Overdue })
+		y.command("give-up", func(p *process) error { return checkedHosts(p).GiveUp(p.ctx, m.id, admin) })
+		y.waitFor(time.Minute)
+		y.want(y.staging(), "tool4=1") // the schedule goes on while that host is off
 	}},
 	"lost host": {"give-up allow", func(y *year) {
 		y.release(kernel, losesHost)

@@ -125,6 +125,14 @@ func (t *tracker) settle(one *model.Trouble, seen map[subject]condition) (over b
 	return over
 }
 
+// graceFor returns how long a fault must last. A call has already waited for its cause.
+func (t *tracker) graceFor(s subject) time.Duration {
+	if s.call != "" {
+		return t.grace / 4
+	}
+	return t.grace
+}
+
 // due returns the subjects to announce, grouped by kind and service. A group waits up to one more
 // grace period for hosts that began to fail later. So hosts that fail one after another cause
 // about one message per period.
@@ -133,7 +141,7 @@ func (t *tracker) due(seen map[subject]condition) (groups [][]subject) {
 	for s, d := range t.failing {
 		switch group := (subject{kind: s.kind, service: s.service, call: s.call}); {
 		case seen[s].state != bad:
-		case d >= t.grace:
+		case d >= t.graceFor(s):
 			ripe[group], longest[group] = append(ripe[group], s), max(longest[group], d)
 		default:
 			more[group] = true

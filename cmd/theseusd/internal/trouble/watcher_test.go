@@ -249,7 +249,7 @@ func TestSurvey_TroublesDuringTurns(t *testing.T) {
 func TestWatcher_Calls(t *testing.T) {
 	f := newFixture(t, fsm.Level, 1)
 	f.calls = []model.OperatorCall{{Key: "a", Text: "one day"}}
-	f.expect(2*grace, "patch.needs-operator one day")
+	f.expect(grace/2, "patch.needs-operator one day")
 	f.calls = nil
 	f.expect(grace / 2)
 	f.newLeader()

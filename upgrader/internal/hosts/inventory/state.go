@@ -18,8 +18,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// securityLimit is the number of security updates in a host's state.
-const securityLimit = 64
+// listLimit is the length of each list in a host's state.
+const listLimit = 64
 
 // reporter keeps the host's model.PatchState on record. Only WatchStatus uses it.
 type reporter struct {
@@ -72,7 +72,7 @@ func (w *Watcher) currentState(ctx context.Context, old model.PatchState, s mode
 	if err != nil {
 		return nil, err
 	}
-	state.HasWithheld = hasWithheld(s.Installed, entries)
+	state.Withheld = installedAmong(entries, s.Installed)
 	takenOver := takeover.Since("")
 	state.TakenOver = !takenOver.IsZero()
 	state.Restart = cmp.Or(w.reporter.restart, old.Restart)
@@ -92,17 +92,18 @@ func (w *Watcher) currentState(ctx context.Context, old model.PatchState, s mode
 	return &state, nil
 }
 
-// hasWithheld reports whether a withheld version is installed. An entry without a version only holds a package where it is.
-func hasWithheld(installed map[string]string, entries []model.Withheld) bool {
+// installedAmong returns the entries whose version is installed. An entry without a version only holds a package where it is.
+func installedAmong(entries []model.Withheld, installed map[string]string) (found []string) {
+	versions := map[string]string{}
 	for name, version := range installed {
-		isIt := func(w model.Withheld) bool {
-			return w.Version != "" && w.Package == system.BareName(name) && withheld.Covers(w.PackageVersion, version)
-		}
-		if slices.ContainsFunc(entries, isIt) {
-			return true
+		versions[system.BareName(name)] = version
+	}
+	for _, w := range entries {
+		if w.Version != "" && withheld.Covers(w.PackageVersion, versions[w.Package]) {
+			found = append(found, w.String())
 		}
 	}
-	return false
+	return found[:min(len(found), listLimit)]
 }
 
 // stateOf sums a status up. A host that cannot list its updates keeps those that it had.
@@ -129,7 +130,7 @@ func stateOf(old model.PatchState, recorded evidence.Host, s model.HostStatus, n
 		}
 	}
 	slices.SortStableFunc(state.Security, func(a, b model.WaitingUpdate) int { return cmp.Compare(a.FirstSeen, b.FirstSeen) })
-	state.Security = state.Security[:min(len(state.Security), securityLimit)]
+	state.Security = state.Security[:min(len(state.Security), listLimit)]
 	return state
 }
 
