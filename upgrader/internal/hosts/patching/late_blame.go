@@ -42,7 +42,15 @@ func (a *Agent) answerBlame(ctx context.Context, q blameQuestion) (model.Blame, 
 			tried = append(tried, one)
 		}
 	}
-	return a.blameFor(ctx, q.Services, q.Units, unbaked(tried, runs[i+1:], a.Self.ID)), nil
+	var proven map[string]string
+	up := &runs[i]
+	spreads := up.Bake != nil && up.Bake.Over // its own versions are proven then
+	if hostrun.Purpose(up) == model.PatchRegular && !spreads {
+		if proven, err = a.provenFor(up.Archive.Hosts.Scheduled.Schedule, s); err != nil {
+			return model.Blame{}, err
+		}
+	}
+	return a.blameFor(ctx, q.Services, q.Units, unbaked(tried, runs[i:], a.Self.ID, proven)), nil
 }
 
 // keptFromPatch returns the updates that a host still has from the runs of a patch. The last run lacks those that were withheld since.
@@ -56,29 +64,36 @@ func keptFromPatch(runs []model.Upgrade, patch, member string, s model.HostStatu
 	return slices.DeleteFunc(kept, func(one model.PackageChange) bool { return !installed[one.Name+" "+one.To] })
 }
 
-// unbaked drops the changes that have passed an earlier bake, unless all have. A run has such changes for the hosts that lag.
-// runs has the newest first.
-func unbaked(changes []model.PackageChange, runs []model.Upgrade, member string) []model.PackageChange {
-	baked := map[string]bool{}
-	bakedSince := false // the host has passed a bake since this run, with all that it had by then
-	for _, up := range runs {
-		var passed []model.PackageChange
-		if row := up.Member(member); bakedSince && row != nil {
-			passed = hostrun.Installed(*row)
+// unbaked returns the changes that a host has received since its last bake, and that have passed no bake on another. If there are
+// none, it returns all. A run has older changes too, for the hosts that lag.
+//
+// runs begins with the run in question, and goes back in time. The history is short, so proven adds the schedule's versions by package.
+func unbaked(changes []model.PackageChange, runs []model.Upgrade, member string, proven map[string]string) []model.PackageChange {
+	received, baked := map[string]bool{}, map[string]bool{}
+	recent := true
+	for i, up := range runs {
+		if i > 0 && up.Bake != nil && up.Bake.Over {
+			addVersions(baked, hostrun.Changes(&up))
+			recent = recent && !slices.Contains(up.Options.First, member)
 		}
-		if up.Bake != nil && up.Bake.Over {
-			passed = hostrun.Changes(&up)
-			bakedSince = bakedSince || slices.Contains(up.Options.First, member)
-		}
-		for _, one := range passed {
-			baked[one.Name+" "+one.To] = true
+		if row := up.Member(member); recent && row != nil {
+			addVersions(received, hostrun.Installed(*row))
 		}
 	}
-	rest := slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool { return baked[one.Name+" "+one.To] })
+	rest := slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool {
+		version := one.Name + " " + one.To
+		return !received[version] || baked[version] || proven[one.Name] == one.To
+	})
 	if len(rest) == 0 {
 		return changes
 	}
 	return rest
+}
+
+func addVersions(set map[string]bool, changes []model.PackageChange) {
+	for _, one := range changes {
+		set[one.Name+" "+one.To] = true
+	}
 }
 
 // PresentSuspects returns the updates that an unhealthy service points to, among those that the undo in p takes back. It returns nil

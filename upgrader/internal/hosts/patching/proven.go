@@ -101,10 +101,15 @@ func (a *Agent) provenAmong(ctx context.Context, schedule string, f host.Frozen)
 	if err != nil {
 		return nil, err
 	}
-	progress, err := fsm.Read(a.Records, func(v *fsm.View) (fsm.ScheduleProgress, error) { return v.ScheduleProgress(schedule) })
-	versions := progress.Proven[platformOf(a.Self, s)]
+	versions, err := a.provenFor(schedule, s)
 	proven := slices.DeleteFunc(slices.Clone(f.Packages), func(one model.PackageChange) bool { return versions[one.Name] != one.To })
 	return withheld.Of(proven, f.Sources), err
+}
+
+// provenFor returns, by package, the versions that a schedule has proved for a host with this status.
+func (a *Agent) provenFor(schedule string, s model.HostStatus) (map[string]string, error) {
+	progress, err := fsm.Read(a.Records, func(v *fsm.View) (fsm.ScheduleProgress, error) { return v.ScheduleProgress(schedule) })
+	return progress.Proven[platformOf(a.Self, s)], err
 }
 
 // firstStatuses asks the first hosts of a run for their packages.
