@@ -56,7 +56,9 @@ func TestAuth_CAKeyGrantsNoMembership(t *testing.T) {
 		}
 		c.Close()
 	}
-	if h.log.count("refused a client that claims a member's ID without its key") != 1 {
+	const refusal = "refused a client that claims a member's ID without its key"
+	eventually(t, "the refusal is logged", func() error { return atLeast(1, h.log.count(refusal)) })
+	if h.log.count(refusal) != 1 {
 		t.Error("want exactly one log line about the refusal")
 	}
 
