@@ -60,13 +60,13 @@ func TestFreezeDebs_OnlyWithTrustedKey(t *testing.T) {
 		h.Check(patch.PinHostKeys("", []string{key.Public()}))
 		pkg := debsPackage(h, next)
 		lists := []model.KeyList{KeyList(model.KeyList{}, key, nil, next)}
-		Must(patch.Disable(""))
+		_, err := rootcall.Open(host.Config{}).FreezeDebs(h.Context(), "run", nil, pkg, pkg.Size(), nil)
+		h.Fails(err, "accepts only debs that are signed")
+
+		Must(patch.Disable("")) // its keys still sign the root helper, so it follows the lists
 		fakehost.Equal(h, Must(rootcall.Open(host.Config{}).RelayKeys(h.Context(), lists)), nil)
 		fakehost.Equal(h, Must(patch.Enable(h.Context(), "")), nil)
 		fakehost.Equal(h, h.Calls(), "Start "+host.HelperUnit)
-		_, err := rootcall.Open(host.Config{}).FreezeDebs(h.Context(), "run", nil, pkg, pkg.Size(), nil)
-		h.Fails(err, "accepts only debs that are signed")
-		fakehost.Equal(h, Must(rootcall.Open(host.Config{}).RelayKeys(h.Context(), lists)), nil)
 		h.Prints("apt-get", "Inst lib [1] (2 localhost [amd64])")
 		frozen := Must(rootcall.Open(host.Config{}).FreezeDebs(h.Context(), "run", nil, pkg, pkg.Size(), nil))
 		fakehost.Equal(h, frozen.Packages, []model.PackageChange{{Name: "lib", From: "1", To: "2", SecurityUnknown: true}})
