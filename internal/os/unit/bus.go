@@ -4,6 +4,7 @@ package unit
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,25 +21,46 @@ import (
 	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
-// bus is a connection to systemd, for one operation.
-type bus struct {
-	conn *systemd.Conn
-	raw  *dbus.Conn // that of conn
+const privateSocket = "/run/systemd/private"
+
+// connection is a connection to systemd.
+type connection struct {
+	conn   *systemd.Conn
+	raw    *dbus.Conn  // that of conn
+	socket os.FileInfo // nil if it goes through the bus daemon
+	close  context.CancelFunc
 }
 
-func (b *bus) dial(ctx context.Context) (err error) {
-	if os.Geteuid() == 0 {
-		b.raw, err = dialPrivate(ctx, "/run/systemd/private")
+// connect returns a spare connection or a new one. The connection outlives ctx.
+func connect(ctx context.Context) (_ *connection, err error) {
+	c := &connection{}
+	root := os.Geteuid() == 0
+	if root {
+		c.socket, _ = os.Stat(privateSocket) // the dial reports the error
+	}
+	if spare := spares.take(c.socket); spare != nil {
+		return spare, nil
+	}
+	var open context.Context
+	open, c.close = context.WithCancel(context.Background())
+	defer context.AfterFunc(ctx, c.close)()
+	if root {
+		c.raw, err = dialPrivate(open, privateSocket)
 	} else {
-		b.raw, err = dbus.ConnectSystemBus(dbus.WithContext(ctx), dbus.WithAuth(byUserID()))
+		c.raw, err = dbus.ConnectSystemBus(dbus.WithContext(open), dbus.WithAuth(byUserID()))
+	}
+	if err == nil { // the library would dial twice, for calls and for signals
+		c.conn, err = systemd.NewConnection(func() (*dbus.Conn, error) { return c.raw, nil })
 	}
 	if err != nil {
-		return err
+		c.close()
+		return nil, cmp.Or(ctx.Err(), err)
 	}
-	// The library dials twice, for calls and for signals. One connection does both, and systemd sets up all its objects for each.
-	b.conn, err = systemd.NewConnection(func() (*dbus.Conn, error) { return b.raw, nil })
-	return err
+	return c, nil
 }
+
+// bus holds the connection of one operation, from its first call on.
+type bus struct{ *connection }
 
 func byUserID() dbus.Auth { return dbus.AuthExternal(strconv.Itoa(os.Geteuid())) }
 
@@ -81,29 +103,47 @@ func unread(socket *net.UnixConn) (size int) {
 	return size
 }
 
-func (b *bus) close() {
-	if b.conn != nil {
-		b.conn.Close()
-		b.conn = nil
+// release ends the operation.
+func (b *bus) release() {
+	switch {
+	case b.connection == nil:
+	case b.socket == nil:
+		b.close()
+	default:
+		spares.add(b.connection)
 	}
+	b.connection = nil
 }
 
 // call runs do with a connection to systemd. If the connection breaks, as it does when an update re-executes
 // systemd, call reconnects and retries until ctx ends. It must therefore be safe to run do more than once.
 func (b *bus) call(ctx context.Context, do func(*systemd.Conn) error) (err error) {
 	for again := false; ; again = true {
-		if b.conn == nil {
-			err = b.dial(ctx)
+		if b.connection == nil {
+			b.connection, err = connect(ctx)
 		}
-		if b.conn != nil {
-			if err = do(b.conn); err == nil || errors.As(err, new(dbus.Error)) {
+		if b.connection != nil {
+			if err = b.try(ctx, do); err == nil || isAnswer(err) {
 				return err
 			}
 		} else if !again {
 			return fmt.Errorf("connect to systemd: %w", err)
 		}
-		if b.close(); !sleep.For(ctx, 50*time.Millisecond) {
+		if !sleep.For(ctx, 50*time.Millisecond) {
 			return fmt.Errorf("systemd does not answer: %w", err)
 		}
 	}
 }
+
+// try runs do once, and drops a broken connection.
+func (b *bus) try(ctx context.Context, do func(*systemd.Conn) error) error {
+	defer context.AfterFunc(ctx, b.close)() // a write to a frozen systemd would block
+	err := do(b.conn)
+	if err != nil && !isAnswer(err) {
+		b.close()
+		b.connection = nil
+	}
+	return err
+}
+
+func isAnswer(err error) bool { return errors.As(err, new(dbus.Error)) }

@@ -137,14 +137,11 @@ func (b *bus) list(ctx context.Context, patterns ...string) (all []properties, e
 	if err != nil {
 		return nil, fmt.Errorf("list the units: %w", err)
 	}
+	var names []string
 	for _, one := range units {
-		p, err := b.properties(ctx, one.Name)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, p)
+		names = append(names, one.Name)
 	}
-	return all, nil
+	return b.propertiesOfAll(ctx, names)
 }
 
 // Summaries returns the services, sockets, timers and path units that are active, changing or failed, by name.

@@ -8,7 +8,7 @@ func (u Unit) Paths(ctx context.Context, settings ...string) (map[string][]strin
 	ctx, cancel := context.WithTimeout(ctx, u.Timeout)
 	defer cancel()
 	var b bus
-	defer b.close()
+	defer b.release()
 	p, err := b.properties(ctx, u.Name)
 	paths := map[string][]string{}
 	for _, name := range settings {

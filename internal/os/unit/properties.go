@@ -6,44 +6,41 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	systemd "github.com/coreos/go-systemd/v22/dbus"
-	"github.com/godbus/dbus/v5"
 )
 
 // properties are those of one unit, as org.freedesktop.systemd1(5) lists them. A property that
 // the unit's type or this systemd lacks has its zero value.
 type properties map[string]any
 
-func (b *bus) properties(ctx context.Context, name string) (p properties, err error) {
-	known := snapshotIn(ctx)
-	if p = known.unit(name); p != nil {
-		return p, nil
-	}
-	err = b.call(ctx, func(*systemd.Conn) (err error) {
-		p, err = b.getAll(ctx, name)
-		return err
-	})
+func (b *bus) properties(ctx context.Context, name string) (properties, error) {
+	all, err := b.propertiesOfAll(ctx, []string{name})
 	if err != nil {
-		return nil, fmt.Errorf("query systemd for %s: %w", name, err)
+		return nil, err
 	}
-	known.add(name, p)
-	return p, nil
+	return all[0], nil
 }
 
-// getAll is the library's GetAllPropertiesContext without its copy by reflection, which takes half as long as the decoding.
-func (b *bus) getAll(ctx context.Context, name string) (properties, error) {
-	path := dbus.ObjectPath("/org/freedesktop/systemd1/unit/" + systemd.PathBusEscape(name))
-	call := b.raw.Object("org.freedesktop.systemd1", path).CallWithContext(ctx, "org.freedesktop.DBus.Properties.GetAll", 0, "")
-	if call.Err != nil {
-		return nil, call.Err
+// propertiesOfAll returns the properties of units in the order of their names.
+func (b *bus) propertiesOfAll(ctx context.Context, names []string) ([]properties, error) {
+	known := snapshotIn(ctx)
+	all := make([]properties, len(names))
+	var questions []question
+	for i, name := range names {
+		if all[i] = known.unit(name); all[i] == nil {
+			questions = append(questions, question{unit: name})
+		}
 	}
-	all := field[map[string]dbus.Variant](call.Body, 0)
-	p := make(properties, len(all))
-	for key, variant := range all {
-		p[key] = variant.Value()
+	answers, err := b.ask(ctx, questions)
+	if err != nil {
+		return nil, err
 	}
-	return p, nil
+	for i, name := range names {
+		if all[i] == nil {
+			all[i] = answers[name]
+			known.add(name, all[i])
+		}
+	}
+	return all, nil
 }
 
 // Interfaces of a unit.
@@ -51,20 +48,12 @@ const ofUnit, ofService = "Unit", "Service"
 
 // single asks for some properties of one interface in their order, which costs systemd much less than returning all.
 func (b *bus) single(ctx context.Context, name, of string, keys ...string) (properties, error) {
-	p := properties{}
+	var questions []question
 	for _, key := range keys {
-		err := b.call(ctx, func(c *systemd.Conn) error {
-			property, err := c.GetUnitTypePropertyContext(ctx, name, of, key)
-			if err == nil {
-				p[key] = property.Value.Value()
-			}
-			return err
-		})
-		if err != nil {
-			return nil, fmt.Errorf("query systemd for %s: %w", name, err)
-		}
+		questions = append(questions, question{unit: name, of: of, key: key})
 	}
-	return p, nil
+	answers, err := b.ask(ctx, questions)
+	return answers[name], err
 }
 
 func get[T any](p properties, name string) T {

@@ -26,7 +26,7 @@ type Unit struct {
 func (u Unit) session(ctx context.Context) (_ context.Context, b *bus, end func()) {
 	ctx, cancel := context.WithTimeout(ctx, u.Timeout)
 	b = &bus{}
-	return ctx, b, func() { b.close(); cancel() }
+	return ctx, b, func() { b.release(); cancel() }
 }
 
 // State is a unit's state as systemd reports it.

@@ -30,33 +30,39 @@ func Stops(ctx context.Context) (map[string]Cause, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the stopped units: %w", err)
 	}
+	ran, err := b.haveRun(ctx, units)
+	if err != nil {
+		return nil, err
+	}
 	all := map[string]Cause{}
-	for _, one := range units {
-		if one.LoadState == "not-found" {
-			continue
-		}
-		ran, err := b.hasRun(ctx, one.Name)
-		if err != nil {
-			return nil, err
-		}
-		if !ran {
-			continue
-		}
-		p, err := b.properties(ctx, one.Name)
-		if err != nil {
-			return nil, err
-		}
+	for _, p := range ran {
 		if cause := p.stopCause(ctx); cause != "" {
-			all[one.Name] = cause
+			all[p.name()] = cause
 		}
 	}
 	return all, nil
 }
 
-// hasRun reports whether a unit was active in this boot. Most stopped units were not.
-func (b *bus) hasRun(ctx context.Context, name string) (bool, error) {
-	p, err := b.single(ctx, name, ofUnit, "ActiveEnterTimestamp")
-	return get[uint64](p, "ActiveEnterTimestamp") != 0, err
+// haveRun returns the properties of those units that were active in this boot. Most stopped units were not.
+func (b *bus) haveRun(ctx context.Context, units []systemd.UnitStatus) ([]properties, error) {
+	const entered = "ActiveEnterTimestamp"
+	var questions []question
+	for _, one := range units {
+		if one.LoadState != "not-found" {
+			questions = append(questions, question{unit: one.Name, of: ofUnit, key: entered})
+		}
+	}
+	answers, err := b.ask(ctx, questions)
+	if err != nil {
+		return nil, err
+	}
+	var names []string
+	for name, p := range answers {
+		if get[uint64](p, entered) != 0 {
+			names = append(names, name)
+		}
+	}
+	return b.propertiesOfAll(ctx, names)
 }
 
 // stopCause needs the journal: a death by SIGHUP or SIGTERM has the result "success", and a requested stop may end as a failure.
