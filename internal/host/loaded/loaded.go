@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -43,8 +44,9 @@ func Of(pids []int, command []string, own string) Code {
 		if filepath.Base(program) == "java" { // it keeps its jars open, and does not map them
 			uses = proc.Uses
 		}
+		handles := sync.OnceValue(func() map[string]string { return proc.Handles(pid) })
 		for _, u := range uses(pid) {
-			c.addUse(u, first)
+			c.addUse(u, func() bool { return createdSince(handles()[u.Path], first) })
 		}
 		args := proc.Arguments(pid)
 		key := program + strings.Join(args, " ")
@@ -88,7 +90,8 @@ var (
 	cache = lazyregexp.New(`(\.cache|/locale-archive|/hwdb\.bin|/gschemas\.compiled)$`)
 )
 
-func (c *Code) addUse(u proc.Use, first time.Time) {
+// addUse adds a file. If that is deleted, young reports whether it was created after the start of the unit.
+func (c *Code) addUse(u proc.Use, young func() bool) {
 	path := temporarySuffix.ReplaceAllString(u.Path, "")
 	switch {
 	case u.Kind == proc.Argument:
@@ -102,17 +105,17 @@ func (c *Code) addUse(u proc.Use, first time.Time) {
 	switch {
 	case !u.Deleted || u.Written || !packaged.MatchString(path) || cache.MatchString(path):
 	case disk.Exists(path) && !mostlyData.MatchString(path):
-		c.noteReplaced(path, !createdSince(u, first))
+		c.noteReplaced(path, !young())
 	case !isCode: // a data file or shared memory
-	case !createdSince(u, first): // otherwise the service has unpacked it, as a JVM does
+	case !young(): // otherwise the service has unpacked it, as a JVM does
 		c.noteReplaced(path, false)
 	}
 }
 
-// createdSince reports whether a deleted file is known to be younger than t.
-func createdSince(u proc.Use, t time.Time) bool {
+// createdSince reports whether a file is known to be younger than t.
+func createdSince(file string, t time.Time) bool {
 	var stat unix.Statx_t
-	if unix.Statx(unix.AT_FDCWD, proc.Handle(u), 0, unix.STATX_BTIME|unix.STATX_MTIME, &stat) != nil {
+	if unix.Statx(unix.AT_FDCWD, file, 0, unix.STATX_BTIME|unix.STATX_MTIME, &stat) != nil {
 		return false
 	}
 	created := stat.Mtime

@@ -24,3 +24,10 @@ func TestMappings_WrittenOnlyIfShared(t *testing.T) {
 		fakehost.Equal(h, slices.Equal(Mappings(7), []Use{{PID: 7, Kind: Mapped, Path: "/a"}, {PID: 7, Kind: Mapped, Path: "/b", Written: true}}), true)
 	})
 }
+
+func TestHandles_OnlyOfDeletedFiles(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		h.Files("/proc/7/map_files/0-1 -> /a (deleted)", "/proc/7/map_files/1-2 -> /b", "/proc/7/fd/3 -> /c (deleted)")
+		fakehost.Equal(h, Handles(7), map[string]string{"/a": "/proc/7/map_files/0-1", "/c": "/proc/7/fd/3"})
+	})
+}

@@ -222,16 +222,18 @@ func InContainer(pid int) bool {
 	return !os.SameFile(ours, theirs)
 }
 
-// Handle returns a path through which root can reach the deleted file of a Use, or "".
-func Handle(u Use) string {
-	l := listOf(u.PID)
+// Handles returns, for each deleted file that a process maps or has open, a path through which root can reach it.
+func Handles(pid int) map[string]string {
+	l := listOf(pid)
+	handles := map[string]string{}
 	for _, dir := range []string{"map_files/", "fd/"} {
 		entries, _ := os.ReadDir(l.dir + "/" + dir)
 		for _, e := range entries {
-			if l.link(dir+e.Name()) == u.Path+" (deleted)" {
-				return l.dir + "/" + dir + e.Name()
+			path, deleted := strings.CutSuffix(l.link(dir+e.Name()), " (deleted)")
+			if deleted && handles[path] == "" {
+				handles[path] = l.dir + "/" + dir + e.Name()
 			}
 		}
 	}
-	return ""
+	return handles
 }
