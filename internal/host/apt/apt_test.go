@@ -76,6 +76,25 @@ func TestCheckSpace_NewPackagesAndKernels(t *testing.T) {
 	})
 }
 
+func TestCheckFileSystems_UnpacksOnlyInDoubt(t *testing.T) {
+	type testCase struct{ kib, dir, kind, want string }
+	const unpacks = "list the files of lib"
+	fakehost.Each(t, map[string]testCase{
+		"room":         {"100", "/boot", "ext4", ""},
+		"kernel's own": {"100", "/sys", "sysfs", ""},
+		"tight":        {"1099511627776", "/boot", "ext4", unpacks},
+		"no size":      {"", "/boot", "ext4", unpacks},
+		"false size":   {"1", "/boot", "ext4", unpacks},
+		"remote":       {"100", "/boot", "nfs4", unpacks},
+	}, func(h *fakehost.Host, c testCase) {
+		p := aptPatch(h)
+		h.Files("/proc/self/mountinfo=2 1 0:1 / " + c.dir + " rw - " + c.kind + " none rw\n")
+		h.Prints("apt-cache", "Package: lib", "Version: 2", "Filename: lib.deb", "Size: 50000", "Installed-Size: "+c.kib)
+		h.Answer("dpkg-deb", "exit 1")
+		h.Fails(checkFileSystems(h.Context(), p, libUpdate), c.want)
+	})
+}
+
 func TestAptWarnings_OtherUpdaters(t *testing.T) {
 	type testCase struct {
 		config string

@@ -23,6 +23,7 @@ type binary struct {
 	source, sourceVersion string
 	file                  string // its path in the archive
 	size                  int64
+	unpacked              int64 // its Installed-Size in bytes, or 0
 }
 
 // parseBinaries reads paragraphs of control fields.
@@ -34,7 +35,9 @@ func parseBinaries(text string) (all []binary) {
 			fields[name] = strings.TrimSpace(value)
 		}
 		b := binary{name: fields["Package"], version: fields["Version"], arch: fields["Architecture"], file: fields["Filename"]}
-		b.size, _ = strconv.ParseInt(fields["Size"], 10, 64) // an installed package has none
+		b.size, _ = strconv.ParseInt(fields["Size"], 10, 64)         // an installed package has none
+		kib, _ := strconv.ParseInt(fields["Installed-Size"], 10, 48) // the field is optional
+		b.unpacked = kib << 10
 		source, version, _ := strings.Cut(fields["Source"], " ")
 		b.source = cmp.Or(source, b.name)
 		b.sourceVersion = cmp.Or(strings.Trim(version, "()"), b.version)

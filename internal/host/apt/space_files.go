@@ -11,10 +11,12 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -25,13 +27,18 @@ func checkFileSystems(ctx context.Context, p pkgmgr.Patch, changes []model.Packa
 	if err != nil {
 		return err
 	}
-	d := demand{mounts: map[string]string{"/": "/"}, growth: map[string]int64{}, backups: map[string]int64{}}
+	var debs []binary
 	for _, one := range changes {
 		b, _ := findBinary(offered, one.Name, one.To)
-		if file := ownDeb(p, b); file != "" { // apt leaves a deb on a CD in place
-			if err := scanDeb(ctx, file, d.add); err != nil {
-				return fmt.Errorf("list the files of %s: %w", one.Name, err)
-			}
+		debs = append(debs, b)
+	}
+	if fitAnywhere(ctx, p, debs) {
+		return nil
+	}
+	d := newDemand()
+	for _, b := range debs {
+		if err := d.addDeb(ctx, p, b); err != nil {
+			return err
 		}
 	}
 	for _, mount := range slices.Sorted(maps.Keys(d.growth)) {
@@ -42,11 +49,59 @@ func checkFileSystems(ctx context.Context, p pkgmgr.Patch, changes []model.Packa
 	return nil
 }
 
+// fitAnywhere reports whether each file system that may get files has room for all debs twice. They then need not be unpacked,
+// which takes longer than all other checks together.
+func fitAnywhere(ctx context.Context, p pkgmgr.Patch, debs []binary) bool {
+	var total int64
+	unsized := newDemand()
+	for _, b := range debs {
+		if b.unpacked >= b.size/2 && b.unpacked > 0 { // a vendor's script may have left the field out, or made it up
+			total += b.unpacked
+		} else if unsized.addDeb(ctx, p, b) != nil {
+			return false
+		}
+	}
+	for mount, growth := range unsized.growth {
+		total += growth + unsized.backups[mount]
+	}
+	mounts, err := procfs.GetMounts()
+	if err != nil {
+		return false
+	}
+	return !slices.ContainsFunc(mounts, func(m *procfs.MountInfo) bool {
+		if takesNoPackages.MatchString(m.MountPoint) {
+			return false
+		}
+		return !localType.MatchString(m.FSType) || pkgmgr.CheckFree(m.MountPoint, 2*total, "") != nil
+	})
+}
+
+var (
+	takesNoPackages = lazyregexp.New(`^/(proc|sys|dev|run|snap|boot/efi|efi)(/|$)`)
+	// localType matches the file systems that tell their free space without a server, which could hang.
+	localType = lazyregexp.New(`^(ext[234]|xfs|btrfs|zfs|f2fs|vfat|tmpfs|overlay)$`)
+)
+
 // demand holds the bytes that debs need, by mount point.
 type demand struct {
 	growth  map[string]int64
 	backups map[string]int64  // dpkg keeps the old files of one package at a time
 	mounts  map[string]string // caches mountOf
+}
+
+func newDemand() demand {
+	return demand{mounts: map[string]string{"/": "/"}, growth: map[string]int64{}, backups: map[string]int64{}}
+}
+
+func (d demand) addDeb(ctx context.Context, p pkgmgr.Patch, b binary) error {
+	file := ownDeb(p, b)
+	if file == "" { // apt leaves a deb on a CD in place
+		return nil
+	}
+	if err := scanDeb(ctx, file, d.add); err != nil {
+		return fmt.Errorf("list the files of %s: %w", b.name, err)
+	}
+	return nil
 }
 
 // add counts the files of one deb.
