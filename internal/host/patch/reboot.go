@@ -38,6 +38,7 @@ func (l Local) Reboot(ctx context.Context, boot string) (host.Result, error) {
 		if err := noteAwake(ctx, c, boot); err != nil {
 			return host.Result{}, err
 		}
+		renewShutdownWatcher(ctx)
 	}
 	ctx = context.WithoutCancel(ctx) // the shutdown also stops the root helper, which must not cancel the command
 	o := shell.Run(ctx, command)
@@ -77,4 +78,19 @@ func checkUndisturbed(ctx context.Context, c system.Config) error {
 		return err
 	}
 	return installer.Manager(c).CheckLocks()
+}
+
+// renewShutdownWatcher restarts the process by which unattended-upgrades delays each shutdown, if logind was restarted after it,
+// as by an update of systemd. It listens only to the former logind, and would hold the reboot up for 30 s with the services
+// stopped. A failure here costs no more than that delay.
+func renewShutdownWatcher(ctx context.Context) {
+	watcher := unit.Unit{Name: "unattended-upgrades.service", Timeout: records.SystemdLimit}
+	own, err := watcher.State(ctx)
+	if err != nil || !own.Active {
+		return
+	}
+	logind, err := unit.Unit{Name: "systemd-logind.service", Timeout: records.SystemdLimit}.State(ctx)
+	if err == nil && logind.ActiveSince.After(own.ActiveSince) {
+		watcher.Restart(ctx)
+	}
 }

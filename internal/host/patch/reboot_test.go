@@ -13,6 +13,14 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
+// logindStartedAt returns the set-up of a host whose unattended-upgrades has started at the time 2.
+func logindStartedAt(at uint64) func(*fakehost.Host) {
+	return func(h *fakehost.Host) {
+		h.Unit("unattended-upgrades.service", fakehost.Props{"ActiveEnterTimestamp": uint64(2)})
+		h.Unit("systemd-logind.service", fakehost.Props{"ActiveEnterTimestamp": at})
+	}
+}
+
 func TestReboot_WholeHost(t *testing.T) {
 	type testCase struct {
 		setup               func(h *fakehost.Host)
@@ -25,6 +33,8 @@ func TestReboot_WholeHost(t *testing.T) {
 		"shuts down":   {setup: func(h *fakehost.Host) { h.Unit(fakehost.Manager, fakehost.Props{"SystemState": "stopping"}) }},
 		"installs":     {setup: BeginInstallation, err: "still running"},
 		"locked":       {setup: func(h *fakehost.Host) { h.Lock(AptLock) }, err: "lock is held"},
+		"first logind": {setup: logindStartedAt(1), calls: "systemctl reboot"},
+		"later logind": {setup: logindStartedAt(3), calls: "TryRestart unattended-upgrades.service, systemctl reboot"},
 	}, func(h *fakehost.Host, c testCase) {
 		EnabledDebian(h)
 		h.Prints("systemctl")
