@@ -109,6 +109,11 @@ func TestLateStop_ScriptsAndFaults(t *testing.T) {
 			l.awaitOn(h, unshielded)
 			l.on(h, "systemctl start theseusd")
 		}, "^drain installed stop undrain$"},
+		{"its unit is stopped", "systemctl restart kv", func(l hostLab) {
+			l.on(h, "systemctl stop --no-block theseus-patch")
+			l.awaitOn(h, "systemctl show theseus-patch --property SubState | grep =stop-post")
+			l.on(h, "sleep 3; systemctl show kv --property RefuseManualStop | grep =yes")
+		}, "^drain installed stop undrain$"},
 		{"power cut", "systemctl restart kv", func(l hostLab) {
 			check(l.t, h.PowerOff(testContext(l.t)))
 			check(l.t, h.PowerOn(testContext(l.t)))

@@ -45,7 +45,7 @@ type System interface {
 	// Needs returns the installation, restarts and reboot that the patch with the ID run still requires. If
 	// run is "", it considers only what is already installed.
 	Needs(ctx context.Context, run string) (Needs, error)
-	// Patch installs the frozen updates in the background. Call it repeatedly until the result is Done.
+	// Patch installs the frozen updates in the background. Call it repeatedly until the result is Done. A call may wait a second for that.
 	Patch(ctx context.Context, run string) (system.Progress, error)
 	// Shield makes the next installation of a run unable to stop or restart some services of Needs.Late, or the units that they need.
 	// The shield ends with that installation, or with a call without services.

@@ -20,6 +20,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/host/undo"
 	"github.com/theseusd/theseus/internal/os/durable"
+	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
@@ -77,6 +78,19 @@ func Running(ctx context.Context, root string) (bool, error) {
 
 func unitRuns(ctx context.Context) (bool, error) {
 	return unit.Unit{Name: installUnit, Timeout: time.Minute}.Busy(ctx)
+}
+
+// AwaitEnd waits for the end of a patch's running installation, so that a caller that polls learns of it at once.
+func AwaitEnd(ctx context.Context, p pkgmgr.Patch, limit time.Duration) (ended bool) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	for !ended && sleep.For(ctx, 20*time.Millisecond) {
+		if disk.Exists(p.File("result")) { // systemd is busy enough during an installation
+			running, err := unitRuns(ctx)
+			ended = err == nil && !running
+		}
+	}
+	return ended
 }
 
 // Advance starts installing the frozen changes, and retries an interrupted installation once. It does not
@@ -166,7 +180,7 @@ func launch(ctx context.Context, p pkgmgr.Patch) error {
 	args := []string{"--quiet", "--collect", "--unit=" + installUnit, "--description=Theseus installs updates",
 		"--property=WorkingDirectory=" + p.Dir, "--property=KillMode=process", "/bin/sh", p.File("install.sh")}
 	if disk.Exists(p.File(wantedFile)) { // for a script that is killed
-		args = slices.Insert(args, 0, "--property=ExecStopPost=-/bin/sh shield.sh lift")
+		args = slices.Insert(args, 0, "--property=ExecStopPost=-/bin/sh shield.sh lift", "--property=TimeoutStopSec=infinity")
 	}
 	_, err := pkgmgr.Run(ctx, "systemd-run", append([]string{"--property=OOMPolicy=continue"}, args...)...)
 	if err != nil && strings.Contains(err.Error(), "OOMPolicy") { // systemd before 243 lacks the setting, and always continues

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
@@ -137,5 +138,17 @@ func TestInstall_FullDiskIsNotRepeated(t *testing.T) {
 		defer syscall.Unmount(p.Dir, 0)
 		h.Files("/patch/result=apt-get", p.File(raisedFile))
 		fakehost.Equal(h, failedUnderShield(p), false)
+	})
+}
+
+func TestAwaitEnd_NeedsResultAndEndOfUnit(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		p := aptPatch(h)
+		fakehost.Equal(h, AwaitEnd(h.Context(), p, 100*time.Millisecond), false)
+		h.Files("/patch/result")
+		h.Unit(installUnit, fakehost.Props{"ActiveState": "deactivating"})
+		fakehost.Equal(h, AwaitEnd(h.Context(), p, 100*time.Millisecond), false)
+		h.Unit(installUnit, fakehost.Inactive)
+		fakehost.Equal(h, AwaitEnd(h.Context(), p, 5*time.Minute), true)
 	})
 }

@@ -1,11 +1,22 @@
 # Raises or lifts the shield of an installation: shield.sh raise|lift, in the directory of the patch.
 name=zz-theseus-shield.conf
 
+shuts_down() { [ "$(systemctl is-system-running)" = stopping ]; }
+
+# apt outlives the script of the installation if only that is ended, as by `systemctl stop theseus-patch`.
+apt_runs() {
+	for file in $(grep -ls '/system.slice/theseus-patch.service$' /proc/[0-9]*/cgroup); do
+		grep -qsx -e apt-get -e dpkg "${file%cgroup}comm" && return
+	done
+	return 1
+}
+
 if [ "$1" = lift ]; then
 	set -- /run/systemd/system/*.d/$name
 	[ -e "$1" ] || exit 0
+	while apt_runs && ! shuts_down; do sleep 1; done
 	rm -f "$@"
-	[ "$(systemctl is-system-running)" = stopping ] || systemctl daemon-reload
+	shuts_down || systemctl daemon-reload
 	exit
 fi
 

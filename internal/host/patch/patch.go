@@ -185,7 +185,7 @@ func (l Local) Patch(ctx context.Context, run string) (system.Progress, error) {
 	switch installing, err := installer.Running(ctx, l.Root); { // even if the host was disabled since
 	case installing && !p.Begun():
 		return system.Progress{Waits: installer.ErrRunning.Error()}, nil
-	case installing || err != nil:
+	case err != nil, installing && !installer.AwaitEnd(ctx, p, time.Second):
 		return system.Progress{}, err
 	}
 	c, unlock, err := l.lockPatch(ctx)

@@ -74,6 +74,7 @@ func (t *turn) awaitInstallation(ctx context.Context, delayed func() error) erro
 	defer t.SetWaiting("")
 	for began, done := time.Now(), false; !done; {
 		var progress system.Progress
+		asked := time.Now()
 		err := crash.Point("host-install", func() (err error) {
 			progress, err = t.System.Patch(ctx, t.installation())
 			return step.FinalIfRefused(err)
@@ -95,7 +96,8 @@ func (t *turn) awaitInstallation(ctx context.Context, delayed func() error) erro
 		default:
 			t.Announce("")
 		}
-		if !done && !sleep.For(ctx, min(max(time.Since(began)/10, t.Poll/10), t.Poll)) {
+		pause := min(max(time.Since(began)/10, t.Poll/10), t.Poll) - time.Since(asked) // the host may have waited itself
+		if !done && !sleep.For(ctx, pause) {
 			return ctx.Err()
 		}
 		if !done && progress.Waits != "" {
