@@ -49,9 +49,8 @@ const RestPolls = 3
 
 // instance is one adopted service of this host.
 type instance struct {
-	busy sync.Mutex // held by a task of a turn, or by tidy
-	// shared holds the last result of sharedProbe. It is empty while a probe is in progress.
-	shared chan sharedReading
+	busy   sync.Mutex // held by a task of a turn, or by tidy
+	shared local.Shared[Reading]
 
 	// Guarded by Monitor.mu.
 	state        model.Instance
@@ -70,11 +69,7 @@ type instance struct {
 	staysDrained bool   // that error is ErrStaysDrained
 }
 
-func newInstance() *instance {
-	in := &instance{shared: make(chan sharedReading, 1)}
-	in.shared <- sharedReading{}
-	return in
-}
+func newInstance() *instance { return &instance{shared: local.NewShared[Reading]()} }
 
 // unknown is the reason reported for an instance whose last probe is too old.
 const unknown = "its health is unknown, because its last good probe is too old"

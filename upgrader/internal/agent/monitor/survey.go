@@ -103,30 +103,9 @@ func (mon *Monitor) runSafeToStop(ctx context.Context, s host.Service, image str
 	}
 }
 
-// sharedProbe returns the result of a probe that began after the call. Concurrent callers share one probe,
-// since all hosts in a wave ask at the same time.
+// sharedProbe returns the result of a probe that began after the call.
 func (mon *Monitor) sharedProbe(ctx context.Context, service string) (Reading, error) {
-	asked, in := time.Now(), mon.instance(service)
-	var last sharedReading
-	select {
-	case last = <-in.shared:
-	case <-ctx.Done():
-		return Reading{}, ctx.Err()
-	}
-	defer func() { in.shared <- last }()
-	if began := time.Now(); !last.began.After(asked) {
-		r, err := mon.Probe(ctx, service)
-		if err != nil {
-			return r, err
-		}
-		last = sharedReading{r, began}
-	}
-	return last.Reading, nil
-}
-
-type sharedReading struct {
-	Reading
-	began time.Time
+	return mon.instance(service).shared.Get(ctx, func(ctx context.Context) (Reading, error) { return mon.Probe(ctx, service) })
 }
 
 // Answers holds the probe responses of one service's hosts.

@@ -24,6 +24,7 @@ type Keeper struct {
 	mu sync.Mutex // held while the baseline's file is replaced or removed
 
 	started time.Time
+	present local.Shared[condition.Condition]
 
 	watchMu   sync.Mutex // guards the files of the watches, and the next two fields
 	stopping  bool       // this process has removed its mark of the boot
@@ -35,7 +36,7 @@ type Keeper struct {
 
 // New returns a Keeper that answers other members.
 func New(c *local.Config) *Keeper {
-	k := &Keeper{Config: c, started: time.Now(), verdicts: map[string]verdict{}}
+	k := &Keeper{Config: c, started: time.Now(), present: local.NewShared[condition.Condition](), verdicts: map[string]verdict{}}
 	c.Cluster.Handle(PathHostFaults, k.answerHostFaults)
 	local.Handle(c.Cluster, pathHostLosses, k.unacceptedLosses)
 	return k
@@ -103,7 +104,7 @@ type Comparison struct {
 
 // Compare compares the host as it is now with b.
 func (k *Keeper) Compare(ctx context.Context, b Baseline) (v Comparison, err error) {
-	now, err := k.System.Condition(ctx)
+	now, err := k.present.Get(ctx, k.System.Condition)
 	if err != nil {
 		return v, err
 	}

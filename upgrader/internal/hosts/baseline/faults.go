@@ -22,6 +22,11 @@ func (k *Keeper) Unrepaired(ctx context.Context) (string, error) {
 	if _, _, err := k.tidyWatches(ctx); err != nil {
 		return "", err
 	}
+	return k.faults(ctx)
+}
+
+// faults is Unrepaired for a turn that waits. It looks at the host only once.
+func (k *Keeper) faults(ctx context.Context) (string, error) {
 	b, err := k.Read()
 	if err != nil || b.Turn == "" {
 		return "", err
@@ -61,7 +66,7 @@ const PathHostFaults = "/host/faults"
 const faultsLimit = time.Minute
 
 func (k *Keeper) answerHostFaults(ctx context.Context, _ json.RawMessage) (any, error) {
-	return k.Unrepaired(ctx)
+	return k.faults(ctx)
 }
 
 // FaultsOf describes those of the given hosts that are worse off than before their last turn, or cannot tell.
