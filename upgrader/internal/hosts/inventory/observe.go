@@ -49,6 +49,9 @@ func (w *Watcher) observeIfDue(ctx context.Context, p *pace) {
 		}
 		return
 	}
+	if p.due.IsZero() && w.hasTurn() { // the host is back from its reboot, and its services need the CPU
+		p.due = time.Now().Add(StatusPolls * w.Poll)
+	}
 	before := p.stamp
 	if w.PackageStamp != nil {
 		p.stamp = w.PackageStamp()
@@ -68,11 +71,16 @@ func (w *Watcher) observeIfDue(ctx context.Context, p *pace) {
 	p.due = time.Now().Add(min(max(2000*time.Since(began), StatusPolls*w.Poll), 5*StatusPolls*w.Poll))
 }
 
-// runIsBusy reports whether a run with this host is in its checks or in a turn.
+func (w *Watcher) hasTurn() bool {
+	p, err := w.Ledger().Look()
+	return err == nil && w.TurnRun(p) != nil
+}
+
+// runIsBusy reports whether a run with this host is in its checks, in a turn or in its verification.
 func (w *Watcher) runIsBusy() bool {
 	p, err := w.Ledger().Look()
 	return err != nil || slices.ContainsFunc(p.Runs(), func(up *model.Upgrade) bool {
-		return up.Member(w.Self.ID) != nil && (up.Phase == model.PhaseChecking || up.Turn != nil)
+		return up.Member(w.Self.ID) != nil && (up.Phase == model.PhaseChecking || up.Phase == model.PhaseVerifying || up.Turn != nil)
 	})
 }
 
