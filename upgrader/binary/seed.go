@@ -36,7 +36,7 @@ func Seed(path string) error {
 
 // needsSeed reports whether the binary is missing, or is unclaimed and differs from the running one.
 func needsSeed(files sidecar.Files) (bool, error) {
-	there, err := digest.Of(files.Executable)
+	_, err := os.Stat(files.Executable)
 	if errors.Is(err, fs.ErrNotExist) {
 		return true, nil
 	}
@@ -45,6 +45,10 @@ func needsSeed(files sidecar.Files) (bool, error) {
 	}
 	_, err = os.Lstat(files.Path("owner")) // only its existence matters
 	if !errors.Is(err, fs.ErrNotExist) {
+		return false, err
+	}
+	there, err := digest.Of(files.Executable)
+	if err != nil {
 		return false, err
 	}
 	own, err := digest.Running()
