@@ -38,7 +38,7 @@ func (s *server) findGroup(ctx context.Context) (g group, err error) {
 			}
 			first, mayAppear = cmp.Or(first, err), mayAppear || errors.Is(err, errUnlisted)
 		}
-		if !mayAppear || time.Now().After(deadline) || !sleep.For(ctx, time.Second) {
+		if !mayAppear || time.Now().After(deadline) || !sleep.For(ctx, 4*pollEvery) {
 			return g, first
 		}
 	}
