@@ -37,6 +37,7 @@ func list(ctx context.Context, b *bench) (err error) {
 	if err != nil {
 		return err
 	}
+	n.AfterJoin = "ln -sf /share/bin/* /usr/local/bin" // the disks are in memory, and a hundred copies would take 7 GB
 	password, err := enableWithUpdate(ctx, n, b.old)
 	if err != nil {
 		return err
