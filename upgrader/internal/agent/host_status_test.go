@@ -65,3 +65,18 @@ func TestQuickStatuses_SlowAndDeadHosts(t *testing.T) {
 		w.wait(time.Minute)
 	})
 }
+
+func TestQuickStatuses_LongListRefreshesLater(t *testing.T) {
+	inWorld(t, 33, func(w *world) {
+		list := func() string {
+			defer w.wait(2 * time.Second)
+			w.publish()
+			n2 := w.host("n1").current.agent.Inventory.QuickStatuses(w.t.Context(), w.picture.Members)["n2"]
+			return fmt.Sprint(n2.Updates, n2.AsOf != "")
+		}
+		expect(w, "without a known state", list(), "1 false")
+		w.host("n2").system.installed = true
+		expect(w, "the known state", list(), "1 true")
+		expect(w, "the next list", list(), "0 true")
+	})
+}

@@ -66,10 +66,16 @@ func (w *Watcher) answerHostStatus(ctx context.Context, raw json.RawMessage) (an
 		return nil, err
 	}
 	ask := w.refreshStatus
-	if q.Quick {
+	switch {
+	case q.Known:
+		ask = w.knownStatus
+	case q.Quick:
 		ask = w.quickStatus
 	}
 	s := Status{HostStatus: ask(ctx)}
+	if q.Quick {
+		s.Installed, s.Fixes = nil, nil
+	}
 	instances, _ := w.monitor.Instances()
 	for _, in := range instances {
 		if in.Leader {

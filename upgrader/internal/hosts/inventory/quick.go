@@ -17,13 +17,38 @@ const (
 	quickAnswer  = 750 * time.Millisecond // for a member
 )
 
+// maxRefreshed is the longest quick list that waits for new states. Many hosts share the CPUs of their hypervisors, so that their
+// refreshes would keep their members from answering.
+const maxRefreshed = 32
+
 // statusQuestion is the body of pathHostStatus. Earlier releases ignore it.
 type statusQuestion struct {
 	Quick bool `json:",omitempty"`
+	Known bool `json:",omitempty"` // with Quick: the last state will do
 }
 
 // quickStatus returns the host's last state if a refresh is slow. That refresh goes on, for the next caller.
-func (w *Watcher) quickStatus(ctx context.Context) (s model.HostStatus) {
+func (w *Watcher) quickStatus(ctx context.Context) model.HostStatus {
+	select {
+	case s := <-w.beginRefresh(ctx):
+		return s
+	case <-time.After(quickRefresh):
+		return w.lastStatus()
+	}
+}
+
+// knownStatus returns the host's last state, and refreshes it for the next caller once this list is over.
+func (w *Watcher) knownStatus(ctx context.Context) model.HostStatus {
+	s := w.lastStatus()
+	if s.Unknown != "" {
+		return w.quickStatus(ctx)
+	}
+	time.AfterFunc(2*quickAnswer, func() { w.beginRefresh(ctx) })
+	return s
+}
+
+// beginRefresh returns a channel for the new state. Nothing arrives if an earlier refresh is still running.
+func (w *Watcher) beginRefresh(ctx context.Context) <-chan model.HostStatus {
 	fresh := make(chan model.HostStatus, 1)
 	go func() {
 		if !w.quickBusy.TryLock() {
@@ -37,13 +62,7 @@ func (w *Watcher) quickStatus(ctx context.Context) (s model.HostStatus) {
 		probes.Wait()
 		fresh <- status
 	}()
-	select {
-	case s = <-fresh:
-	case <-time.After(quickRefresh):
-		s = w.lastStatus()
-	}
-	s.Installed, s.Fixes = nil, nil
-	return s
+	return fresh
 }
 
 func (w *Watcher) lastStatus() model.HostStatus {
@@ -63,7 +82,7 @@ func (w *Watcher) QuickStatuses(ctx context.Context, members map[string]model.Me
 	ctx, cancel := context.WithTimeout(ctx, quickAnswer)
 	defer cancel()
 	return local.AskAll(members, func(id string) (Status, bool) {
-		s, err := w.askStatus(ctx, id, statusQuestion{Quick: true})
+		s, err := w.askStatus(ctx, id, statusQuestion{Quick: true, Known: len(members) > maxRefreshed})
 		return s, err == nil || peer.IsAnswer(err)
 	})
 }
