@@ -18,6 +18,7 @@ type Cache struct {
 type version struct {
 	raw   []byte
 	value reflect.Value
+	exact bool // value encodes as raw, which need not hold for a decoded value
 }
 
 // New returns a Cache for a number of records, which must be positive.
@@ -52,6 +53,17 @@ func (c *Cache) Lend(key, raw []byte, into any) bool {
 	return false
 }
 
+// Encodes reports whether the value that from points to is known to encode as raw. It is faster than to encode the value.
+func (c *Cache) Encodes(key, raw []byte, from any) bool {
+	versions, _ := c.records.Peek(string(key))
+	for _, v := range versions {
+		if v.exact && bytes.Equal(v.raw, raw) {
+			return reflect.DeepEqual(v.value.Addr().Interface(), from)
+		}
+	}
+	return false
+}
+
 // Decoded stores a value that was decoded from raw.
 func (c *Cache) Decoded(key, raw []byte, value any) { c.store(key, raw, value, false) }
 
@@ -72,5 +84,10 @@ func (c *Cache) store(key, raw []byte, value any, encoded bool) {
 	own.Set(from)
 	p.detach(own, encoded)
 	versions, _ := c.records.Peek(string(key))
-	c.records.Add(string(key), [2]version{{bytes.Clone(raw), own}, versions[0]})
+	if !bytes.Equal(versions[0].raw, raw) {
+		versions[1] = versions[0]
+	}
+	exact := encoded && reflect.DeepEqual(own.Interface(), from.Interface())
+	versions[0] = version{bytes.Clone(raw), own, exact}
+	c.records.Add(string(key), versions)
 }

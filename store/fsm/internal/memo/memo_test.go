@@ -132,3 +132,23 @@ func skips[R any](t *testing.T, value R) {
 		t.Errorf("%#v was cached", value)
 	}
 }
+
+func TestCache_Encodes(t *testing.T) {
+	c, value := New(1), []string{"a"}
+	raw := encode(t, value)
+	c.Decoded(key, raw, value)
+	if c.Encodes(key, raw, &value) {
+		t.Error("true of a value that was only decoded")
+	}
+	c.Encoded(key, raw, value)
+	if !c.Encodes(key, raw, &value) {
+		t.Error("false of the encoded value")
+	}
+	if c.Encodes(key, []byte(`["b"]`), &value) {
+		t.Error("true of other bytes")
+	}
+	value[0] = "b"
+	if c.Encodes(key, raw, &value) {
+		t.Error("true of a changed value")
+	}
+}
