@@ -111,7 +111,7 @@ func initCluster(e entry, c ClusterInit) error {
 // fixed.
 func reportMember(e entry, c MemberReport) error {
 	if e.tx.Bucket(bucketMembers).Get([]byte(c.Member.ID)) == nil {
-		u, ok, err := stagedRun(e.tx)
+		u, ok, err := NewView(e.tx).stagedRun()
 		if err != nil {
 			return err
 		}

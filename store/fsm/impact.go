@@ -31,13 +31,19 @@ func noteProbed(e entry, c UpgradeProbed) error {
 		if u.Runs != c.Run || u.Member(c.Member) == nil {
 			return ErrConflict
 		}
-		own := impactOn(u, c.Member)
+		own, err := impactOn(e, u, c.Member)
+		if err != nil {
+			return err
+		}
 		if n := len(own.Ran); n < binariesKept && (n == 0 || own.Ran[n-1] != c.Runs) {
 			own.Ran = append(slices.Clip(own.Ran), c.Runs)
 		}
 		for _, row := range u.Members {
 			if p, some := c.Seen[row.ID]; some {
-				i := impactOn(u, row.ID)
+				i, err := impactOn(e, u, row.ID)
+				if err != nil {
+					return err
+				}
 				i.Add(p)
 				i.Series = downsample(append(slices.Clip(i.Series), model.Moment{At: e.at, Probes: p}), max(seriesMin, seriesKept/len(u.Members)))
 			}
@@ -48,18 +54,21 @@ func noteProbed(e entry, c UpgradeProbed) error {
 
 const (
 	binariesKept = 20  // binaries per member; each attempt has two
-	seriesKept   = 360 // samples across all members, since every command reads the record
+	seriesKept   = 360 // samples across all members
 	seriesMin    = 4   // minimum samples per member
 )
 
-// impactOn returns a member's impact record in u, creating it if necessary.
-func impactOn(u *model.Upgrade, member string) *model.Impact {
-	i := slices.IndexFunc(u.Impact, func(one model.Impact) bool { return one.Member == member })
-	if i < 0 {
-		i = len(u.Impact)
-		u.Impact = append(u.Impact, model.Impact{Member: member})
+// impactOn returns a member's impact record in u, loading or creating it if necessary.
+func impactOn(e entry, u *model.Upgrade, member string) (*model.Impact, error) {
+	if i := slices.IndexFunc(u.Impact, func(one model.Impact) bool { return one.Member == member }); i >= 0 {
+		return &u.Impact[i], nil
 	}
-	return &u.Impact[i]
+	one, err := storedImpact(e.tx, u.ID, member)
+	if err != nil {
+		return nil, err
+	}
+	u.Impact = append(u.Impact, one)
+	return &u.Impact[len(u.Impact)-1], nil
 }
 
 // downsample merges the samples in pairs if there are more than limit.

@@ -74,7 +74,7 @@ func mayLease(e entry, owner lease.Lease, seen lease.Seen, hosts ...string) erro
 	if err != nil || !b.estate {
 		return err
 	}
-	estate, err := NewView(e.tx).estate()
+	estate, err := NewView(e.tx).Brief().estate()
 	if err != nil {
 		return err
 	}

@@ -54,7 +54,7 @@ func rollbackOps() map[Op]op {
 // reversible reports whether an upgrade can still be rolled back: not once it is completed,
 // unstaged or past its point of no return.
 func reversible(e entry, u *model.Upgrade) bool {
-	current, ok, err := stagedRun(e.tx)
+	current, ok, err := NewView(e.tx).stagedRun()
 	return err == nil && ok && current.ID == u.ID && isNewest(e, u) && u.Runs > 0 && !u.Completed && u.NoReturn == nil && !u.Stop && u.Phase != model.PhaseReverting && u.Phase != model.PhaseStaged
 }
 

@@ -53,7 +53,8 @@ func (r runParts) exist() bool { return r.tx.Bucket(bucketRuns).Get(r.key("head"
 
 func number(n int) string { return fmt.Sprintf("%08d", n) }
 
-func (r runParts) read() (u model.Upgrade, err error) {
+// read returns the run, without its transcript if brief is set.
+func (r runParts) read(brief bool) (u model.Upgrade, err error) {
 	head, err := must[runHead](r.tx, bucketRuns, r.key("head"))
 	if err != nil {
 		return u, err
@@ -67,20 +68,29 @@ func (r runParts) read() (u model.Upgrade, err error) {
 	if u.Members, err = listPrefix[model.Progress](r.tx, bucketRuns, r.key("row/")); err != nil {
 		return u, err
 	}
-	updates, err := listPrefix[runUpdates](r.tx, bucketRuns, r.key("updates/"))
-	if err != nil {
-		return u, err
-	}
-	if len(updates) != len(u.Members) {
-		return u, fmt.Errorf("run %s has %d rows and %d lists of updates: %w", u.ID, len(u.Members), len(updates), ErrUnreadable)
-	}
-	for i, row := range u.Members {
-		if row.Host != nil {
-			row.Host.Packages, row.Host.Fixes = updates[i].Packages, updates[i].Fixes
+	for i := range u.Members {
+		if err := r.readUpdates(i, u.Members[i].Host); err != nil {
+			return u, err
 		}
+	}
+	if brief {
+		return u, nil
 	}
 	err = r.readLines(&u, head.Lines)
 	return u, err
+}
+
+// readUpdates completes the work of a row, if it has any.
+func (r runParts) readUpdates(row int, work *model.HostWork) error {
+	if work == nil {
+		return nil
+	}
+	updates, stored, err := get[runUpdates](r.tx, bucketRuns, r.key("updates/"+number(row)))
+	if !stored {
+		return fmt.Errorf("run %s lacks the updates of row %d: %w", r.id, row, ErrUnreadable)
+	}
+	work.Packages, work.Fixes = updates.Packages, updates.Fixes
+	return err
 }
 
 // readLines sets the transcript of a run to which total lines were written.
@@ -107,20 +117,20 @@ func (r runParts) readLines(u *model.Upgrade, total int) error {
 	return nil
 }
 
-// write stores the parts that differ from the stored ones. The last newLines lines of the transcript are new.
-func (r runParts) write(u model.Upgrade, newLines int) error {
+// write stores the parts that differ from the stored ones, and appends u's transcript to the stored one.
+func (r runParts) write(u model.Upgrade) error {
 	head, _, err := get[runHead](r.tx, bucketRuns, r.key("head"))
 	if err != nil {
 		return err
 	}
-	for i := len(u.Transcript) - newLines; i < len(u.Transcript); i++ {
+	for i := range u.Transcript {
 		if err := r.writeLine(head.Lines, &u, i); err != nil {
 			return err
 		}
 		head.Lines++
 	}
-	for i, row := range u.Members {
-		if err := r.writeRow(number(i), row); err != nil {
+	for _, i := range r.rowsToWrite(u.Members) {
+		if err := r.writeRow(number(i), u.Members[i]); err != nil {
 			return err
 		}
 	}
@@ -159,6 +169,21 @@ func (r runParts) writeLine(n int, u *model.Upgrade, i int) error {
 	return r.tx.Bucket(bucketRuns).Delete(r.key(pageOf(obsolete)))
 }
 
+// rowsToWrite returns the numbers of the rows, except those that are known to be stored as they are. A row with a host's work
+// is always among them, since it has a second part.
+func (r runParts) rowsToWrite(rows []model.Progress) (numbers []int) {
+	prefix := r.key("row/")
+	c := r.tx.Bucket(bucketRuns).Cursor()
+	key, raw := c.Seek(prefix)
+	for i := range rows {
+		if rows[i].Host != nil || !bytes.HasPrefix(key, prefix) || !decoded.Encodes(key, raw, &rows[i]) {
+			numbers = append(numbers, i)
+		}
+		key, raw = c.Next()
+	}
+	return numbers
+}
+
 func (r runParts) writeRow(n string, row model.Progress) error {
 	var updates runUpdates
 	if row.Host != nil {
@@ -178,12 +203,20 @@ func (r runParts) writeRow(n string, row model.Progress) error {
 }
 
 func writePart[R any](r runParts, name string, part R) error {
-	raw, err := json.Marshal(part)
-	if err != nil || bytes.Equal(raw, r.tx.Bucket(bucketRuns).Get(r.key(name))) {
+	key := r.key(name)
+	stored := r.tx.Bucket(bucketRuns).Get(key)
+	if decoded.Encodes(key, stored, &part) {
+		return nil
+	}
+	raw, err := json.Marshal(&part)
+	if err != nil {
 		return err
 	}
-	decoded.Encoded(r.key(name), raw, part)
-	return r.tx.Bucket(bucketRuns).Put(r.key(name), raw)
+	decoded.Encoded(key, raw, &part)
+	if bytes.Equal(raw, stored) {
+		return nil
+	}
+	return r.tx.Bucket(bucketRuns).Put(key, raw)
 }
 
 // deleteFrom deletes the parts of a kind, beginning with the number first.

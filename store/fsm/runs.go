@@ -35,7 +35,7 @@ func runIDs(tx *bolt.Tx) ([]string, error) {
 
 // Runs returns the runs on record: that of the staged package, and then the others, newest first.
 func (v *View) Runs() (all []*model.Upgrade, err error) {
-	staged, ok, err := stagedRun(v.tx)
+	staged, ok, err := v.stagedRun()
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +44,7 @@ func (v *View) Runs() (all []*model.Upgrade, err error) {
 	}
 	ids, err := runIDs(v.tx)
 	for _, id := range slices.Backward(ids) {
-		u, err := runParts{v.tx, id}.read()
+		u, err := runParts{v.tx, id}.read(v.brief)
 		if err != nil {
 			return nil, err
 		}
@@ -64,7 +64,7 @@ func (v *View) Upgrade() (*model.Upgrade, error) {
 
 // Run returns the run on record or the release with that ID, or nil.
 func (v *View) Run(id string) (*model.Upgrade, error) {
-	_, u, err := findUpgrade(entry{tx: v.tx}, id)
+	_, u, err := v.findRun(id)
 	if errors.Is(err, ErrConflict) {
 		return nil, nil
 	}
@@ -84,30 +84,36 @@ func (v *View) runsAndRelease() ([]*model.Upgrade, error) {
 	return all, err
 }
 
-// findUpgrade returns the run with the given ID and its place: keyUpgrade, keyRelease or keyRuns.
-func findUpgrade(e entry, id string) (key []byte, u model.Upgrade, err error) {
-	ids, err := runIDs(e.tx)
+// findRun returns the run with the given ID and its place: keyUpgrade, keyRelease or keyRuns.
+func (v *View) findRun(id string) (key []byte, u model.Upgrade, err error) {
+	ids, err := runIDs(v.tx)
 	if err != nil {
 		return nil, u, err
 	}
 	if slices.Contains(ids, id) {
-		u, err = runParts{e.tx, id}.read()
+		u, err = runParts{v.tx, id}.read(v.brief)
 		return keyRuns, u, err
 	}
-	if u, ok, err := stagedRun(e.tx); err != nil || ok && u.ID == id {
+	if u, ok, err := v.stagedRun(); err != nil || ok && u.ID == id {
 		return keyUpgrade, u, err
 	}
-	if u, ok, err := get[model.Upgrade](e.tx, bucketRecords, keyRelease); err != nil || ok && u.ID == id {
+	if u, ok, err := get[model.Upgrade](v.tx, bucketRecords, keyRelease); err != nil || ok && u.ID == id {
 		return keyRelease, u, err
 	}
 	return nil, u, ErrConflict
 }
 
-// putRun stores a changed run at its place. A run that has become keyed, by its start or by a new protocol level, moves.
-func (e entry) putRun(key []byte, u model.Upgrade, newLines int) error {
+// findUpgrade is findRun for the whole run.
+func findUpgrade(e entry, id string) (key []byte, u model.Upgrade, err error) {
+	return NewView(e.tx).findRun(id)
+}
+
+// putRun stores a changed run from a brief View at its place. A run that has become keyed, by its start or by a new protocol
+// level, moves.
+func (e entry) putRun(key []byte, u model.Upgrade) error {
 	if bytes.Equal(key, keyRuns) {
 		e.noteRun()
-		return runParts{e.tx, u.ID}.write(u, newLines)
+		return runParts{e.tx, u.ID}.write(u)
 	}
 	if bytes.Equal(key, keyRelease) {
 		return e.put(bucketRecords, key, u)
@@ -116,10 +122,28 @@ func (e entry) putRun(key []byte, u model.Upgrade, newLines int) error {
 	if err != nil {
 		return err
 	}
-	if !Keyed(r.Level, &u) || !validRunID(u.ID) {
-		return e.updateStaged(u, newLines)
+	moves := Keyed(r.Level, &u) && validRunID(u.ID)
+	parts := stagedParts(e.tx)
+	if !parts.exist() {
+		if moves {
+			return e.moveStaged(u)
+		}
+		return e.putStaged(u)
 	}
-	if err := e.addKeyed(u); err != nil {
+	e.noteRun()
+	if err := writeWithImpact(parts, u); err != nil || !moves {
+		return err
+	}
+	whole, _, err := NewView(e.tx).stagedRun()
+	if err != nil {
+		return err
+	}
+	return e.moveStaged(whole)
+}
+
+// moveStaged makes the run of the staged package a keyed one.
+func (e entry) moveStaged(whole model.Upgrade) error {
+	if err := e.addKeyed(whole); err != nil {
 		return err
 	}
 	return e.dropStaged()
@@ -134,7 +158,7 @@ func (e entry) addKeyed(u model.Upgrade) error {
 	if err != nil {
 		return err
 	}
-	if err := (runParts{e.tx, u.ID}).write(u, len(u.Transcript)); err != nil {
+	if err := (runParts{e.tx, u.ID}).write(u); err != nil {
 		return err
 	}
 	return e.put(bucketRecords, keyRuns, append(ids, u.ID))

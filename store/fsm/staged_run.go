@@ -1,8 +1,6 @@
 package fsm
 
 import (
-	"reflect"
-
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/theseusd/theseus/model"
@@ -15,14 +13,17 @@ import (
 func stagedParts(tx *bolt.Tx) runParts { return runParts{tx, ""} }
 
 // stagedRun returns the run of the staged package; ok is false when there is none.
-func stagedRun(tx *bolt.Tx) (u model.Upgrade, ok bool, err error) {
-	if parts := stagedParts(tx); parts.exist() {
-		if u, err = parts.read(); err == nil {
-			u.Impact, err = listPrefix[model.Impact](tx, bucketRuns, parts.key("impact/"))
-		}
+func (v *View) stagedRun() (u model.Upgrade, ok bool, err error) {
+	parts := stagedParts(v.tx)
+	if !parts.exist() {
+		return get[model.Upgrade](v.tx, bucketRecords, keyUpgrade)
+	}
+	u, err = parts.read(v.brief)
+	if err != nil || v.brief {
 		return u, true, err
 	}
-	return get[model.Upgrade](tx, bucketRecords, keyUpgrade)
+	u.Impact, err = listPrefix[model.Impact](v.tx, bucketRuns, parts.key(impactPart))
+	return u, true, err
 }
 
 // putStaged stores the run of the staged package, in place of any other.
@@ -38,39 +39,49 @@ func (e entry) putStaged(u model.Upgrade) error {
 	if err := parts.deleteFrom("", ""); err != nil {
 		return err
 	}
-	if err := writeWithImpact(parts, u, len(u.Transcript)); err != nil {
+	if err := writeWithImpact(parts, u); err != nil {
 		return err
 	}
 	return e.put(bucketRecords, keyUpgrade, model.Upgrade{ID: u.ID})
 }
 
-// updateStaged stores a change of that run, whose last newLines lines are new.
-func (e entry) updateStaged(u model.Upgrade, newLines int) error {
-	parts := stagedParts(e.tx)
-	if !parts.exist() {
-		return e.putStaged(u)
-	}
-	e.noteRun()
-	return writeWithImpact(parts, u, newLines)
-}
+// impactPart, followed by a member's ID, names the part with the probes of that member. Only the staged run has such parts.
+const impactPart = "impact/"
 
-// writeWithImpact also gives the probes of each member a part. Only an upgrade of theseusd has them.
-func writeWithImpact(parts runParts, u model.Upgrade, newLines int) error {
-	for i := range u.Impact {
-		name := "impact/" + number(i)
-		old, err := borrow[model.Impact](parts.tx, bucketRuns, parts.key(name))
-		if err == nil && !reflect.DeepEqual(&old, &u.Impact[i]) { // faster than to encode it
-			err = writePart(parts, name, u.Impact[i])
-		}
-		if err != nil {
+// writeWithImpact is like runParts.write. It keeps the stored probes of the members that u.Impact lacks.
+func writeWithImpact(parts runParts, u model.Upgrade) error {
+	for _, one := range u.Impact {
+		if err := writePart(parts, impactPart+one.Member, one); err != nil {
 			return err
 		}
 	}
-	if err := parts.deleteFrom("impact/", number(len(u.Impact))); err != nil {
+	u.Impact = nil
+	return parts.write(u)
+}
+
+// inStagedParts reports whether stagedParts holds the run with that ID.
+func inStagedParts(tx *bolt.Tx, id string) (bool, error) {
+	head, stored, err := get[runHead](tx, bucketRuns, stagedParts(tx).key("head"))
+	return stored && head.Run.ID == id, err
+}
+
+// storedImpact returns the probes of a member that a brief read of the run has left out, if any.
+func storedImpact(tx *bolt.Tx, run, member string) (model.Impact, error) {
+	if split, err := inStagedParts(tx, run); err != nil || !split {
+		return model.Impact{Member: member}, err
+	}
+	one, _, err := get[model.Impact](tx, bucketRuns, stagedParts(tx).key(impactPart+member))
+	one.Member = member
+	return one, err
+}
+
+// clearImpact drops the probes of a run, including those that a brief read has left out.
+func clearImpact(tx *bolt.Tx, u *model.Upgrade) error {
+	u.Impact = nil
+	if split, err := inStagedParts(tx, u.ID); err != nil || !split {
 		return err
 	}
-	u.Impact = nil
-	return parts.write(u, newLines)
+	return stagedParts(tx).deleteFrom(impactPart, "")
 }
 
 func (e entry) dropStaged() error {

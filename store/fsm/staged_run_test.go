@@ -2,8 +2,10 @@ package fsm
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/google/go-cmp/cmp"
 	bolt "go.etcd.io/bbolt"
@@ -39,7 +41,7 @@ func rolledOut(t *testing.T, level, members int) (c *commands, bytes int64) {
 func (c *commands) storedRun() (u model.Upgrade, parts int) {
 	err := c.db.View(func(tx *bolt.Tx) (err error) {
 		parts = tx.Bucket(bucketRuns).Stats().KeyN
-		u, _, err = stagedRun(tx)
+		u, _, err = NewView(tx).stagedRun()
 		return err
 	})
 	if err != nil {
@@ -61,6 +63,7 @@ func TestStagedRun_BytesPerCommand(t *testing.T) {
 func TestStagedRun_SplitAfterNewLevel(t *testing.T) {
 	c, _ := rolledOut(t, EstateLevel, 10)
 	want, parts := c.storedRun()
+	slices.SortFunc(want.Impact, func(a, b model.Impact) int { return strings.Compare(a.Member, b.Member) })
 	if parts != 0 {
 		t.Fatalf("level %d has written %d parts", EstateLevel, parts)
 	}
@@ -78,5 +81,39 @@ func TestStagedRun_SplitAfterNewLevel(t *testing.T) {
 	c.must(OpUpgradeClear, UpgradeRef{ID: "u"})
 	if got, parts := c.storedRun(); parts > 0 || got.ID != "" {
 		t.Errorf("%d parts are left of the run %q", parts, got.ID)
+	}
+}
+
+func TestStagedRun_AllocationsPerCommand(t *testing.T) {
+	allocations := func(members int) float64 {
+		c, _ := rolledOut(t, Level, members)
+		return testing.AllocsPerRun(pageLines, func() { c.must(OpUpgradeNote, UpgradeRef{ID: "u", Note: "x"}) })
+	}
+	if ten, hundred := allocations(10), allocations(100); hundred > 2*ten {
+		t.Errorf("%.0f allocations at 10 members, %.0f at 100", ten, hundred)
+	}
+}
+
+// A command reads neither the transcript nor the probes of a run in parts, and must keep both as in one record.
+func TestStagedRun_SecondStart(t *testing.T) { synctest.Test(t, secondStart) } // with a clock that stands still
+
+func secondStart(t *testing.T) {
+	runs := func(level int) []model.Upgrade {
+		c, _ := rolledOut(t, level, 3)
+		c.must(OpUpgradeMove, UpgradeMove{ID: "u", From: model.PhaseRolling, To: model.PhaseFailed})
+		c.must(OpUpgradeStart, UpgradeStart{ID: "u", Note: "again"})
+		var past []model.Upgrade
+		err := c.db.View(func(tx *bolt.Tx) (err error) {
+			past, err = list[model.Upgrade](tx, bucketHistory)
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		current, _ := c.storedRun()
+		return append(past, current)
+	}
+	if diff := cmp.Diff(runs(EstateLevel), runs(Level)); diff != "" {
+		t.Error(diff)
 	}
 }

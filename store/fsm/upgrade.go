@@ -99,7 +99,11 @@ func startUpgrade(e entry, c UpgradeStart) error {
 			return ErrConflict
 		}
 		if u.Runs > 0 && b.historyPerRun {
-			if err := addToHistory(e, *u); err != nil {
+			_, whole, err := findUpgrade(e, u.ID)
+			if err != nil {
+				return err
+			}
+			if err := addToHistory(e, whole); err != nil {
 				return err
 			}
 		}
@@ -113,11 +117,14 @@ func startUpgrade(e entry, c UpgradeStart) error {
 		u.Stop, u.Turn, u.Wait = false, nil, model.Wait{}
 		u.Options, u.Members, u.Schedule = c.Options, c.Members, nil
 		u.Ended, u.Soaked, u.SoakedAt, u.Asked = "", 0, "", ""
-		u.Impact, u.Pass, u.Approved = nil, "", ""
+		u.Pass, u.Approved = "", ""
 		u.MoreTurns, u.Waves = nil, 0
 		u.Lost = nil
 		u.Withheld = nil
 		setScheduleIssues(u)
+		if err := clearImpact(e.tx, u); err != nil {
+			return err
+		}
 		if err := endMigration(e, u, false, "the upgrade was started again"); err != nil {
 			return err
 		}
@@ -309,14 +316,15 @@ func keepAsRelease(e entry, u model.Upgrade) error {
 	return e.put(bucketRecords, keyRelease, u)
 }
 
-// changeUpgrade changes the upgrade with the given ID, and adds note, if any, to its transcript.
+// changeUpgrade changes the upgrade with the given ID, and adds note, if any, to its transcript. change gets the run
+// from a brief View, so it must not store a copy of it.
 func changeUpgrade(e entry, id, note string, change func(*model.Upgrade) error) error {
 	return changeUpgradeOf(e, id, "", note, change)
 }
 
 // changeUpgradeOf is like changeUpgrade for a change that concerns one member.
 func changeUpgradeOf(e entry, id, member, note string, change func(*model.Upgrade) error) error {
-	key, u, err := findUpgrade(e, id)
+	key, u, err := NewView(e.tx).Brief().findRun(id)
 	if err != nil {
 		return err
 	}
@@ -327,18 +335,15 @@ func changeUpgradeOf(e entry, id, member, note string, change func(*model.Upgrad
 	if err := e.appendLine(&u, before, member, note); err != nil {
 		return err
 	}
-	if note == "" {
-		return e.putRun(key, u, 0)
-	}
 	if err := e.addLine(u, member, note); err != nil {
 		return err
 	}
-	return e.putRun(key, u, 1)
+	return e.putRun(key, u)
 }
 
-// changeRecord calls do with the upgrade that has the given ID. It does not store the result.
+// changeRecord calls do with the upgrade that has the given ID, from a brief View. It does not store the result.
 func changeRecord(e entry, id string, do func(*model.Upgrade) error) error {
-	_, u, err := findUpgrade(e, id)
+	_, u, err := NewView(e.tx).Brief().findRun(id)
 	if err != nil {
 		return err
 	}

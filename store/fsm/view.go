@@ -17,11 +17,15 @@ import (
 
 // View is a consistent read of the records. It is valid only during the function that receives it.
 type View struct {
-	tx *bolt.Tx
+	tx    *bolt.Tx
+	brief bool
 }
 
 // NewView returns a View of tx.
 func NewView(tx *bolt.Tx) *View { return &View{tx: tx} }
+
+// Brief returns a View whose runs may lack Transcript, Events and Impact, which are most of a large run.
+func (v *View) Brief() *View { return &View{tx: v.tx, brief: true} }
 
 // Cluster returns the cluster's record, or ErrNotFound before the member has joined.
 func (v *View) Cluster() (model.Cluster, error) {
