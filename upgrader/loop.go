@@ -31,7 +31,7 @@ type duty struct {
 	do func(context.Context, ledger.Picture) (acted bool, err error)
 }
 
-// duties returns the loop's tasks in priority order. The first one that acts ends the pass.
+// duties returns the loop's tasks in priority order. The first one that acts ends the pass. Their Picture is from glance.
 func (u *Upgrader) duties() []duty {
 	return []duty{
 		{"update this member's report", u.report},
@@ -51,6 +51,14 @@ func (u *Upgrader) duties() []duty {
 
 // startDue starts the first run whose scheduled start is due.
 func (u *Upgrader) startDue(ctx context.Context, p ledger.Picture) (acted bool, err error) {
+	timed := func(up *model.Upgrade) bool { return up.Schedule != nil || up.Options.Window != "" }
+	if !u.Cluster.Leading() || !slices.ContainsFunc(p.Runs(), timed) {
+		return false, nil
+	}
+	p, err = u.look() // the starter needs the transcript, so that it writes each note once
+	if err != nil {
+		return false, err
+	}
 	for _, up := range p.Runs() {
 		if acted, err := u.starter.StartDue(ctx, p.For(up)); acted || err != nil {
 			return acted, err
@@ -95,6 +103,11 @@ func (u *Upgrader) runOnce(ctx context.Context, duties []duty) {
 
 func (u *Upgrader) look() (ledger.Picture, error) { return ledger.Ledger{Records: u.Store}.Look() }
 
+// glance is like look, without the transcripts and probes of the runs. Every member calls it for every change.
+func (u *Upgrader) glance() (ledger.Picture, error) {
+	return fsm.Read(u.Store, func(v *fsm.View) (ledger.Picture, error) { return ledger.Read(v.Brief()) })
+}
+
 func (u *Upgrader) lookAtDaemon() (ledger.Picture, error) {
 	p, err := u.look()
 	return p.Daemon(), err
@@ -104,7 +117,7 @@ func (u *Upgrader) lookAtDaemon() (ledger.Picture, error) {
 // acted, nap is how long the loop may sleep unless the record changes.
 func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, sleep time.Duration) {
 	u.troubles.begin()
-	p, err := u.look()
+	p, err := u.glance()
 	if errors.Is(err, fsm.ErrNotFound) {
 		return false, retryDelay // not in a cluster yet
 	}

@@ -75,9 +75,9 @@ func scheduledFor(t *testing.T, wait time.Duration, window string) (*Upgrader, *
 func startDue(t *testing.T, u *Upgrader) (acted bool, up *model.Upgrade) {
 	t.Helper()
 	u.starter = autostart.New(u.starter.Config)
-	p, err := u.look()
+	p, err := u.glance()
 	if err == nil {
-		acted, err = u.starter.StartDue(t.Context(), p)
+		acted, err = u.startDue(t.Context(), p)
 	}
 	if err == nil {
 		p, err = u.look()
@@ -217,5 +217,12 @@ func TestWindow_ClosedNotedOnce(t *testing.T) {
 	}
 	if acted, _ := startDue(t, u); acted {
 		t.Error("noted twice")
+	}
+}
+
+func TestGlance_OmitsTranscript(t *testing.T) {
+	u, _ := scheduledFor(t, time.Hour, "")
+	if p, err := u.glance(); err != nil || p.Upgrade.Schedule == nil || len(p.Upgrade.Transcript) > 0 {
+		t.Errorf("%+v, %v", p.Upgrade, err)
 	}
 }
