@@ -34,6 +34,7 @@ type fleetResult struct {
 	staging, stagingCPU  time.Duration // the CPU is the mean of all members
 	rollout              time.Duration
 	turnCPU              time.Duration // the mean of all members, for each turn of the rollout
+	commands             commandBytes  // of the rollout, on a voter
 	rolling              int64         // the largest observer's memory during the rollout
 	elections            int           // during the staging and the rollout
 	afterKill, afterThaw time.Duration
@@ -54,6 +55,8 @@ func fleet(ctx context.Context, b *bench) error {
 	t := table{title: fmt.Sprintf("%d members compared with %d", *fleetSize, smallFleet)}
 	t.aim("staging's CPU per member", "%.2f", r[1].stagingCPU.Seconds()/r[0].stagingCPU.Seconds(), 2)
 	t.aim("the rollout's CPU per member and turn", "%.2f", r[1].turnCPU.Seconds()/r[0].turnCPU.Seconds(), 2)
+	t.aim("a command's bytes in the log", "%.2f", r[1].commands.log/r[0].commands.log, 2)
+	t.aim("a command's bytes on the disk", "%.2f", r[1].commands.disk/r[0].commands.disk, 2)
 	t.print(b)
 	return nil
 }
@@ -70,7 +73,10 @@ func (r *fleetResult) table(size int) *table {
 	t.add("  CPU per member", "%.0f ms", millis(r.stagingCPU))
 	t.add("its rollout, probation 0", "%.1f s", r.rollout.Seconds())
 	t.add("  CPU per member and turn", "%.1f ms", millis(r.turnCPU))
-	t.add("new leaders during both, with the planned one", "%d", r.elections)
+	t.add("  commands per turn", "%.1f", float64(r.commands.count)/float64(size))
+	t.add("  a command in the log, mean", "%.0f bytes", r.commands.log)
+	t.add("  a voter's writes to store and log for a command, median", "%.0f KiB", r.commands.disk/1024)
+	t.aim("new leaders during both, with the planned one", "%.0f", float64(r.elections), 1)
 	t.aim("first write after the leader is killed", "%.1f s", r.afterKill.Seconds(), 10)
 	t.aim(fmt.Sprintf("first write after the voters were frozen for %s", freezeTime), "%.1f s", r.afterThaw.Seconds(), 10)
 	return t
@@ -171,11 +177,9 @@ func (r *fleetResult) stage(ctx context.Context, c *lab.Cluster, archive string)
 func (r *fleetResult) upgrade(ctx context.Context, c *lab.Cluster) (err error) {
 	began := time.Now()
 	r.rolling, err = observerMemory(ctx, c, func() error {
-		all, err := cpuTimeDuring(c, func() error {
-			if err := c.Run(ctx, c.Members[0], `{"probation":"0s"}`); err != nil {
-				return err
-			}
-			return awaitCompletion(ctx, c)
+		all, err := cpuTimeDuring(c, func() (err error) {
+			r.commands, err = commandBytesDuring(ctx, c, c.Members[0], func() error { return runToCompletion(ctx, c) })
+			return err
 		})
 		r.turnCPU = all / time.Duration(len(c.Members)*len(c.Members))
 		return err
@@ -192,6 +196,13 @@ func (r *fleetResult) upgrade(ctx context.Context, c *lab.Cluster) (err error) {
 	sleep.For(ctx, idleTime)
 	r.after, err = observerMemory(ctx, c, func() error { return nil })
 	return err
+}
+
+func runToCompletion(ctx context.Context, c *lab.Cluster) error {
+	if err := c.Run(ctx, c.Members[0], `{"probation":"0s"}`); err != nil {
+		return err
+	}
+	return awaitCompletion(ctx, c)
 }
 
 // awaitCompletion asks a voter for the status every second until the upgrade is completed.
