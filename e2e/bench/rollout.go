@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
@@ -13,6 +14,7 @@ import (
 
 const (
 	rollRounds   = 3
+	rollPairs    = 11          // of this build and the last release; a longest wait varies too much for fewer
 	baselineTime = time.Second // duration of the baseline without a rollout
 )
 
@@ -36,7 +38,7 @@ func rollout(ctx context.Context, b *bench) error {
 		return err
 	}
 	var runs, before []rolloutResult
-	for range rollRounds {
+	for range rollPairs {
 		r, err := b.rollOnce(ctx, members, func(context.Context, *lab.Cluster) {})
 		old, errOld := released.rollOnce(ctx, members, func(context.Context, *lab.Cluster) {})
 		if err := errors.Join(err, errOld); err != nil {
@@ -51,7 +53,13 @@ func rollout(ctx context.Context, b *bench) error {
 	for _, r := range runs {
 		requests, failed = requests+r.requests, failed+r.failed
 	}
-	t := table{title: fmt.Sprintf("rolling upgrade of three members, probation 0, one writer each, medians of %d", rollRounds)}
+	var waits, oldWaits, differences []time.Duration
+	for i, r := range runs {
+		waits = append(waits, r.own)
+		oldWaits = append(oldWaits, before[i].own)
+		differences = append(differences, r.own-before[i].own)
+	}
+	t := table{title: fmt.Sprintf("rolling upgrade of three members, probation 0, one writer each, medians of %d", rollPairs)}
 	t.add("first claim to last member done", "%.0f ms", median(runs, whole))
 	t.add(fmt.Sprintf("  the same with %.7s", lastRelease.Commit), "%.0f ms", median(before, whole))
 	t.aim("  times that", "%.2f", median(runs, whole)/median(before, whole), 0.5)
@@ -60,13 +68,22 @@ func rollout(ctx context.Context, b *bench) error {
 	}
 	t.aim("longest write stall, the cluster", "%.0f ms", median(runs, func(r rolloutResult) float64 { return millis(r.stall) }), 20)
 	t.add("  the same without a rollout", "%.0f ms", median(runs, func(r rolloutResult) float64 { return millis(r.calm) }))
-	t.add("longest wait of a client of a member that restarts", "%.0f ms", median(runs, own))
-	t.add(fmt.Sprintf("  the same with %.7s", lastRelease.Commit), "%.0f ms", median(before, own))
+	t.add("longest wait of a client of a member that restarts", "%s", withRange(waits))
+	t.add(fmt.Sprintf("  the same with %.7s", lastRelease.Commit), "%s", withRange(oldWaits))
+	t.add("  the difference within a pair", "%s", withRange(differences))
 	t.add("  the same without a rollout", "%.0f ms", median(runs, alone))
 	t.aim("  times that", "%.1f", median(runs, own)/median(runs, alone), 2)
 	t.aim(fmt.Sprintf("writes that failed, of %d", requests), "%.0f", float64(failed), 0)
 	t.print(b)
 	return nil
+}
+
+// withRange formats the median of some durations, their middle half and their range.
+func withRange(all []time.Duration) string {
+	all = slices.Sorted(slices.Values(all))
+	last, quarter := len(all)-1, len(all)/4
+	return fmt.Sprintf("%.0f ms (half: %.0f to %.0f; all: %.0f to %.0f)",
+		median(all, millis), millis(all[quarter]), millis(all[last-quarter]), millis(all[0]), millis(all[last]))
 }
 
 // ofLastRelease returns a bench whose binaries and package are both built from the last release.
