@@ -2,8 +2,11 @@ package unit
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
+
+	systemd "github.com/coreos/go-systemd/v22/dbus"
 )
 
 // This file answers the frequent questions from single properties.
@@ -26,15 +29,23 @@ func (u Unit) Glance(ctx context.Context) (State, error) {
 	return State{Active: true, Invocation: p.invocation()}, nil
 }
 
-// Busy reports whether the unit runs, is about to, or is still stopping.
+// Busy reports whether the unit runs, is about to, or is still stopping. It asks for no property: systemd would try to load
+// a transient unit that has ended, and log an error each time.
 func (u Unit) Busy(ctx context.Context) (bool, error) {
 	ctx, b, end := u.session(ctx)
 	defer end()
-	p, err := b.single(ctx, u.Name, ofUnit, "Job", "ActiveState")
+	var loaded []systemd.UnitStatus
+	err := b.call(ctx, func(c *systemd.Conn) (err error) {
+		loaded, err = c.ListUnitsByPatternsContext(ctx, []string{}, []string{u.Name})
+		return err
+	})
 	if err != nil {
-		return false, err
+		return false, fmt.Errorf("query systemd for %s: %w", u.Name, err)
 	}
-	return p.hasJob() || !p.stopped(), nil
+	return slices.ContainsFunc(loaded, func(s systemd.UnitStatus) bool {
+		stopped := s.ActiveState == "inactive" || s.ActiveState == "failed"
+		return s.JobId != 0 || !stopped
+	}), nil
 }
 
 // HostChanges reports whether the host is starting or shutting down.

@@ -61,3 +61,18 @@ func TestUser_RootNeedsNoFullRead(t *testing.T) {
 		fakehost.Equal(h, user, "root")
 	})
 }
+
+func TestBusy_LoadsNoUnit(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		h.Deny("Get " + app.Name)
+		h.Deny("GetAll " + app.Name)
+		var got []bool
+		for _, next := range []fakehost.Props{{"ActiveState": "deactivating"}, fakehost.Failed, fakehost.Queued, nil} {
+			busy, err := app.Busy(h.Context())
+			h.Check(err)
+			got = append(got, busy)
+			h.Unit(app.Name, next)
+		}
+		fakehost.Equal(h, got, []bool{false, true, false, true})
+	})
+}

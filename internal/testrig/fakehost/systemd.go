@@ -190,8 +190,10 @@ func (h *Host) result(verb, name string, args []any) []any {
 		for _, name := range slices.Sorted(maps.Keys(h.units)) {
 			state, wanted := h.units[name]["ActiveState"].(string), args[0].([]string)
 			matches := func(pattern string) bool { return strings.HasSuffix(name, strings.TrimPrefix(pattern, "*")) }
-			if slices.ContainsFunc(args[1].([]string), matches) && (state == "active" || slices.Contains(wanted, state)) {
-				running = append(running, systemd.UnitStatus{Name: name, Path: "/", JobPath: "/"})
+			inState := len(wanted) == 0 || state == "active" || slices.Contains(wanted, state)
+			if slices.ContainsFunc(args[1].([]string), matches) && inState {
+				job, _ := h.units[name]["Job"].(Job)
+				running = append(running, systemd.UnitStatus{Name: name, ActiveState: state, JobId: job.ID, Path: "/", JobPath: "/"})
 			}
 		}
 		return []any{running}
