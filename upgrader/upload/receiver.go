@@ -268,7 +268,11 @@ func unfinishedError(up *model.Upgrade) error {
 	const unstage = "unstage it first with `theseus system upgrade unstage` (DELETE /api/v3/system/upgrade/stage)"
 	switch up.Status() {
 	case "working":
-		return model.Problemf(model.Conflict, "%s is in progress: wait for its end, `theseus system upgrade status --follow` shows it; if you unstage it now, members may stay on two versions", kind.Of(up).Name(up.Archive))
+		advice := "wait for its end, `theseus system upgrade status --follow` shows it"
+		if !kind.Of(up).TakesHost {
+			advice += "; if you unstage it now, members may stay on two versions"
+		}
+		return model.Problemf(model.Conflict, "%s is in progress: %s", kind.Of(up).Name(up.Archive), advice)
 	case "failed":
 		if up.Back == model.BackDone {
 			return model.Problemf(model.Conflict, "%s was rolled back: "+unstage, kind.Of(up).Name(up.Archive))

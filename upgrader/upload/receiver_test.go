@@ -23,3 +23,12 @@ func TestStage_RefusesOversizedUploadBeforeReading(t *testing.T) {
 		t.Errorf("got %v, with %d bytes unread", err, body.Len())
 	}
 }
+
+func TestUnfinishedError_NoUnstageOfPatch(t *testing.T) {
+	for hosts, want := range map[*model.HostRun]bool{nil: true, {Patch: true}: false} {
+		err := unfinishedError(&model.Upgrade{Phase: model.PhaseRolling, Archive: model.Archive{Hosts: hosts}})
+		if strings.Contains(err.Error(), "unstage") != want {
+			t.Error(err)
+		}
+	}
+}

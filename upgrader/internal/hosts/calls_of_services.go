@@ -76,7 +76,7 @@ func (s *Service) illScheduledHost(p ledger.Picture, schedules []model.PatchSche
 			return nil, err
 		}
 		call := model.OperatorCall{Key: "unhealthy/" + in.ID, Command: "theseus service show " + in.service,
-			Cause: in.describe() + ", so its schedule cannot patch that host: repair it"}
+			Cause: in.describe() + ", so its schedule cannot patch that host: start or repair it"}
 		if up := in.recentPatch(runs); up != nil {
 			call = in.undoCall(up)
 		}
