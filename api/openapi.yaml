@@ -2848,7 +2848,7 @@ paths:
       parameters:
         - name: quick
           in: query
-          description: answer within a second, with the last answer of a slow host, and without Installed and Fixes
+          description: answer within a second, with the last answer of a slow host or of more than 32 hosts, and without Installed and Fixes
           schema: {type: boolean}
         - {name: "on", in: query, description: "only these hosts, as in the run option", schema: {type: string}}
         - {$ref: "#/components/parameters/consistent"}
