@@ -69,7 +69,7 @@ func (k *Keeper) changeWatches(boot string, change func(*watches)) (watches, err
 func (k *Keeper) Watch(ctx context.Context, up *model.Upgrade, b Baseline) (err error) {
 	now := b.Before
 	if b.Passed != "" { // the host may have rebooted
-		if now, err = k.present.Get(ctx, k.System.Condition); err != nil {
+		if now, err = k.System.Condition(ctx); err != nil {
 			return err
 		}
 	}
@@ -143,7 +143,7 @@ func (k *Keeper) tidyWatches(ctx context.Context) (w watches, now condition.Cond
 	if !k.hasWatches() {
 		return w, now, nil
 	}
-	if now, err = k.System.Condition(ctx); err != nil {
+	if now, err = k.present.Get(ctx, k.System.Condition); err != nil {
 		return w, now, err
 	}
 	p, err := k.currentRecords(ctx)
