@@ -40,7 +40,7 @@ func (w *Watcher) quickStatus(ctx context.Context) model.HostStatus {
 // knownStatus returns the host's last state, and refreshes it for the next caller once this list is over.
 func (w *Watcher) knownStatus(ctx context.Context) model.HostStatus {
 	s := w.lastStatus()
-	if s.Unknown != "" {
+	if s.Unknown != "" || !s.Enabled { // WatchStatus renews only the state of an enabled host
 		return w.quickStatus(ctx)
 	}
 	time.AfterFunc(2*quickAnswer, func() { w.beginRefresh(ctx) })
