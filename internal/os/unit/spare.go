@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// A connection costs systemd as much as fifty questions, because it sets up all its objects for each. So an operation leaves
+// A connection costs systemd about 3 ms of CPU time, because it sets up all its objects for each. So an operation leaves
 // its connection to the next one. It does not stay for long, since systemd sends it every change of every unit.
 var spares = spareConnections{keep: 500 * time.Millisecond}
 
