@@ -19,7 +19,6 @@ import (
 	"github.com/theseusd/theseus/internal/member/buildstamp"
 	"github.com/theseusd/theseus/internal/service/deploy"
 	"github.com/theseusd/theseus/internal/service/tree"
-	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 )
 
@@ -142,7 +141,17 @@ func (f *fixture) files() map[string]string {
 	return all
 }
 
+// ignoreDpkgLock keeps the dpkg of this machine from delaying a test.
+func ignoreDpkgLock(t *testing.T) {
+	original := managers["dpkg"]
+	t.Cleanup(func() { managers["dpkg"] = original })
+	unlocked := original
+	unlocked.checkLocks = func() error { return nil }
+	managers["dpkg"] = unlocked
+}
+
 func TestBegin_Refusals(t *testing.T) {
+	ignoreDpkgLock(t)
 	for want, change := range map[string]func(*fixture){
 		"root has pinned no key":       func(f *fixture) { check(os.Remove(f.Root + patch.HostKeysFile)) },
 		"is not trusted here":          func(f *fixture) { f.key = newKey(f.t) },
@@ -164,9 +173,6 @@ func TestBegin_Refusals(t *testing.T) {
 			change(f)
 			before := f.files()
 			err := f.begin()
-			if model.KindOf(err) == model.Conflict && strings.Contains(err.Error(), "lock is held") {
-				return // this machine's own dpkg is at work, which is a refusal too
-			}
 			if !strings.Contains(fmt.Sprint(err), want) {
 				t.Errorf("got %v", err)
 			}
