@@ -95,11 +95,11 @@ func (s *Service) pendingVersions(p ledger.Picture) (map[string]bool, error) {
 	return fsm.Read(s.Records, func(v *fsm.View) (map[string]bool, error) {
 		pending := map[string]bool{}
 		for _, m := range p.Members {
-			h, err := v.RecordedHost(m.Name)
+			updates, err := pendingOn(v, m.Name)
 			if err != nil {
 				return nil, err
 			}
-			for _, one := range h.Pending {
+			for _, one := range updates {
 				pending[one.Name+"="+one.To] = true
 			}
 		}
