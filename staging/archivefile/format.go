@@ -42,7 +42,7 @@ const (
 )
 
 // notPackageHint is the remedy for a file that is not a package.
-const notPackageHint = "use the package of a release, such as theseus-1.4.0.zip, or build one with `theseus package build`"
+const notPackageHint = "use the package of a release, such as theseus-VERSION.zip, or build one with `theseus package build`"
 
 // Missing returns the error for an archive that lacks a required file. The likely cause is that the user
 // picked the wrong file of a release.

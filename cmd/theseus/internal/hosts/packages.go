@@ -129,7 +129,7 @@ func countChanges(order model.HostRun, changes []model.PackageChange) string {
 	count("removed", func(p model.PackageChange) bool { return p.To == model.PackageRemoved })
 	if !order.Undo {
 		count("security", func(p model.PackageChange) bool { return p.Security })
-		count("security unknown", func(p model.PackageChange) bool { return p.SecurityUnknown })
+		count("without security data", func(p model.PackageChange) bool { return p.SecurityUnknown })
 	}
 	return strings.Join(counts, ", ")
 }
