@@ -1,7 +1,6 @@
 package archive
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -75,12 +74,9 @@ func create(path, text string) error {
 func (f *listFlags) list(c *cobra.Command) (l keylist.List, err error) {
 	l = keylist.List{Number: 1, Threshold: 1}
 	if f.after != "" {
-		text, err := textfile.ReadVerbatim(f.after, textfile.Limit)
+		text, err := textfile.ReadSignedJSON(f.after)
 		if err != nil {
 			return l, err
-		}
-		if !json.Valid(text) { // undo a shell's re-encoding, which would invalidate the list's signature
-			text = textfile.Normalize(text)
 		}
 		if l, err = keylist.After(string(text)); err != nil {
 			return l, fmt.Errorf("%s: %w", f.after, err)
@@ -143,7 +139,7 @@ func signKeysCommand(a *cli.App) *cobra.Command {
 }
 
 func signKeys(file string, key staging.Key) error {
-	text, err := textfile.ReadVerbatim(file, textfile.Limit)
+	text, err := textfile.ReadSignedJSON(file)
 	if err != nil {
 		return err
 	}

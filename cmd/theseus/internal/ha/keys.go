@@ -61,7 +61,7 @@ func getKeysCommand(a *cli.App) *cobra.Command {
 
 func installKeysCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("install FILE", "Install the next list of trusted keys", 1, 1, func(c *cobra.Command, args []string) error {
-		text, err := textfile.ReadVerbatim(args[0], textfile.Limit)
+		text, err := textfile.ReadSignedJSON(args[0])
 		if err != nil {
 			return err
 		}
