@@ -126,7 +126,8 @@ func (t Trust) checkSignature(message, text []byte) (signature, error) {
 	case t.list > 0:
 		return signature{}, archivefile.Refused("%s: have it signed by a key that is in the list, or add the key to a new list", t.shortfall(by))
 	}
-	return signature{}, archivefile.Refused("%s: get it from its publisher; or, if that key should be trusted, start theseusd with --trusted-key and its public key", t.shortfall(by))
+	return signature{}, archivefile.Refused("%s: verify its origin, and sign it with `theseus package sign`; "+
+		"or, if that key should be trusted, start theseusd with --trusted-key and its public key", t.shortfall(by))
 }
 
 // shortfall explains that too few trusted keys have signed.

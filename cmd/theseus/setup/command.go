@@ -165,7 +165,7 @@ func checkRunning(ctx context.Context, config *Config, join Join) error {
 	if !running {
 		_, err := client.ShownCA(ctx, join.URL)
 		if errors.As(err, new(*client.Unreachable)) {
-			return err
+			return fmt.Errorf("%w; --join needs the URL of a member's API, by default on port 8092", err)
 		}
 		return nil // ignore certificate errors: the daemon checks the certificate against the token
 	}

@@ -121,6 +121,9 @@ const (
 // parseTimes parses a time range. If it crosses midnight, to is increased by a day.
 func parseTimes(text string) (from, to int, err error) {
 	first, last, _ := strings.Cut(text, "-")
+	if first == "" || last == "" {
+		return 0, 0, fmt.Errorf("expected a start and an end time")
+	}
 	if from, err = parseClock(first); err != nil {
 		return 0, 0, err
 	}

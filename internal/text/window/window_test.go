@@ -95,8 +95,10 @@ func TestParse_Invalid(t *testing.T) {
 }
 
 func TestParse_BlamesTheTimes(t *testing.T) {
-	if _, err := Parse("Tue 2am-5am"); err == nil || !strings.Contains(err.Error(), "expected times") {
-		t.Errorf("got %v", err)
+	for text, want := range map[string]string{"Tue 2am-5am": "expected times", "Tue 02:00": "and an end", "-05:00": "a start"} {
+		if _, err := Parse(text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", text, err, want)
+		}
 	}
 }
 
