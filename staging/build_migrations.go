@@ -13,6 +13,11 @@ import (
 // checkMigrations checks that every platform has a migrations directory if m declares migrations, and that no
 // other migrations directory is given.
 func (r Recipe) checkMigrations(m Manifest) error {
+	for _, one := range m.Migrations {
+		if one.Name == model.RestartAction { // not refused in a manifest, since a package of an earlier release must still open
+			return model.Problemf(model.Refused, "build the package: %q is the name of a built-in job: rename the migration", one.Name)
+		}
+	}
 	for _, platform := range slices.Sorted(maps.Keys(r.Migrations)) {
 		switch {
 		case len(m.Migrations) == 0:

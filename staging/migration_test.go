@@ -277,6 +277,7 @@ func TestBuild_InvalidMigrations(t *testing.T) {
 		{"none for a platform", Recipe{Extra: extra, Migrations: migrationDirs(t, "linux/amd64")}, []string{"--migrations linux/arm64=DIR"}},
 		{"a platform without a daemon", Recipe{Extra: extra, Migrations: migrationDirs(t, append(two, "linux/s390x")...)}, []string{"linux/s390x, but no daemon", "--bin linux/s390x=DIR"}},
 		{"none declared", Recipe{Migrations: migrationDirs(t, two...)}, []string{"linux/amd64", "declares none", `"migrations"`}},
+		{"one named restart", Recipe{Extra: []byte(strings.Replace(migratingManifest, "drop-old", "restart", 1))}, []string{"built-in job"}},
 		{"one missing", Recipe{Extra: extra, Migrations: short}, []string{short["linux/arm64"] + "/drop-old", "put it there"}},
 		{"one empty", Recipe{Extra: extra, Migrations: empty}, []string{"item-form", "empty or not a regular file"}},
 		{"one that is a directory", Recipe{Extra: []byte(strings.Replace(migratingManifest, "drop-old", "sub", 1)), Migrations: short}, []string{"sub", "empty or not a regular file"}},
