@@ -154,7 +154,7 @@ func (h *Host) Shell() string { return filepath.Join(h.dir, "shell") }
 // A shell waits for the command: nsenter would stop for good when a shutdown stops its child.
 const shellScript = `#!/bin/sh
 %[1]s true 2>/dev/null || exit 255
-exec %[1]s --no-fork env HOME=/root sh -c '[ "$(cat /etc/machine-id)" = %[2]s ] || exit 255; cd; sh -c "$0"; exit' "$1"
+exec %[1]s --no-fork env -u TMPDIR HOME=/root sh -c '[ "$(cat /etc/machine-id)" = %[2]s ] || exit 255; cd; sh -c "$0"; exit' "$1"
 `
 
 func (h *Host) writeShell(m *Machine) error {
