@@ -26,9 +26,9 @@ func TestStagger_EndsWithoutEarlierMembers(t *testing.T) {
 		up.Phase = phase
 		for i, want := range []error{ErrPending, ErrPending, nil} {
 			if err := d.do(t.Context(), rollout.Action{Do: effect}, ledger.Picture{Upgrade: up}); !errors.Is(err, want) {
-				t.Errorf("%s, after %d s: got %v, want %v", phase, 10*i, err, want)
+				t.Errorf("%s, after %d s: got %v, want %v", phase, 25*i, err, want)
 			}
-			now = now.Add(10 * time.Second)
+			now = now.Add(25 * time.Second)
 		}
 	}
 }

@@ -91,6 +91,10 @@ func (v Situation) mayGrant() bool {
 // nearLeadTime is how long before its turn a member starts closing keep-alive connections.
 const nearLeadTime = 10 * time.Second
 
+// shortestTurn is about the time of a turn without probation. If it counted as none, all members of a large cluster
+// would start their standby watchers at once.
+const shortestTurn = 500 * time.Millisecond
+
 // Near reports whether this member's turn may be imminent, judging by the probations of the members
 // ahead of it.
 func Near(u *model.Upgrade, s Observed) bool {
@@ -108,7 +112,7 @@ func Near(u *model.Upgrade, s Observed) bool {
 			break
 		}
 	}
-	return time.Duration(before)*u.Options.Probation < nearLeadTime
+	return time.Duration(before)*max(u.Options.Probation, shortestTurn) < nearLeadTime
 }
 
 func otherWaits(v Situation) bool { return v.mayGrant() && v.waiting() != nil }

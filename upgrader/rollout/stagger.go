@@ -12,8 +12,9 @@ import (
 const (
 	staggerAbove = 16 // members
 	staggerWidth = 4  // members at a time
-	// staggerStep is the longest wait for each earlier member, which may be slow or down.
-	staggerStep = 2 * time.Second
+	// staggerStep is the longest wait for each earlier member, which may be slow or down. If members begin faster
+	// than a shared machine ends their trial runs, these pile up and starve the voters.
+	staggerStep = 5 * time.Second
 )
 
 // Staggered returns the members that wait for earlier ones, and how long after the start of the phase each may begin

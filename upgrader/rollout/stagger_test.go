@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -15,10 +16,10 @@ func TestStagger_LargeCluster(t *testing.T) {
 		wait, limit time.Duration // in seconds
 	}{
 		{16, 0, "15", 0, 120},
-		{17, 0, "3", 0, 154},
-		{17, 0, "4", 8, 154},
-		{100, 46, "50", 100, 320},
-		{100, 47, "50", 0, 320},
+		{17, 0, "3", 0, 205},
+		{17, 0, "4", 20, 205},
+		{100, 46, "50", 250, 620},
+		{100, 47, "50", 0, 620},
 	} {
 		for _, phase := range []model.Phase{model.PhaseChecking, model.PhaseVerifying} {
 			u := &model.Upgrade{Phase: phase, Runs: 1}
@@ -36,4 +37,21 @@ func TestStagger_LargeCluster(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestNear_FewMembersWithoutProbation(t *testing.T) {
+	behind := func(others int) func(*scene) {
+		return func(c *scene) {
+			c.u.Options.Probation = 0
+			row := *c.u.Member("n1")
+			for i := range others {
+				row.ID = "earlier" + strconv.Itoa(i)
+				c.u.Members = slices.Insert(c.u.Members, 0, row)
+			}
+		}
+	}
+	checkCases(t, seenBy("n1"), func(c *scene) bool { return Near(c.u, c.s) }, cases[bool]{
+		"behind 10 members": {behind(10), true},
+		"behind 30 members": {behind(30), false},
+	})
 }
