@@ -133,6 +133,7 @@ func TestUsers_InvalidChangesNothing(t *testing.T) {
 		{"POST", "", `{"Name":"bob","Role":"admin"}`, 400, "Role"},
 		{"POST", "", `{"Name":"bob","Description":"x"}`, 400, "other fields"},
 		{"POST", "", `{"Name":"bob","Password":"short"}`, 400, "Password"},
+		{"POST", "", `{"Name":"bob","Password":"пароль"}`, 400, "it has 6 characters"},
 		{"PUT", "/viewer", `{"Name":"bob","Roles":["viewer"]}`, 422, "renamed"},
 		{"PUT", "/viewer", `{}`, 400, "Roles"},
 		{"PUT", "/viewer", `{"Roles":["viewer"],"Password":"long enough"}`, 400, "/password"},

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"sync"
 	"time"
+	"unicode/utf8"
 
 	lru "github.com/hashicorp/golang-lru/v2"
 	"golang.org/x/sync/singleflight"
@@ -151,13 +152,13 @@ func (l *logins) cachedResult(key digest, from netip.Prefix, now time.Time) (gue
 	return unknown, nil
 }
 
-// minPasswordLength is the minimum length of a new password in bytes.
+// minPasswordLength is the minimum length of a new password in characters.
 const minPasswordLength = 8
 
 // Hash hashes a new password, with limited concurrency.
 func (a *Control) Hash(ctx context.Context, password string) (string, error) {
-	if len(password) < minPasswordLength {
-		return "", model.Problemf(model.Malformed, "Password: it has %d characters, but needs at least %d", len(password), minPasswordLength)
+	if length := utf8.RuneCountInString(password); length < minPasswordLength {
+		return "", model.Problemf(model.Malformed, "Password: it has %d characters, but needs at least %d", length, minPasswordLength)
 	}
 	select {
 	case a.logins.hashing <- struct{}{}:
