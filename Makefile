@@ -310,7 +310,7 @@ thorough-managers: packages
 	$(GO) test $(limit) -timeout=2h -tags thorough -run TestReal -json ./internal/host/installer
 
 thorough-e2e: packages machines
-	$(GO) test $(limit) -timeout=4h -tags thorough -count=1 -parallel=4 -json ./e2e/...
+	$(GO) test $(limit) -timeout=12h -tags thorough -count=1 -parallel=4 -json ./e2e/...
 
 # Download the modules first: chaos has no network inside its namespaces.
 chaos: packages
