@@ -306,7 +306,8 @@ thorough-trees:
 thorough-power:
 	$(GO) test $(limit) -tags thorough -run PowerCuts -json ./store
 
-thorough-managers: packages
+thorough-managers: packages machines
+	$(GO) test $(limit) -tags thorough -count=1 -run TestDebianArchive -json ./internal/host/apt
 	$(GO) test $(limit) -timeout=2h -tags thorough -run TestReal -json ./internal/host/installer
 
 thorough-e2e: packages machines
