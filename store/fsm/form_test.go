@@ -11,6 +11,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/evidence"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/backupfile"
 	"github.com/theseusd/theseus/store/fsm/outbox"
 )
 
@@ -33,7 +34,9 @@ func storedRecords() map[string]reflect.Type {
 		"scheduled-backups": reflect.TypeFor[ScheduledBackups](), "troubles": reflect.TypeFor[Troubles](),
 		"maintenance": reflect.TypeFor[model.Maintenance](), "patch-schedule": reflect.TypeFor[model.PatchScheduleStatus](),
 		"withheld": reflect.TypeFor[model.Withheld](), "quota": reflect.TypeFor[spent](),
-		"evidence": reflect.TypeFor[evidence.Record](),
+		"evidence": reflect.TypeFor[evidence.Record](), "patch-state": reflect.TypeFor[model.PatchState](),
+		"schedule-progress": reflect.TypeFor[ScheduleProgress](), "restore-gap": reflect.TypeFor[model.RestoreGap](),
+		"kept-labels": reflect.TypeFor[keptLabels](), "setting": reflect.TypeFor[backupfile.Setting](),
 	}
 }
 

@@ -272,7 +272,12 @@ func TestGate_WholeHost(t *testing.T) {
 
 // Operators and tests read from the features whether the cluster has reached this build's level.
 func TestFeatures_OffBelowTheirLevel(t *testing.T) {
-	for level, want := range map[int][]string{8: {"whole-host", "cluster-identity"}, 9: {"cluster-identity"}, Level: nil} {
+	for level, want := range map[int][]string{
+		8:     {"whole-host", "cluster-identity", "client-checks"},
+		9:     {"cluster-identity", "client-checks"},
+		10:    {"client-checks"},
+		Level: nil,
+	} {
 		for _, f := range Features() {
 			if off := f.Gate(model.Cluster{Level: level, Version: "2.0.0"}) != nil; off != slices.Contains(want, f.Name) {
 				t.Errorf("%s is off at level %d: %t", f.Name, level, off)

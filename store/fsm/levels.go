@@ -97,6 +97,9 @@ func behaviourAt(level int) behaviour {
 // IdentityLevel is the protocol level of release 1.5. From it on, a group follows its cluster's ID across service names.
 const IdentityLevel = 10
 
+// ServingLevel is the protocol level of release 1.6.
+const ServingLevel = 11
+
 // CatchesUpBeside reports whether a late member may catch up while keyed runs are open. Leases keep their turns apart.
 func CatchesUpBeside(cluster model.Cluster) bool { return behaviourAt(cluster.Level).catchesUpBeside }
 
