@@ -140,6 +140,8 @@ type Probe struct {
 	Unit          string `json:"unit,omitempty"` // set with StoppedByHand
 	// Restarting is set while a unit that has ended waits for its RestartSec=.
 	Restarting bool `json:"restarting,omitempty"`
+	// Syncing is set if the instance reports that it copies or loads its data, or changes its role.
+	Syncing bool `json:"syncing,omitempty"`
 }
 
 // Result is the outcome of a command or a switch. A method returns an error only if the

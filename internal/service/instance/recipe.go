@@ -149,6 +149,7 @@ func (r Runner) probeRecipe(ctx context.Context, m manifest.Service) (p host.Pro
 		o.Failure = "healthy failed: " + r.env.Mask(answer.Unhealthy)
 	}
 	p = host.Probe{Healthy: o.Failure == "", Reason: o.Failure, Version: shell.Excerpt(answer.Version), Leader: leads && answer.Leader}
+	p.Syncing = answer.Syncing
 	if p.Version == "" {
 		p.NoVersion = cmp.Or(o.Failure, "running-version prints nothing")
 	}

@@ -85,6 +85,7 @@ type Answer struct {
 	Unhealthy string `json:",omitempty"` // the reason
 	Version   string `json:",omitempty"`
 	Leader    bool   `json:",omitempty"`
+	Syncing   bool   `json:",omitempty"` // see driver.Syncing
 }
 
 // NameOfUnit turns postgresql@15-orders.service into postgresql-15-orders.

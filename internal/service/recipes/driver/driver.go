@@ -126,7 +126,7 @@ func (d Driver) run(ctx context.Context, in *Instance, c manifest.Command) (code
 			fmt.Fprintln(in.Stdout, s)
 		}
 	case c == recipes.Probe:
-		answer := recipes.Answer{Version: state.Version, Leader: state.Leader}
+		answer := recipes.Answer{Version: state.Version, Leader: state.Leader, Syncing: IsSyncing(err)}
 		if err != nil {
 			answer.Unhealthy = in.message(err)
 		}

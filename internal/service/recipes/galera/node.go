@@ -83,7 +83,12 @@ func (n node) healthy() error {
 	case n["wsrep_cluster_status"] != "Primary":
 		return fmt.Errorf("the node is %s, and not in the primary component", n["wsrep_cluster_status"])
 	case n["wsrep_ready"] != "ON":
-		return fmt.Errorf("the node is not ready: its state is %s", n["wsrep_local_state_comment"])
+		err := fmt.Errorf("the node is not ready: its state is %s", n["wsrep_local_state_comment"])
+		const joining, donor, joined = "1", "2", "3"
+		if state := n["wsrep_local_state"]; state == joining || state == donor || state == joined {
+			return driver.Syncing(err)
+		}
+		return err
 	}
 	return nil
 }

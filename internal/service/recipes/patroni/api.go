@@ -88,6 +88,18 @@ func (s status) leads() bool {
 	return s.State == "running" && !s.Unlocked && (s.Role == "master" || s.Role == "primary" || s.Role == "standby_leader")
 }
 
+// checkRunning tells the states of a reinit, a rewind, a restart and a switchover from failures such as "start failed" and "crashed".
+func (s status) checkRunning() error {
+	err := fmt.Errorf("the state of PostgreSQL is %q: see Patroni's log", s.State)
+	switch s.State {
+	case "running":
+		return nil
+	case "stopping", "stopped", "creating replica", "starting", "restarting":
+		return driver.Syncing(err)
+	}
+	return err
+}
+
 func (s status) position() int64 { return max(s.XLog.Location, s.XLog.Received, s.XLog.Replayed) }
 
 // scalar is a value of Patroni's configuration, in which numbers and booleans may also be strings.

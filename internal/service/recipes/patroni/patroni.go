@@ -74,8 +74,8 @@ func probe(ctx context.Context, in *driver.Instance) (state driver.State, err er
 	if err != nil {
 		return state, err
 	}
-	if self.State != "running" {
-		return state, fmt.Errorf("the state of PostgreSQL is %q: see Patroni's log", self.State)
+	if err := self.checkRunning(); err != nil {
+		return state, err
 	}
 	return driver.State{Version: fmt.Sprintf("%d.%d", self.ServerVersion/10000, self.ServerVersion%10000), Leader: self.leads()}, nil
 }

@@ -89,11 +89,16 @@ func connect(ctx context.Context, in *driver.Instance) (session, error) {
 	switch {
 	case err == nil:
 		return s, nil
+	case errors.As(err, &refusal) && refusal.Code == cannotConnectNow:
+		err = driver.Syncing(err)
 	case errors.As(err, &refusal) && !strings.HasPrefix(refusal.Code, "57"): // starting or stopping
 		return s, in.Using(fmt.Errorf("%w: allow a superuser's login in pg_hba.conf, or set PGUSER and PGPASSWORD in %s", err, in.EnvFile()), "PGHOST", "PGPORT", "PGUSER", "PGPASSWORD")
 	}
 	return s, in.Using(fmt.Errorf("%w: %w", errDown, err), "PGHOST", "PGPORT")
 }
+
+// cannotConnectNow is the SQLSTATE of a server that starts, stops, or replays WAL and is not consistent yet.
+const cannotConnectNow = "57P03"
 
 func isURI(conninfo string) bool {
 	return strings.HasPrefix(conninfo, "postgres://") || strings.HasPrefix(conninfo, "postgresql://")

@@ -43,7 +43,9 @@ func probe(ctx context.Context, in *driver.Instance) (driver.State, error) {
 	case s.state["role"] == "":
 		err = in.Using(errors.New("the server is not a data server: correct REDIS_PORT"), serverKind.port)
 	case s.state["loading"] == "1":
-		err = errors.New("it is loading its data")
+		err = driver.Syncing(errors.New("it is loading its data"))
+	case s.state["master_sync_in_progress"] == "1":
+		err = driver.Syncing(errors.New("the replica is not in sync with its primary, and copies its data"))
 	case !s.state.leads() && s.state["master_link_status"] != "up":
 		err = errors.New("the replica is not in sync with its primary")
 	case s.state["rdb_last_bgsave_status"] == "err" || s.state["aof_last_write_status"] == "err":

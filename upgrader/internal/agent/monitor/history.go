@@ -34,8 +34,9 @@ type history struct {
 	crash   string
 	relapse bool // that crash was not the first within loopWindow
 
-	well   bool      // the instance was last judged healthy
-	unwell time.Time // when the probes began to fail
+	well    bool      // the instance was last judged healthy
+	unwell  time.Time // when the probes began to fail
+	stopped bool      // a person had stopped it at the last probe
 }
 
 // note adds a probe. It returns a description of the instance's recent crash, or "".
@@ -61,11 +62,14 @@ func (h *history) note(now time.Time, got host.Probe) (crash string) {
 	if !h.proven || got.Companions.Restarts < h.companionRestarts {
 		h.companionRestarts = got.Companions.Restarts
 	}
-	if h.proven = h.proven || got.Healthy; got.Healthy {
+	h.proven = h.proven || got.Healthy
+	switch {
+	case got.Healthy:
 		h.unwell = time.Time{}
-	} else if h.unwell.IsZero() {
+	case h.unwell.IsZero(), h.stopped && !got.StoppedByHand: // its time to start begins only now
 		h.unwell = now
 	}
+	h.stopped = got.StoppedByHand
 	if now.Sub(h.crashed) < crashMemory {
 		return h.crash
 	}
@@ -92,4 +96,10 @@ func (h *history) recovering(now time.Time, got host.Probe) bool {
 		return h.proven && now.Sub(h.crashed) >= loopWindow
 	}
 	return now.Sub(h.crashed) < crashMemory && !h.relapse && !got.Down
+}
+
+// syncing also covers a unit that stays in its start for a whole copy of its data, as Galera's does. systemd limits that time.
+func syncing(got host.Probe) bool {
+	firstStart := got.Starting && got.Process != "" && got.Restarts == 0 && !got.Restarting
+	return !got.Healthy && !got.Down && (got.Syncing || firstStart)
 }

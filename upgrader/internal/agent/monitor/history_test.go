@@ -26,3 +26,34 @@ func TestHistory_Recovering(t *testing.T) {
 		}
 	}
 }
+
+func TestHistory_StartAfterLongStop(t *testing.T) {
+	var h history
+	began, loads := time.Now(), host.Probe{Process: "b"}
+	h.note(began, host.Probe{Process: "a", Healthy: true})
+	h.note(began, host.Probe{Down: true, StoppedByHand: true})
+	for _, minute := range []time.Duration{60, 64, 66} {
+		now := began.Add(minute * time.Minute)
+		h.note(now, loads)
+		if got := h.starting(now, loads, 5*time.Minute); got != (minute < 65) {
+			t.Errorf("minute %d: starting is %v", minute, got)
+		}
+	}
+}
+
+func TestSyncing(t *testing.T) {
+	for name, c := range map[string]struct {
+		probe host.Probe
+		want  bool
+	}{
+		"says so":       {host.Probe{Process: "a", Syncing: true}, true},
+		"long start":    {host.Probe{Process: "a", Starting: true}, true},
+		"hangs":         {host.Probe{Process: "a"}, false},
+		"after a death": {host.Probe{Process: "a", Starting: true, Restarts: 1}, false},
+		"unit is down":  {host.Probe{Syncing: true, Down: true}, false},
+	} {
+		if syncing(c.probe) != c.want {
+			t.Errorf("%s: want %v", name, c.want)
+		}
+	}
+}

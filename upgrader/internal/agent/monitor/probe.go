@@ -40,6 +40,7 @@ type Reading struct {
 	StoppedByHand bool   `json:"stopped-by-hand,omitempty"` // see host.Probe
 	Unit          string `json:"unit,omitempty"`            // likewise
 	Recovering    bool   `json:"recovering,omitempty"`      // it has died only once lately, and systemd restarts it
+	Syncing       bool   `json:"syncing,omitempty"`         // it copies or loads its data, or changes its role
 }
 
 // Check returns a failure unless the instance is healthy and runs image.
@@ -121,6 +122,7 @@ func (mon *Monitor) judge(began time.Time, s host.Service, got host.Probe, last 
 	}
 	crash := h.note(now, got)
 	r.Recovering = h.recovering(now, got)
+	r.Syncing = syncing(got)
 	companion := h.companion(got)
 	if crash == "" && got.Healthy && in.onTrial == s.Image && companion != "" {
 		if !last && !s.Switching {

@@ -25,6 +25,7 @@ type firstHost struct {
 	model.BakeWait
 	faulty  blameQuestion
 	crashes []string
+	syncing bool // one of its instances is being rebuilt, or changes its role
 }
 
 // checkFirstHosts returns the states of the first hosts, in the order of their rows.
@@ -44,10 +45,10 @@ func (a *Agent) checkFirstHosts(ctx context.Context, p ledger.Picture) []firstHo
 	return found
 }
 
-// lacksPeer reports whether an unhealthy instance may only lack its quorum, because another first host is off or was stopped.
+// lacksPeer reports whether an unhealthy instance may only lack its quorum, because another first host is off, stopped or syncing.
 func lacksPeer(p ledger.Picture, h firstHost, all []firstHost) bool {
 	for _, other := range all {
-		away := other.Cause == model.BakeSilent || other.Cause == model.BakeStopped
+		away := other.Cause == model.BakeSilent || other.Cause == model.BakeStopped || other.syncing
 		for _, service := range h.faulty.Services {
 			if away && lease.Counterpart(p.Members[other.Member], *p.Members[h.Member].Instance(service)) != nil {
 				return true
@@ -81,6 +82,9 @@ func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, id string)
 		case answer.StoppedByHand:
 			health.Stopped = in.Service + " was stopped"
 			health.ToStart = answer.Unit
+		case answer.Syncing && !answer.Crashed:
+			health.Unsure = in.Service + " is not ready yet: " + answer.Reason
+			h.syncing = true
 		case answer.Recovering, answer.Starting && !answer.Crashed:
 			health.Unsure = in.Service + " is not healthy: " + answer.Reason
 		default:
