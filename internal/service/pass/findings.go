@@ -9,11 +9,13 @@ const (
 	FindingLeader     = "leader"
 	FindingRecipe     = "recipe"
 	FindingSafeToStop = "safe-to-stop"
+	FindingSuccessor  = "successor"
 	FindingUnadopted  = "unadopted"
 	FindingUnit       = "unit"
 )
 
 // SoftFindings returns the names of the findings that may be soft, which an operator can ignore.
 func SoftFindings() []string {
-	return []string{FindingCommands, FindingDrift, FindingHelper, FindingLeader, FindingSafeToStop, FindingUnadopted, FindingUnit}
+	return []string{FindingCommands, FindingDrift, FindingHelper, FindingLeader, FindingSafeToStop, FindingSuccessor,
+		FindingUnadopted, FindingUnit}
 }

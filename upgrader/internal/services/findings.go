@@ -47,6 +47,9 @@ func (a *Agent) Findings(ctx context.Context, p ledger.Picture, o model.Options)
 				if row.Service == b.Name {
 					each[i] = append(each[i], hostFindings(&up, row, p.Members[row.ID], now, o)...)
 				}
+				if row.Service == b.Name && row.Step == model.StepWaiting {
+					each[i] = append(each[i], executor.SuccessorFindings(ctx, a.monitor, p.Members, &up, row.ID, b.Name)...)
+				}
 			}
 			each[i] = slices.Concat(each[i], serviceFindings(&up, b, p.Members, now), a.leaderless(ctx, &up, b, members, now),
 				a.unadopted(ctx, b.Name, members, now))

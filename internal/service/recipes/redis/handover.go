@@ -29,6 +29,7 @@ const (
 type failover struct {
 	*server
 	group     group
+	barred    barred
 	followers []string // the replicas that were up to date before the pause
 }
 
@@ -48,7 +49,14 @@ func handOver(ctx context.Context, s *server) (err error) {
 	}); err != nil {
 		return err
 	}
-	successor, restore := "", s.prefer(ctx, f.group)
+	replicas, err := f.group.replicas(ctx)
+	if err != nil {
+		return sentinelKind.explain(s.in, err)
+	}
+	if f.barred, err = s.barredReplicas(ctx, replicas); err != nil {
+		return err
+	}
+	successor, restore := "", s.prefer(ctx, f.group, replicas, f.barred)
 	defer func() {
 		if err := restore(successor != ""); err != nil { // the undrain of that replica's host tries again
 			fmt.Fprintln(s.in.Stdout, "restore a replica's priority:", err)
@@ -136,6 +144,15 @@ func (f *failover) ready(ctx context.Context, info fields) error {
 	}
 	if err := f.group.ask(ctx, "ckquorum"); err != nil {
 		return err
+	}
+	late, err := f.barredReplicas(ctx, replicas) // one may have come back meanwhile
+	if err != nil {
+		return err
+	}
+	for _, b := range []barred{f.barred, late} {
+		if err := b.checkPriorities(replicas); err != nil {
+			return err
+		}
 	}
 	written := info.number("master_repl_offset")
 	f.followers = nil

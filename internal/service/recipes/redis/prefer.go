@@ -31,12 +31,18 @@ func passedOver(replicas []fields, preference func(fields) int) []fields {
 	return slices.DeleteFunc(candidates, func(r fields) bool { return priority(r) != priority(best) || preference(r) == preference(best) })
 }
 
-// prefer makes Sentinel choose a host that has had its turn, unless the operator's priorities say otherwise. A
-// failure only leaves the choice to Sentinel. restore undoes the changes.
-func (s *server) prefer(ctx context.Context, g group) (restore func(rewritten bool) error) {
-	replicas, _ := g.replicas(ctx)
+// prefer makes Sentinel choose a host that has had its turn, unless the operator's priorities say otherwise, and no
+// barred replica. failover.ready checks the second. restore undoes the changes.
+func (s *server) prefer(ctx context.Context, g group, replicas []fields, b barred) (restore func(rewritten bool) error) {
+	allowed := slices.DeleteFunc(slices.Clone(replicas), b.has)
+	unwanted := passedOver(allowed, func(r fields) int { return s.in.Preference(ctx, r["ip"]) })
+	for _, r := range replicas {
+		if b.has(r) && r.promotable() {
+			unwanted = append(unwanted, r)
+		}
+	}
 	var demoted []string
-	for _, r := range passedOver(replicas, func(r fields) int { return s.in.Preference(ctx, r["ip"]) }) {
+	for _, r := range unwanted {
 		if s.set(ctx, s.peer(r.address()), "replica-priority", fmt.Sprint(r.number("slave-priority")%demotion+demotion)) == nil {
 			demoted = append(demoted, r.address())
 		}

@@ -47,6 +47,9 @@ func safeToStop(ctx context.Context, s *server) error {
 		if err := g.ask(ctx, "ckquorum"); err != nil {
 			return fmt.Errorf("the sentinels cannot fail over: %w: start the others", err)
 		}
+		if _, err := s.barredReplicas(ctx, replicas); err != nil {
+			return err
+		}
 	}
 	return keepsCandidate(s.state, replicas)
 }

@@ -96,11 +96,15 @@ func (o *Outage) mayStop(ctx context.Context, in model.Instance) error {
 	return o.CheckSafeToStop(ctx, in.Service, o.Self.Name)
 }
 
-// CheckSafeToStop runs a service's safe-to-stop command. who names the instance in a failure.
+// CheckSafeToStop runs a service's safe-to-stop command, and checks that a leader has a successor. who names the
+// instance in a failure.
 func (o *Outage) CheckSafeToStop(ctx context.Context, service, who string) error {
 	s, err := o.manifestOf(ctx, service)
 	if err == nil {
 		err = o.Command(ctx, s, manifest.SafeToStop)
+	}
+	if err == nil {
+		_, err = o.succession(ctx, service)
 	}
 	if step.IsFailure(err) {
 		err = fmt.Errorf("%s cannot spare %s now: %w", service, who, err)

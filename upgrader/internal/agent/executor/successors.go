@@ -8,7 +8,9 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/estate/label"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
 	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -33,14 +35,63 @@ func (t *Task) Successors() (done, rest []string) {
 	return done, rest
 }
 
+// serviceSuccessors is Successors for a service. It avoids first hosts, where a leader would meet the next untried update.
+func (t *Task) serviceSuccessors(ctx context.Context, service string) (done, rest []string, err error) {
+	s, err := t.succession(ctx, service)
+	if err != nil {
+		return nil, nil, err
+	}
+	first, err := t.firstHosts()
+	if err != nil {
+		return nil, nil, err
+	}
+	peers := t.ClusterOf(service)
+	unfit := func(id string) bool { return !maySucceed(t.Members[id], peers[id].Service) || s.objection(id) != "" }
+	done, rest = t.Successors()
+	done = slices.DeleteFunc(done, unfit)
+	rest = slices.DeleteFunc(rest, unfit)
+
+	all := slices.Concat(done, rest)
+	isFirst := func(id string) bool { return slices.Contains(first, id) }
+	if !slices.ContainsFunc(all, func(id string) bool { return !isFirst(id) && peers[id].Healthy }) {
+		return done, rest, nil
+	}
+	done = slices.DeleteFunc(done, isFirst)
+	rest = slices.DeleteFunc(rest, isFirst)
+	for _, id := range all {
+		if isFirst(id) && len(done) > 0 { // otherwise a hand-over would take it for as good as the rest
+			rest = append(rest, id)
+		}
+	}
+	return done, rest, nil
+}
+
+// firstHosts returns the IDs of the first hosts of the task's run, and of every schedule.
+func (t *Task) firstHosts() (ids []string, err error) {
+	if t.Upgrade != nil {
+		ids = slices.Clone(t.Upgrade.Options.First)
+	}
+	schedules, err := fsm.Read(t.Records, (*fsm.View).PatchSchedules)
+	for _, s := range schedules {
+		if s.Options != nil && s.Options.First != "" {
+			selected, _ := label.Select(s.Options.First, t.Members, t.Labels) // the schedule's start reports this error
+			ids = append(ids, selected...)
+		}
+	}
+	return ids, err
+}
+
 // runHandOver runs a service's hand-over command, with the addresses of its other hosts.
 func (t *Task) runHandOver(ctx context.Context, service, image string) error {
+	done, rest, err := t.serviceSuccessors(ctx, service)
+	if err != nil {
+		return err
+	}
 	lookup, cancel := context.WithTimeout(ctx, peer.Limit)
 	defer cancel()
-	peers := t.ClusterOf(service)
 	resolve := func(ids []string) (all []netip.Addr) {
 		for _, id := range ids {
-			if name, _, err := net.SplitHostPort(t.Members[id].Raft); err == nil && maySucceed(t.Members[id], peers[id].Service) {
+			if name, _, err := net.SplitHostPort(t.Members[id].Raft); err == nil {
 				// Ignore errors: without addresses, the service chooses its own successor.
 				addresses, _ := net.DefaultResolver.LookupNetIP(lookup, "ip", name)
 				for _, address := range addresses {
@@ -50,7 +101,6 @@ func (t *Task) runHandOver(ctx context.Context, service, image string) error {
 		}
 		return all
 	}
-	done, rest := t.Successors()
 	preferred := resolve(done)
 	r, err := t.System.HandOver(ctx, service, image, slices.Concat(preferred, resolve(rest)), len(preferred))
 	return step.ResultError(r, cmp.Or(err, ctx.Err()))

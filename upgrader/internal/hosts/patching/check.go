@@ -71,6 +71,7 @@ func (a *Agent) recordPlan(ctx context.Context, p ledger.Picture) ([]string, err
 	if err != nil {
 		return nil, err
 	}
+	plan.Findings = append(plan.Findings, a.successorFindings(ctx, p.Members, *up, a.Self.ID, &plan)...)
 	w := fsm.HostWorkAt(p.Cluster.Level, plan.HostWork)
 	note := strings.Join(append([]string{a.Self.Name + ": plan: " + hostrun.Describe(w)}, hostrun.UndoNotes(w)...), "; ")
 	return executor.Refusals(plan.Findings, up.Options),

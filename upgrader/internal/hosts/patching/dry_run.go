@@ -40,6 +40,9 @@ func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.Hos
 		}
 		return model.HostPlan{Findings: unanswered}
 	}
+	for id, one := range plans {
+		one.Findings = append(one.Findings, a.successorFindings(ctx, p.Members, up, id, one)...)
+	}
 	found := append(unanswered, planFindings(p, up.Members, plans)...)
 	now := a.monitor.SurveyAll(ctx, a.monitor.Concerned(p, &up))
 	held := executor.MarkIgnored(executor.HeldUp(p, &up, now.Seen()), up.Options) // only now is it known who reboots

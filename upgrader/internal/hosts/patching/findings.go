@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/baseline"
@@ -97,6 +98,14 @@ func (a *Agent) workFindings(ctx context.Context, order model.HostRun, w model.H
 		found = append(found, more...)
 	}
 	return found, err
+}
+
+// successorFindings returns the findings about the services that a host's plan hands over.
+func (a *Agent) successorFindings(ctx context.Context, members map[string]model.Member, up model.Upgrade, id string,
+	plan *hostPlan) []model.Finding {
+	up.Members = slices.Clone(up.Members)
+	up.Member(id).Host = &plan.HostWork
+	return executor.SuccessorFindings(ctx, a.monitor, members, &up, id, slices.Concat(plan.Restart, plan.Fronted)...)
 }
 
 // seriesFindings returns a finding if an update takes a service to another release series.

@@ -1,0 +1,58 @@
+package redis
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// infoOf returns the INFO of a version of Redis, or of Valkey if it begins with a v.
+func infoOf(version string) fields {
+	if version, valkey := strings.CutPrefix(version, "v"); valkey {
+		return fields{"redis_version": "7.2.4", "valkey_version": version}
+	}
+	return fields{"redis_version": version}
+}
+
+func TestBarredAmong(t *testing.T) {
+	for group, want := range map[string]string{ // the primary comes first
+		"7.0.15 8.0.2 7.0.11":  "8.0.2",
+		"7.0.11 7.0.15 7.0.11": "",
+		"7.0.15 8.0.2 8.0.3":   "",
+		"8.2.0 8.10.0 8.2.1":   "8.10.0",
+		"7.0.15 v8.1.1 7.0.15": "v8.1.1",
+		"7.2.5 v8.1.1 7.2.5":   "",
+		"7.0.15 v8.1.1 8.0.2":  "8.0.2",
+		"v8.1.1 8.0.2":         "8.0.2",
+		"v7.2.8 v8.1.1 v8.0.1": "",
+		"v8.1.1 v9.0.0 v8.1.1": "v9.0.0",
+		"7.2.5 v9.0.0 7.4.1":   "7.4.1 v9.0.0",
+	} {
+		versions, replicas := strings.Fields(group), map[string]fields{}
+		for _, v := range versions[1:] {
+			replicas[v] = infoOf(v)
+		}
+		got := slices.Sorted(maps.Keys(barredAmong(infoOf(versions[0]), replicas)))
+		if strings.Join(got, " ") != want {
+			t.Errorf("%s: barred %q, want %q", group, got, want)
+		}
+	}
+}
+
+func TestBarred_SentinelsChoice(t *testing.T) {
+	b := barred{"new:1": "too new"}
+	for replicas, want := range map[string]struct{ noneLeft, atRisk bool }{
+		"new=5 old=5":               {false, true},
+		"new=1 old=5":               {false, true},
+		"new=1000000001 old=5":      {false, false},
+		"new=0 old=5":               {false, false},
+		"new=1000000005 old=0":      {true, true},
+		"new=1000000005 old=5,down": {true, true},
+	} {
+		reasons, err := b.againstEach(seen(replicas)), b.checkPriorities(seen(replicas))
+		if (len(reasons) > 0) != want.noneLeft || (err != nil) != want.atRisk {
+			t.Errorf("%s: %q, %v", replicas, reasons, err)
+		}
+	}
+}

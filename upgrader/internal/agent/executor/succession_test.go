@@ -1,0 +1,101 @@
+package executor
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	. "github.com/theseusd/theseus/upgrader/internal/agent/rig"
+)
+
+// olderRedis makes db a registered Redis, which leads with 7.0 on n1, and has 8.0 on n2.
+func olderRedis(r *Rig) {
+	Has("hand-over")(r)
+	r.Services[0].Registered = true
+	r.Probes["db"] = host.Probe{Leader: true, Version: "7.0.15"}
+	r.Peer.Version = "8.0.2"
+	for id, m := range r.Members {
+		m.Services[0] = model.Instance{Service: "db", Program: "redis", Registered: true, Healthy: true, Leader: id == "n1",
+			Commands: []string{"hand-over"}}
+	}
+}
+
+func shipsVersion(version string) Edit {
+	return func(r *Rig) { r.Up.Archive.Services[0].Version = version }
+}
+
+func installs(row int, name, version string) Edit {
+	return func(r *Rig) {
+		r.Up.Archive = model.Archive{Hosts: &model.HostRun{Patch: true}}
+		r.Up.Members[0].Service, r.Up.Members[1].Service = "", ""
+		r.Up.Members[row].Host = &model.HostWork{Packages: []model.PackageChange{{Name: name, To: version}}}
+	}
+}
+
+func peerVersion(version string) Edit { return func(r *Rig) { r.Peer.Version = version } }
+
+func TestSuccession_InTurn(t *testing.T) {
+	checkCases(t, olderRedis, func(r *Rig) string {
+		gate := r.Result(outageOf(r).CheckSafeToStop(r.Ctx, "db", "n1"))
+		return gate + "; " + r.Result(outageOf(r).runHandOver(r.Ctx, "db", ""))
+	}, Cases{
+		"a restart":            {Restarts, "failure; failure"},
+		"accepted":             {All(Restarts, Ignores("successor")), "ok; hand-over 0/0, ok"},
+		"one series":           {All(Restarts, peerVersion("7.0.20")), "ok; hand-over 1/1, ok"},
+		"an upgrade to it":     {shipsVersion("8.0.1"), "ok; hand-over 1/1, ok"},
+		"an upgrade below it":  {shipsVersion("7.2.5"), "failure; failure"},
+		"a rollback":           {All(shipsVersion("8.0.2"), GoesBack), "failure; failure"},
+		"a patch to it":        {installs(0, "redis-server", "5:8.0.2-3"), "ok; hand-over 1/1, ok"},
+		"a patch of a library": {installs(0, "libcurl4", "8.14.1-2"), "failure; failure"},
+		"a maintenance":        {func(r *Rig) { r.Up.Turn = nil }, "ok; hand-over 0/0, ok"},
+	})
+}
+
+func TestSuccessorFindings(t *testing.T) {
+	checkCases(t, All(olderRedis, peerVersion("7.0.15")), func(r *Rig) (text string) {
+		for _, f := range SuccessorFindings(r.Ctx, outageOf(r).Monitor, r.Members, r.Up, "n1", "db") {
+			text += f.What
+		}
+		return text
+	}, Cases{
+		"both are upgraded": {shipsVersion("8.0.2"), ""},
+		"only the replica is": {installs(1, "redis-server", "5:8.0.2-3"),
+			"db has no successor that every instance can follow: n1 (7.0) may be unable to load the data of n2 (8.0)"},
+	})
+}
+
+func TestDescribeStranded(t *testing.T) {
+	checkCases(t, olderRedis, func(r *Rig) string {
+		text, _, _ := strings.Cut(strings.Join(outageOf(r).DescribeStranded(r.Ctx, []string{"db"}), ""), ":")
+		return text
+	}, Cases{
+		"the older leads": {AsIs, ""},
+		"the newer leads": {PeerLeads, "db on n1 (7.0) may be unable to load the data of n2 (8.0), which leads now"},
+	})
+}
+
+func TestServiceSuccessors_AvoidFirstHosts(t *testing.T) {
+	third := func(s model.Step, healthy bool) Edit {
+		return func(r *Rig) {
+			r.Members["n3"] = model.Member{ID: "n3", Name: "n3", Services: []model.Instance{{Service: "db", Healthy: healthy}}}
+			r.Up.Members = append(r.Up.Members, model.Progress{ID: "n3", Service: "db", Step: s})
+		}
+	}
+	first := func(r *Rig) { r.Up.Options.First = []string{"n2"} }
+	scheduled := func(r *Rig) {
+		r.Up.Turn = nil
+		schedule := &model.PatchSchedule{Window: "Sun 02:00-05:00 UTC", Options: &model.PatchOptions{First: "n2"}}
+		r.Apply(fsm.OpPatchSchedule, fsm.PatchSchedule{Schedule: schedule})
+	}
+	checkCases(t, AsIs, func(r *Rig) string { return fmt.Sprint(outageOf(r).serviceSuccessors(r.Ctx, "db")) }, Cases{
+		"no first host":        {third(model.StepDone, true), "[n2 n3] [] <nil>"},
+		"no other host":        {first, "[n2] [] <nil>"},
+		"another is done":      {All(first, third(model.StepDone, true)), "[n3] [n2] <nil>"},
+		"another waits":        {All(first, third(model.StepWaiting, true)), "[] [n3] <nil>"},
+		"another is unhealthy": {All(first, third(model.StepWaiting, false)), "[n2] [n3] <nil>"},
+		"first in a schedule":  {All(scheduled, third(model.StepWaiting, true)), "[] [n3] <nil>"},
+	})
+}
