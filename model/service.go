@@ -122,6 +122,9 @@ type Instance struct {
 	Program     string        `json:"program,omitempty"`      // the manifest's recipe, if that knows clusters
 	Peers       []string      `json:"peers,omitempty"`        // the IP addresses that the service lists for its cluster, sorted
 
+	// Fronts names the host's services whose clients come through this one. Records have it from protocol level 11 on.
+	Fronts []string `json:"fronts,omitempty"`
+
 	Timeout  time.Duration `json:"timeout"`            // of the current tree's manifest
 	Commands []string      `json:"commands,omitempty"` // the names of that manifest's commands
 	// MaxUnavailable is that manifest's max-unavailable, for restarts.

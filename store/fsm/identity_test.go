@@ -36,3 +36,14 @@ func TestPreparationNeeded_AcrossNames(t *testing.T) {
 		}
 	}
 }
+
+func TestGate_Fronts(t *testing.T) {
+	in := model.Instance{Fronts: []string{"patroni"}}
+	c := MemberReport{Member: model.Member{Services: []model.Instance{in}}}
+	if at10, at11 := c.gate(model.Cluster{Level: 10}), c.gate(model.Cluster{Level: 11}); !errors.Is(at10, ErrGate) || at11 != nil {
+		t.Errorf("%v at level 10, and %v at level 11", at10, at11)
+	}
+	if InstanceAt(10, in).Fronts != nil {
+		t.Error("level 10 keeps the field")
+	}
+}

@@ -389,6 +389,9 @@ func (c NoticePut) gate(cluster model.Cluster) error {
 
 // InstanceAt returns an instance without those facts about its cluster that a protocol level lacks.
 func InstanceAt(level int, in model.Instance) model.Instance {
+	if level < ServingLevel {
+		in.Fronts = nil
+	}
 	if level < IdentityLevel {
 		in.ClusterFrom, in.ClusterID = "", ""
 		in.Program, in.Peers = "", nil
@@ -405,6 +408,9 @@ func HasIdentity(in model.Instance) bool {
 }
 
 func (c MemberReport) gate(cluster model.Cluster) error {
+	if slices.ContainsFunc(c.Member.Services, func(in model.Instance) bool { return in.Fronts != nil }) {
+		return op{level: ServingLevel}.gate("the field fronts", cluster)
+	}
 	if c.Member.RootNote != "" && cluster.Level < IdentityLevel {
 		return op{level: IdentityLevel}.gate("the field root-note", cluster)
 	}

@@ -117,6 +117,11 @@ func (v Situation) sharingFindings(p model.Progress) string {
 // first, then those that lead the fewest services. Among equals the cluster's leader goes last.
 func HostOrder(s Observed, a, b string) int { return s.survey().ByRole(a, b) }
 
+// TurnOrder orders two hosts as a run does.
+func TurnOrder(up *model.Upgrade, s Observed, a, b model.Progress) int {
+	return kind.Of(up).Order(up, s.survey(), a, b)
+}
+
 // RankOrder orders two hosts by the answers of their rank commands.
 func RankOrder(a, b model.Progress) int { return spec.ByRank(a, b) }
 

@@ -28,6 +28,11 @@ func NamesClusterByMember(service string) bool {
 	return slices.Contains([]string{"redis", "redis-sentinel", "zookeeper"}, service)
 }
 
+// StartsAlone reports whether a recipe's service is known to start, and to take clients, while its other instances are down.
+func StartsAlone(service string) bool {
+	return slices.Contains([]string{"haproxy", "nginx", "pgbouncer", "postgresql", "redis"}, service)
+}
+
 // Text returns the manifest of a recipe.
 func Text(name string) ([]byte, error) {
 	text, err := files.ReadFile(name + "/" + name + ".yaml")

@@ -37,8 +37,10 @@ func (t *Task) awaitOtherLeader(ctx context.Context, service string, limit time.
 
 // handOverFronted hands over the services whose clients come through this one, as through pgbouncer.
 func (o *Outage) handOverFronted(ctx context.Context, s host.Service) error {
-	absent := func(service string) bool { return o.Members[o.Self.ID].Instance(service) == nil }
-	return o.handOverAll(ctx, Scope{Services: slices.DeleteFunc(slices.Clone(s.Fronts), absent)})
+	stays := func(service string) bool {
+		return o.Members[o.Self.ID].Instance(service) == nil || o.cutOffElsewhere(service)
+	}
+	return o.handOverAll(ctx, Scope{Services: slices.DeleteFunc(slices.Clone(s.Fronts), stays)})
 }
 
 func (o *Outage) handOverAll(ctx context.Context, out Scope) error {

@@ -103,7 +103,7 @@ func (s succession) findings() []model.Finding {
 		return nil
 	}
 	natural.Sort(objections)
-	return []model.Finding{{Name: pass.FindingSuccessor, Severity: model.Soft, Member: s.members[s.host].Name,
+	return []model.Finding{{Name: pass.FindingSuccessor, Severity: model.Soft,
 		What: own.Service + " has no successor that every instance can follow: " + strings.Join(objections, "; "),
 		Remedy: "upgrade the older instances in this run or in a maintenance, add a replica of their series, or leave out " +
 			s.members[s.host].Name}}

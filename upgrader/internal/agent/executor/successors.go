@@ -112,3 +112,15 @@ func maySucceed(m model.Member, service string) bool {
 	return m.Instance(service) != nil &&
 		!slices.ContainsFunc(m.Services, func(in model.Instance) bool { return in.Service != service && !in.Healthy })
 }
+
+// cutOffElsewhere reports whether each other instance of a service is behind an unhealthy proxy. A hand-over would then move the
+// leader away from the only proxy that is about to work.
+func (t *Task) cutOffElsewhere(service string) bool {
+	for id, other := range t.ClusterOf(service) {
+		cutsOff := func(in model.Instance) bool { return !in.Healthy && slices.Contains(in.Fronts, other.Service) }
+		if id != t.Self.ID && !slices.ContainsFunc(t.Members[id].Services, cutsOff) {
+			return false
+		}
+	}
+	return true
+}

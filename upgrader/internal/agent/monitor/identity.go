@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net"
+	"reflect"
 	"slices"
 	"time"
 
@@ -55,12 +56,14 @@ func (mon *Monitor) withClusters(probed, recorded []model.Instance) {
 // levelFor returns a protocol level that the cluster has reached. It reads the records only if in has newer fields than old.
 func (mon *Monitor) levelFor(in, old model.Instance) (level int) {
 	switch {
+	case old.Fronts != nil:
+		level = fsm.ServingLevel
 	case fsm.HasIdentity(old):
-		return fsm.IdentityLevel
+		level = fsm.IdentityLevel
 	case old.Cluster != "":
 		level = fsm.EstateLevel
 	}
-	if !fsm.HasIdentity(in) && in.Cluster == old.Cluster {
+	if reflect.DeepEqual(in, fsm.InstanceAt(level, in)) {
 		return level
 	}
 	p, err := mon.Ledger().Look()

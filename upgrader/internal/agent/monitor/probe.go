@@ -161,6 +161,7 @@ func (mon *Monitor) read(s host.Service, got host.Probe) Reading {
 			DebVersion: mon.debVersion(s), Packaged: s.Packaged, MaxUnavailable: s.MaxUnavailable, Issues: orNil(s.Issues)}}
 	r.Cluster, r.ClusterID = got.Cluster, got.ClusterID
 	r.ClusterFrom = got.ClusterFrom
+	r.Fronts = orNil(s.Fronts)
 	if got.ListsPeers {
 		r.Peers = append([]string{}, strings.Fields(got.Peers)...) // nil would keep the earlier list
 	}

@@ -110,7 +110,7 @@ const (
 // awaitBaseline waits until everything is well that was well before the turn. If undrained is set, no loss is
 // excused, and the remaining warnings are returned.
 func (t *turn) awaitBaseline(ctx context.Context, undrained bool) (warnings []string, err error) {
-	if len(t.Journal.Deferred) > 0 { // other units may have stopped with them, so verifyHost compares the host
+	if len(t.unjudged()) > 0 { // other units may have stopped with them, so verifyHost compares the host
 		return nil, nil
 	}
 	b, err := t.agent.baselines.Read()

@@ -55,7 +55,7 @@ func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.Hos
 	}
 	round := func(row model.Progress) int { return cmp.Or(rounds[row.ID], math.MaxInt) }
 	slices.SortStableFunc(up.Members, func(x, y model.Progress) int {
-		return cmp.Or(cmp.Compare(round(x), round(y)), rollout.HostOrder(now, x.ID, y.ID), rollout.RankOrder(x, y))
+		return cmp.Or(cmp.Compare(round(x), round(y)), rollout.TurnOrder(&up, now, x, y))
 	})
 	for _, row := range up.Members {
 		name := p.Members[row.ID].Name

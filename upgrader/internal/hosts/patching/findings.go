@@ -55,6 +55,11 @@ func (a *Agent) HostFindings(ctx context.Context, up *model.Upgrade, m model.Mem
 	if !slices.ContainsFunc(found, isHard) && rollout.HostObjection(now, model.Options{}, m.ID) == "" {
 		found = append(found, a.spareFindings(ctx, m)...)
 	}
+	if !up.Archive.Hosts.Patch { // the versions of a patch are known only from its plan
+		for _, in := range m.Services {
+			found = append(found, executor.SuccessorFindings(ctx, a.monitor, now.Members, up, m.ID, in.Service)...)
+		}
+	}
 	for i := range found {
 		found[i].Member = m.Name
 	}
@@ -100,9 +105,12 @@ func (a *Agent) workFindings(ctx context.Context, order model.HostRun, w model.H
 	return found, err
 }
 
-// successorFindings returns the findings about the services that a host's plan hands over.
+// successorFindings returns the findings about the services that a host hands over in a patch.
 func (a *Agent) successorFindings(ctx context.Context, members map[string]model.Member, up model.Upgrade, id string,
 	plan *hostPlan) []model.Finding {
+	if !up.Archive.Hosts.Patch {
+		return nil
+	}
 	up.Members = slices.Clone(up.Members)
 	up.Member(id).Host = &plan.HostWork
 	return executor.SuccessorFindings(ctx, a.monitor, members, &up, id, slices.Concat(plan.Restart, plan.Fronted)...)

@@ -167,10 +167,12 @@ func TestHostInstall_RepeatsGateWhileLocked(t *testing.T) {
 func TestTakeOut_FrontedServiceHandsOver(t *testing.T) {
 	fronts := func(r *Rig) { r.Services[1].Fronts = []string{"absent", "db"} }
 	moves := After(time.Second, All(Probes(host.Probe{}), PeerLeads))
-	sickFront := func(r *Rig) {
-		n2 := r.Members["n2"]
-		n2.Services = append(n2.Services, model.Instance{Service: "web"})
-		r.Members["n2"] = n2
+	sickWeb := func(fronts ...string) Edit {
+		return func(r *Rig) {
+			n2 := r.Members["n2"]
+			n2.Services = append(n2.Services, model.Instance{Service: "web", Fronts: fronts})
+			r.Members["n2"] = n2
+		}
 	}
 	checkCases(t, All(patches, WithWeb, Has("hand-over"), moves), func(r *Rig) string {
 		return r.Result(turnOf(r).TakeOut(r.Ctx, executor.Scope{Services: []string{"web"}}))
@@ -178,7 +180,8 @@ func TestTakeOut_FrontedServiceHandsOver(t *testing.T) {
 		"unrelated":                     {Leads, "ok"},
 		"on a replica":                  {fronts, "ok"},
 		"on the leader":                 {All(fronts, Leads), "hand-over 1/1, ok"},
-		"the successor's front is down": {All(fronts, Leads, sickFront), "hand-over 0/0, ok"},
+		"the successor's front is down": {All(fronts, Leads, sickWeb("db")), "ok"},
+		"another service is down there": {All(fronts, Leads, sickWeb()), "hand-over 0/0, ok"},
 	})
 }
 

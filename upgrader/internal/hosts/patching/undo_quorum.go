@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
@@ -39,14 +40,28 @@ func (t *turn) noteDown(ctx context.Context) error {
 	}
 	t.Journal.Down = slices.DeleteFunc(slices.Clone(t.needs.Services), func(service string) bool { return all[service].Healthy })
 	t.Journal.Deferred = nil
-	if slices.ContainsFunc(t.Journal.Down, t.lacksQuorum) {
-		t.Journal.Deferred = t.needs.WithDependents(t.Journal.Down)
+	for _, service := range t.Journal.Down {
+		s, err := t.Service(ctx, service)
+		if err != nil {
+			return err
+		}
+		if t.mostlyDown(service) && !recipes.StartsAlone(s.Recipe) {
+			t.Journal.Deferred = t.needs.WithDependents(t.Journal.Down)
+		}
 	}
 	return t.Save()
 }
 
-// lacksQuorum reports whether, apart from this one, at least half of a service's instances are down, and one of those has its undo later.
-func (t *turn) lacksQuorum(service string) bool {
+// unjudged returns the services whose health may depend on later turns. A proxy starts alone, but may lead to another host.
+func (t *turn) unjudged() []string {
+	if len(t.Journal.Deferred) == 0 && slices.ContainsFunc(t.Journal.Down, t.mostlyDown) {
+		return t.Journal.Down
+	}
+	return t.Journal.Deferred
+}
+
+// mostlyDown reports whether, apart from this one, at least half of a service's instances are down, and one of those has its undo later.
+func (t *turn) mostlyDown(service string) bool {
 	cluster := t.ClusterOf(service)
 	var down int
 	var later bool
@@ -75,16 +90,17 @@ func (t *turn) holdDeferred(ctx context.Context) error {
 	return nil
 }
 
-// Observe probes the services that are not deferred.
+// Observe probes the services that this turn can judge.
 func (t *turn) Observe(ctx context.Context, others bool) (executor.Observation, error) {
-	if len(t.Journal.Deferred) == 0 {
+	unjudged := t.unjudged()
+	if len(unjudged) == 0 {
 		return t.BaseJob.Observe(ctx, others)
 	}
 	all, _, err := t.Monitor.ProbeAll(ctx)
 	if step.Retryable(err) {
 		return executor.Observation{}, err
 	}
-	maps.DeleteFunc(all, func(service string, _ monitor.Reading) bool { return slices.Contains(t.Journal.Deferred, service) })
+	maps.DeleteFunc(all, func(service string, _ monitor.Reading) bool { return slices.Contains(unjudged, service) })
 	for _, service := range slices.Sorted(maps.Keys(all)) {
 		if r := all[service]; !r.Healthy {
 			return executor.Observation{Reading: r}, step.Failure(service + " is not healthy: " + r.Reason)
