@@ -2620,7 +2620,7 @@ paths:
   /api/v3/runs/{id}/resume:
     post:
       operationId: resumeRun
-      summary: Resume a paused run, or repeat a failed one with its options. The body is for a repetition; a working patch or reboot takes only `network` in `ignore`.
+      summary: Resume a paused run, or repeat a failed one with its options. The body is for a repetition; a working patch or reboot takes only `network` or `losses` in `ignore`.
       parameters: [{$ref: "#/components/parameters/run"}]
       requestBody:
         content:

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -108,7 +109,7 @@ func (l hostLab) wantNoStopAsLeader() {
 	}
 }
 
-// The update also changes door's port, and brings a drop-in for kv without reloading systemd.
+// The update also changes door's port, which holds the other hosts. It brings a drop-in for kv without reloading systemd.
 func checkRequiredUnit(t *testing.T, l hostLab) {
 	const dropIn = "/etc/systemd/system/kv.service.d"
 	l.onEach("mkdir " + dropIn + `; printf '[Unit]\nRequires=door.service\n' > ` + dropIn + "/door.conf; systemctl daemon-reload")
@@ -117,7 +118,10 @@ func checkRequiredUnit(t *testing.T, l hostLab) {
 	door.Files["/DEBIAN/postinst"] = "#!/bin/sh\nunit=door; systemctl restart $unit\n"
 	l.publish(door)
 	wantWords(t, l.theseus(0, "host patch --dry-run"), "restart of kv")
-	l.theseus(0, patchNow)
+	wait := l.begin(l.Hosts[0], strings.Fields(patchNow)...)
+	awaitAnswer(l, lab.StatusPath, func(status json.RawMessage) bool { return strings.Contains(string(status), "--ignore losses") })
+	l.theseus(0, "run resume --ignore losses")
+	wait(0)
 	l.wantResult("n1, n2, n3: patched, restarted kv, warning: door.service no longer listens on 2222/tcp")
 	l.onEach("grep -qsa 'sleep.999[9]' /proc/[0-9]*/cmdline")
 	l.wantOut(3)

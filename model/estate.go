@@ -59,10 +59,19 @@ const (
 	BakeDisturbed BakeCause = "disturbed" // it or a host of its cluster is out, or is starting
 	BakeFault     BakeCause = "fault"     // it has a fault that may still pass
 	BakeNetwork   BakeCause = "network"   // it has lost routes, rules or firewall tables
+	BakeLosses    BakeCause = "losses"    // it has another lasting loss, such as a container or a port
 )
 
 // IgnoreNetwork in Options.Ignore accepts that a first host has lost routes, rules or firewall tables.
 const IgnoreNetwork = "network"
+
+// IgnoreLosses in Options.Ignore accepts every loss of a first host that would hold the other hosts, including those of IgnoreNetwork.
+const IgnoreLosses = "losses"
+
+// Accepts reports whether a run goes on despite the losses that IgnoreNetwork or IgnoreLosses names.
+func (o Options) Accepts(losses string) bool {
+	return slices.Contains(o.Ignore, losses) || slices.Contains(o.Ignore, IgnoreLosses)
+}
 
 // Labels holds the labels of one host by name.
 type Labels map[string]string

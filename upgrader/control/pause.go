@@ -50,15 +50,15 @@ func (s *Service) Resume(ctx context.Context, by string) error {
 	return explainConflict(s.propose(ctx, fsm.OpUpgradeResume, fsm.UpgradeRef{ID: p.Upgrade.ID, Note: "resumed by " + by}), "resumed")
 }
 
-// acceptLosses resumes a working run although its first hosts have lost routes, rules or firewall tables.
-func (s *Service) acceptLosses(ctx context.Context, p ledger.Picture, by string) error {
+// acceptLosses resumes a working run although its first hosts have losses: model.IgnoreNetwork or model.IgnoreLosses.
+func (s *Service) acceptLosses(ctx context.Context, p ledger.Picture, losses, by string) error {
 	if _, err := resumable(p); err != nil {
 		return err
 	}
 	if p.Cluster.Level < fsm.IdentityLevel {
 		return model.Problemf(model.Conflict, "a working run keeps its options at protocol level %d: "+
-			"end it with `theseus run stop`, and start another with --ignore network", p.Cluster.Level)
+			"end it with `theseus run stop`, and start another with --ignore %s", p.Cluster.Level, losses)
 	}
-	c := fsm.UpgradeResume{ID: p.Upgrade.ID, Ignore: model.IgnoreNetwork, Note: "resumed by " + by + ", who accepts the network's losses"}
+	c := fsm.UpgradeResume{ID: p.Upgrade.ID, Ignore: losses, Note: "resumed by " + by + " with --ignore " + losses}
 	return explainConflict(s.propose(ctx, fsm.OpUpgradeResume, c), "resumed")
 }

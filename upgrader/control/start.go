@@ -3,7 +3,6 @@ package control
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/internal/member/target"
@@ -61,8 +60,10 @@ func (s *Service) Continue(ctx context.Context, body []byte, by string) error {
 		return err
 	}
 	if !start.Repeatable(p.Upgrade) {
-		if slices.Contains(o.Options.Ignore, model.IgnoreNetwork) && !slices.Contains(p.Upgrade.Options.Ignore, model.IgnoreNetwork) {
-			return s.acceptLosses(ctx, p, by)
+		for _, losses := range []string{model.IgnoreLosses, model.IgnoreNetwork} {
+			if o.Options.Accepts(losses) && !p.Upgrade.Options.Accepts(losses) {
+				return s.acceptLosses(ctx, p, losses, by)
+			}
 		}
 		return s.Resume(ctx, by)
 	}

@@ -21,7 +21,7 @@ func Again(up *model.Upgrade, body []byte) (Request, error) {
 		if name != "exclude" && name != "ignore" {
 			return o, model.Problemf(model.Malformed, "run option %s: a resumed run keeps its options, except for exclude and ignore", name)
 		}
-		acceptsLosses := name == "ignore" && kind.Of(up).TakesHost && slices.Equal(o.Options.Ignore, []string{model.IgnoreNetwork})
+		acceptsLosses := name == "ignore" && kind.Of(up).TakesHost && namesOnlyLosses(o.Options.Ignore)
 		if !Repeatable(up) && !acceptsLosses {
 			return o, model.Problemf(model.Conflict, "run option %s: it is only for the repetition of a failed run: leave it out", name)
 		}
@@ -36,4 +36,9 @@ func Again(up *model.Upgrade, body []byte) (Request, error) {
 	}
 	o.givenNames = append(o.givenNames, "soak")
 	return o, nil
+}
+
+func namesOnlyLosses(ignore []string) bool {
+	other := func(name string) bool { return name != model.IgnoreNetwork && name != model.IgnoreLosses }
+	return len(ignore) > 0 && !slices.ContainsFunc(ignore, other)
 }

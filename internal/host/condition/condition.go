@@ -33,11 +33,16 @@ type Condition struct {
 	Network Network               `json:"network,omitzero"`
 	Stops   map[string]unit.Cause `json:"stops,omitempty"` // by unit
 
-	UnitFiles  []string          `json:"unit-files,omitempty"` // the services that have a file, or a link that enables them
-	Containers []string          `json:"containers,omitempty"`
-	Podman     bool              `json:"podman,omitempty"`  // root has a container of podman running
-	Sockets    map[string]string `json:"sockets,omitempty"` // like Ports, by path
+	UnitFiles  []string          `json:"unit-files,omitempty"` // the services and triggers that have a file, or a link that enables them
+	Containers []string          `json:"containers,omitempty"` // those that run, and have a policy that restarts them
+	Podman     bool              `json:"podman,omitempty"`     // root has a container of podman running
+	Sockets    map[string]string `json:"sockets,omitempty"`    // like Ports, by path
 	At         time.Time         `json:"at,omitzero"`
+
+	// A root helper before release 1.6 records none of these.
+	Engines     map[string]Engine    `json:"engines,omitempty"`      // those that have answered, by name
+	Guests      map[string]Container `json:"guests,omitempty"`       // their containers in any state, by name
+	RandomPorts int                  `json:"random-ports,omitempty"` // the lowest port that the kernel chooses by itself
 
 	Unhealthy string   `json:"unhealthy,omitempty"` // the failure of the healthy command in host.yaml
 	Ignore    []string `json:"ignore,omitempty"`    // the ignore list of host.yaml
@@ -72,6 +77,7 @@ func Read(ctx context.Context) (c Condition, err error) {
 	}
 	c.Defects = map[string]string{}
 	c.At = time.Now()
+	c.RandomPorts = firstRandomPort()
 	c.UnitFiles = unitFiles()
 	c.Sockets = unixListeners(processes)
 	c.addContainers(ctx)
@@ -90,6 +96,27 @@ type Loss struct {
 	Name string // of the unit, mount, port or route, or "healthy"
 	Text string
 	Kind Kind
+	Hold Hold // only for a Warning
+}
+
+// Hold says whether a warning on a first host keeps the other hosts waiting for as long as it lasts.
+type Hold string
+
+const (
+	NoHold      Hold = ""        // it is ordinary, or NetworkLosses has it too
+	Holds       Hold = "holds"   // nobody is likely to have meant it
+	HoldsByTurn Hold = "by-turn" // a person could have meant it, so it holds only if it came with the turn's work
+)
+
+func warning(name, text string, hold Hold) Loss {
+	return Loss{Name: name, Text: text, Kind: Warning, Hold: hold}
+}
+
+func holdsIf(lost bool) Hold {
+	if lost {
+		return Holds
+	}
+	return NoHold
 }
 
 // Kind classifies a Loss.
@@ -109,7 +136,7 @@ func (c Condition) Losses(before Condition) []Loss {
 	if c.Unknown != "" || before.Unknown != "" {
 		return []Loss{{Name: "unknown", Text: "only its services were checked: " + cmp.Or(c.Unknown, before.Unknown), Kind: Warning}}
 	}
-	all := slices.Concat(c.lostUnits(before), c.lostSSHD(before), c.lostMounts(before), c.lostNetwork(before),
+	all := slices.Concat(c.lostUnits(before), c.lostSSHD(before), c.lostMounts(before), c.lostPorts(before), c.lostRoutes(before),
 		c.lostWorkloads(before), c.lostFacilities(before), c.ChangedFirewall(before))
 	if c.Unhealthy != "" && before.Unhealthy == "" {
 		all = append(all, Loss{Name: "healthy", Text: c.Unhealthy, Kind: Unhealthy})
@@ -117,7 +144,8 @@ func (c Condition) Losses(before Condition) []Loss {
 	return all
 }
 
-func (c Condition) ignores(name string) bool {
+// Ignores reports whether a unit has probes of its own, or a name is on the ignore list.
+func (c Condition) Ignores(name string) bool {
 	return slices.Contains(c.Managed, name) || c.listed(name)
 }
 
@@ -131,63 +159,72 @@ func (c Condition) lostUnits(before Condition) (all []Loss) {
 		if c.wasRenamed(name, before) {
 			continue
 		}
-		kind, text := unitLoss(name, before.Units[name], c.unit(name))
-		if kind == Stopped {
-			kind, text = c.explainStop(name, before)
+		loss := unitLoss(name, before.Units[name], c.unit(name))
+		if loss.Kind == Stopped {
+			loss.Kind, loss.Text = c.explainStop(name, before)
 		}
-		if kind == "" || c.listed(name) {
+		switch {
+		case loss.Kind == "", c.listed(name):
 			continue
+		case loss.Hold != NoHold && c.wasRetired(name, before):
+			loss.Hold = NoHold
+		case loss.Hold != NoHold && c.Stops[name] == unit.Asked:
+			loss.Hold = HoldsByTurn
 		}
-		aboutNextStart := text == name+notAtBoot || text == c.unit(name).NoStart // no probe sees that
+		aboutNextStart := loss.Text == name+notAtBoot || loss.Text == c.unit(name).NoStart // no probe sees that
 		if aboutNextStart || !slices.Contains(c.Managed, name) {
-			all = append(all, Loss{Name: name, Text: text, Kind: kind})
+			all = append(all, loss)
 		}
 	}
 	return all
 }
 
 // unitLoss returns no Kind if a unit is no worse than before.
-func unitLoss(name string, was, is unit.Summary) (Kind, string) {
+func unitLoss(name string, was, is unit.Summary) Loss {
+	fault := func(kind Kind, text string) Loss { return Loss{Name: name, Text: text, Kind: kind} }
 	ran := was.Well || was.Active && was.Settling && was.Restarts == 1 // one death is no loop
 	updated := is.Updated.After(was.Updated)
 	lostStart := was.NoStart == "" && is.NoStart != ""
+	trigger := strings.HasSuffix(name, ".timer") || strings.HasSuffix(name, ".path")
 	switch {
 	case is.Idle && lostStart && (ran || was.Idle) && !is.Outdated:
-		return Broken, is.NoStart
+		return fault(Broken, is.NoStart)
 	case was.Idle && updated && is.Failed:
-		return Broken, is.Description
+		return fault(Broken, is.Description)
 	case was.Idle && updated && !is.Well && !is.Stopped:
-		return Changing, is.Description
+		return fault(Changing, is.Description)
 	case was.Idle && is.Failed: // it may have been broken before
-		return Warning, is.Description
+		return warning(name, is.Description, Holds)
 	case was.Settling && is.Failed && !ran && was.Duty != unit.Job:
-		return Warning, is.Description
+		return warning(name, is.Description, NoHold)
 	case was.Exited && is.Failed: // a one-shot whose effect should last, such as a firewall
-		return Warning, is.Description
+		return warning(name, is.Description, Holds)
 	case is.Well && is.Duty == unit.Always && lostStart && !is.Outdated:
-		return Broken, is.NoStart
+		return fault(Broken, is.NoStart)
 	case (is.Well && is.Duty != unit.Job || was.Exited && is.Exited) && lostStart:
-		return Warning, is.NoStart
+		return warning(name, is.NoStart, holdsIf(!is.Outdated))
 	case was.Exited && is.Exited && was.AtBoot && !is.AtBoot:
-		return Warning, name + notAtBoot
+		return warning(name, name+notAtBoot, HoldsByTurn)
 	case !ran, was.Duty == unit.Job, is.Stopped && was.Duty != unit.Always:
-		return "", ""
+		return Loss{}
 	case is.Well && was.Restarts == 0 && is.Restarts > 0:
-		return Warning, name + " has died, and was restarted"
+		return warning(name, name+" has died, and was restarted", holdsIf(is.Restarts > 1))
 	case is.Well && was.Duty == unit.Always && is.Duty == unit.Optional:
-		return Warning, name + notAtBoot
+		return warning(name, name+notAtBoot, HoldsByTurn)
 	case is.Well:
-		return "", ""
-	case was.Duty == unit.Optional, strings.HasSuffix(name, ".timer"), strings.HasSuffix(name, ".path"):
-		return Warning, is.Description
+		return Loss{}
+	case trigger && is.Stopped:
+		return warning(name, is.Description, HoldsByTurn)
+	case trigger, was.Duty == unit.Optional:
+		return warning(name, is.Description, Holds)
 	case is.Stopped:
-		return Stopped, is.Description
+		return fault(Stopped, is.Description)
 	case is.Failed:
-		return Broken, is.Description
+		return fault(Broken, is.Description)
 	case is.Settling:
-		return Settling, is.Description
+		return fault(Settling, is.Description)
 	}
-	return Changing, is.Description
+	return fault(Changing, is.Description)
 }
 
 // unit also finds a unit that an update has renamed, if the old name is still an alias.
@@ -198,44 +235,4 @@ func (c Condition) unit(name string) unit.Summary {
 		}
 	}
 	return unit.Summary{Stopped: true, Description: name + " no longer runs"}
-}
-
-func (c Condition) lostNetwork(before Condition) (all []Loss) {
-	for _, port := range slices.Sorted(maps.Keys(before.Ports)) {
-		owner := before.Ports[port]
-		public := strings.TrimSuffix(port, onLoopback)
-		mayHaveMoved := port != public || !c.Units[owner].Well || c.highPorts(owner) >= before.highPorts(owner)
-		switch {
-		case c.Ports[port] != "", c.listed(owner), c.mayEnd(owner, before), ephemeral(port) && mayHaveMoved:
-		case c.Ports[public] != "":
-			all = append(all, Loss{Name: port, Text: owner + " has opened " + public + ", which was only" + onLoopback, Kind: Warning})
-		case c.Ports[port+onLoopback] != "":
-			all = append(all, Loss{Name: port, Text: owner + " now has " + port + " only" + onLoopback, Kind: Warning})
-		case !c.ignores(owner):
-			all = append(all, Loss{Name: port, Text: owner + " no longer listens on " + port, Kind: Warning})
-		}
-	}
-	for _, route := range before.Routes {
-		if !slices.Contains(c.Routes, route) {
-			all = append(all, Loss{Name: route, Text: "the route to " + route + " is gone", Kind: Warning})
-		}
-	}
-	return all
-}
-
-// mayEnd reports whether a unit is a job, or has stopped after its work for a job, a login or a client.
-func (c Condition) mayEnd(name string, before Condition) bool {
-	was, known := before.Units[name]
-	served := known && was.Duty != unit.Always && !was.ByHand && c.unit(name).Stopped
-	return was.Duty == unit.Job || served
-}
-
-// highPorts counts the ephemeral ports of a unit that other hosts can reach.
-func (c Condition) highPorts(owner string) (n int) {
-	for port, name := range c.Ports {
-		if name == owner && ephemeral(port) && !strings.HasSuffix(port, onLoopback) {
-			n++
-		}
-	}
-	return n
 }

@@ -12,12 +12,17 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
 // This file records what all services of a host rely on: its addresses, routing, resolver, disk space and fstab.
 // Other programs change these too, so a loss is only a warning, unless NetworkLosses has it too.
 
-const programLimit = 20 * time.Second
+const (
+	programLimit = 20 * time.Second
+	resolver     = "/etc/resolv.conf"
+)
 
 // output runs a program that changes nothing. It returns "" if the host lacks the program, and notes a failure as a defect.
 func (c *Condition) output(ctx context.Context, line string) string {
@@ -33,7 +38,6 @@ func (c *Condition) output(ctx context.Context, line string) string {
 
 // addDefects needs the mounts.
 func (c *Condition) addDefects() error {
-	const resolver = "/etc/resolv.conf"
 	text, _ := os.ReadFile(resolver) // it may be a dangling link
 	if !regexp.MustCompile(`(?m)^nameserver\s`).Match(text) {
 		c.Defects[resolver] = resolver + " names no name server"
@@ -110,12 +114,13 @@ func wordAfter(words []string, key string) string {
 
 func (c Condition) lostFacilities(before Condition) (all []Loss) {
 	for _, name := range slices.Sorted(maps.Keys(c.Defects)) {
-		if name != SSHDTest && before.Defects[name] != c.Defects[name] && !c.ignores(name) {
-			all = append(all, Loss{Name: name, Text: c.Defects[name], Kind: Warning})
+		if name != SSHDTest && before.Defects[name] != c.Defects[name] && !c.Ignores(name) {
+			all = append(all, warning(name, c.Defects[name], c.holdForDefect(name, before)))
 		}
 	}
 	for _, address := range before.Addresses {
-		if !slices.Contains(c.Addresses, address) && !before.movesAddresses() {
+		bare, _, _ := strings.Cut(address, "/")
+		if !slices.Contains(c.Addresses, address) && !before.movesAddresses() && !c.listed(bare) {
 			all = append(all, Loss{Name: address, Text: "the address " + address + " is gone", Kind: Warning})
 		}
 	}
@@ -127,8 +132,23 @@ func (c Condition) lostFacilities(before Condition) (all []Loss) {
 	return all
 }
 
+// holdForDefect leaves out the resolver, which is a part of the network, and a file system that was full when it was mounted.
+func (c Condition) holdForDefect(name string, before Condition) Hold {
+	_, mounted := c.Mounts[name]
+	_, wasMounted := before.Mounts[name]
+	newMount := mounted && !wasMounted && !slices.Contains(c.BadFstab, name)
+	return holdsIf(before.Defects[name] == "" && name != resolver && !newMount)
+}
+
+// addressMover also matches instances such as vip-manager@15-main.service and k3s-agent.service.
+var addressMover = lazyregexp.New(`^(keepalived|pacemaker|vip-manager|ctdb|ucarp|kubelet|k3s|rke2)([@-].*)?\.service$`)
+
 // movesAddresses reports whether the host may pass a virtual address to another one.
 func (c Condition) movesAddresses() bool {
-	runs := func(name string) bool { return c.Units[name+".service"].Active }
-	return slices.ContainsFunc([]string{"keepalived", "pacemaker", "vip-manager", "ctdb", "ucarp", "kubelet", "k3s", "rke2-server"}, runs)
+	for name, s := range c.Units {
+		if s.Active && addressMover.MatchString(name) && !strings.Contains(name, "exporter") {
+			return true
+		}
+	}
+	return false
 }

@@ -90,8 +90,9 @@ func TestLosses_Workloads(t *testing.T) {
 		h.Unit("consumer.service", props{"WantedBy": []string{}, "UnitFileState": "disabled"})
 		h.Unit("upower.service", props{"WantedBy": []string{}, "UnitFileState": "disabled", "BusName": "a.b"})
 		h.Unit("docker.service")
-		h.Prints("docker ps", "1", "2")
-		h.Prints("docker inspect", "/shop:unless-stopped", "/job:no")
+		h.Prints("docker ps", "1")
+		h.Prints("docker info", "/var/lib/docker")
+		h.Prints("docker container inspect", inspected("unless-stopped", isRunning))
 		before := read(h)
 
 		time.Sleep(50 * time.Millisecond) // timestamps are coarse

@@ -30,13 +30,13 @@ func (m Mount) onDevice() bool { return strings.HasPrefix(m.Source, "/dev/") }
 
 // FstabFails reports whether a line of /etc/fstab would fail at the next boot, and is not ignored.
 func (c Condition) FstabFails() bool {
-	return slices.ContainsFunc(c.BadFstab, func(dir string) bool { return !c.ignores(dir) })
+	return slices.ContainsFunc(c.BadFstab, func(dir string) bool { return !c.Ignores(dir) })
 }
 
 func (c Condition) lostMounts(before Condition) (all []Loss) {
 	for _, dir := range slices.Sorted(maps.Keys(before.Mounts)) {
 		kind, text := c.mountLoss(dir, before)
-		if kind == "" || c.ignores(dir) {
+		if kind == "" || c.Ignores(dir) {
 			continue
 		}
 		if before.Mounts[dir].ByHand && c.BootID == before.BootID { // the person or the script that mounted it may be done

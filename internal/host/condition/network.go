@@ -52,10 +52,14 @@ func addressOf(text string) netip.Addr {
 const onLoopback = " on loopback"
 
 // ephemeral reports whether the kernel may have chosen a port, so that it differs after a restart.
-func ephemeral(port string) bool {
+func ephemeral(port string) bool { return portNumber(port) >= firstEphemeral }
+
+const firstEphemeral = 32768
+
+func portNumber(port string) int {
 	number, _, _ := strings.Cut(port, "/")
 	n, _ := strconv.Atoi(number)
-	return n >= 32768
+	return n
 }
 
 // Listeners returns, by a name such as "22/tcp", the unit that listens on each port, or else the program. It

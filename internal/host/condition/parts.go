@@ -11,6 +11,9 @@ type Network struct {
 	NoCarrier   []string `json:"no-carrier,omitempty"`   // the devices that are up, and have no signal
 	NameServers []string `json:"name-servers,omitempty"` // those that a look-up would reach
 	NoRouting   bool     `json:"no-routing,omitempty"`   // the program ip is missing, or has failed
+	Routed      bool     `json:"routed,omitempty"`       // a routing daemon has installed a route
+	// Standalone has the devices with a carrier of their own. Such a device can spare a port, as Azure's does its virtual function.
+	Standalone []string `json:"standalone,omitempty"`
 }
 
 // Parts holds each part under the sentence that reports its loss.
@@ -76,6 +79,9 @@ func (c Condition) NetworkLosses(before Parts) Parts {
 		default:
 			lost[text] = was
 		}
+	}
+	for _, device := range c.Network.Standalone {
+		delete(lost, device+lostLastPort)
 	}
 	return lost
 }

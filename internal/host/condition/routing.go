@@ -13,6 +13,8 @@ import (
 var (
 	// dialledDevice matches the devices of VPNs that get their addresses and routes from a peer.
 	dialledDevice = lazyregexp.New(`^(tun|tap|tailscale|zt|nebula|wt\d|ppp)`)
+	// daemonProtocol matches the marks of routing daemons on their routes.
+	daemonProtocol = lazyregexp.New(`^(bgp|ospf|isis|rip|eigrp|babel|bird|zebra)$`)
 	// fleetingPolicy matches the routing rules of virtual addresses and leases, and the priorities that pods have on AWS.
 	fleetingPolicy = lazyregexp.New(`proto (keepalived|18|112|dhcp|ra)\b|^(512|1536):`)
 )
@@ -20,11 +22,13 @@ var (
 const (
 	lostDefault4 = "the default route is gone"
 	lostDefault6 = "the default route for IPv6 is gone"
+	lostLastPort = " has lost its last port"
 )
 
 // addLinks returns the lasting devices that are up and have a carrier.
 func (n *Network) addLinks(links string) (usable map[string]bool) {
 	usable = map[string]bool{}
+	hasPort := map[string]bool{} // the port of a guest gives a bridge a carrier too
 	for line := range strings.Lines(links) {
 		f := strings.Fields(line)
 		if len(f) < 3 {
@@ -32,6 +36,9 @@ func (n *Network) addLinks(links string) (usable map[string]bool) {
 		}
 		device, _, _ := strings.Cut(strings.TrimSuffix(f[1], ":"), "@")
 		flags := strings.Split(strings.Trim(f[2], "<>"), ",")
+		if slices.Contains(flags, "UP") {
+			hasPort[wordAfter(f, "master")] = true
+		}
 		if !slices.Contains(flags, "UP") || device != "lo" && fleetingDevice.MatchString(device) {
 			continue
 		}
@@ -40,11 +47,16 @@ func (n *Network) addLinks(links string) (usable map[string]bool) {
 			continue
 		}
 		usable[device] = true
+		neverHadPort := wordAfter(f, "state") == "UNKNOWN" // such a bridge claims a carrier, and so does an empty VRF
+		if !neverHadPort && !slices.Contains(flags, "MASTER") {
+			n.Standalone = append(n.Standalone, device)
+		}
 		// A bridge or a bond without ports merely seems to lack its carrier.
 		if master := wordAfter(f, "master"); master != "" && !dialledDevice.MatchString(device) {
-			n.Parts[master+" has lost its last port"] = Part{Kind: Routing, Vital: true, Device: device}
+			n.Parts[master+lostLastPort] = Part{Kind: Routing, Vital: true, Device: device}
 		}
 	}
+	n.Standalone = slices.DeleteFunc(n.Standalone, func(device string) bool { return hasPort[device] })
 	return usable
 }
 
@@ -56,6 +68,7 @@ func (n *Network) addRoutes(routes string, usable map[string]bool) {
 		if len(f) < 2 || table == "local" || device != "" && !usable[device] {
 			continue
 		}
+		n.Routed = n.Routed || daemonProtocol.MatchString(protocol)
 		configured := slices.Contains([]string{"", "boot", "static"}, protocol) && !dialledDevice.MatchString(device)
 		part := Part{Kind: Routing, Device: device, Learnt: !configured}
 		text := "the route to " + f[0]

@@ -76,9 +76,11 @@ func (c Condition) wasRetired(service string, before Condition) bool {
 
 func unitFiles() (names []string) {
 	for _, dir := range []string{"/etc/systemd/system", "/etc/systemd/system/*", "/lib/systemd/system", "/usr/lib/systemd/system"} {
-		files, _ := filepath.Glob(dir + "/*.service") // the pattern is valid
+		files, _ := filepath.Glob(dir + "/*") // the pattern is valid
 		for _, file := range files {
-			names = append(names, filepath.Base(file))
+			if slices.Contains([]string{".service", ".timer", ".path"}, filepath.Ext(file)) {
+				names = append(names, filepath.Base(file))
+			}
 		}
 	}
 	slices.Sort(names)

@@ -16,6 +16,8 @@ var (
 	engineRule = lazyregexp.New(`docker|netavark|podman|cni|kube|cali|cilium|flannel|libvirt|lx[cd]|incus`)
 	// guestDevice matches a rule for one guest, or for a network that ends with its guests.
 	guestDevice = lazyregexp.New(`br-[0-9a-f]{12}|veth|vnet\d|tap\d+i\d`)
+	// earlyDrop matches a rule of the table raw that drops the packets of all devices but one.
+	earlyDrop = lazyregexp.New(`^ip6? raw prerouting .*(! -i|iifname !=) .*\bdrop$`)
 	// guestAddress matches those rules of an engine that serve one guest.
 	guestAddress = lazyregexp.New(`dnat|-[sd] \S+/(32|128)|[sd]addr [\da-f.:]+ `)
 )
@@ -25,7 +27,7 @@ func (n *Network) countRules(chain string, rules []string) {
 	for _, rule := range rules {
 		rule = strings.ToLower(chain + " " + rule)
 		switch engine := engineRule.FindString(rule); {
-		case banRule.MatchString(rule), guestDevice.MatchString(rule), isHairpin(strings.Fields(rule)):
+		case banRule.MatchString(rule), guestDevice.MatchString(rule), isHairpin(strings.Fields(rule)), guardsGuest(rule):
 		case engine == "":
 			text := "the firewall has lost rules in the table " + table
 			n.Parts[text] = Part{Kind: Firewall, Rules: n.Parts[text].Rules + 1}
@@ -39,6 +41,12 @@ func (n *Network) countRules(chain string, rules []string) {
 func isHairpin(words []string) bool {
 	source := wordAfter(words, "-s") + wordAfter(words, "saddr")
 	return source != "" && source == wordAfter(words, "-d")+wordAfter(words, "daddr")
+}
+
+// guardsGuest reports whether a rule keeps other devices from a container's address, or from its port on loopback.
+// Docker adds one to the table raw for each, and names neither itself nor its bridge there.
+func guardsGuest(rule string) bool {
+	return earlyDrop.MatchString(rule) && guestAddress.MatchString(rule)
 }
 
 // engineRests reports whether an engine needs no rules until its next container starts.

@@ -65,7 +65,7 @@ func (h fakeHost) Services(context.Context) ([]host.Service, error) {
 	if h.released {
 		return nil, nil
 	}
-	return []host.Service{{Name: cmp.Or(h.service, "db"), Recipe: h.recipe,
+	return []host.Service{{Name: cmp.Or(h.service, "db"), Recipe: h.recipe, Place: host.Place{Unit: h.system.dbUnit},
 		Version: versions[h.image], Image: h.image, Kept: h.kept, Installed: slices.Clone(h.installed),
 		Timeout: h.build.Timeout, ProbeLimit: time.Second, Threshold: h.threshold, Commands: h.build.Commands,
 		Switching: h.intent != "", Failure: h.failure, Issues: h.replaced}}, nil

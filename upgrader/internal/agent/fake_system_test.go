@@ -57,6 +57,7 @@ type operatingSystem struct {
 
 	units       map[string]unit.Summary // the other units
 	mounts      map[string]condition.Mount
+	dbUnit      string
 	badFstab    []string
 	network     condition.Parts
 	stops       map[string]unit.Cause
@@ -122,7 +123,7 @@ func (s fakeSystem) Condition(context.Context) (condition.Condition, error) {
 	defer s.lock()()
 	return condition.Condition{Units: maps.Clone(s.system.units), Mounts: s.system.mounts, BootID: fmt.Sprint(s.system.boot),
 		Network: condition.Network{Parts: maps.Clone(s.system.network)}, Stops: maps.Clone(s.system.stops),
-		BadFstab: s.system.badFstab, Unhealthy: s.system.loader.harm()}, nil
+		Managed: []string{s.system.dbUnit}, BadFstab: s.system.badFstab, Unhealthy: s.system.loader.harm()}, nil
 }
 
 func (s fakeSystem) RestartOthers(context.Context) (host.Result, error) {

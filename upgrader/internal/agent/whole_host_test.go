@@ -79,12 +79,14 @@ func TestPatch_UnitDiesAfterProbation(t *testing.T) {
 	}
 }
 
-func TestPatch_OptionalUnitIsWarning(t *testing.T) {
+func TestPatch_OptionalUnitHoldsOthers(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		n2 := guardedWorld(w)
 		n2.system.units[ssh] = unit.Summary{Duty: unit.Optional, Well: true}
 		w.at("n2 patch", func() { breaksSSH(n2) })
-		w.runOnHosts(patchHosts)
+		w.expectHold(ssh + " has failed")
+		w.must(fsm.OpUpgradeResume, fsm.UpgradeResume{ID: "u", Ignore: model.IgnoreLosses})
+		w.finish()
 		w.expectText("result", w.upgrade().Final, "n2: patched, restarted db, warning: "+ssh+" has failed")
 	})
 }
@@ -94,7 +96,9 @@ func TestPatch_ChecksServiceThatKeptRunning(t *testing.T) {
 		n2 := w.host("n2")
 		n2.system.harmless = true
 		w.at("n2 patch", func() { failsCheck(n2) })
-		w.runOnHosts(patchHosts)
+		w.expectHold("db is not ready for a restart")
+		delete(n2.fails, "check")
+		w.finish()
 		w.expectText("result", w.upgrade().Final, "n2: patched, warning: db is not ready for a restart: check failed")
 	})
 }

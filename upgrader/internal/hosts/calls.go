@@ -33,7 +33,7 @@ func (s *Service) Calls(now time.Time) (calls []model.OperatorCall, err error) {
 	ill := illInstances(p, troubles)
 	for _, up := range p.Runs() {
 		if hostrun.Is(up) {
-			calls = slices.Concat(calls, lostHosts(p, up), illHost(p, up, now), standingBake(p, up, now), heldByNetwork(up),
+			calls = slices.Concat(calls, lostHosts(p, up), illHost(p, up, now), standingBake(p, up, now), heldByLosses(up),
 				illAfterTurn(up, ill))
 		}
 	}
@@ -131,8 +131,11 @@ func illHost(p ledger.Picture, up *model.Upgrade, now time.Time) []model.Operato
 	return []model.OperatorCall{call}
 }
 
-// networkGrace is how long a lost route or rule may take to return.
-const networkGrace = time.Minute
+// lossGrace is how long a lost route, rule or container may take to return.
+const lossGrace = time.Minute
+
+// acceptedBy has the name for --ignore that ends a wait.
+var acceptedBy = map[model.BakeCause]string{model.BakeNetwork: model.IgnoreNetwork, model.BakeLosses: model.IgnoreLosses}
 
 // plainUnit matches the names of units that need no quotes in a command.
 var plainUnit = regexp.MustCompile(`^\w[\w@:.-]*$`)
@@ -146,10 +149,10 @@ func standingBake(p ledger.Picture, up *model.Upgrade, now time.Time) []model.Op
 	name := p.Members[wait.Member].Name
 	call := model.OperatorCall{Key: "bake/" + up.ID, Run: up.ID, Cause: "the bake of " + lease.Title(up) + " waits for " + wait.Why}
 	switch {
-	case wait.Cause == model.BakeNetwork:
-		limit = min(limit, networkGrace)
+	case acceptedBy[wait.Cause] != "":
+		limit = min(limit, lossGrace)
 		call.Cause += acceptOrUndo
-		call.Command = acceptCommand(up)
+		call.Command = acceptCommand(up, acceptedBy[wait.Cause])
 	case p.MaintenanceOf(wait.Member) != nil:
 		call.Command = "theseus host maintenance exit " + name
 	case wait.Cause == model.BakeSilent:
@@ -168,9 +171,9 @@ func standingBake(p ledger.Picture, up *model.Upgrade, now time.Time) []model.Op
 	return []model.OperatorCall{call}
 }
 
-// heldByNetwork returns a call if a run without a bake waits, or has failed, because its first host has lost parts of its network.
-func heldByNetwork(up *model.Upgrade) []model.OperatorCall {
-	if up.Phase == model.PhaseFinished || slices.Contains(up.Options.Ignore, model.IgnoreNetwork) {
+// heldByLosses returns a call if a run without a bake waits, or has failed, because its first host has lasting losses.
+func heldByLosses(up *model.Upgrade) []model.OperatorCall {
+	if up.Phase == model.PhaseFinished {
 		return nil
 	}
 	reasons := []string{up.Wait.Why}
@@ -178,8 +181,8 @@ func heldByNetwork(up *model.Upgrade) []model.OperatorCall {
 		reasons = append(reasons, row.Waits, row.Reason)
 	}
 	for _, why := range reasons {
-		if losses, _, found := strings.Cut(why, baseline.AcceptAdvice); found {
-			return []model.OperatorCall{{Key: "network/" + up.ID, Run: up.ID, Command: acceptCommand(up), Cause: losses + acceptOrUndo}}
+		if losses, name := baseline.HeldBy(why); name != "" && !up.Options.Accepts(name) {
+			return []model.OperatorCall{{Key: name + "/" + up.ID, Run: up.ID, Command: acceptCommand(up, name), Cause: losses + acceptOrUndo}}
 		}
 	}
 	return nil
@@ -189,8 +192,8 @@ const startOrRemove = "; start that host, or remove it if it is gone for good"
 
 const acceptOrUndo = "; take the patch back with `theseus run undo`, or accept that"
 
-func acceptCommand(up *model.Upgrade) string {
-	return kind.Command(up, "resume") + " --ignore " + model.IgnoreNetwork
+func acceptCommand(up *model.Upgrade, losses string) string {
+	return kind.Command(up, "resume") + " --ignore " + losses
 }
 
 // flagWith returns a flag with its values, to be appended to a command. It returns "" if there is no value.

@@ -28,7 +28,7 @@ type Keeper struct {
 
 	watchMu   sync.Mutex // guards the files of the watches, and the next two fields
 	stopping  bool       // this process has removed its mark of the boot
-	lostSince time.Time  // when Health first saw the present losses of the network
+	lostSince time.Time  // when Health first saw the present losses
 
 	verdictsMu sync.Mutex
 	verdicts   map[string]verdict // by service; see CheckRepaired
@@ -38,7 +38,9 @@ type Keeper struct {
 func New(c *local.Config) *Keeper {
 	k := &Keeper{Config: c, started: time.Now(), present: local.NewShared[condition.Condition](), verdicts: map[string]verdict{}}
 	c.Cluster.Handle(PathHostFaults, k.answerHostFaults)
-	local.Handle(c.Cluster, pathHostLosses, k.unacceptedLosses)
+	local.Handle(c.Cluster, pathHostHeld, k.unacceptedLosses)
+	local.Handle(c.Cluster, pathHostLosses, k.unacceptedOfNetwork)
+	local.Handle(c.Cluster, pathHostAddresses, ownAddresses)
 	return k
 }
 
@@ -62,6 +64,12 @@ type Baseline struct {
 	Paused []string `json:"paused,omitempty"`
 	// First is set if the other hosts of the run wait for this one; see Watch.
 	First bool `json:"first,omitempty"`
+	// ByTurn names the losses that a first host had when the turn's work ended; see condition.HoldsByTurn.
+	ByTurn []string `json:"by-turn,omitempty"`
+	// Ready names the services of a first host that the turn was not to restart, and whose check passed before it.
+	// Unready names those of them whose check failed afterwards.
+	Ready   []string `json:"ready,omitempty"`
+	Unready []string `json:"unready,omitempty"`
 	// Undo is set in `host undo`, which may remove the units that the patch has added.
 	Undo bool `json:"undo,omitempty"`
 }
@@ -97,6 +105,7 @@ func (k *Keeper) drop(turn string) error {
 type Comparison struct {
 	Faults, Warnings []string
 	Units            []string // the names of the units among the faults
+	Holding          []string // the names of the warnings that can hold other hosts
 	ByRequest        int      // the number of those units that systemd was told to stop
 	Final            bool     // waiting will not repair every fault
 	Settling         int      // the number of faults that are of this kind
@@ -108,11 +117,15 @@ func (k *Keeper) Compare(ctx context.Context, b Baseline) (v Comparison, err err
 	if err != nil {
 		return v, err
 	}
+	now = k.withMoved(ctx, now, b.Before.Network.Parts)
 	for _, loss := range now.Losses(b.Before) {
 		switch file := b.Before.Units[loss.Name].File; {
 		case b.Undo && file != "" && !disk.Exists(file):
 		case loss.Kind == condition.Warning:
 			v.Warnings = append(v.Warnings, loss.Text)
+			if loss.Hold != condition.NoHold {
+				v.Holding = append(v.Holding, loss.Name)
+			}
 		case b.Passed != "" && stoppedByHand(now, loss):
 		case !slices.Contains(b.Excused, loss.Name):
 			v.Faults = append(v.Faults, loss.Text)

@@ -11,15 +11,17 @@ import (
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 )
 
-// Health is the state of a first host during a bake, apart from its services.
+// Health is the state of a first host during a bake, apart from the probes of its services.
 type Health struct {
-	Faults  string   `json:"faults,omitempty"`   // the losses that are evidence against the patch
-	Units   []string `json:"units,omitempty"`    // the units among them
-	Stopped string   `json:"stopped,omitempty"`  // describes the units that a person has stopped
-	ToStart string   `json:"to-start,omitempty"` // the name of one of those
-	Unsure  string   `json:"unsure,omitempty"`   // why the host cannot be judged yet, as during its boot
-	Network string   `json:"network,omitempty"`  // the lost routes, rules and firewall tables
-	Crashes []string `json:"crashes,omitempty"`  // the IDs of its boots since the turn that have ended without a shutdown
+	Faults   string   `json:"faults,omitempty"`   // the losses that are evidence against the patch
+	Units    []string `json:"units,omitempty"`    // the units among them
+	Services []string `json:"services,omitempty"` // the services among them, which have died twice
+	Stopped  string   `json:"stopped,omitempty"`  // describes the units that a person has stopped
+	ToStart  string   `json:"to-start,omitempty"` // the name of one of those
+	Unsure   string   `json:"unsure,omitempty"`   // why the host cannot be judged yet, as during its boot
+	Network  string   `json:"network,omitempty"`  // the lost routes, rules and firewall tables
+	Losses   string   `json:"losses,omitempty"`   // all losses that hold the other hosts, if Network lacks some
+	Crashes  []string `json:"crashes,omitempty"`  // the IDs of its boots since the turn that have ended without a shutdown
 }
 
 // bootPolls is how long the network and the healthy command may take after a boot, in units of Config.Poll.
@@ -43,6 +45,13 @@ func (k *Keeper) Health(ctx context.Context, run string) (Health, error) {
 	if err != nil {
 		return Health{}, err
 	}
+	services, err := k.Host.Services(ctx)
+	if err != nil {
+		return Health{}, err
+	}
+	if now, err = k.forWatches(ctx, now); err != nil {
+		return Health{}, err
+	}
 	young := time.Since(k.started) < bootPolls*k.Poll
 	w, err := k.changeWatches(now.BootID, func(w *watches) {
 		switch one := w.Runs[run]; {
@@ -53,6 +62,9 @@ func (k *Keeper) Health(ctx context.Context, run string) (Health, error) {
 			w.begin(up, "", now)
 		}
 		w.tidy(p, k.Self.ID, now)
+		if one := w.Runs[run]; one != nil {
+			one.Tally.add(now)
+		}
 	})
 	one := w.Runs[run]
 	if err != nil || one == nil || one.Start != up.Runs {
@@ -60,20 +72,29 @@ func (k *Keeper) Health(ctx context.Context, run string) (Health, error) {
 	}
 	e := evidence{now: now, before: one.Before, justBooted: young && now.BootID != one.Before.BootID}
 	e.addLosses()
+	e.addDeaths(one.Tally.Deaths, services)
 	e.addDamage(networkLosses(ctx, now, one.Before).Where(essential))
 	lost := w.losses(now)
-	if !k.lasting(lost) || now.Booting && young || e.anyStopped() {
-		e.unsure = append(e.unsure, lost...)
-		lost = nil
+	if !k.lasting(lost.all()) || now.Booting && young || e.anyStopped() {
+		e.unsure = append(e.unsure, lost.all()...)
+		lost = held{}
 	}
-	if len(e.units) > 0 { // a dead unit may cause the other losses, which must not excuse it
+	if len(e.units)+len(e.services) > 0 { // a dead unit may cause the other losses, which must not excuse it
 		e.unsure = nil
 	}
-	return Health{Faults: natural.List(e.faults, 10), Units: e.units, Stopped: natural.List(e.stopped, 10), ToStart: e.toStart,
-		Unsure: natural.List(e.unsure, 10), Network: natural.List(lost, 10), Crashes: one.Crashes}, nil
+	return e.health(lost, one.Crashes), nil
 }
 
-// lasting reports whether the network has had losses for longer than the reload of a firewall takes.
+func (e *evidence) health(lost held, crashes []string) Health {
+	h := Health{Faults: natural.List(e.faults, 10), Units: e.units, Services: e.services, Stopped: natural.List(e.stopped, 10),
+		ToStart: e.toStart, Unsure: natural.List(e.unsure, 10), Network: natural.List(lost.Network, 10), Crashes: crashes}
+	if len(lost.Other) > 0 {
+		h.Losses = natural.List(lost.all(), 10)
+	}
+	return h
+}
+
+// lasting reports whether the host has had losses for longer than the reload of a firewall takes.
 func (k *Keeper) lasting(lost []string) bool {
 	k.watchMu.Lock()
 	defer k.watchMu.Unlock()
@@ -92,8 +113,8 @@ type evidence struct {
 	now, before condition.Condition
 	justBooted  bool
 
-	faults, units, stopped, unsure []string
-	toStart                        string
+	faults, units, services, stopped, unsure []string
+	toStart                                  string
 }
 
 func (e *evidence) addLosses() {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
@@ -16,22 +17,51 @@ import (
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
-// This file holds up a run without a bake, if a host that went first has lost parts of its network.
+// This file holds up a run without a bake, if a host that went first has lasting losses.
 
-// pathHostLosses asks a member for its unaccepted losses in the run with an ID.
-const pathHostLosses = "/host/losses"
+const (
+	// pathHostHeld asks a member for its unaccepted losses in the run with an ID.
+	pathHostHeld = "/host/held"
+	// pathHostLosses asks only for those of the network. Release 1.5 knows no others.
+	pathHostLosses = "/host/losses"
+)
 
-func (k *Keeper) unacceptedLosses(ctx context.Context, run string) ([]string, error) {
+// held describes the losses of a host that keep the other hosts waiting.
+type held struct {
+	Network []string `json:"network,omitempty"`
+	Other   []string `json:"other,omitempty"`
+}
+
+func (h held) all() []string { return slices.Concat(h.Other, h.Network) }
+
+func (k *Keeper) unacceptedLosses(ctx context.Context, run string) (held, error) {
 	w, now, err := k.tidyWatches(ctx)
 	if err != nil {
-		return nil, err
+		return held{}, err
 	}
 	p, err := k.Ledger().Look()
 	if k.hasNewFix(p.ByID(run)) { // the losses of earlier runs are not its fault
 		w.Lost = nil
+		w.Remembered = nil
 		maps.DeleteFunc(w.Runs, func(id string, _ *watch) bool { return id != run })
 	}
 	return w.losses(now), err
+}
+
+func (k *Keeper) unacceptedOfNetwork(ctx context.Context, run string) ([]string, error) {
+	lost, err := k.unacceptedLosses(ctx, run)
+	return lost.Network, err
+}
+
+func (k *Keeper) askLosses(ctx context.Context, id, run string) (lost held, err error) {
+	err = k.Cluster.Call(ctx, id, pathHostHeld, run, &lost)
+	if model.KindOf(err) == model.NotFound {
+		err = k.Cluster.Call(ctx, id, pathHostLosses, run, &lost.Network)
+	}
+	if model.KindOf(err) == model.NotFound { // release 1.4 keeps no losses
+		return held{}, nil
+	}
+	return lost, err
 }
 
 // hasNewFix reports whether this host has had its turn in a patch of named packages that is not a repetition. up may be nil.
@@ -43,21 +73,38 @@ func (k *Keeper) hasNewFix(up *model.Upgrade) bool {
 	return row != nil && row.Step == model.StepDone
 }
 
-// AcceptAdvice follows the losses in the error of CheckLosses. The call for an operator recognizes that wait by it.
-const AcceptAdvice = ": to accept that for all hosts, run "
+// acceptAdvice follows the losses in the error of CheckLosses, by the name for --ignore.
+var acceptAdvice = map[string]string{
+	model.IgnoreNetwork: ": to accept that for all hosts, run ",
+	model.IgnoreLosses:  ": repair that, or accept such losses for all hosts with ",
+}
 
-// CheckLosses returns an error if one of the hosts has lost routes, rules or firewall tables that nobody has accepted.
+// HeldBy recognizes an error of CheckLosses in a run's record. It returns the losses, and the name for --ignore or "".
+func HeldBy(reason string) (losses, name string) {
+	for name, advice := range acceptAdvice {
+		if losses, _, found := strings.Cut(reason, advice); found {
+			return losses, name
+		}
+	}
+	return "", ""
+}
+
+// CheckLosses returns an error if one of the hosts has a lasting loss that nobody has accepted.
 func (k *Keeper) CheckLosses(ctx context.Context, up *model.Upgrade, hosts map[string]model.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, faultsLimit)
 	defer cancel()
 	found := local.AskAll(hosts, func(id string) (string, bool) {
-		var lost []string
-		err := k.Cluster.Call(ctx, id, pathHostLosses, up.ID, &lost)
-		if err != nil && model.KindOf(err) != model.NotFound { // an earlier release keeps no losses
+		lost, err := k.askLosses(ctx, id, up.ID)
+		if err != nil {
 			return hosts[id].Name + " could not be checked: " + ledger.Brief(peer.Silence(err)), true
 		}
-		return fmt.Sprintf("on %s, %s"+AcceptAdvice+"`%s --ignore network`",
-			hosts[id].Name, natural.List(lost, 2), kind.CommandFor(up.ID, "resume")), len(lost) > 0
+		name := model.IgnoreNetwork
+		if len(lost.Other) > 0 {
+			name = model.IgnoreLosses
+		}
+		why := fmt.Sprintf("on %s, %.250s%s`%s --ignore %s`", // the record would cut off the advice after a longer text
+			hosts[id].Name, natural.List(lost.all(), 2), acceptAdvice[name], kind.CommandFor(up.ID, "resume"), name)
+		return why, len(lost.all()) > 0 && !up.Options.Accepts(name)
 	})
 	if len(found) == 0 {
 		return nil

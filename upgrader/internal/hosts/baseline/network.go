@@ -61,9 +61,10 @@ const leasePolls = 60
 
 // NetworkChanges describes what a turn has done to the network so far.
 type NetworkChanges struct {
-	Damage []string      // the vital losses
-	Grace  time.Duration // how long they may take to return
-	Lesser []string      // other changes on this host that could cut it off
+	Damage    []string      // the vital losses
+	Grace     time.Duration // how long they may take to return
+	Lesser    []string      // other changes on this host that could cut it off
+	Isolation []string      // see condition.Condition.Isolation
 }
 
 // CompareNetwork compares the network with the baseline of the current turn.
@@ -76,6 +77,7 @@ func (k *Keeper) CompareNetwork(ctx context.Context) (c NetworkChanges, err erro
 	if err != nil {
 		return c, err
 	}
+	now = k.withMoved(ctx, now, b.Before.Network.Parts)
 	lost := networkLosses(ctx, now, b.Before)
 	maps.DeleteFunc(lost, func(text string, _ condition.Part) bool { return slices.Contains(b.Paused, text) })
 	c.Damage = lost.Where(func(p condition.Part) bool { return p.Vital }).Texts()
@@ -90,6 +92,7 @@ func (k *Keeper) CompareNetwork(ctx context.Context) (c NetworkChanges, err erro
 	if now.Unplugged(b.Before.Network.Parts) {
 		return c, nil
 	}
+	c.Isolation = now.Isolation(b.Before, b.Excused)
 	c.Lesser = lost.Where(func(p condition.Part) bool { return !p.Vital && !p.Learnt }).Texts()
 	for _, loss := range now.ChangedFirewall(b.Before) {
 		c.Lesser = append(c.Lesser, loss.Text)

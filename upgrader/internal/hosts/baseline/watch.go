@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/journal"
-	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 )
 
 // watches holds the records of a host that goes first. They are apart from its Baseline, which each further turn replaces.
@@ -22,6 +22,8 @@ type watches struct {
 	Runs map[string]*watch `json:"runs,omitempty"` // by ID
 	// Lost holds the parts of the network that runs have lost before their end or failure, until they return or are accepted.
 	Lost condition.Parts `json:"lost,omitempty"`
+	// Remembered does the same for their other losses.
+	Remembered []remembered `json:"remembered,omitempty"`
 }
 
 // watch is the record for one open run.
@@ -30,17 +32,26 @@ type watch struct {
 	Turn    string              `json:"turn,omitempty"` // the turn that has recorded Before, if any
 	Before  condition.Condition `json:"before"`
 	Crashes []string            `json:"crashes,omitempty"`
+
+	Tally   tally    `json:"tally,omitzero"`
+	ByTurn  []string `json:"by-turn,omitempty"` // see Baseline
+	Unready []string `json:"unready,omitempty"` // likewise
+	Closed  bool     `json:"closed,omitempty"`  // its losses were accepted or remembered, and later ones hold nothing
 }
 
 func (k *Keeper) watchesPath() string { return filepath.Join(k.DataDir, "host-watches.json") }
 
 func (k *Keeper) hasWatches() bool { return disk.Exists(k.watchesPath()) }
 
+func (k *Keeper) readWatches() (watches, error) {
+	return journal.Read[watches](k.watchesPath(), "check the host's units and network by hand")
+}
+
 // changeWatches applies a change to the file, and returns the result. boot is the ID of the present boot.
 func (k *Keeper) changeWatches(boot string, change func(*watches)) (watches, error) {
 	k.watchMu.Lock()
 	defer k.watchMu.Unlock()
-	w, err := journal.Read[watches](k.watchesPath(), "check the host's units and network by hand")
+	w, err := k.readWatches()
 	if err != nil {
 		return w, err
 	}
@@ -53,7 +64,7 @@ func (k *Keeper) changeWatches(boot string, change func(*watches)) (watches, err
 		w.addCrash(marked)
 	}
 	change(&w)
-	if len(w.Runs)+len(w.Lost) == 0 {
+	if len(w.Runs)+len(w.Lost)+len(w.Remembered) == 0 {
 		return w, errors.Join(durable.Remove(k.watchesPath()), durable.Remove(k.markPath()))
 	}
 	if changed, _ := json.Marshal(w); !bytes.Equal(old, changed) {
@@ -73,7 +84,15 @@ func (k *Keeper) Watch(ctx context.Context, up *model.Upgrade, b Baseline) (err 
 			return err
 		}
 	}
-	_, err = k.changeWatches(now.BootID, func(w *watches) { w.begin(up, b.Turn, b.Before) })
+	_, err = k.changeWatches(now.BootID, func(w *watches) {
+		w.begin(up, b.Turn, b.Before)
+		one := w.Runs[up.ID]
+		one.ByTurn = local.AppendMissing(one.ByTurn, b.ByTurn...)
+		one.Unready = local.AppendMissing(one.Unready, b.Unready...)
+		if b.Passed != "" {
+			one.Tally.add(now)
+		}
+	})
 	return err
 }
 
@@ -82,11 +101,13 @@ func (w *watches) begin(up *model.Upgrade, turn string, before condition.Conditi
 	if w.Runs == nil {
 		w.Runs = map[string]*watch{}
 	}
-	next := &watch{Start: up.Runs, Turn: turn, Before: before}
+	next := &watch{Start: up.Runs, Turn: turn, Before: before, Closed: up.Options.Accepts(model.IgnoreLosses)}
 	if old := w.Runs[up.ID]; old != nil && (turn == "" || old.Turn != turn) {
 		w.keepLosses(old, before)
 		if !slices.Contains(up.Options.Ignore, model.IgnoreUnhealthy) {
 			next.Turn = old.Turn
+			next.ByTurn = old.ByTurn
+			next.Unready = old.Unready
 			next.Before = old.Before
 			next.Before.Network = before.Network
 		}
@@ -94,48 +115,25 @@ func (w *watches) begin(up *model.Upgrade, turn string, before condition.Conditi
 	w.Runs[up.ID] = next
 }
 
-// keepLosses ends the watch over the network for one run.
-func (w *watches) keepLosses(one *watch, now condition.Condition) {
-	lost := now.NetworkLosses(one.Before.Network.Parts).Where(acceptable)
-	maps.Copy(lost, w.Lost)
-	w.Lost = lost
-	one.Before.Network = condition.Network{}
-}
-
-// tidy drops the runs that have ended, and the losses that are repaired or accepted.
-func (w *watches) tidy(p ledger.Picture, self string, now condition.Condition) {
-	for id, one := range w.Runs {
-		up := p.ByID(id)
-		if up != nil && acceptsLosses(up) {
-			one.Before.Network.Parts = one.Before.Network.Parts.Where(essential)
-		}
-		if up == nil || up.Phase.Status() != "working" {
-			w.keepLosses(one, now)
-		}
-		if up == nil || up.Phase == model.PhaseFinished {
-			delete(w.Runs, id)
-		}
+// forWatches completes now with the facts that only a watched loss calls for.
+func (k *Keeper) forWatches(ctx context.Context, now condition.Condition) (condition.Condition, error) {
+	w, err := k.readWatches()
+	if err != nil {
+		return now, err
 	}
-	maps.DeleteFunc(w.Lost, func(text string, was condition.Part) bool { return now.Network.Parts.Has(text, was) })
-	for _, up := range p.Runs() {
-		if acceptsLosses(up) && up.Member(self) != nil && up.Phase != model.PhaseFailed {
-			w.Lost = nil
-		}
-	}
-}
-
-func acceptsLosses(up *model.Upgrade) bool {
-	return slices.Contains(up.Options.Ignore, model.IgnoreNetwork)
-}
-
-// losses returns the parts of the network that hold up other hosts. Those of every open run count: a later run may carry the same
-// updates, and has seen this host only after them.
-func (w watches) losses(now condition.Condition) []string {
-	lost := now.NetworkLosses(w.Lost)
+	parts := condition.Parts{}
+	maps.Copy(parts, w.Lost)
+	var unready []string
 	for _, one := range w.Runs {
-		maps.Copy(lost, now.NetworkLosses(one.Before.Network.Parts).Where(acceptable))
+		maps.Copy(parts, one.Before.Network.Parts)
+		if !one.Closed {
+			unready = append(unready, one.Unready...)
+		}
 	}
-	return lost.Texts()
+	for _, r := range w.Remembered {
+		unready = append(unready, r.Unready...)
+	}
+	return k.withChecks(ctx, k.withMoved(ctx, now, parts), unready)
 }
 
 // tidyWatches returns the watches as they are now, with the state of the host. Both are empty during a turn or a maintenance.
@@ -149,6 +147,9 @@ func (k *Keeper) tidyWatches(ctx context.Context) (w watches, now condition.Cond
 	p, err := k.currentRecords(ctx)
 	if err != nil || k.HoldsHost(p) {
 		return w, condition.Condition{}, err
+	}
+	if now, err = k.forWatches(ctx, now); err != nil {
+		return w, now, err
 	}
 	w, err = k.changeWatches(now.BootID, func(w *watches) { w.tidy(p, k.Self.ID, now) })
 	return w, now, err

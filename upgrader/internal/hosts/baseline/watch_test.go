@@ -20,12 +20,12 @@ func TestWatches_LossOutlastsRun(t *testing.T) {
 	next := &model.Upgrade{ID: "next", Phase: model.PhaseRolling, Members: []model.Progress{{ID: "n1"}}}
 	w.begin(next, "", now)
 	w.tidy(ledger.Picture{Upgrade: next}, "n1", now)
-	if got := w.losses(now); len(got) != 1 || len(w.Runs) != 1 {
+	if got := w.losses(now).all(); len(got) != 1 || len(w.Runs) != 1 {
 		t.Errorf("the next run sees the losses %q and %d runs", got, len(w.Runs))
 	}
 	next.Options.Ignore = []string{model.IgnoreNetwork}
 	w.tidy(ledger.Picture{Upgrade: next}, "n1", now)
-	if got := w.losses(now); len(got) > 0 {
+	if got := w.losses(now).all(); len(got) > 0 {
 		t.Errorf("accepted losses remain: %q", got)
 	}
 }
@@ -62,5 +62,29 @@ func TestEvidence_UnitWasFlaky(t *testing.T) {
 	e.addLosses()
 	if len(e.faults) > 0 || len(e.unsure) != 1 {
 		t.Errorf("faults %q, unsure %q", e.faults, e.unsure)
+	}
+}
+
+func TestWatches_ContainerOutlastsRun(t *testing.T) {
+	with := func(names ...string) condition.Condition { return condition.Condition{Containers: names} }
+	for name, c := range map[string]struct {
+		ignore string
+		now    condition.Condition
+		want   int
+	}{
+		"lasts":            {"", with(), 1}, // the other one went after the run
+		"repaired":         {"", with("shop"), 0},
+		"accepted":         {model.IgnoreLosses, with(), 0},
+		"only the network": {model.IgnoreNetwork, with(), 1},
+	} {
+		var w watches
+		w.begin(&model.Upgrade{ID: "stopped"}, "turn", with("other", "shop"))
+		w.tidy(ledger.Picture{}, "n1", with("other"))
+		next := &model.Upgrade{ID: "next", Phase: model.PhaseRolling, Members: []model.Progress{{ID: "n1"}}}
+		next.Options.Ignore = []string{c.ignore}
+		w.tidy(ledger.Picture{Upgrade: next}, "n1", c.now)
+		if got := w.losses(c.now).Other; len(got) != c.want || len(w.Remembered) != c.want {
+			t.Errorf("%s: the losses are %q, from %d runs", name, got, len(w.Remembered))
+		}
 	}
 }

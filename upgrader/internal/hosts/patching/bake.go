@@ -156,7 +156,8 @@ func (w *bakeWatch) record(ctx context.Context, p ledger.Picture, found []firstH
 
 // firstWait returns the wait that an operator can do the most about, or nil if all hosts are well.
 func firstWait(p ledger.Picture, found []firstHost) *model.BakeWait {
-	for _, cause := range []model.BakeCause{model.BakeFault, model.BakeNetwork, model.BakeStopped, model.BakeSilent, model.BakeDisturbed} {
+	causes := []model.BakeCause{model.BakeFault, model.BakeLosses, model.BakeNetwork, model.BakeStopped, model.BakeSilent, model.BakeDisturbed}
+	for _, cause := range causes {
 		for _, h := range found {
 			if h.Cause == cause {
 				h.Why = p.Members[h.Member].Name + ": " + ledger.Brief(errors.New(h.Why))

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
+	"github.com/theseusd/theseus/upgrader/internal/agent/journal"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/baseline"
@@ -34,6 +36,13 @@ func (t *turn) recordBaseline(ctx context.Context) error {
 		return step.FinalIfRefused(err)
 	}
 	b := baseline.Baseline{Turn: t.Journal.Key, Before: now, Earlier: old.Before, Undo: t.order.Undo, First: t.goesFirst()}
+	if b.First {
+		failures, err := t.failedChecks(ctx)
+		if err != nil {
+			return err
+		}
+		b.Ready = without(t.untouched(), slices.Collect(maps.Keys(failures)))
+	}
 	return t.keepBaseline(ctx, b)
 }
 
@@ -67,8 +76,13 @@ func (t *turn) markPassed(ctx context.Context) error {
 	return t.keepBaseline(ctx, b)
 }
 
-// AfterHandOver adds the effects of the drains to the baseline.
+// AfterHandOver adds the effects of the drains and hand-overs to the baseline.
 func (t *turn) AfterHandOver(ctx context.Context) error {
+	if t.Journal.Failure == "" && t.Journal.Network.Stage != journal.NetworkAtRisk { // otherwise an update may have taken the address
+		if err := t.agent.baselines.ExcuseMoves(ctx, t.Journal.Key); err != nil {
+			return step.FinalIfRefused(err)
+		}
+	}
 	b, err := t.agent.baselines.Read()
 	drained := local.AppendMissing(b.Drained, t.Journal.Drained...)
 	if err != nil || b.Turn != t.Journal.Key || len(drained) == len(b.Drained) {
@@ -85,19 +99,6 @@ func (t *turn) AfterHandOver(ctx context.Context) error {
 		}
 	}
 	return t.agent.baselines.Write(b)
-}
-
-// checkUntouched adds a warning for each service that the patch has left running, and that would not start again.
-func (t *turn) checkUntouched(ctx context.Context) error {
-	if t.work.Reboot || len(t.work.Packages) == 0 {
-		return nil
-	}
-	restarted := func(service string) bool { return slices.Contains(t.work.Restart, service) }
-	found, err := t.agent.checkFindings(ctx, slices.DeleteFunc(slices.Clone(t.needs.Services), restarted))
-	for _, f := range found {
-		t.work.Warnings = local.AppendMissing(t.work.Warnings, f.What)
-	}
-	return err
 }
 
 const (
@@ -146,9 +147,18 @@ func (t *turn) awaitBaseline(ctx context.Context, undrained bool) (warnings []st
 	case len(v.Faults) > 0:
 		return nil, fmt.Errorf("the host is worse off than before its turn: %w; %s", err, baseline.LossRemedy)
 	case len(v.Warnings) > 0:
-		return natural.First(v.Warnings, maxWarnings), nil
+		return natural.First(v.Warnings, maxWarnings), t.noteByTurn(ctx, b, v)
 	}
 	return nil, err
+}
+
+// noteByTurn records the stops that a maintainer script or the reboot may have caused. From the probation on, they are a person's.
+func (t *turn) noteByTurn(ctx context.Context, b baseline.Baseline, v baseline.Comparison) error {
+	if !b.First || len(v.Holding) == 0 || t.Row.Step == model.StepProbation {
+		return nil
+	}
+	b.ByTurn = v.Holding
+	return t.keepBaseline(ctx, b)
 }
 
 // checkDoneHosts returns an error, so that the turn waits, if a unit of an earlier host has died after its probation.
@@ -187,10 +197,10 @@ func (t *turn) witnesses(ctx context.Context, p ledger.Picture) (ids []string) {
 // maxEarliest limits the hosts of each step that checkEarliestHosts asks.
 const maxEarliest = 4
 
-// checkEarliestHosts returns an error if the first hosts of a run without a bake have lost parts of their network. A host
+// checkEarliestHosts returns an error if the first hosts of a run without a bake have lasting losses. A host
 // that has nothing to do may have been the first of an earlier run.
 func (t *turn) checkEarliestHosts(ctx context.Context, p ledger.Picture) error {
-	if len(t.Options.First) > 0 || t.order.Undo || slices.Contains(t.Options.Ignore, model.IgnoreNetwork) {
+	if len(t.Options.First) > 0 || t.order.Undo || t.Options.Accepts(model.IgnoreLosses) {
 		return nil
 	}
 	rows := slices.Clone(t.Upgrade.Members)

@@ -3,12 +3,12 @@ package patching
 import (
 	"context"
 	"fmt"
-	"slices"
 	"sync"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/baseline"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -50,7 +50,8 @@ func lacksPeer(p ledger.Picture, h firstHost, all []firstHost) bool {
 	for _, other := range all {
 		away := other.Cause == model.BakeSilent || other.Cause == model.BakeStopped || other.syncing
 		for _, service := range h.faulty.Services {
-			if away && lease.Counterpart(p.Members[other.Member], *p.Members[h.Member].Instance(service)) != nil {
+			in := p.Members[h.Member].Instance(service)
+			if away && in != nil && lease.Counterpart(p.Members[other.Member], *in) != nil {
 				return true
 			}
 		}
@@ -73,6 +74,7 @@ func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, id string)
 	}
 	h.crashes = health.Crashes
 	h.faulty.Units = health.Units
+	h.faulty.Services = health.Services
 	for _, in := range p.Members[id].Services {
 		answer, err := a.monitor.AskHost(ctx, id, in.Timeout, monitor.Question{Service: in.Service})
 		switch {
@@ -89,7 +91,7 @@ func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, id string)
 			health.Unsure = in.Service + " is not healthy: " + answer.Reason
 		default:
 			health.Faults = in.Service + " is not healthy: " + answer.Reason
-			h.faulty.Services = append(h.faulty.Services, in.Service)
+			h.faulty.Services = local.AppendMissing(h.faulty.Services, in.Service)
 		}
 	}
 	switch {
@@ -102,7 +104,9 @@ func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, id string)
 		return because(model.BakeDisturbed, health.Faults)
 	case health.Faults != "":
 		return because(model.BakeFault, health.Faults)
-	case health.Network != "" && !slices.Contains(p.Upgrade.Options.Ignore, model.IgnoreNetwork):
+	case health.Losses != "" && !p.Upgrade.Options.Accepts(model.IgnoreLosses):
+		return because(model.BakeLosses, health.Losses)
+	case health.Network != "" && !p.Upgrade.Options.Accepts(model.IgnoreNetwork):
 		return because(model.BakeNetwork, health.Network)
 	}
 	return because("", "")

@@ -32,16 +32,20 @@ func (t *turn) awaitVerdict(ctx context.Context) (damage string, err error) {
 		if len(c.Damage) == 0 {
 			whole = time.Now()
 		}
+		causes := c.Isolation // a daemon may die at any time
+		if t.Journal.Network.Stage == journal.NetworkAtRisk {
+			causes = append(causes, c.Lesser...)
+		}
 		switch {
 		case err != nil:
 			return "", step.FinalIfRefused(err)
 		case len(c.Damage) > 0 && time.Since(whole) >= c.Grace:
 			return natural.List(c.Damage, 5), nil
 		case len(c.Damage) > 0:
-		case len(c.Lesser) == 0, t.Journal.Network.Stage != journal.NetworkAtRisk, t.HasContact(ctx):
+		case len(causes) == 0, t.HasContact(ctx):
 			return "", nil
 		case time.Since(began) >= silencePolls*t.Poll:
-			return "no member answers, and " + natural.List(c.Lesser, 5), ctx.Err()
+			return "no member answers, and " + natural.List(causes, 5), ctx.Err()
 		}
 		if err := sleep.OrErr(ctx, t.Poll); err != nil {
 			return "", err
