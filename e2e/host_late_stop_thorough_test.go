@@ -100,6 +100,8 @@ func TestLateStop_ScriptsAndFaults(t *testing.T) {
 			"^drain policy other installed stop tunnel undrain$"},
 		{"by its path", "/bin/systemctl restart tunnel 2>/dev/null", nil, "^drain stop tunnel installed undrain$"},
 		{"needs a stop", "systemctl stop kv", nil, "^drain stop installed undrain$"},
+		{"ignores a refusal", "/bin/systemctl stop kv || true", nil, "^drain stop installed undrain$"},
+		{"hides its stop", "unit=kv; deb-systemd-invoke stop $unit.service || true", nil, "^drain policy stop policy installed undrain$"},
 		{"death", "systemctl kill --signal KILL kv; sleep 1", nil, "^drain (stop )?installed undrain$"},
 		{"Theseus is killed", "systemctl restart kv", func(l hostLab) {
 			l.on(h, "systemctl kill --signal KILL theseusd theseus-service-helper")

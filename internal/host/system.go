@@ -90,6 +90,8 @@ type Frozen struct {
 	FixesRead bool          `json:"fixes-read,omitempty"` // false in an undo, and if an older root helper has frozen the list
 
 	Sources map[string]string `json:"sources,omitempty"` // see model.HostWork
+	// Stops has the units that the scripts of each downloaded deb stop, by its bare name.
+	Stops map[string][]string `json:"stops,omitempty"`
 }
 
 // Needs is the work that a host still needs: an installation, restarts or a reboot.

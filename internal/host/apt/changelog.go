@@ -116,7 +116,12 @@ func extractChangelog(ctx context.Context, file string, b binary) (log changelog
 
 // scanDeb passes a deb's files to scan, and writes none of them to disk.
 func scanDeb(ctx context.Context, file string, scan func(*tar.Reader) error) error {
-	cmd := exec.CommandContext(ctx, "dpkg-deb", "--fsys-tarfile", file)
+	return scanArchive(ctx, "--fsys-tarfile", file, scan)
+}
+
+// scanArchive reads the archive of a deb that an option of dpkg-deb selects.
+func scanArchive(ctx context.Context, option, file string, scan func(*tar.Reader) error) error {
+	cmd := exec.CommandContext(ctx, "dpkg-deb", option, file)
 	cmd.Env = append(os.Environ(), "DPKG_DEB_THREADS_MAX=1") // the host's services are at work
 	out, err := cmd.StdoutPipe()
 	if err != nil {

@@ -43,7 +43,7 @@ const installScript = `(umask 077; : >>install.log)
 exec >>install.log 2>&1
 export PATH=` + pkgmgr.SearchPath + ` LC_ALL=C LANGUAGE= DEBIAN_FRONTEND=noninteractive UCF_FORCE_CONFFOLD=1
 export APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none NEEDRESTART_SUSPEND=1
-rm -f ` + raisedFile + `
+rm -f ` + raisedFile + ` ` + refusedFile + `
 ended() { ` + liftLine + `; ` + undo.EndedScript + `; }
 finish() { ended; echo "$1" >result.new && sync result.new && mv result.new result && sync .; exit; }
 [ -e before.done ] || (cd / && sh "$OLDPWD/before.sh") || finish "` + beforeStep + `"

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host/disk"
@@ -29,6 +30,7 @@ var (
 const (
 	wantedFile   = "shield/wanted"    // the units to shield, one on each line
 	raisedFile   = "shield/raised"    // exists if the last attempt had a shield
+	refusedFile  = "shield/refused"   // the units whose stop a shield has refused in the last attempt, one on each line
 	postponedDir = "shield/postponed" // has a file for each unit that a script wanted to stop or restart
 )
 
@@ -98,4 +100,13 @@ func Postponed(p pkgmgr.Patch) (units []string, err error) {
 // SettlePostponed records that a unit has had its restart.
 func SettlePostponed(p pkgmgr.Patch, name string) error {
 	return durable.Remove(p.File(postponedDir + "/" + name))
+}
+
+// RefusedStops returns a warning for each stop that a successful installation has gone without.
+func RefusedStops(p pkgmgr.Patch) (warnings []string) {
+	for _, name := range slices.Compact(slices.Sorted(strings.FieldsSeq(disk.ReadText(p.File(refusedFile))))) {
+		warnings = append(warnings, "the installation went on although its stop of "+name+
+			" was refused: check the service's data, and set stop-early in its manifest")
+	}
+	return warnings
 }

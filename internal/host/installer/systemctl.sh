@@ -1,9 +1,23 @@
 #!/bin/sh
 # Stands in for systemctl during a shielded installation, and so also serves deb-systemd-invoke, invoke-rc.d, service and
-# needrestart. It puts off the restart of a shielded unit, whose refusal would fail the caller. A stop still meets that refusal,
-# since its caller may go on to change the service's data.
+# needrestart. It puts off the restart of a shielded unit, whose refusal would fail the caller. A stop ends the maintainer script,
+# which could ignore a refusal and change the data of the running service. The installation is then repeated with the service stopped.
 set -f
 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+
+# Kills the processes between dpkg and this one, from the top. A caller that dpkg has not started, such as a hook of apt, is spared.
+end_script() {
+	pid=$PPID callers=
+	while [ "${pid:-0}" -gt 1 ]; do
+		if [ "$(cat "/proc/$pid/comm")" = dpkg ]; then
+			echo "Theseus ends this script, and repeats it once$1 has stopped." >&2
+			kill -KILL $callers
+			return
+		fi
+		callers="$pid $callers"
+		pid=$(sed -n 's/^PPid:[[:space:]]*//p' "/proc/$pid/status")
+	done
+}
 
 verb=
 for word; do
@@ -30,6 +44,10 @@ for word; do
 			rest="$rest $unit"
 		fi
 	done
+	if [ -n "$shielded" ] && [ "$verb" = stop ]; then
+		printf '%s\n' $shielded >>"${0%/*}/../refused"
+		end_script "$shielded"
+	fi
 	if [ -z "$shielded" ] || [ "$verb" = stop ]; then
 		set -- "$@" "$word"
 		others=1

@@ -20,6 +20,7 @@ import (
 type footprint struct {
 	files map[string]bool
 	units []string // patterns of the units that their maintainer scripts restart
+	stops []string // likewise for a stop
 }
 
 func footprintOf(ctx context.Context, m pkgmgr.Manager, pending []model.PackageChange) (f footprint, err error) {
@@ -41,8 +42,13 @@ var restartCall = lazyregexp.New(`(?m)^[^#\n]*\b(?:` +
 
 // restartedByScript returns the units that the postinst of an installed deb restarts. That of its update probably
 // does the same, even if the units run none of its files.
-func restartedByScript(script string) (units []string) {
-	for _, m := range restartCall.FindAllStringSubmatch(script, -1) {
+func restartedByScript(script string) []string {
+	return calledUnits(restartCall.FindAllStringSubmatch(script, -1))
+}
+
+// calledUnits returns the patterns in the matches of restartCall or stopCall.
+func calledUnits(calls [][]string) (units []string) {
+	for _, m := range calls {
 		for word := range strings.FieldsSeq(m[1] + m[2]) {
 			word = strings.Trim(word, `'"`)
 			units = append(units, word, word+".service")
@@ -63,9 +69,13 @@ func (f footprint) replaces(c loaded.Code) bool {
 
 // restarts reports whether a maintainer script is known to restart a unit.
 func (f footprint) restarts(u unit.State) bool {
-	return slices.ContainsFunc(f.units, func(pattern string) bool {
-		matches, _ := filepath.Match(pattern, u.Name) // a malformed pattern matches nothing
-		return matches || slices.Contains(u.Names, pattern)
+	return matchesAny(f.units, u.Name) || slices.ContainsFunc(u.Names, func(alias string) bool { return slices.Contains(f.units, alias) })
+}
+
+func matchesAny(patterns []string, name string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		matches, _ := filepath.Match(pattern, name) // a malformed pattern matches nothing
+		return matches
 	})
 }
 

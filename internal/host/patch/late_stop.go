@@ -21,7 +21,7 @@ import (
 // This file decides which services may run during an installation.
 
 // addStops sets n.Late and n.Early.
-func (l Local) addStops(ctx context.Context, n *host.Needs, all []running, pending []model.PackageChange) error {
+func (l Local) addStops(ctx context.Context, n *host.Needs, all []running, pending []model.PackageChange, patch footprint) error {
 	if len(pending) == 0 || len(all) == 0 {
 		return nil
 	}
@@ -38,6 +38,9 @@ func (l Local) addStops(ctx context.Context, n *host.Needs, all []running, pendi
 	}
 	for _, r := range slices.Backward(all) { // dependencies first
 		why := r.whyEarly(prints)
+		if name := patch.stoppedUnit(r); why == "" && name != "" {
+			why = "a script of the patch stops " + name
+		}
 		for _, other := range all {
 			if why == "" && r.needs(other) && n.Early[other.name] != "" {
 				why = "it needs " + other.name

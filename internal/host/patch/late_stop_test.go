@@ -63,3 +63,30 @@ func TestShield_CoversNeededUnits(t *testing.T) {
 		fakehost.Equal(h, got, []string{AppUnit, "tunnel.service", "vpn.target", WebUnit})
 	})
 }
+
+func TestNeeds_ScriptStopsService(t *testing.T) {
+	type testCase struct {
+		script string
+		ofNew  map[string][]string
+		early  bool
+	}
+	const stop = "deb-systemd-invoke stop 'app.service' >/dev/null || true\n"
+	fakehost.Each(t, map[string]testCase{
+		"postinst":         {"postinst=" + stop, nil, true},
+		"init script":      {"preinst=invoke-rc.d --quiet app stop", nil, true},
+		"old prerm":        {"prerm=/bin/systemctl stop app", map[string][]string{"lib": nil}, true},
+		"only the new deb": {"postinst=", map[string][]string{"lib": stoppedByScript(stop)}, true},
+		"only the old deb": {"postinst=" + stop, map[string][]string{"lib": nil}, false},
+		"another unit":     {"postinst=systemctl stop apple", nil, false},
+		"if removed":       {"prerm=if [ \"$1\" = remove ] && [ -d /run/systemd/system ] ; then\n" + stop + "fi", nil, false},
+		"case of removal":  {"prerm=case $1 in\nremove|deconfigure)\n" + stop + ";;\nesac", nil, false},
+		"case of upgrade":  {"prerm=case $1 in\nremove|upgrade)\n" + stop + ";;\nesac", nil, true},
+	}, func(h *fakehost.Host, c testCase) {
+		EnabledDebian(h)
+		FakeRegistration(h, "app")
+		h.Files("/var/lib/dpkg/info/lib." + c.script)
+		n := Must(wholeHost.needsWith(h.Context(), libUpdate, c.ofNew))
+		fakehost.Equal(h, n.Early["app"] != "", c.early)
+		fakehost.Equal(h, slices.Contains(n.Restart, "app"), c.early)
+	})
+}

@@ -99,7 +99,7 @@ func (l Local) Needs(ctx context.Context, run string) (n host.Needs, err error) 
 	if err != nil {
 		return n, err
 	}
-	if n, err = l.needs(ctx, pending); err != nil {
+	if n, err = l.needsWith(ctx, pending, f.Stops); err != nil {
 		return n, err
 	}
 	if err := l.addWayBack(&n, p, run); err != nil {
@@ -119,7 +119,7 @@ func (l Local) Needs(ctx context.Context, run string) (n host.Needs, err error) 
 			return n, err
 		}
 		warnings, err := installer.SetAside(ctx, p, n.Changed)
-		n.Warnings = slices.Concat(n.Warnings, warnings, apt.SourceWarnings(ctx, p.Manager))
+		n.Warnings = slices.Concat(n.Warnings, warnings, installer.RefusedStops(p), apt.SourceWarnings(ctx, p.Manager))
 		return n, err
 	case installing:
 		n.Locked = installer.ErrRunning.Error()
@@ -129,7 +129,12 @@ func (l Local) Needs(ctx context.Context, run string) (n host.Needs, err error) 
 
 // needs works out whether the host needs a reboot and which services need a restart. It includes the effects
 // of pending, the packages that are not installed yet.
-func (l Local) needs(ctx context.Context, pending []model.PackageChange) (n host.Needs, err error) {
+func (l Local) needs(ctx context.Context, pending []model.PackageChange) (host.Needs, error) {
+	return l.needsWith(ctx, pending, nil)
+}
+
+// needsWith also takes host.Frozen.Stops.
+func (l Local) needsWith(ctx context.Context, pending []model.PackageChange, stops map[string][]string) (n host.Needs, err error) {
 	ctx = unit.WithSnapshot(ctx)
 	root, manager := l.Root, l.packageManager()
 	n.Boot, n.Pending = system.CurrentBoot(root), len(pending) > 0
@@ -156,11 +161,12 @@ func (l Local) needs(ctx context.Context, pending []model.PackageChange) (n host
 	if err != nil {
 		return n, err
 	}
+	patch.stops = scriptStops(pending, stops)
 	if n.Others, err = l.others(ctx, all, patch); err != nil {
 		return n, err
 	}
 	addServices(&n, all, patch)
-	err = l.addStops(ctx, &n, all, pending)
+	err = l.addStops(ctx, &n, all, pending, patch)
 	return n, err
 }
 
@@ -191,7 +197,8 @@ func addServices(n *host.Needs, all []running, patch footprint) {
 			n.Doubtful = append(n.Doubtful, r.name)
 		}
 		unknown := n.Pending && r.manifest.Unit == "" // without a unit its files are unknown, so assume that the patch affects it
-		if unknown || code.Replaced != "" || patch.replaces(code) || patch.restarts(r.unit) || slices.ContainsFunc(r.upstream, patch.touches) {
+		byScript := patch.restarts(r.unit) || patch.stoppedUnit(r) != ""
+		if unknown || code.Replaced != "" || patch.replaces(code) || byScript || slices.ContainsFunc(r.upstream, patch.touches) {
 			affected = append(affected, r.name)
 		}
 	}

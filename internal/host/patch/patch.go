@@ -89,7 +89,7 @@ func (l Local) freezeWith(ctx context.Context, run string, keep []string, resolv
 	if err := l.keep(ctx, p, c, f); err != nil {
 		return f, err
 	}
-	if f.Needs, err = l.needs(ctx, f.Packages); err != nil {
+	if f.Needs, err = l.needsWith(ctx, f.Packages, f.Stops); err != nil {
 		return f, err
 	}
 	addLeftOut(&f.Needs, p, f)
@@ -125,6 +125,7 @@ func freeze(ctx context.Context, p pkgmgr.Patch, c system.Config, run string, en
 	if err == nil && !p.IsUndo() {
 		f.Fixes = frozenFixes(ctx, p, c, f.Packages, run == "")
 		f.FixesRead = true
+		f.Stops = newStops(ctx, p)
 	}
 	if err != nil || len(f.Packages) == 0 {
 		defer p.Tidy() // it only frees space

@@ -1,0 +1,68 @@
+package patch
+
+import (
+	"context"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/host/apt"
+	"github.com/theseusd/theseus/internal/host/pkgmgr"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/text/lazyregexp"
+	"github.com/theseusd/theseus/model"
+)
+
+// This file finds the units that maintainer scripts stop. Such a script may change their data next, so they must really be down.
+
+var (
+	stopCall = lazyregexp.New(`(?m)^[^#\n]*\b(?:(?:systemctl|deb-systemd-invoke)(?: +-\S+)* +stop +([^|&;>\n]+)|` +
+		`(?:(?:invoke-rc\.d|service)(?: +-\S+)* +|init\.d/)(\S+) +stop\b)`)
+	// removalBranch matches the usual forms of a branch that no update takes.
+	removalBranch = lazyregexp.New(`(?ms)^\s*if [^|\n]*"\$1" = "?(?:remove|purge)"? \][^|\n]*\n.*?^\s*(?:fi|else|elif)\b|` +
+		`^\s*(?:(?:remove|purge|deconfigure)\|?)+\).*?;;`)
+)
+
+func stoppedByScript(script string) []string {
+	return calledUnits(stopCall.FindAllStringSubmatch(removalBranch.ReplaceAllString(script, ""), -1))
+}
+
+// newStops returns host.Frozen.Stops for the debs of a patch.
+func newStops(ctx context.Context, p pkgmgr.Patch) map[string][]string {
+	stops := map[string][]string{}
+	for name, script := range apt.NewScripts(ctx, p) {
+		stops[name] = stoppedByScript(script)
+	}
+	return stops
+}
+
+// scriptStops returns the patterns of the units that some updates stop. An update runs the installed prerm and postrm, and the new
+// preinst and postinst. Without the new deb, as in a dry run, the installed ones stand in for those.
+func scriptStops(pending []model.PackageChange, ofNew map[string][]string) (units []string) {
+	names := system.NamesOf(pending)
+	var unread []string
+	for _, name := range names {
+		stops, read := ofNew[system.BareName(name)]
+		units = append(units, stops...)
+		if !read {
+			unread = append(unread, name)
+		}
+	}
+	for kind, owners := range map[string][]string{"prerm": names, "postrm": names, "preinst": unread, "postinst": unread} {
+		if len(owners) == 0 {
+			continue
+		}
+		for _, script := range apt.ControlFiles(owners, kind) {
+			units = append(units, stoppedByScript(script)...)
+		}
+	}
+	return units
+}
+
+// stoppedUnit returns a unit of a running service that a script stops, or "".
+func (f footprint) stoppedUnit(r running) string {
+	for _, name := range slices.Concat(r.vitalUnits(), r.unit.Names) {
+		if name != "" && matchesAny(f.stops, name) {
+			return name
+		}
+	}
+	return ""
+}
