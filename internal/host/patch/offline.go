@@ -86,7 +86,10 @@ func (l Local) FollowHostKeys(ctx context.Context, lists []model.KeyList) error 
 	if _, changed, err := l.HostKeys(lists); err != nil || !changed {
 		return err
 	}
-	unlock, err := l.lockPatchDir(ctx)
+	if err := tree.MakeDirs(l.Root + system.PatchDir); err != nil { // HostKeys has checked that it is protected
+		return err
+	}
+	unlock, err := l.awaitPatchLock(ctx)
 	if err != nil {
 		return err
 	}

@@ -41,7 +41,11 @@ func (l Local) lockPatchDir(ctx context.Context) (unlock func(), err error) {
 	if err := makePatchDir(); err != nil {
 		return nil, err
 	}
-	return disk.Lock(ctx, system.PatchDir+"/lock", time.Minute, "another patch is being prepared")
+	return l.awaitPatchLock(ctx)
+}
+
+func (l Local) awaitPatchLock(ctx context.Context) (unlock func(), err error) {
+	return disk.Lock(ctx, l.Root+system.PatchDir+"/lock", time.Minute, "another patch is being prepared")
 }
 
 // Freeze implements host.System.

@@ -70,7 +70,7 @@ func (h Helper) admit(ctx context.Context, o deploy.Offer) (plan Plan, err error
 			return plan, err
 		}
 	}
-	facts, err := h.verify(o)
+	facts, err := h.verify(ctx, o)
 	if err != nil {
 		return plan, err
 	}
@@ -87,11 +87,15 @@ func (h Helper) admit(ctx context.Context, o deploy.Offer) (plan Plan, err error
 	return plan, nil
 }
 
-func (h Helper) verify(o deploy.Offer) (facts staging.Facts, err error) {
+func (h Helper) verify(ctx context.Context, o deploy.Offer) (facts staging.Facts, err error) {
 	if !disk.Exists(h.Root + patch.HostKeysFile) {
 		return facts, host.Refused("root has pinned no key on this host: run `sudo theseus setup --self-upgrade` there")
 	}
-	keys, _, err := patch.OpenLocal(host.Config{Root: h.Root}).HostKeys(o.Lists)
+	local := patch.OpenLocal(host.Config{Root: h.Root})
+	if err := local.FollowHostKeys(ctx, o.Lists); err != nil {
+		return facts, err
+	}
+	keys, _, err := local.HostKeys(o.Lists)
 	if err != nil {
 		return facts, err
 	}

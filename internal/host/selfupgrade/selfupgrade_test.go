@@ -19,7 +19,9 @@ import (
 	"github.com/theseusd/theseus/internal/member/buildstamp"
 	"github.com/theseusd/theseus/internal/service/deploy"
 	"github.com/theseusd/theseus/internal/service/tree"
+	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
+	"github.com/theseusd/theseus/staging/keylist"
 )
 
 const (
@@ -180,6 +182,19 @@ func TestBegin_Refusals(t *testing.T) {
 				t.Errorf("the files have changed from %q to %q", before, after)
 			}
 		})
+	}
+}
+
+func TestBegin_KeepsKeyLists(t *testing.T) {
+	f := newFixture(t)
+	text := must(keylist.List{Number: 1, Threshold: 1, Keys: []model.TrustedKey{{Name: "new", Key: newKey(t).Public()}},
+		Revoked: []model.TrustedKey{{Name: "old", Key: f.key.Public()}}}.Text())
+	revocation := model.KeyList{List: text, Signatures: string(f.key.SignDocument([]byte(text), ""))}
+	_, proof := f.build(f.version)
+	for _, lists := range [][]model.KeyList{{revocation}, nil} {
+		if _, err := f.admit(t.Context(), deploy.Offer{Proof: proof, Lists: lists}); !strings.Contains(fmt.Sprint(err), "root accepts only") {
+			t.Errorf("with %d list(s), the revoked key gives %v", len(lists), err)
+		}
 	}
 }
 
