@@ -41,8 +41,8 @@ func pruneScript(p pkgmgr.Patch, c system.Config) string {
 
 // prunedSize returns the space in /boot that prune frees before the installation.
 func prunedSize(ctx context.Context, p pkgmgr.Patch, c system.Config) (size int64, err error) {
-	if !c.RemoveOldKernels {
-		return 0, nil
+	if removes, err := RemovesOldKernels(ctx, c); !removes {
+		return 0, err
 	}
 	out, err := pkgmgr.Run(ctx, "apt-get", autoremoveArgs(p, c)...)
 	old := parseSimulation(out).Removed

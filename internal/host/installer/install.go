@@ -156,6 +156,10 @@ func writeScripts(ctx context.Context, p pkgmgr.Patch, c system.Config, changes 
 	if err := undo.PlanRotation(p, installed, changes); err != nil {
 		return err
 	}
+	c.RemoveOldKernels, err = apt.RemovesOldKernels(ctx, c)
+	if err != nil {
+		return err
+	}
 	lines, err := p.Manager.Script(p, c, p.Remaining(installed, changes))
 	if err != nil {
 		return err

@@ -108,6 +108,9 @@ func TestRealApt_Stories(t *testing.T) {
 	const autoKernels = `echo 'APT::VersionedKernelPackages { "linux-.*"; };' >/etc/apt/apt.conf.d/kernels
 		apt-mark auto unneeded 'linux-image-.*'; touch /boot/vmlinuz-1.0.0-1-amd64
 		mkdir /etc/default; echo GRUB_DEFAULT=gnulinux-1.0.0-1-amd64-advanced >/etc/default/grub`
+	const takenOver = autoKernels + `; cd /etc/apt/apt.conf.d
+		echo 'APT::Periodic::Unattended-Upgrade "1";' >20auto; echo 'APT::Periodic::Unattended-Upgrade "0";' >zz-theseus-take-over
+		touch /var/lib/dpkg/info/unattended-upgrades.md5sums;`
 	const kernelsLeft = `dpkg -s unneeded; test "$(dpkg-query -W 'linux-*' | cut -d - -f 4 | xargs)" = `
 	onRealHosts(t, apt.Manager{}, map[string]story{
 		"hidden fix": {builds: update("lib", inSecurity, build{"lib", "3", inMain, ""}), way: security, want: "[lib=3!] []"},
@@ -154,6 +157,13 @@ func TestRealApt_Stories(t *testing.T) {
 		"two releases":     {builds: update("lib", inMain, build{"lib", "3+deb13u1", inMain, ""}), way: fromDebs, want: "[lib=2?] []"},
 		"foreign debs":     {builds: []build{{"lib:i386", "1", "", ""}, {"lib:s390x", "2", inMain, ""}}, way: fromDebs, want: "is for s390x"},
 		"old kernels stay": {builds: kernels, setUp: autoKernels, want: "[lib=2]", check: kernelsLeft + "'1 2 3 4 5'"},
+		"taken over":       {builds: kernels, setUp: takenOver, want: "[lib=2]", check: kernelsLeft + "'1 4 5'"},
+		"taken over, host.yaml keeps them": {builds: kernels, setUp: takenOver, config: system.Config{KeepOldKernels: true},
+			want: "[lib=2]", check: kernelsLeft + "'1 2 3 4 5'"},
+		"taken over, was off": {builds: kernels, setUp: takenOver + "mv 20auto 20auto.bak",
+			want: "[lib=2]", check: kernelsLeft + "'1 2 3 4 5'"},
+		"taken over, kept them": {builds: kernels, setUp: takenOver + `echo 'Unattended-Upgrade::Remove-Unused-Kernel-Packages "no";' >50own`,
+			want: "[lib=2]", check: kernelsLeft + "'1 2 3 4 5'"},
 		"old kernels go": {builds: kernels, setUp: autoKernels, config: system.Config{RemoveOldKernels: true, Exclude: []string{"*-2-amd64"}},
 			want: "[lib=2]", check: kernelsLeft + "'1 2 4 5'"},
 	}, func(h *realHost, s story) {

@@ -12,27 +12,32 @@ import (
 	"github.com/theseusd/theseus/internal/host/takeover"
 )
 
-// TakeOver turns off the other updaters of the enabled host below root. It returns a note for the operator.
-func TakeOver(ctx context.Context, root string) (note string, err error) {
+// TakeOver turns off the other updaters of the enabled host below root. It returns notes for the operator.
+func TakeOver(ctx context.Context, root string) (notes []string, err error) {
 	const rest = " is off until `theseus host disable`, so this host needs a schedule: see `theseus host schedule`"
 	l := OpenLocal(host.Config{Root: root})
 	c, err := l.hostConfig()
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	if installer.Manager(c) == (dnf.Manager{}) {
-		return "taken over: dnf-automatic" + rest, takeover.Dnf(ctx, l.Root)
+		return append([]string{"taken over: dnf-automatic" + rest}, dnf.TakeOverNotes(l.Root)...), takeover.Dnf(ctx, l.Root)
 	}
 	if err := takeover.Apt(l.Root); err != nil {
-		return "", err
+		return nil, err
 	}
-	if l.Root != "" || apt.Unattended(ctx) == nil {
-		return "taken over: unattended-upgrades" + rest, nil
+	notes = []string{"taken over: unattended-upgrades" + rest}
+	if l.Root != "" {
+		return notes, nil
+	}
+	if apt.Unattended(ctx) == nil {
+		more, err := apt.TakeOverNotes(ctx, c)
+		return append(notes, more...), err
 	}
 	if err := takeover.End(ctx, ""); err != nil {
-		return "", err
+		return nil, err
 	}
-	return "", host.Refused("the host is enabled, but not taken over: /etc/apt/apt.conf, or a file that sorts after %s, "+
+	return nil, host.Refused("the host is enabled, but not taken over: /etc/apt/apt.conf, or a file that sorts after %s, "+
 		"turns unattended-upgrades on again: remove that setting, and repeat this command", takeover.AptFile)
 }
 

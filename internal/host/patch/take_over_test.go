@@ -34,3 +34,22 @@ func TestTakeOver(t *testing.T) {
 		fakehost.Equal(h, disk.Exists("/etc/systemd/system/dnf-automatic.service.d"), false)
 	})
 }
+
+func TestTakeOver_NamesLostDuties(t *testing.T) {
+	type testCase struct {
+		files []string
+		want  string
+	}
+	fakehost.Each(t, map[string]testCase{
+		"apt alone": {nil, "old kernels stay"},
+		"unattended-upgrades": {[]string{"/var/lib/dpkg/info/unattended-upgrades.md5sums"},
+			"removes old kernels...not obey Unattended-Upgrade::Mail"},
+		"dnf": {[]string{"/usr/bin/dnf", "/etc/dnf/automatic.conf=[base]\nexclude = kernel*\n"}, "not obey `exclude = kernel*`"},
+	}, func(h *fakehost.Host, c testCase) {
+		h.Files(append(c.files, system.ConfigFile, "-/run/systemd/system")...)
+		h.Answer("apt-config", `echo 'APT::Periodic::Unattended-Upgrade "1";'; echo 'Unattended-Upgrade::Mail "root";'`)
+		notes, err := TakeOver(h.Context(), "")
+		h.Check(err)
+		h.Says(strings.Join(notes, " "), c.want)
+	})
+}

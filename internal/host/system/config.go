@@ -46,6 +46,7 @@ type Config struct {
 	Undo                           bool     // a patch keeps the old versions, and boots a new kernel on trial
 	NoRefresh                      bool     // only a patch refreshes the lists, or downloads debs
 	RemoveOldKernels               bool
+	KeepOldKernels                 bool // remove-old-kernels is false, and not just missing
 	KernelPinned                   bool // for a pin that the boot loader's files do not show
 }
 
@@ -111,6 +112,7 @@ func (c *Config) set(name string, value *yaml.Node) (err error) {
 		c.Reboot, err = parseCommand(value, "; to patch without rebooting, use `theseus host patch --no-reboot`")
 	case "remove-old-kernels":
 		c.RemoveOldKernels, err = parseSwitch(value)
+		c.KeepOldKernels = !c.RemoveOldKernels && value.Tag != "!!null"
 	case "undo":
 		c.Undo, err = parseSwitch(value)
 	case "refresh":

@@ -18,13 +18,14 @@ import (
 // Command takes a host over.
 const Command = "sudo theseus host enable --take-over"
 
-// AptFile sorts after the numbered files. The packages' removal scripts know its name, and that of the drop-ins.
+// AptFile sorts after the numbered files. deploy/package/before-removal knows its name, and that of the drop-ins.
 const AptFile = "/etc/apt/apt.conf.d/zz-theseus-take-over"
 
 const origin = "Written by `theseus host enable --take-over`, and removed by `theseus host disable`.\n"
 
-// Without origins, a cron job that calls unattended-upgrade installs nothing either.
+// Without origins, a cron job that calls unattended-upgrade installs nothing either. Nobody would delete the daily downloads.
 const aptSettings = "// " + origin + `APT::Periodic::Unattended-Upgrade "0";
+APT::Periodic::Download-Upgradeable-Packages "0";
 Unattended-Upgrade::InstallOnShutdown "false";
 Unattended-Upgrade::Automatic-Reboot "false";
 #clear Unattended-Upgrade::Origins-Pattern;

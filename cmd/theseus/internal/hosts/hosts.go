@@ -47,9 +47,9 @@ func enableCommand(a *cli.App) *cobra.Command {
 				"; they are worth root, and may also sign a package that replaces the root helper")
 		}
 		if err == nil && takeOver {
-			var note string
-			note, err = patch.TakeOver(c.Context(), root)
-			notes = append(notes, note)
+			var more []string
+			more, err = patch.TakeOver(c.Context(), root)
+			notes = append(notes, more...)
 		}
 		if err != nil {
 			return err
