@@ -86,6 +86,26 @@ func TestRecipe_RedisSuccessor(t *testing.T) {
 	waiting.sh(redisCLI + "config get replica-priority | grep -x 100; ! grep 1000000100 conf")
 }
 
+// The newer replica has the best priority, and its host is done.
+func TestRecipe_RedisMixedSeries(t *testing.T) {
+	t.Parallel()
+	const otherHost = "127.28.9.102"
+	r := startRecipeRedis(t)
+	r.program = reachable(t, fromCondaForge(t, "valkey-server")) + "/valkey-server"
+	if r.primary.sh("redis-cli --version | grep -c ' 7.0' || true") == "0" { // Valkey could not follow a later Redis
+		r.program = reachable(t, fromCondaForge(t, "redis-server")) + "/redis-server"
+	}
+	newer := r.addReplica(t, otherHost, "1")
+	r.replica.sh(redisCLI + "config set replica-priority 0")
+	r.primary.awaitFailure(manifest.SafeToStop, "no replica may take over")
+	r.primary.fails(manifest.HandOver, "could not follow "+otherHost)
+
+	r.replica.sh(redisCLI + "config set replica-priority 100")
+	r.primary.with("THESEUS_SUCCESSORS="+otherHost).succeeds(manifest.SafeToStop, manifest.HandOver)
+	r.replica.sh(redisCLI + "role | grep -x master")
+	newer.sh(redisCLI + "config get replica-priority | grep -x 1")
+}
+
 // The client keeps writing to the old primary for as long as that lets it.
 func TestRecipe_RedisLosesNoWrite(t *testing.T) {
 	t.Parallel()
