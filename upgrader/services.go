@@ -28,7 +28,7 @@ func (u *Upgrader) openServices() {
 	here := host.Config{Root: u.ServiceRoot, Member: u.Self.Name, Trust: u.Keys.Now}
 	calls := rootcall.Open(here)
 	u.agent = agent.New(&local.Config{Self: u.Self, Records: u.Store, Cluster: u.Cluster, DataDir: u.DataDir, Wake: u.loop.Wake, Log: u.Log,
-		Host: calls, Package: u.trustedArchive, System: calls, Offline: calls, Raft: u.Cluster, Stamp: calls.Stamp,
+		Host: calls, Package: u.trustedArchive, System: calls, Offline: calls, Raft: u.Cluster, Stamp: calls.Stamp, Removed: u.removed,
 		PackageStamp:   func() string { return pkgmgr.StateKey(installer.Manager(system.Config{})) + pkgmgr.RefreshKey() },
 		PackageSources: func(ctx context.Context) map[string]string { return installer.Manager(system.Config{}).Sources(ctx) },
 		Quorum:         func(ctx context.Context, p ledger.Picture) error { return u.Absence.CheckQuorum(ctx, p, u.Self.ID) }})

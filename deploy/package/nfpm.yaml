@@ -24,6 +24,7 @@ contents:
   # SELinux labels a file in /usr/lib as a library, which stays confined in systemd's own domain. It goes by the
   # label of a link's target, so the units and the operators' scripts can use the link.
   - {src: "${BIN}/theseusd", dst: /usr/libexec/theseus/theseusd, expand: true, file_info: *program}
+  - {src: deploy/package/before-removal, dst: /usr/libexec/theseus/before-removal, file_info: *program}
   - {src: ../../libexec/theseus/theseusd, dst: /usr/lib/theseus/theseusd, type: symlink, file_info: {mode: 0777}}
 
   - {src: docs/config.yaml, dst: /etc/theseus/config.yaml, type: config|noreplace, file_info: &text {mode: 0644}}

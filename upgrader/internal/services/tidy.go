@@ -86,7 +86,7 @@ func (a *Agent) mayUndrain(ctx context.Context, service string) error {
 
 // turnOver reports whether the cluster's current records show no turn of a service on this host.
 func (a *Agent) turnOver(ctx context.Context, service string) (bool, error) {
-	return a.Confirm(ctx, func(p ledger.Picture) bool {
+	return a.ConfirmEnd(ctx, func(p ledger.Picture) bool {
 		up := a.TurnRun(p)
 		return !a.HoldsHost(p) && (up == nil || up.Pass != service)
 	})

@@ -3,6 +3,7 @@ package executor
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -72,6 +73,9 @@ func (o *Outage) at(name string, effect func() error) error {
 
 // WithOutage runs do in an outage of the whole host, with the journal of the turn or maintenance that key names.
 func (t *Task) WithOutage(ctx context.Context, key string, options model.Options, do func(*Outage) error) error {
+	if t.WasRemoved() { // TidyHost has the host now
+		return errors.New("this member was removed from the cluster")
+	}
 	select {
 	case t.executor.hostBusy <- struct{}{}:
 		defer func() { <-t.executor.hostBusy }()
@@ -222,7 +226,7 @@ func (e *Executor) TidyHost(ctx context.Context, settle func(context.Context, jo
 	if err != nil || j.Key == "" {
 		return err
 	}
-	if over, err := e.Confirm(ctx, func(p ledger.Picture) bool { return !e.HoldsHost(p) }); !over {
+	if over, err := e.ConfirmEnd(ctx, func(p ledger.Picture) bool { return !e.HoldsHost(p) }); !over {
 		return err
 	}
 	if j.Shield.Run != "" { // the package manager may still run

@@ -126,3 +126,13 @@ func TestHandOver_PrefersHostsThatHadTheirTurn(t *testing.T) {
 		"without the service":  {PeerLacksDB, "hand-over 0/0, ok"},
 	})
 }
+
+func TestTidyHost_RemovedInMaintenance(t *testing.T) {
+	checkCases(t, All(InMaintenance("n1"), stoppedDB), func(r *Rig) string {
+		r.Must(outageOf(r).Save())
+		return r.Result(outageOf(r).executor.TidyHost(r.Ctx, func(context.Context, journal.Host) error { return nil }))
+	}, Cases{
+		"a member": {AsIs, "ok"},
+		"removed":  {func(r *Rig) { r.Removed = func() bool { return true } }, "start db, ok"},
+	})
+}

@@ -58,6 +58,8 @@ type Config struct {
 	PackageStamp func() string
 	// PackageSources returns the source package of each installed package, by name.
 	PackageSources func(context.Context) map[string]string
+	// Removed, if not nil, reports whether this member has learned of its removal from the cluster.
+	Removed func() bool
 	// Wake makes the main loop run another iteration.
 	Wake func()
 	// Poll is the time between two probes during a turn or a soak; agent.New turns 0 into one second.

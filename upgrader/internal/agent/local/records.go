@@ -63,3 +63,14 @@ func (c *Config) Confirm(ctx context.Context, holds func(ledger.Picture) bool) (
 	}
 	return look()
 }
+
+// WasRemoved reports whether this member has learned of its removal. Its records then stay as they were.
+func (c *Config) WasRemoved() bool { return c.Removed != nil && c.Removed() }
+
+// ConfirmEnd is Confirm for the end of a turn or a maintenance. The member's removal ends both.
+func (c *Config) ConfirmEnd(ctx context.Context, ended func(ledger.Picture) bool) (bool, error) {
+	if c.WasRemoved() {
+		return true, nil
+	}
+	return c.Confirm(ctx, ended)
+}
