@@ -79,7 +79,7 @@ func TestProduction_PgbouncerSessions(t *testing.T) {
 		systemctl start postgresql@$MAJOR-main pgbouncer`))
 	l.register("pgbouncer")
 
-	// The transaction ends only once the drain refuses new clients, and its session never.
+	// The transaction ends only once the stop refuses new clients, and its session never.
 	l.setUp("systemd-run " + psql + `-c begin -c 'create table kept ()' \
 		-c '\! touch /share/begun; while ` + psql + `-c ""; do sleep 1; done' -c commit -c '\! sleep infinity'`)
 	l.awaitAll("test -e /share/begun")
@@ -87,7 +87,7 @@ func TestProduction_PgbouncerSessions(t *testing.T) {
 	l.setUp(psql + "-c 'table kept'")
 
 	l.theseus(0, "host maintenance enter n1 --reason test --wait 10m")
-	l.setUp("! " + psql + "-c 'table kept'")
+	l.setUp(psql + "-c 'table kept'")
 	l.theseus(0, "host maintenance exit n1")
 	l.setUp(psql + "-c 'table kept'")
 

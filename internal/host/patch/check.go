@@ -15,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/os/unit"
+	"github.com/theseusd/theseus/internal/service/instance"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/internal/text/natural"
@@ -63,6 +64,11 @@ func (l Local) Check(ctx context.Context, order model.HostRun) ([]model.Finding,
 	for _, r := range all {
 		if text := l.Service(r.name).UnknownNeeds(r.manifest); text != "" {
 			in.Add(pass.FindingUnit, model.Advice, text, "")
+		}
+		if runner, err := instance.NewRunner(l.Service(r.name), r.runAs, l.Member); err == nil { // the probes report the error
+			for _, text := range runner.DrainWarnings(ctx, r.manifest) {
+				in.Add(pass.FindingCommands, model.Advice, text, "")
+			}
 		}
 		if err := r.check(ctx, &in, reboots); err != nil {
 			return nil, err

@@ -118,6 +118,7 @@ func (r Registration) Try(ctx context.Context) (p host.Probe, warnings []string,
 		return p, nil, host.Refused("%s fails its probes: %s. Its commands read addresses and passwords from %s", m.Name, why, s.EnvFile())
 	}
 	warnings = append(shell.EnvWarnings(s.EnvFile()), missing...)
+	warnings = append(warnings, r.runner.DrainWarnings(ctx, m)...)
 	if failure := r.runner.Run(ctx, m, manifest.SafeToStop).Failure; failure != "" {
 		warnings = append(warnings, m.Name+" could not spare this instance now: "+failure)
 	}

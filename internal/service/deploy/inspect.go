@@ -32,6 +32,9 @@ func Inspect(ctx context.Context, l records.Local, name, image string) (in host.
 	}
 	addRecipe(&in, next.Manifest)
 	addEnv(s, &in)
+	for _, warning := range r.DrainWarnings(ctx, next.Manifest) {
+		in.Add(pass.FindingCommands, model.Advice, warning, "")
+	}
 	if err := addDropped(s, &in, image); err != nil {
 		return in, err
 	}

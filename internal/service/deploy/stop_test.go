@@ -1,11 +1,13 @@
 package deploy
 
 import (
+	"os"
 	"testing"
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/instance"
+	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/internal/testrig/fakehost"
 	. "github.com/theseusd/theseus/internal/testrig/hosttest"
@@ -52,5 +54,21 @@ func TestStop_Results(t *testing.T) {
 		got := Must(Stop(h.Context(), WholeHost, "app"))
 		h.Says(got.Failure, c.failure)
 		h.Says(got.Killed, c.killed)
+	})
+}
+
+func TestStop_EndsSessions(t *testing.T) {
+	type testCase struct{ exit, file, failure, ran string }
+	fakehost.Each(t, map[string]testCase{
+		"they end":              {exit: "0", ran: "drain yes,drain ,"},
+		"a transaction lasts":   {exit: "1", failure: "drain", ran: "drain yes,drain ,undrain ,"},
+		"an unhealthy instance": {exit: "1", file: "/healthy=false", ran: "drain yes,drain ,"},
+	}, func(h *fakehost.Host, c testCase) {
+		FakeRegistration(h, "app", "drain: theseus recipe pgbouncer drain", "undrain: theseus recipe pgbouncer undrain")
+		h.Answer("theseus", `printf '%s,' "$3 $THESEUS_STOP_LATER" >> /ran; exit `+c.exit)
+		h.Files(c.file)
+		Must(instance.Run(h.Context(), WholeHost, "app", Must(FakeApp.View()).Current.Image, manifest.Drain))
+		h.Says(Must(Stop(h.Context(), WholeHost, "app")).Failure, c.failure)
+		fakehost.Equal(h, string(Must(os.ReadFile("/ran"))), c.ran)
 	})
 }

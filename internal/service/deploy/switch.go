@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/instance"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/internal/service/tree"
 	"github.com/theseusd/theseus/internal/testrig/crash"
@@ -182,6 +184,9 @@ func (w switcher) stopAndSwap(ctx context.Context) (err error) {
 
 func (w switcher) stop(ctx context.Context) error {
 	m := w.newer()
+	if err := w.endSessions(ctx, m); err != nil {
+		return err
+	}
 	if m.Unit != "" {
 		return w.stopUnit(ctx, m)
 	}
@@ -190,6 +195,18 @@ func (w switcher) stop(ctx context.Context) error {
 		return nil
 	}
 	return err
+}
+
+// endSessions runs a drain that is a part of the stop. If that fails, a healthy instance serves on, unless it is to be reverted.
+func (w switcher) endSessions(ctx context.Context, m manifest.Service) error {
+	if !recipes.DrainsAtStop(m) {
+		return nil
+	}
+	err := w.Run(ctx, m, manifest.Drain).Err()
+	if err == nil || w.back || w.Run(ctx, m, manifest.Healthy).Failure != "" {
+		return nil
+	}
+	return errors.Join(err, w.Run(ctx, m, manifest.Undrain).Err())
 }
 
 // down reports whether the service appears stopped: no process runs its tree, and its probes fail instead of

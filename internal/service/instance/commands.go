@@ -16,6 +16,7 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/internal/service/tree"
 )
@@ -103,6 +104,10 @@ func run(ctx context.Context, l records.Local, name, image string, c manifest.Co
 	switch c {
 	case manifest.Check:
 		env = []string{"THESEUS_NEW=" + s.FilesOf(t)}
+	case manifest.Drain:
+		if recipes.DrainsAtStop(t.Manifest) {
+			env = append(env, recipes.StopLaterKey+"=yes")
+		}
 	case manifest.Backup:
 		if result.Backup, err = newBackupDir(s, r.user); err != nil {
 			return host.Result{}, fmt.Errorf("create a directory for the backup of %s: %w", name, err)

@@ -70,6 +70,7 @@ func dryRun(ctx context.Context, s records.Service, m manifest.Service, runAs, m
 	}
 	d := DryRun{Service: m.Name, Unit: m.Unit, User: r.user.Name, Settings: r.recipeSettings(ctx, m),
 		Warnings: append(shell.EnvWarnings(s.EnvFile()), r.MissingPrograms(ctx, m, files)...)}
+	d.Warnings = append(d.Warnings, r.DrainWarnings(ctx, m)...)
 	if warning := s.UnknownNeeds(m); warning != "" {
 		d.Warnings = append(d.Warnings, warning)
 	}

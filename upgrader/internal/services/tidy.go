@@ -73,6 +73,15 @@ func (a *Agent) mayUndrain(ctx context.Context, service string) error {
 	if !a.monitor.WasHealthy(service) {
 		return unhealthy
 	}
+	partners, err := a.PartnersOf(ctx, service)
+	if err != nil {
+		return err
+	}
+	for _, proxy := range partners.Proxies {
+		if !a.monitor.WasHealthy(proxy.Name) {
+			return fmt.Errorf("the clients of %s come through %s, which %w", service, proxy.Name, monitor.ErrStaysDrained)
+		}
+	}
 	if err := a.repaired(ctx, service); err != nil {
 		return err
 	}
@@ -84,11 +93,16 @@ func (a *Agent) mayUndrain(ctx context.Context, service string) error {
 	return err
 }
 
-// turnOver reports whether the cluster's current records show no turn of a service on this host.
+// turnOver reports whether the cluster's current records show no turn of a service or its partners on this host.
 func (a *Agent) turnOver(ctx context.Context, service string) (bool, error) {
+	partners, err := a.PartnersOf(ctx, service)
+	if err != nil {
+		return false, err
+	}
 	return a.ConfirmEnd(ctx, func(p ledger.Picture) bool {
 		up := a.TurnRun(p)
-		return !a.HoldsHost(p) && (up == nil || up.Pass != service)
+		inTurn := up != nil && (up.Pass == service || partners.Has(up.Pass))
+		return !a.HoldsHost(p) && !inTurn
 	})
 }
 

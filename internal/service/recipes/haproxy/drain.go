@@ -108,6 +108,9 @@ func undrain(ctx context.Context, in *driver.Instance) error {
 	if err != nil || !drained(in) {
 		return err
 	}
+	if err := awaitFirstChecks(ctx, in); err != nil {
+		return err
+	}
 	if _, err := systemctl(ctx, "start", "--", k.unit); err != nil {
 		return err
 	}

@@ -26,3 +26,11 @@ func TestServes_PeerThatHangs(t *testing.T) {
 		t.Errorf("a peer that closes the connection: %v", err)
 	}
 }
+
+func TestHasUnchecked(t *testing.T) {
+	for status, want := range map[string]bool{"INI": true, "* INI": true, "L7OK": false, "* L4CON": false, "": false} {
+		if got := hasUnchecked("# pxname,svname,check_status,\nINI,FRONTEND,,\ndb,n1," + status + ",\n\n"); got != want {
+			t.Errorf("%q: got %t", status, got)
+		}
+	}
+}

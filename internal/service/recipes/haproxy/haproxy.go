@@ -100,10 +100,10 @@ func (c config) portAt(address string) string {
 	return ""
 }
 
-// showInfo asks the worker process, through its own socket or the master's.
-func showInfo(ctx context.Context, in *driver.Instance, c config) (string, error) {
+// ask sends a command to the worker process, through its own socket or the master's.
+func ask(ctx context.Context, in *driver.Instance, c config, command string) (string, error) {
 	master, _, _ := strings.Cut(in.Next.Flag("-S"), ",")
-	socket, command := in.Setting("HAPROXY_SOCKET", c.socket, driver.Found{Value: master, Origin: "-S of " + in.Unit}), "show info\n"
+	socket := in.Setting("HAPROXY_SOCKET", c.socket, driver.Found{Value: master, Origin: "-S of " + in.Unit})
 	if socket == "" {
 		return "", fmt.Errorf("HAProxy has no stats socket: add one to its section global, or set HAPROXY_SOCKET in %s", in.EnvFile())
 	} else if socket == master {
@@ -118,7 +118,7 @@ func showInfo(ctx context.Context, in *driver.Instance, c config) (string, error
 	defer conn.Close()
 	deadline, _ := ctx.Deadline()
 	conn.SetDeadline(deadline)
-	if _, err := io.WriteString(conn, command); err != nil {
+	if _, err := io.WriteString(conn, command+"\n"); err != nil {
 		return "", err
 	}
 	conn.(*net.UnixConn).CloseWrite() // the master waits for further commands
@@ -131,7 +131,7 @@ func probe(ctx context.Context, in *driver.Instance) (state driver.State, err er
 	if err != nil {
 		return state, err
 	}
-	info, err := showInfo(ctx, in, c)
+	info, err := ask(ctx, in, c, "show info")
 	_, rest, found := strings.Cut(info, "\nVersion: ")
 	if err == nil && !found {
 		err = fmt.Errorf("the answer is %.100q", info)

@@ -27,7 +27,7 @@ func (s server) drainFile() string {
 
 // awaitBalancer waits until the balancer has seen a change that was made at a time.
 func (s server) awaitBalancer(ctx context.Context, changed time.Time) error {
-	wait, err := s.Seconds("BALANCER_SECONDS", 5*time.Second)
+	wait, err := s.Seconds("BALANCER_SECONDS", 7*time.Second) // HAProxy's default is three checks, 2 s apart
 	if err != nil {
 		return err
 	}

@@ -8,7 +8,7 @@
 #   location = /ready { if (-f /var/lib/nginx/drained) { return 503; } return 200; }
 #
 # The address and that file come from the configuration. /etc/theseus/services/nginx.env on each host may set:
-#   BALANCER_SECONDS=5    how long the balancer takes to notice a change
+#   BALANCER_SECONDS=7    how long the balancer takes to notice a change
 #   DRAIN_SECONDS         when to cut open requests; without it, the drain fails at the timeout
 #   URL                   a page of this host that also answers during a drain; CURL_CA_BUNDLE for its CA
 #   DRAIN_FILE, NGINX_CONF, PID_FILE

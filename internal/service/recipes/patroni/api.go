@@ -71,6 +71,7 @@ type status struct {
 	ServerVersion int  `json:"server_version"`
 	Unlocked      bool `json:"cluster_unlocked"`
 	Pause         bool
+	Tags          struct{ NoLoadBalance *tag }
 	SystemID      string `json:"database_system_identifier"`
 	Patroni       struct{ Scope, Version string }
 	XLog          struct {

@@ -21,8 +21,9 @@ type member struct {
 		Priority                     scalar `json:"failover_priority"`
 	}
 
-	trouble error // why it is no streaming replica
-	lag     int64 // in bytes
+	trouble    error // why it is no streaming replica
+	lag        int64 // in bytes
+	takesReads bool  // it passes a check of /replica
 }
 
 func (m member) leads() bool { return m.Role == "leader" || m.Role == "standby_leader" }
@@ -110,6 +111,7 @@ func (cl *cluster) combine(answers []status, leader int, self string) error {
 		if m.lag = max(answers[leader].position()-answers[i].position(), 0); m.trouble == nil && i != leader && (answers[i].State != "running" || !streams[m.Name]) {
 			m.trouble = fmt.Errorf("it is %s, and does not stream", answers[i].State)
 		}
+		m.takesReads = i != leader && answers[i].State == "running" && !answers[i].Tags.NoLoadBalance.isOn()
 		if m.Name == self {
 			cl.self = *m
 		}

@@ -31,6 +31,7 @@ var Driver = driver.Driver{
 	Peers:     peerHosts,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.SafeToStop: safeToStop, manifest.Drain: drain, manifest.Undrain: undrain, manifest.HandOver: handOver,
+		recipes.DrainLimits: drainLimits,
 	},
 }
 
@@ -160,20 +161,12 @@ func safeToStop(ctx context.Context, in *driver.Instance) error {
 	return cl.spares(scalar(in.Getenv("MIN_REPLICAS")))
 }
 
-// drain refuses a paused cluster even if safe-to-stop is skipped.
-func drain(ctx context.Context, in *driver.Instance) error {
-	if _, self, err := connect(ctx, in); err == nil && self.Pause {
-		return errPaused
-	}
-	return nil
-}
-
 // rejoinLimit is how long a member may take to stream again.
 const rejoinLimit = 4 * time.Minute
 
-// undrain waits until a restarted replica streams, which its own status does not show. A replica that may not lead
+// awaitStreaming waits until a restarted replica streams, which its own status does not show. A replica that may not lead
 // is left alone: it may be a delayed one.
-func undrain(ctx context.Context, in *driver.Instance) error {
+func awaitStreaming(ctx context.Context, in *driver.Instance) error {
 	return driver.Await(ctx, rejoinLimit, time.Second, func(ctx context.Context) error {
 		c, _, err := connect(ctx, in)
 		if err != nil {

@@ -11,6 +11,8 @@
 #                       in place of what is found
 #   MIN_REPLICAS=0      how many replicas must stream while a member is down, as a cluster of two needs;
 #                       by default 1, or synchronous_node_count
+#   BALANCER_SECONDS=12     how long a balancer takes to notice the tag noloadbalance, which the drain sets in Patroni's
+#                       configuration file; with 0 the drain leaves that file alone
 #   ALLOW_OUTAGE=yes    skips safe-to-stop
 name: patroni
 version: 15.20

@@ -56,18 +56,35 @@ func (o options) parse(text []byte, origin string) error {
 	return err
 }
 
-// read adds a file, or the YAML files of a directory.
-func (o options) read(path string) error {
-	files := []string{path}
-	if entries, err := os.ReadDir(path); err == nil {
-		files = nil
-		for _, e := range entries {
-			if ext := filepath.Ext(e.Name()); !e.IsDir() && (ext == ".yml" || ext == ".yaml") {
-				files = append(files, filepath.Join(path, e.Name()))
-			}
+// configPath returns the file or directory of the configuration, or "" if that is in a variable.
+func configPath(in *driver.Instance) string {
+	args, isPatroni := arguments(in.Process())
+	named := driver.Found{Origin: in.Unit}
+	if i := slices.IndexFunc(args, func(arg string) bool { return !strings.HasPrefix(arg, "-") }); i >= 0 {
+		named.Value = in.Path(args[i])
+	} else if !isPatroni {
+		named = driver.Default("/etc/patroni/config.yml")
+	}
+	return in.Setting("PATRONICTL_CONFIG_FILE", named)
+}
+
+// configFiles returns a file, or the YAML files of a directory in the order in which Patroni reads them.
+func configFiles(path string) (files []string) {
+	entries, err := os.ReadDir(path)
+	if err != nil && path != "" {
+		return []string{path}
+	}
+	for _, e := range entries {
+		if ext := filepath.Ext(e.Name()); !e.IsDir() && (ext == ".yml" || ext == ".yaml") {
+			files = append(files, filepath.Join(path, e.Name()))
 		}
 	}
-	for _, file := range files {
+	return files
+}
+
+// read adds the files of a path.
+func (o options) read(path string) error {
+	for _, file := range configFiles(path) {
 		text, err := os.ReadFile(file)
 		if err == nil {
 			err = o.parse(text, file)
@@ -89,15 +106,8 @@ var overridable = strings.Fields(`name postgresql.bin_dir postgresql.data_dir po
 // PATRONI_CONFIGURATION, and then from its other variables.
 func readOptions(in *driver.Instance) (options, error) {
 	o, p := options{}, in.Process()
-	args, isPatroni := arguments(p)
-	named := driver.Found{Origin: in.Unit}
-	if i := slices.IndexFunc(args, func(arg string) bool { return !strings.HasPrefix(arg, "-") }); i >= 0 {
-		named.Value = in.Path(args[i])
-	} else if !isPatroni {
-		named = driver.Default("/etc/patroni/config.yml")
-	}
 	err := o.parse([]byte(p.Getenv("PATRONI_CONFIGURATION")), "PATRONI_CONFIGURATION of "+in.Unit)
-	if path := in.Setting("PATRONICTL_CONFIG_FILE", named); path != "" {
+	if path := configPath(in); path != "" {
 		clear(o)
 		err = o.read(path)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
@@ -112,7 +113,11 @@ var drainSettings = []struct{ key, drained, byDefault string }{
 	{"max_client_conn", "0", "100"}, {"server_fast_close", "1", "0"}, {"client_idle_timeout", "1", "0"},
 }
 
+// drain acts only as a part of the stop. No usual health check sees its refusals, so a balancer would go on sending clients.
 func drain(ctx context.Context, in *driver.Instance) error {
+	if in.Getenv(recipes.StopLaterKey) != "" {
+		return nil
+	}
 	return atConsole(ctx, in, func(c console) error {
 		for _, s := range drainSettings {
 			if err := c.set(ctx, s.key, s.drained); err != nil {

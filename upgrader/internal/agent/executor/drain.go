@@ -7,6 +7,7 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/upgrader/internal/agent/journal"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
@@ -42,9 +43,26 @@ func (o *Outage) drainAll(ctx context.Context, services []string) error {
 		all = append(all, s)
 	}
 	for _, s := range all {
+		if err := o.excuse(ctx, s.Name, o.drainPartners(ctx, s.Name)); err != nil {
+			return err
+		}
 		if err := o.excuse(ctx, s.Name, o.handOverFronted(ctx, s)); err != nil {
 			return err
 		}
+		if err := o.drain(ctx, s); err != nil {
+			return o.about(s.Name, err)
+		}
+	}
+	return nil
+}
+
+// drainPartners takes a proxy out of its balancer, by the drain of the service that the balancer checks.
+func (o *Outage) drainPartners(ctx context.Context, service string) error {
+	partners, err := o.PartnersOf(ctx, service)
+	if err != nil {
+		return err
+	}
+	for _, s := range partners.Checked {
 		if err := o.drain(ctx, s); err != nil {
 			return o.about(s.Name, err)
 		}
@@ -70,6 +88,8 @@ func (o *Outage) drain(ctx context.Context, s host.Service) (err error) {
 		if own, err = o.Monitor.Probe(ctx, s.Name); err != nil || slices.Contains(o.Journal.Drained, s.Name) && !o.ServesAnew(own) {
 			return err
 		}
+	}
+	if !o.isOnly(s.Name) {
 		defer o.Monitor.Reserve(s.Name)()
 	}
 	if err := o.oweUndrain(s.Name, s.Image); err != nil {
@@ -96,22 +116,21 @@ func (o *Outage) ServesAnew(r monitor.Reading) bool {
 // oweUndrain sets Undrain in the journal of a service.
 func (o *Outage) oweUndrain(service, image string) error {
 	switch {
-	case o.only != nil:
+	case o.isOnly(service):
 		o.only.Journal.Undrain = image
 		return o.Save()
 	case image == "":
 		return durable.Remove(o.Journals().ServicePath(service))
+	case o.only != nil:
+		return o.Journals().WriteService(service, journal.Service{Turn: o.TurnKey(o.Upgrade), Undrain: image})
 	}
 	return o.Journals().WriteService(service, journal.Service{Turn: o.Journal.Key, Undrain: image})
 }
 
 // Undrain runs the pending undrains of the outage's services, and repeats a failing one until its timeout.
 func (o *Outage) Undrain(ctx context.Context) error {
-	services, err := o.Host.Services(ctx)
-	if o.only != nil {
-		services = []host.Service{{Name: o.only.Build.Name, Timeout: o.only.Build.Timeout}}
-	}
-	for _, s := range slices.Backward(services) {
+	services, err := o.undrainOrder(ctx)
+	for _, s := range services {
 		if o.deferred(s.Name) {
 			continue
 		}
@@ -121,6 +140,25 @@ func (o *Outage) Undrain(ctx context.Context) error {
 		}
 	}
 	return err
+}
+
+// undrainOrder returns the services that the outage may have drained. Those that bring a balancer's clients back come last.
+func (o *Outage) undrainOrder(ctx context.Context) ([]host.Service, error) {
+	if o.only != nil {
+		own := []host.Service{{Name: o.only.Build.Name, Timeout: o.only.Build.Timeout}}
+		partners, err := o.PartnersOf(ctx, o.only.Build.Name)
+		return append(own, partners.Checked...), err
+	}
+	all, err := o.Host.Services(ctx)
+	var first, last []host.Service
+	for _, s := range slices.Backward(all) {
+		if recipes.SteersBalancer(s.Recipe) {
+			last = append(last, s)
+		} else {
+			first = append(first, s)
+		}
+	}
+	return append(first, last...), err
 }
 
 // UndrainOne runs the pending undrain of a service once.

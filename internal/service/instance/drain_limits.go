@@ -1,0 +1,24 @@
+package instance
+
+import (
+	"context"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/recipes"
+)
+
+// DrainWarnings says why a recipe's drain cannot take this host out of its balancer.
+func (r Runner) DrainWarnings(ctx context.Context, m manifest.Service) []string {
+	recipe := recipes.Of(m)
+	call := recipes.Call + recipe + " "
+	if !recipes.SteersBalancer(recipe) || m.Commands[manifest.Drain] != call+string(manifest.Drain) {
+		return nil
+	}
+	m.Commands = map[manifest.Command]string{manifest.Healthy: call + recipes.DrainLimits}
+	o := r.Run(ctx, m, manifest.Healthy)
+	if o.Failure != "" {
+		return []string{"it is unknown whether the drain reaches the balancer: " + o.Failure}
+	}
+	return strings.FieldsFunc(r.env.Mask(o.Stdout), func(c rune) bool { return c == '\n' })
+}
