@@ -2,7 +2,7 @@
 // the same machine and run. Results depend on the machine, so a missed target is marked but is not
 // an error. A failed measurement is.
 //
-//	bench          everything except scale, fleet, estate, stock and list
+//	bench          everything except scale, fleet, estate, stock, list, patroni and resting
 //	bench NAME     one of: service, patch, undo, turn, waves, tree, stage, memory, changes, rollout, handover,
 //	               busy, hostile, reads, traffic, idle, loss, etcd, drain, trial
 //	bench scale    how costs grow with the number of voters
@@ -10,6 +10,8 @@
 //	bench estate   a patch of 24 booted hosts in 8 clusters, beside two playbooks
 //	bench stock    the measure patch on stock servers, with Debian's real updates
 //	bench list     `host list` on a hundred booted hosts
+//	bench patroni  what the clients of a Patroni stack notice of a maintenance and a patch, beside switchovers by hand
+//	bench resting  the CPU that an idle host of that stack spends on Theseus, beside the last release
 //
 // The flag -handovers N, before the names, sets the number of hand-overs in the measure handover, and -members N
 // the size of fleet and list. -clusters N and -reboot TIME size the estate, and -transcripts shows where a patch spends its time.
@@ -39,7 +41,7 @@ import (
 const limit = 2 * time.Hour
 
 // onRequest names the measures that run only on request, because they are slow.
-var onRequest = []string{"scale", "fleet", "estate", "stock", "list"}
+var onRequest = []string{"scale", "fleet", "estate", "stock", "list", "patroni", "resting"}
 
 type measure struct {
 	name string
@@ -73,6 +75,8 @@ var measures = []measure{
 	{"estate", estate},
 	{"stock", patchStock},
 	{"list", list},
+	{"patroni", patroni},
+	{"resting", idleHost},
 }
 
 func main() {

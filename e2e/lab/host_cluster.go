@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"time"
 )
 
 // SetUpTheseus forms a cluster of the hosts with `theseus setup` from the binaries in bin, and returns the password
@@ -63,6 +64,17 @@ func (n *Network) Each(ctx context.Context, script string) error {
 		all = errors.Join(all, <-errs)
 	}
 	return all
+}
+
+// awaitEach repeats a script until it succeeds on all hosts.
+func (n *Network) awaitEach(ctx context.Context, script string) error {
+	return Until(ctx, script, func() (bool, error) {
+		err := n.Each(ctx, script)
+		if err != nil {
+			time.Sleep(4 * LookEvery) // the hosts need the CPU
+		}
+		return err == nil, err
+	})
 }
 
 // Names returns the names of the hosts.

@@ -94,7 +94,7 @@ func (n *Network) InstallStack(ctx context.Context, root string, o StackOptions)
 		return nil, err
 	}
 	// Sentinel looks for new replicas only every 10 s.
-	if err := s.await(ctx, redisReplicates); err != nil {
+	if err := s.awaitEach(ctx, redisReplicates); err != nil {
 		return nil, err
 	}
 	if err := n.Each(ctx, "systemctl start redis-sentinel"); err != nil {
@@ -103,20 +103,10 @@ func (n *Network) InstallStack(ctx context.Context, root string, o StackOptions)
 	return s, s.AwaitHealthy(ctx)
 }
 
-func (s *Stack) await(ctx context.Context, script string) error {
-	return Until(ctx, script, func() (bool, error) {
-		err := s.Each(ctx, script)
-		if err != nil {
-			time.Sleep(4 * LookEvery) // the hosts need the CPU
-		}
-		return err == nil, err
-	})
-}
-
 // AwaitHealthy waits until all services are healthy, Redis has one primary, and every Sentinel knows all instances.
 // A primary that was rebooted without a hand-over returns as a second primary, until Sentinel demotes it.
 func (s *Stack) AwaitHealthy(ctx context.Context) error {
-	return s.await(ctx, StackHealthy+" && "+redisReplicates+" && redis-cli -p 26379 info sentinel | grep status=ok.*slaves=2,sentinels=3")
+	return s.awaitEach(ctx, StackHealthy+" && "+redisReplicates+" && redis-cli -p 26379 info sentinel | grep status=ok.*slaves=2,sentinels=3")
 }
 
 // Downgrade installs the oldest builds again, and restarts nothing.
@@ -134,7 +124,7 @@ func (s *Stack) CheckPatched(ctx context.Context) error {
 func (s *Stack) Lost(ctx context.Context, etcd, redis *Traffic) (lost []string, err error) {
 	// Write one last key: a replica that has it also has all earlier keys.
 	last := fmt.Sprint(time.Now().UnixNano())
-	if err := s.await(ctx, "redis-cli set last "+last+"; redis-cli get last | grep -x "+last); err != nil {
+	if err := s.awaitEach(ctx, "redis-cli set last "+last+"; redis-cli get last | grep -x "+last); err != nil {
 		return nil, err
 	}
 	seen := map[string]bool{}

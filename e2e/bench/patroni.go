@@ -1,0 +1,184 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/os/sleep"
+)
+
+// patroniHosts is a registered lab.PatroniStack.
+type patroniHosts struct {
+	*lab.PatroniStack
+	password string
+}
+
+// withPatroni runs do on three new stock hosts, with the binaries in bin.
+func (b *bench) withPatroni(ctx context.Context, name, bin string, do func(patroniHosts) error) (err error) {
+	root, err := b.builder.PatroniRoot(ctx)
+	if err != nil {
+		return err
+	}
+	network, err := lab.BootNetwork(ctx, filepath.Join(b.dir, filepath.Base(b.dir)+"-"+name), root, members)
+	defer func() { err = errors.Join(err, network.Close(context.WithoutCancel(ctx))) }()
+	if err != nil {
+		return err
+	}
+	network.Firmware = firmware
+	var p patroniHosts
+	if p.PatroniStack, err = network.StartPatroni(ctx, lab.UsualTimers); err != nil {
+		return err
+	}
+	if p.password, err = network.SetUpTheseus(ctx, bin); err != nil {
+		return err
+	}
+	api, err := network.API(p.password)
+	if err != nil {
+		return err
+	}
+	if err := p.Register(ctx, api); err != nil {
+		return err
+	}
+	return do(p)
+}
+
+func (p patroniHosts) theseus(ctx context.Context, args string) error {
+	if out, err := p.CLI(ctx, p.Hosts[0], p.password, strings.Fields(args)...).CombinedOutput(); err != nil {
+		return fmt.Errorf("theseus %s: %w\n%s", args, err, out)
+	}
+	return nil
+}
+
+func (p patroniHosts) maintainLeader(ctx context.Context) error {
+	leader, err := p.Leader(ctx)
+	if err != nil {
+		return err
+	}
+	if err := p.theseus(ctx, "host maintenance enter --reason bench --wait 10m "+leader.Name); err != nil {
+		return err
+	}
+	if err := sleep.OrErr(ctx, 20*time.Second); err != nil {
+		return err
+	}
+	return p.theseus(ctx, "host maintenance exit "+leader.Name)
+}
+
+func (p patroniHosts) patch(ctx context.Context) error {
+	if err := p.theseus(ctx, "host patch --yes"); err != nil {
+		return err
+	}
+	for _, h := range p.Hosts {
+		if h.Boots() != 2 {
+			return fmt.Errorf("%s has rebooted %d times, want once", h.Name, h.Boots()-1)
+		}
+	}
+	return p.Each(ctx, "apt-get --simulate dist-upgrade | grep '^0 upgraded'")
+}
+
+// patroni compares what clients notice of a maintenance and of a patch with what they notice of switchovers by hand.
+func patroni(ctx context.Context, b *bench) error {
+	return b.withPatroni(ctx, "patroni", b.old, func(p patroniHosts) error {
+		updates, err := p.OfferUpdates(ctx)
+		if err != nil {
+			return err
+		}
+		var byHand time.Duration
+		for round := range members {
+			r, err := p.WithClients(ctx, func() error { return p.Switchover(ctx) })
+			if err != nil {
+				return err
+			}
+			byHand = max(byHand, r.WritePause)
+			clientTable(fmt.Sprint("switchover by hand, round ", round+1), r).print(b)
+		}
+		compare := func(title string, do func(context.Context) error) error {
+			r, err := p.WithClients(ctx, func() error { return do(ctx) })
+			if err != nil {
+				return err
+			}
+			t := clientTable(title, r)
+			t.aim("the pause, in proportion to the longest by hand", "%.2f", r.WritePause.Seconds()/byHand.Seconds(), 1)
+			t.print(b)
+			return nil
+		}
+		if err := compare("maintenance of the leader", p.maintainLeader); err != nil {
+			return err
+		}
+		return compare(fmt.Sprintf("patch with Debian's %d updates and three reboots", updates), p.patch)
+	})
+}
+
+func clientTable(event string, r lab.ClientReport) *table {
+	t := &table{title: "clients of Patroni behind pgbouncer, HAProxy and keepalived, in a " + event}
+	t.aim(fmt.Sprintf("lost writes, of %d", r.Writes), "%.0f", float64(r.Lost), 0)
+	t.aim(fmt.Sprintf("new read connections that were refused, of %d", r.NewReads), "%.0f", float64(len(r.Refused)), 0)
+	if len(r.Refused) > 0 {
+		t.add("the first of them", "%q", r.Refused[0])
+	}
+	t.aim("those that were accepted, and then cut", "%.0f", float64(len(r.Cut)), 0)
+	t.add("failed reads on a lasting connection", "%d", r.Reconnects)
+	t.add("longest pause of writes", "%.1f s", r.WritePause.Seconds())
+	return t
+}
+
+const hostIdleTime = 3 * time.Minute
+
+// idleHost compares the CPU that an idle host of a Patroni stack spends on this build, and on the last release.
+func idleHost(ctx context.Context, b *bench) error {
+	released, err := b.released(ctx)
+	if err != nil {
+		return err
+	}
+	var shares [2]float64
+	for i, bin := range []string{b.old, released} {
+		err := b.withPatroni(ctx, fmt.Sprint("idle", i), bin, func(p patroniHosts) (err error) {
+			shares[i], err = p.idleShare(ctx)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	t := table{title: fmt.Sprintf("CPU of Theseus on an idle host of a Patroni stack over %s, in %% of a core", hostIdleTime)}
+	t.add("this build", "%.2f %%", shares[0])
+	t.add(fmt.Sprintf("the release %.8s", lastRelease.Commit), "%.2f %%", shares[1])
+	t.aim("in proportion", "%.2f", shares[0]/shares[1], 1.2)
+	t.print(b)
+	return nil
+}
+
+// idleShare returns the mean of the hosts.
+func (p patroniHosts) idleShare(ctx context.Context) (float64, error) {
+	sleep.For(ctx, time.Minute)
+	before, err := p.theseusCPU(ctx)
+	if err != nil {
+		return 0, err
+	}
+	sleep.For(ctx, hostIdleTime)
+	after, err := p.theseusCPU(ctx)
+	return 100 * (after - before).Seconds() / hostIdleTime.Seconds() / members, err
+}
+
+// theseusCPU returns the CPU time of all daemons and root helpers, with the commands that they have run.
+func (p patroniHosts) theseusCPU(ctx context.Context) (sum time.Duration, err error) {
+	for _, h := range p.Hosts {
+		out, err := h.Run(ctx, "sed -n 's/^usage_usec //p' /sys/fs/cgroup/system.slice/theseus{d,-service-helper}.service/cpu.stat")
+		if err != nil {
+			return 0, err
+		}
+		for word := range strings.FieldsSeq(out) {
+			micros, err := strconv.ParseInt(word, 10, 64)
+			if err != nil {
+				return 0, err
+			}
+			sum += time.Duration(micros) * time.Microsecond
+		}
+	}
+	return sum, nil
+}
