@@ -17,8 +17,8 @@ printf '%s\n' 'name: app' 'unit: app.service' 'healthy: systemctl is-active app'
 	'drain: touch /run/drained' 'undrain: rm -f /run/drained' > /root/app.yaml`
 	appInService = "systemctl is-active app; test ! -e /run/drained; test ! -e /etc/systemd/system/app.service.d"
 
-	// hostFiles leaves out the backups of the user database.
-	hostFiles = `{ find /etc /opt /usr/local ! -name '*-'; find /var/lib /var/cache /usr/lib /usr/libexec -maxdepth 1; } | sort`
+	// listPlaces leaves out the backups of the user database.
+	listPlaces = `{ find /etc /opt /usr/local ! -name '*-'; find /var/lib /var/cache /usr/lib /usr/libexec -maxdepth 1; } | sort`
 )
 
 // Each host leaves during its maintenance: n2 by a purge of the deb, n3 by the removal of the rpm, and n4 by `ha remove` alone.
@@ -29,7 +29,7 @@ func TestRemoval_InMaintenance(t *testing.T) {
 	l.release("1.6.0", true)
 	l.onEach(startIdleApp)
 	l.on(n3, systemdForRPM)
-	before := map[*lab.Host]string{n2: l.on(n2, hostFiles), n3: l.on(n3, hostFiles)}
+	before := map[*lab.Host]string{n2: l.on(n2, listPlaces), n3: l.on(n3, listPlaces)}
 	for _, h := range []*lab.Host{n1, n2, n4} {
 		l.on(h, "dpkg --install /share/1.6.0/*.deb")
 	}
@@ -42,7 +42,7 @@ func TestRemoval_InMaintenance(t *testing.T) {
 	}
 	wantAsBefore := func(h *lab.Host) {
 		l.on(h, appInService)
-		if diff := cmp.Diff(strings.Fields(before[h]), strings.Fields(l.on(h, hostFiles))); diff != "" {
+		if diff := cmp.Diff(strings.Fields(before[h]), strings.Fields(l.on(h, listPlaces))); diff != "" {
 			t.Errorf("the files of %s have changed: %s", h.Name, diff)
 		}
 	}
