@@ -33,6 +33,9 @@ func StartsAlone(service string) bool {
 	return slices.Contains([]string{"haproxy", "nginx", "pgbouncer", "postgresql", "redis"}, service)
 }
 
+// Balances reports whether a recipe's service passes its clients on to other services, whose drains it may follow.
+func Balances(service string) bool { return service == "haproxy" || service == "nginx" }
+
 // Text returns the manifest of a recipe.
 func Text(name string) ([]byte, error) {
 	text, err := files.ReadFile(name + "/" + name + ".yaml")

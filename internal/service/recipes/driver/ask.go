@@ -33,7 +33,7 @@ func (in *Instance) GetOK(ctx context.Context, url string) error {
 		return err
 	}
 	if answer.Body.Close(); answer.StatusCode >= 400 {
-		return fmt.Errorf("the answer is %s", answer.Status)
+		return badStatus(answer.StatusCode)
 	}
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/os/sleep"
+	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes"
 )
@@ -40,6 +41,8 @@ type Driver struct {
 	// Probe answers healthy, running-version and leader. It returns an error if the instance is unhealthy,
 	// and as much of the state as it knows.
 	Probe func(context.Context, *Instance) (State, error)
+	// Clients returns the client checks of the instance. They must change no data, and present no password that is known to be wrong.
+	Clients func(context.Context, *Instance) ([]Attempt, error)
 	// Cluster, if not nil, returns the name or ID of the instance's cluster. Two members of one cluster must never
 	// get different answers, so in doubt it returns an error.
 	Cluster func(context.Context, *Instance) (string, error)
@@ -105,6 +108,12 @@ func (d Driver) run(ctx context.Context, in *Instance, c manifest.Command) (code
 			return exitNo, err
 		}
 		fmt.Fprintln(in.Stdout, name)
+		return 0, nil
+	}
+	if c == clientcheck.Command {
+		if err := d.printClients(ctx, in); err != nil {
+			return exitNo, err
+		}
 		return 0, nil
 	}
 	if c == recipes.Peers {

@@ -23,6 +23,7 @@ var Driver = driver.Driver{
 	Shares:  true,
 	Adapt:   adapt,
 	Probe:   probe,
+	Clients: clients,
 	Cluster: clusterID,
 	Peers:   peerHosts,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{

@@ -78,6 +78,7 @@ func drain(ctx context.Context, in *driver.Instance) error {
 	if err != nil {
 		return err
 	}
+	comparePath := c.watchAddresses(ctx, in, k.held(ctx, in))
 	if err := k.hold(ctx, in); err != nil {
 		return err
 	}
@@ -97,8 +98,16 @@ func drain(ctx context.Context, in *driver.Instance) error {
 	if err != nil {
 		return errors.Join(fmt.Errorf("no other host has taken the virtual address within %v, so keepalived is started again: %w: check keepalived and HAProxy on the other hosts, or set TAKEOVER_SECONDS in %s", limit, err, in.EnvFile()), undrain(ctx, in))
 	}
+	if err := driver.Await(ctx, max(limit, pathLimit), time.Second, comparePath); err != nil {
+		err = fmt.Errorf("clients were served at the virtual address until another host took it, but now %w. keepalived is started again: "+
+			"repair HAProxy on the host that has the address, or stop keepalived there", err)
+		return errors.Join(err, undrain(ctx, in))
+	}
 	return nil
 }
+
+// pathLimit is how long the next holder of a virtual address may take to pass its clients on.
+const pathLimit = 30 * time.Second
 
 func undrain(ctx context.Context, in *driver.Instance) error {
 	if err := unit.Release(ctx, holdOwner(in)); err != nil {

@@ -3,7 +3,6 @@ package haproxy
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/os/sleep"
@@ -32,15 +31,7 @@ func awaitFirstChecks(ctx context.Context, in *driver.Instance) error {
 	return nil
 }
 
-// hasUnchecked reads the answer to show stat. A star precedes the result of the last check while the next one runs.
+// hasUnchecked reads the answer to show stat.
 func hasUnchecked(stats string) bool {
-	header, rows, _ := strings.Cut(stats, "\n")
-	column := slices.Index(strings.Split(header, ","), "check_status")
-	for row := range strings.Lines(rows) {
-		fields := strings.Split(row, ",")
-		if column >= 0 && column < len(fields) && strings.TrimPrefix(fields[column], "* ") == "INI" {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(parseStats(stats), statsRow.unchecked)
 }

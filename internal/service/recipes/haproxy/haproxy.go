@@ -22,6 +22,7 @@ var Driver = driver.Driver{
 	Name:    "haproxy",
 	Starts:  func(l recipes.Launch) bool { return filepath.Base(l.Next.Args[0]) == "haproxy" },
 	Probe:   probe,
+	Clients: clients,
 	Cluster: clusterID,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.Rank: rank, manifest.SafeToStop: safeToStop, manifest.Drain: drain, manifest.Undrain: undrain,
@@ -40,8 +41,9 @@ func configPaths(in *driver.Instance) (paths []string) {
 
 // config is the part of HAProxy's configuration that the recipe needs.
 type config struct {
-	socket driver.Found // the first stats socket in the file system
-	binds  []bind
+	socket   driver.Found // the first stats socket in the file system
+	binds    []bind
+	sections []section
 }
 
 // bind is a TCP listener. Its host is "" for all addresses.
@@ -65,29 +67,17 @@ func readConfig(in *driver.Instance) (c config, err error) {
 }
 
 func (c *config) add(file, text string) {
-	section := ""
 	for line := range strings.Lines(text) {
 		line, _, _ = strings.Cut(line, "#")
 		words := append(strings.Fields(strings.ReplaceAll(line, `"`, "")), "", "", "")
+		c.addLine(words)
 		switch {
-		case slices.Contains([]string{"global", "defaults", "frontend", "listen", "backend", "peers", "log-forward"}, words[0]):
-			section = words[0]
 		case words[0] == "stats" && words[1] == "socket" && c.socket.Value == "":
 			if path := strings.TrimPrefix(words[2], "unix@"); filepath.IsAbs(path) {
 				c.socket = driver.Found{Value: path, Origin: file}
 			}
-		case words[0] == "bind" && (section == "frontend" || section == "listen"):
-			for address := range strings.SplitSeq(words[1], ",") {
-				address = strings.NewReplacer("ipv4@", "", "ipv6@", "", "tcp@", "", "tcp4@", "", "tcp6@", "", "[", "", "]", "").Replace(address)
-				if at := strings.LastIndex(address, ":"); at >= 0 && !strings.ContainsAny(address, "@/") {
-					port, _, _ := strings.Cut(address[at+1:], "-")
-					if host := address[:at]; driver.Dialable(host) == host {
-						c.binds = append(c.binds, bind{host, port})
-					} else {
-						c.binds = append(c.binds, bind{"", port})
-					}
-				}
-			}
+		case words[0] == "bind" && len(c.sections) > 0 && c.sections[len(c.sections)-1].takesClients():
+			c.binds = append(c.binds, parseBinds(words[1])...)
 		}
 	}
 }

@@ -30,6 +30,7 @@ var Driver = driver.Driver{
 	},
 	Addresses: []string{"MONITOR_URL"},
 	Probe:     probe,
+	Clients:   clients,
 	Cluster:   clusterID,
 	Peers:     peerHosts,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{

@@ -104,6 +104,10 @@ type site struct {
 	path            string
 	drainFile       string // if it exists, path answers 503
 	file            string
+
+	kind    string // http, stream or mail
+	server  block
+	options []string // the arguments of listen
 }
 
 func (s site) String() string { return s.scheme + "://" + s.address + s.path }
@@ -114,7 +118,7 @@ const defaultDrainFile = "/var/lib/nginx/drained"
 func (b block) sites() (all []site) {
 	for _, kind := range []string{"http", "stream", "mail"} {
 		for _, server := range b.find(kind, "server") {
-			s := site{path: "/", file: server.file}
+			s := site{path: "/", file: server.file, kind: kind, server: server.block}
 			if name := server.block.first("server_name").Value; name != "_" && !strings.ContainsAny(name, "*~$") {
 				s.name = strings.TrimPrefix(name, ".")
 			}
@@ -126,6 +130,7 @@ func (b block) sites() (all []site) {
 				listens = block{{args: []string{"80"}}}
 			}
 			for _, l := range listens {
+				s.options = l.args
 				if s.scheme, s.address = listener(kind, l.args); s.address != "" {
 					all = append(all, s)
 				}

@@ -24,9 +24,10 @@ import (
 
 // Driver is called by the recipe nginx.
 var Driver = driver.Driver{
-	Name:   "nginx",
-	Starts: func(l recipes.Launch) bool { return filepath.Base(l.Next.Args[0]) == "nginx" },
-	Probe:  probe,
+	Name:    "nginx",
+	Starts:  func(l recipes.Launch) bool { return filepath.Base(l.Next.Args[0]) == "nginx" },
+	Probe:   probe,
+	Clients: clients,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.Drain: drain, manifest.Undrain: undrain,
 	},

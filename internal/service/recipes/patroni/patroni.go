@@ -27,6 +27,7 @@ var Driver = driver.Driver{
 	Needs:     stores,
 	Addresses: []string{"URL"},
 	Probe:     probe,
+	Clients:   clients,
 	Cluster:   clusterID,
 	Peers:     peerHosts,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{

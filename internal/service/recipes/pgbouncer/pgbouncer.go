@@ -24,6 +24,7 @@ var Driver = driver.Driver{
 	Starts:    func(l recipes.Launch) bool { return commandLine(l) != nil },
 	Addresses: []string{"PGHOST"},
 	Probe:     probe,
+	Clients:   clients,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.Drain: drain, manifest.Undrain: undrain,
 	},

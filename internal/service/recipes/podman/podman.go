@@ -29,6 +29,7 @@ var Driver = driver.Driver{
 		return strings.ReplaceAll(recipe, exampleArchive, cmp.Or(archiveOf(l), exampleArchive))
 	},
 	Probe:    probe,
+	Clients:  clients,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{manifest.Check: check},
 }
 
@@ -41,6 +42,9 @@ type container struct {
 	Config struct {
 		Labels      map[string]string
 		Healthcheck struct{ Test []string }
+	}
+	HostConfig struct {
+		PortBindings map[string][]struct{ HostIP, HostPort string }
 	}
 }
 
@@ -58,13 +62,14 @@ func podman(ctx context.Context, in *driver.Instance, args ...string) ([]byte, e
 	return out, err
 }
 
-func probe(ctx context.Context, in *driver.Instance) (state driver.State, err error) {
+// inspect returns the unit's container.
+func inspect(ctx context.Context, in *driver.Instance) (name string, c container, err error) {
 	line, _ := parseCommand(in.Next)
 	id, _ := os.ReadFile(line.run.Flag("--cidfile"))
-	name := in.Setting("CONTAINER", driver.Found{Value: strings.TrimSpace(string(id)), Origin: "--cidfile of " + in.Unit},
+	name = in.Setting("CONTAINER", driver.Found{Value: strings.TrimSpace(string(id)), Origin: "--cidfile of " + in.Unit},
 		driver.Found{Value: line.run.Flag("--name"), Origin: "--name of " + in.Unit})
 	if name == "" {
-		return state, fmt.Errorf("the unit names no container with --name or --cidfile: start it, or set CONTAINER in %s", in.EnvFile())
+		return "", c, fmt.Errorf("the unit names no container with --name or --cidfile: start it, or set CONTAINER in %s", in.EnvFile())
 	}
 	var all []container
 	out, err := podman(ctx, in, "inspect", "--type=container", "--", name)
@@ -72,9 +77,16 @@ func probe(ctx context.Context, in *driver.Instance) (state driver.State, err er
 		err = errors.New("podman container inspect prints no container")
 	}
 	if err != nil {
-		return state, in.Using(err, "CONTAINER")
+		return "", c, in.Using(err, "CONTAINER")
 	}
-	c := all[0]
+	return name, all[0], nil
+}
+
+func probe(ctx context.Context, in *driver.Instance) (state driver.State, err error) {
+	name, c, err := inspect(ctx, in)
+	if err != nil {
+		return state, err
+	}
 	if c.State.Status != "running" {
 		return state, fmt.Errorf("the container is %s", c.State.Status)
 	}

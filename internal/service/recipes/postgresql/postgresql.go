@@ -26,6 +26,7 @@ var Driver = driver.Driver{
 	Adapt:     adapt,
 	Addresses: []string{"PGHOST"},
 	Probe:     probe,
+	Clients:   clients,
 	Cluster:   clusterID,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.Drain: drain, manifest.SafeToStop: safeToStop, manifest.Rank: rank,

@@ -63,8 +63,8 @@ func knock(c *net.TCPConn) error {
 	return err
 }
 
-// greet returns the version in the node's first frame, which needs no login.
-func (l listener) greet(c net.Conn) (string, error) {
+// prepare returns a connection that is ready for AMQP.
+func (l listener) prepare(c net.Conn) (net.Conn, error) {
 	if l.proxied {
 		io.WriteString(c, "PROXY UNKNOWN\r\n") // the next write fails too
 	}
@@ -72,9 +72,18 @@ func (l listener) greet(c net.Conn) (string, error) {
 		host, _, _ := net.SplitHostPort(l.address)
 		config, err := l.tls.Config(host)
 		if err != nil {
-			return "", err
+			return nil, err
 		}
 		c = tls.Client(c, config)
+	}
+	return c, nil
+}
+
+// greet returns the version in the node's first frame, which needs no login.
+func (l listener) greet(c net.Conn) (string, error) {
+	c, err := l.prepare(c)
+	if err != nil {
+		return "", err
 	}
 	if _, err := io.WriteString(c, "AMQP\x00\x00\x09\x01"); err != nil {
 		return "", err

@@ -27,6 +27,7 @@ var Driver = driver.Driver{
 	Starts:    func(l recipes.Launch) bool { return isServer(l.Next) },
 	Addresses: []string{"URL"},
 	Probe:     probe,
+	Clients:   clients,
 	Cluster:   clusterID,
 	Peers:     peerHosts,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{

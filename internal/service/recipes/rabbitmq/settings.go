@@ -65,18 +65,21 @@ func readConfig(in *driver.Instance) config {
 	return c
 }
 
+// urls returns the listeners whose keys have a prefix.
+func (c config) urls(prefix, scheme string) (all []driver.Found) {
+	for _, key := range slices.Sorted(maps.Keys(c)) {
+		if f := c[key]; strings.HasPrefix(key, prefix) {
+			i := strings.LastIndex(f.Value, ":") // an IPv6 address has no brackets here
+			f.Value = scheme + net.JoinHostPort(driver.Dialable(strings.Trim(f.Value[:max(i, 0)], "[]")), f.Value[i+1:])
+			all = append(all, f)
+		}
+	}
+	return all
+}
+
 // url returns a listener for AMQP, if possible one without TLS, which is cheaper for the node.
 func (c config) url() driver.Found {
-	first := func(prefix, scheme string) driver.Found {
-		for _, key := range slices.Sorted(maps.Keys(c)) {
-			if f := c[key]; strings.HasPrefix(key, prefix) {
-				i := strings.LastIndex(f.Value, ":") // an IPv6 address has no brackets here
-				f.Value = scheme + net.JoinHostPort(driver.Dialable(strings.Trim(f.Value[:max(i, 0)], "[]")), f.Value[i+1:])
-				return f
-			}
-		}
-		return driver.Found{}
-	}
+	first := func(prefix, scheme string) driver.Found { return cmp.Or(c.urls(prefix, scheme)...) }
 	if host, port := c["NODE_IP_ADDRESS"], c["NODE_PORT"]; host.Value != "" || port.Value != "" {
 		return driver.Found{Value: "amqp://" + net.JoinHostPort(driver.Dialable(host.Value), cmp.Or(port.Value, "5672")), Origin: cmp.Or(port.Origin, host.Origin)}
 	} else if c["listeners.tcp"].Value == "none" {
@@ -92,9 +95,13 @@ type listener struct {
 	tls             driver.TLSFiles
 }
 
-func readListener(in *driver.Instance) (l listener, err error) {
+func readListener(in *driver.Instance) (listener, error) {
 	c := readConfig(in)
-	u, err := url.Parse(in.Setting("URL", c.url(), driver.Default("amqp://127.0.0.1:5672")))
+	return c.listenerAt(in, in.Setting("URL", c.url(), driver.Default("amqp://127.0.0.1:5672")))
+}
+
+func (c config) listenerAt(in *driver.Instance, address string) (l listener, err error) {
+	u, err := url.Parse(address)
 	if err != nil || u.Port() == "" {
 		return l, in.Using(fmt.Errorf("the listener is not known: set URL in %s to amqp://HOST:PORT or amqps://HOST:PORT", in.EnvFile()), "URL")
 	}

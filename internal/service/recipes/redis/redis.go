@@ -15,6 +15,7 @@ var Driver = driver.Driver{
 	Starts:  serverKind.starts,
 	Adapt:   serverKind.adapt,
 	Probe:   probe,
+	Clients: clients,
 	Cluster: clusterID,
 	Peers:   peerHosts,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{

@@ -16,6 +16,7 @@ var SentinelDriver = driver.Driver{
 	Starts:  sentinelKind.starts,
 	Adapt:   sentinelKind.adapt,
 	Probe:   probeSentinel,
+	Clients: sentinelClients,
 	Cluster: sentinelClusterID,
 	Peers:   sentinelPeerHosts,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{

@@ -21,6 +21,7 @@ var Driver = driver.Driver{
 	Starts:    func(l recipes.Launch) bool { return slices.ContainsFunc(l.Running.Args, isMainClass) },
 	Addresses: []string{"ADMIN_URL", "CLIENT_URL"},
 	Probe:     probe,
+	Clients:   clients,
 	Cluster:   clusterID,
 	Peers:     peerHosts,
 	Commands:  map[manifest.Command]func(context.Context, *driver.Instance) error{manifest.Backup: backup, manifest.SafeToStop: safeToStop},

@@ -1,0 +1,174 @@
+// Package clientcheck describes the client checks of a recipe. Each tries one thing that a client does, at one listener.
+// A check counts only in comparison: one that passed before an update must pass after it.
+package clientcheck
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/text/natural"
+)
+
+const (
+	// Command is the command of a recipe that prints a List as JSON.
+	Command = "clients"
+	// SelectionKey is the environment variable in which Command receives a Selection as JSON.
+	SelectionKey = "THESEUS_CHECKS"
+	// SkipKey is the key of the env file that lists the targets to leave out, or is "all".
+	SkipKey = "SKIP_CLIENT_CHECKS"
+	// Max is the highest number of checks of one instance.
+	Max = 256
+)
+
+// Result is the outcome of a check.
+type Result string
+
+const (
+	Passed    Result = "passed"
+	Failed    Result = "failed"    // the instance itself does not serve
+	Refused   Result = "refused"   // it rejects the credentials, so further tries could lock the account
+	Unreached Result = "unreached" // the cause may be a server behind the instance
+	Untried   Result = "untried"   // the check cannot run, which says nothing about the instance
+)
+
+// Failures are the results of a check that has run, and has not passed.
+var Failures = []Result{Failed, Refused, Unreached}
+
+// Check is one step of a client, with its result.
+type Check struct {
+	Step   string `json:"step"`             // such as "the login"
+	Target string `json:"target,omitempty"` // an address, a URL or a name, without spaces
+	Result Result `json:"result"`
+	Detail string `json:"detail,omitempty"` // the error, or how to allow an untried check
+	// Optional is set if many working installations fail the check, so that no note names it.
+	Optional bool `json:"optional,omitempty"`
+	// Costly is set if a server may count the check against this host. A bake does not repeat it.
+	Costly bool `json:"costly,omitempty"`
+	// Server is the IP address of the only server to which a balancer sends the target's clients now.
+	Server string `json:"server,omitempty"`
+}
+
+// Name identifies a check within its instance. Journals store it, so steps and targets must not be reworded.
+func (c Check) Name() string { return strings.TrimSuffix(c.Step+" at "+c.Target, " at ") }
+
+func (c Check) String() string {
+	switch c.Result {
+	case Passed:
+		return c.Name() + " works"
+	case Untried:
+		return c.Name() + " is not tried: " + c.Detail
+	}
+	return c.Name() + " fails (" + c.Detail + ")"
+}
+
+// List holds checks of one instance.
+type List []Check
+
+// Where returns the checks for which keep is true.
+func (l List) Where(keep func(Check) bool) (some List) {
+	for _, c := range l {
+		if keep(c) {
+			some = append(some, c)
+		}
+	}
+	return some
+}
+
+// With returns the checks that have one of these results.
+func (l List) With(results ...Result) List {
+	return l.Where(func(c Check) bool { return slices.Contains(results, c.Result) })
+}
+
+// Has reports whether l has a check with the name of c.
+func (l List) Has(c Check) bool {
+	return slices.ContainsFunc(l, func(other Check) bool { return other.Name() == c.Name() })
+}
+
+// HasStep reports whether l has the step of c at any target.
+func (l List) HasStep(c Check) bool {
+	return slices.ContainsFunc(l, func(other Check) bool { return other.Step == c.Step })
+}
+
+// Without returns the checks whose names are not in others.
+func (l List) Without(others List) List {
+	return l.Where(func(c Check) bool { return !others.Has(c) })
+}
+
+// Union returns l, and the checks that only others has.
+func (l List) Union(others List) List { return slices.Concat(l, others.Without(l)) }
+
+// Names returns the name of each check.
+func (l List) Names() (names []string) {
+	for _, c := range l {
+		names = append(names, c.Name())
+	}
+	return names
+}
+
+// String describes the first check, and counts the others.
+func (l List) String() string {
+	var all []string
+	for _, c := range l {
+		all = append(all, c.String())
+	}
+	return natural.List(all, 1)
+}
+
+// Selection names the checks to run. The zero Selection is all of them.
+type Selection struct {
+	Only   []string `json:"only,omitempty"`
+	Except []string `json:"except,omitempty"`
+}
+
+// Includes reports whether a check is to run.
+func (s Selection) Includes(c Check) bool {
+	if slices.Contains(s.Except, c.Name()) {
+		return false
+	}
+	return len(s.Only) == 0 || slices.Contains(s.Only, c.Name())
+}
+
+// Report is the answer of a host.
+type Report struct {
+	Checks  List   `json:"checks,omitempty"`
+	Unknown string `json:"unknown,omitempty"` // why no check has run
+}
+
+// maxNotes limits the notes about one instance.
+const maxNotes = 4
+
+// Notes describes the steps that an update could break unnoticed, each with its remedy.
+func (r Report) Notes() (notes []string) {
+	if r.Unknown != "" {
+		return []string{"no client check can run: " + r.Unknown}
+	}
+	for _, c := range r.Checks {
+		switch {
+		case c.Optional, c.Result == Passed:
+		case c.Result == Untried:
+			notes = append(notes, c.String())
+		default:
+			notes = append(notes, c.Name()+" does not count, because it fails now: "+c.Detail)
+		}
+	}
+	return natural.First(notes, maxNotes)
+}
+
+// MergeNotes turns the notes of several hosts into lines such as "on n1, n2: NOTE", with each note once.
+func MergeNotes(byHost map[string][]string) (lines []string) {
+	var notes []string
+	hosts := map[string][]string{}
+	for _, host := range slices.SortedFunc(maps.Keys(byHost), natural.Compare) {
+		for _, note := range byHost[host] {
+			if hosts[note] == nil {
+				notes = append(notes, note)
+			}
+			hosts[note] = append(hosts[note], host)
+		}
+	}
+	for _, note := range notes {
+		lines = append(lines, "on "+natural.List(hosts[note], 3)+": "+note)
+	}
+	return lines
+}

@@ -1,0 +1,192 @@
+package driver
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/theseusd/theseus/internal/service/clientcheck"
+)
+
+// Attempt is a client check that has not run yet.
+type Attempt struct {
+	clientcheck.Check
+	// Login is set if Try presents a password.
+	Login bool
+	// Try may run beside other attempts, so it must not look settings up. It is nil if the Check has its result already.
+	Try func(context.Context) error
+}
+
+// Try returns the attempt of one step.
+func Try(step, target string, try func(context.Context) error) Attempt {
+	return Attempt{Check: clientcheck.Check{Step: step, Target: target}, Try: try}
+}
+
+// TryLogin is Try for a step that presents a password.
+func TryLogin(step, target string, try func(context.Context) error) Attempt {
+	a := Try(step, target, try)
+	a.Login = true
+	return a
+}
+
+// Untried stands for a step that cannot be tried. remedy says how to allow it.
+func Untried(step, target, remedy string) Attempt {
+	return Attempt{Check: clientcheck.Check{Step: step, Target: target, Result: clientcheck.Untried, Detail: remedy}}
+}
+
+// AsOptional returns the attempt with Optional set.
+func (a Attempt) AsOptional() Attempt {
+	a.Optional = true
+	return a
+}
+
+// verdict is the error of an attempt whose result is not clientcheck.Failed.
+type verdict struct {
+	error
+	result clientcheck.Result
+}
+
+func (v verdict) Unwrap() error { return v.error }
+
+// Inconclusive marks an error that says nothing about the instance.
+func Inconclusive(err error) error { return verdict{err, clientcheck.Untried} }
+
+// Refused marks the rejection of a password.
+func Refused(err error) error { return verdict{err, clientcheck.Refused} }
+
+// Unreached marks a failure that a server behind the instance may have caused. It leaves nil and other marks as they are.
+func Unreached(err error) error {
+	if err == nil || errors.As(err, new(verdict)) {
+		return err
+	}
+	return verdict{err, clientcheck.Unreached}
+}
+
+// ErrPassedCostly is returned by an attempt that has passed, and whose check is Costly.
+var ErrPassedCostly error = verdict{errors.New("the server has begun a handshake"), clientcheck.Passed}
+
+// Login is the account with which the checks act as a client.
+type Login struct{ User, Password, Database string }
+
+// ClientLogin returns the account in the env file, or else known. Its User may be "".
+func (in *Instance) ClientLogin(known Login) Login {
+	l := Login{in.Setting("CLIENT_USER"), in.Secret("CLIENT_PASSWORD"), in.Setting("CLIENT_DATABASE")}
+	if l.User == "" && l.Password == "" {
+		l.User = known.User
+		l.Password = in.Secret("CLIENT_PASSWORD", Found{known.Password, "the service's settings"})
+	}
+	l.Database = cmp.Or(l.Database, known.Database)
+	return l
+}
+
+// LoginRemedy gives the lines that allow a login.
+func (in *Instance) LoginRemedy() string {
+	return "add CLIENT_USER=NAME and CLIENT_PASSWORD=PASSWORD to " + in.EnvFile()
+}
+
+// printClients runs the selected client checks.
+func (d Driver) printClients(ctx context.Context, in *Instance) error {
+	var selection clientcheck.Selection
+	if err := json.Unmarshal([]byte(cmp.Or(in.Getenv(clientcheck.SelectionKey), "{}")), &selection); err != nil {
+		return fmt.Errorf("%s is not valid: %w", clientcheck.SelectionKey, err)
+	}
+	attempts := []Attempt{Untried("a client's request", "", in.skipRemedy())}
+	if in.Getenv(clientcheck.SkipKey) != "all" {
+		err := in.checkLocal(ctx, d.Addresses)
+		if err != nil {
+			return err
+		}
+		attempts, err = d.Clients(ctx, in)
+		if err != nil {
+			return err
+		}
+	}
+	return json.NewEncoder(in.Stdout).Encode(in.RunAttempts(ctx, attempts, selection))
+}
+
+func (in *Instance) skipRemedy() string {
+	return clientcheck.SkipKey + " in " + in.EnvFile() + " leaves it out"
+}
+
+// selected returns each selected attempt once. Those that the env file skips are untried.
+func (in *Instance) selected(attempts []Attempt, selection clientcheck.Selection) (some []Attempt) {
+	skipped := strings.Fields(strings.ReplaceAll(in.Getenv(clientcheck.SkipKey), ",", " "))
+	seen := map[string]bool{}
+	for _, a := range attempts {
+		if slices.Contains(skipped, a.Target) || slices.Contains(skipped, "all") {
+			a = Untried("a client's request", a.Target, in.skipRemedy())
+		}
+		if !seen[a.Name()] && selection.Includes(a.Check) {
+			some = append(some, a)
+		}
+		seen[a.Name()] = true
+	}
+	if len(some) > clientcheck.Max {
+		limit := fmt.Sprintf("an instance has at most %d checks", clientcheck.Max)
+		return append(some[:clientcheck.Max], Untried("each further listener", "", limit))
+	}
+	return some
+}
+
+// attemptsAtOnce limits the connections that the checks have open.
+const attemptsAtOnce = 16
+
+// RunAttempts runs the selected attempts. The logins go one by one, and end at the first refusal.
+func (in *Instance) RunAttempts(ctx context.Context, attempts []Attempt, selection clientcheck.Selection) clientcheck.List {
+	attempts = in.selected(attempts, selection)
+	checks := make(clientcheck.List, len(attempts))
+	var others errgroup.Group
+	others.SetLimit(attemptsAtOnce)
+	var refusal string
+	for i, a := range attempts {
+		switch {
+		case a.Try == nil:
+			checks[i] = a.Check
+		case !a.Login:
+			others.Go(func() error {
+				checks[i] = in.runAttempt(ctx, a)
+				return nil
+			})
+		case refusal != "":
+			checks[i] = clientcheck.Check{Step: a.Step, Target: a.Target, Result: clientcheck.Refused, Detail: refusal, Optional: true}
+		default:
+			checks[i] = in.runAttempt(ctx, a)
+			if checks[i].Result == clientcheck.Refused {
+				refusal = checks[i].Detail
+			}
+		}
+	}
+	others.Wait() // the results are in checks
+	return checks
+}
+
+func (in *Instance) runAttempt(ctx context.Context, a Attempt) clientcheck.Check {
+	ctx, cancel := in.Request(ctx)
+	defer cancel()
+	c := a.Check
+	err := a.Try(ctx)
+	if err == nil || errors.Is(err, ErrPassedCostly) {
+		c.Result = clientcheck.Passed
+		c.Costly = c.Costly || err != nil
+		return c
+	}
+	c.Result = clientcheck.Failed
+	if v, marked := errors.AsType[verdict](err); marked {
+		c.Result = v.result
+	}
+	c.Detail = fmt.Sprintf("%.300s", in.message(err))
+	switch {
+	case c.Result == clientcheck.Refused:
+		c.Optional = false
+		c.Detail += "; check the CLIENT_* lines of " + in.EnvFile()
+	case ctx.Err() != nil:
+		c.Detail = fmt.Sprintf("no answer within %v", in.RequestLimit())
+	}
+	return c
+}

@@ -1,0 +1,147 @@
+package galera
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"database/sql"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"sync"
+
+	"github.com/go-sql-driver/mysql"
+
+	"github.com/theseusd/theseus/internal/service/recipes/driver"
+)
+
+const listenersQuestion = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('bind_address', 'port')"
+
+// clients tries the TCP listeners. The probe uses the socket, and runs no SELECT.
+func clients(ctx context.Context, in *driver.Instance) ([]driver.Attempt, error) {
+	n, err := ask(ctx, in, listenersQuestion)
+	if err != nil {
+		return nil, err
+	}
+	own, err := readLogin(ctx, in)
+	if err != nil {
+		return nil, err
+	}
+	attempts := []driver.Attempt{driver.TryLogin("a query", own.socket, func(ctx context.Context) error {
+		return query(ctx, "unix", own.socket, driver.Login{User: own.user, Password: own.password})
+	})}
+	login := in.ClientLogin(driver.Login{})
+	if login.User == "" {
+		attempts = append(attempts, driver.Untried("a login with a query", "", in.LoginRemedy()))
+	}
+	o, _ := readOptions(ctx, in, in.Process()) // with SOCKET, the commands need not be able to read them
+	port := cmp.Or(o["port"], n["port"])
+	if port == "0" && !o.enabled("skip-networking") {
+		port = "3306"
+	}
+	if port == "0" {
+		return attempts, nil
+	}
+	for host := range strings.SplitSeq(n["bind_address"], ",") {
+		attempts = append(attempts, attemptsAt(net.JoinHostPort(driver.Dialable(host), port), login)...)
+	}
+	return attempts, nil
+}
+
+// attemptsAt marks the stranger's checks as costly: the server logs a client that leaves before its login, and counts it
+// towards max_connect_errors unless it comes from the loopback address.
+func attemptsAt(address string, login driver.Login) []driver.Attempt {
+	var once sync.Once
+	var greetingErr, tlsErr error
+	result := func(err *error) func(context.Context) error {
+		return func(ctx context.Context) error {
+			once.Do(func() { greetingErr, tlsErr = greet(ctx, address) })
+			return cmp.Or(greetingErr, *err, driver.ErrPassedCostly)
+		}
+	}
+	attempts := []driver.Attempt{
+		driver.Try("the greeting", address, result(&greetingErr)),
+		driver.Try("TLS", address, result(&tlsErr)).AsOptional(),
+	}
+	if login.User == "" {
+		return attempts
+	}
+	return append(attempts, driver.TryLogin("a login with a query", address, func(ctx context.Context) error {
+		return query(ctx, "tcp", address, login)
+	}))
+}
+
+// greet reads the server's first packet, and begins TLS on the same connection.
+func greet(ctx context.Context, address string) (greetingErr, tlsErr error) {
+	conn, err := driver.Dial(ctx, address)
+	if err != nil {
+		return err, nil
+	}
+	defer conn.Close()
+	capabilities, err := readGreeting(conn)
+	if err != nil {
+		return err, nil
+	}
+	const protocol41, ssl = 0x200, 0x800
+	if capabilities&ssl == 0 {
+		return nil, errors.New("the server does not offer it")
+	}
+	request := make([]byte, 4+32)
+	copy(request, []byte{32, 0, 0, 1}) // the length and the sequence number
+	binary.LittleEndian.PutUint32(request[4:], protocol41|ssl)
+	if _, err := conn.Write(request); err != nil {
+		return nil, err
+	}
+	return nil, tls.Client(conn, driver.OwnTLS("")).Handshake()
+}
+
+// readGreeting returns the lower half of the server's capabilities.
+func readGreeting(r io.Reader) (capabilities uint16, err error) {
+	var header [4]byte
+	if _, err := io.ReadFull(r, header[:]); err != nil {
+		return 0, fmt.Errorf("the connection ends without a greeting: %w", err)
+	}
+	packet := make([]byte, binary.LittleEndian.Uint16(header[:]))
+	if _, err := io.ReadFull(r, packet); err != nil {
+		return 0, err
+	}
+	const errorPacket, version10 = 0xff, 10
+	if len(packet) > 3 && packet[0] == errorPacket {
+		return 0, fmt.Errorf("the server answers %q", packet[3:])
+	}
+	const offset = 4 + 8 + 1 // the connection's ID, a part of the challenge, and a filler
+	_, rest, _ := bytes.Cut(packet, []byte{0})
+	if len(rest) < offset+2 || packet[0] != version10 {
+		return 0, errors.New("the answer is no greeting of MariaDB")
+	}
+	return binary.LittleEndian.Uint16(rest[offset:]), nil
+}
+
+func query(ctx context.Context, network, address string, login driver.Login) error {
+	config := mysql.NewConfig()
+	config.Net, config.Addr = network, address
+	config.User, config.Passwd, config.DBName = login.User, login.Password, login.Database
+	config.Logger = &mysql.NopLogger{}
+	if network == "tcp" {
+		config.TLSConfig = "preferred"
+	}
+	connector, err := mysql.NewConnector(config)
+	if err != nil {
+		return err
+	}
+	db := sql.OpenDB(connector)
+	defer db.Close()
+	err = node{}.read(ctx, db, "SELECT 'schemas', COUNT(*) FROM information_schema.SCHEMATA")
+	answer, answered := errors.AsType[*mysql.MySQLError](err)
+	switch {
+	case !answered:
+		return err
+	case string(answer.SQLState[:]) == "28000":
+		return driver.Refused(err)
+	}
+	return driver.Unreached(err) // such as a full server, or a donor that rejects queries
+}

@@ -1,0 +1,198 @@
+package haproxy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/service/clientcheck"
+	"github.com/theseusd/theseus/internal/service/recipes/driver"
+	"github.com/theseusd/theseus/internal/service/recipes/pgclient"
+)
+
+// clients goes through each listener, and asks whether each back end has a server. The probe asks only the stats socket.
+func clients(ctx context.Context, in *driver.Instance) ([]driver.Attempt, error) {
+	c, err := readConfig(in)
+	if err != nil {
+		return nil, err
+	}
+	k, err := findKeepalived(ctx, in)
+	if err != nil {
+		return nil, err
+	}
+	stats, err := ask(ctx, in, c, "show stat")
+	if err != nil {
+		return nil, fmt.Errorf("ask HAProxy: %w", err)
+	}
+	up := serversUp(stats)
+	attempts := in.ClientURLs()
+	for _, s := range c.sections {
+		if s.takesClients() {
+			back := c.backEndOf(s)
+			server := onlyServer(ctx, in, back, up[back.name])
+			for _, a := range c.frontAttempts(in, s, k) {
+				a.Server = server
+				attempts = append(attempts, a)
+			}
+		}
+		if s.kind != "frontend" && len(s.all("server")) > 1 { // a back end with one server often only watches the role of that server
+			attempts = append(attempts, tryBackEnd(s.name, up))
+		}
+	}
+	return attempts, nil
+}
+
+func tryBackEnd(name string, up map[string][]string) driver.Attempt {
+	return driver.Try("the health check", name, func(context.Context) error {
+		if len(up[name]) == 0 {
+			return driver.Unreached(errors.New("no server of that back end has passed it"))
+		}
+		return nil
+	}).AsOptional()
+}
+
+// serversUp returns the servers that get clients, by back end. One that has not had its first check does not count.
+func serversUp(stats string) map[string][]string {
+	up := map[string][]string{}
+	for _, row := range parseStats(stats) {
+		const server = "2"
+		usable := strings.HasPrefix(row["status"], "UP") || row["status"] == "no check"
+		if row["type"] == server && usable && !row.unchecked() {
+			up[row["pxname"]] = append(up[row["pxname"]], row["svname"])
+		}
+	}
+	return up
+}
+
+// onlyServer returns the IP address of the one server that is up, if a back end has several to choose from. Otherwise it returns "".
+func onlyServer(ctx context.Context, in *driver.Instance, back section, up []string) string {
+	servers := back.all("server")
+	if len(up) != 1 || len(servers) < 2 {
+		return ""
+	}
+	for _, words := range servers {
+		if host, _, err := net.SplitHostPort(words[2]); err == nil && words[1] == up[0] {
+			names := in.Resolve(ctx, host)
+			return names[len(names)-1]
+		}
+	}
+	return ""
+}
+
+// frontAttempts returns the checks of a front end. One at a virtual address goes to the host that has this address now.
+func (c config) frontAttempts(in *driver.Instance, front section, k keepalived) (attempts []driver.Attempt) {
+	var floating []string // the ports
+	hasOwn := false
+	for _, words := range front.all("bind") {
+		for _, b := range parseBinds(words[1]) {
+			some := c.attemptsAt(in, front, words, net.JoinHostPort(driver.Dialable(b.host), b.port))
+			if front.mode != "http" { // HAProxy has no answer of its own for a back end that is down
+				some = elsewhere(some)
+			}
+			if !slices.Contains(k.addresses, b.host) {
+				hasOwn = true
+				attempts = append(attempts, some...)
+				continue
+			}
+			floating = append(floating, b.port)
+			if !drained(in) || in.Getenv("ALLOW_OUTAGE") != "yes" { // otherwise no host need have the address
+				attempts = append(attempts, elsewhere(some)...)
+			}
+		}
+	}
+	if len(floating) > 0 && !hasOwn {
+		attempts = append(attempts, driver.Untried("the listener "+front.name+" on a host without the virtual address", "",
+			"add 'bind 127.0.0.1:"+floating[0]+"' to that section"))
+	}
+	return attempts
+}
+
+// elsewhere marks each failure as one that another host may have caused.
+func elsewhere(attempts []driver.Attempt) []driver.Attempt {
+	for i, a := range attempts {
+		if a.Try != nil {
+			attempts[i].Try = func(ctx context.Context) error { return driver.Unreached(a.Try(ctx)) }
+		}
+	}
+	return attempts
+}
+
+// attemptsAt returns the checks at one address of a bind line. In the mode tcp, the servers' port suggests the protocol.
+func (c config) attemptsAt(in *driver.Instance, front section, bindLine []string, address string) []driver.Attempt {
+	secure, proxied := slices.Contains(bindLine, "ssl"), slices.Contains(bindLine, "accept-proxy")
+	page := driver.Page{Scheme: "http", Address: address, Path: front.path(), Proxied: proxied}
+	var port string
+	for _, words := range c.backEndOf(front).all("server") {
+		_, port, _ = net.SplitHostPort(words[2])
+	}
+	switch {
+	case front.mode == "http", port == "80", port == "443":
+		if secure || front.mode != "http" && port == "443" {
+			page.Scheme = "https"
+		}
+		return page.Attempts()
+	case proxied:
+	case secure:
+		return []driver.Attempt{driver.TryTLS(address)}
+	case port == "5432", port == "6432":
+		host, port, _ := net.SplitHostPort(address)
+		client := pgclient.Client{Login: in.ClientLogin(driver.Login{}), Proxy: true}
+		return append(client.Attempts(in, host, port), in.TryConnection(address))
+	case port == "6379":
+		return []driver.Attempt{tryRedis(address), in.TryConnection(address)}
+	}
+	return []driver.Attempt{in.TryConnection(address)}
+}
+
+// tryRedis takes any answer to PING, also the demand for a login.
+func tryRedis(address string) driver.Attempt {
+	return driver.Try("a command", address, func(ctx context.Context) error {
+		conn, err := driver.Dial(ctx, address)
+		if err != nil {
+			return err
+		}
+		if _, err := io.WriteString(conn, "PING\r\n"); err != nil {
+			return err
+		}
+		_, err = conn.Read(make([]byte, 128))
+		return driver.Unreached(err)
+	}).AsOptional()
+}
+
+// virtualAttempts returns the checks of each front end at the virtual addresses.
+func (c config) virtualAttempts(in *driver.Instance, addresses []string) (attempts []driver.Attempt) {
+	for _, front := range c.sections {
+		if !front.takesClients() {
+			continue
+		}
+		for _, words := range front.all("bind") {
+			for _, b := range parseBinds(words[1]) {
+				for _, address := range addresses {
+					if b.host == "" || b.host == address {
+						attempts = append(attempts, c.attemptsAt(in, front, words, net.JoinHostPort(address, b.port))...)
+					}
+				}
+			}
+		}
+	}
+	return slices.DeleteFunc(attempts, func(a driver.Attempt) bool { return a.Login }) // the drain repeats them quickly
+}
+
+// watchAddresses tries the clients' path through some virtual addresses. compare returns an error if a step of it no longer works.
+func (c config) watchAddresses(ctx context.Context, in *driver.Instance, addresses []string) (compare func(context.Context) error) {
+	open := in.RunAttempts(ctx, c.virtualAttempts(in, addresses), clientcheck.Selection{}).With(clientcheck.Passed)
+	return func(ctx context.Context) error {
+		if len(open) > 0 {
+			again := clientcheck.Selection{Only: open.Names()}
+			open = in.RunAttempts(ctx, c.virtualAttempts(in, addresses), again).With(clientcheck.Failures...)
+		}
+		if len(open) > 0 {
+			return errors.New(open.String())
+		}
+		return nil
+	}
+}

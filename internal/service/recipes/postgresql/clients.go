@@ -1,0 +1,35 @@
+package postgresql
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/service/recipes/driver"
+	"github.com/theseusd/theseus/internal/service/recipes/pgclient"
+)
+
+const listenersQuery = `select current_setting('listen_addresses'), current_setting('port')`
+
+// clients tries the TCP listeners. The probe uses the socket, where the server's own user needs no password.
+func clients(ctx context.Context, in *driver.Instance) ([]driver.Attempt, error) {
+	s, err := connect(ctx, in)
+	if err != nil {
+		return nil, err
+	}
+	defer s.close(ctx)
+	tcp, err := queryRow[struct{ Listen, Port string }](ctx, s, listenersQuery)
+	if err != nil {
+		return nil, fmt.Errorf("ask for the listeners: %w", err)
+	}
+	var known driver.Login
+	if own := s.Config(); own.Password != "" {
+		known = driver.Login{User: own.User, Password: own.Password}
+	}
+	c := pgclient.Client{Login: in.ClientLogin(known)}
+	if strings.TrimSpace(tcp.Listen) == "" && c.User != "" {
+		return c.At(net.JoinHostPort(s.Config().Host, tcp.Port)), nil
+	}
+	return c.Attempts(in, tcp.Listen, tcp.Port), nil
+}
