@@ -707,6 +707,7 @@ components:
               Offline: {type: boolean, description: the member does not answer}
               Reason: {type: string, description: why it is not healthy}
               Issues: {type: array, items: {type: string}, description: "drift, and why the member cannot manage the service"}
+              NotTried: {type: array, items: {type: string}, description: "the steps of a client that no turn can try, with remedies; not in the list of services"}
     Host:
       type: object
       required: [Name, Enabled, Updates, SecurityUpdates, NeedsReboot, NeedsRestart, Leads, Maintenance]

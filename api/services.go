@@ -18,7 +18,13 @@ type Services interface {
 	Restart(ctx context.Context, service string, body []byte, by string) error
 }
 
+// clientChecks names the steps of a client that cannot be tried, by member.
+type clientChecks interface {
+	ClientNotes(ctx context.Context, service string) (map[string][]string, error)
+}
+
 type serviceRoutes struct {
+	clients  clientChecks
 	services Services
 	control  runControl
 	page     runPage
@@ -48,7 +54,14 @@ func (a *serviceRoutes) get(_ http.Header, r *http.Request) (int, any, error) {
 		return 0, nil, model.Problemf(model.NotFound, "no host has adopted a service %q, or registered one: run `theseus service register` "+
 			"on its hosts, or see `theseus service list`; a new one shows after its first probe", name).About("services", name)
 	}
-	return http.StatusOK, all[i], nil
+	s := all[i]
+	notes, err := a.clients.ClientNotes(r.Context(), name)
+	for i, m := range s.Members {
+		if m.Healthy {
+			s.Members[i].NotTried = notes[m.Name]
+		}
+	}
+	return http.StatusOK, s, err
 }
 
 func (a *serviceRoutes) restart(_ http.Header, r *http.Request) (int, any, error) {

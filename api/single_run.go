@@ -23,6 +23,7 @@ func (d Deps) withDefaults() Deps {
 	d.RunControl = cmp.Or[runControl](d.RunControl, single)
 	d.Roles = cmp.Or[roles](d.Roles, single)
 	d.Patching = cmp.Or[patchStatus](d.Patching, single)
+	d.Clients = cmp.Or[clientChecks](d.Clients, single)
 	return d
 }
 
@@ -82,3 +83,5 @@ func (*singleRun) Allow(context.Context, model.PackageVersion) error { return er
 func (*singleRun) Withhold(context.Context, model.WithholdRequest, string) (none model.WithholdResult, _ error) {
 	return none, errSingleRun
 }
+
+func (*singleRun) ClientNotes(context.Context, string) (map[string][]string, error) { return nil, nil }

@@ -232,4 +232,6 @@ type ServiceMember struct {
 	Cluster    string `json:",omitempty"` // see Instance
 	// Group is the name of the instance's Group, which may span services. It is "" while Cluster is.
 	Group string `json:",omitempty"`
+	// NotTried describes the steps of a client that no turn can try, with remedies. The list of all services leaves it out.
+	NotTried []string `json:",omitempty"`
 }

@@ -53,6 +53,11 @@ func (u *Upgrader) Services(ctx context.Context) ([]model.Service, error) {
 	return u.agent.Services.List(ctx)
 }
 
+// ClientNotes returns the steps of a client that cannot be tried at the instances of a service, by member name.
+func (u *Upgrader) ClientNotes(ctx context.Context, service string) (map[string][]string, error) {
+	return u.agent.Services.ClientNotes(ctx, service)
+}
+
 // trustedArchive opens this member's copy of a package. It fails unless a currently trusted key has signed
 // the package.
 func (u *Upgrader) trustedArchive(ctx context.Context, a model.Archive) (io.ReaderAt, error) {

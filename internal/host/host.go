@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/os/unit"
+	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -30,6 +31,9 @@ type Host interface {
 
 	// Probe runs healthy, running-version and leader of the current tree's manifest.
 	Probe(ctx context.Context, service string) (Probe, error)
+
+	// TryClients runs client checks of the service's recipe. A service without a recipe has none.
+	TryClients(ctx context.Context, service string, checks clientcheck.Selection) (clientcheck.Report, error)
 
 	// Inspect finds the problems that would make a switch to an installed tree go wrong. It asks systemd and
 	// runs that tree's probes, and changes nothing.
@@ -82,6 +86,8 @@ type Service struct {
 	// Fronts is that manifest's fronts field, and Recipe the recipe that it calls, if any.
 	Fronts []string `json:"fronts,omitempty"`
 	Recipe string   `json:"recipe,omitempty"`
+	// CustomDrain is set if that manifest has a drain other than its recipe's. Such a drain may turn the client checks away.
+	CustomDrain bool `json:"custom-drain,omitempty"`
 
 	Kept      string   `json:"kept,omitempty"` // image of the tree that ran before the current one
 	Installed []string `json:"installed"`      // images of all completely unpacked trees

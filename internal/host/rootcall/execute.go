@@ -65,6 +65,8 @@ func Execute(ctx context.Context, local records.Local, q Request, open Opener) (
 		a.Drift, err = deploy.Drift(ctx, local, q.Services[0])
 	case OpProbe:
 		a.Probe, err = instance.Probe(ctx, local, q.Services[0])
+	case OpClients:
+		a.Clients, err = instance.TryClients(ctx, local, q.Services[0], q.Checks)
 	case OpInspect:
 		a.Inspection, err = deploy.Inspect(ctx, local, q.Services[0], q.Image)
 	case OpLog:

@@ -9,6 +9,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/boot"
 	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -28,14 +29,15 @@ const Protocol = 1
 // the methods of System, and the commands of manifest.Level8. Level 3 adds condition, restart-others and hold.
 // Level 4 keeps the patches that a freeze names in Keep and their old versions, and adds refresh and the CVE ids.
 // Level 5 adds withhold, keep-as, links, freeze-round, shield, restart-postponed, identify and upgrade-self, and the fields packages
-// and undo-of of an order.
-const HelperLevel = withholdLevel
+// and undo-of of an order. Level 6 adds clients.
+const HelperLevel = clientsLevel
 
 const (
 	systemLevel    = 2
 	wholeHostLevel = 3
 	runsLevel      = 4
 	withholdLevel  = 5
+	clientsLevel   = 6
 )
 
 // Operation names a method of Host or System.
@@ -45,6 +47,7 @@ const (
 	OpInstall Operation = "install"
 	OpDrift   Operation = "drift"
 	OpProbe   Operation = "probe"
+	OpClients Operation = "clients"
 	OpInspect Operation = "inspect"
 	OpLog     Operation = "log"
 	OpKeys    Operation = "keys"
@@ -126,6 +129,8 @@ type Request struct {
 	Lineage  host.Lineage           `json:"lineage,omitzero"`
 	Round    host.Round             `json:"round,omitzero"`
 	Shielded []string               `json:"shielded,omitempty"` // services
+
+	Checks clientcheck.Selection `json:"checks,omitzero"`
 }
 
 // Response is the helper's answer.
@@ -140,6 +145,8 @@ type Response struct {
 	Drift      []string        `json:"drift,omitempty"`
 	Probe      host.Probe      `json:"probe,omitzero"`
 	Result     host.Result     `json:"result,omitzero"`
+
+	Clients clientcheck.Report `json:"clients,omitzero"`
 
 	Status    model.HostStatus    `json:"status,omitzero"`
 	Findings  []model.Finding     `json:"findings,omitempty"`

@@ -11,6 +11,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/member/legacy"
+	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/internal/service/deploy"
 	"github.com/theseusd/theseus/internal/service/instance"
 	"github.com/theseusd/theseus/internal/service/manifest"
@@ -87,6 +88,14 @@ func (c Client) Probe(ctx context.Context, service string) (host.Probe, error) {
 		completeOld(ctx, &a.Probe, v.Current.Manifest)
 	}
 	return a.Probe, err
+}
+
+func (c Client) TryClients(ctx context.Context, service string, checks clientcheck.Selection) (clientcheck.Report, error) {
+	a, err := c.onService(ctx, service, Request{Operation: OpClients, Checks: checks})
+	if a.Error != "" && a.Level < clientsLevel {
+		return clientcheck.Report{Unknown: "the root helper is older than theseusd: install the deb or rpm of the cluster's version"}, nil
+	}
+	return a.Clients, err
 }
 
 func (c Client) Present(ctx context.Context, at host.Place) string {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// outputLimit is how many bytes are kept of each stream.
+// outputLimit is how many bytes are kept of each stream by default.
 const outputLimit = 16 << 10
 
 // output is the end of what a command wrote to one stream.
@@ -18,18 +18,19 @@ type output struct {
 
 // capture reads a pipe and keeps the end.
 type capture struct {
-	r, w *os.File
-	kept []byte
-	cut  bool
-	done chan struct{}
+	r, w  *os.File
+	limit int
+	kept  []byte
+	cut   bool
+	done  chan struct{}
 }
 
-func newCapture() (*capture, error) {
+func newCapture(limit int) (*capture, error) {
 	r, w, err := os.Pipe()
 	if err != nil {
 		return nil, err
 	}
-	c := &capture{r: r, w: w, done: make(chan struct{})}
+	c := &capture{r: r, w: w, limit: limit, done: make(chan struct{})}
 	go func() {
 		defer close(c.done)
 		io.CopyBuffer(c, struct{ io.Reader }{r}, make([]byte, 4<<10)) // the copy runs until finish stops it
@@ -39,7 +40,7 @@ func newCapture() (*capture, error) {
 
 func (c *capture) Write(p []byte) (int, error) {
 	c.kept = append(c.kept, p...)
-	if over := len(c.kept) - outputLimit; over > 0 {
+	if over := len(c.kept) - c.limit; over > 0 {
 		c.kept, c.cut = c.kept[:copy(c.kept, c.kept[over:])], true
 	}
 	return len(p), nil

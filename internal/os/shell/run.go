@@ -27,6 +27,8 @@ type Command struct {
 	Timeout time.Duration
 	// Wordy is set if the command's output is one message with a cause and a remedy. Failure then keeps more of it.
 	Wordy bool
+	// StdoutLimit is how many bytes of the standard output are kept; 0 is 16 KiB.
+	StdoutLimit int
 }
 
 // Outcome is how a command ended.
@@ -107,12 +109,12 @@ func (c Command) run(ctx context.Context) (stdout, stderr output, err error) {
 	}
 	defer guard.Close()
 	defer alive.Close()
-	out, err := newCapture()
+	out, err := newCapture(cmp.Or(c.StdoutLimit, outputLimit))
 	if err != nil {
 		return stdout, stderr, err
 	}
 	defer func() { stdout = out.finish() }()
-	errs, err := newCapture()
+	errs, err := newCapture(outputLimit)
 	if err != nil {
 		return stdout, stderr, err
 	}

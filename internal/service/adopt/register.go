@@ -18,6 +18,7 @@ import (
 	"github.com/theseusd/theseus/internal/os/durable"
 	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/os/unit"
+	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/internal/service/instance"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/records"
@@ -123,6 +124,11 @@ func (r Registration) Try(ctx context.Context) (p host.Probe, warnings []string,
 		warnings = append(warnings, m.Name+" could not spare this instance now: "+failure)
 	}
 	return p, warnings, ctx.Err()
+}
+
+// ClientNotes describes the steps of a client that no turn could try.
+func (r Registration) ClientNotes(ctx context.Context) []string {
+	return r.runner.TryClients(ctx, r.Manifest, clientcheck.Selection{}).Notes()
 }
 
 // Register writes the manifest, and returns notes for the operator.

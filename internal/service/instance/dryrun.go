@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/os/unit"
+	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/internal/service/records"
@@ -26,6 +27,8 @@ type DryRun struct {
 	Answers             []Answer
 	NotRun              []manifest.Command // the other commands
 	Warnings            []string
+	Clients             clientcheck.List `json:",omitempty"` // the client checks that pass
+	NotTried            []string         `json:",omitempty"` // notes about the others
 }
 
 // Answer is the result of one command.
@@ -94,6 +97,11 @@ func dryRun(ctx context.Context, s records.Service, m manifest.Service, runAs, m
 		d.Answers = append(d.Answers, a)
 	}
 	d.addCluster(ctx, r, m)
+	if d.Answers[0].OK {
+		report := r.TryClients(ctx, m, clientcheck.Selection{})
+		d.Clients = report.Checks.With(clientcheck.Passed)
+		d.NotTried = report.Notes()
+	}
 	for c := range m.Commands {
 		if !slices.Contains(harmless, c) && c != manifest.Cluster {
 			d.NotRun = append(d.NotRun, c)

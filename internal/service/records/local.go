@@ -9,6 +9,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/model"
 )
@@ -62,6 +63,8 @@ func (s Service) describe() (d host.Service, listed bool) {
 	d.Packaged, d.MaxUnavailable = !v.Current.Baseline && !d.Registered, m.MaxUnavailable
 	d.Fronts = m.Fronts
 	d.Recipe = recipes.Of(m)
+	drain := m.Commands[manifest.Drain]
+	d.CustomDrain = drain != "" && drain != recipes.Call+d.Recipe+" drain"
 	for _, name := range slices.Sorted(maps.Keys(m.Commands)) {
 		d.Commands = append(d.Commands, string(name))
 	}

@@ -32,6 +32,7 @@ type machine struct {
 	rank        int
 	service     string // in place of db
 	recipe      string
+	login       fakeLogin
 
 	released   bool
 	present    string // the answer of Present
@@ -66,7 +67,8 @@ func (h fakeHost) Services(context.Context) ([]host.Service, error) {
 		return nil, nil
 	}
 	return []host.Service{{Name: cmp.Or(h.service, "db"), Recipe: h.recipe, Place: host.Place{Unit: h.system.dbUnit},
-		Version: versions[h.image], Image: h.image, Kept: h.kept, Installed: slices.Clone(h.installed),
+		CustomDrain: h.login.customDrain,
+		Version:     versions[h.image], Image: h.image, Kept: h.kept, Installed: slices.Clone(h.installed),
 		Timeout: h.build.Timeout, ProbeLimit: time.Second, Threshold: h.threshold, Commands: h.build.Commands,
 		Switching: h.intent != "", Failure: h.failure, Issues: h.replaced}}, nil
 }

@@ -52,7 +52,7 @@ func (a *Agent) Findings(ctx context.Context, p ledger.Picture, o model.Options)
 				}
 			}
 			each[i] = slices.Concat(each[i], serviceFindings(&up, b, p.Members, now), a.leaderless(ctx, &up, b, members, now),
-				a.unadopted(ctx, b.Name, members, now))
+				a.unadopted(ctx, b.Name, members, now), a.monitor.ClientFindings(ctx, p.Only(now.Healthy).Members, b.Name))
 			each[i] = append(each[i], executor.HeldUp(p, &up, now.Seen(b.Name))...)
 		})
 	}

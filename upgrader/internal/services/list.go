@@ -66,6 +66,15 @@ func (a *Agent) List(ctx context.Context) ([]model.Service, error) {
 	return all, nil
 }
 
+// ClientNotes returns the steps of a client that cannot be tried at the instances of a service, by member name.
+func (a *Agent) ClientNotes(ctx context.Context, service string) (map[string][]string, error) {
+	p, err := a.Ledger().Look()
+	if err != nil {
+		return nil, err
+	}
+	return a.monitor.ClientNotes(ctx, p.Members, service), nil
+}
+
 // describe returns an instance without its health.
 func describe(m model.Member, in model.Instance) model.ServiceMember {
 	return model.ServiceMember{Name: m.Name, Version: in.Version, DebVersion: in.DebVersion, Image: in.Image,

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 )
@@ -19,6 +20,10 @@ func (fakeHost) Drift(context.Context, string) ([]string, error) { return nil, n
 func (fakeHost) Log(context.Context, string) (string, error)     { return "", nil }
 func (fakeHost) Present(context.Context, host.Place) string      { return "" }
 func (fakeHost) Prune(context.Context, string, []string) error   { return nil }
+
+func (fakeHost) TryClients(context.Context, string, clientcheck.Selection) (clientcheck.Report, error) {
+	return clientcheck.Report{}, nil
+}
 
 func (fakeHost) Inspect(context.Context, string, string) (host.Inspection, error) {
 	return host.Inspection{}, nil

@@ -53,8 +53,9 @@ func testCommand(a *cli.App) *cobra.Command {
 	c.Long = c.Short + `.
 
 It runs the commands that change nothing: healthy, running-version, leader, rank, check and
-safe-to-stop. They run as in an upgrade, with the same user, env file and time limits, so run it
-as root. For the other commands it looks up the programs that they call. It needs no login.
+safe-to-stop, and a recipe's client checks. They run as in an upgrade, with the same user, env
+file and time limits, so run it as root. For the other commands it looks up the programs that
+they call. It needs no login.
 
 NAME is a service that is registered or adopted here, or else a recipe. FILE is a manifest.`
 	c.Flags().StringVar(&root, "root", "", RootUsage)
@@ -119,6 +120,12 @@ func dryRunTable(w io.Writer, raw json.RawMessage) error {
 		}
 		for _, c := range d.NotRun {
 			table.Row(w, string(c), "", "not run")
+		}
+		for _, check := range d.Clients {
+			table.Row(w, "as a client: "+check.String())
+		}
+		for _, note := range d.NotTried {
+			table.Row(w, "note: "+note)
 		}
 		for _, warning := range d.Warnings {
 			table.Row(w, "warning: "+warning)

@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -89,7 +90,9 @@ func hostsByVersion(s model.Service) (versions []string, hosts map[string][]stri
 
 func hostsTable(w io.Writer, s model.Service) {
 	table.Head(w, "HOST", "VERSION", "IMAGE", "HEALTHY", "LEADER", table.WideUnless(hasClusters(s), "CLUSTER"), "PROBLEMS")
+	notes := map[string][]string{}
 	for _, m := range s.Members {
+		notes[m.Name] = m.NotTried
 		problems := m.Issues
 		if m.Reason != "" {
 			problems = append([]string{m.Reason}, problems...)
@@ -100,6 +103,9 @@ func hostsTable(w io.Writer, s model.Service) {
 		}
 		table.Row(w, m.Name, model.VersionLabel(m.Version, m.DebVersion), image, table.Yes(m.Healthy), table.Yes(m.Leader),
 			cmp.Or(m.Cluster, "unknown"), strings.Join(problems, "; "))
+	}
+	for _, line := range clientcheck.MergeNotes(notes) {
+		table.Row(w, "note "+line)
 	}
 }
 

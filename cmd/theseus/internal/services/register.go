@@ -203,6 +203,9 @@ func register(ctx context.Context, a *cli.App, all []adopt.Registration) error {
 		}
 		a.Tell(nil, "registered %s in %s", r.Manifest.Name, r.File())
 		a.TellAll(notes)
+		for _, note := range r.ClientNotes(ctx) {
+			a.Tell(nil, "note: %s: %s", r.Manifest.Name, note)
+		}
 	}
 	for _, r := range all {
 		if warning := r.UnknownNeeds(); warning != "" {

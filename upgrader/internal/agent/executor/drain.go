@@ -27,6 +27,9 @@ func (o *Outage) TakeOut(ctx context.Context, out Scope) error {
 
 // drainAll waits for the prepare commands of services, and then drains them.
 func (o *Outage) drainAll(ctx context.Context, services []string) error {
+	if err := o.brokenPath(ctx); err != nil {
+		return err
+	}
 	var all []host.Service
 	for _, service := range services {
 		s, err := o.manifestOf(ctx, service)

@@ -50,6 +50,7 @@ func New(c *local.Config, mon *monitor.Monitor, kinds map[string]Kind) *Executor
 	e := &Executor{Config: c, Monitor: mon, kinds: kinds,
 		tasks: map[lane]*Task{}, onceTasks: map[string]*Task{}, hostBusy: make(chan struct{}, 1)}
 	local.Handle(c.Cluster, pathOnce, e.answerOnce)
+	local.Handle(c.Cluster, pathHandBack, e.answerHandBack)
 	return e
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/agent/journal"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
@@ -19,14 +20,14 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// awaitOtherLeader waits until exactly one other instance leads a service, and returns its member's name.
+// awaitOtherLeader waits until exactly one other instance leads a service, and returns its member's ID.
 func (t *Task) awaitOtherLeader(ctx context.Context, service string, limit time.Duration) (leader string, err error) {
 	err = t.Await(ctx, limit, "another instance to lead", func() (bool, error) {
 		now := t.Monitor.SurveyEach(ctx, t.ClusterOf(service))
 		if len(now.Leaders) != 1 || now.Leaders[0] == t.Self.ID {
 			return false, step.Failure("no other instance has become the only leader")
 		}
-		leader = t.Members[now.Leaders[0]].Name
+		leader = now.Leaders[0]
 		return false, nil
 	})
 	if step.IsFailure(err) {
@@ -61,12 +62,21 @@ func (t *Task) HostsOf(service string) int { return len(t.ClusterOf(service)) }
 // HandOverService moves a service's leadership to another instance. It first checks that this one still leads, so that it
 // never causes a second failover.
 func (o *Outage) HandOverService(ctx context.Context, service string) error {
+	if err := o.brokenPath(ctx); err != nil {
+		return err
+	}
 	s, err := o.manifestOf(ctx, service)
 	if err != nil || o.HostsOf(service) < 2 || !local.Defines(s, manifest.HandOver) {
 		return err
 	}
 	own, err := o.Monitor.Probe(ctx, service)
-	if err != nil || !own.Leader {
+	if err != nil {
+		return err
+	}
+	if !own.Leader {
+		return o.comparePath(ctx, s) // a crash may have followed the hand-over
+	}
+	if err := o.recordPath(ctx, service); err != nil {
 		return err
 	}
 	began := time.Now()
@@ -75,11 +85,15 @@ func (o *Outage) HandOverService(ctx context.Context, service string) error {
 	if err == nil {
 		leader, err = o.awaitOtherLeader(ctx, service, s.Timeout)
 	}
+	if step.IsFailure(err) {
+		*o.path() = journal.Path{}
+	}
 	switch {
 	case step.IsFailure(err) && !own.Healthy:
 		return o.excuse(ctx, service, err)
 	case err == nil:
-		o.noteHandOver(ctx, service, leader, began)
+		o.noteHandOver(ctx, service, o.Members[leader].Name, began)
+		return o.comparePath(ctx, s)
 	}
 	return err
 }

@@ -87,23 +87,24 @@ func (t *Task) runHandOver(ctx context.Context, service, image string) error {
 	if err != nil {
 		return err
 	}
-	lookup, cancel := context.WithTimeout(ctx, peer.Limit)
+	preferred := t.addressesOf(ctx, done)
+	r, err := t.System.HandOver(ctx, service, image, slices.Concat(preferred, t.addressesOf(ctx, rest)), len(preferred))
+	return step.ResultError(r, cmp.Or(err, ctx.Err()))
+}
+
+// addressesOf resolves members. It ignores errors: without addresses, a service chooses its own successor.
+func (t *Task) addressesOf(ctx context.Context, ids []string) (all []netip.Addr) {
+	ctx, cancel := context.WithTimeout(ctx, peer.Limit)
 	defer cancel()
-	resolve := func(ids []string) (all []netip.Addr) {
-		for _, id := range ids {
-			if name, _, err := net.SplitHostPort(t.Members[id].Raft); err == nil {
-				// Ignore errors: without addresses, the service chooses its own successor.
-				addresses, _ := net.DefaultResolver.LookupNetIP(lookup, "ip", name)
-				for _, address := range addresses {
-					all = append(all, address.Unmap())
-				}
+	for _, id := range ids {
+		if name, _, err := net.SplitHostPort(t.Members[id].Raft); err == nil {
+			addresses, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", name)
+			for _, address := range addresses {
+				all = append(all, address.Unmap())
 			}
 		}
-		return all
 	}
-	preferred := resolve(done)
-	r, err := t.System.HandOver(ctx, service, image, slices.Concat(preferred, resolve(rest)), len(preferred))
-	return step.ResultError(r, cmp.Or(err, ctx.Err()))
+	return all
 }
 
 // maySucceed reports whether a member's host should take over a service. Clients may reach the service through

@@ -62,6 +62,9 @@ func (t *Turn) withdraw(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := t.expectClients(ctx); err != nil {
+		return err
+	}
 	if err := t.job.Admit(ctx, out); err != nil {
 		return t.GiveBack(err)
 	}
@@ -130,11 +133,17 @@ func (t *Turn) BringBack(ctx context.Context, others bool) error {
 	if err := t.probation(ctx, others); err != nil {
 		return err
 	}
+	if err := t.awaitClients(ctx); err != nil {
+		return err
+	}
 	if err := t.job.Approve(ctx, false); err != nil {
 		return err
 	}
 	if err := t.Undrain(ctx); err != nil {
 		return step.Blameless(err)
+	}
+	if err := t.awaitClients(ctx); err != nil { // a drain hides some faults
+		return err
 	}
 	return t.job.Approve(ctx, true)
 }

@@ -24,6 +24,7 @@ type Host struct {
 	MissedKernel string  `json:"missed-kernel,omitempty"`
 	Trial        *Trial  `json:"trial,omitempty"`
 	Network      Network `json:"network,omitzero"`
+	Path         Path    `json:"path,omitzero"`
 	Shield       Shield  `json:"shield,omitzero"`
 	// Others holds the other units that the turn has restarted.
 	Others []string `json:"others,omitempty"`

@@ -18,6 +18,7 @@ type Service struct {
 	AfterStart bool `json:"after-start,omitempty"`
 	// Neighbours are the other services of the host that were healthy before the stop.
 	Neighbours []string `json:"neighbours,omitempty"`
+	Path       Path     `json:"path,omitzero"`
 	// Failure is why the turn has reached one of the failed stages. It is then never resumed.
 	Failure string `json:"failure,omitempty"`
 }

@@ -40,6 +40,8 @@ type Monitor struct {
 func New(c *local.Config) *Monitor {
 	mon := &Monitor{Config: c, instances: map[string]*instance{}}
 	local.Handle(c.Cluster, pathProbe, mon.inspect)
+	local.Handle(c.Cluster, pathClients, mon.answerClients)
+	local.Handle(c.Cluster, pathClientNotes, mon.answerClientNotes)
 	c.Cluster.Handle(pathList, mon.answerList)
 	return mon
 }
@@ -49,8 +51,9 @@ const RestPolls = 3
 
 // instance is one adopted service of this host.
 type instance struct {
-	busy   sync.Mutex // held by a task of a turn, or by tidy
-	shared local.Shared[Reading]
+	busy    sync.Mutex // held by a task of a turn, or by tidy
+	shared  local.Shared[Reading]
+	clients clients
 
 	// Guarded by Monitor.mu.
 	state        model.Instance
@@ -60,6 +63,7 @@ type instance struct {
 	noticed      time.Time    // when it last changed, or was asked about
 	listed       host.Service // as of the last poll
 	history      history
+	process      string // of the last probe
 	onTrial      string // the image installed by an uncompleted run; companion units are checked only for this image
 	noCluster    bool   // the cluster command failed at the last probe
 	noPeers      bool   // so did the recipe's list of peers
@@ -152,6 +156,7 @@ func (mon *Monitor) poll(ctx context.Context, tidy Tidy) error {
 	for name := range mon.instances {
 		if !slices.ContainsFunc(services, func(s host.Service) bool { return s.Name == name }) {
 			delete(mon.instances, name)
+			mon.forgetClients(name)
 			changed = true
 		}
 	}

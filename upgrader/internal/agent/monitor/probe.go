@@ -35,6 +35,7 @@ type Reading struct {
 	Starting bool `json:"starting,omitempty"` // it or its host is starting or shutting down, or it could not be probed
 	Crashed  bool `json:"crashed,omitempty"`  // it or a companion has died lately
 	Serves   bool `json:"serves,omitempty"`   // it has crashed, but passes its probes again
+	Unserved bool `json:"unserved,omitempty"` // it passes its probes, but has lost a client check
 	Down     bool `json:"down,omitempty"`     // systemd has stopped restarting it
 
 	StoppedByHand bool   `json:"stopped-by-hand,omitempty"` // see host.Probe
@@ -69,7 +70,7 @@ func (mon *Monitor) Observe(ctx context.Context, name string) (Reading, error) {
 		if err != nil {
 			return Reading{}, err
 		}
-		if r, final := mon.judge(began, s, got, failures >= s.Threshold); final {
+		if r, final := mon.judge(began, s, got, mon.unserved(ctx, s, got), failures >= s.Threshold); final {
 			return r, nil
 		}
 		if err := sleep.OrErr(ctx, mon.Poll); err != nil {
@@ -97,7 +98,7 @@ func (mon *Monitor) probeOnce(ctx context.Context, name string) (s host.Service,
 
 // judge adds a probe to the instance's history, and returns the resulting reading. It also reports whether the
 // reading is final. A fault that may be transient needs another probe, and is final only if last is set.
-func (mon *Monitor) judge(began time.Time, s host.Service, got host.Probe, last bool) (r Reading, final bool) {
+func (mon *Monitor) judge(began time.Time, s host.Service, got host.Probe, unserved string, last bool) (r Reading, final bool) {
 	r = mon.read(s, got)
 	in, now := mon.instance(s.Name), time.Now()
 	mon.mu.Lock()
@@ -142,6 +143,11 @@ func (mon *Monitor) judge(began time.Time, s host.Service, got host.Probe, last 
 		return r, false
 	}
 	h.well = r.Healthy
+	if r.Healthy && unserved != "" {
+		r.Healthy = false
+		r.Unserved = true
+		r.Reason = unserved
+	}
 	mon.keep(in, began, r.Instance)
 	in.expires = mon.nextExpiry(s)
 	return r, true

@@ -35,6 +35,8 @@ type Question struct {
 	Image   string `json:"image,omitempty"` // "" is the current one
 	// Log adds the end of the service's log to the reason of an unhealthy instance.
 	Log bool `json:"log,omitempty"`
+	// Clients, if it has a Run, also repeats the client checks of a healthy instance.
+	Clients Comparison `json:"clients,omitzero"`
 	// Within, unless it is 0, is a timeout for the commands, so that the response can name the one that
 	// hangs.
 	Within time.Duration `json:"within,omitempty"`
@@ -48,6 +50,8 @@ type Answer struct {
 	Drift  []string   `json:"drift,omitempty"`
 	Needed string     `json:"needed,omitempty"` // why safe-to-stop has failed
 	Place  host.Place `json:"place,omitzero"`
+	// LostClients describes the failed checks of Question.Clients. The instance stays healthy unless they are its fault.
+	LostClients string `json:"lost-clients,omitempty"`
 }
 
 func (mon *Monitor) inspect(ctx context.Context, q Question) (answer Answer, err error) {
@@ -63,6 +67,11 @@ func (mon *Monitor) inspect(ctx context.Context, q Question) (answer Answer, err
 		return answer, nil
 	} else if err != nil {
 		return answer, err
+	}
+	if q.Clients.Run != "" && answer.Healthy {
+		if err := mon.addLostClients(ctx, &answer, q.Clients); err != nil {
+			return answer, err
+		}
 	}
 	if q.Log && !answer.Healthy && !answer.Starting {
 		answer.Reason = mon.WithLog(ctx, s.Name, answer.Reason)

@@ -101,7 +101,7 @@ func (a *Agent) verifyHost(ctx context.Context, t *executor.Task) error {
 	if err := t.AwaitUnprepared(ctx); err != nil {
 		return err
 	}
-	if _, _, err := a.monitor.ProbeAll(ctx); err != nil {
+	if err := a.verifyServices(ctx, t.Upgrade); err != nil {
 		return a.noteOnce(ctx, t.Upgrade, err)
 	}
 	if t.Upgrade.Member(a.Self.ID).Step == model.StepDone { // a skipped host may have a fault that the run has accepted

@@ -46,7 +46,7 @@ func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.Hos
 	found := append(unanswered, planFindings(p, up.Members, plans)...)
 	now := a.monitor.SurveyAll(ctx, a.monitor.Concerned(p, &up))
 	held := executor.MarkIgnored(executor.HeldUp(p, &up, now.Seen()), up.Options) // only now is it known who reboots
-	plan.Findings = slices.Concat(found, held, leaderlessServices(now, &up))
+	plan.Findings = slices.Concat(found, held, leaderlessServices(now, &up), a.clientFindings(ctx, p, up.Members))
 	var rounds map[string]int
 	if up.Options.Beside() {
 		now.Estate = p.Estate()

@@ -75,11 +75,14 @@ func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, id string)
 	h.crashes = health.Crashes
 	h.faulty.Units = health.Units
 	h.faulty.Services = health.Services
+	var lostClients string // for a cause that may lie elsewhere
 	for _, in := range p.Members[id].Services {
-		answer, err := a.monitor.AskHost(ctx, id, in.Timeout, monitor.Question{Service: in.Service})
+		answer, err := a.monitor.AskHost(ctx, id, in.Timeout, monitor.Question{Service: in.Service, Clients: monitor.AfterTurn(p.Upgrade.ID)})
 		switch {
 		case err != nil:
 			return because(model.BakeSilent, fmt.Sprint(in.Service, " could not be probed: ", peer.Silence(err)))
+		case answer.Healthy && answer.LostClients != "":
+			lostClients = in.Service + ": " + answer.LostClients
 		case answer.Healthy:
 		case answer.StoppedByHand:
 			health.Stopped = in.Service + " was stopped"
@@ -108,6 +111,8 @@ func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, id string)
 		return because(model.BakeLosses, health.Losses)
 	case health.Network != "" && !p.Upgrade.Options.Accepts(model.IgnoreNetwork):
 		return because(model.BakeNetwork, health.Network)
+	case lostClients != "":
+		return because(model.BakeDisturbed, lostClients)
 	}
 	return because("", "")
 }

@@ -87,6 +87,9 @@ func (a *Agent) plan(ctx context.Context, id string, q planRequest) (p hostPlan,
 	var f host.Frozen
 	switch {
 	case order.Undo:
+		if err := a.noteLostClients(ctx, order); err != nil {
+			return p, err
+		}
 		f, err = a.System.Freeze(ctx, id, keep, order)
 		if err == nil {
 			p.Findings, err = a.returnsToWithheld(f)

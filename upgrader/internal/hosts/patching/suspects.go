@@ -117,7 +117,7 @@ func (t *turn) verdict(ctx context.Context) journal.Verdict {
 		return certain(nil, "no package was changed")
 	case t.needs.Pending, t.trialIs(boot.Failed): // the faults of the daemons only follow from that
 		return judgeFaults(links, nil, changed)
-	case t.heldUp && len(t.Journal.Ill) == 0:
+	case (t.heldUp || t.Journal.Path.Broken != "") && len(t.Journal.Ill) == 0:
 		return journal.Verdict{Blame: model.Blame{Why: "the other hosts could not spare this one"}, ByHand: true}
 	case t.stoppedByHand(ctx):
 		return journal.Verdict{Blame: model.Blame{Why: "a person has stopped " + natural.List(t.Journal.Ill, 3)}, ByHand: true}

@@ -45,7 +45,7 @@ func (t *turn) noteDown(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if t.mostlyDown(service) && !recipes.StartsAlone(s.Recipe) {
+		if t.mostlyDown(service) && !recipes.StartsAlone(s.Recipe) && !all[service].Unserved {
 			t.Journal.Deferred = t.needs.WithDependents(t.Journal.Down)
 		}
 	}

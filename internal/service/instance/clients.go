@@ -1,0 +1,59 @@
+package instance
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/os/shell"
+	"github.com/theseusd/theseus/internal/service/clientcheck"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/recipes"
+	"github.com/theseusd/theseus/internal/service/records"
+)
+
+// TryClients implements host.Host.
+func TryClients(ctx context.Context, l records.Local, name string, checks clientcheck.Selection) (clientcheck.Report, error) {
+	s := l.Service(name)
+	v, err := s.View()
+	if err != nil {
+		return clientcheck.Report{}, err
+	}
+	r, err := NewRunner(s, v.RunAs, l.Member)
+	if err != nil {
+		return clientcheck.Report{}, err
+	}
+	report := r.TryClients(ctx, v.Current.Manifest, checks)
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return report, ctx.Err()
+	}
+	return report, nil
+}
+
+// TryClients runs the client checks of a manifest's recipe. No manifest names that command, so earlier registrations have it too.
+func (r Runner) TryClients(ctx context.Context, m manifest.Service, checks clientcheck.Selection) (report clientcheck.Report) {
+	recipe := recipes.Of(m)
+	if recipe == "" {
+		return report
+	}
+	selection, _ := json.Marshal(checks) // it has only strings
+	o := RunCommand(ctx, m, shell.Command{
+		Name:        "the recipe",
+		Line:        recipes.Call + recipe + " " + clientcheck.Command,
+		Env:         append(slices.Clip(r.env), clientcheck.SelectionKey+"="+string(selection)),
+		User:        r.user,
+		Timeout:     4 * m.ProbeLimit(),
+		StdoutLimit: 1 << 20,
+	})
+	if o.Failure != "" {
+		return clientcheck.Report{Unknown: o.Failure}
+	}
+	if err := json.Unmarshal([]byte(o.Stdout), &report.Checks); err != nil {
+		return clientcheck.Report{Unknown: "the recipe prints no list of checks: install the program theseus of this release"}
+	}
+	for i, c := range report.Checks {
+		report.Checks[i].Detail = r.env.Mask(c.Detail)
+	}
+	return report
+}

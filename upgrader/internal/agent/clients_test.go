@@ -1,0 +1,202 @@
+package agent_test
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/clientcheck"
+	"github.com/theseusd/theseus/model"
+)
+
+// fakeLogin is the only client check of a machine.
+type fakeLogin struct {
+	result      func() clientcheck.Result // nil passes
+	failed      int                       // the tries that have not passed
+	customDrain bool
+}
+
+func (h fakeHost) TryClients(_ context.Context, _ string, s clientcheck.Selection) (clientcheck.Report, error) {
+	defer h.lock()()
+	c := clientcheck.Check{Step: "the login", Target: h.name, Result: clientcheck.Passed}
+	if !s.Includes(c) {
+		return clientcheck.Report{}, nil
+	}
+	if h.login.result != nil {
+		c.Result = h.login.result()
+	}
+	if c.Result != clientcheck.Passed {
+		c.Detail = "no"
+		h.login.failed++
+	}
+	return clientcheck.Report{Checks: clientcheck.List{c}}, nil
+}
+
+// failLogin gives db a recipe. Its login on a host has a result while a condition holds.
+func (w *world) failLogin(name string, result clientcheck.Result, while func() bool) {
+	for _, m := range w.members {
+		m.recipe = "pgbouncer"
+	}
+	w.options.Deadline = 10 * time.Minute
+	w.host(name).login.result = func() clientcheck.Result {
+		if while() {
+			return result
+		}
+		return clientcheck.Passed
+	}
+}
+
+// between returns a condition that holds from one event of a host until another.
+func (w *world) between(name, first, last string) func() bool {
+	return func() bool { return slices.Contains(w.events(name), first) && !slices.Contains(w.events(name), last) }
+}
+
+func forever() bool { return true }
+
+func (w *world) healthy(name string) bool { return w.picture.Members[name].Instance("db").Healthy }
+
+func TestClients_LostInPatch(t *testing.T) {
+	for _, result := range clientcheck.Failures {
+		run(t, string(result), 3, func(w *world) {
+			w.host("n2").system.keeps = true
+			w.failLogin("n2", result, w.between("n2", "patch", "reinstall"))
+			w.runOnHosts(patchHosts)
+			w.expectUndo(model.Undone, "db: its clients were served before the turn, but now the login at n2 fails")
+			if w.when("n2", "undrain@old").Before(w.when("n2", "reinstall")) {
+				w.t.Error("the bad build was undrained")
+			}
+		})
+	}
+}
+
+func TestClients_LostInUpgrade(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		w.failLogin("n1", clientcheck.Failed, func() bool { return w.host("n1").image == "new" })
+		w.roll()
+		w.expectRow("n1", model.StepReverted, "the login at n1 fails")
+		w.expectImages("old old old")
+		w.expectBlame(true)
+	})
+}
+
+func TestClients_UnhealthyUntilRepaired(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		n2 := w.host("n2")
+		w.failLogin("n2", clientcheck.Failed, w.between("n2", "patch", ""))
+		w.runOnHosts(patchHosts)
+		n2.current.kill()
+		n2.boot()
+		w.wait(5 * time.Minute)
+		expect(w, "healthy", w.healthy("n2"), false)
+		w.expectText("reason", w.picture.Members["n2"].Instance("db").Reason, `SKIP_CLIENT_CHECKS="n2"`)
+		expect(w, "undrained", w.hostsOf("undrain@old"), "")
+		n2.login.result = nil
+		w.wait(time.Minute)
+		expect(w, "healthy after the repair", w.healthy("n2"), true)
+		expect(w, "undrained after the repair", w.hostsOf("undrain@old"), "n2")
+	})
+}
+
+func TestClients_FewRefusedLogins(t *testing.T) {
+	run(t, "wrong from the start", 3, func(w *world) {
+		w.leaders = nil
+		w.failLogin("n2", clientcheck.Refused, forever)
+		w.planFindings()
+		w.expectText("plan", w.planFindings()[1].What, "db on n2: the login at n2 does not count")
+		w.runOnHosts(patchHosts)
+		w.wait(9 * time.Minute)
+		w.expectCompleted()
+		expect(w, "healthy", w.healthy("n2"), true)
+		expect(w, "refused logins", w.host("n2").login.failed, 1)
+	})
+	run(t, "refused by the update", 3, func(w *world) {
+		w.failLogin("n2", clientcheck.Refused, w.between("n2", "patch", ""))
+		w.runOnHosts(patchHosts)
+		w.wait(9 * time.Minute)
+		expect(w, "refused logins", w.host("n2").login.failed, 2)
+	})
+}
+
+func TestClients_CustomDrain(t *testing.T) {
+	run(t, "turns the check away", 3, func(w *world) {
+		w.host("n2").login.customDrain = true
+		w.failLogin("n2", clientcheck.Failed, w.between("n2", "drain@old", "undrain@old"))
+		w.runOnHosts(patchHosts)
+		w.expectCompleted()
+	})
+	run(t, "hides a loss", 3, func(w *world) {
+		w.host("n2").login.customDrain = true
+		w.failLogin("n2", clientcheck.Failed, w.between("n2", "drain@old", ""))
+		w.runOnHosts(patchHosts)
+		w.expectRow("n2", model.StepFailed, "the login at n2 fails")
+	})
+}
+
+func TestClients_LostInBake(t *testing.T) {
+	for result, want := range map[clientcheck.Result]model.Phase{
+		clientcheck.Failed:    model.PhaseFailed,
+		clientcheck.Refused:   model.PhaseRolling, // a person may have changed the password
+		clientcheck.Unreached: model.PhaseRolling,
+	} {
+		run(t, string(result), 3, func(w *world) {
+			broken := false
+			w.failLogin("n2", result, func() bool { return broken })
+			w.options.First = []string{"n2"}
+			w.options.More = map[string]string{model.OptionFirst: "n2", model.OptionBake: "2m"}
+			w.beginOnHosts(patchHosts)
+			w.until(func() bool { return w.upgrade().Bake != nil })
+			broken = true
+			w.wait(5 * time.Minute)
+			expect(w, "phase", w.upgrade().Phase, want)
+			expect(w, "patched hosts", w.hostsOf("patch"), "n2")
+			expect(w, "healthy", w.healthy("n2"), want != model.PhaseFailed)
+			w.expectText("transcript", strings.Join(w.upgrade().Transcript, "\n"), "the login at n2 fails")
+		})
+	}
+}
+
+// deafSuccessor makes n2 the leader, whose successor n1 serves no client.
+func (w *world) deafSuccessor() {
+	w.leaders = []string{"n2"}
+	w.failLogin("n1", clientcheck.Failed, forever)
+}
+
+func TestClients_PathAfterHandOver(t *testing.T) {
+	const broken = "its clients were served before the hand-over to n1, but then at db on n1, the login at n1 fails (no); "
+	run(t, "hands back", 3, func(w *world) {
+		w.deafSuccessor()
+		w.runOnHosts(patchHosts)
+		w.expectRow("n2", model.StepFailed, broken+"n2 leads again")
+		expect(w, "leader", w.leaders[0], "n2")
+		expect(w, "n2 has stopped", slices.Contains(w.events("n2"), "stop"), false)
+		expect(w, "blamed", len(cmp.Or(w.upgrade().Member("n2").Host.Blame, &model.Blame{}).Packages), 0)
+	})
+	run(t, "after a crash", 3, func(w *world) {
+		w.deafSuccessor()
+		w.beginOnHosts(patchHosts)
+		w.until(func() bool { return w.leaders[0] == "n1" })
+		w.host("n2").current.kill()
+		w.host("n2").boot()
+		w.finish()
+		w.expectRow("n2", model.StepFailed, "n2 leads again")
+	})
+	run(t, "no longer follows", 3, func(w *world) {
+		w.deafSuccessor()
+		w.at("n2 hand-over@old", func() { w.host("n2").sick = true })
+		w.runOnHosts(patchHosts)
+		w.expectRow("n2", model.StepFailed, "n2 does not follow the new leader")
+		expect(w, "leader", w.leaders[0], "n1")
+	})
+	run(t, "in a maintenance", 3, func(w *world) {
+		w.deafSuccessor()
+		w.enter("n2", true)
+		w.wait(5 * time.Minute)
+		w.expectMaintenance(model.MaintenanceEntering, "n2 leads again")
+		expect(w, "hand-overs", w.hostsOf("hand-over@old"), "n2 n1")
+		expect(w, "drains", w.hostsOf("drain@old"), "n2")
+		w.expectStops("")
+	})
+}

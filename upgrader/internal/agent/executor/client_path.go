@@ -1,0 +1,240 @@
+package executor
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/service/clientcheck"
+	"github.com/theseusd/theseus/internal/service/recipes"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/journal"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
+	"github.com/theseusd/theseus/upgrader/internal/agent/step"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// This file compares the clients' path to a leader before and after its hand-over. The path has the leader, the proxies that front it on
+// its host, and the listeners of a balancer that lead only to that host.
+
+func (o *Outage) path() *journal.Path {
+	if o.only != nil {
+		return &o.only.Journal.Path
+	}
+	return &o.Journal.Path
+}
+
+// recordPath tries the path to this host's leader of a service, and saves the checks that pass.
+func (o *Outage) recordPath(ctx context.Context, service string) error {
+	services, err := o.Host.Services(ctx)
+	if err != nil {
+		return err
+	}
+	var hops []journal.Hop
+	for _, s := range services {
+		if s.Name != service && !slices.Contains(s.Fronts, service) {
+			continue
+		}
+		report, err := o.Monitor.AskClients(ctx, o.Self.ID, s.Name)
+		if err != nil {
+			return step.FinalIfRefused(err)
+		}
+		if passed := report.Checks.With(clientcheck.Passed); len(passed) > 0 {
+			hops = append(hops, journal.Hop{Service: s.Name, Checks: passed})
+		}
+	}
+	hops = append(hops, o.balancerHops(ctx)...)
+	if len(hops) == 0 {
+		return nil
+	}
+	*o.path() = journal.Path{Service: service, Hops: hops}
+	return o.Save()
+}
+
+// balancerHops asks this host's balancers, or else those of the other hosts. One that does not answer shows no path.
+func (o *Outage) balancerHops(ctx context.Context) (hops []journal.Hop) {
+	balancers := map[string][]string{} // services by member
+	for id, m := range o.Members {
+		for _, in := range m.Services {
+			if in.Healthy && recipes.Balances(in.Program) {
+				balancers[id] = append(balancers[id], in.Service)
+			}
+		}
+	}
+	if own := balancers[o.Self.ID]; own != nil {
+		balancers = map[string][]string{o.Self.ID: own}
+	}
+	answers := local.AskAll(balancers, func(id string) (hops []journal.Hop, keep bool) {
+		leadsHere := func(c clientcheck.Check) bool { return o.hasAddress(c.Server, id) }
+		for _, service := range balancers[id] {
+			report, _ := o.Monitor.AskClients(ctx, id, service)
+			if passed := report.Checks.With(clientcheck.Passed).Where(leadsHere); len(passed) > 0 {
+				hops = append(hops, journal.Hop{Member: id, Service: service, Checks: passed})
+			}
+		}
+		return hops, true
+	})
+	for _, id := range slices.Sorted(maps.Keys(answers)) {
+		hops = append(hops, answers[id]...)
+	}
+	return hops
+}
+
+// hasAddress reports whether an IP address leads from a member to this host.
+func (o *Outage) hasAddress(address, from string) bool {
+	ip := net.ParseIP(address)
+	if ip.IsLoopback() {
+		return from == o.Self.ID
+	}
+	own, _ := net.InterfaceAddrs() // without them, no listener is known to lead here
+	return slices.ContainsFunc(own, func(a net.Addr) bool {
+		n, ok := a.(*net.IPNet)
+		return ok && n.IP.Equal(ip)
+	})
+}
+
+// comparePath waits until the saved path works with the new leader. If it does not, the leadership comes back, and the outage fails.
+func (o *Outage) comparePath(ctx context.Context, s host.Service) error {
+	p := o.path()
+	if p.Service != s.Name {
+		return nil
+	}
+	leader, err := o.awaitOtherLeader(ctx, s.Name, s.Timeout)
+	if err != nil {
+		return err
+	}
+	hops := p.Hops
+	limit := max(HealthWaitOf(o.Options), clientPolls*o.Poll) // a balancer takes several checks to find the new leader
+	err = o.Await(ctx, limit, "the clients of "+s.Name+" to reach "+o.Members[leader].Name, func() (final bool, err error) {
+		for ; len(hops) > 0; hops = hops[1:] {
+			if final, err := o.compareHop(ctx, hops[0], leader); err != nil {
+				return final, err
+			}
+		}
+		return true, nil
+	})
+	if step.Retryable(err) {
+		return err
+	}
+	*p = journal.Path{}
+	if err != nil {
+		p.Service = s.Name
+		p.Broken = fmt.Sprintf("its clients were served before the hand-over to %s, but then %v", o.Members[leader].Name, err)
+	}
+	if err := o.Save(); err != nil {
+		return err
+	}
+	return o.brokenPath(ctx)
+}
+
+// compareHop returns a failure if a check of a hop fails now. The new leader's host has other addresses, so there a step may pass at any.
+func (o *Outage) compareHop(ctx context.Context, hop journal.Hop, leader string) (final bool, err error) {
+	id, service := cmp.Or(hop.Member, leader), hop.Service
+	if hop.Member == "" {
+		service = cmp.Or(o.ClusterOf(service)[leader].Service, service)
+	}
+	report, err := o.Monitor.AskClients(ctx, id, service)
+	if err != nil || report.Unknown != "" { // as with an older release; the gate judges a member that is silent
+		o.Log.Warn("could not compare the clients' path after a hand-over", "host", o.Members[id].Name, "service", service,
+			"reason", cmp.Or(report.Unknown, host.ErrorText(err)))
+		return true, ctx.Err()
+	}
+	passed := report.Checks.With(clientcheck.Passed)
+	lost := report.Checks.With(clientcheck.Failures...).Where(func(c clientcheck.Check) bool {
+		return hop.Checks.Has(c) || hop.Member == "" && hop.Checks.HasStep(c) && !passed.HasStep(c)
+	})
+	if len(lost) == 0 {
+		return true, nil
+	}
+	refused := len(lost.With(clientcheck.Refused)) > 0 // that check will not be repeated soon
+	return refused, step.Failure(fmt.Sprintf("at %s on %s, %s", service, o.Members[id].Name, lost))
+}
+
+// brokenPath returns the failure of an earlier hand-over in this outage, or nil. It first hands back, once.
+func (o *Outage) brokenPath(ctx context.Context) error {
+	p := o.path()
+	if p.Broken == "" {
+		return nil
+	}
+	if p.Result == "" {
+		err := o.handBack(ctx, p.Service)
+		if step.Retryable(err) {
+			return err
+		}
+		p.Result = o.Self.Name + " leads again"
+		if err != nil {
+			p.Result = "the leadership has not come back, so move it by hand: " + err.Error()
+		}
+		if err := o.Save(); err != nil {
+			return err
+		}
+	}
+	return step.Blameless(step.Failure(p.Broken + "; " + p.Result))
+}
+
+// pathHandBack asks the leader of a service to hand over to the host that has just handed over to it.
+const pathHandBack = "/service/hand-back"
+
+type handBackRequest struct {
+	Service string `json:"service"`
+	To      string `json:"to"` // a member's ID
+}
+
+// handBack makes this host's instance the leader again, if it still follows.
+func (o *Outage) handBack(ctx context.Context, service string) error {
+	peers := o.ClusterOf(service)
+	limit := peers[o.Self.ID].Timeout
+	var leader string
+	survey := func() (final bool, err error) {
+		now := o.Monitor.SurveyEach(ctx, peers)
+		switch {
+		case !now.Healthy[o.Self.ID]:
+			return false, step.Failure(o.Self.Name + " does not follow the new leader: " + now.Reasons[o.Self.ID])
+		case len(now.Leaders) != 1:
+			return false, step.Failure("no instance is the only leader")
+		}
+		leader = now.Leaders[0]
+		return true, nil
+	}
+	if err := o.Await(ctx, limit, service+" to follow", survey); err != nil || leader == o.Self.ID {
+		return err
+	}
+	if err := o.Start(ctx); err != nil { // a proxy may have stopped before a late hand-over
+		return err
+	}
+	o.Journal.Drained = nil
+	if err := o.Undrain(ctx); err != nil {
+		return err
+	}
+	var r host.Result
+	err := o.Monitor.CallHost(ctx, leader, limit, pathHandBack, handBackRequest{peers[leader].Service, o.Self.ID}, &r)
+	if err := step.ResultError(r, err); err != nil {
+		return cmp.Or[error](ctx.Err(), step.Failure(ledger.Brief(err)))
+	}
+	return o.Await(ctx, limit, service+" to lead again", func() (final bool, err error) {
+		if _, err := survey(); err != nil || leader == o.Self.ID {
+			return false, err
+		}
+		return false, step.Failure(o.Members[leader].Name + " leads")
+	})
+}
+
+func (e *Executor) answerHandBack(ctx context.Context, q handBackRequest) (host.Result, error) {
+	p, err := e.Ledger().Look()
+	if err != nil {
+		return host.Result{}, err
+	}
+	if _, leased := p.Estate().Of(q.To); !leased {
+		return host.Result{}, model.Problemf(model.Refused, "only a host in its turn or its maintenance may ask for a leadership")
+	}
+	own, err := e.Monitor.Probe(ctx, q.Service)
+	if err != nil || !own.Leader { // a call may arrive twice
+		return host.Result{}, err
+	}
+	to := e.NewTask(p).addressesOf(ctx, []string{q.To})
+	return e.System.HandOver(ctx, q.Service, own.Image, to, len(to))
+}

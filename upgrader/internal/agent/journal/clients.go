@@ -1,0 +1,47 @@
+package journal
+
+import (
+	"path/filepath"
+
+	"github.com/theseusd/theseus/internal/service/clientcheck"
+)
+
+// Clients records what the clients of one instance could do before its last turns.
+type Clients struct {
+	Before []ClientsBefore `json:"before,omitempty"` // the oldest first
+	// Lost holds the checks that keep the instance unhealthy, until they pass or are skipped.
+	Lost clientcheck.List `json:"lost,omitempty"`
+}
+
+// ClientsBefore holds the checks that had passed before the turn in one run.
+type ClientsBefore struct {
+	Run    string           `json:"run"`
+	Checks clientcheck.List `json:"checks,omitempty"`
+}
+
+// ClientsPath returns the file of a service's Clients.
+func (d Dir) ClientsPath(service string) string {
+	return filepath.Join(string(d), "clients-"+service+".json")
+}
+
+// ReadClients returns the zero record if there is none.
+func (d Dir) ReadClients(service string) (Clients, error) {
+	return Read[Clients](d.ClientsPath(service), "check by hand that the service serves its clients")
+}
+
+// Path is the clients' path to a leader, from before its hand-over until the path to the new leader has been compared with it.
+type Path struct {
+	Service string `json:"service,omitempty"`
+	Hops    []Hop  `json:"hops,omitempty"`
+	// Broken describes the step that has failed after the hand-over. The outage then hands nothing over again.
+	Broken string `json:"broken,omitempty"`
+	// Result describes the attempt to hand back.
+	Result string `json:"result,omitempty"`
+}
+
+// Hop is an instance on a Path, with the checks that it had passed.
+type Hop struct {
+	Member  string           `json:"member,omitempty"` // of a balancer; "" is the host of the leader
+	Service string           `json:"service"`
+	Checks  clientcheck.List `json:"checks"`
+}

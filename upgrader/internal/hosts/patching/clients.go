@@ -1,0 +1,56 @@
+package patching
+
+import (
+	"context"
+
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/service/clientcheck"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// compareClients repeats the client checks of this host's healthy instances. Those with a loss to blame them for become unhealthy.
+func (a *Agent) compareClients(ctx context.Context, q monitor.Comparison) error {
+	services, err := a.Host.Services(ctx)
+	for _, s := range services {
+		if s.Recipe == "" {
+			continue
+		}
+		if _, err := a.monitor.AskHost(ctx, a.Self.ID, s.Timeout, monitor.Question{Service: s.Name, Clients: q}); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+// verifyServices returns an error unless all instances are healthy, and those that the run has judged still serve their clients.
+func (a *Agent) verifyServices(ctx context.Context, up *model.Upgrade) error {
+	if up.Member(a.Self.ID).Step == model.StepDone {
+		if err := a.compareClients(ctx, monitor.AfterTurn(up.ID)); err != nil {
+			return err
+		}
+	}
+	_, _, err := a.monitor.ProbeAll(ctx)
+	return err
+}
+
+// noteLostClients finds the instances that have stopped serving since a patch, so that its undo begins with them.
+func (a *Agent) noteLostClients(ctx context.Context, order model.HostRun) error {
+	if order.UndoOf == "" { // only the undo of a run accepts unhealthy hosts by itself
+		return nil
+	}
+	return a.compareClients(ctx, monitor.Comparison{Run: order.UndoOf, Blame: []clientcheck.Result{clientcheck.Failed, clientcheck.Refused}})
+}
+
+// clientFindings names the steps of a client that the hosts with a turn cannot try.
+func (a *Agent) clientFindings(ctx context.Context, p ledger.Picture, rows []model.Progress) []model.Finding {
+	if p.Upgrade.Archive.Hosts.Undo {
+		return nil
+	}
+	busy := map[string]bool{}
+	for _, row := range rows {
+		busy[row.ID] = !hostrun.Kind.Idle(row)
+	}
+	return a.monitor.ClientFindings(ctx, p.Only(busy).Members)
+}
