@@ -1,0 +1,85 @@
+package e2e
+
+import (
+	"encoding/json"
+	"slices"
+	"testing"
+
+	"github.com/theseusd/theseus/internal/service/clientcheck"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/recipes"
+)
+
+// wantClients runs the client checks once, and compares "STEP: RESULT" of each.
+func (in *recipeInstance) wantClients(want ...string) clientcheck.List {
+	in.t.Helper()
+	var checks clientcheck.List
+	out := in.sh(recipes.Call + in.service.Name + " " + clientcheck.Command)
+	check(in.t, json.Unmarshal([]byte(out), &checks))
+	var got []string
+	for _, c := range checks {
+		got = append(got, c.Step+": "+string(c.Result))
+	}
+	if !slices.Equal(got, want) {
+		in.t.Errorf("got %q, want %q\n%s", got, want, out)
+	}
+	return checks
+}
+
+func TestRecipeClients_PostgreSQL(t *testing.T) {
+	t.Parallel()
+	in := newRecipePostgreSQL(t, 0)[0].with("PGPORT=" + recipePort(t))
+	in.sh(etcdCertificate + "; chmod 600 key; echo 'host all all all scram-sha-256' >> data/pg_hba.conf")
+	in.start(postgresServer + " -h " + recipeHost + " -c ssl=on -c ssl_cert_file=$DIR/cert -c ssl_key_file=$DIR/key")
+	in.succeeds(manifest.Healthy)
+	const secure, begun = "TLS: passed", "the start of a login: passed"
+	stranger := clientcheck.Report{Checks: in.wantClients(secure, begun, "a login with a query: untried")}
+	wantWords(t, stranger.Notes()[0], "add CLIENT_USER=NAME and CLIENT_PASSWORD=PASSWORD to /etc/theseus/services/postgresql.env")
+	in.with("CLIENT_USER=copier", "CLIENT_PASSWORD=s3cret").wantClients(secure, begun, "a login with a query: passed")
+	in.with("CLIENT_USER=copier", "CLIENT_PASSWORD=wrong").wantClients(secure, begun, "a login with a query: refused")
+	in.with("SKIP_CLIENT_CHECKS=all").wantClients("a client's request: untried")
+	in.stop()
+	if got := in.sh("grep -c 'authentication failed' log"); got != "1" {
+		t.Errorf("the log has %s failed logins, want only that of the wrong password", got)
+	}
+}
+
+func TestRecipeClients_Etcd(t *testing.T) {
+	t.Parallel()
+	members, _ := startRecipeEtcd(t, 1, "http")
+	in := members[0]
+	want := func(in *recipeInstance, result string) {
+		t.Helper()
+		in.wantClients("a request: passed", "the JSON gateway: passed", "the login: "+result, "a read: "+result, "an empty write: "+result)
+	}
+	want(in, "passed")
+	in.sh(etcdCLI + `get --prefix '' -w fields | grep -x '"Revision" : 1'`)
+	in.sh(etcdLogin)
+	want(in, "unreached")
+	want(in.with("ETCDCTL_USER=root:secret"), "passed")
+	want(in.with("CLIENT_USER=root", "CLIENT_PASSWORD=wrong"), "refused")
+	in.sh("test $(grep -c 'invalid password' log) = 1")
+}
+
+func TestRecipeClients_Redis(t *testing.T) {
+	t.Parallel()
+	in := newRecipeInstance(t, "redis", "redis", "REDIS_HOST="+recipeHost, "REDIS_PORT="+recipePort(t), "REDISCLI_AUTH=s3cret")
+	in.link("redis-check-rdb", "bin/redis-server")
+	in.start("bin/redis-server --bind $REDIS_HOST --port $REDIS_PORT --requirepass s3cret --rename-command get gone")
+	in.succeeds(manifest.Healthy)
+	in.wantClients("the login: passed", "a read: failed", "an empty write: passed")
+	in.sh("redis-cli -h $REDIS_HOST -p $REDIS_PORT dbsize | grep -x 0")
+	in.with("CLIENT_PASSWORD=wrong").wantClients("the login: refused", "a read: refused", "an empty write: refused")
+}
+
+func TestRecipeClients_Nginx(t *testing.T) {
+	t.Parallel()
+	in := startRecipeNginx(t, "nginx", "nginx", `location / { if (-f $DIR/drained) { return 503; } return 200; }
+		location /api/ { proxy_pass http://unix:$DIR/missing; } location = /reset { proxy_pass http://unix:$DIR/other; }`)
+	in.succeeds(manifest.Healthy)
+	api := in.wantClients("a request: passed", "the page: passed", "a request: unreached", "the page: unreached")[2]
+	wantWords(t, api.String(), "/api/", "502 Bad Gateway")
+	in.with("SKIP_CLIENT_CHECKS="+api.Target).wantClients("a request: passed", "the page: passed", "a client's request: untried")
+	in.sh("touch drained")
+	in.wantClients("a request: untried", "the page: untried", "a request: unreached", "the page: unreached")
+}
