@@ -4,6 +4,7 @@
 #   theseus package build etcd.yaml --key KEY -o etcd.zip
 #
 # The address and the TLS files come from the unit. /etc/theseus/services/etcd.env on each host may set:
+#   CLIENT_USER, CLIENT_PASSWORD     a client's login, which must still work after an update
 #   ETCDCTL_USER, ETCDCTL_PASSWORD      a user with the role root, if etcd has authentication
 #   ETCDCTL_CERT, ETCDCTL_KEY           a client certificate, if etcd's own are not for clients
 #   URL, METRICS_URL, ETCDCTL_CACERT    in place of the unit's

@@ -5,6 +5,7 @@
 #
 # The socket comes from the server's options, and the unit's user logs in without a password.
 # /etc/theseus/services/galera.env on each host may set:
+#   CLIENT_USER, CLIENT_PASSWORD, CLIENT_DATABASE     a client's login, which must still work after an update
 #   MYSQL_USER, MYSQL_PWD   another account at localhost; mariadb-upgrade needs all privileges
 #   SOCKET                  in place of the server's
 #   ALLOW_OUTAGE=yes        skips safe-to-stop, as a cluster of two nodes needs

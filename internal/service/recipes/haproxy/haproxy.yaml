@@ -5,6 +5,7 @@
 #   theseus package build haproxy.yaml --key KEY -o haproxy.zip
 #
 # The socket and the addresses come from the configurations. /etc/theseus/services/haproxy.env on each host may set:
+#   CLIENT_URLS     pages of this host that must still answer after an update
 #   KEEPALIVED_UNIT=keepalived.service     or none, to leave keepalived alone
 #   TAKEOVER_SECONDS=10    how long another host may take to serve the addresses
 #   ALLOW_OUTAGE=yes       stop also if none does, or if a peer is down

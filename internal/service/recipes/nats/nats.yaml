@@ -8,6 +8,7 @@
 #
 # With JetStream or TLS the server needs a monitoring port. That and the TLS files come from its configuration.
 # /etc/theseus/services/nats.env on each host may set:
+#   CLIENT_USER, CLIENT_PASSWORD     a client's login, which must still work after an update
 #   NATS_USER, NATS_PASSWORD    a user of the system account, if the other servers' monitoring ports are out of reach
 #   NATS_CREDS                  the same as a credentials file
 #   MONITOR_URL, NATS_CA, NATS_CERT, NATS_KEY    in place of the configuration's

@@ -8,6 +8,7 @@
 #   location = /ready { if (-f /var/lib/nginx/drained) { return 503; } return 200; }
 #
 # The address and that file come from the configuration. /etc/theseus/services/nginx.env on each host may set:
+#   CLIENT_URLS     pages of this host that must still answer after an update
 #   BALANCER_SECONDS=7    how long the balancer takes to notice a change
 #   DRAIN_SECONDS         when to cut open requests; without it, the drain fails at the timeout
 #   URL                   a page of this host that also answers during a drain; CURL_CA_BUNDLE for its CA

@@ -6,6 +6,7 @@
 #
 # The address, the TLS files and the login of the REST API come from Patroni's configuration and from the PATRONI_*
 # variables of its unit. /etc/theseus/services/patroni.env on each host may set:
+#   CLIENT_USER, CLIENT_PASSWORD, CLIENT_DATABASE     a client's login, which must still work after an update
 #   PATRONI_CTL_CERTFILE, PATRONI_CTL_KEYFILE     a client certificate, if Patroni's own is not for clients
 #   PATRONICTL_CONFIG_FILE, URL, PATRONI_NAME, PATRONI_CTL_CACERT, PATRONI_RESTAPI_USERNAME, PATRONI_RESTAPI_PASSWORD
 #                       in place of what is found

@@ -5,6 +5,7 @@
 #
 # The address comes from the unit's configuration file, and the unit's user logs in at the Unix socket without a password.
 # /etc/theseus/services/pgbouncer.env on each host may set:
+#   CLIENT_USER, CLIENT_PASSWORD, CLIENT_DATABASE     a client's login, which must still work after an update
 #   PGBOUNCER_INI     that file, if a script hides it
 #   PGHOST, PGPORT    an address or a socket's directory, and the port, if a socket unit has others than that file
 #   PGUSER, PGPASSWORD     one of admin_users, to drain pools in session mode without that socket; PGSSL* work too

@@ -10,6 +10,7 @@
 # The container's health check decides, unless /etc/theseus/services/NAME.env on a host sets:
 #   URL          a page of this host's instance; CURL_CA_BUNDLE for its CA
 #   CONTAINER    its name, if the unit gives neither --name nor --cidfile
+# CLIENT_URLS there names further pages that must still answer after an update.
 name: podman
 version: 1.0.0
 # from: ">= 1.0, < 2"

@@ -6,6 +6,7 @@
 #   theseus package build postgresql.yaml --key KEY -o postgresql.zip
 #
 # The socket and the port come from the running server. /etc/theseus/services/postgresql.env on each host may set:
+#   CLIENT_USER, CLIENT_PASSWORD, CLIENT_DATABASE     a client's login, which must still work after an update
 #   PGUSER, PGPASSWORD    a superuser's login, if the user below may not log in without a password
 #   PGHOST, PGPORT, CONFIG_DIR     in place of what is found; other PG* variables of psql work too
 #   PRIMARY_LOGIN="user=monitor dbname=postgres"     with synchronous replication, a login at the primary

@@ -5,6 +5,7 @@
 #
 # The listener and its TLS files come from rabbitmq.conf, and the makers' programs use the node's cookie.
 # /etc/theseus/services/rabbitmq.env on each host may set:
+#   CLIENT_USER, CLIENT_PASSWORD, CLIENT_DATABASE     a client's login, which must still work after an update
 #   URL                  amqp://HOST:PORT or amqps://HOST:PORT, if the listener is in advanced.config
 #   CERT, KEY, CA        a client certificate, if the node's own is not for clients
 #   RABBITMQ_NODENAME    if neither the unit nor rabbitmq-env.conf has the node's name

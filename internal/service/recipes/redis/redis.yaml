@@ -6,6 +6,7 @@
 #
 # Addresses, TLS files and passwords come from the configuration file that the unit names, and from Sentinel's
 # in the same directory. /etc/theseus/services/redis.env on each host may set:
+#   CLIENT_USER, CLIENT_PASSWORD     a client's login, which must still work after an update
 #   REDIS_USER, REDISCLI_AUTH     a login that all instances take, if the files have no administrator's password
 #   MASTER_NAME                   this instance's group, if Sentinel has not exactly one that lists it
 #   REDIS_HOST, REDIS_PORT, REDIS_CONF, REDIS_DIR, CONFIG_COMMAND (a renamed CONFIG)     in place of what is found
