@@ -43,7 +43,7 @@ func addDropIn(unit string, lines ...string) string {
 
 var deafBuilds = []deafBuild{
 	{recipe: "pgbouncer", packages: "postgresql pgbouncer", env: shopLogin,
-		setUp: "systemctl start postgresql\n" + createShop + `echo '"shop" "s3cret"' > /etc/pgbouncer/userlist.txt
+		setUp: withMajor("systemctl start postgresql@$MAJOR-main\n") + createShop + `echo '"shop" "s3cret"' > /etc/pgbouncer/userlist.txt
 			sed -i 's/^auth_type.*/auth_type = scram-sha-256/; /^\[databases\]/a * = host=127.0.0.1' /etc/pgbouncer/pgbouncer.ini
 			systemctl start pgbouncer`,
 		client: selectAsShop + " -p 6432", deb: "pgbouncer", spoil: renameSCRAM + "usr/sbin/pgbouncer", lost: "SCRAM-SHA-999"},
