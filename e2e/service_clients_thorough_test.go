@@ -95,12 +95,12 @@ var deafBuilds = []deafBuild{
 		spoil: addFile("etc/containers/containers.conf.d/new.conf", "[containers]", `netns = "none"`), lost: "connection refused"},
 }
 
-// patchDeaf patches n2 first. The patch has the deaf build, and a harmless update.
+// patchDeaf patches n2 first. The patch has the deaf build, and two harmless updates.
 const patchDeaf = patchNow + " --no-reboot --health-wait 60s --first n2 --bake 10s --ignore unprotected"
 
 // boot returns two hosts on which the service is registered and serves, and whose repository offers the build.
 func (b deafBuild) boot(t *testing.T, theseus lab.Build) productionLab {
-	l := installOn(bootHosts(t, theseus, 2), strings.Fields(b.packages), nil)
+	l := installOn(bootHosts(t, theseus, 2), strings.Fields(b.packages+" zlib1g"), nil)
 	service := cmp.Or(b.service, b.recipe)
 	l.publish(notesDeb("1.0.0", ""))
 	l.setUp("dpkg -i /share/apt/notes_*.deb; systemd-tmpfiles --create --prefix /run\n" + b.setUp)
@@ -114,6 +114,7 @@ func (b deafBuild) boot(t *testing.T, theseus lab.Build) productionLab {
 	l.awaitHealthy(service)
 	t.Log(l.on(l.Hosts[0], "theseus service test -o table "+service+" || true"))
 	check(t, l.apt.Rebuild(testContext(t), b.deb, "deaf", b.spoil))
+	check(t, l.apt.Rebuild(testContext(t), "zlib1g", "sound", "true")) // most of the services load it
 	l.publish(notesDeb("1.1.0", ""))
 	return l
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/proc"
 	"github.com/theseusd/theseus/internal/os/unit"
+	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 )
 
@@ -108,9 +109,23 @@ func (l Local) presentLinks(ctx context.Context, prints map[string]footprint) (m
 		links[name] = linkOf(u, prints)
 	}
 	for _, r := range services {
-		links[r.name] = linkOf(r.unit, prints)
+		links[r.name] = withParts(linkOf(r.unit, prints), recipes.Of(r.manifest), slices.Sorted(maps.Keys(prints)))
 	}
 	return links, nil
+}
+
+// withParts takes the other parts of a recipe's service for its own, unless its program was updated. PostgreSQL under Patroni
+// is then suspected before the libraries.
+func withParts(link host.Link, recipe string, packages []string) host.Link {
+	if len(link.Own) > 0 {
+		return link
+	}
+	for _, name := range packages {
+		if recipes.Owns(recipe, name) {
+			link.Own = append(link.Own, name)
+		}
+	}
+	return link
 }
 
 // ownCode returns the unit files, the program and the script of a unit, and the program of its main process.
