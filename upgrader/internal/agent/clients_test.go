@@ -72,6 +72,15 @@ func TestClients_LostInPatch(t *testing.T) {
 	}
 }
 
+func TestClients_OneFailureBeforeTurn(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		patched := w.between("n2", "patch", "")
+		w.failLogin("n2", clientcheck.Failed, func() bool { return w.host("n2").login.failed == 0 || patched() })
+		w.runOnHosts(patchHosts)
+		w.expectRow("n2", model.StepFailed, "the login at n2 fails")
+	})
+}
+
 func TestClients_LostInUpgrade(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.failLogin("n1", clientcheck.Failed, func() bool { return w.host("n1").image == "new" })
@@ -173,6 +182,12 @@ func TestClients_PathAfterHandOver(t *testing.T) {
 		expect(w, "leader", w.leaders[0], "n2")
 		expect(w, "n2 has stopped", slices.Contains(w.events("n2"), "stop"), false)
 		expect(w, "blamed", len(cmp.Or(w.upgrade().Member("n2").Host.Blame, &model.Blame{}).Packages), 0)
+	})
+	run(t, "prefers another successor", 3, func(w *world) {
+		w.deafSuccessor()
+		w.enter("n2", false)
+		w.wait(time.Minute)
+		expect(w, "successors", len(w.host("n2").system.successors), 1)
 	})
 	run(t, "after a crash", 3, func(w *world) {
 		w.deafSuccessor()

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net"
 	"slices"
+	"time"
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/service/clientcheck"
@@ -97,6 +98,31 @@ func (o *Outage) hasAddress(address, from string) bool {
 	})
 }
 
+// deafPeers returns the other hosts of a service on which the saved path fails already. A follower may serve only once it leads,
+// so it returns none in place of all.
+func (o *Outage) deafPeers(ctx context.Context, service string) map[string]bool {
+	peers := o.ClusterOf(service)
+	delete(peers, o.Self.ID)
+	deaf := local.AskAll(peers, func(id string) (deaf, keep bool) {
+		for _, hop := range o.path().Hops {
+			if hop.Member != "" {
+				continue
+			}
+			if _, err := o.compareHop(ctx, hop, id); err != nil {
+				return true, true
+			}
+		}
+		return false, false
+	})
+	if len(deaf) == len(peers) {
+		return nil
+	}
+	return deaf
+}
+
+// successorPolls is how long the new leader's host may take to serve, in units of Config.Poll. pgbouncer retries a server after 15 s.
+const successorPolls = 30
+
 // comparePath waits until the saved path works with the new leader. If it does not, the leadership comes back, and the outage fails.
 func (o *Outage) comparePath(ctx context.Context, s host.Service) error {
 	p := o.path()
@@ -108,11 +134,13 @@ func (o *Outage) comparePath(ctx context.Context, s host.Service) error {
 		return err
 	}
 	hops := p.Hops
+	began := time.Now()
 	limit := max(HealthWaitOf(o.Options), clientPolls*o.Poll) // a balancer takes several checks to find the new leader
 	err = o.Await(ctx, limit, "the clients of "+s.Name+" to reach "+o.Members[leader].Name, func() (final bool, err error) {
 		for ; len(hops) > 0; hops = hops[1:] {
 			if final, err := o.compareHop(ctx, hops[0], leader); err != nil {
-				return final, err
+				late := hops[0].Member == "" && time.Since(began) >= successorPolls*o.Poll
+				return final || late, err
 			}
 		}
 		return true, nil
@@ -139,7 +167,7 @@ func (o *Outage) compareHop(ctx context.Context, hop journal.Hop, leader string)
 	}
 	report, err := o.Monitor.AskClients(ctx, id, service)
 	if err != nil || report.Unknown != "" { // as with an older release; the gate judges a member that is silent
-		o.Log.Warn("could not compare the clients' path after a hand-over", "host", o.Members[id].Name, "service", service,
+		o.Log.Warn("could not compare the clients' path", "host", o.Members[id].Name, "service", service,
 			"reason", cmp.Or(report.Unknown, host.ErrorText(err)))
 		return true, ctx.Err()
 	}

@@ -79,8 +79,9 @@ func (o *Outage) HandOverService(ctx context.Context, service string) error {
 	if err := o.recordPath(ctx, service); err != nil {
 		return err
 	}
+	avoid := o.deafPeers(ctx, service)
 	began := time.Now()
-	err = o.at("hand-over", func() error { return step.FinalIfRefused(o.runHandOver(ctx, service, s.Image)) })
+	err = o.at("hand-over", func() error { return step.FinalIfRefused(o.runHandOver(ctx, service, s.Image, avoid)) })
 	var leader string
 	if err == nil {
 		leader, err = o.awaitOtherLeader(ctx, service, s.Timeout)

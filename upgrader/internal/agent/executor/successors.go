@@ -36,7 +36,7 @@ func (t *Task) Successors() (done, rest []string) {
 }
 
 // serviceSuccessors is Successors for a service. It avoids first hosts, where a leader would meet the next untried update.
-func (t *Task) serviceSuccessors(ctx context.Context, service string) (done, rest []string, err error) {
+func (t *Task) serviceSuccessors(ctx context.Context, service string, avoid map[string]bool) (done, rest []string, err error) {
 	s, err := t.succession(ctx, service)
 	if err != nil {
 		return nil, nil, err
@@ -46,7 +46,9 @@ func (t *Task) serviceSuccessors(ctx context.Context, service string) (done, res
 		return nil, nil, err
 	}
 	peers := t.ClusterOf(service)
-	unfit := func(id string) bool { return !maySucceed(t.Members[id], peers[id].Service) || s.objection(id) != "" }
+	unfit := func(id string) bool {
+		return avoid[id] || !maySucceed(t.Members[id], peers[id].Service) || s.objection(id) != ""
+	}
 	done, rest = t.Successors()
 	done = slices.DeleteFunc(done, unfit)
 	rest = slices.DeleteFunc(rest, unfit)
@@ -82,8 +84,8 @@ func (t *Task) firstHosts() (ids []string, err error) {
 }
 
 // runHandOver runs a service's hand-over command, with the addresses of its other hosts.
-func (t *Task) runHandOver(ctx context.Context, service, image string) error {
-	done, rest, err := t.serviceSuccessors(ctx, service)
+func (t *Task) runHandOver(ctx context.Context, service, image string, avoid map[string]bool) error {
+	done, rest, err := t.serviceSuccessors(ctx, service, avoid)
 	if err != nil {
 		return err
 	}

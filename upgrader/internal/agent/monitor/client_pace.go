@@ -84,6 +84,10 @@ func (mon *Monitor) runChecks(ctx context.Context, s host.Service, expected clie
 	}
 	c.remember(report.Checks, now)
 	report.Checks = append(report.Checks, standing...)
+	order := expected.Names() // a message names the first, and a recipe lists the earliest step first
+	slices.SortStableFunc(report.Checks, func(a, b clientcheck.Check) int {
+		return slices.Index(order, a.Name()) - slices.Index(order, b.Name())
+	})
 	return report, nil
 }
 

@@ -60,18 +60,15 @@ func (mon *Monitor) ExpectClients(ctx context.Context, service, run string) erro
 }
 
 func (mon *Monitor) expect(ctx context.Context, s host.Service, j *journal.Clients, run string) error {
-	report, err := mon.runChecks(ctx, s, nil)
+	passed, err := mon.passing(ctx, s)
 	if err != nil {
 		return err
-	}
-	if report.Unknown != "" {
-		mon.Log.Warn("the client checks of a service cannot run", "service", s.Name, "reason", report.Unknown)
 	}
 	p, err := mon.Ledger().Look()
 	if err != nil {
 		return err
 	}
-	next := journal.ClientsBefore{Run: run, Checks: report.Checks.With(clientcheck.Passed).Union(j.Lost)}
+	next := journal.ClientsBefore{Run: run, Checks: passed.Union(j.Lost)}
 	var kept []journal.ClientsBefore
 	for i, old := range j.Before {
 		switch {
@@ -83,6 +80,21 @@ func (mon *Monitor) expect(ctx context.Context, s host.Service, j *journal.Clien
 	}
 	j.Before = append(kept, next)
 	return nil
+}
+
+// passing returns the checks that pass in one of two tries. A single slow answer must not take a check out of a whole run.
+func (mon *Monitor) passing(ctx context.Context, s host.Service) (passed clientcheck.List, err error) {
+	var report clientcheck.Report
+	for range 2 {
+		report, err = mon.runChecks(ctx, s, nil)
+		passed = passed.Union(report.Checks.With(clientcheck.Passed))
+		failed := report.Checks.With(clientcheck.Failed, clientcheck.Unreached).Where(func(c clientcheck.Check) bool { return !c.Optional })
+		if err != nil || report.Unknown == "" && len(failed) == 0 {
+			return passed, err
+		}
+	}
+	mon.Log.Warn("some client checks will not count in this run", "service", s.Name, "reasons", report.Notes())
+	return passed, nil
 }
 
 // Comparison asks for the checks that had passed before a run, and now fail.
