@@ -8,16 +8,33 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Order lets an undo begin where clients are cut off. Among hosts with unhealthy services it reverses the usual order, which
-// keeps the most important instance for last.
+// Order keeps a leader behind a proxy for last, since clients feel each of its moves. An undo begins where clients are cut off,
+// so among hosts with unhealthy services it takes the most important instance first.
 func (k answers) Order(up *model.Upgrade, s spec.Survey, a, b model.Progress) int {
 	usual := k.Basic.Order(up, s, a, b)
-	if !up.Archive.Hosts.Undo {
-		return usual
-	}
 	ofA, ofB := s.Instances[a.ID], s.Instances[b.ID]
-	return cmp.Or(s.ByRole(a.ID, b.ID), cmp.Compare(cutOffLeaders(ofB), cutOffLeaders(ofA)),
-		spec.ByRank(unhealthyRanks(b, ofB), unhealthyRanks(a, ofA)), usual)
+	illA, illB := slices.ContainsFunc(ofA, isUnhealthy), slices.ContainsFunc(ofB, isUnhealthy)
+	switch {
+	case !illA && !illB:
+		return cmp.Or(cmp.Compare(frontedLeaders(ofA), frontedLeaders(ofB)), usual)
+	case illA && illB && up.Archive.Hosts.Undo:
+		byRank := spec.ByRank(unhealthyRanks(b, ofB), unhealthyRanks(a, ofA))
+		return cmp.Or(cmp.Compare(cutOffLeaders(ofB), cutOffLeaders(ofA)), byRank, usual)
+	}
+	return usual
+}
+
+func isUnhealthy(in model.Instance) bool { return !in.Healthy }
+
+// frontedLeaders counts the leaders among a host's instances that are behind a proxy.
+func frontedLeaders(instances []model.Instance) (n int) {
+	for _, leader := range instances {
+		fronts := func(in model.Instance) bool { return slices.Contains(in.Fronts, leader.Service) }
+		if leader.Leader && slices.ContainsFunc(instances, fronts) {
+			n++
+		}
+	}
+	return n
 }
 
 // cutOffLeaders counts the leaders among a host's instances that are unhealthy, or behind an unhealthy proxy.

@@ -8,16 +8,16 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Host a leads etcd, b holds the floating address, and c leads Patroni.
-func TestOrder_UndoBeginsWhereClientsAreCutOff(t *testing.T) {
+// Host a leads etcd and Theseus, b holds the floating address, and c leads Patroni.
+func TestOrder_FollowsTheClients(t *testing.T) {
 	for _, c := range []struct {
 		undo         bool
 		broken, want string
 	}{
-		{true, "pgbouncer", "cab"}, {true, "patroni", "cab"}, {true, "haproxy", "bac"}, {true, "", "bac"}, {false, "pgbouncer", "acb"},
+		{true, "pgbouncer", "cab"}, {true, "patroni", "cab"}, {true, "haproxy", "bac"}, {false, "", "bac"}, {false, "pgbouncer", "acb"},
 	} {
 		rows := []model.Progress{{ID: "a"}, {ID: "b", Ranks: map[string]int{"haproxy": 1}}, {ID: "c"}}
-		s := spec.Survey{Instances: map[string][]model.Instance{}}
+		s := spec.Survey{Leader: "a", Instances: map[string][]model.Instance{}}
 		for _, row := range rows {
 			for _, in := range []model.Instance{
 				{Service: "etcd", Leader: row.ID == "a"}, {Service: "haproxy"},
