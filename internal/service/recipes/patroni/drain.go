@@ -15,6 +15,9 @@ import (
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
 )
 
+// slowLimit is how long a busy Patroni may take to answer the drain.
+const slowLimit = 30 * time.Second
+
 // balancerWait returns how long a balancer takes to notice a change. The HAProxy of Patroni's manual needs three checks, 3 s apart.
 func balancerWait(in *driver.Instance) (time.Duration, error) {
 	return in.Seconds("BALANCER_SECONDS", 12*time.Second)
@@ -63,8 +66,11 @@ func drainLimits(_ context.Context, in *driver.Instance) error {
 // attracts no reads after its hand-over. The drain refuses a paused cluster even if safe-to-stop is skipped.
 func drain(ctx context.Context, in *driver.Instance) error {
 	c, self, err := connect(ctx, in)
+	for end := time.Now().Add(slowLimit); errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil && time.Now().Before(end); {
+		c, self, err = connect(ctx, in)
+	}
 	if err != nil {
-		return nil // the balancer gets no answer either
+		return ctx.Err() // the balancer gets no answer either
 	}
 	if self.Pause {
 		return errPaused
@@ -119,7 +125,7 @@ func (c client) setTag(ctx context.Context, f tagFile) error {
 
 // reload waits until Patroni has read the tag, which it does in its next loop.
 func (c client) reload(ctx context.Context, tagged bool) error {
-	request, cancel := c.in.Request(ctx)
+	request, cancel := context.WithTimeout(ctx, max(slowLimit, c.in.RequestLimit()))
 	defer cancel()
 	code, _, err := c.send(request, http.MethodPost, c.url+"/reload", nil)
 	if err == nil && code != http.StatusAccepted && code != http.StatusOK {
