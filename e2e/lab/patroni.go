@@ -25,13 +25,14 @@ const (
 	// UsualTimers are those of common playbooks. HAProxy also cuts the connections of a server that it marks down.
 	UsualTimers PatroniTimers = "ELECTION_MS=5000 TTL=30 LOOP_WAIT=10 ADVERT=2 " +
 		"CHECKS='inter 3s fastinter 1s fall 3 rise 4 on-marked-down shutdown-sessions'"
-	// PatientTimers move no leader, server or address unless a process gets no CPU for half a minute.
+	// PatientTimers let a process go without CPU for 10 s before etcd elects, and for half a minute before any client notices.
 	PatientTimers PatroniTimers = "ELECTION_MS=10000 TTL=300 LOOP_WAIT=3 ADVERT=10 CHECKS='inter 5s fastinter 200ms fall 8 rise 2'"
 )
 
 const (
-	floatingIP   = "192.0.2.100"
-	shopPassword = "S3cret-shop"
+	floatingIP = "192.0.2.100"
+	// ShopPassword is that of the clients, whose user is shop.
+	ShopPassword = "S3cret-shop"
 	// Patronictl begins a command of a script.
 	Patronictl = "patronictl --config-file /etc/patroni/orders.yml "
 	askPatroni = "curl -fsS --cacert /share/pki/ca.pem https://127.0.0.1:8008"
@@ -62,7 +63,7 @@ func (n *Network) StartPatroni(ctx context.Context, timers PatroniTimers) (*Patr
 	steps := []struct{ host, script string }{
 		{"n3", "systemctl start keepalived"},
 		{"n1", "systemctl start patroni; " + askPatroni + "/primary"},
-		{"n1", superuser + `"create role shop login password '` + shopPassword + `'; create table load (key text); grant all on load to shop"`},
+		{"n1", superuser + `"create role shop login password '` + ShopPassword + `'; create table load (key text); grant all on load to shop"`},
 		{"n2", "systemctl start patroni"},
 		{"n3", "systemctl start patroni; " + hasAddress},
 	}
@@ -84,7 +85,7 @@ func (s *PatroniStack) configure(ctx context.Context, timers PatroniTimers) erro
 	if err := s.Apt.Publish(ctx); err != nil {
 		return err
 	}
-	variables := fmt.Sprintf("%s FLOATING=%s PASSWORD=%s\n", timers, floatingIP, shopPassword)
+	variables := fmt.Sprintf("%s FLOATING=%s PASSWORD=%s\n", timers, floatingIP, ShopPassword)
 	for i, h := range s.Hosts {
 		variables += fmt.Sprintf("N%d=%s\n", i+1, h.IP)
 		// On the host itself these settings of its namespace are read-only.
@@ -112,18 +113,9 @@ const (
 func (s *PatroniStack) AwaitSettled(ctx context.Context) error { return s.awaitEach(ctx, settled) }
 
 // Leader returns the host of the primary.
-func (s *PatroniStack) Leader(ctx context.Context) (*Host, error) {
-	return s.hostWhere(ctx, askPatroni+"/primary")
-}
-
-// AddressHolder returns the host that has the floating address.
-func (s *PatroniStack) AddressHolder(ctx context.Context) (*Host, error) {
-	return s.hostWhere(ctx, hasAddress)
-}
-
-func (s *PatroniStack) hostWhere(ctx context.Context, script string) (_ *Host, failures error) {
+func (s *PatroniStack) Leader(ctx context.Context) (_ *Host, failures error) {
 	for _, h := range s.Hosts {
-		_, err := h.Run(ctx, script)
+		_, err := h.Run(ctx, askPatroni+"/primary")
 		if err == nil {
 			return h, nil
 		}
@@ -148,7 +140,7 @@ func (s *PatroniStack) Switchover(ctx context.Context) error {
 		return err
 	}
 	// The old leader's pgbouncer refuses its clients for 15 s after a failed login to PostgreSQL.
-	return s.awaitEach(ctx, "psql -X --command 'select 1' postgres://shop:"+shopPassword+"@$IP:6432/postgres")
+	return s.awaitEach(ctx, "psql -X --command 'select 1' postgres://shop:"+ShopPassword+"@$IP:6432/postgres")
 }
 
 // Register hands the stack and its hosts to Theseus with the README's commands, and without any env file.

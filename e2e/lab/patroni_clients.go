@@ -58,7 +58,7 @@ func (c *pgClient) query(ctx context.Context, sql string) error {
 	defer cancel()
 	if c.conn == nil {
 		config, err := pgconn.ParseConfig(fmt.Sprintf("postgres://shop:%s@%s:%d/postgres?sslmode=verify-full&sslrootcert=%s",
-			shopPassword, floatingIP, c.port, c.stack.shared("pki/ca.pem")))
+			ShopPassword, floatingIP, c.port, c.stack.shared("pki/ca.pem")))
 		if err != nil {
 			return err
 		}

@@ -1,0 +1,98 @@
+//go:build thorough
+
+package e2e
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/model"
+)
+
+// Both builds start and listen. A stranger can see that the first offers no known way to log in. The second computes wrong keys.
+func TestPatroni_PgbouncerWithoutLogins(t *testing.T) {
+	t.Parallel()
+	l := newPatroniLab(t, builder.PatroniRoot)
+	const version = "dpkg-query --show pgbouncer"
+	before := l.onEach(version)
+	var withheld []string
+	for i, c := range []struct{ edit, env string }{
+		{"s/SCRAM-SHA-256/SCRAM-SHA-000/g", ""},
+		{"s/Client Key/Client Bug/g", "CLIENT_USER=shop\nCLIENT_PASSWORD=" + lab.ShopPassword + "\nCLIENT_DATABASE=postgres"},
+	} {
+		l.onEach("install -m 600 /dev/stdin /etc/theseus/services/pgbouncer.env <<< '" + c.env + "'")
+		suffix := fmt.Sprint("u", i)
+		check(t, l.apt.Rebuild(testContext(t), "pgbouncer", suffix, "sed -i '"+c.edit+"' usr/sbin/pgbouncer"))
+		check(t, l.apt.Rebuild(testContext(t), "haproxy", suffix, "true"))
+
+		l.withClients(func() { l.theseus(7, patchNow+" --first n2 --bake 1s --health-wait 1m") })
+
+		l.wantAsBefore(version, before)
+		for _, h := range l.others(l.host("n2")) {
+			l.on(h, "if grep 'upgrade pgbouncer' /var/log/dpkg.log; then exit 1; fi")
+		}
+		withheld = append(withheld, "pgbouncer")
+		l.wantWithheld(withheld...)
+	}
+}
+
+// comingAndGoing starts a container and bans an address, and ends both, again and again.
+const comingAndGoing = `cd /etc/systemd/system
+install /dev/stdin /usr/local/bin/guests <<'END'
+#!/bin/sh -e
+fail2ban-client set sshd banip 203.0.113.9
+docker run --rm --publish 127.0.0.1:8081:80 --stop-signal KILL busybox:lab /busybox sleep 20
+fail2ban-client set sshd unbanip 203.0.113.9
+hostname >> /share/guests
+END
+printf '[Unit]\nAfter=multi-user.target\n[Service]\nType=oneshot\nExecStart=-/usr/local/bin/guests\n' > guests.service
+printf '[Timer]\nOnActiveSec=1\nOnUnitInactiveSec=25\nAccuracySec=1\n[Install]\nWantedBy=timers.target\n' > guests.timer
+systemctl enable --quiet --now guests.timer`
+
+func TestPatroni_HarmlessPatches(t *testing.T) {
+	t.Parallel()
+	l := newPatroniLab(t, builder.PatroniRoot)
+	l.onEach(comingAndGoing)
+	l.onEach("echo BALANCER_SECONDS=1 | install -m 600 /dev/stdin /etc/theseus/services/patroni.env") // there are no readers
+	first := l.host("n2")
+	l.awaitOn(first, "grep n2 /share/guests")
+	switchover := func() { check(t, l.stack.Switchover(testContext(t))) }
+	rebuild := func() {
+		if must[*lab.Host](t)(l.stack.Leader(testContext(t))) == first {
+			switchover()
+		}
+		wantWords(t, l.on(first, lab.Patronictl+"reinit --force --wait orders n2"), "Success")
+	}
+	for i, c := range []struct {
+		name, change string
+		inBake       func()
+	}{
+		{"pgbouncer", "true", switchover},
+		{"haproxy", "true", nil},
+		{"patroni", "true", rebuild},
+		{"keepalived", "true", nil},
+		{"pgbouncer", lab.AsksForReboot, nil},
+		{"busybox-static", "true", switchover},
+		{"docker.io", "true", nil},
+		{"python3-psycopg2", "true", nil},
+		{"runc", "true", rebuild},
+		{"postgresql-common", "true", nil},
+	} {
+		suffix := fmt.Sprint("u", i)
+		check(t, l.apt.Rebuild(testContext(t), c.name, suffix, c.change))
+		if c.inBake == nil {
+			l.theseus(0, patchNow+" --first n2 --bake 1s")
+		} else {
+			wait := l.begin(l.Hosts[0], strings.Fields(patchNow+" --first n2 --bake 70s")...) // a bake checks the host each minute
+			l.awaitNewestRun(model.RunBaking)
+			c.inBake()
+			wait(0)
+		}
+		l.onEach("dpkg-query --show " + c.name + " | grep " + suffix + "$; curl -sS http://localhost:8080")
+		l.wantWithheld()
+		check(t, l.stack.AwaitSettled(testContext(t)))
+		l.wantReads()
+	}
+}
