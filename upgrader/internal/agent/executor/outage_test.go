@@ -119,7 +119,7 @@ func TestTidyHost_StartsServicesLeftStopped(t *testing.T) {
 }
 
 func TestHandOver_PrefersHostsThatHadTheirTurn(t *testing.T) {
-	checkCases(t, AsIs, func(r *Rig) string { return r.Result(outageOf(r).runHandOver(r.Ctx, "db", "new")) }, Cases{
+	checkCases(t, AsIs, func(r *Rig) string { return r.Result(outageOf(r).runHandOver(r.Ctx, "db", "new", nil)) }, Cases{
 		"done":                 {AsIs, "hand-over 1/1, ok"},
 		"waiting":              {PeerAt(model.StepWaiting), "hand-over 0/1, ok"},
 		"done in another pass": {func(r *Rig) { r.Up.Members[1].Service = "web" }, "hand-over 0/1, ok"},

@@ -40,7 +40,7 @@ func peerVersion(version string) Edit { return func(r *Rig) { r.Peer.Version = v
 func TestSuccession_InTurn(t *testing.T) {
 	checkCases(t, olderRedis, func(r *Rig) string {
 		gate := r.Result(outageOf(r).CheckSafeToStop(r.Ctx, "db", "n1"))
-		return gate + "; " + r.Result(outageOf(r).runHandOver(r.Ctx, "db", ""))
+		return gate + "; " + r.Result(outageOf(r).runHandOver(r.Ctx, "db", "", nil))
 	}, Cases{
 		"a restart":            {Restarts, "failure; failure"},
 		"accepted":             {All(Restarts, Ignores("successor")), "ok; hand-over 0/0, ok"},
@@ -90,7 +90,7 @@ func TestServiceSuccessors_AvoidFirstHosts(t *testing.T) {
 		schedule := &model.PatchSchedule{Window: "Sun 02:00-05:00 UTC", Options: &model.PatchOptions{First: "n2"}}
 		r.Apply(fsm.OpPatchSchedule, fsm.PatchSchedule{Schedule: schedule})
 	}
-	checkCases(t, AsIs, func(r *Rig) string { return fmt.Sprint(outageOf(r).serviceSuccessors(r.Ctx, "db")) }, Cases{
+	checkCases(t, AsIs, func(r *Rig) string { return fmt.Sprint(outageOf(r).serviceSuccessors(r.Ctx, "db", nil)) }, Cases{
 		"no first host":        {third(model.StepDone, true), "[n2 n3] [] <nil>"},
 		"no other host":        {first, "[n2] [] <nil>"},
 		"another is done":      {All(first, third(model.StepDone, true)), "[n3] [n2] <nil>"},
