@@ -146,6 +146,16 @@ func TestLateStop_ScriptsAndFaults(t *testing.T) {
 			l.on(h, unshielded)
 		})
 	}
+	l.step("a hook ignores a refusal", func(t *testing.T, l hostLab) {
+		const hook = "/etc/apt/apt.conf.d/stop"
+		l.onEach(`echo 'DPkg::Post-Invoke {"systemctl stop kv || true";};' > ` + hook)
+		l.publish(notesDeb("2.99", affectsKV+"true"))
+		l.theseus(0, patchNow+" --first n3")
+		if result := l.awaitEnd().Final; strings.Count(result, "warning") != 1 || !strings.Contains(result, "its stop of kv was refused") {
+			t.Errorf("the result is %q, want a warning for the first host alone", result)
+		}
+		l.onEach("rm " + hook)
+	})
 	l.step("a bad script is undone", func(t *testing.T, l hostLab) {
 		l.wantWithheld()
 		l.publish(notesDeb("3", "false"))

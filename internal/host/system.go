@@ -113,6 +113,8 @@ type Needs struct {
 	Early map[string]string `json:"early,omitempty"`
 	// Postponed holds the units whose restart a shield has put off. Restart has the services that stop with them.
 	Postponed []string `json:"postponed,omitempty"`
+	// Unstopped has the services that ran on although the installation asked for their stop. Later hosts stop them early.
+	Unstopped []string `json:"unstopped,omitempty"`
 	// Replaced holds, by service, one replaced file that it runs.
 	Replaced map[string]string `json:"replaced,omitempty"`
 	// OldFiles holds all replaced files of the services. It stays within the root helper.

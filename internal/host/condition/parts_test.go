@@ -63,7 +63,8 @@ func TestNetworkLosses(t *testing.T) {
 	fakehost.Each(t, map[string]testCase{
 		"link down": {nil, setting{"ip link": "2: eth0: <BROADCAST> mtu 1500", "ip route": ""},
 			"the address 10.77.0.1/24 is gone!; the default route is gone!"},
-		"no carrier":          {nil, setting{"ip link": "2: eth0: <NO-CARRIER,UP> mtu 1500", "ip route": "", "ip address": "", resolvConf: ""}, ""},
+		"no carrier": {nil, setting{"ip link": "2: eth0: <NO-CARRIER,UP> mtu 1500", "ip route": "", "ip address": "",
+			resolvConf: ""}, ""},
 		"port of a bond":      {setting{"ip link": linkUp + "3: eth1: <UP> master bond0"}, nil, "bond0 has lost its last port!"},
 		"virtual function":    {setting{"ip link": linkUp + "3: enP1s1: <SLAVE,UP,LOWER_UP> master eth0 state UP"}, nil, ""},
 		"bridge with a guest": {bridged, setting{"ip link": linkUp + "4: br0: <UP> state UP\n5: vnet0: <UP> master br0"}, lostPort},

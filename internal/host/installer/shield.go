@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host/disk"
@@ -102,11 +101,5 @@ func SettlePostponed(p pkgmgr.Patch, name string) error {
 	return durable.Remove(p.File(postponedDir + "/" + name))
 }
 
-// RefusedStops returns a warning for each stop that a successful installation has gone without.
-func RefusedStops(p pkgmgr.Patch) (warnings []string) {
-	for _, name := range slices.Compact(slices.Sorted(strings.FieldsSeq(disk.ReadText(p.File(refusedFile))))) {
-		warnings = append(warnings, "the installation went on although its stop of "+name+
-			" was refused: check the service's data, and set stop-early in its manifest")
-	}
-	return warnings
-}
+// RefusedStops returns the units whose stop the shield has refused in the last attempt.
+func RefusedStops(p pkgmgr.Patch) []string { return strings.Fields(disk.ReadText(p.File(refusedFile))) }

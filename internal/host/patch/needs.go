@@ -119,7 +119,10 @@ func (l Local) Needs(ctx context.Context, run string) (n host.Needs, err error) 
 			return n, err
 		}
 		warnings, err := installer.SetAside(ctx, p, n.Changed)
-		n.Warnings = slices.Concat(n.Warnings, warnings, installer.RefusedStops(p), apt.SourceWarnings(ctx, p.Manager))
+		n.Warnings = slices.Concat(n.Warnings, warnings, apt.SourceWarnings(ctx, p.Manager))
+		if err == nil {
+			err = l.addUnstopped(ctx, &n, p)
+		}
 		return n, err
 	case installing:
 		n.Locked = installer.ErrRunning.Error()

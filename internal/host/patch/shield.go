@@ -70,6 +70,23 @@ func (l Local) addPostponed(ctx context.Context, n *host.Needs, p pkgmgr.Patch) 
 	return err
 }
 
+// addUnstopped sets n.Unstopped after a successful installation.
+func (l Local) addUnstopped(ctx context.Context, n *host.Needs, p pkgmgr.Patch) error {
+	refused := installer.RefusedStops(p)
+	if len(refused) == 0 {
+		return nil
+	}
+	all, err := l.listRunning(unit.WithSnapshot(ctx))
+	for _, r := range all {
+		if slices.ContainsFunc(r.vitalUnits(), func(name string) bool { return slices.Contains(refused, name) }) {
+			n.Unstopped = append(n.Unstopped, r.name)
+			n.Warnings = append(n.Warnings, "the installation went on although its stop of "+r.name+
+				" was refused: check the service's data, and set stop-early in its manifest")
+		}
+	}
+	return err
+}
+
 // RestartPostponed implements host.System. The units of the stopped services stay stopped.
 func (l Local) RestartPostponed(ctx context.Context, run string) (host.Result, error) {
 	_, unlock, err := l.lockPatch(ctx)

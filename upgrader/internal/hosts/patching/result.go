@@ -68,6 +68,7 @@ func (t *turn) noteResult() {
 	w.After = t.needs.Boot
 	w.Stale = staleAfter(t.needs, nil)
 	w.Warnings = local.AppendMissing(w.Warnings, t.needs.Warnings...)
+	w.Unplanned = local.AppendMissing(w.Unplanned, t.needs.Unstopped...)
 	w.NeedsReboot = ""
 	if !w.Reboot {
 		w.NeedsReboot = describeRebootNeed(t.needs)
