@@ -37,10 +37,6 @@ func addFile(path string, lines ...string) string {
 	return "mkdir -p $(dirname " + path + "); printf '%s\\n' '" + strings.Join(lines, "' '") + "' > " + path
 }
 
-func addDropIn(unit string, lines ...string) string {
-	return addFile("usr/lib/systemd/system/"+unit+".service.d/new.conf", append([]string{"[Service]"}, lines...)...)
-}
-
 var deafBuilds = []deafBuild{
 	{recipe: "pgbouncer", packages: "postgresql pgbouncer", env: shopLogin,
 		setUp: withMajor("systemctl start postgresql@$MAJOR-main\n") + createShop + `echo '"shop" "s3cret"' > /etc/pgbouncer/userlist.txt
@@ -83,16 +79,17 @@ var deafBuilds = []deafBuild{
 		setUp: serveShopPage + `echo 'server { listen 8080; location / { proxy_pass http://127.0.0.1:8081; }
 			location = /ready { if (-f /var/lib/nginx/drained) { return 503; } return 200; } }' > /etc/nginx/sites-enabled/default
 			systemctl start nginx`,
-		client: getShopPage, deb: "nginx", spoil: addDropIn("nginx", "SystemCallFilter=~connect:EPERM"), lost: "502"},
+		client: getShopPage, deb: "nginx", spoil: `LC_ALL=C sed -i 's| HTTP/1| XTTP/1|g' usr/sbin/nginx`, lost: "400 Bad Request"},
 	{recipe: "haproxy", packages: "haproxy busybox-static",
 		setUp: serveShopPage + `printf '%s\n' 'listen shop' ' bind :8080' ' server a 127.0.0.1:8081' >> /etc/haproxy/haproxy.cfg
 			touch /dev/log; systemctl start haproxy`,
-		client: getShopPage, deb: "haproxy", spoil: addDropIn("haproxy", "SystemCallFilter=~connect:EPERM"), lost: "http://127.0.0.1:8080/"},
+		client: getShopPage, deb: "haproxy", lost: "http://127.0.0.1:8080/",
+		spoil: addFile("usr/lib/systemd/system/haproxy.service.d/new.conf", "[Service]", "SystemCallFilter=~connect:EPERM")},
 	{recipe: "podman", service: "shop", packages: "podman crun busybox-static", env: []string{"CLIENT_URLS=http://127.0.0.1:8080/version"},
 		setUp: strings.NewReplacer("--network host ", "", "'[engine]'", `'netns = "host"' '[engine]'`, "$IP", "127.0.0.1").
 			Replace(productionPodman),
-		client: "busybox wget -qO- http://127.0.0.1:8080/version", deb: "podman",
-		spoil: addFile("etc/containers/containers.conf.d/new.conf", "[containers]", `netns = "none"`), lost: "connection refused"},
+		client: "busybox wget -qO- http://127.0.0.1:8080/version", deb: "podman", lost: "connection refused",
+		spoil: addFile("etc/containers/containers.conf.d/new.conf", "[containers]", `netns = "none"`, "default_sysctls = []")},
 }
 
 // patchDeaf patches n2 first. The patch has the deaf build, and two harmless updates.
