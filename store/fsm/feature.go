@@ -50,6 +50,6 @@ func Features() []Feature {
 			Needs: OpHostsStart, Level: WholeHostLevel},
 		{Name: "cluster-identity", What: "one group for the instances of a cluster, whatever their services are called",
 			Needs: OpHostsStart, Level: IdentityLevel},
-		{Name: "client-checks", What: "every member checks that its services serve clients", Needs: OpHostsStart, Level: ServingLevel},
+		{Name: "proxy-order", What: "the order of turns considers the proxies in front of a leader", Needs: OpHostsStart, Level: ServingLevel},
 	}, nextFeatures()...)
 }
