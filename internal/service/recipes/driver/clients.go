@@ -184,7 +184,7 @@ func (in *Instance) runAttempt(ctx context.Context, a Attempt) clientcheck.Check
 	switch {
 	case c.Result == clientcheck.Refused:
 		c.Optional = false
-		c.Detail += "; check the CLIENT_* lines of " + in.EnvFile()
+		c.Detail += "; if the password is wrong, correct " + in.EnvFile()
 	case ctx.Err() != nil:
 		c.Detail = fmt.Sprintf("no answer within %v", in.RequestLimit())
 	}

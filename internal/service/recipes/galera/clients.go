@@ -34,7 +34,11 @@ func clients(ctx context.Context, in *driver.Instance) ([]driver.Attempt, error)
 	attempts := []driver.Attempt{driver.TryLogin("a query", own.socket, func(ctx context.Context) error {
 		return query(ctx, "unix", own.socket, driver.Login{User: own.user, Password: own.password})
 	})}
-	login := in.ClientLogin(driver.Login{})
+	var known driver.Login
+	if own.password != "" {
+		known = driver.Login{User: own.user, Password: own.password}
+	}
+	login := in.ClientLogin(known)
 	if login.User == "" {
 		attempts = append(attempts, driver.Untried("a login with a query", "", in.LoginRemedy()))
 	}
