@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/model"
 )
@@ -165,6 +167,22 @@ func TestClients_LostInBake(t *testing.T) {
 			w.expectText("transcript", strings.Join(w.upgrade().Transcript, "\n"), "the login at n2 fails")
 		})
 	}
+}
+
+func TestClients_LostAfterPatch(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		broken := false
+		w.failLogin("n2", clientcheck.Refused, func() bool { return broken })
+		w.offer(breakable)
+		w.host("n2").system.links = host.Links{Daemons: map[string]host.Link{"db": {Own: []string{"db"}}}}
+		w.runOnHosts(patchHosts)
+		broken = true
+		w.wait(5 * time.Minute)
+		expect(w, "logins of an idle host", w.host("n2").login.failed, 0)
+		undo := w.proposing(model.HostRun{Patch: true, Undo: true, UndoOf: "u"})
+		suspects := w.host("n1").current.agent.Patching.PresentSuspects(w.t.Context(), undo)
+		expect(w, "suspects", strings.Join(system.NamesOf(suspects), " "), "db")
+	})
 }
 
 // deafSuccessor makes n2 the leader, whose successor n1 serves no client.

@@ -6,6 +6,7 @@ import (
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
@@ -40,7 +41,34 @@ func (a *Agent) noteLostClients(ctx context.Context, order model.HostRun) error 
 	if order.UndoOf == "" { // only the undo of a run accepts unhealthy hosts by itself
 		return nil
 	}
-	return a.compareClients(ctx, monitor.Comparison{Run: order.UndoOf, Blame: []clientcheck.Result{clientcheck.Failed, clientcheck.Refused}})
+	return a.compareClients(ctx, beforeUndo(order))
+}
+
+// beforeUndo also blames a refused password, since the operator suspects the patch.
+func beforeUndo(order model.HostRun) monitor.Comparison {
+	return monitor.Comparison{Run: order.UndoOf, Blame: []clientcheck.Result{clientcheck.Failed, clientcheck.Refused}}
+}
+
+// illBeforeUndo returns the unhealthy services of an undo's hosts, by member. The reports lack a loss of clients that no check has met yet.
+func (a *Agent) illBeforeUndo(ctx context.Context, p ledger.Picture) map[string][]string {
+	ctx, cancel := context.WithTimeout(ctx, monitor.CommandLimit/2)
+	defer cancel()
+	unserved := func(id string, in model.Instance) bool {
+		q := monitor.Question{Service: in.Service, Clients: beforeUndo(*p.Upgrade.Archive.Hosts)}
+		answer, err := a.monitor.AskHost(ctx, id, in.Timeout, q)
+		return err == nil && answer.Unserved
+	}
+	return local.AskAll(p.Members, func(id string) (ill []string, keep bool) {
+		if p.Upgrade.Member(id) == nil {
+			return nil, false
+		}
+		for _, in := range p.Members[id].Services {
+			if !in.Healthy || unserved(id, in) {
+				ill = append(ill, in.Service)
+			}
+		}
+		return ill, true
+	})
 }
 
 // clientFindings names the steps of a client that the hosts with a turn cannot try.

@@ -99,15 +99,11 @@ func addVersions(set map[string]bool, changes []model.PackageChange) {
 // PresentSuspects returns the updates that an unhealthy service points to, among those that the undo in p takes back. It returns nil
 // if no host has such evidence.
 func (a *Agent) PresentSuspects(ctx context.Context, p ledger.Picture) []model.PackageChange {
+	ill := a.illBeforeUndo(ctx, p)
 	ctx, cancel := context.WithTimeout(ctx, monitor.QuestionLimit)
 	defer cancel()
 	for _, row := range p.Upgrade.Members {
-		q := blameQuestion{Patch: p.Upgrade.Archive.Hosts.UndoOf}
-		for _, in := range p.Members[row.ID].Services {
-			if !in.Healthy {
-				q.Services = append(q.Services, in.Service)
-			}
-		}
+		q := blameQuestion{Patch: p.Upgrade.Archive.Hosts.UndoOf, Services: ill[row.ID]}
 		var blame model.Blame
 		if len(q.Services) > 0 && a.Cluster.Call(ctx, row.ID, pathHostBlame, q, &blame) == nil && blame.Why != noLink {
 			return blame.Packages
