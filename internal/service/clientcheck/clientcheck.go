@@ -3,6 +3,7 @@
 package clientcheck
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -135,8 +136,14 @@ type Report struct {
 	Unknown string `json:"unknown,omitempty"` // why no check has run
 }
 
-// maxNotes limits the notes about one instance.
-const maxNotes = 4
+// Few shortens a list of notes for a summary.
+func Few(notes []string) []string {
+	const limit = 4
+	if len(notes) <= limit+1 {
+		return notes
+	}
+	return append(slices.Clone(notes[:limit]), fmt.Sprintf("has %d more notes: see `theseus service test` on its hosts", len(notes)-limit))
+}
 
 // Notes describes the steps that an update could break unnoticed, each with its remedy.
 func (r Report) Notes() (notes []string) {
@@ -152,7 +159,7 @@ func (r Report) Notes() (notes []string) {
 			notes = append(notes, c.Name()+" does not count, because it fails now: "+c.Detail)
 		}
 	}
-	return natural.First(notes, maxNotes)
+	return notes
 }
 
 // MergeNotes turns the notes of several hosts into lines such as "on n1, n2: NOTE", with each note once.

@@ -90,6 +90,13 @@ func (in *Instance) LoginRemedy() string {
 	return "add CLIENT_USER=NAME and CLIENT_PASSWORD=PASSWORD to " + in.EnvFile()
 }
 
+func (in *Instance) refusalRemedy() string {
+	if in.Getenv("CLIENT_USER") != "" && in.Getenv("CLIENT_PASSWORD") == "" {
+		return "add CLIENT_PASSWORD=PASSWORD to " + in.EnvFile()
+	}
+	return "if the password is wrong, correct " + in.EnvFile()
+}
+
 // printClients runs the selected client checks.
 func (d Driver) printClients(ctx context.Context, in *Instance) error {
 	var selection clientcheck.Selection
@@ -184,7 +191,7 @@ func (in *Instance) runAttempt(ctx context.Context, a Attempt) clientcheck.Check
 	switch {
 	case c.Result == clientcheck.Refused:
 		c.Optional = false
-		c.Detail += "; if the password is wrong, correct " + in.EnvFile()
+		c.Detail += "; " + in.refusalRemedy()
 	case ctx.Err() != nil:
 		c.Detail = fmt.Sprintf("no answer within %v", in.RequestLimit())
 	}

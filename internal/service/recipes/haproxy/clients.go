@@ -47,7 +47,7 @@ func clients(ctx context.Context, in *driver.Instance) ([]driver.Attempt, error)
 }
 
 func tryBackEnd(name string, up map[string][]string) driver.Attempt {
-	return driver.Try("the health check", name, func(context.Context) error {
+	return driver.Try("HAProxy's check of the servers", name, func(context.Context) error {
 		if len(up[name]) == 0 {
 			return driver.Unreached(errors.New("no server of that back end has passed it"))
 		}
@@ -105,8 +105,8 @@ func (c config) frontAttempts(in *driver.Instance, front section, k keepalived) 
 		}
 	}
 	if len(floating) > 0 && !hasOwn {
-		attempts = append(attempts, driver.Untried("the listener "+front.name+" on a host without the virtual address", "",
-			"add 'bind 127.0.0.1:"+floating[0]+"' to that section"))
+		attempts = append(attempts, driver.Untried("the section '"+front.name+"' on a host without the virtual address", "",
+			"add 'bind 127.0.0.1:"+floating[0]+"' to it in HAProxy's configuration, and reload HAProxy"))
 	}
 	return attempts
 }

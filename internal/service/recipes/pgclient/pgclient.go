@@ -176,8 +176,11 @@ func wrongPassword(e *pgconn.PgError) bool {
 func (c Client) explain(err error) error {
 	answer, answered := errors.AsType[*pgconn.PgError](err)
 	switch {
+	case err == nil:
+		return nil
 	case !answered:
-		return c.behindProxy(err)
+		lines := strings.Split(err.Error(), "\n") // one for each try
+		return c.behindProxy(errors.New(lines[len(lines)-1]))
 	case wrongPassword(answer):
 		return driver.Refused(answer)
 	}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/service/clientcheck"
-	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/journal"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
@@ -107,7 +106,7 @@ func (mon *Monitor) ClientFindings(ctx context.Context, members map[string]model
 	all := local.AskAll(services, func(service string) (map[string][]string, bool) { return mon.ClientNotes(ctx, members, service), true })
 	var found []model.Finding
 	for _, service := range slices.Sorted(maps.Keys(all)) {
-		for _, line := range natural.First(clientcheck.MergeNotes(all[service]), 4) {
+		for _, line := range clientcheck.Few(clientcheck.MergeNotes(all[service])) {
 			found = append(found, model.Finding{Name: FindingClients, Severity: model.Advice, What: service + " " + line})
 		}
 	}
