@@ -19,12 +19,8 @@ type patroniHosts struct {
 	password string
 }
 
-// withPatroni runs do on three new stock hosts, with the binaries in bin.
-func (b *bench) withPatroni(ctx context.Context, name, bin string, do func(patroniHosts) error) (err error) {
-	root, err := b.builder.PatroniRoot(ctx)
-	if err != nil {
-		return err
-	}
+// withPatroni runs do on three new hosts, with the binaries in bin.
+func (b *bench) withPatroni(ctx context.Context, name, root, bin string, do func(patroniHosts) error) (err error) {
 	network, err := lab.BootNetwork(ctx, filepath.Join(b.dir, filepath.Base(b.dir)+"-"+name), root, members)
 	defer func() { err = errors.Join(err, network.Close(context.WithoutCancel(ctx))) }()
 	if err != nil {
@@ -83,7 +79,11 @@ func (p patroniHosts) patch(ctx context.Context) error {
 
 // patroni compares what clients notice of a maintenance and of a patch with what they notice of switchovers by hand.
 func patroni(ctx context.Context, b *bench) error {
-	return b.withPatroni(ctx, "patroni", b.old, func(p patroniHosts) error {
+	root, err := b.builder.PatroniRoot(ctx)
+	if err != nil {
+		return err
+	}
+	return b.withPatroni(ctx, "patroni", root, b.old, func(p patroniHosts) error {
 		updates, err := p.OfferUpdates(ctx)
 		if err != nil {
 			return err
@@ -127,7 +127,7 @@ func clientTable(event string, r lab.ClientReport) *table {
 	return t
 }
 
-const hostIdleTime = 3 * time.Minute
+const hostIdleTime = 2 * time.Minute
 
 // idleHost compares the CPU that an idle host of a Patroni stack spends on this build, and on the last release.
 func idleHost(ctx context.Context, b *bench) error {
@@ -135,9 +135,13 @@ func idleHost(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
+	root, err := b.builder.SmallPatroniRoot(ctx)
+	if err != nil {
+		return err
+	}
 	var shares [2]float64
 	for i, bin := range []string{b.old, released} {
-		err := b.withPatroni(ctx, fmt.Sprint("idle", i), bin, func(p patroniHosts) (err error) {
+		err := b.withPatroni(ctx, fmt.Sprint("idle", i), root, bin, func(p patroniHosts) (err error) {
 			shares[i], err = p.idleShare(ctx)
 			return err
 		})
@@ -155,7 +159,7 @@ func idleHost(ctx context.Context, b *bench) error {
 
 // idleShare returns the mean of the hosts.
 func (p patroniHosts) idleShare(ctx context.Context) (float64, error) {
-	sleep.For(ctx, time.Minute)
+	sleep.For(ctx, 30*time.Second)
 	before, err := p.theseusCPU(ctx)
 	if err != nil {
 		return 0, err

@@ -63,7 +63,8 @@ func (n *Network) StartPatroni(ctx context.Context, timers PatroniTimers) (*Patr
 	steps := []struct{ host, script string }{
 		{"n3", "systemctl start keepalived"},
 		{"n1", "systemctl start patroni; " + askPatroni + "/primary"},
-		{"n1", superuser + `"create role shop login password '` + ShopPassword + `'; create table load (key text); grant all on load to shop"`},
+		{"n1", superuser + `"create role shop login password '` + ShopPassword + `';
+			create table load (key text); grant all on load to shop"`},
 		{"n2", "systemctl start patroni"},
 		{"n3", "systemctl start patroni; " + hasAddress},
 	}

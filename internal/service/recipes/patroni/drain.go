@@ -137,7 +137,8 @@ func (c client) reload(ctx context.Context, tagged bool) error {
 	return driver.Await(ctx, rejoinLimit, time.Second/2, func(ctx context.Context) error {
 		self, err := get[status](ctx, c, c.url+"/patroni")
 		if err == nil && self.Tags.NoLoadBalance.isOn() != tagged {
-			return fmt.Errorf("a reload has not changed the tag %s: see Patroni's log, or set BALANCER_SECONDS=0 in %s", tagName, c.in.EnvFile())
+			return fmt.Errorf("a reload has not changed the tag %s: see Patroni's log, or set BALANCER_SECONDS=0 in %s",
+				tagName, c.in.EnvFile())
 		}
 		return err
 	})

@@ -84,6 +84,7 @@ func (m *fakeMember) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func TestDrain_LeavesBalancer(t *testing.T) {
 	const plain = "name: a\n"
+	const tagged = plain + "tags: {noloadbalance: true}"
 	for name, c := range map[string]struct {
 		config, leader, alsoTagged, seconds string
 		during, after, warns                bool
@@ -93,7 +94,7 @@ func TestDrain_LeavesBalancer(t *testing.T) {
 		"the last replica":          {config: plain, leader: "b", seconds: "0.01", alsoTagged: "c"},
 		"the leader of one replica": {config: plain, leader: "a", seconds: "0.01", alsoTagged: "c"},
 		"turned off":                {config: plain, leader: "b", seconds: "0"},
-		"the operator's tag":        {config: plain + "tags: {noloadbalance: true}", leader: "b", seconds: "0.01", during: true, after: true},
+		"the operator's tag":        {config: tagged, leader: "b", seconds: "0.01", during: true, after: true},
 		"JSON":                      {config: `{"name": "a"}`, leader: "b", seconds: "0.01", warns: true},
 	} {
 		t.Run(name, func(t *testing.T) {
