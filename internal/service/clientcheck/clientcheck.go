@@ -42,6 +42,7 @@ type Check struct {
 	Target string `json:"target,omitempty"` // an address, a URL or a name, without spaces
 	Result Result `json:"result"`
 	Detail string `json:"detail,omitempty"` // the error, or how to allow an untried check
+	Remedy string `json:"remedy,omitempty"` // for a refusal that no update has caused
 	// Optional is set if many working installations fail the check, so that no note names it.
 	Optional bool `json:"optional,omitempty"`
 	// Costly is set if a server may count the check against this host. A bake does not repeat it.
@@ -156,7 +157,7 @@ func (r Report) Notes() (notes []string) {
 		case c.Result == Untried:
 			notes = append(notes, c.String())
 		default:
-			notes = append(notes, c.Name()+" does not count, because it fails now: "+c.Detail)
+			notes = append(notes, strings.TrimSuffix(c.Name()+" does not count, because it has failed: "+c.Detail+"; "+c.Remedy, "; "))
 		}
 	}
 	return notes

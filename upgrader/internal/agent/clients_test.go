@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
 )
 
 // fakeLogin is the only client check of a machine.
@@ -196,7 +197,7 @@ func TestClients_PathAfterHandOver(t *testing.T) {
 	run(t, "hands back", 3, func(w *world) {
 		w.deafSuccessor()
 		w.runOnHosts(patchHosts)
-		w.expectRow("n2", model.StepFailed, broken+"n2 leads again")
+		w.expectRow("n2", model.StepFailed, broken+"n2 keeps the leadership")
 		expect(w, "leader", w.leaders[0], "n2")
 		expect(w, "n2 has stopped", slices.Contains(w.events("n2"), "stop"), false)
 		expect(w, "blamed", len(cmp.Or(w.upgrade().Member("n2").Host.Blame, &model.Blame{}).Packages), 0)
@@ -214,7 +215,7 @@ func TestClients_PathAfterHandOver(t *testing.T) {
 		w.host("n2").current.kill()
 		w.host("n2").boot()
 		w.finish()
-		w.expectRow("n2", model.StepFailed, "n2 leads again")
+		w.expectRow("n2", model.StepFailed, "n2 keeps the leadership")
 	})
 	run(t, "no longer follows", 3, func(w *world) {
 		w.deafSuccessor()
@@ -227,9 +228,29 @@ func TestClients_PathAfterHandOver(t *testing.T) {
 		w.deafSuccessor()
 		w.enter("n2", true)
 		w.wait(5 * time.Minute)
-		w.expectMaintenance(model.MaintenanceEntering, "n2 leads again")
+		w.expectMaintenance(model.MaintenanceEntering, "n2 keeps the leadership")
 		expect(w, "hand-overs", w.hostsOf("hand-over@old"), "n2 n1")
 		expect(w, "drains", w.hostsOf("drain@old"), "n2")
 		w.expectStops("")
+	})
+}
+
+func TestClients_NoSuccessorServes(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		broken := true
+		w.failLogin("n1", clientcheck.Refused, func() bool { return broken })
+		w.failLogin("n2", clientcheck.Refused, func() bool { return broken })
+		w.enter("n3", true)
+		w.expectMaintenance(model.MaintenanceEntering, "n3 keeps the leadership; run `theseus host maintenance exit n3`")
+		expect(w, "hand-overs", w.hostsOf("hand-over@old"), "")
+		expect(w, "undrained", w.hostsOf("undrain@old"), "n3")
+		expect(w, "refused logins", w.host("n1").login.failed, 1)
+
+		broken = false
+		w.must(fsm.OpMaintenanceExit, fsm.MaintenanceExit{Member: "n3"})
+		w.wait(10 * time.Second)
+		w.must(fsm.OpMaintenanceEnter, fsm.MaintenanceEnter{Maintenance: model.Maintenance{ID: "second", Member: "n3"}})
+		w.expectMaintenance(model.MaintenanceEntered, "")
+		expect(w, "hand-overs after the repair", w.hostsOf("hand-over@old"), "n3")
 	})
 }

@@ -94,7 +94,7 @@ func (in *Instance) refusalRemedy() string {
 	if in.Getenv("CLIENT_USER") != "" && in.Getenv("CLIENT_PASSWORD") == "" {
 		return "add CLIENT_PASSWORD=PASSWORD to " + in.EnvFile()
 	}
-	return "if the password is wrong, correct " + in.EnvFile()
+	return "correct the password in " + in.EnvFile() + ", or touch that file for another try"
 }
 
 // printClients runs the selected client checks.
@@ -191,7 +191,7 @@ func (in *Instance) runAttempt(ctx context.Context, a Attempt) clientcheck.Check
 	switch {
 	case c.Result == clientcheck.Refused:
 		c.Optional = false
-		c.Detail += "; " + in.refusalRemedy()
+		c.Remedy = in.refusalRemedy()
 	case ctx.Err() != nil:
 		c.Detail = fmt.Sprintf("no answer within %v", in.RequestLimit())
 	}

@@ -40,7 +40,7 @@ func (o *Outage) recordPath(ctx context.Context, service string) error {
 		if s.Name != service && !slices.Contains(s.Fronts, service) {
 			continue
 		}
-		report, err := o.Monitor.AskClients(ctx, o.Self.ID, s.Name)
+		report, err := o.Monitor.AskClients(ctx, o.Self.ID, s.Name, nil)
 		if err != nil {
 			return step.FinalIfRefused(err)
 		}
@@ -72,7 +72,7 @@ func (o *Outage) balancerHops(ctx context.Context) (hops []journal.Hop) {
 	answers := local.AskAll(balancers, func(id string) (hops []journal.Hop, keep bool) {
 		leadsHere := func(c clientcheck.Check) bool { return o.hasAddress(c.Server, id) }
 		for _, service := range balancers[id] {
-			report, _ := o.Monitor.AskClients(ctx, id, service)
+			report, _ := o.Monitor.AskClients(ctx, id, service, nil)
 			if passed := report.Checks.With(clientcheck.Passed).Where(leadsHere); len(passed) > 0 {
 				hops = append(hops, journal.Hop{Member: id, Service: service, Checks: passed})
 			}
@@ -98,26 +98,37 @@ func (o *Outage) hasAddress(address, from string) bool {
 	})
 }
 
-// deafPeers returns the other hosts of a service on which the saved path fails already. A follower may serve only once it leads,
-// so it returns none in place of all.
-func (o *Outage) deafPeers(ctx context.Context, service string) map[string]bool {
+// deafPeers returns the other hosts of a service on which the saved path fails already. If that is all of them, the outage fails
+// without a hand-over, unless one may serve once it leads.
+func (o *Outage) deafPeers(ctx context.Context, service string, healthy bool) (avoid map[string]bool, err error) {
 	peers := o.ClusterOf(service)
 	delete(peers, o.Self.ID)
-	deaf := local.AskAll(peers, func(id string) (deaf, keep bool) {
+	faults := local.AskAll(peers, func(id string) (hopFault, bool) {
 		for _, hop := range o.path().Hops {
 			if hop.Member != "" {
 				continue
 			}
-			if _, err := o.compareHop(ctx, hop, id); err != nil {
-				return true, true
+			if fault := o.compareHop(ctx, hop, id); len(fault.lost) > 0 {
+				return fault, true
 			}
 		}
-		return false, false
+		return hopFault{}, false
 	})
-	if len(deaf) == len(peers) {
-		return nil
+	avoid = map[string]bool{}
+	var certain []string
+	for _, id := range slices.Sorted(maps.Keys(faults)) {
+		avoid[id] = true
+		if len(faults[id].lost.With(clientcheck.Failed, clientcheck.Refused)) > 0 {
+			certain = append(certain, faults[id].String())
+		}
 	}
-	return deaf
+	switch {
+	case len(avoid) < len(peers):
+		return avoid, ctx.Err()
+	case len(certain) < len(peers), !healthy:
+		return nil, ctx.Err()
+	}
+	return nil, o.breakPath(ctx, service, "no other host would serve its clients: "+certain[0])
 }
 
 // successorPolls is how long the new leader's host may take to serve, in units of Config.Poll. pgbouncer retries a server after 15 s.
@@ -138,48 +149,59 @@ func (o *Outage) comparePath(ctx context.Context, s host.Service) error {
 	limit := max(HealthWaitOf(o.Options), clientPolls*o.Poll) // a balancer takes several checks to find the new leader
 	err = o.Await(ctx, limit, "the clients of "+s.Name+" to reach "+o.Members[leader].Name, func() (final bool, err error) {
 		for ; len(hops) > 0; hops = hops[1:] {
-			if final, err := o.compareHop(ctx, hops[0], leader); err != nil {
+			if fault := o.compareHop(ctx, hops[0], leader); len(fault.lost) > 0 {
 				late := hops[0].Member == "" && time.Since(began) >= successorPolls*o.Poll
-				return final || late, err
+				refused := len(fault.lost.With(clientcheck.Refused)) > 0 // further tries could lock the account
+				return late || refused, step.Failure(fault.String())
 			}
 		}
 		return true, nil
 	})
-	if step.Retryable(err) {
+	if step.IsFailure(err) {
+		why := fmt.Sprintf("its clients were served before the hand-over to %s, but then %v", o.Members[leader].Name, err)
+		return o.breakPath(ctx, s.Name, why)
+	}
+	if err != nil {
 		return err
 	}
 	*p = journal.Path{}
-	if err != nil {
-		p.Service = s.Name
-		p.Broken = fmt.Sprintf("its clients were served before the hand-over to %s, but then %v", o.Members[leader].Name, err)
-	}
-	if err := o.Save(); err != nil {
-		return err
-	}
-	return o.brokenPath(ctx)
+	return o.Save()
 }
 
-// compareHop returns a failure if a check of a hop fails now. The new leader's host has other addresses, so there a step may pass at any.
-func (o *Outage) compareHop(ctx context.Context, hop journal.Hop, leader string) (final bool, err error) {
+// hopFault holds the checks that a hop has lost, if any.
+type hopFault struct {
+	service, host string
+	lost          clientcheck.List
+}
+
+func (f hopFault) String() string { return fmt.Sprintf("at %s on %s, %s", f.service, f.host, f.lost) }
+
+// compareHop repeats the checks of a hop. The new leader's host has other addresses, so there a step may pass at any.
+func (o *Outage) compareHop(ctx context.Context, hop journal.Hop, leader string) hopFault {
 	id, service := cmp.Or(hop.Member, leader), hop.Service
 	if hop.Member == "" {
 		service = cmp.Or(o.ClusterOf(service)[leader].Service, service)
 	}
-	report, err := o.Monitor.AskClients(ctx, id, service)
+	report, err := o.Monitor.AskClients(ctx, id, service, hop.Checks)
 	if err != nil || report.Unknown != "" { // as with an older release; the gate judges a member that is silent
 		o.Log.Warn("could not compare the clients' path", "host", o.Members[id].Name, "service", service,
 			"reason", cmp.Or(report.Unknown, host.ErrorText(err)))
-		return true, ctx.Err()
+		return hopFault{}
 	}
 	passed := report.Checks.With(clientcheck.Passed)
 	lost := report.Checks.With(clientcheck.Failures...).Where(func(c clientcheck.Check) bool {
 		return hop.Checks.Has(c) || hop.Member == "" && hop.Checks.HasStep(c) && !passed.HasStep(c)
 	})
-	if len(lost) == 0 {
-		return true, nil
+	return hopFault{service, o.Members[id].Name, lost}
+}
+
+// breakPath records why the outage cannot go on, and returns its failure.
+func (o *Outage) breakPath(ctx context.Context, service, why string) error {
+	*o.path() = journal.Path{Service: service, Broken: why}
+	if err := o.Save(); err != nil {
+		return err
 	}
-	refused := len(lost.With(clientcheck.Refused)) > 0 // that check will not be repeated soon
-	return refused, step.Failure(fmt.Sprintf("at %s on %s, %s", service, o.Members[id].Name, lost))
+	return o.brokenPath(ctx)
 }
 
 // brokenPath returns the failure of an earlier hand-over in this outage, or nil. It first hands back, once.
@@ -193,7 +215,7 @@ func (o *Outage) brokenPath(ctx context.Context) error {
 		if step.Retryable(err) {
 			return err
 		}
-		p.Result = o.Self.Name + " leads again"
+		p.Result = o.Self.Name + " keeps the leadership"
 		if err != nil {
 			p.Result = "the leadership has not come back, so move it by hand: " + err.Error()
 		}
@@ -201,7 +223,11 @@ func (o *Outage) brokenPath(ctx context.Context) error {
 			return err
 		}
 	}
-	return step.Blameless(step.Failure(p.Broken + "; " + p.Result))
+	why := p.Broken + "; " + p.Result
+	if !o.HasTurn(o.Upgrade) {
+		why += "; run `theseus host maintenance exit " + o.Self.Name + "`, repair that, and enter again"
+	}
+	return step.Blameless(step.Failure(why))
 }
 
 // pathHandBack asks the leader of a service to hand over to the host that has just handed over to it.
@@ -212,7 +238,7 @@ type handBackRequest struct {
 	To      string `json:"to"` // a member's ID
 }
 
-// handBack makes this host's instance the leader again, if it still follows.
+// handBack undrains this host, and makes its instance the leader again, if it still follows.
 func (o *Outage) handBack(ctx context.Context, service string) error {
 	peers := o.ClusterOf(service)
 	limit := peers[o.Self.ID].Timeout
@@ -228,14 +254,14 @@ func (o *Outage) handBack(ctx context.Context, service string) error {
 		leader = now.Leaders[0]
 		return true, nil
 	}
-	if err := o.Await(ctx, limit, service+" to follow", survey); err != nil || leader == o.Self.ID {
+	if err := o.Await(ctx, limit, service+" to follow", survey); err != nil {
 		return err
 	}
 	if err := o.Start(ctx); err != nil { // a proxy may have stopped before a late hand-over
 		return err
 	}
 	o.Journal.Drained = nil
-	if err := o.Undrain(ctx); err != nil {
+	if err := o.Undrain(ctx); err != nil || leader == o.Self.ID {
 		return err
 	}
 	var r host.Result

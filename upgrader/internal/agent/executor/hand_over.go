@@ -79,7 +79,10 @@ func (o *Outage) HandOverService(ctx context.Context, service string) error {
 	if err := o.recordPath(ctx, service); err != nil {
 		return err
 	}
-	avoid := o.deafPeers(ctx, service)
+	avoid, err := o.deafPeers(ctx, service, own.Healthy)
+	if err != nil {
+		return err
+	}
 	began := time.Now()
 	err = o.at("hand-over", func() error { return step.FinalIfRefused(o.runHandOver(ctx, service, s.Image, avoid)) })
 	var leader string

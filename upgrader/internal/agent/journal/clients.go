@@ -33,7 +33,7 @@ func (d Dir) ReadClients(service string) (Clients, error) {
 type Path struct {
 	Service string `json:"service,omitempty"`
 	Hops    []Hop  `json:"hops,omitempty"`
-	// Broken describes the step that has failed after the hand-over. The outage then hands nothing over again.
+	// Broken describes the step that has failed on the other host. The outage then hands nothing over again.
 	Broken string `json:"broken,omitempty"`
 	// Result describes the attempt to hand back.
 	Result string `json:"result,omitempty"`

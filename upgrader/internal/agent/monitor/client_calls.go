@@ -21,20 +21,27 @@ const (
 	pathClientNotes = "/service/client-notes"
 )
 
-func (mon *Monitor) answerClients(ctx context.Context, service string) (report clientcheck.Report, err error) {
-	err = mon.withClients(ctx, service, func(s host.Service, _ *journal.Clients) (err error) {
+type clientsQuestion struct {
+	Service string           `json:"service"`
+	Fresh   clientcheck.List `json:"fresh,omitempty"`
+}
+
+func (mon *Monitor) answerClients(ctx context.Context, q clientsQuestion) (report clientcheck.Report, err error) {
+	err = mon.withClients(ctx, q.Service, func(s host.Service, _ *journal.Clients) (err error) {
+		maps.DeleteFunc(mon.instance(s.Name).clients.failures, func(_ string, f failure) bool { return q.Fresh.HasStep(f.Check) })
 		report, err = mon.runChecks(ctx, s, nil)
 		return err
 	})
 	return report, err
 }
 
-// AskClients runs all client checks of a member's instance.
-func (mon *Monitor) AskClients(ctx context.Context, id, service string) (report clientcheck.Report, err error) {
+// AskClients runs all client checks of a member's instance. The steps in fresh run even if their password was refused lately.
+func (mon *Monitor) AskClients(ctx context.Context, id, service string, fresh clientcheck.List) (report clientcheck.Report, err error) {
+	q := clientsQuestion{service, fresh}
 	if id == mon.Self.ID {
-		return mon.answerClients(ctx, service)
+		return mon.answerClients(ctx, q)
 	}
-	err = mon.CallHost(ctx, id, 0, pathClients, service, &report)
+	err = mon.CallHost(ctx, id, 0, pathClients, q, &report)
 	return report, err
 }
 

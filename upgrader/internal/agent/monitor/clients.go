@@ -188,7 +188,7 @@ func (mon *Monitor) unserved(ctx context.Context, s host.Service, got host.Probe
 	if len(lost) == 0 {
 		return ""
 	}
-	return DescribeLost(lost) + "; " + SkipRemedy(s.Name, lost)
+	return DescribeLost(lost) + "; " + lostRemedy(s.Name, lost)
 }
 
 // DescribeLost describes checks that had passed before a turn.
@@ -196,8 +196,12 @@ func DescribeLost(lost clientcheck.List) string {
 	return "its clients were served before the turn, but now " + lost.String()
 }
 
-// SkipRemedy says how root accepts the loss of some checks.
-func SkipRemedy(service string, lost clientcheck.List) string {
+// lostRemedy says what root can do about checks that no update has broken.
+func lostRemedy(service string, lost clientcheck.List) string {
+	if len(lost.With(clientcheck.Refused)) > 0 {
+		return fmt.Sprintf("if you have changed the password, correct it in %s/%s.env; after another repair, touch that file",
+			records.EnvDir, service)
+	}
 	var targets []string
 	for _, c := range lost {
 		targets = local.AppendMissing(targets, c.Target)
@@ -212,7 +216,7 @@ func (mon *Monitor) addLostClients(ctx context.Context, answer *Answer, q Compar
 	if err != nil || len(lost) == 0 {
 		return err
 	}
-	answer.LostClients = DescribeLost(lost) + "; " + SkipRemedy(answer.Service, lost)
+	answer.LostClients = DescribeLost(lost) + "; " + lostRemedy(answer.Service, lost)
 	answer.Reading, err = mon.Probe(ctx, answer.Service)
 	return err
 }
