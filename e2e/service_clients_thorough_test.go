@@ -139,6 +139,10 @@ func TestClients_DeafBuildPassesProbes(t *testing.T) {
 	for _, b := range deafBuilds {
 		t.Run(b.recipe, func(t *testing.T) {
 			l := b.boot(t, lab.Build{Version: v100.Version, Commit: released.All[i].Commit})
+			if b.recipe == "patroni" { // the only member does not become the leader again, which its undrain notices
+				wantWords(t, l.theseus(7, patchDeaf), "undrain failed")
+				return
+			}
 			l.theseus(0, patchDeaf)
 			l.setUp("! (" + b.client + ")")
 		})
