@@ -14,11 +14,13 @@ func TestDryRun_OnlyHarmlessCommands(t *testing.T) {
 	type testCase struct {
 		props      fakehost.Props
 		file, want string
+		notTried   []string
 	}
+	noChecks := []string{"no client check can run: the recipe failed (exit status 1)"} // the fake CLI has only check
 	fakehost.Each(t, map[string]testCase{
-		"healthy":        {want: "[yes yes yes]"},
+		"healthy":        {want: "[yes yes yes]", notTried: noChecks},
 		"unhealthy":      {props: fakehost.Inactive, want: "[failed (exit status 1) yes, as far as...fails yes]"},
-		"other instance": {props: fakehost.Inactive, file: "/healthy", want: "although the command succeeds yes yes]"},
+		"other instance": {props: fakehost.Inactive, file: "/healthy", want: "although the command succeeds yes yes]", notTried: noChecks},
 	}, func(h *fakehost.Host, c testCase) {
 		FakeRegistration(h, "app", "drain: exit", "safe-to-stop: exit")
 		h.Files("/usr/bin/theseus*=#!/bin/sh\ntest ${THESEUS_NEW+set}", c.file)
@@ -31,7 +33,8 @@ func TestDryRun_OnlyHarmlessCommands(t *testing.T) {
 			answers = append(answers, a.Answer)
 		}
 		h.Says(fmt.Sprint(answers), c.want)
-		fakehost.Equal(h, d, instance.DryRun{Service: "app", Unit: AppUnit, User: "nobody", Answers: d.Answers, NotRun: []manifest.Command{manifest.Drain}})
+		fakehost.Equal(h, d, instance.DryRun{Service: "app", Unit: AppUnit, User: "nobody", Answers: d.Answers,
+			NotRun: []manifest.Command{manifest.Drain}, NotTried: c.notTried})
 		fakehost.Equal(h, Must(instance.TestService(h.Context(), "", "n1", "app")).User, "nobody")
 	})
 }
