@@ -39,6 +39,8 @@ type Bake struct {
 	Wait *BakeWait `json:"wait,omitempty"`
 	// Crashes holds the IDs of the first hosts' boots that have ended without a shutdown. The bake has begun again after each.
 	Crashes []string `json:"crashes,omitempty"`
+	// Earlier is the part of Passed that the run's updates had baked before it. From protocol level 11 on.
+	Earlier time.Duration `json:"earlier,omitempty"`
 }
 
 // BakeWait says why a first host is not known to be healthy.

@@ -61,6 +61,9 @@ type HostStatus struct {
 	Distribution string            `json:",omitempty"`
 	Installed    map[string]string `json:",omitempty"`
 
+	// Platform holds the distribution's ID, its codename or major version, and the architecture, as in "debian bookworm amd64".
+	Platform string `json:",omitempty"`
+
 	// Undo is set if host.yaml has `undo: true`.
 	Undo *UndoStatus `json:",omitempty"`
 	// FailedKernel has failed its trial boot. Theseus has pinned Kernel as the default in its place.
@@ -200,6 +203,8 @@ type HostWork struct {
 	Repaired bool `json:"repaired,omitempty"`
 	// LeftBehind is set if the run goes on without this host, which has failed its checks. From protocol level 10 on.
 	LeftBehind bool `json:"left-behind,omitempty"`
+	// NotAdmitted holds the planned updates that the host was not allowed to install at its turn. From protocol level 11 on.
+	NotAdmitted []JudgedUpdate `json:"not-admitted,omitempty"`
 }
 
 // HostStage is how far a host has progressed within its turn.
