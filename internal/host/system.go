@@ -42,6 +42,9 @@ type System interface {
 	// frozen patch for good, unless its installation has begun. An older root helper can do neither: the call is then refused
 	// if planned has such a version.
 	Withhold(ctx context.Context, run string, list []model.PackageVersion, planned []model.PackageChange) error
+	// Review refreshes the package lists, unless they are only seconds old, and finds the frozen changes of a run that their
+	// repository has withdrawn. It leaves the patch as it is.
+	Review(ctx context.Context, run string) (Review, error)
 	// Needs returns the installation, restarts and reboot that the patch with the ID run still requires. If
 	// run is "", it considers only what is already installed.
 	Needs(ctx context.Context, run string) (Needs, error)
@@ -69,6 +72,12 @@ type System interface {
 	// AwaitsContact reports whether the host will reboot unless it gets boot.StepDisarm. It is cheap.
 	AwaitsContact() bool
 
+	// KeepNote stores at most NoteLimit bytes outside the data directory of an enabled host. An empty note removes the last one.
+	// With an older root helper, the errors of KeepNote and Note wrap errors.ErrUnsupported.
+	KeepNote(ctx context.Context, note []byte) error
+	// Note returns the last note, or nil.
+	Note(ctx context.Context) ([]byte, error)
+
 	// Stop stops a service and its companions (the other units that stop with it). Start undoes that.
 	Stop(ctx context.Context, service string) (Result, error)
 	Start(ctx context.Context, service string) (Result, error)
@@ -77,6 +86,15 @@ type System interface {
 	// HandOver runs the hand-over command. successors are the service's other hosts, and successors[:done]
 	// have had their turn.
 	HandOver(ctx context.Context, service, image string, successors []netip.Addr, done int) (Result, error)
+}
+
+// NoteLimit is the size of the largest note, in bytes.
+const NoteLimit = 1 << 20
+
+// Review is the result of System.Review.
+type Review struct {
+	Withdrawn []string `json:"withdrawn,omitempty"` // names of frozen changes
+	Unknown   string   `json:"unknown,omitempty"`   // why Withdrawn may be incomplete, such as a mirror that is down
 }
 
 // Frozen is the result of System.Freeze.

@@ -1,9 +1,38 @@
 package update
 
-import "github.com/theseusd/theseus/internal/os/deb"
+import (
+	"cmp"
+	"strings"
 
-// Platform is a distribution's ID, its codename or major version, and an architecture, as in "debian bookworm amd64".
+	"github.com/theseusd/theseus/internal/os/deb"
+	"github.com/theseusd/theseus/internal/os/rpm"
+)
+
+// Platform is a distribution's ID, its release and an architecture. The release is a codename on a host with debs, as in
+// "debian bookworm amd64", and a major version on a host with rpms, as in "almalinux 9 amd64".
 type Platform string
 
+// DebPlatform returns the platform of a host with debs, from the fields of its os-release.
+func DebPlatform(id, codename, version, architecture string) Platform {
+	return platform(id, cmp.Or(codename, "v"+version), architecture)
+}
+
+// RPMPlatform returns the platform of a host with rpms, from the fields of its os-release.
+func RPMPlatform(id, version, architecture string) Platform {
+	major := strings.TrimSuffix(version, strings.TrimLeft(version, digits))
+	return platform(id, cmp.Or(major, "0"), architecture)
+}
+
+const digits = "0123456789"
+
+func platform(id, release, architecture string) Platform {
+	return Platform(cmp.Or(id, "linux") + " " + release + " " + architecture)
+}
+
 // Compare orders two versions of a package.
-func (Platform) Compare(a, b string) int { return deb.Compare(a, b) }
+func (p Platform) Compare(a, b string) int {
+	if parts := strings.Fields(string(p)); len(parts) == 3 && strings.Trim(parts[1], digits) == "" {
+		return rpm.Compare(a, b)
+	}
+	return deb.Compare(a, b)
+}

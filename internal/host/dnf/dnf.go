@@ -13,8 +13,8 @@ import (
 
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
-	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/host/takeover"
+	"github.com/theseusd/theseus/internal/os/rpm"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
@@ -70,7 +70,7 @@ func (Manager) Versions(ctx context.Context) (pkgmgr.Versions, error) {
 			continue
 		}
 		for _, name := range []string{rpmName(f[0], f[1]), f[0] + ":" + f[1]} {
-			if all[name] == "" || system.CompareRPM(f[2], all[name]) > 0 {
+			if all[name] == "" || rpm.Compare(f[2], all[name]) > 0 {
 				all[name] = strings.TrimPrefix(f[2], "0:")
 			}
 		}
@@ -79,7 +79,7 @@ func (Manager) Versions(ctx context.Context) (pkgmgr.Versions, error) {
 }
 
 // Compare implements pkgmgr.Manager.
-func (Manager) Compare(a, b string) int { return system.CompareRPM(a, b) }
+func (Manager) Compare(a, b string) int { return rpm.Compare(a, b) }
 
 // Files implements pkgmgr.Manager.
 func (d Manager) Files(ctx context.Context, changes []model.PackageChange) (map[string]bool, error) {

@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/deb"
+	"github.com/theseusd/theseus/internal/os/rpm"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
@@ -46,7 +47,7 @@ func (Manager) ReadFixes(ctx context.Context, _ pkgmgr.Patch, changes []model.Pa
 		r := cve.Reading{Updates: []model.PackageChange{one}, Expires: time.Now().Add(24 * time.Hour)} // advisories get amended
 		for version, ids := range references[one.Name] {
 			isUpdate := !system.IsNew(one) && one.To != pkgmgr.Replaced
-			if isUpdate && system.CompareRPM(version, one.From) > 0 && system.CompareRPM(version, one.To) <= 0 {
+			if isUpdate && rpm.Compare(version, one.From) > 0 && rpm.Compare(version, one.To) <= 0 {
 				r.CVEs = append(r.CVEs, ids...)
 			}
 		}

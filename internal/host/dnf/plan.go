@@ -12,6 +12,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/os/rpm"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
@@ -51,7 +52,7 @@ func (d Manager) Pending(ctx context.Context, c system.Config) (pkgmgr.Updates, 
 }
 
 func (d Manager) offers(ctx context.Context) (o pkgmgr.Offers, err error) {
-	o = pkgmgr.Offers{Compare: system.CompareRPM, Candidates: pkgmgr.Versions{}, Fixes: map[string][]string{}}
+	o = pkgmgr.Offers{Compare: rpm.Compare, Candidates: pkgmgr.Versions{}, Fixes: map[string][]string{}}
 	if o.Installed, err = d.Versions(ctx); err != nil {
 		return o, err
 	}
@@ -69,7 +70,7 @@ func (d Manager) offers(ctx context.Context) (o pkgmgr.Offers, err error) {
 	}
 	for _, m := range advisories {
 		name, isFix := rpmName(m[2], m[4]), m[1] == "security" || strings.HasSuffix(m[1], "/Sec.")
-		if isFix && m[4] != "src" && system.CompareRPM(m[3], o.Installed[name]) > 0 {
+		if isFix && m[4] != "src" && rpm.Compare(m[3], o.Installed[name]) > 0 {
 			o.Fixes[name] = append(o.Fixes[name], m[3])
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/boot"
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/os/rpm"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/model"
 )
@@ -178,5 +179,5 @@ func splitRelease(release string) (version, flavour string) {
 func newerKernel(a, b string) bool {
 	versionA, flavourA := splitRelease(a)
 	versionB, flavourB := splitRelease(b)
-	return flavourA == flavourB && system.CompareRPM(versionA, versionB) > 0
+	return flavourA == flavourB && rpm.Compare(versionA, versionB) > 0
 }

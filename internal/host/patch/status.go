@@ -4,11 +4,15 @@ import (
 	"context"
 	"maps"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/boot"
+	"github.com/theseusd/theseus/internal/host/dnf"
+	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/undo"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/distro"
@@ -64,6 +68,15 @@ func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
 	s.Unprotected = slices.Sorted(maps.Keys(ports))
 	s.HostBound = l.hostBound(ports)
 	return s, err
+}
+
+// Platform returns the host's platform. It needs no root.
+func (l Local) Platform() update.Platform {
+	id, version := pkgmgr.OSRelease("ID"), pkgmgr.OSRelease("VERSION_ID")
+	if l.packageManager() == (dnf.Manager{}) {
+		return update.RPMPlatform(id, version, runtime.GOARCH)
+	}
+	return update.DebPlatform(id, pkgmgr.OSRelease("VERSION_CODENAME"), version, runtime.GOARCH)
 }
 
 // packagesOf replaces each file with the name of its package, or else with its base name.

@@ -35,6 +35,12 @@ func Execute(ctx context.Context, local records.Local, q Request, open Opener) (
 		err = whole.FollowHostKeys(ctx, q.Lists)
 	case OpWithhold:
 		err = whole.Withhold(ctx, q.Run, q.Withheld)
+	case OpReview:
+		a.Review, err = whole.Review(ctx, q.Run)
+	case OpKeepNote:
+		err = whole.KeepNote(q.Note)
+	case OpNote:
+		a.Note, err = whole.Note()
 	case OpKeepAs:
 		err = whole.KeepAs(ctx, q.Run, q.Lineage)
 	case OpLinks:

@@ -29,7 +29,7 @@ const Protocol = 1
 // the methods of System, and the commands of manifest.Level8. Level 3 adds condition, restart-others and hold.
 // Level 4 keeps the patches that a freeze names in Keep and their old versions, and adds refresh and the CVE ids.
 // Level 5 adds withhold, keep-as, links, freeze-round, shield, restart-postponed, identify and upgrade-self, and the fields packages
-// and undo-of of an order. Level 6 adds clients.
+// and undo-of of an order. Level 6 adds clients, review, keep-note and note.
 const HelperLevel = clientsLevel
 
 const (
@@ -84,6 +84,10 @@ const (
 	OpShield           Operation = "shield"
 	OpRestartPostponed Operation = "restart-postponed"
 
+	OpReview   Operation = "review"
+	OpKeepNote Operation = "keep-note"
+	OpNote     Operation = "note"
+
 	// The helper's server answers these two itself, without Execute.
 	OpIdentify    Operation = "identify"
 	OpUpgradeSelf Operation = "upgrade-self"
@@ -93,7 +97,7 @@ const (
 func (o Operation) OfHost() bool {
 	return slices.Contains([]Operation{OpStatus, OpCheck, OpFreeze, OpNeeds, OpPatch, OpReboot, OpTrial, OpFreezeDebs, OpHostKeys,
 		OpCondition, OpRestartOthers, OpRefresh, OpWithhold, OpKeepAs, OpLinks, OpFreezeRound, OpShield, OpRestartPostponed,
-		OpIdentify, OpUpgradeSelf}, o)
+		OpReview, OpKeepNote, OpNote, OpIdentify, OpUpgradeSelf}, o)
 }
 
 // SendsPackage reports whether the helper may go on to read a package from the connection.
@@ -131,6 +135,7 @@ type Request struct {
 	Shielded []string               `json:"shielded,omitempty"` // services
 
 	Checks clientcheck.Selection `json:"checks,omitzero"`
+	Note   []byte                `json:"note,omitempty"`
 }
 
 // Response is the helper's answer.
@@ -155,6 +160,8 @@ type Response struct {
 	Condition condition.Condition `json:"condition,omitzero"`
 	Progress  system.Progress     `json:"progress,omitzero"`
 	Links     host.Links          `json:"links,omitzero"`
+	Review    host.Review         `json:"review,omitzero"`
+	Note      []byte              `json:"note,omitempty"`
 	Learnt    bool                `json:"learnt,omitempty"`
 	Identity  Identity            `json:"identity,omitzero"`
 }

@@ -2,6 +2,8 @@ package rootcall
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"time"
@@ -32,6 +34,12 @@ func (c Client) unused() bool {
 }
 
 func (c Client) Status(ctx context.Context) (model.HostStatus, error) {
+	s, err := c.status(ctx)
+	s.Platform = string(c.local.Platform()) // after an error too
+	return s, err
+}
+
+func (c Client) status(ctx context.Context) (model.HostStatus, error) {
 	if c.unused() {
 		return c.local.Status(ctx)
 	}
@@ -138,6 +146,31 @@ func (c Client) Withhold(ctx context.Context, run string, list []model.PackageVe
 		return c.refuseWithheld(ctx, list, planned)
 	}
 	return err
+}
+
+func (c Client) Review(ctx context.Context, run string) (host.Review, error) {
+	a, err := c.onHost(ctx, Request{Operation: OpReview, Run: run, Limit: patch.RefreshLimit})
+	if a.Error != "" && a.Level < clientsLevel {
+		return host.Review{Unknown: "the root helper is older than theseusd: " + host.UpdateHelper}, nil
+	}
+	return a.Review, err
+}
+
+func (c Client) KeepNote(ctx context.Context, note []byte) error {
+	_, err := c.onNote(ctx, Request{Operation: OpKeepNote, Note: note})
+	return err
+}
+
+func (c Client) Note(ctx context.Context) ([]byte, error) {
+	return c.onNote(ctx, Request{Operation: OpNote})
+}
+
+func (c Client) onNote(ctx context.Context, q Request) ([]byte, error) {
+	a, err := c.onHost(ctx, q)
+	if a.Error != "" && a.Level < clientsLevel {
+		return nil, fmt.Errorf("%w: the root helper is too old to keep a note: %s", errors.ErrUnsupported, host.UpdateHelper)
+	}
+	return a.Note, err
 }
 
 func (c Client) Needs(ctx context.Context, run string) (host.Needs, error) {

@@ -42,6 +42,7 @@ type machine struct {
 	replaced   []string // links that were replaced
 	inspection host.Inspection
 	strays     []string
+	rootNote   []byte
 	alter      func(*host.Probe)        // if set, modifies each probe result
 	takes      map[string]time.Duration // by command
 	fails      map[string]int           // remaining failures by call; healthy:IMAGE fails probes

@@ -90,6 +90,19 @@ type fakeSystem struct{ fakeHost }
 
 func (fakeSystem) Enabled() bool { return true }
 
+func (fakeSystem) Review(context.Context, string) (host.Review, error) { return host.Review{}, nil }
+
+func (s fakeSystem) KeepNote(_ context.Context, note []byte) error {
+	defer s.lock()()
+	s.rootNote = note
+	return nil
+}
+
+func (s fakeSystem) Note(context.Context) ([]byte, error) {
+	defer s.lock()()
+	return s.rootNote, nil
+}
+
 func (h fakeSystem) StrayManifests() []string {
 	defer h.lock()()
 	return h.strays

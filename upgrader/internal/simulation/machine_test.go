@@ -43,6 +43,7 @@ type machine struct {
 	patch       patch            // the last that was frozen or installed
 	frozen      map[string]patch // the others, by run
 	back        wayBack
+	note        []byte
 
 	locked, inhibited time.Time // until when
 }

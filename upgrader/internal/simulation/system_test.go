@@ -36,6 +36,19 @@ func (fakeSystem) Condition(context.Context) (condition.Condition, error) {
 	return condition.Condition{}, nil
 }
 
+func (fakeSystem) Review(context.Context, string) (host.Review, error) { return host.Review{}, nil }
+
+func (s fakeSystem) KeepNote(_ context.Context, note []byte) error {
+	defer s.w.lock()()
+	s.m.note = note
+	return nil
+}
+
+func (s fakeSystem) Note(context.Context) ([]byte, error) {
+	defer s.w.lock()()
+	return s.m.note, nil
+}
+
 func (fakeSystem) AwaitsContact() bool { return false }
 
 func (fakeSystem) Trial(context.Context, boot.Step) (host.Result, error) { return host.Result{}, nil }

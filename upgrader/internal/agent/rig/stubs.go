@@ -78,6 +78,19 @@ func (stubSystem) Withhold(context.Context, string, []model.PackageVersion, []mo
 	return nil
 }
 
+func (stubSystem) Review(context.Context, string) (host.Review, error) { return host.Review{}, nil }
+
+func (s stubSystem) KeepNote(_ context.Context, note []byte) error {
+	defer s.r.Lock()()
+	s.r.RootNote = note
+	return nil
+}
+
+func (s stubSystem) Note(context.Context) ([]byte, error) {
+	defer s.r.Lock()()
+	return s.r.RootNote, nil
+}
+
 func (stubSystem) KeepAs(context.Context, string, host.Lineage) error { return nil }
 
 func (s stubSystem) Shield(_ context.Context, _ string, services []string) error {

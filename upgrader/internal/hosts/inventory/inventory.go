@@ -102,7 +102,7 @@ func (w *Watcher) refreshStatus(ctx context.Context) model.HostStatus {
 		s.Warnings = append(s.Warnings, "its list of withheld versions is out of date: "+ledger.Brief(unshared))
 	}
 	if err != nil {
-		s = model.HostStatus{Enabled: w.System.Enabled(), NeedsReboot: model.NeedUnknown, Unknown: ledger.Brief(err)}
+		s = model.HostStatus{Enabled: w.System.Enabled(), Platform: s.Platform, NeedsReboot: model.NeedUnknown, Unknown: ledger.Brief(err)}
 	}
 	if instances, _ := w.monitor.Instances(); model.KindOf(err) == model.Unavailable && !s.Enabled && len(instances) == 0 {
 		s.Unknown = "its root helper is off until `sudo theseus host enable` runs there"
