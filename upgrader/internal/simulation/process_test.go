@@ -67,8 +67,8 @@ func (w *world) boot(m *member) {
 	}
 	p.agent = agent.New(&local.Config{Self: p.self, Host: fakeHost{p}, Records: p, Cluster: p, DataDir: m.dir, Wake: p.wake, Log: log,
 		System: system, Raft: p, Quorum: func(ctx context.Context, _ ledger.Picture) error { return restartable{p}.Spared(ctx) },
-		PackageSources: p.packageSources,
-		Package:        func(context.Context, model.Archive) (io.ReaderAt, error) { return nil, nil }})
+		PackageSources: p.packageSources, PackageStamp: p.packageStamp,
+		Package: func(context.Context, model.Archive) (io.ReaderAt, error) { return nil, nil }})
 	p.restarter = restart.New(restart.Config{Self: p.self, Records: p, Cluster: p, Daemon: restartable{p}, Log: log})
 	p.driver = drive.New(drive.Config{Self: p.self, Cluster: p, Applied: p.Applied, Daemon: daemon{p}, Services: services{p}, Apart: daemon{p}.apart,
 		Busy: func(time.Duration) {}, Now: time.Now, Log: log})

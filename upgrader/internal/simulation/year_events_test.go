@@ -66,7 +66,9 @@ func (y *year) reimage(m *member) {
 	y.pass(time.Second)
 	m.id += "b"
 	m.dir = y.t.TempDir()
-	m.packageState = newPackageState()
+	m.packageState = newPackageState(m.platform)
+	m.note = nil
+	y.refresh(m)
 	y.powerOn(m)
 	y.pass(3 * time.Second)
 	y.must(fsm.OpHostsLabel, fsm.HostsLabel{Members: []string{m.id}, Set: labels})
@@ -76,7 +78,7 @@ func (y *year) reimage(m *member) {
 func (y *year) updateUnattended(m *member, name string) {
 	if latest := len(y.archive[name]) - 1; y.archive[name][latest].defect == "" {
 		y.note(m.id, "gets", name, "from another tool")
-		m.versions[name] = latest
+		y.setVersion(m, name, latest)
 	}
 }
 

@@ -48,7 +48,7 @@ func (y *year) listen() {
 // mayBeStale reports whether the reason for a call may date from before the daemons' pause.
 func (y *year) mayBeStale(call model.OperatorCall) bool {
 	kind, _, _ := strings.Cut(call.Key, "/")
-	return slices.Contains([]string{"bake", "overdue", "schedule"}, kind) && time.Since(y.woke) < 20*time.Second
+	return slices.Contains([]string{"bake", "overdue", "schedule", "source"}, kind) && time.Since(y.woke) < 20*time.Second
 }
 
 // awaitsHosts reports whether the operator puts a patch by hand off until all hosts are well, since its checks require that.
@@ -108,6 +108,7 @@ func (y *year) answer(call model.OperatorCall) {
 			_, err := checkedHosts(p).Plan(p.ctx, patchAll, optionsOf(call.Command))
 			return err
 		})
+	case call.Key == "source" && slices.ContainsFunc(y.members, func(m *member) bool { return m.noRefresh }):
 	default:
 		y.fail("a needless call: %+v", call)
 	}
@@ -213,7 +214,10 @@ func (y *year) urgentFix(name string) {
 	for _, m := range y.staging() { // the baking run keeps the version that this one replaces
 		y.baked[fmt.Sprint(name, " ", m.versions[name])] = true
 	}
-	y.chosen[fmt.Sprint(name, " ", len(y.archive[name]))] = true
+	for _, binary := range withSiblings(name) {
+		y.baked[fmt.Sprint(binary, " ", y.members[0].versions[name])] = true
+		y.chosen[fmt.Sprint(binary, " ", len(y.archive[name]))] = true
+	}
 	y.release(name, "")
 	y.operate("patch", model.HostRun{Patch: true, Packages: []string{name}, Reboot: model.RebootIfNeeded}, "parallel 4")
 }

@@ -236,7 +236,7 @@ var yearStories = map[string]struct {
 	}},
 	"regression while a host waits in its turn": {"undo", func(y *year) {
 		y.release("db", regresses)
-		y.chosen = map[string]bool{"db 1": true, "tool3 1": true, "libssl 1": true}
+		y.chosen = map[string]bool{"db 1": true, "tool3 1": true, "libssl 1": true, "openssl 1": true}
 		y.skipTo(time.Now().Add(time.Hour))
 		y.drainTime = 10 * time.Second
 		id := y.startRun(patchAll, "on env=production")

@@ -10,144 +10,56 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/model"
 )
-
-// This file gives the hosts of a year packages with versions, and an archive that has only the latest of each.
-
-// defect is the effect of a bad version.
-type defect string
-
-const (
-	breaksDB    defect = "breaks db"
-	regresses   defect = "breaks db days later"
-	failsScript defect = "fails to install"
-	losesRoute  defect = "loses a route"
-	cutsLink    defect = "takes the link down"
-	losesHost   defect = "keeps its host from booting"
-)
-
-// The update of dependent needs the latest version of dependency.
-const dependent, dependency = "tool1", "tool2"
-
-// securityTool is the package whose updates are security updates.
-const securityTool = "tool5"
-
-// release is one version of a package. Its number is its index in the package's list.
-type release struct {
-	week   int
-	defect defect
-	framed bool // it is good, but the evidence of a failed bake points to it
-	shows  bool // a regression has begun
-}
-
-// packageState is the package manager of one host.
-type packageState struct {
-	versions   map[string]int
-	withheld   []model.PackageVersion
-	lists      map[string]*frozenList           // by run
-	kept       map[string][]model.PackageChange // by the ID of a patch
-	noRefresh  bool
-	notEnabled bool
-	cutOff     bool
-	killedAt   time.Time // when its daemon is killed, unless it is zero
-}
-
-func newPackageState() packageState {
-	return packageState{versions: map[string]int{}, lists: map[string]*frozenList{}, kept: map[string][]model.PackageChange{}}
-}
-
-type frozenList struct {
-	changes []model.PackageChange
-	changed []model.PackageChange
-	patch   string // see host.Lineage
-	undo    bool
-	begun   time.Time
-	failed  []string
-}
-
-func number(version string) int {
-	n, _ := strconv.Atoi(version)
-	return n
-}
-
-// hasDefect reports whether a host has a version with a defect in effect.
-func (w *world) hasDefect(m *member, d defect) bool {
-	for name, n := range m.versions {
-		if r := w.archive[name][n]; r.defect == d && (d != regresses || r.shows) {
-			return true
-		}
-	}
-	return false
-}
-
-// showDefects makes a host's service as healthy as its versions allow.
-func (w *world) showDefects(m *member) {
-	m.cutOff = w.hasDefect(m, cutsLink)
-	m.broken = w.hasDefect(m, breaksDB) || w.hasDefect(m, regresses)
-	if m.broken {
-		m.instances[0].flaw = unhealthy
-	}
-}
-
-// stepYear kills a daemon if that is due, and ends the leadership of one that is cut off.
-func (w *world) stepYear(m *member) {
-	if !m.killedAt.IsZero() && time.Now().After(m.killedAt) {
-		m.killedAt = time.Time{}
-		w.note(m.id, "is killed")
-		w.stop(m, time.Second)
-	}
-	if m.cutOff && w.leader == m {
-		w.leader = nil
-	}
-}
-
-// packageSources makes each package its own source.
-func (p *process) packageSources(context.Context) map[string]string {
-	defer p.w.lock()()
-	sources := map[string]string{}
-	for name := range p.w.archive {
-		sources[name] = name
-	}
-	return sources
-}
 
 // versionedSystem is the host.System of a year. Its installations take no time.
 type versionedSystem struct{ fakeSystem }
 
-func (s versionedSystem) updates() (all []model.PackageChange) {
-	for _, name := range slices.Sorted(maps.Keys(s.w.archive)) {
-		if has, latest := s.m.versions[name], len(s.w.archive[name])-1; has < latest {
-			all = append(all, model.PackageChange{Name: name, From: strconv.Itoa(has), To: strconv.Itoa(latest), Security: name == securityTool})
+var errNotEnabled = model.Problemf(model.Refused, "it is not enabled")
+
+const refreshFailure = "its package lists cannot be refreshed"
+
+// without returns the changes that apt makes if it must leave out some packages, and those on hold.
+func (s versionedSystem) without(changes []model.PackageChange, names []string) []model.PackageChange {
+	out := map[string]bool{} // by source
+	for _, one := range changes {
+		if s.m.onHold[one.Name] || slices.Contains(names, one.Name) {
+			out[sourceOf(one.Name)] = true
 		}
 	}
-	return all
+	out[dependent] = out[dependent] || out[dependency]
+	return slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool { return out[sourceOf(one.Name)] })
 }
 
-// holding returns the changes that apt makes if the versions in list are held.
-func holding(changes []model.PackageChange, list []model.PackageVersion) []model.PackageChange {
-	held := map[string]bool{}
-	for _, one := range changes {
-		held[one.Name] = slices.ContainsFunc(list, func(v model.PackageVersion) bool { return v.Package == one.Name && cmp.Or(v.Version, one.To) == one.To })
-	}
-	held[dependent] = held[dependent] || held[dependency]
-	return slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool { return held[one.Name] })
+// free returns the updates that are neither withheld nor on hold.
+func (s versionedSystem) free() []model.PackageChange {
+	all := s.m.updates()
+	return s.without(all, withheld.Among(all, s.m.withheld, sourceNames))
 }
 
 func only(changes []model.PackageChange, names []string) []model.PackageChange {
 	return slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool { return len(names) > 0 && !slices.Contains(names, one.Name) })
 }
 
-// selecting returns the changes of some packages, with those that they need.
+// selecting returns the changes of some packages or sources, with those that they need.
 func selecting(changes []model.PackageChange, names []string) []model.PackageChange {
-	if slices.Contains(names, dependent) {
-		names = append(slices.Clone(names), dependency)
+	wanted := slices.Clone(names)
+	for _, one := range changes {
+		if slices.ContainsFunc(names, func(name string) bool { return sourceOf(name) == sourceOf(one.Name) }) {
+			wanted = append(wanted, one.Name)
+		}
 	}
-	return only(changes, names)
+	if slices.Contains(names, dependent) {
+		wanted = append(wanted, dependency)
+	}
+	return only(changes, wanted)
 }
 
 // reverse returns the undo of those changes that are still in effect.
@@ -160,20 +72,84 @@ func (s versionedSystem) reverse(changes []model.PackageChange) (back []model.Pa
 	return back
 }
 
+func (s versionedSystem) Enabled() bool {
+	defer s.w.lock()()
+	return !s.m.notEnabled
+}
+
+func (s versionedSystem) Refresh(context.Context) (learnt bool, err error) {
+	defer s.w.lock()()
+	before := s.m.stamp
+	s.w.refresh(s.m) // Status reports a failure
+	return s.m.stamp != before, nil
+}
+
 func (s versionedSystem) Status(context.Context) (model.HostStatus, error) {
 	defer s.w.lock()()
-	status := model.HostStatus{Enabled: true, NeedsReboot: model.NeedNo, Packages: s.updates(), Installed: map[string]string{},
-		Undo: &model.UndoStatus{}}
-	free := holding(status.Packages, s.m.withheld)
+	m := s.m
+	status := model.HostStatus{Enabled: !m.notEnabled, Platform: m.platform, NeedsReboot: model.NeedNo, Packages: m.updates(),
+		Installed: map[string]string{}, Undo: &model.UndoStatus{}, Refreshed: model.Stamp(m.refreshed), BootID: m.boot().ID}
+	if m.noRefresh {
+		status.RefreshError = refreshFailure
+	}
+	free, unheld := s.free(), s.without(status.Packages, nil)
 	for i, one := range status.Packages {
-		if !slices.Contains(free, one) {
+		switch {
+		case !slices.Contains(unheld, one):
+			status.Packages[i].LeftOut = system.LeftOutHeld
+		case !slices.Contains(free, one):
 			status.Packages[i].LeftOut = system.LeftOutWithheld
 		}
 	}
+	status.Updates = len(free)
 	for name := range s.w.archive {
-		status.Installed[name] = strconv.Itoa(s.m.versions[name])
+		if !m.absent[name] {
+			status.Installed[name] = strconv.Itoa(m.versions[name])
+		}
 	}
+	s.addOldCode(&status)
 	return status, nil
+}
+
+func (s versionedSystem) addOldCode(status *model.HostStatus) {
+	status.OldCode = s.m.oldCodeOfDB()
+	if len(status.OldCode) > 0 {
+		status.NeedsRestart = []string{"db"}
+		status.Replaced = map[string]string{"db": status.OldCode[0]}
+	}
+	if s.m.oldInAgent == s.m.boot().ID {
+		status.Stale = map[string]string{agentUnit: agentPlugin}
+		status.OldCode = append(status.OldCode, agentPlugin)
+	}
+	if s.m.needsReboot {
+		status.NeedsReboot = model.NeedYes
+		status.OldCode = append(status.OldCode, kernel)
+	}
+}
+
+func (s versionedSystem) Review(ctx context.Context, run string) (r host.Review, err error) {
+	err = s.onList(ctx, run, func(l *frozenList) {
+		if !s.w.refresh(s.m) {
+			r.Unknown = refreshFailure
+		}
+		for _, one := range l.changes {
+			if !l.undo && s.m.offers[one.Name] < number(one.To) {
+				r.Withdrawn = append(r.Withdrawn, one.Name)
+			}
+		}
+	})
+	return r, err
+}
+
+// onList calls do with the frozen list of a run, under the world's lock.
+func (s versionedSystem) onList(ctx context.Context, run string, do func(*frozenList)) error {
+	return s.onMachine(ctx, func(m *member) error {
+		if m.lists[run] == nil {
+			return model.Problemf(model.Refused, "it has no frozen list for that run")
+		}
+		do(m.lists[run])
+		return nil
+	})
 }
 
 func (s versionedSystem) Check(context.Context, model.HostRun) ([]model.Finding, error) {
@@ -192,43 +168,52 @@ func (s versionedSystem) Condition(context.Context) (condition.Condition, error)
 	}
 	for name, all := range s.w.archive {
 		for n, r := range all {
-			if r.defect == losesRoute && s.m.versions[name] != n {
+			if r.defectOn(s.m) == losesRoute && s.m.versions[name] != n {
 				parts[fmt.Sprint("the route ", name, n, " is gone")] = condition.Part{Kind: condition.Routing}
 			}
 		}
 	}
-	return condition.Condition{BootID: s.m.id + s.m.boot().ID, Network: condition.Network{Parts: parts}}, nil
+	c := condition.Condition{BootID: s.m.id + s.m.boot().ID, Network: condition.Network{Parts: parts},
+		Units: map[string]unit.Summary{agentUnit: {Duty: unit.Always, Well: true, Active: true, AtBoot: true}}}
+	if s.m.agentDead {
+		c.Units[agentUnit] = unit.Summary{Duty: unit.Always, Failed: true, AtBoot: true, Description: agentUnit + " has failed"}
+		c.Stops = map[string]unit.Cause{agentUnit: unit.Unasked}
+	}
+	return c, nil
 }
 
 func (s versionedSystem) Withhold(ctx context.Context, run string, list []model.PackageVersion, _ []model.PackageChange) error {
 	return s.onMachine(ctx, func(m *member) error {
 		if run == "" {
 			m.withheld = list
-		} else if l := m.lists[run]; l.begun.IsZero() {
-			l.changes = holding(l.changes, list)
+		} else if l := m.lists[run]; l != nil && l.begun.IsZero() && !l.undo {
+			l.withheld = append(l.withheld, withheld.Among(l.changes, list, sourceNames)...)
 		}
 		return nil
 	})
 }
 
-func (s versionedSystem) Freeze(ctx context.Context, run string, _ []string, order model.HostRun) (f host.Frozen, err error) {
+func (s versionedSystem) Freeze(ctx context.Context, run string, keep []string, order model.HostRun) (f host.Frozen, err error) {
 	err = s.onMachine(ctx, func(m *member) error {
 		l := m.lists[run]
 		switch {
+		case m.notEnabled:
+			return errNotEnabled
 		case l != nil:
 		case order.Undo:
 			l = &frozenList{changes: s.reverse(m.kept[order.UndoOf]), undo: true}
-		case m.noRefresh:
-			return model.Problemf(model.Refused, "its package lists cannot be refreshed")
+		case !s.w.refresh(m):
+			return model.Problemf(model.Refused, refreshFailure)
 		case order.Security:
-			l = &frozenList{changes: only(holding(s.updates(), m.withheld), []string{securityTool})}
+			l = &frozenList{changes: only(s.free(), []string{securityTool})}
 		default:
-			l = &frozenList{changes: selecting(holding(s.updates(), m.withheld), order.Packages)}
+			l = &frozenList{changes: selecting(s.free(), order.Packages)}
 		}
 		if run != "" {
+			maps.DeleteFunc(m.lists, func(id string, _ *frozenList) bool { return !slices.Contains(keep, id) })
 			m.lists[run] = l
 		}
-		f = host.Frozen{Run: run, Packages: l.changes, Needs: s.needsOf(l)}
+		f = host.Frozen{Run: run, Packages: l.changes, Sources: maps.Clone(sourceNames), Needs: s.needsOf(l)}
 		return nil
 	})
 	return f, err
@@ -238,6 +223,9 @@ func (s versionedSystem) FreezeRound(ctx context.Context, run string, _ []string
 	err = s.onMachine(ctx, func(m *member) error {
 		if slices.Contains(r.Only, dependency) {
 			r.Only = append(r.Only, dependent)
+		}
+		for _, name := range r.Only {
+			r.Only = append(r.Only, withSiblings(name)...)
 		}
 		changes := slices.DeleteFunc(only(s.reverse(m.lists[run].changed), r.Only), func(one model.PackageChange) bool {
 			return slices.Contains(r.Spare, one.Name)
@@ -253,49 +241,76 @@ func (s versionedSystem) FreezeRound(ctx context.Context, run string, _ []string
 	return f, err
 }
 
-func (s versionedSystem) KeepAs(ctx context.Context, run string, l host.Lineage) error {
-	return s.onMachine(ctx, func(m *member) error {
-		m.lists[run].patch = l.Patch
-		return nil
-	})
+func (s versionedSystem) KeepAs(ctx context.Context, run string, lineage host.Lineage) error {
+	return s.onList(ctx, run, func(l *frozenList) { l.patch = lineage.Patch })
 }
 
-func usedByDB(name string) bool { return name == "db" || strings.HasPrefix(name, "lib") }
-
-// Links knows that db is its own package, and loads the libraries.
 func (s versionedSystem) Links(_ context.Context, run string, packages []string) (host.Links, error) {
 	defer s.w.lock()()
-	link := host.Link{Runs: s.m.instances[0].healthy()}
+	db, agent := host.Link{Runs: s.m.instances[0].healthy()}, host.Link{Runs: !s.m.agentDead}
 	for _, name := range packages {
-		if name == "db" {
-			link.Own = append(link.Own, name)
-		} else if usedByDB(name) {
-			link.Loaded = append(link.Loaded, name)
+		switch {
+		case name == "db":
+			db.Own = append(db.Own, name)
+		case usedByDB(name):
+			db.Loaded = append(db.Loaded, name)
+		case name == agentPackage:
+			agent.Own = append(agent.Own, name)
+		case name == agentPlugin:
+			agent.Loaded = append(agent.Loaded, name)
 		}
 	}
-	return host.Links{Daemons: map[string]host.Link{"db": link}, Failed: cmp.Or(s.m.lists[run], &frozenList{}).failed}, nil
+	return host.Links{Daemons: map[string]host.Link{"db": db, agentUnit: agent}, Failed: cmp.Or(s.m.lists[run], &frozenList{}).failed}, nil
 }
 
 func (s versionedSystem) Needs(ctx context.Context, run string) (n host.Needs, err error) {
-	err = s.onMachine(ctx, func(m *member) error {
-		n = s.needsOf(cmp.Or(m.lists[run], &frozenList{}))
+	if run != "" {
+		err = s.onList(ctx, run, func(l *frozenList) { n = s.needsOf(l) })
+		return n, err
+	}
+	err = s.onMachine(ctx, func(*member) error {
+		n = s.needsOf(&frozenList{})
 		return nil
 	})
 	return n, err
 }
 
-// outstanding returns the changes of a list that are neither installed nor overtaken.
+// outstanding returns the changes of a list that are neither installed, overtaken nor blocked.
 func (s versionedSystem) outstanding(l *frozenList) []model.PackageChange {
-	return slices.DeleteFunc(slices.Clone(l.changes), func(one model.PackageChange) bool {
-		done := !l.begun.IsZero() && !slices.Contains(l.failed, one.Name)
-		return done || !l.undo && s.m.versions[one.Name] >= number(one.To)
+	return slices.DeleteFunc(s.unblocked(l), func(one model.PackageChange) bool {
+		return !l.begun.IsZero() && !slices.Contains(l.failed, one.Name)
 	})
+}
+
+func (s versionedSystem) overtaken(one model.PackageChange) bool {
+	return s.m.versions[one.Name] >= number(one.To)
+}
+
+func (s versionedSystem) unblocked(l *frozenList) []model.PackageChange {
+	if l.undo {
+		return slices.Clone(l.changes)
+	}
+	return s.without(slices.DeleteFunc(slices.Clone(l.changes), s.overtaken), l.withheld)
+}
+
+func (s versionedSystem) addBlocked(n *host.Needs, l *frozenList) {
+	unblocked := s.unblocked(l)
+	for _, one := range l.changes {
+		if slices.Contains(unblocked, one) || slices.Contains(system.NamesOf(l.changed), one.Name) || s.overtaken(one) {
+			continue
+		}
+		n.Blocked = append(n.Blocked, one.Name)
+		if slices.Contains(l.withheld, one.Name) {
+			n.Withheld = append(n.Withheld, one.Name)
+		}
+	}
 }
 
 func (s versionedSystem) needsOf(l *frozenList) host.Needs {
 	names := system.NamesOf(s.outstanding(l))
 	n := host.Needs{Boot: s.m.boot(), Reboot: model.NeedNo, Services: []string{"db"}, Pending: len(names) > 0, Changed: l.changed,
 		WayBack: &host.WayBack{Begun: l.begun}}
+	s.addBlocked(&n, l)
 	if s.m.needsReboot || slices.Contains(names, kernel) {
 		n.Reboot, n.RebootReason = model.NeedYes, "a new kernel"
 	}
@@ -316,14 +331,12 @@ func (s versionedSystem) needsOf(l *frozenList) host.Needs {
 }
 
 func (s versionedSystem) Patch(ctx context.Context, run string) (progress system.Progress, err error) {
-	err = s.onMachine(ctx, func(m *member) error {
-		s.w.checkHolds(m, "installs")
-		l := m.lists[run]
+	err = s.onList(ctx, run, func(l *frozenList) {
+		s.w.checkHolds(s.m, "installs")
 		if l.begun.IsZero() {
 			s.install(l)
 		}
 		progress = system.Progress{Done: true, Failure: strings.Join(l.failed, " ")}
-		return nil
 	})
 	return progress, err
 }
@@ -331,7 +344,7 @@ func (s versionedSystem) Patch(ctx context.Context, run string) (progress system
 func (s versionedSystem) install(l *frozenList) {
 	m := s.m
 	for _, one := range s.outstanding(l) {
-		d := s.w.archive[one.Name][number(one.To)].defect
+		d := s.w.archive[one.Name][number(one.To)].defectOn(m)
 		s.w.note(m.id, "installs", one.Name, one.To, string(d))
 		if m.instances[0].cluster != "0" && !l.undo {
 			s.w.checkTried(m, one)
@@ -341,12 +354,8 @@ func (s versionedSystem) install(l *frozenList) {
 			continue
 		}
 		one.From = strconv.Itoa(m.versions[one.Name])
-		m.versions[one.Name] = number(one.To)
-		m.needsReboot = m.needsReboot || one.Name == kernel
+		s.w.setVersion(m, one.Name, number(one.To))
 		l.changed = append(l.changed, one)
-		if in := m.instances[0]; usedByDB(one.Name) && !in.stopped {
-			in.replaced = true
-		}
 	}
 	l.begun = time.Now()
 	if !l.undo {

@@ -56,7 +56,7 @@ func playYear(t *testing.T, seed int, spare *fsm.Rehearsal, story func(*year)) {
 			y.release(name, "")
 		}
 		for _, m := range e.members {
-			m.packageState = newPackageState()
+			m.packageState = newPackageState(bookworm)
 		}
 		options := &model.PatchOptions{First: "env=staging", Bake: yearBake.String(), Parallel: "4", Deadline: "60s", Probation: "1s"}
 		e.must(fsm.OpPatchSchedule, fsm.PatchSchedule{Schedule: &model.PatchSchedule{Window: yearWindow, Options: options}, By: admin})
@@ -69,7 +69,10 @@ func playYear(t *testing.T, seed int, spare *fsm.Rehearsal, story func(*year)) {
 
 func (y *year) release(name string, d defect) {
 	y.note("release", name, fmt.Sprint(len(y.archive[name])), string(d))
-	y.archive[name] = append(y.archive[name], &release{week: y.week, defect: d})
+	r := &release{week: y.week, defect: d}
+	for _, binary := range withSiblings(name) {
+		y.archive[binary] = append(y.archive[binary], r)
+	}
 }
 
 // skipTo stops the daemons until a time.
@@ -79,6 +82,9 @@ func (y *year) skipTo(then time.Time) {
 	}
 	y.unlocked(func() { time.Sleep(time.Until(then)) })
 	y.clock.forget()
+	for _, m := range y.members {
+		y.refresh(m)
+	}
 	y.woke = then
 	y.pass(2 * time.Second)
 }
