@@ -862,6 +862,7 @@ components:
           properties:
             schedule: {type: string}
             purpose: {type: string, enum: [regular, search, catch-up]}
+            set-at: {type: string, format: date-time, description: when the schedule was set}
             with-needed: {type: boolean, description: a search also installs the updates that its suspects need}
             left-out: {type: array, items: {type: string}, description: the ids of the hosts whose findings would have refused the run}
             lacks-first: {type: boolean, description: a first host of the schedule takes no part}
@@ -906,6 +907,8 @@ components:
         packages: {type: array, items: {$ref: "#/components/schemas/PackageChange"}}
         left-out: {type: array, items: {type: string}, description: packages whose updates stay pending}
         withheld: {type: array, items: {type: string}, description: those of them that are withheld}
+        earlier: {type: array, items: {$ref: "#/components/schemas/PackageChange"}, description: further suspects if the host is lost}
+        wait: {$ref: "#/components/schemas/PatchWait"}
         repaired: {type: boolean, description: "the host has failed, and is healthy again"}
         left-behind: {type: boolean, description: "the host has failed its checks, and the run goes on without it"}
         restart: {type: array, items: {type: string}, description: "services, in the order in which they stop"}
@@ -1021,6 +1024,23 @@ components:
                 closes: {type: string, format: date-time, description: the end of that opening}
                 upgrade: {type: string, description: the id of the patch that was started or continued}
                 refusal: {type: string, description: "why none was, or why that patch was not retried"}
+                wait: {$ref: "#/components/schemas/PatchWait"}
+                missed: {type: string, format: date-time, description: the end of the first of the preceding openings without a patch}
+    PatchWait:
+      type: object
+      description: A reason why patching does not go on now.
+      required: [cause]
+      properties:
+        cause: {type: string, description: "as in the runbook of docs/monitoring.md; later releases add causes"}
+        hosts: {type: array, items: {type: string}}
+        run: {type: string}
+        since: {type: string, format: date-time}
+        until: {type: string, format: date-time}
+        why: {type: string}
+        choices:
+          type: array
+          description: the commands that need a person's judgement
+          items: {type: object, required: [when, command], properties: {when: {type: string}, command: {type: string}}}
     Plan:
       type: object
       required: [from, to, hops]
@@ -2766,6 +2786,8 @@ paths:
                         run: {type: string}
                         "on": {type: string, description: "the hosts on which to type the command, if that matters"}
                         text: {type: string, description: "the cause, the age of the oldest security update, and the command"}
+                        wait: {$ref: "#/components/schemas/PatchWait"}
+                  waits: {type: array, items: {$ref: "#/components/schemas/PatchWait"}, description: "those that need nobody, or not yet"}
         default: {$ref: "#/components/responses/error"}
   /api/v3/hosts/withheld:
     get:

@@ -97,7 +97,7 @@ var mayNameKinds = []string{
 	"upgrader/internal/agent/agent.go", "upgrader/admission/admit.go", "upgrader/trust/keys.go",
 	// Stored commands.
 	"model/", "store/fsm/levels.go", "store/fsm/patch_schedule.go", "store/fsm/service.go", "store/fsm/withheld.go",
-	"store/fsm/blame.go", "store/fsm/schedule_progress.go",
+	"store/fsm/blame.go", "store/fsm/blame_level10.go", "internal/estate/received/", "store/fsm/schedule_progress.go",
 	// A rig of tests.
 	"upgrader/internal/agent/rig/",
 	// Released fields and names.

@@ -199,6 +199,10 @@ type HostWork struct {
 	Withheld []string `json:"withheld,omitempty"`
 	// Blame holds the suspects of a failed turn or bake. If it is nil, all of Packages are. From protocol level 10 on.
 	Blame *Blame `json:"blame,omitempty"`
+	// Earlier holds the updates from earlier runs that are suspects too if Blame is nil. From protocol level 11 on.
+	Earlier []PackageChange `json:"earlier,omitempty"`
+	// Wait is set while the losses of another host keep this turn from beginning. From protocol level 11 on.
+	Wait *PatchWait `json:"wait,omitempty"`
 	// Repaired is set once a host that has failed is healthy again. From protocol level 10 on.
 	Repaired bool `json:"repaired,omitempty"`
 	// LeftBehind is set if the run goes on without this host, which has failed its checks. From protocol level 10 on.
@@ -324,6 +328,13 @@ type PatchAttempt struct {
 	Closes  string `json:"closes"`            // when the window closes
 	Upgrade string `json:"upgrade,omitempty"` // ID of the patch that was started or continued
 	Refusal string `json:"refusal,omitempty"` // why no patch was started, or why that patch was not retried
+
+	// Records have the remaining fields from protocol level 11 on.
+
+	// Wait is the cause of Refusal, until the checks have passed again.
+	Wait *PatchWait `json:"wait,omitempty"`
+	// Missed is the end of the first of the preceding openings in which no regular patch has passed its checks, or "".
+	Missed string `json:"missed,omitempty"`
 }
 
 // Types of messages about hosts, from protocol level 8 on.

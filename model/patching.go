@@ -16,6 +16,7 @@ type Patching struct {
 	Next    string         `json:"next"`
 	NextAt  string         `json:"next-at,omitempty"` // empty if the next step has no set time
 	Calls   []OperatorCall `json:"calls"`             // the most urgent first; empty if nobody is needed
+	Waits   []PatchWait    `json:"waits,omitempty"`   // those that need nobody, or not yet
 }
 
 // InUse reports whether a host is enabled, or a person is needed.
@@ -35,6 +36,7 @@ type PatchState struct {
 	SourceError string          `json:"source-error,omitempty"` // why its last refresh has failed
 	Security    []WaitingUpdate `json:"security,omitempty"`     // the oldest ones, oldest first
 	Restart     *ForeignRestart `json:"restart,omitempty"`      // the last one since the take-over
+	Wait        *PatchWait      `json:"wait,omitempty"`         // why it cannot be patched; from protocol level 11 on
 }
 
 // WaitingUpdate is a pending security update.

@@ -12,6 +12,8 @@ type ScheduledPatch struct {
 	LeftOut []string `json:"left-out,omitempty"`
 	// LacksFirst is set if a first host of the schedule takes no part.
 	LacksFirst bool `json:"lacks-first,omitempty"`
+	// SetAt is when the schedule was set, RFC 3339. From protocol level 11 on.
+	SetAt string `json:"set-at,omitempty"`
 }
 
 // PatchPurpose says which updates a scheduled patch installs.
@@ -27,9 +29,11 @@ const (
 type OperatorCall struct {
 	Key     string `json:"key"` // stays the same while the cause lasts
 	Cause   string `json:"cause"`
-	Command string `json:"command"`       // the one command that helps
+	Command string `json:"command"`       // safe to paste; if a choice is needed, it only shows the facts
 	Run     string `json:"run,omitempty"` // the ID of the run concerned
 	On      string `json:"on,omitempty"`  // names the hosts on which to type the command, if that matters
 	// Text has the cause, the age of the oldest waiting security update and the command. It is set in Patching.
 	Text string `json:"text,omitempty"`
+	// Wait has the typed cause and the choices. Release 1.5 sends none.
+	Wait *PatchWait `json:"wait,omitempty"`
 }

@@ -38,6 +38,9 @@ type Blame struct {
 	Failed []string `json:"failed,omitempty"`
 	// InBake is set if the fault has shown in a bake. No undo has then tested the evidence.
 	InBake bool `json:"in-bake,omitempty"`
+	// Explains holds the IDs of the runs whose failed bakes had the only suspect too. Their suspects are no longer withheld.
+	// From protocol level 11 on.
+	Explains []string `json:"explains,omitempty"`
 }
 
 // WithholdRequest asks to withhold a version.

@@ -62,15 +62,9 @@ func blameHost(e entry, id, member string) error {
 }
 
 func withholdSuspects(e entry, u *model.Upgrade, row model.Progress, host string) error {
-	row, err := withEarlierRuns(e, u, row)
+	entries, err := settleBlame(e, u, row, host)
 	if err != nil {
 		return err
-	}
-	entries := hostrun.Blamed(u, row, host)
-	if len(entries) == 1 {
-		if err := acquitBakeSuspects(e, entries[0]); err != nil {
-			return err
-		}
 	}
 	if len(entries) == 0 || hostrun.Purpose(u) != model.PatchSearch {
 		return addWithheld(e, entries)
@@ -91,59 +85,31 @@ func withholdSuspects(e entry, u *model.Upgrade, row model.Progress, host string
 	return addWithheld(e, entries)
 }
 
+// settleBlame returns the entries for the suspects that a host has recorded, and removes those that they explain.
+func settleBlame(e entry, u *model.Upgrade, row model.Progress, host string) ([]model.Withheld, error) {
+	serving, err := atServingLevel(NewView(e.tx))
+	if err != nil {
+		return nil, err
+	}
+	if !serving {
+		return settleBlameAtLevel10(e, u, row, host)
+	}
+	if work := *row.Host; work.Blame == nil {
+		work.Packages = slices.Concat(work.Packages, work.Earlier)
+		row.Host = &work
+		return hostrun.Blamed(u, row, host), nil
+	}
+	all, err := NewView(e.tx).Withheld()
+	if err != nil {
+		return nil, err
+	}
+	stays := func(w model.Withheld) bool { return w.Run == "" || !slices.Contains(row.Host.Blame.Explains, w.Run) }
+	return hostrun.Blamed(u, row, host), dropWithheld(e, slices.DeleteFunc(all, stays))
+}
+
 func isSameSet(a, b []model.Withheld) bool {
 	inB := withheld.Versions(b)
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(w model.Withheld) bool { return !slices.Contains(inB, w.PackageVersion) })
-}
-
-// acquitBakeSuspects removes the suspects of the failed bakes that culprit was part of. They go through the first hosts again.
-func acquitBakeSuspects(e entry, culprit model.Withheld) error {
-	v := NewView(e.tx)
-	runs, err := v.AllRuns()
-	if err != nil {
-		return err
-	}
-	explained := map[string]bool{} // by run
-	for _, up := range runs {
-		if up.ID != culprit.Run && slices.ContainsFunc(up.Members, failedInBake) {
-			explained[up.ID] = withheld.Matches(culprit.PackageVersion, hostrun.Changes(&up), hostrun.Sources(&up))
-		}
-	}
-	all, err := v.Withheld()
-	if err != nil {
-		return err
-	}
-	return dropWithheld(e, slices.DeleteFunc(all, func(w model.Withheld) bool { return !explained[w.Run] }))
-}
-
-func failedInBake(row model.Progress) bool {
-	return row.Host != nil && row.Host.Blame != nil && row.Host.Blame.InBake
-}
-
-// withEarlierRuns adds the updates that a lost host has from earlier runs, such as a kernel that it boots only now.
-func withEarlierRuns(e entry, u *model.Upgrade, row model.Progress) (model.Progress, error) {
-	if row.Host.Blame != nil {
-		return row, nil
-	}
-	runs, err := NewView(e.tx).AllRuns()
-	work := *row.Host
-	for _, earlier := range runs {
-		old := earlier.Member(row.ID)
-		if !hostrun.Updates(&earlier) || earlier.ID == u.ID || old == nil || old.Host == nil {
-			continue
-		}
-		if hostrun.PatchID(&earlier) == hostrun.PatchID(u) || bootsOnlyNow(*old, row) {
-			work.Packages = slices.Concat(work.Packages, hostrun.Installed(*old))
-		}
-	}
-	row.Host = &work
-	return row, err
-}
-
-// bootsOnlyNow reports whether a host was lost in its first reboot since an earlier turn, which has ended before its own reboot.
-func bootsOnlyNow(earlier, lost model.Progress) bool {
-	owedReboot := earlier.Step == model.StepFailed || earlier.Host.NeedsReboot != ""
-	return owedReboot && lost.Host.Stage == model.HostRebooting && earlier.Host.Before.ID == lost.Host.Before.ID
 }
 
 // searchedEntries returns the remaining suspects of the failure that a search looks into.
@@ -219,47 +185,29 @@ func withholdUndone(e entry, u *model.Upgrade, row model.Progress, host string) 
 	return err
 }
 
-// withholdPatch withholds the updates of the patch that `run undo` takes back, unless its last run already has suspects.
-// If present faults point to some of them, it withholds only those.
-func withholdPatch(e entry, undo *model.Upgrade, evidence []model.PackageChange) error {
+// withholdPatch stores the entries of the undo of a run.
+func withholdPatch(e entry, undo *model.Upgrade, c HostsStart) error {
 	if !hostrun.Is(undo) || undo.Archive.Hosts.UndoOf == "" {
 		return nil
 	}
 	v := NewView(e.tx)
-	runs, err := v.AllRuns()
-	runs = slices.DeleteFunc(runs, func(u model.Upgrade) bool { return !takesBack(undo, &u) })
-	if err != nil || len(runs) == 0 {
-		return err
-	}
-	all, err := v.Withheld()
+	serving, err := atServingLevel(v)
 	if err != nil {
 		return err
 	}
-	last := &runs[0]
-	if err := notePatchUndone(e, last); err != nil {
+	runs, err := v.AllRuns()
+	if err != nil {
 		return err
 	}
-	changes, sources := hostrun.Changes(last), hostrun.Sources(last)
-	explains := func(w model.Withheld) bool {
-		return w.Run == last.ID || withheld.Matches(w.PackageVersion, changes, sources)
+	if !serving {
+		return withholdPatchAtLevel10(e, undo, c.Suspects)
 	}
-	if slices.ContainsFunc(all, explains) {
-		return nil
-	}
-	if len(evidence) > 0 {
-		return addWithheld(e, hostrun.EntriesFor(undo, evidence, sources, "undone by "+undo.By+"; an unhealthy service uses it"))
-	}
-	var entries []model.Withheld
-	for _, u := range runs {
-		for _, row := range u.Members {
-			if installed := hostrun.Installed(row); len(installed) > 0 {
-				suspects := hostrun.Suspects(model.HostWork{Packages: installed})
-				entries = append(entries, hostrun.EntriesFor(undo, suspects, row.Host.Sources, "undone by "+undo.By)...)
-			}
+	if i := slices.IndexFunc(runs, func(u model.Upgrade) bool { return takesBack(undo, &u) }); i >= 0 {
+		if err := notePatchUndone(e, &runs[i]); err != nil {
+			return err
 		}
 	}
-	slices.SortStableFunc(entries, func(a, b model.Withheld) int { return cmp.Compare(a.String(), b.String()) })
-	return addWithheld(e, slices.Compact(entries))
+	return addWithheld(e, c.Withhold)
 }
 
 // takesBack reports whether a run is the undo of the patch that another belongs to.
@@ -271,16 +219,4 @@ func takesBack(undo, u *model.Upgrade) bool {
 // be waiting for the very hosts that the undo will cure.
 func mayEndForUndo(u *model.Upgrade) bool {
 	return hostrun.AtWork(u) == "" && u.Phase != model.PhaseFinished
-}
-
-// carryBarred withholds the versions that a history from an earlier protocol level has barred.
-func carryBarred(e entry, from, to int) error {
-	if behaviourAt(from).blames || !behaviourAt(to).blames {
-		return nil
-	}
-	runs, err := NewView(e.tx).AllRuns()
-	if err != nil {
-		return err
-	}
-	return addWithheld(e, hostrun.BarredAtLevel9(runs))
 }

@@ -160,6 +160,9 @@ func removeMember(e entry, c MemberRemove) error {
 	if err := putMaintenance(e, c.ID, nil); err != nil {
 		return err
 	}
+	if err := e.tx.Bucket(bucketRecords).Delete(receivedKey(c.ID)); err != nil {
+		return err
+	}
 	if err := releaseLabels(e, b, c.ID); err != nil {
 		return err
 	}
@@ -333,6 +336,9 @@ func raiseLevel(e entry, c ClusterLevel) error {
 		return nil
 	})
 	if err != nil {
+		return err
+	}
+	if err := carryReceived(e, c.Before, c.Level); err != nil {
 		return err
 	}
 	return carryBarred(e, c.Before, c.Level)

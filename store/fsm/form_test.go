@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/internal/estate/evidence"
+	"github.com/theseusd/theseus/internal/estate/received"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/backupfile"
 	"github.com/theseusd/theseus/store/fsm/outbox"
@@ -33,7 +34,7 @@ func storedRecords() map[string]reflect.Type {
 		"token": reflect.TypeFor[model.Token](), "upgrade": reflect.TypeFor[model.Upgrade](), "user": reflect.TypeFor[model.User](),
 		"scheduled-backups": reflect.TypeFor[ScheduledBackups](), "troubles": reflect.TypeFor[Troubles](),
 		"maintenance": reflect.TypeFor[model.Maintenance](), "patch-schedule": reflect.TypeFor[model.PatchScheduleStatus](),
-		"withheld": reflect.TypeFor[model.Withheld](), "quota": reflect.TypeFor[spent](),
+		"withheld": reflect.TypeFor[model.Withheld](), "quota": reflect.TypeFor[spent](), "received": reflect.TypeFor[received.Host](),
 		"evidence": reflect.TypeFor[evidence.Record](), "patch-state": reflect.TypeFor[model.PatchState](),
 		"schedule-progress": reflect.TypeFor[ScheduleProgress](), "restore-gap": reflect.TypeFor[model.RestoreGap](),
 		"kept-labels": reflect.TypeFor[keptLabels](), "setting": reflect.TypeFor[backupfile.Setting](),

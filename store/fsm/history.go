@@ -41,6 +41,9 @@ func addToHistory(e entry, u model.Upgrade) error {
 	if err != nil {
 		return err
 	}
+	if err := noteReceived(e, &u); err != nil {
+		return err
+	}
 	key := historyKey(e.index)
 	for b.estate && e.tx.Bucket(bucketHistory).Get(key) != nil { // one command may end several runs
 		key = append(key, '+')

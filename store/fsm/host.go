@@ -31,6 +31,10 @@ type HostsStart struct {
 
 	// Suspects holds the updates that the hosts' present faults point to, in the undo of a run. From IdentityLevel on.
 	Suspects []model.PackageChange `json:"suspects,omitempty"`
+
+	// These fields exist from ServingLevel on.
+	Withhold []model.Withheld `json:"withhold,omitempty"` // the entries of the undo of a run, in place of Suspects
+	Missed   string           `json:"missed,omitempty"`   // see model.PatchAttempt
 }
 
 // HostWork records a host's plan during the checks, or its progress during its turn.
@@ -124,7 +128,7 @@ func startHosts(e entry, c HostsStart) error {
 		if err != nil {
 			return err
 		}
-		attempt := model.PatchAttempt{Closes: c.Closes, Upgrade: u.ID}
+		attempt := model.PatchAttempt{Closes: c.Closes, Upgrade: u.ID, Missed: c.Missed}
 		if err := notePatchAttempt(e, PatchAttempt{Schedule: c.Schedule, Attempt: attempt}); err != nil {
 			return err
 		}
@@ -137,7 +141,7 @@ func startHosts(e entry, c HostsStart) error {
 			return err
 		}
 	}
-	if err := withholdPatch(e, &u, c.Suspects); err != nil {
+	if err := withholdPatch(e, &u, c); err != nil {
 		return err
 	}
 	return addRun(e, u, c.Note)

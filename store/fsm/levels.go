@@ -127,6 +127,9 @@ func gateEstate(set bool, field string, cluster model.Cluster) error {
 }
 
 func (c PatchAttempt) gate(cluster model.Cluster) error {
+	if err := gateWaits(c.Attempt.Wait != nil || c.Attempt.Missed != "", "wait or missed", cluster); err != nil {
+		return err
+	}
 	if c.Ready {
 		return op{level: IdentityLevel}.gate("the field ready", cluster)
 	}
@@ -134,6 +137,9 @@ func (c PatchAttempt) gate(cluster model.Cluster) error {
 }
 
 func (c RunBake) gate(cluster model.Cluster) error {
+	if err := gateWaits(explainsBakes(c.Blame), "explains", cluster); err != nil {
+		return err
+	}
 	added := c.Watch || c.Blame != nil || c.Proven != nil || c.Untried != nil || c.Bake.Wait != nil || c.Bake.Crashes != nil
 	if !added {
 		return nil
@@ -242,6 +248,9 @@ func (c ServiceRestart) gate(cluster model.Cluster) error {
 }
 
 func (c HostsStart) gate(cluster model.Cluster) error {
+	if err := gateWaits(c.Missed != "" || c.Withhold != nil, "missed or withhold", cluster); err != nil {
+		return err
+	}
 	if err := gateEstate(c.Beside != nil || c.Schedule != "", "beside or schedule", cluster); err != nil {
 		return err
 	}
@@ -303,6 +312,9 @@ func (c HostWork) gate(cluster model.Cluster) error { return gateWork(&c.Work, c
 
 // gateWork refuses the fields that HostWorkAt removes. w may be nil.
 func gateWork(w *model.HostWork, cluster model.Cluster) error {
+	if w != nil && (w.Wait != nil || w.Earlier != nil || explainsBakes(w.Blame)) {
+		return gateWaits(true, "wait, earlier or explains", cluster)
+	}
 	if w == nil || reflect.DeepEqual(*w, HostWorkAt(cluster.Level, *w)) {
 		return nil
 	}
@@ -318,6 +330,9 @@ func (c StageCommit) gate(cluster model.Cluster) error {
 
 // gateKind refuses a run whose kind is newer than the cluster's level.
 func gateKind(a model.Archive, cluster model.Cluster) error {
+	if err := gateWaits(a.Hosts != nil && a.Hosts.Scheduled != nil && a.Hosts.Scheduled.SetAt != "", "set-at", cluster); err != nil {
+		return err
+	}
 	if h := a.Hosts; h != nil && (h.Packages != nil || h.Continues+h.UndoOf != "" || h.Scheduled != nil) {
 		return op{level: IdentityLevel}.gate("the field packages, continues, undo-of or scheduled", cluster)
 	}

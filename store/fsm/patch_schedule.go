@@ -117,7 +117,7 @@ func nextTry(e entry, name, closes string) (int, error) {
 
 func notePatchAttempt(e entry, c PatchAttempt) error {
 	if c.Ready {
-		return changeProgress(e, c.Schedule, func(p *ScheduleProgress) { p.Ready = true })
+		return noteReady(e, c.Schedule)
 	}
 	if _, err := nextTry(e, c.Schedule, c.Attempt.Closes); err != nil {
 		return err

@@ -11,15 +11,15 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/theseusd/theseus/internal/estate/evidence"
+	"github.com/theseusd/theseus/internal/estate/received"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/text/strictjson"
+	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/backupfile"
 	"github.com/theseusd/theseus/store/fsm/changes"
 	"github.com/theseusd/theseus/store/fsm/fault"
 	"github.com/theseusd/theseus/store/fsm/profiles"
 	"github.com/theseusd/theseus/store/fsm/skim"
-
-	"github.com/theseusd/theseus/model"
 )
 
 // The records are JSON values in flat buckets. Singleton records are stored by name in bucketRecords; every
@@ -242,6 +242,7 @@ func (v *View) Check() error {
 		func() error { return readable[model.Withheld](tx, bucketWithheld) },
 		func() error { _, err := Past{v}.Outbox(); return err },
 		func() error { _, err := v.ScheduledBackups(); return err },
+		func() error { _, err := listPrefix[received.Host](tx, bucketRecords, receivedKey("")); return err },
 		func() error { _, err := v.Troubles(); return err },
 		func() error { _, err := v.settings(); return err },
 		func() error { _, err := listPrefix[model.PatchState](tx, bucketRecords, patchStateKey("")); return err },

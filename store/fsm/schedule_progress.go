@@ -16,7 +16,7 @@ type ScheduleProgress struct {
 	Opening Opening `json:"opening"`
 	// Continues is the model.HostRun.Continues of the next search or regular patch.
 	Continues string `json:"continues,omitempty"`
-	// Trying is the end of the opening since which no regular patch has passed its checks, or "".
+	// Trying is the end of the opening since which no regular patch has passed its checks, or "". Only level 10 sets it and Ready.
 	Trying string `json:"trying,omitempty"`
 	// Ready is set if the checks have passed since the last refusal, outside the window.
 	Ready bool `json:"ready,omitempty"`
@@ -122,13 +122,6 @@ func sameSchedule(a, b *model.Upgrade) bool {
 func bakesAlike(a, b model.PatchSchedule) bool {
 	x, y := cmp.Or(a.Options, &model.PatchOptions{}), cmp.Or(b.Options, &model.PatchOptions{})
 	return x.First == y.First && x.Bake == y.Bake
-}
-
-func noteOpening(e entry, schedule, closes string) error {
-	return changeProgress(e, schedule, func(p *ScheduleProgress) {
-		p.Trying = cmp.Or(p.Trying, closes)
-		p.Ready = false
-	})
 }
 
 // noteKeptBack counts a try for each suspect that a search has not installed.

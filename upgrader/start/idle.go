@@ -1,6 +1,8 @@
 package start
 
 import (
+	"errors"
+
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -15,6 +17,24 @@ func RefuseUnlessIdle(p ledger.Picture) error {
 	case up == nil, up.Completed:
 		return nil
 	}
+	return barred{refuseFor(up), up}
+}
+
+// barred is a refusal with the run that causes it.
+type barred struct {
+	error
+	by *model.Upgrade
+}
+
+func (b barred) Unwrap() error { return b.error }
+
+// BarredBy returns the open run for which err refuses another, or nil.
+func BarredBy(err error) *model.Upgrade {
+	b, _ := errors.AsType[barred](err)
+	return b.by
+}
+
+func refuseFor(up *model.Upgrade) error {
 	command := func(verb string) string { return "`" + kind.Command(up, verb) + "`" }
 	what, unstage := kind.Of(up).Name(up.Archive), "end it with "+command("unstage")
 	remedy := "wait for its end with `" + kind.Command(up, "status") + " --follow`"

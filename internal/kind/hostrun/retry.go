@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/text/lazyregexp"
+	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -26,11 +26,12 @@ func ScheduledBy(schedule, user string) string {
 	return strings.TrimSpace("the schedule "+schedule) + " of " + user
 }
 
-// scheduleSet matches the audit entry that sets a patch schedule, and its name. The state machine writes it, so its words are fixed.
-var scheduleSet = lazyregexp.New(`^scheduled (?:security )?patches (?:with .*?"name":"([^"]+)")?`)
-
 // ApprovedBy reports whether an entry sets the schedule that has started u. That schedule may have changed since.
 func (answers) ApprovedBy(u *model.Upgrade, a model.Act) bool {
-	m := scheduleSet.FindStringSubmatch(a.What)
-	return m != nil && u.By == ScheduledBy(m[1], a.By)
+	if Purpose(u) != "" && u.Archive.Hosts.Scheduled.SetAt != "" {
+		s := u.Archive.Hosts.Scheduled
+		return a.At == s.SetAt && u.By == ScheduledBy(s.Schedule, a.By)
+	}
+	name, sets := legacy.ScheduleSet(a)
+	return sets && u.By == ScheduledBy(name, a.By)
 }

@@ -77,6 +77,9 @@ func undoableRun(runs []model.Upgrade, patch, member string) string {
 
 // missedWindow reports whether a schedule could not begin its patch in a second opening either, and the cause may still be there.
 func missedWindow(last *model.PatchAttempt, progress fsm.ScheduleProgress) bool {
+	if last != nil && last.Missed != "" {
+		return last.Wait != nil || last.Refusal == ""
+	}
 	return last != nil && progress.Trying != "" && progress.Trying != last.Closes && !progress.Ready
 }
 
@@ -110,13 +113,6 @@ func stalledSchedule(p ledger.Picture, status model.PatchScheduleStatus, progres
 		return nil
 	}
 	return []model.OperatorCall{call}
-}
-
-// undoneSince reports whether an undo has finished after an attempt, and so may have removed the cause of its refusal.
-func undoneSince(p ledger.Picture, attempt model.PatchAttempt) bool {
-	return slices.ContainsFunc(p.Runs(), func(up *model.Upgrade) bool {
-		return hostrun.Is(up) && up.Archive.Hosts.Undo && up.Phase == model.PhaseFinished && up.Ended > attempt.At
-	})
 }
 
 // dryRunCommand returns the command that has the findings of a schedule's patch.

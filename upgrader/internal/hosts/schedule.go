@@ -7,8 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/internal/text/window"
@@ -66,26 +64,6 @@ func (s *Service) Schedules() ([]model.PatchScheduleStatus, error) {
 		all[i].Next = stamp(nextAttempt(p, status, progress, w, time.Now()))
 	}
 	return all, nil
-}
-
-// describeEarlier says why the result of earlierPatch leaves the time of the next patch open, or returns "".
-func describeEarlier(up *model.Upgrade) string {
-	var state string
-	switch {
-	case up == nil:
-		return ""
-	case up.Phase == model.PhaseFailed:
-		state = "has left a host unhealthy"
-	case up.Paused != nil:
-		state = "is paused"
-	case dispatch.Baking(up):
-		state = "bakes"
-	case len(up.Options.First) > 0:
-		state = "has hosts left"
-	default:
-		return ""
-	}
-	return "an earlier " + up.Archive.Hosts.Noun() + " " + state + ": see `" + kind.Command(up, "why") + "`"
 }
 
 func (s *Service) readSchedules() (all []model.PatchScheduleStatus, err error) {

@@ -3,11 +3,8 @@ package hosts
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
@@ -19,7 +16,6 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/start"
 )
 
@@ -75,7 +71,7 @@ func (s *Service) startDue(ctx context.Context, status model.PatchScheduleStatus
 	if err != nil || !due {
 		return false, err
 	}
-	attempt := model.PatchAttempt{Closes: o.Closes}
+	attempt := model.PatchAttempt{Closes: o.Closes, Missed: o.missed()}
 	if served(status, w, now) {
 		attempt.Upgrade = status.Last.Upgrade // a refused retry must not make the opening look unused
 	}
@@ -86,7 +82,7 @@ func (s *Service) startDue(ctx context.Context, status model.PatchScheduleStatus
 		return false, nil
 	case up.Phase == model.PhaseFailed: // the suspects are only a guess until the host is healthy again
 		attempt.Refusal = kind.Of(up).Name(up.Archive) + " has left a host unhealthy: see `" + kind.Command(up, "why") + "`"
-		return false, s.recordRefusal(ctx, o.Picture, status, attempt) // no host is asked, so the next look needs no pause
+		return false, s.recordRefusal(ctx, o, attempt, up) // no host is asked, so the next look needs no pause
 	case up.Paused != nil || up.Stop:
 		err = start.RefuseUnlessIdle(ledger.Picture{Upgrade: up})
 	case dispatch.Baking(up) && up.Bake != nil && up.Bake.Passed < dispatch.BakeTime(up.Options):
@@ -106,69 +102,11 @@ func (s *Service) startDue(ctx context.Context, status model.PatchScheduleStatus
 		return false, err
 	}
 	attempt.Refusal = ledger.Brief(err)
-	return true, s.recordRefusal(ctx, o.Picture, status, attempt)
-}
-
-// reviewRefusal repeats the checks of a refused patch after its window, so that the call for it ends with its cause.
-func (s *Service) reviewRefusal(ctx context.Context, status model.PatchScheduleStatus, now time.Time) error {
-	w, err := window.Parse(status.Window)
-	if err != nil || w.Open(now) {
-		return err
-	}
-	o := opening{schedule: status}
-	o.progress, err = s.progressOf(status.Name)
-	if err != nil || !missedWindow(status.Last, o.progress) || status.Last.Refusal == "" {
-		return err
-	}
-	if o.Picture, err = s.look(); err != nil || earlierPatch(o.Picture, status) != nil {
-		return err
-	}
-	o.first, o.others = hostsOf(o.Picture, status.PatchSchedule)
-	d, _, err := s.checkFitHosts(ctx, o, o.regular()[0])
-	if isRefusal(err) || preflight.Refuse(d.Findings) != nil {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	return s.ledger().Propose(ctx, fsm.OpPatchAttempt, fsm.PatchAttempt{Schedule: status.Name, Ready: true})
+	return true, s.recordRefusal(ctx, o, attempt, start.BarredBy(err))
 }
 
 func isRefusal(err error) bool {
 	return err != nil && (model.KindOf(err) == model.Conflict || model.KindOf(err) == model.Refused)
-}
-
-// earlierPatch returns the run that keeps a schedule from starting a patch, or nil. That is one which has left a host of the
-// schedule ill, or is paused before one, or undoes a run on one; or else a running patch of the schedule,
-// or with its hosts and updates.
-func earlierPatch(p ledger.Picture, status model.PatchScheduleStatus) (running *model.Upgrade) {
-	first, others := hostsOf(p, status.PatchSchedule)
-	selected := slices.Concat(first, others)
-	left := func(row model.Progress) bool { return slices.Contains(selected, row.ID) && !row.Verified }
-	for _, up := range p.Runs() {
-		ill := func(row model.Progress) bool { return left(row) && (needsRepair(p, up, row) || relapsed(p, up, row)) }
-		switch {
-		case !hostrun.Is(up):
-		case up.Phase == model.PhaseFailed && slices.ContainsFunc(up.Members, ill):
-			return up
-		case up.Status() != "working":
-		case (up.Paused != nil || up.Archive.Hosts.UndoOf != "") && slices.ContainsFunc(up.Members, left):
-			return up
-		case running == nil && standsFor(up, status.PatchSchedule):
-			running = up
-		}
-	}
-	return running
-}
-
-// relapsed reports whether a host has passed its turn, has an unhealthy service now, and could undo the patch. A further patch would
-// end the call for that undo, and carry the same versions to other hosts.
-func relapsed(p ledger.Picture, up *model.Upgrade, row model.Progress) bool {
-	return row.Step == model.StepDone && hostrun.UndoWouldHelp(up, row) && hasIllService(p.Members[row.ID])
-}
-
-func hasIllService(m model.Member) bool {
-	return slices.ContainsFunc(m.Services, func(in model.Instance) bool { return !in.Healthy })
 }
 
 // standsFor reports whether a run does the work of a schedule.
@@ -181,19 +119,4 @@ func standsFor(up *model.Upgrade, schedule model.PatchSchedule) bool {
 	sameUpdates := hostrun.Updates(up) && len(order.Packages) == 0 && (schedule.Security || !order.Security)
 	sameHosts := more[model.OptionOn] == options.On && more[model.OptionFirst] == options.First
 	return sameUpdates && sameHosts && (up.Options.Window == "" || up.Options.Window == schedule.Window)
-}
-
-// recordRefusal records why the scheduled patch could not start. It sends at most one notification per
-// opening of the window.
-func (s *Service) recordRefusal(ctx context.Context, p ledger.Picture, status model.PatchScheduleStatus, attempt model.PatchAttempt) error {
-	c := fsm.PatchAttempt{Schedule: status.Name, Attempt: attempt}
-	switch last := status.Last; {
-	case last == nil || last.Closes != attempt.Closes:
-		id := sha256.Sum256([]byte(p.Cluster.ID + model.NoticePatchRefused + attempt.Closes + status.Name))
-		c.Notice = &model.Notice{ID: "msg_" + hex.EncodeToString(id[:12]), Type: model.NoticePatchRefused, About: model.NoticeData{Cluster: p.Cluster.ID, Reason: attempt.Refusal},
-			Text: strings.TrimSpace("the scheduled patch "+status.Name) + " could not start, and is tried again until " + attempt.Closes + ": " + attempt.Refusal}
-	case last.Refusal == attempt.Refusal && !undoneSince(p, *last):
-		return nil
-	}
-	return ledger.IgnoreConflict(s.ledger().Propose(ctx, fsm.OpPatchAttempt, c))
 }

@@ -108,6 +108,7 @@ func (s *Service) startScheduled(ctx context.Context, o opening, c choice) error
 	_, err := newrun.Start(check, func(d newrun.Draft) error {
 		command := d.HostsStart()
 		command.Schedule, command.Closes = o.schedule.Name, o.Closes
+		command.Missed = o.missed()
 		if len(leftOut) > 0 {
 			command.Note += "; left out until they are ready: " + natural.List(leftOut, hostrun.Few)
 		}
@@ -139,6 +140,10 @@ func (s *Service) checkFitHosts(ctx context.Context, o opening, c choice) (d new
 	if len(leftOut) == 0 || len(c.hosts) == 0 {
 		return d, nil, nil
 	}
+	if o.maySkipSilent(d) {
+		o.schedule.Options = new(*cmp.Or(o.schedule.Options, &model.PatchOptions{}))
+		o.schedule.Options.Parallel = "1" // only a host's own groups hold it up
+	}
 	fewer, err := s.checkChoice(ctx, o, c)
 	if err != nil || preflight.Refuse(fewer.Findings) != nil {
 		return d, nil, err
@@ -159,6 +164,9 @@ func (s *Service) checkChoice(ctx context.Context, o opening, c choice) (newrun.
 	if o.Cluster.Level >= fsm.IdentityLevel {
 		c.Schedule = schedule.Name
 		order.Scheduled = &c.ScheduledPatch
+	}
+	if o.Cluster.Level >= fsm.ServingLevel {
+		order.Scheduled.SetAt = o.schedule.Since
 	}
 	if c.Purpose != model.PatchCatchUp {
 		order.Continues = o.progress.Continues

@@ -149,6 +149,9 @@ func TestSchedule_Options(t *testing.T) {
 		want := model.Options{Deadline: 2 * time.Hour, Await: time.Minute, HoldAfter: 1, Window: "02:00-05:00 UTC",
 			Exclude: []string{"3"}, Ignore: []string{"quorum"}, More: map[string]string{model.OptionHealthWait: "9s"}}
 		order := model.HostRun{Patch: true, RestartOthers: true, Reboot: model.RebootNever, Scheduled: &model.ScheduledPatch{Purpose: model.PatchRegular}}
+		status, err := c.Schedule()
+		c.ok(err)
+		order.Scheduled.SetAt = status.Since
 		if diff := cmp.Diff(want, up.Options) + cmp.Diff(order, *up.Archive.Hosts); diff != "" {
 			t.Error(diff)
 		}

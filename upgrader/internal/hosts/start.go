@@ -106,6 +106,13 @@ func (s *Service) StartRun(ctx context.Context, order model.HostRun, options []b
 		if order.UndoOf != "" {
 			c.Suspects = s.Agents.PresentSuspects(ctx, d.Picture)
 		}
+		if order.UndoOf != "" && d.Cluster.Level >= fsm.ServingLevel {
+			entries, err := s.undoEntries(d.Upgrade, c.Suspects)
+			if err != nil {
+				return err
+			}
+			c.Withhold, c.Suspects = entries, nil
+		}
 		return s.ledger().Propose(ctx, fsm.OpHostsStart, c)
 	})
 }

@@ -6,49 +6,68 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/received"
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
-	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // undoAwait is how long an undo waits for a silent host, before it goes on with the others.
 const undoAwait = 30 * time.Second
 
+// installations returns the updates that the hosts have received: by their IDs, and all together with the newest first.
+func (s *Service) installations(p ledger.Picture) (byHost map[string]received.Host, all received.Host, err error) {
+	ids := slices.Sorted(maps.Keys(p.Members))
+	byHost, err = fsm.Read(s.Records, func(v *fsm.View) (map[string]received.Host, error) { return v.Received(ids...) })
+	for _, id := range ids {
+		all = append(all, byHost[id]...)
+	}
+	slices.SortStableFunc(all, func(a, b received.Installation) int { return cmp.Compare(b.At, a.At) })
+	return byHost, all, err
+}
+
 // undoOfRun completes the request of `theseus run undo`, whose order.UndoOf may name any run of a patch. The undo takes the
 // hosts that the patch has reached, healthy or not, and reboots and restarts as the patch did.
 func (s *Service) undoOfRun(p ledger.Picture, order model.HostRun, o model.Options) (model.HostRun, model.Options, error) {
-	runs, err := s.runsOfPatch(p, order.UndoOf)
+	if p.Cluster.Level < fsm.IdentityLevel {
+		return order, o, model.Problemf(model.Refused, "the cluster is at protocol level %d, which cannot undo a run: "+
+			"use `theseus host undo`, or complete an upgrade of every member to this release", p.Cluster.Level)
+	}
+	byHost, all, err := s.installations(p)
 	if err != nil {
 		return order, o, err
 	}
-	last := &runs[0]
-	order.UndoOf = hostrun.PatchID(last)
-	order.RestartOthers = order.RestartOthers || last.Archive.Hosts.RestartOthers
-	if last.Archive.Hosts.Reboot == model.RebootNever {
-		order.Reboot = model.RebootNever
+	named := order.UndoOf
+	if order.UndoOf, err = s.patchNamed(all, named); err != nil {
+		return order, o, err
 	}
-	order.Only = nil
-	for _, up := range runs {
-		if id := hostrun.AtWork(&up); id != "" {
+	for _, up := range hostRuns(p) {
+		if id := hostrun.AtWork(up); id != "" && hostrun.PatchID(up) == order.UndoOf {
 			return order, o, model.Problemf(model.Conflict, "%s has its turn in that patch: run `%s`, and repeat this command after that turn; "+
-				"if the host does not return, end its turn with `theseus host give-up %[1]s`", p.Members[id].Name, kind.Command(&up, "pause")).
+				"if the host does not return, end its turn with `theseus host give-up %[1]s`", p.Members[id].Name, kind.Command(up, "pause")).
 				About(hostrun.OpenTurn, up.ID)
 		}
-		for _, row := range up.Members {
-			if _, member := p.Members[row.ID]; member && len(hostrun.Installed(row)) > 0 {
-				order.Only = local.AppendMissing(order.Only, row.ID)
-			}
+	}
+	order.Only = nil
+	for _, id := range slices.Sorted(maps.Keys(byHost)) {
+		if len(byHost[id].Of(order.UndoOf)) > 0 {
+			order.Only = append(order.Only, id)
 		}
 	}
 	if len(order.Only) == 0 {
-		return order, o, s.refuseEmptyUndo(last)
+		return order, o, refuseEmptyUndo(all, named)
+	}
+	last := all.Of(order.UndoOf)[0]
+	order.RestartOthers = order.RestartOthers || last.RestartOthers
+	if last.NoReboot {
+		order.Reboot = model.RebootNever
 	}
 	o.Ignore = local.AppendMissing(slices.Clone(o.Ignore), model.IgnoreUnhealthy)
 	o.Await = cmp.Or(o.Await, undoAwait)
@@ -58,45 +77,76 @@ func (s *Service) undoOfRun(p ledger.Picture, order model.HostRun, o model.Optio
 	return order, o, nil
 }
 
-// refuseEmptyUndo names the last patch that has installed something.
-func (s *Service) refuseEmptyUndo(empty *model.Upgrade) error {
-	runs, err := fsm.Read(s.Records, (*fsm.View).AllRuns)
-	if err != nil {
-		return err
-	}
-	remedy := "`theseus run list` shows the earlier runs"
-	installed := func(row model.Progress) bool { return len(hostrun.Installed(row)) > 0 }
-	for _, up := range runs {
-		if hostrun.Updates(&up) && up.ID < empty.ID && slices.ContainsFunc(up.Members, installed) {
-			remedy = "for the last patch before it that has installed one, run `" + undoCommand(up.ID) + "`"
-			break
+// patchNamed returns the ID of the patch that a run belongs to. Only the list of runs knows one that has installed nothing.
+func (s *Service) patchNamed(all received.Host, run string) (string, error) {
+	for _, in := range all {
+		if in.Patch != "" && (target.Is(run, in.Run) || target.Is(run, in.Patch)) {
+			return in.Patch, nil
 		}
 	}
-	return model.Problemf(model.Refused, "no host has kept an update from the run %s, so there is nothing to undo: %s",
-		target.Short(empty.ID), remedy)
+	runs, err := fsm.Read(s.Records, (*fsm.View).AllRuns)
+	named, found := fsm.HistoryItem(runs, run)
+	if !found {
+		return "", cmp.Or(err, report.RefuseUnknownRun(run))
+	}
+	if !hostrun.Updates(&named) {
+		return "", model.Problemf(model.Refused, "only a patch can be undone, and the run %s is %s: see `theseus run list`",
+			target.Short(named.ID), kind.Of(&named).Name(named.Archive))
+	}
+	return hostrun.PatchID(&named), nil
 }
 
-// runsOfPatch returns the run with an ID and the others of its patch, newest first.
-func (s *Service) runsOfPatch(p ledger.Picture, id string) ([]model.Upgrade, error) {
-	if p.Cluster.Level < fsm.IdentityLevel {
-		return nil, model.Problemf(model.Refused, "the cluster is at protocol level %d, which cannot undo a run: "+
-			"use `theseus host undo`, or complete an upgrade of every member to this release", p.Cluster.Level)
+// refuseEmptyUndo names the last patch that has installed something.
+func refuseEmptyUndo(all received.Host, run string) error {
+	remedy := "`theseus run list` shows the earlier runs"
+	if i := slices.IndexFunc(all, func(in received.Installation) bool { return in.Patch != "" && in.Run < run }); i >= 0 {
+		remedy = "for the last patch before it that has installed one, run `" + undoCommand(all[i].Run) + "`"
 	}
-	all, err := fsm.Read(s.Records, (*fsm.View).AllRuns)
+	return model.Problemf(model.Refused, "no host has kept an update from the run %s, so there is nothing to undo: %s", target.Short(run), remedy)
+}
+
+// undoEntries returns the versions that the undo of a run withholds: none if an entry explains the fault already, else those
+// that present faults point to, or else the whole patch.
+func (s *Service) undoEntries(undo *model.Upgrade, evidence []model.PackageChange) ([]model.Withheld, error) {
+	p, err := s.look()
 	if err != nil {
 		return nil, err
 	}
-	named, found := fsm.HistoryItem(all, id)
-	if !found {
-		return nil, report.RefuseUnknownRun(id)
+	_, all, err := s.installations(p)
+	if err != nil {
+		return nil, err
 	}
-	if !hostrun.Updates(&named) {
-		return nil, model.Problemf(model.Refused, "only a patch can be undone, and the run %s is %s: see `theseus run list`",
-			target.Short(named.ID), kind.Of(&named).Name(named.Archive))
+	patch := all.Of(undo.Archive.Hosts.UndoOf)
+	var last string // the patch's last run; an ID begins with its time
+	sources := map[string]string{}
+	for _, in := range patch {
+		last = max(last, in.Run)
+		maps.Copy(sources, in.Sources)
 	}
-	return slices.DeleteFunc(all, func(up model.Upgrade) bool {
-		return !hostrun.Updates(&up) || hostrun.PatchID(&up) != hostrun.PatchID(&named)
-	}), nil
+	for _, up := range hostRuns(p) {
+		if hostrun.PatchID(up) == undo.Archive.Hosts.UndoOf {
+			last = max(last, up.ID)
+		}
+	}
+	entries, err := s.Withheld()
+	changes := patch.Packages()
+	explains := func(w model.Withheld) bool {
+		earlierFault := slices.ContainsFunc(patch, func(in received.Installation) bool { return in.Run == w.Run })
+		return w.Run == last || !earlierFault && withheld.Matches(w.PackageVersion, changes, sources)
+	}
+	if err != nil || slices.ContainsFunc(entries, explains) {
+		return nil, err
+	}
+	if len(evidence) > 0 {
+		return hostrun.EntriesFor(undo, evidence, sources, "undone by "+undo.By+"; an unhealthy service uses it"), nil
+	}
+	var whole []model.Withheld
+	for _, in := range patch { // the hosts may have different versions
+		suspects := hostrun.Suspects(model.HostWork{Packages: in.Packages})
+		whole = append(whole, hostrun.EntriesFor(undo, suspects, sources, "undone by "+undo.By)...)
+	}
+	slices.SortStableFunc(whole, func(a, b model.Withheld) int { return cmp.Compare(a.String(), b.String()) })
+	return slices.Compact(whole), nil
 }
 
 // installedElsewhere returns advice for the undo of a run, if later patches such as a catch-up have brought its versions to other hosts.
@@ -105,27 +155,20 @@ func (s *Service) installedElsewhere(p ledger.Picture) (found []model.Finding, e
 	if order.UndoOf == "" {
 		return nil, nil
 	}
-	runs, err := fsm.Read(s.Records, (*fsm.View).AllRuns)
-	runs = slices.DeleteFunc(runs, func(up model.Upgrade) bool { return !hostrun.Updates(&up) })
-	var versions []model.PackageVersion
-	for _, up := range runs {
-		if hostrun.PatchID(&up) == order.UndoOf {
-			versions = append(versions, withheld.Of(hostrun.Changes(&up), nil)...)
-		}
-	}
-	for _, up := range runs {
-		var ids []string
-		for _, row := range up.Members {
-			_, isMember := p.Members[row.ID]
-			if isMember && !slices.Contains(order.Only, row.ID) && len(withheld.Among(hostrun.Installed(row), versions, nil)) > 0 {
-				ids = append(ids, row.ID)
+	byHost, all, err := s.installations(p)
+	changes := all.Of(order.UndoOf).Packages()
+	hosts := map[string][]string{} // by run
+	for id, h := range byHost {
+		for _, in := range h {
+			if in.Patch != "" && in.Run > order.UndoOf && !slices.Contains(order.Only, id) && in.Shares(changes) {
+				hosts[in.Run] = local.AppendMissing(hosts[in.Run], p.Members[id].Name)
 			}
 		}
-		if len(ids) > 0 && up.ID > order.UndoOf { // an ID begins with its time
-			found = append(found, model.Finding{Name: hostrun.FindingPackages, Severity: model.Advice,
-				What:   "a later patch has installed some of these updates on " + rollout.Names(ids, p.Members),
-				Remedy: "`" + undoCommand(up.ID) + "` takes that back"})
-		}
+	}
+	for _, run := range slices.Sorted(maps.Keys(hosts)) {
+		found = append(found, model.Finding{Name: hostrun.FindingPackages, Severity: model.Advice,
+			What:   "a later patch has installed some of these updates on " + natural.List(natural.Sorted(hosts[run]), hostrun.Few),
+			Remedy: "`" + undoCommand(run) + "` takes that back"})
 	}
 	return found, err
 }

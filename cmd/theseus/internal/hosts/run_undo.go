@@ -45,7 +45,9 @@ On a terminal the command shows the plan, and asks for confirmation.`
 				all = slices.DeleteFunc(all, func(r model.Run) bool { return r.Kind != "patch" })
 			}
 			patch, err := runs.Pick(c, all, args, true)
-			if err != nil {
+			if len(args) > 0 && model.KindOf(err) == model.NotFound {
+				patch.ID = args[0] // the hosts' records reach further back than the list
+			} else if err != nil {
 				return err
 			}
 			order := installs()

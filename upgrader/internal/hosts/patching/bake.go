@@ -174,10 +174,12 @@ func (a *Agent) failBake(ctx context.Context, p ledger.Picture, id, why string, 
 	c := fsm.RunBake{ID: up.ID, Run: up.Runs, Member: id, Reason: reason,
 		Note: fmt.Sprintf("%s: %s: %s", p.Members[id].Name, model.StepFailed, reason)}
 	if p.Cluster.Level >= fsm.IdentityLevel && hostrun.Updates(up) {
-		q.Patch = hostrun.PatchID(up)
-		if err := a.monitor.CallHost(ctx, id, time.Minute, pathHostBlame, q, &c.Blame); err != nil {
-			c.Blame = &model.Blame{Packages: hostrun.Changes(up), Why: "the host could not be asked"}
+		blame, err := a.blameBake(ctx, p, id, q)
+		if err != nil { // the clock stands for the fault, which calls a person after the deadline
+			a.Log.Warn("could not find the suspects of a fault in a bake; retrying", "host", p.Members[id].Name, "error", err)
+			return rollout.Action{}
 		}
+		c.Blame = blame
 	}
 	return rollout.Action{Op: fsm.OpRunBake, Body: c}
 }

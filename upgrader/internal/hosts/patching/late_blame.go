@@ -3,19 +3,29 @@ package patching
 import (
 	"cmp"
 	"context"
-	"errors"
+	"maps"
 	"slices"
+	"time"
 
+	"github.com/theseusd/theseus/internal/estate/received"
+	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/agent/journal"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// This file finds the suspects of a fault that shows after a host's turn.
+// This file finds the suspects among the updates that a host has received before its present turn, or before a later fault.
 
-const pathHostBlame = "/host/blame"
+// Both paths take a blameQuestion.
+const (
+	pathHostBlame  = "/host/blame"  // the answer is the whole patch, unless each fault has a link to some updates
+	pathHostLinked = "/host/linked" // the answer has only updates with a link
+)
 
 // blameQuestion asks a host which updates of a patch its faulty services and units are evidence against.
 type blameQuestion struct {
@@ -25,88 +35,153 @@ type blameQuestion struct {
 }
 
 func (a *Agent) answerBlame(ctx context.Context, q blameQuestion) (model.Blame, error) {
-	runs, err := fsm.Read(a.Records, (*fsm.View).AllRuns)
-	i := slices.IndexFunc(runs, func(up model.Upgrade) bool {
-		return hostrun.Updates(&up) && hostrun.PatchID(&up) == q.Patch && up.Member(a.Self.ID) != nil
-	})
-	if i < 0 {
-		return model.Blame{}, cmp.Or(err, errors.New("this host is not in that patch"))
-	}
-	s, err := a.System.Status(ctx)
-	if err != nil {
-		return model.Blame{}, err
-	}
-	tried := triedOn(&runs[i], *runs[i].Member(a.Self.ID), s)
-	for _, one := range keptFromPatch(runs[i+1:], q.Patch, a.Self.ID, s) {
-		if len(named(tried, []string{one.Name})) == 0 {
-			tried = append(tried, one)
-		}
-	}
-	var proven map[string]string
-	up := &runs[i]
-	spreads := up.Bake != nil && up.Bake.Over // its own versions are proven then
-	if hostrun.Purpose(up) == model.PatchRegular && !spreads {
-		if proven, err = a.provenFor(up.Archive.Hosts.Scheduled.Schedule, s); err != nil {
-			return model.Blame{}, err
-		}
-	}
-	return a.blameFor(ctx, q.Services, q.Units, unbaked(tried, runs[i:], a.Self.ID, proven)), nil
+	v, err := a.judgeLateFault(ctx, q)
+	return v.Blame, err
 }
 
-// keptFromPatch returns the updates that a host still has from the runs of a patch. The last run lacks those that were withheld since.
-func keptFromPatch(runs []model.Upgrade, patch, member string, s model.HostStatus) (kept []model.PackageChange) {
-	for _, up := range runs {
-		if row := up.Member(member); row != nil && hostrun.Updates(&up) && hostrun.PatchID(&up) == patch {
-			kept = append(kept, hostrun.Installed(*row)...)
+func (a *Agent) answerLinked(ctx context.Context, q blameQuestion) ([]model.PackageChange, error) {
+	v, err := a.judgeLateFault(ctx, q)
+	if !slices.Equal(v.Blame.Packages, v.Suspects.Packages) { // a fault has no link
+		return nil, err
+	}
+	return v.Suspects.Packages, err
+}
+
+// judgeLateFault returns an error of the helper as such, since that is no evidence against any update.
+func (a *Agent) judgeLateFault(ctx context.Context, q blameQuestion) (v journal.Verdict, err error) {
+	changes, err := a.candidates(ctx, q.Patch)
+	if err != nil {
+		return v, err
+	}
+	links, err := a.System.Links(ctx, "", system.NamesOf(changes))
+	if err != nil {
+		return v, err
+	}
+	return judgeFaults(links, slices.Concat(q.Services, q.Units), changes), nil
+}
+
+// candidates returns the updates of a patch that this host still has. Those that have passed an earlier bake are left out.
+func (a *Agent) candidates(ctx context.Context, patch string) ([]model.PackageChange, error) {
+	p, err := a.Ledger().Look()
+	if err != nil {
+		return nil, err
+	}
+	own, err := a.installations(a.Self.ID)
+	if err != nil {
+		return nil, err
+	}
+	s, err := a.System.Status(ctx)
+	if err != nil || len(s.Installed) == 0 {
+		return own.Of(patch).Packages(), err
+	}
+	changes := own.Of(patch).Packages()
+	var proven map[string]string
+	for _, up := range p.Runs() {
+		if !hostrun.Updates(up) || hostrun.PatchID(up) != patch {
+			continue
+		}
+		changes = append(changes, hostrun.Changes(up)...) // a first host may have some from another patch
+		spreads := up.Bake != nil && up.Bake.Over         // its own versions are proven then
+		if hostrun.Purpose(up) == model.PatchRegular && !spreads {
+			if proven, err = a.provenFor(up.Archive.Hosts.Scheduled.Schedule, s); err != nil {
+				return nil, err
+			}
 		}
 	}
 	installed := installedVersions(s)
-	return slices.DeleteFunc(kept, func(one model.PackageChange) bool { return !installed[one.Name+" "+one.To] })
-}
-
-// unbaked returns the changes that a host has received since its last bake, and that have passed no bake on another. If there are
-// none, it returns all. A run has older changes too, for the hosts that lag.
-//
-// runs begins with the run in question, and goes back in time. The history is short, so proven adds the schedule's versions by package.
-func unbaked(changes []model.PackageChange, runs []model.Upgrade, member string, proven map[string]string) []model.PackageChange {
-	received, baked := map[string]bool{}, map[string]bool{}
-	recent := true
-	for i, up := range runs {
-		if i > 0 && up.Bake != nil && up.Bake.Over {
-			addVersions(baked, hostrun.Changes(&up))
-			recent = recent && !slices.Contains(up.Options.First, member)
-		}
-		if row := up.Member(member); recent && row != nil {
-			addVersions(received, hostrun.Installed(*row))
+	var kept []model.PackageChange
+	for _, one := range changes {
+		if installed[one.Name+" "+one.To] && len(named(kept, []string{one.Name})) == 0 {
+			kept = append(kept, one)
 		}
 	}
-	rest := slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool {
-		version := one.Name + " " + one.To
-		return !received[version] || baked[version] || proven[one.Name] == one.To
-	})
+	return unbaked(kept, own, patch, proven), nil
+}
+
+// installations returns the updates that some hosts have received.
+func (a *Agent) installations(ids ...string) (all received.Host, err error) {
+	byHost, err := fsm.Read(a.Records, func(v *fsm.View) (map[string]received.Host, error) { return v.Received(ids...) })
+	for _, id := range ids {
+		all = append(all, byHost[id]...)
+	}
+	return all, err
+}
+
+// unbaked returns the changes that a host has received since the bake of another patch, and that are not proven. If there are
+// none, it returns all.
+func unbaked(changes []model.PackageChange, h received.Host, patch string, proven map[string]string) (rest []model.PackageChange) {
+	for _, one := range changes {
+		recent := func(in received.Installation) bool { return cmp.Or(in.PassedBake, patch) == patch && in.Brought(one) }
+		if slices.ContainsFunc(h, recent) && proven[one.Name] != one.To {
+			rest = append(rest, one)
+		}
+	}
 	if len(rest) == 0 {
 		return changes
 	}
 	return rest
 }
 
-func addVersions(set map[string]bool, changes []model.PackageChange) {
-	for _, one := range changes {
-		set[one.Name+" "+one.To] = true
+// withExplained completes a blame with a single suspect by the earlier bakes that have failed with that update.
+func (a *Agent) withExplained(p ledger.Picture, blame model.Blame) (*model.Blame, error) {
+	if p.Cluster.Level < fsm.ServingLevel || len(withheld.Of(blame.Packages, hostrun.Sources(p.Upgrade))) != 1 {
+		return &blame, nil
 	}
+	all, err := a.installations(slices.Sorted(maps.Keys(p.Members))...)
+	for _, in := range all {
+		if in.FailedBake != "" && in.FailedBake != p.Upgrade.ID && in.Shares(blame.Packages) {
+			blame.Explains = local.AppendMissing(blame.Explains, in.FailedBake)
+		}
+	}
+	return &blame, err
+}
+
+// addEarlier completes the work that a turn records with the evidence from earlier runs. If the host is lost, the suspects include
+// the rest of its patch, and a kernel that it boots only now.
+func (t *turn) addEarlier(w *model.HostWork) (err error) {
+	if t.Picture.Cluster.Level < fsm.ServingLevel || !hostrun.Updates(t.Upgrade) {
+		return nil
+	}
+	w.Earlier = nil
+	if w.Blame != nil {
+		w.Blame, err = t.agent.withExplained(t.Picture, *w.Blame)
+		return err
+	}
+	own, err := t.agent.installations(t.Self.ID)
+	for _, in := range own {
+		bootsNow := w.Stage == model.HostRebooting && in.Unbooted == w.Before.ID
+		if in.Run != t.Upgrade.ID && (in.Patch == hostrun.PatchID(t.Upgrade) || bootsNow) {
+			w.Earlier = append(w.Earlier, in.Packages...)
+		}
+	}
+	return err
+}
+
+// blameBake asks a first host for the suspects of its fault. Without a faulty service or unit, as after crashes, the whole patch is
+// suspect in any case.
+func (a *Agent) blameBake(ctx context.Context, p ledger.Picture, id string, q blameQuestion) (*model.Blame, error) {
+	q.Patch = hostrun.PatchID(p.Upgrade)
+	var blame model.Blame
+	err := a.monitor.CallHost(ctx, id, time.Minute, pathHostBlame, q, &blame)
+	switch {
+	case err == nil:
+		return a.withExplained(p, blame)
+	case len(q.Services)+len(q.Units) == 0:
+		return &model.Blame{Packages: hostrun.Changes(p.Upgrade), Why: noLink}, nil
+	}
+	return nil, err
 }
 
 // PresentSuspects returns the updates that an unhealthy service points to, among those that the undo in p takes back. It returns nil
 // if no host has such evidence.
-func (a *Agent) PresentSuspects(ctx context.Context, p ledger.Picture) []model.PackageChange {
+func (a *Agent) PresentSuspects(ctx context.Context, p ledger.Picture) (linked []model.PackageChange) {
 	ill := a.illBeforeUndo(ctx, p)
 	ctx, cancel := context.WithTimeout(ctx, monitor.QuestionLimit)
 	defer cancel()
 	for _, row := range p.Upgrade.Members {
 		q := blameQuestion{Patch: p.Upgrade.Archive.Hosts.UndoOf, Services: ill[row.ID]}
-		var blame model.Blame
-		if len(q.Services) > 0 && a.Cluster.Call(ctx, row.ID, pathHostBlame, q, &blame) == nil && blame.Why != noLink {
-			return blame.Packages
+		if len(q.Services) > 0 && a.Cluster.Call(ctx, row.ID, pathHostLinked, q, &linked) == nil && len(linked) > 0 {
+			return linked
 		}
 	}
 	return nil

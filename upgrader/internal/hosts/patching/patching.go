@@ -37,6 +37,7 @@ func New(c *local.Config, mon *monitor.Monitor, baselines *baseline.Keeper, pack
 	local.Handle(c.Cluster, pathHostPlan, func(ctx context.Context, q planRequest) (hostPlan, error) { return a.plan(ctx, "", q) })
 	local.Handle(c.Cluster, pathHostHealth, baselines.Health)
 	local.Handle(c.Cluster, pathHostBlame, a.answerBlame)
+	local.Handle(c.Cluster, pathHostLinked, a.answerLinked)
 	c.Cluster.Handle(pathRanks, func(ctx context.Context, _ json.RawMessage) (any, error) { return a.ranks(ctx) })
 	return a
 }

@@ -51,15 +51,3 @@ func TestUntriedVersions_FirstHostMissing(t *testing.T) {
 		t.Errorf("without one: %s", got)
 	}
 }
-
-func TestUnbaked_DropsEarlierBake(t *testing.T) {
-	earlier, _ := bakedRun()
-	earlier.Bake = &model.Bake{Over: true}
-	changes := []model.PackageChange{{Name: "jq", To: "2"}, {Name: "libssl3", To: "3"}, {Name: "proven", To: "4"}, {Name: "old", To: "5"}}
-	work := &model.HostWork{Packages: changes[:3], After: model.Boot{ID: "1"}}
-	last := model.Upgrade{Members: []model.Progress{{ID: "a", Host: work}}}
-	got := unbaked(changes, []model.Upgrade{last, *earlier}, "a", map[string]string{"proven": "4"})
-	if len(got) != 1 || got[0] != changes[1] {
-		t.Errorf("got %v", got)
-	}
-}

@@ -21,11 +21,6 @@ import (
 
 const noLink = "no update has a link to the fault"
 
-// blameFor returns those of the installed changes that the faults of some services and other units are evidence against.
-func (a *Agent) blameFor(ctx context.Context, services, units []string, changes []model.PackageChange) model.Blame {
-	return judgeFaults(a.links(ctx, "", changes), slices.Concat(services, units), changes).Blame
-}
-
 // links returns unknown links after an error, which must not hold up an undo.
 func (a *Agent) links(ctx context.Context, run string, changes []model.PackageChange) host.Links {
 	links, err := a.System.Links(ctx, run, system.NamesOf(changes))

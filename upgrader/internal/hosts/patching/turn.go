@@ -153,6 +153,9 @@ func (t *turn) record(ctx context.Context, stage model.HostStage, note string) e
 	}
 	up, work := t.Upgrade, fsm.HostWorkAt(t.Picture.Cluster.Level, t.work)
 	work.Fixes = fixesOf(work)
+	if err := t.addEarlier(&work); err != nil {
+		return err
+	}
 	return t.Ledger().Propose(ctx, fsm.OpHostWork,
 		fsm.HostWork{ID: up.ID, Run: up.Runs, Member: t.Self.ID, Attempt: t.Row.Attempt, Work: work, Note: note})
 }

@@ -1,0 +1,212 @@
+package hosts
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/member/legacy"
+	"github.com/theseusd/theseus/internal/text/window"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/newrun"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/preflight"
+)
+
+// This file decides and records why a schedule cannot start its patch.
+
+// earlierPatch returns the run that keeps a schedule from starting a patch, or nil. That is one which has left a host of the
+// schedule ill, or is paused before one, or undoes a run on one; or else a running patch of the schedule,
+// or with its hosts and updates.
+func earlierPatch(p ledger.Picture, status model.PatchScheduleStatus) (running *model.Upgrade) {
+	first, others := hostsOf(p, status.PatchSchedule)
+	selected := slices.Concat(first, others)
+	left := func(row model.Progress) bool { return slices.Contains(selected, row.ID) && !row.Verified }
+	for _, up := range p.Runs() {
+		ill := func(row model.Progress) bool { return left(row) && (needsRepair(p, up, row) || relapsed(p, up, row)) }
+		switch {
+		case !hostrun.Is(up):
+		case up.Phase == model.PhaseFailed && slices.ContainsFunc(up.Members, ill):
+			return up
+		case up.Status() != "working":
+		case (up.Paused != nil || up.Archive.Hosts.UndoOf != "") && slices.ContainsFunc(up.Members, left):
+			return up
+		case running == nil && standsFor(up, status.PatchSchedule):
+			running = up
+		}
+	}
+	return running
+}
+
+// describeEarlier says why the result of earlierPatch leaves the time of the next patch open, or returns "".
+func describeEarlier(up *model.Upgrade) string {
+	var state string
+	switch {
+	case up == nil:
+		return ""
+	case up.Phase == model.PhaseFailed:
+		state = "has left a host unhealthy"
+	case up.Paused != nil:
+		state = "is paused"
+	case dispatch.Baking(up):
+		state = "bakes"
+	case len(up.Options.First) > 0:
+		state = "has hosts left"
+	default:
+		return ""
+	}
+	return "an earlier " + up.Archive.Hosts.Noun() + " " + state + ": see `" + kind.Command(up, "why") + "`"
+}
+
+// relapsed reports whether a host has passed its turn, has an unhealthy service now, and could undo the patch. A further patch would
+// end the call for that undo, and carry the same versions to other hosts.
+func relapsed(p ledger.Picture, up *model.Upgrade, row model.Progress) bool {
+	return row.Step == model.StepDone && hostrun.UndoWouldHelp(up, row) && hasIllService(p.Members[row.ID])
+}
+
+func hasIllService(m model.Member) bool {
+	return slices.ContainsFunc(m.Services, func(in model.Instance) bool { return !in.Healthy })
+}
+
+// undoneSince reports whether an undo has finished after an attempt, and so may have removed the cause of its refusal.
+func undoneSince(p ledger.Picture, attempt model.PatchAttempt) bool {
+	return slices.ContainsFunc(p.Runs(), func(up *model.Upgrade) bool {
+		return hostrun.Is(up) && up.Archive.Hosts.Undo && up.Phase == model.PhaseFinished && up.Ended > attempt.At
+	})
+}
+
+// maySkipSilent reports whether a schedule that waits for all hosts can leave the decision to their groups, because one is down.
+// The groups know nothing of unprotected units, and an unfinished patch may be the reason why the host is down.
+func (o opening) maySkipSilent(d newrun.Draft) (may bool) {
+	if options := d.Upgrade.Options; options.Beside() || slices.Contains(options.Ignore, hostrun.FindingUnprotected) {
+		return false
+	}
+	for _, f := range d.Findings {
+		m, known := o.Named(f.Member)
+		if !known || f.Name != preflight.Unreachable {
+			continue
+		}
+		for _, up := range o.Runs() {
+			if row := up.Member(m.ID); hostrun.Is(up) && row != nil && row.Step == model.StepDone && !row.Verified {
+				return false
+			}
+		}
+		may = true
+	}
+	return may
+}
+
+// lastAttempt returns the last attempt of a schedule, with the fields that protocol level 10 has kept elsewhere.
+func lastAttempt(p ledger.Picture, status model.PatchScheduleStatus, progress fsm.ScheduleProgress) model.PatchAttempt {
+	a := *cmp.Or(status.Last, &model.PatchAttempt{})
+	if progress.Trying == "" {
+		return a
+	}
+	if progress.Trying != a.Closes {
+		a.Missed = progress.Trying
+	}
+	if a.Refusal != "" && !progress.Ready {
+		a.Wait = legacy.RefusalWait(a, hostRuns(p), firstMembers(p, status))
+	}
+	return a
+}
+
+func hostRuns(p ledger.Picture) (open []*model.Upgrade) {
+	for _, up := range p.Runs() {
+		if hostrun.Is(up) && !up.Completed {
+			open = append(open, up)
+		}
+	}
+	return open
+}
+
+func firstMembers(p ledger.Picture, status model.PatchScheduleStatus) (all []model.Member) {
+	first, _ := hostsOf(p, status.PatchSchedule)
+	for _, id := range first {
+		all = append(all, p.Members[id])
+	}
+	return all
+}
+
+// missed returns the model.PatchAttempt.Missed of an attempt in this opening.
+func (o opening) missed() string {
+	last := lastAttempt(o.Picture, o.schedule, o.progress)
+	up := o.ByID(last.Upgrade)
+	regular := up == nil || hostrun.Purpose(up) == model.PatchRegular
+	failed := last.Refusal != "" || regular && hostrun.Retriable(up)
+	switch {
+	case o.Cluster.Level < fsm.ServingLevel, regular && !failed:
+		return ""
+	case failed && last.Closes != o.Closes:
+		return cmp.Or(last.Missed, last.Closes)
+	}
+	return last.Missed
+}
+
+// refusalWait returns the cause of a refusal. earlier is the run that bars the start, or nil.
+func (o opening) refusalWait(earlier *model.Upgrade) *model.PatchWait {
+	if hostrun.Is(earlier) {
+		return &model.PatchWait{Cause: model.WaitEarlierRun, Run: earlier.ID}
+	}
+	w := &model.PatchWait{Cause: model.WaitRefused}
+	for _, m := range firstMembers(o.Picture, o.schedule) {
+		if hasIllService(m) {
+			w.Cause = model.WaitIllFirst
+			w.Hosts = append(w.Hosts, m.Name)
+		}
+	}
+	return w
+}
+
+// recordRefusal records why the scheduled patch could not start. It sends at most one notification per opening of the window.
+func (s *Service) recordRefusal(ctx context.Context, o opening, attempt model.PatchAttempt, earlier *model.Upgrade) error {
+	if o.Cluster.Level >= fsm.ServingLevel {
+		attempt.Wait = o.refusalWait(earlier)
+	}
+	c := fsm.PatchAttempt{Schedule: o.schedule.Name, Attempt: attempt}
+	switch last := o.schedule.Last; {
+	case last == nil || last.Closes != attempt.Closes:
+		id := sha256.Sum256([]byte(o.Cluster.ID + model.NoticePatchRefused + attempt.Closes + c.Schedule))
+		c.Notice = &model.Notice{ID: "msg_" + hex.EncodeToString(id[:12]), Type: model.NoticePatchRefused,
+			About: model.NoticeData{Cluster: o.Cluster.ID, Reason: attempt.Refusal},
+			Text: strings.TrimSpace("the scheduled patch "+c.Schedule) + " could not start, and is tried again until " +
+				attempt.Closes + ": " + attempt.Refusal}
+	case last.Refusal == attempt.Refusal && reflect.DeepEqual(last.Wait, attempt.Wait) && !undoneSince(o.Picture, *last):
+		return nil
+	}
+	return ledger.IgnoreConflict(s.ledger().Propose(ctx, fsm.OpPatchAttempt, c))
+}
+
+// reviewRefusal repeats the checks of a refused patch after its window, so that its wait ends with the cause.
+func (s *Service) reviewRefusal(ctx context.Context, status model.PatchScheduleStatus, now time.Time) error {
+	w, err := window.Parse(status.Window)
+	if err != nil || w.Open(now) {
+		return err
+	}
+	o := opening{schedule: status}
+	if o.progress, err = s.progressOf(status.Name); err != nil {
+		return err
+	}
+	o.Picture, err = s.look()
+	if err != nil || lastAttempt(o.Picture, status, o.progress).Wait == nil || earlierPatch(o.Picture, status) != nil {
+		return err
+	}
+	o.first, o.others = hostsOf(o.Picture, status.PatchSchedule)
+	d, _, err := s.checkFitHosts(ctx, o, o.regular()[0])
+	if isRefusal(err) || preflight.Refuse(d.Findings) != nil {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return s.ledger().Propose(ctx, fsm.OpPatchAttempt, fsm.PatchAttempt{Schedule: status.Name, Ready: true})
+}
