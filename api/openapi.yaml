@@ -708,6 +708,8 @@ components:
               Reason: {type: string, description: why it is not healthy}
               Issues: {type: array, items: {type: string}, description: "drift, and why the member cannot manage the service"}
               NotTried: {type: array, items: {type: string}, description: "the steps of a client that no turn can try, with remedies; not in the list of services"}
+              ClientFault: {type: string, description: "the client checks that have worked, and now fail or cannot run; it does not change Healthy"}
+              InMaintenance: {type: boolean, description: "its host has a maintenance, at any step"}
     Host:
       type: object
       required: [Name, Enabled, Updates, SecurityUpdates, NeedsReboot, NeedsRestart, Leads, Maintenance]
@@ -910,6 +912,7 @@ components:
         earlier: {type: array, items: {$ref: "#/components/schemas/PackageChange"}, description: further suspects if the host is lost}
         wait: {$ref: "#/components/schemas/PatchWait"}
         repaired: {type: boolean, description: "the host has failed, and is healthy again"}
+        unserved: {type: array, items: {type: string}, description: "in an undo, the services that have lost a client check since the patch"}
         left-behind: {type: boolean, description: "the host has failed its checks, and the run goes on without it"}
         restart: {type: array, items: {type: string}, description: "services, in the order in which they stop"}
         reboot: {type: boolean}

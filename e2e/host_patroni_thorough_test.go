@@ -96,3 +96,69 @@ func TestPatroni_HarmlessPatches(t *testing.T) {
 		l.wantReads()
 	}
 }
+
+// rejectWrites is a script of sed. With it HAProxy passes its probe and checks its servers, but passes no writer on.
+const rejectWrites = `"/^listen writes/a tcp-request content reject"`
+
+// The sections for PostgreSQL bind only the floating address, and all hosts have the same priority for it.
+func TestPatroni_DeafHAProxy(t *testing.T) {
+	t.Parallel()
+	l := newPatroniLab(t, builder.SmallPatroniRoot)
+	var holder *lab.Host
+	for _, h := range l.Hosts {
+		if strings.Contains(l.on(h, "ip -o address show eth0"), "/32") {
+			holder = h
+		}
+	}
+	standbys := l.others(holder)
+	check(t, l.apt.Rebuild(testContext(t), "haproxy", "deaf", addFile("usr/lib/systemd/system/haproxy.service.d/new.conf", "[Service]",
+		"ExecStartPre=/bin/cp /etc/haproxy/haproxy.cfg /run/deaf.cfg", "ExecStartPre=/bin/sed -i "+rejectWrites+" /run/deaf.cfg",
+		"ExecStart=", "ExecStart=/usr/sbin/haproxy -Ws -f /run/deaf.cfg")))
+	l.withClients(func() {
+		out := l.theseus(7, patchNow+" --bake 1s --health-wait 1m --first "+standbys[0].Name)
+		wantWords(t, out, "through this host", "the host is healthy again")
+	})
+	l.wantWithheld("haproxy")
+
+	for _, h := range standbys {
+		l.on(h, "sed -i "+rejectWrites+" /etc/haproxy/haproxy.cfg; systemctl restart haproxy")
+	}
+	l.awaitOn(holder, "theseus status -o table | grep 'haproxy.*client checks fail on "+standbys[0].Name+", "+standbys[1].Name+"'")
+	wait := l.begin(holder, "host", "maintenance", "enter", holder.Name, "--reason", "test", "--wait", "20m")
+	l.awaitOn(holder, "theseus status -o json | grep 'still entering.* keeps the virtual address'")
+	check(t, l.stack.Query(testContext(t), lab.WritePort, "select 1"))
+	l.onEach("systemctl is-active keepalived")
+	l.theseus(0, "host maintenance exit "+holder.Name)
+	wait(6)
+}
+
+// Patroni starts PostgreSQL again, so systemd sees no death.
+func TestPatroni_CrashesInBake(t *testing.T) {
+	t.Parallel()
+	l := newPatroniLab(t, builder.SmallPatroniRoot)
+	first := l.host("n2")
+	check(t, l.apt.Rebuild(testContext(t), "haproxy", "a", "true"))
+	wait := l.begin(l.Hosts[0], strings.Fields(patchNow+" --first n2 --bake 1h")...)
+	l.awaitNewestRun(model.RunBaking)
+	const counted = "find /var/lib/theseus* -name clients-patroni.json | xargs grep '\"count\"'"
+	const crash = "kill -KILL $(head -1 /var/lib/postgresql/orders/postmaster.pid)"
+	for _, harmless := range []string{"reinit --force --wait orders n2", "restart --force orders n2", "switchover --force --candidate n2"} {
+		l.on(first, lab.Patronictl+harmless)
+		check(t, l.stack.AwaitSettled(testContext(t)))
+	}
+	l.on(first, "sleep 70; ! "+counted) // a bake checks the host each minute
+	l.on(first, crash)
+	l.awaitOn(first, counted)
+	l.on(first, crash)
+	wait(7)
+	wantWords(t, l.theseus(0, "run show"), "has crashed 2 times")
+}
+
+func TestPatroni_Paused(t *testing.T) {
+	t.Parallel()
+	l := newPatroniLab(t, builder.SmallPatroniRoot)
+	l.onEach("printf '%s\\n' BALANCER_SECONDS=1 ALLOW_OUTAGE=yes | install -m 600 /dev/stdin /etc/theseus/services/patroni.env")
+	l.on(l.Hosts[0], lab.Patronictl+"pause --wait")
+	wantWords(t, l.theseus(6, "service restart patroni --on n2"), "the cluster is paused")
+	l.theseus(0, "service restart pgbouncer --on n2 --probation 1s")
+}

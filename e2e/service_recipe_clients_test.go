@@ -2,9 +2,11 @@ package e2e
 
 import (
 	"encoding/json"
+	"path/filepath"
 	"slices"
 	"testing"
 
+	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes"
@@ -82,4 +84,52 @@ func TestRecipeClients_Nginx(t *testing.T) {
 	in.with("SKIP_CLIENT_CHECKS="+api.Target).wantClients("a request: passed", "the page: passed", "a client's request: untried")
 	in.sh("touch drained")
 	in.wantClients("a request: untried", "the page: untried", "a request: unreached", "the page: unreached")
+}
+
+func (in *recipeInstance) lastCrash() string {
+	in.t.Helper()
+	var checks clientcheck.List
+	check(in.t, json.Unmarshal([]byte(in.sh(recipes.Call+in.service.Name+" "+clientcheck.Command)), &checks))
+	return checks[0].LastCrash
+}
+
+func TestRecipeClients_PostgreSQLCrash(t *testing.T) {
+	t.Parallel()
+	in := newRecipePostgreSQL(t, 0)[0]
+	start := func() string {
+		in.start(postgresServer)
+		in.succeeds(manifest.Healthy)
+		return in.lastCrash()
+	}
+	first := start()
+	in.sh(filepath.Dir(postgres) + "/pg_ctl -D data stop --timeout 600")
+	in.stop()
+	if start() != first {
+		t.Error("a restart counts as a crash")
+	}
+	in.sh(`psql -c "select pg_stat_reset_shared('bgwriter')" -c "select pg_stat_reset_shared('archiver')"`)
+	if in.lastCrash() != "" {
+		t.Error("a reset of the statistics counts as a crash")
+	}
+	in.sh(`kill -KILL $(psql -Atc "select pid from pg_stat_activity where backend_type = 'checkpointer'")
+		until grep -q reinitializing log; do sleep 0.1; done`)
+	in.succeeds(manifest.Healthy)
+	if last := in.lastCrash(); last == "" || last == first {
+		t.Errorf("the crash is not seen: %q", last)
+	}
+	in.sh("touch data/backup_label.old")
+	if in.lastCrash() != "" {
+		t.Error("the first start of a copy counts as a crash")
+	}
+}
+
+func TestRecipeClients_NginxCrash(t *testing.T) {
+	t.Parallel()
+	in := startRecipeNginx(t, "nginx", "nginx", "return 200;")
+	in.succeeds(manifest.Healthy)
+	in.sh(`echo 'worker_processes 3;' >> conf; old=$(pgrep -P $(cat pid)); kill -HUP $(cat pid)
+		while [ -e /proc/$old ]; do sleep 0.1; done; sleep 11`) // so much younger must a worker be than its peers
+	before := in.lastCrash()
+	in.sh("kill -KILL $(pgrep --newest -P $(cat pid))")
+	check(t, lab.Until(testContext(t), "the crash to show", func() (bool, error) { return in.lastCrash() != before, nil }))
 }

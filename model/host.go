@@ -207,6 +207,8 @@ type HostWork struct {
 	Repaired bool `json:"repaired,omitempty"`
 	// LeftBehind is set if the run goes on without this host, which has failed its checks. From protocol level 10 on.
 	LeftBehind bool `json:"left-behind,omitempty"`
+	// Unserved names the services that have lost a client check since the patch that an undo takes back. From protocol level 11 on.
+	Unserved []string `json:"unserved,omitempty"`
 	// NotAdmitted holds the planned updates that the host was not allowed to install at its turn. From protocol level 11 on.
 	NotAdmitted []JudgedUpdate `json:"not-admitted,omitempty"`
 }

@@ -234,4 +234,7 @@ type ServiceMember struct {
 	Group string `json:",omitempty"`
 	// NotTried describes the steps of a client that no turn can try, with remedies. The list of all services leaves it out.
 	NotTried []string `json:",omitempty"`
+	// ClientFault describes the client checks that have worked, and now fail or cannot run. It does not change Healthy.
+	ClientFault   string `json:",omitempty"`
+	InMaintenance bool   `json:",omitempty"` // at any step
 }

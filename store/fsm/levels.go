@@ -287,6 +287,9 @@ func (c MaintenanceEnter) gate(cluster model.Cluster) error {
 
 // HostWorkAt returns a copy of w without the fields that a protocol level lacks.
 func HostWorkAt(level int, w model.HostWork) model.HostWork {
+	if level < ServingLevel {
+		w.Unserved, w.NotAdmitted = nil, nil
+	}
 	if level < IdentityLevel {
 		w.Sources, w.Failure = nil, ""
 		w.Withheld, w.Blame = nil, nil
@@ -317,6 +320,9 @@ func gateWork(w *model.HostWork, cluster model.Cluster) error {
 	}
 	if w == nil || reflect.DeepEqual(*w, HostWorkAt(cluster.Level, *w)) {
 		return nil
+	}
+	if !reflect.DeepEqual(*w, HostWorkAt(IdentityLevel, *w)) {
+		return op{level: ServingLevel}.gate("the field unserved or not-admitted", cluster)
 	}
 	if !reflect.DeepEqual(*w, HostWorkAt(WholeHostLevel, *w)) {
 		return op{level: IdentityLevel}.gate("the field sources, failure, withheld, blame, repaired or left-behind", cluster)

@@ -93,7 +93,8 @@ func (c Client) Probe(ctx context.Context, service string) (host.Probe, error) {
 func (c Client) TryClients(ctx context.Context, service string, checks clientcheck.Selection) (clientcheck.Report, error) {
 	a, err := c.onService(ctx, service, Request{Operation: OpClients, Checks: checks})
 	if a.Error != "" && a.Level < clientsLevel {
-		return clientcheck.Report{Unknown: "the root helper is older than theseusd: install the deb or rpm of the cluster's version"}, nil
+		const why = "the root helper is older than theseusd: install the deb or rpm of the cluster's version"
+		return clientcheck.Report{Unknown: why, Unsupported: true}, nil
 	}
 	return a.Clients, err
 }

@@ -12,7 +12,7 @@ import (
 // so among hosts with unhealthy services it takes the most important instance first.
 func (k answers) Order(up *model.Upgrade, s spec.Survey, a, b model.Progress) int {
 	usual := k.Basic.Order(up, s, a, b)
-	ofA, ofB := s.Instances[a.ID], s.Instances[b.ID]
+	ofA, ofB := asClientsSee(s, a), asClientsSee(s, b)
 	illA, illB := slices.ContainsFunc(ofA, isUnhealthy), slices.ContainsFunc(ofB, isUnhealthy)
 	switch {
 	case !illA && !illB:
@@ -20,8 +20,24 @@ func (k answers) Order(up *model.Upgrade, s spec.Survey, a, b model.Progress) in
 	case illA && illB && up.Archive.Hosts.Undo:
 		byRank := spec.ByRank(unhealthyRanks(b, ofB), unhealthyRanks(a, ofA))
 		return cmp.Or(cmp.Compare(cutOffLeaders(ofB), cutOffLeaders(ofA)), byRank, usual)
+	case up.Archive.Hosts.Undo && illA:
+		return -1
+	case up.Archive.Hosts.Undo:
+		return 1
 	}
 	return usual
+}
+
+// asClientsSee returns a host's instances. Those that have lost a client check count as unhealthy, whatever the cause.
+func asClientsSee(s spec.Survey, row model.Progress) []model.Instance {
+	if row.Host == nil || len(row.Host.Unserved) == 0 {
+		return s.Instances[row.ID]
+	}
+	all := slices.Clone(s.Instances[row.ID])
+	for i, in := range all {
+		all[i].Healthy = in.Healthy && !slices.Contains(row.Host.Unserved, in.Service)
+	}
+	return all
 }
 
 func isUnhealthy(in model.Instance) bool { return !in.Healthy }

@@ -47,8 +47,10 @@ type Check struct {
 	Optional bool `json:"optional,omitempty"`
 	// Costly is set if a server may count the check against this host. A bake does not repeat it.
 	Costly bool `json:"costly,omitempty"`
-	// Server is the IP address of the only server to which a balancer sends the target's clients now.
-	Server string `json:"server,omitempty"`
+	// Servers holds IP:PORT of each server to which a balancer sends the target's clients now, if it has several to choose from.
+	Servers []string `json:"servers,omitempty"`
+	// LastCrash identifies the last crash that the instance has repaired without systemd, if the check knows one.
+	LastCrash string `json:"last-crash,omitempty"`
 }
 
 // Name identifies a check within its instance. Journals store it, so steps and targets must not be reworded.
@@ -135,6 +137,8 @@ func (s Selection) Includes(c Check) bool {
 type Report struct {
 	Checks  List   `json:"checks,omitempty"`
 	Unknown string `json:"unknown,omitempty"` // why no check has run
+	// Unsupported is set with Unknown if another try cannot help, as with an older release.
+	Unsupported bool `json:"unsupported,omitempty"`
 }
 
 // Few shortens a list of notes for a summary.

@@ -20,6 +20,8 @@ type fakeLogin struct {
 	result      func() clientcheck.Result // nil passes
 	failed      int                       // the tries that have not passed
 	customDrain bool
+	tries       int
+	alter       func(*clientcheck.Report) // if set, modifies each report
 }
 
 func (h fakeHost) TryClients(_ context.Context, _ string, s clientcheck.Selection) (clientcheck.Report, error) {
@@ -35,7 +37,12 @@ func (h fakeHost) TryClients(_ context.Context, _ string, s clientcheck.Selectio
 		c.Detail = "no"
 		h.login.failed++
 	}
-	return clientcheck.Report{Checks: clientcheck.List{c}}, nil
+	h.login.tries++
+	report := clientcheck.Report{Checks: clientcheck.List{c}}
+	if h.login.alter != nil {
+		h.login.alter(&report)
+	}
+	return report, nil
 }
 
 // failLogin gives db a recipe. Its login on a host has a result while a condition holds.
@@ -252,5 +259,222 @@ func TestClients_NoSuccessorServes(t *testing.T) {
 		w.must(fsm.OpMaintenanceEnter, fsm.MaintenanceEnter{Maintenance: model.Maintenance{ID: "second", Member: "n3"}})
 		w.expectMaintenance(model.MaintenanceEntered, "")
 		expect(w, "hand-overs after the repair", w.hostsOf("hand-over@old"), "n3")
+	})
+}
+
+func never() bool { return false }
+
+// alterChecks gives db a recipe, whose reports on a host pass through alter.
+func (w *world) alterChecks(name string, alter func(*clientcheck.Report)) {
+	w.failLogin(name, clientcheck.Failed, never)
+	w.host(name).login.alter = alter
+}
+
+func timedOut(r *clientcheck.Report) { *r = clientcheck.Report{Unknown: "timed out"} }
+
+func oldHelper(r *clientcheck.Report) { *r = clientcheck.Report{Unknown: "too old", Unsupported: true} }
+
+func (w *world) warningsOf(name string) string {
+	return strings.Join(w.upgrade().Member(name).Host.Warnings, "; ")
+}
+
+func TestClients_UnknownBeforeTurn(t *testing.T) {
+	run(t, "as ever", 3, func(w *world) {
+		w.alterChecks("n2", timedOut)
+		w.runOnHosts(patchHosts)
+		w.expectCompleted()
+		w.expectText("warnings", w.warningsOf("n2"), "only its probe judges db, because no client check could run: timed out")
+	})
+	run(t, "for the first time", 3, func(w *world) {
+		w.alterChecks("n2", nil)
+		w.wait(time.Minute)
+		w.alterChecks("n2", timedOut)
+		w.runOnHosts(patchHosts)
+		w.expectRow("n2", model.StepFailed, "the client checks of db no longer run: timed out")
+		expect(w, "patched", slices.Contains(w.events("n2"), "patch"), false)
+	})
+}
+
+func TestClients_UnknownAtSuccessor(t *testing.T) {
+	enter := func(w *world, alter func(*clientcheck.Report)) {
+		w.leaders = []string{"n2"}
+		w.alterChecks("n1", alter)
+		w.enter("n2", false)
+		w.wait(5 * time.Minute)
+	}
+	run(t, "timeout", 3, func(w *world) {
+		enter(w, timedOut)
+		w.expectMaintenance(model.MaintenanceEntering, "(timed out); n2 keeps the leadership")
+	})
+	run(t, "older release", 3, func(w *world) {
+		enter(w, oldHelper)
+		w.expectMaintenance(model.MaintenanceEntered, "could not try the clients' path at db on n1: too old")
+	})
+}
+
+// makeBalancer makes db a balancer, which may also lead to itself.
+func (w *world) makeBalancer() {
+	for _, m := range w.members {
+		m.recipe = "haproxy"
+	}
+	w.wait(time.Minute)
+}
+
+func TestClients_BalancerAfterHandOver(t *testing.T) {
+	const old, next, other = "127.0.0.1:5432", "198.51.100.1:5432", "127.0.0.1:6379"
+	for name, c := range map[string]struct {
+		before, after string
+		result        clientcheck.Result
+		fault         string
+	}{
+		"follows":            {old, next, clientcheck.Passed, ""},
+		"of another service": {other, other, clientcheck.Passed, ""},
+		"fails":              {old, next, clientcheck.Unreached, "a query at front fails"},
+		"stays":              {old, old, clientcheck.Passed, "still sends its clients to n2"},
+		"uses both":          {old, next + " " + old, clientcheck.Passed, "still sends its clients to n2"},
+	} {
+		run(t, name, 3, func(w *world) {
+			w.leaders = []string{"n2"}
+			w.alterChecks("n2", func(r *clientcheck.Report) {
+				front := clientcheck.Check{Step: "a query", Target: "front", Result: clientcheck.Passed, Servers: []string{c.before}}
+				if w.leaders[0] != "n2" {
+					front.Result = c.result
+					front.Servers = strings.Fields(c.after)
+				}
+				r.Checks[0].Target = old
+				r.Checks = append(r.Checks, front)
+			})
+			w.makeBalancer()
+			w.enter("n2", false)
+			w.wait(5 * time.Minute)
+			if c.fault == "" {
+				w.expectMaintenance(model.MaintenanceEntered, "")
+				return
+			}
+			w.expectMaintenance(model.MaintenanceEntering, c.fault)
+			expect(w, "leader", w.leaders[0], "n2")
+		})
+	}
+}
+
+func TestClients_AddressComesBack(t *testing.T) {
+	for name, want := range map[string]string{"returns": "n2 keeps the virtual address", "stays": "the virtual address has not come back"} {
+		run(t, name, 3, func(w *world) {
+			n2 := w.host("n2")
+			w.build.Commands = append(w.build.Commands, "rank")
+			w.makeBalancer()
+			n2.rank = 1
+			n2.fails["drain"] = always
+			w.at("n2 drain@old", func() { n2.rank = 0 })
+			if name == "returns" {
+				w.at("n3 drain@old", func() { n2.rank = 1 })
+			}
+			w.enter("n2", false)
+			w.wait(5 * time.Minute)
+			w.expectMaintenance(model.MaintenanceEntering, want)
+			expect(w, "drains", len(strings.Fields(w.hostsOf("drain@old"))), 3)
+			expect(w, "undrains", len(strings.Fields(w.hostsOf("undrain@old"))), 3)
+			expect(w, "aside together", w.when("n1", "drain@old").Before(w.when("n3", "undrain@old")), true)
+		})
+	}
+}
+
+func TestClients_OnlyUndrainFails(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		w.failLogin("n1", clientcheck.Failed, forever)
+		w.failLogin("n2", clientcheck.Failed, forever)
+		w.host("n3").fails["undrain"] = always
+		w.enter("n3", false)
+		w.wait(10 * time.Minute)
+		w.expectMaintenance(model.MaintenanceEntering, "n3 keeps the leadership; the undrain has failed")
+	})
+}
+
+func TestClients_LostAfterUndrain(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		w.failLogin("n2", clientcheck.Failed, w.between("n2", "undrain@old", ""))
+		w.runOnHosts(patchHosts)
+		w.wait(time.Minute)
+		w.expectText("issues", strings.Join(w.picture.Members["n2"].Instance("db").Issues, ""), "stays drained")
+	})
+}
+
+func TestClients_PlanOfUndo(t *testing.T) {
+	for _, result := range clientcheck.Failures {
+		run(t, string(result), 3, func(w *world) {
+			broken := false
+			w.failLogin("n1", result, func() bool { return broken })
+			w.runOnHosts(patchHosts)
+			w.leaders = []string{"n1"}
+			broken = true
+			undo := w.proposing(model.HostRun{Patch: true, Undo: true, UndoOf: "u"})
+			plan := w.host("n1").current.agent.Patching.PlanHosts(w.t.Context(), undo)
+			w.wait(time.Minute)
+			expect(w, "first host", plan.Hosts[0].Name, "n1")
+			expect(w, "healthy", w.healthy("n1"), true)
+		})
+	}
+}
+
+func TestClients_CrashesInBake(t *testing.T) {
+	for crashes, want := range map[int]model.Phase{1: model.PhaseRolling, 2: model.PhaseFailed} {
+		run(t, string(want), 3, func(w *world) {
+			last := "before the patch"
+			w.alterChecks("n2", func(r *clientcheck.Report) { r.Checks[0].LastCrash = last })
+			w.options.First = []string{"n2"}
+			w.options.More = map[string]string{model.OptionFirst: "n2", model.OptionBake: "1h"}
+			w.beginOnHosts(patchHosts)
+			w.until(func() bool { return w.upgrade().Bake != nil })
+			for range crashes {
+				last += "'"
+				w.wait(11 * time.Minute)
+			}
+			expect(w, "phase", w.upgrade().Phase, want)
+		})
+	}
+}
+
+// listedFault returns the ClientFault of n2 in the list of services.
+func (w *world) listedFault() string {
+	all, err := w.host("n1").current.agent.Services.List(w.t.Context())
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	expect(w, "healthy", all[0].Members[1].Healthy, true)
+	return all[0].Members[1].ClientFault
+}
+
+func TestClients_BetweenRuns(t *testing.T) {
+	for _, result := range clientcheck.Failures {
+		run(t, string(result), 3, func(w *world) {
+			broken, n2 := false, w.host("n2")
+			w.failLogin("n2", result, func() bool { return broken })
+			w.wait(10 * time.Minute)
+			expect(w, "logins of an idle host", n2.login.tries, 1)
+			for range 5 {
+				expect(w, "fault", w.listedFault(), "")
+			}
+			expect(w, "logins for five lists", n2.login.tries, 2)
+			broken = true
+			for range 9 {
+				w.wait(time.Minute)
+				w.expectText("fault", w.listedFault(), "the login at n2 fails")
+			}
+			if result == clientcheck.Refused {
+				expect(w, "refused logins", n2.login.failed, 2)
+			}
+			broken = false
+			n2.pid += "'"
+			w.wait(time.Minute)
+			expect(w, "fault after a restart", w.listedFault(), "")
+		})
+	}
+	run(t, "never worked", 3, func(w *world) {
+		w.failLogin("n2", clientcheck.Refused, forever)
+		for range 3 {
+			w.wait(11 * time.Minute)
+			expect(w, "fault", w.listedFault(), "")
+		}
+		expect(w, "refused logins", w.host("n2").login.failed, 1)
 	})
 }

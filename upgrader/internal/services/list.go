@@ -24,8 +24,12 @@ func (a *Agent) List(ctx context.Context) ([]model.Service, error) {
 	clusters := lease.Clusters(p.Members)
 	hosts := map[string][]model.ServiceMember{}
 	var mu sync.Mutex // guards hosts
-	peer.Everyone(ctx, p.Members, func(ctx context.Context, m model.Member) []string {
-		now, err := a.monitor.AskList(ctx, m.ID)
+	peer.Everyone(ctx, p.Members, func(short context.Context, m model.Member) []string {
+		now, err := a.monitor.AskList(short, m.ID)
+		var faults map[string]string
+		if err == nil {
+			faults = a.monitor.ClientFaults(ctx, m)
+		}
 		mu.Lock()
 		defer mu.Unlock()
 		for _, in := range m.Services {
@@ -38,7 +42,9 @@ func (a *Agent) List(ctx context.Context) ([]model.Service, error) {
 			default:
 				one = describe(m, *fresh)
 				one.Healthy, one.Leader, one.Reason = fresh.Healthy, fresh.Leader, fresh.Reason
+				one.ClientFault = faults[in.Service]
 			}
+			one.InMaintenance = p.MaintenanceOf(m.ID) != nil
 			one.Cluster = in.Cluster
 			if i := slices.IndexFunc(clusters, func(g lease.Group) bool { return g.Cluster != "" && g.Owns(m.ID, in.Service) }); i >= 0 {
 				one.Group = clusters[i].Name

@@ -162,7 +162,7 @@ func exitMaintenance(ctx context.Context, a *cli.App, api *client.Client, name s
 			result = fmt.Sprintf("the maintenance of %s has ended, and %s has begun another (%q)", name, m.By, m.Reason)
 			return "", nil
 		}
-		return cmp.Or(m.Why, name+" has not reported its health, and may be down"), err
+		return cmp.Or(m.Why, name+" has not reported the end of its health checks and its undrain"), err
 	})
 	if asked && errors.Is(err, context.Canceled) {
 		a.Tell(nil, "the maintenance of %s will still end by itself once the host is healthy", name)

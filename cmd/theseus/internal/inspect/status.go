@@ -158,26 +158,34 @@ func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview
 	return o, nil
 }
 
-// maintenanceOf describes the maintenance of each host with an unhealthy instance, which would otherwise look like an
-// outage. It does not use the list of hosts, which waits for their package managers.
+// maintenanceOf describes the maintenance of each host with a service. Older releases do not mark those, so it also asks about
+// unhealthy hosts. It does not use the list of hosts, which waits for their package managers.
 func maintenanceOf(ctx context.Context, api *client.Client, services []model.Service) (all []string) {
 	asked := map[string]bool{}
 	for _, s := range services {
 		for _, host := range s.Members {
-			if host.Healthy || asked[host.Name] {
+			inService := host.Healthy && !host.InMaintenance
+			if inService || asked[host.Name] {
 				continue
 			}
 			asked[host.Name] = true
 			var m model.Maintenance
 			if _, err := api.Read(ctx, client.Path("hosts", host.Name, "maintenance"), nil, &m); err == nil {
-				all = append(all, fmt.Sprintf("%s is in maintenance by %s since %s (%q): `theseus host maintenance exit %[1]s` ends it",
-					host.Name, m.By, m.Since, m.Reason))
+				all = append(all, describeMaintenance(host.Name, m))
 			} else if !cli.Answered("", http.StatusNotFound)(err) {
 				return append(all, "a host may be in maintenance, which could not be asked: "+err.Error())
 			}
 		}
 	}
 	return all
+}
+
+func describeMaintenance(host string, m model.Maintenance) string {
+	origin := fmt.Sprintf("by %s since %s (%q)", m.By, m.Since, m.Reason)
+	if m.Step != model.MaintenanceEntered && m.Why != "" {
+		return fmt.Sprintf("%s is still %s its maintenance %s: %s", host, m.Step, origin, m.Why)
+	}
+	return fmt.Sprintf("%s is in maintenance %s: `theseus host maintenance exit %[1]s` ends it", host, origin)
 }
 
 // restartInProgress returns the rolling restart that is in progress, or nil.

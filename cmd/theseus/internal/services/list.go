@@ -48,6 +48,11 @@ func listTable(w io.Writer, all []model.Service) {
 		table.Row(w, s.Name, strings.Join(versions, ", "), fmt.Sprintf("%d of %d", healthy, len(s.Members)), strings.Join(leaders, ", "),
 			cmp.Or(s.Members[0].Cluster, "unknown"), strings.Join(hosts, ","))
 	}
+	for _, s := range all {
+		if slices.ContainsFunc(s.Members, func(m model.ServiceMember) bool { return m.ClientFault != "" }) {
+			table.Row(w, "warning: "+Summary(s))
+		}
+	}
 }
 
 func hasClusters(s model.Service) bool {
@@ -94,8 +99,8 @@ func hostsTable(w io.Writer, s model.Service) {
 	for _, m := range s.Members {
 		notes[m.Name] = m.NotTried
 		problems := m.Issues
-		if m.Reason != "" {
-			problems = append([]string{m.Reason}, problems...)
+		if why := cmp.Or(m.Reason, m.ClientFault); why != "" {
+			problems = append([]string{why}, problems...)
 		}
 		image := table.Short(m.Image)
 		if m.Registered {
@@ -111,9 +116,11 @@ func hostsTable(w io.Writer, s model.Service) {
 
 // Summary describes a service's health in one line. inTurn names the hosts on which a patch or a reboot may have stopped it.
 func Summary(s model.Service, inTurn ...string) string {
-	var unhealthy, out []string
+	var unhealthy, unserved, out []string
 	for _, m := range s.Members {
 		switch {
+		case m.Healthy && m.ClientFault != "":
+			unserved = append(unserved, m.Name)
 		case m.Healthy:
 		case slices.Contains(inTurn, m.Name):
 			out = append(out, m.Name)
@@ -127,13 +134,23 @@ func Summary(s model.Service, inTurn ...string) string {
 			versions[i] += " (" + model.Counted(len(hosts[version]), "host") + ")"
 		}
 	}
-	text := fmt.Sprintf("%s, healthy on %d of %s", strings.TrimSpace(s.Name+" "+strings.Join(versions, " and ")),
+	state := "healthy"
+	if len(unserved) > 0 {
+		state = "running"
+	}
+	text := fmt.Sprintf("%s, %s on %d of %s", strings.TrimSpace(s.Name+" "+strings.Join(versions, " and ")), state,
 		len(s.Members)-len(unhealthy)-len(out), model.Counted(len(s.Members), "host"))
 	if len(out) > 0 {
 		text += ", out for its turn on " + strings.Join(out, ", ")
 	}
+	if len(unserved) > 0 {
+		text += ", client checks fail on " + strings.Join(unserved, ", ")
+	}
 	if len(unhealthy) > 0 {
-		text += fmt.Sprintf(", unhealthy on %s: see `theseus service show %s`", strings.Join(unhealthy, ", "), s.Name)
+		text += ", unhealthy on " + strings.Join(unhealthy, ", ")
+	}
+	if len(unhealthy)+len(unserved) > 0 {
+		text += ": see `theseus service show " + s.Name + "`"
 	}
 	return text
 }

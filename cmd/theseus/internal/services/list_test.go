@@ -24,3 +24,10 @@ func TestServiceSummary_HostInTurn(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestServiceSummary_ClientFault(t *testing.T) {
+	s := model.Service{Name: "pg", Members: []model.ServiceMember{{Name: "n1", Healthy: true, ClientFault: "the login fails"}}}
+	if got := Summary(s); got != "pg, running on 1 of 1 host, client checks fail on n1: see `theseus service show pg`" {
+		t.Error(got)
+	}
+}

@@ -21,6 +21,16 @@ type Attempt struct {
 	Login bool
 	// Try may run beside other attempts, so it must not look settings up. It is nil if the Check has its result already.
 	Try func(context.Context) error
+	// Crash, if not nil, is called once Try has passed, and returns the check's LastCrash.
+	Crash func() string
+}
+
+// WithCrash gives each attempt a LastCrash that is known already.
+func WithCrash(attempts []Attempt, crash string) []Attempt {
+	for i := range attempts {
+		attempts[i].LastCrash = crash
+	}
+	return attempts
 }
 
 // Try returns the attempt of one step.
@@ -181,6 +191,9 @@ func (in *Instance) runAttempt(ctx context.Context, a Attempt) clientcheck.Check
 	if err == nil || errors.Is(err, ErrPassedCostly) {
 		c.Result = clientcheck.Passed
 		c.Costly = c.Costly || err != nil
+		if a.Crash != nil {
+			c.LastCrash = a.Crash()
+		}
 		return c
 	}
 	c.Result = clientcheck.Failed

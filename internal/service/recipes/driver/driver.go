@@ -48,6 +48,8 @@ type Driver struct {
 	Cluster func(context.Context, *Instance) (string, error)
 	// Peers, if not nil, returns the host names or addresses that the instance lists for its cluster.
 	Peers func(context.Context, *Instance) ([]string, error)
+	// CanStop, if not nil, is the part of safe-to-stop that ALLOW_OUTAGE does not waive.
+	CanStop func(context.Context, *Instance) error
 	// Commands are the other commands.
 	Commands map[manifest.Command]func(context.Context, *Instance) error
 }
@@ -95,6 +97,9 @@ func Main(all []Driver, args []string) int {
 func (d Driver) run(ctx context.Context, in *Instance, c manifest.Command) (code int, err error) {
 	if do := d.Commands[c]; do != nil {
 		if c == manifest.SafeToStop && in.Getenv("ALLOW_OUTAGE") == "yes" {
+			do = d.CanStop
+		}
+		if do == nil {
 			return 0, nil
 		}
 		if err := do(ctx, in); err != nil {

@@ -41,13 +41,28 @@ func mainAddress() string {
 	return ""
 }
 
+type dialerKey struct{}
+
+// WithDialer makes an attempt open its connections with d.
+func WithDialer(ctx context.Context, d *net.Dialer) context.Context {
+	return context.WithValue(ctx, dialerKey{}, d)
+}
+
+// Dialer returns the dialer of WithDialer, or a plain one.
+func Dialer(ctx context.Context) *net.Dialer {
+	if d, set := ctx.Value(dialerKey{}).(*net.Dialer); set {
+		return d
+	}
+	return new(net.Dialer)
+}
+
 // Dial connects to a TCP address or to the path of a socket. The connection ends with ctx.
 func Dial(ctx context.Context, address string) (net.Conn, error) {
 	network := "tcp"
 	if strings.HasPrefix(address, "/") {
 		network = "unix"
 	}
-	conn, err := new(net.Dialer).DialContext(ctx, network, address)
+	conn, err := Dialer(ctx).DialContext(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}

@@ -28,14 +28,18 @@ func clients(ctx context.Context, in *driver.Instance) ([]driver.Attempt, error)
 	if err != nil {
 		return nil, fmt.Errorf("ask HAProxy: %w", err)
 	}
+	info, err := ask(ctx, in, c, "show info")
+	if err != nil {
+		return nil, fmt.Errorf("ask HAProxy: %w", err)
+	}
 	up := serversUp(stats)
 	attempts := in.ClientURLs()
 	for _, s := range c.sections {
 		if s.takesClients() {
 			back := c.backEndOf(s)
-			server := onlyServer(ctx, in, back, up[back.name])
-			for _, a := range c.frontAttempts(in, s, k) {
-				a.Server = server
+			servers := chosenServers(ctx, in, back, up[back.name])
+			for _, a := range c.frontAttempts(in, s, k, workerOf(info)) {
+				a.Servers = servers
 				attempts = append(attempts, a)
 			}
 		}
@@ -68,45 +72,46 @@ func serversUp(stats string) map[string][]string {
 	return up
 }
 
-// onlyServer returns the IP address of the one server that is up, if a back end has several to choose from. Otherwise it returns "".
-func onlyServer(ctx context.Context, in *driver.Instance, back section, up []string) string {
+// chosenServers returns IP:PORT of the servers that are up, if a back end has several to choose from.
+func chosenServers(ctx context.Context, in *driver.Instance, back section, up []string) (chosen []string) {
 	servers := back.all("server")
-	if len(up) != 1 || len(servers) < 2 {
-		return ""
+	if len(servers) < 2 || len(up) > maxChosen {
+		return nil
 	}
 	for _, words := range servers {
-		if host, _, err := net.SplitHostPort(words[2]); err == nil && words[1] == up[0] {
+		if host, port, err := net.SplitHostPort(words[2]); err == nil && slices.Contains(up, words[1]) {
 			names := in.Resolve(ctx, host)
-			return names[len(names)-1]
+			chosen = append(chosen, net.JoinHostPort(names[len(names)-1], port))
 		}
 	}
-	return ""
+	return chosen
 }
 
+// maxChosen is the most servers that a back end for a leader has up: the old leader, and the new one.
+const maxChosen = 2
+
 // frontAttempts returns the checks of a front end. One at a virtual address goes to the host that has this address now.
-func (c config) frontAttempts(in *driver.Instance, front section, k keepalived) (attempts []driver.Attempt) {
-	var floating []string // the ports
-	hasOwn := false
+func (c config) frontAttempts(in *driver.Instance, front section, k keepalived, own worker) (attempts []driver.Attempt) {
+	onlyVirtual := front.bindsOnly(k.addresses)
 	for _, words := range front.all("bind") {
 		for _, b := range parseBinds(words[1]) {
-			some := c.attemptsAt(in, front, words, net.JoinHostPort(driver.Dialable(b.host), b.port))
-			if front.mode != "http" { // HAProxy has no answer of its own for a back end that is down
-				some = elsewhere(some)
+			checks := func() []driver.Attempt {
+				some := c.attemptsAt(in, front, words, net.JoinHostPort(driver.Dialable(b.host), b.port))
+				if front.mode != "http" { // HAProxy has no answer of its own for a back end that is down
+					return elsewhere(some)
+				}
+				return some
 			}
-			if !slices.Contains(k.addresses, b.host) {
-				hasOwn = true
-				attempts = append(attempts, some...)
-				continue
+			if onlyVirtual {
+				attempts = append(attempts, own.redirect(front, b, checks())...)
 			}
-			floating = append(floating, b.port)
-			if !drained(in) || in.Getenv("ALLOW_OUTAGE") != "yes" { // otherwise no host need have the address
-				attempts = append(attempts, elsewhere(some)...)
+			switch {
+			case !slices.Contains(k.addresses, b.host):
+				attempts = append(attempts, checks()...)
+			case !drained(in) || in.Getenv("ALLOW_OUTAGE") != "yes": // otherwise no host need have the address
+				attempts = append(attempts, elsewhere(checks())...)
 			}
 		}
-	}
-	if len(floating) > 0 && !hasOwn {
-		attempts = append(attempts, driver.Untried("the section '"+front.name+"' on a host without the virtual address", "",
-			"add 'bind 127.0.0.1:"+floating[0]+"' to it in HAProxy's configuration, and reload HAProxy"))
 	}
 	return attempts
 }

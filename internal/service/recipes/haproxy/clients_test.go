@@ -30,7 +30,7 @@ func TestFrontAttempts(t *testing.T) {
 		var c config
 		c.add("file", text)
 		var got []string
-		for _, a := range c.frontAttempts(plainInstance(), c.sections[len(c.sections)-1], keepalived{addresses: []string{"192.0.2.9"}}) {
+		for _, a := range c.frontAttempts(plainInstance(), c.sections[len(c.sections)-1], keepalived{addresses: []string{"192.0.2.9"}}, 0) {
 			got = append(got, a.Name())
 		}
 		if !slices.Contains(got, want) {

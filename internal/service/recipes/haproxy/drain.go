@@ -99,8 +99,8 @@ func drain(ctx context.Context, in *driver.Instance) error {
 		return errors.Join(fmt.Errorf("no other host has taken the virtual address within %v, so keepalived is started again: %w: check keepalived and HAProxy on the other hosts, or set TAKEOVER_SECONDS in %s", limit, err, in.EnvFile()), undrain(ctx, in))
 	}
 	if err := driver.Await(ctx, max(limit, pathLimit), time.Second, comparePath); err != nil {
-		err = fmt.Errorf("clients were served at the virtual address until another host took it, but now %w. keepalived is started again: "+
-			"repair HAProxy on the host that has the address, or stop keepalived there", err)
+		err = fmt.Errorf("clients were served at the virtual address until another host took it, but now %w: "+
+			"repair HAProxy on the other hosts", err)
 		return errors.Join(err, undrain(ctx, in))
 	}
 	return nil

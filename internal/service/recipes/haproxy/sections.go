@@ -53,6 +53,16 @@ func (s section) all(keyword string) (lines [][]string) {
 	return lines
 }
 
+// bindsOnly reports whether each TCP listener of a section has one of some addresses.
+func (s section) bindsOnly(addresses []string) bool {
+	for _, words := range s.all("bind") {
+		if slices.ContainsFunc(parseBinds(words[1]), func(b bind) bool { return !slices.Contains(addresses, b.host) }) {
+			return false
+		}
+	}
+	return true
+}
+
 // path returns a page that a section answers: that of its statistics if it has no back end, or else the root.
 func (s section) path() string {
 	if len(s.all("server"))+len(s.all("default_backend")) > 0 {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
 )
@@ -26,7 +27,7 @@ func clients(ctx context.Context, in *driver.Instance) ([]driver.Attempt, error)
 			attempts[i] = whileDrained(attempts[i])
 		}
 	}
-	return attempts, nil
+	return driver.WithCrash(attempts, lastRespawn(s.workers(), time.Now())), nil
 }
 
 // whileDrained takes the status 503 for an effect of the drain file, which any location may test.

@@ -26,7 +26,8 @@ func clients(ctx context.Context, in *driver.Instance) ([]driver.Attempt, error)
 		superuser.User = cmp.Or(option("PATRONI_SUPERUSER_USERNAME", "postgresql.authentication.superuser.username"), "postgres")
 	}
 	hosts, port := splitListen(option("PATRONI_POSTGRESQL_LISTEN", "postgresql.listen"))
-	attempts := pgclient.Client{Login: in.ClientLogin(superuser)}.Attempts(in, hosts, port)
+	dataDir := in.Path(option("PATRONI_POSTGRESQL_DATA_DIR", "postgresql.data_dir"))
+	attempts := pgclient.Client{Login: in.ClientLogin(superuser), DataDir: dataDir}.Attempts(in, hosts, port)
 	return append(attempts, driver.Try("a balancer's check", c.url, c.answersBalancer)), nil
 }
 

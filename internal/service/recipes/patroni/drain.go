@@ -63,7 +63,7 @@ func drainLimits(_ context.Context, in *driver.Instance) error {
 }
 
 // drain makes /replica fail while PostgreSQL still serves, and waits for the balancer. A leader gets the tag too, so that it
-// attracts no reads after its hand-over. The drain refuses a paused cluster even if safe-to-stop is skipped.
+// attracts no reads after its hand-over. In a paused cluster only a replica is drained, for the stop of its proxy.
 func drain(ctx context.Context, in *driver.Instance) error {
 	c, self, err := connect(ctx, in)
 	for end := time.Now().Add(slowLimit); errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil && time.Now().Before(end); {
@@ -72,7 +72,7 @@ func drain(ctx context.Context, in *driver.Instance) error {
 	if err != nil {
 		return ctx.Err() // the balancer gets no answer either
 	}
-	if self.Pause {
+	if self.Pause && self.leads() {
 		return errPaused
 	}
 	wait, err := balancerWait(in)

@@ -30,6 +30,7 @@ var Driver = driver.Driver{
 	Clients:   clients,
 	Cluster:   clusterID,
 	Peers:     peerHosts,
+	CanStop:   canStop,
 	Commands: map[manifest.Command]func(context.Context, *driver.Instance) error{
 		manifest.Check: check, manifest.SafeToStop: safeToStop, manifest.Drain: drain, manifest.Undrain: undrain, manifest.HandOver: handOver,
 		recipes.DrainLimits: drainLimits,
@@ -160,6 +161,14 @@ func safeToStop(ctx context.Context, in *driver.Instance) error {
 		return err
 	}
 	return cl.spares(scalar(in.Getenv("MIN_REPLICAS")))
+}
+
+// canStop refuses a paused cluster. A member that is down is left to the probes.
+func canStop(ctx context.Context, in *driver.Instance) error {
+	if _, self, err := connect(ctx, in); err == nil && self.Pause {
+		return errPaused
+	}
+	return nil
 }
 
 // rejoinLimit is how long a member may take to stream again.

@@ -28,6 +28,8 @@ type Client struct {
 	Stranger string
 	// Proxy is set if another server answers the queries.
 	Proxy bool
+	// DataDir, if set, has the login also ask for the server's last crash.
+	DataDir string
 }
 
 // Attempts returns the checks for a list of addresses such as listen_addresses.
@@ -52,7 +54,15 @@ func (c Client) At(address string) []driver.Attempt {
 		return all
 	}
 	all[1].Optional = true // the login's note has the same cause
-	return append(all, driver.TryLogin("a login with a query", address, func(ctx context.Context) error { return c.query(ctx, address) }))
+	var crash string
+	login := driver.TryLogin("a login with a query", address, func(ctx context.Context) (err error) {
+		crash, err = c.query(ctx, address)
+		return err
+	})
+	if c.DataDir != "" {
+		login.Crash = func() string { return crash }
+	}
+	return append(all, login)
 }
 
 // open returns a connection that has TLS if the server offers it.
@@ -137,12 +147,12 @@ func (c Client) beginLogin(ctx context.Context, address string) error {
 }
 
 // query logs in, and reads a catalog.
-func (c Client) query(ctx context.Context, address string) error {
+func (c Client) query(ctx context.Context, address string) (crash string, err error) {
 	host, port, _ := net.SplitHostPort(address)
 	settings := url.Values{"host": {host}, "port": {port}, "user": {c.User}, "dbname": {c.Database}, "application_name": {"theseus"}}
 	config, err := pgconn.ParseConfig("postgres:///?" + settings.Encode()) // it reads the PGSSL* keys of the env file
 	if err != nil {
-		return err
+		return "", err
 	}
 	config.Password = cmp.Or(c.Password, config.Password)
 	// After an error, pgconn would present the password again: without TLS, and at each address of the name.
@@ -151,7 +161,7 @@ func (c Client) query(ctx context.Context, address string) error {
 		rejection = e
 		return true
 	}
-	dial := config.DialFunc
+	dial := driver.Dialer(ctx).DialContext
 	config.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
 		if rejection != nil && wrongPassword(rejection) {
 			return nil, rejection
@@ -160,11 +170,14 @@ func (c Client) query(ctx context.Context, address string) error {
 	}
 	conn, err := pgconn.ConnectConfig(ctx, config)
 	if err != nil {
-		return c.explain(err)
+		return "", c.explain(err)
 	}
 	defer conn.Close(ctx)
 	_, err = conn.Exec(ctx, "select count(*) from pg_catalog.pg_database").ReadAll()
-	return c.explain(err)
+	if err != nil || c.DataDir == "" {
+		return "", c.explain(err)
+	}
+	return LastCrash(ctx, conn, c.DataDir), nil
 }
 
 // wrongPassword also reads the message, because pgbouncer has one code for all errors, and PostgreSQL has none for LDAP or PAM.

@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/recipes/pgclient"
 )
 
-const listenersQuery = `select current_setting('listen_addresses'), current_setting('port')`
+const listenersQuery = `select current_setting('listen_addresses'), current_setting('port'), current_setting('data_directory')`
 
 // clients tries the TCP listeners. The probe uses the socket, where the server's own user needs no password.
 func clients(ctx context.Context, in *driver.Instance) ([]driver.Attempt, error) {
@@ -19,7 +19,7 @@ func clients(ctx context.Context, in *driver.Instance) ([]driver.Attempt, error)
 		return nil, err
 	}
 	defer s.close(ctx)
-	tcp, err := queryRow[struct{ Listen, Port string }](ctx, s, listenersQuery)
+	tcp, err := queryRow[struct{ Listen, Port, DataDir string }](ctx, s, listenersQuery)
 	if err != nil {
 		return nil, fmt.Errorf("ask for the listeners: %w", err)
 	}
@@ -28,8 +28,9 @@ func clients(ctx context.Context, in *driver.Instance) ([]driver.Attempt, error)
 		known = driver.Login{User: own.User, Password: own.Password}
 	}
 	c := pgclient.Client{Login: in.ClientLogin(known)}
+	crash := pgclient.LastCrash(ctx, s.PgConn(), tcp.DataDir)
 	if strings.TrimSpace(tcp.Listen) == "" && c.User != "" {
-		return c.At(net.JoinHostPort(s.Config().Host, tcp.Port)), nil
+		return driver.WithCrash(c.At(net.JoinHostPort(s.Config().Host, tcp.Port)), crash), nil
 	}
-	return c.Attempts(in, tcp.Listen, tcp.Port), nil
+	return driver.WithCrash(c.Attempts(in, tcp.Listen, tcp.Port), crash), nil
 }

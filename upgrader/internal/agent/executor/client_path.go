@@ -7,12 +7,11 @@ import (
 	"maps"
 	"net"
 	"slices"
-	"time"
+	"strings"
 
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/service/clientcheck"
 	"github.com/theseusd/theseus/internal/service/recipes"
-	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/journal"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
@@ -44,6 +43,9 @@ func (o *Outage) recordPath(ctx context.Context, service string) error {
 		if err != nil {
 			return step.FinalIfRefused(err)
 		}
+		if err := o.warnOfHop(ctx, hopFault{service: s.Name, host: o.Self.Name, unchecked: report.Unknown}); err != nil {
+			return err
+		}
 		if passed := report.Checks.With(clientcheck.Passed); len(passed) > 0 {
 			hops = append(hops, journal.Hop{Service: s.Name, Checks: passed})
 		}
@@ -70,7 +72,7 @@ func (o *Outage) balancerHops(ctx context.Context) (hops []journal.Hop) {
 		balancers = map[string][]string{o.Self.ID: own}
 	}
 	answers := local.AskAll(balancers, func(id string) (hops []journal.Hop, keep bool) {
-		leadsHere := func(c clientcheck.Check) bool { return o.hasAddress(c.Server, id) }
+		leadsHere := func(c clientcheck.Check) bool { return len(c.Servers) == 1 && o.hasAddress(c.Servers[0], id) }
 		for _, service := range balancers[id] {
 			report, _ := o.Monitor.AskClients(ctx, id, service, nil)
 			if passed := report.Checks.With(clientcheck.Passed).Where(leadsHere); len(passed) > 0 {
@@ -85,8 +87,9 @@ func (o *Outage) balancerHops(ctx context.Context) (hops []journal.Hop) {
 	return hops
 }
 
-// hasAddress reports whether an IP address leads from a member to this host.
-func (o *Outage) hasAddress(address, from string) bool {
+// hasAddress reports whether IP:PORT leads from a member to this host.
+func (o *Outage) hasAddress(server, from string) bool {
+	address, _, _ := net.SplitHostPort(server) // anything else is no address of this host
 	ip := net.ParseIP(address)
 	if ip.IsLoopback() {
 		return from == o.Self.ID
@@ -128,7 +131,7 @@ func (o *Outage) deafPeers(ctx context.Context, service string, healthy bool) (a
 	case len(certain) < len(peers), !healthy:
 		return nil, ctx.Err()
 	}
-	return nil, o.breakPath(ctx, service, "no other host would serve its clients: "+certain[0])
+	return nil, o.breakPath(ctx, journal.Path{Service: service, Broken: "no other host would serve its clients: " + certain[0]})
 }
 
 // successorPolls is how long the new leader's host may take to serve, in units of Config.Poll. pgbouncer retries a server after 15 s.
@@ -144,151 +147,96 @@ func (o *Outage) comparePath(ctx context.Context, s host.Service) error {
 	if err != nil {
 		return err
 	}
-	hops := p.Hops
-	began := time.Now()
-	limit := max(HealthWaitOf(o.Options), clientPolls*o.Poll) // a balancer takes several checks to find the new leader
-	err = o.Await(ctx, limit, "the clients of "+s.Name+" to reach "+o.Members[leader].Name, func() (final bool, err error) {
-		for ; len(hops) > 0; hops = hops[1:] {
-			if fault := o.compareHop(ctx, hops[0], leader); len(fault.lost) > 0 {
-				late := hops[0].Member == "" && time.Since(began) >= successorPolls*o.Poll
-				refused := len(fault.lost.With(clientcheck.Refused)) > 0 // further tries could lock the account
-				return late || refused, step.Failure(fault.String())
-			}
+	for _, hop := range p.Hops {
+		err := o.awaitHop(ctx, hop, leader)
+		if step.IsFailure(err) {
+			why := fmt.Sprintf("its clients were served before the hand-over to %s, but then %v", o.Members[leader].Name, err)
+			return o.breakPath(ctx, journal.Path{Service: s.Name, Broken: why})
 		}
-		return true, nil
-	})
-	if step.IsFailure(err) {
-		why := fmt.Sprintf("its clients were served before the hand-over to %s, but then %v", o.Members[leader].Name, err)
-		return o.breakPath(ctx, s.Name, why)
-	}
-	if err != nil {
-		return err
+		if err != nil {
+			return err
+		}
 	}
 	*p = journal.Path{}
 	return o.Save()
+}
+
+func (o *Outage) awaitHop(ctx context.Context, hop journal.Hop, leader string) error {
+	limit := successorPolls * o.Poll
+	if hop.Member != "" { // a balancer takes several checks to find the new leader
+		limit = max(HealthWaitOf(o.Options), clientPolls*o.Poll)
+	}
+	return o.Await(ctx, limit, "the clients of "+o.path().Service+" to reach "+o.Members[leader].Name, func() (final bool, err error) {
+		fault := o.compareHop(ctx, hop, leader)
+		if len(fault.lost) == 0 {
+			return true, o.warnOfHop(ctx, fault)
+		}
+		refused := len(fault.lost.With(clientcheck.Refused)) > 0 // further tries could lock the account
+		return refused, step.Failure(fault.String())
+	})
 }
 
 // hopFault holds the checks that a hop has lost, if any.
 type hopFault struct {
 	service, host string
 	lost          clientcheck.List
+	unchecked     string // why the hop is left out
 }
 
 func (f hopFault) String() string { return fmt.Sprintf("at %s on %s, %s", f.service, f.host, f.lost) }
 
-// compareHop repeats the checks of a hop. The new leader's host has other addresses, so there a step may pass at any.
-func (o *Outage) compareHop(ctx context.Context, hop journal.Hop, leader string) hopFault {
-	id, service := cmp.Or(hop.Member, leader), hop.Service
-	if hop.Member == "" {
-		service = cmp.Or(o.ClusterOf(service)[leader].Service, service)
-	}
-	report, err := o.Monitor.AskClients(ctx, id, service, hop.Checks)
-	if err != nil || report.Unknown != "" { // as with an older release; the gate judges a member that is silent
-		o.Log.Warn("could not compare the clients' path", "host", o.Members[id].Name, "service", service,
-			"reason", cmp.Or(report.Unknown, host.ErrorText(err)))
-		return hopFault{}
-	}
-	passed := report.Checks.With(clientcheck.Passed)
-	lost := report.Checks.With(clientcheck.Failures...).Where(func(c clientcheck.Check) bool {
-		return hop.Checks.Has(c) || hop.Member == "" && hop.Checks.HasStep(c) && !passed.HasStep(c)
-	})
-	return hopFault{service, o.Members[id].Name, lost}
-}
-
-// breakPath records why the outage cannot go on, and returns its failure.
-func (o *Outage) breakPath(ctx context.Context, service, why string) error {
-	*o.path() = journal.Path{Service: service, Broken: why}
-	if err := o.Save(); err != nil {
-		return err
-	}
-	return o.brokenPath(ctx)
-}
-
-// brokenPath returns the failure of an earlier hand-over in this outage, or nil. It first hands back, once.
-func (o *Outage) brokenPath(ctx context.Context) error {
-	p := o.path()
-	if p.Broken == "" {
+func (o *Outage) warnOfHop(ctx context.Context, f hopFault) error {
+	if f.unchecked == "" {
 		return nil
 	}
-	if p.Result == "" {
-		err := o.handBack(ctx, p.Service)
-		if step.Retryable(err) {
-			return err
-		}
-		p.Result = o.Self.Name + " keeps the leadership"
-		if err != nil {
-			p.Result = "the leadership has not come back, so move it by hand: " + err.Error()
-		}
-		if err := o.Save(); err != nil {
-			return err
-		}
-	}
-	why := p.Broken + "; " + p.Result
-	if !o.HasTurn(o.Upgrade) {
-		why += "; run `theseus host maintenance exit " + o.Self.Name + "`, repair that, and enter again"
-	}
-	return step.Blameless(step.Failure(why))
+	return o.warn(ctx, fmt.Sprintf("the hand-over could not try the clients' path at %s on %s: %s", f.service, f.host, f.unchecked))
 }
 
-// pathHandBack asks the leader of a service to hand over to the host that has just handed over to it.
-const pathHandBack = "/service/hand-back"
-
-type handBackRequest struct {
-	Service string `json:"service"`
-	To      string `json:"to"` // a member's ID
-}
-
-// handBack undrains this host, and makes its instance the leader again, if it still follows.
-func (o *Outage) handBack(ctx context.Context, service string) error {
-	peers := o.ClusterOf(service)
-	limit := peers[o.Self.ID].Timeout
-	var leader string
-	survey := func() (final bool, err error) {
-		now := o.Monitor.SurveyEach(ctx, peers)
-		switch {
-		case !now.Healthy[o.Self.ID]:
-			return false, step.Failure(o.Self.Name + " does not follow the new leader: " + now.Reasons[o.Self.ID])
-		case len(now.Leaders) != 1:
-			return false, step.Failure("no instance is the only leader")
-		}
-		leader = now.Leaders[0]
-		return true, nil
+// compareHop repeats the checks of a hop. The new leader's host has other addresses, so there a step may pass at any.
+func (o *Outage) compareHop(ctx context.Context, hop journal.Hop, leader string) hopFault {
+	id := cmp.Or(hop.Member, leader)
+	fault := hopFault{service: hop.Service, host: o.Members[id].Name}
+	if hop.Member == "" {
+		fault.service = cmp.Or(o.ClusterOf(hop.Service)[leader].Service, hop.Service)
 	}
-	if err := o.Await(ctx, limit, service+" to follow", survey); err != nil {
-		return err
-	}
-	if err := o.Start(ctx); err != nil { // a proxy may have stopped before a late hand-over
-		return err
-	}
-	o.Journal.Drained = nil
-	if err := o.Undrain(ctx); err != nil || leader == o.Self.ID {
-		return err
-	}
-	var r host.Result
-	err := o.Monitor.CallHost(ctx, leader, limit, pathHandBack, handBackRequest{peers[leader].Service, o.Self.ID}, &r)
-	if err := step.ResultError(r, err); err != nil {
-		return cmp.Or[error](ctx.Err(), step.Failure(ledger.Brief(err)))
-	}
-	return o.Await(ctx, limit, service+" to lead again", func() (final bool, err error) {
-		if _, err := survey(); err != nil || leader == o.Self.ID {
-			return false, err
-		}
-		return false, step.Failure(o.Members[leader].Name + " leads")
-	})
-}
-
-func (e *Executor) answerHandBack(ctx context.Context, q handBackRequest) (host.Result, error) {
-	p, err := e.Ledger().Look()
+	report, err := o.Monitor.AskClients(ctx, id, fault.service, hop.Checks)
 	if err != nil {
-		return host.Result{}, err
+		report.Unknown = ledger.Brief(err)
 	}
-	if _, leased := p.Estate().Of(q.To); !leased {
-		return host.Result{}, model.Problemf(model.Refused, "only a host in its turn or its maintenance may ask for a leadership")
+	failed, passed := report.Checks.With(clientcheck.Failures...), report.Checks.With(clientcheck.Passed)
+	switch {
+	case report.Unsupported:
+		fault.unchecked = report.Unknown
+	case report.Unknown != "":
+		fault.lost = clientcheck.List{{Step: "the run of the client checks", Result: clientcheck.Unreached, Detail: report.Unknown}}
+	case hop.Member != "":
+		fault.lost = slices.Concat(failed, o.stillLeadHere(passed, id)).Where(hop.Checks.Has)
+	default:
+		fault.lost = failed.Where(func(c clientcheck.Check) bool {
+			passesNowhere := hop.Checks.HasStep(c) && !passed.HasStep(c)
+			return hop.Checks.Has(c) || passesNowhere
+		})
 	}
-	own, err := e.Monitor.Probe(ctx, q.Service)
-	if err != nil || !own.Leader { // a call may arrive twice
-		return host.Result{}, err
+	return fault
+}
+
+// stillLeadHere fails the checks of a member's balancer that the old leader may have answered.
+func (o *Outage) stillLeadHere(passed clientcheck.List, member string) (failed clientcheck.List) {
+	for _, c := range passed {
+		if slices.ContainsFunc(c.Servers, func(server string) bool { return o.hasAddress(server, member) && o.pathHasPort(server) }) {
+			c.Result = clientcheck.Unreached
+			c.Detail = "the balancer still sends its clients to " + o.Self.Name
+			failed = append(failed, c)
+		}
 	}
-	to := e.NewTask(p).addressesOf(ctx, []string{q.To})
-	return e.System.HandOver(ctx, q.Service, own.Image, to, len(to))
+	return failed
+}
+
+// pathHasPort reports whether IP:PORT has a port of the leader or its proxy. A balancer may also lead to other services of this host.
+func (o *Outage) pathHasPort(server string) bool {
+	_, port, _ := net.SplitHostPort(server)
+	return slices.ContainsFunc(o.path().Hops, func(hop journal.Hop) bool {
+		atPort := func(c clientcheck.Check) bool { return strings.HasSuffix(c.Target, ":"+port) }
+		return hop.Member == "" && slices.ContainsFunc(hop.Checks, atPort)
+	})
 }

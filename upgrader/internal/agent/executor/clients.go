@@ -3,14 +3,19 @@ package executor
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/clientcheck"
+	"github.com/theseusd/theseus/internal/service/records"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
+	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
 // This file holds a turn to the rule that a client can do after it what it could do before.
@@ -35,11 +40,50 @@ func (t *Turn) judgedServices(ctx context.Context) (names []string, err error) {
 func (t *Turn) expectClients(ctx context.Context) error {
 	services, err := t.judgedServices(ctx)
 	for _, service := range services {
-		if err := t.Monitor.ExpectClients(ctx, service, t.Upgrade.ID); err != nil {
-			return step.FinalIfRefused(err)
+		if err := t.expectClientsOf(ctx, service); err != nil {
+			return err
 		}
 	}
 	return err
+}
+
+// expectClientsOf waits for checks that could run earlier, unless the turn may be a repair. Otherwise it goes on with a warning.
+func (t *Turn) expectClientsOf(ctx context.Context, service string) error {
+	repairs := slices.Contains(t.Options.Ignore, model.IgnoreUnhealthy) || t.Upgrade.Turn.Back
+	return t.Await(ctx, t.clientWait(), "the client checks of "+service, func() (final bool, err error) {
+		blind, err := t.Monitor.ExpectClients(ctx, service, t.Upgrade.ID)
+		switch {
+		case err != nil || blind.Why == "":
+			return true, step.FinalIfRefused(err)
+		case blind.New && !repairs && t.Monitor.WasHealthy(service):
+			why := fmt.Sprintf("the client checks of %s no longer run: %s; repair that, or add %s=all to %s/%[1]s.env",
+				service, blind.Why, clientcheck.SkipKey, records.EnvDir)
+			return false, step.Blameless(step.Failure(why))
+		}
+		return true, t.warn(ctx, "only its probe judges "+service+", because no client check could run: "+blind.Why)
+	})
+}
+
+func (o *Outage) clientWait() time.Duration {
+	return cmp.Or(HealthWaitOf(o.Options), clientPolls*o.Poll)
+}
+
+// warn adds a warning to the transcript of a turn, and to the result of a host's turn or maintenance.
+func (o *Outage) warn(ctx context.Context, warning string) error {
+	if slices.Contains(o.Journal.Warnings, warning) {
+		return nil
+	}
+	if o.HasTurn(o.Upgrade) && !o.Alone(ctx) {
+		event := fsm.UpgradeEvent{ID: o.Upgrade.ID, Member: o.Self.ID, Note: o.Self.Name + ": warning: " + warning}
+		if err := ledger.IgnoreConflict(o.Ledger().Propose(ctx, fsm.OpUpgradeEvent, event)); err != nil {
+			return err
+		}
+	}
+	o.Journal.Warnings = append(o.Journal.Warnings, warning)
+	if o.only != nil {
+		return nil
+	}
+	return o.Save()
 }
 
 // clientLosses holds the failed checks by service.
@@ -66,8 +110,8 @@ func (t *Turn) lostClients(ctx context.Context, services []string, blame ...clie
 		if err != nil {
 			return nil, step.FinalIfRefused(err)
 		}
-		if len(lost) > 0 {
-			losses[service] = lost
+		if len(lost.Checks) > 0 {
+			losses[service] = lost.Checks
 		}
 	}
 	return losses, nil
@@ -83,19 +127,22 @@ func (t *Turn) awaitClients(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	began := time.Now()
 	var culprits []string
-	failure := t.Await(ctx, limit, "its clients to be served", func() (final bool, err error) {
+	var certain, late bool
+	compare := func() (final bool, err error) {
 		losses, err := t.lostClients(ctx, services)
 		if err != nil || len(losses) == 0 {
 			return true, err
 		}
 		services = slices.Sorted(maps.Keys(losses))
-		var certain bool
 		culprits, certain = losses.culprits()
-		late := time.Since(began) >= cmp.Or(HealthWaitOf(t.Options), clientPolls*t.Poll)
 		return certain && late, step.Failure(culprits[0] + ": " + monitor.DescribeLost(losses[culprits[0]]))
-	})
+	}
+	failure := t.Await(ctx, min(limit, t.clientWait()), "its clients to be served", compare)
+	if step.IsFailure(failure) && !certain && limit > t.clientWait() {
+		late = true
+		failure = t.Await(ctx, limit-t.clientWait(), "a back end that may be the cause", compare)
+	}
 	if !step.IsFailure(failure) {
 		return failure
 	}
@@ -106,5 +153,35 @@ func (t *Turn) awaitClients(ctx context.Context) error {
 	if _, _, err := t.Monitor.ProbeAll(ctx); step.Retryable(err) { // for the member's report
 		return err
 	}
+	if err := t.drainAgain(ctx, culprits); step.Retryable(err) {
+		return err
+	} else if err != nil {
+		return fmt.Errorf("%w; then its drain failed: %w", failure, err)
+	}
 	return failure
+}
+
+// drainAgain takes out the instances whose loss has shown only after the undrain. A manifest's own drain would hide that loss again.
+func (t *Turn) drainAgain(ctx context.Context, services []string) error {
+	for _, service := range services {
+		s, err := t.manifestOf(ctx, service)
+		if err != nil {
+			return err
+		}
+		j, err := t.Journals().ReadService(service)
+		if err != nil {
+			return err
+		}
+		if j.Undrain != "" || s.CustomDrain {
+			continue
+		}
+		t.Journal.Drained = nil
+		if err := t.drainPartners(ctx, service); err != nil {
+			return err
+		}
+		if err := t.drain(ctx, s); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
+	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
 // TakeOut drains the services, and hands over the leaderships in out.
@@ -52,11 +53,24 @@ func (o *Outage) drainAll(ctx context.Context, services []string) error {
 		if err := o.excuse(ctx, s.Name, o.handOverFronted(ctx, s)); err != nil {
 			return err
 		}
-		if err := o.drain(ctx, s); err != nil {
+		if err := o.drainOrReturn(ctx, s); err != nil {
 			return o.about(s.Name, err)
 		}
 	}
 	return nil
+}
+
+// drainOrReturn is drain. If that fails to pass virtual addresses on, they come back, and the outage does not try again.
+func (o *Outage) drainOrReturn(ctx context.Context, s host.Service) error {
+	held, err := o.heldAddresses(ctx, s)
+	if err != nil {
+		return err
+	}
+	err = o.drain(ctx, s)
+	if held > 0 && step.IsFailure(err) && ctx.Err() == nil {
+		return o.breakPath(ctx, journal.Path{Service: s.Name, Broken: err.Error(), Addresses: held})
+	}
+	return err
 }
 
 // drainPartners takes a proxy out of its balancer, by the drain of the service that the balancer checks.
@@ -99,6 +113,9 @@ func (o *Outage) drain(ctx context.Context, s host.Service) (err error) {
 		return err
 	}
 	err = o.at("drain", func() error { return o.Command(ctx, s, manifest.Drain) })
+	if step.IsFailure(err) && recipes.Balances(s.Recipe) && o.awaitsUndo(o.Self.ID, s.Name) { // the other hosts may have the same build
+		err = o.warn(ctx, s.Name+" is undone without its drain: "+ledger.Brief(err))
+	}
 	if err := o.excuse(ctx, s.Name, err); err != nil || o.only != nil {
 		return err
 	}

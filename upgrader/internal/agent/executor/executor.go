@@ -51,6 +51,7 @@ func New(c *local.Config, mon *monitor.Monitor, kinds map[string]Kind) *Executor
 		tasks: map[lane]*Task{}, onceTasks: map[string]*Task{}, hostBusy: make(chan struct{}, 1)}
 	local.Handle(c.Cluster, pathOnce, e.answerOnce)
 	local.Handle(c.Cluster, pathHandBack, e.answerHandBack)
+	local.Handle(c.Cluster, pathStepAside, e.answerStepAside)
 	return e
 }
 

@@ -120,10 +120,22 @@ func maySucceed(m model.Member, service string) bool {
 // leader away from the only proxy that is about to work.
 func (t *Task) cutOffElsewhere(service string) bool {
 	for id, other := range t.ClusterOf(service) {
-		cutsOff := func(in model.Instance) bool { return !in.Healthy && slices.Contains(in.Fronts, other.Service) }
+		cutsOff := func(in model.Instance) bool {
+			deaf := !in.Healthy || t.awaitsUndo(id, in.Service)
+			return deaf && slices.Contains(in.Fronts, other.Service)
+		}
 		if id != t.Self.ID && !slices.ContainsFunc(t.Members[id].Services, cutsOff) {
 			return false
 		}
 	}
 	return true
+}
+
+// awaitsUndo reports whether a member's instance has lost a client check by the patch that this run is still to take back there.
+func (t *Task) awaitsUndo(id, service string) bool {
+	if !t.HasTurn(t.Upgrade) {
+		return false
+	}
+	row := t.Upgrade.Member(id)
+	return row != nil && row.Host != nil && !rollout.Finished(*row) && slices.Contains(row.Host.Unserved, service)
 }

@@ -2,6 +2,7 @@ package journal
 
 import (
 	"path/filepath"
+	"time"
 
 	"github.com/theseusd/theseus/internal/service/clientcheck"
 )
@@ -11,12 +12,22 @@ type Clients struct {
 	Before []ClientsBefore `json:"before,omitempty"` // the oldest first
 	// Lost holds the checks that keep the instance unhealthy, until they pass or are skipped.
 	Lost clientcheck.List `json:"lost,omitempty"`
+	// Worked holds the checks that have passed at any time, and that the recipe still lists.
+	Worked clientcheck.List `json:"worked,omitempty"`
 }
 
 // ClientsBefore holds the checks that had passed before the turn in one run.
 type ClientsBefore struct {
-	Run    string           `json:"run"`
-	Checks clientcheck.List `json:"checks,omitempty"`
+	Run     string           `json:"run"`
+	Checks  clientcheck.List `json:"checks,omitempty"`
+	Crashes Crashes          `json:"crashes,omitzero"`
+}
+
+// Crashes counts the crashes since a turn that an instance has repaired without systemd.
+type Crashes struct {
+	Last  string    `json:"last,omitempty"` // see clientcheck.Check.LastCrash; it may be older than the turn
+	Count int       `json:"count,omitempty"`
+	Seen  time.Time `json:"seen,omitzero"` // when Count last rose
 }
 
 // ClientsPath returns the file of a service's Clients.
@@ -35,6 +46,8 @@ type Path struct {
 	Hops    []Hop  `json:"hops,omitempty"`
 	// Broken describes the step that has failed on the other host. The outage then hands nothing over again.
 	Broken string `json:"broken,omitempty"`
+	// Addresses is the number of virtual addresses that a balancer had before its failed drain.
+	Addresses int `json:"addresses,omitempty"`
 	// Result describes the attempt to hand back.
 	Result string `json:"result,omitempty"`
 }

@@ -26,6 +26,8 @@ type Host struct {
 	Network      Network `json:"network,omitzero"`
 	Path         Path    `json:"path,omitzero"`
 	Shield       Shield  `json:"shield,omitzero"`
+	// Warnings describes the client checks that could not run.
+	Warnings []string `json:"warnings,omitempty"`
 	// Others holds the other units that the turn has restarted.
 	Others []string `json:"others,omitempty"`
 	// OldFiles holds the replaced files that those units ran. An earlier patch may have installed their successors.

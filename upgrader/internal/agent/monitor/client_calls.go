@@ -27,9 +27,9 @@ type clientsQuestion struct {
 }
 
 func (mon *Monitor) answerClients(ctx context.Context, q clientsQuestion) (report clientcheck.Report, err error) {
-	err = mon.withClients(ctx, q.Service, func(s host.Service, _ *journal.Clients) (err error) {
+	err = mon.withClients(ctx, q.Service, func(s host.Service, j *journal.Clients) (err error) {
 		maps.DeleteFunc(mon.instance(s.Name).clients.failures, func(_ string, f failure) bool { return q.Fresh.HasStep(f.Check) })
-		report, err = mon.runChecks(ctx, s, nil)
+		report, err = mon.runAll(ctx, s, j)
 		return err
 	})
 	return report, err
@@ -42,6 +42,9 @@ func (mon *Monitor) AskClients(ctx context.Context, id, service string, fresh cl
 		return mon.answerClients(ctx, q)
 	}
 	err = mon.CallHost(ctx, id, 0, pathClients, q, &report)
+	if err != nil && model.KindOf(err) == model.NotFound {
+		return clientcheck.Report{Unknown: "that member has an older release, or does not have the service", Unsupported: true}, nil
+	}
 	return report, err
 }
 
@@ -59,11 +62,11 @@ func (mon *Monitor) answerClientNotes(ctx context.Context, service string) (line
 	if !mon.WasHealthy(service) { // its reason says more
 		return nil, nil
 	}
-	err = mon.withClients(ctx, service, func(s host.Service, _ *journal.Clients) error {
+	err = mon.withClients(ctx, service, func(s host.Service, j *journal.Clients) error {
 		in := mon.instance(service)
 		last, now := &in.clients.notes, mon.settingOf(in)
 		if last.setting != now || time.Now().After(last.expires) {
-			report, err := mon.runChecks(ctx, s, nil)
+			report, err := mon.runAll(ctx, s, j)
 			if err != nil {
 				return err
 			}

@@ -15,17 +15,17 @@ import (
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/upgrader/internal/agent/journal"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
-	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
 // This file compares what the clients of an instance can do with what they could do before a turn. The checks log in, so only turns,
-// bakes and operators' questions run them. A probe repeats only the checks that are recorded as lost.
+// bakes and operators' questions repeat them. A probe repeats only the checks that are recorded as lost.
 
 // clients is the state of an instance's client checks.
 type clients struct {
 	sync.Mutex // held while checks run
 	failures   map[string]failure
 	notes      notes
+	review     review
 }
 
 // withClients calls do with the record of a recipe's service, and stores its changes. Other services have no checks.
@@ -41,7 +41,8 @@ func (mon *Monitor) withClients(ctx context.Context, service string, do func(hos
 	if err != nil {
 		return err
 	}
-	j := journal.Clients{Before: slices.Clone(old.Before), Lost: old.Lost}
+	j := old
+	j.Before = slices.Clone(old.Before)
 	if err := do(s, &j); err != nil {
 		return err
 	}
@@ -54,21 +55,31 @@ func (mon *Monitor) withClients(ctx context.Context, service string, do func(hos
 // keptRuns is the number of runs whose checks an instance remembers, besides those of open runs.
 const keptRuns = 4
 
-// ExpectClients records the checks that pass now, before a run changes the host. Those that an earlier turn has lost are expected too.
-func (mon *Monitor) ExpectClients(ctx context.Context, service, run string) error {
-	return mon.withClients(ctx, service, func(s host.Service, j *journal.Clients) error { return mon.expect(ctx, s, j, run) })
+// Blindness says that a run can compare no client check of an instance, unless it is zero.
+type Blindness struct {
+	Why string
+	New bool // the checks could run earlier, so another try may help
 }
 
-func (mon *Monitor) expect(ctx context.Context, s host.Service, j *journal.Clients, run string) error {
-	passed, err := mon.passing(ctx, s)
-	if err != nil {
+// ExpectClients records the checks that pass now, before a run changes the host. Those that an earlier turn has lost are expected too.
+func (mon *Monitor) ExpectClients(ctx context.Context, service, run string) (b Blindness, err error) {
+	err = mon.withClients(ctx, service, func(s host.Service, j *journal.Clients) (err error) {
+		b, err = mon.expect(ctx, s, j, run)
 		return err
+	})
+	return b, err
+}
+
+func (mon *Monitor) expect(ctx context.Context, s host.Service, j *journal.Clients, run string) (b Blindness, err error) {
+	passed, last, err := mon.passing(ctx, s, j)
+	if err != nil {
+		return b, err
 	}
 	p, err := mon.Ledger().Look()
 	if err != nil {
-		return err
+		return b, err
 	}
-	next := journal.ClientsBefore{Run: run, Checks: passed.Union(j.Lost)}
+	next := journal.ClientsBefore{Run: run, Checks: passed.Union(j.Lost), Crashes: journal.Crashes{Last: lastCrash(passed)}}
 	var kept []journal.ClientsBefore
 	for i, old := range j.Before {
 		switch {
@@ -79,22 +90,25 @@ func (mon *Monitor) expect(ctx context.Context, s host.Service, j *journal.Clien
 		}
 	}
 	j.Before = append(kept, next)
-	return nil
+	if last.Unknown != "" && len(next.Checks) == 0 {
+		b = Blindness{Why: last.Unknown, New: len(j.Worked) > 0 && !last.Unsupported}
+	}
+	return b, nil
 }
 
 // passing returns the checks that pass in one of two tries. A single slow answer must not take a check out of a whole run.
-func (mon *Monitor) passing(ctx context.Context, s host.Service) (passed clientcheck.List, err error) {
-	var report clientcheck.Report
+func (mon *Monitor) passing(ctx context.Context, s host.Service, j *journal.Clients) (
+	passed clientcheck.List, last clientcheck.Report, err error) {
 	for range 2 {
-		report, err = mon.runChecks(ctx, s, nil)
-		passed = passed.Union(report.Checks.With(clientcheck.Passed))
-		failed := report.Checks.With(clientcheck.Failed, clientcheck.Unreached).Where(func(c clientcheck.Check) bool { return !c.Optional })
-		if err != nil || report.Unknown == "" && len(failed) == 0 {
-			return passed, err
+		last, err = mon.runAll(ctx, s, j)
+		passed = passed.Union(last.Checks.With(clientcheck.Passed))
+		failed := last.Checks.With(clientcheck.Failed, clientcheck.Unreached).Where(func(c clientcheck.Check) bool { return !c.Optional })
+		if err != nil || last.Unknown == "" && len(failed) == 0 {
+			return passed, last, err
 		}
 	}
-	mon.Log.Warn("some client checks will not count in this run", "service", s.Name, "reasons", report.Notes())
-	return passed, nil
+	mon.Log.Warn("some client checks will not count in this run", "service", s.Name, "reasons", last.Notes())
+	return passed, last, nil
 }
 
 // Comparison asks for the checks that had passed before a run, and now fail.
@@ -111,28 +125,37 @@ func AfterTurn(run string) Comparison {
 	return Comparison{Run: run, Blame: []clientcheck.Result{clientcheck.Failed}, Repeated: true}
 }
 
-// LostClients returns the failed checks of a Comparison.
-func (mon *Monitor) LostClients(ctx context.Context, service string, q Comparison) (lost clientcheck.List, err error) {
-	err = mon.withClients(ctx, service, func(s host.Service, j *journal.Clients) (err error) {
+// Losses is the result of a Comparison.
+type Losses struct {
+	Checks  clientcheck.List
+	crashes journal.Crashes
+}
+
+// LostClients makes a Comparison.
+func (mon *Monitor) LostClients(ctx context.Context, service string, q Comparison) (lost Losses, err error) {
+	err = mon.withClients(ctx, service, func(s host.Service, j *journal.Clients) error {
 		i := slices.IndexFunc(j.Before, func(b journal.ClientsBefore) bool { return b.Run == q.Run })
 		switch {
 		case i < 0 && q.Repeated:
-			return mon.expect(ctx, s, j, q.Run)
+			_, err := mon.expect(ctx, s, j, q.Run)
+			return err
 		case len(j.Before) == 0:
 			return nil
 		case i < 0:
 			i = len(j.Before) - 1
 		}
-		expected := j.Before[i].Checks.Where(func(c clientcheck.Check) bool { return !q.Repeated || !c.Costly })
-		lost, err = mon.failing(ctx, s, expected)
-		j.Lost = j.Lost.Union(lost.With(q.Blame...))
+		before := &j.Before[i]
+		checks, err := mon.repeat(ctx, s, before.Checks.Where(func(c clientcheck.Check) bool { return !q.Repeated || !c.Costly }))
+		noteCrash(&before.Crashes, checks, q.Repeated)
+		lost = Losses{checks.With(clientcheck.Failures...), before.Crashes}
+		j.Lost = j.Lost.Union(checks.With(q.Blame...))
 		return err
 	})
 	return lost, err
 }
 
-// failing repeats some checks, and returns those that fail for another reason than a drain.
-func (mon *Monitor) failing(ctx context.Context, s host.Service, expected clientcheck.List) (lost clientcheck.List, err error) {
+// repeat runs some checks again. It returns those that pass, or fail for another reason than a drain.
+func (mon *Monitor) repeat(ctx context.Context, s host.Service, expected clientcheck.List) (clientcheck.List, error) {
 	if len(expected) == 0 {
 		return nil, nil
 	}
@@ -141,7 +164,7 @@ func (mon *Monitor) failing(ctx context.Context, s host.Service, expected client
 		return nil, err
 	}
 	report, err := mon.runChecks(ctx, s, expected)
-	return report.Checks.With(results...), err
+	return slices.Concat(report.Checks.With(results...), report.Checks.With(clientcheck.Passed)), err
 }
 
 // visibleFailures returns the results that the present drains of this host cannot have caused.
@@ -175,15 +198,16 @@ func (mon *Monitor) unserved(ctx context.Context, s host.Service, got host.Probe
 		return ""
 	}
 	var lost clientcheck.List
-	err := mon.withClients(ctx, s.Name, func(s host.Service, j *journal.Clients) (err error) {
-		lost, err = mon.failing(ctx, s, j.Lost)
+	err := mon.withClients(ctx, s.Name, func(s host.Service, j *journal.Clients) error {
+		checks, err := mon.repeat(ctx, s, j.Lost)
+		lost = checks.With(clientcheck.Failures...)
 		if len(lost) < len(j.Lost) {
 			j.Lost = lost
 		}
 		return err
 	})
 	if err != nil {
-		return "its client checks could not run: " + ledger.Brief(err)
+		return uncheckedClients(err)
 	}
 	if len(lost) == 0 {
 		return ""
@@ -213,11 +237,16 @@ func lostRemedy(service string, lost clientcheck.List) string {
 // addLostClients completes the answer about an instance that passes its probe.
 func (mon *Monitor) addLostClients(ctx context.Context, answer *Answer, q Comparison) error {
 	lost, err := mon.LostClients(ctx, answer.Service, q)
-	if err != nil || len(lost) == 0 {
+	if err != nil {
 		return err
 	}
-	answer.LostClients = DescribeLost(lost) + "; " + lostRemedy(answer.Service, lost)
-	answer.Reading, err = mon.Probe(ctx, answer.Service)
+	if len(lost.Checks) > 0 {
+		answer.LostClients = DescribeLost(lost.Checks) + "; " + lostRemedy(answer.Service, lost.Checks)
+		answer.Reading, err = mon.Probe(ctx, answer.Service)
+	}
+	if q.Repeated {
+		answer.addCrashes(lost.crashes)
+	}
 	return err
 }
 

@@ -42,6 +42,7 @@ func New(c *local.Config) *Monitor {
 	local.Handle(c.Cluster, pathProbe, mon.inspect)
 	local.Handle(c.Cluster, pathClients, mon.answerClients)
 	local.Handle(c.Cluster, pathClientNotes, mon.answerClientNotes)
+	local.Handle(c.Cluster, pathClientFaults, mon.answerClientFaults)
 	c.Cluster.Handle(pathList, mon.answerList)
 	return mon
 }
@@ -63,14 +64,15 @@ type instance struct {
 	noticed      time.Time    // when it last changed, or was asked about
 	listed       host.Service // as of the last poll
 	history      history
-	process      string // of the last probe
-	onTrial      string // the image installed by an uncompleted run; companion units are checked only for this image
-	noCluster    bool   // the cluster command failed at the last probe
-	noPeers      bool   // so did the recipe's list of peers
-	watching     bool   // a goroutine is probing the instance
-	tidying      bool   // a goroutine is running tidy for the instance
-	untidy       string // the error of the last tidy
-	staysDrained bool   // that error is ErrStaysDrained
+	process      string  // of the last probe
+	onTrial      string  // the image installed by an uncompleted run; companion units are checked only for this image
+	noCluster    bool    // the cluster command failed at the last probe
+	noPeers      bool    // so did the recipe's list of peers
+	watching     bool    // a goroutine is probing the instance
+	tidying      bool    // a goroutine is running tidy for the instance
+	learntAt     *string // Monitor.stamp when learnClients last began, or nil
+	untidy       string  // the error of the last tidy
+	staysDrained bool    // that error is ErrStaysDrained
 }
 
 func newInstance() *instance { return &instance{shared: local.NewShared[Reading]()} }
@@ -184,6 +186,7 @@ func (mon *Monitor) poll(ctx context.Context, tidy Tidy) error {
 		if mon.idle(in) {
 			every = idlePolls * mon.Poll
 			in.expires = mon.nextExpiry(s)
+			mon.learnOnce(ctx, in, s)
 		}
 		if time.Since(in.probed) >= every-mon.Poll/10 {
 			mon.once(&in.watching, func() { _, _ = mon.Observe(ctx, s.Name) }) // observe stores its result in the instance

@@ -168,7 +168,7 @@ func (o *outage) enter(ctx context.Context) error {
 	if err := o.mayEnter(ctx, out); err != nil { // a drain may take minutes
 		return err
 	}
-	warnings = slices.Concat(o.DescribeStranded(ctx, out.Services), o.describeUnasked(), warnings)
+	warnings = slices.Concat(o.DescribeStranded(ctx, out.Services), o.describeUnasked(), o.Journal.Warnings, warnings)
 	if m.Stop {
 		unheld, err := o.stopAndHold(ctx, out.Services)
 		if err != nil {

@@ -11,24 +11,29 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// compareClients repeats the client checks of this host's healthy instances. Those with a loss to blame them for become unhealthy.
-func (a *Agent) compareClients(ctx context.Context, q monitor.Comparison) error {
+// compareClients repeats the client checks of this host's healthy instances, and returns the services with a loss.
+// Those with a loss to blame them for become unhealthy.
+func (a *Agent) compareClients(ctx context.Context, q monitor.Comparison) (unserved []string, err error) {
 	services, err := a.Host.Services(ctx)
 	for _, s := range services {
 		if s.Recipe == "" {
 			continue
 		}
-		if _, err := a.monitor.AskHost(ctx, a.Self.ID, s.Timeout, monitor.Question{Service: s.Name, Clients: q}); err != nil {
-			return err
+		answer, err := a.monitor.AskHost(ctx, a.Self.ID, s.Timeout, monitor.Question{Service: s.Name, Clients: q})
+		if err != nil {
+			return nil, err
+		}
+		if answer.LostClients != "" {
+			unserved = append(unserved, s.Name)
 		}
 	}
-	return err
+	return unserved, err
 }
 
 // verifyServices returns an error unless all instances are healthy, and those that the run has judged still serve their clients.
 func (a *Agent) verifyServices(ctx context.Context, up *model.Upgrade) error {
 	if up.Member(a.Self.ID).Step == model.StepDone {
-		if err := a.compareClients(ctx, monitor.AfterTurn(up.ID)); err != nil {
+		if _, err := a.compareClients(ctx, monitor.AfterTurn(up.ID)); err != nil {
 			return err
 		}
 	}
@@ -36,17 +41,17 @@ func (a *Agent) verifyServices(ctx context.Context, up *model.Upgrade) error {
 	return err
 }
 
-// noteLostClients finds the instances that have stopped serving since a patch, so that its undo begins with them.
-func (a *Agent) noteLostClients(ctx context.Context, order model.HostRun) error {
+// unservedSincePatch returns the services that have stopped serving since a patch, so that its undo begins with them. As in a bake,
+// only an instance's own failure makes it unhealthy. A dry run changes nothing.
+func (a *Agent) unservedSincePatch(ctx context.Context, order model.HostRun, dryRun bool) ([]string, error) {
 	if order.UndoOf == "" { // only the undo of a run accepts unhealthy hosts by itself
-		return nil
+		return nil, nil
 	}
-	return a.compareClients(ctx, beforeUndo(order))
-}
-
-// beforeUndo also blames a refused password, since the operator suspects the patch.
-func beforeUndo(order model.HostRun) monitor.Comparison {
-	return monitor.Comparison{Run: order.UndoOf, Blame: []clientcheck.Result{clientcheck.Failed, clientcheck.Refused}}
+	q := monitor.Comparison{Run: order.UndoOf}
+	if !dryRun {
+		q.Blame = []clientcheck.Result{clientcheck.Failed}
+	}
+	return a.compareClients(ctx, q)
 }
 
 // illBeforeUndo returns the unhealthy services of an undo's hosts, by member. The reports lack a loss of clients that no check has met yet.
@@ -54,9 +59,9 @@ func (a *Agent) illBeforeUndo(ctx context.Context, p ledger.Picture) map[string]
 	ctx, cancel := context.WithTimeout(ctx, monitor.CommandLimit/2)
 	defer cancel()
 	unserved := func(id string, in model.Instance) bool {
-		q := monitor.Question{Service: in.Service, Clients: beforeUndo(*p.Upgrade.Archive.Hosts)}
+		q := monitor.Question{Service: in.Service, Clients: monitor.Comparison{Run: p.Upgrade.Archive.Hosts.UndoOf}}
 		answer, err := a.monitor.AskHost(ctx, id, in.Timeout, q)
-		return err == nil && answer.Unserved
+		return err == nil && (answer.Unserved || answer.LostClients != "")
 	}
 	return local.AskAll(p.Members, func(id string) (ill []string, keep bool) {
 		if p.Upgrade.Member(id) == nil {

@@ -87,9 +87,6 @@ func (a *Agent) plan(ctx context.Context, id string, q planRequest) (p hostPlan,
 	var f host.Frozen
 	switch {
 	case order.Undo:
-		if err := a.noteLostClients(ctx, order); err != nil {
-			return p, err
-		}
 		f, err = a.System.Freeze(ctx, id, keep, order)
 		if err == nil {
 			p.Findings, err = a.returnsToWithheld(f)
@@ -104,6 +101,10 @@ func (a *Agent) plan(ctx context.Context, id string, q planRequest) (p hostPlan,
 	}
 	out := planWork(order, f.Needs)
 	p.HostWork = model.HostWork{Packages: f.Packages, LeftOut: f.LeftOut, Restart: out.Services, Reboot: out.Member, Before: f.Needs.Boot}
+	p.Unserved, err = a.unservedSincePatch(ctx, order, id == "")
+	if err != nil {
+		return p, err
+	}
 	p.Fixes = f.Fixes
 	p.Withheld = f.Needs.Withheld
 	p.Sources = f.Sources

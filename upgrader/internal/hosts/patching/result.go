@@ -67,7 +67,7 @@ func (t *turn) noteResult() {
 	w.Reboot = t.rebooted() || t.Row.Step == model.StepProbation && w.Reboot
 	w.After = t.needs.Boot
 	w.Stale = staleAfter(t.needs, nil)
-	w.Warnings = local.AppendMissing(w.Warnings, t.needs.Warnings...)
+	w.Warnings = local.AppendMissing(w.Warnings, slices.Concat(t.needs.Warnings, t.Journal.Warnings)...)
 	w.Unplanned = local.AppendMissing(w.Unplanned, t.needs.Unstopped...)
 	w.NeedsReboot = ""
 	if !w.Reboot {
