@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/theseusd/theseus/internal/os/proc"
 )
@@ -33,7 +34,13 @@ type Container struct {
 	Restarts  int    `json:"restarts,omitempty"`  // by its policy
 	Health    string `json:"health,omitempty"`    // the status of its health check
 	Publishes bool   `json:"publishes,omitempty"` // it has a port on the host
+	// A container with --rm leaves no trace, and its successor may have another name. So it has its Ports, and is Lasting after lastingAge.
+	Ports   string `json:"ports,omitempty"`
+	Lasting bool   `json:"lasting,omitempty"`
 }
+
+// lastingAge tells a server with --rm from a job.
+const lastingAge = 10 * time.Minute
 
 // inspection is the part of `container inspect` that both engines share.
 type inspection struct {
@@ -42,6 +49,7 @@ type inspection struct {
 	State        struct {
 		Status, Error            string
 		ExitCode                 int
+		StartedAt                string
 		OOMKilled, StoppedByUser bool
 		Health                   struct{ Status string }
 	}
@@ -115,13 +123,19 @@ func (c *Condition) addContainer(engine string, one inspection) {
 	if running && engine == podman {
 		c.Podman = true
 	}
-	if one.isReplaceable() {
+	name := strings.TrimPrefix(one.Name, "/")
+	if one.isOrchestrated() {
+		return
+	}
+	if one.HostConfig.AutoRemove {
+		if running && len(one.HostConfig.PortBindings) > 0 {
+			c.Guests[name] = one.asRemovable(engine)
+		}
 		return
 	}
 	if one.State.Status == "paused" { // Docker calls it unhealthy
 		one.State.Health.Status = ""
 	}
-	name := strings.TrimPrefix(one.Name, "/")
 	c.Guests[name] = Container{ID: one.ID, Engine: engine, Running: running, Failed: !running && one.failed(engine),
 		ExitCode: one.State.ExitCode, Restarts: one.RestartCount, Health: one.State.Health.Status,
 		Publishes: len(one.HostConfig.PortBindings) > 0}
@@ -130,10 +144,16 @@ func (c *Condition) addContainer(engine string, one inspection) {
 	}
 }
 
-// isReplaceable reports whether a container is thrown away at its end, by itself or by an orchestrator.
-func (one inspection) isReplaceable() bool {
+func (one inspection) asRemovable(engine string) Container {
+	ports, _ := json.Marshal(one.HostConfig.PortBindings) // it has just been decoded
+	started, err := time.Parse(time.RFC3339Nano, one.State.StartedAt)
+	return Container{ID: one.ID, Engine: engine, Running: true, Ports: string(ports), Lasting: err == nil && time.Since(started) >= lastingAge}
+}
+
+// isOrchestrated reports whether an orchestrator replaces a container, perhaps on another host.
+func (one inspection) isOrchestrated() bool {
 	labels := one.Config.Labels
-	return one.HostConfig.AutoRemove || labels["com.docker.swarm.task.id"] != "" || labels["io.kubernetes.pod.name"] != ""
+	return labels["com.docker.swarm.task.id"] != "" || labels["io.kubernetes.pod.name"] != ""
 }
 
 func (one inspection) alwaysRestarts() bool {

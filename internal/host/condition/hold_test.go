@@ -64,6 +64,39 @@ func TestHold_Containers(t *testing.T) {
 	})
 }
 
+func TestHold_ContainersWithRm(t *testing.T) {
+	type testCase struct {
+		started, successor string
+		reboots            bool
+		want               Hold
+	}
+	fakehost.Each(t, map[string]testCase{
+		"server":   {"1999", "", true, HoldsByTurn},
+		"job":      {"2999", "", true, NoHold},
+		"stopped":  {"1999", "", false, NoHold},
+		"replaced": {"1999", "another", true, NoHold},
+	}, func(h *fakehost.Host, c testCase) {
+		runs := func(name string) {
+			h.Prints("docker ps", "1")
+			h.Prints("docker container inspect", `[{"Id": "1", "Name": "/`+name+`",
+				"State": {"Status": "running", "StartedAt": "`+c.started+`-01-01T00:00:00.5Z"},
+				"HostConfig": {"AutoRemove": true, "PortBindings": {"80/tcp": [{"HostIp": "", "HostPort": "8080"}]}}}]`)
+		}
+		h.Unit("docker.service")
+		h.Prints("docker info", "/var/lib/docker")
+		runs("shop")
+		before := read(h)
+		h.Prints("docker ps")
+		if c.successor != "" {
+			runs(c.successor)
+		}
+		if c.reboots {
+			h.Files("/proc/sys/kernel/random/boot_id=another")
+		}
+		fakehost.Equal(h, holdOf(read(h), before), c.want)
+	})
+}
+
 func TestHold(t *testing.T) {
 	well := unit.Summary{Duty: unit.Always, Well: true, Active: true}
 	has := func(name string, s unit.Summary) Condition { return Condition{Units: map[string]unit.Summary{name: s}} }

@@ -30,6 +30,8 @@ func (c Condition) containerLoss(name string, before Condition) (string, Hold) {
 		return "keeps dying", Holds
 	case runs:
 		return "", NoHold
+	case was.Lasting && c.engineRestarted(was.Engine, before) && !c.hasSuccessor(was):
+		return down, HoldsByTurn
 	case serves && !exists:
 		return down, holdsIf(!c.wasRemoved(was, before))
 	case serves && is.Failed:
@@ -38,6 +40,10 @@ func (c Condition) containerLoss(name string, before Condition) (string, Hold) {
 		return down, HoldsByTurn
 	}
 	return "", NoHold
+}
+
+func (c Condition) hasSuccessor(was Container) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(c.Guests)), func(is Container) bool { return is.Ports == was.Ports })
 }
 
 // wasRemoved reports whether the engine is known to have deleted a container, which it does only on request.

@@ -3,6 +3,7 @@ package patch
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/theseusd/theseus/internal/host/apt"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
@@ -21,8 +22,37 @@ var (
 		`^\s*(?:(?:remove|purge|deconfigure)\|?)+\).*?;;`)
 )
 
+var (
+	// stopByPath matches the calls that get past the shield's stand-in for systemctl.
+	stopByPath = lazyregexp.New(`(?m)^[^#\n]*bin/systemctl(?: +-\S+)* +stop +([^|&;>\n]+)`)
+	expansion  = lazyregexp.New(`\$\{[^}]*\}|\$[\w@*]+|\$\(.*|` + "`.*")
+	assignment = lazyregexp.New(`(?m)(?:^|[\s;])(\w+)=("[^"]*"|'[^']*'|[^\s;]*)|\bfor (\w+) in ([^;\n]*)`)
+)
+
 func stoppedByScript(script string) []string {
-	return calledUnits(stopCall.FindAllStringSubmatch(removalBranch.ReplaceAllString(script, ""), -1))
+	script = removalBranch.ReplaceAllString(script, "")
+	calls := stopCall.FindAllStringSubmatch(script, -1)
+	for _, call := range stopByPath.FindAllStringSubmatch(script, -1) {
+		names := expansion.ReplaceAllStringFunc(call[1], func(variable string) string { return valuesOf(variable, script) })
+		if names != call[1] {
+			calls = append(calls, []string{call[0], strings.ReplaceAll(names, `"`, ""), ""})
+		}
+	}
+	return calledUnits(calls)
+}
+
+// valuesOf returns the words that a script assigns to a variable. If they are computed, it returns the pattern of any name.
+func valuesOf(variable, script string) string {
+	var values []string
+	for _, m := range assignment.FindAllStringSubmatch(script, -1) {
+		if m[1]+m[3] == strings.Trim(variable, "${}") {
+			values = append(values, strings.Trim(m[2]+m[4], `'"`))
+		}
+	}
+	if len(values) == 0 || slices.ContainsFunc(values, expansion.MatchString) {
+		return "*"
+	}
+	return strings.Join(values, " ")
 }
 
 // newStops returns host.Frozen.Stops for the debs of a patch.
