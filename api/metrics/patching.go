@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/text/timetext"
+	"github.com/theseusd/theseus/model"
 )
 
 // patching adds the state of all hosts together, unless none is enabled.
@@ -26,6 +27,15 @@ func (s scrape) patching(from Sources) {
 		call := p.Calls[0]
 		s.is("patching_call_info", "The most urgent reason why patching needs a person.",
 			"cause", strings.ToValidUTF8(call.Cause, ""), "command", call.Command)
+	}
+	calls := map[model.WaitCause]int{}
+	for _, call := range p.Calls {
+		if call.Wait != nil {
+			calls[call.Wait.Cause]++
+		}
+	}
+	for cause, n := range calls {
+		s.gauge("patching_calls", "Reasons why patching needs a person, by their cause in the runbook.", float64(n), "cause", string(cause))
 	}
 	s.timestamp("patching_security_since_seconds", "Time at which the oldest waiting security update was first seen.",
 		timetext.Stored(p.SecuritySince))

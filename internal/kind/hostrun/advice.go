@@ -94,8 +94,8 @@ func undoChoices(up *model.Upgrade, members map[string]model.Member) (choices []
 		return nil
 	}
 	if Undone(up) {
-		choices = append(choices, "do nothing: later patches leave the suspects out, and install their fixes; the turn of "+
-			hostsThat(TakenBack, up, members)+" was undone, and needs no repair")
+		choices = append(choices, "leave this run: the turn of "+hostsThat(TakenBack, up, members)+
+			" was undone, and needs no repair; any later patch leaves the suspects out")
 	}
 	var patched []string
 	for _, r := range up.Members {

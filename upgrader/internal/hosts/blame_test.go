@@ -178,10 +178,10 @@ func TestCalls_LostFirstHost(t *testing.T) {
 		c.failTurn(model.HostWork{Packages: updatesOf("a"), Stage: model.HostRebooting})
 		p := c.picture()
 		p.Upgrade.Member("1").Boot = p.Members["1"].Boot
-		for first, want := range map[string]string{"1": "theseus system ha remove n1", "2": ""} {
+		for first, want := range map[string]string{"1": "theseus host list --on n1", "2": ""} {
 			p.Upgrade.Options.First = []string{first}
 			var got string
-			for _, call := range illHost(p, p.Upgrade, time.Now().Add(time.Hour)) {
+			for _, call := range (facts{Picture: p, now: time.Now().Add(time.Hour)}).patching().Calls {
 				got += call.Command
 			}
 			if waits := earlierPatch(p, model.PatchScheduleStatus{}) != nil; got != want || waits != (want != "") {

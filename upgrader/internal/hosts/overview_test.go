@@ -12,7 +12,6 @@ import (
 
 func TestPatching_Calls(t *testing.T) {
 	const day = 24 * time.Hour
-	monday := time.Date(2091, 1, 1, 0, 0, 0, 0, time.UTC)
 	since := model.Stamp(monday)
 	waiting := func(name, source, leftOut string) model.PatchState {
 		u := model.WaitingUpdate{Package: name, Version: "2", Source: source, LeftOut: leftOut, FirstSeen: since, Since: since}
@@ -28,7 +27,7 @@ func TestPatching_Calls(t *testing.T) {
 	}{
 		"second bake": {member: "2", state: waiting("curl", "", ""), after: 27 * day},
 		"two cycles": {member: "2", state: waiting("curl", "", ""), after: 28 * day,
-			want: "28 days. Run `theseus host patch --security --yes --on n1,n2 --first n1 --bake 72h`"},
+			want: "28 days. Run `theseus host patch --yes --bake 72h --first n1 --on n1,n2 --security`"},
 		"withheld": {member: "2", state: waiting("libdb", "db", system.LeftOutWithheld), after: 28 * day,
 			want: "host allow db-server=2`"},
 		"allowed": {member: "2", state: waiting("curl", "curl", system.LeftOutWithheld), after: 28 * day},

@@ -280,10 +280,3 @@ func TestSchedule_NoCallWhileAnotherRunWorks(t *testing.T) {
 		}
 	})
 }
-
-func TestDryRunCommand(t *testing.T) {
-	s := model.PatchSchedule{NoReboot: true, Options: &model.PatchOptions{First: "env=a, role=b", Ignore: []string{"boot", "mounts"}}}
-	if got := dryRunCommand(s); got != "theseus host patch --dry-run --first env=a,role=b --ignore boot,mounts --no-reboot" {
-		t.Error(got)
-	}
-}

@@ -120,13 +120,8 @@ func lastAttempt(p ledger.Picture, status model.PatchScheduleStatus, progress fs
 	return a
 }
 
-func hostRuns(p ledger.Picture) (open []*model.Upgrade) {
-	for _, up := range p.Runs() {
-		if hostrun.Is(up) && !up.Completed {
-			open = append(open, up)
-		}
-	}
-	return open
+func hostRuns(p ledger.Picture) []*model.Upgrade {
+	return those(p.Runs(), func(up *model.Upgrade) bool { return hostrun.Is(up) && !up.Completed })
 }
 
 func firstMembers(p ledger.Picture, status model.PatchScheduleStatus) (all []model.Member) {

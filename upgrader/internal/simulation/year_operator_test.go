@@ -64,8 +64,41 @@ func (y *year) withDefect(d defect) []*member {
 	return slices.DeleteFunc(y.staging(), func(m *member) bool { return !y.hasDefect(m, d) })
 }
 
+// choose returns the advised command, or one of its choices if that command only shows the facts.
+func (y *year) choose(call model.OperatorCall) string {
+	if strings.Contains(call.Command, "host allow") || strings.Contains(call.Command, "ha remove") {
+		y.fail("%q is not safe to paste", call.Command)
+	}
+	choices := call.Wait.Choices
+	switch call.Wait.Cause {
+	case "suspect-kernel":
+		if y.archive[kernel][y.suspectVersion(call.Run, kernel)].defect != losesHost {
+			return choices[1].Command
+		}
+		return choices[0].Command
+	case "suspects", "security-withheld", "first-lost", "bake-silent", "down", model.WaitNetwork:
+		return choices[0].Command
+	}
+	return call.Command
+}
+
+// suspectVersion returns the version of a package that a run has withheld, or 0.
+func (y *year) suspectVersion(run, name string) int {
+	all, err := y.records.View().Withheld()
+	if err != nil {
+		y.fail("%v", err)
+	}
+	for _, w := range all {
+		if w.Run == run && w.Package == name {
+			return number(w.Version)
+		}
+	}
+	return 0
+}
+
 // answer runs the command of a call, and fails if the world has no such need.
 func (y *year) answer(call model.OperatorCall) {
+	call.Command = y.choose(call)
 	words := strings.Fields(call.Command)
 	last := words[len(words)-1]
 	is := func(command string) bool { return strings.HasPrefix(call.Command, "theseus "+command) }
@@ -92,7 +125,7 @@ func (y *year) answer(call model.OperatorCall) {
 		y.command("allow", func(p *process) error {
 			return checkedHosts(p).Allow(p.ctx, model.PackageVersion{Package: name, Version: version})
 		})
-	case is("host patch --security") && y.overdue():
+	case is("host patch --yes") && y.overdue():
 		latest := len(y.archive[securityTool]) - 1
 		y.baked[fmt.Sprint(securityTool, " ", latest)] = true // checkBaked covers the bake of this run, which stands for days
 		y.archive[securityTool][latest].shows = true

@@ -10,7 +10,6 @@ import (
 	"math"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -21,6 +20,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/internal/text/window"
@@ -105,17 +105,17 @@ func setSchedule(a *cli.App, c *cobra.Command, api *client.Client, schedule mode
 			a.Tell(nil, "warning: %s", warning)
 		}
 	}
-	dryRun := strings.TrimSpace("theseus host patch --dry-run " + scheduleFlags(status.PatchSchedule))
+	dryRun := strings.TrimSpace("theseus host patch --dry-run " + hostrun.ScheduleFlags(status.PatchSchedule))
 	return a.Tell(err, "`%s` shows whether this patch could start now", dryRun)
 }
 
 // scheduleWarning returns a warning if a new schedule drops an option of an old one, or bypasses its first hosts.
 func scheduleWarning(old, set model.PatchSchedule) string {
 	if old.Name == set.Name {
-		kept := strings.Fields(scheduleFlags(set))
+		kept := strings.Fields(hostrun.ScheduleFlags(set))
 		dropped := func(word string) bool { return strings.HasPrefix(word, "--") && !slices.Contains(kept, word) }
-		if slices.ContainsFunc(strings.Fields(scheduleFlags(old)), dropped) {
-			return "the schedule has lost options: to keep them, set it again with " + scheduleFlags(old)
+		if slices.ContainsFunc(strings.Fields(hostrun.ScheduleFlags(old)), dropped) {
+			return "the schedule has lost options: to keep them, set it again with " + hostrun.ScheduleFlags(old)
 		}
 		return ""
 	}
@@ -235,7 +235,7 @@ func patchScheduleTable(w io.Writer, s model.PatchScheduleStatus) {
 	table.Optional(w, "name", s.Name)
 	table.Row(w, "window", s.Window)
 	table.Row(w, "only security", table.Yes(s.Security))
-	table.Optional(w, "options", scheduleFlags(s.PatchSchedule))
+	table.Optional(w, "options", hostrun.ScheduleFlags(s.PatchSchedule))
 	table.Row(w, "set by", s.By)
 	table.Said(w, "next", nextPatch(s))
 	table.Optional(w, "after the bake", afterBake(s))
@@ -267,7 +267,7 @@ func afterBake(s model.PatchScheduleStatus) string {
 func schedulesTable(w io.Writer, all []model.PatchScheduleStatus) {
 	table.Head(w, "NAME", "WINDOW", "NEXT", "OPTIONS", "+BY", "LAST")
 	for _, s := range all {
-		table.Row(w, cmp.Or(s.Name, "-"), s.Window, nextPatch(s), scheduleFlags(s.PatchSchedule), s.By, lastAttempt(s.Last))
+		table.Row(w, cmp.Or(s.Name, "-"), s.Window, nextPatch(s), hostrun.ScheduleFlags(s.PatchSchedule), s.By, lastAttempt(s.Last))
 	}
 }
 
@@ -279,24 +279,4 @@ func lastAttempt(last *model.PatchAttempt) string {
 		return table.Seconds(last.At) + ": refused: " + last.Refusal
 	}
 	return table.Seconds(last.At) + ": started run " + target.Short(last.Upgrade)
-}
-
-// scheduleFlags returns the flags of `theseus host patch` that give a schedule's options.
-func scheduleFlags(s model.PatchSchedule) string {
-	o := cmp.Or(s.Options, &model.PatchOptions{})
-	flags := runs.ValueFlags(map[string]string{
-		"deadline": o.Deadline, "probation": o.Probation, "health-wait": o.HealthWait, "await": o.Await,
-		"exclude": strings.Join(o.Exclude, ","), "ignore": strings.Join(o.Ignore, ","),
-		"on": o.On, "parallel": o.Parallel, "apart": o.Apart, "first": o.First, "bake": o.Bake,
-	})
-	for flag, set := range map[string]bool{
-		"--security": s.Security, "--no-reboot": s.NoReboot, "--restart-others": s.RestartOthers,
-		"--hold-after " + strconv.Itoa(o.HoldAfter): o.HoldAfter > 0,
-	} {
-		if set {
-			flags = append(flags, flag)
-		}
-	}
-	slices.Sort(flags)
-	return strings.Join(flags, " ")
 }

@@ -93,7 +93,11 @@ func hostRunSummary(w io.Writer, u client.Upgrade) (said string) {
 		table.Brief(w, "ended", u.FinalState)
 	}
 	table.Brief(w, "cause", table.First(w, causes, 1)...)
-	table.Brief(w, "run", u.Hosts.Title()+" "+strings.Join(runs.ValueFlags(u.Selection), " "))
+	flags := runs.ValueFlags(u.Selection)
+	if u.Hosts.RestartOthers {
+		flags = append(flags, "--restart-others")
+	}
+	table.Brief(w, "run", u.Hosts.Title()+" "+strings.Join(flags, " "))
 	table.Optional(w, "id", runs.ShownID(w, u.ID))
 	table.Brief(w, "hosts", hostCounts(u))
 	if u.Outcome != model.OutcomeFailed {

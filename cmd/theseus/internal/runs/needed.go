@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"net/http"
@@ -30,7 +31,15 @@ func WriteNeeded(w io.Writer, p model.Patching) {
 		table.Row(w, "needs you", "no")
 	}
 	for _, call := range p.Calls {
-		table.Said(w, "needs you", strings.TrimSuffix(call.Text, " `"+call.Command+"`"))
+		text := strings.TrimSuffix(call.Text, " `"+call.Command+"`")
+		choices := cmp.Or(call.Wait, &model.PatchWait{}).Choices
+		for _, choice := range choices {
+			text = strings.Replace(text, choice.String(), "", 1)
+		}
+		table.Said(w, "needs you", text)
 		table.Row(w, " ", call.Command)
+		for _, choice := range choices {
+			table.Row(w, " ", choice.When+": "+choice.Command)
+		}
 	}
 }

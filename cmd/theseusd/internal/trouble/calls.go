@@ -3,10 +3,11 @@ package trouble
 import (
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
-// callLimit is how many of the most urgent calls are announced, because all troubles share one record.
+// callLimit is how many of the most urgent calls are announced singly, because all troubles share one record. One more names the rest.
 const callLimit = 5
 
 // addCalls adds the reasons why patching needs a person to a survey. An announced call that is absent counts as good, and not as
@@ -17,11 +18,19 @@ func addCalls(seen map[subject]condition, open []model.Trouble, calls []model.Op
 			seen[subjectOf(one, "")] = condition{state: good}
 		}
 	}
+	var rest []string
 	for i, call := range calls {
 		s := subject{kind: model.NoticePatchNeedsOperator, call: call.Key}
 		if _, announced := seen[s]; announced || i < callLimit {
 			seen[s] = condition{state: bad, call: call}
+		} else {
+			rest = append(rest, call.Key)
 		}
+	}
+	if len(rest) > 0 {
+		more := model.OperatorCall{Key: "more", Cause: "patching also needs you for " + natural.List(rest, callLimit), Command: "theseus status"}
+		more.Text = more.Cause + ". Run `" + more.Command + "`"
+		seen[subject{kind: model.NoticePatchNeedsOperator, call: more.Key}] = condition{state: bad, call: more}
 	}
 }
 

@@ -262,3 +262,13 @@ func TestWatcher_Calls(t *testing.T) {
 	older.calls = f.calls
 	older.expect(2 * grace)
 }
+
+func TestWatcher_CallBeyondLimit(t *testing.T) {
+	f := newFixture(t, fsm.Level, 1)
+	for i := range callLimit {
+		f.calls = append(f.calls, model.OperatorCall{Key: fmt.Sprint(i), Text: "urgent"})
+		f.expect(grace, "patch.needs-operator urgent")
+	}
+	f.calls = append(f.calls, model.OperatorCall{Key: "source"})
+	f.expect(grace, "patch.needs-operator patching also needs you for source")
+}

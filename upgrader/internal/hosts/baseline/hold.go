@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
@@ -73,41 +73,35 @@ func (k *Keeper) hasNewFix(up *model.Upgrade) bool {
 	return row != nil && row.Step == model.StepDone
 }
 
-// acceptAdvice follows the losses in the error of CheckLosses, by the name for --ignore.
-var acceptAdvice = map[string]string{
-	model.IgnoreNetwork: ": to accept that for all hosts, run ",
-	model.IgnoreLosses:  ": repair that, or accept such losses for all hosts with ",
-}
+// HeldError is the error of CheckLosses for a host that has losses.
+type HeldError struct{ Wait model.PatchWait }
 
-// HeldBy recognizes an error of CheckLosses in a run's record. It returns the losses, and the name for --ignore or "".
-func HeldBy(reason string) (losses, name string) {
-	for name, advice := range acceptAdvice {
-		if losses, _, found := strings.Cut(reason, advice); found {
-			return losses, name
-		}
-	}
-	return "", ""
+func (e HeldError) Error() string {
+	w := e.Wait
+	return fmt.Sprintf("%s%s`%s --ignore %s`", w.Why, legacy.AcceptAdvice[w.Cause], kind.CommandFor(w.Run, "resume"), w.Cause)
 }
 
 // CheckLosses returns an error if one of the hosts has a lasting loss that nobody has accepted.
 func (k *Keeper) CheckLosses(ctx context.Context, up *model.Upgrade, hosts map[string]model.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, faultsLimit)
 	defer cancel()
-	found := local.AskAll(hosts, func(id string) (string, bool) {
+	type answer struct{ err error }
+	found := local.AskAll(hosts, func(id string) (answer, bool) {
+		name := hosts[id].Name
 		lost, err := k.askLosses(ctx, id, up.ID)
 		if err != nil {
-			return hosts[id].Name + " could not be checked: " + ledger.Brief(peer.Silence(err)), true
+			return answer{errors.New(name + " could not be checked: " + ledger.Brief(peer.Silence(err)))}, true
 		}
-		name := model.IgnoreNetwork
+		w := model.PatchWait{Cause: model.WaitNetwork, Hosts: []string{name}, Run: up.ID,
+			Why: fmt.Sprintf("on %s, %.250s", name, natural.List(lost.all(), 2))} // the record would cut off the advice after a longer text
 		if len(lost.Other) > 0 {
-			name = model.IgnoreLosses
+			w.Cause = model.WaitLosses
 		}
-		why := fmt.Sprintf("on %s, %.250s%s`%s --ignore %s`", // the record would cut off the advice after a longer text
-			hosts[id].Name, natural.List(lost.all(), 2), acceptAdvice[name], kind.CommandFor(up.ID, "resume"), name)
-		return why, len(lost.all()) > 0 && !up.Options.Accepts(name)
+		return answer{HeldError{w}}, len(lost.all()) > 0 && !up.Options.Accepts(string(w.Cause))
 	})
 	if len(found) == 0 {
 		return nil
 	}
-	return errors.New(slices.Min(slices.Collect(maps.Values(found))))
+	byName := func(a, b string) int { return natural.Compare(hosts[a].Name, hosts[b].Name) }
+	return found[slices.MinFunc(slices.Collect(maps.Keys(found)), byName)].err
 }

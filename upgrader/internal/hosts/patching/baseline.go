@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/journal"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
@@ -212,4 +214,20 @@ func (t *turn) checkEarliestHosts(ctx context.Context, p ledger.Picture) error {
 	}
 	ready, _ := t.Monitor.AskMembers(ctx, p.Only(asked).Members)
 	return t.agent.baselines.CheckLosses(ctx, t.Upgrade, p.Only(ready).Members)
+}
+
+// noteHeld records whether the losses of another host are the reason why this turn cannot begin. It returns that reason, which may be nil.
+func (t *turn) noteHeld(ctx context.Context, reason error) error {
+	var wait *model.PatchWait
+	if held, is := errors.AsType[baseline.HeldError](reason); is && t.Picture.Cluster.Level >= fsm.ServingLevel {
+		wait = &held.Wait
+	}
+	if reflect.DeepEqual(wait, t.work.Wait) {
+		return reason
+	}
+	t.work.Wait = wait
+	if err := t.record(ctx, "", ""); err != nil {
+		return err
+	}
+	return reason
 }

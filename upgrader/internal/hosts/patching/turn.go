@@ -92,7 +92,7 @@ func (t *turn) Ready(ctx context.Context) error {
 	if t.repairs() && t.isDown() { // the earlier hosts may need this one to recover
 		return nil
 	}
-	return t.checkDoneHosts(ctx)
+	return t.noteHeld(ctx, t.checkDoneHosts(ctx))
 }
 
 func (t *turn) Expect(ctx context.Context) (executor.Scope, error) {

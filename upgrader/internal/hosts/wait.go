@@ -1,0 +1,148 @@
+package hosts
+
+import (
+	"cmp"
+	"fmt"
+	"hash/crc32"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/estate/lease"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/internal/text/timetext"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// wait is a model.PatchWait with the details that its row of waitTable needs.
+type wait struct {
+	model.PatchWait
+	key       string          // of its call; the waits of one cause with the same key are joined
+	names     []string        // of packages, services, a unit or a schedule
+	version   string          // of the first package, as NAME=VERSION
+	schedules []scheduleFacts // whose cycles count; a command has the options of the first
+
+	row         waitRow
+	needsPerson bool
+}
+
+// waits returns all reasons why patching does not go on now, in the order of waitTable. It depends only on the facts.
+func (f facts) waits() (all []wait) {
+	var found []wait
+	for _, row := range waitTable() {
+		if row.find != nil {
+			found = row.find(f)
+		}
+		for _, w := range those(found, func(w wait) bool { return w.Cause == row.cause }) {
+			w.row = row
+			w.needsPerson = row.after.due != nil && row.after.due(f, w)
+			all = join(all, w)
+		}
+	}
+	return all
+}
+
+// join adds a wait. If another cause already calls under its key, it gets a key of its own, so that neither is hidden.
+func join(all []wait, w wait) []wait {
+	for i, old := range all {
+		switch {
+		case old.key != w.key || old.needsPerson != w.needsPerson:
+		case old.Cause != w.Cause:
+			w.key += "/" + string(w.Cause)
+		default:
+			all[i].Hosts = local.AppendMissing(slices.Clip(old.Hosts), w.Hosts...)
+			all[i].names = local.AppendMissing(slices.Clip(old.names), w.names...)
+			return all
+		}
+	}
+	return append(all, w)
+}
+
+// newWait returns a wait of the hosts with some IDs.
+func (f facts) newWait(cause model.WaitCause, key, run, since, why string, ids ...string) wait {
+	w := wait{key: key, PatchWait: model.PatchWait{Cause: cause, Run: run, Since: since, Why: why}}
+	for _, id := range ids {
+		w.Hosts = append(w.Hosts, f.Members[id].Name)
+	}
+	return w
+}
+
+// fill replaces the placeholders in a text of waitTable.
+func (f facts) fill(text string, w wait) string {
+	title, flags := "the patch "+target.Short(w.Run), ""
+	if up := f.ByID(w.Run); up != nil {
+		title = lease.Title(up)
+	}
+	if len(w.schedules) > 0 {
+		flags = hostrun.ScheduleFlags(w.schedules[0].PatchSchedule)
+	}
+	selector := strings.Join(w.Hosts, ",")
+	return strings.TrimSpace(strings.NewReplacer(
+		"HOSTS", natural.List(w.Hosts, hostrun.Few), "HOST", cmp.Or(w.Hosts...), "SELECTOR", selector,
+		"CHECKSUM", fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(selector))),
+		"NAMES", natural.List(w.names, hostrun.Few), "NAME", cmp.Or(w.names...), "VERSION", w.version,
+		"BOOTED", strings.Join(those(w.names, system.IsBooted), ","),
+		"RUN", title, "ID", target.Short(w.Run), "WHY", w.Why, "TIME", w.Until, "OPTIONS", flags).Replace(text))
+}
+
+// call renders a wait that needs a person.
+func (f facts) call(w wait, securityAge string) model.OperatorCall {
+	call := model.OperatorCall{Key: w.key, Run: w.Run, Cause: f.fill(w.row.text, w), Command: f.fill(w.row.command, w), Wait: &w.PatchWait}
+	verb := "Run"
+	if w.row.onHost {
+		call.On = f.fill("HOSTS", w)
+		verb = "On " + call.On + ", run"
+	}
+	for _, choice := range w.row.choices {
+		choice.Command = f.fill(choice.Command, w)
+		call.Wait.Choices = append(call.Wait.Choices, choice)
+		call.Cause += choice.String()
+	}
+	call.Text = fmt.Sprintf("%s; %s. %s `%s`", call.Cause, securityAge, verb, call.Command)
+	return call
+}
+
+// patience says when a wait needs a person. With the zero value it never does.
+type patience struct {
+	words string // for the runbook
+	due   func(facts, wait) bool
+}
+
+var (
+	atOnce = patience{"at once", func(facts, wait) bool { return true }}
+
+	afterDeadline = patience{"after `--deadline`", func(f facts, w wait) bool { return f.age(w.Since) >= f.ByID(w.Run).Options.Deadline }}
+
+	// A lost route, rule or container may take a minute to return.
+	afterMinute = patience{"within a minute", func(f facts, w wait) bool { return f.age(w.Since) >= time.Minute || afterDeadline.due(f, w) }}
+)
+
+func (f facts) age(since string) time.Duration { return f.now.Sub(timetext.Stored(since)) }
+
+func after(d time.Duration) patience {
+	return patience{"after " + rollout.Span(d), func(f facts, w wait) bool { return f.age(w.Since) >= d }}
+}
+
+// afterCycles counts whole cycles of a schedule: an opening of the window, the bake, and the opening in or after which that ends.
+func afterCycles(n int) patience {
+	ends := map[string]time.Time{} // by schedule and start, which many updates share
+	return patience{"after " + model.Counted(n, "cycle"), func(f facts, w wait) bool {
+		return slices.ContainsFunc(w.schedules, func(s scheduleFacts) bool {
+			key := s.Name + "/" + w.Since
+			if ends[key].IsZero() {
+				bake, _ := timetext.Duration(s.Options.Bake) // 0 without the option
+				ends[key] = timetext.Stored(max(w.Since, s.Since))
+				for range n {
+					opens := s.open.Next(s.open.Until(ends[key]))
+					ends[key] = s.open.Until(s.open.Next(opens.Add(bake)))
+				}
+			}
+			return f.now.After(ends[key])
+		})
+	}}
+}

@@ -1,0 +1,166 @@
+package hosts
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/estate/lease"
+	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/member/legacy"
+	"github.com/theseusd/theseus/internal/text/window"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// This file finds the waits of the open patches and reboots.
+
+// eachRow applies find to each host of each run. A wait without a cause does not count.
+func eachRow(find func(facts, *model.Upgrade, model.Progress) wait) func(facts) []wait {
+	return func(f facts) (all []wait) {
+		for _, up := range hostRuns(f.Picture) {
+			for _, row := range up.Members {
+				all = append(all, find(f, up, row))
+			}
+		}
+		return all
+	}
+}
+
+// stuckTurn finds the waits in a turn that have no time limit.
+func stuckTurn(f facts, up *model.Upgrade, row model.Progress) wait {
+	turn, work := up.TurnOf(row.ID), cmp.Or(row.Host, &model.HostWork{})
+	silent := !kind.Dispatched(up) && up.Wait.Unanswered && up.Wait.Passed >= rollout.ReturnLimit(up.Options)
+	switch {
+	case turn == nil:
+	case row.Overdue, turn.Claimed && silent:
+		return f.newWait("lost", "lost/"+row.ID, up.ID, row.Since, "", row.ID)
+	case f.troubles.DownSince(row.ID) != "": // it will be lost
+	case work.Stage == model.HostInstalling, work.Stage == model.HostUndoing:
+		return f.newWait("hung", "hung/"+row.ID, up.ID, work.Since, string(work.Stage), row.ID)
+	}
+	return wait{}
+}
+
+// repairGrace is how long a failed host may take to report that it is healthy.
+const repairGrace = 30 * time.Second
+
+// lostInReboot reports whether a host's turn was given up in its reboot, and it has not returned since.
+func lostInReboot(p ledger.Picture, row model.Progress) bool {
+	return row.Host != nil && row.Host.Stage == model.HostRebooting && p.Members[row.ID].Boot == row.Boot
+}
+
+// needsRepair reports whether a failed host holds its schedule up. One that is lost in its reboot does not, unless it is a first
+// host: its whole patch is withheld, so it counts like any host that is down.
+func needsRepair(p ledger.Picture, up *model.Upgrade, row model.Progress) bool {
+	merelyDown := lostInReboot(p, row) && !slices.Contains(up.Options.First, row.ID) && p.Cluster.Level >= fsm.IdentityLevel
+	return hostrun.Kind.LeftIll(row) && !merelyDown
+}
+
+func failedTurn(f facts, up *model.Upgrade, row model.Progress) wait {
+	ill := func(row model.Progress) bool { return needsRepair(f.Picture, up, row) }
+	if up.Phase != model.PhaseFailed || !ill(row) {
+		return wait{}
+	}
+	w := f.newWait("unrepaired", "ill/"+up.ID, up.ID, up.Ended, withheld.Reason(row.Reason), row.ID)
+	if those(up.Members, ill)[0].ID != row.ID {
+		w.key += "/" + row.ID
+	}
+	switch undoable := hostrun.UndoWouldHelp(up, row); {
+	case undoable && row.Host.Stage == "":
+		w.Cause = "failed"
+	case undoable && f.Members[row.ID].Boot != row.Boot: // it has returned
+		w.Cause = "given-up"
+	case lostInReboot(f.Picture, row) && slices.Contains(up.Options.First, row.ID):
+		w.Cause = "first-lost"
+	}
+	return w
+}
+
+// heldRuns finds the reasons why no further turn of a run begins.
+func heldRuns(f facts) (all []wait) {
+	for _, up := range hostRuns(f.Picture) {
+		if dispatch.Baking(up) && up.Bake != nil && up.Bake.Wait != nil {
+			all = append(all, f.standingBake(up, *up.Bake.Wait))
+		}
+		if up.Paused != nil && up.Turn == nil && up.Phase != model.PhaseFailed && !up.Stop {
+			all = append(all, f.newWait("paused", "paused/"+up.ID, up.ID, up.Paused.Since, up.Paused.By))
+		}
+		if up.Phase == model.PhaseStaged {
+			all = append(all, f.newWait("staged", "staged/"+up.ID, up.ID, up.Since, ""))
+		}
+		for _, m := range f.Maintenances() {
+			if m.Step == model.MaintenanceEntered && f.heldByHost(up, m.Member) {
+				all = append(all, f.newWait("maintenance", "maintenance/"+m.Member, up.ID, max(m.Since, up.Since), "", m.Member))
+			}
+		}
+		for _, row := range up.Members {
+			held := cmp.Or(cmp.Or(row.Host, &model.HostWork{}).Wait, legacy.HeldBy(up, row))
+			if held != nil && !rollout.Finished(row) && !up.Options.Accepts(string(held.Cause)) {
+				w := wait{PatchWait: *held, key: string(held.Cause) + "/" + up.ID}
+				w.Run = up.ID
+				all = append(all, w)
+			}
+		}
+	}
+	return all
+}
+
+// heldByHost reports whether a run would begin a turn if a host were not out.
+func (f facts) heldByHost(up *model.Upgrade, id string) bool {
+	if up.Phase != model.PhaseRolling || up.Turn != nil || !rollout.Active(up, f.now) {
+		return false
+	}
+	near := f.Estate().Rule(lease.Lease{Run: up}, lease.Seen{}).Neighbours(id)
+	return !up.Options.Beside() || slices.ContainsFunc(up.Members, func(row model.Progress) bool {
+		bothVote := !f.Members[id].Observer && !f.Members[row.ID].Observer
+		return row.Waits != "" && (near[row.ID] || bothVote)
+	})
+}
+
+// plainUnit matches the names of units that need no quotes in a command.
+var plainUnit = regexp.MustCompile(`^\w[\w@:.-]*$`)
+
+func (f facts) standingBake(up *model.Upgrade, seen model.BakeWait) wait {
+	w := f.newWait("bake-fault", "bake/"+up.ID, up.ID, seen.Since, seen.Why, seen.Member)
+	switch {
+	case seen.Cause == model.BakeNetwork, seen.Cause == model.BakeLosses:
+		w.Cause = model.WaitCause(seen.Cause)
+		w.Why = "the bake of " + lease.Title(up) + " waits for " + seen.Why
+	case f.MaintenanceOf(seen.Member) != nil:
+		w.Cause = "maintenance"
+	case seen.Cause == model.BakeSilent:
+		w.Cause = "bake-silent"
+	case plainUnit.MatchString(seen.Unit):
+		w.Cause = "bake-stopped"
+		w.names = []string{seen.Unit}
+	}
+	return w
+}
+
+// nextOfRun returns the wait before the next step of a run that is at work.
+func (f facts) nextOfRun(up *model.Upgrade) wait {
+	w := f.newWait("window", up.ID, up.ID, "", "")
+	w.names = []string{up.Archive.Hosts.Noun()}
+	due := f.now
+	if dispatch.Baking(up) && up.Bake != nil {
+		w.Cause = "baking"
+		due = due.Add(max(0, dispatch.BakeTime(up.Options)-up.Bake.Passed-f.age(up.Bake.At)))
+	}
+	if open, err := window.Parse(up.Options.Window); err == nil {
+		due = open.Next(due)
+	}
+	clockStands := up.Bake != nil && up.Bake.Wait != nil
+	if up.Paused != nil || up.Turn != nil || clockStands || !due.After(f.now) {
+		w.Cause, w.Why = "working", f.doing[up.ID]
+		return w
+	}
+	w.Until = stamp(due)
+	return w
+}

@@ -1,0 +1,102 @@
+package hosts
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/model"
+)
+
+// This file finds the waits of the schedules.
+
+// wait returns a wait of the schedule itself.
+func (s scheduleFacts) wait(cause model.WaitCause, since, why string) wait {
+	return wait{PatchWait: model.PatchWait{Cause: cause, Since: since, Why: why}, key: "schedule/" + s.Name,
+		names: []string{strings.TrimSpace("the schedule " + s.Name)}, schedules: []scheduleFacts{s}}
+}
+
+// nextSteps finds the waits that end by themselves.
+func nextSteps(f facts) (all []wait) {
+	for _, up := range hostRuns(f.Picture) {
+		if up.Status() == "working" {
+			all = append(all, f.nextOfRun(up))
+		}
+	}
+	running := len(all) > 0
+	for _, s := range f.schedules {
+		if s.Waits == "" {
+			w := s.wait("opening", "", "")
+			w.Until = s.Next
+			all = append(all, w)
+		} else if !running {
+			all = append(all, s.wait(model.WaitEarlierRun, "", s.Waits))
+		}
+	}
+	return all
+}
+
+// inSecondWindow lets a refusal outlast one retry.
+var inSecondWindow = patience{"in a second window", func(f facts, w wait) bool {
+	last := w.schedules[0].attempt
+	return last.Missed != "" && (last.Refusal == "" || f.age(last.At) >= 2*refusalPause)
+}}
+
+// refusedSchedules finds the schedules whose last patch has not passed its checks. A patch that is in their way has its own wait.
+func refusedSchedules(f facts) (all []wait) {
+	for _, s := range f.schedules {
+		last, started := s.attempt, f.ByID(s.attempt.Upgrade)
+		if earlierPatch(f.Picture, s.PatchScheduleStatus) != nil || undoneSince(f.Picture, last) {
+			continue
+		}
+		if last.Refusal == "" && hostrun.Retriable(started) && hostrun.Purpose(started) == model.PatchRegular {
+			all = append(all, s.wait(model.WaitRefused, last.At, started.Final))
+		}
+		if last.Wait == nil || last.Wait.Cause == model.WaitEarlierRun {
+			continue
+		}
+		all = append(all, s.wait(model.WaitRefused, last.At, last.Refusal))
+		for _, name := range last.Wait.Hosts {
+			m, _ := f.Named(name)
+			patch, found := f.received[m.ID].LastUndoable()
+			for _, in := range m.Services {
+				if !in.Healthy && found && patch.PassedBake == "" && f.troubles.DownSince(m.ID) == "" {
+					w := f.newWait(model.WaitIllFirst, "first/"+s.Name, patch.Run, last.At, "", m.ID)
+					w.names = []string{in.Service}
+					all = append(all, w)
+				}
+			}
+		}
+	}
+	return all
+}
+
+// unpartedSuspects finds the failures that withhold several updates among which no schedule will search, as long as one of them is
+// pending. The suspects are only a guess until the failed host is healthy again.
+func unpartedSuspects(f facts) (all []wait) {
+	byRun := map[string][]model.Withheld{}
+	for _, entry := range f.suspects {
+		byRun[entry.Run] = append(byRun[entry.Run], entry)
+	}
+	isPending := func(entry model.Withheld) bool {
+		return slices.ContainsFunc(f.pending, func(one model.PackageChange) bool { return one.Name == entry.Package && one.To == entry.Version })
+	}
+	for _, run := range slices.Sorted(maps.Keys(byRun)) {
+		w := f.newWait("suspects", "suspects/"+run, run, byRun[run][0].At, "")
+		for _, entry := range byRun[run] {
+			w.names = append(w.names, entry.Package)
+		}
+		booted := len(those(w.names, system.IsBooted)) // one kernel has several packages
+		if booted > 0 {
+			w.Cause = "suspect-kernel"
+		}
+		up := f.ByID(run)
+		settled := up == nil || up.Completed || hostrun.Kind.Harmless(up)
+		if settled && len(w.names) > max(1, booted) && slices.ContainsFunc(byRun[run], isPending) {
+			all = append(all, w)
+		}
+	}
+	return all
+}

@@ -1,0 +1,273 @@
+package hosts
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/internal/estate/received"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/text/window"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+)
+
+var monday = time.Date(2091, 1, 1, 0, 0, 0, 0, time.UTC)
+
+// scene has the facts of an estate that needs nobody, four weeks after monday. n1 goes first, and n2 follows.
+type scene struct {
+	facts
+	since string // monday
+}
+
+func newScene(t *testing.T) *scene {
+	s := &scene{since: model.Stamp(monday)}
+	s.now = monday.AddDate(0, 0, 28)
+	s.Cluster.Level = fsm.Level
+	s.Members = map[string]model.Member{"1": {ID: "1", Name: "n1"}, "2": {ID: "2", Name: "n2"}}
+	weekly := model.PatchSchedule{Name: "weekly", Window: "Sun 02:00-05:00 UTC", RestartOthers: true,
+		Options: &model.PatchOptions{First: "n1", Bake: "72h"}}
+	open, err := window.Parse(weekly.Window)
+	if err != nil {
+		t.Fatal(err)
+	}
+	status := model.PatchScheduleStatus{PatchSchedule: weekly, Next: stamp(open.Next(s.now))}
+	s.schedules = []scheduleFacts{{PatchScheduleStatus: status, open: open, first: []string{"1"}, hosts: []string{"1", "2"}}}
+	s.hosts = []coveredHost{{id: "1", name: "n1", schedules: s.schedules}, {id: "2", name: "n2", schedules: s.schedules}}
+	return s
+}
+
+// run returns the open patch, and starts it if need be.
+func (s *scene) run() *model.Upgrade {
+	s.Upgrade = cmp.Or(s.Upgrade, &model.Upgrade{ID: "r", Phase: model.PhaseRolling, Archive: model.Archive{Hosts: &anyPatch},
+		Options: model.Options{Deadline: time.Hour},
+		Members: []model.Progress{{ID: "1", Step: model.StepDone}, {ID: "2", Step: model.StepWaiting}}})
+	return s.Upgrade
+}
+
+func (s *scene) inTurn() *model.Progress {
+	s.run().Turn = &model.Turn{Member: "2", Claimed: true}
+	return s.run().Member("2")
+}
+
+func (s *scene) failed(id string, stage model.HostStage) *model.Progress {
+	s.run().Phase = model.PhaseFailed
+	row := s.run().Member(id)
+	row.Step = model.StepFailed
+	row.Host = &model.HostWork{Packages: updatesOf("a"), Stage: stage, After: model.Boot{ID: "b"}, Undo: &model.HostUndo{}}
+	return row
+}
+
+func (s *scene) bakes() *model.Bake {
+	s.run().Options.First = []string{"1"}
+	s.run().Options.More = map[string]string{model.OptionBake: "72h"}
+	s.run().Bake = &model.Bake{At: model.Stamp(s.now)}
+	return s.run().Bake
+}
+
+func (s *scene) stands(cause model.BakeCause, unit string) {
+	s.bakes().Wait = &model.BakeWait{Member: "1", Cause: cause, Unit: unit, Since: s.since}
+}
+
+func (s *scene) ill(id string, patches ...string) {
+	s.Members[id] = model.Member{ID: id, Name: "n" + id, Services: []model.Instance{{Service: "db"}}}
+	s.troubles.Open = append(s.troubles.Open,
+		model.Trouble{Type: model.NoticeServiceUnhealthy, Service: "db", Since: s.since, Hosts: []model.TroubledHost{{ID: id}}})
+	for _, run := range patches {
+		s.received = map[string]received.Host{id: {{Run: run, Patch: run, At: s.since, Undoable: true}}}
+	}
+}
+
+func (s *scene) refused() {
+	s.schedules[0].attempt = model.PatchAttempt{At: s.since, Refusal: "no", Missed: s.since, Wait: &model.PatchWait{Cause: model.WaitRefused}}
+}
+
+func (s *scene) suspect(names ...string) {
+	s.pending = updatesOf(names...)
+	for _, name := range names {
+		s.suspects = append(s.suspects, model.Withheld{PackageVersion: model.PackageVersion{Package: name, Version: "2"}, Run: "old"})
+	}
+}
+
+func (s *scene) lacks(name, leftOut string) {
+	s.hosts[1].Security = append(s.hosts[1].Security, model.WaitingUpdate{Package: name, Version: "2", LeftOut: leftOut, Since: s.since})
+}
+
+func (s *scene) pause() { s.run().Paused = &model.Pause{By: "eve"} }
+
+// waitCases has a case for each row of waitTable: the key of its call or "", a part of its text, and its facts.
+var waitCases = map[model.WaitCause]struct {
+	key, says string
+	arrange   func(*scene)
+}{
+	"lost": {"lost/2", "give-up n2", func(s *scene) { s.inTurn().Overdue = true }},
+	"hung": {"hung/2", "On n2, run", func(s *scene) { s.inTurn().Host = &model.HostWork{Stage: model.HostInstalling, Since: s.since} }},
+
+	"failed":     {"ill/r", "run undo r", func(s *scene) { s.failed("1", "") }},
+	"given-up":   {"ill/r", "run undo r", func(s *scene) { s.failed("1", model.HostRebooting).Boot = "earlier" }},
+	"unrepaired": {"ill/r", "run stop r", func(s *scene) { s.failed("1", "").Host.Undo = nil }},
+	"first-lost": {"ill/r", "ha remove n1", func(s *scene) {
+		s.bakes()
+		s.failed("1", model.HostRebooting)
+	}},
+	"network": {"network/r", "resume r --ignore network", func(s *scene) {
+		s.run().Member("2").Host = &model.HostWork{Wait: &model.PatchWait{Cause: model.WaitNetwork}}
+	}},
+	"losses":       {"bake/r", "resume r --ignore losses", func(s *scene) { s.stands(model.BakeLosses, "") }},
+	"bake-silent":  {"bake/r", "ha remove n1", func(s *scene) { s.stands(model.BakeSilent, "") }},
+	"bake-stopped": {"bake/r", "start db.service", func(s *scene) { s.stands(model.BakeStopped, "db.service") }},
+	"bake-fault":   {"bake/r", "run undo r", func(s *scene) { s.stands(model.BakeStopped, "needs quotes") }},
+	"maintenance": {"maintenance/1", "maintenance exit n1", func(s *scene) {
+		s.run()
+		s.Maintenance = &model.Maintenance{Member: "1", Step: model.MaintenanceEntered}
+	}},
+	"paused":    {"paused/r", "run resume r", (*scene).pause},
+	"staged":    {"staged/r", "run why r", func(s *scene) { s.run().Phase = model.PhaseStaged }},
+	"relapsed":  {"ill/old", "run undo old", func(s *scene) { s.ill("2", "old") }},
+	"unhealthy": {"unhealthy/2", "service show db", func(s *scene) { s.ill("2") }},
+	"ill-first": {"first/weekly", "run undo old", func(s *scene) {
+		s.ill("1", "old")
+		s.schedules[0].attempt.Wait = &model.PatchWait{Cause: model.WaitIllFirst, Hosts: []string{"n1"}}
+	}},
+	"refused":        {"schedule/weekly", "--dry-run --bake 72h --first n1 --restart-others`", (*scene).refused},
+	"suspects":       {"suspects/old", "--except PACKAGE", func(s *scene) { s.suspect("a", "b") }},
+	"suspect-kernel": {"suspects/old", "--except linux-image-amd64`", func(s *scene) { s.suspect("a", "linux-image-amd64") }},
+
+	"settings": {"settings", "host.yaml", func(s *scene) { s.hosts[0].Wait = &model.PatchWait{Cause: model.WaitSettings} }},
+	"unlisted": {"unlisted", "--on n1", func(s *scene) { s.hosts[0].Wait = &model.PatchWait{Cause: model.WaitUnlisted, Since: s.since} }},
+	"source":   {"source", "--dry-run --no-reboot --on n1`", func(s *scene) { s.hosts[0].SourceError = "EXPKEYSIG" }},
+	"security": {"overdue/schedule/weekly", "--security", func(s *scene) { s.lacks("a", "") }},
+	"security-paused": {"overdue/schedule/weekly", "run resume r", func(s *scene) {
+		s.lacks("a", "")
+		s.pause()
+	}},
+	"security-withheld": {"overdue/withheld/a", "host allow a=2", func(s *scene) {
+		s.lacks("a", system.LeftOutWithheld)
+		s.suspect("a")
+		s.withheld = s.suspects
+	}},
+	"security-held": {"overdue/held/a", "of a, b has", func(s *scene) {
+		s.lacks("a", system.LeftOutHeld)
+		s.lacks("b", system.LeftOutHeld)
+	}},
+	"security-excluded": {"overdue/excluded in host.yaml/a", "sudoedit", func(s *scene) { s.lacks("a", system.LeftOutExcluded) }},
+	"security-locked":   {"overdue/" + system.LeftOutByDnf + "/a", "/etc/dnf", func(s *scene) { s.lacks("a", system.LeftOutByDnf) }},
+	"security-left-out": {"overdue/kept back/a", "--simulate a=2", func(s *scene) { s.lacks("a", "kept back") }},
+
+	"down": {"down/n2", "ha remove n2", func(s *scene) { s.hosts[1].downSince = s.since }},
+	"no-schedule": {"unscheduled", "--on n2`", func(s *scene) {
+		s.hosts[1].TakenOver = true
+		s.schedules = nil
+	}},
+	"unscheduled": {"unscheduled", "Run `theseus host schedule`", func(s *scene) {
+		s.hosts[1].TakenOver = true
+		s.hosts[1].schedules = nil
+	}},
+	"foreign-restart": {"foreign-restart", "--take-over", func(s *scene) { s.hosts[0].Restart = &model.ForeignRestart{At: stamp(s.now)} }},
+
+	"working":     {"", "patch r waits for", func(s *scene) { s.inTurn() }},
+	"baking":      {"", "other hosts at 2091-02-01T00:00:00Z", func(s *scene) { s.bakes() }},
+	"window":      {"", "goes on at 2091-01-29T02:00:00Z", func(s *scene) { s.run().Options.Window = "02:00-03:00 UTC" }},
+	"earlier-run": {"", "weekly waits: for r", func(s *scene) { s.schedules[0].Waits = "for r" }},
+	"opening":     {"", "starts a patch at 2091-02-04T02:00:00Z", func(*scene) {}},
+}
+
+func TestWaitTable(t *testing.T) {
+	harmful := regexp.MustCompile(`host allow|ha remove|resume .*--ignore|maintenance exit|sudo (apt-get|dnf)|\b[A-Z]{2,}\b`)
+	for _, row := range waitTable() {
+		t.Run(string(row.cause), func(t *testing.T) {
+			want, known := waitCases[row.cause]
+			if !known {
+				t.Fatal("add a case to waitCases")
+			}
+			s := newScene(t)
+			want.arrange(s)
+			o := s.patching()
+			if want.key == "" {
+				if len(o.Calls) > 0 || !strings.Contains(o.Next, want.says) {
+					t.Errorf("got %+v", o)
+				}
+				return
+			}
+			calls := those(o.Calls, func(call model.OperatorCall) bool { return call.Wait.Cause == row.cause })
+			if len(calls) != 1 || calls[0].Key != want.key || !strings.Contains(calls[0].Text, want.says) {
+				t.Fatalf("got %+v", o.Calls)
+			}
+			command := calls[0].Command
+			installs := strings.Contains(command, "host patch") && !strings.Contains(command, "--dry-run")
+			if harmful.MatchString(command) || installs && !strings.Contains(command, "--bake 72h --first n1 --restart-others") {
+				t.Errorf("%q is not safe to paste", command)
+			}
+		})
+	}
+}
+
+func (s *scene) keys() (all []string) {
+	for _, call := range s.patching().Calls {
+		all = append(all, call.Key)
+	}
+	return all
+}
+
+func TestWaits_Together(t *testing.T) {
+	for want, arrange := range map[string]func(*scene){
+		"[bake/r paused/r unhealthy/2]": func(s *scene) {
+			s.stands(model.BakeSilent, "")
+			s.pause()
+			s.ill("2")
+		},
+		"[unhealthy/1 unhealthy/2 schedule/weekly]": func(s *scene) {
+			s.ill("1")
+			s.ill("2")
+			s.refused()
+		},
+		"[ill/r ill/r/2]": func(s *scene) {
+			s.failed("1", "")
+			s.failed("2", "")
+		},
+		"[ill/r ill/r/relapsed]": func(s *scene) {
+			s.failed("2", "")
+			s.ill("1", "r")
+		},
+	} {
+		s := newScene(t)
+		arrange(s)
+		if got := fmt.Sprint(s.keys()); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestWaits_NotYet(t *testing.T) {
+	for _, cause := range []model.WaitCause{"hung", "losses", "bake-silent", "refused", "unlisted", "security", "down"} {
+		s := newScene(t)
+		s.since = model.Stamp(s.now.Add(-time.Second))
+		waitCases[cause].arrange(s)
+		if o := s.patching(); len(o.Calls) > 0 || o.Waits[0].Cause != cause || o.Waits[0].Since != s.since {
+			t.Errorf("%s: %+v", cause, o)
+		}
+	}
+}
+
+func TestWaits_LossesAtLevel10(t *testing.T) {
+	s := newScene(t)
+	s.run().Wait.Why = "on n1, a route is gone: to accept that for all hosts, run `theseus run resume r --ignore network`"
+	if got := fmt.Sprint(s.keys()); got != "[network/r]" {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestWaits_RefusalBeforeUndo(t *testing.T) {
+	for later, want := range map[time.Duration]int{-time.Hour: 1, time.Hour: 0} {
+		s := newScene(t)
+		s.refused()
+		s.Upgrade = &model.Upgrade{Phase: model.PhaseFinished, Ended: model.Stamp(monday.Add(later)),
+			Archive: model.Archive{Hosts: &model.HostRun{Patch: true, Undo: true}}}
+		if got := s.keys(); len(got) != want {
+			t.Errorf("with an undo %s later: %v", later, got)
+		}
+	}
+}
