@@ -288,6 +288,7 @@ func (c MaintenanceEnter) gate(cluster model.Cluster) error {
 // HostWorkAt returns a copy of w without the fields that a protocol level lacks.
 func HostWorkAt(level int, w model.HostWork) model.HostWork {
 	if level < ServingLevel {
+		w.Wait, w.Earlier = nil, nil
 		w.Unserved, w.NotAdmitted = nil, nil
 	}
 	if level < IdentityLevel {

@@ -226,7 +226,7 @@ func failedWait(p ledger.Picture) *WaitingFor {
 	up, choose := pass.Shown(p.Upgrade), kind.ChoicesOf(p.Upgrade)
 	w := &WaitingFor{What: "the operator", Since: up.Since, Choices: []string{chooseStart}}
 	if attention := kind.Of(up).Attention(up); attention.Harmless && attention.Patient {
-		w.What = "nobody: the schedule goes on by itself"
+		w.What = "nothing: this run has ended"
 	}
 	first, start := kind.Of(up).Advice(up, p.Members)
 	if !kind.Of(up).HasPackage {

@@ -3,6 +3,7 @@ package agent_test
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"testing"
 	"time"
 
@@ -21,6 +22,9 @@ func (w *world) expectHold(loss string) {
 	expect(w, "patched", w.hostsOf("patch"), "n2")
 	w.expectText("wait", w.upgrade().Wait.Why, loss)
 	w.expectText("wait", w.upgrade().Wait.Why, "theseus run resume u --ignore losses")
+	if held := w.upgrade().Member(w.upgrade().Turn.Member).Host.Wait; held == nil || held.Cause != model.WaitLosses {
+		w.t.Errorf("the waiting host has recorded %+v", held)
+	}
 }
 
 // beginBake returns once n2 bakes.
@@ -94,6 +98,20 @@ func TestBake_DeathsFarApart(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestBake_HelperErrorBlamesNothing(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		n2 := networkWorld(w)
+		n2.system.dbUnit = "db.service"
+		w.beginBake("1h")
+		n2.errs["Links"] = errors.New("the helper has died")
+		n2.system.units["db.service"] = unit.Summary{Duty: unit.Always, Well: true, Restarts: 2}
+		w.expectBakeWait(model.BakeFault)
+		delete(n2.errs, "Links")
+		w.finish()
+		w.expectRow("n2", model.StepFailed, "db.service has died 2 times")
+	})
 }
 
 func TestPatch_CheckFailedBefore(t *testing.T) {

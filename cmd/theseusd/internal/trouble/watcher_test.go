@@ -270,5 +270,5 @@ func TestWatcher_CallBeyondLimit(t *testing.T) {
 		f.expect(grace, "patch.needs-operator urgent")
 	}
 	f.calls = append(f.calls, model.OperatorCall{Key: "source"})
-	f.expect(grace, "patch.needs-operator patching also needs you for source")
+	f.expect(grace, "patch.needs-operator patching also needs you for source. Run `theseus status`")
 }

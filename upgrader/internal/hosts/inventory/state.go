@@ -36,7 +36,7 @@ func (w *Watcher) reportState(ctx context.Context) error {
 	if s == nil && w.System.Enabled() {
 		s = unusable
 	}
-	if s != nil && s == w.reporter.reported && w.reporter.restart == nil {
+	if s != nil && s != unusable && s == w.reporter.reported && w.reporter.restart == nil {
 		return nil
 	}
 	old, err := fsm.Find(w.Records, (*fsm.View).PatchState, w.Self.ID)
@@ -52,6 +52,9 @@ func (w *Watcher) reportState(ctx context.Context) error {
 		if state, err = w.currentState(ctx, *cmp.Or(old, &model.PatchState{}), *s); err != nil {
 			return err
 		}
+	}
+	if state != nil && cluster.Level >= fsm.ServingLevel {
+		state.Wait = w.ownWait(state.Wait)
 	}
 	if !reflect.DeepEqual(state, old) {
 		if err := w.Ledger().Propose(ctx, fsm.OpHostState, fsm.HostState{Member: w.Self.ID, State: state}); err != nil {

@@ -1,0 +1,31 @@
+package inventory
+
+import (
+	"cmp"
+	"errors"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// ownWait returns why this host, which has a host.yaml, cannot be patched, or nil. old is the wait on record.
+func (w *Watcher) ownWait(old *model.PatchWait) *model.PatchWait {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	wait := model.PatchWait{Since: ledger.Stamp()}
+	switch s := w.status; {
+	case s == nil: // the host was not asked yet
+		return old
+	case !s.Enabled:
+		wait.Cause, wait.Why = model.WaitSettings, cmp.Or(s.Warnings...) // the first one is about the file
+	case s.Unknown != "":
+		wait.Cause, wait.Why = model.WaitUnlisted, s.Unknown
+	default:
+		return nil
+	}
+	wait.Why = ledger.Brief(errors.New(wait.Why))
+	if old != nil && old.Cause == wait.Cause {
+		wait.Since = old.Since
+	}
+	return &wait
+}
