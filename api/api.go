@@ -79,6 +79,7 @@ type Deps struct {
 	Roles      roles
 	Patching   patchStatus  // optional too
 	Clients    clientChecks // likewise
+	Updates    updateLister // likewise
 	Process    Process
 	Support    *support.Collector // nil: members' logs and support bundles are not served
 	Self       model.Member       // this member's identity and version
@@ -183,6 +184,7 @@ func (a *API) SetReady(d Deps) {
 	a.services = serviceRoutes{services: d.Services, clients: d.Clients, control: d.RunControl, page: a.tracked.pageOf}
 	a.hosts = hostRoutes{hosts: d.Hosts, estate: d.Estate, withholder: d.Withholder, self: d.Self.ID, page: a.tracked.pageOf}
 	a.hosts.patching = d.Patching
+	a.hosts.updates = d.Updates
 	a.runs = runRoutes{runs: d.Runs, control: d.RunControl, page: a.tracked.pageOf}
 	a.support = supportRoutes{deps: d, info: a.member.ownInfo, note: a.access.Note}
 	a.restart = restartRoutes{d.Restarts}

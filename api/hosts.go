@@ -50,6 +50,7 @@ type hostRoutes struct {
 	estate     estate
 	withholder withholder
 	patching   patchStatus
+	updates    updateLister
 	self       string // this member's ID
 	page       runPage
 }
@@ -60,6 +61,7 @@ func (a *API) routeHosts() {
 	r.Get(hosts, a.list(viewer, listing.Of[model.Host]("hosts", "Name"), h.list).Asks("on", "quick").ThatIsCostly()) // queries every host
 	r.Get(hosts+"/groups", a.read(viewer, a.consensus.groups).ThatIsCostly())
 	r.Get(hosts+"/status", a.read(viewer, h.status))
+	r.Get(hosts+"/updates", a.read(viewer, h.pendingUpdates).Asks("package").ThatIsCostly())
 	r.Get(hosts+"/report", a.read(viewer, h.report).Asks("since", "until", "on", "cve", "format").ThatIsCostly())
 	r.Get(hosts+"/retention", a.read(viewer, h.retention))
 	r.Put(hosts+"/retention", a.write(admin, a.gate.reread(h.setRetention)).WithBody())

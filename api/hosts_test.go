@@ -153,6 +153,12 @@ func (h *fakeHosts) Withheld() ([]model.Withheld, error) {
 	return []model.Withheld{{PackageVersion: model.PackageVersion{Package: "kv"}, At: sampleTime}}, h.err
 }
 
+func (h *fakeHosts) Updates(name string, _ time.Time) (model.HostUpdates, error) {
+	u := model.PendingUpdate{Hosts: []string{"n2"}, FirstSeen: "2027-01-01T00:00:00Z"}
+	u.JudgedUpdate = model.JudgedUpdate{Source: "kv", Packages: []string{"kv"}, State: model.UpdateBaking}
+	return model.HostUpdates{Updates: []model.PendingUpdate{u}}, h.ask("updates of %s", name)
+}
+
 func (h *fakeHosts) Withhold(_ context.Context, q model.WithholdRequest, by string) (r model.WithholdResult, _ error) {
 	if q.Package == "" {
 		return r, model.Problemf(model.Malformed, "there is no package")
@@ -190,6 +196,7 @@ var hostRequests = []struct {
 	{"PUT", "/schedule", `{"window":"Sun 02:00-05:00","security":true}`, 200, "schedule {Window:Sun 02:00-05:00 Security:true Name: NoReboot:false RestartOthers:false Options:<nil>} by admin", `"next":`},
 	{"POST", "/labels", `{"hosts":["n1"],"set":{"env":"a"},"remove":["b"]}`, 200, "label [n1] with map[env:a] without [b]", "{}"},
 	{"GET", "/status", "", 200, "", "a key has expired"},
+	{"GET", "/updates?package=kv", "", 200, "updates of kv", "baking"},
 	{"POST", "/withheld", `{"package":"kv","version":"2","reason":"bad"}`, 200, "withhold {kv 2 bad} by admin", "not pending"},
 	{"DELETE", "/withheld?package=kv&version=2%2Bb1", "", 200, "allow kv=2+b1", "{}"},
 	{"DELETE", "/schedule?name=monthly", "", 200, "remove the schedule monthly by admin", "{}"},

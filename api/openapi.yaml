@@ -835,6 +835,38 @@ components:
         failed: {type: boolean, description: its own installation has failed}
         search-on: {type: string, description: the id of the first host on which a schedule may try it again}
         warning: {type: string, description: "in the answer to a POST, if no host is known to have that version pending"}
+    JudgedUpdate:
+      type: object
+      required: [source, version, packages, state]
+      properties:
+        source: {type: string}
+        version: {type: string}
+        packages: {type: array, items: {type: string}, description: its binaries}
+        state: {type: string, description: "proven or ready if the hosts may install it; otherwise baking, untried, unproven, ill, no-first, withheld, withdrawn or held"}
+        why: {type: string}
+    PendingUpdate:
+      type: object
+      required: [source, version, packages, state, platform, hosts, first-seen]
+      properties:
+        source: {type: string}
+        version: {type: string}
+        packages: {type: array, items: {type: string}, description: its binaries}
+        state: {type: string, description: "proven or ready if the hosts may install it; otherwise baking, untried, unproven, ill, no-first, withheld, withdrawn or held"}
+        why: {type: string}
+        security: {type: boolean}
+        platform: {type: string}
+        hosts: {type: array, items: {type: string}, description: they lack it}
+        installed: {type: array, items: {type: string}, description: the first hosts that have it}
+        waits-for: {type: array, items: {type: string}, description: the first hosts that cause its state}
+        first-seen: {type: string, format: date-time}
+        run: {type: string, description: the id of the open patch that has downloaded it}
+        arrives: {type: string, format: date-time, description: "the earliest time, if one can be named"}
+    HostUpdates:
+      type: object
+      required: [updates]
+      properties:
+        updates: {type: array, items: {$ref: "#/components/schemas/PendingUpdate"}}
+        unknown: {type: array, items: {type: string}, description: "hosts whose updates are not known, or may be out of date"}
     RetentionStatus:
       type: object
       required: [days, mib, bytes]
@@ -913,6 +945,7 @@ components:
         wait: {$ref: "#/components/schemas/PatchWait"}
         repaired: {type: boolean, description: "the host has failed, and is healthy again"}
         unserved: {type: array, items: {type: string}, description: "in an undo, the services that have lost a client check since the patch"}
+        not-admitted: {type: array, items: {$ref: "#/components/schemas/JudgedUpdate"}, description: planned updates that the host was not allowed to install at its turn}
         left-behind: {type: boolean, description: "the host has failed its checks, and the run goes on without it"}
         restart: {type: array, items: {type: string}, description: "services, in the order in which they stop"}
         reboot: {type: boolean}
@@ -2791,6 +2824,20 @@ paths:
                         text: {type: string, description: "the cause, the age of the oldest security update, and the command"}
                         wait: {$ref: "#/components/schemas/PatchWait"}
                   waits: {type: array, items: {$ref: "#/components/schemas/PatchWait"}, description: "those that need nobody, or not yet"}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/hosts/updates:
+    get:
+      operationId: listHostUpdates
+      summary: Each pending update, where it is, what it waits for, and when it arrives. Needs protocol level 11.
+      parameters:
+        - {$ref: "#/components/parameters/consistent"}
+        - {name: package, in: query, schema: {type: string}, description: "a binary or source package; 404 if no host has it"}
+      responses:
+        "200":
+          description: An update is listed once for each state in which hosts have it.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/HostUpdates"}
         default: {$ref: "#/components/responses/error"}
   /api/v3/hosts/withheld:
     get:

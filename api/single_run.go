@@ -24,6 +24,7 @@ func (d Deps) withDefaults() Deps {
 	d.Roles = cmp.Or[roles](d.Roles, single)
 	d.Patching = cmp.Or[patchStatus](d.Patching, single)
 	d.Clients = cmp.Or[clientChecks](d.Clients, single)
+	d.Updates = cmp.Or[updateLister](d.Updates, single)
 	return d
 }
 
@@ -85,3 +86,7 @@ func (*singleRun) Withhold(context.Context, model.WithholdRequest, string) (none
 }
 
 func (*singleRun) ClientNotes(context.Context, string) (map[string][]string, error) { return nil, nil }
+
+func (*singleRun) Updates(string, time.Time) (none model.HostUpdates, _ error) {
+	return none, errSingleRun
+}

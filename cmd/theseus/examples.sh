@@ -413,6 +413,9 @@ theseus host history n1 --since "last month" --until "last month"
 theseus host report --since 90d --on env=staging -o html > report.html
 theseus host report --cve CVE-2024-6387
 
+#: theseus host updates
+theseus host updates
+
 #: theseus host withhold
 theseus host withhold bash --reason 'breaks the backup script'
 theseus host withhold

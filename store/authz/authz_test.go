@@ -90,6 +90,7 @@ func bodies(member string) map[fsm.Op]any {
 		fsm.OpBackupMade:      fsm.BackupMade{Backup: model.Backup{Member: member}},
 		fsm.OpCanaryWrite:     fsm.CanaryWrite{Canary: model.Canary{Member: member}},
 		fsm.OpHostWork:        fsm.HostWork{Member: member},
+		fsm.OpHostProof:       fsm.HostProof{Member: member},
 		fsm.OpHostState:       fsm.HostState{Member: member},
 		fsm.OpHostRepaired:    fsm.UpgradeMember{Member: member},
 		fsm.OpHostObserve:     fsm.HostObserve{Member: member},

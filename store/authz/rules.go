@@ -205,6 +205,8 @@ func ofHosts() map[fsm.Op]rule {
 		fsm.OpHostWait:         by(itself(func(c fsm.HostWait) string { return c.Member })),
 		fsm.OpHostObserve:      onlyBy(itself(func(c fsm.HostObserve) string { return c.Member })).upTo(dataLimit),
 		fsm.OpHostState:        onlyBy(itself(func(c fsm.HostState) string { return c.Member })),
+		fsm.OpHostProof:        onlyBy(itself(func(c fsm.HostProof) string { return c.Member })).upTo(dataLimit),
+		fsm.OpRunAmend:         by(user()).upTo(dataLimit),
 		fsm.OpRetentionSet:     onlyBy(user()),
 		fsm.OpRunBake:          onlyBy(leader()).upTo(dataLimit),
 		fsm.OpHostRepaired:     onlyBy(itself(func(c fsm.UpgradeMember) string { return c.Member })),

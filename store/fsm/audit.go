@@ -260,6 +260,7 @@ var audited = sync.OnceValue(func() map[Op]auditedOp {
 
 		OpHostsStart:       in(model.AuditUpgrade, func(c HostsStart) string { return c.Note }),
 		OpWithhold:         in(model.AuditUpgrade, func(c model.Withheld) string { return "withheld " + c.String() + ": " + c.Reason }),
+		OpRunAmend:         in(model.AuditUpgrade, func(c RunAmend) string { return "run " + c.ID + ": " + c.Note }),
 		OpAllow:            in(model.AuditUpgrade, Allow.describe),
 		OpHostsLabel:       in(model.AuditUpgrade, func(c HostsLabel) string { return c.Note }),
 		OpHostGiveUp:       in(model.AuditUpgrade, func(c HostRef) string { return c.Note }),

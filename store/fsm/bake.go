@@ -22,7 +22,7 @@ type RunBake struct {
 	Note      string     `json:"note"`
 
 	// These fields exist from IdentityLevel on.
-	Watch bool         `json:"watch,omitempty"` // the command sets only Bake.Wait and Bake.Crashes
+	Watch bool         `json:"watch,omitempty"` // the command sets only Bake.Wait, Bake.Crashes and Bake.Earlier
 	Blame *model.Blame `json:"blame,omitempty"` // of Member's failure
 	// At the end of the bake, Proven holds the versions that have passed it. Untried holds those that the others must not get.
 	Proven  Proven                 `json:"proven,omitempty"`
@@ -60,6 +60,7 @@ func advanceBake(e entry, u *model.Upgrade, c RunBake) error {
 	if !c.Bake.Over {
 		c.Bake.Wait = old.Wait
 	}
+	c.Bake.Earlier = old.Earlier
 	c.Bake.At = e.at
 	u.Bake = &c.Bake
 	u.Withheld = append(slices.Clip(u.Withheld), c.Untried...)
@@ -72,8 +73,12 @@ func noteWatch(e entry, u *model.Upgrade, seen model.Bake) error {
 		return ErrConflict
 	}
 	bake := *u.Bake
+	if seen.Earlier > bake.Earlier {
+		bake.Passed = min(bake.Passed+seen.Earlier-bake.Earlier, dispatch.BakeTime(u.Options))
+		bake.Earlier = seen.Earlier
+	}
 	if len(seen.Crashes) > len(bake.Crashes) {
-		bake.Passed = 0
+		bake.Passed, bake.Earlier = 0, 0
 	}
 	if seen.Wait != nil {
 		seen.Wait.Since = e.at

@@ -169,6 +169,9 @@ func removeMember(e entry, c MemberRemove) error {
 	if err := e.drop(bucketRecords, patchStateKey(c.ID)); err != nil {
 		return err
 	}
+	if err := e.tx.Bucket(bucketRecords).Delete(proofKey(c.ID)); err != nil {
+		return err
+	}
 	return e.drop(bucketMembers, []byte(c.ID))
 }
 

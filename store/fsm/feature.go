@@ -51,5 +51,6 @@ func Features() []Feature {
 		{Name: "cluster-identity", What: "one group for the instances of a cluster, whatever their services are called",
 			Needs: OpHostsStart, Level: IdentityLevel},
 		{Name: "proxy-order", What: "the order of turns considers the proxies in front of a leader", Needs: OpHostsStart, Level: ServingLevel},
+		{Name: "proofs", What: "proofs of versions on the first hosts, and open runs that follow their schedule", Needs: OpHostProof},
 	}, nextFeatures()...)
 }

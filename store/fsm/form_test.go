@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/internal/estate/evidence"
+	"github.com/theseusd/theseus/internal/estate/proof"
 	"github.com/theseusd/theseus/internal/estate/received"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/backupfile"
@@ -36,6 +37,7 @@ func storedRecords() map[string]reflect.Type {
 		"maintenance": reflect.TypeFor[model.Maintenance](), "patch-schedule": reflect.TypeFor[model.PatchScheduleStatus](),
 		"withheld": reflect.TypeFor[model.Withheld](), "quota": reflect.TypeFor[spent](), "received": reflect.TypeFor[received.Host](),
 		"evidence": reflect.TypeFor[evidence.Record](), "patch-state": reflect.TypeFor[model.PatchState](),
+		"host-proof":        reflect.TypeFor[proof.Host](),
 		"schedule-progress": reflect.TypeFor[ScheduleProgress](), "restore-gap": reflect.TypeFor[model.RestoreGap](),
 		"kept-labels": reflect.TypeFor[keptLabels](), "setting": reflect.TypeFor[backupfile.Setting](),
 	}

@@ -29,6 +29,8 @@ func estateOps() map[Op]op {
 
 		OpHostObserve:  with(observeHost, HostObserve{Member: "sample"}).from(EstateLevel),
 		OpHostState:    with(putPatchState, HostState{Member: "sample"}).from(IdentityLevel),
+		OpHostProof:    with(putHostProof, HostProof{Member: "sample"}).from(ServingLevel),
+		OpRunAmend:     with(amendRun, RunAmend{ID: "sample"}).from(ServingLevel),
 		OpRetentionSet: with(setRetention, model.Retention{}).from(EstateLevel),
 
 		OpWithhold:     with(withhold, model.Withheld{}).from(IdentityLevel),

@@ -71,6 +71,9 @@ type behaviour struct {
 	blames          bool // a failed turn, a failed bake and an undo withhold versions
 	splitsStagedRun bool // see stagedParts
 	catchesUpBeside bool // see CatchesUpBeside
+
+	// From level 11.
+	provesVersions bool // the hosts' records hold the time of a bake, and the proven versions
 }
 
 func behaviourAt(level int) behaviour {
@@ -91,6 +94,7 @@ func behaviourAt(level int) behaviour {
 		blames:          level >= IdentityLevel,
 		splitsStagedRun: level >= IdentityLevel,
 		catchesUpBeside: level >= IdentityLevel,
+		provesVersions:  level >= ServingLevel,
 	}
 }
 
@@ -139,6 +143,9 @@ func (c PatchAttempt) gate(cluster model.Cluster) error {
 func (c RunBake) gate(cluster model.Cluster) error {
 	if err := gateWaits(explainsBakes(c.Blame), "explains", cluster); err != nil {
 		return err
+	}
+	if c.Bake.Earlier != 0 {
+		return op{level: ServingLevel}.gate("the field earlier", cluster)
 	}
 	added := c.Watch || c.Blame != nil || c.Proven != nil || c.Untried != nil || c.Bake.Wait != nil || c.Bake.Crashes != nil
 	if !added {

@@ -11,6 +11,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/theseusd/theseus/internal/estate/evidence"
+	"github.com/theseusd/theseus/internal/estate/proof"
 	"github.com/theseusd/theseus/internal/estate/received"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/text/strictjson"
@@ -245,6 +246,7 @@ func (v *View) Check() error {
 		func() error { _, err := listPrefix[received.Host](tx, bucketRecords, receivedKey("")); return err },
 		func() error { _, err := v.Troubles(); return err },
 		func() error { _, err := v.settings(); return err },
+		func() error { _, err := listPrefix[proof.Host](tx, bucketRecords, proofKey("")); return err },
 		func() error { _, err := listPrefix[model.PatchState](tx, bucketRecords, patchStateKey("")); return err },
 		func() error { _, err := v.estate(); return err },
 		func() error { _, err := v.Preparations(); return err },

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
@@ -21,6 +20,7 @@ type ScheduleProgress struct {
 	// Ready is set if the checks have passed since the last refusal, outside the window.
 	Ready bool `json:"ready,omitempty"`
 
+	// Only level 10 adds to these two.
 	Proven Proven `json:"proven,omitempty"`
 	// Reached holds the IDs of the hosts that have had their turn with Proven.
 	Reached []string `json:"reached,omitempty"`
@@ -47,39 +47,6 @@ func (p ScheduleProgress) In(closes string) Opening {
 		return Opening{Closes: closes}
 	}
 	return p.Opening
-}
-
-// Proven holds the last version of each package that has passed a bake, by the release and architecture of the hosts.
-type Proven map[string]map[string]string
-
-// ProvenLimit is the number of proven versions of a schedule. Beyond it only those of the last bake count.
-const ProvenLimit = 8192
-
-func (p Proven) size() (n int) {
-	for _, versions := range p {
-		n += len(versions)
-	}
-	return n
-}
-
-// with returns the union of two sets, in which later wins.
-func (p Proven) with(later Proven) Proven {
-	all := Proven{}
-	for _, set := range []Proven{p, later} {
-		for platform, versions := range set {
-			if all[platform] == nil {
-				all[platform] = map[string]string{}
-			}
-			maps.Copy(all[platform], versions)
-		}
-	}
-	switch {
-	case all.size() <= ProvenLimit:
-		return all
-	case later.size() <= ProvenLimit:
-		return later
-	}
-	return nil
 }
 
 func progressKey(schedule string) []byte { return []byte("schedule-progress/" + schedule) }
@@ -149,16 +116,19 @@ func notePatchStarted(e entry, u *model.Upgrade, closes string) error {
 
 // noteBaked records the progress of a bake. The versions are proven if it is over.
 func noteBaked(e entry, u *model.Upgrade, versions Proven) error {
+	b, err := behaviourIn(e.tx)
+	if err != nil {
+		return err
+	}
 	return changeProgressOf(e, u, func(p *ScheduleProgress) {
 		p.Continues = ""
 		if u.Bake.Over {
-			p.Proven = p.Proven.with(versions)
-			p.Reached = nil
+			p.noteProven(b, versions)
 		}
 	})
 }
 
-// notePatchStopped ends the opening of a run that an operator has stopped. No catch-up carries on the rollout that was stopped.
+// notePatchStopped ends the opening of a run that an operator has stopped.
 func notePatchStopped(e entry, u *model.Upgrade) error {
 	return changeProgressOf(e, u, func(p *ScheduleProgress) {
 		if p.Opening.Run == u.ID {
@@ -170,7 +140,7 @@ func notePatchStopped(e entry, u *model.Upgrade) error {
 	})
 }
 
-// notePatchUndone lets the next run of a schedule begin a new patch. The updates that went back with the suspects must bake again.
+// notePatchUndone lets the next run of a schedule begin a new patch.
 func notePatchUndone(e entry, u *model.Upgrade) error {
 	return changeProgressOf(e, u, func(p *ScheduleProgress) {
 		if p.Continues == hostrun.PatchID(u) {
@@ -182,13 +152,10 @@ func notePatchUndone(e entry, u *model.Upgrade) error {
 	})
 }
 
-func spreadsProven(u *model.Upgrade) bool {
-	return hostrun.Purpose(u) == model.PatchCatchUp || u.Bake != nil && u.Bake.Over
-}
-
 // notePatchPhase draws the consequences of the phase that a run has entered.
 func notePatchPhase(e entry, u *model.Upgrade) error {
-	if b, err := behaviourIn(e.tx); err != nil || !b.blames || !hostrun.Updates(u) {
+	b, err := behaviourIn(e.tx)
+	if err != nil || !b.blames || !hostrun.Updates(u) {
 		return err
 	}
 	if u.Phase == model.PhaseFinished {
@@ -206,6 +173,7 @@ func notePatchPhase(e entry, u *model.Upgrade) error {
 			p.Trying = ""
 		}
 		if u.Phase == model.PhaseFinished || u.Phase == model.PhaseFailed {
+			p.noteReached(b, u)
 			p.endRun(u, withholds && dispatch.Halted(u) && !hostrun.RetriesFailed(u.Options))
 		}
 	})
@@ -213,11 +181,6 @@ func notePatchPhase(e entry, u *model.Upgrade) error {
 
 // endRun records the result of a run. blamed is set if it has failed, and the next one will leave its suspects out.
 func (p *ScheduleProgress) endRun(u *model.Upgrade, blamed bool) {
-	for _, row := range u.Members {
-		if spreadsProven(u) && !lags(row) && !dispatch.LeftBehind(row) && !slices.Contains(p.Reached, row.ID) {
-			p.Reached = append(p.Reached, row.ID)
-		}
-	}
 	purpose := hostrun.Purpose(u)
 	switch {
 	case purpose != model.PatchRegular, !dispatch.HadTurn(u):

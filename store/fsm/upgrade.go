@@ -107,7 +107,8 @@ func startUpgrade(e entry, c UpgradeStart) error {
 				return err
 			}
 		}
-		if u.Bake != nil && slices.Equal(u.Options.First, c.Options.First) {
+		timeIsWithVersions := b.provesVersions && u.Archive.Hosts != nil && u.Archive.Hosts.Patch
+		if u.Bake != nil && slices.Equal(u.Options.First, c.Options.First) && !timeIsWithVersions {
 			u.Bake = &model.Bake{Passed: u.Bake.Passed, At: e.at} // counts unless a first host takes another turn
 		} else {
 			u.Bake = nil

@@ -3,6 +3,7 @@ package replay
 import (
 	"slices"
 
+	"github.com/theseusd/theseus/internal/estate/proof"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -66,7 +67,7 @@ func scenarioEstate(level int) []fsm.Command {
 		fsm.New(fsm.OpHostsStart, fsm.HostsStart{Upgrade: patch, Note: "started"}),
 		scenarioMove(id, model.PhaseChecking, model.PhaseRolling),
 		fsm.New(fsm.OpHostWait, fsm.WaitOf(&patch, patch.Members[0], "drill")),
-	}, scenarioWithhold(level), scenarioSetUp(level), scenarioTurn(id, "n1", 1, fsm.OpTurnLease, model.StepDone), []fsm.Command{
+	}, scenarioProof(level, patch), scenarioWithhold(level), scenarioSetUp(level), scenarioTurn(id, "n1", 1, fsm.OpTurnLease, model.StepDone), []fsm.Command{
 		fsm.New(fsm.OpMaintenanceEnter, fsm.MaintenanceEnter{Maintenance: model.Maintenance{ID: id, Member: "n2", Beside: true}}),
 		fsm.New(fsm.OpMaintenanceExit, fsm.MaintenanceExit{Member: "n2"}),
 		fsm.New(fsm.OpRunBake, fsm.RunBake{ID: id, Run: 1, Bake: model.Bake{Over: true}, Note: "baked"}),
@@ -101,4 +102,17 @@ func scenarioBlame(level int) []fsm.Command {
 		fsm.New(fsm.OpAllow, fsm.Allow{Run: id}),
 		fsm.New(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: id}),
 	})
+}
+
+// scenarioProof plays a host's record, and a change of a run's window.
+func scenarioProof(level int, patch model.Upgrade) []fsm.Command {
+	if level < fsm.ServingLevel {
+		return nil
+	}
+	moved := patch.Options
+	moved.Window = "03:00-05:00"
+	return []fsm.Command{
+		fsm.New(fsm.OpHostProof, fsm.HostProof{Member: "n1", Host: proof.Host{Packages: map[string]proof.Package{"drill": {Version: "2"}}}}),
+		fsm.New(fsm.OpRunAmend, fsm.RunAmend{ID: patch.ID, Run: 1, Before: patch.Options, Options: moved, Note: "moved"}),
+	}
 }

@@ -10,9 +10,6 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// bakeStep is the most time of a bake that a change of leader may lose.
-const bakeStep = 10 * time.Minute
-
 func baking(v Situation) bool { return dispatch.Baking(v.U) && !v.U.Stop && v.idleHost() == nil }
 
 func bakePartDue(v Situation) bool {
@@ -20,7 +17,7 @@ func bakePartDue(v Situation) bool {
 		return baking(v)
 	}
 	whole, recorded := dispatch.BakeTime(v.U.Options), v.U.Bake.Passed
-	return recorded < whole && (v.Baked >= whole || v.Baked-recorded >= min(whole/20, bakeStep))
+	return recorded < whole && (v.Baked >= whole || v.Baked-recorded >= dispatch.BakeStep(v.U.Options))
 }
 
 func recordBake(v Situation) Action {
@@ -41,7 +38,7 @@ func Baked(c *Clock, up *model.Upgrade, now time.Time) time.Duration {
 		return 0
 	}
 	bake := cmp.Or(up.Bake, &model.Bake{})
-	key := fmt.Sprint(up.RunID(), bake.Crashes)
+	key := fmt.Sprint(up.RunID(), bake.Crashes, bake.Earlier, dispatch.BakeTime(up.Options))
 	if c.stands {
 		c.since = now
 	}

@@ -48,7 +48,7 @@ func acts(action func(Situation) Action) condition {
 // turnFree reports whether the run itself lets a further host begin.
 func (v Situation) turnFree() bool {
 	due := func(row model.Progress) bool { return dispatch.Due(v.U, row) }
-	return v.Open && !Called(v) && v.idleHost() == nil && dispatch.FreeTurns(v.U) > 0 && v.any(due)
+	return v.Open && !Called(v) && v.idleHost() == nil && dispatch.FreeTurns(v.U) > 0 && !v.holdReached() && v.any(due)
 }
 
 func needsAnswers(v Situation) bool { return v.Answered == nil && v.turnFree() }

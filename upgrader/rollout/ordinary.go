@@ -137,8 +137,27 @@ func (v Situation) upgraded() (n int) {
 
 // holdDue reports whether Options.HoldAfter is reached.
 func holdDue(v Situation) bool {
-	after := v.U.Options.HoldAfter
-	return after > 0 && v.upgraded() >= after && v.U.Held != v.U.Runs && v.turn == nil && !Called(v) && v.any(v.YetToGo)
+	return v.turn == nil && v.holdReached() && !Called(v) && v.any(v.YetToGo)
+}
+
+// holdReached reports whether the finished and the open turns reach Options.HoldAfter. Once no first host waits, those without
+// a turn count too: otherwise a host that follows them would take their place.
+func (v Situation) holdReached() bool {
+	o := v.U.Options
+	if o.HoldAfter == 0 || v.U.Held == v.U.Runs {
+		return false
+	}
+	withoutTurn := len(o.First)
+	for _, row := range v.U.Members {
+		switch {
+		case !slices.Contains(o.First, row.ID):
+		case !Finished(row):
+			return v.upgraded()+len(v.U.Turns()) >= o.HoldAfter
+		case row.Step == model.StepDone:
+			withoutTurn--
+		}
+	}
+	return v.upgraded()+len(v.U.Turns())+withoutTurn >= o.HoldAfter
 }
 
 // allDone reports whether every participant has finished and no turn is open.

@@ -70,6 +70,9 @@ func BakeTime(o model.Options) time.Duration {
 	return d
 }
 
+// BakeStep returns the time between two records of a bake's clock, which is the most that a change of leader may lose.
+func BakeStep(o model.Options) time.Duration { return min(BakeTime(o)/20, 10*time.Minute) }
+
 // Undoing reports whether a host's turn has failed, and is being undone.
 func Undoing(row model.Progress) bool { return row.Host != nil && row.Host.Stage == model.HostUndoing }
 

@@ -2,6 +2,7 @@
 package label
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -114,4 +115,24 @@ func named(terms []string, members map[string]model.Member) (ids []string, err e
 		ids = append(ids, known[term])
 	}
 	return ids, nil
+}
+
+// Scheduled returns the IDs of a schedule's first hosts, and of its others. A start reports a selector that matches nothing.
+func Scheduled(schedule model.PatchSchedule, members map[string]model.Member, labels map[string]model.Labels) (first, others []string) {
+	options := cmp.Or(schedule.Options, &model.PatchOptions{})
+	all := slices.Sorted(maps.Keys(members))
+	if options.On != "" {
+		all, _ = Select(options.On, members, labels)
+	}
+	named, _ := Select(options.First, members, labels)
+	for _, id := range all {
+		switch {
+		case slices.Contains(options.Exclude, id), slices.Contains(options.Exclude, members[id].Name):
+		case options.First != "" && slices.Contains(named, id):
+			first = append(first, id)
+		default:
+			others = append(others, id)
+		}
+	}
+	return first, others
 }

@@ -20,7 +20,7 @@ const (
 
 func (answers) Ignorable() []string {
 	return []string{FindingBoot, FindingCheck, FindingFailedUpdate, FindingInitrd, FindingMounts, FindingPackages, FindingSeries,
-		FindingUnprotected, model.IgnoreLosses, model.IgnoreNetwork}
+		FindingUnprotected, model.IgnoreLosses, model.IgnoreNetwork, model.IgnoreUnproven}
 }
 
 func (k answers) Refuses(a model.Archive, members map[string]model.Member, option, value string) (why, remedy string) {

@@ -67,3 +67,12 @@ func UntriedText(versions []string, limit int) string {
 	}
 	return "no first host tries these versions in this run: " + natural.List(versions, limit)
 }
+
+// NotAdmitted names a few updates that a host has left out, with their reasons.
+func NotAdmitted(updates []model.JudgedUpdate) string {
+	var all []string
+	for _, u := range updates {
+		all = append(all, u.Source+" "+u.Version+" ("+string(u.State)+": "+u.Why+")")
+	}
+	return natural.List(all, Few)
+}

@@ -101,6 +101,9 @@ func result(run model.HostRun, w model.HostWork) string {
 	if len(w.Withheld) > 0 {
 		parts = append(parts, "withheld: "+natural.List(w.Withheld, 5))
 	}
+	if len(w.NotAdmitted) > 0 {
+		parts = append(parts, "not admitted: "+NotAdmitted(w.NotAdmitted))
+	}
 	if w.NeedsReboot != "" {
 		parts = append(parts, w.NeedsReboot)
 	}

@@ -69,6 +69,7 @@ func (a *Agent) WatchHost(ctx context.Context) error {
 	tidy := func(ctx context.Context) error { return e.TidyHost(ctx, a.Patching.SettleTrial) }
 	tasks, ctx := errgroup.WithContext(ctx)
 	tasks.Go(func() error { return a.Patching.ReportContact(ctx) })
+	tasks.Go(func() error { return a.Patching.KeepProofs(ctx) })
 	tasks.Go(func() error { return a.Baselines.MarkBoot(ctx) })
 	tasks.Go(func() error { return a.Patching.GuardNetwork(ctx, e) })
 	tasks.Go(func() error { return a.Inventory.KeepFresh(ctx) })

@@ -58,7 +58,8 @@ func (m *member) boot() {
 	p.life, p.kill = context.WithCancel(m.t.Context())
 	log := slog.New(slog.DiscardHandler)
 	p.agent = agent.New(&local.Config{Self: p.self, Host: fakeHost{p}, Records: m.world, Cluster: p, DataDir: m.dir, Wake: m.wake, Log: log,
-		System: fakeSystem{fakeHost{p}}, Offline: fakeSystem{fakeHost{p}}, Raft: follower{p}, Quorum: p.quorum,
+		PackageSources: func(context.Context) map[string]string { return nil },
+		System:         fakeSystem{fakeHost{p}}, Offline: fakeSystem{fakeHost{p}}, Raft: follower{p}, Quorum: p.quorum,
 		Package: func(context.Context, model.Archive) (io.ReaderAt, error) { return strings.NewReader(""), nil }})
 	if m.kind != nil {
 		p.agent.Executor = executor.New(p.agent.Executor.Config, p.agent.Monitor, map[string]executor.Kind{hostrun.Kind.ID: m.kind})

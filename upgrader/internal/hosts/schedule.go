@@ -3,6 +3,7 @@ package hosts
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"slices"
 	"time"
@@ -102,7 +103,7 @@ func nextAttempt(p ledger.Picture, status model.PatchScheduleStatus, progress fs
 	return open
 }
 
-// SetSchedule sets or replaces the patch schedule with that name.
+// SetSchedule sets or replaces the patch schedule with that name, and its open runs follow. An unchanged one is not written.
 func (s *Service) SetSchedule(ctx context.Context, schedule model.PatchSchedule, by string) (err error) {
 	if schedule.Window, err = timetext.Window(schedule.Window); err == nil {
 		_, err = window.Parse(schedule.Window)
@@ -117,16 +118,34 @@ func (s *Service) SetSchedule(ctx context.Context, schedule model.PatchSchedule,
 	if err := checkScheduled(p, schedule); err != nil {
 		return err
 	}
+	if err := s.Cluster.ReadIndex(ctx); err != nil {
+		return err
+	}
 	others, err := s.readSchedules()
 	if err != nil {
 		return err
+	}
+	if slices.ContainsFunc(others, func(old model.PatchScheduleStatus) bool { return sameSchedule(old.PatchSchedule, schedule) }) {
+		return nil
 	}
 	others = slices.DeleteFunc(others, func(old model.PatchScheduleStatus) bool { return old.Name == schedule.Name })
 	if len(others) >= scheduleLimit {
 		return model.Problemf(model.Refused, "there are %d schedules, which is the limit: remove one with `theseus host schedule off --name NAME`",
 			len(others))
 	}
-	return s.ledger().Propose(ctx, fsm.OpPatchSchedule, fsm.PatchSchedule{Schedule: &schedule, By: by})
+	if err := s.ledger().Propose(ctx, fsm.OpPatchSchedule, fsm.PatchSchedule{Schedule: &schedule, By: by}); err != nil {
+		return err
+	}
+	return s.followSchedule(ctx, schedule)
+}
+
+func sameSchedule(a, b model.PatchSchedule) bool {
+	encoded := func(s model.PatchSchedule) string {
+		s.Options = cmp.Or(s.Options, &model.PatchOptions{})
+		text, _ := json.Marshal(s) // cannot fail for this type
+		return string(text)
+	}
+	return encoded(a) == encoded(b)
 }
 
 // RemoveSchedule removes the default patch schedule, if there is one. A patch that the schedule has already started

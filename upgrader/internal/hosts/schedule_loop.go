@@ -38,6 +38,7 @@ func (s *Service) RunSchedule(ctx context.Context) error {
 		}
 		all, failed := s.readSchedules()
 		for _, status := range all {
+			failed = errors.Join(failed, s.followSchedule(ctx, status.PatchSchedule))
 			if time.Since(refused[status.Name]) < refusalPause {
 				continue
 			}

@@ -3,7 +3,6 @@ package hosts
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"time"
 
@@ -29,6 +28,7 @@ type opening struct {
 	progress      fsm.ScheduleProgress
 	suspects      map[string][]model.Withheld // by the first host that is to try them
 	first, others []string                    // the IDs of the schedule's hosts
+	behind        []string                    // those that a catch-up is to take
 }
 
 // lookAtOpening reads the records, and reports whether the schedule may start a run now.
@@ -43,30 +43,19 @@ func (s *Service) lookAtOpening(status model.PatchScheduleStatus, w window.Windo
 	o.schedule = status
 	o.Opening = o.progress.In(stamp(w.Until(now)))
 	o.first, o.others = hostsOf(o.Picture, status.PatchSchedule)
+	if !o.CaughtUp {
+		if o.behind, err = s.hostsBehind(o, now); err != nil {
+			return o, false, err
+		}
+	}
 	if o.Cluster.Level >= fsm.IdentityLevel {
 		o.suspects, err = s.suspectsByHost(o.Members, o.first, now)
 	}
 	return o, true, err
 }
 
-// hostsOf returns the IDs of a schedule's first hosts, and of its others. A start reports a selector that matches nothing.
 func hostsOf(p ledger.Picture, schedule model.PatchSchedule) (first, others []string) {
-	options := cmp.Or(schedule.Options, &model.PatchOptions{})
-	all := slices.Sorted(maps.Keys(p.Members))
-	if options.On != "" {
-		all, _ = label.Select(options.On, p.Members, p.Labels)
-	}
-	named, _ := label.Select(options.First, p.Members, p.Labels)
-	for _, id := range all {
-		switch {
-		case slices.Contains(options.Exclude, id), slices.Contains(options.Exclude, p.Members[id].Name):
-		case options.First != "" && slices.Contains(named, id):
-			first = append(first, id)
-		default:
-			others = append(others, id)
-		}
-	}
-	return first, others
+	return label.Scheduled(schedule, p.Members, p.Labels)
 }
 
 // choice is a run that a schedule could start.
@@ -77,16 +66,6 @@ type choice struct {
 
 func (o opening) regular() []choice {
 	return []choice{{ScheduledPatch: model.ScheduledPatch{Purpose: model.PatchRegular}}}
-}
-
-// catchUp returns no run while a host that has the proven versions is unhealthy, since they may be the cause.
-func (o opening) catchUp() []choice {
-	ill := func(id string) bool { return hasIllService(o.Members[id]) }
-	behind := slices.DeleteFunc(slices.Clone(o.others), func(id string) bool { return slices.Contains(o.progress.Reached, id) })
-	if o.CaughtUp || len(o.progress.Proven) == 0 || len(behind) == 0 || slices.ContainsFunc(slices.Concat(o.first, o.progress.Reached), ill) {
-		return nil
-	}
-	return []choice{{model.ScheduledPatch{Purpose: model.PatchCatchUp}, behind}}
 }
 
 // startFirstOf starts the first run that is not refused. Otherwise it returns the last refusal.
@@ -154,7 +133,7 @@ func (s *Service) checkFitHosts(ctx context.Context, o opening, c choice) (d new
 func (s *Service) checkChoice(ctx context.Context, o opening, c choice) (newrun.Draft, error) {
 	schedule := o.schedule.PatchSchedule
 	if c.Purpose != model.PatchRegular {
-		schedule.Options = o.withoutBake(c.hosts)
+		schedule.Options = withoutBake(o.Picture, schedule, c.hosts)
 	}
 	order, request, err := scheduledRun(schedule)
 	if err != nil {
@@ -175,12 +154,12 @@ func (s *Service) checkChoice(ctx context.Context, o opening, c choice) (newrun.
 }
 
 // withoutBake returns the schedule's options for a run of a few hosts, which only their own groups can hold up.
-func (o opening) withoutBake(hosts []string) *model.PatchOptions {
-	options := *cmp.Or(o.schedule.Options, &model.PatchOptions{})
+func withoutBake(p ledger.Picture, schedule model.PatchSchedule, hosts []string) *model.PatchOptions {
+	options := *cmp.Or(schedule.Options, &model.PatchOptions{})
 	options.First, options.Bake = "", ""
 	options.HoldAfter = 0
 	options.Parallel = cmp.Or(options.Parallel, "1")
-	if !slices.ContainsFunc(hosts, func(id string) bool { return o.Labels[id][options.Apart] != "" }) {
+	if !slices.ContainsFunc(hosts, func(id string) bool { return p.Labels[id][options.Apart] != "" }) {
 		options.Apart = ""
 	}
 	return &options

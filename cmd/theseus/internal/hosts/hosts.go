@@ -16,6 +16,7 @@ import (
 func Command(a *cli.App) *cobra.Command {
 	return cli.Group("host", "Patch and reboot the members' hosts",
 		checkCommand(a), enableCommand(a), disableCommand(a), listCommand(a),
+		updatesCommand(a),
 		labelCommand(a), patchCommand(a), undoCommand(a), rebootCommand(a), scheduleCommand(a), withholdCommand(a), allowCommand(a),
 		maintenanceCommand(a), giveUpCommand(a), historyCommand(a), reportCommand(a), retentionCommand(a))
 }

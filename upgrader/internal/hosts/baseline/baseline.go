@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/theseusd/theseus/internal/host/condition"
@@ -29,6 +30,8 @@ type Keeper struct {
 	watchMu   sync.Mutex // guards the files of the watches, and the next two fields
 	stopping  bool       // this process has removed its mark of the boot
 	lostSince time.Time  // when Health first saw the present losses
+
+	withRoot atomic.Bool // root has a current copy of the records
 
 	verdictsMu sync.Mutex
 	verdicts   map[string]verdict // by service; see CheckRepaired

@@ -41,6 +41,10 @@ func (k *Keeper) Health(ctx context.Context, run string) (Health, error) {
 	if up == nil || k.HoldsHost(p) {
 		return Health{Unsure: "it is out for other work, or the run has ended"}, nil
 	}
+	earlier, err := k.ranInBake(ctx, up)
+	if err != nil {
+		return Health{}, err
+	}
 	last, err := k.Read()
 	if err != nil {
 		return Health{}, err
@@ -72,6 +76,7 @@ func (k *Keeper) Health(ctx context.Context, run string) (Health, error) {
 	}
 	e := evidence{now: now, before: one.Before, justBooted: young && now.BootID != one.Before.BootID}
 	e.addLosses()
+	e.addDown(earlier)
 	e.addDeaths(one.Tally.Deaths, services)
 	e.addDamage(networkLosses(ctx, now, one.Before).Where(essential))
 	lost := w.losses(now)

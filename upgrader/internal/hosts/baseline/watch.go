@@ -26,6 +26,8 @@ type watches struct {
 	Remembered []remembered `json:"remembered,omitempty"`
 }
 
+func (w watches) empty() bool { return len(w.Runs)+len(w.Lost)+len(w.Remembered) == 0 }
+
 // watch is the record for one open run.
 type watch struct {
 	Start   int                 `json:"start"`          // the run's Runs
@@ -64,11 +66,13 @@ func (k *Keeper) changeWatches(boot string, change func(*watches)) (watches, err
 		w.addCrash(marked)
 	}
 	change(&w)
-	if len(w.Runs)+len(w.Lost)+len(w.Remembered) == 0 {
+	if w.empty() {
+		defer k.withRoot.Store(false)
 		return w, errors.Join(durable.Remove(k.watchesPath()), durable.Remove(k.markPath()))
 	}
 	if changed, _ := json.Marshal(w); !bytes.Equal(old, changed) {
 		err = journal.Write(k.watchesPath(), w)
+		k.withRoot.Store(false)
 	}
 	if err != nil || boot == "" || boot == marked || k.stopping {
 		return w, err

@@ -30,10 +30,11 @@ const (
 // bakeWatch is the leader's memory of the watch.
 type bakeWatch struct {
 	*Agent
-	task    *executor.Task
-	checked time.Time
-	waiting time.Time            // since when a first host is not known to be well; zero if all are
-	faulty  map[string]time.Time // by member, the start of its present fault
+	task     *executor.Task
+	checked  time.Time
+	credited bool                 // creditEarlier has run
+	waiting  time.Time            // since when a first host is not known to be well; zero if all are
+	faulty   map[string]time.Time // by member, the start of its present fault
 }
 
 // watchFirst runs on the leader while the first hosts of a run bake. It stops the clock while one of them is not known to be well.
@@ -66,6 +67,11 @@ func (a *Agent) watchFirst(ctx context.Context, t *executor.Task) error {
 		if err != nil {
 			return err
 		}
+		if well && !ends && !w.credited {
+			if err := w.creditEarlier(ctx, up); err != nil {
+				return err
+			}
+		}
 		if ends && well {
 			stop()
 			archive.Wait()
@@ -74,6 +80,18 @@ func (a *Agent) watchFirst(ctx context.Context, t *executor.Task) error {
 		}
 	}
 	return ctx.Err()
+}
+
+// creditEarlier shortens the bake by the time that its updates have behind them.
+func (w *bakeWatch) creditEarlier(ctx context.Context, up *model.Upgrade) error {
+	w.credited = true
+	earlier, err := w.bakedEarlier(up.ID)
+	if err != nil || earlier-up.Bake.Earlier <= dispatch.BakeStep(up.Options) {
+		return err
+	}
+	note := "its updates have " + rollout.Span(earlier.Truncate(time.Second)) + " of the bake behind them"
+	return w.Ledger().Propose(ctx, fsm.OpRunBake,
+		fsm.RunBake{ID: up.ID, Run: up.Runs, Watch: true, Bake: model.Bake{Earlier: earlier}, Note: note})
 }
 
 // checkDue reports whether to ask the first hosts, which costs each a look at all of its units. The longer the clock stands,

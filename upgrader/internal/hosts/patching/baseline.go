@@ -23,6 +23,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/baseline"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -37,6 +38,9 @@ func (t *turn) recordBaseline(ctx context.Context) error {
 	if err != nil {
 		return step.FinalIfRefused(err)
 	}
+	if err := t.recordVersions(ctx, now); err != nil {
+		return err
+	}
 	b := baseline.Baseline{Turn: t.Journal.Key, Before: now, Earlier: old.Before, Undo: t.order.Undo, First: t.goesFirst()}
 	if b.First {
 		failures, err := t.failedChecks(ctx)
@@ -46,6 +50,21 @@ func (t *turn) recordBaseline(ctx context.Context) error {
 		b.Ready = without(t.untouched(), slices.Collect(maps.Keys(failures)))
 	}
 	return t.keepBaseline(ctx, b)
+}
+
+// recordVersions brings the records that outlast the run up to date, before the turn changes the host's packages.
+func (t *turn) recordVersions(ctx context.Context, now condition.Condition) error {
+	switch {
+	case !t.order.Patch:
+		return nil
+	case t.order.Undo:
+		return t.agent.proofs.BeforeUndo(ctx, t.work.Packages)
+	}
+	if err := t.agent.proofs.LookIfFirst(ctx, t.Upgrade.ID); err != nil {
+		return err
+	}
+	awaited := len(t.Options.First) > 0 || len(t.Upgrade.Members) < len(t.Picture.Members)
+	return t.agent.baselines.BeforeUpdate(ctx, now, awaited && !proving.Follows(t.Upgrade, t.Self.ID))
 }
 
 // goesFirst reports whether other hosts depend on the result of this one. Without the option first, that holds until one is done.

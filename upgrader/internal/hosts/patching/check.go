@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/baseline"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -67,7 +68,14 @@ func leavesBehind(p ledger.Picture, member string, noUpdates bool) bool {
 // updates.
 func (a *Agent) recordPlan(ctx context.Context, p ledger.Picture) ([]string, error) {
 	up := p.Upgrade
-	plan, err := a.plan(ctx, patchID(up), requestOf(up))
+	q := requestOf(up)
+	if proving.Applies(p.Cluster) && hostrun.Updates(up) {
+		q.run = up
+		if err := a.lookBeforeFreeze(ctx, up); err != nil {
+			return nil, err
+		}
+	}
+	plan, err := a.plan(ctx, patchID(up), q)
 	if err != nil {
 		return nil, err
 	}
@@ -110,6 +118,11 @@ func (a *Agent) verifyHost(ctx context.Context, t *executor.Task) error {
 			err = errors.New(faults + ": " + baseline.LossRemedy)
 		}
 		if err != nil {
+			return a.noteOnce(ctx, t.Upgrade, err)
+		}
+	}
+	if proving.Follows(t.Upgrade, a.Self.ID) { // the schedule reads the record next
+		if err := a.proofs.Look(ctx); err != nil {
 			return a.noteOnce(ctx, t.Upgrade, err)
 		}
 	}

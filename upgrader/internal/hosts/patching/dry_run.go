@@ -153,8 +153,7 @@ func stillBaking(p ledger.Picture, rows []model.Progress) (found []model.Finding
 			f := model.Finding{Name: hostrun.FindingPackages, Severity: model.Advice, Member: p.Members[row.ID].Name,
 				What: "this patch does not wait for the bake of " + natural.List(names, hostrun.Few) + " in run " + target.Short(other.ID)}
 			if held.Step == model.StepDone {
-				f.Remedy = "that run still gives its other hosts the earlier version: if that is bad, " +
-					"`theseus run stop " + target.Short(other.ID) + "`"
+				f.Remedy = "that run gives its other hosts the earlier version only if it has had its whole bake: if it is bad, withhold it"
 			}
 			if len(names) > 0 {
 				found = append(found, f)

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"sync"
+	"sync/atomic"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
@@ -13,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/baseline"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
 	"github.com/theseusd/theseus/upgrader/rollout"
 	"github.com/theseusd/theseus/upgrader/trial"
 )
@@ -24,15 +26,18 @@ type Agent struct {
 	monitor   *monitor.Monitor
 	baselines *baseline.Keeper
 	inventory *inventory.Watcher
+	proofs    *proving.Keeper
+	renewed   atomic.Pointer[renewal]
 
 	mu         sync.Mutex         // guards the fields below
 	cancelTurn context.CancelFunc // of the last task of a turn
 	noted      map[string]string  // by run, the last line that noteOnce wrote
 }
 
-// New returns an Agent that answers other members. Call ReportContact too.
+// New returns an Agent that answers other members. Call ReportContact and KeepProofs too.
 func New(c *local.Config, mon *monitor.Monitor, baselines *baseline.Keeper, packages *inventory.Watcher) *Agent {
 	a := &Agent{Config: c, monitor: mon, baselines: baselines, inventory: packages, noted: map[string]string{}}
+	a.proofs = proving.New(c, baselines, packages)
 	local.Handle(c.Cluster, pathHostCheck, a.ownFindings)
 	local.Handle(c.Cluster, pathHostPlan, func(ctx context.Context, q planRequest) (hostPlan, error) { return a.plan(ctx, "", q) })
 	local.Handle(c.Cluster, pathHostHealth, baselines.Health)
@@ -41,6 +46,9 @@ func New(c *local.Config, mon *monitor.Monitor, baselines *baseline.Keeper, pack
 	c.Cluster.Handle(pathRanks, func(ctx context.Context, _ json.RawMessage) (any, error) { return a.ranks(ctx) })
 	return a
 }
+
+// KeepProofs keeps this host's record of its versions until ctx ends.
+func (a *Agent) KeepProofs(ctx context.Context) error { return a.proofs.Run(ctx) }
 
 // Try points to the dry run.
 func (*Agent) Try(_ context.Context, up *model.Upgrade) trial.Result {

@@ -59,7 +59,7 @@ func (t *turn) noteResult() {
 	w.Packages = t.needs.Changed
 	w.LeftOut = local.AppendMissing(w.LeftOut, t.needs.Blocked...)
 	if !narrowed(t.order) {
-		w.Withheld = local.AppendMissing(w.Withheld, t.needs.Withheld...)
+		w.Withheld = local.AppendMissing(w.Withheld, without(t.needs.Withheld, merelyLeftOut(*w))...)
 	}
 	w.Undo = withWayBack(w.Undo, t.order, t.needs)
 	w.Restart = t.Journal.Restarted
@@ -131,7 +131,10 @@ func (t *turn) Approve(ctx context.Context, undrained bool) error {
 	if err := t.acceptKernel(ctx); err != nil {
 		return err
 	}
-	return t.markPassed(ctx)
+	if err := t.markPassed(ctx); err != nil || t.order.Undo {
+		return err
+	}
+	return t.agent.proofs.LookIfFirst(ctx, t.Upgrade.ID) // before the clock of the bake starts
 }
 
 // Undo takes the work back if the host can. In any case it starts the stopped services, which stay drained until they are healthy.

@@ -8,12 +8,15 @@ import (
 	"sync"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -25,11 +28,28 @@ const archivePolls = 6 * 3600
 func (a *Agent) watchArchive(ctx context.Context, up *model.Upgrade) {
 	every := min(archivePolls*a.Poll, max(dispatch.BakeTime(up.Options)/3, inventory.StatusPolls*a.Poll))
 	for sleep.For(ctx, every) {
+		a.reviewWaiting(ctx, up)
 		versions, _ := a.superseded(ctx, up) // endBake names the hosts that cannot tell
 		if err := a.recordSuperseded(ctx, up.ID, versions); err != nil && ctx.Err() == nil {
 			a.Log.Warn("could not record the superseded versions", "run", up.ID, "error", err)
 		}
 	}
+}
+
+// reviewWaiting has the waiting hosts record their withdrawn updates, for `theseus host updates`. Each looks again at its turn.
+func (a *Agent) reviewWaiting(ctx context.Context, up *model.Upgrade) {
+	var wg sync.WaitGroup
+	for _, row := range up.Members {
+		if len(proving.Planned(up, row.ID)) == 0 {
+			continue
+		}
+		wg.Go(func() {
+			if err := a.monitor.CallHost(ctx, row.ID, planLimit, proving.PathReview, up.RunID(), &host.Review{}); err != nil {
+				a.Log.Debug("could not look for withdrawn updates", "member", row.ID, "error", err)
+			}
+		})
+	}
+	wg.Wait()
 }
 
 func (a *Agent) recordSuperseded(ctx context.Context, id string, versions []string) error {
@@ -52,7 +72,7 @@ func (a *Agent) endBake(ctx context.Context, p ledger.Picture) rollout.Action {
 	up := p.Upgrade
 	c := fsm.RunBake{ID: up.ID, Run: up.Runs, Bake: model.Bake{Passed: up.Bake.Passed, Over: true, Crashes: up.Bake.Crashes},
 		Note: "the bake is over, and the first hosts are healthy"}
-	if p.Cluster.Level >= fsm.IdentityLevel && hostrun.Updates(up) {
+	if p.Cluster.Level == fsm.IdentityLevel && hostrun.Updates(up) {
 		statuses := a.firstStatuses(ctx, up)
 		c.Proven = provenBy(p, statuses)
 		c.Untried = untriedVersions(up, statuses)
@@ -125,4 +145,23 @@ func (a *Agent) abandoned(ctx context.Context, up *model.Upgrade) (versions []st
 		}
 	}
 	return versions
+}
+
+// installedVersions returns a host's packages as "NAME VERSION", with and without their architectures.
+func installedVersions(s model.HostStatus) map[string]bool {
+	installed := map[string]bool{}
+	for name, version := range s.Installed {
+		installed[name+" "+version] = true
+		installed[system.BareName(name)+" "+version] = true
+	}
+	return installed
+}
+
+// firstStatuses asks the first hosts of a run for their packages.
+func (a *Agent) firstStatuses(ctx context.Context, up *model.Upgrade) map[string]inventory.Status {
+	first := map[string]model.Member{}
+	for _, row := range dispatch.FirstHosts(up) {
+		first[row.ID] = model.Member{ID: row.ID}
+	}
+	return a.inventory.Statuses(ctx, first)
 }

@@ -70,6 +70,9 @@ func (t *turn) look(ctx context.Context) (err error) {
 
 // Ready returns an error while a lock, a shutdown inhibitor or the gate would delay the turn.
 func (t *turn) Ready(ctx context.Context) error {
+	if err := t.renewFacts(ctx); err != nil {
+		return err
+	}
 	if err := t.leaveOutWithheld(ctx); err != nil {
 		return err
 	}

@@ -17,10 +17,12 @@ import (
 type planRequest struct {
 	model.HostRun
 	RetriesFailed bool `json:"retries-failed,omitempty"`
+
+	run *model.Upgrade // nil in a dry run, and unless proving.Applies
 }
 
 func requestOf(up *model.Upgrade) planRequest {
-	return planRequest{*up.Archive.Hosts, hostrun.RetriesFailed(up.Options)}
+	return planRequest{HostRun: *up.Archive.Hosts, RetriesFailed: hostrun.RetriesFailed(up.Options)}
 }
 
 // narrowed reports whether a patch installs only some versions, and leaves the others out as if they were withheld.
@@ -54,11 +56,17 @@ func (a *Agent) freezeUpdates(ctx context.Context, id string, keep []string, q p
 	if err != nil {
 		return f, nil, err
 	}
-	freeze := a.freezeWithout
-	if narrowed(q.HostRun) {
-		freeze = a.freezeNarrowed
+	baking, err := a.bakingHere(q)
+	if err != nil {
+		return f, nil, err
 	}
-	if f, err = freeze(ctx, id, keep, q.HostRun, slices.Concat(byHand, failed)); err != nil {
+	list := slices.Concat(byHand, failed, baking)
+	if narrowed(q.HostRun) {
+		f, err = a.freezeNarrowed(ctx, id, keep, q, list)
+	} else {
+		f, err = a.freezeWithout(ctx, id, keep, q.HostRun, list)
+	}
+	if err != nil {
 		return f, nil, err
 	}
 	if err := a.checkLeftOut(ctx, f, byHand); err != nil {
@@ -92,19 +100,21 @@ func (a *Agent) freezeWithout(ctx context.Context, id string, keep []string, ord
 }
 
 // freezeNarrowed is freezeWithout for a search or a catch-up. A dry run shows which further updates it must leave out.
-func (a *Agent) freezeNarrowed(ctx context.Context, id string, keep []string, order model.HostRun,
+func (a *Agent) freezeNarrowed(ctx context.Context, id string, keep []string, q planRequest,
 	list []model.PackageVersion) (host.Frozen, error) {
+	order := q.HostRun
 	f, err := a.freezeWithout(ctx, "", keep, order, list)
 	if err != nil {
 		return f, err
 	}
 	scheduled := *order.Scheduled
+	q.Scheduled = &scheduled
 	if scheduled.WithNeeded {
 		if scheduled.Suspects, err = a.withNeeded(ctx, keep, order, list, f); err != nil {
 			return f, err
 		}
 	}
-	others, err := a.unwanted(ctx, scheduled, f)
+	others, err := a.unwanted(ctx, q, f)
 	if err != nil {
 		return f, err
 	}
@@ -112,7 +122,7 @@ func (a *Agent) freezeNarrowed(ctx context.Context, id string, keep []string, or
 		return f, err
 	}
 	f.Needs.Withheld = nil
-	if others, err = a.unwanted(ctx, scheduled, f); err != nil { // the archive may have changed in between
+	if others, err = a.unwanted(ctx, q, f); err != nil { // the archive may have changed in between
 		return f, err
 	}
 	return f, a.checkLeftOut(ctx, f, others)
@@ -132,10 +142,10 @@ func (a *Agent) withNeeded(ctx context.Context, keep []string, order model.HostR
 }
 
 // unwanted returns the updates in f that a search or a catch-up must not install. New packages follow the updates that need them.
-func (a *Agent) unwanted(ctx context.Context, s model.ScheduledPatch, f host.Frozen) (_ []model.PackageVersion, err error) {
-	wanted := s.Suspects
-	if s.Purpose == model.PatchCatchUp {
-		if wanted, err = a.provenAmong(ctx, s.Schedule, f); err != nil {
+func (a *Agent) unwanted(ctx context.Context, q planRequest, f host.Frozen) (_ []model.PackageVersion, err error) {
+	wanted := q.Scheduled.Suspects
+	if q.Scheduled.Purpose == model.PatchCatchUp {
+		if wanted, err = a.admittedAmong(ctx, q, f); err != nil {
 			return nil, err
 		}
 	}
@@ -146,7 +156,7 @@ func (a *Agent) unwanted(ctx context.Context, s model.ScheduledPatch, f host.Fro
 	return withheld.Of(others, f.Sources), nil
 }
 
-// leaveOutWithheld takes the versions that were withheld since the run's start out of this host's patch.
+// leaveOutWithheld takes the versions that were withheld since the run's start, or are not admitted, out of this host's patch.
 func (t *turn) leaveOutWithheld(ctx context.Context) error {
 	if t.needs.Installing || len(t.needs.Changed) > 0 {
 		return nil
@@ -158,6 +168,9 @@ func (t *turn) leaveOutWithheld(ctx context.Context) error {
 	up := p.ByID(t.Upgrade.ID)
 	if !hostrun.Updates(up) {
 		return nil
+	}
+	if err := t.admit(ctx, up); err != nil {
+		return err
 	}
 	list := up.Withheld
 	if p.Cluster.Level < fsm.IdentityLevel {

@@ -8,18 +8,15 @@ import (
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host"
-	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// This file finds the versions that a bake has proved, and those that it has not.
-
-// platformOf names the hosts for which one of them proves a version.
-func platformOf(m model.Member, s model.HostStatus) string { return s.Distribution + " " + m.Platform }
+// This file finds the versions that a bake has proved at protocol level 10, and those that it has not.
 
 // triedOn returns the updates of a run that a first host has now, also from an earlier run.
 func triedOn(up *model.Upgrade, row model.Progress, s model.HostStatus) []model.PackageChange {
@@ -28,16 +25,6 @@ func triedOn(up *model.Upgrade, row model.Progress, s model.HostStatus) []model.
 	}
 	installed := installedVersions(s)
 	return slices.DeleteFunc(hostrun.Changes(up), func(one model.PackageChange) bool { return !installed[one.Name+" "+one.To] })
-}
-
-// installedVersions returns a host's packages as "NAME VERSION", with and without their architectures.
-func installedVersions(s model.HostStatus) map[string]bool {
-	installed := map[string]bool{}
-	for name, version := range s.Installed {
-		installed[name+" "+version] = true
-		installed[system.BareName(name)+" "+version] = true
-	}
-	return installed
 }
 
 // provenBy returns the versions of p's run that its first hosts have, unless one of them still runs old code from that source.
@@ -59,7 +46,7 @@ func provenBy(p ledger.Picture, statuses map[string]inventory.Status) fsm.Proven
 	proven := fsm.Proven{}
 	for _, row := range first {
 		s := statuses[row.ID].HostStatus
-		platform := platformOf(p.Members[row.ID], s)
+		platform := proving.PlatformAtLevel10(p.Members[row.ID], s)
 		for _, one := range triedOn(p.Upgrade, row, s) {
 			if slices.Contains(unproven, one.Name) {
 				continue
@@ -101,22 +88,13 @@ func (a *Agent) provenAmong(ctx context.Context, schedule string, f host.Frozen)
 	if err != nil {
 		return nil, err
 	}
-	versions, err := a.provenFor(schedule, s)
+	versions, err := a.provenAtLevel10(schedule, s)
 	proven := slices.DeleteFunc(slices.Clone(f.Packages), func(one model.PackageChange) bool { return versions[one.Name] != one.To })
 	return withheld.Of(proven, f.Sources), err
 }
 
-// provenFor returns, by package, the versions that a schedule has proved for a host with this status.
-func (a *Agent) provenFor(schedule string, s model.HostStatus) (map[string]string, error) {
+// provenAtLevel10 returns, by package, the versions that a schedule has proved for a host with this status.
+func (a *Agent) provenAtLevel10(schedule string, s model.HostStatus) (map[string]string, error) {
 	progress, err := fsm.Read(a.Records, func(v *fsm.View) (fsm.ScheduleProgress, error) { return v.ScheduleProgress(schedule) })
-	return progress.Proven[platformOf(a.Self, s)], err
-}
-
-// firstStatuses asks the first hosts of a run for their packages.
-func (a *Agent) firstStatuses(ctx context.Context, up *model.Upgrade) map[string]inventory.Status {
-	first := map[string]model.Member{}
-	for _, row := range dispatch.FirstHosts(up) {
-		first[row.ID] = model.Member{ID: row.ID}
-	}
-	return a.inventory.Statuses(ctx, first)
+	return progress.Proven[proving.PlatformAtLevel10(a.Self, s)], err
 }

@@ -1,0 +1,109 @@
+package hosts
+
+import (
+	"encoding/json"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/model"
+)
+
+func updatesCommand(a *cli.App) *cobra.Command {
+	c := cli.Leaf("updates [PACKAGE]", "Show where each pending update is, what it waits for, and when it arrives", 0, 1, nil)
+	c.Long = c.Short + `.
+An update is a source package in one version. Those in the same state share an entry, which names
+a few of them. With PACKAGE, a binary or a source, or with -o wide, each has an entry of its own.`
+	c.RunE = func(c *cobra.Command, args []string) error {
+		var name string
+		if len(args) > 0 {
+			name = args[0]
+			if err := withheld.Check(model.PackageVersion{Package: name}); err != nil {
+				return cli.Usage(c, err)
+			}
+		}
+		return a.With(c, func(api *client.Client) error {
+			all, err := api.HostUpdates(c.Context(), name)
+			if err != nil {
+				return cli.TooNew(err, "the list of updates")
+			}
+			return cli.ShowValue(a, c, all, func(w io.Writer, _ json.RawMessage) error {
+				writeUpdates(w, all, name != "" || table.Wide(w))
+				return nil
+			})
+		})
+	}
+	return c
+}
+
+// updateGroup holds the updates that wait for the same thing.
+type updateGroup struct {
+	model.PendingUpdate
+	names    []string
+	security int
+}
+
+func groupUpdates(updates []model.PendingUpdate, apart bool) (groups []updateGroup) {
+	for _, u := range updates {
+		i := slices.IndexFunc(groups, func(g updateGroup) bool { return g.State == u.State && g.Why == u.Why && g.Run == u.Run })
+		if i < 0 || apart {
+			i = len(groups)
+			groups = append(groups, updateGroup{PendingUpdate: u})
+		}
+		g := &groups[i]
+		g.Hosts = slices.Compact(natural.Sorted(slices.Concat(g.Hosts, u.Hosts)))
+		g.Installed = slices.Compact(natural.Sorted(slices.Concat(g.Installed, u.Installed)))
+		if u.Arrives == "" || g.Arrives != "" && u.Arrives > g.Arrives {
+			g.Arrives = u.Arrives
+		}
+		if name := u.Source + " " + u.Version; !slices.Contains(g.names, name) {
+			g.names = append(g.names, name)
+			if u.Security {
+				g.security++
+			}
+		}
+	}
+	return groups
+}
+
+func writeUpdates(w io.Writer, all model.HostUpdates, apart bool) {
+	const hostsShown = 6
+	table.Page(w)
+	for _, g := range groupUpdates(all.Updates, apart) {
+		what := table.List(w, g.names, 3)
+		if g.security > 0 {
+			what += " (" + model.Counted(g.security, "security update") + ")"
+		}
+		where := "pending on " + table.List(w, g.Hosts, hostsShown)
+		if len(g.Installed) > 0 {
+			where += "; installed on " + table.List(w, g.Installed, hostsShown)
+		}
+		lines := []string{what, where}
+		if apart {
+			lines = append(lines, "binaries for "+g.Platform+": "+strings.Join(g.Packages, ", "))
+		}
+		if g.Why != "" {
+			lines = append(lines, g.Why)
+		}
+		if g.Arrives != "" && g.Run != "" {
+			lines = append(lines, "arrives with run "+target.Short(g.Run)+", at "+g.Arrives+" or later")
+		} else if g.Arrives != "" {
+			lines = append(lines, "arrives at "+g.Arrives+" or later")
+		}
+		table.Said(w, string(g.State), lines...)
+	}
+	switch {
+	case len(all.Unknown) > 0:
+		table.Said(w, "unknown", "more may be pending on "+table.List(w, all.Unknown, hostsShown)+": see `theseus host list`")
+	case len(all.Updates) == 0:
+		table.Said(w, "pending", "none")
+	}
+}

@@ -1,0 +1,58 @@
+package proof
+
+import (
+	"slices"
+
+	"github.com/theseusd/theseus/internal/estate/update"
+	"github.com/theseusd/theseus/model"
+)
+
+// Offer is an update that a host's repositories have, or that an open patch has downloaded.
+type Offer struct {
+	update.Update
+	Seen      string `json:"seen"` // the first sight of this version, RFC 3339
+	Withdrawn bool   `json:"withdrawn,omitempty"`
+}
+
+// Is reports whether an update is the same version of the same source. It may have other binaries.
+func (o Offer) Is(u update.Update) bool {
+	return o.Source == u.Source && slices.ContainsFunc(o.Binaries, func(one model.PackageChange) bool { return one.To == u.Version() })
+}
+
+// Offer returns an update with what the host knows about it. now is its first sight if it knows nothing.
+func (h *Host) Offer(u update.Update, now string) Offer {
+	for _, old := range h.Offers {
+		if old.Is(u) {
+			return Offer{Update: u, Seen: min(old.Seen, now), Withdrawn: old.Withdrawn}
+		}
+	}
+	return Offer{Update: u, Seen: now}
+}
+
+// Lacks reports whether an update would change the host.
+func (h *Host) Lacks(u update.Update) bool {
+	return slices.ContainsFunc(u.Binaries, func(one model.PackageChange) bool {
+		p, installed := h.Packages[bareName(one.Name)]
+		if !installed {
+			return one.From == ""
+		}
+		return h.Platform.Compare(p.Version, one.To) < 0
+	})
+}
+
+// Unoffered returns the later versions that another host has, of the binaries for which h knows no update. Its lists may be old.
+func (h *Host) Unoffered(other Host) (changes []model.PackageChange) {
+	offered := map[string]bool{}
+	for _, o := range h.Offers {
+		for _, one := range o.Binaries {
+			offered[bareName(one.Name)] = true
+		}
+	}
+	for name, own := range h.Packages {
+		p, installed := other.Packages[name]
+		if installed && p.Version != own.Version && !offered[name] && h.Platform.Compare(own.Version, p.Version) < 0 {
+			changes = append(changes, model.PackageChange{Name: name, From: own.Version, To: p.Version})
+		}
+	}
+	return changes
+}

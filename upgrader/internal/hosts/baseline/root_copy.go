@@ -1,0 +1,67 @@
+package baseline
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+
+	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/upgrader/internal/agent/journal"
+)
+
+// rootCopy holds the records that must outlast the data directory, which a restore replaces. An old root helper keeps none.
+type rootCopy struct {
+	Ran     ran     `json:"ran"`
+	Watches watches `json:"watches"`
+}
+
+// SaveWithRoot renews root's copy of the records, if they have changed.
+func (k *Keeper) SaveWithRoot(ctx context.Context) (err error) {
+	if err := k.recallFromRoot(ctx); err != nil || k.withRoot.Swap(true) {
+		return err
+	}
+	defer func() {
+		if err != nil {
+			k.withRoot.Store(false)
+		}
+	}()
+	var c rootCopy
+	if c.Ran, err = k.readRan(); err != nil {
+		return err
+	}
+	if c.Watches, err = k.readWatches(); err != nil {
+		return err
+	}
+	note, _ := json.Marshal(c) // it has just been decoded
+	err = k.System.KeepNote(ctx, note)
+	if err != nil && ctx.Err() == nil {
+		k.Log.Warn("after a restore, this host would not know what ran before its updates", "error", err)
+	}
+	return ctx.Err()
+}
+
+// recallFromRoot fills a new data directory from root's copy.
+func (k *Keeper) recallFromRoot(ctx context.Context) error {
+	if disk.Exists(k.ranPath()) {
+		return nil
+	}
+	note, err := k.System.Note(ctx)
+	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
+		return err
+	}
+	var c rootCopy
+	if err := json.Unmarshal(note, &c); err != nil && len(note) > 0 {
+		k.Log.Warn("it is unknown what ran on this host before its last updates", "error", err)
+	}
+	k.watchMu.Lock()
+	defer k.watchMu.Unlock()
+	if disk.Exists(k.ranPath()) {
+		return nil
+	}
+	if !c.Watches.empty() && !k.hasWatches() {
+		if err := journal.Write(k.watchesPath(), c.Watches); err != nil {
+			return err
+		}
+	}
+	return journal.Write(k.ranPath(), c.Ran)
+}

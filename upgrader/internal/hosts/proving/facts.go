@@ -1,0 +1,160 @@
+// Package proving connects package proof to the cluster: it keeps this host's record, and builds the rule of a run or a schedule
+// from the records.
+package proving
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/estate/label"
+	"github.com/theseusd/theseus/internal/estate/proof"
+	"github.com/theseusd/theseus/internal/estate/update"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/internal/text/timetext"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// Facts holds the records that the rule needs. It is valid only as long as its view.
+type Facts struct {
+	ledger.Picture
+	Schedules []model.PatchScheduleStatus
+	Withheld  []model.Withheld
+
+	view *fsm.View
+	now  time.Time
+}
+
+// Read calls use with the present facts.
+func Read[T any](records ledger.Records, now time.Time, use func(Facts) (T, error)) (T, error) {
+	return fsm.Read(records, func(v *fsm.View) (none T, err error) {
+		f := Facts{view: v, now: now}
+		if f.Picture, err = ledger.Read(v); err != nil {
+			return none, err
+		}
+		if f.Schedules, err = v.PatchSchedules(); err != nil {
+			return none, err
+		}
+		if f.Withheld, err = v.Withheld(); err != nil {
+			return none, err
+		}
+		return use(f)
+	})
+}
+
+// Applies reports whether a cluster's protocol level has the record and the rule.
+func Applies(cluster model.Cluster) bool { return cluster.Level >= fsm.ServingLevel }
+
+// Follows reports whether a host of a run gets only the updates that the rule admits.
+func Follows(up *model.Upgrade, id string) bool {
+	staged := hostrun.Purpose(up) == model.PatchCatchUp || len(up.Options.First) > 0
+	return hostrun.Updates(up) && staged && !slices.Contains(up.Options.First, id)
+}
+
+// Host returns the record of a member's host.
+func (f Facts) Host(id string) (proof.Host, error) { return f.view.HostProof(id) }
+
+// PatchState returns the last report of a member's host, or nil if that is not enabled.
+func (f Facts) PatchState(id string) (*model.PatchState, error) { return f.view.PatchState(id) }
+
+// Terms are the options that the rule depends on.
+type Terms struct {
+	Staged bool
+	First  []string // IDs
+	Bake   time.Duration
+	Ignore []string
+	// OnlyRun, if set, is the ID of the only open run whose clock counts.
+	OnlyRun string
+}
+
+// TermsOfSchedule returns the present terms of a schedule.
+func (f Facts) TermsOfSchedule(s model.PatchSchedule) Terms {
+	o := cmp.Or(s.Options, &model.PatchOptions{})
+	t := Terms{Staged: o.First != "", Ignore: o.Ignore}
+	t.First, _ = label.Scheduled(s, f.Members, f.Labels)
+	t.Bake, _ = timetext.Duration(o.Bake) // 0 without the option; it was checked when the schedule was set
+	return t
+}
+
+// TermsOfRun returns the terms of a run that has hosts which follow others. Its schedule may have first hosts that take no part.
+func (f Facts) TermsOfRun(up *model.Upgrade) Terms {
+	t := Terms{Staged: true, First: up.Options.First, Bake: dispatch.BakeTime(up.Options), Ignore: up.Options.Ignore}
+	scheduled := up.Archive.Hosts.Scheduled
+	for _, s := range f.Schedules {
+		if scheduled != nil && s.Name == scheduled.Schedule {
+			present := f.TermsOfSchedule(s.PatchSchedule)
+			t.First, t.Bake = present.First, present.Bake
+		}
+	}
+	return t
+}
+
+// Rule returns the rule for some terms.
+func (f Facts) Rule(t Terms) (proof.Rule, error) {
+	r := proof.Rule{Staged: t.Staged, Bake: t.Bake, IgnoreUnproven: slices.Contains(t.Ignore, model.IgnoreUnproven), Now: f.now}
+	for _, w := range f.Withheld {
+		if w.Run == "" || !slices.Contains(t.Ignore, hostrun.FindingFailedUpdate) {
+			r.Withheld = append(r.Withheld, w.PackageVersion)
+		}
+	}
+	for _, id := range t.First {
+		m, isMember := f.Members[id]
+		if !isMember {
+			continue
+		}
+		h, err := f.Host(id)
+		if err != nil {
+			return r, err
+		}
+		clocks, err := f.clocks(id, h)
+		if err != nil {
+			return r, err
+		}
+		maps.DeleteFunc(clocks, func(run string, c proof.Clock) bool { return t.OnlyRun != "" && run != t.OnlyRun && !c.Ended })
+		h.Advance(clocks)
+		r.First = append(r.First, proof.NewFirstHost(m.Name, h, cmp.Or(f.illness(m), h.Down)))
+	}
+	slices.SortFunc(r.First, func(a, b proof.FirstHost) int { return natural.Compare(a.Name, b.Name) })
+	return r, nil
+}
+
+// illness describes a fault that a first host has reported, or that a bake has found there. It returns "" if there is none.
+func (f Facts) illness(m model.Member) string {
+	for _, in := range m.Services {
+		if !in.Healthy && !f.Estate().Disturbed(m.ID) {
+			return in.Service + " is not healthy"
+		}
+	}
+	for _, up := range f.Runs() {
+		if dispatch.Baking(up) && hasFault(up.Bake) && up.Bake.Wait.Member == m.ID {
+			return "a bake has found a fault or a loss"
+		}
+	}
+	return ""
+}
+
+// isFirst reports whether a schedule or an open run tries its updates on a host.
+func (f Facts) isFirst(id string) bool {
+	inRun := func(up *model.Upgrade) bool {
+		return up.Phase != model.PhaseFinished && slices.Contains(up.Options.First, id)
+	}
+	inSchedule := func(s model.PatchScheduleStatus) bool {
+		return slices.Contains(f.TermsOfSchedule(s.PatchSchedule).First, id)
+	}
+	return slices.ContainsFunc(f.Runs(), inRun) || slices.ContainsFunc(f.Schedules, inSchedule)
+}
+
+// Planned returns the updates that a run has downloaded for a host that waits for its turn.
+func Planned(up *model.Upgrade, id string) []update.Update {
+	row := up.Member(id)
+	if !hostrun.Updates(up) || up.Status() != "working" || row == nil || row.Host == nil || rollout.Finished(*row) {
+		return nil
+	}
+	return update.Group(row.Host.Packages, row.Host.Sources)
+}

@@ -1,0 +1,36 @@
+package proving
+
+import (
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/model"
+)
+
+// adoptLevel10 fills a first host's first record with the versions that protocol level 10 has proved, and the time of its open bakes.
+func (k *Keeper) adoptLevel10(d *draft, s model.HostStatus) error {
+	for _, up := range d.Runs() {
+		if _, watched := d.clocks[up.RunID()]; watched && up.Bake != nil {
+			d.Host.AdoptBake(up.RunID(), hostrun.Changes(up))
+		}
+	}
+	_, err := Read(k.Records, time.Now(), func(f Facts) (none struct{}, err error) {
+		for _, schedule := range f.Schedules {
+			progress, err := f.view.ScheduleProgress(schedule.Name)
+			if err != nil {
+				return none, err
+			}
+			if t := f.TermsOfSchedule(schedule.PatchSchedule); slices.Contains(t.First, k.Self.ID) {
+				d.Host.AdoptProven(progress.Proven[PlatformAtLevel10(k.Self, s)], t.Bake)
+			}
+		}
+		return none, nil
+	})
+	return err
+}
+
+// PlatformAtLevel10 returns a host's key in fsm.Proven.
+func PlatformAtLevel10(m model.Member, s model.HostStatus) string {
+	return s.Distribution + " " + m.Platform
+}

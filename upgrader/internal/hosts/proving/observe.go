@@ -1,0 +1,129 @@
+package proving
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/estate/proof"
+	"github.com/theseusd/theseus/internal/estate/update"
+	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// observe compares the host with its record.
+func (k *Keeper) observe(ctx context.Context, d *draft) error {
+	s, err := k.System.Status(ctx)
+	if err != nil {
+		return err
+	}
+	h := &d.Host
+	isNew := len(h.Packages) == 0
+	switch {
+	case len(s.Installed) == 0 && isNew: // the rule knows that state
+		return nil
+	case len(s.Installed) == 0:
+		return errors.New(cmp.Or(s.Unknown, "the package manager lists none"))
+	case len(s.Installed) > proof.PackageLimit:
+		return model.Problemf(model.Refused, "it has more than %d, which is the limit: remove some, or patch it without --first",
+			proof.PackageLimit)
+	}
+	if h.Platform != update.Platform(s.Platform) { // the time on another release proves nothing
+		*h = proof.Host{Revision: h.Revision, Platform: update.Platform(s.Platform)}
+	}
+	sources := k.PackageSources(ctx)
+	changed, dropped := h.Observe(proof.Sight{Installed: s.Installed, Sources: sources, OldCode: unusedCode(s)})
+	if isNew {
+		if err := k.adoptLevel10(d, s); err != nil {
+			return err
+		}
+	}
+	h.Advance(d.clocks)
+	h.Offers = d.offers(s, sources)
+	var down string
+	if s.Enabled {
+		down, err = k.baselines.NoteUnits(ctx, changed && d.isFirst)
+	}
+	h.Down = ""
+	if d.isFirst {
+		h.Down = down
+		d.Withhold = d.entriesFor(dropped, sources, k.Self.Name)
+	}
+	return err
+}
+
+// unusedCode names the packages that the host has yet to boot, or that a registered service runs in an old version.
+func unusedCode(s model.HostStatus) []string {
+	names := slices.Collect(maps.Values(s.Replaced))
+	for _, name := range s.OldCode {
+		if system.IsBooted(name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// offers returns the updates that open runs have downloaded, and then the others that are pending.
+func (d *draft) offers(s model.HostStatus, sources map[string]string) (all []proof.Offer) {
+	add := func(o proof.Offer) {
+		known := slices.ContainsFunc(all, func(other proof.Offer) bool { return other.Is(o.Update) })
+		if !known && d.Host.Lacks(o.Update) && len(all) < proof.OfferLimit {
+			all = append(all, o)
+		}
+	}
+	for _, up := range d.Runs() {
+		if !Follows(up, d.Member) {
+			continue
+		}
+		for _, u := range Planned(up, d.Member) {
+			add(d.Host.Offer(u, up.Started))
+		}
+	}
+	byReason := map[string][]model.PackageChange{} // a package may be listed twice, for two versions
+	for _, one := range s.Packages {
+		byReason[one.LeftOut] = append(byReason[one.LeftOut], one)
+	}
+	delete(byReason, system.LeftOutSelf)
+	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
+		for _, u := range update.Group(byReason[reason], sources) {
+			o := d.Host.Offer(u, ledger.Stamp())
+			o.Withdrawn = false
+			add(o)
+		}
+	}
+	if s.Unknown != "" {
+		for _, o := range d.Host.Offers {
+			add(o)
+		}
+	}
+	return all
+}
+
+// markWithdrawn applies the review of some planned updates. One that could not tell takes no mark away.
+func markWithdrawn(offers []proof.Offer, planned []update.Update, review host.Review) {
+	named := func(one model.PackageChange) bool { return slices.Contains(review.Withdrawn, one.Name) }
+	for i, o := range offers {
+		if slices.ContainsFunc(planned, o.Is) {
+			stays := o.Withdrawn && review.Unknown != ""
+			offers[i].Withdrawn = stays || slices.ContainsFunc(o.Binaries, named)
+		}
+	}
+}
+
+// entriesFor returns the entries that withhold the updates which another tool has taken back, unless they have one.
+func (d *draft) entriesFor(dropped []model.PackageChange, sources map[string]string, name string) (all []model.Withheld) {
+	for _, u := range update.Group(dropped, sources) {
+		if len(withheld.Among(u.Binaries, withheld.Versions(d.withheld), sources)) > 0 {
+			continue
+		}
+		for _, one := range withheld.Of(u.Binaries, sources) {
+			all = append(all, model.Withheld{PackageVersion: one, Reason: withheld.Reason("another tool has downgraded it on " + name)})
+		}
+	}
+	return all
+}
