@@ -185,7 +185,7 @@ func withholdUndone(e entry, u *model.Upgrade, row model.Progress, host string) 
 	return err
 }
 
-// withholdPatch stores the entries of the undo of a run.
+// withholdPatch stores the entries of the undo of a run. No schedule continues that patch.
 func withholdPatch(e entry, undo *model.Upgrade, c HostsStart) error {
 	if !hostrun.Is(undo) || undo.Archive.Hosts.UndoOf == "" {
 		return nil
@@ -195,15 +195,20 @@ func withholdPatch(e entry, undo *model.Upgrade, c HostsStart) error {
 	if err != nil {
 		return err
 	}
-	runs, err := v.AllRuns()
-	if err != nil {
-		return err
-	}
 	if !serving {
 		return withholdPatchAtLevel10(e, undo, c.Suspects)
 	}
-	if i := slices.IndexFunc(runs, func(u model.Upgrade) bool { return takesBack(undo, &u) }); i >= 0 {
-		if err := notePatchUndone(e, &runs[i]); err != nil {
+	schedules, err := v.PatchSchedules()
+	if err != nil {
+		return err
+	}
+	beginAnew := func(p *ScheduleProgress) {
+		if p.Continues == undo.Archive.Hosts.UndoOf {
+			p.Continues = ""
+		}
+	}
+	for _, s := range schedules {
+		if err := changeProgress(e, s.Name, beginAnew); err != nil {
 			return err
 		}
 	}

@@ -124,3 +124,15 @@ func carryBarred(e entry, from, to int) error {
 	}
 	return addWithheld(e, hostrun.BarredAtLevel9(runs))
 }
+
+// notePatchUndone lets the next run of a schedule begin a new patch.
+func notePatchUndone(e entry, u *model.Upgrade) error {
+	return changeProgressOf(e, u, func(p *ScheduleProgress) {
+		if p.Continues == hostrun.PatchID(u) {
+			p.Continues = ""
+		}
+		if spreadsProven(u) {
+			p.Proven = nil
+		}
+	})
+}

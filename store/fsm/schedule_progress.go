@@ -140,18 +140,6 @@ func notePatchStopped(e entry, u *model.Upgrade) error {
 	})
 }
 
-// notePatchUndone lets the next run of a schedule begin a new patch.
-func notePatchUndone(e entry, u *model.Upgrade) error {
-	return changeProgressOf(e, u, func(p *ScheduleProgress) {
-		if p.Continues == hostrun.PatchID(u) {
-			p.Continues = ""
-		}
-		if spreadsProven(u) {
-			p.Proven = nil
-		}
-	})
-}
-
 // notePatchPhase draws the consequences of the phase that a run has entered.
 func notePatchPhase(e entry, u *model.Upgrade) error {
 	b, err := behaviourIn(e.tx)

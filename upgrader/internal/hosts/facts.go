@@ -21,6 +21,7 @@ import (
 // facts holds the records from which the waits and the status follow, and the time.
 type facts struct {
 	ledger.Picture
+	proofFacts
 	now        time.Time
 	hosts      []coveredHost // the enabled ones, by name
 	notEnabled []string
@@ -53,7 +54,7 @@ func (s *Service) readFacts(now time.Time) (facts, error) {
 	if err != nil {
 		return facts{}, err
 	}
-	return fsm.Read(s.Records, func(v *fsm.View) (f facts, err error) {
+	f, err := fsm.Read(s.Records, func(v *fsm.View) (f facts, err error) {
 		f.now = now
 		if f.Picture, err = ledger.Read(v); err != nil {
 			return f, err
@@ -74,6 +75,10 @@ func (s *Service) readFacts(now time.Time) (facts, error) {
 		err = f.addHosts(v)
 		return f, err
 	})
+	if err == nil {
+		f.proofFacts, err = s.readProofs(f)
+	}
+	return f, err
 }
 
 func (f *facts) addSchedules(v *fsm.View, schedules []model.PatchScheduleStatus) error {

@@ -42,6 +42,8 @@ type Service struct {
 	// Restarting returns a finding while a rolling restart of the members runs.
 	Restarting func() ([]model.Finding, error)
 	Log        *slog.Logger
+
+	proofs proofCache
 }
 
 func (s *Service) ledger() ledger.Ledger {

@@ -85,6 +85,7 @@ func (f facts) summary(o model.Patching) string {
 	add("a withheld version is installed on", f.hostsThat(f.hasWithheld))
 	add("unknown (`theseus host list` says why):", o.Unknown)
 	add("not enabled:", o.NotEnabled)
+	add("no first host has the platform", f.untriedPlatforms())
 	if len(o.Scheduled) > 0 {
 		add("in no schedule:", f.hostsThat(func(h coveredHost) bool { return len(h.schedules) == 0 }))
 	}

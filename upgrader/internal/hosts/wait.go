@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -74,12 +75,15 @@ func (f facts) newWait(cause model.WaitCause, key, run, since, why string, ids .
 
 // fill replaces the placeholders in a text of waitTable.
 func (f facts) fill(text string, w wait) string {
-	title, flags := "the patch "+target.Short(w.Run), ""
+	title := "the patch " + target.Short(w.Run)
 	if up := f.ByID(w.Run); up != nil {
 		title = lease.Title(up)
 	}
+	var flags, schedule string
 	if len(w.schedules) > 0 {
-		flags = hostrun.ScheduleFlags(w.schedules[0].PatchSchedule)
+		s := w.schedules[0]
+		flags = hostrun.ScheduleFlags(s.PatchSchedule)
+		schedule = strings.TrimSuffix(strconv.Quote(s.Window)+" --name "+s.Name, " --name ")
 	}
 	selector := strings.Join(w.Hosts, ",")
 	return strings.TrimSpace(strings.NewReplacer(
@@ -87,7 +91,7 @@ func (f facts) fill(text string, w wait) string {
 		"CHECKSUM", fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(selector))),
 		"NAMES", natural.List(w.names, hostrun.Few), "NAME", cmp.Or(w.names...), "VERSION", w.version,
 		"BOOTED", strings.Join(those(w.names, system.IsBooted), ","),
-		"RUN", title, "ID", target.Short(w.Run), "WHY", w.Why, "TIME", w.Until, "OPTIONS", flags).Replace(text))
+		"RUN", title, "ID", target.Short(w.Run), "WHY", w.Why, "TIME", w.Until, "SCHEDULE", schedule, "OPTIONS", flags).Replace(text))
 }
 
 // call renders a wait that needs a person.

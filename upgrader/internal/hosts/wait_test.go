@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/received"
+	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
@@ -96,6 +97,11 @@ func (s *scene) lacks(name, leftOut string) {
 	s.hosts[1].Security = append(s.hosts[1].Security, model.WaitingUpdate{Package: name, Version: "2", LeftOut: leftOut, Since: s.since})
 }
 
+func (s *scene) offered(host string, state model.UpdateState, waitsFor ...string) {
+	s.updates = append(s.updates, model.PendingUpdate{JudgedUpdate: model.JudgedUpdate{Source: "a", Version: "2", State: state},
+		Hosts: []string{host}, WaitsFor: waitsFor, FirstSeen: s.since})
+}
+
 func (s *scene) pause() { s.run().Paused = &model.Pause{By: "eve"} }
 
 // waitCases has a case for each row of waitTable: the key of its call or "", a part of its text, and its facts.
@@ -136,6 +142,8 @@ var waitCases = map[model.WaitCause]struct {
 	"suspects":       {"suspects/old", "--except PACKAGE", func(s *scene) { s.suspect("a", "b") }},
 	"suspect-kernel": {"suspects/old", "--except linux-image-amd64`", func(s *scene) { s.suspect("a", "linux-image-amd64") }},
 
+	"unproven": {"unproven/weekly", `"Sun 02:00-05:00 UTC" --name weekly --bake 72h --first n1 --ignore unproven --restart-others`,
+		func(s *scene) { s.offered("n2", model.UpdateUnproven, "n1") }},
 	"settings": {"settings", "host.yaml", func(s *scene) { s.hosts[0].Wait = &model.PatchWait{Cause: model.WaitSettings} }},
 	"unlisted": {"unlisted", "--on n1", func(s *scene) { s.hosts[0].Wait = &model.PatchWait{Cause: model.WaitUnlisted, Since: s.since} }},
 	"source":   {"source", "--dry-run --no-reboot --on n1`", func(s *scene) { s.hosts[0].SourceError = "EXPKEYSIG" }},
@@ -224,6 +232,10 @@ func TestWaits_Together(t *testing.T) {
 			s.ill("2")
 			s.refused()
 		},
+		"[]": func(s *scene) { // as after an allow
+			s.offered("n2", model.UpdateUnproven, "n1")
+			s.offered("n1", model.UpdateReady)
+		},
 		"[ill/r ill/r/2]": func(s *scene) {
 			s.failed("1", "")
 			s.failed("2", "")
@@ -242,7 +254,7 @@ func TestWaits_Together(t *testing.T) {
 }
 
 func TestWaits_NotYet(t *testing.T) {
-	for _, cause := range []model.WaitCause{"hung", "losses", "bake-silent", "refused", "unlisted", "security", "down"} {
+	for _, cause := range []model.WaitCause{"hung", "losses", "bake-silent", "refused", "unproven", "unlisted", "security", "down"} {
 		s := newScene(t)
 		s.since = model.Stamp(s.now.Add(-time.Second))
 		waitCases[cause].arrange(s)
@@ -268,6 +280,16 @@ func TestWaits_RefusalBeforeUndo(t *testing.T) {
 			Archive: model.Archive{Hosts: &model.HostRun{Patch: true, Undo: true}}}
 		if got := s.keys(); len(got) != want {
 			t.Errorf("with an undo %s later: %v", later, got)
+		}
+	}
+}
+
+func TestSummary_PlatformWithoutFirstHost(t *testing.T) {
+	for platform, want := range map[update.Platform]bool{"debian bookworm amd64": false, "": false, "debian trixie amd64": true} {
+		s := newScene(t)
+		s.platforms = map[string]update.Platform{"1": "debian bookworm amd64", "2": platform}
+		if got := s.patching().Summary; strings.Contains(got, "no first host has the platform "+string(platform)) != want {
+			t.Errorf("with n2 on %q: %s", platform, got)
 		}
 	}
 }

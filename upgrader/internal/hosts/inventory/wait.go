@@ -1,7 +1,6 @@
 package inventory
 
 import (
-	"cmp"
 	"errors"
 
 	"github.com/theseusd/theseus/model"
@@ -16,8 +15,8 @@ func (w *Watcher) ownWait(old *model.PatchWait) *model.PatchWait {
 	switch s := w.status; {
 	case s == nil: // the host was not asked yet
 		return old
-	case !s.Enabled:
-		wait.Cause, wait.Why = model.WaitSettings, cmp.Or(s.Warnings...) // the first one is about the file
+	case !s.Enabled && len(s.Warnings) > 0:
+		wait.Cause, wait.Why = model.WaitSettings, s.Warnings[0] // the first one is about the file
 	case s.Unknown != "":
 		wait.Cause, wait.Why = model.WaitUnlisted, s.Unknown
 	default:

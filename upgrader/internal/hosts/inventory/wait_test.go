@@ -16,8 +16,8 @@ func TestOwnWait(t *testing.T) {
 	if got := w.ownWait(old); got.Cause != model.WaitUnlisted || got.Since == "then" {
 		t.Errorf("without a list: %+v", got)
 	}
-	w.status.Unknown = ""
+	w.status = &model.HostStatus{} // from before the host was enabled
 	if got := w.ownWait(old); got != nil {
-		t.Errorf("after the repair: %+v", got)
+		t.Errorf("without a fault: %+v", got)
 	}
 }

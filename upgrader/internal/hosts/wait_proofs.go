@@ -1,0 +1,98 @@
+package hosts
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/theseusd/theseus/internal/estate/update"
+	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
+)
+
+// This file finds the updates and the platforms that the first hosts do not prove.
+
+// proofFacts come from the package lists of all hosts.
+type proofFacts struct {
+	updates   []model.PendingUpdate
+	platforms map[string]update.Platform // by ID
+}
+
+// proofCache keeps the facts for fifty times as long as they took to read, since a large estate has megabytes of them.
+type proofCache struct {
+	sync.Mutex
+	proofFacts
+	expires time.Time
+}
+
+func (s *Service) readProofs(f facts) (proofFacts, error) {
+	if f.Cluster.Level < fsm.ServingLevel || !slices.ContainsFunc(f.schedules, func(s scheduleFacts) bool { return len(s.first) > 0 }) {
+		return proofFacts{}, nil
+	}
+	s.proofs.Lock()
+	defer s.proofs.Unlock()
+	began := time.Now()
+	if began.Before(s.proofs.expires) {
+		return s.proofs.proofFacts, nil
+	}
+	all, err := s.Updates("", f.now)
+	if err != nil {
+		return proofFacts{}, err
+	}
+	read := proofFacts{all.Updates, map[string]update.Platform{}}
+	for id := range f.Members {
+		h, err := fsm.Find(s.Records, (*fsm.View).HostProof, id)
+		if err != nil {
+			return read, err
+		}
+		read.platforms[id] = h.Platform
+	}
+	s.proofs.proofFacts = read
+	s.proofs.expires = began.Add(min(50*time.Since(began), time.Minute))
+	return read, nil
+}
+
+// unprovenUpdates finds the first hosts that keep an update from being proven, and will not install it in their next patch either.
+func unprovenUpdates(f facts) (all []wait) {
+	for _, u := range f.updates {
+		version := model.PackageVersion{Package: u.Source, Version: u.Version}
+		if u.State != model.UpdateUnproven || withheld.Check(version) != nil { // a host's text must not reach a command unchecked
+			continue
+		}
+		for _, name := range u.WaitsFor {
+			comes := func(own model.PendingUpdate) bool {
+				return own.Source == u.Source && own.Version == u.Version && own.State.Admits() && slices.Contains(own.Hosts, name)
+			}
+			m, _ := f.Named(name)
+			for _, s := range f.schedules {
+				lacks := func(id string) bool { return slices.Contains(u.Hosts, f.Members[id].Name) }
+				brings := slices.ContainsFunc(s.hosts, lacks) && (u.Security || !s.Security)
+				if !brings || !slices.Contains(s.first, m.ID) || slices.ContainsFunc(f.updates, comes) {
+					continue
+				}
+				s.Options = new(*s.Options)
+				s.Options.Ignore = local.AppendMissing(slices.Clip(s.Options.Ignore), model.IgnoreUnproven)
+				w := f.newWait("unproven", "unproven/"+s.Name, "", u.FirstSeen, u.Why, m.ID)
+				w.names, w.version = []string{u.Source}, version.String()
+				w.schedules = []scheduleFacts{s}
+				all = append(all, w)
+			}
+		}
+	}
+	return all
+}
+
+// untriedPlatforms returns the platforms of a schedule's hosts that none of its first hosts is known to have.
+func (f facts) untriedPlatforms() (all []string) {
+	for _, s := range f.schedules {
+		for _, id := range s.hosts {
+			same := func(first string) bool { return f.platforms[first] == f.platforms[id] }
+			if len(s.first) > 0 && f.platforms[id] != "" && !slices.ContainsFunc(s.first, same) {
+				all = local.AppendMissing(all, string(f.platforms[id]))
+			}
+		}
+	}
+	return all
+}
