@@ -721,6 +721,11 @@ components:
         Packages: {type: array, items: {$ref: "#/components/schemas/PackageChange"}, description: "those updates, and the ones that are left out"}
         HeldSecurityUpdates: {type: integer, description: the pending security updates that a patch leaves out}
         SecurityUnknown: {type: string, description: why the host cannot tell which security updates it lacks}
+        OldArchive: {type: boolean, description: its mirror has stopped following the distribution; SecurityUnknown names it}
+        Builds:
+          type: object
+          description: the source package of the pending updates that no hold keeps out, and of the new packages that they bring, by name
+          additionalProperties: {type: object, required: [source], properties: {source: {type: string}, version: {type: string}}}
         SecuritySince: {type: string, format: date-time, description: since when it has had security updates without a break}
         Unknown: {type: string, description: why the updates could not be determined; the counts are then 0}
         Fixes: {type: array, items: {$ref: "#/components/schemas/Fixes"}}

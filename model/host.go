@@ -63,6 +63,10 @@ type HostStatus struct {
 
 	// Platform holds the distribution's ID, its codename or major version, and the architecture, as in "debian bookworm amd64".
 	Platform string `json:",omitempty"`
+	// Builds holds the origin of the pending updates that no hold keeps out, and of the new packages that they bring, by name.
+	Builds map[string]Build `json:",omitempty"`
+	// OldArchive is set if the host's mirror has stopped following the distribution. SecurityUnknown then names it.
+	OldArchive bool `json:",omitempty"`
 
 	// Undo is set if host.yaml has `undo: true`.
 	Undo *UndoStatus `json:",omitempty"`
@@ -72,6 +76,12 @@ type HostStatus struct {
 	Kernel   string   `json:",omitempty"`
 	BootID   string   `json:",omitempty"`
 	Warnings []string `json:",omitempty"`
+}
+
+// Build is the source package from which a binary was built, under the name and the version that an advisory has for it.
+type Build struct {
+	Source  string `json:"source"`
+	Version string `json:"version,omitempty"` // empty if it is not known
 }
 
 // HostPlan is the result of a dry run of a patch or a reboot.

@@ -29,9 +29,11 @@ func (u *Upgrader) openServices() {
 	calls := rootcall.Open(here)
 	u.agent = agent.New(&local.Config{Self: u.Self, Records: u.Store, Cluster: u.Cluster, DataDir: u.DataDir, Wake: u.loop.Wake, Log: u.Log,
 		Host: calls, Package: u.trustedArchive, System: calls, Offline: calls, Raft: u.Cluster, Stamp: calls.Stamp, Removed: u.removed,
-		PackageStamp:   func() string { return pkgmgr.StateKey(installer.Manager(system.Config{})) + pkgmgr.RefreshKey() },
-		PackageSources: func(ctx context.Context) map[string]string { return installer.Manager(system.Config{}).Sources(ctx) },
-		Quorum:         func(ctx context.Context, p ledger.Picture) error { return u.Absence.CheckQuorum(ctx, p, u.Self.ID) }})
+		PackageStamp: func() string { return pkgmgr.StateKey(installer.Manager(system.Config{})) + pkgmgr.RefreshKey() },
+		PackageSources: func(ctx context.Context) map[string]string {
+			return installer.Manager(system.Config{}).Builds(ctx).Sources()
+		},
+		Quorum: func(ctx context.Context, p ledger.Picture) error { return u.Absence.CheckQuorum(ctx, p, u.Self.ID) }})
 	u.keyRelay = &services.KeyRelay{Agent: u.agent.Services, Host: here}
 	u.root = rootwatch.New(rootwatch.Config{Self: u.Self, Records: u.Store, DataDir: u.DataDir, Root: u.ServiceRoot, Helper: calls,
 		Package: func(digest string) (io.ReaderAt, error) { return u.Store.Archive(digest) }, Wake: u.loop.Wake, Log: u.Log})

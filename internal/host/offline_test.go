@@ -93,8 +93,9 @@ func TestPatch_LateExclusion(t *testing.T) {
 		EnabledDebian(h)
 		Must(patch.OpenLocal(host.Config{}).Freeze(h.Context(), "run", nil, model.HostRun{}))
 		h.Files(system.ConfigFile + "=exclude: [lib]")
-		wantPatchRefused(h, "lib was excluded")
+		n := Must(patch.OpenLocal(host.Config{}).Needs(h.Context(), "run"))
+		h.Says(fmt.Sprint(n.Pending, n.Blocked, n.Warnings), "false [lib] [the update of lib is left out...excluded")
 		h.Files(system.ConfigFile)
-		Must(patch.OpenLocal(host.Config{}).Needs(h.Context(), "run"))
+		fakehost.Equal(h, Must(patch.OpenLocal(host.Config{}).Needs(h.Context(), "run")).Pending, true)
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -209,6 +210,32 @@ func TestRemote_OldHelperCannotWithhold(t *testing.T) {
 			list := []model.PackageVersion{{Package: "etcd-server", Source: "etcd"}}
 			err := rootcall.Open(host.Config{}).Withhold(h.Context(), "run", list, []model.PackageChange{{Name: planned, To: "2"}})
 			h.Says(host.ErrorText(err), cases[planned])
+		})
+	})
+}
+
+func TestRemote_HelperWithoutSignedSources(t *testing.T) {
+	fakehost.Run(t, func(h *fakehost.Host) {
+		h.Files("/etc/theseus/host.yaml=package-manager: apt", "/etc/os-release=ID=debian\nVERSION_CODENAME=bookworm",
+			"/var/lib/dpkg/status=Package: image\nSource: linux-signed-amd64\nVersion: 1\n")
+		asked := make(chan string, 8)
+		fakeHelper(h, func(q rootcall.Request, _ io.Reader, out *json.Encoder) {
+			asked <- fmt.Sprint(q.Withheld, q.Order.Packages)
+			a := rootcall.Response{Level: 5}
+			if q.Operation == rootcall.OpReview || q.Operation == rootcall.OpNote {
+				a.Error = "no such operation"
+			}
+			out.Encode(a)
+		})
+		h.AsNobody(func() {
+			c, ctx := rootcall.Open(host.Config{}), h.Context()
+			h.Check(c.Withhold(ctx, "run", []model.PackageVersion{{Package: "linux"}}, []model.PackageChange{{Name: "image", To: "2"}}))
+			Must(c.Freeze(ctx, "run", nil, model.HostRun{Packages: []string{"linux"}}))
+			h.Says(Must(c.Status(ctx)).Platform, "debian bookworm ")
+			h.Says(Must(c.Review(ctx, "run")).Unknown, "older")
+			_, err := c.Note(ctx)
+			fakehost.Equal(h, errors.Is(err, errors.ErrUnsupported), true)
+			fakehost.Equal(h, []string{<-asked, <-asked, <-asked}, []string{"[linux] []", "[image] []", "[] [linux image]"})
 		})
 	})
 }

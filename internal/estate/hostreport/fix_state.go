@@ -33,6 +33,13 @@ func (f *Fix) judge(s *Source, pending []model.DatedUpdate) (model.HostState, []
 		why = slices.DeleteFunc(why, func(text string) bool { return slices.Contains(found[state], text) })
 		found[state] = append(found[state], why...)
 	}
+	for _, m := range s.Mentions {
+		b := build{version: m.Version, includes: func(name string) bool { return name == m.Package || name == m.Behind }}
+		lags := m.Behind != "" && !fromKernelSource(m.Behind) // older kernels stay installed
+		if lags && (f.missingFrom(s, b) || !f.presentIn(s, b)) {
+			found[model.HostPending] = append(found[model.HostPending], m.Package+" "+m.Version+" is from an older source than "+m.Behind)
+		}
+	}
 	for _, state := range []model.HostState{model.HostPending, model.HostUnknown, model.HostInstalled, model.HostInUse} {
 		if found[state] != nil {
 			return state, found[state]

@@ -55,6 +55,13 @@ func changelog(name, version string, named bool) func(*Source) {
 	}
 }
 
+// lagging gives the host another binary from the source of libssl3.
+func lagging(version string) func(*Source) {
+	return func(s *Source) {
+		s.Mentions = append(s.Mentions, system.Mention{Package: "libcrypto", Version: version, Behind: "libssl3"})
+	}
+}
+
 func all(changes ...func(*Source)) func(*Source) {
 	return func(s *Source) {
 		for _, change := range changes {
@@ -124,6 +131,9 @@ func TestReport_States(t *testing.T) {
 		"stale since a later one": {fixIn("libssl3", "1", "2"), all(fixed, stale), model.HostInUse},
 		"stale since the fix": {fixIn("libssl3", "3", "4"), all(patched("libssl3", "3", "4"), has("libssl3", "4"), stale),
 			model.HostInstalled},
+		"old library":          {fixIn("libssl3", "1", "2"), all(fixed, lagging("1")), model.HostPending},
+		"still older library":  {fixIn("libssl3", "1", "2"), all(fixed, lagging("0")), model.HostPending},
+		"library with the fix": {fixIn("libssl3", "1", "2"), all(fixed, lagging("2"), changelog("libssl3", "3", true)), model.HostInUse},
 		"another host's word":  {fixIn("libssl3", "1", "3"), same, model.HostUnknown},
 		"own changelog":        {fixIn("libssl3", "1", "2"), changelog("libssl3", "3", true), model.HostInUse},
 		"changelog without it": {fixIn("libssl3", "1", "2"), all(fixed, changelog("libssl3", "3", false)), model.HostUnknown},

@@ -27,8 +27,7 @@ func (u Update) Version() string {
 
 // SourceOf returns the source of a binary, whose name may have an architecture. sources may lack a binary that has its source's name.
 func SourceOf(name string, sources map[string]string) string {
-	bare, _, _ := strings.Cut(name, ":")
-	return cmp.Or(sources[name], sources[bare], bare)
+	return Canonical(cmp.Or(sources[name], sources[bare(name)], bare(name)))
 }
 
 // Group returns the updates among the changes of one patch, sorted by source. It leaves removals out.

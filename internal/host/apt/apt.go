@@ -37,7 +37,13 @@ func (a Manager) Pending(ctx context.Context, c system.Config) (pkgmgr.Updates, 
 	if err != nil {
 		return pkgmgr.Updates{}, err
 	}
-	return Updates(ctx, c, o, t)
+	all, err := readIndexes(ctx, nil)
+	if err != nil {
+		return pkgmgr.Updates{}, err
+	}
+	updates, err := Updates(ctx, c, o, t)
+	updates.Archives = all.archives()
+	return updates, err
 }
 
 func (Manager) offers(ctx context.Context) (pkgmgr.Offers, error) {
@@ -51,7 +57,12 @@ func (Manager) offers(ctx context.Context) (pkgmgr.Offers, error) {
 	if err != nil {
 		return pkgmgr.Offers{}, pkgmgr.WithRemedy(err, "")
 	}
-	o, err := ReadOffers(ctx, nil, func(source string) bool { return slices.Contains(sources, source) })
+	release, err := ownRelease(ctx, nil)
+	if err != nil {
+		return pkgmgr.Offers{}, err
+	}
+	defer release.close()
+	o, err := release.offers(ctx, sources)
 	switch {
 	case len(sources) == 0:
 		o.Unknown = "no source of apt is a security archive"

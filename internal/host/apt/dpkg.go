@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
@@ -62,13 +63,13 @@ func withArchitectures(ctx context.Context, names []string) (full []string, err 
 	return full, err
 }
 
-// Sources implements pkgmgr.Manager.
-func (Manager) Sources(context.Context) map[string]string {
-	sources := map[string]string{}
+// Builds implements pkgmgr.Manager.
+func (Manager) Builds(context.Context) update.Builds {
+	builds := update.Builds{}
 	for _, b := range parseBinaries(disk.ReadText(DpkgStatus)) {
-		sources[b.name] = b.source
+		builds[b.name] = b.origin()
 	}
-	return sources
+	return builds
 }
 
 // FilesByPackage implements pkgmgr.Manager. It does not tell the architectures of a package apart.

@@ -21,6 +21,7 @@ import (
 type binary struct {
 	name, version, arch   string
 	source, sourceVersion string
+	builtUsing            string
 	file                  string // its path in the archive
 	size                  int64
 	unpacked              int64 // its Installed-Size in bytes, or 0
@@ -29,15 +30,12 @@ type binary struct {
 // parseBinaries reads paragraphs of control fields.
 func parseBinaries(text string) (all []binary) {
 	for paragraph := range strings.SplitSeq(text, "\n\n") {
-		fields := map[string]string{}
-		for line := range strings.Lines(paragraph) {
-			name, value, _ := strings.Cut(line, ":")
-			fields[name] = strings.TrimSpace(value)
-		}
+		fields := parseFields(paragraph)
 		b := binary{name: fields["Package"], version: fields["Version"], arch: fields["Architecture"], file: fields["Filename"]}
 		b.size, _ = strconv.ParseInt(fields["Size"], 10, 64)         // an installed package has none
 		kib, _ := strconv.ParseInt(fields["Installed-Size"], 10, 48) // the field is optional
 		b.unpacked = kib << 10
+		b.builtUsing = fields["Built-Using"]
 		source, version, _ := strings.Cut(fields["Source"], " ")
 		b.source = cmp.Or(source, b.name)
 		b.sourceVersion = cmp.Or(strings.Trim(version, "()"), b.version)

@@ -40,6 +40,9 @@ func (a Manager) Resolve(ctx context.Context, p pkgmgr.Patch, c system.Config,
 	if err := copyLists(p); err != nil {
 		return nil, nil, fmt.Errorf("copy apt's lists: %w", err)
 	}
+	if err := copySources(ctx, p); err != nil {
+		return nil, nil, fmt.Errorf("copy apt's sources: %w", err)
+	}
 	t, err := PlanPatch(ctx, p, c)
 	if err == nil && (s.Security || len(s.Packages) > 0) {
 		t, err = selectedPart(ctx, p, s, o, t)
@@ -163,31 +166,6 @@ func (Manager) Download(ctx context.Context, p pkgmgr.Patch, changes []model.Pac
 		return err
 	}
 	return checkFileSystems(ctx, p, changes)
-}
-
-// KeptBack implements pkgmgr.Manager. The pins are too low for a downgrade.
-func (Manager) KeptBack(ctx context.Context, p pkgmgr.Patch, _ pkgmgr.Versions, changes []model.PackageChange) ([]string, error) {
-	if err := pin(p, changes); err != nil {
-		return nil, err
-	}
-	t, err := Simulate(ctx, pinnedOptions(p), upgradeCommand...)
-	return t.Lacks(changes), err
-}
-
-// Barred implements pkgmgr.Manager.
-func (Manager) Barred(ctx context.Context, p pkgmgr.Patch, _ pkgmgr.Versions, changes []model.PackageChange) (names []string, err error) {
-	held, err := heldPackages(ctx)
-	if err != nil {
-		return nil, err
-	}
-	policies, err := ReadPolicies(ctx, Options(p), system.NamesOf(changes))
-	for _, one := range changes {
-		policy := policies[one.Name]
-		if byHand := system.IsNew(one) && policy.Installed != ""; !byHand && (held[system.BareName(one.Name)] || policy.Candidate != one.To) {
-			names = append(names, one.Name)
-		}
-	}
-	return names, err
 }
 
 // Script returns the shell lines that repair dpkg's state and install changes. They ignore a failed repair:

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/deb"
@@ -55,22 +56,32 @@ func SimulateUpgrade(ctx context.Context, options []string) (pkgmgr.Transaction,
 	return t, nil
 }
 
-// PlanPatch is PlanUpgrade with the lists of a patch, in which it records the withheld updates.
+// PlanPatch is PlanUpgrade with the lists of a patch, in which it records the plan.
 func PlanPatch(ctx context.Context, p pkgmgr.Patch, c system.Config) (pkgmgr.Transaction, error) {
 	t, err := PlanUpgrade(ctx, c, Options(p))
 	if err != nil {
 		return t, err
 	}
-	return t, p.AddWithheld(t.Withheld)
+	return t, p.NotePlan(t)
 }
 
 // PlanUpgrade returns what `apt-get dist-upgrade` would do if these packages were held: the excluded and the withheld
-// ones, and those that it would downgrade.
+// ones, and those that it would downgrade. It stays within the host's release.
 func PlanUpgrade(ctx context.Context, c system.Config, options []string) (pkgmgr.Transaction, error) {
+	own, err := ownRelease(ctx, options)
+	if err != nil {
+		return pkgmgr.Transaction{}, err
+	}
+	defer own.close()
+	options = own.options
 	t, err := SimulateUpgrade(ctx, options)
+	builds := update.Builds{}
 	var holds, withheld []string
 	for err == nil {
-		names, unknown := pkgmgr.Withheld(ctx, Manager{}, t.Changes)
+		if err := addBuilds(ctx, options, builds, t.Changes); err != nil {
+			return t, err
+		}
+		names, unknown := pkgmgr.Withheld(ctx, Manager{}, builds, t.Changes)
 		if unknown != nil {
 			return t, unknown
 		}
@@ -87,6 +98,7 @@ func PlanUpgrade(ctx context.Context, c system.Config, options []string) (pkgmgr
 		}
 		if len(more) == 0 {
 			t.Withheld = withheld
+			t.Builds = builds
 			return t, nil
 		}
 		holds = append(holds, more...)

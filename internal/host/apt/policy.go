@@ -14,12 +14,15 @@ import (
 // Policy is what `apt-cache policy` says about one package.
 type Policy struct {
 	Installed, Candidate string
-	builds               []build  // those above the installed version, newest first
+	builds               []build  // newest first
 	Offered              []string // the versions that a source has, newest first
 }
 
 // build is a version in one source.
-type build struct{ version, source string }
+type build struct {
+	version, source string
+	halted          bool // its phasing is at 0%
+}
 
 var (
 	policyVersion = lazyregexp.New(`^ (?:\*\*\*|   ) (\S+) -?\d+`)
@@ -31,6 +34,7 @@ func ReadPolicies(ctx context.Context, options, names []string) (map[string]Poli
 	out, err := pkgmgr.Run(ctx, "apt-cache", slices.Concat(options, samePhase, []string{"policy", "--"}, names)...)
 	all := map[string]Policy{}
 	var name, version string
+	var halted bool
 	for line := range strings.SplitSeq(out, "\n") {
 		if !strings.HasPrefix(line, " ") {
 			name = strings.TrimSuffix(line, ":")
@@ -43,11 +47,10 @@ func ReadPolicies(ctx context.Context, options, names []string) (map[string]Poli
 			p.Candidate = strings.TrimPrefix(value, "(none)")
 		} else if m := policyVersion.FindStringSubmatch(line); m != nil {
 			version = m[1]
+			halted = strings.Contains(line, "(phased 0%)")
 		} else if m := policySource.FindStringSubmatch(line); m != nil && !strings.HasPrefix(m[1], "/") { // a path is dpkg's status
 			p.Offered = append(p.Offered, version)
-			if deb.Compare(version, p.Installed) > 0 {
-				p.builds = append(p.builds, build{version, m[1]})
-			}
+			p.builds = append(p.builds, build{version, m[1], halted})
 		}
 		all[name] = p
 	}
@@ -68,7 +71,7 @@ func ReadOffers(ctx context.Context, options []string, isFix func(source string)
 			o.Candidates[name] = p.Candidate
 		}
 		for _, build := range p.builds {
-			if isFix(build.source) {
+			if isFix(build.source) && deb.Compare(build.version, p.Installed) > 0 {
 				o.Fixes[name] = append(o.Fixes[name], build.version)
 			}
 		}

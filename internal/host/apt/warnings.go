@@ -99,10 +99,18 @@ func PatchWarnings(ctx context.Context, m pkgmgr.Manager, c system.Config) (warn
 	return warnings
 }
 
-// SourceWarnings reports an apt that has the main archive of the host's release, but not its security archive.
+// SourceWarnings reports sources that do not fit the host's release.
 func SourceWarnings(ctx context.Context, m pkgmgr.Manager) []string {
+	if m != (Manager{}) {
+		return nil
+	}
+	return slices.Concat(securityWarnings(ctx), releaseWarnings(ctx))
+}
+
+// securityWarnings reports an apt that has the main archive of the host's release, but not its security archive.
+func securityWarnings(ctx context.Context) []string {
 	codename := pkgmgr.OSRelease("VERSION_CODENAME")
-	if lists, _ := filepath.Glob(listsDir + "/*_dists_" + codename + "_*Packages*"); len(lists) == 0 || m != (Manager{}) {
+	if lists, _ := filepath.Glob(listsDir + "/*_dists_" + codename + "_*Packages*"); len(lists) == 0 {
 		return nil
 	}
 	if _, own, err := securitySources(ctx); own || err != nil { // the freeze reports an apt that fails

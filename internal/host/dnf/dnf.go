@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/takeover"
@@ -185,8 +186,8 @@ func (Manager) Refresh(ctx context.Context) error {
 	return nil
 }
 
-// Sources implements pkgmgr.Manager.
-func (Manager) Sources(ctx context.Context) map[string]string {
+// Builds implements pkgmgr.Manager.
+func (Manager) Builds(ctx context.Context) update.Builds {
 	out, err := pkgmgr.Run(ctx, "rpm", "--query", "--all", "--queryformat", `%{NAME} %{SOURCERPM}\n`)
 	if err != nil {
 		return nil
@@ -194,12 +195,15 @@ func (Manager) Sources(ctx context.Context) map[string]string {
 	return parseSourceRPMs(out)
 }
 
-var sourceRPM = lazyregexp.New(`(?m)^(\S+) (\S+)-[^-\s]+-[^-\s]+\.rpm$`)
+// sourceRPM matches the name and the version in the name of a source's file.
+const sourceRPM = `(\S+)-([^-\s]+-[^-\s]+)\.(?:no)?src\.rpm`
 
-func parseSourceRPMs(text string) map[string]string {
-	sources := map[string]string{}
-	for _, m := range sourceRPM.FindAllStringSubmatch(text, -1) {
-		sources[m[1]] = m[2]
+var sourceRow = lazyregexp.New(`(?m)^(\S+) ` + sourceRPM + `$`)
+
+func parseSourceRPMs(text string) update.Builds {
+	builds := update.Builds{}
+	for _, m := range sourceRow.FindAllStringSubmatch(text, -1) {
+		builds[m[1]] = model.Build{Source: update.Canonical(m[2]), Version: m[3]}
 	}
-	return sources
+	return builds
 }

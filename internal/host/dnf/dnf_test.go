@@ -5,6 +5,7 @@ import (
 	"maps"
 	"testing"
 
+	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/testrig/fakehost"
@@ -31,6 +32,7 @@ func TestDnfResolve_Refusals(t *testing.T) {
 		p := dnfPatch(h)
 		h.Answer(c.call, c.script)
 		h.Files(c.file)
+		h.Files("/patch/")
 		_, _, err := p.Manager.Resolve(h.Context(), p, system.Config{}, pkgmgr.Selection{})
 		h.Fails(err, c.want)
 	})
@@ -66,7 +68,7 @@ func TestDnfWarnings_Automatic(t *testing.T) {
 
 func TestParseSourceRPMs(t *testing.T) {
 	got := parseSourceRPMs("gpg-pubkey (none)\nlibblkid util-linux-2.37.4-18.el9.src.rpm\n")
-	if !maps.Equal(got, map[string]string{"libblkid": "util-linux"}) {
+	if !maps.Equal(got, update.Builds{"libblkid": {Source: "util-linux", Version: "2.37.4-18.el9"}}) {
 		t.Errorf("got %v", got)
 	}
 }

@@ -37,7 +37,7 @@ func (d Manager) Resolve(ctx context.Context, p pkgmgr.Patch, c system.Config,
 	}
 	t, err := d.plan(ctx, c, o.Installed, options...)
 	if err == nil {
-		err = p.AddWithheld(t.Withheld)
+		err = p.NotePlan(t)
 	}
 	if err == nil && len(s.Packages) > 0 {
 		t, err = d.namedPart(ctx, c, o, t, s.Updates(ctx, d, o, t))
@@ -74,6 +74,9 @@ func (d Manager) freeze(ctx context.Context, p pkgmgr.Patch, t pkgmgr.Transactio
 	if _, err := pkgmgr.Run(ctx, "cp", "--archive", "--reflink=auto", cacheDir+"/.", p.File("lists")); err != nil {
 		return fmt.Errorf("copy dnf's lists: %w", err)
 	}
+	if err := copySources(p); err != nil {
+		return fmt.Errorf("copy dnf's repositories: %w", err)
+	}
 	again, err := resolveRPMs(ctx, installed, d.upgradeArgs(p, t.Changes))
 	if err != nil {
 		return err
@@ -97,9 +100,8 @@ func (Manager) upgradeArgs(p pkgmgr.Patch, changes []model.PackageChange) []stri
 			builds = append(builds, strings.TrimSuffix(name+"-"+one.To+"."+arch, "."))
 		}
 	}
-	return []string{"--setopt=cachedir=" + p.File("lists"), "--setopt=*.metadata_expire=-1", "--setopt=check_config_file_age=0",
-		"--setopt=keepcache=1", "--setopt=*.gpgkey=", "--setopt=includepkgs=", "--setopt=*.includepkgs=",
-		"--setopt=*.includepkgs=" + strings.Join(builds, ","), "--color=never", "--nobest", "upgrade"}
+	return append(frozenOptions(p), "--setopt=keepcache=1", "--setopt=*.gpgkey=", "--setopt=includepkgs=", "--setopt=*.includepkgs=",
+		"--setopt=*.includepkgs="+strings.Join(builds, ","), "--color=never", "--nobest", "upgrade")
 }
 
 // Download also has rpm test the transaction, which detects file conflicts and a lack of disk space.
@@ -108,16 +110,21 @@ func (d Manager) Download(ctx context.Context, p pkgmgr.Patch, changes []model.P
 	return pkgmgr.WithRemedy(err, "")
 }
 
-// KeptBack implements pkgmgr.Manager.
+// KeptBack implements pkgmgr.Manager. It includes the successor of a package that changes no longer replace.
 func (d Manager) KeptBack(ctx context.Context, p pkgmgr.Patch, installed pkgmgr.Versions, changes []model.PackageChange) ([]string, error) {
-	t, err := resolveRPMs(ctx, installed, append(d.upgradeArgs(p, changes), "--cacheonly"))
-	return t.Lacks(changes), err
-}
-
-// Barred implements pkgmgr.Manager.
-func (d Manager) Barred(ctx context.Context, p pkgmgr.Patch, installed pkgmgr.Versions, changes []model.PackageChange) ([]string, error) {
-	t, err := resolveRPMs(ctx, installed, append(d.upgradeArgs(p, changes), "--cacheonly"))
-	return t.Lacks(slices.DeleteFunc(slices.Clone(changes), system.IsNew)), err
+	open := slices.Clone(changes)
+	for {
+		t, err := resolveRPMs(ctx, installed, append(d.upgradeArgs(p, open), "--cacheonly"))
+		before := len(open)
+		for replaced, successor := range t.replacers {
+			if !slices.Contains(system.NamesOf(changes), replaced) {
+				open = slices.DeleteFunc(open, func(one model.PackageChange) bool { return system.BareName(one.Name)+"-"+one.To == successor })
+			}
+		}
+		if err != nil || len(open) == before {
+			return t.Lacks(changes), err
+		}
+	}
 }
 
 // Script returns the shell lines that install changes. On a retry, they fail if the interrupted transaction

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/rpm"
@@ -45,10 +46,16 @@ func (d Manager) Pending(ctx context.Context, c system.Config) (pkgmgr.Updates, 
 		t, err = d.plan(ctx, c, o.Installed)
 	} else { // dnf resolves a transaction only for root
 		t, err = checkUpdate(ctx, o.Installed, "--exclude=theseus")
+		t.Changes = slices.DeleteFunc(t.Changes, isForeign)
 	}
-	return o.Updates(t, func(one model.PackageChange) string {
+	updates := o.Updates(t, func(one model.PackageChange) string {
+		if isForeign(one) {
+			return system.LeftOutForeign
+		}
 		return cmp.Or(c.WhyLeftOut(one.Name, false), system.LeftOutByDnf)
-	}), err
+	})
+	updates.Archives = archives()
+	return updates, err
 }
 
 func (d Manager) offers(ctx context.Context) (o pkgmgr.Offers, err error) {
@@ -99,25 +106,35 @@ func checkUpdate(ctx context.Context, installed pkgmgr.Versions, options ...stri
 var obsoletedRow = lazyregexp.New(`(?m)^    (\w[\w+.-]*)\.(\w+)\s`)
 
 // plan returns what `dnf upgrade` would do without the excluded and the withheld packages, and without those that would replace them.
+// It stays within the host's release.
 func (Manager) plan(ctx context.Context, c system.Config, installed pkgmgr.Versions, options ...string) (pkgmgr.Transaction, error) {
 	args := slices.Concat(cached, []string{"--nobest", "upgrade"}, options)
 	var withheld []string
+	known := origins{offers: map[string][]offer{}, builds: update.Builds{}}
 	for {
 		t, err := resolveRPMs(ctx, installed, args)
 		if err != nil {
 			return t.Transaction, err
 		}
-		names, err := pkgmgr.Withheld(ctx, Manager{}, t.Changes)
+		if err := known.add(ctx, t.Changes); err != nil {
+			return t.Transaction, err
+		}
+		names, err := pkgmgr.Withheld(ctx, Manager{}, known.builds, t.Changes)
 		if err != nil {
 			return t.Transaction, err
 		}
 		withheld = append(withheld, names...)
 		var more []string
 		for _, one := range t.Changes {
-			if c.WhyLeftOut(one.Name, false) == "" && !slices.Contains(names, one.Name) {
+			var option string
+			switch {
+			case c.WhyLeftOut(one.Name, false) != "", slices.Contains(names, one.Name):
+				option = "--exclude=" + cmp.Or(t.replacers[one.Name], system.BareName(one.Name))
+			case isForeign(one): // the host's own release may have an update too
+				option = "--exclude=" + system.BareName(one.Name) + "-" + one.To
+			default:
 				continue
 			}
-			option := "--exclude=" + cmp.Or(t.replacers[one.Name], system.BareName(one.Name))
 			if slices.Contains(args, option) {
 				return t.Transaction, fmt.Errorf("dnf would change %s despite %s: remove disable_excludes from its settings", one.Name, option)
 			}
@@ -125,6 +142,7 @@ func (Manager) plan(ctx context.Context, c system.Config, installed pkgmgr.Versi
 		}
 		if len(more) == 0 {
 			t.Withheld = withheld
+			t.Builds = known.builds
 			return t.Transaction, nil
 		}
 		args = append(args, more...)

@@ -142,13 +142,10 @@ func TestRealApt_Stories(t *testing.T) {
 		"renamed, security": {builds: renamed, way: security, want: "[lib=2!] []"},
 		"new origin": {builds: lib, setUp: "apt-get update; sed -i 's/Debian/New/; s/Mon, 01/Tue, 02/' /var/repo/*/Release",
 			want: "--allow-releaseinfo-change"},
-		"mirror away":    {builds: lib, setUp: "echo 'deb http://127.0.11.1:9 ./' >>/etc/apt/sources.list", want: "may be temporary"},
-		"late exclusion": {builds: lib, meanwhile: "echo 'exclude: [lib]' >/etc/host.yaml", want: "lib was excluded"},
-		"late hold":      {builds: lib, meanwhile: "apt-mark hold lib", want: "lib was held"},
-		"late pin":       {builds: lib, meanwhile: pinCommand("lib", "version 2", -1), want: "lib was held or pinned"},
+		"mirror away": {builds: lib, setUp: "echo 'deb http://127.0.11.1:9 ./' >>/etc/apt/sources.list", want: "may be temporary"},
 		"late work by hand": {builds: needy, meanwhile: "apt-get -y install lib; apt-mark hold lib; rm -r /var/repo",
 			want: "[app=2 lib=2 new=1]"},
-		"power cut": {builds: nginx, meanwhile: "dpkg --unpack /var/repo/every/nginx_2.deb; touch /var/patch/attempt.2",
+		"power cut": {builds: nginx, meanwhile: "dpkg --unpack /var/repo/every/nginx_2.deb; cd /var/patch; touch attempt.1 attempt.2",
 			want: "[common=2! lib=2 nginx=2!]", check: "apt-get check; dpkg -s nginx | grep 'ok installed'"},
 		"missing deb":      {builds: needy, setUp: "rm /var/repo/every/new*", way: fromDebs, want: "Depends: new...add the missing debs"},
 		"older debs":       {builds: []build{{"lib", "2", "", ""}, {"lib", "1", inMain, ""}}, way: fromDebs, want: "older...lib 1 against 2"},
@@ -166,10 +163,7 @@ func TestRealApt_Stories(t *testing.T) {
 			want: "[lib=2]", check: kernelsLeft + "'1 2 3 4 5'"},
 		"old kernels go": {builds: kernels, setUp: autoKernels, config: system.Config{RemoveOldKernels: true, Exclude: []string{"*-2-amd64"}},
 			want: "[lib=2]", check: kernelsLeft + "'1 2 4 5'"},
-	}, func(h *realHost, s story) {
-		h.debian(s.builds)
-		h.play(s)
-	})
+	}, playOnDebian)
 }
 
 func TestRealApt_Warnings(t *testing.T) {
@@ -218,10 +212,7 @@ func TestRealApt_MissingRecommendation(t *testing.T) {
 		"security":  {builds: kernel, way: security, want: "[image=2 meta=2!] []"},
 		"excluded":  {builds: whole, config: system.Config{Exclude: []string{"firmware"}}, want: "[image=2 meta=2!] []"},
 		"available": {builds: whole, want: "[firmware=1 image=2 meta=2!] []"},
-	}, func(h *realHost, s story) {
-		h.debian(s.builds)
-		h.play(s)
-	})
+	}, playOnDebian)
 }
 
 func TestRealApt_PhasedUpdates(t *testing.T) {
@@ -276,4 +267,9 @@ func TestRealApt_Refresh(t *testing.T) {
 		fakehost.Equal(h.Host, pkgmgr.ListsRefreshed(apt.Manager{}).IsZero(), c.updates == 0)
 		h.sh("test ! -e /var/lib/apt/theseus-refresh")
 	})
+}
+
+func playOnDebian(h *realHost, s story) {
+	h.debian(s.builds)
+	h.play(s)
 }

@@ -79,9 +79,11 @@ func TestRealDnf_Stories(t *testing.T) {
 		"no advisories":     {builds: lib, setUp: repoSetting(inSecurity, "enabled=0"), way: security, want: "has security advisories"},
 		"all overtaken": {builds: update("db", inMain, lib...), way: security, meanwhile: "rpm -e lib", want: "[lib=2-1!]",
 			check: "rpm -q db-1"},
-		"late lock": {builds: lib, meanwhile: "dnf versionlock add lib", want: "lib was held"},
-	}, func(h *realHost, s story) {
-		h.redHat(s.builds)
-		h.play(s)
-	})
+		"late lock": {builds: lib, meanwhile: "dnf versionlock add lib", want: "[lib=2-1!] [lib]", check: "rpm -q lib-1"},
+	}, playOnRedHat)
+}
+
+func playOnRedHat(h *realHost, s story) {
+	h.redHat(s.builds)
+	h.play(s)
 }

@@ -178,6 +178,8 @@ type story struct {
 	setUp     string // for sh
 	config    system.Config
 	way       way
+	only      string
+	withheld  string // an entry, as JSON
 	pending   string // a part of Manager.Pending, if not ""
 	meanwhile string // for sh, after the freeze
 	want      string // the changes and the names that are left out, or a part of the error
@@ -190,6 +192,8 @@ type build struct{ name, version, source, fields string }
 func (h *realHost) play(s story) {
 	h.sh(s.setUp)
 	h.config = s.config
+	h.only = strings.Fields(s.only)
+	h.Files(pkgmgr.WithheldFile + "=[" + s.withheld + "]")
 	changes, leftOut, err := h.freeze(s.way)
 	if s.pending != "" {
 		updates, err := h.patch.Manager.Pending(h.Context(), h.config)
@@ -201,7 +205,10 @@ func (h *realHost) play(s story) {
 		h.sh(s.meanwhile)
 		h.config, err = system.ParseConfig([]byte(h.Read("/etc/host.yaml")))
 		h.Check(err)
-		err = Recheck(h.Context(), h.patch, h.config, changes)
+		if !h.patch.Begun() {
+			err = Recheck(h.Context(), h.patch, h.config, changes)
+		}
+		leftOut = append(leftOut, h.patch.Blocked(changes)...)
 	}
 	if err != nil {
 		h.Fails(err, s.want)

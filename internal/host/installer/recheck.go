@@ -4,13 +4,11 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"slices"
 
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/host/undo"
-	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -29,10 +27,9 @@ func noteChecked(p pkgmgr.Patch, key string) error {
 	return os.RemoveAll(p.File(skippedFile))
 }
 
-// Recheck returns an error if root has ruled out one of the frozen changes since the freeze. The rest of the list
-// may depend on that change, so the patch has to be planned again. Recheck is cheap while no setting changes.
+// Recheck takes the changes out of a patch that the host no longer allows, with those that need them. It refuses an undo that
+// no longer fits. Recheck is cheap while no package or setting changes.
 func Recheck(ctx context.Context, p pkgmgr.Patch, c system.Config, changes []model.PackageChange) error {
-	const remedy = "nothing was installed on this host; start the patch again, which will leave that out"
 	key := fmt.Sprint(pkgmgr.StateKey(p.Manager), c.Exclude, p.Withheld())
 	if p.IsUndo() {
 		key += disk.FilesKey(undo.KeptDir+undo.KeptRecord, undo.KeptDir+"*/*/*.deb")
@@ -49,29 +46,13 @@ func Recheck(ctx context.Context, p pkgmgr.Patch, c system.Config, changes []mod
 		}
 		return noteChecked(p, key)
 	}
-	installed, err := p.Manager.Versions(ctx)
-	if err != nil {
-		return err
-	}
-	if err := p.NoteBlocked(ctx, installed, changes); err != nil {
-		return err
-	}
-	changes = slices.DeleteFunc(p.Remaining(installed, changes), installed.Has)
-	if names := slices.DeleteFunc(system.NamesOf(changes), func(name string) bool { return !c.Excludes(name) }); len(names) > 0 {
-		return fmt.Errorf("%s was excluded in host.yaml after the patch had started: %s", natural.List(names, 5), remedy)
-	}
-	if p.Manager.CheckLocks() != nil {
+	idle := p.Manager.CheckLocks() == nil
+	err := p.NoteBlocked(ctx, c, changes, idle)
+	if !idle || p.Manager.CheckLocks() != nil { // another installation can make the resolver fail
 		return skipCheck(p)
 	}
-	if len(changes) == 0 {
-		return noteChecked(p, key)
-	}
-	names, err := p.Manager.Barred(ctx, p, installed, changes)
 	if err != nil {
-		return err
-	}
-	if len(names) > 0 {
-		return fmt.Errorf("%s was held or pinned, or lost its source, after the patch had started: %s", natural.List(names, 5), remedy)
+		return fmt.Errorf("check the frozen updates again: %w; nothing was installed: repair that, and start the patch again", err)
 	}
 	return noteChecked(p, key)
 }

@@ -124,7 +124,7 @@ func freeze(ctx context.Context, p pkgmgr.Patch, c system.Config, run string, en
 		err = download(ctx, p, f.Packages)
 	}
 	if err == nil {
-		f.Sources = p.Sources(ctx, f.Packages)
+		f.Sources, err = p.Sources(ctx, f.Packages)
 	}
 	if err == nil && !p.IsUndo() {
 		f.Fixes = frozenFixes(ctx, p, c, f.Packages, run == "")

@@ -27,7 +27,7 @@ func TestPatch_FromFreezeToDone(t *testing.T) {
 		fakehost.Equal(h, Must(s.Needs(h.Context(), "run")), frozen.Needs)
 		_, err := s.Patch(h.Context(), "other")
 		h.Fails(err, "start the patch again")
-		fakehost.Equal(h, strings.Contains(h.Calls(), "apt-get"), false)
+		fakehost.Equal(h, strings.Contains(h.Calls(), "--download-only"), false)
 
 		fakehost.Equal(h, Must(s.Patch(h.Context(), "run")), system.Progress{})
 		h.Says(h.Calls(), "systemd-run")

@@ -33,7 +33,10 @@ func addUpdates(ctx context.Context, s *model.HostStatus, c system.Config) error
 	if last := pkgmgr.LastRefreshes(); daily || time.Since(last.Failed) < system.ListsAge {
 		s.RefreshError = last.Error
 	}
-	s.SecurityUnknown = updates.SecurityUnknown
+	stopped := pkgmgr.Stopped(updates.Archives, time.Now())
+	s.OldArchive = stopped != ""
+	s.SecurityUnknown = cmp.Or(stopped, updates.SecurityUnknown)
+	s.Builds = updates.Builds
 	s.Unknown = host.ErrorText(err)
 	if ctx.Err() != nil {
 		return cmp.Or(err, ctx.Err())

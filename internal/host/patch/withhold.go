@@ -2,12 +2,14 @@ package patch
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 )
@@ -48,7 +50,11 @@ func (l Local) withholdFrom(ctx context.Context, run string, list []model.Packag
 	if err != nil {
 		return err
 	}
-	names, err := pkgmgr.WithheldBy(ctx, p.Manager, list, f.Packages)
+	builds, err := p.Builds()
+	if err != nil {
+		return err
+	}
+	names, err := pkgmgr.WithheldBy(ctx, p.Manager, builds, list, f.Packages)
 	if err != nil {
 		return err
 	}
@@ -57,22 +63,31 @@ func (l Local) withholdFrom(ctx context.Context, run string, list []model.Packag
 
 // WithheldAmong names the changes that a list keeps out. It needs no root.
 func (l Local) WithheldAmong(ctx context.Context, list []model.PackageVersion, changes []model.PackageChange) ([]string, error) {
-	return pkgmgr.WithheldBy(ctx, l.packageManager(), list, changes)
+	return pkgmgr.WithheldBy(ctx, l.packageManager(), nil, list, changes)
+}
+
+// Binaries returns the installed packages that some names stand for. It needs no root.
+func (l Local) Binaries(ctx context.Context, names []string) []string {
+	m := l.packageManager()
+	return pkgmgr.Selection{Packages: names}.Among(ctx, m, slices.Sorted(maps.Keys(m.Builds(ctx))))
 }
 
 // addLeftOut adds the withheld updates to n, and those that have left the frozen list.
 func addLeftOut(n *host.Needs, p pkgmgr.Patch, f host.Frozen) {
 	n.Blocked = p.Blocked(f.Packages)
+	frozen := system.NamesOf(f.Packages)
 	var late bool
 	for _, name := range p.Withheld() {
-		blocked := slices.Contains(n.Blocked, name)
-		if blocked || slices.Contains(f.LeftOut, name) {
+		if slices.Contains(n.Blocked, name) || slices.Contains(f.LeftOut, name) {
 			n.Withheld = append(n.Withheld, name)
 		}
-		late = late || blocked
+		late = late || slices.Contains(frozen, name)
 	}
-	if len(n.Blocked) > 0 && !late {
+	if barred := p.Barred(); len(barred) > 0 {
+		n.Warnings = append(n.Warnings, "the update of "+natural.List(barred, 5)+
+			" is left out, because it was held, pinned or excluded, or lost its source, after the patch had started")
+	} else if len(n.Blocked) > 0 && !late {
 		n.Warnings = append(n.Warnings, "the update of "+natural.List(n.Blocked, 5)+
-			" is left out, because the package manager keeps it back since newer packages were installed: patch again")
+			" is left out, because the package manager keeps it back since the host's packages or locks have changed: patch again")
 	}
 }

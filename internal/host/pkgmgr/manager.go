@@ -9,12 +9,12 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/host/cve"
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/system"
@@ -58,10 +58,12 @@ type Manager interface {
 	Mentions(ctx context.Context, id string, packages Versions) ([]system.Mention, error)
 	// Script returns the shell lines that install changes.
 	Script(p Patch, c system.Config, changes []model.PackageChange) (string, error)
-	// Barred names the frozen changes that the package manager's settings no longer allow.
-	Barred(ctx context.Context, p Patch, installed Versions, changes []model.PackageChange) ([]string, error)
-	// Sources returns the source package of each installed package, as far as it is known.
-	Sources(ctx context.Context) map[string]string
+	// Barred names the frozen changes that the package manager's settings no longer allow, unless KeptBack finds them.
+	Barred(ctx context.Context, p Patch, changes []model.PackageChange) ([]string, error)
+	// Catalog returns what the lists of p offer for the packages in changes. The zero Patch stands for the host's present lists.
+	Catalog(ctx context.Context, p Patch, changes []model.PackageChange) (Catalog, error)
+	// Builds returns the origin of each installed package, as far as it is known.
+	Builds(ctx context.Context) update.Builds
 	// Versions returns the installed versions.
 	Versions(ctx context.Context) (Versions, error)
 	// KeptBack names the frozen changes that an installation would not make now.
@@ -131,14 +133,3 @@ func Distribution() string { return OSRelease("PRETTY_NAME") }
 
 // OSRelease returns a field of /etc/os-release, or "".
 func OSRelease(field string) string { return disk.LastSetting("/etc/os-release", field+"=") }
-
-// Mentions looks for a CVE id in the changelogs of installed packages. It leaves out a package without a readable
-// changelog, and needs no root.
-func Mentions(ctx context.Context, m Manager, id string, names []string) ([]system.Mention, error) {
-	installed, err := m.Versions(ctx)
-	maps.DeleteFunc(installed, func(name, _ string) bool { return !slices.Contains(names, name) })
-	if err != nil || len(installed) == 0 {
-		return nil, err
-	}
-	return m.Mentions(ctx, id, installed)
-}

@@ -22,38 +22,78 @@ func overtaken(m Manager, installed string, one model.PackageChange) bool {
 	return m.Compare(installed, one.To) > 0
 }
 
-// blockedFile names the withheld changes, and those that need the frozen version of a withheld or an overtaken package.
-const blockedFile = "blocked"
+const (
+	// barredFile names the changes that root has ruled out since the freeze.
+	barredFile = "barred"
+	// blockedFile names the withheld and the barred changes, and those that the package manager would no longer make.
+	blockedFile = "blocked"
+)
 
-// NoteBlocked records the changes that were withheld since the freeze, and those that no longer fit.
-func (p Patch) NoteBlocked(ctx context.Context, installed Versions, changes []model.PackageChange) error {
-	withheld := p.Withheld()
-	var names []string
-	var open []model.PackageChange
-	var shortened bool
-	for _, one := range changes {
-		switch {
-		case overtaken(p.Manager, installed[one.Name], one):
-			shortened = true
-		case installed.Has(one):
-		case slices.Contains(withheld, one.Name):
-			shortened = true
-			names = append(names, one.Name)
-		default:
-			open = append(open, one)
-		}
+// Barred returns the names in barredFile.
+func (p Patch) Barred() []string { return strings.Fields(disk.ReadText(p.File(barredFile))) }
+
+// NoteBlocked resolves the frozen changes again, within their versions, and records those that must stay out. Unless the package
+// manager is idle, it adds only the withheld ones.
+func (p Patch) NoteBlocked(ctx context.Context, c system.Config, changes []model.PackageChange, idle bool) error {
+	installed, err := p.Manager.Versions(ctx)
+	if err != nil {
+		return err
 	}
-	if len(open) > 0 && shortened && p.Manager.CheckLocks() == nil {
-		kept, err := p.Manager.KeptBack(ctx, p, installed, open)
-		if err != nil {
+	open := slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool {
+		return overtaken(p.Manager, installed[one.Name], one) || installed.Has(one)
+	})
+	open, withheld := takeOut(open, p.Withheld())
+	if !idle {
+		_, earlier := takeOut(open, strings.Fields(disk.ReadText(p.File(blockedFile))))
+		return p.writeNames(blockedFile, slices.Concat(withheld, earlier))
+	}
+	barred, err := p.ruledOut(ctx, c, open)
+	if err != nil {
+		return err
+	}
+	open, barred = takeOut(open, barred)
+	var kept []string
+	if len(open) > 0 {
+		if kept, err = p.Manager.KeptBack(ctx, p, installed, open); err != nil {
 			return err
 		}
-		names = append(names, kept...)
 	}
+	if err := p.writeNames(barredFile, barred); err != nil {
+		return err
+	}
+	return p.writeNames(blockedFile, slices.Concat(withheld, barred, kept))
+}
+
+// ruledOut names the changes that host.yaml or the package manager's settings forbid.
+func (p Patch) ruledOut(ctx context.Context, c system.Config, changes []model.PackageChange) ([]string, error) {
+	if len(changes) == 0 {
+		return nil, nil
+	}
+	names, err := p.Manager.Barred(ctx, p, changes)
+	for _, one := range changes {
+		if c.Excludes(one.Name) {
+			names = append(names, one.Name)
+		}
+	}
+	return names, err
+}
+
+func takeOut(changes []model.PackageChange, names []string) (rest []model.PackageChange, taken []string) {
+	for _, one := range changes {
+		if slices.Contains(names, one.Name) {
+			taken = append(taken, one.Name)
+		} else {
+			rest = append(rest, one)
+		}
+	}
+	return rest, taken
+}
+
+func (p Patch) writeNames(file string, names []string) error {
 	if len(names) == 0 {
-		return os.RemoveAll(p.File(blockedFile))
+		return os.RemoveAll(p.File(file))
 	}
-	return durable.WriteBytes(p.File(blockedFile), 0o644, []byte(strings.Join(names, "\n")))
+	return durable.WriteBytes(p.File(file), 0o644, []byte(strings.Join(names, "\n")))
 }
 
 // Blocked names the updates in blockedFile, which the installation leaves out. It reads the result of Recheck.

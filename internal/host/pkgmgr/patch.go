@@ -1,6 +1,7 @@
 package pkgmgr
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/host/cve"
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/system"
@@ -52,9 +54,9 @@ func (p Patch) File(name string) string { return filepath.Join(p.Dir, name) }
 // Begun reports whether installer.Advance has started the package manager.
 func (p Patch) Begun() bool { return disk.Exists(p.File("attempt.1")) }
 
-// Tidy removes the lists and the downloads.
+// Tidy removes the lists, their sources and the downloads.
 func (p Patch) Tidy() (err error) {
-	for _, name := range []string{"debs", "repository", "lists", "pkgcache.bin", "srcpkgcache.bin"} {
+	for _, name := range []string{"debs", "repository", "lists", "sources", "pkgcache.bin", "srcpkgcache.bin"} {
 		err = errors.Join(err, os.RemoveAll(p.File(name)))
 	}
 	return err
@@ -94,18 +96,34 @@ func (p Patch) Changed(ctx context.Context, changes []model.PackageChange) ([]mo
 	}), err
 }
 
-// Sources returns model.HostWork.Sources for changes. It knows only the packages that are installed.
-func (p Patch) Sources(ctx context.Context, changes []model.PackageChange) (sources map[string]string) {
-	installed := p.Manager.Sources(ctx)
+const buildsFile = "builds.json"
+
+// NotePlan records the builds and the withheld updates of the whole upgrade.
+func (p Patch) NotePlan(t Transaction) error {
+	if err := disk.WriteJSON(p.File(buildsFile), t.Builds); err != nil {
+		return err
+	}
+	return p.AddWithheld(t.Withheld)
+}
+
+// Builds returns those that NotePlan has recorded. An undo has none, and nor has the patch of an older root helper.
+func (p Patch) Builds() (update.Builds, error) {
+	return disk.ReadOptional[update.Builds](p.File(buildsFile))
+}
+
+// Sources returns model.HostWork.Sources for changes.
+func (p Patch) Sources(ctx context.Context, changes []model.PackageChange) (sources map[string]string, err error) {
+	builds, err := p.Builds()
+	installed := p.Manager.Builds(ctx)
 	for _, one := range changes {
-		if source := installed[system.BareName(one.Name)]; source != "" && source != one.Name {
+		if source := cmp.Or(builds[one.Name], installed[system.BareName(one.Name)]).Source; source != "" && source != one.Name {
 			if sources == nil {
 				sources = map[string]string{}
 			}
 			sources[one.Name] = source
 		}
 	}
-	return sources
+	return sources, err
 }
 
 // CheckFree returns an error with the remedy if dir has less free space than the updates need.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/model"
 )
@@ -11,7 +12,7 @@ import (
 // Selection limits a patch to some updates, and to the changes that they need. The zero Selection has all updates.
 type Selection struct {
 	Security bool
-	// Packages holds names of binary packages, or else of source packages. They are only compared with the names that
+	// Packages holds names of binary or source packages. They are only compared with the names that
 	// the package manager has resolved, and never reach a command.
 	Packages []string
 }
@@ -21,13 +22,14 @@ func (s Selection) Among(ctx context.Context, m Manager, names []string) []strin
 	if len(s.Packages) == 0 {
 		return names
 	}
-	sources := m.Sources(ctx)
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		bare := system.BareName(name)
-		_, isBinary := sources[sources[bare]]
-		bySource := !isBinary && slices.Contains(s.Packages, sources[bare])
-		return !bySource && !slices.Contains(s.Packages, bare) && !slices.Contains(s.Packages, name)
-	})
+	sources := m.Builds(ctx).Sources()
+	var selected []string
+	for _, binary := range names {
+		if slices.ContainsFunc(s.Packages, func(name string) bool { return update.Means(name, binary, sources) }) {
+			selected = append(selected, binary)
+		}
+	}
+	return selected
 }
 
 // Updates names the selected updates of a whole upgrade.

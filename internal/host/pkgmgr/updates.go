@@ -1,10 +1,12 @@
 package pkgmgr
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/model"
 )
@@ -15,13 +17,16 @@ type Updates struct {
 	Packages []model.PackageChange
 	// SecurityUnknown says why the host cannot tell which security updates it lacks.
 	SecurityUnknown string
+	Builds          update.Builds
+	Archives        []Archive
 }
 
 // Transaction is what the package manager would do.
 type Transaction struct {
 	Changes  []model.PackageChange // sorted by name
 	Removed  []string
-	Withheld []string // the updates that were left out for WithheldFile
+	Withheld []string      // the updates that were left out for WithheldFile
+	Builds   update.Builds // of Changes, and of the updates that were taken out of them
 }
 
 // Version returns the version of a package that t installs, or "".
@@ -46,9 +51,10 @@ func (t Transaction) Lacks(changes []model.PackageChange) (names []string) {
 type Offers struct {
 	Compare    func(a, b string) int
 	Installed  Versions
-	Candidates Versions            // the version that the package manager would take but for holds and dependencies
-	Fixes      map[string][]string // the versions with a security fix, above the installed one
-	Unknown    string              // why fixes may be incomplete
+	Candidates Versions                       // the version that the package manager would take but for holds and dependencies
+	Fixes      map[string][]string            // the versions with a security fix, above the installed one
+	Foreign    map[string]model.PackageChange // the updates that only another release of the distribution has
+	Unknown    string                         // why fixes may be incomplete
 }
 
 // Label marks the security updates among changes. A later build contains the fixes of the earlier ones.
@@ -76,10 +82,12 @@ func (o Offers) leftOut(t Transaction) (left []model.PackageChange) {
 		}
 		if len(open) > 0 {
 			one.To = slices.MaxFunc(open, o.Compare)
-			left = append(left, one)
+			left = append(left, o.Label([]model.PackageChange{one})...)
+		} else if foreign, has := o.Foreign[name]; has {
+			left = append(left, foreign)
 		}
 	}
-	return o.Label(left)
+	return left
 }
 
 // LeftOutNames names the result of leftOut, or only its security updates.
@@ -96,14 +104,14 @@ func (o Offers) LeftOutNames(t Transaction, securityOnly bool) (names []string) 
 func (o Offers) Updates(t Transaction, why func(model.PackageChange) string) Updates {
 	all := slices.DeleteFunc(o.Label(t.Changes), func(one model.PackageChange) bool { return one.From == "" })
 	for _, one := range o.leftOut(t) {
-		one.LeftOut = why(one)
+		one.LeftOut = cmp.Or(one.LeftOut, why(one))
 		if slices.Contains(t.Withheld, one.Name) {
 			one.LeftOut = system.LeftOutWithheld
 		}
 		all = append(all, one)
 	}
 	slices.SortStableFunc(all, system.ByName)
-	return Updates{Packages: all, SecurityUnknown: o.Unknown}
+	return Updates{Packages: all, SecurityUnknown: o.Unknown, Builds: t.Builds}
 }
 
 // UnknownError refuses a patch of the security updates, because o may lack some.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/os/durable"
@@ -18,24 +18,25 @@ import (
 const WithheldFile = system.PatchDir + "/withheld.json"
 
 // Withheld names the changes that WithheldFile keeps out.
-func Withheld(ctx context.Context, m Manager, changes []model.PackageChange) ([]string, error) {
+func Withheld(ctx context.Context, m Manager, builds update.Builds, changes []model.PackageChange) ([]string, error) {
 	list, err := disk.ReadOptional[[]model.PackageVersion](WithheldFile)
 	if err != nil {
 		return nil, err
 	}
-	return WithheldBy(ctx, m, list, changes)
+	return WithheldBy(ctx, m, builds, list, changes)
 }
 
 // WithheldBy names the changes that a list keeps out. It needs no root.
-func WithheldBy(ctx context.Context, m Manager, list []model.PackageVersion, changes []model.PackageChange) ([]string, error) {
+func WithheldBy(ctx context.Context, m Manager, builds update.Builds, list []model.PackageVersion,
+	changes []model.PackageChange) ([]string, error) {
 	if len(list) == 0 || len(changes) == 0 {
 		return nil, nil
 	}
-	sources := m.Sources(ctx)
+	sources := m.Builds(ctx).Sources()
 	if len(sources) == 0 {
 		return nil, errors.New("the package database cannot be read, so it is unknown which updates are withheld: repair it")
 	}
-	return withheld.Among(changes, list, sources), nil
+	return builds.Withheld(changes, list, sources), nil
 }
 
 // withheldNames is the file of a patch that names the updates which were withheld from it, at its freeze or later.

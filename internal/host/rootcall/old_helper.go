@@ -7,6 +7,7 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/cve"
 	"github.com/theseusd/theseus/internal/host/patch"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
@@ -89,6 +90,20 @@ func (c Client) refuseWithheld(ctx context.Context, list []model.PackageVersion,
 	}
 	return host.Refused("the update of %s is withheld, but the root helper is too old to leave it out: hold it on that host, or %s",
 		natural.List(names, 5), host.UpdateHelper)
+}
+
+// withholdBinaries names each withheld binary to a helper below clientsLevel, which knows neither signed sources nor rebuilds.
+func (c Client) withholdBinaries(ctx context.Context, run string, list []model.PackageVersion, planned []model.PackageChange) error {
+	names, err := c.local.WithheldAmong(ctx, list, planned)
+	if err != nil || len(names) == 0 {
+		return err
+	}
+	q := Request{Operation: OpWithhold, Run: run}
+	for _, name := range names {
+		q.Withheld = append(q.Withheld, model.PackageVersion{Package: system.BareName(name)})
+	}
+	_, err = c.onHost(ctx, q)
+	return err
 }
 
 // forHelper returns an order without the fields that no helper needs, and that an older one would refuse.

@@ -110,6 +110,9 @@ func (c Client) Freeze(ctx context.Context, run string, keep []string, order mod
 	if err := c.checkKeeps(ctx, run, keep); err != nil {
 		return host.Frozen{}, err
 	}
+	if len(order.Packages) > 0 && !c.direct() { // a helper below clientsLevel takes only some binaries of a source
+		order.Packages = slices.Concat(order.Packages, c.local.Binaries(ctx, order.Packages))
+	}
 	a, err := c.onHost(ctx, Request{Operation: OpFreeze, Run: run, Keep: keep, Order: order, Limit: freezeLimit})
 	return a.frozen(order.Undo), err
 }
@@ -144,6 +147,9 @@ func (c Client) Withhold(ctx context.Context, run string, list []model.PackageVe
 	a, err := c.onHost(ctx, Request{Operation: OpWithhold, Run: run, Withheld: list})
 	if a.Error != "" && a.Level < withholdLevel {
 		return c.refuseWithheld(ctx, list, planned)
+	}
+	if err == nil && a.Level < clientsLevel && run != "" {
+		return c.withholdBinaries(ctx, run, list, planned)
 	}
 	return err
 }

@@ -214,5 +214,6 @@ const (
 	LeftOutHeld     = "held"
 	LeftOutExcluded = "excluded in host.yaml"
 	LeftOutWithheld = "withheld"
+	LeftOutForeign  = "from another release of the distribution"
 	LeftOutByDnf    = "held by dnf's excludes, locks, priorities or dependencies"
 )

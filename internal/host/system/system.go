@@ -36,6 +36,7 @@ type Progress struct {
 type Mention struct {
 	Package, Version string
 	Named            bool
+	Behind           string `json:",omitempty"` // an installed binary from a later version of the same source
 }
 
 // ListsAge is how old a host's package lists may be if it is to count as current. They are refreshed daily.

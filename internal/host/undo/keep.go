@@ -24,7 +24,7 @@ import (
 // Keep secures the installed versions of the packages in changes, whose updates must have been downloaded. It completes and
 // saves k. If k.Run is "", it only finds out which could be secured. programs are those of the host's services.
 func Keep(ctx context.Context, p pkgmgr.Patch, c system.Config, k Kept, changes []model.PackageChange, programs []string) error {
-	k.State = keptState(c)
+	k.State = keptState(p, c)
 	k.Copied = time.Now()
 	installed, err := p.Manager.Versions(ctx)
 	if err != nil {

@@ -104,18 +104,18 @@ func (d keptDir) read() (Kept, error) {
 func LastKept() (Kept, error) { return keptDir("").read() }
 
 // keptState changes when a way back has to be prepared again.
-func keptState(c system.Config) string {
+func keptState(p pkgmgr.Patch, c system.Config) string {
 	var changed time.Time
 	if info, err := os.Stat(apt.DpkgStatus); err == nil {
 		changed = info.ModTime()
 	}
-	return fmt.Sprint(changed.UnixNano(), c.UndoAnySeries) + strings.Join(c.UndoExclude, " ")
+	return fmt.Sprint(changed.UnixNano(), c.UndoAnySeries) + strings.Join(slices.Concat(c.UndoExclude, p.Barred()), " ")
 }
 
 // Prepared returns the way back from a patch that has not begun, and whether it still fits the host.
 func Prepared(p pkgmgr.Patch, c system.Config) (k Kept, current bool, err error) {
 	k, err = readJSON[Kept](p.File("kept") + KeptRecord)
-	return k, k.State == keptState(c), err
+	return k, k.State == keptState(p, c), err
 }
 
 // Stays groups the packages that cannot go back by their reasons.

@@ -69,7 +69,21 @@ func named(changes []model.PackageChange, names []string) (some []model.PackageC
 			some = append(some, one)
 		}
 	}
-	return some
+	return updatesFirst(some)
+}
+
+// updatesFirst puts the new packages last. The first suspect of a source names its entry, which a search looks for among the
+// pending updates.
+func updatesFirst(changes []model.PackageChange) []model.PackageChange {
+	var updates, added []model.PackageChange
+	for _, one := range changes {
+		if system.IsNew(one) {
+			added = append(added, one)
+		} else {
+			updates = append(updates, one)
+		}
+	}
+	return append(updates, added...)
 }
 
 func without(names, others []string) []string {
@@ -218,7 +232,7 @@ func (t *turn) blame() *model.Blame {
 func (t *turn) outOfUse(changes []model.PackageChange) []model.PackageChange {
 	u := t.Journal.Undo
 	installed := without(system.NamesOf(u.Changed), u.Reverted)
-	return slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool {
+	return slices.DeleteFunc(updatesFirst(changes), func(one model.PackageChange) bool {
 		left := t.leftKernel() && system.IsBooted(one.Name)
 		return slices.Contains(installed, one.Name) && !left
 	})

@@ -1,0 +1,37 @@
+//go:build thorough
+
+package installer
+
+import (
+	"testing"
+
+	"github.com/theseusd/theseus/internal/host/dnf"
+)
+
+func TestRealDnf_HostChanges(t *testing.T) {
+	builds := []build{{"app", "1", "", ""}, {"app", "2", inMain, "Requires: new"}, {"new", "1", inMain, ""},
+		{"old", "1", "", ""}, {"heir", "2", inVendor, "Obsoletes: old < 2"}}
+	const withoutApp = "app:1 heir:2 other:1"
+	onRealHosts(t, dnf.Manager{}, map[string]wait{
+		"moved mirror": {meanwhile: "cp -a /var/repo /var/mirror; sed -i s,/repo/,/mirror/, /etc/yum.repos.d/*",
+			installed: "app:2 heir:2 new:1 other:1"},
+		"removed source": {meanwhile: repoSetting(inMain, "enabled=0"), installed: withoutApp, blocked: "app"},
+		"exclusions": {meanwhile: repoSetting(inMain, "exclude=app") + "echo 'exclude: [old]' >/etc/host.yaml",
+			installed: "app:1 old:1 other:1", blocked: "app old"},
+		"new one withheld": {withheld: "new", installed: withoutApp, blocked: "app"},
+	}, func(h *realHost, c wait) {
+		h.redHat(builds)
+		h.wait(c)
+	})
+}
+
+func TestRealDnf_OtherRelease(t *testing.T) {
+	const next = `echo PLATFORM_ID=platform:el9 >>/etc/os-release; cd /var/tmp
+		sed 's/Release: 1/Release: 1.el10/' lib-2.spec >next.spec; rpmbuild --quiet -bb --define '_rpmdir /var/repo/vendor' next.spec
+		createrepo_c /var/repo/vendor`
+	onRealHosts(t, dnf.Manager{}, map[string]story{
+		"own update": {builds: update("lib", inMain), setUp: next, want: "[lib=2-1] []", pending: "map[lib:{lib 2-1}] [{" + inSecurity},
+		"left out": {builds: update("lib", inMain), setUp: repoSetting(inMain, "enabled=0") + next, want: "[] [lib]",
+			pending: "another release"},
+	}, playOnRedHat)
+}
