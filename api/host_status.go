@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"net/http"
 	"time"
 
@@ -12,7 +13,15 @@ type patchStatus interface {
 	Patching(now time.Time) (model.Patching, error)
 }
 
-func (a *hostRoutes) status(http.Header, *http.Request) (int, any, error) {
+// reportCollector is a patchStatus that can bring its records up to date.
+type reportCollector interface {
+	CollectReports(ctx context.Context)
+}
+
+func (a *hostRoutes) status(_ http.Header, r *http.Request) (int, any, error) {
+	if c, can := a.patching.(reportCollector); can {
+		c.CollectReports(r.Context())
+	}
 	p, err := a.patching.Patching(time.Now())
 	return http.StatusOK, p, err
 }

@@ -80,3 +80,24 @@ func TestQuickStatuses_LongListRefreshesLater(t *testing.T) {
 		expect(w, "the next list", list(), "0 true")
 	})
 }
+
+// The clock is simulated.
+func TestCollectReports_OnlyChangedHosts(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		n2 := w.host("n2")
+		watcher := n2.current.agent.Inventory
+		collect := func(stamp string) int {
+			watcher.PackageStamp = func() string { return stamp }
+			w.publish()
+			w.host("n1").current.agent.Inventory.CollectReports(w.t.Context(), w.picture.Members)
+			return watcher.HostStatus().Updates
+		}
+		w.host("n3").crash(time.Hour)
+		began := time.Now()
+		expect(w, "a host that has never reported", collect("a"), 1)
+		expect(w, "within a second", time.Since(began) < time.Second, true)
+		n2.system.installed = true
+		expect(w, "the same stamp", collect("a"), 1)
+		expect(w, "after a patch", collect("b"), 0)
+	})
+}

@@ -27,6 +27,7 @@ type Cluster interface {
 type Agents interface {
 	Statuses(ctx context.Context, members map[string]model.Member) map[string]inventory.Status
 	QuickStatuses(ctx context.Context, members map[string]model.Member) map[string]inventory.Status
+	CollectReports(ctx context.Context, members map[string]model.Member)
 	Mentions(ctx context.Context, member, cve string, packages []string) ([]system.Mention, error)
 	Packages(ctx context.Context, members map[string]model.Member, name string) map[string]inventory.Package
 	PlanHosts(ctx context.Context, p ledger.Picture) model.HostPlan

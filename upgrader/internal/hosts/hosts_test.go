@@ -63,6 +63,8 @@ func (c *cluster) Statuses(context.Context, map[string]model.Member) map[string]
 	return map[string]inventory.Status{"1": known, "2": {HostStatus: known.HostStatus, Unhealthy: []string{"db"}}}
 }
 
+func (c *cluster) CollectReports(context.Context, map[string]model.Member) {}
+
 func (c *cluster) QuickStatuses(context.Context, map[string]model.Member) map[string]inventory.Status {
 	return nil
 }

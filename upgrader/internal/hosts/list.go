@@ -18,12 +18,25 @@ import (
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // List asks every member about its host, and returns the hosts by name.
 func (s *Service) List(ctx context.Context) ([]model.Host, error) { return s.ListOn(ctx, "", false) }
+
+// CollectReports has the hosts record their latest changes, so that Patching is right at once after a patch or an enable.
+func (s *Service) CollectReports(ctx context.Context) {
+	p, err := s.ledger().Look()
+	if err != nil || p.Cluster.Level < fsm.IdentityLevel { // Patching reports both
+		return
+	}
+	troubles, _ := fsm.Read(s.Records, (*fsm.View).Troubles) // without them, a member that is down costs a short wait
+	members := maps.Clone(p.Members)
+	maps.DeleteFunc(members, func(id string, _ model.Member) bool { return troubles.DownSince(id) != "" })
+	s.Agents.CollectReports(ctx, members)
+}
 
 // ListOn is like List for the hosts that a selector matches. "" selects all. quick is as in inventory.Watcher.QuickStatuses.
 func (s *Service) ListOn(ctx context.Context, selector string, quick bool) ([]model.Host, error) {

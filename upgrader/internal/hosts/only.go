@@ -31,8 +31,12 @@ func (s *Service) checkOnly(ctx context.Context, p ledger.Picture, order model.H
 		if err := withheld.Check(model.PackageVersion{Package: name}); err != nil {
 			return err
 		}
-		if _, err := s.findPackage(ctx, p, name); err != nil {
+		found, err := s.findPackage(ctx, p, name)
+		if err != nil {
 			return model.Problemf(model.Refused, "--only: %v", err)
+		}
+		if found.New {
+			return model.Problemf(model.Refused, "--only: no host has the package %s yet: name the installed one whose update brings it", name)
 		}
 	}
 	return nil

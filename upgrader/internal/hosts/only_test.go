@@ -14,6 +14,7 @@ func TestStart_Only(t *testing.T) {
 			c.refused(c.Start(t.Context(), only("db", name), nil, "ann"), model.Malformed, "not the name")
 		}
 		c.refused(c.Start(t.Context(), only("db", "bd"), nil, "ann"), model.Refused, "no host has the package bd")
+		c.refused(c.Start(t.Context(), only("new"), nil, "ann"), model.Refused, "no host has the package new yet")
 		c.refused(c.Start(t.Context(), only(make([]string, maxOnly+1)...), nil, "ann"), model.Malformed, "at most 64")
 		offline, security := only("db"), only("db")
 		offline.Offline, security.Security = true, true

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/target"
@@ -26,7 +27,7 @@ func (s *Service) Withheld() ([]model.Withheld, error) {
 	return fsm.Read(s.Records, (*fsm.View).Withheld)
 }
 
-// Withhold keeps a version out of all patches, also of those that have begun. A host must have the package installed.
+// Withhold keeps a version out of all patches, also of those that have begun. A host must have the package or expect it.
 func (s *Service) Withhold(ctx context.Context, q model.WithholdRequest, by string) (r model.WithholdResult, err error) {
 	r.PackageVersion = model.PackageVersion{Package: q.Package, Version: q.Version}
 	r.Reason = strings.TrimSpace(q.Reason)
@@ -43,7 +44,7 @@ func (s *Service) Withhold(ctx context.Context, q model.WithholdRequest, by stri
 		return r, err
 	}
 	r.Source = found.Source
-	r.Warning = unmatched(r.PackageVersion, found.Pending)
+	r.Warning = unmatched(r.PackageVersion, local.AppendMissing(found.Pending, frozenVersions(p, found.Source)...))
 	r.At = ledger.Stamp()
 	err = s.ledger().Propose(ctx, fsm.OpWithhold, r.Withheld)
 	if errors.Is(err, fsm.ErrInvalid) {
@@ -60,13 +61,71 @@ func (s *Service) Allow(ctx context.Context, one model.PackageVersion) error {
 		return err
 	}
 	found, _ := s.findPackage(ctx, p, one.Package) // an entry may outlast its package
-	one.Source = found.Source
-	err = s.ledger().Propose(ctx, fsm.OpAllow, fsm.Allow{PackageVersion: one})
-	if errors.Is(err, fsm.ErrNotFound) {
-		return model.Problemf(model.NotFound, "there is no entry for %s: `theseus host withhold` lists the withheld versions", one).
-			About("hosts", "withheld")
+	all, err := s.Withheld()
+	if err != nil {
+		return err
 	}
-	return err
+	commands := allowing(one, found, all)
+	if len(commands) == 0 {
+		return noEntry(one, found, all)
+	}
+	for _, c := range commands {
+		// An earlier command may have covered this one.
+		if err := s.ledger().Propose(ctx, fsm.OpAllow, c); err != nil && !errors.Is(err, fsm.ErrNotFound) {
+			return err
+		}
+	}
+	return nil
+}
+
+// allowing returns the commands that remove the entries for one. fsm compares names and versions literally, and an entry
+// may have those of a signed source, or of another binary.
+func allowing(one model.PackageVersion, found inventory.Package, all []model.Withheld) (commands []fsm.Allow) {
+	ofSource := func(version string) string { return cmp.Or(found.Versions[version], update.WithoutRebuild(version)) }
+	for _, w := range entriesOf(one.Package, found, all) {
+		c := fsm.Allow{PackageVersion: model.PackageVersion{Package: one.Package, Version: one.Version, Source: w.Source}}
+		if !withheld.Covers(one, w.Version) {
+			if !withheld.Covers(model.PackageVersion{Version: ofSource(one.Version)}, ofSource(w.Version)) {
+				continue
+			}
+			c.Version = w.Version
+		}
+		if !slices.Contains(commands, c) {
+			commands = append(commands, c)
+		}
+	}
+	return commands
+}
+
+// entriesOf returns the entries of a package and its source.
+func entriesOf(name string, found inventory.Package, all []model.Withheld) (entries []model.Withheld) {
+	for _, w := range all {
+		if w.Package == name || update.Canonical(w.Source) == cmp.Or(found.Source, update.Canonical(name)) {
+			entries = append(entries, w)
+		}
+	}
+	return entries
+}
+
+// noEntry refuses to allow a version, and names the entries that may have been meant.
+func noEntry(one model.PackageVersion, found inventory.Package, all []model.Withheld) error {
+	var names, meant []string
+	for _, w := range all {
+		names = append(names, w.Package, update.Canonical(w.Source))
+	}
+	for _, w := range entriesOf(one.Package, found, all) {
+		meant = append(meant, w.String())
+	}
+	nearest := cmp.Or(natural.List(meant, hostrun.Few), natural.Nearest(one.Package, names))
+	return model.Problemf(model.NotFound, "there is no entry for %s%s: `theseus host withhold` lists the withheld versions",
+		one, hint(nearest)).About("hosts", "withheld")
+}
+
+func hint(nearest string) string {
+	if nearest == "" {
+		return ""
+	}
+	return " (did you mean " + nearest + "?)"
 }
 
 // AllowRun lets later patches install the versions that the failure or the undo of a run has withheld.
@@ -104,13 +163,17 @@ func (s *Service) lookFor(one model.PackageVersion) (ledger.Picture, error) {
 // findPackage merges the hosts' answers about a package. It refuses a name that none knows, which would protect nothing.
 func (s *Service) findPackage(ctx context.Context, p ledger.Picture, name string) (found inventory.Package, err error) {
 	answers := s.Agents.Packages(ctx, p.Members, name)
-	var silent []string
+	found = inventory.Package{New: true, Versions: map[string]string{}}
+	var silent, similar []string
 	for _, id := range slices.Sorted(maps.Keys(p.Members)) {
 		answer, answered := answers[id]
 		if !answered {
 			silent = append(silent, id)
 		}
-		found.Source = cmp.Or(found.Source, answer.Source)
+		found.Source = cmp.Or(found.Source, update.Canonical(answer.Source))
+		found.New = found.New && (answer.New || answer.Source == "")
+		maps.Copy(found.Versions, answer.Versions)
+		similar = append(similar, answer.Nearest)
 		found.Pending = local.AppendMissing(found.Pending, answer.Pending...)
 	}
 	if found.Source != "" {
@@ -120,8 +183,25 @@ func (s *Service) findPackage(ctx context.Context, p ledger.Picture, name string
 	if len(silent) > 0 {
 		text += " (no answer from " + rollout.Names(silent, p.Members) + ")"
 	}
+	text += hint(natural.Nearest(name, similar))
 	return found, model.Problemf(model.NotFound, "%s: check the name; for a new package, name the installed one whose update brings it", text).
 		About("hosts", "withheld")
+}
+
+// frozenVersions returns the versions of a source's binaries in the open patches. The archive may have later ones.
+func frozenVersions(p ledger.Picture, source string) (versions []string) {
+	for _, up := range p.Runs() {
+		if !hostrun.Updates(up) || up.Status() != "working" {
+			continue
+		}
+		sources := hostrun.Sources(up)
+		for _, one := range hostrun.Changes(up) {
+			if update.SourceOf(one.Name, sources) == source {
+				versions = append(versions, one.To)
+			}
+		}
+	}
+	return versions
 }
 
 // unmatched warns of a version that may be misspelt, or returns "". It may also be one that the hosts have not seen yet.

@@ -12,9 +12,10 @@ import (
 	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
 )
 
-// Packages has only n2 know a package, db. n3 does not answer.
+// Packages has only n2 know some packages. n3 does not answer.
 func (c *cluster) Packages(_ context.Context, _ map[string]model.Member, name string) map[string]inventory.Package {
-	installed := map[string]inventory.Package{"db": {Source: "dbs", Pending: []string{"1:2-1"}}}
+	installed := map[string]inventory.Package{"db": {Source: "dbs", Pending: []string{"1:2-1"}}, "bd": {Nearest: "db"},
+		"new": {Source: "new", New: true}, "lvm2": {Source: "lvm2", Versions: map[string]string{"2:1.02-1": "2.03-1"}}}
 	return map[string]inventory.Package{"1": {}, "2": installed[name]}
 }
 
@@ -41,7 +42,7 @@ func TestWithhold_BadInput(t *testing.T) {
 			c.refused(err, model.Malformed, want)
 		}
 		_, err := c.withhold("bd", "", "x")
-		c.refused(err, model.NotFound, "no host has the package bd (no answer from n3)")
+		c.refused(err, model.NotFound, "no host has the package bd (no answer from n3) (did you mean db?)")
 		c.wantWithheld("[]")
 	})
 	inCluster(t, fsm.EstateLevel, func(c *cluster) {
@@ -78,5 +79,28 @@ func TestWithhold_Limit(t *testing.T) {
 		}
 		_, err := c.withhold("db", "", "bad")
 		c.refused(err, model.Refused, "at most 256")
+	})
+}
+
+func TestAllow_NamesOfAnAdvisory(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		for _, one := range []model.PackageVersion{
+			{Package: "linux-image-amd64", Version: "6.1-1", Source: "linux-signed-amd64"}, // as release 1.5 stores it
+			{Package: "linux-libc-dev", Version: "6.1-1", Source: "linux"},
+			{Package: "linux", Source: "linux"},
+			{Package: "dmsetup", Version: "2:1.02-1", Source: "lvm2"},
+			{Package: "libdb", Version: "2-1+b1", Source: "dbs"},
+		} {
+			c.must(fsm.OpWithhold, model.Withheld{PackageVersion: one})
+		}
+		allow := func(name, version string) error {
+			return c.Allow(t.Context(), model.PackageVersion{Package: name, Version: version})
+		}
+		c.refused(allow("lniux", ""), model.NotFound, "did you mean linux?")
+		c.refused(allow("db", "2-2"), model.NotFound, "did you mean libdb=2-1+b1?")
+		c.ok(allow("linux", "6.1-1"))
+		c.ok(allow("lvm2", "2.03-1"))
+		c.ok(allow("db", "2-1"))
+		c.wantWithheld("[linux]")
 	})
 }

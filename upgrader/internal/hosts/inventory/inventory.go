@@ -32,15 +32,20 @@ type Watcher struct {
 
 	quickBusy sync.Mutex    // held during a refresh for quickStatus
 	sharing   chan struct{} // holds a value while the host's list of withheld versions must not change
+	reporting chan struct{} // holds a value during withReporter
 
-	mu       sync.Mutex        // guards the fields below, and the file of securitySince
-	status   *model.HostStatus // the host's last known status
-	statusAt string            // when its refresh began
+	mu        sync.Mutex        // guards the fields below, and the file of securitySince
+	status    *model.HostStatus // the host's last known status
+	statusAt  string            // when its refresh began
+	collected string            // the changeKey of the last answerReport
 }
 
 // New returns a Watcher that answers other members. Call WatchStatus and KeepFresh too.
 func New(c *local.Config, mon *monitor.Monitor, baselines *baseline.Keeper) *Watcher {
 	w := &Watcher{Config: c, monitor: mon, baselines: baselines, sharing: make(chan struct{}, 1)}
+	w.reporting = make(chan struct{}, 1)
+	local.Handle(c.Cluster, pathHostChanged, w.answerChanged)
+	local.Handle(c.Cluster, pathHostReport, w.answerReport)
 	c.Cluster.Handle(pathHostStatus, w.answerHostStatus)
 	c.Cluster.Handle(pathHostMentions, answerHostMentions)
 	local.Handle(c.Cluster, pathHostPackage, w.answerPackage)
@@ -74,7 +79,7 @@ func (w *Watcher) answerHostStatus(ctx context.Context, raw json.RawMessage) (an
 	}
 	s := Status{HostStatus: ask(ctx)}
 	if q.Quick {
-		s.Installed, s.Fixes = nil, nil
+		s.Installed, s.Fixes, s.Builds = nil, nil, nil
 	}
 	instances, _ := w.monitor.Instances()
 	for _, in := range instances {

@@ -24,8 +24,10 @@ func (w *Watcher) WatchStatus(ctx context.Context) error {
 	var logged string
 	for sleep.For(ctx, monitor.RestPolls*w.Poll) {
 		w.observeIfDue(ctx, &pace)
-		watchErr := w.watchForeign(ctx)
-		err := errors.Join(watchErr, w.reportState(ctx))
+		err := w.withReporter(ctx, func() error {
+			watchErr := w.watchForeign(ctx)
+			return errors.Join(watchErr, w.reportState(ctx))
+		})
 		if err != nil && ctx.Err() == nil && err.Error() != logged {
 			w.Log.Warn("could not report the updates of this host; retrying", "error", err)
 		}

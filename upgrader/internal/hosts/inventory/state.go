@@ -6,10 +6,11 @@ import (
 	"errors"
 	"reflect"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/evidence"
-	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/host/takeover"
 	"github.com/theseusd/theseus/internal/text/timetext"
@@ -21,7 +22,7 @@ import (
 // listLimit is the length of each list in a host's state.
 const listLimit = 64
 
-// reporter keeps the host's model.PatchState on record. Only WatchStatus uses it.
+// reporter keeps the host's model.PatchState on record. See withReporter.
 type reporter struct {
 	reported *model.HostStatus     // the status behind the record
 	restart  *model.ForeignRestart // one that is not on record yet
@@ -75,34 +76,34 @@ func (w *Watcher) currentState(ctx context.Context, old model.PatchState, s mode
 	if err != nil {
 		return nil, err
 	}
-	state.Withheld = installedAmong(entries, s.Installed)
+	sources := sync.OnceValue(func() map[string]string { return w.PackageSources(ctx) })
+	if len(entries) > 0 && len(s.Installed) > 0 {
+		state.Withheld = installedAmong(entries, s.Installed, sources())
+	}
 	takenOver := takeover.Since("")
 	state.TakenOver = !takenOver.IsZero()
 	state.Restart = cmp.Or(w.reporter.restart, old.Restart)
 	if state.Restart != nil && takenOver.After(timetext.Stored(state.Restart.At)) {
 		state.Restart = nil
 	}
-	var sources map[string]string
 	for i, one := range state.Security {
-		if one.LeftOut != system.LeftOutWithheld || one.Source != "" {
-			continue
+		if one.LeftOut == system.LeftOutWithheld {
+			state.Security[i].Source = update.SourceOf(one.Package, sources())
 		}
-		if sources == nil {
-			sources = w.PackageSources(ctx)
-		}
-		state.Security[i].Source = sources[system.BareName(one.Package)]
 	}
 	return &state, nil
 }
 
 // installedAmong returns the entries whose version is installed. An entry without a version only holds a package where it is.
-func installedAmong(entries []model.Withheld, installed map[string]string) (found []string) {
-	versions := map[string]string{}
+func installedAmong(entries []model.Withheld, installed, sources map[string]string) (found []string) {
+	binaries := map[string][]model.PackageChange{} // by source
 	for name, version := range installed {
-		versions[system.BareName(name)] = version
+		source := update.SourceOf(name, sources)
+		binaries[source] = append(binaries[source], model.PackageChange{Name: name, To: version})
 	}
 	for _, w := range entries {
-		if w.Version != "" && withheld.Covers(w.PackageVersion, versions[w.Package]) {
+		related := binaries[update.SourceOf(w.Package, sources)]
+		if w.Version != "" && len(update.Withheld(related, []model.PackageVersion{w.PackageVersion}, sources)) > 0 {
 			found = append(found, w.String())
 		}
 	}
@@ -121,7 +122,7 @@ func stateOf(old model.PatchState, recorded evidence.Host, s model.HostStatus, n
 	state.Undo = s.Undo != nil
 	state.OldCode = s.NeedsReboot == model.NeedYes || s.FailedKernel != "" || len(s.NeedsRestart)+len(s.Stale) > 0
 	oldLists := now.Sub(timetext.Stored(s.Refreshed)) > system.ListsAge
-	state.Unknown = oldLists || s.RefreshError != "" || s.NeedsReboot == model.NeedUnknown
+	state.Unknown = oldLists || s.OldArchive || s.RefreshError != "" || s.NeedsReboot == model.NeedUnknown
 	dated, _, _ := evidence.Observe(recorded, s, now)
 	for _, one := range dated.Pending {
 		if one.LeftOut == system.LeftOutSelf {
@@ -145,7 +146,6 @@ func waitingUpdate(earlier []model.WaitingUpdate, one model.DatedUpdate, now tim
 		return u
 	}
 	old := earlier[i]
-	u.Source = old.Source
 	u.FirstSeen = min(u.FirstSeen, old.FirstSeen)
 	if freed := old.LeftOut != "" && one.LeftOut == ""; !freed {
 		u.Since = old.Since

@@ -46,3 +46,20 @@ func TestState_WithoutLists(t *testing.T) {
 		t.Errorf("%+v", state)
 	}
 }
+
+func TestState_OldArchive(t *testing.T) {
+	for _, old := range []bool{false, true} {
+		s := model.HostStatus{Refreshed: model.Stamp(time.Now()), OldArchive: old}
+		if state := stateOf(model.PatchState{}, evidence.Host{}, s, time.Now()); state.Unknown != old {
+			t.Errorf("old archive %v: %+v", old, state)
+		}
+	}
+}
+
+func TestInstalledAmong_BySource(t *testing.T) {
+	entries := []model.Withheld{{PackageVersion: model.PackageVersion{Package: "linux", Version: "6.1-1"}}}
+	found := installedAmong(entries, map[string]string{"linux-image-amd64:amd64": "6.1-1"}, map[string]string{"linux-image-amd64": "linux"})
+	if len(found) != 1 {
+		t.Errorf("got %v", found)
+	}
+}

@@ -1,0 +1,80 @@
+package inventory
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/estate/update"
+	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
+	"github.com/theseusd/theseus/upgrader/peer"
+)
+
+// pathHostPackage asks a member about one package of its host.
+const pathHostPackage = "/host/package"
+
+// Package is a host's answer about a binary or a source package.
+type Package struct {
+	Source  string   // "" if the host knows no such package
+	Pending []string // the versions of the last known updates of that source: those of its binaries, and its own
+
+	New      bool              `json:",omitempty"` // it is not installed, and a pending update brings it
+	Versions map[string]string `json:",omitempty"` // the source's version for that of each pending binary
+	Nearest  string            `json:",omitempty"` // without Source, the name that may have been meant
+}
+
+func (w *Watcher) answerPackage(ctx context.Context, name string) (Package, error) {
+	if err := withheld.Check(model.PackageVersion{Package: name}); err != nil {
+		return Package{}, err
+	}
+	return describePackage(name, w.PackageSources(ctx), *cmp.Or(w.HostStatus(), &model.HostStatus{})), ctx.Err()
+}
+
+func describePackage(name string, installed map[string]string, s model.HostStatus) (p Package) {
+	coming := update.Builds(s.Builds).Sources()
+	present := sourceNamed(name, installed)
+	p.Source = cmp.Or(present, sourceNamed(name, coming))
+	if p.Source == "" {
+		p.Nearest = natural.Nearest(name, slices.AppendSeq(slices.Collect(maps.Keys(installed)), maps.Values(installed)))
+		return p
+	}
+	p.New = present == ""
+	p.Versions = map[string]string{}
+	for _, one := range s.Packages {
+		if update.SourceOf(one.Name, installed) != p.Source {
+			continue
+		}
+		p.Pending = local.AppendMissing(p.Pending, one.To)
+		if version := s.Builds[one.Name].Version; version != "" {
+			p.Versions[one.To] = version
+		}
+	}
+	for _, binary := range slices.Sorted(maps.Keys(s.Builds)) {
+		if b := s.Builds[binary]; b.Source == p.Source && b.Version != "" {
+			p.Pending = local.AppendMissing(p.Pending, b.Version)
+		}
+	}
+	return p
+}
+
+// sourceNamed returns the source with a name, or else that of the binary with the name, or "".
+func sourceNamed(name string, sources map[string]string) string {
+	if source := update.Canonical(name); slices.Contains(slices.Collect(maps.Values(sources)), source) {
+		return source
+	}
+	return sources[name]
+}
+
+// Packages asks every member about a package. Members that do not answer are missing.
+func (w *Watcher) Packages(ctx context.Context, members map[string]model.Member, name string) map[string]Package {
+	ctx, cancel := context.WithTimeout(ctx, 2*peer.Limit)
+	defer cancel()
+	return local.AskAll(members, func(id string) (p Package, answered bool) {
+		err := w.Cluster.Call(ctx, id, pathHostPackage, name, &p)
+		return p, err == nil
+	})
+}
