@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/received"
-	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/target"
@@ -132,7 +132,8 @@ func (s *Service) undoEntries(undo *model.Upgrade, evidence []model.PackageChang
 	changes := patch.Packages()
 	explains := func(w model.Withheld) bool {
 		earlierFault := slices.ContainsFunc(patch, func(in received.Installation) bool { return in.Run == w.Run })
-		return w.Run == last || !earlierFault && withheld.Matches(w.PackageVersion, changes, sources)
+		inPatch := len(update.Withheld(changes, []model.PackageVersion{w.PackageVersion}, sources)) > 0
+		return w.Run == last || inPatch && !earlierFault
 	}
 	if err != nil || slices.ContainsFunc(entries, explains) {
 		return nil, err

@@ -115,7 +115,8 @@ func reportedWaits(f facts) (all []wait) {
 
 // securityCauses has the causes by PackageChange.LeftOut.
 var securityCauses = map[string]model.WaitCause{"": "security", system.LeftOutWithheld: "security-withheld",
-	system.LeftOutHeld: "security-held", system.LeftOutExcluded: "security-excluded", system.LeftOutByDnf: "security-locked"}
+	system.LeftOutHeld: "security-held", system.LeftOutExcluded: "security-excluded", system.LeftOutByDnf: "security-locked",
+	system.LeftOutForeign: "security-foreign"}
 
 // securityWaits finds a host's pending security updates. Those that wait for one reason share the key of the oldest.
 func (f facts) securityWaits(h coveredHost, s scheduleFacts) (all []wait) {

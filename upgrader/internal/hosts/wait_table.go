@@ -94,6 +94,8 @@ func waitTable() []waitRow {
 		{cause: "security-excluded", after: afterCycles(2), text: leftOut, command: "sudoedit " + system.ConfigFile, onHost: true},
 		{cause: "security-locked", after: afterCycles(2), text: leftOut + "; lift dnf's exclusion or version lock", onHost: true,
 			command: "sudo grep -rE 'exclude|NAME' /etc/dnf /etc/yum.repos.d"},
+		{cause: "security-foreign", after: afterCycles(2), text: leftOut + "; remove that source, or pin the package", onHost: true,
+			command: "apt-cache policy NAME"},
 		{cause: "security-left-out", after: afterCycles(2), text: leftOut, command: "apt-get install --simulate VERSION", onHost: true,
 			choices: or("to install it without a bake, in a maintenance", "sudo apt-get install VERSION")},
 		{cause: "down", after: afterCycles(2), command: list, choices: remove,

@@ -163,6 +163,7 @@ var waitCases = map[model.WaitCause]struct {
 	}},
 	"security-excluded": {"overdue/excluded in host.yaml/a", "sudoedit", func(s *scene) { s.lacks("a", system.LeftOutExcluded) }},
 	"security-locked":   {"overdue/" + system.LeftOutByDnf + "/a", "/etc/dnf", func(s *scene) { s.lacks("a", system.LeftOutByDnf) }},
+	"security-foreign":  {"overdue/" + system.LeftOutForeign + "/a", "policy a", func(s *scene) { s.lacks("a", system.LeftOutForeign) }},
 	"security-left-out": {"overdue/kept back/a", "--simulate a=2", func(s *scene) { s.lacks("a", "kept back") }},
 
 	"down": {"down/n2", "ha remove n2", func(s *scene) { s.hosts[1].downSince = s.since }},
