@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/update"
-	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 )
@@ -107,7 +106,7 @@ func (r Rule) withholds(u update.Update) bool {
 	for _, one := range u.Binaries {
 		sources[bareName(one.Name)] = u.Source
 	}
-	return len(withheld.Among(u.Binaries, r.Withheld, sources)) > 0
+	return len(update.Withheld(u.Binaries, r.Withheld, sources)) > 0
 }
 
 // standing is what one first host says about an update. Among the binaries of a source, the highest counts.

@@ -3,6 +3,8 @@ package update
 import (
 	"strings"
 	"testing"
+
+	"github.com/theseusd/theseus/model"
 )
 
 func TestCanonical(t *testing.T) {
@@ -22,6 +24,17 @@ func TestCanonical(t *testing.T) {
 			if got := Canonical(source); got != want {
 				t.Errorf("%s: got %s, want %s", source, got, want)
 			}
+		}
+	}
+}
+
+func TestWithheld_WithoutBuilds(t *testing.T) {
+	changes := []model.PackageChange{{Name: "image", To: "1:2+b1"}, {Name: "headers:i386", To: "9"}, {Name: "db", To: "2"}}
+	sources := map[string]string{"image": "linux-signed-amd64", "headers": "linux"}
+	for version, want := range map[string]string{"2": "image headers:i386", "2+b2": "", "3": ""} {
+		list := []model.PackageVersion{{Package: "other", Source: "linux-signed-arm64", Version: version}}
+		if got := strings.Join(Withheld(changes, list, sources), " "); got != want {
+			t.Errorf("%s: got %q, want %q", version, got, want)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
@@ -148,9 +149,10 @@ func (f facts) securityWaits(h coveredHost, s scheduleFacts) (all []wait) {
 
 // entryFor returns the entry that withholds an update, or nil.
 func (f facts) entryFor(u model.WaitingUpdate) *model.Withheld {
+	changes := []model.PackageChange{{Name: u.Package, To: u.Version}}
+	sources := map[string]string{system.BareName(u.Package): u.Source}
 	for _, entry := range f.withheld {
-		sameSource := u.Source != "" && cmp.Or(entry.Source, entry.Package) == u.Source
-		if (sameSource || entry.Package == system.BareName(u.Package)) && withheld.Covers(entry.PackageVersion, u.Version) {
+		if len(update.Withheld(changes, []model.PackageVersion{entry.PackageVersion}, sources)) > 0 {
 			return &entry
 		}
 	}

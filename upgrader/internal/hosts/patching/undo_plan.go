@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/text/natural"
@@ -29,7 +29,7 @@ func (p *hostPlan) addUndo(back host.WayBack) {
 func (a *Agent) returnsToWithheld(f host.Frozen) ([]model.Finding, error) {
 	byHand, failed, err := a.withheldFrom(planRequest{})
 	versions := slices.DeleteFunc(slices.Concat(byHand, failed), func(v model.PackageVersion) bool { return v.Version == "" })
-	names := withheld.Among(f.Packages, versions, f.Sources)
+	names := update.Withheld(f.Packages, versions, f.Sources)
 	if len(names) == 0 {
 		return nil, err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
@@ -132,7 +133,7 @@ func (a *Agent) freezeNarrowed(ctx context.Context, id string, keep []string, q 
 func (a *Agent) withNeeded(ctx context.Context, keep []string, order model.HostRun, list []model.PackageVersion,
 	whole host.Frozen) ([]model.PackageVersion, error) {
 	suspects := order.Scheduled.Suspects
-	order.Packages = withheld.Among(whole.Packages, suspects, whole.Sources)
+	order.Packages = update.Withheld(whole.Packages, suspects, whole.Sources)
 	if len(order.Packages) == 0 || len(order.Packages) == len(whole.Packages) {
 		return suspects, nil
 	}
@@ -149,7 +150,7 @@ func (a *Agent) unwanted(ctx context.Context, q planRequest, f host.Frozen) (_ [
 			return nil, err
 		}
 	}
-	names := withheld.Among(f.Packages, wanted, f.Sources)
+	names := update.Withheld(f.Packages, wanted, f.Sources)
 	others := slices.DeleteFunc(slices.Clone(f.Packages), func(one model.PackageChange) bool {
 		return one.From == "" || slices.Contains(names, one.Name)
 	})

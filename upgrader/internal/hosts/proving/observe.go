@@ -118,7 +118,7 @@ func markWithdrawn(offers []proof.Offer, planned []update.Update, review host.Re
 // entriesFor returns the entries that withhold the updates which another tool has taken back, unless they have one.
 func (d *draft) entriesFor(dropped []model.PackageChange, sources map[string]string, name string) (all []model.Withheld) {
 	for _, u := range update.Group(dropped, sources) {
-		if len(withheld.Among(u.Binaries, withheld.Versions(d.withheld), sources)) > 0 {
+		if len(update.Withheld(u.Binaries, withheld.Versions(d.withheld), sources)) > 0 {
 			continue
 		}
 		for _, one := range withheld.Of(u.Binaries, sources) {
