@@ -901,6 +901,8 @@ components:
           properties:
             schedule: {type: string}
             purpose: {type: string, enum: [regular, search, catch-up]}
+            first: {type: array, items: {type: string}, description: "in a catch-up, the ids of the schedule's first hosts"}
+            bake: {type: string, description: "in a catch-up, the schedule's bake"}
             set-at: {type: string, format: date-time, description: when the schedule was set}
             with-needed: {type: boolean, description: a search also installs the updates that its suspects need}
             left-out: {type: array, items: {type: string}, description: the ids of the hosts whose findings would have refused the run}
@@ -950,6 +952,7 @@ components:
         wait: {$ref: "#/components/schemas/PatchWait"}
         repaired: {type: boolean, description: "the host has failed, and is healthy again"}
         unserved: {type: array, items: {type: string}, description: "in an undo, the services that have lost a client check since the patch"}
+        downloads: {type: string, description: the id of a missed run whose downloads a catch-up installs}
         not-admitted: {type: array, items: {$ref: "#/components/schemas/JudgedUpdate"}, description: planned updates that the host was not allowed to install at its turn}
         left-behind: {type: boolean, description: "the host has failed its checks, and the run goes on without it"}
         restart: {type: array, items: {type: string}, description: "services, in the order in which they stop"}

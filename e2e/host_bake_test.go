@@ -39,6 +39,7 @@ func TestPatch_StagingFirst(t *testing.T) {
 	check(t, l.api.AwaitClusters(ctx, "app", 3))
 	checkArchiveMovesOn(t, l)
 	checkWorkDuringBake(t, l)
+	checkHeldOnStaging(t, l)
 	if most, left := l.events().Outages([]string{"n2", "n3"}, "app"); len(most) != 1 || len(left) > 0 {
 		t.Errorf("in production, %q were out at once, and %q still are", most, left)
 	}
@@ -91,4 +92,13 @@ func checkWorkDuringBake(t *testing.T, l hostLab) {
 	wantWords(t, l.theseus(0, "run list"), target.Short(id), string(model.RunBaking))
 	l.theseus(0, "run stop "+id)
 	wait(1)
+}
+
+func checkHeldOnStaging(t *testing.T, l hostLab) {
+	const patch = patchNow + " --first env=staging --bake 1s"
+	l.publish(lab.IdleDeb("app", "1.4.0", ""))
+	l.on(l.Hosts[0], "apt-mark hold app")
+	wantWords(t, l.theseus(0, patch), "app 1.4.0", "n1 has another version")
+	l.wantVersions("app", everywhere("1.3.1"))
+	wantWords(t, l.theseus(0, "host updates app"), "app 1.4.0")
 }

@@ -221,6 +221,8 @@ type HostWork struct {
 	Unserved []string `json:"unserved,omitempty"`
 	// NotAdmitted holds the planned updates that the host was not allowed to install at its turn. From protocol level 11 on.
 	NotAdmitted []JudgedUpdate `json:"not-admitted,omitempty"`
+	// Downloads is the ID of a missed run whose list and downloads a catch-up installs. From protocol level 11 on.
+	Downloads string `json:"downloads,omitempty"`
 }
 
 // HostStage is how far a host has progressed within its turn.

@@ -14,6 +14,10 @@ type ScheduledPatch struct {
 	LacksFirst bool `json:"lacks-first,omitempty"`
 	// SetAt is when the schedule was set, RFC 3339. From protocol level 11 on.
 	SetAt string `json:"set-at,omitempty"`
+	// First holds the IDs of all first hosts that the schedule had then, and Bake its bake. They count if the schedule is
+	// removed during a catch-up. From protocol level 11 on.
+	First []string `json:"first,omitempty"`
+	Bake  string   `json:"bake,omitempty"`
 }
 
 // PatchPurpose says which updates a scheduled patch installs.

@@ -297,6 +297,7 @@ func HostWorkAt(level int, w model.HostWork) model.HostWork {
 	if level < ServingLevel {
 		w.Wait, w.Earlier = nil, nil
 		w.Unserved, w.NotAdmitted = nil, nil
+		w.Downloads = ""
 	}
 	if level < IdentityLevel {
 		w.Sources, w.Failure = nil, ""
@@ -330,7 +331,7 @@ func gateWork(w *model.HostWork, cluster model.Cluster) error {
 		return nil
 	}
 	if !reflect.DeepEqual(*w, HostWorkAt(IdentityLevel, *w)) {
-		return op{level: ServingLevel}.gate("the field unserved or not-admitted", cluster)
+		return op{level: ServingLevel}.gate("the field unserved, not-admitted or downloads", cluster)
 	}
 	if !reflect.DeepEqual(*w, HostWorkAt(WholeHostLevel, *w)) {
 		return op{level: IdentityLevel}.gate("the field sources, failure, withheld, blame, repaired or left-behind", cluster)
@@ -344,7 +345,8 @@ func (c StageCommit) gate(cluster model.Cluster) error {
 
 // gateKind refuses a run whose kind is newer than the cluster's level.
 func gateKind(a model.Archive, cluster model.Cluster) error {
-	if err := gateWaits(a.Hosts != nil && a.Hosts.Scheduled != nil && a.Hosts.Scheduled.SetAt != "", "set-at", cluster); err != nil {
+	s := cmp.Or(cmp.Or(a.Hosts, &model.HostRun{}).Scheduled, &model.ScheduledPatch{})
+	if err := gateWaits(s.SetAt+s.Bake != "" || s.First != nil, "set-at, first or bake", cluster); err != nil {
 		return err
 	}
 	if h := a.Hosts; h != nil && (h.Packages != nil || h.Continues+h.UndoOf != "" || h.Scheduled != nil) {

@@ -162,13 +162,13 @@ func notePatchPhase(e entry, u *model.Upgrade) error {
 		}
 		if u.Phase == model.PhaseFinished || u.Phase == model.PhaseFailed {
 			p.noteReached(b, u)
-			p.endRun(u, withholds && dispatch.Halted(u) && !hostrun.RetriesFailed(u.Options))
+			p.endRun(b, u, withholds && dispatch.Halted(u) && !hostrun.RetriesFailed(u.Options))
 		}
 	})
 }
 
 // endRun records the result of a run. blamed is set if it has failed, and the next one will leave its suspects out.
-func (p *ScheduleProgress) endRun(u *model.Upgrade, blamed bool) {
+func (p *ScheduleProgress) endRun(b behaviour, u *model.Upgrade, blamed bool) {
 	purpose := hostrun.Purpose(u)
 	switch {
 	case purpose != model.PatchRegular, !dispatch.HadTurn(u):
@@ -185,7 +185,9 @@ func (p *ScheduleProgress) endRun(u *model.Upgrade, blamed bool) {
 	case blamed:
 		o.Failures++
 	case purpose == model.PatchCatchUp:
-		o.CaughtUp = true
+		installed := slices.ContainsFunc(u.Members, func(row model.Progress) bool { return len(hostrun.Installed(row)) > 0 })
+		mayHaveMore := b.provesVersions && u.Phase == model.PhaseFinished && installed // from the downloads of a missed run
+		o.CaughtUp = !mayHaveMore
 	case purpose == model.PatchSearch:
 		o.NoSearch = u.Phase == model.PhaseFailed
 	}

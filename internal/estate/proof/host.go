@@ -16,6 +16,7 @@ import (
 const (
 	PackageLimit = 8192 // installed binaries
 	OfferLimit   = 2048 // pending updates
+	keptLimit    = 3    // runs with downloads
 	formerLimit  = 2    // replaced versions of one binary
 )
 

@@ -10,8 +10,36 @@ import (
 // Offer is an update that a host's repositories have, or that an open patch has downloaded.
 type Offer struct {
 	update.Update
-	Seen      string `json:"seen"` // the first sight of this version, RFC 3339
-	Withdrawn bool   `json:"withdrawn,omitempty"`
+	Seen      string   `json:"seen"` // the first sight of this version, RFC 3339
+	Withdrawn bool     `json:"withdrawn,omitempty"`
+	Kept      Download `json:"kept,omitzero"`
+	Gone      bool     `json:"gone,omitempty"` // only Kept still has it
+}
+
+// Download names the files that a scheduled patch has left on a host whose turn has not begun.
+type Download struct {
+	Run      string `json:"run"`
+	Schedule string `json:"schedule,omitempty"`
+}
+
+// KeptRuns returns the IDs of the runs whose downloads the host keeps, which are the newest few.
+func (h *Host) KeptRuns() (ids []string) {
+	for _, o := range h.Offers {
+		if o.Kept.Run != "" && !slices.Contains(ids, o.Kept.Run) {
+			ids = append(ids, o.Kept.Run)
+		}
+	}
+	slices.Sort(ids) // an ID begins with its time
+	return ids[max(0, len(ids)-keptLimit):]
+}
+
+// Spend records that a turn uses up the downloads of a run.
+func (h *Host) Spend(run string) {
+	for i, o := range h.Offers {
+		if o.Kept.Run == run {
+			h.Offers[i].Kept = Download{}
+		}
+	}
 }
 
 // Is reports whether an update is the same version of the same source. It may have other binaries.
@@ -23,7 +51,7 @@ func (o Offer) Is(u update.Update) bool {
 func (h *Host) Offer(u update.Update, now string) Offer {
 	for _, old := range h.Offers {
 		if old.Is(u) {
-			return Offer{Update: u, Seen: min(old.Seen, now), Withdrawn: old.Withdrawn}
+			return Offer{Update: u, Seen: min(old.Seen, now), Withdrawn: old.Withdrawn, Kept: old.Kept}
 		}
 	}
 	return Offer{Update: u, Seen: now}

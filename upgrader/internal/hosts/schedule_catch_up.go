@@ -60,5 +60,9 @@ func (o opening) catchUp() []choice {
 	if len(o.behind) == 0 {
 		return nil
 	}
-	return []choice{{model.ScheduledPatch{Purpose: model.PatchCatchUp}, o.behind}}
+	patch := model.ScheduledPatch{Purpose: model.PatchCatchUp}
+	if proving.Applies(o.Cluster) {
+		patch.First, patch.Bake = o.first, o.schedule.Options.Bake
+	}
+	return []choice{{patch, o.behind}}
 }

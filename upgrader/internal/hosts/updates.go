@@ -195,7 +195,9 @@ func (l *updateList) addHost(m model.Member) error {
 		planned[up] = proving.Planned(up, m.ID)
 	}
 	for _, o := range h.Offers {
-		l.add(m.Name, l.judge(m.ID, h.Platform, o, planned))
+		if u := l.judge(m.ID, h.Platform, o, planned); !o.Gone || u.State == model.UpdateProven {
+			l.add(m.Name, u)
+		}
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 // This file has the parts that the rig shares with the agent's tests of whole runs, and with the simulation.
 
 // Rehearse runs each test on empty records.
-func Rehearse(t *testing.T, tests ...func(*fsm.Rehearsal)) {
+func Rehearse(t testing.TB, tests ...func(*fsm.Rehearsal)) {
 	db, err := replay.New(filepath.Join(t.TempDir(), "records.db"))
 	if err != nil {
 		t.Fatal(err)

@@ -63,6 +63,11 @@ func (t *turn) recordVersions(ctx context.Context, now condition.Condition) erro
 	if err := t.agent.proofs.LookIfFirst(ctx, t.Upgrade.ID); err != nil {
 		return err
 	}
+	if t.order.Scheduled != nil {
+		if err := t.agent.proofs.BeforeInstall(ctx, t.patchID()); err != nil {
+			return err
+		}
+	}
 	awaited := len(t.Options.First) > 0 || len(t.Upgrade.Members) < len(t.Picture.Members)
 	return t.agent.baselines.BeforeUpdate(ctx, now, awaited && !proving.Follows(t.Upgrade, t.Self.ID))
 }

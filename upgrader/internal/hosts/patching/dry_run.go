@@ -44,6 +44,7 @@ func (a *Agent) PlanHosts(ctx context.Context, p ledger.Picture) (plan model.Hos
 		one.Findings = append(one.Findings, a.successorFindings(ctx, p.Members, up, id, one)...)
 	}
 	found := append(unanswered, planFindings(p, up.Members, plans)...)
+	found = append(found, a.unprovable(&up)...)
 	now := a.monitor.SurveyAll(ctx, a.monitor.Concerned(p, &up))
 	held := executor.MarkIgnored(executor.HeldUp(p, &up, now.Seen()), up.Options) // only now is it known who reboots
 	plan.Findings = slices.Concat(found, held, leaderlessServices(now, &up), a.clientFindings(ctx, p, up.Members))

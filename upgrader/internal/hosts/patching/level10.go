@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/withheld"
@@ -97,4 +98,37 @@ func (a *Agent) provenAmong(ctx context.Context, schedule string, f host.Frozen)
 func (a *Agent) provenAtLevel10(schedule string, s model.HostStatus) (map[string]string, error) {
 	progress, err := fsm.Read(a.Records, func(v *fsm.View) (fsm.ScheduleProgress, error) { return v.ScheduleProgress(schedule) })
 	return progress.Proven[proving.PlatformAtLevel10(a.Self, s)], err
+}
+
+// abandoned names the versions that the first hosts got in a run, and have replaced since. Their health no longer
+// speaks for those.
+func (a *Agent) abandoned(ctx context.Context, up *model.Upgrade) (versions []string) {
+	kept := map[string]bool{} // by name and version
+	for id, status := range a.firstStatuses(ctx, up) {
+		row := up.Member(id)
+		if row == nil || row.Host == nil || len(status.Installed) == 0 {
+			continue
+		}
+		installed := installedVersions(status.HostStatus)
+		for _, one := range row.Host.Packages {
+			version := one.Name + " " + one.To
+			removed := strings.HasPrefix(one.To, "(") // as in "(replaced)"
+			kept[version] = kept[version] || installed[version] || removed
+		}
+	}
+	for version, kept := range kept {
+		if !kept {
+			versions = append(versions, version+" (no first host has it any more)")
+		}
+	}
+	return versions
+}
+
+// firstStatuses asks the first hosts of a run for their packages.
+func (a *Agent) firstStatuses(ctx context.Context, up *model.Upgrade) map[string]inventory.Status {
+	first := map[string]model.Member{}
+	for _, row := range dispatch.FirstHosts(up) {
+		first[row.ID] = model.Member{ID: row.ID}
+	}
+	return a.inventory.Statuses(ctx, first)
 }

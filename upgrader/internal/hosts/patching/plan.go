@@ -8,7 +8,10 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -105,6 +108,9 @@ func (a *Agent) plan(ctx context.Context, id string, q planRequest) (p hostPlan,
 	if err != nil {
 		return p, err
 	}
+	if q.run != nil && hostrun.Purpose(q.run) == model.PatchCatchUp && f.Run != id {
+		p.Downloads = f.Run
+	}
 	p.Fixes = f.Fixes
 	p.Withheld = f.Needs.Withheld
 	p.Sources = f.Sources
@@ -138,17 +144,26 @@ func (a *Agent) plan(ctx context.Context, id string, q planRequest) (p hostPlan,
 	return p, err
 }
 
-// openPatches returns the IDs of the patches that may still install on this host. A failed run freezes anew when it is repeated.
+// maxKept is the number of patches whose downloads the root helper keeps. No more runs can be open.
+const maxKept = 16
+
+// openPatches returns the IDs of the patches that may still install on this host, including the missed ones that a catch-up may use.
+// A failed run freezes anew when it is repeated.
 func (a *Agent) openPatches() (ids []string, err error) {
 	p, err := a.Ledger().Look()
 	for _, up := range p.Runs() {
 		row := up.Member(a.Self.ID)
 		open := row != nil && !rollout.Finished(*row) && !up.Completed && up.Phase != model.PhaseFailed
 		if open && hostrun.Is(up) && patchID(up) != "" {
-			ids = append(ids, patchID(up))
+			ids = append(ids, proving.DownloadsOf(up, a.Self.ID))
 		}
 	}
-	return ids, err
+	if err != nil {
+		return nil, err
+	}
+	h, err := fsm.Find(a.Records, (*fsm.View).HostProof, a.Self.ID)
+	ids = local.AppendMissing(ids, h.KeptRuns()...)
+	return ids[:min(len(ids), maxKept)], err
 }
 
 // freezeDebs fixes the list of updates to install, like System.Freeze, but takes them from the staged package of

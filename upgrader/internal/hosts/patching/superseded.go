@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
@@ -105,7 +104,9 @@ func (a *Agent) superseded(ctx context.Context, up *model.Upgrade) (versions, un
 			errs[i] = a.monitor.CallHost(ctx, row.ID, planLimit/3, pathHostPlan, requestOf(up), &plans[i])
 		})
 	}
-	versions = a.abandoned(ctx, up)
+	if p, err := a.Ledger().Look(); err == nil && !proving.Applies(p.Cluster) {
+		versions = a.abandoned(ctx, up)
+	}
 	wg.Wait()
 	for i, row := range rows {
 		if errs[i] != nil {
@@ -123,30 +124,6 @@ func (a *Agent) superseded(ctx context.Context, up *model.Upgrade) (versions, un
 	return slices.Compact(versions), unasked
 }
 
-// abandoned names the versions that the first hosts got in a run, and have replaced since. Their health no longer
-// speaks for those.
-func (a *Agent) abandoned(ctx context.Context, up *model.Upgrade) (versions []string) {
-	kept := map[string]bool{} // by name and version
-	for id, status := range a.firstStatuses(ctx, up) {
-		row := up.Member(id)
-		if row == nil || row.Host == nil || len(status.Installed) == 0 {
-			continue
-		}
-		installed := installedVersions(status.HostStatus)
-		for _, one := range row.Host.Packages {
-			version := one.Name + " " + one.To
-			removed := strings.HasPrefix(one.To, "(") // as in "(replaced)"
-			kept[version] = kept[version] || installed[version] || removed
-		}
-	}
-	for version, kept := range kept {
-		if !kept {
-			versions = append(versions, version+" (no first host has it any more)")
-		}
-	}
-	return versions
-}
-
 // installedVersions returns a host's packages as "NAME VERSION", with and without their architectures.
 func installedVersions(s model.HostStatus) map[string]bool {
 	installed := map[string]bool{}
@@ -155,13 +132,4 @@ func installedVersions(s model.HostStatus) map[string]bool {
 		installed[system.BareName(name)+" "+version] = true
 	}
 	return installed
-}
-
-// firstStatuses asks the first hosts of a run for their packages.
-func (a *Agent) firstStatuses(ctx context.Context, up *model.Upgrade) map[string]inventory.Status {
-	first := map[string]model.Member{}
-	for _, row := range dispatch.FirstHosts(up) {
-		first[row.ID] = model.Member{ID: row.ID}
-	}
-	return a.inventory.Statuses(ctx, first)
 }

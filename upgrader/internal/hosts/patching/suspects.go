@@ -107,7 +107,7 @@ func (t *turn) judge(ctx context.Context) error {
 }
 
 func (t *turn) verdict(ctx context.Context) journal.Verdict {
-	links := t.agent.links(ctx, patchID(t.Upgrade), t.work.Packages)
+	links := t.agent.links(ctx, t.patchID(), t.work.Packages)
 	changed := t.needs.Changed
 	certain := func(packages []model.PackageChange, why string) journal.Verdict {
 		blame := model.Blame{Packages: packages, Why: why}

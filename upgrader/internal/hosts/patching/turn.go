@@ -48,6 +48,8 @@ func patchID(up *model.Upgrade) string {
 	return up.RunID()
 }
 
+func (t *turn) patchID() string { return cmp.Or(t.work.Downloads, patchID(t.Upgrade)) }
+
 // look asks the host what is left to do.
 func (t *turn) look(ctx context.Context) (err error) {
 	if t.needs, err = t.System.Needs(ctx, t.installation()); err != nil {

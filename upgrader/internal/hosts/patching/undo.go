@@ -27,9 +27,9 @@ import (
 // installation returns the ID of the turn's patch, or of its undo once that is planned.
 func (t *turn) installation() string {
 	if u := t.Journal.Undo; u != nil && u.Planned > 0 {
-		return patchID(t.Upgrade) + host.UndoSuffix
+		return t.patchID() + host.UndoSuffix
 	}
-	return patchID(t.Upgrade)
+	return t.patchID()
 }
 
 // withWayBack returns a copy of undo with the packages' part from n. Either may be missing.
@@ -57,13 +57,13 @@ func (t *turn) renewWayBack(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, err = t.System.Freeze(ctx, patchID(t.Upgrade), keep, t.order)
+	_, err = t.System.Freeze(ctx, t.patchID(), keep, t.order)
 	return step.FinalIfRefused(err)
 }
 
 func (t *turn) patchesToKeep() ([]string, error) {
 	keep, err := t.agent.openPatches()
-	return local.AppendMissing(keep, patchID(t.Upgrade)), err
+	return local.AppendMissing(keep, t.patchID()), err
 }
 
 // declareLineage tells the host which patch this turn belongs to, and which patches bake on it or have halted there.
@@ -86,7 +86,7 @@ func (t *turn) declareLineage(ctx context.Context) error {
 	slices.Sort(halted)
 	slices.Reverse(halted)
 	l := host.Lineage{Patch: hostrun.PatchID(t.Upgrade), Baking: append(rolling, halted...)}
-	return step.FinalIfRefused(t.System.KeepAs(ctx, patchID(t.Upgrade), l))
+	return step.FinalIfRefused(t.System.KeepAs(ctx, t.patchID(), l))
 }
 
 // mayReinstall reports whether the turn's patch has begun to install with a way back, and may be at fault.

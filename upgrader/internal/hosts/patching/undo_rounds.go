@@ -31,7 +31,7 @@ func (t *turn) planRound(ctx context.Context, u *journal.Undo) (promising bool, 
 		u.Scope = journal.UndoAll
 		return first && t.leftKernel(), nil
 	}
-	links := t.agent.links(ctx, patchID(t.Upgrade), u.Changed)
+	links := t.agent.links(ctx, t.patchID(), u.Changed)
 	u.Well = slices.DeleteFunc(without(slices.Sorted(maps.Keys(links.Daemons)), t.Journal.Ill), func(name string) bool {
 		return !links.Daemons[name].Runs
 	})
@@ -84,7 +84,7 @@ func (t *turn) freezeRound(ctx context.Context, r host.Round) (int, error) {
 	}
 	var f host.Frozen
 	err = t.Await(ctx, t.Options.Deadline, "the package manager", func() (final bool, err error) {
-		f, err = t.System.FreezeRound(ctx, patchID(t.Upgrade), keep, r)
+		f, err = t.System.FreezeRound(ctx, t.patchID(), keep, r)
 		if model.KindOf(err) == model.Conflict {
 			return false, step.Failure(ledger.Brief(err))
 		}

@@ -70,6 +70,11 @@ func (a *Agent) freezeUpdates(ctx context.Context, id string, keep []string, q p
 	if err != nil {
 		return f, nil, err
 	}
+	if q.run != nil && hostrun.Purpose(q.run) == model.PatchCatchUp && len(f.Packages) == 0 {
+		if f, err = a.missedDownloads(ctx, keep, q, f); err != nil {
+			return f, nil, err
+		}
+	}
 	if err := a.checkLeftOut(ctx, f, byHand); err != nil {
 		return f, nil, err
 	}
@@ -180,5 +185,5 @@ func (t *turn) leaveOutWithheld(ctx context.Context) error {
 	if err != nil || len(list) == 0 {
 		return err
 	}
-	return step.FinalIfRefused(t.System.Withhold(ctx, patchID(up), list, t.work.Packages))
+	return step.FinalIfRefused(t.System.Withhold(ctx, t.patchID(), list, t.work.Packages))
 }

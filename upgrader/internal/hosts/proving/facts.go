@@ -86,6 +86,10 @@ func (f Facts) TermsOfSchedule(s model.PatchSchedule) Terms {
 func (f Facts) TermsOfRun(up *model.Upgrade) Terms {
 	t := Terms{Staged: true, First: up.Options.First, Bake: dispatch.BakeTime(up.Options), Ignore: up.Options.Ignore}
 	scheduled := up.Archive.Hosts.Scheduled
+	if hostrun.Purpose(up) == model.PatchCatchUp {
+		t.First = scheduled.First
+		t.Bake, _ = timetext.Duration(scheduled.Bake) // as in TermsOfSchedule
+	}
 	for _, s := range f.Schedules {
 		if scheduled != nil && s.Name == scheduled.Schedule {
 			present := f.TermsOfSchedule(s.PatchSchedule)
@@ -157,4 +161,12 @@ func Planned(up *model.Upgrade, id string) []update.Update {
 		return nil
 	}
 	return update.Group(row.Host.Packages, row.Host.Sources)
+}
+
+// DownloadsOf returns the ID under which a host has frozen its updates for a run.
+func DownloadsOf(up *model.Upgrade, id string) string {
+	if row := up.Member(id); row != nil && row.Host != nil && row.Host.Downloads != "" {
+		return row.Host.Downloads
+	}
+	return up.RunID()
 }

@@ -163,7 +163,15 @@ func (k *Keeper) BeforeUndo(ctx context.Context, changes []model.PackageChange) 
 	})
 }
 
-// Review is like Look, and also records which updates of a run were withdrawn. run is a RunID.
+// BeforeInstall records that a turn uses up the downloads of a run.
+func (k *Keeper) BeforeInstall(ctx context.Context, run string) error {
+	return k.change(ctx, func(_ context.Context, d *draft) error {
+		d.Host.Spend(run)
+		return nil
+	})
+}
+
+// Review is like Look, and also records which updates of a run were withdrawn. run is a result of DownloadsOf.
 func (k *Keeper) Review(ctx context.Context, run string) (host.Review, error) {
 	review, err := k.System.Review(ctx, run)
 	if err != nil {
@@ -177,7 +185,7 @@ func (k *Keeper) Review(ctx context.Context, run string) (host.Review, error) {
 			return err
 		}
 		for _, up := range d.Runs() {
-			if up.RunID() == run {
+			if DownloadsOf(up, k.Self.ID) == run {
 				markWithdrawn(d.Host.Offers, Planned(up, k.Self.ID), review)
 			}
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
@@ -68,7 +69,7 @@ func unusedCode(s model.HostStatus) []string {
 	return names
 }
 
-// offers returns the updates that open runs have downloaded, and then the others that are pending.
+// offers returns the updates that open runs have downloaded, the others that are pending, and those that missed runs have left.
 func (d *draft) offers(s model.HostStatus, sources map[string]string) (all []proof.Offer) {
 	add := func(o proof.Offer) {
 		known := slices.ContainsFunc(all, func(other proof.Offer) bool { return other.Is(o.Update) })
@@ -81,7 +82,11 @@ func (d *draft) offers(s model.HostStatus, sources map[string]string) (all []pro
 			continue
 		}
 		for _, u := range Planned(up, d.Member) {
-			add(d.Host.Offer(u, up.Started))
+			o := d.Host.Offer(u, up.Started)
+			if hostrun.Purpose(up) == model.PatchRegular && up.Member(d.Member).Step == model.StepWaiting {
+				o.Kept = proof.Download{Run: up.RunID(), Schedule: up.Archive.Hosts.Scheduled.Schedule}
+			}
+			add(o)
 		}
 	}
 	byReason := map[string][]model.PackageChange{} // a package may be listed twice, for two versions
@@ -96,8 +101,12 @@ func (d *draft) offers(s model.HostStatus, sources map[string]string) (all []pro
 			add(o)
 		}
 	}
-	if s.Unknown != "" {
-		for _, o := range d.Host.Offers {
+	kept := d.Host.KeptRuns()
+	for _, o := range d.Host.Offers {
+		if s.Unknown != "" {
+			add(o)
+		} else if slices.Contains(kept, o.Kept.Run) && !o.Withdrawn && !d.withholds(o.Update, sources) {
+			o.Gone = true
 			add(o)
 		}
 	}
@@ -118,7 +127,7 @@ func markWithdrawn(offers []proof.Offer, planned []update.Update, review host.Re
 // entriesFor returns the entries that withhold the updates which another tool has taken back, unless they have one.
 func (d *draft) entriesFor(dropped []model.PackageChange, sources map[string]string, name string) (all []model.Withheld) {
 	for _, u := range update.Group(dropped, sources) {
-		if len(update.Withheld(u.Binaries, withheld.Versions(d.withheld), sources)) > 0 {
+		if d.withholds(u, sources) {
 			continue
 		}
 		for _, one := range withheld.Of(u.Binaries, sources) {
@@ -126,4 +135,8 @@ func (d *draft) entriesFor(dropped []model.PackageChange, sources map[string]str
 		}
 	}
 	return all
+}
+
+func (d *draft) withholds(u update.Update, sources map[string]string) bool {
+	return len(update.Withheld(u.Binaries, withheld.Versions(d.withheld), sources)) > 0
 }

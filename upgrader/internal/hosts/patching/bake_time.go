@@ -1,0 +1,109 @@
+package patching
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/estate/update"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
+)
+
+// This file reads from the first hosts' records how long the updates of a run have baked.
+
+// judgeWaiting applies the rule to the downloads of each host that follows in a run, by its ID. Other open runs lend no time.
+func judgeWaiting(up *model.Upgrade, f proving.Facts) (map[string][]judged, error) {
+	terms := f.TermsOfRun(up)
+	terms.OnlyRun = up.RunID()
+	rule, err := f.Rule(terms)
+	if err != nil {
+		return nil, err
+	}
+	all := map[string][]judged{}
+	for _, row := range up.Members {
+		if !proving.Follows(up, row.ID) {
+			continue
+		}
+		if all[row.ID], err = judge(f, rule, up, row.ID, proving.Planned(up, row.ID)); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// bakedEarlier returns how much of a run's bake its updates have behind them. That is nothing if a first host has had a turn.
+func (a *Agent) bakedEarlier(id string) (time.Duration, error) {
+	return proving.Read(a.Records, time.Now(), func(f proving.Facts) (time.Duration, error) {
+		up := f.ByID(id)
+		if !proving.Applies(f.Cluster) || !hostrun.Updates(up) || up.Bake == nil || len(up.Bake.Crashes) > 0 {
+			return 0, nil
+		}
+		if slices.ContainsFunc(dispatch.FirstHosts(up), func(row model.Progress) bool { return row.Step != model.StepSkipped }) {
+			return 0, nil
+		}
+		byHost, err := judgeWaiting(up, f)
+		var remaining time.Duration
+		for _, all := range byHost {
+			for _, one := range all {
+				if one.State == model.UpdateBaking || one.State == model.UpdateUntried || one.State == model.UpdateIll {
+					remaining = max(remaining, one.Remaining)
+				}
+			}
+		}
+		return max(0, up.Bake.Earlier+dispatch.BakeTime(up.Options)-up.Bake.Passed-remaining), err
+	})
+}
+
+// bakingHere returns the sources that a schedule must not update on this host, because another run still bakes them there.
+func (a *Agent) bakingHere(q planRequest) ([]model.PackageVersion, error) {
+	if q.run == nil || q.Scheduled == nil {
+		return nil, nil
+	}
+	return proving.Read(a.Records, time.Now(), func(f proving.Facts) (list []model.PackageVersion, err error) {
+		for _, up := range f.Runs() {
+			if up.ID == q.run.ID || !hostrun.Updates(up) || !slices.Contains(up.Options.First, a.Self.ID) {
+				continue
+			}
+			byHost, err := judgeWaiting(up, f)
+			if err != nil {
+				return nil, err
+			}
+			for _, one := range slices.Concat(slices.Collect(maps.Values(byHost))...) {
+				entry := model.PackageVersion{Package: one.Source, Source: one.Source}
+				bakes := one.State == model.UpdateBaking && slices.Contains(one.Hosts, a.Self.Name)
+				if bakes && !slices.Contains(list, entry) {
+					list = append(list, entry)
+				}
+			}
+		}
+		return list, nil
+	})
+}
+
+// provenFor returns, by package, the versions that had passed a bake of a schedule on a host like this one, apart from open bakes.
+func (a *Agent) provenFor(schedule string, s model.HostStatus) (map[string]string, error) {
+	if p, err := a.Ledger().Look(); err != nil || !proving.Applies(p.Cluster) {
+		return a.provenAtLevel10(schedule, s)
+	}
+	return proving.Read(a.Records, time.Now(), func(f proving.Facts) (map[string]string, error) {
+		i := slices.IndexFunc(f.Schedules, func(s model.PatchScheduleStatus) bool { return s.Name == schedule })
+		if i < 0 {
+			return nil, nil
+		}
+		terms := f.TermsOfSchedule(f.Schedules[i].PatchSchedule)
+		versions := map[string]string{}
+		for _, id := range append(terms.First, a.Self.ID) {
+			h, err := f.Host(id)
+			if err != nil {
+				return nil, err
+			}
+			if h.Platform == update.Platform(s.Platform) {
+				maps.Copy(versions, h.Baked(terms.Bake))
+			}
+		}
+		return versions, nil
+	})
+}

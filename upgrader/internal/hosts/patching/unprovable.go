@@ -1,0 +1,88 @@
+package patching
+
+import (
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/estate/proof"
+	"github.com/theseusd/theseus/internal/estate/update"
+	"github.com/theseusd/theseus/internal/host/system"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// unprovable returns advice for a plan about the updates that its bake cannot prove.
+func (a *Agent) unprovable(up *model.Upgrade) []model.Finding {
+	if !hostrun.Updates(up) || len(up.Options.First) == 0 {
+		return nil
+	}
+	advice := model.Finding{Name: model.IgnoreUnproven, Severity: model.Advice}
+	updates, err := proving.Read(a.Records, time.Now(), func(f proving.Facts) ([]model.JudgedUpdate, error) {
+		return unprovenAfterTurns(f, up)
+	})
+	switch {
+	case err != nil:
+		advice.What = "it is unknown which updates the first hosts can prove: " + ledger.Brief(err)
+	case len(updates) == 0:
+		return nil
+	default:
+		advice.What = "the other hosts will leave out " + hostrun.NotAdmitted(updates)
+		advice.Remedy = "let the first hosts run these versions, or add --ignore unproven if they differ on purpose"
+	}
+	return []model.Finding{advice}
+}
+
+// unprovenAfterTurns applies the rule to the first hosts as their planned turns would leave them.
+func unprovenAfterTurns(f proving.Facts, up *model.Upgrade) (all []model.JudgedUpdate, err error) {
+	rule, err := f.Rule(f.TermsOfRun(up))
+	if err != nil {
+		return nil, err
+	}
+	rule.First = slices.DeleteFunc(rule.First, func(h proof.FirstHost) bool { return len(h.Packages) == 0 }) // the run will ask them
+	for i, h := range rule.First {
+		m, _ := f.Named(h.Name)
+		if row := up.Member(m.ID); row != nil {
+			h.Observe(sightAfter(h.Host, *row.Host))
+			rule.First[i] = proof.NewFirstHost(h.Name, h.Host, "")
+		}
+	}
+	for _, row := range up.Members {
+		if !proving.Follows(up, row.ID) {
+			continue
+		}
+		verdicts, err := judge(f, rule, up, row.ID, update.Group(row.Host.Packages, row.Host.Sources))
+		if err != nil {
+			return nil, err
+		}
+		for _, one := range verdicts {
+			known := slices.ContainsFunc(all, func(u model.JudgedUpdate) bool { return u.Source == one.Source })
+			if one.State == model.UpdateUnproven && !known {
+				all = append(all, one.Shown(one.Update))
+			}
+		}
+	}
+	return all, nil
+}
+
+func sightAfter(h proof.Host, w model.HostWork) proof.Sight {
+	s := proof.Sight{Installed: map[string]string{}, Sources: map[string]string{}}
+	for name, p := range h.Packages {
+		s.Installed[name] = p.Version
+		s.Sources[name] = p.Source
+	}
+	for _, u := range update.Group(w.Packages, w.Sources) {
+		for _, one := range u.Binaries {
+			name := system.BareName(one.Name)
+			s.Installed[name] = one.To
+			s.Sources[name] = u.Source
+		}
+	}
+	for name := range s.Installed {
+		if w.NeedsReboot != "" && (system.KernelPackage.MatchString(name) || system.MicrocodePackage.MatchString(name)) {
+			s.OldCode = append(s.OldCode, name)
+		}
+	}
+	return s
+}
