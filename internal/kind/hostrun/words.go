@@ -101,8 +101,9 @@ func result(run model.HostRun, w model.HostWork) string {
 	if len(w.Withheld) > 0 {
 		parts = append(parts, "withheld: "+natural.List(w.Withheld, 5))
 	}
-	if len(w.NotAdmitted) > 0 {
-		parts = append(parts, "not admitted: "+NotAdmitted(w.NotAdmitted))
+	isWithheld := func(u model.JudgedUpdate) bool { return u.State == model.UpdateWithheld }
+	if others := slices.DeleteFunc(slices.Clone(w.NotAdmitted), isWithheld); len(others) > 0 {
+		parts = append(parts, "not admitted: "+NotAdmitted(others))
 	}
 	if w.NeedsReboot != "" {
 		parts = append(parts, w.NeedsReboot)
