@@ -104,6 +104,8 @@ const rejectWrites = `"/^listen writes/a tcp-request content reject"`
 func TestPatroni_DeafHAProxy(t *testing.T) {
 	t.Parallel()
 	l := newPatroniLab(t, builder.SmallPatroniRoot)
+	// Without ExecReload= the package would start a second HAProxy, which lacks the fault.
+	l.onEach(addFile("/etc/systemd/system/haproxy.service.d/reload.conf", "[Service]", "ExecReload=/bin/true") + "; systemctl daemon-reload")
 	var holder *lab.Host
 	for _, h := range l.Hosts {
 		if strings.Contains(l.on(h, "ip -o address show eth0"), "/32") {
@@ -140,6 +142,7 @@ func TestPatroni_CrashesInBake(t *testing.T) {
 	check(t, l.apt.Rebuild(testContext(t), "haproxy", "a", "true"))
 	wait := l.begin(l.Hosts[0], strings.Fields(patchNow+" --first n2 --bake 1h")...)
 	l.awaitNewestRun(model.RunBaking)
+	wantWords(t, l.on(first, "theseus service test haproxy -o table"), "a login through this host at 192.0.2.100:5000 works")
 	const counted = "find /var/lib/theseus* -name clients-patroni.json | xargs grep '\"count\"'"
 	const crash = "kill -KILL $(head -1 /var/lib/postgresql/orders/postmaster.pid)"
 	for _, harmless := range []string{"reinit --force --wait orders n2", "restart --force orders n2", "switchover --force --candidate n2"} {

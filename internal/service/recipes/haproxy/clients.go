@@ -28,17 +28,13 @@ func clients(ctx context.Context, in *driver.Instance) ([]driver.Attempt, error)
 	if err != nil {
 		return nil, fmt.Errorf("ask HAProxy: %w", err)
 	}
-	info, err := ask(ctx, in, c, "show info")
-	if err != nil {
-		return nil, fmt.Errorf("ask HAProxy: %w", err)
-	}
 	up := serversUp(stats)
 	attempts := in.ClientURLs()
 	for _, s := range c.sections {
 		if s.takesClients() {
 			back := c.backEndOf(s)
 			servers := chosenServers(ctx, in, back, up[back.name])
-			for _, a := range c.frontAttempts(in, s, k, workerOf(info)) {
+			for _, a := range c.frontAttempts(in, s, k) {
 				a.Servers = servers
 				attempts = append(attempts, a)
 			}
@@ -91,7 +87,7 @@ func chosenServers(ctx context.Context, in *driver.Instance, back section, up []
 const maxChosen = 2
 
 // frontAttempts returns the checks of a front end. One at a virtual address goes to the host that has this address now.
-func (c config) frontAttempts(in *driver.Instance, front section, k keepalived, own worker) (attempts []driver.Attempt) {
+func (c config) frontAttempts(in *driver.Instance, front section, k keepalived) (attempts []driver.Attempt) {
 	onlyVirtual := front.bindsOnly(k.addresses)
 	for _, words := range front.all("bind") {
 		for _, b := range parseBinds(words[1]) {
@@ -103,7 +99,7 @@ func (c config) frontAttempts(in *driver.Instance, front section, k keepalived, 
 				return some
 			}
 			if onlyVirtual {
-				attempts = append(attempts, own.redirect(front, b, checks())...)
+				attempts = append(attempts, throughThisHost(front, b, checks())...)
 			}
 			switch {
 			case !slices.Contains(k.addresses, b.host):

@@ -25,12 +25,12 @@ func TestFrontAttempts(t *testing.T) {
 		"defaults web\n mode http\ndefaults\nfrontend f\n bind :80":              "a connection at 127.0.0.1:80",
 		"listen f\n mode http\n bind :7000\n stats uri /stats":                   "a request at http://127.0.0.1:7000/stats",
 		"backend b\n server a db:6432\nfrontend f\n bind :5\n default_backend b": "the start of a login at 127.0.0.1:5",
-		"listen f\n bind 192.0.2.9:5000":                                         "the section 'f' on a host without the virtual address",
+		"listen f\n bind [2001:db8::9]:5000":                                     "the section 'f' on a host without the virtual address",
 	} {
 		var c config
 		c.add("file", text)
 		var got []string
-		for _, a := range c.frontAttempts(plainInstance(), c.sections[len(c.sections)-1], keepalived{addresses: []string{"192.0.2.9"}}, 0) {
+		for _, a := range c.frontAttempts(plainInstance(), c.sections[len(c.sections)-1], keepalived{addresses: []string{"2001:db8::9"}}) {
 			got = append(got, a.Name())
 		}
 		if !slices.Contains(got, want) {

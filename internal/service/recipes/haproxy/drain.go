@@ -78,11 +78,19 @@ func drain(ctx context.Context, in *driver.Instance) error {
 	if err != nil {
 		return err
 	}
-	comparePath := c.watchAddresses(ctx, in, k.held(ctx, in))
+	held := k.held(ctx, in)
+	if err := c.endSettling(k.addresses); err != nil {
+		return err
+	}
+	comparePath := c.watchAddresses(ctx, in, held)
 	if err := k.hold(ctx, in); err != nil {
 		return err
 	}
-	if _, err := systemctl(ctx, "stop", "--", k.unit); err != nil || in.Getenv("ALLOW_OUTAGE") == "yes" {
+	err = c.whenSettled(ctx, in, held, func() error {
+		_, err := systemctl(ctx, "stop", "--", k.unit)
+		return err
+	})
+	if err != nil || in.Getenv("ALLOW_OUTAGE") == "yes" {
 		return err
 	}
 	err = driver.Await(ctx, limit, 50*time.Millisecond, func(ctx context.Context) error {
@@ -117,7 +125,14 @@ func undrain(ctx context.Context, in *driver.Instance) error {
 	if err != nil || !drained(in) {
 		return err
 	}
-	if err := awaitFirstChecks(ctx, in); err != nil {
+	c, err := readConfig(in)
+	if err != nil {
+		return err
+	}
+	if err := c.endSettling(k.addresses); err != nil {
+		return err
+	}
+	if err := awaitFirstChecks(ctx, in, c); err != nil {
 		return err
 	}
 	if _, err := systemctl(ctx, "start", "--", k.unit); err != nil {

@@ -14,11 +14,7 @@ const firstChecksLimit = 30 * time.Second
 
 // awaitFirstChecks waits until a new HAProxy has checked each server. Until then it takes them all for up, and would send
 // writes to a replica.
-func awaitFirstChecks(ctx context.Context, in *driver.Instance) error {
-	c, err := readConfig(in)
-	if err != nil {
-		return err
-	}
+func awaitFirstChecks(ctx context.Context, in *driver.Instance, c config) error {
 	for end := time.Now().Add(firstChecksLimit); time.Now().Before(end); {
 		stats, err := ask(ctx, in, c, "show stat")
 		if err != nil || !hasUnchecked(stats) {

@@ -1,7 +1,6 @@
 package haproxy
 
 import (
-	"fmt"
 	"net"
 	"net/http"
 	"os"
@@ -64,8 +63,8 @@ func wantOwnRequest(t *testing.T, port string, want clientcheck.Result) {
 	t.Helper()
 	var c config
 	c.add("file", "listen shop\n mode http\n bind 192.0.2.9:"+port)
-	in, own := plainInstance(), workerOf(fmt.Sprintf("Name: HAProxy\nPid: %d\nUptime: 0d\n", os.Getpid()))
-	attempts := c.frontAttempts(in, c.sections[0], keepalived{addresses: []string{"192.0.2.9"}}, own)
+	in := plainInstance()
+	attempts := c.frontAttempts(in, c.sections[0], keepalived{addresses: []string{"192.0.2.9"}})
 	got := in.RunAttempts(t.Context(), attempts, clientcheck.Selection{})[0]
 	if got.Step != "a request through this host" || got.Result != want {
 		t.Errorf("got %s (%s), want %s", got, got.Result, want)
