@@ -1,6 +1,7 @@
 package hosts
 
 import (
+	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/proof"
@@ -40,6 +41,9 @@ func (s *Service) hostsBehind(o opening, now time.Time) ([]string, error) {
 }
 
 func lacksProven(rule proof.Rule, h proof.Host, onlySecurity bool) bool {
+	if len(h.Packages) == 0 { // it may just have been enabled
+		return slices.ContainsFunc(rule.First, func(first proof.FirstHost) bool { return len(first.Baked(rule.Bake)) > 0 })
+	}
 	isProven := func(o proof.Offer) bool { return rule.Judge(h.Platform, o).State == model.UpdateProven }
 	for _, o := range h.Offers {
 		if heldBecause(o.Update) == "" && (!onlySecurity || isSecurity(o.Update)) && isProven(o) {

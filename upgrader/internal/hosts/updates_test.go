@@ -98,3 +98,18 @@ func BenchmarkUpdates(b *testing.B) {
 		})
 	}
 }
+
+func TestSchedule_CatchUpTakesHostWithoutRecord(t *testing.T) {
+	baked := recordOf("2")
+	baked.Batches[1] = proof.Batch{Settled: 144 * time.Hour}
+	inCluster(t, fsm.Level, func(c *cluster) {
+		c.ok(c.SetSchedule(t.Context(), staged, "eve"))
+		for _, command := range slices.Concat(hostCommands("1", baked), hostCommands("2", recordOf("2"))) {
+			c.ok(c.records.Apply(command))
+		}
+		c.poll(1, 3)
+		if order := c.picture().Upgrade.Archive.Hosts; order.Scheduled.Purpose != model.PatchCatchUp || fmt.Sprint(order.Only) != "[3]" {
+			t.Errorf("the schedule has started the %s, for %v", order.Title(), order.Only)
+		}
+	})
+}
