@@ -95,7 +95,8 @@ func (f *facts) addSchedules(v *fsm.View, schedules []model.PatchScheduleStatus)
 			return err
 		}
 		for _, id := range first {
-			f.suspects = slices.DeleteFunc(f.suspects, func(w model.Withheld) bool { return w.SearchOn == id || slices.Contains(byHost[id], w) })
+			searched := func(w model.Withheld) bool { return w.SearchOn == id || slices.Contains(byHost[id], w) }
+			f.suspects = slices.DeleteFunc(f.suspects, searched)
 		}
 		f.schedules = append(f.schedules, scheduleFacts{s, open, lastAttempt(f.Picture, s, progress), first, slices.Concat(first, others)})
 	}

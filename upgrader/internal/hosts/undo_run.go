@@ -51,8 +51,8 @@ func (s *Service) undoOfRun(p ledger.Picture, order model.HostRun, o model.Optio
 	for _, up := range hostRuns(p) {
 		if id := hostrun.AtWork(up); id != "" && hostrun.PatchID(up) == order.UndoOf {
 			return order, o, model.Problemf(model.Conflict, "%s has its turn in that patch: run `%s`, and repeat this command after that turn; "+
-				"if the host does not return, end its turn with `theseus host give-up %[1]s`", p.Members[id].Name, kind.Command(up, "pause")).
-				About(hostrun.OpenTurn, up.ID)
+				"if the host does not return, end its turn with `theseus host give-up %[1]s`",
+				p.Members[id].Name, kind.Command(up, "pause")).About(hostrun.OpenTurn, up.ID)
 		}
 	}
 	order.Only = nil
@@ -102,7 +102,8 @@ func refuseEmptyUndo(all received.Host, run string) error {
 	if i := slices.IndexFunc(all, func(in received.Installation) bool { return in.Patch != "" && in.Run < run }); i >= 0 {
 		remedy = "for the last patch before it that has installed one, run `" + undoCommand(all[i].Run) + "`"
 	}
-	return model.Problemf(model.Refused, "no host has kept an update from the run %s, so there is nothing to undo: %s", target.Short(run), remedy)
+	return model.Problemf(model.Refused, "no host has kept an update from the run %s, so there is nothing to undo: %s",
+		target.Short(run), remedy)
 }
 
 // undoEntries returns the versions that the undo of a run withholds: none if an entry explains the fault already, else those

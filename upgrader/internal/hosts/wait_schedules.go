@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
@@ -30,6 +31,9 @@ func nextSteps(f facts) (all []wait) {
 		if s.Waits == "" {
 			w := s.wait("opening", "", "")
 			w.Until = s.Next
+			if s.attempt.Wait != nil && s.attempt.Wait.Cause != model.WaitEarlierRun {
+				w.Cause, w.Why = "retry", s.attempt.Refusal
+			}
 			all = append(all, w)
 		} else if !running {
 			all = append(all, s.wait(model.WaitEarlierRun, "", s.Waits))
@@ -81,7 +85,7 @@ func unpartedSuspects(f facts) (all []wait) {
 		byRun[entry.Run] = append(byRun[entry.Run], entry)
 	}
 	isPending := func(entry model.Withheld) bool {
-		return slices.ContainsFunc(f.pending, func(one model.PackageChange) bool { return one.Name == entry.Package && one.To == entry.Version })
+		return withheld.Matches(entry.PackageVersion, f.pending, nil)
 	}
 	for _, run := range slices.Sorted(maps.Keys(byRun)) {
 		w := f.newWait("suspects", "suspects/"+run, run, byRun[run][0].At, "")

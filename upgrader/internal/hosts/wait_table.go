@@ -83,7 +83,7 @@ func waitTable() []waitRow {
 				or("if no host is to get it", "theseus host withhold VERSION --reason unproven")...)},
 		{cause: model.WaitSettings, find: reportedWaits, after: atOnce, command: "sudoedit " + system.ConfigFile, onHost: true,
 			text: "HOSTS cannot be patched until its settings are corrected (HOST: WHY)"},
-		{cause: model.WaitUnlisted, after: afterCycles(1), text: "HOSTS cannot list its updates (HOST: WHY)", command: list},
+		{cause: model.WaitUnlisted, after: afterCycles(1), text: "HOSTS cannot tell which updates it lacks (HOST: WHY)", command: list},
 		{cause: "source", after: atOnce, command: dryRun + " --on SELECTOR",
 			text: "HOSTS cannot read a source of packages, which needs a repair and then a refresh (HOST: WHY)"},
 		{cause: "security", after: afterCycles(2), text: late, command: "theseus host patch --yes OPTIONS"},
@@ -101,8 +101,8 @@ func waitTable() []waitRow {
 		{cause: "down", after: afterCycles(2), command: list, choices: remove,
 			text: "HOST has been down for two cycles of its schedule: start it"},
 		{cause: "no-schedule", after: atOnce, text: unscheduled, command: newSchedule},
-		{cause: "unscheduled", after: atOnce, text: unscheduled + "; give it a label that a schedule selects", command: "theseus host schedule",
-			choices: or("to patch it without first hosts", newSchedule)},
+		{cause: "unscheduled", after: atOnce, text: unscheduled + "; give it a label that a schedule selects",
+			command: "theseus host schedule", choices: or("to patch it without first hosts", newSchedule)},
 		{cause: "foreign-restart", after: atOnce, command: takeover.Command, onHost: true,
 			text: "NAME was restarted on HOST while another tool updated WHY: make such updates in a maintenance, and take the host over"},
 
@@ -110,6 +110,7 @@ func waitTable() []waitRow {
 		{cause: "baking", text: "NAME ID bakes, and reaches the other hosts at TIME"},
 		{cause: "window", text: "NAME ID goes on at TIME"},
 		{cause: model.WaitEarlierRun, text: "NAME waits: WHY"},
+		{cause: "retry", text: "NAME tries again at TIME, after this refusal: WHY"},
 		{cause: "opening", text: "NAME starts a patch at TIME"},
 	}
 }

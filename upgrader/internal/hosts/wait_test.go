@@ -83,7 +83,8 @@ func (s *scene) ill(id string, patches ...string) {
 }
 
 func (s *scene) refused() {
-	s.schedules[0].attempt = model.PatchAttempt{At: s.since, Refusal: "no", Missed: s.since, Wait: &model.PatchWait{Cause: model.WaitRefused}}
+	s.schedules[0].attempt = model.PatchAttempt{At: s.since, Refusal: "no", Missed: s.since,
+		Wait: &model.PatchWait{Cause: model.WaitRefused}}
 }
 
 func (s *scene) suspect(names ...string) {
@@ -182,6 +183,10 @@ var waitCases = map[model.WaitCause]struct {
 	"window":      {"", "goes on at 2091-01-29T02:00:00Z", func(s *scene) { s.run().Options.Window = "02:00-03:00 UTC" }},
 	"earlier-run": {"", "weekly waits: for r", func(s *scene) { s.schedules[0].Waits = "for r" }},
 	"opening":     {"", "starts a patch at 2091-02-04T02:00:00Z", func(*scene) {}},
+	"retry": {"", "after this refusal: no", func(s *scene) {
+		s.refused()
+		s.schedules[0].attempt.Missed = ""
+	}},
 }
 
 func TestWaitTable(t *testing.T) {

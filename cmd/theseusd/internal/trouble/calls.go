@@ -28,7 +28,8 @@ func addCalls(seen map[subject]condition, open []model.Trouble, calls []model.Op
 		}
 	}
 	if len(rest) > 0 {
-		more := model.OperatorCall{Key: "more", Cause: "patching also needs you for " + natural.List(rest, callLimit), Command: "theseus status"}
+		more := model.OperatorCall{Key: "more", Cause: "patching also needs you for " + natural.List(rest, callLimit),
+			Command: "theseus status"}
 		more.Text = more.Cause + ". Run `" + more.Command + "`"
 		seen[subject{kind: model.NoticePatchNeedsOperator, call: more.Key}] = condition{state: bad, call: more}
 	}

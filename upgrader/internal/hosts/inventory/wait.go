@@ -19,6 +19,8 @@ func (w *Watcher) ownWait(old *model.PatchWait) *model.PatchWait {
 		wait.Cause, wait.Why = model.WaitSettings, s.Warnings[0] // the first one is about the file
 	case s.Unknown != "":
 		wait.Cause, wait.Why = model.WaitUnlisted, s.Unknown
+	case s.OldArchive:
+		wait.Cause, wait.Why = model.WaitUnlisted, s.SecurityUnknown
 	default:
 		return nil
 	}

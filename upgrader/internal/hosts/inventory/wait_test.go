@@ -16,6 +16,10 @@ func TestOwnWait(t *testing.T) {
 	if got := w.ownWait(old); got.Cause != model.WaitUnlisted || got.Since == "then" {
 		t.Errorf("without a list: %+v", got)
 	}
+	w.status = &model.HostStatus{Enabled: true, OldArchive: true}
+	if got := w.ownWait(old); got.Cause != model.WaitUnlisted {
+		t.Errorf("with a mirror that has stopped: %+v", got)
+	}
 	w.status = &model.HostStatus{} // from before the host was enabled
 	if got := w.ownWait(old); got != nil {
 		t.Errorf("without a fault: %+v", got)
