@@ -191,6 +191,15 @@ func (p *ScheduleProgress) endRun(b behaviour, u *model.Upgrade, blamed bool) {
 	case purpose == model.PatchSearch:
 		o.NoSearch = u.Phase == model.PhaseFailed
 	}
-	hostsLeft := u.Phase == model.PhaseFailed && dispatch.HadTurn(u) && !dispatch.Halted(u) // they may be ready later in the opening
+	advanced := dispatch.HadTurn(u) && !onlyLeftOut(u)
+	hostsLeft := u.Phase == model.PhaseFailed && advanced && !dispatch.Halted(u) // they may be ready later in the opening
 	o.GoesOn = o.Failures <= SearchLimit && (blamed || hostsLeft || purpose != model.PatchRegular)
+}
+
+// onlyLeftOut reports whether the turns of a run have left updates out, and installed none. A further run would repeat them.
+// That happens only from ServingLevel on.
+func onlyLeftOut(u *model.Upgrade) bool {
+	leftOut := func(row model.Progress) bool { return row.Host != nil && len(row.Host.NotAdmitted) > 0 }
+	installed := func(row model.Progress) bool { return len(hostrun.Installed(row)) > 0 }
+	return slices.ContainsFunc(u.Members, leftOut) && !slices.ContainsFunc(u.Members, installed)
 }
