@@ -81,6 +81,10 @@ func mayLease(e entry, owner lease.Lease, seen lease.Seen, hosts ...string) erro
 		return err
 	}
 	estate.Level9 = !b.joinsClusters
+	estate.Level11, err = atServingLevel(NewView(e.tx))
+	if err != nil {
+		return err
+	}
 	rule := estate.Rule(owner, seen)
 	for _, id := range hosts {
 		stopsMember := owner.Run == nil || kind.Of(owner.Run).Reboots(owner.Run.Archive, *owner.Run.Member(id))

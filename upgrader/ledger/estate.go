@@ -99,5 +99,6 @@ func (p Picture) Estate() lease.Estate {
 	if p.Release != nil && p.Release.Turn != nil && p.Release != p.Upgrade {
 		runs = append(runs, p.Release)
 	}
-	return lease.Estate{Members: p.Members, Labels: p.Labels, Runs: runs, Maintenances: p.Maintenances(), Restarting: p.Restarting}
+	return lease.Estate{Members: p.Members, Labels: p.Labels, Runs: runs, Maintenances: p.Maintenances(), Restarting: p.Restarting,
+		Level11: p.Cluster.Level >= fsm.ServingLevel}
 }

@@ -43,6 +43,7 @@ type absence struct {
 	Hold
 	host   string
 	leased bool
+	probed bool // in a group of services, only their health counts
 }
 
 // Rule returns the rule for the owner of a lease, whose Host does not matter.
@@ -80,10 +81,11 @@ func (r Rule) absences() map[string]absence {
 			continue
 		}
 		for _, row := range up.Members {
+			earlier, known := all[row.ID]
 			if kind.Of(up).LeftIll(row) {
 				why := fmt.Sprintf("%s has failed in %s: repair it, and repeat that run or end it with `theseus run stop %s`",
 					r.name(row.ID), kind.Of(up).Name(up.Archive), up.ID)
-				all[row.ID] = absence{host: row.ID, Hold: Hold{Why: why}}
+				all[row.ID] = absence{host: row.ID, Hold: Hold{Why: why}, probed: r.undoesBeside(row) && (!known || earlier.probed)}
 			}
 		}
 	}
@@ -102,13 +104,21 @@ func (r Rule) absences() map[string]absence {
 	return all
 }
 
+// undoesBeside reports whether the owner is an undo, and a host has failed in a bake. One update can fail the bakes of
+// two schedules, and each would then hold up the undo of the other.
+func (r Rule) undoesBeside(row model.Progress) bool {
+	own := r.owner.Run
+	undoes := own != nil && own.Archive.Hosts != nil && own.Archive.Hosts.Undo
+	return r.estate.Level11 && undoes && row.Host != nil && row.Host.Blame != nil && row.Host.Blame.InBake
+}
+
 func (r Rule) count(g Group, absent map[string]absence) *tally {
 	t := &tally{Group: g}
 	if r.inWaves() {
 		t.Budget = 1
 	}
 	for _, id := range g.Hosts {
-		if a, out := absent[id]; out {
+		if a, out := absent[id]; out && !(a.probed && len(g.Services[id]) > 0) {
 			t.out = append(t.out, a)
 		} else if sick := r.unhealthy(id, g); len(sick) > 0 && !slices.Contains(r.owner.options().Exclude, id) {
 			t.out = append(t.out, absence{host: id, Hold: Hold{Why: sick[0] + " is not healthy on " + r.name(id)}})

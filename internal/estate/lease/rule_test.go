@@ -36,6 +36,31 @@ func patch(id, apart string, turns ...string) *model.Upgrade {
 	return up
 }
 
+func TestRule_UndoBesideFailedBake(t *testing.T) {
+	for name, c := range map[string]struct {
+		failed, asks string
+		edit         func(*Estate, *model.Blame, *Seen)
+		held         bool
+	}{
+		"healthy service":   {"b1", "b2", func(*Estate, *model.Blame, *Seen) {}, false},
+		"no known service":  {"x1", "x2", func(*Estate, *model.Blame, *Seen) {}, true},
+		"unhealthy service": {"b1", "b2", func(_ *Estate, _ *model.Blame, s *Seen) { s.Unhealthy = map[string][]string{"b1": {"db"}} }, true},
+		"failed turn":       {"b1", "b2", func(_ *Estate, b *model.Blame, _ *Seen) { b.InBake = false }, true},
+		"level 10":          {"b1", "b2", func(e *Estate, _ *model.Blame, _ *Seen) { e.Level11 = false }, true},
+	} {
+		e, blame, seen := sample(), &model.Blame{InBake: true}, Seen{}
+		other, undo := patch("other", ""), patch("own", "")
+		other.Members = []model.Progress{{ID: c.failed, Step: model.StepFailed, Host: &model.HostWork{Blame: blame}}}
+		undo.Archive.Hosts.Undo = true
+		e.Runs = []*model.Upgrade{other}
+		e.Level11 = true
+		c.edit(&e, blame, &seen)
+		if why := e.Rule(Lease{Run: undo}, seen).Hold(c.asks, false).Why; (why != "") != c.held {
+			t.Errorf("%s: the hold is %q", name, why)
+		}
+	}
+}
+
 func TestRule_Hold(t *testing.T) {
 	const everyone = "a1 a2 b1 b2 moved u w1 w2 w3 w4 x1 x2"
 	voters := []string{"b1", "w1", "x1"}
