@@ -248,6 +248,7 @@ unit-race:
 slow      = ($(shell $(call names,!race))|TestRealDnf.*)
 with-slow = $(shell grep -rlE $(sources) --exclude-dir=e2e '^func $(slow)\b' . | $(directories))
 simulator = ./upgrader/internal/simulation
+long-simulations = ^(TestStress|TestYear_Stories)
 
 # TestCanary_RollbackTest compiles the daemon several times, so only unit-race runs it.
 unit-plain:
@@ -255,7 +256,7 @@ unit-plain:
 		-json ./upgrader/binary ./cluster ./upgrader $(filter-out $(simulator),$(tested))
 
 unit-simulator:
-	$(GO) test $(limit) -skip '^TestStress' -json $(simulator)
+	$(GO) test $(limit) -skip '$(long-simulations)' -json $(simulator)
 
 unit-era:
 	$(GO) test $(limit) -tags fault,era -run Conversion -json ./store/fsm
@@ -263,7 +264,7 @@ unit-era:
 # RAPID_CHECKS is the number of random cases per property.
 unit-sweeps:
 	RAPID_CHECKS=25 $(GO) test $(limit) -run '^$(slow)$$' -json $(filter-out $(simulator),$(with-slow))
-	$(GO) test $(limit) -run '^TestStress' -json $(simulator)
+	$(GO) test $(limit) -run '$(long-simulations)' -json $(simulator)
 
 unit-crashes:
 	$(GO) test $(limit) -tags fault -json $(call only,fault)

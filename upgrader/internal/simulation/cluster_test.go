@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -72,6 +73,9 @@ func (p *process) ReadIndex(context.Context) error {
 }
 
 func (p *process) Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error) {
+	if p.w.judge != nil && c.Op == fsm.OpHostsStart { // the short ID of a run is its millisecond
+		time.Sleep(time.Millisecond)
+	}
 	if err := cmp.Or(p.pause(ctx, lanePropose), p.ReadIndex(ctx)); err != nil {
 		return fsm.Answer{}, err
 	}

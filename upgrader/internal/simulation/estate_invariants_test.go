@@ -87,6 +87,8 @@ func (w *world) checkEstateRun(old, up *model.Upgrade) {
 			w.fail("%s begins after a failure, a pause or a stop", t.Member)
 		case len(up.Turns()) > parallel, len(up.Turns()) > 1 && count(model.StepDone) == 0:
 			w.fail("%d hosts of one run are out", len(up.Turns()))
+		case w.judge != nil:
+			w.judge.checkTurn(up, w.member(t.Member))
 		case !slices.Contains(up.Options.First, t.Member):
 			w.checkBaked(up)
 		}

@@ -161,8 +161,11 @@ func TestEstate_SupersededIsNamedEarly(t *testing.T) {
 		e.member("n2").superseded = true
 		e.pass(90 * time.Second)
 		e.wantText(fmt.Sprint(e.ByID(id).Bake.Superseded), "2 (now 3)")
-		e.member("n4").installed = map[string]string{dbLib + ":amd64": "3"}
+		for _, first := range []string{"n1", "n4", "n5"} {
+			e.member(first).installed[dbLib] = "3"
+		}
 		e.finish(id)
+		e.wantUnpatched("n2 n3 n6")
 		e.wantText(fmt.Sprint(e.ByID(id).Bake.Superseded), "2 (no first host has it any more)")
 	})
 }

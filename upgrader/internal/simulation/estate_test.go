@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -34,6 +35,10 @@ type layout struct {
 
 // inEstate plays a story, and returns the first broken invariant with the trace.
 func inEstate(t *testing.T, seed int, l layout, story func(*estate)) error {
+	return newEstate(t, seed, l).playEstate(t, l, story)
+}
+
+func newEstate(t *testing.T, seed int, l layout) *world {
 	db := model.ServiceBuild{Name: "db", Timeout: 5 * time.Second, Commands: []string{"drain", "hand-over", "leader", "prepare", "undrain", "unprepare"}}
 	if l.budget > 1 {
 		db.Commands, db.MaxUnavailable = []string{"drain", "undrain"}, fmt.Sprint(l.budget)
@@ -46,6 +51,14 @@ func inEstate(t *testing.T, seed int, l layout, story func(*estate)) error {
 			m.instances = []*instance{{host: m, cluster: fmt.Sprint(cluster), image: image, installed: []string{image}}}
 		}
 	}
+	for _, m := range w.members {
+		m.installed = map[string]string{harmless: "1", dbLib: "1", kernel: "1", messaging: "1"}
+		m.offered = maps.Clone(m.installed)
+	}
+	return w
+}
+
+func (w *world) playEstate(t *testing.T, l layout, story func(*estate)) error {
 	err := w.run(t, func() {
 		for i, m := range w.members {
 			env := map[bool]string{true: "staging", false: "production"}[l.clusters[i] == 0]
@@ -96,6 +109,9 @@ func (e *estate) ask(what string, do func(*process) error) bool {
 func (e *estate) publish(packages ...string) {
 	for _, m := range e.members {
 		m.pending = slices.Compact(slices.Sorted(slices.Values(slices.Concat(m.pending, packages))))
+		for _, name := range packages {
+			m.offered[name] = strconv.Itoa(number(m.offered[name]) + 1)
+		}
 	}
 }
 

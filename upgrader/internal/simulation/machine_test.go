@@ -1,7 +1,9 @@
 package simulation
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -36,7 +38,8 @@ type machine struct {
 	reboots   map[string]int // by the ID of the run
 
 	pending     []string          // packages with an update
-	installed   map[string]string // as its status reports them
+	installed   map[string]string // the versions; only in an estate
+	offered     map[string]string // likewise
 	superseded  bool              // the archive has a still later version of the first one
 	needsReboot bool
 	broken      bool             // a patch has broken its services
@@ -54,7 +57,8 @@ func (m *machine) boot() model.Boot { return model.Boot{ID: fmt.Sprint("boot", m
 type patch struct {
 	run      string
 	packages []string
-	ends     time.Time // zero unless the package manager is running
+	from, to map[string]string // machine.installed and machine.offered when it was frozen
+	ends     time.Time         // zero unless the package manager is running
 	done     bool
 	failed   bool
 	undo     bool
@@ -100,9 +104,13 @@ func mustRestart(packages []string, in *instance) bool {
 	return slices.ContainsFunc(in.host.instances[:in.service+1], func(o *instance) bool { return o.replaced || affects(packages, o) })
 }
 
-func changesOf(packages []string) (all []model.PackageChange) {
-	for _, name := range packages {
-		all = append(all, model.PackageChange{Name: name, From: "1", To: "2"})
+func (m *machine) newPatch(run string) patch {
+	return patch{run: run, packages: slices.Clone(m.pending), from: maps.Clone(m.installed), to: maps.Clone(m.offered)}
+}
+
+func (p patch) changes() (all []model.PackageChange) {
+	for _, name := range p.packages {
+		all = append(all, model.PackageChange{Name: name, From: cmp.Or(p.from[name], "1"), To: cmp.Or(p.to[name], "2")})
 	}
 	return all
 }
@@ -150,6 +158,11 @@ func (w *world) finishInstall(m *member) {
 	w.note(m.id, "has installed")
 	p.done, m.broken = true, w.hasFlaw(m, unhealthy) || w.hasFlaw(m, incurable)
 	m.pending = slices.DeleteFunc(m.pending, func(name string) bool { return slices.Contains(p.packages, name) })
+	for _, name := range p.packages {
+		if version := p.to[name]; number(version) > number(m.installed[name]) {
+			m.installed[name] = version
+		}
+	}
 	m.needsReboot = m.needsReboot || slices.Contains(p.packages, kernel) || slices.Contains(p.packages, messaging)
 	for _, in := range m.instances {
 		in.replaced = in.replaced || !in.stopped && affects(p.packages, in)

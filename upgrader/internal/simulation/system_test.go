@@ -3,6 +3,7 @@ package simulation
 import (
 	"cmp"
 	"context"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -26,7 +27,7 @@ func (fakeSystem) StrayManifests() []string { return nil }
 func (fakeSystem) Enabled() bool            { return true }
 func (s fakeSystem) Status(context.Context) (model.HostStatus, error) {
 	defer s.w.lock()()
-	return model.HostStatus{Installed: s.m.installed}, nil
+	return model.HostStatus{Enabled: s.m.installed != nil, Installed: maps.Clone(s.m.installed)}, nil
 }
 
 func (fakeSystem) Check(context.Context, model.HostRun) ([]model.Finding, error) { return nil, nil }
@@ -75,7 +76,7 @@ func (s fakeSystem) Freeze(ctx context.Context, run string, keep []string, order
 		case s.w.hasFlaw(m, failsCheck):
 			return model.Problemf(model.Refused, "the download failed")
 		case run == "":
-			f = host.Frozen{Packages: changesOf(m.pending), Needs: s.needs(patch{packages: m.pending})}
+			f = host.Frozen{Packages: m.newPatch("").changes(), Needs: s.needs(patch{packages: m.pending})}
 			if m.superseded {
 				f.Packages[0].To = "3"
 			}
@@ -86,9 +87,9 @@ func (s fakeSystem) Freeze(ctx context.Context, run string, keep []string, order
 		case order.Undo:
 			m.use(patch{run: run, packages: m.back.packages, undo: true})
 		default:
-			m.use(patch{run: run, packages: slices.Clone(m.pending)})
+			m.use(m.newPatch(run))
 		}
-		f = host.Frozen{Run: run, Packages: changesOf(m.patch.packages), Needs: s.needs(m.patch)}
+		f = host.Frozen{Run: run, Packages: m.patch.changes(), Needs: s.needs(m.patch)}
 		return nil
 	})
 	return f, err
@@ -120,7 +121,7 @@ func (s fakeSystem) needs(p patch) host.Needs {
 		n.Reboot, n.RebootReason = model.NeedYes, "a new kernel"
 	}
 	if p.done {
-		n.Changed = changesOf(p.packages)
+		n.Changed = p.changes()
 	}
 	if time.Now().Before(m.locked) {
 		n.Locked = "apt holds the lock"
@@ -214,9 +215,15 @@ func (s fakeSystem) HandOver(ctx context.Context, service, image string, _ []net
 	return s.Run(ctx, service, image, manifest.HandOver)
 }
 
-// Withhold answers like a root helper that cannot leave a version out.
-func (fakeSystem) Withhold(_ context.Context, _ string, list []model.PackageVersion, planned []model.PackageChange) error {
-	if names := withheld.Among(planned, list, nil); len(names) > 0 {
+// Withhold answers like a root helper that cannot leave a version out, except in the turns of an estate.
+func (s fakeSystem) Withhold(_ context.Context, run string, list []model.PackageVersion, planned []model.PackageChange) error {
+	defer s.w.lock()()
+	names := withheld.Among(planned, list, nil)
+	if p := &s.m.patch; s.w.budget > 0 && s.w.holds(s.m) && p.run == run {
+		p.packages = slices.DeleteFunc(slices.Clone(p.packages), func(name string) bool { return slices.Contains(names, name) })
+		return nil
+	}
+	if len(names) > 0 {
 		return model.Problemf(model.Refused, "the update of %s is withheld", strings.Join(names, ", "))
 	}
 	return nil

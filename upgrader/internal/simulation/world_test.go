@@ -35,10 +35,9 @@ type world struct {
 	budget int
 	runIDs []string
 
-	// Only a year has these. baked and chosen hold "NAME VERSION".
-	archive map[string][]*release
-	baked   map[string]bool // staging has had it until the end of a bake
-	chosen  map[string]bool // an operator has asked for it, or has accepted its defect
+	// Only a year has these.
+	archive map[string][]*release // by binary
+	judge   *judge
 }
 
 // state is the content of the records.

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"strconv"
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
@@ -66,7 +67,9 @@ func (y *year) reimage(m *member) {
 	y.pass(time.Second)
 	m.id += "b"
 	m.dir = y.t.TempDir()
+	absent := m.absent
 	m.packageState = newPackageState(m.platform)
+	m.absent = absent
 	m.note = nil
 	y.refresh(m)
 	y.powerOn(m)
@@ -76,15 +79,15 @@ func (y *year) reimage(m *member) {
 
 // updateUnattended lets another tool install the latest version of a package, if it is a good one.
 func (y *year) updateUnattended(m *member, name string) {
-	if latest := len(y.archive[name]) - 1; y.archive[name][latest].defect == "" {
-		y.note(m.id, "gets", name, "from another tool")
-		y.setVersion(m, name, latest)
+	if n := y.offered(name); n > m.versions[name] && y.archive[name][n].defect == "" {
+		y.byHand(m, name, n)
 	}
 }
 
 // restore replaces Theseus by a new cluster, into which it restores a backup. The hosts keep their packages.
 func (y *year) restore() {
 	y.note("restore")
+	y.judge.noteRestore()
 	var file bytes.Buffer
 	header := model.BackupHeader{Format: backupfile.Format, Cluster: "c", Version: "1.0.0", Level: fsm.Level}
 	if _, err := y.records.View().WriteBackup(&file, header); err != nil {
@@ -109,4 +112,76 @@ func (y *year) restore() {
 	y.must(fsm.OpRestoreBegin, fsm.RestoreBegin{ID: put.ID, By: admin, Backup: found.Header})
 	y.must(fsm.OpRestorePut, put)
 	y.must(fsm.OpRestoreCommit, fsm.RestoreCommit{ID: put.ID, Records: found.Records, Digest: found.Digest, Cluster: "restored"})
+}
+
+// byHand changes a source's version with another tool, and restarts db if it uses that source.
+func (y *year) byHand(m *member, name string, n int) {
+	y.note(m.id, "gets", name, strconv.Itoa(n), "from another tool")
+	for _, binary := range withSiblings(name) {
+		y.setVersion(m, binary, n)
+	}
+	y.showDefects(m)
+	if in := m.instances[0]; in.replaced || in.flaw != sound && !m.broken {
+		in.replaced = false
+		y.start(in, 0)
+	}
+}
+
+// downgrade puts the first version of a package back on a first host.
+func (y *year) downgrade(m *member, name string) {
+	if n := m.versions[name]; n > 0 {
+		y.judge.banned[y.archive[name][n]] = "testers have dropped it on " + m.id
+		y.byHand(m, name, 0)
+	}
+}
+
+func (y *year) setHold(m *member, name string, on bool) {
+	y.note(m.id, "holds", name, strconv.FormatBool(on))
+	m.onHold[name] = on
+	m.stamp++
+}
+
+// withdraw takes the latest version of a package out of the archive.
+func (y *year) withdraw(name string) {
+	if n := y.offered(name); n > 0 {
+		y.note("withdraw", name, strconv.Itoa(n))
+		y.archive[name][n].withdrawn = true
+	}
+}
+
+// withholdSource withholds the latest version of a binary by the name of its source, as an advisory has it.
+func (y *year) withholdSource(name string) {
+	n := y.offered(name)
+	q := model.WithholdRequest{Package: sourceOf(name), Version: strconv.Itoa(n), Reason: "an advisory"}
+	y.command("withhold", func(p *process) error {
+		_, err := checkedHosts(p).Withhold(p.ctx, q, admin)
+		return err
+	})
+	y.judge.banned[y.archive[name][n]] = "the operator has withheld it"
+}
+
+func (y *year) moveWindow() {
+	y.changeSchedule(func(s *model.PatchSchedule) {
+		s.Window = map[string]string{yearWindow: laterWindow, laterWindow: yearWindow}[s.Window]
+	})
+}
+
+func (y *year) exclude(ids ...string) {
+	y.changeSchedule(func(s *model.PatchSchedule) { s.Options.Exclude = ids })
+}
+
+func (y *year) stopRuns() {
+	for _, up := range y.Runs() {
+		if !up.Completed {
+			y.steer("stop", up.ID)
+		}
+	}
+	y.pass(3 * time.Second)
+}
+
+// unheard lets time pass in which the operator answers no call.
+func (y *year) unheard(meanwhile func()) {
+	y.away = true
+	meanwhile()
+	y.away = false
 }

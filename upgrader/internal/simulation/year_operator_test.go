@@ -3,7 +3,6 @@
 package simulation
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -17,46 +16,85 @@ import (
 
 // This file is the operator of a year.
 
-// listen answers each new call, every four seconds.
+// listen looks for calls at intervals, and more often while one is open.
 func (y *year) listen() {
-	if y.leader == nil || time.Now().UnixMilli()%4000 != 0 {
+	if idle := time.Since(y.heard); idle >= 15*time.Second || idle >= 4*time.Second && len(y.open) > 0 {
+		y.answerCalls()
+	}
+}
+
+// answerCalls answers each new call.
+func (y *year) answerCalls() {
+	if y.leader == nil {
 		return
 	}
+	y.heard = time.Now()
 	var err error
 	p := y.leader.process
 	y.unlocked(func() { y.open, err = checkedHosts(p).Calls(time.Now()) })
 	if err != nil {
 		y.fail("read the calls: %v", err)
 	}
+	for _, call := range y.open {
+		y.checkAdvice(call.Command)
+	}
 	if time.Now().UTC().Weekday() == time.Tuesday { // the time for an answer would end the short bake within its window
 		y.open = slices.DeleteFunc(y.open, func(call model.OperatorCall) bool { return strings.HasPrefix(call.Key, "overdue/") })
+	}
+	if y.away {
+		return
 	}
 	before := y.answered
 	y.answered = map[string]bool{}
 	for _, call := range y.open {
-		if (y.mayBeStale(call) || y.awaitsHosts(call)) && !before[call.Key] {
+		key := call.Key + " " + string(call.Wait.Cause)
+		if (y.mayBeStale(call) || y.awaitsHosts(call)) && !before[key] {
 			continue
 		}
-		y.answered[call.Key] = true
-		if !before[call.Key] {
+		y.answered[key] = true
+		if commands := len(y.commands); !before[key] {
 			y.note("call:", call.Cause, "=>", call.Command)
 			y.answer(call)
+			if len(y.commands) > commands {
+				y.acted = time.Now()
+			}
 		}
 	}
 }
 
-// mayBeStale reports whether the reason for a call may date from before the daemons' pause.
-func (y *year) mayBeStale(call model.OperatorCall) bool {
-	kind, _, _ := strings.Cut(call.Key, "/")
-	return slices.Contains([]string{"bake", "overdue", "schedule", "source"}, kind) && time.Since(y.woke) < 20*time.Second
+// checkAdvice requires that a command is safe to paste. The judge sees its effects too, if the operator runs it.
+func (y *year) checkAdvice(command string) {
+	has := func(text string) bool { return strings.Contains(command, text) }
+	patches := has("host patch ") && !has("--dry-run") || has("host schedule ")
+	staged := has("--first env=staging") && has("--bake ")
+	switch {
+	case has("host allow"), has("ha remove"), has("--ignore"), has("sudo apt-get install"):
+		y.fail("%q is not safe to paste", command)
+	case patches && !staged && slices.ContainsFunc(y.production(), func(m *member) bool { return !has("--on ") || has(m.id) }):
+		y.fail("%q takes production without a bake", command)
+	}
 }
 
-// awaitsHosts reports whether the operator puts a patch by hand off until all hosts are well, since its checks require that.
-func (y *year) awaitsHosts(call model.OperatorCall) bool {
-	ill := func(m *member) bool {
-		return m.process == nil || m.notEnabled || m.noRefresh || !m.instances[0].healthy()
+// mayBeStale reports whether the reason for a call may date from before the daemons' pause, or the operator's last repair.
+func (y *year) mayBeStale(call model.OperatorCall) bool {
+	kind, _, _ := strings.Cut(call.Key, "/")
+	if kind != "suspects" && time.Since(y.acted) < 20*time.Second {
+		return true
 	}
-	return strings.Contains(call.Command, "--security") && slices.ContainsFunc(y.members, ill)
+	return slices.Contains([]string{"bake", "overdue", "schedule", "source", "unproven"}, kind) && time.Since(y.woke) < 20*time.Second
+}
+
+// awaitsHosts reports whether the operator puts a run off until all hosts are well, since its checks require that.
+func (y *year) awaitsHosts(call model.OperatorCall) bool {
+	if strings.Contains(call.Command, "run undo") { // db can spare a healthy instance only beside another
+		return y.members[0].instances[0].healthy() != y.members[3].instances[0].healthy() && len(y.withDefect(regresses)) == 0 &&
+			len(y.withDefect(killsAgent)) > 0
+	}
+	return strings.Contains(call.Command, "--security") && slices.ContainsFunc(y.members, unfit)
+}
+
+func unfit(m *member) bool {
+	return m.process == nil || m.notEnabled || m.noRefresh || m.agentDead || !m.instances[0].healthy()
 }
 
 // withDefect returns the staging hosts on which a defect is in effect.
@@ -66,9 +104,6 @@ func (y *year) withDefect(d defect) []*member {
 
 // choose returns the advised command, or one of its choices if that command only shows the facts.
 func (y *year) choose(call model.OperatorCall) string {
-	if strings.Contains(call.Command, "host allow") || strings.Contains(call.Command, "ha remove") {
-		y.fail("%q is not safe to paste", call.Command)
-	}
 	choices := call.Wait.Choices
 	switch call.Wait.Cause {
 	case "suspect-kernel":
@@ -106,6 +141,9 @@ func (y *year) answer(call model.OperatorCall) {
 	case is("run undo") && len(y.withDefect(regresses))+len(y.withDefect(breaksDB)) > 0:
 		y.frame(usedByDB)
 		y.undo(last)
+	case is("run undo") && len(y.withDefect(killsAgent)) > 0:
+		y.frame(func(name string) bool { return name == agentPackage || name == agentPlugin })
+		y.undo(last)
 	case is("run undo") && slices.ContainsFunc(y.staging(), func(m *member) bool { return y.crashes[call.Run+m.id] > 1 }):
 		if changes := hostrun.Changes(y.ByID(call.Run)); len(changes) == 1 { // several suspects have a call of their own
 			y.frame(func(name string) bool { return name == changes[0].Name })
@@ -114,7 +152,7 @@ func (y *year) answer(call model.OperatorCall) {
 	case is("host give-up") && len(y.withDefect(losesHost)) > 0:
 		y.giveUp(y.member(last))
 	case is("run resume") && last == model.IgnoreNetwork && len(y.withDefect(losesRoute)) > 0:
-		y.eachBad(func(name string, n int, d defect) { y.chosen[fmt.Sprint(name, " ", n)] = d == losesRoute })
+		y.eachBad(func(name string, n int, d defect) { y.judge.accepted[y.archive[name][n]] = d == losesRoute })
 		y.command("resume", func(p *process) error {
 			return controls(p).Continue(target.With(p.ctx, words[3]), []byte(`{"ignore": ["network"]}`), admin)
 		})
@@ -127,7 +165,6 @@ func (y *year) answer(call model.OperatorCall) {
 		})
 	case is("host patch --yes") && y.overdue():
 		latest := len(y.archive[securityTool]) - 1
-		y.baked[fmt.Sprint(securityTool, " ", latest)] = true // checkBaked covers the bake of this run, which stands for days
 		y.archive[securityTool][latest].shows = true
 		y.command("patch", func(p *process) error {
 			order := model.HostRun{Patch: true, Security: true, Reboot: model.RebootIfNeeded}
@@ -142,15 +179,59 @@ func (y *year) answer(call model.OperatorCall) {
 			return err
 		})
 	case call.Key == "source" && slices.ContainsFunc(y.members, func(m *member) bool { return m.noRefresh }):
+	case call.Wait.Cause == "paused" && y.judge.optionsOf(y.ByID(call.Run)).HoldAfter > 0:
+		y.approve(call.Run)
+	case call.Wait.Cause == "unproven" && y.releaseHolds():
+	case call.Wait.Cause == "unproven" && slices.ContainsFunc(y.staging(), unfit):
+	case slices.Contains([]model.WaitCause{"bake-stopped", "unhealthy", "unrepaired", model.WaitRefused}, call.Wait.Cause) && y.repair():
 	default:
-		y.fail("a needless call: %+v", call)
+		y.fail("a needless call (%s): %s", call.Wait.Cause, call.Cause)
 	}
+}
+
+// approve resumes a run that has paused for a person, who agrees to the versions on staging.
+func (y *year) approve(run string) {
+	for _, m := range y.staging() {
+		for name, n := range m.versions {
+			y.judge.approved[y.archive[name][n]] = true
+		}
+	}
+	y.command("approve", func(p *process) error { return controls(p).Resume(target.With(p.ctx, run), admin) })
+}
+
+// releaseHolds reports whether staging has held a package back.
+func (y *year) releaseHolds() (found bool) {
+	for _, m := range y.staging() {
+		for _, name := range yearPackages {
+			if m.onHold[name] {
+				found = true
+				y.commands = append(y.commands, "unhold")
+				y.setHold(m, name, false)
+			}
+		}
+	}
+	return found
+}
+
+// repair downgrades the packages that make staging ill, and reports whether there were any.
+func (y *year) repair() (found bool) {
+	for _, m := range y.staging() {
+		for _, name := range yearPackages {
+			if r := y.archive[name][m.versions[name]]; r.shows && r.defectOn(m).late() {
+				found = true
+				y.commands = append(y.commands, "repair")
+				y.downgrade(m, name)
+			}
+		}
+	}
+	return found
 }
 
 func (y *year) giveUp(m *member) {
 	y.command("give-up", func(p *process) error { return checkedHosts(p).GiveUp(p.ctx, m.id, admin) })
 	y.unexplained = true
-	m.versions[kernel] = 0 // at its console
+	y.setVersion(m, kernel, 0) // at its console
+	m.needsReboot = false
 	y.powerOn(m)
 }
 
@@ -173,9 +254,12 @@ func (y *year) allowSuspects(call model.OperatorCall) {
 		y.fail("%v", err)
 	}
 	for _, w := range all {
+		if w.Run != call.Run {
+			continue
+		}
 		r := y.archive[w.Package][number(w.Version)]
-		seen := r.defect == regresses && r.shows
-		if w.Run == call.Run && (w.Package == except || seen) {
+		seen := r.defect.late() && r.shows
+		if w.Package == except || seen {
 			y.must(fsm.OpWithhold, model.Withheld{PackageVersion: w.PackageVersion})
 		}
 	}
@@ -191,7 +275,7 @@ func (y *year) allowSuspects(call model.OperatorCall) {
 func (y *year) frame(linked func(name string) bool) {
 	for _, m := range y.staging() {
 		for name, n := range m.versions {
-			if linked(name) && !y.baked[fmt.Sprint(name, " ", n)] {
+			if linked(name) && slices.ContainsFunc(y.production(), func(p *member) bool { return p.versions[name] < n }) {
 				y.archive[name][n].framed = true
 			}
 		}
@@ -242,15 +326,14 @@ func (y *year) undo(id string) {
 	y.operate("undo", model.HostRun{Patch: true, Undo: true, UndoOf: id, Reboot: model.RebootIfNeeded}, "")
 }
 
-// urgentFix releases a version, and installs only that on all hosts.
+// urgentFix releases a version, and installs only that on all hosts. It leaves staging out while db is broken there.
 func (y *year) urgentFix(name string) {
-	for _, m := range y.staging() { // the baking run keeps the version that this one replaces
-		y.baked[fmt.Sprint(name, " ", m.versions[name])] = true
-	}
-	for _, binary := range withSiblings(name) {
-		y.baked[fmt.Sprint(binary, " ", y.members[0].versions[name])] = true
-		y.chosen[fmt.Sprint(binary, " ", len(y.archive[name]))] = true
-	}
 	y.release(name, "")
-	y.operate("patch", model.HostRun{Patch: true, Packages: []string{name}, Reboot: model.RebootIfNeeded}, "parallel 4")
+	options := "parallel 4"
+	if slices.ContainsFunc(y.staging(), func(m *member) bool { return m.broken }) {
+		options += " on env=production"
+	} else if len(y.withDefect(killsAgent)) > 0 {
+		options += ` ignore ["unhealthy"]`
+	}
+	y.operate("patch", model.HostRun{Patch: true, Packages: []string{sourceOf(name)}, Reboot: model.RebootIfNeeded}, options)
 }

@@ -61,6 +61,7 @@ func (w *world) refresh(m *member) bool {
 	for name := range w.archive {
 		if n := w.offered(name); n != m.offers[name] && !m.absent[name] {
 			m.offers[name] = n
+			w.judge.noteSight(w.archive[name][n])
 			m.stamp++
 		}
 	}
@@ -78,6 +79,7 @@ func (m *member) updates() (all []model.PackageChange) {
 
 // setVersion replaces the files of one binary.
 func (w *world) setVersion(m *member, name string, n int) {
+	w.judge.noteChange(m, name, n)
 	m.versions[name] = n
 	m.stamp++
 	switch in := m.instances[0]; {
@@ -120,6 +122,10 @@ func (w *world) showDefects(m *member) {
 
 // stepYear kills a daemon if that is due, and ends the leadership of one that is cut off.
 func (w *world) stepYear(m *member) {
+	if w.judge == nil {
+		return
+	}
+	w.judge.noteTick(m)
 	if !m.killedAt.IsZero() && time.Now().After(m.killedAt) {
 		m.killedAt = time.Time{}
 		w.note(m.id, "is killed")
@@ -141,11 +147,14 @@ func (p *process) packageSources(context.Context) map[string]string {
 	return sources
 }
 
-// packageStamp is "" outside a year.
+// packageStamp is "" outside an estate.
 func (p *process) packageStamp() string {
 	defer p.w.lock()()
-	if p.w.archive == nil {
+	if p.w.budget == 0 {
 		return ""
 	}
-	return fmt.Sprint(p.m.stamp)
+	if p.w.archive == nil {
+		return fmt.Sprint(p.m.installed)
+	}
+	return strconv.Itoa(p.m.stamp)
 }

@@ -121,6 +121,9 @@ func inBake(event func(*year)) func(*year) {
 	}
 }
 
+// reportTime is enough for a host to record its packages.
+const reportTime = 12 * time.Second
+
 // missing has a production host that takes no part in two windows. It then catches up without the newest, unbaked update.
 func missing(set func(m *member, on bool)) func(*year) {
 	return func(y *year) {
@@ -130,17 +133,20 @@ func missing(set func(m *member, on bool)) func(*year) {
 		y.quietWeek()
 		y.want(y.members[:4], "tool3=1")
 		set(m, false)
+		y.pass(reportTime)
 		y.release("tool4", "")
 		y.window()
 		y.want([]*member{m}, "tool3=1 libssl=1 tool4=0")
 	}
 }
 
-// Each story begins with good updates of tool3 and libssl in the archive.
-var yearStories = map[string]struct {
-	commands string
+// yearStory begins with good updates of tool3 and libssl in the archive.
+type yearStory struct {
+	commands string // all that the operator runs
 	play     func(*year)
-}{
+}
+
+var yearStories = map[string]yearStory{
 	"bad service":     {"", badAmongGood("db", breaksDB)},
 	"bad library":     {"", badAmongGood("libdb", breaksDB)},
 	"bad script":      {"", badAmongGood("tool4", failsScript)},
@@ -236,7 +242,6 @@ var yearStories = map[string]struct {
 	}},
 	"regression while a host waits in its turn": {"undo", func(y *year) {
 		y.release("db", regresses)
-		y.chosen = map[string]bool{"db 1": true, "tool3 1": true, "libssl 1": true, "openssl 1": true}
 		y.skipTo(time.Now().Add(time.Hour))
 		y.drainTime = 10 * time.Second
 		id := y.startRun(patchAll, "on env=production")
@@ -273,7 +278,7 @@ var yearStories = map[string]struct {
 			})
 		})
 		y.window()
-		y.want(y.production(), "tool3=0 libssl=0") // no catch-up, since libssl bakes again
+		y.want(y.members[1:3], "tool3=0 libssl=1") // staging has not gone back, so libssl is still proven
 	}},
 	"undo of a host that is off": {"undo", func(y *year) {
 		y.quietWeek()
@@ -393,7 +398,7 @@ var yearStories = map[string]struct {
 	}},
 	"lost route without first hosts": {"resume", func(y *year) {
 		options := &model.PatchOptions{On: "env=staging", Deadline: "60s", Probation: "1s"}
-		y.must(fsm.OpPatchSchedule, fsm.PatchSchedule{Schedule: &model.PatchSchedule{Window: yearWindow, Options: options}})
+		y.setSchedule(model.PatchSchedule{Window: yearWindow, Options: options})
 		y.release("tool4", losesRoute)
 		y.window()
 		y.want(y.staging(), "tool4=1")
@@ -412,11 +417,15 @@ var yearStories = map[string]struct {
 		y.pass(30 * time.Second)
 		y.want(y.production(), "tool4=0")
 	}},
-	"route lost in a search": {"resume", func(y *year) {
+	"route lost in a search": {"resume resume", func(y *year) {
 		y.members[0].notEnabled = true // so that no other first host shows the loss
 		y.release("tool4", losesRoute)
 		y.release("tool6", breaksDB)
 		y.quietWeek()
+		y.members[0].notEnabled = false
+		y.window()
+		y.want(y.production(), "tool4=0") // n1 has yet to run it
+		y.midweek(func() {})
 		y.window()
 		y.want(y.production(), "tool4=1 tool6=0")
 	}},
@@ -425,6 +434,7 @@ var yearStories = map[string]struct {
 		y.release(kernel, losesHost)
 		y.release("tool4", failsScript)
 		y.quietWeek()
+		y.members[0].notEnabled = false
 		y.quietWeek()
 		y.window()
 		y.want(y.production(), "kernel=0 tool3=1")
@@ -513,7 +523,7 @@ var yearStories = map[string]struct {
 	}},
 	"daemon killed in the window after a missed one": {"", func(y *year) {
 		y.offFor(y.members[3], y.quietWeek)
-		y.members[3].killedAt = nextOpening().Add(-time.Second / 2)
+		y.members[3].killedAt = y.nextOpening().Add(-time.Second / 2)
 		y.window()
 		y.want(y.staging(), "tool3=1")
 	}},
@@ -542,7 +552,7 @@ var yearStories = map[string]struct {
 		y.release(kernel, "")
 		y.quietWeek()
 		y.release("tool4", "")
-		y.skipTo(nextOpening().Add(-2 * time.Second))
+		y.skipTo(y.nextOpening().Add(-2 * time.Second))
 		m := y.members[4]
 		y.until("the reboot", func() bool { return m.versions[kernel] == 1 && m.process == nil })
 		y.powerOff(m, offTime)
@@ -560,8 +570,10 @@ var yearStories = map[string]struct {
 	}},
 }
 
-func TestYear_Stories(t *testing.T) {
-	for name, story := range yearStories {
+func TestYear_Stories(t *testing.T) { playStories(t, yearStories) }
+
+func playStories(t *testing.T, stories map[string]yearStory) {
+	for name, story := range stories {
 		t.Run(name, func(t *testing.T) {
 			inYear(t, 1, func(y *year) {
 				y.release("tool3", "")

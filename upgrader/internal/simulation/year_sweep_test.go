@@ -5,9 +5,14 @@ package simulation
 import (
 	"flag"
 	"fmt"
+	"maps"
+	"regexp"
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -17,7 +22,13 @@ var (
 	yearSeeds = flag.Int("years", 1, "the number of seeds with a schedule that is left alone")
 	firstYear = flag.Int("first-year", 1, "the first of those seeds")
 	yearWeeks = flag.Int("weeks", 13, "the length of each of those years")
+	yearTwice = flag.Bool("twice", false, "play each of those years twice, and compare the traces")
 )
+
+// shortIDs cuts the random end off the IDs in messages. Their beginning is the time, which no two runs share.
+var shortIDs = cmpopts.AcyclicTransformer("short", func(line string) string { return randomEnd.ReplaceAllString(line, "") })
+
+var randomEnd = regexp.MustCompile(`-[A-Z2-7]{26}`)
 
 func TestYear_Sweep(t *testing.T) {
 	if testing.Short() {
@@ -25,14 +36,20 @@ func TestYear_Sweep(t *testing.T) {
 	}
 	for seed := *firstYear; seed < *firstYear+*yearSeeds; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			t.Parallel()
-			inYear(t, seed, (*year).improvise)
+			trace := inYear(t, seed, (*year).improvise)
+			if *yearTwice {
+				if diff := cmp.Diff(trace, inYear(t, seed, (*year).improvise), shortIDs); diff != "" {
+					t.Errorf("the seed does not repeat:\n%s", diff)
+				}
+			}
 		})
 	}
 }
 
 // improvise plays random weeks. The last three are quiet.
 func (y *year) improvise() {
+	y.drawn = true
+	y.drawLayout()
 	disturbed := 0 // the last week with a disturbance
 	rested := 0    // the last of the weeks after it in which the search has used all of its failed turns
 	for y.failure == nil && y.week < *yearWeeks {
@@ -48,7 +65,7 @@ func (y *year) improvise() {
 		} else {
 			y.quietWeek()
 		}
-		if len(y.commands) > commands { // a bad version may take a week to show
+		if len(y.commands) > commands || y.week <= y.heldUntil { // a bad version may take a week to show
 			disturbed = y.week
 		}
 		mayRest := y.week-disturbed <= max(1, y.badInArchive()/2) // the turns of one window find two bad versions at most
@@ -63,8 +80,8 @@ func (y *year) improvise() {
 
 // badInArchive counts the packages whose latest version is bad.
 func (y *year) badInArchive() (n int) {
-	for _, all := range y.archive {
-		if all[len(all)-1].defect != "" {
+	for _, name := range yearPackages {
+		if y.archive[name][y.offered(name)].defect != "" {
 			n++
 		}
 	}
@@ -72,39 +89,75 @@ func (y *year) badInArchive() (n int) {
 }
 
 func (y *year) searchRests() bool {
-	progress, err := y.records.View().ScheduleProgress("")
-	return err == nil && progress.Opening.Failures >= fsm.SearchLimit
+	for name := range y.judge.schedules {
+		if progress, err := y.records.View().ScheduleProgress(name); err == nil && progress.Opening.Failures >= fsm.SearchLimit {
+			return true
+		}
+	}
+	return false
 }
 
 // disturbedWeek has any of a bad version, an event in the window, and an event in the bake.
 func (y *year) disturbedWeek() {
 	for oneIn(y.rng, 2) {
-		name, d := pick(y.rng, yearPackages...), pick(y.rng, breaksDB, breaksDB, failsScript, regresses, losesRoute, cutsLink)
-		if name == kernel {
-			d = losesHost
-		}
-		y.release(name, d)
+		y.drawBadRelease()
 	}
-	m := pick(y.rng, y.members...)
-	switch y.rng.IntN(6) {
+	y.drawWindow()
+	y.midweek(y.drawBakeEvent())
+}
+
+// drawBadRelease gives a defect only to the platforms on which staging can find it.
+func (y *year) drawBadRelease() {
+	name, d := pick(y.rng, yearPackages...), pick(y.rng, breaksDB, breaksDB, failsScript, regresses, losesRoute, cutsLink)
+	switch name {
+	case kernel:
+		d = losesHost
+	case agentPackage, agentPlugin:
+		name, d = agentPackage, killsAgent
+	}
+	onlyOn := pick(y.rng, "", "", "", y.members[3].platform)
+	for _, m := range y.untriedFor(name) {
+		if m.platform == bookworm {
+			return
+		}
+		onlyOn = bookworm
+	}
+	y.release(name, d)
+	y.archive[name][y.offered(name)].onlyOn = onlyOn
+}
+
+func (y *year) drawWindow() {
+	m, other, name := pick(y.rng, y.members...), pick(y.rng, y.members[1:3]...), pick(y.rng, "db", "libssl", dependency, "tool3")
+	switch y.rng.IntN(10) {
 	case 0:
 		y.offFor(y.members[3+y.rng.IntN(2)], y.window) // an observer, since a voter may be lost too
+		return
 	case 1:
 		m.noRefresh = true
-		y.window()
-		m.noRefresh = false
+		defer func() { m.noRefresh = false }()
 	case 2:
 		m.notEnabled = true
-		y.window()
-		m.notEnabled = false
+		defer func() { m.notEnabled = false }()
 	case 3:
-		m.killedAt = nextOpening().Add(time.Duration(y.rng.IntN(160)) * tick)
-		y.window()
-	default:
-		y.window()
+		m.killedAt = y.nextOpening().Add(time.Duration(y.rng.IntN(160)) * tick)
+	case 4:
+		y.exclude(other.id)
+		defer y.exclude()
+	case 5:
+		y.setHold(other, name, true)
+		defer y.setHold(other, name, false)
+	case 6: // only a call ends this hold
+		y.release(name, "")
+		y.setHold(pick(y.rng, y.staging()...), name, true)
+		y.heldUntil = y.week + 2
 	}
-	first := pick(y.rng, y.staging()...)
-	y.midweek(pick(y.rng,
+	y.window()
+}
+
+func (y *year) drawBakeEvent() func() {
+	first, name := pick(y.rng, y.staging()...), pick(y.rng, "db", "libssl", dependent, "tool3")
+	calm := func() { y.settle(func(*model.Upgrade) bool { return true }) }
+	return pick(y.rng,
 		func() {},
 		func() { y.stopByHand(first, 30*time.Second) },
 		func() { y.offFor(first, func() { y.waitFor(90 * time.Second) }) },
@@ -112,29 +165,48 @@ func (y *year) disturbedWeek() {
 		func() { y.reimage(y.members[3+y.rng.IntN(2)]) },
 		func() { y.updateUnattended(pick(y.rng, y.production()...), "tool3") },
 		func() {
-			y.settle(func(*model.Upgrade) bool { return true })
-			if y.spare != nil && len(y.withDefect(regresses))+len(y.withDefect(losesRoute)) == 0 { // the restore would lose their baselines
+			y.release(name, "")
+			y.updateUnattended(first, name)
+		},
+		func() { y.downgrade(first, name) },
+		func() { y.withdraw(pick(y.rng, yearPackages...)) },
+		func() { y.withholdSource(pick(y.rng, kernel, "libssl")) },
+		y.moveWindow,
+		func() { y.changeSchedule(func(*model.PatchSchedule) {}) },
+		y.stopRuns,
+		func() {
+			if y.spare != nil {
+				y.unheard(calm)
 				y.restore()
 			}
 		},
 		func() {
-			y.settle(func(up *model.Upgrade) bool { return up.Bake.Wait == nil })
-			if len(y.withDefect(regresses)) == 0 { // an ill host refuses a patch by hand
-				y.urgentFix("libssl")
+			y.unheard(calm)
+			y.urgentFix("libssl")
+		})
+}
+
+// cancelMissedDefects removes the late defects of versions that production has got by the rule. They would begin after the bake.
+func (y *year) cancelMissedDefects() {
+	for _, m := range y.production() {
+		for name, n := range m.versions {
+			if r := y.archive[name][n]; r.defectOn(m).late() && !r.shows {
+				r.defect = ""
 			}
-		}))
+		}
+	}
 }
 
 // checkDelivered requires that every host has the versions that were in the archive before the last two windows, unless a bad one
 // has replaced them or holds them back, or a bake's evidence has pointed to them. No call may be open.
 func (y *year) checkDelivered() {
-	for name, all := range y.archive {
+	for _, name := range slices.Sorted(maps.Keys(y.archive)) {
 		due := y.due(name)
 		blocked := y.hasBadSince(name, due) || name == dependent && y.hasBadSince(dependency, y.due(dependency))
 		for _, m := range y.members {
-			if !blocked && m.versions[name] < due {
+			if !blocked && !m.absent[name] && m.versions[name] < due {
 				withheld, _ := y.records.View().Withheld()
-				y.fail("%s lacks %s %d from week %d; withheld: %v", m.id, name, due, all[due].week, withheld)
+				y.fail("%s lacks %s %d from week %d; withheld: %v", m.id, name, due, y.archive[name][due].week, withheld)
 			}
 		}
 	}
@@ -153,5 +225,7 @@ func (y *year) due(name string) (n int) {
 }
 
 func (y *year) hasBadSince(name string, n int) bool {
-	return slices.ContainsFunc(y.archive[name][n:], func(r *release) bool { return r.defect != "" || r.framed })
+	return slices.ContainsFunc(y.archive[name][n:], func(r *release) bool {
+		return r.defect != "" || r.framed || r.withdrawn || y.judge.banned[r] != ""
+	})
 }

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/withheld"
+	updates "github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/host/system"
@@ -41,7 +41,7 @@ func (s versionedSystem) without(changes []model.PackageChange, names []string) 
 // free returns the updates that are neither withheld nor on hold.
 func (s versionedSystem) free() []model.PackageChange {
 	all := s.m.updates()
-	return s.without(all, withheld.Among(all, s.m.withheld, sourceNames))
+	return s.without(all, updates.Withheld(all, s.m.withheld, sourceNames))
 }
 
 func only(changes []model.PackageChange, names []string) []model.PackageChange {
@@ -187,7 +187,7 @@ func (s versionedSystem) Withhold(ctx context.Context, run string, list []model.
 		if run == "" {
 			m.withheld = list
 		} else if l := m.lists[run]; l != nil && l.begun.IsZero() && !l.undo {
-			l.withheld = append(l.withheld, withheld.Among(l.changes, list, sourceNames)...)
+			l.withheld = append(l.withheld, updates.Withheld(l.changes, list, sourceNames)...)
 		}
 		return nil
 	})
@@ -343,12 +343,12 @@ func (s versionedSystem) Patch(ctx context.Context, run string) (progress system
 
 func (s versionedSystem) install(l *frozenList) {
 	m := s.m
+	if !l.undo {
+		s.w.judge.checkInstall(m, s.outstanding(l))
+	}
 	for _, one := range s.outstanding(l) {
 		d := s.w.archive[one.Name][number(one.To)].defectOn(m)
 		s.w.note(m.id, "installs", one.Name, one.To, string(d))
-		if m.instances[0].cluster != "0" && !l.undo {
-			s.w.checkTried(m, one)
-		}
 		if d == failsScript {
 			l.failed = append(l.failed, one.Name)
 			continue
@@ -362,16 +362,4 @@ func (s versionedSystem) install(l *frozenList) {
 		m.kept[l.patch] = append(m.kept[l.patch], l.changed...)
 	}
 	s.w.showDefects(m)
-}
-
-// checkTried requires that a production host gets only good versions, and those only after a bake, unless an operator has chosen them.
-func (w *world) checkTried(m *member, one model.PackageChange) {
-	r := w.archive[one.Name][number(one.To)]
-	switch {
-	case w.chosen[one.Name+" "+one.To]:
-	case r.defect != "":
-		w.fail("%s gets %s %s, which %s", m.id, one.Name, one.To, r.defect)
-	case !w.baked[one.Name+" "+one.To]:
-		w.fail("%s gets %s %s, which has not baked", m.id, one.Name, one.To)
-	}
 }

@@ -11,10 +11,10 @@ import (
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/text/timetext"
-	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/rig"
+	"github.com/theseusd/theseus/upgrader/schedule"
 )
 
 // year is an estate on a weekly schedule, whose operator acts only when called. n1 and n4 are staging.
@@ -23,48 +23,55 @@ import (
 // while they do not run, so production follows a week after staging.
 type year struct {
 	*estate
-	t        *testing.T
-	spare    *fsm.Rehearsal // empty records for one restore, or nil
-	scrapped *member        // a host that is gone for good, or nil
-	week     int
-	woke     time.Time // when a daemon last started after days
-	commands []string  // the operator's
-	open     []model.OperatorCall
-	answered map[string]bool // the keys of open calls
-	crashes  map[string]int  // during a bake, by the IDs of run and host
+	t            *testing.T
+	spare        *fsm.Rehearsal // empty records for one restore, or nil
+	scrapped     *member        // a host that is gone for good, or nil
+	drawn        bool           // its events are random
+	heldUntil    int            // the last week in which a hold on staging may go without a call
+	week         int
+	formerWindow string    // see changeSchedule
+	away         bool      // the operator answers no call
+	woke         time.Time // when a daemon last started after days
+	heard        time.Time // when the operator last looked for calls
+	acted        time.Time // when the operator last ran the command of a call
+	commands     []string  // the operator's
+	open         []model.OperatorCall
+	answered     map[string]bool // the keys of open calls
+	crashes      map[string]int  // during a bake, by the IDs of run and host
 	// unexplained is set once a failure has had several suspects that no search can part.
 	unexplained bool
 }
 
-const (
-	yearWindow = "Tue 02:00-05:00 UTC"
-	yearBake   = 20 * time.Second
-)
+var yearPackages = []string{"db", "libdb", "libssl", kernel, dependent, dependency, "tool3", "tool4", "tool5", "tool6",
+	agentPackage, agentPlugin}
 
-var yearPackages = []string{"db", "libdb", "libssl", kernel, dependent, dependency, "tool3", "tool4", "tool5", "tool6"}
-
-func inYear(t *testing.T, seed int, story func(*year)) {
-	rig.Rehearse(t, func(spare *fsm.Rehearsal) { playYear(t, seed, spare, story) })
+// inYear plays a story, and returns its trace.
+func inYear(t *testing.T, seed int, story func(*year)) (trace []string) {
+	rig.Rehearse(t, func(spare *fsm.Rehearsal) { trace = playYear(t, seed, spare, story) })
+	return trace
 }
 
-func playYear(t *testing.T, seed int, spare *fsm.Rehearsal, story func(*year)) {
-	err := inEstate(t, seed, layout{[]int{0, 1, 1, 0, 1}, 1}, func(e *estate) {
+func playYear(t *testing.T, seed int, spare *fsm.Rehearsal, story func(*year)) (trace []string) {
+	l := layout{[]int{0, 1, 1, 0, 1}, 1}
+	w := newEstate(t, seed, l)
+	w.archive = map[string][]*release{}
+	w.judge = newJudge(w)
+	for _, m := range w.members {
+		m.packageState = newPackageState(bookworm)
+	}
+	err := w.playEstate(t, l, func(e *estate) {
 		y := &year{estate: e, t: t, spare: spare, answered: map[string]bool{}, crashes: map[string]int{}}
-		e.archive = map[string][]*release{}
-		e.chosen, e.baked = map[string]bool{}, map[string]bool{}
 		for _, name := range yearPackages {
 			y.release(name, "")
 		}
-		for _, m := range e.members {
-			m.packageState = newPackageState(bookworm)
-		}
-		options := &model.PatchOptions{First: "env=staging", Bake: yearBake.String(), Parallel: "4", Deadline: "60s", Probation: "1s"}
-		e.must(fsm.OpPatchSchedule, fsm.PatchSchedule{Schedule: &model.PatchSchedule{Window: yearWindow, Options: options}, By: admin})
+		y.setSchedule(weeklySchedule())
 		story(y)
+		trace = y.trace
 	})
 	if err != nil {
 		t.Error(err)
 	}
+	return trace
 }
 
 func (y *year) release(name string, d defect) {
@@ -86,20 +93,26 @@ func (y *year) skipTo(then time.Time) {
 		y.refresh(m)
 	}
 	y.woke = then
+	y.heard = then
 	y.pass(2 * time.Second)
 }
 
-func nextOpening() time.Time {
-	w, _ := window.Parse(yearWindow)
-	return w.Next(w.Until(time.Now()))
-}
-
-// window plays the next opening, until a new patch bakes or nothing is left to do.
+// window plays the openings of the next week.
 func (y *year) window() {
 	y.week++
 	y.note("week", fmt.Sprint(y.week))
-	y.skipTo(nextOpening().Add(-2 * time.Second))
-	begun := func(up *model.Upgrade) bool { return up.Bake.Passed < yearBake/2 || up.Bake.Wait != nil }
+	for _, at := range y.openings() {
+		y.opening(at)
+	}
+	y.formerWindow = ""
+}
+
+// opening plays until a new patch bakes, or nothing is left to do.
+func (y *year) opening(at time.Time) {
+	y.skipTo(at.Add(-2 * time.Second))
+	begun := func(up *model.Upgrade) bool {
+		return up.Bake.Passed < yearBake || up.Bake.Wait != nil || !schedule.Open(up.Options, time.Now())
+	}
 	y.settle(begun)
 	for y.failure == nil && y.justRefused() {
 		y.waitFor(time.Second)
@@ -111,17 +124,19 @@ func (y *year) window() {
 
 // justRefused reports whether the schedule has yet to repeat a refused start, or to call for it.
 func (y *year) justRefused() bool {
-	status, err := y.records.View().PatchSchedule()
-	if err != nil || status == nil || status.Last == nil {
-		return false
-	}
-	return status.Last.Refusal != "" && time.Since(timetext.Stored(status.Last.At)) < 130*time.Second
+	all, err := y.records.View().PatchSchedules()
+	return err == nil && slices.ContainsFunc(all, func(s model.PatchScheduleStatus) bool {
+		return s.Last != nil && s.Last.Refusal != "" && time.Since(timetext.Stored(s.Last.At)) < 130*time.Second
+	})
 }
 
 // midweek lets the regressions show, plays an event in the bake, and waits for the bake's end.
 func (y *year) midweek(event func()) {
 	y.skipTo(time.Now().Add(72 * time.Hour))
 	y.note("midweek")
+	if y.drawn {
+		y.cancelMissedDefects()
+	}
 	for _, m := range y.members {
 		for name, n := range m.versions {
 			y.archive[name][n].shows = true
@@ -129,15 +144,9 @@ func (y *year) midweek(event func()) {
 		y.showDefects(m)
 	}
 	event()
-	y.settle(func(up *model.Upgrade) bool { return up.Bake.Passed >= yearBake && up.Bake.Wait == nil })
-	if !slices.ContainsFunc(y.Runs(), dispatch.Baking) {
-		return
-	}
-	for _, m := range y.staging() {
-		for name, n := range m.versions {
-			y.baked[fmt.Sprint(name, " ", n)] = true
-		}
-	}
+	y.settle(func(up *model.Upgrade) bool {
+		return up.Bake.Passed >= dispatch.BakeTime(up.Options) && up.Bake.Wait == nil
+	})
 }
 
 func (y *year) quietWeek() {
@@ -151,6 +160,9 @@ func (y *year) production() []*member { return []*member{y.members[1], y.members
 // settle waits until all runs have ended or bake as rested says, and no host is ill.
 func (y *year) settle(rested func(*model.Upgrade) bool) {
 	busy := func(up *model.Upgrade) bool {
+		if y.away && slices.ContainsFunc(y.open, func(call model.OperatorCall) bool { return call.Run == up.ID }) {
+			return false
+		}
 		if dispatch.Baking(up) && up.Bake != nil {
 			return !rested(up)
 		}
@@ -159,6 +171,9 @@ func (y *year) settle(rested func(*model.Upgrade) bool) {
 	moved := time.Now()
 	y.until("the end of the week's work", func() bool {
 		commands := len(y.commands)
+		if time.Since(moved) > 4*time.Second {
+			y.answerCalls()
+		}
 		y.listen()
 		called := len(y.commands) > commands || slices.ContainsFunc(y.open, y.mayBeStale)
 		if slices.ContainsFunc(y.Runs(), busy) || y.leader == nil || called {

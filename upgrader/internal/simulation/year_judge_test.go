@@ -1,0 +1,242 @@
+package simulation
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/text/window"
+	"github.com/theseusd/theseus/model"
+)
+
+// judge checks the turns and installations of a year. It knows the hosts and the operator's orders, and none of Theseus's
+// clocks, proofs or verdicts. Its own clock stands in the days that a year skips.
+type judge struct {
+	w         *world
+	schedules map[string]model.PatchSchedule // by name, as the operator has last set them
+	trials    map[onHost]*trial
+	seen      map[*release]time.Time // when a host first had it in its lists
+	ill       map[*member]time.Duration
+	banned    map[*release]string // says what a person has done to withhold it
+	approved  map[*release]bool
+	accepted  map[*release]bool // the operator has accepted its defect
+}
+
+type onHost struct {
+	id string
+	*release
+}
+
+// trial is the time that one host has had with one version.
+type trial struct {
+	healthy  time.Duration
+	agentRan bool // before the installation
+}
+
+func newJudge(w *world) *judge {
+	return &judge{w: w, schedules: map[string]model.PatchSchedule{}, trials: map[onHost]*trial{}, seen: map[*release]time.Time{},
+		ill: map[*member]time.Duration{}, banned: map[*release]string{}, approved: map[*release]bool{}, accepted: map[*release]bool{}}
+}
+
+// noteChange is called before a host gets another version, by any tool.
+func (j *judge) noteChange(m *member, name string, n int) {
+	all := j.w.archive[name]
+	for _, later := range all[n+1:] {
+		delete(j.trials, onHost{m.id, later})
+	}
+	if key := (onHost{m.id, all[n]}); j.trials[key] == nil {
+		j.trials[key] = &trial{agentRan: !m.agentDead}
+	}
+}
+
+func (j *judge) noteSight(r *release) { j.seen[r] = cmp.Or(j.seen[r], time.Now()) }
+
+func (j *judge) noteRestore() {
+	for _, t := range j.trials {
+		t.healthy = 0
+	}
+	clear(j.approved)
+}
+
+// noteTick credits the versions that a healthy host runs.
+func (j *judge) noteTick(m *member) {
+	j.ill[m] += tick
+	if !m.broken && !m.agentDead {
+		j.ill[m] = 0
+	}
+	if !m.instances[0].healthy() || m.cutOff {
+		return
+	}
+	old := m.oldCodeOfDB()
+	for name, n := range m.versions {
+		t := j.trials[onHost{m.id, j.w.archive[name][n]}]
+		switch {
+		case name != withSiblings(name)[0]: // a source counts once
+		case name == kernel && m.needsReboot, slices.Contains(old, name):
+		case t.agentRan && m.agentDead:
+		default:
+			t.healthy += tick
+		}
+	}
+}
+
+// optionsOf returns the present options of a run's schedule, or those with which a person has started it.
+func (j *judge) optionsOf(up *model.Upgrade) model.PatchOptions {
+	if s := up.Archive.Hosts.Scheduled; s != nil {
+		return *j.schedules[s.Schedule].Options
+	}
+	more := up.Options.More
+	return model.PatchOptions{On: more[model.OptionOn], First: more[model.OptionFirst], Bake: more[model.OptionBake],
+		Ignore: up.Options.Ignore, HoldAfter: up.Options.HoldAfter}
+}
+
+// matches knows a list of names, or one label.
+func (j *judge) matches(selector string, m *member) bool {
+	if name, value, isLabel := strings.Cut(selector, "="); isLabel {
+		return j.w.Labels[m.id][name] == value
+	}
+	return slices.Contains(strings.Split(selector, ","), m.id)
+}
+
+func (j *judge) covers(o model.PatchOptions, m *member) bool {
+	_, isMember := j.w.Members[m.id]
+	return isMember && (o.On == "" || j.matches(o.On, m)) && !slices.Contains(o.Exclude, m.id)
+}
+
+func (j *judge) firstHosts(o model.PatchOptions) (first []*member) {
+	for _, m := range j.w.members {
+		if j.covers(o, m) && j.matches(o.First, m) {
+			first = append(first, m)
+		}
+	}
+	return first
+}
+
+// checkTurn requires that a turn begins in its schedule's present window, and on one of its present hosts.
+func (j *judge) checkTurn(up *model.Upgrade, m *member) {
+	if up.Archive.Hosts.Scheduled == nil {
+		return
+	}
+	s := j.schedules[up.Archive.Hosts.Scheduled.Schedule]
+	if hours, err := window.Parse(s.Window); err != nil || !hours.Open(time.Now()) {
+		j.w.fail("%s begins a turn outside the window %s", m.id, s.Window)
+	}
+	if !j.covers(*s.Options, m) {
+		j.w.fail("%s begins a turn of a schedule that no longer has it", m.id)
+	}
+}
+
+// checkInstall is called before a host installs the updates of its turn.
+func (j *judge) checkInstall(m *member, changes []model.PackageChange) {
+	runs := j.w.Runs()
+	i := slices.IndexFunc(runs, func(up *model.Upgrade) bool { return up.TurnOf(m.id) != nil })
+	if i < 0 {
+		j.w.fail("%s installs without a turn", m.id)
+		return
+	}
+	for _, one := range changes {
+		if why := j.objection(runs[i], m, one.Name, number(one.To)); why != "" {
+			j.w.fail("%s gets %s %s, but %s", m.id, one.Name, one.To, why)
+		}
+	}
+}
+
+// objection says why a host must not get a version now, or returns "".
+func (j *judge) objection(up *model.Upgrade, m *member, name string, n int) string {
+	o, r := j.optionsOf(up), j.w.archive[name][n]
+	first := j.firstHosts(o)
+	switch {
+	case j.banned[r] != "":
+		return j.banned[r]
+	case len(up.Archive.Hosts.Packages) > 0 && !slices.Contains(up.Archive.Hosts.Packages, sourceOf(name)):
+		return "the operator has asked for other packages"
+	case o.First == "":
+		return ""
+	case slices.Contains(first, m):
+		return j.endsBake(up, m, name)
+	case len(first) == 0:
+		return "no first host is left"
+	case j.w.offered(name) < n && (!m.noRefresh || m.offers[name] < n):
+		return "the vendor has withdrawn it"
+	case j.listed(name, n):
+		return "it is on the list of withheld versions"
+	case o.HoldAfter > 0 && !j.approved[r]:
+		return "nobody has approved it"
+	}
+	if why := j.unproven(o, m, name, n); why != "" {
+		return why
+	}
+	if d := r.defectOn(m); d != "" && !j.accepted[r] && (r.shows || !d.late()) {
+		return "it " + string(d)
+	}
+	return ""
+}
+
+// listed reports whether an operator would find a version in `theseus host withhold`.
+func (j *judge) listed(name string, n int) bool {
+	all, err := j.w.records.View().Withheld()
+	if err != nil {
+		j.w.fail("read the withheld versions: %v", err)
+	}
+	return slices.ContainsFunc(all, func(w model.Withheld) bool {
+		return sourceOf(w.Package) == sourceOf(name) && (w.Version == "" || number(w.Version) == n)
+	})
+}
+
+func bakeOf(o model.PatchOptions) time.Duration {
+	d, _ := time.ParseDuration(o.Bake) // 0 without the option
+	return d
+}
+
+func (j *judge) healthyTime(m *member, r *release) time.Duration {
+	return cmp.Or(j.trials[onHost{m.id, r}], &trial{}).healthy
+}
+
+// unproven says what the first hosts have yet to show before m may get a version, or returns "".
+func (j *judge) unproven(o model.PatchOptions, m *member, name string, n int) string {
+	r, tried := j.w.archive[name][n], false
+	for _, first := range j.firstHosts(o) {
+		has, healthy := first.versions[name] == n, j.healthyTime(first, r)
+		switch {
+		case first.platform != m.platform, first.absent[name]:
+		case has && j.ill[first] > lag && (first.broken || j.trials[onHost{first.id, r}].agentRan):
+			return first.id + " is ill with it"
+		case healthy >= bakeOf(o):
+			tried = true
+		case !has && slices.Contains(o.Ignore, model.IgnoreUnproven):
+		default:
+			return fmt.Sprintf("%s has run it in good health for only %s", first.id, healthy)
+		}
+	}
+	if waited := time.Since(j.seen[r]); !tried && waited < bakeOf(o) {
+		return fmt.Sprintf("it is untried, and has waited for only %s", waited)
+	}
+	return ""
+}
+
+// endsBake objects if a schedule replaces a version on a first host before its bake is over, while another host waits for it.
+func (j *judge) endsBake(up *model.Upgrade, first *member, name string) string {
+	n := first.versions[name]
+	if up.Archive.Hosts.Scheduled == nil || j.listed(name, n) {
+		return ""
+	}
+	isIt := func(one model.PackageChange) bool { return one.Name == name && number(one.To) == n }
+	for _, other := range j.w.Runs() {
+		if other.Status() != "working" || other.Archive.Hosts == nil {
+			continue
+		}
+		o := j.optionsOf(other)
+		if !slices.Contains(j.firstHosts(o), first) || j.healthyTime(first, j.w.archive[name][n]) >= bakeOf(o) {
+			continue
+		}
+		for _, m := range j.w.members {
+			l := m.lists[other.RunID()]
+			if l != nil && m.platform == first.platform && m.versions[name] < n && slices.ContainsFunc(l.changes, isIt) {
+				return fmt.Sprintf("version %d still bakes for %s", n, m.id)
+			}
+		}
+	}
+	return ""
+}

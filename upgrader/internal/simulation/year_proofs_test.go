@@ -1,0 +1,264 @@
+//go:build !race || sweep
+
+package simulation
+
+import (
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+)
+
+// afterEvent has an event in the bake, and then requires some versions in production.
+func afterEvent(versions string, event func(*year)) func(*year) {
+	return func(y *year) {
+		y.window()
+		y.midweek(func() { event(y) })
+		y.window()
+		y.want(y.production(), versions)
+	}
+}
+
+// beforeCatchUp has an event after the others have got the updates, and then requires some versions on a host that has missed them.
+func beforeCatchUp(versions string, event func(*year)) func(*year) {
+	return func(y *year) {
+		late := y.members[4]
+		late.notEnabled = true
+		y.quietWeek()
+		y.window()
+		late.notEnabled = false
+		y.midweek(func() {
+			y.waitFor(reportTime)
+			event(y)
+		})
+		y.window()
+		y.want([]*member{late}, versions)
+	}
+}
+
+// inRegression has an event after the agent has died on staging. Nobody repairs it, and a person must be called.
+func inRegression(event func(*year)) func(*year) {
+	return func(y *year) {
+		y.release(agentPackage, killsAgent)
+		y.window()
+		y.unheard(func() {
+			y.midweek(func() { event(y) })
+			y.quietWeek()
+			y.quietWeek()
+		})
+		y.want(y.production(), "agent=0")
+		y.wantCall()
+	}
+}
+
+// wantCall requires an open call at the end of a story.
+func (y *year) wantCall() {
+	if len(y.open) == 0 {
+		y.fail("nobody is called")
+	}
+	y.open = nil
+}
+
+// proofStories are about the rule that admits an update. They begin like yearStories.
+var proofStories = map[string]yearStory{
+	"downgrade on staging": {"", func(y *year) {
+		afterEvent("tool3=0 libssl=1", func(y *year) { y.downgrade(y.members[3], "tool3") })(y)
+		y.wantWithheld("tool3=1")
+	}},
+	"downgrade before a catch-up": {"", beforeCatchUp("tool3=0 libssl=1", func(y *year) { y.downgrade(y.members[3], "tool3") })},
+	"hold on staging": {"unhold", func(y *year) {
+		y.setHold(y.members[3], "tool3", true)
+		y.quietWeek()
+		y.quietWeek()
+		y.want(y.production(), "tool3=0 libssl=1")
+		y.quietWeek()
+		y.quietWeek()
+		y.window()
+		y.want(y.members, "tool3=1")
+	}},
+	"hold on staging on purpose": {"", func(y *year) {
+		y.changeSchedule(func(s *model.PatchSchedule) { s.Options.Ignore = []string{model.IgnoreUnproven} })
+		y.setHold(y.members[3], "tool3", true)
+		afterEvent("tool3=1", func(*year) {})(y)
+	}},
+	"hold in production after the download": {"", afterEvent("tool3=0 libssl=1", func(y *year) {
+		for _, m := range y.production() {
+			y.setHold(m, "tool3", true)
+		}
+	})},
+	"withdrawn": {"", func(y *year) {
+		y.quietWeek()
+		y.withdraw("tool3")
+		y.window()
+		y.want(y.production(), "tool3=0 libssl=1")
+	}},
+	"superseded": {"", afterEvent("tool3=1", func(y *year) { y.release("tool3", "") })},
+	"superseded while a host is off": {"", func(y *year) {
+		y.quietWeek()
+		y.release("tool3", "")
+		y.offFor(y.members[4], y.window)
+		y.midweek(func() {})
+		y.release("tool3", "")
+		y.window()
+		y.want(y.members[4:], "tool3=1")
+	}},
+	"stopped run, and a new one": {"", func(y *year) {
+		const options = "first env=staging bake 100s"
+		y.startRun(patchAll, options)
+		y.pass(80 * time.Second)
+		y.stopRuns()
+		y.startRun(patchAll, options)
+		y.pass(95 * time.Second)
+		y.want(y.production(), "tool3=1")
+	}},
+	"schedule off in a catch-up": {"", func(y *year) {
+		late := y.members[4]
+		late.notEnabled = true
+		y.quietWeek()
+		y.window()
+		y.midweek(func() {
+			late.notEnabled = false
+			y.pass(reportTime)
+		})
+		y.release("tool4", "")
+		y.skipTo(y.nextOpening().Add(-2 * time.Second))
+		y.until("the catch-up", func() bool { return hostrun.Purpose(y.Upgrade) == model.PatchCatchUp })
+		y.ask("schedule off", func(p *process) error { return checkedHosts(p).RemoveSchedule(p.ctx, admin) })
+		y.waitFor(30 * time.Second)
+		y.want([]*member{late}, "tool3=1 tool4=0")
+	}},
+	"later version by hand in the bake": {"", func(y *year) {
+		y.changeSchedule(func(s *model.PatchSchedule) { s.Options.Bake = "50s" })
+		afterEvent("tool3=0 libssl=1", func(y *year) {
+			y.release("tool3", "")
+			y.byHand(y.members[3], "tool3", 2)
+		})(y)
+	}},
+	"later version by hand after the bake": {"", afterEvent("tool3=1", func(y *year) {
+		y.waitFor(2 * yearBake)
+		y.release("tool3", "")
+		y.byHand(y.members[3], "tool3", 2)
+	})},
+	"kernel withheld by its source": {"withhold", func(y *year) {
+		y.release(kernel, "")
+		afterEvent("kernel=0 tool3=1", func(y *year) { y.withholdSource(kernel) })(y)
+	}},
+	"kernel that is not booted": {"", func(y *year) {
+		y.changeSchedule(func(s *model.PatchSchedule) { s.NoReboot = true })
+		y.release(kernel, "")
+		y.unheard(func() { afterEvent("kernel=0 tool3=1", func(*year) {})(y) })
+		y.open = nil
+	}},
+	"old code in the agent": {"", func(y *year) {
+		y.release(agentPlugin, "")
+		beforeCatchUp("plugin=1", func(*year) {})(y)
+	}},
+	"window moved": {"", afterEvent("tool3=1", (*year).moveWindow)},
+	"host excluded": {"", func(y *year) {
+		afterEvent("", func(y *year) { y.exclude("n3") })(y)
+		y.want(y.members[:2], "tool3=1")
+	}},
+	"bake made longer": {"", afterEvent("tool3=1", func(y *year) {
+		y.changeSchedule(func(s *model.PatchSchedule) { s.Options.Bake = "90s" })
+	})},
+	"host made a first one": {"", func(y *year) {
+		afterEvent("", func(y *year) { y.label(model.Labels{"env": "staging"}, "n5") })(y)
+		y.midweek(func() {})
+		y.window()
+		y.want(y.members, "tool3=1")
+	}},
+	"first host cannot refresh": {"", func(y *year) {
+		y.members[3].noRefresh = true
+		afterEvent("tool3=0", func(*year) {})(y)
+		y.wantCall()
+	}},
+	"first host re-imaged": {"", afterEvent("tool3=0", func(y *year) { y.reimage(y.members[3]) })},
+	"no first host left": {"", func(y *year) {
+		y.changeSchedule(func(s *model.PatchSchedule) { s.Options.Exclude = []string{"n1"} })
+		y.unheard(func() {
+			beforeCatchUp("tool3=0", func(y *year) {
+				y.powerOff(y.members[3], offTime)
+				y.must(fsm.OpMemberRemove, fsm.MemberRemove{ID: "n4"})
+			})(y)
+			y.window()
+		})
+		y.wantCall()
+	}},
+	"approval when staging has the updates": {"approve", func(y *year) {
+		y.changeSchedule(func(s *model.PatchSchedule) { s.Options.HoldAfter = 1 })
+		for _, m := range y.staging() {
+			y.byHand(m, "tool3", 1)
+			y.byHand(m, "libssl", 1)
+		}
+		y.quietWeek()
+		y.window()
+		y.want(y.members, "tool3=1")
+	}},
+	"ill before a catch-up": {"", func(y *year) {
+		y.release(agentPackage, "")
+		y.unheard(func() {
+			beforeCatchUp("agent=0", func(y *year) {
+				y.archive[agentPackage][1].defect = killsAgent
+				y.showDefects(y.members[3])
+			})(y)
+		})
+		y.open = nil
+	}},
+	"dead daemon": {"undo", func(y *year) {
+		y.release(agentPackage, killsAgent)
+		y.quietWeek()
+		y.wantWithheld("agent=1")
+		afterEvent("agent=0 tool3=1", func(*year) {})(y)
+	}},
+	"dead daemon, and a new run": {"repair repair", func(y *year) {
+		y.release(agentPackage, killsAgent)
+		y.window()
+		y.stopRuns()
+		y.pass(70 * time.Second) // the hosts drop that run's records
+		y.midweek(func() { y.startRun(patchAll, "first env=staging bake 20s") })
+		y.want(y.production(), "agent=0")
+	}},
+	"dead daemon, and a restore":     {"", inRegression((*year).restore)},
+	"dead daemon, and an urgent fix": {"patch", inRegression(func(y *year) { y.urgentFix("libdb") })},
+	"restore after the bake": {"", afterEvent("tool3=0", func(y *year) {
+		y.waitFor(yearBake)
+		y.restore()
+	})},
+	"two platforms": {"", func(y *year) {
+		y.onTrixie(y.members[3:]...)
+		y.setHold(y.members[3], "tool3", true)
+		y.unheard(func() { afterEvent("libssl=1", func(*year) {})(y) })
+		y.want(y.members[:3], "tool3=1")
+		y.open = nil
+	}},
+	"platform without a first host": {"", func(y *year) {
+		y.onTrixie(y.members[4])
+		afterEvent("tool3=1", func(*year) {})(y)
+	}},
+	"source that staging lacks": {"", func(y *year) {
+		y.lack("tool3", y.staging()...)
+		y.lack("tool4", y.staging()...)
+		beforeCatchUp("tool3=1 tool4=0", func(y *year) { y.release("tool4", "") })(y)
+	}},
+	"dead daemon in two schedules": {"undo undo", func(y *year) {
+		y.twoSchedules(yearWindow, false)
+		y.release(agentPackage, killsAgent)
+		y.quietWeek()
+		y.want(y.members, "agent=0")
+	}},
+	"two schedules share their first hosts": {"", func(y *year) {
+		y.twoSchedules(laterWindow, true)
+		y.changeSchedule(func(s *model.PatchSchedule) { s.Options.Bake = "90s" })
+		openings := y.openings()
+		y.opening(openings[0])
+		y.release("tool3", "")
+		y.opening(openings[1])
+		y.midweek(func() {})
+		y.window()
+		y.want(y.members[1:3], "tool3=1")
+	}},
+}
+
+func TestYear_Proofs(t *testing.T) { playStories(t, proofStories) }
