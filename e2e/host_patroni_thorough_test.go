@@ -153,8 +153,7 @@ func TestPatroni_CrashesInBake(t *testing.T) {
 	l.on(first, crash)
 	l.awaitOn(first, counted)
 	l.on(first, crash)
-	wait(7)
-	wantWords(t, l.theseus(0, "run show"), "has crashed 2 times")
+	wantWords(t, wait(1), "has crashed 2 times")
 }
 
 func TestPatroni_Paused(t *testing.T) {

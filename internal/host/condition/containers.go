@@ -147,7 +147,8 @@ func (c *Condition) addContainer(engine string, one inspection) {
 func (one inspection) asRemovable(engine string) Container {
 	ports, _ := json.Marshal(one.HostConfig.PortBindings) // it has just been decoded
 	started, err := time.Parse(time.RFC3339Nano, one.State.StartedAt)
-	return Container{ID: one.ID, Engine: engine, Running: true, Ports: string(ports), Lasting: err == nil && time.Since(started) >= lastingAge}
+	lasting := err == nil && time.Since(started) >= lastingAge
+	return Container{ID: one.ID, Engine: engine, Running: true, Ports: string(ports), Lasting: lasting}
 }
 
 // isOrchestrated reports whether an orchestrator replaces a container, perhaps on another host.
