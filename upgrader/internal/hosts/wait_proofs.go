@@ -54,7 +54,8 @@ func (s *Service) readProofs(f facts) (proofFacts, error) {
 	return read, nil
 }
 
-// unprovenUpdates finds the first hosts that keep an update from being proven, and will not install it in their next patch either.
+// unprovenUpdates finds the first hosts that keep an update from being proven, unless their next patch installs it, or they
+// try a later version.
 func unprovenUpdates(f facts) (all []wait) {
 	for _, u := range f.updates {
 		version := model.PackageVersion{Package: u.Source, Version: u.Version}
@@ -63,7 +64,13 @@ func unprovenUpdates(f facts) (all []wait) {
 		}
 		for _, name := range u.WaitsFor {
 			comes := func(own model.PendingUpdate) bool {
-				return own.Source == u.Source && own.Version == u.Version && own.State.Admits() && slices.Contains(own.Hosts, name)
+				if own.Source != u.Source {
+					return false
+				}
+				order := update.Platform(u.Platform).Compare(own.Version, u.Version)
+				gets := order >= 0 && own.State.Admits() && slices.Contains(own.Hosts, name)
+				hasSuccessor := order > 0 && slices.Contains(own.Installed, name)
+				return gets || hasSuccessor
 			}
 			m, _ := f.Named(name)
 			for _, s := range f.schedules {

@@ -299,3 +299,15 @@ func TestSummary_PlatformWithoutFirstHost(t *testing.T) {
 		}
 	}
 }
+
+func TestWaits_UnprovenAndSuperseded(t *testing.T) {
+	for version, want := range map[string]int{"1": 1, "3": 0} {
+		s := newScene(t)
+		s.offered("n2", model.UpdateUnproven, "n1")
+		s.offered("n2", model.UpdateBaking)
+		s.updates[1].Version, s.updates[1].Installed = version, []string{"n1"}
+		if got := s.keys(); len(got) != want {
+			t.Errorf("with version %s on n1: %v", version, got)
+		}
+	}
+}
