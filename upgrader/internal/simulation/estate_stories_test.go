@@ -166,7 +166,7 @@ func TestEstate_SupersededIsNamedEarly(t *testing.T) {
 		}
 		e.finish(id)
 		e.wantUnpatched("n2 n3 n6")
-		e.wantText(fmt.Sprint(e.ByID(id).Bake.Superseded), "2 (no first host has it any more)")
+		e.wantText(e.ByID(id).Final, "libdb 2 (unproven")
 	})
 }
 
