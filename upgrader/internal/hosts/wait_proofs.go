@@ -63,15 +63,7 @@ func unprovenUpdates(f facts) (all []wait) {
 			continue
 		}
 		for _, name := range u.WaitsFor {
-			comes := func(own model.PendingUpdate) bool {
-				if own.Source != u.Source {
-					return false
-				}
-				order := update.Platform(u.Platform).Compare(own.Version, u.Version)
-				gets := order >= 0 && own.State.Admits() && slices.Contains(own.Hosts, name)
-				hasSuccessor := order > 0 && slices.Contains(own.Installed, name)
-				return gets || hasSuccessor
-			}
+			comes := func(own model.PendingUpdate) bool { return movesOn(name, u, own) }
 			m, _ := f.Named(name)
 			for _, s := range f.schedules {
 				lacks := func(id string) bool { return slices.Contains(u.Hosts, f.Members[id].Name) }
@@ -89,6 +81,18 @@ func unprovenUpdates(f facts) (all []wait) {
 		}
 	}
 	return all
+}
+
+// movesOn reports whether another entry shows that a first host will install an update, or that a later version has taken its place.
+func movesOn(first string, u, other model.PendingUpdate) bool {
+	if other.Source != u.Source {
+		return false
+	}
+	lacks := slices.Contains(other.Hosts, first)
+	if update.Platform(u.Platform).Compare(other.Version, u.Version) > 0 {
+		return lacks && other.State != model.UpdateHeld || slices.Contains(other.Installed, first)
+	}
+	return other.Version == u.Version && other.State.Admits() && lacks
 }
 
 // untriedPlatforms returns the platforms of a schedule's hosts that none of its first hosts is known to have.

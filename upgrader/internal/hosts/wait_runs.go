@@ -135,11 +135,17 @@ func (f facts) standingBake(up *model.Upgrade, seen model.BakeWait) wait {
 		w.Why = "the bake of " + lease.Title(up) + " waits for " + seen.Why
 	case f.MaintenanceOf(seen.Member) != nil:
 		w.Cause = "maintenance"
+	case hostrun.HasHost(f.Runs(), seen.Member) != nil: // that run has the wait, and an undo of this one would not help
+		return wait{}
 	case seen.Cause == model.BakeSilent:
 		w.Cause = "bake-silent"
 	case plainUnit.MatchString(seen.Unit):
 		w.Cause = "bake-stopped"
 		w.names = []string{seen.Unit}
+	case seen.Cause == model.BakeDisturbed: // the time of other runs' turns does not count
+		for _, other := range f.Runs() {
+			w.Since = max(w.Since, cmp.Or(other.Member(seen.Member), &model.Progress{}).Since)
+		}
 	}
 	return w
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
@@ -55,7 +56,7 @@ func refusedSchedules(f facts) (all []wait) {
 		if earlierPatch(f.Picture, s.PatchScheduleStatus) != nil || undoneSince(f.Picture, last) {
 			continue
 		}
-		if last.Refusal == "" && hostrun.Retriable(started) && hostrun.Purpose(started) == model.PatchRegular {
+		if last.Refusal == "" && hostrun.Retriable(started) && hostrun.Purpose(started) == model.PatchRegular && !lostItsFirst(started) {
 			all = append(all, s.wait(model.WaitRefused, last.At, started.Final))
 		}
 		if last.Wait == nil || last.Wait.Cause == model.WaitEarlierRun {
@@ -76,6 +77,9 @@ func refusedSchedules(f facts) (all []wait) {
 	}
 	return all
 }
+
+// lostItsFirst reports whether the first hosts of a run were removed in its bake. The next patch may have new ones.
+func lostItsFirst(up *model.Upgrade) bool { return up.Bake != nil && len(dispatch.FirstHosts(up)) == 0 }
 
 // unpartedSuspects finds the failures that withhold several updates among which no schedule will search, as long as one of them is
 // pending. The suspects are only a guess until the failed host is healthy again.

@@ -93,8 +93,10 @@ func (y *year) awaitsHosts(call model.OperatorCall) bool {
 	return strings.Contains(call.Command, "--security") && slices.ContainsFunc(y.members, unfit)
 }
 
+func unavailable(m *member) bool { return m.process == nil || m.notEnabled || m.noRefresh }
+
 func unfit(m *member) bool {
-	return m.process == nil || m.notEnabled || m.noRefresh || m.agentDead || !m.instances[0].healthy()
+	return unavailable(m) || m.agentDead || !m.instances[0].healthy()
 }
 
 // withDefect returns the staging hosts on which a defect is in effect.
@@ -173,7 +175,7 @@ func (y *year) answer(call model.OperatorCall) {
 	case is("system ha remove") && y.member(last) == y.scrapped:
 		y.command("remove", func(p *process) error { return p.propose(fsm.OpMemberRemove, fsm.MemberRemove{ID: last}) })
 	case is("system ha remove") && y.member(last).left.After(time.Now().Add(-time.Hour)): // it is not gone for good
-	case is("host patch --dry-run") && slices.ContainsFunc(y.staging(), func(m *member) bool { return m.process == nil }):
+	case is("host patch --dry-run") && call.Key != "source" && slices.ContainsFunc(y.members, unavailable):
 		y.command("dry run", func(p *process) error {
 			_, err := checkedHosts(p).Plan(p.ctx, patchAll, optionsOf(call.Command))
 			return err

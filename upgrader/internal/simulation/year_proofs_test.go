@@ -78,6 +78,15 @@ var proofStories = map[string]yearStory{
 		y.window()
 		y.want(y.members, "tool3=1")
 	}},
+	"host lost in the bake of another schedule": {"give-up undo allow", func(y *year) {
+		y.twoSchedules(laterWindow, true)
+		openings := y.openings()
+		y.opening(openings[0])
+		y.release(kernel, losesHost)
+		y.release("libdb", breaksDB)
+		y.opening(openings[1])
+		y.want(y.staging(), "tool3=1 libdb=0")
+	}},
 	"hold on staging on purpose": {"", func(y *year) {
 		y.changeSchedule(func(s *model.PatchSchedule) { s.Options.Ignore = []string{model.IgnoreUnproven} })
 		y.setHold(y.members[3], "tool3", true)

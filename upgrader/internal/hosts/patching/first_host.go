@@ -7,6 +7,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/lease"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
@@ -67,6 +68,9 @@ func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, id string)
 	estate := p.Estate()
 	if l, leased := estate.Of(id); leased {
 		return because(model.BakeDisturbed, "it cannot be judged while "+estate.Describe(l))
+	}
+	if other := hostrun.HasHost(p.Runs(), id); other != nil {
+		return because(model.BakeDisturbed, "it cannot be judged until it has recovered from its turn in "+lease.Title(other))
 	}
 	health, err := a.askHealth(ctx, p.Upgrade, id)
 	if err != nil {

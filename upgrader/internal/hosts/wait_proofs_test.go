@@ -1,0 +1,31 @@
+package hosts
+
+import (
+	"testing"
+
+	"github.com/theseusd/theseus/model"
+)
+
+func TestMovesOn(t *testing.T) {
+	entry := func(version string, state model.UpdateState, lacks string, installed ...string) model.PendingUpdate {
+		return model.PendingUpdate{JudgedUpdate: model.JudgedUpdate{Source: "db", Version: version, State: state},
+			Hosts: []string{lacks}, Installed: installed}
+	}
+	unproven := entry("2", model.UpdateUnproven, "other")
+	for name, c := range map[string]struct {
+		other model.PendingUpdate
+		want  bool
+	}{
+		"gets it":           {entry("2", model.UpdateReady, "first"), true},
+		"holds it":          {entry("2", model.UpdateHeld, "first"), false},
+		"has not booted it": {entry("2", model.UpdateUnproven, "other", "first"), false},
+		"gets an older one": {entry("1", model.UpdateReady, "first"), false},
+		"gets a later one":  {entry("3", model.UpdateReady, "first"), true},
+		"has a later one":   {entry("3", model.UpdateBaking, "other", "first"), true},
+		"holds a later one": {entry("3", model.UpdateHeld, "first"), false},
+	} {
+		if got := movesOn("first", unproven, c.other); got != c.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
