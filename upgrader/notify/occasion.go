@@ -180,8 +180,8 @@ func superseded(p ledger.Picture, u *model.Upgrade) []model.Notice {
 	n := newNotice(p, u, model.NoticeSuperseded, strings.Join(u.Bake.Superseded, ","))
 	n.About.Reason = fmt.Sprintf("%.1000s", strings.Join(u.Bake.Superseded, ", "))
 	n.Text = fmt.Sprintf("%s installs versions that the archive has superseded, perhaps to fix a regression: %s; "+
-		"`%s` lists all, and `%s` ends it",
-		subject(u), n.About.Reason, kind.Command(u, "status"), kind.Command(u, "unstage"))
+		"`%s` lists all, and `theseus host withhold PACKAGE=VERSION --reason TEXT` keeps one out",
+		subject(u), n.About.Reason, kind.Command(u, "status"))
 	return []model.Notice{n}
 }
 

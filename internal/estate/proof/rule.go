@@ -141,7 +141,21 @@ func (h FirstHost) examine(platform update.Platform, u update.Update, bake time.
 			worst = t
 		}
 	}
+	if worst.standing == differs && !worst.installed {
+		worst.why = h.whyMissing(u)
+	}
 	return worst
+}
+
+func (h FirstHost) whyMissing(u update.Update) string {
+	i := slices.IndexFunc(h.Offers, func(o Offer) bool { return o.Is(u) })
+	if i < 0 {
+		return h.Name + " has another version"
+	}
+	if why := h.Offers[i].Binaries[0].LeftOut; why != "" {
+		return h.Name + " leaves it out (" + why + ")"
+	}
+	return h.Name + " has yet to install it"
 }
 
 // counterparts returns the host's binaries that stand for an update, with the versions that they must have had. If it has only
@@ -190,7 +204,7 @@ func (h FirstHost) examineBinary(p Package, version string, bake time.Duration) 
 	case p.Dropped == version:
 		return testimony{standing: wentBack, why: h.Name + " has gone back from it"}
 	case !t.installed && !provenBefore:
-		return testimony{standing: differs, why: h.Name + " has another version"}
+		return testimony{standing: differs}
 	case t.installed && h.Illness != "":
 		t.standing = ill
 		t.why = h.Name + ": " + h.Illness

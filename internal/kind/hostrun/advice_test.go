@@ -22,7 +22,11 @@ func TestUndoChoices_FailedInBake(t *testing.T) {
 
 // After an urgent fix, `host undo` would take that fix back.
 func TestStaleRemedy_AfterRunUndo(t *testing.T) {
-	if got := staleRemedy(model.HostRun{Patch: true, Undo: true, UndoOf: "u"}); got != "a reboot ends that" {
+	staged := model.Options{More: map[string]string{model.OptionFirst: "n1"}}
+	if got := staleRemedy(model.HostRun{Patch: true}, staged); got != "a reboot ends that" {
+		t.Errorf("after a patch with first hosts: %s", got)
+	}
+	if got := staleRemedy(model.HostRun{Patch: true, Undo: true, UndoOf: "u"}, model.Options{}); got != "a reboot ends that" {
 		t.Errorf("got %q", got)
 	}
 }

@@ -28,7 +28,7 @@ func TestResult_DescribesOutcomeOfHost(t *testing.T) {
 		"no security updates":                             {security, model.HostWork{}},
 		"not rebooted":                                    {},
 	} {
-		if got := result(c.run, c.work); got != want {
+		if got := result(c.run, model.Options{}, c.work); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

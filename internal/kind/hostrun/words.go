@@ -46,7 +46,7 @@ func (answers) Finished(up *model.Upgrade, members map[string]model.Member, _ []
 	}
 	for _, row := range up.Members {
 		if row.Host != nil {
-			add(result(*up.Archive.Hosts, *row.Host), row.ID)
+			add(result(*up.Archive.Hosts, up.Options, *row.Host), row.ID)
 		}
 	}
 	for _, id := range up.Options.Exclude {
@@ -63,7 +63,7 @@ func (answers) Finished(up *model.Upgrade, members map[string]model.Member, _ []
 	return strings.Join(order, "; ")
 }
 
-func result(run model.HostRun, w model.HostWork) string {
+func result(run model.HostRun, o model.Options, w model.HostWork) string {
 	var parts []string
 	switch {
 	case run.Undo:
@@ -109,7 +109,7 @@ func result(run model.HostRun, w model.HostWork) string {
 		parts = append(parts, w.NeedsReboot)
 	}
 	if len(w.Stale) > 0 {
-		parts = append(parts, "old code still runs in "+natural.List(w.Stale, 5)+" ("+staleRemedy(run)+")")
+		parts = append(parts, "old code still runs in "+natural.List(w.Stale, 5)+" ("+staleRemedy(run, o)+")")
 	}
 	if len(w.Warnings) > 0 {
 		parts = append(parts, "warning: "+natural.List(w.Warnings, 3))
@@ -117,9 +117,12 @@ func result(run model.HostRun, w model.HostWork) string {
 	return strings.Join(parts, ", ")
 }
 
-func staleRemedy(run model.HostRun) string {
+// staleRemedy names a command only if that would change no other packages and no other hosts than the run has.
+func staleRemedy(run model.HostRun, o model.Options) string {
+	someUpdates := run.UndoOf != "" || len(run.Packages) > 0 || run.Security || run.Offline
+	someHosts := o.Beside() || len(run.Only)+len(o.Exclude) > 0
 	switch {
-	case run.RestartOthers, run.UndoOf != "", len(run.Packages) > 0: // the commands below would change other packages
+	case run.RestartOthers, run.Scheduled != nil, someUpdates, someHosts:
 		return "a reboot ends that"
 	case run.Undo:
 		return "`theseus host undo --restart-others` ends that"

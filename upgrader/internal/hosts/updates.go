@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
 )
@@ -30,6 +31,9 @@ func (s *Service) Updates(name string, now time.Time) (model.HostUpdates, error)
 		if l.routes, err = routesOf(f); err != nil {
 			return none, err
 		}
+		if l.troubles, err = f.Troubles(); err != nil {
+			return none, err
+		}
 		byName := func(a, b model.Member) int { return natural.Compare(a.Name, b.Name) }
 		for _, m := range slices.SortedFunc(maps.Values(f.Members), byName) {
 			if err := l.addHost(m); err != nil {
@@ -44,11 +48,12 @@ func (s *Service) Updates(name string, now time.Time) (model.HostUpdates, error)
 type updateList struct {
 	proving.Facts
 	model.HostUpdates
-	now    time.Time
-	name   string
-	routes []route
-	places map[string]int    // in Updates
-	known  map[string]string // the source of each package, if name is set
+	now      time.Time
+	name     string
+	routes   []route
+	troubles fsm.Troubles
+	places   map[string]int    // in Updates
+	known    map[string]string // the source of each package, if name is set
 }
 
 func (l *updateList) addHost(m model.Member) error {
@@ -60,7 +65,7 @@ func (l *updateList) addHost(m model.Member) error {
 	if err != nil {
 		return err
 	}
-	if state == nil || state.Unknown || len(h.Packages) == 0 {
+	if state == nil || state.Unknown || len(h.Packages) == 0 || l.troubles.DownSince(m.ID) != "" {
 		l.Unknown = append(l.Unknown, m.Name)
 	}
 	if state == nil {
@@ -92,7 +97,11 @@ func (l *updateList) judge(id string, platform update.Platform, o proof.Offer,
 			Installed: v.Installed, WaitsFor: v.Hosts, FirstSeen: o.Seen}
 	}
 	if why := heldBecause(o.Update); why != "" {
-		return shown(proof.Verdict{State: model.UpdateHeld, Why: why})
+		return shown(proof.Verdict{State: model.UpdateHeld, Why: "the host leaves it out (" + why + ")"})
+	}
+	var away string
+	if l.troubles.DownSince(id) != "" {
+		away = "the host is down"
 	}
 	var best *model.PendingUpdate
 	for _, r := range l.routes {
@@ -104,6 +113,9 @@ func (l *updateList) judge(id string, platform update.Platform, o proof.Offer,
 		v := r.rule.Judge(platform, o)
 		u := shown(v)
 		u.Arrives = r.arrival(o, v, follows, l.now)
+		if why := cmp.Or(away, r.halt()); why != "" && u.Arrives != "" {
+			u.Why, u.Arrives = why, ""
+		}
 		if r.run != nil {
 			u.Run = r.run.ID
 			return u
@@ -133,7 +145,7 @@ func (l *updateList) add(name string, u model.PendingUpdate) {
 	all.Packages = local.AppendMissing(all.Packages, u.Packages...)
 	all.Security = all.Security || u.Security
 	all.FirstSeen = min(all.FirstSeen, u.FirstSeen)
-	all.Arrives = max(all.Arrives, u.Arrives)
+	all.Arrives = min(all.Arrives, u.Arrives)
 }
 
 func (l *updateList) result() (model.HostUpdates, error) {

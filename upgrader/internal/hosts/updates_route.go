@@ -10,6 +10,7 @@ import (
 	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
@@ -68,7 +69,10 @@ func heldBecause(u update.Update) string {
 // takes reports whether a route would bring an update to a host, and whether that host follows others.
 func (r route) takes(id string, o proof.Offer, planned []update.Update) (takes, follows bool) {
 	if r.run != nil {
-		return slices.ContainsFunc(planned, o.Is), proving.Follows(r.run, id)
+		row, order := r.run.Member(id), r.run.Archive.Hosts
+		takesAll := len(order.Packages) == 0 && !order.Offline && cmp.Or(hostrun.Purpose(r.run), model.PatchRegular) == model.PatchRegular
+		downloads := row != nil && row.Host == nil && takesAll && (!order.Security || isSecurity(o.Update))
+		return downloads || slices.ContainsFunc(planned, o.Is), proving.Follows(r.run, id)
 	}
 	isOther := slices.Contains(r.others, id)
 	selected := !r.security || isSecurity(o.Update)
@@ -92,9 +96,6 @@ func (r route) arrival(o proof.Offer, v proof.Verdict, follows bool, now time.Ti
 	case !v.State.Admits() && v.State != model.UpdateBaking && v.State != model.UpdateUntried:
 		return ""
 	}
-	if up := cmp.Or(r.run, r.after); up != nil && (up.Paused != nil || up.Bake != nil && up.Bake.Wait != nil) {
-		return ""
-	}
 	w, err := window.Parse(r.window)
 	open := func(t time.Time) time.Time {
 		if err != nil { // the run has no window
@@ -105,14 +106,36 @@ func (r route) arrival(o proof.Offer, v proof.Verdict, follows bool, now time.Ti
 	switch {
 	case r.run != nil && follows:
 		return stamp(open(now.Add(max(wait, bakeLeft(r.run)))))
-	case r.run != nil, v.State == model.UpdateProven && r.after != nil:
+	case r.run != nil:
 		return stamp(open(now))
 	}
-	begins := open(now.Add(bakeLeft(r.after)))
+	begins := now.Add(bakeLeft(r.after))
+	switch {
+	case v.State == model.UpdateProven: // a catch-up does not wait for the open patch
+		begins = now
+	case v.State == model.UpdateBaking && r.after != nil:
+		wait = max(0, wait-bakeLeft(r.after))
+	}
+	begins = open(begins)
 	if err == nil && served(model.PatchScheduleStatus{Last: r.last}, w, begins) {
 		begins = open(w.Until(begins))
 	}
+	if v.State == model.UpdateUntried { // its wait needs no run
+		wait = max(0, wait-begins.Sub(now))
+	}
 	return stamp(open(begins.Add(wait)))
+}
+
+// halt says why the open patch of a route stands still, or returns "".
+func (r route) halt() string {
+	switch up := cmp.Or(r.run, r.after); {
+	case up == nil:
+	case up.Paused != nil:
+		return "run " + target.Short(up.ID) + " is paused"
+	case up.Bake != nil && up.Bake.Wait != nil:
+		return "the bake waits for " + up.Bake.Wait.Why
+	}
+	return ""
 }
 
 // comesToFirstHosts reports whether an update is unproven only because the first hosts have yet to install it.

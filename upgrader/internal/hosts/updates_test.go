@@ -74,6 +74,28 @@ func TestUpdates_StatesAndArrivals(t *testing.T) {
 	}
 }
 
+func TestUpdates_RunStillDownloads(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		c.ok(c.SetSchedule(t.Context(), staged, "eve"))
+		for _, command := range hostCommands("1", recordOf("1")) {
+			c.ok(c.records.Apply(command))
+		}
+		id := c.poll(1, 3)
+		now := time.Date(2030, 1, 1, 3, 0, 0, 0, time.UTC)
+		all, err := c.Updates("p0", now)
+		c.ok(err)
+		if u := all.Updates[0]; u.Run != id || u.Arrives != stamp(now) {
+			t.Errorf("got %+v", u)
+		}
+		c.must(fsm.OpUpgradePause, fsm.UpgradePause{ID: id})
+		all, err = c.Updates("p0", now)
+		c.ok(err)
+		if u := all.Updates[0]; u.Arrives != "" || !strings.Contains(u.Why, "is paused") {
+			t.Errorf("in a pause, got %+v", u)
+		}
+	})
+}
+
 func BenchmarkUpdates(b *testing.B) {
 	for _, size := range []int{10, 100} {
 		b.Run(fmt.Sprint(size, " hosts"), func(b *testing.B) {

@@ -101,7 +101,7 @@ func waitTable() []waitRow {
 		{cause: "down", after: afterCycles(2), command: list, choices: remove,
 			text: "HOST has been down for two cycles of its schedule: start it"},
 		{cause: "no-schedule", after: atOnce, text: unscheduled, command: newSchedule},
-		{cause: "unscheduled", after: atOnce, text: unscheduled + "; give it a label that a schedule selects",
+		{cause: "unscheduled", after: atOnce, text: unscheduled + "; check its labels, and --on and --exclude",
 			command: "theseus host schedule", choices: or("to patch it without first hosts", newSchedule)},
 		{cause: "foreign-restart", after: atOnce, command: takeover.Command, onHost: true,
 			text: "NAME was restarted on HOST while another tool updated WHY: make such updates in a maintenance, and take the host over"},

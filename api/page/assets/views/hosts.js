@@ -99,7 +99,7 @@ const notesOf = (host) => [
   host.NeedsReboot === "unknown" && host.RebootReason && `the need for a reboot is unknown: ${host.RebootReason}`,
   host.RefreshError && `the last refresh of the package lists has failed: ${host.RefreshError}`,
   host.SecurityUnknown && `the security updates are unknown: ${host.SecurityUnknown}`,
-  host.Stale && `unregistered units run replaced code: ${Object.keys(host.Stale).join(", ")}; use \`theseus host patch --restart-others\``,
+  host.Stale && `unregistered units run replaced code: ${Object.keys(host.Stale).join(", ")}; reboot, or add --restart-others to your patch or schedule`,
   needProtection(host).length > 0 &&
     `listening units are unprotected: ${needProtection(host).join(", ")}; see \`theseus service register\``,
   host.Undo?.Unknown && `it is unknown what can be undone: ${host.Undo.Unknown}`,

@@ -213,7 +213,7 @@ func statusNotes(w io.Writer, h model.Host) (notes []string) {
 	}
 	if len(h.Stale) > 0 {
 		units := table.List(w, slices.Sorted(maps.Keys(h.Stale)), 5)
-		notes = append(notes, "unregistered units run replaced code: "+units+"; use `theseus host patch --restart-others`, or else a reboot")
+		notes = append(notes, "unregistered units run replaced code: "+units+"; reboot, or add --restart-others to your patch or schedule")
 	}
 	if units := needProtection(h.HostStatus); len(units) > 0 {
 		notes = append(notes, "listening units are unprotected: "+table.List(w, units, 5)+"; see `theseus service register`")

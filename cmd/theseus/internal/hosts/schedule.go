@@ -113,9 +113,18 @@ func setSchedule(a *cli.App, c *cobra.Command, api *client.Client, schedule mode
 func scheduleWarning(old, set model.PatchSchedule) string {
 	if old.Name == set.Name {
 		kept := strings.Fields(hostrun.ScheduleFlags(set))
-		dropped := func(word string) bool { return strings.HasPrefix(word, "--") && !slices.Contains(kept, word) }
-		if slices.ContainsFunc(strings.Fields(hostrun.ScheduleFlags(old)), dropped) {
-			return "the schedule has lost options: to keep them, set it again with " + hostrun.ScheduleFlags(old)
+		var lost []string
+		var dropped bool
+		for word := range strings.FieldsSeq(hostrun.ScheduleFlags(old)) {
+			if strings.HasPrefix(word, "--") {
+				dropped = !slices.Contains(kept, word)
+			}
+			if dropped {
+				lost = append(lost, word)
+			}
+		}
+		if len(lost) > 0 {
+			return "the schedule has lost options: if that is a mistake, repeat this command, and add " + strings.Join(lost, " ")
 		}
 		return ""
 	}
@@ -256,6 +265,9 @@ func afterBake(s model.PatchScheduleStatus) string {
 	w, noWindow := window.Parse(s.Window)
 	if errors.Join(noBake, noNext, noWindow) != nil {
 		return ""
+	}
+	if s.Waits != "" {
+		return "an earlier run comes first; for its times, see `theseus host updates`"
 	}
 	at := next.Add(bake)
 	if !w.Open(at) {

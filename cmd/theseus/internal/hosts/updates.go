@@ -2,6 +2,7 @@ package hosts
 
 import (
 	"encoding/json"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -26,6 +27,9 @@ a few of them. With PACKAGE, a binary or a source, or with -o wide, each has an 
 		var name string
 		if len(args) > 0 {
 			name = args[0]
+			if bare, _, hasVersion := strings.Cut(name, "="); hasVersion {
+				return cli.Usage(c, fmt.Errorf("give only the name, %.70q: the answer lists each version", bare))
+			}
 			if err := withheld.Check(model.PackageVersion{Package: name}); err != nil {
 				return cli.Usage(c, err)
 			}
@@ -49,21 +53,26 @@ type updateGroup struct {
 	model.PendingUpdate
 	names    []string
 	security int
+	pairs    int // of an update and a host that lacks it
 }
 
 func groupUpdates(updates []model.PendingUpdate, apart bool) (groups []updateGroup) {
 	for _, u := range updates {
-		i := slices.IndexFunc(groups, func(g updateGroup) bool { return g.State == u.State && g.Why == u.Why && g.Run == u.Run })
+		if u.Arrives == "" {
+			u.Run = ""
+		}
+		i := slices.IndexFunc(groups, func(g updateGroup) bool {
+			return g.State == u.State && g.Why == u.Why && g.Run == u.Run && (g.Arrives == "") == (u.Arrives == "")
+		})
 		if i < 0 || apart {
 			i = len(groups)
 			groups = append(groups, updateGroup{PendingUpdate: u})
 		}
 		g := &groups[i]
 		g.Hosts = slices.Compact(natural.Sorted(slices.Concat(g.Hosts, u.Hosts)))
-		g.Installed = slices.Compact(natural.Sorted(slices.Concat(g.Installed, u.Installed)))
-		if u.Arrives == "" || g.Arrives != "" && u.Arrives > g.Arrives {
-			g.Arrives = u.Arrives
-		}
+		g.Installed = slices.DeleteFunc(slices.Clone(g.Installed), func(name string) bool { return !slices.Contains(u.Installed, name) })
+		g.Arrives = min(g.Arrives, u.Arrives)
+		g.pairs += len(u.Hosts)
 		if name := u.Source + " " + u.Version; !slices.Contains(g.names, name) {
 			g.names = append(g.names, name)
 			if u.Security {
@@ -83,6 +92,9 @@ func writeUpdates(w io.Writer, all model.HostUpdates, apart bool) {
 			what += " (" + model.Counted(g.security, "security update") + ")"
 		}
 		where := "pending on " + table.List(w, g.Hosts, hostsShown)
+		if g.pairs < len(g.names)*len(g.Hosts) {
+			where = "each is pending on some of " + table.List(w, g.Hosts, hostsShown)
+		}
 		if len(g.Installed) > 0 {
 			where += "; installed on " + table.List(w, g.Installed, hostsShown)
 		}
@@ -99,6 +111,9 @@ func writeUpdates(w io.Writer, all model.HostUpdates, apart bool) {
 			lines = append(lines, "arrives at "+g.Arrives+" or later")
 		}
 		table.Said(w, string(g.State), lines...)
+	}
+	if !apart && len(all.Updates) > 1 {
+		table.Said(w, "details", "`theseus host updates PACKAGE`, or -o wide")
 	}
 	switch {
 	case len(all.Unknown) > 0:

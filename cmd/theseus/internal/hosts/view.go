@@ -94,6 +94,9 @@ func hostRunSummary(w io.Writer, u client.Upgrade) (said string) {
 	}
 	table.Brief(w, "cause", table.First(w, causes, 1)...)
 	flags := runs.ValueFlags(u.Selection)
+	if u.Hosts.Reboot == model.RebootNever {
+		flags = append(flags, "--no-reboot")
+	}
 	if u.Hosts.RestartOthers {
 		flags = append(flags, "--restart-others")
 	}

@@ -134,12 +134,13 @@ func (k *Keeper) BeforeUpdate(ctx context.Context, now condition.Condition, awai
 
 // ranInBake returns the units for the bake of a run. An urgent fix does not try the host's other updates.
 func (k *Keeper) ranInBake(ctx context.Context, up *model.Upgrade) (ran, error) {
-	return k.changeRan(ctx, func(r *ran) {
+	r, err := k.changeRan(ctx, func(r *ran) {
 		if hostrun.Updates(up) && len(up.Archive.Hosts.Packages) == 0 {
 			r.Watched = up.ID
 		}
-		if slices.Contains(up.Options.Ignore, model.IgnoreUnhealthy) {
-			r.Units = nil
-		}
 	})
+	if slices.Contains(up.Options.Ignore, model.IgnoreUnhealthy) { // for this run only
+		r.Units = nil
+	}
+	return r, err
 }

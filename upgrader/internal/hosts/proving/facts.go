@@ -63,6 +63,9 @@ func (f Facts) Host(id string) (proof.Host, error) { return f.view.HostProof(id)
 // PatchState returns the last report of a member's host, or nil if that is not enabled.
 func (f Facts) PatchState(id string) (*model.PatchState, error) { return f.view.PatchState(id) }
 
+// Troubles returns the faults that were announced.
+func (f Facts) Troubles() (fsm.Troubles, error) { return f.view.Troubles() }
+
 // Terms are the options that the rule depends on.
 type Terms struct {
 	Staged bool
@@ -122,6 +125,9 @@ func (f Facts) Rule(t Terms) (proof.Rule, error) {
 		}
 		maps.DeleteFunc(clocks, func(run string, c proof.Clock) bool { return t.OnlyRun != "" && run != t.OnlyRun && !c.Ended })
 		h.Advance(clocks)
+		if slices.Contains(t.Ignore, model.IgnoreUnhealthy) {
+			h.Down = ""
+		}
 		r.First = append(r.First, proof.NewFirstHost(m.Name, h, cmp.Or(f.illness(m), h.Down)))
 	}
 	slices.SortFunc(r.First, func(a, b proof.FirstHost) int { return natural.Compare(a.Name, b.Name) })
