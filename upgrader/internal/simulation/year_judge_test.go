@@ -32,6 +32,7 @@ type onHost struct {
 // trial is the time that one host has had with one version.
 type trial struct {
 	healthy  time.Duration
+	wentBack bool
 	agentRan bool // before the installation
 }
 
@@ -44,9 +45,11 @@ func newJudge(w *world) *judge {
 func (j *judge) noteChange(m *member, name string, n int) {
 	all := j.w.archive[name]
 	for _, later := range all[n+1:] {
-		delete(j.trials, onHost{m.id, later})
+		if t := j.trials[onHost{m.id, later}]; t != nil {
+			*t = trial{wentBack: true}
+		}
 	}
-	if key := (onHost{m.id, all[n]}); j.trials[key] == nil {
+	if key := (onHost{m.id, all[n]}); j.trials[key] == nil || j.trials[key].wentBack {
 		j.trials[key] = &trial{agentRan: !m.agentDead}
 	}
 }
@@ -190,18 +193,20 @@ func bakeOf(o model.PatchOptions) time.Duration {
 	return d
 }
 
-func (j *judge) healthyTime(m *member, r *release) time.Duration {
-	return cmp.Or(j.trials[onHost{m.id, r}], &trial{}).healthy
+func (j *judge) trialOf(m *member, r *release) *trial {
+	return cmp.Or(j.trials[onHost{m.id, r}], &trial{})
 }
 
 // unproven says what the first hosts have yet to show before m may get a version, or returns "".
 func (j *judge) unproven(o model.PatchOptions, m *member, name string, n int) string {
 	r, tried := j.w.archive[name][n], false
 	for _, first := range j.firstHosts(o) {
-		has, healthy := first.versions[name] == n, j.healthyTime(first, r)
+		has, healthy := first.versions[name] == n, j.trialOf(first, r).healthy
 		switch {
 		case first.platform != m.platform, first.absent[name]:
-		case has && j.ill[first] > lag && (first.broken || j.trials[onHost{first.id, r}].agentRan):
+		case j.trialOf(first, r).wentBack:
+			return first.id + " has gone back from it"
+		case has && j.ill[first] > lag && (first.broken || j.trialOf(first, r).agentRan):
 			return first.id + " is ill with it"
 		case healthy >= bakeOf(o):
 			tried = true
@@ -228,7 +233,7 @@ func (j *judge) endsBake(up *model.Upgrade, first *member, name string) string {
 			continue
 		}
 		o := j.optionsOf(other)
-		if !slices.Contains(j.firstHosts(o), first) || j.healthyTime(first, j.w.archive[name][n]) >= bakeOf(o) {
+		if !slices.Contains(j.firstHosts(o), first) || j.trialOf(first, j.w.archive[name][n]).healthy >= bakeOf(o) {
 			continue
 		}
 		for _, m := range j.w.members {

@@ -184,11 +184,19 @@ func (y *year) answer(call model.OperatorCall) {
 	case call.Wait.Cause == "paused" && y.judge.optionsOf(y.ByID(call.Run)).HoldAfter > 0:
 		y.approve(call.Run)
 	case call.Wait.Cause == "unproven" && y.releaseHolds():
+	case call.Wait.Cause == "unproven" && y.listsWithdrawn():
 	case call.Wait.Cause == "unproven" && slices.ContainsFunc(y.staging(), unfit):
 	case slices.Contains([]model.WaitCause{"bake-stopped", "unhealthy", "unrepaired", model.WaitRefused}, call.Wait.Cause) && y.repair():
 	default:
 		y.fail("a needless call (%s): %s", call.Wait.Cause, call.Cause)
 	}
+}
+
+// listsWithdrawn reports whether a host cannot learn that the vendor has withdrawn a version.
+func (y *year) listsWithdrawn() bool {
+	return slices.ContainsFunc(y.members, func(m *member) bool {
+		return m.noRefresh && slices.ContainsFunc(yearPackages, func(name string) bool { return m.offers[name] > y.offered(name) })
+	})
 }
 
 // approve resumes a run that has paused for a person, who agrees to the versions on staging.

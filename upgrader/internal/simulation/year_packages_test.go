@@ -26,6 +26,7 @@ type packageState struct {
 	withheld []model.PackageVersion
 	lists    map[string]*frozenList           // by run
 	kept     map[string][]model.PackageChange // by the ID of a patch
+	lastKept string
 
 	oldInDB    []string // the packages whose old code db runs, as long as instance.replaced is set
 	oldInAgent string   // the ID of the boot in which the agent runs an old plugin

@@ -139,8 +139,9 @@ var proofStories = map[string]yearStory{
 		y.want([]*member{late}, "tool3=1 tool4=0")
 	}},
 	"later version by hand in the bake": {"", func(y *year) {
-		y.changeSchedule(func(s *model.PatchSchedule) { s.Options.Bake = "50s" })
+		y.changeSchedule(func(s *model.PatchSchedule) { s.Options.Bake = "70s" })
 		afterEvent("tool3=0 libssl=1", func(y *year) {
+			y.pass(35 * time.Second)
 			y.release("tool3", "")
 			y.byHand(y.members[3], "tool3", 2)
 		})(y)
@@ -171,6 +172,19 @@ var proofStories = map[string]yearStory{
 	}},
 	"bake made longer": {"", afterEvent("tool3=1", func(y *year) {
 		y.changeSchedule(func(s *model.PatchSchedule) { s.Options.Bake = "90s" })
+	})},
+	"bake made longer before a catch-up": {"", beforeCatchUp("tool3=0", func(y *year) {
+		y.changeSchedule(func(s *model.PatchSchedule) { s.Options.Bake = "10m" })
+	})},
+	"undo on one first host": {"undo allow", afterEvent("tool3=0", func(y *year) {
+		y.unexplained = true
+		y.operate("undo", model.HostRun{Patch: true, Undo: true, Reboot: model.RebootIfNeeded}, "on n4")
+	})},
+	"downgrade that is allowed again": {"", beforeCatchUp("tool3=0 libssl=1", func(y *year) {
+		y.changeSchedule(func(s *model.PatchSchedule) { s.Options.Ignore = []string{model.IgnoreUnproven} })
+		y.byHand(y.members[3], "tool3", 0)
+		y.pass(2 * reportTime)
+		y.must(fsm.OpAllow, fsm.Allow{PackageVersion: model.PackageVersion{Package: "tool3"}})
 	})},
 	"host made a first one": {"", func(y *year) {
 		afterEvent("", func(y *year) { y.label(model.Labels{"env": "staging"}, "n5") })(y)

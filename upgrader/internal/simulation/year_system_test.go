@@ -201,7 +201,7 @@ func (s versionedSystem) Freeze(ctx context.Context, run string, keep []string, 
 			return errNotEnabled
 		case l != nil:
 		case order.Undo:
-			l = &frozenList{changes: s.reverse(m.kept[order.UndoOf]), undo: true}
+			l = &frozenList{changes: s.reverse(m.kept[cmp.Or(order.UndoOf, m.lastKept)]), undo: true}
 		case !s.w.refresh(m):
 			return model.Problemf(model.Refused, refreshFailure)
 		case order.Security:
@@ -359,6 +359,7 @@ func (s versionedSystem) install(l *frozenList) {
 	}
 	l.begun = time.Now()
 	if !l.undo {
+		m.lastKept = l.patch
 		m.kept[l.patch] = append(m.kept[l.patch], l.changed...)
 	}
 	s.w.showDefects(m)
