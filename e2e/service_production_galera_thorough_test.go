@@ -63,7 +63,10 @@ func TestProduction_Galera(t *testing.T) {
 	const checkNext = `runuser -u mysql -- env THESEUS_NEW=/tmp/next THESEUS_LAUNCH='{"Running": {"Args": ["/usr/sbin/mariadbd"]}}' theseus recipe galera check`
 	l.on(first, "printf '#!/bin/sh\necho mariadbd Ver 11.4.5' | install -D /dev/stdin /tmp/next/usr/sbin/mariadbd; "+checkNext)
 	wantWords(t, l.on(first, "mariadb -e 'SET GLOBAL innodb_fast_shutdown = 2'; "+checkNext+" 2>&1 || true; mariadb -e 'SET GLOBAL innodb_fast_shutdown = 1'"), "needs a clean shutdown")
-	l.setUp("journalctl --unit mariadb > log; if grep -E 'Access denied|Aborted connection' log; then exit 1; fi")
+	l.setUp("journalctl --unit mariadb > log; if grep 'Access denied' log; then exit 1; fi")
+	// A client check without a login leaves a line. Neither a probe nor a list may.
+	l.on(first, `aborted() { journalctl --unit mariadb | grep -c 'Aborted connection'; }
+		before=$(aborted); for i in 1 2 3; do theseus service list; sleep 3; done; [ $(aborted) = $before ]`)
 
 	var nodes []*sql.DB
 	for i, address := range l.Addresses("13306") {

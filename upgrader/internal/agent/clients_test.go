@@ -469,6 +469,17 @@ func TestClients_BetweenRuns(t *testing.T) {
 			expect(w, "fault after a restart", w.listedFault(), "")
 		})
 	}
+	run(t, "costly", 3, func(w *world) {
+		n2 := w.host("n2")
+		w.alterChecks("n2", func(r *clientcheck.Report) { r.Checks[0].Costly = true })
+		for range 3 {
+			w.wait(2 * time.Minute)
+			w.listedFault()
+			n2.current.kill()
+			n2.boot()
+		}
+		expect(w, "visits", n2.login.tries, 1)
+	})
 	run(t, "never worked", 3, func(w *world) {
 		w.failLogin("n2", clientcheck.Refused, forever)
 		for range 3 {

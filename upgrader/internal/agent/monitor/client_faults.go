@@ -33,11 +33,11 @@ type review struct {
 	at      time.Time
 }
 
-// runAll runs all checks of an instance, and records those that work.
-func (mon *Monitor) runAll(ctx context.Context, s host.Service, j *journal.Clients) (clientcheck.Report, error) {
+// runAll runs all checks of an instance but those in skip, and records those that work.
+func (mon *Monitor) runAll(ctx context.Context, s host.Service, j *journal.Clients, skip ...clientcheck.Check) (clientcheck.Report, error) {
 	in := mon.instance(s.Name)
 	now := mon.settingOf(in)
-	report, err := mon.runChecks(ctx, s, nil)
+	report, err := mon.runChecks(ctx, s, nil, clientcheck.List(skip).Names()...)
 	if err != nil {
 		return report, err
 	}
@@ -47,18 +47,18 @@ func (mon *Monitor) runAll(ctx context.Context, s host.Service, j *journal.Clien
 	case report.Unsupported:
 		j.Worked = nil
 	case report.Unknown == "":
-		j.Worked = j.Worked.Where(report.Checks.Has).Union(report.Checks.With(clientcheck.Passed))
+		j.Worked = j.Worked.Where(report.Checks.Union(skip).Has).Union(report.Checks.With(clientcheck.Passed))
 	}
 	return report, nil
 }
 
-// listChecks calls runAll, unless that has run since the last change of the services' files.
+// listChecks calls runAll, unless that has run since the last change of the services' files. It repeats no costly check.
 func (mon *Monitor) listChecks(ctx context.Context, s host.Service, j *journal.Clients) error {
 	in := mon.instance(s.Name)
 	if r := in.clients.review; r.listed && r.files == mon.settingOf(in).files {
 		return nil
 	}
-	_, err := mon.runAll(ctx, s, j)
+	_, err := mon.runAll(ctx, s, j, j.Worked.Where(func(c clientcheck.Check) bool { return c.Costly })...)
 	return err
 }
 

@@ -57,8 +57,9 @@ func (f failure) stands(now setting, expected bool, poll time.Duration) bool {
 	return time.Since(f.at) < time.Duration(polls)*poll
 }
 
-// runChecks runs the expected checks, or all if expected is nil. The caller holds the lock of the instance's clients.
-func (mon *Monitor) runChecks(ctx context.Context, s host.Service, expected clientcheck.List) (report clientcheck.Report, err error) {
+// runChecks runs the expected checks, or if that is nil, all but those in skip. The caller holds the lock of the instance's clients.
+func (mon *Monitor) runChecks(ctx context.Context, s host.Service, expected clientcheck.List, skip ...string) (
+	report clientcheck.Report, err error) {
 	in := mon.instance(s.Name)
 	c, now := &in.clients, mon.settingOf(in)
 	var standing clientcheck.List
@@ -70,7 +71,7 @@ func (mon *Monitor) runChecks(ctx context.Context, s host.Service, expected clie
 	}
 	due := expected.Without(standing)
 	if expected == nil || len(due) > 0 {
-		report, err = mon.Host.TryClients(ctx, s.Name, clientcheck.Selection{Only: due.Names(), Except: standing.Names()})
+		report, err = mon.Host.TryClients(ctx, s.Name, clientcheck.Selection{Only: due.Names(), Except: append(standing.Names(), skip...)})
 		if err != nil {
 			return report, err
 		}
