@@ -141,7 +141,10 @@ func TestProduction_RabbitMQ(t *testing.T) {
 	l.theseus(0, "host maintenance enter n2 --reason test --wait 10m")
 	l.theseus(0, "host maintenance exit n2")
 	l.awaitAll("[ $NAME != n2 ] || grep 'revived from maintenance' /var/log/rabbitmq/orders.log") // the log is buffered
-	if probes := l.on(l.Hosts[0], "grep -c 'accepting AMQP connection.*192.0.2.1:[0-9]* ->' /var/log/rabbitmq/orders.log"); len(probes) > 1 {
+	// The client checks of the turns are in the log too. Each list here has a probe, and about one a minute has those checks.
+	const duringProbes = `accepted() { grep -c 'accepting AMQP connection.*192.0.2.1:[0-9]* ->' /var/log/rabbitmq/orders.log; }
+		before=$(accepted); for i in {1..15}; do theseus service list > /dev/null; sleep 3; done; echo $(($(accepted) - before))`
+	if probes := l.on(l.Hosts[0], duringProbes); len(probes) > 1 {
 		t.Errorf("the log has %s connections of probes", probes)
 	}
 
