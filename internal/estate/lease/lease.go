@@ -70,7 +70,7 @@ type Estate struct {
 	Restarting   string // ID of the member that has the turn in a rolling restart
 	// Level9 leaves out the groups that protocol level 9 lacks. Only fsm needs it: a proposer may be stricter than the log.
 	Level9 bool
-	// Level11 lets an undo go beside a host that has failed in a bake, if the services there are healthy.
+	// Level11 lets a run that accepts unhealthy hosts go beside one that has failed in a bake, if its services are healthy.
 	Level11 bool
 }
 

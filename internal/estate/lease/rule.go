@@ -85,7 +85,7 @@ func (r Rule) absences() map[string]absence {
 			if kind.Of(up).LeftIll(row) {
 				why := fmt.Sprintf("%s has failed in %s: repair it, and repeat that run or end it with `theseus run stop %s`",
 					r.name(row.ID), kind.Of(up).Name(up.Archive), up.ID)
-				all[row.ID] = absence{host: row.ID, Hold: Hold{Why: why}, probed: r.undoesBeside(row) && (!known || earlier.probed)}
+				all[row.ID] = absence{host: row.ID, Hold: Hold{Why: why}, probed: r.accepts(row) && (!known || earlier.probed)}
 			}
 		}
 	}
@@ -104,12 +104,11 @@ func (r Rule) absences() map[string]absence {
 	return all
 }
 
-// undoesBeside reports whether the owner is an undo, and a host has failed in a bake. One update can fail the bakes of
-// two schedules, and each would then hold up the undo of the other.
-func (r Rule) undoesBeside(row model.Progress) bool {
-	own := r.owner.Run
-	undoes := own != nil && own.Archive.Hosts != nil && own.Archive.Hosts.Undo
-	return r.estate.Level11 && undoes && row.Host != nil && row.Host.Blame != nil && row.Host.Blame.InBake
+// accepts reports whether a host has failed in a bake, and the owner accepts unhealthy hosts, as an undo or an urgent fix does.
+// One update can fail the bakes of two schedules, and each would otherwise hold up the undo of the other.
+func (r Rule) accepts(row model.Progress) bool {
+	inBake := row.Host != nil && row.Host.Blame != nil && row.Host.Blame.InBake
+	return r.estate.Level11 && inBake && slices.Contains(r.owner.options().Ignore, model.IgnoreUnhealthy)
 }
 
 func (r Rule) count(g Group, absent map[string]absence) *tally {

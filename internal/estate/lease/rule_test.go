@@ -51,10 +51,13 @@ func TestRule_UndoBesideFailedBake(t *testing.T) {
 		e, blame, seen := sample(), &model.Blame{InBake: true}, Seen{}
 		other, undo := patch("other", ""), patch("own", "")
 		other.Members = []model.Progress{{ID: c.failed, Step: model.StepFailed, Host: &model.HostWork{Blame: blame}}}
-		undo.Archive.Hosts.Undo = true
+		undo.Options.Ignore = []string{model.IgnoreUnhealthy}
 		e.Runs = []*model.Upgrade{other}
 		e.Level11 = true
 		c.edit(&e, blame, &seen)
+		if e.Rule(Lease{Run: patch("plain", "")}, seen).Hold(c.asks, false).Why == "" {
+			t.Errorf("%s: an ordinary patch may go", name)
+		}
 		if why := e.Rule(Lease{Run: undo}, seen).Hold(c.asks, false).Why; (why != "") != c.held {
 			t.Errorf("%s: the hold is %q", name, why)
 		}

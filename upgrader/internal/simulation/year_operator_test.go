@@ -78,6 +78,9 @@ func (y *year) checkAdvice(command string) {
 // mayBeStale reports whether the reason for a call may date from before the daemons' pause, or the operator's last repair.
 func (y *year) mayBeStale(call model.OperatorCall) bool {
 	kind, _, _ := strings.Cut(call.Key, "/")
+	if kind == "schedule" && time.Since(y.acted) < 70*time.Second { // a refused start is repeated after a minute
+		return true
+	}
 	if kind != "suspects" && time.Since(y.acted) < 20*time.Second {
 		return true
 	}
