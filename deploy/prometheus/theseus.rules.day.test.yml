@@ -63,7 +63,7 @@ tests:
           - exp_labels: {job: "theseus", member: "n2", severity: "warning"}
             exp_annotations:
               summary: "Unregistered units have run replaced code for a day on n2 of theseus."
-              description: "`theseus host list` names them, and `theseus host patch --restart-others` restarts them."
+              description: "`theseus host list` names them, and a patch or a schedule with --restart-others restarts them."
       - eval_time: 24h30m
         alertname: TheseusHostNeedsReboot
         exp_alerts:

@@ -229,7 +229,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Unregistered units have run replaced code for a day on {{ $labels.member }} of {{ $labels.job }}."
-          description: "`theseus host list` names them, and `theseus host patch --restart-others` restarts them."
+          description: "`theseus host list` names them, and a patch or a schedule with --restart-others restarts them."
 
       - alert: TheseusHostUnknown
         expr: theseus_host_unknown == 1 unless on (job, member) theseus_host_out_since_seconds

@@ -191,5 +191,5 @@ func TestHostList_FitsPage(t *testing.T) {
 	h.Undo = &model.UndoStatus{Packages: serverWork().Packages, Patched: "2026-01-02T03:04:05Z"}
 	h.Stale = map[string]string{"cron.service": "libc6"}
 	text := rendered(t, "table", table.Of(hostListTable), []model.Host{h})
-	wantScreen(t, text, "role=db", "6.1.0-40-cloud-amd64", "2026-01-02", "`theseus host patch --restart-others`")
+	wantScreen(t, text, "role=db", "6.1.0-40-cloud-amd64", "2026-01-02", "--restart-others")
 }
