@@ -27,9 +27,10 @@ type Rule struct {
 // FirstHost is a first host as it is now.
 type FirstHost struct {
 	Host
-	Name     string
-	Illness  string              // "" if it is not known to be ill
-	bySource map[string][]string // the names of its binaries
+	Name        string
+	Illness     string              // "" if it is not known to be ill
+	Unpatchable bool                // it is not enabled, or cannot refresh
+	bySource    map[string][]string // the names of its binaries
 }
 
 // NewFirstHost indexes a record.
@@ -86,6 +87,8 @@ func (r Rule) Judge(platform update.Platform, o Offer) Verdict {
 		return is(model.UpdateUnproven, why[wentBack], found[wentBack]...)
 	case found[differs] != nil && !r.IgnoreUnproven:
 		return is(model.UpdateUnproven, why[differs], found[differs]...)
+	case found[awaited] != nil:
+		return is(model.UpdateUnproven, why[awaited], found[awaited]...)
 	case found[ill] != nil:
 		return is(model.UpdateIll, why[ill], found[ill]...)
 	case found[bakes] != nil:
@@ -118,6 +121,7 @@ const (
 	bakes
 	ill
 	differs
+	awaited // its next patch installs the update, so it does not differ on purpose
 	wentBack
 )
 
@@ -142,20 +146,22 @@ func (h FirstHost) examine(platform update.Platform, u update.Update, bake time.
 		}
 	}
 	if worst.standing == differs && !worst.installed {
-		worst.why = h.whyMissing(u)
+		return h.explainMissing(u)
 	}
 	return worst
 }
 
-func (h FirstHost) whyMissing(u update.Update) string {
+func (h FirstHost) explainMissing(u update.Update) testimony {
 	i := slices.IndexFunc(h.Offers, func(o Offer) bool { return o.Is(u) })
-	if i < 0 {
-		return h.Name + " has another version"
+	switch {
+	case h.Unpatchable:
+		return testimony{standing: differs, why: h.Name + " is not enabled, or cannot refresh"}
+	case i < 0:
+		return testimony{standing: differs, why: h.Name + " has another version"}
+	case h.Offers[i].Binaries[0].LeftOut != "":
+		return testimony{standing: differs, why: h.Name + " leaves it out (" + h.Offers[i].Binaries[0].LeftOut + ")"}
 	}
-	if why := h.Offers[i].Binaries[0].LeftOut; why != "" {
-		return h.Name + " leaves it out (" + why + ")"
-	}
-	return h.Name + " has yet to install it"
+	return testimony{standing: awaited, why: h.Name + " has yet to install it"}
 }
 
 // counterparts returns the host's binaries that stand for an update, with the versions that they must have had. If it has only

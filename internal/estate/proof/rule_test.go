@@ -166,7 +166,11 @@ func TestJudge_Terms(t *testing.T) {
 		"held, after a wait":      {"has libssl 1", wait, "unproven"},
 		"ignored":                 {"has libssl 1", ignore, "untried"},
 		"ignored, after its wait": {"has libssl 1", both, "ready"},
-		"ignored, but undone":     {proven + "; undo libssl 1", both, "unproven"},
+		"ignored, but on its way": {"has libssl 1", func(r *Rule, o *Offer) {
+			both(r, o)
+			r.First[0].Offers = []Offer{*o}
+		}, "unproven"},
+		"ignored, but undone": {proven + "; undo libssl 1", both, "unproven"},
 	} {
 		r, o := ruleOf(play(c.steps)), openssl("2")
 		c.change(&r, &o)

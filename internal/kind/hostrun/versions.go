@@ -65,7 +65,7 @@ func UntriedText(versions []string, limit int) string {
 	if len(versions) == 0 {
 		return ""
 	}
-	return "no first host tries these versions in this run: " + natural.List(versions, limit)
+	return "no first host tries these versions in this run, so they need an earlier proof, or wait as untried: " + natural.List(versions, limit)
 }
 
 // NotAdmitted names a few updates that a host has left out, with their reasons.

@@ -145,7 +145,7 @@ func (r route) comesToFirstHosts(o proof.Offer, v proof.Verdict) bool {
 	}
 	offered := func(own proof.Offer) bool { return own.Is(o.Update) && heldBecause(own.Update) == "" }
 	for _, h := range r.rule.First {
-		if slices.Contains(v.Hosts, h.Name) && !slices.ContainsFunc(h.Offers, offered) {
+		if slices.Contains(v.Hosts, h.Name) && (h.Unpatchable || !slices.ContainsFunc(h.Offers, offered)) {
 			return false
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/rig"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
 )
 
 var staged = model.PatchSchedule{Window: "Tue 02:00-05:00 UTC", Options: &model.PatchOptions{First: "n1", Bake: "144h"}}
@@ -134,4 +135,13 @@ func TestSchedule_CatchUpTakesHostWithoutRecord(t *testing.T) {
 			t.Errorf("the schedule has started the %s, for %v", order.Title(), order.Only)
 		}
 	})
+}
+
+// The lists of a first host may be older than those of the host that catches up.
+func TestCatchUp_IgnoresNothingUnproven(t *testing.T) {
+	order := &model.HostRun{Patch: true, Scheduled: &model.ScheduledPatch{Purpose: model.PatchCatchUp}}
+	up := &model.Upgrade{Archive: model.Archive{Hosts: order}, Options: model.Options{Ignore: []string{model.IgnoreUnproven}}}
+	if terms := (proving.Facts{}).TermsOfRun(up); len(terms.Ignore) > 0 {
+		t.Errorf("got %+v", terms)
+	}
 }

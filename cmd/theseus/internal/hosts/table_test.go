@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -31,7 +32,7 @@ func TestPatchSchedule_KeepsEveryFlag(t *testing.T) {
 		t.Fatal(err)
 	}
 	o, err := options(c)
-	if got := scheduleFlags(patchSchedule("", orderOf(nil), o)); got != flags || err != nil {
+	if got := hostrun.ScheduleFlags(patchSchedule("", orderOf(nil), o)); got != flags || err != nil {
 		t.Errorf("got %s, %v", got, err)
 	}
 	scheduleCommand(&cli.App{}).Flags().VisitAll(func(f *pflag.Flag) {

@@ -18,6 +18,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/preflight"
@@ -142,7 +143,8 @@ func stillBaking(p ledger.Picture, rows []model.Progress) (found []model.Finding
 	for _, other := range p.Others {
 		for _, row := range rows {
 			held := other.Member(row.ID)
-			if !dispatch.Baking(other) || held == nil || held.Host == nil {
+			obeysRule := proving.Applies(p.Cluster) && proving.Follows(p.Upgrade, row.ID)
+			if !dispatch.Baking(other) || held == nil || held.Host == nil || obeysRule {
 				continue
 			}
 			var names []string

@@ -92,6 +92,8 @@ func (f Facts) TermsOfRun(up *model.Upgrade) Terms {
 	if hostrun.Purpose(up) == model.PatchCatchUp {
 		t.First = scheduled.First
 		t.Bake, _ = timetext.Duration(scheduled.Bake) // as in TermsOfSchedule
+		// Only a run that has offered an update to the first hosts can tell that they differ.
+		t.Ignore = slices.DeleteFunc(slices.Clone(t.Ignore), func(name string) bool { return name == model.IgnoreUnproven })
 	}
 	for _, s := range f.Schedules {
 		if scheduled != nil && s.Name == scheduled.Schedule {
@@ -128,7 +130,13 @@ func (f Facts) Rule(t Terms) (proof.Rule, error) {
 		if slices.Contains(t.Ignore, model.IgnoreUnhealthy) {
 			h.Down = ""
 		}
-		r.First = append(r.First, proof.NewFirstHost(m.Name, h, cmp.Or(f.illness(m), h.Down)))
+		state, err := f.PatchState(id)
+		if err != nil {
+			return r, err
+		}
+		first := proof.NewFirstHost(m.Name, h, cmp.Or(f.illness(m), h.Down))
+		first.Unpatchable = state == nil || state.SourceError != ""
+		r.First = append(r.First, first)
 	}
 	slices.SortFunc(r.First, func(a, b proof.FirstHost) int { return natural.Compare(a.Name, b.Name) })
 	return r, nil
