@@ -16,11 +16,6 @@ func TestRelease_ProofsAndBake(t *testing.T) {
 	t.Parallel()
 	l := newReleasedHostLab(t, released.All[slices.IndexFunc(released.All, func(r released.Release) bool { return r.Level == 10 })])
 	n3 := l.Hosts[2]
-	openWindow := func(hours time.Duration) {
-		now := time.Now().UTC()
-		window := now.Add(-time.Minute).Format("15:04") + "-" + now.Add(hours*time.Hour).Format("15:04") + " UTC"
-		l.on(l.Hosts[0], "theseus host schedule '"+window+"' --first n1 --bake 60s --probation 1s --no-reboot")
-	}
 	awaitEnd := func() {
 		awaitAnswer(l, runsPath, func(all []model.Run) bool { return all[0].Status != "working" })
 	}
@@ -29,11 +24,11 @@ func TestRelease_ProofsAndBake(t *testing.T) {
 	l.on(n3, "theseus host disable")
 	l.theseus(0, "host withhold kv --reason crashes")
 	l.publish(notesDeb("1.1.0", ""))
-	openWindow(1)
+	l.openWindow(1)
 	l.awaitNewestRun(model.RunBaking)
 	awaitEnd()
 	l.publish(toolDeb("2"))
-	openWindow(2)
+	l.openWindow(2)
 	id := l.awaitNewestRun(model.RunBaking)
 	l.theseus(0, "run pause "+id)
 	time.Sleep(30 * time.Second) // the bake goes on; if this time were lost, n2 would leave the update out
@@ -54,7 +49,7 @@ func TestRelease_ProofsAndBake(t *testing.T) {
 	l.theseus(0, "run resume "+id)
 	awaitEnd()
 	wantWords(t, l.on(l.Hosts[1], "dpkg-query --show tool"), "2")
-	openWindow(3)
+	l.openWindow(3)
 	awaitAnswer(l, "/api/v3/hosts/updates", func(all model.HostUpdates) bool { return len(all.Updates) == 0 })
 	l.wantVersions("notes", everywhere("1.1.0"))
 	l.wantVersions("tool", everywhere("2"))

@@ -69,3 +69,8 @@ func (p *ScheduleProgress) noteReached(b behaviour, u *model.Upgrade) {
 		}
 	}
 }
+
+// ownsBakeTime reports whether a repeated run keeps the time of its bake. At a later level, that of a patch is with its versions.
+func ownsBakeTime(b behaviour, u *model.Upgrade) bool {
+	return !b.provesVersions || !hostrun.Updates(u)
+}

@@ -107,8 +107,7 @@ func startUpgrade(e entry, c UpgradeStart) error {
 				return err
 			}
 		}
-		timeIsWithVersions := b.provesVersions && u.Archive.Hosts != nil && u.Archive.Hosts.Patch
-		if u.Bake != nil && slices.Equal(u.Options.First, c.Options.First) && !timeIsWithVersions {
+		if u.Bake != nil && slices.Equal(u.Options.First, c.Options.First) && ownsBakeTime(b, u) {
 			u.Bake = &model.Bake{Passed: u.Bake.Passed, At: e.at} // counts unless a first host takes another turn
 		} else {
 			u.Bake = nil

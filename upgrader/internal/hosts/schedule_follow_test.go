@@ -3,6 +3,7 @@ package hosts
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -49,4 +50,15 @@ func TestSetSchedule_Unchanged(t *testing.T) {
 			t.Errorf("the run is changed: %+v, %v", got, err)
 		}
 	})
+}
+
+func TestBakesBeyond(t *testing.T) {
+	up := &model.Upgrade{Phase: model.PhaseRolling, Bake: &model.Bake{Passed: time.Hour},
+		Members: []model.Progress{{ID: "2", Step: model.StepWaiting}},
+		Options: model.Options{First: []string{"1"}, More: map[string]string{model.OptionBake: "3h"}}}
+	for rest, want := range map[time.Duration]bool{time.Hour: true, 3 * time.Hour: false} {
+		if got := bakesBeyond(up, rest); got != want {
+			t.Errorf("with %s of the window left: %t", rest, got)
+		}
+	}
 }

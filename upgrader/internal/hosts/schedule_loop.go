@@ -86,7 +86,7 @@ func (s *Service) startDue(ctx context.Context, status model.PatchScheduleStatus
 		return false, s.recordRefusal(ctx, o, attempt, up) // no host is asked, so the next look needs no pause
 	case up.Paused != nil || up.Stop:
 		err = start.RefuseUnlessIdle(ledger.Picture{Upgrade: up})
-	case dispatch.Baking(up) && up.Bake != nil && up.Bake.Passed < dispatch.BakeTime(up.Options):
+	case bakesBeyond(up, w.Until(now).Sub(now)):
 		if err := s.startFirstOf(ctx, o, o.catchUp()); !isRefusal(err) {
 			return false, err
 		}
@@ -104,6 +104,14 @@ func (s *Service) startDue(ctx context.Context, status model.PatchScheduleStatus
 	}
 	attempt.Refusal = ledger.Brief(err)
 	return true, s.recordRefusal(ctx, o, attempt, start.BarredBy(err))
+}
+
+// bakesBeyond reports whether a run's bake may outlast the rest of the window. Otherwise a catch-up would only race with it.
+func bakesBeyond(up *model.Upgrade, rest time.Duration) bool {
+	if !dispatch.Baking(up) || up.Bake == nil || bakeLeft(up) == 0 {
+		return false
+	}
+	return bakeLeft(up) > rest || up.Bake.Wait != nil
 }
 
 func isRefusal(err error) bool {
