@@ -7,6 +7,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/estate/withheld"
+	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
@@ -18,6 +19,8 @@ import (
 type proofFacts struct {
 	updates   []model.PendingUpdate
 	platforms map[string]update.Platform // by ID
+	// held has the updates that the first hosts leave out themselves, by name. Each has the age of the versions that it has superseded.
+	held map[string][]model.DatedUpdate
 }
 
 // proofCache keeps the facts for fifty times as long as they took to read, since a large estate has megabytes of them.
@@ -41,13 +44,23 @@ func (s *Service) readProofs(f facts) (proofFacts, error) {
 	if err != nil {
 		return proofFacts{}, err
 	}
-	read := proofFacts{all.Updates, map[string]update.Platform{}}
-	for id := range f.Members {
+	read := proofFacts{all.Updates, map[string]update.Platform{}, map[string][]model.DatedUpdate{}}
+	for id, m := range f.Members {
 		h, err := fsm.Find(s.Records, (*fsm.View).HostProof, id)
 		if err != nil {
 			return read, err
 		}
 		read.platforms[id] = h.Platform
+		if !slices.ContainsFunc(f.schedules, func(s scheduleFacts) bool { return slices.Contains(s.first, id) }) {
+			continue
+		}
+		recorded, err := fsm.Find(s.Records, (*fsm.View).RecordedHost, m.Name)
+		if err != nil {
+			return read, err
+		}
+		read.held[m.Name] = those(recorded.Pending, func(one model.DatedUpdate) bool {
+			return one.LeftOut != "" && one.LeftOut != system.LeftOutWithheld
+		})
 	}
 	s.proofs.proofFacts = read
 	s.proofs.expires = began.Add(min(50*time.Since(began), time.Minute))
@@ -73,7 +86,7 @@ func unprovenUpdates(f facts) (all []wait) {
 				}
 				s.Options = new(*s.Options)
 				s.Options.Ignore = local.AppendMissing(slices.Clip(s.Options.Ignore), model.IgnoreUnproven)
-				w := f.newWait("unproven", "unproven/"+s.Name, "", u.FirstSeen, u.Why, m.ID)
+				w := f.newWait("unproven", "unproven/"+s.Name, "", f.unprovenSince(name, u), u.Why, m.ID)
 				w.names, w.version = []string{u.Source}, version.String()
 				w.schedules = []scheduleFacts{s}
 				all = append(all, w)
@@ -81,6 +94,17 @@ func unprovenUpdates(f facts) (all []wait) {
 		}
 	}
 	return all
+}
+
+// unprovenSince counts a hold from the first version that it has kept back. Otherwise a package with frequent releases would never call.
+func (f facts) unprovenSince(first string, u model.PendingUpdate) string {
+	since := u.FirstSeen
+	for _, one := range f.held[first] {
+		if slices.Contains(u.Packages, one.Name) {
+			since = min(since, one.FirstSeen)
+		}
+	}
+	return since
 }
 
 // movesOn reports whether another entry shows that a first host will install an update, or that a later version has taken its place.

@@ -165,6 +165,7 @@ func (y *year) answer(call model.OperatorCall) {
 		y.allowSuspects(call)
 	case is("host allow "+securityTool+"=") && y.overdue():
 		name, version, _ := strings.Cut(last, "=")
+		delete(y.judge.banned, y.archive[name][number(version)])
 		y.command("allow", func(p *process) error {
 			return checkedHosts(p).Allow(p.ctx, model.PackageVersion{Package: name, Version: version})
 		})

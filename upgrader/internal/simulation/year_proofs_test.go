@@ -87,6 +87,13 @@ var proofStories = map[string]yearStory{
 		y.opening(openings[1])
 		y.want(y.staging(), "tool3=1 libdb=0")
 	}},
+	"hold on staging, and a version every week": {"unhold", func(y *year) {
+		y.setHold(y.members[3], "tool3", true)
+		for range 3 {
+			y.release("tool3", "")
+			y.quietWeek()
+		}
+	}},
 	"hold on staging on purpose": {"", func(y *year) {
 		y.changeSchedule(func(s *model.PatchSchedule) { s.Options.Ignore = []string{model.IgnoreUnproven} })
 		y.setHold(y.members[3], "tool3", true)

@@ -183,6 +183,9 @@ func (y *year) drawBakeEvent() func() {
 		func() {
 			y.unheard(calm)
 			y.urgentFix("libssl")
+			if len(y.withDefect(regresses)) == 0 && y.repair() { // the fix has accepted the dead agent, which ends the call for it
+				y.acted = time.Now()
+			}
 		})
 }
 
