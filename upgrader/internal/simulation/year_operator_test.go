@@ -188,7 +188,7 @@ func (y *year) answer(call model.OperatorCall) {
 	case call.Wait.Cause == "paused" && y.judge.optionsOf(y.ByID(call.Run)).HoldAfter > 0:
 		y.approve(call.Run)
 	case call.Wait.Cause == "unproven" && y.releaseHolds():
-	case call.Wait.Cause == "unproven" && y.listsWithdrawn():
+	case call.Wait.Cause == "unproven" && y.listsOldVersion(last):
 	case call.Wait.Cause == "unproven" && slices.ContainsFunc(y.staging(), unfit):
 	case slices.Contains([]model.WaitCause{"bake-stopped", "unhealthy", "unrepaired", model.WaitRefused}, call.Wait.Cause) && y.repair():
 	default:
@@ -196,11 +196,16 @@ func (y *year) answer(call model.OperatorCall) {
 	}
 }
 
-// listsWithdrawn reports whether a host cannot learn that the vendor has withdrawn a version.
-func (y *year) listsWithdrawn() bool {
-	return slices.ContainsFunc(y.members, func(m *member) bool {
-		return m.noRefresh && slices.ContainsFunc(yearPackages, func(name string) bool { return m.offers[name] > y.offered(name) })
-	})
+// listsOldVersion reports whether a host has yet to learn that the update of a source was withdrawn or superseded.
+func (y *year) listsOldVersion(source string) bool {
+	for _, m := range y.members {
+		for name, n := range m.offers {
+			if sourceOf(name) == source && n != y.offered(name) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // approve resumes a run that has paused for a person, who agrees to the versions on staging.
