@@ -72,7 +72,8 @@ func (w *world) refresh(m *member) bool {
 func (m *member) updates() (all []model.PackageChange) {
 	for _, name := range slices.Sorted(maps.Keys(m.offers)) {
 		if has, offer := m.versions[name], m.offers[name]; has < offer {
-			all = append(all, model.PackageChange{Name: name, From: strconv.Itoa(has), To: strconv.Itoa(offer), Security: name == securityTool})
+			all = append(all, model.PackageChange{Name: name, From: strconv.Itoa(has), To: strconv.Itoa(offer),
+				Security: name == securityTool})
 		}
 	}
 	return all

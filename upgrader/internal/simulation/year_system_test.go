@@ -45,7 +45,9 @@ func (s versionedSystem) free() []model.PackageChange {
 }
 
 func only(changes []model.PackageChange, names []string) []model.PackageChange {
-	return slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool { return len(names) > 0 && !slices.Contains(names, one.Name) })
+	return slices.DeleteFunc(slices.Clone(changes), func(one model.PackageChange) bool {
+		return len(names) > 0 && !slices.Contains(names, one.Name)
+	})
 }
 
 // selecting returns the changes of some packages or sources, with those that they need.
