@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -20,23 +21,24 @@ func (l hostLab) openWindow(hours time.Duration) {
 func TestCatchUp_KeptDownloads(t *testing.T) {
 	t.Parallel()
 	l := newBareHostLab(t, v100)
-	l.publish(toolDeb("1"))
-	l.onEach("apt-get update -qq; apt-get install -y -qq tool; theseus host enable --undo")
-	l.publish(toolDeb("2"))
+	check(t, l.InstallIdle(testContext(t), l.apt, lab.IdleCluster{Service: "app", Name: "all", Hosts: []string{"n1", "n2", "n3"}, Budget: 1}))
+	l.awaitHealthy("app")
+	l.onEach("theseus host enable --undo")
+	l.publish(lab.IdleDeb("app", "1.1.0", ""))
 	l.openWindow(1)
 	l.awaitNewestRun(model.RunBaking)
 	l.theseus(0, "run pause")
-	awaitAnswer(l, "/api/v3/hosts/updates?package=tool", func(all model.HostUpdates) bool {
+	awaitAnswer(l, "/api/v3/hosts/updates?package=app", func(all model.HostUpdates) bool {
 		return len(all.Updates) == 1 && all.Updates[0].State == model.UpdateProven
 	})
 	l.theseus(0, "run stop")
 
-	l.publish(toolDeb("3"))
-	check(t, os.Remove(l.shared("apt/tool_2_all.deb")))
+	l.publish(lab.IdleDeb("app", "1.2.0", ""))
+	check(t, os.Remove(l.shared("apt/app_1.1.0_all.deb")))
 	l.openWindow(2)
 	runs := awaitAnswer(l, runsPath, func(all []model.Run) bool { return all[0].State == model.RunBaking })
 	l.theseus(0, "run stop")
-	l.wantVersions("tool", onlyOn(l.Hosts[0], "3", "2"))
+	l.wantVersions("app", onlyOn(l.Hosts[0], "1.2.0", "1.1.0"))
 	l.theseus(0, "run undo --yes --probation 1s "+runs[1].ID)
-	l.wantVersions("tool", onlyOn(l.Hosts[0], "3", "1"))
+	l.wantVersions("app", onlyOn(l.Hosts[0], "1.2.0", "1.0.0"))
 }
