@@ -111,9 +111,15 @@ func (h fakeSystem) StrayManifests() []string {
 func (s fakeSystem) Status(context.Context) (model.HostStatus, error) {
 	time.Sleep(time.Duration(s.system.statusTakes.Load()))
 	defer s.lock()()
-	status := model.HostStatus{Enabled: true, NeedsReboot: model.NeedNo, Installed: map[string]string{"libc6": "2"}}
+	status := model.HostStatus{Enabled: true, NeedsReboot: model.NeedNo, Installed: map[string]string{}}
+	for _, one := range slices.Concat(libc, s.system.updates) {
+		if s.system.installed {
+			status.Installed[one.Name] = one.To
+		} else if one.From != "" {
+			status.Installed[one.Name] = one.From
+		}
+	}
 	if !s.system.installed {
-		status.Installed["libc6"] = "1"
 		status.Updates, status.SecurityUpdates = 1, 1
 	}
 	return status, s.errs["Status"]
