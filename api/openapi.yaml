@@ -721,6 +721,7 @@ components:
         Packages: {type: array, items: {$ref: "#/components/schemas/PackageChange"}, description: "those updates, and the ones that are left out"}
         HeldSecurityUpdates: {type: integer, description: the pending security updates that a patch leaves out}
         SecurityUnknown: {type: string, description: why the host cannot tell which security updates it lacks}
+        Platform: {type: string, description: "the distribution's id, its codename or major version, and the architecture"}
         OldArchive: {type: boolean, description: its mirror has stopped following the distribution; SecurityUnknown names it}
         Builds:
           type: object
