@@ -93,7 +93,7 @@ func TestDrpcli_RecordedCommands(t *testing.T) {
 			}
 		})
 	}
-	page, err := os.ReadFile("../docs/api.md")
+	page, err := os.ReadFile("../docs/reference/api.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,6 +101,6 @@ func TestDrpcli_RecordedCommands(t *testing.T) {
 	list, _, _ = strings.Cut(list, ".")
 	slices.Sort(tried)
 	if diff := cmp.Diff(slices.Compact(tried), regexp.MustCompile(`\w+`).FindAllString(list, -1)); diff != "" {
-		t.Errorf("command groups in testdata -, in docs/api.md +:\n%s", diff)
+		t.Errorf("command groups in testdata -, in docs/reference/api.md +:\n%s", diff)
 	}
 }

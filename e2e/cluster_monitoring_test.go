@@ -190,17 +190,17 @@ func checkRequiredMetrics(t *testing.T, scrapes []scraped, required func(name st
 			}
 		}
 	}
-	page := string(must[[]byte](t)(os.ReadFile(filepath.Join(builder.Root(), "docs", "monitoring.md"))))
+	page := string(must[[]byte](t)(os.ReadFile(filepath.Join(builder.Root(), "docs", "reference/metrics.md"))))
 	seen := map[string]bool{}
 	for _, name := range regexp.MustCompile(`theseus_[a-z_]+`).FindAllString(page, -1) {
 		if seen[name] = true; required(name) && !there[name] && !there[name+"_count"] {
-			t.Errorf("docs/monitoring.md has %s, and no member", name)
+			t.Errorf("docs/reference/metrics.md has %s, and no member", name)
 		}
 	}
 	for name := range there {
 		base := regexp.MustCompile(`_(bucket|sum|count)$`).ReplaceAllString(name, "")
 		if strings.HasPrefix(name, "theseus_") && !seen[base] {
-			t.Errorf("docs/monitoring.md lacks %s", base)
+			t.Errorf("docs/reference/metrics.md lacks %s", base)
 		}
 	}
 }

@@ -21,11 +21,11 @@ type document struct {
 // The quickstart starts its own cluster, which serviceWalk uses too. TestHosts_Undo runs undoWalk.
 // The other pages need test machines, so only `make thorough` runs them.
 const (
-	quickstart     = "quickstart.md"
-	serviceWalk    = "services.md#Ship a new version"
-	patchWalk      = "hosts.md#Patch a cluster"
-	estateWalk     = "estate.md#Patch staging, then production"
-	undoWalk       = "undo.md#The morning after a bad update"
+	quickstart     = "tutorials/quickstart.md"
+	serviceWalk    = "tutorials/service.md"
+	patchWalk      = "tutorials/patch.md"
+	estateWalk     = "tutorials/estate.md"
+	undoWalk       = "tutorials/bad-update.md"
 	auditWalk      = "audit.md#Answer an auditor"
 	installCluster = "install.md#Set up a cluster"
 	installDeb     = "install.md#From a deb or rpm"
@@ -38,17 +38,17 @@ var (
 	onPackages = []document{
 		{"packages.md#Building", ""},
 		{"packages.md#Requirements", ""},
-		{"migrations.md#Declaring migrations", "mkdir moves; cp /bin/true moves/item-form"},
+		{"reference/migrations.md#Declaring migrations", "mkdir moves; cp /bin/true moves/item-form"},
 	}
 	onClusters = []document{
-		{"cli.md", ""},
+		{"reference/cli.md", ""},
 		{"upgrade.md#Findings", ""},
 		{"upgrade.md#Scheduling", "theseus system upgrade stage theseus-1.1.0.zip"},
-		{"migrations.md#Jobs", "theseus system upgrade unstage"},
+		{"reference/migrations.md#Jobs", "theseus system upgrade unstage"},
 		{"packages.md#Catalogs", "theseus package sign theseus-1.0.0.zip --key packages.key"},
 		{"access.md", ""},
 		{"monitoring.md", ""},
-		{"api.md", ""},
+		{"reference/api.md", ""},
 		{"members.md", ""},
 		{"keys.md", ""},
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/e2e/released"
 )
 
-// These tests verify docs/service-units.md, on a host with systemd and no bus daemon. The member
+// These tests verify docs/reference/service-units.md, on a host with systemd and no bus daemon. The member
 // and the root helper run from the shipped units.
 
 // unitCase is a script that uses the functions in testdata/units, and the texts expected in its output.

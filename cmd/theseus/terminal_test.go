@@ -126,8 +126,8 @@ func TestStatus_Fits80x24(t *testing.T) {
 	if len(lines) > 24 || slices.ContainsFunc(lines, func(line string) bool { return len(line) > 80 }) {
 		t.Errorf("output does not fit the terminal:\n%s", got)
 	}
-	if page, err := os.ReadFile("../../docs/cli.md"); err != nil || !strings.Contains(string(page), "```\n$ theseus status\n"+got+"```\n") {
-		t.Errorf("docs/cli.md lacks this output: %v", err)
+	if page, err := os.ReadFile("../../docs/reference/cli.md"); err != nil || !strings.Contains(string(page), "```\n$ theseus status\n"+got+"```\n") {
+		t.Errorf("docs/reference/cli.md lacks this output: %v", err)
 	}
 }
 

@@ -45,6 +45,9 @@ contents:
 
   - {src: docs/*.md, dst: /usr/share/doc/theseus/docs/, file_info: *text}
   - {src: docs/dev/*.md, dst: /usr/share/doc/theseus/docs/dev/, file_info: *text}
+  - {src: docs/explanation/*.md, dst: /usr/share/doc/theseus/docs/explanation/, file_info: *text}
+  - {src: docs/reference/*.md, dst: /usr/share/doc/theseus/docs/reference/, file_info: *text}
+  - {src: docs/tutorials/*.md, dst: /usr/share/doc/theseus/docs/tutorials/, file_info: *text}
   - {src: deploy/grafana/*, dst: /usr/share/doc/theseus/deploy/grafana/, file_info: *text}
   - {src: deploy/prometheus/*, dst: /usr/share/doc/theseus/deploy/prometheus/, file_info: *text}
   - {src: "${BIN}/packaged/changelog.gz", dst: /usr/share/doc/theseus/changelog.gz, expand: true, file_info: *text}
@@ -61,6 +64,9 @@ contents:
   - {dst: /usr/share/doc/theseus, type: dir, packager: rpm}
   - {dst: /usr/share/doc/theseus/docs, type: dir, packager: rpm}
   - {dst: /usr/share/doc/theseus/docs/dev, type: dir, packager: rpm}
+  - {dst: /usr/share/doc/theseus/docs/explanation, type: dir, packager: rpm}
+  - {dst: /usr/share/doc/theseus/docs/reference, type: dir, packager: rpm}
+  - {dst: /usr/share/doc/theseus/docs/tutorials, type: dir, packager: rpm}
   - {dst: /usr/share/doc/theseus/deploy, type: dir, packager: rpm}
   - {dst: /usr/share/doc/theseus/deploy/grafana, type: dir, packager: rpm}
   - {dst: /usr/share/doc/theseus/deploy/prometheus, type: dir, packager: rpm}

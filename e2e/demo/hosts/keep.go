@@ -25,7 +25,7 @@ exec env -i TERM="$TERM" PATH=/usr/local/bin:/usr/sbin:/usr/bin "$shell" "${comm
 `
 
 const invitation = `
-The hosts keep running, and the archive now offers a good etcd. Follow docs/estate.md from step 2.
+The hosts keep running, and the archive now offers a good etcd. Follow docs/tutorials/estate.md from step 2.
 
   dashboard  %s   (user admin, password %s)
   shell      %s   (as root, in another terminal)

@@ -37,7 +37,7 @@ func TestReleasedSurface(t *testing.T) {
 				return slices.Contains(aliased, item)
 			})
 			if len(missing) > 0 {
-				t.Errorf("release %s has these, and they must stay (docs/guarantees.md):\n%s", r.Name(), strings.Join(missing, "\n"))
+				t.Errorf("release %s has these, and they must stay (docs/explanation/guarantees.md):\n%s", r.Name(), strings.Join(missing, "\n"))
 			}
 		})
 	}

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-var rewrite = flag.Bool("update", false, "write the runbook in docs/monitoring.md")
+var rewrite = flag.Bool("update", false, "write the runbook in docs/reference/runbook.md")
 
 func runbook() string {
 	var text strings.Builder
@@ -32,7 +32,7 @@ func runbook() string {
 }
 
 func TestRunbook(t *testing.T) {
-	const file = "../../../docs/monitoring.md"
+	const file = "../../../docs/reference/runbook.md"
 	page, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)

@@ -76,12 +76,12 @@ func picture(t *testing.T, file, at string) (drawn string) {
 }
 
 func TestQuickstart_ShowsCurrentUpgradeScreen(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/quickstart.md")
+	page, err := os.ReadFile("../../../../docs/tutorials/quickstart.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !strings.Contains(string(page), "```\n"+picture(t, "testdata/rolling.json", "2026-12-22T00:58:16Z")+"```\n") {
-		t.Error("put testdata/rolling.txt into docs/quickstart.md")
+		t.Error("put testdata/rolling.txt into docs/tutorials/quickstart.md")
 	}
 }
 
