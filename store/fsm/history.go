@@ -103,8 +103,12 @@ func (e entry) updateHistory() error {
 
 // replaceInHistory overwrites the entry of the same run, if the history still has one.
 func replaceInHistory(e entry, latest model.Upgrade) (replaced bool, err error) {
+	id, _ := json.Marshal(latest.ID) // cannot fail for a string
 	c := e.tx.Bucket(bucketHistory).Cursor()
 	for k, raw := c.First(); k != nil; k, raw = c.Next() {
+		if !bytes.Contains(raw, id) { // much faster than to decode the run
+			continue
+		}
 		var u model.Upgrade
 		if err := decodeRecord(bucketHistory, k, raw, &u); err != nil {
 			return false, err

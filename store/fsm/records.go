@@ -95,7 +95,7 @@ func decodeRecord(bucket, key, raw []byte, r any) error {
 	raw, err := fault.Read(bucket, raw)
 	switch {
 	case err != nil:
-	case !cached(bucket, key):
+	case !cached(bucket, key, raw):
 		err = strictjson.Known(raw, r)
 	case !decoded.Load(key, raw, r):
 		if err = strictjson.Known(raw, r); err == nil {
@@ -132,7 +132,7 @@ func put(tx *bolt.Tx, bucket, key []byte, r any) error {
 	if err != nil {
 		return fmt.Errorf("write record %s/%s: %w", bucket, key, err)
 	}
-	if cached(bucket, key) {
+	if cached(bucket, key, raw) {
 		decoded.Encoded(key, raw, r)
 	}
 	return tx.Bucket(bucket).Put(key, raw)

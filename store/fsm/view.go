@@ -242,7 +242,10 @@ func (v *View) Recorded(member string) (r Recorded, err error) {
 		Version string `json:"version"`
 		Level   int    `json:"level"`
 	}
-	if err := glimpse(v.tx, bucketRecords, keyCluster, &cluster); err != nil {
+	var whole model.Cluster
+	if decoded.Lend(keyCluster, recordIn(v.tx, bucketRecords, keyCluster), &whole) {
+		cluster.Version, cluster.Level = whole.Version, whole.Level
+	} else if err := glimpse(v.tx, bucketRecords, keyCluster, &cluster); err != nil {
 		return r, err
 	}
 	var m struct {

@@ -3,6 +3,7 @@ package memo
 import (
 	"encoding"
 	"encoding/json"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -33,7 +34,7 @@ func planOf(t reflect.Type) *plan {
 	}
 	p := &plan{lossy: slices.ContainsFunc(codecs, reflect.PointerTo(t).Implements)}
 	switch kind := t.Kind(); kind {
-	case reflect.Bool, reflect.String, reflect.Int, reflect.Int64, reflect.Uint32, reflect.Uint64:
+	case reflect.Bool, reflect.String, reflect.Int, reflect.Int64, reflect.Uint8, reflect.Uint32, reflect.Uint64:
 	case reflect.Pointer, reflect.Slice, reflect.Map:
 		p.elem = planOf(t.Elem())
 		p.lossy = p.lossy || p.elem.lossy || kind == reflect.Pointer && p.elem.elem != nil || kind == reflect.Map && planOf(t.Key()).lossy
@@ -72,6 +73,14 @@ func (p *plan) detach(v reflect.Value, encoded bool) {
 		}
 	}
 	if p.elem == nil || v.IsNil() {
+		return
+	}
+	switch common := v.Addr().Interface().(type) { // several times faster than reflection
+	case *[]string:
+		*common = slices.Clip(slices.Clone(*common))
+		return
+	case *map[string]string:
+		*common = maps.Clone(*common)
 		return
 	}
 	var own reflect.Value

@@ -10,6 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/theseusd/theseus/internal/estate/proof"
+	"github.com/theseusd/theseus/internal/estate/received"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -76,6 +78,13 @@ func TestCache_EqualsDecoding(t *testing.T) {
 	t.Run("upgrade", equalsDecoding[model.Upgrade])
 	t.Run("staging", equalsDecoding[model.Staging])
 	t.Run("member", equalsDecoding[model.Member])
+	t.Run("cluster", equalsDecoding[model.Cluster])
+	t.Run("preparations", equalsDecoding[[]model.Preparation])
+	t.Run("schedule", equalsDecoding[model.PatchScheduleStatus])
+	t.Run("patch state", equalsDecoding[model.PatchState])
+	t.Run("withheld", equalsDecoding[model.Withheld])
+	t.Run("proof", equalsDecoding[proof.Host])
+	t.Run("received", equalsDecoding[received.Host])
 }
 
 func equalsDecoding[R any](t *testing.T) {
