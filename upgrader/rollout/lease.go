@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
@@ -48,7 +49,7 @@ func Yields(u *model.Upgrade, e lease.Estate, voters []string) (why string) {
 		return ""
 	}
 	v := Look(u, Observed{Members: e.Members})
-	rule := e.Rule(lease.Lease{Run: u}, lease.Seen{Voters: voters})
+	rule := sync.OnceValue(func() lease.Rule { return e.Rule(lease.Lease{Run: u}, lease.Seen{Voters: voters}) }) // a bake needs none
 	dispatched := kind.Dispatched(u)
 	takesAny := !dispatched && u.Options.Beside() && !v.inWaves() // it passes over a host that is held up
 	needsAll := !dispatched && !takesAny
@@ -57,7 +58,7 @@ func Yields(u *model.Upgrade, e lease.Estate, voters []string) (why string) {
 		if u.Runs == 0 || !v.YetToGo(row) || !due {
 			continue
 		}
-		switch hold := rule.Hold(row.ID, kind.Of(u).Reboots(u.Archive, row)); {
+		switch hold := rule().Hold(row.ID, kind.Of(u).Reboots(u.Archive, row)); {
 		case hold.Why == "" && takesAny:
 			return ""
 		case hold.Passing, hold.Why != "" && needsAll:

@@ -232,8 +232,11 @@ func (p part) on(t time.Time, offset int) (from, to time.Time, opens bool) {
 }
 
 func (p part) opensOn(date time.Time) bool {
+	if !p.days[date.Weekday()] {
+		return false
+	}
 	last := date.AddDate(0, 0, 7).Month() != date.Month()
-	return p.days[date.Weekday()] && (p.week == 0 || p.week == (date.Day()+6)/7 || p.week == lastWeek && last)
+	return p.week == 0 || p.week == (date.Day()+6)/7 || p.week == lastWeek && last
 }
 
 // wallTime returns the first instant at which zone's wall clock shows clock (given in UTC), or the moment of
