@@ -170,6 +170,10 @@ func (y *year) exclude(ids ...string) {
 	y.changeSchedule(func(s *model.PatchSchedule) { s.Options.Exclude = ids })
 }
 
+func (y *year) ignoreUnproven() {
+	y.changeSchedule(func(s *model.PatchSchedule) { s.Options.Ignore = []string{model.IgnoreUnproven} })
+}
+
 func (y *year) stopRuns() {
 	for _, up := range y.Runs() {
 		if !up.Completed {

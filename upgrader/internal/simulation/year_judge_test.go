@@ -210,7 +210,7 @@ func (j *judge) unproven(o model.PatchOptions, m *member, name string, n int) st
 			return first.id + " is ill with it"
 		case healthy >= bakeOf(o):
 			tried = true
-		case !has && slices.Contains(o.Ignore, model.IgnoreUnproven):
+		case !has && slices.Contains(o.Ignore, model.IgnoreUnproven) && j.cannotTake(first, name, n):
 		default:
 			return fmt.Sprintf("%s has run it in good health for only %s", first.id, healthy)
 		}
@@ -219,6 +219,13 @@ func (j *judge) unproven(o model.PatchOptions, m *member, name string, n int) st
 		return fmt.Sprintf("it is untried, and has waited for only %s", waited)
 	}
 	return ""
+}
+
+// cannotTake reports whether a patch of a first host would fail to give it a version.
+func (j *judge) cannotTake(first *member, name string, n int) bool {
+	held := slices.ContainsFunc(withSiblings(name), func(binary string) bool { return first.onHold[binary] })
+	keptBack := name == dependent && first.onHold[dependency]
+	return held || keptBack || first.notEnabled || first.noRefresh || first.versions[name] > n || j.w.offered(name) != n
 }
 
 // endsBake objects if a schedule replaces a version on a first host before its bake is over, while another host waits for it.

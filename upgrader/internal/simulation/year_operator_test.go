@@ -178,7 +178,8 @@ func (y *year) answer(call model.OperatorCall) {
 		})
 	case is("system ha remove") && y.member(last) == y.scrapped:
 		y.command("remove", func(p *process) error { return p.propose(fsm.OpMemberRemove, fsm.MemberRemove{ID: last}) })
-	case is("system ha remove") && y.member(last).left.After(time.Now().Add(-time.Hour)): // it is not gone for good
+	case is("system ha remove") && y.member(last).process == nil: // it is not gone for good
+	case is("system ha remove") && y.member(last).left.After(time.Now().Add(-time.Hour)):
 	case is("host patch --dry-run") && call.Key != "source" && slices.ContainsFunc(y.members, unavailable):
 		y.command("dry run", func(p *process) error {
 			_, err := checkedHosts(p).Plan(p.ctx, patchAll, optionsOf(call.Command))
@@ -188,7 +189,7 @@ func (y *year) answer(call model.OperatorCall) {
 	case call.Wait.Cause == "paused" && y.judge.optionsOf(y.ByID(call.Run)).HoldAfter > 0:
 		y.approve(call.Run)
 	case call.Wait.Cause == "unproven" && y.releaseHolds():
-	case call.Wait.Cause == "unproven" && y.listsOldVersion(last):
+	case call.Wait.Cause == "unproven" && y.listsOldVersion(call):
 	case call.Wait.Cause == "unproven" && slices.ContainsFunc(y.staging(), unfit):
 	case slices.Contains([]model.WaitCause{"bake-stopped", "unhealthy", "unrepaired", model.WaitRefused}, call.Wait.Cause) && y.repair():
 	default:
@@ -196,16 +197,12 @@ func (y *year) answer(call model.OperatorCall) {
 	}
 }
 
-// listsOldVersion reports whether a host has yet to learn that the update of a source was withdrawn or superseded.
-func (y *year) listsOldVersion(source string) bool {
-	for _, m := range y.members {
-		for name, n := range m.offers {
-			if sourceOf(name) == source && n != y.offered(name) {
-				return true
-			}
-		}
+// listsOldVersion reports whether the version in a call has left the archive, and a host that waits for it cannot learn that.
+func (y *year) listsOldVersion(call model.OperatorCall) bool {
+	isNamed := func(one model.PackageChange) bool {
+		return strings.Contains(call.Cause, " "+sourceOf(one.Name)+"="+one.To+" ") && number(one.To) != y.offered(one.Name)
 	}
-	return false
+	return slices.ContainsFunc(y.production(), func(m *member) bool { return unavailable(m) && slices.ContainsFunc(m.updates(), isNamed) })
 }
 
 // approve resumes a run that has paused for a person, who agrees to the versions on staging.

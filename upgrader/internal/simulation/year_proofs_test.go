@@ -95,9 +95,26 @@ var proofStories = map[string]yearStory{
 		}
 	}},
 	"hold on staging on purpose": {"", func(y *year) {
-		y.changeSchedule(func(s *model.PatchSchedule) { s.Options.Ignore = []string{model.IgnoreUnproven} })
+		y.ignoreUnproven()
 		y.setHold(y.members[3], "tool3", true)
 		afterEvent("tool3=1", func(*year) {})(y)
+	}},
+	"hold on purpose, and a catch-up": {"", func(y *year) {
+		y.ignoreUnproven()
+		y.setHold(y.members[3], "tool3", true)
+		y.quietWeek()
+		y.offFor(y.members[4], y.window)
+		y.release("libssl", "")
+		y.release("tool4", "")
+		y.midweek(func() { y.waitFor(reportTime) })
+		y.window()
+		y.want(y.production(), "libssl=1 tool4=0")
+	}},
+	"hold on purpose, and a new first host": {"", func(y *year) {
+		y.ignoreUnproven()
+		y.setHold(y.members[3], "tool3", true)
+		y.exclude("n1")
+		afterEvent("libssl=0", func(y *year) { y.exclude() })(y)
 	}},
 	"hold in production after the download": {"", afterEvent("tool3=0 libssl=1", func(y *year) {
 		for _, m := range y.production() {
@@ -188,7 +205,7 @@ var proofStories = map[string]yearStory{
 		y.operate("undo", model.HostRun{Patch: true, Undo: true, Reboot: model.RebootIfNeeded}, "on n4")
 	})},
 	"downgrade that is allowed again": {"", beforeCatchUp("tool3=0 libssl=1", func(y *year) {
-		y.changeSchedule(func(s *model.PatchSchedule) { s.Options.Ignore = []string{model.IgnoreUnproven} })
+		y.ignoreUnproven()
 		y.byHand(y.members[3], "tool3", 0)
 		y.pass(2 * reportTime)
 		y.must(fsm.OpAllow, fsm.Allow{PackageVersion: model.PackageVersion{Package: "tool3"}})
