@@ -1,5 +1,5 @@
-// Package upgrader is the upgrade engine. It upgrades theseusd itself and, through
-// drive.Subject, the services on the members' hosts.
+// Package upgrader is the upgrade engine. It upgrades theseusd itself. Through drive.Subject it also
+// upgrades and restarts services, and patches and reboots the members' hosts.
 //
 // The replicated record, model.Upgrade, holds all state. Every member runs the loop in
 // loop.go: read the record, take one action, propose the result. After a crash the next
@@ -60,6 +60,27 @@
 //	impact      measures what clients notice
 //	receipt     signs the outcome
 //	notify      sends notifications
+//
+// # Services and hosts
+//
+// These packages are below internal.
+//
+//	newrun             checks and starts a run that needs no separate staging, such as a patch
+//	agent              probes this host's services, and carries out its turn
+//	services           upgrades, rolls back and restarts services
+//	hosts              handles requests for patches, reboots and maintenances, and runs the schedules
+//	hosts/inventory    tracks this host's packages and pending updates
+//	hosts/patching     plans, installs and undoes patches, and watches their bake
+//	hosts/baseline     decides whether a host is worse off after its turn
+//	hosts/proving      records the versions that this host has run, for the rule of proofs
+//	hosts/maintenance  takes this host out of service, and brings it back
+//
+// # Other internal packages
+//
+//	restart     restarts the members, so that they read changed settings
+//	rootwatch   keeps the root helper, the CLI and the units at the cluster's version
+//	progress    limits the idle time of a transfer
+//	simulation  tests every kind of run on models of Raft, hosts and time
 //
 // docs/dev/architecture.md follows one package from upload to completion.
 package upgrader
