@@ -1076,7 +1076,7 @@ components:
       description: A reason why patching does not go on now.
       required: [cause]
       properties:
-        cause: {type: string, description: "as in the runbook of docs/monitoring.md; later releases add causes"}
+        cause: {type: string, description: "as in docs/reference/runbook.md; later releases add causes"}
         hosts: {type: array, items: {type: string}}
         run: {type: string}
         since: {type: string, format: date-time}

@@ -1,6 +1,6 @@
 package model
 
-// WaitCause classifies a PatchWait. The runbook in docs/monitoring.md lists the causes.
+// WaitCause classifies a PatchWait. docs/reference/runbook.md lists the causes.
 type WaitCause string
 
 // Records hold these causes, from protocol level 11 on. The others are derived.

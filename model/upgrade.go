@@ -139,7 +139,7 @@ type Options struct {
 	Deadline  time.Duration `json:"deadline"`  // time limit for each member's turn
 	Probation time.Duration `json:"probation"` // how long an upgraded member must stay healthy
 
-	// Window is the maintenance window for restarts, in the form that docs/upgrade.md gives; "" means
+	// Window is the maintenance window for restarts, in the form that docs/reference/runs.md gives; "" means
 	// any time.
 	Window string `json:"window,omitempty"`
 	// Exclude holds the IDs of the members left out of this run.

@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// Hazard is a reason why a restart would go wrong. docs/service-units.md describes the kinds.
+// Hazard is a reason why a restart would go wrong. docs/reference/service-units.md describes the kinds.
 type Hazard struct {
 	What   string `json:"what"`
 	Remedy string `json:"remedy"`
