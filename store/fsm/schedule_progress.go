@@ -171,7 +171,10 @@ func notePatchPhase(e entry, u *model.Upgrade) error {
 func (p *ScheduleProgress) endRun(b behaviour, u *model.Upgrade, blamed bool) {
 	purpose := hostrun.Purpose(u)
 	switch {
-	case purpose != model.PatchRegular, !dispatch.HadTurn(u):
+	case purpose != model.PatchRegular:
+	case b.provesVersions && u.Phase == model.PhaseFinished:
+		p.Continues = ""
+	case !dispatch.HadTurn(u):
 	case !dispatch.Halted(u):
 		p.Continues = ""
 	case u.Bake == nil: // its hosts may keep updates that have not baked
