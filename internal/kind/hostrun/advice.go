@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/internal/text/natural"
@@ -26,8 +27,14 @@ func (k answers) Failed(up *model.Upgrade, subject, because, why string) string 
 	}
 	if up.ScheduledTry > 0 && Retriable(up) {
 		text += "; no host had a turn, and the schedule tries again while its window is open"
+	} else if up.ScheduledTry > 0 && !dispatch.Halted(up) && slices.ContainsFunc(up.Members, hadNoTurn) {
+		text += "; the schedule patches the remaining hosts in a later run"
 	}
 	return text + "; see `" + why + "`"
+}
+
+func hadNoTurn(row model.Progress) bool {
+	return row.Step == model.StepWaiting || dispatch.LeftBehind(row)
 }
 
 func (k answers) Advice(up *model.Upgrade, members map[string]model.Member) (first []string, start string) {

@@ -32,7 +32,11 @@ func hostRows(w io.Writer, order model.HostRun, rows []hostRow, boots bool, said
 			cells = append(cells, []string{row.name, row.step, "", "", ""})
 			continue
 		}
-		work, before, after := hostrun.Describe(*row.work), row.work.Before, cmp.Or(row.work.After, row.work.Before)
+		shown := *row.work
+		if order.Reboot == model.RebootNever && row.step == string(model.StepWaiting) { // its schedule may have changed since the plan
+			shown.Reboot = false
+		}
+		work, before, after := hostrun.Describe(shown), row.work.Before, cmp.Or(row.work.After, row.work.Before)
 		if row.work.After != (model.Boot{}) {
 			changed = append(changed, row)
 		} else if !row.work.Empty() {
