@@ -41,6 +41,16 @@ type Bake struct {
 	Crashes []string `json:"crashes,omitempty"`
 	// Earlier is the part of Passed that the run's updates had baked before it. From protocol level 11 on.
 	Earlier time.Duration `json:"earlier,omitempty"`
+	// MoreWaits holds the waits of further first hosts. From protocol level 11 on.
+	MoreWaits []BakeWait `json:"more-waits,omitempty"`
+}
+
+// Waits returns Wait and MoreWaits. b may be nil.
+func (b *Bake) Waits() []BakeWait {
+	if b == nil || b.Wait == nil {
+		return nil
+	}
+	return append([]BakeWait{*b.Wait}, b.MoreWaits...)
 }
 
 // BakeWait says why a first host is not known to be healthy.

@@ -22,7 +22,7 @@ type RunBake struct {
 	Note      string     `json:"note"`
 
 	// These fields exist from IdentityLevel on.
-	Watch bool         `json:"watch,omitempty"` // the command sets only Bake.Wait, Bake.Crashes and Bake.Earlier
+	Watch bool         `json:"watch,omitempty"` // the command sets only Bake.Waits, Bake.Crashes and Bake.Earlier
 	Blame *model.Blame `json:"blame,omitempty"` // of Member's failure
 	// At the end of the bake, Proven holds the versions that have passed it. Untried holds those that the others must not get.
 	Proven  Proven                 `json:"proven,omitempty"`
@@ -59,6 +59,7 @@ func advanceBake(e entry, u *model.Upgrade, c RunBake) error {
 	}
 	if !c.Bake.Over {
 		c.Bake.Wait = old.Wait
+		c.Bake.MoreWaits = old.MoreWaits
 	}
 	c.Bake.Earlier = old.Earlier
 	c.Bake.At = e.at
@@ -80,22 +81,17 @@ func noteWatch(e entry, u *model.Upgrade, seen model.Bake) error {
 	if len(seen.Crashes) > len(bake.Crashes) {
 		bake.Passed, bake.Earlier = 0, 0
 	}
-	if seen.Wait != nil {
+	if seen.Wait != nil && seen.Wait.Since == "" { // from ServingLevel on, the proposer sets it
 		seen.Wait.Since = e.at
-		if bake.Wait != nil && sameWait(bake.Wait.Cause, seen.Wait.Cause) {
+		if bake.Wait != nil && dispatch.SameWait(bake.Wait.Cause, seen.Wait.Cause) {
 			seen.Wait.Since = bake.Wait.Since
 		}
 	}
 	bake.Wait, bake.Crashes = seen.Wait, seen.Crashes
+	bake.MoreWaits = seen.MoreWaits
 	bake.At = e.at
 	u.Bake = &bake
 	return nil
-}
-
-// sameWait reports whether a wait goes on. A service that keeps restarting alternates between two causes.
-func sameWait(old, now model.BakeCause) bool {
-	unsteady := []model.BakeCause{model.BakeFault, model.BakeDisturbed}
-	return old == now || slices.Contains(unsteady, old) && slices.Contains(unsteady, now)
 }
 
 func failFirstHost(e entry, u *model.Upgrade, c RunBake) error {

@@ -144,7 +144,7 @@ func (c RunBake) gate(cluster model.Cluster) error {
 	if err := gateWaits(explainsBakes(c.Blame), "explains", cluster); err != nil {
 		return err
 	}
-	if c.Bake.Earlier != 0 {
+	if c.Bake.Earlier != 0 || len(c.Bake.MoreWaits) > 0 {
 		return op{level: ServingLevel}.gate("the field earlier", cluster)
 	}
 	added := c.Watch || c.Blame != nil || c.Proven != nil || c.Untried != nil || c.Bake.Wait != nil || c.Bake.Crashes != nil

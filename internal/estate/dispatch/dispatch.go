@@ -92,3 +92,9 @@ func FirstHosts(up *model.Upgrade) []model.Progress {
 		return !slices.Contains(up.Options.First, row.ID) || LeftBehind(row)
 	})
 }
+
+// SameWait reports whether the wait of a bake goes on. A service that keeps restarting alternates between two causes.
+func SameWait(old, now model.BakeCause) bool {
+	unsteady := []model.BakeCause{model.BakeFault, model.BakeDisturbed}
+	return old == now || slices.Contains(unsteady, old) && slices.Contains(unsteady, now)
+}

@@ -84,3 +84,12 @@ func (h *Host) Unoffered(other Host) (changes []model.PackageChange) {
 	}
 	return changes
 }
+
+// Held returns why the host's own settings leave the update out, or "". Whether it is withheld is for the rule to say, since that may
+// have changed after the host's record.
+func (o Offer) Held() string {
+	if why := o.Binaries[0].LeftOut; why != string(model.UpdateWithheld) {
+		return why
+	}
+	return ""
+}

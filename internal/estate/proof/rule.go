@@ -50,6 +50,7 @@ type Verdict struct {
 	Hosts     []string      // the first hosts that cause the state
 	Installed []string      // the first hosts that have the update
 	Remaining time.Duration // of its bake, or of its wait as an untried update
+	Awaited   bool          // it is unproven only until the first hosts' next patch
 }
 
 // Judge applies the rule to an update for a host of a platform.
@@ -88,6 +89,7 @@ func (r Rule) Judge(platform update.Platform, o Offer) Verdict {
 	case found[differs] != nil && !r.IgnoreUnproven:
 		return is(model.UpdateUnproven, why[differs], found[differs]...)
 	case found[awaited] != nil:
+		v.Awaited = true
 		return is(model.UpdateUnproven, why[awaited], found[awaited]...)
 	case found[ill] != nil:
 		return is(model.UpdateIll, why[ill], found[ill]...)
@@ -145,8 +147,11 @@ func (h FirstHost) examine(platform update.Platform, u update.Update, bake time.
 			worst = t
 		}
 	}
-	if worst.standing == differs && !worst.installed {
-		return h.explainMissing(u)
+	if worst.standing < differs || worst.installed {
+		return worst
+	}
+	if missing := h.explainMissing(u); worst.standing == differs || missing.standing == awaited {
+		return missing
 	}
 	return worst
 }
@@ -158,8 +163,8 @@ func (h FirstHost) explainMissing(u update.Update) testimony {
 		return testimony{standing: differs, why: h.Name + " is not enabled, or cannot refresh"}
 	case i < 0:
 		return testimony{standing: differs, why: h.Name + " has another version"}
-	case h.Offers[i].Binaries[0].LeftOut != "":
-		return testimony{standing: differs, why: h.Name + " leaves it out (" + h.Offers[i].Binaries[0].LeftOut + ")"}
+	case h.Offers[i].Held() != "":
+		return testimony{standing: differs, why: h.Name + " leaves it out (" + h.Offers[i].Held() + ")"}
 	}
 	return testimony{standing: awaited, why: h.Name + " has yet to install it"}
 }

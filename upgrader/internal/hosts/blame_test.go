@@ -159,6 +159,8 @@ func TestRunUndo_EndsTurnThatWaits(t *testing.T) {
 	}
 }
 
+var forAll = scheduleFacts{others: []string{"1", "2", "3"}}
+
 func TestSchedule_WaitsForHostThatIsIllAfterItsTurn(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
 		c.must(fsm.OpTurnStep, c.turnOf(anyPatch, model.HostWork{Packages: updatesOf("a"), Undo: &model.HostUndo{}}))
@@ -166,7 +168,7 @@ func TestSchedule_WaitsForHostThatIsIllAfterItsTurn(t *testing.T) {
 		for _, healthy := range []bool{false, true} {
 			p := c.picture()
 			p.Members["1"] = model.Member{ID: "1", Services: []model.Instance{{Service: "db", Healthy: healthy}}}
-			if goesOn := earlierPatch(p, model.PatchScheduleStatus{}) == nil; goesOn != healthy {
+			if goesOn := forAll.earlierPatch(p) == nil; goesOn != healthy {
 				t.Errorf("db is healthy: %v; the schedule goes on: %v", healthy, goesOn)
 			}
 		}
@@ -184,7 +186,7 @@ func TestCalls_LostFirstHost(t *testing.T) {
 			for _, call := range (facts{Picture: p, now: time.Now().Add(time.Hour)}).patching().Calls {
 				got += call.Command
 			}
-			if waits := earlierPatch(p, model.PatchScheduleStatus{}) != nil; got != want || waits != (want != "") {
+			if waits := forAll.earlierPatch(p) != nil; got != want || waits != (want != "") {
 				t.Errorf("with n%s first, the advice is %q; the schedule waits: %v", first, got, waits)
 			}
 		}
@@ -196,7 +198,7 @@ func TestRunUndo_HoldsUpSchedule(t *testing.T) {
 		end := c.turnOf(anyPatch, model.HostWork{Packages: updatesOf("a"), Undo: &model.HostUndo{}})
 		c.must(fsm.OpTurnStep, end)
 		c.ok(c.Start(t.Context(), model.HostRun{Patch: true, Undo: true, UndoOf: end.ID}, []byte(`{"on": "n1"}`), "eve"))
-		if earlierPatch(c.picture(), model.PatchScheduleStatus{}) == nil {
+		if forAll.earlierPatch(c.picture()) == nil {
 			t.Error("a schedule would start beside the undo")
 		}
 	})

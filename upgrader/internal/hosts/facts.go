@@ -1,20 +1,15 @@
 package hosts
 
 import (
-	"cmp"
-	"errors"
-	"maps"
 	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/received"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
-	"github.com/theseusd/theseus/internal/text/natural"
-	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -27,7 +22,6 @@ type facts struct {
 	notEnabled []string
 	schedules  []scheduleFacts
 	troubles   fsm.Troubles
-	doing      map[string]string // describes the present step of each open run
 	withheld   []model.Withheld
 	suspects   []model.Withheld         // those of withheld that no schedule will search among
 	pending    []model.PackageChange    // of all hosts; read only for several suspects
@@ -41,71 +35,46 @@ type coveredHost struct {
 	schedules []scheduleFacts
 }
 
-type scheduleFacts struct {
-	model.PatchScheduleStatus // its Options are not nil
-
-	open         window.Window
-	attempt      model.PatchAttempt
-	first, hosts []string // IDs; hosts includes first
-}
-
 func (s *Service) readFacts(now time.Time) (facts, error) {
-	schedules, err := s.Schedules()
-	if err != nil {
-		return facts{}, err
-	}
-	f, err := fsm.Read(s.Records, func(v *fsm.View) (f facts, err error) {
-		f.now = now
-		if f.Picture, err = ledger.Read(v); err != nil {
+	return proving.Read(s.Records, now, func(read proving.Facts) (f facts, err error) {
+		f = facts{Picture: read.Picture, now: now, withheld: read.Withheld}
+		if f.schedules, err = schedulesOf(read); err != nil {
 			return f, err
 		}
-		f.doing = map[string]string{}
-		for _, up := range hostRuns(f.Picture) {
-			f.doing[up.ID] = report.Waiting(f.For(up)).What
-		}
-		if f.troubles, err = v.Troubles(); err != nil {
+		if f.troubles, err = read.View.Troubles(); err != nil {
 			return f, err
 		}
-		if f.withheld, err = v.Withheld(); err != nil {
+		if err := f.addSuspects(read.View); err != nil {
 			return f, err
 		}
-		if err := f.addSchedules(v, schedules); err != nil {
+		if err := f.addHosts(read.View); err != nil {
 			return f, err
 		}
-		err = f.addHosts(v)
+		f.proofFacts, err = s.proofs.read(read, f.schedules)
 		return f, err
 	})
-	if err == nil {
-		f.proofFacts, err = s.readProofs(f)
-	}
-	return f, err
 }
 
-func (f *facts) addSchedules(v *fsm.View, schedules []model.PatchScheduleStatus) error {
-	if len(schedules) > 0 && f.Cluster.Level >= fsm.IdentityLevel {
+func (f *facts) addSuspects(v *fsm.View) error {
+	if len(f.schedules) > 0 && f.Cluster.Level >= fsm.IdentityLevel {
 		f.suspects = those(f.withheld, func(w model.Withheld) bool { return w.Run != "" && !w.Failed })
 	}
-	for _, s := range schedules {
-		s.Options = cmp.Or(s.Options, &model.PatchOptions{})
-		first, others := hostsOf(f.Picture, s.PatchSchedule)
-		progress, progressErr := v.ScheduleProgress(s.Name)
-		byHost, searchErr := suspectsByHost(v, f.Members, first, f.now)
-		open, windowErr := window.Parse(s.Window)
-		if err := errors.Join(progressErr, searchErr, windowErr); err != nil {
+	for _, s := range f.schedules {
+		byHost, err := suspectsByHost(v, f.Members, s.first, f.now)
+		if err != nil {
 			return err
 		}
-		for _, id := range first {
+		for _, id := range s.first {
 			searched := func(w model.Withheld) bool { return w.SearchOn == id || slices.Contains(byHost[id], w) }
 			f.suspects = slices.DeleteFunc(f.suspects, searched)
 		}
-		f.schedules = append(f.schedules, scheduleFacts{s, open, lastAttempt(f.Picture, s, progress), first, slices.Concat(first, others)})
 	}
 	return nil
 }
 
 func (f *facts) addHosts(v *fsm.View) (err error) {
 	var ill []string
-	for _, m := range slices.SortedFunc(maps.Values(f.Members), func(a, b model.Member) int { return natural.Compare(a.Name, b.Name) }) {
+	for _, m := range byName(f.Members) {
 		if hasIllService(m) {
 			ill = append(ill, m.ID)
 		}
@@ -135,7 +104,7 @@ func (f *facts) addHosts(v *fsm.View) (err error) {
 }
 
 func (f facts) schedulesOf(id string) []scheduleFacts {
-	return those(f.schedules, func(s scheduleFacts) bool { return slices.Contains(s.hosts, id) })
+	return those(f.schedules, func(s scheduleFacts) bool { return s.selects(id) })
 }
 
 // plannedUpdates counts the updates that a patch in a turn has yet to give a host. The host reports them only after the turns.

@@ -8,12 +8,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
 )
 
 var errNoSchedule = model.Problemf(model.NotFound, "there is no patch schedule: set one with `theseus host schedule \"Sun 02:00-05:00\"`").About("hosts", "schedule")
@@ -44,64 +43,21 @@ func noSchedule(name string) error {
 
 // Schedules returns all patch schedules, sorted by name.
 func (s *Service) Schedules() ([]model.PatchScheduleStatus, error) {
-	all, err := s.readSchedules()
-	if err != nil {
-		return nil, err
-	}
-	p, err := s.ledger().Look()
-	if err != nil {
-		return nil, err
-	}
-	for i, status := range all {
-		w, err := window.Parse(status.Window)
-		if err != nil {
-			return nil, err
+	return proving.Read(s.Records, time.Now(), func(f proving.Facts) ([]model.PatchScheduleStatus, error) {
+		all, err := schedulesOf(f)
+		for i, one := range all {
+			f.Schedules[i].Waits = one.Waits
+			f.Schedules[i].Next = one.Next
 		}
-		progress, err := s.progressOf(status.Name)
-		if err != nil {
-			return nil, err
-		}
-		all[i].Waits = describeEarlier(earlierPatch(p, status))
-		all[i].Next = stamp(nextAttempt(p, status, progress, w, time.Now()))
-	}
-	return all, nil
-}
-
-func (s *Service) readSchedules() (all []model.PatchScheduleStatus, err error) {
-	err = s.Records.View(func(v *fsm.View) error {
-		all, err = v.PatchSchedules()
-		return err
+		return f.Schedules, err
 	})
-	return all, err
 }
 
-func (s *Service) progressOf(schedule string) (fsm.ScheduleProgress, error) {
-	return fsm.Read(s.Records, func(v *fsm.View) (fsm.ScheduleProgress, error) { return v.ScheduleProgress(schedule) })
+func (s *Service) readSchedules() ([]model.PatchScheduleStatus, error) {
+	return fsm.Read(s.Records, (*fsm.View).PatchSchedules)
 }
 
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
-
-// served reports whether a patch has already started in the opening around now. An opening is known by its end.
-func served(status model.PatchScheduleStatus, w window.Window, now time.Time) bool {
-	return status.Last != nil && status.Last.Upgrade != "" && status.Last.Closes == stamp(w.Until(now))
-}
-
-// nextAttempt returns when the schedule may next start a patch.
-func nextAttempt(p ledger.Picture, status model.PatchScheduleStatus, progress fsm.ScheduleProgress, w window.Window, now time.Time) time.Time {
-	open := w.Next(now)
-	if !served(status, w, open) || progress.In(status.Last.Closes).GoesOn {
-		return open
-	}
-	up := p.ByID(status.Last.Upgrade)
-	if p.Cluster.Level < fsm.WholeHostLevel || !hostrun.Retriable(up) {
-		return w.Next(w.Until(open))
-	}
-	failed := timetext.Stored(up.Since)
-	if due := failed.Add(min(time.Duration(up.ScheduledTry)*retryStep, retryLimit)); due.After(now) {
-		return w.Next(due)
-	}
-	return open
-}
 
 // SetSchedule sets or replaces the patch schedule with that name, and its open runs follow. An unchanged one is not written.
 func (s *Service) SetSchedule(ctx context.Context, schedule model.PatchSchedule, by string) (err error) {

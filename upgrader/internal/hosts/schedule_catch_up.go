@@ -2,7 +2,6 @@ package hosts
 
 import (
 	"slices"
-	"time"
 
 	"github.com/theseusd/theseus/internal/estate/proof"
 	"github.com/theseusd/theseus/internal/estate/update"
@@ -12,32 +11,28 @@ import (
 
 // hostsBehind returns those of a schedule's other hosts that lack a proven update. A schedule that pauses for a person has none,
 // since only its regular patch asks.
-func (s *Service) hostsBehind(o opening, now time.Time) ([]string, error) {
-	if !proving.Applies(o.Cluster) {
-		return o.behindAtLevel10(), nil
+func (s scheduleFacts) hostsBehind(f proving.Facts) (ids []string, err error) {
+	if !proving.Applies(f.Cluster) {
+		return s.behindAtLevel10(f.Picture), nil
 	}
-	if len(o.first) == 0 || o.schedule.Options.HoldAfter > 0 {
+	if len(s.first) == 0 || s.Options.HoldAfter > 0 {
 		return nil, nil
 	}
-	return proving.Read(s.Records, now, func(f proving.Facts) (ids []string, err error) {
-		rule, err := f.Rule(f.TermsOfSchedule(o.schedule.PatchSchedule))
-		if err != nil {
+	rule, err := f.Rule(f.TermsOfSchedule(s.PatchSchedule))
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range s.others {
+		switch h, err := f.Host(id); {
+		case err != nil:
 			return nil, err
+		case lacksProven(rule, h, s.Security):
+			ids = append(ids, id)
+		case len(h.Packages) > 0 && hasIllService(f.Members[id]): // the proven versions may be the cause
+			return nil, nil
 		}
-		for _, id := range o.others {
-			h, err := f.Host(id)
-			if err != nil {
-				return nil, err
-			}
-			switch {
-			case lacksProven(rule, h, o.schedule.Security):
-				ids = append(ids, id)
-			case len(h.Packages) > 0 && hasIllService(f.Members[id]): // the proven versions may be the cause
-				return nil, nil
-			}
-		}
-		return ids, nil
-	})
+	}
+	return ids, nil
 }
 
 func lacksProven(rule proof.Rule, h proof.Host, onlySecurity bool) bool {
@@ -46,7 +41,7 @@ func lacksProven(rule proof.Rule, h proof.Host, onlySecurity bool) bool {
 	}
 	isProven := func(o proof.Offer) bool { return rule.Judge(h.Platform, o).State == model.UpdateProven }
 	for _, o := range h.Offers {
-		if heldBecause(o.Update) == "" && (!onlySecurity || isSecurity(o.Update)) && isProven(o) {
+		if o.Held() == "" && (!onlySecurity || isSecurity(o.Update)) && isProven(o) {
 			return true
 		}
 	}
@@ -60,13 +55,17 @@ func lacksProven(rule proof.Rule, h proof.Host, onlySecurity bool) bool {
 	return false
 }
 
-func (o opening) catchUp() []choice {
-	if len(o.behind) == 0 {
-		return nil
+func (o opening) catchUp(f proving.Facts) ([]choice, error) {
+	if o.CaughtUp {
+		return nil, nil
+	}
+	behind, err := o.schedule.hostsBehind(f)
+	if len(behind) == 0 {
+		return nil, err
 	}
 	patch := model.ScheduledPatch{Purpose: model.PatchCatchUp}
 	if proving.Applies(o.Cluster) {
-		patch.First, patch.Bake = o.first, o.schedule.Options.Bake
+		patch.First, patch.Bake = o.schedule.first, o.schedule.Options.Bake
 	}
-	return []choice{{patch, o.behind}}
+	return []choice{{patch, behind}}, nil
 }

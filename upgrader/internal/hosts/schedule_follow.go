@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/estate/label"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -39,7 +40,7 @@ func (s *Service) followSchedule(ctx context.Context, schedule model.PatchSchedu
 
 // amendment returns the command that makes a run follow its schedule. A host that the schedule has gained waits for a later run.
 func amendment(p ledger.Picture, up *model.Upgrade, schedule model.PatchSchedule) (fsm.RunAmend, error) {
-	first, others := hostsOf(p, schedule)
+	first, others := label.Scheduled(schedule, p.Members, p.Labels)
 	selected := slices.Concat(first, others)
 	if hostrun.Purpose(up) != model.PatchRegular {
 		schedule.Options = withoutBake(p, schedule, up.Archive.Hosts.Only)

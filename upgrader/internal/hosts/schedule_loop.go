@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
@@ -42,8 +41,8 @@ func (s *Service) RunSchedule(ctx context.Context) error {
 			if time.Since(refused[status.Name]) < refusalPause {
 				continue
 			}
-			wasRefused, err := s.startDue(ctx, status, time.Now())
-			if wasRefused {
+			pause, err := s.startDue(ctx, status, time.Now())
+			if pause {
 				refused[status.Name] = time.Now()
 			}
 			failed = errors.Join(failed, err)
@@ -56,29 +55,29 @@ func (s *Service) RunSchedule(ctx context.Context) error {
 	})
 }
 
-// startDue starts a schedule's patch if its window is open, or records why it cannot.
-func (s *Service) startDue(ctx context.Context, status model.PatchScheduleStatus, now time.Time) (refused bool, err error) {
+// startDue starts a schedule's patch if its window is open, or records why it cannot. With pause set, the next try is to wait.
+func (s *Service) startDue(ctx context.Context, status model.PatchScheduleStatus, now time.Time) (pause bool, err error) {
 	w, err := window.Parse(status.Window)
 	if err != nil || !w.Open(now) {
 		return false, err
 	}
-	if _, due, err := s.lookAtOpening(status, w, now); err != nil || !due {
+	if o, err := s.lookAtOpening(status.Name, now); err != nil || !o.due {
 		return false, err
 	}
 	if err := s.Cluster.ReadIndex(ctx); err != nil {
 		return false, err
 	}
-	o, due, err := s.lookAtOpening(status, w, now)
-	if err != nil || !due {
+	o, err := s.lookAtOpening(status.Name, now)
+	if err != nil || !o.due {
 		return false, err
 	}
 	attempt := model.PatchAttempt{Closes: o.Closes, Missed: o.missed()}
-	if served(status, w, now) {
-		attempt.Upgrade = status.Last.Upgrade // a refused retry must not make the opening look unused
+	if o.schedule.served(now) {
+		attempt.Upgrade = o.schedule.attempt.Upgrade // a refused retry must not make the opening look unused
 	}
-	switch up := earlierPatch(o.Picture, status); {
+	switch up := o.schedule.earlier; {
 	case up == nil:
-		err = s.startFirstOf(ctx, o, slices.Concat(o.catchUp(), o.searches(), o.regular()))
+		_, err = s.startNext(ctx, o)
 	case up.Phase == model.PhaseFailed && now.Sub(timetext.Stored(up.Ended)) < repairGrace:
 		return false, nil
 	case up.Phase == model.PhaseFailed: // the suspects are only a guess until the host is healthy again
@@ -87,8 +86,8 @@ func (s *Service) startDue(ctx context.Context, status model.PatchScheduleStatus
 	case up.Paused != nil || up.Stop:
 		err = start.RefuseUnlessIdle(ledger.Picture{Upgrade: up})
 	case bakesBeyond(up, w.Until(now).Sub(now)):
-		if err := s.startFirstOf(ctx, o, o.catchUp()); !isRefusal(err) {
-			return false, err
+		if started, err := s.startNext(ctx, o); !isRefusal(err) {
+			return !started, err // the search for hosts that are behind reads all their records
 		}
 		return true, nil
 	case len(up.Options.First) > 0, up.Archive.Hosts.Undo,

@@ -64,15 +64,9 @@ func skippedFirst(p ledger.Picture, schedules []model.PatchScheduleStatus) (foun
 		return nil
 	}
 	for _, s := range schedules {
-		if s.Options == nil || s.Options.First == "" {
-			continue
-		}
-		first, _ := label.Select(s.Options.First, p.Members, p.Labels) // the schedule's start reports these errors
-		on, _ := label.Select(s.Options.On, p.Members, p.Labels)
-		follows := func(row model.Progress) bool {
-			return !slices.Contains(first, row.ID) && (s.Options.On == "" || slices.Contains(on, row.ID))
-		}
-		if slices.ContainsFunc(up.Members, follows) {
+		first, others := label.Scheduled(s.PatchSchedule, p.Members, p.Labels)
+		follows := func(row model.Progress) bool { return slices.Contains(others, row.ID) }
+		if len(first) > 0 && slices.ContainsFunc(up.Members, follows) {
 			found = append(found, model.Finding{Name: preflight.Options, Severity: model.Advice,
 				What:   strings.TrimSpace("the schedule "+s.Name) + " tries updates on " + s.Options.First + " first, and this patch does not",
 				Remedy: "unless it is urgent, add --first and --bake"})

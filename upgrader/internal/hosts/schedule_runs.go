@@ -6,12 +6,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/estate/label"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/text/natural"
-	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
 	"github.com/theseusd/theseus/upgrader/internal/newrun"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
@@ -24,38 +23,22 @@ import (
 type opening struct {
 	ledger.Picture
 	fsm.Opening
-	schedule      model.PatchScheduleStatus
-	progress      fsm.ScheduleProgress
-	suspects      map[string][]model.Withheld // by the first host that is to try them
-	first, others []string                    // the IDs of the schedule's hosts
-	behind        []string                    // those that a catch-up is to take
+	schedule scheduleFacts
+	now      time.Time
+	due      bool // the schedule exists, and may start a run now
 }
 
-// lookAtOpening reads the records, and reports whether the schedule may start a run now.
-func (s *Service) lookAtOpening(status model.PatchScheduleStatus, w window.Window, now time.Time) (o opening, due bool, err error) {
-	if o.Picture, err = s.look(); err != nil {
-		return o, false, err
-	}
-	o.progress, err = s.progressOf(status.Name) // after the runs, so that it has the results of those that have ended
-	if err != nil || nextAttempt(o.Picture, status, o.progress, w, now).After(now) {
-		return o, false, err
-	}
-	o.schedule = status
-	o.Opening = o.progress.In(stamp(w.Until(now)))
-	o.first, o.others = hostsOf(o.Picture, status.PatchSchedule)
-	if !o.CaughtUp {
-		if o.behind, err = s.hostsBehind(o, now); err != nil {
-			return o, false, err
+func (s *Service) lookAtOpening(name string, now time.Time) (opening, error) {
+	return proving.Read(s.Records, now, func(f proving.Facts) (opening, error) {
+		all, err := schedulesOf(f)
+		for _, one := range all {
+			if one.Name == name {
+				return opening{Picture: f.Picture, Opening: one.progress.In(stamp(one.open.Until(now))), schedule: one, now: now,
+					due: !one.nextAttempt(f.Picture, now).After(now)}, nil
+			}
 		}
-	}
-	if o.Cluster.Level >= fsm.IdentityLevel {
-		o.suspects, err = s.suspectsByHost(o.Members, o.first, now)
-	}
-	return o, true, err
-}
-
-func hostsOf(p ledger.Picture, schedule model.PatchSchedule) (first, others []string) {
-	return label.Scheduled(schedule, p.Members, p.Labels)
+		return opening{}, err
+	})
 }
 
 // choice is a run that a schedule could start.
@@ -64,18 +47,30 @@ type choice struct {
 	hosts []string // nil for all of the schedule's
 }
 
-func (o opening) regular() []choice {
-	return []choice{{ScheduledPatch: model.ScheduledPatch{Purpose: model.PatchRegular}}}
+var regularPatch = choice{ScheduledPatch: model.ScheduledPatch{Purpose: model.PatchRegular}}
+
+// choices returns the runs that a schedule could start, in the order in which it tries them. Only a catch-up goes beside another run.
+func (o opening) choices(f proving.Facts) ([]choice, error) {
+	catchUp, err := o.catchUp(f)
+	if err != nil || o.schedule.earlier != nil {
+		return catchUp, err
+	}
+	searches, err := o.searches(f.View)
+	return slices.Concat(catchUp, searches, []choice{regularPatch}), err
 }
 
-// startFirstOf starts the first run that is not refused. Otherwise it returns the last refusal.
-func (s *Service) startFirstOf(ctx context.Context, o opening, choices []choice) (err error) {
+// startNext starts the first choice that is not refused. Otherwise it returns the last refusal.
+func (s *Service) startNext(ctx context.Context, o opening) (started bool, err error) {
+	choices, err := proving.Read(s.Records, o.now, o.choices)
+	if err != nil {
+		return false, err
+	}
 	for _, c := range choices {
 		if err = s.startScheduled(ctx, o, c); !isRefusal(err) {
-			break
+			return err == nil, err
 		}
 	}
-	return err
+	return false, err
 }
 
 func (s *Service) startScheduled(ctx context.Context, o opening, c choice) error {
@@ -104,7 +99,7 @@ func (s *Service) checkFitHosts(ctx context.Context, o opening, c choice) (d new
 	}
 	c.hosts = nil
 	for _, row := range d.Upgrade.Members {
-		name, isFirst := o.Members[row.ID].Name, slices.Contains(o.first, row.ID)
+		name, isFirst := o.Members[row.ID].Name, slices.Contains(o.schedule.first, row.ID)
 		i := slices.IndexFunc(d.Findings, func(f model.Finding) bool {
 			return f.Member == name && f.Refuses() && (!isFirst || f.Name == hostrun.FindingEnabled)
 		})
@@ -120,7 +115,7 @@ func (s *Service) checkFitHosts(ctx context.Context, o opening, c choice) (d new
 		return d, nil, nil
 	}
 	if o.maySkipSilent(d) {
-		o.schedule.Options = new(*cmp.Or(o.schedule.Options, &model.PatchOptions{}))
+		o.schedule.Options = new(*o.schedule.Options)
 		o.schedule.Options.Parallel = "1" // only a host's own groups hold it up
 	}
 	fewer, err := s.checkChoice(ctx, o, c)
@@ -148,7 +143,7 @@ func (s *Service) checkChoice(ctx context.Context, o opening, c choice) (newrun.
 		order.Scheduled.SetAt = o.schedule.Since
 	}
 	if c.Purpose != model.PatchCatchUp {
-		order.Continues = o.progress.Continues
+		order.Continues = o.schedule.progress.Continues
 	}
 	return s.check(ctx, order, request, hostrun.ScheduledBy(schedule.Name, o.schedule.By))
 }

@@ -65,23 +65,18 @@ func pendingOn(v *fsm.View, name string) (pending []model.PackageChange, err err
 	return pending, err
 }
 
-func (s *Service) suspectsByHost(members map[string]model.Member, first []string, now time.Time) (map[string][]model.Withheld, error) {
-	return fsm.Read(s.Records, func(v *fsm.View) (map[string][]model.Withheld, error) {
-		return suspectsByHost(v, members, first, now)
-	})
-}
-
-func (o opening) searches() (all []choice) {
-	if o.NoSearch || o.Failures >= fsm.SearchLimit {
-		return nil
+func (o opening) searches(v *fsm.View) (all []choice, err error) {
+	if o.NoSearch || o.Failures >= fsm.SearchLimit || o.Cluster.Level < fsm.IdentityLevel {
+		return nil, nil
 	}
-	for _, id := range o.first {
-		suspects := withheld.NextTry(o.suspects[id], o.KeptBack)
+	byHost, err := suspectsByHost(v, o.Members, o.schedule.first, o.now)
+	for _, id := range o.schedule.first {
+		suspects := withheld.NextTry(byHost[id], o.KeptBack)
 		if len(suspects) == 0 {
 			continue
 		}
 		search := model.ScheduledPatch{Purpose: model.PatchSearch, Suspects: suspects, WithNeeded: o.KeptBack[suspects[0].String()] > 0}
 		all = append(all, choice{search, []string{id}})
 	}
-	return all
+	return all, err
 }

@@ -221,8 +221,8 @@ func TestSchedule_NoRetry(t *testing.T) {
 			}
 			status, err := c.Schedule()
 			c.ok(err)
-			stale := opening{Picture: c.picture(), Opening: fsm.Opening{Closes: status.Last.Closes}, schedule: status}
-			c.refused(c.startFirstOf(t.Context(), stale, stale.regular()), model.Conflict, "") // as from a leader with stale records
+			stale := opening{Picture: c.picture(), Opening: fsm.Opening{Closes: status.Last.Closes}, schedule: scheduleFacts{PatchScheduleStatus: status}}
+			c.refused(c.startScheduled(t.Context(), stale, regularPatch), model.Conflict, "") // as from a leader with stale records
 		})
 	}
 }
@@ -230,7 +230,7 @@ func TestSchedule_NoRetry(t *testing.T) {
 func TestNextAttempt_StartMovedAfterItsPatch(t *testing.T) {
 	w, err := window.Parse("Wed 04:00-06:00")
 	status := model.PatchScheduleStatus{Last: &model.PatchAttempt{Upgrade: "u", Closes: "2026-12-30T06:00:00Z"}}
-	next := nextAttempt(ledger.Picture{}, status, fsm.ScheduleProgress{}, w, time.Date(2026, 12, 30, 3, 0, 0, 0, time.UTC))
+	next := scheduleFacts{attempt: *status.Last, open: w}.nextAttempt(ledger.Picture{}, time.Date(2026, 12, 30, 3, 0, 0, 0, time.UTC))
 	if err != nil || stamp(next) != "2027-01-06T04:00:00Z" {
 		t.Errorf("got %s, %v", next, err)
 	}

@@ -13,8 +13,6 @@ import (
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
-	"github.com/theseusd/theseus/internal/member/legacy"
-	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/newrun"
@@ -27,10 +25,8 @@ import (
 // earlierPatch returns the run that keeps a schedule from starting a patch, or nil. That is one which has left a host of the
 // schedule ill, or is paused before one, or undoes a run on one; or else a running patch of the schedule,
 // or with its hosts and updates.
-func earlierPatch(p ledger.Picture, status model.PatchScheduleStatus) (running *model.Upgrade) {
-	first, others := hostsOf(p, status.PatchSchedule)
-	selected := slices.Concat(first, others)
-	left := func(row model.Progress) bool { return slices.Contains(selected, row.ID) && !row.Verified }
+func (s scheduleFacts) earlierPatch(p ledger.Picture) (running *model.Upgrade) {
+	left := func(row model.Progress) bool { return s.selects(row.ID) && !row.Verified }
 	for _, up := range p.Runs() {
 		ill := func(row model.Progress) bool { return left(row) && (needsRepair(p, up, row) || relapsed(p, up, row)) }
 		switch {
@@ -40,7 +36,7 @@ func earlierPatch(p ledger.Picture, status model.PatchScheduleStatus) (running *
 		case up.Status() != "working":
 		case (up.Paused != nil || up.Archive.Hosts.UndoOf != "") && slices.ContainsFunc(up.Members, left):
 			return up
-		case running == nil && standsFor(up, status.PatchSchedule):
+		case running == nil && standsFor(up, s.PatchSchedule):
 			running = up
 		}
 	}
@@ -105,36 +101,13 @@ func (o opening) maySkipSilent(d newrun.Draft) (may bool) {
 	return may
 }
 
-// lastAttempt returns the last attempt of a schedule, with the fields that protocol level 10 has kept elsewhere.
-func lastAttempt(p ledger.Picture, status model.PatchScheduleStatus, progress fsm.ScheduleProgress) model.PatchAttempt {
-	a := *cmp.Or(status.Last, &model.PatchAttempt{})
-	if progress.Trying == "" {
-		return a
-	}
-	if progress.Trying != a.Closes {
-		a.Missed = progress.Trying
-	}
-	if a.Refusal != "" && !progress.Ready {
-		a.Wait = legacy.RefusalWait(a, hostRuns(p), firstMembers(p, status))
-	}
-	return a
-}
-
 func hostRuns(p ledger.Picture) []*model.Upgrade {
 	return those(p.Runs(), func(up *model.Upgrade) bool { return hostrun.Is(up) && !up.Completed })
 }
 
-func firstMembers(p ledger.Picture, status model.PatchScheduleStatus) (all []model.Member) {
-	first, _ := hostsOf(p, status.PatchSchedule)
-	for _, id := range first {
-		all = append(all, p.Members[id])
-	}
-	return all
-}
-
 // missed returns the model.PatchAttempt.Missed of an attempt in this opening.
 func (o opening) missed() string {
-	last := lastAttempt(o.Picture, o.schedule, o.progress)
+	last := o.schedule.attempt
 	up := o.ByID(last.Upgrade)
 	regular := up == nil || hostrun.Purpose(up) == model.PatchRegular
 	failed := last.Refusal != "" || regular && hostrun.Retriable(up)
@@ -153,8 +126,8 @@ func (o opening) refusalWait(earlier *model.Upgrade) *model.PatchWait {
 		return &model.PatchWait{Cause: model.WaitEarlierRun, Run: earlier.ID}
 	}
 	w := &model.PatchWait{Cause: model.WaitRefused}
-	for _, m := range firstMembers(o.Picture, o.schedule) {
-		if hasIllService(m) {
+	for _, id := range o.schedule.first {
+		if m := o.Members[id]; hasIllService(m) {
 			w.Cause = model.WaitIllFirst
 			w.Hosts = append(w.Hosts, m.Name)
 		}
@@ -183,20 +156,11 @@ func (s *Service) recordRefusal(ctx context.Context, o opening, attempt model.Pa
 
 // reviewRefusal repeats the checks of a refused patch after its window, so that its wait ends with the cause.
 func (s *Service) reviewRefusal(ctx context.Context, status model.PatchScheduleStatus, now time.Time) error {
-	w, err := window.Parse(status.Window)
-	if err != nil || w.Open(now) {
+	o, err := s.lookAtOpening(status.Name, now)
+	if err != nil || o.schedule.attempt.Wait == nil || o.schedule.earlier != nil || o.schedule.open.Open(now) {
 		return err
 	}
-	o := opening{schedule: status}
-	if o.progress, err = s.progressOf(status.Name); err != nil {
-		return err
-	}
-	o.Picture, err = s.look()
-	if err != nil || lastAttempt(o.Picture, status, o.progress).Wait == nil || earlierPatch(o.Picture, status) != nil {
-		return err
-	}
-	o.first, o.others = hostsOf(o.Picture, status.PatchSchedule)
-	d, _, err := s.checkFitHosts(ctx, o, o.regular()[0])
+	d, _, err := s.checkFitHosts(ctx, o, regularPatch)
 	if isRefusal(err) || preflight.Refuse(d.Findings) != nil {
 		return nil
 	}

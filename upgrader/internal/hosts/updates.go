@@ -27,37 +27,49 @@ func (s *Service) Updates(name string, now time.Time) (model.HostUpdates, error)
 		if err := withheld.Check(model.PackageVersion{Package: name}); name != "" && err != nil {
 			return none, err
 		}
-		l := updateList{Facts: f, now: now, name: name, places: map[string]int{}, known: map[string]string{}}
-		if l.routes, err = routesOf(f); err != nil {
+		l, err := listUpdates(f, name)
+		if err != nil {
 			return none, err
-		}
-		if l.troubles, err = f.Troubles(); err != nil {
-			return none, err
-		}
-		byName := func(a, b model.Member) int { return natural.Compare(a.Name, b.Name) }
-		for _, m := range slices.SortedFunc(maps.Values(f.Members), byName) {
-			if err := l.addHost(m); err != nil {
-				return none, err
-			}
 		}
 		return l.result()
 	})
+}
+
+func listUpdates(f proving.Facts, name string) (l updateList, err error) {
+	l = updateList{Facts: f, name: name, places: map[string]int{}, known: map[string]string{}, platforms: map[string]update.Platform{}}
+	if l.routes, err = routesOf(f); err != nil {
+		return l, err
+	}
+	if l.troubles, err = f.View.Troubles(); err != nil {
+		return l, err
+	}
+	for _, m := range byName(f.Members) {
+		if err := l.addHost(m); err != nil {
+			return l, err
+		}
+	}
+	slices.SortStableFunc(l.Updates, func(a, b model.PendingUpdate) int { return cmp.Compare(a.Source, b.Source) })
+	return l, nil
+}
+
+func byName(members map[string]model.Member) []model.Member {
+	return slices.SortedFunc(maps.Values(members), func(a, b model.Member) int { return natural.Compare(a.Name, b.Name) })
 }
 
 // updateList gathers the hosts for which an update is in the same state.
 type updateList struct {
 	proving.Facts
 	model.HostUpdates
-	now      time.Time
-	name     string
-	routes   []route
-	troubles fsm.Troubles
-	places   map[string]int    // in Updates
-	known    map[string]string // the source of each package, if name is set
+	name      string
+	routes    []route
+	troubles  fsm.Troubles
+	places    map[string]int             // in Updates
+	known     map[string]string          // the source of each package, if name is set
+	platforms map[string]update.Platform // by ID
 }
 
 func (l *updateList) addHost(m model.Member) error {
-	state, err := l.PatchState(m.ID)
+	state, err := l.View.PatchState(m.ID)
 	if err != nil {
 		return err
 	}
@@ -65,6 +77,7 @@ func (l *updateList) addHost(m model.Member) error {
 	if err != nil {
 		return err
 	}
+	l.platforms[m.ID] = h.Platform
 	if state == nil || state.Unknown || len(h.Packages) == 0 || l.troubles.DownSince(m.ID) != "" {
 		l.Unknown = append(l.Unknown, m.Name)
 	}
@@ -96,7 +109,7 @@ func (l *updateList) judge(id string, platform update.Platform, o proof.Offer,
 		return model.PendingUpdate{JudgedUpdate: v.Shown(o.Update), Security: isSecurity(o.Update), Platform: string(platform),
 			Installed: v.Installed, WaitsFor: v.Hosts, FirstSeen: o.Seen}
 	}
-	if why := heldBecause(o.Update); why != "" {
+	if why := o.Held(); why != "" {
 		return shown(proof.Verdict{State: model.UpdateHeld, Why: "the host leaves it out (" + why + ")"})
 	}
 	var away string
@@ -112,7 +125,7 @@ func (l *updateList) judge(id string, platform update.Platform, o proof.Offer,
 		r.rule.Staged = follows
 		v := r.rule.Judge(platform, o)
 		u := shown(v)
-		u.Arrives = r.arrival(o, v, follows, l.now)
+		u.Arrives = r.arrival(v, follows, l.Now)
 		if why := cmp.Or(away, r.halt()); why != "" && u.Arrives != "" {
 			u.Why, u.Arrives = why, ""
 		}
@@ -161,6 +174,5 @@ func (l *updateList) result() (model.HostUpdates, error) {
 		return result, model.Problemf(model.NotFound, "no enabled host has the package %s%s: check the name", l.name, nearest).
 			About("hosts", "updates")
 	}
-	slices.SortStableFunc(result.Updates, func(a, b model.PendingUpdate) int { return cmp.Compare(a.Source, b.Source) })
 	return result, nil
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/proof"
 	"github.com/theseusd/theseus/internal/estate/update"
-	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/internal/text/window"
@@ -18,13 +17,10 @@ import (
 
 // route is a way on which updates reach hosts: an open run, or a schedule.
 type route struct {
-	rule          proof.Rule
-	window        string
-	run           *model.Upgrade // nil for a schedule
-	security      bool
-	first, others []string
-	after         *model.Upgrade      // the schedule's open patch, or nil
-	last          *model.PatchAttempt // of the schedule
+	rule     proof.Rule
+	run      *model.Upgrade // nil for a schedule
+	schedule scheduleFacts
+	after    *model.Upgrade // the schedule's open patch, or nil
 }
 
 // routesOf returns the open runs, and then the schedules.
@@ -34,7 +30,7 @@ func routesOf(f proving.Facts) (all []route, err error) {
 		if !hostrun.Updates(up) || up.Status() != "working" || up.Stop {
 			continue
 		}
-		r := route{run: up, window: up.Options.Window}
+		r := route{run: up}
 		if r.rule, err = f.Rule(f.TermsOfRun(up)); err != nil {
 			return nil, err
 		}
@@ -43,9 +39,12 @@ func routesOf(f proving.Facts) (all []route, err error) {
 			open[up.Archive.Hosts.Scheduled.Schedule] = up
 		}
 	}
-	for _, s := range f.Schedules {
-		r := route{window: s.Window, security: s.Security, after: open[s.Name], last: s.Last}
-		r.first, r.others = hostsOf(f.Picture, s.PatchSchedule)
+	schedules, err := schedulesOf(f)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range schedules {
+		r := route{schedule: s, after: open[s.Name]}
 		if r.rule, err = f.Rule(f.TermsOfSchedule(s.PatchSchedule)); err != nil {
 			return nil, err
 		}
@@ -58,14 +57,6 @@ func isSecurity(u update.Update) bool {
 	return slices.ContainsFunc(u.Binaries, func(one model.PackageChange) bool { return one.Security })
 }
 
-// heldBecause returns why a host's own settings leave an update out, or "".
-func heldBecause(u update.Update) string {
-	if why := u.Binaries[0].LeftOut; why != system.LeftOutWithheld {
-		return why
-	}
-	return ""
-}
-
 // takes reports whether a route would bring an update to a host, and whether that host follows others.
 func (r route) takes(id string, o proof.Offer, planned []update.Update) (takes, follows bool) {
 	if r.run != nil {
@@ -74,9 +65,8 @@ func (r route) takes(id string, o proof.Offer, planned []update.Update) (takes, 
 		downloads := row != nil && row.Host == nil && takesAll && (!order.Security || isSecurity(o.Update))
 		return downloads || slices.ContainsFunc(planned, o.Is), proving.Follows(r.run, id)
 	}
-	isOther := slices.Contains(r.others, id)
-	selected := !r.security || isSecurity(o.Update)
-	return selected && (isOther || slices.Contains(r.first, id)), isOther && r.rule.Staged
+	selected := !r.schedule.Security || isSecurity(o.Update)
+	return selected && r.schedule.selects(id), r.rule.Staged && slices.Contains(r.schedule.others, id)
 }
 
 // bakeLeft returns how long a run will still watch its first hosts, if all goes well. up may be nil.
@@ -88,27 +78,21 @@ func bakeLeft(up *model.Upgrade) time.Duration {
 }
 
 // arrival returns the earliest time at which a route installs an update, or "" if none can be named.
-func (r route) arrival(o proof.Offer, v proof.Verdict, follows bool, now time.Time) string {
+func (r route) arrival(v proof.Verdict, follows bool, now time.Time) string {
 	wait := v.Remaining
 	switch {
-	case r.comesToFirstHosts(o, v):
+	case v.Awaited && (r.run == nil || r.run.Bake == nil):
 		wait = r.rule.Bake
 	case !v.State.Admits() && v.State != model.UpdateBaking && v.State != model.UpdateUntried:
 		return ""
 	}
-	w, err := window.Parse(r.window)
-	open := func(t time.Time) time.Time {
-		if err != nil { // the run has no window
-			return t
-		}
-		return w.Next(t)
-	}
 	switch {
 	case r.run != nil && follows:
-		return stamp(open(now.Add(max(wait, bakeLeft(r.run)))))
+		return stamp(inWindow(r.run, now.Add(max(wait, bakeLeft(r.run)))))
 	case r.run != nil:
-		return stamp(open(now))
+		return stamp(inWindow(r.run, now))
 	}
+	open := r.schedule.open.Next
 	begins := now.Add(bakeLeft(r.after))
 	switch {
 	case v.State == model.UpdateProven: // a catch-up does not wait for the open patch
@@ -117,8 +101,8 @@ func (r route) arrival(o proof.Offer, v proof.Verdict, follows bool, now time.Ti
 		wait = max(0, wait-bakeLeft(r.after))
 	}
 	begins = open(begins)
-	if err == nil && served(model.PatchScheduleStatus{Last: r.last}, w, begins) {
-		begins = open(w.Until(begins))
+	if r.schedule.served(begins) {
+		begins = open(r.schedule.open.Until(begins))
 	}
 	if v.State == model.UpdateUntried { // its wait needs no run
 		wait = max(0, wait-begins.Sub(now))
@@ -138,16 +122,10 @@ func (r route) halt() string {
 	return ""
 }
 
-// comesToFirstHosts reports whether an update is unproven only because the first hosts have yet to install it.
-func (r route) comesToFirstHosts(o proof.Offer, v proof.Verdict) bool {
-	if v.State != model.UpdateUnproven || r.run != nil && r.run.Bake != nil {
-		return false
+// inWindow returns the first time from t on at which a run may begin a turn.
+func inWindow(up *model.Upgrade, t time.Time) time.Time {
+	if w, err := window.Parse(up.Options.Window); err == nil {
+		return w.Next(t)
 	}
-	offered := func(own proof.Offer) bool { return own.Is(o.Update) && heldBecause(own.Update) == "" }
-	for _, h := range r.rule.First {
-		if slices.Contains(v.Hosts, h.Name) && (h.Unpatchable || !slices.ContainsFunc(h.Offers, offered)) {
-			return false
-		}
-	}
-	return true
+	return t
 }

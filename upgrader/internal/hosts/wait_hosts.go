@@ -97,13 +97,13 @@ func reportedWaits(f facts) (all []wait) {
 		}
 	}
 	for _, s := range f.schedules {
-		reached := func(h coveredHost) bool { return slices.Contains(s.hosts, h.id) && h.downSince == "" }
+		reached := func(h coveredHost) bool { return s.selects(h.id) && h.downSince == "" }
 		on := f.hostsThat(reached)
 		for _, id := range s.first {
 			on = local.AppendMissing(on, f.Members[id].Name)
 		}
 		s.Security = true
-		if len(on) < len(s.hosts) && len(on) > len(s.first) { // the others would refuse a patch by hand
+		if len(on) < len(s.first)+len(s.others) && len(on) > len(s.first) { // the others would refuse a patch by hand
 			s.Options = new(*s.Options)
 			s.Options.On = strings.Join(on, ",")
 		}

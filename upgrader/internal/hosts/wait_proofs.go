@@ -9,8 +9,8 @@ import (
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
 )
 
 // This file finds the updates and the platforms that the first hosts do not prove.
@@ -30,41 +30,37 @@ type proofCache struct {
 	expires time.Time
 }
 
-func (s *Service) readProofs(f facts) (proofFacts, error) {
-	if f.Cluster.Level < fsm.ServingLevel || !slices.ContainsFunc(f.schedules, func(s scheduleFacts) bool { return len(s.first) > 0 }) {
+func (c *proofCache) read(f proving.Facts, schedules []scheduleFacts) (proofFacts, error) {
+	var first []string
+	for _, s := range schedules {
+		first = local.AppendMissing(first, s.first...)
+	}
+	if !proving.Applies(f.Cluster) || len(first) == 0 {
 		return proofFacts{}, nil
 	}
-	s.proofs.Lock()
-	defer s.proofs.Unlock()
+	c.Lock()
+	defer c.Unlock()
 	began := time.Now()
-	if began.Before(s.proofs.expires) {
-		return s.proofs.proofFacts, nil
+	if began.Before(c.expires) {
+		return c.proofFacts, nil
 	}
-	all, err := s.Updates("", f.now)
+	all, err := listUpdates(f, "")
 	if err != nil {
 		return proofFacts{}, err
 	}
-	read := proofFacts{all.Updates, map[string]update.Platform{}, map[string][]model.DatedUpdate{}}
-	for id, m := range f.Members {
-		h, err := fsm.Find(s.Records, (*fsm.View).HostProof, id)
+	c.proofFacts = proofFacts{all.Updates, all.platforms, map[string][]model.DatedUpdate{}}
+	for _, id := range first {
+		name := f.Members[id].Name
+		recorded, err := f.View.RecordedHost(name)
 		if err != nil {
-			return read, err
+			return proofFacts{}, err
 		}
-		read.platforms[id] = h.Platform
-		if !slices.ContainsFunc(f.schedules, func(s scheduleFacts) bool { return slices.Contains(s.first, id) }) {
-			continue
-		}
-		recorded, err := fsm.Find(s.Records, (*fsm.View).RecordedHost, m.Name)
-		if err != nil {
-			return read, err
-		}
-		read.held[m.Name] = those(recorded.Pending, func(one model.DatedUpdate) bool {
+		c.held[name] = those(recorded.Pending, func(one model.DatedUpdate) bool {
 			return one.LeftOut != "" && one.LeftOut != system.LeftOutWithheld
 		})
 	}
-	s.proofs.proofFacts = read
-	s.proofs.expires = began.Add(min(50*time.Since(began), time.Minute))
-	return read, nil
+	c.expires = began.Add(min(50*time.Since(began), time.Minute))
+	return c.proofFacts, nil
 }
 
 // unprovenUpdates finds the first hosts that keep an update from being proven, unless their next patch installs it, or they
@@ -80,7 +76,7 @@ func unprovenUpdates(f facts) (all []wait) {
 			m, _ := f.Named(name)
 			for _, s := range f.schedules {
 				lacks := func(id string) bool { return slices.Contains(u.Hosts, f.Members[id].Name) }
-				brings := slices.ContainsFunc(s.hosts, lacks) && (u.Security || !s.Security)
+				brings := slices.ContainsFunc(s.others, lacks) && (u.Security || !s.Security)
 				if !brings || !slices.Contains(s.first, m.ID) || slices.ContainsFunc(f.updates, comes) {
 					continue
 				}
@@ -122,7 +118,7 @@ func movesOn(first string, u, other model.PendingUpdate) bool {
 // untriedPlatforms returns the platforms of a schedule's hosts that none of its first hosts is known to have.
 func (f facts) untriedPlatforms() (all []string) {
 	for _, s := range f.schedules {
-		for _, id := range s.hosts {
+		for _, id := range s.others {
 			same := func(first string) bool { return f.platforms[first] == f.platforms[id] }
 			if len(s.first) > 0 && f.platforms[id] != "" && !slices.ContainsFunc(s.first, same) {
 				all = local.AppendMissing(all, string(f.platforms[id]))

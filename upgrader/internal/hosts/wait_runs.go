@@ -12,10 +12,10 @@ import (
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/legacy"
-	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -86,8 +86,10 @@ func failedTurn(f facts, up *model.Upgrade, row model.Progress) wait {
 // heldRuns finds the reasons why no further turn of a run begins.
 func heldRuns(f facts) (all []wait) {
 	for _, up := range hostRuns(f.Picture) {
-		if dispatch.Baking(up) && up.Bake != nil && up.Bake.Wait != nil {
-			all = append(all, f.standingBake(up, *up.Bake.Wait))
+		if dispatch.Baking(up) {
+			for _, seen := range up.Bake.Waits() {
+				all = append(all, f.standingBake(up, seen))
+			}
 		}
 		if up.Paused != nil && up.Turn == nil && up.Phase != model.PhaseFailed && !up.Stop {
 			all = append(all, f.newWait("paused", "paused/"+up.ID, up.ID, up.Paused.Since, up.Paused.By))
@@ -129,6 +131,9 @@ var plainUnit = regexp.MustCompile(`^\w[\w@:.-]*$`)
 
 func (f facts) standingBake(up *model.Upgrade, seen model.BakeWait) wait {
 	w := f.newWait("bake-fault", "bake/"+up.ID, up.ID, seen.Since, seen.Why, seen.Member)
+	if seen.Member != up.Bake.Wait.Member {
+		w.key += "/" + seen.Member
+	}
 	switch {
 	case seen.Cause == model.BakeNetwork, seen.Cause == model.BakeLosses:
 		w.Cause = model.WaitCause(seen.Cause)
@@ -159,12 +164,10 @@ func (f facts) nextOfRun(up *model.Upgrade) wait {
 		w.Cause = "baking"
 		due = due.Add(max(0, dispatch.BakeTime(up.Options)-up.Bake.Passed-f.age(up.Bake.At)))
 	}
-	if open, err := window.Parse(up.Options.Window); err == nil {
-		due = open.Next(due)
-	}
+	due = inWindow(up, due)
 	clockStands := up.Bake != nil && up.Bake.Wait != nil
 	if up.Paused != nil || up.Turn != nil || clockStands || !due.After(f.now) {
-		w.Cause, w.Why = "working", f.doing[up.ID]
+		w.Cause, w.Why = "working", report.Waiting(f.For(up)).What
 		return w
 	}
 	w.Until = stamp(due)

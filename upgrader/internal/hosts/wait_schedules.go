@@ -53,7 +53,7 @@ var inSecondWindow = patience{"in a second window", func(f facts, w wait) bool {
 func refusedSchedules(f facts) (all []wait) {
 	for _, s := range f.schedules {
 		last, started := s.attempt, f.ByID(s.attempt.Upgrade)
-		if earlierPatch(f.Picture, s.PatchScheduleStatus) != nil || undoneSince(f.Picture, last) {
+		if s.earlier != nil || undoneSince(f.Picture, last) {
 			continue
 		}
 		if last.Refusal == "" && hostrun.Retriable(started) && hostrun.Purpose(started) == model.PatchRegular && !lostItsFirst(started) {

@@ -36,7 +36,7 @@ func newScene(t *testing.T) *scene {
 		t.Fatal(err)
 	}
 	status := model.PatchScheduleStatus{PatchSchedule: weekly, Next: stamp(open.Next(s.now))}
-	s.schedules = []scheduleFacts{{PatchScheduleStatus: status, open: open, first: []string{"1"}, hosts: []string{"1", "2"}}}
+	s.schedules = []scheduleFacts{{PatchScheduleStatus: status, open: open, first: []string{"1"}, others: []string{"2"}}}
 	s.hosts = []coveredHost{{id: "1", name: "n1", schedules: s.schedules}, {id: "2", name: "n2", schedules: s.schedules}}
 	return s
 }
@@ -241,6 +241,10 @@ func TestWaits_Together(t *testing.T) {
 		"[]": func(s *scene) { // as after an allow
 			s.offered("n2", model.UpdateUnproven, "n1")
 			s.offered("n1", model.UpdateReady)
+		},
+		"[bake/r/2 bake/r]": func(s *scene) {
+			s.stands(model.BakeStopped, "db.service")
+			s.run().Bake.MoreWaits = []model.BakeWait{{Member: "2", Cause: model.BakeSilent, Since: s.since}}
 		},
 		"[ill/r ill/r/2]": func(s *scene) {
 			s.failed("1", "")

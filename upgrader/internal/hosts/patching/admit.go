@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -17,6 +18,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
+	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // This file applies proof.Rule to a host that follows the first ones.
@@ -48,22 +51,28 @@ func (a *Agent) judgeOwn(up *model.Upgrade, updates []update.Update) ([]judged, 
 	})
 }
 
-// askFirstHosts has the first hosts of a run renew their records. For one that cannot, its last record counts.
-func (a *Agent) askFirstHosts(ctx context.Context, up *model.Upgrade) error {
+// askFirstHosts has the first hosts of a run renew their records. It names the silent ones, whose last records count. One that answers
+// with an error may just have been downgraded, so its record does not.
+func (a *Agent) askFirstHosts(ctx context.Context, up *model.Upgrade) (silent []string, err error) {
 	first, err := proving.Read(a.Records, time.Now(), func(f proving.Facts) ([]string, error) { return f.TermsOfRun(up).First, nil })
 	if err != nil {
-		return err
+		return nil, err
 	}
+	errs := make([]error, len(first))
 	var wg sync.WaitGroup
-	for _, id := range first {
-		wg.Go(func() {
-			if err := a.askToLook(ctx, id); err != nil {
-				a.Log.Info("the last record of a first host counts, because it cannot renew it", "member", id, "error", err)
-			}
-		})
+	for i, id := range first {
+		wg.Go(func() { errs[i] = a.askToLook(ctx, id) })
 	}
 	wg.Wait()
-	return a.Cluster.ReadIndex(ctx)
+	for i, err := range errs {
+		if peer.IsAnswer(err) {
+			return nil, fmt.Errorf("a first host cannot show what it runs: %w", err)
+		}
+		if err != nil {
+			silent = append(silent, first[i])
+		}
+	}
+	return silent, a.Cluster.ReadIndex(ctx)
 }
 
 func (a *Agent) askToLook(ctx context.Context, id string) error {
@@ -73,7 +82,8 @@ func (a *Agent) askToLook(ctx context.Context, id string) error {
 // lookBeforeFreeze renews the records that a host's list of updates depends on. A first host may just have been downgraded.
 func (a *Agent) lookBeforeFreeze(ctx context.Context, up *model.Upgrade) error {
 	if hostrun.Purpose(up) == model.PatchCatchUp {
-		return a.askFirstHosts(ctx, up)
+		_, err := a.askFirstHosts(ctx, up)
+		return err
 	}
 	return a.proofs.LookIfFirst(ctx, up.ID)
 }
@@ -98,9 +108,6 @@ func (t *turn) renewFacts(ctx context.Context) error {
 		if err := t.review(ctx); err != nil {
 			return err
 		}
-		if err := a.askFirstHosts(ctx, t.Upgrade); err != nil {
-			return err
-		}
 		a.renewed.Store(&renewal{t.Journal.Key, time.Now()})
 	}
 	all, err := a.judgeOwn(t.Upgrade, update.Group(t.work.Packages, t.work.Sources))
@@ -114,10 +121,25 @@ func (t *turn) renewFacts(ctx context.Context) error {
 
 func (t *turn) review(ctx context.Context) error {
 	review, err := t.agent.proofs.Review(ctx, t.patchID())
-	if err != nil || review.Unknown == "" {
+	if err != nil {
 		return step.FinalIfRefused(err)
 	}
-	warning := "it is unknown whether its updates were withdrawn: " + ledger.Brief(errors.New(review.Unknown))
+	if review.Unknown != "" {
+		if err := t.warnOnce(ctx, "it is unknown whether its updates were withdrawn: "+ledger.Brief(errors.New(review.Unknown))); err != nil {
+			return err
+		}
+	}
+	silent, err := t.agent.askFirstHosts(ctx, t.Upgrade)
+	if err != nil {
+		return step.Retry(err)
+	}
+	if len(silent) == 0 {
+		return nil
+	}
+	return t.warnOnce(ctx, "the last record of a first host counts, because it does not answer: "+rollout.Names(silent, t.Picture.Members))
+}
+
+func (t *turn) warnOnce(ctx context.Context, warning string) error {
 	if slices.Contains(t.work.Warnings, warning) || len(t.work.Warnings) >= maxWarnings {
 		return nil
 	}

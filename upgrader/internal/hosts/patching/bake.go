@@ -16,6 +16,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/executor"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 	"github.com/theseusd/theseus/upgrader/schedule"
@@ -30,11 +31,10 @@ const (
 // bakeWatch is the leader's memory of the watch.
 type bakeWatch struct {
 	*Agent
-	task     *executor.Task
-	checked  time.Time
-	credited bool                 // creditEarlier has run
-	waiting  time.Time            // since when a first host is not known to be well; zero if all are
-	faulty   map[string]time.Time // by member, the start of its present fault
+	task    *executor.Task
+	checked time.Time
+	waiting time.Time            // since when a first host is not known to be well; zero if all are
+	faulty  map[string]time.Time // by member, the start of its present fault
 }
 
 // watchFirst runs on the leader while the first hosts of a run bake. It stops the clock while one of them is not known to be well.
@@ -67,7 +67,7 @@ func (a *Agent) watchFirst(ctx context.Context, t *executor.Task) error {
 		if err != nil {
 			return err
 		}
-		if well && !ends && !w.credited {
+		if well && !ends {
 			if err := w.creditEarlier(ctx, up); err != nil {
 				return err
 			}
@@ -84,7 +84,6 @@ func (a *Agent) watchFirst(ctx context.Context, t *executor.Task) error {
 
 // creditEarlier shortens the bake by the time that its updates have behind them.
 func (w *bakeWatch) creditEarlier(ctx context.Context, up *model.Upgrade) error {
-	w.credited = true
 	earlier, err := w.bakedEarlier(up.ID)
 	if err != nil || earlier-up.Bake.Earlier <= dispatch.BakeStep(up.Options) {
 		return err
@@ -146,18 +145,23 @@ func (w *bakeWatch) failure(ctx context.Context, p ledger.Picture, found []first
 // record stops or starts the clock, and reports whether it runs on.
 func (w *bakeWatch) record(ctx context.Context, p ledger.Picture, found []firstHost) (well bool, err error) {
 	up := p.Upgrade
-	c := fsm.RunBake{ID: up.ID, Run: up.Runs, Watch: true, Bake: model.Bake{Wait: firstWait(p, found), Crashes: slices.Clone(up.Bake.Crashes)}}
-	old, now := cmp.Or(up.Bake.Wait, &model.BakeWait{}), cmp.Or(c.Bake.Wait, &model.BakeWait{})
-	same := old.Member == now.Member && old.Cause == now.Cause && old.Unit == now.Unit // the text may differ each time
-	if same {
-		now.Why = old.Why
+	c := fsm.RunBake{ID: up.ID, Run: up.Runs, Watch: true, Bake: model.Bake{Crashes: slices.Clone(up.Bake.Crashes)}}
+	waits := bakeWaits(p, found)
+	same := slices.EqualFunc(waits, up.Bake.Waits(), func(a, b model.BakeWait) bool { // the text may differ each time
+		return a.Member == b.Member && a.Cause == b.Cause && a.Unit == b.Unit
+	})
+	if same && len(waits) > 0 {
+		waits[0].Why = up.Bake.Wait.Why
 	}
-	w.task.Announce(now.Why)
-	w.waiting = cmp.Or(w.waiting, time.Now())
-	c.Note = "the bake waits: " + now.Why
-	if now.Cause == "" {
+	if len(waits) == 0 {
+		w.task.Announce("")
 		w.waiting = time.Time{}
 		c.Note = "the bake goes on"
+	} else {
+		w.task.Announce(waits[0].Why)
+		w.waiting = cmp.Or(w.waiting, time.Now())
+		c.Note = "the bake waits: " + waits[0].Why
+		c.Bake.Wait, c.Bake.MoreWaits = &waits[0], waits[1:]
 	}
 	for _, h := range found {
 		if len(h.crashes) > 0 && !slices.Contains(c.Bake.Crashes, h.crashes[0]) {
@@ -167,23 +171,39 @@ func (w *bakeWatch) record(ctx context.Context, p ledger.Picture, found []firstH
 		}
 	}
 	if same || p.Cluster.Level < fsm.IdentityLevel {
-		return now.Cause == "", nil
+		return len(waits) == 0, nil
 	}
 	return false, w.Ledger().Propose(ctx, fsm.OpRunBake, c)
 }
 
-// firstWait returns the wait that an operator can do the most about, or nil if all hosts are well.
-func firstWait(p ledger.Picture, found []firstHost) *model.BakeWait {
+// bakeWaits returns the waits of the first hosts, beginning with the one that an operator can do the most about. A host that is
+// only disturbed has none beside another's, which is the likely cause.
+func bakeWaits(p ledger.Picture, found []firstHost) (all []model.BakeWait) {
 	causes := []model.BakeCause{model.BakeFault, model.BakeLosses, model.BakeNetwork, model.BakeStopped, model.BakeSilent, model.BakeDisturbed}
 	for _, cause := range causes {
 		for _, h := range found {
-			if h.Cause == cause {
-				h.Why = p.Members[h.Member].Name + ": " + ledger.Brief(errors.New(h.Why))
-				return &h.BakeWait
+			if h.Cause != cause || cause == model.BakeDisturbed && all != nil {
+				continue
 			}
+			h.Why = p.Members[h.Member].Name + ": " + ledger.Brief(errors.New(h.Why))
+			if !proving.Applies(p.Cluster) {
+				return []model.BakeWait{h.BakeWait}
+			}
+			h.Since = waitingSince(p.Upgrade.Bake, cause)
+			all = append(all, h.BakeWait)
 		}
 	}
-	return nil
+	return all
+}
+
+// waitingSince ignores the host, because a fault may move between the instances of a service.
+func waitingSince(b *model.Bake, cause model.BakeCause) string {
+	for _, old := range b.Waits() {
+		if dispatch.SameWait(old.Cause, cause) {
+			return old.Since
+		}
+	}
+	return ledger.Stamp()
 }
 
 func (a *Agent) failBake(ctx context.Context, p ledger.Picture, id, why string, q blameQuestion) rollout.Action {

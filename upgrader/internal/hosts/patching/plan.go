@@ -83,22 +83,7 @@ type hostPlan struct {
 // is "", no download is kept.
 func (a *Agent) plan(ctx context.Context, id string, q planRequest) (p hostPlan, err error) {
 	order := q.HostRun
-	keep, err := a.openPatches()
-	if err != nil {
-		return p, err
-	}
-	var f host.Frozen
-	switch {
-	case order.Undo:
-		f, err = a.System.Freeze(ctx, id, keep, order)
-		if err == nil {
-			p.Findings, err = a.returnsToWithheld(f)
-		}
-	case order.Patch:
-		f, p.Findings, err = a.freezeUpdates(ctx, id, keep, q)
-	default:
-		f.Needs, err = a.System.Needs(ctx, "")
-	}
+	f, found, err := a.freeze(ctx, id, q)
 	if err != nil {
 		return p, err
 	}
@@ -139,9 +124,27 @@ func (a *Agent) plan(ctx context.Context, id string, q planRequest) (p hostPlan,
 			p.Fronted = append(p.Fronted, s.Fronts...)
 		}
 	}
-	found, err := a.workFindings(ctx, order, p.HostWork, f.Needs, services)
-	p.Findings = append(p.Findings, found...)
+	more, err := a.workFindings(ctx, order, p.HostWork, f.Needs, services)
+	p.Findings = slices.Concat(found, p.Findings, more)
 	return p, err
+}
+
+// freeze fixes the packages of a patch or an undo. For a reboot it only asks for the host's needs.
+func (a *Agent) freeze(ctx context.Context, id string, q planRequest) (f host.Frozen, found []model.Finding, err error) {
+	keep, err := a.openPatches()
+	switch {
+	case err != nil:
+	case q.Undo:
+		f, err = a.System.Freeze(ctx, id, keep, q.HostRun)
+		if err == nil {
+			found, err = a.returnsToWithheld(f)
+		}
+	case q.Patch:
+		return a.freezeUpdates(ctx, id, keep, q)
+	default:
+		f.Needs, err = a.System.Needs(ctx, "")
+	}
+	return f, found, err
 }
 
 // maxKept is the number of patches whose downloads the root helper keeps. No more runs can be open.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/proof"
 	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/host/system"
@@ -28,7 +29,7 @@ func (a *Agent) unprovable(up *model.Upgrade) []model.Finding {
 	case len(updates) == 0:
 		return nil
 	default:
-		advice.What = "the other hosts will leave out " + hostrun.NotAdmitted(updates)
+		advice.What = "as the first hosts are now, the others will not get " + hostrun.NotAdmitted(updates)
 		advice.Remedy = "let the first hosts run these versions, or add --ignore unproven if they differ on purpose"
 	}
 	return []model.Finding{advice}
@@ -40,14 +41,18 @@ func unprovenAfterTurns(f proving.Facts, up *model.Upgrade) (all []model.JudgedU
 	if err != nil {
 		return nil, err
 	}
-	rule.First = slices.DeleteFunc(rule.First, func(h proof.FirstHost) bool { return len(h.Packages) == 0 }) // the run will ask them
-	for i, h := range rule.First {
+	var first []proof.FirstHost
+	for _, h := range rule.First {
 		m, _ := f.Named(h.Name)
-		if row := up.Member(m.ID); row != nil {
+		switch row := up.Member(m.ID); {
+		case row == nil || dispatch.LeftBehind(*row):
+			first = append(first, h)
+		case len(h.Packages) > 0: // otherwise the run will make its first record
 			h.Observe(sightAfter(h.Host, *row.Host))
-			rule.First[i] = proof.NewFirstHost(h.Name, h.Host, "")
+			first = append(first, proof.NewFirstHost(h.Name, h.Host, h.Illness))
 		}
 	}
+	rule.First = first
 	for _, row := range up.Members {
 		if !proving.Follows(up, row.ID) {
 			continue
@@ -58,7 +63,7 @@ func unprovenAfterTurns(f proving.Facts, up *model.Upgrade) (all []model.JudgedU
 		}
 		for _, one := range verdicts {
 			known := slices.ContainsFunc(all, func(u model.JudgedUpdate) bool { return u.Source == one.Source })
-			if one.State == model.UpdateUnproven && !known {
+			if (one.State == model.UpdateUnproven || one.State == model.UpdateIll) && !known {
 				all = append(all, one.Shown(one.Update))
 			}
 		}

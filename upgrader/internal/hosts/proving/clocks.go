@@ -21,7 +21,7 @@ func clockOf(up *model.Upgrade, id string) (c proof.Clock, valid bool) {
 	watched := slices.ContainsFunc(first, func(row model.Progress) bool { return row.ID == id })
 	failed := slices.ContainsFunc(first, func(row model.Progress) bool { return row.Step == model.StepFailed })
 	c = proof.Clock{Bake: dispatch.BakeTime(up.Options), Ended: up.Stop || up.Status() != "working"}
-	if !watched || failed || c.Ended && hasFault(up.Bake) {
+	if !watched || failed || c.Ended && slices.ContainsFunc(up.Bake.Waits(), isFault) {
 		return c, false
 	}
 	if up.Bake == nil {
@@ -38,10 +38,9 @@ func clockOf(up *model.Upgrade, id string) (c proof.Clock, valid bool) {
 	return c, true
 }
 
-// hasFault reports whether a bake stands for a cause that may lie in its updates. b may be nil.
-func hasFault(b *model.Bake) bool {
-	faults := []model.BakeCause{model.BakeFault, model.BakeLosses, model.BakeNetwork}
-	return b != nil && b.Wait != nil && slices.Contains(faults, b.Wait.Cause)
+// isFault reports whether a bake stands for a cause that may lie in its updates.
+func isFault(w model.BakeWait) bool {
+	return w.Cause == model.BakeFault || w.Cause == model.BakeLosses || w.Cause == model.BakeNetwork
 }
 
 // clocks returns the present clocks of a host, including those in its record whose runs have ended.
@@ -57,7 +56,7 @@ func (f Facts) clocks(id string, h proof.Host) (proof.Clocks, error) {
 	if len(missing) == 0 {
 		return clocks, nil
 	}
-	history, err := f.view.History()
+	history, err := f.View.History()
 	for _, up := range history {
 		_, wanted := missing[up.RunID()]
 		if c, valid := clockOf(&up, id); wanted && valid && c.Ended {

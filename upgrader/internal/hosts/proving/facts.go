@@ -26,15 +26,14 @@ type Facts struct {
 	ledger.Picture
 	Schedules []model.PatchScheduleStatus
 	Withheld  []model.Withheld
-
-	view *fsm.View
-	now  time.Time
+	View      *fsm.View
+	Now       time.Time
 }
 
 // Read calls use with the present facts.
 func Read[T any](records ledger.Records, now time.Time, use func(Facts) (T, error)) (T, error) {
 	return fsm.Read(records, func(v *fsm.View) (none T, err error) {
-		f := Facts{view: v, now: now}
+		f := Facts{View: v, Now: now}
 		if f.Picture, err = ledger.Read(v); err != nil {
 			return none, err
 		}
@@ -58,13 +57,7 @@ func Follows(up *model.Upgrade, id string) bool {
 }
 
 // Host returns the record of a member's host.
-func (f Facts) Host(id string) (proof.Host, error) { return f.view.HostProof(id) }
-
-// PatchState returns the last report of a member's host, or nil if that is not enabled.
-func (f Facts) PatchState(id string) (*model.PatchState, error) { return f.view.PatchState(id) }
-
-// Troubles returns the faults that were announced.
-func (f Facts) Troubles() (fsm.Troubles, error) { return f.view.Troubles() }
+func (f Facts) Host(id string) (proof.Host, error) { return f.View.HostProof(id) }
 
 // Terms are the options that the rule depends on.
 type Terms struct {
@@ -106,7 +99,7 @@ func (f Facts) TermsOfRun(up *model.Upgrade) Terms {
 
 // Rule returns the rule for some terms.
 func (f Facts) Rule(t Terms) (proof.Rule, error) {
-	r := proof.Rule{Staged: t.Staged, Bake: t.Bake, IgnoreUnproven: slices.Contains(t.Ignore, model.IgnoreUnproven), Now: f.now}
+	r := proof.Rule{Staged: t.Staged, Bake: t.Bake, IgnoreUnproven: slices.Contains(t.Ignore, model.IgnoreUnproven), Now: f.Now}
 	for _, w := range f.Withheld {
 		if w.Run == "" || !slices.Contains(t.Ignore, hostrun.FindingFailedUpdate) {
 			r.Withheld = append(r.Withheld, w.PackageVersion)
@@ -130,7 +123,7 @@ func (f Facts) Rule(t Terms) (proof.Rule, error) {
 		if slices.Contains(t.Ignore, model.IgnoreUnhealthy) {
 			h.Down = ""
 		}
-		state, err := f.PatchState(id)
+		state, err := f.View.PatchState(id)
 		if err != nil {
 			return r, err
 		}
@@ -150,7 +143,8 @@ func (f Facts) illness(m model.Member) string {
 		}
 	}
 	for _, up := range f.Runs() {
-		if dispatch.Baking(up) && hasFault(up.Bake) && up.Bake.Wait.Member == m.ID {
+		isOwnFault := func(w model.BakeWait) bool { return w.Member == m.ID && isFault(w) }
+		if dispatch.Baking(up) && slices.ContainsFunc(up.Bake.Waits(), isOwnFault) {
 			return "a bake has found a fault or a loss"
 		}
 	}

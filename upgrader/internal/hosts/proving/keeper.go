@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/proof"
-	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
@@ -33,7 +32,7 @@ type Keeper struct {
 // New returns a Keeper that answers other members. Call Run too.
 func New(c *local.Config, baselines *baseline.Keeper, packages *inventory.Watcher) *Keeper {
 	k := &Keeper{Config: c, baselines: baselines, inventory: packages, busy: make(chan struct{}, 1)}
-	local.Handle(c.Cluster, PathLook, func(ctx context.Context, _ struct{}) (struct{}, error) { return struct{}{}, k.Look(ctx) })
+	local.Handle(c.Cluster, PathLook, k.answerLook)
 	local.Handle(c.Cluster, PathReview, k.Review)
 	return k
 }
@@ -144,6 +143,14 @@ func (k *Keeper) Look(ctx context.Context) error {
 	})
 }
 
+// answerLook gives each error a type, so that the caller can tell it from silence.
+func (k *Keeper) answerLook(ctx context.Context, none struct{}) (struct{}, error) {
+	if err := k.Look(ctx); err != nil {
+		return none, model.Problemf(model.Unavailable, "%w", err)
+	}
+	return none, nil
+}
+
 // LookIfFirst brings the record of a first host up to date. A run calls it before it changes the host, and when the turn has passed.
 func (k *Keeper) LookIfFirst(ctx context.Context, run string) error {
 	changesToo := func(up *model.Upgrade) bool { return up.ID != run && fsm.ChangesHost(up, k.Self.ID) }
@@ -167,28 +174,6 @@ func (k *Keeper) BeforeUndo(ctx context.Context, changes []model.PackageChange) 
 func (k *Keeper) BeforeInstall(ctx context.Context, run string) error {
 	return k.change(ctx, func(_ context.Context, d *draft) error {
 		d.Host.Spend(run)
-		return nil
-	})
-}
-
-// Review is like Look, and also records which updates of a run were withdrawn. run is a result of DownloadsOf.
-func (k *Keeper) Review(ctx context.Context, run string) (host.Review, error) {
-	review, err := k.System.Review(ctx, run)
-	if err != nil {
-		return review, err
-	}
-	return review, k.change(ctx, func(ctx context.Context, d *draft) error {
-		if k.inTurn(d.Picture) {
-			return nil
-		}
-		if err := k.observe(ctx, d); err != nil {
-			return err
-		}
-		for _, up := range d.Runs() {
-			if DownloadsOf(up, k.Self.ID) == run {
-				markWithdrawn(d.Host.Offers, Planned(up, k.Self.ID), review)
-			}
-		}
 		return nil
 	})
 }

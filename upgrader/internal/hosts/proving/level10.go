@@ -17,7 +17,7 @@ func (k *Keeper) adoptLevel10(d *draft, s model.HostStatus) error {
 	}
 	_, err := Read(k.Records, time.Now(), func(f Facts) (none struct{}, err error) {
 		for _, schedule := range f.Schedules {
-			progress, err := f.view.ScheduleProgress(schedule.Name)
+			progress, err := f.View.ScheduleProgress(schedule.Name)
 			if err != nil {
 				return none, err
 			}

@@ -10,7 +10,6 @@ import (
 	"github.com/theseusd/theseus/internal/estate/proof"
 	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/estate/withheld"
-	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
@@ -111,17 +110,6 @@ func (d *draft) offers(s model.HostStatus, sources map[string]string) (all []pro
 		}
 	}
 	return all
-}
-
-// markWithdrawn applies the review of some planned updates. One that could not tell takes no mark away.
-func markWithdrawn(offers []proof.Offer, planned []update.Update, review host.Review) {
-	named := func(one model.PackageChange) bool { return slices.Contains(review.Withdrawn, one.Name) }
-	for i, o := range offers {
-		if slices.ContainsFunc(planned, o.Is) {
-			stays := o.Withdrawn && review.Unknown != ""
-			offers[i].Withdrawn = stays || slices.ContainsFunc(o.Binaries, named)
-		}
-	}
 }
 
 // entriesFor returns the entries that withhold the updates which another tool has taken back, unless they have one.
