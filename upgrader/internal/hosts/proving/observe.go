@@ -81,7 +81,7 @@ func (d *draft) offers(s model.HostStatus, sources map[string]string) (all []pro
 			continue
 		}
 		for _, u := range Planned(up, d.Member) {
-			o := d.Host.Offer(u, up.Started)
+			o := d.Host.Offer(asListed(u, s), up.Started)
 			if hostrun.Purpose(up) == model.PatchRegular && up.Member(d.Member).Step == model.StepWaiting {
 				o.Kept = proof.Download{Run: up.RunID(), Schedule: up.Archive.Hosts.Scheduled.Schedule}
 			}
@@ -106,10 +106,25 @@ func (d *draft) offers(s model.HostStatus, sources map[string]string) (all []pro
 			add(o)
 		} else if slices.Contains(kept, o.Kept.Run) && !o.Withdrawn && !d.withholds(o.Update, sources) {
 			o.Gone = true
+			o.Update = asListed(o.Update, s)
 			add(o)
 		}
 	}
 	return all
+}
+
+// asListed gives a downloaded update the host's present reasons to leave it out, such as a new hold or a withheld dependency.
+func asListed(u update.Update, s model.HostStatus) update.Update {
+	u.Binaries = slices.Clone(u.Binaries)
+	for i, one := range u.Binaries {
+		u.Binaries[i].LeftOut = ""
+		for _, listed := range s.Packages {
+			if listed.Name == one.Name && listed.To == one.To {
+				u.Binaries[i].LeftOut = listed.LeftOut
+			}
+		}
+	}
+	return u
 }
 
 // entriesFor returns the entries that withhold the updates which another tool has taken back, unless they have one.
