@@ -76,7 +76,7 @@ var measures = []measure{
 	{"stock", patchStock},
 	{"list", list},
 	{"patroni", patroni},
-	{"resting", idleHost},
+	{"resting", resting},
 }
 
 func main() {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"time"
 
@@ -125,64 +124,4 @@ func clientTable(event string, r lab.ClientReport) *table {
 	t.add("failed reads on a lasting connection", "%d", r.Reconnects)
 	t.add("longest pause of writes", "%.1f s", r.WritePause.Seconds())
 	return t
-}
-
-const hostIdleTime = 2 * time.Minute
-
-// idleHost compares the CPU that an idle host of a Patroni stack spends on this build, and on the last release.
-func idleHost(ctx context.Context, b *bench) error {
-	released, err := b.released(ctx)
-	if err != nil {
-		return err
-	}
-	root, err := b.builder.SmallPatroniRoot(ctx)
-	if err != nil {
-		return err
-	}
-	var shares [2]float64
-	for i, bin := range []string{b.old, released} {
-		err := b.withPatroni(ctx, fmt.Sprint("idle", i), root, bin, func(p patroniHosts) (err error) {
-			shares[i], err = p.idleShare(ctx)
-			return err
-		})
-		if err != nil {
-			return err
-		}
-	}
-	t := table{title: fmt.Sprintf("CPU of Theseus on an idle host of a Patroni stack over %s, in %% of a core", hostIdleTime)}
-	t.add("this build", "%.2f %%", shares[0])
-	t.add(fmt.Sprintf("the release %.8s", lastRelease.Commit), "%.2f %%", shares[1])
-	t.aim("in proportion", "%.2f", shares[0]/shares[1], 1.2)
-	t.print(b)
-	return nil
-}
-
-// idleShare returns the mean of the hosts.
-func (p patroniHosts) idleShare(ctx context.Context) (float64, error) {
-	sleep.For(ctx, 30*time.Second)
-	before, err := p.theseusCPU(ctx)
-	if err != nil {
-		return 0, err
-	}
-	sleep.For(ctx, hostIdleTime)
-	after, err := p.theseusCPU(ctx)
-	return 100 * (after - before).Seconds() / hostIdleTime.Seconds() / members, err
-}
-
-// theseusCPU returns the CPU time of all daemons and root helpers, with the commands that they have run.
-func (p patroniHosts) theseusCPU(ctx context.Context) (sum time.Duration, err error) {
-	for _, h := range p.Hosts {
-		out, err := h.Run(ctx, "sed -n 's/^usage_usec //p' /sys/fs/cgroup/system.slice/theseus{d,-service-helper}.service/cpu.stat")
-		if err != nil {
-			return 0, err
-		}
-		for word := range strings.FieldsSeq(out) {
-			micros, err := strconv.ParseInt(word, 10, 64)
-			if err != nil {
-				return 0, err
-			}
-			sum += time.Duration(micros) * time.Microsecond
-		}
-	}
-	return sum, nil
 }
