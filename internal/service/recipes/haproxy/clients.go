@@ -90,9 +90,9 @@ const maxChosen = 2
 func (c config) frontAttempts(in *driver.Instance, front section, k keepalived) (attempts []driver.Attempt) {
 	onlyVirtual := front.bindsOnly(k.addresses)
 	for _, words := range front.all("bind") {
-		for _, b := range parseBinds(words[1]) {
+		for _, b := range parseBinds(words) {
 			checks := func() []driver.Attempt {
-				some := c.attemptsAt(in, front, words, net.JoinHostPort(driver.Dialable(b.host), b.port))
+				some := c.attemptsAt(in, front, words, net.JoinHostPort(b.dialable(), b.port))
 				if front.mode != "http" { // HAProxy has no answer of its own for a back end that is down
 					return elsewhere(some)
 				}
@@ -171,9 +171,9 @@ func (c config) virtualAttempts(in *driver.Instance, addresses []string) (attemp
 			continue
 		}
 		for _, words := range front.all("bind") {
-			for _, b := range parseBinds(words[1]) {
+			for _, b := range parseBinds(words) {
 				for _, address := range addresses {
-					if b.host == "" || b.host == address {
+					if b.takes(address) {
 						attempts = append(attempts, c.attemptsAt(in, front, words, net.JoinHostPort(address, b.port))...)
 					}
 				}

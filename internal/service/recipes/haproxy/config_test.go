@@ -14,7 +14,8 @@ func TestConfig_SocketAndBinds(t *testing.T) {
 	var c config
 	c.add("f", "global\n stats socket ipv4@127.0.0.1:9999\n stats socket \"/run/a.sock\" mode 600\npeers p\n bind :10000\n"+
 		"frontend f\n # bind :1\n bind 10.0.0.9:80,quic4@:443,/run/x\r\nlisten l\n bind :::8000-8010 v4v6\n")
-	if want := []bind{{"10.0.0.9", "80"}, {"", "8000"}}; c.socket.Value != "/run/a.sock" || !slices.Equal(c.binds, want) {
+	want := []bind{{host: "10.0.0.9", port: "80"}, {host: any6, port: "8000"}}
+	if c.socket.Value != "/run/a.sock" || !slices.Equal(c.binds, want) {
 		t.Errorf("got %+v", c)
 	}
 	if virtual, peer := c.portAt("10.0.0.9"), c.portAt("10.0.0.2"); virtual != "80" || peer != "8000" {
@@ -43,5 +44,20 @@ func TestKeepalived_Addresses(t *testing.T) {
 	}
 	if got, err := c.peers.choose(in, "PEERS", "main"); err == nil {
 		t.Errorf("got the peers %q, although one is not understood", got)
+	}
+}
+
+func TestPortAt_AddressFamilies(t *testing.T) {
+	for lines, want := range map[string]string{ // the ports for IPv4, and for IPv6
+		"*:1\n bind [2001:DB8:0::9]:2": "1,2",
+		":::1 v6only\n bind 0.0.0.0:2": "2,1",
+		"[::]:1":                       "1,1",
+		":1\n bind ipv6@*:2":           "1,2",
+		":1":                           "1,",
+	} {
+		c := binding(lines)
+		if got := c.portAt("192.0.2.9") + "," + c.portAt("2001:db8::9"); got != want {
+			t.Errorf("bind %q: got the ports %s, want %s", lines, got, want)
+		}
 	}
 }

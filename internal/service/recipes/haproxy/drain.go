@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -17,6 +18,15 @@ import (
 // held returns the virtual addresses that this host has now.
 func (k keepalived) held(ctx context.Context, in *driver.Instance) []string {
 	return slices.DeleteFunc(slices.Clone(k.addresses), func(address string) bool { return !in.IsLocal(ctx, address) })
+}
+
+// forClients leaves out the link-local address with which VRRP's lists for IPv6 begin. It cannot be dialed without its device.
+func (k keepalived) forClients() []string {
+	routed := slices.DeleteFunc(slices.Clone(k.addresses), func(address string) bool { return strings.HasPrefix(address, "fe80:") })
+	if len(routed) == 0 {
+		return k.addresses
+	}
+	return routed
 }
 
 // rank puts the host with the virtual address last.
@@ -79,9 +89,6 @@ func drain(ctx context.Context, in *driver.Instance) error {
 		return err
 	}
 	held := k.held(ctx, in)
-	if err := c.endSettling(k.addresses); err != nil {
-		return err
-	}
 	comparePath := c.watchAddresses(ctx, in, held)
 	if err := k.hold(ctx, in); err != nil {
 		return err
@@ -94,7 +101,7 @@ func drain(ctx context.Context, in *driver.Instance) error {
 		return err
 	}
 	err = driver.Await(ctx, limit, 50*time.Millisecond, func(ctx context.Context) error {
-		for _, address := range k.addresses {
+		for _, address := range k.forClients() {
 			if in.IsLocal(ctx, address) {
 				return fmt.Errorf("%s is still on this host", address)
 			} else if err := c.serves(ctx, in, address, time.Second); err != nil {
@@ -127,9 +134,6 @@ func undrain(ctx context.Context, in *driver.Instance) error {
 	}
 	c, err := readConfig(in)
 	if err != nil {
-		return err
-	}
-	if err := c.endSettling(k.addresses); err != nil {
 		return err
 	}
 	if err := awaitFirstChecks(ctx, in, c); err != nil {

@@ -13,7 +13,7 @@ func TestServes_PeerThatHangs(t *testing.T) {
 	}
 	defer peer.Close()
 	host, port, _ := net.SplitHostPort(peer.Addr().String())
-	c := config{binds: []bind{{host, port}}}
+	c := config{binds: []bind{{host: host, port: port}}}
 	if err := c.serves(t.Context(), nil, host, time.Second); err == nil {
 		t.Error("a peer that never accepts is said to serve")
 	}

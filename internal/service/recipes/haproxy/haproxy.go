@@ -46,9 +46,6 @@ type config struct {
 	sections []section
 }
 
-// bind is a TCP listener. Its host is "" for all addresses.
-type bind struct{ host, port string }
-
 func readConfig(in *driver.Instance) (c config, err error) {
 	for _, path := range configPaths(in) {
 		files, _ := filepath.Glob(path + "/*.cfg")
@@ -77,14 +74,14 @@ func (c *config) add(file, text string) {
 				c.socket = driver.Found{Value: path, Origin: file}
 			}
 		case words[0] == "bind" && len(c.sections) > 0 && c.sections[len(c.sections)-1].takesClients():
-			c.binds = append(c.binds, parseBinds(words[1])...)
+			c.binds = append(c.binds, parseBinds(words)...)
 		}
 	}
 }
 
 // portAt returns a port on which an HAProxy with this configuration listens at an address, or "".
 func (c config) portAt(address string) string {
-	if i := slices.IndexFunc(c.binds, func(b bind) bool { return b.host == "" || b.host == address }); i >= 0 {
+	if i := slices.IndexFunc(c.binds, func(b bind) bool { return b.takes(address) }); i >= 0 {
 		return c.binds[i].port
 	}
 	return ""

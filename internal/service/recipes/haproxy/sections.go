@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-
-	"github.com/theseusd/theseus/internal/service/recipes/driver"
 )
 
 // section is a section of the configuration. Each line has at least three words, which may be empty.
@@ -56,7 +54,7 @@ func (s section) all(keyword string) (lines [][]string) {
 // bindsOnly reports whether each TCP listener of a section has one of some addresses.
 func (s section) bindsOnly(addresses []string) bool {
 	for _, words := range s.all("bind") {
-		if slices.ContainsFunc(parseBinds(words[1]), func(b bind) bool { return !slices.Contains(addresses, b.host) }) {
+		if slices.ContainsFunc(parseBinds(words), func(b bind) bool { return !slices.Contains(addresses, b.host) }) {
 			return false
 		}
 	}
@@ -88,22 +86,4 @@ func (c config) backEndOf(front section) section {
 		}
 	}
 	return section{}
-}
-
-// parseBinds returns the TCP listeners in the first argument of bind.
-func parseBinds(list string) (binds []bind) {
-	plain := strings.NewReplacer("ipv4@", "", "ipv6@", "", "tcp@", "", "tcp4@", "", "tcp6@", "", "[", "", "]", "")
-	for address := range strings.SplitSeq(plain.Replace(list), ",") {
-		at := strings.LastIndex(address, ":")
-		if at < 0 || strings.ContainsAny(address, "@/") {
-			continue
-		}
-		b := bind{host: address[:at]}
-		b.port, _, _ = strings.Cut(address[at+1:], "-")
-		if driver.Dialable(b.host) != b.host {
-			b.host = ""
-		}
-		binds = append(binds, b)
-	}
-	return binds
 }

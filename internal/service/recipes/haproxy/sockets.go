@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -24,7 +25,7 @@ func (s sockets) close() {
 	}
 }
 
-// copyListeners returns the listeners at some IPv4 addresses. Several processes may share an address: Debian's package starts a second
+// copyListeners returns the listeners at some addresses. Several processes may share an address: Debian's package starts a second
 // HAProxy if the unit cannot reload.
 func copyListeners(at ...netip.AddrPort) (all sockets, err error) {
 	missing, err := listeningAt(at)
@@ -49,17 +50,31 @@ func copyListeners(at ...netip.AddrPort) (all sockets, err error) {
 
 // listeningAt returns the sockets that listen at some addresses, as /proc/PID/fd names them.
 func listeningAt(addresses []netip.AddrPort) (map[string]bool, error) {
-	wanted := map[string]bool{}
+	found := map[string]bool{}
 	for _, at := range addresses {
-		wanted[fmt.Sprintf("%08X:%04X", binary.NativeEndian.Uint32(at.Addr().AsSlice()), at.Port())] = true
+		if err := addListening(found, at); err != nil {
+			return nil, err
+		}
 	}
-	table, err := os.Open("/proc/net/tcp")
+	return found, nil
+}
+
+func addListening(found map[string]bool, at netip.AddrPort) error {
+	var wanted string
+	for word := range slices.Chunk(at.Addr().AsSlice(), 4) {
+		wanted += fmt.Sprintf("%08X", binary.NativeEndian.Uint32(word))
+	}
+	wanted += fmt.Sprintf(":%04X", at.Port())
+	file := "/proc/net/tcp"
+	if at.Addr().Is6() {
+		file += "6"
+	}
+	table, err := os.Open(file)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer table.Close()
 	const local, state, inode, listening = 1, 3, 9, "0A"
-	found := map[string]bool{}
 	lines := bufio.NewScanner(table)
 	lines.Scan() // the header
 	for lines.Scan() {
@@ -67,11 +82,11 @@ func listeningAt(addresses []netip.AddrPort) (map[string]bool, error) {
 		if len(columns) <= inode || columns[state] != listening { // the listeners come first
 			break
 		}
-		if wanted[columns[local]] {
+		if columns[local] == wanted {
 			found["socket:["+columns[inode]+"]"] = true
 		}
 	}
-	return found, lines.Err()
+	return lines.Err()
 }
 
 // copyFrom adds the missing sockets that a process has, and deletes them from missing. It touches no client's connection.

@@ -31,7 +31,11 @@ func (l addressList) choose(in *driver.Instance, key, file string) ([]string, er
 	if l.unknown != "" && in.Getenv(key) == "" {
 		return nil, fmt.Errorf("%q in %s is not an address: list the addresses in %s in %s, with spaces between them", l.unknown, file, key, in.EnvFile())
 	}
-	return strings.Fields(in.Setting(key, driver.Found{Value: strings.Join(l.found, " "), Origin: file})), nil
+	all := strings.Fields(in.Setting(key, driver.Found{Value: strings.Join(l.found, " "), Origin: file}))
+	for i, address := range all {
+		all[i] = canonical(address)
+	}
+	return all, nil
 }
 
 const maxIncludeDepth = 20
