@@ -44,7 +44,7 @@ func TestProduction_Galera(t *testing.T) {
 	t.Parallel()
 	const service, unit = "galera", "mariadb"
 	debs := []string{"mariadb-server", "mariadb-server-core", "mariadb-client", "mariadb-client-core"}
-	l := newProductionLab(t, nil, append(debs, "mariadb-common"))
+	l := newProductionLab(t, []string{"fail2ban"}, append(debs, "mariadb-common"))
 	first := l.Hosts[0]
 	wantWords(t, l.on(first, "systemctl start mariadb; ! theseus service register --yes"), "no service with a recipe")
 
@@ -67,6 +67,8 @@ func TestProduction_Galera(t *testing.T) {
 	// A client check without a login leaves a line. Neither a probe nor a list may.
 	l.on(first, `aborted() { journalctl --unit mariadb | grep -c 'Aborted connection'; }
 		before=$(aborted); for i in 1 2 3; do theseus service list; sleep 3; done; [ $(aborted) = $before ]`)
+
+	wantNoLockOut(l, first)
 
 	var nodes []*sql.DB
 	for i, address := range l.Addresses("13306") {
@@ -98,5 +100,29 @@ func TestProduction_Galera(t *testing.T) {
 	l.upgradeAdopted(unit)
 	wantWords(t, strings.Join(l.onEach("grep -hs 'CREATE TABLE .global_priv' /var/backups/theseus-services/galera/*/mysql.sql || true"), ""), "global_priv")
 	l.wantWrites(traffic, "mariadb -Ne 'SELECT id FROM shop.orders'")
+	wantNoBan(l)
 	l.wantUnknownPeerCounted(l.Hosts[2], service, unit, "only 1 of 3 nodes would be left")
+}
+
+// guessPassword is a login from the host's own address. It prints the server's refusal.
+const guessPassword = "! mariadb --host $(hostname) --port 13306 --ssl --skip-ssl-verify-server-cert --user shop -pwrong 2>&1"
+
+// wantNoLockOut checks that the client checks do not count towards max_connect_errors, although other unfinished logins do.
+func wantNoLockOut(l productionLab, h *lab.Host) {
+	const greeting = "timeout 1m head -c 70 < /dev/tcp/$(hostname)/13306 | grep -a "
+	l.on(h, "mariadb -e 'SET GLOBAL max_connect_errors = 2'")
+	for range 4 {
+		wantWords(l.t, l.on(h, "theseus service test galera -o table || true"), "the greeting at "+h.IP+":13306 works")
+	}
+	l.on(h, greeting+"MariaDB")
+	l.awaitOn(h, greeting+"'is blocked'")
+	l.on(h, "mariadb -e 'SET GLOBAL max_connect_errors = DEFAULT; FLUSH LOCAL HOSTS'")
+}
+
+// wantNoBan checks that fail2ban's filter matches no line of the servers' logs, until a password is guessed.
+func wantNoBan(l productionLab) {
+	const matches = "journalctl --unit mariadb --output cat > log; fail2ban-regex --raw ./log mysqld-auth | tee /dev/stderr | grep "
+	l.setUp(matches + "', 0 matched'; grep 'Aborted connection' log")
+	l.setUp(guessPassword)
+	l.awaitAll(matches + "', 1 matched'")
 }

@@ -149,6 +149,7 @@ func TestProduction_RabbitMQ(t *testing.T) {
 	}
 
 	wantWrites()
+	wantNoRefusedLogin(l)
 
 	pair := &orders{l: l}
 	check(t, pair.connect(0))
@@ -158,6 +159,20 @@ func TestProduction_RabbitMQ(t *testing.T) {
 
 	l.adoptRecipe(service, "", "rabbitmq-server")
 	l.wantUnknownPeerCounted(l.Hosts[2], service, unit, "only 1 of 3 nodes would be left", "orders@n3")
+}
+
+// wantNoRefusedLogin checks that no node has logged or counted a refused login, until a password is guessed. RabbitMQ locks
+// no client out, and fail2ban has no filter for it, so those lines and that counter are what an operator's own rule can watch.
+func wantNoRefusedLogin(l productionLab) {
+	const logged = "grep -iE 'login refused|access.refused|invalid credentials' /var/log/rabbitmq/orders.log"
+	const counted = `rabbitmqctl eval 'lists:sum([N || A <- rabbit_core_metrics:get_auth_attempts(), {auth_attempts_failed, N} <- A]).'`
+	l.setUp("if " + logged + "; then exit 1; fi; " + counted + " | grep -x 0")
+	dial := func(network, address string) (net.Conn, error) { return l.Dial(l.t.Context(), network, address) }
+	_, err := amqp.DialConfig("amqps://shop:wrong@"+l.Addresses("15671")[0], amqp.Config{Dial: dial, TLSClientConfig: l.clientTLS()})
+	if !errors.Is(err, amqp.ErrCredentials) {
+		l.t.Fatalf("a wrong password: got %v", err)
+	}
+	l.awaitOn(l.Hosts[0], logged+"; "+counted+" | grep -x 1")
 }
 
 // genericRabbitMQ installs the makers' generic build and Erlang below /opt.

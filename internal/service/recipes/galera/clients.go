@@ -19,7 +19,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
 )
 
-const listenersQuestion = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('bind_address', 'port')"
+const listenersQuestion = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('bind_address', 'port', 'skip_name_resolve')"
 
 // clients tries the TCP listeners. The probe uses the socket, and runs no SELECT.
 func clients(ctx context.Context, in *driver.Instance) ([]driver.Attempt, error) {
@@ -51,19 +51,35 @@ func clients(ctx context.Context, in *driver.Instance) ([]driver.Attempt, error)
 		return attempts, nil
 	}
 	for host := range strings.SplitSeq(n["bind_address"], ",") {
-		attempts = append(attempts, attemptsAt(net.JoinHostPort(driver.Dialable(host), port), login)...)
+		attempts = append(attempts, n.attemptsAt(net.JoinHostPort(driver.Dialable(host), port), login)...)
 	}
 	return attempts, nil
 }
 
-// attemptsAt marks the stranger's checks as costly: the server logs a client that leaves before its login, and counts it
-// towards max_connect_errors unless it comes from the loopback address.
-func attemptsAt(address string, login driver.Login) []driver.Attempt {
+// dialStranger connects a client that will leave before its login. A server that resolves names blocks the address of such
+// clients after max_connect_errors, unless that is the loopback address. Any other server may have no account for that one.
+func (n node) dialStranger(ctx context.Context, address string) (net.Conn, error) {
+	if n["skip_name_resolve"] == "ON" {
+		return driver.Dial(ctx, address)
+	}
+	server, err := net.ResolveTCPAddr("tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	from := &net.TCPAddr{IP: net.IPv6loopback}
+	if server.IP.To4() != nil {
+		from.IP = net.IPv4(127, 0, 0, 1)
+	}
+	return driver.Dial(driver.WithDialer(ctx, &net.Dialer{LocalAddr: from}), address)
+}
+
+// attemptsAt marks the stranger's checks as costly, because the server logs a client that leaves before its login.
+func (n node) attemptsAt(address string, login driver.Login) []driver.Attempt {
 	var once sync.Once
 	var greetingErr, tlsErr error
 	result := func(err *error) func(context.Context) error {
 		return func(ctx context.Context) error {
-			once.Do(func() { greetingErr, tlsErr = greet(ctx, address) })
+			once.Do(func() { greetingErr, tlsErr = n.greet(ctx, address) })
 			return cmp.Or(greetingErr, *err, driver.ErrPassedCostly)
 		}
 	}
@@ -80,8 +96,8 @@ func attemptsAt(address string, login driver.Login) []driver.Attempt {
 }
 
 // greet reads the server's first packet, and begins TLS on the same connection.
-func greet(ctx context.Context, address string) (greetingErr, tlsErr error) {
-	conn, err := driver.Dial(ctx, address)
+func (n node) greet(ctx context.Context, address string) (greetingErr, tlsErr error) {
+	conn, err := n.dialStranger(ctx, address)
 	if err != nil {
 		return err, nil
 	}
