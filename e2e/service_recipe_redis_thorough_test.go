@@ -97,7 +97,7 @@ func TestRecipe_RedisMixedSeries(t *testing.T) {
 	}
 	newer := r.addReplica(t, otherHost, "1")
 	r.replica.sh(redisCLI + "config set replica-priority 0")
-	r.primary.awaitFailure(manifest.SafeToStop, "no replica may take over")
+	r.primary.awaitFailure(manifest.SafeToStop, "each possible successor is too new")
 	r.primary.fails(manifest.HandOver, "could not follow "+otherHost)
 
 	r.replica.sh(redisCLI + "config set replica-priority 100")

@@ -96,6 +96,8 @@ type Service struct {
 	Failure string `json:"failure,omitempty"`
 	// Killed says how the service was killed during that switch, or is "" if it stopped cleanly.
 	Killed string `json:"killed,omitempty"`
+	// Strands is set if safe-to-stop has failed with recipes.ExitStrands.
+	Strands bool `json:"strands,omitempty"`
 	// Issues lists the adopted links that were replaced, and any reason why the service cannot be managed.
 	Issues []string `json:"issues,omitempty"`
 }
@@ -162,6 +164,8 @@ type Result struct {
 	Rank   int    `json:"rank,omitempty"`  // the answer of the rank command
 	// Killed says how System.Stop had to kill the service, or is "" if it stopped cleanly.
 	Killed string `json:"killed,omitempty"`
+	// Strands is set if safe-to-stop has failed with recipes.ExitStrands.
+	Strands bool `json:"strands,omitempty"`
 }
 
 func (in *Inspection) Add(name string, severity model.Severity, what, remedy string) {

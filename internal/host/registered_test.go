@@ -115,9 +115,10 @@ func TestNeeds_DependentsStopFirst(t *testing.T) {
 func TestHandOver_PassesSuccessorAddressesToCommand(t *testing.T) {
 	t.Parallel()
 	f := installed(t)
-	f.register("db", "leader: 'true'", `hand-over: echo "$THESEUS_SUCCESSORS" > "$THESEUS_ROOT/log"`)
-	Must(f.system().HandOver(t.Context(), "db", Must(records.Service{Root: f.root, Name: "db"}.Installed())[0], []netip.Addr{netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("fe80::1%$(id)")}, 1))
-	if got := f.text("/log"); got != "192.0.2.1 fe80::1\n" {
+	f.register("db", "leader: 'true'", `hand-over: echo "$THESEUS_SUCCESSORS $THESEUS_MAY_STRAND" > "$THESEUS_ROOT/log"`)
+	to := host.Successors{Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("fe80::1%$(id)")}, MayStrand: true}
+	Must(f.system().HandOver(t.Context(), "db", Must(records.Service{Root: f.root, Name: "db"}.Installed())[0], to))
+	if got := f.text("/log"); got != "192.0.2.1 fe80::1 yes\n" {
 		t.Errorf("got %q", got)
 	}
 }

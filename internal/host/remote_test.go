@@ -118,7 +118,7 @@ func TestRemote_OlderHelpers(t *testing.T) {
 			h.Says(p.NoVersion, c.noVersion)
 			WantFindings(h, Must(r.Inspect(h.Context(), "app", NewImage)).Findings, c.findings...)
 			for _, done := range []int{0, -1} { // a current helper's refusal is final
-				result, _ := r.HandOver(h.Context(), "app", NewImage, nil, done)
+				result, _ := r.HandOver(h.Context(), "app", NewImage, host.Successors{Done: done})
 				fakehost.Equal(h, result.Failure, string(c.handOver))
 			}
 		})

@@ -83,9 +83,15 @@ type System interface {
 	Start(ctx context.Context, service string) (Result, error)
 	// Hold keeps a service that Stop has stopped from starting until Start, even at a boot.
 	Hold(ctx context.Context, service string) error
-	// HandOver runs the hand-over command. successors are the service's other hosts, and successors[:done]
-	// have had their turn.
-	HandOver(ctx context.Context, service, image string, successors []netip.Addr, done int) (Result, error)
+	// HandOver runs the hand-over command.
+	HandOver(ctx context.Context, service, image string, to Successors) (Result, error)
+}
+
+// Successors are the hosts that may take a service over.
+type Successors struct {
+	Addresses []netip.Addr
+	Done      int  // Addresses[:Done] have had their turn
+	MayStrand bool // see recipes.MayStrandKey
 }
 
 // NoteLimit is the size of the largest note, in bytes.

@@ -92,7 +92,8 @@ func Execute(ctx context.Context, local records.Local, q Request, open Opener) (
 	case OpHold:
 		err = deploy.Hold(ctx, local, q.Services[0])
 	case OpHandOver:
-		a.Result, err = instance.HandOver(ctx, local, q.Services[0], q.Image, q.Successors, q.Done)
+		to := host.Successors{Addresses: q.Successors, Done: q.Done, MayStrand: q.MayStrand}
+		a.Result, err = instance.HandOver(ctx, local, q.Services[0], q.Image, to)
 	default:
 		err = host.Refused("the root helper has no operation %.64q: install the deb or rpm of the cluster's version", q.Operation)
 	}

@@ -123,6 +123,7 @@ type Request struct {
 
 	Successors []netip.Addr  `json:"successors,omitempty"`
 	Done       int           `json:"done,omitempty"`
+	MayStrand  bool          `json:"mayStrand,omitempty"`
 	Run        string        `json:"run,omitempty"` // ID of a patch
 	Order      model.HostRun `json:"order,omitzero"`
 	Boot       string        `json:"boot,omitempty"`

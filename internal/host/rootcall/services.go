@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/netip"
 	"slices"
 	"sync"
 
@@ -170,8 +169,9 @@ func (c Client) Hold(ctx context.Context, service string) error {
 
 // HandOver implements host.System. A root helper below systemLevel does not support successors, so it is asked to
 // run the hand-over command without them.
-func (c Client) HandOver(ctx context.Context, service, image string, successors []netip.Addr, done int) (host.Result, error) {
-	a, err := c.onService(ctx, service, Request{Operation: OpHandOver, Image: image, Successors: successors, Done: done})
+func (c Client) HandOver(ctx context.Context, service, image string, to host.Successors) (host.Result, error) {
+	q := Request{Operation: OpHandOver, Image: image, Successors: to.Addresses, Done: to.Done, MayStrand: to.MayStrand}
+	a, err := c.onService(ctx, service, q)
 	if a.Error != "" && a.Level < systemLevel {
 		return c.Run(ctx, service, image, manifest.HandOver)
 	}

@@ -40,6 +40,7 @@ type Outcome struct {
 	// NoAnswer is set unless the command's own exit status is known: it timed out, was killed, or
 	// could not be found or run.
 	NoAnswer bool
+	Code     int    // the exit status, unless NoAnswer is set
 	Stdout   string // the end of the standard output, with secrets not masked
 	Stderr   string // the end of the standard error, with secrets masked
 }
@@ -89,6 +90,9 @@ func Run(ctx context.Context, c Command) Outcome {
 		o.Failure = fmt.Sprintf("%s could not be run: %v", c.Name, err)
 	}
 	o.NoAnswer = exit == nil || exit.ExitCode() < 0 || exit.ExitCode() >= 126 && exit.ExitCode() < 128+32
+	if !o.NoAnswer {
+		o.Code = exit.ExitCode()
+	}
 	length := excerptLength
 	if c.Wordy {
 		length *= 3

@@ -118,6 +118,7 @@ func run(ctx context.Context, l records.Local, name, image string, c manifest.Co
 	if result.Failure = o.Failure; c == manifest.Rank && o.Failure == "" {
 		result.Rank, result.Failure = r.parseRank(o.Stdout)
 	}
+	result.Strands = o.Code == recipes.ExitStrands && recipes.OnlyCalls(t.Manifest, c)
 	if c == manifest.Backup && result.Failure == "" {
 		err = tree.Sync(result.Backup)
 		if result.Empty = !hasData(result.Backup); result.Empty && strings.Contains(t.Manifest.Commands[c], "THESEUS_BACKUP") {

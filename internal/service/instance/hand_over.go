@@ -10,20 +10,25 @@ import (
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/internal/service/records"
 )
 
 // HandOver implements host.System.
-func HandOver(ctx context.Context, l records.Local, name, image string, successors []netip.Addr, done int) (host.Result, error) {
+func HandOver(ctx context.Context, l records.Local, name, image string, to host.Successors) (host.Result, error) {
 	file := l.Service(name).EnvFile()
-	if err := checkPeers(file, successors); err != nil {
+	if err := checkPeers(file, to.Addresses); err != nil {
 		return host.Result{Failure: fmt.Sprintf("hand-over was not run: %v: correct %s", err, file)}, nil
 	}
 	var words []string
-	for _, address := range successors {
+	for _, address := range to.Addresses {
 		words = append(words, address.WithZone("").String()) // drop the IPv6 zone, which may hold arbitrary text
 	}
-	return run(ctx, l, name, image, manifest.HandOver, "THESEUS_SUCCESSORS="+strings.Join(words, " "), fmt.Sprint("THESEUS_DONE=", done))
+	env := []string{"THESEUS_SUCCESSORS=" + strings.Join(words, " "), fmt.Sprint("THESEUS_DONE=", to.Done)}
+	if to.MayStrand {
+		env = append(env, recipes.MayStrandKey+"=yes")
+	}
+	return run(ctx, l, name, image, manifest.HandOver, env...)
 }
 
 // checkPeers refuses a successor outside THESEUS_PEERS, if the env file sets that. The root helper does not

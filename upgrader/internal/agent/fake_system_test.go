@@ -272,9 +272,9 @@ func (s fakeSystem) setStopped(to bool, event string) error {
 	return s.note(event)
 }
 
-func (s fakeSystem) HandOver(ctx context.Context, service, image string, successors []netip.Addr, done int) (host.Result, error) {
+func (s fakeSystem) HandOver(ctx context.Context, service, image string, to host.Successors) (host.Result, error) {
 	unlock := s.lock()
-	s.system.successors, s.system.done = successors, done
+	s.system.successors, s.system.done = to.Addresses, to.Done
 	unlock()
 	return s.Run(ctx, service, image, manifest.HandOver)
 }

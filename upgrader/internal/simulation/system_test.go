@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -211,7 +210,7 @@ func (s fakeSystem) Start(ctx context.Context, service string) (host.Result, err
 	return host.Result{}, cmp.Or(err, refusal)
 }
 
-func (s fakeSystem) HandOver(ctx context.Context, service, image string, _ []netip.Addr, _ int) (host.Result, error) {
+func (s fakeSystem) HandOver(ctx context.Context, service, image string, _ host.Successors) (host.Result, error) {
 	return s.Run(ctx, service, image, manifest.HandOver)
 }
 

@@ -66,6 +66,9 @@ const (
 	exitUnknown = 126 // Theseus does not take this for an answer
 )
 
+// ErrStrands makes a command end with recipes.ExitStrands.
+var ErrStrands = errors.New("each possible successor is too new")
+
 // Main runs a command of a driver, and returns the exit code.
 func Main(all []Driver, args []string) int {
 	var names []string
@@ -102,7 +105,10 @@ func (d Driver) run(ctx context.Context, in *Instance, c manifest.Command) (code
 		if do == nil {
 			return 0, nil
 		}
-		if err := do(ctx, in); err != nil {
+		switch err := do(ctx, in); {
+		case errors.Is(err, ErrStrands):
+			return recipes.ExitStrands, err
+		case err != nil:
 			return exitNo, err
 		}
 		return 0, nil

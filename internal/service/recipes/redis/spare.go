@@ -47,11 +47,12 @@ func safeToStop(ctx context.Context, s *server) error {
 		if err := g.ask(ctx, "ckquorum"); err != nil {
 			return fmt.Errorf("the sentinels cannot fail over: %w: start the others", err)
 		}
-		if _, err := s.barredReplicas(ctx, replicas); err != nil {
-			return err
-		}
 	}
-	return keepsCandidate(s.state, replicas)
+	if err := keepsCandidate(s.state, replicas); err != nil || !s.state.leads() {
+		return err
+	}
+	_, err = s.barredReplicas(ctx, replicas) // last, because a maintenance overrides it
+	return err
 }
 
 // markHanging pings the instances of a list from Sentinel, which takes seconds to notice one that hangs. It flags

@@ -10,6 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes"
+	"github.com/theseusd/theseus/internal/service/recipes/driver"
 )
 
 // A replica discards its data before it finds that it cannot load a full sync. This file keeps a hand-over from causing that.
@@ -83,16 +84,20 @@ func (s *server) barredReplicas(ctx context.Context, replicas []fields) (barred,
 		})
 	}
 	asking.Wait()
-	all := barredAmong(s.state, infos)
-	reasons := all.againstEach(replicas)
+	return barredAmong(s.state, infos).leavingOne(s.in, replicas)
+}
+
+// leavingOne returns b if it leaves a replica to promote. Otherwise it returns an error, or bars none if that is accepted.
+func (b barred) leavingOne(in *driver.Instance, replicas []fields) (barred, error) {
+	reasons := b.againstEach(replicas)
 	switch {
 	case len(reasons) == 0:
-		return all, nil
-	case s.in.Getenv("ALLOW_OUTAGE") == "yes":
+		return b, nil
+	case in.Getenv("ALLOW_OUTAGE") == "yes", in.Getenv(recipes.MayStrandKey) == "yes":
 		return nil, nil
 	}
-	return nil, fmt.Errorf("no replica may take over: %s: upgrade that instance first, give the oldest replica a replica-priority above 0, "+
-		"or accept an empty replica with ALLOW_OUTAGE=yes in %s", strings.Join(reasons, "; "), s.in.EnvFile())
+	return nil, fmt.Errorf("%w: %s: upgrade that instance first, give the oldest replica a replica-priority above 0, "+
+		"or accept an empty replica with ALLOW_OUTAGE=yes in %s", driver.ErrStrands, strings.Join(reasons, "; "), in.EnvFile())
 }
 
 func (b barred) has(replica fields) bool { return b[replica.address()] != "" }

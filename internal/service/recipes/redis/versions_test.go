@@ -1,10 +1,14 @@
 package redis
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/theseusd/theseus/internal/service/recipes"
+	"github.com/theseusd/theseus/internal/service/recipes/driver"
 )
 
 // infoOf returns the INFO of a version of Redis, or of Valkey if it begins with a v.
@@ -53,6 +57,21 @@ func TestBarred_SentinelsChoice(t *testing.T) {
 		reasons, err := b.againstEach(seen(replicas)), b.checkPriorities(seen(replicas))
 		if (len(reasons) > 0) != want.noneLeft || (err != nil) != want.atRisk {
 			t.Errorf("%s: %q, %v", replicas, reasons, err)
+		}
+	}
+}
+
+func TestBarred_MayStrand(t *testing.T) {
+	b := barred{"new:1": "too new"}
+	env := map[string]string{}
+	in := driver.NewInstance(recipes.Launch{}, func(key string) string { return env[key] }, nil)
+	if _, err := b.leavingOne(in, seen("new=5 old=0")); !errors.Is(err, driver.ErrStrands) {
+		t.Errorf("in a run: got %v", err)
+	}
+	env[recipes.MayStrandKey] = "yes"
+	for replicas, want := range map[string]int{"new=5 old=0": 0, "new=5 old=9": 1} {
+		if left, err := b.leavingOne(in, seen(replicas)); len(left) != want || err != nil {
+			t.Errorf("%s in a maintenance: got %v, %v", replicas, left, err)
 		}
 	}
 }

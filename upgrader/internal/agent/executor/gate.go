@@ -11,8 +11,10 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/lease"
+	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -101,7 +103,7 @@ func (o *Outage) mayStop(ctx context.Context, in model.Instance) error {
 func (o *Outage) CheckSafeToStop(ctx context.Context, service, who string) error {
 	s, err := o.manifestOf(ctx, service)
 	if err == nil {
-		err = o.Command(ctx, s, manifest.SafeToStop)
+		err = o.runSafeToStop(ctx, s)
 	}
 	if err == nil {
 		_, err = o.succession(ctx, service)
@@ -110,6 +112,17 @@ func (o *Outage) CheckSafeToStop(ctx context.Context, service, who string) error
 		err = fmt.Errorf("%s cannot spare %s now: %w", service, who, err)
 	}
 	return err
+}
+
+func (o *Outage) runSafeToStop(ctx context.Context, s host.Service) error {
+	if !local.Defines(s, manifest.SafeToStop) {
+		return nil
+	}
+	r, err := o.Host.Run(ctx, s.Name, s.Image, manifest.SafeToStop)
+	if err == nil && r.Strands && o.mayStrand() {
+		return o.warn(ctx, s.Name+" had no successor that every instance can follow: upgrade the older instances before they restart")
+	}
+	return step.ResultError(r, step.FinalIfRefused(cmp.Or(err, ctx.Err())))
 }
 
 // withStoppedServing returns a copy of a survey in which the healthy instances that this outage has stopped

@@ -136,5 +136,5 @@ func (e *Executor) answerHandBack(ctx context.Context, q handBackRequest) (host.
 		return host.Result{}, err
 	}
 	to := e.NewTask(p).addressesOf(ctx, []string{q.To})
-	return e.System.HandOver(ctx, q.Service, own.Image, to, len(to))
+	return e.System.HandOver(ctx, q.Service, own.Image, host.Successors{Addresses: to, Done: len(to)})
 }

@@ -126,11 +126,15 @@ func SuccessorFindings(ctx context.Context, mon *monitor.Monitor, members map[st
 	return found
 }
 
+// mayStrand reports whether the task hands over even to a successor that some instance cannot follow. A maintenance does,
+// since it is the way to upgrade the last instance by hand.
+func (t *Task) mayStrand() bool { return !t.HasTurn(t.Upgrade) }
+
 // succession returns this host's cluster of a service as it is once this turn has ended, and a failure if the service leads
-// here and has no successor. A maintenance goes ahead, since it is the way to upgrade the last instance by hand.
+// here and has no successor.
 func (t *Task) succession(ctx context.Context, service string) (succession, error) {
 	s := surveySuccession(ctx, t.Monitor, t.Members, t.Self.ID, service)
-	if !t.HasTurn(t.Upgrade) {
+	if t.mayStrand() {
 		return s, nil
 	}
 	s.passTurn(t.Upgrade, t.Self.ID)

@@ -54,6 +54,18 @@ func TestSuccession_InTurn(t *testing.T) {
 	})
 }
 
+func TestSuccession_RecipeObjects(t *testing.T) {
+	strands := func(r *Rig) { r.Strands = true }
+	checkCases(t, All(olderRedis, peerVersion("7.0.15"), Has("hand-over", "safe-to-stop"), strands), func(r *Rig) string {
+		o := outageOf(r)
+		gate := r.Result(o.CheckSafeToStop(r.Ctx, "db", "n1"))
+		return fmt.Sprintf("%s; %s; %d warning(s)", gate, r.Result(o.runHandOver(r.Ctx, "db", "", nil)), len(o.Journal.Warnings))
+	}, Cases{
+		"a restart":     {Restarts, "failure; failure; 0 warning(s)"},
+		"a maintenance": {func(r *Rig) { r.Up.Turn = nil }, "ok; hand-over 0/1, ok; 1 warning(s)"},
+	})
+}
+
 func TestSuccessorFindings(t *testing.T) {
 	checkCases(t, All(olderRedis, peerVersion("7.0.15")), func(r *Rig) (text string) {
 		for _, f := range SuccessorFindings(r.Ctx, outageOf(r).Monitor, r.Members, r.Up, "n1", "db") {

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/estate/label"
+	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
@@ -90,7 +91,8 @@ func (t *Task) runHandOver(ctx context.Context, service, image string, avoid map
 		return err
 	}
 	preferred := t.addressesOf(ctx, done)
-	r, err := t.System.HandOver(ctx, service, image, slices.Concat(preferred, t.addressesOf(ctx, rest)), len(preferred))
+	to := host.Successors{Addresses: slices.Concat(preferred, t.addressesOf(ctx, rest)), Done: len(preferred), MayStrand: t.mayStrand()}
+	r, err := t.System.HandOver(ctx, service, image, to)
 	return step.ResultError(r, cmp.Or(err, ctx.Err()))
 }
 

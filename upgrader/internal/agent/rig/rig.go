@@ -49,6 +49,7 @@ type Rig struct {
 	Errs              map[string]error // by call; a failure becomes the call's Result
 	Voters            []string
 	Leading, Disabled bool
+	Strands           bool // the recipe of db knows an instance that can follow no successor
 	RootNote          []byte
 
 	stubs    sync.Mutex // guards the answers and the fields below

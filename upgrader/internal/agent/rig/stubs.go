@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net/netip"
 	"slices"
 
 	"github.com/theseusd/theseus/internal/host"
@@ -48,6 +47,9 @@ func (h stubHost) Probe(_ context.Context, service string) (host.Probe, error) {
 }
 
 func (h stubHost) Run(_ context.Context, _, _ string, c manifest.Command) (host.Result, error) {
+	if h.r.Strands && c == manifest.SafeToStop {
+		return host.Result{Failure: "too new", Strands: true}, nil
+	}
 	return h.r.Call(string(c))
 }
 func (h stubHost) Switch(context.Context, string, string) (host.Result, error) {
@@ -82,6 +84,9 @@ func (stubSystem) Review(context.Context, string) (host.Review, error) { return 
 
 func (s stubSystem) KeepNote(_ context.Context, note []byte) error {
 	defer s.r.Lock()()
+	if err := s.r.Errs["keep note"]; err != nil {
+		return err
+	}
 	s.r.RootNote = note
 	return nil
 }
@@ -144,8 +149,11 @@ func (s stubSystem) Reboot(context.Context, string) (host.Result, error) {
 	return s.r.Call("reboot")
 }
 
-func (s stubSystem) HandOver(_ context.Context, _, _ string, successors []netip.Addr, done int) (host.Result, error) {
-	return s.r.Call(fmt.Sprintf("hand-over %d/%d", done, len(successors)))
+func (s stubSystem) HandOver(_ context.Context, _, _ string, to host.Successors) (host.Result, error) {
+	if s.r.Strands && !to.MayStrand {
+		return host.Result{Failure: "too new"}, nil
+	}
+	return s.r.Call(fmt.Sprintf("hand-over %d/%d", to.Done, len(to.Addresses)))
 }
 
 // stubCluster accepts every proposal without applying it.
