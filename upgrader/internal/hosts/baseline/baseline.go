@@ -31,7 +31,9 @@ type Keeper struct {
 	stopping  bool       // this process has removed its mark of the boot
 	lostSince time.Time  // when Health first saw the present losses
 
-	withRoot atomic.Bool // root has a current copy of the records
+	withRoot   atomic.Bool // root has been offered the current records
+	rootMu     sync.Mutex  // held while root's copy is written; guards the next field
+	rootFailed time.Time   // of the last write, or zero if that has succeeded
 
 	verdictsMu sync.Mutex
 	verdicts   map[string]verdict // by service; see CheckRepaired

@@ -97,7 +97,7 @@ func (k *Keeper) changeRan(ctx context.Context, change func(*ran)) (ran, error) 
 	if reflect.DeepEqual(r, old) {
 		return r, nil
 	}
-	k.withRoot.Store(false)
+	defer k.withRoot.Store(false) // after the write, or a copy in between would pass for current
 	return r, journal.Write(k.ranPath(), r)
 }
 

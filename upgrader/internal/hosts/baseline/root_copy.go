@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"time"
 
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/upgrader/internal/agent/journal"
@@ -15,10 +16,21 @@ type rootCopy struct {
 	Watches watches `json:"watches"`
 }
 
-// SaveWithRoot renews root's copy of the records, if they have changed.
+// rootRetryPolls is the pause after a failed write of root's copy, in units of Config.Poll.
+const rootRetryPolls = 60
+
+// SaveWithRoot renews root's copy of the records if they have changed, or if the last write has failed a while ago.
+// Such a failure is only logged, because no turn depends on the copy.
 func (k *Keeper) SaveWithRoot(ctx context.Context) (err error) {
-	if err := k.recallFromRoot(ctx); err != nil || k.withRoot.Swap(true) {
+	if err := k.recallFromRoot(ctx); err != nil {
 		return err
+	}
+	k.rootMu.Lock()
+	defer k.rootMu.Unlock()
+	changed := !k.withRoot.Swap(true)
+	retryDue := !k.rootFailed.IsZero() && time.Since(k.rootFailed) >= rootRetryPolls*k.Poll
+	if !changed && !retryDue {
+		return nil
 	}
 	defer func() {
 		if err != nil {
@@ -34,7 +46,11 @@ func (k *Keeper) SaveWithRoot(ctx context.Context) (err error) {
 	}
 	note, _ := json.Marshal(c) // it has just been decoded
 	err = k.System.KeepNote(ctx, note)
-	if err != nil && ctx.Err() == nil {
+	k.rootFailed = time.Time{}
+	if err != nil {
+		k.rootFailed = time.Now()
+	}
+	if err != nil && changed && ctx.Err() == nil {
 		k.Log.Warn("after a restore, this host would not know what ran before its updates", "error", err)
 	}
 	return ctx.Err()
