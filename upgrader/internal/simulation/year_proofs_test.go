@@ -204,6 +204,18 @@ var proofStories = map[string]yearStory{
 		y.unexplained = true
 		y.operate("undo", model.HostRun{Patch: true, Undo: true, Reboot: model.RebootIfNeeded}, "on n4")
 	})},
+	"undo after a patch that has ended without a turn": {"undo", func(y *year) {
+		y.exclude("n1")
+		y.lack("libssl", y.members...)
+		y.lack("openssl", y.members...)
+		y.lack("tool3", y.production()...)
+		y.release("db", breaksDB)
+		y.quietWeek()
+		y.want(y.members[3:4], "tool3=1 db=0")
+		y.release("libdb", regresses)
+		y.quietWeek()
+		y.want(y.members[3:4], "tool3=1 libdb=0")
+	}},
 	"downgrade that is allowed again": {"", beforeCatchUp("tool3=0 libssl=1", func(y *year) {
 		y.ignoreUnproven()
 		y.byHand(y.members[3], "tool3", 0)
