@@ -39,6 +39,7 @@ type Package struct {
 	Batch   int      `json:"batch,omitempty"`
 	Former  []Former `json:"former,omitempty"`  // oldest first
 	Dropped string   `json:"dropped,omitempty"` // the version from which the host has gone back
+	Changed string   `json:"changed,omitempty"` // when it was first seen in place of another version, RFC 3339
 }
 
 // Former is a version that a later one has replaced. It keeps its time, and gains no more.
@@ -52,6 +53,7 @@ type Sight struct {
 	Installed map[string]string // the versions, by name with or without an architecture
 	Sources   map[string]string
 	OldCode   []string // binaries whose new version is not in use yet
+	At        string   // RFC 3339
 }
 
 func bareName(name string) string {
@@ -78,6 +80,7 @@ func (h *Host) Observe(s Sight) (changed bool, dropped []model.PackageChange) {
 				dropped = append(dropped, model.PackageChange{Name: name, From: version, To: p.Version})
 			}
 			p = h.moved(p, version)
+			p.Changed = s.At
 		}
 		p.Version = version
 		source := update.SourceOf(name, s.Sources)

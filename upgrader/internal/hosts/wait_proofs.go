@@ -2,9 +2,11 @@ package hosts
 
 import (
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/proof"
 	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host/system"
@@ -20,7 +22,8 @@ type proofFacts struct {
 	updates   []model.PendingUpdate
 	platforms map[string]update.Platform // by ID
 	// held has the updates that the first hosts leave out themselves, by name. Each has the age of the versions that it has superseded.
-	held map[string][]model.DatedUpdate
+	held  map[string][]model.DatedUpdate
+	first map[string]proof.Host // the records of the first hosts, by name
 }
 
 // proofCache keeps the facts for fifty times as long as they took to read, since a large estate has megabytes of them.
@@ -48,11 +51,14 @@ func (c *proofCache) read(f proving.Facts, schedules []scheduleFacts) (proofFact
 	if err != nil {
 		return proofFacts{}, err
 	}
-	c.proofFacts = proofFacts{all.Updates, all.platforms, map[string][]model.DatedUpdate{}}
+	c.proofFacts = proofFacts{all.Updates, all.platforms, map[string][]model.DatedUpdate{}, map[string]proof.Host{}}
 	for _, id := range first {
 		name := f.Members[id].Name
 		recorded, err := f.View.RecordedHost(name)
 		if err != nil {
+			return proofFacts{}, err
+		}
+		if c.first[name], err = f.Host(id); err != nil {
 			return proofFacts{}, err
 		}
 		c.held[name] = those(recorded.Pending, func(one model.DatedUpdate) bool {
@@ -77,7 +83,7 @@ func unprovenUpdates(f facts) (all []wait) {
 			for _, s := range f.schedules {
 				lacks := func(id string) bool { return slices.Contains(u.Hosts, f.Members[id].Name) }
 				brings := slices.ContainsFunc(s.others, lacks) && (u.Security || !s.Security)
-				if !brings || !slices.Contains(s.first, m.ID) || slices.ContainsFunc(f.updates, comes) {
+				if !brings || !slices.Contains(s.first, m.ID) || slices.ContainsFunc(f.updates, comes) || f.justAhead(name, u) {
 					continue
 				}
 				s.Options = new(*s.Options)
@@ -113,6 +119,19 @@ func movesOn(first string, u, other model.PendingUpdate) bool {
 		return lacks && other.State != model.UpdateHeld || slices.Contains(other.Installed, first)
 	}
 	return other.Version == u.Version && other.State.Admits() && lacks
+}
+
+// listAge is how long a host may take to see a new version, since it refreshes once a day.
+const listAge = 25 * time.Hour
+
+// justAhead reports whether a first host has a later version of an update, which the other hosts may have yet to see.
+func (f facts) justAhead(first string, u model.PendingUpdate) bool {
+	h := f.first[first]
+	return slices.ContainsFunc(u.Packages, func(name string) bool {
+		binary, _, _ := strings.Cut(name, ":")
+		p := h.Packages[binary]
+		return p.Changed != "" && f.age(p.Changed) < listAge && h.Platform.Compare(p.Version, u.Version) > 0
+	})
 }
 
 // untriedPlatforms returns the platforms of a schedule's hosts that none of its first hosts is known to have.
