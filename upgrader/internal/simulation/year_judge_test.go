@@ -18,6 +18,7 @@ type judge struct {
 	schedules map[string]model.PatchSchedule // by name, as the operator has last set them
 	trials    map[onHost]*trial
 	seen      map[*release]time.Time // when a host first had it in its lists
+	missed    map[onHost]time.Time   // when a host first told Theseus that it was withdrawn
 	ill       map[*member]time.Duration
 	banned    map[*release]string // says what a person has done to withhold it
 	approved  map[*release]bool
@@ -38,7 +39,8 @@ type trial struct {
 
 func newJudge(w *world) *judge {
 	return &judge{w: w, schedules: map[string]model.PatchSchedule{}, trials: map[onHost]*trial{}, seen: map[*release]time.Time{},
-		ill: map[*member]time.Duration{}, banned: map[*release]string{}, approved: map[*release]bool{}, accepted: map[*release]bool{}}
+		ill: map[*member]time.Duration{}, banned: map[*release]string{}, approved: map[*release]bool{}, accepted: map[*release]bool{},
+		missed: map[onHost]time.Time{}}
 }
 
 // noteChange is called before a host gets another version, by any tool.
@@ -55,6 +57,18 @@ func (j *judge) noteChange(m *member, name string, n int) {
 }
 
 func (j *judge) noteSight(r *release) { j.seen[r] = cmp.Or(j.seen[r], time.Now()) }
+
+func (j *judge) noteWithdrawal(m *member, r *release) {
+	j.missed[onHost{m.id, r}] = cmp.Or(j.missed[onHost{m.id, r}], time.Now())
+}
+
+// knownWithdrawn reports whether a host of a platform has found a version withdrawn, in time for the others to hear of it.
+func (j *judge) knownWithdrawn(platform string, r *release) bool {
+	return slices.ContainsFunc(j.w.members, func(m *member) bool {
+		at, found := j.missed[onHost{m.id, r}]
+		return found && m.platform == platform && time.Since(at) > lag
+	})
+}
 
 func (j *judge) noteRestore() {
 	for _, t := range j.trials {
@@ -161,7 +175,7 @@ func (j *judge) objection(up *model.Upgrade, m *member, name string, n int) stri
 		return j.endsBake(up, m, name)
 	case len(first) == 0:
 		return "no first host is left"
-	case j.w.offered(name) < n && (!m.noRefresh || m.offers[name] < n):
+	case j.w.offered(name) < n && (!m.noRefresh || m.offers[name] < n || j.knownWithdrawn(m.platform, r)):
 		return "the vendor has withdrawn it"
 	case j.listed(name, n):
 		return "it is on the list of withheld versions"

@@ -315,14 +315,15 @@ func (y *year) command(name string, do func(*process) error) {
 	}
 }
 
-// operate starts a run by hand. It must complete, unless it boots a bad kernel that an earlier run has left.
+// operate starts a run by hand. It must complete, unless it boots a bad kernel that an earlier run has left, or takes back
+// only some of the bad versions because the others came with another patch.
 func (y *year) operate(name string, order model.HostRun, options string) {
 	var id string
 	y.command(name, func(p *process) (err error) {
 		id, err = checkedHosts(p).StartRun(p.ctx, order, body(options), admin)
 		return err
 	})
-	lost := false
+	lost, bad := false, y.regressions()
 	y.until(name, func() bool {
 		for _, m := range y.withDefect(losesHost) {
 			if up := y.ByID(id); up != nil && up.TurnOf(m.id) != nil && up.Member(m.id).Overdue {
@@ -332,9 +333,22 @@ func (y *year) operate(name string, order model.HostRun, options string) {
 		}
 		return y.ByID(id) == nil || y.ByID(id).Status() != "working"
 	})
-	if up := y.ByID(id); up != nil && up.Phase == model.PhaseFailed && !lost {
+	partCure := order.Undo && y.regressions() > 0 && y.regressions() < bad
+	if up := y.ByID(id); up != nil && up.Phase == model.PhaseFailed && !lost && !partCure {
 		y.fail("%s has failed: %s", name, up.Final)
 	}
+}
+
+// regressions counts the installations on staging that have begun to break db.
+func (y *year) regressions() (count int) {
+	for _, m := range y.staging() {
+		for name, n := range m.versions {
+			if r := y.archive[name][n]; r.shows && r.defectOn(m) == regresses {
+				count++
+			}
+		}
+	}
+	return count
 }
 
 func (y *year) undo(id string) {

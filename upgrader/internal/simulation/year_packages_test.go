@@ -33,6 +33,7 @@ type packageState struct {
 	agentDead  bool
 
 	noRefresh  bool
+	noStatus   bool
 	notEnabled bool
 	cutOff     bool
 	killedAt   time.Time // when its daemon is killed, unless it is zero

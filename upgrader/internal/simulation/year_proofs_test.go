@@ -3,6 +3,7 @@
 package simulation
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -57,6 +58,16 @@ func inRegression(event func(*year)) func(*year) {
 func (y *year) wantCall() {
 	if len(y.open) == 0 {
 		y.fail("nobody is called")
+	}
+	y.open = nil
+}
+
+// wantCallsFor requires an open call for each of some hosts at the end of a story.
+func (y *year) wantCallsFor(names ...string) {
+	for _, name := range names {
+		if !slices.ContainsFunc(y.open, func(call model.OperatorCall) bool { return slices.Contains(call.Wait.Hosts, name) }) {
+			y.fail("nobody is called for %s: %v", name, y.open)
+		}
 	}
 	y.open = nil
 }
@@ -126,6 +137,58 @@ var proofStories = map[string]yearStory{
 		y.withdraw("tool3")
 		y.window()
 		y.want(y.production(), "tool3=0 libssl=1")
+	}},
+	"withdrawn, and only one host can refresh": {"", func(y *year) {
+		y.quietWeek()
+		y.skipTo(y.nextOpening().Add(-2 * time.Second))
+		y.until("the end of the bake", func() bool { return y.Upgrade.Bake.Over })
+		y.withdraw("tool3")
+		y.until("a turn", func() bool { return y.Upgrade.Turn != nil })
+		for _, m := range y.production() {
+			m.noRefresh = y.Upgrade.TurnOf(m.id) == nil
+		}
+		y.pass(30 * time.Second)
+		y.want(y.production(), "tool3=0 libssl=1")
+	}},
+	"downgrade on a first host that cannot list its packages": {"", func(y *year) {
+		y.quietWeek()
+		y.members[3].noStatus = true
+		y.downgrade(y.members[3], "tool3")
+		y.skipTo(y.nextOpening().Add(-2 * time.Second))
+		y.pass(30 * time.Second)
+		y.want(y.production(), "tool3=0 libssl=0")
+		y.members[3].noStatus = false
+		y.pass(60 * time.Second)
+		y.want(y.production(), "tool3=0 libssl=1")
+	}},
+	"one first host off, and a unit stopped on the other": {"", func(y *year) {
+		y.window()
+		y.members[0].instances[0].stoppedByHand = true
+		y.powerOff(y.members[3], offTime)
+		y.unheard(func() { y.waitFor(90 * time.Second) })
+		y.wantCallsFor("n1", "n4")
+	}},
+	"later version by hand that only staging has seen": {"", func(y *year) {
+		y.window()
+		y.midweek(y.stopRuns)
+		y.window()
+		y.midweek(func() {
+			y.release("tool3", "")
+			y.byHand(y.members[3], "tool3", 2)
+		})
+		y.withdraw("tool3") // so that production never sees it
+		y.unheard(y.quietWeek)
+		y.wantCallsFor("n4")
+	}},
+	"regressions in two patches": {"undo undo allow", func(y *year) {
+		y.twoSchedules(laterWindow, true)
+		openings := y.openings()
+		y.release("libdb", regresses)
+		y.opening(openings[0])
+		y.release("db", regresses)
+		y.opening(openings[1])
+		y.midweek(func() {})
+		y.want(y.members, "db=0 libdb=0")
 	}},
 	"superseded": {"", afterEvent("tool3=1", func(y *year) { y.release("tool3", "") })},
 	"superseded while a host is off": {"", func(y *year) {

@@ -89,6 +89,9 @@ func (s versionedSystem) Refresh(context.Context) (learnt bool, err error) {
 func (s versionedSystem) Status(context.Context) (model.HostStatus, error) {
 	defer s.w.lock()()
 	m := s.m
+	if m.noStatus {
+		return model.HostStatus{}, model.Problemf(model.Unavailable, "its packages cannot be listed")
+	}
 	status := model.HostStatus{Enabled: !m.notEnabled, Platform: m.platform, NeedsReboot: model.NeedNo, Packages: m.updates(),
 		Installed: map[string]string{}, Undo: &model.UndoStatus{}, Refreshed: model.Stamp(m.refreshed), BootID: m.boot().ID}
 	if m.noRefresh {
@@ -137,6 +140,7 @@ func (s versionedSystem) Review(ctx context.Context, run string) (r host.Review,
 		for _, one := range l.changes {
 			if !l.undo && s.m.offers[one.Name] < number(one.To) {
 				r.Withdrawn = append(r.Withdrawn, one.Name)
+				s.w.judge.noteWithdrawal(s.m, s.w.archive[one.Name][number(one.To)])
 			}
 		}
 	})
