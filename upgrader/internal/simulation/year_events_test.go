@@ -135,6 +135,13 @@ func (y *year) downgrade(m *member, name string) {
 	}
 }
 
+// downgradeAndAllow is like downgrade, but the operator then allows the version that Theseus has withheld for it.
+func (y *year) downgradeAndAllow(m *member, name string) {
+	y.byHand(m, name, 0)
+	y.pass(2 * reportTime)
+	y.must(fsm.OpAllow, fsm.Allow{PackageVersion: model.PackageVersion{Package: name}})
+}
+
 func (y *year) setHold(m *member, name string, on bool) {
 	y.note(m.id, "holds", name, strconv.FormatBool(on))
 	m.onHold[name] = on
@@ -181,6 +188,21 @@ func (y *year) stopRuns() {
 		}
 	}
 	y.pass(3 * time.Second)
+}
+
+// whilePaused has an event in a pause of a run, and then leaves time for its turns.
+func (y *year) whilePaused(id string, event func()) {
+	steer := func(verb string) {
+		y.steer(verb, id)
+		if y.refusal != nil {
+			y.fail("%s does not work: %v", verb, y.refusal)
+		}
+	}
+	steer("pause")
+	event()
+	y.pass(reportTime)
+	steer("resume")
+	y.pass(30 * time.Second)
 }
 
 // unheard lets time pass in which the operator answers no call.

@@ -281,10 +281,61 @@ var proofStories = map[string]yearStory{
 	}},
 	"downgrade that is allowed again": {"", beforeCatchUp("tool3=0 libssl=1", func(y *year) {
 		y.ignoreUnproven()
-		y.byHand(y.members[3], "tool3", 0)
-		y.pass(2 * reportTime)
-		y.must(fsm.OpAllow, fsm.Allow{PackageVersion: model.PackageVersion{Package: "tool3"}})
+		y.downgradeAndAllow(y.members[3], "tool3")
 	})},
+	"downgrade that is allowed, and held on purpose": {"", afterEvent("tool3=0 libssl=1", func(y *year) {
+		y.ignoreUnproven()
+		y.setHold(y.members[3], "tool3", true)
+		y.downgradeAndAllow(y.members[3], "tool3")
+	})},
+	"downgrade, and a new installation": {"", beforeCatchUp("tool3=0 libssl=1", func(y *year) {
+		y.downgradeAndAllow(y.members[3], "tool3")
+		y.byHand(y.members[3], "tool3", 1)
+	})},
+	"later version by hand before a catch-up": {"", beforeCatchUp("tool4=0 libssl=1", func(y *year) {
+		y.release("tool4", "")
+		for _, m := range y.staging() {
+			y.byHand(m, "tool4", 1)
+		}
+	})},
+	"passing fault, and a new run": {"allow", func(y *year) {
+		const options = "first env=staging bake 100s"
+		id, db := y.startRun(patchAll, options), y.members[3].instances[0]
+		y.pass(80 * time.Second)
+		db.flaw = unhealthy
+		y.until("the failure", func() bool { return y.ByID(id).Phase == model.PhaseFailed })
+		y.start(db, 0)
+		y.pass(20 * time.Second)
+		y.command("allow", func(p *process) error { return checkedHosts(p).AllowRun(p.ctx, id) })
+		y.stopRuns()
+		y.startRun(patchAll, options)
+		y.pass(90 * time.Second)
+		y.want(y.production(), "tool3=0")
+		y.pass(50 * time.Second)
+		y.want(y.production(), "tool3=1")
+	}},
+	"ill service in a catch-up": {"", func(y *year) {
+		late := y.members[4]
+		y.quietWeek()
+		y.offFor(late, y.window)
+		y.midweek(func() { y.pass(reportTime) })
+		y.skipTo(y.nextOpening().Add(-2 * time.Second))
+		y.until("the catch-up", func() bool { return hostrun.Purpose(y.Upgrade) == model.PatchCatchUp })
+		y.whilePaused(y.Upgrade.ID, func() {
+			y.archive["libssl"][1].defect = regresses
+			y.showDefects(y.members[3])
+		})
+		y.want([]*member{late}, "libssl=0")
+	}},
+	"no first host left after the bake": {"", func(y *year) {
+		id := y.startRun(patchAll, "first n4 bake 20s")
+		y.until("the end of the bake", func() bool { return y.ByID(id).Bake != nil && y.ByID(id).Bake.Over })
+		y.whilePaused(id, func() {
+			y.powerOff(y.members[3], offTime)
+			y.must(fsm.OpMemberRemove, fsm.MemberRemove{ID: "n4"})
+		})
+		y.want(y.production(), "tool3=0")
+	}},
 	"host made a first one": {"", func(y *year) {
 		afterEvent("", func(y *year) { y.label(model.Labels{"env": "staging"}, "n5") })(y)
 		y.midweek(func() {})
