@@ -45,7 +45,8 @@ func hasUndo(h model.PlannedHost) bool { return h.Undo != nil }
 // dryRunTable is writePlan with the next step.
 func (r hostRun) dryRunTable(w io.Writer, plan model.HostPlan) {
 	r.writePlan(w, plan)
-	if plan.OK && slices.ContainsFunc(plan.Hosts, func(h model.PlannedHost) bool { return !h.Empty() }) {
+	needsOptions := slices.ContainsFunc(plan.Findings, func(f model.Finding) bool { return f.Name == "options" }) // such as --first
+	if plan.OK && !needsOptions && slices.ContainsFunc(plan.Hosts, func(h model.PlannedHost) bool { return !h.Empty() }) {
 		table.Brief(w, "next", "repeat this command without --dry-run")
 	}
 }

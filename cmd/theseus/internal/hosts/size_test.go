@@ -193,3 +193,26 @@ func TestHostList_FitsPage(t *testing.T) {
 	text := rendered(t, "table", table.Of(hostListTable), []model.Host{h})
 	wantScreen(t, text, "role=db", "6.1.0-40-cloud-amd64", "2026-01-02", "--restart-others")
 }
+
+func TestDryRun_AdvisesNoPatchPastStaging(t *testing.T) {
+	for finding, want := range map[string]bool{"packages": true, "options": false} {
+		plan := model.HostPlan{OK: true, Hosts: []model.PlannedHost{{Name: "n1", HostWork: serverWork()}},
+			Findings: []model.Finding{{Name: finding, Severity: model.Advice}}}
+		text := rendered(t, "table", table.Of(hostRun{order: model.HostRun{Patch: true}}.dryRunTable), plan)
+		if strings.Contains(text, "without --dry-run") != want {
+			t.Errorf("with advice on %s:\n%s", finding, text)
+		}
+	}
+}
+
+func TestHostRows_RebootNoLongerPlanned(t *testing.T) {
+	for rule, want := range map[model.RebootRule]bool{model.RebootIfNeeded: true, model.RebootNever: false} {
+		write := func(w io.Writer, work model.HostWork) {
+			hostRows(w, model.HostRun{Patch: true, Reboot: rule}, []hostRow{{name: "n1", step: "waiting", work: &work}}, false, "")
+		}
+		text := rendered(t, "table", table.Of(write), model.HostWork{Packages: serverWork().Packages, Reboot: true})
+		if strings.Contains(text, "reboot") != want {
+			t.Errorf("with the rule %s:\n%s", rule, text)
+		}
+	}
+}
