@@ -54,6 +54,8 @@ type Sight struct {
 	Sources   map[string]string
 	OldCode   []string // binaries whose new version is not in use yet
 	At        string   // RFC 3339
+	// Received holds the updates of a turn since the last sight. Another tool may have taken one back already.
+	Received []model.PackageChange
 }
 
 func bareName(name string) string {
@@ -65,6 +67,13 @@ func bareName(name string) string {
 // so that no version gains time after it was last seen.
 func (h *Host) Observe(s Sight) (changed bool, dropped []model.PackageChange) {
 	installed := h.lowestVersions(s.Installed)
+	for _, one := range s.Received {
+		version, has := installed[bareName(one.Name)]
+		wasUpdate := one.From != "" && !strings.HasPrefix(one.To, "(")
+		if has && wasUpdate && h.Platform.Compare(version, one.From) <= 0 {
+			h.Move([]model.PackageChange{one})
+		}
+	}
 	idle := map[string]bool{} // by source
 	for _, name := range s.OldCode {
 		idle[update.SourceOf(name, s.Sources)] = true
@@ -132,9 +141,9 @@ func (h *Host) moved(p Package, version string) Package {
 	return next
 }
 
-// GoBack records the changes of an undo before they are made. So the versions lose their time even if the host does not return,
-// and Observe does not report them.
-func (h *Host) GoBack(changes []model.PackageChange) {
+// Move records changes without a sight. An undo calls it beforehand, so that the versions lose their time even if the host does
+// not return, and Observe does not report them.
+func (h *Host) Move(changes []model.PackageChange) {
 	for _, one := range changes {
 		name := bareName(one.Name)
 		p, known := h.Packages[name]

@@ -20,8 +20,10 @@ type Rule struct {
 	First          []FirstHost
 	Bake           time.Duration
 	IgnoreUnproven bool
-	Withheld       []model.PackageVersion
-	Now            time.Time
+	// OldLists is set before a run has refreshed the first hosts. An update that one of them does not list may then be on its way.
+	OldLists bool
+	Withheld []model.PackageVersion
+	Now      time.Time
 }
 
 // FirstHost is a first host as it is now.
@@ -60,6 +62,9 @@ func (r Rule) Judge(platform update.Platform, o Offer) Verdict {
 	var v Verdict
 	for _, h := range r.First {
 		e := h.examine(platform, o.Update, max(r.Bake, LeastBake))
+		if e.unlisted && r.OldLists && r.IgnoreUnproven {
+			e = testimony{standing: awaited, why: h.Name + " has yet to list it"}
+		}
 		found[e.standing] = append(found[e.standing], h.Name)
 		why[e.standing] = cmp.Or(why[e.standing], e.why)
 		v.Remaining = max(v.Remaining, e.remaining)
@@ -132,6 +137,7 @@ type testimony struct {
 	why       string
 	remaining time.Duration
 	installed bool
+	unlisted  bool
 }
 
 func (h FirstHost) examine(platform update.Platform, u update.Update, bake time.Duration) (worst testimony) {
@@ -162,7 +168,7 @@ func (h FirstHost) explainMissing(u update.Update) testimony {
 	case h.Unpatchable:
 		return testimony{standing: differs, why: h.Name + " is not enabled, or cannot refresh"}
 	case i < 0:
-		return testimony{standing: differs, why: h.Name + " has another version"}
+		return testimony{standing: differs, why: h.Name + " has another version", unlisted: true}
 	case h.Offers[i].Held() != "":
 		return testimony{standing: differs, why: h.Name + " leaves it out (" + h.Offers[i].Held() + ")"}
 	}

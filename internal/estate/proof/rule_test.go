@@ -45,7 +45,7 @@ func (s *staging) step(words ...string) {
 	name, value := words[1], words[2]
 	switch c := s.clocks[name]; words[0] {
 	case "undo":
-		s.GoBack([]model.PackageChange{{Name: name, To: value}})
+		s.Move([]model.PackageChange{{Name: name, To: value}})
 		fallthrough
 	case "has":
 		s.sight.Installed[name] = value

@@ -34,6 +34,7 @@ func routesOf(f proving.Facts) (all []route, err error) {
 		if r.rule, err = f.Rule(f.TermsOfRun(up)); err != nil {
 			return nil, err
 		}
+		r.rule.OldLists = up.Bake == nil
 		all = append(all, r)
 		if hostrun.Purpose(up) == model.PatchRegular {
 			open[up.Archive.Hosts.Scheduled.Schedule] = up
@@ -48,6 +49,7 @@ func routesOf(f proving.Facts) (all []route, err error) {
 		if r.rule, err = f.Rule(f.TermsOfSchedule(s.PatchSchedule)); err != nil {
 			return nil, err
 		}
+		r.rule.OldLists = true
 		all = append(all, r)
 	}
 	return all, nil

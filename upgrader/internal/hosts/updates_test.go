@@ -145,3 +145,20 @@ func TestCatchUp_IgnoresNothingUnproven(t *testing.T) {
 		t.Errorf("got %+v", terms)
 	}
 }
+
+func TestUpdates_FirstHostHasOlderLists(t *testing.T) {
+	first, schedule := recordOf("1"), staged
+	first.Offers = nil
+	schedule.Options = &model.PatchOptions{First: "n1", Bake: "1h", Ignore: []string{model.IgnoreUnproven}}
+	inCluster(t, fsm.Level, func(c *cluster) {
+		c.ok(c.SetSchedule(t.Context(), schedule, "eve"))
+		for _, command := range slices.Concat(hostCommands("1", first), hostCommands("2", recordOf("1"))) {
+			c.ok(c.records.Apply(command))
+		}
+		all, err := c.Updates("p0", time.Date(2029, 12, 31, 12, 0, 0, 0, time.UTC))
+		c.ok(err)
+		if u := all.Updates[0]; u.State != model.UpdateUnproven || u.Arrives != "2030-01-01T03:00:00Z" {
+			t.Errorf("got %+v", u)
+		}
+	})
+}

@@ -74,7 +74,8 @@ func (c *proofCache) read(f proving.Facts, schedules []scheduleFacts) (proofFact
 func unprovenUpdates(f facts) (all []wait) {
 	for _, u := range f.updates {
 		version := model.PackageVersion{Package: u.Source, Version: u.Version}
-		if u.State != model.UpdateUnproven || withheld.Check(version) != nil { // a host's text must not reach a command unchecked
+		stuck := u.State == model.UpdateUnproven && u.Arrives == ""
+		if !stuck || withheld.Check(version) != nil { // a host's text must not reach a command unchecked
 			continue
 		}
 		for _, name := range u.WaitsFor {

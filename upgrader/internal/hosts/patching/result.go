@@ -134,7 +134,7 @@ func (t *turn) Approve(ctx context.Context, undrained bool) error {
 	if err := t.markPassed(ctx); err != nil || t.order.Undo {
 		return err
 	}
-	return t.agent.proofs.LookIfFirst(ctx, t.Upgrade.ID) // before the clock of the bake starts
+	return t.agent.proofs.LookIfFirst(ctx, t.Upgrade.ID, t.work.Packages...) // before the clock of the bake starts
 }
 
 // Undo takes the work back if the host can. In any case it starts the stopped services, which stay drained until they are healthy.

@@ -93,6 +93,7 @@ type draft struct {
 	clocks   proof.Clocks
 	withheld []model.Withheld
 	isFirst  bool
+	received []model.PackageChange // see proof.Sight
 }
 
 func (k *Keeper) readDraft(f Facts) (d draft, err error) {
@@ -152,12 +153,13 @@ func (k *Keeper) answerLook(ctx context.Context, none struct{}) (struct{}, error
 }
 
 // LookIfFirst brings the record of a first host up to date. A run calls it before it changes the host, and when the turn has passed.
-func (k *Keeper) LookIfFirst(ctx context.Context, run string) error {
+func (k *Keeper) LookIfFirst(ctx context.Context, run string, received ...model.PackageChange) error {
 	changesToo := func(up *model.Upgrade) bool { return up.ID != run && fsm.ChangesHost(up, k.Self.ID) }
 	return k.change(ctx, func(ctx context.Context, d *draft) error {
 		if !d.isFirst || slices.ContainsFunc(d.Runs(), changesToo) {
 			return nil
 		}
+		d.received = received
 		return k.observe(ctx, d)
 	})
 }
@@ -165,7 +167,7 @@ func (k *Keeper) LookIfFirst(ctx context.Context, run string) error {
 // BeforeUndo records that the host goes back from some versions.
 func (k *Keeper) BeforeUndo(ctx context.Context, changes []model.PackageChange) error {
 	return k.change(ctx, func(_ context.Context, d *draft) error {
-		d.Host.GoBack(changes)
+		d.Host.Move(changes)
 		return nil
 	})
 }

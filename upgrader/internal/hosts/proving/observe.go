@@ -37,7 +37,8 @@ func (k *Keeper) observe(ctx context.Context, d *draft) error {
 		*h = proof.Host{Revision: h.Revision, Platform: update.Platform(s.Platform)}
 	}
 	sources := k.PackageSources(ctx)
-	changed, dropped := h.Observe(proof.Sight{Installed: s.Installed, Sources: sources, OldCode: unusedCode(s), At: ledger.Stamp()})
+	changed, dropped := h.Observe(proof.Sight{Installed: s.Installed, Sources: sources, OldCode: unusedCode(s),
+		At: ledger.Stamp(), Received: d.received})
 	if isNew {
 		if err := k.adoptLevel10(d, s); err != nil {
 			return err
