@@ -379,6 +379,24 @@ var proofStories = map[string]yearStory{
 		})
 		y.open = nil
 	}},
+	"dead daemon after the bake, and a further update": {"", func(y *year) {
+		late := y.members[4]
+		y.release(agentPackage, "")
+		y.lack(agentPackage, y.members[:3]...)
+		y.exclude(late.id)
+		y.quietWeek()
+		y.quietWeek()
+		y.archive[agentPackage][1].defect = killsAgent
+		y.showDefects(y.members[3])
+		y.release("tool4", "")
+		y.exclude()
+		y.unheard(func() {
+			y.quietWeek()
+			y.window()
+		})
+		y.want([]*member{late}, "agent=0")
+		y.wantCallsFor("n4")
+	}},
 	"dead daemon": {"undo", func(y *year) {
 		y.release(agentPackage, killsAgent)
 		y.quietWeek()

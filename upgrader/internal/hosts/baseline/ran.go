@@ -19,6 +19,8 @@ type ran struct {
 	Units []string `json:"units,omitempty"`
 	// Unbaked is set from an update until a bake has passed. Otherwise only a unit that has failed counts as down.
 	Unbaked bool `json:"unbaked,omitempty"`
+	// Baked is set once a bake has passed. Other hosts may still lack its updates, so a unit that fails later stays on record.
+	Baked bool `json:"baked,omitempty"`
 	// Watched is the ID of the run whose bake would clear Unbaked.
 	Watched string `json:"watched,omitempty"`
 }
@@ -91,7 +93,7 @@ func (k *Keeper) changeRan(ctx context.Context, change func(*ran)) (ran, error) 
 	r := old
 	r.Units = slices.Clone(old.Units)
 	if up := p.ByID(r.Watched); r.Watched != "" && up != nil && up.Bake != nil && up.Bake.Over {
-		r = ran{Units: r.Units}
+		r = ran{Units: r.Units, Baked: true}
 	}
 	change(&r)
 	if reflect.DeepEqual(r, old) {
@@ -120,7 +122,7 @@ func (k *Keeper) NoteUnits(ctx context.Context, updated bool) (down string, err 
 // BeforeUpdate remembers the units that run before a turn. awaited is set if other hosts may follow in a later run or after a bake.
 func (k *Keeper) BeforeUpdate(ctx context.Context, now condition.Condition, awaited bool) error {
 	_, err := k.changeRan(ctx, func(r *ran) {
-		if !r.Unbaked {
+		if !r.Unbaked && !r.Baked {
 			r.Units = nil
 		}
 		r.add(now)
