@@ -53,14 +53,14 @@ func (y *year) improvise() {
 	y.drawn = true
 	y.drawLayout()
 	disturbed := 0 // the last week with a disturbance
-	rested := 0    // the last of the weeks after it in which the search has used all of its failed turns
+	rested := 0    // the last of the weeks after it in which the search has delayed good versions
 	for y.failure == nil && y.week < *yearWeeks {
 		for _, name := range yearPackages {
 			if oneIn(y.rng, 4) && (name != kernel || oneIn(y.rng, 2)) {
 				y.release(name, "")
 			}
 		}
-		commands := len(y.commands)
+		commands, restedBefore := len(y.commands), y.searchRests()
 		if y.week < *yearWeeks-3 && oneIn(y.rng, 2) {
 			y.disturbedWeek()
 			disturbed = y.week
@@ -71,7 +71,11 @@ func (y *year) improvise() {
 			disturbed = y.week
 		}
 		mayRest := y.week-disturbed <= max(1, y.badInArchive()/2) // the turns of one window find two bad versions at most
-		if y.week == max(disturbed, rested)+1 && mayRest && y.searchRests() {
+		delayed := mayRest
+		if !y.searchRests() { // a search that has ended only now may have cleared its suspects after another schedule's patch
+			delayed = restedBefore && len(y.judge.schedules) > 1
+		}
+		if y.week == max(disturbed, rested)+1 && delayed {
 			rested = y.week
 		}
 		if y.week >= max(disturbed, rested)+2 {
