@@ -216,3 +216,12 @@ func TestHostRows_RebootNoLongerPlanned(t *testing.T) {
 		}
 	}
 }
+
+func TestHostRows_NotAdmitted(t *testing.T) {
+	work := model.HostWork{NotAdmitted: []model.JudgedUpdate{{Source: "jq", Version: "2", State: model.UpdateWithdrawn}}}
+	write := func(w io.Writer, work model.HostWork) { pendingNotes(w, []hostRow{{name: "n1", work: &work}}) }
+	text := rendered(t, "table", table.Of(write), work)
+	if !strings.Contains(text, "not admitted: jq 2 (withdrawn") {
+		t.Errorf("got:\n%s", text)
+	}
+}

@@ -102,6 +102,9 @@ func pendingNotes(w io.Writer, hosts []hostRow) {
 		if len(h.work.LeftOut) > 0 {
 			notes = append(notes, "left out: "+table.List(w, h.work.LeftOut, namesShown))
 		}
+		if len(h.work.NotAdmitted) > 0 {
+			notes = append(notes, "not admitted: "+hostrun.NotAdmitted(h.work.NotAdmitted))
+		}
 		if len(h.work.Stale) > 0 {
 			notes = append(notes, "old code stays in "+table.List(w, h.work.Stale, hostrun.Few))
 		}
