@@ -134,7 +134,11 @@ func (t *turn) Approve(ctx context.Context, undrained bool) error {
 	if err := t.markPassed(ctx); err != nil || t.order.Undo {
 		return err
 	}
-	return t.agent.proofs.LookIfFirst(ctx, t.Upgrade.ID, t.work.Packages...) // before the clock of the bake starts
+	received := t.work.Packages
+	if t.Journal.Undo != nil { // the turn itself has gone back, and no other tool
+		received = nil
+	}
+	return t.agent.proofs.LookIfFirst(ctx, t.Upgrade.ID, received...) // before the clock of the bake starts
 }
 
 // Undo takes the work back if the host can. In any case it starts the stopped services, which stay drained until they are healthy.
