@@ -188,11 +188,20 @@ func (y *year) drawBakeEvent() func() {
 		},
 		func() {
 			y.unheard(calm)
+			if slices.ContainsFunc(y.staging(), y.illSinceRestore) {
+				return
+			}
 			y.urgentFix("libssl")
 			if len(y.withDefect(regresses)) == 0 && y.repair() { // the fix has accepted the dead agent, which ends the call for it
 				y.acted = time.Now()
 			}
 		})
+}
+
+// illSinceRestore reports whether db has yet to name its cluster on a host. It then counts in every cluster, and holds all patches up.
+func (y *year) illSinceRestore(m *member) bool {
+	db := y.Members[m.id].Instance("db")
+	return m.broken && y.spare == nil && db != nil && db.Cluster == ""
 }
 
 // cancelMissedDefects removes the late defects of versions that production has got by the rule. They would begin after the bake.
