@@ -96,8 +96,6 @@ type Service struct {
 	Failure string `json:"failure,omitempty"`
 	// Killed says how the service was killed during that switch, or is "" if it stopped cleanly.
 	Killed string `json:"killed,omitempty"`
-	// Strands is set if safe-to-stop has failed with recipes.ExitStrands.
-	Strands bool `json:"strands,omitempty"`
 	// Issues lists the adopted links that were replaced, and any reason why the service cannot be managed.
 	Issues []string `json:"issues,omitempty"`
 }
