@@ -288,6 +288,20 @@ var proofStories = map[string]yearStory{
 		y.setHold(y.members[3], "tool3", true)
 		y.downgradeAndAllow(y.members[3], "tool3")
 	})},
+	"downgrade of a suspect": {"allow", func(y *year) {
+		y.release("tool4", regresses)
+		y.window()
+		id := y.Upgrade.ID
+		y.unheard(func() { y.midweek(func() { y.pass(30 * time.Second) }) })
+		for _, m := range y.staging() {
+			y.downgrade(m, "tool4")
+			y.downgrade(m, "libssl")
+		}
+		y.pass(2 * reportTime)
+		y.allowSuspects(model.OperatorCall{Run: id})
+		y.window()
+		y.want(y.staging(), "libssl=0 tool4=0")
+	}},
 	"downgrade, and a new installation": {"", beforeCatchUp("tool3=0 libssl=1", func(y *year) {
 		y.downgradeAndAllow(y.members[3], "tool3")
 		y.byHand(y.members[3], "tool3", 1)

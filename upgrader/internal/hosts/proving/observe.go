@@ -128,10 +128,17 @@ func asListed(u update.Update, s model.HostStatus) update.Update {
 	return u
 }
 
-// entriesFor returns the entries that withhold the updates which another tool has taken back, unless they have one.
+// entriesFor returns the entries that withhold the updates which another tool has taken back, unless they have one. That of
+// a failure does not count, since it ends when another suspect is found.
 func (d *draft) entriesFor(dropped []model.PackageChange, sources map[string]string, name string) (all []model.Withheld) {
+	var lasting []model.PackageVersion
+	for _, w := range d.withheld {
+		if w.Run == "" {
+			lasting = append(lasting, w.PackageVersion)
+		}
+	}
 	for _, u := range update.Group(dropped, sources) {
-		if d.withholds(u, sources) {
+		if len(update.Withheld(u.Binaries, lasting, sources)) > 0 {
 			continue
 		}
 		for _, one := range withheld.Of(u.Binaries, sources) {
