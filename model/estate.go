@@ -72,6 +72,7 @@ const (
 	BakeFault     BakeCause = "fault"     // it has a fault that may still pass
 	BakeNetwork   BakeCause = "network"   // it has lost routes, rules or firewall tables
 	BakeLosses    BakeCause = "losses"    // it has another lasting loss, such as a container or a port
+	BakeAlert     BakeCause = "alert"     // an alert holds it
 )
 
 // IgnoreNetwork in Options.Ignore accepts that a first host has lost routes, rules or firewall tables.

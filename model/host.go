@@ -223,6 +223,8 @@ type HostWork struct {
 	NotAdmitted []JudgedUpdate `json:"not-admitted,omitempty"`
 	// Downloads is the ID of a missed run whose list and downloads a catch-up installs. From protocol level 11 on.
 	Downloads string `json:"downloads,omitempty"`
+	// Approvals holds the approvals that have admitted Packages. From protocol level 11 on.
+	Approvals []UpdateApproval `json:"approvals,omitempty"`
 }
 
 // HostStage is how far a host has progressed within its turn.
@@ -324,6 +326,8 @@ type PatchOptions struct {
 	Apart      string   `json:"apart,omitempty"`
 	First      string   `json:"first,omitempty"`
 	Bake       string   `json:"bake,omitempty"`
+
+	RequireApproval bool `json:"requireApproval,omitempty"` // from protocol level 11 on
 }
 
 // PatchScheduleStatus is the patch schedule with its last result. Times are RFC 3339.

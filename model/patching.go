@@ -17,6 +17,8 @@ type Patching struct {
 	NextAt  string         `json:"next-at,omitempty"` // empty if the next step has no set time
 	Calls   []OperatorCall `json:"calls"`             // the most urgent first; empty if nobody is needed
 	Waits   []PatchWait    `json:"waits,omitempty"`   // those that need nobody, or not yet
+
+	Windows []PatchWindow `json:"windows,omitempty"` // of the next six weeks, and at most eight for each schedule
 }
 
 // InUse reports whether a host is enabled, or a person is needed.

@@ -19,7 +19,7 @@ type Run struct {
 	Ended   string `json:",omitempty"`
 	// Undone is set if the run has failed, and each failed turn was taken back. The hosts that were done keep their changes.
 	Undone bool `json:",omitempty"`
-	// Selection holds those of the options on, parallel, apart, first and bake that are set.
+	// Selection holds those of the options on, parallel, apart, first, bake and requireApproval that are set.
 	Selection map[string]string `json:",omitempty"`
 }
 
@@ -29,7 +29,7 @@ type RunState string
 const (
 	RunStaged   RunState = "staged"
 	RunWorking  RunState = "working"
-	RunWaiting  RunState = "waiting" // for its window or its start time
+	RunWaiting  RunState = "waiting" // for its window, its start time, a blackout, an alert or an approval
 	RunBaking   RunState = "baking"
 	RunBlocked  RunState = "blocked"
 	RunPaused   RunState = "paused"

@@ -18,6 +18,8 @@ type ScheduledPatch struct {
 	// removed during a catch-up. From protocol level 11 on.
 	First []string `json:"first,omitempty"`
 	Bake  string   `json:"bake,omitempty"`
+	// RequireApproval is set in a catch-up of a schedule with that option, for the same reason.
+	RequireApproval bool `json:"require-approval,omitempty"`
 }
 
 // PatchPurpose says which updates a scheduled patch installs.

@@ -15,6 +15,8 @@ const (
 	UpdateWithheld  UpdateState = "withheld"  // see Withheld
 	UpdateWithdrawn UpdateState = "withdrawn" // its repository has taken it back
 	UpdateHeld      UpdateState = "held"      // the host's package manager leaves it out; see PackageChange.LeftOut
+
+	UpdateUnapproved UpdateState = "unapproved" // it lacks only a person's approval
 )
 
 // Admits reports whether a host may install an update in this state.
