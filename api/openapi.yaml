@@ -744,6 +744,10 @@ components:
           description: for each other unit that runs replaced code, that code's package or else its file
         Unprotected: {type: array, items: {type: string}, description: listening units that are neither registered nor adopted}
         HostBound: {type: array, items: {type: string}, description: those of Unprotected that serve only their own host}
+        FloatingAddresses:
+          type: array
+          items: {type: string}
+          description: its additional addresses, if it runs a program that moves addresses, such as keepalived
         Distribution: {type: string, description: "with Installed, what is needed to choose the debs of an offline patch"}
         Installed: {type: object, additionalProperties: {type: string}, description: "the version of each installed package, by name:architecture"}
         Undo: {$ref: "#/components/schemas/UndoStatus"}
@@ -2831,6 +2835,9 @@ paths:
                         run: {type: string}
                         "on": {type: string, description: "the hosts on which to type the command, if that matters"}
                         text: {type: string, description: "the cause, the age of the oldest security update, and the command"}
+                        summary: {type: string, description: the cause without the choices}
+                        schedule: {type: string, description: "the schedule whose options a command has, unless it is the default one"}
+                        version: {type: string, description: "the update that a command names, as NAME[=VERSION]"}
                         wait: {$ref: "#/components/schemas/PatchWait"}
                   waits: {type: array, items: {$ref: "#/components/schemas/PatchWait"}, description: "those that need nobody, or not yet"}
         default: {$ref: "#/components/responses/error"}

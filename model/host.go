@@ -56,6 +56,8 @@ type HostStatus struct {
 	Unprotected []string `json:",omitempty"`
 	// HostBound names those of Unprotected that need no protection, because they serve only their own host, as sshd does.
 	HostBound []string `json:",omitempty"`
+	// FloatingAddresses holds the host's additional addresses, if it runs a program that moves addresses, such as keepalived.
+	FloatingAddresses []string `json:",omitempty"`
 
 	// Distribution and Installed are for choosing the debs of an offline patch. Installed maps name:architecture to the version.
 	Distribution string            `json:",omitempty"`

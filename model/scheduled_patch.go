@@ -42,4 +42,10 @@ type OperatorCall struct {
 	Text string `json:"text,omitempty"`
 	// Wait has the typed cause and the choices. Release 1.5 sends none.
 	Wait *PatchWait `json:"wait,omitempty"`
+
+	// The remaining fields let a program offer the commands without reading them. Release 1.5 sends none.
+
+	Summary  string `json:"summary,omitempty"`  // Cause without the choices
+	Schedule string `json:"schedule,omitempty"` // the name of the schedule whose options a command has; "" also for the default one
+	Version  string `json:"version,omitempty"`  // the update that a command names, as NAME[=VERSION]
 }

@@ -22,6 +22,8 @@ import (
 const (
 	programLimit = 20 * time.Second
 	resolver     = "/etc/resolv.conf"
+
+	listAddresses = "ip -oneline address show scope global"
 )
 
 // output runs a program that changes nothing. It returns "" if the host lacks the program, and notes a failure as a defect.
@@ -70,7 +72,7 @@ func exhausted(stat unix.Statfs_t) bool {
 func (c *Condition) addRouting(ctx context.Context) {
 	defects := len(c.Defects)
 	links := c.output(ctx, "ip -oneline link show")
-	addresses := c.output(ctx, "ip -oneline address show scope global")
+	addresses := c.output(ctx, listAddresses)
 	rules := c.output(ctx, "ip -4 rule")
 	routes := c.output(ctx, "ip -oneline route show table all")
 	c.Network.NoRouting = links == "" || len(c.Defects) > defects

@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/host"
 	"github.com/theseusd/theseus/internal/host/boot"
+	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/host/dnf"
 	"github.com/theseusd/theseus/internal/host/pkgmgr"
 	"github.com/theseusd/theseus/internal/host/undo"
@@ -51,6 +52,9 @@ func (l Local) Status(ctx context.Context) (s model.HostStatus, err error) {
 	if l.Root != "" {
 		s.Unknown = "a member with a service-root does not ask the package manager"
 		return s, nil
+	}
+	if s.FloatingAddresses, err = condition.FloatingAddresses(ctx); err != nil {
+		s.Warnings = append(s.Warnings, "its floating addresses are unknown: "+err.Error())
 	}
 	if err := addUpdates(ctx, &s, c); err != nil {
 		return s, err

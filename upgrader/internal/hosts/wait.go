@@ -97,6 +97,11 @@ func (f facts) fill(text string, w wait) string {
 // call renders a wait that needs a person.
 func (f facts) call(w wait, securityAge string) model.OperatorCall {
 	call := model.OperatorCall{Key: w.key, Run: w.Run, Cause: f.fill(w.row.text, w), Command: f.fill(w.row.command, w), Wait: &w.PatchWait}
+	call.Summary = call.Cause
+	call.Version = w.version
+	if len(w.schedules) > 0 {
+		call.Schedule = w.schedules[0].Name
+	}
 	verb := "Run"
 	if w.row.onHost {
 		call.On = f.fill("HOSTS", w)

@@ -210,6 +210,13 @@ func TestWaitTable(t *testing.T) {
 			if len(calls) != 1 || calls[0].Key != want.key || !strings.Contains(calls[0].Text, want.says) {
 				t.Fatalf("got %+v", o.Calls)
 			}
+			whole := calls[0].Summary
+			for _, choice := range calls[0].Wait.Choices {
+				whole += choice.String()
+			}
+			if whole != calls[0].Cause || strings.Contains(row.command, "VERSION") && calls[0].Version == "" {
+				t.Errorf("the parts of the call are incomplete: %+v", calls[0])
+			}
 			command := calls[0].Command
 			installs := strings.Contains(command, "host patch") && !strings.Contains(command, "--dry-run")
 			if harmful.MatchString(command) || installs && !strings.Contains(command, "--bake 72h --first n1 --restart-others") {
