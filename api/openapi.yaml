@@ -843,6 +843,8 @@ components:
         at: {type: string, format: date-time}
         run: {type: string, description: the id of the run whose failure or undo has withheld it}
         failed: {type: boolean, description: its own installation has failed}
+        downgraded: {type: boolean, description: Theseus has withheld it because another tool has taken it back}
+        blamed: {type: boolean, description: "a person has withheld it, and so has Theseus"}
         search-on: {type: string, description: the id of the first host on which a schedule may try it again}
         warning: {type: string, description: "in the answer to a POST, if no host is known to have that version pending"}
     JudgedUpdate:

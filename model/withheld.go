@@ -28,7 +28,14 @@ type Withheld struct {
 	Failed bool `json:"failed,omitempty"`
 	// SearchOn is the ID of the first host on which a schedule may try this suspect again, apart from the others of its run.
 	SearchOn string `json:"search-on,omitempty"`
+	// Downgraded is set if Theseus has withheld it because another tool has taken it back. From protocol level 11 on.
+	Downgraded bool `json:"downgraded,omitempty"`
+	// Blamed is set in a person's entry if Theseus has withheld the version too. From protocol level 11 on.
+	Blamed bool `json:"blamed,omitempty"`
 }
+
+// ByHand reports whether a person has withheld the version.
+func (w Withheld) ByHand() bool { return w.Run == "" && !w.Downgraded }
 
 // Blame names the updates that a failure is evidence against.
 type Blame struct {

@@ -73,6 +73,7 @@ type behaviour struct {
 	catchesUpBeside bool // see CatchesUpBeside
 
 	// From level 11.
+	marksBlamed    bool // see model.Withheld.Blamed
 	provesVersions bool // the hosts' records hold the time of a bake, and the proven versions
 }
 
@@ -94,6 +95,7 @@ func behaviourAt(level int) behaviour {
 		blames:          level >= IdentityLevel,
 		splitsStagedRun: level >= IdentityLevel,
 		catchesUpBeside: level >= IdentityLevel,
+		marksBlamed:     level >= ServingLevel,
 		provesVersions:  level >= ServingLevel,
 	}
 }

@@ -40,6 +40,7 @@ func putHostProof(e entry, c HostProof) error {
 	}
 	for _, one := range c.Withhold {
 		one.By = "theseus"
+		one.Downgraded = true
 		// If the list is full, the record alone keeps the version from the other hosts.
 		if err := withhold(e, one); err != nil && !errors.Is(err, ErrInvalid) {
 			return err

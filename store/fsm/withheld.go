@@ -20,7 +20,11 @@ const (
 type Allow struct {
 	model.PackageVersion
 	Run string `json:"run,omitempty"`
+	// Prune removes only a person's entry with that very name and version, unless it is Blamed. From ServingLevel on.
+	Prune bool `json:"prune,omitempty"`
 }
+
+func (c Allow) gate(cluster model.Cluster) error { return gateWaits(c.Prune, "prune", cluster) }
 
 func (c Allow) describe() string {
 	if c.Run != "" {
@@ -70,16 +74,22 @@ func addWithheld(e entry, entries []model.Withheld) error {
 	if len(entries) == 0 {
 		return nil
 	}
+	b, err := behaviourIn(e.tx)
+	if err != nil {
+		return err
+	}
 	for _, one := range entries {
 		key := []byte(one.String())
 		old, known, err := get[model.Withheld](e.tx, bucketWithheld, key)
 		if err != nil {
 			return err
 		}
-		if known && old.Run == "" && one.Run != "" {
-			continue
-		}
 		one.At = e.at
+		blamed := known && (old.Blamed || old.ByHand() != one.ByHand())
+		if known && old.Run == "" && one.Run != "" {
+			one = old
+		}
+		one.Blamed = blamed && b.marksBlamed
 		if err := put(e.tx, bucketWithheld, key, one); err != nil {
 			return err
 		}
@@ -150,6 +160,9 @@ func allow(e entry, c Allow) error {
 	all = slices.DeleteFunc(all, func(w model.Withheld) bool {
 		if c.Run != "" {
 			return w.Run != c.Run
+		}
+		if c.Prune {
+			return w.String() != c.String() || !w.ByHand() || w.Blamed
 		}
 		named := w.Package == c.Package || w.Source != "" && w.Source == c.Source
 		return !named || !withheld.Covers(c.PackageVersion, w.Version)
