@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/api/rest"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -91,7 +92,7 @@ func failOverWait(r *http.Request) (time.Duration, error) {
 	if !came || err != nil {
 		return shortestFailOverWait, err
 	}
-	wait, err := time.ParseDuration(text)
+	wait, err := timetext.Duration(text)
 	if err != nil || wait < shortestFailOverWait || wait > longestFailOverWait {
 		return 0, model.Problemf(model.Malformed, "waitFor %q: expected a duration from %s to %s", text, shortestFailOverWait, longestFailOverWait)
 	}

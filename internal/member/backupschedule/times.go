@@ -23,7 +23,8 @@ const (
 
 // Normalize returns a schedule in the form that is stored, or an error if it is invalid.
 func Normalize(s model.BackupSchedule) (model.BackupSchedule, error) {
-	s.Every, s.At = strings.TrimSpace(s.Every), strings.TrimSpace(s.At)
+	s.Every = timetext.ShortDuration(strings.TrimSpace(s.Every))
+	s.At = strings.TrimSpace(s.At)
 	if s.Keep < 1 || s.Keep > maxKeep {
 		return s, fmt.Errorf("keep %d: expected 1 to %d backups", s.Keep, maxKeep)
 	}

@@ -11,17 +11,21 @@ import (
 
 func TestNormalize_ScheduleSpellings(t *testing.T) {
 	for at, want := range map[string]string{
+		"weekdays 2am": "Mon-Fri 02:00 UTC", "noon": "12:00 UTC",
 		"2:30": "02:30 UTC", " 23:00  utc": "23:00 UTC", "Saturday, Sunday 2:30 europe/berlin": "Sat,Sun 02:30 Europe/Berlin", "Mon - Fri 00:00": "Mon-Fri 00:00 UTC",
 	} {
 		if got, err := Normalize(model.BackupSchedule{At: at, Keep: 1}); err != nil || got.At != want {
 			t.Errorf("%q: got %q, %v; want %q", at, got.At, err, want)
 		}
 	}
+	if got, err := Normalize(model.BackupSchedule{Every: "1 week", Keep: 1}); err != nil || got.Every != "7d" {
+		t.Errorf("a week is stored as %q, %v", got.Every, err)
+	}
 	for bad, want := range map[model.BackupSchedule]string{
 		{Keep: 1}: "exactly one", {Every: "1h", At: "02:00", Keep: 1}: "exactly one",
 		{Every: "1h"}: "keep", {Every: "1h", Keep: 1001}: "keep",
 		{Every: "6", Keep: 1}: "every", {Every: "0s", Keep: 1}: "every", {Every: "-1h", Keep: 1}: "every", {Every: "1.5s", Keep: 1}: "every", {Every: "367d", Keep: 1}: "every",
-		{At: "24:00", Keep: 1}: "HH:MM", {At: "02:00-04:00", Keep: 1}: "HH:MM", {At: "02:00; 14:00", Keep: 1}: "HH:MM", {At: "weekly 02:00", Keep: 1}: "HH:MM", {At: "noon", Keep: 1}: "HH:MM",
+		{At: "24:00", Keep: 1}: "HH:MM", {At: "02:00-04:00", Keep: 1}: "HH:MM", {At: "02:00; 14:00", Keep: 1}: "HH:MM", {At: "weekly 02:00", Keep: 1}: "HH:MM", {At: "dusk", Keep: 1}: "HH:MM",
 		{At: "02:00 Mars/Olympus", Keep: 1}: "time zone", {At: "02:00 Local", Keep: 1}: "time zone",
 	} {
 		if _, err := Normalize(bad); err == nil || !strings.Contains(err.Error(), want) {

@@ -16,3 +16,12 @@ func Span(d time.Duration) string {
 	}
 	return text
 }
+
+// InHours rewrites a duration as Span does, so that 3d and 72h compare equal. It returns an invalid one unchanged.
+func InHours(text string) string {
+	d, err := Duration(text)
+	if err != nil {
+		return text
+	}
+	return Span(d)
+}

@@ -61,11 +61,9 @@ func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // SetSchedule sets or replaces the patch schedule with that name, and its open runs follow. An unchanged one is not written.
 func (s *Service) SetSchedule(ctx context.Context, schedule model.PatchSchedule, by string) (err error) {
-	if schedule.Window, err = timetext.Window(schedule.Window); err == nil {
-		_, err = window.Parse(schedule.Window)
-	}
+	schedule, err = storedSchedule(schedule)
 	if err != nil {
-		return model.Problemf(model.Malformed, "%v", err)
+		return err
 	}
 	p, err := s.look()
 	if err != nil {
@@ -95,9 +93,33 @@ func (s *Service) SetSchedule(ctx context.Context, schedule model.PatchSchedule,
 	return s.followSchedule(ctx, schedule)
 }
 
+// storedSchedule returns a schedule with its window and its durations in the forms that every release reads.
+func storedSchedule(schedule model.PatchSchedule) (model.PatchSchedule, error) {
+	text, err := timetext.Window(schedule.Window)
+	if err == nil {
+		_, err = window.Parse(text)
+	}
+	if err != nil {
+		return schedule, model.Problemf(model.Malformed, "%v", err)
+	}
+	schedule.Window = text
+	if schedule.Options != nil {
+		schedule.Options = respelled(*schedule.Options, timetext.ShortDuration)
+	}
+	return schedule, nil
+}
+
+// respelled returns the options with each duration rewritten.
+func respelled(o model.PatchOptions, spell func(string) string) *model.PatchOptions {
+	for _, text := range []*string{&o.Deadline, &o.Probation, &o.HealthWait, &o.Await, &o.Bake} {
+		*text = spell(*text)
+	}
+	return &o
+}
+
 func sameSchedule(a, b model.PatchSchedule) bool {
 	encoded := func(s model.PatchSchedule) string {
-		s.Options = cmp.Or(s.Options, &model.PatchOptions{})
+		s.Options = respelled(*cmp.Or(s.Options, &model.PatchOptions{}), timetext.InHours)
 		text, _ := json.Marshal(s) // cannot fail for this type
 		return string(text)
 	}

@@ -280,3 +280,17 @@ func TestSchedule_NoCallWhileAnotherRunWorks(t *testing.T) {
 		}
 	})
 }
+
+func TestSetSchedule_StoresShortForms(t *testing.T) {
+	inCluster(t, fsm.IdentityLevel, func(c *cluster) {
+		for _, bake := range []string{"1 week", "168h"} {
+			options := &model.PatchOptions{First: "n1", Bake: bake}
+			c.ok(c.SetSchedule(t.Context(), model.PatchSchedule{Window: "weekdays 2am-5am", Options: options}, "ann"))
+			s, err := c.Schedule()
+			c.ok(err)
+			if s.Window != "Mon-Fri 02:00-05:00" || s.Options.Bake != "7d" {
+				t.Errorf("after %s it is stored as %q with a bake of %q", bake, s.Window, s.Options.Bake)
+			}
+		}
+	})
+}

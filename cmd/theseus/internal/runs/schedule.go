@@ -34,7 +34,11 @@ func parseAt(text string, now time.Time) (time.Time, error) {
 	if t, local, ok := timetext.Moment(text, time.UTC); ok && !local {
 		return t, nil
 	}
-	words := strings.Fields(text)
+	plain, err := timetext.Clocks(text)
+	if err != nil {
+		return now, fmt.Errorf("at: %w", err)
+	}
+	words := strings.Fields(plain)
 	if n := len(words); n > 1 && !strings.Contains(words[n-1], ":") {
 		zone, err := timetext.Zone(words[n-1])
 		if err != nil {

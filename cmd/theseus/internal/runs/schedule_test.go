@@ -18,6 +18,7 @@ func TestSchedule_StartTime(t *testing.T) {
 	for at, want := range map[string]string{
 		"22:31":                     "2026-10-24T22:31:00+02:00",
 		"22:30":                     "2026-10-25T22:30:00+01:00", // tomorrow
+		"11 pm":                     "2026-10-24T23:00:00+02:00",
 		"04:00":                     "2026-10-25T04:00:00+01:00",
 		"2026-12-01 00:15":          "2026-12-01T00:15:00+01:00",
 		"2026-12-28T03:00":          "2026-12-28T03:00:00+01:00",
@@ -32,7 +33,7 @@ func TestSchedule_StartTime(t *testing.T) {
 			t.Errorf("%s: %s, %v, want %s", at, got.Format(time.RFC3339), err, want)
 		}
 	}
-	for _, at := range []string{"22", "10pm", "2026-12-01", "2026-12-01T00:15Z Asia/Tokyo", "24:00", "-1:00"} {
+	for _, at := range []string{"22", "13pm", "2026-12-01", "2026-12-01T00:15Z Asia/Tokyo", "24:00", "-1:00"} {
 		if got, err := parseAt(at, now); err == nil {
 			t.Errorf("%s is read as %s", at, got)
 		}
