@@ -80,6 +80,7 @@ type Deps struct {
 	Patching   patchStatus  // optional too
 	Clients    clientChecks // likewise
 	Updates    updateLister // likewise
+	Steering   steering     // likewise
 	Process    Process
 	Support    *support.Collector // nil: members' logs and support bundles are not served
 	Self       model.Member       // this member's identity and version
@@ -134,6 +135,7 @@ type API struct {
 	services  serviceRoutes
 	hosts     hostRoutes
 	runs      runRoutes
+	steering  steeringRoutes
 	support   supportRoutes
 	restart   restartRoutes
 }
@@ -185,6 +187,7 @@ func (a *API) SetReady(d Deps) {
 	a.hosts = hostRoutes{hosts: d.Hosts, estate: d.Estate, withholder: d.Withholder, self: d.Self.ID, page: a.tracked.pageOf}
 	a.hosts.patching = d.Patching
 	a.hosts.updates = d.Updates
+	a.steering = steeringRoutes{d.Steering}
 	a.runs = runRoutes{runs: d.Runs, control: d.RunControl, page: a.tracked.pageOf}
 	a.support = supportRoutes{deps: d, info: a.member.ownInfo, note: a.access.Note}
 	a.restart = restartRoutes{d.Restarts}

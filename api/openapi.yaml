@@ -651,6 +651,7 @@ components:
         apart: {type: string, description: a label; hosts with the same value are never out together}
         first: {type: string, description: "the hosts that go first, in the form of on"}
         bake: {type: string, example: 72h, description: how long the first hosts are watched before the others follow}
+        requireApproval: {type: boolean, description: the others get only approved updates; needs protocol level 11}
     Run:
       type: object
       required: [ID, Kind, Status, Hosts]
@@ -854,7 +855,7 @@ components:
         source: {type: string}
         version: {type: string}
         packages: {type: array, items: {type: string}, description: its binaries}
-        state: {type: string, description: "proven or ready if the hosts may install it; otherwise baking, untried, unproven, ill, no-first, withheld, withdrawn or held"}
+        state: {type: string, description: "proven or ready if the hosts may install it; otherwise baking, untried, unproven, unapproved, ill, no-first, withheld, withdrawn or held"}
         why: {type: string}
     PendingUpdate:
       type: object
@@ -863,7 +864,7 @@ components:
         source: {type: string}
         version: {type: string}
         packages: {type: array, items: {type: string}, description: its binaries}
-        state: {type: string, description: "proven or ready if the hosts may install it; otherwise baking, untried, unproven, ill, no-first, withheld, withdrawn or held"}
+        state: {type: string, description: "proven or ready if the hosts may install it; otherwise baking, untried, unproven, unapproved, ill, no-first, withheld, withdrawn or held"}
         why: {type: string}
         security: {type: boolean}
         platform: {type: string}
@@ -879,6 +880,65 @@ components:
       properties:
         updates: {type: array, items: {$ref: "#/components/schemas/PendingUpdate"}}
         unknown: {type: array, items: {type: string}, description: "hosts whose updates are not known, or may be out of date"}
+    BlackoutStatus:
+      type: object
+      required: [name, from, until, by, state, hosts]
+      properties:
+        name: {type: string}
+        from: {type: string, format: date-time}
+        until: {type: string, format: date-time}
+        "on": {type: string, description: absent for all hosts}
+        reason: {type: string}
+        by: {type: string}
+        state: {type: string, enum: [planned, active, ended]}
+        hosts: {type: array, items: {type: string}, description: those that it matches now}
+    Alert:
+      type: object
+      required: [series]
+      properties:
+        series: {type: string, description: "its labels, for display"}
+        since: {type: string, format: date-time}
+    AlertSourceStatus:
+      type: object
+      required: [name, query, by, place, hosts, firing]
+      properties:
+        name: {type: string}
+        query: {type: string}
+        "on": {type: string, description: absent for all hosts}
+        by: {type: string}
+        place: {type: string, description: "the URL's scheme and host; empty after a restore"}
+        has-ca: {type: boolean}
+        hosts: {type: array, items: {type: string}, description: those that it matches now}
+        firing: {type: array, items: {$ref: "#/components/schemas/Alert"}, description: of the last answer}
+        error: {type: string, description: "why the alerts are unknown, which holds the hosts too"}
+    AlertTest:
+      type: object
+      required: [member, firing]
+      properties:
+        member: {type: string}
+        firing: {type: array, items: {$ref: "#/components/schemas/Alert"}}
+        error: {type: string}
+    ApprovalList:
+      type: object
+      required: [run, required, updates, digest]
+      properties:
+        run: {type: string}
+        required: {type: boolean, description: otherwise an approval can only waive the bake}
+        digest: {type: string, description: of the sources and versions}
+        updates:
+          type: array
+          items:
+            type: object
+            required: [source, version, packages, state, hosts]
+            properties:
+              source: {type: string}
+              version: {type: string}
+              packages: {type: array, items: {type: string}}
+              state: {type: string, description: as in JudgedUpdate}
+              why: {type: string}
+              security: {type: boolean}
+              hosts: {type: array, items: {type: string}, description: they lack it}
+              approved-by: {type: string}
     RetentionStatus:
       type: object
       required: [days, mib, bytes]
@@ -910,6 +970,7 @@ components:
             purpose: {type: string, enum: [regular, search, catch-up]}
             first: {type: array, items: {type: string}, description: "in a catch-up, the ids of the schedule's first hosts"}
             bake: {type: string, description: "in a catch-up, the schedule's bake"}
+            require-approval: {type: boolean, description: "in a catch-up, that option of the schedule"}
             set-at: {type: string, format: date-time, description: when the schedule was set}
             with-needed: {type: boolean, description: a search also installs the updates that its suspects need}
             left-out: {type: array, items: {type: string}, description: the ids of the hosts whose findings would have refused the run}
@@ -960,6 +1021,17 @@ components:
         repaired: {type: boolean, description: "the host has failed, and is healthy again"}
         unserved: {type: array, items: {type: string}, description: "in an undo, the services that have lost a client check since the patch"}
         downloads: {type: string, description: the id of a missed run whose downloads a catch-up installs}
+        approvals:
+          type: array
+          description: those that have admitted its packages
+          items:
+            type: object
+            properties:
+              digest: {type: string}
+              now: {type: boolean}
+              run: {type: string, description: the id of the run that showed the list}
+              by: {type: string}
+              at: {type: string, format: date-time}
         not-admitted: {type: array, items: {$ref: "#/components/schemas/JudgedUpdate"}, description: planned updates that the host was not allowed to install at its turn}
         left-behind: {type: boolean, description: "the host has failed its checks, and the run goes on without it"}
         restart: {type: array, items: {type: string}, description: "services, in the order in which they stop"}
@@ -1056,6 +1128,7 @@ components:
             apart: {type: string}
             first: {type: string}
             bake: {type: string}
+            requireApproval: {type: boolean}
     PatchScheduleStatus:
       allOf:
         - $ref: "#/components/schemas/PatchSchedule"
@@ -2692,7 +2765,7 @@ paths:
   /api/v3/runs/{id}/resume:
     post:
       operationId: resumeRun
-      summary: Resume a paused run, or repeat a failed one with its options. The body is for a repetition; a working patch or reboot takes only `network` or `losses` in `ignore`.
+      summary: Resume a paused run, or repeat a failed one with its options. The body is for a repetition; a working run takes only `network`, `losses`, `alerts` or `blackout` in `ignore`.
       parameters: [{$ref: "#/components/parameters/run"}]
       requestBody:
         content:
@@ -2705,6 +2778,40 @@ paths:
                 ignore: {type: array, items: {type: string}, description: further soft findings to accept}
       responses:
         "202": {$ref: "#/components/responses/profile"}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/runs/{id}/approval:
+    get:
+      operationId: getApprovalList
+      summary: The updates that an approval of a patch would cover. Needs protocol level 11.
+      parameters: [{$ref: "#/components/parameters/run"}, {$ref: "#/components/parameters/consistent"}]
+      responses:
+        "200":
+          description: The list.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/ApprovalList"}
+        default: {$ref: "#/components/responses/error"}
+    post:
+      operationId: approveUpdates
+      summary: Approve that list, for this run and the later ones of its schedule. 409 if it has changed.
+      parameters: [{$ref: "#/components/parameters/run"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [digest]
+              properties:
+                digest: {type: string}
+                now: {type: boolean, description: also waive the rest of their bake}
+      responses:
+        "200":
+          description: The approved list.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/ApprovalList"}
         default: {$ref: "#/components/responses/error"}
   /api/v3/runs/{id}/stop:
     post:
@@ -2823,6 +2930,16 @@ paths:
                   security-since: {type: string, format: date-time, description: when the oldest waiting security update was first seen}
                   summary: {type: string}
                   next: {type: string}
+                  windows:
+                    type: array
+                    description: the openings of the next six weeks, and at most eight for each schedule
+                    items:
+                      type: object
+                      properties:
+                        schedule: {type: string}
+                        from: {type: string, format: date-time}
+                        until: {type: string, format: date-time}
+                        blackouts: {type: array, items: {type: string}, description: those that overlap it on a host of the schedule}
                   next-at: {type: string, format: date-time}
                   calls:
                     type: array
@@ -2842,6 +2959,108 @@ paths:
                         version: {type: string, description: "the update that a command names, as NAME[=VERSION]"}
                         wait: {$ref: "#/components/schemas/PatchWait"}
                   waits: {type: array, items: {$ref: "#/components/schemas/PatchWait"}, description: "those that need nobody, or not yet"}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/blackouts:
+    get:
+      operationId: listBlackouts
+      summary: The times in which no turn begins.
+      parameters: [{$ref: "#/components/parameters/consistent"}]
+      responses:
+        "200":
+          description: At most 64, in the order of their beginnings.
+          content:
+            application/json:
+              schema: {type: array, items: {$ref: "#/components/schemas/BlackoutStatus"}}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/blackouts/{name}:
+    put:
+      operationId: setBlackout
+      summary: Add or replace a blackout. Needs protocol level 11.
+      parameters: [{name: name, in: path, required: true, schema: {type: string}}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [until]
+              properties:
+                name: {type: string, description: as in the path}
+                from: {type: string, description: "like until; by default now, unless it has begun"}
+                until: {type: string, description: "RFC 3339, or DATE[ HH:MM][ ZONE], by default in UTC; a date includes its whole day"}
+                "on": {type: string, example: env=production}
+                reason: {type: string, maxLength: 200}
+      responses:
+        "200":
+          description: The blackout.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/BlackoutStatus"}
+        default: {$ref: "#/components/responses/error"}
+    delete:
+      operationId: removeBlackout
+      summary: End or cancel a blackout.
+      parameters: [{name: name, in: path, required: true, schema: {type: string}}]
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/alerts:
+    get:
+      operationId: listAlertSources
+      summary: The sources of alerts with their last answers, and without their secrets.
+      parameters: [{$ref: "#/components/parameters/consistent"}]
+      responses:
+        "200":
+          description: At most 8.
+          content:
+            application/json:
+              schema: {type: array, items: {$ref: "#/components/schemas/AlertSourceStatus"}}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/alerts/{name}:
+    put:
+      operationId: setAlertSource
+      summary: Add or replace a source of alerts. A query that Prometheus rejects is refused. Needs protocol level 11.
+      parameters: [{name: name, in: path, required: true, schema: {type: string}}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [query]
+              properties:
+                name: {type: string, description: as in the path}
+                query: {type: string, maxLength: 4096}
+                "on": {type: string, example: env=production}
+                url: {type: string, description: "of Prometheus, with any user and password; by default the present one"}
+                ca: {type: string, description: "certificates in PEM, in place of the system's"}
+      responses:
+        "200":
+          description: The source with its first answer.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/AlertSourceStatus"}
+        default: {$ref: "#/components/responses/error"}
+    delete:
+      operationId: removeAlertSource
+      summary: Remove a source of alerts.
+      parameters: [{name: name, in: path, required: true, schema: {type: string}}]
+      responses:
+        "200": {$ref: "#/components/responses/done"}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/alerts/{name}/test:
+    post:
+      operationId: testAlertSource
+      summary: Ask a source from every voter.
+      parameters: [{name: name, in: path, required: true, schema: {type: string}}]
+      responses:
+        "200":
+          description: One answer for each voter.
+          content:
+            application/json:
+              schema: {type: array, items: {$ref: "#/components/schemas/AlertTest"}}
         default: {$ref: "#/components/responses/error"}
   /api/v3/hosts/updates:
     get:

@@ -23,6 +23,7 @@ func gapIssues(v *fsm.View) (issues []string, err error) {
 	}
 	const listed = 10
 	add(model.GapReceiver, "the receivers of notifications ("+natural.List(names[model.GapReceiver], listed)+")", "use `theseus notify set`")
+	add(model.GapAlerts, "the URLs of the alerts ("+natural.List(names[model.GapAlerts], listed)+")", "use `theseus alerts set`")
 	add(model.GapHost, "hosts ("+natural.List(names[model.GapHost], listed)+")", "run `theseus setup --join` on them")
 	add(model.GapBackupSchedule, "the backup schedule", "use `theseus backup schedule set`")
 	add(model.GapKeyLists, "the lists of trusted keys", "install them again (docs/keys.md)")

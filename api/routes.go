@@ -24,6 +24,7 @@ func (a *API) route() {
 	a.routeServices()
 	a.routeHosts()
 	a.routeRuns()
+	a.routeSteering()
 	a.routeKeys()
 	a.routeNotifications()
 	a.routeJobs()

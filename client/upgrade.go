@@ -94,6 +94,8 @@ type RunOptions struct {
 	Apart    string         // a label; hosts with the same value are never out together
 	First    string         // the hosts that go first, in the form of On
 	Bake     *time.Duration // how long those are watched before the others follow
+
+	RequireApproval bool // in a patch, the others get only approved updates
 }
 
 // Names returns the sorted API names of the options that are set.
@@ -122,6 +124,9 @@ func (o RunOptions) setOptions() map[string]any {
 		if text != "" {
 			options[name] = text
 		}
+	}
+	if o.RequireApproval {
+		options[model.OptionRequireApproval] = true
 	}
 	if o.At != nil {
 		options["at"] = o.At.Format(time.RFC3339)

@@ -12,6 +12,7 @@ packages: test-packages
 		dnf createrepo_c=createrepo-c rpmbuild=rpm gpg=gnupg)
 	@test -e /usr/lib/python3/dist-packages/dnf-plugins/versionlock.py || $(call install,dnf-plugins-core)
 	@command -v promtool >/dev/null || $(call extract,prometheus,usr/bin/promtool)
+	@command -v prometheus >/dev/null || $(call extract,prometheus,usr/bin/prometheus)
 	@command -v nginx >/dev/null || $(call extract,nginx,usr/sbin/nginx)
 	@command -v etcd >/dev/null || $(call extract,etcd-server,usr/bin/etcd)
 	@test -d $(postgresql) || { $(call install,--no-upgrade postgresql-client-15 libxml2) && $(call unpack,postgresql-15,$(root) cp -R . $(postgresql)); }

@@ -73,6 +73,7 @@ const (
 	BakeNetwork   BakeCause = "network"   // it has lost routes, rules or firewall tables
 	BakeLosses    BakeCause = "losses"    // it has another lasting loss, such as a container or a port
 	BakeAlert     BakeCause = "alert"     // an alert holds it
+	BakeApproval  BakeCause = "approval"  // the first hosts are well, and updates lack an approval; there is no Member
 )
 
 // IgnoreNetwork in Options.Ignore accepts that a first host has lost routes, rules or firewall tables.

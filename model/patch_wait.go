@@ -14,6 +14,14 @@ const (
 	WaitUnlisted   WaitCause = "unlisted"    // a host cannot list its updates
 )
 
+// The causes for which a blackout or a source of alerts holds turns.
+const (
+	WaitBlackout      WaitCause = "blackout"
+	WaitAlert         WaitCause = "alert"          // a series fires
+	WaitAlertRepeated WaitCause = "alert-repeated" // one has fired twice in a bake
+	WaitAlertsUnknown WaitCause = "alerts-unknown" // Prometheus does not answer
+)
+
 // PatchWait is a reason why patching does not go on now. Its times are RFC 3339, and empty if they are unknown.
 type PatchWait struct {
 	Cause WaitCause `json:"cause"`

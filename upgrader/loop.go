@@ -138,7 +138,7 @@ func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, sleep t
 		u.Favor(ids)
 	}
 	u.agent.Executor.Tend(p)
-	u.prober.Heed(p.Daemon(), p.Record() == nil || schedule.Open(p.Record().Options, time.Now()))
+	u.prober.Heed(p.Daemon(), p.Record() == nil || schedule.Open(p.Record().Options, time.Now()) && !p.Held(p.Record(), time.Now()))
 	for _, d := range duties {
 		u.loop.Busy(actLimit)
 		acted, err := d.do(ctx, p)

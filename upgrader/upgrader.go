@@ -35,7 +35,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/hook"
 	"github.com/theseusd/theseus/upgrader/impact"
 	"github.com/theseusd/theseus/upgrader/internal/agent"
+	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/hosts"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/promquery"
 	"github.com/theseusd/theseus/upgrader/internal/restart"
 	"github.com/theseusd/theseus/upgrader/internal/rootwatch"
 	"github.com/theseusd/theseus/upgrader/internal/services"
@@ -226,7 +228,8 @@ func New(c Config) *Upgrader {
 	u.Control = control.New(control.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Checker: u.Checker, Data: u.Migrations, Uploads: u.Uploads,
 		Deleted: u.cleaner.Dropped, Unwell: u.agent.Services.Unwell})
 	u.Hosts = &hosts.Service{Records: c.Store, Cluster: c.Cluster, Checker: u.Checker,
-		Agents: u.agent.Hosts(), Restarting: u.restarting, Log: c.Log}
+		Agents: u.agent.Hosts(), Restarting: u.restarting, Prometheus: promquery.Firing, Peers: c.Cluster, Log: c.Log}
+	local.Handle(c.Cluster, hosts.PathAlertTest, u.Hosts.AnswerAlertTest)
 	u.Notifier.Hosts = u.Hosts
 	u.Verifier = &verify.Verifier{Config: verify.Config{Cluster: c.Cluster, Records: c.Store, Canary: u.canary, Comparer: u.comparer,
 		Services: u.agent.Services, Hosts: u.agent.Services}}

@@ -134,6 +134,6 @@ func (r *Registry) Collect(out chan<- prometheus.Metric) {
 		s.runs(f)
 	}
 	if o.Records != nil { // a failed read leaves these values absent, and readiness reports it
-		_ = o.Records.View(func(v *fsm.View) error { return errors.Join(s.backups(v), s.troubles(v)) })
+		_ = o.Records.View(func(v *fsm.View) error { return errors.Join(s.backups(v), s.troubles(v), s.holds(v)) })
 	}
 }

@@ -281,6 +281,33 @@ if theseus notify test ops; then exit 1; fi
 #: theseus notify delete
 theseus notify delete ops
 
+#: theseus blackout set
+theseus blackout set release --until 3d --reason "the launch"
+# theseus blackout set holidays --from 2027-12-20 --until 2028-01-03 --on env=production
+
+#: theseus blackout list
+theseus blackout list
+
+#: theseus blackout remove
+theseus blackout remove release
+
+echo http://127.0.0.1:1 > prometheus.url
+
+#: theseus alerts set
+theseus alerts set shop --url-file prometheus.url --query 'ALERTS{alertstate="firing"}'
+
+#: theseus alerts list
+theseus alerts list
+
+# Nothing listens at that URL, so the command reports a failure.
+if theseus alerts test shop; then exit 1; fi
+
+#: theseus alerts test
+# theseus alerts test shop
+
+#: theseus alerts remove
+theseus alerts remove shop
+
 #: theseus logs
 theseus logs --since 1h --level warn
 theseus logs --member n2 --limit 20
@@ -387,6 +414,10 @@ theseus run why
 #: theseus run resume
 # theseus run resume
 # theseus run resume 01a2b3c --exclude n2
+
+#: theseus run approve
+# theseus run approve --dry-run
+# theseus run approve 01a2b3c --now
 
 #: theseus run undo
 # theseus run undo --dry-run

@@ -10,6 +10,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/internal/audit"
 	"github.com/theseusd/theseus/cmd/theseus/internal/backup"
 	"github.com/theseusd/theseus/cmd/theseus/internal/ha"
+	"github.com/theseusd/theseus/cmd/theseus/internal/holds"
 	"github.com/theseusd/theseus/cmd/theseus/internal/hosts"
 	"github.com/theseusd/theseus/cmd/theseus/internal/inspect"
 	"github.com/theseusd/theseus/cmd/theseus/internal/jobs"
@@ -25,7 +26,8 @@ func rootCommand(a *cli.App) *cobra.Command {
 	root := cli.Group("theseus", "Operate a Theseus cluster")
 	cli.CommandGroup(root, "Inspect", inspect.StatusCommand(a), inspect.VersionCommand(a), inspect.InfoCommand(a), inspect.FeaturesCommand(a),
 		inspect.EventsCommand(a), audit.Command(a), inspect.LogsCommand(a), inspect.SupportBundleCommand(a))
-	cli.CommandGroup(root, "Upgrade and manage", systemCommand(a), hosts.Command(a), runs.Command(a, hosts.RunUndoCommand(a)),
+	cli.CommandGroup(root, "Upgrade and manage", systemCommand(a), hosts.Command(a),
+		runs.Command(a, hosts.RunApproveCommand(a), hosts.RunUndoCommand(a)), holds.BlackoutCommand(a), holds.AlertsCommand(a),
 		services.Command(a), profiles.Command(a), access.UsersCommand(a), jobs.Command(a), backup.Command(a), notify.Command(a))
 	cli.CommandGroup(root, "Build and find packages", archive.PackageCommand(a), archive.CatalogCommand(a))
 	root.AddCommand(setup.Command(a), access.LoginCommand(a), access.LogoutCommand(a), access.ContextCommand(a),

@@ -110,6 +110,7 @@ func (d *daemon) run(ctx context.Context) error {
 	g.Go(func() error { return d.upgrader.ProbeOthers(ctx) })
 	g.Go(func() error { return d.upgrader.WatchServices(ctx) })
 	g.Go(func() error { return d.upgrader.Hosts.RunSchedule(ctx) })
+	g.Go(func() error { return d.upgrader.Hosts.WatchAlerts(ctx, d.upgrader.Self.Boot) })
 	g.Go(func() error { return d.upgrader.MakeReceipts(ctx) })
 	g.Go(func() error { return d.upgrader.SendNotifications(ctx) })
 	backups := &autobackup.Runner{Name: d.self.Name, Records: d.store, Cluster: d.node, Files: d.upgrader.Backups, Log: d.log}

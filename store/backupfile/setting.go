@@ -7,12 +7,15 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Setting is a part of a cluster's set-up, from protocol level 10 on. It has a gap, a schedule, or a host with its labels.
+// Setting is a part of a cluster's set-up, from protocol level 10 on. It has a gap, a schedule, or a host with its labels;
+// from level 11 on, it may have a blackout or a source of alerts instead.
 type Setting struct {
 	Gap *model.RestoreGap `json:"gap,omitempty"`
 
 	Schedule *model.PatchSchedule `json:"schedule,omitempty"`
-	By       string               `json:"by,omitempty"` // the user who has set the schedule
+	Blackout *model.Blackout      `json:"blackout,omitempty"`
+	Alerts   *model.AlertSource   `json:"alerts,omitempty"`
+	By       string               `json:"by,omitempty"` // the user who has set one of these
 
 	Host   string       `json:"host,omitempty"` // its name, since its member has another ID after a restore
 	Labels model.Labels `json:"labels,omitempty"`
@@ -23,6 +26,10 @@ func (s Setting) Key() string {
 	switch {
 	case s.Gap != nil:
 		return "gap/" + string(s.Gap.Kind) + "/" + s.Gap.Name
+	case s.Blackout != nil:
+		return "blackout/" + s.Blackout.Name
+	case s.Alerts != nil:
+		return "alerts/" + s.Alerts.Name
 	case s.Schedule != nil:
 		return "patch-schedule/" + s.Schedule.Name
 	}

@@ -268,6 +268,12 @@ var audited = sync.OnceValue(func() map[Op]auditedOp {
 		OpMaintenanceExit:  in(model.AuditUpgrade, func(c MaintenanceExit) string { return c.Note }),
 		OpPatchSchedule:    in(model.AuditUpgrade, describePatchSchedule),
 
+		OpBlackoutPut:    in(model.AuditUpgrade, BlackoutPut.describe),
+		OpBlackoutDelete: in(model.AuditUpgrade, func(c HoldRef) string { return "removed the blackout " + c.Name }),
+		OpRunApprove:     in(model.AuditUpgrade, func(c RunApprove) string { return "run " + c.Approval.Run + ": " + c.Note }),
+		OpAlertsPut:      in(model.AuditAdmin, AlertsPut.describe),
+		OpAlertsDelete:   in(model.AuditAdmin, func(c HoldRef) string { return "removed the alerts " + c.Name }),
+
 		OpRetentionSet:     in(model.AuditAdmin, describeRetention),
 		OpBackupSchedule:   in(model.AuditAdmin, wordsOfBackupSchedule),
 		OpBackupUnschedule: in(model.AuditAdmin, func(BackupUnschedule) string { return "removed the backup schedule" }),

@@ -42,7 +42,8 @@ func (v *View) settings() (map[string]backupfile.Setting, error) {
 	schedules, schedulesErr := v.PatchSchedules()
 	beyond, beyondErr := v.beyondBackup()
 	gaps, gapsErr := v.RestoreGaps()
-	if err := errors.Join(estateErr, keptErr, schedulesErr, beyondErr, gapsErr); err != nil {
+	holds, holdsErr := v.Holds()
+	if err := errors.Join(holdsErr, estateErr, keptErr, schedulesErr, beyondErr, gapsErr); err != nil {
 		return nil, err
 	}
 	all := map[string]backupfile.Setting{}
@@ -55,6 +56,12 @@ func (v *View) settings() (map[string]backupfile.Setting, error) {
 	}
 	for _, s := range schedules {
 		add(backupfile.Setting{Schedule: &s.PatchSchedule, By: s.By})
+	}
+	for _, b := range holds.Blackouts {
+		add(backupfile.Setting{Blackout: &b.Blackout, By: b.By})
+	}
+	for _, s := range holds.Sources {
+		add(backupfile.Setting{Alerts: &s.AlertSource, By: s.By})
 	}
 	for _, gap := range slices.Concat(beyond, gaps) {
 		add(backupfile.Setting{Gap: &gap})
@@ -81,6 +88,9 @@ func restoreSettings(e entry, from model.BackupHeader) error {
 	for _, s := range all {
 		if s.Gap != nil && !slices.Contains(present, *s.Gap) {
 			gaps = append(gaps, *s.Gap)
+		}
+		if err := restoreHold(e, s); err != nil {
+			return err
 		}
 		if len(s.Labels) > 0 {
 			labels = append(labels, keptLabels{Host: s.Host, Labels: s.Labels})

@@ -3,6 +3,7 @@ package fsm
 import (
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/theseusd/theseus/model"
 )
@@ -21,11 +22,13 @@ type UpgradeResume struct {
 	ID     string `json:"id"`
 	Note   string `json:"note"`
 	Ignore string `json:"ignore,omitempty"`
+	// Alerts replaces model.Options.Alerts, joined by commas. From protocol level 11 on.
+	Alerts string `json:"alerts,omitempty"`
 }
 
 func (c UpgradeResume) gate(cluster model.Cluster) error {
-	if c.Ignore == "" {
-		return nil
+	if c.Ignore == "" || c.Alerts != "" {
+		return gateWaits(c.Alerts != "", "alerts", cluster)
 	}
 	return op{level: IdentityLevel}.gate("the field ignore", cluster)
 }
@@ -95,6 +98,9 @@ func resumeUpgrade(e entry, c UpgradeResume) error {
 		}
 		if accepts && !slices.Contains(u.Options.Ignore, c.Ignore) {
 			u.Options.Ignore = append(slices.Clone(u.Options.Ignore), c.Ignore)
+		}
+		if c.Alerts != "" {
+			u.Options.Alerts = strings.Split(c.Alerts, ",")
 		}
 		u.Paused, u.Wait = nil, model.Wait{}
 		return updateHold(e, u)

@@ -52,5 +52,6 @@ func Features() []Feature {
 			Needs: OpHostsStart, Level: IdentityLevel},
 		{Name: "proxy-order", What: "the order of turns considers the proxies in front of a leader", Needs: OpHostsStart, Level: ServingLevel},
 		{Name: "proofs", What: "proofs of versions on the first hosts, and open runs that follow their schedule", Needs: OpHostProof},
+		{Name: "steering", What: "blackouts, alerts and approvals", Needs: OpBlackoutPut},
 	}, nextFeatures()...)
 }

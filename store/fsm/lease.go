@@ -33,6 +33,13 @@ func estateOps() map[Op]op {
 		OpRunAmend:     with(amendRun, RunAmend{ID: "sample"}).from(ServingLevel),
 		OpRetentionSet: with(setRetention, model.Retention{}).from(EstateLevel),
 
+		OpBlackoutPut:    with(putBlackout, BlackoutPut{}).from(ServingLevel),
+		OpBlackoutDelete: with(deleteBlackout, HoldRef{}).from(ServingLevel),
+		OpAlertsPut:      with(putAlerts, AlertsPut{}).from(ServingLevel),
+		OpAlertsDelete:   with(deleteAlerts, HoldRef{}).from(ServingLevel),
+		OpAlertsSeen:     with(noteAlerts, AlertsSeen{}).from(ServingLevel),
+		OpRunApprove:     with(approveRun, RunApprove{}).from(ServingLevel),
+
 		OpWithhold:     with(withhold, model.Withheld{}).from(IdentityLevel),
 		OpAllow:        with(allow, Allow{}).from(IdentityLevel),
 		OpHostRepaired: with(noteRepaired, UpgradeMember{ID: "sample"}).from(IdentityLevel),

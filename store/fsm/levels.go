@@ -219,7 +219,7 @@ func optionLevels() map[string]int {
 	return map[string]int{
 		model.OptionHealthWait: 7, model.OptionMaxUnavailable: 7,
 		model.OptionOn: EstateLevel, model.OptionParallel: EstateLevel, model.OptionApart: EstateLevel,
-		model.OptionFirst: EstateLevel, model.OptionBake: EstateLevel,
+		model.OptionFirst: EstateLevel, model.OptionBake: EstateLevel, model.OptionRequireApproval: ServingLevel,
 	}
 }
 
@@ -239,6 +239,8 @@ func gateOptions(o model.Options, cluster model.Cluster) error {
 		}
 	}
 	switch {
+	case o.Alerts != nil:
+		return gateWaits(true, "alerts", cluster)
 	case o.On != nil || o.First != nil:
 		return gateEstate(true, "on or first", cluster)
 	case o.Stall != 0:
@@ -277,6 +279,9 @@ func (c PatchSchedule) gate(cluster model.Cluster) error {
 	if c.Schedule == nil || !c.Schedule.HasOptions() {
 		return gateEstate(c.Remove != "", "remove", cluster)
 	}
+	if o := c.Schedule.Options; o != nil && o.RequireApproval {
+		return GateOption(model.OptionRequireApproval, cluster)
+	}
 	return op{level: WholeHostLevel}.gate("an option of the patch schedule", cluster)
 }
 
@@ -299,7 +304,7 @@ func HostWorkAt(level int, w model.HostWork) model.HostWork {
 	if level < ServingLevel {
 		w.Wait, w.Earlier = nil, nil
 		w.Unserved, w.NotAdmitted = nil, nil
-		w.Downloads = ""
+		w.Downloads, w.Approvals = "", nil
 	}
 	if level < IdentityLevel {
 		w.Sources, w.Failure = nil, ""
@@ -333,7 +338,7 @@ func gateWork(w *model.HostWork, cluster model.Cluster) error {
 		return nil
 	}
 	if !reflect.DeepEqual(*w, HostWorkAt(IdentityLevel, *w)) {
-		return op{level: ServingLevel}.gate("the field unserved, not-admitted or downloads", cluster)
+		return op{level: ServingLevel}.gate("the field unserved, not-admitted, approvals or downloads", cluster)
 	}
 	if !reflect.DeepEqual(*w, HostWorkAt(WholeHostLevel, *w)) {
 		return op{level: IdentityLevel}.gate("the field sources, failure, withheld, blame, repaired or left-behind", cluster)

@@ -74,6 +74,9 @@ func schedulePatches(e entry, c PatchSchedule) error {
 		}
 	}
 	if c.Schedule == nil {
+		if err := retireApprovals(e, name); err != nil {
+			return err
+		}
 		return e.drop(bucketRecords, scheduleKey(name))
 	}
 	s := model.PatchScheduleStatus{PatchSchedule: *c.Schedule, By: c.By, Since: e.at}

@@ -244,6 +244,8 @@ func (v *View) Check() error {
 		func() error { _, err := Past{v}.Outbox(); return err },
 		func() error { _, err := v.ScheduledBackups(); return err },
 		func() error { _, err := listPrefix[received.Host](tx, bucketRecords, receivedKey("")); return err },
+		func() error { _, err := v.AlertServers(); return err },
+		func() error { _, err := listPrefix[[]proof.Approval](tx, bucketRecords, keyRunApprovals); return err },
 		func() error { _, err := v.Troubles(); return err },
 		func() error { _, err := v.settings(); return err },
 		func() error { _, err := listPrefix[proof.Host](tx, bucketRecords, proofKey("")); return err },

@@ -49,6 +49,13 @@ func (v *View) beyondBackup() (all []model.RestoreGap, err error) {
 	for _, r := range box.Receivers {
 		all = append(all, model.RestoreGap{Kind: model.GapReceiver, Name: r.Name})
 	}
+	holds, err := v.Holds()
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range holds.Sources {
+		all = append(all, model.RestoreGap{Kind: model.GapAlerts, Name: s.Name})
+	}
 	if recordIn(v.tx, bucketRecords, keyKeys) != nil {
 		all = append(all, model.RestoreGap{Kind: model.GapKeyLists})
 	}

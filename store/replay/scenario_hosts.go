@@ -3,6 +3,7 @@ package replay
 import (
 	"slices"
 
+	"github.com/theseusd/theseus/internal/estate/hold"
 	"github.com/theseusd/theseus/internal/estate/proof"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -104,7 +105,7 @@ func scenarioBlame(level int) []fsm.Command {
 	})
 }
 
-// scenarioProof plays a host's record, and a change of a run's window.
+// scenarioProof plays a host's record, a change of a run's window, an approval, a blackout and a source of alerts.
 func scenarioProof(level int, patch model.Upgrade) []fsm.Command {
 	if level < fsm.ServingLevel {
 		return nil
@@ -114,5 +115,13 @@ func scenarioProof(level int, patch model.Upgrade) []fsm.Command {
 	return []fsm.Command{
 		fsm.New(fsm.OpHostProof, fsm.HostProof{Member: "n1", Host: proof.Host{Packages: map[string]proof.Package{"drill": {Version: "2"}}}}),
 		fsm.New(fsm.OpRunAmend, fsm.RunAmend{ID: patch.ID, Run: 1, Before: patch.Options, Options: moved, Note: "moved"}),
+		fsm.New(fsm.OpRunApprove, fsm.RunApprove{Note: "approved",
+			Approval: proof.Approval{UpdateApproval: model.UpdateApproval{Run: patch.ID}, Versions: []string{"drill=2"}}}),
+		fsm.New(fsm.OpBlackoutPut, fsm.BlackoutPut{Blackout: hold.Blackout{Blackout: model.Blackout{Name: "drill"}}}),
+		fsm.New(fsm.OpBlackoutDelete, fsm.HoldRef{Name: "drill"}),
+		fsm.New(fsm.OpAlertsPut, fsm.AlertsPut{Source: hold.Source{AlertSource: model.AlertSource{Name: "drill"}},
+			Server: model.AlertServer{URL: "http://drill.invalid"}}),
+		fsm.New(fsm.OpAlertsSeen, fsm.AlertsSeen{Name: "drill", Seen: hold.Seen{Error: "drill"}}),
+		fsm.New(fsm.OpAlertsDelete, fsm.HoldRef{Name: "drill"}),
 	}
 }

@@ -86,7 +86,7 @@ func (a *Starter) look(up *model.Upgrade, now time.Time) (s situation, at time.T
 func (a *Starter) begin(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	a.Busy(startLimit)
 	up := p.Upgrade
-	o := start.Request{Options: up.Schedule.Options, Exclude: []string{}}
+	o := start.Request{Options: up.Schedule.Options, Exclude: []string{}, Unattended: true}
 	for _, id := range up.Schedule.Options.Exclude {
 		if p.Members[id].ID != "" { // skip members that have been removed since
 			o.Exclude = append(o.Exclude, id)

@@ -2,7 +2,10 @@ package control
 
 import (
 	"context"
+	"strings"
+	"time"
 
+	"github.com/theseusd/theseus/internal/estate/hold"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -50,15 +53,18 @@ func (s *Service) Resume(ctx context.Context, by string) error {
 	return explainConflict(s.propose(ctx, fsm.OpUpgradeResume, fsm.UpgradeRef{ID: p.Upgrade.ID, Note: "resumed by " + by}), "resumed")
 }
 
-// acceptLosses resumes a working run although its first hosts have losses: model.IgnoreNetwork or model.IgnoreLosses.
-func (s *Service) acceptLosses(ctx context.Context, p ledger.Picture, losses, by string) error {
+// accept resumes a working run despite a finding for which it would wait.
+func (s *Service) accept(ctx context.Context, p ledger.Picture, finding, by string) error {
 	if _, err := resumable(p); err != nil {
 		return err
 	}
 	if p.Cluster.Level < fsm.IdentityLevel {
 		return model.Problemf(model.Conflict, "a working run keeps its options at protocol level %d: "+
-			"end it with `theseus run stop`, and start another with --ignore %s", p.Cluster.Level, losses)
+			"end it with `theseus run stop`, and start another with --ignore %s", p.Cluster.Level, finding)
 	}
-	c := fsm.UpgradeResume{ID: p.Upgrade.ID, Ignore: losses, Note: "resumed by " + by + " with --ignore " + losses}
+	c := fsm.UpgradeResume{ID: p.Upgrade.ID, Ignore: finding, Note: "resumed by " + by + " with --ignore " + finding}
+	if finding == model.IgnoreAlerts {
+		c.Alerts = strings.Join(hold.Accepted(p.Upgrade.Options, p.Holds.Of(p.Upgrade, p.Estate(), time.Now())), ",")
+	}
 	return explainConflict(s.propose(ctx, fsm.OpUpgradeResume, c), "resumed")
 }

@@ -3,6 +3,7 @@ package control
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/internal/member/target"
@@ -60,9 +61,12 @@ func (s *Service) Continue(ctx context.Context, body []byte, by string) error {
 		return err
 	}
 	if !start.Repeatable(p.Upgrade) {
-		for _, losses := range []string{model.IgnoreLosses, model.IgnoreNetwork} {
-			if o.Options.Accepts(losses) && !p.Upgrade.Options.Accepts(losses) {
-				return s.acceptLosses(ctx, p, losses, by)
+		for _, name := range o.Options.Ignore {
+			if name != model.IgnoreAlerts && slices.Contains(p.Upgrade.Options.Ignore, name) {
+				continue
+			}
+			if err := s.accept(ctx, p, name, by); err != nil {
+				return err
 			}
 		}
 		return s.Resume(ctx, by)

@@ -65,15 +65,33 @@ func (d *Driver) currentView(p ledger.Picture) view {
 	return v
 }
 
-// yielding is the key of the wait for other work. The run's own wait starts over after it.
+// yielding is the key of the wait for other work, a blackout or an alert. The run's own wait starts over after it.
 const yielding = "other work"
 
 func (d *Driver) waitKey(p ledger.Picture) string {
 	up := p.Upgrade
-	if up.Paused == nil && rollout.Yields(up, p.Estate(), d.Cluster.Voters()) != "" {
+	held := up.Turn == nil && len(d.held(p)) > 0
+	if up.Paused == nil && (held || rollout.Yields(up, p.Estate(), d.Cluster.Voters()) != "") {
 		return yielding
 	}
 	return rollout.WaitKey(up, d.open(up))
+}
+
+// held returns rollout.Observed.Held.
+func (d *Driver) held(p ledger.Picture) map[string]string {
+	if p.Holds.Empty() {
+		return nil
+	}
+	if d.Cluster.Leading() {
+		p.Holds = p.Holds.ForLeader(d.Self.Boot)
+	}
+	held := map[string]string{}
+	for _, h := range p.DueHolds(p.Upgrade, d.Now()) {
+		for _, id := range h.Hosts {
+			held[id] = h.Why
+		}
+	}
+	return held
 }
 
 // measure updates the wait timers. Each timer continues from the elapsed time that earlier leaders
@@ -96,6 +114,7 @@ func (d *Driver) See(p ledger.Picture) rollout.Observed {
 		return s
 	}
 	s.Armed, s.Open = d.subject(p.Upgrade).Prepared(p.Upgrade), d.open(p.Upgrade)
+	s.Held = d.held(p)
 	s.Maintenance = s.Maintenance && !p.Upgrade.Options.Beside()
 	if v.leading {
 		s.Baked = rollout.Baked(&v.bake, p.Upgrade, d.Now())

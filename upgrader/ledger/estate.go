@@ -30,6 +30,9 @@ func (p *Picture) readEstate(v *fsm.View) error {
 	if p.Labels, err = v.Labels(); err != nil {
 		return err
 	}
+	if err := p.readHolds(v); err != nil {
+		return err
+	}
 	p.Restarting, err = v.Restarting()
 	return err
 }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/estate/hold"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -33,6 +34,10 @@ type Picture struct {
 	MoreMaintenances []model.Maintenance     // those other than Maintenance
 	Labels           map[string]model.Labels // by member ID
 	Restarting       string                  // see fsm.View.Restarting
+
+	// These fields are set from fsm.ServingLevel on.
+	Holds     hold.Record
+	Approving []model.PatchSchedule // the schedules that require approval
 
 	whole *Picture // the picture that Subject derived this one from
 }

@@ -48,7 +48,7 @@ const (
 // Ignorable returns the names that --ignore accepts: those of soft findings, and of advice.
 func Ignorable() []string {
 	names := []string{Quorum, ClockOffset, DiskErrors, Limits, Companion, Setting, Backup, Issues, Migrations, Rollback, ClockSync, Confinement, DiskLatency, Earlier, healing, model.IgnoreUnhealthy}
-	names = append(names, model.IgnoreCluster, HeldUp)
+	names = append(names, model.IgnoreCluster, HeldUp, model.IgnoreBlackout, model.IgnoreAlerts)
 	names = slices.Concat(names, pass.SoftFindings(), kind.Ignorable())
 	slices.Sort(names)
 	return names

@@ -10,6 +10,7 @@ import (
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/spec"
+	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
@@ -36,7 +37,7 @@ func Obstacle(p ledger.Picture) string {
 // LastingObstacle is like Obstacle, without the waits that need no attention: for another run, and for anything while
 // the run itself is paused, bakes or awaits its window.
 func LastingObstacle(p ledger.Picture) string {
-	if !rollout.Active(p.Upgrade, time.Now()) {
+	if !p.Active(p.Upgrade, time.Now()) {
 		return Obstructed(p.Upgrade)
 	}
 	p.Others = nil
@@ -45,7 +46,7 @@ func LastingObstacle(p ledger.Picture) string {
 
 // yields is rollout.Yields, with the voters according to the members' records.
 func yields(p ledger.Picture) string {
-	if !rollout.Active(p.Upgrade, time.Now()) {
+	if !p.Active(p.Upgrade, time.Now()) {
 		return ""
 	}
 	return rollout.Yields(p.Upgrade, p.Estate(), votersOf(p))
@@ -87,12 +88,18 @@ func bakeWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
 	w.What = fmt.Sprintf("%s to bake for %s", rollout.Names(first, p.Shown()), rollout.Span(whole))
 	switch {
 	case up.Bake == nil:
+	case dispatch.AwaitsApproval(up):
+		w.What, w.Since = up.Bake.Wait.Why, up.Bake.Wait.Since
+		w.Choices[0] = "theseus run approve " + target.Short(up.ID)
 	case up.Bake.Wait != nil:
 		w.What += ", of which " + rollout.Span(up.Bake.Passed.Round(time.Second)) + " have passed; the clock stands"
 		w.Why = up.Bake.Wait.Why
 	case up.Bake.Passed < whole:
 		w.Until = stampOf(timetext.Stored(up.Bake.At).Add(whole - up.Bake.Passed))
 		w.Then = "the other hosts follow"
+		if up.Options.RequiresApproval() {
+			w.Then += " with the approved updates"
+		}
 		if up.Options.Window != "" {
 			w.Then += ", in the window " + up.Options.Window
 		}
@@ -101,5 +108,19 @@ func bakeWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
 	default:
 		w.What = "the last check of the first hosts, at the end of their bake"
 	}
+	return w
+}
+
+// heldWait completes the wait of a run for blackouts and alerts.
+func heldWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
+	var reasons []string
+	for _, h := range p.DueHolds(p.Upgrade, time.Now()) {
+		reasons = append(reasons, h.Why)
+		choice := "theseus run resume " + target.Short(p.Upgrade.ID) + " --ignore " + h.Finding()
+		if !slices.Contains(w.Choices, choice) {
+			w.Choices = append(w.Choices, choice)
+		}
+	}
+	w.What = strings.Join(reasons, "; and for ")
 	return w
 }

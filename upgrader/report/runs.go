@@ -55,7 +55,8 @@ func runOf(up *model.Upgrade, members map[string]model.Member) model.Run {
 
 func selectionOf(o model.Options) map[string]string {
 	all := map[string]string{}
-	for _, name := range []string{model.OptionOn, model.OptionParallel, model.OptionApart, model.OptionFirst, model.OptionBake} {
+	for _, name := range []string{model.OptionOn, model.OptionParallel, model.OptionApart, model.OptionFirst, model.OptionBake,
+		model.OptionRequireApproval} {
 		if o.More[name] != "" {
 			all[name] = o.More[name]
 		}
@@ -70,7 +71,7 @@ func recordedRun(p ledger.Picture) model.Run {
 	r.Status = up.Status()
 	r.Open = !up.Completed
 	r.Outcome = outcomeOf(up)
-	r.State = runState(up, w)
+	r.State = runState(p, w)
 	r.Detail = cmp.Or(w.Why, "waits for "+w.What)
 	if r.Outcome != "" {
 		r.Detail = finalNow(up, p.Shown())
@@ -78,7 +79,8 @@ func recordedRun(p ledger.Picture) model.Run {
 	return r
 }
 
-func runState(up *model.Upgrade, w *WaitingFor) model.RunState {
+func runState(p ledger.Picture, w *WaitingFor) model.RunState {
+	up := p.Upgrade
 	switch outcome := outcomeOf(up); {
 	case outcome != "":
 		return model.RunState(outcome)
@@ -90,6 +92,8 @@ func runState(up *model.Upgrade, w *WaitingFor) model.RunState {
 		return model.RunStopping
 	case up.Paused != nil:
 		return model.RunPaused
+	case p.Held(up, time.Now()), dispatch.AwaitsApproval(up):
+		return model.RunWaiting
 	case dispatch.Baking(up):
 		return model.RunBaking
 	case up.Phase == model.PhaseRolling && up.Turn == nil && !schedule.Open(up.Options, time.Now()):

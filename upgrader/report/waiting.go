@@ -131,6 +131,9 @@ func runWait(p ledger.Picture) *WaitingFor {
 		w.Choices = append([]string{kind.Command(up, "resume")}, rest...)
 		return w
 	}
+	if p.Held(p.Upgrade, time.Now()) && up.Bake.Waits() == nil {
+		return heldWait(p, w)
+	}
 	if dispatch.Baking(up) {
 		return bakeWait(p, w)
 	}

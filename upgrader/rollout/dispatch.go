@@ -68,8 +68,8 @@ func withdrawUnclaimed(v Situation) Action {
 		case turn.Claimed:
 		case Called(v):
 			why = "a stop or a pause was requested"
-		case !v.Open:
-			why = "the window has closed"
+		case v.closedTo(turn.Member) != "":
+			why = v.closedTo(turn.Member)
 		case dispatch.Halted(v.U):
 			why = "another host has failed"
 		case v.Absent[turn.Member] >= absenceLimit:

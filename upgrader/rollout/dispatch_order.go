@@ -44,6 +44,9 @@ func (v Situation) candidates() (all []candidate) {
 		if why != "" && !rule.Leased(row.ID) && !c.Passing {
 			c.Why = why
 		}
+		if v.Held[row.ID] != "" {
+			c.Hold = lease.Hold{Why: v.closedTo(row.ID), Passing: true}
+		}
 		all = append(all, c)
 	}
 	k, survey := v.kind(), s.survey()

@@ -80,11 +80,22 @@ func (v Situation) goesOnWithout(row model.Progress) bool {
 
 // windowClosed reports whether a host would begin its turn outside the window. That can happen after a long
 // wait for a lock or a safety check.
-func windowClosed(v Situation) bool { return v.kind().TakesHost && !v.Open }
+func windowClosed(v Situation) bool { return v.kind().TakesHost && v.closedTo(v.turn.Member) != "" }
+
+// closedTo says why a host may not begin at this time, or returns "". A blackout or an alert closes its window too.
+func (v Situation) closedTo(id string) string {
+	switch {
+	case !v.Open:
+		return "the window has closed"
+	case v.Held[id] != "":
+		return "it waits for " + v.Held[id]
+	}
+	return ""
+}
 
 func withdrawUntilOpen(v Situation) Action {
 	return Action{Op: fsm.OpTurnWithdraw, Body: fsm.TurnRef{ID: v.U.ID, Member: v.turn.Member, Attempt: v.turn.Attempt,
-		Note: v.name(v.turn.Member) + ": turn withdrawn: the window has closed"}}
+		Note: v.name(v.turn.Member) + ": turn withdrawn: " + v.closedTo(v.turn.Member)}}
 }
 
 func noHostLeft(v Situation) bool { return v.kind().TakesHost && len(v.U.Members) == 0 }

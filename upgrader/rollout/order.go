@@ -100,7 +100,10 @@ const shortestTurn = 500 * time.Millisecond
 func Near(u *model.Upgrade, s Observed) bool {
 	v := Look(u, s)
 	p := u.Member(v.Me)
-	if p == nil || !v.kind().RestartsMember || !v.YetToGo(*p) || Called(v) || !v.Open || u.Phase != model.PhaseChecking && u.Phase != model.PhaseRolling && u.Phase != model.PhaseReverting {
+	if p == nil || !v.kind().RestartsMember || !v.YetToGo(*p) || Called(v) || !v.Open || len(v.Held) > 0 {
+		return false
+	}
+	if u.Phase != model.PhaseChecking && u.Phase != model.PhaseRolling && u.Phase != model.PhaseReverting {
 		return false
 	}
 	before := 0

@@ -52,6 +52,7 @@ type Observed struct {
 
 	Estate lease.Estate             // the other runs, the maintenances and the labels
 	Yields bool                     // see Yields; set on the leader only
+	Held   map[string]string        // by member, the blackout or the alert that it waits for
 	Baked  time.Duration            // elapsed time of the bake, summed over all leaders
 	Absent map[string]time.Duration // by awaited member, how long it has failed every ping; missing before the first
 }

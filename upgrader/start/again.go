@@ -21,12 +21,14 @@ func Again(up *model.Upgrade, body []byte) (Request, error) {
 		if name != "exclude" && name != "ignore" {
 			return o, model.Problemf(model.Malformed, "run option %s: a resumed run keeps its options, except for exclude and ignore", name)
 		}
-		acceptsLosses := name == "ignore" && kind.Of(up).TakesHost && namesOnlyLosses(o.Options.Ignore)
-		if !Repeatable(up) && !acceptsLosses {
+		endsWait := name == "ignore" && namesOnlyWaits(up, o.Options.Ignore)
+		if !Repeatable(up) && !endsWait {
 			return o, model.Problemf(model.Conflict, "run option %s: it is only for the repetition of a failed run: leave it out", name)
 		}
 	}
-	ignored := slices.Concat(up.Options.Ignore, o.Options.Ignore)
+	// The alerts that fire now are accepted only if the request says so again.
+	ignored := slices.DeleteFunc(slices.Clone(up.Options.Ignore), func(name string) bool { return name == model.IgnoreAlerts })
+	ignored = slices.Concat(ignored, o.Options.Ignore)
 	slices.Sort(ignored)
 	o.Options = up.Options
 	o.Options.Ignore = slices.Compact(ignored)
@@ -38,7 +40,11 @@ func Again(up *model.Upgrade, body []byte) (Request, error) {
 	return o, nil
 }
 
-func namesOnlyLosses(ignore []string) bool {
-	other := func(name string) bool { return name != model.IgnoreNetwork && name != model.IgnoreLosses }
-	return len(ignore) > 0 && !slices.ContainsFunc(ignore, other)
+// namesOnlyWaits reports whether a working run can accept all of these findings.
+func namesOnlyWaits(up *model.Upgrade, ignore []string) bool {
+	waits := []string{model.IgnoreBlackout, model.IgnoreAlerts}
+	if kind.Of(up).TakesHost {
+		waits = append(waits, model.IgnoreNetwork, model.IgnoreLosses)
+	}
+	return len(ignore) > 0 && !slices.ContainsFunc(ignore, func(name string) bool { return !slices.Contains(waits, name) })
 }

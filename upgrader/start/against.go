@@ -68,7 +68,8 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 	}
 	found = slices.Concat(found, checkBeside(p, options), Ineffective(p, options))
 	options, ofClusters := checkClusters(p, options)
-	return options, append(found, ofClusters...)
+	options, ofHolds := checkHolds(p, options, o)
+	return options, slices.Concat(found, ofClusters, ofHolds, checkApproval(p, options))
 }
 
 // resolve returns the options of a request for the run in p, with IDs in place of names and selectors.

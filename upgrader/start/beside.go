@@ -11,7 +11,6 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
-	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // Admit checks a new run against the others on record. p.Upgrade is the new run. The returned Picture lacks the runs that
@@ -66,9 +65,10 @@ func refuseBeside(p ledger.Picture, up, old *model.Upgrade) error {
 	k := kind.Of(up)
 	sameWork := k.Work(up.Archive) == kind.Of(old).Work(old.Archive)
 	reserved := func(row model.Progress) bool { return lease.Reserves(old, row.ID) }
-	active := rollout.Active(old, time.Now())
+	active := p.Active(old, time.Now())
 	var bars bool
 	switch {
+	case kind.Of(old).HasPackage && !lease.HasBegun(old) && p.Held(old, time.Now()):
 	case p.Cluster.Level < fsm.EstateLevel, kind.Of(old).MovesCluster && old.Runs > 0:
 		bars = true
 	case kind.Of(old).Harmless(old):

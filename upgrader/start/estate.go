@@ -25,7 +25,7 @@ const bakeLimit = 60 * 24 * time.Hour
 
 // hostOptions returns the names of the options that select and order hosts.
 func hostOptions() []string {
-	return []string{model.OptionOn, model.OptionParallel, model.OptionApart, model.OptionFirst, model.OptionBake}
+	return []string{model.OptionOn, model.OptionParallel, model.OptionApart, model.OptionFirst, model.OptionBake, model.OptionRequireApproval}
 }
 
 // parseHostOptions adds those options to more.
@@ -48,6 +48,9 @@ func (r Body) parseHostOptions(more map[string]string) error {
 			return malformed(model.OptionBake, fmt.Errorf("%.40q is not a time from 0s to %s: write it as 72h", r.Bake, rollout.Span(bakeLimit)))
 		}
 		more[model.OptionBake] = rollout.Span(d)
+	}
+	if r.RequireApproval {
+		more[model.OptionRequireApproval] = "true"
 	}
 	for name, text := range map[string]string{model.OptionOn: r.On, model.OptionApart: r.Apart, model.OptionFirst: r.First} {
 		if text != "" {
@@ -134,6 +137,8 @@ func uselessHostOption(p ledger.Picture, o model.Options, rows []model.Progress)
 		return model.OptionApart, "no host of this run has the label " + apart + ": set it with `theseus host label`"
 	case first == "" && o.More[model.OptionBake] != "":
 		return model.OptionBake, "name the hosts that bake with --first"
+	case first == "" && o.RequiresApproval():
+		return model.OptionRequireApproval, "name the hosts that need no approval with --first"
 	case first != "" && len(o.First) == 0:
 		return model.OptionFirst, "none of its hosts takes part in this run: --on must include them, and --exclude must not"
 	case first != "" && len(o.First) == len(rows):

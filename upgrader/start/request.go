@@ -47,6 +47,8 @@ type Body struct {
 	Apart    string          `json:"apart"`
 	First    string          `json:"first"`
 	Bake     string          `json:"bake"`
+
+	RequireApproval bool `json:"requireApproval"`
 }
 
 // Request is a parsed start request, not yet checked against the cluster.
@@ -54,6 +56,7 @@ type Request struct {
 	Options    model.Options // without Exclude
 	At         time.Time     // zero to start at once
 	Exclude    []string      // names or IDs; nil if not given
+	Unattended bool          // a schedule starts the run, which then waits for blackouts and alerts
 	givenNames []string      // the names of the options that were given
 }
 

@@ -17,7 +17,6 @@ import (
 	"github.com/theseusd/theseus/store/blob"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // Records gives access to this member's records and packages.
@@ -211,7 +210,7 @@ const deletionLimit = 10 * time.Second
 // patch, a reboot or a restart that rests, or that has selected its hosts.
 func inTheWay(p ledger.Picture) *model.Upgrade {
 	for _, up := range p.Runs() {
-		if !fsm.Keyed(p.Cluster.Level, up) || !up.Options.Beside() && (up.Status() != "working" || rollout.Active(up, time.Now())) {
+		if !fsm.Keyed(p.Cluster.Level, up) || !up.Options.Beside() && (up.Status() != "working" || p.Active(up, time.Now())) {
 			return up
 		}
 	}

@@ -98,3 +98,8 @@ func SameWait(old, now model.BakeCause) bool {
 	unsteady := []model.BakeCause{model.BakeFault, model.BakeDisturbed}
 	return old == now || slices.Contains(unsteady, old) && slices.Contains(unsteady, now)
 }
+
+// AwaitsApproval reports whether a run's bake has passed, and only an approval is missing.
+func AwaitsApproval(up *model.Upgrade) bool {
+	return up.Bake != nil && up.Bake.Wait != nil && up.Bake.Wait.Cause == model.BakeApproval
+}

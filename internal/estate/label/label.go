@@ -65,6 +65,18 @@ func Select(selector string, members map[string]model.Member, labels map[string]
 	return slices.Compact(ids), err
 }
 
+// Matches reports whether a valid selector includes a host. Its other names need not be those of members.
+func Matches(selector string, m model.Member, labels model.Labels) bool {
+	terms, _ := termsOf(selector)
+	if !strings.Contains(selector, "=") {
+		return slices.Contains(terms, m.Name) || slices.Contains(terms, m.ID)
+	}
+	return !slices.ContainsFunc(terms, func(term string) bool {
+		name, value, _ := strings.Cut(term, "=")
+		return labels[name] != value
+	})
+}
+
 // CheckSelector returns an error if a selector is malformed.
 func CheckSelector(selector string) error {
 	_, err := termsOf(selector)

@@ -135,3 +135,8 @@ func Reserves(up *model.Upgrade, host string) bool {
 func Soaks(up *model.Upgrade) bool {
 	return kind.Of(up).HasPasses && up.Phase == model.PhaseFinished && !up.Completed
 }
+
+// HasBegun reports whether a run has granted a turn, in any of its starts.
+func HasBegun(up *model.Upgrade) bool {
+	return slices.ContainsFunc(up.Members, func(row model.Progress) bool { return row.Attempt > 0 })
+}

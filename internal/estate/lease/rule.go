@@ -166,6 +166,9 @@ func (r Rule) yieldsTo(up *model.Upgrade) bool {
 	if r.owner.Maintenance != nil {
 		return Soaks(up)
 	}
+	if r.estate.Level11 && up.Phase == model.PhaseRolling && !HasBegun(up) { // a blackout may hold it for weeks
+		return false
+	}
 	return !r.owner.ofTheseus() && up.ID != r.owner.Run.ID
 }
 

@@ -24,6 +24,9 @@ type Rule struct {
 	OldLists bool
 	Withheld []model.PackageVersion
 	Now      time.Time
+
+	RequireApproval bool
+	Approved        Approved
 }
 
 // FirstHost is a first host as it is now.
@@ -49,19 +52,20 @@ func NewFirstHost(name string, h Host, illness string) FirstHost {
 type Verdict struct {
 	State     model.UpdateState
 	Why       string
-	Hosts     []string      // the first hosts that cause the state
-	Installed []string      // the first hosts that have the update
-	Remaining time.Duration // of its bake, or of its wait as an untried update
-	Awaited   bool          // it is unproven only until the first hosts' next patch
+	Hosts     []string             // the first hosts that cause the state
+	Installed []string             // the first hosts that have the update
+	Remaining time.Duration        // of its bake, or of its wait as an untried update
+	Awaited   bool                 // it is unproven only until the first hosts' next patch
+	Approval  model.UpdateApproval // zero if there is none
 }
 
 // Judge applies the rule to an update for a host of a platform.
 func (r Rule) Judge(platform update.Platform, o Offer) Verdict {
 	found := map[standing][]string{} // the first hosts' names
 	why := map[standing]string{}
-	var v Verdict
+	v := Verdict{Approval: r.Approved[VersionOf(o.Update)]}
 	for _, h := range r.First {
-		e := h.examine(platform, o.Update, max(r.Bake, LeastBake))
+		e := h.examine(platform, o.Update, max(r.Bake, LeastBake), v.Approval)
 		if e.unlisted && r.OldLists && r.IgnoreUnproven {
 			e = testimony{standing: awaited, why: h.Name + " has yet to list it"}
 		}
@@ -73,12 +77,16 @@ func (r Rule) Judge(platform update.Platform, o Offer) Verdict {
 		}
 	}
 	isUntried := found[differs] != nil || len(found[lacksSource]) == len(r.First)
-	if isUntried && r.Bake > 0 {
+	if isUntried && r.Bake > 0 && !v.Approval.Now {
 		v.Remaining = max(v.Remaining, timetext.Stored(o.Seen).Add(r.Bake).Sub(r.Now))
 	}
 	is := func(state model.UpdateState, why string, hosts ...string) Verdict {
 		v.State, v.Why, v.Hosts = state, why, hosts
 		return v
+	}
+	var also string
+	if r.LacksApproval(o.Update) {
+		also = "; it also needs an approval"
 	}
 	switch {
 	case r.withholds(o.Update):
@@ -99,9 +107,11 @@ func (r Rule) Judge(platform update.Platform, o Offer) Verdict {
 	case found[ill] != nil:
 		return is(model.UpdateIll, why[ill], found[ill]...)
 	case found[bakes] != nil:
-		return is(model.UpdateBaking, "the first hosts have not run it for the whole bake", found[bakes]...)
+		return is(model.UpdateBaking, "the first hosts have not run it for the whole bake"+also, found[bakes]...)
 	case isUntried && v.Remaining > 0:
-		return is(model.UpdateUntried, "the first hosts do not try it, so it waits for "+timetext.Span(r.Bake)+" from its first sight")
+		return is(model.UpdateUntried, "the first hosts do not try it, so it waits for "+timetext.Span(r.Bake)+" from its first sight"+also)
+	case r.LacksApproval(o.Update):
+		return is(model.UpdateUnapproved, "nobody has approved it")
 	case isUntried:
 		return is(model.UpdateReady, "the first hosts have not tried it")
 	}
@@ -140,7 +150,7 @@ type testimony struct {
 	unlisted  bool
 }
 
-func (h FirstHost) examine(platform update.Platform, u update.Update, bake time.Duration) (worst testimony) {
+func (h FirstHost) examine(platform update.Platform, u update.Update, bake time.Duration, approval model.UpdateApproval) (worst testimony) {
 	if h.Platform != platform && h.Platform != "" && platform != "" {
 		return testimony{}
 	}
@@ -148,7 +158,11 @@ func (h FirstHost) examine(platform update.Platform, u update.Update, bake time.
 		return testimony{standing: differs, why: "the packages of " + h.Name + " are unknown"}
 	}
 	for _, one := range h.counterparts(u) {
-		t := h.examineBinary(h.Packages[one.Name], one.To, bake)
+		p, needed := h.Packages[one.Name], bake
+		if approval.Now && p.Changed <= approval.At { // a later installation bakes anew
+			needed = LeastBake
+		}
+		t := h.examineBinary(p, one.To, needed)
 		if cmp.Or(cmp.Compare(t.standing, worst.standing), cmp.Compare(t.remaining, worst.remaining)) > 0 {
 			worst = t
 		}

@@ -20,7 +20,7 @@ const (
 
 func (answers) Ignorable() []string {
 	return []string{FindingBoot, FindingCheck, FindingFailedUpdate, FindingInitrd, FindingMounts, FindingPackages, FindingSeries,
-		FindingUnprotected, model.IgnoreLosses, model.IgnoreNetwork, model.IgnoreUnproven}
+		FindingUnprotected, model.IgnoreLosses, model.IgnoreNetwork, model.IgnoreUnproven, model.IgnoreUnapproved}
 }
 
 func (k answers) Refuses(a model.Archive, members map[string]model.Member, option, value string) (why, remedy string) {
@@ -29,6 +29,11 @@ func (k answers) Refuses(a model.Archive, members map[string]model.Member, optio
 		return "a " + a.Hosts.Noun() + " cannot be given a start time", "use --window, or `theseus host schedule`"
 	case model.OptionFirst, model.OptionBake:
 		return "", ""
+	case model.OptionRequireApproval:
+		if a.Hosts.Patch && !a.Hosts.Undo {
+			return "", ""
+		}
+		return "only updates can be approved", "use --hold-after"
 	}
 	return k.Basic.Refuses(a, members, option, value)
 }

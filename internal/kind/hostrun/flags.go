@@ -24,7 +24,7 @@ func ScheduleFlags(s model.PatchSchedule) string {
 	}
 	for flag, set := range map[string]bool{
 		"--security": s.Security, "--no-reboot": s.NoReboot, "--restart-others": s.RestartOthers,
-		"--hold-after " + strconv.Itoa(o.HoldAfter): o.HoldAfter > 0,
+		"--hold-after " + strconv.Itoa(o.HoldAfter): o.HoldAfter > 0, "--require-approval": o.RequireApproval,
 	} {
 		if set {
 			flags = append(flags, flag)

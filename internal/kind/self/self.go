@@ -46,7 +46,7 @@ func (answers) Refuses(_ model.Archive, _ map[string]model.Member, option, _ str
 		return "it is for services, and this is an upgrade of theseusd", "use --deadline"
 	case model.OptionMaxUnavailable:
 		return "it is for services, and theseusd is upgraded one member at a time", "leave it out"
-	case model.OptionOn, model.OptionParallel, model.OptionApart, model.OptionFirst, model.OptionBake:
+	case model.OptionOn, model.OptionParallel, model.OptionApart, model.OptionFirst, model.OptionBake, model.OptionRequireApproval:
 		return "theseusd is upgraded on every member, one at a time", "leave it out"
 	}
 	return "", ""

@@ -60,7 +60,7 @@ func (Answers) Refuses(a model.Archive, members map[string]model.Member, option,
 	switch option {
 	case model.OptionMaxUnavailable:
 		why = aboveManifests(a, members, value)
-	case model.OptionParallel, model.OptionApart, model.OptionFirst, model.OptionBake:
+	case model.OptionParallel, model.OptionApart, model.OptionFirst, model.OptionBake, model.OptionRequireApproval:
 		why = "it is for patches and reboots"
 	}
 	return why, "leave it out"

@@ -24,7 +24,7 @@ func (Basic) Refuses(_ model.Archive, _ map[string]model.Member, option, _ strin
 		return "this run cannot be scheduled", "use --window, or start it at that time"
 	case model.OptionMaxUnavailable:
 		return "it is for upgrades of services, and a patch or a reboot has --parallel", "leave it out"
-	case model.OptionFirst, model.OptionBake: // they need work for the effect rollout.WatchFirst
+	case model.OptionFirst, model.OptionBake, model.OptionRequireApproval: // they need work for the effect rollout.WatchFirst
 		return "it is for patches and reboots", "leave it out"
 	}
 	return "", ""

@@ -28,6 +28,10 @@ func (c *Collector) scrubber() *scrub.Scrubber {
 		}
 		return err
 	})
+	servers, _ := fsm.Read(c.Records, (*fsm.View).AlertServers) // likewise
+	for _, s := range servers {
+		known = append(known, scrub.OfURL(s.URL)...)
+	}
 	return scrub.New(known)
 }
 

@@ -1,5 +1,5 @@
-// Package hosts handles operators' requests about hosts: the list, patches and reboots, maintenance, and
-// the patch schedule. The packages below it do the work on each host.
+// Package hosts handles operators' requests about hosts: the list, patches and reboots, maintenance, schedules,
+// blackouts, alerts and approvals. The packages below it do the work on each host.
 package hosts
 
 import (
@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
 	"github.com/theseusd/theseus/upgrader/internal/newrun"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
 )
 
 // Cluster is the Service's interface to the cluster.
@@ -42,6 +43,9 @@ type Service struct {
 	Agents  Agents
 	// Restarting returns a finding while a rolling restart of the members runs.
 	Restarting func() ([]model.Finding, error)
+	// Prometheus is promquery.Firing.
+	Prometheus func(ctx context.Context, s model.AlertServer, query string) ([]string, error)
+	Peers      peer.Caller
 	Log        *slog.Logger
 
 	proofs proofCache

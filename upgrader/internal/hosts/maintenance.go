@@ -17,7 +17,6 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/report"
-	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // reasonLimit is the longest reason of a maintenance, in bytes.
@@ -81,7 +80,7 @@ func (s *Service) Enter(ctx context.Context, name string, q model.MaintenanceReq
 		return nil
 	}
 	c := fsm.MaintenanceEnter{Maintenance: wanted, Note: fmt.Sprintf("began the maintenance of %s: %q", m.Name, q.Reason)}
-	if err := s.admit(&c, estate, p.Cluster.Level); err != nil {
+	if err := s.admit(&c, p); err != nil {
 		return err
 	}
 	err = s.ledger().Propose(ctx, fsm.OpMaintenanceEnter, c)
@@ -92,7 +91,8 @@ func (s *Service) Enter(ctx context.Context, name string, q model.MaintenanceReq
 }
 
 // admit returns an error unless a maintenance may begin beside the other work, and adds to c what it has accepted.
-func (s *Service) admit(c *fsm.MaintenanceEnter, estate lease.Estate, level int) error {
+func (s *Service) admit(c *fsm.MaintenanceEnter, p ledger.Picture) error {
+	estate, level := p.Estate(), p.Cluster.Level
 	m := &c.Maintenance
 	for _, up := range estate.Runs {
 		soaks := up.Turn == nil && up.Phase == model.PhaseFinished
@@ -101,7 +101,7 @@ func (s *Service) admit(c *fsm.MaintenanceEnter, estate lease.Estate, level int)
 		case soaks && (level < fsm.EstateLevel || lease.Reserves(up, m.Member)):
 			return model.Problemf(model.Conflict, "%s is not completed, and would treat a restart as a failure: "+
 				"wait for its completion, or run `%s`", kind.Of(up).Name(up.Archive), kind.Command(up, "complete"))
-		case level < fsm.EstateLevel, rollout.Active(up, time.Now()) && (!m.Beside || kind.Of(up).MovesCluster):
+		case level < fsm.EstateLevel, p.Active(up, time.Now()) && (!m.Beside || kind.Of(up).MovesCluster):
 			return model.Problemf(model.Conflict, "%s is in progress: wait for its end, or pause it with `theseus run pause %s`",
 				kind.Of(up).Name(up.Archive), up.ID)
 		default:

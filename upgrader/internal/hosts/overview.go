@@ -33,6 +33,7 @@ func (s *Service) Calls(now time.Time) ([]model.OperatorCall, error) {
 func (f facts) patching() model.Patching {
 	o := f.sortHosts()
 	o.Summary = f.summary(o)
+	o.Windows = f.windows()
 	o.Calls = []model.OperatorCall{}
 	for _, w := range f.waits() {
 		if w.needsPerson {
@@ -88,6 +89,9 @@ func (f facts) summary(o model.Patching) string {
 	add("no first host has the platform", f.untriedPlatforms())
 	if len(o.Scheduled) > 0 {
 		add("in no schedule:", f.hostsThat(func(h coveredHost) bool { return len(h.schedules) == 0 }))
+	}
+	for _, w := range blackoutWaits(f) {
+		add("in a blackout until "+w.Until+":", w.Hosts)
 	}
 	if len(f.withheld) > 0 {
 		parts = append(parts, model.Counted(len(f.withheld), "version")+" withheld")

@@ -60,12 +60,14 @@ func (o opening) catchUp(f proving.Facts) ([]choice, error) {
 		return nil, nil
 	}
 	behind, err := o.schedule.hostsBehind(f)
+	behind = those(behind, func(id string) bool { return !o.schedule.nextFreeFor(o.Picture, o.now, id).After(o.now) })
 	if len(behind) == 0 {
 		return nil, err
 	}
 	patch := model.ScheduledPatch{Purpose: model.PatchCatchUp}
 	if proving.Applies(o.Cluster) {
 		patch.First, patch.Bake = o.schedule.first, o.schedule.Options.Bake
+		patch.RequireApproval = o.schedule.Options.RequireApproval
 	}
 	return []choice{{patch, behind}}, nil
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/theseusd/theseus/internal/estate/label"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
@@ -72,6 +73,11 @@ func amendment(p ledger.Picture, up *model.Upgrade, schedule model.PatchSchedule
 	if len(c.Drop) > 0 {
 		c.Note += ", and without " + rollout.Names(c.Drop, p.Members)
 	}
+	if !c.Changes(up) {
+		waits := func(id string) bool { return up.Member(id) != nil && up.Member(id).Step == model.StepWaiting }
+		c.Drop = those(setAside(p, up, others, time.Now()), waits)
+		c.Note = "a blackout outlasts the window, so a later run takes " + rollout.Names(c.Drop, p.Members)
+	}
 	otherFirst := (request.Options.More[model.OptionFirst] == "") != (len(up.Options.First) == 0)
 	lostFirst := len(c.Options.First) == 0 && len(up.Options.First) > 0
 	lostHosts := len(c.Drop) > 0 && len(c.Drop) == len(up.Members)
@@ -95,9 +101,10 @@ func followedOptions(up *model.Upgrade, wanted model.Options) model.Options {
 	if up.Held == 0 {
 		o.HoldAfter = wanted.HoldAfter
 	}
+	acceptedAtWork := []string{model.IgnoreNetwork, model.IgnoreLosses, model.IgnoreBlackout, model.IgnoreAlerts}
 	o.Ignore = nil
 	for _, name := range up.Options.Ignore {
-		byOperator := up.Runs > 1 || name == model.IgnoreNetwork || name == model.IgnoreLosses
+		byOperator := up.Runs > 1 || slices.Contains(acceptedAtWork, name)
 		if byOperator || slices.Contains(wanted.Ignore, name) {
 			o.Ignore = append(o.Ignore, name)
 		}

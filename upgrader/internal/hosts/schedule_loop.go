@@ -108,7 +108,7 @@ func (s *Service) startDue(ctx context.Context, status model.PatchScheduleStatus
 // bakesBeyond reports whether a run's bake may outlast the rest of the window. Otherwise a catch-up would only race with it.
 func bakesBeyond(up *model.Upgrade, rest time.Duration) bool {
 	if !dispatch.Baking(up) || up.Bake == nil || bakeLeft(up) == 0 {
-		return false
+		return dispatch.AwaitsApproval(up)
 	}
 	return bakeLeft(up) > rest || up.Bake.Wait != nil
 }

@@ -27,6 +27,7 @@ func scheduledRun(schedule model.PatchSchedule) (model.HostRun, start.Request, e
 	body, _ := json.Marshal(cmp.Or(schedule.Options, &model.PatchOptions{})) // cannot fail for this type
 	o, err := start.Parse(body, time.Now())
 	o.Options.Window = schedule.Window
+	o.Unattended = true
 	return order, o, err
 }
 

@@ -152,7 +152,7 @@ func (s *Service) checkChoice(ctx context.Context, o opening, c choice) (newrun.
 func withoutBake(p ledger.Picture, schedule model.PatchSchedule, hosts []string) *model.PatchOptions {
 	options := *cmp.Or(schedule.Options, &model.PatchOptions{})
 	options.First, options.Bake = "", ""
-	options.HoldAfter = 0
+	options.HoldAfter, options.RequireApproval = 0, false
 	options.Parallel = cmp.Or(options.Parallel, "1")
 	if !slices.ContainsFunc(hosts, func(id string) bool { return p.Labels[id][options.Apart] != "" }) {
 		options.Apart = ""

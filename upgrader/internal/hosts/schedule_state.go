@@ -57,17 +57,17 @@ func (s scheduleFacts) served(t time.Time) bool {
 
 // nextAttempt returns when the schedule may next start a patch.
 func (s scheduleFacts) nextAttempt(p ledger.Picture, now time.Time) time.Time {
-	opens := s.open.Next(now)
+	opens := s.nextFree(p, now)
 	if !s.served(opens) || s.progress.In(s.attempt.Closes).GoesOn {
 		return opens
 	}
 	up := p.ByID(s.attempt.Upgrade)
 	if p.Cluster.Level < fsm.WholeHostLevel || !hostrun.Retriable(up) {
-		return s.open.Next(s.open.Until(opens))
+		return s.nextFree(p, s.open.Until(opens))
 	}
 	failed := timetext.Stored(up.Since)
 	if due := failed.Add(min(time.Duration(up.ScheduledTry)*retryStep, retryLimit)); due.After(now) {
-		return s.open.Next(due)
+		return s.nextFree(p, due)
 	}
 	return opens
 }

@@ -53,6 +53,8 @@ func describeEarlier(up *model.Upgrade) string {
 		state = "has left a host unhealthy"
 	case up.Paused != nil:
 		state = "is paused"
+	case dispatch.AwaitsApproval(up):
+		state = "awaits approval"
 	case dispatch.Baking(up):
 		state = "bakes"
 	case len(up.Options.First) > 0:

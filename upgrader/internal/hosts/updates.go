@@ -126,6 +126,7 @@ func (l *updateList) judge(id string, platform update.Platform, o proof.Offer,
 		v := r.rule.Judge(platform, o)
 		u := shown(v)
 		u.Arrives = r.arrival(v, follows, l.Now)
+		u = r.withHolds(l.Picture, id, u)
 		if why := cmp.Or(away, r.halt()); why != "" && u.Arrives != "" {
 			u.Why, u.Arrives = why, ""
 		}

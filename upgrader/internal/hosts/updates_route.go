@@ -3,6 +3,7 @@ package hosts
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
@@ -10,9 +11,11 @@ import (
 	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/target"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
+	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
 // route is a way on which updates reach hosts: an open run, or a schedule.
@@ -110,6 +113,27 @@ func (r route) arrival(v proof.Verdict, follows bool, now time.Time) string {
 		wait = max(0, wait-begins.Sub(now))
 	}
 	return stamp(open(begins.Add(wait)))
+}
+
+// withHolds applies a host's blackouts and alerts to the arrival of an update.
+func (r route) withHolds(p ledger.Picture, id string, u model.PendingUpdate) model.PendingUpdate {
+	if u.Arrives == "" || p.Holds.Empty() {
+		return u
+	}
+	arrives := timetext.Stored(u.Arrives)
+	holds := p.Holds.BlackoutsOn([]string{id}, p.Estate(), arrives)
+	if r.run == nil {
+		u.Arrives = stamp(r.schedule.nextFreeFor(p, arrives, id))
+	} else {
+		u.Arrives = stamp(runFreeFor(p, r.run, arrives, id))
+		holds = p.HoldsOf(r.run, arrives)
+	}
+	for _, h := range holds {
+		if slices.Contains(h.Hosts, id) {
+			u.Why = strings.TrimPrefix(u.Why+"; it waits for "+h.Why, "; ")
+		}
+	}
+	return u
 }
 
 // halt says why the open patch of a route stands still, or returns "".

@@ -123,6 +123,7 @@ type patience struct {
 }
 
 var (
+	never  = patience{"never", func(facts, wait) bool { return false }} // and the wait is not the next step
 	atOnce = patience{"at once", func(facts, wait) bool { return true }}
 
 	afterDeadline = patience{"after `--deadline`", func(f facts, w wait) bool { return f.age(w.Since) >= f.ByID(w.Run).Options.Deadline }}
@@ -142,13 +143,17 @@ func afterCycles(n int) patience {
 	ends := map[string]time.Time{} // by schedule and start, which many updates share
 	return patience{"after " + model.Counted(n, "cycle"), func(f facts, w wait) bool {
 		return slices.ContainsFunc(w.schedules, func(s scheduleFacts) bool {
-			key := s.Name + "/" + w.Since
+			var held []string // the hosts whose blackouts take windows away
+			if len(f.Holds.Blackouts)+len(f.Holds.Past) > 0 {
+				held = slices.Concat(s.first, those(s.others, func(id string) bool { return f.delays(s, id, w) }))
+			}
+			key := s.Name + "/" + w.Since + "/" + strings.Join(held, ",")
 			if ends[key].IsZero() {
 				bake, _ := timetext.Duration(s.Options.Bake) // 0 without the option
 				ends[key] = timetext.Stored(max(w.Since, s.Since))
 				for range n {
-					opens := s.open.Next(s.open.Until(ends[key]))
-					ends[key] = s.open.Until(s.open.Next(opens.Add(bake)))
+					opens := s.nextFreeFor(f.Picture, s.open.Until(ends[key]), held...)
+					ends[key] = s.open.Until(s.nextFreeFor(f.Picture, opens.Add(bake), held...))
 				}
 			}
 			return f.now.After(ends[key])

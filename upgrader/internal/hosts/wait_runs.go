@@ -14,6 +14,7 @@ import (
 	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -116,7 +117,7 @@ func heldRuns(f facts) (all []wait) {
 
 // heldByHost reports whether a run would begin a turn if a host were not out.
 func (f facts) heldByHost(up *model.Upgrade, id string) bool {
-	if up.Phase != model.PhaseRolling || up.Turn != nil || !rollout.Active(up, f.now) {
+	if up.Phase != model.PhaseRolling || up.Turn != nil || !f.Active(up, f.now) {
 		return false
 	}
 	near := f.Estate().Rule(lease.Lease{Run: up}, lease.Seen{}).Neighbours(id)
@@ -135,6 +136,11 @@ func (f facts) standingBake(up *model.Upgrade, seen model.BakeWait) wait {
 		w.key += "/" + seen.Member
 	}
 	switch {
+	case seen.Cause == model.BakeAlert: // see alertWaits
+		return wait{}
+	case seen.Cause == model.BakeApproval:
+		waiting := those(hostsOn(f.Picture, ""), func(id string) bool { return len(proving.Planned(up, id)) > 0 })
+		return f.newWait("approval", "approval/"+up.ID, up.ID, seen.Since, seen.Why, waiting...)
 	case seen.Cause == model.BakeNetwork, seen.Cause == model.BakeLosses:
 		w.Cause = model.WaitCause(seen.Cause)
 		w.Why = "the bake of " + lease.Title(up) + " waits for " + seen.Why
@@ -164,7 +170,10 @@ func (f facts) nextOfRun(up *model.Upgrade) wait {
 		w.Cause = "baking"
 		due = due.Add(max(0, dispatch.BakeTime(up.Options)-up.Bake.Passed-f.age(up.Bake.At)))
 	}
-	due = inWindow(up, due)
+	if dispatch.Baking(up) && up.Options.RequiresApproval() {
+		w.Cause = "baking-for-approval"
+	}
+	due = runFree(f.Picture, up, due)
 	clockStands := up.Bake != nil && up.Bake.Wait != nil
 	if up.Paused != nil || up.Turn != nil || clockStands || !due.After(f.now) {
 		w.Cause, w.Why = "working", report.Waiting(f.For(up)).What

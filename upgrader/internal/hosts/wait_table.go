@@ -7,6 +7,7 @@ import (
 	"github.com/theseusd/theseus/internal/host/takeover"
 	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // waitRow says when a cause needs a person, and what that person is told. The words in capitals are placeholders; see facts.fill.
@@ -31,6 +32,8 @@ func waitTable() []waitRow {
 		dryRun         = "theseus host patch --dry-run OPTIONS"
 		failed         = "HOST has failed in RUN: WHY"
 		stands         = "the bake of RUN waits for WHY"
+		held, alerts   = "RUN waits for WHY", "theseus alerts list"
+		approve        = "theseus run approve ID"
 		unparted       = "it is unknown which of NAMES is at fault, so all are withheld"
 		late           = "the security update of NAMES has missed two cycles of its schedule on HOSTS"
 		leftOut        = late + ", because patches leave it out (WHY)"
@@ -42,6 +45,7 @@ func waitTable() []waitRow {
 	}
 	remove := or("if it is gone for good", "theseus system ha remove HOST")
 	takeBack := or("to take the patch back", undo)
+	accept := or("to go on regardless", "theseus run resume ID --ignore alerts")
 	cure := or("if a newer version cures it", "theseus host patch --only PACKAGE --ignore unhealthy")
 	allowRest := or("if you know the bad one", "theseus host allow --run ID --except PACKAGE")
 	return []waitRow{
@@ -66,7 +70,16 @@ func waitTable() []waitRow {
 			choices: or("once that work is done", "theseus host maintenance exit HOST")},
 		{cause: "paused", after: atOnce, text: "RUN was paused by WHY", command: "theseus run resume ID",
 			choices: or("to end it instead", "theseus run stop ID")},
+		{cause: "approval", after: atOnce, text: "RUN has passed its bake, and HOSTS must wait for an approval", command: approve + " --dry-run",
+			choices: or("to approve that list", approve, or("to refuse one update first", "theseus host withhold PACKAGE --reason TEXT")...)},
 		{cause: "staged", after: after(time.Minute), text: "RUN is staged, and nobody has started it", command: "theseus run why ID"},
+		{cause: model.WaitAlertRepeated, find: alertWaits, after: atOnce, text: held, command: alerts, choices: append(takeBack, accept...)},
+		{cause: "alert-bake", after: afterDeadline, text: held, command: alerts, choices: append(takeBack, accept...)},
+		{cause: model.WaitAlert, after: afterDeadline, text: held, command: alerts, choices: accept},
+		{cause: model.WaitAlertsUnknown, after: afterDeadline, text: held, command: "theseus alerts test NAME", choices: accept},
+		{cause: "alerts-silent", after: after(rollout.DefaultDeadline), text: "no turn can begin on HOSTS without WHY",
+			command: "theseus alerts test NAME"},
+
 		{cause: "relapsed", find: illServices, after: atOnce, command: undo, choices: cure,
 			text: "NAMES is not healthy on HOSTS after RUN: repair it, or take the patch back"},
 		{cause: "unhealthy", after: atOnce, command: "theseus service show NAME", choices: cure,
@@ -107,8 +120,10 @@ func waitTable() []waitRow {
 		{cause: "foreign-restart", after: atOnce, command: takeover.Command, onHost: true,
 			text: "NAME was restarted on HOST while another tool updated WHY: make such updates in a maintenance, and take the host over"},
 
+		{cause: model.WaitBlackout, find: blackoutWaits, after: never, text: "HOSTS must wait for WHY"},
 		{cause: "working", find: nextSteps, text: "NAME ID waits for WHY"},
 		{cause: "baking", text: "NAME ID bakes, and reaches the other hosts at TIME"},
+		{cause: "baking-for-approval", text: "NAME ID bakes, and its approved updates reach the other hosts at TIME"},
 		{cause: "window", text: "NAME ID goes on at TIME"},
 		{cause: model.WaitEarlierRun, text: "NAME waits: WHY"},
 		{cause: "retry", text: "NAME tries again at TIME, after this refusal: WHY"},

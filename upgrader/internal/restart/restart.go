@@ -155,7 +155,7 @@ func upgrading(p ledger.Picture) error {
 		return model.Problemf(model.Conflict, "%s is being staged: %s", p.Staging.Archive.Title(), remedy)
 	}
 	for _, up := range p.Estate().Runs {
-		if rollout.Active(up, time.Now()) || up.Status() == "working" && (up.Paused != nil || !fsm.Keyed(p.Cluster.Level, up)) {
+		if p.Active(up, time.Now()) || up.Status() == "working" && (up.Paused != nil || !fsm.Keyed(p.Cluster.Level, up)) {
 			return model.Problemf(model.Conflict, "%s is in progress: %s", kind.Of(up).Name(up.Archive), remedy)
 		}
 	}

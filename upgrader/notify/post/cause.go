@@ -1,6 +1,7 @@
 package post
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -33,12 +34,12 @@ func redact(err error, began time.Time) error {
 // cause describes a failed delivery in fixed words. It never includes text from the receiver or a library,
 // which may quote the request with its secrets.
 func cause(err error, took time.Duration) string {
-	for _, text := range []string{responseCause(err), tlsCause(err), networkCause(err, took)} {
-		if text != "" {
-			return text
-		}
-	}
-	return "it did not accept the message"
+	return cmp.Or(responseCause(err), ConnectionCause(err, took), "it did not accept the message")
+}
+
+// ConnectionCause describes a failure of the network or of TLS in fixed words, or returns "".
+func ConnectionCause(err error, took time.Duration) string {
+	return cmp.Or(tlsCause(err), networkCause(err, took))
 }
 
 // refusal is the status with which a proxy refused to connect.

@@ -133,12 +133,17 @@ func hostRunFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, err
 	cli.LabelNameVar(f, &apart, "apart", "never take out two hosts that have the same value of this `LABEL`")
 	cli.SelectorVar(f, &first, "first", "begin with these `HOSTS`, given as for --on")
 	bake := cli.Duration(f, "bake", 0, "how long the hosts of --first must stay healthy before the others follow")
-	helptext.FlagGroup(f, "to select and order hosts", "on", "parallel", "apart", "first", "bake")
+	approval := f.Bool("require-approval", false, "in a patch, give the other hosts only the updates that theseus run approve has approved")
+	helptext.FlagGroup(f, "to select and order hosts", "on", "parallel", "apart", "first", "bake", "require-approval")
 	return func(c *cobra.Command) (client.RunOptions, error) {
 		o, err := options(c)
 		o.Parallel, o.Apart, o.First = *parallel, apart, first
 		if c.Flags().Changed("bake") {
 			o.Bake = bake
+		}
+		o.RequireApproval = *approval
+		if o.RequireApproval && o.First == "" {
+			return o, cli.Usage(c, errors.New("--require-approval needs --first, which names the hosts that need no approval"))
 		}
 		if o.Bake != nil && o.First == "" {
 			return o, cli.Usage(c, errors.New("--bake needs --first, which names the hosts that bake"))

@@ -207,7 +207,7 @@ func patchSchedule(window string, order model.HostRun, o client.RunOptions) mode
 	if o.Said() {
 		s.Options = &model.PatchOptions{Deadline: text(o.Deadline), Probation: text(o.Probation), HealthWait: text(o.HealthWait),
 			Await: text(o.Await), HoldAfter: o.HoldAfter, Exclude: o.Exclude, Ignore: o.Ignore,
-			On: o.On, Parallel: o.Parallel, Apart: o.Apart, First: o.First, Bake: text(o.Bake)}
+			On: o.On, Parallel: o.Parallel, Apart: o.Apart, First: o.First, Bake: text(o.Bake), RequireApproval: o.RequireApproval}
 	}
 	return s
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/os/durable"
-	"github.com/theseusd/theseus/internal/text/textfile"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -55,7 +54,7 @@ That file is left unchanged if the webhook keeps its key.`
 			if file == "" {
 				continue
 			}
-			line, err := firstLine(a, file)
+			line, err := a.FirstLine(file)
 			if err != nil {
 				return fmt.Errorf("read the %s: %w", field, err)
 			}
@@ -92,19 +91,6 @@ func saveSecret(a *cli.App, file, secret string) error {
 	}
 	_, err := fmt.Fprint(a.Stdout, secret)
 	return err
-}
-
-func firstLine(a *cli.App, file string) (string, error) {
-	read := func() ([]byte, error) { return textfile.ReadFile(file, textfile.Limit) }
-	if file == "-" {
-		read = func() ([]byte, error) { return textfile.Read(a.Stdin, textfile.Limit) }
-	}
-	raw, err := read()
-	line, _, _ := strings.Cut(string(raw), "\n")
-	if line = strings.TrimSpace(line); err == nil && line == "" {
-		err = errors.New("the first line is empty")
-	}
-	return line, err
 }
 
 func testCommand(a *cli.App) *cobra.Command {

@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -221,6 +222,7 @@ func receiptTable(w io.Writer, r model.Receipt) {
 	table.Said(w, "reason", r.Final)
 	table.Row(w, "staged by", r.StagedBy)
 	table.Row(w, "approved by", approvedBy(r.Approved))
+	table.Said(w, "updates approved by", updateApprovals(r.Members)...)
 	if r.Forced {
 		table.Row(w, "forced", "yes, started with --force")
 	}
@@ -289,4 +291,18 @@ func change(ran []model.Executable, of func(model.Executable) string) string {
 		}
 	}
 	return strings.Join(all, " -> ")
+}
+
+func updateApprovals(members []model.ReceiptMember) (lines []string) {
+	for _, m := range members {
+		for _, one := range cmp.Or(m.Host, &model.HostWork{}).Approvals {
+			line := one.By + " at " + table.Seconds(one.At) + ", list " + one.Digest
+			if one.Now {
+				line += ", with --now"
+			}
+			lines = append(lines, line)
+		}
+	}
+	slices.Sort(lines)
+	return slices.Compact(lines)
 }

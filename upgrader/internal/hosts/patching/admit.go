@@ -162,6 +162,8 @@ func (t *turn) admit(ctx context.Context, up *model.Upgrade) error {
 		if !one.State.Admits() {
 			changes = append(changes, one.Binaries...)
 			shown = append(shown, one.Shown(one.Update))
+		} else if one.Approval.By != "" && !slices.Contains(t.work.Approvals, one.Approval) {
+			t.work.Approvals = append(slices.Clip(t.work.Approvals), one.Approval) // the next stage records it
 		}
 	}
 	if len(changes) == 0 {

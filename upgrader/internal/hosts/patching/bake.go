@@ -33,6 +33,7 @@ type bakeWatch struct {
 	*Agent
 	task    *executor.Task
 	checked time.Time
+	consent consent              // at that time
 	waiting time.Time            // since when a first host is not known to be well; zero if all are
 	faulty  map[string]time.Time // by member, the start of its present fault
 }
@@ -54,9 +55,15 @@ func (a *Agent) watchFirst(ctx context.Context, t *executor.Task) error {
 		}
 		p = p.For(up)
 		ends := up.Bake.Passed >= dispatch.BakeTime(up.Options) && up.Paused == nil && schedule.Open(up.Options, time.Now())
-		if !w.checkDue(p, ends) {
+		ends = ends && !othersHeld(p)
+		present, err := a.consentOf(p)
+		if err != nil {
+			return err
+		}
+		if present == w.consent && !w.checkDue(p, ends) {
 			continue
 		}
+		w.consent = present
 		found := a.checkFirstHosts(ctx, p)
 		w.checked = time.Now()
 		t.Outcome = w.failure(ctx, p, found)
@@ -84,11 +91,14 @@ func (a *Agent) watchFirst(ctx context.Context, t *executor.Task) error {
 
 // creditEarlier shortens the bake by the time that its updates have behind them.
 func (w *bakeWatch) creditEarlier(ctx context.Context, up *model.Upgrade) error {
-	earlier, err := w.bakedEarlier(up.ID)
+	earlier, err := w.bakedEarlier(up.ID, w.consent.waived)
 	if err != nil || earlier-up.Bake.Earlier <= dispatch.BakeStep(up.Options) {
 		return err
 	}
 	note := "its updates have " + rollout.Span(earlier.Truncate(time.Second)) + " of the bake behind them"
+	if w.consent.waived {
+		note = "an approval shortens the bake by " + rollout.Span(earlier.Truncate(time.Second))
+	}
 	return w.Ledger().Propose(ctx, fsm.OpRunBake,
 		fsm.RunBake{ID: up.ID, Run: up.Runs, Watch: true, Bake: model.Bake{Earlier: earlier}, Note: note})
 }
@@ -147,6 +157,9 @@ func (w *bakeWatch) record(ctx context.Context, p ledger.Picture, found []firstH
 	up := p.Upgrade
 	c := fsm.RunBake{ID: up.ID, Run: up.Runs, Watch: true, Bake: model.Bake{Crashes: slices.Clone(up.Bake.Crashes)}}
 	waits := bakeWaits(p, found)
+	if len(waits) == 0 && w.consent.unapproved > 0 {
+		waits = []model.BakeWait{{Cause: model.BakeApproval, Why: "an approval of its updates", Since: waitingSince(up.Bake, model.BakeApproval)}}
+	}
 	same := slices.EqualFunc(waits, up.Bake.Waits(), func(a, b model.BakeWait) bool { // the text may differ each time
 		return a.Member == b.Member && a.Cause == b.Cause && a.Unit == b.Unit
 	})
@@ -179,7 +192,8 @@ func (w *bakeWatch) record(ctx context.Context, p ledger.Picture, found []firstH
 // bakeWaits returns the waits of the first hosts, beginning with the one that an operator can do the most about. A host that is
 // only disturbed has none beside another's, which is the likely cause.
 func bakeWaits(p ledger.Picture, found []firstHost) (all []model.BakeWait) {
-	causes := []model.BakeCause{model.BakeFault, model.BakeLosses, model.BakeNetwork, model.BakeStopped, model.BakeSilent, model.BakeDisturbed}
+	causes := []model.BakeCause{model.BakeFault, model.BakeLosses, model.BakeNetwork, model.BakeStopped, model.BakeSilent, model.BakeDisturbed,
+		model.BakeAlert}
 	for _, cause := range causes {
 		for _, h := range found {
 			if h.Cause != cause || cause == model.BakeDisturbed && all != nil {

@@ -34,14 +34,16 @@ func judgeWaiting(up *model.Upgrade, f proving.Facts) (map[string][]judged, erro
 	return all, nil
 }
 
-// bakedEarlier returns how much of a run's bake its updates have behind them. That is nothing if a first host has had a turn.
-func (a *Agent) bakedEarlier(id string) (time.Duration, error) {
+// bakedEarlier returns how much of a run's bake its updates have behind them. That is nothing if a first host has had a turn,
+// unless a person has waived it.
+func (a *Agent) bakedEarlier(id string, waived bool) (time.Duration, error) {
 	return proving.Read(a.Records, time.Now(), func(f proving.Facts) (time.Duration, error) {
 		up := f.ByID(id)
-		if !proving.Applies(f.Cluster) || !hostrun.Updates(up) || up.Bake == nil || len(up.Bake.Crashes) > 0 {
+		if !proving.Applies(f.Cluster) || !hostrun.Updates(up) || up.Bake == nil {
 			return 0, nil
 		}
-		if slices.ContainsFunc(dispatch.FirstHosts(up), func(row model.Progress) bool { return row.Step != model.StepSkipped }) {
+		hadTurn := slices.ContainsFunc(dispatch.FirstHosts(up), func(row model.Progress) bool { return row.Step != model.StepSkipped })
+		if !waived && (hadTurn || len(up.Bake.Crashes) > 0) {
 			return 0, nil
 		}
 		byHost, err := judgeWaiting(up, f)

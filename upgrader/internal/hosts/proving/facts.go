@@ -67,31 +67,47 @@ type Terms struct {
 	Ignore []string
 	// OnlyRun, if set, is the ID of the only open run whose clock counts.
 	OnlyRun string
+
+	RequireApproval bool
+	Run             string  // the ID of the run whose approvals count, or ""
+	Schedule        *string // the name of the schedule whose approvals count, or nil
 }
 
 // TermsOfSchedule returns the present terms of a schedule.
 func (f Facts) TermsOfSchedule(s model.PatchSchedule) Terms {
 	o := cmp.Or(s.Options, &model.PatchOptions{})
-	t := Terms{Staged: o.First != "", Ignore: o.Ignore}
+	t := Terms{Staged: o.First != "", Ignore: o.Ignore, RequireApproval: o.RequireApproval, Schedule: &s.Name}
 	t.First, _ = label.Scheduled(s, f.Members, f.Labels)
 	t.Bake, _ = timetext.Duration(o.Bake) // 0 without the option; it was checked when the schedule was set
 	return t
 }
 
-// TermsOfRun returns the terms of a run that has hosts which follow others. Its schedule may have first hosts that take no part.
-func (f Facts) TermsOfRun(up *model.Upgrade) Terms {
-	t := Terms{Staged: true, First: up.Options.First, Bake: dispatch.BakeTime(up.Options), Ignore: up.Options.Ignore}
+// OwnTerms returns the terms in the record of a run.
+func OwnTerms(up *model.Upgrade) Terms {
+	t := Terms{Staged: true, First: up.Options.First, Bake: dispatch.BakeTime(up.Options), Ignore: up.Options.Ignore,
+		RequireApproval: up.Options.RequiresApproval(), Run: up.ID}
 	scheduled := up.Archive.Hosts.Scheduled
+	if scheduled != nil {
+		t.Schedule = &scheduled.Schedule
+	}
 	if hostrun.Purpose(up) == model.PatchCatchUp {
 		t.First = scheduled.First
+		t.RequireApproval = scheduled.RequireApproval
 		t.Bake, _ = timetext.Duration(scheduled.Bake) // as in TermsOfSchedule
 		// Only a run that has offered an update to the first hosts can tell that they differ.
 		t.Ignore = slices.DeleteFunc(slices.Clone(t.Ignore), func(name string) bool { return name == model.IgnoreUnproven })
 	}
+	return t
+}
+
+// TermsOfRun returns the terms of a run that has hosts which follow others. Its schedule may have first hosts that take no part.
+func (f Facts) TermsOfRun(up *model.Upgrade) Terms {
+	t := OwnTerms(up)
 	for _, s := range f.Schedules {
-		if scheduled != nil && s.Name == scheduled.Schedule {
+		if t.Schedule != nil && s.Name == *t.Schedule {
 			present := f.TermsOfSchedule(s.PatchSchedule)
 			t.First, t.Bake = present.First, present.Bake
+			t.RequireApproval = present.RequireApproval
 		}
 	}
 	return t
@@ -99,7 +115,12 @@ func (f Facts) TermsOfRun(up *model.Upgrade) Terms {
 
 // Rule returns the rule for some terms.
 func (f Facts) Rule(t Terms) (proof.Rule, error) {
-	r := proof.Rule{Staged: t.Staged, Bake: t.Bake, IgnoreUnproven: slices.Contains(t.Ignore, model.IgnoreUnproven), Now: f.Now}
+	approved, err := f.View.Approved(t.Run, t.Schedule)
+	if err != nil {
+		return proof.Rule{}, err
+	}
+	r := proof.Rule{Staged: t.Staged, Bake: t.Bake, IgnoreUnproven: slices.Contains(t.Ignore, model.IgnoreUnproven), Now: f.Now,
+		RequireApproval: t.RequireApproval, Approved: approved}
 	for _, w := range f.Withheld {
 		if w.Run == "" || !slices.Contains(t.Ignore, hostrun.FindingFailedUpdate) {
 			r.Withheld = append(r.Withheld, w.PackageVersion)

@@ -1,0 +1,144 @@
+package holds
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/internal/text/textfile"
+	"github.com/theseusd/theseus/model"
+)
+
+const alertsFeature = "alerts"
+
+// AlertsCommand returns `theseus alerts`.
+func AlertsCommand(a *cli.App) *cobra.Command {
+	list := cli.Leaf("list", "List the sources of alerts, and what fires", 0, 0, func(c *cobra.Command, _ []string) error {
+		return cli.TooNew(a.Read(c, table.Of(writeSources), "alerts"), alertsFeature)
+	})
+	remove := cli.Leaf("remove NAME", "Remove a source of alerts", 1, 1, func(c *cobra.Command, args []string) error {
+		return a.With(c, func(api *client.Client) error {
+			return a.Tell(cli.TooNew(api.RemoveAlertSource(c.Context(), args[0]), alertsFeature), "removed the alerts %s", args[0])
+		})
+	})
+	return cli.Group("alerts", "Keep hosts unchanged while Prometheus has alerts", setAlertsCommand(a), list, testAlertsCommand(a), remove)
+}
+
+func setAlertsCommand(a *cli.App) *cobra.Command {
+	c := cli.Leaf("set NAME --query PROMQL", "Add a source of alerts, or replace it", 1, 1, nil)
+	c.Long = c.Short + `.
+
+No turn begins on its hosts while the query returns a series, or Prometheus does not answer. On a
+first host that also stops the bake. Alerts whose names begin with Theseus do not count.
+
+The URL may have a user and a password, so it is read from a file and never shown.`
+	var q model.AlertSourceRequest
+	var urlFile, caFile string
+	f := c.Flags()
+	cli.TextVar(f, &q.Query, "query", "a query in `PROMQL`, such as 'ALERTS{alertstate=\"firing\",severity=\"page\"}'")
+	cli.TextVar(f, &urlFile, "url-file", "`FILE` whose first line is the URL of Prometheus; - is stdin (default: keep the URL and its CA)")
+	cli.TextVar(f, &caFile, "ca-file", "`FILE` with the CA of Prometheus's certificate, in PEM (default: the CAs that the members trust)")
+	cli.SelectorVar(f, &q.On, "on", "only the `HOSTS` with these labels or names, such as env=staging")
+	c.RunE = func(c *cobra.Command, args []string) (err error) {
+		q.Name = args[0]
+		if q.Query == "" {
+			return cli.Usage(c, errors.New("--query PROMQL is missing"))
+		}
+		if q.AlertServer, err = readServer(a, urlFile, caFile); err != nil {
+			return err
+		}
+		return a.With(c, func(api *client.Client) error {
+			s, err := api.SetAlertSource(c.Context(), q)
+			if err != nil {
+				return cli.Misread(c, cli.TooNew(err, alertsFeature))
+			}
+			hosts := natural.List(s.Hosts, hostsShown)
+			if s.Error != "" {
+				return a.Tell(nil, "warning: the alerts %s are set, and hold %s until Prometheus answers: %s", s.Name, hosts, s.Error)
+			}
+			return a.Tell(nil, "the alerts %s from %s can hold %s; firing now: %d", s.Name, s.Place, hosts, len(s.Firing))
+		})
+	}
+	return c
+}
+
+func readServer(a *cli.App, urlFile, caFile string) (s model.AlertServer, err error) {
+	if urlFile != "" {
+		if s.URL, err = a.FirstLine(urlFile); err != nil {
+			return s, fmt.Errorf("read the URL: %w", err)
+		}
+	}
+	if caFile == "" {
+		return s, nil
+	}
+	ca, err := textfile.ReadArmored(caFile)
+	if err != nil {
+		return s, fmt.Errorf("read the CA: %w", err)
+	}
+	if len(ca) == 0 {
+		return s, fmt.Errorf("read the CA: %s is empty", caFile)
+	}
+	s.CA = string(ca)
+	return s, nil
+}
+
+func testAlertsCommand(a *cli.App) *cobra.Command {
+	c := cli.Leaf("test NAME", "Ask Prometheus from every member that can become leader", 1, 1, nil)
+	c.Long = c.Short + ".\n\nIt exits with 1 if a member gets no answer."
+	c.RunE = func(c *cobra.Command, args []string) error {
+		return a.With(c, func(api *client.Client) error {
+			all, err := api.TestAlertSource(c.Context(), args[0])
+			if err != nil {
+				return cli.TooNew(err, alertsFeature)
+			}
+			if err := cli.ShowValue(a, c, all, table.Of(writeTests)); err != nil {
+				return err
+			}
+			if slices.ContainsFunc(all, func(one model.AlertTest) bool { return one.Error != "" }) {
+				return errors.New("not every member gets an answer: repair Prometheus, or correct the URL with `theseus alerts set`")
+			}
+			return nil
+		})
+	}
+	return c
+}
+
+func describeAnswer(w io.Writer, firing []model.Alert, failure string) (lines []string) {
+	const shown = 5
+	switch {
+	case failure != "":
+		return []string{"unknown: " + failure}
+	case len(firing) == 0:
+		return []string{"nothing fires"}
+	}
+	for _, one := range firing {
+		lines = append(lines, "firing: "+one.Series)
+	}
+	return table.First(w, lines, shown)
+}
+
+func writeSources(w io.Writer, all []model.AlertSourceStatus) {
+	table.Page(w)
+	if len(all) == 0 {
+		table.Said(w, "sources", "none")
+	}
+	for _, s := range all {
+		lines := []string{s.Query, "from " + cmp.Or(s.Place, "no URL") + ", on " + describeOn(s.On, s.Hosts) + ", set by " + s.By}
+		table.Said(w, s.Name, append(lines, describeAnswer(w, s.Firing, s.Error)...)...)
+	}
+}
+
+func writeTests(w io.Writer, all []model.AlertTest) {
+	table.Page(w)
+	for _, one := range all {
+		table.Said(w, one.Member, describeAnswer(w, one.Firing, one.Error)...)
+	}
+}

@@ -1,0 +1,183 @@
+package hold
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/model"
+)
+
+const (
+	// SourceLimit is the number of sources of alerts.
+	SourceLimit = 8
+	// SeriesLimit is how many firing series of a source are told apart, and how many ended ones are remembered.
+	SeriesLimit = 32
+	labelsLimit = 200 // bytes of a series that are shown
+)
+
+// Source is a source of alerts with its last answer.
+type Source struct {
+	model.AlertSource
+	By    string `json:"by"`
+	SetAt string `json:"set-at"` // RFC 3339, like all times here
+	Seen  Seen   `json:"seen"`
+}
+
+// Seen is the leader's memory of a source's answers. It changes only if they do.
+type Seen struct {
+	Boot   string   `json:"boot,omitempty"`  // of the leader that asks; see model.Member
+	Error  string   `json:"error,omitempty"` // why there is no answer
+	Since  string   `json:"since,omitempty"` // of the error, or since when some series has been firing
+	Series []Series `json:"series,omitempty"`
+}
+
+// Series is an alert that fires, or has ended during a bake.
+type Series struct {
+	ID     string `json:"id"`
+	Labels string `json:"labels"`
+	Since  string `json:"since,omitempty"` // "" once it has ended
+	// Last and Before are its last two beginnings, apart from those in turns and maintenances.
+	Last   string `json:"last,omitempty"`
+	Before string `json:"before,omitempty"`
+}
+
+// Answer is the result of one query, with the circumstances.
+type Answer struct {
+	Series    []string // the labels of each, sorted
+	Error     string
+	At        string
+	Disturbed bool // a host of the source is out
+	Baking    bool // a run bakes
+}
+
+// Source returns the source with a name, or nil.
+func (r Record) Source(name string) *Source {
+	if i := slices.IndexFunc(r.Sources, func(s Source) bool { return s.Name == name }); i >= 0 {
+		return &r.Sources[i]
+	}
+	return nil
+}
+
+// ForLeader returns the record without the answers to earlier leaders, which may be of any age.
+func (r Record) ForLeader(boot string) Record {
+	r.Sources = slices.Clone(r.Sources)
+	for i, s := range r.Sources {
+		if s.Seen.Boot != boot {
+			r.Sources[i].Seen.Error = "the new leader has yet to ask"
+		}
+	}
+	return r
+}
+
+// After returns the memory with a further answer. An error ends no series.
+func (s Seen) After(a Answer) Seen {
+	next := Seen{Boot: s.Boot, Error: a.Error}
+	if a.Error != "" || len(a.Series) > 0 {
+		next.Since = cmp.Or(s.Since, a.At)
+	}
+	if a.Error != "" {
+		next.Series = s.Series
+		return next
+	}
+	ended := slices.Clone(s.Series)
+	for _, one := range seriesOf(a.Series) {
+		if i := slices.IndexFunc(ended, func(old Series) bool { return old.ID == one.ID }); i >= 0 {
+			one = ended[i]
+			ended = slices.Delete(ended, i, i+1)
+		}
+		if one.Since == "" && !a.Disturbed {
+			one.Before = one.Last
+			one.Last = a.At
+		}
+		one.Since = cmp.Or(one.Since, a.At)
+		next.Series = append(next.Series, one)
+	}
+	slices.SortStableFunc(ended, func(a, b Series) int { return cmp.Or(cmp.Compare(b.Before, a.Before), cmp.Compare(b.Last, a.Last)) })
+	for _, one := range ended[:min(len(ended), SeriesLimit)] {
+		if a.Baking && one.Last != "" {
+			one.Since = ""
+			next.Series = append(next.Series, one)
+		}
+	}
+	return next
+}
+
+// seriesOf identifies the series of an answer. Those beyond the limit count as one, which is another whenever they change.
+func seriesOf(answer []string) (all []Series) {
+	id := func(labels ...string) string {
+		return fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(labels, "\n"))))
+	}
+	for i, labels := range answer {
+		if rest := answer[i:]; i == SeriesLimit-1 && len(rest) > 1 {
+			return append(all, Series{ID: id(rest...), Labels: fmt.Sprint(len(rest), " further series")})
+		}
+		one := Series{ID: id(labels), Labels: labels}
+		if len(labels) > labelsLimit {
+			one.Labels = strings.ToValidUTF8(labels[:labelsLimit], "") + "..."
+		}
+		all = append(all, one)
+	}
+	return all
+}
+
+// Firing returns the series of the last answer.
+func (s Seen) Firing() []model.Alert {
+	all := []model.Alert{}
+	for _, one := range s.Series {
+		if one.Since != "" {
+			all = append(all, model.Alert{Series: one.Labels, Since: one.Since})
+		}
+	}
+	return all
+}
+
+// Unknown returns the hold of a source that does not answer, or else one without a Cause.
+func (s Source) Unknown() Hold {
+	if s.Seen.Error == "" {
+		return Hold{}
+	}
+	return Hold{Cause: model.WaitAlertsUnknown, Name: s.Name, Since: s.Seen.Since, IDs: []string{s.Name + "/unknown"},
+		Why: "an answer about the alerts of " + s.Name + ": " + s.Seen.Error}
+}
+
+// hold returns a Hold without hosts. It has no Cause if a run has accepted all. bakeStart is "" outside a bake.
+func (s Source) hold(accepted []string, bakeStart string) Hold {
+	h := Hold{Name: s.Name}
+	var firing, repeated []string
+	for _, one := range s.Seen.Series {
+		id := s.Name + "/" + one.ID
+		switch {
+		case slices.Contains(accepted, id):
+			continue
+		case bakeStart != "" && one.Before >= bakeStart:
+			repeated = append(repeated, one.Labels)
+		case one.Since != "":
+			firing = append(firing, one.Labels)
+		default:
+			continue
+		}
+		h.IDs = append(h.IDs, id)
+		since := cmp.Or(one.Since, one.Last)
+		h.Since = min(cmp.Or(h.Since, since), since)
+	}
+	const shown = 2
+	switch unknown := s.Unknown(); {
+	case repeated != nil:
+		h.Cause = model.WaitAlertRepeated
+		h.Why = "a decision on an alert of " + s.Name + " that has fired twice in the bake: " + natural.List(repeated, shown)
+	case unknown.Cause != "" && !slices.Contains(accepted, unknown.IDs[0]):
+		unknown.IDs = append(unknown.IDs, h.IDs...)
+		return unknown
+	case firing != nil:
+		h.Cause = model.WaitAlert
+		h.Why = "the end of the alerts of " + s.Name + ": " + natural.List(firing, shown)
+		if len(accepted) == 0 { // series that relieve each other are one wait
+			h.Since = s.Seen.Since
+		}
+	}
+	return h
+}

@@ -1,0 +1,78 @@
+package fsm
+
+import (
+	"github.com/theseusd/theseus/internal/estate/proof"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/model"
+)
+
+// OpRunApprove stores an approval of a patch's updates.
+const OpRunApprove Op = "run.approve"
+
+// RunApprove is the body of OpRunApprove. It is refused unless the approval's run is working.
+type RunApprove struct {
+	Approval proof.Approval `json:"approval"`
+	Note     string         `json:"note"`
+}
+
+// keyRunApprovals holds the approvals that count only for their own runs. Backups leave all approvals out.
+var keyRunApprovals = []byte("approvals")
+
+func approvalsKey(schedule string) []byte { return []byte("approvals/" + schedule) }
+
+// Approved returns the versions that are approved for the run with an ID, or for a schedule. schedule may be nil.
+func (v *View) Approved(run string, schedule *string) (proof.Approved, error) {
+	all, _, err := get[[]proof.Approval](v.tx, bucketRecords, keyRunApprovals)
+	approved := proof.Approved{}
+	for _, one := range all {
+		if one.Run == run {
+			approved.Add(one)
+		}
+	}
+	if err != nil || schedule == nil {
+		return approved, err
+	}
+	all, _, err = get[[]proof.Approval](v.tx, bucketRecords, approvalsKey(*schedule))
+	for _, one := range all {
+		approved.Add(one)
+	}
+	return approved, err
+}
+
+func approveRun(e entry, c RunApprove) error {
+	key := keyRunApprovals
+	err := changeUpgrade(e, c.Approval.Run, c.Note, func(u *model.Upgrade) error {
+		if !hostrun.Is(u) || u.Status() != "working" {
+			return ErrConflict
+		}
+		if s := u.Archive.Hosts.Scheduled; s != nil && e.has(scheduleKey(s.Schedule)) {
+			key = approvalsKey(s.Schedule)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	c.Approval.At = e.at
+	return addApprovals(e, key, c.Approval)
+}
+
+func addApprovals(e entry, key []byte, more ...proof.Approval) error {
+	all, _, err := get[[]proof.Approval](e.tx, bucketRecords, key)
+	if err != nil {
+		return err
+	}
+	return put(e.tx, bucketRecords, key, proof.Bounded(append(all, more...)))
+}
+
+// retireApprovals lets the approvals of a removed schedule count only for their own runs.
+func retireApprovals(e entry, schedule string) error {
+	all, found, err := get[[]proof.Approval](e.tx, bucketRecords, approvalsKey(schedule))
+	if err != nil || !found {
+		return err
+	}
+	if err := addApprovals(e, keyRunApprovals, all...); err != nil {
+		return err
+	}
+	return e.tx.Bucket(bucketRecords).Delete(approvalsKey(schedule))
+}

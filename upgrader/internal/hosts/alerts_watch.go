@@ -1,0 +1,86 @@
+package hosts
+
+import (
+	"context"
+	"errors"
+	"reflect"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/estate/hold"
+	"github.com/theseusd/theseus/internal/estate/lease"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/jobs"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// The pauses between two queries of a source.
+const (
+	alertPause     = 5 * time.Second
+	idleAlertPause = 30 * time.Second // while no run is working
+)
+
+// WatchAlerts records the answers of the sources while this member leads, until ctx is done. boot identifies this process.
+func (s *Service) WatchAlerts(ctx context.Context, boot string) error {
+	var asked time.Time
+	return jobs.Poll(ctx, schedulePoll/2, s.Log, "could not record the alerts", func(ctx context.Context) error {
+		if !s.Cluster.Leading() {
+			return nil
+		}
+		r, err := fsm.Read(s.Records, (*fsm.View).Holds)
+		if slices.ContainsFunc(r.Sources, func(one hold.Source) bool { return one.Seen.Boot != boot }) {
+			asked = time.Time{}
+		}
+		if err != nil || len(r.Sources) == 0 || time.Since(asked) < alertPause {
+			return err
+		}
+		p, err := s.ledger().Look()
+		working := slices.ContainsFunc(p.Runs(), func(up *model.Upgrade) bool { return up.Status() == "working" })
+		if err != nil || !working && time.Since(asked) < idleAlertPause {
+			return err
+		}
+		asked = time.Now()
+		return s.recordAlerts(ctx, p, boot)
+	})
+}
+
+func (s *Service) recordAlerts(ctx context.Context, p ledger.Picture, boot string) error {
+	var g errgroup.Group
+	for _, source := range p.Holds.Sources {
+		g.Go(func() error {
+			c := fsm.AlertsSeen{Name: source.Name, SetAt: source.SetAt, Seen: source.Seen.After(s.askSource(ctx, p, source))}
+			c.Seen.Boot = boot
+			if reflect.DeepEqual(c.Seen, source.Seen) {
+				return nil
+			}
+			return ledger.IgnoreConflict(s.ledger().Propose(ctx, fsm.OpAlertsSeen, c))
+		})
+	}
+	return g.Wait()
+}
+
+func (s *Service) askSource(ctx context.Context, p ledger.Picture, source hold.Source) hold.Answer {
+	server, err := s.alertServer(source.Name)
+	if err == nil && server.URL == "" {
+		err = errors.New("its URL is missing since a restore: an admin must set it again")
+	}
+	if err != nil {
+		return answerOf(p, source, nil, err)
+	}
+	series, err := s.Prometheus(ctx, server, source.Query)
+	return answerOf(p, source, series, err)
+}
+
+func answerOf(p ledger.Picture, source hold.Source, series []string, err error) hold.Answer {
+	a := hold.Answer{Series: series, At: ledger.Stamp(), Baking: slices.ContainsFunc(p.Runs(), dispatch.Baking)}
+	if err != nil {
+		a.Error = ledger.Brief(err)
+	}
+	on := hostsOn(p, source.On)
+	a.Disturbed = slices.ContainsFunc(p.Estate().Leases(), func(l lease.Lease) bool { return slices.Contains(on, l.Host) })
+	return a
+}

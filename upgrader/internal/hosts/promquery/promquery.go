@@ -1,0 +1,149 @@
+// Package promquery asks Prometheus which series a query returns. Its errors contain no part of the URL but its host.
+package promquery
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/prometheus/client_golang/api"
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+	prom "github.com/prometheus/common/model"
+
+	"github.com/theseusd/theseus/internal/text/scrub"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/notify/post"
+)
+
+const (
+	// Timeout is how long a query may take.
+	Timeout     = 10 * time.Second
+	answerLimit = 1 << 20
+	urlLimit    = 2 << 10
+	caLimit     = 32 << 10
+)
+
+// ErrQuery marks the errors that only another query can mend.
+var ErrQuery = errors.New("invalid query")
+
+// Check returns an error unless a server's URL and certificates are well-formed.
+func Check(s model.AlertServer) error {
+	u, err := url.Parse(s.URL)
+	switch {
+	case len(s.URL) > urlLimit || len(s.CA) > caLimit:
+		return fmt.Errorf("the limits are %d bytes for the URL, and %d for the CA's certificates", urlLimit, caLimit)
+	case err != nil, u.Scheme != "http" && u.Scheme != "https", u.Hostname() == "", strings.Contains(u.Path+u.RawQuery+u.Fragment, "@"):
+		return errors.New("url: expected one such as https://user:password@prometheus.example.com:9090, " +
+			"with any special characters of the password percent-encoded")
+	case s.CA != "" && u.Scheme != "https":
+		return errors.New("ca: the URL does not begin with https://")
+	case s.CA != "" && !x509.NewCertPool().AppendCertsFromPEM([]byte(s.CA)):
+		return errors.New("ca: expected certificates in PEM")
+	}
+	return nil
+}
+
+// Place returns the part of the URL that is safe to display.
+func Place(s model.AlertServer) string { return post.Place(model.Receiver{URL: s.URL}) }
+
+// Firing returns the sorted labels of the series that a query returns, without Theseus's own alerts.
+func Firing(ctx context.Context, s model.AlertServer, query string) (series []string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	defer cancel()
+	x := newExchange(s)
+	noRedirect := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	client, err := api.NewClient(api.Config{Address: s.URL, Client: &http.Client{Transport: x, CheckRedirect: noRedirect}})
+	if err != nil {
+		return nil, errors.New("its URL is invalid")
+	}
+	value, warnings, _, err := v1.NewAPI(client).Query(ctx, query, time.Time{})
+	if err != nil {
+		return nil, x.explain(s, err)
+	}
+	vector, isVector := value.(prom.Vector)
+	if !isVector {
+		return nil, fmt.Errorf("%w: it must return series, as ALERTS{alertstate=\"firing\"} does, and not a number or a range", ErrQuery)
+	}
+	for _, sample := range vector {
+		if !strings.HasPrefix(string(sample.Metric[prom.AlertNameLabel]), "Theseus") {
+			series = append(series, describe(sample.Metric))
+		}
+	}
+	if len(series) == 0 && len(warnings) > 0 {
+		return nil, errors.New(Place(s) + ": it answers with warnings, so series may be missing")
+	}
+	slices.Sort(series)
+	return slices.Compact(series), nil
+}
+
+// describe names an alert by its own name. It stays the same series when it goes from pending to firing.
+func describe(m prom.Metric) string {
+	if m[prom.MetricNameLabel] == "ALERTS" {
+		m[prom.MetricNameLabel] = m[prom.AlertNameLabel]
+		delete(m, prom.AlertNameLabel)
+		delete(m, "alertstate")
+	}
+	return plain(m.String())
+}
+
+// plain keeps a server's text on one line, and from looking like an advised command.
+func plain(text string) string {
+	return strings.Map(func(r rune) rune {
+		if r == '`' || !unicode.IsPrint(r) {
+			return '\''
+		}
+		return r
+	}, text)
+}
+
+// exchange limits the size of an answer, and remembers its status.
+type exchange struct {
+	transport *http.Transport
+	status    int
+}
+
+func newExchange(s model.AlertServer) *exchange {
+	config := &tls.Config{}
+	if s.CA != "" {
+		config.RootCAs = x509.NewCertPool()
+		config.RootCAs.AppendCertsFromPEM([]byte(s.CA))
+	}
+	return &exchange{transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: config, DisableKeepAlives: true}}
+}
+
+func (x *exchange) RoundTrip(r *http.Request) (*http.Response, error) {
+	resp, err := x.transport.RoundTrip(r)
+	if err == nil {
+		x.status = resp.StatusCode
+		resp.Body = http.MaxBytesReader(nil, resp.Body, answerLimit)
+	}
+	return resp, err
+}
+
+func (x *exchange) explain(s model.AlertServer, err error) error {
+	refusal, answered := errors.AsType[*v1.Error](err)
+	_, tooLong := errors.AsType[*http.MaxBytesError](err)
+	why := cmp.Or(post.ConnectionCause(err, Timeout), "it does not answer as Prometheus does")
+	switch {
+	case answered && refusal.Type == v1.ErrBadData:
+		return fmt.Errorf("%w: %.200s", ErrQuery, plain(scrub.New(scrub.OfURL(s.URL)).Text(refusal.Msg)))
+	case tooLong:
+		why = "its answer exceeds 1 MiB: narrow the query"
+	case x.status == http.StatusUnauthorized, x.status == http.StatusForbidden:
+		why = fmt.Sprintf("it answered %d: check the user and the password in the URL", x.status)
+	case x.status == http.StatusNotFound, x.status/100 == 3:
+		why = fmt.Sprintf("it answered %d: the URL must end where /api/v1 begins", x.status)
+	case x.status >= http.StatusBadRequest:
+		why = fmt.Sprint("it answered ", x.status, " ", http.StatusText(x.status))
+	}
+	return errors.New(Place(s) + ": " + why)
+}

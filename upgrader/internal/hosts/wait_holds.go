@@ -1,0 +1,53 @@
+package hosts
+
+import (
+	"slices"
+
+	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/estate/hold"
+	"github.com/theseusd/theseus/internal/estate/lease"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/schedule"
+)
+
+// This file finds the waits for blackouts and alerts, in runs of every kind.
+
+func alertWaits(f facts) (all []wait) {
+	inRun := map[string]bool{} // by source
+	for _, up := range f.Runs() {
+		due := f.DueHolds(up, f.now)
+		for _, h := range f.HoldsOf(up, f.now) {
+			stopsBake := dispatch.Baking(up) && len(h.First) > 0
+			stopsTurn := slices.ContainsFunc(due, func(other hold.Hold) bool { return other.Cause == h.Cause && other.Name == h.Name })
+			mayBegin := up.Paused == nil && up.Turn == nil && schedule.Open(up.Options, f.now)
+			if h.Cause == model.WaitBlackout || !stopsBake && !(stopsTurn && mayBegin) {
+				continue
+			}
+			w := f.newWait(h.Cause, "alerts/"+h.Name+"/"+up.ID, up.ID, max(h.Since, up.Since), h.Why, h.Hosts...)
+			w.names = []string{h.Name}
+			if h.Cause == model.WaitAlert && hostrun.Updates(up) && lease.HasBegun(up) {
+				w.Cause = "alert-bake"
+			}
+			inRun[h.Name] = inRun[h.Name] || h.Cause == model.WaitAlertsUnknown
+			all = append(all, w)
+		}
+	}
+	for _, s := range f.Holds.Sources {
+		if h := s.Unknown(); h.Cause != "" && !inRun[s.Name] {
+			w := f.newWait("alerts-silent", "alerts/"+s.Name, "", h.Since, h.Why, hostsOn(f.Picture, s.On)...)
+			w.names = []string{s.Name}
+			all = append(all, w)
+		}
+	}
+	return all
+}
+
+func blackoutWaits(f facts) (all []wait) {
+	for _, h := range f.Holds.BlackoutsOn(hostsOn(f.Picture, ""), f.Estate(), f.now) {
+		w := f.newWait(h.Cause, "blackout/"+h.Name, "", h.Since, h.Why, h.Hosts...)
+		w.Until = h.Until
+		all = append(all, w)
+	}
+	return all
+}
