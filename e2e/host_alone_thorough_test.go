@@ -147,7 +147,7 @@ func (l *scheduledLab) disturbedBake() {
 		l.switchOff(n3)
 		l.on(n4, `echo 'Unattended-Upgrade::Origins-Pattern { "site=*"; };' > /etc/apt/apt.conf.d/99everything
 			apt-get update -qq; /usr/lib/apt/apt.systemd.daily install; dpkg-query --show notes | grep 1.1.0`)
-		l.awaitCalls("bake/" + id)
+		l.awaitCalls("bake/"+id, "paused/"+id)
 		l.switchOn(n3)
 		l.endPause(id)
 	})
