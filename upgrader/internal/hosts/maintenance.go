@@ -64,7 +64,7 @@ func (s *Service) Enter(ctx context.Context, name string, q model.MaintenanceReq
 	if q.Beside && p.Cluster.Level < fsm.EstateLevel {
 		return tooNew("--beside", p.Cluster)
 	}
-	estate := p.Estate()
+	whole := p
 	if own := p.MaintenanceOf(m.ID); own != nil || q.Beside {
 		p.Maintenance = own
 	}
@@ -80,7 +80,7 @@ func (s *Service) Enter(ctx context.Context, name string, q model.MaintenanceReq
 		return nil
 	}
 	c := fsm.MaintenanceEnter{Maintenance: wanted, Note: fmt.Sprintf("began the maintenance of %s: %q", m.Name, q.Reason)}
-	if err := s.admit(&c, p); err != nil {
+	if err := s.admit(&c, whole); err != nil {
 		return err
 	}
 	err = s.ledger().Propose(ctx, fsm.OpMaintenanceEnter, c)
