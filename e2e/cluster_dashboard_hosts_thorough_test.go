@@ -19,6 +19,14 @@ func (l hostLab) dashboard() *browser.Page {
 	return p
 }
 
+// watchPatch confirms the plan of a patch, and opens the view that has its steps.
+func watchPatch(t *testing.T, p *browser.Page) {
+	t.Helper()
+	check(t, p.Confirm("Start the patch"))
+	check(t, p.AwaitView("Now"))
+	check(t, p.Visit("Ship"))
+}
+
 func TestDashboard_Undo(t *testing.T) {
 	t.Parallel()
 	l := newDoorLab(t)
@@ -27,18 +35,18 @@ func TestDashboard_Undo(t *testing.T) {
 	check(t, p.Visit("Hosts"))
 	planRun(t, p, "Patch the hosts")
 	shows(t, p, "can undo 1 package")
-	check(t, p.Click("Start the patch"))
+	watchPatch(t, p)
 	shows(t, p, "old versions reinstalled: door")
 	check(t, p.Visit("Hosts"))
 	shows(t, p, "on the old versions")
 
 	l.publish(doorDeb("1-2", fmt.Sprintf(doorScript, 2222)))
 	l.theseus(0, patchNow)
-	shows(t, p, "Undo the last patch")
-	planRun(t, p, "Undo the last patch")
+	shows(t, p, "patch of the hosts: completed")
+	check(t, p.Press("Undo this patch"))
 	shows(t, p, "takes back the patch of")
 	check(t, p.Click("Start the undo"))
-	check(t, p.Await("The last run was an undo of the last patch"))
+	check(t, p.Await("undo of a patch: completed"))
 	l.wantVersions("door", everywhere("1"))
 }
 
@@ -52,7 +60,7 @@ func TestDashboard_Patch(t *testing.T) {
 	planRun(t, p, "Patch the hosts")
 	shows(t, p, "Start the patch of the hosts?", "It cannot be undone.", "notes security unknown\t1.0.0 → 1.1.0")
 	l.wantVersions("notes", everywhere("1.0.0"))
-	check(t, p.Click("Start the patch"))
+	watchPatch(t, p)
 	check(t, p.Await("The last run was a patch of the hosts"))
 	l.wantVersions("notes", everywhere("1.1.0"))
 	check(t, p.Visit("History"))
@@ -67,14 +75,14 @@ func TestDashboard_Patch(t *testing.T) {
 	hides(t, p, "Start the patch")
 	planRun(t, p, "Plan the offline patch")
 	shows(t, p, "Start the offline patch of the hosts?", "notes security unknown\t1.1.0 → 1.1.1")
-	check(t, p.Click("Start the patch"))
+	watchPatch(t, p)
 	check(t, p.Await("The last run was a patch of the hosts"))
 	l.wantVersions("notes", everywhere("1.1.1"))
 
 	l.publish(notesDeb("1.2.0", `echo 'E: <b>no</b> room' >&2; exit 1`))
 	check(t, p.Visit("Hosts"))
 	planRun(t, p, "Patch the hosts")
-	check(t, p.Click("Start the patch"))
+	watchPatch(t, p)
 	shows(t, p, "The patch of the hosts has failed", "<b>no</b> room", "Changed packages", "Planned packages")
 	hides(t, p, "Roll back")
 	check(t, p.Visit("Hosts"))

@@ -1,8 +1,10 @@
 package browser
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
+	"io"
 	"log/slog"
 	"maps"
 	"net/http"
@@ -52,8 +54,8 @@ func mockEstate() ledger.Picture {
 	return p
 }
 
-// serveEstate serves the dashboard with the daemon's own reports of p, and sends the paths of writes to the channel.
-func serveEstate(t *testing.T, p ledger.Picture, writes chan<- string) string {
+// answersOf returns the daemon's own reports of p, by path.
+func answersOf(p ledger.Picture) map[string]any {
 	var peers []model.Peer
 	var hosts []model.Host
 	answers := map[string]any{}
@@ -62,11 +64,14 @@ func serveEstate(t *testing.T, p ledger.Picture, writes chan<- string) string {
 		profile.Params["actions"] = []report.Action{report.PauseAction().For(up), report.UnstageAction(up).For(up)}
 		answers["runs/"+up.ID+"/status"] = profile
 		for _, row := range up.Members {
-			status := model.HostStatus{NeedsReboot: model.NeedYes, NeedsRestart: []string{}}
+			status := model.HostStatus{Enabled: true, NeedsReboot: model.NeedYes, NeedsRestart: []string{}}
 			if row.Step == model.StepDone {
 				status.NeedsReboot = model.NeedNo
 			}
-			hosts = append(hosts, model.Host{Name: row.ID, Labels: p.Labels[row.ID], HostStatus: status})
+			if row.ID == "host7" {
+				status.FloatingAddresses = []string{"192.0.2.100"}
+			}
+			hosts = append(hosts, model.Host{Name: row.ID, Labels: p.Labels[row.ID], HostStatus: status, Leads: []string{}})
 			peers = append(peers, model.Peer{ConsensusID: row.ID, Name: row.ID, Leader: row.ID == "host0"})
 		}
 	}
@@ -76,14 +81,20 @@ func serveEstate(t *testing.T, p ledger.Picture, writes chan<- string) string {
 		"profiles": []model.Profile{{}}, "profiles/" + model.TrackingProfile: answers["runs/prod/status"],
 		"runs": report.Runs(p, nil), "hosts/groups": report.Budgets(p, nil),
 	})
+	return answers
+}
+
+// serve serves the dashboard with fixed answers, and sends each write to the channel as "METHOD PATH BODY".
+func serve(t *testing.T, answers map[string]any, writes chan<- string) string {
 	assets := rest.New(slog.New(slog.DiscardHandler), func(err error) error { return err })
 	assets.Get("/", assets.Endpoint(page.Index))
 	assets.Get("/page/*", assets.Endpoint(page.Asset))
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch path := strings.TrimPrefix(r.URL.Path, "/api/v3/"); {
-		case r.Method == http.MethodPost:
-			writes <- path
-			fmt.Fprint(w, "{}")
+		case r.Method != http.MethodGet:
+			body, _ := io.ReadAll(r.Body) // the test compares it
+			writes <- strings.TrimSpace(fmt.Sprintf("%s %s %s", r.Method, strings.TrimPrefix(r.RequestURI, "/api/v3/"), body))
+			json.NewEncoder(w).Encode(cmp.Or[any](answers[r.Method+" "+path], struct{}{}))
 		case answers[path] != nil:
 			json.NewEncoder(w).Encode(answers[path])
 		default:
@@ -103,7 +114,7 @@ func TestEstate_100Hosts(t *testing.T) {
 		}
 	}
 	writes := make(chan string, 10)
-	address := serveEstate(t, mockEstate(), writes)
+	address := serve(t, answersOf(mockEstate()), writes)
 	b, err := Start(t.Context())
 	check(err)
 	defer b.Close()
@@ -116,14 +127,15 @@ func TestEstate_100Hosts(t *testing.T) {
 		check(p.Await("1 other open run"))
 		check(p.Picture(t.ArtifactDir() + "/now-" + name + ".png"))
 		check(p.Visit("Estate"))
-		for _, text := range []string{"100 hosts, 2 open runs", "20 of 25 groups", "etcd cluster <i>24", "leader host99", "env=prod 80"} {
+		for _, text := range []string{"100 hosts, 2 open runs", "20 of 25 groups", "etcd cluster <i>24", "leader host99", "env=prod 80",
+			"host7 has 192.0.2.100"} {
 			check(p.Await(text))
 		}
 		check(p.do(chromedp.Click(`//*[@data-run="prod"]//summary`)))
 		check(p.do(chromedp.Click(`//*[@data-run="staging"]//button[.="Stop"]`)))
 		check(p.Await("Stop the patch of the hosts on env=staging?"))
 		check(p.Click("Stop"))
-		if got := <-writes; got != "runs/staging/stop" {
+		if got := <-writes; got != "POST runs/staging/stop" {
 			t.Errorf("the button sent %s", got)
 		}
 		check(p.Visit("Estate")) // waits until the dialog has closed

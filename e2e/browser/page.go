@@ -100,12 +100,22 @@ func (p *Page) Await(text string) error {
 // pollInterval is the polling interval.
 const pollInterval = 100 * time.Millisecond
 
-// Click clicks the button or the link that has this text.
+// Click clicks the button or the link that has this text, or this label for screen readers.
 func (p *Page) Click(text string) error {
-	at := fmt.Sprintf(`(//dialog//*[self::button][contains(., %[1]q)] | //*[self::button or self::a][not(ancestor::dialog)][not(//dialog)][contains(., %[1]q)])[1]`, text)
+	at := fmt.Sprintf(`(//dialog//button | //*[self::button or self::a][not(//dialog)])[contains(., %[1]q) or @aria-label=%[1]q][1]`, text)
 	if err := p.do(chromedp.Click(at)); err != nil {
 		shown, readErr := p.Text()
 		return fmt.Errorf("click %q: %w; the page shows\n%s", text, errors.Join(err, readErr), shown)
+	}
+	return nil
+}
+
+// Press is like Click with the keyboard, for a button outside of a dialog. It cannot miss while new answers move that button.
+func (p *Page) Press(text string) error {
+	at := fmt.Sprintf(`(//button[not(//dialog)][contains(., %[1]q) or @aria-label=%[1]q])[1]`, text)
+	if err := p.do(chromedp.SendKeys(at, "\r")); err != nil {
+		shown, readErr := p.Text()
+		return fmt.Errorf("press %q: %w; the page shows\n%s", text, errors.Join(err, readErr), shown)
 	}
 	return nil
 }
@@ -141,6 +151,41 @@ func (p *Page) Type(field, text string) error {
 		return fmt.Errorf("type into %s: %w", field, err)
 	}
 	return nil
+}
+
+// Fill replaces the text of a field in the open dialog. It also sets a date, or the choice of a list.
+func (p *Page) Fill(field, text string) error {
+	at := fmt.Sprintf("dialog[open] [name=%s]", field)
+	if err := p.do(chromedp.WaitVisible(chromedp.CSS(at))); err != nil {
+		return fmt.Errorf("fill in %s: %w", field, err)
+	}
+	_, err := p.Value(fmt.Sprintf(`["input", "change"].map((type) =>
+		Object.assign(document.querySelector(%q), {value: %q}).dispatchEvent(new Event(type, {bubbles: true})))`, at, text))
+	return err
+}
+
+// Mark clicks the first check box in the open dialog whose label has this text.
+func (p *Page) Mark(label string) error {
+	if err := p.do(chromedp.Click(fmt.Sprintf(`(//dialog//label[contains(., %q)]/input[@type="checkbox"])[1]`, label))); err != nil {
+		return fmt.Errorf("mark %q: %w", label, err)
+	}
+	return nil
+}
+
+// Confirm clicks a button of the open dialog, and waits until the dialog has closed. A refusal that it shows is an error.
+func (p *Page) Confirm(button string) error {
+	err := p.do(chromedp.Click(fmt.Sprintf(`//dialog//button[contains(., %q)]`, button)))
+	if err == nil {
+		err = p.do(chromedp.WaitVisible(`//body[not(//dialog) or //dialog//*[@role="alert"]]`))
+	}
+	if err != nil {
+		return fmt.Errorf("confirm with %q: %w", button, err)
+	}
+	shown, err := p.Value(`document.querySelector("dialog")?.innerText ?? null`)
+	if err == nil && shown != "null" {
+		return fmt.Errorf("%q was refused: %s", button, shown)
+	}
+	return err
 }
 
 // Choose selects a file in the page's file input.
@@ -188,7 +233,9 @@ func (p *Page) Picture(file string) error {
 	}
 	var png []byte
 	if err == nil {
-		png, err = chromedp.Run(p.ctx, chromedp.CaptureScreenshot())
+		ctx, cancel := context.WithTimeout(p.ctx, waitTimeout)
+		defer cancel()
+		png, err = chromedp.Run(ctx, chromedp.CaptureScreenshot())
 	}
 	err = errors.Join(err, p.do(chromedp.EmulateViewport(p.screen.Width, p.screen.Height)))
 	if err != nil {

@@ -13,7 +13,7 @@ import { Jobs } from "./views/jobs.js";
 import { Login } from "./views/login.js";
 import { Members } from "./views/members.js";
 import { Notifications } from "./views/notifications.js";
-import { Now } from "./views/now.js";
+import { AlwaysShip, Now } from "./views/now.js";
 import { Profiles } from "./views/profiles.js";
 import { Services } from "./views/services.js";
 import { Upgrade } from "./views/upgrade.js";
@@ -32,6 +32,7 @@ const views = [
   { name: "jobs", title: "Jobs", View: Jobs, group: "Data" },
   { name: "backups", title: "Backups", View: Backups, group: "Data" },
   { name: "members", title: "Members", View: Members, group: "Cluster" },
+  { name: "ship", title: "Ship", View: AlwaysShip, group: "Cluster" },
   { name: "users", title: "Users", View: Users, group: "Cluster", role: "admin" },
   { name: "notifications", title: "Notify", View: Notifications, group: "Cluster" },
   { name: "audit", title: "Audit", View: Audit, group: "Cluster" },

@@ -3,7 +3,7 @@
 // nounOf names a run of hosts, which is the field hosts of a current or past upgrade.
 export const nounOf = (run) => (run.undo ? "undo" : run.patch ? "patch" : "reboot");
 
-export const hostRunTitle = (run) => `${nounOf(run)} of the ${run.undo ? "last patch" : "hosts"}`;
+export const hostRunTitle = (run) => (run["undo-of"] ? "undo of a patch" : `${nounOf(run)} of the ${run.undo ? "last patch" : "hosts"}`);
 
 // naturally orders n2 before n10.
 export const naturally = (a, b) => a.localeCompare(b, "en", { numeric: true });

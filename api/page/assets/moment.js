@@ -1,8 +1,8 @@
 // Formats times in the reader's zone, durations and sizes.
 import { html, useEffect, useState } from "./html.js";
 
-const clock = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", second: "2-digit", hour12: false });
-const day = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short", hour: "2-digit", minute: "2-digit", hour12: false });
+const clock = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23" });
+const day = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short", hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
 
 // Moment shows a time, with UTC in its title. A time that is not today includes its date.
 export function Moment({ at }) {
@@ -11,6 +11,15 @@ export function Moment({ at }) {
   const today = when.toDateString() === new Date().toDateString();
   return html`<time datetime=${when.toISOString()} title=${`${when.toISOString().replace("T", " ").slice(0, 19)} UTC`}>${(today ? clock : day).format(when)}</time>`;
 }
+
+export const zone = clock.resolvedOptions().timeZone;
+
+const weekday = new Intl.DateTimeFormat(undefined,
+  { weekday: "short", day: "numeric", month: "short", year: "numeric", hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
+
+// Period shows the time between two moments, with the days of the week.
+export const Period = ({ from, until }) =>
+  html`<time class="period" datetime=${from} title="${from} to ${until}">${weekday.formatRange(new Date(from), new Date(until))}</time>`;
 
 // span formats a duration: 12 ms, 2.3 s, 12 s, 1 min 6 s, 2 h 5 min.
 export function span(milliseconds) {

@@ -23,5 +23,8 @@ export function useRead(session, path, every, news) {
   return { ...state, again: () => setAsked((count) => count + 1) };
 }
 
+// useOnce reads a path for a form, which must not change while it is filled in.
+export const useOnce = (session, path) => useRead(session, path, 2 ** 31 - 1);
+
 // useDescription reads the OpenAPI description once: it changes only with the version.
-export const useDescription = (session) => useRead(session, "../../openapi.json", 2 ** 31 - 1);
+export const useDescription = (session) => useOnce(session, "../../openapi.json");

@@ -1,9 +1,10 @@
 // A button for each available action, with its consequence.
 import { actionsOf } from "../actions.js";
+import { useDesk } from "../desk.js";
+import { HostRun } from "../dialogs/host_run.js";
 import { html, useState } from "../html.js";
 import { Moment } from "../moment.js";
 import { namesOf, packagelessName } from "../services.js";
-import { useHostRun } from "./host_run.js";
 import { Icon } from "./icon.js";
 import { Question } from "./question.js";
 import { StartOptions, optionsIn } from "./start.js";
@@ -12,7 +13,7 @@ import { StartOptions, optionsIn } from "./start.js";
 // with "pending" they are still loading, and with "elsewhere" the button opens the view that has them.
 export function Actions({ upgrade, session, report, start }) {
   const [asked, ask] = useState(null);
-  const { open, dialog } = useHostRun(session);
+  const { open, dialog } = useDesk(session);
   const offline = upgrade.hosts && upgrade.status === "staged"; // it starts after its dry run
   const actions = session.may("operator") ? actionsOf(upgrade).filter(({ id }) => id !== "start" || (start !== "pending" && !offline)) : [];
   if (actions.length === 0 && !asked) return null;
@@ -21,7 +22,7 @@ export function Actions({ upgrade, session, report, start }) {
     return session.client.send(method, path.replace("/api/v3/", ""), options ? { ...body, ...optionsIn(form) } : body, { "X-Theseus-Upgrade": archive });
   };
   return html`<section class="actions" aria-label="Actions">
-    ${offline && html`<button class="action main" onClick=${() => open("patch", { archive: upgrade.archive })}><b>Plan the offline patch</b><span>Shows what each host would install. The patch is started from there.</span></button>`}
+    ${offline && html`<button class="action main" onClick=${() => open(HostRun, { noun: "patch", archive: upgrade.archive })}><b>Plan the offline patch</b><span>Shows what each host would install. The patch is started from there.</span></button>`}
     ${dialog}
     ${actions.map((action) => action.id === "start" && start === "elsewhere" && !packagelessName(upgrade) ? html`<${Review} key="review" upgrade=${upgrade} main=${action.main} />` : html`<button key=${action.id} class="action ${action.main ? "main" : ""} ${action.danger ? "danger" : ""}" onClick=${() => ask(action)}>
       <b>${action.title}</b><span>${action.text}</span><${Undo} action=${action} />

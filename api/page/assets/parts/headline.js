@@ -55,7 +55,7 @@ function hostRun(upgrade) {
   const name = `The ${hostRunTitle(upgrade.hosts)}`;
   if (upgrade.status === "staged") return { title: "An offline patch of the hosts is staged", more: "Nothing has changed yet." };
   if (upgrade.status !== "working") return { title: `${name} has ${upgrade.status}`, more: upgrade["final-state"] };
-  const doing = { patch: "Patching the hosts", reboot: "Rebooting the hosts", undo: "Undoing the last patch" }[nounOf(upgrade.hosts)];
+  const doing = { patch: "Patching the hosts", reboot: "Rebooting the hosts", undo: "Undoing a patch" }[nounOf(upgrade.hosts)];
   return { title: upgrade.paused ? `${name} is paused` : doing, more: upgrade["working-state"] ?? upgrade["waiting-for"]?.what };
 }
 

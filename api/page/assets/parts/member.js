@@ -13,12 +13,14 @@ import { WorkNotes } from "./work.js";
 
 const roles = { leader: "flag", follower: "ring", observer: "eye", host: "ring" };
 
-export function Member({ member, seen, session }) {
+export function Member({ member, services, seen, session }) {
+  const led = member.service ? [] : (services ?? []).filter((one) => one.Members.some((host) => host.Leader && host.Name === member.name));
   const { state } = plankOf(member, seen);
   const reason = unsaid(seen.upgrade, causeOf(member));
   const running = seen.upgrade && !["staged", undefined].includes(seen.upgrade.status) && member.step;
   return html`<article class="member ${state}" aria-label=${member.name}>
-    <header><h3>${member.name}</h3><span class="role ${member.role}"><${Icon} name=${roles[member.role]} />${describeRole(member)}</span></header>
+    <header><h3>${member.name}</h3><span class="role ${member.role}"><${Icon} name=${roles[member.role]} />${describeRole(member, services)}</span></header>
+    ${led.length > 0 && html`<p><${Icon} name="flag" /> leads <b>${led.map((one) => one.Name).join(", ")}</b></p>`}
     <${member.ofHosts ? Work : Version} member=${member} seen=${seen} />
     ${running && html`<${Rail} member=${member} runs=${seen.upgrade.status === "working"} back=${directionOf(seen.upgrade) === "back"} />`}
     ${reason && html`<p class="reason"><${Prose} text=${reason} /></p>`}
@@ -79,8 +81,8 @@ function health(member) {
 
 const entries = (count) => (count === 1 ? "1 entry" : `${count.toLocaleString()} entries`);
 
-// In a patch, a bare "leader" could be that of any service.
-function describeRole({ service, role, ofHosts }) {
+// Beside services, a bare "leader" or "follower" could be that of any of them.
+function describeRole({ service, role, ofHosts }, services) {
   if (service) return role === "leader" ? `${service} leader` : service;
-  return ofHosts && role === "leader" ? "Theseus leader" : role;
+  return ofHosts || services?.length > 0 ? `Theseus ${role}` : role;
 }

@@ -5,11 +5,12 @@ import { Moment } from "../moment.js";
 
 const special = /(`[^`]+`|\d{4}-\d\d-\d\dT[\d:.]+Z|sha256:[0-9a-f]{64})/;
 
-export function Prose({ text }) {
+// A plain message may quote a reason or an alert's labels, so nothing in it is set as a command.
+export function Prose({ text, plain }) {
   return text.split(special).map((piece, i) => {
     if (i % 2 === 0) return piece;
-    if (piece.startsWith("`")) return html`<code>${piece.slice(1, -1)}</code>`;
+    if (piece.startsWith("`")) return plain ? piece : html`<code>${piece.slice(1, -1)}</code>`;
     if (piece.startsWith("sha256:")) return html`<code title=${piece}>${shortly(piece)}</code>`;
-    return html`<${Moment} at=${piece} />`;
+    return isNaN(new Date(piece)) ? piece : html`<${Moment} at=${piece} />`;
   });
 }

@@ -1,9 +1,9 @@
 // A confirmation dialog for a change. If the change is refused, the dialog shows the error. Without run it
-// only shows its children.
+// only shows its children. With stays it remains open after run, for a next step. other is a further button.
 import { html, useEffect, useRef, useState } from "../html.js";
 import { Prose } from "./prose.js";
 
-export function Question({ title, confirm, danger, run, close, children }) {
+export function Question({ title, confirm, danger, run, stays, other, close, children }) {
   const dialog = useRef();
   const [state, setState] = useState({ problems: [] });
   useEffect(() => dialog.current.showModal(), []);
@@ -14,6 +14,7 @@ export function Question({ title, confirm, danger, run, close, children }) {
     setState({ busy: true, problems: [] });
     try {
       await run(form);
+      if (stays) return setState({ problems: [] });
       dialog.current?.close(); // returns the focus to the button that opened it
       close();
     } catch (error) {
@@ -24,7 +25,12 @@ export function Question({ title, confirm, danger, run, close, children }) {
     <h2 id="question">${title}</h2>
     ${children}
     ${state.problems.length > 0 && html`<div role="alert"><ul class="problems">${state.problems.map((problem) => html`<li key=${problem}><${Prose} text=${problem} /></li>`)}</ul></div>`}
-    <footer><button type="button" onClick=${() => dialog.current.close()}>${run ? "Cancel" : "Close"}</button>
+    <footer>${other}<button type="button" onClick=${() => dialog.current.close()}>${run ? "Cancel" : "Close"}</button>
       ${run && html`<button class=${danger ? "danger" : "main"} disabled=${state.busy}>${state.busy ? "One moment…" : confirm}</button>`}</footer>
   </form></dialog>`;
 }
+
+// Pending stands in for a dialog whose facts are on their way, or could not be read.
+export const Pending = ({ title, problem, close }) => html`<${Question} title=${title} close=${close}>
+  ${problem ? html`<p class="problems" role="alert"><${Prose} text=${problem} /></p>` : html`<p role="status">Asking the cluster…</p>`}
+<//>`;

@@ -1,21 +1,27 @@
 // One of several open runs, with its own buttons and a time line.
 import { actionsOf } from "../actions.js";
 import { hasTurn, wordFor } from "../cluster.js";
+import { Open } from "../desk.js";
+import { Approve } from "../dialogs/approve.js";
 import { shortID } from "../hosts.js";
-import { html, useState } from "../html.js";
+import { html } from "../html.js";
 import { Moment, span, useClock } from "../moment.js";
+import { describeOptions } from "../options.js";
 import { useRead } from "../read.js";
 import { packagelessName } from "../services.js";
 import { Act } from "./act.js";
 import { GiveUp } from "./maintenance.js";
+import { UndoRun } from "./past_runs.js";
 import { Prose } from "./prose.js";
 
-export const useOpenRuns = (session) => useRead(session, "runs?Open=true", 3000);
+export const useOpenRuns = (session, news) => useRead(session, "runs?Open=true", 3000, news);
 
-export function Run({ run, session, changed }) {
+// A brief run unfolds its time line only while it is at work.
+export function Run({ run, seen, desk, brief }) {
+  const { session } = desk;
   const news = [run.State, run.Done, run.Detail].join();
   const { data, problem } = useRead(session, `runs/${run.ID}/status`, 15000, news);
-  const [unfolded] = useState(run.Hosts.length <= 12);
+  const unfolded = run.Hosts.length <= 12 && (!brief || run.State === "working");
   const params = data?.Params;
   const { on, ...options } = run.Selection ?? {};
   const title = on ? `${run.Title} on ${on}` : run.Title;
@@ -24,12 +30,13 @@ export function Run({ run, session, changed }) {
     <header>
       <h2><span>${run.State}</span> ${title}</h2>
       <progress max=${run.Hosts.length} value=${run.Done} aria-label="hosts done" /><small>${run.Done} of ${run.Hosts.length} done</small>
-      ${params && session.may("operator") && html`<${Buttons} params=${params} title=${title} session=${session} changed=${changed} />`}
+      ${params && session.may("operator") && html`<${Buttons} run=${run} params=${params} title=${title} desk=${desk} />`}
     </header>
     <p><${Prose} text=${problem ?? run.Detail} />${end && html`; until about <${Moment} at=${end} />`}</p>
     ${params?.superseded && html`<p><b>Superseded in the archive:</b> ${params.superseded.join(", ")}</p>`}
     <p class="work"><code>${shortID(run.ID)}</code> · by ${run.By}${
-      Object.entries(options).map((pair) => ` · ${pair.join(" ")}`)}</p>
+      describeOptions(options).map(([name, text]) => ` · ${name.toLowerCase()}: ${text}`)}
+      ${run.ID === seen.upgrade?.id && html` · <a href="#/ship">Steps and transcript</a>`}</p>
     ${params && html`<details open=${unfolded}><summary>Time line</summary><${Bars} rows=${params.nodes} /></details>`}
   </section>`;
 }
@@ -37,10 +44,15 @@ export function Run({ run, session, changed }) {
 const verbs = { pause: ["Pause", "pause"], resume: ["Resume", "resume"], start: ["Repeat", "resume"], unstage: ["Stop", "stop"] };
 
 // A package is started, completed and rolled back in the view that shows it.
-function Buttons({ params, title, session, changed }) {
+function Buttons({ run, params, title, desk }) {
+  const { session, changed } = desk;
+  const isPatch = run.Kind === "patch";
+  const approval = run.Selection?.requireApproval ? "Approve" : run.State === "baking" && "End the bake";
   const ofPackage = !packagelessName(params) || params.status === "staged";
   const actions = actionsOf(params).filter(({ id }) => id in verbs && (!ofPackage || params.status === "working"));
   return html`<div class="buttons">
+    ${isPatch && approval && run.Status === "working" && html`<${Open} desk=${desk} label=${approval} dialog=${Approve} run=${run.ID} />`}
+    ${isPatch && (run.Done > 0 || run.Status === "failed") && html`<${UndoRun} id=${run.ID} desk=${desk} />`}
     ${params.nodes.filter((row) => row.overdue).map(({ name }) => html`
       <${GiveUp} key=${name} name=${name} inTurn session=${session} done=${changed} />`)}
     ${actions.map(({ id, text, danger }) => {

@@ -17,23 +17,12 @@ export function StartOptions({ report, upgrade }) {
     </select></label>
     <label>Each ${unit} has to stay healthy on the new version for<input name="probation" placeholder="10s" pattern="([0-9]+(h|m|s|ms))+" /></label>
     <label>Start later, at<input type="datetime-local" name="at" /></label>
-    <label>Upgrade ${unit}s only in this window<input name="window" placeholder="Mon-Fri 22:00-04:00 Europe/Berlin" /></label>
+    <label>Upgrade ${unit}s only in this window, such as Mon-Fri 22:00-04:00 Europe/Berlin<input name="window" placeholder="any time" /></label>
   </fieldset>`;
 }
 
-export const On = () => html`<label>Only the hosts with these labels or names<input name="on" placeholder="env=staging" /></label>`;
-
-// Selection has the options that select and order the hosts of a patch or a reboot.
-export const Selection = () => html`<${On} />
-  <label>Hosts that may be out at once<input name="parallel" placeholder="1" pattern="[0-9]+%?" /></label>
-  <label>Never two with the same value of the label<input name="apart" placeholder="role" /></label>
-  <label>Begin with the hosts<input name="first" placeholder="env=staging" /></label>
-  <label>Watch those before the others follow, for<input name="bake" placeholder="72h" /></label>`;
-
-// HostRunOptions has the options of a patch or a reboot.
-export const HostRunOptions = () => html`
-  <label>Each host has to stay healthy for<input name="probation" placeholder="10s" pattern="([0-9]+(h|m|s|ms))+" /></label>
-  <label>Begin a host's turn only in this window<input name="window" placeholder="Sun 02:00-05:00 Europe/Berlin" /></label>`;
+export const On = () => html`<label>Only the hosts with these labels or names, such as env=staging
+  <input name="on" placeholder="all" /></label>`;
 
 // reverts reports whether a failure can be reverted at all.
 const reverts = (upgrade) => !ofService(upgrade) || (upgrade["rollback-possible"] && upgrade.passes[0].rollback !== "never");
@@ -53,7 +42,7 @@ function End({ upgrade, unit }) {
 export function optionsIn(form) {
   const options = {};
   const [at, end, ignore] = [form.get("at"), form.get("end"), form.getAll("ignore")];
-  for (const name of ["onFailure", "probation", "window", "on", "parallel", "apart", "first", "bake"]) {
+  for (const name of ["onFailure", "probation", "window", "on"]) {
     if (form.get(name)) options[name] = form.get(name);
   }
   if (at) options.at = new Date(at).toISOString();

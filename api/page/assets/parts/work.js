@@ -35,7 +35,7 @@ function ChangesTable({ changes }) {
       <td>${change.source !== change.name && html`<small>${change.source}:</small> `}${change.name}${
         securityOf(change) && html` <small>${securityOf(change)}</small>`}</td>
       <td>${change.from ?? "new"} → ${change.to}${change["left-out"] && html` <small>left out: ${change["left-out"]}</small>`}</td>
-      <td>${change.hosts.join(", ")}</td>
+      <td title=${change.hosts.join(", ")}>${few(change.hosts, 6)}</td>
     </tr>`)}</tbody>
   </table></div>`;
 }

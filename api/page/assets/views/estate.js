@@ -1,4 +1,6 @@
 // The estate at a glance: the open runs, the clusters with their spare budgets, and the hosts by label.
+import { Open, useDesk } from "../desk.js";
+import { Label } from "../dialogs/label.js";
 import { counted, naturally } from "../hosts.js";
 import { html, useState } from "../html.js";
 import { Icon } from "../parts/icon.js";
@@ -8,9 +10,10 @@ import { Run, useOpenRuns } from "../parts/run.js";
 import { useRead } from "../read.js";
 
 export function Estate({ seen, session }) {
-  const runs = useOpenRuns(session);
+  const desk = useDesk(session);
+  const runs = useOpenRuns(session, desk.changes);
   const groups = useRead(session, "hosts/groups", 3000);
-  const hosts = useRead(session, "hosts", 10000);
+  const hosts = useRead(session, "hosts", 10000, desk.changes);
   const problem = runs.problem ?? groups.problem ?? hosts.problem;
   const looks = looksOf(hosts.data ?? [], groups.data ?? []);
   const tight = groups.data?.filter((group) => group.spare === 0).length;
@@ -19,14 +22,25 @@ export function Estate({ seen, session }) {
       <h1>${counted(seen.peers.length, "host")}${runs.data && `, ${counted(runs.data.length, "open run")}`}</h1>
       <p>${groups.data && `${groups.data.length - tight} of ${counted(groups.data.length, "group")} can spare a host. `}
         <a href="#/hosts">Patch or reboot</a></p>
+    </div><div class="buttons">
+      <${Open} desk=${desk} label="Label hosts" dialog=${Label} names=${seen.peers.map((peer) => peer.Name)} />
     </div></header>
+    ${desk.dialog}
     ${problem && html`<p class="problems" role="alert"><${Prose} text=${problem} /></p>`}
-    ${runs.data?.map((run) => html`<${Run} key=${run.ID} run=${run} session=${session} changed=${runs.again} />`)}
+    ${runs.data?.map((run) => html`<${Run} key=${run.ID} run=${run} seen=${seen} desk=${desk} />`)}
     ${hosts.data ? html`<${ByLabel} hosts=${hosts.data} looks=${looks} />` : html`<p class="note" role="status">Asking the hosts…</p>`}
+    <${Addresses} hosts=${hosts.data ?? []} />
     ${groups.data && html`<${Panel} title="Hosts by cluster" aside="those that can spare no host first"><div class="groups">
       ${groups.data.toSorted((a, b) => a.spare - b.spare).map((group) => html`<${Group} key=${group.name} group=${group} looks=${looks} />`)}
     </div><//>`}
   </div>`;
+}
+
+function Addresses({ hosts }) {
+  const holders = hosts.filter((host) => host.FloatingAddresses);
+  return holders.length > 0 && html`<${Panel} title="Floating addresses"><ul class="chips">
+    ${holders.map((host) => html`<li key=${host.Name}><b>${host.Name}</b> has ${host.FloatingAddresses.join(", ")}</li>`)}
+  </ul><//>`;
 }
 
 const legend = {
@@ -80,7 +94,7 @@ function ByLabel({ hosts, looks }) {
   const sets = Map.groupBy(hosts, ({ Labels = {} }) => (Object.hasOwn(Labels, label) ? `${label}=${Labels[label]}` : rest));
   const choice = html`<select name="label" aria-label="Label" value=${label} onChange=${(event) => choose(event.target.value)}>
     ${names.map((name) => html`<option key=${name}>${name}</option>`)}</select>`;
-  return html`<${Panel} title="Hosts by label" aside=${label ? choice : html`set labels with <code>theseus host label</code>`}>
+  return html`<${Panel} title="Hosts by label" aside=${label && choice}>
     ${[...sets.keys()].sort(naturally).map((title) => html`<div class="labelled" key=${title}>
       <h3>${title} <small>${sets.get(title).length}</small></h3><${Chips} names=${sets.get(title).map((host) => host.Name)} looks=${looks} />
     </div>`)}

@@ -1,4 +1,5 @@
 // Past runs: their outcomes and transcripts.
+import { useDesk } from "../desk.js";
 import { unsaid, withoutCauses } from "../failure.js";
 import { inHostRun, nounOf } from "../hosts.js";
 import { html, useState } from "../html.js";
@@ -6,6 +7,7 @@ import { millis, Moment, span } from "../moment.js";
 import { Icon } from "../parts/icon.js";
 import { Impact } from "../parts/impact.js";
 import { Panel } from "../parts/panel.js";
+import { UndoRun } from "../parts/past_runs.js";
 import { Point } from "../parts/point.js";
 import { Prose } from "../parts/prose.js";
 import { Rail } from "../parts/rail.js";
@@ -36,6 +38,7 @@ export function History({ seen, session }) {
 }
 
 function Past({ id, session, news }) {
+  const desk = useDesk(session);
   const [only, setOnly] = useState("");
   const { data: past } = useRead(session, `system/upgrade/history/${id}`, 30000, news);
   const { data: lines } = useRead(session, `system/upgrade/history/${id}/transcript`, 30000, news);
@@ -43,7 +46,9 @@ function Past({ id, session, news }) {
   const impacted = past.members.some((member) => member.impact);
   return html`
     <${Panel} title=${titleOf(past)} aside=${html`<${Prose} text=${past["final-state"]} />`}>
-      <${Replay} past=${past} lines=${withoutCauses(past, lines)} /><${Timeline} past=${past} lines=${lines} /><//>
+      <${Replay} past=${past} lines=${withoutCauses(past, lines)} /><${Timeline} past=${past} lines=${lines} />
+      ${past.hosts?.patch && !past.hosts.undo && html`<div class="buttons"><${UndoRun} id=${id} desk=${desk} /></div>`}<//>
+    ${desk.dialog}
     ${past["point-of-no-return"]?.passed && html`<${Point} upgrade=${past} />`}
     <div class="panels">
       <div>

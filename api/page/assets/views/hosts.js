@@ -1,12 +1,16 @@
 // The members' hosts: their updates, their need for restarts and reboots, and the patch schedule.
+import { Open, useDesk } from "../desk.js";
+import { HostRun } from "../dialogs/host_run.js";
+import { Label } from "../dialogs/label.js";
 import { counted, stayNotes } from "../hosts.js";
 import { html } from "../html.js";
 import { Moment } from "../moment.js";
-import { useHostRun } from "../parts/host_run.js";
 import { Icon } from "../parts/icon.js";
 import { List } from "../parts/list.js";
 import { Enter, Exit, GiveUp, Maintenance } from "../parts/maintenance.js";
 import { Panel } from "../parts/panel.js";
+import { PastRuns } from "../parts/past_runs.js";
+import { PatchSchedules } from "../parts/patch_schedules.js";
 import { Prose } from "../parts/prose.js";
 import { Report } from "../parts/report.js";
 import { Changes } from "../parts/work.js";
@@ -14,8 +18,8 @@ import { useRead } from "../read.js";
 import { barsOthers } from "../services.js";
 
 export function Hosts({ seen, session }) {
-  const read = useRead(session, "hosts", 5000); // not at each event, because it asks every host
-  const { open, dialog } = useHostRun(session);
+  const desk = useDesk(session);
+  const read = useRead(session, "hosts", 5000, desk.changes); // not at each event, because it asks every host
   const hosts = read.data?.map((host) => ({ ...host, id: host.Name }));
   const { upgrade } = seen;
   const busy = barsOthers(upgrade);
@@ -26,7 +30,8 @@ export function Hosts({ seen, session }) {
     const overdue = inTurn || (host.Offline && host.Maintenance?.Step === "exiting");
     const down = hosts.filter((other) => other.Offline && other !== host).map((other) => other.Name);
     return html`
-      ${mayRun && host.Enabled && !host.Maintenance && html`<button onClick=${() => open("reboot", { only: host.Name })}>Reboot ${host.Name}</button>`}
+      ${mayRun && host.Enabled && !host.Maintenance && html`
+        <${Open} desk=${desk} label="Reboot ${host.Name}" dialog=${HostRun} noun="reboot" only=${host.Name} />`}
       ${!host.Maintenance && (!busy || upgrade.status !== "working" || upgrade.paused) && html`<${Enter} ...${about} down=${down} />`}
       ${host.Maintenance && host.Maintenance.Step !== "exiting" && html`<${Exit} ...${about} maintenance=${host.Maintenance} />`}
       ${overdue && html`<${GiveUp} ...${about} inTurn=${inTurn} />`}`;
@@ -34,7 +39,7 @@ export function Hosts({ seen, session }) {
   const columns = [
     ["Host", (host) => html`<b>${host.Name}</b><p class="work">${host.Kernel}</p>
       <p class="work">${Object.entries(host.Labels ?? {}).map((pair) => pair.join("=")).join(" ")}</p>`],
-    ["Leads", (host) => host.Leads.join(", ") || "-"],
+    ["Leads", describeLeads],
     ["Updates", describeUpdates],
     ["Needs", describeNeeds],
     ...(hosts?.some((host) => host.Undo) ? [["Undo", describeUndo]] : []),
@@ -45,16 +50,22 @@ export function Hosts({ seen, session }) {
     ${busy && html`<p class="note">No patch or reboot can start until <a href="#/now">the current run</a> is over.</p>`}`;
   return html`<div class="hosts">
     <${List} title="Hosts" note="Updates are counted by each host's package lists, as they were last refreshed." read=${read} rows=${hosts} columns=${columns} above=${notice}>
-      ${mayRun && hosts && html`<button class="main" onClick=${() => open("patch")}>Patch the hosts</button><button onClick=${() => open("reboot")}>Reboot the hosts</button>`}
-      ${mayRun && hosts?.some((host) => host.Undo?.Packages) && html`<button onClick=${() => open("undo")}>Undo the last patch</button>`}
+      ${mayRun && hosts && html`<${Open} desk=${desk} label="Patch the hosts" look="main" dialog=${HostRun} noun="patch" />
+        <${Open} desk=${desk} label="Reboot the hosts" dialog=${HostRun} noun="reboot" />`}
+      <${Open} desk=${desk} label="Label hosts" dialog=${Label} names=${seen.peers.map((peer) => peer.Name)} />
       <${Report} session=${session} />
     <//>
-    ${dialog}
+    ${desk.dialog}
     <div class="panels">
-      <div><${Warnings} hosts=${hosts ?? []} /><${PatchSchedules} session=${session} /></div>
+      <div><${Warnings} hosts=${hosts ?? []} /><${PatchSchedules} desk=${desk} /><${PastRuns} desk=${desk} /></div>
       ${hosts?.some((host) => host.Packages) && html`<${Panel} title="Pending updates"><${Changes} hosts=${hosts.map((host) => ({ name: host.Name, host: { packages: host.Packages } }))} /><//>`}
     </div>
   </div>`;
+}
+
+function describeLeads({ Leads, FloatingAddresses }) {
+  if (!FloatingAddresses) return Leads.join(", ") || "-";
+  return html`${Leads.join(", ")}<p class="work">floating address ${FloatingAddresses.join(", ")}</p>`;
 }
 
 function describeUpdates({ Unknown, Updates, SecurityUpdates, HeldSecurityUpdates, SecurityUnknown, SecuritySince, Packages, Refreshed }) {
@@ -111,26 +122,4 @@ function Warnings({ hosts }) {
   const notes = Map.groupBy(hosts.flatMap((host) => notesOf(host).map((text) => ({ text, name: host.Name }))), ({ text }) => text);
   return notes.size > 0 && html`<${Panel} title="Warnings"><ul class="issues">${[...notes].map(([text, all]) => html`
     <li key=${text}><${Icon} name="warning" /><p><b>${all.map(({ name }) => name).join(", ")}</b>: <${Prose} text=${text} /></p></li>`)}</ul><//>`;
-}
-
-const describeOptions = (schedule) => [
-  ...["no-reboot", "restart-others"].filter((name) => schedule[name]),
-  ...Object.entries(schedule.options ?? {}).map(([name, value]) => `${name} ${value}`),
-].join("; ");
-
-function PatchSchedules({ session }) {
-  const { data, problem } = useRead(session, "hosts/schedules", 5000);
-  const lack = problem ?? (data?.length === 0 && "there is no patch schedule: set one with `theseus host schedule`");
-  if (lack) return html`<${Panel} title="Schedule"><p role=${problem && "alert"}><${Prose} text=${lack} /></p><//>`;
-  return data?.map((one) => html`<${PatchSchedule} key=${one.name} data=${one} />`);
-}
-
-function PatchSchedule({ data }) {
-  return html`<${Panel} title="Schedule ${data.name ?? ""}" aside="set by ${data.by}"><dl class="schedule">
-    <dt>When</dt><dd>${data.window}</dd>
-    <dt>Installs</dt><dd>${data.security ? "security updates" : "all updates"}</dd>
-    ${describeOptions(data) && html`<dt>Options</dt><dd>${describeOptions(data)}</dd>`}
-    <dt>Next</dt><dd>${data.waits ? html`waits, because <${Prose} text=${data.waits} />` : html`<${Moment} at=${data.next} />`}</dd>
-    ${data.last && html`<dt>Last</dt><dd><${Moment} at=${data.last.at} />, ${data.last.refusal ? html`<${Icon} name="warning" /> refused: <${Prose} text=${data.last.refusal} />` : "started"}</dd>`}
-  </dl><//>`;
 }

@@ -10,7 +10,7 @@ export function Members({ seen, session }) {
   const [token, setToken] = useState(null);
   const { client } = session;
   const columns = [
-    ["Name", (member) => html`<b>${member.name}</b><br /><small>${member.role}${member.voter ? "" : ", no voter"}</small>`],
+    ["Name", (member) => html`<b>${member.name}</b><br /><small>Theseus ${member.role}${member.voter ? "" : ", no voter"}</small>`],
     ["State", (member) => html`<${Icon} name=${member.offline ? "cross" : "check"} />${member.offline ? "does not answer" : "answers"}${member.trouble && html`<br /><small>${member.trouble}</small>`}`],
     ["Runs", (member) => html`${member.version}<br /><small>${member.platform}, <code title=${member.image}>${shortly(member.image)}</code></small>`, "wide"],
     ["Address", (member) => html`<a href=${member.api}>${member.api}</a>`, "wide"],

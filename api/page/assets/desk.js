@@ -1,0 +1,21 @@
+// The one open dialog of a view. It belongs to the view, so that it outlasts the row or the call whose button has opened it.
+import { html, useState } from "./html.js";
+
+// useDesk returns what buttons and dialogs share. changes counts the writes, so that a view can read again after each.
+export function useDesk(session) {
+  const [shown, show] = useState(null);
+  const [changes, setChanges] = useState(0);
+  const changed = () => setChanges((count) => count + 1);
+  const send = (...request) => session.client.send(...request).finally(changed);
+  const open = (Dialog, props) => show({ Dialog, props, key: Symbol() });
+  const close = () => show((now) => (now === shown ? null : now)); // a late answer must not close the next dialog
+  const desk = { session, changes, changed, send, open };
+  return { ...desk, dialog: shown && html`<${shown.Dialog} key=${shown.key} ...${shown.props} desk=${desk} close=${close} />` };
+}
+
+// Open is a button that opens a dialog with its other properties. It is hidden from a user who lacks the role. of tells a screen
+// reader which row it belongs to.
+export function Open({ desk, label, of, look, role = "operator", dialog, ...props }) {
+  const open = () => desk.open(dialog, { label, ...props });
+  return desk.session.may(role) && html`<button class=${look} aria-label=${of && `${label} ${of}`} onClick=${open}>${label}</button>`;
+}

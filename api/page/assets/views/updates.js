@@ -1,0 +1,68 @@
+// The day's work on an estate: the calls, the way of the updates, the open runs, and the next weeks.
+import { Open } from "../desk.js";
+import { SetBlackout } from "../dialogs/blackout.js";
+import { HostRun } from "../dialogs/host_run.js";
+import { counted, few } from "../hosts.js";
+import { html } from "../html.js";
+import { Period } from "../moment.js";
+import { Alerts } from "../parts/alerts.js";
+import { Calls } from "../parts/calls.js";
+import { Icon } from "../parts/icon.js";
+import { PastRuns } from "../parts/past_runs.js";
+import { PatchSchedules } from "../parts/patch_schedules.js";
+import { Prose } from "../parts/prose.js";
+import { Remedy } from "../parts/remedy.js";
+import { Run, useOpenRuns } from "../parts/run.js";
+import { Unknown } from "../parts/unknown.js";
+import { Way } from "../parts/way.js";
+import { Weeks } from "../parts/weeks.js";
+import { useRead } from "../read.js";
+
+export function Updates({ seen, session, status, desk }) {
+  const { summary, next, calls, windows } = status.data;
+  const runs = useOpenRuns(session, desk.changes);
+  const blackouts = useRead(session, "blackouts", 10000, desk.changes);
+  const alerts = useRead(session, "alerts", 10000, `${desk.changes} ${calls.length}`);
+  const news = [desk.changes, summary, calls.length, runs.data?.map((run) => [run.ID, run.State, run.Done])].join();
+  return html`<div class="estate">
+    <header class="headline">
+      <div><h1 aria-live="polite">${titleOf(status)}</h1><p><${Prose} text=${summary} /></p>
+        <p><b>Next:</b> <${Prose} text=${next} /></p></div>
+      <div class="buttons">
+        <${Open} desk=${desk} label="Set a blackout" dialog=${SetBlackout} />
+        <${Open} desk=${desk} label="Patch the hosts" dialog=${HostRun} noun="patch" />
+      </div>
+    </header>
+    <${Unknown} what="calls" read=${status} />
+    <${Calls} calls=${calls} peers=${seen.peers} desk=${desk} />
+    <${Notices} seen=${seen} session=${session} blackouts=${blackouts.data ?? []} alerts=${alerts.data ?? []} />
+    <${Way} desk=${desk} news=${news} />
+    <${Unknown} what="open runs" read=${runs} />
+    ${runs.data?.map((run) => html`<${Run} key=${run.ID} run=${run} seen=${seen} desk=${desk} brief />`)}
+    <div class="panels">
+      <div><${Weeks} windows=${windows} blackouts=${blackouts} desk=${desk} /><${PastRuns} desk=${desk} news=${news} /></div>
+      <div><${Alerts} read=${alerts} desk=${desk} /><${PatchSchedules} desk=${desk} /></div>
+    </div>
+  </div>`;
+}
+
+function titleOf({ data: { calls }, problem }) {
+  if (problem) return "The state of patching is unknown";
+  return calls.length > 0 ? `Patching needs you: ${counted(calls.length, "call")}` : "Patching needs nobody";
+}
+
+// Notices has the facts that call nobody, or not yet, and that must not lie below the fold.
+function Notices({ seen, session, blackouts, alerts }) {
+  const silent = seen.peers.filter((peer) => peer.Offline).map((peer) => peer.Name);
+  const notices = [
+    silent.length > 0 && html`<a href="#/hosts">${few(silent)}</a> ${silent.length > 1 ? "do" : "does"} not answer.`,
+    ...(seen.info.errors ?? []).map((text) => html`<${Remedy} text=${text} session=${session} />`),
+    ...blackouts.filter(({ state }) => state === "active").map(({ name, on, from, until, reason }) =>
+      html`The blackout <b>${name}</b> holds ${on ?? "all hosts"}, <${Period} from=${from} until=${until} />${reason && `: ${reason}`}`),
+    ...alerts.filter(({ error, firing }) => error || firing?.length > 0).map(({ name, on, error, firing }) =>
+      html`Prometheus gives ${error ? "no answer" : counted(firing.length, "alert")} for <b>${name}</b>, on ${on ?? "all hosts"}.`),
+  ].filter(Boolean);
+  return notices.length > 0 && html`<section class="panel" aria-label="Notices"><ul class="issues">
+    ${notices.map((notice) => html`<li><${Icon} name="info" /><div>${notice}</div></li>`)}
+  </ul></section>`;
+}
