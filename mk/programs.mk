@@ -6,13 +6,13 @@
 test-packages:
 	@$(call provide,getcap=libcap2-bin setcap=libcap2-bin curl ip=iproute2 /lib/systemd/systemd=systemd mmdebstrap ssh=openssh-client \
 		chattr=e2fsprogs)
+	@command -v prometheus >/dev/null || $(call extract,prometheus,usr/bin/prometheus)
 
 packages: test-packages
 	@$(call provide,minisign openssl chromium etcdctl=etcd-client redis-check-rdb=redis-tools \
 		dnf createrepo_c=createrepo-c rpmbuild=rpm gpg=gnupg)
 	@test -e /usr/lib/python3/dist-packages/dnf-plugins/versionlock.py || $(call install,dnf-plugins-core)
 	@command -v promtool >/dev/null || $(call extract,prometheus,usr/bin/promtool)
-	@command -v prometheus >/dev/null || $(call extract,prometheus,usr/bin/prometheus)
 	@command -v nginx >/dev/null || $(call extract,nginx,usr/sbin/nginx)
 	@command -v etcd >/dev/null || $(call extract,etcd-server,usr/bin/etcd)
 	@test -d $(postgresql) || { $(call install,--no-upgrade postgresql-client-15 libxml2) && $(call unpack,postgresql-15,$(root) cp -R . $(postgresql)); }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/theseusd/theseus/internal/estate/hold"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/backupfile"
 )
@@ -67,6 +68,29 @@ func TestRestore_Settings(t *testing.T) {
 	c.must(OpReceiverDelete, ReceiverDelete{Name: "ops"})
 	wantRead(c, (*View).RestoreGaps, nil)
 	wantRead(c, (*View).Labels, map[string]model.Labels{"3": {"env": "staging", "rack": "b"}, "4": {"env": "staging", "rack": "a"}})
+}
+
+func TestRestore_Holds(t *testing.T) {
+	old := labelledEstate(t, Level)
+	holidays := hold.Blackout{Blackout: model.Blackout{Name: "holidays", On: "env=staging"}, By: "eve"}
+	old.must(OpBlackoutPut, BlackoutPut{Blackout: holidays})
+	shop := AlertsPut{hold.Source{AlertSource: model.AlertSource{Name: "shop"}}, model.AlertServer{URL: "https://secret.example"}}
+	old.must(OpAlertsPut, shop)
+	all, found, err := readAll(old.backup())
+	if err != nil || bytes.Contains(old.backup(), []byte("secret.example")) {
+		t.Fatalf("%s: %v", old.backup(), err)
+	}
+	c := fresh(t)
+	c.joins("3", "n1")
+	c.joins("4", "n2")
+	c.put("r", all)
+	c.must(OpRestoreCommit, RestoreCommit{ID: "r", Records: found.Records, Digest: found.Digest, Cluster: "newer"})
+	if r, err := Read(c, (*View).Holds); err != nil || r.Blackouts[0] != holidays || r.Sources[0].Unknown().Cause == "" {
+		t.Errorf("got %+v: %v", r, err)
+	}
+	wantRead(c, (*View).RestoreGaps, []model.RestoreGap{{Kind: model.GapAlerts, Name: "shop"}})
+	c.must(OpAlertsPut, shop)
+	wantRead(c, (*View).RestoreGaps, nil)
 }
 
 func TestRestore_WithoutSettings(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/hold"
 	"github.com/theseusd/theseus/internal/estate/received"
 	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/host/system"
@@ -105,6 +106,16 @@ func (s *scene) offered(host string, state model.UpdateState, waitsFor ...string
 
 func (s *scene) pause() { s.run().Paused = &model.Pause{By: "eve"} }
 
+func (s *scene) blackout(on string) {
+	b := model.Blackout{Name: "holidays", On: on, From: s.since, Until: "2091-03-01T00:00:00Z"}
+	s.Holds.Blackouts = []hold.Blackout{{Blackout: b}}
+}
+
+func (s *scene) alerts(failure string, series ...hold.Series) {
+	seen := hold.Seen{Since: s.since, Error: failure, Series: series}
+	s.Holds.Sources = []hold.Source{{AlertSource: model.AlertSource{Name: "shop"}, Seen: seen}}
+}
+
 // waitCases has a case for each row of waitTable: the key of its call or "", a part of its text, and its facts.
 var waitCases = map[model.WaitCause]struct {
 	key, says string
@@ -177,6 +188,36 @@ var waitCases = map[model.WaitCause]struct {
 		s.hosts[1].schedules = nil
 	}},
 	"foreign-restart": {"foreign-restart", "--take-over", func(s *scene) { s.hosts[0].Restart = &model.ForeignRestart{At: stamp(s.now)} }},
+
+	"approval":      {"approval/r", "run approve r --dry-run", func(s *scene) { s.stands(model.BakeApproval, "") }},
+	"alerts-silent": {"alerts/shop", "alerts test shop", func(s *scene) { s.alerts("refused") }},
+	"alerts-unknown": {"alerts/shop/r", "alerts test shop", func(s *scene) {
+		s.run()
+		s.alerts("refused")
+	}},
+	"alert": {"alerts/shop/r", "resume r --ignore alerts", func(s *scene) {
+		s.run()
+		s.alerts("", hold.Series{Since: s.since})
+	}},
+	"alert-bake": {"alerts/shop/r", "run undo r", func(s *scene) {
+		s.stands(model.BakeAlert, "")
+		s.run().Members[0].Attempt = 1
+		s.alerts("", hold.Series{Since: s.since})
+	}},
+	"alert-repeated": {"alerts/shop/r", "fired twice", func(s *scene) {
+		s.bakes()
+		s.run().Members[0].Since = s.since
+		s.alerts("", hold.Series{Before: s.since, Last: model.Stamp(s.now)})
+	}},
+	"blackout": {"", "other hosts at 2091-03-01T00:00:00Z", func(s *scene) {
+		s.bakes()
+		s.blackout("n2")
+		s.schedules = nil
+	}},
+	"baking-for-approval": {"", "its approved updates", func(s *scene) {
+		s.bakes()
+		s.run().Options.More[model.OptionRequireApproval] = "true"
+	}},
 
 	"working":     {"", "patch r waits for", func(s *scene) { s.inTurn() }},
 	"baking":      {"", "other hosts at 2091-02-01T00:00:00Z", func(s *scene) { s.bakes() }},

@@ -1,0 +1,113 @@
+package promquery
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/internal/testrig/needs"
+	"github.com/theseusd/theseus/internal/testrig/promserver"
+	"github.com/theseusd/theseus/model"
+)
+
+// startPrometheus returns once both alerts of a real server fire.
+func startPrometheus(t *testing.T) model.AlertServer {
+	needs.Program(t, "prometheus")
+	dir := t.TempDir()
+	promserver.Write(t, dir, "127.0.0.1", map[string]string{"ShopDown": "vector(1)", "TheseusMemberDown": "vector(1)"})
+	ca, caErr := os.ReadFile(filepath.Join(dir, "ca.pem"))
+	log, logErr := os.Create(filepath.Join(dir, "log"))
+	if err := errors.Join(caErr, logErr); err != nil {
+		t.Fatal(err)
+	}
+	defer log.Close()
+	cmd := exec.CommandContext(t.Context(), "prometheus", strings.Fields(promserver.Args+" --web.listen-address=127.0.0.1:0")...)
+	cmd.Dir, cmd.Stderr = dir, log
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { cmd.Wait() })
+	address := regexp.MustCompile(`127\.0\.0\.1:[1-9]\d+`)
+	for began := time.Now(); ; time.Sleep(200 * time.Millisecond) {
+		said, _ := os.ReadFile(log.Name())
+		if time.Since(began) > 5*time.Minute {
+			t.Fatalf("no alerts fire:\n%s", said)
+		}
+		if !address.Match(said) {
+			continue
+		}
+		s := model.AlertServer{URL: "https://" + promserver.Login + "@" + string(address.Find(said)), CA: string(ca)}
+		if series, _ := Firing(t.Context(), s, "count(ALERTS) == 2"); len(series) > 0 {
+			return s
+		}
+	}
+}
+
+func wantAnswer(t *testing.T, s model.AlertServer, query, want string) {
+	t.Helper()
+	var got string
+	for range 30 { // a busy machine may miss the timeout
+		series, err := Firing(t.Context(), s, query)
+		if got = fmt.Sprint(series, err); !strings.Contains(got, "no answer within") {
+			break
+		}
+	}
+	if !strings.Contains(got, want) || strings.Contains(got, promserver.Password) {
+		t.Errorf("%s: got %s, want %s", query, got, want)
+	}
+}
+
+func TestFiring_RealPrometheus(t *testing.T) {
+	s := startPrometheus(t)
+	for query, want := range map[string]string{
+		`ALERTS{alertstate="firing"}`: "[ShopDown] <nil>",
+		`ALERTS{severity="none"}`:     "[] <nil>",
+		`ALERTS{`:                     "invalid query: ",
+		`1`:                           "invalid query: it must return series",
+		`ALERTS[5m]`:                  "invalid query: it must return series",
+
+		"label_replace(vector(0), 'a', '`x`\\n', '', '')": `[{a="'x'\n"}] <nil>`,
+	} {
+		wantAnswer(t, s, query, want)
+	}
+	for want, server := range map[string]model.AlertServer{
+		"[ShopDown]":     {URL: s.URL + "/", CA: s.CA},
+		"does not trust": {URL: s.URL},
+		"answered 401":   {URL: strings.Replace(s.URL, "@", "x@", 1), CA: s.CA},
+		"answered 404":   {URL: s.URL + "/graph", CA: s.CA},
+	} {
+		wantAnswer(t, server, "ALERTS", want)
+	}
+}
+
+func TestFiring_OtherAnswers(t *testing.T) {
+	for want, body := range map[string]string{
+		"as Prometheus does": "<h1>Log in</h1>" + promserver.Password,
+		"exceeds 1 MiB":      strings.Repeat(" ", answerLimit+1),
+		"may be missing":     `{"status":"success","warnings":["partial"],"data":{"resultType":"vector","result":[]}}`,
+	} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, body) }))
+		wantAnswer(t, model.AlertServer{URL: server.URL}, "ALERTS", want)
+		server.Close()
+	}
+}
+
+func TestCheck_BadServers(t *testing.T) {
+	for _, s := range []model.AlertServer{
+		{URL: "prometheus:9090"}, {URL: "ftp://p"}, {URL: "https://eve:12/secret@p"}, {URL: "https://eve:secret#@p"},
+		{URL: "http://p", CA: "x"}, {URL: "https://p", CA: "x"}, {URL: "https://p/" + strings.Repeat("secret", urlLimit)},
+	} {
+		if err := Check(s); err == nil || strings.Contains(err.Error(), "secret") {
+			t.Errorf("%.40s: got %v", s.URL, err)
+		}
+	}
+}
