@@ -152,7 +152,7 @@ func TestCrossSite_CostlyReadRefused(t *testing.T) {
 			}
 		}
 	}
-	if refused != 2*17 { // the 17 routes: a log, a support bundle, the hosts, their groups, their report, their updates, two for services, a token, the list of backups, a backup, check, verify, the list of CAs, safe-to-stop, and two for events
+	if refused != 2*18 { // the 18 routes: a list for approval, a log, a support bundle, the hosts, their groups, their report, their updates, two for services, a token, the list of backups, a backup, check, verify, the list of CAs, safe-to-stop, and two for events
 		t.Errorf("%d were refused", refused)
 	}
 	m.want(t, "GET", "/api/v3/users/admin/token", "", 200, "")

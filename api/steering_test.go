@@ -8,6 +8,14 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
+// askWith refuses a request without its required field, as the service does.
+func (h *fakeHosts) askWith(required, format string, args ...any) error {
+	if required == "" {
+		return model.Problemf(model.Malformed, "a field is missing")
+	}
+	return h.ask(format, args...)
+}
+
 func (h *fakeHosts) Blackouts(time.Time) ([]model.BlackoutStatus, error) {
 	return []model.BlackoutStatus{}, h.ask("blackouts")
 }
@@ -15,7 +23,7 @@ func (h *fakeHosts) Blackouts(time.Time) ([]model.BlackoutStatus, error) {
 func (h *fakeHosts) SetBlackout(_ context.Context, b model.Blackout, by string) (model.BlackoutStatus, error) {
 	status := model.BlackoutStatus{Blackout: b, State: model.BlackoutActive, Hosts: []string{"n1"}}
 	status.From, status.Until = sampleTime, sampleTime
-	return status, h.ask("%s until %s by %s", b.Name, b.Until, by)
+	return status, h.askWith(b.Until, "%s until %s by %s", b.Name, b.Until, by)
 }
 
 func (h *fakeHosts) RemoveBlackout(_ context.Context, name string) error {
@@ -28,7 +36,7 @@ func (h *fakeHosts) AlertSources() ([]model.AlertSourceStatus, error) {
 
 func (h *fakeHosts) SetAlertSource(_ context.Context, q model.AlertSourceRequest, by string) (model.AlertSourceStatus, error) {
 	status := model.AlertSourceStatus{AlertSource: q.AlertSource, Hosts: []string{"n1"}, Firing: []model.Alert{{Since: sampleTime}}}
-	return status, h.ask("%s at %s by %s", q.Name, q.URL, by)
+	return status, h.askWith(q.Query, "%s at %s by %s", q.Name, q.URL, by)
 }
 
 func (h *fakeHosts) TestAlertSource(_ context.Context, name string) ([]model.AlertTest, error) {
@@ -47,7 +55,7 @@ func (h *fakeHosts) ApprovalList(run string) (model.ApprovalList, error) {
 }
 
 func (h *fakeHosts) Approve(_ context.Context, run string, q model.ApprovalRequest, by string) (model.ApprovalList, error) {
-	return sampleList, h.ask("approve %s with %v by %s", run, q, by)
+	return sampleList, h.askWith(q.Digest, "approve %s with %v by %s", run, q, by)
 }
 
 func TestSteering_Requests(t *testing.T) {

@@ -18,9 +18,8 @@ import (
 // n1 is staging, and n2 and n3 are production. The steps share one lab.
 func TestHosts_Steering(t *testing.T) {
 	t.Parallel()
-	l := &scheduledLab{hostLab: newBareHostLab(t, v100)}
-	l.publish(notesDeb("1.0.0", ""))
-	l.onEach("theseus host enable --undo; apt-get update -qq; apt-get install -y -qq notes")
+	l := &scheduledLab{hostLab: newHostLab(t, v100)}
+	l.onEach("theseus host enable --undo")
 	l.theseus(0, "host label n1 env=staging")
 	l.theseus(0, "host label n2 n3 env=production")
 	l.approval()

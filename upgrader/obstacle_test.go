@@ -213,6 +213,7 @@ func anyStartBody(roll generator) []byte {
 		"soak":      {"1h", "0s", "-1s"},
 		"stall":     {"5m", "0s"}, "healthWait": {"90s"}, "maxUnavailable": {1, "0%"},
 		"on": {nil, "n2", ""}, "parallel": {nil, 2, 0}, "apart": {nil, "role"}, "first": {nil, "n9", ""}, "bake": {nil, "1h", "long"},
+		"requireApproval": {nil, false, true},
 	}
 	body := map[string]any{}
 	for _, name := range optionNames() {

@@ -163,7 +163,8 @@ func EndOfDispatch(p ledger.Picture, now time.Time) string {
 	up := p.Upgrade
 	times := turnTimes(up, "")
 	bakes := len(up.Options.First) > 0 && (up.Bake == nil || !up.Bake.Over)
-	if len(times) == 0 || bakes || up.Paused != nil || up.Stop || dispatch.Halted(up) || Obstacle(p) != "" || !schedule.Open(up.Options, now) {
+	rests := bakes || up.Paused != nil || up.Stop || p.Held(up, now)
+	if len(times) == 0 || rests || dispatch.Halted(up) || Obstacle(p) != "" || !schedule.Open(up.Options, now) {
 		return ""
 	}
 	turn := times.expected("") + up.Options.Probation

@@ -147,7 +147,7 @@ func TestParse_IgnoreAcceptsOnlyKnownFindings(t *testing.T) {
 	}
 	for _, name := range []string{"disk", "trial", "all", ""} {
 		err := Body{Ignore: []string{name}}.parseSafety(&o)
-		if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "valid names are backup, boot, check, clock-offset, clock-sync") {
+		if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "valid names are alerts, backup, blackout, boot, check") {
 			t.Errorf("%q: %v", name, err)
 		}
 	}

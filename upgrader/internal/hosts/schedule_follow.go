@@ -73,17 +73,18 @@ func amendment(p ledger.Picture, up *model.Upgrade, schedule model.PatchSchedule
 	if len(c.Drop) > 0 {
 		c.Note += ", and without " + rollout.Names(c.Drop, p.Members)
 	}
-	if !c.Changes(up) {
-		waits := func(id string) bool { return up.Member(id) != nil && up.Member(id).Step == model.StepWaiting }
-		c.Drop = those(setAside(p, up, others, time.Now()), waits)
-		c.Note = "a blackout outlasts the window, so a later run takes " + rollout.Names(c.Drop, p.Members)
-	}
 	otherFirst := (request.Options.More[model.OptionFirst] == "") != (len(up.Options.First) == 0)
 	lostFirst := len(c.Options.First) == 0 && len(up.Options.First) > 0
 	lostHosts := len(c.Drop) > 0 && len(c.Drop) == len(up.Members)
 	if otherFirst || lostFirst || lostHosts || order.Security && !up.Archive.Hosts.Security {
 		c.Stop = true
 		c.Note = "its schedule now has other hosts or fewer updates, so the run ends, and the next one follows the schedule"
+	}
+	if !c.Changes(up) {
+		waits := func(id string) bool { return up.Member(id) != nil && up.Member(id).Step == model.StepWaiting }
+		c.Drop = those(setAside(p, up, others, time.Now()), waits)
+		c.Stop = len(c.Drop) > 0 && len(c.Drop) == len(up.Members)
+		c.Note = "a blackout outlasts the window, so a later run takes " + rollout.Names(c.Drop, p.Members)
 	}
 	return c, err
 }

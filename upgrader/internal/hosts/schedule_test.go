@@ -230,8 +230,9 @@ func TestSchedule_NoRetry(t *testing.T) {
 func TestNextAttempt_StartMovedAfterItsPatch(t *testing.T) {
 	w, err := window.Parse("Wed 04:00-06:00")
 	status := model.PatchScheduleStatus{Last: &model.PatchAttempt{Upgrade: "u", Closes: "2026-12-30T06:00:00Z"}}
+	s := scheduleFacts{attempt: *status.Last, open: w}
 	s.Options = &model.PatchOptions{}
-	next := scheduleFacts{attempt: *status.Last, open: w}.nextAttempt(ledger.Picture{}, time.Date(2026, 12, 30, 3, 0, 0, 0, time.UTC))
+	next := s.nextAttempt(ledger.Picture{}, time.Date(2026, 12, 30, 3, 0, 0, 0, time.UTC))
 	if err != nil || stamp(next) != "2027-01-06T04:00:00Z" {
 		t.Errorf("got %s, %v", next, err)
 	}

@@ -108,7 +108,7 @@ func (w *bakeWatch) creditEarlier(ctx context.Context, up *model.Upgrade) error 
 func (w *bakeWatch) checkDue(p ledger.Picture, ends bool) bool {
 	every := inventory.StatusPolls * w.Poll
 	switch whole := dispatch.BakeTime(p.Upgrade.Options); {
-	case len(w.faulty) > 0:
+	case len(w.faulty) > 0, dispatch.AwaitsApproval(p.Upgrade) && reportsFault(p):
 		return true
 	case !w.waiting.IsZero():
 		every = min(every, max(time.Since(w.waiting)/10, 2*bakePolls*w.Poll))
@@ -157,7 +157,8 @@ func (w *bakeWatch) record(ctx context.Context, p ledger.Picture, found []firstH
 	up := p.Upgrade
 	c := fsm.RunBake{ID: up.ID, Run: up.Runs, Watch: true, Bake: model.Bake{Crashes: slices.Clone(up.Bake.Crashes)}}
 	waits := bakeWaits(p, found)
-	if len(waits) == 0 && w.consent.unapproved > 0 {
+	onlyApproval := len(waits) == 0 && w.consent.unapproved > 0
+	if onlyApproval {
 		waits = []model.BakeWait{{Cause: model.BakeApproval, Why: "an approval of its updates", Since: waitingSince(up.Bake, model.BakeApproval)}}
 	}
 	same := slices.EqualFunc(waits, up.Bake.Waits(), func(a, b model.BakeWait) bool { // the text may differ each time
@@ -166,12 +167,15 @@ func (w *bakeWatch) record(ctx context.Context, p ledger.Picture, found []firstH
 	if same && len(waits) > 0 {
 		waits[0].Why = up.Bake.Wait.Why
 	}
-	if len(waits) == 0 {
+	if len(waits) == 0 || onlyApproval {
 		w.task.Announce("")
+	} else {
+		w.task.Announce(waits[0].Why)
+	}
+	if len(waits) == 0 {
 		w.waiting = time.Time{}
 		c.Note = "the bake goes on"
 	} else {
-		w.task.Announce(waits[0].Why)
 		w.waiting = cmp.Or(w.waiting, time.Now())
 		c.Note = "the bake waits: " + waits[0].Why
 		c.Bake.Wait, c.Bake.MoreWaits = &waits[0], waits[1:]
