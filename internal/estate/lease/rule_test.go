@@ -116,3 +116,18 @@ func TestRule_Hold(t *testing.T) {
 		}
 	}
 }
+
+func TestRule_UpgradeReservesFromFirstTurn(t *testing.T) {
+	for _, c := range []struct {
+		level11 bool
+		turns   int
+		held    bool
+	}{{true, 0, false}, {true, 1, true}, {false, 0, true}} {
+		e := sample()
+		e.Level11 = c.level11
+		e.Runs = []*model.Upgrade{{ID: "self", Runs: 1, Phase: model.PhaseRolling, Members: []model.Progress{{ID: "x2", Attempt: c.turns}}}}
+		if got := e.Rule(Lease{Run: patch("fix", "")}, Seen{}).Hold("x1", false); (got.Why != "") != c.held {
+			t.Errorf("%+v: got %+v", c, got)
+		}
+	}
+}
