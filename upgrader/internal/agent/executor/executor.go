@@ -32,6 +32,7 @@ type Executor struct {
 	tasks     map[lane]*Task
 	onceTasks map[string]*Task // by onceCommand.key
 	clock     rollout.Clock    // measures how long the task has been waiting
+	clockRun  string           // the run that clock belongs to
 
 	// waitingTurn is the TurnKey of the last turn that could not begin, and waitingSince its first try.
 	waitingTurn  string

@@ -178,6 +178,9 @@ func (e *Executor) explain(ctx context.Context, up *model.Upgrade, effect rollou
 	if !speaks || why == recorded.Why {
 		return
 	}
+	if e.clockRun != up.RunID() { // the waits of two runs may have the same key
+		e.clock, e.clockRun = rollout.Clock{}, up.RunID()
+	}
 	w := model.Wait{For: key, Why: why, Passed: max(e.clock.Passed(up.Wait, key, time.Now()), recorded.Passed)}
 	e.recordWait(ctx, why, rollout.Action{Op: fsm.OpUpgradeWait, Body: fsm.UpgradeWait{ID: up.ID, Wait: w}})
 }
