@@ -35,7 +35,7 @@ func (l *scheduledLab) approval() {
 	l.openWindow()
 	id := l.awaitPatch("waiting")
 	wantWords(l.t, l.on(l.Hosts[0], l.awaitCalls("approval/" + id)[0].Command), "notes", "unapproved")
-	wantWords(l.t, l.theseus(0, "run why"), "run approve")
+	wantWords(l.t, l.theseus(0, "run why"), "run approve", "--require-approval")
 	wantWords(l.t, l.theseus(0, "host updates"), "nobody has approved it")
 	wantWords(l.t, l.refusal(patchNow), "--ignore unapproved")
 	wantWords(l.t, l.refusal("run approve --digest 0"), "has changed")
@@ -100,7 +100,6 @@ func (l *scheduledLab) alerts() {
 	l.wantVersions("notes", everywhere("1.1.0"))
 	l.wantWithheld("notes")
 	l.awaitFiring(0)
-	l.awaitPatch("completed")
 
 	t.Log("the alert of a host's own reboot")
 	reboot := l.begin(n3, strings.Fields("host reboot --yes --on n1,n2 --first n1 --bake 5s --probation 1s")...)

@@ -80,6 +80,7 @@ func memberOf(u model.Upgrade, row model.Progress, name string) model.ReceiptMem
 	m := model.ReceiptMember{ID: row.ID, Name: name, Step: row.Step, Ran: []model.Executable{}}
 	if row.Host != nil { // a CLI rejects a receipt with unknown fields, and is not upgraded with the cluster
 		m.Host = new(fsm.HostWorkAt(fsm.EstateLevel, *row.Host))
+		m.Host.Approvals = row.Host.Approvals // only a newer CLI can have given one
 	}
 	if i := slices.IndexFunc(u.Impact, func(i model.Impact) bool { return i.Member == row.ID }); i >= 0 {
 		seen := u.Impact[i]

@@ -40,7 +40,8 @@ func checkHolds(p ledger.Picture, o model.Options, q Request) (_ model.Options, 
 			continue
 		}
 		found = append(found, model.Finding{Name: h.Finding(), Severity: model.Soft, Ignored: slices.Contains(o.Ignore, h.Finding()),
-			What: rollout.Names(h.Hosts, p.Members) + " must wait for " + h.Why, Remedy: "see `theseus " + h.Finding() + " list`"})
+			What:   rollout.Names(h.Hosts, p.Members) + " must wait for " + h.Why,
+			Remedy: "start it later, or if it is urgent, add --ignore " + h.Finding()})
 	}
 	return o, found
 }
@@ -61,7 +62,7 @@ func checkApproval(p ledger.Picture, o model.Options) (found []model.Finding) {
 			found = append(found, model.Finding{Name: model.IgnoreUnapproved, Severity: model.Soft, Member: p.Members[row.ID].Name,
 				Ignored: slices.Contains(o.Ignore, model.IgnoreUnapproved),
 				What:    strings.TrimSpace("the schedule "+s.Name) + " gives this host only approved updates",
-				Remedy:  "let it follow the hosts of --first, with --require-approval"})
+				Remedy:  "let it follow the hosts of --first, with --require-approval; or if it is urgent, add --ignore unapproved"})
 		}
 	}
 	return found

@@ -77,7 +77,11 @@ func readApprovalList(c *cobra.Command, api *client.Client, args []string) (none
 func writeApprovalList(w io.Writer, list model.ApprovalList) {
 	table.Row(w, "SOURCE", "VERSION", "SECURITY", "STATE", "APPROVED BY", "HOSTS")
 	for _, u := range list.Updates {
-		table.Row(w, u.Source, u.Version, table.Yes(u.Security), string(u.State), u.ApprovedBy, table.List(w, u.Hosts, 3))
+		security := "-" // not every repository says so
+		if u.Security {
+			security = "yes"
+		}
+		table.Row(w, u.Source, u.Version, security, string(u.State), cmp.Or(u.ApprovedBy, "-"), table.List(w, u.Hosts, 3))
 	}
 	table.Row(w, "")
 	table.Row(w, "digest", list.Digest)

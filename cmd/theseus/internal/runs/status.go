@@ -157,10 +157,12 @@ func ShownID(w io.Writer, id string) string {
 // NotesShown is the number of notes of one sort in a summary.
 const NotesShown = 4
 
-// ValueFlags returns "--NAME VALUE" for each value that is set, sorted.
+// ValueFlags returns the flags that give the options of a model.Run.Selection, sorted.
 func ValueFlags(values map[string]string) (flags []string) {
 	for _, name := range slices.Sorted(maps.Keys(values)) {
-		if values[name] != "" {
+		if name == model.OptionRequireApproval {
+			flags = append(flags, "--require-approval")
+		} else if values[name] != "" {
 			flags = append(flags, "--"+name+" "+values[name])
 		}
 	}

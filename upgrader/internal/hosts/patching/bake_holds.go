@@ -18,7 +18,7 @@ import (
 func alertOn(p ledger.Picture, id string) string {
 	for _, h := range p.HoldsOf(p.Upgrade, time.Now()) {
 		if slices.Contains(h.First, id) {
-			return h.Why
+			return "it is held until " + h.Why
 		}
 	}
 	return ""
