@@ -78,6 +78,7 @@ type Deps struct {
 	RunControl runControl
 	Roles      roles
 	Patching   patchStatus  // optional too
+	Setup      hostSetup    // likewise
 	Clients    clientChecks // likewise
 	Updates    updateLister // likewise
 	Steering   steering     // likewise
@@ -132,6 +133,7 @@ type API struct {
 	restores  profileRestoreRoutes
 	past      historyRoutes
 	notified  notificationRoutes
+	setup     setupRoutes
 	services  serviceRoutes
 	hosts     hostRoutes
 	runs      runRoutes
@@ -193,6 +195,7 @@ func (a *API) SetReady(d Deps) {
 	a.restart = restartRoutes{d.Restarts}
 	a.past = historyRoutes{records: d.Store}
 	a.notified = notificationRoutes{notifier: d.Notifier, records: d.Store, access: a.access}
+	a.setup = setupRoutes{hosts: d.Setup, records: d.Store, access: a.access, receivers: &a.notified}
 	// Open the metrics before admitting requests, so that the downtime they report ends no later than a
 	// client's first response.
 	a.metrics.Open(metrics.Sources{Self: d.Self, Process: d.Process, Cluster: d.Cluster, Status: d.Status, Records: d.Store,

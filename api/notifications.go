@@ -65,24 +65,33 @@ func (a *notificationRoutes) put(_ http.Header, r *http.Request) (int, any, erro
 		return 0, nil, err
 	}
 	is := model.Receiver{Name: r.PathValue("name"), URL: ask.URL, Secret: ask.Secret, Events: ask.Events}
-	if !receiverName().MatchString(is.Name) {
-		return 0, nil, model.Problemf(model.Refused, "name %q: expected letters, digits, - _ and ., 64 characters at most", is.Name).About("notifications", is.Name)
-	}
-	for _, e := range is.Events {
-		if !slices.Contains(model.NoticeTypes(), e) {
-			return 0, nil, model.Problemf(model.Refused, "events: %q: expected any of %q, or an empty list for all events", e, model.NoticeTypes()).About("notifications", is.Name)
-		}
-	}
-	if i := slices.IndexFunc(is.Events, aboutTrouble); i >= 0 {
-		if err := requireCommand(a.records, fsm.OpTroublesPut, "sending "+is.Events[i]); err != nil {
-			return 0, nil, err
-		}
-	}
 	old, err := a.secretOf(is.Name)
 	if err != nil {
 		return 0, nil, err
 	}
-	made := ""
+	is, made, err := a.complete(is, old)
+	if err != nil {
+		return 0, nil, err
+	}
+	err = a.write(r, is, old)
+	return http.StatusOK, receiverResponse{Name: is.Name, Place: post.Place(is), Events: append([]string{}, is.Events...), Secret: made}, err
+}
+
+// complete checks a receiver, and gives a webhook without a secret the old one. If there is none, it makes one.
+func (a *notificationRoutes) complete(is model.Receiver, old string) (_ model.Receiver, made string, _ error) {
+	if !receiverName().MatchString(is.Name) {
+		return is, "", model.Problemf(model.Refused, "name %q: expected letters, digits, - _ and ., 64 characters at most", is.Name).About("notifications", is.Name)
+	}
+	for _, e := range is.Events {
+		if !slices.Contains(model.NoticeTypes(), e) {
+			return is, "", model.Problemf(model.Refused, "events: %q: expected any of %q, or an empty list for all events", e, model.NoticeTypes()).About("notifications", is.Name)
+		}
+	}
+	if i := slices.IndexFunc(is.Events, aboutTrouble); i >= 0 {
+		if err := requireCommand(a.records, fsm.OpTroublesPut, "sending "+is.Events[i]); err != nil {
+			return is, "", err
+		}
+	}
 	if is.Secret == "" && post.IsWebhook(is) {
 		if is.Secret = old; old == "" {
 			made = post.NewSecret()
@@ -90,9 +99,14 @@ func (a *notificationRoutes) put(_ http.Header, r *http.Request) (int, any, erro
 		}
 	}
 	if err := post.Check(is); err != nil {
-		return 0, nil, model.Problemf(model.Refused, "%v", err).About("notifications", is.Name)
+		return is, "", model.Problemf(model.Refused, "%v", err).About("notifications", is.Name)
 	}
-	err = a.access.Opened(fsm.OpReceiverPut)
+	return is, made, nil
+}
+
+// write stores a receiver, unless its stored secret is no longer old.
+func (a *notificationRoutes) write(r *http.Request, is model.Receiver, old string) error {
+	err := a.access.Opened(fsm.OpReceiverPut)
 	if err == nil {
 		err = a.access.Write(r, fsm.OpReceiverPut, fsm.ReceiverPut{Receiver: is, Was: fsm.KeyDigest(old)})
 	}
@@ -102,7 +116,7 @@ func (a *notificationRoutes) put(_ http.Header, r *http.Request) (int, any, erro
 	case errors.Is(err, fsm.ErrConflict):
 		err = model.Problemf(model.Conflict, "there are %d receivers, which is the limit: delete one first", outbox.ReceiversMost)
 	}
-	return http.StatusOK, receiverResponse{Name: is.Name, Place: post.Place(is), Events: append([]string{}, is.Events...), Secret: made}, err
+	return err
 }
 
 // secretOf returns a receiver's secret, or "".

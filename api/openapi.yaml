@@ -411,6 +411,78 @@ components:
         every: {type: string, description: "an interval from 1s to 366d, such as 6h or 1d"}
         at: {type: string, description: "[DAYS ]HH:MM[ ZONE], such as 02:30 or Mon-Fri 02:30 Europe/Berlin; the default zone is UTC"}
         keep: {type: integer, minimum: 1, maximum: 1000, description: "how many scheduled backups are kept; default 7"}
+    Setup:
+      type: object
+      description: The content of the estate file. An export has no url, secret or ca, and a request without them keeps the stored ones.
+      additionalProperties: false
+      properties:
+        labels:
+          type: object
+          description: by the host's name
+          additionalProperties: {type: object, additionalProperties: {type: string}}
+        schedules: {type: array, items: {$ref: "#/components/schemas/PatchSchedule"}}
+        blackouts:
+          type: array
+          items:
+            type: object
+            required: [name, until]
+            properties:
+              name: {type: string}
+              from: {type: string}
+              until: {type: string}
+              "on": {type: string}
+              reason: {type: string}
+        withheld:
+          type: array
+          description: only the versions that a person has withheld
+          items:
+            type: object
+            required: [package, reason]
+            properties:
+              package: {type: string}
+              version: {type: string}
+              reason: {type: string}
+        backups: {$ref: "#/components/schemas/BackupSchedule"}
+        receivers:
+          type: array
+          items:
+            type: object
+            required: [name]
+            properties:
+              name: {type: string}
+              url: {type: string}
+              secret: {type: string}
+              events: {type: array, items: {type: string}}
+              signed: {type: boolean, description: an export sets it in place of secret}
+        alerts:
+          type: array
+          items:
+            type: object
+            required: [name, query]
+            properties:
+              name: {type: string}
+              query: {type: string}
+              "on": {type: string}
+              url: {type: string}
+              ca: {type: string}
+              has-ca: {type: boolean, description: an export sets it in place of ca; without either the stored CA is dropped}
+    SetupChange:
+      type: object
+      required: [action, section, name]
+      properties:
+        action: {type: string, description: "add, change or remove"}
+        section: {type: string, description: a property of Setup}
+        name: {type: string, description: "a host for labels, NAME[=VERSION] for a version, empty for backups and the default schedule"}
+        fields:
+          type: array
+          description: for display; they hold no secret
+          items:
+            type: object
+            required: [key]
+            properties:
+              key: {type: string}
+              from: {type: string}
+              to: {type: string}
     BackupScheduleStatus:
       type: object
       required: [keep, by, since, next]
@@ -3348,6 +3420,47 @@ paths:
                   items: {type: string}
       responses:
         "201": {$ref: "#/components/responses/job"}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/estate:
+    get:
+      operationId: exportSetup
+      summary: The settings of the estate file, without secrets.
+      parameters: [{$ref: "#/components/parameters/consistent"}]
+      responses:
+        "200":
+          description: The settings.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Setup"}
+        default: {$ref: "#/components/responses/error"}
+    put:
+      operationId: applySetup
+      summary: Check all settings, and then write those that differ. Needs protocol level 11.
+      description: >-
+        A mistake is answered 422, with the entry's section as Model and its name as Key. A body without a section is refused.
+        Secrets, and changes of backups, receivers or alerts, need the role admin. The writes are not one transaction, and the
+        request is safe to repeat.
+      parameters:
+        - {name: dry-run, in: query, description: only report what would change, schema: {type: boolean}}
+        - {name: prune, in: query, description: "remove what is not listed, except versions that Theseus has withheld", schema: {type: boolean}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/Setup"}
+      responses:
+        "200":
+          description: The difference.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [dry-run, changes, unlisted, warnings]
+                properties:
+                  dry-run: {type: boolean}
+                  changes: {type: array, items: {$ref: "#/components/schemas/SetupChange"}, description: in the order of writing}
+                  unlisted: {type: array, items: {$ref: "#/components/schemas/SetupChange"}, description: the removals that prune would add}
+                  warnings: {type: array, items: {type: string}}
         default: {$ref: "#/components/responses/error"}
   /api/v3/notifications:
     get:

@@ -27,6 +27,7 @@ func (a *API) route() {
 	a.routeSteering()
 	a.routeKeys()
 	a.routeNotifications()
+	a.routeSetup()
 	a.routeJobs()
 	a.routeEvents()
 	a.routeSupport()

@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/estatefile"
 	"github.com/theseusd/theseus/internal/estate/hostreport"
 	"github.com/theseusd/theseus/model"
 )
@@ -19,6 +20,7 @@ func (d Deps) withDefaults() Deps {
 	single := &singleRun{d}
 	d.Estate = cmp.Or[estate](d.Estate, single)
 	d.Withholder = cmp.Or[withholder](d.Withholder, single)
+	d.Setup = cmp.Or[hostSetup](d.Setup, single)
 	d.Runs = cmp.Or[runs](d.Runs, single)
 	d.RunControl = cmp.Or[runControl](d.RunControl, single)
 	d.Roles = cmp.Or[roles](d.Roles, single)
@@ -69,6 +71,12 @@ func (*singleRun) SetRole(context.Context, string, bool) error                  
 
 func (*singleRun) Stop(context.Context, string) (none model.Unstaged, _ error) {
 	return none, errSingleRun
+}
+
+func (*singleRun) ExportSetup() (none model.Setup, _ error) { return none, errSingleRun }
+
+func (*singleRun) PlanSetup(context.Context, *estatefile.Plan, model.Setup, string) error {
+	return errSingleRun
 }
 
 func (*singleRun) Patching(time.Time) (none model.Patching, _ error) { return none, errSingleRun }

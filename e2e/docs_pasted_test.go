@@ -48,6 +48,7 @@ var (
 		{"packages.md#Catalogs", "theseus package sign theseus-1.0.0.zip --key packages.key"},
 		{"access.md", ""},
 		{"monitoring.md", ""},
+		{"estate-file.md", ""},
 		{"reference/api.md", ""},
 		{"members.md", ""},
 		{"keys.md", ""},

@@ -80,6 +80,17 @@ func (a *Control) LogIn(r *http.Request, needed Role) (*http.Request, error) {
 	return r, nil
 }
 
+// Require refuses a part of a request that needs a higher role than its route does.
+func (a *Control) Require(r *http.Request, needed Role, part string) error {
+	who := LoginOf(r)
+	err := permit(who, needed)
+	if err == nil {
+		return nil
+	}
+	a.Refused(r, lackedRole, "of "+who.User, err)
+	return model.Problemf(model.Forbidden, "%s: %v", part, err)
+}
+
 // Acting returns r with the user named by as its actor, so that the request's changes are audited.
 func (a *Control) Acting(r *http.Request, by string) *http.Request {
 	return r.WithContext(commit.WithActor(r.Context(), a.actor(r, by)))

@@ -278,6 +278,13 @@ if theseus notify test ops; then exit 1; fi
 #: theseus notify test
 # theseus notify test ops
 
+#: theseus export
+theseus export > estate.yaml
+
+#: theseus apply
+theseus apply -f estate.yaml --prune --dry-run
+theseus apply -f estate.yaml
+
 #: theseus notify delete
 theseus notify delete ops
 

@@ -9,6 +9,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/internal/access"
 	"github.com/theseusd/theseus/cmd/theseus/internal/audit"
 	"github.com/theseusd/theseus/cmd/theseus/internal/backup"
+	"github.com/theseusd/theseus/cmd/theseus/internal/estate"
 	"github.com/theseusd/theseus/cmd/theseus/internal/ha"
 	"github.com/theseusd/theseus/cmd/theseus/internal/holds"
 	"github.com/theseusd/theseus/cmd/theseus/internal/hosts"
@@ -28,7 +29,8 @@ func rootCommand(a *cli.App) *cobra.Command {
 		inspect.EventsCommand(a), audit.Command(a), inspect.LogsCommand(a), inspect.SupportBundleCommand(a))
 	cli.CommandGroup(root, "Upgrade and manage", systemCommand(a), hosts.Command(a),
 		runs.Command(a, hosts.RunApproveCommand(a), hosts.RunUndoCommand(a)), holds.BlackoutCommand(a), holds.AlertsCommand(a),
-		services.Command(a), profiles.Command(a), access.UsersCommand(a), jobs.Command(a), backup.Command(a), notify.Command(a))
+		services.Command(a), profiles.Command(a), access.UsersCommand(a), jobs.Command(a), backup.Command(a), notify.Command(a),
+		estate.ExportCommand(a), estate.ApplyCommand(a))
 	cli.CommandGroup(root, "Build and find packages", archive.PackageCommand(a), archive.CatalogCommand(a))
 	root.AddCommand(setup.Command(a), access.LoginCommand(a), access.LogoutCommand(a), access.ContextCommand(a),
 		demo.Command(a), manCommand(a))

@@ -28,7 +28,16 @@ func (s *Service) Withheld() ([]model.Withheld, error) {
 }
 
 // Withhold keeps a version out of all patches, also of those that have begun. A host must have the package or expect it.
-func (s *Service) Withhold(ctx context.Context, q model.WithholdRequest, by string) (r model.WithholdResult, err error) {
+func (s *Service) Withhold(ctx context.Context, q model.WithholdRequest, by string) (model.WithholdResult, error) {
+	r, err := s.planWithhold(ctx, q, by)
+	if err != nil {
+		return r, err
+	}
+	return r, s.putWithheld(ctx, r.Withheld)
+}
+
+// planWithhold checks a request, and returns its entry.
+func (s *Service) planWithhold(ctx context.Context, q model.WithholdRequest, by string) (r model.WithholdResult, err error) {
 	r.PackageVersion = model.PackageVersion{Package: q.Package, Version: q.Version}
 	r.Reason = strings.TrimSpace(q.Reason)
 	r.By = by
@@ -46,12 +55,16 @@ func (s *Service) Withhold(ctx context.Context, q model.WithholdRequest, by stri
 	r.Source = found.Source
 	r.Warning = unmatched(r.PackageVersion, local.AppendMissing(found.Pending, frozenVersions(p, found.Source)...))
 	r.At = ledger.Stamp()
-	err = s.ledger().Propose(ctx, fsm.OpWithhold, r.Withheld)
+	return r, nil
+}
+
+func (s *Service) putWithheld(ctx context.Context, w model.Withheld) error {
+	err := s.ledger().Propose(ctx, fsm.OpWithhold, w)
 	if errors.Is(err, fsm.ErrInvalid) {
-		return r, model.Problemf(model.Refused, "at most %d versions can be withheld by hand, and %d during one patch: "+
+		return model.Problemf(model.Refused, "at most %d versions can be withheld by hand, and %d during one patch: "+
 			"remove those that have a successor with `theseus host allow`", withheld.OperatorLimit, withheld.Limit)
 	}
-	return r, err
+	return err
 }
 
 // Allow lets later patches install the withheld versions of a package and its source, or only one of them.

@@ -1,0 +1,195 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+
+	"github.com/theseusd/theseus/api/access"
+	"github.com/theseusd/theseus/api/rest"
+	"github.com/theseusd/theseus/internal/estate/estatefile"
+	"github.com/theseusd/theseus/internal/member/backupschedule"
+	"github.com/theseusd/theseus/internal/text/timetext"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/store/fsm/outbox"
+	"github.com/theseusd/theseus/upgrader/notify/post"
+)
+
+// hostSetup exports and plans the sections of the estate file other than backups and receivers.
+type hostSetup interface {
+	ExportSetup() (model.Setup, error)
+	PlanSetup(ctx context.Context, plan *estatefile.Plan, want model.Setup, by string) error
+}
+
+// setupRoutes serves the estate file.
+type setupRoutes struct {
+	hosts     hostSetup
+	records   records
+	access    *access.Control
+	receivers *notificationRoutes
+}
+
+func (a *API) routeSetup() {
+	a.router.Get(rest.Root+"/estate", a.read(viewer, a.setup.export).WithoutShape()) // hosts and labels are its keys
+	a.router.Put(rest.Root+"/estate", a.patch(operator, a.setup.apply).Asks("dry-run", "prune"))
+}
+
+func (a *setupRoutes) export(http.Header, *http.Request) (int, any, error) {
+	s, err := a.hosts.ExportSetup()
+	if err != nil {
+		return 0, nil, err
+	}
+	backups, err := fsm.Read(a.records, (*fsm.View).ScheduledBackups)
+	if err != nil {
+		return 0, nil, err
+	}
+	s.Backups = backups.Schedule
+	stored, err := fsm.Read(a.records, storedReceivers)
+	s.Receivers = []model.SetupReceiver{}
+	for _, one := range stored {
+		s.Receivers = append(s.Receivers, model.SetupReceiver{Name: one.Name, Events: one.Events, Signed: one.Secret != ""})
+	}
+	return http.StatusOK, s, err
+}
+
+func (a *setupRoutes) apply(_ http.Header, r *http.Request) (int, any, error) {
+	dryRun, err := rest.QuerySwitch(r, "dry-run")
+	if err != nil {
+		return 0, nil, err
+	}
+	plan, err := a.plan(r)
+	if err != nil {
+		return 0, nil, err
+	}
+	result := plan.Result()
+	result.DryRun = dryRun
+	if dryRun || len(result.Changes) == 0 {
+		return http.StatusOK, result, nil
+	}
+	for _, step := range plan.Steps() {
+		if !step.Admin {
+			continue
+		}
+		if err := a.access.Require(r, admin, "change "+estatefile.Title(step.Section, step.Name)); err != nil {
+			return 0, nil, err
+		}
+	}
+	if err := a.access.Note(r, model.AuditUpgrade, "began to apply an estate file: "+model.Counted(len(result.Changes), "change")); err != nil {
+		return 0, nil, err
+	}
+	return http.StatusOK, result, plan.Write()
+}
+
+func (a *setupRoutes) plan(r *http.Request) (*estatefile.Plan, error) {
+	prune, err := rest.QuerySwitch(r, "prune")
+	if err != nil {
+		return nil, err
+	}
+	var want model.Setup
+	if err := rest.ReadStrict(r, &want); err != nil {
+		return nil, err
+	}
+	if estatefile.IsEmpty(want) {
+		return nil, model.Problemf(model.Refused, "the body: %v", estatefile.ErrEmpty)
+	}
+	if hasSecrets(want) { // even a dry run would confirm a guess
+		if err := a.access.Require(r, admin, "compare the secrets of receivers or alerts"); err != nil {
+			return nil, err
+		}
+	}
+	plan := &estatefile.Plan{Prune: prune}
+	if err := a.planReceivers(r, plan, want.Receivers); err != nil {
+		return nil, err
+	}
+	if err := a.planBackups(r, plan, want.Backups); err != nil {
+		return nil, err
+	}
+	return plan, a.hosts.PlanSetup(r.Context(), plan, want, rest.User(r))
+}
+
+func hasSecrets(s model.Setup) bool {
+	return slices.ContainsFunc(s.Receivers, func(r model.SetupReceiver) bool { return r.URL+r.Secret != "" }) ||
+		slices.ContainsFunc(s.Alerts, func(a model.SetupAlerts) bool { return a.URL+a.CA != "" })
+}
+
+func (a *setupRoutes) planBackups(r *http.Request, plan *estatefile.Plan, want *model.BackupSchedule) error {
+	stored, err := fsm.Read(a.records, (*fsm.View).ScheduledBackups)
+	if err != nil {
+		return err
+	}
+	list := func(s *model.BackupSchedule) []model.BackupSchedule {
+		if s == nil {
+			return nil
+		}
+		return []model.BackupSchedule{*s}
+	}
+	return estatefile.Backups.Plan(plan, list(want), estatefile.Records[model.BackupSchedule]{
+		Have:  list(stored.Schedule),
+		Limit: 1,
+		Check: func(old *model.BackupSchedule, s model.BackupSchedule) (model.BackupSchedule, error) {
+			s.Keep = cmp.Or(s.Keep, backupschedule.DefaultKeep)
+			s, err := backupschedule.Normalize(s)
+			if err != nil {
+				return s, model.Problemf(model.Malformed, "%v", err)
+			}
+			if old != nil && timetext.InHours(old.Every) == timetext.InHours(s.Every) {
+				s.Every = old.Every
+			}
+			return s, nil
+		},
+		Put: func(s model.BackupSchedule) error {
+			return a.access.Write(r, fsm.OpBackupSchedule, fsm.BackupSchedule{Schedule: s, By: rest.User(r)})
+		},
+		Remove: func(model.BackupSchedule) error {
+			return a.access.Write(r, fsm.OpBackupUnschedule, fsm.BackupUnschedule{})
+		},
+	})
+}
+
+// storedReceivers returns the receivers with their secrets.
+func storedReceivers(v *fsm.View) (all []model.SetupReceiver, err error) {
+	box, err := fsm.Past{View: v}.Outbox()
+	for _, r := range box.Receivers {
+		all = append(all, model.SetupReceiver{Name: r.Name, URL: r.URL, Secret: r.Secret, Events: r.Events})
+	}
+	return all, err
+}
+
+func (a *setupRoutes) planReceivers(r *http.Request, plan *estatefile.Plan, want []model.SetupReceiver) error {
+	have, err := fsm.Read(a.records, storedReceivers)
+	if err != nil {
+		return err
+	}
+	keys := map[string]string{}
+	for _, one := range have {
+		keys[one.Name] = one.Secret
+	}
+	receiver := func(s model.SetupReceiver) model.Receiver {
+		return model.Receiver{Name: s.Name, URL: s.URL, Secret: s.Secret, Events: s.Events}
+	}
+	return estatefile.Receivers.Plan(plan, want, estatefile.Records[model.SetupReceiver]{
+		Have:  have,
+		Limit: outbox.ReceiversMost,
+		Check: func(old *model.SetupReceiver, s model.SetupReceiver) (model.SetupReceiver, error) {
+			if old != nil {
+				s.URL = cmp.Or(s.URL, old.URL)
+			}
+			if s.URL == "" {
+				return s, estatefile.NoURL()
+			}
+			is, made, err := a.receivers.complete(receiver(s), keys[s.Name])
+			if made != "" {
+				plan.Warn(model.SectionReceivers, s.Name, "it gets a new key, which is not shown: give a secret-file if "+
+					post.Place(is)+" verifies signatures")
+			}
+			s.Secret = is.Secret
+			return s, err
+		},
+		Put: func(s model.SetupReceiver) error { return a.receivers.write(r, receiver(s), keys[s.Name]) },
+		Remove: func(s model.SetupReceiver) error {
+			return a.access.Write(r, fsm.OpReceiverDelete, fsm.ReceiverDelete{Name: s.Name})
+		},
+	})
+}

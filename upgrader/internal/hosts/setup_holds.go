@@ -1,0 +1,122 @@
+package hosts
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/estate/estatefile"
+	"github.com/theseusd/theseus/internal/estate/hold"
+	"github.com/theseusd/theseus/internal/text/timetext"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// exportHolds adds the sources of alerts, and the blackouts that have not ended.
+func (s *Service) exportHolds(p ledger.Picture, out *model.Setup) error {
+	out.Blackouts = []model.Blackout{}
+	for _, b := range p.Holds.Blackouts {
+		if b.State(time.Now()) != model.BlackoutEnded {
+			out.Blackouts = append(out.Blackouts, b.Blackout)
+		}
+	}
+	sources, err := s.AlertSources()
+	out.Alerts = []model.SetupAlerts{}
+	for _, source := range sources {
+		one := model.SetupAlerts{HasCA: source.HasCA}
+		one.AlertSource = source.AlertSource
+		out.Alerts = append(out.Alerts, one)
+	}
+	return err
+}
+
+func (a *applying) blackouts() error {
+	var have, want []model.Blackout
+	for _, b := range a.p.Holds.Blackouts {
+		have = append(have, b.Blackout)
+	}
+	for _, b := range a.want.Blackouts {
+		if a.isOver(b) {
+			a.plan.Warn(model.SectionBlackouts, b.Name, "it has ended, and is skipped: delete it from the file")
+			continue
+		}
+		want = append(want, b)
+	}
+	return estatefile.Blackouts.Plan(a.plan, want, estatefile.Records[model.Blackout]{
+		Have:  have,
+		Limit: hold.BlackoutLimit,
+		Check: func(_ *model.Blackout, b model.Blackout) (model.Blackout, error) {
+			b, _, err := planBlackout(a.p, b, a.now)
+			if err == nil && a.relabels && timetext.Stored(b.Until).After(a.now) {
+				err = checkHold(a.p, "a blackout", b.Name, b.On)
+			}
+			return b, err
+		},
+		Put: func(b model.Blackout) error {
+			_, err := a.SetBlackout(a.ctx, b, a.by)
+			return err
+		},
+		Remove: func(b model.Blackout) error { return a.RemoveBlackout(a.ctx, b.Name) },
+	})
+}
+
+// isOver reports whether a blackout has ended, and was in force here before someone removed it.
+func (a *applying) isOver(b model.Blackout) bool {
+	_, until, err := timetext.Date(b.Until, time.UTC, a.now)
+	if err != nil || until.After(a.now) || a.p.Holds.Blackout(b.Name) != nil {
+		return false
+	}
+	from, _, err := timetext.Date(b.From, time.UTC, a.now)
+	return slices.ContainsFunc(a.p.Holds.Past, func(past hold.Blackout) bool {
+		sameStart := err == nil && from.Equal(timetext.Stored(past.From))
+		return past.Name == b.Name && (b.From == "" || sameStart)
+	})
+}
+
+func (a *applying) alerts() (err error) {
+	have := slices.Clone(a.have.Alerts)
+	for i := range have {
+		have[i].AlertServer, err = a.alertServer(have[i].Name)
+		if err != nil {
+			return err
+		}
+	}
+	return estatefile.Alerts.Plan(a.plan, a.want.Alerts, estatefile.Records[model.SetupAlerts]{
+		Have:  have,
+		Limit: hold.SourceLimit,
+		Check: a.checkAlerts,
+		Put: func(q model.SetupAlerts) error {
+			_, err := a.SetAlertSource(a.ctx, q.AlertSourceRequest, a.by)
+			return err
+		},
+		Remove: func(q model.SetupAlerts) error { return a.RemoveAlertSource(a.ctx, q.Name) },
+	})
+}
+
+func (a *applying) checkAlerts(old *model.SetupAlerts, q model.SetupAlerts) (model.SetupAlerts, error) {
+	var kept model.AlertServer
+	if old != nil {
+		kept = old.AlertServer
+	}
+	caIsMissing := q.HasCA && q.CA == ""
+	if caIsMissing || slices.Equal(strings.Fields(q.CA), strings.Fields(kept.CA)) {
+		q.CA = kept.CA
+	}
+	switch {
+	case q.URL == "" && kept.URL == "":
+		return q, estatefile.NoURL()
+	case q.HasCA && q.CA == "":
+		return q, model.Problemf(model.Refused, "the cluster has no CA for it: create the file that ca-file names, or delete that key")
+	case q.URL == "":
+		q.URL = kept.URL // a request without a URL would keep the CA too
+	}
+	c, changes, err := a.planAlertSource(a.ctx, a.p, q.AlertSourceRequest)
+	if err == nil && a.relabels {
+		err = checkHold(a.p, "a source of alerts", q.Name, q.On)
+	}
+	if changes && c.Source.Seen.Error != "" {
+		a.plan.Warn(model.SectionAlerts, q.Name, "its query is unchecked, and it holds its hosts until Prometheus answers: "+c.Source.Seen.Error)
+	}
+	q.AlertSource = c.Source.AlertSource
+	return q, err
+}
