@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/host/condition"
+	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -100,6 +101,7 @@ func (w *watches) tidy(p ledger.Picture, self string, now condition.Condition) {
 		if up == nil || up.Phase == model.PhaseFinished {
 			delete(w.Runs, id)
 		}
+		w.Covered = w.Covered && !hasPassed(up)
 	}
 	w.forgetRepaired(now)
 	for _, up := range p.Runs() {
@@ -115,8 +117,16 @@ func (w *watches) tidy(p ledger.Picture, self string, now condition.Condition) {
 	}
 }
 
+// hasPassed reports whether a run has let other hosts follow its first ones. up may be nil.
+func hasPassed(up *model.Upgrade) bool {
+	if up == nil || hostrun.Purpose(up) == model.PatchSearch {
+		return false
+	}
+	return up.Phase == model.PhaseFinished || up.Bake != nil && up.Bake.Over && up.Status() == "working"
+}
+
 func (w *watches) forgetRepaired(now condition.Condition) {
-	maps.DeleteFunc(w.Lost, func(text string, was condition.Part) bool { return now.Network.Parts.Has(text, was) })
+	maps.DeleteFunc(w.Lost, func(text string, was condition.Part) bool { return !w.Covered && now.Network.Parts.Has(text, was) })
 	if now.Booting || now.Unknown != "" { // a unit has yet to fail again
 		return
 	}
@@ -124,6 +134,9 @@ func (w *watches) forgetRepaired(now condition.Condition) {
 		if !one.Closed {
 			one.ByTurn = namesOf(remembered{Before: one.Before, Names: one.ByTurn}.holding(now))
 		}
+	}
+	if w.Covered {
+		return
 	}
 	earlier := w.Remembered
 	w.Remembered = nil

@@ -24,6 +24,8 @@ type watches struct {
 	Lost condition.Parts `json:"lost,omitempty"`
 	// Remembered does the same for their other losses.
 	Remembered []remembered `json:"remembered,omitempty"`
+	// Covered is set from a later run's turn until a run has passed. Ended losses are kept meanwhile: an undo may bring them back.
+	Covered bool `json:"covered,omitempty"`
 }
 
 func (w watches) empty() bool { return len(w.Runs)+len(w.Lost)+len(w.Remembered) == 0 }
@@ -102,6 +104,7 @@ func (k *Keeper) Watch(ctx context.Context, up *model.Upgrade, b Baseline) (err 
 
 // begin keeps the units and mounts from an earlier start of the run, unless the operator has accepted their faults.
 func (w *watches) begin(up *model.Upgrade, turn string, before condition.Condition) {
+	w.Covered = w.Covered || turn != "" && w.Runs[up.ID] == nil && !w.empty()
 	if w.Runs == nil {
 		w.Runs = map[string]*watch{}
 	}
