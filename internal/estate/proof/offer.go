@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/theseusd/theseus/internal/estate/update"
@@ -66,6 +67,20 @@ func (h *Host) Lacks(u update.Update) bool {
 		}
 		return h.Platform.Compare(p.Version, one.To) < 0
 	})
+}
+
+// MayRun reports whether the host may have installed an update, even since its record. It cannot if it lacks that source,
+// or leaves the update out.
+func (h *Host) MayRun(u update.Update) bool {
+	if slices.ContainsFunc(h.Offers, func(o Offer) bool { return o.Is(u) && o.Held() != "" }) {
+		return false
+	}
+	for name, p := range h.Packages {
+		if cmp.Or(p.Source, name) == u.Source {
+			return true
+		}
+	}
+	return len(h.Packages) == 0
 }
 
 // Unoffered returns the later versions that another host has, of the binaries for which h knows no update. Its lists may be old.

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/lease"
+	"github.com/theseusd/theseus/internal/estate/proof"
+	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/host/condition"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
@@ -224,7 +226,7 @@ func (t *turn) witnesses(ctx context.Context, p ledger.Picture) (ids []string) {
 const maxEarliest = 4
 
 // checkEarliestHosts returns an error if the first hosts of a run without a bake have lasting losses. A host
-// that has nothing to do may have been the first of an earlier run.
+// that has nothing to do may have been the first of an earlier run. It holds up no fix that it cannot have.
 func (t *turn) checkEarliestHosts(ctx context.Context, p ledger.Picture) error {
 	if len(t.Options.First) > 0 || t.order.Undo || t.Options.Accepts(model.IgnoreLosses) {
 		return nil
@@ -233,6 +235,15 @@ func (t *turn) checkEarliestHosts(ctx context.Context, p ledger.Picture) error {
 	slices.SortStableFunc(rows, func(x, y model.Progress) int { return cmp.Compare(x.Settled, y.Settled) })
 	asked, count := map[string]bool{}, map[model.Step]int{}
 	for _, row := range rows {
+		if row.Step == model.StepSkipped && count[row.Step] < maxEarliest && len(t.order.Packages) > 0 {
+			h, err := fsm.Read(t.Records, func(v *fsm.View) (proof.Host, error) { return v.HostProof(row.ID) })
+			if err != nil {
+				return err
+			}
+			if len(t.work.Packages) > 0 && !slices.ContainsFunc(update.Group(t.work.Packages, t.work.Sources), h.MayRun) {
+				continue
+			}
+		}
 		count[row.Step]++
 		asked[row.ID] = rollout.Finished(row) && count[row.Step] <= maxEarliest
 	}
