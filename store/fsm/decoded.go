@@ -32,7 +32,8 @@ func cached(bucket, key, raw []byte) bool {
 const polledLimit = 16 << 10
 
 // polledKeys holds the beginnings of keys in bucketRecords.
-var polledKeys = [][]byte{keyCluster, keyPreparations, scheduleKey(""), progressKey(""), patchStateKey(""), proofKey(""), receivedKey("")}
+var polledKeys = [][]byte{keyCluster, keyPreparations, scheduleKey(""), progressKey(""), patchStateKey(""), proofKey(""), receivedKey(""),
+	keyHolds, keyRunApprovals}
 
 // polled reports whether a loop reads a record far more often than it changes.
 func polled(bucket, key []byte) bool {
