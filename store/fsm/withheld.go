@@ -85,6 +85,9 @@ func addWithheld(e entry, entries []model.Withheld) error {
 			return err
 		}
 		one.At = e.at
+		if known && one.Run == "" && (old.Run != "" || old.Downgraded || old.Blamed) && b.marksBlamed {
+			one.At = old.At // which it shares with the other suspects of that failure
+		}
 		blamed := known && (old.Blamed || old.ByHand() != one.ByHand())
 		if known && old.Run == "" && one.Run != "" {
 			one = old

@@ -78,7 +78,7 @@ func (f *facts) addHosts(v *fsm.View) (err error) {
 		if hasIllService(m) {
 			ill = append(ill, m.ID)
 		}
-		if len(f.suspects) > 1 {
+		if len(f.suspects) > 1 || slices.ContainsFunc(f.suspects, f.hadFellow) {
 			pending, err := pendingOn(v, m.Name)
 			if err != nil {
 				return err

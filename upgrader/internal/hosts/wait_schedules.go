@@ -81,6 +81,11 @@ func refusedSchedules(f facts) (all []wait) {
 // lostItsFirst reports whether the first hosts of a run were removed in its bake. The next patch may have new ones.
 func lostItsFirst(up *model.Upgrade) bool { return up.Bake != nil && len(dispatch.FirstHosts(up)) == 0 }
 
+// hadFellow reports whether a person has withheld or downgraded another suspect of the same failure. That entry keeps its time.
+func (f facts) hadFellow(suspect model.Withheld) bool {
+	return slices.ContainsFunc(f.withheld, func(w model.Withheld) bool { return (w.Blamed || w.Downgraded) && w.At == suspect.At })
+}
+
 // unpartedSuspects finds the failures that withhold several updates among which no schedule will search, as long as one of them is
 // pending. The suspects are only a guess until the failed host is healthy again.
 func unpartedSuspects(f facts) (all []wait) {
@@ -100,9 +105,14 @@ func unpartedSuspects(f facts) (all []wait) {
 		if booted > 0 {
 			w.Cause = "suspect-kernel"
 		}
+		unparted := len(w.names) > max(1, booted)
+		if !unparted && f.hadFellow(byRun[run][0]) {
+			w.Cause, unparted = "suspect-left", true
+			w.version = byRun[run][0].String()
+		}
 		up := f.ByID(run)
 		settled := up == nil || up.Completed || hostrun.Kind.Harmless(up)
-		if settled && len(w.names) > max(1, booted) && slices.ContainsFunc(byRun[run], isPending) {
+		if settled && unparted && slices.ContainsFunc(byRun[run], isPending) {
 			all = append(all, w)
 		}
 	}

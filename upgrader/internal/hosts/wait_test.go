@@ -153,6 +153,10 @@ var waitCases = map[model.WaitCause]struct {
 	"refused":        {"schedule/weekly", "--dry-run --bake 72h --first n1 --restart-others`", (*scene).refused},
 	"suspects":       {"suspects/old", "--except PACKAGE", func(s *scene) { s.suspect("a", "b") }},
 	"suspect-kernel": {"suspects/old", "--except linux-image-amd64`", func(s *scene) { s.suspect("a", "linux-image-amd64") }},
+	"suspect-left": {"suspects/old", "host allow --run old`", func(s *scene) {
+		s.suspect("a")
+		s.withheld = append(s.withheld, model.Withheld{Downgraded: true, At: s.suspects[0].At})
+	}},
 
 	"unproven": {"unproven/weekly", `"Sun 02:00-05:00 UTC" --name weekly --bake 72h --first n1 --ignore unproven --restart-others`,
 		func(s *scene) { s.offered("n2", model.UpdateUnproven, "n1") }},
