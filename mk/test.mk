@@ -77,7 +77,7 @@ unit-race:
 slow      = ($(shell $(call names,!race))|TestRealDnf.*)
 with-slow = $(shell grep -rlE $(sources) --exclude-dir=e2e '^func $(slow)\b' . | $(directories))
 simulator = ./upgrader/internal/simulation
-long-simulations = ^(TestStress|TestYear_Stories)
+long-simulations = ^(TestStress|TestYear_Stories|TestYear_Holds)
 
 # TestCanary_RollbackTest compiles the daemon several times, so only unit-race runs it.
 unit-plain:

@@ -146,6 +146,7 @@ func (e *estate) startRun(order model.HostRun, options string) (id string) {
 func checkedHosts(p *process) *hosts.Service {
 	s := hostControls(p)
 	s.Agents = p.agent.Hosts()
+	s.Prometheus = p.askPrometheus
 	s.Checker = &readiness.Checker{Config: readiness.Config{Cluster: p, Records: waitless{p}, Services: p.agent.Executor.Findings}}
 	return s
 }

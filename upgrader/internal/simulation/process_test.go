@@ -216,5 +216,6 @@ func (s services) begin(e rollout.Effect) {
 func (p *process) runSchedule() {
 	s := checkedHosts(p)
 	s.Log = slog.New(slog.DiscardHandler)
+	time.AfterFunc(tick/16, func() { _ = s.WatchAlerts(p.ctx, p.self.Boot) })
 	_ = s.RunSchedule(p.ctx) // the error is that of ctx
 }

@@ -21,8 +21,11 @@ type judge struct {
 	missed    map[onHost]time.Time   // when a host first told Theseus that it was withdrawn
 	ill       map[*member]time.Duration
 	banned    map[*release]string // says what a person has done to withhold it
-	approved  map[*release]bool
+	approved  map[consent]bool
+	waived    map[consent]bool
 	accepted  map[*release]bool // the operator has accepted its defect
+	blackouts []blackout
+	monitoring
 }
 
 type onHost struct {
@@ -32,15 +35,16 @@ type onHost struct {
 
 // trial is the time that one host has had with one version.
 type trial struct {
-	healthy  time.Duration
-	wentBack bool
-	agentRan bool // before the installation
+	healthy   time.Duration
+	wentBack  bool
+	agentRan  bool     // before the installation
+	waivedFor []string // see scopeOf
 }
 
 func newJudge(w *world) *judge {
 	return &judge{w: w, schedules: map[string]model.PatchSchedule{}, trials: map[onHost]*trial{}, seen: map[*release]time.Time{},
-		ill: map[*member]time.Duration{}, banned: map[*release]string{}, approved: map[*release]bool{}, accepted: map[*release]bool{},
-		missed: map[onHost]time.Time{}}
+		ill: map[*member]time.Duration{}, banned: map[*release]string{}, approved: map[consent]bool{}, accepted: map[*release]bool{},
+		missed: map[onHost]time.Time{}, waived: map[consent]bool{}, monitoring: monitoring{fired: map[string]int{}}}
 }
 
 // noteChange is called before a host gets another version, by any tool.
@@ -73,8 +77,13 @@ func (j *judge) knownWithdrawn(platform string, r *release) bool {
 func (j *judge) noteRestore() {
 	for _, t := range j.trials {
 		t.healthy = 0
+		t.waivedFor = nil
 	}
 	clear(j.approved)
+	clear(j.waived)
+	if j.source != nil {
+		j.incident = &incident{lostURL: true, since: time.Now()}
+	}
 }
 
 // noteTick credits the versions that a healthy host runs.
@@ -83,7 +92,7 @@ func (j *judge) noteTick(m *member) {
 	if !m.broken && !m.agentDead {
 		j.ill[m] = 0
 	}
-	if !m.instances[0].healthy() || m.cutOff {
+	if !m.instances[0].healthy() || m.cutOff || j.inIncident(m) && j.incident.accepted == nil {
 		return
 	}
 	old := m.oldCodeOfDB()
@@ -106,7 +115,7 @@ func (j *judge) optionsOf(up *model.Upgrade) model.PatchOptions {
 	}
 	more := up.Options.More
 	return model.PatchOptions{On: more[model.OptionOn], First: more[model.OptionFirst], Bake: more[model.OptionBake],
-		Ignore: up.Options.Ignore, HoldAfter: up.Options.HoldAfter}
+		Ignore: up.Options.Ignore, HoldAfter: up.Options.HoldAfter, RequireApproval: more[model.OptionRequireApproval] != ""}
 }
 
 // matches knows a list of names, or one label.
@@ -133,6 +142,7 @@ func (j *judge) firstHosts(o model.PatchOptions) (first []*member) {
 
 // checkTurn requires that a turn begins in its schedule's present window, and on one of its present hosts.
 func (j *judge) checkTurn(up *model.Upgrade, m *member) {
+	j.checkUnheld(up, m)
 	if up.Archive.Hosts.Scheduled == nil {
 		return
 	}
@@ -163,12 +173,14 @@ func (j *judge) checkInstall(m *member, changes []model.PackageChange) {
 // objection says why a host must not get a version now, or returns "".
 func (j *judge) objection(up *model.Upgrade, m *member, name string, n int) string {
 	o, r := j.optionsOf(up), j.w.archive[name][n]
-	first := j.firstHosts(o)
+	first, approved := j.firstHosts(o), j.approved[consent{scopeOf(up), r}]
 	switch {
 	case j.banned[r] != "":
 		return j.banned[r]
 	case len(up.Archive.Hosts.Packages) > 0 && !slices.Contains(up.Archive.Hosts.Packages, sourceOf(name)):
 		return "the operator has asked for other packages"
+	case j.guarded(m) && !approved && !slices.Contains(o.Ignore, model.IgnoreUnapproved):
+		return "its schedule requires an approval"
 	case o.First == "":
 		return ""
 	case slices.Contains(first, m):
@@ -179,10 +191,10 @@ func (j *judge) objection(up *model.Upgrade, m *member, name string, n int) stri
 		return "the vendor has withdrawn it"
 	case j.listed(name, n):
 		return "it is on the list of withheld versions"
-	case o.HoldAfter > 0 && !j.approved[r]:
+	case (o.HoldAfter > 0 || o.RequireApproval) && !approved:
 		return "nobody has approved it"
 	}
-	if why := j.unproven(o, m, name, n); why != "" {
+	if why := j.unproven(up, m, name, n); why != "" {
 		return why
 	}
 	if d := r.defectOn(m); d != "" && !j.accepted[r] && (r.shows || !d.late()) {
@@ -212,8 +224,8 @@ func (j *judge) trialOf(m *member, r *release) *trial {
 }
 
 // unproven says what the first hosts have yet to show before m may get a version, or returns "".
-func (j *judge) unproven(o model.PatchOptions, m *member, name string, n int) string {
-	r, tried := j.w.archive[name][n], false
+func (j *judge) unproven(up *model.Upgrade, m *member, name string, n int) string {
+	o, r, tried := j.optionsOf(up), j.w.archive[name][n], false
 	for _, first := range j.firstHosts(o) {
 		has, healthy := first.versions[name] == n, j.trialOf(first, r).healthy
 		switch {
@@ -222,14 +234,14 @@ func (j *judge) unproven(o model.PatchOptions, m *member, name string, n int) st
 			return first.id + " has gone back from it"
 		case has && j.ill[first] > lag && (first.broken || j.trialOf(first, r).agentRan):
 			return first.id + " is ill with it"
-		case healthy >= bakeOf(o):
+		case j.hasBaked(up, first, r):
 			tried = true
 		case !has && slices.Contains(o.Ignore, model.IgnoreUnproven) && j.cannotTake(first, name, n):
 		default:
 			return fmt.Sprintf("%s has run it in good health for only %s", first.id, healthy)
 		}
 	}
-	if waited := time.Since(j.seen[r]); !tried && waited < bakeOf(o) {
+	if waited := time.Since(j.seen[r]); !tried && waited < bakeOf(o) && !j.waived[consent{scopeOf(up), r}] {
 		return fmt.Sprintf("it is untried, and has waited for only %s", waited)
 	}
 	return ""
@@ -254,7 +266,7 @@ func (j *judge) endsBake(up *model.Upgrade, first *member, name string) string {
 			continue
 		}
 		o := j.optionsOf(other)
-		if !slices.Contains(j.firstHosts(o), first) || j.trialOf(first, j.w.archive[name][n]).healthy >= bakeOf(o) {
+		if !slices.Contains(j.firstHosts(o), first) || j.hasBaked(other, first, j.w.archive[name][n]) {
 			continue
 		}
 		for _, m := range j.w.members {

@@ -105,6 +105,12 @@ func (y *year) drawLayout() {
 	if oneIn(y.rng, 3) {
 		y.lack("tool4", pick(y.rng, y.production()...))
 	}
+	if oneIn(y.rng, 3) {
+		y.requireApproval()
+	}
+	if !oneIn(y.rng, 3) {
+		y.watchAlerts(pick(y.rng, "", "env=staging", "env=production"))
+	}
 }
 
 // untriedFor returns the hosts for which no first host tries a package.

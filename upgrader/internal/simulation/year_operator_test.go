@@ -48,7 +48,7 @@ func (y *year) answerCalls() {
 	y.answered = map[string]bool{}
 	for _, call := range y.open {
 		key := call.Key + " " + string(call.Wait.Cause)
-		if (y.mayBeStale(call) || y.awaitsHosts(call)) && !before[key] {
+		if (y.mayBeStale(call) || y.putsOff(call)) && !before[key] {
 			continue
 		}
 		y.answered[key] = true
@@ -81,17 +81,35 @@ func (y *year) mayBeStale(call model.OperatorCall) bool {
 	if kind == "schedule" && time.Since(y.acted) < 70*time.Second { // a refused start is repeated after a minute
 		return true
 	}
+	if kind == "approval" && time.Since(y.approved) < lag {
+		return true
+	}
 	if kind != "suspects" && time.Since(y.acted) < 20*time.Second {
 		return true
 	}
-	return slices.Contains([]string{"bake", "overdue", "schedule", "source", "unproven"}, kind) && time.Since(y.woke) < 20*time.Second
+	lasting := []string{"alerts", "bake", "overdue", "schedule", "source", "unproven"}
+	return slices.Contains(lasting, kind) && time.Since(y.woke) < 20*time.Second
+}
+
+// putsOff reports whether the operator leaves a call for later.
+func (y *year) putsOff(call model.OperatorCall) bool {
+	switch call.Wait.Cause {
+	case "approval":
+		return y.week < y.approvesIn
+	case model.WaitIllFirst: // a year announces no host as down, which would end this call
+		return slices.ContainsFunc(y.staging(), func(m *member) bool { return m.process == nil }) || y.awaitsHosts(call)
+	case "security":
+		held := y.judge.incident != nil || slices.ContainsFunc(y.members, y.judge.inBlackout)
+		return held && y.overdue() || y.awaitsHosts(call)
+	}
+	return y.awaitsHosts(call)
 }
 
 // awaitsHosts reports whether the operator puts a run off until all hosts are well, since its checks require that.
 func (y *year) awaitsHosts(call model.OperatorCall) bool {
 	if strings.Contains(call.Command, "run undo") { // db can spare a healthy instance only beside another
-		return y.members[0].instances[0].healthy() != y.members[3].instances[0].healthy() && len(y.withDefect(regresses)) == 0 &&
-			len(y.withDefect(killsAgent)) > 0
+		a, b := y.members[0], y.members[3]
+		return a.instances[0].healthy() != b.instances[0].healthy() && !a.broken && !b.broken && len(y.withDefect(killsAgent)) > 0
 	}
 	return strings.Contains(call.Command, "--security") && slices.ContainsFunc(y.members, unfit)
 }
@@ -116,7 +134,7 @@ func (y *year) choose(call model.OperatorCall) string {
 			return choices[1].Command
 		}
 		return choices[0].Command
-	case "suspects", "security-withheld", "first-lost", "bake-silent", "down", model.WaitNetwork:
+	case "suspects", "suspect-left", "security-withheld", "first-lost", "bake-silent", "down", model.WaitNetwork:
 		return choices[0].Command
 	}
 	return call.Command
@@ -188,7 +206,11 @@ func (y *year) answer(call model.OperatorCall) {
 	case call.Key == "source" && slices.ContainsFunc(y.members, func(m *member) bool { return m.noRefresh }):
 	case call.Wait.Cause == "paused" && y.judge.optionsOf(y.ByID(call.Run)).HoldAfter > 0:
 		y.approve(call.Run)
+	case call.Wait.Cause == "approval" && y.judge.optionsOf(y.ByID(call.Run)).RequireApproval && y.approveList(y.ByID(call.Run), false):
+	case strings.HasPrefix(call.Key, "alerts/") && y.answerAlerts(call):
 	case call.Wait.Cause == "unproven" && y.releaseHolds():
+		y.withholdSkipped()
+	case call.Wait.Cause == "unproven" && y.withholdSkipped():
 	case call.Wait.Cause == "unproven" && y.listsOldVersion(call):
 	case call.Wait.Cause == "unproven" && slices.ContainsFunc(y.staging(), unfit):
 	case slices.Contains([]model.WaitCause{"bake-stopped", "unhealthy", "unrepaired", model.WaitRefused}, call.Wait.Cause) && y.repair():
@@ -209,7 +231,7 @@ func (y *year) listsOldVersion(call model.OperatorCall) bool {
 func (y *year) approve(run string) {
 	for _, m := range y.staging() {
 		for name, n := range m.versions {
-			y.judge.approved[y.archive[name][n]] = true
+			y.judge.noteApproval(y.ByID(run), y.archive[name][n], false)
 		}
 	}
 	y.command("approve", func(p *process) error { return controls(p).Resume(target.With(p.ctx, run), admin) })
@@ -224,6 +246,21 @@ func (y *year) releaseHolds() (found bool) {
 				y.commands = append(y.commands, "unhold")
 				y.setHold(m, name, false)
 			}
+		}
+	}
+	return found
+}
+
+// withholdSkipped withholds the versions that production lacks and staging cannot try, because it runs a later one that was withdrawn.
+// It reports whether there were any.
+func (y *year) withholdSkipped() (found bool) {
+	for _, name := range yearPackages {
+		n := y.offered(name)
+		ahead := slices.ContainsFunc(y.staging(), func(m *member) bool { return m.versions[name] > n })
+		behind := slices.ContainsFunc(y.production(), func(m *member) bool { return !m.absent[name] && m.versions[name] < n })
+		if ahead && behind && !y.judge.listed(name, n) {
+			found = true
+			y.withholdSource(name)
 		}
 	}
 	return found
@@ -251,13 +288,21 @@ func (y *year) giveUp(m *member) {
 	y.powerOn(m)
 }
 
-// overdue reports whether a host has lacked a security update for two windows.
+// overdue reports whether a host has lacked a security update for two windows outside its blackouts.
 func (y *year) overdue() bool {
-	return slices.ContainsFunc(y.members, func(m *member) bool { return m.versions[securityTool] < y.due(securityTool) })
+	return slices.ContainsFunc(y.members, func(m *member) bool {
+		lacking := y.archive[securityTool][m.versions[securityTool]+1:]
+		if len(lacking) == 0 {
+			return false
+		}
+		earlier, _ := slices.BinarySearch(y.darkWeeks[m], lacking[0].week+1)
+		return y.week-lacking[0].week-len(y.darkWeeks[m][earlier:]) >= 2
+	})
 }
 
-// optionsOf returns the body of a start with those flags of a command that have a value.
+// optionsOf returns the body of a start with those flags of a command that have a value, and with --require-approval.
 func optionsOf(command string) []byte {
+	command = strings.Replace(command, "--require-approval", "--"+model.OptionRequireApproval+" true", 1)
 	flags := slices.DeleteFunc(strings.Split(command, " --")[1:], func(flag string) bool { return !strings.Contains(flag, " ") })
 	return body(strings.Join(flags, " "))
 }
@@ -360,10 +405,20 @@ func (y *year) undo(id string) {
 func (y *year) urgentFix(name string) {
 	y.release(name, "")
 	options := "parallel 4"
+	var ignore []string
+	if slices.ContainsFunc(y.members, y.judge.inBlackout) {
+		ignore = append(ignore, model.IgnoreBlackout)
+	}
+	if slices.ContainsFunc(y.members, y.judge.guarded) {
+		ignore = append(ignore, model.IgnoreUnapproved)
+	}
 	if slices.ContainsFunc(y.staging(), func(m *member) bool { return m.broken }) {
 		options += " on env=production"
 	} else if len(y.withDefect(killsAgent)) > 0 {
-		options += ` ignore ["unhealthy"]`
+		ignore = append(ignore, model.IgnoreUnhealthy)
+	}
+	if ignore != nil {
+		options += ` ignore ["` + strings.Join(ignore, `","`) + `"]`
 	}
 	y.operate("patch", model.HostRun{Patch: true, Packages: []string{sourceOf(name)}, Reboot: model.RebootIfNeeded}, options)
 }

@@ -561,6 +561,43 @@ var yearStories = map[string]yearStory{
 		y.waitFor(time.Minute)
 		y.want(y.staging(), "tool4=1") // the schedule goes on while that host is off
 	}},
+	"search boots the bad kernel of a failed turn": {"give-up allow", func(y *year) {
+		y.quietWeek()
+		y.release(kernel, losesHost)
+		y.release("tool4", "")
+		y.release("tool6", cutsLink)
+		y.quietWeek()
+		y.quietWeek()
+		y.window()
+		y.want(y.members, "kernel=0 tool4=1 tool6=0")
+	}},
+	"urgent fix that a host with a lost route holds": {"patch resume", func(y *year) {
+		y.setHold(y.members[3], "libdb", true)
+		y.release("tool4", losesRoute)
+		y.window()
+		y.midweek(func() { y.urgentFix("libdb") })
+		y.want(y.production(), "libdb=1")
+	}},
+	"undo brings a lost route back": {"undo allow resume", func(y *year) {
+		y.release("tool4", losesRoute)
+		y.window()
+		y.stopRuns()
+		y.release("tool4", "")
+		y.release("libdb", regresses)
+		y.quietWeek()
+		y.withdraw("tool4")
+		y.quietWeek()
+		y.window()
+	}},
+	"staging has skipped the version before a withdrawn one": {"withhold", func(y *year) {
+		y.release("tool3", "")
+		y.window()
+		y.withdraw("tool3")
+		for range 4 {
+			y.quietWeek()
+		}
+		y.want(y.production(), "tool3=0")
+	}},
 	"lost host": {"give-up allow", func(y *year) {
 		y.release(kernel, losesHost)
 		y.quietWeek()

@@ -108,6 +108,12 @@ func (y *year) disturbedWeek() {
 	for oneIn(y.rng, 2) {
 		y.drawBadRelease()
 	}
+	switch y.rng.IntN(16) {
+	case 0:
+		y.drawBlackout()
+	case 1:
+		y.approveLate(1)
+	}
 	y.drawWindow()
 	y.midweek(y.drawBakeEvent())
 }
@@ -134,7 +140,7 @@ func (y *year) drawBadRelease() {
 
 func (y *year) drawWindow() {
 	m, other, name := pick(y.rng, y.members...), pick(y.rng, y.members[1:3]...), pick(y.rng, "db", "libssl", dependency, "tool3")
-	switch y.rng.IntN(10) {
+	switch y.rng.IntN(12) {
 	case 0:
 		y.offFor(y.members[3+y.rng.IntN(2)], y.window) // an observer, since a voter may be lost too
 		return
@@ -155,7 +161,13 @@ func (y *year) drawWindow() {
 	case 6: // only a call ends this hold
 		y.release(name, "")
 		y.setHold(pick(y.rng, y.staging()...), name, true)
-		y.heldUntil = y.week + 2
+		y.heldUntil = max(y.week, y.darkUntil, y.approvesIn-1) + 2
+	case 7:
+		y.drawIncident(y.window)
+		return
+	case 8:
+		y.windowWithWaiver()
+		return
 	}
 	y.window()
 }
@@ -180,6 +192,10 @@ func (y *year) drawBakeEvent() func() {
 		y.moveWindow,
 		func() { y.changeSchedule(func(*model.PatchSchedule) {}) },
 		y.stopRuns,
+		y.drawBlackout,
+		y.fireTwice,
+		func() { y.drawIncident(func() { y.waitFor(pick(y.rng, 20*time.Second, 90*time.Second)) }) },
+		func() { y.approveEarly(oneIn(y.rng, 2)) },
 		func() {
 			if y.spare != nil {
 				y.unheard(calm)

@@ -24,17 +24,21 @@ import (
 type year struct {
 	*estate
 	t            *testing.T
-	spare        *fsm.Rehearsal // empty records for one restore, or nil
-	scrapped     *member        // a host that is gone for good, or nil
-	drawn        bool           // its events are random
-	heldUntil    int            // the last week in which a hold on staging may go without a call
+	spare        *fsm.Rehearsal    // empty records for one restore, or nil
+	scrapped     *member           // a host that is gone for good, or nil
+	drawn        bool              // its events are random
+	heldUntil    int               // the last week in which a hold, a blackout or a late approval may delay good versions
+	darkUntil    int               // the last week with a blackout
+	approvesIn   int               // the week before which the operator approves nothing
+	darkWeeks    map[*member][]int // those in which a blackout has covered a host's windows
 	week         int
 	formerWindow string    // see changeSchedule
 	away         bool      // the operator answers no call
 	woke         time.Time // when a daemon last started after days
 	heard        time.Time // when the operator last looked for calls
 	acted        time.Time // when the operator last ran the command of a call
-	commands     []string  // the operator's
+	approved     time.Time // when the operator last gave an approval
+	commands     []string  // the operator's, without approvals
 	open         []model.OperatorCall
 	answered     map[string]bool // the keys of open calls
 	crashes      map[string]int  // during a bake, by the IDs of run and host
@@ -60,7 +64,7 @@ func playYear(t *testing.T, seed int, spare *fsm.Rehearsal, story func(*year)) (
 		m.packageState = newPackageState(bookworm)
 	}
 	err := w.playEstate(t, l, func(e *estate) {
-		y := &year{estate: e, t: t, spare: spare, answered: map[string]bool{}, crashes: map[string]int{}}
+		y := &year{estate: e, t: t, spare: spare, answered: map[string]bool{}, crashes: map[string]int{}, darkWeeks: map[*member][]int{}}
 		for _, name := range yearPackages {
 			y.release(name, "")
 		}
@@ -105,21 +109,27 @@ func (y *year) window() {
 		y.opening(at)
 	}
 	y.formerWindow = ""
+	for _, m := range y.members {
+		if y.judge.inBlackout(m) {
+			y.darkWeeks[m] = append(y.darkWeeks[m], y.week)
+		}
+	}
 }
 
 // opening plays until a new patch bakes, or nothing is left to do.
 func (y *year) opening(at time.Time) {
 	y.skipTo(at.Add(-2 * time.Second))
-	begun := func(up *model.Upgrade) bool {
-		return up.Bake.Passed < yearBake || up.Bake.Wait != nil || !schedule.Open(up.Options, time.Now())
-	}
-	y.settle(begun)
+	y.settle(restsInWindow)
 	for y.failure == nil && y.justRefused() {
 		y.waitFor(time.Second)
 		if !y.justRefused() {
-			y.settle(begun)
+			y.settle(restsInWindow)
 		}
 	}
+}
+
+func restsInWindow(up *model.Upgrade) bool {
+	return up.Bake.Passed < yearBake || up.Bake.Wait != nil || !schedule.Open(up.Options, time.Now())
 }
 
 // justRefused reports whether the schedule has yet to repeat a refused start, or to call for it.
@@ -163,6 +173,9 @@ func (y *year) settle(rested func(*model.Upgrade) bool) {
 		if y.away && slices.ContainsFunc(y.open, func(call model.OperatorCall) bool { return call.Run == up.ID }) {
 			return false
 		}
+		if y.restsOnPurpose(up) {
+			return false
+		}
 		if dispatch.Baking(up) && up.Bake != nil {
 			return !rested(up)
 		}
@@ -175,7 +188,7 @@ func (y *year) settle(rested func(*model.Upgrade) bool) {
 			y.answerCalls()
 		}
 		y.listen()
-		called := len(y.commands) > commands || slices.ContainsFunc(y.open, y.mayBeStale)
+		called := len(y.commands) > commands || y.approved.After(moved) || slices.ContainsFunc(y.open, y.mayBeStale)
 		if slices.ContainsFunc(y.Runs(), busy) || y.leader == nil || called {
 			moved = time.Now()
 		}
