@@ -77,6 +77,7 @@ const buttons = {
   "refused": [dryRun, editSchedule],
   "suspects": [part],
   "suspect-kernel": [part],
+  "suspect-left": [allow, withhold],
   "unproven": [withhold, acceptUnproven],
   "unlisted": [hostList],
   "source": [refresh],
