@@ -90,6 +90,9 @@ func unprovenUpdates(f facts) (all []wait) {
 				s.Options = new(*s.Options)
 				s.Options.Ignore = local.AppendMissing(slices.Clip(s.Options.Ignore), model.IgnoreUnproven)
 				w := f.newWait("unproven", "unproven/"+s.Name, "", f.unprovenSince(name, u), u.Why, m.ID)
+				if !s.NoReboot || !slices.ContainsFunc(u.Packages, system.IsBooted) { // its next patch starts what a failed turn has left
+					w.Since = max(w.Since, f.installedAt(name, u))
+				}
 				w.names, w.version = []string{u.Source}, version.String()
 				w.schedules = []scheduleFacts{s}
 				all = append(all, w)
@@ -108,6 +111,16 @@ func (f facts) unprovenSince(first string, u model.PendingUpdate) string {
 		}
 	}
 	return since
+}
+
+// installedAt returns when a first host got an update, or "".
+func (f facts) installedAt(first string, u model.PendingUpdate) (at string) {
+	for _, name := range u.Packages {
+		if p := f.first[first].Packages[system.BareName(name)]; p.Version == u.Version {
+			at = max(at, p.Changed)
+		}
+	}
+	return at
 }
 
 // movesOn reports whether another entry shows that a first host will install an update, or that a later version has taken its place.

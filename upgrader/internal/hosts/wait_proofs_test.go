@@ -3,6 +3,7 @@ package hosts
 import (
 	"testing"
 
+	"github.com/theseusd/theseus/internal/estate/proof"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -27,5 +28,16 @@ func TestMovesOn(t *testing.T) {
 		if got := movesOn("first", unproven, c.other); got != c.want {
 			t.Errorf("%s: got %t", name, got)
 		}
+	}
+}
+
+func TestUnprovenUpdates_CountFromTheInstallation(t *testing.T) {
+	s := newScene(t)
+	s.offered("n2", model.UpdateUnproven, "n1")
+	s.updates[0].Packages = []string{"a"}
+	installed := model.Stamp(s.now)
+	s.first = map[string]proof.Host{"n1": {Packages: map[string]proof.Package{"a": {Version: "2", Changed: installed}}}}
+	if got := unprovenUpdates(s.facts); len(got) != 1 || got[0].Since != installed {
+		t.Errorf("got %v, want one wait since %s", got, installed)
 	}
 }
