@@ -115,7 +115,9 @@ func (l *scheduledLab) alerts() {
 	l.awaitCalls("alerts/shop/" + l.awaitPatch("waiting"))
 	wantWords(t, l.theseus(1, "alerts test shop"), "connection refused")
 	l.wantVersions("notes", everywhere("1.1.0"))
-	l.theseus(0, "run resume --ignore alerts")
+	if out := l.theseus(0, "run resume --ignore alerts"); strings.Contains(out, "ago); then the run fails") {
+		t.Error("the time of the hold counts against the deadline")
+	}
 	l.awaitPatch("completed")
 	l.wantVersions("notes", everywhere("1.3.0"))
 	l.onEach("! { journalctl -u theseusd; theseus audit; theseus alerts list; } | grep " + promserver.Password)
@@ -145,11 +147,11 @@ func (l *scheduledLab) blackout() {
 	l.t.Log("a restore")
 	l.on(n1, "cd; theseus backup create --to saved")
 	l.onEach(wipeMember + "rm -rf ~/.config/theseus; find /opt /usr/local -name .theseusd.owner -delete")
-	l.on(n1, "cd; theseus setup --advertise "+n1.IP+"; theseus backup restore saved --yes; cp /var/lib/theseus/tls/ca.pem /share")
-	join := l.on(n1, "THESEUS_KEY='admin:"+l.password+"' theseus setup 2>/dev/null")
+	join := l.on(n1, "theseus setup --advertise "+n1.IP+" 2>/dev/null")
 	for _, h := range l.others(n1) {
 		l.on(h, strings.TrimPrefix(join, "sudo ")+" --advertise "+h.IP)
 	}
+	l.on(n1, "cd; theseus backup restore saved --yes; cp /var/lib/theseus/tls/ca.pem /share")
 	l.api = must[*lab.HostAPI](l.t)(l.API(l.password))
 	l.options = steered + "--bake 2s"
 	l.openWindow()

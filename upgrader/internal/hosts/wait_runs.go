@@ -173,6 +173,9 @@ func (f facts) nextOfRun(up *model.Upgrade) wait {
 	if dispatch.Baking(up) && up.Options.RequiresApproval() {
 		w.Cause = "baking-for-approval"
 	}
+	if f.Held(up, f.now) {
+		w.Cause = "window"
+	}
 	due = runFree(f.Picture, up, due)
 	clockStands := up.Bake != nil && up.Bake.Wait != nil
 	if up.Paused != nil || up.Turn != nil || clockStands || !due.After(f.now) {

@@ -46,6 +46,8 @@ The URL may have a user and a password, so it is read from a file and never show
 	cli.TextVar(f, &q.Query, "query", "a query in `PROMQL`, such as 'ALERTS{alertstate=\"firing\",severity=\"page\"}'")
 	cli.TextVar(f, &urlFile, "url-file", "`FILE` whose first line is the URL of Prometheus; - is stdin (default: keep the URL and its CA)")
 	cli.TextVar(f, &caFile, "ca-file", "`FILE` with the CA of Prometheus's certificate, in PEM (default: the CAs that the members trust)")
+	cli.OwnVariable(f.Lookup("url-file")) // that of `notify set` names another secret
+	cli.OwnVariable(f.Lookup("ca-file"))
 	cli.SelectorVar(f, &q.On, "on", "only the `HOSTS` with these labels or names, such as env=staging")
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		q.Name = args[0]

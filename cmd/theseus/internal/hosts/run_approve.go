@@ -27,6 +27,7 @@ withhold it first. Without an ID it takes the only working patch that has first 
 	var q model.ApprovalRequest
 	f := c.Flags()
 	f.BoolVar(&q.Now, "now", false, "also waive the rest of their bake; the window and the blackouts still apply")
+	cli.OwnVariable(f.Lookup("now"))
 	cli.TextVar(f, &q.Digest, "digest", "refuse unless the list still has this `DIGEST`, from --dry-run")
 	dryRun := f.Bool("dry-run", false, "show the list, and approve nothing")
 	yes := f.Bool("yes", false, "do not ask for confirmation")
