@@ -124,3 +124,11 @@ func heldWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
 	w.What = strings.Join(reasons, "; and for ")
 	return w
 }
+
+// justReleased reports whether a host's wait for its turn only seems older than its limit, because a pause, a closed window or a
+// hold has just ended. The leader would have recorded a wait of that age.
+func justReleased(p ledger.Picture, since string) bool {
+	up := p.Upgrade
+	timed := up.Phase == model.PhaseRolling && up.Turn == nil && kind.Of(up).TakesHost && yields(p) == ""
+	return timed && up.Wait.For != rollout.WaitKey(up, true) && time.Since(timetext.Stored(since)) > rollout.Limit(up)
+}

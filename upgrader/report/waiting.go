@@ -107,7 +107,7 @@ func Waiting(p ledger.Picture) *WaitingFor {
 // runWait describes the wait of a running upgrade.
 func runWait(p ledger.Picture) *WaitingFor {
 	up, choose := pass.Shown(p.Upgrade), kind.ChoicesOf(p.Upgrade)
-	w := &WaitingFor{Since: waitBegan(p, up),
+	w := &WaitingFor{Since: waitBegan(up),
 		Choices: []string{"wait", kind.Command(up, "pause") + ": pause after the current step", choose.Rollback, choose.Stop}}
 	switch up.Phase {
 	case model.PhaseChecking:
@@ -149,6 +149,9 @@ func runWait(p ledger.Picture) *WaitingFor {
 		return w
 	}
 	if up.Phase != model.PhaseMigrating && (row != nil || up.Options.Window == "" || schedule.Open(up.Options, time.Now())) {
+		if justReleased(p, w.Since) {
+			w.Since = stampOf(time.Now())
+		}
 		w.Until, w.Then = until(p, row, w.Since)
 		w.Timeout = w.Until != "" && !onProbation(up, row)
 	}
@@ -356,7 +359,7 @@ func pending(p ledger.Picture, is func(model.Progress) bool) string {
 }
 
 // waitBegan returns the start of the current wait, for display.
-func waitBegan(p ledger.Picture, up *model.Upgrade) string {
+func waitBegan(up *model.Upgrade) string {
 	at := timetext.Stored(up.Wait.At)
 	if !at.IsZero() && up.Wait.For == rollout.WaitKey(up, schedule.Open(up.Options, time.Now())) {
 		return stampOf(at.Add(-up.Wait.Passed))
@@ -365,11 +368,6 @@ func waitBegan(p ledger.Picture, up *model.Upgrade) string {
 		return row.Since
 	}
 	if began := stepBegan(up); !began.IsZero() {
-		// The leader would have recorded a wait of that age, so a pause, a closed window or a hold has only just ended.
-		timed := up.Phase == model.PhaseRolling && kind.Of(up).TakesHost && p.Active(up, time.Now()) && yields(p) == ""
-		if timed && time.Since(began) > rollout.Limit(up) {
-			began = time.Now()
-		}
 		return stampOf(began)
 	}
 	return up.Since
