@@ -13,8 +13,8 @@ func (c *Client) AlertSources(ctx context.Context) (all []model.AlertSourceStatu
 	return all, err
 }
 
-// SetAlertSource sets or replaces the source with that name. A query that Prometheus rejects is refused. A server that does not
-// answer is not: the status then has an Error.
+// SetAlertSource sets or replaces the source with that name. A query or a login that Prometheus rejects is refused. A server
+// that does not answer is not: the status then has an Error.
 func (c *Client) SetAlertSource(ctx context.Context, q model.AlertSourceRequest) (status model.AlertSourceStatus, err error) {
 	_, err = c.Write(ctx, http.MethodPut, Path("alerts", q.Name), q, &status)
 	return status, err

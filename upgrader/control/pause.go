@@ -64,7 +64,11 @@ func (s *Service) accept(ctx context.Context, p ledger.Picture, finding, by stri
 	}
 	c := fsm.UpgradeResume{ID: p.Upgrade.ID, Ignore: finding, Note: "resumed by " + by + " with --ignore " + finding}
 	if finding == model.IgnoreAlerts {
-		c.Alerts = strings.Join(hold.Accepted(p.Upgrade.Options, p.Holds.Of(p.Upgrade, p.Estate(), time.Now())), ",")
+		holds := hold.Record{Sources: p.Holds.Sources}.Of(p.Upgrade, p.Estate(), time.Now())
+		c.Alerts = strings.Join(hold.Accepted(p.Upgrade.Options, holds), ",")
+		for _, h := range holds {
+			c.Note += "; it no longer waits for " + h.Why
+		}
 	}
 	return explainConflict(s.propose(ctx, fsm.OpUpgradeResume, c), "resumed")
 }

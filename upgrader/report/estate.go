@@ -99,6 +99,7 @@ func bakeWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
 		w.Then = "the other hosts follow"
 		if up.Options.RequiresApproval() {
 			w.Then += " with the approved updates"
+			w.Choices = append(w.Choices, "theseus run approve "+target.Short(up.ID)+" --dry-run: shows which are approved")
 		}
 		if up.Options.Window != "" {
 			w.Then += ", in the window " + up.Options.Window
@@ -115,7 +116,7 @@ func bakeWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
 func heldWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
 	var reasons []string
 	for _, h := range p.DueHolds(p.Upgrade, time.Now()) {
-		reasons = append(reasons, h.Why)
+		reasons = append(reasons, h.Why+", on "+rollout.Names(h.Hosts, p.Members))
 		choice := "theseus run resume " + target.Short(p.Upgrade.ID) + " --ignore " + h.Finding()
 		if !slices.Contains(w.Choices, choice) {
 			w.Choices = append(w.Choices, choice)

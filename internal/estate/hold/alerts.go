@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -17,6 +19,8 @@ const (
 	// SeriesLimit is how many firing series of a source are told apart, and how many ended ones are remembered.
 	SeriesLimit = 32
 	labelsLimit = 200 // bytes of a series that are shown
+	// lingering is how long an alert may outlast a turn or a maintenance, and still belong to it.
+	lingering = 2 * time.Minute
 )
 
 // Source is a source of alerts with its last answer.
@@ -43,6 +47,22 @@ type Series struct {
 	// Last and Before are its last two beginnings, apart from those in turns and maintenances.
 	Last   string `json:"last,omitempty"`
 	Before string `json:"before,omitempty"`
+	// Outlasts is since when it has fired beyond the turn or the maintenance in which it began.
+	Outlasts string `json:"outlasts,omitempty"`
+}
+
+// fire notes that an answer has the series.
+func (s *Series) fire(a Answer) {
+	switch counted := s.Since != "" && s.Last >= s.Since; {
+	case counted, a.Disturbed:
+		s.Outlasts = ""
+	case s.Since != "" && s.Outlasts == "":
+		s.Outlasts = a.At
+	case s.Since == "", timetext.Stored(a.At).Sub(timetext.Stored(s.Outlasts)) >= lingering:
+		s.Before = s.Last
+		s.Last = a.At
+	}
+	s.Since = cmp.Or(s.Since, a.At)
 }
 
 // Answer is the result of one query, with the circumstances.
@@ -89,11 +109,7 @@ func (s Seen) After(a Answer) Seen {
 			one = ended[i]
 			ended = slices.Delete(ended, i, i+1)
 		}
-		if one.Since == "" && !a.Disturbed {
-			one.Before = one.Last
-			one.Last = a.At
-		}
-		one.Since = cmp.Or(one.Since, a.At)
+		one.fire(a)
 		next.Series = append(next.Series, one)
 	}
 	slices.SortStableFunc(ended, func(a, b Series) int { return cmp.Or(cmp.Compare(b.Before, a.Before), cmp.Compare(b.Last, a.Last)) })
@@ -154,7 +170,7 @@ func (s Source) hold(accepted []string, bakeStart string) Hold {
 		case slices.Contains(accepted, id):
 			continue
 		case bakeStart != "" && one.Before >= bakeStart:
-			repeated = append(repeated, one.Labels)
+			repeated = append(repeated, one.Labels+" at "+one.Before+" and "+one.Last)
 		case one.Since != "":
 			firing = append(firing, one.Labels)
 		default:

@@ -17,11 +17,13 @@ var (
 	estate = lease.Estate{Members: map[string]model.Member{"1": {ID: "1", Name: "n1"}, "2": {ID: "2", Name: "n2"}}}
 )
 
+func minute(n int) string { return model.Stamp(now.Add(time.Duration(n) * time.Minute)) }
+
 // baking returns a patch in which n1 bakes, and n2 waits.
 func baking() *model.Upgrade {
 	return &model.Upgrade{Phase: model.PhaseRolling, Archive: model.Archive{Hosts: &model.HostRun{Patch: true}},
 		Options: model.Options{First: []string{"1"}},
-		Members: []model.Progress{{ID: "1", Step: model.StepDone, Attempt: 1, Since: "2"}, {ID: "2", Step: model.StepWaiting}}}
+		Members: []model.Progress{{ID: "1", Step: model.StepDone, Attempt: 1, Since: minute(2)}, {ID: "2", Step: model.StepWaiting}}}
 }
 
 func causeOf(r Record, up *model.Upgrade) (causes model.WaitCause) {
@@ -55,15 +57,16 @@ func TestOf_Blackout(t *testing.T) {
 	}
 }
 
-// Each character is an answer: a series, in capitals during a turn; none; or an error. The bake begins with the third.
+// Each character is a minute's answer: a series, in capitals during a turn; none; or an error. The bake begins with the third.
 func TestOf_Alerts(t *testing.T) {
 	for answers, want := range map[string]model.WaitCause{
 		"..a": model.WaitAlert, "..aa.": "", "..a.b.": "", "a.a.": "", "..A.a.": "", "..a?a.": "",
+		".Aaa.a.": "", ".Aaaa.a.": model.WaitAlertRepeated,
 		"..a.a.": model.WaitAlertRepeated, "..a.A.a": model.WaitAlertRepeated, "..?": model.WaitAlertsUnknown,
 	} {
 		s := Source{AlertSource: model.AlertSource{Name: "shop", On: "n1"}}
 		for i, c := range answers {
-			a := Answer{At: fmt.Sprint(i), Baking: true, Disturbed: unicode.IsUpper(c)}
+			a := Answer{At: minute(i), Baking: true, Disturbed: unicode.IsUpper(c)}
 			if unicode.IsLetter(c) {
 				a.Series = []string{string(unicode.ToLower(c))}
 			} else if c == '?' {

@@ -1,6 +1,7 @@
 package timetext
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -43,4 +44,22 @@ func Date(text string, zone *time.Location, now time.Time) (start, end time.Time
 		return days[0], days[0].AddDate(0, 0, 1), nil
 	}
 	return start, end, fmt.Errorf("%q is ambiguous: write %s or %s", text, days[0].Format(time.DateOnly), days[1].Format(time.DateOnly))
+}
+
+// Dates returns the start of one Date and the end of another. A zone that only one of them names applies to both. from may be empty,
+// for now.
+func Dates(from, until string, zone *time.Location, now time.Time) (start, end time.Time, err error) {
+	const years = 100
+	from = cmp.Or(from, "now")
+	if start, _, err = Date(from, zone, now); err != nil {
+		return start, end, fmt.Errorf("from: %w", err)
+	}
+	if _, end, err = Date(until, start.Location(), now); err != nil {
+		return start, end, fmt.Errorf("until: %w", err)
+	}
+	if end.After(now.AddDate(years, 0, 0)) {
+		return start, end, fmt.Errorf("until: %.70q is more than %d years ahead, which is the limit", until, years)
+	}
+	start, _, err = Date(from, end.Location(), now)
+	return start, end, err
 }

@@ -38,3 +38,12 @@ func FuzzDate(f *testing.F) {
 		}
 	})
 }
+
+func TestDates_OneZone(t *testing.T) {
+	for from, until := range map[string]string{"2027-05-01": "2027-05-01 Asia/Tokyo", "2027-05-01 Asia/Tokyo": "2027-05-01"} {
+		start, end, err := Dates(from, until, time.UTC, time.Now())
+		if err != nil || start.UTC().Hour() != 15 || end.Sub(start) != 24*time.Hour {
+			t.Errorf("%s until %s: got %s, %s, %v", from, until, start, end, err)
+		}
+	}
+}

@@ -85,7 +85,7 @@ func (s *Service) planAlertSource(ctx context.Context, p ledger.Picture, q model
 		return c, false, model.Problemf(model.Malformed, "%v", err)
 	}
 	series, err := s.Prometheus(ctx, c.Server, q.Query)
-	if errors.Is(err, promquery.ErrQuery) {
+	if errors.Is(err, promquery.ErrQuery) || errors.Is(err, promquery.ErrAddress) {
 		return c, false, model.Problemf(model.Malformed, "%v", err)
 	}
 	if old != nil && old.Query == q.Query {

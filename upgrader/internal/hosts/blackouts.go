@@ -79,16 +79,12 @@ func (s *Service) SetBlackout(ctx context.Context, b model.Blackout, by string) 
 // planBlackout returns a request's blackout in its stored form, and reports whether the record has another.
 func planBlackout(p ledger.Picture, b model.Blackout, now time.Time) (_ model.Blackout, changes bool, err error) {
 	old := p.Holds.Blackout(b.Name)
+	from, until, err := timetext.Dates(b.From, b.Until, time.UTC, now)
+	if err != nil {
+		return b, false, model.Problemf(model.Malformed, "%v", err)
+	}
 	if b.From == "" && old != nil && old.State(now) != model.BlackoutPlanned {
-		b.From = old.From
-	}
-	from, _, err := timetext.Date(cmp.Or(b.From, "now"), time.UTC, now)
-	if err != nil {
-		return b, false, model.Problemf(model.Malformed, "from: %v", err)
-	}
-	_, until, err := timetext.Date(b.Until, time.UTC, now)
-	if err != nil {
-		return b, false, model.Problemf(model.Malformed, "until: %v", err)
+		from = timetext.Stored(old.From)
 	}
 	b.From, b.Until = from.Format(time.RFC3339), until.Format(time.RFC3339)
 	b.Reason = strings.TrimSpace(b.Reason)
@@ -96,11 +92,9 @@ func planBlackout(p ledger.Picture, b model.Blackout, now time.Time) (_ model.Bl
 	case old != nil && old.Blackout == b:
 		return b, false, nil
 	case !until.After(now):
-		err = model.Problemf(model.Malformed, "until: %s is in the past: give a later end, or remove the blackout", b.Until)
+		err = model.Problemf(model.Malformed, "until: its end, %s, is in the past: give a later end, or remove the blackout", b.Until)
 	case !until.After(from):
 		err = model.Problemf(model.Malformed, "until: %s is not after the beginning, %s: check both dates", b.Until, b.From)
-	case until.After(now.AddDate(blackoutYears, 0, 0)):
-		err = model.Problemf(model.Malformed, "until: %s is more than %d years ahead, which is the limit", b.Until, blackoutYears)
 	case len(b.Reason) > withheld.ReasonLimit || strings.ContainsFunc(b.Reason, unicode.IsControl):
 		err = model.Problemf(model.Malformed, "reason: give one line of at most %d bytes", withheld.ReasonLimit)
 	case old == nil && len(p.Holds.Blackouts) >= hold.BlackoutLimit:
@@ -111,9 +105,6 @@ func planBlackout(p ledger.Picture, b model.Blackout, now time.Time) (_ model.Bl
 	}
 	return b, true, err
 }
-
-// blackoutYears is how far ahead a blackout may end.
-const blackoutYears = 100
 
 // checkHold checks the protocol level, the name and the selector of a blackout or a source of alerts.
 func checkHold(p ledger.Picture, noun, name, on string) error {

@@ -62,13 +62,12 @@ func (a *applying) blackouts() error {
 
 // isOver reports whether a blackout has ended, and was in force here before someone removed it.
 func (a *applying) isOver(b model.Blackout) bool {
-	_, until, err := timetext.Date(b.Until, time.UTC, a.now)
+	from, until, err := timetext.Dates(b.From, b.Until, time.UTC, a.now)
 	if err != nil || until.After(a.now) || a.p.Holds.Blackout(b.Name) != nil {
 		return false
 	}
-	from, _, err := timetext.Date(b.From, time.UTC, a.now)
 	return slices.ContainsFunc(a.p.Holds.Past, func(past hold.Blackout) bool {
-		sameStart := err == nil && from.Equal(timetext.Stored(past.From))
+		sameStart := from.Equal(timetext.Stored(past.From))
 		return past.Name == b.Name && (b.From == "" || sameStart)
 	})
 }

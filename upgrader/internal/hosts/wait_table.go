@@ -127,7 +127,7 @@ func waitTable() []waitRow {
 		{cause: model.WaitBlackout, find: blackoutWaits, after: never, text: "HOSTS must wait for WHY"},
 		{cause: "working", find: nextSteps, text: "NAME ID waits for WHY"},
 		{cause: "baking", text: "NAME ID bakes, and reaches the other hosts at TIME"},
-		{cause: "baking-for-approval", text: "NAME ID bakes, and its approved updates reach the other hosts at TIME"},
+		{cause: "baking-for-approval", text: "NAME ID bakes, and reaches the other hosts at TIME if it is approved by then"},
 		{cause: "window", text: "NAME ID goes on at TIME"},
 		{cause: model.WaitEarlierRun, text: "NAME waits: WHY"},
 		{cause: "retry", text: "NAME tries again at TIME, after this refusal: WHY"},

@@ -218,7 +218,7 @@ var waitCases = map[model.WaitCause]struct {
 		s.blackout("n2")
 		s.schedules = nil
 	}},
-	"baking-for-approval": {"", "its approved updates", func(s *scene) {
+	"baking-for-approval": {"", "if it is approved", func(s *scene) {
 		s.bakes()
 		s.run().Options.More[model.OptionRequireApproval] = "true"
 	}},

@@ -29,7 +29,8 @@ func AlertsCommand(a *cli.App) *cobra.Command {
 			return a.Tell(cli.TooNew(api.RemoveAlertSource(c.Context(), args[0]), alertsFeature), "removed the alerts %s", args[0])
 		})
 	})
-	return cli.Group("alerts", "Keep hosts unchanged while Prometheus has alerts", setAlertsCommand(a), list, testAlertsCommand(a), remove)
+	return cli.Group("alerts", "Keep hosts unchanged while Prometheus has alerts",
+		named(setAlertsCommand(a)), list, named(testAlertsCommand(a)), named(remove))
 }
 
 func setAlertsCommand(a *cli.App) *cobra.Command {
@@ -122,7 +123,7 @@ func describeAnswer(w io.Writer, firing []model.Alert, failure string) (lines []
 		return []string{"nothing fires"}
 	}
 	for _, one := range firing {
-		lines = append(lines, "firing: "+one.Series)
+		lines = append(lines, "firing, seen since "+table.Seconds(one.Since)+": "+one.Series)
 	}
 	return table.First(w, lines, shown)
 }

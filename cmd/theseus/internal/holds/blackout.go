@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -29,7 +30,19 @@ func BlackoutCommand(a *cli.App) *cobra.Command {
 			return a.Tell(cli.TooNew(api.RemoveBlackout(c.Context(), args[0]), "blackouts"), "removed the blackout %s", args[0])
 		})
 	})
-	return cli.Group("blackout", "Keep hosts unchanged for a time", setBlackoutCommand(a), list, remove)
+	return cli.Group("blackout", "Keep hosts unchanged for a time", named(setBlackoutCommand(a)), list, named(remove))
+}
+
+// named makes a command refuse a NAME that would lead to another route.
+func named(c *cobra.Command) *cobra.Command {
+	run := c.RunE
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if args[0] == "" || strings.ContainsAny(args[0], "/.") {
+			return cli.Usage(c, fmt.Errorf("%.70q cannot be a NAME: use 1 to 63 ASCII letters, digits, - and _", args[0]))
+		}
+		return run(c, args)
+	}
+	return c
 }
 
 func setBlackoutCommand(a *cli.App) *cobra.Command {
@@ -40,7 +53,8 @@ No turn begins on its hosts, also in runs that are open; they wait, and go on af
 turn, a bake, an undo, a rollback and a maintenance go on, and so does an upgrade after its first turn.
 
 A DATE is 2027-12-20, "2027-12-20 18:00", either with a zone such as Europe/Berlin, or a time from
-now such as 3d. The default zone is this machine's. A date without a time includes that whole day.`
+now such as 3d. One zone applies to both dates; the default is this machine's. A date without a time
+includes that whole day.`
 	var b model.Blackout
 	f := c.Flags()
 	cli.TextVar(f, &b.From, "from", "the `DATE` of its beginning (default: now)")
@@ -54,9 +68,18 @@ now such as 3d. The default zone is this machine's. A date without a time includ
 			return cli.Usage(c, err)
 		}
 		return a.With(c, func(api *client.Client) error {
+			before, err := api.Blackouts(c.Context())
+			if err != nil {
+				return cli.TooNew(err, "blackouts")
+			}
 			set, err := api.SetBlackout(c.Context(), b)
 			shown := func(stamp string) string { return timetext.Stored(stamp).In(zone).Format("Mon 2006-01-02 15:04 MST") }
-			return a.Tell(cli.Misread(c, cli.TooNew(err, "blackouts")), "the blackout %s holds %s from %s until %s",
+			for _, old := range before {
+				if err == nil && old.Name == b.Name && old.State != model.BlackoutEnded && old.Blackout != set.Blackout {
+					a.Tell(nil, "replaced the %s blackout on %s from %s until %s", old.State, describeOn(old.On, old.Hosts), shown(old.From), shown(old.Until))
+				}
+			}
+			return a.Tell(cli.Misread(c, err), "the blackout %s holds %s from %s until %s",
 				b.Name, natural.List(set.Hosts, hostsShown), shown(set.From), shown(set.Until))
 		})
 	}
@@ -68,16 +91,12 @@ func resolveDates(b *model.Blackout, now time.Time) (*time.Location, error) {
 	if b.Until == "" {
 		return nil, errors.New("--until DATE is missing")
 	}
-	if b.From != "" {
-		from, _, err := timetext.Date(b.From, time.Local, now)
-		if err != nil {
-			return nil, fmt.Errorf("--from: %w", err)
-		}
-		b.From = from.Format(time.RFC3339)
-	}
-	_, until, err := timetext.Date(b.Until, time.Local, now)
+	from, until, err := timetext.Dates(b.From, b.Until, time.Local, now)
 	if err != nil {
-		return nil, fmt.Errorf("--until: %w", err)
+		return nil, fmt.Errorf("--%w", err)
+	}
+	if b.From != "" {
+		b.From = from.Format(time.RFC3339)
 	}
 	b.Until = until.Format(time.RFC3339)
 	return until.Location(), nil

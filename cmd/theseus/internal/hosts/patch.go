@@ -133,7 +133,7 @@ func hostRunFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, err
 	cli.LabelNameVar(f, &apart, "apart", "never take out two hosts that have the same value of this `LABEL`")
 	cli.SelectorVar(f, &first, "first", "begin with these `HOSTS`, given as for --on")
 	bake := cli.Duration(f, "bake", 0, "how long the hosts of --first must stay healthy before the others follow")
-	approval := f.Bool("require-approval", false, "in a patch, give the other hosts only the updates that theseus run approve has approved")
+	approval := f.Bool("require-approval", false, "give the other hosts only the updates that theseus run approve has approved")
 	helptext.FlagGroup(f, "to select and order hosts", "on", "parallel", "apart", "first", "bake", "require-approval")
 	return func(c *cobra.Command) (client.RunOptions, error) {
 		o, err := options(c)
@@ -156,6 +156,7 @@ func hostRunFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, err
 func withHostRun(a *cli.App, c *cobra.Command, orderOf func(args []string) model.HostRun) *cobra.Command {
 	f := c.Flags()
 	options, wait := hostRunFlags(f), cli.MaxWait(f)
+	f.Lookup("require-approval").Hidden = c.Name() != "patch"
 	dryRun := f.Bool("dry-run", false, "show the plan, and change nothing")
 	yes := f.Bool("yes", false, "start without showing the plan or asking for confirmation")
 	c.RunE = func(c *cobra.Command, args []string) error {

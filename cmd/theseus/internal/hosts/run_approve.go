@@ -78,7 +78,7 @@ func readApprovalList(c *cobra.Command, api *client.Client, args []string) (none
 func writeApprovalList(w io.Writer, list model.ApprovalList) {
 	table.Row(w, "SOURCE", "VERSION", "SECURITY", "STATE", "APPROVED BY", "HOSTS")
 	for _, u := range list.Updates {
-		security := "-" // not every repository says so
+		security := "not known" // not every repository says so
 		if u.Security {
 			security = "yes"
 		}
@@ -86,4 +86,5 @@ func writeApprovalList(w io.Writer, list model.ApprovalList) {
 	}
 	table.Row(w, "")
 	table.Row(w, "digest", list.Digest)
+	table.Row(w, "details", "`theseus run show "+target.Short(list.Run)+" -o wide` has the binaries, the old versions and the CVEs")
 }

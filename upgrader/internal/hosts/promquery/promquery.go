@@ -35,6 +35,9 @@ const (
 // ErrQuery marks the errors that only another query can mend.
 var ErrQuery = errors.New("invalid query")
 
+// ErrAddress marks the answers that only another URL or CA can mend.
+var ErrAddress = errors.New("wrong URL or CA")
+
 // Check returns an error unless a server's URL and certificates are well-formed.
 func Check(s model.AlertServer) error {
 	u, err := url.Parse(s.URL)
@@ -132,6 +135,7 @@ func (x *exchange) RoundTrip(r *http.Request) (*http.Response, error) {
 func (x *exchange) explain(s model.AlertServer, err error) error {
 	refusal, answered := errors.AsType[*v1.Error](err)
 	_, tooLong := errors.AsType[*http.MaxBytesError](err)
+	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
 	why := cmp.Or(post.ConnectionCause(err, Timeout), "it does not answer as Prometheus does")
 	switch {
 	case answered && refusal.Type == v1.ErrBadData:
@@ -139,9 +143,11 @@ func (x *exchange) explain(s model.AlertServer, err error) error {
 	case tooLong:
 		why = "its answer exceeds 1 MiB: narrow the query"
 	case x.status == http.StatusUnauthorized, x.status == http.StatusForbidden:
-		why = fmt.Sprintf("it answered %d: check the user and the password in the URL", x.status)
-	case x.status == http.StatusNotFound, x.status/100 == 3:
-		why = fmt.Sprintf("it answered %d: the URL must end where /api/v1 begins", x.status)
+		return fmt.Errorf("%w: %s answered %d to its user and password", ErrAddress, Place(s), x.status)
+	case x.status == http.StatusNotFound, x.status == http.StatusBadRequest, x.status/100 == 3:
+		return fmt.Errorf("%w: %s answered %d; the URL needs the right scheme, and ends where /api/v1 begins", ErrAddress, Place(s), x.status)
+	case untrusted, errors.Is(err, http.ErrSchemeMismatch):
+		return fmt.Errorf("%w: %s: %s", ErrAddress, Place(s), why)
 	case x.status >= http.StatusBadRequest:
 		why = fmt.Sprint("it answered ", x.status, " ", http.StatusText(x.status))
 	}

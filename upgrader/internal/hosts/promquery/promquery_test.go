@@ -86,6 +86,9 @@ func TestFiring_RealPrometheus(t *testing.T) {
 		"answered 404":   {URL: s.URL + "/graph", CA: s.CA},
 	} {
 		wantAnswer(t, server, "ALERTS", want)
+		if want != "[ShopDown]" {
+			wantAnswer(t, server, "ALERTS", ErrAddress.Error())
+		}
 	}
 }
 
