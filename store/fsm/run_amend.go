@@ -3,6 +3,7 @@ package fsm
 import (
 	"bytes"
 	"encoding/json"
+	"slices"
 
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
@@ -19,8 +20,9 @@ type RunAmend struct {
 	Options       model.Options    `json:"options"`
 	Reboot        model.RebootRule `json:"reboot"`
 	RestartOthers bool             `json:"restart-others,omitempty"`
-	Drop          []string         `json:"drop,omitempty"` // the IDs of waiting hosts that no longer take part
-	Stop          bool             `json:"stop,omitempty"` // the run cannot follow, and ends after its open turns
+	Drop          []string         `json:"drop,omitempty"`     // the IDs of waiting hosts that no longer take part
+	LeftOut       bool             `json:"left-out,omitempty"` // they are still in its schedule
+	Stop          bool             `json:"stop,omitempty"`     // the run cannot follow, and ends after its open turns
 	Note          string           `json:"note"`
 }
 
@@ -42,6 +44,10 @@ func amendRun(e entry, c RunAmend) error {
 		order := *u.Archive.Hosts
 		order.Reboot = c.Reboot
 		order.RestartOthers = c.RestartOthers
+		if c.LeftOut && order.Scheduled != nil {
+			order.Scheduled = new(*order.Scheduled)
+			order.Scheduled.LeftOut = slices.Concat(order.Scheduled.LeftOut, c.Drop)
+		}
 		u.Archive.Hosts = &order
 		u.Options = c.Options
 		return nil

@@ -3,6 +3,7 @@ package drive
 import (
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -70,7 +71,7 @@ const yielding = "other work"
 
 func (d *Driver) waitKey(p ledger.Picture) string {
 	up := p.Upgrade
-	held := up.Turn == nil && len(d.held(p)) > 0
+	held := up.Turn == nil && !dispatch.Baking(up) && len(d.held(p)) > 0 // a bake has no deadline anyway
 	if up.Paused == nil && (held || rollout.Yields(up, p.Estate(), d.Cluster.Voters()) != "") {
 		return yielding
 	}

@@ -92,7 +92,11 @@ func bakeWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
 		w.What, w.Since = up.Bake.Wait.Why, up.Bake.Wait.Since
 		w.Choices[0] = "theseus run approve " + target.Short(up.ID)
 	case up.Bake.Wait != nil:
-		w.What += ", of which " + rollout.Span(up.Bake.Passed.Round(time.Second)) + " have passed; the clock stands"
+		w.What += ", of which " + rollout.Span((up.Bake.Passed - up.Bake.Earlier).Round(time.Second)) + " have passed"
+		if up.Bake.Earlier > 0 {
+			w.What += ", and " + rollout.Span(up.Bake.Earlier.Round(time.Second)) + " are waived or were done before"
+		}
+		w.What += "; the clock stands"
 		w.Why = up.Bake.Wait.Why
 	case up.Bake.Passed < whole:
 		w.Until = stampOf(timetext.Stored(up.Bake.At).Add(whole - up.Bake.Passed))

@@ -108,6 +108,21 @@ func TestBlackout_SetsHostsAside(t *testing.T) {
 	}
 }
 
+func TestBlackout_RunNamesHostsSetAside(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		now := time.Now().UTC()
+		s := model.PatchSchedule{Window: now.Add(-time.Hour).Format("15:04-") + now.Add(3*time.Hour).Format("15:04 UTC")}
+		c.ok(c.SetSchedule(t.Context(), s, "eve"))
+		c.blackout("n2", "3d")
+		_, err := c.startDue(t.Context(), model.PatchScheduleStatus{PatchSchedule: s}, now)
+		c.ok(err)
+		c.ok(c.followSchedule(t.Context(), s))
+		if up := c.picture().Upgrade; up.Member("2") != nil || fmt.Sprint(up.Archive.Hosts.Scheduled.LeftOut) != "[2]" {
+			t.Errorf("got %+v", up)
+		}
+	})
+}
+
 func TestBlackout_WindowsAreNotMissed(t *testing.T) {
 	s := newScene(t)
 	s.lacks("a", "")

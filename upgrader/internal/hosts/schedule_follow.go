@@ -83,6 +83,7 @@ func amendment(p ledger.Picture, up *model.Upgrade, schedule model.PatchSchedule
 	if !c.Changes(up) {
 		waits := func(id string) bool { return up.Member(id) != nil && up.Member(id).Step == model.StepWaiting }
 		c.Drop = those(setAside(p, up, others, time.Now()), waits)
+		c.LeftOut = true
 		c.Stop = len(c.Drop) > 0 && len(c.Drop) == len(up.Members)
 		c.Note = "a blackout outlasts the window, so a later run takes " + rollout.Names(c.Drop, p.Members)
 	}

@@ -65,6 +65,9 @@ func isSecurity(u update.Update) bool {
 // takes reports whether a route would bring an update to a host, and whether that host follows others.
 func (r route) takes(id string, o proof.Offer, planned []update.Update) (takes, follows bool) {
 	if r.run != nil {
+		if (proof.Rule{Withheld: r.run.Withheld}).Judge("", o).State == model.UpdateWithheld { // even if it was allowed since
+			return false, false
+		}
 		row, order := r.run.Member(id), r.run.Archive.Hosts
 		takesAll := len(order.Packages) == 0 && !order.Offline && cmp.Or(hostrun.Purpose(r.run), model.PatchRegular) == model.PatchRegular
 		downloads := row != nil && row.Host == nil && takesAll && (!order.Security || isSecurity(o.Update))

@@ -5,7 +5,6 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/hold"
-	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/schedule"
@@ -26,7 +25,7 @@ func alertWaits(f facts) (all []wait) {
 			}
 			w := f.newWait(h.Cause, "alerts/"+h.Name+"/"+up.ID, up.ID, max(h.Since, up.Since), h.Why, h.Hosts...)
 			w.names = []string{h.Name}
-			if h.Cause == model.WaitAlert && hostrun.Updates(up) && lease.HasBegun(up) {
+			if h.Cause == model.WaitAlert && hostrun.Updates(up) && f.hasPatched(up, f.Holds.Source(h.Name).On) {
 				w.Cause = "alert-bake"
 			}
 			inRun[h.Name] = inRun[h.Name] || h.Cause == model.WaitAlertsUnknown
@@ -41,6 +40,12 @@ func alertWaits(f facts) (all []wait) {
 		}
 	}
 	return all
+}
+
+// hasPatched reports whether a run has given a turn to a host of a selector.
+func (f facts) hasPatched(up *model.Upgrade, selector string) bool {
+	on := hostsOn(f.Picture, selector)
+	return slices.ContainsFunc(up.Members, func(row model.Progress) bool { return row.Step == model.StepDone && slices.Contains(on, row.ID) })
 }
 
 func blackoutWaits(f facts) (all []wait) {

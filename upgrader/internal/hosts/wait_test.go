@@ -202,10 +202,10 @@ var waitCases = map[model.WaitCause]struct {
 	"alert": {"alerts/shop/r", "resume r --ignore alerts", func(s *scene) {
 		s.run()
 		s.alerts("", hold.Series{Since: s.since})
+		s.Holds.Sources[0].On = "n2"
 	}},
 	"alert-bake": {"alerts/shop/r", "run undo r", func(s *scene) {
 		s.stands(model.BakeAlert, "")
-		s.run().Members[0].Attempt = 1
 		s.alerts("", hold.Series{Since: s.since})
 	}},
 	"alert-repeated": {"alerts/shop/r", "fired twice", func(s *scene) {

@@ -1,0 +1,30 @@
+package drive
+
+import (
+	"testing"
+
+	"github.com/theseusd/theseus/internal/estate/hold"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+type leading struct{ fakePeers }
+
+func (leading) Leading() bool { return true }
+
+// The watch over a bake records its own key. With another, it and the driver would overwrite each other without end.
+func TestWaitKey_HeldRun(t *testing.T) {
+	d := newDriver(leading{})
+	up := &model.Upgrade{Phase: model.PhaseRolling, Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}, Bake: &model.Bake{},
+		Options: model.Options{First: []string{"n1"}},
+		Members: []model.Progress{{ID: "n1", Step: model.StepDone}, {ID: "n2", Step: model.StepWaiting}}}
+	p := ledger.Picture{Upgrade: up, Holds: hold.Record{Sources: []hold.Source{{Seen: hold.Seen{Error: "refused"}}}}}
+	if got := d.waitKey(p); got != rollout.WaitKey(up, true) {
+		t.Errorf("in the bake: %q", got)
+	}
+	up.Bake.Over = true
+	if got := d.waitKey(p); got != yielding {
+		t.Errorf("after the bake: %q", got)
+	}
+}
