@@ -112,7 +112,7 @@ func (o opening) missed() string {
 	last := o.schedule.attempt
 	up := o.ByID(last.Upgrade)
 	regular := up == nil || hostrun.Purpose(up) == model.PatchRegular
-	failed := last.Refusal != "" || regular && hostrun.Retriable(up)
+	failed := last.Refusal != "" || regular && couldNotBegin(up)
 	switch {
 	case o.Cluster.Level < fsm.ServingLevel, regular && !failed:
 		return ""

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
@@ -56,7 +55,7 @@ func refusedSchedules(f facts) (all []wait) {
 		if s.earlier != nil || undoneSince(f.Picture, last) {
 			continue
 		}
-		if last.Refusal == "" && hostrun.Retriable(started) && hostrun.Purpose(started) == model.PatchRegular && !lostItsFirst(started) {
+		if last.Refusal == "" && couldNotBegin(started) && hostrun.Purpose(started) == model.PatchRegular {
 			all = append(all, s.wait(model.WaitRefused, last.At, started.Final))
 		}
 		if last.Wait == nil || last.Wait.Cause == model.WaitEarlierRun {
@@ -78,8 +77,11 @@ func refusedSchedules(f facts) (all []wait) {
 	return all
 }
 
-// lostItsFirst reports whether the first hosts of a run were removed in its bake. The next patch may have new ones.
-func lostItsFirst(up *model.Upgrade) bool { return up.Bake != nil && len(dispatch.FirstHosts(up)) == 0 }
+// couldNotBegin reports whether a run has failed before any turn, and not in its bake, which says nothing about the next patch.
+func couldNotBegin(up *model.Upgrade) bool {
+	inBake := func(row model.Progress) bool { return row.Host != nil && row.Host.Blame != nil && row.Host.Blame.InBake }
+	return hostrun.Retriable(up) && (up.Bake == nil || up.Bake.Over) && !slices.ContainsFunc(up.Members, inBake)
+}
 
 // hadFellow reports whether a person has withheld or downgraded another suspect of the same failure. That entry keeps its time.
 func (f facts) hadFellow(suspect model.Withheld) bool {

@@ -598,6 +598,16 @@ var yearStories = map[string]yearStory{
 		}
 		y.want(y.production(), "tool3=0")
 	}},
+	"bake without a turn fails after a missed window": {"undo", func(y *year) {
+		y.twoSchedules(laterWindow, true)
+		y.members[4].noRefresh = true
+		y.quietWeek()
+		y.members[4].noRefresh = false
+		y.release("libdb", regresses)
+		y.quietWeek()
+		y.release("tool4", "")
+		y.window()
+	}},
 	"lost host": {"give-up allow", func(y *year) {
 		y.release(kernel, losesHost)
 		y.quietWeek()
