@@ -80,11 +80,13 @@ func (a *notificationRoutes) put(_ http.Header, r *http.Request) (int, any, erro
 // complete checks a receiver, and gives a webhook without a secret the old one. If there is none, it makes one.
 func (a *notificationRoutes) complete(is model.Receiver, old string) (_ model.Receiver, made string, _ error) {
 	if !receiverName().MatchString(is.Name) {
-		return is, "", model.Problemf(model.Refused, "name %q: expected letters, digits, - _ and ., 64 characters at most", is.Name).About("notifications", is.Name)
+		return is, "", model.Problemf(model.Refused, "name %q: expected letters, digits, - _ and ., 64 characters at most", is.Name).
+			About("notifications", is.Name)
 	}
 	for _, e := range is.Events {
 		if !slices.Contains(model.NoticeTypes(), e) {
-			return is, "", model.Problemf(model.Refused, "events: %q: expected any of %q, or an empty list for all events", e, model.NoticeTypes()).About("notifications", is.Name)
+			return is, "", model.Problemf(model.Refused, "events: %q: expected any of %q, or an empty list for all events",
+				e, model.NoticeTypes()).About("notifications", is.Name)
 		}
 	}
 	if i := slices.IndexFunc(is.Events, aboutTrouble); i >= 0 {

@@ -76,7 +76,8 @@ func (a *setupRoutes) apply(_ http.Header, r *http.Request) (int, any, error) {
 			return 0, nil, err
 		}
 	}
-	if err := a.access.Note(r, model.AuditUpgrade, "began to apply an estate file: "+model.Counted(len(result.Changes), "change")); err != nil {
+	note := "began to apply an estate file: " + model.Counted(len(result.Changes), "change")
+	if err := a.access.Note(r, model.AuditUpgrade, note); err != nil {
 		return 0, nil, err
 	}
 	return http.StatusOK, result, plan.Write()

@@ -46,6 +46,7 @@ func TestParse_Mistakes(t *testing.T) {
 		"---\n# nothing\n": "it is empty",
 		"blackouts:\n- name: a\n  until: 1/2/2030":         `line 3: until: "1/2/2030"`,
 		"blackouts: [{name: a, from: now}]":                "depends on when the file is applied",
+		"alerts:\n- name:\u00a0a\n  query: up":             "line 2: it has a no-break space",
 		"{}":                                               "it is empty",
 		"labels:\n":                                        "it is empty",
 		"\nshedules: []":                                   `line 2: unknown key "shedules": did you mean schedules?`,
@@ -106,7 +107,8 @@ func TestFormat_RoundTrip(t *testing.T) {
 // An option without a key would be lost by an export and an apply.
 func TestScheduleKeys_CoverEveryField(t *testing.T) {
 	keys := scheduleKeys(&model.PatchSchedule{})
-	if fields := reflect.TypeFor[model.PatchSchedule]().NumField() - 1 + reflect.TypeFor[model.PatchOptions]().NumField(); fields != len(keys) {
+	fields := reflect.TypeFor[model.PatchSchedule]().NumField() - 1 + reflect.TypeFor[model.PatchOptions]().NumField()
+	if fields != len(keys) {
 		t.Errorf("a schedule has %d fields, and %d keys", fields, len(keys))
 	}
 	page, _ := manual(t)

@@ -92,7 +92,8 @@ func document(text []byte) (*yaml.Node, error) {
 		case errors.Is(err, io.EOF):
 			return root, checkPlain(root)
 		case err != nil:
-			return nil, manifest.SyntaxError(text, err)
+			undashed := bytes.ReplaceAll(text, []byte("- "), []byte("  ")) // SyntaxError looks for keys at the start of a line
+			return nil, manifest.SyntaxError(undashed, err)
 		case doc.Content[0].Tag == "!!null":
 		case root != nil:
 			return nil, fmt.Errorf("line %d: a second YAML document begins: join the two", doc.Line)

@@ -165,7 +165,8 @@ func TestSetup_Alerts(t *testing.T) {
 			_, err := c.planFile(file, false)
 			c.refused(err, model.Refused, want)
 		}
-		warnings := c.applyFile(labelsSection+"alerts: [{name: shop, query: slow, on: env=staging}]", false, "change labels/n1, change alerts/shop")
+		warnings := c.applyFile(labelsSection+"alerts: [{name: shop, query: slow, on: env=staging}]", false,
+			"change labels/n1, change alerts/shop")
 		if !strings.Contains(warnings, "unchecked") {
 			t.Errorf("warnings: %q", warnings)
 		}
