@@ -30,3 +30,13 @@ theseus_labels: {}
 # Patch schedules by name, each with the arguments of `theseus host schedule`. Other schedules stay.
 #   monthly: '"2nd Tue 02:00-05:00 UTC" --first env=staging --bake 72h'
 theseus_schedules: {}
+
+# Services to register on this host: names of recipes, or paths of manifests on the host. They must be running. Other services stay.
+theseus_services: []
+
+# The estate file on the controller; see docs/estate-file.md. The directory secrets beside it goes with it, and may hold files
+# that ansible-vault has encrypted.
+theseus_estate_file: ""
+
+# true also removes what that file does not list. It excludes theseus_labels and theseus_schedules.
+theseus_estate_prune: false

@@ -1,3 +1,9 @@
+- name: Refuse labels and schedules that the estate file would prune
+  ansible.builtin.fail:
+    msg: "theseus_estate_prune would remove theseus_labels and theseus_schedules again: move them into the estate file"
+  when: theseus_estate_prune | bool and theseus_labels | length + theseus_schedules | length > 0
+  any_errors_fatal: true
+
 - name: Ask for this member's ID
   ansible.builtin.command: theseus info get -o json
   environment: &theseus_local
@@ -24,6 +30,17 @@
   when: (theseus_host.Labels | default({})).get(item.key) != item.value | string
   changed_when: true
 
+# Before patches are allowed, so that the first one respects them.
+- name: Register its services
+  ansible.builtin.shell: |
+    manifests() { sha256sum /etc/theseus/services/*.yaml 2>/dev/null; }
+    before=$(manifests)
+    theseus service register --yes {{ [theseus_services] | flatten | map('quote') | join(' ') }} >&2 || exit
+    [ "$before" = "$(manifests)" ] || echo changed
+  register: theseus_registered
+  changed_when: theseus_registered.stdout == "changed"
+  when: theseus_services | length > 0
+
 - name: Allow patches
   ansible.builtin.shell: |
     settings() { cat /etc/theseus/host.yaml /etc/apt/apt.conf.d/*theseus-take-over /etc/systemd/system/*.d/theseus-take-over.conf 2>/dev/null; }
@@ -33,6 +50,10 @@
   register: theseus_enabled
   changed_when: theseus_enabled.stdout == "changed"
   when: theseus_undo | bool or theseus_take_over | bool
+
+- name: Apply the estate file
+  ansible.builtin.import_tasks: estate_file.yml
+  when: theseus_estate_file | length > 0
 
 - name: Set the patch schedules
   ansible.builtin.shell: |

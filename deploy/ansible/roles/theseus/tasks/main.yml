@@ -58,5 +58,5 @@
   ansible.builtin.include_tasks: restart.yml
   when: theseus_stale | length > 0
 
-- name: Set labels and schedules
+- name: Set up the estate
   ansible.builtin.import_tasks: estate.yml

@@ -12,3 +12,6 @@ theseus_behind: "{{ (theseus_cluster.stdout | from_json).members | rejectattr('v
 # Exists on a host whose member runs with older settings than those in its file.
 theseus_pending: /etc/theseus/restart-pending
 theseus_stale: "{{ ansible_play_hosts | map('extract', hostvars) | selectattr('theseus_unread.stat.exists') | map(attribute='inventory_hostname') | list }}"
+
+# A relative theseus_estate_file begins at the playbook.
+theseus_estate_path: "{{ [playbook_dir, theseus_estate_file | expanduser] | path_join }}"
