@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/browser"
@@ -25,6 +26,24 @@ func watchPatch(t *testing.T, p *browser.Page) {
 	check(t, p.Confirm("Start the patch"))
 	check(t, p.AwaitView("Now"))
 	check(t, p.Visit("Ship"))
+}
+
+func TestDashboard_FloatingAddress(t *testing.T) {
+	t.Parallel()
+	l := newPatroniLab(t, builder.SmallPatroniRoot)
+	p := l.dashboard()
+	check(t, p.Visit("Estate"))
+	shows(t, p, "Floating addresses")
+	for _, h := range l.Hosts {
+		if address := strings.TrimSpace(l.on(h, `ip -o address show eth0 | sed -n 's|.*inet \(.*\)/32.*|\1|p'`)); address != "" {
+			shows(t, p, h.Name+" has "+address)
+		}
+	}
+	check(t, p.Visit("Hosts"))
+	shows(t, p, "floating address")
+	showsOnce(t, p, "floating address")
+	check(t, p.Visit("Ship"))
+	shows(t, p, "Theseus follower", "leads ")
 }
 
 func TestDashboard_Undo(t *testing.T) {

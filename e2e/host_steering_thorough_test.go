@@ -74,7 +74,8 @@ func (l *scheduledLab) awaitFiring(alerts int) {
 	awaitAnswer(l.hostLab, "/api/v3/alerts", func(all []model.AlertSourceStatus) bool { return all[0].Error == "" && len(all[0].Firing) == alerts })
 }
 
-func (l *scheduledLab) alerts() {
+// monitorShop starts the shop on n1 and Prometheus on n3, and sets the source of alerts for n1, which must be staging.
+func (l hostLab) monitorShop() {
 	t, n1, n3 := l.t, l.Hosts[0], l.Hosts[2]
 	l.on(n1, installShop)
 	dir := l.shared("prometheus")
@@ -84,6 +85,11 @@ func (l *scheduledLab) alerts() {
 	l.on(n3, "cp -r /share/prometheus /srv; cd /srv/prometheus; systemd-run --unit prometheus --same-dir ./prometheus "+promserver.Args)
 	l.on(n1, "echo https://"+promserver.Login+"@"+n3.IP+":9090 | theseus alerts set shop --url-file - --ca-file /share/prometheus/ca.pem "+
 		`--on env=staging --query 'ALERTS{alertstate="firing"}'`)
+}
+
+func (l *scheduledLab) alerts() {
+	t, n1, n3 := l.t, l.Hosts[0], l.Hosts[2]
+	l.monitorShop()
 	l.awaitFiring(0)
 	wantWords(t, l.theseus(0, "alerts test shop"), "nothing fires")
 	wantWords(t, l.refusal("alerts set shop --query ALERTS{"), "invalid query")

@@ -87,6 +87,7 @@ func answersOfUpdates() map[string]any {
 		"hosts/schedules":       []model.PatchScheduleStatus{{PatchSchedule: schedule, By: "ann", Next: inHours(6)}},
 		"blackouts":             []model.BlackoutStatus{{Blackout: blackout, By: "ann", State: model.BlackoutPlanned, Hosts: hostNames(0, 80)}},
 		"alerts":                []model.AlertSourceStatus{{AlertSource: source, Firing: []model.Alert{{Series: markup}}}},
+		"services":              []model.Service{{Name: "etcd", Members: []model.ServiceMember{{Name: "host98"}}}},
 		"runs/staging/approval": list,
 		"POST hosts/patch":      plan,
 		"POST hosts/undo":       plan,

@@ -80,7 +80,7 @@ func (o operator) submits(button, confirm string, fields ...string) {
 func TestUpdates_100Hosts(t *testing.T) {
 	o := newOperator(t, answersOfUpdates(), Desk)
 	o.sees("updates", "Patching needs you: 4 calls", "Spreading\n94", "Withheld\n3", "Time to become healthy", "blackout fair\n", "shop for",
-		"meets the blackout fair", "The updates of host98 are unknown", "sudo apt-mark unhold docker.io", "Pause")
+		"meets the blackout fair", "The updates of host98 are unknown", "sudo apt-mark unhold docker.io", "Pause", "etcd is not healthy")
 	text, err := o.Text()
 	o.check(err)
 	if got := strings.Count(text, markup); got != 4 {

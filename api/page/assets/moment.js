@@ -14,12 +14,15 @@ export function Moment({ at }) {
 
 export const zone = clock.resolvedOptions().timeZone;
 
-const weekday = new Intl.DateTimeFormat(undefined,
-  { weekday: "short", day: "numeric", month: "short", year: "numeric", hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
+const parts = { weekday: "short", day: "numeric", month: "short", hour: "2-digit", minute: "2-digit", hourCycle: "h23" };
+const [thisYear, anyYear] = [parts, { ...parts, year: "numeric" }].map((shown) => new Intl.DateTimeFormat(undefined, shown));
 
 // Period shows the time between two moments, with the days of the week.
-export const Period = ({ from, until }) =>
-  html`<time class="period" datetime=${from} title="${from} to ${until}">${weekday.formatRange(new Date(from), new Date(until))}</time>`;
+export function Period({ from, until }) {
+  const format = new Date(until).getFullYear() === new Date().getFullYear() ? thisYear : anyYear;
+  const text = format.formatRange(new Date(from), new Date(until));
+  return html`<time class="period" datetime=${from} title="${from} to ${until}">${text}</time>`;
+}
 
 // span formats a duration: 12 ms, 2.3 s, 12 s, 1 min 6 s, 2 h 5 min.
 export function span(milliseconds) {

@@ -32,7 +32,7 @@ export function Run({ run, seen, desk, brief }) {
       <progress max=${run.Hosts.length} value=${run.Done} aria-label="hosts done" /><small>${run.Done} of ${run.Hosts.length} done</small>
       ${params && session.may("operator") && html`<${Buttons} run=${run} params=${params} title=${title} desk=${desk} />`}
     </header>
-    <p><${Prose} text=${problem ?? run.Detail} />${end && html`; until about <${Moment} at=${end} />`}</p>
+    <p><${Prose} plain=${run.Status === "working"} text=${problem ?? run.Detail} />${end && html`; until about <${Moment} at=${end} />`}</p>
     ${params?.superseded && html`<p><b>Superseded in the archive:</b> ${params.superseded.join(", ")}</p>`}
     <p class="work"><code>${shortID(run.ID)}</code> · by ${run.By}${
       describeOptions(options).map(([name, text]) => ` · ${name.toLowerCase()}: ${text}`)}
@@ -47,11 +47,11 @@ const verbs = { pause: ["Pause", "pause"], resume: ["Resume", "resume"], start: 
 function Buttons({ run, params, title, desk }) {
   const { session, changed } = desk;
   const isPatch = run.Kind === "patch";
-  const approval = run.Selection?.requireApproval ? "Approve" : run.State === "baking" && "End the bake";
+  const approves = run.Selection?.requireApproval && run.Status === "working";
   const ofPackage = !packagelessName(params) || params.status === "staged";
   const actions = actionsOf(params).filter(({ id }) => id in verbs && (!ofPackage || params.status === "working"));
   return html`<div class="buttons">
-    ${isPatch && approval && run.Status === "working" && html`<${Open} desk=${desk} label=${approval} dialog=${Approve} run=${run.ID} />`}
+    ${isPatch && (approves || run.State === "baking") && html`<${Approval} run=${run} desk=${desk} />`}
     ${isPatch && (run.Done > 0 || run.Status === "failed") && html`<${UndoRun} id=${run.ID} desk=${desk} />`}
     ${params.nodes.filter((row) => row.overdue).map(({ name }) => html`
       <${GiveUp} key=${name} name=${name} inTurn session=${session} done=${changed} />`)}
@@ -62,6 +62,16 @@ function Buttons({ run, params, title, desk }) {
     })}
     ${ofPackage && html`<a href="#/upgrade">Open the upgrade</a>`}
   </div>`;
+}
+
+// Approval says who has approved the whole list. Until then it offers that, and afterwards only the end of a bake.
+function Approval({ run, desk }) {
+  const { data: list } = useRead(desk.session, `runs/${run.ID}/approval`, 30000, `${desk.changes} ${run.State}`);
+  const names = [...new Set(list?.updates.map((update) => update["approved-by"]))];
+  const approved = names.length > 0 && names.every(Boolean);
+  const label = run.Selection?.requireApproval && !approved ? "Approve" : run.State === "baking" && "End the bake";
+  return html`${approved && html`<small>approved by ${names.join(", ")}</small>`}
+    ${label && html`<${Open} desk=${desk} label=${label} dialog=${Approve} run=${run.ID} waives=${approved} />`}`;
 }
 
 function Bars({ rows }) {

@@ -9,7 +9,7 @@ import { Icon } from "./icon.js";
 import { Panel } from "./panel.js";
 import { Unknown } from "./unknown.js";
 
-const windowLimit = 6; // a blackout is never folded away
+const windowLimit = 7; // a blackout is never folded away
 
 export function Weeks({ windows = [], blackouts, desk }) {
   const [all, showAll] = useState(false);

@@ -3,6 +3,7 @@ import { unsaid } from "../failure.js";
 import { changesOf, counted, few, undoNotes } from "../hosts.js";
 import { html } from "../html.js";
 import { Panel } from "./panel.js";
+import { Prose } from "./prose.js";
 
 // WorkNotes shows a host's change of kernel, what the run leaves out there, its undo, and its warnings.
 export function WorkNotes({ work, run }) {
@@ -11,7 +12,7 @@ export function WorkNotes({ work, run }) {
     ${after && after !== before && html`<p class="work">kernel ${before} → ${after}</p>`}
     ${work["left-out"] && html`<p class="work">left out: ${few(work["left-out"])}</p>`}
     ${work.stale && html`<p class="work">old code stays in ${few(work.stale)}</p>`}
-    ${undoNotes(work).filter((text) => unsaid(run, text)).map((text) => html`<p class="work" key=${text}>${text}</p>`)}
+    ${undoNotes(work).filter((text) => unsaid(run, text)).map((text) => html`<p class="work" key=${text}><${Prose} plain text=${text} /></p>`)}
     ${work.warnings?.map((text) => html`<p class="work" key=${text}>warning: ${text}</p>`)}
     ${work["needs-reboot"] && html`<p class="work">${work["needs-reboot"]}</p>`}`;
 }

@@ -27,7 +27,7 @@ export function Updates({ seen, session, status, desk }) {
   return html`<div class="estate">
     <header class="headline">
       <div><h1 aria-live="polite">${titleOf(status)}</h1><p><${Prose} text=${summary} /></p>
-        <p><b>Next:</b> <${Prose} text=${next} /></p></div>
+        <p><b>Next:</b> <${Prose} plain=${runs.data?.length !== 0} text=${next} /></p></div>
       <div class="buttons">
         <${Open} desk=${desk} label="Set a blackout" dialog=${SetBlackout} />
         <${Open} desk=${desk} label="Patch the hosts" dialog=${HostRun} noun="patch" />
@@ -54,11 +54,16 @@ function titleOf({ data: { calls }, problem }) {
 // Notices has the facts that call nobody, or not yet, and that must not lie below the fold.
 function Notices({ seen, session, blackouts, alerts }) {
   const silent = seen.peers.filter((peer) => peer.Offline).map((peer) => peer.Name);
+  const services = useRead(session, "services", 30000, seen.news.members).data ?? [];
+  const illHosts = (service) => service.Members.filter((host) => !host.Healthy && !host.Offline).map((host) => host.Name);
   const notices = [
     silent.length > 0 && html`<a href="#/hosts">${few(silent)}</a> ${silent.length > 1 ? "do" : "does"} not answer.`,
+    ...services.filter((service) => illHosts(service).length > 0).map((service) =>
+      html`<a href="#/services">${service.Name}</a> is not healthy on ${few(illHosts(service))}.`),
     ...(seen.info.errors ?? []).map((text) => html`<${Remedy} text=${text} session=${session} />`),
     ...blackouts.filter(({ state }) => state === "active").map(({ name, on, from, until, reason }) =>
-      html`The blackout <b>${name}</b> holds ${on ?? "all hosts"}, <${Period} from=${from} until=${until} />${reason && `: ${reason}`}`),
+      html`The blackout <b>${name}</b> holds ${on ?? "all hosts"}${reason ? `: ${reason}` : "."}
+        ${" "}<small><${Period} from=${from} until=${until} /></small>`),
     ...alerts.filter(({ error, firing }) => error || firing?.length > 0).map(({ name, on, error, firing }) =>
       html`Prometheus gives ${error ? "no answer" : counted(firing.length, "alert")} for <b>${name}</b>, on ${on ?? "all hosts"}.`),
   ].filter(Boolean);
