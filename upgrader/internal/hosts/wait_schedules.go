@@ -79,7 +79,9 @@ func refusedSchedules(f facts) (all []wait) {
 
 // couldNotBegin reports whether a run has failed before any turn, and not in its bake, which says nothing about the next patch.
 func couldNotBegin(up *model.Upgrade) bool {
-	inBake := func(row model.Progress) bool { return row.Host != nil && row.Host.Blame != nil && row.Host.Blame.InBake }
+	inBake := func(row model.Progress) bool {
+		return row.Host != nil && row.Host.Blame != nil && row.Host.Blame.InBake
+	}
 	return hostrun.Retriable(up) && (up.Bake == nil || up.Bake.Over) && !slices.ContainsFunc(up.Members, inBake)
 }
 

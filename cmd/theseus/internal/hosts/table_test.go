@@ -25,7 +25,7 @@ func TestHostRows_OfflinePatchOfLevel8(t *testing.T) {
 func TestPatchSchedule_KeepsEveryFlag(t *testing.T) {
 	const flags = "--apart role --await 1m --bake 3h --deadline 2h --exclude n1,n2 --first n3 " +
 		"--health-wait 1.5s --hold-after 1 --ignore quorum " +
-		"--no-reboot --on env=a --parallel 25% --probation 0s --restart-others --security"
+		"--no-reboot --on env=a --parallel 25% --probation 0s --require-approval --restart-others --security"
 	c := &cobra.Command{}
 	orderOf, options := patchFlags(c.Flags()), hostRunFlags(c.Flags())
 	if err := c.ParseFlags(strings.Fields(flags)); err != nil {
