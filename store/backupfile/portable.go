@@ -28,6 +28,7 @@ func atLevel3(u model.Upgrade) model.Upgrade {
 	u.Lost = nil
 	u.Withheld = nil
 	u.Options.On, u.Options.First = nil, nil
+	u.Options.Alerts = nil
 	u.Events, u.Pass, u.NoReturn, u.Approved, u.ServiceBackups, u.Finalize = nil, "", nil, "", nil, nil
 	a := u.Archive
 	u.Archive = model.Archive{Digest: a.Digest, Size: a.Size, Version: a.Version, Images: a.Images, CLIs: a.CLIs, Rules: a.Rules}
@@ -48,6 +49,7 @@ func atLevel3(u model.Upgrade) model.Upgrade {
 		s := *u.Schedule
 		s.Options.Soak, s.Options.Stall, s.Options.More = 0, 0, nil
 		s.Options.On, s.Options.First = nil, nil
+		s.Options.Alerts = nil
 		u.Schedule = &s
 	}
 	u.Archive.Migrations = slices.Clone(a.Migrations)
