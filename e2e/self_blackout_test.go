@@ -2,6 +2,10 @@ package e2e
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
@@ -20,4 +24,26 @@ func TestBlackout_RefusesUpgrade(t *testing.T) {
 		s, err := c.Status(ctx, m)
 		return s.Status == "finished", err
 	}))
+}
+
+// withHolds sets a blackout and a source of alerts, and returns a scrape that has their metrics.
+func withHolds(t *testing.T, c *lab.Cluster, m *lab.Member) (got scraped) {
+	t.Helper()
+	prometheus := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"status": "success", "data": {"resultType": "vector", "result": [{"metric": {}, "value": [1, "1"]}]}}`)
+	}))
+	t.Cleanup(prometheus.Close)
+	ctx, file := testContext(t), filepath.Join(t.TempDir(), "url")
+	check(t, os.WriteFile(file, []byte(prometheus.URL), 0o600))
+	must[string](t)(c.CLI(ctx, m, "blackout", "set", "launch", "--until", "3d"))
+	must[string](t)(c.CLI(ctx, m, "alerts", "set", "shop", "--url-file", file, "--query", "ALERTS"))
+	want := scraped{`theseus_blackout_active{blackout="launch"}`: 1, `theseus_alerts_up{source="shop"}`: 1,
+		`theseus_alerts_firing{source="shop"}`: 1}
+	check(t, lab.Until(ctx, "the metrics of the holds", func() (_ bool, err error) {
+		if got, err = scrape(ctx, c, m); err == nil {
+			err = got.lacks(want)
+		}
+		return err == nil, err
+	}))
+	return got
 }

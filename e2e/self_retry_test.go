@@ -55,5 +55,6 @@ func TestRetry_ResumesFailedUpgrade(t *testing.T) {
 		t.Errorf("%s, which was done, claimed %d times", first.Name, claims)
 	}
 	checkTrace(t, spans, v110, c.Members...)
+	scrapes = append(scrapes, withHolds(t, c, through))
 	checkMetricNames(t, false, append(scrapes, checkMetrics(t, c, end, c.Members...)...))
 }
