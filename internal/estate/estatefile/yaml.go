@@ -106,7 +106,7 @@ func document(text []byte) (*yaml.Node, error) {
 // checkPlain refuses anchors and tags, which would swallow the first word of a text.
 func checkPlain(n *yaml.Node) error {
 	if n.Anchor != "" || n.Kind == yaml.AliasNode || n.Style&yaml.TaggedStyle != 0 {
-		return fmt.Errorf("line %d: YAML anchors and tags are not supported: write the value out, in quotes if it begins with & or !", n.Line)
+		return fmt.Errorf("line %d: YAML anchors and tags are not supported: write the value out, in quotes if & or ! comes first", n.Line)
 	}
 	for _, child := range n.Content {
 		if err := checkPlain(child); err != nil {
