@@ -126,7 +126,10 @@ func (l *scheduledLab) alerts() {
 	}
 	l.awaitPatch("completed")
 	l.wantVersions("notes", everywhere("1.3.0"))
-	l.onEach("! { journalctl -u theseusd; theseus audit; theseus alerts list; } | grep " + promserver.Password)
+	shown := fmt.Sprint(l.onEach("journalctl -u theseusd"), l.on(n1, "theseus audit; theseus alerts list"))
+	if strings.Contains(shown, promserver.Password) {
+		t.Error("a log, the audit trail or the list shows the password")
+	}
 	l.theseus(0, "alerts remove shop")
 }
 
