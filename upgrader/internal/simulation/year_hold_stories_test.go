@@ -122,6 +122,13 @@ var holdStories = map[string]yearStory{
 		y.window()
 		y.wantCall()
 	}},
+	"the next patch follows an approval at once": {"", func(y *year) {
+		y.requireApproval()
+		y.unheard(y.quietWeek)
+		y.release("tool4", "")
+		y.window()
+		y.want(y.staging(), "tool4=1")
+	}},
 	"approval waives the bake": {"", func(y *year) {
 		y.requireApproval()
 		y.windowWithWaiver()

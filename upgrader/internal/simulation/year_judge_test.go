@@ -26,6 +26,8 @@ type judge struct {
 	accepted  map[*release]bool // the operator has accepted its defect
 	blackouts []blackout
 	monitoring
+
+	badInstalled int // counts the tries to install a bad version
 }
 
 type onHost struct {
@@ -164,6 +166,9 @@ func (j *judge) checkInstall(m *member, changes []model.PackageChange) {
 		return
 	}
 	for _, one := range changes {
+		if j.w.archive[one.Name][number(one.To)].defectOn(m) != "" {
+			j.badInstalled++
+		}
 		if why := j.objection(runs[i], m, one.Name, number(one.To)); why != "" {
 			j.w.fail("%s gets %s %s, but %s", m.id, one.Name, one.To, why)
 		}

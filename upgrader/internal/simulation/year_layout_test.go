@@ -125,3 +125,14 @@ func (y *year) untriedFor(name string) (hosts []*member) {
 	}
 	return hosts
 }
+
+// isFollowed reports whether a first host tries the updates for another host.
+func (y *year) isFollowed(first *member) bool {
+	for _, s := range y.judge.schedules {
+		follows := func(m *member) bool { return m.platform == first.platform && y.judge.covers(*s.Options, m) }
+		if y.judge.covers(*s.Options, first) && slices.ContainsFunc(y.production(), follows) {
+			return true
+		}
+	}
+	return false
+}

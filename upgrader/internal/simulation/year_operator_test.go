@@ -272,6 +272,7 @@ func (y *year) repair() (found bool) {
 		for _, name := range yearPackages {
 			if r := y.archive[name][m.versions[name]]; r.shows && r.defectOn(m).late() {
 				found = true
+				y.unexplained = true
 				y.commands = append(y.commands, "repair")
 				y.downgrade(m, name)
 			}
@@ -397,6 +398,9 @@ func (y *year) regressions() (count int) {
 }
 
 func (y *year) undo(id string) {
+	for _, m := range y.staging() {
+		m.notEnabled = false // as the undo's finding would ask
+	}
 	y.unexplained = true
 	y.operate("undo", model.HostRun{Patch: true, Undo: true, UndoOf: id, Reboot: model.RebootIfNeeded}, "")
 }

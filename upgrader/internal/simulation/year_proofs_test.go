@@ -431,6 +431,18 @@ var proofStories = map[string]yearStory{
 		y.waitFor(yearBake)
 		y.restore()
 	})},
+	"a repair clears the suspect": {"repair repair allow", func(y *year) {
+		y.release("tool4", regresses)
+		y.window()
+		y.unheard(func() { y.midweek(func() {}) })
+		y.wantWithheld("libssl=1")
+		y.repair()
+		y.pass(reportTime)
+		for range 3 {
+			y.quietWeek()
+		}
+		y.want(y.production(), "libssl=1 tool4=0")
+	}},
 	"two platforms": {"", func(y *year) {
 		y.onTrixie(y.members[3:]...)
 		y.setHold(y.members[3], "tool3", true)

@@ -60,7 +60,7 @@ func (y *year) improvise() {
 				y.release(name, "")
 			}
 		}
-		commands, restedBefore := len(y.commands), y.searchRests()
+		commands, tried := len(y.commands), y.judge.badInstalled
 		if y.week < *yearWeeks-3 && oneIn(y.rng, 2) {
 			y.disturbedWeek()
 			disturbed = y.week
@@ -71,11 +71,9 @@ func (y *year) improvise() {
 			disturbed = y.week
 		}
 		mayRest := y.week-disturbed <= max(1, y.badInArchive()/2) // the turns of one window find two bad versions at most
-		delayed := mayRest
-		if !y.searchRests() { // a search that has ended only now may have cleared its suspects after another schedule's patch
-			delayed = restedBefore && len(y.judge.schedules) > 1
-		}
-		if y.week == max(disturbed, rested)+1 && delayed {
+		// The suspects of one schedule's failure may be cleared only after another schedule's patch.
+		crossed := len(y.judge.schedules) > 1 && y.judge.badInstalled > tried
+		if crossed || y.week == max(disturbed, rested)+1 && mayRest && y.searchRests() {
 			rested = y.week
 		}
 		if y.week >= max(disturbed, rested)+2 {
@@ -160,7 +158,11 @@ func (y *year) drawWindow() {
 		defer y.setHold(other, name, false)
 	case 6: // only a call ends this hold
 		y.release(name, "")
-		y.setHold(pick(y.rng, y.staging()...), name, true)
+		first := pick(y.rng, y.staging()...)
+		y.setHold(first, name, true)
+		if !y.isFollowed(first) { // no host waits for it, so nobody is called
+			defer y.setHold(first, name, false)
+		}
 		y.heldUntil = max(y.week, y.darkUntil, y.approvesIn-1) + 2
 	case 7:
 		y.drawIncident(y.window)
