@@ -12,17 +12,13 @@ import (
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/hold"
 	"github.com/theseusd/theseus/internal/estate/lease"
-	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// The pauses between two queries of a source.
-const (
-	alertPause     = 5 * time.Second
-	idleAlertPause = 30 * time.Second // while no run is working
-)
+// alertPause is the time between two queries of a source.
+const alertPause = 5 * time.Second
 
 // WatchAlerts records the answers of the sources while this member leads, until ctx is done. boot identifies this process.
 func (s *Service) WatchAlerts(ctx context.Context, boot string) error {
@@ -39,8 +35,7 @@ func (s *Service) WatchAlerts(ctx context.Context, boot string) error {
 			return err
 		}
 		p, err := s.ledger().Look()
-		working := slices.ContainsFunc(p.Runs(), func(up *model.Upgrade) bool { return up.Status() == "working" })
-		if err != nil || !working && time.Since(asked) < idleAlertPause {
+		if err != nil {
 			return err
 		}
 		asked = time.Now()

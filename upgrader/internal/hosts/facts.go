@@ -24,8 +24,8 @@ type facts struct {
 	troubles   fsm.Troubles
 	withheld   []model.Withheld
 	suspects   []model.Withheld         // those of withheld that no schedule will search among
-	pending    []model.PackageChange    // of all hosts; read only for several suspects
-	received   map[string]received.Host // read only for the hosts with an unhealthy service
+	pending    []model.PackageChange    // of all hosts; read only if there are suspects
+	received   map[string]received.Host // read only for the hosts with an unhealthy service or a suspect
 }
 
 type coveredHost struct {
@@ -47,10 +47,10 @@ func (s *Service) readFacts(now time.Time) (facts, error) {
 		if err := f.addSuspects(read.View); err != nil {
 			return f, err
 		}
-		if err := f.addHosts(read.View); err != nil {
+		if f.proofFacts, err = s.proofs.read(read, f.schedules); err != nil {
 			return f, err
 		}
-		f.proofFacts, err = s.proofs.read(read, f.schedules)
+		err = f.addHosts(read.View)
 		return f, err
 	})
 }
@@ -73,12 +73,12 @@ func (f *facts) addSuspects(v *fsm.View) error {
 }
 
 func (f *facts) addHosts(v *fsm.View) (err error) {
-	var ill []string
+	var doubtful []string
 	for _, m := range byName(f.Members) {
-		if hasIllService(m) {
-			ill = append(ill, m.ID)
+		if hasIllService(m) || slices.ContainsFunc(f.suspects, func(w model.Withheld) bool { return f.runsOn(m.Name, w) }) {
+			doubtful = append(doubtful, m.ID)
 		}
-		if len(f.suspects) > 1 || slices.ContainsFunc(f.suspects, f.hadFellow) {
+		if len(f.suspects) > 0 {
 			pending, err := pendingOn(v, m.Name)
 			if err != nil {
 				return err
@@ -99,7 +99,7 @@ func (f *facts) addHosts(v *fsm.View) (err error) {
 		state.Updates = max(state.Updates, plannedUpdates(f.Picture, m.ID))
 		f.hosts = append(f.hosts, coveredHost{*state, m.ID, m.Name, f.troubles.DownSince(m.ID), f.schedulesOf(m.ID)})
 	}
-	f.received, err = v.Received(ill...)
+	f.received, err = v.Received(doubtful...)
 	return err
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/start"
@@ -28,22 +29,32 @@ const (
 	retryLimit = 10 * time.Minute
 )
 
+// schedulePause delays a schedule's next try. It ends early with the run that was in the way.
+type schedulePause struct {
+	since   time.Time
+	earlier string // that run's ID, or ""
+}
+
 // RunSchedule starts the patches of each opening of each schedule's window while this member leads, until ctx is done.
 func (s *Service) RunSchedule(ctx context.Context) error {
-	refused, reviewed := map[string]time.Time{}, map[string]time.Time{} // by name
+	pauses, reviewed := map[string]schedulePause{}, map[string]time.Time{} // by name
 	return jobs.Poll(ctx, schedulePoll, s.Log, "could not start a scheduled patch", func(ctx context.Context) error {
 		if !s.Cluster.Leading() {
 			return nil
 		}
-		all, failed := s.readSchedules()
-		for _, status := range all {
+		if stored, err := s.readSchedules(); len(stored) == 0 { // the facts cost much more
+			return err
+		}
+		all, failed := proving.Read(s.Records, time.Now(), schedulesOf)
+		for _, one := range all {
+			status, earlier := one.PatchScheduleStatus, cmp.Or(one.earlier, &model.Upgrade{}).ID
 			failed = errors.Join(failed, s.followSchedule(ctx, status.PatchSchedule))
-			if time.Since(refused[status.Name]) < refusalPause {
+			if last := pauses[status.Name]; last.earlier == earlier && time.Since(last.since) < refusalPause {
 				continue
 			}
 			pause, err := s.startDue(ctx, status, time.Now())
 			if pause {
-				refused[status.Name] = time.Now()
+				pauses[status.Name] = schedulePause{time.Now(), earlier}
 			}
 			failed = errors.Join(failed, err)
 			if time.Since(reviewed[status.Name]) >= reviewPause {

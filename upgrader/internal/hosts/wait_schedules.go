@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/estate/received"
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
@@ -65,8 +66,12 @@ func refusedSchedules(f facts) (all []wait) {
 		for _, name := range last.Wait.Hosts {
 			m, _ := f.Named(name)
 			patch, found := f.received[m.ID].LastUndoable()
+			_, isOut := f.Estate().Of(m.ID)
+			if !found || patch.PassedBake != "" || isOut || f.troubles.DownSince(m.ID) != "" {
+				continue
+			}
 			for _, in := range m.Services {
-				if !in.Healthy && found && patch.PassedBake == "" && f.troubles.DownSince(m.ID) == "" {
+				if !in.Healthy {
 					w := f.newWait(model.WaitIllFirst, "first/"+s.Name, patch.Run, last.At, "", m.ID)
 					w.names = []string{in.Service}
 					all = append(all, w)
@@ -85,9 +90,27 @@ func couldNotBegin(up *model.Upgrade) bool {
 	return hostrun.Retriable(up) && (up.Bake == nil || up.Bake.Over) && !slices.ContainsFunc(up.Members, inBake)
 }
 
-// hadFellow reports whether a person has withheld or downgraded another suspect of the same failure. That entry keeps its time.
-func (f facts) hadFellow(suspect model.Withheld) bool {
-	return slices.ContainsFunc(f.withheld, func(w model.Withheld) bool { return (w.Blamed || w.Downgraded) && w.At == suspect.At })
+// runsOn reports whether a first host still has a withheld version.
+func (f facts) runsOn(name string, w model.Withheld) bool {
+	p, installed := f.first[name].Packages[w.Package]
+	return installed && p.Version == w.Version
+}
+
+// doubt says why the only suspect of a failure may be a good update, or returns "".
+func (f facts) doubt(suspect model.Withheld) string {
+	isFellow := func(w model.Withheld) bool { return (w.Blamed || w.Downgraded) && w.At == suspect.At } // such an entry keeps its time
+	if slices.ContainsFunc(f.withheld, isFellow) {
+		return "a person has withheld or downgraded another"
+	}
+	recovered := func(in received.Installation) bool {
+		return in.FailedBake != "" && in.PassedBake != "" && withheld.Matches(suspect.PackageVersion, in.Packages, in.Sources)
+	}
+	for _, id := range slices.Sorted(maps.Keys(f.received)) {
+		if name := f.Members[id].Name; f.runsOn(name, suspect) && slices.ContainsFunc(f.received[id], recovered) {
+			return name + " has since passed a bake with it"
+		}
+	}
+	return ""
 }
 
 // unpartedSuspects finds the failures that withhold several updates among which no schedule will search, as long as one of them is
@@ -110,8 +133,9 @@ func unpartedSuspects(f facts) (all []wait) {
 			w.Cause = "suspect-kernel"
 		}
 		unparted := len(w.names) > max(1, booted)
-		if !unparted && f.hadFellow(byRun[run][0]) {
-			w.Cause, unparted = "suspect-left", true
+		if why := f.doubt(byRun[run][0]); !unparted && why != "" {
+			unparted = true
+			w.Cause, w.Why = "suspect-left", why
 			w.version = byRun[run][0].String()
 		}
 		up := f.ByID(run)

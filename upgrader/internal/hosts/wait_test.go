@@ -367,3 +367,13 @@ func TestWaits_UnprovenAndSuperseded(t *testing.T) {
 		}
 	}
 }
+
+func TestWaits_IllFirstInTurn(t *testing.T) {
+	s := newScene(t)
+	s.ill("1", "old")
+	s.schedules[0].attempt.Wait = &model.PatchWait{Cause: model.WaitIllFirst, Hosts: []string{"n1"}}
+	s.run().Turn = &model.Turn{Member: "1", Claimed: true}
+	if keys := s.keys(); len(keys) > 0 {
+		t.Errorf("calls %v, although the undo would be refused during that turn", keys)
+	}
+}
