@@ -74,6 +74,7 @@
 //	hosts/baseline     decides whether a host is worse off after its turn
 //	hosts/proving      records the versions that this host has run, for the rule of proofs
 //	hosts/maintenance  takes this host out of service, and brings it back
+//	hosts/promquery    asks Prometheus which alerts fire
 //
 // # Other internal packages
 //
