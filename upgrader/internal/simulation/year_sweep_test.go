@@ -60,7 +60,7 @@ func (y *year) improvise() {
 				y.release(name, "")
 			}
 		}
-		commands, tried := len(y.commands), y.judge.badInstalled
+		commands, tried, restedBefore := len(y.commands), y.judge.badInstalled, y.searchRests()
 		if y.week < *yearWeeks-3 && oneIn(y.rng, 2) {
 			y.disturbedWeek()
 			disturbed = y.week
@@ -72,7 +72,8 @@ func (y *year) improvise() {
 		}
 		mayRest := y.week-disturbed <= max(1, y.badInArchive()/2) // the turns of one window find two bad versions at most
 		// The suspects of one schedule's failure may be cleared only after another schedule's patch.
-		crossed := len(y.judge.schedules) > 1 && y.judge.badInstalled > tried
+		searched := y.judge.badInstalled > tried || restedBefore
+		crossed := searched && len(y.judge.schedules) > 1
 		if crossed || y.week == max(disturbed, rested)+1 && mayRest && y.searchRests() {
 			rested = y.week
 		}
