@@ -63,11 +63,15 @@ func (w watches) losses(now condition.Condition) held {
 }
 
 // keepLosses ends the watch for new losses in one run.
-func (w *watches) keepLosses(one *watch, now condition.Condition) {
+func (w *watches) keepLosses(run string, one *watch, now condition.Condition) {
 	lost := now.NetworkLosses(one.Before.Network.Parts).Where(acceptable)
+	others := one.holding(now)
+	if len(lost)+len(others) > 0 {
+		w.LostIn = max(w.LostIn, run) // an ID begins with its time
+	}
 	maps.Copy(lost, w.Lost)
 	w.Lost = lost
-	w.remember(remembered{Before: one.Before, Unready: one.Unready}, one.holding(now))
+	w.remember(remembered{Before: one.Before, Unready: one.Unready}, others)
 	one.Before.Network = condition.Network{}
 	one.Closed = true
 }
@@ -96,7 +100,7 @@ func (w *watches) tidy(p ledger.Picture, self string, now condition.Condition) {
 			one.Closed = one.Closed || up.Options.Accepts(model.IgnoreLosses)
 		}
 		if up == nil || up.Phase.Status() != "working" {
-			w.keepLosses(one, now)
+			w.keepLosses(id, one, now)
 		}
 		if up == nil || up.Phase == model.PhaseFinished {
 			delete(w.Runs, id)
@@ -105,7 +109,7 @@ func (w *watches) tidy(p ledger.Picture, self string, now condition.Condition) {
 	}
 	w.forgetRepaired(now)
 	for _, up := range p.Runs() {
-		if up.Member(self) == nil || up.Phase == model.PhaseFailed {
+		if up.Member(self) == nil || up.Phase == model.PhaseFailed || up.ID < w.LostIn {
 			continue
 		}
 		if up.Options.Accepts(model.IgnoreNetwork) {

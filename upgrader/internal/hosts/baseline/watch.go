@@ -24,6 +24,8 @@ type watches struct {
 	Lost condition.Parts `json:"lost,omitempty"`
 	// Remembered does the same for their other losses.
 	Remembered []remembered `json:"remembered,omitempty"`
+	// LostIn is the ID of the latest of those runs. An acceptance in an earlier run does not cover them.
+	LostIn string `json:"lost-in,omitempty"`
 	// Covered is set from a later run's turn until a run has passed. Ended losses are kept meanwhile: an undo may bring them back.
 	Covered bool `json:"covered,omitempty"`
 }
@@ -110,7 +112,7 @@ func (w *watches) begin(up *model.Upgrade, turn string, before condition.Conditi
 	}
 	next := &watch{Start: up.Runs, Turn: turn, Before: before, Closed: up.Options.Accepts(model.IgnoreLosses)}
 	if old := w.Runs[up.ID]; old != nil && (turn == "" || old.Turn != turn) {
-		w.keepLosses(old, before)
+		w.keepLosses(up.ID, old, before)
 		if !slices.Contains(up.Options.Ignore, model.IgnoreUnhealthy) {
 			next.Turn = old.Turn
 			next.ByTurn = old.ByTurn

@@ -16,7 +16,7 @@ func TestWatches_LossOutlastsRun(t *testing.T) {
 	}
 	now := with(condition.Parts{})
 	var w watches
-	w.begin(&model.Upgrade{ID: "stopped"}, "turn", with(condition.Parts{"route": {}}))
+	w.begin(&model.Upgrade{ID: "ended"}, "turn", with(condition.Parts{"route": {}}))
 	next := &model.Upgrade{ID: "next", Phase: model.PhaseRolling, Members: []model.Progress{{ID: "n1"}}}
 	w.begin(next, "", now)
 	w.tidy(ledger.Picture{Upgrade: next}, "n1", now)
@@ -78,7 +78,7 @@ func TestWatches_ContainerOutlastsRun(t *testing.T) {
 		"only the network": {model.IgnoreNetwork, with(), 1},
 	} {
 		var w watches
-		w.begin(&model.Upgrade{ID: "stopped"}, "turn", with("other", "shop"))
+		w.begin(&model.Upgrade{ID: "ended"}, "turn", with("other", "shop"))
 		w.tidy(ledger.Picture{}, "n1", with("other"))
 		next := &model.Upgrade{ID: "next", Phase: model.PhaseRolling, Members: []model.Progress{{ID: "n1"}}}
 		next.Options.Ignore = []string{c.ignore}
@@ -86,5 +86,18 @@ func TestWatches_ContainerOutlastsRun(t *testing.T) {
 		if got := w.losses(c.now).Other; len(got) != c.want || len(w.Remembered) != c.want {
 			t.Errorf("%s: the losses are %q, from %d runs", name, got, len(w.Remembered))
 		}
+	}
+}
+
+func TestWatches_EarlierAcceptance(t *testing.T) {
+	spreads := &model.Upgrade{ID: "1", Phase: model.PhaseRolling, Members: []model.Progress{{ID: "n1"}},
+		Options: model.Options{Ignore: []string{model.IgnoreLosses}}}
+	before := condition.Condition{Network: condition.Network{Parts: condition.Parts{"route": {}}}}
+	now := condition.Condition{Network: condition.Network{Parts: condition.Parts{}}}
+	var w watches
+	w.begin(&model.Upgrade{ID: "2"}, "turn", before)
+	w.tidy(ledger.Picture{Upgrade: spreads}, "n1", now)
+	if len(w.losses(now).all()) == 0 {
+		t.Error("the loss of a later run counts as accepted")
 	}
 }
