@@ -211,3 +211,22 @@ func (y *year) unheard(meanwhile func()) {
 	meanwhile()
 	y.away = false
 }
+
+// announceIllness does the work of the daemon's watch for unhealthy services, which a year does not run.
+func (y *year) announceIllness() {
+	ill := model.Trouble{ID: "t", Type: model.NoticeServiceUnhealthy, Service: "db", Since: model.Stamp(time.Now())}
+	for _, m := range y.withDefect(regresses) {
+		ill.Hosts = append(ill.Hosts, model.TroubledHost{ID: m.id, Name: m.id})
+	}
+	y.putTroubles(ill)
+	y.waitFor(time.Minute)
+	y.putTroubles()
+}
+
+func (y *year) putTroubles(open ...model.Trouble) {
+	old, err := y.records.View().Troubles()
+	if err != nil {
+		y.fail("read the troubles: %v", err)
+	}
+	y.must(fsm.OpTroublesPut, fsm.TroublesPut{After: old.Revision, Open: open})
+}

@@ -61,11 +61,15 @@ func (y *year) improvise() {
 			}
 		}
 		commands, tried, restedBefore := len(y.commands), y.judge.badInstalled, y.searchRests()
+		wasIll := len(y.withDefect(regresses)) > 0
 		if y.week < *yearWeeks-3 && oneIn(y.rng, 2) {
 			y.disturbedWeek()
 			disturbed = y.week
 		} else {
 			y.quietWeek()
+		}
+		if wasIll && len(y.commands) == commands {
+			y.announceIllness()
 		}
 		if len(y.commands) > commands || y.week <= y.heldUntil { // a bad version may take a week to show
 			disturbed = y.week
