@@ -193,7 +193,12 @@ func (y *year) drawBakeEvent() func() {
 			y.release(name, "")
 			y.updateUnattended(first, name)
 		},
-		func() { y.downgrade(first, name) },
+		func() {
+			y.downgrade(first, name)
+			if len(y.judge.schedules) > 1 { // a turn asks only its own first hosts, and the others take seconds to report
+				y.pass(2 * reportTime)
+			}
+		},
 		func() { y.withdraw(pick(y.rng, yearPackages...)) },
 		func() { y.withholdSource(pick(y.rng, kernel, "libssl")) },
 		y.moveWindow,
