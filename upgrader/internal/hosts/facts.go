@@ -25,7 +25,7 @@ type facts struct {
 	withheld   []model.Withheld
 	suspects   []model.Withheld         // those of withheld that no schedule will search among
 	pending    []model.PackageChange    // of all hosts; read only if there are suspects
-	received   map[string]received.Host // read only for the hosts with an unhealthy service or a suspect
+	received   map[string]received.Host // read only for some hosts; see isDoubtful
 }
 
 type coveredHost struct {
@@ -75,7 +75,7 @@ func (f *facts) addSuspects(v *fsm.View) error {
 func (f *facts) addHosts(v *fsm.View) (err error) {
 	var doubtful []string
 	for _, m := range byName(f.Members) {
-		if hasIllService(m) || slices.ContainsFunc(f.suspects, func(w model.Withheld) bool { return f.runsOn(m.Name, w) }) {
+		if f.isDoubtful(m) {
 			doubtful = append(doubtful, m.ID)
 		}
 		if len(f.suspects) > 0 {
@@ -101,6 +101,13 @@ func (f *facts) addHosts(v *fsm.View) (err error) {
 	}
 	f.received, err = v.Received(doubtful...)
 	return err
+}
+
+// isDoubtful reports whether a host has an unhealthy service, a failure in an open run, or a suspect installed.
+func (f facts) isDoubtful(m model.Member) bool {
+	failedIn := func(up *model.Upgrade) bool { return up.Member(m.ID) != nil && up.Member(m.ID).Step == model.StepFailed }
+	installed := func(w model.Withheld) bool { return f.runsOn(m.Name, w) }
+	return hasIllService(m) || slices.ContainsFunc(f.Runs(), failedIn) || slices.ContainsFunc(f.suspects, installed)
 }
 
 func (f facts) schedulesOf(id string) []scheduleFacts {

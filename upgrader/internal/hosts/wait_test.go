@@ -377,3 +377,18 @@ func TestWaits_IllFirstInTurn(t *testing.T) {
 		t.Errorf("calls %v, although the undo would be refused during that turn", keys)
 	}
 }
+
+func TestWaits_FailedWithAnotherPatch(t *testing.T) {
+	for patch, want := range map[string]model.WaitCause{"own": "failed", "other": "unrepaired"} {
+		s := newScene(t)
+		s.run().Archive.Hosts = &model.HostRun{Patch: true, Continues: "own"}
+		s.run().Options.First = []string{"1"}
+		row := s.failed("1", "")
+		row.Host.Packages = nil
+		row.Host.Blame = &model.Blame{Packages: updatesOf("a"), InBake: true}
+		s.ill("1", patch)
+		if got := failedTurn(s.facts, s.run(), *row).Cause; got != want {
+			t.Errorf("with the updates of the %s patch: %s, want %s", patch, got, want)
+		}
+	}
+}
