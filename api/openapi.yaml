@@ -717,7 +717,7 @@ components:
         throttle: {type: integer, minimum: 0, description: "maximum items per second for migrations; 0: no limit"}
         stall: {type: string, default: 2m, description: "how long a migration may block other writes without progress, before it is paused"}
         healthWait: {type: string, example: 90s, description: "how long a new version of a service may take to become healthy; without it, the manifest's timeout"}
-        maxUnavailable: {type: string, example: "10%", description: "lowers how many instances of a service may be down at once: a number or a percentage; without it, the manifest's max-unavailable"}
+        maxUnavailable: {type: string, example: "10%", description: "lowers how many instances of a service may be down at once: a number or a percentage; without it, the manifest's max-unavailable. In an upgrade of Theseus, how many observers restart together; without it, one"}
         "on": {type: string, example: env=staging, description: "only the hosts with all of these labels, or with these names, as in n1,n2"}
         parallel: {type: string, example: "25%", description: "how many hosts of a patch or a reboot may be out at once; default: 1"}
         apart: {type: string, description: a label; hosts with the same value are never out together}

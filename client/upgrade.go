@@ -85,6 +85,7 @@ type RunOptions struct {
 
 	HealthWait *time.Duration // how long a service may take to become healthy; default: its manifest's timeout
 	// MaxUnavailable lowers how many instances of a service may be down at once, such as "2" or "10%".
+	// In an upgrade of Theseus it lets that many observers restart together.
 	MaxUnavailable string
 
 	On string // the hosts of the run, such as "env=staging" or "n1,n2"; default: all

@@ -177,6 +177,7 @@ type Options struct {
 const OptionHealthWait = "healthWait"
 
 // OptionMaxUnavailable in Options.More lowers a service's ServiceBuild.MaxUnavailable for one run.
+// In an upgrade of theseusd it lets that many observers restart together.
 const OptionMaxUnavailable = "maxUnavailable"
 
 // OnFailureRollback in Options.OnFailure rolls a failed upgrade back automatically.
@@ -366,6 +367,9 @@ type Turn struct {
 	Boot    string `json:"boot"`           // the process that claimed the turn
 	Back    bool   `json:"back,omitempty"` // the turn reverts to the previous image
 	Wave    int    `json:"wave,omitempty"` // number of its wave; 0 if hosts go one at a time
+
+	// ProbationAt is the elapsed time of a wave of observers at which this one's probation began. From protocol level 11 on.
+	ProbationAt time.Duration `json:"probation-at,omitempty"`
 }
 
 // Turns returns every open turn.

@@ -19,8 +19,10 @@ func favored(up *model.Upgrade) (ids []string) {
 			ids = append(ids, id)
 		}
 	}
-	if up.Turn != nil && kind.Of(up).MovesCluster {
-		ids = append(ids, impact.Probers(up, up.Turn.Member)...)
+	if kind.Of(up).MovesCluster {
+		for _, turn := range up.Turns() {
+			ids = append(ids, impact.Probers(up, turn.Member)...)
+		}
 	}
 	return ids
 }

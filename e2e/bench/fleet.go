@@ -16,7 +16,7 @@ import (
 	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
-var fleetSize = flag.Int("members", 100, "the number of members in the measures fleet and list")
+var fleetSize = flag.Int("members", 100, "the number of members in the measures fleet, observers and list")
 
 const (
 	smallFleet  = 10

@@ -2,10 +2,11 @@
 // the same machine and run. Results depend on the machine, so a missed target is marked but is not
 // an error. A failed measurement is.
 //
-//	bench          everything except scale, fleet, estate, stock, list, patroni and resting
+//	bench          everything except scale, fleet, observers, estate, stock, list, patroni and resting
 //	bench NAME     one of: service, patch, undo, turn, waves, tree, stage, memory, changes, rollout, handover,
 //	               busy, hostile, reads, traffic, idle, loss, etcd, drain, trial
 //	bench scale    how costs grow with the number of voters
+//	bench observers  an upgrade of Theseus in waves, beside one without
 //	bench fleet    a hundred members: staging, a rollout, and the loss of the voters
 //	bench estate   a patch of 24 booted hosts in 8 clusters, beside two playbooks
 //	bench stock    the measure patch on stock servers, with Debian's real updates
@@ -41,7 +42,7 @@ import (
 const limit = 2 * time.Hour
 
 // onRequest names the measures that run only on request, because they are slow.
-var onRequest = []string{"scale", "fleet", "estate", "stock", "list", "patroni", "resting"}
+var onRequest = []string{"scale", "fleet", "observers", "estate", "stock", "list", "patroni", "resting"}
 
 type measure struct {
 	name string
@@ -71,6 +72,7 @@ var measures = []measure{
 	{"loss", loss},
 	{"trial", trial},
 	{"scale", scale},
+	{"observers", observers},
 	{"fleet", fleet},
 	{"estate", estate},
 	{"stock", patchStock},

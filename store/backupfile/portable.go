@@ -34,7 +34,8 @@ func atLevel3(u model.Upgrade) model.Upgrade {
 	u.Archive = model.Archive{Digest: a.Digest, Size: a.Size, Version: a.Version, Images: a.Images, CLIs: a.CLIs, Rules: a.Rules}
 	if u.MoreTurns, u.Waves = nil, 0; u.Turn != nil {
 		turn := *u.Turn
-		turn.Wave, u.Turn = 0, &turn
+		turn.Wave, turn.ProbationAt = 0, 0
+		u.Turn = &turn
 	}
 	if u.Paused != nil {
 		u.Paused = &model.Pause{By: u.Paused.By, Since: u.Paused.Since}

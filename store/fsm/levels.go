@@ -207,6 +207,9 @@ func (c UpgradeChecked) gate(cluster model.Cluster) error {
 func (c JobPace) gate(cluster model.Cluster) error { return gateTyped(c.Stalled, "stalled", cluster) }
 
 func (c TurnStep) gate(cluster model.Cluster) error {
+	if err := gateWaits(c.ProbationAt != 0, "probation-at", cluster); err != nil {
+		return err
+	}
 	return gateTyped(c.LeftUnhealthy, "left-unhealthy", cluster)
 }
 

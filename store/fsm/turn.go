@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"slices"
+	"time"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/lease"
@@ -39,6 +40,8 @@ type TurnStep struct {
 	Failed  bool       `json:"failed"` // the build itself failed: remember its digest
 	// LeftUnhealthy is set if a rollback continued although the reverted instance was unhealthy.
 	LeftUnhealthy bool `json:"left-unhealthy,omitempty"`
+
+	ProbationAt time.Duration `json:"probation-at,omitempty"` // see model.Turn
 }
 
 // UpgradeChecked is the result of a member's trial run in this run of the upgrade.
@@ -197,6 +200,7 @@ func stepTurn(e entry, c TurnStep) error {
 		}
 		p.Step, p.Since, p.Boot, p.Reason, p.LeftUnhealthy = c.To, e.at, c.Boot, c.Reason, c.LeftUnhealthy
 		p.Waits, p.Overdue = "", false
+		u.TurnOf(c.Member).ProbationAt = c.ProbationAt
 		began := ChangesHost(u, c.Member)
 		switch c.To {
 		case model.StepWaiting, model.StepReverting, model.StepDone, model.StepFailed, model.StepReverted:

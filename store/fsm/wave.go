@@ -5,10 +5,11 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/lease"
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 )
 
-// OpTurnWave grants turns to several hosts of a service at once.
+// OpTurnWave grants turns to several hosts of a service at once, or from ServingLevel on to several observers.
 const OpTurnWave Op = "turn.wave"
 
 // TurnWave is the next wave of a run. It is refused while any turn is open.
@@ -24,7 +25,10 @@ type TurnWave struct {
 
 func grantWave(e entry, c TurnWave) error {
 	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
-		if !kind.Of(u).HasPasses || u.Turn != nil || u.Runs != c.Run || u.Waves+1 != c.Wave || u.Pass != c.Pass || len(c.Members) == 0 {
+		if err := mayGoTogether(NewView(e.tx), u, c.Members); err != nil {
+			return err
+		}
+		if u.Turn != nil || u.Runs != c.Run || u.Waves+1 != c.Wave || u.Pass != c.Pass || len(c.Members) == 0 {
 			return ErrConflict
 		}
 		if c.Back && !mayRollBack(e, u) || !c.Back && !mayTakeTurn(e, u) {
@@ -45,6 +49,30 @@ func grantWave(e entry, c TurnWave) error {
 		setTurns(u, turns)
 		return mayLease(e, lease.Lease{Run: u}, lease.Seen{}, c.Members...)
 	})
+}
+
+// mayGoTogether returns ErrConflict unless a run may have a wave of some members. A voter never restarts beside another member.
+func mayGoTogether(v *View, u *model.Upgrade, ids []string) error {
+	if kind.Of(u).HasPasses {
+		return nil
+	}
+	serving, err := atServingLevel(v)
+	if err != nil {
+		return err
+	}
+	if !serving || len(ids) > pass.MaxUnavailable(u, "") || !kind.Of(u).MovesCluster {
+		return ErrConflict
+	}
+	for _, id := range ids {
+		m, err := v.Member(id)
+		if err != nil {
+			return err
+		}
+		if !m.Observer {
+			return ErrConflict
+		}
+	}
+	return nil
 }
 
 // endTurn closes a member's turn, if it has one. The next turn of a wave then becomes Upgrade.Turn.

@@ -39,12 +39,12 @@ func (c *Cleaner) revertible(p ledger.Picture) bool {
 	if up == nil || up.Completed {
 		return p.Above(c.Self)
 	}
-	return p.Above(c.Self) || up.Archive.RunsOn(c.Self) || up.Turn != nil && up.Turn.Member == c.Self.ID
+	return p.Above(c.Self) || up.Archive.RunsOn(c.Self) || up.TurnOf(c.Self.ID) != nil
 }
 
 func (c *Cleaner) updateCLI(ctx context.Context, p ledger.Picture) error {
 	up := p.Record()
-	if up == nil || up.Turn != nil && up.Turn.Member == c.Self.ID {
+	if up == nil || up.TurnOf(c.Self.ID) != nil {
 		return nil // the turn may still end in a revert
 	}
 	image, brought := up.Archive.CLIs[c.Self.Platform]

@@ -30,7 +30,7 @@ func (c *Cleaner) disarm(ctx context.Context, p ledger.Picture) error {
 // hasTurn reports whether this member still has the attempt's turn.
 func (c *Cleaner) hasTurn(p ledger.Picture, a attempt.Attempt) bool {
 	up := p.Record()
-	return up != nil && up.ID == a.Upgrade && up.Turn != nil && up.Turn.Member == c.Self.ID && up.Turn.Attempt == a.Number
+	return up != nil && up.ID == a.Upgrade && up.TurnOf(c.Self.ID) != nil && up.TurnOf(c.Self.ID).Attempt == a.Number
 }
 
 func (c *Cleaner) snapshot() (ledger.Picture, error) { return ledger.Ledger{Records: c.Store}.Look() }

@@ -165,7 +165,11 @@ func (d *Driver) do(ctx context.Context, a rollout.Action, p ledger.Picture) err
 		d.Busy(peer.Limit + compare.Limit)
 		return d.survey(ctx, p, a.To)
 	case rollout.AskHealth:
-		return d.askHealth(ctx, p, a.To)
+		err := d.askHealth(ctx, p, a.To)
+		if err != nil {
+			d.tries++
+		}
+		return err
 	case rollout.HandOver:
 		return d.handOver(ctx, p, a.To)
 	case rollout.StepAside:

@@ -27,7 +27,7 @@ type view struct {
 // waitState holds the answers and the handover count of one wait.
 type waitState struct {
 	healthy     *rollout.Healthy
-	tries       int // handovers
+	tries       int // see rollout.Observed
 	answered    map[string]bool
 	asked       time.Time // when rollout.Dispatch got answered
 	apart       []string
@@ -151,9 +151,12 @@ func (d *Driver) Nap(p ledger.Picture) time.Duration {
 		return idle
 	}
 	sleep := idle
-	if t := rollout.TurnOf(p.Upgrade); t != nil && t.Step == model.StepProbation && !kind.Of(p.Upgrade).AnyProcessResumes {
-		left := p.Upgrade.Options.Probation - d.clock.Passed(p.Upgrade.Wait, rollout.WaitKey(p.Upgrade, true), d.Now())
-		sleep = min(sleep, max(left, soon))
+	for _, turn := range p.Upgrade.Turns() {
+		row := p.Upgrade.Member(turn.Member)
+		if row != nil && row.Step == model.StepProbation && !kind.Of(p.Upgrade).AnyProcessResumes {
+			passed := d.clock.Passed(p.Upgrade.Wait, rollout.WaitKey(p.Upgrade, true), d.Now()) - turn.ProbationAt
+			sleep = min(sleep, max(p.Upgrade.Options.Probation-passed, soon))
+		}
 	}
 	return sleep
 }

@@ -26,7 +26,7 @@ type turn struct {
 
 // turnOf returns this member's current turn.
 func (r *Runner) turnOf(up *model.Upgrade) turn {
-	t := turn{Upgrade: up.ID, Attempt: up.Turn.Attempt, From: r.Self.Version, To: up.Archive.Version}
+	t := turn{Upgrade: up.ID, Attempt: up.TurnOf(r.Self.ID).Attempt, From: r.Self.Version, To: up.Archive.Version}
 	if row := up.Member(r.Self.ID); up.Turn.Back && row != nil {
 		t.To = row.From
 	}
@@ -36,7 +36,7 @@ func (r *Runner) turnOf(up *model.Upgrade) turn {
 // heldBy reports whether a member still has this turn.
 func (t turn) heldBy(p ledger.Picture, member string) bool {
 	up := p.ForLateMembers().Record()
-	return up != nil && up.ID == t.Upgrade && up.Turn != nil && up.Turn.Member == member && up.Turn.Attempt == t.Attempt
+	return up != nil && up.ID == t.Upgrade && up.TurnOf(member) != nil && up.TurnOf(member).Attempt == t.Attempt
 }
 
 func (r *Runner) markPending(t turn) error {

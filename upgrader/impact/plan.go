@@ -53,15 +53,14 @@ func planOf(p ledger.Picture, self string, open bool) plan {
 	if made.every == 0 {
 		return made
 	}
-	turn := rollout.TurnOf(up)
-	made.ownTurn = turn != nil && turn.ID == self
+	made.ownTurn = up.TurnOf(self) != nil
 	large := len(up.Members) > largeSize
 	if large { // spread the members' reports evenly
 		made.first = made.report / time.Duration(len(up.Members)) * time.Duration(slices.IndexFunc(up.Members, func(row model.Progress) bool { return row.ID == self }))
 	}
 	for _, id := range ringSuccessors(up, self) {
-		holder := turn != nil && turn.ID == id
-		if holder && turn.Step == model.StepLeaving {
+		holder := up.TurnOf(id) != nil
+		if holder && up.Member(id).Step == model.StepLeaving {
 			made.leaving = id
 		}
 		if m, there := p.Members[id]; there && (holder || !large || !m.Observer) {

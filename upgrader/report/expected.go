@@ -125,6 +125,9 @@ func EndOfRollout(up *model.Upgrade, past []model.Upgrade, now time.Time) string
 	if len(rows) == 0 || up.Paused != nil || up.Stop || up.Rollback != "" || up.Wait.Why != "" || !schedule.Open(up.Options, now) || waitsAtPoint(up) {
 		return ""
 	}
+	if pass.MaxUnavailable(up, up.Pass) > 1 && kind.Of(up).RestartsMember { // the record does not say which members go alone
+		return ""
+	}
 	known := append([]model.Upgrade{*up}, slices.DeleteFunc(slices.Clone(past), func(u model.Upgrade) bool { return u.ID == up.ID })...)
 	var first, later time.Duration
 	for i, row := range rows {

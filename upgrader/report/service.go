@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/theseusd/theseus/internal/kind"
@@ -111,7 +112,7 @@ func waveText(p ledger.Picture) string {
 	for _, t := range p.Upgrade.Turns() {
 		ids = append(ids, t.Member)
 	}
-	return fmt.Sprintf("wave %d of %s (%s)", p.Upgrade.Turn.Wave, p.Upgrade.Pass, rollout.Names(ids, p.Members))
+	return fmt.Sprintf("wave %d of %s (%s)", p.Upgrade.Turn.Wave, cmp.Or(p.Upgrade.Pass, "the observers"), rollout.Names(ids, p.Members))
 }
 
 const (

@@ -338,7 +338,7 @@ func rollingWait(p ledger.Picture) string {
 		return fmt.Sprintf("%d hosts to end their turns: %s", len(up.Turns()), turnsText(p))
 	case row == nil && Obstructed(up) != "":
 		return "the next member to get the turn"
-	case row == nil && limit > 1:
+	case row == nil && limit > 1 && kind.Of(up).HasPasses:
 		return fmt.Sprintf("the next wave, with at most %d instances down", limit)
 	case row == nil:
 		return kind.Of(up).NextTurn(up)

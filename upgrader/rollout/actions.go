@@ -301,9 +301,12 @@ func (v Situation) stepTo(to model.Step, boot, reason string, failed bool) Actio
 	if reason != "" {
 		note += ": " + reason
 	}
-	return Action{Op: fsm.OpTurnStep, Body: fsm.TurnStep{
-		ID: v.U.ID, Member: v.turn.Member, Attempt: v.turn.Attempt, From: v.p.Step, To: to,
-		Boot: boot, Reason: reason, Note: note, Failed: failed}}
+	c := fsm.TurnStep{ID: v.U.ID, Member: v.turn.Member, Attempt: v.turn.Attempt, From: v.p.Step, To: to,
+		Boot: boot, Reason: reason, Note: note, Failed: failed}
+	if to == model.StepProbation && v.leadsObserverWave() {
+		c.ProbationAt = v.turn.ProbationAt + v.Waited // see stepOfWave
+	}
+	return Action{Op: fsm.OpTurnStep, Body: c}
 }
 
 // releaseTurn gives up the turn before the swap. The next grant is a new attempt.

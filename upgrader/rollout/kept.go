@@ -14,7 +14,7 @@ import (
 // RevertsTo returns the image that a rollback would restore on m. It returns "" if there is nothing
 // to revert, or if m has the turn.
 func RevertsTo(u *model.Upgrade, m model.Member) string {
-	if u == nil || !kind.Of(u).MovesCluster || u.Runs == 0 || u.Completed || u.Turn != nil && u.Turn.Member == m.ID {
+	if u == nil || !kind.Of(u).MovesCluster || u.Runs == 0 || u.Completed || u.TurnOf(m.ID) != nil {
 		return ""
 	}
 	if p := u.Member(m.ID); p != nil && Included(*p) && p.Image != m.Image {

@@ -13,12 +13,24 @@ import (
 // rows for an open turn are tried before those for the phase.
 func Next(u *model.Upgrade, s Observed) Action {
 	v := Look(u, s)
-	for _, r := range steps() {
-		if slices.Contains(r.at, v.step) && v.is(r.who) && r.holds(v) {
-			return r.does(v)
-		}
+	step := Situation.stepOfTurn
+	if v.leadsObserverWave() {
+		step = Situation.stepOfWave
+	}
+	if a, found := step(v); found {
+		return a
 	}
 	return decide(phases(), u.Phase, v)
+}
+
+// stepOfTurn returns the action of the first matching row for the open turn.
+func (v Situation) stepOfTurn() (_ Action, found bool) {
+	for _, r := range steps() {
+		if slices.Contains(r.at, v.step) && v.is(r.who) && r.holds(v) {
+			return r.does(v), true
+		}
+	}
+	return Action{}, false
 }
 
 // decide returns the action of the first matching row for a phase.

@@ -115,7 +115,7 @@ func Near(u *model.Upgrade, s Observed) bool {
 			break
 		}
 	}
-	return time.Duration(before)*max(u.Options.Probation, shortestTurn) < nearLeadTime
+	return time.Duration(before/v.limit())*max(u.Options.Probation, shortestTurn) < nearLeadTime
 }
 
 func otherWaits(v Situation) bool { return v.mayGrant() && v.waiting() != nil }

@@ -21,7 +21,7 @@ func ordinaryPhases() []phaseRow {
 		{in(model.PhaseRolling), leader, "the first member is done, and its canary test is pending", canaryPending, do(Prove), ""},
 		{in(model.PhaseRolling), leader, "the hold-after count is reached", holdDue, hold, ""},
 		{in(model.PhaseRolling), leader, "service: another 5% of the soak before the point of no return has passed", soakDue, recordSoak, ""},
-		{in(model.PhaseRolling), leader, "service: hosts wait, and max-unavailable allows a wave", waveMayGo, grantWave, ""},
+		{in(model.PhaseRolling), leader, "hosts or observers wait, and max-unavailable allows a wave", waveMayGo, grantWave, ""},
 		{in(model.PhaseRolling), leader, "another member waits, all are healthy, and their records agree", otherMayGo, grant, ""},
 		{in(model.PhaseRolling), leader, "another member waits", otherWaits, do(Survey), ""},
 		{in(model.PhaseRolling), leader, "only the leader waits, and it is the only voter", soleVoterWaits, grant, ""},

@@ -4,7 +4,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// rollbackPhases reverts one member at a time, the leader last. Its turns use the same steps as the
+// rollbackPhases reverts the members, the leader last. Its turns use the same steps as the
 // upgrade.
 
 func rollbackPhases() []phaseRow {
@@ -16,7 +16,7 @@ func rollbackPhases() []phaseRow {
 		{in(model.PhaseReverting), leader, "no turn was granted in time", grantTimedOut, endRollback, model.PhaseFailed},
 		{in(model.PhaseReverting), leader, "all members are reverted", allReverted, endRollback, model.PhaseFailed},
 
-		{revertPhases(), leader, "service: hosts wait to revert, and max-unavailable allows a wave", waveMayGo, grantWave, ""},
+		{revertPhases(), leader, "hosts or observers wait to revert, and max-unavailable allows a wave", waveMayGo, grantWave, ""},
 		{revertPhases(), leader, "another member waits to revert, and all are healthy", otherMayGo, grantRevert, ""},
 		{revertPhases(), leader, "another member waits to revert", otherWaits, do(Survey), ""},
 		{revertPhases(), leader, "only the leader waits to revert, and it is the only voter", soleVoterWaits, grantRevert, ""},

@@ -34,7 +34,7 @@ type Observed struct {
 	Armed   int           // the attempt that this member has prepared; 0 if none
 	Verdict *model.Verdict
 	Healthy *Healthy // the last successful health check in this wait
-	Tries   int      // handovers tried in this wait
+	Tries   int      // handovers tried, or health checks failed, in this wait
 
 	Answered map[string]bool // health by member in this wait's last survey; missing if it did not answer
 	Apart    []string        // describes the members whose records differed in that survey

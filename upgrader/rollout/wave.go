@@ -26,6 +26,9 @@ func waveMayGo(v Situation) bool { return otherWaits(v) && v.inWaves() && len(v.
 
 // nextWave returns the IDs of the hosts that may take their turns now, based on the last survey.
 func (v Situation) nextWave() (ids []string) {
+	if v.kind().RestartsMember {
+		return v.observerWave()
+	}
 	if v.unhealthyUpgraded() != "" {
 		return nil
 	}

@@ -74,7 +74,7 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 
 // resolve returns the options of a request for the run in p, with IDs in place of names and selectors.
 func (o Request) resolve(p ledger.Picture) (model.Options, []model.Finding) {
-	options, found := o.atLevel(p.Cluster)
+	options, found := o.atLevel(p.Cluster, p.Upgrade)
 	if !kind.Of(p.Upgrade).CanRevert && !o.has("soak") {
 		options.Soak = 0
 	}

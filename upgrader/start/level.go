@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/text/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -19,7 +20,7 @@ func canSoak(c model.Cluster) bool { return fsm.Gate(fsm.OpUpgradeSoak, c) == ni
 // atLevel adapts the options to the cluster's protocol level. If the level does not support a soak, the
 // default soak is dropped and the upgrade completes at once, as it did in that release. An unsupported option
 // that the operator set explicitly is refused.
-func (o Request) atLevel(c model.Cluster) (options model.Options, found []model.Finding) {
+func (o Request) atLevel(c model.Cluster, up *model.Upgrade) (options model.Options, found []model.Finding) {
 	options = o.Options
 	refuse := func(name, remedy string) {
 		found = append(found, preflight.Hard(protocolLevel,
@@ -38,7 +39,8 @@ func (o Request) atLevel(c model.Cluster) (options model.Options, found []model.
 		refuse("window", "name days of the week only, until an upgrade of every member to this release is completed")
 	}
 	for _, name := range slices.Sorted(maps.Keys(options.More)) {
-		if fsm.GateOption(name, c) != nil {
+		ofObservers := name == model.OptionMaxUnavailable && kind.Of(up).RestartsMember
+		if fsm.GateOption(name, c) != nil || ofObservers && c.Level < fsm.ServingLevel {
 			refuse(name, "leave it out; it is available once this upgrade is completed")
 		}
 	}

@@ -26,9 +26,18 @@ func TestRequest_DependsOnProtocolLevel(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		options, found := request.atLevel(model.Cluster{Level: c.level})
+		options, found := request.atLevel(model.Cluster{Level: c.level}, &model.Upgrade{})
 		if options.Soak != c.soak || c.refused != (len(found) > 0) {
 			t.Errorf("%s at level %d: soak %s, findings %v", c.body, c.level, options.Soak, found)
+		}
+	}
+}
+
+func TestAtLevel_ObserverWaves(t *testing.T) {
+	o := Request{Options: model.Options{More: map[string]string{model.OptionMaxUnavailable: "3"}}}
+	for level, refusals := range map[int]int{10: 1, 11: 0} {
+		if _, found := o.atLevel(model.Cluster{Level: level}, &model.Upgrade{}); len(found) != refusals {
+			t.Errorf("level %d: %v", level, found)
 		}
 	}
 }

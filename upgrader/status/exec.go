@@ -31,7 +31,7 @@ func (r *Reader) Exec() (ExecAnswer, error) {
 		return AlreadyThere, nil
 	case up.Turn == nil:
 		return 0, model.Problemf(model.Conflict, "no member has the turn: the upgrade is %s; %s", up.Phase, report.StatusHint)
-	case up.Turn.Member != r.Self.ID:
+	case up.TurnOf(r.Self.ID) == nil:
 		return 0, model.Problemf(model.Conflict, "it is the turn of %s", p.Members[up.Turn.Member].Name)
 	}
 	return ItsTurn, nil

@@ -22,8 +22,11 @@ func (h *Holder) unblocked(ctx context.Context, up *model.Upgrade) error {
 	return h.explain(ctx, up, "")
 }
 
-// explain sets the obstacle of the current wait, unless it is unchanged.
+// explain sets the obstacle of the current wait, unless it is unchanged. The record holds one, so in a wave it is the first turn's.
 func (h *Holder) explain(ctx context.Context, up *model.Upgrade, why string) error {
+	if len(up.MoreTurns) > 0 && up.Turn.Member != h.Self.ID {
+		return nil
+	}
 	key := rollout.WaitKey(up, true)
 	w := model.Wait{For: key, Why: why, Passed: h.clock.Passed(up.Wait, key, time.Now())}
 	if up.Wait.For == key && up.Wait.Why == why || up.Wait.For != key && why == "" {

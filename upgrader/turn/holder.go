@@ -100,7 +100,7 @@ func (h *Holder) prepare(ctx context.Context, up *model.Upgrade) (final bool, er
 	if final, err := h.placeBinary(ctx, up, image); err != nil {
 		return final, err
 	}
-	if err := h.Exchange.Arm(up.ID, up.Turn.Attempt, image, up.Options.Deadline); err != nil {
+	if err := h.Exchange.Arm(up.ID, up.TurnOf(h.Self.ID).Attempt, image, up.Options.Deadline); err != nil {
 		return true, fmt.Errorf("prepare the swap: %w", err)
 	}
 	return false, nil
@@ -160,6 +160,6 @@ func (h *Holder) endEarly(up *model.Upgrade, from, to model.Step, reason string)
 
 func (h *Holder) step(ctx context.Context, up *model.Upgrade, from, to model.Step, reason, note string) error {
 	return ledger.Ledger{Proposer: h.Cluster}.Propose(ctx, fsm.OpTurnStep, fsm.TurnStep{
-		ID: up.ID, Member: h.Self.ID, Attempt: up.Turn.Attempt, From: from, To: to, Boot: h.Self.Boot,
+		ID: up.ID, Member: h.Self.ID, Attempt: up.TurnOf(h.Self.ID).Attempt, From: from, To: to, Boot: h.Self.Boot,
 		Reason: reason, Note: note})
 }

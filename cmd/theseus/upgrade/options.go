@@ -22,8 +22,6 @@ func checkKind(o client.RunOptions, it catalog.Item) error {
 	switch services := it.OfServices(); {
 	case services && o.Mode == model.ModeBackground:
 		return errors.New("--mode background has no effect on a service, which has no migrations: leave it out; --hold makes the completion wait for you")
-	case !services && o.MaxUnavailable != "":
-		return errors.New("--max-unavailable is for services, and theseusd is upgraded one member at a time: leave it out")
 	case !services && o.On != "":
 		return errors.New("--on is for services, and theseusd is upgraded on every member: leave it out")
 	case !services && o.HealthWait != nil:

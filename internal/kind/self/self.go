@@ -40,16 +40,27 @@ func (answers) Unit(up *model.Upgrade, _ model.Progress, m model.Member) spec.Un
 	return spec.Unit{Version: m.Version, Image: m.Image, Target: up.Archive.Images[m.Platform], Arrived: up.Archive.RunsOn(m)}
 }
 
-func (answers) Refuses(_ model.Archive, _ map[string]model.Member, option, _ string) (why, remedy string) {
+func (answers) Refuses(_ model.Archive, members map[string]model.Member, option, _ string) (why, remedy string) {
 	switch option {
 	case model.OptionHealthWait:
 		return "it is for services, and this is an upgrade of theseusd", "use --deadline"
 	case model.OptionMaxUnavailable:
-		return "it is for services, and theseusd is upgraded one member at a time", "leave it out"
+		if countObservers(members) < 2 {
+			return "only observers restart together, and the cluster has fewer than two", "leave it out"
+		}
 	case model.OptionOn, model.OptionParallel, model.OptionApart, model.OptionFirst, model.OptionBake, model.OptionRequireApproval:
-		return "theseusd is upgraded on every member, one at a time", "leave it out"
+		return "theseusd is upgraded on every member", "leave it out"
 	}
 	return "", ""
+}
+
+func countObservers(members map[string]model.Member) (n int) {
+	for _, m := range members {
+		if m.Observer {
+			n++
+		}
+	}
+	return n
 }
 
 func (answers) Work(model.Archive) string { return "theseusd" }

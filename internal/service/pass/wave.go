@@ -6,8 +6,11 @@ import (
 )
 
 // MaxUnavailable returns how many instances of a service may be down at once in the current run. A result of 1
-// means that the hosts take their turns one at a time.
+// means that the hosts take their turns one at a time. The service "" is theseusd, of which only observers go together.
 func MaxUnavailable(up *model.Upgrade, service string) int {
+	if service == "" {
+		return manifest.Unavailable(up.Options.More[model.OptionMaxUnavailable], len(up.Members))
+	}
 	b := up.Archive.Build(service)
 	if b == nil || b.MaxUnavailable == "" || Has(up, service, manifest.Leader) {
 		return 1

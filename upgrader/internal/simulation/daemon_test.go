@@ -50,10 +50,10 @@ func (d daemon) Do(ctx context.Context, p ledger.Picture, a rollout.Action) erro
 		return d.propose(fsm.OpUpgradeBackup, fsm.UpgradeBackup{ID: up.ID, Run: up.Runs, Backup: "backup"})
 	case rollout.Arm:
 		defer d.w.lock()()
-		d.m.armed = model.Verdict{Upgrade: up.ID, Attempt: up.Turn.Attempt, Reason: "it died"}
+		d.m.armed = model.Verdict{Upgrade: up.ID, Attempt: up.TurnOf(id).Attempt, Reason: "it died"}
 		return nil
 	case rollout.Drain:
-		return d.propose(fsm.OpTurnStep, fsm.TurnStep{ID: up.ID, Member: id, Attempt: up.Turn.Attempt, From: model.StepDraining,
+		return d.propose(fsm.OpTurnStep, fsm.TurnStep{ID: up.ID, Member: id, Attempt: up.TurnOf(id).Attempt, From: model.StepDraining,
 			To: model.StepLeaving, Boot: d.self.Boot, Note: id + ": restarting (timeout 1h)"})
 	case rollout.Swap:
 		d.swap(up)

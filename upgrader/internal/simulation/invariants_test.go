@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -64,6 +65,30 @@ func (w *world) checkCommand(before state) {
 			w.checkGrant(old, w.member(t.Member), t)
 		}
 	}
+	if kindOf(up) == daemonUpgrade {
+		w.checkObserverWave(old, up)
+	}
+}
+
+// checkObserverWave requires that only observers go together, after the canary, and that each has its whole probation.
+func (w *world) checkObserverWave(old, up *model.Upgrade) {
+	for _, t := range old.Turns() {
+		was, is := old.Member(t.Member), up.Member(t.Member)
+		passed := t.Wave > 0 && was.Step == model.StepProbation && is.Step == model.StepDone
+		if passed && time.Since(timetext.Stored(was.Since)) < up.Options.Probation {
+			w.fail("%s has not had its whole probation", t.Member)
+		}
+	}
+	turns := up.Turns()
+	switch {
+	case len(turns) < 2:
+	case len(turns) > manifest.Unavailable(up.Options.More[model.OptionMaxUnavailable], len(w.members)):
+		w.fail("%d members have a turn", len(turns))
+	case slices.ContainsFunc(turns, func(t model.Turn) bool { return w.member(t.Member).index < w.voters }):
+		w.fail("a voter goes in a wave")
+	case !up.Turn.Back && (up.Proof == nil || len(up.Proof.Findings) > 0):
+		w.fail("a wave begins before a canary has passed")
+	}
 }
 
 func (w *world) checkGrant(up *model.Upgrade, m *member, t model.Turn) {
@@ -103,8 +128,10 @@ func (w *world) checkAlone(m *member) {
 }
 
 func (w *world) checkSwap(m *member) {
-	w.checkAlone(m)
 	up := w.Daemon().Record()
+	if m.index < w.voters || up.Options.More[model.OptionMaxUnavailable] == "" {
+		w.checkAlone(m)
+	}
 	switch t := up.TurnOf(m.id); {
 	case kindOf(up) != daemonUpgrade:
 		w.fail("a %s restarts %s", kindOf(up), m.id)

@@ -16,11 +16,12 @@ const (
 	serviceUpgrade kind = "service-upgrade"
 	serviceRestart kind = "service-restart"
 	memberRestart  kind = "member-restart"
+	observerWaves  kind = "observer-waves" // a scenario whose runs are of the kind daemonUpgrade
 )
 
 var (
 	kinds    = []kind{daemonUpgrade, serviceUpgrade, serviceRestart, memberRestart}
-	allKinds = slices.Concat(kinds, hostKinds, []kind{hostUndo})
+	allKinds = slices.Concat(kinds, hostKinds, []kind{hostUndo, observerWaves})
 )
 
 func (k kind) ofService() bool { return k == serviceUpgrade || k == serviceRestart }
@@ -93,6 +94,9 @@ func drawScenario(rng *rand.Rand, first kind) scenario {
 	if first == hostUndo {
 		return drawUndoScenario(rng)
 	}
+	if first == observerWaves {
+		return drawWaveScenario(rng)
+	}
 	if first.ofHosts() {
 		return drawHostScenario(rng, first)
 	}
@@ -116,6 +120,16 @@ func drawScenario(rng *rand.Rand, first kind) scenario {
 		r.events = append([]event{{name: "double", at: beforeSwap}}, r.events...)
 	} else if first != memberRestart && oneIn(rng, 4) {
 		r.events = append(r.events, event{name: "restore", at: afterCompletion})
+	}
+	return s
+}
+
+func drawWaveScenario(rng *rand.Rand) scenario {
+	s := scenario{voters: pick(rng, 1, 3, 3), observers: pick(rng, 3, 5, 7), firstLoop: rng.IntN(7)}
+	for range 2 {
+		r := drawRun(rng, daemonUpgrade, s.voters+s.observers)
+		r.options.MaxUnavailable = []byte(pick(rng, "2", "3", `"50%"`, `"100%"`))
+		s.runs = append(s.runs, r)
 	}
 	return s
 }

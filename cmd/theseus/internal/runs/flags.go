@@ -26,7 +26,8 @@ func Flags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, error) {
 	healthWait := cli.Duration(f, "health-wait", 0, "how long a new version of a service may take to become healthy (default: the manifest's timeout)")
 	var o client.RunOptions
 	f.Var(cli.OneOf(&o.OnFailure, "halt", "rollback"), "on-failure", "what to do when a member fails: halt, or rollback (all members)")
-	f.StringVar(&o.MaxUnavailable, "max-unavailable", "", "lower how many instances of a service may be down at once, to a `NUMBER` or a percentage (default: the manifest's)")
+	f.StringVar(&o.MaxUnavailable, "max-unavailable", "",
+		"the `NUMBER` or percentage that may be down at once: of a service's instances, up to its manifest's limit, or of observers")
 	cli.SelectorVar(f, &o.On, "on", "only the `HOSTS` with these labels or names, such as env=staging or n1,n2 (not for theseusd)")
 	f.StringSliceVar(&o.Ignore, "ignore", nil, "accept this soft finding, by `NAME` (repeatable); system upgrade check shows them")
 	f.IntVar(&o.HoldAfter, "hold-after", 0, "pause after this number of members")
