@@ -73,7 +73,9 @@ const (
 	BakeNetwork   BakeCause = "network"   // it has lost routes, rules or firewall tables
 	BakeLosses    BakeCause = "losses"    // it has another lasting loss, such as a container or a port
 	BakeAlert     BakeCause = "alert"     // an alert holds it
-	BakeApproval  BakeCause = "approval"  // the first hosts are well, and updates lack an approval; there is no Member
+	BakeApproval  BakeCause = "approval"  // the time has passed, and updates lack an approval; it is the last wait, and has no Member
+
+	BakeAlertRepeated BakeCause = "alert-repeated" // an alert has fired twice, and nobody has accepted it
 )
 
 // IgnoreNetwork in Options.Ignore accepts that a first host has lost routes, rules or firewall tables.

@@ -27,6 +27,11 @@ type Receipt struct {
 
 	Members []ReceiptMember `json:"members"`
 
+	// Ignored holds those of IgnoreAlerts, IgnoreBlackout and IgnoreUnapproved that the run had, and Alerts the alerts that it has
+	// accepted. Release 1.5 rejects a receipt with either.
+	Ignored []string `json:"ignored,omitempty"`
+	Alerts  []string `json:"accepted-alerts,omitempty"`
+
 	// The remaining fields appear only in receipts for services and hosts. Earlier releases reject such a
 	// receipt, so they cannot mistake From and To for versions of theseusd.
 

@@ -147,7 +147,7 @@ type Options struct {
 	// On and First hold the IDs of the members that OptionOn and OptionFirst matched at the start.
 	On    []string `json:"on,omitempty"`
 	First []string `json:"first,omitempty"`
-	// Alerts identifies the alerts that IgnoreAlerts has accepted. From protocol level 11 on.
+	// Alerts names the alerts that IgnoreAlerts has accepted, each in one line. From protocol level 11 on.
 	Alerts []string `json:"alerts,omitempty"`
 
 	Hold      bool          `json:"hold,omitempty"`       // completion waits for the operator

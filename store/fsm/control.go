@@ -22,7 +22,7 @@ type UpgradeResume struct {
 	ID     string `json:"id"`
 	Note   string `json:"note"`
 	Ignore string `json:"ignore,omitempty"`
-	// Alerts replaces model.Options.Alerts, joined by commas. From protocol level 11 on.
+	// Alerts replaces model.Options.Alerts, with one in each line. From protocol level 11 on.
 	Alerts string `json:"alerts,omitempty"`
 }
 
@@ -100,7 +100,7 @@ func resumeUpgrade(e entry, c UpgradeResume) error {
 			u.Options.Ignore = append(slices.Clone(u.Options.Ignore), c.Ignore)
 		}
 		if c.Alerts != "" {
-			u.Options.Alerts = strings.Split(c.Alerts, ",")
+			u.Options.Alerts = strings.Split(c.Alerts, "\n")
 		}
 		u.Paused, u.Wait = nil, model.Wait{}
 		return updateHold(e, u)

@@ -77,11 +77,9 @@ func changeHolds(e entry, change func(*hold.Record) error) error {
 
 func putBlackout(e entry, c BlackoutPut) error {
 	return changeHolds(e, func(r *hold.Record) error {
-		r.RemoveBlackout(c.Blackout.Name, e.at)
-		if len(r.Blackouts) >= hold.BlackoutLimit {
+		if !r.PutBlackout(c.Blackout, e.at) {
 			return ErrInvalid
 		}
-		r.Blackouts = append(r.Blackouts, c.Blackout)
 		return nil
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/hold"
+	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -63,9 +64,10 @@ func (s *Service) accept(ctx context.Context, p ledger.Picture, finding, by stri
 			"end it with `theseus run stop`, and start another with --ignore %s", p.Cluster.Level, finding)
 	}
 	c := fsm.UpgradeResume{ID: p.Upgrade.ID, Ignore: finding, Note: "resumed by " + by + " with --ignore " + finding}
+	c.Note += " for the run " + target.Short(c.ID) // the audit trail has only this text
 	if finding == model.IgnoreAlerts {
 		holds := hold.Record{Sources: p.Holds.Sources}.Of(p.Upgrade, p.Estate(), time.Now())
-		c.Alerts = strings.Join(hold.Accepted(p.Upgrade.Options, holds), ",")
+		c.Alerts = strings.Join(hold.Accepted(p.Upgrade.Options, holds), "\n")
 		for _, h := range holds {
 			c.Note += "; it no longer waits for " + h.Why
 		}

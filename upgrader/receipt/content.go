@@ -62,6 +62,10 @@ func receiptOf(v *fsm.View, p ledger.Picture, u model.Upgrade) (r model.Receipt,
 		r.Archive = ""
 	}
 	kind.Of(&u).AddToReceipt(&u, &r)
+	if p.Cluster.Level >= fsm.ServingLevel {
+		r.Ignored = overridesOf(u.Options)
+		r.Alerts = u.Options.Alerts
+	}
 	if u.NoReturn != nil {
 		r.NoReturn = u.NoReturn.At
 	}

@@ -31,6 +31,24 @@ func TestReceipt_Patch(t *testing.T) {
 	}
 }
 
+func TestReceipt_NamesOverrides(t *testing.T) {
+	m, l := startedUpgrade(t)
+	patch := model.Upgrade{ID: "p", Phase: model.PhaseStaged, Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}}
+	l.must(move(model.PhaseChecking, model.PhaseFailed), fsm.New(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: "u"}),
+		fsm.New(fsm.OpHostsStart, fsm.HostsStart{Upgrade: patch}))
+	for _, name := range []string{model.IgnoreUnapproved, model.IgnoreNetwork, model.IgnoreBlackout, model.IgnoreAlerts} {
+		l.must(fsm.New(fsm.OpUpgradeResume, fsm.UpgradeResume{ID: "p", Ignore: name, Alerts: "shop: {a, b}\ndb: c"}))
+	}
+	l.must(fsm.New(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: "p", From: model.PhaseChecking, To: model.PhaseFailed}))
+	l.settle(m)
+	l.settle(m)
+	r := l.receipts("p")[0]
+	want := [][]string{{"alerts", "blackout", "unapproved"}, {"shop: {a, b}", "db: c"}}
+	if diff := cmp.Diff(want, [][]string{r.Ignored, r.Alerts}); diff != "" {
+		t.Error(diff)
+	}
+}
+
 func TestReceipt_ScheduledPatch(t *testing.T) {
 	m, l := startedUpgrade(t)
 	set := fsm.New(fsm.OpPatchSchedule, fsm.PatchSchedule{Schedule: &model.PatchSchedule{Window: "02:00-05:00"}, By: "eve"})

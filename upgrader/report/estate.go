@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/estate/dispatch"
+	"github.com/theseusd/theseus/internal/estate/hold"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/internal/member/target"
@@ -116,17 +117,45 @@ func bakeWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
 	return w
 }
 
+// addFurtherWaits adds the approval and the holds that will remain when the first wait of a bake has ended.
+func addFurtherWaits(p ledger.Picture, w *WaitingFor) *WaitingFor {
+	up := p.Upgrade
+	for i, seen := range up.Bake.Waits() {
+		if i > 0 && seen.Cause == model.BakeApproval {
+			w.What += andFor + seen.Why
+			w.Choices = append(w.Choices, "theseus run approve "+target.Short(up.ID)+" --dry-run: shows the list")
+		}
+	}
+	for _, h := range p.DueHolds(up, time.Now()) {
+		if len(h.First) == 0 { // the others are waits of the bake
+			w.What += andFor + holdText(p, h)
+			offerIgnore(up, h, w)
+		}
+	}
+	return w
+}
+
+const andFor = "; and for "
+
+func holdText(p ledger.Picture, h hold.Hold) string {
+	return h.Why + ", on " + rollout.Names(h.Hosts, p.Members)
+}
+
+func offerIgnore(up *model.Upgrade, h hold.Hold, w *WaitingFor) {
+	choice := "theseus run resume " + target.Short(up.ID) + " --ignore " + h.Finding()
+	if !slices.Contains(w.Choices, choice) {
+		w.Choices = append(w.Choices, choice)
+	}
+}
+
 // heldWait completes the wait of a run for blackouts and alerts.
 func heldWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
 	var reasons []string
 	for _, h := range p.DueHolds(p.Upgrade, time.Now()) {
-		reasons = append(reasons, h.Why+", on "+rollout.Names(h.Hosts, p.Members))
-		choice := "theseus run resume " + target.Short(p.Upgrade.ID) + " --ignore " + h.Finding()
-		if !slices.Contains(w.Choices, choice) {
-			w.Choices = append(w.Choices, choice)
-		}
+		reasons = append(reasons, holdText(p, h))
+		offerIgnore(p.Upgrade, h, w)
 	}
-	w.What = strings.Join(reasons, "; and for ")
+	w.What = strings.Join(reasons, andFor)
 	return w
 }
 

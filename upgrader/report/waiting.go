@@ -30,6 +30,8 @@ func working(p ledger.Picture) (api, state string) {
 	}
 	why := Obstructed(up)
 	switch {
+	case dispatch.Baking(up) && up.Bake != nil && up.Bake.Passed >= dispatch.BakeTime(up.Options):
+		return "", strings.TrimSuffix("the bake's time is over, and the first hosts are still watched; "+why, "; ")
 	case dispatch.Baking(up):
 		return "", strings.TrimSuffix("the first hosts bake; "+why, "; ")
 	case kind.Dispatched(up) && row != nil:
@@ -135,7 +137,7 @@ func runWait(p ledger.Picture) *WaitingFor {
 		return heldWait(p, w)
 	}
 	if dispatch.Baking(up) {
-		return bakeWait(p, w)
+		return addFurtherWaits(p, bakeWait(p, w))
 	}
 	if rollout.HeldAtPoint(up) {
 		return pointWait(p)

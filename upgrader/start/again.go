@@ -2,9 +2,11 @@ package start
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/member/target"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -21,9 +23,14 @@ func Again(up *model.Upgrade, body []byte) (Request, error) {
 		if name != "exclude" && name != "ignore" {
 			return o, model.Problemf(model.Malformed, "run option %s: a resumed run keeps its options, except for exclude and ignore", name)
 		}
-		endsWait := name == "ignore" && namesOnlyWaits(up, o.Options.Ignore)
-		if !Repeatable(up) && !endsWait {
+		if Repeatable(up) {
+			continue
+		}
+		if name != "ignore" || len(o.Options.Ignore) == 0 {
 			return o, model.Problemf(model.Conflict, "run option %s: it is only for the repetition of a failed run: leave it out", name)
+		}
+		if err := checkOnlyWaits(up, o.Options.Ignore); err != nil {
+			return o, err
 		}
 	}
 	// The alerts that fire now are accepted only if the request says so again.
@@ -40,11 +47,21 @@ func Again(up *model.Upgrade, body []byte) (Request, error) {
 	return o, nil
 }
 
-// namesOnlyWaits reports whether a working run can accept all of these findings.
-func namesOnlyWaits(up *model.Upgrade, ignore []string) bool {
+// checkOnlyWaits refuses the findings that a working run cannot accept.
+func checkOnlyWaits(up *model.Upgrade, ignore []string) error {
 	waits := []string{model.IgnoreBlackout, model.IgnoreAlerts}
 	if kind.Of(up).TakesHost {
 		waits = append(waits, model.IgnoreNetwork, model.IgnoreLosses)
 	}
-	return len(ignore) > 0 && !slices.ContainsFunc(ignore, func(name string) bool { return !slices.Contains(waits, name) })
+	for _, name := range ignore {
+		switch {
+		case name == model.IgnoreUnapproved:
+			return model.Problemf(model.Conflict, "run option ignore: an open run cannot skip an approval: "+
+				"see its list with `theseus run approve %s --dry-run`, and approve that", target.Short(up.ID))
+		case !slices.Contains(waits, name):
+			return model.Problemf(model.Conflict, "run option ignore: %s is only for the repetition of a failed run: leave it out; "+
+				"a working run can ignore %s", name, strings.Join(waits, ", "))
+		}
+	}
+	return nil
 }

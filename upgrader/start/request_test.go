@@ -184,3 +184,12 @@ func TestExclude_NamesHosts(t *testing.T) {
 		}
 	}
 }
+
+func TestAgain_WorkingRunNamesRemedy(t *testing.T) {
+	up := &model.Upgrade{ID: "r", Phase: model.PhaseRolling, Archive: model.Archive{Hosts: &model.HostRun{Patch: true}}}
+	for name, want := range map[string]string{"unapproved": "theseus run approve r", "quorum": "blackout, alerts, network"} {
+		if _, err := Again(up, []byte(`{"ignore": ["`+name+`"]}`)); model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v", name, err)
+		}
+	}
+}

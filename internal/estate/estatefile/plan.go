@@ -86,6 +86,7 @@ func NoURL() error {
 type Records[T any] struct {
 	Have  []T
 	Limit int // of entries
+	Spare int // how many of Have make room for new ones
 	// Check returns an entry as it would be stored, or its mistake. old is nil for a new one.
 	Check func(old *T, want T) (T, error)
 	// Stays reports whether an entry is exempt from pruning. It is optional.
@@ -96,7 +97,7 @@ type Records[T any] struct {
 // Plan adds the steps that turn a cluster's entries into the wanted ones.
 func (s Section[T]) Plan(p *Plan, want []T, r Records[T]) error {
 	listed := map[string]bool{}
-	count := len(r.Have)
+	count := len(r.Have) - r.Spare
 	for _, entry := range want {
 		name := s.nameOf(entry)
 		if listed[name] {

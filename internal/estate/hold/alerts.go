@@ -156,7 +156,7 @@ func (s Source) Unknown() Hold {
 	if s.Seen.Error == "" {
 		return Hold{}
 	}
-	return Hold{Cause: model.WaitAlertsUnknown, Name: s.Name, Since: s.Seen.Since, IDs: []string{s.Name + "/unknown"},
+	return Hold{Cause: model.WaitAlertsUnknown, Name: s.Name, Since: s.Seen.Since, IDs: []string{s.Name + ": no answer"},
 		Why: "an answer about the alerts of " + s.Name + ": " + s.Seen.Error}
 }
 
@@ -165,7 +165,7 @@ func (s Source) hold(accepted []string, bakeStart string) Hold {
 	h := Hold{Name: s.Name}
 	var firing, repeated []string
 	for _, one := range s.Seen.Series {
-		id := s.Name + "/" + one.ID
+		id := s.Name + ": " + one.Labels + " #" + one.ID // the labels may be cut short
 		switch {
 		case slices.Contains(accepted, id):
 			continue

@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// BlackoutLimit is the number of blackouts, and of those in Record.Past.
+// BlackoutLimit is the number of blackouts, and of those in Record.Past. An ended one makes room for a new one.
 const BlackoutLimit = 64
 
 // Blackout is a stored blackout.
@@ -35,6 +35,31 @@ func (r Record) Blackout(name string) *Blackout {
 		return &r.Blackouts[i]
 	}
 	return nil
+}
+
+// Ended returns the names of the blackouts that have ended, in the order in which they were set.
+func (r Record) Ended(now time.Time) (names []string) {
+	for _, b := range r.Blackouts {
+		if b.State(now) == model.BlackoutEnded {
+			names = append(names, b.Name)
+		}
+	}
+	return names
+}
+
+// PutBlackout adds or replaces a blackout, and reports whether there was room. now is RFC 3339.
+func (r *Record) PutBlackout(b Blackout, now string) bool {
+	replaces := r.RemoveBlackout(b.Name, now)
+	for _, name := range r.Ended(timetext.Stored(now)) {
+		if len(r.Blackouts) >= BlackoutLimit {
+			r.RemoveBlackout(name, now)
+		}
+	}
+	if len(r.Blackouts) >= BlackoutLimit && !replaces { // a restore may have exceeded the limit
+		return false
+	}
+	r.Blackouts = append(r.Blackouts, b)
+	return true
 }
 
 // RemoveBlackout reports whether there was a blackout with that name. now is RFC 3339.

@@ -32,7 +32,7 @@ type Hold struct {
 	Since string
 	Until string   // "" for alerts
 	Why   string   // follows "waits for"
-	IDs   []string // for model.Options.Alerts
+	IDs   []string // for model.Options.Alerts, which a receipt shows
 }
 
 // Finding returns the name with which --ignore lifts the hold.

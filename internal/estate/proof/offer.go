@@ -69,6 +69,9 @@ func (h *Host) Lacks(u update.Update) bool {
 	})
 }
 
+// MayLack is like Lacks, and also true if the host's packages are unknown.
+func (h *Host) MayLack(u update.Update) bool { return len(h.Packages) == 0 || h.Lacks(u) }
+
 // MayRun reports whether the host may have installed an update, even since its record. It cannot if it lacks that source,
 // or leaves the update out.
 func (h *Host) MayRun(u update.Update) bool {

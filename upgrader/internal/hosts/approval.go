@@ -70,7 +70,7 @@ func listForApproval(f proving.Facts, up *model.Upgrade) (list model.ApprovalLis
 		}
 		for _, u := range proving.Planned(up, m.ID) {
 			version, v := proof.VersionOf(u), rule.Judge(h.Platform, h.Offer(u, up.Started))
-			if v.State == model.UpdateWithheld {
+			if v.State == model.UpdateWithheld || !h.MayLack(u) {
 				continue
 			}
 			entry, known := byVersion[version]

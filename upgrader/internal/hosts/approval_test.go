@@ -66,3 +66,16 @@ func TestApproval_CoversItsList(t *testing.T) {
 		wantApproved(id, "[a=2]")
 	})
 }
+
+func TestApproval_OmitsInstalled(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		c.ok(c.SetSchedule(t.Context(), approving, "eve"))
+		id := c.poll(1, 3)
+		c.must(fsm.OpHostWork, fsm.HostWork{ID: id, Run: 1, Member: "2", Work: model.HostWork{Packages: updatesOf("p1", "p100")}})
+		c.move(model.PhaseRolling)
+		c.must(fsm.OpHostProof, fsm.HostProof{Member: "2", Host: recordOf("2")})
+		if list, err := c.ApprovalList(id); err != nil || len(list.Updates) != 1 || list.Updates[0].Source != "p100" {
+			t.Errorf("got %+v, %v", list, err)
+		}
+	})
+}

@@ -97,9 +97,9 @@ func planBlackout(p ledger.Picture, b model.Blackout, now time.Time) (_ model.Bl
 		err = model.Problemf(model.Malformed, "until: %s is not after the beginning, %s: check both dates", b.Until, b.From)
 	case len(b.Reason) > withheld.ReasonLimit || strings.ContainsFunc(b.Reason, unicode.IsControl):
 		err = model.Problemf(model.Malformed, "reason: give one line of at most %d bytes", withheld.ReasonLimit)
-	case old == nil && len(p.Holds.Blackouts) >= hold.BlackoutLimit:
-		err = model.Problemf(model.Refused, "there are %d blackouts, which is the limit: remove one with `theseus blackout remove NAME`",
-			hold.BlackoutLimit)
+	case old == nil && len(p.Holds.Blackouts)-len(p.Holds.Ended(now)) >= hold.BlackoutLimit:
+		err = model.Problemf(model.Refused, "%d blackouts are planned or active, which is the limit: "+
+			"remove one with `theseus blackout remove NAME`", hold.BlackoutLimit)
 	default:
 		err = checkHold(p, "a blackout", b.Name, b.On)
 	}

@@ -153,6 +153,9 @@ func TestAlerts_AcceptOnlyPresentSeries(t *testing.T) {
 		c.wantFinding(anyPatch, "", "alerts")
 		c.ok(c.Start(t.Context(), anyPatch, []byte(`{"ignore": ["alerts"]}`), "eve"))
 		c.move(model.PhaseRolling)
+		if got := fmt.Sprint(c.picture().Upgrade.Options.Alerts); !strings.Contains(got, "shop: old") {
+			t.Errorf("the receipt could not name the accepted series: %s", got)
+		}
 		for _, firing = range [][]string{{"old"}, {"new", "old"}, {"old"}} {
 			c.ok(c.recordAlerts(t.Context(), c.picture(), "boot"))
 			if p := c.picture(); p.Held(p.Upgrade, time.Now()) != (len(firing) == 2) {

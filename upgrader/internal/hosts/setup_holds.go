@@ -45,6 +45,7 @@ func (a *applying) blackouts() error {
 	return estatefile.Blackouts.Plan(a.plan, want, estatefile.Records[model.Blackout]{
 		Have:  have,
 		Limit: hold.BlackoutLimit,
+		Spare: a.stayEnded(),
 		Check: func(_ *model.Blackout, b model.Blackout) (model.Blackout, error) {
 			b, _, err := planBlackout(a.p, b, a.now)
 			if err == nil && a.relabels && timetext.Stored(b.Until).After(a.now) {
@@ -56,8 +57,28 @@ func (a *applying) blackouts() error {
 			_, err := a.SetBlackout(a.ctx, b, a.by)
 			return err
 		},
-		Remove: func(b model.Blackout) error { return a.RemoveBlackout(a.ctx, b.Name) },
+		Remove: func(b model.Blackout) error {
+			err := a.RemoveBlackout(a.ctx, b.Name)
+			if err != nil && model.KindOf(err) == model.NotFound { // it has made room for a new one
+				return nil
+			}
+			return err
+		},
 	})
+}
+
+// stayEnded counts the ended blackouts to which the file gives no later end.
+func (a *applying) stayEnded() (n int) {
+	for _, name := range a.p.Holds.Ended(a.now) {
+		renews := func(b model.Blackout) bool {
+			_, until, err := timetext.Dates(b.From, b.Until, time.UTC, a.now)
+			return b.Name == name && err == nil && until.After(a.now)
+		}
+		if !slices.ContainsFunc(a.want.Blackouts, renews) {
+			n++
+		}
+	}
+	return n
 }
 
 // isOver reports whether a blackout has ended, and was in force here before someone removed it.

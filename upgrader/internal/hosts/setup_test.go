@@ -147,6 +147,24 @@ func TestSetup_Blackouts(t *testing.T) {
 	})
 }
 
+func TestSetup_EndedBlackoutsMakeRoom(t *testing.T) {
+	inCluster(t, fsm.Level, func(c *cluster) {
+		var file string
+		for i := range hold.BlackoutLimit {
+			old := model.Blackout{Name: fmt.Sprint("old", i), From: "1999-01-01T00:00:00Z", Until: "1999-01-03T00:00:00Z"}
+			c.must(fsm.OpBlackoutPut, fsm.BlackoutPut{Blackout: hold.Blackout{Blackout: old}})
+			file += fmt.Sprintf("- {name: new%d, until: 2099-01-01}\n", i)
+		}
+		_, err := c.planFile("blackouts:\n"+file+"- {name: old1, until: 2099-01-01}", true)
+		c.refused(err, model.Refused, "limit of 64")
+		plan, err := c.planFile("blackouts:\n"+file, true)
+		c.ok(err)
+		c.ok(plan.Write())
+		_, err = c.SetBlackout(t.Context(), model.Blackout{Name: "more", Until: "3d"}, "eve")
+		c.refused(err, model.Refused, "the limit")
+	})
+}
+
 func TestSetup_Alerts(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
 		c.Prometheus = func(_ context.Context, _ model.AlertServer, query string) ([]string, error) {

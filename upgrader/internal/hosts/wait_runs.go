@@ -137,7 +137,7 @@ func (f facts) standingBake(up *model.Upgrade, seen model.BakeWait) wait {
 		w.key += "/" + seen.Member
 	}
 	switch {
-	case seen.Cause == model.BakeAlert: // see alertWaits
+	case seen.Cause == model.BakeAlert, seen.Cause == model.BakeAlertRepeated: // see alertWaits
 		return wait{}
 	case seen.Cause == model.BakeApproval:
 		waiting := those(hostsOn(f.Picture, ""), func(id string) bool { return len(proving.Planned(up, id)) > 0 })

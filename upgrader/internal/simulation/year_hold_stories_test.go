@@ -85,6 +85,28 @@ var holdStories = map[string]yearStory{
 		y.inIncident("slow", y.window)
 		y.want(y.production(), "tool3=1")
 	}},
+	"alert fires twice, and a stop": {"", func(y *year) {
+		y.watchAlerts("env=staging")
+		y.quietWeek()
+		y.unheard(func() {
+			y.fireTwice()
+			y.stopRuns()
+		})
+		y.quietWeek()
+		y.want(y.production(), "tool3=0")
+		y.window()
+		y.want(y.production(), "tool3=1")
+	}},
+	"alert beside an approval": {"", func(y *year) {
+		y.watchAlerts("env=staging")
+		y.requireApproval()
+		y.approveLate(1)
+		y.quietWeek()
+		y.inIncident("slow", func() {
+			y.waitFor(40 * time.Second)
+			y.wantCallsFor("n2")
+		})
+	}},
 	"alerts across a restore": {"resolve", func(y *year) {
 		y.watchAlerts("")
 		y.window()

@@ -34,7 +34,7 @@ type judged struct {
 func judge(f proving.Facts, rule proof.Rule, up *model.Upgrade, id string, updates []update.Update) (all []judged, err error) {
 	h, err := f.Host(id)
 	for _, u := range updates {
-		if len(h.Packages) == 0 || h.Lacks(u) {
+		if h.MayLack(u) {
 			all = append(all, judged{u, rule.Judge(h.Platform, h.Offer(u, cmp.Or(up.Started, ledger.Stamp())))})
 		}
 	}

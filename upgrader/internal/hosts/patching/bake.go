@@ -156,10 +156,14 @@ func (w *bakeWatch) failure(ctx context.Context, p ledger.Picture, found []first
 func (w *bakeWatch) record(ctx context.Context, p ledger.Picture, found []firstHost) (well bool, err error) {
 	up := p.Upgrade
 	c := fsm.RunBake{ID: up.ID, Run: up.Runs, Watch: true, Bake: model.Bake{Crashes: slices.Clone(up.Bake.Crashes)}}
-	waits := bakeWaits(p, found)
-	onlyApproval := len(waits) == 0 && w.consent.unapproved > 0
-	if onlyApproval {
-		waits = []model.BakeWait{{Cause: model.BakeApproval, Why: "an approval of its updates", Since: waitingSince(up.Bake, model.BakeApproval)}}
+	waits := bakeWaits(p, slices.Concat(found, alertedHosts(p)))
+	unapproved, err := w.needsApproval(up)
+	if err != nil {
+		return false, err
+	}
+	if unapproved {
+		since := waitingSince(up.Bake, model.BakeApproval)
+		waits = append(waits, model.BakeWait{Cause: model.BakeApproval, Why: "an approval of its updates", Since: since})
 	}
 	same := slices.EqualFunc(waits, up.Bake.Waits(), func(a, b model.BakeWait) bool { // the text may differ each time
 		return a.Member == b.Member && a.Cause == b.Cause && a.Unit == b.Unit
@@ -167,7 +171,7 @@ func (w *bakeWatch) record(ctx context.Context, p ledger.Picture, found []firstH
 	if same && len(waits) > 0 {
 		waits[0].Why = up.Bake.Wait.Why
 	}
-	if len(waits) == 0 || onlyApproval {
+	if len(waits) == 0 || waits[0].Cause == model.BakeApproval {
 		w.task.Announce("")
 	} else {
 		w.task.Announce(waits[0].Why)
@@ -197,7 +201,7 @@ func (w *bakeWatch) record(ctx context.Context, p ledger.Picture, found []firstH
 // only disturbed has none beside another's, which is the likely cause.
 func bakeWaits(p ledger.Picture, found []firstHost) (all []model.BakeWait) {
 	causes := []model.BakeCause{model.BakeFault, model.BakeLosses, model.BakeNetwork, model.BakeStopped, model.BakeSilent, model.BakeDisturbed,
-		model.BakeAlert}
+		model.BakeAlertRepeated, model.BakeAlert}
 	for _, cause := range causes {
 		for _, h := range found {
 			if h.Cause != cause || cause == model.BakeDisturbed && all != nil {

@@ -14,14 +14,21 @@ import (
 
 // This file applies blackouts, alerts and approvals to a bake.
 
-// alertOn describes the alerts that stop the clock of a first host, or returns "".
-func alertOn(p ledger.Picture, id string) string {
+// alertedHosts returns the first hosts whose clock an alert stops, whatever else is wrong with them.
+func alertedHosts(p ledger.Picture) (all []firstHost) {
 	for _, h := range p.HoldsOf(p.Upgrade, time.Now()) {
-		if slices.Contains(h.First, id) {
-			return "it is held until " + h.Why
+		cause := model.BakeAlert
+		if h.Cause == model.WaitAlertRepeated {
+			cause = model.BakeAlertRepeated
+		}
+		for _, row := range dispatch.FirstHosts(p.Upgrade) {
+			listed := slices.ContainsFunc(all, func(other firstHost) bool { return other.Member == row.ID && other.Cause == cause })
+			if slices.Contains(h.First, row.ID) && !listed {
+				all = append(all, firstHost{BakeWait: model.BakeWait{Member: row.ID, Cause: cause, Why: "it is held until " + h.Why}})
+			}
 		}
 	}
-	return ""
+	return all
 }
 
 // othersHeld reports whether none of the waiting hosts could begin. The first hosts are then watched on, as in a closed window.
@@ -37,18 +44,19 @@ func othersHeld(p ledger.Picture) bool {
 // consent is the state of a run's alerts and approvals. When it changes, the watch looks at once.
 type consent struct {
 	alerts     bool
+	repeated   bool // one of them has fired twice
 	unapproved int  // updates, once the time of the bake has passed
 	waived     bool // a person has waived the bake of one of its updates
 }
 
 func (a *Agent) consentOf(p ledger.Picture) (consent, error) {
 	up := p.Upgrade
-	alerts := slices.ContainsFunc(up.Options.First, func(id string) bool { return alertOn(p, id) != "" })
-	terms := proving.OwnTerms(up)
+	alerted := alertedHosts(p)
 	return fsm.Read(a.Records, func(v *fsm.View) (c consent, err error) {
-		c.alerts = alerts
-		rule := proof.Rule{RequireApproval: terms.RequireApproval, Withheld: up.Withheld}
-		if rule.Approved, err = v.Approved(terms.Run, terms.Schedule); err != nil || !rule.RequireApproval && len(rule.Approved) == 0 {
+		c.alerts = len(alerted) > 0
+		c.repeated = slices.ContainsFunc(alerted, func(h firstHost) bool { return h.Cause == model.BakeAlertRepeated })
+		rule, err := approvalRule(v, up)
+		if err != nil || !rule.RequireApproval && len(rule.Approved) == 0 {
 			return c, err
 		}
 		lacking := map[string]bool{}
@@ -63,4 +71,37 @@ func (a *Agent) consentOf(p ledger.Picture) (consent, error) {
 		c.unapproved = len(lacking)
 		return c, nil
 	})
+}
+
+// needsApproval reports whether a host still lacks one of the unapproved updates, which another patch may have installed. The hosts'
+// records are too large for consentOf, which is polled.
+func (w *bakeWatch) needsApproval(up *model.Upgrade) (bool, error) {
+	if w.consent.unapproved == 0 {
+		return false, nil
+	}
+	return fsm.Read(w.Records, func(v *fsm.View) (bool, error) {
+		rule, err := approvalRule(v, up)
+		if err != nil {
+			return false, err
+		}
+		for _, row := range up.Members {
+			h, err := v.HostProof(row.ID)
+			if err != nil {
+				return false, err
+			}
+			for _, u := range proving.Planned(up, row.ID) {
+				if h.MayLack(u) && rule.LacksApproval(u) {
+					return true, nil
+				}
+			}
+		}
+		return false, nil
+	})
+}
+
+// approvalRule returns the part of a run's rule that LacksApproval reads.
+func approvalRule(v *fsm.View, up *model.Upgrade) (proof.Rule, error) {
+	terms := proving.OwnTerms(up)
+	approved, err := v.Approved(terms.Run, terms.Schedule)
+	return proof.Rule{RequireApproval: terms.RequireApproval, Withheld: up.Withheld, Approved: approved}, err
 }

@@ -117,8 +117,6 @@ func (a *Agent) checkFirstHost(ctx context.Context, p ledger.Picture, id string)
 		return because(model.BakeNetwork, health.Network)
 	case lostClients != "":
 		return because(model.BakeDisturbed, lostClients)
-	case alertOn(p, id) != "":
-		return because(model.BakeAlert, alertOn(p, id))
 	}
 	return because("", "")
 }

@@ -40,7 +40,7 @@ func clockOf(up *model.Upgrade, id string) (c proof.Clock, valid bool) {
 
 // isFault reports whether a bake stands for a cause that may lie in its updates.
 func isFault(w model.BakeWait) bool {
-	return w.Cause == model.BakeFault || w.Cause == model.BakeLosses || w.Cause == model.BakeNetwork
+	return slices.Contains([]model.BakeCause{model.BakeFault, model.BakeLosses, model.BakeNetwork, model.BakeAlertRepeated}, w.Cause)
 }
 
 // clocks returns the present clocks of a host, including those in its record whose runs have ended.

@@ -166,7 +166,7 @@ func (f Facts) illness(m model.Member) string {
 	for _, up := range f.Runs() {
 		isOwnFault := func(w model.BakeWait) bool { return w.Member == m.ID && isFault(w) }
 		if dispatch.Baking(up) && slices.ContainsFunc(up.Bake.Waits(), isOwnFault) {
-			return "a bake has found a fault or a loss"
+			return "a bake has found a fault, a loss or a repeated alert"
 		}
 	}
 	return ""
