@@ -28,6 +28,7 @@ type judge struct {
 	monitoring
 
 	badInstalled int // counts the tries to install a bad version
+	wentForward  int // counts the undos that have met a bad old version
 }
 
 type onHost struct {

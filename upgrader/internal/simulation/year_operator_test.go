@@ -361,8 +361,8 @@ func (y *year) command(name string, do func(*process) error) {
 	}
 }
 
-// operate starts a run by hand. It must complete, unless it boots a bad kernel that an earlier run has left, or takes back
-// only some of the bad versions because the others came with another patch.
+// operate starts a run by hand. It must complete, unless it boots a bad kernel that an earlier run has left, returns to a bad
+// version, or takes back only some of the bad versions because the others came with another patch.
 func (y *year) operate(name string, order model.HostRun, options string) {
 	var id string
 	y.command(name, func(p *process) (err error) {
@@ -370,6 +370,7 @@ func (y *year) operate(name string, order model.HostRun, options string) {
 		return err
 	})
 	lost, bad := false, y.regressions()
+	wentForward := y.judge.wentForward
 	y.until(name, func() bool {
 		for _, m := range y.withDefect(losesHost) {
 			if up := y.ByID(id); up != nil && up.TurnOf(m.id) != nil && up.Member(m.id).Overdue {
@@ -380,7 +381,8 @@ func (y *year) operate(name string, order model.HostRun, options string) {
 		return y.ByID(id) == nil || y.ByID(id).Status() != "working"
 	})
 	partCure := order.Undo && y.regressions() > 0 && y.regressions() < bad
-	if up := y.ByID(id); up != nil && up.Phase == model.PhaseFailed && !lost && !partCure {
+	mayFail := lost || partCure || y.judge.wentForward > wentForward
+	if up := y.ByID(id); up != nil && up.Phase == model.PhaseFailed && !mayFail {
 		y.fail("%s has failed: %s", name, up.Final)
 	}
 }

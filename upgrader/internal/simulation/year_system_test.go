@@ -237,7 +237,13 @@ func (s versionedSystem) FreezeRound(ctx context.Context, run string, _ []string
 			return slices.Contains(r.Spare, one.Name)
 		})
 		if len(r.Forward) > 0 {
-			s.w.fail("%s goes forward again, although db runs on any good version", m.id)
+			undo := cmp.Or(m.lists[run+host.UndoSuffix], m.lists[run])
+			changes = only(s.reverse(undo.changed), r.Forward)
+			s.w.judge.wentForward++
+			isBad := func(name string) bool { return s.w.archive[name][m.versions[name]].defectOn(m) != "" }
+			if !slices.ContainsFunc(r.Forward, isBad) {
+				s.w.fail("%s goes forward again, although its old versions are good", m.id)
+			}
 		}
 		l := &frozenList{changes: changes, undo: true}
 		m.lists[run+host.UndoSuffix] = l
