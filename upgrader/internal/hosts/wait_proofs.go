@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
 )
@@ -23,7 +24,8 @@ type proofFacts struct {
 	platforms map[string]update.Platform // by ID
 	// held has the updates that the first hosts leave out themselves, by name. Each has the age of the versions that it has superseded.
 	held  map[string][]model.DatedUpdate
-	first map[string]proof.Host // the records of the first hosts, by name
+	first map[string]proof.Host  // the records of the first hosts, by name
+	gone  []model.PackageVersion // see goneUpdates
 }
 
 // proofCache keeps the facts for fifty times as long as they took to read, since a large estate has megabytes of them.
@@ -51,7 +53,11 @@ func (c *proofCache) read(f proving.Facts, schedules []scheduleFacts) (proofFact
 	if err != nil {
 		return proofFacts{}, err
 	}
-	c.proofFacts = proofFacts{all.Updates, all.platforms, map[string][]model.DatedUpdate{}, map[string]proof.Host{}}
+	gone, err := goneUpdates(f.View, all.Updates)
+	if err != nil {
+		return proofFacts{}, err
+	}
+	c.proofFacts = proofFacts{all.Updates, all.platforms, map[string][]model.DatedUpdate{}, map[string]proof.Host{}, gone}
 	for _, id := range first {
 		name := f.Members[id].Name
 		recorded, err := f.View.RecordedHost(name)
@@ -69,12 +75,37 @@ func (c *proofCache) read(f proving.Facts, schedules []scheduleFacts) (proofFact
 	return c.proofFacts, nil
 }
 
+func isStuck(u model.PendingUpdate) bool { return u.State == model.UpdateUnproven && u.Arrives == "" }
+
+// goneUpdates returns the stuck updates that their hosts have downloaded, and for whose packages they no longer list any.
+// The vendor has probably withdrawn them, so no first host could try them.
+func goneUpdates(v *fsm.View, updates []model.PendingUpdate) (gone []model.PackageVersion, _ error) {
+	stuck := those(updates, isStuck)
+	var hosts []string
+	for _, u := range stuck {
+		hosts = local.AppendMissing(hosts, u.Hosts...)
+	}
+	for i := 0; i < len(hosts) && len(stuck) > 0; i++ {
+		pending, err := pendingOn(v, hosts[i])
+		if err != nil {
+			return nil, err
+		}
+		stuck = slices.DeleteFunc(stuck, func(u model.PendingUpdate) bool {
+			return slices.ContainsFunc(pending, func(one model.PackageChange) bool { return slices.Contains(u.Packages, one.Name) })
+		})
+	}
+	for _, u := range stuck {
+		gone = append(gone, model.PackageVersion{Package: u.Source, Version: u.Version})
+	}
+	return gone, nil
+}
+
 // unprovenUpdates finds the first hosts that keep an update from being proven, unless their next patch installs it, or they
 // try a later version.
 func unprovenUpdates(f facts) (all []wait) {
 	for _, u := range f.updates {
 		version := model.PackageVersion{Package: u.Source, Version: u.Version}
-		stuck := u.State == model.UpdateUnproven && u.Arrives == ""
+		stuck := isStuck(u) && !slices.Contains(f.gone, version)
 		if !stuck || withheld.Check(version) != nil { // a host's text must not reach a command unchecked
 			continue
 		}

@@ -126,12 +126,15 @@ func (y *year) untriedFor(name string) (hosts []*member) {
 	return hosts
 }
 
-// isFollowed reports whether a first host tries the updates for another host.
-func (y *year) isFollowed(first *member) bool {
+// holdsOthersUp reports whether a first host holds a package whose update a host that follows it lacks.
+func (y *year) holdsOthersUp(first *member) bool {
 	for _, s := range y.judge.schedules {
-		follows := func(m *member) bool { return m.platform == first.platform && y.judge.covers(*s.Options, m) }
-		if y.judge.covers(*s.Options, first) && slices.ContainsFunc(y.production(), follows) {
-			return true
+		for _, m := range y.production() {
+			follows := m.platform == first.platform && y.judge.covers(*s.Options, m) && y.judge.covers(*s.Options, first)
+			lacks := func(name string) bool { return first.onHold[name] && m.versions[name] < y.offered(name) }
+			if follows && slices.ContainsFunc(yearPackages, lacks) {
+				return true
+			}
 		}
 	}
 	return false

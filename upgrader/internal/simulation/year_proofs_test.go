@@ -443,6 +443,17 @@ var proofStories = map[string]yearStory{
 		}
 		y.want(y.production(), "libssl=1 tool4=0")
 	}},
+	"withdrawn before a first host has listed it": {"", func(y *year) {
+		y.watchAlerts("env=staging")
+		y.members[3].noRefresh = true
+		y.window()
+		y.members[3].noRefresh = false
+		y.midweek(func() { y.withdraw("tool3") })
+		for range 2 { // the run misses these windows, in which it would find that out
+			y.inIncident(y.newSeries(), y.window)
+			y.midweek(func() {})
+		}
+	}},
 	"two platforms": {"", func(y *year) {
 		y.onTrixie(y.members[3:]...)
 		y.setHold(y.members[3], "tool3", true)

@@ -68,6 +68,9 @@ func (y *year) improvise() {
 		} else {
 			y.quietWeek()
 		}
+		if !slices.ContainsFunc(y.staging(), y.holdsOthersUp) { // nobody is called for such a hold
+			y.releaseHolds()
+		}
 		if wasIll && len(y.commands) == commands {
 			y.announceIllness()
 		}
@@ -161,13 +164,9 @@ func (y *year) drawWindow() {
 	case 5:
 		y.setHold(other, name, true)
 		defer y.setHold(other, name, false)
-	case 6: // only a call ends this hold
+	case 6: // only a call ends this hold, if another host waits for it
 		y.release(name, "")
-		first := pick(y.rng, y.staging()...)
-		y.setHold(first, name, true)
-		if !y.isFollowed(first) { // no host waits for it, so nobody is called
-			defer y.setHold(first, name, false)
-		}
+		y.setHold(pick(y.rng, y.staging()...), name, true)
 		y.heldUntil = max(y.week, y.darkUntil, y.approvesIn-1) + 2
 	case 7:
 		y.drawIncident(y.window)
