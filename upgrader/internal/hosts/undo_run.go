@@ -8,6 +8,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/estate/received"
 	"github.com/theseusd/theseus/internal/estate/update"
+	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/member/target"
@@ -124,9 +125,11 @@ func (s *Service) undoEntries(undo *model.Upgrade, evidence []model.PackageChang
 		last = max(last, in.Run)
 		maps.Copy(sources, in.Sources)
 	}
+	var blamed []model.PackageChange // by its bake; the entries may be those of another bake on that host
 	for _, up := range hostRuns(p) {
 		if hostrun.PatchID(up) == undo.Archive.Hosts.UndoOf {
 			last = max(last, up.ID)
+			blamed = append(blamed, blamedInBake(up)...)
 		}
 	}
 	entries, err := s.Withheld()
@@ -134,7 +137,8 @@ func (s *Service) undoEntries(undo *model.Upgrade, evidence []model.PackageChang
 	explains := func(w model.Withheld) bool {
 		earlierFault := slices.ContainsFunc(patch, func(in received.Installation) bool { return in.Run == w.Run })
 		inPatch := len(update.Withheld(changes, []model.PackageVersion{w.PackageVersion}, sources)) > 0
-		return w.Run == last || inPatch && !earlierFault
+		ownFault := w.Run == last || withheld.Matches(w.PackageVersion, blamed, sources)
+		return ownFault || inPatch && !earlierFault
 	}
 	if err != nil || slices.ContainsFunc(entries, explains) {
 		return nil, err
@@ -149,6 +153,15 @@ func (s *Service) undoEntries(undo *model.Upgrade, evidence []model.PackageChang
 	}
 	slices.SortStableFunc(whole, func(a, b model.Withheld) int { return cmp.Compare(a.String(), b.String()) })
 	return slices.Compact(whole), nil
+}
+
+func blamedInBake(up *model.Upgrade) (all []model.PackageChange) {
+	for _, row := range up.Members {
+		if row.Host != nil && row.Host.Blame != nil && row.Host.Blame.InBake {
+			all = append(all, row.Host.Blame.Packages...)
+		}
+	}
+	return all
 }
 
 // installedElsewhere returns advice for the undo of a run, if later patches such as a catch-up have brought its versions to other hosts.

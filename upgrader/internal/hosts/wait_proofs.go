@@ -179,11 +179,11 @@ func (f facts) justAhead(first string, u model.PendingUpdate) bool {
 	})
 }
 
-// untriedPlatforms returns the platforms of a schedule's hosts that none of its first hosts is known to have.
+// untriedPlatforms returns the platforms of a schedule's hosts that none of its first hosts may have.
 func (f facts) untriedPlatforms() (all []string) {
 	for _, s := range f.schedules {
 		for _, id := range s.others {
-			same := func(first string) bool { return f.platforms[first] == f.platforms[id] }
+			same := func(first string) bool { return f.platforms[first] == f.platforms[id] || f.platforms[first] == "" }
 			if len(s.first) > 0 && f.platforms[id] != "" && !slices.ContainsFunc(s.first, same) {
 				all = local.AppendMissing(all, string(f.platforms[id]))
 			}

@@ -392,3 +392,11 @@ func TestWaits_FailedWithAnotherPatch(t *testing.T) {
 		}
 	}
 }
+
+func TestSummary_PlatformOfFirstHostUnknown(t *testing.T) {
+	s := newScene(t)
+	s.platforms = map[string]update.Platform{"2": "debian bookworm amd64"}
+	if got := s.untriedPlatforms(); got != nil {
+		t.Errorf("names %v, although n1 has yet to report", got)
+	}
+}

@@ -180,7 +180,7 @@ var proofStories = map[string]yearStory{
 		y.unheard(y.quietWeek)
 		y.wantCallsFor("n4")
 	}},
-	"regressions in two patches": {"undo undo allow", func(y *year) {
+	"regressions in two patches": {"undo undo", func(y *year) {
 		y.twoSchedules(laterWindow, true)
 		openings := y.openings()
 		y.release("libdb", regresses)
@@ -453,6 +453,18 @@ var proofStories = map[string]yearStory{
 			y.inIncident(y.newSeries(), y.window)
 			y.midweek(func() {})
 		}
+	}},
+	"two bakes on a host have one suspect": {"undo", func(y *year) {
+		y.twoSchedules(laterWindow, true)
+		y.changeSchedule(func(s *model.PatchSchedule) { s.Options.Bake = "90s" })
+		y.lack(agentPackage, y.members[4])
+		y.release(agentPackage, killsAgent)
+		openings := y.openings()
+		y.opening(openings[0])
+		y.release("tool4", "")
+		y.opening(openings[1])
+		y.midweek(func() {})
+		y.wantWithheld("agent=1")
 	}},
 	"two platforms": {"", func(y *year) {
 		y.onTrixie(y.members[3:]...)

@@ -60,7 +60,8 @@ func (a *Agent) judgeLateFault(ctx context.Context, q blameQuestion) (v journal.
 	return judgeFaults(links, slices.Concat(q.Services, q.Units), changes), nil
 }
 
-// candidates returns the updates of a patch that this host still has. Those that have passed an earlier bake are left out.
+// candidates returns the updates that this host still has of a patch, and of the others that bake here.
+// Those that have passed an earlier bake are left out.
 func (a *Agent) candidates(ctx context.Context, patch string) ([]model.PackageChange, error) {
 	p, err := a.Ledger().Look()
 	if err != nil {
@@ -77,11 +78,17 @@ func (a *Agent) candidates(ctx context.Context, patch string) ([]model.PackageCh
 	changes := own.Of(patch).Packages()
 	var proven map[string]string
 	for _, up := range p.Runs() {
-		if !hostrun.Updates(up) || hostrun.PatchID(up) != patch {
+		if !hostrun.Updates(up) {
+			continue
+		}
+		spreads := up.Bake != nil && up.Bake.Over // its own versions are proven then
+		if hostrun.PatchID(up) != patch {
+			if !spreads && !up.Completed && slices.Contains(up.Options.First, a.Self.ID) {
+				changes = append(changes, own.Of(hostrun.PatchID(up)).Packages()...)
+			}
 			continue
 		}
 		changes = append(changes, hostrun.Changes(up)...) // a first host may have some from another patch
-		spreads := up.Bake != nil && up.Bake.Over         // its own versions are proven then
 		if hostrun.Purpose(up) == model.PatchRegular && !spreads {
 			if proven, err = a.provenFor(up.Archive.Hosts.Scheduled.Schedule, s); err != nil {
 				return nil, err
