@@ -103,11 +103,15 @@ func (f *facts) addHosts(v *fsm.View) (err error) {
 	return err
 }
 
-// isDoubtful reports whether a host has an unhealthy service, a failure in an open run, or a suspect installed.
+// isDoubtful reports whether a host has an unhealthy service or a suspect, has failed in an open run, or stops a bake.
 func (f facts) isDoubtful(m model.Member) bool {
-	failedIn := func(up *model.Upgrade) bool { return up.Member(m.ID) != nil && up.Member(m.ID).Step == model.StepFailed }
+	holdsUp := func(up *model.Upgrade) bool {
+		row := up.Member(m.ID)
+		stopsBake := slices.ContainsFunc(up.Bake.Waits(), func(w model.BakeWait) bool { return w.Member == m.ID })
+		return stopsBake || row != nil && row.Step == model.StepFailed
+	}
 	installed := func(w model.Withheld) bool { return f.runsOn(m.Name, w) }
-	return hasIllService(m) || slices.ContainsFunc(f.Runs(), failedIn) || slices.ContainsFunc(f.suspects, installed)
+	return hasIllService(m) || slices.ContainsFunc(f.Runs(), holdsUp) || slices.ContainsFunc(f.suspects, installed)
 }
 
 func (f facts) schedulesOf(id string) []scheduleFacts {

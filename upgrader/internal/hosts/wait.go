@@ -87,11 +87,27 @@ func (f facts) fill(text string, w wait) string {
 	}
 	selector := strings.Join(w.Hosts, ",")
 	return strings.TrimSpace(strings.NewReplacer(
+		"theseus run undo ID", undoCommand(f.runToUndo(w)),
 		"HOSTS", natural.List(w.Hosts, hostrun.Few), "HOST", cmp.Or(w.Hosts...), "SELECTOR", selector,
 		"CHECKSUM", fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(selector))),
 		"NAMES", natural.List(w.names, hostrun.Few), "NAME", cmp.Or(w.names...), "VERSION", w.version,
 		"BOOTED", strings.Join(those(w.names, system.IsBooted), ","),
 		"RUN", title, "ID", target.Short(w.Run), "WHY", w.Why, "TIME", w.Until, "SCHEDULE", schedule, "OPTIONS", flags).Replace(text))
+}
+
+// runToUndo returns the ID of a wait's run, unless that only bakes versions which another patch has installed on the host.
+func (f facts) runToUndo(w wait) string {
+	up := f.ByID(w.Run)
+	m, _ := f.Named(cmp.Or(w.Hosts...))
+	if !hostrun.Updates(up) || len(f.received[m.ID].Of(hostrun.PatchID(up))) > 0 {
+		return w.Run
+	}
+	for _, in := range f.received[m.ID] {
+		if in.Undoable && in.Shares(hostrun.Changes(up)) {
+			return in.Run
+		}
+	}
+	return w.Run
 }
 
 // call renders a wait that needs a person.

@@ -400,3 +400,13 @@ func TestSummary_PlatformOfFirstHostUnknown(t *testing.T) {
 		t.Errorf("names %v, although n1 has yet to report", got)
 	}
 }
+
+func TestWaits_BakeOfAnotherPatch(t *testing.T) {
+	s := newScene(t)
+	s.stands(model.BakeFault, "")
+	s.run().Member("2").Host = &model.HostWork{Packages: updatesOf("a")}
+	s.received = map[string]received.Host{"1": {{Run: "other", Patch: "other", Packages: updatesOf("a"), Undoable: true}}}
+	if got := s.call(s.waits()[0], "").Command; got != "theseus run undo other" {
+		t.Errorf("advises %q, although that run has installed nothing", got)
+	}
+}
