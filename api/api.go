@@ -195,7 +195,7 @@ func (a *API) SetReady(d Deps) {
 	a.restart = restartRoutes{d.Restarts}
 	a.past = historyRoutes{records: d.Store}
 	a.notified = notificationRoutes{notifier: d.Notifier, records: d.Store, access: a.access}
-	a.setup = setupRoutes{hosts: d.Setup, records: d.Store, access: a.access, receivers: &a.notified}
+	a.setup = setupRoutes{hosts: d.Setup, records: d.Store, access: a.access, receivers: &a.notified, metrics: a.metrics}
 	// Open the metrics before admitting requests, so that the downtime they report ends no later than a
 	// client's first response.
 	a.metrics.Open(metrics.Sources{Self: d.Self, Process: d.Process, Cluster: d.Cluster, Status: d.Status, Records: d.Store,

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/api/access"
+	"github.com/theseusd/theseus/api/metrics"
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/internal/estate/estatefile"
 	"github.com/theseusd/theseus/internal/member/backupschedule"
@@ -29,6 +30,7 @@ type setupRoutes struct {
 	records   records
 	access    *access.Control
 	receivers *notificationRoutes
+	metrics   *metrics.Registry
 }
 
 func (a *API) routeSetup() {
@@ -59,28 +61,52 @@ func (a *setupRoutes) apply(_ http.Header, r *http.Request) (int, any, error) {
 	if err != nil {
 		return 0, nil, err
 	}
+	if dryRun {
+		result, err := a.preview(r)
+		return http.StatusOK, result, err
+	}
+	result, err := a.write(r)
+	a.metrics.Applied(len(result.Changes), err)
+	return http.StatusOK, result, err
+}
+
+func (a *setupRoutes) preview(r *http.Request) (none model.SetupResult, err error) {
 	plan, err := a.plan(r)
 	if err != nil {
-		return 0, nil, err
+		return none, err
+	}
+	for _, step := range plan.Steps() {
+		if step.Admin && !access.LoginOf(r).Role.Covers(admin) {
+			plan.Warn(step.Section, step.Name, "only an admin may change it, so your apply would be refused")
+		}
 	}
 	result := plan.Result()
-	result.DryRun = dryRun
-	if dryRun || len(result.Changes) == 0 {
-		return http.StatusOK, result, nil
+	result.DryRun = true
+	return result, nil
+}
+
+func (a *setupRoutes) write(r *http.Request) (none model.SetupResult, err error) {
+	plan, err := a.plan(r)
+	if err != nil {
+		return none, err
+	}
+	result := plan.Result()
+	if len(result.Changes) == 0 {
+		return result, nil
 	}
 	for _, step := range plan.Steps() {
 		if !step.Admin {
 			continue
 		}
 		if err := a.access.Require(r, admin, "change "+estatefile.Title(step.Section, step.Name)); err != nil {
-			return 0, nil, err
+			return none, err
 		}
 	}
 	note := "began to apply an estate file: " + model.Counted(len(result.Changes), "change")
 	if err := a.access.Note(r, model.AuditUpgrade, note); err != nil {
-		return 0, nil, err
+		return none, err
 	}
-	return http.StatusOK, result, plan.Write()
+	return result, plan.Write()
 }
 
 func (a *setupRoutes) plan(r *http.Request) (*estatefile.Plan, error) {

@@ -55,6 +55,9 @@ func TestApply_ReceiversAndBackups(t *testing.T) {
 	apply("", `{"receivers":[]}`, 200, false, `"unlisted":[{`)
 	apply("?prune=true", `{"receivers":[]}`, 200, true, `"unlisted":[]`)
 	m.want(t, "GET", estatePath, "", 200, `{"labels":{"n1":{"env":"staging"}},"receivers":[]}`)
+	for _, series := range []string{`"changed"} 3`, `"unchanged"} 3`, `"failed"} 4`} {
+		m.says(t, "GET", "/metrics", "", 200, "theseus_estate_applies_total{result="+series)
+	}
 }
 
 func TestApply_OperatorsLimits(t *testing.T) {
@@ -62,6 +65,7 @@ func TestApply_OperatorsLimits(t *testing.T) {
 	must(t, m.cluster, fsm.OpBackupSchedule, fsm.BackupSchedule{Schedule: model.BackupSchedule{Every: "1d", Keep: 3}})
 	m.want(t, "PUT", estatePath, `{"backups":{"every":"1d","keep":3}}`, 200, "")
 	m.want(t, "PUT", estatePath, `{"backups":{"every":"1d","keep":1}}`, 403, "")
+	m.says(t, "PUT", estatePath+"?dry-run=true", `{"backups":{"every":"1d","keep":1}}`, 200, "backups: only an admin")
 	m.want(t, "PUT", estatePath+"?prune=true", `{"labels":{}}`, 403, "")
 	m.want(t, "PUT", estatePath+"?dry-run=true", `{"receivers":[{"name":"ops","url":"https://ops.invalid"}]}`, 403, "")
 	m.want(t, "PUT", estatePath+"?dry-run=true", `{"alerts":[{"name":"shop","query":"up","url":"https://shop.invalid"}]}`, 403, "")

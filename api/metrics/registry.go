@@ -64,8 +64,9 @@ type Sources struct {
 // Registry holds a member's metrics. It is safe for concurrent use.
 type Registry struct {
 	*requests
-	all    *prometheus.Registry
-	member atomic.Pointer[memberState] // nil until Open
+	applies *prometheus.CounterVec
+	all     *prometheus.Registry
+	member  atomic.Pointer[memberState] // nil until Open
 }
 
 // memberState holds the state for all metrics other than requests.
@@ -76,7 +77,7 @@ type memberState struct {
 
 // New returns a registry with only request and process metrics.
 func New() *Registry {
-	r := &Registry{requests: newRequests(), all: prometheus.NewRegistry()}
+	r := &Registry{requests: newRequests(), applies: newApplies(), all: prometheus.NewRegistry()}
 	r.all.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		r.requests.total, r.requests.took, r.requests.inFlight, r)
 	return r
@@ -118,6 +119,7 @@ func (r *Registry) Collect(out chan<- prometheus.Metric) {
 	if o == nil {
 		return
 	}
+	r.applies.Collect(out)
 	s := scrape{out}
 	s.member(o)
 	s.disk(o.Process)

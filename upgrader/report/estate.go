@@ -109,6 +109,11 @@ func bakeWait(p ledger.Picture, w *WaitingFor) *WaitingFor {
 		if up.Options.Window != "" {
 			w.Then += ", in the window " + up.Options.Window
 		}
+		for _, h := range p.HoldsOf(up, timetext.Stored(w.Until)) {
+			if h.Cause == model.WaitBlackout {
+				w.Then += "; but only after " + holdText(p, h)
+			}
+		}
 	case !schedule.Open(up.Options, time.Now()):
 		w.What = "the next window, while the first hosts bake on: " + schedule.WindowText(up.Options.Window, time.Now())
 	default:

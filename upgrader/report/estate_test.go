@@ -42,3 +42,12 @@ func TestWaiting_AfterBakeHidesNoWait(t *testing.T) {
 		}
 	}
 }
+
+func TestWaiting_BlackoutOutlastsBake(t *testing.T) {
+	p := afterBake()
+	p.Upgrade.Bake = &model.Bake{At: ledger.Stamp()}
+	p.Holds.Blackouts = []hold.Blackout{{Blackout: model.Blackout{Name: "holidays", Until: "2999-01-01T00:00:00Z"}}}
+	if w := Waiting(p); !strings.Contains(w.Then, "holidays") {
+		t.Errorf("got %+v", w)
+	}
+}

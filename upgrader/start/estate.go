@@ -45,7 +45,8 @@ func (r Body) parseHostOptions(more map[string]string) error {
 	if r.Bake != "" {
 		d, err := timetext.Duration(r.Bake)
 		if err != nil || d < 0 || d > bakeLimit {
-			return malformed(model.OptionBake, fmt.Errorf("%.40q is not a time from 0s to %s: write it as 72h", r.Bake, rollout.Span(bakeLimit)))
+			const days = bakeLimit / (24 * time.Hour)
+			return malformed(model.OptionBake, fmt.Errorf("%.40q is not a time from 0s to %d days: write it as 72h", r.Bake, days))
 		}
 		more[model.OptionBake] = rollout.Span(d)
 	}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"math"
 	"os"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,7 +20,7 @@ import (
 // New returns an App that uses this process's streams and environment.
 func New(version string) *App {
 	return &App{
-		Version: version, Env: os.Getenv, Patience: 5 * time.Second,
+		Version: version, Env: os.Getenv, lookUp: os.LookupEnv, Patience: 5 * time.Second,
 		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr,
 		InTerminal: terminal(os.Stdin) && terminal(os.Stderr), OutTerminal: terminal(os.Stdout), ErrTerminal: terminal(os.Stderr), Size: size,
 	}
@@ -42,6 +43,9 @@ type App struct {
 
 	// Local returns the context of this host's member, or an empty one. It may be nil.
 	Local func() contexts.Context
+
+	lookUp func(string) (string, bool) // tells an empty variable from an unset one; may be nil
+	warned sync.Once                   // of an empty login
 
 	flags flags
 	typed string // user:password entered at the prompt

@@ -64,8 +64,9 @@ func (a *App) connect() (*client.Client, error) {
 	if err := a.login(&conf); err != nil {
 		return nil, err
 	}
-	if conf.Token == "" && conf.User == "" {
+	if conf.Token == "" && conf.User == "" && in.Token != "" {
 		conf.Token = in.Token
+		a.warned.Do(a.warnOfEmptyLogin)
 	}
 	a.lacksLogin = len(in.Endpoints) == 0 && a.flags.endpoint+a.flags.ca+conf.Token+conf.User == ""
 	if conf.CA, err = a.CACert(); err != nil {
@@ -79,6 +80,20 @@ func (a *App) connect() (*client.Client, error) {
 		return nil, a.badSetting(endpointSetting, err, a.endpoint(), endpointVariables()...)
 	}
 	return api, nil
+}
+
+// warnOfEmptyLogin names a variable of the login that is set, although none has given credentials. It is no error, because
+// released programs promise that an empty variable is unset.
+func (a *App) warnOfEmptyLogin() {
+	if a.lookUp == nil {
+		return
+	}
+	for _, name := range loginVariables() {
+		if _, isSet := a.lookUp(name); isSet {
+			a.Tell(nil, "warning: %s is set but empty, so this command uses the saved login, or root's: give it a value, or unset it", name)
+			return
+		}
+	}
 }
 
 // WithLocal is like With for the member on this host, with the token that root derives from its key.

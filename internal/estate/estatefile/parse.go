@@ -28,14 +28,28 @@ type File struct {
 	// Missing holds the files of secrets that do not exist. Only a file with the name from an export may be missing.
 	Missing []string
 
-	lines map[string]int // by Title
+	lines map[string]int     // by Title
+	keys  map[string][]field // likewise
 	read  func(name string) ([]byte, error)
 }
 
-// Line returns the line in which an entry begins, or 0.
-func (f *File) Line(section, name string) int { return f.lines[Title(section, name)] }
+// Locate returns a Mistake's message with its line, or "" if the file lacks that entry. If the message begins with a key of the entry,
+// it gets that key's line and spelling.
+func (f *File) Locate(section, name, message string) string {
+	title := Title(section, name)
+	if f.lines[title] == 0 {
+		return ""
+	}
+	subject, rest, _ := strings.Cut(strings.TrimPrefix(message, title+": "), ": ")
+	for _, k := range f.keys[title] {
+		if strings.EqualFold(strings.TrimPrefix(subject, "run option "), strings.ReplaceAll(k.name, "-", "")) {
+			return fmt.Sprintf("line %d: %s: %s: %s", k.line, title, k.name, rest)
+		}
+	}
+	return fmt.Sprintf("line %d: %s", f.lines[title], message)
+}
 
-// Parse reads an estate file in UTF-8. read returns the text in the file of a secret. The error has a line for each wrong entry.
+// Parse reads an estate file in UTF-8. read returns the text in the file of a secret. The error has a line for each mistake.
 func Parse(text []byte, read func(name string) ([]byte, error)) (*File, error) {
 	root, err := document(text)
 	if err != nil {
@@ -46,7 +60,7 @@ func Parse(text []byte, read func(name string) ([]byte, error)) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	file := &File{lines: map[string]int{}, read: read}
+	file := &File{lines: map[string]int{}, keys: map[string][]field{}, read: read}
 	var mistakes []error
 	for _, section := range sections {
 		if !section.blank() {
@@ -137,27 +151,33 @@ func (s Section[T]) parseEntry(file *File, entry field, into *T) error {
 	if err != nil {
 		return err
 	}
+	var mistakes []error
 	for i := range names {
+		var err error
 		k := s.keys(into)[i] // anew, since the key of a secret depends on the entry's name
 		at := slices.IndexFunc(fields, func(f field) bool { return f.name == k.name })
 		switch {
 		case at < 0 && k.required:
 			err = entry.errorf("this entry lacks the key %s: add it", k.name)
 		case at < 0:
+		case k.required && fields[at].empty():
+			err = fields[at].errorf("it has no value, and is required: give one")
 		case k.secret != nil:
 			err = file.readSecret(k, fields[at])
 		default:
 			err = k.set(fields[at])
 		}
-		if err != nil {
-			return err
-		}
+		mistakes = append(mistakes, err)
+	}
+	if err := errors.Join(mistakes...); err != nil {
+		return err
 	}
 	title := Title(s.name, s.nameOf(*into))
 	if first, twice := file.lines[title]; twice {
 		return entry.errorf("the entry in line %d has the same %s: keep one, or change it", first, names[0])
 	}
 	file.lines[title] = entry.line
+	file.keys[title] = fields
 	return nil
 }
 

@@ -85,13 +85,20 @@ func NoURL() error {
 // Records is a cluster's side of one section.
 type Records[T any] struct {
 	Have  []T
-	Limit int // of entries
-	Spare int // how many of Have make room for new ones
+	After *[]T // optional; receives the entries that the cluster will have
+	Limit int  // of entries
+	Spare int  // how many of Have make room for new ones
 	// Check returns an entry as it would be stored, or its mistake. old is nil for a new one.
 	Check func(old *T, want T) (T, error)
 	// Stays reports whether an entry is exempt from pruning. It is optional.
 	Stays       func(T) bool
 	Put, Remove func(T) error
+}
+
+func (r Records[T]) keep(entry T) {
+	if r.After != nil {
+		*r.After = append(*r.After, entry)
+	}
 }
 
 // Plan adds the steps that turn a cluster's entries into the wanted ones.
@@ -119,6 +126,7 @@ func (s Section[T]) Plan(p *Plan, want []T, r Records[T]) error {
 		if err != nil {
 			return Mistake(s.name, name, err)
 		}
+		r.keep(entry)
 		change.Fields = s.difference(*cmp.Or(old, new(T)), entry)
 		if len(change.Fields) > 0 {
 			p.Put(Step{SetupChange: change, Admin: s.admin, Write: func() error { return r.Put(entry) }})
@@ -134,6 +142,7 @@ func (s Section[T]) Plan(p *Plan, want []T, r Records[T]) error {
 
 func (s Section[T]) planUnlisted(p *Plan, old T, r Records[T]) {
 	if r.Stays != nil && r.Stays(old) {
+		r.keep(old)
 		return
 	}
 	change := model.SetupChange{Action: model.SetupRemove, Section: s.name, Name: s.nameOf(old), Fields: s.difference(old, *new(T))}
@@ -141,6 +150,7 @@ func (s Section[T]) planUnlisted(p *Plan, old T, r Records[T]) {
 	if p.Prune {
 		return
 	}
+	r.keep(old)
 	if _, err := r.Check(&old, old); err != nil {
 		p.Warn(s.name, change.Name, fmt.Sprintf("it stays, and does not fit the file: %v", err))
 	}

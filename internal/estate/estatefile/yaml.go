@@ -28,6 +28,10 @@ func (f field) errorf(format string, args ...any) error {
 // blank reports whether nothing follows the key.
 func (f field) blank() bool { return f.node.Tag == "!!null" }
 
+func (f field) empty() bool {
+	return f.node.Kind == yaml.ScalarNode && strings.TrimSpace(f.node.Value) == ""
+}
+
 // text returns the value as it is written, so that no stays no, and 1.10 stays 1.10.
 func (f field) text() (string, error) {
 	text := strings.TrimSpace(f.node.Value)
@@ -74,7 +78,13 @@ func (f field) fields(valid []string) (all []field, err error) {
 }
 
 func unknown(what, typed string, valid []string) error {
-	if nearest := natural.Nearest(typed, valid); nearest != "" {
+	nearest := natural.Nearest(typed, valid)
+	for _, name := range valid {
+		if nearest == "" && strings.HasSuffix(name, "-"+typed) {
+			nearest = name
+		}
+	}
+	if nearest != "" {
 		return fmt.Errorf("unknown %s %.70q: did you mean %s?", what, typed, nearest)
 	}
 	return fmt.Errorf("unknown %s %.70q: expected one of %s", what, typed, strings.Join(valid, ", "))

@@ -39,7 +39,7 @@ func Date(text string, zone *time.Location, now time.Time) (start, end time.Time
 	}
 	switch len(days) {
 	case 0:
-		return start, end, fmt.Errorf("%.70q is not a date: write one such as 2027-12-20, \"2027-12-20 18:00 Europe/Berlin\" or 3d", text)
+		return start, end, fmt.Errorf("%.70q is not a date: write one such as 2027-12-20 or \"2027-12-20 18:00 Europe/Berlin\"", text)
 	case 1:
 		return days[0], days[0].AddDate(0, 0, 1), nil
 	}

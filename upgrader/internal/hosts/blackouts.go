@@ -86,15 +86,16 @@ func planBlackout(p ledger.Picture, b model.Blackout, now time.Time) (_ model.Bl
 	if b.From == "" && old != nil && old.State(now) != model.BlackoutPlanned {
 		from = timetext.Stored(old.From)
 	}
+	typed := b
 	b.From, b.Until = from.Format(time.RFC3339), until.Format(time.RFC3339)
 	b.Reason = strings.TrimSpace(b.Reason)
 	switch {
 	case old != nil && old.Blackout == b:
 		return b, false, nil
 	case !until.After(now):
-		err = model.Problemf(model.Malformed, "until: its end, %s, is in the past: give a later end, or remove the blackout", b.Until)
+		err = model.Problemf(model.Malformed, "until: its end, %s, is in the past: give a later end, or remove the blackout", typed.Until)
 	case !until.After(from):
-		err = model.Problemf(model.Malformed, "until: %s is not after the beginning, %s: check both dates", b.Until, b.From)
+		err = model.Problemf(model.Malformed, "until: %s is not after the beginning, %s: check both dates", typed.Until, b.From)
 	case len(b.Reason) > withheld.ReasonLimit || strings.ContainsFunc(b.Reason, unicode.IsControl):
 		err = model.Problemf(model.Malformed, "reason: give one line of at most %d bytes", withheld.ReasonLimit)
 	case old == nil && len(p.Holds.Blackouts)-len(p.Holds.Ended(now)) >= hold.BlackoutLimit:

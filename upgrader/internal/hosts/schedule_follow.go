@@ -22,7 +22,7 @@ func (s *Service) followSchedule(ctx context.Context, schedule model.PatchSchedu
 		return err
 	}
 	for _, up := range p.Runs() {
-		if hostrun.Purpose(up) == "" || up.Archive.Hosts.Scheduled.Schedule != schedule.Name || up.Status() != "working" || up.Stop {
+		if !worksFor(up, schedule.Name) {
 			continue
 		}
 		c, err := amendment(p, up, schedule)
@@ -37,6 +37,11 @@ func (s *Service) followSchedule(ctx context.Context, schedule model.PatchSchedu
 		}
 	}
 	return nil
+}
+
+// worksFor reports whether the schedule with a name has started a run, and that run goes on.
+func worksFor(up *model.Upgrade, schedule string) bool {
+	return hostrun.Purpose(up) != "" && up.Archive.Hosts.Scheduled.Schedule == schedule && up.Status() == "working" && !up.Stop
 }
 
 // amendment returns the command that makes a run follow its schedule. A host that the schedule has gained waits for a later run.

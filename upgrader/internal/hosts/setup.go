@@ -54,6 +54,7 @@ type applying struct {
 	by         string
 	now        time.Time
 	have, want model.Setup
+	after      model.Setup // the schedules, blackouts and alerts that the cluster will have
 	plan       *estatefile.Plan
 	p          ledger.Picture
 	// relabels is set if the file changes a label. Otherwise an unchanged entry is not checked again, so that every export applies.
@@ -81,12 +82,13 @@ func (s *Service) PlanSetup(ctx context.Context, plan *estatefile.Plan, want mod
 			return err
 		}
 	}
-	return nil
+	return a.warnOfEffects(p)
 }
 
 func (a *applying) schedules() error {
 	return estatefile.Schedules.Plan(a.plan, a.want.Schedules, estatefile.Records[model.PatchSchedule]{
 		Have:   a.have.Schedules,
+		After:  &a.after.Schedules,
 		Limit:  scheduleLimit,
 		Check:  a.checkSchedule,
 		Put:    func(s model.PatchSchedule) error { return a.SetSchedule(a.ctx, s, a.by) },

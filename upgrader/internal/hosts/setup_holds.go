@@ -44,6 +44,7 @@ func (a *applying) blackouts() error {
 	}
 	return estatefile.Blackouts.Plan(a.plan, want, estatefile.Records[model.Blackout]{
 		Have:  have,
+		After: &a.after.Blackouts,
 		Limit: hold.BlackoutLimit,
 		Spare: a.stayEnded(),
 		Check: func(_ *model.Blackout, b model.Blackout) (model.Blackout, error) {
@@ -103,6 +104,7 @@ func (a *applying) alerts() (err error) {
 	}
 	return estatefile.Alerts.Plan(a.plan, a.want.Alerts, estatefile.Records[model.SetupAlerts]{
 		Have:  have,
+		After: &a.after.Alerts,
 		Limit: hold.SourceLimit,
 		Check: a.checkAlerts,
 		Put: func(q model.SetupAlerts) error {
@@ -136,6 +138,8 @@ func (a *applying) checkAlerts(old *model.SetupAlerts, q model.SetupAlerts) (mod
 	}
 	if changes && c.Source.Seen.Error != "" {
 		a.plan.Warn(model.SectionAlerts, q.Name, "its query is unchecked, and it holds its hosts until Prometheus answers: "+c.Source.Seen.Error)
+	} else if firing := c.Source.Seen.Firing(); changes && len(firing) > 0 {
+		a.plan.Warn(model.SectionAlerts, q.Name, "its query returns "+firing[0].Series+" now, and holds its hosts while it returns any series")
 	}
 	q.AlertSource = c.Source.AlertSource
 	return q, err

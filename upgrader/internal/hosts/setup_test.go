@@ -2,6 +2,7 @@ package hosts
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"strings"
@@ -102,6 +103,30 @@ func TestSetup_Mistakes(t *testing.T) {
 	inCluster(t, fsm.IdentityLevel, func(c *cluster) {
 		_, err := c.planFile(labelsSection, false)
 		c.refused(err, model.Refused, "protocol level 11")
+	})
+}
+
+func TestSetup_MistakeHasLineOfKey(t *testing.T) {
+	const schedule = "schedules:\n- window: 2am-5am\n  "
+	inCluster(t, fsm.Level, func(c *cluster) {
+		for text, want := range map[string]string{
+			schedule + "require-approval: yes":           "line 3: schedules: require-approval: ",
+			schedule + "first: n1\n  bake: 90d":          `line 4: schedules: bake: "90d" is not a time from 0s to 60 days`,
+			schedule + "ignore: blakout":                 "line 3: schedules: ignore: ",
+			schedule + "first: env=stagin":               "line 3: schedules: first: ",
+			"blackouts:\n- name: a\n  until: 1999-12-01": "line 3: blackouts/a: until: its end, 1999-12-01,",
+		} {
+			file, err := estatefile.Parse([]byte(text), nil)
+			c.ok(err)
+			_, err = c.planFile(text, false)
+			problem, is := errors.AsType[*model.Problem](err)
+			if !is {
+				t.Fatalf("%s: got %v", text, err)
+			}
+			if got := file.Locate(problem.Model, problem.Key, problem.Error()); !strings.HasPrefix(got, want) {
+				t.Errorf("got %s, want %s", got, want)
+			}
+		}
 	})
 }
 

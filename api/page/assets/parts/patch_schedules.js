@@ -35,7 +35,7 @@ function PatchSchedule({ schedule, desk }) {
     <p><b>${name && `${name}: `}${window}</b> <small>set by ${by}</small></p>
     <${Open} desk=${desk} label="Edit" of=${title} look="small" dialog=${SetSchedule} name=${name} />
     <${Open} desk=${desk} label="Remove" of=${title} look="small" dialog=${Request} title="Remove ${title}?" danger method="DELETE"
-      path="hosts/schedule${name && `?name=${name}`}" text="A patch that it has started continues. For a break, set a blackout instead." />
+      path="hosts/schedule${name && `?name=${name}`}" text="A patch that it has started continues, and any approvals count for no later run. For a break, set a blackout instead." />
     <dl class="schedule">${facts.map(([term, text]) => html`<dt>${term}</dt><dd>${text}</dd>`)}</dl>
   </li>`;
 }

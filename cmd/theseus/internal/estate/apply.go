@@ -101,13 +101,17 @@ func mistakes(path string, err error) error {
 	return problem
 }
 
-// withLine adds the line of the entry that the cluster has refused.
+// withLine adds the line of the key or the entry that the cluster has refused.
 func withLine(err error, path string, file *estatefile.File) error {
 	answer, is := errors.AsType[*model.Error](err)
-	if !is || file.Line(answer.Model, answer.Key) == 0 {
+	if !is {
+		return err
+	}
+	located := file.Locate(answer.Model, answer.Key, answer.Error())
+	if located == "" {
 		return cli.TooNew(err, feature)
 	}
-	answer.Messages = []string{fmt.Sprintf("%s: line %d: %v", path, file.Line(answer.Model, answer.Key), answer)}
+	answer.Messages = []string{path + ": " + located}
 	return err
 }
 

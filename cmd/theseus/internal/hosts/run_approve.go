@@ -86,5 +86,6 @@ func writeApprovalList(w io.Writer, list model.ApprovalList) {
 	}
 	table.Row(w, "")
 	table.Row(w, "digest", list.Digest)
+	table.Row(w, "effect", "after the bake, these hosts begin as soon as the run's window and the blackouts allow, which may be at once")
 	table.Row(w, "details", "`theseus run show "+target.Short(list.Run)+" -o wide` has the binaries, the old versions and the CVEs")
 }

@@ -180,7 +180,7 @@ func showSchedules(a *cli.App, c *cobra.Command, api *client.Client, name string
 }
 
 func removeSchedule(ctx context.Context, a *cli.App, api *client.Client, name string) error {
-	const started = "; a patch that has started continues"
+	const started = "; a patch that has started continues, and any approvals count for no later run"
 	if name != "" {
 		return a.Tell(cli.TooNew(api.RemoveNamedPatchSchedule(ctx, name), "--name"), "removed the schedule %s"+started, name)
 	}

@@ -117,7 +117,8 @@ func writeUpdates(w io.Writer, all model.HostUpdates, apart bool) {
 	}
 	switch {
 	case len(all.Unknown) > 0:
-		table.Said(w, "unknown", "more may be pending on "+table.List(w, all.Unknown, hostsShown)+": see `theseus host list`")
+		table.Said(w, "unknown", "more may be pending on "+table.List(w, all.Unknown, hostsShown)+": see `theseus host list`",
+			"such a host is down, is not enabled, or has yet to list its updates")
 	case len(all.Updates) == 0:
 		table.Said(w, "pending", "none")
 	}

@@ -221,8 +221,16 @@ func receiptTable(w io.Writer, r model.Receipt) {
 	table.Row(w, "outcome", Outcome(r.Outcome, r.AskedBy))
 	table.Said(w, "reason", r.Final)
 	table.Row(w, "staged by", r.StagedBy)
-	table.Row(w, "approved by", approvedBy(r.Approved))
+	if view.Traits().Upgrade {
+		table.Row(w, "approved by", approvedBy(r.Approved))
+	} else { // that user has approved no update
+		table.Row(w, "ordered by", approvedBy(r.Approved))
+	}
 	table.Said(w, "updates approved by", updateApprovals(r.Members)...)
+	if len(r.Ignored) > 0 {
+		table.Row(w, "overrides", "--ignore "+strings.Join(r.Ignored, ","))
+	}
+	table.Said(w, "accepted alerts", table.First(w, r.Alerts, NotesShown)...)
 	if r.Forced {
 		table.Row(w, "forced", "yes, started with --force")
 	}
