@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -133,6 +134,19 @@ func (l *scheduledLab) alerts() {
 	l.theseus(0, "alerts remove shop")
 }
 
+// changeLeader transfers the leadership, and waits until another member has it.
+func (l *scheduledLab) changeLeader() {
+	l.t.Helper()
+	awaitOther := func(old string) string {
+		leads := func(p model.Peer) bool { return p.Leader && p.Name != old }
+		peers := awaitAnswer(l.hostLab, "/api/v3/system/consensus/peers", func(all []model.Peer) bool { return slices.ContainsFunc(all, leads) })
+		return peers[slices.IndexFunc(peers, leads)].Name
+	}
+	old := awaitOther("")
+	l.theseus(0, "system ha transfer")
+	l.t.Logf("the leader was %s, and is %s", old, awaitOther(old))
+}
+
 func (l *scheduledLab) blackout() {
 	n1 := l.Hosts[0]
 	wantHeld := func() {
@@ -149,7 +163,7 @@ func (l *scheduledLab) blackout() {
 	l.awaitLine(l.awaitPatch("baking"), "and bake for")
 	l.theseus(0, "blackout set holidays --until 3d --on env=production")
 	l.theseus(0, "run approve --now")
-	l.theseus(0, "system ha transfer")
+	l.changeLeader()
 	wantHeld()
 	wantWords(l.t, unwrapped(l.theseus(0, "status")+l.theseus(0, "host updates")), "in a blackout until")
 

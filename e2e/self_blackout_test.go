@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
@@ -23,6 +24,10 @@ func TestBlackout_RefusesUpgrade(t *testing.T) {
 	check(t, lab.Until(ctx, "the upgrade to finish", func() (bool, error) {
 		s, err := c.Status(ctx, m)
 		return s.Status == "finished", err
+	}))
+	check(t, lab.Until(ctx, "the override in the receipt", func() (bool, error) {
+		out, err := c.CLI(ctx, m, "system", "upgrade", "receipt", "-o", "table")
+		return strings.Contains(out, "--ignore blackout"), err
 	}))
 }
 
