@@ -145,7 +145,7 @@ func controlRules() map[fsm.Op]rule {
 		fsm.OpUpgradeOrder:    by(user()).upTo(dataLimit),
 		fsm.OpRunOrder:        by(user()).upTo(dataLimit),
 		fsm.OpUpgradePause:    by(user()),
-		fsm.OpUpgradeResume:   by(user()),
+		fsm.OpUpgradeResume:   by(user()).upTo(dataLimit),
 		fsm.OpUpgradeStop:     by(user()),
 		fsm.OpUpgradeAbort:    by(user()),
 		fsm.OpUpgradeRollback: by(user()),
