@@ -1,6 +1,7 @@
 package hook
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -26,7 +27,8 @@ type turn struct {
 
 // turnOf returns this member's current turn.
 func (r *Runner) turnOf(up *model.Upgrade) turn {
-	t := turn{Upgrade: up.ID, Attempt: up.TurnOf(r.Self.ID).Attempt, From: r.Self.Version, To: up.Archive.Version}
+	own := cmp.Or(up.TurnOf(r.Self.ID), up.Turn) // the turn of a restart names no member
+	t := turn{Upgrade: up.ID, Attempt: own.Attempt, From: r.Self.Version, To: up.Archive.Version}
 	if row := up.Member(r.Self.ID); up.Turn.Back && row != nil {
 		t.To = row.From
 	}
