@@ -795,6 +795,7 @@ components:
         HeldSecurityUpdates: {type: integer, description: the pending security updates that a patch leaves out}
         SecurityUnknown: {type: string, description: why the host cannot tell which security updates it lacks}
         Platform: {type: string, description: "the distribution's id, its codename or major version, and the architecture"}
+        Unfinished: {type: string, description: "why the package database fails its check, such as for a half-configured package"}
         OldArchive: {type: boolean, description: its mirror has stopped following the distribution; SecurityUnknown names it}
         Builds:
           type: object

@@ -37,6 +37,8 @@ type HostStatus struct {
 	// Unknown says why the updates could not be determined. The counts are then 0.
 	Unknown string  `json:",omitempty"`
 	Fixes   []Fixes `json:",omitempty"` // of Packages
+	// Unfinished says why the package database fails its check, such as for a half-configured package.
+	Unfinished string `json:",omitempty"`
 	// Refreshed is the last successful refresh of the package lists, RFC 3339; empty if that is unknown.
 	Refreshed    string `json:",omitempty"`
 	RefreshError string `json:",omitempty"` // why the last refresh has failed

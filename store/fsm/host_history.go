@@ -28,7 +28,7 @@ func observeHost(e entry, c HostObserve) error {
 		return err
 	}
 	if slices.ContainsFunc(c.Changes, func(one model.HostChange) bool { return one.Run+one.By != "" }) {
-		return ErrInvalid // only a turn names a user
+		return ErrInvalid // a member cannot name a user
 	}
 	old, err := v.RecordedHost(m.Name)
 	if err != nil {
@@ -41,12 +41,33 @@ func observeHost(e entry, c HostObserve) error {
 	if old.Revision != c.Host.Revision || slices.ContainsFunc(runs, func(u *model.Upgrade) bool { return ChangesHost(u, m.ID) }) {
 		return ErrConflict
 	}
+	if err := explainFound(e, c); err != nil {
+		return err
+	}
 	return e.writeEvidence(func(w *evidenceWriter) error {
 		if err := w.charge(m.Name, c); err != nil {
 			return err
 		}
 		return w.putHost(m.Name, c.Host, c.Changes...)
 	})
+}
+
+// explainFound attributes the found changes of c to the host's maintenance. The reason has no field of its own, because the CLI
+// of release 1.4 rejects a backup whose evidence has a new one.
+func explainFound(e entry, c HostObserve) error {
+	if b, err := behaviourIn(e.tx); err != nil || !b.explainsFound {
+		return err
+	}
+	m, err := findMaintenance(e, c.Member)
+	if err != nil || m == nil || m.Step == model.MaintenanceEntering {
+		return err
+	}
+	for i := range c.Changes {
+		if c.Changes[i].Kind == model.ChangeFound {
+			c.Changes[i].By = m.By + ", in maintenance: " + m.Reason
+		}
+	}
+	return nil
 }
 
 // ChangesHost reports whether a member has begun a turn of a patch or a reboot.

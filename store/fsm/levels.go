@@ -75,6 +75,7 @@ type behaviour struct {
 	// From level 11.
 	marksBlamed    bool // see model.Withheld.Blamed
 	provesVersions bool // the hosts' records hold the time of a bake, and the proven versions
+	explainsFound  bool // a change that is found in a maintenance gets its owner and reason
 }
 
 func behaviourAt(level int) behaviour {
@@ -97,6 +98,7 @@ func behaviourAt(level int) behaviour {
 		catchesUpBeside: level >= IdentityLevel,
 		marksBlamed:     level >= ServingLevel,
 		provesVersions:  level >= ServingLevel,
+		explainsFound:   level >= ServingLevel,
 	}
 }
 
