@@ -1118,7 +1118,7 @@ components:
         sources: {type: object, additionalProperties: {type: string}, description: "the source package by package, if it has another name"}
         failure: {type: string, description: "why the turn has failed, once its undo has begun"}
         undo: {$ref: "#/components/schemas/HostUndo"}
-        stage: {type: string, enum: [installing, restarting, rebooting, undoing], description: only during the step leaving or an undo}
+        stage: {type: string, enum: [installing, installed, restarting, rebooting, undoing], description: only during the step leaving or an undo}
         since: {type: string, format: date-time, description: the start of the stage}
         before: {$ref: "#/components/schemas/Boot"}
         after: {$ref: "#/components/schemas/Boot"}
@@ -3030,6 +3030,7 @@ paths:
                         summary: {type: string, description: the cause without the choices}
                         schedule: {type: string, description: "the schedule whose options a command has, unless it is the default one"}
                         version: {type: string, description: "the update that a command names, as NAME[=VERSION]"}
+                        undo: {type: string, description: "the run that a command undoes, which may differ from run"}
                         wait: {$ref: "#/components/schemas/PatchWait"}
                   waits: {type: array, items: {$ref: "#/components/schemas/PatchWait"}, description: "those that need nobody, or not yet"}
         default: {$ref: "#/components/responses/error"}

@@ -239,6 +239,9 @@ const (
 	HostRestarting HostStage = "restarting"
 	HostRebooting  HostStage = "rebooting"
 	HostUndoing    HostStage = "undoing" // from protocol level 9 on; also during the step probation
+
+	// HostAwaitingStop means that the installation has ended, and the host waits until its services may stop. From protocol level 11 on.
+	HostAwaitingStop HostStage = "installed"
 )
 
 // Empty reports whether the host needs no turn.

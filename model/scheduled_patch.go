@@ -48,4 +48,5 @@ type OperatorCall struct {
 	Summary  string `json:"summary,omitempty"`  // Cause without the choices
 	Schedule string `json:"schedule,omitempty"` // the name of the schedule whose options a command has; "" also for the default one
 	Version  string `json:"version,omitempty"`  // the update that a command names, as NAME[=VERSION]
+	Undo     string `json:"undo,omitempty"`     // the ID of the run that a command undoes, which may differ from Run
 }

@@ -310,6 +310,9 @@ func HostWorkAt(level int, w model.HostWork) model.HostWork {
 		w.Wait, w.Earlier = nil, nil
 		w.Unserved, w.NotAdmitted = nil, nil
 		w.Downloads, w.Approvals = "", nil
+		if w.Stage == model.HostAwaitingStop {
+			w.Stage = model.HostInstalling
+		}
 	}
 	if level < IdentityLevel {
 		w.Sources, w.Failure = nil, ""
@@ -343,7 +346,7 @@ func gateWork(w *model.HostWork, cluster model.Cluster) error {
 		return nil
 	}
 	if !reflect.DeepEqual(*w, HostWorkAt(IdentityLevel, *w)) {
-		return op{level: ServingLevel}.gate("the field unserved, not-admitted, approvals or downloads", cluster)
+		return op{level: ServingLevel}.gate("the stage installed, or the field unserved, not-admitted, approvals or downloads", cluster)
 	}
 	if !reflect.DeepEqual(*w, HostWorkAt(WholeHostLevel, *w)) {
 		return op{level: IdentityLevel}.gate("the field sources, failure, withheld, blame, repaired or left-behind", cluster)

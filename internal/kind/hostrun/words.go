@@ -149,6 +149,8 @@ func (k answers) Step(up *model.Upgrade, row model.Progress, u spec.Unit) string
 	case row.Step != model.StepLeaving:
 	case w.Stage == model.HostInstalling:
 		return "installs " + model.Counted(len(w.Packages), "package")
+	case w.Stage == model.HostAwaitingStop:
+		return "has installed " + model.Counted(len(w.Packages), "package") + ", and waits until it may stop its services"
 	case w.Stage == model.HostRebooting:
 		return "reboots"
 	case w.Stage == model.HostRestarting:
