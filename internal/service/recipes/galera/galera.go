@@ -82,8 +82,9 @@ func check(ctx context.Context, in *driver.Instance) error {
 			return fmt.Errorf("%s does not run: %.300s (%w)", program, out, err)
 		}
 		// A node that is down is left to the probes, since the new version may be the cure.
-		if n, err := ask(ctx, in); err == nil && !strings.Contains(string(out), " Ver "+series(n["version"])+".") {
-			if err := n.mayChangeSeries(); err != nil {
+		if n, err := ask(ctx, in); err == nil {
+			_, version, _ := strings.Cut(string(out), " Ver ")
+			if err := n.mayChangeSeries(series(version)); err != nil {
 				return err
 			}
 		}

@@ -61,6 +61,10 @@ func TestNode_MayChangeSeries(t *testing.T) {
 		want   string
 	}{
 		"defaults":      {nil, "<nil>"},
+		"same series":   {node{"version": "11.8.2-MariaDB", "innodb_fast_shutdown": "2"}, "<nil>"},
+		"Debian 12":     {node{"version": "10.11.19-MariaDB-0+deb12u1"}, "would skip 11.4"},
+		"two skipped":   {node{"version": "10.6.21-MariaDB"}, "to 10.11 first"},
+		"short-term":    {node{"version": "11.5.2-MariaDB"}, "<nil>"},
 		"cold shutdown": {node{"innodb_fast_shutdown": "2"}, "clean shutdown"},
 		"busy":          {node{"wsrep_received_bytes": "2000000000"}, "gcache.size is 128M, but the cluster writes 191 MiB"},
 		"large gcache":  {node{"wsrep_received_bytes": "2000000000", "wsrep_provider_options": "gcache.size = 2g"}, "<nil>"},
@@ -68,8 +72,9 @@ func TestNode_MayChangeSeries(t *testing.T) {
 		"just started":  {node{"Uptime": "0"}, "<nil>"},
 	} {
 		n := node{"innodb_fast_shutdown": "1", "Uptime": "3000", "wsrep_replicated_bytes": "1000", "wsrep_provider_options": "gcache.page_size = 1M; gcache.size = 128M; a = 1"}
+		n["version"] = "11.4.5-MariaDB"
 		maps.Copy(n, c.change)
-		if got := fmt.Sprint(n.mayChangeSeries()); !strings.Contains(got, c.want) {
+		if got := fmt.Sprint(n.mayChangeSeries("11.8")); !strings.Contains(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
+	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
 )
 
@@ -130,9 +131,24 @@ func number(text string) float64 {
 // absence is how long a node is assumed to be away in its turn.
 const absence = 5 * time.Minute
 
-// mayChangeSeries applies the makers' conditions for a rolling upgrade to another series: a clean shutdown, and a
-// gcache from which the node can catch up, since a full state transfer between two series fails.
-func (n node) mayChangeSeries() error {
+// longTerm lists MariaDB's series with long-term support, oldest first.
+var longTerm = []string{"10.4", "10.5", "10.6", "10.11", "11.4", "11.8", "12.3"}
+
+// mayChangeSeries applies the makers' conditions for a rolling upgrade to another series: no long-term series in between, a clean
+// shutdown, and a gcache from which the node can catch up, since a full state transfer between two series fails.
+func (n node) mayChangeSeries(to string) error {
+	from := series(n["version"])
+	if to == from {
+		return nil
+	}
+	if to == "" {
+		return errors.New("the new server's --version names no version, so the step cannot be checked: check the package's program")
+	}
+	for _, between := range longTerm {
+		if manifest.Lower(from, between) && manifest.Lower(between, to) {
+			return fmt.Errorf("a rolling upgrade from MariaDB %s to %s would skip %s: upgrade all nodes to %[3]s first", from, to, between)
+		}
+	}
 	if number(n["innodb_fast_shutdown"]) >= 2 {
 		return fmt.Errorf("innodb_fast_shutdown is %s, and another series needs a clean shutdown: run 'SET GLOBAL innodb_fast_shutdown = 1'", n["innodb_fast_shutdown"])
 	}
