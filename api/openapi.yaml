@@ -871,7 +871,7 @@ components:
         began: {type: string, format: date-time}
         ended: {type: string, format: date-time}
         run: {type: string, description: also the id of its receipt}
-        by: {type: string}
+        by: {type: string, description: "for a change that was found in a maintenance: its owner and its reason"}
         failure: {type: string, description: why the turn has failed}
         packages: {type: array, items: {$ref: "#/components/schemas/DatedUpdate"}}
         fixes: {type: array, items: {$ref: "#/components/schemas/Fixes"}}

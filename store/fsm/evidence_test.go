@@ -170,3 +170,22 @@ func TestHostObserve_QuotaRefills(t *testing.T) {
 		}
 	}
 }
+
+func TestHostObserve_InMaintenance(t *testing.T) {
+	found, silence := model.HostChange{Kind: model.ChangeFound}, model.HostChange{Kind: model.ChangeSilence}
+	for level, want := range map[int]string{IdentityLevel: "|||", ServingLevel: "||ann, in maintenance: disk|"} {
+		c := estateOf(t, level, "", "")
+		c.must(OpMaintenanceEnter, MaintenanceEnter{Maintenance: model.Maintenance{ID: "m", Member: "n1", By: "ann", Reason: "disk"}})
+		c.must(OpHostObserve, observation(0, found))
+		c.must(OpMaintenanceStep, MaintenanceStep{ID: "m", Member: "n1", From: model.MaintenanceEntering, To: model.MaintenanceEntered})
+		c.must(OpHostObserve, observation(1, silence, found))
+		c.must(OpHostObserve, HostObserve{Member: "n2", Changes: []model.HostChange{found}})
+		var by []string
+		for _, one := range c.hostChanges() {
+			by = append(by, one.By)
+		}
+		if got := strings.Join(by, "|"); got != want {
+			t.Errorf("level %d: got %q, want %q", level, got, want)
+		}
+	}
+}

@@ -13,7 +13,7 @@ import (
 )
 
 var columns = []string{"host", "labels", "state", "record", "time", "package", "from", "to", "security",
-	"first_seen", "days", "by", "run", "cves", "note"}
+	"first_seen", "days", "by", "run", "cves", "note", "release"}
 
 // idsPerCell keeps a kernel's ids below the 32,767 characters of a spreadsheet's cell.
 const idsPerCell = 1500
@@ -37,7 +37,8 @@ func CSV(w io.Writer, r model.HostReport) error {
 	s.Write(columns) // Error returns the first error
 	for _, h := range r.Hosts {
 		host := row{"host": h.Name, "labels": label.Join(h.Labels), "state": string(h.State)}
-		s.add(host.with(row{"record": "host", "time": h.Heard, "first_seen": h.Recorded, "note": strings.Join(h.Why, "; ")}))
+		s.add(host.with(row{"record": "host", "time": h.Heard, "first_seen": h.Recorded, "note": strings.Join(h.Why, "; "),
+			"release": Release(h.Distribution)}))
 		for _, one := range h.Pending {
 			pending := host.with(row{"record": "pending", "time": h.Heard})
 			if one.LeftOut != "" {

@@ -15,6 +15,12 @@ import (
 // Minute shortens a time in UTC to "2026-01-31 14:00".
 func Minute(stamp string) string { return strings.Replace(fmt.Sprintf("%.16s", stamp), "T", " ", 1) }
 
+// Release shortens a distribution's name such as "Debian GNU/Linux 13 (trixie)" to "Debian 13".
+func Release(distribution string) string {
+	name, _, _ := strings.Cut(distribution, " (")
+	return cmp.Or(strings.Replace(name, " GNU/Linux", "", 1), "unknown")
+}
+
 // Period describes the time for which a report lists changes.
 func Period(r model.HostReport) string {
 	return "from " + cmp.Or(Minute(r.Since), "the first record") + " to " + Minute(min(cmp.Or(r.Until, r.Made), r.Made))
@@ -118,6 +124,9 @@ func Describe(c model.HostChange) string {
 		text = "state unknown: no record since " + Minute(c.Began)
 	case model.ChangeFound:
 		text = "changed since " + Minute(c.Began) + ", and no run has recorded it"
+		if c.By != "" {
+			text = "changed since " + Minute(c.Began) + " by " + c.By
+		}
 	}
 	if c.Booted != "" {
 		text += "; rebooted into kernel " + c.Booted

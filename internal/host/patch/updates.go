@@ -37,6 +37,7 @@ func addUpdates(ctx context.Context, s *model.HostStatus, c system.Config) error
 	s.OldArchive = stopped != ""
 	s.SecurityUnknown = cmp.Or(stopped, updates.SecurityUnknown)
 	s.Builds = updates.Builds
+	s.Unfinished = updates.Unfinished
 	s.Unknown = host.ErrorText(err)
 	if ctx.Err() != nil {
 		return cmp.Or(err, ctx.Err())
@@ -103,14 +104,18 @@ func listUpdates(ctx context.Context, m pkgmgr.Manager, c system.Config) (instal
 		return nil, pkgmgr.Updates{}, err
 	}
 	idle := m.CheckLocks() == nil // a running package manager leaves packages half installed for a moment
-	if idle {
-		if err := m.Check(ctx); err != nil {
-			return installed, pkgmgr.Updates{}, err
-		}
+	broken := m.Check(ctx)
+	if errors.Is(broken, errors.ErrUnsupported) {
+		return installed, pkgmgr.Updates{}, broken
+	}
+	checked := pkgmgr.Updates{Unfinished: host.ErrorText(broken)}
+	if idle && broken != nil {
+		return installed, checked, broken
 	}
 	if updates, err = m.Pending(ctx, c); err != nil {
-		return installed, pkgmgr.Updates{}, err
+		return installed, checked, err
 	}
+	updates.Unfinished = checked.Unfinished
 	if idle { // cache only a result from an idle package manager, so that the next call otherwise checks the database again
 		lastPending.key, lastPending.installed, lastPending.updates = key, installed, updates
 		lastPending.config = c

@@ -42,6 +42,16 @@ func TestPendingUpdates_NotCachedDuringLock(t *testing.T) {
 	}
 }
 
+func TestPendingUpdates_NamesUnfinished(t *testing.T) {
+	needs.Program(t, "dpkg-query")
+	c := system.Config{PackageManager: "apt"}
+	for _, lock := range []error{nil, errors.New("the lock is held")} {
+		if _, updates, _ := pendingUpdates(t.Context(), brokenManager{installer.Manager(c), lock}, c); updates.Unfinished != errBroken.Error() {
+			t.Errorf("lock %v: got %+v", lock, updates)
+		}
+	}
+}
+
 // slowManager is a package manager that blocks in listing its updates until the test releases it.
 type slowManager struct {
 	brokenManager

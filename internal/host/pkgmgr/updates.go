@@ -19,6 +19,8 @@ type Updates struct {
 	SecurityUnknown string
 	Builds          update.Builds
 	Archives        []Archive
+	// Unfinished is the error of Manager.Check. Manager.Pending does not set it.
+	Unfinished string
 }
 
 // Transaction is what the package manager would do.

@@ -48,7 +48,7 @@ func New(c *local.Config) *Agent {
 		servicerestart.Kind.ID: a.Services,
 		hostrun.Kind.ID:        a.Patching,
 	})
-	a.Maintenance = maintenance.New(a.Executor, baselines)
+	a.Maintenance = maintenance.New(a.Executor, baselines, a.Inventory)
 	return a
 }
 

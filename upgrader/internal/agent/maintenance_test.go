@@ -85,3 +85,25 @@ func TestMaintenance_ProblemsOnOwnHost(t *testing.T) {
 		w.expectMaintenance(model.MaintenanceEntered, "db was not asked whether it can spare the host")
 	})
 }
+
+func TestMaintenance_ExplainsOnlyItsOwnChanges(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		n3 := w.host("n3")
+		n3.current.agent.Inventory.RecordNow(w.t.Context())
+		n3.system.installed = true
+		w.must(fsm.OpMaintenanceEnter, fsm.MaintenanceEnter{Maintenance: model.Maintenance{ID: "m", Member: "n3", By: "ann", Reason: "libc"}})
+		w.awaitEntered()
+		n3.system.installed = false
+		w.must(fsm.OpMaintenanceExit, fsm.MaintenanceExit{Member: "n3"})
+		w.until(func() bool { return w.picture.Maintenance == nil })
+		var by []string
+		err := n3.current.agent.Inventory.Records.View(func(v *fsm.View) error {
+			return v.EachHostChange("", func(string, []byte) bool { return true }, func(_ string, c model.HostChange) error {
+				by = append(by, c.By)
+				return nil
+			})
+		})
+		expect(w, "error", err, nil)
+		expect(w, "authors", strings.Join(by, "|"), "|ann, in maintenance: libc")
+	})
+}

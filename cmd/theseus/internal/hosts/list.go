@@ -17,6 +17,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/estate/hostreport"
 	"github.com/theseusd/theseus/internal/estate/label"
 	"github.com/theseusd/theseus/internal/kind/hostrun"
 	"github.com/theseusd/theseus/internal/text/timetext"
@@ -90,7 +91,7 @@ func hostListTable(w io.Writer, all []model.Host) {
 	labelled := slices.ContainsFunc(all, func(h model.Host) bool { return len(h.Labels) > 0 })
 	undoes := slices.ContainsFunc(all, func(h model.Host) bool { return h.Undo != nil })
 	head := []string{"HOST", table.WideUnless(labelled, "LABELS"), "LEADS", "UPDATES", "LISTS", "NEEDS",
-		table.WideUnless(undoes, "UNDO"), "+KERNEL", "STATE"}
+		table.WideUnless(undoes, "UNDO"), "+RELEASE", "+KERNEL", "STATE"}
 	var rows [][]string
 	for _, h := range all {
 		own := statusNotes(w, h)
@@ -99,7 +100,8 @@ func hostListTable(w io.Writer, all []model.Host) {
 			own = slices.Insert(own, 0, "see `theseus run "+command)
 		}
 		rows = append(rows, []string{h.Name, table.OrDash(label.Join(h.Labels)), table.OrDash(h.Leads...),
-			describeUpdates(h), age(h.Refreshed), describeNeeds(h), describeUndo(h), h.Kernel, describeHostState(h)})
+			describeUpdates(h), age(h.Refreshed), describeNeeds(h), describeUndo(h),
+			hostreport.Release(h.Distribution), h.Kernel, describeHostState(h)})
 		for _, note := range own {
 			if hostsOf[note] == nil {
 				notes = append(notes, note)
@@ -142,13 +144,22 @@ func describeUpdates(h model.Host) string {
 const staleShown = 3
 
 func describeNeeds(h model.Host) string {
-	var needs, restarts []string
+	var needs []string
 	switch h.NeedsReboot {
 	case model.NeedYes:
 		return "reboot: " + h.RebootReason
 	case model.NeedUnknown:
 		needs = []string{"reboot: unknown"}
 	}
+	if restarts := describeRestarts(h); restarts != "" {
+		needs = append(needs, "restart: "+restarts)
+	}
+	return table.OrDash(needs...)
+}
+
+// describeRestarts names the services and units that run replaced code.
+func describeRestarts(h model.Host) string {
+	var restarts []string
 	for _, service := range h.NeedsRestart {
 		restarts = append(restarts, service+" ("+h.Replaced[service]+")")
 	}
@@ -159,10 +170,7 @@ func describeNeeds(h model.Host) string {
 			restarts = append(restarts, unit+" ("+h.Stale[unit]+")")
 		}
 	}
-	if len(restarts) > 0 {
-		needs = append(needs, "restart: "+strings.Join(restarts, ", "))
-	}
-	return table.OrDash(needs...)
+	return strings.Join(restarts, ", ")
 }
 
 // describeUndo says what `host undo` would take back.

@@ -137,10 +137,18 @@ func maintenanceExitCommand(a *cli.App) *cobra.Command {
 	c.Long = c.Short + `.
 
 The command can be repeated. If the host is not healthy by the end of --wait, it exits with 6. The
-maintenance then ends by itself once the host is healthy.`
+maintenance then ends by itself once the host is healthy.
+
+A healthy host may still have a half-configured package, or need a reboot or a restart. The command
+then warns, and exits with 0. -o json lists that work in the field Unfinished.`
 	wait := cli.Duration(c.Flags(), "wait", 10*time.Minute, "how long to wait for its health")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		return a.With(c, func(api *client.Client) error { return exitMaintenance(c.Context(), a, api, args[0], *wait) })
+		return a.With(c, func(api *client.Client) error {
+			if err := exitMaintenance(c.Context(), a, api, args[0], *wait); err != nil {
+				return err
+			}
+			return showExitResult(a, c, api, args[0])
+		})
 	}
 	return c
 }

@@ -65,3 +65,22 @@ func answering(t *testing.T, answers ...string) *client.Client {
 	t.Cleanup(api.Close)
 	return api
 }
+
+func TestAskLeftovers(t *testing.T) {
+	for answer, want := range map[string]string{
+		`200 [{"NeedsReboot":"no"}]`: "",
+		`200 [{"Unfinished":"a is half-configured","Unknown":"the same","NeedsReboot":"yes"}]`: "packages reboot",
+		`200 [{"NeedsReboot":"no","Stale":{"cron":"libc6"}}]`:                                  "restart",
+		`200 [{"NeedsReboot":"unknown","RebootReason":"kernel 6.12 was not booted"}]`:          "unknown",
+		`200 [{"NeedsReboot":"unknown","Unknown":"its member does not answer"}]`:               "unknown",
+		`403 {}`: "unknown",
+	} {
+		var kinds []string
+		for _, one := range askLeftovers(t.Context(), answering(t, "GET /hosts?on=n1 "+answer), "n1") {
+			kinds = append(kinds, one.Kind)
+		}
+		if got := strings.Join(kinds, " "); got != want {
+			t.Errorf("%s: got %q, want %q", answer, got, want)
+		}
+	}
+}

@@ -82,9 +82,10 @@ func reportTable(w io.Writer, r model.HostReport) {
 	var rows [][]string
 	for _, h := range r.Hosts {
 		rows = append(rows, []string{h.Name, string(h.State), hostreport.Open(h), table.OrDash(hostreport.Oldest(h)),
-			strconv.Itoa(len(h.Changes)), table.OrDash(hostreport.Minute(h.Recorded)), table.OrDash(strings.Join(h.Why, "; "))})
+			strconv.Itoa(len(h.Changes)), table.OrDash(hostreport.Minute(h.Recorded)), hostreport.Release(h.Distribution),
+			table.OrDash(strings.Join(h.Why, "; "))})
 	}
-	table.Grid(w, []string{"HOST", "STATE", "PENDING", "OLDEST (DAYS)", "ENTRIES", "RECORDED SINCE", "REMARKS"}, rows)
+	table.Grid(w, []string{"HOST", "STATE", "PENDING", "OLDEST (DAYS)", "ENTRIES", "RECORDED SINCE", "RELEASE", "REMARKS"}, rows)
 	for _, h := range r.Hosts {
 		if len(h.Pending) > 0 {
 			updateTable(w, h, h.Heard, "pending", h.Pending, h.Fixes)

@@ -24,3 +24,17 @@ func TestReportTable_CountsManyUpdates(t *testing.T) {
 		t.Errorf("the report is:\n%s", text)
 	}
 }
+
+func TestTables_ReleaseAndReason(t *testing.T) {
+	const release = "Debian GNU/Linux 13 (trixie)"
+	change := model.HostChange{Kind: model.ChangeFound, By: "ann, in maintenance: new disk"}
+	var out strings.Builder
+	err := table.Write(&out, nil, "wide", 200, func(w io.Writer, _ json.RawMessage) error {
+		hostListTable(w, []model.Host{{HostStatus: model.HostStatus{Distribution: release}}})
+		reportTable(w, model.HostReport{Hosts: []model.ReportedHost{{Distribution: release, Changes: []model.HostChange{change}}}})
+		return nil
+	})
+	if text := out.String(); err != nil || strings.Count(text, "Debian 13 ") != 2 || !strings.Contains(text, " by "+change.By) {
+		t.Errorf("got %v and:\n%s", err, text)
+	}
+}

@@ -64,7 +64,10 @@ func (w *Watcher) observeIfDue(ctx context.Context, p *pace) {
 	}
 	began := time.Now()
 	p.observed = p.stamp
-	err := w.observeHost(ctx)
+	changes, observed, err := w.observeHost(ctx)
+	if observed {
+		w.foreign.note(changes, began)
+	}
 	if errors.Is(err, fsm.ErrConflict) {
 		p.observed = ""
 	} else if err != nil && ctx.Err() == nil {
@@ -86,33 +89,43 @@ func (w *Watcher) runIsBusy() bool {
 	})
 }
 
+// RecordNow records the changes of an enabled host at once. A failure is only logged, since WatchStatus records them later.
+func (w *Watcher) RecordNow(ctx context.Context) {
+	if !w.System.Enabled() {
+		return
+	}
+	_, _, err := w.observeHost(ctx)
+	if errors.Is(err, fsm.ErrConflict) { // WatchStatus has recorded a state that may be older
+		_, _, err = w.observeHost(ctx)
+	}
+	if err != nil && ctx.Err() == nil {
+		w.Log.Warn("could not record the state of this host; retrying later", "error", err)
+	}
+}
+
 // observeHost refreshes the host's state, and records it if it is new. It returns fsm.ErrConflict if a turn came between.
-func (w *Watcher) observeHost(ctx context.Context) error {
+// observed reports whether the record is up to date.
+func (w *Watcher) observeHost(ctx context.Context) (changes []model.HostChange, observed bool, err error) {
 	var old evidence.Host
 	var cluster model.Cluster
-	err := w.Records.View(func(v *fsm.View) (err error) {
+	err = w.Records.View(func(v *fsm.View) (err error) {
 		if cluster, err = v.Cluster(); err != nil {
 			return err
 		}
 		old, err = v.RecordedHost(w.Self.Name)
 		return err
 	})
-	began := time.Now()
 	s := w.refreshStatus(ctx)
 	if err != nil || s.Unknown != "" || len(s.Installed) == 0 || fsm.Gate(fsm.OpHostObserve, cluster) != nil {
-		return err
+		return nil, false, err
 	}
 	h, changes, due := evidence.Observe(old, s, time.Now())
 	if !due {
-		w.foreign.note(nil, began)
-		return nil
+		return nil, true, nil
 	}
 	err = w.Ledger().Propose(ctx, fsm.OpHostObserve, fsm.HostObserve{Member: w.Self.ID, Host: h, Changes: changes})
-	if err == nil {
-		w.foreign.note(changes, began)
-	}
 	if errors.Is(err, fsm.ErrInvalid) {
-		return errors.New("this host has used up its share of the history: raise the bound with `theseus host retention --mib`")
+		err = errors.New("this host has used up its share of the history: raise the bound with `theseus host retention --mib`")
 	}
-	return err
+	return changes, err == nil, err
 }

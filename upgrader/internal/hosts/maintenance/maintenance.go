@@ -23,6 +23,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/internal/agent/monitor"
 	"github.com/theseusd/theseus/upgrader/internal/agent/step"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/baseline"
+	"github.com/theseusd/theseus/upgrader/internal/hosts/inventory"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
@@ -31,24 +32,28 @@ type Agent struct {
 	*local.Config
 	executor  *executor.Executor
 	baselines *baseline.Keeper
+	inventory *inventory.Watcher
 
 	task    *executor.Task // used by the main loop only
 	serving atomic.Bool    // the task has found that the host may be back in service
 }
 
 // New returns an Agent.
-func New(e *executor.Executor, baselines *baseline.Keeper) *Agent {
-	return &Agent{Config: e.Config, executor: e, baselines: baselines}
+func New(e *executor.Executor, baselines *baseline.Keeper, inventory *inventory.Watcher) *Agent {
+	return &Agent{Config: e.Config, executor: e, baselines: baselines, inventory: inventory}
 }
 
 // outage adds the steps of a maintenance.
 type outage struct {
 	*executor.Outage
 	baselines *baseline.Keeper
+	inventory *inventory.Watcher
 }
 
 func (a *Agent) withOutage(ctx context.Context, t *executor.Task, options model.Options, do func(*outage) error) error {
-	return t.WithOutage(ctx, "maintenance "+t.Maintenance.ID, options, func(o *executor.Outage) error { return do(&outage{o, a.baselines}) })
+	return t.WithOutage(ctx, "maintenance "+t.Maintenance.ID, options, func(o *executor.Outage) error {
+		return do(&outage{o, a.baselines, a.inventory})
+	})
 }
 
 // Maintain takes this host into its maintenance, keeps it there, or takes it out. The main loop calls it in each iteration. The work
@@ -160,6 +165,7 @@ func (o *outage) enter(ctx context.Context) error {
 	if err := o.takeOutNotingUnits(ctx, out); err != nil {
 		return err
 	}
+	o.inventory.RecordNow(ctx) // earlier changes are not the work of this maintenance
 	neighbours := o.Estate().Rule(lease.Lease{Maintenance: m}, lease.Seen{}).Neighbours(m.Member)
 	others := slices.DeleteFunc(slices.Concat(o.Successors()), func(id string) bool {
 		return slices.Contains(m.Exclude, id) || m.Beside && !neighbours[id]
@@ -266,7 +272,11 @@ func (o *outage) exit(ctx context.Context) error {
 	if err := o.checkNoWorse(ctx); err != nil {
 		return err
 	}
-	return o.Undrain(ctx)
+	if err := o.Undrain(ctx); err != nil {
+		return err
+	}
+	o.inventory.RecordNow(ctx) // only a change that is recorded during the maintenance gets its reason
+	return nil
 }
 
 // checkNoWorse returns a failure if the host is worse off than at the entry. A stopped unit does not count, nor a
