@@ -147,6 +147,11 @@ func (n *Node) Call(ctx context.Context, member, path string, in, out any) error
 // cluster get the entries in batches.
 func (n *Node) Favor(members []string) { n.raft.Favor(members) }
 
+// InContact reports on the leader whether a member answers its heartbeats and has announced no fault. It sends no request.
+func (n *Node) InContact(member string) bool {
+	return n.raft.InContact(member) && n.Unable()[member] == ""
+}
+
 // Handle registers the handler for a Call path. Call it during startup.
 func (n *Node) Handle(path string, answer func(ctx context.Context, question json.RawMessage) (any, error)) {
 	n.calls.Handle(path, func(ctx context.Context, _ string, question []byte) (any, error) { return answer(ctx, question) })

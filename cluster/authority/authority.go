@@ -52,7 +52,7 @@ func New(c Config) *Authority {
 // Run reconciles certificates and CAs whenever the records change, until ctx is done.
 func (a *Authority) Run(ctx context.Context) {
 	for last, logged := "", ""; ctx.Err() == nil; {
-		changed, next := a.Store.Changed(), checkInterval
+		changed, next := a.Store.Steered(), checkInterval
 		text := ""
 		err := errors.Join(a.issue(false, a.voterSigner(ctx)), a.putKey(ctx), a.reconcile(ctx))
 		if err != nil {

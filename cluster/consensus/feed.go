@@ -94,7 +94,11 @@ func (r *Raft) Favor(members []string) {
 	r.feed.mu.Lock()
 	defer r.feed.mu.Unlock()
 	for id, d := range r.feed.observers {
-		d.favored = slices.Contains(members, string(id))
+		favored := slices.Contains(members, string(id))
+		if d.favored && !favored { // it may not have the entry yet that has ended its step
+			d.wanted = max(d.wanted, d.committed+1)
+		}
+		d.favored = favored
 		d.signal()
 	}
 }

@@ -41,6 +41,8 @@ func TestFeed_HurryEndsPause(t *testing.T) {
 		expect("it gets a turn", time.Millisecond)
 		expect("it keeps the turn", 0)
 		r.Favor([]string{"other"})
+		expect("it may not know that its turn is over", 0)
+		f.accepted("o", 8)
 		expect("its turn is over", time.Second)
 		f.queue = []*claim{{}}
 		expect("others queue for a package", longestPace)

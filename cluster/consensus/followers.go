@@ -27,6 +27,7 @@ type replica struct {
 	beat        chan bool // heartbeat results, for an append that waits in park
 
 	heardIn uint64        // the term of the last heartbeat, or 0 if a request has failed since
+	heardAt time.Time     // when it answered that heartbeat
 	failed  chan struct{} // capacity 1; ends a rest
 }
 
@@ -50,6 +51,7 @@ func (f *followers) note(id raft.ServerID, q *raft.AppendEntriesRequest, a *raft
 	case lastOf(q) == 0: // a heartbeat
 		if err == nil {
 			one.heardIn = q.Term
+			one.heardAt = time.Now()
 		}
 		select {
 		case one.beat <- err == nil:
@@ -91,6 +93,20 @@ func (f *followers) suspect(id raft.ServerID) {
 	case one.failed <- struct{}{}:
 	default:
 	}
+}
+
+// InContact reports whether a follower has answered this leader's heartbeats on time, and no request to it has failed since.
+func (r *Raft) InContact(member string) bool {
+	id := raft.ServerID(member)
+	observers, _ := r.feed.countObservers(id)
+	return r.followers.heardWithin(id, r.raft.CurrentTerm(), heartbeatPause(observers)+SilentAfter)
+}
+
+func (f *followers) heardWithin(id raft.ServerID, term uint64, limit time.Duration) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	one := f.of(id)
+	return one.heardIn == term && one.failures == 0 && time.Since(one.heardAt) < limit
 }
 
 func (f *followers) confirmed(id raft.ServerID, term, index uint64) bool {

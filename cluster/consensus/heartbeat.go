@@ -47,10 +47,14 @@ func (r heartbeater) run() {
 }
 
 func (r heartbeater) whileElected() {
-	r.expect(leadingTimeout)
+	var lease time.Duration
 	tick := time.NewTicker(heartbeatEvery)
 	defer tick.Stop()
 	for r.Elected() {
+		if due := baseLease + r.Grace(); due != lease {
+			lease = due
+			r.expect(max(leadingTimeout, lease))
+		}
 		r.raft.VerifyLeader() // contacts all followers; a response with a later term deposes this leader
 		select {
 		case <-tick.C:
@@ -67,9 +71,16 @@ func (r heartbeater) expect(within time.Duration) {
 	}
 }
 
-// ExpectHeartbeats sets Raft's heartbeat and election timeouts.
+// ExpectHeartbeats sets Raft's heartbeat and election timeouts, and the leader's lease, which may not exceed them.
 func (e *Engine) ExpectHeartbeats(within time.Duration) error {
-	return e.change(func(set *raft.ReloadableConfig) { set.HeartbeatTimeout, set.ElectionTimeout = within, within })
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if err := e.setLease(min(baseLease+e.grace(), within)); err != nil {
+		return err
+	}
+	set := e.raft.ReloadableConfig()
+	set.HeartbeatTimeout, set.ElectionTimeout = within, within
+	return e.raft.ReloadConfig(set)
 }
 
 // Contact tracks a follower's contact with its leader.

@@ -68,3 +68,25 @@ func TestFollowers_RestBetweenHeartbeats(t *testing.T) {
 		expect("no answer since", 1, 0)
 	})
 }
+
+func TestFollowers_HeardWithin(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for name, loseContact := range map[string]func(*followers){
+			"silence":          func(*followers) { time.Sleep(time.Second) },
+			"a failed request": func(f *followers) { f.suspect("o") },
+			"failed appends": func(f *followers) {
+				f.note("o", &raft.AppendEntriesRequest{Term: 1, PrevLogEntry: 1}, nil, raft.ErrTransportShutdown)
+			},
+		} {
+			var f followers
+			f.note("o", &raft.AppendEntriesRequest{Term: 1}, &raft.AppendEntriesResponse{}, nil)
+			if !f.heardWithin("o", 1, time.Second) || f.heardWithin("o", 2, time.Second) {
+				t.Fatal("a heartbeat must count in its own term, and in no other")
+			}
+			loseContact(&f)
+			if f.heardWithin("o", 1, time.Second) {
+				t.Errorf("still in contact after %s", name)
+			}
+		}
+	})
+}

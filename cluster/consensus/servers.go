@@ -28,16 +28,20 @@ func (r *Raft) configuration() []raft.Server {
 // Servers returns the members of Raft's latest configuration.
 func (r *Raft) Servers() (all []Server) {
 	for _, s := range r.configuration() {
-		all = append(all, Server{ID: string(s.ID), Address: string(s.Address), Voter: s.Suffrage == raft.Voter})
+		all = append(all, serverOf(s))
 	}
 	return all
 }
 
+func serverOf(s raft.Server) Server {
+	return Server{ID: string(s.ID), Address: string(s.Address), Voter: s.Suffrage == raft.Voter}
+}
+
 // Server looks up a member by ID.
 func (r *Raft) Server(id string) (s Server, there bool) {
-	for _, s := range r.Servers() {
-		if s.ID == id {
-			return s, true
+	for _, s := range r.configuration() {
+		if string(s.ID) == id {
+			return serverOf(s), true
 		}
 	}
 	return Server{}, false
@@ -46,9 +50,9 @@ func (r *Raft) Server(id string) (s Server, there bool) {
 // Voters returns the IDs of the voters.
 func (r *Raft) Voters() []string {
 	var ids []string
-	for _, s := range r.Servers() {
-		if s.Voter {
-			ids = append(ids, s.ID)
+	for _, s := range r.configuration() {
+		if s.Suffrage == raft.Voter {
+			ids = append(ids, string(s.ID))
 		}
 	}
 	return ids

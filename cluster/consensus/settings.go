@@ -28,8 +28,9 @@ const (
 
 // Engine exposes Raft's runtime state and reloadable settings.
 type Engine struct {
-	raft *raft.Raft
-	mu   sync.Mutex // held while settings are changed
+	raft  *raft.Raft
+	grace func() time.Duration // see Raft.Grace
+	mu    sync.Mutex           // held while settings are changed
 }
 
 func (e *Engine) change(some func(*raft.ReloadableConfig)) error {
@@ -74,7 +75,7 @@ func (e *Engine) State() State {
 func settings(id string, log *slog.Logger) *raft.Config {
 	r := raft.DefaultConfig()
 	r.LocalID = raft.ServerID(id)
-	r.LeaderLeaseTimeout = r.HeartbeatTimeout // the most that Raft allows, so that a busy leader stays; no read relies on the lease
+	r.LeaderLeaseTimeout = baseLease
 	r.HeartbeatTimeout += time.Millisecond
 	r.ElectionTimeout += time.Millisecond
 	r.CommitTimeout = commitTimeout
