@@ -32,7 +32,7 @@ func (d daemonSubject) Do(ctx context.Context, p ledger.Picture, a rollout.Actio
 	switch a.Do {
 	case rollout.Check:
 		d.loop.Busy(trial)
-		return d.candidate.Check(ctx, p.Upgrade)
+		return d.candidate.CheckIn(ctx, p)
 	case rollout.BackUp:
 		d.loop.Busy(backup.Limit + actLimit)
 		return d.Backups.MakeFor(ctx, p.Upgrade)

@@ -30,6 +30,6 @@ func (o *Own) reviveWatcher() error {
 	if _, open, err := o.Records().Attempt(); err != nil || !open {
 		return err
 	}
-	watcher.Continue(o.Path)
+	o.watchers = watcher.ContinueKnown(o.Path, o.watchers)
 	return watcher.Resume(o.Path)
 }

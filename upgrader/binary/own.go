@@ -26,8 +26,9 @@ type Own struct {
 
 	digests digest.Cache // of Path and the sidecar files
 
-	standby *watcher.Standby // for the next Arm, or nil
-	arming  sync.Mutex       // held while a watcher is started
+	standby  *watcher.Standby // for the next Arm, or nil
+	arming   sync.Mutex       // held while a watcher is started
+	watchers []int            // PIDs; guarded by arming
 
 	files sync.Mutex // held while sidecar files are created or removed
 }

@@ -3,6 +3,7 @@ package candidate
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -53,8 +54,14 @@ func (e *Examiner) KeepCopy(_ context.Context, p ledger.Picture) error {
 // Check does this member's trial run for the checking phase and records the result. All slow or risky
 // preparation happens in that phase, before any member changes.
 func (e *Examiner) Check(ctx context.Context, up *model.Upgrade) error {
+	return e.CheckIn(ctx, ledger.Picture{Upgrade: up})
+}
+
+// CheckIn is like Check, and knows from p what the other members' trial runs have shown.
+func (e *Examiner) CheckIn(ctx context.Context, p ledger.Picture) error {
+	up := p.Upgrade
 	if e.checked.ID != up.ID || e.checked.Run != up.Runs {
-		checked := e.check(ctx, up)
+		checked := e.check(ctx, up, agreedElsewhere(p, e.Self))
 		if err := ctx.Err(); err != nil {
 			return fmt.Errorf("do the trial run: %w", err)
 		}
@@ -63,8 +70,20 @@ func (e *Examiner) Check(ctx context.Context, up *model.Upgrade) error {
 	return ledger.Ledger{Proposer: e.Cluster}.Propose(ctx, fsm.OpUpgradeChecked, e.checked)
 }
 
-func (e *Examiner) check(ctx context.Context, up *model.Upgrade) fsm.UpgradeChecked {
-	t := e.Try(ctx, up)
+// agreedElsewhere reports whether an observer may skip the scenario, because a member with the same binary has passed it in this run.
+// Its result depends only on the two binaries. A voter relies on no other member.
+func agreedElsewhere(p ledger.Picture, self model.Member) bool {
+	if !p.Members[self.ID].Observer {
+		return false
+	}
+	return slices.ContainsFunc(p.Upgrade.Members, func(row model.Progress) bool {
+		passed := row.Checked == p.Upgrade.Runs && len(row.Findings) == 0
+		return passed && row.Step == model.StepWaiting && p.Members[row.ID].Image == self.Image
+	})
+}
+
+func (e *Examiner) check(ctx context.Context, up *model.Upgrade, agreed bool) fsm.UpgradeChecked {
+	t := e.tryUpgrade(ctx, up, agreed)
 	if t.Outgrown() {
 		e.Trials.Copy(up.ID) // start again from a fresh copy, so that the rollback's trial run has few enough commands to replay
 	} else if e.untouched(up) {
@@ -86,18 +105,27 @@ func (e *Examiner) untouched(up *model.Upgrade) bool {
 
 // Try does the trial run of an upgrade's binary on this member, without recording the result.
 func (e *Examiner) Try(ctx context.Context, up *model.Upgrade) trial.Result {
+	return e.tryUpgrade(ctx, up, false)
+}
+
+func (e *Examiner) tryUpgrade(ctx context.Context, up *model.Upgrade, agreed bool) trial.Result {
 	if up.Archive.MislabelledOn(e.Self) {
 		return trial.Result{Findings: []string{rollout.Mislabel(e.Self, up.Archive)}}
 	}
 	if up.Archive.RunsOn(e.Self) {
 		return trial.Result{Note: "it runs this version already"}
 	}
-	return e.TryExecutable(ctx, up.Archive.Version, up.ID, func() (string, error) { return e.Extract(ctx, up.Archive) })
+	x := trial.Executable{Version: up.Archive.Version, Image: up.Archive.Images[e.Self.Platform], Agreed: agreed} // Extract verifies it
+	return e.try(ctx, x, up.ID, func() (string, error) { return e.Extract(ctx, up.Archive) })
 }
 
 // TryExecutable returns the reasons why a binary cannot take over. If the prerequisites of a swap hold, it
 // calls layOut to put a binary of this version on disk, and does its trial run.
 func (e *Examiner) TryExecutable(ctx context.Context, version, upgrade string, layOut func() (path string, err error)) trial.Result {
+	return e.try(ctx, trial.Executable{Version: version}, upgrade, layOut)
+}
+
+func (e *Examiner) try(ctx context.Context, x trial.Executable, upgrade string, layOut func() (path string, err error)) trial.Result {
 	if found := e.Prerequisites(ctx); len(found) > 0 {
 		return trial.Result{Findings: found}
 	}
@@ -105,7 +133,8 @@ func (e *Examiner) TryExecutable(ctx context.Context, version, upgrade string, l
 	if err != nil {
 		return trial.Result{Findings: []string{err.Error()}}
 	}
-	t, err := e.Trials.Run(ctx, trial.Executable{Path: next, Version: version}, upgrade)
+	x.Path = next
+	t, err := e.Trials.Run(ctx, x, upgrade)
 	if err != nil {
 		t.Findings = append(t.Findings, err.Error())
 	}

@@ -24,6 +24,8 @@ type workspace struct {
 	agreement  string        // path of the agreement file
 	limit      time.Duration // for one self-check
 
+	agreedElsewhere bool // see Executable.Agreed
+
 	cluster  model.Cluster
 	index    uint64 // of the current records
 	digest   string // of the current records

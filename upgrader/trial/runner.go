@@ -54,9 +54,11 @@ const dirPrefix = "self-check-"
 type Executable struct {
 	Path    string
 	Version string // the version that it must report
-	// Image is the binary's verified sha256:<hex>, set if it has already passed a trial run. The binary then
+	// Image is the binary's verified sha256:<hex>, if the caller knows it. The binary then
 	// skips hashing itself and the scenarios that it has passed. If it is empty, all checks run.
 	Image string
+	// Agreed means that Image and this member's binary have passed the scenario on another member.
+	Agreed bool
 }
 
 // Run runs a binary's self-check on copies of this member's records, and compares the results with this
@@ -70,7 +72,8 @@ func (r *Runner) Run(ctx context.Context, x Executable, upgrade string) (result 
 		return result, fmt.Errorf("make a directory for the trial run: %w", err)
 	}
 	defer os.RemoveAll(dir)
-	b := workspace{Config: r.Config, dir: dir, executable: x.Path, version: x.Version, image: x.Image, agreement: r.agreementOf(upgrade)}
+	b := workspace{Config: r.Config, dir: dir, executable: x.Path, version: x.Version, image: x.Image,
+		agreement: r.agreementOf(upgrade), agreedElsewhere: x.Agreed}
 	if err := b.prepare(r.copyOf(upgrade)); err != nil {
 		return result, fmt.Errorf("prepare the trial run: %w", err)
 	}

@@ -210,6 +210,19 @@ func TestRun_SkipsAgreedScenario(t *testing.T) {
 	}
 }
 
+func TestRun_AgreedElsewhere(t *testing.T) {
+	m := newMember(t, "none")
+	self, err := os.Executable()
+	m.must(err)
+	for fault, found := range map[string]bool{"scenario": false, "samples": true} {
+		m.Argv = []string{"theseusd", fault}
+		r, err := m.Run(t.Context(), Executable{Path: self, Version: "1.1.0", Image: "sha256:new", Agreed: true}, "u")
+		if err != nil || len(r.Findings) > 0 != found {
+			t.Errorf("a fault in the %s: found %q, %v", fault, r.Findings, err)
+		}
+	}
+}
+
 func TestClean_RemovesLeftovers(t *testing.T) {
 	m := newMember(t, "none")
 	m.DataDir = filepath.Join(t.TempDir(), "srv[a") // must not be treated as a glob

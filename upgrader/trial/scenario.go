@@ -16,6 +16,9 @@ func (b *workspace) prepareScenario() (*replay.Commands, error) {
 	if err := scenario.WriteFile(b.path(fileScenario)); err != nil {
 		return nil, err
 	}
+	if b.agreedElsewhere {
+		b.agree(b.image)
+	}
 	if b.agreed() {
 		return nil, nil
 	}

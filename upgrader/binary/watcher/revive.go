@@ -11,15 +11,30 @@ import (
 
 // Continue sends SIGCONT to the watchers of the binary at path. A stopped one would watch nothing, and keep the
 // API's port from the next daemon. The signal has no effect on a process that runs.
-func Continue(path string) (found bool) {
+func Continue(path string) (found bool) { return len(ContinueKnown(path, nil)) > 0 }
+
+// ContinueKnown is like Continue, and returns the watchers' PIDs. Given those, it searches all processes only if one of them has ended.
+func ContinueKnown(path string, known []int) []int {
+	if found := continueAmong(path, known); len(found) > 0 && len(found) == len(known) {
+		return found
+	}
+	var all []int
+	entries, _ := os.ReadDir("/proc") // without it, no watcher could have started
+	for _, e := range entries {
+		if pid, err := strconv.Atoi(e.Name()); err == nil {
+			all = append(all, pid)
+		}
+	}
+	return continueAmong(path, all)
+}
+
+func continueAmong(path string, pids []int) (found []int) {
 	prefix := strings.Join([]string{path, "watch", "--binary", path, ""}, "\x00")
-	files, _ := filepath.Glob("/proc/[0-9]*/cmdline") // the pattern is valid
-	for _, file := range files {
-		line, _ := os.ReadFile(file) // the process may have ended
-		pid, err := strconv.Atoi(filepath.Base(filepath.Dir(file)))
-		if err == nil && strings.HasPrefix(string(line), prefix) {
+	for _, pid := range pids {
+		line, _ := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "cmdline")) // the process may have ended
+		if strings.HasPrefix(string(line), prefix) {
 			unix.Kill(pid, unix.SIGCONT)
-			found = true
+			found = append(found, pid)
 		}
 	}
 	return found
