@@ -53,5 +53,6 @@ func Features() []Feature {
 		{Name: "proxy-order", What: "the order of turns considers the proxies in front of a leader", Needs: OpHostsStart, Level: ServingLevel},
 		{Name: "proofs", What: "proofs of versions on the first hosts, and open runs that follow their schedule", Needs: OpHostProof},
 		{Name: "steering", What: "blackouts, alerts and approvals", Needs: OpBlackoutPut},
+		{Name: "observer-waves", What: "max-unavailable in an upgrade of Theseus", Needs: OpTurnWave, Level: ServingLevel},
 	}, nextFeatures()...)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -38,6 +39,31 @@ func checkLimit(o client.RunOptions, at hops.Position, it catalog.Item) error {
 	return nil
 }
 
+// checkObserverWaves refuses --max-unavailable for Theseus itself, unless the cluster can upgrade its observers in waves.
+func checkObserverWaves(c *cobra.Command, api *client.Client) error {
+	var peers []model.Peer
+	if _, err := api.Read(c.Context(), "system/consensus/peers", nil, &peers); err != nil {
+		return err
+	}
+	observers := 0
+	for _, p := range peers {
+		if p.Observer {
+			observers++
+		}
+	}
+	if observers < 2 {
+		return cli.Usage(c, errors.New("--max-unavailable lets only observers restart together, and the cluster has fewer than two: leave it out"))
+	}
+	var features []model.Feature
+	if _, err := api.Read(c.Context(), "features", nil, &features); err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(features, func(f model.Feature) bool { return f.Name == "observer-waves" && f.Active }) {
+		return cli.Usage(c, errors.New("--max-unavailable applies to theseusd once an upgrade to 1.6 or later is completed: leave it out"))
+	}
+	return nil
+}
+
 // checkBeforeUpload refuses options that a member would refuse only after it has staged the
 // package. A stream can be read only once, so its options are left to the member.
 func checkBeforeUpload(c *cobra.Command, api *client.Client, in *archive.File, o client.RunOptions) error {
@@ -53,6 +79,9 @@ func checkBeforeUpload(c *cobra.Command, api *client.Client, in *archive.File, o
 	}
 	if o.MaxUnavailable == "" {
 		return nil
+	}
+	if !it.OfServices() {
+		return checkObserverWaves(c, api)
 	}
 	at, err := position(c.Context(), api, it)
 	if err != nil {

@@ -16,8 +16,8 @@ func rollbackCommand(a *cli.App) *cobra.Command {
 	c.Long = c.Short + `.
 
 Until an upgrade is completed each member keeps its previous binary, with its
-capabilities. The members are reverted to it one at a time, the leader last, with the
-same checks as in the upgrade. Progress is printed until the rollback ends; the exit
+capabilities. The members are reverted to it with the same order, waves and
+checks as in the upgrade. Progress is printed until the rollback ends; the exit
 code is 0 when every member was reverted, 8 when one could not be.`
 	wait := cli.MaxWait(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {

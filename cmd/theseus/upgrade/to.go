@@ -110,6 +110,11 @@ func upgradeThrough(g guide, t *toFlags) error {
 		if err := j.checkOptions(); err != nil {
 			return cli.Usage(j.c, err)
 		}
+		if j.o.MaxUnavailable != "" && !target.OfServices() {
+			if err := checkObserverWaves(j.c, j.api); err != nil {
+				return err
+			}
+		}
 		defer j.closeFiles()
 		j.write(j.describe()...)
 		if err := j.download(in); err != nil {

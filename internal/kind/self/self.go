@@ -20,7 +20,7 @@ var Kind = spec.Kind{
 	Answers: answers{spec.Basic{Title: Name}},
 	Phrases: spec.Phrases{
 		Check: "the trial run", OwnCheck: "its trial run", Checks: "all trial runs",
-		Rollback:        "every member is reverted to its previous binary, one at a time",
+		Rollback:        "every member is reverted to its previous binary, the leader last",
 		AfterCompletion: "stage a newer release, or restore a backup into a new cluster",
 		Choices: spec.Choices{
 			Rollback: ChooseRollback,
