@@ -8,20 +8,25 @@ import (
 )
 
 // favored returns the members that need the log without delay: those with a turn, their probers, and those that later
-// members wait for. It leaves out a step that all members take at once.
+// members wait for. It leaves out a step that all members take at once, and a probation that the leader ends.
 func favored(up *model.Upgrade) (ids []string) {
 	if up == nil {
 		return nil
 	}
-	later := rollout.Staggered(up)
-	for id := range rollout.Awaited(up) {
-		if up.Turn != nil || len(later) > 0 && later[id] == 0 {
-			ids = append(ids, id)
+	later := rollout.Queued(up)
+	for _, turn := range up.Turns() {
+		if !kind.Of(up).MovesCluster {
+			ids = append(ids, turn.Member)
+		} else if row := up.Member(turn.Member); row != nil && row.Step != model.StepProbation && later[row.ID] == 0 {
+			ids = append(ids, turn.Member)
+			ids = append(ids, impact.Probers(up, turn.Member)...)
 		}
 	}
-	if kind.Of(up).MovesCluster {
-		for _, turn := range up.Turns() {
-			ids = append(ids, impact.Probers(up, turn.Member)...)
+	if up.Turn == nil && len(later) > 0 {
+		for id := range rollout.Awaited(up) {
+			if later[id] == 0 {
+				ids = append(ids, id)
+			}
 		}
 	}
 	return ids

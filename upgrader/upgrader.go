@@ -127,6 +127,8 @@ type Config struct {
 	Troubles func() []string
 	// Favor, if set, is called on the leader with the members that need the log without delay.
 	Favor func(members []string)
+	// InContact, if set, reports on the leader whether a member answers its heartbeats and has announced no fault.
+	InContact func(member string) bool
 	// NextStart, if set, returns the problems that a re-execution would have with the current settings.
 	NextStart func() []string
 
@@ -270,8 +272,8 @@ func (u *Upgrader) openDuties() {
 			return u.Checker.Obstacles(ctx, p, o, readiness.Quickly)
 		}})
 	u.driver = drive.New(drive.Config{Self: c.Self, Cluster: c.Cluster, Applied: c.Store.Applied, Daemon: daemonSubject{u}, Services: u.agent.Executor,
-		Apart: u.comparer.Apart,
-		Near:  u.holder.Exchange.Near, Busy: u.loop.Busy, Now: time.Now, Log: c.Log})
+		Apart: u.comparer.Apart, InContact: c.InContact,
+		Near: u.holder.Exchange.Near, Busy: u.loop.Busy, Now: time.Now, Log: c.Log})
 }
 
 // Stalled reports whether the main loop hangs. The member may still serve requests, but cannot take

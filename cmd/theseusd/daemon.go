@@ -317,7 +317,8 @@ func (d *daemon) openUpgrader(context.Context) error {
 	d.upgrader = upgrader.New(upgrader.Config{
 		Store: d.store, Cluster: d.node, Process: d, Own: d.own, Trust: d.trusted, Limits: archivefile.DefaultLimits(),
 		Self: d.self, Launch: start, DataDir: d.conf.DataDir, Pulse: mainLoop{d.manager, d.heartbeat}, Shapes: d.api.Shapes, Traces: d.traces, Log: d.log,
-		ServiceRoot: d.conf.ServiceRoot, Hooks: hook.Paths{Drain: d.conf.DrainHook, Post: d.conf.PostHook}, Troubles: d.issues, Favor: d.node.Favor, NextStart: d.nextStart, Connect: impact.Connector(d.keys.Client),
+		ServiceRoot: d.conf.ServiceRoot, Hooks: hook.Paths{Drain: d.conf.DrainHook, Post: d.conf.PostHook}, Troubles: d.issues,
+		Favor: d.node.Favor, InContact: d.node.InContact, NextStart: d.nextStart, Connect: impact.Connector(d.keys.Client),
 		Access: migrate.Access{Endpoint: "https://" + localAddress(d.apiListener.Addr().String()), CACert: d.keys.CAFile(), Hidden: d.cert.Secrets()},
 	})
 	return nil

@@ -42,6 +42,8 @@ type Config struct {
 	Armed func(upgrade string) int
 	// Apart describes the members whose records differ.
 	Apart func(context.Context, ledger.Picture) ([]string, error)
+	// InContact, if set, reports whether a member answers the leader's heartbeats and has announced no fault.
+	InContact func(member string) bool
 	// Effects returns the effects that the Driver does not perform itself.
 	//
 	// Deprecated: set Daemon.
@@ -73,7 +75,7 @@ type Driver struct {
 	near       bool      // the last value passed to Near
 	nextSurvey time.Time // earliest next survey after the upgrade has ended
 
-	stagger rollout.Clock // measures the wait for earlier members' trial runs or verifications
+	queue queue
 
 	window windowState
 
@@ -174,8 +176,8 @@ func (d *Driver) do(ctx context.Context, a rollout.Action, p ledger.Picture) err
 		return d.handOver(ctx, p, a.To)
 	case rollout.StepAside:
 		return d.stepAside(ctx, p, a.To)
-	case rollout.Check, rollout.Verify:
-		if d.stagger.Passed(model.Wait{}, p.Upgrade.RunID()+string(a.Do), d.Now()) < rollout.Staggered(p.Upgrade)[d.Self.ID] {
+	case rollout.Check, rollout.Arm, rollout.Verify:
+		if d.queue.longestPause(p.Upgrade, d.Now()) < rollout.Queued(p.Upgrade)[d.Self.ID] {
 			return ErrPending
 		}
 	}

@@ -55,15 +55,21 @@ const surveyEvery = time.Second
 // compareEvery is the minimum interval between comparisons of diverged records after a finished upgrade.
 const compareEvery = time.Minute
 
-// survey asks all members in parallel whether they are healthy. While two versions run, it also compares
+// survey asks the members in parallel whether they are healthy. While two versions run, it also compares
 // their records.
 func (d *Driver) survey(ctx context.Context, p ledger.Picture, _ string) error {
 	if !rollout.UnderWay(p.Upgrade) && d.Now().Before(d.nextSurvey) {
 		return errRetryLater
 	}
-	found, err := d.subject(p.Upgrade).Survey(ctx, p)
+	spared := d.spared(p)
+	asked := p.Without(spared...)
+	d.forgetAnswers(asked)
+	found, err := d.subject(p.Upgrade).Survey(ctx, asked)
 	if err != nil {
 		return err
+	}
+	for _, id := range spared {
+		found.Healthy[id] = true
 	}
 	answered, silent := found.Healthy, found.Problems
 	d.answered, d.leaders, d.reasons, d.instances, d.apart = answered, found.Leaders, found.Reasons, found.Instances, nil
@@ -74,13 +80,16 @@ func (d *Driver) survey(ctx context.Context, p ledger.Picture, _ string) error {
 	if len(silent) > 0 {
 		return errors.New(strings.Join(silent, "; "))
 	}
-	if d.apart, err = d.compareRecords(ctx, p.Only(answered)); err != nil {
+	if d.apart, err = d.compareRecords(ctx, asked.Only(answered)); err != nil {
 		d.answered = nil
 		return fmt.Errorf("compare the members' records before the next one restarts: %w", err)
 	}
 	if len(d.apart) > 0 && p.Upgrade.Phase == model.PhaseFinished { // differing records cannot fail a finished upgrade, so compare them less often
 		d.nextSurvey = d.Now().Add(compareEvery)
 		return errors.New(strings.Join(d.apart, "; "))
+	}
+	if len(d.apart) == 0 {
+		d.keepAnswers(asked.Only(answered))
 	}
 	seen := d.See(p)
 	seen.Answered, seen.Leaders, seen.Reasons, seen.Instances = answered, found.Leaders, found.Reasons, found.Instances // use these answers even if another wait has begun meanwhile
@@ -136,7 +145,7 @@ func (d *Driver) toPing(p ledger.Picture) map[string]model.Member {
 		return nil
 	}
 	awaited := rollout.Awaited(p.Upgrade)
-	for id := range rollout.Staggered(p.Upgrade) {
+	for id := range rollout.Queued(p.Upgrade) {
 		delete(awaited, id)
 	}
 	return p.Only(awaited).Without(d.Self.ID).Members

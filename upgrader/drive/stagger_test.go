@@ -16,19 +16,37 @@ type willingSubject struct{ Subject }
 
 func (willingSubject) Do(context.Context, ledger.Picture, rollout.Action) error { return nil }
 
-func TestStagger_EndsWithoutEarlierMembers(t *testing.T) {
-	up, now := &model.Upgrade{Runs: 1}, time.Now()
-	for i := range 20 {
-		up.Members = append(up.Members, model.Progress{ID: strconv.Itoa(i)})
-	}
-	d := New(Config{Self: model.Member{ID: "10"}, Daemon: willingSubject{}, Busy: func(time.Duration) {}, Now: func() time.Time { return now }})
-	for phase, effect := range map[model.Phase]rollout.Effect{model.PhaseChecking: rollout.Check, model.PhaseVerifying: rollout.Verify} {
-		up.Phase = phase
-		for i, want := range []error{ErrPending, ErrPending, nil} {
-			if err := d.do(t.Context(), rollout.Action{Do: effect}, ledger.Picture{Upgrade: up}); !errors.Is(err, want) {
-				t.Errorf("%s, after %d s: got %v, want %v", phase, 25*i, err, want)
+func TestQueue_FollowsProgress(t *testing.T) {
+	for name, c := range map[string]struct {
+		first, every int // from the member first on, one finishes every so many seconds
+		after        int // seconds before any finishes
+		want         int // when member 30 begins
+	}{
+		"fast":          {0, 1, 0, 27},
+		"slow":          {0, 10, 0, 270},
+		"four are down": {4, 1, 15, 15 + 23},
+		"all are down":  {0, 1, 1000, 7 * 15},
+	} {
+		now := time.Now()
+		d := New(Config{Self: model.Member{ID: "30"}, Daemon: willingSubject{}, Busy: func(time.Duration) {}})
+		d.Now = func() time.Time { return now }
+		for phase, effect := range map[model.Phase]rollout.Effect{model.PhaseChecking: rollout.Check, model.PhaseVerifying: rollout.Verify} {
+			up := &model.Upgrade{Runs: 1, Phase: phase}
+			for i := range 40 {
+				up.Members = append(up.Members, model.Progress{ID: strconv.Itoa(i)})
 			}
-			now = now.Add(25 * time.Second)
+			second := 0
+			for errors.Is(d.do(t.Context(), rollout.Action{Do: effect}, ledger.Picture{Upgrade: up}), ErrPending) {
+				second++
+				now = now.Add(time.Second)
+				for i := range (second - c.after) / c.every {
+					up.Members[c.first+i].Checked = 1
+					up.Members[c.first+i].Verified = true
+				}
+			}
+			if second != c.want {
+				t.Errorf("%s, %s: it begins after %d s, want %d", name, phase, second, c.want)
+			}
 		}
 	}
 }

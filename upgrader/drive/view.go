@@ -21,6 +21,7 @@ type view struct {
 	stall     rollout.Clock
 	bake      rollout.Clock
 
+	recent      map[string]answer    // by member
 	absentSince map[string]time.Time // by awaited member; zero if it has answered
 }
 

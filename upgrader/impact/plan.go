@@ -28,14 +28,15 @@ type plan struct {
 	every   time.Duration // 0 disables probing
 	report  time.Duration // between two reports
 	first   time.Duration // before the first report
-	leaving string        // id of a target that is about to restart and is probed more often
+	leaving []string      // ids of the targets that are about to restart and are probed more often
+	turns   int           // open turns, at least 1; they share the rate of writes of one turn
 	ownTurn bool          // this member has the turn
 	members []model.Member
 }
 
 // tick returns the interval between probe rounds.
 func (p plan) tick() time.Duration {
-	if p.leaving != "" {
+	if len(p.leaving) > 0 {
 		return fastInterval
 	}
 	return p.every
@@ -54,14 +55,15 @@ func planOf(p ledger.Picture, self string, open bool) plan {
 		return made
 	}
 	made.ownTurn = up.TurnOf(self) != nil
+	made.turns = 1 + len(up.MoreTurns)
 	large := len(up.Members) > largeSize
 	if large { // spread the members' reports evenly
 		made.first = made.report / time.Duration(len(up.Members)) * time.Duration(slices.IndexFunc(up.Members, func(row model.Progress) bool { return row.ID == self }))
 	}
-	for _, id := range ringSuccessors(up, self) {
+	for _, id := range targetsOf(up, self) {
 		holder := up.TurnOf(id) != nil
 		if holder && up.Member(id).Step == model.StepLeaving {
-			made.leaving = id
+			made.leaving = append(made.leaving, id)
 		}
 		if m, there := p.Members[id]; there && (holder || !large || !m.Observer) {
 			made.members = append(made.members, m)
@@ -92,14 +94,51 @@ func scaled(d time.Duration, up *model.Upgrade) time.Duration {
 	return d * time.Duration(max(len(up.Members), baseSize)) / baseSize
 }
 
-// ringSuccessors returns the members that follow self in the ring of participants.
-func ringSuccessors(up *model.Upgrade, self string) []string { return following(ringOf(up), self) }
+// targetsOf returns the members that self probes: the next ones in the ring of participants, and its share of a wave.
+func targetsOf(up *model.Upgrade, self string) (ids []string) {
+	ring := ringOf(up)
+	inWave := waveProbers(up, ring)
+	for _, id := range following(ring, self) {
+		if inWave[id] == "" {
+			ids = append(ids, id)
+		}
+	}
+	for _, id := range ring {
+		if inWave[id] == self {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
 
 // Probers returns the members that probe a member.
 func Probers(up *model.Upgrade, member string) []string {
 	ring := ringOf(up)
+	if prober := waveProbers(up, ring)[member]; prober != "" {
+		return []string{prober}
+	}
 	slices.Reverse(ring)
 	return following(ring, member)
+}
+
+// waveProbers returns the prober of each member of a wave: the nearest member before it in the ring that does not restart with it.
+func waveProbers(up *model.Upgrade, ring []string) map[string]string {
+	if len(up.MoreTurns) == 0 {
+		return nil
+	}
+	proberOf := map[string]string{}
+	for _, turn := range up.Turns() {
+		proberOf[turn.Member] = ""
+	}
+	outside := ""
+	for _, id := range slices.Concat(ring, ring) { // twice, because the ring may begin within the wave
+		if _, inWave := proberOf[id]; inWave {
+			proberOf[id] = outside
+		} else {
+			outside = id
+		}
+	}
+	return proberOf
 }
 
 func ringOf(up *model.Upgrade) (ring []string) {

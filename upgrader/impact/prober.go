@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -76,14 +77,18 @@ func (p *Prober) Heed(on ledger.Picture, open bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	before := p.plan
-	if p.plan = made; made.sameRun(before) && made.every == before.every && made.leaving == before.leaving {
+	p.plan = made
+	if made.sameRun(before) && made.every == before.every && slices.Equal(made.leaving, before.leaving) {
 		return
 	}
 	if !made.sameRun(before) {
 		p.planSince, p.targets = time.Now(), map[string]*target{}
 	}
-	if t := p.targets[made.leaving]; t != nil {
-		t.connect.due = time.Time{}
+	for _, id := range made.leaving {
+		if t := p.targets[id]; t != nil && !slices.Contains(before.leaving, id) {
+			t.connect.due = time.Time{}
+			t.readWrite.due = time.Time{}
+		}
 	}
 	close(p.changed)
 	p.changed = make(chan struct{})
@@ -147,11 +152,14 @@ func (p *Prober) round(ctx context.Context, running *sync.WaitGroup) (tick time.
 				continue
 			}
 			next := plan.every
-			if m.ID == plan.leaving {
-				next = baseInterval
-			}
-			if m.ID == plan.leaving && l == &t.connect && l.failingSince.IsZero() {
+			switch {
+			case !slices.Contains(plan.leaving, m.ID):
+			case l == &t.readWrite:
+				next = baseInterval * time.Duration(plan.turns)
+			case l.failingSince.IsZero():
 				next = fastInterval
+			default:
+				next = baseInterval
 			}
 			l.probing, l.due = true, now.Add(next-plan.tick()/2) // a tick may come a little early
 			running.Go(func() { p.probe(ctx, m, t, l, ask) })

@@ -290,7 +290,7 @@ func TestRing_TwoProbersPerMember(t *testing.T) {
 	}
 	up.Member("f").Step = model.StepExcluded
 	for _, self := range all {
-		for _, id := range ringSuccessors(up, self) {
+		for _, id := range targetsOf(up, self) {
 			if by[id]++; id == self {
 				t.Errorf("%s probes itself", self)
 			}
@@ -305,7 +305,7 @@ func TestRing_TwoProbersPerMember(t *testing.T) {
 		t.Error("an excluded member is probed")
 	}
 	up.Members = up.Members[:1]
-	if got := ringSuccessors(up, "a"); len(got) != 0 {
+	if got := targetsOf(up, "a"); len(got) != 0 {
 		t.Errorf("a cluster of one probes %v", got)
 	}
 }

@@ -121,11 +121,14 @@ func lastSettled(up *model.Upgrade) (last time.Time) {
 // EndOfRollout estimates when the last member's turn ends. It returns "" if there is no basis for an
 // estimate, or if that time has passed. past holds the earlier upgrades, newest first.
 func EndOfRollout(up *model.Upgrade, past []model.Upgrade, now time.Time) string {
-	rows, probation := turnsLeft(up), up.Options.Probation
+	return EndOfTurns(ledger.Picture{Upgrade: up}, past, now)
+}
+
+// EndOfTurns is like EndOfRollout, and knows from p which members are observers, and so may go in waves.
+func EndOfTurns(p ledger.Picture, past []model.Upgrade, now time.Time) string {
+	up := p.Upgrade
+	rows, probation := turnsLeft(up, p.Members), up.Options.Probation
 	if len(rows) == 0 || up.Paused != nil || up.Stop || up.Rollback != "" || up.Wait.Why != "" || !schedule.Open(up.Options, now) || waitsAtPoint(up) {
-		return ""
-	}
-	if pass.MaxUnavailable(up, up.Pass) > 1 && kind.Of(up).RestartsMember { // the record does not say which members go alone
 		return ""
 	}
 	known := append([]model.Upgrade{*up}, slices.DeleteFunc(slices.Clone(past), func(u model.Upgrade) bool { return u.ID == up.ID })...)
@@ -207,7 +210,7 @@ func waitsAtPoint(up *model.Upgrade) bool {
 
 // turnsLeft returns the members whose turn is not over, beginning with the one that has the turn. For a wave
 // it returns only one host.
-func turnsLeft(up *model.Upgrade) (rows []model.Progress) {
+func turnsLeft(up *model.Upgrade, members map[string]model.Member) (rows []model.Progress) {
 	if row := rollout.TurnOf(up); row != nil {
 		rows = append(rows, *row)
 	}
@@ -215,8 +218,13 @@ func turnsLeft(up *model.Upgrade) (rows []model.Progress) {
 	var services []string
 	for _, row := range up.Members {
 		holds := row.Service == up.Pass && up.TurnOf(row.ID) != nil
-		if !holds && (row.Step == model.StepWaiting || row.Step == model.StepReverting) {
-			waiting[row.Service], services = append(waiting[row.Service], row), append(services, row.Service)
+		switch {
+		case holds, row.Step != model.StepWaiting && row.Step != model.StepReverting:
+		case kind.Of(up).RestartsMember && !members[row.ID].Observer:
+			rows = append(rows, row)
+		default:
+			waiting[row.Service] = append(waiting[row.Service], row)
+			services = append(services, row.Service)
 		}
 	}
 	for _, service := range slices.Compact(services) {

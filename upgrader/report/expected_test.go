@@ -85,3 +85,17 @@ func TestExpectedEnd_OmittedIfPastOrBlocked(t *testing.T) {
 		t.Error("blocked by n2's own restart")
 	}
 }
+
+func TestEndOfTurns_ObserverWaves(t *testing.T) {
+	now := time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC)
+	p := ledger.Picture{Members: map[string]model.Member{}, Upgrade: &model.Upgrade{Phase: model.PhaseRolling, Since: stampOf(now)}}
+	p.Upgrade.Options.More = map[string]string{model.OptionMaxUnavailable: "4"}
+	for i, id := range "abcdefghijk" {
+		p.Members[string(id)] = model.Member{Observer: i >= 3}
+		p.Upgrade.Members = append(p.Upgrade.Members, model.Progress{ID: string(id), Step: model.StepWaiting})
+	}
+	*p.Upgrade.Member("d") = model.Progress{ID: "d", Step: model.StepDone, Claimed: stampOf(now.Add(-time.Minute)), Settled: stampOf(now)}
+	if got, want := EndOfTurns(p, nil, now), stampOf(now.Add(5*time.Minute)); got != want {
+		t.Errorf("two waves and three voters end at %q, want %q", got, want)
+	}
+}

@@ -1,6 +1,8 @@
 package rollout
 
 import (
+	"time"
+
 	"github.com/theseusd/theseus/internal/kind/self"
 	"github.com/theseusd/theseus/internal/kind/servicerestart"
 	"github.com/theseusd/theseus/internal/kind/serviceupgrade"
@@ -29,3 +31,17 @@ func EveryHost(but []string, a model.Archive) string {
 //
 // Deprecated: use LostBinary.
 func IsUnkept(issue string) bool { return legacy.LostBinary([]string{issue}) != "" }
+
+// Staggered returns the members that wait for earlier ones, and how long after the start of the phase each may begin
+// regardless.
+//
+// Deprecated: use Queued, which follows the progress of the phase.
+func Staggered(u *model.Upgrade) map[string]time.Duration {
+	waits := Queued(u)
+	for i, p := range u.Members {
+		if waits[p.ID] > 0 {
+			waits[p.ID] = time.Duration(i) * staggerStep
+		}
+	}
+	return waits
+}

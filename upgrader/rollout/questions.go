@@ -89,3 +89,22 @@ func Awaited(u *model.Upgrade) map[string]bool {
 	}
 	return ids
 }
+
+// Bystanders returns the members whose earlier answers may serve for the next turn. There are some only in a large cluster, before
+// the turn of a single observer: the other observers, except for the canary, which has run the new version the longest.
+func Bystanders(u *model.Upgrade, s Observed) (ids []string) {
+	v := Look(u, s)
+	if len(u.Members) <= largeCluster || !v.kind().MovesCluster || u.Phase != model.PhaseRolling || v.inWaves() {
+		return nil
+	}
+	next, canary := v.waiting(), v.canary()
+	if next == nil || slices.Contains(v.Voters, next.ID) {
+		return nil
+	}
+	for _, p := range u.Members {
+		if p.ID != next.ID && p.ID != canary && !slices.Contains(v.Voters, p.ID) {
+			ids = append(ids, p.ID)
+		}
+	}
+	return ids
+}

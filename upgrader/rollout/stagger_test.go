@@ -55,3 +55,18 @@ func TestNear_FewMembersWithoutProbation(t *testing.T) {
 		"behind 30 members": {behind(30), false},
 	})
 }
+
+func TestQueued_Wave(t *testing.T) {
+	u := &model.Upgrade{Phase: model.PhaseRolling, Turn: &model.Turn{Member: "0", Wave: 1}}
+	for i := range 20 {
+		u.Members = append(u.Members, model.Progress{ID: strconv.Itoa(i), Step: model.StepWaiting})
+	}
+	for _, p := range u.Members[1:6] {
+		u.MoreTurns = append(u.MoreTurns, model.Turn{Member: p.ID, Wave: 1})
+	}
+	u.Member("1").Step = model.StepLeaving
+	u.Member("2").Step = model.StepProbation
+	if queued := Queued(u); len(queued) != 1 || queued["5"] != staggerPatience || Limit(u) != 20*staggerStep {
+		t.Errorf("queued: %v, with the limit %s", queued, Limit(u))
+	}
+}

@@ -35,10 +35,14 @@ func Limit(u *model.Upgrade) time.Duration {
 	if kind.Of(u).AnyProcessResumes && u.Turn != nil && !kind.Dispatched(u) { // allow two probations, because a revert within the turn has its own
 		return 2*u.Options.Probation + u.Options.Deadline
 	}
-	if p := TurnOf(u); p != nil && p.Step == model.StepProbation {
-		return u.Options.Probation + u.Options.Deadline
+	limit := u.Options.Deadline
+	if u.Turn != nil && u.Turn.Wave > 0 {
+		limit += longestStagger(u)
 	}
-	return u.Options.Deadline
+	if p := TurnOf(u); p != nil && p.Step == model.StepProbation {
+		limit += u.Options.Probation
+	}
+	return limit
 }
 
 // timeouts returns the sum of the services' step timeouts.

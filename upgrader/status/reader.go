@@ -273,7 +273,7 @@ func (r *Reader) dataReport(of func(ledger.Picture) *model.Upgrade) (m model.Mig
 	return report.Migrations(p.Cluster, of(p), all), nil
 }
 
-// expected returns report.EndOfRollout for a running upgrade or rollback, or "".
+// expected returns report.EndOfTurns for a running upgrade or rollback, or "".
 func (r *Reader) expected(p ledger.Picture) (end string, err error) {
 	up := p.Upgrade
 	if up.Phase != model.PhaseRolling && up.Phase != model.PhaseReverting || p.NoLeader != "" || report.Blocked(p) {
@@ -286,7 +286,7 @@ func (r *Reader) expected(p ledger.Picture) (end string, err error) {
 	if len(report.TurnTimes(up)) == 0 || len(up.Archive.Services) > 1 {
 		past, err = r.past()
 	}
-	return report.EndOfRollout(up, past, time.Now()), err
+	return report.EndOfTurns(p, past, time.Now()), err
 }
 
 // Plan returns the upgrade path from the cluster version to the version to; see plan.To.

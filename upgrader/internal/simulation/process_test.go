@@ -71,7 +71,7 @@ func (w *world) boot(m *member) {
 		Package: func(context.Context, model.Archive) (io.ReaderAt, error) { return nil, nil }})
 	p.restarter = restart.New(restart.Config{Self: p.self, Records: p, Cluster: p, Daemon: restartable{p}, Log: log})
 	p.driver = drive.New(drive.Config{Self: p.self, Cluster: p, Applied: p.Applied, Daemon: daemon{p}, Services: services{p}, Apart: daemon{p}.apart,
-		Busy: func(time.Duration) {}, Now: time.Now, Log: log})
+		InContact: func(id string) bool { return p.processOf(id) != nil }, Busy: func(time.Duration) {}, Now: time.Now, Log: log})
 
 	shift := time.Duration(1+(m.index+w.firstLoop)%len(w.members)) * offset
 	if w.stress != nil { // any number of loops must fit into a tick

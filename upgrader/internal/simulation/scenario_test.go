@@ -125,7 +125,7 @@ func drawScenario(rng *rand.Rand, first kind) scenario {
 }
 
 func drawWaveScenario(rng *rand.Rand) scenario {
-	s := scenario{voters: pick(rng, 1, 3, 3), observers: pick(rng, 3, 5, 7), firstLoop: rng.IntN(7)}
+	s := scenario{voters: pick(rng, 1, 3, 3), observers: pick(rng, 3, 5, 7, 17), firstLoop: rng.IntN(7)}
 	for range 2 {
 		r := drawRun(rng, daemonUpgrade, s.voters+s.observers)
 		r.options.MaxUnavailable = []byte(pick(rng, "2", "3", `"50%"`, `"100%"`))

@@ -1,0 +1,49 @@
+package drive
+
+import (
+	"time"
+
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// answerLifetime is how long a bystander's answer serves; see rollout.Bystanders.
+const answerLifetime = time.Minute
+
+// answer records that a process was healthy, and had the same records as the others.
+type answer struct {
+	run, boot string
+	at        time.Time
+}
+
+// spared returns the members that the next survey need not ask.
+func (d *Driver) spared(p ledger.Picture) (ids []string) {
+	if d.InContact == nil {
+		return nil
+	}
+	for _, id := range rollout.Bystanders(p.Upgrade, d.See(p)) {
+		last := d.recent[id]
+		same := last.run == p.Upgrade.RunID() && last.boot == p.Members[id].Boot
+		if same && d.Now().Sub(last.at) < answerLifetime && d.InContact(id) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// forgetAnswers drops the answers of p's members, which are asked again.
+func (d *Driver) forgetAnswers(p ledger.Picture) {
+	for id := range p.Members {
+		delete(d.recent, id)
+	}
+}
+
+// keepAnswers records that p's members have passed a survey.
+func (d *Driver) keepAnswers(p ledger.Picture) {
+	if d.recent == nil {
+		d.recent = map[string]answer{}
+	}
+	for id, m := range p.Members {
+		d.recent[id] = answer{p.Upgrade.RunID(), m.Boot, d.Now()}
+	}
+}
