@@ -257,7 +257,11 @@ func firstWrite(ctx context.Context, c *lab.Cluster) (time.Duration, error) {
 }
 
 func writeThroughObserver(ctx context.Context, c *lab.Cluster) error {
-	a, err := c.Do(ctx, c.Members[len(c.Members)-1], lab.Text("POST", "/api/v3/profiles/fleet/params/at", "", fmt.Sprint(time.Now().UnixMilli())))
+	return writeThrough(ctx, c, c.Members[len(c.Members)-1])
+}
+
+func writeThrough(ctx context.Context, c *lab.Cluster, m *lab.Member) error {
+	a, err := c.Do(ctx, m, lab.Text("POST", "/api/v3/profiles/fleet/params/at", "", fmt.Sprint(time.Now().UnixMilli())))
 	if err == nil && a.Status != http.StatusOK && a.Status != http.StatusCreated {
 		err = a.Problem()
 	}

@@ -6,7 +6,7 @@
 //	bench NAME     one of: service, patch, undo, turn, waves, tree, stage, memory, changes, rollout, handover,
 //	               busy, hostile, reads, traffic, idle, loss, etcd, drain, trial
 //	bench scale    how costs grow with the number of voters
-//	bench observers  an upgrade of Theseus in waves, beside one without
+//	bench observers  an upgrade of Theseus in waves and without, beside the last release; -sides chooses among them
 //	bench fleet    a hundred members: staging, a rollout, and the loss of the voters
 //	bench estate   a patch of 24 booted hosts in 8 clusters, beside two playbooks
 //	bench stock    the measure patch on stock servers, with Debian's real updates

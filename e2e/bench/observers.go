@@ -2,61 +2,118 @@ package main
 
 import (
 	"context"
+	"flag"
 	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// observersResult holds the figures of one upgrade, from its start to its completion.
+var observerSides = flag.String("sides", "25%,1,release", "in the measure observers: values of --max-unavailable, and the last release")
+
+// observersResult holds the figures of one upgrade. All but the first are of its rollout, from the start to the completion.
 type observersResult struct {
+	staging   time.Duration
 	took, cpu time.Duration
 	elections int
-	writes    lab.Tallies
+	writes    roundRobin
 }
 
-// observers compares an upgrade of Theseus in waves with one that takes one member at a time.
+// observers compares upgrades of Theseus, in waves and one member at a time, with that of the last release.
 func observers(ctx context.Context, b *bench) error {
-	t := table{title: fmt.Sprintf("%d voters and %d observers, the default probation, ten writes a second", members, *fleetSize-members)}
-	var r [2]observersResult
-	for i, limit := range []string{"1", "25%"} {
-		err := b.withPlan(ctx, lab.Plan{Size: *fleetSize, Voters: members}, func(c *lab.Cluster) error {
-			return r[i].measure(ctx, c, b.archive, limit)
-		})
-		if err != nil {
-			return fmt.Errorf("--max-unavailable %s: %w", limit, err)
+	results := map[string]*observersResult{}
+	for side := range strings.SplitSeq(*observerSides, ",") {
+		results[side] = &observersResult{}
+		if err := results[side].run(ctx, b, side); err != nil {
+			return fmt.Errorf("%s: %w", side, err)
 		}
-		t.add("--max-unavailable "+limit, "%.0f s, with %.0f s of CPU", r[i].took.Seconds(), r[i].cpu.Seconds())
-		t.aim("  new leaders, with the planned one", "%.0f", float64(r[i].elections), 1)
-		t.aim(fmt.Sprintf("  writes that failed, of %d", r[i].writes.Requests()), "%.0f", float64(r[i].writes.Failed()), 0)
 	}
-	t.aim("ratio of the times", "%.2f", r[1].took.Seconds()/r[0].took.Seconds(), 1.0/3)
-	t.aim("ratio of the CPU", "%.2f", r[1].cpu.Seconds()/r[0].cpu.Seconds(), 0.5)
+	base := results["release"]
+	if base == nil {
+		return nil
+	}
+	t := table{title: "in proportion to the last release"}
+	if r := results["25%"]; r != nil {
+		t.aim("the time in waves", "%.2f", r.took.Seconds()/base.took.Seconds(), 1.0/3)
+		t.aim("  its CPU", "%.2f", r.cpu.Seconds()/base.cpu.Seconds(), 0.5)
+	}
+	if r := results["1"]; r != nil {
+		t.aim("the time, one at a time", "%.2f", r.took.Seconds()/base.took.Seconds(), 1)
+		t.aim("  its CPU", "%.2f", r.cpu.Seconds()/base.cpu.Seconds(), 1)
+	}
 	t.print(b)
 	return nil
 }
 
-func (r *observersResult) measure(ctx context.Context, c *lab.Cluster, archive, limit string) error {
+// run upgrades a new cluster from one build to the same build with a later version, and prints the figures.
+func (r *observersResult) run(ctx context.Context, b *bench, side string) error {
+	title, commit, options := "--max-unavailable "+side, "", fmt.Sprintf(`{"maxUnavailable":%q}`, side)
+	if side == "release" {
+		title, commit, options = "the last release", lastRelease.Commit, "{}"
+	}
+	old, err := b.builder.Binaries(ctx, lab.Build{Version: "1.0.0", Commit: commit})
+	if err != nil {
+		return err
+	}
+	next, err := b.builder.Binaries(ctx, lab.Build{Version: "1.1.0", Commit: commit})
+	if err != nil {
+		return err
+	}
+	archive, err := b.builder.Package(ctx, filepath.Join(old, "theseus"), "1.1.0", next, "")
+	if err != nil {
+		return err
+	}
+	err = b.withPlan(ctx, lab.Plan{Bin: old, Size: *fleetSize, Voters: members}, func(c *lab.Cluster) error {
+		if err := r.measure(ctx, c, archive, options); err != nil || !*transcripts {
+			return err
+		}
+		s, err := c.Status(ctx, c.Members[0])
+		fmt.Fprintln(b, strings.Join(s.Transcript, "\n"))
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	t := table{title: fmt.Sprintf("%s: %d members, the default probation, five writes a second", title, *fleetSize)}
+	t.add("staging", "%.0f s", r.staging.Seconds())
+	t.add("the rollout", "%.0f s, with %.0f s of CPU", r.took.Seconds(), r.cpu.Seconds())
+	t.aim("  new leaders, with the planned one", "%.0f", float64(r.elections), 1)
+	t.aim(fmt.Sprintf("  writes that failed, of %d", r.writes.sent), "%.0f", float64(len(r.writes.failures)), 0)
+	t.add("  the slowest write", "%.1f s", r.writes.slowest.Seconds())
+	t.print(b)
+	for _, failure := range r.writes.failures {
+		fmt.Fprintln(b, " ", failure)
+	}
+	return nil
+}
+
+func (r *observersResult) measure(ctx context.Context, c *lab.Cluster, archive, options string) error {
+	began := time.Now()
 	if err := c.Staged(ctx, c.Members[0], archive); err != nil {
 		return err
 	}
+	r.staging = time.Since(began)
 	earlier, err := countElections(c)
 	if err != nil {
 		return err
 	}
-	writers, err := c.StartWriters(ctx, time.Duration(len(c.Members))*100*time.Millisecond)
+	stopWriting, err := r.writes.start(ctx, c)
 	if err != nil {
 		return err
 	}
-	began := time.Now()
+	fmt.Fprintf(os.Stderr, "%d members: the rollout begins; load %s\n", len(c.Members), load())
+	began = time.Now()
 	r.cpu, err = cpuTimeDuring(c, func() error {
-		if err := c.Run(ctx, c.Members[0], fmt.Sprintf(`{"maxUnavailable":%q}`, limit)); err != nil {
+		if err := c.Run(ctx, c.Members[0], options); err != nil {
 			return err
 		}
 		return awaitCompletion(ctx, c)
 	})
 	r.took = time.Since(began)
-	r.writes = writers.Stop()
+	stopWriting()
 	if err != nil {
 		return err
 	}

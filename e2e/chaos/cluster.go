@@ -18,7 +18,7 @@ import (
 
 const (
 	size           = 3                // voters
-	maxSize        = 5                // members, with observers
+	maxSize        = 7                // members, with observers
 	runTimeout     = 8 * time.Minute  // timeout of a run, plus one attempt to stage
 	endTimeout     = 3 * time.Minute  // from the removal of the last fault to the end, on a busy machine
 	controlTimeout = 10 * time.Second // timeout for a scenario's control requests

@@ -16,7 +16,7 @@
 //   - Requests: starts, delete, control (pause, resume, rollback).
 //   - Services: service-fault (one of the above), service-crash (also without a quorum),
 //     service-reboot, service-bad, service-one-way.
-//   - Restarts, hops and waves: restart, hops, service-restart, service-hops, service-wave.
+//   - Restarts, hops and waves: restart, hops, wave, service-restart, service-hops, service-wave.
 //   - Hosts: host-patch (harmless, with a restart, with a reboot, or broken), host-reboot,
 //     host-maintenance (also with --stop, and against a second one or a patch), host-estate,
 //     host-undo (a broken update, which no host may keep).

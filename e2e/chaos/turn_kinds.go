@@ -24,6 +24,7 @@ func turnKinds() []kind {
 	return []kind{
 		{"restart", 4, drawRestart},
 		{"hops", 3, drawHops},
+		{"wave", 4, drawWave},
 		{"service-restart", 4, drawServiceRestart},
 		{"service-hops", 3, drawServiceHops},
 		{"service-wave", 4, drawServiceWave},
@@ -53,11 +54,25 @@ func drawServiceHops(_ *artifacts, r *rand.Rand, _ int, s *scenario) {
 	s.drawTurns(r, hopsPath, "system", "upgrade", "--to", hopsPath[2], "--service", "kv", "--yes", drawProbation(r), drawSoak(r))
 }
 
-// drawServiceWave also requests a rollback, which goes in waves too, in a third of the runs.
+// drawWave has four observers: the canary, a wave of two, and one that would exceed the limit.
+func drawWave(_ *artifacts, r *rand.Rand, _ int, s *scenario) {
+	s.members, s.limit = maxSize, 2
+	s.prepare = installHooks
+	s.options = strings.Replace(s.options, "}", `,"maxUnavailable":2}`, 1)
+	s.drawTurns(r, []string{s.old.Version, s.next.Version})
+	s.drawRollback(r)
+}
+
 func drawServiceWave(_ *artifacts, r *rand.Rand, _ int, s *scenario) {
 	s.ofService()
 	s.inWaves()
-	if s.drawTurns(r, []string{kvOld, kvNew}); r.IntN(3) == 0 {
+	s.drawTurns(r, []string{kvOld, kvNew})
+	s.drawRollback(r)
+}
+
+// drawRollback requests a rollback, which goes in waves too, in a third of the runs.
+func (s *scenario) drawRollback(r *rand.Rand) {
+	if r.IntN(3) == 0 {
 		at := moment{event: 3 + r.IntN(6)}
 		s.injectors = append(s.injectors, sendRequest(at, r.IntN(size), "POST", rollbackPath))
 		s.what += "; rollback " + at.String()
@@ -66,7 +81,7 @@ func drawServiceWave(_ *artifacts, r *rand.Rand, _ int, s *scenario) {
 
 // inWaves allows two of five instances to be down. With three hosts no wave could exceed that limit, because
 // the first host goes alone.
-func (s *scenario) inWaves() { s.members, s.limit = maxSize, 2 }
+func (s *scenario) inWaves() { s.members, s.limit = 5, 2 }
 
 func drawProbation(r *rand.Rand) string { return fmt.Sprintf("--probation=%ds", r.IntN(2)) }
 func drawSoak(r *rand.Rand) string      { return fmt.Sprintf("--soak=%ds", r.IntN(2)) }
