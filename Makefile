@@ -35,6 +35,7 @@ STATICCHECK ?= $(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2
 faults      := exit exit-early segv panic hang-early hang-late badstate badreplay oneway shadow schema
 seams       := clock-ahead poison # builds that upgrade successfully, for tests of other failures
 
+compile  = mk/compile $(GO)
 root    := $(shell test "$$(id -u)" = 0 || echo sudo -n)
 comma   := ,
 empty   :=

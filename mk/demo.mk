@@ -3,7 +3,8 @@
 .PHONY: demo demo-hosts patch-machine try
 
 demo:
-	$(GO) run ./e2e/demo
+	@$(compile) ./e2e/demo ./cmd/theseusd ./cmd/theseus ./examples/kv
+	@$(GO) run ./e2e/demo
 
 # The hosts get their packages through this machine's apt, whose lists must be fresh.
 demo-hosts:
@@ -12,6 +13,7 @@ demo-hosts:
 		{ echo 'make demo-hosts needs the apt of Debian 12 or 13; make demo runs on any Linux'; exit 1; }
 	@apt-get update -qq
 	@$(call provide,ip=iproute2 mmdebstrap)
+	@$(compile) ./e2e/demo/hosts ./cmd/theseusd ./cmd/theseus
 	$(GO) build -o .build/demo-hosts ./e2e/demo/hosts
 	.build/demo-hosts
 
@@ -24,5 +26,6 @@ patch-machine:
 	e2e/machine/$(if $(IMAGE),patch-container '$(IMAGE)',patch) .build/patch-machine/release
 
 try:
+	@$(compile) ./cmd/theseusd ./cmd/theseus
 	@$(MAKE) --no-print-directory build VERSION=1.0.0 BIN=.build/try
 	.build/try/theseus demo

@@ -6,7 +6,7 @@
 
 # Runs every group to its end and prints one summary. A group is a target; groups joined by commas
 # run in turn, and the lists at the same time. A skipped test fails unless e2e/skips.txt gives a reason.
-run-groups   = $(GO) run ./e2e/skips $(1) e2e/skips.txt
+run-groups   = $(compile) ./e2e/skips && $(GO) run ./e2e/skips $(1) e2e/skips.txt
 plain-groups = unit-era,unit-sweeps,unit-crashes
 
 # Without root nothing is installed, and the tests that need root or a missing program are left out.
@@ -32,6 +32,7 @@ e2e: packages
 # Builds inside the tests inherit these flags; thorough, chaos and bench use those of a release.
 inlined = std golang.org/x/crypto/... github.com/klauspost/compress/...
 checks  = test test-rest unit e2e quick lint unit-race unit-plain unit-simulator unit-era unit-sweeps unit-crashes e2e-stories e2e-tests
+checks += demo demo-hosts try # they compile for the tests too
 $(checks): export GOFLAGS += '-gcflags=all=-dwarf=false -l' $(inlined:%=-gcflags=%=-dwarf=false)
 $(checks): export GOGC = 400
 

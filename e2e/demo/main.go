@@ -74,17 +74,17 @@ type demo struct {
 
 func (d *demo) printf(format string, args ...any) { fmt.Fprintf(d.out, format+"\n", args...) }
 
-// prepare builds both versions, packs and signs 1.1.0, and starts three members.
+// prepare makes both versions from one build, packs and signs 1.1.0, and starts three members.
 func (d *demo) prepare(ctx context.Context) error {
 	w, err := lab.NewBuilder(d.dir)
 	if err != nil {
 		return err
 	}
-	d.printf("Building Theseus 1.0.0 and 1.1.0.")
+	d.printf("Linking Theseus, and giving two copies the versions 1.0.0 and 1.1.0.")
 	if d.old, err = w.Binaries(ctx, lab.Build{Version: "1.0.0"}); err != nil {
 		return err
 	}
-	if d.next, err = w.Binaries(ctx, lab.Build{Version: "1.1.0", Tags: "era"}); err != nil {
+	if d.next, err = w.Binaries(ctx, lab.Build{Version: "1.1.0"}); err != nil {
 		return err
 	}
 	cli := filepath.Join(d.old, "theseus")

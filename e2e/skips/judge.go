@@ -25,7 +25,7 @@ func (e event) name() string { return strings.TrimSpace(e.Package + " " + e.Test
 
 // judge collects the results of one group.
 type judge struct {
-	w               io.Writer
+	w               *progress
 	output          map[string][]string // output of unfinished tests, by name
 	plain           []string            // lines that are not events
 	events, passed  int
@@ -95,6 +95,7 @@ func (j *judge) take(e event) {
 	case "pass":
 		if e.Test != "" {
 			j.passed++
+			j.w.countPass()
 		}
 		j.end(e, false)
 	case "skip":

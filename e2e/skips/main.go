@@ -70,28 +70,31 @@ type result struct {
 	err   error
 }
 
-// run runs all groups and prints the summary to w, which must be safe for concurrent use.
-// The error names every failure.
+// run runs all groups and prints the summary to w. The error names every failure.
 func run(lanes []string, list []byte, partial bool, runGroup runner, w io.Writer) error {
 	allowed, err := parse(list)
 	if err != nil {
 		return err
 	}
 	results := make([][]result, len(lanes))
+	shown := startProgress(w)
 	var running sync.WaitGroup
 	for i, lane := range lanes {
 		running.Go(func() {
 			for group := range strings.SplitSeq(lane, ",") {
-				results[i] = append(results[i], judgeGroup(group, allowed, runGroup, judge{w: w, partial: partial}))
+				results[i] = append(results[i], judgeGroup(group, allowed, runGroup, judge{w: shown, partial: partial}))
 			}
 		})
 	}
 	running.Wait()
+	shown.end()
 	return summarize(slices.Concat(results...), w)
 }
 
 func judgeGroup(group string, allowed []string, runGroup runner, j judge) result {
 	r, began := result{judge: j, group: group}, time.Now()
+	j.w.beginGroup(group)
+	defer j.w.endGroup(group)
 	in, out := io.Pipe()
 	exit := make(chan error, 1)
 	go func() {

@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -115,4 +116,20 @@ func TestRun_Partial(t *testing.T) {
 			t.Errorf("%+v: %v\n%s", row, err, &summary)
 		}
 	}
+}
+
+func TestRun_ShowsProgressWhenQuiet(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out strings.Builder
+		err := run([]string{"unit"}, nil, false, func(_ string, out io.Writer) (time.Duration, error) {
+			time.Sleep(9 * time.Second)
+			_, err := io.WriteString(out, passed+"a line\n")
+			time.Sleep(25 * time.Second)
+			return 0, err
+		}, &out)
+		want := "a line\n....  19s: 1 tests have passed; running unit\n....  29s: 1 tests have passed; running unit\nok "
+		if err != nil || !strings.HasPrefix(out.String(), want) {
+			t.Errorf("got %q and %v, want %q", out.String(), err, want)
+		}
+	})
 }
