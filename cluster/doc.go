@@ -2,11 +2,34 @@
 // add and remove members, and transfer leadership without knowing which member leads. Start at
 // Open.
 //
-// The subpackages do the work: consensus runs Raft, port carries Raft and calls between members,
+// The subpackages do the work: consensus runs Raft, port carries Raft and RPCs between members,
 // route finds the leader, commit writes and reads through it, membership changes the member set,
-// and health tracks the other members. docs/dev/architecture.md explains the design.
+// and health tracks the other members.
 //
 // A member counts as leader only after a barrier in its term. Every command carries a request ID,
 // so a retry is never applied twice. A consistent read is answered only after a majority of voters
 // has confirmed that it knows no later term.
+//
+// # Design
+//
+//   - Raft and the RPCs share one port, so there is one firewall rule, and one listener to inherit. An RPC may arrive
+//     twice, so every RPC is idempotent.
+//   - A member is identified by its recorded key, so no CA between members can be stolen or expire.
+//   - The leader chooses a joiner's role, since several hosts may join at once.
+//   - Heartbeats go out every 200 ms. After 350 ms of silence, or a closed connection, a follower pings the leader and
+//     waits 150 ms. If a majority finds the leader lost, the member with the longest log stands for election. Raft's
+//     timeout of 1 to 2 s is the fallback. A leader without a majority steps down after 1 s, or up to 2.5 s among many
+//     observers.
+//
+// # Many members
+//
+// A retry must cost less than the first attempt, or an overload keeps itself going. So RPCs back off with jitter,
+// and their handshakes yield to Raft's. These costs are bounded:
+//
+//   - A search for the leader asks the voters and one observer, less often in a larger cluster. A ping is not
+//     cancelled, since that closes its connection. A busy leader's heartbeats replace the pings.
+//   - Clock checks and notices of failure go to the voters and eight observers (internal/panel).
+//   - Appends to observers are batched (consensus/feed.go). A package goes to four observers at a time.
+//   - Observers get fewer heartbeats, and all timeouts grow (consensus/patience.go), since a new leader must connect
+//     to every member.
 package cluster

@@ -20,5 +20,23 @@
 //
 // Subpackages own the contents: fsm the records and commands, blob the packages, and raftlog the
 // log. Package replay applies commands to a copy. This package keeps the files consistent with each
-// other across crashes. docs/dev/architecture.md explains the design.
+// other across crashes.
+//
+// # Design
+//
+//   - Package fsm takes a transaction, not a store. The same code applies the log, tests a command, replays a
+//     trial run and reads a backup.
+//   - The log has its own files, because an append then takes one sync and 0.22 ms, against bbolt's two and 0.69 ms.
+//   - A profile write is synced only in the log. records.db is synced after 128 of them, or with any other change.
+//   - A new disk format waits for its protocol level, since a rollback must read the old one. The log's files, the
+//     unsynced writes and the split profiles begin at level 6.
+//   - A member stops at a command that it cannot apply, because skipping it would let the records diverge silently.
+//     The leader first applies each command in a transaction that it rolls back. The records can change in between,
+//     so a readable command must never fault, whatever the records hold.
+//   - An audit line wraps its command, so both are applied or neither. Each class has its own chain, so that a viewer
+//     cannot push out an admin's lines.
+//   - fsm itself refuses other writers while a migration blocks them, so a member with stale information cannot
+//     let a write through.
+//   - The command that ends a turn also writes the host's change into the evidence, so no crash separates the two.
+//     Between turns a host proposes its changes itself, and a revision number refuses one that a turn has overtaken.
 package store

@@ -66,7 +66,14 @@
 // These packages are below internal.
 //
 //	newrun             checks and starts a run that needs no separate staging, such as a patch
-//	agent              probes this host's services, and carries out its turn
+//	agent              wires the parts that act on this host
+//	agent/monitor      probes this host's services
+//	agent/executor     orders the steps of this host's turn
+//	agent/journal      keeps the files from which a turn is resumed
+//	agent/step         has the errors that say what follows a step
+//	agent/local        gives those parts the host, the records and the cluster
+//	agent/departure    ends the outage of a host from which Theseus is uninstalled
+//	agent/rig          runs single steps on stubs, for tests
 //	services           upgrades, rolls back and restarts services
 //	hosts              handles requests for patches, reboots and maintenances, and runs the schedules
 //	hosts/inventory    tracks this host's packages and pending updates
@@ -82,6 +89,9 @@
 //	rootwatch   keeps the root helper, the CLI and the units at the cluster's version
 //	progress    limits the idle time of a transfer
 //	simulation  tests every kind of run on models of Raft, hosts and time
+//
+// Files named *level10.go, here and elsewhere, hold the rules of release 1.5, for its log and for
+// clusters that have not completed their upgrade.
 //
 // docs/dev/architecture.md follows one package from upload to completion.
 package upgrader

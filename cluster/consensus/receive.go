@@ -9,7 +9,7 @@ import (
 )
 
 // receiver passes the requests of other members to raft, one at a time. It corrects appends and
-// snapshots where raft's follower departs from the protocol: see docs/dev/architecture.md.
+// snapshots where raft's follower departs from the protocol: doc.go lists the cases.
 type receiver struct{ *Raft }
 
 // Consumer returns the channel from which Raft reads requests. The receiver and learn write to it.

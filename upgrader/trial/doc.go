@@ -4,4 +4,6 @@
 //
 // A Runner performs one run at a time and keeps the copy that runs start from. It never touches the
 // live records.
+//
+// A trial replays commands, because a build can read old records correctly and still apply new commands differently.
 package trial

@@ -1,4 +1,4 @@
-// Package panel chooses the few members that every member may call. If all members called all others, the
+// Package panel chooses the few members that every member may ask. If all members asked all others, the
 // handshakes of a large cluster would keep its voters from holding an election.
 package panel
 

@@ -1,5 +1,9 @@
 // Package proof records which versions each host has run and for how long, and decides from that which updates other hosts may
 // install. It is pure: each host keeps its own record, and package fsm only stores it.
+//
+// A version has no timer: it joins the clock of each run that watches its host, and stores its offset from that
+// clock. So a bake ends exactly when its versions are proven, two runs at once do not count twice, and a failed bake
+// takes its time with it.
 package proof
 
 import (

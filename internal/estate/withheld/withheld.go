@@ -1,4 +1,7 @@
 // Package withheld checks the entries of the list of withheld versions, and matches them against updates.
+//
+// Each member copies the list to its host before it lists or freezes updates. A new entry is also written into each
+// open patch.
 package withheld
 
 import (

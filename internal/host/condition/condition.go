@@ -1,5 +1,9 @@
 // Package condition records the units, mounts, ports and routes of a host, and compares two such records. It
 // also finds the mounts that a reboot would lose.
+//
+// Harmless changes fail no turn. A service may stop if a new socket listens for it, if a new unit runs the same
+// command, or while a job runs that has Conflicts= with it. After a reboot a mount may have a new file system, if the
+// old one is on no device. A port that the kernel may have chosen may have another number.
 package condition
 
 import (

@@ -1,5 +1,7 @@
 // Package loaded finds the code that processes have loaded: programs, libraries, scripts and their modules. It
 // also says which of these files were replaced since.
+//
+// It partly guesses, as does patch/footprint.go. A guess may cause a restart or a warning, and never a failure.
 package loaded
 
 import (

@@ -1,4 +1,4 @@
-// Package rootcall carries a member's calls to its host. It executes a call in this process if this user has the
+// Package rootcall carries a member's requests to its host. It executes one in this process if this user has the
 // permissions, and otherwise sends it to the root helper, which executes it in the same way.
 package rootcall
 

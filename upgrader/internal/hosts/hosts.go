@@ -1,5 +1,22 @@
 // Package hosts handles operators' requests about hosts: the list, patches and reboots, maintenance, schedules,
 // blackouts, alerts and approvals. The packages below it do the work on each host.
+//
+// A schedule decides from present facts: the hosts' findings, the withheld and the proven versions, and the runs of
+// this window. Its catch-ups and searches are ordinary patches that withhold all other updates. The status, the
+// troubles and the metrics all show the one answer of facts.waits. The leader writes a source's alerts only when they
+// change, and a new leader grants nothing before it has asked itself.
+//
+// The code of a patch, by subject:
+//
+//	a schedule                 schedule_state.go, schedule_runs.go, schedule_search.go
+//	waits and calls            wait.go, wait_table.go
+//	objections to a turn       upgrader/rollout/host.go
+//	a turn, a bake             patching/turn.go, admit.go, bake.go, cut_off.go, trial.go
+//	undo                       patching/undo_rounds.go, internal/host/undo
+//	suspects                   store/fsm/blame.go
+//	several open patches       internal/host/patch/runs.go, internal/host/pkgmgr/overtaken.go
+//	the late stop              internal/host/patch/late_stop.go, internal/host/installer/shield.go
+//	the code that is affected  internal/host/loaded, internal/host/patch/footprint.go
 package hosts
 
 import (

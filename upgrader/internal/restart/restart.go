@@ -4,6 +4,9 @@
 // continues it, and canceling the job withdraws the turn. The member takes its turn in the
 // upgrader's loop, which also carries out upgrades: a member never does both at once, and counts
 // as unhealthy meanwhile.
+//
+// It is not a kind of run, because it must work beside a staged, failed or soaking upgrade, and because its route and
+// its RPCs are released as those of a job. Its turn is a lease that excludes all others.
 package restart
 
 import (

@@ -1,5 +1,8 @@
 // Package patching carries out patches, reboots and their undo on this host, plans them, and watches their bake.
 // Its work in a turn is the installation and the reboot; package executor does the rest.
+//
+// An undo is a patch whose only source is the debs that the host has kept. An undone turn still ends as failed, so
+// every rule that halts a run applies; model.HostUndo has the result.
 package patching
 
 import (
