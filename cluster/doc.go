@@ -27,7 +27,7 @@
 // and their handshakes yield to Raft's. These costs are bounded:
 //
 //   - A search for the leader asks the voters and one observer, less often in a larger cluster. A ping is not
-//     cancelled, since that closes its connection. A busy leader's heartbeats replace the pings.
+//     cancelled, since that closes its connection. In a large cluster the first ping comes later.
 //   - Clock checks and notices of failure go to the voters and eight observers (internal/panel).
 //   - Appends to observers are batched (consensus/feed.go). A package goes to four observers at a time.
 //   - Observers get fewer heartbeats, and all timeouts grow (consensus/patience.go), since a new leader must connect

@@ -91,7 +91,7 @@ func (n *Node) connect(b startup) {
 	c, self := n.Config, n.Self
 	n.calls = port.NewCalls(n.port, self, n.raft, c.Traces, c.Log)
 	n.health = health.New(health.Config{Raft: n.raft, Calls: n.calls, Store: c.Store, Self: self, Dir: c.Dir, Log: c.Log, WasRemoved: b.removed})
-	router := &route.Router{Self: self.ID, Raft: n.raft, Health: routerHealth{n.health}, Hint: c.LeaderHint, Life: n.lifetime, Hold: c.hold}
+	router := &route.Router{Self: self.ID, Raft: n.raft, Health: n.health, Hint: c.LeaderHint, Life: n.lifetime, Hold: c.hold}
 	n.commits = commit.New(commit.Config{Raft: n.raft, Calls: n.calls, Health: n.health, Router: router, Store: c.Store, Self: self.ID, Now: c.Keys.Clock.Now, Log: c.Log})
 	n.cas = authority.New(authority.Config{Issuer: c.issuer(), Raft: n.raft, Calls: n.calls, Router: router, Commits: n.commits, Log: c.Log})
 	n.members = membership.New(membership.Config{Raft: n.raft, Calls: n.calls, Health: n.health, Router: router, Commits: n.commits,
@@ -140,8 +140,3 @@ const (
 	clockEvery = 10 * time.Minute
 	clockSoon  = time.Minute // the interval while the clock is wrong, so that a correction is noticed quickly
 )
-
-// routerHealth spares a leader that sends heartbeats the router's pings.
-type routerHealth struct{ *health.Health }
-
-func (h routerHealth) Ping(ctx context.Context, member string) error { return h.Reachable(ctx, member) }

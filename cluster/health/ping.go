@@ -85,15 +85,6 @@ func (h *Health) Ping(ctx context.Context, member string) error {
 	return err
 }
 
-// Reachable is like Ping, but takes the leader's heartbeats for an answer. While a request is pending, a ping needs a second
-// connection, whose handshake would slow a busy leader further.
-func (h *Health) Reachable(ctx context.Context, member string) error {
-	if leader, _ := h.Raft.Leader(); leader == member && h.Raft.Contact.Silence() < consensus.SilentAfter+h.Raft.Grace() {
-		return nil
-	}
-	return h.Ping(ctx, member)
-}
-
 // Ask pings a member and returns its response.
 func (h *Health) Ask(ctx context.Context, member string) (p Pong, err error) {
 	err = h.Calls.Call(ctx, member, PathPing, struct{}{}, &p)

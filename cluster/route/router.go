@@ -52,6 +52,12 @@ type Raft interface {
 	Voters() []string
 }
 
+// Patient is a Raft whose timeouts grow with the cluster.
+type Patient interface {
+	// Grace returns how much longer than in a small cluster this member waits for the leader.
+	Grace() time.Duration
+}
+
 // Health pings a silent leader, and explains why there is none.
 type Health interface {
 	Ping(ctx context.Context, member string) error
@@ -159,7 +165,7 @@ func (r *Router) attempt(ctx context.Context, target, led string, try func(conte
 // not close its connections, so it is pinged periodically. The request itself may take any time.
 func (r *Router) watchTarget(ctx context.Context, target, led string) error {
 	heard := make(chan error, 1) // ping in the background, to notice an election meanwhile
-	for tick := time.After(pingInterval); ; {
+	for tick := time.After(r.firstPing()); ; {
 		changed := r.Raft.Leadership()
 		if now, known := r.Raft.Leader(); known && now != led && now != target {
 			return &port.NotLeaderError{Leader: now, Cause: errors.New("another member is now the leader")}
@@ -181,6 +187,15 @@ func (r *Router) watchTarget(ctx context.Context, target, led string) error {
 
 // pingInterval is how often a member is pinged while a request to it is pending.
 const pingInterval = time.Second
+
+// firstPing returns the delay of a request's first ping. A ping needs a second connection, and the handshakes of many members
+// would slow a busy leader further.
+func (r *Router) firstPing() time.Duration {
+	if p, is := r.Raft.(Patient); is {
+		return pingInterval + p.Grace()
+	}
+	return pingInterval
+}
 
 // silentLimit is the timeout for that ping. It is long enough for a busy member.
 const silentLimit = 3 * time.Second

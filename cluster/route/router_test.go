@@ -22,7 +22,10 @@ type fakeCluster struct {
 	silent   string
 	noLeader string // the result of NoLeader
 	changed  chan struct{}
+	grace    time.Duration
 }
+
+func (p *fakeCluster) Grace() time.Duration { return p.grace }
 
 func (p *fakeCluster) Voters() []string { return []string{"a", "b", "c"} }
 func (p *fakeCluster) NoLeader() string { return p.noLeader }
@@ -209,6 +212,25 @@ func TestThrough_BacksOffInLongOutage(t *testing.T) {
 		})
 		if err != nil || early < 10 || len(tried) > 150 {
 			t.Errorf("%d attempts in a minute, %d of them in its first half second: %v", len(tried), early, err)
+		}
+	})
+}
+
+func TestThrough_FirstPingWaitsForGrace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &fakeCluster{leader: "a", silent: "a", grace: 5 * time.Second}
+		began := time.Now()
+		var abandoned time.Duration
+		_, err := p.send(t, func(ctx context.Context, leader string) error {
+			if abandoned > 0 {
+				return nil
+			}
+			<-ctx.Done()
+			abandoned = time.Since(began)
+			return ctx.Err()
+		})
+		if err != nil || abandoned != pingInterval+p.grace {
+			t.Errorf("the first attempt was abandoned after %s; error %v", abandoned, err)
 		}
 	})
 }
