@@ -63,6 +63,7 @@ func (h *harness) announce(through *member, digest [32]byte, size int) model.Arc
 
 // The joiner gets the package in one snapshot, and no chunks through the log.
 func TestJoin_AfterCompactedStaging(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 2)
 	a, content := h.stage(h.members[1], 8<<20)
 	for _, m := range h.members {
@@ -115,6 +116,7 @@ func (m *member) wantPackage(a model.Archive, content []byte) {
 }
 
 func TestStaging_LeaderChange(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	moved := make(chan error, 1)
 	go func() { moved <- h.members[2].node.HandOver(h.ctx(), "n3") }()
@@ -127,6 +129,7 @@ func TestStaging_LeaderChange(t *testing.T) {
 }
 
 func TestPropose_TooLarge(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 2)
 	err := h.members[1].node.calls.Post(h.ctx(), h.members[0].self.ID, "/propose", make([]byte, port.Limit+1), nil)
 	if model.KindOf(err) != model.TooLarge || !strings.Contains(err.Error(), "the limit is") {

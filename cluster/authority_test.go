@@ -47,6 +47,7 @@ func fileWith(t *testing.T, dir string, key []byte) (where string) {
 }
 
 func TestCAKey_NeverStoredInPlaintext(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 2)
 	observer := h.observe("watcher")
 	h.awaitKeyCopies(2)
@@ -128,6 +129,7 @@ func (h *harness) awaitNext(not ...[]byte) []byte {
 }
 
 func TestRotateCA_OldValidUntilRetired(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	one, away := h.members[0], h.members[2]
 	before := one.trusted()
@@ -162,6 +164,7 @@ func TestRotateCA_OldValidUntilRetired(t *testing.T) {
 }
 
 func TestRemove_VoterTriggersNewCA(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	out := h.members[2]
 	h.awaitKeyCopies(3)
@@ -181,6 +184,7 @@ func TestRemove_VoterTriggersNewCA(t *testing.T) {
 
 // Only an operator replaces the next CA: clients may already trust it, and would reject its replacement.
 func TestNextCA_KeptAfterVoterRemoval(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	n, out := h.members[0].node, h.members[2]
 	h.awaitKeyCopies(3)
@@ -206,6 +210,7 @@ func TestNextCA_KeptAfterVoterRemoval(t *testing.T) {
 }
 
 func TestCA_RotatedAfterLevelUpgrade(t *testing.T) {
+	t.Parallel()
 	h := newClusterAt(t, fsm.FirstLevel, 3)
 	before := h.members[0].trusted()
 	record, err := consensus.Record(h.members[0].store)
@@ -238,6 +243,7 @@ func TestCA_RotatedAfterLevelUpgrade(t *testing.T) {
 // A member gets no certificate for another member's name. Otherwise an observer could impersonate any
 // member's API.
 func TestCertify_RefusesOtherMembersName(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 2)
 	one, other := h.members[0], h.members[1]
 	h.sameRecords()
@@ -253,6 +259,7 @@ func TestCertify_RefusesOtherMembersName(t *testing.T) {
 
 // A single member that loses its key cannot sign with its CA, and creates a new one.
 func TestCA_SingleMemberLosesKey(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	m := h.members[0]
 	m.kill()
@@ -271,12 +278,13 @@ func TestCA_SingleMemberLosesKey(t *testing.T) {
 }
 
 func TestCA_NextCACreatedBeforeExpiry(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	m, old := h.members[0], h.cas()
 	m.stop()
 	m.ahead = 15 * 365 * 24 * time.Hour
 	m.start(Config{})
-	m.write("a change") // triggers a check; the next periodic one is in ten minutes
+	h.report(m) // triggers a check, as at a daemon's start; the next periodic one is in ten minutes
 
 	h.awaitNext()
 	if old.Next != nil || !bytes.Equal(h.cas().Current.Cert, old.Current.Cert) {
@@ -286,6 +294,7 @@ func TestCA_NextCACreatedBeforeExpiry(t *testing.T) {
 
 // A member may be elected before it gets its copy of the key. It then asks another voter for one.
 func TestCAKey_LeaderFetchesMissingCopy(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 2)
 	h.awaitKeyCopies(2)
 	leader, cas := h.leader(), h.cas()

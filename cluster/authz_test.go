@@ -11,6 +11,7 @@ import (
 
 // A compromised member can send any proposal, so the leader must do the authorization.
 func TestAuthorize_CompromisedMember(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	leader, bad, victim := h.leader(), h.members[1], h.members[2]
 	if bad == leader {

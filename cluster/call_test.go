@@ -15,6 +15,7 @@ import (
 )
 
 func TestCall_ResponsesAndErrors(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 2)
 	problem := model.Problemf(model.Refused, "too little room on %s", "/data").About("members", "n1")
 	for _, m := range h.members {

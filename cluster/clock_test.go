@@ -16,6 +16,7 @@ const day = 24 * time.Hour
 // A member's clock is off by more than a certificate's lifetime. The member keeps working, does not renew
 // with the wrong time, and reports the skew.
 func TestClock_FollowsMajority(t *testing.T) {
+	t.Parallel()
 	for _, ahead := range []time.Duration{100 * day, -100 * day} {
 		h := newCluster(t, 3)
 		m := h.members[2]
@@ -55,6 +56,7 @@ func TestClock_FollowsMajority(t *testing.T) {
 // The TheseusCertificateExpires alert fires two weeks before expiry. Operators cannot renew these
 // certificates, so the member must renew them before the alert fires.
 func TestRenew_BeforeExpiryAlert(t *testing.T) {
+	t.Parallel()
 	for _, level := range []int{fsm.FirstLevel, fsm.Level} {
 		h := newClusterAt(t, level, 1)
 		m := h.members[0]

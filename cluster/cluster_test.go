@@ -16,6 +16,7 @@ import (
 )
 
 func TestOpen_SingleMemberRestart(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	m := h.members[0]
 	m.write("before")
@@ -33,6 +34,7 @@ func TestOpen_SingleMemberRestart(t *testing.T) {
 }
 
 func TestOpen_NeitherInitNorJoin(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	err := h.add("n2").tryOpen(Config{})
 	if err == nil || !strings.Contains(err.Error(), "neither creating nor joining a cluster") {
@@ -41,6 +43,7 @@ func TestOpen_NeitherInitNorJoin(t *testing.T) {
 }
 
 func TestReadIndex_SeesAllWrites(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	for _, m := range h.members {
 		m.write("by " + m.self.Name)
@@ -57,6 +60,7 @@ func TestReadIndex_SeesAllWrites(t *testing.T) {
 }
 
 func TestPeers_OfflineMember(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	h.members[2].kill()
 	must(t, h.members[1].node.ReadIndex(h.ctx()))
@@ -80,6 +84,7 @@ func TestPeers_OfflineMember(t *testing.T) {
 }
 
 func TestPropose_RetryAppliedOnce(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	c := createProfile("once")
 	first, err := h.members[1].node.Propose(h.ctx(), c)
@@ -96,6 +101,7 @@ func TestPropose_RetryAppliedOnce(t *testing.T) {
 
 // The API accepts a profile of this size on any member, so the leader must accept it too.
 func TestPropose_LargestProfile(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 2)
 	large := model.Profile{Name: "large", Params: map[string]any{"k": strings.Repeat("x", 1<<20-100)}}
 	a, err := h.members[1].node.Propose(h.ctx(), fsm.New(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: large}).GivenBy(admin(), fsm.FirstLevel))
@@ -106,6 +112,7 @@ func TestPropose_LargestProfile(t *testing.T) {
 
 // The followers replace a leader whose process has exited, without waiting for Raft's timeout.
 func TestElection_LeaderCrash(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	leader := h.leader()
 	h.sameRecords()
@@ -117,6 +124,7 @@ func TestElection_LeaderCrash(t *testing.T) {
 
 // Raft's timeout stays on: an append that is still being written can make the followers choose a candidate who then loses.
 func TestPropose_LeaderCrash(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	follower, leader := h.members[1], h.leader()
 	done := make(chan error, 1)
@@ -154,6 +162,7 @@ func atLeast(want, got int) error {
 }
 
 func TestReadIndex_IdleNewLeader(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	h.members[0].write("a")
 	must(t, h.members[0].node.HandOver(h.ctx(), "n2")) // the log now ends with a no-op and a barrier
@@ -167,6 +176,7 @@ func TestReadIndex_IdleNewLeader(t *testing.T) {
 }
 
 func TestConfirm_StaleTerm(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	leader := h.leader().node
 	term, _ := leader.raft.LeadingTerm()
@@ -180,6 +190,7 @@ func TestConfirm_StaleTerm(t *testing.T) {
 }
 
 func TestHandOver_NamedOrAnyVoter(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	for _, to := range []string{"n2", "n3", "n2", "n1"} {
 		changed := h.members[2].node.Leadership()
@@ -206,6 +217,7 @@ func TestHandOver_NamedOrAnyVoter(t *testing.T) {
 }
 
 func TestHandOver_DeadTarget(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	h.members[2].kill()
 	err := h.members[0].node.HandOver(h.ctx(), "n3")
@@ -216,6 +228,7 @@ func TestHandOver_DeadTarget(t *testing.T) {
 }
 
 func TestRestart_KeepsQueuedCalls(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	leader, m := h.leader().self.ID, h.members[1]
 	m.stop()
@@ -228,6 +241,7 @@ func TestRestart_KeepsQueuedCalls(t *testing.T) {
 }
 
 func TestPropose_NoQuorumErrorSuggestsFix(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	h.members[0].kill()
 	h.members[1].kill()
@@ -243,6 +257,7 @@ func TestPropose_NoQuorumErrorSuggestsFix(t *testing.T) {
 }
 
 func TestApply_UnknownEntryStopsMember(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	leader := h.leader().node
 	// Append directly, because Propose would refuse the entry.
@@ -286,6 +301,7 @@ func TestApply_UnknownEntryStopsMember(t *testing.T) {
 }
 
 func TestPropose_UnknownCommand(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 2)
 	for _, m := range h.members {
 		_, err := m.node.Propose(h.ctx(), fsm.New("from.the.future", struct{}{}))

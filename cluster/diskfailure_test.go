@@ -73,6 +73,7 @@ func (m *member) reportsUnable(of *member, reason string) error {
 
 // The leader steps down, and all members report the cause until the disk recovers.
 func TestDiskFailure_OnLeader(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	for _, one := range []struct {
 		errno    syscall.Errno
@@ -135,6 +136,7 @@ func (h *harness) checkDiskFailure(errno syscall.Errno, wantText string) {
 // A member with a failed disk must survive an election. Every election starts a new term, and Raft panics
 // if it cannot save the term.
 func TestDiskFailure_SavingTerm(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	m := h.members[0]
 	m.failWrites(syscall.ENOSPC)

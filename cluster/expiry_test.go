@@ -17,6 +17,7 @@ import (
 // A request sent during a partition may arrive after the partition heals, long after its retry. It must not
 // be applied again.
 func TestPropose_LateDuplicate(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1) // a single voter, so no elections on a busy machine
 	proposer, late := h.observe("o"), createProfile("once")
 	var first atomic.Pointer[attempt]
@@ -42,6 +43,7 @@ func TestPropose_LateDuplicate(t *testing.T) {
 }
 
 func TestPropose_FromLaggingMember(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	leader, behind := h.members[0], h.observe("o")
 	var write sync.WaitGroup

@@ -41,6 +41,7 @@ func (h *harness) forged(id string) tls.Certificate {
 }
 
 func TestAuth_CAKeyGrantsNoMembership(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 2)
 	h.sameRecords()
 	one, other := h.members[0], h.members[1]
@@ -77,6 +78,7 @@ func TestAuth_CAKeyGrantsNoMembership(t *testing.T) {
 
 // The returning member's log has no record of the new leader or of that leader's key.
 func TestFollow_LeaderJoinedWhileDown(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	h.sameRecords()
 	away := h.members[2]

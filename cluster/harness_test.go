@@ -36,7 +36,11 @@ type harness struct {
 	t       testing.TB
 	members []*member
 	log     *journal
+	subnet  uint32
 }
+
+// subnets gives each harness its own loopback addresses, so that no parallel test takes the port of a stopped member.
+var subnets atomic.Uint32
 
 // member is a harness member, running or stopped.
 type member struct {
@@ -68,7 +72,7 @@ func newCluster(t testing.TB, n int) *harness {
 // newClusterAt is newCluster at a protocol level.
 func newClusterAt(t testing.TB, level, n int) *harness {
 	t.Helper()
-	h := &harness{t: t, log: &journal{t: t}}
+	h := &harness{t: t, log: &journal{t: t}, subnet: subnets.Add(1)}
 	t.Cleanup(h.log.show)
 	first := h.add("n1")
 	first.open(Config{Init: &fsm.ClusterInit{
@@ -86,7 +90,7 @@ func (h *harness) add(name string) *member {
 	h.t.Helper()
 	m := &member{t: h.t, dir: h.t.TempDir(),
 		log: slog.New(slog.NewTextHandler(h.log, &slog.HandlerOptions{Level: slog.LevelDebug})).With("member", name)}
-	m.listen(fmt.Sprintf("127.0.0.%d:0", len(h.members)+1))
+	m.listen(fmt.Sprintf("127.%d.%d.%d:0", h.subnet/256, h.subnet%256, len(h.members)+1))
 	id, err := datadir.LoadIdentity(m.dir)
 	must(h.t, err)
 	m.self = model.Member{ID: id.ID, Incarnation: id.Incarnation, Name: name, API: "https://" + name + ":8092",

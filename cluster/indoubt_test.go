@@ -19,6 +19,7 @@ import (
 // writes. The test fakes the leader's "expired" response, because that many real writes could outlast the
 // request's timeout on a busy machine.
 func TestPropose_LostResponseExpires(t *testing.T) {
+	t.Parallel()
 	for name, lose := range losses() {
 		t.Run(name, func(t *testing.T) {
 			h := newCluster(t, 3)
@@ -76,6 +77,7 @@ func losses() map[string]func(attempt) error {
 }
 
 func TestApply_OutcomeUnknownOnlyIfAppended(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	stopped, follower := h.members[1].node, h.members[2].node
 	h.members[1].kill() // after a shutdown, Raft does not report whether an entry was appended

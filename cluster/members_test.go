@@ -23,6 +23,7 @@ import (
 )
 
 func TestJoin_Refusals(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	n := h.members[0].node
 	h.members[0].mayJoin = func(cluster, joiner string) error {
@@ -74,6 +75,7 @@ func TestJoin_Refusals(t *testing.T) {
 
 // The joiner is refused before it gets any entries, as it would stop at the first unreadable one.
 func TestJoin_ClusterLevelTooNew(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	n := h.members[0].node
 	token, _, err := n.NewJoinToken(h.ctx(), time.Hour, 0)
@@ -94,6 +96,7 @@ func TestJoin_ClusterLevelTooNew(t *testing.T) {
 
 // The join rules are checked again, because the cluster may have been upgraded since the enrolment.
 func TestJoin_RulesRecheckedAfterEnrol(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 2)
 	n := h.members[0].node
 	token, _, err := n.NewJoinToken(h.ctx(), time.Hour, 0)
@@ -129,6 +132,7 @@ func (h *harness) withUpgrade(u model.Upgrade) {
 
 // During an upgrade, only dead members can be removed.
 func TestMembership_ChangesRefusedDuringUpgrade(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	token, _, err := h.members[0].node.NewJoinToken(h.ctx(), time.Hour, 0)
 	must(t, err)
@@ -150,6 +154,7 @@ func TestMembership_ChangesRefusedDuringUpgrade(t *testing.T) {
 
 // Members may join during the soak, until a rollback is requested (rule S21).
 func TestJoin_AllowedDuringSoak(t *testing.T) {
+	t.Parallel()
 	for by, wantErr := range map[string]string{"": "", "admin": "frozen while the upgrade to 1.1.0 is rolled back"} {
 		h := newCluster(t, 1)
 		h.withUpgrade(model.Upgrade{Phase: model.PhaseFinished, Options: model.Options{Soak: time.Hour}, Rollback: by})
@@ -161,6 +166,7 @@ func TestJoin_AllowedDuringSoak(t *testing.T) {
 }
 
 func TestRemove_DownToOneMember(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	must(t, h.members[1].node.Remove(h.ctx(), "n1")) // the leader, which transfers leadership first
 	h.wantMembers("n2", "n3")
@@ -201,6 +207,7 @@ func (h *harness) wantMembers(names ...string) {
 }
 
 func TestRemove_WouldLoseQuorum(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	h.members[2].kill()
 	err := h.members[0].node.Remove(h.ctx(), "n2")
@@ -212,6 +219,7 @@ func TestRemove_WouldLoseQuorum(t *testing.T) {
 }
 
 func TestRemove_MemberDoesNotRejoin(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	gone := h.members[2]
 	must(t, h.members[0].node.Remove(h.ctx(), "n3"))
@@ -236,6 +244,7 @@ func TestRemove_MemberDoesNotRejoin(t *testing.T) {
 // The member missed the notification, and Raft no longer replicates to it. It learns of its removal from the
 // leader.
 func TestRemove_WhileMemberIsDown(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	leader, follower, gone := h.members[0], h.members[1], h.members[2]
 	gone.kill()
@@ -268,6 +277,7 @@ func TestRemove_WhileMemberIsDown(t *testing.T) {
 // A member that has a leader ignores a reply that says it was removed, because the reply may come from a
 // partitioned former leader.
 func TestRemovalNotice_IgnoredWithLeader(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 2)
 	n := h.members[1].node
 	h.sameRecords()
@@ -291,6 +301,7 @@ func TestRemovalNotice_IgnoredWithLeader(t *testing.T) {
 
 // Contact with a new leader clears the removal notice, because the removal may never have been committed.
 func TestRemovalNotice_ClearedByNewLeader(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	h.sameRecords()
 	for _, m := range h.members {
@@ -317,6 +328,7 @@ func TestRemovalNotice_ClearedByNewLeader(t *testing.T) {
 }
 
 func TestJoin_ResumesWithoutToken(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 2)
 	token, _, err := h.members[0].node.NewJoinToken(h.ctx(), time.Hour, 0)
 	must(t, err)
@@ -330,6 +342,7 @@ func TestJoin_ResumesWithoutToken(t *testing.T) {
 }
 
 func TestJoin_LeaderJoinedAfterEnrolment(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	token, _, err := h.members[0].node.NewJoinToken(h.ctx(), time.Hour, 0)
 	must(t, err)
@@ -355,6 +368,7 @@ func (h *harness) enrolOnly(m *member, token string) {
 }
 
 func TestJoinToken_HashedAndExpiring(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	token, expires, err := h.members[0].node.NewJoinToken(h.ctx(), 2*time.Hour, 0)
 	must(t, err)
@@ -382,6 +396,7 @@ func TestJoinToken_HashedAndExpiring(t *testing.T) {
 
 // A joiner detects an unsupported protocol level before it becomes a member.
 func TestJoin_ClusterLevelTooOld(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	through := h.members[0]
 	token, _, err := through.node.NewJoinToken(h.ctx(), time.Hour, 0)
@@ -414,6 +429,7 @@ func TestJoin_ClusterLevelTooOld(t *testing.T) {
 
 // If the leader changes during a join, the new leader completes it.
 func TestJoin_DuringLeaderChanges(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	three := slices.Clone(h.members) // cloned, because the join appends to h.members
 	joined, moving := make(chan struct{}), make(chan struct{})

@@ -25,6 +25,7 @@ func (m *member) restartAt(address string) {
 }
 
 func TestMove_AddressPropagates(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	moved := h.members[2]
 	moved.restartAt("127.0.0.9:0")
@@ -37,6 +38,7 @@ func TestMove_AddressPropagates(t *testing.T) {
 
 // Later joiners must get the new address.
 func TestMove_LaterJoinerGetsNewAddress(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	first := h.members[0]
 	first.restartAt("127.0.0.9:0")

@@ -23,6 +23,7 @@ func (m *member) awaitNoLeader() {
 
 // The error of a member without a quorum lists the members that do not answer, and suggests a fix.
 func TestNoLeader_NamesDownMembers(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	left := h.members[0].node
 	if why := left.NoLeader(); why != "" {
@@ -47,6 +48,7 @@ func TestNoLeader_NamesDownMembers(t *testing.T) {
 // Two of three members have lost their logs, so no leader can be elected. The third member's error explains
 // how to recover, and the other two rejoin after the recovery.
 func TestNoLeader_ExplainsRecoveryIfMajorityLostLogs(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	whole, lost := h.members[0], h.members[1:]
 	whole.write("a")

@@ -31,6 +31,7 @@ func (h *harness) observe(name string) *member {
 }
 
 func TestObserver_ServesWithoutVote(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 2)
 	o := h.observe("o")
 	if voters := o.node.Voters(); len(voters) != 2 {
@@ -65,6 +66,7 @@ func TestObserver_ServesWithoutVote(t *testing.T) {
 // demotion. An observer must never allow that: voters may have been added while the observer was down, and the
 // caller's vote could then lose acknowledged entries.
 func TestObserver_RefusesDemote(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 2)
 	o := h.observe("o")
 	var moved *port.NotLeaderError
@@ -75,6 +77,7 @@ func TestObserver_RefusesDemote(t *testing.T) {
 
 // The leader paces a joiner like an observer, and commits its vote without it.
 func TestJoin_KnowsItsVoteAmongManyObservers(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 2)
 	for i := range 12 {
 		h.observe(fmt.Sprint("o", i))
@@ -87,6 +90,7 @@ func TestJoin_KnowsItsVoteAmongManyObservers(t *testing.T) {
 }
 
 func TestObserver_NotInQuorum(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 2)
 	h.observe("o")
 	h.members[1].kill()
@@ -100,6 +104,7 @@ func TestObserver_NotInQuorum(t *testing.T) {
 // An upgrade starts after the joiner enters the configuration, but before it is recorded. The joiner is
 // removed again.
 func TestJoin_UndoneIfUpgradeStartsMeanwhile(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	n := h.members[0].node
 	joiner := model.Member{ID: datadir.NewUUID(), Name: "late", Raft: "127.0.0.9:1"}
@@ -152,6 +157,7 @@ func (h *harness) wantVoters(want int) {
 }
 
 func TestMaxVoters_HostsJoinAtOnce(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	h.joinLimited(3, h.members[0], "a", "b", "c", "d")
 	h.wantVoters(3)
@@ -168,6 +174,7 @@ func TestMaxVoters_HostsJoinAtOnce(t *testing.T) {
 }
 
 func TestMaxVoters_ObserverMoves(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	h.joinLimited(1, h.members[0], "o")
 	o := h.members[1]
@@ -179,6 +186,7 @@ func TestMaxVoters_ObserverMoves(t *testing.T) {
 
 // The settings that made it an observer applied only to its first start.
 func TestObserver_KeepsRoleAfterLosingLog(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	h.joinLimited(1, h.members[0], "o")
 	o := h.members[1]
@@ -191,6 +199,7 @@ func TestObserver_KeepsRoleAfterLosingLog(t *testing.T) {
 }
 
 func TestMaxVoters_OlderMemberAddsVoter(t *testing.T) {
+	t.Parallel()
 	for _, path := range []string{"/join-max-voters", "/add-max-voters"} {
 		h := newCluster(t, 1)
 		h.members[0].node.calls.Handle(path, func(context.Context, string, []byte) (any, error) {
@@ -204,6 +213,7 @@ func TestMaxVoters_OlderMemberAddsVoter(t *testing.T) {
 // Enough observers for the leader to pace its appends. They get entries that nobody waits for, and their own
 // writes and reads.
 func TestObserver_ManyKeepUp(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	h.joinLimited(1, h.members[0], strings.Fields("a b c d e f g h i j")...)
 	h.members[10].write("first")

@@ -49,6 +49,7 @@ func (m *member) upload(content []byte) {
 }
 
 func TestStaging_SendsOnlyChanges(t *testing.T) {
+	t.Parallel()
 	const size = 6 << 20
 	previous := make([]byte, size)
 	rand.NewChaCha8([32]byte{2}).Read(previous)

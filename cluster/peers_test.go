@@ -13,6 +13,7 @@ import (
 
 // A member that takes over a second to answer is not offline, and cannot be removed during an upgrade.
 func TestPeers_BusyMemberIsOnline(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	busy := h.members[2].node
 	busy.Handle(health.PathPing, func(ctx context.Context, _ json.RawMessage) (any, error) {

@@ -16,6 +16,7 @@ import (
 
 // A faulty or compromised member proposes entries that would stop every member permanently.
 func TestAdmit_RefusesEntriesThatCannotBeApplied(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	bad := h.members[1]
 	for what, data := range poison() {

@@ -17,6 +17,7 @@ const negativeWait = 2 * time.Second
 // A new leader does not know the earlier commits until its own first entry is committed. The test blocks that
 // entry (rule S1).
 func TestLeader_ReadyOnlyAfterFirstCommit(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	m := h.members[0]
 	m.write("before")
@@ -42,6 +43,7 @@ func TestLeader_ReadyOnlyAfterFirstCommit(t *testing.T) {
 
 // A deposed leader must not serve reads. It detects the later term on the other voters.
 func TestReadIndex_DeposedLeader(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	h.sameRecords()
 	leader := h.leader()
@@ -74,6 +76,7 @@ func (m *member) readIndex() (index uint64, err error) {
 }
 
 func TestReadIndex_LaggingFollower(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	h.sameRecords()
 	leader := h.leader()

@@ -21,6 +21,7 @@ func (m *member) writePeersFile(text string) {
 }
 
 func TestRecover_SingleSurvivor(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	h.members[0].write("before")
 	h.sameRecords()
@@ -73,6 +74,7 @@ func (m *member) offline(do func(*store.Store)) {
 // Of two survivors, one lacks acknowledged entries. The other must become the leader in every case, so that
 // nothing is lost.
 func TestRecover_LongestLogWins(t *testing.T) {
+	t.Parallel()
 	for name, before := range map[string]func(behind, ahead *member, s *store.Store){
 		"no fault": func(*member, *member, *store.Store) {},
 		"failed elections": func(_, _ *member, s *store.Store) {
@@ -120,6 +122,7 @@ func TestRecover_LongestLogWins(t *testing.T) {
 // before it returns. The second leader must not confuse its own entry with the one at the end of that
 // member's log.
 func TestRecover_NoTermCollision(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	isolated := h.members[2]
 	h.members[0].write("everywhere")
@@ -160,6 +163,7 @@ func TestRecover_NoTermCollision(t *testing.T) {
 // Recovery raises the term by a large step. A second recovery must raise it again, starting from the terms
 // used since the first.
 func TestRecover_SecondRecoveryRaisesTermAgain(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	var terms []uint64
 	for i := range 2 {
@@ -187,6 +191,7 @@ func TestRecover_SecondRecoveryRaisesTermAgain(t *testing.T) {
 
 // If the log is empty, recovery takes the last index and term from the records.
 func TestRecover_CompactedLog(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 2)
 	last := h.members[1]
 	last.write("kept")
@@ -211,6 +216,7 @@ func TestRecover_CompactedLog(t *testing.T) {
 }
 
 func TestRecover_InvalidPeersFile(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	m := h.members[0]
 	m.kill()
@@ -239,6 +245,7 @@ func TestRecover_InvalidPeersFile(t *testing.T) {
 }
 
 func TestRecover_RecordsRoles(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	voter := h.members[0]
 	h.joinLimited(1, voter, "o")

@@ -48,6 +48,7 @@ func rejoinAttempts(h *harness) map[string]func(*member) error {
 }
 
 func TestRemovedMember_CannotRejoin(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	out := h.members[2]
 	address := out.self.Raft
@@ -93,6 +94,7 @@ func TestRemovedMember_CannotRejoin(t *testing.T) {
 
 // A removed member must stay out even though the previous protocol level does not record removals.
 func TestRemove_BeforeProtocolLevelIsRaised(t *testing.T) {
+	t.Parallel()
 	h := newClusterAt(t, fsm.FirstLevel, 3)
 	out := h.members[2]
 	h.sameRecords()
@@ -113,6 +115,7 @@ func TestRemove_BeforeProtocolLevelIsRaised(t *testing.T) {
 
 // A removal closes the member's Raft connections, over which it could otherwise pose as the leader.
 func TestRemove_ClosesRaftConnections(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	out, other := h.members[2], h.members[1]
 	h.sameRecords()
@@ -137,6 +140,7 @@ func TestRemove_ClosesRaftConnections(t *testing.T) {
 
 // An enrolment is valid only for the data directory that it was made with.
 func TestJoin_CertificateWithoutEnrolment(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 2)
 	m := h.add("n3")
 	token, _, err := h.members[0].node.NewJoinToken(h.ctx(), 0, 0)
@@ -154,6 +158,7 @@ func TestJoin_CertificateWithoutEnrolment(t *testing.T) {
 
 // A member's ID and incarnation are public, and must not suffice to enrol.
 func TestEnrol_RefusesImpersonation(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 2)
 	for _, m := range h.members {
 		thief := h.add("thief")

@@ -42,6 +42,7 @@ func (m *member) wantAside(names ...string) {
 }
 
 func TestResync_OthersLostAppliedEntries(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	left, others := h.members[0], h.members[1:]
 	left.write("everywhere")
@@ -95,6 +96,7 @@ func TestResync_OthersLostAppliedEntries(t *testing.T) {
 // One member is down, and another has lost entries that it acknowledged. If it voted for the lagging member,
 // those entries would be lost permanently.
 func TestResync_NoVoteUntilCaughtUp(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	whole, behind, lost := h.members[0], h.members[1], h.members[2]
 	h.sameRecords()
@@ -136,6 +138,7 @@ func TestResync_NoVoteUntilCaughtUp(t *testing.T) {
 
 // With two voters, the other one has every commit, but cannot be elected alone.
 func TestResync_WorksInTwoVoterCluster(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 2)
 	h.members[0].write("a")
 	h.sameRecords()
@@ -153,6 +156,7 @@ func TestResync_WorksInTwoVoterCluster(t *testing.T) {
 
 // A removed member is still running, and the resyncing member still has it as a peer.
 func TestResync_SkipsRemovedPeer(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 4)
 	h.sameRecords()
 	removed, lost := h.members[1], h.members[2]
@@ -174,6 +178,7 @@ func TestResync_SkipsRemovedPeer(t *testing.T) {
 
 // A member that has lost its log and records must not create a new cluster.
 func TestOpen_NoNewClusterAfterLosingLogAndRecords(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	lost := h.members[1]
 	lost.kill()
@@ -206,6 +211,7 @@ func (m *member) restartTampered() {
 }
 
 func TestResync_DivergentLeader(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	h.members[0].write("a")
 	h.sameRecords()
@@ -239,6 +245,7 @@ func TestResync_DivergentLeader(t *testing.T) {
 
 // If no majority has the same records, operators choose the correct copy by making its member the leader.
 func TestResync_CopiesFromLeader(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	h.members[0].write("a")
 	h.sameRecords()

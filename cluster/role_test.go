@@ -10,6 +10,7 @@ import (
 )
 
 func TestSetRole(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	first := h.members[0]
 	h.joinLimited(1, first, "o")
@@ -38,6 +39,7 @@ func TestSetRole(t *testing.T) {
 }
 
 func TestSetRole_KeepsQuorum(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	leader := h.leader()
 	others := slices.DeleteFunc(slices.Clone(h.members), func(m *member) bool { return m == leader })

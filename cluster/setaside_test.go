@@ -32,6 +32,7 @@ func (m *member) setAside(j join.Invitation) (dirs []string, err error) {
 }
 
 func TestJoin_MemberSetsOldClusterDataAside(t *testing.T) {
+	t.Parallel()
 	here, there := newCluster(t, 2), newCluster(t, 1)
 	m := there.members[0]
 	m.write("mine")
@@ -66,6 +67,7 @@ func TestJoin_MemberSetsOldClusterDataAside(t *testing.T) {
 }
 
 func TestSetAside_KeepsDataUnlessJoiningOtherCluster(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	j := h.joinFor()
 	for what, j := range map[string]join.Invitation{"its own cluster's token": j, "a malformed token": {URL: j.URL, Token: "x"}, "no join": {}} {
@@ -76,6 +78,7 @@ func TestSetAside_KeepsDataUnlessJoiningOtherCluster(t *testing.T) {
 }
 
 func TestJoin_RefusedForMemberOfLargerCluster(t *testing.T) {
+	t.Parallel()
 	here, there := newCluster(t, 1), newCluster(t, 3)
 	m := there.members[1]
 	must(t, m.node.ReadIndex(there.ctx())) // so that it has the third member's record
@@ -89,6 +92,7 @@ func TestJoin_RefusedForMemberOfLargerCluster(t *testing.T) {
 // A joiner can be refused at enrolment or when it asks to be added. Either way its data is restored. If the
 // process is killed first, the next start restores it.
 func TestJoin_RefusalRestoresOldData(t *testing.T) {
+	t.Parallel()
 	for accepted := range 4 {
 		accepted, killed := accepted%2, accepted > 1
 		here, there := newCluster(t, 1), newCluster(t, 1)

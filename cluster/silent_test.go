@@ -12,6 +12,7 @@ import (
 // A suspended or disconnected leader closes no connections and never responds. Writes through the other
 // members must succeed once they have elected a new one.
 func TestPropose_SuspendedLeader(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 2)
 	child := h.child()
 	must(t, h.members[0].node.HandOver(h.ctx(), "child"))

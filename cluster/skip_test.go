@@ -72,6 +72,7 @@ func (m *member) wantSkipped(e datadir.LogEntry) {
 // A leader with an older build appended an entry that no member can apply. That leader and the next one stop,
 // and one member is down. An operator tells two of the five to skip the entry, and the rest follow.
 func TestSkipEntry_SpreadsToAllMembers(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 5)
 	down := h.members[4]
 	h.members[0].write("before")
@@ -121,6 +122,7 @@ func TestSkipEntry_SpreadsToAllMembers(t *testing.T) {
 // A later version may be able to apply an entry that the other members have skipped. That version must skip
 // the entry too.
 func TestSkipEntry_EntryCanBeApplied(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	h.members[0].write("before")
 	h.sameRecords()
@@ -157,6 +159,7 @@ func TestSkipEntry_EntryCanBeApplied(t *testing.T) {
 }
 
 func TestSkipEntry_RequiresMatchingDigest(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	m := h.members[0]
 	applied := m.write("before")

@@ -163,6 +163,7 @@ func (c *child) keepBusy(t *testing.T) (stop func()) {
 }
 
 func TestReadIndex_ResumedLeaderNotStale(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 2)
 	child := h.child()
 	for round := range 3 {

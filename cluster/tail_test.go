@@ -26,6 +26,7 @@ func (m *member) leaveTail(term uint64, entries int) {
 }
 
 func TestUncommittedTail_FormerLeaderAppendsAgain(t *testing.T) {
+	t.Parallel()
 	for name, snapshot := range map[string]bool{"at the start of its log": false, "after a snapshot": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

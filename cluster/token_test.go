@@ -20,6 +20,7 @@ func (h *harness) joinWith(token string) join.Invitation {
 
 // A repeated enrolment counts as one use.
 func TestJoinToken_UseLimit(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	n := h.members[0].node
 	actorCtx := commit.WithActor(h.ctx(), model.Actor{By: "admin"})
@@ -46,6 +47,7 @@ func TestJoinToken_UseLimit(t *testing.T) {
 // A token's uses are limited, because unlimited enrolments would push earlier joiners' entries out of the
 // audit trail.
 func TestJoinToken_LimitsAuditEntries(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	n := h.members[0].node
 	actorCtx := commit.WithActor(h.ctx(), model.Actor{By: "a join token"})
@@ -81,6 +83,7 @@ func TestJoinToken_LimitsAuditEntries(t *testing.T) {
 }
 
 func TestJoinToken_Revoked(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 2)
 	n := h.members[1].node
 	token, _, err := n.NewJoinToken(h.ctx(), 0, 0)
@@ -110,6 +113,7 @@ func TestJoinToken_Revoked(t *testing.T) {
 // The new CA's fingerprint is public, so a token's holder could put it into an old token. The token's secret
 // must therefore expire with the old CA.
 func TestJoinToken_ExpiresWithCA(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	n := h.members[0].node
 	token, _, err := n.NewJoinToken(h.ctx(), 0, 0)
@@ -130,6 +134,7 @@ func TestJoinToken_ExpiresWithCA(t *testing.T) {
 
 // At the previous protocol level a token has no use limit, because members cannot read a use count.
 func TestJoinToken_NoUseLimitAtPreviousLevel(t *testing.T) {
+	t.Parallel()
 	h := newClusterAt(t, fsm.FirstLevel, 2)
 	n := h.members[0].node
 	if _, _, err := n.NewJoinToken(h.ctx(), 0, 1); model.KindOf(err) != model.Conflict {
@@ -155,6 +160,7 @@ func (h *harness) expire(token string) {
 }
 
 func TestJoinToken_ExpiresAfterEnrol(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 1)
 	token, _, err := h.members[0].node.NewJoinToken(h.ctx(), 0, 0)
 	must(t, err)
@@ -170,6 +176,7 @@ func TestJoinToken_ExpiresAfterEnrol(t *testing.T) {
 
 // A peers file may omit a member that has only lost its log. It can rejoin even after its token has expired.
 func TestJoin_MemberOmittedFromPeersFileRejoins(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 2)
 	token, _, err := h.members[0].node.NewJoinToken(h.ctx(), 0, 0)
 	must(t, err)

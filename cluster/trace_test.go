@@ -33,6 +33,7 @@ func (l *spanLog) all() []trace.Span {
 }
 
 func TestTrace_WriteThroughFollower(t *testing.T) {
+	t.Parallel()
 	logs := map[string]*spanLog{"n1": {}, "n2": {}}
 	h := newCluster(t, 1)
 	leader, follower := h.members[0], h.add("n2")

@@ -11,6 +11,7 @@ import (
 // Each line is logged by the member that it concerns, or by the leader if it concerns no member. The leader
 // also logs a member's failure, as that member may be down.
 func TestTranscript_LoggedOnce(t *testing.T) {
+	t.Parallel()
 	h := newCluster(t, 3)
 	leader := h.leader()
 	propose := func(op fsm.Op, body any) {
