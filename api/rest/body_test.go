@@ -245,9 +245,11 @@ func TestBody_EarlyRefusalClosesConnection(t *testing.T) {
 		if r := wantAnswer(t, c, http.StatusUnauthorized, "log in"); !r.Close {
 			t.Errorf("%s: the connection stayed open", name)
 		}
-		if rest, err := io.ReadAll(c.In); len(rest) > 0 {
-			t.Errorf("%s: unexpected further data %q, %v", name, rest, err)
-		}
+		defer func() { // the server lingers on all three at once
+			if rest, err := io.ReadAll(c.In); len(rest) > 0 {
+				t.Errorf("%s: unexpected further data %q, %v", name, rest, err)
+			}
+		}()
 	}
 }
 

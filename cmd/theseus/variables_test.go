@@ -52,13 +52,16 @@ func otherValue(t *testing.T, f *pflag.Flag) (text, value string) {
 func TestVariables_EveryFlag(t *testing.T) {
 	count := 0
 	for i, c := range everyCommand(rootCommand(&cli.App{})) {
+		var fresh *cobra.Command
 		for j, f := range allFlags(c) {
 			name := cli.Variable(c, f)
 			if name == "" {
 				continue
 			}
 			count++
-			fresh := everyCommand(rootCommand(&cli.App{}))[i] // flags keep their values, so use a new tree
+			if fresh == nil || allFlags(fresh)[j].Value.String() != f.Value.String() { // an alias has set it
+				fresh = everyCommand(rootCommand(&cli.App{}))[i]
+			}
 			g := allFlags(fresh)[j]
 			text, want := otherValue(t, g)
 			if err := cli.FromEnvironment(fresh, func(asked string) string {
