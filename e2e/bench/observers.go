@@ -104,7 +104,7 @@ func (r *observersResult) measure(ctx context.Context, c *lab.Cluster, archive, 
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(os.Stderr, "%d members: the rollout begins; load %s\n", len(c.Members), load())
+	fmt.Fprintf(os.Stderr, "%d members: staged in %.0f s, and the rollout begins; load %s\n", len(c.Members), r.staging.Seconds(), load())
 	began = time.Now()
 	r.cpu, err = cpuTimeDuring(c, func() error {
 		if err := c.Run(ctx, c.Members[0], options); err != nil {
