@@ -67,7 +67,8 @@ func TestProbe_Concurrent(t *testing.T) {
 
 func TestProbe_Deadline(t *testing.T) {
 	t.Parallel()
-	f, _ := adopted(t, "healthy", "sleep 600")
+	f, _ := adopted(t, "healthy", `test ! -e "$THESEUS_ROOT/hang" || sleep 600`)
+	f.write(f.root+"/hang", "")
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
 	f.wantText(Must(f.Probe(ctx, "app")).Reason, "healthy did not end within")
