@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
@@ -46,6 +47,7 @@ func Command(a *cli.App) *cobra.Command {
 			return err
 		}
 		s.TrustedKeys = trust.Keys()
+		adjusts := onlyAdjusts(c.Flags()) && Running(c.Context())
 		config, err := setUpHost(c.Context(), a, s, join, selfUpgrade)
 		if err != nil {
 			return err
@@ -71,6 +73,9 @@ func Command(a *cli.App) *cobra.Command {
 		if join.URL != "" {
 			return a.Tell(nil, "this host is a member of the cluster at %s. As root, `theseus status` shows it; to change anything, run `theseus login %s` first", join.URL, config.Endpoint())
 		}
+		if adjusts {
+			return a.Tell(nil, "this host is a member. To add others, run `theseus setup` without flags on the first host")
+		}
 		return invite(c, a, config, selfUpgrade)
 	})
 	c.Long = c.Short + `.
@@ -80,7 +85,8 @@ units if the deb or rpm has not, and starts and enables theseusd. It replaces no
 and can be repeated.
 
 On the first host it logs you in, and prints the command for the other hosts. If no key is trusted
-yet, it creates the signing key ` + signingKey + ` in the current directory.
+yet, it creates the signing key ` + signingKey + ` in the current directory. On a running member,
+--label, --role and --self-upgrade by themselves log nobody in, and print no such command.
 
 With --self-upgrade, an upgrade of Theseus also replaces this host's root helper, CLI and units.
 The trusted keys are then worth root here. It does not allow patches or reboots.`
@@ -95,6 +101,13 @@ The trusted keys are then worth root here. It does not allow patches or reboots.
 	f.StringVar(&join.Role, "role", "", fmt.Sprintf("join as a voter or as an observer (default: a voter until the cluster has %d)", RecommendedVoters))
 	f.BoolVar(&selfUpgrade, "self-upgrade", false, "let a signed package replace the root helper, CLI and units; its key is then worth root")
 	return cli.Offline(c)
+}
+
+// onlyAdjusts reports whether the flags ask for a change of this host, and have none of the settings that a cluster is created with.
+func onlyAdjusts(f *pflag.FlagSet) bool {
+	adjusts := slices.ContainsFunc([]string{"self-upgrade", "label", "role"}, f.Changed)
+	creates := slices.ContainsFunc([]string{"name", "advertise", "listen", "trusted-key"}, f.Changed)
+	return adjusts && !creates
 }
 
 // tokenForm matches the CA's fingerprint and a secret that needs no quoting for a shell or for systemd.
