@@ -265,6 +265,8 @@ type Upgrade struct {
 	// Selection is as in [model.Run], and Superseded as in [model.Bake].
 	Selection  map[string]string `json:"selection,omitempty"`
 	Superseded []string          `json:"superseded,omitempty"`
+	// Flags holds the other options that differ from their defaults, such as "--deadline 5m". Older servers leave it empty.
+	Flags []string `json:"flags,omitempty"`
 
 	// Service is the package's name: "theseus" or that of a service. Older servers leave it empty.
 	Service string `json:"service"`

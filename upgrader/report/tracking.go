@@ -93,6 +93,9 @@ func addRequests(params map[string]any, p ledger.Picture) {
 	if up.Options.Window != "" {
 		params["window"] = up.Options.Window
 	}
+	if flags := flagsOf(up.Options, p.Shown()); len(flags) > 0 {
+		params["flags"] = flags
+	}
 	if p.Staging != nil { // the next package is being staged
 		params["staging"] = stagingText(p)
 	}

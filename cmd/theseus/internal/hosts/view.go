@@ -93,13 +93,7 @@ func hostRunSummary(w io.Writer, u client.Upgrade) (said string) {
 		table.Brief(w, "ended", u.FinalState)
 	}
 	table.Brief(w, "cause", table.First(w, causes, 1)...)
-	flags := runs.ValueFlags(u.Selection)
-	if u.Hosts.Reboot == model.RebootNever {
-		flags = append(flags, "--no-reboot")
-	}
-	if u.Hosts.RestartOthers {
-		flags = append(flags, "--restart-others")
-	}
+	flags := append(orderFlags(*u.Hosts), runs.OptionFlags(u)...)
 	table.Brief(w, "run", u.Hosts.Title()+" "+strings.Join(flags, " "))
 	table.Optional(w, "id", runs.ShownID(w, u.ID))
 	table.Brief(w, "hosts", hostCounts(u))
@@ -119,6 +113,27 @@ func hostRunSummary(w io.Writer, u client.Upgrade) (said string) {
 	table.Brief(w, "issue", table.First(w, view{u}.OtherIssues(u.Issues), 2)...)
 	table.Brief(w, "next", u.Staging)
 	return strings.Join(append(causes, u.FinalState, wait.Why), "\n")
+}
+
+// orderFlags returns the flags that a patch, an undo or a reboot has beside the options of every run.
+func orderFlags(order model.HostRun) (flags []string) {
+	for flag, set := range map[string]bool{
+		"--if-needed":      !order.Patch && order.Reboot == model.RebootIfNeeded,
+		"--no-reboot":      order.Reboot == model.RebootNever,
+		"--restart-others": order.RestartOthers,
+		"--security":       order.Security,
+	} {
+		if set {
+			flags = append(flags, flag)
+		}
+	}
+	if n := len(order.Packages); n > hostrun.Few {
+		flags = append(flags, "--only ("+model.Counted(n, "package")+")")
+	} else if n > 0 {
+		flags = append(flags, "--only "+strings.Join(order.Packages, ","))
+	}
+	slices.Sort(flags)
+	return flags
 }
 
 // stepWord names a host's step, and tells an undone turn from other failures.

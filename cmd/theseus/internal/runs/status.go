@@ -39,7 +39,7 @@ func (v upgradeView) WriteStatus(w io.Writer) {
 	if !v.Traits().Upgrade {
 		table.Optional(w, "id", ShownID(w, u.ID))
 	}
-	table.Optional(w, "options", strings.Join(ValueFlags(u.Selection), " "))
+	table.Optional(w, "options", strings.Join(OptionFlags(u), " "))
 	if u.Point != nil {
 		table.Said(w, "point of no return", u.Point.When...)
 		table.Optional(w, "passed", u.Point.Passed)
@@ -157,14 +157,14 @@ func ShownID(w io.Writer, id string) string {
 // NotesShown is the number of notes of one sort in a summary.
 const NotesShown = 4
 
-// ValueFlags returns the flags that give the options of a model.Run.Selection, sorted.
-func ValueFlags(values map[string]string) (flags []string) {
-	for _, name := range slices.Sorted(maps.Keys(values)) {
+// OptionFlags returns the flags that give the options of a run, beginning with its selection.
+func OptionFlags(u client.Upgrade) (flags []string) {
+	for _, name := range slices.Sorted(maps.Keys(u.Selection)) {
 		if name == model.OptionRequireApproval {
 			flags = append(flags, "--require-approval")
-		} else if values[name] != "" {
-			flags = append(flags, "--"+name+" "+values[name])
+		} else if u.Selection[name] != "" {
+			flags = append(flags, "--"+name+" "+u.Selection[name])
 		}
 	}
-	return flags
+	return append(flags, u.Flags...)
 }
