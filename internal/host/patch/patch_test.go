@@ -109,6 +109,18 @@ func TestStatus_Updates(t *testing.T) {
 	})
 }
 
+// The member calls an operator with the first warning of a host that has a host.yaml, and is not enabled.
+func TestStatus_BrokenSettings(t *testing.T) {
+	fakehost.Each(t, map[string]string{"syntax": "exclude: [a", "unknown key": "und: true", "binary": "a\x00\x00b"},
+		func(h *fakehost.Host, text string) {
+			EnabledDebian(h)
+			h.Files(system.ConfigFile + "=" + text)
+			s := Must(wholeHost.Status(h.Context()))
+			fakehost.Equal(h, s.Enabled, false)
+			h.Says(s.Warnings[0], system.ConfigFile)
+		})
+}
+
 var wholeHost = Local{Local: WholeHost}
 
 func TestPatch_SeveralRuns(t *testing.T) {
