@@ -201,6 +201,9 @@ func giveUpHost(e entry, c HostRef) error {
 	when := " in the step " + string(row.Step)
 	if b.blames && row.Host != nil && row.Host.Stage != "" {
 		when = " while it was " + string(row.Host.Stage)
+		if row.Host.Stage == model.HostAwaitingStop {
+			when = " after its installation"
+		}
 	}
 	return stepTurn(e, TurnStep{ID: u.ID, Member: c.Member, Attempt: row.Attempt, From: row.Step, To: model.StepFailed, Boot: row.Boot,
 		Reason: "its turn was given up by " + c.By + when, Note: c.Note})

@@ -95,6 +95,7 @@ func TestLateStop_ClosedGateKeepsItRunning(t *testing.T) {
 			w.beginOnHosts(patchHosts)
 			w.awaitReason("n2 waits up to 30s for the other hosts")
 			w.expectStops("")
+			expect(w, "stage", w.upgrade().Member("n2").Host.Stage, model.HostAwaitingStop)
 			n2.sick, w.host("n3").sick = false, false
 			clear(n2.fails)
 			w.finish()

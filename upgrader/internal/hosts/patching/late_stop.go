@@ -118,10 +118,31 @@ func (t *turn) adoptDead(ctx context.Context, services []string) error {
 
 // awaitStopGate is AwaitGate, and notes a gate that has kept the late services running until the deadline.
 func (t *turn) awaitStopGate(ctx context.Context, out executor.Scope) error {
+	if err := t.noteAwaitingStop(ctx, out); err != nil {
+		return err
+	}
 	err := t.AwaitGate(ctx, out)
 	running := without(t.Journal.Shield.Services, t.Journal.Restarted)
 	t.heldUp = step.IsFailure(err) && !t.needs.Pending && len(running) > 0
 	return err
+}
+
+// noteAwaitingStop records the end of the installation if the gate is closed. With an open gate the next stage follows at once.
+func (t *turn) noteAwaitingStop(ctx context.Context, out executor.Scope) error {
+	if t.work.Stage != model.HostInstalling || t.needs.Pending || t.RecentlyCleared(out) {
+		return nil
+	}
+	gate := t.StartIfClosed(ctx, t.PassGate(ctx, out, false))
+	if !step.IsFailure(gate) {
+		return gate
+	}
+	if t.Alone(ctx) {
+		return nil
+	}
+	if err := t.record(ctx, model.HostAwaitingStop, ""); err != nil { // a lost quorum may be what keeps the gate closed
+		t.Log.Warn("could not record the end of the installation", "error", err)
+	}
+	return nil
 }
 
 // restartPostponed makes up for the restarts that the shield has put off.
