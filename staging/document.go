@@ -23,6 +23,8 @@ func (t Trust) Vouched(text, signatures []byte) error {
 	switch {
 	case errors.Is(err, errMismatch):
 		return fmt.Errorf("the signature of key %s %w", by.signer, err)
+	case errors.As(err, new(resavedError)):
+		return fmt.Errorf("the signature of key %s does not match: %w", by.signer, err)
 	case err != nil:
 		return fmt.Errorf("its signatures %w", err)
 	case !by.trusted:
@@ -46,6 +48,8 @@ func (t Trust) JudgeDocument(name string, text, sig []byte) (signer string, err 
 		return "", model.Problemf(model.Refused, "%s.minisig %v: have %s signed again", name, err, name)
 	case errors.Is(err, errMismatch):
 		return "", model.Problemf(model.Refused, "the signature of key %s does not match %s: it was changed after it was signed, or is being replaced right now; try again, then ask its owner", by.signer, name)
+	case err != nil:
+		return "", model.Problemf(model.Refused, "the signature of key %s does not match %s: %v", by.signer, name, err)
 	case !by.trusted && !t.AllowUnsigned && t.Needs > 1:
 		return "", model.Problemf(model.Refused, "%s: %s", name, t.shortfall(by))
 	case !by.trusted && !t.AllowUnsigned:

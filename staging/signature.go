@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"aead.dev/minisign"
+
+	"github.com/theseusd/theseus/internal/text/textfile"
 )
 
 // signature is the result of checking a text's signatures.
@@ -22,6 +24,26 @@ var (
 	errUnreadable = errors.New("cannot be read")
 	errMismatch   = errors.New("does not match")
 )
+
+// resavedError is the mismatch of a text that was signed with other line ends, or in another encoding.
+type resavedError struct{ signed, tool string }
+
+func (e resavedError) Error() string {
+	return "it was signed as UTF-8 with " + e.signed + " line ends, and has since been saved in another form, perhaps by Git or an editor: " +
+		"convert it back with " + e.tool + ", or sign it again"
+}
+
+// mismatch returns why a key has not signed message. It only explains: the signature of another form is never accepted.
+func mismatch(key minisign.PublicKey, message, one []byte) error {
+	plain := textfile.Normalize(message)
+	if minisign.Verify(key, plain, one) {
+		return resavedError{"LF", "dos2unix"}
+	}
+	if minisign.Verify(key, bytes.ReplaceAll(plain, []byte("\n"), []byte("\r\n")), one) {
+		return resavedError{"CRLF", "unix2dos"}
+	}
+	return errMismatch
+}
 
 // signatureLines is the number of lines in one signature. Several signatures are concatenated; the minisign
 // tool reads only the first.
@@ -57,7 +79,7 @@ func cut(text []byte) (first, rest []byte) {
 }
 
 // verify returns the keys that signed message, and whether enough of them are trusted. A bad signature from a
-// trusted key yields errMismatch.
+// trusted key yields errMismatch or a resavedError.
 func (t Trust) verify(message, text []byte) (by signature, err error) {
 	var ids []string
 	err = forEachSignature(text, func(one []byte, s minisign.Signature) error {
@@ -92,7 +114,7 @@ func (t Trust) signingKey(message, one []byte, id uint64) (*minisign.PublicKey, 
 		if minisign.Verify(key, message, one) {
 			return &key, nil
 		}
-		err = errMismatch
+		err = mismatch(key, message, one)
 	}
 	return nil, err
 }

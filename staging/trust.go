@@ -119,6 +119,8 @@ func (t Trust) checkSignature(message, text []byte) (signature, error) {
 		return signature{}, archivefile.Refused("%s %v: sign it again with `theseus package sign`", archivefile.SignatureName, err)
 	case errors.Is(err, errMismatch):
 		return signature{}, archivefile.Refused("the signature of key %s does not match %s: the package was changed after it was signed; get it again from its builder", by.signer, archivefile.SumsName)
+	case err != nil:
+		return signature{}, archivefile.Refused("the signature of key %s does not match %s: %v", by.signer, archivefile.SumsName, err)
 	case by.trusted || t.AllowUnsigned:
 		return by, nil
 	case t.Needs > 1:

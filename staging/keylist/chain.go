@@ -3,6 +3,7 @@ package keylist
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -38,6 +39,10 @@ func (c Chain) Next(own staging.Trust, signed model.KeyList) (Chain, error) {
 	if err != nil {
 		return c, err
 	}
+	if l.After != c.digest() && c.hasResavedCopy(l.After) {
+		return c, model.Problemf(model.Conflict, "list %d of trusted keys was made from a copy of list %d with other line ends: "+
+			"convert that copy back with dos2unix or unix2dos, and make the new list again", l.Number, c.Last.Number)
+	}
 	if l.Number != c.Last.Number+1 || l.After != c.digest() {
 		return c, model.Problemf(model.Conflict, "list %d of trusted keys does not follow the current one, which is list %d: make the new list again, giving the current one with --after", l.Number, c.Last.Number)
 	}
@@ -67,6 +72,12 @@ func (c Chain) digest() string {
 		return ""
 	}
 	return digest(c.Signed.List)
+}
+
+// hasResavedCopy reports whether sum is the digest of the last list with LF or with CRLF line ends.
+func (c Chain) hasResavedCopy(sum string) bool {
+	plain := strings.ReplaceAll(c.Signed.List, "\r\n", "\n")
+	return sum == digest(plain) || sum == digest(strings.ReplaceAll(plain, "\n", "\r\n"))
 }
 
 // After parses a list and returns a copy to be edited and signed as the next list in the chain.

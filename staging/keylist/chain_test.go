@@ -120,6 +120,21 @@ func TestKeyChain_NewListNeedsPreviousKeys(t *testing.T) {
 	}
 }
 
+func TestKeyChain_CRLF(t *testing.T) {
+	k := newKeys(t)
+	own := k.trusting("root")
+	first := k.after(model.KeyList{}, 1, "ann", "", "root")
+	resaved := first
+	resaved.List = strings.ReplaceAll(first.List, "\n", "\r\n")
+	if _, err := (Chain{}).Next(own, resaved); err == nil || !strings.Contains(err.Error(), "with LF line ends") {
+		t.Errorf("the list itself: %v", err)
+	}
+	next := k.after(resaved, 1, "bob", "", "ann")
+	if _, err := Follow(own, []model.KeyList{first}).Next(own, next); err == nil || !strings.Contains(err.Error(), "other line ends") {
+		t.Errorf("the list after it: %v", err)
+	}
+}
+
 func TestRevokedKey_StaysRevoked(t *testing.T) {
 	k := newKeys(t)
 	own := k.trusting("root")
