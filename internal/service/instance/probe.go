@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
 	"github.com/theseusd/theseus/internal/text/scrub"
@@ -104,7 +105,8 @@ func withProcesses(ctx context.Context, s records.Service, v records.View, p hos
 	return p, err
 }
 
-// Log implements host.Host. It ignores lines from before the last switch.
+// Log implements host.Host. It ignores lines from before the last switch. If the service's own unit runs undisturbed, it quotes the
+// companion or the recipe's partner that is in trouble.
 func Log(ctx context.Context, l records.Local, name string) (string, error) {
 	s := l.Service(name)
 	v, err := s.View()
@@ -118,6 +120,12 @@ func Log(ctx context.Context, l records.Local, name string) (string, error) {
 	u := records.UnitOf(v.Current.Manifest)
 	now, stateErr := u.State(ctx)
 	trouble, err := u.Trouble(ctx, v.Companions, v.Boot == records.BootID())
+	if partner := recipes.Partner(recipes.Of(v.Current.Manifest), r.env); partner != "" && trouble.Failed == "" && err == nil {
+		// A drain stops the partner, so only its failure counts. The setting may be no name that systemd's bus accepts.
+		if own, _ := u.Trouble(ctx, []unit.Companion{{Name: partner}}, false); own.Failed != "" {
+			trouble = own
+		}
+	}
 	if trouble.Name != "" && now.Active && now.Restarts == 0 {
 		u.Name = trouble.Name
 	}

@@ -40,6 +40,25 @@ func TestProbe_Unit(t *testing.T) {
 	})
 }
 
+func TestLog_Keepalived(t *testing.T) {
+	type testCase struct {
+		haproxy, keepalived fakehost.Props
+		log                 string
+	}
+	const keepalived = "keepalived.service"
+	fakehost.Each(t, map[string]testCase{
+		"crashed": {keepalived: fakehost.Failed, log: keepalived},
+		"drained": {keepalived: fakehost.Inactive, log: AppUnit},
+		"both":    {haproxy: fakehost.Failed, keepalived: fakehost.Failed, log: AppUnit},
+	}, func(h *fakehost.Host, c testCase) {
+		h.Files(FakeApp.ManifestFile() + "=unit: " + AppUnit + "\nuser: root\nhealthy: theseus recipe haproxy healthy")
+		h.Unit(AppUnit, c.haproxy)
+		h.Unit(keepalived, c.keepalived)
+		h.Prints("journalctl", "last line")
+		fakehost.Equal(h, Must(Log(h.Context(), WholeHost, "app")), "the log of "+c.log+` ends with "last line"`)
+	})
+}
+
 func TestProof_Processes(t *testing.T) {
 	type testCase struct {
 		processes                     []fakehost.Process
