@@ -3,6 +3,7 @@ package pkgmgr
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -22,6 +23,16 @@ const SearchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 // installed package.
 func Run(ctx context.Context, program string, args ...string) (string, error) {
 	return RunIn(ctx, "", program, args...)
+}
+
+// RunToEnd runs a program that changes installed packages. It has no time limit, and sends no signal, because an interrupted
+// package manager leaves packages half installed.
+func RunToEnd(program string, args ...string) error {
+	_, err := Run(context.Background(), program, args...)
+	if errors.Is(err, exec.ErrWaitDelay) { // it has succeeded, and a process of a maintainer script keeps its output open
+		return nil
+	}
+	return err
 }
 
 // RunIn is run in the directory dir.

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	lockLimit    = 10 * time.Minute
-	installLimit = time.Hour
+	lockLimit         = 10 * time.Minute
+	afterInstallLimit = time.Hour // for the steps after the package manager, which has no limit
 )
 
 // Finish carries out the plan, and may be repeated after a crash. It records a failure in the plan, and returns an error only
@@ -75,17 +75,17 @@ func awaitLocks(ctx context.Context, plan Plan, log *slog.Logger) error {
 }
 
 func (h Helper) install(ctx context.Context, plan Plan, log *slog.Logger) error {
-	ctx, cancel := context.WithTimeout(ctx, installLimit)
-	defer cancel()
 	if installed, _ := VersionOf(h.helperFile()); older(plan.Version, installed) { // an unreadable helper is replaced
 		log.Info("a later version was installed meanwhile", "version", installed)
 		return nil
 	}
 	if m, packaged := managers[plan.Manager]; packaged {
-		if _, err := pkgmgr.Run(ctx, m.install[0], slices.Concat(m.install[1:], []string{h.file(m.file())})...); err != nil {
+		if err := pkgmgr.RunToEnd(m.install[0], slices.Concat(m.install[1:], []string{h.file(m.file())})...); err != nil {
 			return err
 		}
 	}
+	ctx, cancel := context.WithTimeout(ctx, afterInstallLimit)
+	defer cancel()
 	for _, c := range plan.Copies {
 		if err := h.apply(ctx, c); err != nil {
 			return err

@@ -2,6 +2,7 @@ package selfupgrade
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"log/slog"
@@ -256,6 +257,19 @@ func TestFinish_LeavesAlone(t *testing.T) {
 				t.Errorf("%s is %s, want %s", c.path, got, c.want)
 			}
 		})
+	}
+}
+
+func TestInstall_PackageManagerOutlastsLimit(t *testing.T) {
+	for manager := range managers {
+		f := newFixture(t)
+		f.fake(manager, "echo installed >"+f.Root+"/result")
+		expired, cancel := context.WithTimeout(t.Context(), 0)
+		defer cancel()
+		err := f.install(expired, Plan{Version: "1.6.0", Manager: manager}, slog.New(slog.DiscardHandler))
+		if !disk.Exists(f.Root + "/result") {
+			t.Errorf("%s has not run to its end: %v", manager, err)
+		}
 	}
 }
 
