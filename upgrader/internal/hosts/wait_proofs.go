@@ -6,12 +6,12 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/estate/evidence"
 	"github.com/theseusd/theseus/internal/estate/proof"
 	"github.com/theseusd/theseus/internal/estate/update"
 	"github.com/theseusd/theseus/internal/estate/withheld"
 	"github.com/theseusd/theseus/internal/host/system"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/internal/agent/local"
 	"github.com/theseusd/theseus/upgrader/internal/hosts/proving"
 )
@@ -53,7 +53,7 @@ func (c *proofCache) read(f proving.Facts, schedules []scheduleFacts) (proofFact
 	if err != nil {
 		return proofFacts{}, err
 	}
-	gone, err := goneUpdates(f.View, all.Updates)
+	gone, err := goneUpdates(f.View.RecordedHost, all.Updates)
 	if err != nil {
 		return proofFacts{}, err
 	}
@@ -78,20 +78,23 @@ func (c *proofCache) read(f proving.Facts, schedules []scheduleFacts) (proofFact
 func isStuck(u model.PendingUpdate) bool { return u.State == model.UpdateUnproven && u.Arrives == "" }
 
 // goneUpdates returns the stuck updates that their hosts have downloaded, and for whose packages they no longer list any.
-// The vendor has probably withdrawn them, so no first host could try them.
-func goneUpdates(v *fsm.View, updates []model.PendingUpdate) (gone []model.PackageVersion, _ error) {
+// The vendor has probably withdrawn them, so no first host could try them. A host that was never observed may still list them.
+func goneUpdates(recordOf func(name string) (evidence.Host, error), updates []model.PendingUpdate) (gone []model.PackageVersion, _ error) {
 	stuck := those(updates, isStuck)
 	var hosts []string
 	for _, u := range stuck {
 		hosts = local.AppendMissing(hosts, u.Hosts...)
 	}
 	for i := 0; i < len(hosts) && len(stuck) > 0; i++ {
-		pending, err := pendingOn(v, hosts[i])
+		h, err := recordOf(hosts[i])
 		if err != nil {
 			return nil, err
 		}
 		stuck = slices.DeleteFunc(stuck, func(u model.PendingUpdate) bool {
-			return slices.ContainsFunc(pending, func(one model.PackageChange) bool { return slices.Contains(u.Packages, one.Name) })
+			if h.Heard == "" {
+				return slices.Contains(u.Hosts, hosts[i])
+			}
+			return slices.ContainsFunc(h.Pending, func(one model.DatedUpdate) bool { return slices.Contains(u.Packages, one.Name) })
 		})
 	}
 	for _, u := range stuck {

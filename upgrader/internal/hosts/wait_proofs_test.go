@@ -3,6 +3,7 @@ package hosts
 import (
 	"testing"
 
+	"github.com/theseusd/theseus/internal/estate/evidence"
 	"github.com/theseusd/theseus/internal/estate/proof"
 	"github.com/theseusd/theseus/model"
 )
@@ -39,5 +40,24 @@ func TestUnprovenUpdates_CountFromTheInstallation(t *testing.T) {
 	s.first = map[string]proof.Host{"n1": {Packages: map[string]proof.Package{"a": {Version: "2", Changed: installed}}}}
 	if got := unprovenUpdates(s.facts); len(got) != 1 || got[0].Since != installed {
 		t.Errorf("got %v, want one wait since %s", got, installed)
+	}
+}
+
+func TestGoneUpdates(t *testing.T) {
+	s := newScene(t)
+	s.offered("n2", model.UpdateUnproven, "n1")
+	s.updates[0].Packages = []string{"a"}
+	for name, c := range map[string]struct {
+		record evidence.Host
+		gone   int
+	}{
+		"listed":         {evidence.Host{Heard: s.since, Pending: []model.DatedUpdate{{PackageChange: updatesOf("a")[0]}}}, 0},
+		"not listed":     {evidence.Host{Heard: s.since}, 1},
+		"never observed": {evidence.Host{}, 0},
+	} {
+		gone, err := goneUpdates(func(string) (evidence.Host, error) { return c.record, nil }, s.updates)
+		if err != nil || len(gone) != c.gone {
+			t.Errorf("%s: got %v and %v", name, gone, err)
+		}
 	}
 }
