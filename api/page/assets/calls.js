@@ -22,7 +22,7 @@ const acceptAlerts = accept("Accept the alerts", "alerts", "The run goes on desp
 const acceptSilence = accept("Go on without Prometheus", "alerts", "The run goes on, although nobody knows which alerts fire.");
 
 const approve = ({ run }) => (run ? { label: "Review and approve", look: "main", dialog: Approve, run } : []);
-const undo = ({ run }) => (run ? { label: "Undo the patch", dialog: HostRun, noun: "undo", run } : []);
+const undo = ({ undo: run }) => (run ? { label: "Undo the patch", dialog: HostRun, noun: "undo", run } : []);
 const part = ({ run }) => ({ label: "Name the bad update", dialog: PartSuspects, run });
 const testAlerts = () => ({ label: "Ask Prometheus now", dialog: TestAlerts });
 
@@ -91,6 +91,6 @@ const buttons = {
 
 export function buttonsOf(call, peers) {
   const [name, version] = call.version?.split("=") ?? [];
-  const facts = { hosts: [], ...call.wait, schedule: call.schedule ?? "", name, version, peers };
+  const facts = { hosts: [], ...call.wait, schedule: call.schedule ?? "", undo: call.undo ?? call.wait?.run, name, version, peers };
   return (buttons[call.wait?.cause] ?? []).flatMap((button) => button(facts));
 }

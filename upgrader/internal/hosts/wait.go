@@ -26,6 +26,7 @@ type wait struct {
 	key       string          // of its call; the waits of one cause with the same key are joined
 	names     []string        // of packages, services, a unit or a schedule
 	version   string          // of the first package, as NAME=VERSION
+	undo      string          // the ID of the run whose undo takes the updates of Run off the first host; "" if it has none of them
 	schedules []scheduleFacts // whose cycles count; a command has the options of the first
 
 	row         waitRow
@@ -70,8 +71,31 @@ func (f facts) newWait(cause model.WaitCause, key, run, since, why string, ids .
 	for _, id := range ids {
 		w.Hosts = append(w.Hosts, f.Members[id].Name)
 	}
+	w.undo = f.broughtBy(run, cmp.Or(ids...))
 	return w
 }
+
+// broughtBy returns the ID of the run that has brought a host the updates of a run, or "". That may be another patch, because a run
+// also bakes the versions that its first hosts have already.
+func (f facts) broughtBy(run, host string) string {
+	up := f.ByID(run)
+	if !hostrun.Updates(up) {
+		return run
+	}
+	row := cmp.Or(up.Member(host), &model.Progress{})
+	if len(hostrun.Installed(*row)) > 0 || len(f.received[host].Of(hostrun.PatchID(up))) > 0 {
+		return run
+	}
+	for _, in := range f.received[host] {
+		if in.Undoable && in.Shares(hostrun.Changes(up)) {
+			return in.Run
+		}
+	}
+	return ""
+}
+
+// toUndo returns the ID of the run that a wait's commands undo. Other hosts than its first may have the updates of its own run.
+func (w wait) toUndo() string { return cmp.Or(w.undo, w.Run) }
 
 // fill replaces the placeholders in a text of waitTable.
 func (f facts) fill(text string, w wait) string {
@@ -87,7 +111,7 @@ func (f facts) fill(text string, w wait) string {
 	}
 	selector := strings.Join(w.Hosts, ",")
 	return strings.TrimSpace(strings.NewReplacer(
-		"theseus run undo ID", undoCommand(f.runToUndo(w)),
+		undoTemplate, undoCommand(w.toUndo()),
 		"HOSTS", natural.List(w.Hosts, hostrun.Few), "HOST", cmp.Or(w.Hosts...), "SELECTOR", selector,
 		"CHECKSUM", fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(selector))),
 		"NAMES", natural.List(w.names, hostrun.Few), "NAME", cmp.Or(w.names...), "VERSION", w.version,
@@ -95,26 +119,14 @@ func (f facts) fill(text string, w wait) string {
 		"RUN", title, "ID", target.Short(w.Run), "WHY", w.Why, "TIME", w.Until, "SCHEDULE", schedule, "OPTIONS", flags).Replace(text))
 }
 
-// runToUndo returns the ID of a wait's run, unless that only bakes versions which another patch has installed on the host.
-func (f facts) runToUndo(w wait) string {
-	up := f.ByID(w.Run)
-	m, _ := f.Named(cmp.Or(w.Hosts...))
-	if !hostrun.Updates(up) || len(f.received[m.ID].Of(hostrun.PatchID(up))) > 0 {
-		return w.Run
-	}
-	for _, in := range f.received[m.ID] {
-		if in.Undoable && in.Shares(hostrun.Changes(up)) {
-			return in.Run
-		}
-	}
-	return w.Run
-}
-
 // call renders a wait that needs a person.
 func (f facts) call(w wait, securityAge string) model.OperatorCall {
 	call := model.OperatorCall{Key: w.key, Run: w.Run, Cause: f.fill(w.row.text, w), Command: f.fill(w.row.command, w), Wait: &w.PatchWait}
 	call.Summary = call.Cause
 	call.Version = w.version
+	if w.row.offersUndo() {
+		call.Undo = w.toUndo()
+	}
 	if len(w.schedules) > 0 {
 		call.Schedule = w.schedules[0].Name
 	}

@@ -73,8 +73,7 @@ func failedTurn(f facts, up *model.Upgrade, row model.Progress) wait {
 	if those(up.Members, ill)[0].ID != row.ID {
 		w.key += "/" + row.ID
 	}
-	hasPatch := len(hostrun.Installed(row)) > 0 || len(f.received[row.ID].Of(hostrun.PatchID(up))) > 0 // another may have brought its updates
-	switch undoable := hasPatch && hostrun.UndoWouldHelp(up, row); {
+	switch undoable := w.undo != "" && hostrun.UndoWouldHelp(up, row); {
 	case undoable && row.Host.Stage == "":
 		w.Cause = "failed"
 	case undoable && f.Members[row.ID].Boot != row.Boot: // it has returned

@@ -1,6 +1,7 @@
 package hosts
 
 import (
+	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/internal/host/system"
@@ -22,12 +23,18 @@ type waitRow struct {
 	choices []model.Choice
 }
 
+const undoTemplate = "theseus run undo ID"
+
+func (r waitRow) offersUndo() bool {
+	return r.command == undoTemplate || slices.ContainsFunc(r.choices, func(c model.Choice) bool { return c.Command == undoTemplate })
+}
+
 func undoCommand(run string) string { return "theseus run undo " + target.Short(run) }
 
 // waitTable has the most urgent cause first. After a change, write the runbook with `go test -run TestRunbook -update`.
 func waitTable() []waitRow {
 	const (
-		undo, show     = "theseus run undo ID", "theseus run show ID"
+		undo, show     = undoTemplate, "theseus run show ID"
 		list, suspects = "theseus host list --on SELECTOR", "theseus host withhold"
 		dryRun         = "theseus host patch --dry-run OPTIONS"
 		failed         = "HOST has failed in RUN: WHY"

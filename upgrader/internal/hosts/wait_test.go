@@ -262,6 +262,9 @@ func TestWaitTable(t *testing.T) {
 			if whole != calls[0].Cause || strings.Contains(row.command, "VERSION") && calls[0].Version == "" {
 				t.Errorf("the parts of the call are incomplete: %+v", calls[0])
 			}
+			if undoes := strings.Contains(calls[0].Text, "run undo"); undoes != (calls[0].Undo != "") {
+				t.Errorf("the field Undo does not match the commands: %+v", calls[0])
+			}
 			command := calls[0].Command
 			installs := strings.Contains(command, "host patch") && !strings.Contains(command, "--dry-run")
 			if harmful.MatchString(command) || installs && !strings.Contains(command, "--bake 72h --first n1 --restart-others") {
@@ -379,16 +382,21 @@ func TestWaits_IllFirstInTurn(t *testing.T) {
 }
 
 func TestWaits_FailedWithAnotherPatch(t *testing.T) {
-	for patch, want := range map[string]model.WaitCause{"own": "failed", "other": "unrepaired"} {
+	for want, in := range map[string]received.Installation{
+		"theseus run undo r":     {Run: "own", Patch: "own", Undoable: true},
+		"theseus run undo other": {Run: "other", Patch: "other", Undoable: true, Packages: updatesOf("a")},
+		"theseus run stop r":     {Run: "unrelated", Patch: "unrelated", Undoable: true, Packages: updatesOf("b")},
+	} {
 		s := newScene(t)
 		s.run().Archive.Hosts = &model.HostRun{Patch: true, Continues: "own"}
 		s.run().Options.First = []string{"1"}
+		s.run().Member("2").Host = &model.HostWork{Packages: updatesOf("a")}
 		row := s.failed("1", "")
 		row.Host.Packages = nil
 		row.Host.Blame = &model.Blame{Packages: updatesOf("a"), InBake: true}
-		s.ill("1", patch)
-		if got := failedTurn(s.facts, s.run(), *row).Cause; got != want {
-			t.Errorf("with the updates of the %s patch: %s, want %s", patch, got, want)
+		s.received = map[string]received.Host{"1": {in}}
+		if got := s.call(s.waits()[0], "").Command; got != want {
+			t.Errorf("with the updates of the %s patch: %s, want %s", in.Patch, got, want)
 		}
 	}
 }
@@ -406,7 +414,7 @@ func TestWaits_BakeOfAnotherPatch(t *testing.T) {
 	s.stands(model.BakeFault, "")
 	s.run().Member("2").Host = &model.HostWork{Packages: updatesOf("a")}
 	s.received = map[string]received.Host{"1": {{Run: "other", Patch: "other", Packages: updatesOf("a"), Undoable: true}}}
-	if got := s.call(s.waits()[0], "").Command; got != "theseus run undo other" {
-		t.Errorf("advises %q, although that run has installed nothing", got)
+	if got := s.call(s.waits()[0], ""); got.Command != "theseus run undo other" || got.Undo != "other" {
+		t.Errorf("advises %+v, although that run has installed nothing", got)
 	}
 }
