@@ -6,8 +6,10 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -15,8 +17,6 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/prometheus/client_golang/api"
-	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 	prom "github.com/prometheus/common/model"
 
 	"github.com/theseusd/theseus/internal/text/scrub"
@@ -63,25 +63,27 @@ func Firing(ctx context.Context, s model.AlertServer, query string) (series []st
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
 	x := newExchange(s)
-	noRedirect := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	client, err := api.NewClient(api.Config{Address: s.URL, Client: &http.Client{Transport: x, CheckRedirect: noRedirect}})
-	if err != nil {
-		return nil, errors.New("its URL is invalid")
-	}
-	value, warnings, _, err := v1.NewAPI(client).Query(ctx, query, time.Time{})
-	if err != nil {
+	a, err := x.ask(ctx, s.URL, query)
+	switch {
+	case err != nil:
 		return nil, x.explain(s, err)
-	}
-	vector, isVector := value.(prom.Vector)
-	if !isVector {
+	case a.ErrorType == "bad_data":
+		return nil, fmt.Errorf("%w: %.200s", ErrQuery, plain(scrub.New(scrub.OfURL(s.URL)).Text(a.Error)))
+	case a.Status != "success", x.status/100 != 2, a.Data.ResultType == prom.ValNone:
+		return nil, x.explain(s, errors.New("no result"))
+	case a.Data.ResultType != prom.ValVector:
 		return nil, fmt.Errorf("%w: it must return series, as ALERTS{alertstate=\"firing\"} does, and not a number or a range", ErrQuery)
+	}
+	var vector []struct{ Metric prom.Metric }
+	if err := json.Unmarshal(a.Data.Result, &vector); err != nil {
+		return nil, x.explain(s, err)
 	}
 	for _, sample := range vector {
 		if !strings.HasPrefix(string(sample.Metric[prom.AlertNameLabel]), "Theseus") {
 			series = append(series, describe(sample.Metric))
 		}
 	}
-	if len(series) == 0 && len(warnings) > 0 {
+	if len(series) == 0 && len(a.Warnings) > 0 {
 		return nil, errors.New(Place(s) + ": it answers with warnings, so series may be missing")
 	}
 	slices.Sort(series)
@@ -123,23 +125,57 @@ func newExchange(s model.AlertServer) *exchange {
 	return &exchange{transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: config, DisableKeepAlives: true}}
 }
 
-func (x *exchange) RoundTrip(r *http.Request) (*http.Response, error) {
-	resp, err := x.transport.RoundTrip(r)
-	if err == nil {
-		x.status = resp.StatusCode
-		resp.Body = http.MaxBytesReader(nil, resp.Body, answerLimit)
+// answer is the body of a response from /api/v1/query.
+type answer struct {
+	Status, ErrorType, Error string
+	Warnings                 []string
+	Data                     struct {
+		ResultType prom.ValueType
+		Result     json.RawMessage
 	}
-	return resp, err
+}
+
+// ask posts a query. It repeats the query with GET if a proxy allows no POST.
+func (x *exchange) ask(ctx context.Context, server, query string) (a answer, err error) {
+	u, err := url.Parse(server)
+	if err != nil {
+		return a, err
+	}
+	u = u.JoinPath("api/v1/query")
+	form := url.Values{"query": {query}}.Encode()
+	text, err := x.send(ctx, http.MethodPost, u, form)
+	if slices.Contains([]int{http.StatusForbidden, http.StatusMethodNotAllowed, http.StatusNotImplemented}, x.status) {
+		u.RawQuery = form
+		text, err = x.send(ctx, http.MethodGet, u, "")
+	}
+	if err != nil {
+		return a, err
+	}
+	err = json.Unmarshal(text, &a)
+	return a, err
+}
+
+func (x *exchange) send(ctx context.Context, method string, u *url.URL, form string) ([]byte, error) {
+	r, err := http.NewRequestWithContext(ctx, method, u.String(), strings.NewReader(form))
+	if err != nil {
+		return nil, err
+	}
+	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	noRedirect := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	resp, err := (&http.Client{Transport: x.transport, CheckRedirect: noRedirect}).Do(r)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	x.status = resp.StatusCode
+	return io.ReadAll(http.MaxBytesReader(nil, resp.Body, answerLimit))
 }
 
 func (x *exchange) explain(s model.AlertServer, err error) error {
-	refusal, answered := errors.AsType[*v1.Error](err)
 	_, tooLong := errors.AsType[*http.MaxBytesError](err)
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
 	why := cmp.Or(post.ConnectionCause(err, Timeout), "it does not answer as Prometheus does")
 	switch {
-	case answered && refusal.Type == v1.ErrBadData:
-		return fmt.Errorf("%w: %.200s", ErrQuery, plain(scrub.New(scrub.OfURL(s.URL)).Text(refusal.Msg)))
 	case tooLong:
 		why = "its answer exceeds 1 MiB: narrow the query"
 	case x.status == http.StatusUnauthorized, x.status == http.StatusForbidden:

@@ -104,6 +104,16 @@ func TestFiring_OtherAnswers(t *testing.T) {
 	}
 }
 
+func TestFiring_ProxyAllowsOnlyGet(t *testing.T) {
+	routes := http.NewServeMux()
+	routes.HandleFunc("GET /prefix/api/v1/query", func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprintf(w, `{"status":"success","data":{"resultType":"vector","result":[{"metric":{"__name__":%q}}]}}`, r.FormValue("query"))
+	})
+	server := httptest.NewServer(routes)
+	defer server.Close()
+	wantAnswer(t, model.AlertServer{URL: server.URL + "/prefix"}, "up", "[up] <nil>")
+}
+
 func TestCheck_BadServers(t *testing.T) {
 	for _, s := range []model.AlertServer{
 		{URL: "prometheus:9090"}, {URL: "ftp://p"}, {URL: "https://eve:12/secret@p"}, {URL: "https://eve:secret#@p"},
