@@ -24,13 +24,13 @@ func clients(ctx context.Context, in *driver.Instance) ([]driver.Attempt, error)
 		return nil, fmt.Errorf("ask for the listeners: %w", err)
 	}
 	var known driver.Login
-	if own := s.Config(); own.Password != "" {
+	if own := s.config; own.Password != "" {
 		known = driver.Login{User: own.User, Password: own.Password}
 	}
 	c := pgclient.Client{Login: in.ClientLogin(known)}
-	crash := pgclient.LastCrash(ctx, s.PgConn(), tcp.DataDir)
+	crash := pgclient.LastCrash(ctx, s.PgConn, tcp.DataDir)
 	if strings.TrimSpace(tcp.Listen) == "" && c.User != "" {
-		return driver.WithCrash(c.At(net.JoinHostPort(s.Config().Host, tcp.Port)), crash), nil
+		return driver.WithCrash(c.At(net.JoinHostPort(s.config.Host, tcp.Port)), crash), nil
 	}
 	return driver.WithCrash(c.Attempts(in, tcp.Listen, tcp.Port), crash), nil
 }

@@ -11,40 +11,10 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
 )
-
-// session is a connection with a time limit on each query.
-type session struct {
-	*pgx.Conn
-	in *driver.Instance
-}
-
-func open(ctx context.Context, in *driver.Instance, config *pgx.ConnConfig) (session, error) {
-	ctx, cancel := in.Request(ctx)
-	defer cancel()
-	config.DefaultQueryExecMode = pgx.QueryExecModeExec // one round trip
-	conn, err := pgx.ConnectConfig(ctx, config)
-	return session{conn, in}, err
-}
-
-// close says goodbye, without which the server logs an error.
-func (s session) close(ctx context.Context) {
-	ctx, cancel := s.in.Request(ctx)
-	defer cancel()
-	s.Close(ctx)
-}
-
-// queryRow runs a query whose columns are the fields of T.
-func queryRow[T any](ctx context.Context, s session, sql string) (T, error) {
-	ctx, cancel := s.in.Request(ctx)
-	defer cancel()
-	rows, _ := s.Query(ctx, sql) // the rows hold the error
-	return pgx.CollectOneRow(rows, pgx.RowToStructByPos[T])
-}
 
 // listener returns the socket directory or address, and the port, from a running server's postmaster.pid.
 func listener(pidFile string) (host, port string) {
@@ -80,7 +50,7 @@ func connect(ctx context.Context, in *driver.Instance) (session, error) {
 			conninfo = withParameter(conninfo, key, value)
 		}
 	}
-	config, err := pgx.ParseConfig(conninfo)
+	config, err := pgconn.ParseConfig(conninfo)
 	if err != nil {
 		return session{}, fmt.Errorf("%w: correct the PG* keys in %s", err, in.EnvFile())
 	}
@@ -124,12 +94,12 @@ func withParameters(conninfo, list string) string {
 }
 
 // upstreamConfig returns the settings with which a standby reaches its upstream server, with more parameters.
-func (r role) upstreamConfig(more string) (*pgx.ConnConfig, error) {
+func (r role) upstreamConfig(more string) (*pgconn.Config, error) {
 	conninfo := r.Conninfo
 	if r.SenderHost != "" { // the setting may name several hosts
 		conninfo = withParameter(withParameter(conninfo, "host", r.SenderHost), "port", fmt.Sprint(r.SenderPort))
 	}
-	config, err := pgx.ParseConfig(withParameters(conninfo, more))
+	config, err := pgconn.ParseConfig(withParameters(conninfo, more))
 	if err != nil {
 		return nil, errors.New("primary_conninfo with PRIMARY_LOGIN is not valid, or names a file that cannot be read") // pgx would quote it
 	}

@@ -36,7 +36,7 @@ var Driver = driver.Driver{
 // health is the answer to healthQuery.
 type health struct {
 	Version, DataDir string
-	Started          time.Time
+	Started          int64 // microseconds since 1970
 	Standby          bool
 	Streaming        bool
 	Receiving        bool // WAL has arrived in the last minute, also from an archive
@@ -46,7 +46,7 @@ type health struct {
 }
 
 const healthQuery = `select substring(current_setting('server_version') from '^[0-9a-z.]+'), current_setting('data_directory'),
-	pg_postmaster_start_time(), pg_is_in_recovery(), streaming,
+	(extract(epoch from pg_postmaster_start_time()) * 1e6)::bigint, pg_is_in_recovery(), streaming,
 	waiting and exists (select from pg_ls_waldir() where modification > greatest(pg_postmaster_start_time(), now() - interval '1 minute')),
 	waiting and delay > '0' and (exists (select from pg_stat_activity where wait_event = 'RecoveryApplyDelay')
 		or coalesce(pg_last_xact_replay_timestamp() > now() - delay - interval '1 minute', false))
@@ -79,7 +79,7 @@ func (h health) streamedLately() bool {
 		return true
 	}
 	info, err := os.Stat(note)
-	return err == nil && info.ModTime().After(h.Started) && time.Since(info.ModTime()) < time.Minute
+	return err == nil && info.ModTime().After(time.UnixMicro(h.Started)) && time.Since(info.ModTime()) < time.Minute
 }
 
 // clusterID returns the system identifier, which a standby must share with its primary.
@@ -174,7 +174,7 @@ func ifRunning(ctx context.Context, in *driver.Instance, do func(session) error)
 // drain shortens the stop with a checkpoint, which may take as long as the command may.
 func drain(ctx context.Context, in *driver.Instance) error {
 	return ifRunning(ctx, in, func(s session) error {
-		if _, err := s.Exec(ctx, "checkpoint"); err != nil {
+		if err := s.Exec(ctx, "checkpoint").Close(); err != nil {
 			return fmt.Errorf("checkpoint: %w", err)
 		}
 		return nil

@@ -98,7 +98,7 @@ func TestStreamedLately(t *testing.T) {
 	if idle.streamedLately() || !(health{DataDir: dir, Streaming: true}).streamedLately() || !idle.streamedLately() {
 		t.Error("a probe must remember that the standby has streamed")
 	}
-	if (health{DataDir: dir, Started: time.Now().Add(time.Hour)}).streamedLately() {
+	if (health{DataDir: dir, Started: time.Now().Add(time.Hour).UnixMicro()}).streamedLately() {
 		t.Error("streaming before the start counts")
 	}
 	os.Chtimes(dir+"/pg_stat_tmp/theseus-streaming", time.Time{}, time.Now().Add(-2*time.Minute))

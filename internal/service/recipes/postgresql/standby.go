@@ -7,8 +7,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/jackc/pgx/v5"
-
 	"github.com/theseusd/theseus/internal/os/sleep"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
@@ -43,14 +41,14 @@ func (r role) askUpstream(ctx context.Context, in *driver.Instance) (u upstream,
 	ctx, cancel := in.Request(ctx)
 	defer cancel()
 	show := func(name string) string {
-		results, showErr := s.PgConn().Exec(ctx, "SHOW "+name).ReadAll()
+		results, showErr := s.Exec(ctx, "SHOW "+name).ReadAll()
 		if showErr != nil {
 			err = showErr
 			return ""
 		}
 		return string(results[0].Rows[0][0])
 	}
-	if state := s.PgConn().ParameterStatus("in_hot_standby"); state != "" { // since 14
+	if state := s.ParameterStatus("in_hot_standby"); state != "" { // since 14
 		u.standby = state == "on"
 	} else {
 		u.standby = show("transaction_read_only") == "on" && show("default_transaction_read_only") == "off"
@@ -126,7 +124,7 @@ func safeToStop(ctx context.Context, in *driver.Instance) error {
 	defer primary.close(ctx)
 	own := ""
 	if r.SenderHost != "" { // a delayed standby may not stream yet
-		own = primary.PgConn().ParameterStatus("application_name")
+		own = primary.ParameterStatus("application_name")
 	}
 	return keepsStandbys(ctx, primary, own)
 }
@@ -182,10 +180,11 @@ func keepsStandbys(ctx context.Context, primary session, own string) error {
 	}
 	for deadline := time.Now().Add(confirmTime); ; sleep.For(ctx, 100*time.Millisecond) {
 		last := time.Now().After(deadline)
-		query, cancel := primary.in.Request(ctx)
-		rows, _ := primary.Query(query, confirmedQuery, mark.Position) // the rows hold the error
-		confirmed, err := pgx.CollectRows(rows, pgx.RowTo[string])
-		cancel()
+		rows, err := primary.query(ctx, confirmedQuery, []byte(mark.Position))
+		var confirmed []string
+		for _, row := range rows {
+			confirmed = append(confirmed, string(row[0]))
+		}
 		needed, left := neededStandbys(now.Names), without(confirmed, own)
 		if err != nil || left >= needed {
 			return err
