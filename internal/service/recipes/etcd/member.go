@@ -5,15 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
-
-	dto "github.com/prometheus/client_model/go"
-	"github.com/prometheus/common/expfmt"
-	"github.com/prometheus/common/model"
 
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
 )
@@ -33,49 +28,11 @@ func (c *client) status(ctx context.Context) (status, error) {
 		return status{id, string(m.message(2)), leader == id && id != 0, leader != 0, m.number(10) == 1}, err
 	}
 	all, err := c.metrics(ctx)
-	is := func(name string) bool {
-		return len(all[name].GetMetric()) > 0 && all[name].Metric[0].GetGauge().GetValue() == 1
-	}
-	id, _ := strconv.ParseUint(strings.Join(labels(all["etcd_server_id"], "server_id"), ""), 16, 64)
-	return status{id, strings.Join(labels(all["etcd_server_version"], "server_version"), ""), is("etcd_server_is_leader"), is("etcd_server_has_leader"), is("etcd_server_is_learner")}, err
-}
-
-func (c *client) metrics(ctx context.Context) (map[string]*dto.MetricFamily, error) {
-	ctx, cancel := c.in.Request(ctx)
-	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, c.metricsURL+"/metrics", nil)
-	if err != nil {
-		return nil, err
-	}
-	r.Header.Set("Accept-Encoding", "identity") // saves etcd's CPU
-	web := &http.Transport{}
-	if r.URL.Scheme == "https" {
-		if web.TLSClientConfig, err = c.tls.Config(r.URL.Hostname()); err != nil {
-			return nil, err
-		}
-	}
-	answer, err := (&http.Client{Transport: web}).Do(r)
-	if err != nil {
-		return nil, err
-	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("/metrics answers %s", answer.Status)
-	}
-	parser := expfmt.NewTextParser(model.UTF8Validation)
-	return parser.TextToMetricFamilies(answer.Body)
-}
-
-// labels returns the values of a label in the series of a gauge that are 1.
-func labels(gauge *dto.MetricFamily, name string) (values []string) {
-	for _, series := range gauge.GetMetric() {
-		for _, l := range series.Label {
-			if l.GetName() == name && series.GetGauge().GetValue() == 1 {
-				values = append(values, l.GetValue())
-			}
-		}
-	}
-	return values
+	id, _ := strconv.ParseUint(strings.Join(all.labels("etcd_server_id", "server_id"), ""), 16, 64)
+	return status{
+		id: id, version: strings.Join(all.labels("etcd_server_version", "server_version"), ""),
+		leads: all.has("etcd_server_is_leader"), hasLeader: all.has("etcd_server_has_leader"), learning: all.has("etcd_server_is_learner"),
+	}, err
 }
 
 // healthy returns an error unless the member serves a linearizable read. etcd checks the login only after it has
@@ -147,7 +104,7 @@ func (c *client) ask(ctx context.Context, voter member) error {
 	if err != nil {
 		return err
 	}
-	if !slices.Contains(labels(all["etcd_network_active_peers"], "Remote"), fmt.Sprintf("%x", voter.id)) {
+	if !slices.Contains(all.labels("etcd_network_active_peers", "Remote"), fmt.Sprintf("%x", voter.id)) {
 		return errors.New("it does not answer")
 	}
 	for _, peerURL := range voter.peerURLs { // a member may stay connected to one that hangs
