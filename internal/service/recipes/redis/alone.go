@@ -14,11 +14,11 @@ func (s *server) alone(ctx context.Context) bool {
 	}
 	ctx, cancel := s.in.Request(ctx)
 	defer cancel()
-	sentinels, err := s.redis.PubSubNumSub(ctx, helloChannel).Result()
-	if err != nil || sentinels[helloChannel] > 1 {
+	sentinels, err := s.subscribers(ctx, helloChannel)
+	if err != nil || sentinels > 1 {
 		return false
 	}
-	if sentinels[helloChannel] == 0 {
+	if sentinels == 0 {
 		return true
 	}
 	g, err := s.findGroup(ctx)

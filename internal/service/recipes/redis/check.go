@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 
-	goredis "github.com/redis/go-redis/v9"
 	"golang.org/x/sys/unix"
 
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
@@ -91,17 +90,10 @@ func (k kind) checkProgram(ctx context.Context, in *driver.Instance) error {
 // user's rights, and runs nothing.
 func (s *server) checkRights(ctx context.Context, g group) error {
 	queue := func(words ...string) error {
-		ctx, cancel := s.in.Request(ctx)
-		defer cancel()
-		p := s.redis.Pipeline()
-		p.Do(ctx, "multi")
-		p.Do(ctx, arguments(words...)...)
-		p.Do(ctx, "discard")
-		_, err := p.Exec(ctx)
-		return err
+		return s.pipeline(ctx, []string{"multi"}, words, []string{"discard"}).Err()
 	}
 	login := []string{serverKind.user, serverKind.password}
-	if err := queue("info", "server"); goredis.IsOOMError(err) { // harmless outside a transaction
+	if err := queue("info", "server"); hasCode(err, "OOM") { // harmless outside a transaction
 		return fmt.Errorf("the instance refuses writes: %w: raise its maxmemory, or delete data", err)
 	} else if err != nil {
 		return s.in.Using(fmt.Errorf("MULTI or DISCARD is not allowed: %w: allow them", err), login...)
@@ -118,7 +110,7 @@ func (s *server) checkRights(ctx context.Context, g group) error {
 		}
 	}
 	for _, command := range []string{"failover", "reset"} {
-		if err := (group{"no such group", g.sentinel}).ask(ctx, command); err != nil && strings.HasPrefix(err.Error(), "NOPERM") {
+		if err := (group{"no such group", g.sentinel}).ask(ctx, command); hasCode(err, "NOPERM") {
 			return s.in.Using(fmt.Errorf("the hand-over needs 'sentinel %s': allow it in Sentinel's ACL", command), sentinelKind.user)
 		}
 	}

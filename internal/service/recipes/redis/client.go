@@ -7,13 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"strconv"
 	"strings"
 	"time"
 
-	goredis "github.com/redis/go-redis/v9"
-	"github.com/redis/go-redis/v9/logging"
-	"github.com/redis/go-redis/v9/maintnotifications"
+	redigo "github.com/gomodule/redigo/redis"
 
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
 )
@@ -21,20 +20,36 @@ import (
 // client talks to one data server or Sentinel. Its connections end with the process.
 type client struct {
 	endpoint
-	redis *goredis.Client
+	pool  *redigo.Pool
 	limit time.Duration // of each request
 	peers map[string]*client
 }
 
 func newClient(e endpoint, limit time.Duration) *client {
-	logging.Disable()
-	return &client{endpoint: e, limit: limit, peers: map[string]*client{}, redis: goredis.NewClient(&goredis.Options{
-		Dialer:   func(ctx context.Context, _, _ string) (net.Conn, error) { return e.dial(ctx) },
-		Username: e.user, Password: e.password, Protocol: 2, DisableIdentity: true,
-		MaxRetries:    1, // a failover closes the connections of clients
-		DialerRetries: 1, DialTimeout: limit, ReadTimeout: limit, ContextTimeoutEnabled: true,
-		MaintNotificationsConfig: &maintnotifications.Config{Mode: maintnotifications.ModeDisabled},
-	})}
+	return &client{endpoint: e, limit: limit, peers: map[string]*client{}, pool: &redigo.Pool{MaxIdle: 1, DialContext: e.logIn}}
+}
+
+// logIn returns a new connection. It prefers HELLO, because AUTH refuses a password that the server does not need.
+func (e endpoint) logIn(ctx context.Context) (redigo.Conn, error) {
+	socket, err := e.dial(ctx)
+	if err != nil {
+		return nil, err
+	}
+	conn := redigo.NewConn(socket, 0, 0)
+	if e.password == "" {
+		return conn, nil
+	}
+	_, err = redigo.DoContext(conn, ctx, "hello", 2, "auth", cmp.Or(e.user, "default"), e.password)
+	if isRefusal(err) && e.user == "" {
+		_, err = redigo.DoContext(conn, ctx, "auth", e.password)
+	} else if isRefusal(err) {
+		_, err = redigo.DoContext(conn, ctx, "auth", e.user, e.password)
+	}
+	if err != nil {
+		conn.Close()
+		return nil, err
+	}
+	return conn, nil
 }
 
 func (e endpoint) dial(ctx context.Context) (net.Conn, error) {
@@ -59,18 +74,49 @@ func (c *client) peer(address string) *client {
 	return c.peers[address]
 }
 
-// arguments converts the words of a command for the library.
-func arguments(words ...string) (args []any) {
-	for _, w := range words {
-		args = append(args, w)
-	}
-	return args
+// reply is a server's answer. An empty answer is the error redigo.ErrNil.
+type reply struct {
+	value any
+	err   error
 }
 
-func (c *client) do(ctx context.Context, words ...string) *goredis.Cmd {
+func (r reply) Err() error                     { return r.err }
+func (r reply) Text() (string, error)          { return redigo.String(r.value, r.err) }
+func (r reply) StringSlice() ([]string, error) { return redigo.Strings(r.value, r.err) }
+
+func (c *client) do(ctx context.Context, words ...string) reply { return c.pipeline(ctx, words) }
+
+// pipeline sends commands on one connection, and returns the first error or the last answer. It tries a second connection,
+// because a failover closes the connections of clients.
+func (c *client) pipeline(ctx context.Context, commands ...[]string) reply {
 	ctx, cancel := context.WithTimeout(ctx, c.limit)
 	defer cancel()
-	return c.redis.Do(ctx, arguments(words...)...)
+	value, err := c.send(ctx, commands)
+	if err != nil && !isRefusal(err) && !os.IsTimeout(err) && ctx.Err() == nil {
+		value, err = c.send(ctx, commands)
+	}
+	if err == nil && value == nil {
+		err = redigo.ErrNil
+	}
+	return reply{value, err}
+}
+
+func (c *client) send(ctx context.Context, commands [][]string) (any, error) {
+	if err := ctx.Err(); err != nil { // the library would still send the commands
+		return nil, err
+	}
+	conn, err := c.pool.GetContext(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	last := len(commands) - 1
+	for _, words := range commands[:last] {
+		if err := conn.Send(words[0], redigo.Args{}.AddFlat(words[1:])...); err != nil {
+			return nil, err
+		}
+	}
+	return redigo.DoContext(conn, ctx, commands[last][0], redigo.Args{}.AddFlat(commands[last][1:])...)
 }
 
 // fields is the answer to INFO, or Sentinel's description of an instance.
@@ -115,18 +161,38 @@ func (c *client) info(ctx context.Context, section ...string) (fields, error) {
 
 // list runs a subcommand of SENTINEL that describes several instances.
 func (c *client) list(ctx context.Context, words ...string) (all []fields, err error) {
-	ctx, cancel := context.WithTimeout(ctx, c.limit)
-	defer cancel()
-	cmd := goredis.NewMapStringStringSliceCmd(ctx, arguments(append([]string{"sentinel"}, words...)...)...)
-	err = c.redis.Process(ctx, cmd)
-	for _, one := range cmd.Val() {
+	r := c.do(ctx, append([]string{"sentinel"}, words...)...)
+	instances, err := redigo.Values(r.value, r.err)
+	if err != nil {
+		return nil, err
+	}
+	for _, instance := range instances {
+		one, err := redigo.StringMap(instance, nil)
+		if err != nil {
+			return nil, err
+		}
 		all = append(all, one)
 	}
-	return all, err
+	return all, nil
 }
 
-// isRefusal reports whether a server has answered with an error, as opposed to not at all.
-func isRefusal(err error) bool { return errors.As(err, new(goredis.Error)) }
+// subscribers returns the number of a channel's subscribers.
+func (c *client) subscribers(ctx context.Context, channel string) (int64, error) {
+	r := c.do(ctx, "pubsub", "numsub", channel)
+	counts, err := redigo.Int64Map(r.value, r.err)
+	return counts[channel], err
+}
+
+// isRefusal reports whether a server has answered with an error or with no value, as opposed to not at all.
+func isRefusal(err error) bool {
+	return errors.As(err, new(redigo.Error)) || errors.Is(err, redigo.ErrNil)
+}
+
+// hasCode reports whether a server has answered with an error of this code, such as NOPERM.
+func hasCode(err error, code string) bool {
+	refusal, _ := errors.AsType[redigo.Error](err)
+	return strings.HasPrefix(string(refusal), code+" ")
+}
 
 // explain adds the remedy and the settings to the error of a first request.
 func (k kind) explain(in *driver.Instance, err error) error {

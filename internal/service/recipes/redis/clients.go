@@ -7,7 +7,7 @@ import (
 	"errors"
 	"strings"
 
-	goredis "github.com/redis/go-redis/v9"
+	redigo "github.com/gomodule/redigo/redis"
 
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
 )
@@ -87,11 +87,11 @@ func (k kind) attempts(s *server, requests []request) []driver.Attempt {
 func (c *client) try(ctx context.Context, r request) error {
 	err := c.do(ctx, r.words...).Err()
 	switch {
-	case errors.Is(err, goredis.Nil) && r.words[0] != "sentinel":
+	case errors.Is(err, redigo.ErrNil) && r.words[0] != "sentinel":
 		return nil
-	case goredis.IsAuthError(err):
+	case hasCode(err, "NOAUTH"), hasCode(err, "WRONGPASS"), isRefusal(err) && strings.Contains(err.Error(), "unauthenticated"):
 		return driver.Refused(err)
-	case r.optional, goredis.IsPermissionError(err): // a write also depends on the replicas and on the memory
+	case r.optional, hasCode(err, "NOPERM"): // a write also depends on the replicas and on the memory
 		return driver.Unreached(err)
 	}
 	return err
