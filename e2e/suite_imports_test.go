@@ -64,6 +64,22 @@ func TestDaemon_DoesNotImportPackageBuilder(t *testing.T) {
 	}
 }
 
+// Each of these libraries has added a megabyte or more for a small use. The CLI starts at each probe of a service, and both
+// programs cross the Raft log in each upgrade.
+func TestPrograms_LinkNoHeavyLibrary(t *testing.T) {
+	t.Parallel()
+	const neither = `github.com/redis/go-redis/.*|github.com/jackc/pgx/v5|github.com/json-iterator/go`
+	for program, forbidden := range map[string]string{
+		"theseus":  neither + `|github.com/hashicorp/raft|google.golang.org/protobuf/proto`,
+		"theseusd": neither,
+	} {
+		linked := must[string](t)(lab.Output(t.Context(), builder.Root(), nil, "go", "list", "-deps", "./cmd/"+program))
+		if found := regexp.MustCompile(`(?m)^(`+forbidden+`)$`).FindAllString(linked, -1); len(found) > 0 {
+			t.Errorf("%s links %q", program, found)
+		}
+	}
+}
+
 // topFolder returns the top-level folder of an import path, and whether the path is in this module.
 func topFolder(importPath string) (folder string, ours bool) {
 	rest, ours := strings.CutPrefix(importPath+"/.", "github.com/theseusd/theseus/")

@@ -11,7 +11,6 @@ import (
 	"context"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"syscall"
 	"time"
 
@@ -20,7 +19,6 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/internal/services"
 	"github.com/theseusd/theseus/cmd/theseus/setup"
 	"github.com/theseusd/theseus/internal/member/buildstamp"
-	"github.com/theseusd/theseus/internal/service/kv"
 	"github.com/theseusd/theseus/internal/service/recipes/driver"
 )
 
@@ -31,10 +29,6 @@ const shutdownTimeout = 20 * time.Second
 var versionStamp string
 
 func main() {
-	if filepath.Base(os.Args[0]) == kv.Name { // `theseus demo` installs copies of this program as the example service
-		kv.Main()
-		return
-	}
 	if len(os.Args) > 1 && os.Args[1] == "recipe" { // `theseus recipe` runs at each probe, so it skips building the command tree
 		os.Exit(driver.Main(services.Drivers, os.Args[2:]))
 	}

@@ -23,6 +23,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"runtime"
 	"syscall"
 	_ "time/tzdata" // embeds time zones, for maintenance windows on hosts without a zone database
@@ -31,6 +32,8 @@ import (
 
 	"github.com/theseusd/theseus/cmd/theseusd/config"
 	"github.com/theseusd/theseus/internal/member/buildstamp"
+	"github.com/theseusd/theseus/internal/service/kv"
+	"github.com/theseusd/theseus/internal/service/kv/kvfile"
 	"github.com/theseusd/theseus/internal/testrig/crash"
 	"github.com/theseusd/theseus/upgrader/binary/digest"
 	"github.com/theseusd/theseus/upgrader/binary/launch"
@@ -43,6 +46,10 @@ var (
 )
 
 func main() {
+	if filepath.Base(os.Args[0]) == kvfile.Program { // `theseus demo` installs copies of this program as the example service
+		kv.Main()
+		return
+	}
 	launch.SurviveHangups()
 	launch.RaiseTraceback() // file capabilities make Go hide panics otherwise
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/theseusd/theseus/internal/member/localrun"
-	"github.com/theseusd/theseus/internal/service/kv"
+	"github.com/theseusd/theseus/internal/service/kv/kvfile"
 	"github.com/theseusd/theseus/internal/service/pack"
 	"github.com/theseusd/theseus/model"
 )
@@ -29,22 +29,26 @@ Each host is drained, switched and watched in turn, and the leader of kv hands o
 `
 )
 
-// installService writes a build of the example service into dir. Its program is a copy of this one, which
+// installService writes a build of the example service into dir. Its program is a copy of the daemon, which
 // acts as the service under that name.
-func installService(dir, release string) error {
+func installService(dir, daemon, release string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	return errors.Join(localrun.CopyProgram("/proc/self/exe", filepath.Join(dir, kv.Name)), os.WriteFile(filepath.Join(dir, "release"), []byte(release), 0o644))
+	if err := localrun.CopyProgram(daemon, filepath.Join(dir, kvfile.Program)); err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(dir, "release"), []byte(release), 0o644)
 }
 
 // packService returns a bad and a good package of the example service.
 func packService(ctx context.Context, dir string, r release) (packages []string, err error) {
 	for _, p := range []struct{ name, version, fault, notes string }{{"bad", "1.0.1", "exits", badServiceNotes}, {"good", "1.1.0", "", goodServiceNotes}} {
 		source, file := filepath.Join(dir, "kv-"+p.name), filepath.Join(dir, fmt.Sprintf("kv-%s-%s.zip", p.name, p.version))
-		err := installService(filepath.Join(source, "dist"), p.version+" "+p.fault)
+		err := installService(filepath.Join(source, "dist"), r.daemon, p.version+" "+p.fault)
 		if err == nil {
-			err = pack.BuildFile(ctx, file, filepath.Join(source, "kv.yaml"), pack.Options{Text: kv.Manifest, Key: r.signer, Version: p.version, Notes: []byte(p.notes)})
+			options := pack.Options{Text: kvfile.Manifest, Key: r.signer, Version: p.version, Notes: []byte(p.notes)}
+			err = pack.BuildFile(ctx, file, filepath.Join(source, "kv.yaml"), options)
 		}
 		if err := errors.Join(err, os.RemoveAll(source)); err != nil {
 			return nil, err
@@ -85,7 +89,10 @@ func (c *cluster) startService(ctx context.Context, pkg, key string) error {
 func (m *member) superviseService(peers []string) error {
 	env := []string{"KV_ADDRESS=" + m.kv.Name(), "KV_PEERS=" + strings.Join(peers, ",")}
 	dir, envFile := m.root()+"/opt/kv", m.root()+"/etc/theseus/services/kv.env"
-	err := errors.Join(installService(dir, "1.0.0"), os.MkdirAll(filepath.Dir(envFile), 0o755), os.WriteFile(envFile, []byte(strings.Join(env, "\n")+"\n"), 0o644))
+	if err := installService(dir, m.daemon(), "1.0.0"); err != nil {
+		return err
+	}
+	err := errors.Join(os.MkdirAll(filepath.Dir(envFile), 0o755), os.WriteFile(envFile, []byte(strings.Join(env, "\n")+"\n"), 0o644))
 	if err != nil {
 		return err
 	}
@@ -94,7 +101,7 @@ func (m *member) superviseService(peers []string) error {
 		return err
 	}
 	defer log.Close()
-	cmd := exec.Command(filepath.Join(dir, kv.Name), "supervise")
+	cmd := exec.Command(filepath.Join(dir, kvfile.Program), "supervise")
 	cmd.Env, cmd.Stderr = append(env, "THESEUS_ROOT="+m.root()), log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {

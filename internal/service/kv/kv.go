@@ -4,7 +4,6 @@ package kv
 
 import (
 	"cmp"
-	_ "embed"
 	"errors"
 	"fmt"
 	"os"
@@ -22,14 +21,6 @@ const usage = `usage: kv COMMAND
 
 KV_ADDRESS is this instance's HOST:PORT, and KV_PEERS lists those of all instances, with commas.
 KV_DATA is the data directory (default: $THESEUS_ROOT/var/lib/kv)`
-
-// Name is the file name of the service's program.
-const Name = "kv"
-
-// Manifest is a copy of examples/kv/kv.yaml.
-//
-//go:embed kv.yaml
-var Manifest []byte
 
 // Main runs the command line of the service.
 func Main() {

@@ -20,6 +20,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/theseusd/theseus/internal/member/localrun"
+	"github.com/theseusd/theseus/internal/service/kv/kvfile"
 	"github.com/theseusd/theseus/internal/service/manifest"
 )
 
@@ -58,7 +59,7 @@ type host struct {
 }
 
 func startHosts(t *testing.T, n int) []host {
-	text, err := os.ReadFile("kv.yaml")
+	text, err := os.ReadFile("kvfile/kv.yaml")
 	check(t, err)
 	source, err := manifest.ParseSource(text, "")
 	check(t, err)
@@ -262,7 +263,7 @@ func TestJournal_PartialLine(t *testing.T) {
 
 func TestManifest_EqualsExample(t *testing.T) {
 	example, err := os.ReadFile("../../../examples/kv/kv.yaml")
-	if check(t, err); !bytes.Equal(example, Manifest) {
-		t.Error("kv.yaml differs from examples/kv/kv.yaml: copy that file here")
+	if check(t, err); !bytes.Equal(example, kvfile.Manifest) {
+		t.Error("kvfile/kv.yaml differs from examples/kv/kv.yaml: copy that file there")
 	}
 }
