@@ -40,6 +40,16 @@ func buildOf(r released.Release, version string) lab.Build {
 	return lab.Build{Version: version, Commit: r.Commit}
 }
 
+// compressedArchive returns a package whose daemon is deflated, as in a release's package for one platform.
+func compressedArchive(t *testing.T, b lab.Build) (path string) {
+	t.Helper()
+	return must[string](t)(builder.Once("packages/compressed-"+b.Version+".zip", func(path string) error {
+		_, err := lab.Output(t.Context(), "", nil, cli(t), "package", "build", "--version", b.Version,
+			"--bin", lab.Platform()+"="+daemonOnly(t, b), "--compress", "--key", key(t, "release"), "-o", path)
+		return err
+	}))
+}
+
 // runWith starts the staged upgrade with the CLI of the release, and waits for its end.
 func runWith(t *testing.T, c *lab.Cluster, r released.Release, hold bool) lab.Status {
 	t.Helper()
@@ -106,7 +116,7 @@ func TestRelease_RollingUpgrade(t *testing.T) {
 		c := newCluster(t, func(p *lab.Plan) { p.Bin, p.Prepare = binaries(t, old), setcap(caps) })
 		ctx, m := testContext(t), c.Members[0]
 		populate(t, c, r)
-		this, next := archive(t, thisBuild), archive(t, nextBuild)
+		this, next := compressedArchive(t, thisBuild), archive(t, nextBuild)
 		token := moved(t, c, old)
 		had, members, able := storedIn(t, c, m), configuration(t, c), capabilities(t, &lab.Cluster{Members: c.Members[:3]})
 		// The audit trail keeps a limited number of lines about profiles, and the load may evict the earlier

@@ -36,6 +36,8 @@ type Recipe struct {
 	Notes []byte
 	// Format is the container format. The default is zip.
 	Format archivefile.Format
+	// Compress deflates the binaries in a zip. A tar.gz is always compressed.
+	Compress bool
 	// Key signs the package. If it is nil, the package is unsigned.
 	Key *Key
 }
@@ -54,7 +56,7 @@ func Build(w io.Writer, r Recipe) error {
 	if err != nil {
 		return err
 	}
-	to := archivefile.NewPacker(w, r.Format)
+	to := r.packer(w)
 	if err := found.proof(m, r).pack(to); err != nil {
 		return err
 	}
@@ -67,6 +69,13 @@ func Build(w io.Writer, r Recipe) error {
 		}
 	}
 	return to.Close()
+}
+
+func (r Recipe) packer(w io.Writer) archivefile.Packer {
+	if r.Compress {
+		return archivefile.NewCompressingPacker(w, r.Format)
+	}
+	return archivefile.NewPacker(w, r.Format)
 }
 
 // BuildFile builds a package and writes it to path atomically.

@@ -68,6 +68,34 @@ func TestBuild_Verifies(t *testing.T) {
 	checkProblem(t, err, model.Refused, "not signed")
 }
 
+func TestBuild_Compress(t *testing.T) {
+	key, trust := newKey(t)
+	const platform = "linux/amd64"
+	r := Recipe{Version: "1.1.0", Bins: bins(t, platform), Key: &key}
+	daemon := daemonFor(platform) + strings.Repeat("code", 1<<16)
+	write(t, r.Bins[platform]+"/theseusd", daemon)
+	stored := build(t, r)
+	r.Compress = true
+	compressed := build(t, r)
+	var signedAgain bytes.Buffer
+	if err := Sign(t.Context(), &signedAgain, openBytes(t, compressed), key, false); err != nil {
+		t.Fatal(err)
+	}
+	for name, archive := range map[string][]byte{"built": compressed, "signed again": signedAgain.Bytes()} {
+		if len(archive) > len(stored)/2 {
+			t.Errorf("%s: %d bytes, and %d without compression", name, len(archive), len(stored))
+		}
+		if proofOffset(t, archive) < 0 {
+			t.Errorf("%s: a member cannot read the proof during the upload", name)
+		}
+		if _, err := verify(t, archive, archivefile.DefaultLimits(), trust); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+		content, size, err := openBytes(t, archive).Binary(platform)
+		checkBinary(t, name, imageOf(daemon), content, size, err)
+	}
+}
+
 func TestBuild_Reproducible(t *testing.T) {
 	key, _ := newKey(t)
 	platforms := []string{"linux/amd64", "linux/arm64", "darwin/arm64", "freebsd/amd64"}

@@ -34,13 +34,33 @@ func epoch() time.Time { return time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC) }
 // ZipPacker writes a zip. Signing uses its Copy method for existing files.
 type ZipPacker struct{ *zip.Writer }
 
-// Create stores the file uncompressed. Every member reads the package twice, to verify and to
-// extract it. That is eight to ten times faster without compression (BenchmarkVerify), which
-// outweighs sending twice the bytes.
+// Create stores the file uncompressed, which makes it several times faster to verify and to extract (BenchmarkVerify).
 func (z ZipPacker) Create(name string, mode fs.FileMode, _ int64) (io.Writer, error) {
-	h := zip.FileHeader{Name: name, Method: zip.Store, Modified: epoch()}
+	return z.create(name, mode, zip.Store)
+}
+
+func (z ZipPacker) create(name string, mode fs.FileMode, method uint16) (io.Writer, error) {
+	h := zip.FileHeader{Name: name, Method: method, Modified: epoch()}
 	h.SetMode(mode)
 	return z.CreateHeader(&h)
+}
+
+// NewCompressingPacker is like NewPacker, but a zip holds theseusd and theseus deflated. Its other files are stored:
+// Opening reads only stored files, and a deb or rpm is compressed already.
+func NewCompressingPacker(w io.Writer, f Format) Packer {
+	if f == TarGz {
+		return NewPacker(w, f)
+	}
+	return deflatingPacker{ZipPacker{zip.NewWriter(w)}}
+}
+
+type deflatingPacker struct{ ZipPacker }
+
+func (d deflatingPacker) Create(name string, mode fs.FileMode, size int64) (io.Writer, error) {
+	if _, isBinary := PlatformOf(name); isBinary {
+		return d.create(name, mode, zip.Deflate)
+	}
+	return d.ZipPacker.Create(name, mode, size)
 }
 
 // tarPacker writes a compressed tar. For an uncompressed package, use zip.

@@ -2,10 +2,14 @@ package archivefile
 
 import (
 	"archive/zip"
+	"bufio"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"strings"
+
+	"github.com/klauspost/compress/flate"
 )
 
 // unzip reads a zip's directory and checks its entries and layout.
@@ -21,6 +25,7 @@ func unzip(s *Source, l Limits) ([]Entry, error) {
 	if err != nil && !errors.Is(err, zip.ErrInsecurePath) { // names are checked below
 		return nil, Unreadable(Zip, err)
 	}
+	z.RegisterDecompressor(zip.Deflate, inflateEntry)
 	s.free = true
 	entries, err := files(z.File, s.Size, l)
 	if err != nil {
@@ -28,6 +33,10 @@ func unzip(s *Source, l Limits) ([]Entry, error) {
 	}
 	return entries, s.layout(z.File)
 }
+
+// inflateEntry is faster than archive/zip's own decompressor. That one also reads 4 KiB at a time, and each read of a
+// member's copy is a transaction.
+func inflateEntry(r io.Reader) io.ReadCloser { return flate.NewReader(bufio.NewReaderSize(r, 256<<10)) }
 
 // files returns the regular files, and refuses entries other than files and directories.
 func files(all []*zip.File, size int64, l Limits) ([]Entry, error) {

@@ -95,6 +95,7 @@ func buildCommand(a *cli.App) *cobra.Command {
 	var key keyFlags
 	var version, out, manifest, notes, format, debs, hosts, sources, installers string
 	var bins, migrations []string
+	var compress bool
 	c := cli.Leaf("build {SERVICE.yaml | recipe:NAME | --for HOSTS.json | --debs DIR | --version X --bin OS/ARCH=DIR} -o FILE", "Build a package of a service, of debs, or of Theseus", 0, 1, func(c *cobra.Command, args []string) (err error) {
 		var r staging.Recipe
 		if c.Flags().Changed("for") || c.Flags().Changed("sources") {
@@ -116,7 +117,11 @@ func buildCommand(a *cli.App) *cobra.Command {
 		if c.Flags().Changed("installers") && (installers == "" || len(bins) == 0) {
 			return cli.Usage(c, errors.New("--installers DIR is for a package of Theseus: give it a directory, and add --bin"))
 		}
+		if compress && len(bins) == 0 {
+			return cli.Usage(c, errors.New("--compress is for a package of Theseus: add --bin, or use --format tar.gz"))
+		}
 		r.Installers = installers
+		r.Compress = compress
 		if out == "" {
 			return cli.Usage(c, errors.New("-o FILE is missing"))
 		}
@@ -154,6 +159,7 @@ func buildCommand(a *cli.App) *cobra.Command {
 	c.Flags().StringArrayVar(&bins, "bin", nil, "directory with theseusd and theseus for a platform, as linux/amd64=DIR (repeatable)")
 	c.Flags().StringArrayVar(&migrations, "migrations", nil, "directory with a platform's programs for the migrations in the manifest, as linux/amd64=DIR (repeatable)")
 	c.Flags().StringVar(&installers, "installers", "", "directory with the deb and rpm of these binaries, for the hosts' root helpers")
+	c.Flags().BoolVar(&compress, "compress", false, "deflate the binaries in a zip of Theseus")
 	c.Flags().StringVar(&hosts, "for", "", "file with the output of theseus host list -o json; apt fetches the updates of those hosts")
 	c.Flags().StringVar(&sources, "sources", "", "with --for, a .list or .sources file of apt (default: this machine's sources)")
 	c.Flags().StringVar(&debs, "debs", "", "directory with .deb files, for theseus host patch FILE")

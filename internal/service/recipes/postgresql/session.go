@@ -13,7 +13,7 @@ import (
 )
 
 // session is a connection with a time limit on each query. It reads columns as text, because pgx's codecs would add
-// megabytes to the CLI.
+// much code to the CLI.
 type session struct {
 	*pgconn.PgConn
 	config *pgconn.Config
