@@ -1,8 +1,10 @@
 package e2e
 
 import (
+	"archive/zip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -24,6 +26,8 @@ func TestPublish_ReproducibleAndSigned(t *testing.T) {
 	}
 	copyOf(t, filepath.Join(again, "SHA256SUMS.minisig"), filepath.Join(first, "SHA256SUMS.minisig"))
 
+	checkPlatformPackage(t, first, string(sums))
+
 	// The release must include the documentation, because error messages name its pages and users may not
 	// have the source.
 	name := "theseus-1.0.0-" + strings.ReplaceAll(lab.Platform(), "/", "-")
@@ -36,6 +40,28 @@ func TestPublish_ReproducibleAndSigned(t *testing.T) {
 	check(t, os.Symlink(filepath.Join(builder.Root(), "docs"), filepath.Join(first, "docs")))
 	for _, d := range onReleases {
 		paste(t, first, []string{"PATH=" + binaries(t, v100) + ":" + os.Getenv("PATH")}, filepath.Join("docs", d.name), d.before, "sh", "-euv")
+	}
+}
+
+// checkPlatformPackage requires a signed package with the same files as the full zip of one platform, in fewer bytes.
+func checkPlatformPackage(t *testing.T, dir, sums string) {
+	t.Helper()
+	name, full := lab.PlatformPackage(v100.Version), "theseus-"+v100.Version+".zip"
+	wantWords(t, sums, name)
+	must[string](t)(lab.Output(testContext(t), dir, nil, cli(t), "package", "verify", name, "--trusted-key", key(t, "release")+".pub"))
+	read := func(name string) (files []string, packed uint64) {
+		z := must[*zip.ReadCloser](t)(zip.OpenReader(filepath.Join(dir, name)))
+		defer z.Close()
+		for _, f := range z.File {
+			files = append(files, f.Name)
+			packed += f.CompressedSize64
+		}
+		return files, packed
+	}
+	got, size := read(name)
+	want, fullSize := read(full)
+	if !slices.Equal(got, want) || size >= fullSize {
+		t.Errorf("%s has %q in %d bytes, and %s has %q in %d", name, got, size, full, want, fullSize)
 	}
 }
 

@@ -123,7 +123,7 @@ var corruptions = []struct {
 	},
 		http.StatusUnprocessableEntity, []string{theseusd, "does not state its version"}},
 	{"no binary for the members' platform", func(b *unpackedPackage) { b.move("linux/amd64", "linux/riscv64") },
-		http.StatusUnprocessableEntity, []string{"n1", "n2", "n3", "linux/amd64"}},
+		http.StatusUnprocessableEntity, []string{"n1", "n2", "n3", "linux/amd64", "theseus-1.1.0.zip"}},
 	{"a path that climbs out", func(b *unpackedPackage) { b.add("../escape", "x") },
 		http.StatusUnprocessableEntity, []string{"../escape"}},
 	{"an absolute path", func(b *unpackedPackage) { b.add("/etc/escape", "x") },

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -49,8 +50,7 @@ func (l releaseLab) release(version string, works bool) {
 	}
 	const publish = `mkdir $BIN/source; git ls-files -z | tar --null -T - -c | tar -x -C $BIN/source; cd $BIN/source
 sed -i "s/$1/$2/" ` + unit + `
-grep -q '^deb:' deploy/package/nfpm.yaml || echo 'deb:' >> deploy/package/nfpm.yaml
-sed -i 's/^deb:$/&\n  compression: none/; s/^rpm:$/&\n  compression: gzip:1/' deploy/package/nfpm.yaml # saves a minute
+sed -i 's/compression: xz$/compression: gzip:1/' deploy/package/nfpm.yaml # saves minutes
 make --no-print-directory -o build deb rpm VERSION=$VERSION BIN=$BIN
 mv $BIN/release $TO; cp $BIN/theseus $BIN/theseusd $TO
 $TO/theseus package build --version $VERSION --bin $PLATFORM=$TO --installers $TO --key $KEY -o $TO/theseus.zip`
@@ -98,10 +98,16 @@ func (l releaseLab) awaitNotes(want ...[]string) {
 // awaitRoot waits until a host's CLI, running helper and helper's unit are those of a version, and nothing is left over.
 func (l releaseLab) awaitRoot(h *lab.Host, version string) {
 	l.t.Helper()
+	l.awaitPrograms(h, version, `systemctl show -p Description theseus-service-helper | grep "helper of $V"`)
+}
+
+// awaitPrograms is like awaitRoot, with a script in place of the check of the unit.
+func (l releaseLab) awaitPrograms(h *lab.Host, version, more string) {
+	l.t.Helper()
 	script := `V=` + version + `; test ! -e /usr/libexec/theseus/next; test ! -e /etc/systemd/system/theseus-self-upgrade.service
 cmp "$(command -v theseus)" /share/$V/theseus; cmp /usr/lib/theseus/theseusd /share/$V/theseusd
 cmp /proc/$(systemctl show --value -p MainPID theseus-service-helper)/exe /share/$V/theseusd
-systemctl show -p Description theseus-service-helper | grep "helper of $V"`
+` + more
 	l.await("root's files of "+version+" on "+h.Name, func() (bool, error) {
 		_, err := h.Run(testContext(l.t), script)
 		return err == nil, err
@@ -228,6 +234,30 @@ func (l releaseLab) cutPower(h *lab.Host, begin string) {
 	check(l.t, h.PowerOff(testContext(l.t)))
 	check(l.t, h.PowerOn(testContext(l.t)))
 	l.awaitRoot(h, "1.5.3")
+}
+
+// Members and helpers of release 1.5 accept what `make release` publishes for one platform. n1 has the deb, n2 the files of
+// the tar.gz, and n3 the rpm.
+func TestSelfUpgrade_PlatformPackageFromRelease15(t *testing.T) {
+	t.Parallel()
+	i := slices.IndexFunc(released.All, func(r released.Release) bool { return r.Name() == "0858b57" })
+	old := must[string](t)(builder.Release(t.Context(), buildOf(released.All[i], "1.5.0"), key(t, "release"), runtime.GOARCH))
+	next := must[string](t)(builder.Release(t.Context(), lab.Build{Version: "1.6.0"}, key(t, "release"), runtime.GOARCH))
+	l := bootForReleases(t, 3)
+	n1, n3 := l.Hosts[0], l.Hosts[2]
+	const share = `mkdir 1.5.0 1.6.0; cp $1/theseus* $1/release/*.deb $1/release/*.rpm 1.5.0
+cp $2/theseus* 1.6.0; cp $2/release/$3 1.6.0/theseus.zip`
+	must[string](t)(lab.Output(testContext(t), l.Shared, nil, "sh", "-ec", share, "sh", old, next, lab.PlatformPackage("1.6.0")))
+	l.on(n1, "apt-get install -y -qq /share/1.5.0/*.deb")
+	l.on(n3, systemdForRPM+"rpm --install /share/1.5.0/*.rpm")
+	l.setUp(" --self-upgrade", "theseus", "/share/1.5.0/theseus", "theseus")
+
+	l.upgrade("1.6.0", atOnce)
+	for _, h := range l.Hosts {
+		l.awaitPrograms(h, "1.6.0", "")
+	}
+	l.wantDatabases(n1, n3, "1.6.0")
+	l.awaitNotes()
 }
 
 // The helper of 1.4 cannot replace itself.

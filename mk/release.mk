@@ -1,4 +1,4 @@
-# The files of a release: binaries for each architecture, deb, rpm, tar.gz, zip, SBOMs and the apt repository.
+# The files of a release: binaries for each architecture, deb, rpm, tar.gz, zips, SBOMs and the apt repository.
 
 .PHONY: cross-build release draft-release publish deb rpm
 
@@ -43,6 +43,7 @@ endif
 	$(foreach arch,$(arches),$(call package,deb,$(arch))$(call package,rpm,$(arch))$(call tarball,$(arch)))
 	$(BIN)/theseus package build --version $(VERSION) $(foreach arch,$(arches),--bin $(system)/$(arch)=$(call binaries,$(arch))) \
 		--installers $(published) $(KEY:%=--key '%') -o $(published)/theseus-$(VERSION).zip
+	$(foreach arch,$(arches),$(call platform-zip,$(arch)))
 	$(if $(SBOM),$(foreach arch,$(arches),$(call sbom,theseus,$(arch))$(call sbom,theseusd,$(arch))),@echo "no SBOM is written: SBOM is empty")
 ifneq ($(APT_KEY),)
 	@$(apt-repository) write $(published) $(repository)
@@ -65,6 +66,13 @@ define tarball
 tar --create --use-compress-program='gzip -n' --file=$(published)/$(call name,theseus,$(1)).tar.gz \
 	--format=gnu --sort=name --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX --mtime=@$(time) --transform='s,^,$(call name,theseus,$(1))/,' \
 	-C $(call binaries,$(1)) theseus theseusd -C $(CURDIR) $(pages)
+
+endef
+
+# The package for a cluster of one platform.
+define platform-zip
+$(BIN)/theseus package build --version $(VERSION) --bin $(system)/$(1)=$(call binaries,$(1)) --compress \
+	--installers $(published) $(KEY:%=--key '%') -o $(published)/$(call name,theseus,$(1)).zip
 
 endef
 

@@ -86,6 +86,11 @@ overrides:
       preremove: deploy/package/rpm/preun
       postremove: deploy/package/rpm/postun
 
+# Every dpkg and rpm in use reads xz. Debian 11's dpkg does not read zstd.
+deb:
+  compression: xz
+
 rpm:
+  compression: xz
   summary: Rolling upgrades for clustered services
   buildhost: localhost

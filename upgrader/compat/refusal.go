@@ -45,7 +45,8 @@ func Refusals(p ledger.Picture, a model.Archive) []string {
 func checkMember(p ledger.Picture, m model.Member, a model.Archive) error {
 	cluster := p.Cluster.Version
 	if _, there := a.Images[m.Platform]; !there {
-		return fmt.Errorf("the package holds no binary for %s: build it with --bin %s=DIR", m.Platform, m.Platform)
+		return fmt.Errorf("the package holds no binary for %s: stage the release's full package, theseus-%s.zip, "+
+			"or build one with --bin %s=DIR", m.Platform, a.Version, m.Platform)
 	}
 	from, ahead := m.Version, ""
 	switch {

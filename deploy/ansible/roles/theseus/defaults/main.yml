@@ -5,6 +5,9 @@ theseus_files: "{{ playbook_dir }}"
 # The public key that packages must be signed with, on the controller.
 theseus_trusted_key: "{{ theseus_files }}/release.key.pub"
 
+# The package for upgrade.yml. A cluster of one platform upgrades faster with "theseus-{{ theseus_version }}-linux-amd64.zip".
+theseus_package: "theseus-{{ theseus_version }}.zip"
+
 # The name or address at which other hosts reach this one.
 theseus_address: "{{ ansible_host | default(inventory_hostname) }}"
 

@@ -7,7 +7,7 @@
 
 - name: Copy the package to one member
   ansible.builtin.copy:
-    src: "{{ theseus_files }}/theseus-{{ theseus_version }}.zip"
+    src: "{{ theseus_files }}/{{ theseus_package }}"
     dest: /var/cache/theseus.zip
     mode: "0644"
   when: theseus_behind | length > 0
