@@ -2,7 +2,7 @@
 // the same machine and run. Results depend on the machine, so a missed target is marked but is not
 // an error. A failed measurement is.
 //
-//	bench          everything except scale, fleet, observers, estate, stock, list, patroni and resting
+//	bench          everything except scale, fleet, observers, estate, stock, list, patroni, resting and package
 //	bench NAME     one of: service, patch, undo, turn, waves, tree, stage, memory, changes, rollout, handover,
 //	               busy, hostile, reads, traffic, idle, loss, etcd, drain, trial
 //	bench scale    how costs grow with the number of voters
@@ -13,6 +13,7 @@
 //	bench list     `host list` on a hundred booted hosts
 //	bench patroni  what the clients of a Patroni stack notice of a maintenance and a patch, beside switchovers by hand
 //	bench resting  the CPU that an idle host of that stack spends on Theseus, beside the last release
+//	bench package  an upgrade with the package for one platform, beside the last release with its full zip
 //
 // The flag -handovers N, before the names, sets the number of hand-overs in the measure handover, and -members N
 // the size of fleet and list. -clusters N and -reboot TIME size the estate, and -transcripts shows where a patch spends its time.
@@ -42,7 +43,7 @@ import (
 const limit = 2 * time.Hour
 
 // onRequest names the measures that run only on request, because they are slow.
-var onRequest = []string{"scale", "fleet", "observers", "estate", "stock", "list", "patroni", "resting"}
+var onRequest = []string{"scale", "fleet", "observers", "estate", "stock", "list", "patroni", "resting", "package"}
 
 type measure struct {
 	name string
@@ -79,6 +80,7 @@ var measures = []measure{
 	{"list", list},
 	{"patroni", patroni},
 	{"resting", resting},
+	{"package", platformPackage},
 }
 
 func main() {
