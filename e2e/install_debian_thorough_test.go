@@ -61,6 +61,7 @@ func directoryOf(t *testing.T, versions []string) string {
 	for _, v := range versions {
 		check(t, lab.CopyFile(filepath.Join(shipped(t, v), "theseus_"+v+"-1_amd64.deb"), filepath.Join(dir, "theseus_"+v+"-1_amd64.deb")))
 		check(t, lab.CopyFile(fullArchive(t, lab.Build{Version: v}), filepath.Join(dir, "theseus-"+v+".zip")))
+		check(t, os.Link(filepath.Join(dir, "theseus-"+v+".zip"), filepath.Join(dir, lab.PlatformPackage(v))))
 	}
 	return dir
 }

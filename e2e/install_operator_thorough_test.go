@@ -38,7 +38,7 @@ func TestInstallGuide_CommandsWork(t *testing.T) {
 	nodes := connected(t, 3, debian(t, "etcd-server", "etcd-client"), map[string]string{
 		"theseus_1.6.0-1_amd64.deb":   filepath.Join(shipped(t, "1.6.0"), "theseus_1.6.0-1_amd64.deb"),
 		tar + ".tar.gz":               tarball(t, "1.6.0"),
-		"theseus-1.7.0.zip":           fullArchive(t, lab.Build{Version: "1.7.0"}),
+		lab.PlatformPackage("1.7.0"):  fullArchive(t, lab.Build{Version: "1.7.0"}),
 		filepath.Base(etcd.newest[0]): etcd.newest[0],
 		filepath.Base(etcd.newest[1]): etcd.newest[1],
 	})
