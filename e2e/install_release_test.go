@@ -69,11 +69,13 @@ func checkPlatformPackage(t *testing.T, dir, sums string) {
 func published(t *testing.T, umask string, env ...string) (dir string) {
 	t.Helper()
 	bin := t.TempDir()
-	check(t, lab.CopyFile(filepath.Join(binaries(t, v100), "theseus"), filepath.Join(bin, "theseus")))
-	// A script with the daemon's version stamp replaces the daemon, to avoid compressing 20 MB six times.
-	script := "#!/bin/sh\n# " + buildstamp.Text("theseusd", v100.Version) + "\nexec " + binaries(t, v100) + "/theseusd \"$@\"\n"
-	check(t, localrun.WriteProgram(filepath.Join(bin, "theseusd"), strings.NewReader(script)))
-	const publish = `umask "$0"; exec make --no-print-directory publish SBOM= "$@"` // the script has no modules to list
+	// Scripts with the programs' version stamps replace the programs, which would take minutes to compress.
+	for _, name := range []string{"theseus", "theseusd"} {
+		script := "#!/bin/sh\n# " + buildstamp.Text(name, v100.Version) + "\nexec " + binaries(t, v100) + "/" + name + " \"$@\"\n"
+		script += strings.Repeat("# filler\n", 1000)
+		check(t, localrun.WriteProgram(filepath.Join(bin, name), strings.NewReader(script)))
+	}
+	const publish = `umask "$0"; exec make --no-print-directory publish SBOM= "$@"` // the scripts have no modules to list
 	_, err := lab.Output(testContext(t), builder.Root(), append(os.Environ(), env...), "sh", "-c", publish,
 		umask, "VERSION="+v100.Version, "BIN="+bin, "KEY="+key(t, "release"))
 	check(t, err)
