@@ -1,8 +1,10 @@
 package e2e
 
 import (
+	"archive/zip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -24,6 +26,8 @@ func TestPublish_ReproducibleAndSigned(t *testing.T) {
 	}
 	copyOf(t, filepath.Join(again, "SHA256SUMS.minisig"), filepath.Join(first, "SHA256SUMS.minisig"))
 
+	checkPlatformPackage(t, first, string(sums))
+
 	// The release must include the documentation, because error messages name its pages and users may not
 	// have the source.
 	name := "theseus-1.0.0-" + strings.ReplaceAll(lab.Platform(), "/", "-")
@@ -39,15 +43,39 @@ func TestPublish_ReproducibleAndSigned(t *testing.T) {
 	}
 }
 
+// checkPlatformPackage requires a signed package with the same files as the full zip of one platform, in fewer bytes.
+func checkPlatformPackage(t *testing.T, dir, sums string) {
+	t.Helper()
+	name, full := lab.PlatformPackage(v100.Version), "theseus-"+v100.Version+".zip"
+	wantWords(t, sums, name)
+	must[string](t)(lab.Output(testContext(t), dir, nil, cli(t), "package", "verify", name, "--trusted-key", key(t, "release")+".pub"))
+	read := func(name string) (files []string, packed uint64) {
+		z := must[*zip.ReadCloser](t)(zip.OpenReader(filepath.Join(dir, name)))
+		defer z.Close()
+		for _, f := range z.File {
+			files = append(files, f.Name)
+			packed += f.CompressedSize64
+		}
+		return files, packed
+	}
+	got, size := read(name)
+	want, fullSize := read(full)
+	if !slices.Equal(got, want) || size >= fullSize {
+		t.Errorf("%s has %q in %d bytes, and %s has %q in %d", name, got, size, full, want, fullSize)
+	}
+}
+
 // published returns a directory with the release files of 1.0.0.
 func published(t *testing.T, umask string, env ...string) (dir string) {
 	t.Helper()
 	bin := t.TempDir()
-	check(t, lab.CopyFile(filepath.Join(binaries(t, v100), "theseus"), filepath.Join(bin, "theseus")))
-	// A script with the daemon's version stamp replaces the daemon, to avoid compressing 20 MB six times.
-	script := "#!/bin/sh\n# " + buildstamp.Text("theseusd", v100.Version) + "\nexec " + binaries(t, v100) + "/theseusd \"$@\"\n"
-	check(t, localrun.WriteProgram(filepath.Join(bin, "theseusd"), strings.NewReader(script)))
-	const publish = `umask "$0"; exec make --no-print-directory publish SBOM= "$@"` // the script has no modules to list
+	// Scripts with the programs' version stamps replace the programs, which would take minutes to compress.
+	for _, name := range []string{"theseus", "theseusd"} {
+		script := "#!/bin/sh\n# " + buildstamp.Text(name, v100.Version) + "\nexec " + binaries(t, v100) + "/" + name + " \"$@\"\n"
+		script += strings.Repeat("# filler\n", 1000)
+		check(t, localrun.WriteProgram(filepath.Join(bin, name), strings.NewReader(script)))
+	}
+	const publish = `umask "$0"; exec make --no-print-directory publish SBOM= "$@"` // the scripts have no modules to list
 	_, err := lab.Output(testContext(t), builder.Root(), append(os.Environ(), env...), "sh", "-c", publish,
 		umask, "VERSION="+v100.Version, "BIN="+bin, "KEY="+key(t, "release"))
 	check(t, err)
