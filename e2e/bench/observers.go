@@ -52,7 +52,7 @@ func observers(ctx context.Context, b *bench) error {
 func (r *observersResult) run(ctx context.Context, b *bench, side string) error {
 	title, commit, options := "--max-unavailable "+side, "", fmt.Sprintf(`{"maxUnavailable":%q}`, side)
 	if side == "release" {
-		title, commit, options = "the last release", lastRelease.Commit, "{}"
+		title, commit, options = "the last release", lastRelease.Commit, ""
 	}
 	old, err := b.builder.Binaries(ctx, lab.Build{Version: "1.0.0", Commit: commit})
 	if err != nil {
