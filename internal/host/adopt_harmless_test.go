@@ -20,11 +20,10 @@ import (
 // onBothFileSystems runs a test with the trees on the file system of the adopted paths, and on another.
 func onBothFileSystems(t *testing.T, test func(f fixture, same bool)) {
 	t.Parallel()
-	t.Run("same", func(t *testing.T) { test(installed(t), true) })
+	t.Run("same", func(t *testing.T) { test(installedIn(t, t.TempDir()), true) })
 	t.Run("other", func(t *testing.T) {
-		f, trees := installed(t), Must(os.MkdirTemp("/dev/shm", "theseus-trees-"))
-		t.Cleanup(func() { os.RemoveAll(trees) })
-		f.check(os.Symlink(trees, f.root+records.TreesDir))
+		f := installedIn(t, t.TempDir())
+		f.check(os.Symlink(inMemory(t), f.root+records.TreesDir))
 		test(f, false)
 	})
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"
+	"golang.org/x/sys/unix"
 )
 
 var defaultFields = map[string]string{
@@ -46,9 +47,32 @@ func (f fixture) check(err error) {
 	}
 }
 
+// inMemory is like t.TempDir, but in /dev/shm. The directory's parent belongs to the test too.
+func inMemory(t *testing.T) string {
+	parent := Must(os.MkdirTemp("/dev/shm", "theseus-test-"))
+	t.Cleanup(func() { os.RemoveAll(parent) })
+	dir := filepath.Join(parent, "001")
+	if err := os.Mkdir(dir, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+// newRoot returns a host's root directory. Each installation syncs that whole file system, which on a disk waits
+// for the compiler's writes. So it is in memory, unless programs cannot run there.
+func newRoot(t *testing.T) string {
+	var shm unix.Statfs_t
+	if err := unix.Statfs("/dev/shm", &shm); err != nil || shm.Flags&unix.ST_NOEXEC != 0 {
+		return t.TempDir()
+	}
+	return inMemory(t)
+}
+
 // installed returns a host on which version 1.0.0 runs, not adopted.
-func installed(t *testing.T) fixture {
-	f := fixture{T: t, root: t.TempDir(), key: NewKey(t)}
+func installed(t *testing.T) fixture { return installedIn(t, newRoot(t)) }
+
+func installedIn(t *testing.T, root string) fixture {
+	f := fixture{T: t, root: root, key: NewKey(t)}
 	f.Host = rootcall.Open(host.Config{Root: f.root, Member: "n1", Trust: func() (staging.Trust, error) { return staging.TrustIn(0, []string{f.key.Public()}, 1) }})
 	f.writeFiles(f.root, "1.0.0")
 	f.write(f.root+"/running", "1.0.0\n")
