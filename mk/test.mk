@@ -11,8 +11,8 @@ plain-groups = unit-era,unit-sweeps,unit-crashes
 
 # Without root nothing is installed, and the tests that need root or a missing program are left out.
 test: $(if $(root),,test-packages)
-	@umask 022; $(call run-groups,$(if $(root),-partial)) unit-plain,unit-simulator e2e-stories
-	@echo "make test-all adds lint, the race detector, the sweeps and the other end-to-end tests"
+	@umask 022; $(call run-groups,$(if $(root),-partial)) unit-plain e2e-stories unit-simulator
+	@echo "make test-all adds lint, the race detector, the sweeps, the tests of apt and dnf, and the other end-to-end tests"
 
 # The members of the end-to-end tests would starve the tests under the race detector.
 test-rest: packages
@@ -72,15 +72,15 @@ arithmetic = $(addprefix crypto/internal/fips140/,bigmod edwards25519/field mlke
 # start first, so that the others can use the CPUs meanwhile.
 unit-race:
 	CGO_ENABLED=1 GORACE=atexit_sleep_ms=20 $(GO) test $(limit) -p 4 -race $(arithmetic:%=-gcflags='%=-dwarf=false -race=false') \
-		-skip '^TestReal(Apt|Dnf)' -json ./upgrader/binary ./cluster $(raced)
+		-skip '^TestReal' -json ./upgrader/binary ./cluster $(raced)
 
-# The tests that unit-plain leaves to unit-sweeps, and their packages.
-slow      = ($(shell $(call names,!race))|TestRealDnf.*)
+# The tests that unit-plain leaves to unit-sweeps, and their packages. TestReal* start apt or dnf thousands of times.
+slow      = ($(shell $(call names,!race))|TestReal.*)
 with-slow = $(shell grep -rlE $(sources) --exclude-dir=e2e '^func $(slow)\b' . | $(directories))
 simulator = ./upgrader/internal/simulation
-long-simulations = ^(TestStress|TestYear_Stories|TestYear_Holds)
+long-simulations = ^(TestStress|TestYear)
 
-# TestCanary_RollbackTest compiles the daemon several times, so only unit-race runs it.
+# TestCanary_RollbackTest compiles the daemon several times, so only unit-race runs it. The packages that wait the most start first.
 unit-plain:
 	$(GO) test $(limit) -p 4 -skip '^($(slow)|TestCanary_RollbackTest)$$' \
 		-json ./upgrader/binary ./cluster ./upgrader $(filter-out $(simulator),$(tested))
