@@ -160,7 +160,7 @@ func (r *packageRound) measure(ctx context.Context, c *lab.Cluster, through *lab
 
 // printPackageRounds prints the medians. The first side is the baseline, and the second has the aims.
 func printPackageRounds(b *bench, sides []*packageSide) {
-	t := table{title: fmt.Sprintf("from the upload to finished: three members, probation 0, medians of %d alternating rounds", packageRounds)}
+	t := table{title: fmt.Sprintf("upload to finished: three members, probation 0, medians of %d alternating rounds", packageRounds)}
 	for _, side := range sides {
 		var requests, failed int
 		for _, r := range side.rounds {
