@@ -20,6 +20,16 @@ func (h *Host) ssh() []string {
 		"-o", "ServerAliveInterval=5", "-o", "ServerAliveCountMax=60", admin+"@"+h.IP)
 }
 
+// Inventory returns an inventory of Ansible with the hosts in the group theseus. Run Ansible below Enter.
+func (n *Network) Inventory() string {
+	text := "[theseus]\n"
+	for _, h := range n.Hosts {
+		text += fmt.Sprintf("%s ansible_host=%s ansible_user=%s ansible_ssh_private_key_file=%s\n", h.Name, h.IP, admin, h.root+adminKey)
+	}
+	return text + "[theseus:vars]\nansible_ssh_common_args=-F none -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null " +
+		"-o ServerAliveInterval=5 -o ServerAliveCountMax=60\n"
+}
+
 // Login returns a command that runs a line in a session of the host's administrator, on a terminal of 100 columns.
 func (h *Host) Login(ctx context.Context, line string) *exec.Cmd {
 	args := append(h.ssh(), "stty cols 100 rows 40; "+line)

@@ -11,8 +11,10 @@
       - exit
       - "{{ theseus_maintenance_host }}"
       - "--wait={{ theseus_maintenance_wait }}"
+      - --output=json
   environment: "{{ theseus_maintenance_environment }}"
   delegate_to: "{{ theseus_maintenance_delegate }}"
   become: false
+  register: theseus_maintenance_exit # its stdout has the field Unfinished
   any_errors_fatal: true
   tags: always
