@@ -133,7 +133,7 @@ func TestDebian13_UnderWriters(t *testing.T) {
 	killed := l.awaitFullUpgrade([]*lab.Host{n1, n3})
 	check(t, killed.PowerOff(l.ctx))
 	check(t, killed.PowerOn(l.ctx))
-	wantWords(t, wait(false), "Hosts to upgrade: "+killed.Name, ", "+primary.Name+".")
+	wantWords(t, wait(false), "Hosts to upgrade: "+killed.Name, ", "+primary.Name+".", "was interrupted")
 	l.on(killed, "test ! -e /var/backups/debian-13/installed; ! systemctl is-active etcd redis-server")
 	check(t, killed.StayLoggedIn(l.ctx)) // sshd is back
 

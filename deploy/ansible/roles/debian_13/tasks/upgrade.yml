@@ -1,4 +1,16 @@
 # No task before the reboot needs Python on the host, because an interrupted upgrade may have broken it.
+
+# Ansible goes on with the next host if one has become unreachable, despite any_errors_fatal.
+- name: Check that the earlier hosts are done
+  ansible.builtin.assert:
+    that: unfinished | length == 0
+    fail_msg: "The upgrade of {{ unfinished | join(', ') }} was interrupted. Bring that host back, and repeat the playbook."
+    quiet: true
+  vars:
+    unfinished: >-
+      {{ debian_13_order[:debian_13_order.index(inventory_hostname)] | map('extract', hostvars)
+         | rejectattr('debian_13_state', 'eq', 'done') | map(attribute='inventory_hostname') | list }}
+
 - name: Save /etc and an etcd snapshot, and download the packages
   ansible.builtin.script: debian-13 prepare
   environment: "{{ debian_13_environment }}"
@@ -29,3 +41,7 @@
 
 - name: Note that the host is done
   ansible.builtin.script: debian-13 finish
+
+- name: Let the next host begin
+  ansible.builtin.set_fact:
+    debian_13_state: done
