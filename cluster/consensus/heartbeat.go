@@ -75,7 +75,7 @@ func (r heartbeater) expect(within time.Duration) {
 func (e *Engine) ExpectHeartbeats(within time.Duration) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if err := e.setLease(min(baseLease+e.grace(), within)); err != nil {
+	if err := e.setLease(min(baseLease+e.owner.Grace(), within)); err != nil {
 		return err
 	}
 	set := e.raft.ReloadableConfig()

@@ -34,7 +34,7 @@ func TestLease_GrowsWithGrace(t *testing.T) {
 	for _, grace := range []time.Duration{0, longestGrace} {
 		synctest.Test(t, func(t *testing.T) {
 			leader, cutOff := electedPair(t)
-			e := &Engine{raft: leader, grace: func() time.Duration { return grace }}
+			e := &Engine{raft: leader, owner: fixedGrace(grace)}
 			check(t, e.ExpectHeartbeats(baseLease+longestGrace))
 			check(t, leader.Barrier(0).Error())
 			cutOff()
@@ -47,3 +47,7 @@ func TestLease_GrowsWithGrace(t *testing.T) {
 		})
 	}
 }
+
+type fixedGrace time.Duration
+
+func (g fixedGrace) Grace() time.Duration { return time.Duration(g) }

@@ -95,7 +95,7 @@ func Open(lifetime context.Context, c Config) (*Raft, error) {
 		close(r.ended)
 		return nil, fmt.Errorf("start raft: %w", err)
 	}
-	r.Engine = &Engine{raft: r.raft, grace: r.Grace}
+	r.Engine = &Engine{raft: r.raft, owner: r}
 	close(r.started)
 	r.running.Go(r.watchLeadership)
 	r.running.Go(heartbeater{r}.run)

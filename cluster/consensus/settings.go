@@ -29,8 +29,8 @@ const (
 // Engine exposes Raft's runtime state and reloadable settings.
 type Engine struct {
 	raft  *raft.Raft
-	grace func() time.Duration // see Raft.Grace
-	mu    sync.Mutex           // held while settings are changed
+	owner interface{ Grace() time.Duration } // the Raft
+	mu    sync.Mutex                         // held while settings are changed
 }
 
 func (e *Engine) change(some func(*raft.ReloadableConfig)) error {
