@@ -102,8 +102,7 @@ func (l debian13Lab) awaitFullUpgrade(hosts []*lab.Host) (found *lab.Host) {
 func TestDebian13_UnderWriters(t *testing.T) {
 	t.Parallel()
 	if lab.OnDebian(false, true) {
-		t.Log("the hosts have Debian 13 already: set DEBIAN=12 to upgrade them")
-		return
+		t.Skip("the hosts have Debian 13 already: set DEBIAN=12 to upgrade them")
 	}
 	l := newDebian13Lab(t)
 	n1, primary, n3 := l.Hosts[0], l.Hosts[1], l.Hosts[2]
