@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/os/sleep"
 )
 
 var observerSides = flag.String("sides", "25%,1,release", "in the measure observers: values of --max-unavailable, and the last release")
@@ -18,6 +19,7 @@ var observerSides = flag.String("sides", "25%,1,release", "in the measure observ
 type observersResult struct {
 	staging   time.Duration
 	took, cpu time.Duration
+	refusals  int
 	elections int
 	writes    roundRobin
 }
@@ -62,7 +64,11 @@ func (r *observersResult) run(ctx context.Context, b *bench, side string) error 
 	if err != nil {
 		return err
 	}
-	archive, err := b.builder.Package(ctx, filepath.Join(old, "theseus"), "1.1.0", next, "")
+	daemon, err := b.daemonAlone(next)
+	if err != nil {
+		return err
+	}
+	archive, err := b.builder.Package(ctx, filepath.Join(old, "theseus"), "1.1.0", daemon, "")
 	if err != nil {
 		return err
 	}
@@ -80,6 +86,7 @@ func (r *observersResult) run(ctx context.Context, b *bench, side string) error 
 	t := table{title: fmt.Sprintf("%s: %d members, the default probation, five writes a second", title, *fleetSize)}
 	t.add("staging", "%.0f s", r.staging.Seconds())
 	t.add("the rollout", "%.0f s, with %.0f s of CPU", r.took.Seconds(), r.cpu.Seconds())
+	t.aim("  refused starts", "%.0f", float64(r.refusals), 0)
 	t.aim("  new leaders, with the planned one", "%.0f", float64(r.elections), 1)
 	t.aim(fmt.Sprintf("  writes that failed, of %d", r.writes.sent), "%.0f", float64(len(r.writes.failures)), 0)
 	t.add("  the slowest write", "%.1f s", r.writes.slowest.Seconds())
@@ -88,6 +95,16 @@ func (r *observersResult) run(ctx context.Context, b *bench, side string) error 
 		fmt.Fprintln(b, " ", failure)
 	}
 	return nil
+}
+
+// daemonAlone returns a directory with only the theseusd of bin. It halves the staging, which is not compared.
+func (b *bench) daemonAlone(bin string) (string, error) {
+	return b.builder.Once("daemon/"+filepath.Base(bin), func(dir string) error {
+		if err := os.Mkdir(dir, 0o755); err != nil {
+			return err
+		}
+		return os.Link(filepath.Join(bin, "theseusd"), filepath.Join(dir, "theseusd"))
+	})
 }
 
 func (r *observersResult) measure(ctx context.Context, c *lab.Cluster, archive, options string) error {
@@ -107,7 +124,7 @@ func (r *observersResult) measure(ctx context.Context, c *lab.Cluster, archive, 
 	fmt.Fprintf(os.Stderr, "%d members: staged in %.0f s, and the rollout begins; load %s\n", len(c.Members), r.staging.Seconds(), load())
 	began = time.Now()
 	r.cpu, err = cpuTimeDuring(c, func() error {
-		if err := c.Run(ctx, c.Members[0], options); err != nil {
+		if err := r.start(ctx, c, options); err != nil {
 			return err
 		}
 		return awaitCompletion(ctx, c)
@@ -120,4 +137,21 @@ func (r *observersResult) measure(ctx context.Context, c *lab.Cluster, archive, 
 	all, err := countElections(c)
 	r.elections = all - earlier
 	return err
+}
+
+// start starts the run. It repeats a refused start, as an operator would; that time counts for the rollout.
+func (r *observersResult) start(ctx context.Context, c *lab.Cluster, options string) error {
+	const attempts = 10
+	for {
+		err := c.Run(ctx, c.Members[0], options)
+		if err == nil {
+			return nil
+		}
+		r.refusals++
+		if r.refusals == attempts {
+			return err
+		}
+		fmt.Fprintln(os.Stderr, "the start was refused:", err)
+		sleep.For(ctx, 5*time.Second)
+	}
 }
