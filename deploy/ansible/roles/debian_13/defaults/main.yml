@@ -10,5 +10,8 @@ debian_13_ignore: []
 # The packages that apt may remove, beside libraries.
 debian_13_may_remove: []
 
+# How long to wait for apt on one host. The playbook then fails, and apt goes on.
+debian_13_install_minutes: 120
+
 # Environment for etcdctl on the hosts, such as ETCDCTL_ENDPOINTS, ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY.
 debian_13_etcdctl: {}

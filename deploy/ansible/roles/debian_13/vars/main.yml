@@ -8,4 +8,5 @@ debian_13_environment: >-
        'SOURCES': lookup('ansible.builtin.file', debian_13_sources | realpath) | b64encode,
        'IGNORE': debian_13_ignore | join(' '),
        'MAY_REMOVE': debian_13_may_remove | join(' '),
+       'INSTALL_MINUTES': debian_13_install_minutes | int,
        'IN_MAINTENANCE': debian_13_in_maintenance | bool | ternary('yes', 'no')}) }}
