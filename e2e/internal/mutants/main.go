@@ -3,10 +3,11 @@
 //
 // All mutants are compiled into one test binary, and an environment variable selects one. A run
 // without a mutant records which test reaches which mutant, so that only those tests are repeated.
-// Tools that compile and link each mutant take too long for thousands of them.
+// Tools that compile and link each mutant, such as gremlins, take too long for thousands of them.
 //
 // It fails if less than 90 % of the selected mutants are killed, if a survivor has no reason in the
-// folder survivors, or if an entry there names no survivor.
+// folder survivors, or if an entry there names no survivor. A timeout counts as a kill, and is listed.
+// Constants, ++ and += are not changed.
 package main
 
 import (
