@@ -78,7 +78,7 @@ unit-race:
 slow      = ($(shell $(call names,!race))|TestReal.*)
 with-slow = $(shell grep -rlE $(sources) --exclude-dir=e2e '^func $(slow)\b' . | $(directories))
 simulator = ./upgrader/internal/simulation
-long-simulations = ^(TestStress|TestYear)
+long-simulations = ^(TestStress|TestYear|TestSimulation_Sweep)
 
 # TestCanary_RollbackTest compiles the daemon several times, so only unit-race runs it. The packages that wait the most start first.
 unit-plain:
