@@ -32,7 +32,9 @@ func (r report) print(w io.Writer, c *lab.Cluster) {
 	t.Flush()
 	fmt.Fprintf(w, "\n%d of %d requests failed. The slowest client made %.0f requests a second.\n", r.tallies.Failed(), r.tallies.Requests(), r.tallies.SlowestRate())
 	if r.tallies.SlowestRate() < idleRate || r.tallies.LongestGap() >= idleOut {
-		fmt.Fprintf(w, "This machine is busy: on an idle machine, a client makes %.0f requests a second\nand no member is unavailable for as long as %s.\n", float64(time.Second)/float64(pace), idleOut)
+		const note = "This machine is slow or busy: otherwise a client makes %.0f requests a second,\n" +
+			"and no member is unavailable for as long as %s.\n"
+		fmt.Fprintf(w, note, float64(time.Second)/float64(pace), idleOut)
 	}
 }
 

@@ -21,7 +21,7 @@ func TestReport_SlowMachinePasses(t *testing.T) {
 		end: lab.Status{Status: "finished", Completed: true}}
 	var out bytes.Buffer
 	r.print(&out, c)
-	if err := r.violations(c); err != nil || !strings.Contains(out.String(), "21 requests a second.\n") || !strings.Contains(out.String(), "This machine is busy") {
+	if err := r.violations(c); err != nil || !strings.Contains(out.String(), "21 requests a second.\n") || !strings.Contains(out.String(), "This machine is slow or busy") {
 		t.Errorf("exited with %v, output:\n%s", err, &out)
 	}
 	r.tallies[0].Failed = 1
