@@ -1,7 +1,9 @@
 package e2e
 
 import (
+	"bytes"
 	"net/http"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -21,12 +23,19 @@ func (k keyring) run(args ...string) string {
 	return must[string](k.T)(k.c.CLI(testContext(k.T), k.c.Members[0], args...))
 }
 
-// install builds a key list with these flags, signs it with signer, and installs it on the member.
-func (k keyring) install(name, signer string, flags ...string) string {
+// signed builds a key list with these flags, and signs it with signer.
+func (k keyring) signed(name, signer string, flags ...string) string {
 	k.Helper()
 	file := filepath.Join(k.dir, name)
 	k.run(append([]string{"package", "keys", "make", file}, flags...)...)
 	k.run("package", "keys", "sign", file, "--key", key(k.T, signer))
+	return file
+}
+
+// install installs a signed list on the member.
+func (k keyring) install(name, signer string, flags ...string) string {
+	k.Helper()
+	file := k.signed(name, signer, flags...)
 	k.run("system", "keys", "install", file)
 	return file
 }
@@ -54,7 +63,10 @@ func TestKeys_AllSigningKeysLost(t *testing.T) {
 	if shown := k.run("system", "keys", "show", "-o", "table"); !strings.Contains(shown, "none of its local trusted keys signed") {
 		t.Errorf("the member does not report that it has no key list: %s", shown)
 	}
-	k.install("keys-new.json", "found", trust("release"))
+	converted := k.signed("keys-new.json", "found", trust("release"))
+	text := must[[]byte](t)(os.ReadFile(converted))
+	check(t, os.WriteFile(converted, bytes.ReplaceAll(text, []byte("\n"), []byte("\r\n")), 0o644)) // as Git does on Windows
+	k.run("system", "keys", "install", converted)
 	if shown := k.run("system", "keys", "show", "-o", "table"); !strings.Contains(shown, "list 1") || strings.Contains(shown, "stranger") || strings.Contains(shown, "issue") {
 		t.Errorf("the member does not use the new key list: %s", shown)
 	}

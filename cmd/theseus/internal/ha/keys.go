@@ -1,10 +1,13 @@
 package ha
 
 import (
+	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -70,11 +73,26 @@ func installKeysCommand(a *cli.App) *cobra.Command {
 			return fmt.Errorf("the list is not signed: %w", err)
 		}
 		return a.With(c, func(api *client.Client) error {
-			var t model.TrustedKeys
-			_, err := api.Write(c.Context(), "PUT", "system/keys", model.KeyList{List: string(text), Signatures: string(textfile.Normalize(signatures))}, &t)
+			t, err := installKeys(c.Context(), api, text, textfile.Normalize(signatures))
 			return a.Tell(err, "installed list %d: packages need %s", t.Number, model.Counted(t.Threshold, "signature"))
 		})
 	})
 	c.Long = c.Short + ".\n\nThe signatures are read from FILE.minisig. Both are made with `theseus package keys`."
 	return c
+}
+
+// installKeys sends a list as it is. If that is refused, it sends the list with LF line ends, since Git or an editor may have
+// converted them after the signing. Only the members have the keys that tell which form was signed.
+func installKeys(ctx context.Context, api *client.Client, text, signatures []byte) (t model.TrustedKeys, err error) {
+	list := model.KeyList{List: string(text), Signatures: string(signatures)}
+	_, err = api.Write(ctx, "PUT", "system/keys", list, &t)
+	plain := textfile.Normalize(text)
+	answer, answered := errors.AsType[*model.Error](err)
+	refused := answered && answer.Code == http.StatusUnprocessableEntity
+	if !refused || bytes.Equal(plain, text) {
+		return t, err
+	}
+	list.List = string(plain)
+	_, err = api.Write(ctx, "PUT", "system/keys", list, &t)
+	return t, err
 }
