@@ -99,7 +99,8 @@ func (d *Driver) held(p ledger.Picture) map[string]string {
 // measure updates the wait timers. Each timer continues from the elapsed time that earlier leaders
 // recorded.
 func (v *view) measure(p ledger.Picture, now time.Time) (waited, soaked, idled time.Duration) {
-	return v.clock.Passed(p.Upgrade.Wait, v.wait, now), rollout.Soaked(&v.soak, p.Upgrade, now), rollout.Idled(&v.stall, p.Upgrade, p.Job, now)
+	waited = v.clock.Passed(rollout.RecordedWait(p.Upgrade), v.wait, now)
+	return waited, rollout.Soaked(&v.soak, p.Upgrade, now), rollout.Idled(&v.stall, p.Upgrade, p.Job, now)
 }
 
 // See returns this member's observations for p, without side effects.

@@ -54,3 +54,19 @@ func (v Situation) stepOfWave() (_ Action, found bool) {
 	}
 	return effects[v.Tries%len(effects)], true
 }
+
+// RecordedWait returns the run's wait with all the time that earlier leaders have recorded. The start of a probation in a wave
+// is such a record too. Without it, a new leader would wait through the wave's elapsed time again before it ends that probation.
+func RecordedWait(u *model.Upgrade) model.Wait {
+	w := u.Wait
+	for _, turn := range u.Turns() {
+		if turn.ProbationAt == 0 {
+			continue
+		}
+		if key := WaitKey(u, true); w.For != key {
+			w = model.Wait{For: key}
+		}
+		w.Passed = max(w.Passed, turn.ProbationAt)
+	}
+	return w
+}
