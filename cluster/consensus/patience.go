@@ -9,28 +9,27 @@ import (
 // In a large cluster the leader is busier, and each election makes a new leader connect to every member. So the
 // timeouts grow with the number of observers, and these get fewer heartbeats.
 const (
-	gracePerObserver = 10 * time.Millisecond // for each one beyond unpacedObservers
-	longestGrace     = 1500 * time.Millisecond
+	pausePerObserver = 20 * time.Millisecond // for each one beyond unpacedObservers
+	longestPause     = 3 * time.Second
 
 	// patientLevel is the protocol level from which all observers expect fewer heartbeats.
 	patientLevel = 8
 )
 
-// graceFor returns how much longer the voters wait for a silent leader in a cluster with so many observers.
-func graceFor(observers int) time.Duration {
-	return min(time.Duration(max(observers-unpacedObservers, 0))*gracePerObserver, longestGrace)
+// heartbeatPause returns the least time between two heartbeats to an observer, in a cluster with so many of them.
+func heartbeatPause(observers int) time.Duration {
+	return min(time.Duration(max(observers-unpacedObservers, 0))*pausePerObserver, longestPause)
 }
 
-// heartbeatPause returns the least time between two heartbeats to an observer.
-func heartbeatPause(observers int) time.Duration { return 2 * graceFor(observers) }
-
-// Grace returns how much longer than in a small cluster this member waits for a silent leader.
+// Grace returns how much longer than in a small cluster this member waits for a silent leader. A voter waits half as long
+// as an observer, so that it has replaced a lost leader before the observers search for one.
 func (r *Raft) Grace() time.Duration {
 	count, observer := r.feed.countObservers(raft.ServerID(r.self.ID))
+	grace := 3 * heartbeatPause(count)
 	if observer {
-		return 3 * heartbeatPause(count)
+		return grace
 	}
-	return graceFor(count)
+	return grace / 2
 }
 
 // sendHeartbeat sends a heartbeat, after a pause if it goes to one of many observers.

@@ -22,14 +22,17 @@ func withObservers(count int) *feed {
 	return newFeed(func() []raft.Server { return servers })
 }
 
+// longestGrace is the most that Grace gives a voter.
+const longestGrace = 4500 * time.Millisecond
+
 func TestGrace_GrowsWithObservers(t *testing.T) {
-	for observers, want := range map[int]time.Duration{1: 0, unpacedObservers: 0, 97: 890 * time.Millisecond, 1000: longestGrace} {
+	for observers, want := range map[int]time.Duration{1: 0, unpacedObservers: 0, 97: 2670 * time.Millisecond, 1000: longestGrace} {
 		r := &Raft{self: model.Member{ID: "n1"}, feed: withObservers(observers)}
 		if got := r.Grace(); got != want {
 			t.Errorf("%d observers: a voter has %s, want %s", observers, got, want)
 		}
-		if r.self.ID = "0"; r.Grace() != 6*want {
-			t.Errorf("%d observers: an observer has %s, want %s", observers, r.Grace(), 6*want)
+		if r.self.ID = "0"; r.Grace() != 2*want {
+			t.Errorf("%d observers: an observer has %s, want %s", observers, r.Grace(), 2*want)
 		}
 	}
 }
