@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
@@ -136,8 +137,29 @@ func (r *observersResult) measure(ctx context.Context, c *lab.Cluster, archive, 
 	}
 	all, err := countElections(c)
 	r.elections = all - earlier
-	return err
+	if err != nil || r.elections <= 1 {
+		return err
+	}
+	return printElections(c.Members[:members])
 }
+
+// printElections prints the lines in which the voters have logged elections and their causes.
+func printElections(voters []*lab.Member) error {
+	for _, m := range voters {
+		log, err := os.ReadFile(m.Log())
+		if err != nil {
+			return err
+		}
+		for line := range strings.Lines(string(log)) {
+			if electionLine.MatchString(line) {
+				fmt.Fprint(os.Stderr, m.Name, ": ", line)
+			}
+		}
+	}
+	return nil
+}
+
+var electionLine = regexp.MustCompile(`election|quorum|failed to contact|stepping down|leads the cluster`)
 
 // start starts the run. It repeats a refused start, as an operator would; that time counts for the rollout.
 func (r *observersResult) start(ctx context.Context, c *lab.Cluster, options string) error {
