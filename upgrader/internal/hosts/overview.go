@@ -37,7 +37,7 @@ func (f facts) patching() model.Patching {
 	o.Calls = []model.OperatorCall{}
 	for _, w := range f.waits() {
 		if w.needsPerson {
-			o.Calls = append(o.Calls, f.call(w, securityAge(o, f.now)))
+			o.Calls = append(o.Calls, f.call(w, o))
 			continue
 		}
 		o.Waits = append(o.Waits, w.PatchWait)
@@ -105,8 +105,6 @@ func (f facts) summary(o model.Patching) string {
 func securityAge(o model.Patching, now time.Time) string {
 	const text = "the oldest security update has waited "
 	switch hours := int(now.Sub(timetext.Stored(o.SecuritySince)).Hours()); {
-	case o.SecuritySince == "":
-		return "no security update is known to wait"
 	case hours < 1:
 		return text + "less than an hour"
 	case hours < 48:

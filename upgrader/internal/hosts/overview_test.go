@@ -56,6 +56,11 @@ func TestPatching_Calls(t *testing.T) {
 			if len(o.Calls) != min(len(one.want), 1) || one.want != "" && !strings.Contains(o.Calls[0].Text, one.want) {
 				t.Errorf("%s: the calls are %+v", name, o.Calls)
 			}
+			for _, call := range o.Calls {
+				if strings.Contains(call.Text, "security update") != (len(one.state.Security) > 0) {
+					t.Errorf("%s: a call must speak of security updates only if it knows some: %s", name, call.Text)
+				}
+			}
 			if len(o.NotEnabled) != 1 || (len(o.Unknown) == 1) != one.down || len(o.Behind) != one.state.Updates || o.NextAt == "" {
 				t.Errorf("%s: %+v", name, o)
 			}

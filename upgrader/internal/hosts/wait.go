@@ -120,7 +120,7 @@ func (f facts) fill(text string, w wait) string {
 }
 
 // call renders a wait that needs a person.
-func (f facts) call(w wait, securityAge string) model.OperatorCall {
+func (f facts) call(w wait, o model.Patching) model.OperatorCall {
 	call := model.OperatorCall{Key: w.key, Run: w.Run, Cause: f.fill(w.row.text, w), Command: f.fill(w.row.command, w), Wait: &w.PatchWait}
 	call.Summary = call.Cause
 	call.Version = w.version
@@ -140,7 +140,11 @@ func (f facts) call(w wait, securityAge string) model.OperatorCall {
 		call.Wait.Choices = append(call.Wait.Choices, choice)
 		call.Cause += choice.String()
 	}
-	call.Text = fmt.Sprintf("%s; %s. %s `%s`", call.Cause, securityAge, verb, call.Command)
+	text := call.Cause
+	if o.SecuritySince != "" { // otherwise there may still be fixes that no source marks
+		text += "; " + securityAge(o, f.now)
+	}
+	call.Text = fmt.Sprintf("%s. %s `%s`", text, verb, call.Command)
 	return call
 }
 

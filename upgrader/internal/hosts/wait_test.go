@@ -395,7 +395,7 @@ func TestWaits_FailedWithAnotherPatch(t *testing.T) {
 		row.Host.Packages = nil
 		row.Host.Blame = &model.Blame{Packages: updatesOf("a"), InBake: true}
 		s.received = map[string]received.Host{"1": {in}}
-		if got := s.call(s.waits()[0], "").Command; got != want {
+		if got := s.call(s.waits()[0], model.Patching{}).Command; got != want {
 			t.Errorf("with the updates of the %s patch: %s, want %s", in.Patch, got, want)
 		}
 	}
@@ -414,7 +414,7 @@ func TestWaits_BakeOfAnotherPatch(t *testing.T) {
 	s.stands(model.BakeFault, "")
 	s.run().Member("2").Host = &model.HostWork{Packages: updatesOf("a")}
 	s.received = map[string]received.Host{"1": {{Run: "other", Patch: "other", Packages: updatesOf("a"), Undoable: true}}}
-	if got := s.call(s.waits()[0], ""); got.Command != "theseus run undo other" || got.Undo != "other" {
+	if got := s.call(s.waits()[0], model.Patching{}); got.Command != "theseus run undo other" || got.Undo != "other" {
 		t.Errorf("advises %+v, although that run has installed nothing", got)
 	}
 }
