@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -35,6 +36,9 @@ func Note(p ledger.Picture, o model.Options, by string) string {
 	}
 	if limit := o.More[model.OptionMaxUnavailable]; limit != "" {
 		note += ", max-unavailable " + limit
+		if strings.HasSuffix(limit, "%") && kind.Of(p.Upgrade).RestartsMember {
+			note += fmt.Sprintf(" (%d of %d members)", manifest.Unavailable(limit, len(p.Members)), len(p.Members))
+		}
 	}
 	if o.Window != "" {
 		note += ", in the window " + o.Window

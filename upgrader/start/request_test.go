@@ -162,6 +162,14 @@ func TestNote_MentionsForce(t *testing.T) {
 	}
 }
 
+func TestNote_CountsPercentage(t *testing.T) {
+	p := ledger.Picture{Upgrade: &model.Upgrade{}, Members: map[string]model.Member{"a": {}, "b": {}, "c": {}, "d": {}, "e": {}, "f": {}}}
+	o := model.Options{More: map[string]string{model.OptionMaxUnavailable: "25%"}}
+	if note := Note(p, o, "admin"); !strings.Contains(note, "max-unavailable 25% (1 of 6 members)") {
+		t.Errorf("it says %s", note)
+	}
+}
+
 func TestIgnore_SuggestsName(t *testing.T) {
 	for name, want := range map[string]string{
 		"unhelthy": "did you mean unhealthy?", "Failed_Update": "did you mean failed-update?", "weather": "ignored; valid names are",

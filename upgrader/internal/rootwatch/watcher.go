@@ -161,7 +161,7 @@ func (w *Watcher) callIfDue(ctx context.Context, l lag) {
 		return
 	}
 	if w.last.next.IsZero() {
-		w.report(l.String() + ": the root helper is checking the package")
+		w.report(l.String() + ": the root helper is checking the package, and then installs it by itself")
 	}
 	w.last.err = w.call(ctx, l.target)
 	if model.KindOf(w.last.err) == model.Conflict {

@@ -149,6 +149,9 @@ func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview
 	}
 	o.Upgrade = &upgradeSummary{Hosts: up.Hosts, To: up.To, Status: up.Status, Progress: up.Progress, Doing: cmp.Or(up.FinalState, up.WorkingState),
 		id: up.ID, label: cmp.Or(up.ToLabel, up.To), standing: client.Standing(up.Status, up.Outcome, up.AskedBy)}
+	if up.Completed && runs.ViewOf(up).Traits().Versioned { // "finished" would also fit the soak
+		o.Upgrade.standing = string(model.OutcomeCompleted)
+	}
 	if up.OfService() {
 		o.Upgrade.Service = up.Service
 	}
