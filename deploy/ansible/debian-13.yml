@@ -20,4 +20,9 @@
   become: true
   any_errors_fatal: true
   tasks:
-    - ansible.builtin.import_role: {name: debian_13, tasks_from: upgrade}
+    - block:
+        - ansible.builtin.import_role: {name: debian_13, tasks_from: upgrade}
+      rescue:
+        - name: Name the next step
+          ansible.builtin.fail:
+            msg: "The upgrade was interrupted at {{ inventory_hostname }}. Remove the cause above, and repeat the playbook."
