@@ -15,7 +15,7 @@ func WrongUnavailable(text string) string {
 	if unavailablePattern.MatchString(text) {
 		return ""
 	}
-	return fmt.Sprintf("%q is not a valid limit: write a whole number of hosts from 1, or 1%% to 100%%", text)
+	return fmt.Sprintf("%q is not a valid limit: write a whole number from 1, or 1%% to 100%%", text)
 }
 
 // Unavailable returns how many of a service's hosts a value of max-unavailable allows to be down.
