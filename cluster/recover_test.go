@@ -251,8 +251,18 @@ func TestRecover_RecordsRoles(t *testing.T) {
 	h.joinLimited(1, voter, "o")
 	observer := h.members[1]
 	h.sameRecords()
+	eventually(t, "the observer has the whole log of the killed voter", func() error { // or the voter would need a resync
+		must(t, observer.node.ReadIndex(h.ctx()))
+		killed := voter.node
+		voter.kill()
+		if has, last := observer.node.State().Last, killed.State().Last; has < last {
+			voter.start(Config{})
+			return fmt.Errorf("it has %d of %d entries", has, last)
+		}
+		return nil
+	})
+	observer.kill()
 	for _, m := range h.members {
-		m.kill()
 		m.writePeersFile(fmt.Sprintf(`[{"id":%q,"address":%q,"non_voter":true},{"id":%q,"address":%q}]`,
 			voter.self.ID, voter.self.Raft, observer.self.ID, observer.self.Raft))
 	}
