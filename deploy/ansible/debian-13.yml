@@ -25,4 +25,4 @@
       rescue:
         - name: Name the next step
           ansible.builtin.fail:
-            msg: "The upgrade was interrupted at {{ inventory_hostname }}. Remove the cause above, and repeat the playbook."
+            msg: The upgrade was interrupted. Remove the cause above, and repeat the playbook.
