@@ -25,6 +25,10 @@ func TestWorking_AfterBake(t *testing.T) {
 			t.Errorf("after %s: %s", passed, state)
 		}
 	}
+	p.Upgrade.Bake.Wait = &model.BakeWait{Cause: model.BakeApproval}
+	if _, state := working(p); !strings.HasSuffix(state, "wait for an approval") {
+		t.Errorf("without an approval: %s", state)
+	}
 }
 
 func TestWaiting_AfterBakeHidesNoWait(t *testing.T) {

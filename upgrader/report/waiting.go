@@ -30,6 +30,8 @@ func working(p ledger.Picture) (api, state string) {
 	}
 	why := Obstructed(up)
 	switch {
+	case dispatch.Baking(up) && dispatch.AwaitsApproval(up):
+		return "", strings.TrimSuffix("the bake has passed, and the other hosts wait for an approval; "+why, "; ")
 	case dispatch.Baking(up) && up.Bake != nil && up.Bake.Passed >= dispatch.BakeTime(up.Options):
 		return "", strings.TrimSuffix("the bake's time is over, and the first hosts are still watched; "+why, "; ")
 	case dispatch.Baking(up):

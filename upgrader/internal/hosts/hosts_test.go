@@ -305,6 +305,16 @@ func TestList_States(t *testing.T) {
 	})
 }
 
+func TestList_StatesWhileApprovalWaits(t *testing.T) {
+	s := newScene(t)
+	s.stands(model.BakeApproval, "")
+	for id, want := range map[string]string{"1": "done", "2": "waits for an approval"} {
+		if got := state(s.Picture, id, s.now); got != want {
+			t.Errorf("n%s: got %q, want %q", id, got, want)
+		}
+	}
+}
+
 func TestStart_OfflinePatchNeedsStagedDebs(t *testing.T) {
 	inCluster(t, fsm.Level, func(c *cluster) {
 		ctx, offline := t.Context(), model.HostRun{Patch: true, Offline: true, Reboot: model.RebootNever}

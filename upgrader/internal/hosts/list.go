@@ -111,7 +111,7 @@ func state(p ledger.Picture, id string, now time.Time) string {
 		return "failed, and healthy again: see `theseus run why " + target.Short(up.ID) + "`"
 	case row.Step == model.StepFailed, dispatch.LeftBehind(row):
 		return "failed: see `theseus run why " + target.Short(up.ID) + "`"
-	case rollout.Finished(row) && dispatch.Baking(up) && slices.Contains(up.Options.First, id):
+	case rollout.Finished(row) && dispatch.Baking(up) && slices.Contains(up.Options.First, id) && !dispatch.AwaitsApproval(up):
 		return "bakes"
 	case rollout.Finished(row):
 		return string(row.Step)
@@ -119,6 +119,8 @@ func state(p ledger.Picture, id string, now time.Time) string {
 		return "had no turn"
 	case up.Phase == model.PhaseChecking:
 		return "is being checked"
+	case dispatch.AwaitsApproval(up):
+		return "waits for an approval"
 	case !dispatch.Due(up, row):
 		return "waits for the first hosts"
 	case kind.Dispatched(up):

@@ -145,6 +145,8 @@ func (r route) halt() string {
 	case up == nil:
 	case up.Paused != nil:
 		return "run " + target.Short(up.ID) + " is paused"
+	case dispatch.AwaitsApproval(up):
+		return "run " + target.Short(up.ID) + " waits for an approval"
 	case up.Bake != nil && up.Bake.Wait != nil:
 		return "the bake waits for " + up.Bake.Wait.Why
 	}

@@ -182,6 +182,9 @@ func (w *bakeWatch) record(ctx context.Context, p ledger.Picture, found []firstH
 	} else {
 		w.waiting = cmp.Or(w.waiting, time.Now())
 		c.Note = "the bake waits: " + waits[0].Why
+		if waits[0].Cause == model.BakeApproval {
+			c.Note = "the bake has passed, and the other hosts wait for an approval"
+		}
 		c.Bake.Wait, c.Bake.MoreWaits = &waits[0], waits[1:]
 	}
 	for _, h := range found {
