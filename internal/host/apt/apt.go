@@ -50,7 +50,7 @@ func (Manager) offers(ctx context.Context) (pkgmgr.Offers, error) {
 	if !disk.Exists(DpkgStatus) {
 		return pkgmgr.Offers{}, errNoApt
 	}
-	if lists, _ := filepath.Glob(listsDir + "/*_Packages*"); len(lists) == 0 {
+	if !hasLists() {
 		return pkgmgr.Offers{}, errors.New("apt has no package lists: if it has sources, `apt-get update` or a patch gets them")
 	}
 	sources, own, err := securitySources(ctx)
@@ -70,6 +70,11 @@ func (Manager) offers(ctx context.Context) (pkgmgr.Offers, error) {
 		o.Unknown = "no source of apt is a security archive for " + pkgmgr.OSRelease("VERSION_CODENAME")
 	}
 	return o, err
+}
+
+func hasLists() bool {
+	lists, _ := filepath.Glob(listsDir + "/*_Packages*")
+	return len(lists) > 0
 }
 
 // KeptBack is the reason for an update that lacks a dependency, needs one that is left out, or is phased.

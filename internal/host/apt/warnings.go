@@ -21,7 +21,7 @@ import (
 func (Manager) Warnings(ctx context.Context) (warnings []string) {
 	warnings = Unattended(ctx)
 	at := pkgmgr.Later(pkgmgr.LastRefreshes().Succeeded, disk.OldestFile(listsDir+"/partial")).UTC() // every `apt-get update` writes there
-	if !at.IsZero() && time.Since(at) > 7*24*time.Hour {
+	if hasLists() && !at.IsZero() && time.Since(at) > 7*24*time.Hour {
 		warnings = append(warnings, "apt's lists were last refreshed on "+at.Format(time.DateOnly)+
 			", so updates may be missing: `theseus host patch --dry-run` refreshes them")
 	}
