@@ -73,7 +73,7 @@ func installKeysCommand(a *cli.App) *cobra.Command {
 			return fmt.Errorf("the list is not signed: %w", err)
 		}
 		return a.With(c, func(api *client.Client) error {
-			t, err := installKeys(c.Context(), api, text, textfile.Normalize(signatures))
+			t, err := installKeys(c.Context(), a, api, text, textfile.Normalize(signatures))
 			return a.Tell(err, "installed list %d: packages need %s", t.Number, model.Counted(t.Threshold, "signature"))
 		})
 	})
@@ -83,7 +83,7 @@ func installKeysCommand(a *cli.App) *cobra.Command {
 
 // installKeys sends a list as it is. If that is refused, it sends the list with LF line ends, since Git or an editor may have
 // converted them after the signing. Only the members have the keys that tell which form was signed.
-func installKeys(ctx context.Context, api *client.Client, text, signatures []byte) (t model.TrustedKeys, err error) {
+func installKeys(ctx context.Context, a *cli.App, api *client.Client, text, signatures []byte) (t model.TrustedKeys, err error) {
 	list := model.KeyList{List: string(text), Signatures: string(signatures)}
 	_, err = api.Write(ctx, "PUT", "system/keys", list, &t)
 	plain := textfile.Normalize(text)
@@ -94,5 +94,5 @@ func installKeys(ctx context.Context, api *client.Client, text, signatures []byt
 	}
 	list.List = string(plain)
 	_, err = api.Write(ctx, "PUT", "system/keys", list, &t)
-	return t, err
+	return t, a.Tell(err, "the file was converted after its signing, as to CRLF; the members have the signed form")
 }
