@@ -359,7 +359,7 @@ tests:
           - exp_labels: {job: "theseus", severity: "critical", cause: "db is late", command: "theseus host allow db"}
             exp_annotations:
               summary: "Patching of theseus needs an operator: db is late."
-              description: "Run `theseus host allow db`. `theseus status` has any further causes, and the age of the oldest security update."
+              description: "Read `theseus status` first: it says what has happened, and what to try. Its command is `theseus host allow db`."
   - name: a failed upgrade is no failed patch
     interval: 1m
     input_series:

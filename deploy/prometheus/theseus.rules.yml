@@ -158,7 +158,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Patching of {{ $labels.job }} needs an operator: {{ $labels.cause }}."
-          description: "Run `{{ $labels.command }}`. `theseus status` has any further causes, and the age of the oldest security update."
+          description: "Read `theseus status` first: it says what has happened, and what to try. Its command is `{{ $labels.command }}`."
 
       - alert: TheseusHostRunFailed
         expr: >-
