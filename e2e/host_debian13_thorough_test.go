@@ -54,10 +54,11 @@ func newDebian13Lab(t *testing.T) debian13Lab {
 }
 
 // play starts the playbook. The returned function waits for it, checks whether it has succeeded, and returns its output.
-func (l debian13Lab) play() (wait func(succeeds bool) string) {
+func (l debian13Lab) play(args ...string) (wait func(succeeds bool) string) {
 	l.t.Helper()
 	line := append(l.Enter(), "ansible-playbook", "-i", "inventory", filepath.Join(builder.Root(), "deploy/ansible/debian-13.yml"),
 		"-e", "debian_13_sources=trixie.sources", "-e", "debian_13_accept_no_undo=true")
+	line = append(line, args...)
 	cmd := exec.CommandContext(l.ctx, line[0], line[1:]...)
 	cmd.Dir = l.dir
 	cmd.Env = []string{"HOME=" + l.dir, "PATH=" + l.shared("bin") + ":" + os.Getenv("PATH"), "LC_ALL=C.UTF-8", "ANSIBLE_NOCOLOR=1",
@@ -135,6 +136,9 @@ func TestDebian13_UnderWriters(t *testing.T) {
 	wantWords(t, wait(false), "Hosts to upgrade: "+killed.Name, ", "+primary.Name+".", "was interrupted")
 	l.on(killed, "test ! -e /var/backups/debian-13/installed; ! systemctl is-active etcd redis-server")
 	check(t, killed.StayLoggedIn(l.ctx)) // sshd is back
+
+	t.Log("the wait for apt has a limit")
+	wantWords(t, l.play("-e", "debian_13_install_minutes=0")(false), "the installation still runs after 0 minutes")
 
 	t.Log("the same command finishes that host, and then the others")
 	wantWords(t, l.play()(true), "Hosts to upgrade: "+killed.Name, ", "+primary.Name+".")
