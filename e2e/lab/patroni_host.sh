@@ -18,11 +18,14 @@ END
 }
 
 # A host's network namespace outlasts its boots, Docker needs shared mounts, and a minimal host creates no files in /run.
+# If the kernel has IPv6, Docker turns it off in each container. The settings in /proc/sys/net are those of the host's own namespace.
 put /usr/local/sbin/lab-boot root 755 <<END
 #!/bin/sh
 ip address flush dev eth0 to $FLOATING/32
 install -d -o postgres -g postgres -m 2775 /run/postgresql
 [ -e /usr/bin/docker ] || exit 0
+mount --bind /proc/sys/net /proc/sys/net
+mount -o remount,bind,rw /proc/sys/net
 mount --make-rshared /
 nft flush ruleset
 ip link delete docker0 || true
