@@ -108,17 +108,20 @@ func TestDebian13_UnderWriters(t *testing.T) {
 	l := newDebian13Lab(t)
 	n1, primary, n3 := l.Hosts[0], l.Hosts[1], l.Hosts[2]
 
-	t.Log("RabbitMQ on one host, and the updates of the stack, are refused before any change")
+	t.Log("RabbitMQ on one host, etcd's authentication, and the updates of the stack are refused before any change")
 	must[string](t)(lab.Deb{Name: "rabbitmq-server", Version: "3.10.8"}.Build(l.ctx, l.Shared)) // the playbook goes by the name
 	l.on(n3, "dpkg --install /share/rabbitmq-server_*.deb")
+	l.on(n1, "etcdctl user add root:secret; etcdctl auth enable")
 	before := l.fingerprints()
-	wantWords(t, l.play()(false), "There is no undo", "refused (rabbitmq)", "refused (pending)")
+	wantWords(t, l.play()(false), "There is no undo", "refused (rabbitmq)", "refused (etcd-auth)", "refused (pending)")
 	if after := l.fingerprints(); !slices.Equal(before, after) {
 		t.Fatalf("the hosts have changed from %q to %q", before, after)
 	}
 	l.on(n3, "dpkg --purge rabbitmq-server")
+	l.on(n1, "etcdctl --user root:secret auth disable")
 	l.publish(notesDeb("1.0.0", "")) // this withdraws the updates of the stack
 	check(t, l.Each(l.ctx, "apt-get update -qq; apt-get install -qq notes"))
+	l.awaitHealthy("etcd")
 
 	now := time.Now().UTC()
 	l.theseus(0, "blackout set debian --until 1d")
