@@ -22,6 +22,7 @@ import (
 
 const (
 	readTimeout     = 15 * time.Second // the server may hold a consistent read for 10 s
+	servicesTimeout = time.Minute      // the server also waits for the client checks of its slowest host, for up to 45 s
 	writeTimeout    = 30 * time.Second // the server may make a write wait twice, for up to 10 s each time
 	firstPause      = 50 * time.Millisecond
 	longPause       = time.Second
@@ -80,6 +81,9 @@ func (c *Client) read(ctx context.Context, path string, query url.Values) (answe
 // get sends r as a GET, and retries while no member answers.
 func (c *Client) get(ctx context.Context, r request) (a answer, err error) {
 	r.method, r.within = http.MethodGet, readTimeout
+	if collection, _, _ := strings.Cut(r.path, "/"); collection == "services" {
+		r.within = servicesTimeout
+	}
 	until := time.Now().Add(c.retryFor)
 	for pause := firstPause; ; pause = min(2*pause, longPause) {
 		a, err = c.do(ctx, r)
