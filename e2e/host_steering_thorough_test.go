@@ -38,7 +38,7 @@ func (l *scheduledLab) approval() {
 	wantWords(l.t, l.on(l.Hosts[0], l.awaitCalls("approval/" + id)[0].Command), "notes", "unapproved")
 	wantWords(l.t, l.theseus(0, "run why"), "run approve", "--require-approval")
 	wantWords(l.t, l.theseus(0, "host updates"), "nobody has approved it")
-	wantWords(l.t, l.theseus(0, "host list"), "waits for an approval")
+	wantWords(l.t, l.on(l.Hosts[0], "theseus host list -o json"), "waits for an approval") // the table folds its cells
 	wantWords(l.t, l.refusal(patchNow), "--ignore unapproved")
 	wantWords(l.t, l.refusal("run approve --digest 0"), "has changed")
 	l.wantVersions("notes", onlyOn(l.Hosts[0], "1.1.0", "1.0.0"))
