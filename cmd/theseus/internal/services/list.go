@@ -83,8 +83,12 @@ func byCluster(all []model.Service) (parts []model.Service) {
 // hostsByVersion returns the versions of a service in the order of its hosts, and the hosts of each.
 func hostsByVersion(s model.Service) (versions []string, hosts map[string][]string) {
 	hosts = map[string][]string{}
+	hasVersions := slices.ContainsFunc(s.Members, func(m model.ServiceMember) bool { return m.Version != "" })
 	for _, m := range s.Members {
 		version := model.VersionLabel(m.Version, m.DebVersion)
+		if version == "" && hasVersions {
+			version = "unknown"
+		}
 		if hosts[version] == nil {
 			versions = append(versions, version)
 		}

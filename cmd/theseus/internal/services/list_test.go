@@ -9,8 +9,9 @@ import (
 
 func TestServiceSummary_Versions(t *testing.T) {
 	for want, hosts := range map[string][]model.ServiceMember{
-		"pg 15.20 (2 hosts) and 15.18 (1 host), ": {{Version: "15.20"}, {Version: "15.18"}, {Version: "15.20"}},
-		"pg 15.20-0+deb12u1, ":                    {{Version: "15.20", DebVersion: "1:15.20-0+deb12u1"}},
+		"pg 15.20 (2 hosts) and 15.18 (1 host), ":  {{Version: "15.20"}, {Version: "15.18"}, {Version: "15.20"}},
+		"pg 15.20-0+deb12u1, ":                     {{Version: "15.20", DebVersion: "1:15.20-0+deb12u1"}},
+		"pg 15.20 (1 host) and unknown (1 host), ": {{Version: "15.20"}, {}},
 	} {
 		if got := Summary(model.Service{Name: "pg", Version: "15.18", Members: hosts}); !strings.HasPrefix(got, want) {
 			t.Errorf("got %q, want %q", got, want)
