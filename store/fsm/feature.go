@@ -54,5 +54,7 @@ func Features() []Feature {
 		{Name: "proofs", What: "proofs of versions on the first hosts, and open runs that follow their schedule", Needs: OpHostProof},
 		{Name: "steering", What: "blackouts, alerts and approvals", Needs: OpBlackoutPut},
 		{Name: "observer-waves", What: "max-unavailable in an upgrade of Theseus", Needs: OpTurnWave, Level: ServingLevel},
+		{Name: "migration-record", What: "the record of the migrations that the data has had",
+			Needs: OpJobMigrate, Level: DataLevel},
 	}, nextFeatures()...)
 }

@@ -108,6 +108,9 @@ const IdentityLevel = 10
 // ServingLevel is the protocol level of release 1.6.
 const ServingLevel = 11
 
+// DataLevel is the protocol level of release 1.7.
+const DataLevel = 12
+
 // CatchesUpBeside reports whether a late member may catch up while keyed runs are open. Leases keep their turns apart.
 func CatchesUpBeside(cluster model.Cluster) bool { return behaviourAt(cluster.Level).catchesUpBeside }
 
