@@ -23,6 +23,7 @@ var All = []Release{
 	{Commit: "94553c6ac78e4491b763eb9d7b962c55008bd986", Level: 8},
 	{Commit: "e6e0764b1924f497fa6c1144f168250d1a756efe", Level: 9},
 	{Commit: "0858b57895885b02779088971798937f9c905b30", Level: 10},
+	{Commit: "bf08dfe3ec87c950ec6b876a26fa696a62b3151c", Level: 11},
 }
 
 // OldestAndNewest returns the releases that `make test-all` compiles. `make thorough` compiles all.

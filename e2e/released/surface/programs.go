@@ -12,7 +12,8 @@ import (
 // unlisted holds the hidden commands and the aliases, which appear in no help text.
 var unlisted = []string{
 	"theseus help", "theseus man", "theseus service detect", "theseus system ha failOverSafe", "theseus system upgrade remove",
-	"theseusd finish-self-upgrade", "theseusd heal", "theseusd man", "theseusd seed", "theseusd self-check", "theseusd watch",
+	"theseusd finish-self-upgrade", "theseusd heal", "theseusd man", "theseusd restore-services", "theseusd seed",
+	"theseusd self-check", "theseusd watch",
 }
 
 // Parts of a help text.
