@@ -121,13 +121,28 @@ func FiguresOf(p ledger.Picture) Figures {
 	return f
 }
 
-// stuck reports whether the run in p needs an operator.
+// stuck reports whether the run in p needs an operator, or is blocked by a fault that may not pass by itself.
 func stuck(p ledger.Picture) bool {
-	w := Waiting(p)
-	settled := p.Upgrade.Asked != "" && outcomeOf(p.Upgrade) == model.OutcomeRolledBack // the operator has dealt with the failure
 	attention := kind.Of(p.Upgrade).Attention(p.Upgrade)
+	if attention.Harmless || Waiting(p) == nil {
+		return false
+	}
 	blocked := LastingObstacle(p) != "" && !attention.Patient
-	return w != nil && !attention.Harmless && (p.NoLeader != "" || blocked || w.ForOperator() && !settled)
+	return p.NoLeader != "" || blocked || needsOperator(p)
+}
+
+// needsOperator reports whether only an operator can move the run in p on. It goes by the records alone, so an
+// election does not count.
+func needsOperator(p ledger.Picture) bool {
+	p = p.Whole()
+	up := p.Upgrade
+	settled := up.Asked != "" && outcomeOf(up) == model.OutcomeRolledBack // the operator has dealt with the failure
+	if settled || kind.Of(up).Attention(up).Harmless {
+		return false
+	}
+	p.NoLeader = ""
+	w := Waiting(p)
+	return w != nil && w.ForOperator()
 }
 
 func passFigures(p ledger.Picture) (all []PassFigures) {

@@ -11,6 +11,30 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
+func TestProfile_NeedsOperator(t *testing.T) {
+	for name, c := range map[string]struct {
+		phase    model.Phase
+		state    model.JobState
+		noLeader string
+		want     bool
+	}{
+		"running":                  {model.PhaseMigrating, model.JobRunning, "", false},
+		"between two attempts":     {model.PhaseMigrating, model.JobWaiting, "", false},
+		"running in an election":   {model.PhaseMigrating, model.JobRunning, "no leader is known", false},
+		"out of attempts":          {model.PhaseMigrating, model.JobFailed, "", true},
+		"failed, in an election":   {model.PhaseMigrating, model.JobFailed, "no leader is known", true},
+		"failed in the background": {model.PhaseFinished, model.JobFailed, "", true},
+	} {
+		up := sample.Bringing(c.phase)
+		job := sample.JobAt(sample.Form, c.state, 600, 1000)
+		up.Job = job.ID
+		p := ledger.Picture{Upgrade: up, Job: &job, NoLeader: c.noLeader, Cluster: model.Cluster{Level: fsm.Level}}
+		if got := Profile(p).Params["needs-operator"]; got != c.want {
+			t.Errorf("%s: needs-operator = %v, want %v", name, got, c.want)
+		}
+	}
+}
+
 func TestWaiting_StalledMigration(t *testing.T) {
 	up, job := sample.Bringing(model.PhaseMigrating), sample.Holding(sample.JobAt(sample.Form, model.JobRunning, 600, 1000))
 	up.Job = job.ID

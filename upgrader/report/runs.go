@@ -122,7 +122,7 @@ func PastProfile(p ledger.Picture, up model.Upgrade) model.Profile {
 		delete(prof.Params, ofOpenRuns)
 	}
 	maps.Copy(prof.Params, map[string]any{"past": true, "outcome": r.Outcome, "final-state": r.Detail,
-		"issues": []string{}, "actions": []Action{}, "rollback-possible": false})
+		"issues": []string{}, "actions": []Action{}, "rollback-possible": false, "needs-operator": false})
 	return prof
 }
 

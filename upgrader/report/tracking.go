@@ -35,6 +35,7 @@ func Profile(p ledger.Picture) model.Profile {
 	addCourse(params, p)
 	addRequests(params, p)
 	params["rollback-possible"] = RollbackPossible(p)
+	params["needs-operator"] = needsOperator(p)
 	params["service"] = staging.Product
 	if kind.Of(up).HasPasses {
 		addPasses(params, up)
