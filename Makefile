@@ -1,6 +1,6 @@
 # make demo         under load, three members revert a bad version of the example service, upgrade it, and upgrade themselves; KEEP=1 leaves them running
 # make demo-hosts   as root on Debian 12 or 13: two etcd clusters are patched and rebooted, and a bad update is undone; KEEP=1 leaves them running
-# make try          `theseus demo`: three members and the example service, each with a bad and a good package, to try in the browser
+# make try          `theseus demo`: three members and the example service, each with a bad and a good package, to try with curl or in the browser
 # make test         unit tests, the simulator, and one end-to-end story for each job; without root it names what it leaves out
 # make test-all     make test, then make test-rest: lint, the race detector, sweeps, real apt and dnf, and the other end-to-end tests; needs root
 # make quick        build, vet and the fast tests; run it after every change

@@ -33,6 +33,12 @@ const (
 	inContainers   = "manual-upgrade.md#Containers"
 )
 
+// TestDemo pastes these sections of the README beside `theseus demo`.
+const (
+	readmeSelf     = "../README.md#It upgrades itself"
+	readmeServices = "../README.md#It upgrades services"
+)
+
 // Documents that need no cluster come first: they create the key that the cluster's members trust.
 var (
 	onPackages = []document{
@@ -129,6 +135,7 @@ func goCaches(t *testing.T) (env []string) {
 // Every shell block must belong to one of the document lists, or it would never be run.
 func TestDocs_AllBlocksListed(t *testing.T) {
 	listed := []string{quickstart, serviceWalk, patchWalk, estateWalk, undoWalk, auditWalk, installCluster, installDeb, installAnsible, inContainers}
+	listed = append(listed, readmeSelf, readmeServices)
 	for _, d := range slices.Concat(onPackages, onClusters, onReleases) {
 		listed = append(listed, d.name)
 	}

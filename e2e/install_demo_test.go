@@ -2,62 +2,66 @@ package e2e
 
 import (
 	"bufio"
+	"encoding/json"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// exported matches the variables that `theseus demo` prints.
-var exported = regexp.MustCompile(`(THESEUS_[A-Z_]+)='?([^' ]+)`)
-
-// The demo reverts a bad build and installs a good one, of the example service and of Theseus, without client
-// errors. It leaves nothing behind.
+// The demo reverts a bad build and installs a good one, of Theseus and of the example service, without client
+// errors. It supplies all that the README's commands need, and leaves nothing behind.
 func TestDemo(t *testing.T) {
 	t.Parallel()
 	tryDemo(t, binaries(t, v100))
 }
 
-// tryDemo runs the demo of the programs in dir, and upgrades to each of its packages.
-func tryDemo(t *testing.T, dir string) {
-	demo := exec.CommandContext(testContext(t), filepath.Join(dir, "theseus"), "demo")
+// tryDemo runs the demo of the programs in bin, and upgrades to each of its packages as the README does.
+func tryDemo(t *testing.T, bin string) {
+	clone := filepath.Join(t.TempDir(), "reader's clone")
+	check(t, os.Mkdir(clone, 0o755))
+	demo := exec.CommandContext(testContext(t), filepath.Join(bin, "theseus"), "demo")
 	demo.Cancel = func() error { return demo.Process.Signal(syscall.SIGINT) }
+	demo.Dir = clone
 	demo.Stderr = t.Output()
 	said, err := demo.StdoutPipe()
 	check(t, err)
 	check(t, demo.Start())
 	lines := bufio.NewScanner(said)
-	var env, packages []string
+	var packages []string
+	var login string // the command that the demo offers for another terminal
 	for lines.Scan() && !strings.HasPrefix(lines.Text(), "Ctrl-C") {
-		if strings.HasSuffix(lines.Text(), ".zip") {
-			packages = append(packages, strings.TrimSpace(lines.Text()))
-		}
-		for _, v := range exported.FindAllStringSubmatch(lines.Text(), -1) {
-			env = append(env, v[1]+"="+v[2])
+		switch line := strings.TrimSpace(lines.Text()); {
+		case strings.HasSuffix(line, ".zip"):
+			packages = append(packages, line)
+		case strings.HasPrefix(line, ". "):
+			login = line
 		}
 	}
 	if len(packages) != 4 {
 		t.Fatalf("the demo names the packages %q", packages)
 	}
+	temporary := filepath.Dir(packages[0])
 
-	run := func(args ...string) (string, error) {
-		return lab.Output(testContext(t), dir, env, filepath.Join(dir, "theseus"), append([]string{"system", "upgrade"}, args...)...)
-	}
-	for i, reason := range []string{"start failed", "died 3 times"} {
-		bad, good := packages[2*i], packages[2*i+1]
-		out, err := run(bad, "--soak", "0", "--probation", "1s")
-		if err == nil || !strings.Contains(out+err.Error(), reason) {
-			t.Errorf("%s: %v\n%s", bad, err, out)
-		}
-		must[string](t)(run("unstage"))
-		t.Log(must[string](t)(run(good, "--soak", "0", "--probation", "1s")))
-	}
+	env := []string{"PATH=" + os.Getenv("PATH"), "THESEUS_PROBATION=1s"}
+	runBlocks(t, t.TempDir(), env, login, []block{{
+		page:   "the bad build",
+		code:   "theseus system upgrade " + packages[2] + " || [ $? = 7 ]\ntheseus system upgrade unstage\n",
+		output: "Error: the upgrade failed: ... died 3 times ...\n",
+	}}, "sh", "-eu")
+
+	docs := filepath.Join(builder.Root(), "docs")
+	self, services := blocksOf(t, filepath.Join(docs, readmeSelf)), blocksOf(t, filepath.Join(docs, readmeServices))
+	runBlocks(t, clone, env, "", slices.Concat(self, services), "sh", "-eu")
+	wantExcerpt(t, filepath.Join(builder.Root(), "README.md"), filepath.Join(temporary, "status.json"))
 
 	check(t, demo.Cancel())
 	end, err := io.ReadAll(said)
@@ -66,12 +70,32 @@ func tryDemo(t *testing.T, dir string) {
 	if !strings.Contains(string(end), " writes, 0 failed") {
 		t.Errorf("unexpected ending: %q", end)
 	}
-	for _, v := range env {
-		if at, is := strings.CutPrefix(v, "THESEUS_CA_CERT="); is {
-			if _, err := os.Stat(at); !os.IsNotExist(err) {
-				t.Errorf("%s is left: %v", at, err)
-			}
+	if _, err := os.Stat(temporary); !os.IsNotExist(err) {
+		t.Errorf("%s is left: %v", temporary, err)
+	}
+	if left := must[[]os.DirEntry](t)(os.ReadDir(clone)); len(left) > 0 {
+		t.Errorf("the demo left %v in its working directory", left)
+	}
+}
+
+// wantExcerpt checks that the first JSON block of a page is an excerpt of the JSON in a file.
+func wantExcerpt(t *testing.T, page, file string) {
+	t.Helper()
+	_, shown, _ := strings.Cut(string(must[[]byte](t)(os.ReadFile(page))), "```json\n")
+	shown, _, _ = strings.Cut(shown, "```")
+	var excerpt, whole any
+	check(t, json.Unmarshal([]byte(shown), &excerpt))
+	check(t, json.Unmarshal(must[[]byte](t)(os.ReadFile(file)), &whole))
+	omitted := cmp.FilterPath(func(p cmp.Path) bool {
+		key, is := p.Last().(cmp.MapIndex)
+		if !is {
+			return false
 		}
+		inExcerpt, _ := key.Values()
+		return !inExcerpt.IsValid()
+	}, cmp.Ignore())
+	if diff := cmp.Diff(excerpt, whole, omitted); diff != "" {
+		t.Errorf("%s shows no excerpt of the answer (-page +answer):\n%s", page, diff)
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 	"time"
 
@@ -23,14 +22,15 @@ func Command(a *cli.App) *cobra.Command {
 The demo starts three members on loopback addresses, using copies of the installed theseusd,
 with clients that write to them, and the example service kv beside each. It prints the URL of
 the dashboard, and four packages to drop on it. kv and Theseus each have a broken one, which is
-reverted, and a good one. It needs neither root nor a network. Ctrl-C stops it and removes
-everything.`
+reverted, and a good one. For the CLI and curl it writes the address and the login to
+theseus-demo.env in the current directory. It needs neither root nor a network. Ctrl-C stops it
+and removes everything.`
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		after, err := localrun.StartReaper("theseus-demo-")
 		if err != nil {
 			return err
 		}
-		err = run(c.Context(), a, after.Dir)
+		err = run(c.Context(), a, after)
 		if errors.Is(err, context.Canceled) {
 			err = nil // an interrupt is the normal way to end the demo
 		}
@@ -39,7 +39,8 @@ everything.`
 	return c
 }
 
-func run(ctx context.Context, a *cli.App, dir string) error {
+func run(ctx context.Context, a *cli.App, reaper *localrun.Reaper) error {
+	dir := reaper.Dir
 	r, err := makeRelease(dir)
 	if err != nil {
 		return err
@@ -56,7 +57,11 @@ func run(ctx context.Context, a *cli.App, dir string) error {
 		return err
 	}
 	r.packages = append(services, r.packages...)
-	tell(a.Stdout, c, r)
+	env, err := writeEnv(reaper, c)
+	if err != nil {
+		return fmt.Errorf("write the demo's login: %w", err)
+	}
+	tell(a.Stdout, c, r, env)
 	l := &load{}
 	ended := make(chan error, 1)
 	go func() { ended <- l.run(ctx, c) }()
@@ -75,7 +80,7 @@ func run(ctx context.Context, a *cli.App, dir string) error {
 	}
 }
 
-func tell(w io.Writer, c *cluster, r release) {
+func tell(w io.Writer, c *cluster, r release, env string) {
 	fmt.Fprintf(w, `Three members are running, on this machine only, and beside each the example service kv.
 Open this page in a browser:
 
@@ -94,12 +99,12 @@ these packages on the page, and start the upgrade. Unstage it before you drop th
 		fmt.Fprintln(w, "  "+p)
 	}
 	fmt.Fprintf(w, `
-To use the CLI from another terminal:
+To use the CLI or curl from another terminal:
 
-  export THESEUS_ENDPOINT=%s THESEUS_CA_CERT=%s THESEUS_KEY='admin:%s'
-  %s system upgrade status
+  . %s
+  theseus status
 
 Ctrl-C ends it and removes everything.
 
-`, c.members[0].endpoint(), c.members[0].data("tls/ca.pem"), c.password, os.Args[0])
+`, quoted(env))
 }
