@@ -112,7 +112,7 @@ var mayNameKinds = []string{
 	// The wiring, which also turns a package into a record.
 	"upgrader/internal/agent/agent.go", "upgrader/admission/admit.go", "upgrader/trust/keys.go",
 	// Stored commands.
-	"model/", "store/fsm/levels.go", "store/fsm/patch_schedule.go", "store/fsm/service.go", "store/fsm/withheld.go",
+	"model/", "store/fsm/patch_schedule.go", "store/fsm/service.go", "store/fsm/withheld.go",
 	"store/fsm/blame.go", "store/fsm/blame_level10.go", "internal/estate/received/", "store/fsm/schedule_progress.go",
 	"store/fsm/proven_level10.go", "store/fsm/run_amend.go", "store/fsm/approval.go",
 	// What blackouts, alerts and approvals mean for a patch and for its undo.

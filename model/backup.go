@@ -14,8 +14,8 @@ type Backup struct {
 
 	// Copies names all members that store the backup. Alone explains why a cluster of several members has
 	// only one copy. The records hold both fields only for the last scheduled backup.
-	Copies []string `json:"copies,omitempty"`
-	Alone  string   `json:"alone,omitempty"`
+	Copies []string `json:"copies,omitempty" level:"5"`
+	Alone  string   `json:"alone,omitempty" level:"5"`
 }
 
 // BackupList holds the backups of all members, newest first.

@@ -58,18 +58,18 @@ type Member struct {
 	Issues []string `json:"issues,omitempty"`
 	// LostBinary repeats the entry of Issues that reports a missing rollback binary, or is empty. It exists from
 	// protocol level 8 on.
-	LostBinary string `json:"lost-binary,omitempty"`
+	LostBinary string `json:"lost-binary,omitempty" level:"8"`
 
 	// Verdict is set by a member that was reverted to its previous binary.
 	Verdict *Verdict `json:"verdict,omitempty"`
 
 	// Services are the host's adopted services, sorted by name, from protocol level 7 on.
-	Services []Instance `json:"services,omitempty"`
+	Services []Instance `json:"services,omitempty" level:"7"`
 	// PeerAddresses are those of the host's addresses that are among the Peers of any instance, from protocol level 10 on.
-	PeerAddresses []string `json:"peer-addresses,omitempty"`
+	PeerAddresses []string `json:"peer-addresses,omitempty" level:"10"`
 	// RootNote says that the host's root helper, CLI or units are older than the cluster, with the remedy. Unlike an issue, it
 	// refuses no upgrade. It exists from protocol level 10 on.
-	RootNote string `json:"root-note,omitempty"`
+	RootNote string `json:"root-note,omitempty" level:"10"`
 }
 
 // Verdict explains why an attempt ended with the previous binary restored.

@@ -36,13 +36,13 @@ type Bake struct {
 	// Records have the remaining fields from protocol level 10 on.
 
 	// Wait is set while the clock stands.
-	Wait *BakeWait `json:"wait,omitempty"`
+	Wait *BakeWait `json:"wait,omitempty" level:"10"`
 	// Crashes holds the IDs of the first hosts' boots that have ended without a shutdown. The bake has begun again after each.
-	Crashes []string `json:"crashes,omitempty"`
-	// Earlier is the part of Passed that the run's updates had baked before it. From protocol level 11 on.
-	Earlier time.Duration `json:"earlier,omitempty"`
-	// MoreWaits holds the waits of further first hosts. From protocol level 11 on.
-	MoreWaits []BakeWait `json:"more-waits,omitempty"`
+	Crashes []string `json:"crashes,omitempty" level:"10"`
+	// Earlier is the part of Passed that the run's updates had baked before it.
+	Earlier time.Duration `json:"earlier,omitempty" level:"11"`
+	// MoreWaits holds the waits of further first hosts.
+	MoreWaits []BakeWait `json:"more-waits,omitempty" level:"11"`
 }
 
 // Waits returns Wait and MoreWaits. b may be nil.

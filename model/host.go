@@ -117,8 +117,8 @@ type PackageChange struct {
 	To       string `json:"to"`             // may be PackageRemoved in an undo
 	Security bool   `json:"security,omitempty"`
 	LeftOut  string `json:"left-out,omitempty"` // why a patch does not install it
-	// SecurityUnknown is set if no source says whether this is a security update. Records have it from protocol level 9 on.
-	SecurityUnknown bool `json:"security-unknown,omitempty"`
+	// SecurityUnknown is set if no source says whether this is a security update.
+	SecurityUnknown bool `json:"security-unknown,omitempty" level:"9"`
 }
 
 // RebootRule says which hosts a run reboots.
@@ -138,21 +138,21 @@ type HostRun struct {
 	Reboot   RebootRule `json:"reboot"`
 	// Only holds the IDs of the hosts to work on; empty means all. The others must stay healthy.
 	Only []string `json:"only,omitempty"`
-	// RestartOthers makes a patch restart the other units that run replaced code, too. From protocol level 9 on.
-	RestartOthers bool `json:"restart-others,omitempty"`
-	// Undo makes a patch install the versions that each host had before its last patch. From protocol level 9 on.
-	Undo bool `json:"undo,omitempty"`
+	// RestartOthers makes a patch restart the other units that run replaced code, too.
+	RestartOthers bool `json:"restart-others,omitempty" level:"9"`
+	// Undo makes a patch install the versions that each host had before its last patch.
+	Undo bool `json:"undo,omitempty" level:"9"`
 
 	// Records have the remaining fields from protocol level 10 on.
 
 	// Packages limits a patch to the updates of these packages, and to those that they need.
-	Packages []string `json:"packages,omitempty"`
+	Packages []string `json:"packages,omitempty" level:"10"`
 	// Continues is the ID of a failed patch whose work this one carries on. A host keeps the old versions of both as one patch.
-	Continues string `json:"continues,omitempty"`
+	Continues string `json:"continues,omitempty" level:"10"`
 	// UndoOf makes an undo take back the patch with this ID and those that continue it, in place of each host's last patch.
-	UndoOf string `json:"undo-of,omitempty"`
+	UndoOf string `json:"undo-of,omitempty" level:"10"`
 	// Scheduled is set if a schedule has started the patch.
-	Scheduled *ScheduledPatch `json:"scheduled,omitempty"`
+	Scheduled *ScheduledPatch `json:"scheduled,omitempty" level:"10"`
 }
 
 // Noun returns "patch", "reboot" or "undo".
@@ -193,42 +193,43 @@ type HostWork struct {
 	NeedsReboot string `json:"needs-reboot,omitempty"`
 
 	// Records have these fields from protocol level 9 on.
-	Others   []string `json:"others,omitempty"`   // units that are restarted for HostRun.RestartOthers
-	Stale    []string `json:"stale,omitempty"`    // units that still run replaced code after the turn
-	Warnings []string `json:"warnings,omitempty"` // such as a port or a route that the host has lost
+	Others   []string `json:"others,omitempty" level:"9"`   // units that are restarted for HostRun.RestartOthers
+	Stale    []string `json:"stale,omitempty" level:"9"`    // units that still run replaced code after the turn
+	Warnings []string `json:"warnings,omitempty" level:"9"` // such as a port or a route that the host has lost
 	// Unplanned names the services that the installation restarted by itself. Later hosts stop them first.
-	Unplanned []string  `json:"unplanned,omitempty"`
-	Undo      *HostUndo `json:"undo,omitempty"`
-	Fixes     []Fixes   `json:"fixes,omitempty"` // of Packages
+	Unplanned []string  `json:"unplanned,omitempty" level:"9"`
+	Undo      *HostUndo `json:"undo,omitempty" level:"9"`
+	Fixes     []Fixes   `json:"fixes,omitempty" level:"9"` // of Packages
 
 	// Records have these fields from protocol level 10 on.
-	Sources map[string]string `json:"sources,omitempty"` // the source package by package, if it is known and has another name
-	Failure string            `json:"failure,omitempty"` // why the turn has failed, once its undo has begun
+	// Sources holds the source package by package, if it is known and has another name.
+	Sources map[string]string `json:"sources,omitempty" level:"10"`
+	Failure string            `json:"failure,omitempty" level:"10"` // why the turn has failed, once its undo has begun
 
 	Stage  HostStage `json:"stage,omitempty"` // only during the step leaving
 	Since  string    `json:"since,omitempty"` // start of the stage, RFC 3339
 	Before Boot      `json:"before"`
 	After  Boot      `json:"after,omitzero"` // set when the host's turn has reached probation, or has failed
-	// Withheld names the packages in LeftOut that are withheld. From protocol level 10 on.
-	Withheld []string `json:"withheld,omitempty"`
-	// Blame holds the suspects of a failed turn or bake. If it is nil, all of Packages are. From protocol level 10 on.
-	Blame *Blame `json:"blame,omitempty"`
-	// Earlier holds the updates from earlier runs that are suspects too if Blame is nil. From protocol level 11 on.
-	Earlier []PackageChange `json:"earlier,omitempty"`
-	// Wait is set while the losses of another host keep this turn from beginning. From protocol level 11 on.
-	Wait *PatchWait `json:"wait,omitempty"`
-	// Repaired is set once a host that has failed is healthy again. From protocol level 10 on.
-	Repaired bool `json:"repaired,omitempty"`
-	// LeftBehind is set if the run goes on without this host, which has failed its checks. From protocol level 10 on.
-	LeftBehind bool `json:"left-behind,omitempty"`
-	// Unserved names the services that have lost a client check since the patch that an undo takes back. From protocol level 11 on.
-	Unserved []string `json:"unserved,omitempty"`
-	// NotAdmitted holds the planned updates that the host was not allowed to install at its turn. From protocol level 11 on.
-	NotAdmitted []JudgedUpdate `json:"not-admitted,omitempty"`
-	// Downloads is the ID of a missed run whose list and downloads a catch-up installs. From protocol level 11 on.
-	Downloads string `json:"downloads,omitempty"`
-	// Approvals holds the approvals that have admitted Packages. From protocol level 11 on.
-	Approvals []UpdateApproval `json:"approvals,omitempty"`
+	// Withheld names the packages in LeftOut that are withheld.
+	Withheld []string `json:"withheld,omitempty" level:"10"`
+	// Blame holds the suspects of a failed turn or bake. If it is nil, all of Packages are.
+	Blame *Blame `json:"blame,omitempty" level:"10"`
+	// Earlier holds the updates from earlier runs that are suspects too if Blame is nil.
+	Earlier []PackageChange `json:"earlier,omitempty" level:"11"`
+	// Wait is set while the losses of another host keep this turn from beginning.
+	Wait *PatchWait `json:"wait,omitempty" level:"11"`
+	// Repaired is set once a host that has failed is healthy again.
+	Repaired bool `json:"repaired,omitempty" level:"10"`
+	// LeftBehind is set if the run goes on without this host, which has failed its checks.
+	LeftBehind bool `json:"left-behind,omitempty" level:"10"`
+	// Unserved names the services that have lost a client check since the patch that an undo takes back.
+	Unserved []string `json:"unserved,omitempty" level:"11"`
+	// NotAdmitted holds the planned updates that the host was not allowed to install at its turn.
+	NotAdmitted []JudgedUpdate `json:"not-admitted,omitempty" level:"11"`
+	// Downloads is the ID of a missed run whose list and downloads a catch-up installs.
+	Downloads string `json:"downloads,omitempty" level:"11"`
+	// Approvals holds the approvals that have admitted Packages.
+	Approvals []UpdateApproval `json:"approvals,omitempty" level:"11"`
 }
 
 // HostStage is how far a host has progressed within its turn.
@@ -275,8 +276,8 @@ type Maintenance struct {
 	Step   MaintenanceStep
 	Why    string `json:",omitempty"` // what the step waits for; once entered, a warning
 	// Serving is set while a host that had entered is back in service, and cannot be drained again yet. The API then
-	// shows the step as entering. Records have it from protocol level 9 on.
-	Serving bool `json:",omitempty"`
+	// shows the step as entering.
+	Serving bool `json:",omitempty" level:"9"`
 
 	Stop bool // its services are stopped too
 	// Exclude holds the IDs of members that may be down, and IgnoreQuorum allows the maintenance even if it
@@ -284,7 +285,7 @@ type Maintenance struct {
 	Exclude      []string `json:",omitempty"`
 	IgnoreQuorum bool     `json:",omitempty"`
 	// Beside lets it begin while hosts of other groups are out, from protocol level 9 on.
-	Beside bool `json:",omitempty"`
+	Beside bool `json:",omitempty" level:"9"`
 }
 
 // Repeats reports whether m has the same host, owner and reason as an earlier maintenance.
@@ -307,10 +308,10 @@ type PatchSchedule struct {
 	Security bool   `json:"security,omitempty"`
 
 	// Records have these fields from protocol level 9 on.
-	Name          string        `json:"name,omitempty"` // "" for the default schedule
-	NoReboot      bool          `json:"no-reboot,omitempty"`
-	RestartOthers bool          `json:"restart-others,omitempty"`
-	Options       *PatchOptions `json:"options,omitempty"` // nil selects the defaults
+	Name          string        `json:"name,omitempty" level:"9"` // "" for the default schedule
+	NoReboot      bool          `json:"no-reboot,omitempty" level:"9"`
+	RestartOthers bool          `json:"restart-others,omitempty" level:"9"`
+	Options       *PatchOptions `json:"options,omitempty" level:"9"` // nil selects the defaults
 }
 
 // HasOptions reports whether the schedule uses a field of protocol level 9.
@@ -334,7 +335,7 @@ type PatchOptions struct {
 	First      string   `json:"first,omitempty"`
 	Bake       string   `json:"bake,omitempty"`
 
-	RequireApproval bool `json:"requireApproval,omitempty"` // from protocol level 11 on
+	RequireApproval bool `json:"requireApproval,omitempty" level:"11"`
 }
 
 // PatchScheduleStatus is the patch schedule with its last result. Times are RFC 3339.
@@ -357,9 +358,9 @@ type PatchAttempt struct {
 	// Records have the remaining fields from protocol level 11 on.
 
 	// Wait is the cause of Refusal, until the checks have passed again.
-	Wait *PatchWait `json:"wait,omitempty"`
+	Wait *PatchWait `json:"wait,omitempty" level:"11"`
 	// Missed is the end of the first of the preceding openings in which no regular patch has passed its checks, or "".
-	Missed string `json:"missed,omitempty"`
+	Missed string `json:"missed,omitempty" level:"11"`
 }
 
 // Types of messages about hosts, from protocol level 8 on.

@@ -27,13 +27,15 @@ func MigrationPhases() []MigrationPhase { return []MigrationPhase{Expand, Migrat
 // Migration is a program in a package that converts data. One member runs it, and it takes effect
 // once.
 type Migration struct {
-	Name     string            `json:"name"`
-	Phase    MigrationPhase    `json:"phase"`
-	Memory   int64             `json:"memory,omitempty"`   // limit in bytes; 0: no limit
-	Deadline time.Duration     `json:"deadline,omitempty"` // per attempt, excluding pauses; 0: DefaultMigrationDeadline
-	Stall    time.Duration     `json:"stall,omitempty"`    // how long it may block writes without progress; 0: DefaultStall
-	Undo     bool              `json:"undo,omitempty"`     // the migration can reverse its changes
-	Images   map[string]string `json:"images"`             // platform to sha256:<hex> of the program
+	Name   string         `json:"name"`
+	Phase  MigrationPhase `json:"phase"`
+	Memory int64          `json:"memory,omitempty"` // limit in bytes; 0: no limit
+	// Deadline limits each attempt, excluding pauses. 0 means DefaultMigrationDeadline.
+	Deadline time.Duration `json:"deadline,omitempty"`
+	// Stall is how long it may block writes without progress. 0 means DefaultStall.
+	Stall  time.Duration     `json:"stall,omitempty" level:"5"`
+	Undo   bool              `json:"undo,omitempty" level:"5"` // the migration can reverse its changes
+	Images map[string]string `json:"images"`                   // platform to sha256:<hex> of the program
 }
 
 // DefaultMigrationDeadline limits one attempt, excluding pauses, unless the package sets a limit.

@@ -38,10 +38,10 @@ type Notice struct {
 
 // NoticeData is the subject of a message.
 type NoticeData struct {
-	Cluster string   `json:"cluster"`           // ID
-	Upgrade string   `json:"upgrade,omitempty"` // ID of the run, as in the history
-	Service string   `json:"service,omitempty"` // from protocol level 7 on; "" for theseusd
-	From    string   `json:"from,omitempty"`    // version
+	Cluster string   `json:"cluster"`                     // ID
+	Upgrade string   `json:"upgrade,omitempty"`           // ID of the run, as in the history
+	Service string   `json:"service,omitempty" level:"7"` // "" for theseusd
+	From    string   `json:"from,omitempty"`              // version
 	To      string   `json:"to,omitempty"`
 	Outcome Outcome  `json:"outcome,omitempty"`
 	Member  string   `json:"member,omitempty"` // name
@@ -51,11 +51,11 @@ type NoticeData struct {
 	// Trouble is the ID of the message that announced a trouble. It is set in that message and in the one that
 	// ends the trouble. Members names the affected hosts if there are several. Both fields exist from protocol
 	// level 7 on.
-	Trouble string   `json:"trouble,omitempty"`
-	Members []string `json:"members,omitempty"`
+	Trouble string   `json:"trouble,omitempty" level:"7"`
+	Members []string `json:"members,omitempty" level:"7"`
 
 	// NeedsOperator is false if Theseus goes on by itself. The sender sets it, and a webhook always gets it. It is not stored.
-	NeedsOperator bool `json:"needsOperator,omitempty"`
+	NeedsOperator bool `json:"needsOperator,omitempty" level:"10"`
 }
 
 // Delivery is the state of one message for one receiver.

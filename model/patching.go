@@ -35,10 +35,10 @@ type PatchState struct {
 	// Withheld holds the entries of the withheld versions that it has installed, as NAME=VERSION.
 	Withheld []string `json:"withheld,omitempty"`
 
-	SourceError string          `json:"source-error,omitempty"` // why its last refresh has failed
-	Security    []WaitingUpdate `json:"security,omitempty"`     // the oldest ones, oldest first
-	Restart     *ForeignRestart `json:"restart,omitempty"`      // the last one since the take-over
-	Wait        *PatchWait      `json:"wait,omitempty"`         // why it cannot be patched; from protocol level 11 on
+	SourceError string          `json:"source-error,omitempty"`    // why its last refresh has failed
+	Security    []WaitingUpdate `json:"security,omitempty"`        // the oldest ones, oldest first
+	Restart     *ForeignRestart `json:"restart,omitempty"`         // the last one since the take-over
+	Wait        *PatchWait      `json:"wait,omitempty" level:"11"` // why it cannot be patched
 }
 
 // WaitingUpdate is a pending security update.

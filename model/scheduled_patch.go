@@ -12,14 +12,14 @@ type ScheduledPatch struct {
 	LeftOut []string `json:"left-out,omitempty"`
 	// LacksFirst is set if a first host of the schedule takes no part.
 	LacksFirst bool `json:"lacks-first,omitempty"`
-	// SetAt is when the schedule was set, RFC 3339. From protocol level 11 on.
-	SetAt string `json:"set-at,omitempty"`
+	// SetAt is when the schedule was set, RFC 3339.
+	SetAt string `json:"set-at,omitempty" level:"11"`
 	// First holds the IDs of all first hosts that the schedule had then, and Bake its bake. They count if the schedule is
-	// removed during a catch-up. From protocol level 11 on.
-	First []string `json:"first,omitempty"`
-	Bake  string   `json:"bake,omitempty"`
+	// removed during a catch-up.
+	First []string `json:"first,omitempty" level:"11"`
+	Bake  string   `json:"bake,omitempty" level:"11"`
 	// RequireApproval is set in a catch-up of a schedule with that option, for the same reason.
-	RequireApproval bool `json:"require-approval,omitempty"`
+	RequireApproval bool `json:"require-approval,omitempty" level:"11"`
 }
 
 // PatchPurpose says which updates a scheduled patch installs.

@@ -21,8 +21,8 @@ type ServiceBuild struct {
 	Name    string `json:"name"`
 	Version string `json:"version"` // as the manifest writes it, such as 15.20
 	// DebVersion is the version of the Debian package that the files come from, such as
-	// 15.20-0+deb12u1. Records have it from protocol level 8 on.
-	DebVersion string `json:"deb-version,omitempty"`
+	// 15.20-0+deb12u1.
+	DebVersion string `json:"deb-version,omitempty" level:"8"`
 	// Image identifies the tree and its manifest, as sha256:<hex>.
 	Image string `json:"image"`
 	// Platform is the platform of the tree's ELF files, such as linux/amd64; "" fits every platform.
@@ -104,26 +104,29 @@ type Instance struct {
 	Reason  string `json:"reason,omitempty"` // why it is not healthy
 	Leader  bool   `json:"leader,omitempty"`
 	// DebVersion is the Debian version of the current tree; see ServiceBuild.
-	DebVersion string `json:"deb-version,omitempty"`
+	DebVersion string `json:"deb-version,omitempty" level:"8"`
 	// Packaged is true if the current tree comes from a package, and false if it was recorded at adoption.
 	Packaged bool `json:"packaged,omitempty"`
 	// Registered is true if the service has no tree, from protocol level 8 on. Version is then the last
 	// one that it reported, if any, and Image is a constant.
-	Registered bool `json:"registered,omitempty"`
+	Registered bool `json:"registered,omitempty" level:"8"`
 
 	// Cluster is the last answer of the manifest's cluster command, or "" if there has been none. FormerCluster is a
 	// different earlier answer, until an operator accepts the change. Records have both from protocol level 9 on.
-	Cluster       string `json:"cluster,omitempty"`
-	FormerCluster string `json:"former-cluster,omitempty"`
+	Cluster       string `json:"cluster,omitempty" level:"9"`
+	FormerCluster string `json:"former-cluster,omitempty" level:"9"`
 
 	// Records have these fields from protocol level 10 on.
-	ClusterFrom ClusterSource `json:"cluster-from,omitempty"` // "" with a root helper of 1.4
-	ClusterID   string        `json:"cluster-id,omitempty"`   // the cluster command's last answer, while Cluster is from the env file
-	Program     string        `json:"program,omitempty"`      // the manifest's recipe, if that knows clusters
-	Peers       []string      `json:"peers,omitempty"`        // the IP addresses that the service lists for its cluster, sorted
+	ClusterFrom ClusterSource `json:"cluster-from,omitempty" level:"10"` // "" with a root helper of 1.4
+	// ClusterID is the cluster command's last answer, while Cluster is from the env file.
+	ClusterID string `json:"cluster-id,omitempty" level:"10"`
+	// Program is the manifest's recipe, if that knows clusters.
+	Program string `json:"program,omitempty" level:"10"`
+	// Peers are the IP addresses that the service lists for its cluster, sorted.
+	Peers []string `json:"peers,omitempty" level:"10"`
 
-	// Fronts names the host's services whose clients come through this one. Records have it from protocol level 11 on.
-	Fronts []string `json:"fronts,omitempty"`
+	// Fronts names the host's services whose clients come through this one.
+	Fronts []string `json:"fronts,omitempty" level:"11"`
 
 	Timeout  time.Duration `json:"timeout"`            // of the current tree's manifest
 	Commands []string      `json:"commands,omitempty"` // the names of that manifest's commands
@@ -188,9 +191,9 @@ type Preparation struct {
 	Image   string          `json:"image,omitempty"`   // the image of the tree whose manifest has the commands; "" means each host's current tree
 	Upgrade string          `json:"upgrade,omitempty"` // ID of the run that asked for it; "" for a maintenance
 	Step    PreparationStep `json:"step"`
-	Member  string          `json:"member,omitempty"`  // ID of the member whose host was last asked to run a command
-	Failure string          `json:"failure,omitempty"` // why that command failed
-	Cluster string          `json:"cluster,omitempty"` // see Instance.Cluster; from protocol level 9 on
+	Member  string          `json:"member,omitempty"`            // ID of the member whose host was last asked to run a command
+	Failure string          `json:"failure,omitempty"`           // why that command failed
+	Cluster string          `json:"cluster,omitempty" level:"9"` // see Instance.Cluster
 }
 
 // Stuck reports whether unprepare has failed, and is being retried.

@@ -35,8 +35,8 @@ type Trouble struct {
 	Text    string `json:"text"`  // of that message
 	// Hosts holds the members that the trouble was announced for. It is empty for a failed backup and for a call.
 	Hosts []TroubledHost `json:"hosts,omitempty"`
-	// Call is the Key of its OperatorCall, if it has one. From protocol level 10 on.
-	Call string `json:"call,omitempty"`
+	// Call is the Key of its OperatorCall, if it has one.
+	Call string `json:"call,omitempty" level:"10"`
 }
 
 // TroubledHost is a member that is or was affected by a trouble.

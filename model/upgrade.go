@@ -22,13 +22,13 @@ type Archive struct {
 
 	// Service is the name of a service package, and Services holds its contents in the order of
 	// their passes. Such a package has no Images.
-	Service  string         `json:"service,omitempty"`
-	Services []ServiceBuild `json:"services,omitempty"`
+	Service  string         `json:"service,omitempty" level:"7"`
+	Services []ServiceBuild `json:"services,omitempty" level:"7"`
 	// Restart marks a rolling restart of a service. There is no package, and Digest is only an
 	// identifier.
-	Restart bool `json:"restart,omitempty"`
+	Restart bool `json:"restart,omitempty" level:"7"`
 	// Hosts marks a patch or a reboot of the hosts, which has no version. Only an offline patch has a package.
-	Hosts *HostRun `json:"hosts,omitempty"`
+	Hosts *HostRun `json:"hosts,omitempty" level:"8"`
 }
 
 // RunsOn reports whether m reports both the package's image for its platform and the package's
@@ -145,10 +145,10 @@ type Options struct {
 	// Exclude holds the IDs of the members left out of this run.
 	Exclude []string `json:"exclude,omitempty"`
 	// On and First hold the IDs of the members that OptionOn and OptionFirst matched at the start.
-	On    []string `json:"on,omitempty"`
-	First []string `json:"first,omitempty"`
-	// Alerts names the alerts that IgnoreAlerts has accepted, each in one line. From protocol level 11 on.
-	Alerts []string `json:"alerts,omitempty"`
+	On    []string `json:"on,omitempty" level:"9"`
+	First []string `json:"first,omitempty" level:"9"`
+	// Alerts names the alerts that IgnoreAlerts has accepted, each in one line.
+	Alerts []string `json:"alerts,omitempty" level:"11"`
 
 	Hold      bool          `json:"hold,omitempty"`       // completion waits for the operator
 	HoldAfter int           `json:"hold-after,omitempty"` // pause after this many members; 0: never
@@ -161,15 +161,15 @@ type Options struct {
 	Mode     string `json:"mode,omitempty"`     // ModeBackground, or "" for ModeComplete
 	Throttle int64  `json:"throttle,omitempty"` // most items per second for migrations; 0: no limit
 
-	Soak time.Duration `json:"soak,omitempty"` // time from finished to completed; 0 completes at once
+	Soak time.Duration `json:"soak,omitempty" level:"4"` // time from finished to completed; 0 completes at once
 
 	// Stall is how long a migration may block writes without progress. If 0, the package's limit or
 	// DefaultStall applies.
-	Stall time.Duration `json:"stall,omitempty"`
+	Stall time.Duration `json:"stall,omitempty" level:"5"`
 
 	// More holds the options of protocol level 7 and later by name. A new option needs a
-	// name here and a level in store/fsm/levels.go, and no new command.
-	More map[string]string `json:"more,omitempty"`
+	// name here and a level in store/fsm/gate_values.go, and no new command.
+	More map[string]string `json:"more,omitempty" level:"7"`
 }
 
 // OptionHealthWait in Options.More is how long a restarted instance of a service may take to
@@ -232,7 +232,7 @@ type Upgrade struct {
 	Schedule *Schedule `json:"schedule,omitempty"` // only in PhaseStaged
 
 	// ScheduleState is set once a start was scheduled, from protocol level 8 on.
-	ScheduleState *ScheduleState `json:"schedule-state,omitempty"`
+	ScheduleState *ScheduleState `json:"schedule-state,omitempty" level:"8"`
 
 	Paused   *Pause `json:"paused,omitempty"`   // if set, no new turn begins
 	Held     int    `json:"held,omitempty"`     // the run in which HoldAfter has already paused
@@ -243,44 +243,49 @@ type Upgrade struct {
 	Backup    string `json:"backup,omitempty"`     // name of the backup made before the first change
 	BackupRun int    `json:"backup-run,omitempty"` // the run that made the backup
 
-	Job      string   `json:"job,omitempty"`      // ID of the migration job that is running or awaits an operator
-	Migrated []string `json:"migrated,omitempty"` // names of the finished migrations
-	Again    int      `json:"again,omitempty"`    // times that the final check found unmigrated data
-	Moved    []string `json:"moved,omitempty"`    // names of the started migrations that can be undone
+	Job      string   `json:"job,omitempty"`             // ID of the migration job that is running or awaits an operator
+	Migrated []string `json:"migrated,omitempty"`        // names of the finished migrations
+	Again    int      `json:"again,omitempty"`           // times that the final check found unmigrated data
+	Moved    []string `json:"moved,omitempty" level:"5"` // names of the started migrations that can be undone
 
-	Soaked   time.Duration `json:"soaked,omitempty"`    // elapsed part of Options.Soak, summed over all leaders
-	SoakedAt string        `json:"soaked-at,omitempty"` // when Soaked was recorded, RFC 3339; for display only
-	Asked    string        `json:"asked,omitempty"`     // who requested the current or last rollback, or the stop
+	// Soaked is the elapsed part of Options.Soak, summed over all leaders.
+	Soaked time.Duration `json:"soaked,omitempty" level:"4"`
+	// SoakedAt is when Soaked was recorded, RFC 3339. It is for display only.
+	SoakedAt string `json:"soaked-at,omitempty" level:"4"`
+	// Asked is who requested the current or last rollback, or the stop.
+	Asked string `json:"asked,omitempty" level:"4"`
 
-	Impact []Impact `json:"impact,omitempty"` // of the last run, from protocol level 6 on
+	Impact []Impact `json:"impact,omitempty" level:"6"` // of the last run
 
 	// Events holds the structured form of the last lines of Transcript, from protocol level 7 on;
 	// see [Upgrade.Event].
-	Events []LineEvent `json:"events,omitempty"`
+	Events []LineEvent `json:"events,omitempty" level:"7"`
 
 	// ScheduledTry numbers the patches that the schedule has started in one opening of its window, from 1. Records have it
 	// from protocol level 9 on.
-	ScheduledTry int `json:"scheduled-try,omitempty"`
+	ScheduledTry int `json:"scheduled-try,omitempty" level:"9"`
 	// Bake is set once the hosts of Options.First are being watched, from protocol level 9 on.
-	Bake *Bake `json:"bake,omitempty"`
+	Bake *Bake `json:"bake,omitempty" level:"9"`
 	// Lost describes the failed turns of hosts that were removed from the cluster, and so have no rows. They halt the run until
-	// its next start. Records have it from protocol level 10 on.
-	Lost []string `json:"lost,omitempty"`
+	// its next start.
+	Lost []string `json:"lost,omitempty" level:"10"`
 	// Withheld holds the versions that were withheld since a patch was last started. They stay out of it even if they are
-	// allowed again, because its first hosts may not have tried them. From protocol level 10 on.
-	Withheld []PackageVersion `json:"withheld,omitempty"`
+	// allowed again, because its first hosts may not have tried them.
+	Withheld []PackageVersion `json:"withheld,omitempty" level:"10"`
 
 	// The remaining fields are for upgrades of services.
 
-	Pass           string          `json:"pass,omitempty"`      // the service whose hosts take turns; "" while all hosts check or verify
-	NoReturn       *NoReturn       `json:"no-return,omitempty"` // nil while the upgrade can be rolled back
-	Approved       string          `json:"approved,omitempty"`  // the user who approved passing the point of no return
-	ServiceBackups []ServiceBackup `json:"service-backups,omitempty"`
-	Finalize       *Finalization   `json:"finalize,omitempty"` // from protocol level 8 on
+	// Pass is the service whose hosts take turns, or "" while all hosts check or verify.
+	Pass     string    `json:"pass,omitempty" level:"7"`
+	NoReturn *NoReturn `json:"no-return,omitempty" level:"7"` // nil while the upgrade can be rolled back
+	// Approved is the user who approved passing the point of no return.
+	Approved       string          `json:"approved,omitempty" level:"7"`
+	ServiceBackups []ServiceBackup `json:"service-backups,omitempty" level:"7"`
+	Finalize       *Finalization   `json:"finalize,omitempty" level:"8"`
 
 	// MoreTurns holds the open turns other than Turn. It is empty while Turn is nil.
-	MoreTurns []Turn `json:"more-turns,omitempty"`
-	Waves     int    `json:"waves,omitempty"` // number of waves granted in this run
+	MoreTurns []Turn `json:"more-turns,omitempty" level:"7"`
+	Waves     int    `json:"waves,omitempty" level:"7"` // number of waves granted in this run
 }
 
 // Unstaged is the result of unstaging an upgrade.
@@ -301,7 +306,7 @@ type Pause struct {
 	By    string `json:"by"`
 	Since string `json:"since"` // RFC 3339
 	// HoldAfter is set if Options.HoldAfter caused the pause, from protocol level 8 on.
-	HoldAfter bool `json:"hold-after,omitempty"`
+	HoldAfter bool `json:"hold-after,omitempty" level:"8"`
 }
 
 // Proof is the result of testing the canary, before the second member restarts.
@@ -334,22 +339,22 @@ type Progress struct {
 	Findings []string `json:"findings,omitempty"`
 
 	// Service is the service that this row is for. From and Image are then those of the instance.
-	Service string `json:"service,omitempty"`
+	Service string `json:"service,omitempty" level:"7"`
 	// FromDeb is the instance's DebVersion at staging, from protocol level 8 on.
-	FromDeb string `json:"from-deb,omitempty"`
+	FromDeb string `json:"from-deb,omitempty" level:"8"`
 	// Host is set in a patch or a reboot, once the host has been checked.
-	Host *HostWork `json:"host,omitempty"`
+	Host *HostWork `json:"host,omitempty" level:"8"`
 	// LeftUnhealthy is set if a rollback continued although the reverted instance was unhealthy, from protocol
 	// level 8 on.
-	LeftUnhealthy bool `json:"left-unhealthy,omitempty"`
+	LeftUnhealthy bool `json:"left-unhealthy,omitempty" level:"8"`
 	// Ranks holds the answers of the host's rank commands by service, from protocol level 8 on.
-	Ranks map[string]int `json:"ranks,omitempty"`
+	Ranks map[string]int `json:"ranks,omitempty" level:"8"`
 	// Waits says what holds this host up, in a patch or a reboot with Options.Beside. Overdue is set while it has been
 	// silent in its turn for longer than a reboot should take. Records have both from protocol level 9 on.
-	Waits   string `json:"waits,omitempty"`
-	Overdue bool   `json:"overdue,omitempty"`
+	Waits   string `json:"waits,omitempty" level:"9"`
+	Overdue bool   `json:"overdue,omitempty" level:"9"`
 	// Withdrawn is set if a first host has failed because an operator undid the patch during its bake, from protocol level 9 on.
-	Withdrawn bool `json:"withdrawn,omitempty"`
+	Withdrawn bool `json:"withdrawn,omitempty" level:"9"`
 }
 
 // Canary is a test write through an upgraded member.
@@ -364,12 +369,12 @@ type Turn struct {
 	Member  string `json:"member"`
 	Attempt int    `json:"attempt"`
 	Claimed bool   `json:"claimed"`
-	Boot    string `json:"boot"`           // the process that claimed the turn
-	Back    bool   `json:"back,omitempty"` // the turn reverts to the previous image
-	Wave    int    `json:"wave,omitempty"` // number of its wave; 0 if hosts go one at a time
+	Boot    string `json:"boot"`                     // the process that claimed the turn
+	Back    bool   `json:"back,omitempty"`           // the turn reverts to the previous image
+	Wave    int    `json:"wave,omitempty" level:"7"` // number of its wave; 0 if hosts go one at a time
 
-	// ProbationAt is the elapsed time of a wave of observers at which this one's probation began. From protocol level 11 on.
-	ProbationAt time.Duration `json:"probation-at,omitempty"`
+	// ProbationAt is the elapsed time of a wave of observers at which this one's probation began.
+	ProbationAt time.Duration `json:"probation-at,omitempty" level:"11"`
 }
 
 // Turns returns every open turn.
@@ -398,12 +403,12 @@ func (u *Upgrade) TurnOf(member string) *Turn {
 type Wait struct {
 	For    string        `json:"for"` // identifies the wait; set by package rollout
 	Passed time.Duration `json:"passed"`
-	Why    string        `json:"why,omitempty"` // the obstacle; for display only
-	At     string        `json:"at,omitempty"`  // when this was recorded, RFC 3339; for display only
+	Why    string        `json:"why,omitempty"`          // the obstacle; for display only
+	At     string        `json:"at,omitempty" level:"5"` // when this was recorded, RFC 3339; for display only
 
 	// Unanswered is set if Why refers to a member that did not answer the leader's ping. It exists from
 	// protocol level 8 on.
-	Unanswered bool `json:"unanswered,omitempty"`
+	Unanswered bool `json:"unanswered,omitempty" level:"8"`
 }
 
 // RunID returns the ID of the current run. The first run has the upgrade's ID.

@@ -55,9 +55,9 @@ type Token struct {
 	Expires string `json:"expires"`        // RFC 3339
 
 	// The remaining fields are for login tokens, from protocol level 6 on.
-	Role   string `json:"role,omitempty"`   // the highest role it grants; default: its user's
-	Parent string `json:"parent,omitempty"` // ID of the token that created it; "" for a password login
-	Made   string `json:"made,omitempty"`   // RFC 3339
+	Role   string `json:"role,omitempty" level:"6"`   // the highest role it grants; default: its user's
+	Parent string `json:"parent,omitempty" level:"6"` // ID of the token that created it; "" for a password login
+	Made   string `json:"made,omitempty" level:"6"`   // RFC 3339
 }
 
 // ID returns the token's public ID, which cannot be used to log in.

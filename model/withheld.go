@@ -28,10 +28,10 @@ type Withheld struct {
 	Failed bool `json:"failed,omitempty"`
 	// SearchOn is the ID of the first host on which a schedule may try this suspect again, apart from the others of its run.
 	SearchOn string `json:"search-on,omitempty"`
-	// Downgraded is set if Theseus has withheld it because another tool has taken it back. From protocol level 11 on.
-	Downgraded bool `json:"downgraded,omitempty"`
-	// Blamed is set in a person's entry if Theseus has withheld the version too. From protocol level 11 on.
-	Blamed bool `json:"blamed,omitempty"`
+	// Downgraded is set if Theseus has withheld it because another tool has taken it back.
+	Downgraded bool `json:"downgraded,omitempty" level:"11"`
+	// Blamed is set in a person's entry if Theseus has withheld the version too.
+	Blamed bool `json:"blamed,omitempty" level:"11"`
 }
 
 // ByHand reports whether a person has withheld the version.
@@ -46,8 +46,7 @@ type Blame struct {
 	// InBake is set if the fault has shown in a bake. No undo has then tested the evidence.
 	InBake bool `json:"in-bake,omitempty"`
 	// Explains holds the IDs of the runs whose failed bakes had the only suspect too. Their suspects are no longer withheld.
-	// From protocol level 11 on.
-	Explains []string `json:"explains,omitempty"`
+	Explains []string `json:"explains,omitempty" level:"11"`
 }
 
 // WithholdRequest asks to withhold a version.

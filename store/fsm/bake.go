@@ -22,11 +22,12 @@ type RunBake struct {
 	Note      string     `json:"note"`
 
 	// These fields exist from IdentityLevel on.
-	Watch bool         `json:"watch,omitempty"` // the command sets only Bake.Waits, Bake.Crashes and Bake.Earlier
-	Blame *model.Blame `json:"blame,omitempty"` // of Member's failure
+	// Watch is true if the command sets only Bake.Waits, Bake.Crashes and Bake.Earlier.
+	Watch bool         `json:"watch,omitempty" level:"10"`
+	Blame *model.Blame `json:"blame,omitempty" level:"10"` // of Member's failure
 	// At the end of the bake, Proven holds the versions that have passed it. Untried holds those that the others must not get.
-	Proven  Proven                 `json:"proven,omitempty"`
-	Untried []model.PackageVersion `json:"untried,omitempty"`
+	Proven  Proven                 `json:"proven,omitempty" level:"10"`
+	Untried []model.PackageVersion `json:"untried,omitempty" level:"10"`
 }
 
 func bakeRun(e entry, c RunBake) error {

@@ -21,16 +21,9 @@ type UpgradePause struct {
 type UpgradeResume struct {
 	ID     string `json:"id"`
 	Note   string `json:"note"`
-	Ignore string `json:"ignore,omitempty"`
-	// Alerts replaces model.Options.Alerts, with one in each line. From protocol level 11 on.
-	Alerts string `json:"alerts,omitempty"`
-}
-
-func (c UpgradeResume) gate(cluster model.Cluster) error {
-	if c.Ignore == "" || c.Alerts != "" {
-		return gateWaits(c.Alerts != "", "alerts", cluster)
-	}
-	return op{level: IdentityLevel}.gate("the field ignore", cluster)
+	Ignore string `json:"ignore,omitempty" level:"10"`
+	// Alerts replaces model.Options.Alerts, with one in each line.
+	Alerts string `json:"alerts,omitempty" level:"11"`
 }
 
 // UpgradeAbort ends an upgrade after the current step.
@@ -47,7 +40,7 @@ type UpgradeSchedule struct {
 	Before   *model.Schedule `json:"before,omitempty"`
 	Schedule *model.Schedule `json:"schedule,omitempty"`
 	Note     string          `json:"note"`
-	Dropped  bool            `json:"dropped,omitempty"` // the start was missed; Note says why
+	Dropped  bool            `json:"dropped,omitempty" level:"8"` // the start was missed; Note says why
 }
 
 // ScheduleDue starts a scheduled upgrade, if the schedule is unchanged.

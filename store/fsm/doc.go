@@ -7,5 +7,6 @@
 // A new command is a row in one of the tables (see ops), at a protocol level above that of
 // every release. Other versions read what is written here and compare it with their own
 // records: names and fields are only ever added, and a text that a command writes into a
-// record is never reworded. levels.go lists the differences between protocol levels.
+// record is never reworded. A new field declares its protocol level in the struct tag level,
+// and levels.go lists what Apply does differently at each level.
 package fsm

@@ -17,7 +17,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm/outbox"
 )
 
-var freeze = flag.Bool("freeze", false, "add the commands and fields of this build to "+formsFile)
+var freeze = flag.Bool("freeze", false, "add this build's commands and fields to "+formsFile+" and "+fieldLevelsFile)
 
 // formsFile lists every released command with its protocol level, and every released field
 // of a command or record.
@@ -85,6 +85,9 @@ func currentForms() (all []string) {
 // Commands and records are decoded strictly. A removed field makes stored data unreadable,
 // and a new field that is always written stops the members of an older release.
 func TestForms_Released(t *testing.T) {
+	if *freeze {
+		freezeFieldLevels(t)
+	}
 	raw, err := os.ReadFile(formsFile)
 	if err != nil {
 		t.Fatal(err)

@@ -4,11 +4,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
 	"sync"
 
 	"github.com/Masterminds/semver/v3"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm/internal/fieldlevel"
 )
 
 // ErrGate is returned for a command that the cluster version does not allow yet.
@@ -69,7 +71,7 @@ type carrier interface {
 	carried() (name Op, body json.RawMessage, err error)
 }
 
-// gated is a command body whose contents decide whether the cluster allows it.
+// gated is a command body with values that older members can decode, but would misread.
 type gated interface {
 	gate(cluster model.Cluster) error
 }
@@ -104,6 +106,9 @@ func (t Table) gate(name Op, raw json.RawMessage, cluster model.Cluster) error {
 			return fmt.Errorf("command %s: %w", name, err)
 		}
 	}
+	if err := gateFields(raw, reflect.TypeOf(body), cluster); err != nil {
+		return fmt.Errorf("command %s: %w", name, err)
+	}
 	outer, is := body.(carrier)
 	if !is {
 		return nil
@@ -113,4 +118,13 @@ func (t Table) gate(name Op, raw json.RawMessage, cluster model.Cluster) error {
 		return err
 	}
 	return t.gate(inner, raw, cluster)
+}
+
+// gateFields refuses a body that has a field whose level tag is above the cluster's level.
+func gateFields(raw json.RawMessage, body reflect.Type, cluster model.Cluster) error {
+	later, err := fieldlevel.Find(raw, body, cluster.Level)
+	if later == nil {
+		return err
+	}
+	return op{level: later.Level}.gate("the field "+later.Path, cluster)
 }

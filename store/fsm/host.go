@@ -26,15 +26,16 @@ type HostsStart struct {
 	Note   string `json:"note"`
 
 	// These fields exist from EstateLevel on.
-	Schedule string   `json:"schedule,omitempty"` // the name of that schedule
-	Beside   []string `json:"beside,omitempty"`   // IDs of the open runs that the proposer has accepted
+	Schedule string   `json:"schedule,omitempty" level:"9"` // the name of that schedule
+	Beside   []string `json:"beside,omitempty" level:"9"`   // IDs of the open runs that the proposer has accepted
 
-	// Suspects holds the updates that the hosts' present faults point to, in the undo of a run. From IdentityLevel on.
-	Suspects []model.PackageChange `json:"suspects,omitempty"`
+	// Suspects holds the updates that the hosts' present faults point to, in the undo of a run.
+	Suspects []model.PackageChange `json:"suspects,omitempty" level:"10"`
 
 	// These fields exist from ServingLevel on.
-	Withhold []model.Withheld `json:"withhold,omitempty"` // the entries of the undo of a run, in place of Suspects
-	Missed   string           `json:"missed,omitempty"`   // see model.PatchAttempt
+	// Withhold holds the entries of the undo of a run, in place of Suspects.
+	Withhold []model.Withheld `json:"withhold,omitempty" level:"11"`
+	Missed   string           `json:"missed,omitempty" level:"11"` // see model.PatchAttempt
 }
 
 // HostWork records a host's plan during the checks, or its progress during its turn.

@@ -112,8 +112,8 @@ func TestResume_AcceptsLosses(t *testing.T) {
 	if got := c.upgrade().Options.Ignore; len(got) != 1 || got[0] != model.IgnoreNetwork {
 		t.Errorf("the run ignores %v", got)
 	}
-	if accept.gate(model.Cluster{Level: WholeHostLevel}) == nil {
-		t.Error("level 9 allows the field")
+	if opensAt(t, New(OpUpgradeResume, accept)) != IdentityLevel {
+		t.Error("the field must open at level 10")
 	}
 }
 
@@ -224,11 +224,10 @@ func TestHostsStart_Offline(t *testing.T) {
 
 func TestGate_ManifestCommands(t *testing.T) {
 	a := model.Archive{Service: "db", Services: []model.ServiceBuild{{Name: "db", Commands: []string{"drain", "prepare"}}}}
-	for _, c := range []gated{StageAnnounce{Staging: model.Staging{Archive: a}}, ServiceRestart{Upgrade: model.Upgrade{Archive: a}}, UpgradeChecked{Ranks: map[string]int{}}} {
-		if at7, at8 := c.gate(model.Cluster{Level: 7}), c.gate(model.Cluster{Level: 8}); !errors.Is(at7, ErrGate) || at8 != nil {
-			t.Errorf("%T: %v at level 7, and %v at level 8", c, at7, at8)
-		}
-	}
+	wantOpenAt(t, 8,
+		New(OpStageAnnounce, StageAnnounce{Staging: model.Staging{Archive: a}}),
+		New(OpServiceRestart, ServiceRestart{Upgrade: model.Upgrade{Archive: a}}),
+		New(OpUpgradeChecked, UpgradeChecked{Ranks: map[string]int{"db": 1}}))
 }
 
 func TestPreparation_NotUndoneWhileNeeded(t *testing.T) {
@@ -248,25 +247,25 @@ func TestPreparation_NotUndoneWhileNeeded(t *testing.T) {
 
 func TestGate_WholeHost(t *testing.T) {
 	others := model.Archive{Hosts: &model.HostRun{Patch: true, RestartOthers: true}}
-	all := []gated{HostsStart{Upgrade: model.Upgrade{Archive: others}}, StageAnnounce{Staging: model.Staging{Archive: others}}}
+	undo := model.Archive{Hosts: &model.HostRun{Patch: true, Undo: true}}
+	wantOpenAt(t, 9,
+		New(OpHostsStart, HostsStart{Upgrade: model.Upgrade{Archive: others}}),
+		New(OpHostsStart, HostsStart{Upgrade: model.Upgrade{Archive: undo}}),
+		New(OpStageAnnounce, StageAnnounce{Staging: model.Staging{Archive: others}}),
+		New(OpMaintenanceStep, MaintenanceStep{Serving: true}),
+		New(OpMaintenanceEnter, MaintenanceEnter{Maintenance: model.Maintenance{Serving: true}}))
 	for _, s := range []model.PatchSchedule{{NoReboot: true}, {RestartOthers: true}, {Options: &model.PatchOptions{}}} {
-		all = append(all, PatchSchedule{Schedule: &s})
+		wantOpenAt(t, 9, New(OpPatchSchedule, PatchSchedule{Schedule: &s}))
 	}
-	all = append(all, MaintenanceStep{Serving: true}, MaintenanceEnter{Maintenance: model.Maintenance{Serving: true}})
-	all = append(all, HostsStart{Upgrade: model.Upgrade{Archive: model.Archive{Hosts: &model.HostRun{Patch: true, Undo: true}}}})
 	one := []string{"ssh.service"}
 	for _, w := range []model.HostWork{{Others: one}, {Stale: one}, {Warnings: one}, {Unplanned: one},
 		{Undo: &model.HostUndo{}}, {Stage: model.HostUndoing}, {Packages: []model.PackageChange{{SecurityUnknown: true}}}} {
-		if err := (HostWork{Work: HostWorkAt(8, w)}).gate(model.Cluster{Level: 8}); err != nil {
-			t.Errorf("%+v, reduced to level 8: %v", w, err)
-		}
+		wantOpenAt(t, 8, New(OpHostWork, HostWork{Work: HostWorkAt(8, w)}))
 		rows := []model.Progress{{Host: &w}}
-		all = append(all, HostWork{Work: HostWorkAt(9, w)}, UpgradeStart{Members: rows}, HostsStart{Upgrade: model.Upgrade{Members: rows}})
-	}
-	for _, c := range all {
-		if at8, at9 := c.gate(model.Cluster{Level: 8}), c.gate(model.Cluster{Level: 9}); !errors.Is(at8, ErrGate) || at9 != nil {
-			t.Errorf("%+v: %v at level 8, and %v at level 9", c, at8, at9)
-		}
+		wantOpenAt(t, 9,
+			New(OpHostWork, HostWork{Work: HostWorkAt(9, w)}),
+			New(OpUpgradeStart, UpgradeStart{Members: rows}),
+			New(OpHostsStart, HostsStart{Upgrade: model.Upgrade{Members: rows}}))
 	}
 }
 

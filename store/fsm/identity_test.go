@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"errors"
 	"testing"
 
 	"github.com/theseusd/theseus/internal/estate/lease"
@@ -18,10 +17,7 @@ func TestGate_Identity(t *testing.T) {
 		}
 	}
 	for _, m := range members {
-		c := MemberReport{Member: m}
-		if at9, at10 := c.gate(model.Cluster{Level: 9}), c.gate(model.Cluster{Level: 10}); !errors.Is(at9, ErrGate) || at10 != nil {
-			t.Errorf("%+v: %v at level 9, and %v at level 10", m, at9, at10)
-		}
+		wantOpenAt(t, 10, New(OpMemberReport, MemberReport{Member: m}))
 	}
 }
 
@@ -39,11 +35,16 @@ func TestPreparationNeeded_AcrossNames(t *testing.T) {
 
 func TestGate_Fronts(t *testing.T) {
 	in := model.Instance{Fronts: []string{"patroni"}}
-	c := MemberReport{Member: model.Member{Services: []model.Instance{in}}}
-	if at10, at11 := c.gate(model.Cluster{Level: 10}), c.gate(model.Cluster{Level: 11}); !errors.Is(at10, ErrGate) || at11 != nil {
-		t.Errorf("%v at level 10, and %v at level 11", at10, at11)
-	}
+	wantOpenAt(t, 11, New(OpMemberReport, MemberReport{Member: model.Member{Services: []model.Instance{in}}}))
 	if InstanceAt(10, in).Fronts != nil {
 		t.Error("level 10 keeps the field")
+	}
+}
+
+// The monitor passes level 0 while it does not know the cluster's level.
+func TestInstanceAt_KeepsOlderFields(t *testing.T) {
+	got := InstanceAt(0, model.Instance{Registered: true, DebVersion: "1-1", Cluster: "x"})
+	if !got.Registered || got.DebVersion == "" || got.Cluster != "" {
+		t.Errorf("level 0 has %+v", got)
 	}
 }

@@ -25,7 +25,7 @@ type JobMake struct {
 	By     string `json:"by"`
 	Reason string `json:"reason"`
 
-	IgnoreQuorum bool `json:"ignore-quorum,omitempty"`
+	IgnoreQuorum bool `json:"ignore-quorum,omitempty" level:"8"`
 }
 
 // JobTake assigns a job to a runner, if the job's epoch is unchanged. The epoch identifies one assignment, so

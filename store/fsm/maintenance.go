@@ -21,8 +21,8 @@ type MaintenanceEnter struct {
 	Note        string            `json:"note"`
 
 	// These fields exist from EstateLevel on.
-	Beside []string   `json:"beside,omitempty"` // as in HostsStart
-	Seen   lease.Seen `json:"seen,omitzero"`
+	Beside []string   `json:"beside,omitempty" level:"9"` // as in HostsStart
+	Seen   lease.Seen `json:"seen,omitzero" level:"9"`
 }
 
 // MaintenanceStep is a compare-and-set on the step of a maintenance. The member on that host sends it.
@@ -33,7 +33,7 @@ type MaintenanceStep struct {
 	To     model.MaintenanceStep `json:"to"` // "" ends the maintenance
 	Why    string                `json:"why,omitempty"`
 	// Serving becomes model.Maintenance.Serving, from protocol level 9 on.
-	Serving bool `json:"serving,omitempty"`
+	Serving bool `json:"serving,omitempty" level:"9"`
 }
 
 // MaintenanceExit ends a host's maintenance.

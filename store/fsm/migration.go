@@ -30,7 +30,7 @@ type JobPace struct {
 	Paused string `json:"paused"`
 	Note   string `json:"note"`
 	// Stalled is true if the job is paused for lack of progress. It is ignored unless Paused changes.
-	Stalled bool `json:"stalled,omitempty"`
+	Stalled bool `json:"stalled,omitempty" level:"8"`
 }
 
 // JobWrite is a write by a job's runner. It is refused if the runner has been replaced (S29).

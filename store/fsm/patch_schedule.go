@@ -20,7 +20,7 @@ const (
 type PatchSchedule struct {
 	Schedule *model.PatchSchedule `json:"schedule,omitempty"`
 	By       string               `json:"by"`
-	Remove   string               `json:"remove,omitempty"` // the name of the schedule to remove, from EstateLevel on
+	Remove   string               `json:"remove,omitempty" level:"9"` // the name of the schedule to remove
 }
 
 // PatchAttempt records the result of the scheduled patch in one opening of the maintenance window, and queues a
@@ -28,9 +28,9 @@ type PatchSchedule struct {
 type PatchAttempt struct {
 	Attempt  model.PatchAttempt `json:"attempt"`
 	Notice   *model.Notice      `json:"notice,omitempty"`
-	Schedule string             `json:"schedule,omitempty"` // its name, from EstateLevel on
-	// Ready only records that the cause of the last refusal is gone. From IdentityLevel on.
-	Ready bool `json:"ready,omitempty"`
+	Schedule string             `json:"schedule,omitempty" level:"9"` // its name, from EstateLevel on
+	// Ready only records that the cause of the last refusal is gone.
+	Ready bool `json:"ready,omitempty" level:"10"`
 }
 
 // scheduleKey returns the key of a patch schedule. The default schedule has the name "".

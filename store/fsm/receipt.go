@@ -23,8 +23,9 @@ type ReceiptPut struct {
 	Receipt model.SignedReceipt `json:"receipt"`
 
 	// These fields exist from EstateLevel on.
-	Packed string `json:"packed,omitempty"` // the payload of Receipt; see evidence.Pack
-	Idle   bool   `json:"idle,omitempty"`   // the run has changed nothing, so the receipt is not kept as evidence
+	Packed string `json:"packed,omitempty" level:"9"` // the payload of Receipt; see evidence.Pack
+	// Idle is true if the run has changed nothing, so the receipt is not kept as evidence.
+	Idle bool `json:"idle,omitempty" level:"9"`
 }
 
 // receiptsKept is the number of recent receipts. The oldest are evicted, and stay only in the evidence.

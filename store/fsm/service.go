@@ -72,7 +72,7 @@ type ServiceBackup struct {
 // ServiceRestart stages and starts a rolling restart, which has no package.
 type ServiceRestart struct {
 	Upgrade model.Upgrade `json:"upgrade"`
-	Beside  []string      `json:"beside,omitempty"` // as in HostsStart
+	Beside  []string      `json:"beside,omitempty" level:"9"` // as in HostsStart
 	Note    string        `json:"note"`
 }
 

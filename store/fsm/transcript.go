@@ -51,7 +51,7 @@ type UpgradeEvent struct {
 	Took   string `json:"took,omitempty"`
 	Note   string `json:"note"`
 	// Refusal is why a scheduled start was refused. Member is then empty.
-	Refusal string `json:"refusal,omitempty"`
+	Refusal string `json:"refusal,omitempty" level:"8"`
 }
 
 // Command returns the event as a command for a cluster. Below protocol level 7 it is a plain note without an

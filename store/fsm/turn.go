@@ -39,9 +39,9 @@ type TurnStep struct {
 	Note    string     `json:"note"`
 	Failed  bool       `json:"failed"` // the build itself failed: remember its digest
 	// LeftUnhealthy is set if a rollback continued although the reverted instance was unhealthy.
-	LeftUnhealthy bool `json:"left-unhealthy,omitempty"`
+	LeftUnhealthy bool `json:"left-unhealthy,omitempty" level:"8"`
 
-	ProbationAt time.Duration `json:"probation-at,omitempty"` // see model.Turn
+	ProbationAt time.Duration `json:"probation-at,omitempty" level:"11"` // see model.Turn
 }
 
 // UpgradeChecked is the result of a member's trial run in this run of the upgrade.
@@ -52,7 +52,7 @@ type UpgradeChecked struct {
 	Findings []string `json:"findings"`
 	Note     string   `json:"note"`
 	// Ranks holds the answers of the host's rank commands, by service.
-	Ranks map[string]int `json:"ranks,omitempty"`
+	Ranks map[string]int `json:"ranks,omitempty" level:"8"`
 }
 
 // UpgradeMember reports that a member was skipped, has returned or is verified.

@@ -20,11 +20,9 @@ const (
 type Allow struct {
 	model.PackageVersion
 	Run string `json:"run,omitempty"`
-	// Prune removes only a person's entry with that very name and version, unless it is Blamed. From ServingLevel on.
-	Prune bool `json:"prune,omitempty"`
+	// Prune removes only a person's entry with that very name and version, unless it is Blamed.
+	Prune bool `json:"prune,omitempty" level:"11"`
 }
-
-func (c Allow) gate(cluster model.Cluster) error { return gateWaits(c.Prune, "prune", cluster) }
 
 func (c Allow) describe() string {
 	if c.Run != "" {

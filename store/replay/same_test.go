@@ -43,3 +43,16 @@ func TestScenario_DigestOfEachLevel(t *testing.T) {
 		t.Errorf("%s\nThis build has:\n%s", diff, now)
 	}
 }
+
+// The scenario stands for what members propose, so the leader must allow it at each level.
+func TestScenario_PassesTheGate(t *testing.T) {
+	table := fsm.NewTable()
+	for level := fsm.FirstLevel; level <= fsm.Level; level++ {
+		cluster := model.Cluster{Version: scenarioOld, Level: level}
+		for _, e := range Scenario(cluster).entries {
+			if err := table.Gate(e.Data, cluster); err != nil {
+				t.Errorf("level %d: %v", level, err)
+			}
+		}
+	}
+}

@@ -1,0 +1,133 @@
+package fsm
+
+import (
+	"fmt"
+
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+)
+
+// This file has the gate's rules on values: run options, kinds of run, stages of a host's work, and the commands
+// of a manifest. An older member decodes such a value, and then ignores or misreads it.
+
+func (c UpgradeStart) gate(cluster model.Cluster) error {
+	if err := gateOptions(c.Options, cluster); err != nil {
+		return err
+	}
+	return gateStages(c.Members, cluster)
+}
+
+func (c ScheduleDue) gate(cluster model.Cluster) error {
+	return UpgradeStart{Options: c.Schedule.Options, Members: c.Members}.gate(cluster)
+}
+
+func (c UpgradeSchedule) gate(cluster model.Cluster) error {
+	for _, s := range []*model.Schedule{c.Before, c.Schedule} {
+		if s == nil {
+			continue
+		}
+		if err := gateOptions(s.Options, cluster); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c StageAnnounce) gate(cluster model.Cluster) error {
+	return gateArchive(c.Staging.Archive, cluster)
+}
+
+func (c StageCommit) gate(cluster model.Cluster) error { return gateRun(c.Upgrade, cluster) }
+
+func (c ServiceRestart) gate(cluster model.Cluster) error { return gateRun(c.Upgrade, cluster) }
+
+func (c HostsStart) gate(cluster model.Cluster) error { return gateRun(c.Upgrade, cluster) }
+
+func (c HostWork) gate(cluster model.Cluster) error { return gateStage(c.Work.Stage, cluster) }
+
+func gateRun(up model.Upgrade, cluster model.Cluster) error {
+	if err := gateArchive(up.Archive, cluster); err != nil {
+		return err
+	}
+	return UpgradeStart{Options: up.Options, Members: up.Members}.gate(cluster)
+}
+
+// gateArchive refuses a kind of run, or a manifest's command, that is newer than the cluster's level.
+func gateArchive(a model.Archive, cluster model.Cluster) error {
+	k := kind.OfArchive(a)
+	if err := (op{level: k.Level}).gate("a run of the kind "+k.ID, cluster); err != nil {
+		return err
+	}
+	return GateCommands(a.Services, cluster)
+}
+
+// GateCommands refuses builds whose manifest has a command that is too new for the cluster's level, because
+// older members would skip that command.
+func GateCommands(builds []model.ServiceBuild, cluster model.Cluster) error {
+	for _, b := range builds {
+		if name := manifest.Level8(b.Commands...); name != "" && cluster.Level < 8 {
+			return op{level: 8}.gate("the "+name+" command of "+b.Name, cluster)
+		}
+	}
+	return nil
+}
+
+// GateDebVersions reports whether a cluster may record the Debian versions of services.
+func GateDebVersions(cluster model.Cluster) error {
+	return op{level: 8}.gate("the Debian version of a service", cluster)
+}
+
+// optionLevels holds the protocol level of each option in Options.More.
+func optionLevels() map[string]int {
+	return map[string]int{
+		model.OptionHealthWait: 7, model.OptionMaxUnavailable: 7,
+		model.OptionOn: EstateLevel, model.OptionParallel: EstateLevel, model.OptionApart: EstateLevel,
+		model.OptionFirst: EstateLevel, model.OptionBake: EstateLevel, model.OptionRequireApproval: ServingLevel,
+	}
+}
+
+// GateOption returns an error unless a cluster's protocol level allows an option of Options.More.
+func GateOption(name string, cluster model.Cluster) error {
+	level, known := optionLevels()[name]
+	if !known {
+		return fmt.Errorf("run option %q: not known to this version", name)
+	}
+	return op{level: level}.gate("run option "+name, cluster)
+}
+
+func gateOptions(o model.Options, cluster model.Cluster) error {
+	for name := range o.More {
+		if err := GateOption(name, cluster); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// stageLevel returns the protocol level of a stage, or 0 if the stage is as old as the work of hosts.
+func stageLevel(stage model.HostStage) int {
+	switch stage {
+	case model.HostUndoing:
+		return WholeHostLevel
+	case model.HostAwaitingStop:
+		return ServingLevel
+	}
+	return 0
+}
+
+func gateStage(stage model.HostStage, cluster model.Cluster) error {
+	return op{level: stageLevel(stage)}.gate("the stage "+string(stage), cluster)
+}
+
+func gateStages(rows []model.Progress, cluster model.Cluster) error {
+	for _, row := range rows {
+		if row.Host == nil {
+			continue
+		}
+		if err := gateStage(row.Host.Stage, cluster); err != nil {
+			return err
+		}
+	}
+	return nil
+}
