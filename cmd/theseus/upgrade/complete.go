@@ -2,12 +2,14 @@ package upgrade
 
 import (
 	"encoding/json"
+	"io"
 
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
+	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -41,10 +43,28 @@ func complete(a *cli.App, c *cobra.Command, api *client.Client, without []string
 	if err := api.Complete(c.Context(), without, &raw); err != nil {
 		return cli.UnlessWaited(c.Context(), err, "the upgrade may still be completed: see theseus system upgrade status")
 	}
-	if string(raw) == "{}" { // the upgrade was already unstaged, so there is no state to show
-		return a.Tell(nil, "completed")
+	answer, err := table.Decode[model.Profile](raw)
+	if err != nil {
+		return err
+	}
+	if len(answer.Params) == 0 {
+		return showUnstaged(a, c, api, raw)
 	}
 	return a.ShowChanged(c, raw, runs.StatusTable)
+}
+
+// showUnstaged reports the completion of an upgrade that was already unstaged, and so has no status. It names
+// the version, because a package that was unstaged since then may have failed.
+func showUnstaged(a *cli.App, c *cobra.Command, api *client.Client, raw json.RawMessage) error {
+	noRows := func(io.Writer, json.RawMessage) error { return nil }
+	if err := a.ShowChanged(c, raw, noRows); err != nil {
+		return err
+	}
+	var info model.Info
+	if _, err := api.Read(c.Context(), "info", nil, &info); err != nil {
+		return a.Tell(nil, "completed, and nothing is staged; the cluster version could not be read: %v", err)
+	}
+	return a.Tell(nil, "completed: the cluster version is %s, and nothing is staged", info.ClusterVersion)
 }
 
 // completionChecksData reports whether completion verifies migrated data. It is false if the server does not say.
