@@ -3,11 +3,15 @@ package main
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -67,31 +71,94 @@ func TestFollow_OwnHostReboots(t *testing.T) {
 }
 
 func TestStage_SaysWhyItWaits(t *testing.T) {
-	stageUntilTold(t, "uploads", "it waits for n3")
-	stageUntilTold(t, "profiles", "the cluster has not accepted the package yet")
+	const (
+		begun  = "1.1.0 is being staged by admin through n1 since 2020-01-01T00:00:00Z"
+		remedy = ": `theseus system upgrade status --follow` waits for it"
+		copied = "waiting: the members are copying and verifying this package\n"
+		slow   = "waiting: this package still needs n3 to verify its copy; " +
+			"to leave out a slow member, stage it again with --exclude NAME\n"
+	)
+	progress := []string{
+		begun + ", and waits for n1, n2, n3 to verify their copies",
+		begun + ", and waits for n2, n3 to verify their copies",
+		begun + ", and waits for n3 to verify its copy",
+	}
+	refusal := func(about, key, text string) string {
+		return fmt.Sprintf(`{"Model":%q,"Key":%q,"Messages":[%q],"Code":404}`, about, key, text)
+	}
+	own := fmt.Sprintf("%x", sha256.Sum256([]byte("zip")))
+	var first, next []string
+	for _, text := range progress {
+		first = append(first, refusal("uploads", own, text+remedy))
+		next = append(next, fmt.Sprintf(`{"Params":{"status":"finished","completed":true,"staging":%q}}`, text))
+	}
+	file := filepath.Join(t.TempDir(), "p.zip")
+	if err := os.WriteFile(file, []byte("zip"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct {
+		file     string
+		statuses []string
+		want     string
+	}{
+		"a file":                    {file, first, copied + slow},
+		"stdin":                     {"-", first, copied + slow},
+		"after a completed upgrade": {file, next, copied + slow},
+		"behind another package":    {file, []string{refusal("uploads", "ab", begun)}, "waiting: " + begun + "\n"},
+		"not accepted": {"-", []string{refusal("profiles", "", "nothing is staged")},
+			"waiting: the cluster has not accepted the package yet; " +
+				"every member is asked first, and a silent one delays that\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if diff := cmp.Diff(c.want, waitsOfUpload(t, c.file, c.statuses)); diff != "" {
+				t.Errorf("(-want +got):\n%s", diff)
+			}
+		})
+	}
 }
 
-// stageUntilTold holds an upload until the command has printed why. The member's status is a 404 about a collection.
-func stageUntilTold(t *testing.T, collection, why string) {
-	told, tell := context.WithTimeout(t.Context(), 5*time.Minute)
-	defer tell()
+// waitsOfUpload stages a file, and returns the lines that say why the command waits. Once the member has the
+// whole upload, it answers with each of the statuses. It ends the upload when it has repeated the last one.
+func waitsOfUpload(t *testing.T, file string, statuses []string) string {
+	const repeats = 5
+	received, explained := make(chan struct{}), make(chan struct{})
+	var polls atomic.Int64
 	member := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		if r.Method == http.MethodGet {
+		switch {
+		case r.Method != http.MethodGet:
+			io.Copy(io.Discard, r.Body)
+			close(received)
+			<-explained
+			io.WriteString(w, "{}")
+		case strings.HasSuffix(r.URL.Path, "/status"):
+			<-received
+			poll := int(polls.Add(1))
+			if poll == len(statuses)+repeats {
+				close(explained)
+			}
+			status := statuses[min(poll, len(statuses))-1]
+			if strings.Contains(status, `"Code":404`) {
+				w.WriteHeader(http.StatusNotFound)
+			}
+			io.WriteString(w, status)
+		default:
 			w.WriteHeader(http.StatusNotFound)
-			io.WriteString(w, `{"Model":"`+collection+`","Messages":["it waits for n3"],"Code":404}`)
-			return
+			io.WriteString(w, `{"Model":"uploads","Messages":["nothing of it"],"Code":404}`)
 		}
-		io.Copy(io.Discard, r.Body)
-		<-told.Done()
-		io.WriteString(w, "{}")
 	}))
 	defer member.Close()
-	stderr := &cancelOn{text: "waiting: " + why, cancel: tell}
-	a := &cli.App{Stdin: strings.NewReader("zip"), Stdout: io.Discard, Stderr: stderr, Env: func(string) string { return "" },
-		ExplainAfter: time.Millisecond}
-	code := run(t.Context(), a, []string{"system", "upgrade", "stage", "-", "-k", "-E", member.URL})
-	if code != 0 || strings.Count(stderr.String(), stderr.text) != 1 {
-		t.Errorf("exit code %d:\n%s", code, stderr)
+	var stderr bytes.Buffer
+	a := &cli.App{Stdin: strings.NewReader("zip"), Stdout: io.Discard, Stderr: &stderr,
+		Env: func(string) string { return "" }, ExplainAfter: time.Millisecond}
+	if code := run(t.Context(), a, []string{"system", "upgrade", "stage", file, "-k", "-E", member.URL}); code != 0 {
+		t.Errorf("exit code %d:\n%s", code, &stderr)
 	}
+	var waits string
+	for line := range strings.Lines(stderr.String()) {
+		if strings.HasPrefix(line, "waiting: ") {
+			waits += line
+		}
+	}
+	return waits
 }

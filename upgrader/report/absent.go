@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -45,11 +46,11 @@ func stagingText(p ledger.Picture) string {
 	case len(late) == 0:
 		return text
 	case !s.Sealed:
-		return text + ", and waits for " + strings.Join(late, ", ") + " to report free space"
+		return text + legacy.StagingWaitsFor + strings.Join(late, ", ") + " to report free space"
 	case len(late) == 1:
-		return text + ", and waits for " + late[0] + " to verify its copy"
+		return text + legacy.StagingWaitsFor + late[0] + " to verify its copy"
 	}
-	return text + ", and waits for " + strings.Join(late, ", ") + " to verify their copies"
+	return text + legacy.StagingWaitsFor + strings.Join(late, ", ") + " to verify their copies"
 }
 
 // RefuseAbsent returns the error for an operation that needs an upgrade on record. During a staging, the

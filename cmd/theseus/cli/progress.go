@@ -77,6 +77,13 @@ func (p *Progress) Sent() int64 {
 	return p.sent
 }
 
+// Whole reports whether everything was sent.
+func (p *Progress) Whole() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.whole
+}
+
 // Waiting reports why the upload stands still.
 func (p *Progress) Waiting(why string) {
 	p.mu.Lock()

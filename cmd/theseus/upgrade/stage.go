@@ -68,7 +68,8 @@ func Stage(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, e
 	p := a.Progress(in, in.Size, "the package is being checked")
 	ctx, cancel := context.WithCancel(c.Context())
 	defer cancel()
-	go explainWaits(ctx, api, p, a.ExplainAfter)
+	waits := &uploadWaits{api: api, progress: p, digest: in.Digest}
+	go waits.explain(ctx, a.ExplainAfter)
 	if in.Digest == "" {
 		blob, created, err = api.Stage(c.Context(), p, in.Size, exclude...)
 		p.End()
@@ -82,34 +83,6 @@ func Stage(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, e
 		return blob, false, a.Tell(nil, "this package is staged already")
 	}
 	return blob, true, a.Tell(nil, "%s", stagedOn(exclude))
-}
-
-// explainWaits reports the state of the staging whenever an upload has stood still for an interval, until ctx is done.
-func explainWaits(ctx context.Context, api *client.Client, p *cli.Progress, interval time.Duration) {
-	ticks := time.Tick(interval) // nil for 0
-	for told := ""; ; {
-		sent := p.Sent()
-		select {
-		case <-ticks:
-		case <-ctx.Done():
-			return
-		}
-		if p.Sent() != sent {
-			continue
-		}
-		u, err := api.Upgrade(ctx, false) // the upload reports any failure of the member
-		state := u.Staging
-		if e, is := errors.AsType[*model.Error](err); is && e.Model == "uploads" {
-			state = strings.Join(e.Messages, "; ")
-		}
-		if state == "" && told == "" {
-			state = "the cluster has not accepted the package yet; every member is asked first, and a silent one delays that"
-		}
-		if state != "" && state != told {
-			told = state
-			p.Waiting(state)
-		}
-	}
 }
 
 // stagedOn describes which members have the package. Excluded members receive it later through the Raft log.
