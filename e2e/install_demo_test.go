@@ -53,14 +53,22 @@ func tryDemo(t *testing.T, bin string) {
 
 	env := []string{"PATH=" + os.Getenv("PATH"), "THESEUS_PROBATION=1s"}
 	runBlocks(t, t.TempDir(), env, login, []block{{
-		page:   "the bad build",
-		code:   "theseus system upgrade " + packages[2] + " || [ $? = 7 ]\ntheseus system upgrade unstage\n",
-		output: "Error: the upgrade failed: ... died 3 times ...\n",
+		page: "the bad build",
+		code: "theseus system upgrade " + packages[2] + " --on-failure rollback || [ $? = 7 ]\n" +
+			"theseus system upgrade why -o table\n" +
+			"theseus system upgrade unstage\n",
+		output: "Error: the upgrade failed: rolled back to 1.0.0; cause: n2: theseusd died 3 times ...\n" +
+			"ended rolled back to 1.0.0; cause: n2: theseusd died 3 times ...\n",
 	}}, "sh", "-eu")
 
 	docs := filepath.Join(builder.Root(), "docs")
 	self, services := blocksOf(t, filepath.Join(docs, readmeSelf)), blocksOf(t, filepath.Join(docs, readmeServices))
-	runBlocks(t, clone, env, "", slices.Concat(self, services), "sh", "-eu")
+	completion := []block{{
+		page:   "complete after unstage",
+		code:   "theseus system upgrade unstage\ntheseus system upgrade complete -o table\n",
+		output: "completed: the cluster version is 1.0.2, and nothing is staged\n",
+	}}
+	runBlocks(t, clone, env, "", slices.Concat(self, services, completion), "sh", "-eu")
 	wantExcerpt(t, filepath.Join(builder.Root(), "README.md"), filepath.Join(temporary, "status.json"))
 
 	check(t, demo.Cancel())

@@ -90,7 +90,8 @@ func TestHops_Resume(t *testing.T) {
 		}
 		check(t, h.c.Staged(ctx, m, h.file(1)))
 		h.exits(t, 6, to(4, "--hold"), "(staged; it will be resumed)", "verified the cluster on "+v[1], "theseus system upgrade complete")
-		h.exits(t, 0, to(2, "--soak", "1h"), "(finished; it will be resumed)", "completed "+v[1], "hop 2 of 2", "not completed")
+		h.exits(t, 0, to(2, "--soak", "1h"), "(finished; it will be resumed)", "completed "+v[1], "hop 2 of 2",
+			"waits for  the end of the soak")
 		h.exits(t, 124, to(4, "--soak", "1h", "--max-wait", "3s"))
 		if s := must[lab.Status](t)(h.c.UpToDate(ctx, m)); s.To != v[2] || s.Outcome != model.OutcomeSoaking {
 			t.Fatalf("the soak was cut short: %+v", s)
@@ -111,7 +112,7 @@ func TestHops_RerunCompletesHeldLastHop(t *testing.T) {
 	h.publish(t, 0)
 	to := []string{"--to", h.versions[1], "--service", h.name, "--yes", "--probation", "0s"}
 	for range 2 {
-		h.exits(t, 0, append(to, "--hold"), "not completed")
+		h.exits(t, 0, append(to, "--hold"), "completion is on hold")
 	}
 	h.exits(t, 0, to, "--hold keeps it on hold", "completed "+h.versions[1]+": it cannot be rolled back")
 }

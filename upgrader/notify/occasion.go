@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
@@ -94,7 +95,7 @@ func ended(p ledger.Picture, u *model.Upgrade) []model.Notice {
 		if u.Asked != "" {
 			n.Type = model.NoticeRolledBack
 		}
-		n.About.Reason = rollbackReason(u)
+		n.About.Reason = legacy.WithRollbackCause(rollbackReason(u), u.Back, u.Transcript)
 		n.Text = fmt.Sprintf("%s was rolled back", subject(u)) + because(n.About.Reason)
 	default:
 		return nil

@@ -151,6 +151,17 @@ func TestWaiting_SameIDDuringCatchUp(t *testing.T) {
 	}
 }
 
+func TestDueNotices_CauseOfRollback(t *testing.T) {
+	u := sample.Rollout()
+	u.Phase, u.Back = model.PhaseFailed, model.BackDone
+	started(u)
+	u.Transcript = append(u.Transcript, "T rolling back to 1.0.0: n3: not verified within 1h")
+	all := dueNotices(ledger.Picture{Upgrade: u, Members: sample.Members()}, nil)
+	if len(all) != 1 || !strings.HasSuffix(all[0].Text, "; cause: n3: not verified within 1h") {
+		t.Errorf("the messages are %+v", all)
+	}
+}
+
 func TestDueNotices_RolledBackOrFailedType(t *testing.T) {
 	for _, c := range []struct{ name, asked, back, want string }{
 		{"requested", "alice", model.BackDone, "upgrade.rolled-back"},

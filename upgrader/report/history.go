@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/internal/text/timetext"
@@ -165,11 +166,11 @@ func Summary(u model.Upgrade, now map[string]model.Member) Past {
 		Outcome: pastOutcome(u), AskedBy: askedBy(&u), Restart: u.Archive.Restart, Hosts: u.Archive.Hosts, FromLabel: from, ToLabel: to}
 }
 
-// pastFinal returns the final state. After a rollback it adds the failures that preceded it, since a history
-// entry has no member rows.
+// pastFinal returns the final state. After a rollback whose cause it lacks, it adds the failures that preceded
+// the rollback, since a history entry has no member rows.
 func pastFinal(u model.Upgrade, now map[string]model.Member) string {
 	final := finalOf(&u, now)
-	if outcomeOf(&u) != model.OutcomeRolledBack {
+	if outcomeOf(&u) != model.OutcomeRolledBack || legacy.RollbackCause(u.Transcript) != "" {
 		return final
 	}
 	for _, row := range u.Members {

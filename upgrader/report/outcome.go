@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/text/natural"
 	"github.com/theseusd/theseus/model"
@@ -35,7 +36,7 @@ func outcomeOf(up *model.Upgrade) model.Outcome {
 // state, since excluded members catch up later.
 func finalOf(up *model.Upgrade, members map[string]model.Member) string {
 	if up.Phase != model.PhaseFinished {
-		return up.Final
+		return legacy.WithRollbackCause(up.Final, up.Back, up.Transcript)
 	}
 	var behind []string
 	for _, row := range up.Members {

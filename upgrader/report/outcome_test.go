@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
@@ -37,5 +38,40 @@ func TestOutcome(t *testing.T) {
 	}
 	if got := pastOutcome(*in(model.PhaseRolling, func(u *model.Upgrade) { u.Stop = true })); got != model.OutcomeStopped {
 		t.Errorf("unstaged while running: %q", got)
+	}
+}
+
+func TestFinalState_CauseOfRollback(t *testing.T) {
+	const (
+		automatic = "T rolling back to 1.0.0: n3: not verified within 1h"
+		done      = "rolled back to 1.0.0"
+		failed    = "the rollback to 1.0.0 failed: n2: not back"
+	)
+	for name, c := range map[string]struct {
+		back, final string
+		transcript  []string
+		want        string
+	}{
+		"automatic": {model.BackDone, done, []string{automatic}, done + "; cause: n3: not verified within 1h"},
+		"automatic, and it failed": {model.BackFailed, failed, []string{automatic},
+			failed + "; cause of the rollback: n3: not verified within 1h"},
+		"failed for its cause": {model.BackFailed, failed, []string{"T rolling back to 1.0.0: n2: not back"}, failed},
+		"requested in a later run": {model.BackDone, done,
+			[]string{automatic, "T rolling back to 1.0.0, asked by a: b"}, done},
+		"a later run failed": {"", "n1: no room", []string{automatic}, "n1: no room"},
+	} {
+		u := sample.Reverting()
+		u.Phase, u.Back, u.Final = model.PhaseFailed, c.back, c.final
+		u.Transcript = c.transcript
+		if c.want != c.final {
+			u.Member("n2").Reason = "not verified" // the history must not add a second cause
+		}
+		p := ledger.Picture{Upgrade: u, Members: sample.Members()}
+		if got := Profile(p).Params["final-state"]; got != c.want {
+			t.Errorf("%s: the profile has %q, want %q", name, got, c.want)
+		}
+		if got := Summary(*u, p.Members).Final; got != c.want {
+			t.Errorf("%s: the history has %q, want %q", name, got, c.want)
+		}
 	}
 }

@@ -188,7 +188,7 @@ func skip(v Situation) Action {
 
 // TurnBack begins a rollback of every member that no longer runs its original image.
 func TurnBack(v Situation) Action {
-	note := "rolling back to " + pass.Origin(v.whole)
+	note := legacy.RollingBack + pass.Origin(v.whole)
 	if v.U.Rollback != "" {
 		note += ", asked by " + v.U.Rollback
 	} else {

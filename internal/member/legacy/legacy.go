@@ -1,6 +1,7 @@
 // Package legacy recovers state from the text of records that were written at an earlier protocol level,
 // which had no field for that state. Callers use the field if it is set. The texts here must not change:
-// members still write them while their cluster is at such a level.
+// members still write them while their cluster is at such a level. It also reads the few facts that every
+// release gives only as text, because the CLI must understand the release that it upgrades.
 package legacy
 
 import (
@@ -52,7 +53,7 @@ func phaseIn(text string) model.Phase {
 		return phase
 	case strings.HasPrefix(text, Started+" "):
 		return model.PhaseChecking
-	case strings.HasPrefix(text, "rolling back to "):
+	case strings.HasPrefix(text, RollingBack):
 		return model.PhaseReverting
 	case strings.HasPrefix(text, "rolled back to "):
 		return model.PhaseFailed

@@ -153,14 +153,25 @@ func ReportEnd(a *cli.App, last client.Upgrade) error {
 	if next := backgroundAdvice(last); next != "" {
 		return a.Tell(nil, "%s", next)
 	}
-	if last.Completed || last.WaitingFor == nil {
-		return nil
+	if !last.Completed && last.WaitingFor != nil {
+		tellNextSteps(a, last.WaitingFor)
 	}
-	until := ""
-	if last.WaitingFor.Until != "" {
-		until = " (at " + last.WaitingFor.Until + ")"
+	return nil
+}
+
+// tellNextSteps prints what the completion of a finished run waits for, and the operator's choices. It uses the
+// labels of the live screen.
+func tellNextSteps(a *cli.App, w *client.WaitingFor) {
+	row := func(label, text string) { a.Tell(nil, "  %-9s  %s", label, text) }
+	row("waits for", w.What)
+	if w.Until != "" {
+		row("until", w.Until+"; then "+w.Then)
 	}
-	return a.Tell(nil, "not completed: waits for %s%s; you can %s", last.WaitingFor.What, until, strings.Join(last.WaitingFor.Choices, "; "))
+	label := "you can"
+	for _, choice := range w.Choices {
+		row(label, choice)
+		label = ""
+	}
 }
 
 // followError is the error for losing track of an upgrade, which may still be running.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/live"
+	"github.com/theseusd/theseus/internal/member/legacy"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -86,6 +87,8 @@ func (upgradeView) OtherIssues(issues []string) []string { return issues }
 
 func (v upgradeView) Failure() *Failed {
 	u := v.run
+	// After a rollback the previous release answers, and releases up to 1.6 leave the cause out.
+	u.FinalState = legacy.WithRollbackCause(u.FinalState, u.RollBack, u.Transcript)
 	e := NewFailed(u)
 	ahead := NamesAt(u, model.StepDone, model.StepSkipped)
 	if ahead != "" && u.RollBack == "" && v.Traits().Upgrade {
