@@ -4,7 +4,7 @@
 //
 //	bench          everything except scale, fleet, observers, estate, stock, list, patroni, resting and package
 //	bench NAME     one of: service, patch, undo, turn, waves, tree, stage, memory, changes, rollout, handover,
-//	               busy, hostile, reads, traffic, idle, loss, etcd, drain, trial
+//	               busy, hostile, reads, traffic, writes, idle, loss, etcd, drain, trial
 //	bench scale    how costs grow with the number of voters
 //	bench observers  an upgrade of Theseus in waves and without, beside the last release; -sides chooses among them
 //	bench fleet    a hundred members: staging, a rollout, and the loss of the voters
@@ -68,6 +68,7 @@ var measures = []measure{
 	{"hostile", hostile},
 	{"reads", reads},
 	{"traffic", traffic},
+	{"writes", writes},
 	{"etcd", etcd},
 	{"idle", idle},
 	{"loss", loss},
