@@ -48,11 +48,11 @@ func ansibleLab(t *testing.T, network string, hosts int, versions ...string) (di
 
 func TestAnsible_InstallAndUpgrade(t *testing.T) {
 	t.Parallel()
-	dir, env, machines := ansibleLab(t, "127.0.1.", 3, "1.6.0", "1.7.0")
+	dir, env, machines := ansibleLab(t, "127.0.1.", 3, "1.7.0", "1.8.0")
 
 	paste(t, dir, env, "docs/"+installAnsible, "", "bash", "-euvo", "pipefail")
 
-	again := must[string](t)(lab.Output(testContext(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/upgrade.yml", "-e", "theseus_version=1.7.0"))
+	again := must[string](t)(lab.Output(testContext(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/upgrade.yml", "-e", "theseus_version=1.8.0"))
 	if strings.Count(again, "changed=0 ") != 3 {
 		t.Errorf("a second run made changes:\n%s", again)
 	}
@@ -60,7 +60,7 @@ func TestAnsible_InstallAndUpgrade(t *testing.T) {
 	// member, even if the play is repeated.
 	const samePort = "listen: '127.0.1.1:8093', raft-listen: '127.0.1.1:8093'"
 	for _, setting := range []string{"log-levl: debug", samePort, samePort} {
-		out, err := lab.Output(testContext(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.7.0", "-e", "{theseus_settings: {"+setting+"}}")
+		out, err := lab.Output(testContext(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.8.0", "-e", "{theseus_settings: {"+setting+"}}")
 		if err == nil {
 			t.Errorf("the play has ended well with %s:\n%s", setting, out)
 		}
@@ -71,7 +71,7 @@ func TestAnsible_InstallAndUpgrade(t *testing.T) {
 			}
 		}
 	}
-	must[string](t)(lab.Output(testContext(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.7.0"))
+	must[string](t)(lab.Output(testContext(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.8.0"))
 
 	// Another setting is applied by a rolling restart, which keeps the processes.
 	pid := must[string](t)(machines[1].Property(testContext(t), "theseusd", "MainPID"))
@@ -79,7 +79,7 @@ func TestAnsible_InstallAndUpgrade(t *testing.T) {
 		file := filepath.Join(dir, "host_vars", fmt.Sprintf("node%d.example.com.yml", i+1))
 		check(t, os.WriteFile(file, []byte(strings.Replace(string(must[[]byte](t)(os.ReadFile(file))), "{listen", "{log-format: json, listen", 1)), 0o644))
 	}
-	must[string](t)(lab.Output(testContext(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.7.0"))
+	must[string](t)(lab.Output(testContext(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.8.0"))
 	must[string](t)(machines[1].Output(testContext(t), "sh", "-c", `test ! -e /etc/theseus/restart-pending && grep 'restarting to read the settings again' /var/lib/theseus/recent.log`))
 	if now := must[string](t)(machines[1].Property(testContext(t), "theseusd", "MainPID")); now != pid {
 		t.Errorf("the process was %s, and is %s", pid, now)
@@ -96,11 +96,11 @@ func TestAnsible_InstallAndUpgrade(t *testing.T) {
 	}
 	check(t, json.Unmarshal([]byte(shown), &cluster))
 	for _, m := range cluster.Members {
-		if m.Version != "1.7.0" || !m.Ready {
+		if m.Version != "1.8.0" || !m.Ready {
 			t.Errorf("a member is %+v", m)
 		}
 	}
-	if len(cluster.Members) != 3 || cluster.Version != "1.7.0" {
+	if len(cluster.Members) != 3 || cluster.Version != "1.8.0" {
 		t.Errorf("the cluster is %s", shown)
 	}
 }
@@ -108,14 +108,14 @@ func TestAnsible_InstallAndUpgrade(t *testing.T) {
 const estateInventory = `theseus:
   hosts: {node1.example.com: , node2.example.com: {theseus_services: [/etc/idle.yaml]}}
   vars:
-    theseus_version: 1.6.0
+    theseus_version: 1.7.0
     theseus_files: "{{ inventory_dir }}/release"
     theseus_estate_file: "{{ inventory_dir }}/our estate.yaml"
 `
 
 func TestAnsible_EstateFile(t *testing.T) {
 	t.Parallel()
-	dir, env, machines := ansibleLab(t, "127.11.1.", 2, "1.6.0")
+	dir, env, machines := ansibleLab(t, "127.11.1.", 2, "1.7.0")
 	write := func(name, text string) { check(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600)) }
 	on := func(i int, script string) string {
 		return must[string](t)(machines[i].Output(testContext(t), "sh", "-ec", script))
