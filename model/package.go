@@ -19,6 +19,8 @@ type Rules struct {
 	Companions map[string]string `json:"companions,omitempty"`
 	// Settings maps a param of SettingsProfile to its required value.
 	Settings map[string]string `json:"settings,omitempty"`
+	// Migrations maps the name of an earlier migration that the data must have had to the version that brought it.
+	Migrations map[string]string `json:"migrations,omitempty" level:"12"`
 }
 
 // The profiles that Rules.Companions and Rules.Settings are checked against.

@@ -58,6 +58,7 @@ const (
 	FindingRead         = "read"         // a read through a member fails or is stale
 	FindingDiffers      = "differs"      // members hold different records
 	FindingIssue        = "issue"        // an entry in the cluster's list of issues
+	FindingMigrations   = "migrations"   // the data lacks a migration that its version needs
 	FindingUnhealthy    = "unhealthy"    // an instance of a service is not healthy
 	FindingDrift        = "drift"        // an instance differs from its package
 	FindingLeader       = "leader"       // a service has more than one leader

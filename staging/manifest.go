@@ -71,6 +71,9 @@ func (m *Manifest) read(group string, fields *yaml.Node) error {
 			}
 			continue
 		}
+		if group == requires && key.Value == migrations && value.Kind != yaml.MappingNode {
+			return fieldError(group, key, errors.New("it must map each name to the version that brought it, such as {item-form: 1.1.0}"))
+		}
 		if isGroup(group, key.Value) {
 			if value.Kind != yaml.MappingNode || len(value.Content) == 0 {
 				return fieldError(group, key, errors.New("it must be a mapping of fields: leave it out if it has none"))

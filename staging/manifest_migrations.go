@@ -20,6 +20,9 @@ const migrations = "migrations"
 // migrationsLimit caps the migrations of a package, since each can delay an upgrade.
 const migrationsLimit = 32
 
+// neededLimit caps the earlier migrations that a package may require.
+const neededLimit = 256
+
 // readMigrations parses the list and sorts it into execution order.
 func (m *Manifest) readMigrations(key, value *yaml.Node) error {
 	switch {
@@ -113,12 +116,16 @@ func parseMigrationName(value *yaml.Node, into *string) error {
 	if err := parseString(value, into); err != nil {
 		return err
 	}
-	switch *into {
+	return checkMigrationName(*into)
+}
+
+func checkMigrationName(name string) error {
+	switch name {
 	case "verify", "backup", "convert-records":
-		return fmt.Errorf("%q is the name of a built-in job: choose another name", *into)
+		return fmt.Errorf("%q is the name of a built-in job: choose another name", name)
 	}
-	if ok, err := regexp.MatchString(`^[a-z0-9][a-z0-9-]{0,39}$`, *into); !ok || err != nil {
-		return fmt.Errorf("%q is not a valid migration name: use at most 40 lower-case letters, digits and dashes, and begin with a letter or a digit", *into)
+	if ok, err := regexp.MatchString(`^[a-z0-9][a-z0-9-]{0,39}$`, name); !ok || err != nil {
+		return fmt.Errorf("%q is not a valid migration name: use at most 40 lower-case letters, digits and dashes, and begin with a letter or a digit", name)
 	}
 	return nil
 }

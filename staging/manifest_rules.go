@@ -35,7 +35,7 @@ func isGroup(group, field string) bool {
 	case "":
 		return field == reachable || field == requires
 	case requires:
-		return field == companions || field == settings
+		return field == companions || field == settings || field == migrations
 	}
 	return false
 }
@@ -51,6 +51,8 @@ func (m *Manifest) setRule(group, field string, value *yaml.Node) error {
 		return parseRequirement(field, value, &r.Companions, checkConstraint)
 	case dotted(requires, settings):
 		return parseRequirement(field, value, &r.Settings, checkPrintable)
+	case dotted(requires, migrations):
+		return parseNeededMigration(field, value, &r.Migrations)
 	}
 	switch dotted(group, field) {
 	case "reachable.from":
@@ -172,6 +174,25 @@ func parseRequirement(name string, value *yaml.Node, into *map[string]string, ch
 	return nil
 }
 
+// parseNeededMigration parses the name of an earlier migration, with the version that brought it.
+func parseNeededMigration(name string, value *yaml.Node, into *map[string]string) error {
+	if err := checkMigrationName(name); err != nil {
+		return err
+	}
+	var version string
+	if err := parseLowest(value, &version); err != nil {
+		return fmt.Errorf("%w: give the version of the release that brought this migration", err)
+	}
+	if len(*into) == neededLimit {
+		return fmt.Errorf("the limit is %d migrations: leave out those that reachable.from implies", neededLimit)
+	}
+	if *into == nil {
+		*into = map[string]string{}
+	}
+	(*into)[name] = version
+	return nil
+}
+
 func checkConstraint(required string) error {
 	if _, err := semver.NewConstraint(required); err != nil || checkPrintable(required) != nil {
 		return fmt.Errorf("%q is not a version constraint; write it as in \">= 3.4, < 3.6\"", required)
@@ -199,6 +220,12 @@ func (m Manifest) checkRules() error {
 	if from := m.Rules.Lowest; from != "" && !semver.MustParse(from).LessThan(own) {
 		return archivefile.Refused("%s, field %q: no member that runs %s or later can be upgraded to %s: specify a lower version", archivefile.ManifestName, "reachable.from", from, m.Version)
 	}
+	for _, name := range slices.Sorted(maps.Keys(m.Rules.Migrations)) {
+		if version := m.Rules.Migrations[name]; !semver.MustParse(version).LessThan(own) {
+			return archivefile.Refused("%s, field %q: %s is not earlier than this package's %s: give the release that brought the migration",
+				archivefile.ManifestName, "requires.migrations."+name, version, m.Version)
+		}
+	}
 	for _, line := range m.Rules.Skips {
 		first := semver.MustParse(line + ".0")
 		if first.GreaterThan(own) || first.Major() == own.Major() && first.Minor() == own.Minor() {
@@ -221,13 +248,14 @@ func formatRules(r *model.Rules) []byte {
 			fmt.Fprintf(&text, "  skips: [\"%s\"]\n", strings.Join(r.Skips, `", "`))
 		}
 	}
-	if r.Memory > 0 || r.Disk > 0 || r.Backup > 0 || len(r.Companions) > 0 || len(r.Settings) > 0 {
+	if r.Memory > 0 || r.Disk > 0 || r.Backup > 0 || len(r.Companions)+len(r.Settings)+len(r.Migrations) > 0 {
 		text.WriteString("requires:\n")
 		optional(&text, "memory", FormatSize(r.Memory))
 		optional(&text, "disk", FormatSize(r.Disk))
 		optional(&text, "backup", FormatAge(r.Backup))
 		formatNamed(&text, companions, r.Companions)
 		formatNamed(&text, settings, r.Settings)
+		formatNamed(&text, migrations, r.Migrations)
 	}
 	return text.Bytes()
 }

@@ -74,6 +74,7 @@ func TestMigrations_SortedByPhase(t *testing.T) {
 }
 
 func TestMigrations_ErrorsNameField(t *testing.T) {
+	needs := func(text string) string { return goodManifest + "requires:\n  migrations:\n    " + text + "\n" }
 	one := func(fields string) string { return goodManifest + "migrations:\n- " + fields + "\n" }
 	name := strings.Repeat("a", 41)
 	rows := []struct{ what, text, names string }{
@@ -83,7 +84,11 @@ func TestMigrations_ErrorsNameField(t *testing.T) {
 		{"a list of names", one("item-form"), `line 5, field "migrations": item 1: it must be a mapping of fields, such as {name: item-form, phase: migrate}`},
 		{"a YAML alias", one("&a {name: a, phase: task}\n- *a"), `line 6, field "migrations": item 2: it must be a mapping of fields`},
 		{"the list twice", one("{name: a, phase: task}") + "migrations: [{name: b, phase: task}]\n", `line 6, field "migrations": it appears twice`},
-		{"a list in a group", goodManifest + "requires:\n  migrations: [{name: a, phase: task}]\n", `line 5, field "requires.migrations": unknown to this version`},
+		{"a list in a group", goodManifest + "requires:\n  migrations: [{name: a, phase: task}]\n", `line 5, field "requires.migrations": it must map each name to the version`},
+		{"a needed name alone", needs("a:"), `line 6, field "requires.migrations.a": expected a non-empty string: give the version`},
+		{"a needed line", needs("a: 1.0"), `"requires.migrations.a": "1.0" is not a semantic version`},
+		{"an invalid needed name", needs("A_b: 1.0.0"), `"A_b" is not a valid migration name`},
+		{"a need of a later release", needs("a: 99.0.0"), `"requires.migrations.a": 99.0.0 is not earlier than this package's`},
 		{"more than 32", goodManifest + "migrations: [" + strings.Repeat("{name: a, phase: task}, ", 33) + "]\n", `it lists 33 migrations, more than the limit of 32: combine`},
 		{"an unknown field", one("name: a\n  phase: task\n  redo: b"), `line 7, field "migrations.redo": item 1: unknown to this version`},
 		{"a field twice", one("name: a\n  name: a\n  phase: task"), `line 6, field "migrations.name": item 1: it appears twice: keep one`},

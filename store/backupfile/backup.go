@@ -28,16 +28,19 @@ const (
 
 // The kinds of records that a backup holds.
 const (
-	History  = "history"
-	Withheld = "host-blocklist"
-	Settings = "host-config" // see Setting
-	Evidence = "host-evidence"
-	Profiles = "profiles"
-	Users    = "users"
+	History    = "history"
+	Migrations = "history-of-data" // one model.MigrationRecord, from protocol level 12 on
+	Withheld   = "host-blocklist"
+	Settings   = "host-config" // see Setting
+	Evidence   = "host-evidence"
+	Profiles   = "profiles"
+	Users      = "users"
 )
 
 // Kinds returns the record kinds in the order in which a backup holds them.
-func Kinds() []string { return []string{History, Withheld, Settings, Evidence, Profiles, Users} }
+func Kinds() []string {
+	return []string{History, Migrations, Withheld, Settings, Evidence, Profiles, Users}
+}
 
 // Record is one record: a line of a backup.
 type Record struct {

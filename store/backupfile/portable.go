@@ -32,6 +32,11 @@ func atLevel3(u model.Upgrade) model.Upgrade {
 	u.Events, u.Pass, u.NoReturn, u.Approved, u.ServiceBackups, u.Finalize = nil, "", nil, "", nil, nil
 	a := u.Archive
 	u.Archive = model.Archive{Digest: a.Digest, Size: a.Size, Version: a.Version, Images: a.Images, CLIs: a.CLIs, Rules: a.Rules}
+	if a.Rules != nil {
+		rules := *a.Rules
+		rules.Migrations = nil
+		u.Archive.Rules = &rules
+	}
 	if u.MoreTurns, u.Waves = nil, 0; u.Turn != nil {
 		turn := *u.Turn
 		turn.Wave, turn.ProbationAt = 0, 0

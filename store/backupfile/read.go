@@ -148,6 +148,9 @@ func readStrictly(r *Record) (err error) {
 	case History:
 		r.Value, err = unfoldNewer(r.Value)
 		return err
+	case Migrations:
+		_, err = ReadMigrations(*r)
+		return err
 	case Withheld:
 		return named(*r, (*model.Withheld).String)
 	case Settings:

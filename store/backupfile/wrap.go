@@ -13,8 +13,8 @@ import (
 // of a later kind is written as a history record whose transcript holds its JSON. No earlier daemon restores such a backup.
 
 // wrappedKinds are those kinds. Each begins the keys of its records, which so sort after the digits of the history's own.
-// A further kind must sort between History and Evidence, because the CLI of release 1.4 unwraps the latter.
-var wrappedKinds = []string{Withheld, Settings, Evidence}
+// A further kind must sort between History and the first of them, because released CLIs unwrap the others.
+var wrappedKinds = []string{Migrations, Withheld, Settings, Evidence}
 
 type wrapper struct {
 	Transcript []string `json:"transcript"`

@@ -14,6 +14,10 @@ import (
 // cluster: its identity with the CA's key, members, tokens, work in progress and the answers to commands.
 func backedUp(bucket []byte) bool { return slices.Contains(backupfile.Kinds(), string(bucket)) }
 
+// hasBucket reports whether a kind of backed-up records has a bucket of the same name. The others are parts of
+// bucketRecords.
+func hasBucket(kind string) bool { return kind != backupfile.Settings && kind != backupfile.Migrations }
+
 // WriteBackup writes a consistent backup to w and returns its SHA-256.
 func (v *View) WriteBackup(w io.Writer, h model.BackupHeader) (sum string, err error) {
 	b := backupfile.NewWriter(w, h)
@@ -27,9 +31,12 @@ func eachBackedUp(tx *bolt.Tx, f func(backupfile.Record) error) error {
 	for _, kind := range backupfile.Kinds() {
 		visit := func(key, value []byte) error { return f(backupfile.Record{Bucket: kind, Key: key, Value: value}) }
 		var err error
-		if kind == backupfile.Settings {
+		switch kind {
+		case backupfile.Settings:
 			err = NewView(tx).eachSetting(visit)
-		} else {
+		case backupfile.Migrations:
+			err = NewView(tx).visitMigrationRecord(visit)
+		default:
 			err = eachRecord(tx, []byte(kind), visit)
 		}
 		if err != nil {

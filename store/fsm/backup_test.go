@@ -84,7 +84,7 @@ func (c *commands) put(id string, all []backupfile.Record) {
 func TestRestore_RoundTrip(t *testing.T) {
 	old := inUse(t)
 	all, found, err := readAll(old.backup())
-	if err != nil || found.Profiles != 60 || found.Users != 1 || found.Records != 62 || found.Digest != old.recordsDigest() {
+	if err != nil || found.Profiles != 60 || found.Users != 1 || found.Records != 63 || found.Digest != old.recordsDigest() {
 		t.Fatalf("found %+v: %v", found, err)
 	}
 	c := fresh(t)

@@ -69,6 +69,9 @@ type behaviour struct {
 	marksBlamed    bool // see model.Withheld.Blamed
 	provesVersions bool // the hosts' records hold the time of a bake, and the proven versions
 	explainsFound  bool // a change that is found in a maintenance gets its owner and reason
+
+	// From level 12.
+	recordsMigrations bool // see model.MigrationRecord
 }
 
 func behaviourAt(level int) behaviour {
@@ -92,6 +95,8 @@ func behaviourAt(level int) behaviour {
 		marksBlamed:     level >= ServingLevel,
 		provesVersions:  level >= ServingLevel,
 		explainsFound:   level >= ServingLevel,
+
+		recordsMigrations: level >= DataLevel,
 	}
 }
 

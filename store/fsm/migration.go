@@ -89,6 +89,9 @@ func migrateJob(e entry, c JobMigrate) error {
 		if m.Undo {
 			u.Moved = append(minus(u.Moved, c.Action), c.Action)
 		}
+		if err := recordUnfinished(e, u, c.Action); err != nil {
+			return err
+		}
 		return changeJob(e, id, func(j *model.Job) error {
 			j.Migration = &model.JobMigration{Upgrade: u.ID, Phase: m.Phase, Holds: c.Holds, Gentle: c.Gentle, Rate: c.Rate}
 			return nil
@@ -176,7 +179,7 @@ func remigrate(e entry, c UpgradeRemigrate) error {
 			u.Migrated = minus(u.Migrated, name)
 		}
 		u.Again++
-		return nil
+		return recordUnfinished(e, u, c.Names...)
 	})
 }
 
@@ -201,7 +204,7 @@ func syncMigrationState(e entry, j *model.Job) error {
 	return changeUpgrade(e.about(model.LineMigration), m.Upgrade, note, func(u *model.Upgrade) error {
 		u.Job = ""
 		know(u)
-		return nil
+		return recordJobResult(e, u, j)
 	})
 }
 
@@ -234,6 +237,10 @@ func endMigration(e entry, u *model.Upgrade, forget bool, note string) error {
 	id := u.Job
 	u.Job = ""
 	if forget {
+		// The previous version writes the old form again.
+		if err := recordUnfinished(e, u, u.Migrated...); err != nil {
+			return err
+		}
 		u.Migrated, u.Again = nil, 0
 	}
 	if id == "" {
@@ -299,6 +306,9 @@ func undoMigration(e entry, c JobUndo) error {
 			return err
 		}
 		u.Job = id
+		if err := recordUnfinished(e, u, c.Action); err != nil {
+			return err
+		}
 		return changeJob(e, id, func(j *model.Job) error {
 			j.Migration = &model.JobMigration{Upgrade: u.ID, Phase: model.Migrate, Holds: c.Holds, Gentle: c.Gentle, Rate: c.Rate, Undo: true}
 			return nil

@@ -207,6 +207,14 @@ func (v *View) Archives() ([]string, error) {
 			known = append(known, u.Archive.Digest)
 		}
 	}
+	release, err := v.Release()
+	if err != nil {
+		return nil, err
+	}
+	migrates := release != nil && len(release.Migrated) < len(release.Archive.Migrations)
+	if migrates && !slices.Contains(known, release.Archive.Digest) {
+		known = append(known, release.Archive.Digest)
+	}
 	parked, err := v.Parked()
 	for _, u := range parked {
 		if !slices.Contains(known, u.Archive.Digest) {
@@ -247,6 +255,7 @@ func (v *View) Check() error {
 		func() error { _, err := v.AlertServers(); return err },
 		func() error { _, err := listPrefix[[]proof.Approval](tx, bucketRecords, keyRunApprovals); return err },
 		func() error { _, err := v.Troubles(); return err },
+		func() error { _, err := v.MigrationRecord(); return err },
 		func() error { _, err := v.settings(); return err },
 		func() error { _, err := listPrefix[proof.Host](tx, bucketRecords, proofKey("")); return err },
 		func() error { _, err := listPrefix[model.PatchState](tx, bucketRecords, patchStateKey("")); return err },

@@ -124,6 +124,11 @@ func putRestore(e entry, c RestorePut) error {
 				return ErrInvalid
 			}
 		}
+		if one.Bucket == backupfile.Migrations {
+			if _, err := backupfile.ReadMigrations(one); err != nil || !b.recordsMigrations {
+				return ErrInvalid
+			}
+		}
 		if err := e.tx.Bucket(bucketRestore).Put(place, one.Value); err != nil {
 			return err
 		}
@@ -151,7 +156,7 @@ func commitRestore(e entry, c RestoreCommit) error {
 		return err
 	}
 	for _, bucket := range append(backupfile.Kinds(), string(bucketTokens), string(bucketJobs)) {
-		if bucket == backupfile.Settings {
+		if !hasBucket(bucket) {
 			continue
 		}
 		if err := emptyBucket(e.tx, []byte(bucket)); err != nil {
@@ -162,6 +167,9 @@ func commitRestore(e entry, c RestoreCommit) error {
 		if err := restoreSettings(e, r.Backup); err != nil {
 			return err
 		}
+	}
+	if err := restoreMigrationRecord(e, r.Backup, cluster.Version); err != nil {
+		return err
 	}
 	if err := swapIn(e, cluster.Level); err != nil {
 		return err
@@ -184,7 +192,7 @@ func swapIn(e entry, level int) error {
 	upgrades := 0
 	err := e.tx.Bucket(bucketRestore).ForEach(func(place, value []byte) error {
 		bucket, key, _ := bytes.Cut(place, []byte{0})
-		if string(bucket) == backupfile.Settings {
+		if !hasBucket(string(bucket)) {
 			return nil
 		}
 		if bytes.Equal(bucket, bucketHistory) && behaviourAt(level).restoresAnyKey {

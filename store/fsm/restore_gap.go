@@ -20,7 +20,15 @@ func (v *View) RestoreGaps() ([]model.RestoreGap, error) {
 	return all, err
 }
 
-func dismissGaps(e entry, _ RestoreDismiss) error { return e.drop(bucketRecords, keyGaps) }
+func dismissGaps(e entry, _ RestoreDismiss) error {
+	if err := e.drop(bucketRecords, keyGaps); err != nil {
+		return err
+	}
+	return changeMigrationRecord(e, func(r model.MigrationRecord) model.MigrationRecord {
+		r.Unchecked = nil
+		return r
+	})
+}
 
 func closeGap(e entry, kind model.GapKind, name string) error {
 	all, err := NewView(e.tx).RestoreGaps()

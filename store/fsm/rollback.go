@@ -161,6 +161,9 @@ func cancelRollback(e entry, c UpgradeRef) error {
 		for _, name := range u.Moved {
 			u.Migrated = minus(u.Migrated, name)
 		}
+		if err := recordUnfinished(e, u, u.Moved...); err != nil {
+			return err
+		}
 		return endMigration(e, u, false, "the rollback was cancelled")
 	})
 }

@@ -149,7 +149,9 @@ func (c *commands) seen() string {
 			return err
 		}
 		return eachBackedUp(v.tx, func(r backupfile.Record) error {
-			fmt.Fprintf(&all, "%s %s %s\n", r.Bucket, r.Key, r.Value)
+			if r.Bucket != backupfile.Migrations { // earlier levels have no such record
+				fmt.Fprintf(&all, "%s %s %s\n", r.Bucket, r.Key, r.Value)
+			}
 			return nil
 		})
 	})

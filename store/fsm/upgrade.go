@@ -247,7 +247,7 @@ func completeUpgrade(e entry, c UpgradeComplete) error {
 			cluster.Forgive(u.Archive)
 		}
 		u.Completed = true
-		return nil
+		return recordRequired(e, u)
 	})
 	if err != nil {
 		return err
@@ -282,6 +282,9 @@ func clearUpgrade(e entry, c UpgradeRef) error {
 		return keepAsRelease(e, u)
 	}
 	if err := endMigration(e, &u, false, "the upgrade was stopped"); err != nil {
+		return err
+	}
+	if err := recordAbandoned(e, &u); err != nil {
 		return err
 	}
 	if err := notePatchStopped(e, &u); err != nil {

@@ -39,6 +39,9 @@ type Picture struct {
 	Holds     hold.Record
 	Approving []model.PatchSchedule // the schedules that require approval
 
+	Migrations model.MigrationRecord // set from fsm.DataLevel on
+	ReleaseJob *model.Job            // the current migration job of Release, even if another run is on record
+
 	whole *Picture // the picture that Subject derived this one from
 }
 
@@ -187,6 +190,12 @@ func Read(v *fsm.View) (p Picture, err error) {
 		return p, err
 	}
 	if p.Preparations, err = v.Preparations(); err != nil {
+		return p, err
+	}
+	if p.Migrations, err = v.MigrationRecord(); err != nil {
+		return p, err
+	}
+	if p.ReleaseJob, err = JobAtWork(v, p.Release); err != nil {
 		return p, err
 	}
 	p.Job, err = JobAtWork(v, p.Record())

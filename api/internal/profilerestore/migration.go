@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/member/migrated"
 	"github.com/theseusd/theseus/internal/text/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -14,12 +15,16 @@ import (
 // migrationState holds the records that show which migrations a cluster's profiles have been through.
 type migrationState struct {
 	cluster  model.Cluster
+	record   model.MigrationRecord
 	jobs     []model.Job
 	upgrades []model.Upgrade // the history, the running release and the recorded upgrade
 }
 
 func stateIn(v *fsm.View) (s migrationState, err error) {
 	if s.cluster, err = v.Cluster(); err != nil {
+		return s, err
+	}
+	if s.record, err = v.MigrationRecord(); err != nil {
 		return s, err
 	}
 	if s.jobs, err = v.Jobs(); err != nil {
@@ -64,6 +69,22 @@ func (s migrationState) mismatch(backup model.BackupHeader, history []model.Upgr
 		ahead := policy.Older(s.cluster.Version, u.Archive.Version)
 		if len(u.Migrated) > 0 && (since(u.Started) || ahead && backup.Cluster != s.cluster.ID) {
 			return fmt.Sprintf("the upgrade to %s has run the migration %s, whose changes are not in the backup", u.Archive.Version, u.Migrated[0])
+		}
+	}
+	return ""
+}
+
+// recordMismatch is like mismatch for the backup's record of migrations, which outlasts jobs and history.
+func (s migrationState) recordMismatch(backup model.MigrationRecord) string {
+	for _, m := range backup.Migrations {
+		if m.State == model.MigrationPartial {
+			return fmt.Sprintf("the backup was made while the migration %s was unfinished", m.Name)
+		}
+	}
+	for _, m := range slices.Concat(s.record.Migrations, backup.Migrations) {
+		here, there := migrated.Has(s.record, m.Name, m.Version), migrated.Has(backup, m.Name, m.Version)
+		if here != there && s.record.Since != "" && backup.Since != "" {
+			return fmt.Sprintf("only one of the backup and the cluster has had the migration %s", m.Name)
 		}
 	}
 	return ""

@@ -46,3 +46,28 @@ func TestMismatch_FindsMigrationsSinceBackup(t *testing.T) {
 		}
 	}
 }
+
+func TestRecordMismatch(t *testing.T) {
+	record := func(since string, state model.MigrationState) model.MigrationRecord {
+		r := model.MigrationRecord{Since: since}
+		if state != "" {
+			r.Migrations = []model.RecordedMigration{{Name: "form", Version: "1.1.0", State: state}}
+		}
+		return r
+	}
+	s := migrationState{record: record("1.0.0", model.MigrationDone)}
+	for name, c := range map[string]struct {
+		backup model.MigrationRecord
+		want   string
+	}{
+		"no record":     {model.MigrationRecord{}, ""},
+		"migrated too":  {record("1.0.0", model.MigrationDone), ""},
+		"began later":   {record("1.1.0", ""), ""},
+		"missed it":     {record("1.0.0", ""), "only one of the backup and the cluster has had the migration form"},
+		"in the middle": {record("1.0.0", model.MigrationPartial), "the backup was made while the migration form was unfinished"},
+	} {
+		if got := s.recordMismatch(c.backup); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}

@@ -4,6 +4,7 @@
 package profilerestore
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"maps"
@@ -32,6 +33,7 @@ type Selection struct {
 	contents model.BackupContents
 	profiles []model.Profile // sorted by name
 	history  []model.Upgrade
+	record   model.MigrationRecord // the zero value if the backup has none
 }
 
 // Read verifies a whole backup, and keeps the named profiles.
@@ -48,6 +50,8 @@ func Read(backup io.Reader, names []string) (s Selection, err error) {
 		case r.Bucket == backupfile.History && len(s.history) < historyLimit:
 			s.history = append(s.history, model.Upgrade{})
 			return strictjson.Known(r.Value, &s.history[len(s.history)-1])
+		case r.Bucket == backupfile.Migrations:
+			return strictjson.Known(r.Value, &s.record)
 		case r.Bucket == backupfile.Profiles && missing[string(r.Key)]:
 			delete(missing, string(r.Key))
 			if size += len(r.Value); size > batchLimit && len(s.profiles) > 0 {
@@ -94,7 +98,7 @@ func (s Selection) Plan(v *fsm.View) (plan model.ProfileRestore, err error) {
 	}
 	here, err := stateIn(v)
 	if err == nil {
-		plan.Mismatch = here.mismatch(plan.Backup, s.history)
+		plan.Mismatch = cmp.Or(here.mismatch(plan.Backup, s.history), here.recordMismatch(s.record))
 	}
 	return plan, err
 }

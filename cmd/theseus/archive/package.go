@@ -415,4 +415,7 @@ func rulesTable(w io.Writer, r model.Rules) {
 	for _, name := range slices.Sorted(maps.Keys(r.Settings)) {
 		table.Row(w, "requires setting", name+" = "+r.Settings[name])
 	}
+	for _, name := range slices.Sorted(maps.Keys(r.Migrations)) {
+		table.Row(w, "requires migration", name+" of "+r.Migrations[name])
+	}
 }

@@ -1,0 +1,135 @@
+// Package migrated compares the migrations that a cluster's data has had with those that a version needs. It is pure.
+//
+// A migration is known by its name. A run counts for every release of the same release line, since patches repeat the
+// migrations of their line, and for all earlier releases. A later line may use the name for new work.
+package migrated
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/Masterminds/semver/v3"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// Has reports whether the data has had the named migration of a release. Without a record it is always true.
+func Has(r model.MigrationRecord, name, version string) bool {
+	has := !older(r.Since, version)
+	for _, m := range r.Migrations {
+		switch {
+		case m.Name != name:
+		case m.State == model.MigrationDone:
+			has = has || covers(m.Version, version)
+		case covers(version, m.Version):
+			return false
+		}
+	}
+	return has
+}
+
+// Unfinished returns the recorded migrations that a version needs, and that the data has not had.
+func Unfinished(r model.MigrationRecord, version string) []model.RecordedMigration {
+	var all []model.RecordedMigration
+	for _, m := range r.Migrations {
+		if m.State != model.MigrationDone && !older(version, m.Version) {
+			all = append(all, m)
+		}
+	}
+	return all
+}
+
+// Unmet returns the migrations that a package's version needs, and that neither the data has had nor the package brings.
+func Unmet(r model.MigrationRecord, a model.Archive) []model.RecordedMigration {
+	var all []model.RecordedMigration
+	for _, m := range Unfinished(Require(r, a), a.Version) {
+		if a.Migration(m.Name) == nil {
+			all = append(all, m)
+		}
+	}
+	return all
+}
+
+// Require returns r with the migrations that a package names or brings as pending, unless r has them already.
+// Tasks convert no data, so they are never pending.
+func Require(r model.MigrationRecord, a model.Archive) model.MigrationRecord {
+	if a.Rules != nil {
+		for _, name := range slices.Sorted(maps.Keys(a.Rules.Migrations)) {
+			r = require(r, name, a.Rules.Migrations[name])
+		}
+	}
+	for _, m := range a.Migrations {
+		if m.Phase != model.Task {
+			r = require(r, m.Name, a.Version)
+		}
+	}
+	return r
+}
+
+func require(r model.MigrationRecord, name, version string) model.MigrationRecord {
+	listed := slices.ContainsFunc(r.Migrations, func(m model.RecordedMigration) bool {
+		return m.Name == name && SameLine(m.Version, version)
+	})
+	if listed || Has(r, name, version) {
+		return r
+	}
+	return Set(r, model.RecordedMigration{Name: name, Version: version, State: model.MigrationPending})
+}
+
+// Set returns r with a migration's new state. A finished run also settles the unfinished ones that it counts for.
+func Set(r model.MigrationRecord, m model.RecordedMigration) model.MigrationRecord {
+	r = Forget(r, m.Name, m.Version)
+	if m.State == model.MigrationDone {
+		r.Migrations = slices.DeleteFunc(r.Migrations, func(old model.RecordedMigration) bool {
+			return old.Name == m.Name && old.State != model.MigrationDone && covers(m.Version, old.Version)
+		})
+	}
+	r.Migrations = append(r.Migrations, m)
+	return r
+}
+
+// Forget returns r without a release's migration, as after its undo.
+func Forget(r model.MigrationRecord, name, version string) model.MigrationRecord {
+	r.Migrations = slices.DeleteFunc(slices.Clone(r.Migrations), func(m model.RecordedMigration) bool {
+		return m.Name == name && m.Version == version
+	})
+	return r
+}
+
+// Restored returns the record of a backup's data in a cluster at version. r is the backup's own record, or the zero value.
+func Restored(r model.MigrationRecord, backup model.BackupHeader, version string) model.MigrationRecord {
+	if r.Since == "" {
+		return model.MigrationRecord{Since: backup.Version}
+	}
+	r.Migrations = slices.Clone(r.Migrations)
+	for i, m := range r.Migrations {
+		if m.State == model.MigrationDone && older(version, m.Version) {
+			r.Migrations[i].State = model.MigrationPartial // this cluster writes the old form again
+		}
+	}
+	if older(backup.Version, version) {
+		gap := model.VersionGap{From: backup.Version, To: version}
+		if r.Unchecked != nil {
+			gap.From = r.Unchecked.From
+		}
+		r.Unchecked = &gap
+	}
+	return r
+}
+
+// covers reports whether a run of the migration of release ran counts for the release needed.
+func covers(ran, needed string) bool { return !older(ran, needed) || SameLine(ran, needed) }
+
+// older reports whether version a is lower than b. It is false if either is invalid.
+func older(a, b string) bool {
+	x, errX := semver.NewVersion(a)
+	y, errY := semver.NewVersion(b)
+	return errX == nil && errY == nil && x.LessThan(y)
+}
+
+// SameLine reports whether two versions differ at most in their patch.
+func SameLine(a, b string) bool {
+	x, errX := semver.NewVersion(a)
+	y, errY := semver.NewVersion(b)
+	return errX == nil && errY == nil && x.Major() == y.Major() && x.Minor() == y.Minor()
+}

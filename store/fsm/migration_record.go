@@ -1,0 +1,123 @@
+package fsm
+
+import (
+	"encoding/json"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/member/migrated"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/backupfile"
+)
+
+// The record of the data's migrations outlasts the upgrades that ran them. It is first stored at its first change. The
+// completion of an upgrade is such a change, so until then the cluster version is still the one at which the record begins.
+
+var keyMigrations = []byte("migrations")
+
+// MigrationRecord returns the record of the data's migrations. It is the zero value below DataLevel.
+func (v *View) MigrationRecord() (model.MigrationRecord, error) {
+	r, stored, err := get[model.MigrationRecord](v.tx, bucketRecords, keyMigrations)
+	if stored || err != nil {
+		return r, err
+	}
+	cluster, _, err := get[model.Cluster](v.tx, bucketRecords, keyCluster)
+	if behaviourAt(cluster.Level).recordsMigrations {
+		r.Since = cluster.Version
+	}
+	return r, err
+}
+
+// changeMigrationRecord changes the record, if the cluster keeps one.
+func changeMigrationRecord(e entry, change func(model.MigrationRecord) model.MigrationRecord) error {
+	r, err := NewView(e.tx).MigrationRecord()
+	if err != nil || r.Since == "" {
+		return err
+	}
+	return e.put(bucketRecords, keyMigrations, change(r))
+}
+
+// recordUnfinished records that an upgrade's migrations have left the data in two forms. A task converts no data.
+func recordUnfinished(e entry, u *model.Upgrade, names ...string) error {
+	for _, m := range u.Archive.Migrations {
+		if m.Phase == model.Task || !slices.Contains(names, m.Name) {
+			continue
+		}
+		if err := recordMigration(e, u, m.Name, model.MigrationPartial); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func recordMigration(e entry, u *model.Upgrade, name string, state model.MigrationState) error {
+	return changeMigrationRecord(e, func(r model.MigrationRecord) model.MigrationRecord {
+		return migrated.Set(r, model.RecordedMigration{Name: name, Version: u.Archive.Version, State: state})
+	})
+}
+
+// recordJobResult records the result of an upgrade's migration job that has ended.
+func recordJobResult(e entry, u *model.Upgrade, j *model.Job) error {
+	switch {
+	case j.State != model.JobDone:
+		return nil
+	case j.Migration.Undo:
+		return changeMigrationRecord(e, func(r model.MigrationRecord) model.MigrationRecord {
+			return migrated.Forget(r, j.Action, u.Archive.Version)
+		})
+	}
+	return recordMigration(e, u, j.Action, model.MigrationDone)
+}
+
+// recordRequired records the migrations that an upgrade's version needs, and that the data has not had.
+func recordRequired(e entry, u *model.Upgrade) error {
+	return changeMigrationRecord(e, func(r model.MigrationRecord) model.MigrationRecord {
+		// The upgrade may have run migrations before the cluster began to keep the record.
+		left := u.Archive
+		left.Migrations = slices.DeleteFunc(slices.Clone(left.Migrations), func(m model.Migration) bool {
+			return slices.Contains(u.Migrated, m.Name)
+		})
+		return migrated.Require(r, left)
+	})
+}
+
+// recordAbandoned is like recordRequired for an upgrade that is deleted unfinished. Its migrations are needed only if a
+// member stays on its version, or on a later one.
+func recordAbandoned(e entry, u *model.Upgrade) error {
+	if !kind.Of(u).MovesCluster {
+		return nil
+	}
+	members, err := NewView(e.tx).Members()
+	if err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(members, func(m model.Member) bool { return !older(m.Version, u.Archive.Version) }) {
+		return nil
+	}
+	return recordRequired(e, u)
+}
+
+// visitMigrationRecord visits the backup's record of the kind backupfile.Migrations, if the cluster keeps one.
+func (v *View) visitMigrationRecord(do func(key, value []byte) error) error {
+	r, err := v.MigrationRecord()
+	if err != nil || r.Since == "" {
+		return err
+	}
+	value, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+	return do([]byte(backupfile.MigrationsKey), value)
+}
+
+// restoreMigrationRecord replaces the record with that of the restore in progress.
+func restoreMigrationRecord(e entry, from model.BackupHeader, version string) error {
+	place := backupfile.Record{Bucket: backupfile.Migrations, Key: []byte(backupfile.MigrationsKey)}.Place()
+	backedUp, _, err := get[model.MigrationRecord](e.tx, bucketRestore, place)
+	if err != nil {
+		return err
+	}
+	return changeMigrationRecord(e, func(model.MigrationRecord) model.MigrationRecord {
+		return migrated.Restored(backedUp, from, version)
+	})
+}
