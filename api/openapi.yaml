@@ -712,7 +712,7 @@ components:
         onFailure: {type: string, enum: [halt, rollback], default: halt}
         ignore: {type: array, items: {type: string}, description: "soft findings that are accepted, by name"}
         force: {type: boolean, description: retry a build that failed before}
-        backup: {type: string, enum: [none], description: by default a backup is made before a minor or major upgrade}
+        backup: {type: string, enum: [none], description: "by default a backup is made before a minor or major upgrade, and before one that migrates data"}
         mode: {type: string, enum: [complete, background], default: complete, description: "how data is migrated: during the upgrade, with other writes refused, or in the background while the cluster serves"}
         throttle: {type: integer, minimum: 0, description: "maximum items per second for migrations; 0: no limit"}
         stall: {type: string, default: 2m, description: "how long a migration may block other writes without progress, before it is paused"}

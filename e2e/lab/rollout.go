@@ -28,6 +28,7 @@ type Status struct {
 	Outcome model.Outcome `json:"outcome"`
 
 	Service          string                `json:"service"`
+	NeedsOperator    bool                  `json:"needs-operator"`
 	RollbackPossible bool                  `json:"rollback-possible"`
 	ServiceBackups   []model.ServiceBackup `json:"service-backups"`
 	Point            struct {

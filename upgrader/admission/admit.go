@@ -76,7 +76,7 @@ func (c *Control) Admit(ctx context.Context, spool *blob.Spool, a model.Archive,
 		return a, err
 	}
 	a = withFacts(a, facts)
-	a.Migrations = compat.Migrations(a, p.Cluster.Version)
+	a.Migrations = compat.MigrationsFor(p, a)
 	p = p.Without(exclude...)
 	if err := checkCompatible(p, a); err != nil {
 		return a, err
@@ -130,6 +130,10 @@ func checkCompatible(p ledger.Picture, a model.Archive) error {
 	}
 	if reasons := compat.Refusals(p, a); len(reasons) > 0 {
 		return &model.Problem{Kind: model.Refused, Messages: reasons}
+	}
+	if a.Rules != nil && len(a.Rules.Migrations) > 0 && p.Cluster.Level < fsm.DataLevel {
+		return model.Problemf(model.Refused, "the package of %s uses \"requires.migrations\", which this cluster's protocol level %d does not support: "+
+			"build the package without it, or first complete an upgrade of theseusd to this release", a.Version, p.Cluster.Level)
 	}
 	for _, m := range a.Migrations {
 		if (m.Stall > 0 || m.Undo) && fsm.Gate(fsm.OpJobUndo, p.Cluster) != nil {

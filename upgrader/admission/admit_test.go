@@ -129,12 +129,15 @@ func TestAdmit_TopFolderRefusedOnMixedVersions(t *testing.T) {
 	}
 }
 
-// Within a release line only tasks run, not data migrations.
+// Within a release line the tasks run, and the migrations that the data lacks. An older package is admitted only for those.
 func TestAdmit_MigrationsByReleaseLine(t *testing.T) {
 	const all = "widen move drop tidy"
-	archive := buildPackage(t, everyPhase)
+	archive := buildPackage(t, everyPhase+"requires:\n  migrations: {widen: 1.1.0, move: 1.1.0, drop: 1.1.3}\n")
+	if _, err := admit(t, "1.2.0", archive); err == nil || !strings.Contains(err.Error(), "is a downgrade") {
+		t.Errorf("data that began later: %v", err)
+	}
 	for version, want := range map[string]string{
-		"1.0.0": all, "1.0.9": all, "1.1.0": "tidy", "1.1.4": "tidy", "1.1.5-rc.1": "tidy",
+		"1.0.0": all, "1.0.9": all, "1.1.0": "drop tidy", "1.1.4": "tidy", "1.1.5-rc.1": "tidy",
 	} {
 		a, err := admit(t, version, archive)
 		if err != nil {

@@ -57,7 +57,7 @@ func (a *Attester) commit(ctx context.Context, p ledger.Picture) error {
 	return a.ledger.Propose(ctx, fsm.OpStageCommit, fsm.StageCommit{ID: s.ID, Upgrade: staged})
 }
 
-// dropped describes the package's migrations that the version rules skip, or returns "".
+// dropped describes the package's migrations that this cluster does not need, or returns "".
 func (a *Attester) dropped(ctx context.Context, of model.Archive) string {
 	if !kind.OfArchive(of).MovesCluster {
 		return ""
@@ -76,7 +76,7 @@ func (a *Attester) dropped(ctx context.Context, of model.Archive) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return "migrations of the package that are skipped: " + strings.Join(names, ", ") + ": within a release line the format of the data does not change"
+	return "migrations of the package that are skipped: " + strings.Join(names, ", ") + ": the data has their form already"
 }
 
 // packageMigrations returns the migrations in the package's own manifest.

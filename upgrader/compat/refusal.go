@@ -33,7 +33,7 @@ func Refusals(p ledger.Picture, a model.Archive) []string {
 			reasons = append(reasons, m.Name+": "+err.Error())
 		}
 	}
-	if ahead == len(p.Members) && p.Cluster.Version == a.Version {
+	if ahead == len(p.Members) && p.Cluster.Version == a.Version && !bringsLacking(p, a) {
 		reasons = append(reasons, "every member runs this build of "+a.Version+" already")
 	}
 	natural.Sort(reasons)
@@ -54,6 +54,8 @@ func checkMember(p ledger.Picture, m model.Member, a model.Archive) error {
 		return errors.New(rollout.Mislabel(m, a))
 	case a.RunsOn(m) && cluster == a.Version:
 		return nil
+	case policy.Older(a.Version, cluster) && bringsLacking(p, a):
+		return nil // it may be staged for its migrations, and is never started; see rollout.OnlyMigrates
 	case a.RunsOn(m):
 		from, ahead = cluster, "it runs this build already, but the cluster cannot be upgraded to it: "
 	case policy.Same(m.Version, a.Version) && (ownBuild(p, a) || policy.Decide(cluster, a.Version, Rules(a)).Allowed):

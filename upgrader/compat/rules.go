@@ -1,9 +1,12 @@
 package compat
 
 import (
+	"cmp"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/member/migrated"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/policy"
 )
 
@@ -15,12 +18,43 @@ func Rules(a model.Archive) policy.Options {
 	return policy.Options{Lowest: a.Rules.Lowest, Skips: a.Rules.Skips}
 }
 
-// Migrations returns the package's migrations that run in an upgrade from this version. Within a release line
-// the data format does not change, so only tasks run.
+// Migrations returns the package's migrations that run in every upgrade from this version. Within a release line
+// those are only the tasks.
 func Migrations(a model.Archive, from string) []model.Migration {
 	switch policy.Decide(from, a.Version, policy.Options{}).Rule {
 	case policy.Unreadable, policy.Downgrade, policy.Equal, policy.Patch:
 		return slices.DeleteFunc(slices.Clone(a.Migrations), func(m model.Migration) bool { return m.Phase != model.Task })
 	}
 	return a.Migrations
+}
+
+// MigrationsFor returns the package's migrations that run in this cluster: those of Migrations, and any that the data lacks.
+// Of a package that is older than the cluster, only the latter run.
+func MigrationsFor(p ledger.Picture, a model.Archive) []model.Migration {
+	var always model.Archive
+	if !policy.Older(a.Version, p.Cluster.Version) {
+		always.Migrations = Migrations(a, p.Cluster.Version)
+	}
+	var all []model.Migration
+	for _, m := range a.Migrations {
+		if always.Migration(m.Name) != nil || lacks(p, a, m) {
+			all = append(all, m)
+		}
+	}
+	return all
+}
+
+// bringsLacking reports whether the package has a migration that the data lacks.
+func bringsLacking(p ledger.Picture, a model.Archive) bool {
+	return slices.ContainsFunc(a.Migrations, func(m model.Migration) bool { return lacks(p, a, m) })
+}
+
+// lacks reports whether the data has not had one of a package's migrations. If the package also requires that migration,
+// it only repeats the earlier release's.
+func lacks(p ledger.Picture, a model.Archive, m model.Migration) bool {
+	version := a.Version
+	if a.Rules != nil {
+		version = cmp.Or(a.Rules.Migrations[m.Name], version)
+	}
+	return !migrated.Has(p.Migrations, m.Name, version)
 }

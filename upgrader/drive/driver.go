@@ -99,7 +99,11 @@ func (d *Driver) driveShown(ctx context.Context, p ledger.Picture) (acted bool, 
 	}
 	var a rollout.Action
 	if p.Upgrade != nil && p.Release != nil {
-		a = rollout.Leftover(p.Release, p.Upgrade.Phase, d.See(p))
+		next := p.Upgrade.Phase
+		if !kind.Of(p.Upgrade).MovesCluster {
+			next = model.PhaseStaged // a run of services or hosts does not end the release's migrations
+		}
+		a = rollout.Leftover(p.Release, next, d.See(p))
 	}
 	othersBar := !fsm.CatchesUpBeside(p.Cluster) && slices.ContainsFunc(p.Others, func(up *model.Upgrade) bool { return !fsm.Over(up) })
 	if a.Op == "" && p.Staging == nil && !othersBar && (len(p.Parked) > 0 || !kind.Of(p.Upgrade).MovesCluster) {

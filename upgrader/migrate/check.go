@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/member/logtail"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/migrate/program"
 	"github.com/theseusd/theseus/upgrader/report"
@@ -98,6 +100,15 @@ func (r *Runner) check(ctx context.Context, up *model.Upgrade, m model.Migration
 	defer cancel()
 	_, err := r.runReadOnly(ctx, up, m, verbCheck)
 	return err
+}
+
+// checkAfterRun is the final check of a migration that no completion follows. After a failure the next attempt starts over.
+func (r *Runner) checkAfterRun(ctx context.Context, a *jobs.Attempt, up *model.Upgrade, m model.Migration) error {
+	err := r.check(ctx, up, m)
+	if err == nil {
+		return nil
+	}
+	return errors.Join(fmt.Errorf("the final check found unmigrated data: %w", err), a.Save(ctx, 0, 0, ""))
 }
 
 // remigrate records that the migrations in left must run again.

@@ -105,6 +105,9 @@ func (r *Runner) Migrate(ctx context.Context, a *jobs.Attempt) error {
 	if err != nil && errors.Is(context.Cause(ctx), jobs.ErrAgain) {
 		return jobs.ErrAgain
 	}
+	if err == nil && rollout.OnlyMigrates(up) && m.Phase == model.Migrate {
+		return r.checkAfterRun(ctx, a, up, m)
+	}
 	return err
 }
 
@@ -145,7 +148,7 @@ func (r *Runner) Carried(name string) (c fsm.JobMigrate, known bool, err error) 
 	if err != nil {
 		return c, false, err
 	}
-	up := p.Record()
+	up := p.Daemon().Record()
 	if up == nil || up.Archive.Migration(name) == nil {
 		return c, false, nil
 	}

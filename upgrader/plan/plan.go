@@ -90,7 +90,8 @@ func planHops(p ledger.Picture, to string, known []policy.Release) (model.Plan, 
 		return plan, model.Problemf(model.Refused, "plan: %v", err)
 	}
 	for _, h := range way.Hops {
-		plan.Hops = append(plan.Hops, model.Hop{From: h.From, To: h.To, Rule: h.Rule, Reason: h.Reason + migrates(p, h), Known: h.Source, Backup: backedUp(h.Rule)})
+		backup := backedUp(h.Rule) || migrates(p, h) != ""
+		plan.Hops = append(plan.Hops, model.Hop{From: h.From, To: h.To, Rule: h.Rule, Reason: h.Reason + migrates(p, h), Known: h.Source, Backup: backup})
 	}
 	plan.Warn = way.Warn
 	plan.First = prerequisites(p, plan)
@@ -167,5 +168,5 @@ func prerequisites(p ledger.Picture, plan model.Plan) []string {
 		return []string{fmt.Sprintf("%s is staged, but is not the first hop of this plan: unstage it with `theseus system upgrade unstage`", version)}
 	}
 	_, found := start.Against(p, nil, start.Request{Options: start.Defaults()})
-	return preflight.Refusals(found)
+	return preflight.Refusals(append(found, report.UnmetMigrations(p)...))
 }

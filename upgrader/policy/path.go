@@ -103,6 +103,10 @@ func (c *graph) add(a, b *semver.Version, r Release) {
 	case at > 0 && !c.nodes[at].known:
 		n.point = c.nodes[at].point
 		c.nodes[at] = n
+	case at > 0:
+		if known := &c.nodes[at].release; known.Lowest == "" || Older(known.Lowest, r.Lowest) {
+			known.Lowest = r.Lowest // two sources name this release, and both barriers hold
+		}
 	case at < 0 && v.Prerelease() == "":
 		c.nodes, c.hasKnown = append(c.nodes, n), true
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/preflight"
+	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -52,6 +53,7 @@ func (c *Checker) Members(ctx context.Context, p ledger.Picture, o model.Options
 	r.found = append(r.found, preflight.Offsets(r.readings)...)
 	r.found = append(r.found, c.checkQuorum(ctx, p, o)...)
 	r.found = append(r.found, r.compareRecords(ctx)...)
+	r.found = append(r.found, report.UnmetMigrations(p)...)
 	for _, look := range []func() ([]model.Finding, error){r.checkPrevious, r.checkLeftoverMigrations, r.checkRequirements, r.checkProfileSizes} {
 		found, err := look()
 		if err != nil {

@@ -57,7 +57,7 @@ func PresentIssues(p ledger.Picture) (all []model.Finding) {
 	for id, reason := range p.Unable {
 		add(id, reason)
 	}
-	return all
+	return append(all, missingMigrations(p)...)
 }
 
 // memberFailures returns a member's trial-run findings and failure. A member that was reverted on request has no

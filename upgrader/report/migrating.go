@@ -18,6 +18,9 @@ func migrationWait(p ledger.Picture, w *WaitingFor) {
 	if up.Completed {
 		names, back = rollout.Unfinished(up, model.Contract, model.Task), nil
 	}
+	if rollout.OnlyMigrates(up) {
+		names, back = rollout.Unfinished(up, model.MigrationPhases()...), nil
+	}
 	choices := func(all ...string) []string { return append(all, back...) }
 	w.What = DataText(p, names)
 	if rollout.HoldsWrites(up, p.Job) {

@@ -58,7 +58,7 @@ func Migrations(c model.Cluster, up *model.Upgrade, all []model.Job) model.Migra
 	for _, m := range up.Archive.Migrations {
 		one := progressOf(up, m, jobOf(up, m.Name, all))
 		r.Migrations = append(r.Migrations, one)
-		if up.Completed || m.Phase == model.Expand || m.Phase == model.Migrate {
+		if up.Completed || rollout.OnlyMigrates(up) || m.Phase == model.Expand || m.Phase == model.Migrate {
 			due = append(due, one)
 		}
 	}
@@ -199,7 +199,8 @@ func isRolledBack(up *model.Upgrade) bool { return up.Phase == model.PhaseRevert
 
 // stateOf returns the overall state of the due migrations, which is the worst of their states.
 func stateOf(up *model.Upgrade, due []model.MigrationProgress) string {
-	if up.Phase == model.PhaseStaged || isRolledBack(up) {
+	unstarted := up.Phase == model.PhaseStaged && !rollout.OnlyMigrates(up)
+	if unstarted || isRolledBack(up) {
 		return dataWaiting
 	}
 	for _, state := range []string{dataFailed, dataPaused, DataRunning, dataWaiting} {
@@ -219,7 +220,9 @@ func stateOf(up *model.Upgrade, due []model.MigrationProgress) string {
 // describeState describes the state in one sentence, with a remedy. start is the command that starts the upgrade.
 func describeState(up *model.Upgrade, r model.MigrationReport, all []model.Job, start string) string {
 	switch {
-	case up.Phase == model.PhaseStaged:
+	case rollout.OnlyMigrates(up) && up.Job == "":
+		return MissedMigrationsText(up) + ": " + MissedMigrationsRemedy(up)
+	case up.Phase == model.PhaseStaged && up.Job == "":
 		return fmt.Sprintf("the upgrade to %s has not started: `%s`", r.Version, start)
 	case isRolledBack(up):
 		return rolledBackText(up)

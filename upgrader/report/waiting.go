@@ -68,6 +68,9 @@ func Waiting(p ledger.Picture) *WaitingFor {
 		if p.Cluster.FailedBefore(up.Archive) != "" {
 			w.Choices[0] = ChooseForce
 		}
+		if rollout.OnlyMigrates(up) {
+			w = missedMigrationsWait(p)
+		}
 	case model.PhaseFailed:
 		w = failedWait(p)
 	case model.PhaseFinished:

@@ -5,8 +5,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/policy"
 )
 
-// needsBackup reports whether this run still needs a backup. A minor or major upgrade does, because it
-// cannot be rolled back after completion. For services, the manifest decides.
+// needsBackup reports whether this run still needs a backup. A minor or major upgrade does, and so does any that
+// converts data, because they cannot be rolled back after completion. For services, the manifest decides.
 func needsBackup(v Situation) bool {
 	if !v.kind().MovesCluster {
 		service, _ := BackupHost(v.whole, v.Members)
@@ -17,7 +17,7 @@ func needsBackup(v Situation) bool {
 	}
 	switch policy.Decide(v.U.From, v.U.Archive.Version, policy.Options{}).Rule {
 	case policy.Unreadable, policy.Downgrade, policy.Equal, policy.Patch:
-		return false
+		return ConvertsData(v.U)
 	}
 	return true
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/policy"
 )
 
 // This file decides when a package's migrations run. Only one runs at a time.
@@ -80,6 +81,9 @@ func (v Situation) mayRunMigration(m model.Migration) bool {
 	if Called(v) || v.turn != nil {
 		return false
 	}
+	if OnlyMigrates(v.U) {
+		return true
+	}
 	switch m.Phase {
 	case model.Migrate:
 		return !v.U.Completed && v.U.Phase == model.PhaseFinished && v.allAtTargetAndIdle()
@@ -98,10 +102,23 @@ func migration(v Situation) Action {
 func (v Situation) job(name string) fsm.JobMigrate {
 	m := v.U.Archive.Migration(name)
 	background := v.U.Options.Mode == model.ModeBackground
+	// After a missed migration the cluster already serves both forms, so the writes can go on.
+	holds := m.Phase == model.Migrate && !background && !OnlyMigrates(v.U)
 	return fsm.JobMigrate{
 		Upgrade: v.U.ID, Action: name, By: ByItself, Reason: "the upgrade to " + v.U.Archive.Version,
-		Holds: m.Phase == model.Migrate && !background, Gentle: background, Rate: v.U.Options.Throttle,
+		Holds: holds, Gentle: background, Rate: v.U.Options.Throttle,
 		Note: fmt.Sprintf("%s: begins, phase %s", name, m.Phase)}
+}
+
+// OnlyMigrates reports whether u is a package older than the cluster, staged for migrations that the data has missed.
+// It cannot be started: an operator runs each migration as a job.
+func OnlyMigrates(u *model.Upgrade) bool {
+	return len(u.Archive.Migrations) > 0 && u.Phase == model.PhaseStaged && policy.Older(u.Archive.Version, u.From)
+}
+
+// ConvertsData reports whether an upgrade has a migration other than a task.
+func ConvertsData(u *model.Upgrade) bool {
+	return slices.ContainsFunc(u.Archive.Migrations, func(m model.Migration) bool { return m.Phase != model.Task })
 }
 
 // Unsettled reports whether a finished, uncompleted upgrade has expand or migrate migrations, which leave its

@@ -10,6 +10,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/report"
+	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 const findingMaintenance = "maintenance"
@@ -36,6 +37,8 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 	case up == nil, p.Staging != nil && up.Phase == model.PhaseFinished && up.Completed:
 		what, remedy := report.Absent(p)
 		return o.Options, []model.Finding{preflight.Hard(preflight.Staged, what, remedy)}
+	case rollout.OnlyMigrates(up):
+		return o.Options, []model.Finding{preflight.Hard(preflight.Version, report.MissedMigrationsText(up), report.MissedMigrationsRemedy(up))}
 	case up.Phase == model.PhaseFinished && kind.Of(up).TakesHost:
 		return o.Options, []model.Finding{preflight.Hard(preflight.Finished, kind.Of(up).Name(up.Archive)+" is finished",
 			"stage a package, or start another run with `theseus host "+kind.Noun(up)+"`")}

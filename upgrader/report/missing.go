@@ -1,0 +1,152 @@
+package report
+
+import (
+	"fmt"
+
+	"github.com/theseusd/theseus/internal/member/migrated"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/policy"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// This file describes the migrations that the data lacks, and the way to run them.
+
+// missingMigrations returns a finding for each migration that a running version needs, and that no upgrade is about to run.
+func missingMigrations(p ledger.Picture) []model.Finding {
+	p = p.Daemon()
+	newest := p.Cluster.Version
+	for _, m := range p.Members {
+		if policy.Older(newest, m.Version) {
+			newest = m.Version
+		}
+	}
+	var all []model.Finding
+	for _, m := range migrated.Unfinished(p.Migrations, newest) {
+		if !willRun(p, m.Name) {
+			all = append(all, model.Finding{Name: model.FindingMigrations, What: missingText(m), Remedy: missingRemedy(p, m)})
+		}
+	}
+	if gap := p.Migrations.Unchecked; gap != nil {
+		all = append(all, model.Finding{Name: model.FindingMigrations,
+			What: fmt.Sprintf("the data was restored from version %s into %s, and may lack the migrations of the releases after %[1]s",
+				gap.From, gap.To),
+			Remedy: "run any that they have (docs/reference/migrations.md), then end this notice with `theseus backup dismiss`"})
+	}
+	return all
+}
+
+// UnmetMigrations returns a finding for each migration that the staged version needs, and that neither the data has had
+// nor the package brings.
+func UnmetMigrations(p ledger.Picture) []model.Finding {
+	p = p.Daemon()
+	if p.Upgrade == nil || rollout.OnlyMigrates(p.Upgrade) {
+		return nil
+	}
+	var all []model.Finding
+	for _, m := range migrated.Unmet(p.Migrations, p.Upgrade.Archive) {
+		if isPending(p.Release, m.Name) && p.Upgrade.Phase == model.PhaseStaged {
+			continue // the previous upgrade still runs it, and has a finding of its own
+		}
+		all = append(all, model.Finding{Name: model.FindingMigrations, Severity: model.Soft,
+			What:   fmt.Sprintf("%s; %s needs it, and this package does not bring it", missingText(m), p.Upgrade.Archive.Version),
+			Remedy: missingRemedy(p, m)})
+	}
+	return all
+}
+
+// willRun reports whether an upgrade on record runs the named migration without an operator.
+func willRun(p ledger.Picture, name string) bool {
+	up := WithData(p)
+	if !isPending(up, name) {
+		return false
+	}
+	switch up.Status() {
+	case "working":
+		return true
+	case "finished":
+		return !jobFailed(p, name) && !rollout.GivenUp(up)
+	}
+	return false
+}
+
+// isPending reports whether up, which may be nil, has the named migration and has not finished it.
+func isPending(up *model.Upgrade, name string) bool {
+	return up != nil && up.Archive.Migration(name) != nil && !rollout.IsMigrated(up, name)
+}
+
+func jobFailed(p ledger.Picture, name string) bool {
+	for _, j := range []*model.Job{p.Job, p.ReleaseJob} {
+		if j != nil && j.Action == name && j.State == model.JobFailed {
+			return true
+		}
+	}
+	return false
+}
+
+func missingText(m model.RecordedMigration) string {
+	if m.State == model.MigrationPartial {
+		return fmt.Sprintf("the migration %s of %s is unfinished, so the data may have two forms", m.Name, m.Version)
+	}
+	return fmt.Sprintf("the migration %s of %s has not run", m.Name, m.Version)
+}
+
+// missingRemedy says how to run a missing migration.
+func missingRemedy(p ledger.Picture, m model.RecordedMigration) string {
+	up, run := WithData(p), "`theseus jobs run "+m.Name+"`"
+	switch {
+	case !isPending(up, m.Name):
+	case up.Job != "" && !jobFailed(p, m.Name):
+		return "`theseus system upgrade progress` shows its progress"
+	case up.Phase == model.PhaseFinished, rollout.OnlyMigrates(up):
+		return "run it with " + run
+	default:
+		return "`" + StartCommand(p.Cluster, up.Archive) + "` runs it"
+	}
+	remedy := "upgrade with the package of " + m.Version
+	if policy.Older(m.Version, p.Cluster.Version) {
+		remedy = "stage the package of " + m.Version + ", which installs nothing, and use " + run
+	}
+	switch staged := p.Upgrade; {
+	case staged == nil, staged == p.Release:
+	case staged.Status() == "working": // unstaging would stop it
+		return "after the running upgrade, " + remedy
+	case staged.Completed && staged.Archive.Version != m.Version: // the next package replaces it
+	case staged.Phase == model.PhaseFinished && !staged.Completed:
+		return "after the completion, " + remedy
+	default:
+		return "after `" + chooseUnstage + "`, " + remedy
+	}
+	return remedy
+}
+
+// MissedMigrationsText describes a package for which rollout.OnlyMigrates is true.
+func MissedMigrationsText(up *model.Upgrade) string {
+	return fmt.Sprintf("%s is older than the cluster, and is staged only for its migrations", up.Archive.Version)
+}
+
+// MissedMigrationsRemedy returns the next step with such a package.
+func MissedMigrationsRemedy(up *model.Upgrade) string {
+	if left := rollout.Unfinished(up, model.MigrationPhases()...); len(left) > 0 {
+		return "run the next with `theseus jobs run " + left[0] + " --follow`"
+	}
+	return "they are done: delete it with `" + chooseUnstage + "`"
+}
+
+// missedMigrationsWait describes the wait of such a package.
+func missedMigrationsWait(p ledger.Picture) *WaitingFor {
+	up := p.Upgrade
+	w := &WaitingFor{What: "the operator: " + MissedMigrationsText(up), Since: up.Since}
+	left := rollout.Unfinished(up, model.MigrationPhases()...)
+	switch {
+	case p.Job != nil:
+		w.Choices = []string{"wait"}
+		migrationWait(p, w)
+	case len(left) > 0:
+		w.Choices = []string{"theseus jobs run " + left[0] + " --follow"}
+	default:
+		w.What += ", which are done"
+	}
+	w.Choices = append(w.Choices, chooseUnstage)
+	return w
+}
