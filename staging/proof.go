@@ -158,6 +158,9 @@ type Opening struct {
 	ended bool // the proof was found, or is not at the start
 }
 
+// Ended reports whether further bytes are of no use: the proof was found, or is not at the start.
+func (o *Opening) Ended() bool { return o.ended }
+
 // Add consumes the next bytes of the package. It returns the proof once, as soon as it is complete.
 // The signature may be missing if it comes after other files.
 func (o *Opening) Add(b []byte) (p Proof, found bool) {

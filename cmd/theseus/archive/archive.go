@@ -29,7 +29,8 @@ type File struct {
 	Size   int64    // in bytes; -1: not known
 	Digest string   // SHA-256 in hex; "" for a stream
 
-	Item *catalog.Item // nil unless it is from a catalog
+	Item    *catalog.Item    // nil unless it is from a catalog
+	Catalog *catalog.Catalog // set if the argument was catalog:NAME
 }
 
 // Open opens file, and hashes it if it can be read again.

@@ -39,6 +39,9 @@ func (f *CatalogFlags) Define(set *pflag.FlagSet) {
 	f.trustFlags.define(set)
 }
 
+// Given reports whether the flags name a catalog.
+func (f *CatalogFlags) Given() bool { return f.where != "" }
+
 // with validates the flags and calls do with the open catalog.
 func (f *CatalogFlags) with(c *cobra.Command, a *cli.App, do func(*catalog.Catalog) error) error {
 	if _, err := a.Format(c); err != nil {
@@ -111,7 +114,12 @@ func fromCatalog(c *cobra.Command, a *cli.App, reference string) (*File, error) 
 	if err != nil {
 		return nil, err
 	}
-	return Fetch(c.Context(), a, in, item)
+	file, err := Fetch(c.Context(), a, in, item)
+	if err != nil {
+		return nil, err
+	}
+	file.Catalog = in
+	return file, nil
 }
 
 // Fetch downloads and verifies an item. The file is unlinked at once, so that a killed command

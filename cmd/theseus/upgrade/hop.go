@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"time"
 
@@ -60,6 +61,9 @@ func nextStep(err error) string {
 // runHop runs one hop from its current state. If this command starts the last hop, that hop ends like a
 // single upgrade: a rollback stays possible during the soak.
 func (j *multiHop) runHop(h hops.Hop, final bool) error {
+	if err := j.awaitEarlierMigrations(h); err != nil {
+		return err
+	}
 	api, printed, err := j.begin(h)
 	if err != nil {
 		return err
@@ -85,6 +89,37 @@ func (j *multiHop) runHop(h hops.Hop, final bool) error {
 		return err
 	}
 	return j.verify(h.Item.Version)
+}
+
+// awaitEarlierMigrations waits for the migrations that follow the previous completion, since a start would drop them.
+// Each has a deadline of its own, and then waits for an operator.
+func (j *multiHop) awaitEarlierMigrations(h hops.Hop) error {
+	if h.Item.OfServices() {
+		return nil
+	}
+	ctx, announced := j.c.Context(), false
+	for heard := time.Now(); ; {
+		var data model.MigrationReport
+		_, err := j.api.Read(ctx, "system/upgrade/progress", url.Values{"consistent": {"true"}}, &data)
+		switch {
+		case transient(err) && time.Since(heard) < runs.OutageTimeout:
+		case err != nil:
+			return err
+		case data.Version == h.Item.Version, data.State == "none", data.State == "done", data.State == "completed":
+			return nil
+		case data.State == "failed", data.State == "paused":
+			return model.Problemf(model.Conflict, "the upgrade to %s has not finished its migrations: %s", data.Version, data.What)
+		default:
+			heard = time.Now()
+		}
+		if !announced && err == nil {
+			announced = true
+			j.write("waiting for the last migrations of " + data.Version + "; `theseus system upgrade progress` shows them")
+		}
+		if err := sleep.OrErr(ctx, pollEvery); err != nil {
+			return err
+		}
+	}
 }
 
 // begin stages and starts a hop, skipping the steps already done. It returns a client bound to the hop, and

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/archive"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/internal/hops"
 	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
@@ -22,6 +23,7 @@ import (
 type path struct {
 	from     hops.Position
 	hops     []hops.Hop
+	stops    []hops.Stop
 	warnings []string
 	// record is the cluster's last upgrade, or nil. If that upgrade is not completed, it is the path's first hop.
 	record *client.Upgrade
@@ -71,7 +73,7 @@ func position(ctx context.Context, api *client.Client, target catalog.Item) (hop
 }
 
 // findPath plans the hops to the target. It changes nothing.
-func findPath(ctx context.Context, api *client.Client, target catalog.Item, items []catalog.Item) (p path, err error) {
+func findPath(ctx context.Context, api *client.Client, target catalog.Item, in *catalog.Catalog) (p path, err error) {
 	if p.record, err = runs.OnRecord(ctx, api); err != nil {
 		return p, err
 	}
@@ -79,7 +81,13 @@ func findPath(ctx context.Context, api *client.Client, target catalog.Item, item
 	if err != nil {
 		return p, err
 	}
-	return p.plan(at, target, items)
+	if !target.OfServices() {
+		if p.stops, err = hops.Stops(ctx, in, at.Theseus, target.Version); err != nil {
+			return p, err
+		}
+	}
+	target = hops.Through(p.stops, []catalog.Item{target})[0]
+	return p.plan(at, target, hops.Through(p.stops, in.Items()))
 }
 
 func (p path) plan(at hops.Position, target catalog.Item, items []catalog.Item) (_ path, err error) {
@@ -153,6 +161,23 @@ func (e *needsHopsError) Advice() string {
 		command += " --service " + e.item.Name
 	}
 	return "to upgrade through the catalog's versions in between, run: " + command
+}
+
+// refuseSkippedStops refuses a package of Theseus from a catalog if the catalog shows that it would skip a migration.
+func refuseSkippedStops(ctx context.Context, api *client.Client, in *archive.File) error {
+	if in.Catalog == nil || in.Item.OfServices() {
+		return nil
+	}
+	at, err := position(ctx, api, *in.Item)
+	if err != nil {
+		return err
+	}
+	stops, err := hops.Stops(ctx, in.Catalog, at.Theseus, in.Item.Version)
+	if err != nil || hops.Barrier(stops, in.Item.Version) == "" {
+		return err
+	}
+	refusal := model.Problemf(model.Refused, "%s → %s would skip a required stop: %s; nothing was staged", at.Theseus, in.Item.Version, stops[0])
+	return &needsHopsError{refusal, *in.Item}
 }
 
 // suggestHops adds the remedy to the refusal of a catalog's item that is too far ahead.

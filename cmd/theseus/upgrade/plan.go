@@ -2,15 +2,21 @@ package upgrade
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"io"
 	"net/http"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/archive"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/internal/hops"
+	"github.com/theseusd/theseus/cmd/theseus/internal/runs"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -27,7 +33,8 @@ catalog. The path includes the latest known patch of each release line in betwee
 the line itself if no patch is known. Known versions come from the staged package, the
 catalog (--catalog or THESEUS_CATALOG) and --known. The path respects each package's
 rules about the versions it upgrades from, as given by the catalog or by --known, as in
-"3.6.0 from 2.9.5 skips 3.3". Nothing is changed; the exit code is 6 if there is no path.
+"3.6.0 from 2.9.5 skips 3.3". It stops at each release of the catalog that has migrations.
+Nothing is changed; the exit code is 6 if there is no path.
 
 With --service the path is that of a service in the catalog, by its manifests' from rules.`
 	to.catalog.Define(c.Flags())
@@ -39,28 +46,98 @@ With --service the path is that of a service in the catalog, by its manifests' f
 			if to.service != "" && to.service != staging.Product {
 				return planService(a, c, api, &to)
 			}
-			newest, offered, err := to.catalog.Offer(c, a, to.version)
+			offered, err := readOffer(a, c, api, &to)
 			if err != nil {
 				return err
 			}
-			return plan(a, c, api, to.version, newest, append(known, offered...))
+			return plan(a, c, api, to.version, known, offered)
 		})
 	}
 	return c
 }
 
+// offer is a catalog's contribution to a plan.
+type offer struct {
+	newest   string   // the newest stable version
+	releases []string // with the stops among their version rules, which every server understands
+	stops    []hops.Stop
+}
+
+// readOffer reads the catalog, if there is one.
+func readOffer(a *cli.App, c *cobra.Command, api *client.Client, to *toFlags) (o offer, err error) {
+	if !to.catalog.Given() {
+		return o, nil
+	}
+	in, err := to.catalog.Open(c.Context(), a)
+	if err != nil {
+		return o, err
+	}
+	if item, err := in.Find(staging.Product); err == nil {
+		o.newest = item.Version
+	}
+	from, target, err := planEnds(c.Context(), api, to.version, o.newest)
+	if err != nil {
+		return o, err
+	}
+	if o.stops, err = hops.Stops(c.Context(), in, from, target); err != nil {
+		return o, err
+	}
+	o.releases = archive.Candidates(hops.Through(o.stops, in.Items()), to.version)
+	if barrier := hops.Barrier(o.stops, target); barrier != "" { // the catalog may lack the target
+		o.releases = append(o.releases, model.Release{Version: target, From: barrier}.String())
+	}
+	return o, nil
+}
+
+// withStops adds the catalog's migrations to the hops of a plan. The server knows only those of the staged package.
+func withStops(p model.Plan, stops []hops.Stop) model.Plan {
+	for i, h := range p.Hops {
+		at := slices.IndexFunc(stops, func(s hops.Stop) bool { return s.Version == h.To })
+		if at < 0 || h.Known == "staged" {
+			continue
+		}
+		p.Hops[i].Reason += "; " + stops[at].String()
+		p.Hops[i].Backup = h.Backup || stops[at].Converts
+	}
+	return p
+}
+
+// planEnds returns the cluster version, and the target that the server will choose.
+func planEnds(ctx context.Context, api *client.Client, to, newest string) (from, target string, err error) {
+	var info model.Info
+	if _, err := api.Read(ctx, "info", nil, &info); err != nil {
+		return "", "", err
+	}
+	if to != "" {
+		return info.ClusterVersion, strings.TrimPrefix(to, "v"), nil
+	}
+	u, err := runs.OnRecord(ctx, api)
+	if err != nil || u == nil || subject(*u) != staging.Product {
+		return info.ClusterVersion, newest, err
+	}
+	return info.ClusterVersion, u.To, nil
+}
+
 // plan requests the path to a version. The default is the staged version, or else the newest.
-func plan(a *cli.App, c *cobra.Command, api *client.Client, to, newest string, known []string) error {
+func plan(a *cli.App, c *cobra.Command, api *client.Client, to string, known []string, o offer) error {
+	known = append(known, o.releases...)
 	var raw json.RawMessage
 	err := api.Plan(c.Context(), to, known, &raw)
 	var refused *model.Error
-	if to == "" && newest != "" && errors.As(err, &refused) && refused.Code == http.StatusNotFound {
-		err = api.Plan(c.Context(), newest, known, &raw)
+	if to == "" && o.newest != "" && errors.As(err, &refused) && refused.Code == http.StatusNotFound {
+		err = api.Plan(c.Context(), o.newest, known, &raw)
 	}
 	if err != nil {
 		return err
 	}
-	return a.Show(c, raw, table.Of(planTable))
+	if len(o.stops) == 0 {
+		return a.Show(c, raw, table.Of(planTable))
+	}
+	var p model.Plan
+	if err := json.Unmarshal(raw, &p); err != nil {
+		return err
+	}
+	return cli.ShowValue(a, c, withStops(p, o.stops), table.Of(planTable))
 }
 
 // planService shows the path of a service through the catalog.
@@ -72,7 +149,7 @@ func planService(a *cli.App, c *cobra.Command, api *client.Client, to *toFlags) 
 	if err != nil {
 		return err
 	}
-	p, err := findPath(c.Context(), api, target, in.Items())
+	p, err := findPath(c.Context(), api, target, in)
 	if err != nil {
 		return err
 	}

@@ -65,6 +65,9 @@ func stageFile(a *cli.App, c *cobra.Command, api *client.Client, file string, ex
 
 // Stage uploads a package and shows the progress.
 func Stage(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, exclude []string) (blob model.BlobInfo, created bool, err error) {
+	if err := refuseSkippedStops(c.Context(), api, in); err != nil {
+		return blob, false, err
+	}
 	p := a.Progress(in, in.Size, "the package is being checked")
 	ctx, cancel := context.WithCancel(c.Context())
 	defer cancel()

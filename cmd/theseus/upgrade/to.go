@@ -22,9 +22,10 @@ import (
 
 const toHelp = `
 With --to the command takes as many upgrades (hops) through a catalog as the version rules
-require, for Theseus or for a --service. It prints the path, downloads and verifies every
-package, asks once, and verifies the cluster. The options apply to each hop. Each hop is
-verified, soaks and is completed before the next, and a completed hop cannot be rolled back.
+require, for Theseus or for a --service. It stops at each release of Theseus that has
+migrations. It prints the path, downloads and verifies every package, asks once, and
+verifies the cluster. The options apply to each hop. Each hop is verified, soaks and is
+completed before the next, and a completed hop cannot be rolled back.
 The first failure stops the command. After an interruption the same command resumes.
 `
 
@@ -99,7 +100,7 @@ func upgradeThrough(g guide, t *toFlags) error {
 			return err
 		}
 		j := &multiHop{guide: g, api: api, files: map[string]*archive.File{}}
-		j.path, err = findPath(g.c.Context(), api, target, in.Items())
+		j.path, err = findPath(g.c.Context(), api, target, in)
 		if errors.Is(err, hops.ErrArrived) { // the last hop may have completed after an earlier command was killed
 			j.write(err.Error())
 			return j.verify(target.Version)
@@ -156,6 +157,11 @@ func (j *multiHop) describe() []string {
 			line += " (" + u.Status + "; it will be resumed)"
 		}
 		lines = append(lines, line)
+		for _, stop := range j.stops {
+			if stop.Version == h.Item.Version && i < len(j.hops)-1 {
+				lines = append(lines, "     required stop: "+stop.String())
+			}
+		}
 		for _, point := range h.OneWay {
 			lines = append(lines, "     point of no return: "+point)
 		}

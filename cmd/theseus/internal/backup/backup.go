@@ -39,7 +39,7 @@ func dismissCommand(a *cli.App) *cobra.Command {
 	return cli.Leaf("dismiss", "Accept what has been missing since a restore", 0, 0, func(c *cobra.Command, _ []string) error {
 		return a.With(c, func(api *client.Client) error {
 			err := cli.TooNew(api.DismissRestoreGaps(c.Context()), "`theseus backup dismiss`")
-			return a.Tell(err, "`theseus status` no longer names what the restore has left out")
+			return a.Tell(err, "`theseus status` no longer names what the restore has left out, or left unchecked")
 		})
 	})
 }

@@ -1,0 +1,137 @@
+package hops
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/member/migrated"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging"
+	"github.com/theseusd/theseus/staging/catalog"
+	"github.com/theseusd/theseus/upgrader/policy"
+)
+
+// Stop is a release of Theseus that a path must not skip, because the data needs its migrations.
+type Stop struct {
+	Version    string
+	Migrations []string
+	Converts   bool // one of them converts data, and is not only a task
+}
+
+// String names the release and its migrations.
+func (s Stop) String() string {
+	if len(s.Migrations) == 1 {
+		return s.Version + " has the migration " + s.Migrations[0]
+	}
+	return s.Version + " has the migrations " + strings.Join(s.Migrations, ", ")
+}
+
+// Stops returns the required stops between two versions of Theseus, oldest first. The target is among them if it has
+// migrations. Stops reads the manifests of both ends, and of the catalog's stable packages between them.
+func Stops(ctx context.Context, in *catalog.Catalog, from, to string) ([]Stop, error) {
+	if !policy.Older(from, to) {
+		return nil, nil
+	}
+	var releases []staging.Facts
+	for _, it := range slices.Backward(in.Items()) {
+		between := it.Channel == catalog.Stable && policy.Older(from, it.Version) && policy.Older(it.Version, to)
+		running := policy.Same(it.Version, from)
+		wanted := between || running || policy.Same(it.Version, to)
+		if it.Name != staging.Product || !wanted {
+			continue
+		}
+		facts, err := in.Facts(ctx, it)
+		if err != nil && running {
+			continue // this package can only spare a stop
+		}
+		if err != nil {
+			return nil, fmt.Errorf("read the migrations of %s: %w", it.Reference(), err)
+		}
+		releases = append(releases, facts)
+	}
+	return stopsAmong(releases, from, to), nil
+}
+
+// stopsAmong is Stops for the releases from the running version to the target, oldest first.
+func stopsAmong(releases []staging.Facts, from, to string) []Stop {
+	var running staging.Facts
+	var migrating []staging.Facts
+	for _, r := range releases {
+		if policy.Same(r.Version, from) {
+			running = r
+		} else if len(r.Migrations) > 0 && !repeats(running, r) {
+			migrating = append(migrating, r)
+		}
+	}
+	var stops []Stop
+	for i, r := range migrating {
+		if i+1 < len(migrating) && repeats(migrating[i+1], r) {
+			continue // a later patch runs them
+		}
+		stop := Stop{Version: r.Version}
+		for _, m := range r.Migrations {
+			stop.Migrations = append(stop.Migrations, m.Name)
+			stop.Converts = stop.Converts || m.Phase != model.Task
+		}
+		stops = append(stops, stop)
+	}
+	stops = append(stops, absentStops(releases, from)...)
+	slices.SortStableFunc(stops, func(a, b Stop) int { return manifest.Compare(a.Version, b.Version) })
+	return stops
+}
+
+// absentStops returns the stops that the releases name in their requirements, and that the catalog lacks.
+func absentStops(releases []staging.Facts, from string) (stops []Stop) {
+	for i, r := range releases {
+		if r.Rules == nil {
+			continue
+		}
+		for _, name := range slices.Sorted(maps.Keys(r.Rules.Migrations)) {
+			version := r.Rules.Migrations[name]
+			brought := slices.ContainsFunc(releases[:i+1], func(other staging.Facts) bool {
+				return brings(other, name) && !policy.Older(other.Version, version)
+			})
+			if policy.Older(from, version) && !brought {
+				stops = append(stops, Stop{Version: version, Migrations: []string{name}})
+			}
+		}
+	}
+	return stops
+}
+
+// repeats reports whether release a is of b's release line, and has all of b's migrations.
+func repeats(a, b staging.Facts) bool {
+	lacks := slices.ContainsFunc(b.Migrations, func(m model.Migration) bool { return !brings(a, m.Name) })
+	return migrated.SameLine(a.Version, b.Version) && !lacks
+}
+
+func brings(r staging.Facts, name string) bool {
+	return slices.ContainsFunc(r.Migrations, func(m model.Migration) bool { return m.Name == name })
+}
+
+// Barrier returns the lowest version from which an upgrade may reach a version without skipping a stop, or "".
+func Barrier(stops []Stop, version string) string {
+	for _, s := range slices.Backward(stops) {
+		if policy.Older(s.Version, version) {
+			return s.Version
+		}
+	}
+	return ""
+}
+
+// Through returns the items with the stops added to their version rules, so that every path includes the stops.
+func Through(stops []Stop, items []catalog.Item) []catalog.Item {
+	items = slices.Clone(items)
+	for i, it := range items {
+		rules, barrier := it.Release(), Barrier(stops, it.Version)
+		if it.Name != staging.Product || barrier == "" || policy.Older(barrier, rules.From) {
+			continue
+		}
+		items[i].Reachable = &catalog.Reachable{From: barrier, Skips: rules.Skips}
+	}
+	return items
+}
