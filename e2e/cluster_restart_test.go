@@ -31,6 +31,10 @@ func withConfigFile(p *lab.Plan) {
 	}
 }
 
+func onDrain(t *testing.T, m *lab.Member, script string) {
+	check(t, os.WriteFile(filepath.Join(m.Dir, "on-drain"), []byte(script+"\n"), 0o644))
+}
+
 func hookRuns(c *lab.Cluster) string {
 	text, _ := os.ReadFile(filepath.Join(c.Members[0].Dir, "..", "hooks")) // the file is missing until a hook has run
 	return string(text)

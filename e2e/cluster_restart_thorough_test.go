@@ -12,10 +12,6 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-func onDrain(t *testing.T, m *lab.Member, script string) {
-	check(t, os.WriteFile(filepath.Join(m.Dir, "on-drain"), []byte(script+"\n"), 0o644))
-}
-
 // An upgrade is refused during a rolling restart, and vice versa. A rolling restart continues after its
 // leader is lost.
 func TestRestart_ExcludesUpgradeAndSurvivesLeaderLoss(t *testing.T) {

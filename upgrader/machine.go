@@ -32,7 +32,19 @@ func (u *Upgrader) machine(ctx context.Context, q readiness.Question) ([]model.F
 	needs.Supervised = u.Own.Supervised || launch.Supervised()
 	found = append(found, preflight.Here(u.DataDir).Look(needs)...)
 	found = append(found, u.checkSignature(ctx, q)...)
+	found = append(found, u.checkSettings()...)
 	return append(found, u.Hooks.Check()...), nil
+}
+
+// checkSettings returns a finding for each edit of the settings that would refuse a rolling restart too.
+func (u *Upgrader) checkSettings() (found []model.Finding) {
+	if u.PendingEdits == nil {
+		return nil
+	}
+	for _, problem := range u.PendingEdits() {
+		found = append(found, preflight.Hard(preflight.Configuration, problem, ""))
+	}
+	return found
 }
 
 // checkSignature returns a finding if the staged package's signing keys are no longer trusted.

@@ -131,6 +131,9 @@ type Config struct {
 	InContact func(member string) bool
 	// NextStart, if set, returns the problems that a re-execution would have with the current settings.
 	NextStart func() []string
+	// PendingEdits, if set, returns those problems of NextStart that the running process does not have. They
+	// hold up every re-execution.
+	PendingEdits func() []string
 
 	// Connect sends a request to a member's API on a new connection.
 	Connect func(ctx context.Context, m model.Member) error
@@ -252,11 +255,13 @@ func (u *Upgrader) openExecutables() {
 	u.candidate = candidate.New(candidate.Config{Self: c.Self, DataDir: c.DataDir, Own: c.Own, Trials: u.trials, Cluster: c.Cluster,
 		Package: u.pkg, Vouch: u.Keys.Vouch, Fetch: releases.Fetch})
 	u.canary = canary.New(canary.Config{Self: c.Self, Cluster: c.Cluster, Records: c.Store, Trials: u.trials, Kept: c.Own.Kept, Shapes: c.Shapes})
-	exchange := turn.Exchange{Process: c.Process, Own: c.Own, Watcher: c.Pulse, Launch: c.Launch, Member: c.Self.ID, DataDir: c.DataDir, Log: c.Log}
+	exchange := turn.Exchange{Process: c.Process, Own: c.Own, Watcher: c.Pulse, Launch: c.Launch,
+		Member: c.Self.ID, DataDir: c.DataDir, PendingEdits: c.PendingEdits, Log: c.Log}
 	u.holder = turn.New(turn.Config{Exchange: exchange, Self: c.Self, Cluster: c.Cluster, Hooks: u.hooks,
 		Extract: u.candidate.Extract, Vouched: u.Keys.Check, KeptReads: u.canary.KeptReads})
 	u.follower = &catchup.Follower{Store: c.Store, Releases: releases, Exchange: exchange, SkipWithOthers: c.Cluster.SkipWithOthers, TryExecutable: u.candidate.TryExecutable,
-		Busy: func() { u.loop.Busy(u.trials.Limit() + attest.Limit) }, Log: c.Log}
+		CheckSettings: exchange.CheckSettings,
+		Busy:          func() { u.loop.Busy(u.trials.Limit() + attest.Limit) }, Log: c.Log}
 }
 
 // openDuties creates the components behind the loop's duties.

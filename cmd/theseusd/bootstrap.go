@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/binary"
+	"github.com/theseusd/theseus/upgrader/binary/filelock"
 )
 
 // checkBootstrap returns an error if a data directory without state must not become a member.
@@ -25,8 +26,11 @@ func checkBootstrap(c config.Config) error {
 		return err
 	}
 	claimed, file, err := binary.ClaimedFor(c.DataDir)
-	if err != nil || !claimed {
+	if err != nil {
 		return err
+	}
+	if !claimed {
+		return checkDataDirUnedited(c)
 	}
 	if aside := datadir.LastAside(c.DataDir); aside != "" {
 		return model.Problemf(model.Refused, "the member that ran here joined another cluster, and its state in %s is missing. Its data from before the join is in %s: to use it again, move that directory's contents to %[1]s; "+
@@ -34,6 +38,25 @@ func checkBootstrap(c config.Config) error {
 	}
 	return model.Problemf(model.Refused, "the member that ran here kept its state in %s, which is now missing: refusing to create a second cluster at the same address. "+
 		"Mount or restore that directory; or join the cluster again with --join and a join token; or remove %s to create a new cluster", c.DataDir, file)
+}
+
+// checkDataDirUnedited returns an error if the binary belongs to a stopped member with another data directory.
+// An edit of the configuration file may lie unnoticed until a reboot or a crash applies it. A flag or a
+// variable is taken as meant, so that one binary can start several clusters.
+func checkDataDirUnedited(c config.Config) error {
+	if c.DataDirGiven {
+		return nil
+	}
+	before, file, err := binary.Claimant()
+	if err != nil || before == "" {
+		return err
+	}
+	if _, running, _ := filelock.Holder(before); running { // an unreadable lock shows no second member
+		return nil
+	}
+	return model.Problemf(model.Refused, "data-dir is %s, which has no state, and the member that ran here kept "+
+		"its state in %s: refusing to create a second cluster. "+
+		"Correct data-dir; or move that directory; or remove %s to create a new cluster", c.DataDir, before, file)
 }
 
 // warnJoinIgnored warns if --join is given without a token to a member that is already a cluster of one,

@@ -169,3 +169,33 @@ func TestStart_ReportsDataSetAsideByJoin(t *testing.T) {
 		t.Errorf("exit error %v, output %s", err, output)
 	}
 }
+
+// A reboot or a crash applies a pending edit, and nothing has judged it.
+func TestStart_RefusedIfDataDirWasEdited(t *testing.T) {
+	p := newProcess(t)
+	file := filepath.Join(p.dir, "config.yaml")
+	p.args = []string{"--name", "n1", "--config", file, "--listen", p.api, "--raft-listen", p.raft}
+	setDataDir := func(dir string) {
+		if err := os.WriteFile(file, []byte("data-dir: "+dir), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	setDataDir("data")
+	log, _ := p.logFile()
+	p.start(log)
+	p.healthy()
+	p.stop()
+
+	setDataDir("elsewhere")
+	output, err := p.runToExit()
+	if err == nil || !strings.Contains(output, "refusing to create a second cluster") {
+		t.Fatalf("exit error %v, output %s", err, output)
+	}
+
+	if err := os.Rename(p.data(), filepath.Join(p.dir, "elsewhere")); err != nil {
+		t.Fatal(err)
+	}
+	p.start(log)
+	p.healthy()
+	p.stop()
+}

@@ -84,6 +84,8 @@ type daemon struct {
 	traces       *trace.Recorder // nil without a collector
 	served       chan error      // how serving ended
 
+	continues  bool     // this process takes over a running member, after an exec or within an attempt
+	overridden bool     // conf differs from the settings, because an edit could not be applied
 	nameIssues []string // why --name was not applied
 	deb        owndeb.Watch
 
@@ -96,9 +98,9 @@ type daemon struct {
 	jobs     *jobs.Runner
 }
 
-// lock locks the data directory, or inherits the lock across an exec.
+// lock locks the data directory, unless the lock was inherited across an exec.
 func (d *daemon) lock() (err error) {
-	if d.lockFile = d.inherited.File(inheritLock); d.lockFile != nil {
+	if d.lockFile != nil {
 		return nil
 	}
 	if err := os.MkdirAll(d.conf.DataDir, 0o700); err != nil {
@@ -158,7 +160,7 @@ func (d *daemon) rewatch() {
 
 // setAside moves this member's data away if it is to join another cluster.
 func (d *daemon) setAside(context.Context) error {
-	if d.inherited.Again {
+	if d.continues {
 		return nil
 	}
 	return datadir.SetAside(d.conf.DataDir, join.Invitation{URL: d.conf.Join, Token: d.conf.JoinToken}, d.log)
@@ -287,6 +289,9 @@ func (d *daemon) configureBootstrap(c *cluster.Config) error {
 		}
 		return warnJoinIgnored(d.conf, d.store, d.log)
 	}
+	if d.inherited.Again {
+		return stateLost(d.conf.DataDir)
+	}
 	if d.conf.Join != "" {
 		c.Join = &join.Invitation{URL: d.conf.Join, Token: d.conf.JoinToken}
 		return nil
@@ -318,7 +323,8 @@ func (d *daemon) openUpgrader(context.Context) error {
 		Store: d.store, Cluster: d.node, Process: d, Own: d.own, Trust: d.trusted, Limits: archivefile.DefaultLimits(),
 		Self: d.self, Launch: start, DataDir: d.conf.DataDir, Pulse: mainLoop{d.manager, d.heartbeat}, Shapes: d.api.Shapes, Traces: d.traces, Log: d.log,
 		ServiceRoot: d.conf.ServiceRoot, Hooks: hook.Paths{Drain: d.conf.DrainHook, Post: d.conf.PostHook}, Troubles: d.issues,
-		Favor: d.node.Favor, InContact: d.node.InContact, NextStart: d.nextStart, Connect: impact.Connector(d.keys.Client),
+		Favor: d.node.Favor, InContact: d.node.InContact, Connect: impact.Connector(d.keys.Client),
+		NextStart: d.nextStart, PendingEdits: d.pendingEdits,
 		Access: migrate.Access{Endpoint: "https://" + localAddress(d.apiListener.Addr().String()), CACert: d.keys.CAFile(), Hidden: d.cert.Secrets()},
 	})
 	return nil
@@ -334,7 +340,8 @@ func (s services) List(ctx context.Context) ([]model.Service, error) { return s.
 
 // issues returns this process's warnings, except those about its binary.
 func (d *daemon) issues() []string {
-	return slices.Concat(d.nameIssues, d.stderr.Issues(), d.node.Issues(), d.cert.Issues(time.Now()), d.deb.Issues())
+	return slices.Concat(d.nameIssues, d.unappliedEdits(), d.stderr.Issues(), d.node.Issues(),
+		d.cert.Issues(time.Now()), d.deb.Issues())
 }
 
 func (d *daemon) openJobs(context.Context) error {

@@ -18,18 +18,43 @@ import (
 	"github.com/theseusd/theseus/upgrader/jobs"
 )
 
-// nextStart reads the settings and their files as a re-execution would: with this process's flags,
-// environment, user and sandbox. It returns the errors, and the changes that would not take effect.
-func (d *daemon) nextStart() (problems []string) {
+// nextStart returns every problem that a re-execution would have with the settings.
+func (d *daemon) nextStart() []string {
+	j := d.judgeSettings()
+	return slices.Concat(j.edits, j.standing)
+}
+
+// pendingEdits is like nextStart, without the problems that the running process has too. Those must not hold
+// up a rollback or a recovery.
+func (d *daemon) pendingEdits() []string { return d.judgeSettings().edits }
+
+// judgement holds the problems of the settings.
+type judgement struct {
+	edits    []string // a re-execution would bring them about
+	standing []string // they exist without a re-execution, such as a certificate that has expired in use
+}
+
+func (j *judgement) add(problem string, standing bool) {
+	if standing {
+		j.standing = append(j.standing, problem)
+	} else {
+		j.edits = append(j.edits, problem)
+	}
+}
+
+// judgeSettings reads the settings and their files as a re-execution would: with this process's flags,
+// environment, user and sandbox. It finds the errors, and the changes that would not take effect.
+func (d *daemon) judgeSettings() (j judgement) {
 	next, err := config.Read(os.Args[1:])
 	if err != nil {
-		return []string{err.Error()}
+		return judgement{edits: []string{err.Error()}}
 	}
 	if err := (&apiCertificate{certFiles: certificateFiles(next)}).Load(time.Now()); err != nil {
-		problems = append(problems, err.Error())
+		j.add(err.Error(), onlyOutOfDate(err) && next.APICert == d.conf.APICert)
 	}
+	brokenHooks := hook.Paths{Drain: d.conf.DrainHook, Post: d.conf.PostHook}.Check()
 	for _, f := range (hook.Paths{Drain: next.DrainHook, Post: next.PostHook}).Check() {
-		problems = append(problems, f.String())
+		j.add(f.String(), slices.Contains(brokenHooks, f))
 	}
 	if !next.NameGuessed && next.Name != d.conf.Name {
 		members, err := fsm.Read(d.store, (*fsm.View).Members)
@@ -37,10 +62,23 @@ func (d *daemon) nextStart() (problems []string) {
 			_, err = renameRefusal(members, d.self.ID, next.Name)
 		}
 		if err != nil {
-			problems = append(problems, fmt.Sprintf("--name %v", err))
+			j.add(fmt.Sprintf("--name %v", err), len(d.nameIssues) > 0)
 		}
 	}
-	return slices.Concat(problems, lostServices(d.conf.ServiceRoot, next.ServiceRoot), needSupervisor(d.conf, next))
+	j.edits = slices.Concat(j.edits, lostServices(d.conf.ServiceRoot, next.ServiceRoot), needSupervisor(d.conf, next))
+	return j
+}
+
+// unappliedEdits returns an issue for each edit that this process overrode at its start, until the edit is undone.
+func (d *daemon) unappliedEdits() []string {
+	if !d.overridden {
+		return nil
+	}
+	next, err := config.Read(os.Args[1:])
+	if err != nil {
+		return []string{err.Error()}
+	}
+	return needSupervisor(d.conf, next)
 }
 
 // lostServices names the adopted services that a changed service-root would hide from this member.
@@ -64,8 +102,11 @@ func needSupervisor(now, next config.Config) (problems []string) {
 	if next.Guessed {
 		next.Advertise = now.Advertise // a guess does not replace the recorded address
 	}
+	if !sameDir(now.DataDir, next.DataDir) {
+		problems = append(problems, dataDirChanged(now.DataDir, next.DataDir))
+	}
 	for _, s := range []struct{ name, now, next string }{
-		{"data-dir", now.DataDir, next.DataDir}, {"listen", now.Listen, next.Listen},
+		{"listen", now.Listen, next.Listen},
 		{"raft-listen", now.RaftListen, next.RaftListen}, {"advertise", now.Advertise, next.Advertise},
 	} {
 		if s.now != s.next {

@@ -26,6 +26,27 @@ func TestNeedSupervisor_ListsSettingsThatNeedNewProcess(t *testing.T) {
 	}
 }
 
+// A fault that the running process has too refuses a restart, but must not hold up a rollback.
+func TestPendingEdits_WithoutStandingFaults(t *testing.T) {
+	args := []string{"--config", os.DevNull, "--listen", "127.0.0.1:1", "--service-root", t.TempDir(),
+		"--post-hook", "/missing"}
+	before := os.Args
+	t.Cleanup(func() { os.Args = before })
+	os.Args = append([]string{"theseusd"}, args...)
+	conf, err := config.Read(args)
+	if err != nil {
+		t.Fatal(err)
+	}
+	d := &daemon{conf: conf}
+	if all, edits := d.nextStart(), d.pendingEdits(); len(all) != 1 || len(edits) != 0 {
+		t.Errorf("with the same hook: %q, of which %q are edits", all, edits)
+	}
+	d.conf.PostHook = ""
+	if all, edits := d.nextStart(), d.pendingEdits(); len(all) != 1 || len(edits) != 1 {
+		t.Errorf("with a new hook: %q, of which %q are edits", all, edits)
+	}
+}
+
 func TestLostServices_ReportedIfRootChanges(t *testing.T) {
 	root := t.TempDir()
 	dir := root + "/usr/lib/theseus-services/web"

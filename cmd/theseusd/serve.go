@@ -58,10 +58,14 @@ func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-cha
 	d.heartbeat.Beat(attempt.StageOpening, startLimit)
 	go d.heartbeat.Run(ctx)
 	d.manager.Say("STATUS=starting")
+	d.lockFile = inherited.File(inheritLock)
+	if err := d.keepDataDir(); err != nil {
+		return err
+	}
 	if err := d.checkSettings(); err != nil {
 		return err
 	}
-	if locked, err := lockOrYield(ctx, c, log, d.lock); !locked {
+	if locked, err := lockOrYield(ctx, d.conf, log, d.lock); !locked {
 		return err
 	}
 	defer func() { tail.End(err) }()
@@ -78,7 +82,7 @@ func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-cha
 	if version == buildstamp.None {
 		log.Warn("this build has no version, so it cannot be upgraded", "remedy", "install a release, use `go install` with a version, or build with `make build VERSION=X`")
 	}
-	log.Info("serving", "version", version, "image", d.self.Image, "name", d.self.Name, "api", d.self.API, "raft", d.self.Raft, "pid", os.Getpid(), "data-dir", c.DataDir)
+	log.Info("serving", "version", version, "image", d.self.Image, "name", d.self.Name, "api", d.self.API, "raft", d.self.Raft, "pid", os.Getpid(), "data-dir", d.conf.DataDir)
 	d.manager.Ready("serving, version " + version)
 	if !slices.Contains(d.node.Voters(), d.self.ID) {
 		spare = nil

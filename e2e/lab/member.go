@@ -30,6 +30,8 @@ type Member struct {
 	User *syscall.Credential // nil: the harness's user
 	// Under is a command prefix that execs the daemon, for example to enter a namespace.
 	Under []string
+	// Editable omits --data-dir and --advertise, so that a configuration file can set them.
+	Editable bool
 
 	ports     []*os.File   // reserved ports
 	daemonPID atomic.Int64 // cached PID of the daemon
@@ -131,8 +133,11 @@ func (m *Member) Start() error {
 // Flags returns the command line flags of m's theseusd.
 func (m *Member) Flags() []string {
 	host, _, _ := strings.Cut(m.API, ":")
-	return append([]string{"--data-dir", m.Data(), "--name", m.Name, "--advertise", host,
-		"--listen", m.API, "--raft-listen", m.Raft}, m.Args...)
+	flags := []string{"--name", m.Name, "--listen", m.API, "--raft-listen", m.Raft}
+	if !m.Editable {
+		flags = append(flags, "--data-dir", m.Data(), "--advertise", host)
+	}
+	return append(flags, m.Args...)
 }
 
 // Processes returns all processes that run a binary of m, including watchers.

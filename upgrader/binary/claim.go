@@ -46,17 +46,26 @@ func (o *Own) Claim(dataDir string) error {
 // ClaimedFor reports whether the running binary belongs to the member with this data directory, which need
 // not exist. It also returns the path of the ownership record.
 func ClaimedFor(dataDir string) (claimed bool, file string, err error) {
-	files, err := sidecar.OfRunning()
-	if err != nil {
-		return false, "", err
-	}
 	mine, err := resolved(dataDir)
 	if err != nil {
 		return false, "", err
 	}
+	claimant, file, err := Claimant()
+	return claimant == mine, file, err
+}
+
+// Claimant returns the data directory of the member that the running binary belongs to, or "". It also returns
+// the path of the ownership record.
+func Claimant() (dataDir, file string, err error) {
+	files, err := sidecar.OfRunning()
+	if err != nil {
+		return "", "", err
+	}
 	var there ownership
-	found, err := files.Read("owner", &there)
-	return found && sidecar.Unescape(there.DataDir) == mine, files.Path("owner"), err
+	if _, err := files.Read("owner", &there); err != nil {
+		return "", files.Path("owner"), err
+	}
+	return sidecar.Unescape(there.DataDir), files.Path("owner"), nil
 }
 
 // resolved returns path made absolute, with the symlinks in its existing part resolved.

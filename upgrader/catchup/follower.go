@@ -43,6 +43,8 @@ type Follower struct {
 	SkipWithOthers func(context.Context) (bool, error)
 	// TryExecutable calls layOut to put a binary of this version on disk, and does its trial run.
 	TryExecutable func(ctx context.Context, version, upgrade string, layOut func() (path string, err error)) trial.Result
+	// CheckSettings, if set, returns an error if the next binary must not start with the current settings.
+	CheckSettings func() error
 	// Busy is called before a slow step: a download and a trial run.
 	Busy func()
 	Log  *slog.Logger
@@ -108,6 +110,11 @@ func (f *Follower) observe(ctx context.Context) (s situation, err error) {
 // release that its peers run, asks a peer to claim the turn, and swaps the binary. The version rules do not
 // apply, because the cluster's records supersede the member's own.
 func (f *Follower) takeRelease(ctx context.Context, p ledger.Picture) error {
+	if f.CheckSettings != nil { // the swap would refuse too, but only after a turn has been claimed
+		if err := f.CheckSettings(); err != nil {
+			return fmt.Errorf("catch up: %w", err)
+		}
+	}
 	f.Busy()
 	peer, o, err := f.Releases.Find(ctx, p)
 	if err != nil {

@@ -2,6 +2,7 @@ package catchup
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"strings"
 	"testing"
@@ -68,5 +69,15 @@ func TestStoppedStore_TrialRunNotRepeated(t *testing.T) {
 				t.Errorf("%s: after an hour it was tested %d times", name, tests)
 			}
 		})
+	}
+}
+
+// The Follower has no peers, so it panics if it looks for a release or claims a turn.
+func TestStoppedStore_WaitsForSettings(t *testing.T) {
+	typo := errors.New("a typo")
+	f := &Follower{Store: stopped{}, Releases: &Releases{}, CheckSettings: func() error { return typo },
+		SkipWithOthers: func(context.Context) (bool, error) { return false, nil }}
+	if err := f.GoOn(t.Context(), ledger.Picture{}); !errors.Is(err, typo) {
+		t.Errorf("got %v", err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 // Names of findings. They are stable, since operators and scripts use them.
 const (
 	Prerequisites = "prerequisites"
+	Configuration = "configuration"
 	Signature     = "signature"
 	Disk          = "disk"
 	Inodes        = "inodes"

@@ -2,8 +2,10 @@ package turn
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"runtime/debug"
+	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/upgrader/binary"
@@ -42,7 +44,20 @@ type Exchange struct {
 	Launch  launch.Start // how the watcher restarts the daemon
 	Member  string       // this member's ID
 	DataDir string
-	Log     *slog.Logger
+	// PendingEdits, if set, returns the problems that a re-execution would have with the edited settings.
+	PendingEdits func() []string
+	Log          *slog.Logger
+}
+
+// CheckSettings returns an error if the next process would not start with the settings, or could not apply them.
+func (x Exchange) CheckSettings() error {
+	if x.PendingEdits == nil {
+		return nil
+	}
+	if problems := x.PendingEdits(); len(problems) > 0 {
+		return errors.New(strings.Join(problems, "; "))
+	}
+	return nil
 }
 
 // leavingLimit bounds the time from Watcher.Leaving to the exec. It is generous, because exceeding
@@ -100,7 +115,11 @@ func (x Exchange) Restart(ctx context.Context) error {
 	return x.leave(ctx, func() error { return nil })
 }
 
+// leave is the only way to a re-execution, so it has the last check of the settings.
 func (x Exchange) leave(ctx context.Context, swap func() error) error {
+	if err := x.CheckSettings(); err != nil {
+		return err
+	}
 	x.Process.LameDuck() // call it again in case this process has not drained
 	if x.Watcher != nil {
 		// From here on, the watcher judges the next binary.

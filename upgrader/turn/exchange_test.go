@@ -54,3 +54,15 @@ func TestRestart_NotifiesWatcher(t *testing.T) {
 		t.Errorf("calls %q, %v", l.calls, err)
 	}
 }
+
+func TestReexec_RefusedByPendingEdit(t *testing.T) {
+	for name, leave := range map[string]func(Exchange, context.Context) error{
+		"restart": Exchange.Restart, "swap": Exchange.Swap,
+	} {
+		l := &fakeProcess{}
+		x := Exchange{Process: l, Watcher: l, PendingEdits: func() []string { return []string{"a typo"} }}
+		if err := leave(x, t.Context()); err == nil || err.Error() != "a typo" || len(l.calls) > 0 {
+			t.Errorf("%s: calls %q, %v", name, l.calls, err)
+		}
+	}
+}

@@ -53,13 +53,18 @@ type Holder struct {
 // New returns a Holder.
 func New(c Config) *Holder { return &Holder{Config: c} }
 
-// diskFullDelay is the retry delay while the disk is full.
-const diskFullDelay = time.Second
+// blockedDelay is the retry delay while an operator must act, as on a full disk.
+const blockedDelay = time.Second
 
 // Arm prepares the swap while this member keeps serving. A permanent error fails the member. A
-// transient error or a full disk is returned, and the loop calls Arm again until the turn's
-// deadline.
+// transient error, a full disk or a bad edit of the settings is returned, and the loop calls Arm
+// again until the turn's deadline.
 func (h *Holder) Arm(ctx context.Context, up *model.Upgrade) error {
+	if err := h.Exchange.CheckSettings(); err != nil {
+		err = h.blocked(ctx, up, fmt.Errorf("%s waits until its settings are corrected: %w", h.Self.Name, err))
+		sleep.For(ctx, blockedDelay)
+		return err
+	}
 	final, err := h.prepare(ctx, up)
 	switch {
 	case err == nil:
@@ -68,7 +73,7 @@ func (h *Holder) Arm(ctx context.Context, up *model.Upgrade) error {
 		var cause syscall.Errno
 		errors.As(err, &cause)
 		err = h.blocked(ctx, up, fmt.Errorf("%s has no room on its disk%s: free or add disk space, and it continues automatically (%w)", h.Self.Name, dirOf(err), cause))
-		sleep.For(ctx, diskFullDelay)
+		sleep.For(ctx, blockedDelay)
 		return err
 	case launch.Passing(err), errors.Is(err, os.ErrDeadlineExceeded): // the host is busy, and the watcher was slow to start
 		return err

@@ -23,6 +23,7 @@ import (
 // Config holds the daemon's settings. The order of precedence is flag, environment variable, file, default.
 type Config struct {
 	DataDir       string
+	DataDirGiven  bool // DataDir is from a flag or the environment
 	Listen        string
 	RaftListen    string
 	Advertise     string
@@ -108,6 +109,7 @@ func Load(f *pflag.FlagSet, env func(string) (string, bool)) (Config, error) {
 	if err := fromEnvironment(f, env); err != nil {
 		return Config{}, err
 	}
+	dataDirGiven := f.Changed("data-dir")
 	if err := fromFile(f); err != nil {
 		return Config{}, err
 	}
@@ -118,6 +120,7 @@ func Load(f *pflag.FlagSet, env func(string) (string, bool)) (Config, error) {
 		JoinTokenFile: get("join-token-file"), CLIPath: get("cli-path"), APICert: get("api-cert"), APIKey: get("api-key"), Restart: get("restart"), DrainHook: get("drain-hook"), PostHook: get("post-hook"),
 		ServiceRoot: get("service-root"), LogLevel: get("log-level"), LogFormat: get("log-format"),
 	}
+	c.DataDirGiven = dataDirGiven
 	c.TrustedKeys, _ = f.GetStringArray("trusted-key")
 	c.AllowUnsigned, _ = f.GetBool("allow-unsigned")
 	c.Observer, _ = f.GetBool("observer")

@@ -37,7 +37,7 @@ func TestLoad_Precedence(t *testing.T) {
 	want := Config{
 		DataDir: "/from/flag", Name: "env", Listen: "127.0.0.9:1", RaftListen: "127.0.0.9:8093", Advertise: "127.0.0.9",
 		TrustedKeys: []string{"a", "b"}, CORSOrigins: []string{}, AllowUnsigned: true, Restart: "exec", Traces: Traces{Ratio: 1}, LogLevel: "info", LogFormat: "text",
-		TroubleGrace: 2 * time.Minute,
+		TroubleGrace: 2 * time.Minute, DataDirGiven: true,
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)

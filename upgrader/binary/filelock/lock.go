@@ -43,6 +43,15 @@ func DataDir(dir string) (*os.File, error) {
 	return f, nil
 }
 
+// DirOf returns the data directory of an open lock, such as one that was inherited across an exec.
+func DirOf(lock *os.File) (string, error) {
+	path, err := os.Readlink("/proc/self/fd/" + strconv.Itoa(int(lock.Fd())))
+	if err != nil {
+		return "", fmt.Errorf("find the locked data directory: %w", err)
+	}
+	return filepath.Dir(path), nil
+}
+
 func lockPath(dir string) string { return filepath.Join(dir, "lock") }
 
 // tryLock retries as long as the lock file holds no live process's pid, because a watcher may hold the lock
