@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/model"
 )
 
 func TestBlackout_RefusesUpgrade(t *testing.T) {
@@ -18,17 +19,34 @@ func TestBlackout_RefusesUpgrade(t *testing.T) {
 	ctx, m := testContext(t), c.Members[0]
 	check(t, c.Staged(ctx, m, archive(t, v110)))
 	must[string](t)(c.CLI(ctx, m, "blackout", "set", "launch", "--until", "3d"))
-	_, err := c.CLI(ctx, m, "system", "upgrade", "start")
-	wantWords(t, unwrapped(fmt.Sprint(err)), "blackout launch", "--ignore blackout")
+	refusedByBlackout(t, c)
+	check(t, c.Run(ctx, m, `{"ignore": ["blackout"], "probation": "0s", "hold": true}`))
+	until(t, c, m, "the upgrade to finish", func(s lab.Status) bool { return s.Status == "finished" })
+
+	asked(t, c, m, rollbackPath)
+	until(t, c, m, "the rollback to end", func(s lab.Status) bool { return s.Back == model.BackDone })
+	refusedByBlackout(t, c)
 	check(t, c.Run(ctx, m, `{"ignore": ["blackout"], "probation": "0s"}`))
-	check(t, lab.Until(ctx, "the upgrade to finish", func() (bool, error) {
-		s, err := c.Status(ctx, m)
-		return s.Status == "finished", err
-	}))
+	until(t, c, m, "the upgrade to finish again", func(s lab.Status) bool { return s.Status == "finished" })
 	check(t, lab.Until(ctx, "the override in the receipt", func() (bool, error) {
 		out, err := c.CLI(ctx, m, "system", "upgrade", "receipt", "-o", "table")
 		return strings.Contains(out, "--ignore blackout"), err
 	}))
+}
+
+// refusedByBlackout checks that the views name the blackout launch, and that a start is refused.
+func refusedByBlackout(t *testing.T, c *lab.Cluster) {
+	t.Helper()
+	ctx, m := testContext(t), c.Members[0]
+	for _, view := range []string{"status", "why"} {
+		out, err := c.CLI(ctx, m, "system", "upgrade", view, "-o", "table")
+		wantWords(t, unwrapped(fmt.Sprint(out, err)), "blackout launch", "start --ignore blackout")
+	}
+	_, err := c.CLI(ctx, m, "system", "upgrade", "start")
+	wantWords(t, unwrapped(fmt.Sprint(err)), "blackout launch", "--ignore blackout")
+	if t.Failed() {
+		t.FailNow()
+	}
 }
 
 // withHolds sets a blackout and a source of alerts, and returns a scrape that has their metrics.

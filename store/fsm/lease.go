@@ -88,10 +88,12 @@ func mayLease(e entry, owner lease.Lease, seen lease.Seen, hosts ...string) erro
 		return err
 	}
 	estate.Level9 = !b.joinsClusters
-	estate.Level11, err = atServingLevel(NewView(e.tx))
+	recorded, err := NewView(e.tx).Recorded("")
 	if err != nil {
 		return err
 	}
+	estate.Level11 = recorded.Level >= ServingLevel
+	estate.Level12 = recorded.Level >= DataLevel
 	rule := estate.Rule(owner, seen)
 	for _, id := range hosts {
 		stopsMember := owner.Run == nil || kind.Of(owner.Run).Reboots(owner.Run.Archive, *owner.Run.Member(id))

@@ -103,5 +103,5 @@ func (p Picture) Estate() lease.Estate {
 		runs = append(runs, p.Release)
 	}
 	return lease.Estate{Members: p.Members, Labels: p.Labels, Runs: runs, Maintenances: p.Maintenances(), Restarting: p.Restarting,
-		Level11: p.Cluster.Level >= fsm.ServingLevel}
+		Level11: p.Cluster.Level >= fsm.ServingLevel, Level12: p.Cluster.Level >= fsm.DataLevel}
 }

@@ -32,6 +32,17 @@ func (p Picture) HoldsOf(up *model.Upgrade, now time.Time) []hold.Hold {
 	return p.Holds.Of(up, p.Estate(), now)
 }
 
+// HoldsOnStart returns the blackouts and the alerts that p's run would meet if it were started with these options.
+func (p Picture) HoldsOnStart(o model.Options, at time.Time) []hold.Hold {
+	if p.Holds.Empty() {
+		return nil
+	}
+	up := *p.Upgrade
+	up.Options = o
+	up.Members = rollout.RowsOf(&up, p.Members, p.Origin, o.Exclude, Stamp())
+	return p.Holds.Of(&up, p.Estate(), at)
+}
+
 // DueHolds is like HoldsOf, without the hosts that wait for the first ones anyway.
 func (p Picture) DueHolds(up *model.Upgrade, now time.Time) (due []hold.Hold) {
 	for _, h := range p.HoldsOf(up, now) {

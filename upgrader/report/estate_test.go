@@ -55,3 +55,44 @@ func TestWaiting_BlackoutOutlastsBake(t *testing.T) {
 		t.Errorf("got %+v", w)
 	}
 }
+
+func TestWaiting_StartNamesBlackout(t *testing.T) {
+	const named = "the end of the blackout holidays"
+	afterRollback := func(p *ledger.Picture) {
+		p.Upgrade.Phase, p.Upgrade.Back = model.PhaseFailed, model.BackDone
+		p.Upgrade.Members = []model.Progress{{ID: "a", Step: model.StepReverted, Attempt: 2, Image: "old"}}
+		p.Upgrade.Options.Ignore = []string{model.IgnoreBlackout} // a new start does not inherit it
+	}
+	scheduled := func(at string, ignore ...string) func(*ledger.Picture) {
+		return func(p *ledger.Picture) {
+			p.Upgrade.Schedule = &model.Schedule{At: at, Options: model.Options{Ignore: ignore}}
+		}
+	}
+	for name, c := range map[string]struct {
+		change func(*ledger.Picture)
+		choice string
+		named  bool
+	}{
+		"staged":      {func(*ledger.Picture) {}, "theseus system upgrade start --ignore blackout:", true},
+		"rolled back": {afterRollback, "theseus system upgrade start --ignore blackout:", true},
+		"bad build": {func(p *ledger.Picture) {
+			afterRollback(p)
+			p.Cluster.Failed = map[string]string{"new": "it died"}
+		}, "theseus system upgrade start --force --ignore blackout:", true},
+		"other hosts":         {func(p *ledger.Picture) { p.Holds.Blackouts[0].On = "n9" }, "theseus system upgrade start", false},
+		"scheduled in it":     {scheduled("2998-01-01T00:00:00Z"), "wait", true},
+		"scheduled after it":  {scheduled("2999-02-01T00:00:00Z"), "wait", false},
+		"scheduled, accepted": {scheduled("2998-01-01T00:00:00Z", model.IgnoreBlackout), "wait", false},
+	} {
+		p := ledger.Picture{
+			Members: map[string]model.Member{"a": {ID: "a", Name: "n1", Platform: "linux/amd64", Image: "old"}},
+			Upgrade: &model.Upgrade{Phase: model.PhaseStaged,
+				Archive: model.Archive{Images: map[string]string{"linux/amd64": "new"}}},
+		}
+		p.Holds.Blackouts = []hold.Blackout{{Blackout: model.Blackout{Name: "holidays", Until: "2999-01-01T00:00:00Z"}}}
+		c.change(&p)
+		if w := Waiting(p); strings.Contains(w.What, named) != c.named || !strings.HasPrefix(w.Choices[0], c.choice) {
+			t.Errorf("%s: got %+v", name, w)
+		}
+	}
+}

@@ -88,7 +88,9 @@ func Waiting(p ledger.Picture) *WaitingFor {
 	if up.Schedule != nil {
 		w.What = schedule.Text(up.Schedule, time.Now())
 		w.Choices = []string{"wait", "theseus system upgrade cancel: the package stays staged", chooseUnstage}
+		addScheduleHolds(p, w)
 	}
+	addStartHolds(p, w)
 	w.Why = Obstacle(p)
 	if w.Why != "" {
 		w.What += "; blocked by: " + w.Why

@@ -68,7 +68,7 @@ func refuseBeside(p ledger.Picture, up, old *model.Upgrade) error {
 	active := p.Active(old, time.Now())
 	var bars bool
 	switch {
-	case kind.Of(old).HasPackage && !lease.HasBegun(old) && p.Held(old, time.Now()):
+	case kind.Of(old).HasPackage && p.Estate().BeforeFirstTurn(old) && p.Held(old, time.Now()):
 	case p.Cluster.Level < fsm.EstateLevel, kind.Of(old).MovesCluster && old.Runs > 0:
 		bars = true
 	case kind.Of(old).Harmless(old):

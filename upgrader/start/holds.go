@@ -21,16 +21,14 @@ func checkHolds(p ledger.Picture, o model.Options, q Request) (_ model.Options, 
 	if p.Holds.Empty() {
 		return o, nil
 	}
-	up := *p.Upgrade
-	up.Members = RowsFor(p, o)
-	up.Options = o
-	up.Options.Ignore = nil // an accepted blackout is reported too
+	strict := o
+	strict.Ignore = nil // an accepted blackout is reported too
 	now := time.Now()
 	begins := cmp.Or(q.At, now)
 	if w, err := window.Parse(o.Window); err == nil {
 		begins = w.Next(begins)
 	}
-	holds := p.Holds.Of(&up, p.Estate(), begins)
+	holds := p.HoldsOnStart(strict, begins)
 	if slices.Contains(o.Ignore, model.IgnoreAlerts) {
 		o.Alerts = hold.Accepted(o, holds)
 	}

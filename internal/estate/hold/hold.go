@@ -8,7 +8,6 @@ import (
 	"github.com/theseusd/theseus/internal/estate/dispatch"
 	"github.com/theseusd/theseus/internal/estate/label"
 	"github.com/theseusd/theseus/internal/estate/lease"
-	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -64,8 +63,7 @@ func (r Record) Of(up *model.Upgrade, e lease.Estate, now time.Time) (all []Hold
 			waiting = append(waiting, row.ID)
 		}
 	}
-	mixesVersions := kind.Of(up).HasPackage && lease.HasBegun(up)
-	if !mixesVersions && !slices.Contains(up.Options.Ignore, model.IgnoreBlackout) {
+	if !e.MixesVersions(up) && !slices.Contains(up.Options.Ignore, model.IgnoreBlackout) {
 		all = r.BlackoutsOn(waiting, e, now)
 	}
 	for _, s := range r.Sources {

@@ -57,6 +57,30 @@ func TestOf_Blackout(t *testing.T) {
 	}
 }
 
+// A second start passes a blackout only to end a mix of versions.
+func TestOf_BlackoutOnSecondStart(t *testing.T) {
+	r := Record{Blackouts: []Blackout{{Blackout: model.Blackout{From: minute(0), Until: minute(9)}}}}
+	for name, archive := range map[string]model.Archive{
+		"theseusd": {Images: map[string]string{"linux/amd64": "new"}},
+		"service":  {Service: "web", Services: []model.ServiceBuild{{Name: "web", Image: "new"}}},
+	} {
+		for _, c := range []struct {
+			image   string // on n1, which had a turn in the first start
+			attempt int
+			holds   bool
+		}{{"old", 1, true}, {"new", 1, false}, {"old", 2, false}} {
+			e := lease.Estate{Members: map[string]model.Member{"1": {Platform: "linux/amd64", Image: c.image,
+				Services: []model.Instance{{Service: "web", Image: c.image}}}}}
+			up := &model.Upgrade{Archive: archive, Members: []model.Progress{
+				{ID: "1", Service: archive.Service, Step: model.StepWaiting, Attempt: c.attempt, Before: 1},
+				{ID: "2", Service: archive.Service, Step: model.StepWaiting}}}
+			if got := r.Of(up, e, now); (len(got) > 0) != c.holds {
+				t.Errorf("%s, %+v: got %+v", name, c, got)
+			}
+		}
+	}
+}
+
 // Each character is a minute's answer: a series, in capitals during a turn; none; or an error. The bake begins with the third.
 func TestOf_Alerts(t *testing.T) {
 	for answers, want := range map[string]model.WaitCause{

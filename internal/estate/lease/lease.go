@@ -72,6 +72,8 @@ type Estate struct {
 	Level9 bool
 	// Level11 lets a run that accepts unhealthy hosts go beside one that has failed in a bake, if its services are healthy.
 	Level11 bool
+	// Level12 treats an upgrade whose earlier turns were all reverted like a new one; see BeforeFirstTurn.
+	Level12 bool
 }
 
 // Leases returns the leases that are held.
@@ -139,4 +141,29 @@ func Soaks(up *model.Upgrade) bool {
 // HasBegun reports whether a run has granted a turn, in any of its starts.
 func HasBegun(up *model.Upgrade) bool {
 	return slices.ContainsFunc(up.Members, func(row model.Progress) bool { return row.Attempt > 0 })
+}
+
+// MixesVersions reports whether an upgrade may have left some hosts on each version: its current start has granted
+// a turn, or a turn of an earlier start was not reverted.
+func (e Estate) MixesVersions(up *model.Upgrade) bool {
+	if !kind.Of(up).HasPackage {
+		return false
+	}
+	for _, row := range up.Members {
+		if row.Attempt > row.Before {
+			return true
+		}
+		if row.Attempt > 0 && kind.UnitOf(up, row, e.Members[row.ID]).Arrived {
+			return true
+		}
+	}
+	return false
+}
+
+// BeforeFirstTurn reports whether a run has yet to change a host, so that other runs may go ahead of it.
+func (e Estate) BeforeFirstTurn(up *model.Upgrade) bool {
+	if e.Level12 && kind.Of(up).HasPackage {
+		return !e.MixesVersions(up)
+	}
+	return !HasBegun(up)
 }

@@ -166,7 +166,8 @@ func (r Rule) yieldsTo(up *model.Upgrade) bool {
 	if r.owner.Maintenance != nil {
 		return Soaks(up)
 	}
-	if r.estate.Level11 && up.Phase == model.PhaseRolling && !HasBegun(up) { // a blackout may hold it for weeks
+	// A blackout may hold a run before its first turn for weeks.
+	if r.estate.Level11 && up.Phase == model.PhaseRolling && r.estate.BeforeFirstTurn(up) {
 		return false
 	}
 	return !r.owner.ofTheseus() && up.ID != r.owner.Run.ID

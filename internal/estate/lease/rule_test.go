@@ -131,3 +131,21 @@ func TestRule_UpgradeReservesFromFirstTurn(t *testing.T) {
 		}
 	}
 }
+
+func TestRule_RevertedUpgradeReservesNothing(t *testing.T) {
+	for _, c := range []struct {
+		level12 bool
+		attempt int
+		held    bool
+	}{{true, 1, false}, {true, 2, true}, {false, 1, true}} {
+		e := sample()
+		e.Level11 = true
+		e.Level12 = c.level12
+		e.Runs = []*model.Upgrade{{ID: "self", Runs: 2, Phase: model.PhaseRolling,
+			Archive: model.Archive{Images: map[string]string{"": "new"}},
+			Members: []model.Progress{{ID: "x2", Attempt: c.attempt, Before: 1}}}}
+		if got := e.Rule(Lease{Run: patch("fix", "")}, Seen{}).Hold("x1", false); (got.Why != "") != c.held {
+			t.Errorf("%+v: got %+v", c, got)
+		}
+	}
+}

@@ -1,0 +1,62 @@
+package report
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/estate/hold"
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/schedule"
+)
+
+// addStartHolds adds the blackouts and the alerts that would refuse the start which w offers. The offered command
+// then has the flags that it needs.
+func addStartHolds(p ledger.Picture, w *WaitingFor) {
+	up := p.Upgrade
+	start := kind.Command(up, "start")
+	i := slices.IndexFunc(w.Choices, func(choice string) bool { return strings.HasPrefix(choice, start) })
+	if i < 0 {
+		return
+	}
+	options := up.Options // a run without a package is repeated with its options
+	if kind.Of(up).HasPackage {
+		options = model.Options{Exclude: up.Options.Exclude}
+	}
+	holds := p.HoldsOnStart(options, time.Now())
+	if len(holds) == 0 {
+		return
+	}
+	w.What += "; a start must wait for " + holdsText(p, holds)
+	command, _, _ := strings.Cut(w.Choices[i], ": ")
+	for _, h := range holds {
+		if flag := " --ignore " + h.Finding(); !strings.Contains(command, flag) {
+			command += flag
+		}
+	}
+	w.Choices[i] = command + ": only if it is urgent; otherwise start it later"
+}
+
+// addScheduleHolds adds the blackouts that will hold the first turn of a scheduled start. Alerts may end before it.
+func addScheduleHolds(p ledger.Picture, w *WaitingFor) {
+	s := p.Upgrade.Schedule
+	_, at, err := schedule.HourOf(s, time.Now())
+	if err != nil {
+		return // the leader reports a schedule that it cannot read
+	}
+	for _, h := range p.HoldsOnStart(s.Options, at) {
+		if h.Cause == model.WaitBlackout {
+			w.What += andFor + holdText(p, h)
+		}
+	}
+}
+
+func holdsText(p ledger.Picture, holds []hold.Hold) string {
+	var all []string
+	for _, h := range holds {
+		all = append(all, holdText(p, h))
+	}
+	return strings.Join(all, andFor)
+}
