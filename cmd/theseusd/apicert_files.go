@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/text/shellword"
 	"github.com/theseusd/theseus/internal/text/textfile"
 )
 
@@ -62,7 +63,8 @@ func (f certFiles) load() (tls.Certificate, error) {
 func (f certFiles) checkKeyMode() error {
 	info, err := os.Stat(f.Key)
 	if err == nil && info.Mode().Perm()&0o007 != 0 {
-		return fmt.Errorf("every user of this host can access it: run `chmod o= %s`, and replace the key if it may have been exposed", f.Key)
+		return fmt.Errorf("every user of this host can access it: run `chmod o= %s`, "+
+			"and replace the key if it may have been exposed", shellword.Quote(f.Key))
 	}
 	return err
 }

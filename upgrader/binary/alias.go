@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/theseusd/theseus/internal/os/durable"
+	"github.com/theseusd/theseus/internal/text/shellword"
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
@@ -69,7 +70,8 @@ func (o *Own) aliasFindings() []Finding {
 	}
 	if err := tryReplace(link); err != nil {
 		return []Finding{{name, link.Executable, "the supervisor starts this symlink, and would not find the previous binary beside it: " + err.Error(),
-			fmt.Sprintf("run `ln -sf %s %s` once, or let the supervisor start %s", o.Previous(), link.Previous(), o.Path)}}
+			fmt.Sprintf("run `ln -sf %s %s` once, or let the supervisor start %s",
+				shellword.Quote(o.Previous()), shellword.Quote(link.Previous()), o.Path)}}
 	}
 	return nil
 }

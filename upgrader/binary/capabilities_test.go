@@ -2,8 +2,14 @@ package binary
 
 import (
 	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
 func TestSwap_KeepsCapabilities(t *testing.T) {
@@ -53,6 +59,59 @@ func TestPrerequisites_CannotSetcap(t *testing.T) {
 	}
 	if left := listing(t, p.bin); len(left) != 2 { // the binary and its owner record
 		t.Errorf("leftover files: %v", left)
+	}
+}
+
+// Each advised line is pasted into a shell, for a path that needs quotes.
+func TestPrerequisites_SetcapAdviceRuns(t *testing.T) {
+	for _, caps := range []string{"cap_net_bind_service,cap_net_raw=+eip", "cap_net_raw=ep cap_net_bind_service=eip"} {
+		p := newTestDirs(t, nobody)
+		path := p.put(t, "theseusd's $copy", "good 1", caps)
+		before := getcap(t, path)
+		found := p.prerequisites(t, path)
+		if len(found) != 1 {
+			t.Fatalf("found %v", found)
+		}
+		var results []string
+		for _, line := range regexp.MustCompile("`(setcap [^`]*)`").FindAllStringSubmatch(found[0].Remedy, -1) {
+			if out, err := exec.Command("sh", "-c", line[1]).CombinedOutput(); err != nil {
+				t.Fatalf("%s: %v: %s", line[1], err, out)
+			}
+			results = append(results, getcap(t, path))
+		}
+		if len(results) != 3 || results[0] != "" || results[1] != before || !strings.Contains(results[2], "cap_setfcap") {
+			t.Errorf("the lines give %q, want none, then %q, and cap_setfcap last", results, before)
+		}
+		if left := p.prerequisites(t, path); len(left) > 0 {
+			t.Errorf("after the last line: %v", left)
+		}
+	}
+}
+
+// The manual's sudoers rule must cover each file that gets the binary's capabilities.
+func TestSudoersRule_CoversSidecars(t *testing.T) {
+	page, err := os.ReadFile("../../docs/manual-upgrade.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, rest, found := strings.Cut(string(page), "NOPASSWD: /usr/sbin/setcap ")
+	if !found {
+		t.Fatal("the manual has no rule")
+	}
+	pattern, _, _ := strings.Cut(rest, "\n")
+	rule := regexp.MustCompilePOSIX(pattern)
+	files := sidecar.Files{Executable: filepath.Join(t.TempDir(), "theseusd")}
+	part, err := files.Temp(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for path, allowed := range map[string]bool{
+		part: true, files.Next("sha256:0123456789abcdef"): true, files.Path("part-previous"): true,
+		files.Path("part-restore"): true, files.Executable: false, part + " cap_net_raw=ep other": false,
+	} {
+		if args := "cap_net_bind_service=ep /opt/theseus/bin/" + filepath.Base(path); rule.MatchString(args) != allowed {
+			t.Errorf("%s: allowed is not %t", args, allowed)
+		}
 	}
 }
 

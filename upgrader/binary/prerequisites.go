@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/theseusd/theseus/internal/text/shellword"
 	"github.com/theseusd/theseus/upgrader/binary/fileattr"
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
@@ -168,9 +169,19 @@ func (o *Own) unrestorable(err error) Finding {
 		return Finding{"owner and mode restorable", o.Path, err.Error(),
 			fmt.Sprintf("change its owner to the user with uid %d", os.Geteuid())}
 	}
+	return Finding{"capabilities restorable", o.Path, err.Error(), capabilitiesRemedy(caps, o.Path)}
+}
+
+// capabilitiesRemedy lists the ways to upgrade a binary with file capabilities, the least powerful grant first.
+func capabilitiesRemedy(caps fileattr.Capabilities, path string) string {
+	setcap := func(argument string) string {
+		return "`setcap " + shellword.Quote(argument) + " " + shellword.Quote(path) + "`"
+	}
 	with := caps
 	with.Permitted |= 1 << unix.CAP_SETFCAP
-	return Finding{"capabilities restorable", o.Path, err.Error(), fmt.Sprintf(
-		"run `setcap %s %s` and restart this member, or allow its user `sudo -n setcap`; or by hand: stop it, put the new executable there, run `setcap %s %s`, start it",
-		with, o.Path, caps, o.Path)}
+	with.Effective = true // the daemon raises no capability itself
+	return "let the supervisor grant them (AmbientCapabilities= in systemd), run " + setcap("-r") +
+		" and restart this member; or allow its user `sudo -n setcap` for these capabilities only " +
+		"(docs/manual-upgrade.md); or by hand: stop it, put the new binary there, run " + setcap(caps.String()) +
+		", start it; or, although that makes its user as good as root, run " + setcap(with.String()) + " and restart it"
 }

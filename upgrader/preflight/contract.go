@@ -9,6 +9,7 @@ import (
 
 	"github.com/Masterminds/semver/v3"
 
+	"github.com/theseusd/theseus/internal/text/shellword"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -19,7 +20,7 @@ func Companions(rules map[string]string, params map[string]any) (found []model.F
 		if what, has := companion(rules[name], params[name]); what != "" {
 			found = append(found, model.Finding{Name: Companion, Severity: model.Soft, What: name + " " + what, Measured: has, Limit: rules[name],
 				Remedy: fmt.Sprintf("install a compatible version of %s, and record it with `theseus profiles set %s param %s to 3.5.0` (replace 3.5.0 with that version)",
-					name, model.CompanionsProfile, name)})
+					name, model.CompanionsProfile, shellword.Quote(name))})
 		}
 	}
 	return found
@@ -57,7 +58,8 @@ func Settings(rules map[string]string, params map[string]any) (found []model.Fin
 		}
 		if has != want {
 			found = append(found, model.Finding{Name: Setting, Severity: model.Soft, What: what, Measured: has, Limit: want,
-				Remedy: fmt.Sprintf("set it, and record it with `theseus profiles set %s param %s to %s`", model.SettingsProfile, name, want)})
+				Remedy: fmt.Sprintf("set it, and record it with `theseus profiles set %s param %s to %s`",
+					model.SettingsProfile, shellword.Quote(name), shellword.Quote(want))})
 		}
 	}
 	return found

@@ -18,6 +18,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/service/pack"
 	"github.com/theseusd/theseus/internal/service/recipes"
+	"github.com/theseusd/theseus/internal/text/shellword"
 	"github.com/theseusd/theseus/internal/text/textfile"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -150,7 +151,8 @@ func buildCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		if r.Key == nil {
-			return a.Tell(nil, "built %s; it is not signed, and members refuse it unless they run with --allow-unsigned: sign it with theseus package sign %s --key KEY", out, out)
+			return a.Tell(nil, "built %s; it is not signed, and members refuse it unless they run with --allow-unsigned: "+
+				"sign it with theseus package sign %s --key KEY", out, shellword.Quote(out))
 		}
 		return a.Tell(nil, "built %s, signed with key %s", out, r.Key.ID())
 	})

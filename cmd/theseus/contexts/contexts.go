@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/os/durable"
+	"github.com/theseusd/theseus/internal/text/shellword"
 	"github.com/theseusd/theseus/internal/text/textfile"
 	"github.com/theseusd/theseus/model"
 )
@@ -60,7 +61,8 @@ func Read(path string) (b Book, err error) {
 		return b, fmt.Errorf("read the contexts: %w", err)
 	}
 	if info.Mode().Perm()&0o077 != 0 {
-		return b, model.Problemf(model.Refused, "%s contains logins and is readable by other users: run `chmod 600 %s`", path, path)
+		return b, model.Problemf(model.Refused, "%s contains logins and is readable by other users: run `chmod 600 %s`",
+			path, shellword.Quote(path))
 	}
 	raw, err := textfile.ReadFile(path, 4*textfile.Limit)
 	if err == nil {

@@ -8,6 +8,7 @@ import (
 	"syscall"
 
 	"github.com/theseusd/theseus/internal/host"
+	"github.com/theseusd/theseus/internal/text/shellword"
 )
 
 // CheckProtected returns an error if a user other than root and this one can change a file, or a directory
@@ -33,7 +34,8 @@ func checkOwners(top, file string) error {
 			return err
 		}
 		if owner := int(info.Sys().(*syscall.Stat_t).Uid); owner != 0 && owner != os.Geteuid() || info.Mode()&0o022 != 0 {
-			return host.Refused("a user other than root can change %s, so root does not trust it: check it, and run `chown root %[1]s; chmod go-w %[1]s`", path)
+			return host.Refused("a user other than root can change %s, so root does not trust it: "+
+				"check it, and run `chown root %[2]s; chmod go-w %[2]s`", path, shellword.Quote(path))
 		}
 	}
 	return nil

@@ -19,6 +19,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/internal/text/natural"
+	"github.com/theseusd/theseus/internal/text/shellword"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -135,7 +136,8 @@ func (l Local) checkOwnBoot(ctx context.Context, in *host.Inspection) error {
 			return err
 		}
 		if !now.Enabled {
-			in.Add(hostrun.FindingBoot, model.Soft, name+" would not start at boot", "run `systemctl enable "+name+"`")
+			in.Add(hostrun.FindingBoot, model.Soft, name+" would not start at boot",
+				"run `systemctl enable "+shellword.Quote(name)+"`")
 		}
 	}
 	return nil
@@ -156,7 +158,8 @@ func (r running) check(ctx context.Context, in *host.Inspection, reboots bool) e
 		}
 	}
 	if reboots && !r.unit.AtBoot {
-		in.Add(hostrun.FindingBoot, model.Soft, r.unit.Name+" would not start at boot", "run `systemctl enable "+r.unit.Name+"`")
+		in.Add(hostrun.FindingBoot, model.Soft, r.unit.Name+" would not start at boot",
+			"run `systemctl enable "+shellword.Quote(r.unit.Name)+"`")
 	}
 	return err
 }

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
+	"github.com/theseusd/theseus/internal/text/shellword"
 	"github.com/theseusd/theseus/internal/text/textfile"
 )
 
@@ -32,7 +33,9 @@ func EnvWarnings(path string) (warnings []string) {
 		warnings = append(warnings, path+", "+doubt)
 	}
 	if info, err := os.Stat(path); err == nil && info.Mode()&0o004 != 0 && len(env.Secrets()) > 0 {
-		warnings = append(warnings, fmt.Sprintf("every user can read the secrets in %s: run `chmod o= %[1]s`, and if the root helper is not used, make the user that runs theseusd the file's owner", path))
+		warnings = append(warnings, fmt.Sprintf("every user can read the secrets in %s: run `chmod o= %s`, "+
+			"and if the root helper is not used, make the user that runs theseusd the file's owner",
+			path, shellword.Quote(path)))
 	}
 	return warnings
 }

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/theseusd/theseus/internal/text/shellword"
 )
 
 // Hazard is a reason why a restart would go wrong. docs/reference/service-units.md describes the kinds.
@@ -35,7 +37,7 @@ func (g group) hazards(p, own properties) (found []Hazard) {
 		}
 	}
 	acts := func(setting string) bool { return p.text(setting) != "" && p.text(setting) != "none" }
-	edit := "remove that setting with `systemctl edit " + p.name() + "`"
+	edit := "remove that setting with `systemctl edit " + shellword.Quote(p.name()) + "`"
 	trigger := slices.Contains(own.units("TriggeredBy"), p.name())
 	pulledIn := slices.ContainsFunc(p.units("WantedBy", "RequiredBy", "BoundBy"), func(by string) bool { return g[by] != nil && !g[by].stopped() })
 

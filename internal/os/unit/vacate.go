@@ -10,6 +10,7 @@ import (
 	systemd "github.com/coreos/go-systemd/v22/dbus"
 
 	"github.com/theseusd/theseus/internal/os/sleep"
+	"github.com/theseusd/theseus/internal/text/shellword"
 )
 
 // Vacate moves the processes that an ended transient unit has left behind to a scope of their own, and waits until
@@ -35,7 +36,8 @@ func (u Unit) Vacate(ctx context.Context) error {
 			})
 		}
 		if timeout := sleep.OrErr(ctx, 200*time.Millisecond); timeout != nil {
-			return fmt.Errorf("%s is still loaded: end the processes that `systemctl status %[1]s` shows: %w", u.Name, cmp.Or(err, timeout))
+			return fmt.Errorf("%s is still loaded: end the processes that `systemctl status %s` shows: %w",
+				u.Name, shellword.Quote(u.Name), cmp.Or(err, timeout))
 		}
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/records"
 	"github.com/theseusd/theseus/internal/service/tree"
 	"github.com/theseusd/theseus/internal/testrig/crash"
+	"github.com/theseusd/theseus/internal/text/shellword"
 )
 
 // Switch implements host.Host. It first waits for a switch that is under way, until ctx ends.
@@ -283,7 +284,7 @@ func (w switcher) giveUp(ctx context.Context, cause error, remedy string) error 
 	}
 	how := "end its processes and run the manifest's start command"
 	if m.Unit != "" {
-		how = fmt.Sprintf("run `systemctl kill --signal=KILL %s` and `systemctl start %[1]s`", m.Unit)
+		how = fmt.Sprintf("run `systemctl kill --signal=KILL %s` and `systemctl start %[1]s`", shellword.Quote(m.Unit))
 	}
 	return fmt.Errorf("%w; the files of %s %s are unchanged, but it may be down, because %v: on this host, %s", cause, w.Name, m.Version, startErr, how)
 }

@@ -6,10 +6,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/host/disk"
+	"github.com/theseusd/theseus/internal/text/shellword"
 )
 
 // Linked reports whether a host path is a symlink that goes through the service's "current" link. The root
@@ -62,17 +62,11 @@ func ReplacedFile(file string) string {
 // Relink returns the remedy for a replaced link: a command that moves the replacing file aside and restores
 // the link, so that nothing is deleted.
 func (s Service) Relink(path string) string {
-	file := shellWord(s.Root + path)
-	command := "ln -s " + shellWord(s.File(CurrentLink)+path) + " " + file
+	file := shellword.Quote(s.Root + path)
+	command := "ln -s " + shellword.Quote(s.File(CurrentLink)+path) + " " + file
 	if disk.Exists(s.Root + path) {
-		command = fmt.Sprintf("mv -T --backup=numbered %s %s && %s", file, shellWord(ReplacedFile(s.Root+path)), command)
+		command = fmt.Sprintf("mv -T --backup=numbered %s %s && %s",
+			file, shellword.Quote(ReplacedFile(s.Root+path)), command)
 	}
 	return "put the link back with `" + command + "`"
-}
-
-func shellWord(word string) string {
-	if plain, _ := regexp.MatchString(`^[\w/.@+-]+$`, word); plain {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
+	"github.com/theseusd/theseus/internal/text/shellword"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -169,7 +170,7 @@ func (s Service) RootFlag() string {
 	if s.Root == "" {
 		return ""
 	}
-	return " --root " + s.Root
+	return " --root " + shellword.Quote(s.Root)
 }
 
 // Tree reads the record of a complete tree.

@@ -17,6 +17,7 @@ import (
 	"github.com/theseusd/theseus/internal/os/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/text/lazyregexp"
+	"github.com/theseusd/theseus/internal/text/shellword"
 	"github.com/theseusd/theseus/internal/text/textfile"
 )
 
@@ -74,7 +75,8 @@ func (s Service) ReadRegistration() (Tree, error) {
 	}
 	text, err := textfile.ReadFile(s.ManifestFile(), textfile.Limit)
 	if errors.Is(err, fs.ErrPermission) {
-		return t, host.Refused("theseusd cannot read %s: run `chmod 644 %[1]s`, and keep secrets in %s", s.ManifestFile(), s.EnvFile())
+		return t, host.Refused("theseusd cannot read %s: run `chmod 644 %s`, and keep secrets in %s",
+			s.ManifestFile(), shellword.Quote(s.ManifestFile()), s.EnvFile())
 	} else if err != nil {
 		return t, host.Refused("read the manifest of %s: %v", s.Name, err)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/syndtr/gocapability/capability"
 	"golang.org/x/sys/unix"
 
+	"github.com/theseusd/theseus/internal/text/shellword"
 	"github.com/theseusd/theseus/upgrader/binary/digest"
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 )
@@ -184,7 +185,8 @@ func (c Capabilities) setBySudo(ctx context.Context, path string) error {
 	cmd.Env = launch.Env(os.Environ())
 	cmd.WaitDelay = launch.OutputDelay
 	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("sudo -n setcap %q %s: %w%s", c, path, err, launch.Tail(out))
+		return fmt.Errorf("sudo -n setcap %s %s: %w%s",
+			shellword.Quote(c.String()), shellword.Quote(path), err, launch.Tail(out))
 	}
 	return nil
 }

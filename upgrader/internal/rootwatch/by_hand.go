@@ -8,6 +8,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/host/disk"
 	"github.com/theseusd/theseus/internal/host/selfupgrade"
+	"github.com/theseusd/theseus/internal/text/shellword"
 )
 
 // byHand returns the command that installs the target's programs, from the files of its release.
@@ -25,12 +26,12 @@ func (w *Watcher) byHand(l lag) string {
 	case hasRPM && ofPackage:
 		steps = append(steps, fmt.Sprintf("sudo dnf install ./theseus-%s-1.*.rpm", version))
 	case l.helper != "" || l.unfinished:
-		steps = append(steps, "sudo install theseusd $(realpath "+selfupgrade.HelperLink+")",
+		steps = append(steps, "sudo install theseusd \"$(realpath "+selfupgrade.HelperLink+")\"",
 			"sudo systemctl try-restart theseus-service-helper")
 	}
 	for _, path := range clis {
 		if packaged := path == packagedCLI && (hasDeb || hasRPM); !packaged {
-			steps = append(steps, "sudo install theseus "+path)
+			steps = append(steps, "sudo install theseus "+shellword.Quote(path))
 		}
 	}
 	if l.unfinished {
