@@ -71,6 +71,15 @@ func (e editable) await(what string, fits func(lab.Status) bool) (s lab.Status) 
 	return s
 }
 
+// supervise starts the member once it has exited, as a supervisor would.
+func (e editable) supervise() {
+	check(e.t, lab.Until(testContext(e.t), "the member to exit", func() (bool, error) {
+		_, runs := e.m.Daemon()
+		return !runs, nil
+	}))
+	check(e.t, e.m.Start())
+}
+
 // says returns the output and the error of a subcommand of `theseus system upgrade`.
 func (e editable) says(args ...string) string {
 	out, err := e.CLI(testContext(e.t), e.m, append([]string{"system", "upgrade"}, args...)...)
@@ -132,7 +141,7 @@ func TestRelease_EditedDataDir(t *testing.T) {
 	}))
 }
 
-// With --restart exit the new binary inherits nothing. The test is the supervisor.
+// With --restart exit the new binary inherits nothing.
 func TestRelease_EditedDataDirWithExit(t *testing.T) {
 	t.Parallel()
 	e := newEditable(t, unjudging, "--restart", "exit")
@@ -140,11 +149,7 @@ func TestRelease_EditedDataDirWithExit(t *testing.T) {
 	check(t, e.Staged(ctx, e.m, archive(t, thisBuild)))
 	e.editInTurn()
 	check(t, e.Run(ctx, e.m, `{"probation":"0s"}`))
-	check(t, lab.Until(ctx, "the member to exit", func() (bool, error) {
-		_, runs := e.m.Daemon()
-		return !runs, nil
-	}))
-	check(t, e.m.Start())
+	e.supervise()
 
 	e.await("the upgrade to finish", func(s lab.Status) bool { return s.Status == "finished" })
 	wantWords(t, e.says("status"), editedDataDir)

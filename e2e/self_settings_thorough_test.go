@@ -70,3 +70,23 @@ func TestRelease_EditsInCluster(t *testing.T) {
 		t.Errorf("a member has moved: %+v", peers)
 	}
 }
+
+// A new process takes a cluster of one into another cluster if it finds a token. That of a turn must not.
+func TestUpgrade_ExitJoinsNoOtherCluster(t *testing.T) {
+	t.Parallel()
+	e, other := newEditable(t, v100, "--restart", "exit"), newCluster(t, single)
+	ctx, host := testContext(t), other.Members[0]
+	token := strings.TrimSpace(must[string](t)(other.CLI(ctx, host, "system", "ha", "join-token", "-o", "table")))
+	check(t, configure(e.m, "data-dir: data\njoin: "+host.Endpoint()+"\njoin-token: "+token+"\n"))
+	check(t, e.Staged(ctx, e.m, archive(t, v110)))
+	check(t, e.Run(ctx, e.m, quick))
+	e.supervise()
+
+	check(t, lab.Until(ctx, "the upgrade to finish", func() (bool, error) {
+		if strings.Contains(e.m.LogTail(1000), "joining another cluster") {
+			t.Fatal("the member has set its data aside")
+		}
+		s, err := e.Status(ctx, e.m)
+		return s.Status == "finished", err
+	}))
+}
