@@ -133,7 +133,7 @@ func bootForReleases(t *testing.T, hosts int) releaseLab {
 	return l
 }
 
-const atOnce = `{"probation":"1s","soak":"0s"}`
+const withoutSoak = `{"probation":"1s","soak":"0s"}`
 
 // n1 has the deb, n2 the files of the tar.gz, and n3 the rpm.
 func TestSelfUpgrade_RootFollows(t *testing.T) {
@@ -162,7 +162,7 @@ func TestSelfUpgrade_RootFollows(t *testing.T) {
 		}))
 		defer loads[len(loads)-1].Stop()
 	}
-	l.upgrade("1.5.1", atOnce)
+	l.upgrade("1.5.1", withoutSoak)
 	for i, h := range l.Hosts {
 		l.awaitRoot(h, "1.5.1")
 		loads[i].Stop()
@@ -192,7 +192,7 @@ func TestSelfUpgrade_RootFollows(t *testing.T) {
 	l.on(n1, "rm /etc/theseus/host.keys")
 	l.on(n2, "cp /share/other.pub /etc/theseus/host.keys")
 	l.on(n3, "mv /etc/theseus/host.keys /root")
-	l.upgrade("1.5.3", atOnce)
+	l.upgrade("1.5.3", withoutSoak)
 	const unpinned = "root has pinned no key, so run `sudo theseus setup --self-upgrade`"
 	const lags = "not 1.5.3"
 	l.awaitNotes([]string{"n1: ", lags, unpinned, "apt-get install"}, []string{"n2: ", lags, "is not trusted here"},
@@ -252,7 +252,7 @@ cp $2/theseus* 1.6.0; cp $2/release/$3 1.6.0/theseus.zip`
 	l.on(n3, systemdForRPM+"rpm --install /share/1.5.0/*.rpm")
 	l.setUp(" --self-upgrade", "theseus", "/share/1.5.0/theseus", "theseus")
 
-	l.upgrade("1.6.0", atOnce)
+	l.upgrade("1.6.0", withoutSoak)
 	for _, h := range l.Hosts {
 		l.awaitPrograms(h, "1.6.0", "")
 	}
@@ -271,7 +271,7 @@ func TestSelfUpgrade_RootFromRelease14(t *testing.T) {
 	l.setUp("", "/share/1.4.0/theseus")
 	l.on(n1, "theseus host enable --trusted-key /share/release.pub")
 	l.release("1.5.0", true)
-	l.upgrade("1.5.0", atOnce)
+	l.upgrade("1.5.0", withoutSoak)
 	l.awaitNotes([]string{"n1: the root helper is 1.4.0 and the CLI /usr/local/bin/theseus is 1.4.0, not 1.5.0: run `"})
 	shown := l.cli("status")
 	t.Log(shown)
@@ -282,6 +282,6 @@ func TestSelfUpgrade_RootFromRelease14(t *testing.T) {
 	l.release("1.5.1", true)
 	// Only the test's mark tells the unit of 1.5.0 from that of 1.4.0.
 	l.on(n1, "sed -i 's/helper for adopted services$/helper of 1.5.0            /' /etc/systemd/system/theseus-service-helper.service")
-	l.upgrade("1.5.1", atOnce)
+	l.upgrade("1.5.1", withoutSoak)
 	l.awaitRoot(n1, "1.5.1")
 }
