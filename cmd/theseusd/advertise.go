@@ -16,7 +16,8 @@ func (d *daemon) keepAddress(id string) {
 	recorded := d.recordedHost(id)
 	if !d.conf.Guessed {
 		if recorded != "" && recorded != d.conf.Advertise && d.inherited.Again && d.hasTurn(id) {
-			d.log.Warn("keeping the advertised host of the running member", "host", recorded, "setting", d.conf.Advertise)
+			d.log.Warn("keeping the advertised host of the running member",
+				"host", recorded, "setting", d.conf.Advertise)
 			d.conf.Advertise = recorded
 			d.overridden = true
 		}

@@ -82,7 +82,8 @@ func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-cha
 	if version == buildstamp.None {
 		log.Warn("this build has no version, so it cannot be upgraded", "remedy", "install a release, use `go install` with a version, or build with `make build VERSION=X`")
 	}
-	log.Info("serving", "version", version, "image", d.self.Image, "name", d.self.Name, "api", d.self.API, "raft", d.self.Raft, "pid", os.Getpid(), "data-dir", d.conf.DataDir)
+	log.Info("serving", "version", version, "image", d.self.Image, "name", d.self.Name,
+		"api", d.self.API, "raft", d.self.Raft, "pid", os.Getpid(), "data-dir", d.conf.DataDir)
 	d.manager.Ready("serving, version " + version)
 	if !slices.Contains(d.node.Voters(), d.self.ID) {
 		spare = nil

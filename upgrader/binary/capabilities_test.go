@@ -79,7 +79,10 @@ func TestPrerequisites_SetcapAdviceRuns(t *testing.T) {
 			}
 			results = append(results, getcap(t, path))
 		}
-		if len(results) != 3 || results[0] != "" || results[1] != before || !strings.Contains(results[2], "cap_setfcap") {
+		if len(results) != 3 {
+			t.Fatalf("want three lines: %s", found[0].Remedy)
+		}
+		if results[0] != "" || results[1] != before || !strings.Contains(results[2], "cap_setfcap") {
 			t.Errorf("the lines give %q, want none, then %q, and cap_setfcap last", results, before)
 		}
 		if left := p.prerequisites(t, path); len(left) > 0 {

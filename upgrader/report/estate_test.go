@@ -79,7 +79,8 @@ func TestWaiting_StartNamesBlackout(t *testing.T) {
 			afterRollback(p)
 			p.Cluster.Failed = map[string]string{"new": "it died"}
 		}, "theseus system upgrade start --force --ignore blackout:", true},
-		"other hosts":         {func(p *ledger.Picture) { p.Holds.Blackouts[0].On = "n9" }, "theseus system upgrade start", false},
+		"other hosts": {func(p *ledger.Picture) { p.Holds.Blackouts[0].On = "n9" },
+			"theseus system upgrade start", false},
 		"scheduled in it":     {scheduled("2998-01-01T00:00:00Z"), "wait", true},
 		"scheduled after it":  {scheduled("2999-02-01T00:00:00Z"), "wait", false},
 		"scheduled, accepted": {scheduled("2998-01-01T00:00:00Z", model.IgnoreBlackout), "wait", false},

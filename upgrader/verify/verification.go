@@ -104,7 +104,7 @@ func (v *verification) checkMember(m model.Member, s Standing) {
 	if s.Lost != "" {
 		v.addFinding(model.Finding{Name: model.FindingCapabilities, Member: m.Name, What: "its binary lacks capabilities that the previous one has",
 			Measured: "without " + s.Lost, Limit: "as before",
-			Remedy: "give it all capabilities of the previous binary with setcap, and restart it (docs/manual-upgrade.md)"})
+			Remedy: "set all capabilities of the previous binary with setcap, and restart it (docs/manual-upgrade.md)"})
 	}
 	if len(report.Unexpected(v.Picture, m)) == 0 {
 		v.checkVersion(m, s)

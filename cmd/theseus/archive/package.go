@@ -151,8 +151,8 @@ func buildCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		if r.Key == nil {
-			return a.Tell(nil, "built %s; it is not signed, and members refuse it unless they run with --allow-unsigned: "+
-				"sign it with theseus package sign %s --key KEY", out, shellword.Quote(out))
+			return a.Tell(nil, "built %s; it is not signed, and members refuse it unless they run "+
+				"with --allow-unsigned: sign it with theseus package sign %s --key KEY", out, shellword.Quote(out))
 		}
 		return a.Tell(nil, "built %s, signed with key %s", out, r.Key.ID())
 	})
