@@ -105,6 +105,11 @@ func (g *guide) join(api *client.Client, known client.Upgrade) error {
 		defer in.Close()
 		return rolling(g.app, g.c, api, in, g.o)
 	}
+	if g.staged {
+		if err := checkHosts(known, g.o); err != nil {
+			return err
+		}
+	}
 	if err := g.app.Tell(nil, "the upgrade to %s is in progress", known.To); err != nil {
 		return err
 	}
@@ -124,30 +129,42 @@ func (g *guide) upgradeStaged(api *client.Client) error {
 	if err != nil {
 		return err
 	}
-	if u.Status != "working" && u.Status != "finished" {
-		if err := g.preview(api); err != nil {
-			return err
-		}
-		if err := g.chooseMode(u); err != nil {
-			return err
-		}
-		later := "theseus system upgrade start"
-		if g.o.Force { // the start would be refused without --force
-			later += " --force"
-		}
-		what := "the cluster"
-		if u.OfService() {
-			what = u.Service
-		}
-		from, to := u.Versions()
-		if err := g.confirmOrDecline(fmt.Sprintf("Upgrade %s from %s to %s now?", what, from, to), "the package stays staged: "+later+" starts the upgrade"); err != nil {
-			return err
-		}
-		if _, err := api.Start(ctx, g.o); err != nil {
-			return cli.Misread(g.c, err)
-		}
+	if err := checkHosts(u, g.o); err != nil {
+		return err
+	}
+	if started(&u) {
+		api, err = joinOwn(g.app, api, u)
+	} else {
+		api, err = g.confirmAndStart(api, u)
+	}
+	if err != nil {
+		return err
 	}
 	return runs.FollowRequested(g.app, g.c, api, u)
+}
+
+// confirmAndStart starts the staged upgrade u after its preview, and returns a client bound to the run.
+func (g *guide) confirmAndStart(api *client.Client, u client.Upgrade) (*client.Client, error) {
+	if err := g.preview(api); err != nil {
+		return nil, err
+	}
+	if err := g.chooseMode(u); err != nil {
+		return nil, err
+	}
+	later := "theseus system upgrade start"
+	if g.o.Force { // the start would be refused without --force
+		later += " --force"
+	}
+	what := "the cluster"
+	if u.OfService() {
+		what = u.Service
+	}
+	from, to := u.Versions()
+	question := fmt.Sprintf("Upgrade %s from %s to %s now?", what, from, to)
+	if err := g.confirmOrDecline(question, "the package stays staged: "+later+" starts the upgrade"); err != nil {
+		return nil, err
+	}
+	return startOwn(g.app, g.c, api, u, g.o)
 }
 
 // chooseMode prompts for the migration mode if there are migrations and no mode was given.
@@ -230,8 +247,8 @@ func (g *guide) put(api *client.Client, known *client.Upgrade) (name string, err
 
 func (g *guide) putArchive(api *client.Client, known *client.Upgrade, in *archive.File) (name string, err error) {
 	defer in.Close()
-	// A completed upgrade's package may be needed again, by a host that has adopted the service since.
-	if known != nil && in.Digest != "" && known.Archive == "sha256:"+in.Digest && !(known.OfService() && known.Completed) {
+	same := known != nil && in.Digest != "" && known.Archive == "sha256:"+in.Digest
+	if same && !needsStaging(*known, true) {
 		return known.Archive, g.app.Tell(nil, "this package is staged already")
 	}
 	if err := checkBeforeUpload(g.c, api, in, g.o); err != nil {

@@ -130,7 +130,7 @@ func (j *multiHop) begin(h hops.Hop) (api *client.Client, printed []string, err 
 		return j.api.ForUpgrade(j.record.Archive), runs.EarlierTranscript(*j.record), nil
 	}
 	u, known, err := upgradeWithDigest(ctx, j.api, file.Digest)
-	if err == nil && !known {
+	if err == nil && needsStaging(u, known) {
 		if _, _, err = Stage(j.app, j.c, j.api, file, nil); err == nil {
 			u, _, err = upgradeWithDigest(ctx, j.api, file.Digest)
 		}
@@ -139,12 +139,13 @@ func (j *multiHop) begin(h hops.Hop) (api *client.Client, printed []string, err 
 		return nil, nil, err
 	}
 	api = j.api.ForUpgrade("sha256:" + file.Digest)
-	if !started(&u) {
-		if _, err := api.Start(ctx, j.optionsFor(u)); err != nil {
-			return nil, nil, cli.Misread(j.c, err)
-		}
+	if started(&u) {
+		err = checkHosts(u, j.o)
+	} else {
+		// The hop is followed by its package, because its completion is awaited too.
+		_, err = startOwn(j.app, j.c, api, u, j.optionsFor(u))
 	}
-	return api, runs.EarlierTranscript(u), nil
+	return api, runs.EarlierTranscript(u), err
 }
 
 // optionsFor returns the run options for a hop. It drops migration options that do not apply to the hop,

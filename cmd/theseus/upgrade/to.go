@@ -108,6 +108,11 @@ func upgradeThrough(g guide, t *toFlags) error {
 		if err != nil {
 			return err
 		}
+		if u := j.pending(); u != nil {
+			if err := checkHosts(*u, j.o); err != nil {
+				return err
+			}
+		}
 		if err := j.checkOptions(); err != nil {
 			return cli.Usage(j.c, err)
 		}

@@ -2,14 +2,13 @@
 // their name. The members make all decisions; this package sends requests, and package runs shows the results.
 //
 //	upgrade.go  stage, start and follow in one command
+//	own_run.go  tells the requested run from other runs of its package
 //	guide.go    the interactive form; preview.go shows the plan and findings before it confirms
 package upgrade
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -32,9 +31,10 @@ func Command(a *cli.App) *cobra.Command {
 	c.Long = c.Short + `.
 
 If the package is already staged, the command starts or retries its upgrade, or follows
-it if it is in progress. Progress is printed line by line; with -o json or yaml the
-lines go to stderr and the final state to stdout. A single server that upgrades
-itself in one step is sent the package and followed until it runs another version.
+it if it is in progress. An upgrade of the package with another --on must be completed
+first. Progress is printed line by line; with -o json or yaml the lines go to stderr and
+the final state to stdout. A single server that upgrades itself in one step is sent the
+package and followed until it runs another version.
 
 Without a FILE, on a terminal, the command asks for what is missing: the address of a
 member, a login, the package. It shows the plan and the findings of a trial run on every
@@ -117,41 +117,26 @@ func rolling(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File,
 		return err
 	}
 	name := u.Archive
-	if !known || u.Completed && u.OfService() { // stage a completed package again: a host may have adopted the service since
+	if needsStaging(u, known) {
 		if err := checkBeforeUpload(c, api, in, o); err != nil {
 			return err
 		}
-		blob, created, err := Stage(a, c, api, in, o.Exclude)
-		if err != nil {
+		if name, u, err = stageForRun(a, c, api, in, o.Exclude); err != nil {
 			return err
 		}
-		name = blob.Path
-		if u = (client.Upgrade{}); !created { // the package was already staged, so look up its upgrade by the returned digest
-			if u, _, err = upgradeWithDigest(c.Context(), api, strings.TrimPrefix(blob.Path, "sha256:")); err != nil {
-				return err
-			}
-		}
+	}
+	if err := checkHosts(u, o); err != nil {
+		return err
 	}
 	api = api.ForUpgrade(name)
-	if u.Status != "finished" && (u.Status != "working" || o.Said()) { // do not start a running upgrade again unless options were given
-		if _, err := api.Start(c.Context(), o); err != nil {
-			return cli.Misread(c, err)
-		}
+	comparesOptions := u.Status == "working" && o.Said() // the member refuses options that differ from the run's
+	if !started(&u) || comparesOptions {
+		api, err = startOwn(a, c, api, u, o)
+	} else {
+		api, err = joinOwn(a, api, u)
+	}
+	if err != nil {
+		return err
 	}
 	return runs.FollowRequested(a, c, api, u)
-}
-
-// upgradeWithDigest returns the recorded upgrade if its package has this digest.
-func upgradeWithDigest(ctx context.Context, api *client.Client, digest string) (u client.Upgrade, known bool, err error) {
-	if digest == "" {
-		return u, false, nil
-	}
-	u, err = api.Upgrade(ctx, true)
-	if refused, ok := errors.AsType[*model.Error](err); ok && refused.Code == http.StatusNotFound {
-		return client.Upgrade{}, false, nil
-	}
-	if err != nil || u.Archive != "sha256:"+digest {
-		return client.Upgrade{}, false, err
-	}
-	return u, true, nil
 }

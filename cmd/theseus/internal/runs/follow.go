@@ -50,7 +50,8 @@ func FollowStarted(a *cli.App, c *cobra.Command, api *client.Client, u client.Up
 	return FollowRequested(a, c, api.ForUpgrade(u.Archive).ForRun(u.ID), client.Upgrade{})
 }
 
-// checkInstances fails if an instance that an earlier command has upgraded is unhealthy now, or has drift.
+// checkInstances fails if an instance that an earlier command has upgraded is unhealthy now, or has drift. It also
+// fails for an instance that the earlier command could not know.
 func checkInstances(ctx context.Context, api *client.Client, u client.Upgrade) error {
 	services, err := api.Services(ctx)
 	if err != nil {
@@ -61,6 +62,10 @@ func checkInstances(ctx context.Context, api *client.Client, u client.Upgrade) e
 			continue
 		}
 		for _, m := range s.Members {
+			if missed(u, m) {
+				return model.Problemf(model.Conflict, "%s has adopted %s since this upgrade started, and was not upgraded: "+
+					"run `theseus system upgrade complete`, then repeat this command", m.Name, s.Name)
+			}
 			upgraded := func(n client.Node) bool {
 				return n.Name == m.Name && slices.Contains([]model.Step{model.StepDone, model.StepSkipped}, model.Step(n.Step))
 			}
@@ -70,6 +75,15 @@ func checkInstances(ctx context.Context, api *client.Client, u client.Upgrade) e
 		}
 	}
 	return nil
+}
+
+// missed reports whether u is an uncompleted upgrade of all hosts that has no turn for an instance. After the
+// completion, staging the package again gives it one.
+func missed(u client.Upgrade, m model.ServiceMember) bool {
+	if u.Completed || m.Registered || u.Selection[model.OptionOn] != "" {
+		return false
+	}
+	return !slices.ContainsFunc(u.Nodes, func(n client.Node) bool { return n.Name == m.Name })
 }
 
 // Follow is like FollowUpgrade, and also returns the last state.
