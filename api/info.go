@@ -25,7 +25,7 @@ type memberRoutes struct {
 	leader    func() (id string, ok bool)
 	removed   func() bool
 	issues    func() ([]string, error)
-	issue     func(r *http.Request, lifetime time.Duration, role access.Role) (token string, err error)
+	issue     func(r *http.Request, user string, lifetime time.Duration, role access.Role) (token string, err error)
 }
 
 // features returns the feature flags that clients test for. A container's first process cannot
@@ -128,7 +128,7 @@ type tokenAnswer struct {
 	Info  model.Info
 }
 
-// newToken issues a token to the logged-in user.
+// newToken issues a token to the logged-in user, or to the user that an admin names.
 func (a *memberRoutes) newToken(_ http.Header, r *http.Request) (int, any, error) {
 	seconds, err := rest.QueryNumber(r, "ttl", int(tokenLife/time.Second), 1, int(tokenLongest/time.Second))
 	if err != nil {
@@ -138,11 +138,7 @@ func (a *memberRoutes) newToken(_ http.Header, r *http.Request) (int, any, error
 	if err != nil {
 		return 0, nil, err
 	}
-	user := rest.User(r)
-	if name := r.PathValue("name"); name != user {
-		return 0, nil, model.Problemf(model.Forbidden, "%s cannot create tokens for another user", user).About("users", name)
-	}
-	secret, err := a.issue(r, time.Duration(seconds)*time.Second, access.Role(role))
+	secret, err := a.issue(r, r.PathValue("name"), time.Duration(seconds)*time.Second, access.Role(role))
 	if err != nil {
 		return 0, nil, err
 	}

@@ -25,9 +25,9 @@ func (m *member) token(t testing.TB, query string) string {
 	return answer.Token
 }
 
-func TestToken_IssuedOnlyForOwnUser(t *testing.T) {
-	m := readyMember(t)
-	m.want(t, "GET", "/api/v3/users/eve/token", "", 403, "")
+func TestToken_Refusals(t *testing.T) {
+	m := memberWithUsers(t)
+	m.as(t, passwordOf("viewer", "viewerviewer"), "GET", users+"/admin/token", "", 403)
 	if w := m.do("HEAD", "/api/v3/users/admin/token", ""); w.Code != 405 {
 		t.Errorf("HEAD makes a token: %d", w.Code)
 	}

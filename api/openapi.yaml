@@ -1747,14 +1747,14 @@ paths:
   /api/v3/users/{name}/token:
     get:
       operationId: createToken
-      summary: Log in. The token is valid on every member. A token created with another token does not outlive it.
+      summary: Log in. The token is valid on every member. A token created with another token of its user does not outlive it. An admin may name any user.
       parameters:
         - {$ref: "#/components/parameters/name"}
         - {name: ttl, in: query, description: seconds, schema: {type: integer, minimum: 1, maximum: 2592000, default: 28800}}
-        - {name: role, in: query, description: the token's role; at most the caller's, schema: {type: string, enum: [viewer, operator, admin]}}
+        - {name: role, in: query, description: the token's role; at most the caller's and the user's, schema: {type: string, enum: [viewer, operator, admin]}}
       responses:
         "200":
-          description: A token for the user who is logged in.
+          description: A token for the named user.
           content:
             application/json:
               schema:

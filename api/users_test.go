@@ -257,3 +257,36 @@ func TestUsers_NeedProtocolLevel(t *testing.T) {
 	}
 	m.want(t, "DELETE", users+"/admin/tokens/"+m.tokensOf(t, "admin")[0].ID, "", 409, "")
 }
+
+func TestToken_ForAnotherUser(t *testing.T) {
+	m := memberWithUsers(t)
+	m.want(t, "POST", users, `{"Name":"ci","Roles":["operator"]}`, 201, "") // it has no password
+	admin := m.tokenOf(t, m.basic, "admin", "?ttl=60")
+	ci := m.tokenOf(t, admin, "ci", "?ttl=86400")
+	m.as(t, ci, "GET", users+"/ci", "", 200)
+	m.as(t, ci, "GET", users, "", 403)
+
+	// The token has the user's role, and outlasts the admin's login.
+	m.as(t, admin, "DELETE", users+"/admin/tokens/current", "", 200)
+	m.as(t, ci, "GET", users+"/ci", "", 200)
+	made := m.tokensOf(t, "ci")
+	inAnHour := time.Now().Add(time.Hour).UTC().Format(time.RFC3339)
+	if len(made) != 1 || made[0].Role != "operator" || made[0].Parent != "" || made[0].Expires < inAnHour {
+		t.Fatalf("the tokens of ci are %+v", made)
+	}
+	line := m.acts(t, "?class=admin")[0]
+	if line.By != "admin" || !strings.HasPrefix(line.What, "got a token for ci") {
+		t.Errorf("the last line of the class admin is %+v", line)
+	}
+	m.want(t, "DELETE", users+"/ci/tokens/"+made[0].ID, "", 200, "")
+	m.as(t, ci, "GET", users+"/ci", "", 401)
+
+	m.want(t, "GET", users+"/ci/token?role=viewer", "", 200, "")
+	m.want(t, "GET", users+"/ci/token?role=admin", "", 403, "")
+	m.want(t, "GET", users+"/nobody/token", "", 404, "")
+	lowered := m.tokenOf(t, m.basic, "admin", "?role=operator")
+	for _, auth := range []string{passwordOf("operator", "operatoroperator"), lowered} {
+		m.as(t, auth, "GET", users+"/viewer/token", "", 403)
+		m.as(t, auth, "GET", users+"/nobody/token", "", 403)
+	}
+}

@@ -118,8 +118,8 @@ func tokenHash(secret string) string {
 // caller logged in with a token, the new one exceeds neither its expiry nor its role.
 func (a *Control) Issue(r *http.Request, ttl time.Duration, role Role) (secret string, err error) {
 	who, now := LoginOf(r), time.Now()
-	if role != "" && !who.Role.Covers(role) {
-		return "", model.Problemf(model.Forbidden, "role %q: %s has the role %q, and can create tokens only for that role or a lower one (%s, %s, %s)", role, who.User, who.Role, Viewer, Operator, Admin)
+	if err := checkTokenRole(who.User, who.Role, role); err != nil {
+		return "", err
 	}
 	if err := a.checkTokenLimit(who.User, now); err != nil {
 		return "", err
@@ -138,6 +138,16 @@ func (a *Control) Issue(r *http.Request, ttl time.Duration, role Role) (secret s
 		_ = a.Write(r, fsm.OpTokenPrune, fsm.TokenPrune{Before: now.UTC().Format(time.RFC3339)})
 	}
 	return secret, nil
+}
+
+// checkTokenRole refuses a token whose role, if one is asked for, exceeds the role that its user has.
+func checkTokenRole(user string, has, asked Role) error {
+	if asked == "" || has.Covers(asked) {
+		return nil
+	}
+	return model.Problemf(model.Forbidden,
+		"role %q: %s has the role %q, and can create tokens only for that role or a lower one (%s, %s, %s)",
+		asked, user, has, Viewer, Operator, Admin)
 }
 
 // tokensLimit caps a user's valid tokens. It is enough for a client that logs in for every command, a few

@@ -174,6 +174,7 @@ type auditedOp struct {
 	class model.AuditClass
 	words func(json.RawMessage) string
 	own   model.AuditClass             // the class when users change their own login
+	other model.AuditClass             // the class when they change another user's login; default: class
 	whose func(json.RawMessage) string // returns the user whose login it changes; may be nil
 }
 
@@ -183,11 +184,17 @@ func withOwnClass[B any](own model.AuditClass, d auditedOp, user func(B) string)
 	return d
 }
 
+// withOtherClass returns d with a separate class for admins who change another user's login.
+func withOtherClass[B any](other model.AuditClass, d auditedOp, user func(B) string) auditedOp {
+	d.other = other
+	return withOwnClass(d.class, d, user)
+}
+
 func (d auditedOp) classFor(a model.Actor, body json.RawMessage) model.AuditClass {
 	if d.whose != nil && d.whose(body) == a.By {
 		return d.own
 	}
-	return d.class
+	return cmp.Or(d.other, d.class)
 }
 
 // kind returns the key prefix for an unchained act.
@@ -212,7 +219,7 @@ var audited = sync.OnceValue(func() map[Op]auditedOp {
 		OpParamsChange:  in(model.AuditData, wordsOfChanges),
 		OpEventPost:     in(model.AuditData, func(c EventPost) string { return fmt.Sprintf("posted the event %s.%s.%s", c.Type, c.Action, c.Key) }),
 		OpTokenPut:      in(model.AuditLogin, wordsOfToken),
-		OpTokenIssue:    in(model.AuditLogin, wordsOfIssue),
+		OpTokenIssue:    withOtherClass(model.AuditAdmin, in(model.AuditLogin, wordsOfIssue), TokenIssue.user),
 
 		OpUserCreate: in(model.AuditAdmin, func(c UserCreate) string {
 			return fmt.Sprintf("created user %s with the role %s", c.User.Name, c.User.Role)

@@ -38,6 +38,8 @@ type TokenIssue struct {
 	Password string      `json:"password,omitempty"`
 }
 
+func (c TokenIssue) user() string { return c.Token.User }
+
 // TokenRevoke revokes a user's token and all tokens derived from it.
 type TokenRevoke struct {
 	User string `json:"user"`
