@@ -42,6 +42,7 @@ func TestCatalog_StageByName(t *testing.T) {
 	}
 	path := fmt.Sprintf("/system/upgrade/stage?sha256=%x", sha256.Sum256(pkg))
 	r := record(t, "GET "+path+` 404 {"Model":"uploads","Messages":["nothing of it"],"Code":404}`,
+		`GET /info 200 {"version":"1.0.0","cluster_version":"1.0.0","features":["two-phase-rolling-upgrades"]}`,
 		"POST "+path+` 201 {"Path":"sha256:ab","Size":1}`)
 	env := map[string]string{"THESEUS_CATALOG": dir, "THESEUS_ALLOW_UNSIGNED": "true"}
 	var stdout, stderr bytes.Buffer
