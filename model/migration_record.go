@@ -17,6 +17,8 @@ type RecordedMigration struct {
 	Name    string         `json:"name"`
 	Version string         `json:"version"` // of the release that has it
 	State   MigrationState `json:"state"`
+	// Undo is set for a migration that has run and has an undo. Earlier versions need not be able to read its result.
+	Undo bool `json:"undo,omitempty"`
 }
 
 // MigrationState says how much of the data a migration has converted.

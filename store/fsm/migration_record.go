@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/store/backupfile"
 )
 
-// The record of the data's migrations outlasts the upgrades that ran them. It is first stored at its first change. The
-// completion of an upgrade is such a change, so until then the cluster version is still the one at which the record begins.
+// The record of the data's migrations outlasts the upgrades that ran them. It is first stored at its first change. Every
+// upgrade makes such a change, so until then the cluster version is still the one at which the record begins.
 
 var keyMigrations = []byte("migrations")
 
@@ -51,8 +51,12 @@ func recordUnfinished(e entry, u *model.Upgrade, names ...string) error {
 }
 
 func recordMigration(e entry, u *model.Upgrade, name string, state model.MigrationState) error {
+	one := model.RecordedMigration{Name: name, Version: u.Archive.Version, State: state}
+	if m := u.Archive.Migration(name); m != nil && state != model.MigrationPending {
+		one.Undo = m.Undo
+	}
 	return changeMigrationRecord(e, func(r model.MigrationRecord) model.MigrationRecord {
-		return migrated.Set(r, model.RecordedMigration{Name: name, Version: u.Archive.Version, State: state})
+		return migrated.Set(r, one)
 	})
 }
 
@@ -62,15 +66,17 @@ func recordJobResult(e entry, u *model.Upgrade, j *model.Job) error {
 	case j.State != model.JobDone:
 		return nil
 	case j.Migration.Undo:
-		return changeMigrationRecord(e, func(r model.MigrationRecord) model.MigrationRecord {
-			return migrated.Forget(r, j.Action, u.Archive.Version)
-		})
+		return recordMigration(e, u, j.Action, model.MigrationPending)
 	}
 	return recordMigration(e, u, j.Action, model.MigrationDone)
 }
 
 // recordRequired records the migrations that an upgrade's version needs, and that the data has not had.
+// They stay on record after a rollback, because any later version needs them too.
 func recordRequired(e entry, u *model.Upgrade) error {
+	if !kind.Of(u).MovesCluster {
+		return nil
+	}
 	return changeMigrationRecord(e, func(r model.MigrationRecord) model.MigrationRecord {
 		// The upgrade may have run migrations before the cluster began to keep the record.
 		left := u.Archive
@@ -81,12 +87,9 @@ func recordRequired(e entry, u *model.Upgrade) error {
 	})
 }
 
-// recordAbandoned is like recordRequired for an upgrade that is deleted unfinished. Its migrations are needed only if a
-// member stays on its version, or on a later one.
+// recordAbandoned is like recordRequired for an upgrade that is deleted, perhaps without a start. A package that was
+// only staged counts if a member runs its version, or a later one.
 func recordAbandoned(e entry, u *model.Upgrade) error {
-	if !kind.Of(u).MovesCluster {
-		return nil
-	}
 	members, err := NewView(e.tx).Members()
 	if err != nil {
 		return err

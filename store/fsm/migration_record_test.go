@@ -12,7 +12,11 @@ import (
 func (c *commands) recorded(want string) {
 	c.t.Helper()
 	r, err := Read(c, (*View).MigrationRecord)
-	if got := fmt.Sprint(r.Migrations); got != want || err != nil {
+	var all []string
+	for _, m := range r.Migrations {
+		all = append(all, fmt.Sprintf("{%s %s %s}", m.Name, m.Version, m.State))
+	}
+	if got := fmt.Sprint(all); got != want || err != nil {
 		c.t.Errorf("the record has %s, want %s: %v", got, want, err)
 	}
 }
@@ -57,7 +61,7 @@ func TestMigrationRecord_Unstage(t *testing.T) {
 
 	c = startWith(t, Level, "1.0.0", formMigration) // as after a bad build
 	c.abandon()
-	c.recorded("[]")
+	c.recorded("[{form 1.1.0 pending}]")
 
 	c = startWith(t, DataLevel-1, "1.1.0", formMigration)
 	c.begin("form", true)
@@ -75,7 +79,7 @@ func TestMigrationRecord_Rollback(t *testing.T) {
 	c.recorded("[{form 1.1.0 done} {size 1.1.0 partial}]")
 	c.finishJob(undo)
 	c.must(OpRollbackBegin, UpgradeRevert{ID: "u", From: model.PhaseChecking})
-	c.recorded("[{form 1.1.0 partial}]")
+	c.recorded("[{form 1.1.0 partial} {size 1.1.0 pending}]")
 }
 
 func TestMigrationRecord_FailedFinalCheck(t *testing.T) {

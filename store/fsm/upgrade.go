@@ -128,6 +128,9 @@ func startUpgrade(e entry, c UpgradeStart) error {
 		if err := endMigration(e, u, false, "the upgrade was started again"); err != nil {
 			return err
 		}
+		if err := recordRequired(e, u); err != nil {
+			return err
+		}
 		u.Runs++
 		if u.Runs == 1 || b.historyPerRun {
 			u.Started = e.at

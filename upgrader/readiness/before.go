@@ -39,20 +39,27 @@ func (r *round) checkPrevious() ([]model.Finding, error) {
 		Measured: "the cluster is at " + r.Cluster.Version, Limit: before.Archive.Version, Remedy: remedy}}, nil
 }
 
-// checkLeftoverMigrations returns a finding if the previous, completed upgrade has pending contract migrations. They no
-// longer run once the next upgrade starts.
+// checkLeftoverMigrations returns findings if the previous, completed upgrade has pending contract migrations or
+// tasks. They no longer run once the next upgrade starts.
 func (r *round) checkLeftoverMigrations() ([]model.Finding, error) {
 	before := r.Release
 	if before == nil || !before.Completed || r.Upgrade == nil || r.Upgrade.ID == before.ID {
 		return nil, nil
 	}
 	data, err := r.data(before)
-	left := report.Unmigrated(data, model.Contract)
-	if err != nil || left == "" {
+	if err != nil {
 		return nil, err
 	}
-	return []model.Finding{{Name: preflight.Migrations, Severity: model.Soft, What: "the upgrade to " + before.Archive.Version + " has not finished its data migrations: " + left,
-		Remedy: data.What}}, nil
+	var found []model.Finding
+	if left := report.Unmigrated(data, model.Contract); left != "" {
+		found = append(found, model.Finding{Name: preflight.Migrations, Severity: model.Soft, Remedy: data.What,
+			What: "the upgrade to " + before.Archive.Version + " has not finished its data migrations: " + left})
+	}
+	if left := report.Unmigrated(data, model.Task); left != "" {
+		found = append(found, model.Finding{Name: preflight.Migrations, Severity: model.Soft, Remedy: data.What,
+			What: "a start drops the unfinished tasks of the upgrade to " + before.Archive.Version + ": " + left})
+	}
+	return found, nil
 }
 
 // checkProfileSizes returns a finding if a profile is too large for the package's migrations to add to it.

@@ -6,6 +6,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
+	"github.com/theseusd/theseus/upgrader/rollout"
 	"github.com/theseusd/theseus/upgrader/start"
 )
 
@@ -33,6 +34,9 @@ func (c *Checker) Obstacles(ctx context.Context, p ledger.Picture, o start.Reque
 			return options, nil, err
 		}
 		found = append(found, restart...)
+	}
+	if p.Upgrade != nil && rollout.OnlyMigrates(p.Upgrade) {
+		return options, found, nil
 	}
 	if e == Records || start.InProgress(p) || e == Quickly && preflight.Refuse(found) != nil {
 		return options, found, nil

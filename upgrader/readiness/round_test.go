@@ -5,7 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/theseusd/theseus/internal/testrig/testrecords"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -33,5 +35,16 @@ func TestPreflight_UnhealthyMemberNotReportedAsDown(t *testing.T) {
 		if got := r.unreachableFinding(m, err).String(); !strings.HasPrefix(got, want) {
 			t.Errorf("%s\nwant %s", got, want)
 		}
+	}
+}
+
+func TestPreflight_NamesDroppedTask(t *testing.T) {
+	before := &model.Upgrade{ID: "before", Phase: model.PhaseFinished, Completed: true,
+		Archive: model.Archive{Version: "1.1.0", Migrations: []model.Migration{{Name: "tidy", Phase: model.Task}}}}
+	r := &round{checker: &Checker{Config: Config{Records: testrecords.New(t, fsm.Level)}}}
+	r.Release, r.Upgrade = before, &model.Upgrade{ID: "next"}
+	found, err := r.checkLeftoverMigrations()
+	if err != nil || len(found) != 1 || found[0].Severity != model.Soft || !strings.Contains(found[0].What, "tidy") {
+		t.Errorf("found %+v: %v", found, err)
 	}
 }

@@ -15,16 +15,18 @@ import (
 // missingMigrations returns a finding for each migration that a running version needs, and that no upgrade is about to run.
 func missingMigrations(p ledger.Picture) []model.Finding {
 	p = p.Daemon()
-	newest := p.Cluster.Version
-	for _, m := range p.Members {
-		if policy.Older(newest, m.Version) {
-			newest = m.Version
-		}
-	}
+	newest := newestVersion(p)
 	var all []model.Finding
 	for _, m := range migrated.Unfinished(p.Migrations, newest) {
 		if !willRun(p, m.Name) {
 			all = append(all, model.Finding{Name: model.FindingMigrations, What: missingText(m), Remedy: missingRemedy(p, m)})
+		}
+	}
+	for _, m := range migrated.Ahead(p.Migrations, newest) {
+		if m.Undo && !willRun(p, m.Name) {
+			all = append(all, model.Finding{Name: model.FindingMigrations,
+				What:   aheadText(m) + ", which " + newest + " may be unable to read",
+				Remedy: missingRemedy(p, m)})
 		}
 	}
 	if gap := p.Migrations.Unchecked; gap != nil {
@@ -34,6 +36,32 @@ func missingMigrations(p ledger.Picture) []model.Finding {
 			Remedy: "run any that they have (docs/reference/migrations.md), then end this notice with `theseus backup dismiss`"})
 	}
 	return all
+}
+
+// MigrationNotes describes the converted data that an upgrade has left behind, and that the running version must be
+// able to read.
+func MigrationNotes(p ledger.Picture) (notes []string) {
+	for _, m := range migrated.Ahead(p.Migrations, newestVersion(p)) {
+		if !m.Undo {
+			notes = append(notes, aheadText(m)+"; an upgrade to that version converts the rest")
+		}
+	}
+	return notes
+}
+
+func aheadText(m model.RecordedMigration) string {
+	return fmt.Sprintf("some data may have the form of the migration %s of %s", m.Name, m.Version)
+}
+
+// newestVersion returns the highest version of the cluster and its members.
+func newestVersion(p ledger.Picture) string {
+	newest := p.Cluster.Version
+	for _, m := range p.Members {
+		if policy.Older(newest, m.Version) {
+			newest = m.Version
+		}
+	}
+	return newest
 }
 
 // UnmetMigrations returns a finding for each migration that the staged version needs, and that neither the data has had
@@ -98,13 +126,15 @@ func missingRemedy(p ledger.Picture, m model.RecordedMigration) string {
 	case !isPending(up, m.Name):
 	case up.Job != "" && !jobFailed(p, m.Name):
 		return "`theseus system upgrade progress` shows its progress"
-	case up.Phase == model.PhaseFinished, rollout.OnlyMigrates(up):
+	case rollout.OnlyMigrates(up):
+		return MissedMigrationsRemedy(up)
+	case up.Phase == model.PhaseFinished:
 		return "run it with " + run
 	default:
 		return "`" + StartCommand(p.Cluster, up.Archive) + "` runs it"
 	}
 	remedy := "upgrade with the package of " + m.Version
-	if policy.Older(m.Version, p.Cluster.Version) {
+	if policy.Older(m.Version, versionAfter(p)) {
 		remedy = "stage the package of " + m.Version + ", which installs nothing, and use " + run
 	}
 	switch staged := p.Upgrade; {
@@ -120,6 +150,14 @@ func missingRemedy(p ledger.Picture, m model.RecordedMigration) string {
 	return remedy
 }
 
+// versionAfter returns the cluster version after the upgrade that is under way, if there is one.
+func versionAfter(p ledger.Picture) string {
+	if up := p.Upgrade; up != nil && (up.Status() == "working" || up.Status() == "finished") {
+		return up.Archive.Version
+	}
+	return p.Cluster.Version
+}
+
 // MissedMigrationsText describes a package for which rollout.OnlyMigrates is true.
 func MissedMigrationsText(up *model.Upgrade) string {
 	return fmt.Sprintf("%s is older than the cluster, and is staged only for its migrations", up.Archive.Version)
@@ -128,7 +166,7 @@ func MissedMigrationsText(up *model.Upgrade) string {
 // MissedMigrationsRemedy returns the next step with such a package.
 func MissedMigrationsRemedy(up *model.Upgrade) string {
 	if left := rollout.Unfinished(up, model.MigrationPhases()...); len(left) > 0 {
-		return "run the next with `theseus jobs run " + left[0] + " --follow`"
+		return "run its migrations in order, the next with `theseus jobs run " + left[0] + " --follow`"
 	}
 	return "they are done: delete it with `" + chooseUnstage + "`"
 }

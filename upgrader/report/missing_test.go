@@ -45,3 +45,18 @@ func TestMissingMigrations(t *testing.T) {
 		}
 	}
 }
+
+// A backup from the soak of 1.1.0 was restored into 1.0.0.
+func TestMissingMigrations_DataAhead(t *testing.T) {
+	p := ledger.Picture{Cluster: model.Cluster{Version: "1.0.0"}, Migrations: model.MigrationRecord{Since: "1.0.0", Migrations: []model.RecordedMigration{
+		{Name: sample.Form, Version: "1.1.0", State: model.MigrationPartial, Undo: true},
+		{Name: sample.Index, Version: "1.1.0", State: model.MigrationPartial},
+		{Name: sample.Tidy, Version: "1.1.0", State: model.MigrationPending}}}}
+	const want = "some data may have the form of the migration item-form of 1.1.0, which 1.0.0 may be unable to read: upgrade with the package of 1.1.0"
+	if found := missingMigrations(p); len(found) != 1 || found[0].String() != want {
+		t.Errorf("the findings are %v", found)
+	}
+	if notes := MigrationNotes(p); len(notes) != 1 || !strings.Contains(notes[0], sample.Index) {
+		t.Errorf("the notes are %q", notes)
+	}
+}

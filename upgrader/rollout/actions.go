@@ -133,11 +133,14 @@ func (v Situation) failure() string {
 	if v.U.NoReturn != nil {
 		why = append(why, "nothing was reverted: "+NoReturnText(v.U))
 	}
-	changed := ""
-	if v.U.Phase == model.PhaseChecking && v.U.Runs == 1 {
-		changed = "; nothing was changed"
+	switch {
+	case v.U.Phase != model.PhaseChecking:
+	case v.U.Job != "" || len(v.U.Migrated) > 0:
+		why = append(why, "nothing was restarted, but an expand migration may have changed data")
+	case v.U.Runs == 1:
+		why = append(why, "nothing was changed")
 	}
-	return strings.Join(why, "; ") + changed
+	return strings.Join(why, "; ")
 }
 
 // grantBlockers describes the members whose silence blocked the next turn, or the lack of a quorum that

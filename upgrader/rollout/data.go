@@ -81,8 +81,9 @@ func (v Situation) mayRunMigration(m model.Migration) bool {
 	if Called(v) || v.turn != nil {
 		return false
 	}
-	if OnlyMigrates(v.U) {
-		return true
+	if OnlyMigrates(v.U) { // in order: a contract migration removes the form that an earlier one reads
+		left := Unfinished(v.U, model.MigrationPhases()...)
+		return len(left) > 0 && left[0] == m.Name
 	}
 	switch m.Phase {
 	case model.Migrate:

@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/theseusd/theseus/model"
@@ -74,6 +75,24 @@ func TestNext_Migrations(t *testing.T) {
 		"a member falls behind":           {with(migrating, behind), "upgrade.move finished"},
 		"a running job ends first":        {with(migrating, behind, running), ""},
 		"completion checks the data":      {with(finished, migrated), string(Complete)},
+	})
+}
+
+func TestFailure_ExpandMayHaveChangedData(t *testing.T) {
+	claimsNoChange := func(c *scene) bool { return strings.Contains(Look(c.u, c.s).failure(), "nothing was changed") }
+	checkCases(t, with(isChecking, migrates(model.Expand)), claimsNoChange, cases[bool]{
+		"it has not begun": {asIs, true},
+		"it has failed":    {hasJob(model.JobFailed, nil), false},
+	})
+}
+
+func TestNeedsBackup_PatchWithMigration(t *testing.T) {
+	patch := func(c *scene) {
+		c.u.From, c.u.Archive.Version, c.u.BackupRun, c.u.Options.Backup = "1.1.0", "1.1.1", 0, ""
+	}
+	checkCases(t, with(isChecking, patch), func(c *scene) bool { return NeedsBackup(c.u) }, cases[bool]{
+		"a task":      {migrates(model.Task), false},
+		"a migration": {migrates(model.Migrate), true},
 	})
 }
 

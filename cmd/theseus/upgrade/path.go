@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/archive"
@@ -87,7 +88,15 @@ func findPath(ctx context.Context, api *client.Client, target catalog.Item, in *
 		}
 	}
 	target = hops.Through(p.stops, []catalog.Item{target})[0]
-	return p.plan(at, target, hops.Through(p.stops, in.Items()))
+	planned, err := p.plan(at, target, hops.Through(p.stops, in.Items()))
+	if model.KindOf(err) == model.Refused && hops.Barrier(p.stops, target.Version) != "" {
+		var stops []string
+		for _, stop := range p.stops {
+			stops = append(stops, stop.String())
+		}
+		err = cli.Advise(err, "the required stops: "+strings.Join(stops, "; "))
+	}
+	return planned, err
 }
 
 func (p path) plan(at hops.Position, target catalog.Item, items []catalog.Item) (_ path, err error) {

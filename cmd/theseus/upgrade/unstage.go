@@ -18,7 +18,7 @@ func unstageCommand(a *cli.App) *cobra.Command {
 			came, err := api.Unstage(c.Context())
 			switch {
 			case came.Pending:
-				return a.Tell(err, "stopping: the current step ends first, then the upgrade is deleted; every member stays on the version that it runs. For the others, stage the package again, or repeat the patch or reboot")
+				return a.Tell(err, "stopping: the current step ends first, then the upgrade is deleted; every member stays on the version that it runs")
 			case came.Completed != "":
 				return a.Tell(err, "completed %s and unstaged it: it cannot be rolled back any more", came.Completed)
 			case ahead != "":

@@ -78,22 +78,36 @@ func require(r model.MigrationRecord, name, version string) model.MigrationRecor
 
 // Set returns r with a migration's new state. A finished run also settles the unfinished ones that it counts for.
 func Set(r model.MigrationRecord, m model.RecordedMigration) model.MigrationRecord {
-	r = Forget(r, m.Name, m.Version)
-	if m.State == model.MigrationDone {
-		r.Migrations = slices.DeleteFunc(r.Migrations, func(old model.RecordedMigration) bool {
-			return old.Name == m.Name && old.State != model.MigrationDone && covers(m.Version, old.Version)
-		})
+	var all []model.RecordedMigration
+	placed := false
+	for _, old := range r.Migrations {
+		settled := m.State == model.MigrationDone && old.State != model.MigrationDone && covers(m.Version, old.Version)
+		switch {
+		case old.Name != m.Name:
+			all = append(all, old)
+		case old.Version == m.Version:
+			all = append(all, m)
+			placed = true
+		case !settled:
+			all = append(all, old)
+		}
 	}
-	r.Migrations = append(r.Migrations, m)
+	if !placed {
+		all = append(all, m)
+	}
+	r.Migrations = all
 	return r
 }
 
-// Forget returns r without a release's migration, as after its undo.
-func Forget(r model.MigrationRecord, name, version string) model.MigrationRecord {
-	r.Migrations = slices.DeleteFunc(slices.Clone(r.Migrations), func(m model.RecordedMigration) bool {
-		return m.Name == name && m.Version == version
-	})
-	return r
+// Ahead returns the migrations of releases after version that have converted data, as before a rollback.
+func Ahead(r model.MigrationRecord, version string) []model.RecordedMigration {
+	var all []model.RecordedMigration
+	for _, m := range r.Migrations {
+		if m.State == model.MigrationPartial && older(version, m.Version) {
+			all = append(all, m)
+		}
+	}
+	return all
 }
 
 // Restored returns the record of a backup's data in a cluster at version. r is the backup's own record, or the zero value.

@@ -62,12 +62,12 @@ func TestUnmet(t *testing.T) {
 		archive model.Archive
 		want    string
 	}{
-		"named, and not run":          {since("1.0.0"), model.Archive{Version: "1.1.1", Rules: needs}, "[{form 1.1.0 pending}]"},
+		"named, and not run":          {since("1.0.0"), model.Archive{Version: "1.1.1", Rules: needs}, "[{form 1.1.0 pending false}]"},
 		"named, and brought":          {since("1.0.0"), model.Archive{Version: "1.1.1", Rules: needs, Migrations: brings}, "[]"},
 		"named, and older than data":  {since("1.1.0"), model.Archive{Version: "1.1.1", Rules: needs}, "[]"},
 		"named, without a record":     {model.MigrationRecord{}, model.Archive{Version: "1.1.1", Rules: needs}, "[]"},
-		"half done":                   {halfDone, model.Archive{Version: "1.1.1"}, "[{form 1.1.0 partial}]"},
-		"half done, and named":        {halfDone, model.Archive{Version: "1.1.1", Rules: needs}, "[{form 1.1.0 partial}]"},
+		"half done":                   {halfDone, model.Archive{Version: "1.1.1"}, "[{form 1.1.0 partial false}]"},
+		"half done, and named":        {halfDone, model.Archive{Version: "1.1.1", Rules: needs}, "[{form 1.1.0 partial false}]"},
 		"half done, and continued":    {halfDone, model.Archive{Version: "1.1.1", Migrations: brings}, "[]"},
 		"half done for a later build": {halfDone, model.Archive{Version: "1.0.1"}, "[]"},
 	} {

@@ -31,14 +31,15 @@ func (s Stop) String() string {
 }
 
 // Stops returns the required stops between two versions of Theseus, oldest first. The target is among them if it has
-// migrations. Stops reads the manifests of both ends, and of the catalog's stable packages between them.
+// migrations. Stops reads the manifests of both ends, and of the catalog's packages between them, except pre-releases.
 func Stops(ctx context.Context, in *catalog.Catalog, from, to string) ([]Stop, error) {
 	if !policy.Older(from, to) {
 		return nil, nil
 	}
 	var releases []staging.Facts
+	unstable := map[string]bool{} // the versions that no path may use
 	for _, it := range slices.Backward(in.Items()) {
-		between := it.Channel == catalog.Stable && policy.Older(from, it.Version) && policy.Older(it.Version, to)
+		between := !manifest.Prerelease(it.Version) && policy.Older(from, it.Version) && policy.Older(it.Version, to)
 		running := policy.Same(it.Version, from)
 		wanted := between || running || policy.Same(it.Version, to)
 		if it.Name != staging.Product || !wanted {
@@ -52,12 +53,27 @@ func Stops(ctx context.Context, in *catalog.Catalog, from, to string) ([]Stop, e
 			return nil, fmt.Errorf("read the migrations of %s: %w", it.Reference(), err)
 		}
 		releases = append(releases, facts)
+		unstable[it.Version] = between && it.Channel != catalog.Stable
 	}
-	return stopsAmong(releases, from, to), nil
+	return stopsAmong(withoutReplaced(releases, unstable), from), nil
+}
+
+// withoutReplaced returns the releases without the unstable ones whose migrations a stable release repeats.
+// Any other unstable release with migrations stays a stop, so that there is no path around it.
+func withoutReplaced(releases []staging.Facts, unstable map[string]bool) (kept []staging.Facts) {
+	for _, r := range releases {
+		replaced := slices.ContainsFunc(releases, func(other staging.Facts) bool {
+			return !unstable[other.Version] && repeats(other, r)
+		})
+		if !unstable[r.Version] || !replaced {
+			kept = append(kept, r)
+		}
+	}
+	return kept
 }
 
 // stopsAmong is Stops for the releases from the running version to the target, oldest first.
-func stopsAmong(releases []staging.Facts, from, to string) []Stop {
+func stopsAmong(releases []staging.Facts, from string) []Stop {
 	var running staging.Facts
 	var migrating []staging.Facts
 	for _, r := range releases {

@@ -26,7 +26,7 @@ func release(text string) staging.Facts {
 
 func TestPlan_RequiredStops(t *testing.T) {
 	for name, c := range map[string]struct {
-		catalog string // the first release is running, and the last is the target
+		catalog string // the first release is running, and the last is the target; ~ marks another channel
 		want    string
 	}{
 		"none":                        {"1.0.0, 1.1.0, 1.1.1", "1.1.1"},
@@ -40,6 +40,9 @@ func TestPlan_RequiredStops(t *testing.T) {
 		"another comes between":       {"1.0.0, 1.1.0 form, 1.1.1 size, 1.1.2 form", "1.1.0 1.1.1 1.1.2"},
 		"another line reuses it":      {"1.0.0, 1.1.0 form, 2.0.0 form", "1.1.0 2.0.0"},
 		"the running release had it":  {"1.1.0 form, 1.1.1 form, 1.2.0", "1.2.0"},
+		"in an unstable release":      {"1.0.0, 1.1.0, ~1.1.1 form, 1.1.2", "the catalog has no stable package of theseus 1.1.1"},
+		"a withdrawn one is repeated": {"1.0.0, ~1.1.0 form, 1.1.1 form, 1.2.0", "1.1.1 1.2.0"},
+		"an unstable one repeats it":  {"1.0.0, 1.1.0 form, ~1.1.1 form, 1.2.0", "1.1.0 1.2.0"},
 		"required, and in catalog":    {"1.0.0, 1.1.0 form, 1.1.1 needs:form@1.1.0", "1.1.0 1.1.1"},
 		"required, and in a patch":    {"1.0.0, 1.1.1 form, 1.1.2 needs:form@1.1.0", "1.1.1 1.1.2"},
 		"required, and passed":        {"1.1.0, 1.1.1 needs:form@1.1.0", "1.1.1"},
@@ -47,12 +50,16 @@ func TestPlan_RequiredStops(t *testing.T) {
 	} {
 		var releases []staging.Facts
 		var versions []string
-		for text := range strings.SplitSeq(c.catalog, ",") {
-			releases = append(releases, release(text))
-			versions = append(versions, release(text).Version)
+		unstable := map[string]bool{}
+		for text := range strings.SplitSeq(c.catalog, ", ") {
+			r := release(strings.TrimPrefix(text, "~"))
+			releases = append(releases, r)
+			if unstable[r.Version] = text[0] == '~'; !unstable[r.Version] {
+				versions = append(versions, r.Version)
+			}
 		}
-		from, to := versions[0], versions[len(versions)-1]
-		items := Through(stopsAmong(releases, from, to), theseus(versions...))
+		from := versions[0]
+		items := Through(stopsAmong(withoutReplaced(releases, unstable), from), theseus(versions...))
 		path, _, err := Plan(Position{Theseus: from}, items[0], items)
 		if err != nil {
 			if !strings.Contains(err.Error(), c.want) {
