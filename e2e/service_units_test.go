@@ -193,6 +193,15 @@ func TestUnits_Findings(t *testing.T) {
 			systemctl start job; await 'ls -l /proc/$(systemctl show job -p MainPID --value)/fd | grep job.sh'; rm /opt/app/job.sh`, "job.service also runs its files"),
 		{"a second instance outside the unit", `stage; mkfifo /run/stray; /opt/app/bin/app -c 'echo >/run/stray; read -r _ </run/stray' & read -r _ </run/stray; findings; kill $!`,
 			[]string{"/opt/app/bin/app outside app.service", "exit 6"}},
+		{"the unit's secrets in its log", `app [Service] Environment=API_SECRET=sesame-77; stage 'echo "bad $API_SECRET" >&2; exit 3'; begin; outcome`,
+			[]string{"bad ***", "!sesame-77"}},
+		{"the unit's environment", `mkdir -p /run/env; echo 'B="from a file"' >/run/env/a; echo B=hidden >/run/env/.b
+			echo API_SECRET=sesame-77 >/run/env/c; systemctl set-environment M=manager
+			app [Service] 'Environment=A=%N B=unit C=gone' 'EnvironmentFile=/run/env/*' EnvironmentFile=-/etc/optional UnsetEnvironment=C
+			systemctl restart app; healthy; shown='$A/$B/$C/$M/$RUNTIME_DIRECTORY/$API_SECRET'
+			xargs -0 -a /proc/$(systemctl show app -p MainPID --value)/environ sh -c 'env -i "$@" sh -c "echo unit=$0"' "$shown" | sed s/sesame-77/S/
+			stage '' 'unit-environment: true' "safe-to-stop: echo command=$shown; false"; findings; systemctl unset-environment M`,
+			[]string{"unit=app/from a file//manager//run/app/S", "command=app/from a file//manager//run/app/***", "!sesame-77"}},
 		{"a typo in healthy", `stage '' 'healthy: tets -s /run/app/version'; findings`, []string{"with the new manifest, healthy failed (exit status 127)", "exit 6"}},
 		{"a typo in before-rollback", `stage '' 'before-rollback: test -e /x || rmm /y'; findings`, []string{"before-rollback calls rmm, which is not found on this host for the user root", "exit 6"}},
 		{"safe-to-stop", `stage '' 'safe-to-stop: echo the last standby; false'; findings`, []string{"cannot spare this instance now", "the last standby", "exit 6"}},
@@ -208,6 +217,8 @@ func TestUnits_WorkWithOlderRootHelper(t *testing.T) {
 	newUnitHost(t, buildOf(first, "1.0.0")).runCases([]unitCase{
 		{"an upgrade", `stage; findings --ignore helper; begin --ignore helper; outcome; runs_current`,
 			[]string{"the root helper is older than theseusd", "install the deb or rpm", "exit 0", upgradeEnded, "runs the current tree"}},
+		{"a new field", `stage '' 'unit-environment: true'`,
+			[]string{`the root helper is older than theseusd, and cannot read the manifest's field "unit-environment"`}},
 		{"a revert", `stage 'exit 3'; begin --ignore helper --health-wait 1s; outcome`, []string{reverted}},
 	})
 }

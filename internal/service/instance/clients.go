@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"slices"
 
 	"github.com/theseusd/theseus/internal/os/shell"
 	"github.com/theseusd/theseus/internal/service/clientcheck"
@@ -37,11 +36,15 @@ func (r Runner) TryClients(ctx context.Context, m manifest.Service, checks clien
 	if recipe == "" {
 		return report
 	}
+	env, err := r.environment(ctx, m)
+	if err != nil {
+		return clientcheck.Report{Unknown: err.Error()}
+	}
 	selection, _ := json.Marshal(checks) // it has only strings
 	o := RunCommand(ctx, m, shell.Command{
 		Name:        "the recipe",
 		Line:        recipes.Call + recipe + " " + clientcheck.Command,
-		Env:         append(slices.Clip(r.env), clientcheck.SelectionKey+"="+string(selection)),
+		Env:         append(env, clientcheck.SelectionKey+"="+string(selection)),
 		User:        r.user,
 		Timeout:     4 * m.ProbeLimit(),
 		StdoutLimit: 1 << 20,
@@ -53,7 +56,7 @@ func (r Runner) TryClients(ctx context.Context, m manifest.Service, checks clien
 		return clientcheck.Report{Unknown: "the recipe prints no list of checks: install the program theseus of this release"}
 	}
 	for i, c := range report.Checks {
-		report.Checks[i].Detail = r.env.Mask(c.Detail)
+		report.Checks[i].Detail = r.mask(c.Detail)
 	}
 	return report
 }

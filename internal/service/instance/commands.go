@@ -23,8 +23,9 @@ import (
 
 // Runner runs the commands of one service.
 type Runner struct {
-	env  shell.Env
-	user shell.User
+	env      shell.Env      // the env file, and the variables that Theseus sets
+	fromUnit *seenVariables // for masking
+	user     shell.User
 }
 
 // NewRunner returns the runner for a user; "" is the user of a registered service's unit.
@@ -44,6 +45,7 @@ func NewRunner(s records.Service, runAs, member string) (r Runner, err error) {
 		return r, host.Refused("%s: %v", s.Name, err)
 	}
 	r.env = append(r.env, "THESEUS_ROOT="+s.Root, "THESEUS_MEMBER="+member, "THESEUS_SERVICE="+s.Name)
+	r.fromUnit = &seenVariables{}
 	return r, nil
 }
 
@@ -52,7 +54,11 @@ func (r Runner) Run(ctx context.Context, m manifest.Service, c manifest.Command,
 	if m.Commands[c] == "" {
 		return shell.Outcome{}
 	}
-	env = slices.Concat(r.env, []string{"THESEUS_VERSION=" + m.Version}, env)
+	base, err := r.environment(ctx, m)
+	if err != nil {
+		return notRun(string(c), err)
+	}
+	env = slices.Concat(base, []string{"THESEUS_VERSION=" + m.Version}, env)
 	limit := m.Timeout
 	if slices.Contains(Probes, c) {
 		limit = m.ProbeLimit()
@@ -68,7 +74,7 @@ func (r Runner) runningVersion(ctx context.Context, m manifest.Service) (version
 	}
 	version, _, _ = strings.Cut(strings.TrimSpace(o.Stdout), "\n")
 	if version = strings.TrimSpace(version); !IsVersion(version) {
-		version, _, _ = strings.Cut(strings.TrimSpace(r.env.Mask(o.Stdout)), "\n")
+		version, _, _ = strings.Cut(strings.TrimSpace(r.mask(o.Stdout)), "\n")
 	}
 	return shell.Excerpt(version), nil
 }
@@ -134,7 +140,7 @@ func run(ctx context.Context, l records.Local, name, image string, c manifest.Co
 func (r Runner) parseRank(output string) (rank int, failure string) {
 	rank, err := strconv.Atoi(strings.TrimSpace(output))
 	if err != nil {
-		return 0, fmt.Sprintf("rank printed %.60q, which is not an integer: correct the manifest", strings.TrimSpace(r.env.Mask(output)))
+		return 0, fmt.Sprintf("rank printed %.60q, which is not an integer: correct the manifest", strings.TrimSpace(r.mask(output)))
 	}
 	return rank, ""
 }

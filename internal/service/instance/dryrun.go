@@ -135,7 +135,7 @@ func (d *DryRun) addCluster(ctx context.Context, r Runner, m manifest.Service) {
 func (r Runner) answer(c manifest.Command, o shell.Outcome) Answer {
 	first, _, _ := strings.Cut(strings.TrimSpace(o.Stdout), "\n")
 	first = strings.TrimSpace(first)
-	shown := shell.Excerpt(r.env.Mask(first))
+	shown := shell.Excerpt(r.mask(first))
 	_, notNumber := strconv.Atoi(first)
 	switch {
 	case c == manifest.Leader && o.Failure != "" && !o.NoAnswer:
@@ -159,5 +159,5 @@ func (r Runner) recipeSettings(ctx context.Context, m manifest.Service) []string
 		return nil
 	}
 	m.Commands = map[manifest.Command]string{manifest.Healthy: call + " " + recipes.Settings}
-	return strings.FieldsFunc(r.env.Mask(r.Run(ctx, m, manifest.Healthy).Stdout), func(c rune) bool { return c == '\n' })
+	return strings.FieldsFunc(r.mask(r.Run(ctx, m, manifest.Healthy).Stdout), func(c rune) bool { return c == '\n' })
 }

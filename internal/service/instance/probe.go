@@ -129,7 +129,10 @@ func Log(ctx context.Context, l records.Local, name string) (string, error) {
 	if trouble.Name != "" && now.Active && now.Restarts == 0 {
 		u.Name = trouble.Name
 	}
-	log := strings.TrimSpace(scrub.Output(r.env.Mask(u.Log(ctx, v.Began))))
+	if err := r.learnSecrets(ctx, u); err != nil {
+		return "", err
+	}
+	log := strings.TrimSpace(scrub.Output(r.mask(u.Log(ctx, v.Began))))
 	if err = errors.Join(stateErr, err); err != nil || log == "" {
 		return "", err
 	}

@@ -30,8 +30,12 @@ func (r Runner) MissingPrograms(ctx context.Context, m manifest.Service, treeDir
 	if len(callers) == 0 {
 		return nil
 	}
+	env, err := r.environment(ctx, m)
+	if err != nil {
+		return []string{err.Error()}
+	}
 	o := shell.Run(ctx, shell.Command{Name: "the search for its programs", Line: lookUp, Args: slices.Sorted(maps.Keys(callers)),
-		Env: slices.Concat(r.env, []string{"THESEUS_NEW=" + treeDir}), User: r.user, Timeout: m.Timeout})
+		Env: slices.Concat(env, []string{"THESEUS_NEW=" + treeDir}), User: r.user, Timeout: m.Timeout})
 	if o.Failure != "" {
 		return []string{o.Failure}
 	}

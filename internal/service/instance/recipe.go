@@ -36,7 +36,7 @@ func RunCommand(ctx context.Context, m manifest.Service, c shell.Command) shell.
 		launch = launchOf(command)
 	}
 	if err != nil {
-		return shell.Outcome{Failure: fmt.Sprintf("%s could not be run: %v", c.Name, err), NoAnswer: true}
+		return notRun(c.Name, err)
 	}
 	launch.Limit, launch.CallLimit = c.Timeout, m.ProbeLimit()
 	encoded, _ := json.Marshal(launch) // cannot fail: launch has only strings and numbers
@@ -144,9 +144,9 @@ func (r Runner) probeRecipe(ctx context.Context, m manifest.Service) (p host.Pro
 	o := r.Run(ctx, m, manifest.Healthy)
 	var answer recipes.Answer
 	if o.Failure == "" && json.Unmarshal([]byte(o.Stdout), &answer) != nil {
-		o.Failure = fmt.Sprintf("healthy printed %q: install the program theseus of this release", shell.Excerpt(r.env.Mask(o.Stdout)))
+		o.Failure = fmt.Sprintf("healthy printed %q: install the program theseus of this release", shell.Excerpt(r.mask(o.Stdout)))
 	} else if answer.Unhealthy != "" {
-		o.Failure = "healthy failed: " + r.env.Mask(answer.Unhealthy)
+		o.Failure = "healthy failed: " + r.mask(answer.Unhealthy)
 	}
 	p = host.Probe{Healthy: o.Failure == "", Reason: o.Failure, Version: shell.Excerpt(answer.Version), Leader: leads && answer.Leader}
 	p.Syncing = answer.Syncing

@@ -77,6 +77,9 @@ func (s *Service) setText(name, text string) error {
 	case "stop-early":
 		s.StopEarly = text == "true"
 		return unless(s.StopEarly || text == "false", "is neither true nor false")
+	case "unit-environment":
+		s.UnitEnvironment = text == "true"
+		return unless(s.UnitEnvironment || text == "false", "is neither true nor false")
 	case "unit":
 		if s.Unit = strings.TrimSuffix(text, ".service") + ".service"; s.Unit == "theseusd.service" {
 			return errors.New("theseusd is upgraded from a package of its own: name the unit of the service")
@@ -128,6 +131,8 @@ func checkCommands(s Service, b block, where string) error {
 	switch {
 	case ownSupervisor && b.has("unit"):
 		return b["unit"].errorf("the service also has the command start or stop: keep either the unit or the commands")
+	case ownSupervisor && s.UnitEnvironment:
+		return b["unit-environment"].errorf("a service with start and stop has no unit: use its env file, or name a unit")
 	case b.has("hand-over") && !b.has("leader"):
 		return b["hand-over"].errorf("it runs only on the leader: add the leader command")
 	case b.has("unprepare") && !b.has("prepare"):

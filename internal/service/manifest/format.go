@@ -33,6 +33,9 @@ func (m Manifest) Format() []byte {
 		optional("max-unavailable", s.MaxUnavailable)
 		optional("unit", s.Unit)
 		optional("user", s.User)
+		if s.UnitEnvironment {
+			optional("unit-environment", "true")
+		}
 		if s.StopEarly {
 			optional("stop-early", "true")
 		}

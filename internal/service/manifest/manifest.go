@@ -58,6 +58,8 @@ type Service struct {
 	Fronts []string `json:"fronts,omitempty"`
 	// StopEarly makes a patch that affects the service stop it before the installation.
 	StopEarly bool `json:"stop-early,omitempty"`
+	// UnitEnvironment gives the commands the environment of Unit.
+	UnitEnvironment bool `json:"unit-environment,omitempty"`
 
 	Commands map[Command]string `json:"commands"` // lines for sh -c
 

@@ -107,7 +107,7 @@ func (p *parser) known() []string {
 	for _, c := range allCommands {
 		names = append(names, string(c))
 	}
-	names = append(names, "fronts", "stop-early")
+	names = append(names, "fronts", "stop-early", "unit-environment")
 	if p.packed {
 		return append(names, "platform", "paths")
 	}
@@ -188,6 +188,7 @@ func inherit(top, own block) block {
 	}
 	if own.has("start") || own.has("stop") {
 		delete(b, "unit")
+		delete(b, "unit-environment")
 	}
 	for name, f := range own {
 		if b[name] = f; f.empty() && top.has(name) {

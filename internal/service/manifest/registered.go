@@ -81,6 +81,7 @@ func (s Service) FormatRegistered() []byte {
 	add("probe-timeout", s.ProbeTimeout.String(), s.ProbeTimeout != 0)
 	add("failure-threshold", fmt.Sprint(s.FailureThreshold), s.FailureThreshold != 0)
 	add("max-unavailable", s.MaxUnavailable, s.MaxUnavailable != "")
+	add("unit-environment", "true", s.UnitEnvironment)
 	add("stop-early", "true", s.StopEarly)
 	if len(s.Needs) > 0 {
 		fmt.Fprintf(&text, "needs: [%s]\n", strings.Join(s.Needs, ", "))

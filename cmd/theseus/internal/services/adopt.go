@@ -162,6 +162,9 @@ func describeAdoption(p adopt.Plan, root string) []string {
 	}
 	user, _ := shell.LookupUser(p.RunAs) // the plan has checked it
 	add("commands run as", user.Name)
+	if m.UnitEnvironment {
+		add("commands get", "the environment of "+m.Unit+", with its secrets")
+	}
 	for _, name := range slices.Sorted(maps.Keys(m.Commands)) {
 		lines = append(lines, commandLines(string(name), m.Commands[name])...)
 	}
