@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -17,6 +15,7 @@ import (
 	"github.com/Masterminds/semver/v3"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging/archivefile"
 )
@@ -97,63 +96,31 @@ func parseReleaseLines(value *yaml.Node, into *[]string) error {
 	return nil
 }
 
-// unit is a unit of size.
-type unit struct {
-	name  string
-	bytes int64
-}
-
-// units returns all units, largest first.
-func units() []unit {
-	return []unit{{"TiB", 1 << 40}, {"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}}
-}
-
 // parseSize parses a size such as 16GiB.
-func parseSize(value *yaml.Node, into *int64) error {
-	for _, u := range units() {
-		number, is := strings.CutSuffix(value.Value, u.name)
-		n, err := strconv.ParseInt(strings.TrimRight(number, " "), 10, 64)
-		if !is || err != nil || n <= 0 || n > math.MaxInt64/u.bytes || value.Kind != yaml.ScalarNode {
-			continue
-		}
-		*into = n * u.bytes
-		return nil
-	}
-	return errors.New("it must be a size such as 16GiB, 512MiB or 64KiB")
-}
-
-// FormatSize formats a size for a manifest. It returns "" unless bytes is a positive number of KiB.
-func FormatSize(bytes int64) string {
-	for _, u := range units() {
-		if bytes > 0 && bytes%u.bytes == 0 {
-			return strconv.FormatInt(bytes/u.bytes, 10) + u.name
-		}
-	}
-	return ""
-}
-
-// FormatAge formats a duration of whole seconds for a manifest, or returns "" for 0.
-func FormatAge(d time.Duration) string {
-	switch {
-	case d <= 0:
-		return ""
-	case d%time.Hour == 0:
-		return strconv.FormatInt(int64(d/time.Hour), 10) + "h"
-	case d%time.Minute == 0:
-		return strconv.FormatInt(int64(d/time.Minute), 10) + "m"
-	}
-	return strconv.FormatInt(int64(d/time.Second), 10) + "s"
+func parseSize(value *yaml.Node, into *int64) (err error) {
+	*into, err = manifest.ParseSize(scalarText(value))
+	return err
 }
 
 // parseDuration parses a positive duration of whole seconds.
-func parseDuration(value *yaml.Node, into *time.Duration) error {
-	d, err := time.ParseDuration(value.Value)
-	if value.Kind != yaml.ScalarNode || err != nil || d <= 0 || d%time.Second != 0 {
-		return errors.New("it must be a duration such as 24h")
-	}
-	*into = d
-	return nil
+func parseDuration(value *yaml.Node, into *time.Duration) (err error) {
+	*into, err = manifest.ParseAge(scalarText(value))
+	return err
 }
+
+// scalarText returns the text of a scalar, and "" for any other value.
+func scalarText(value *yaml.Node) string {
+	if value.Kind != yaml.ScalarNode {
+		return ""
+	}
+	return value.Value
+}
+
+// FormatSize formats a size for a manifest. It returns "" unless bytes is a positive number of KiB.
+func FormatSize(bytes int64) string { return manifest.FormatSize(bytes) }
+
+// FormatAge formats a duration of whole seconds for a manifest, or returns "" for 0.
+func FormatAge(d time.Duration) string { return manifest.FormatAge(d) }
 
 // parseRequirement parses the requirement on one companion or setting.
 func parseRequirement(name string, value *yaml.Node, into *map[string]string, check func(string) error) error {

@@ -40,7 +40,7 @@ func serviceFacts(text []byte, all sums, by signature) (Facts, error) {
 	if err != nil {
 		return Facts{}, archivefile.Refused("%s, %v", archivefile.ManifestName, err)
 	}
-	f := facts(Manifest{Version: m.Version}, all, by)
+	f := facts(Manifest{Version: m.Version, Rules: m.Requires}, all, by)
 	f.Service = m.Name
 	expected := []string{archivefile.ManifestName, archivefile.NotesName}
 	for _, s := range m.Services {

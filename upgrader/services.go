@@ -29,6 +29,7 @@ func (u *Upgrader) openServices() {
 	calls := rootcall.Open(here)
 	u.agent = agent.New(&local.Config{Self: u.Self, Records: u.Store, Cluster: u.Cluster, DataDir: u.DataDir, Wake: u.loop.Wake, Log: u.Log,
 		Host: calls, Package: u.trustedArchive, System: calls, Offline: calls, Raft: u.Cluster, Stamp: calls.Stamp, Removed: u.removed,
+		ServiceRoot:  u.ServiceRoot,
 		PackageStamp: func() string { return pkgmgr.StateKey(installer.Manager(system.Config{})) + pkgmgr.RefreshKey() },
 		PackageSources: func(ctx context.Context) map[string]string {
 			return installer.Manager(system.Config{}).Builds(ctx).Sources()

@@ -59,7 +59,18 @@ func gateArchive(a model.Archive, cluster model.Cluster) error {
 	if err := (op{level: k.Level}).gate("a run of the kind "+k.ID, cluster); err != nil {
 		return err
 	}
+	if err := GateRequirements(a, cluster); err != nil {
+		return err
+	}
 	return GateCommands(a.Services, cluster)
+}
+
+// GateRequirements refuses a package of services that has requirements, if older members would not check them.
+func GateRequirements(a model.Archive, cluster model.Cluster) error {
+	if !a.OfServices() || a.Rules == nil {
+		return nil
+	}
+	return op{level: DataLevel}.gate("the field requires of "+a.Title(), cluster)
 }
 
 // GateCommands refuses builds whose manifest has a command that is too new for the cluster's level, because

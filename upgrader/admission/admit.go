@@ -128,6 +128,9 @@ func checkCompatible(p ledger.Picture, a model.Archive) error {
 	if err := fsm.GateCommands(a.Services, p.Cluster); err != nil {
 		return model.Problemf(model.Refused, "%v: first complete an upgrade of theseusd to this release", err)
 	}
+	if err := fsm.GateRequirements(a, p.Cluster); err != nil {
+		return model.Problemf(model.Refused, "%v: first complete an upgrade of theseusd to this release", err)
+	}
 	if reasons := compat.Refusals(p, a); len(reasons) > 0 {
 		return &model.Problem{Kind: model.Refused, Messages: reasons}
 	}

@@ -23,3 +23,16 @@ func TestCheckCompatible_NonSemverVersions(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckCompatible_Requirements(t *testing.T) {
+	a := model.Archive{Service: "app", Version: "1.0.1", Rules: &model.Rules{Memory: 1 << 30},
+		Services: []model.ServiceBuild{{Name: "app", Version: "1.0.1", Image: "new"}}}
+	members := map[string]model.Member{"1": {Services: []model.Instance{{Service: "app", Version: "1.0.0"}}}}
+	if err := checkCompatible(ledger.Picture{Cluster: model.Cluster{Level: 12}, Members: members}, a); err != nil {
+		t.Error(err)
+	}
+	err := checkCompatible(ledger.Picture{Cluster: model.Cluster{Level: 11}, Members: members}, a)
+	if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "the field requires of app 1.0.1") {
+		t.Errorf("at level 11: %v", err)
+	}
+}

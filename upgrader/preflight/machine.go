@@ -32,7 +32,7 @@ func (m Machine) Look(n Needs) []model.Finding {
 	found := m.Room(n.Room)
 	found = append(found, m.checkWrites()...)
 	found = append(found, m.errors()...)
-	found = append(found, m.memory(n.Memory)...)
+	found = append(found, m.Memory(n.Memory)...)
 	found = append(found, m.limits()...)
 	found = append(found, confinement(n.Programs)...)
 	found = append(found, m.noexec(n.Migrations)...)

@@ -9,9 +9,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// memory returns a finding if the host has less memory than need. It reads MemTotal, which excludes the
+// Memory returns a finding if the host has less memory than need. It reads MemTotal, which excludes the
 // memory that the kernel reserves.
-func (m Machine) memory(need uint64) []model.Finding {
+func (m Machine) Memory(need uint64) []model.Finding {
 	if need == 0 {
 		return nil
 	}

@@ -66,7 +66,7 @@ func TestHostChecks_HealthyMachine(t *testing.T) {
 
 func TestMemory_RealHost(t *testing.T) {
 	m := Here(t.TempDir())
-	found := brief(m.memory(1 << 62))
+	found := brief(m.Memory(1 << 62))
 	if len(found) != 1 || strings.HasPrefix(found[0], "hard memory /") {
 		t.Errorf("found %v", found)
 	}
@@ -77,12 +77,12 @@ func TestMemory_Threshold(t *testing.T) {
 	for need, want := range map[uint64][]string{
 		0: nil, 4028432 << 10: nil, 4028433 << 10: {"hard memory 3934 MiB/3934 MiB"}, 8 << 30: {"hard memory 3934 MiB/8192 MiB"},
 	} {
-		if diff := cmp.Diff(want, brief(m.memory(need))); diff != "" {
+		if diff := cmp.Diff(want, brief(m.Memory(need))); diff != "" {
 			t.Errorf("%d: %s", need, diff)
 		}
 	}
 	m.writeFile(t, m.Proc+"/meminfo", "MemFree: 1 kB\n")
-	if diff := cmp.Diff([]string{"hard memory /1 MiB"}, brief(m.memory(1<<20))); diff != "" {
+	if diff := cmp.Diff([]string{"hard memory /1 MiB"}, brief(m.Memory(1<<20))); diff != "" {
 		t.Error(diff)
 	}
 }

@@ -36,10 +36,11 @@ type ReadyQuestion struct {
 	Image string `json:"image"`
 }
 
-// AsksFor returns a package's requirements for every host.
+// AsksFor returns a package's requirements for every host. Those of a package of services are not among them,
+// because they apply only to the services' hosts.
 func AsksFor(a model.Archive) Question {
 	q := Question{Archive: a.Digest, Size: a.Size}
-	if a.Rules != nil {
+	if a.Rules != nil && !a.OfServices() {
 		q.Disk, q.Memory = a.Rules.Disk, a.Rules.Memory
 	}
 	return q

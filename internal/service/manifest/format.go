@@ -16,7 +16,9 @@ func (m Manifest) Format() []byte {
 			fmt.Fprintf(&text, "    %s: %q\n", name, value)
 		}
 	}
-	fmt.Fprintf(&text, "name: %q\nversion: %q\nservices:\n", m.Name, m.Version)
+	fmt.Fprintf(&text, "name: %q\nversion: %q\n", m.Name, m.Version)
+	formatRequires(&text, m.Requires)
+	text.WriteString("services:\n")
 	for _, s := range m.Services {
 		fmt.Fprintf(&text, "  - name: %q\n", s.Name)
 		optional("version", s.Version)

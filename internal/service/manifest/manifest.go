@@ -26,6 +26,8 @@ type Manifest struct {
 	Name     string
 	Version  string
 	Services []Service // in upgrade order; a manifest without a "services" field has one
+
+	Requires *model.Rules // nil if the package has no requirements
 }
 
 // Service is one service of a manifest, with the top-level fields inherited.

@@ -85,7 +85,11 @@ func (p *parser) parse(text []byte, version string) (Source, error) {
 	if err != nil {
 		return Source{}, err
 	}
-	return Source{Manifest{whole.Name, whole.Version, services}, p.files}, nil
+	m := Manifest{Name: whole.Name, Version: whole.Version, Services: services}
+	if m.Requires, err = readRequires(top, services); err != nil {
+		return Source{}, err
+	}
+	return Source{m, p.files}, nil
 }
 
 func (p *parser) topLevel(text []byte) (block, error) {
@@ -98,7 +102,7 @@ func (p *parser) topLevel(text []byte) (block, error) {
 			return nil, err
 		}
 	}
-	return p.block(root, "services")
+	return p.block(root, "services", requiresField)
 }
 
 // known returns the names of a service's fields.

@@ -56,7 +56,7 @@ func mustParse(t *testing.T, text, version string) Source {
 }
 
 func TestParseSource_Defaults(t *testing.T) {
-	want := Manifest{"pg", "15.20", []Service{{Name: "pg", Version: "15.20", Paths: []string{"/usr/bin/pg"}, Unit: "pg.service",
+	want := Manifest{Name: "pg", Version: "15.20", Services: []Service{{Name: "pg", Version: "15.20", Paths: []string{"/usr/bin/pg"}, Unit: "pg.service",
 		Timeout: 5 * time.Minute, Commands: map[Command]string{RunningVersion: "pg -V", Healthy: "true"}}}}
 	for _, text := range []string{minimal, "---\n" + minimal + "...\n", minimal + "---\n# nothing\n"} {
 		if diff := cmp.Diff(want, mustParse(t, text, "").Manifest); diff != "" {
@@ -66,7 +66,7 @@ func TestParseSource_Defaults(t *testing.T) {
 }
 
 func TestParseSource_Inheritance(t *testing.T) {
-	want := Source{Manifest{"redis", "7.0.15", []Service{
+	want := Source{Manifest{Name: "redis", Version: "7.0.15", Services: []Service{
 		{Name: "redis", Version: "7.0.15", Paths: []string{"/usr/bin/redis", "/usr/lib/redis"}, Unit: "redis-server.service", User: "redis",
 			From: ">= 6.2", Rollback: model.RollbackUntilLeader, Timeout: 90 * time.Second,
 			Commands: map[Command]string{RunningVersion: "v", Healthy: "h", Leader: "l", Backup: "a \"b\" \\\n  ü\n"}},

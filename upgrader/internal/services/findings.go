@@ -57,7 +57,7 @@ func (a *Agent) Findings(ctx context.Context, p ledger.Picture, o model.Options)
 		})
 	}
 	all.Wait()
-	found = slices.Concat(each...)
+	found = append(slices.Concat(each...), a.unmet(ctx, p.Members, &up, o)...)
 	return slices.Compact(found)
 }
 

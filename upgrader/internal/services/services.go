@@ -25,6 +25,7 @@ type Agent struct {
 func New(c *local.Config, mon *monitor.Monitor, repaired func(ctx context.Context, service string) error) *Agent {
 	a := &Agent{Config: c, monitor: mon, repaired: repaired}
 	local.Handle(c.Cluster, pathPresent, a.answerPresent)
+	local.Handle(c.Cluster, pathNeeds, a.answerNeeds)
 	return a
 }
 

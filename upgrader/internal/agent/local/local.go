@@ -41,6 +41,8 @@ type Config struct {
 	Records ledger.Records
 	Cluster Cluster
 	DataDir string // holds the journals
+	// ServiceRoot is the prefix of the services' host paths; "" for none.
+	ServiceRoot string
 
 	// The following fields are used for patches, reboots and maintenance. Quorum returns an error unless the
 	// other voters can write without this member.
